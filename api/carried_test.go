@@ -15,14 +15,14 @@ var notCarried = map[string]string{
 	"User.Created": "when it was imported", "Group.Created": "likewise", "Role.Created": "likewise", "Policy.Created": "likewise", "Policy.Updated": "likewise",
 	"User.Origin": "the source that was imported", "Group.Origin": "likewise", "Role.Origin": "likewise", "Policy.Origin": "likewise",
 	"User.DN": "people of a directory come back by themselves", "User.Left": "likewise", "Group.DN": "likewise",
-	"User.Person": "people of identity providers come back by themselves", "User.SignedIn": "likewise",
+	"User.Person": "people of identity providers come back by themselves", "User.SignedIn": "likewise", "User.Role": "likewise",
 	"User.SCIM": "identity providers push again", "Group.SCIM": "likewise",
 	"Role.POSIX": "no call sets it", "Role.Named": "made of the trust policy",
 	"Policy.Versions": "the default document alone is carried", "Policy.Default": "likewise", "Policy.Next": "likewise", "Policy.Builtin": "every store has its own",
 }
 
-// TestAnExportCarriesEveryField imports what another store exports, and compares all fields of the identities. Whoever adds a
-// field gives it to packages portable and plan, or to notCarried.
+// TestAnExportCarriesEveryField imports what another store exports, and compares all fields of the identities. A new
+// field goes into packages portable and plan, or into notCarried.
 func TestAnExportCarriesEveryField(t *testing.T) {
 	var (
 		tags     = []iam.Tag{{Key: "team", Value: "red"}}

@@ -3,6 +3,8 @@ package api
 import (
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/iam"
 )
 
 // tells holds that the history, as somebody asks for it, has a text.
@@ -80,5 +82,20 @@ func TestNobodyLiftsALimitByTakingItBack(t *testing.T) {
 		if undone, byHand := w.undo(clerk, set), w.json(clerk, row.method, row.path, row.body); undone.status != row.status || byHand.status != row.status {
 			t.Errorf("%s: taken back with status %d, set by hand with %d, want %d: %s", row.path, undone.status, byHand.status, row.status, undone.body)
 		}
+	}
+}
+
+func TestALimitIsTakenBackBesideALaterOne(t *testing.T) {
+	w := changing(t)
+	w.user("bob")
+	set := func(limits string) { w.mustJSON(w.root, "PUT", "/v1/users/bob/limits", limits) }
+	set(`{"requests_per_second":5}`)
+	set(`{"requests_per_second":7}`)
+	raised := w.newest()
+	set(`{"requests_per_second":7,"upload_bytes_per_second":100000}`)
+	w.mustUndo(w.root, raised)
+	bob, _ := w.store.View().User(account, "bob")
+	if got, _ := w.store.View().Limits(bob.LimitsName()); got != (iam.Limits{Requests: 5, Upload: 100000}) {
+		t.Errorf("bob has the limits %v", got)
 	}
 }

@@ -14,6 +14,7 @@ import (
 
 	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
@@ -309,8 +310,10 @@ func (n *neighbourhood) ofOthers() string {
 	for table := iam.TableUsers; table <= iam.LastTable; table++ {
 		for c := range n.store.View().Table(table) {
 			account := holderOf(c)
-			if p := c.Policy; p != nil && p.Account == iam.OrganizationAccount && strings.HasPrefix(p.Name, iam.AnyLimits) {
-				account = n.limited(p.Name)
+			if c.Limited != nil {
+				account = n.limited(c.Limited.Name)
+			} else if effect.IsLimitsFlag(&c) { // which says nothing of anybody
+				continue
 			}
 			if account != ownAccount {
 				text, _ := json.Marshal(c)
@@ -323,9 +326,6 @@ func (n *neighbourhood) ofOthers() string {
 
 // limited returns whose user or bucket the limits of a record are for.
 func (n *neighbourhood) limited(record string) iam.AccountID {
-	if record == iam.AnyLimits { // which says nothing of anybody
-		return ownAccount
-	}
 	for c := range n.store.View().Table(iam.TableUsers) {
 		if iam.LimitsOfUser(c.User.ID) == record {
 			return c.User.Account
@@ -336,7 +336,7 @@ func (n *neighbourhood) limited(record string) iam.AccountID {
 			return c.Bucket.Account
 		}
 	}
-	return iam.OrganizationAccount
+	return ""
 }
 
 func holderOf(c iam.Change) iam.AccountID {

@@ -250,3 +250,29 @@ func TestPoliciesAndBucketsComeBackFromABackup(t *testing.T) {
 		t.Errorf("the id of the group was %s and is %s", id, now)
 	}
 }
+
+// TestABackupLetsNobodyIntoARole has a clerk of users bring records of somebody who signs in as a role.
+func TestABackupLetsNobodyIntoARole(t *testing.T) {
+	w := changing(t)
+	const trust = `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"000000000000"}}}`
+	physics := w.withAccount("physics")
+	w.must(w.root, "CreateRole", "RoleName", "admin", "AssumeRolePolicyDocument", trust)
+	w.must(physics, "CreateRole", "RoleName", "admin", "AssumeRolePolicyDocument", trust)
+	person := func(role *iam.Role) v1.BackupRecords {
+		u := &iam.User{Account: account, Name: "ann", Path: "/", ID: role.ID + ":ann", Status: iam.Active, Role: role.ARN(), Person: iam.Person{Provider: "idp", Subject: "1"}}
+		gone := iam.Change{Delete: &iam.Deletion{Table: iam.TableUsers, Account: account, Name: u.Name}}
+		b, err := wire.AppendHistory(nil, iam.HistoryEntry{Index: 1, Changed: []iam.Changed{{Was: iam.Change{User: u}, Is: gone}}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		return v1.BackupRecords{ClusterID: "test", Of: "user/ann", Records: b}
+	}
+	for a := range w.store.View().Accounts("") {
+		foreign, _ := w.store.View().Role(a.ID, "admin")
+		w.want(w.restore(w.root, person(foreign)), 404, "NoSuchEntity")
+	}
+	own, _ := w.store.View().Role(account, "admin")
+	const ofUsers = "doorward:RestoreSnapshot iam:*User*"
+	w.want(w.restore(w.user("clerk", allow(ofUsers, "*")), person(own)), 403, "AccessDenied")
+	w.mustRestore(w.user("operator", allow(ofUsers+" iam:UpdateAssumeRolePolicy", "*")), person(own))
+}

@@ -14,12 +14,12 @@ func TestOnlyTheOperatorEndsSharedBuckets(t *testing.T) {
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	tenant := w.tenant("ada", allow("*", "*"))
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
-	if a := w.json(tenant, "DELETE", "/v1/shared-buckets", ""); a.code != "AccessDenied" || !w.store.View().SharesBuckets() {
+	if a := w.json(tenant, "DELETE", "/v1/shared-buckets", ""); a.code != "AccessDenied" || !w.store.View().Has(iam.FlagSharedBuckets) {
 		t.Errorf("a tenant: %d %s", a.status, a.body)
 	}
 	for range 2 { // again changes nothing
 		w.mustJSON(w.root, "DELETE", "/v1/shared-buckets", "")
-		if w.store.View().SharesBuckets() {
+		if w.store.View().Has(iam.FlagSharedBuckets) {
 			t.Error("the operator cannot end it")
 		}
 	}

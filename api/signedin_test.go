@@ -138,7 +138,7 @@ func TestOneReviewEndsAllWhoHaveLeft(t *testing.T) {
 	for n := range 500 {
 		name := fmt.Sprint("p", n)
 		all.Commands = append(all.Commands, iam.KeepPerson{User: iam.User{
-			Account: account, Name: name, Path: "/oidc/", ID: role.ID + iam.UniqueID(":"+name), Created: 1, Boundary: role.ARN(), SignedIn: 1,
+			Account: account, Name: name, Path: "/oidc/", ID: role.ID + iam.UniqueID(":"+name), Created: 1, Role: role.ARN(), SignedIn: 1,
 			Person: iam.Person{Provider: "idp.example.com", Subject: name},
 		}})
 	}

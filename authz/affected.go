@@ -33,7 +33,7 @@ func Affected(v *state.View, c iam.Change) (keys iter.Seq[iam.AccessKeyID], all 
 		case iam.TableServiceAccounts:
 			a.serviceAccount(iam.AccessKeyID(name))
 		}
-	}, table == iam.TableSettings || table == iam.TableStore || table == iam.TablePolicies && iam.StandsFor(table, account, name) != iam.ForItself
+	}, table == iam.TableSettings || table == iam.TableStore || table == iam.TableControls || table == iam.TableLimits || table == iam.TableFlags
 }
 
 // affected walks from a record to keys. Each step reports whether to go on.

@@ -292,7 +292,7 @@ func (r *resolver) limits(account iam.AccountID) (documents []string) {
 	if account == r.view.Store().Account || account == "" {
 		return nil
 	}
-	r.Records = append(r.Records, Record(iam.KeyOfControls(account)))
+	r.read(iam.TableControls, "", string(account))
 	c, _ := r.view.Controls(account)
 	if c.Disabled {
 		r.refuse(OwnerInactive)
@@ -605,7 +605,7 @@ func (r *resolver) managed(arn iam.ARN) (Policy, bool) {
 	r.read(iam.TablePolicies, arn.Account(), iam.Fold(resource[strings.LastIndexByte(resource, '/')+1:]))
 	p, ok := r.view.Policy(arn)
 	if !ok {
-		return Policy{Name: string(arn)}, false
+		return Policy{Name: string(arn)}, r.view.Attachable(arn)
 	}
 	return Policy{Name: string(arn), Document: p.DefaultDocument()}, true
 }

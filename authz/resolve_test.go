@@ -55,7 +55,7 @@ func alice(edit ...func(*iam.User)) *iam.User {
 // ann is Alice as somebody of an identity provider, with a service account.
 func ann(id iam.UniqueID) []iam.Change {
 	return []iam.Change{
-		{User: &iam.User{Account: home, Name: "Alice", Path: "/oidc/", ID: id, Status: iam.Active, Boundary: "arn:aws:iam::000000000000:role/team/Reader",
+		{User: &iam.User{Account: home, Name: "Alice", Path: "/oidc/", ID: id, Status: iam.Active, Role: "arn:aws:iam::000000000000:role/team/Reader",
 			Tags: []iam.Tag{{Key: iam.ProviderTag, Value: "idp"}, {Key: iam.SourceIdentityTag, Value: "idp:ann"}}}},
 		{ServiceAccount: &iam.ServiceAccount{Account: home, Key: "AKIASA", Parent: "Alice", Status: iam.Active, Created: 1000}},
 		{AccessKey: &iam.AccessKey{ID: "AKIASA", Owner: refTo(iam.KindServiceAccount, "AKIASA"), Status: iam.Active}},

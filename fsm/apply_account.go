@@ -31,7 +31,7 @@ func (s *step) createAccount(c iam.CreateAccount) *iam.Error {
 	if err := first(checkNumber(a.ID), s.checkAccountRecord(a), s.checkAccessKey(k), s.keyIDFree(k.ID, a.ID)); err != nil {
 		return err
 	}
-	s.put(iam.Change{Account: a}, iam.Change{Policy: a.Limits()}, iam.Change{AccessKey: k})
+	s.put(iam.Change{Account: a}, iam.Change{Controls: a.Controls()}, iam.Change{AccessKey: k})
 	return nil
 }
 
@@ -45,7 +45,7 @@ func (s *step) updateAccount(c iam.UpdateAccount) *iam.Error {
 	if err := s.checkAccountRecord(a); err != nil {
 		return err
 	}
-	s.put(iam.Change{Account: a}, iam.Change{Policy: a.Limits()})
+	s.put(iam.Change{Account: a}, iam.Change{Controls: a.Controls()})
 	return nil
 }
 
@@ -90,7 +90,7 @@ func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 		if len(s.changes) >= maxChanges {
 			disabled := clone(a)
 			disabled.Status = iam.Inactive
-			s.put(iam.Change{Account: disabled}, iam.Change{Policy: disabled.Limits()})
+			s.put(iam.Change{Account: disabled}, iam.Change{Controls: disabled.Controls()})
 			return nil
 		}
 		s.drop(a.ID, table, name)
@@ -103,14 +103,16 @@ func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 	s.dropSessions(root)
 	s.delete(iam.TableAccounts, "", string(a.ID))
 	s.dropLimits(iam.LimitsOfAccount(a.ID))
-	s.dropDepartures(a.ID)
+	for u := range s.view.DeletedUsers(a.ID) {
+		s.delete(iam.TableDeletedUsers, a.ID, u.Digest)
+	}
 	for named := range s.view.ApproversIn(a.ID, "") {
 		s.delete(iam.TableApprovers, a.ID, named.Place())
 	}
 	if s.view.Level() >= formerLevel {
-		s.put(iam.Change{Policy: iam.FormerAccount(a.ID)})
+		s.put(iam.Change{Controls: iam.DeletedAccount(a.ID)})
 	} else {
-		s.put(iam.Change{Delete: new(iam.KeyOfControls(a.ID))})
+		s.delete(iam.TableControls, "", string(a.ID))
 	}
 	return nil
 }
@@ -152,7 +154,7 @@ func (s *step) drop(account iam.AccountID, table iam.Table, name string) {
 		s.dropSessions(iam.Ref{Account: account, Kind: iam.KindRole, Name: name})
 	case iam.TableBuckets:
 		// The objects stay on the S3 server, and so the operator sees the bucket. Without a record, other tenants could use it where they share buckets.
-		if s.view.Level() >= formerLevel || s.view.SharesBuckets() {
+		if s.view.Level() >= formerLevel || s.view.Has(iam.FlagSharedBuckets) {
 			s.put(iam.Change{Bucket: &iam.Bucket{Name: name, Account: s.view.Store().Account}})
 			return
 		}

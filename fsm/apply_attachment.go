@@ -104,7 +104,7 @@ func (s *step) detach(h holder, c iam.DetachPolicy) *iam.Error {
 
 // detachFromAll holds the promise of [iam.DetachFromAll].
 func (s *step) detachFromAll(c iam.DetachFromAll) *iam.Error {
-	if _, err := s.policy(c.Policy); err != nil {
+	if err := s.attachable(c.Policy); err != nil {
 		return err
 	}
 	if c.Holders != [2]uint64{} && s.view.HoldersSum(c.Policy, c.Account) != c.Holders {

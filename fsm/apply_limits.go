@@ -13,11 +13,15 @@ func (s *step) setLimits(c iam.SetLimits) *iam.Error {
 		s.dropLimits(name)
 		return nil
 	}
-	if !s.view.HasLimits() {
-		s.put(iam.Change{Policy: iam.Limits{}.Record(iam.AnyLimits)})
-	}
-	s.put(iam.Change{Policy: c.Limits.Record(name)})
+	s.putLimits(&iam.Limited{Name: name, Limits: c.Limits})
 	return nil
+}
+
+func (s *step) putLimits(l *iam.Limited) {
+	if !s.view.Has(iam.FlagLimits) {
+		s.put(iam.Change{Flag: new(iam.FlagLimits)})
+	}
+	s.put(iam.Change{Limited: l})
 }
 
 // limited returns the name of the record with the limits of an account, a user or a bucket.
@@ -38,17 +42,16 @@ func (s *step) limited(of iam.Ref) (string, *iam.Error) {
 	return "", wantKind(of, iam.KindRoot, iam.KindUser, iam.KindBucket)
 }
 
-// dropLimits removes a record of limits, if there is one, and with the last the record that says that
-// there are any.
+// dropLimits removes a record of limits, if there is one, and with the last the flag.
 func (s *step) dropLimits(name string) {
 	if _, limited := s.view.Limits(name); !limited {
 		return
 	}
-	s.put(iam.Change{Delete: new(iam.KeyOfLimits(name))})
-	for other := range s.view.LimitsNames() {
-		if other != name {
+	s.delete(iam.TableLimits, "", name)
+	for other := range s.view.Limited() {
+		if other.Name != name {
 			return
 		}
 	}
-	s.put(iam.Change{Delete: new(iam.KeyOfLimits(iam.AnyLimits))})
+	s.delete(iam.TableFlags, "", string(iam.FlagLimits))
 }

@@ -233,12 +233,20 @@ func (s *step) raiseLevel(c iam.RaiseLevel) *iam.Error {
 	if c.Level > s.view.Level() {
 		if c.Level >= ownerLevel && s.view.Level() < ownerLevel {
 			if s.hasTenants() {
-				s.put(iam.Change{Policy: iam.SharedBuckets()})
+				s.put(iam.Change{Flag: new(iam.FlagSharedBuckets)})
 			}
 			s.rememberAll()
 		}
 		s.put(iam.Change{Level: &iam.Level{Number: c.Level}})
 	}
+	return nil
+}
+
+func (s *step) endSharedBuckets(iam.EndSharedBuckets) *iam.Error {
+	if !s.view.Has(iam.FlagSharedBuckets) {
+		return iam.Errorf(iam.NoSuchEntity, "The accounts of this store share no buckets.")
+	}
+	s.delete(iam.TableFlags, "", string(iam.FlagSharedBuckets))
 	return nil
 }
 

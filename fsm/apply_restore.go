@@ -32,25 +32,21 @@ func (s *step) restore(c iam.Restore) *iam.Error {
 	return s.settle(c)
 }
 
-// putBack collects what makes one record as it was. The store's own records about accounts and limits follow from these.
+// putBack collects what makes one record as it was. The controls of accounts and the flag of limits follow from these.
 func (s *step) putBack(r *iam.Restored) *iam.Error {
-	table, account, name := state.KeyOf(r.Change)
-	is := iam.StandsFor(table, account, name)
+	table, _, name := state.KeyOf(r.Change)
 	switch c := r.Change; {
-	case is == iam.ForAnyLimits, is == iam.ForControls:
-	case is == iam.ForSharedBuckets, is == iam.ForDeparture, !restorable[table]:
-		return iam.Errorf(iam.UnmodifiableEntity, "A record of table %d, %s, cannot be put back.", table, name)
-	case is == iam.ForLimits && c.Delete != nil:
+	case table == iam.TableControls, table == iam.TableFlags && name == string(iam.FlagLimits):
+	case table == iam.TableFlags, !state.HasHistory(table):
+		return iam.Errorf(iam.UnmodifiableEntity, "The %s %s cannot be put back.", table.Noun(), name)
+	case c.Limited != nil:
+		s.putLimits(c.Limited)
+	case table == iam.TableLimits:
 		s.dropLimits(name)
-	case is == iam.ForLimits:
-		if !s.view.HasLimits() {
-			s.put(iam.Change{Policy: iam.Limits{}.Record(iam.AnyLimits)})
-		}
-		s.put(c)
 	case c.Account != nil:
-		s.put(c, iam.Change{Policy: c.Account.Limits()})
+		s.put(c, iam.Change{Controls: c.Account.Controls()})
 	case table == iam.TableAccounts:
-		s.put(c, iam.Change{Policy: iam.FormerAccount(iam.AccountID(name))})
+		s.put(c, iam.Change{Controls: iam.DeletedAccount(iam.AccountID(name))})
 	case c.Policy != nil: // numbers of versions are never used again
 		p := clone(c.Policy)
 		if old, ok := s.view.PolicyNamed(p.Account, p.Name); ok {
@@ -63,12 +59,6 @@ func (s *step) putBack(r *iam.Restored) *iam.Error {
 		s.put(c)
 	}
 	return nil
-}
-
-var restorable = map[iam.Table]bool{
-	iam.TableUsers: true, iam.TableGroups: true, iam.TableRoles: true, iam.TablePolicies: true, iam.TableAccessKeys: true,
-	iam.TableServiceAccounts: true, iam.TableBuckets: true, iam.TableSettings: true, iam.TableProviders: true, iam.TableProfiles: true,
-	iam.TableAccounts: true, iam.TableApprovers: true,
 }
 
 // fits asks the same of a record as the command that makes or deletes one by hand. After has all records in place.
@@ -121,14 +111,13 @@ func (s *step) fits(c *iam.Change, after *step) *iam.Error {
 		return after.checkAccountRecord(c.Account)
 	case c.Approvers != nil:
 		return after.checkAccount(c.Approvers.Account)
+	case c.Delete != nil:
+		return s.mayGo(c.Delete, after)
 	}
-	return s.mayGo(c.Delete, after)
+	return nil
 }
 
 func (s *step) policyFits(p *iam.Policy, after *step) *iam.Error {
-	if iam.StandsFor(iam.TablePolicies, p.Account, p.Name) != iam.ForItself {
-		return nil
-	}
 	old, exists := s.view.PolicyNamed(p.Account, p.Name)
 	switch {
 	case p.Builtin || exists && old.Builtin:
@@ -240,7 +229,7 @@ func (s *step) mayGo(d *iam.Deletion, after *step) *iam.Error {
 			}
 		}
 	case iam.TablePolicies:
-		if p, ok := s.view.PolicyNamed(d.Account, d.Name); ok && iam.StandsFor(d.Table, d.Account, d.Name) == iam.ForItself {
+		if p, ok := s.view.PolicyNamed(d.Account, d.Name); ok {
 			if p.Builtin {
 				return iam.Errorf(iam.UnmodifiableEntity, "Policy %s is built in and cannot be changed or deleted.", p.ARN())
 			}

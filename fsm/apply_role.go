@@ -86,11 +86,11 @@ func (s *step) deleteRole(c iam.DeleteRole) *iam.Error {
 // leave makes the people of identity providers inactive who had a role that is going, until they
 // sign in again. The keys of those beyond the limit of a command are void as well.
 func (s *step) leave(r *iam.Role) {
-	for ref := range s.view.BoundaryOf(r.ARN(), r.Account) {
+	for u := range s.view.PeopleOf(r) {
 		if len(s.changes) >= maxChanges {
 			return
 		}
-		if u, ok := s.view.User(ref.Account, ref.Name); ok && ref.Kind == iam.KindUser && u.Status == iam.Active {
+		if u.Status == iam.Active {
 			u = clone(u)
 			u.Status, u.Left = iam.Inactive, true
 			s.put(iam.Change{User: u})

@@ -47,13 +47,7 @@ func (s *step) depart(u *iam.User) {
 	}
 	for _, id := range []string{u.SCIM.ExternalID, u.SCIM.Subject} {
 		if id != "" {
-			s.put(iam.Change{InstanceProfile: iam.Departure(u.Account, id, s.now)})
+			s.put(iam.Change{DeletedUser: &iam.DeletedUser{Account: u.Account, Digest: iam.DigestOf(id), Deleted: s.now}})
 		}
-	}
-}
-
-func (s *step) dropDepartures(from iam.AccountID) {
-	for key := range s.view.Departures(from) {
-		s.put(iam.Change{Delete: &key})
 	}
 }

@@ -173,7 +173,7 @@ func (s *step) checkSessionPolicies(n *iam.Session) *iam.Error {
 		return iam.Errorf(iam.PackedPolicyTooLarge, "The session has %d managed policies and %d bytes of inline policies; %d and %d are the most.", len(n.PolicyARNs), total, maxSessionPolicies, maxDocuments)
 	}
 	for _, arn := range n.PolicyARNs {
-		if _, err := s.policy(arn); err != nil {
+		if err := s.attachable(arn); err != nil {
 			return err
 		}
 	}

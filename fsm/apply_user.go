@@ -35,7 +35,7 @@ func (s *step) keepPerson(c iam.KeepPerson) *iam.Error {
 			return nil
 		}
 		u = clone(old)
-		u.ID, u.Boundary, u.SignedIn = c.User.ID, c.User.Boundary, c.User.SignedIn
+		u.ID, u.Role, u.Boundary, u.SignedIn = c.User.ID, c.User.Role, c.User.Boundary, c.User.SignedIn
 	case exists && u.DN != "" && old.DN == u.DN:
 		u = clone(old)
 		u.Attached, u.AttachedUntil = c.User.Attached, nil
@@ -82,10 +82,13 @@ func (s *step) checkUser(u *iam.User) *iam.Error {
 
 // checkLimit asks for the permissions boundary of a user, or for the role of somebody of an identity provider.
 func (s *step) checkLimit(u *iam.User) *iam.Error {
-	role, _, _ := u.SignInRole()
-	if role.Name == "" || u.Person == (iam.Person{}) {
+	switch {
+	case u.Role == "":
 		return s.checkBoundary(u.Boundary)
+	case u.Person == iam.Person{}:
+		return noSuchPolicy(u.Role) // as released builds answer, which read it as the boundary
 	}
+	role, _, _ := u.SignInRole()
 	_, err := s.role(role)
 	return err
 }

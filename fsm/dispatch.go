@@ -94,6 +94,7 @@ func init() {
 	on((*step).updateAccount)
 	on((*step).deleteAccount)
 	on((*step).setLimits)
+	on((*step).endSharedBuckets)
 	on((*step).putAccessRequest)
 	on((*step).putApprovers)
 

@@ -7,10 +7,6 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// forgotten are the tables of which no history is kept: sessions that end are not to come back, requests say themselves what became
-// of them, and what the nodes of a store need is theirs alone.
-var forgotten = []iam.Table{iam.TableSessions, iam.TableAccessRequests, iam.TableStore, iam.TableEnrolments, iam.TableAuthorities, iam.TableLevels, iam.TableNodes}
-
 // past returns the records that the command changes, each once. Nothing was changed yet.
 func (s *step) past(c iam.Command) (all []iam.Changed) {
 	if s.routine(c) {
@@ -27,7 +23,7 @@ func (s *step) past(c iam.Command) (all []iam.Changed) {
 	}
 	for _, change := range s.changes {
 		table, account, name := state.KeyOf(change)
-		if slices.Contains(forgotten, table) || iam.StandsFor(table, account, name) == iam.ForDeparture {
+		if !state.HasHistory(table) {
 			continue
 		}
 		if i, again := at[place{table, account, name}]; again {

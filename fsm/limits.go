@@ -193,7 +193,7 @@ func (s *step) checkAttached(lasting []iam.ARN, until []iam.Until[iam.ARN]) *iam
 		return tooMany("PoliciesPerEntity", limit)
 	}
 	for i, arn := range arns {
-		if _, err := s.policy(arn); err != nil {
+		if err := s.attachable(arn); err != nil {
 			return err
 		}
 		for _, other := range arns[:i] {
@@ -209,8 +209,7 @@ func (s *step) checkBoundary(arn iam.ARN) *iam.Error {
 	if arn == "" {
 		return nil
 	}
-	_, err := s.policy(arn)
-	return err
+	return s.attachable(arn)
 }
 
 func checkSealed(secret iam.Sealed) *iam.Error {

@@ -103,7 +103,7 @@ func TestTenantsOfBeforeKeepTheirBuckets(t *testing.T) {
 			do(iam.CreateAccount{Account: iam.Account{ID: tenant, Name: "old"}, RootKey: iam.AccessKey{ID: "ROOTKEY2", Secret: iam.Sealed("s")}})
 		}
 		do(iam.RaiseLevel{Level: 10})
-		if got := r.View().SharesBuckets(); got != (from > 0) {
+		if got := r.View().Has(iam.FlagSharedBuckets); got != (from > 0) {
 			t.Fatalf("from level %d: shares buckets: %v", from, got)
 		}
 		if from == 0 {
@@ -114,8 +114,8 @@ func TestTenantsOfBeforeKeepTheirBuckets(t *testing.T) {
 		if b, ok := r.View().Bucket("theirs"); !ok || b.Account != iam.FirstAccount {
 			t.Errorf("the bucket of a deleted account is open to the others: %+v", b)
 		}
-		do(iam.DeletePolicy{Policy: iam.SharedBuckets().ARN()})
-		if r.View().SharesBuckets() {
+		do(iam.EndSharedBuckets{})
+		if r.View().Has(iam.FlagSharedBuckets) {
 			t.Error("the operator cannot end it")
 		}
 	}

@@ -6,31 +6,28 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
-// standsForItself fails for a record that is in the form of another, unless it is one of the table in iam/standin.go.
-// Every change of every transcript is held to it.
+// standsForItself fails for a record that is in the form of another. Every change of every transcript is held to it.
 func standsForItself(t *testing.T, c iam.Change) {
 	t.Helper()
-	table, account, name := state.KeyOf(c)
-	if iam.StandsFor(table, account, name) != iam.ForItself {
-		return
-	}
+	_, account, _ := state.KeyOf(c)
 	var names []string
 	var policies []iam.ARN
 	switch {
 	case c.User != nil:
 		names, policies = c.User.MemberOf(), iam.NamesUntil(c.User.Attached, c.User.AttachedUntil)
-		if c.User.Person == (iam.Person{}) {
-			policies = append(slices.Clip(policies), c.User.Boundary)
-		}
+		policies = append(slices.Clip(policies), c.User.Boundary)
 	case c.Group != nil:
 		policies = iam.NamesUntil(c.Group.Attached, c.Group.AttachedUntil)
 	case c.Role != nil:
 		policies = append(slices.Clip(iam.NamesUntil(c.Role.Attached, c.Role.AttachedUntil)), c.Role.Boundary)
 	}
 	switch {
+	case released.Read(&c) != &c:
+		t.Errorf("%s is in the released form of another record", describe(c))
 	case account != "" && account != iam.ManagedAccount && !account.Valid():
 		t.Errorf("%s is of the account %q, which nobody has: give it a table of its own", describe(c), account)
 	case c.Policy != nil && c.Policy.DefaultDocument() == "":

@@ -34,7 +34,7 @@ func (s *step) delete(table iam.Table, account iam.AccountID, name string) {
 	s.put(iam.Change{Delete: &iam.Deletion{Table: table, Account: account, Name: name}})
 }
 
-// user, group, role, policy and the others below return a record or the refusal
+// user, group, role and the others below return a record or the refusal
 // NoSuchEntity (409 and 404 codes: IAM API reference, "Common errors" of each
 // operation). A reference of the wrong kind is a malformed command.
 
@@ -68,21 +68,28 @@ func (s *step) role(ref iam.Ref) (*iam.Role, *iam.Error) {
 	return nil, noSuch(iam.KindRole, ref.Name)
 }
 
-func (s *step) policy(arn iam.ARN) (*iam.Policy, *iam.Error) {
-	if p, ok := s.view.Policy(arn); ok {
-		return p, nil
+func (s *step) attachable(arn iam.ARN) *iam.Error {
+	if s.view.Attachable(arn) {
+		return nil
 	}
-	return nil, iam.Errorf(iam.NoSuchEntity, "Policy %s does not exist or is not attachable.", arn)
+	return noSuchPolicy(arn)
+}
+
+func noSuchPolicy(arn iam.ARN) *iam.Error {
+	return iam.Errorf(iam.NoSuchEntity, "Policy %s does not exist or is not attachable.", arn)
 }
 
 // ownPolicy is a policy that may be changed: built-in ones may not, as AWS's own
 // managed policies may not.
 func (s *step) ownPolicy(arn iam.ARN) (*iam.Policy, *iam.Error) {
-	p, err := s.policy(arn)
-	if err == nil && p.Builtin {
+	p, ok := s.view.Policy(arn)
+	if !ok {
+		return nil, noSuchPolicy(arn)
+	}
+	if p.Builtin {
 		return nil, iam.Errorf(iam.UnmodifiableEntity, "Policy %s is built in and cannot be changed or deleted. Create a policy of your own instead.", arn)
 	}
-	return p, err
+	return p, nil
 }
 
 // accessKey finds a long-term key of a user or of the root. The keys of service

@@ -150,20 +150,11 @@ func (s *session) answer(a Applied) []string {
 	return lines
 }
 
-var tableNames = map[iam.Table]string{
-	iam.TableUsers: "user", iam.TableGroups: "group", iam.TableRoles: "role", iam.TablePolicies: "policy",
-	iam.TableAccessKeys: "access key", iam.TableServiceAccounts: "service account", iam.TableSessions: "session",
-	iam.TableBuckets: "bucket", iam.TableSettings: "settings", iam.TableStore: "store", iam.TableProviders: "provider",
-	iam.TableEnrolments: "enrolment", iam.TableAuthorities: "authority", iam.TableLevels: "level", iam.TableNodes: "node",
-	iam.TableProfiles: "instance profile", iam.TableAccounts: "account",
-	iam.TableAccessRequests: "access request", iam.TableApprovers: "approvers",
-}
-
 // describe prints a change: "+ user {…}" with the fields that are not zero, or
 // "- user alice".
 func describe(c iam.Change) string {
 	if d := c.Delete; d != nil {
-		return "- " + tableNames[d.Table] + " " + d.Name
+		return "- " + d.Table.Noun() + " " + d.Name
 	}
 	v := reflect.ValueOf(c)
 	for i := range v.NumField() {
@@ -440,7 +431,7 @@ func TestEveryCommandIsInATranscript(t *testing.T) {
 		all, files = all+"\n"+string(b), files+1
 	}
 	for _, c := range commands() {
-		if !strings.Contains(all, "\n"+c.Name()+" ") {
+		if !strings.Contains(all, "\n"+c.Name()+" ") && !strings.Contains(all, "\n"+c.Name()+"\n") {
 			t.Errorf("%s is in none of %d transcripts", c.Name(), files)
 		}
 	}

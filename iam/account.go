@@ -33,6 +33,16 @@ type Quotas struct {
 type Controls struct {
 	Account        AccountID
 	Disabled       bool // every credential of the account is refused
-	Deleted        bool
+	Deleted        bool // and so disabled, without service control policies
 	ServiceControl []string
+}
+
+// Controls returns what sidecars are told of the account.
+func (a *Account) Controls() *Controls {
+	return &Controls{Account: a.ID, Disabled: a.Status == Inactive, ServiceControl: a.ServiceControl}
+}
+
+// DeletedAccount returns the controls of an account that was deleted.
+func DeletedAccount(id AccountID) *Controls {
+	return &Controls{Account: id, Disabled: true, Deleted: true}
 }

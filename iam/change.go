@@ -26,6 +26,10 @@ type Change struct {
 	AccessRequest   *AccessRequest
 	Approvers       *Approvers
 	Node            *Node
+	Controls        *Controls
+	Limited         *Limited
+	Flag            *Flag
+	DeletedUser     *DeletedUser
 	Delete          *Deletion
 }
 
@@ -70,6 +74,14 @@ func (c *Change) Table() Table {
 		return TableApprovers
 	case c.Node != nil:
 		return TableNodes
+	case c.Controls != nil:
+		return TableControls
+	case c.Limited != nil:
+		return TableLimits
+	case c.Flag != nil:
+		return TableFlags
+	case c.DeletedUser != nil:
+		return TableDeletedUsers
 	case c.Delete != nil:
 		return c.Delete.Table
 	}
@@ -96,14 +108,34 @@ const (
 	TableAuthorities     Table = 13
 	TableLevels          Table = 14 // of one record, whose name is empty
 	TableProfiles        Table = 15 // sidecars are not told
-	TableAccounts        Table = 16 // sidecars are told of their limits alone
+	TableAccounts        Table = 16 // sidecars are told of their controls alone
 	TableAccessRequests  Table = 17 // sidecars are not told
 	TableApprovers       Table = 18 // sidecars are not told
 	TableNodes           Table = 19 // sidecars are not told
+	TableControls        Table = 20
+	TableLimits          Table = 21
+	TableFlags           Table = 22
+	TableDeletedUsers    Table = 23 // sidecars are not told
 )
 
 // LastTable is the table with the greatest number.
-const LastTable = TableNodes
+const LastTable = TableDeletedUsers
+
+var tableNames = [LastTable + 1]string{
+	TableUsers: "user", TableGroups: "group", TableRoles: "role", TablePolicies: "policy", TableAccessKeys: "access key",
+	TableServiceAccounts: "service account", TableSessions: "session", TableBuckets: "bucket", TableSettings: "settings",
+	TableStore: "store", TableProviders: "provider", TableEnrolments: "enrolment", TableAuthorities: "authority", TableLevels: "level",
+	TableProfiles: "instance profile", TableAccounts: "account", TableAccessRequests: "access request", TableApprovers: "approvers",
+	TableNodes: "node", TableControls: "controls", TableLimits: "limits", TableFlags: "flag", TableDeletedUsers: "deleted user",
+}
+
+// Noun returns what messages call a record of the table.
+func (t Table) Noun() string {
+	if t == 0 || t > LastTable {
+		return "unknown"
+	}
+	return tableNames[t]
+}
 
 // TableMembers is no table, since users say which groups they are in. It lets a command depend on who the members of a
 // group are: see [Seen].
@@ -111,7 +143,7 @@ const TableMembers Table = 255
 
 // Deletion names a record that is gone. Account is empty for tables whose names
 // are global (access keys, service accounts, sessions, buckets, enrolments,
-// authorities, the level, accounts).
+// authorities, the level, accounts and their controls, limits, flags).
 type Deletion struct {
 	Table   Table
 	Account AccountID

@@ -463,6 +463,9 @@ type SetLimits struct {
 	Limits Limits
 }
 
+// EndSharedBuckets removes [FlagSharedBuckets].
+type EndSharedBuckets struct{}
+
 // PutGossip changes the keys of the nodes' gossip by one step, if they still are what
 // the proposer saw.
 type PutGossip struct{ Was, Now Gossip }
@@ -547,6 +550,7 @@ func (DetachFromAll) command()           {}
 func (SetLimits) command()               {}
 func (PutAccessRequest) command()        {}
 func (PutApprovers) command()            {}
+func (EndSharedBuckets) command()        {}
 func (PutNode) command()                 {}
 func (Provision) command()               {}
 func (Restore) command()                 {}

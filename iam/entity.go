@@ -108,7 +108,7 @@ type User struct {
 	Groups   []string       // sorted
 	Attached []ARN          // managed policies, in order of attachment
 	Inline   []InlinePolicy // sorted by name
-	Boundary ARN            // managed policy that cuts what the user may do; empty: none. See also [User.SignInRole]
+	Boundary ARN            // managed policy that cuts what the user may do; empty: none
 	Origin   string         // the import or the set of files that made it; empty: a call of its own
 	DN       string         // entry of the LDAP directory that the user stands for; empty: none. Sidecars are not told
 	Left     bool           // inactive because the person that the user stands for is let in no more. Sidecars are not told
@@ -119,6 +119,20 @@ type User struct {
 	AttachedUntil []Until[ARN]    // managed policies that are attached until an instant, and that are not in Attached
 
 	SCIM *SCIM // what an identity provider has pushed of the user; nil: it was not pushed. Sidecars are not told
+
+	// Role is the role as which somebody of an identity provider signs in; empty for all other users. The keys of such a
+	// user may do what the role may. It has no policies, groups or permissions boundary of its own.
+	Role ARN
+}
+
+// SignInRole returns the role whose session the user is, with the role's ID and the name of the session: the ID of the user
+// has both, as aws:userid does. It is zero for a user without a Role.
+func (u *User) SignInRole() (role Ref, id UniqueID, session string) {
+	if u.Role == "" {
+		return Ref{}, "", ""
+	}
+	of, session, _ := strings.Cut(string(u.ID), ":")
+	return Ref{u.Role.Account(), KindRole, string(u.Role[strings.LastIndexByte(string(u.Role), '/')+1:])}, UniqueID(of), session
 }
 
 // Person is somebody whom an identity provider knows. People may change their names, and others may

@@ -46,7 +46,7 @@ type Forgotten struct {
 	Digest  string // see [DigestOf], so that the wish does not keep what it is about; empty: everything of the account
 }
 
-// DigestOf stands for a text in [Forgotten].
+// DigestOf stands for a text that the store must recognise and is not to keep.
 func DigestOf(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:])

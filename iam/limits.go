@@ -1,6 +1,9 @@
 package iam
 
-import "strings"
+import (
+	"strconv"
+	"strings"
+)
 
 // KindBucket is a bucket in a [Ref], which has no account: names of buckets are global.
 const KindBucket Kind = 9
@@ -17,14 +20,43 @@ type Limits struct {
 	Buckets uint64 // of an account
 }
 
+// String lists the limits that are set.
+func (l Limits) String() string {
+	var all []string
+	for _, f := range l.fields() {
+		if *f.value > 0 {
+			all = append(all, f.name+" "+strconv.FormatUint(*f.value, 10))
+		}
+	}
+	return strings.Join(all, ", ")
+}
+
+type limitField struct {
+	name  string // part of the stored formats
+	value *uint64
+}
+
+func (l *Limits) fields() []limitField {
+	return []limitField{{"requests-per-second", &l.Requests}, {"upload-per-second", &l.Upload}, {"download-per-second", &l.Download},
+		{"storage", &l.Storage}, {"objects", &l.Objects}, {"buckets", &l.Buckets}}
+}
+
 // Quota reports whether the limits are also about what is stored.
 func (l Limits) Quota() bool { return l.Storage > 0 || l.Objects > 0 || l.Buckets > 0 }
 
+// Limited is the record with the limits of an account, a user or a bucket.
+type Limited struct {
+	Name   string // see [LimitsOfAccount], [User.LimitsName] and [LimitsOfBucket]; compared ignoring case
+	Limits Limits
+}
+
+const limitsPrefix = "limits-"
+
 // LimitsOfAccount is the name of the record with the limits of an account.
-func LimitsOfAccount(id AccountID) string { return AnyLimits + "account-" + string(id) }
+func LimitsOfAccount(id AccountID) string { return limitsPrefix + "account-" + string(id) }
 
 // LimitsOfUser is that of a user, who keeps the limits under another name.
-func LimitsOfUser(id UniqueID) string { return AnyLimits + "user-" + string(id) }
+func LimitsOfUser(id UniqueID) string { return limitsPrefix + "user-" + string(id) }
 
 // LimitsName is that of any user. The ID of somebody of an identity provider has the name of the last
 // session, which people choose themselves, so that the limits stay with the name of the user.
@@ -42,7 +74,7 @@ const LimitsTag = "aws:Limits"
 // LimitsOfBucket is that of a bucket. Names of records ignore case, and those of old buckets do not.
 func LimitsOfBucket(name string) string {
 	var b strings.Builder
-	b.WriteString(AnyLimits + "bucket-")
+	b.WriteString(limitsPrefix + "bucket-")
 	for _, c := range []byte(name) {
 		if 'A' <= c && c <= 'Z' {
 			b.WriteByte('+')

@@ -24,3 +24,11 @@ func (s *SCIM) Equal(other *SCIM) bool {
 	return s.Name == other.Name && s.ExternalID == other.ExternalID && s.Attributes == other.Attributes &&
 		s.Subject == other.Subject && s.Disabled == other.Disabled && bytes.Equal(s.Token, other.Token)
 }
+
+// DeletedUser is what the store keeps of a pushed user who was deleted, for each id by which tokens of the identity provider
+// may name the user: those that it issued before can be valid for long.
+type DeletedUser struct {
+	Account AccountID
+	Digest  string // of the id, see [DigestOf]
+	Deleted Time
+}

@@ -126,7 +126,7 @@ func TestKeysOfPeopleOfIdentityProvidersFollowTheirRole(t *testing.T) {
 	role := func(id iam.UniqueID, statements ...string) iam.Change {
 		return iam.Change{Role: &iam.Role{Account: iam.FirstAccount, Name: "staff", Path: "/", ID: id, Inline: []iam.InlinePolicy{{Name: "p", Document: document(statements...)}}}}
 	}
-	person := iam.User{Account: iam.FirstAccount, Name: "ann-1", Path: "/oidc/", ID: "AROASTAFF:ann", Status: iam.Active, Boundary: "arn:aws:iam::000000000000:role/staff", Person: iam.Person{Provider: "idp", Subject: "1"}}
+	person := iam.User{Account: iam.FirstAccount, Name: "ann-1", Path: "/oidc/", ID: "AROASTAFF:ann", Status: iam.Active, Role: "arn:aws:iam::000000000000:role/staff", Person: iam.Person{Provider: "idp", Subject: "1"}}
 	program := iam.ServiceAccount{Account: iam.FirstAccount, Parent: person.Name, Key: "AKIAPROGRAM", Status: iam.Active}
 	home := `{"Effect":"Allow","Action":"s3:PutObject","Resource":"arn:aws:s3:::home/${aws:userid}/*"}`
 	w.store.Write(role("AROASTAFF", readAll, home), iam.Change{User: &person}, iam.Change{ServiceAccount: &program})

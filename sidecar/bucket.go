@@ -133,7 +133,7 @@ func (i *inquiry) statedResource(action, resource string) bucket {
 func (i *inquiry) sharesBuckets() bool {
 	const accountLevel, ownerLevel = 7, 10
 	level := i.view.Level()
-	return i.view.SharesBuckets() || level >= accountLevel && level < ownerLevel
+	return i.view.Has(iam.FlagSharedBuckets) || level >= accountLevel && level < ownerLevel
 }
 
 // statedBucket finds a bucket among those that the S3 server describes. An owner that it does not

@@ -37,7 +37,7 @@ func newFrozenIn(accounts, n int) *frozen {
 	})
 	for i := 1; i < accounts; i++ {
 		a := iam.Account{ID: accountNumber(i), Name: fmt.Sprint("tenant ", i)}
-		b.Add([]iam.Change{{Policy: a.Limits()}, {AccessKey: &iam.AccessKey{
+		b.Add([]iam.Change{{Controls: a.Controls()}, {AccessKey: &iam.AccessKey{
 			ID: frozenKey(n + i), Owner: iam.Ref{Account: a.ID, Kind: iam.KindRoot}, Status: iam.Active, Created: 1}}})
 	}
 	for i := range n {

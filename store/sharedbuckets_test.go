@@ -9,7 +9,7 @@ import (
 )
 
 func TestSharedBucketsAreTroubleUntilTheOperatorEndsIt(t *testing.T) {
-	shared := state.Empty().Apply(1, []iam.Change{{Policy: iam.SharedBuckets()}})
+	shared := state.Empty().Apply(1, []iam.Change{{Flag: new(iam.FlagSharedBuckets)}})
 	if got := sharedBuckets(shared); !strings.Contains(got, "doorward bucket assign --rest") {
 		t.Errorf("the remedy is missing: %q", got)
 	}

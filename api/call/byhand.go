@@ -1,8 +1,6 @@
 package call
 
 import (
-	"strings"
-
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
@@ -41,7 +39,7 @@ func (c *Authorization) needByHand(e *effect.Effect, after *state.View) error {
 		}
 	case 0:
 		switch {
-		case strings.HasPrefix(e.Name, iam.AnyLimits):
+		case e.Name == iam.TableLimits.Noun():
 			permission = "doorward:SetLimits"
 		case e.Name != "settings":
 			permission = "doorward:UpdateAccount"

@@ -40,6 +40,7 @@ var causes = map[cause]needs{
 	{effect.Inline, 0}:           {give: "iam:Put*Policy", take: "iam:Delete*Policy", change: "iam:Put*Policy"},
 	{effect.Member, 0}:           {give: "iam:AddUserToGroup", take: "iam:RemoveUserFromGroup"},
 	{effect.Boundary, 0}:         {give: "iam:Put*PermissionsBoundary", take: "iam:Delete*PermissionsBoundary", change: "iam:Put*PermissionsBoundary"},
+	{effect.Role, 0}:             {give: "iam:CreateUser", take: "iam:DeleteUser"},
 	{effect.Trust, iam.KindRole}: {change: "iam:UpdateAssumeRolePolicy"},
 	{effect.Trust, iam.KindBucket}: {
 		give:   "=s3:PutBucketPolicy s3:PutBucketPublicAccessBlock doorward:AssignBucket doorward:UpdateSettings doorward:DeleteAccount",
@@ -82,7 +83,7 @@ var causes = map[cause]needs{
 
 // births are what a call may make something new with, that is allowed to make it.
 var births = map[string][]effect.What{
-	"iam:CreateUser":           {effect.Works, effect.Details, effect.Boundary, effect.Origin},
+	"iam:CreateUser":           {effect.Works, effect.Details, effect.Boundary, effect.Role, effect.Origin},
 	"iam:CreateGroup":          {effect.Origin},
 	"iam:CreateRole":           {effect.Details, effect.Boundary, effect.Trust, effect.Origin},
 	"iam:CreatePolicy":         {effect.Document, effect.Version, effect.Origin},

@@ -40,7 +40,7 @@ func (c *Call) judge(cmd iam.Command, tried *fsm.Rehearsal) (verdict, error) {
 		v.parts = partsOf(c.View, tried.Changes()) // others may have had it for longer by then
 	}
 	if home := c.Caller.Principal.Account; slices.ContainsFunc(effects, func(e effect.Effect) bool { return e.What == effect.Session && e.Longer() && e.Who.Account != home }) {
-		v.parts = append(v.parts, Parts(c.View, []authz.Record{authz.Record(iam.KeyOfControls(home))})...) // which may be disabled
+		v.parts = append(v.parts, Parts(c.View, []authz.Record{{Table: iam.TableControls, Name: string(home)}})...) // which may be disabled
 	}
 	if !v.takes || !slices.ContainsFunc(effects, func(e effect.Effect) bool { return e.Who.Kind != iam.KindBucket }) {
 		return v, nil

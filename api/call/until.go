@@ -168,7 +168,7 @@ func (o *outlasting) keeps(e *effect.Effect) bool {
 			})
 		}
 		return o.after.has(e.Who) && !o.before.has(e.Who)
-	case effect.Boundary, effect.Tag, effect.Place, effect.Details:
+	case effect.Boundary, effect.Role, effect.Tag, effect.Place, effect.Details:
 		return (e.What != effect.Details || e.Who.Kind == iam.KindUser) && !e.Gone && o.after.has(e.Who)
 	case effect.Inline:
 		return e.Is > o.end && o.outlasts(e.New) && o.after.has(e.Who)

@@ -19,6 +19,7 @@ const (
 	Inline                         // a policy of its own, by its name
 	Member                         // a group, by its name
 	Boundary                       // the permissions boundary that cuts it
+	Role                           // as which somebody of an identity provider signs in
 	Trust                          // who may assume a role, or use a bucket
 	Document                       // the default version of a managed policy
 	Version                        // another version of it, by its number
@@ -196,16 +197,15 @@ func (d *differ) record(r *Record) {
 		d.request(was.AccessRequest, is.AccessRequest)
 	case iam.TableApprovers:
 		d.approvers(was.Approvers, is.Approvers)
+	case iam.TableDeletedUsers: // which follow from the deletion
 	default:
 		d.about = Effect{}
-		d.changed(Kept, tableNames[r.Table], true)
+		d.changed(Kept, r.Table.Noun(), !IsLimitsFlag(was) && !IsLimitsFlag(is))
 	}
 }
 
-// tableNames are those of the tables of which [Kept] tells no more.
-var tableNames = map[iam.Table]string{
-	iam.TableSettings: "settings", iam.TableStore: "store", iam.TableEnrolments: "enrolment", iam.TableAuthorities: "authority", iam.TableLevels: "level", iam.TableNodes: "node",
-}
+// IsLimitsFlag reports whether a change writes [iam.FlagLimits], which comes and goes with the limits themselves.
+func IsLimitsFlag(c *iam.Change) bool { return c.Flag != nil && *c.Flag == iam.FlagLimits }
 
 // either returns two records, with an empty one in the place of one that is not there, and the one that is there last.
 func either[R any](was, is *R) (before, after, last *R) {

@@ -19,6 +19,7 @@ func (d *differ) user(was, is *iam.User) {
 	d.attached(old.Attached, new.Attached, old.AttachedUntil, new.AttachedUntil)
 	d.inline(old.Inline, new.Inline)
 	d.member(old, new)
+	d.text(Role, string(old.Role), string(new.Role))
 	d.text(Boundary, string(old.Boundary), string(new.Boundary))
 	d.tags(old.Tags, new.Tags)
 	d.text(Origin, old.Origin, new.Origin)
@@ -56,11 +57,6 @@ func (d *differ) role(was, is *iam.Role) {
 
 func (d *differ) policy(was, is *iam.Policy) {
 	old, new, last := either(was, is)
-	if iam.StandsFor(iam.TablePolicies, last.Account, last.Name) != iam.ForItself {
-		d.about = Effect{}
-		d.changed(Kept, last.Name, true)
-		return
-	}
 	d.begin(last.Ref(), last.ID, was != nil, is != nil)
 	d.text(Document, old.DefaultDocument(), new.DefaultDocument())
 	d.versions(old, new)

@@ -28,9 +28,6 @@ func (d *differ) provider(was, is *iam.Provider) {
 
 func (d *differ) profile(was, is *iam.InstanceProfile) {
 	_, _, last := either(was, is)
-	if iam.StandsFor(iam.TableProfiles, last.Account, last.Name) == iam.ForDeparture {
-		return
-	}
 	d.begin(last.Ref(), last.ID, was != nil, is != nil)
 	d.changed(Details, "", was != nil && is != nil)
 }

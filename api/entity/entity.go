@@ -27,15 +27,7 @@ type Holder struct {
 func (h Holder) ID() iam.UniqueID { return h.id }
 
 func OfUser(u *iam.User) Holder {
-	return Holder{u.Ref(), u.ARN(), u.Path, u.ID, iam.NamesUntil(u.Attached, u.AttachedUntil), u.AttachedUntil, u.Inline, u.Tags, boundaryOf(u)}
-}
-
-// boundaryOf is the permissions boundary of a user: a role is none.
-func boundaryOf(u *iam.User) iam.ARN {
-	if role, _, _ := u.SignInRole(); role.Name != "" {
-		return ""
-	}
-	return u.Boundary
+	return Holder{u.Ref(), u.ARN(), u.Path, u.ID, iam.NamesUntil(u.Attached, u.AttachedUntil), u.AttachedUntil, u.Inline, u.Tags, u.Boundary}
 }
 
 func OfGroup(g *iam.Group) Holder {

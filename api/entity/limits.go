@@ -21,7 +21,7 @@ func LimitsOf(v *state.View, record string) *portable.Limits {
 
 // LimitsRecord is where limits are stored.
 func LimitsRecord(name string) authz.Record {
-	return authz.Record(iam.KeyOfLimits(name))
+	return authz.Record{Table: iam.TableLimits, Name: name}
 }
 
 // LimitUser replaces the limits of a user.

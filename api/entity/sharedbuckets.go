@@ -9,8 +9,8 @@ import (
 // EndSharedBuckets gives the operator all buckets that nobody owns, in a store whose tenants share them since before
 // buckets had owners everywhere.
 func EndSharedBuckets(c *call.Call) (*v1.Done, error) {
-	if !c.View.SharesBuckets() {
+	if !c.View.Has(iam.FlagSharedBuckets) {
 		return nil, nil
 	}
-	return nil, c.Propose(iam.DeletePolicy{Policy: iam.SharedBuckets().ARN()})
+	return nil, c.Propose(iam.EndSharedBuckets{})
 }

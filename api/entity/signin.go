@@ -33,12 +33,12 @@ const PersonLevel = 9
 // standIn is the user for the person of a session, as that sign-in makes it. Its ID is empty if there is none yet.
 func standIn(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 	key := sha256.Sum256([]byte(s.Person.Provider + "\n" + s.Person.Subject + "\n" + string(role.ARN())))
-	u := iam.User{Account: role.Account, Name: fmt.Sprintf("%.55s-%.4x", s.Name, key), Path: signInPath, Boundary: role.ARN(), Person: s.Person, SignedIn: s.Issued, Status: iam.Active}
+	u := iam.User{Account: role.Account, Name: fmt.Sprintf("%.55s-%.4x", s.Name, key), Path: signInPath, Role: role.ARN(), Person: s.Person, SignedIn: s.Issued, Status: iam.Active}
 	known, ok := v.User(u.Account, u.Name)
 	if !ok || known.Person != s.Person { // the person may have had another name
 		known = nil
-		for ref := range v.BoundaryOf(role.ARN(), role.Account) {
-			if other, ok := v.User(ref.Account, ref.Name); ok && ref.Kind == iam.KindUser && other.Person == s.Person {
+		for other := range v.PeopleOf(role) {
+			if other.Person == s.Person {
 				known = other
 			}
 		}
@@ -96,10 +96,10 @@ func ReviewSignIns(ctx context.Context, n *call.Node) error {
 	slices.Sort(accounts)
 	for _, account := range slices.Compact(accounts) {
 		for role := range v.Roles(account, "") {
-			for ref := range v.BoundaryOf(role.ARN(), account) {
+			for was := range v.PeopleOf(role) {
 				v := n.Store.View() // what the review has changed so far was not changed by others
-				u, ok := v.User(ref.Account, ref.Name)
-				if !ok || ref.Kind != iam.KindUser || u.Boundary != role.ARN() {
+				u, ok := v.User(was.Account, was.Name)
+				if !ok || u.Role != role.ARN() {
 					continue
 				}
 				change := reviewed(n, v, role, u)
@@ -158,7 +158,7 @@ func describeSignIn(v *state.View, u *iam.User) *v1.UserSignIn {
 		return nil
 	}
 	return &v1.UserSignIn{
-		Provider: "https://" + u.Person.Provider, Subject: u.Person.Subject, Role: u.Boundary, Last: u.SignedIn.ISO(), Ends: signInEnds(v, u).ISO(),
+		Provider: "https://" + u.Person.Provider, Subject: u.Person.Subject, Role: u.Role, Last: u.SignedIn.ISO(), Ends: signInEnds(v, u).ISO(),
 	}
 }
 

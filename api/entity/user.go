@@ -20,7 +20,7 @@ type UserXML struct {
 
 func DescribeUser(u *iam.User) UserXML {
 	x := describeUserBriefly(u)
-	x.PermissionsBoundary, x.Tags = describeBoundary(boundaryOf(u)), form.DescribeTags(u.Tags)
+	x.PermissionsBoundary, x.Tags = describeBoundary(u.Boundary), form.DescribeTags(u.Tags)
 	return x
 }
 

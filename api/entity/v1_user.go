@@ -42,7 +42,7 @@ func userAnswer(c *call.Call, u *iam.User) *v1.WholeUser {
 			Name: u.Name, ARN: u.ARN(), ID: string(u.ID), Path: u.Path, Created: u.Created.ISO(), Status: u.Status.String(),
 			POSIX: (*v1.POSIX)(u.POSIX), SignIn: describeSignIn(c.View, u), Limits: LimitsOf(c.View, u.LimitsName()),
 		},
-		Kind: kindOfUser(u), Groups: u.MemberOf(), Boundary: boundaryOf(u),
+		Kind: kindOfUser(u), Groups: u.MemberOf(), Boundary: u.Boundary,
 	}
 	if key := password(c, u.Ref()); key != nil {
 		x.SecretKey, x.AccessKey = true, string(key.ID)

@@ -83,7 +83,7 @@ func (b *backup) refer(record iam.Change) {
 
 func (b *backup) limits(name string) bool {
 	if l, ok := b.view.Limits(name); ok {
-		b.add(iam.Change{Policy: l.Record(name)}, "")
+		b.add(iam.Change{Limited: &iam.Limited{Name: name, Limits: l}}, "")
 	}
 	return true
 }

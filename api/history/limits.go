@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
@@ -13,15 +14,15 @@ import (
 // limited reports whether a record has limits, and whose they are. The store keeps limits as records of its own, those of a user
 // under its unique id. A user who is neither among the other records nor in the caller's account has that id as name, and no account.
 func (s *sight) limited(r *iam.Changed, others []iam.Changed) (who iam.Ref, is bool) {
-	table, account, name := state.KeyOf(r.Is)
-	if iam.StandsFor(table, account, name) == iam.ForItself {
+	table, _, name := state.KeyOf(r.Is)
+	if table != iam.TableLimits {
 		return who, false
 	}
 	if id, is := strings.CutPrefix(name, iam.LimitsOfAccount("")); is {
 		return iam.Ref{Account: iam.AccountID(id), Kind: iam.KindRoot}, true
 	}
-	if p := cmp.Or(r.Was.Policy, r.Is.Policy); p != nil && strings.HasPrefix(name, iam.LimitsOfBucket("")) {
-		b := entity.BucketNamed(s.Call, strings.ReplaceAll(p.Name[len(iam.LimitsOfBucket("")):], "+", ""))
+	if l := cmp.Or(r.Was.Limited, r.Is.Limited); l != nil && strings.HasPrefix(name, iam.LimitsOfBucket("")) {
+		b := entity.BucketNamed(s.Call, strings.ReplaceAll(l.Name[len(iam.LimitsOfBucket("")):], "+", ""))
 		return iam.Ref{Account: b.Account, Kind: iam.KindBucket, Name: b.Name}, true
 	}
 	id, is := strings.CutPrefix(name, iam.LimitsOfUser(""))
@@ -40,6 +41,10 @@ func (s *sight) limited(r *iam.Changed, others []iam.Changed) (who iam.Ref, is b
 		}
 	}
 	return cmp.Or(s.users[name], iam.Ref{Kind: iam.KindUser, Name: strings.ToUpper(id)}), true
+}
+
+func limitsFlag(r *iam.Changed) bool {
+	return effect.IsLimitsFlag(&r.Was) || effect.IsLimitsFlag(&r.Is)
 }
 
 // ownLimits reports whether a record has the limits of the caller's account or of something in it. What another tenant did to a

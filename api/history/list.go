@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"encoding/json"
 	"fmt"
-	"maps"
 	"slices"
 	"strconv"
 	"strings"
@@ -91,9 +90,8 @@ func (s *sight) of(e *iam.HistoryEntry) (seen []iam.Changed) {
 }
 
 func limitsUser(r *iam.Changed) bool {
-	table, account, name := state.KeyOf(r.Is)
-	is := iam.StandsFor(table, account, name)
-	return is == iam.ForAnyLimits || is == iam.ForLimits && strings.HasPrefix(name, iam.LimitsOfUser(""))
+	table, _, name := state.KeyOf(r.Is)
+	return table == iam.TableLimits && strings.HasPrefix(name, iam.LimitsOfUser(""))
 }
 
 func (s *sight) serviceAccount(r *iam.Changed) bool {
@@ -171,7 +169,7 @@ func subject(c *call.Call) (string, error) {
 	kind, name, _ := strings.Cut(about, "/")
 	switch {
 	case about == "" || about == "settings":
-	case name == "" || !slices.Contains(slices.Collect(maps.Values(tableKinds)), kind):
+	case name == "" || !hasHistory(kind):
 		return "", iam.Errorf(iam.ValidationError, "%q names nothing that has a history. Say user/NAME, group/NAME, role/NAME, policy/NAME, bucket/NAME, account/NAME or settings.", about)
 	case kind == "account":
 		if a, err := c.AccountNamed(name); err == nil {
@@ -288,11 +286,14 @@ func memberOf(c *iam.Change, group string) bool {
 	return c.User != nil && slices.ContainsFunc(c.User.MemberOf(), func(g string) bool { return iam.Fold(g) == iam.Fold(group) })
 }
 
-// tableKinds are the kinds of records in names such as user/alice.
-var tableKinds = map[iam.Table]string{
-	iam.TableUsers: "user", iam.TableGroups: "group", iam.TableRoles: "role", iam.TablePolicies: "policy", iam.TableAccessKeys: "access key",
-	iam.TableServiceAccounts: "service account", iam.TableBuckets: "bucket", iam.TableProviders: "provider", iam.TableProfiles: "instance profile",
-	iam.TableAccounts: "account", iam.TableApprovers: "approvers",
+// hasHistory reports whether records of a kind, such as user, have one.
+func hasHistory(kind string) bool {
+	for t := iam.TableUsers; t <= iam.LastTable; t++ {
+		if t.Noun() == kind {
+			return state.HasHistory(t)
+		}
+	}
+	return false
 }
 
 // placeName names the record that was changed, as it is or was spelled.
@@ -314,5 +315,5 @@ func placeName(r *iam.Changed) string {
 			name = c.InstanceProfile.Name
 		}
 	}
-	return tableKinds[table] + "/" + name
+	return table.Noun() + "/" + name
 }

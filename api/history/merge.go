@@ -13,23 +13,31 @@ var volatile = []string{"LastUsed", "LastAPI", "SignedIn", "Updated", "Next"}
 // merge takes a change of a record back and keeps what has changed since: was and is are the record before the change and behind it,
 // now the record as it is. It returns the record as it is to be, and the fields that have changed since in another way.
 func merge(was, is, now iam.Change) (to iam.Change, conflicts []string) {
-	a, b, n := recordIn(&was), recordIn(&is), recordIn(&now)
+	n := recordIn(&now)
 	merged := reflect.New(n.Type())
 	merged.Elem().Set(n)
+	conflicts = mergeFields(recordIn(&was), recordIn(&is), merged.Elem())
+	return change(merged), conflicts
+}
+
+// mergeFields is merge for the fields of a struct, which it sets in n.
+func mergeFields(a, b, n reflect.Value) (conflicts []string) {
 	for i := range n.NumField() {
 		name := n.Type().Field(i).Name
 		if slices.Contains(volatile, name) || equal(a.Field(i), b.Field(i)) || equal(a.Field(i), n.Field(i)) {
 			continue
 		}
-		field := merged.Elem().Field(i)
+		field := n.Field(i)
 		switch {
+		case field.Type() == reflect.TypeFor[iam.Limits]():
+			conflicts = append(conflicts, mergeFields(a.Field(i), b.Field(i), field)...)
 		case equal(b.Field(i), n.Field(i)) || name == "Secret" && equal(b.FieldByName("Created"), n.FieldByName("Created")): // encrypted with another key since
 			field.Set(a.Field(i))
 		case field.Kind() != reflect.Slice || field.Type().Elem().Kind() == reflect.Uint8 || !mergeList(a.Field(i), b.Field(i), field):
 			conflicts = append(conflicts, snake(name))
 		}
 	}
-	return change(merged), conflicts
+	return conflicts
 }
 
 // change is the change that writes a record.

@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
@@ -64,7 +65,19 @@ func (r *restoring) check() error {
 	if len(r.records) == 0 {
 		return iam.Errorf(iam.ValidationError, "There are no records of %s.", r.of)
 	}
-	return nil
+	return r.maySignIn(r.records[0].Was.User)
+}
+
+// maySignIn asks for the permission to let somebody into a role, if a user signs in as one. Records can name any role.
+func (r *restoring) maySignIn(u *iam.User) error {
+	if u == nil || u.Role == "" {
+		return nil
+	}
+	role, ok := entity.SignInRole(r.Call, u)
+	if !ok || role.Account != u.Account {
+		return iam.Errorf(iam.NoSuchEntity, "User %s signs in as %s, which the account does not have: restore that first.", u.Name, u.Role)
+	}
+	return r.Need("iam:UpdateAssumeRolePolicy", entity.TargetOf(entity.OfRole(role)))
 }
 
 // belongs reports whether a record is that of the thing, which comes first, or one that goes with it.
@@ -91,7 +104,7 @@ func (r *restoring) belongs(i int) bool {
 
 // isLimits reports whether a record has the limits of the thing.
 func (r *restoring) isLimits(x *iam.Changed) bool {
-	table, account, name := state.KeyOf(x.Was)
+	table, _, name := state.KeyOf(x.Was)
 	thing, of := &r.records[0].Was, ""
 	switch {
 	case thing.User != nil:
@@ -99,7 +112,7 @@ func (r *restoring) isLimits(x *iam.Changed) bool {
 	case thing.Bucket != nil:
 		of = iam.LimitsOfBucket(thing.Bucket.Name)
 	}
-	return iam.StandsFor(table, account, name) == iam.ForLimits && name == iam.Fold(of)
+	return table == iam.TableLimits && name == iam.Fold(of)
 }
 
 // choose sets what each record is to be.
@@ -145,7 +158,7 @@ func (r *restoring) choose() error {
 func asItWas(was, now iam.Change) iam.Change {
 	if was.User != nil && now.User != nil {
 		u := *was.User
-		u.Status, u.Left, u.DN, u.Person, u.SCIM = now.User.Status, now.User.Left, now.User.DN, now.User.Person, now.User.SCIM
+		u.Status, u.Left, u.DN, u.Person, u.Role, u.SCIM = now.User.Status, now.User.Left, now.User.DN, now.User.Person, now.User.Role, now.User.SCIM
 		was.User = &u
 	}
 	to, _ := merge(was, now, now)

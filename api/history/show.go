@@ -62,7 +62,7 @@ func (s *sight) effectsOf(changed []iam.Changed) (all []v1.Effect, more int) {
 // things are the names of what somebody can have.
 var things = map[effect.What]string{
 	effect.Place: "name", effect.Works: "status", effect.Origin: "origin", effect.Attached: "policy", effect.Inline: "inline policy",
-	effect.Member: "group", effect.Boundary: "permissions boundary", effect.Trust: "trust policy", effect.Document: "default version",
+	effect.Member: "group", effect.Boundary: "permissions boundary", effect.Role: "role", effect.Trust: "trust policy", effect.Document: "default version",
 	effect.Version: "version", effect.Tag: "tag", effect.Key: "access key", effect.ServiceAccount: "service account", effect.Link: "link",
 	effect.Request: "approvers", effect.Pushed: "identity provider's data", effect.Token: "SCIM token",
 }
@@ -92,7 +92,7 @@ func show(c *call.Call, e *effect.Effect) v1.Effect {
 		if e.Gone {
 			x.After = ""
 		}
-	case effect.Place, effect.Origin, effect.Boundary, effect.Tag: // none of the others has a text that is no secret or document
+	case effect.Place, effect.Origin, effect.Boundary, effect.Role, effect.Tag: // none of the others has a text that is no secret or document
 		x.Before, x.After = e.Old, e.New
 	}
 	if kind, is := documents[e.What]; is {
@@ -163,16 +163,16 @@ func (s *sight) fieldsOf(r *iam.Changed, others []iam.Changed) (all []v1.Effect)
 		}
 	}
 	was, is := &r.Was, &r.Is
-	switch table, account, name := state.KeyOf(r.Is); {
+	switch table := r.Is.Table(); {
 	case was.Settings != nil && is.Settings != nil:
 		before, after := reflect.ValueOf(entity.DescribeSettings(*was.Settings).Settings), reflect.ValueOf(entity.DescribeSettings(*is.Settings).Settings)
 		for i := range before.NumField() {
 			field, _, _ := strings.Cut(before.Type().Field(i).Tag.Get("json"), ",")
 			note("settings", field, text(before.Field(i)), text(after.Field(i)))
 		}
-	case iam.StandsFor(table, account, name) != iam.ForItself:
+	case table == iam.TableLimits:
 		if who, limits := s.limited(r, others); limits {
-			note(nameOf(who), "limits", limitsOf(was.Policy), limitsOf(is.Policy))
+			note(nameOf(who), "limits", limitsOf(was.Limited), limitsOf(is.Limited))
 		}
 	case was.Delete == nil && is.Delete == nil:
 		before, after := recordIn(was), recordIn(is)
@@ -183,15 +183,11 @@ func (s *sight) fieldsOf(r *iam.Changed, others []iam.Changed) (all []v1.Effect)
 	return all
 }
 
-func limitsOf(p *iam.Policy) string {
-	if p == nil {
+func limitsOf(l *iam.Limited) string {
+	if l == nil {
 		return ""
 	}
-	var all []string
-	for _, t := range p.Tags {
-		all = append(all, t.Key+" "+t.Value)
-	}
-	return strings.Join(all, ", ")
+	return l.Limits.String()
 }
 
 // recordIn returns the record that a change writes.

@@ -238,7 +238,7 @@ func (u *undoing) takeBack(e *iam.HistoryEntry) {
 	for i := range e.Changed {
 		r := &e.Changed[i]
 		at := placeOf(r.Is)
-		if follows(r, arns) || iam.StandsFor(state.KeyOf(r.Is)) == iam.ForControls { // which follows from the account
+		if follows(r, arns) || r.Is.Table() == iam.TableControls || limitsFlag(r) { // which follow from accounts and limits
 			continue
 		}
 		t := u.targets[at]
@@ -491,11 +491,11 @@ func (u *undoing) command() (cmd iam.Restore, err error) {
 // last. A service account and its key, which have one name, stand together.
 func turn(c iam.Change) int {
 	n := slices.Index([]iam.Table{
-		iam.TableAccounts, iam.TablePolicies, iam.TableGroups, iam.TableRoles, iam.TableUsers, iam.TableAccessKeys, iam.TableProfiles, iam.TableBuckets,
+		iam.TableAccounts, iam.TableLimits, iam.TablePolicies, iam.TableGroups, iam.TableRoles, iam.TableUsers, iam.TableAccessKeys, iam.TableProfiles, iam.TableBuckets,
 	}, c.Table())
 	switch {
 	case c.Table() == iam.TableServiceAccounts:
-		n = 5
+		n = 6
 	case c.AccessKey != nil && c.AccessKey.Owner.Kind == iam.KindRoot: // which comes back with its account alone
 		n = 0
 	}

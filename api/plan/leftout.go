@@ -37,7 +37,7 @@ func (l *leftOut) user(u *iam.User) (exported bool) {
 	if !own {
 		l.users++
 		policies := namesOf(l.Call, u.Attached, u.AttachedUntil)
-		if role, _, _ := u.SignInRole(); role == (iam.Ref{}) && u.Boundary != "" {
+		if u.Boundary != "" {
 			policies = append(policies, "boundary "+nameOf(l.Call, u.Boundary))
 		}
 		l.holds("user "+u.Name, policies, u.Inline)

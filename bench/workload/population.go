@@ -77,7 +77,7 @@ func New(c Config, now time.Time) (*Population, error) {
 	b.Add([]iam.Change{{Store: &iam.Store{ClusterID: "bench", Account: iam.FirstAccount, Epoch: 1}}})
 	p.addPolicies(b)
 	if c.Limits != (iam.Limits{}) {
-		b.Add([]iam.Change{{Policy: iam.Limits{}.Record(iam.AnyLimits)}, {Policy: c.Limits.Record(iam.LimitsOfAccount(iam.FirstAccount))}})
+		b.Add([]iam.Change{{Flag: new(iam.FlagLimits)}, {Limited: &iam.Limited{Name: iam.LimitsOfAccount(iam.FirstAccount), Limits: c.Limits}}})
 	}
 	for i := range c.Keys {
 		b.Add(p.identity(i, now))

@@ -59,7 +59,7 @@ func (w wishes) haveRecord(c *iam.Changed, at iam.Index) bool {
 	if _, is := c.Forgets(); is {
 		return false
 	}
-	if table, account, name := state.KeyOf(c.Is); table == iam.TableAccounts || iam.StandsFor(table, account, name) != iam.ForItself {
+	if table, _, name := state.KeyOf(c.Is); table == iam.TableAccounts || table == iam.TableControls || table == iam.TableLimits {
 		return w.haveOfStore(name, at)
 	}
 	for _, r := range []*iam.Change{&c.Was, &c.Is} {

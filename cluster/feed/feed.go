@@ -141,7 +141,7 @@ func (f *Feed) Publish(steps []Step) {
 // What a step takes in memory beyond the text of its entry and the frame of it: a change
 // with its record, and a secret with the signing keys that are made of it for one region.
 const (
-	changeSize = 480
+	changeSize = 544
 	secretSize = 640
 )
 

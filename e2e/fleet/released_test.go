@@ -167,7 +167,7 @@ func (s *filled) fill(v *state.View, round int) *state.View {
 	}
 	changes := slices.DeleteFunc(r.Changes(), func(c iam.Change) bool { return c.AccessKey != nil }) // whose secrets the store could not open
 	if s.level >= 10 {
-		changes = append(changes, iam.Change{Policy: iam.SharedBuckets()})
+		changes = append(changes, iam.Change{Flag: new(iam.FlagSharedBuckets)})
 	}
 	return v.Apply(v.Index(), changes)
 }
@@ -189,7 +189,7 @@ func records(v *state.View, n int) []iam.Command {
 	role := iam.Role{Account: home, Name: name("staff"), Path: "/", ID: iam.UniqueID("AROA" + name("staff")), Trust: trustAll, MaxSession: 3600}
 	group := iam.Group{Account: home, Name: name("team"), Path: "/", ID: iam.UniqueID("AGPA" + name("team"))}
 	alice, person, pushed, gone := user(home, "alice"), user(home, "person"), user(home, "pushed"), user(number(1), "gone")
-	person.ID, person.Boundary, person.Person = role.ID+":person", role.ARN(), iam.Person{Provider: "idp", Subject: name("person")}
+	person.ID, person.Role, person.Person = role.ID+":person", role.ARN(), iam.Person{Provider: "idp", Subject: name("person")}
 	readonly := (&iam.Policy{Account: home, Name: "readonly"}).ARN()
 	limits := iam.Limits{Requests: 100, Download: 1 << 20}
 	all := []iam.Command{

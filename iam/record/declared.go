@@ -57,7 +57,7 @@ func (d *Declared[T]) Code(c *Codec, v *T) {
 }
 
 // binders make the functions for fields of types that are not written as they are declared, or that are written
-// often. The functions are for one field in one place.
+// often: records are among them by their [Fields]. The functions are for one field in one place.
 var binders = map[reflect.Type]func(reflect.Value) func(*Codec){}
 
 func as[T any](code func(*Codec, *T)) {
@@ -74,24 +74,6 @@ func init() {
 	as((*Codec).Ref)
 	as((*Codec).tags)
 	as(Texts[string])
-	as(User.Code)
-	as(Group.Code)
-	as(Role.Code)
-	as(Policy.Code)
-	as(AccessKey.Code)
-	as(ServiceAccount.Code)
-	as(Session.Code)
-	as(Bucket.Code)
-	as(Settings.Code)
-	as(Provider.Code)
-	as(Enrolment.Code)
-	as(Authority.Code)
-	as(InstanceProfile.Code)
-	as(Account.Code)
-	as(AccessRequest.Code)
-	as(Approvers.Code)
-	as(Node.Code)
-	as(use.Code)
 }
 
 func bind(v reflect.Value) func(*Codec) {

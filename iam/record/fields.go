@@ -44,7 +44,19 @@ func Untold[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
 			panic(fmt.Sprintf("record: fields of level %d stand behind those of level %d", later[i].level, later[i-1].level))
 		}
 	}
+	as(f.Code)
 	return f
+}
+
+// standing describes records that are written and summed as others, and never read.
+func standing[R, S any](as *Fields[S], form func(*R) *S) *Fields[R] {
+	return &Fields[R]{count: as.count, told: as.told, first: func(c *Codec, r *R) {
+		if c.form == reading || c.form == unpacking {
+			c.Fail("a %T is never stored as itself", r)
+			return
+		}
+		as.first(c, form(r))
+	}}
 }
 
 // Since describes fields that came with a feature level. What came with one level and is set together stands

@@ -1,6 +1,9 @@
 package record
 
-import "github.com/doorward/doorward/iam"
+import (
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
+)
 
 // This file describes every record, with its fields in the order in which they are written. New ones come last, with
 // Since and the feature level that brings them; none is ever removed: old logs and snapshots are read by the same
@@ -19,7 +22,7 @@ var User = Told(func(c *Codec, u *iam.User) {
 	temporary(c, &u.Groups, &u.GroupsUntil)
 	temporary(c, &u.Attached, &u.AttachedUntil)
 	c.inline(&u.Inline)
-	Common(c, &u.Boundary)
+	c.boundary(u)
 }, lone(5, func(c *Codec, u *iam.User) {
 	Common(c, &u.Origin)
 }), Since(8, func(c *Codec, u *iam.User) {
@@ -285,6 +288,14 @@ var quotas = Untold(func(c *Codec, q *iam.Quotas) {
 	Number(c, &q.TotalServiceAccounts)
 }))
 
+// Controls and the next three are written and summed in the form of other records, see package released.
+var (
+	Controls    = standing(Policy, released.Controls)
+	Limited     = standing(Policy, released.Limited)
+	Flag        = standing(Policy, released.Flag)
+	DeletedUser = standing(InstanceProfile, released.DeletedUser)
+)
+
 // use is no record of a store. Followers see S3 servers alone, so that theirs are for no API.
 var use = Told(func(c *Codec, u *iam.Use) {
 	Text(c, &u.Key)
@@ -335,17 +346,28 @@ func (c *Codec) policyVersion(v *iam.PolicyVersion) {
 	})
 }
 
-// temporary is a list of names and one of those that end, see [iam.WithUntil].
+// temporary is a list of names and one of those that end, see [released.Names].
 func temporary[S ~string](c *Codec, lasting *[]S, until *[]iam.Until[S]) {
 	if len(*until) > 0 && (c.form == writing || c.form == summing) {
 		c.Newest = max(c.Newest, 10)
-		all := iam.WithUntil(*lasting, *until)
+		all := released.Names(*lasting, *until)
 		Texts(c, &all)
 		return
 	}
 	Texts(c, lasting)
 	if c.form == reading || c.form == unpacking {
-		*lasting, *until = iam.CutUntil(*lasting)
+		*lasting, *until = released.ReadNames(*lasting)
+	}
+}
+
+// boundary is the permissions boundary or the role of a user, see [released.Boundary].
+func (c *Codec) boundary(u *iam.User) {
+	arn, ok := released.Boundary(u)
+	if !ok && c.form == writing {
+		c.Fail("user %s has the role %q and the permissions boundary %q", u.Name, u.Role, u.Boundary)
+	}
+	if Common(c, &arn); c.form == reading || c.form == unpacking {
+		u.Boundary, u.Role = released.ReadBoundary(arn)
 	}
 }
 

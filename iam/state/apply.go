@@ -6,6 +6,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/record"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // Apply returns the view that follows v: its content with the changes made in
@@ -89,6 +90,7 @@ func (b *Builder) own(tree uint64) bool {
 }
 
 func (b *Builder) apply(c *iam.Change) {
+	c = released.Read(c) // programs written for released builds may still make that form
 	if t, account, name := placeOf(c); known(t) {
 		tables[t].apply(b, account, name, c)
 	}
@@ -116,7 +118,7 @@ func (b *Builder) memberships(old, new *iam.User) {
 }
 
 func (b *Builder) uses(old, new uses) {
-	if b.view.narrow || old.ref == new.ref && slices.Equal(old.attached, new.attached) && old.boundary == new.boundary {
+	if b.view.narrow || old.ref == new.ref && slices.Equal(old.attached, new.attached) && old.boundary == new.boundary && old.role == new.role {
 		return
 	}
 	if b.own(treeUses) {
@@ -208,7 +210,7 @@ func tallyTold[R any](b *Builder, s *schemaOf[R], account iam.AccountID, name st
 // tallyHidden accounts for what sidecars are not told of a record.
 func tallyHidden[R any](b *Builder, s *schemaOf[R], name string, old, new *R) {
 	c := &b.codec
-	c.Buf = appendKey(c.Buf[:0], s.table, "", name)
+	c.Buf = appendKey(c.Buf[:0], released.Table(s.table), "", name)
 	length := len(c.Buf)
 	if old != nil {
 		s.fields.SumHidden(c, old)

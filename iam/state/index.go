@@ -333,10 +333,11 @@ const (
 	useBoundary useKind = 2
 	useSession  useKind = 3 // by a session, whose key is the name; the kind is zero
 	useNamed    useKind = 4 // the ARN is of a user or role that the policy of a role or bucket names; the kind of buckets is zero
+	useSignIn   useKind = 5 // the ARN is of the role as which a user signs in
 )
 
 // useIndex is the reverse of Attached and Boundary of users, groups and roles, of
-// PolicyARNs of sessions, and of Named of roles and buckets.
+// Role of users, of PolicyARNs of sessions, and of Named of roles and buckets.
 type useIndex struct{ uses *btree.Tree[use] }
 
 func newUseIndex() useIndex { return useIndex{btree.New(compareUses)} }
@@ -410,48 +411,49 @@ type uses struct {
 	as       useKind // of attached
 	attached []iam.ARN
 	boundary iam.ARN
+	role     iam.ARN // of a user
 }
 
 func usesOfUser(u *iam.User) uses {
 	if u == nil {
 		return uses{}
 	}
-	return uses{u.Ref(), useAttached, iam.NamesUntil(u.Attached, u.AttachedUntil), u.Boundary}
+	return uses{u.Ref(), useAttached, iam.NamesUntil(u.Attached, u.AttachedUntil), u.Boundary, u.Role}
 }
 
 func usesOfGroup(g *iam.Group) uses {
 	if g == nil {
 		return uses{}
 	}
-	return uses{g.Ref(), useAttached, iam.NamesUntil(g.Attached, g.AttachedUntil), ""}
+	return uses{g.Ref(), useAttached, iam.NamesUntil(g.Attached, g.AttachedUntil), "", ""}
 }
 
 func usesOfRole(r *iam.Role) uses {
 	if r == nil {
 		return uses{}
 	}
-	return uses{r.Ref(), useAttached, iam.NamesUntil(r.Attached, r.AttachedUntil), r.Boundary}
+	return uses{r.Ref(), useAttached, iam.NamesUntil(r.Attached, r.AttachedUntil), r.Boundary, ""}
 }
 
 func usesOfSession(s *iam.Session) uses {
 	if s == nil || len(s.PolicyARNs) == 0 {
 		return uses{}
 	}
-	return uses{iam.Ref{Name: string(s.Key)}, useSession, s.PolicyARNs, ""}
+	return uses{iam.Ref{Name: string(s.Key)}, useSession, s.PolicyARNs, "", ""}
 }
 
 func namedByRole(r *iam.Role) uses {
 	if r == nil || r.Named == nil {
 		return uses{}
 	}
-	return uses{r.Ref(), useNamed, namesNow(r.Named), ""}
+	return uses{r.Ref(), useNamed, namesNow(r.Named), "", ""}
 }
 
 func namedByBucket(b *iam.Bucket) uses {
 	if b == nil || b.Named == nil {
 		return uses{}
 	}
-	return uses{iam.Ref{Name: b.Name}, useNamed, namesNow(b.Named), ""}
+	return uses{iam.Ref{Name: b.Name}, useNamed, namesNow(b.Named), "", ""}
 }
 
 func namesNow(names *iam.Names) []iam.ARN {
@@ -479,8 +481,11 @@ func (u uses) all(yield func(use) bool) {
 			return
 		}
 	}
-	if u.boundary != "" {
-		yield(use{u.boundary, useBoundary, u.ref.Kind, u.ref.Account, u.ref.Name})
+	if u.boundary != "" && !yield(use{u.boundary, useBoundary, u.ref.Kind, u.ref.Account, u.ref.Name}) {
+		return
+	}
+	if u.role != "" {
+		yield(use{u.role, useSignIn, u.ref.Kind, u.ref.Account, u.ref.Name})
 	}
 }
 

@@ -5,11 +5,15 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/record"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // appendKey writes what identifies a record, in the form that is hashed: equal for records that replace one
-// another.
+// another, and in all builds.
 func appendKey(b []byte, table iam.Table, account iam.AccountID, name string) []byte {
+	if released.Table(table) != table {
+		table, account, name = released.Key(table, account, name)
+	}
 	return record.AppendText(record.AppendText(append(b, byte(table)), string(account)), name)
 }
 

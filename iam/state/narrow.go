@@ -11,8 +11,8 @@ import (
 
 // A narrow view is what a sidecar has: it is asked for records by their own names, and
 // for nothing else. So nothing in it leads from one record to others, and the tables that
-// grow with the number of identities (users, access keys, service accounts, sessions, the limits
-// of accounts) are bytes, made into a record when somebody asks: a quarter of the memory, and nothing for
+// grow with the number of identities (users, access keys, service accounts, sessions)
+// are bytes, made into a record when somebody asks: a quarter of the memory, and nothing for
 // the garbage collector to follow. They hold no sealed secrets and have no order. Asked
 // for more, a narrow view panics. Sums are as ever.
 //
@@ -53,56 +53,7 @@ func namesIn(key []byte) []byte {
 	return key[1:]
 }
 
-func emptyNarrow() *View {
-	v := begin(&View{narrow: true})
-	v.policies = policyTable{v.policies, newPackedTable(tables[iam.TablePolicies].(*schemaOf[iam.Policy]))}
-	return v
-}
-
-// policyTable is the managed policies of a narrow view. What limits accounts is packed, since
-// there is a record for each account; the others are few, and in order.
-type policyTable struct{ policies, limits records[iam.Policy] }
-
-func (t policyTable) of(account iam.AccountID) records[iam.Policy] {
-	if account == iam.OrganizationAccount {
-		return t.limits
-	}
-	return t.policies
-}
-
-func (t policyTable) get(account iam.AccountID, name string) (*iam.Policy, bool) {
-	return t.of(account).get(account, name)
-}
-
-func (t policyTable) set(b *Builder, account iam.AccountID, name string, new *iam.Policy) *iam.Policy {
-	return t.of(account).set(b, account, name, new)
-}
-
-func (t policyTable) add(b *Builder, account iam.AccountID, name string, new *iam.Policy) bool {
-	return t.of(account).add(b, account, name, new)
-}
-
-func (t policyTable) in(account iam.AccountID, after string) iter.Seq[*iam.Policy] {
-	return t.of(account).in(account, after)
-}
-
-func (t policyTable) all() iter.Seq[*iam.Policy] {
-	return func(yield func(*iam.Policy) bool) {
-		for _, part := range [...]records[iam.Policy]{t.policies, t.limits} {
-			for p := range part.all() {
-				if !yield(p) {
-					return
-				}
-			}
-		}
-	}
-}
-
-func (t policyTable) len() int { return t.policies.len() + t.limits.len() }
-
-func (t policyTable) clone() records[iam.Policy] {
-	return policyTable{t.policies.clone(), t.limits.clone()}
-}
+func emptyNarrow() *View { return begin(&View{narrow: true}) }
 
 // packedTable is a primary table in bytes.
 type packedTable[R any] struct {

@@ -53,7 +53,6 @@ func TestPackedRecordsAreReadAsTheyWereWritten(t *testing.T) {
 	roundTrip[iam.AccessKey](t, iam.TableAccessKeys)
 	roundTrip[iam.ServiceAccount](t, iam.TableServiceAccounts)
 	roundTrip[iam.Session](t, iam.TableSessions)
-	roundTrip[iam.Policy](t, iam.TablePolicies)
 }
 
 // TestNarrowViewAgreesWithTheWideOne applies random changes to both, and compares every

@@ -15,12 +15,12 @@ import (
 // another sum. A field that was added to a record and forgotten in package record
 // fails here.
 func TestEveryFieldCounts(t *testing.T) {
-	for _, record := range []any{
-		&iam.User{}, &iam.Group{}, &iam.Role{}, &iam.Policy{}, &iam.AccessKey{}, &iam.ServiceAccount{},
-		&iam.Session{}, &iam.Bucket{}, &iam.Settings{}, &iam.Store{}, &iam.Provider{},
-		&iam.Enrolment{}, &iam.Authority{}, &iam.Level{}, &iam.InstanceProfile{}, &iam.Account{},
-	} {
-		kind := reflect.TypeOf(record).Elem()
+	for field := range reflect.TypeFor[iam.Change]().Fields() {
+		kind := field.Type.Elem()
+		if field.Name == "Delete" || kind.Kind() != reflect.Struct {
+			continue
+		}
+		record := reflect.New(kind).Interface()
 		fill(reflect.ValueOf(record).Elem())
 		base := viewOf(record)
 		seen := 0
@@ -28,7 +28,9 @@ func TestEveryFieldCounts(t *testing.T) {
 			seen++
 			old := reflect.New(leaf.Type()).Elem()
 			old.Set(leaf)
-			change(leaf)
+			if change(leaf); path == "User.Role" { // which is summed in the place of the boundary, and has its value now
+				change(leaf)
+			}
 			v := viewOf(record)
 			switch {
 			case v.Sum() == base.Sum() && v.SecretSum() == base.SecretSum():
@@ -57,12 +59,20 @@ func viewOf(record any) *View {
 	return Empty().Apply(1, []iam.Change{c})
 }
 
+// excludes reports whether a field is never set together with the others of its record.
+func excludes(record reflect.Type, field int) bool {
+	name := record.Name() + "." + record.Field(field).Name
+	return name == "User.Role" || name == "Controls.Deleted"
+}
+
 // fill gives every field a value, lists one item and pointers a target.
 func fill(v reflect.Value) {
 	switch v.Kind() {
 	case reflect.Struct:
 		for i := range v.NumField() {
-			fill(v.Field(i))
+			if !excludes(v.Type(), i) {
+				fill(v.Field(i))
+			}
 		}
 	case reflect.Slice:
 		v.Set(reflect.MakeSlice(v.Type(), 1, 1))
@@ -117,7 +127,7 @@ func change(v reflect.Value) {
 func anyChange(t *rapid.T) iam.Change {
 	name := rapid.SampledFrom([]string{"a", "A", "b", "C", "d"})
 	id := iam.AccessKeyID(rapid.SampledFrom([]string{"K1", "K2", "K3", "k3"}).Draw(t, "id"))
-	account := rapid.SampledFrom([]iam.AccountID{acct, "111122223333", iam.OrganizationAccount}).Draw(t, "account")
+	account := rapid.SampledFrom([]iam.AccountID{acct, "111122223333", "444455556666"}).Draw(t, "account")
 	arn := rapid.Custom(func(t *rapid.T) iam.ARN { return iam.ARN("arn:" + name.Draw(t, "policy")) })
 	ref := iam.Ref{Account: account, Kind: iam.Kind(rapid.IntRange(1, 5).Draw(t, "kind")), Name: name.Draw(t, "of")}
 	expires := iam.Time(rapid.IntRange(0, 5).Draw(t, "expires"))
@@ -154,6 +164,12 @@ func anyChange(t *rapid.T) iam.Change {
 		return iam.Change{Authority: &iam.Authority{Fingerprint: own, Signing: expires, Key: iam.Sealed(id)}}
 	case iam.TableLevels:
 		return iam.Change{Level: &iam.Level{Number: uint16(expires)}}
+	case iam.TableControls:
+		return iam.Change{Controls: &iam.Controls{Account: account, Disabled: expires > 2}}
+	case iam.TableLimits:
+		return iam.Change{Limited: &iam.Limited{Name: own, Limits: iam.Limits{Requests: uint64(expires)}}}
+	case iam.TableFlags:
+		return iam.Change{Flag: new(iam.Flag("flag-" + own))}
 	default:
 		return iam.Change{Delete: &iam.Deletion{Table: table - iam.LastTable, Account: account, Name: rapid.SampledFrom([]string{own, string(id)}).Draw(t, "gone")}}
 	}
@@ -261,7 +277,7 @@ func checkIndexes(t *rapid.T, v *View) {
 
 // checkBuckets compares the buckets of each account, from each name on, with those of all accounts.
 func checkBuckets(t *rapid.T, v *View) {
-	for _, account := range []iam.AccountID{acct, "111122223333", iam.OrganizationAccount, "999999999999"} {
+	for _, account := range []iam.AccountID{acct, "111122223333", "444455556666", "999999999999"} {
 		for _, after := range []string{"", "A", "a", "aa", "b", "d"} {
 			var want []*iam.Bucket
 			for b := range v.Buckets(after) {

@@ -5,6 +5,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/record"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state/packed"
 )
 
@@ -14,6 +15,7 @@ var tables = [iam.LastTable + 1]schema{
 	iam.TableUsers: &schemaOf[iam.User]{
 		many:    true,
 		fields:  record.User,
+		history: true,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.User { return &c.User },
 		records: func(v *View) *records[iam.User] { return &v.users },
@@ -22,6 +24,7 @@ var tables = [iam.LastTable + 1]schema{
 	},
 	iam.TableGroups: &schemaOf[iam.Group]{
 		fields:  record.Group,
+		history: true,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Group { return &c.Group },
 		records: func(v *View) *records[iam.Group] { return &v.groups },
@@ -30,6 +33,7 @@ var tables = [iam.LastTable + 1]schema{
 	},
 	iam.TableRoles: &schemaOf[iam.Role]{
 		fields:  record.Role,
+		history: true,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Role { return &c.Role },
 		records: func(v *View) *records[iam.Role] { return &v.roles },
@@ -38,6 +42,7 @@ var tables = [iam.LastTable + 1]schema{
 	},
 	iam.TablePolicies: &schemaOf[iam.Policy]{
 		fields:  record.Policy,
+		history: true,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Policy { return &c.Policy },
 		records: func(v *View) *records[iam.Policy] { return &v.policies },
@@ -46,6 +51,7 @@ var tables = [iam.LastTable + 1]schema{
 	iam.TableAccessKeys: &schemaOf[iam.AccessKey]{
 		many:    true,
 		fields:  record.AccessKey,
+		history: true,
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.AccessKey { return &c.AccessKey },
@@ -56,6 +62,7 @@ var tables = [iam.LastTable + 1]schema{
 	iam.TableServiceAccounts: &schemaOf[iam.ServiceAccount]{
 		many:    true,
 		fields:  record.ServiceAccount,
+		history: true,
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.ServiceAccount { return &c.ServiceAccount },
@@ -74,6 +81,7 @@ var tables = [iam.LastTable + 1]schema{
 	},
 	iam.TableBuckets: &schemaOf[iam.Bucket]{
 		fields:  record.Bucket,
+		history: true,
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Bucket { return &c.Bucket },
@@ -82,11 +90,12 @@ var tables = [iam.LastTable + 1]schema{
 		index:   (*Builder).indexBucket,
 	},
 	iam.TableSettings: &schemaOf[iam.Settings]{
-		fields: record.Settings,
-		names:  noNames,
-		seen:   true,
-		change: func(c *iam.Change) **iam.Settings { return &c.Settings },
-		only:   func(v *View) *iam.Settings { return &v.settings },
+		fields:  record.Settings,
+		history: true,
+		names:   noNames,
+		seen:    true,
+		change:  func(c *iam.Change) **iam.Settings { return &c.Settings },
+		only:    func(v *View) *iam.Settings { return &v.settings },
 	},
 	iam.TableStore: &schemaOf[iam.Store]{
 		fields: record.Store,
@@ -96,6 +105,7 @@ var tables = [iam.LastTable + 1]schema{
 	},
 	iam.TableProviders: &schemaOf[iam.Provider]{
 		fields:  record.Provider,
+		history: true,
 		names:   exactNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Provider { return &c.Provider },
@@ -124,12 +134,14 @@ var tables = [iam.LastTable + 1]schema{
 	},
 	iam.TableProfiles: &schemaOf[iam.InstanceProfile]{
 		fields:  record.InstanceProfile,
+		history: true,
 		change:  func(c *iam.Change) **iam.InstanceProfile { return &c.InstanceProfile },
 		records: func(v *View) *records[iam.InstanceProfile] { return &v.profiles },
 		key:     func(p *iam.InstanceProfile) (iam.AccountID, string) { return p.Account, p.Name },
 	},
 	iam.TableAccounts: &schemaOf[iam.Account]{
 		fields:  record.Account,
+		history: true,
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Account { return &c.Account },
@@ -146,6 +158,7 @@ var tables = [iam.LastTable + 1]schema{
 	},
 	iam.TableApprovers: &schemaOf[iam.Approvers]{
 		fields:  record.Approvers,
+		history: true,
 		names:   exactNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Approvers { return &c.Approvers },
@@ -158,6 +171,38 @@ var tables = [iam.LastTable + 1]schema{
 		change:  func(c *iam.Change) **iam.Node { return &c.Node },
 		records: func(v *View) *records[iam.Node] { return &v.nodes },
 		key:     func(n *iam.Node) (iam.AccountID, string) { return "", n.ID },
+	},
+	iam.TableControls: &schemaOf[iam.Controls]{
+		fields:  record.Controls,
+		history: true,
+		names:   globalNames,
+		seen:    true,
+		change:  func(c *iam.Change) **iam.Controls { return &c.Controls },
+		records: func(v *View) *records[iam.Controls] { return &v.controls },
+		key:     func(c *iam.Controls) (iam.AccountID, string) { return "", string(c.Account) },
+	},
+	iam.TableLimits: &schemaOf[iam.Limited]{
+		fields:  record.Limited,
+		history: true,
+		seen:    true,
+		change:  func(c *iam.Change) **iam.Limited { return &c.Limited },
+		records: func(v *View) *records[iam.Limited] { return &v.limits },
+		key:     func(l *iam.Limited) (iam.AccountID, string) { return "", l.Name },
+	},
+	iam.TableFlags: &schemaOf[iam.Flag]{
+		fields:  record.Flag,
+		history: true,
+		names:   globalNames,
+		seen:    true,
+		change:  func(c *iam.Change) **iam.Flag { return &c.Flag },
+		records: func(v *View) *records[iam.Flag] { return &v.flags },
+		key:     func(f *iam.Flag) (iam.AccountID, string) { return "", string(*f) },
+	},
+	iam.TableDeletedUsers: &schemaOf[iam.DeletedUser]{
+		fields:  record.DeletedUser,
+		change:  func(c *iam.Change) **iam.DeletedUser { return &c.DeletedUser },
+		records: func(v *View) *records[iam.DeletedUser] { return &v.deletedUsers },
+		key:     func(u *iam.DeletedUser) (iam.AccountID, string) { return u.Account, u.Digest },
 	},
 }
 
@@ -173,6 +218,7 @@ type schemaOf[R any] struct {
 	fields  *record.Fields[R]
 	names   naming
 	many    bool // sidecars keep them packed, see narrow.go
+	history bool // changes are kept in the history, and can be taken back
 	seen    bool // commands can depend on a record, see [View.RecordSum]. All builds have to agree
 	change  func(*iam.Change) **R
 	records func(*View) *records[R]
@@ -209,6 +255,7 @@ type schema interface {
 	numbered(iam.Table)
 	told() bool
 	depends() bool
+	hasHistory() bool
 
 	// place returns what identifies the record that a change writes, or that it deletes.
 	place(*iam.Change) (iam.AccountID, string)
@@ -230,6 +277,7 @@ type schema interface {
 
 func (s *schemaOf[R]) numbered(t iam.Table) { s.table = t }
 func (s *schemaOf[R]) told() bool           { return s.fields.Told() }
+func (s *schemaOf[R]) hasHistory() bool     { return s.history }
 func (s *schemaOf[R]) depends() bool        { return s.seen }
 
 func (s *schemaOf[R]) place(c *iam.Change) (iam.AccountID, string) {
@@ -341,7 +389,7 @@ func (s *schemaOf[R]) add(b *Builder, account iam.AccountID, name string, c *iam
 
 // KeyOf returns what identifies the record of a change: its table, its account
 // (empty where names are global) and its name in the form that compares.
-func KeyOf(c iam.Change) (iam.Table, iam.AccountID, string) { return placeOf(&c) }
+func KeyOf(c iam.Change) (iam.Table, iam.AccountID, string) { return placeOf(released.Read(&c)) }
 
 func placeOf(c *iam.Change) (iam.Table, iam.AccountID, string) {
 	t := c.Table()
@@ -385,13 +433,22 @@ func known(t iam.Table) bool { return t >= iam.TableUsers && t <= iam.LastTable 
 // Told reports whether sidecars are told of the records of a table.
 func Told(t iam.Table) bool { return known(t) && tables[t].told() }
 
-// Code writes or reads the record of a change to a table. Readers set the one pointer that the table calls for.
+// HasHistory reports whether changes to a table are kept in the history. Sessions that end are not to come back, requests say
+// themselves what became of them, and what the nodes of a store need is theirs alone.
+func HasHistory(t iam.Table) bool { return known(t) && tables[t].hasHistory() }
+
+// Code writes or reads the record of a change to a table. Readers set one pointer: that of the table, or of
+// the record that it stands for (package released).
 func Code(c *record.Codec, t iam.Table, change *iam.Change) {
 	if !known(t) {
 		c.Fail("table %d is not known", t)
 		return
 	}
-	tables[t].code(c, change)
+	if tables[t].code(c, change); !c.Writes() {
+		if read := released.Read(change); read != change {
+			*change = *read
+		}
+	}
 }
 
 // Public returns changes as sidecars may see them: without what [View.SecretSum] counts. Records that have nothing

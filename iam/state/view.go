@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // View is the content of a store at one index. It never changes.
@@ -37,6 +38,10 @@ type View struct {
 	accessRequests  records[iam.AccessRequest]
 	approvers       records[iam.Approvers]
 	nodes           records[iam.Node]
+	controls        records[iam.Controls]
+	limits          records[iam.Limited]
+	flags           records[iam.Flag]
+	deletedUsers    records[iam.DeletedUser]
 
 	// What follows leads back from an entity to those who have to do with it. Narrow
 	// views are without.
@@ -112,12 +117,26 @@ func (v *View) Role(account iam.AccountID, name string) (*iam.Role, bool) {
 
 // Policy returns the managed policy with exactly that ARN, path and case included.
 func (v *View) Policy(arn iam.ARN) (*iam.Policy, bool) {
-	resource := string(arn.Resource())
-	p, ok := v.PolicyNamed(arn.Account(), resource[strings.LastIndexByte(resource, '/')+1:])
+	p, ok := v.PolicyNamed(arn.Account(), nameIn(arn))
 	if !ok || p.ARN() != arn {
 		return nil, false
 	}
 	return p, true
+}
+
+func nameIn(arn iam.ARN) string {
+	resource := arn.Resource()
+	return resource[strings.LastIndexByte(resource, '/')+1:]
+}
+
+// Attachable reports whether an ARN names a managed policy for all builds. Released ones take the [iam.Controls] of an account for
+// a policy without a document, which denies everything, and imports of one of them could attach it.
+func (v *View) Attachable(arn iam.ARN) bool {
+	if _, ok := v.Policy(arn); ok {
+		return true
+	}
+	c, ok := v.controls.get("", nameIn(arn))
+	return ok && released.Controls(c).ARN() == arn
 }
 
 // PolicyNamed returns the managed policy of that name, ignoring case and path.
@@ -255,6 +274,44 @@ func (v *View) Chosen(id iam.AccessKeyID, account iam.AccountID) bool {
 // Account returns the record of an account. The store's first account has none.
 func (v *View) Account(id iam.AccountID) (*iam.Account, bool) {
 	return v.accounts.get("", string(id))
+}
+
+// Controls returns what sidecars are told of an account. The store's first account has none.
+func (v *View) Controls(account iam.AccountID) (c iam.Controls, known bool) {
+	if found, ok := v.controls.get("", string(account)); ok {
+		return *found, true
+	}
+	return c, false
+}
+
+// Limits returns the limits of a name such as [iam.LimitsOfAccount].
+func (v *View) Limits(name string) (l iam.Limits, limited bool) {
+	if found, ok := v.limits.get("", iam.Fold(name)); ok {
+		return found.Limits, true
+	}
+	return l, false
+}
+
+// Limited yields all limits.
+func (v *View) Limited() iter.Seq[*iam.Limited] { return v.limits.all() }
+
+// Has reports whether the store has a flag.
+func (v *View) Has(f iam.Flag) bool {
+	_, has := v.flags.get("", string(f))
+	return has
+}
+
+// Departed returns when the pushed user was deleted whom an identity provider knows by an id, zero if none was.
+func (v *View) Departed(account iam.AccountID, id string) iam.Time {
+	if u, ok := v.deletedUsers.get(account, iam.DigestOf(id)); ok {
+		return u.Deleted
+	}
+	return 0
+}
+
+// DeletedUsers yields what is kept of the pushed users whom an account has deleted.
+func (v *View) DeletedUsers(account iam.AccountID) iter.Seq[*iam.DeletedUser] {
+	return v.deletedUsers.in(account, "")
 }
 
 // Accounts yields the records of accounts whose number comes after the given one.
@@ -403,6 +460,17 @@ func (v *View) HoldersSum(policy iam.ARN, account iam.AccountID) (sum Sum) {
 // policy is, as [View.AttachedTo] does.
 func (v *View) BoundaryOf(policy iam.ARN, account iam.AccountID) iter.Seq[iam.Ref] {
 	return v.wide().entitiesByPolicy.in(policy, useBoundary, account)
+}
+
+// PeopleOf yields the users of a role's account who sign in as that role: see [iam.User.Role].
+func (v *View) PeopleOf(role *iam.Role) iter.Seq[*iam.User] {
+	return func(yield func(*iam.User) bool) {
+		for ref := range v.wide().entitiesByPolicy.behind(role.ARN(), useSignIn, iam.Ref{Account: role.Account, Kind: iam.KindUser}) {
+			if u, ok := v.User(ref.Account, ref.Name); ok && !yield(u) {
+				return
+			}
+		}
+	}
 }
 
 // Naming yields the roles and buckets whose policies name a user or role as a principal, see

@@ -6,6 +6,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/record"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // kind is how one command is written.
@@ -24,6 +25,12 @@ var (
 	kindByType   = map[reflect.Type]*kind{}
 	kindByNumber [256]*kind
 )
+
+// kindFor returns the kind as which a command is written.
+func kindFor(c iam.Command) (k *kind, known bool) {
+	k, known = kindByType[reflect.TypeOf(released.Command(c))]
+	return k, known
+}
 
 func kindOf(number uint16) (k *kind, known bool) {
 	if int(number) < len(kindByNumber) {
@@ -118,10 +125,10 @@ func is[C iam.Command](number, level uint16) {
 	add(&kind{number, level, func(c *record.Codec, command *iam.Command) {
 		var v C // stays on the stack, unlike that of codes
 		if c.Writes() {
-			v = (*command).(C)
+			v = released.Command(*command).(C)
 		}
 		if declared.Code(c, &v); !c.Writes() {
-			*command = v
+			*command = released.ReadCommand(v)
 		}
 	}, reflect.TypeFor[C]()})
 }
@@ -150,7 +157,7 @@ func add(k *kind) {
 // LevelOf returns the feature level that knows a kind of command; zero for one that has
 // no kind. An entry may need a higher one for its fields: see [EntryLevel].
 func LevelOf(c iam.Command) uint16 {
-	if k, ok := kindByType[reflect.TypeOf(c)]; ok {
+	if k, ok := kindFor(c); ok {
 		return k.level
 	}
 	return 0
@@ -162,10 +169,15 @@ func batch(c *record.Codec, v *iam.Batch) {
 	})
 }
 
-var (
-	part = record.Declare[iam.Part]()
-	seen = record.Declare[iam.Seen]()
-)
+var part = record.Declare[iam.Part]()
+
+func seen(c *record.Codec, s *iam.Seen) {
+	c.Record(5, func() {
+		key(c, &s.Table, &s.Account, &s.Name)
+		record.Number(c, &s.Sum[0])
+		record.Number(c, &s.Sum[1])
+	})
+}
 
 var guarded = record.Told(func(c *record.Codec, v *iam.Guarded) {
 	record.List(c, &v.Parts, func(p *iam.Part) { part.Code(c, p) })
@@ -174,7 +186,7 @@ var guarded = record.Told(func(c *record.Codec, v *iam.Guarded) {
 		c.Fail("a guarded command is missing")
 	}
 }, record.Since(10, func(c *record.Codec, v *iam.Guarded) {
-	record.List(c, &v.Seen, func(s *iam.Seen) { seen.Code(c, s) })
+	record.List(c, &v.Seen, func(s *iam.Seen) { seen(c, s) })
 }), record.Since(10, func(c *record.Codec, v *iam.Guarded) {
 	record.Text(c, &v.By.Key)
 	c.Time(&v.By.Secret)
@@ -197,7 +209,7 @@ func member(c *record.Codec, v *iam.Command, most uint16) {
 	c.Record(2, func() {
 		var n uint16
 		if c.Writes() {
-			if k, ok := kindByType[reflect.TypeOf(*v)]; ok {
+			if k, ok := kindFor(*v); ok {
 				n = k.number
 			}
 		}

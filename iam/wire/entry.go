@@ -4,7 +4,6 @@ import (
 	"encoding/binary"
 	"errors"
 	"fmt"
-	"reflect"
 	"slices"
 	"sync"
 
@@ -78,7 +77,7 @@ var (
 // AppendEntry appends the entry that carries e to b. Errors: [ErrTooLarge]; a
 // command that has no kind.
 func AppendEntry(b []byte, e iam.Envelope) ([]byte, error) {
-	k, ok := kindByType[reflect.TypeOf(e.Command)]
+	k, ok := kindFor(e.Command)
 	if !ok {
 		return b, fmt.Errorf("wire: %T has no kind", e.Command)
 	}

@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/record"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -252,27 +253,31 @@ func changes(c *record.Codec, all *[]iam.Change) {
 // written as [table, record], removals as [0, deletion].
 const tableDeletion iam.Table = 0
 
-var deletion = record.Told(func(c *record.Codec, d *iam.Deletion) {
-	record.Number(c, &d.Table)
-	record.Common(c, &d.Account)
-	record.Text(c, &d.Name)
-})
+var deletion = record.Told(func(c *record.Codec, d *iam.Deletion) { key(c, &d.Table, &d.Account, &d.Name) })
+
+// key is the three fields that name a record, as released builds do.
+func key(c *record.Codec, table *iam.Table, account *iam.AccountID, name *string) {
+	t, a, n := released.Key(*table, *account, *name)
+	record.Number(c, &t)
+	record.Common(c, &a)
+	record.Text(c, &n)
+	if !c.Writes() {
+		*table, *account, *name = released.ReadKey(t, a, n)
+	}
+}
 
 // LevelOfChanges returns the feature level that a sidecar has to know to decide by changes. Those of lower levels take
-// what is new in a record for something else, and pass over the records of [iam.OrganizationAccount].
+// what is new in a record for something else, and pass over controls, limits and flags.
 func LevelOfChanges(all []iam.Change) uint16 {
 	c := record.NewWriter()
 	c.Public = true
 	changes(c, &all)
 	level := c.Newest
 	for _, one := range all {
-		if one.Policy == nil {
-			continue
-		}
-		switch iam.StandsFor(state.KeyOf(one)) {
-		case iam.ForLimits, iam.ForAnyLimits:
+		switch {
+		case one.Limited != nil, one.Flag != nil && *one.Flag == iam.FlagLimits:
 			level = max(level, 10)
-		case iam.ForControls, iam.ForSharedBuckets:
+		case one.Controls != nil, one.Flag != nil:
 			level = max(level, 7)
 		}
 	}
@@ -285,7 +290,10 @@ func change(c *record.Codec, v *iam.Change) {
 		if v.Delete == nil {
 			table = v.Table()
 		}
-		record.Number(c, &table)
+		written := released.Table(table)
+		if record.Number(c, &written); !c.Writes() {
+			table = written
+		}
 		if table == tableDeletion {
 			deletion.Whole(c, &v.Delete)
 		} else {

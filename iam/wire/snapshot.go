@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/record"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -131,8 +132,10 @@ func WriteSnapshot(out io.Writer, h Header, v *state.View, requests int, each it
 	}
 	var change iam.Change // one for all records: a variable of the loop is allocated for each
 	for t := iam.TableUsers; t <= iam.LastTable; t++ {
-		for change = range v.Table(t) {
-			w.record(uint16(t), func() { state.Code(w.c, t, &change) })
+		for _, part := range partsOf(v, t) {
+			for change = range part {
+				w.record(uint16(t), func() { state.Code(w.c, change.Table(), &change) })
+			}
 		}
 		w.flush(uint16(t))
 	}
@@ -150,11 +153,31 @@ func WriteSnapshot(out io.Writer, h Header, v *state.View, requests int, each it
 	return nil
 }
 
+// partsOf returns the records in the section of a table, in the order of their released keys.
+func partsOf(v *state.View, t iam.Table) []iter.Seq[iam.Change] {
+	flag := func(f iam.Flag) iter.Seq[iam.Change] {
+		return func(yield func(iam.Change) bool) { _ = v.Has(f) && yield(iam.Change{Flag: &f}) }
+	}
+	switch t {
+	case iam.TablePolicies:
+		return []iter.Seq[iam.Change]{v.Table(t), v.Table(iam.TableControls), flag(iam.FlagLimits), v.Table(iam.TableLimits), flag(iam.FlagSharedBuckets)}
+	case iam.TableProfiles:
+		return []iter.Seq[iam.Change]{v.Table(t), v.Table(iam.TableDeletedUsers)}
+	case released.Table(t):
+		return []iter.Seq[iam.Change]{v.Table(t)}
+	}
+	return nil
+}
+
 func sectionsOf(v *state.View, requests int) []Section {
+	var records [iam.LastTable + 1]int
+	for t := iam.TableUsers; t <= iam.LastTable; t++ {
+		records[released.Table(t)] += v.Len(t)
+	}
 	var sections []Section
 	for t := iam.TableUsers; t <= iam.LastTable; t++ {
 		// Builds of level 1 do not know the later tables.
-		if n := v.Len(t); n > 0 || t <= iam.TableProviders {
+		if n := records[t]; n > 0 || t <= iam.TableProviders {
 			sections = append(sections, Section{uint16(t), true, uint64(n)})
 		}
 	}
@@ -373,7 +396,8 @@ func (r *snapshotReader) checkSections() error {
 }
 
 func knownSection(id uint16) bool {
-	return id >= uint16(iam.TableUsers) && id <= uint16(iam.LastTable) || id == sectionRequests || id == sectionRecords
+	t := iam.Table(id)
+	return id >= uint16(iam.TableUsers) && id <= uint16(iam.LastTable) && released.Table(t) == t || id == sectionRequests || id == sectionRecords
 }
 
 // read reads the next frame and checks its checksum, or, while the trailer is decoded, that

@@ -11,7 +11,7 @@ package wire
 //	   level 1 writes nothing that builds of level 1 cannot read.
 //	3  2026-11: the commands 49 to 52, authorities that wait to sign, and the keys of
 //	   the gossip, which a store record leaves out while they are the first. A new
-//	   secret begins the age of its key anew. Followers may send Trust.
+//	   secret begins the age of its key again. Followers may send Trust.
 //	4  2026-12: no new form. The newest requests are remembered whatever the clocks say.
 //	5  2026-12: fields that are left out while they are zero (see record.Later): the
 //	   origin of identities, and settings. Instance profiles. The commands 53, 55 to 58
@@ -20,8 +20,8 @@ package wire
 //	6  2026-12: the audit log of the store, with the commands 61 to 63. A snapshot says
 //	   where it has come to. The request that made a bucket's record.
 //	   The API of the store that an access key was last used for. Labels of service accounts.
-//	7  2026-12: accounts, with the commands 64 to 66. What limits one is a policy record of
-//	   the account organizations, which sidecars of lower levels hold and pass over.
+//	7  2026-12: accounts, with the commands 64 to 66. Sidecars of lower levels hold their
+//	   controls and pass over them, see package released.
 //	8  2026-12: quotas of all access keys and service accounts of an account. Users who sign
 //	   with their secret key may have a generated access key id. Changes to many at once, with
 //	   the commands 67 and 68; one command may change 100,000 records instead of 10,000.

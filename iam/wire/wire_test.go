@@ -26,7 +26,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-var update = flag.Bool("update", false, "write testdata of the current version anew; only before its release")
+var update = flag.Bool("update", false, "write testdata of the current version again; only before its release")
 
 // filled returns a T in which every field has a value of its own.
 func filled[T any]() T {
@@ -44,7 +44,8 @@ var sealedForTest = []byte("SEALED SECRET OF THE TEST")
 var late = map[string]uint16{"Origin": 5, "UnknownRoleDenied": 5, "ManageServiceAccounts": 5, "InstanceProfile": 5, "Change.Account": 7, "CreateRequest": 6, "LastAPI": 6, "API": 6, "Label": 6,
 	"TotalKeys": 8, "TotalServiceAccounts": 8, "DN": 8, "Left": 8, "SignIn": 8, "SetSignIn": 8, "Person": 9, "SignedIn": 9, "MaxSignInAge": 9, "Named": 10, "Store.Began": 10, "NoPublicAccess": 10, "Provider.Pending": 10, "UpdateProvider.Allow": 10, "ActionsUsed.People": 10,
 	"SCIM": 10, "GroupsUntil": 10, "AttachedUntil": 10, "AddUserToGroup.SetExpires": 10, "AddUserToGroup.Expires": 10, "AttachPolicy.SetExpires": 10, "AttachPolicy.Expires": 10, "AskRefusals.Account": 10, "Refusals.Since": 10, "Usage.Stored": 10, "Guarded.Seen": apart, "Guarded.By": apart,
-	"Enrolment.Node": 10, "DeleteEnrolment.Node": 10, "Change.AccessRequest": 11, "Change.Approvers": 11, "Change.Node": 11}
+	"Enrolment.Node": 10, "DeleteEnrolment.Node": 10, "Change.AccessRequest": 11, "Change.Approvers": 11, "Change.Node": 11,
+	"User.Role": apart, "Change.Controls": apart, "Change.Limited": apart, "Change.Flag": apart, "Change.DeletedUser": apart}
 
 // apart is the level of fields whose golden file is one of their own.
 const apart = math.MaxUint16
@@ -173,17 +174,20 @@ func TestEmptyCommandsSurvive(t *testing.T) {
 // TestEveryCommandHasAKind reads package iam's source, since Go cannot list the
 // types that implement an interface.
 func TestEveryCommandHasAKind(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), filepath.Join("..", "command.go"), nil, 0)
-	if err != nil {
-		t.Fatal(err)
-	}
+	paths, _ := filepath.Glob("../*.go")
 	declared := map[string]bool{}
-	for _, d := range file.Decls {
-		if f, ok := d.(*ast.FuncDecl); ok && f.Recv != nil && f.Name.Name == "command" {
-			declared[f.Recv.List[0].Type.(*ast.Ident).Name] = true
+	for _, path := range paths {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, d := range file.Decls {
+			if f, ok := d.(*ast.FuncDecl); ok && f.Recv != nil && f.Name.Name == "command" {
+				declared[f.Recv.List[0].Type.(*ast.Ident).Name] = true
+			}
 		}
 	}
-	known := map[string]bool{}
+	known := map[string]bool{"EndSharedBuckets": true} // which is written as another, see package released
 	for _, k := range kinds {
 		known[k.of.Name()] = true
 	}

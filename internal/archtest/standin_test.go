@@ -9,23 +9,16 @@ import (
 	"testing"
 )
 
-// storedForms are the names of package iam that show in which form something is stored for released builds, each
-// with the files that may use it.
-var storedForms = map[string][]string{
-	"iam.OrganizationAccount": {"iam/state/standin.go", "iam/state/narrow.go"},
-	"iam.DeparturesFrom":      {"iam/state/standin.go"},
-	"iam.LimitsIn":            {"iam/state/standin.go"},
-	"Disables":                {"iam/state/standin.go"},
-	"iam.WithUntil":           {"iam/record/records.go"},
-	"iam.CutUntil":            {"iam/record/records.go"},
-}
+// releasedForms are the names of package iam that make or read the form in which released builds keep things.
+var releasedForms = strings.Fields(`iam.OrganizationAccount iam.SharedBuckets iam.FormerAccount iam.AnyLimits iam.LimitsIn
+	iam.Departure iam.DeparturesFrom iam.WithUntil iam.CutUntil Disables`)
 
-func TestStoredFormsAreReadThroughAccessors(t *testing.T) {
+func TestOnePackageKnowsTheReleasedForms(t *testing.T) {
 	for _, f := range sources(t) {
 		path := strings.TrimPrefix(filepath.ToSlash(f.path), "../../")
 		for name := range callsIn(f.syntax) {
-			if in, stored := storedForms[name]; stored && !slices.Contains(in, path) {
-				t.Errorf("%s: uses %s: ask the view, see iam/standin.go", path, name)
+			if slices.Contains(releasedForms, name) && !within(path, "iam/released") && path != "iam/deprecated.go" {
+				t.Errorf("%s: uses %s: use the record itself, see package iam/released", path, name)
 			}
 		}
 	}

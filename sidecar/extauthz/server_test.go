@@ -320,7 +320,7 @@ func TestAdministratorsSeeWhatEnvoyCannotTell(t *testing.T) {
 func TestLimitsHoldBehindEnvoy(t *testing.T) {
 	w := newWorld(t)
 	limits := iam.Limits{Requests: 1}
-	w.Write(iam.Change{Policy: limits.Record(iam.AnyLimits)}, iam.Change{Policy: limits.Record(iam.LimitsOfUser(w.alice.ID))})
+	w.Write(iam.Change{Flag: new(iam.FlagLimits)}, iam.Change{Limited: &iam.Limited{Name: iam.LimitsOfUser(w.alice.ID), Limits: limits}})
 	w.caughtUp(t)
 	for range 50 {
 		if status, code, _ := w.check(t, asked(t, alice, "GET", "/bucket/a", "")); status == 503 && code == "SlowDown" {

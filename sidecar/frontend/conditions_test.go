@@ -86,7 +86,7 @@ func TestAnUpgradeLocksNobodyOut(t *testing.T) {
 		shared bool
 	}{
 		"a sidecar before the nodes": {iam.Change{Level: &iam.Level{Number: 9}}, true},
-		"a store that had tenants":   {iam.Change{Policy: iam.SharedBuckets()}, true},
+		"a store that had tenants":   {iam.Change{Flag: new(iam.FlagSharedBuckets)}, true},
 		"a new store":                {iam.Change{Level: &iam.Level{Number: 10}}, false},
 	} {
 		h := webhookWorld(t, nil, row.change)

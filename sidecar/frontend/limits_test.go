@@ -28,7 +28,7 @@ func TestAnUploadCountsWithItsSize(t *testing.T) {
 			}
 			a, store := newAuthorizer(t)
 			limits, everybody := iam.Limits{Upload: 1000}, `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:*","Resource":"*"}]}`
-			index := store.Write(iam.Change{Policy: limits.Record(iam.AnyLimits)}, iam.Change{Policy: limits.Record(iam.LimitsOfBucket("bucket"))},
+			index := store.Write(iam.Change{Flag: new(iam.FlagLimits)}, iam.Change{Limited: &iam.Limited{Name: iam.LimitsOfBucket("bucket"), Limits: limits}},
 				iam.Change{Bucket: &iam.Bucket{Name: "bucket", Account: iam.FirstAccount, Policy: everybody}})
 			if err := a.Wait(t.Context(), index); err != nil {
 				t.Fatal(err)

@@ -1,0 +1,138 @@
+//lint:file-ignore SA1019 the deprecated names of package iam make the released form
+
+package released
+
+import (
+	"strings"
+
+	"github.com/doorward/doorward/iam"
+)
+
+// Controls returns the policy that stands for the controls of an account.
+func Controls(c *iam.Controls) *iam.Policy {
+	if c.Deleted {
+		return iam.FormerAccount(c.Account)
+	}
+	a := iam.Account{ID: c.Account, ServiceControl: c.ServiceControl}
+	if c.Disabled {
+		a.Status = iam.Inactive
+	}
+	return a.Limits()
+}
+
+// Limited returns the policy that stands for limits.
+func Limited(l *iam.Limited) *iam.Policy { return l.Limits.Record(l.Name) }
+
+// Flag returns the policy that stands for a flag.
+func Flag(f *iam.Flag) *iam.Policy {
+	_, account, name := Key(iam.TableFlags, "", string(*f))
+	return &iam.Policy{Account: account, Name: name, Path: "/"}
+}
+
+// DeletedUser returns the instance profile that stands for a deleted user.
+func DeletedUser(u *iam.DeletedUser) *iam.InstanceProfile {
+	return &iam.InstanceProfile{Account: iam.DeparturesFrom(u.Account), Name: u.Digest, Path: "/", Created: u.Deleted}
+}
+
+// Read returns the change that one in the released form stands for. For most changes that is c itself, which is never
+// written to.
+func Read(c *iam.Change) *iam.Change {
+	switch {
+	case c.Policy != nil && c.Policy.Account == iam.OrganizationAccount:
+		return readPolicy(c)
+	case c.User != nil && c.User.Boundary != "" && isRole(c.User.Boundary):
+		u := *c.User
+		u.Boundary, u.Role = ReadBoundary(u.Boundary)
+		return &iam.Change{User: &u}
+	case c.InstanceProfile != nil:
+		p := c.InstanceProfile
+		if t, account, _ := ReadKey(iam.TableProfiles, p.Account, p.Name); t == iam.TableDeletedUsers {
+			return &iam.Change{DeletedUser: &iam.DeletedUser{Account: account, Digest: p.Name, Deleted: p.Created}}
+		}
+	case c.Delete != nil:
+		if t, account, name := ReadKey(c.Delete.Table, c.Delete.Account, c.Delete.Name); t != c.Delete.Table {
+			return &iam.Change{Delete: &iam.Deletion{Table: t, Account: account, Name: name}}
+		}
+	}
+	return c
+}
+
+func readPolicy(c *iam.Change) *iam.Change {
+	p := c.Policy
+	switch t, _, name := ReadKey(iam.TablePolicies, p.Account, p.Name); t {
+	case iam.TableFlags:
+		return &iam.Change{Flag: new(iam.Flag(name))}
+	case iam.TableLimits:
+		return &iam.Change{Limited: &iam.Limited{Name: name, Limits: iam.LimitsIn(p)}}
+	case iam.TableControls:
+		controls := &iam.Controls{Account: iam.AccountID(name), Disabled: p.Disables(), Deleted: p.Former()}
+		for _, v := range p.Versions {
+			controls.ServiceControl = append(controls.ServiceControl, v.Document)
+		}
+		return &iam.Change{Controls: controls}
+	}
+	return c
+}
+
+// Table returns the table in which released builds have the records of another.
+func Table(t iam.Table) iam.Table {
+	switch t {
+	case iam.TableControls, iam.TableLimits, iam.TableFlags:
+		return iam.TablePolicies
+	case iam.TableDeletedUsers:
+		return iam.TableProfiles
+	}
+	return t
+}
+
+// Key returns how released builds name a record.
+func Key(t iam.Table, account iam.AccountID, name string) (iam.Table, iam.AccountID, string) {
+	switch {
+	case Table(t) == t:
+		return t, account, name
+	case t == iam.TableDeletedUsers:
+		return iam.TableProfiles, iam.DeparturesFrom(account), name
+	case t == iam.TableFlags && name == string(iam.FlagLimits):
+		name = iam.AnyLimits
+	}
+	return iam.TablePolicies, iam.OrganizationAccount, name
+}
+
+// ReadKey undoes [Key].
+func ReadKey(t iam.Table, account iam.AccountID, name string) (iam.Table, iam.AccountID, string) {
+	if from, left := strings.CutPrefix(string(account), string(iam.DeparturesFrom(""))); left && t == iam.TableProfiles {
+		return iam.TableDeletedUsers, iam.AccountID(from), name
+	}
+	if t != iam.TablePolicies || account != iam.OrganizationAccount {
+		return t, account, name
+	}
+	switch folded := iam.Fold(name); {
+	case folded == iam.AnyLimits:
+		return iam.TableFlags, "", string(iam.FlagLimits)
+	case folded == string(iam.FlagSharedBuckets):
+		return iam.TableFlags, "", folded
+	case strings.HasPrefix(folded, iam.AnyLimits):
+		return iam.TableLimits, "", name
+	case iam.AccountID(name).Valid():
+		return iam.TableControls, "", name
+	}
+	return t, account, name
+}
+
+// Command returns the command that is written for c.
+func Command(c iam.Command) iam.Command {
+	if _, is := c.(iam.EndSharedBuckets); is {
+		return endSharedBuckets
+	}
+	return c
+}
+
+// ReadCommand undoes [Command].
+func ReadCommand(c iam.Command) iam.Command {
+	if d, is := c.(iam.DeletePolicy); is && d == endSharedBuckets {
+		return iam.EndSharedBuckets{}
+	}
+	return c
+}
+
+var endSharedBuckets = iam.DeletePolicy{Policy: iam.SharedBuckets().ARN()}
