@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -57,12 +58,12 @@ func waysOf(t *testing.T, name string) ways {
 		must(err)
 		return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(s.AccessKeyID), Secret: s.SecretAccessKey, Token: s.SessionToken}
 	}
-	account, _, err := as(t, key).CreateServiceAccount(t.Context(), "", client.ServiceAccountChange{})
+	account, _, err := client.Do(t.Context(), as(t, key), v1.CreateServiceAccount, v1.NewServiceAccount{})
 	must(err)
 	service := sigv4.Credentials{AccessKeyID: account.ID, Secret: account.Secret}
 	folder, _ := linkOf(t, key, "s3://photos/2026/")
 	lasting, _ := linkOf(t, key, "s3://photos/2026/b.txt")
-	short, _, err := as(t, key).CreateLink(t.Context(), "s3://photos/2026/b.txt", time.Hour, false)
+	short, _, err := client.Do(t.Context(), as(t, key), v1.CreateLink, v1.NewLink{Resource: "s3://photos/2026/b.txt", Seconds: 3600})
 	must(err)
 	settle(t)
 	return ways{

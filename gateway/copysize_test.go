@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 )
 
@@ -85,7 +86,7 @@ func TestCopiesCountWithTheirSize(t *testing.T) {
 				t.Error("without a quota, the size of a source is asked for")
 			}
 			quota := portable.Limits{Storage: 1000}
-			if _, err := operator(t).UpdateAccount(t.Context(), "copying-"+way, client.AccountChange{Limits: &quota}); err != nil {
+			if _, err := client.Change(t.Context(), operator(t), v1.UpdateAccount, v1.AccountChange{Limits: &quota}, v1.AccountName.Is("copying-"+way)); err != nil {
 				t.Fatal(err)
 			}
 			measure(1) // though others are not due

@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -37,7 +38,7 @@ func TestAFloodTakesNothingFromOthers(t *testing.T) {
 		c.Observe = func(r *Record) { g.traffic.add(r); ended <- struct{}{} }
 	})
 	limits := portable.Limits{Requests: 1}
-	if _, err := operator(t).UpdateAccount(t.Context(), "flooding", client.AccountChange{Limits: &limits}); err != nil {
+	if _, err := client.Change(t.Context(), operator(t), v1.UpdateAccount, v1.AccountChange{Limits: &limits}, v1.AccountName.Is("flooding")); err != nil {
 		t.Fatal(err)
 	}
 	settle(t)

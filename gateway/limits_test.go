@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -63,7 +64,7 @@ func TestWhoPaysForRequests(t *testing.T) {
 			}
 			ask("a new bucket", member, "PUT", "/"+bucket, "", 200, "")
 			for name, limits := range map[string]portable.Limits{"limited-" + way: {Requests: 1}, "neighbour-" + way: {Requests: 1000}} {
-				if _, err := operator(t).UpdateAccount(t.Context(), name, client.AccountChange{Limits: &limits}); err != nil {
+				if _, err := client.Change(t.Context(), operator(t), v1.UpdateAccount, v1.AccountChange{Limits: &limits}, v1.AccountName.Is(name)); err != nil {
 					t.Fatal(err)
 				}
 			}
@@ -88,7 +89,7 @@ func TestWhoPaysForRequests(t *testing.T) {
 			ask("the next beyond those that wait", nobody, "POST", many, manyObjects, 503, "SlowDown")
 			behind := strings.Replace(manyObjects, "<Key>k", "<Key>closed", 1)
 			ask("one that begins with an object that is closed", nobody, "POST", many, behind, 503, "SlowDown")
-			if limits, err := as(t, root).OwnAccount(t.Context()); err != nil || limits.Limits == nil || limits.Limits.Requests != 1 {
+			if limits, err := client.Get(t.Context(), as(t, root), v1.GetOwnAccount); err != nil || limits.Limits == nil || limits.Limits.Requests != 1 {
 				t.Errorf("the account is told %+v, %v", limits.Limits, err)
 			}
 
@@ -104,7 +105,7 @@ func TestWhoPaysForRequests(t *testing.T) {
 				t.Errorf("%d refused requests are remembered, want the other account's", n)
 			}
 			none := portable.Limits{}
-			if _, err := operator(t).UpdateAccount(t.Context(), string(id), client.AccountChange{Limits: &none}); err != nil {
+			if _, err := client.Change(t.Context(), operator(t), v1.UpdateAccount, v1.AccountChange{Limits: &none}, v1.AccountName.Is(string(id))); err != nil {
 				t.Fatal(err)
 			}
 			settle(t)
@@ -131,10 +132,10 @@ func TestBytesAreLimited(t *testing.T) {
 		gateway = g
 		c.Observe = func(r *Record) { g.traffic.add(r) }
 	})
-	if _, err := operator(t).LimitUser(t.Context(), "avid-reader", portable.Limits{Download: 1}); err != nil {
+	if _, err := client.Change(t.Context(), operator(t), v1.LimitUser, portable.Limits{Download: 1}, v1.UserName.Is("avid-reader")); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := operator(t).LimitBucket(t.Context(), "narrow", portable.Limits{Upload: 1}); err != nil {
+	if _, err := client.Change(t.Context(), operator(t), v1.LimitBucket, portable.Limits{Upload: 1}, v1.BucketName.Is("narrow")); err != nil {
 		t.Fatal(err)
 	}
 	settle(t)

@@ -14,6 +14,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -75,7 +76,7 @@ func (l library) list(w http.ResponseWriter, q url.Values) {
 // linkOf makes a link, and returns its path.
 func linkOf(t *testing.T, owner sigv4.Credentials, resource string) (path string, id iam.AccessKeyID) {
 	t.Helper()
-	made, _, err := as(t, owner).CreateLink(t.Context(), resource, 30*24*time.Hour, false)
+	made, _, err := client.Do(t.Context(), as(t, owner), v1.CreateLink, v1.NewLink{Resource: resource, Seconds: 30 * 24 * 3600})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -207,17 +208,17 @@ func TestALinkIsWorthWhatItsOwnerIs(t *testing.T) {
 	must(admin.DetachPolicy(t.Context(), lender, "arn:aws:iam::000000000000:policy/lender"))
 	works("without a permission", 403)
 	must(admin.AttachPolicy(t.Context(), lender, "arn:aws:iam::000000000000:policy/lender"))
-	must(admin.UpdateUser(t.Context(), "lender", client.UserChange{Status: iam.Inactive}))
+	must(client.Change(t.Context(), admin, v1.UpdateUser, v1.UserChange{Status: iam.Inactive.String()}, v1.UserName.Is("lender")))
 	works("disabled", 403)
-	must(admin.UpdateUser(t.Context(), "lender", client.UserChange{Status: iam.Active}))
+	must(client.Change(t.Context(), admin, v1.UpdateUser, v1.UserChange{Status: iam.Active.String()}, v1.UserName.Is("lender")))
 	works("enabled", 200)
-	must(as(t, owner).DeleteLink(t.Context(), id))
+	must(client.Change(t.Context(), as(t, owner), v1.DeleteLink, v1.None{}, v1.AccessKeyID.Is(string(id))))
 	settle(t)
 	if response, _ := follow(t, "GET", front, path); response.StatusCode != 403 {
 		t.Errorf("a link that was taken back: %s", response.Status)
 	}
 	path, _ = linkOf(t, owner, "s3://photos/2026/")
-	must(admin.DeleteUser(t.Context(), "lender", true))
+	must(client.Change(t.Context(), admin, v1.DeleteUser, v1.None{}, v1.UserName.Is("lender"), v1.Cascade.Is(true)))
 	must(admin.DeletePolicy(t.Context(), "arn:aws:iam::000000000000:policy/lender"))
 	user(t, "lender", everything)
 	works("of a user whose name somebody else has now", 403)

@@ -4,6 +4,8 @@ import (
 	"errors"
 	"testing"
 
+	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -12,7 +14,7 @@ import (
 func TestABucketThatAServerMadeHasAnOwner(t *testing.T) {
 	ours, _, us := tenant(t, "bucket makers")
 	theirs, _, _ := tenant(t, "bucket takers")
-	if _, err := operator(t).AssignBucket(t.Context(), "foreign-made", "000000000000"); err != nil {
+	if _, err := client.Change(t.Context(), operator(t), v1.AssignBucket, v1.Owner{Account: "000000000000"}, v1.BucketName.Is("foreign-made")); err != nil {
 		t.Fatal(err)
 	}
 	for _, step := range []struct {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -75,7 +76,7 @@ func TestQuotasHold(t *testing.T) {
 			}
 			ask("a new bucket", member, "PUT", "/"+bucket, 0, 200, "")
 			quota := portable.Limits{Storage: 1000, Buckets: 2}
-			if _, err := operator(t).UpdateAccount(t.Context(), "storing-"+way, client.AccountChange{Limits: &quota}); err != nil {
+			if _, err := client.Change(t.Context(), operator(t), v1.UpdateAccount, v1.AccountChange{Limits: &quota}, v1.AccountName.Is("storing-"+way)); err != nil {
 				t.Fatal(err)
 			}
 			settle(t)

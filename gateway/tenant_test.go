@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -28,13 +29,13 @@ func as(t testing.TB, who sigv4.Credentials) *client.Client {
 // access key and the user's.
 func tenant(t testing.TB, name string) (root, member sigv4.Credentials, id iam.AccountID) {
 	t.Helper()
-	made, err := operator(t).CreateAccount(t.Context(), client.AccountChange{Name: &name})
+	made, _, err := client.Do(t.Context(), operator(t), v1.CreateAccount, v1.AccountChange{Name: &name})
 	if err != nil {
 		t.Fatal(err)
 	}
 	root = sigv4.Credentials{AccessKeyID: made.Key, Secret: made.Secret}
 	c := as(t, root)
-	if _, _, err = c.CreateUser(t.Context(), client.NewUser{Name: "member"}); err != nil {
+	if _, _, err = client.Do(t.Context(), c, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: "member"}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err = c.AttachPolicy(t.Context(), client.UserNamed("member"), "arn:aws:iam::aws:policy/AdministratorAccess"); err != nil {
@@ -79,7 +80,7 @@ func TestBucketsBelongToTheAccountThatMadeThem(t *testing.T) {
 	limited := `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:PutObject","Resource":"*"}]}`
 	limit := func(policies ...string) {
 		t.Helper()
-		if _, err := operator(t).UpdateAccount(t.Context(), "chemistry", client.AccountChange{ServiceControl: &policies}); err != nil {
+		if _, err := client.Change(t.Context(), operator(t), v1.UpdateAccount, v1.AccountChange{ServiceControl: &policies}, v1.AccountName.Is("chemistry")); err != nil {
 			t.Fatal(err)
 		}
 		settle(t)
@@ -89,13 +90,13 @@ func TestBucketsBelongToTheAccountThatMadeThem(t *testing.T) {
 	limit()
 
 	ask("a bucket from before", physicist, "GET", "/old/up", "", 403, "AccessDenied")
-	if _, err := operator(t).AssignBucket(t.Context(), "old", physics); err != nil {
+	if _, err := client.Change(t.Context(), operator(t), v1.AssignBucket, v1.Owner{Account: physics}, v1.BucketName.Is("old")); err != nil {
 		t.Fatal(err)
 	}
 	settle(t)
 	ask("the same once it is assigned", physicist, "GET", "/old/up", "", 404, "")
 
-	if _, err := operator(t).UpdateAccount(t.Context(), "physics", client.AccountChange{Status: "Inactive"}); err != nil {
+	if _, err := client.Change(t.Context(), operator(t), v1.UpdateAccount, v1.AccountChange{Status: "Inactive"}, v1.AccountName.Is("physics")); err != nil {
 		t.Fatal(err)
 	}
 	settle(t)

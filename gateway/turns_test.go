@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -50,7 +51,7 @@ func TestWhoIsLimitedGetsSlowerAndNoError(t *testing.T) {
 					_, _ = io.CopyN(w, zeros{}, size)
 				}
 			}), func(c *Config) { c.Sidecar = hears })
-			if _, err := operator(t).LimitUser(t.Context(), "steady", portable.Limits{Requests: 200, Upload: 10e6, Download: 10e6}); err != nil {
+			if _, err := client.Change(t.Context(), operator(t), v1.LimitUser, portable.Limits{Requests: 200, Upload: 10e6, Download: 10e6}, v1.UserName.Is("steady")); err != nil {
 				t.Fatal(err)
 			}
 			settle(t)
@@ -91,7 +92,7 @@ func TestWhoLeavesTheQueueTakesNothing(t *testing.T) {
 	who := user(t, "impatient", everything)
 	hears := &asking{Sidecar: Inside{shared.authorizer}, each: make(chan protocol.Turn, 99)}
 	front := front(t, new(server), func(c *Config) { c.Sidecar = hears })
-	if _, err := operator(t).LimitUser(t.Context(), "impatient", portable.Limits{Requests: 1}); err != nil {
+	if _, err := client.Change(t.Context(), operator(t), v1.LimitUser, portable.Limits{Requests: 1}, v1.UserName.Is("impatient")); err != nil {
 		t.Fatal(err)
 	}
 	settle(t)
@@ -120,7 +121,7 @@ func TestAPersonIsLimitedThroughARoleToo(t *testing.T) {
 	who := user(t, "actor", everything+`},{"Effect":"Allow","Action":"sts:*","Resource":"*"`)
 	first := assumed(t, who, "stage")
 	second := assumed(t, first, "backstage")
-	if _, err := operator(t).LimitUser(t.Context(), "actor", portable.Limits{Requests: 1}); err != nil {
+	if _, err := client.Change(t.Context(), operator(t), v1.LimitUser, portable.Limits{Requests: 1}, v1.UserName.Is("actor")); err != nil {
 		t.Fatal(err)
 	}
 	settle(t)

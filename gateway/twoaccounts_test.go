@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -28,7 +29,7 @@ func newPair(t *testing.T) *pair {
 	p.owner, _, p.home = tenant(t, name+" home")
 	p.guests, _, p.abroad = tenant(t, name+" abroad")
 	c := as(t, p.guests)
-	if _, _, err := c.CreateUser(t.Context(), client.NewUser{Name: "guest"}); err != nil {
+	if _, _, err := client.Do(t.Context(), c, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: "guest"}}); err != nil {
 		t.Fatal(err)
 	}
 	key, _, err := c.CreateAccessKey(t.Context(), "guest")
@@ -135,7 +136,7 @@ func TestARoleOfAnotherAccountWorksThere(t *testing.T) {
 		t.Errorf("the role cannot read itself: %v", err)
 	}
 	p.ask("a new bucket", visitor, "PUT", "/"+p.bucket+"-new", "", 200)
-	if b, err := home.GetBucket(t.Context(), p.bucket+"-new"); err != nil || b.Account != p.home {
+	if b, err := client.Get(t.Context(), home, v1.GetBucket, v1.BucketName.Is(p.bucket+"-new")); err != nil || b.Account != p.home {
 		t.Errorf("the new bucket is %+v, %v; want it in the role's account", b, err)
 	}
 }

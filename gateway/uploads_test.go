@@ -12,7 +12,9 @@ import (
 	"testing/synctest"
 	"time"
 
+	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
@@ -189,7 +191,7 @@ func TestWhatWasNotStoredDoesNotCount(t *testing.T) {
 					w.WriteHeader(status)
 				}
 			}), change, func(c *Config) { c.Observe = func(r *Record) { records <- r } })
-			if _, err := operator(t).LimitBucket(t.Context(), bucket, portable.Limits{Storage: 1000, Objects: 3}); err != nil {
+			if _, err := client.Change(t.Context(), operator(t), v1.LimitBucket, portable.Limits{Storage: 1000, Objects: 3}, v1.BucketName.Is(bucket)); err != nil {
 				t.Fatal(err)
 			}
 			settle(t)

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/api"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/iam"
@@ -96,7 +97,7 @@ func user(t testing.TB, name, statement string) sigv4.Credentials {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if _, _, err = c.CreateUser(t.Context(), client.NewUser{Name: name}); err != nil {
+	if _, _, err = client.Do(t.Context(), c, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: name}}); err != nil {
 		t.Fatal(err)
 	}
 	policy, _, err := c.CreatePolicy(t.Context(), name, "/", "", `{"Version":"2012-10-17","Statement":[{`+statement+`}]}`)

@@ -13,6 +13,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -207,7 +208,7 @@ func TestUsersWhoseNamesMeanFoldersAreReached(t *testing.T) {
 	for name, want := range map[string]string{
 		"alice": "/v1/users/alice", "a..b": "/v1/users/a..b", ".": "/v1/users/%252E", "..": "/v1/users/%252E%252E",
 	} {
-		if _, err := c.GetUser(t.Context(), name); err != nil || last.RequestURI != want {
+		if _, err := Get(t.Context(), c, v1.GetUser, v1.UserName.Is(name)); err != nil || last.RequestURI != want {
 			t.Errorf("user %s is asked for at %s, want %s; %v", name, last.RequestURI, want, err)
 		}
 	}
@@ -239,7 +240,7 @@ func TestOfTwoWhoChangeTheSameNoneUndoesTheOther(t *testing.T) {
 		etag := fmt.Sprintf(`"%v"`, limits)
 		if r.Method == http.MethodGet {
 			w.Header().Set("ETag", etag)
-			json.NewEncoder(w).Encode(Bucket{Limits: &limits})
+			json.NewEncoder(w).Encode(v1.Bucket{Limits: &limits})
 			if others != nil {
 				others(&limits)
 				others = nil
@@ -267,12 +268,12 @@ func TestOfTwoWhoChangeTheSameNoneUndoesTheOther(t *testing.T) {
 		t.Fatal(err)
 	}
 	if err := c.AsSeen(func(c *Client) error {
-		b, err := c.GetBucket(t.Context(), "photos")
+		b, err := Get(t.Context(), c, v1.GetBucket, v1.BucketName.Is("photos"))
 		if err != nil {
 			return err
 		}
 		b.Limits.Requests = 5
-		_, err = c.LimitBucket(t.Context(), "photos", *b.Limits)
+		_, err = Change(t.Context(), c, v1.LimitBucket, *b.Limits, v1.BucketName.Is("photos"))
 		return err
 	}); err != nil {
 		t.Fatal(err)

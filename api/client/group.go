@@ -29,12 +29,12 @@ func (c *Client) CreateGroup(ctx context.Context, name, path string) (Group, Met
 }
 
 // GetGroup returns a group and its members.
-func (c *Client) GetGroup(ctx context.Context, name string) (Group, []User, error) {
+func (c *Client) GetGroup(ctx context.Context, name string) (Group, []v1.User, error) {
 	var result struct{ Group Group }
 	if _, err := c.query(ctx, iamService, "GetGroup", form("GroupName", name, "MaxItems", pageSize), &result); err != nil {
 		return Group{}, nil, err
 	}
-	members, err := list[User](ctx, c, "GetGroup", form("GroupName", name))
+	members, err := list[v1.User](ctx, c, "GetGroup", form("GroupName", name))
 	return result.Group, members, err
 }
 
@@ -56,14 +56,9 @@ func (c *Client) UpdateGroup(ctx context.Context, name, newName, newPath string)
 // DeleteGroup deletes a group; with cascade also its memberships and policies.
 func (c *Client) DeleteGroup(ctx context.Context, name string, cascade bool) (Meta, error) {
 	if cascade {
-		return change(ctx, c, v1.DeleteGroup, v1.GroupName.Is(name), v1.Cascade.Is(true))
+		return Change(ctx, c, v1.DeleteGroup, v1.None{}, v1.GroupName.Is(name), v1.Cascade.Is(true))
 	}
 	return c.query(ctx, iamService, "DeleteGroup", form("GroupName", name), nil)
-}
-
-// AddToGroup makes a user a member.
-func (c *Client) AddToGroup(ctx context.Context, group, user string) (Meta, error) {
-	return c.query(ctx, iamService, "AddUserToGroup", form("GroupName", group, "UserName", user), nil)
 }
 
 // AddToGroupUntil makes a user a member until an instant in RFC 3339, or for good: "never".
@@ -74,10 +69,4 @@ func (c *Client) AddToGroupUntil(ctx context.Context, group, user, expires strin
 // RemoveFromGroup ends a membership.
 func (c *Client) RemoveFromGroup(ctx context.Context, group, user string) (Meta, error) {
 	return c.query(ctx, iamService, "RemoveUserFromGroup", form("GroupName", group, "UserName", user), nil)
-}
-
-// EmptyGroup removes all members of a group and returns how many there were.
-func (c *Client) EmptyGroup(ctx context.Context, group string) (removed int, meta Meta, err error) {
-	answer, meta, err := ask(ctx, c, v1.EmptyGroup, v1.GroupName.Is(group))
-	return answer.Removed, meta, err
 }

@@ -138,43 +138,20 @@ func (c *Client) ListInline(ctx context.Context, of Holder) ([]string, error) {
 
 // CreateAccessKey makes a key pair for a user; an empty name means the caller.
 // The secret is in this answer and nowhere else.
-func (c *Client) CreateAccessKey(ctx context.Context, user string) (AccessKey, Meta, error) {
-	var result struct{ AccessKey AccessKey }
+func (c *Client) CreateAccessKey(ctx context.Context, user string) (v1.AccessKey, Meta, error) {
+	var result struct{ AccessKey v1.AccessKey }
 	meta, err := c.query(ctx, iamService, "CreateAccessKey", form("UserName", user), &result)
 	return result.AccessKey, meta, err
 }
 
-// NewAccessKey is a key pair to make with an expiry, or to take over from elsewhere.
-type NewAccessKey struct {
-	ID      string `json:"access_key_id,omitempty"` // empty: made by the store
-	Secret  string `json:"secret_access_key,omitempty"`
-	Expires string `json:"expires,omitempty"` // RFC 3339; empty: never
-}
-
-// AddAccessKey makes or takes over a key pair for a user. The answer has a secret
-// only if the store made it.
-func (c *Client) AddAccessKey(ctx context.Context, user string, wanted NewAccessKey) (AccessKey, Meta, error) {
-	return send(ctx, c, v1.CreateAccessKey, v1.NewAccessKey{ID: wanted.ID, Secret: wanted.Secret, Expires: v1.TimeOf(wanted.Expires)}, v1.UserName.Is(user))
-}
-
-// ListAllKeys lists the access keys of everybody.
-func (c *Client) ListAllKeys(ctx context.Context) ([]OwnedKey, error) {
-	return pages(ctx, c, v1.ListAccessKeys, func(answer *v1.AllAccessKeys) []OwnedKey { return answer.Keys })
-}
-
 // ListAccessKeys returns a user's keys, without secrets; an empty name means the
 // caller, whose keys are told without their ends.
-func (c *Client) ListAccessKeys(ctx context.Context, user string) ([]AccessKey, error) {
+func (c *Client) ListAccessKeys(ctx context.Context, user string) ([]v1.AccessKey, error) {
 	if user == "" {
-		return list[AccessKey](ctx, c, "ListAccessKeys", nil)
+		return list[v1.AccessKey](ctx, c, "ListAccessKeys", nil)
 	}
-	answer, err := get(ctx, c, v1.ListUserAccessKeys, v1.UserName.Is(user))
+	answer, err := Get(ctx, c, v1.ListUserAccessKeys, v1.UserName.Is(user))
 	return answer.Keys, err
-}
-
-// ExpireAccessKey sets when a key ends, as RFC 3339.
-func (c *Client) ExpireAccessKey(ctx context.Context, user string, key iam.AccessKeyID, at string) (Meta, error) {
-	return put(ctx, c, v1.UpdateAccessKey, v1.AccessKeyChange{Expires: v1.Until(at)}, v1.UserName.Is(user), v1.AccessKeyID.Is(string(key)))
 }
 
 // UpdateAccessKey sets a key's status.
@@ -228,13 +205,7 @@ func (c *Client) ListPolicies(ctx context.Context, customOnly bool) ([]Policy, e
 // DetachAndDeletePolicy deletes a managed policy with its versions, after detaching it from everybody.
 func (c *Client) DetachAndDeletePolicy(ctx context.Context, arn iam.ARN) (Meta, error) {
 	name := string(arn[strings.LastIndexByte(string(arn), '/')+1:])
-	return change(ctx, c, v1.DeletePolicy, v1.PolicyName.Is(name), v1.Cascade.Is(true))
-}
-
-// DetachFromAll detaches a managed policy from all users, groups and roles, and returns from how many.
-func (c *Client) DetachFromAll(ctx context.Context, arn iam.ARN) (detached int, meta Meta, err error) {
-	answer, meta, err := send(ctx, c, v1.DetachFromAll, v1.PolicyToDetach{Policy: arn})
-	return answer.Detached, meta, err
+	return Change(ctx, c, v1.DeletePolicy, v1.None{}, v1.PolicyName.Is(name), v1.Cascade.Is(true))
 }
 
 // PolicyHolders lists the users, groups and roles that have a managed policy attached.

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"sync/atomic"
 	"time"
+
+	v1 "github.com/doorward/doorward/api/v1"
 )
 
 // connectTime is how long a node may take to accept a connection if there is another one to ask.
@@ -75,4 +77,13 @@ func reads(service, method string, body []byte) bool {
 	form, err := url.ParseQuery(string(body))
 	action := form.Get("Action")
 	return err == nil && service == iamService.name && (strings.HasPrefix(action, "Get") || strings.HasPrefix(action, "List"))
+}
+
+// LeaveCluster takes the node that is asked out for good.
+func (c *Client) LeaveCluster(ctx context.Context, force bool) error {
+	if len(c.nodes.all) > 1 {
+		return errors.New("several endpoints are given: name the one node that is to leave")
+	}
+	_, err := Change(ctx, c, v1.LeaveCluster, v1.Force{Force: force})
+	return err
 }

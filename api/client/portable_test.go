@@ -6,6 +6,8 @@ import (
 	"net/http/httptest"
 	"strings"
 	"testing"
+
+	v1 "github.com/doorward/doorward/api/v1"
 )
 
 // The export of some 190,000 users has more than 64 MiB.
@@ -20,7 +22,7 @@ func TestALongExportArrivesWhole(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	d, err := c.Export(t.Context())
+	d, err := Get(t.Context(), c, v1.Export)
 	if err != nil || len(d.Users) != 1 || len(d.Users[0].Name) != size {
 		t.Errorf("%d users, %v", len(d.Users), err)
 	}

@@ -2,7 +2,6 @@ package client
 
 import (
 	"context"
-	"errors"
 	"fmt"
 	"net/url"
 	"strings"
@@ -29,16 +28,10 @@ func members(parameters url.Values, name string, values []string) {
 	}
 }
 
-// ListProviders returns the providers with their state.
-func (c *Client) ListProviders(ctx context.Context) ([]Provider, error) {
-	answer, err := get(ctx, c, v1.ListIdentityProviders)
-	return answer.Providers, err
-}
-
 // GetProvider finds a provider by its address or ARN.
-func (c *Client) GetProvider(ctx context.Context, name string) (Provider, error) {
-	all, err := c.ListProviders(ctx)
-	for _, p := range all {
+func (c *Client) GetProvider(ctx context.Context, name string) (v1.Provider, error) {
+	all, err := Get(ctx, c, v1.ListIdentityProviders)
+	for _, p := range all.Providers {
 		if string(p.ARN) == name || p.URL == "https://"+strings.TrimPrefix(name, "https://") {
 			return p, nil
 		}
@@ -46,7 +39,7 @@ func (c *Client) GetProvider(ctx context.Context, name string) (Provider, error)
 	if err == nil {
 		err = fmt.Errorf("there is no identity provider %s", name)
 	}
-	return Provider{}, err
+	return v1.Provider{}, err
 }
 
 // ProviderChange is what to change of a provider.
@@ -79,56 +72,24 @@ func (c *Client) DeleteProvider(ctx context.Context, provider iam.ARN) (Meta, er
 	return c.query(ctx, iamService, "DeleteOpenIDConnectProvider", url.Values{"OpenIDConnectProviderArn": {string(provider)}}, nil)
 }
 
-// AllowProvider lets the store connect to a provider of another account. Only its operator may.
-func (c *Client) AllowProvider(ctx context.Context, provider iam.ARN) (Meta, error) {
-	return change(ctx, c, v1.AllowProvider, v1.ProviderARN.Is(string(provider)))
-}
-
 // AllowSignIn lets people sign in to the console with a provider, or with nil no more.
-func (c *Client) AllowSignIn(ctx context.Context, provider iam.ARN, to *SignIn) (Meta, error) {
+func (c *Client) AllowSignIn(ctx context.Context, provider iam.ARN, to *v1.SignIn) (Meta, error) {
 	if to == nil {
-		return change(ctx, c, v1.EndSignIn, v1.ProviderARN.Is(string(provider)))
+		return Change(ctx, c, v1.EndSignIn, v1.None{}, v1.ProviderARN.Is(string(provider)))
 	}
-	return put(ctx, c, v1.AllowSignIn, *to, v1.ProviderARN.Is(string(provider)))
-}
-
-// ListEntryPolicies returns the policies of all entries of the LDAP directory.
-func (c *Client) ListEntryPolicies(ctx context.Context) ([]EntryPolicy, error) {
-	answer, err := get(ctx, c, v1.ListIdentityProviders)
-	if err != nil {
-		return nil, err
-	}
-	if answer.Directory == nil {
-		return nil, errors.New("there is no LDAP directory: the settings ldap.… of the nodes name one")
-	}
-	return answer.Directory.Mapping, nil
-}
-
-// AttachEntryPolicy gives a policy to the people of an entry.
-func (c *Client) AttachEntryPolicy(ctx context.Context, dn string, policy iam.ARN) (Meta, error) {
-	return put(ctx, c, v1.AttachToEntry, v1.EntryChange{DN: dn, Policy: policy})
-}
-
-// DetachEntryPolicy takes it from them.
-func (c *Client) DetachEntryPolicy(ctx context.Context, dn string, policy iam.ARN) (Meta, error) {
-	return put(ctx, c, v1.DetachFromEntry, v1.EntryChange{DN: dn, Policy: policy})
+	return Change(ctx, c, v1.AllowSignIn, *to, v1.ProviderARN.Is(string(provider)))
 }
 
 // CreateSCIMToken gives the account a token with which an identity provider pushes, in the place of the one before.
-func (c *Client) CreateSCIMToken(ctx context.Context) (SCIM, Meta, error) {
-	s, meta, err := ask(ctx, c, v1.CreateSCIMToken)
+func (c *Client) CreateSCIMToken(ctx context.Context) (v1.SCIM, Meta, error) {
+	s, meta, err := Do(ctx, c, v1.CreateSCIMToken, v1.None{})
 	s.URL = c.Endpoint() + s.URL
 	return s, meta, err
 }
 
 // GetSCIM tells whether there is a token, and what was pushed.
-func (c *Client) GetSCIM(ctx context.Context) (SCIM, error) {
-	s, err := get(ctx, c, v1.GetSCIM)
+func (c *Client) GetSCIM(ctx context.Context) (v1.SCIM, error) {
+	s, err := Get(ctx, c, v1.GetSCIM)
 	s.URL = c.Endpoint() + s.URL
 	return s, err
-}
-
-// DeleteSCIMToken ends the token.
-func (c *Client) DeleteSCIMToken(ctx context.Context) (Meta, error) {
-	return change(ctx, c, v1.DeleteSCIMToken)
 }

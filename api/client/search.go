@@ -8,7 +8,7 @@ import (
 
 // FoundUser is a user with its groups and the day of its last use, which need the permission iam:GetUser.
 type FoundUser struct {
-	User
+	v1.User
 	Groups   []string `json:"groups,omitempty"`
 	LastUsed string   `json:"last_used,omitempty"`
 }
@@ -26,8 +26,8 @@ func each[A, B any](all []A, to func(*A) B) []B {
 // An empty text is in every name.
 func (c *Client) FindUsers(ctx context.Context, text string) ([]FoundUser, error) {
 	return pages(ctx, c, v1.ListUsers, func(answer *v1.Users) []FoundUser {
-		return each(answer.Users, func(u *UserSummary) FoundUser {
-			return FoundUser{User{Name: u.Name, ARN: u.ARN, ID: string(u.ID), Path: u.Path, Created: u.Created, Status: u.Status}, u.Groups, u.LastUsed}
+		return each(answer.Users, func(u *v1.UserSummary) FoundUser {
+			return FoundUser{v1.User{Name: u.Name, ARN: u.ARN, ID: string(u.ID), Path: u.Path, Created: u.Created, Status: u.Status}, u.Groups, u.LastUsed}
 		})
 	}, v1.Search.Is(text))
 }

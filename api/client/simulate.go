@@ -5,6 +5,7 @@ import (
 	"strconv"
 	"strings"
 
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -14,7 +15,7 @@ type Simulation struct {
 	Source    iam.ARN
 	Actions   []string
 	Resources []string // empty: "*"
-	Context   []Tag    // condition keys and values; several values of a key are several entries
+	Context   []v1.Tag // condition keys and values; several values of a key are several entries
 	Policies  []string // documents that count as attached
 	Bucket    string   // bucket policy document; empty: none
 }
@@ -61,7 +62,7 @@ func contextType(values []string) string {
 }
 
 // keysOf returns the keys of pairs, each once, ignoring case, as first spelt.
-func keysOf(pairs []Tag) (keys []string) {
+func keysOf(pairs []v1.Tag) (keys []string) {
 	seen := map[string]bool{}
 	for _, pair := range pairs {
 		if folded := strings.ToLower(pair.Key); !seen[folded] {
@@ -72,7 +73,7 @@ func keysOf(pairs []Tag) (keys []string) {
 	return keys
 }
 
-func valuesOf(pairs []Tag, key string) (values []string) {
+func valuesOf(pairs []v1.Tag, key string) (values []string) {
 	for _, pair := range pairs {
 		if strings.EqualFold(pair.Key, key) {
 			values = append(values, pair.Value)

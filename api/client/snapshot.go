@@ -55,7 +55,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) erro
 // ConfirmBackup tells the store that a backup was taken, and that its file is whole. Stores of earlier versions count those that
 // were sent.
 func (c *Client) ConfirmBackup(ctx context.Context) error {
-	_, err := change(ctx, c, v1.ConfirmBackup)
+	_, err := Change(ctx, c, v1.ConfirmBackup, v1.None{})
 	if errors.Is(err, &Error{Code: notFound}) {
 		return nil
 	}

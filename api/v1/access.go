@@ -89,6 +89,8 @@ type Access struct {
 	Page
 }
 
+func (p Access) Items() []Accessor { return p.Principals }
+
 // BucketAccess is what somebody may do with the buckets that match a name in its policies, such as photos-*.
 type BucketAccess struct {
 	Bucket  string           `json:"bucket"`
@@ -194,6 +196,8 @@ type Review struct {
 	Access []Held `json:"access"`
 	Page
 }
+
+func (p Review) Items() []Held { return p.Access }
 
 // UnusedPolicy is a policy that somebody has and of which something was not used.
 type UnusedPolicy struct {

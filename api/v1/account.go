@@ -110,6 +110,8 @@ type Accounts struct {
 	Page
 }
 
+func (p Accounts) Items() []Account { return p.Accounts }
+
 // AccountRecord is a record of the audit log for those in the account that it is about.
 type AccountRecord struct {
 	Time       string            `json:"time"`

@@ -80,6 +80,8 @@ type Buckets struct {
 	Page
 }
 
+func (p Buckets) Items() []Bucket { return p.Buckets }
+
 // Owner is the account that a bucket is given to, by name or number.
 type Owner struct {
 	Account iam.AccountID `json:"account" audit:"kept"`

@@ -41,12 +41,13 @@ type Done struct{}
 type Stream func(w io.Writer) error
 
 // Page ends the answer of a list. Marker asks for the page that follows; empty: this is the last one.
+// An answer that also has a method Items can be read as a whole by the client.
 type Page struct {
 	Marker string `json:"marker,omitempty"`
 }
 
 // Next is the marker of the page that follows.
-func (p *Page) Next() string { return p.Marker }
+func (p Page) Next() string { return p.Marker }
 
 func route(pattern, permission, purpose string, params ...parameter) Route {
 	r := Route{Pattern: pattern, Permission: permission, Purpose: purpose, Changes: !strings.HasPrefix(pattern, http.MethodGet)}

@@ -48,6 +48,8 @@ type ServiceAccounts struct {
 	Page
 }
 
+func (p ServiceAccounts) Items() []ServiceAccount { return p.ServiceAccounts }
+
 // NewServiceAccount is a service account to make for a user, or for the caller.
 type NewServiceAccount struct {
 	User        string `json:"user,omitempty" audit:"kept"`

@@ -40,6 +40,8 @@ type Sessions struct {
 	Page
 }
 
+func (p Sessions) Items() []IssuedSession { return p.Sessions }
+
 // SessionsToRevoke are those of a user or role that were issued before an instant; zero: until now.
 type SessionsToRevoke struct {
 	User         string `json:"user,omitempty" audit:"kept"`

@@ -113,6 +113,8 @@ type Users struct {
 	Page
 }
 
+func (p Users) Items() []UserSummary { return p.Users }
+
 // AccessKey is a long-term credential. Secret is known in the answer to its
 // creation only.
 type AccessKey struct {
@@ -142,6 +144,8 @@ type AllAccessKeys struct {
 	Keys []OwnedKey `json:"access_keys"`
 	Page
 }
+
+func (p AllAccessKeys) Items() []OwnedKey { return p.Keys }
 
 // Found are the first records of each list that the caller may read; nil: it may not. Package json leaves out the markers,
 // since all lists have one: a search has no next page.

@@ -20,6 +20,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/peer"
@@ -182,7 +183,7 @@ func (s *Store) AwaitVoters(ctx context.Context) error {
 		return err
 	}
 	for {
-		status, err := c.DescribeCluster(ctx)
+		status, err := client.Get(ctx, c, v1.DescribeCluster)
 		if err == nil && status.Voters == len(s.Nodes) && status.Healthy {
 			return nil
 		}

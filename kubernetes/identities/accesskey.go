@@ -17,6 +17,7 @@ import (
 	"k8s.io/apimachinery/pkg/types"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/kubernetes"
@@ -50,16 +51,16 @@ func hash(text string) string {
 
 // endKeys deletes the keys that are of no AccessKey any more, or of another user than theirs names, and has the others
 // end when theirs says. It returns those that are left, by the uid of the AccessKey.
-func (n *Namespace) endKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, refused verdicts, now time.Time) (map[types.UID][]client.OwnedKey, error) {
-	keys, err := store.ListAllKeys(ctx)
+func (n *Namespace) endKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, refused verdicts, now time.Time) (map[types.UID][]v1.OwnedKey, error) {
+	keys, err := client.List(ctx, store, v1.ListAccessKeys)
 	if err != nil {
 		return nil, err
 	}
-	keys = slices.DeleteFunc(keys, func(key client.OwnedKey) bool { return !strings.HasPrefix(string(key.ID), n.prefix()) })
-	left := map[types.UID][]client.OwnedKey{}
+	keys = slices.DeleteFunc(keys, func(key v1.OwnedKey) bool { return !strings.HasPrefix(string(key.ID), n.prefix()) })
+	left := map[types.UID][]v1.OwnedKey{}
 	for _, o := range objects {
-		var own []client.OwnedKey
-		keys = slices.DeleteFunc(keys, func(key client.OwnedKey) bool {
+		var own []v1.OwnedKey
+		keys = slices.DeleteFunc(keys, func(key v1.OwnedKey) bool {
 			mine := strings.HasPrefix(string(key.ID), n.prefixOf(o))
 			if mine {
 				own = append(own, key)
@@ -79,7 +80,7 @@ func (n *Namespace) endKeys(ctx context.Context, store *client.Client, objects [
 }
 
 // endOwn ends the keys of one AccessKey, whatever else it says. None lasts longer by that.
-func endOwn(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []client.OwnedKey, now time.Time) (left []client.OwnedKey, err error) {
+func endOwn(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []v1.OwnedKey, now time.Time) (left []v1.OwnedKey, err error) {
 	spec, err := specOf[struct{ User, Bucket, Expires string }](o)
 	if err != nil {
 		return keys, err
@@ -89,7 +90,7 @@ func endOwn(ctx context.Context, store *client.Client, o *unstructured.Unstructu
 		user = ownUser(o.GetName())
 	}
 	end, _ := time.Parse(time.RFC3339, spec.Expires)
-	var longer []client.OwnedKey
+	var longer []v1.OwnedKey
 	for _, key := range keys {
 		if key.User != user && (spec.User == "" || spec.Bucket == "") {
 			if _, err := store.DeleteAccessKey(ctx, key.User, key.ID); err != nil {
@@ -113,7 +114,7 @@ func verdictOf(err error) verdict {
 }
 
 // keepKeys gives each AccessKey its key and Secret. It returns when the next one has to be replaced or deleted.
-func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, keys map[types.UID][]client.OwnedKey, refused verdicts, now time.Time) (next time.Time) {
+func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, keys map[types.UID][]v1.OwnedKey, refused verdicts, now time.Time) (next time.Time) {
 	next = now.Add(time.Hour)
 	for _, o := range objects {
 		name := "accesskey/" + o.GetName()
@@ -132,7 +133,7 @@ func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects 
 
 // keepKey makes a key if the Secret has none that the store knows, or an old one. The former ones go
 // when the overlap is over.
-func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []client.OwnedKey, refused verdicts, now time.Time) (next time.Time, err error) {
+func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []v1.OwnedKey, refused verdicts, now time.Time) (next time.Time, err error) {
 	spec, err := specOf[accessKeySpec](o)
 	if err != nil {
 		return now, err
@@ -189,7 +190,7 @@ func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstru
 
 // expire has the keys that there are end when the resource says. A time that has passed deletes them, because
 // the store takes none.
-func expire(ctx context.Context, store *client.Client, at string, keys []client.OwnedKey, now time.Time) error {
+func expire(ctx context.Context, store *client.Client, at string, keys []v1.OwnedKey, now time.Time) error {
 	if at == "" {
 		return nil
 	}
@@ -202,7 +203,7 @@ func expire(ctx context.Context, store *client.Client, at string, keys []client.
 		if !now.Before(end) {
 			_, err = store.DeleteAccessKey(ctx, key.User, key.ID)
 		} else if has, _ := time.Parse(time.RFC3339, key.Expires); !has.Equal(end) {
-			_, err = store.ExpireAccessKey(ctx, key.User, key.ID, at)
+			_, err = client.Change(ctx, store, v1.UpdateAccessKey, v1.AccessKeyChange{Expires: v1.Until(at)}, v1.UserName.Is(key.User), v1.AccessKeyID.Is(string(key.ID)))
 		}
 		failed = errors.Join(failed, err)
 	}
@@ -218,7 +219,7 @@ func expire(ctx context.Context, store *client.Client, at string, keys []client.
 // replace makes a key and puts it into the Secret.
 func (n *Namespace) replace(ctx context.Context, store *client.Client, o *unstructured.Unstructured, spec *accessKeySpec, user string, there held) (iam.AccessKeyID, error) {
 	id, secret := n.prefixOf(o)+rand.Text()[:8], rand.Text()+rand.Text()
-	if _, _, err := store.AddAccessKey(ctx, user, client.NewAccessKey{ID: id, Secret: secret, Expires: spec.Expires}); err != nil {
+	if _, _, err := client.Do(ctx, store, v1.CreateAccessKey, v1.NewAccessKey{ID: id, Secret: secret, Expires: v1.TimeOf(spec.Expires)}, v1.UserName.Is(user)); err != nil {
 		return "", err
 	}
 	err := n.write(ctx, o, spec, id, secret, there)

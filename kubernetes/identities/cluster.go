@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -31,7 +32,7 @@ func (n *Namespace) hold(ctx context.Context, store *client.Client, known bool) 
 	if !known {
 		ask := in
 		ask.DryRun, ask.Groups = true, append(ask.Groups, portable.Group{Name: n.group()})
-		plan, _, err := store.Import(ctx, ask)
+		plan, _, err := client.Do(ctx, store, v1.Import, ask)
 		if err != nil {
 			return err
 		}
@@ -39,7 +40,7 @@ func (n *Namespace) hold(ctx context.Context, store *client.Client, known bool) 
 			return n.held(firstRefusal(plan))
 		}
 	}
-	_, _, err = store.Import(ctx, in)
+	_, _, err = client.Do(ctx, store, v1.Import, in)
 	if errors.Is(err, &client.Error{Code: iam.EntityAlreadyExists}) {
 		return n.held(err.Error())
 	}

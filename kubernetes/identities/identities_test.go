@@ -24,6 +24,7 @@ import (
 	"sigs.k8s.io/yaml"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cmd/doorward/dev"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/kubernetes"
@@ -193,7 +194,7 @@ func (w *world) ready(namespace, kind, name string) string {
 // names are the identities of an account as KIND/NAME, without built-in policies and the group that marks a set.
 func (w *world) names(c *client.Client) (names []string) {
 	w.Helper()
-	d, err := c.Export(w.Context())
+	d, err := client.Get(w.Context(), c, v1.Export)
 	if err != nil {
 		w.Fatal(err)
 	}
@@ -262,7 +263,7 @@ func TestResourcesBecomeIdentitiesAndGoWithThem(t *testing.T) {
 	if got["AWS_REGION"] != "us-east-1" || got["AWS_DEFAULT_REGION"] != "us-east-1" || got["AWS_ENDPOINT_URL_S3"] != "http://s3.example.org" || got["BUCKET_NAME"] != "photos" {
 		t.Errorf("the Secret has %v", got)
 	}
-	if keys, err := w.as(got["AWS_ACCESS_KEY_ID"], got["AWS_SECRET_ACCESS_KEY"]).ListServiceAccounts(t.Context()); err != nil {
+	if keys, err := client.List(t.Context(), w.as(got["AWS_ACCESS_KEY_ID"], got["AWS_SECRET_ACCESS_KEY"]), v1.ListServiceAccounts); err != nil {
 		t.Errorf("the access key does not sign: %v, %v", keys, err)
 	}
 	// Nothing changes when nothing has changed.
@@ -289,7 +290,7 @@ func TestKeysAreRotatedWithAnOverlap(t *testing.T) {
 		t.Errorf("comes back at %s", next)
 	}
 	works := func(key map[string]string) bool {
-		_, err := w.as(key["AWS_ACCESS_KEY_ID"], key["AWS_SECRET_ACCESS_KEY"]).ListServiceAccounts(t.Context())
+		_, err := client.List(t.Context(), w.as(key["AWS_ACCESS_KEY_ID"], key["AWS_SECRET_ACCESS_KEY"]), v1.ListServiceAccounts)
 		return err == nil
 	}
 	first := w.secret("app")
@@ -341,7 +342,7 @@ func TestAKeyWithoutAnEndHasNone(t *testing.T) {
 	w.apply("photos", now)
 	first := w.secret("app")["AWS_ACCESS_KEY_ID"]
 	end := now.Add(time.Hour).UTC().Format(time.RFC3339)
-	if _, err := w.root.ExpireAccessKey(t.Context(), "key_app", iam.AccessKeyID(first), end); err != nil {
+	if _, err := client.Change(t.Context(), w.root, v1.UpdateAccessKey, v1.AccessKeyChange{Expires: v1.Until(end)}, v1.UserName.Is("key_app"), v1.AccessKeyID.Is(first)); err != nil {
 		t.Fatal(err)
 	}
 	w.apply("photos", now)
@@ -382,7 +383,7 @@ func TestADeletedPolicyGivesNothing(t *testing.T) {
 		users ann {policies: [alone, shared, readonly]}
 		groups staff {policies: ["arn:aws:iam::000000000000:policy/alone"]}`)
 	w.apply("photos", now)
-	if _, _, err := w.root.CreateUser(t.Context(), client.NewUser{Name: "admin"}); err != nil {
+	if _, _, err := client.Do(t.Context(), w.root, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: "admin"}}); err != nil {
 		t.Fatal(err)
 	}
 	if _, err := w.root.AttachPolicy(t.Context(), client.Holder{Kind: "User", Name: "admin"}, "arn:aws:iam::000000000000:policy/shared"); err != nil {
@@ -394,7 +395,7 @@ func TestADeletedPolicyGivesNothing(t *testing.T) {
 		if next := w.apply("photos", now); next.After(now.Add(time.Minute)) {
 			t.Errorf("comes back at %s", next)
 		}
-		d, err := w.root.Export(t.Context())
+		d, err := client.Get(t.Context(), w.root, v1.Export)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -435,7 +436,7 @@ func TestWhatIsTakenAwayDoesNotWaitForTheRest(t *testing.T) {
 	w.change("users", "bob", `{groups: [missing], disabled: true}`)
 	for range 2 {
 		w.apply("photos", now)
-		d, err := w.root.Export(t.Context())
+		d, err := client.Get(t.Context(), w.root, v1.Export)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -491,7 +492,7 @@ func TestKeysEndWhateverElseTheirResourceSays(t *testing.T) {
 // resource.
 func TestNobodyGetsMoreThanTheNamespaceHas(t *testing.T) {
 	w, now := newWorld(t), time.Now()
-	other, err := w.root.CreateAccount(t.Context(), client.AccountChange{Name: new("videos")})
+	other, _, err := client.Do(t.Context(), w.root, v1.CreateAccount, v1.AccountChange{Name: new("videos")})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -517,7 +518,7 @@ func TestNobodyGetsMoreThanTheNamespaceHas(t *testing.T) {
 		w.wantReady("videos", "accesskeys", "theft", "False Failed: spec.user is ann, and there is no User ann in this namespace")
 	})
 	t.Run("an administrator of the account gets no key either", func(t *testing.T) {
-		if _, _, err := w.root.CreateUser(t.Context(), client.NewUser{Name: "admin"}); err != nil {
+		if _, _, err := client.Do(t.Context(), w.root, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: "admin"}}); err != nil {
 			t.Fatal(err)
 		}
 		w.add("photos", `

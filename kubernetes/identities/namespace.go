@@ -14,6 +14,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 )
 
 // Namespace is one whose resources are kept in an account.
@@ -109,7 +110,7 @@ func (n *Namespace) apply(ctx context.Context, store *client.Client, all resourc
 				in.Kept = append(in.Kept, kept(name))
 			}
 		}
-		plan, _, err := store.Import(ctx, in)
+		plan, _, err := client.Do(ctx, store, v1.Import, in)
 		if err != nil {
 			return err
 		}

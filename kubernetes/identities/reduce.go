@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/compare"
 	"github.com/doorward/doorward/authz/policy"
 )
@@ -28,7 +29,7 @@ func (n *Namespace) reduce(ctx context.Context, store *client.Client, all resour
 	if len(out) == 0 {
 		return
 	}
-	is, err := store.Export(ctx)
+	is, err := client.Get(ctx, store, v1.Export)
 	if err != nil {
 		for name := range refused {
 			refused.unreduced(name, err)
@@ -37,7 +38,7 @@ func (n *Namespace) reduce(ctx context.Context, store *client.Client, all resour
 	}
 	for name, less := range out.reduced(&is, refused) {
 		less.Format, less.Source = portable.Format, portable.SetSource("kubernetes-"+n.Name)
-		if _, _, err := store.Import(ctx, portable.Import{Exact: true, Document: less}); err != nil {
+		if _, _, err := client.Do(ctx, store, v1.Import, portable.Import{Exact: true, Document: less}); err != nil {
 			refused.unreduced(name, err)
 		}
 	}

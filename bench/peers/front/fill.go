@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -56,7 +57,7 @@ func Bucket(n int) string { return fmt.Sprintf("bucket-%06d", n) }
 func Import(ctx context.Context, store *client.Client, users []portable.User) error {
 	d := portable.Document{Format: portable.Format, Users: users}
 	for _, step := range d.Steps(1000, 100<<10) {
-		if _, _, err := store.Import(ctx, portable.Import{Document: step}); err != nil {
+		if _, _, err := client.Do(ctx, store, v1.Import, portable.Import{Document: step}); err != nil {
 			return err
 		}
 	}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 )
 
@@ -15,9 +16,9 @@ func (s *Site) Tenant(ctx context.Context, name string, limits portable.Limits) 
 	if err != nil {
 		return Way{}, err
 	}
-	made, err := store.CreateAccount(ctx, client.AccountChange{Name: &name, Limits: &limits})
+	made, _, err := client.Do(ctx, store, v1.CreateAccount, v1.AccountChange{Name: &name, Limits: &limits})
 	if err == nil {
-		_, err = store.AssignBucket(ctx, name, made.ID)
+		_, err = client.Change(ctx, store, v1.AssignBucket, v1.Owner{Account: made.ID}, v1.BucketName.Is(name))
 	}
 	return Way{name, s.Ways[1].url, name, sigv4.Credentials{AccessKeyID: made.Key, Secret: made.Secret}}, err
 }

@@ -9,6 +9,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 )
 
 // TestNodesOfAnEarlierReleaseShowPolicies has a node answer as one that has no list of sources.
@@ -24,7 +25,7 @@ func TestNodesOfAnEarlierReleaseShowPolicies(t *testing.T) {
 	}
 	attached := []client.AttachedPolicy{{Name: "readwrite", ARN: "arn:aws:iam::aws:policy/readwrite"}}
 	got, err := permissionsOf(t.Context(), c, client.UserNamed("alice"), attached, []string{"own"})
-	want := []client.Permission{{Source: "direct", Policy: "readwrite", ARN: attached[0].ARN}, {Source: "inline", Policy: "own"}}
+	want := []v1.Permission{{Source: "direct", Policy: "readwrite", ARN: attached[0].ARN}, {Source: "inline", Policy: "own"}}
 	if diff := cmp.Diff(want, got); diff != "" || err != nil {
 		t.Errorf("%v\n%s", err, diff)
 	}

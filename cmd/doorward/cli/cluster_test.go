@@ -9,6 +9,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 )
 
 // TestWaitingAsksLessAndLessOften counts the questions of `cluster wait`, each of which is a record of the audit log.
@@ -35,17 +36,17 @@ func TestWaitingAsksLessAndLessOften(t *testing.T) {
 }
 
 func TestTheLastBackupIsUnknownWhileANodeIsSilent(t *testing.T) {
-	here, silent := client.ClusterMember{ID: "a", Version: "v1"}, client.ClusterMember{ID: "b"}
+	here, silent := v1.ClusterMember{ID: "a", Version: "v1"}, v1.ClusterMember{ID: "b"}
 	for _, row := range []struct {
 		name, last string
-		members    []client.ClusterMember
+		members    []v1.ClusterMember
 		want       string
 	}{
-		{"all nodes say none", "", []client.ClusterMember{here, here}, "none"},
-		{"one does not answer", "", []client.ClusterMember{here, silent}, "unknown, because not all nodes answer"},
-		{"another one knows", "2026-12-22T03:00:00Z", []client.ClusterMember{here, silent}, "2026-12-22T03:00:00Z"},
+		{"all nodes say none", "", []v1.ClusterMember{here, here}, "none"},
+		{"one does not answer", "", []v1.ClusterMember{here, silent}, "unknown, because not all nodes answer"},
+		{"another one knows", "2026-12-22T03:00:00Z", []v1.ClusterMember{here, silent}, "2026-12-22T03:00:00Z"},
 	} {
-		if got := lastBackup(client.ClusterStatus{Members: row.members, LastBackup: row.last}); got != row.want {
+		if got := lastBackup(v1.ClusterStatus{Members: row.members, LastBackup: row.last}); got != row.want {
 			t.Errorf("%s: %q, want %q", row.name, got, row.want)
 		}
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 )
 
 // completeWithin is how long a shell waits for the store's answer to a Tab.
@@ -81,7 +82,7 @@ func (a *app) offered(from offer, cmd *cobra.Command, args []string, typed strin
 var offers = map[string]offer{
 	"USER": func(ctx context.Context, c *client.Client, _ *cobra.Command, _ []string) []string {
 		users, _ := c.ListUsers(ctx, "")
-		return names(users, func(u client.User) string { return u.Name })
+		return names(users, func(u v1.User) string { return u.Name })
 	},
 	"GROUP": func(ctx context.Context, c *client.Client, _ *cobra.Command, _ []string) []string {
 		groups, _ := c.ListGroups(ctx, "")
@@ -96,23 +97,23 @@ var offers = map[string]offer{
 		return names(policies, func(p client.Policy) string { return p.Name })
 	},
 	"BUCKET": func(ctx context.Context, c *client.Client, _ *cobra.Command, _ []string) []string {
-		buckets, _ := c.ListBuckets(ctx)
-		return names(buckets, func(b client.Bucket) string { return b.Name })
+		buckets, _ := client.List(ctx, c, v1.ListBuckets)
+		return names(buckets, func(b v1.Bucket) string { return b.Name })
 	},
 	"ACCOUNT": func(ctx context.Context, c *client.Client, _ *cobra.Command, _ []string) []string {
-		accounts, _ := c.ListAccounts(ctx)
-		return names(accounts, func(a client.Account) string { return a.Name })
+		accounts, _ := client.List(ctx, c, v1.ListAccounts)
+		return names(accounts, func(a v1.Account) string { return a.Name })
 	},
 	"ACCESS-KEY-ID": func(ctx context.Context, c *client.Client, cmd *cobra.Command, args []string) []string {
 		if cmd.Parent().Name() == "service-account" {
-			own, _ := c.ListServiceAccounts(ctx)
-			return names(own, func(s client.ServiceAccount) string { return string(s.ID) })
+			own, _ := client.List(ctx, c, v1.ListServiceAccounts)
+			return names(own, func(s v1.ServiceAccount) string { return string(s.ID) })
 		}
 		if len(args) == 0 || cmd.Name() == "import" {
 			return nil
 		}
 		keys, _ := c.ListAccessKeys(ctx, args[0])
-		return names(keys, func(k client.AccessKey) string { return string(k.ID) })
+		return names(keys, func(k v1.AccessKey) string { return string(k.ID) })
 	},
 }
 

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -9,36 +8,16 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
-	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 )
-
-// posixFlags are the owner of the files behind a user's objects.
-type posixFlags struct{ uid, gid uint32 }
-
-func (p *posixFlags) add(cmd *cobra.Command) {
-	cmd.Flags().Uint32Var(&p.uid, "posix-uid", 0, "owner `UID` of the files behind the user's objects; needs --posix-gid")
-	cmd.Flags().Uint32Var(&p.gid, "posix-gid", 0, "group `GID` of the files behind the user's objects; needs --posix-uid")
-}
-
-// value returns the ids, or nil if none were given. Zero is an id too.
-func (p *posixFlags) value(cmd *cobra.Command) (*client.POSIX, error) {
-	uid, gid := cmd.Flags().Changed("posix-uid"), cmd.Flags().Changed("posix-gid")
-	if uid != gid {
-		return nil, withHint(errors.New("one POSIX id is missing"), "Give both --posix-uid and --posix-gid.")
-	}
-	if !uid {
-		return nil, nil
-	}
-	return &client.POSIX{UID: p.uid, GID: p.gid}, nil
-}
 
 // searchFlag is for commands that list things with names.
 func searchFlag(cmd *cobra.Command, text *string) {
 	cmd.Flags().StringVar(text, "search", "", "only those with `TEXT` in their names, in upper or lower case")
 }
 
-func parseTags(texts []string) ([]client.Tag, error) {
-	var tags []client.Tag
+func parseTags(texts []string) ([]v1.Tag, error) {
+	var tags []v1.Tag
 	for _, text := range texts {
 		tag, err := keyValue("tag", text, "team=build")
 		if err != nil {
@@ -58,16 +37,16 @@ func formerFlag(cmd *cobra.Command, name, former string) {
 }
 
 // keyValue reads the KEY=VALUE of a flag; the example is one.
-func keyValue(flag, text, example string) (client.Tag, error) {
+func keyValue(flag, text, example string) (v1.Tag, error) {
 	key, value, found := strings.Cut(text, "=")
 	if !found || key == "" {
-		return client.Tag{}, withHint(fmt.Errorf("%s %q is not KEY=VALUE", flag, text), "For example --%s %s.", flag, example)
+		return v1.Tag{}, withHint(fmt.Errorf("%s %q is not KEY=VALUE", flag, text), "For example --%s %s.", flag, example)
 	}
-	return client.Tag{Key: key, Value: value}, nil
+	return v1.Tag{Key: key, Value: value}, nil
 }
 
 // contextPair reads a condition key and a value of it.
-func contextPair(text string) (client.Tag, error) {
+func contextPair(text string) (v1.Tag, error) {
 	return keyValue("context", text, "aws:SourceIp=10.0.0.7")
 }
 

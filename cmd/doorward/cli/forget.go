@@ -7,6 +7,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 )
 
 func newForget(a *app) *cobra.Command {
@@ -29,7 +30,7 @@ off do the same when they are back. The command says what backups and the audit 
 }
 
 func (a *app) forget(ctx context.Context, c *client.Client, of string, check, yes bool) error {
-	plan, err := c.Forget(ctx, of, true)
+	plan, _, err := client.Do(ctx, c, v1.Forget, v1.ToForget{Of: of, DryRun: true})
 	if err != nil {
 		return err
 	}
@@ -42,7 +43,7 @@ func (a *app) forget(ctx context.Context, c *client.Client, of string, check, ye
 				return err
 			}
 		}
-		if plan, err = c.Forget(ctx, of, false); err != nil {
+		if plan, _, err = client.Do(ctx, c, v1.Forget, v1.ToForget{Of: of, DryRun: false}); err != nil {
 			return err
 		}
 	}

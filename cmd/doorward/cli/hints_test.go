@@ -18,6 +18,7 @@ import (
 	"github.com/spf13/pflag"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -201,7 +202,7 @@ func TestAKeyPastItsEndIsNotListedAsActive(t *testing.T) {
 		{"Active", "2026-01-02T03:04:05Z", "expired on 2026-01-02"},
 		{"Inactive", "2026-01-02T03:04:05Z", "Inactive"},
 	} {
-		if got := keyStatus(client.AccessKey{Status: row.status, Expires: row.expires}); got != row.want {
+		if got := keyStatus(v1.AccessKey{Status: row.status, Expires: row.expires}); got != row.want {
 			t.Errorf("%s until %q: %q, want %q", row.status, row.expires, got, row.want)
 		}
 	}

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/term"
 
 	"github.com/doorward/doorward/api/client"
-	"github.com/doorward/doorward/iam"
+	v1 "github.com/doorward/doorward/api/v1"
 )
 
 func newHistory(a *app) *cobra.Command {
@@ -50,7 +50,7 @@ removed, ~ what says something else now. Of policies, it shows the statements th
 	return cmd
 }
 
-func (a *app) listChanges(changes []client.PastChange) error {
+func (a *app) listChanges(changes []v1.PastChange) error {
 	if a.output == outputJSON {
 		return a.json(changes)
 	}
@@ -90,7 +90,7 @@ func (a *app) listChanges(changes []client.PastChange) error {
 var signs = map[string]string{"added": "+", "removed": "-", "changed": "~"}
 
 // effectLine tells one effect in a line.
-func effectLine(e client.Effect) string {
+func effectLine(e v1.Effect) string {
 	line := signs[e.Change] + " " + e.Of
 	for _, word := range []string{e.What, e.Name} {
 		if word != "" {
@@ -114,7 +114,7 @@ func effectLine(e client.Effect) string {
 	return line
 }
 
-func (a *app) showEffect(e client.Effect) error {
+func (a *app) showEffect(e v1.Effect) error {
 	err := a.print("  %s", effectLine(e))
 	if e.Policy == nil {
 		return err
@@ -155,7 +155,9 @@ for themselves since, and those that their user has ended.`,
 }
 
 func (a *app) undo(ctx context.Context, c *client.Client, changes []string, check, yes bool) error {
-	return a.putBack(ctx, func(dryRun bool) (client.Undone, iam.Index, error) { return c.Undo(ctx, changes, dryRun) }, check, yes, undoWords)
+	return a.putBack(ctx, func(dryRun bool) (v1.Undone, client.Meta, error) {
+		return client.Do(ctx, c, v1.Undo, v1.ChangesToUndo{Changes: changes, DryRun: dryRun})
+	}, check, yes, undoWords)
 }
 
 // putBackWords are what a command says that puts records back as they were.
@@ -164,7 +166,7 @@ type putBackWords struct{ question, done, hint string }
 var undoWords = putBackWords{"Take it back? [y/N] ", "taken back", "Take back what has changed since, too, in the same command, or change by hand what differs."}
 
 // putBack shows what a call will do, asks, and has it done.
-func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (client.Undone, iam.Index, error), check, yes bool, words putBackWords) error {
+func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (v1.Undone, client.Meta, error), check, yes bool, words putBackWords) error {
 	plan, _, err := ask(true)
 	if err != nil {
 		return err
@@ -197,14 +199,14 @@ func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (client.Undone,
 			return err
 		}
 	}
-	done, index, err := ask(false)
+	done, meta, err := ask(false)
 	if err != nil {
 		return err
 	}
 	if a.output == outputJSON {
 		return a.json(done)
 	}
-	a.say("%s, as change %d", words.done, index)
+	a.say("%s, as change %d", words.done, meta.Index)
 	return nil
 }
 

@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/migrate"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -124,7 +125,7 @@ func (a *app) planImport(ctx context.Context, c *client.Client, result *migrate.
 	for _, step := range d.Steps(planItems, planBytes) {
 		in := flags.importOf(step)
 		in.DryRun, in.Given = true, index.Given(&step)
-		part, _, err := c.Import(ctx, in)
+		part, _, err := client.Do(ctx, c, v1.Import, in)
 		if err != nil {
 			return importPlan{}, d, err
 		}
@@ -284,7 +285,7 @@ func (a *app) apply(ctx context.Context, c *client.Client, in portable.Import, p
 	defer func() { bar.end(); a.saySteps(requests) }()
 	for n, step := range steps {
 		in.Document = step
-		part, meta, err := c.Import(ctx, in)
+		part, meta, err := client.Do(ctx, c, v1.Import, in)
 		if err != nil {
 			bar.end()
 			if done > 0 {

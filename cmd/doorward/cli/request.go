@@ -11,6 +11,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
 )
 
@@ -33,7 +34,7 @@ who are named for the bucket (doorward bucket approvers). ` + "`doorward request
 			if err != nil {
 				return err
 			}
-			r, meta, err := c.RequestAccess(ctx, args[0], access, end, because)
+			r, meta, err := client.Do(ctx, c, v1.RequestAccess, v1.NewAccessRequest{Resource: args[0], Access: access, Expires: v1.TimeOf(end), Reason: because})
 			return a.requested(r, meta, err, "asked for %s access to %s. See what becomes of it: doorward request show %s", strings.Join(r.Access, ", "), r.Resource, r.ID)
 		}),
 	}
@@ -54,7 +55,7 @@ func endAt(expires string) (string, error) {
 }
 
 // requested reports what has become of a request.
-func (a *app) requested(r client.AccessRequest, meta client.Meta, err error, format string, args ...any) error {
+func (a *app) requested(r v1.AccessRequest, meta client.Meta, err error, format string, args ...any) error {
 	if err == nil && a.output == outputJSON {
 		return a.json(r)
 	}
@@ -70,8 +71,12 @@ func newRequestList(a *app) *cobra.Command {
 		Example: `  doorward request list
   doorward request list --pending`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
-			all, err := c.ListAccessRequests(ctx, pending)
-			return rows(a, all, err, []string{"ID", "USER", "ACCESS", "RESOURCE", "UNTIL", "STATUS", "REASON"}, func(r client.AccessRequest) []string {
+			show := ""
+			if pending {
+				show = "pending"
+			}
+			all, err := client.Get(ctx, c, v1.ListAccessRequests, v1.ShowRequests.Is(show))
+			return rows(a, all.Requests, err, []string{"ID", "USER", "ACCESS", "RESOURCE", "UNTIL", "STATUS", "REASON"}, func(r v1.AccessRequest) []string {
 				return []string{r.ID, r.User, strings.Join(r.Access, ","), r.Resource, cmp.Or(ends(r), orNever(r.Expires)), r.Status, r.Reason}
 			})
 		}),
@@ -87,7 +92,7 @@ func newRequestShow(a *app) *cobra.Command {
 		Short:   "Show a request, and what it would change if you may answer it",
 		Example: `  doorward request show k3v9q2mzpa`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			r, err := c.GetAccessRequest(ctx, args[0])
+			r, err := client.Get(ctx, c, v1.GetAccessRequest, v1.ID.Is(args[0]))
 			if err != nil {
 				return err
 			}
@@ -108,7 +113,7 @@ func newRequestShow(a *app) *cobra.Command {
 }
 
 // ends is when the access ends that a request has led to, empty if there is none.
-func ends(r client.AccessRequest) string {
+func ends(r v1.AccessRequest) string {
 	if r.Status != "approved" {
 		return ""
 	}
@@ -116,7 +121,7 @@ func ends(r client.AccessRequest) string {
 }
 
 // reached is what the user of a request can do of what it asks for.
-func reached(r client.AccessRequest, can map[string]client.Reach) (words []string) {
+func reached(r v1.AccessRequest, can map[string]v1.Reach) (words []string) {
 	for _, word := range r.Access {
 		if reach := can[word].Reach; reach != "" && reach != "no" {
 			words = append(words, word+" ("+reach+")")
@@ -139,7 +144,7 @@ earlier end, and none that is later than your own right to agree.`,
 			if err != nil {
 				return err
 			}
-			r, meta, err := c.ApproveAccess(ctx, args[0], end, answer)
+			r, meta, err := client.Do(ctx, c, v1.ApproveAccess, v1.Approval{Expires: v1.TimeOf(end), Answer: answer}, v1.ID.Is(args[0]))
 			return a.requested(r, meta, err, "%s now has %s access to %s, until %s", r.User, strings.Join(r.Access, ", "), r.Resource, cmp.Or(r.Ends, "somebody ends it"))
 		}),
 	}
@@ -155,7 +160,7 @@ func newRequestDeny(a *app) *cobra.Command {
 		Short:   "Refuse a request",
 		Example: `  doorward request deny k3v9q2mzpa --because "ask for the folder 2026/ alone"`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			r, meta, err := c.DenyAccess(ctx, args[0], answer)
+			r, meta, err := client.Do(ctx, c, v1.DenyAccess, v1.Denial{Answer: answer}, v1.ID.Is(args[0]))
 			return a.requested(r, meta, err, "the request of %s is refused", r.User)
 		}),
 	}
@@ -169,14 +174,14 @@ func newRequestEnd(a *app) *cobra.Command {
 		Short:   "Withdraw a request, or end the access that it has led to",
 		Example: `  doorward request end k3v9q2mzpa`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			r, meta, err := c.EndAccessRequest(ctx, args[0])
+			r, meta, err := client.Do(ctx, c, v1.EndAccessRequest, v1.None{}, v1.ID.Is(args[0]))
 			return a.requested(r, meta, err, "the request of %s for %s is %s", r.User, r.Resource, r.Status)
 		}),
 	}
 }
 
 func newBucketApprovers(a *app) *cobra.Command {
-	var named client.Approvers
+	var named v1.Approvers
 	var nobody bool
 	cmd := &cobra.Command{
 		Use:   "approvers [RESOURCE]",
@@ -194,15 +199,15 @@ folder, in the place of those before. They need no other permission. Administrat
 			}
 			names := slices.Concat(named.Users, named.Groups, named.Roles)
 			if !nobody && len(names) == 0 {
-				all, err := c.GetApprovers(ctx, named.Bucket)
-				return rows(a, all, err, []string{"RESOURCE", "USERS", "GROUPS", "ROLES"}, func(x client.Approvers) []string {
+				all, err := client.Get(ctx, c, v1.GetApprovers, v1.OfBucket.Is(named.Bucket))
+				return rows(a, all.Approvers, err, []string{"RESOURCE", "USERS", "GROUPS", "ROLES"}, func(x v1.Approvers) []string {
 					return []string{"s3://" + policy.Grant{Bucket: x.Bucket, Prefix: x.Prefix}.Path(), strings.Join(x.Users, ","), strings.Join(x.Groups, ","), strings.Join(x.Roles, ",")}
 				})
 			}
 			if len(args) == 0 {
 				return withHint(errors.New("the bucket or folder is missing"), "For example s3://photos/2026/.")
 			}
-			meta, err := c.SetApprovers(ctx, named)
+			meta, err := client.Change(ctx, c, v1.SetApprovers, named)
 			who := cmp.Or(strings.Join(names, ", "), "administrators alone")
 			return a.done(meta, err, "approvers set", args[0], "who may agree to requests for %s: %s", args[0], who)
 		}),

@@ -10,8 +10,8 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/history"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cluster"
-	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
 
@@ -38,7 +38,7 @@ func (r *restoreOne) run(ctx context.Context, a *app, keys *backupKeys, path str
 	if err != nil {
 		return err
 	}
-	account, err := c.Account(ctx)
+	caller, err := client.Get(ctx, c, v1.GetCaller)
 	if err != nil {
 		return err
 	}
@@ -51,12 +51,12 @@ func (r *restoreOne) run(ctx context.Context, a *app, keys *backupKeys, path str
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
-	records, err := history.BackupOf(s, account, r.name)
+	records, err := history.BackupOf(s, caller.Account, r.name)
 	if err != nil {
 		return fmt.Errorf("%s: %w", path, err)
 	}
 	a.say("The backup is of %s.", s.Header.Time.ISO())
-	return a.putBack(ctx, func(dryRun bool) (client.Undone, iam.Index, error) {
-		return c.Restore(ctx, s.Header.Cluster, r.name, records, dryRun)
+	return a.putBack(ctx, func(dryRun bool) (v1.Undone, client.Meta, error) {
+		return client.Do(ctx, c, v1.Restore, v1.BackupRecords{ClusterID: s.Header.Cluster, Of: r.name, Records: records, DryRun: dryRun})
 	}, r.check, r.yes, restoreWords)
 }

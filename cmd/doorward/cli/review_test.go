@@ -5,7 +5,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/internal/textfile"
 	"github.com/doorward/doorward/internal/textfile/textfiletest"
 )
@@ -38,7 +38,7 @@ func TestAReviewedListInEveryFormIsRead(t *testing.T) {
 				t.Fatal(err)
 			}
 			ends, kept, err := readDecisions(content)
-			if err != nil || kept != 1 || len(ends) != 1 || ends[0].Held != (client.Held{Kind: "user", Name: "007", Has: "policy", What: "arn:aws:iam::1:policy/a"}) {
+			if err != nil || kept != 1 || len(ends) != 1 || ends[0].Held != (v1.Held{Kind: "user", Name: "007", Has: "policy", What: "arn:aws:iam::1:policy/a"}) {
 				t.Errorf("%s: %v, %d kept, %v", form, ends, kept, err)
 			}
 		})
@@ -61,10 +61,10 @@ func TestTheWrongOneKeepsItsAccess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := mistaken(ends, []client.Held{{Kind: "user", Name: "007", Has: "group", What: "ops"}}); err == nil || !strings.Contains(err.Error(), "line 2: user 7 may be another") {
+	if err := mistaken(ends, []v1.Held{{Kind: "user", Name: "007", Has: "group", What: "ops"}}); err == nil || !strings.Contains(err.Error(), "line 2: user 7 may be another") {
 		t.Errorf("007 is 7: %v", err)
 	}
-	if err := mistaken(ends, []client.Held{{Kind: "user", Name: "7", Has: "group", What: "ops"}, {Kind: "group", Name: "07"}}); err != nil {
+	if err := mistaken(ends, []v1.Held{{Kind: "user", Name: "7", Has: "group", What: "ops"}, {Kind: "group", Name: "07"}}); err != nil {
 		t.Errorf("7 is 7: %v", err)
 	}
 }

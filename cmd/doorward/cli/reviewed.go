@@ -5,7 +5,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/textfile/sheet"
 )
@@ -16,7 +16,7 @@ var decidedColumns = reviewColumns[:5]
 
 // decision is a row of a reviewed list that says "end".
 type decision struct {
-	client.Held
+	v1.Held
 	line int
 }
 
@@ -44,7 +44,7 @@ func readDecisions(text []byte) (ends []decision, kept int, err error) {
 		if empty := slices.Index(cells[1:], ""); empty >= 0 {
 			return nil, 0, fmt.Errorf("line %d: the column %s is empty: take the row from the list that `doorward review` has written", row.Line, decidedColumns[empty+1])
 		}
-		h := client.Held{Kind: cells[1], Name: cells[2], Has: cells[3], What: cells[4]}
+		h := v1.Held{Kind: cells[1], Name: cells[2], Has: cells[3], What: cells[4]}
 		what := iam.Fold(strings.Join(cells[1:4], "\n")) + "\n" + h.What // inline policies may differ in case alone
 		if first, again := lines[what]; again {
 			return nil, 0, fmt.Errorf("lines %d and %d are alike: remove one, or write the whole name if the spreadsheet has made two names one, such as 7 of 007", first, row.Line)
@@ -74,7 +74,7 @@ func reviewed(row sheet.Row) (n int) {
 
 // mistaken returns an error if a name in a list may be another one, whose zeros a spreadsheet has cut off: all tells
 // who has what.
-func mistaken(ends []decision, all []client.Held) error {
+func mistaken(ends []decision, all []v1.Held) error {
 	for _, e := range ends {
 		for _, h := range all {
 			if h.Kind == e.Kind && (cutNumber(h.Name, e.Name) || h.Name == e.Name && h.Has == e.Has && cutNumber(h.What, e.What)) {

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
@@ -70,7 +71,7 @@ func (c *Config) begin(ctx context.Context, node *cluster.Node, api, s3 string) 
 
 // makeUser makes a user who signs with the name and a generated secret, if there is none.
 func makeUser(ctx context.Context, store *client.Client, name string) error {
-	_, _, err := store.CreateUser(ctx, client.NewUser{Name: name, Secret: generateSecret()})
+	_, _, err := client.Do(ctx, store, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: name, SecretKey: generateSecret()}})
 	if errors.Is(err, &client.Error{Code: iam.EntityAlreadyExists}) {
 		return nil
 	}

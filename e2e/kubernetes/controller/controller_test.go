@@ -9,12 +9,13 @@ import (
 	"time"
 
 	apierrors "k8s.io/apimachinery/pkg/api/errors"
-	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 	"k8s.io/apimachinery/pkg/runtime/schema"
 	"k8s.io/client-go/dynamic"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	secrets "github.com/doorward/doorward/kubernetes"
 	"github.com/doorward/doorward/kubernetes/identities"
@@ -64,7 +65,7 @@ func TestController(t *testing.T) {
 		}
 		r.remove("videos", "User", "ann")
 		r.gone(videos, "ann")
-		if _, err := r.root.GetUser(t.Context(), "ann"); err != nil {
+		if _, err := client.Get(t.Context(), r.root, v1.GetUser, v1.UserName.Is("ann")); err != nil {
 			t.Errorf("the user of photos: %v", err)
 		}
 	})
@@ -132,7 +133,7 @@ func (r *release) works(key map[string]string) {
 func (r *release) gone(c *client.Client, user string) {
 	r.Helper()
 	eventually(r.T, func() error {
-		if _, err := c.GetUser(r.Context(), user); !errors.Is(err, &client.Error{Code: iam.NoSuchEntity}) {
+		if _, err := client.Get(r.Context(), c, v1.GetUser, v1.UserName.Is(user)); !errors.Is(err, &client.Error{Code: iam.NoSuchEntity}) {
 			return fmt.Errorf("the user %s: %v", user, err)
 		}
 		return nil
@@ -149,11 +150,11 @@ func (r *release) rights(t *testing.T) {
 	r.mustApply("other", "{apiVersion: v1, kind: Secret, metadata: {name: password}}")
 	r.mustApply("doorward", "{apiVersion: v1, kind: Secret, metadata: {name: password}}")
 	get := func(resource, namespace, name string) error {
-		_, err := api.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource}).Namespace(namespace).Get(t.Context(), name, v1.GetOptions{})
+		_, err := api.Resource(schema.GroupVersionResource{Version: "v1", Resource: resource}).Namespace(namespace).Get(t.Context(), name, meta.GetOptions{})
 		return err
 	}
 	list := func(group, version, resource, namespace string) error {
-		_, err := api.Resource(schema.GroupVersionResource{Group: group, Version: version, Resource: resource}).Namespace(namespace).List(t.Context(), v1.ListOptions{})
+		_, err := api.Resource(schema.GroupVersionResource{Group: group, Version: version, Resource: resource}).Namespace(namespace).List(t.Context(), meta.ListOptions{})
 		return err
 	}
 	for name, err := range map[string]error{
@@ -164,10 +165,10 @@ func (r *release) rights(t *testing.T) {
 		"another namespace":                                    get("namespaces", "", "other"),
 		"pods":                                                 list("", "v1", "pods", "photos"),
 		"resources of a namespace that has no account":         list("doorward.io", "v1alpha1", "users", "other"),
-		"a resource that it should only read: delete":          api.Resource(users).Namespace("photos").Delete(t.Context(), "fine", v1.DeleteOptions{}),
-		"a Secret of a namespace with an account: delete":      secrets.Secrets(api, "photos").Delete(t.Context(), "s3", v1.DeleteOptions{}),
+		"a resource that it should only read: delete":          api.Resource(users).Namespace("photos").Delete(t.Context(), "fine", meta.DeleteOptions{}),
+		"a Secret of a namespace with an account: delete":      secrets.Secrets(api, "photos").Delete(t.Context(), "s3", meta.DeleteOptions{}),
 		"all Secrets of a namespace with an account":           list("", "v1", "secrets", "photos"),
-		"the store's Secrets: delete":                          secrets.Secrets(api, "doorward").Delete(t.Context(), "doorward-root", v1.DeleteOptions{}),
+		"the store's Secrets: delete":                          secrets.Secrets(api, "doorward").Delete(t.Context(), "doorward-root", meta.DeleteOptions{}),
 		"roles of Kubernetes, with which it could give itself": list("rbac.authorization.k8s.io", "v1", "roles", "doorward"),
 	} {
 		if !apierrors.IsForbidden(err) {
@@ -181,11 +182,11 @@ func (r *release) ends(t *testing.T, videos *client.Client) {
 	r.add("videos", `AccessKey last {bucket: videos, access: [read]}`)
 	r.ready("videos", "AccessKey", "last", "True ")
 	key := r.secret("videos", "last")
-	if err := r.api.Resource(namespaces).Delete(t.Context(), "videos", v1.DeleteOptions{}); err != nil {
+	if err := r.api.Resource(namespaces).Delete(t.Context(), "videos", meta.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	bindings := r.api.Resource(schema.GroupVersionResource{Group: "rbac.authorization.k8s.io", Version: "v1", Resource: "rolebindings"}).Namespace("videos")
-	if err := bindings.Delete(t.Context(), "doorward-controller-identities", v1.DeleteOptions{}); err != nil {
+	if err := bindings.Delete(t.Context(), "doorward-controller-identities", meta.DeleteOptions{}); err != nil {
 		t.Fatal(err)
 	}
 	r.remove("videos", "AccessKey", "last")
@@ -233,13 +234,13 @@ func (r *release) rotation(t *testing.T) {
 	if _, err := r.as(first).CallerIdentity(t.Context()); err == nil {
 		t.Error("the first key works after the overlap")
 	}
-	o, err := secrets.Secrets(r.api, "photos").Get(t.Context(), "app", v1.GetOptions{})
+	o, err := secrets.Secrets(r.api, "photos").Get(t.Context(), "app", meta.GetOptions{})
 	if err != nil || !owned(o) {
 		t.Errorf("nobody would delete the Secret with its AccessKey: %v, %v", o.GetOwnerReferences(), err)
 	}
 }
 
 func owned(o *unstructured.Unstructured) bool {
-	owner := v1.GetControllerOf(o)
+	owner := meta.GetControllerOf(o)
 	return owner != nil && owner.Kind == "AccessKey" && owner.APIVersion == "doorward.io/v1alpha1"
 }

@@ -9,10 +9,11 @@ import (
 	"testing"
 	"time"
 
-	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
+	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/apis/meta/v1/unstructured"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/e2e/kubernetes"
 	secrets "github.com/doorward/doorward/kubernetes"
 )
@@ -71,7 +72,7 @@ func (r *release) secret(namespace, name string) map[string]string {
 	r.Helper()
 	all := map[string]string{}
 	eventually(r.T, func() error {
-		o, err := secrets.Secrets(r.api, namespace).Get(r.Context(), name, v1.GetOptions{})
+		o, err := secrets.Secrets(r.api, namespace).Get(r.Context(), name, meta.GetOptions{})
 		if err != nil {
 			return err
 		}
@@ -125,7 +126,7 @@ func (r *release) as(entries map[string]string) *client.Client {
 // tenant makes an account, with its access key in a Secret of the release.
 func (r *release) tenant(name string) *client.Client {
 	r.Helper()
-	made, err := r.root.CreateAccount(r.Context(), client.AccountChange{Name: &name})
+	made, _, err := client.Do(r.Context(), r.root, v1.CreateAccount, v1.AccountChange{Name: &name})
 	if err != nil {
 		r.Fatal(err)
 	}
@@ -155,7 +156,7 @@ func (r *release) ready(namespace, kind, name, want string) {
 	o.SetAPIVersion("doorward.io/v1alpha1")
 	o.SetKind(kind)
 	eventually(r.T, func() error {
-		there, err := r.resource(o, namespace).Get(r.Context(), name, v1.GetOptions{})
+		there, err := r.resource(o, namespace).Get(r.Context(), name, meta.GetOptions{})
 		if err != nil {
 			return err
 		}
@@ -179,7 +180,7 @@ func (r *release) remove(namespace, kind, name string) {
 	o := &unstructured.Unstructured{}
 	o.SetAPIVersion("doorward.io/v1alpha1")
 	o.SetKind(kind)
-	if err := r.resource(o, namespace).Delete(r.Context(), name, v1.DeleteOptions{}); err != nil {
+	if err := r.resource(o, namespace).Delete(r.Context(), name, meta.DeleteOptions{}); err != nil {
 		r.Fatal(err)
 	}
 }

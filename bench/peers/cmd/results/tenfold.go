@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/bench/measure"
 	"github.com/doorward/doorward/bench/peers/front"
 	"github.com/doorward/doorward/bench/report"
@@ -56,7 +57,7 @@ var tenfoldWorks = []work{
 	}},
 	{"list of ten own buckets among them", func(s *sized) error { return s.buckets(1, front.Owner, front.OwnBuckets) }},
 	{"page of 100 users", func(s *sized) error {
-		var page struct{ Users []client.UserSummary }
+		var page struct{ Users []v1.UserSummary }
 		_, err := s.store.JSON(s.ctx, http.MethodGet, "/v1/users?MaxItems=100", nil, &page)
 		return counted(len(page.Users), 100, err)
 	}},
@@ -69,7 +70,7 @@ var tenfoldWorks = []work{
 		return atLeastCounted(len(users), usualUsers*s.times, err)
 	}},
 	{"export", func(s *sized) error {
-		d, err := s.store.Export(s.ctx)
+		d, err := client.Get(s.ctx, s.store, v1.Export)
 		return atLeastCounted(len(d.Users), usualUsers*s.times, err)
 	}},
 	{"import of 200 and 2,000 users, planned", func(s *sized) error { return s.imports(true) }},
@@ -105,7 +106,7 @@ func (s *sized) together(do func() error) error {
 
 func (s *sized) imports(dryRun bool) error {
 	d := portable.Document{Format: portable.Format, Users: front.Users(fmt.Sprintf("import-%d", s.turn), usualImport*s.times)}
-	plan, _, err := s.store.Import(s.ctx, portable.Import{DryRun: dryRun, Document: d})
+	plan, _, err := client.Do(s.ctx, s.store, v1.Import, portable.Import{DryRun: dryRun, Document: d})
 	return counted(plan.Count(portable.Create), len(d.Users), err)
 }
 

@@ -13,6 +13,7 @@ import (
 	"golang.org/x/sync/errgroup"
 
 	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/bench/measure"
 	"github.com/doorward/doorward/bench/peers/browser"
 	"github.com/doorward/doorward/bench/peers/front"
@@ -102,7 +103,7 @@ func ownBuckets(ctx context.Context, store *client.Client) error {
 	all.SetLimit(manyClients)
 	for n := range waitBuckets {
 		all.Go(func() error {
-			_, err := store.AssignBucket(ctx, front.Bucket(n), iam.FirstAccount)
+			_, err := client.Change(ctx, store, v1.AssignBucket, v1.Owner{Account: iam.FirstAccount}, v1.BucketName.Is(front.Bucket(n)))
 			return err
 		})
 	}
