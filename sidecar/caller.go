@@ -54,10 +54,6 @@ func newCaller(v *state.View, id iam.AccessKeyID, compiler *compiler) *caller {
 	} else {
 		c.id = iam.AccessKeyID(strings.Clone(string(id)))
 	}
-	// Nearly all compare this with the same text, which then need not be read.
-	if account := &c.identity.Principal.Account; *account == v.Store().Account {
-		*account = v.Store().Account
-	}
 	return c
 }
 

@@ -41,27 +41,11 @@ func TestEveryNameIsFoundInEveryCase(t *testing.T) {
 	}
 }
 
-// TestFieldsAreInTheOrderOfTheirNames is what the list of signed headers is read by.
+// TestFieldsAreInTheOrderOfTheirNames is what the canonical headers of a set are written by.
 func TestFieldsAreInTheOrderOfTheirNames(t *testing.T) {
-	all := Set(0)
 	for f := Field(1); int(f) < Fields; f++ {
 		if names[f].lower <= names[f-1].lower {
 			t.Errorf("%q comes behind %q", names[f].lower, names[f-1].lower)
-		}
-		all |= 1 << f
-	}
-	for f := Field(1); int(f) < Fields; f++ {
-		name := names[f].lower
-		if got, length := all.First([]byte(name + ";host")); got != f || length != len(name) {
-			t.Errorf("a list that begins with %q begins with field %d, want %d", name, got, f)
-		}
-		for _, list := range []string{name, name + "-", name + "x;", name[1:] + ";", ";" + name + ";", strings.ToUpper(name) + ";"} {
-			if got, _ := all.First([]byte(list)); got != 0 {
-				t.Errorf("%q begins with field %d, want none", list, got)
-			}
-		}
-		if got, _ := all.After(f).First([]byte(name + ";")); got != 0 || all.After(f).Has(f) || int(f)+1 < Fields && !all.After(f).Has(f+1) {
-			t.Errorf("what comes after %q is %b", name, all.After(f))
 		}
 	}
 }

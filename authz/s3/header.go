@@ -99,17 +99,6 @@ var fieldHeaders = func() (table [numFields]head.Field) {
 	return table
 }()
 
-// numSlots is the size of the hash table of parameters: what a uint8 counts, so that
-// an index wraps by itself.
-const numSlots = 256
-
-// nameHash returns the slot at which a parameter is looked for first. The factors were
-// searched for: with them nearly every name is found at once.
-func nameHash(name string) uint8 {
-	first, last := lowerByte(name[0]), lowerByte(name[len(name)-1])
-	return uint8(len(name))*133 + first*49 + last*67
-}
-
 // headerField returns the field of a header, zero if it is not read. A name that is
 // spelled with _ for - is found but not exact: servers behind CGI-like layers cannot
 // tell the two apart.
@@ -127,11 +116,6 @@ var readable = func() (s head.Set) {
 	return s
 }()
 
-// usual are the headers that nearly all requests have, and usualFields their fields.
-const usual = head.Set(1<<head.Host | 1<<head.UserAgent | 1<<head.ContentSHA256)
-
-var usualFields = fields(fieldHost, field(KeyUserAgent), field(KeyContentSHA256))
-
 // readHeaders notes which of the headers that are read are there.
 func (r *Result) readHeaders(x *head.Index) error {
 	r.head = x
@@ -143,12 +127,7 @@ func (r *Result) readHeaders(x *head.Index) error {
 	if (x.Repeated|x.Misspelt)&readable != 0 {
 		return r.checkHeaders(x)
 	}
-	rest := x.Seen & readable
-	if rest&usual == usual {
-		r.have |= usualFields
-		rest &^= usual
-	}
-	for ; rest != 0; rest &= rest - 1 {
+	for rest := x.Seen & readable; rest != 0; rest &= rest - 1 {
 		r.have |= 1 << headerFields[bits.TrailingZeros64(uint64(rest))]
 	}
 	if r.have&orders != 0 {

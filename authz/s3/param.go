@@ -168,44 +168,17 @@ const (
 var (
 	paramIDs     = make(map[string]param)
 	paramSpelled = make(map[string]string) // in small letters to as S3 spells it
-	// paramSlots finds a parameter: an open hash table.
-	paramSlots [numSlots]struct {
-		name string
-		id   param
-	}
 )
 
 func init() {
 	for p := param(1); p < numParams; p++ {
-		enter(params[p].name, p)
+		paramIDs[params[p].name] = p
 		paramSpelled[strings.ToLower(params[p].name)] = params[p].name
 	}
 	for name := range strings.FieldsSeq(ordinaryParams) {
-		enter(name, ordinaryParam)
+		paramIDs[name] = ordinaryParam
 	}
-	for name := range strings.FieldsSeq(webParams) { // last: they are rare, and take no slot of the others
-		enter(name, webParam)
+	for name := range strings.FieldsSeq(webParams) {
+		paramIDs[name] = webParam
 	}
-}
-
-func enter(name string, p param) {
-	paramIDs[name] = p
-	at := nameHash(name)
-	for paramSlots[at].id != 0 {
-		at++
-	}
-	paramSlots[at].name, paramSlots[at].id = name, p
-}
-
-// paramID returns the id of a parameter, and false if S3 does not know it.
-func paramID(name string) (param, bool) {
-	if name == "" {
-		return 0, false
-	}
-	for at := nameHash(name); paramSlots[at].id != 0; at++ {
-		if paramSlots[at].name == name {
-			return paramSlots[at].id, true
-		}
-	}
-	return 0, false
 }

@@ -20,7 +20,7 @@ func (r *Result) readQuery(query string) error {
 		}
 		name, value, _ := cutByte(piece, '=')
 		var err error
-		if p, known := paramID(name); known {
+		if p, known := paramIDs[name]; known {
 			err = r.readParam(p, name, value)
 		} else {
 			err = r.readOther(name, value)
@@ -49,7 +49,7 @@ func (r *Result) readOther(name, raw string) error {
 			return nil // of the signature, or a header that is not read
 		}
 	}
-	if p, known := paramID(name); known {
+	if p, known := paramIDs[name]; known {
 		return r.readParam(p, name, raw)
 	}
 	return r.checkUnknown(name, raw)
@@ -182,7 +182,7 @@ func checkSemicolons(name, raw string) error {
 		var piece string
 		piece, rest, more = strings.Cut(rest, ";")
 		inner, _, _ := strings.Cut(piece, "=")
-		if p, known := paramID(inner); known && p < ordinaryParam {
+		if p, known := paramIDs[inner]; known && p < ordinaryParam {
 			return errSemicolon(name)
 		}
 	}

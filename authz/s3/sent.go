@@ -59,7 +59,7 @@ func SendsHeader(name string) bool {
 // SendsParameter reports the same of a query parameter, by its decoded name. Those that begin with
 // x-amz- are header fields.
 func SendsParameter(name string) bool {
-	p, known := paramID(name)
+	p, known := paramIDs[name]
 	return known && p != webParam && name != "x-id" // by which SDKs tell people what the request is
 }
 

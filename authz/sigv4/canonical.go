@@ -200,7 +200,6 @@ func (h *hasher) scanQuery(query string) bool {
 	if h.spans = h.spans[:0]; query == "" {
 		return true
 	}
-	query = h.p.cutSignature(query)
 	h.text = append(append(h.text[:0], query...), "&......."...)
 	text := h.text
 	for at := 0; at < len(query); at++ {

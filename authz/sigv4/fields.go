@@ -1,10 +1,6 @@
 package sigv4
 
-import (
-	"strings"
-
-	"github.com/doorward/doorward/authz/head"
-)
+import "github.com/doorward/doorward/authz/head"
 
 // once are the fields that decide about the signature or the body, and would count
 // once if they were there twice.
@@ -84,22 +80,6 @@ func (p *params) add(name, value string) (bit paramSet) {
 	p.seen |= bit
 	*slot = value
 	return bit
-}
-
-// cutSignature takes the signature off the end of a query, where nearly all clients
-// write it, and returns what is before it.
-func (p *params) cutSignature(query string) string {
-	const name = "&X-Amz-Signature="
-	end := len(query) - signatureLength - len(name)
-	if end < 0 || query[end:end+len(name)] != name {
-		return query
-	}
-	value := query[end+len(name):]
-	if strings.IndexByte(value, '&') >= 0 || strings.IndexByte(value, '%') >= 0 {
-		return query
-	}
-	p.signature, p.seen = value, p.seen|paramSignature
-	return query[:end]
 }
 
 // missing names a parameter that a presigned URL of a Query service has to have and

@@ -65,23 +65,15 @@ func (h *hasher) covered(c *Credential, signed head.Set) bool {
 
 // appendListed appends the fields that a list of signed headers names, and leaves the
 // list in h.names.
-//
-// The list and the set of fields are in the same order, so that nearly every name is
-// that of one of the next fields in the set. Others are looked up and compared.
 func (h *hasher) appendListed(dst []byte, c *Credential, signed *signedSet) ([]byte, error) {
 	h.decodeNames(c)
 	if len(h.names) > 2*MaxSignedHeaders && bytes.Count(h.names, semicolon) > MaxSignedHeaders {
 		return nil, c.malformed("SignedHeaders names more than %d headers.", MaxSignedHeaders)
 	}
-	next, ordered := h.head.Seen, true // what comes next in the set sorts behind the name before
 	for at, before := 0, 0; at < len(h.names); {
-		field, length := next.First(h.names[at:])
-		next = next.After(field)
-		if found := field != 0; !found || !ordered {
-			if field, length = lookUp(h.names[at:], h.names[before:max(at-1, 0)]); length == 0 {
-				return nil, c.malformed("SignedHeaders must be a list of lower-case header names, sorted, separated by semicolons.")
-			}
-			ordered = found
+		field, length := lookUp(h.names[at:], h.names[before:max(at-1, 0)])
+		if length == 0 {
+			return nil, c.malformed("SignedHeaders must be a list of lower-case header names, sorted, separated by semicolons.")
 		}
 		name := h.names[at : at+length+1]
 		dst = append(dst, name...)
