@@ -3,6 +3,7 @@ package authz
 import (
 	"fmt"
 	"net/netip"
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/authz/policy"
@@ -56,9 +57,8 @@ type condition struct {
 	// allow is true in an Allow statement, where an operator for single values
 	// never holds for a list.
 	allow bool
-	// values by the operator's family; set is a larger list of exact strings.
+	// values by the operator's family
 	texts    []string
-	set      map[string]struct{}
 	patterns []pattern
 	arns     []arnPattern
 	numbers  []policy.Number
@@ -66,20 +66,10 @@ type condition struct {
 	prefixes []netip.Prefix
 }
 
-// manyTexts is the number of strings from which a map finds one faster.
-const manyTexts = 12
-
 func compileCondition(d *policy.Document, effect policy.Effect, c *policy.Condition) condition {
 	out := condition{key: refer(c.Key.Value), operator: c.Operator, allow: effect == policy.Allow}
 	for _, v := range c.Values {
 		out.add(d.HasVariables(), v.Value)
-	}
-	if len(out.texts) >= manyTexts && (out.is(policy.StringEquals) || out.is(policy.StringNotEquals)) {
-		out.set = make(map[string]struct{}, len(out.texts))
-		for _, s := range out.texts {
-			out.set[s] = struct{}{}
-		}
-		out.texts = nil
 	}
 	return out
 }
@@ -207,18 +197,7 @@ func (c *condition) compare(ctx *Context, got string) (t truth, missing Facts) {
 	return t, missing
 }
 
-func (c *condition) equal(got string) truth {
-	if c.set != nil {
-		_, ok := c.set[got]
-		return truthOf(ok)
-	}
-	for _, want := range c.texts {
-		if want == got {
-			return yes
-		}
-	}
-	return no
-}
+func (c *condition) equal(got string) truth { return truthOf(slices.Contains(c.texts, got)) }
 
 func (c *condition) equalFold(got string) truth {
 	for _, want := range c.texts {

@@ -444,7 +444,7 @@ func (g *generator) conditions() string {
 			values = append(values, quote(g.conditionValue(op.Comparison, spec.key, spec.make)))
 		}
 		if g.chance(2) {
-			for i := range manyTexts + 2 {
+			for i := range 14 {
 				values = append(values, quote(g.conditionValue(op.Comparison, spec.key, spec.make)), strconv.Itoa(i%2))
 			}
 			if f := op.Comparison.Family(); f == policy.BoolFamily || f == policy.NullFamily || f == policy.IPFamily || f == policy.BinaryFamily {

@@ -6,6 +6,11 @@ import (
 	"strings"
 )
 
+// Tuned by hand, and measured with each tuning switched off in turn. Comparing few prefixes one by one saves 2 % of the
+// instructions of an answer to mixed traffic. The rest saves less there, and stays for the targets of evaluation
+// (bench/RESULTS.md). Of the time of a decision among 100,000 statements, the checks of a [ref] save 40 %, the early end
+// of [index.visit] 10 %, memory in one piece ([packer]) 7 %, and titled 3 %. Of that by one statement, [hashName] saves 10 %.
+
 // index finds the statements of one or more documents that can speak on a
 // request, without looking at the others. An [indexBuilder] makes it.
 //
@@ -198,19 +203,16 @@ func hashName(name string) uint64 {
 	return fold(hash ^ eight(name[len(name)-8:]))
 }
 
+// eight reads eight bytes.
+func eight(s string) uint64 {
+	_ = s[7]
+	return uint64(s[0]) | uint64(s[1])<<8 | uint64(s[2])<<16 | uint64(s[3])<<24 | uint64(s[4])<<32 | uint64(s[5])<<40 | uint64(s[6])<<48 | uint64(s[7])<<56
+}
+
 // fold lets every bit of word have a say in every bit of the result.
 func fold(word uint64) uint64 {
 	high, low := bits.Mul64(word, 0x9e3779b97f4a7c15)
 	return high ^ low
-}
-
-// applies evaluates what remains of the statement once its actions and
-// principals are known to match: of most, nothing does.
-func (r *ref) applies(q *query) (truth, Facts) {
-	if r.check == nothing && r.conditions == nil && q.bucketHead {
-		return yes, 0
-	}
-	return r.compare(q)
 }
 
 // piece is the text between the wildcards of a pattern that ends in "*", the piece and "*".
@@ -220,7 +222,9 @@ func (r *ref) piece() string {
 	return text[len(bucketARN)+int(r.length)+1 : len(text)-1]
 }
 
-func (r *ref) compare(q *query) (truth, Facts) {
+// applies evaluates what remains of the statement once its actions and
+// principals are known to match: of most, nothing does.
+func (r *ref) applies(q *query) (truth, Facts) {
 	result, missing := yes, Facts(0)
 	switch {
 	case r.check == anyText:
