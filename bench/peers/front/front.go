@@ -13,8 +13,6 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"net/http/httputil"
-	"net/url"
 	"os"
 	"path/filepath"
 	"strings"
@@ -88,9 +86,7 @@ func (s *Site) start(ctx context.Context, doorward, versitygw, dir string) (err 
 		return err
 	}
 	direct := "http://" + server
-	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: server})
-	proxy.Transport = &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true}
-	plain, err := s.listen(proxy)
+	plain, err := s.startProxy(ctx, dir, server)
 	if err != nil {
 		return err
 	}

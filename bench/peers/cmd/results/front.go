@@ -13,10 +13,16 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// The ways to the server take turns, so often and for so long.
-const (
-	frontTurns = 3
-	frontTime  = time.Second
+// schedule says how often the ways to a server take turns, and for how long each.
+type schedule struct {
+	turns int
+	each  time.Duration
+}
+
+// A turn has to hold many requests, so those for large objects are fewer and longer.
+var (
+	forSmall = schedule{11, 300 * time.Millisecond}
+	forLarge = schedule{3, time.Second}
 )
 
 // frontSection reads and writes objects in every way to a server that only answers, and to
@@ -25,14 +31,14 @@ func frontSection(p *page) error {
 	p.WriteString(`## In front of an S3 server
 
 Objects read and written directly, through Doorward's gateway, which signs anew, through nginx with auth_request, which does not, and through a proxy of
-net/http that decides nothing: the same server and requests, in turns; the best of each counts. Clients, front and server share the processors. This server only
+net/http that decides nothing: the same server and requests, in turns; the median turn counts. Each front has a process of its own, and all share the processors. This server only
 answers, so that all that a front costs is seen. 32 ask at once for small objects, 2 for large ones. The gateway recognises it as one that compares
 bodies with their hashes; [for other servers](../docs/reference/gateway.md#s3-servers) it hashes uploads itself.
 
 `)
-	table := p.figures.Add("front", "turns", frontTurns)
+	table := p.figures.Add("front", "turns for small objects", forSmall.turns, "for large ones", forLarge.turns)
 	err := p.site("", func(site *front.Site) error {
-		for _, of := range []objects{{"4 KiB", 4 << 10, 32}, {"64 MiB", front.Largest, 2}} {
+		for _, of := range []objects{{"4 KiB", 4 << 10, 32, forSmall}, {"64 MiB", front.Largest, 2, forLarge}} {
 			for _, method := range []string{http.MethodPut, http.MethodGet} {
 				if err := p.fronts(site, table, method, of); err != nil {
 					return err
@@ -52,6 +58,7 @@ bodies with their hashes; [for other servers](../docs/reference/gateway.md#s3-se
 type objects struct {
 	name          string
 	size, workers int
+	schedule
 }
 
 // site starts a server with all ways to it, and stops it after use: see [front.Start].
@@ -70,49 +77,55 @@ func (p *page) site(versitygw string, use func(*front.Site) error) (err error) {
 }
 
 func (p *page) fronts(site *front.Site, table *report.Table, method string, of objects) error {
-	best, err := p.turns(site, of.workers, func(way front.Way) (bench.Door, error) { return site.Ask(way, method, of.size, of.workers) })
-	for i, r := range best {
+	medians, err := p.turns(site, of.schedule, of.workers, func(way front.Way) (bench.Door, error) { return site.Ask(way, method, of.size, of.workers) })
+	for i, r := range medians {
 		table.Row(fmt.Sprintf("%s %s, %s", method, of.name, site.Ways[i].Name), append([]report.Figure{{Name: "rate", Unit: report.PerSecond, Value: r.PerSecond()}},
 			report.Percentiles(r.Latency)...)...)
 	}
 	return err
 }
 
-// turn is what one way did in the best of its turns.
+// turn is what one way did in one of its turns.
 type turn struct {
 	*load.Result
 	server, gateway time.Duration // that the processors worked meanwhile
 }
 
-// turns has the ways take turns, and returns the best of each.
-func (p *page) turns(site *front.Site, workers int, to func(front.Way) (bench.Door, error)) ([]turn, error) {
-	best, step := make([]turn, len(site.Ways)), frontTime
+// turns has the ways take turns, and returns the median turn of each.
+func (p *page) turns(site *front.Site, s schedule, workers int, to func(front.Way) (bench.Door, error)) (medians []turn, err error) {
 	if p.short {
-		step = 300 * time.Millisecond
+		s = schedule{3, 300 * time.Millisecond}
 	}
-	for range frontTurns {
-		for i, way := range site.Ways {
-			door, err := to(way)
-			if err != nil {
-				return nil, err
-			}
-			server, gateway, err := site.Processor()
-			if err != nil {
-				return nil, err
-			}
-			r := load.Plan{Workers: workers, For: step}.Run(p.ctx, door.Ask)
-			if r.Err != nil || r.Done == 0 {
-				return nil, fmt.Errorf("%s: %d done: %w", way.Name, r.Done, r.Err)
-			}
-			if best[i].Result != nil && r.PerSecond() <= best[i].PerSecond() {
-				continue
-			}
-			serverNow, gatewayNow, err := site.Processor()
-			if err != nil {
-				return nil, err
-			}
-			best[i] = turn{r, serverNow - server, gatewayNow - gateway}
+	doors, seen := make([]bench.Door, len(site.Ways)), make([][]turn, len(site.Ways))
+	for i, way := range site.Ways {
+		if doors[i], err = to(way); err != nil {
+			return nil, err
 		}
 	}
-	return best, nil
+	for range s.turns {
+		for i, door := range doors {
+			t, err := p.turn(site, door, load.Plan{Workers: workers, For: s.each})
+			if err != nil {
+				return nil, fmt.Errorf("%s: %w", site.Ways[i].Name, err)
+			}
+			seen[i] = append(seen[i], t)
+		}
+	}
+	for _, turns := range seen {
+		medians = append(medians, medianTurn(turns))
+	}
+	return medians, nil
+}
+
+func (p *page) turn(site *front.Site, door bench.Door, plan load.Plan) (turn, error) {
+	server, gateway, err := site.Processor()
+	if err != nil {
+		return turn{}, err
+	}
+	r := plan.Run(p.ctx, door.Ask)
+	if r.Err != nil || r.Done == 0 {
+		return turn{}, fmt.Errorf("%d done: %w", r.Done, r.Err)
+	}
+	serverNow, gatewayNow, err := site.Processor()
+	return turn{r, serverNow - server, gatewayNow - gateway}, err
 }

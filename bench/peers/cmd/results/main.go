@@ -14,10 +14,15 @@ import (
 	"syscall"
 	"time"
 
+	"github.com/doorward/doorward/bench/peers/front"
 	"github.com/doorward/doorward/bench/report"
 )
 
 func main() {
+	if len(os.Args) == 4 && os.Args[1] == front.ProxyCommand {
+		fmt.Fprintln(os.Stderr, "results:", front.Proxy(os.Args[2], os.Args[3]))
+		os.Exit(1)
+	}
 	rounds := flag.Int("rounds", 15, "`turns` that each work gets; the median of them counts")
 	only := flag.String("only", "", "measure these `parts`, separated by commas, and print them instead of writing the page: "+strings.Join(names(), ", "))
 	short := flag.Bool("short", false, "measure briefly, as a rehearsal, and print the page instead of writing it")

@@ -48,15 +48,18 @@ has changed, at most every 20 ms.
 	return p.picture("throughput.svg", "Time of an answer against load", axis{label: "decisions a second", log: true}, axis{label: "p99, µs", log: true}, p.curves("throughput"))
 }
 
-// doorTurns is how often the doors take turns.
-const doorTurns = 3
+// The doors take many short turns, so that each meets the machine in the same states.
+const (
+	doorTurns = 21
+	doorTime  = 150 * time.Millisecond
+)
 
 // doorSection compares the interfaces for proxies.
 func doorSection(p *page) error {
 	p.WriteString(`## Interfaces for proxies
 
 The same requests at ` + "`/auth`" + ` (HTTP, for nginx), at ext_authz (gRPC, for Envoy, in front of the sidecar's socket) and at the socket itself, by one client and by 32.
-*Bare gRPC* is the same server with a handler that decides nothing and allows every request in the name of one user.
+*Bare gRPC* is the same server with a handler that decides nothing and allows every request in the name of one user. The median turn counts.
 
 `)
 	c, traffic := workload.DefaultConfig(), workload.DefaultTraffic()
@@ -85,26 +88,25 @@ The same requests at ` + "`/auth`" + ` (HTTP, for nginx), at ext_authz (gRPC, fo
 		return err
 	}
 	defer closing()
-	table := p.figures.Add("doors", "turns", doorTurns)
+	turns := doorTurns
+	if p.short {
+		turns = 3
+	}
+	table := p.figures.Add("doors", "turns", turns)
 	all := []bench.Door{socket, bench.AskHTTP(host.HTTP, requests), envoy, bare}
 	for _, workers := range []int{1, 32} {
-		best := make([]*load.Result, len(all))
-		for range doorTurns {
+		seen := make([][]*load.Result, len(all))
+		for range turns {
 			for i, door := range all {
-				step := time.Second
-				if p.short {
-					step = 100 * time.Millisecond
-				}
-				r := load.Plan{Workers: workers, For: step}.Run(p.ctx, door.Ask)
+				r := load.Plan{Workers: workers, For: doorTime}.Run(p.ctx, door.Ask)
 				if r.Err != nil || r.Done == 0 {
 					return fmt.Errorf("%s: %d done: %w", door.Name, r.Done, r.Err)
 				}
-				if best[i] == nil || r.PerSecond() > best[i].PerSecond() {
-					best[i] = r
-				}
+				seen[i] = append(seen[i], r)
 			}
 		}
-		for i, r := range best {
+		for i := range all {
+			r := medianTurn(seen[i])
 			table.Row(fmt.Sprintf("%s, %d at once", all[i].Name, workers), append([]report.Figure{{Name: "rate", Unit: report.PerSecond, Value: r.PerSecond()}},
 				report.Percentiles(r.Latency)...)...)
 		}
@@ -186,8 +188,8 @@ func (p *page) writes(b bench.Write, leader *bench.Leader, cluster *etcd.Cluster
 }
 
 // medianTurn is the one whose rate lies in the middle.
-func medianTurn(turns []*load.Result) *load.Result {
-	slices.SortFunc(turns, func(a, b *load.Result) int { return cmp.Compare(a.PerSecond(), b.PerSecond()) })
+func medianTurn[T interface{ PerSecond() float64 }](turns []T) T {
+	slices.SortFunc(turns, func(a, b T) int { return cmp.Compare(a.PerSecond(), b.PerSecond()) })
 	return turns[len(turns)/2]
 }
 

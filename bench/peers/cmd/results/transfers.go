@@ -25,10 +25,10 @@ func (p *page) transfers() error {
 	}
 	p.WriteString(`Large objects of versitygw, which keeps them on a disk. What a user pays is the difference in *a file*: aws-sdk-go-v2 copies one file at a time from a disk or to
 it, with its checksums. The other clients look at nothing, so that client, gateway and server want all of the same processors. *Server* and *gateway* are the processor
-time that these two take for a GiB; the plain proxy's is that of the clients' process.
+time that these two take for a GiB.
 
 `)
-	table := p.figures.Add("front/large", "size", report.Bytes(front.Largest), "turns", frontTurns)
+	table := p.figures.Add("front/large", "size", report.Bytes(front.Largest), "turns", forLarge.turns)
 	err = p.site(versitygw, func(site *front.Site) error {
 		for _, how := range []transfer{{"a file", 1, (*front.Site).Copy}, {"one at a time", 1, (*front.Site).Ask}, {"two at a time", 2, (*front.Site).Ask}} {
 			for _, method := range []string{http.MethodPut, http.MethodGet} { // what is read has been written
@@ -44,14 +44,14 @@ time that these two take for a GiB; the plain proxy's is that of the clients' pr
 }
 
 func (p *page) transfer(site *front.Site, table *report.Table, how transfer, method string) error {
-	best, err := p.turns(site, how.workers, func(way front.Way) (bench.Door, error) {
+	medians, err := p.turns(site, forLarge, how.workers, func(way front.Way) (bench.Door, error) {
 		return how.door(site, way, method, front.Largest, how.workers)
 	})
-	for i, r := range best {
+	for i, r := range medians {
 		gib := float64(r.Done) * front.Largest / (1 << 30)
 		table.Row(fmt.Sprintf("%s %s, %s", method, how.name, site.Ways[i].Name),
 			report.Figure{Name: "MiB/s", Unit: report.Count, Value: math.Round(r.PerSecond() * front.Largest / (1 << 20))},
-			report.Figure{Name: "÷ direct", Unit: report.Ratio, Value: r.PerSecond() / best[0].PerSecond()},
+			report.Figure{Name: "÷ direct", Unit: report.Ratio, Value: r.PerSecond() / medians[0].PerSecond()},
 			report.Figure{Name: "server", Unit: report.Nanoseconds, Value: float64(r.server) / gib},
 			report.Figure{Name: "gateway", Unit: report.Nanoseconds, Value: float64(r.gateway) / gib})
 	}
