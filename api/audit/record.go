@@ -5,6 +5,7 @@ import (
 	"encoding/hex"
 	"encoding/json"
 	"fmt"
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/iam"
@@ -102,8 +103,16 @@ func line(previous Hash, r Record) ([]byte, Hash, error) {
 	if err != nil {
 		return nil, previous, fmt.Errorf("audit: %w", err)
 	}
-	record = []byte(printable.Lines(string(record))) // people read the file on terminals
+	record = readable(record)
 	hash := previous.next(record)
 	text, err := json.Marshal(Entry{hash.String(), record})
 	return append(text, '\n'), hash, err
+}
+
+// readable escapes the invisible characters in what package json has written, because people read the file on terminals.
+func readable(record []byte) []byte {
+	if !slices.ContainsFunc(record, func(c byte) bool { return c > '~' }) { // json has escaped those below the space
+		return record
+	}
+	return []byte(printable.Lines(string(record)))
 }

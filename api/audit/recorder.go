@@ -8,8 +8,6 @@ import (
 	"strconv"
 	"sync"
 	"time"
-
-	"github.com/doorward/doorward/internal/printable"
 )
 
 // Limits of what one node adds to the store's log beside changes.
@@ -63,7 +61,7 @@ func (r *Recorder) encode(record Record) ([]byte, error) {
 	if err != nil {
 		return nil, fmt.Errorf("audit: %w", err)
 	}
-	return []byte(printable.Lines(string(text))), nil // people read the file on terminals
+	return readable(text), nil
 }
 
 // Append records a call whose record did not travel with a change. If durable, it survives

@@ -46,6 +46,7 @@ type Log struct {
 	place iam.Index
 	out   *os.File // the newest file; nil: there is none, or it is not open yet
 	dirty bool     // something was written since the last Sync
+	spare []byte   // memory for the next Put
 
 	wished atomic.Bool // something may be there that is to be forgotten
 }
@@ -144,7 +145,7 @@ func (l *Log) Put(behind, to iam.Index, entries []iam.HistoryEntry) error {
 	if behind > l.place || to <= l.place {
 		return nil
 	}
-	var b []byte
+	b := l.spare[:0]
 	var err error
 	var first, last iam.Time
 	for _, e := range entries {
@@ -157,6 +158,9 @@ func (l *Log) Put(behind, to iam.Index, entries []iam.HistoryEntry) error {
 		if last = e.Time; first == 0 {
 			first = e.Time
 		}
+	}
+	if cap(b) <= fileSize {
+		l.spare = b
 	}
 	if len(b) > 0 {
 		if err := l.write(b, first.Go(), last.Go()); err != nil {
