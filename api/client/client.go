@@ -107,13 +107,13 @@ const seenAttempts = 10
 
 // AsSeen has do read something and change it. If others have changed it in between, do is called again, to decide on
 // what there is then.
-func (c *Client) AsSeen(do func(*Client) error) (err error) {
+func (c *Client) AsSeen(do func(*Client) (Meta, error)) (meta Meta, err error) {
 	for range seenAttempts {
-		if err = do(c.Seeing()); !errors.Is(err, &Error{Code: iam.PreconditionFailed}) {
-			return err
+		if meta, err = do(c.Seeing()); !errors.Is(err, &Error{Code: iam.PreconditionFailed}) {
+			break
 		}
 	}
-	return err
+	return meta, err
 }
 
 // Endpoint is the URL of the node that was asked last, or is asked first.

@@ -267,14 +267,13 @@ func TestOfTwoWhoChangeTheSameNoneUndoesTheOther(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := c.AsSeen(func(c *Client) error {
+	if _, err := c.AsSeen(func(c *Client) (Meta, error) {
 		b, err := Get(t.Context(), c, v1.GetBucket, v1.BucketName.Is("photos"))
 		if err != nil {
-			return err
+			return Meta{}, err
 		}
 		b.Limits.Requests = 5
-		_, err = Change(t.Context(), c, v1.LimitBucket, *b.Limits, v1.BucketName.Is("photos"))
-		return err
+		return Change(t.Context(), c, v1.LimitBucket, *b.Limits, v1.BucketName.Is("photos"))
 	}); err != nil {
 		t.Fatal(err)
 	}

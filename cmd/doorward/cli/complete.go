@@ -116,11 +116,3 @@ var offers = map[string]offer{
 		return names(keys, func(k v1.AccessKey) string { return string(k.ID) })
 	},
 }
-
-func names[T any](list []T, name func(T) string) []string {
-	out := make([]string, len(list))
-	for i, item := range list {
-		out[i] = name(item)
-	}
-	return out
-}

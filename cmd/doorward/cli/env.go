@@ -27,12 +27,7 @@ printed with --output json, or else the one that commands sign with: that of --p
   eval "$(doorward env --profile production)"
   eval "$(doorward env --use-context lab)"
   doorward env key.json --plain >key.env        # an env file, for docker and kubectl`,
-		Args: func(cmd *cobra.Command, args []string) error {
-			if len(args) > 1 {
-				return exactly("FILE")(cmd, args)
-			}
-			return nil
-		},
+		Args: atMostOne("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
 			key, err := a.shown(cmd, args)
 			if err != nil {

@@ -4,7 +4,6 @@ import (
 	"context"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -34,14 +33,12 @@ func (a *app) forget(ctx context.Context, c *client.Client, of string, check, ye
 	if err != nil {
 		return err
 	}
-	if check || !yes && term.IsTerminal(int(a.In.Fd())) {
+	if check || !yes && a.atTerminal() {
 		a.say("%d changes were made by %s or to it.", plan.Changes, of)
 	}
 	if !check {
-		if !yes && term.IsTerminal(int(a.In.Fd())) {
-			if err := a.agree(ctx, "Remove them for good? [y/N] ", "nothing was removed"); err != nil {
-				return err
-			}
+		if err := a.confirm(ctx, yes, "Remove them for good? [y/N] ", "nothing was removed"); err != nil {
+			return err
 		}
 		if plan, _, err = client.Do(ctx, c, v1.Forget, v1.ToForget{Of: of, DryRun: false}); err != nil {
 			return err

@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -194,10 +193,9 @@ func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (v1.Undone, cli
 		return a.json(plan)
 	case check:
 		return nil
-	case !yes && term.IsTerminal(int(a.In.Fd())):
-		if err := a.agree(ctx, words.question, "nothing was "+words.done); err != nil {
-			return err
-		}
+	}
+	if err := a.confirm(ctx, yes, words.question, "nothing was "+words.done); err != nil {
+		return err
 	}
 	done, meta, err := ask(false)
 	if err != nil {

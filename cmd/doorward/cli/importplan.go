@@ -8,8 +8,6 @@ import (
 	"slices"
 	"strings"
 
-	"golang.org/x/term"
-
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/migrate"
 	"github.com/doorward/doorward/api/portable"
@@ -255,15 +253,8 @@ func (a *app) sayGenerated(done, plan []portable.Item) {
 	}
 }
 
-func nonEmpty(s string) []string {
-	if s == "" {
-		return nil
-	}
-	return []string{s}
-}
-
 func (a *app) confirmImport(ctx context.Context, todo int) error {
-	if !term.IsTerminal(int(a.In.Fd())) {
+	if !a.atTerminal() {
 		return withHint(errors.New("the import was not confirmed; nothing was changed"), "Say --yes, or --dry-run for the plan alone.")
 	}
 	return a.agree(ctx, fmt.Sprintf("Import %d? [y/N] ", todo), "nothing was imported")

@@ -44,19 +44,19 @@ func TestWhatSomebodyTypedStaysOneValue(t *testing.T) {
 // that nobody else has typed, or what has to stay as it is.
 func TestOnlyOutputWritesForPeople(t *testing.T) {
 	own := map[string]string{
-		"output.go":         "",
-		"bench.go":          "figures",
-		"completion.go":     "a script for a shell",
-		"creds.go":          "lines for a shell",
-		"credsserve.go":     "lines for a shell, and a log, which quotes",
-		"dev.go":            "what package dev writes",
-		"export.go":         "an encrypted file",
-		"servicecontrol.go": "a question without names",
-		"gateway.go":        "what package gateway writes",
-		"progress.go":       "figures",
-		"secret.go":         "the prompt for a secret",
-		"server.go":         "a log, which quotes",
-		"sidecar.go":        "what package sidecar writes",
+		"output.go":     "",
+		"bench.go":      "figures",
+		"completion.go": "a script for a shell",
+		"creds.go":      "lines for a shell",
+		"credsserve.go": "lines for a shell, and a log, which quotes",
+		"dev.go":        "what package dev writes",
+		"export.go":     "an encrypted file",
+		"question.go":   "a question without names",
+		"gateway.go":    "what package gateway writes",
+		"progress.go":   "figures",
+		"secret.go":     "the prompt for a secret",
+		"server.go":     "a log, which quotes",
+		"sidecar.go":    "what package sidecar writes",
 	}
 	writes := regexp.MustCompile(`\ba\.(Out|Err)\b|os\.Std(out|err)|fmt\.Print`)
 	names, err := filepath.Glob("*.go")

@@ -60,7 +60,7 @@ func (s *secretFlags) read(ctx context.Context, a *app, prompt string, confirm b
 			return "", withHint(fmt.Errorf("%s: %w", secretVariable, textfile.ErrQuoted), "If the secret does have them, pass it with --secret-key - or --secret-key-file.")
 		}
 		return a.Getenv(secretVariable), nil
-	case term.IsTerminal(int(a.In.Fd())):
+	case a.atTerminal():
 		return a.ask(ctx, prompt, confirm)
 	case s.value == "-":
 		secret, err := secretFrom(a.In, "standard input")
@@ -156,12 +156,13 @@ func (a *app) askOnce(ctx context.Context, prompt string) (string, error) {
 	return string(got.secret), nil
 }
 
-// unseen says that there is a secret that nobody knows, because it could not be shown.
-func unseen(err error, whose string) error {
-	if err == nil {
-		return nil
+// recordSecret is record for a thing with a new secret, which cannot be shown again.
+func (a *app) recordSecret(whose string, thing any, fields ...field) error {
+	if err := a.record(thing, fields...); err != nil {
+		return withHint(err, "%s has a new secret, and nobody knows it: replace or delete it.", whose)
 	}
-	return withHint(err, "%s has a new secret, and nobody knows it: replace or delete it.", whose)
+	a.say("The secret is shown only once. Keep it now.")
+	return nil
 }
 
 // newSecret returns 40 random characters (240 bits) of the base64 alphabet, as

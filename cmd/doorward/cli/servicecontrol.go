@@ -1,14 +1,9 @@
 package cli
 
 import (
-	"bufio"
 	"context"
 	"encoding/json"
-	"errors"
-	"fmt"
 	"strings"
-
-	"golang.org/x/term"
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/authz"
@@ -47,10 +42,7 @@ func (a *app) confirmServiceControl(ctx context.Context, c *client.Client, chang
 	}
 	a.say("These service control policies take %d actions away, from everybody on some or all resources:\n  %s\n"+
 		"The root user of the store's first account can still read and change the settings.", len(taken), strings.Join(taken, " "))
-	if yes || !term.IsTerminal(int(a.In.Fd())) {
-		return nil
-	}
-	return a.agree(ctx, "Change them? [y/N] ", "nothing was changed")
+	return a.confirm(ctx, yes, "Change them? [y/N] ", "nothing was changed")
 }
 
 // levelsIn reads the service control policies of settings, if they have any.
@@ -94,23 +86,4 @@ func letsThrough(levels [][]string, action string) bool {
 		Principal: authz.Principal{Type: authz.User, Account: iam.FirstAccount, ARN: administrator},
 		Action:    action, Resource: "*", ResourceAccount: iam.FirstAccount,
 	}).Allowed()
-}
-
-// agree asks a question at the terminal; anything but yes is the error refusal.
-func (a *app) agree(ctx context.Context, question, refusal string) error {
-	fmt.Fprint(a.Err, question)
-	answer := make(chan string, 1)
-	go func() { // ends with the line, or with the process
-		line, _ := bufio.NewReader(a.In).ReadString('\n')
-		answer <- strings.ToLower(strings.TrimSpace(line))
-	}()
-	select {
-	case line := <-answer:
-		if line == "y" || line == "yes" {
-			return nil
-		}
-		return errors.New(refusal)
-	case <-ctx.Done():
-		return ctx.Err()
-	}
 }

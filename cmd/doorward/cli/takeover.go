@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/spf13/cobra"
-	"golang.org/x/term"
 
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/cmd/doorward/server"
@@ -50,7 +49,7 @@ func (s *siteCommand) carryOut(ctx context.Context, a *app, question string, do 
 	case s.check:
 		return nil
 	case s.yes:
-	case !term.IsTerminal(int(a.In.Fd())):
+	case !a.atTerminal():
 		return withHint(errors.New(refusal), "Run it at a terminal, or add --yes.")
 	default:
 		if err := a.agree(ctx, question+" [y/N] ", refusal); err != nil {

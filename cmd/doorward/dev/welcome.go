@@ -37,20 +37,7 @@ func (r Ready) write(name string) error {
 	if device, err := textfile.WriteDevice(name, text); device || err != nil {
 		return err
 	}
-	// CreateTemp makes files with mode 0600.
-	f, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*")
-	if err != nil {
-		return fmt.Errorf("write ready file: %w", err)
-	}
-	defer os.Remove(f.Name())
-	_, err = f.Write(text)
-	if closeErr := f.Close(); err == nil {
-		err = closeErr
-	}
-	if err == nil {
-		err = os.Rename(f.Name(), name)
-	}
-	if err != nil {
+	if err := textfile.Replace(name, text, 0o600); err != nil {
 		return fmt.Errorf("write ready file: %w", err)
 	}
 	return nil

@@ -1,0 +1,35 @@
+package cli
+
+import (
+	"cmp"
+	"strings"
+)
+
+// How values read in tables and records.
+
+func orDash(text string) string { return cmp.Or(text, "-") }
+
+func orNever(at string) string { return cmp.Or(at, "never") }
+
+func orNone(items []string) string {
+	if len(items) == 0 {
+		return "none"
+	}
+	return strings.Join(items, ", ")
+}
+
+func yesNo(is bool) string {
+	if is {
+		return "yes"
+	}
+	return "no"
+}
+
+// names returns a text for each item of a list.
+func names[T any](list []T, name func(T) string) []string {
+	out := make([]string, len(list))
+	for i, item := range list {
+		out[i] = name(item)
+	}
+	return out
+}
