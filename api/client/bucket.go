@@ -15,10 +15,10 @@ import (
 func (c *Client) Usage(ctx context.Context, from, to, per string) (all []v1.Usage, silent []string, err error) {
 	when := []v1.Value{v1.From.Is(from), v1.To.Is(to), v1.Per.Is(per)}
 	answer, err := Get(ctx, c, v1.ListUsage, when...)
-	if c.account != "" && errors.Is(err, &Error{Code: iam.NoSuchEntity}) { // nobody can act in a deleted account, which still gets a last bill
+	if c.config.Account != "" && errors.Is(err, &Error{Code: iam.NoSuchEntity}) { // nobody can act in a deleted account, which still gets a last bill
 		operator := *c
-		operator.account = ""
-		answer, err = Get(ctx, &operator, v1.ListUsage, append(when, v1.OfAccount.Is(c.account))...)
+		operator.config.Account = ""
+		answer, err = Get(ctx, &operator, v1.ListUsage, append(when, v1.OfAccount.Is(c.config.Account))...)
 	}
 	return answer.Usage, answer.SilentNodes, err
 }

@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net/http"
 	"net/url"
 	"strconv"
@@ -49,16 +50,10 @@ type Config struct {
 
 // Client calls one store. It is safe for use by several goroutines.
 type Client struct {
-	nodes   *nodes
-	creds   Credentials
-	http    *http.Client
-	agent   string
-	noWait  bool
-	account string
-	keyEnds func(at string)
-	warned  func(warning string)
-	reads   func() (read func(items int), end func())
-	seen    *string // ETag of what was read last; nil: of no interest
+	config Config
+	nodes  *nodes
+	http   *http.Client
+	seen   *string // ETag of what was read last; nil: of no interest
 }
 
 // New returns a client; it opens no connection.
@@ -74,23 +69,13 @@ func New(config Config) (*Client, error) {
 			return nil, err
 		}
 	}
-	return &Client{
-		nodes:   nodes,
-		creds:   config.Credentials,
-		http:    &http.Client{Transport: transport, Timeout: config.Timeout, CheckRedirect: noRedirects},
-		agent:   config.UserAgent,
-		noWait:  config.NoWait,
-		account: config.Account,
-		keyEnds: config.KeyEnds,
-		warned:  config.Warned,
-		reads:   config.Reading,
-	}, nil
+	return &Client{config: config, nodes: nodes, http: &http.Client{Transport: transport, Timeout: config.Timeout, CheckRedirect: noRedirects}}, nil
 }
 
 // As returns a client of the same store that signs with other credentials.
 func (c *Client) As(creds Credentials) *Client {
 	other := *c
-	other.creds = creds
+	other.config.Credentials = creds
 	return &other
 }
 
@@ -170,9 +155,7 @@ var (
 // element into result, which may be nil.
 func (c *Client) query(ctx context.Context, s service, action string, form url.Values, result any) (Meta, error) {
 	values := url.Values{"Action": {action}, "Version": {s.version}}
-	for key, list := range form {
-		values[key] = list
-	}
+	maps.Copy(values, form)
 	answer, body, err := c.send(ctx, s.name, http.MethodPost, "/", "application/x-www-form-urlencoded; charset=utf-8", []byte(values.Encode()))
 	if err != nil {
 		return Meta{}, err
@@ -238,10 +221,10 @@ func (c *Client) json(ctx context.Context, method, path string, in, out any) (Me
 
 // reading says that something begins to be read.
 func (c *Client) reading() (read func(items int), end func()) {
-	if c.reads == nil {
+	if c.config.Reading == nil {
 		return func(int) {}, func() {}
 	}
-	return c.reads()
+	return c.config.Reading()
 }
 
 // Ready asks /readyz and returns what is wrong with a store that serves all the same,
@@ -285,10 +268,8 @@ func (c *Client) send(ctx context.Context, service, method, path, contentType st
 		return nil, nil, err
 	}
 	if seconds, err := strconv.Atoi(answer.Header.Get("Retry-After")); err == nil && answer.StatusCode/100 != 2 && seconds >= 0 {
-		pause := time.NewTimer(min(time.Duration(seconds)*time.Second, longestPause))
-		defer pause.Stop()
 		select {
-		case <-pause.C:
+		case <-time.After(min(time.Duration(seconds)*time.Second, longestPause)):
 		case <-ctx.Done():
 			return nil, nil, c.refusal(answer, content)
 		}
@@ -300,8 +281,8 @@ func (c *Client) send(ctx context.Context, service, method, path, contentType st
 	if answer.StatusCode/100 != 2 || answer.Header.Get(requestID) == "" && service != "s3" { // what answers anything has done nothing
 		return nil, nil, c.refusal(answer, content)
 	}
-	if at := answer.Header.Get("X-Doorward-Key-Expires"); at != "" && c.keyEnds != nil {
-		c.keyEnds(at)
+	if at := answer.Header.Get("X-Doorward-Key-Expires"); at != "" && c.config.KeyEnds != nil {
+		c.config.KeyEnds(at)
 	}
 	c.tellWarnings(answer.Header.Get("X-Doorward-Warnings"))
 	return answer, content, nil
@@ -310,11 +291,11 @@ func (c *Client) send(ctx context.Context, service, method, path, contentType st
 // tellWarnings passes on the header of an answer, a list of texts in JSON.
 func (c *Client) tellWarnings(header string) {
 	var warnings []string
-	if c.warned == nil || json.Unmarshal([]byte(header), &warnings) != nil {
+	if c.config.Warned == nil || json.Unmarshal([]byte(header), &warnings) != nil {
 		return
 	}
 	for _, w := range warnings {
-		c.warned(w)
+		c.config.Warned(w)
 	}
 }
 
@@ -340,11 +321,11 @@ func (c *Client) sendTo(ctx context.Context, node *url.URL, service, method, pat
 		return nil, nil, err
 	}
 	request.Header.Set("Content-Type", contentType)
-	if c.noWait {
+	if c.config.NoWait {
 		request.Header.Set("X-Doorward-Wait", "0")
 	}
-	if c.account != "" {
-		request.Header.Set("X-Amz-Doorward-Account", url.PathEscape(c.account))
+	if c.config.Account != "" {
+		request.Header.Set("X-Amz-Doorward-Account", url.PathEscape(c.config.Account))
 	}
 	reading := reads(service, method, body)
 	if c.seen != nil && reading {
@@ -363,7 +344,7 @@ func (c *Client) sendTo(ctx context.Context, node *url.URL, service, method, pat
 }
 
 func (c *Client) do(request *http.Request) (*http.Response, []byte, error) {
-	request.Header.Set("User-Agent", c.agent)
+	request.Header.Set("User-Agent", c.config.UserAgent)
 	answer, err := c.http.Do(request)
 	if err != nil {
 		return nil, nil, &Unavailable{Endpoint: origin(request.URL), Cause: bare(err)}

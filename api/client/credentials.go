@@ -40,23 +40,20 @@ var ErrNoCredentials = errors.New("no credentials")
 // are understood. Source: AWS SDKs and Tools Reference Guide, shared config and
 // credentials files.
 func Lookup(getenv func(string) string, profile string) (Credentials, error) {
-	if profile == "" && getenv("AWS_ACCESS_KEY_ID") != "" {
-		return fromEnvironment(getenv)
-	}
-	return fromProfile(getenv, profile, func(string, string) (Credentials, error) { return Credentials{}, nil })
+	return lookup(getenv, profile, func(string, string) (Credentials, error) { return Credentials{}, nil })
 }
 
 // LookupOrRun is Lookup that also runs the credential_process of a profile.
 func LookupOrRun(ctx context.Context, getenv func(string) string, profile string) (Credentials, error) {
-	if profile == "" && getenv("AWS_ACCESS_KEY_ID") != "" {
-		return fromEnvironment(getenv)
-	}
-	return fromProfile(getenv, profile, func(command, source string) (Credentials, error) { return runProcess(ctx, command, source) })
+	return lookup(getenv, profile, func(command, source string) (Credentials, error) { return runProcess(ctx, command, source) })
 }
 
-// fromProfile looks for keys in the credentials file, for a credential_process, and for keys in the
+// lookup looks for keys in the environment and in the credentials file, for a credential_process, and for keys in the
 // config file, in the order of the AWS command line.
-func fromProfile(getenv func(string) string, named string, run func(command, source string) (Credentials, error)) (Credentials, error) {
+func lookup(getenv func(string) string, named string, run func(command, source string) (Credentials, error)) (Credentials, error) {
+	if named == "" && getenv("AWS_ACCESS_KEY_ID") != "" {
+		return fromEnvironment(getenv)
+	}
 	p, err := readProfile(getenv, named)
 	if err != nil {
 		return Credentials{}, err

@@ -53,10 +53,8 @@ func FindRole(ctx context.Context, getenv func(string) string, profile string) (
 	if err != nil || role == "" {
 		return wanted, by, err
 	}
-	wanted = AssumeRole{Role: iam.ARN(role), Name: "doorward"}
-	if name, _ := p.get("role_session_name"); name != "" {
-		wanted.Name = name
-	}
+	name, _ := p.get("role_session_name")
+	wanted = AssumeRole{Role: iam.ARN(role), Name: cmp.Or(name, "doorward")}
 	wanted.ExternalID, _ = p.get("external_id")
 	if seconds, _ := p.get("duration_seconds"); seconds != "" {
 		n, err := strconv.Atoi(seconds)

@@ -2,6 +2,7 @@ package client
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"encoding/xml"
 	"fmt"
@@ -90,9 +91,7 @@ func (e *Error) readXML(body []byte) bool {
 		return false
 	}
 	e.Code, e.Message = document.Code, document.Message
-	if document.RequestID != "" {
-		e.RequestID = document.RequestID
-	}
+	e.RequestID = cmp.Or(document.RequestID, e.RequestID)
 	return true
 }
 
@@ -108,8 +107,6 @@ func (e *Error) readJSON(body []byte) bool {
 		return false
 	}
 	e.Code, e.Message = document.Error.Code, document.Error.Message
-	if document.Error.RequestID != "" {
-		e.RequestID = document.Error.RequestID
-	}
+	e.RequestID = cmp.Or(document.Error.RequestID, e.RequestID)
 	return true
 }

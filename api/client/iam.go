@@ -218,11 +218,7 @@ func (c *Client) PolicyHolders(ctx context.Context, arn iam.ARN) (holders []Hold
 			Roles  []string `xml:"PolicyRoles>member>RoleName"`
 			Marker string
 		}
-		pairs := []string{"PolicyArn", string(arn), "MaxItems", "1000"}
-		if marker != "" {
-			pairs = append(pairs, "Marker", marker)
-		}
-		if _, err := c.query(ctx, iamService, "ListEntitiesForPolicy", form(pairs...), &answer); err != nil {
+		if _, err := c.query(ctx, iamService, "ListEntitiesForPolicy", form("PolicyArn", string(arn), "MaxItems", pageSize, "Marker", marker), &answer); err != nil {
 			return nil, err
 		}
 		for _, name := range answer.Users {

@@ -114,39 +114,8 @@ func names(title, wanted string) bool {
 	if !isProfile && wanted != "default" {
 		return false
 	}
-	words := shellWords(title)
-	return len(words) == 2 && words[0] == "profile" && words[1] == cmp.Or(profile, "default") && (isProfile || wanted == "default")
-}
-
-// shellWords splits a text as a shell does: quotation marks and backslashes keep blanks together.
-func shellWords(text string) (words []string) {
-	word, inside, quote, escaped := strings.Builder{}, false, rune(0), false
-	for _, c := range text {
-		switch {
-		case escaped:
-			word.WriteRune(c)
-			escaped = false
-		case c == '\\' && quote != '\'':
-			escaped, inside = true, true
-		case quote != 0 && c == quote:
-			quote = 0
-		case quote == 0 && (c == '\'' || c == '"'):
-			quote, inside = c, true
-		case quote == 0 && (c == ' ' || c == '\t'):
-			if inside {
-				words = append(words, word.String())
-			}
-			word.Reset()
-			inside = false
-		default:
-			word.WriteRune(c)
-			inside = true
-		}
-	}
-	if inside {
-		words = append(words, word.String())
-	}
-	return words
+	words, _ := splitWords(title) // none if a quotation mark is not closed
+	return len(words) == 2 && words[0] == "profile" && words[1] == cmp.Or(profile, "default")
 }
 
 // keyValue cuts a line at the first equals sign or colon.

@@ -35,19 +35,15 @@ type Simulated struct {
 // Simulate asks how requests would be decided, without making them.
 func (c *Client) Simulate(ctx context.Context, s Simulation) ([]Simulated, error) {
 	query := form("PolicySourceArn", string(s.Source), "ResourcePolicy", s.Bucket)
-	for name, values := range map[string][]string{"ActionNames": s.Actions, "ResourceArns": s.Resources, "PolicyInputList": s.Policies} {
-		for i, value := range values {
-			query.Set(name+".member."+strconv.Itoa(i+1), value)
-		}
-	}
+	members(query, "ActionNames", s.Actions)
+	members(query, "ResourceArns", s.Resources)
+	members(query, "PolicyInputList", s.Policies)
 	for i, key := range keysOf(s.Context) {
 		entry := "ContextEntries.member." + strconv.Itoa(i+1)
 		values := valuesOf(s.Context, key)
 		query.Set(entry+".ContextKeyName", key)
 		query.Set(entry+".ContextKeyType", contextType(values))
-		for j, value := range values {
-			query.Set(entry+".ContextKeyValues.member."+strconv.Itoa(j+1), value)
-		}
+		members(query, entry+".ContextKeyValues", values)
 	}
 	return list[Simulated](ctx, c, "SimulatePrincipalPolicy", query)
 }

@@ -25,7 +25,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) erro
 	if err != nil {
 		return err
 	}
-	request.Header.Set("User-Agent", c.agent)
+	request.Header.Set("User-Agent", c.config.UserAgent)
 	request.Header.Set(v1.WillConfirm, "true")
 	if err := c.sign(request, iamService.name, nil); err != nil {
 		return err
