@@ -4,6 +4,7 @@ import (
 	"github.com/doorward/doorward/api/approval"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/history"
 	"github.com/doorward/doorward/api/inspect"
 	"github.com/doorward/doorward/api/operate"
@@ -111,21 +112,33 @@ var v1Routes = []route{
 	serve(v1.ListUnusedAccess, inspect.ListUnused),
 	serve(v1.ListRefused, inspect.ListRefused),
 	serve(v1.ListSidecars, operate.ListSidecars),
-	serve(v1.DescribeCluster, operate.DescribeCluster),
-	take(v1.CreateJoinToken, operate.CreateJoinToken),
+	serve(v1.DescribeCluster, operate.DescribeCluster).clustered(),
+	take(v1.CreateJoinToken, operate.CreateJoinToken).clustered(),
 	serve(v1.ListJoinTokens, operate.ListJoinTokens),
 	serve(v1.DeleteJoinToken, operate.DeleteJoinToken),
-	take(v1.PromoteMember, operate.PromoteMember),
-	take(v1.RemoveMember, operate.RemoveMember),
-	take(v1.TransferLeadership, operate.TransferLeadership),
-	take(v1.LeaveCluster, operate.LeaveCluster),
-	serve(v1.KeepStore, operate.KeepStore),
-	serve(v1.SaveSnapshot, operate.SaveSnapshot),
-	serve(v1.ConfirmBackup, operate.ConfirmBackup),
-	serve(v1.RotateRootKey, operate.RotateRootKey),
-	serve(v1.RotateGossip, operate.RotateGossip),
-	serve(v1.DescribeAuthorities, operate.DescribeAuthorities),
-	take(v1.StageAuthority, operate.StageAuthority),
-	take(v1.UseAuthority, operate.UseAuthority),
-	take(v1.DropAuthority, operate.DropAuthority),
+	take(v1.PromoteMember, operate.PromoteMember).clustered(),
+	take(v1.RemoveMember, operate.RemoveMember).clustered(),
+	take(v1.TransferLeadership, operate.TransferLeadership).clustered(),
+	take(v1.LeaveCluster, operate.LeaveCluster).clustered(),
+	serve(v1.KeepStore, operate.KeepStore).clustered(),
+	serve(v1.SaveSnapshot, operate.SaveSnapshot).clustered(),
+	serve(v1.ConfirmBackup, operate.ConfirmBackup).clustered(),
+	serve(v1.RotateRootKey, operate.RotateRootKey).clustered(),
+	serve(v1.RotateGossip, operate.RotateGossip).clustered(),
+	serve(v1.DescribeAuthorities, operate.DescribeAuthorities).clustered(),
+	take(v1.StageAuthority, operate.StageAuthority).clustered(),
+	take(v1.UseAuthority, operate.UseAuthority).clustered(),
+	take(v1.DropAuthority, operate.DropAuthority).clustered(),
+}
+
+// clustered is for a call that needs the cluster of its node.
+func (r route) clustered() route {
+	do := r.do
+	r.do = func(c *call.Call) (any, error) {
+		if c.Node.Cluster == nil {
+			return nil, iam.Errorf(form.NotFound, "This store is not a cluster.")
+		}
+		return do(c)
+	}
+	return r
 }

@@ -4,6 +4,7 @@
 package ldap
 
 import (
+	"cmp"
 	"crypto/tls"
 	"errors"
 	"fmt"
@@ -101,8 +102,8 @@ func New(c Config) (*Directory, error) {
 	case c.UserBase == "":
 		return nil, errors.New("ldap: the user base is empty: name the DN below which users are")
 	}
-	c.UserFilter, c.NameAttribute = or(c.UserFilter, "(uid=%s)"), or(c.NameAttribute, "uid")
-	c.GroupFilter = or(c.GroupFilter, "(&(objectClass=groupOfNames)(member=%d))")
+	c.UserFilter, c.NameAttribute = cmp.Or(c.UserFilter, "(uid=%s)"), cmp.Or(c.NameAttribute, "uid")
+	c.GroupFilter = cmp.Or(c.GroupFilter, "(&(objectClass=groupOfNames)(member=%d))")
 	if c.Timeout == 0 {
 		c.Timeout = 10 * time.Second
 	}
@@ -132,13 +133,6 @@ func New(c Config) (*Directory, error) {
 		}
 	}
 	return d, nil
-}
-
-func or(s, byDefault string) string {
-	if s == "" {
-		return byDefault
-	}
-	return s
 }
 
 // filled puts name and DN into a filter, escaped: neither can end its value.

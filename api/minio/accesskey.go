@@ -6,23 +6,15 @@ import (
 	"slices"
 	"strings"
 
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
-// session is a temporary credential as the JSON API shows it.
-type session struct {
-	ID         iam.AccessKeyID `json:"access_key_id"`
-	Parent     iam.ARN         `json:"parent"`
-	Policies   []string        `json:"policies"`
-	PolicyARNs []iam.ARN       `json:"policy_arns"`
-	Expires    string          `json:"expires"`
-}
+// impliedSession reports whether a session may do what its user may.
+func impliedSession(s *v1.IssuedSession) bool { return len(s.Policies)+len(s.PolicyARNs) == 0 }
 
-// implied reports whether it may do what its user may.
-func (s *session) implied() bool { return len(s.Policies)+len(s.PolicyARNs) == 0 }
-
-// user is the name of the user whose session it is; empty: a role's or the root's.
-func (s *session) user() string {
+// userOf is the name of the user whose session it is; empty: a role's or the root's.
+func userOf(s *v1.IssuedSession) string {
 	kind, path, _ := strings.Cut(s.Parent.Resource(), "/")
 	if kind != "user" {
 		return ""
@@ -30,10 +22,8 @@ func (s *session) user() string {
 	return path[strings.LastIndexByte(path, '/')+1:]
 }
 
-func (r *Request) sessions(of Parameters) ([]session, error) {
-	var answer struct {
-		Sessions []session `json:"sessions"`
-	}
+func (r *Request) sessions(of Parameters) ([]v1.IssuedSession, error) {
+	var answer v1.Sessions
 	of["MaxItems"] = everything
 	err := r.V1("GET /v1/sessions", of, nil, &answer)
 	return answer.Sessions, err
@@ -50,7 +40,7 @@ func sessionInfo(r *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	at := slices.IndexFunc(all, func(s session) bool { return string(s.ID) == key })
+	at := slices.IndexFunc(all, func(s v1.IssuedSession) bool { return string(s.ID) == key })
 	if at < 0 {
 		return nil, iam.Errorf(noSuchAccessKey, "There is no access key %q.", key)
 	}
@@ -59,7 +49,7 @@ func sessionInfo(r *Request) (any, error) {
 	if len(s.Policies) > 0 {
 		policy = s.Policies[0]
 	}
-	return keyInfo{Parent: s.user(), Status: "on", Implied: s.implied(), Policy: policy, Expires: s.Expires}, nil
+	return keyInfo{Parent: userOf(&s), Status: "on", Implied: impliedSession(&s), Policy: policy, Expires: s.Expires}, nil
 }
 
 // accessKeyInfo describes a service account or a temporary credential.
@@ -155,9 +145,9 @@ func (r *Request) addKeys(all map[string]*userKeys, kind string, of Parameters) 
 		return nil // who may see service accounts alone gets these
 	}
 	for _, s := range sessions {
-		if name := s.user(); name != "" {
+		if name := userOf(&s); name != "" {
 			keys := keysOf(name)
-			keys.Sessions = append(keys.Sessions, keyJSON{ID: s.ID, Expires: s.Expires, Parent: name, Status: "on", Implied: s.implied()})
+			keys.Sessions = append(keys.Sessions, keyJSON{ID: s.ID, Expires: s.Expires, Parent: name, Status: "on", Implied: impliedSession(&s)})
 		}
 	}
 	return err

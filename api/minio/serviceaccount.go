@@ -7,22 +7,12 @@ import (
 	"errors"
 	"slices"
 
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
-// account is a service account as the JSON API shows it.
-type account struct {
-	ID          iam.AccessKeyID `json:"access_key_id"`
-	Secret      string          `json:"secret_access_key"`
-	Parent      string          `json:"parent"`
-	Name        string          `json:"name"`
-	Description string          `json:"description"`
-	Policy      string          `json:"policy"`
-	Status      string          `json:"status"`
-	Expires     string          `json:"expires"`
-}
-
-func (a *account) status() string {
+// onOrOff is the word for the status of a service account.
+func onOrOff(a *v1.ServiceAccount) string {
 	if a.Status == iam.Active.String() {
 		return "on"
 	}
@@ -81,7 +71,7 @@ func addServiceAccount(r *Request) (any, error) {
 	if at := ends(in.Expires); at != nil {
 		body["expires"] = at
 	}
-	var made account
+	var made v1.ServiceAccount
 	if err := r.V1("POST /v1/service-accounts", nil, body, &made); err != nil {
 		return nil, r.orNoUser(in.User, err)
 	}
@@ -167,15 +157,15 @@ type keyInfo struct {
 const noPolicy = `{"Version":"2012-10-17","Statement":[]}`
 
 func serviceAccountInfo(r *Request) (any, error) {
-	var a account
+	var a v1.ServiceAccount
 	if err := r.ofKey("GET /v1/service-accounts/{key}", nil, &a); err != nil {
 		return nil, err
 	}
-	return keyInfo{a.Parent, a.status(), r.implied(&a), cmp.Or(a.Policy, noPolicy), a.Name, a.Description, a.Expires}, nil
+	return keyInfo{a.Parent, onOrOff(&a), r.implied(&a), cmp.Or(a.Policy, noPolicy), a.Name, a.Description, a.Expires}, nil
 }
 
 // implied reports whether a service account may do what its user may. The JSON API leaves out a policy that is not for the caller.
-func (r *Request) implied(a *account) bool {
+func (r *Request) implied(a *v1.ServiceAccount) bool {
 	s, ok := r.View().ServiceAccount(a.ID)
 	return ok && s.Policy == ""
 }
@@ -191,8 +181,8 @@ type keyJSON struct {
 	Description string          `json:"description"`
 }
 
-func (r *Request) listed(a *account) keyJSON {
-	return keyJSON{a.ID, cmp.Or(a.Expires, never), a.Parent, a.status(), r.implied(a), a.Name, a.Description}
+func (r *Request) listed(a *v1.ServiceAccount) keyJSON {
+	return keyJSON{a.ID, cmp.Or(a.Expires, never), a.Parent, onOrOff(a), r.implied(a), a.Name, a.Description}
 }
 
 func listServiceAccounts(r *Request) (any, error) {
@@ -209,14 +199,12 @@ func listServiceAccounts(r *Request) (any, error) {
 }
 
 // accounts lists the service accounts of a user, of everybody, or else of the caller.
-func (r *Request) accounts(of Parameters) ([]account, error) {
-	var answer struct {
-		Accounts []account `json:"service_accounts"`
-	}
+func (r *Request) accounts(of Parameters) ([]v1.ServiceAccount, error) {
+	var answer v1.ServiceAccounts
 	of["MaxItems"] = everything
 	err := r.V1("GET /v1/service-accounts", of, nil, &answer)
-	slices.SortFunc(answer.Accounts, func(a, b account) int { return cmp.Compare(a.Parent, b.Parent) })
-	return answer.Accounts, err
+	slices.SortFunc(answer.ServiceAccounts, func(a, b v1.ServiceAccount) int { return cmp.Compare(a.Parent, b.Parent) })
+	return answer.ServiceAccounts, err
 }
 
 // everything is the length of a page that holds all there is.

@@ -5,6 +5,7 @@ import (
 	"encoding/binary"
 	"fmt"
 	"iter"
+	"slices"
 	"strings"
 	"unicode"
 
@@ -152,40 +153,25 @@ const shownBelongings = 100
 
 // belongings are what an account has, by kind, and what is deleted with it.
 func belongings(c *call.Call, id iam.AccountID) []v1.Belonging {
-	all := []v1.Belonging{}
-	gather := func(kind string, each func(add func(string))) {
-		b := v1.Belonging{Kind: kind}
-		each(func(name string) {
-			if b.Count++; b.Count <= shownBelongings {
-				b.Names = append(b.Names, name)
-			}
-		})
-		if b.Count > 0 {
-			all = append(all, b)
-		}
-	}
-	gather("user", func(add func(string)) { names(c.View.Users(id, ""), add, func(u *iam.User) string { return u.Name }) })
-	gather("group", func(add func(string)) { names(c.View.Groups(id, ""), add, func(g *iam.Group) string { return g.Name }) })
-	gather("role", func(add func(string)) { names(c.View.Roles(id, ""), add, func(r *iam.Role) string { return r.Name }) })
-	gather("policy", func(add func(string)) {
-		names(c.View.Policies(id, ""), add, func(p *iam.Policy) string { return p.Name })
-	})
-	gather("provider", func(add func(string)) {
-		names(c.View.Providers(id, ""), add, func(p *iam.Provider) string { return p.URL })
-	})
-	gather("instance profile", func(add func(string)) {
-		names(c.View.Profiles(id, ""), add, func(p *iam.InstanceProfile) string { return p.Name })
-	})
-	gather("bucket", func(add func(string)) {
-		names(c.View.BucketsWithin(id, ""), add, func(b *iam.Bucket) string { return b.Name })
-	})
-	return all
+	return slices.DeleteFunc([]v1.Belonging{
+		belonging("user", c.View.Users(id, ""), func(u *iam.User) string { return u.Name }),
+		belonging("group", c.View.Groups(id, ""), func(g *iam.Group) string { return g.Name }),
+		belonging("role", c.View.Roles(id, ""), func(r *iam.Role) string { return r.Name }),
+		belonging("policy", c.View.Policies(id, ""), func(p *iam.Policy) string { return p.Name }),
+		belonging("provider", c.View.Providers(id, ""), func(p *iam.Provider) string { return p.URL }),
+		belonging("instance profile", c.View.Profiles(id, ""), func(p *iam.InstanceProfile) string { return p.Name }),
+		belonging("bucket", c.View.BucketsWithin(id, ""), func(b *iam.Bucket) string { return b.Name }),
+	}, func(b v1.Belonging) bool { return b.Count == 0 })
 }
 
-func names[R any](records iter.Seq[*R], add func(string), name func(*R) string) {
+func belonging[R any](kind string, records iter.Seq[*R], name func(*R) string) v1.Belonging {
+	b := v1.Belonging{Kind: kind}
 	for r := range records {
-		add(name(r))
+		if b.Count++; b.Count <= shownBelongings {
+			b.Names = append(b.Names, name(r))
+		}
 	}
+	return b
 }
 
 func GetAccount(c *call.Call) (*v1.WholeAccount, error) {

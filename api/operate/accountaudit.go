@@ -3,13 +3,11 @@ package operate
 import (
 	"encoding/json"
 	"fmt"
-	"log/slog"
 	"slices"
 	"time"
 
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/form"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -17,14 +15,7 @@ import (
 // ListAccountAudit lists the calls about the caller's account, the newest first. It tells nothing of the store itself or of
 // other accounts: neither their number, nor which node answered, nor from where the operator works in the account.
 func ListAccountAudit(c *call.Call) (*v1.AccountAudit, error) {
-	log := c.Node.Audit
-	if log == nil {
-		return nil, iam.Errorf(form.NotFound, "This node keeps no audit log.")
-	}
-	if err := log.Flush(c.Context); err != nil {
-		c.Node.Log.Warn("the newest calls are not in the audit log yet", slog.Any("error", err))
-	}
-	sequence, _, err := log.Head()
+	sequence, _, err := auditHead(c)
 	if err != nil {
 		return nil, err
 	}
@@ -34,7 +25,7 @@ func ListAccountAudit(c *call.Call) (*v1.AccountAudit, error) {
 			return nil, err
 		}
 	}
-	search := searchAudit(c, log, v1.MaxItems.In(c.Form, call.DefaultItems))
+	search := searchAudit(c, v1.MaxItems.In(c.Form, call.DefaultItems))
 	search.own, search.narrow, search.most = true, true, mostAudited
 	search.hide = func(r *audit.Record) { hideStore(r, c.Caller.Account) }
 	found, next, err := search.before(min(end, sequence+1))

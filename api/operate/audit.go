@@ -13,18 +13,11 @@ import (
 
 // ReadAudit returns records of the audit log, for those who follow it.
 func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
-	log := c.Node.Audit
-	if log == nil {
-		return nil, iam.Errorf(form.NotFound, "This node keeps no audit log.")
-	}
-	if err := log.Flush(c.Context); err != nil {
-		c.Node.Log.Warn("the newest calls are not in the audit log yet", slog.Any("error", err))
-	}
-	sequence, head, err := log.Head()
+	sequence, head, err := auditHead(c)
 	if err != nil {
 		return nil, err
 	}
-	search := searchAudit(c, log, int(c.Seconds("limit", 100)))
+	search := searchAudit(c, int(c.Seconds("limit", 100)))
 	var entries []audit.Entry
 	var next, first uint64 // first is the sequence before the first that was read
 	if text := c.Form["after"]; text != "" {
@@ -49,4 +42,15 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 	}
 	c.Follow(auditFilter(c), first)
 	return &v1.AuditLog{Entries: append([]audit.Entry{}, entries...), Next: next, Sequence: sequence, Head: head.String()}, nil
+}
+
+// auditHead has the newest calls written to the audit log, and returns the sequence and hash of the last one.
+func auditHead(c *call.Call) (uint64, audit.Hash, error) {
+	if c.Node.Audit == nil {
+		return 0, audit.Hash{}, iam.Errorf(form.NotFound, "This node keeps no audit log.")
+	}
+	if err := c.Node.Audit.Flush(c.Context); err != nil {
+		c.Node.Log.Warn("the newest calls are not in the audit log yet", slog.Any("error", err))
+	}
+	return c.Node.Audit.Head()
 }

@@ -1,30 +1,16 @@
 package operate
 
 import (
-	"context"
 	"io"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/form"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
-func cluster(c *call.Call) (backend.Cluster, error) {
-	if c.Node.Cluster == nil {
-		return nil, iam.Errorf(form.NotFound, "This store is not a cluster.")
-	}
-	return c.Node.Cluster, nil
-}
-
 func DescribeCluster(c *call.Call) (*v1.ClusterStatus, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	status := cluster.Describe(c.Context)
+	status := c.Node.Cluster.Describe(c.Context)
 	if signs := c.View.Authority(); signs != nil {
 		status.Authority = signs.Fingerprint
 	}
@@ -54,10 +40,6 @@ func joinTokenAnswer(c *call.Call, e *iam.Enrolment) *v1.JoinToken {
 
 // CreateJoinToken is the only place where the text of a token shows.
 func CreateJoinToken(c *call.Call, in *v1.NewJoinToken) (*v1.JoinToken, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
 	kind, known := members[in.Kind]
 	if !known {
 		return nil, iam.Errorf(iam.ValidationError, "The kind is %q; it must be node or sidecar.", in.Kind)
@@ -68,12 +50,12 @@ func CreateJoinToken(c *call.Call, in *v1.NewJoinToken) (*v1.JoinToken, error) {
 		}
 	}
 	ttl := iam.Or(in.TTL, uint32(tokenTime/time.Second))
-	id, text, hash, err := cluster.NewJoinToken()
+	id, text, hash, err := c.Node.Cluster.NewJoinToken()
 	if err != nil {
 		return nil, err
 	}
 	if err := c.ProposeSecret(iam.CreateEnrolment{Enrolment: iam.Enrolment{
-		ID: id, Kind: kind, Name: in.Name, Hash: hash, By: c.Caller.ARN, Expires: max(c.Now, cluster.TokenClock()) + iam.Time(ttl)*1000,
+		ID: id, Kind: kind, Name: in.Name, Hash: hash, By: c.Caller.ARN, Expires: max(c.Now, c.Node.Cluster.TokenClock()) + iam.Time(ttl)*1000,
 	}}); err != nil {
 		return nil, err
 	}
@@ -101,51 +83,27 @@ func DeleteJoinToken(c *call.Call) (*v1.Done, error) {
 }
 
 func PromoteMember(c *call.Call, in *v1.Force) (*v1.Done, error) {
-	return changeMember(c, in.Force, backend.Cluster.Promote)
+	return nil, c.Node.Cluster.Promote(c.Context, c.Form["Id"], in.Force)
 }
 
 func RemoveMember(c *call.Call, in *v1.Force) (*v1.Done, error) {
-	return changeMember(c, in.Force, backend.Cluster.Remove)
-}
-
-func changeMember(c *call.Call, force bool, change func(backend.Cluster, context.Context, string, bool) error) (*v1.Done, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	return nil, change(cluster, c.Context, c.Form["Id"], force)
+	return nil, c.Node.Cluster.Remove(c.Context, c.Form["Id"], in.Force)
 }
 
 func TransferLeadership(c *call.Call, in *v1.Successor) (*v1.Done, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	return nil, cluster.Transfer(c.Context, in.To)
+	return nil, c.Node.Cluster.Transfer(c.Context, in.To)
 }
 
 func LeaveCluster(c *call.Call, in *v1.Force) (*v1.Done, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	return nil, cluster.Leave(c.Context, in.Force)
+	return nil, c.Node.Cluster.Leave(c.Context, in.Force)
 }
 
 // KeepStore says which of two stores stays that have one origin: that of the node which is asked.
 func KeepStore(c *call.Call) (*v1.Done, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	return nil, cluster.Keep()
+	return nil, c.Node.Cluster.Keep()
 }
 
 func SaveSnapshot(c *call.Call) (*v1.Stream, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
 	stale := c.Form["stale"] == "true"
 	if !stale {
 		// Asked before the answer begins, because nothing can be refused afterwards.
@@ -155,9 +113,9 @@ func SaveSnapshot(c *call.Call) (*v1.Stream, error) {
 	}
 	ctx, confirms := c.HTTP.Context(), c.HTTP.Header.Get(v1.WillConfirm) != ""
 	answer := v1.Stream(func(w io.Writer) error {
-		err := cluster.WriteSnapshot(ctx, w, stale)
+		err := c.Node.Cluster.WriteSnapshot(ctx, w, stale)
 		if err == nil && !confirms {
-			cluster.NoteBackup(false)
+			c.Node.Cluster.NoteBackup(false)
 		}
 		return err
 	})
@@ -166,11 +124,7 @@ func SaveSnapshot(c *call.Call) (*v1.Stream, error) {
 
 // ConfirmBackup notes a backup whose file its owner has read through. Earlier ones that failed do not count.
 func ConfirmBackup(c *call.Call) (*v1.Done, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	cluster.NoteBackup(true)
+	c.Node.Cluster.NoteBackup(true)
 	return nil, nil
 }
 
@@ -178,48 +132,28 @@ func ConfirmBackup(c *call.Call) (*v1.Done, error) {
 const resealLimit = 2048
 
 func RotateRootKey(c *call.Call) (*v1.Rotation, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := cluster.Reseal(c.Context, resealLimit)
+	answer, err := c.Node.Cluster.Reseal(c.Context, resealLimit)
 	return &answer, err
 }
 
 func RotateGossip(c *call.Call) (*v1.GossipRotation, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := cluster.RotateGossip(c.Context)
+	answer, err := c.Node.Cluster.RotateGossip(c.Context)
 	return &answer, err
 }
 
 func DescribeAuthorities(c *call.Call) (*v1.Authorities, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	answer, err := cluster.Authorities(c.Context)
+	answer, err := c.Node.Cluster.Authorities(c.Context)
 	return &answer, err
 }
 
 func StageAuthority(c *call.Call, _ *v1.AuthorityStep) (*v1.Done, error) {
-	return replaceAuthority(c, func(cluster backend.Cluster) error { return cluster.StageAuthority(c.Context) })
+	return nil, c.Node.Cluster.StageAuthority(c.Context)
 }
 
 func UseAuthority(c *call.Call, in *v1.AuthorityStep) (*v1.Done, error) {
-	return replaceAuthority(c, func(cluster backend.Cluster) error { return cluster.UseAuthority(c.Context, in.Force) })
+	return nil, c.Node.Cluster.UseAuthority(c.Context, in.Force)
 }
 
 func DropAuthority(c *call.Call, in *v1.AuthorityStep) (*v1.Done, error) {
-	return replaceAuthority(c, func(cluster backend.Cluster) error { return cluster.DropAuthority(c.Context, in.Fingerprint, in.Force) })
-}
-
-func replaceAuthority(c *call.Call, step func(backend.Cluster) error) (*v1.Done, error) {
-	cluster, err := cluster(c)
-	if err != nil {
-		return nil, err
-	}
-	return nil, step(cluster)
+	return nil, c.Node.Cluster.DropAuthority(c.Context, in.Fingerprint, in.Force)
 }

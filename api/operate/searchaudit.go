@@ -9,7 +9,6 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -25,7 +24,6 @@ const (
 // auditSearch reads the audit log for a call.
 type auditSearch struct {
 	*call.Call
-	log    backend.Auditor
 	limit  int // of the records that are wanted
 	most   int // records that are read
 	narrow bool
@@ -33,8 +31,8 @@ type auditSearch struct {
 	hide   func(r *audit.Record) // takes out what the caller may neither see nor search for
 }
 
-func searchAudit(c *call.Call, log backend.Auditor, limit int) *auditSearch {
-	s := &auditSearch{Call: c, log: log, limit: limit, most: math.MaxInt, narrow: c.Caller.Inside || auditFilter(c) != "", own: c.Caller.Inside, hide: func(*audit.Record) {}}
+func searchAudit(c *call.Call, limit int) *auditSearch {
+	s := &auditSearch{Call: c, limit: limit, most: math.MaxInt, narrow: c.Caller.Inside || auditFilter(c) != "", own: c.Caller.Inside, hide: func(*audit.Record) {}}
 	if c.Form[v1.Before.Name] != "" || auditFilter(c) != "" {
 		s.most = mostAudited // without these, an answer reads as many as it takes
 	}
@@ -130,7 +128,7 @@ func (s *auditSearch) read(after uint64) ([]audit.Entry, []audit.Record, error) 
 	if err := s.Context.Err(); err != nil {
 		return nil, nil, call.Unavailable(err)
 	}
-	entries, err := s.log.Read(after, int(s.chunk()))
+	entries, err := s.Node.Audit.Read(after, int(s.chunk()))
 	if err != nil {
 		return nil, nil, fmt.Errorf("read the audit log: %w", err)
 	}

@@ -66,9 +66,7 @@ func listGroups(r *request) (answer, error) {
 	}
 	wanted := r.shows.Wants("members")
 	for g := range groups(r.Call) {
-		if filter == nil {
-			l.Add(func() scim.Resource { return r.shows.Of(ofGroup(r, g, wanted)) })
-		} else if filter.Holds(ofGroup(r, g, filter.About("members"))) {
+		if filter == nil || filter.Holds(ofGroup(r, g, filter.About("members"))) {
 			l.Add(func() scim.Resource { return r.shows.Of(ofGroup(r, g, wanted)) })
 		}
 	}

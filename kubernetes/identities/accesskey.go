@@ -1,6 +1,7 @@
 package identities
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"crypto/sha256"
@@ -85,10 +86,7 @@ func endOwn(ctx context.Context, store *client.Client, o *unstructured.Unstructu
 	if err != nil {
 		return keys, err
 	}
-	user := spec.User
-	if user == "" {
-		user = ownUser(o.GetName())
-	}
+	user := cmp.Or(spec.User, ownUser(o.GetName()))
 	end, _ := time.Parse(time.RFC3339, spec.Expires)
 	var longer []v1.OwnedKey
 	for _, key := range keys {
@@ -253,9 +251,7 @@ type held struct{ Version, ID string }
 // ownSecret returns the Secret of an AccessKey. One that belongs to anything else is neither read nor
 // written.
 func (n *Namespace) ownSecret(ctx context.Context, o *unstructured.Unstructured, name string) (held, error) {
-	if name == "" {
-		name = o.GetName()
-	}
+	name = cmp.Or(name, o.GetName())
 	found, err := kubernetes.Secrets(n.API, n.Name).Get(ctx, name, meta.GetOptions{})
 	if apierrors.IsNotFound(err) {
 		return held{}, nil
@@ -271,10 +267,7 @@ func (n *Namespace) ownSecret(ctx context.Context, o *unstructured.Unstructured,
 
 // write puts a key into the Secret, with all that SDKs read.
 func (n *Namespace) write(ctx context.Context, o *unstructured.Unstructured, spec *accessKeySpec, id, key string, there held) error {
-	name := spec.SecretName
-	if name == "" {
-		name = o.GetName()
-	}
+	name := cmp.Or(spec.SecretName, o.GetName())
 	data := map[string][]byte{
 		"AWS_ACCESS_KEY_ID": []byte(id), "AWS_SECRET_ACCESS_KEY": []byte(key),
 		"AWS_REGION": []byte(n.Region), "AWS_DEFAULT_REGION": []byte(n.Region),
@@ -286,8 +279,7 @@ func (n *Namespace) write(ctx context.Context, o *unstructured.Unstructured, spe
 		data["BUCKET_NAME"] = []byte(spec.Bucket)
 	}
 	secret := kubernetes.NewSecret(name, "Opaque", data)
-	yes := true
-	secret.SetOwnerReferences([]meta.OwnerReference{{APIVersion: Group + "/" + Version, Kind: "AccessKey", Name: o.GetName(), UID: o.GetUID(), Controller: &yes}})
+	secret.SetOwnerReferences([]meta.OwnerReference{{APIVersion: Group + "/" + Version, Kind: "AccessKey", Name: o.GetName(), UID: o.GetUID(), Controller: new(true)}})
 	secrets := kubernetes.Secrets(n.API, n.Name)
 	var err error
 	if there.Version == "" {

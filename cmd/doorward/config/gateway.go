@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"net/url"
@@ -124,9 +125,7 @@ func LoadGateway(file string, getenv func(string) string, flags map[string]strin
 
 // Complete fills in what depends on other settings.
 func (g *Gateway) Complete(hostname string) {
-	if g.Name == "" {
-		g.Name = hostname
-	}
+	g.Name = cmp.Or(g.Name, hostname)
 	if g.SnapshotKey == (SnapshotKey{}) {
 		g.SnapshotKey.File = filepath.Join(g.State, "snapshot.key")
 	}

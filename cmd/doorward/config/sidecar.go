@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"log/slog"
@@ -155,9 +156,7 @@ func LoadSidecar(file string, getenv func(string) string, flags map[string]strin
 
 // Complete fills in what depends on other settings.
 func (s *Sidecar) Complete(hostname string) {
-	if s.Name == "" {
-		s.Name = hostname
-	}
+	s.Name = cmp.Or(s.Name, hostname)
 	if s.SnapshotKey == (SnapshotKey{}) {
 		s.SnapshotKey.File = filepath.Join(s.State, "snapshot.key")
 	}

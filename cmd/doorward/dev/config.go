@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -60,9 +61,7 @@ func (c *Config) complete() error {
 	if c.S3 {
 		c.unasked = c.defaults()
 	}
-	if c.Listen == "" {
-		c.Listen = DefaultListen
-	}
+	c.Listen = cmp.Or(c.Listen, DefaultListen)
 	if err := loopback(c.Listen); err != nil {
 		return err
 	}
@@ -88,10 +87,7 @@ func (c *Config) complete() error {
 	if err := c.completeSocket(&c.Frames, "sidecar.sock", "--frames-socket"); err != nil {
 		return err
 	}
-	if c.Objects == "" {
-		c.Objects = filepath.Join(c.Dir, "s3")
-	}
-	c.Objects, err = filepath.Abs(c.Objects)
+	c.Objects, err = filepath.Abs(cmp.Or(c.Objects, filepath.Join(c.Dir, "s3")))
 	return err
 }
 
@@ -123,9 +119,7 @@ func (c *Config) listen(address, advice string) (net.Listener, error) {
 
 // completeSocket gives a socket its default name and looks at its length.
 func (c *Config) completeSocket(path *string, name, flag string) (err error) {
-	if *path == "" {
-		*path = filepath.Join(c.Dir, name)
-	}
+	*path = cmp.Or(*path, filepath.Join(c.Dir, name))
 	if *path, err = filepath.Abs(*path); err != nil {
 		return fmt.Errorf("socket: %w", err)
 	}

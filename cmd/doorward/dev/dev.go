@@ -7,6 +7,7 @@ import (
 	"net"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/doorward/doorward/cluster"
@@ -75,10 +76,8 @@ func (p *parts) started(one part) {
 }
 
 func (p *parts) stop() (err error) {
-	for len(p.stops) > 0 {
-		last := len(p.stops) - 1
-		err = errors.Join(err, p.stops[last]())
-		p.stops = p.stops[:last]
+	for _, stop := range slices.Backward(p.stops) {
+		err = errors.Join(err, stop())
 	}
 	return err
 }

@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net"
@@ -19,9 +20,7 @@ func (c *Config) completeGateway() error {
 		if c.Backend != "" || c.BackendKey != "" {
 			return errors.New("--s3 starts an S3 server, and --backend names another one: choose one of them")
 		}
-		if c.Gateway == "" {
-			c.Gateway = DefaultGateway
-		}
+		c.Gateway = cmp.Or(c.Gateway, DefaultGateway)
 		return loopback(c.Gateway)
 	}
 	if c.Gateway == "" && c.Backend == "" && c.BackendKey == "" {
