@@ -49,7 +49,9 @@ func (c *Client) DeleteBucket(ctx context.Context, name string) (Meta, error) {
 
 // s3 makes a call of S3 on a bucket.
 func (c *Client) s3(ctx context.Context, method, bucket, query, body string) (string, Meta, error) {
-	answer, content, err := c.send(ctx, "s3", method, "/"+url.PathEscape(bucket)+query, "application/json", []byte(body))
+	answer, content, err := c.send(ctx, message{
+		service: "s3", method: method, path: "/" + url.PathEscape(bucket) + query, contentType: "application/json", body: []byte(body), changes: method != http.MethodGet,
+	})
 	if err != nil {
 		return "", Meta{}, err
 	}

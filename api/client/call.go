@@ -2,6 +2,8 @@ package client
 
 import (
 	"context"
+	"net/http"
+	"strings"
 
 	v1 "github.com/doorward/doorward/api/v1"
 )
@@ -33,13 +35,16 @@ func Change[In, Out any](ctx context.Context, c *Client, to v1.Call[In, Out], in
 	return c.call(ctx, to.Route, in, nil, at...)
 }
 
-// call is [Client.JSON] for a route.
+// call sends in as the body, unless it is nil or [v1.None], and decodes the answer into out, unless that is nil.
 func (c *Client) call(ctx context.Context, to v1.Route, in, out any, at ...v1.Value) (Meta, error) {
 	if _, none := in.(v1.None); none {
 		in = nil
 	}
-	method, path := to.Request(at...)
-	return c.JSON(ctx, method, path, in, out)
+	if strings.HasPrefix(to.Pattern, http.MethodGet) {
+		_, end := c.reading()
+		defer end()
+	}
+	return c.json(ctx, to, in, out, at...)
 }
 
 // pages collects all pages of a list; items takes them out of an answer.
@@ -48,9 +53,9 @@ func pages[T any, Out interface{ Next() string }](ctx context.Context, c *Client
 	read, end := c.reading()
 	defer end()
 	for marker := ""; ; {
-		method, path := to.Request(append(at, v1.MaxItems.Is(v1.MaxItems.Max), v1.Marker.Is(marker))...)
+		page := append(at, v1.MaxItems.Is(v1.MaxItems.Max), v1.Marker.Is(marker))
 		var answer Out
-		if _, err := c.json(ctx, method, path, nil, &answer); err != nil {
+		if _, err := c.json(ctx, to.Route, nil, &answer, page...); err != nil {
 			return nil, err
 		}
 		part := items(&answer)

@@ -11,11 +11,15 @@ import (
 	"io"
 	"maps"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strconv"
 	"strings"
+	"sync/atomic"
+	"syscall"
 	"time"
 
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/textfile/pemfile"
 )
@@ -151,12 +155,21 @@ var (
 	stsService = service{"sts", "2011-06-15"}
 )
 
+// message is a request before it is signed for a node.
+type message struct {
+	service, method, path, contentType string
+	body                               []byte
+	changes                            bool // it may change what the store holds; beginning a session does not count
+}
+
 // query calls one action of a Query service and decodes the <ActionResult>
 // element into result, which may be nil.
 func (c *Client) query(ctx context.Context, s service, action string, form url.Values, result any) (Meta, error) {
 	values := url.Values{"Action": {action}, "Version": {s.version}}
 	maps.Copy(values, form)
-	answer, body, err := c.send(ctx, s.name, http.MethodPost, "/", "application/x-www-form-urlencoded; charset=utf-8", []byte(values.Encode()))
+	m := message{service: s.name, method: http.MethodPost, path: "/", contentType: "application/x-www-form-urlencoded; charset=utf-8", body: []byte(values.Encode())}
+	m.changes = s == iamService && !m.reads() && !strings.HasPrefix(action, "Simulate")
+	answer, body, err := c.send(ctx, m)
 	if err != nil {
 		return Meta{}, err
 	}
@@ -191,22 +204,19 @@ func decodeResult(body []byte, result any) error {
 // JSON calls method on a path under /v1 with in as the body, if not nil, and
 // decodes the answer into out, if not nil.
 func (c *Client) JSON(ctx context.Context, method, path string, in, out any) (Meta, error) {
-	if method == http.MethodGet {
-		_, end := c.reading()
-		defer end()
-	}
-	return c.json(ctx, method, path, in, out)
+	return c.call(ctx, v1.Route{Pattern: method + " " + path, Changes: method != http.MethodGet}, in, out)
 }
 
-func (c *Client) json(ctx context.Context, method, path string, in, out any) (Meta, error) {
-	var body []byte
+func (c *Client) json(ctx context.Context, to v1.Route, in, out any, at ...v1.Value) (Meta, error) {
+	m := message{service: iamService.name, contentType: "application/json", changes: to.Changes}
+	m.method, m.path = to.Request(at...)
 	if in != nil {
 		var err error
-		if body, err = json.Marshal(in); err != nil {
+		if m.body, err = json.Marshal(in); err != nil {
 			return Meta{}, err
 		}
 	}
-	answer, content, err := c.send(ctx, iamService.name, method, path, "application/json", body)
+	answer, content, err := c.send(ctx, m)
 	if err != nil {
 		return Meta{}, err
 	}
@@ -214,7 +224,7 @@ func (c *Client) json(ctx context.Context, method, path string, in, out any) (Me
 		return metaOf(answer), nil
 	}
 	if err := json.Unmarshal(content, out); err != nil {
-		return metaOf(answer), &Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("answer of %s: %w", path, err)}
+		return metaOf(answer), &Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("answer of %s: %w", m.path, err)}
 	}
 	return metaOf(answer), nil
 }
@@ -262,8 +272,8 @@ const longestPause = 5 * time.Second
 
 // send sends a request, and once more if the store says that nothing happened and when
 // to ask again. An answer other than 2xx is an error.
-func (c *Client) send(ctx context.Context, service, method, path, contentType string, body []byte) (*http.Response, []byte, error) {
-	answer, content, err := c.sendOnce(ctx, service, method, path, contentType, body)
+func (c *Client) send(ctx context.Context, m message) (*http.Response, []byte, error) {
+	answer, content, err := c.sendOnce(ctx, m)
 	if err != nil {
 		return nil, nil, err
 	}
@@ -274,11 +284,11 @@ func (c *Client) send(ctx context.Context, service, method, path, contentType st
 			return nil, nil, c.refusal(answer, content)
 		}
 		c.nodes.at.Add(1) // another one may be able to
-		if answer, content, err = c.sendOnce(ctx, service, method, path, contentType, body); err != nil {
+		if answer, content, err = c.sendOnce(ctx, m); err != nil {
 			return nil, nil, err
 		}
 	}
-	if answer.StatusCode/100 != 2 || answer.Header.Get(requestID) == "" && service != "s3" { // what answers anything has done nothing
+	if answer.StatusCode/100 != 2 || answer.Header.Get(requestID) == "" && m.service != "s3" { // what answers anything has done nothing
 		return nil, nil, c.refusal(answer, content)
 	}
 	if at := answer.Header.Get("X-Doorward-Key-Expires"); at != "" && c.config.KeyEnds != nil {
@@ -301,10 +311,10 @@ func (c *Client) tellWarnings(header string) {
 
 // sendOnce sends a request to the first node that can answer. A change that may have happened is not
 // sent to another.
-func (c *Client) sendOnce(ctx context.Context, service, method, path, contentType string, body []byte) (answer *http.Response, content []byte, err error) {
-	again := reads(service, method, body)
+func (c *Client) sendOnce(ctx context.Context, m message) (answer *http.Response, content []byte, err error) {
+	again := m.reads()
 	err = c.nodes.each(ctx, func(node *url.URL) (bool, error) {
-		answer, content, err = c.sendTo(ctx, node, service, method, path, contentType, body)
+		answer, content, err = c.sendTo(ctx, node, m)
 		if err != nil {
 			return !again && !unsent(err), err
 		}
@@ -314,29 +324,34 @@ func (c *Client) sendOnce(ctx context.Context, service, method, path, contentTyp
 }
 
 // sendTo signs a request if there are credentials, sends it and reads the answer.
-func (c *Client) sendTo(ctx context.Context, node *url.URL, service, method, path, contentType string, body []byte) (*http.Response, []byte, error) {
-	target := node.Scheme + "://" + node.Host + path
-	request, err := http.NewRequestWithContext(ctx, method, target, bytes.NewReader(body))
+func (c *Client) sendTo(ctx context.Context, node *url.URL, m message) (*http.Response, []byte, error) {
+	target := node.Scheme + "://" + node.Host + m.path
+	request, err := http.NewRequestWithContext(ctx, m.method, target, bytes.NewReader(m.body))
 	if err != nil {
 		return nil, nil, err
 	}
-	request.Header.Set("Content-Type", contentType)
+	request.Header.Set("Content-Type", m.contentType)
 	if c.config.NoWait {
 		request.Header.Set("X-Doorward-Wait", "0")
 	}
 	if c.config.Account != "" {
 		request.Header.Set("X-Amz-Doorward-Account", url.PathEscape(c.config.Account))
 	}
-	reading := reads(service, method, body)
+	reading := m.reads()
 	if c.seen != nil && reading {
 		request.Header.Set("X-Doorward-Consistent", "true")
 	} else if c.seen != nil && *c.seen != "" {
 		request.Header.Set("If-Match", *c.seen)
 	}
-	if err := c.sign(request, service, body); err != nil {
+	if err := c.sign(request, m.service, m.body); err != nil {
 		return nil, nil, err
 	}
-	answer, content, err := c.do(request)
+	var connected atomic.Bool // with TLS, once the handshake is done
+	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
+	answer, content, err := c.do(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
+	if failed, ok := errors.AsType[*Unavailable](err); ok {
+		failed.Unconfirmed = m.changes && connected.Load() && !unsent(err)
+	}
 	if c.seen != nil && err == nil && (reading || answer.StatusCode/100 == 2) { // a change that was refused is sent again as it was
 		*c.seen = answer.Header.Get("ETag") // what changes something has none
 	}
@@ -347,7 +362,7 @@ func (c *Client) do(request *http.Request) (*http.Response, []byte, error) {
 	request.Header.Set("User-Agent", c.config.UserAgent)
 	answer, err := c.http.Do(request)
 	if err != nil {
-		return nil, nil, &Unavailable{Endpoint: origin(request.URL), Cause: bare(err)}
+		return nil, nil, &Unavailable{Endpoint: origin(request.URL), Cause: causeOf(err)}
 	}
 	defer answer.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
@@ -355,17 +370,22 @@ func (c *Client) do(request *http.Request) (*http.Response, []byte, error) {
 		err = fmt.Errorf("the answer has more than %d bytes", maxAnswer)
 	}
 	if err != nil {
-		return nil, nil, &Unavailable{Endpoint: origin(request.URL), Cause: err}
+		return nil, nil, &Unavailable{Endpoint: origin(request.URL), Cause: causeOf(err)}
 	}
 	return answer, body, nil
 }
 
 func origin(u *url.URL) string { return u.Scheme + "://" + u.Host }
 
-// bare drops the method and URL that net/http puts before the cause.
-func bare(err error) error {
+// causeOf drops the method and URL that net/http puts before the cause, and says in words if the connection ended.
+func causeOf(err error) error {
 	if wrapped, ok := errors.AsType[*url.Error](err); ok {
-		return wrapped.Err
+		err = wrapped.Err
+	}
+	for _, ended := range []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE} {
+		if errors.Is(err, ended) {
+			return fmt.Errorf("the connection ended before the node had answered (%w)", err)
+		}
 	}
 	return err
 }

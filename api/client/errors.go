@@ -33,10 +33,17 @@ func (e *Error) Is(target error) bool {
 type Unavailable struct {
 	Endpoint string
 	Cause    error
+	// Unconfirmed says that a change was sent and no answer came: the node may have made it.
+	Unconfirmed bool
 }
 
 // Error names the endpoint and the cause.
-func (e *Unavailable) Error() string { return fmt.Sprintf("%s: %v", e.Endpoint, e.Cause) }
+func (e *Unavailable) Error() string {
+	if e.Unconfirmed {
+		return fmt.Sprintf("%s: %v; the change may have been made", e.Endpoint, e.Cause)
+	}
+	return fmt.Sprintf("%s: %v", e.Endpoint, e.Cause)
+}
 
 // Unwrap returns the cause.
 func (e *Unavailable) Unwrap() error { return e.Cause }

@@ -70,13 +70,13 @@ func unsent(err error) bool {
 }
 
 // reads reports whether a request changes nothing, so that it can be repeated whatever became of it.
-func reads(service, method string, body []byte) bool {
-	if method == http.MethodGet {
+func (m message) reads() bool {
+	if m.method == http.MethodGet {
 		return true
 	}
-	form, err := url.ParseQuery(string(body))
+	form, err := url.ParseQuery(string(m.body))
 	action := form.Get("Action")
-	return err == nil && service == iamService.name && (strings.HasPrefix(action, "Get") || strings.HasPrefix(action, "List"))
+	return err == nil && m.service == iamService.name && (strings.HasPrefix(action, "Get") || strings.HasPrefix(action, "List"))
 }
 
 // LeaveCluster takes the node that is asked out for good.

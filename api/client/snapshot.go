@@ -38,7 +38,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) erro
 	defer late.Stop()
 	answer, err := patient.Do(request)
 	if err != nil {
-		return cmp.Or(context.Cause(ctx), error(&Unavailable{Endpoint: c.Endpoint(), Cause: bare(err)}))
+		return cmp.Or(context.Cause(ctx), error(&Unavailable{Endpoint: c.Endpoint(), Cause: causeOf(err)}))
 	}
 	defer answer.Body.Close()
 	body := awaited{answer.Body, late, limit}

@@ -12,7 +12,7 @@ import (
 
 // The first words of commands that work in an account, and of others that ask a store.
 var (
-	ofAccounts = strings.Fields("user group role policy access-key service-account session oidc ldap explain simulate access refused export import apply")
+	ofAccounts = strings.Fields("user group role policy access-key service-account session oidc ldap explain simulate access refused export import apply history")
 	ofStores   = strings.Fields("account bucket settings cluster sidecars audit whoami")
 )
 

@@ -108,6 +108,9 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 	if hinted, ok := errors.AsType[*hintedError](err); ok {
 		return hinted.hint
 	}
+	if failed, ok := errors.AsType[*client.Unavailable](err); ok && failed.Unconfirmed {
+		return "Run the command again only if the change was not made: see `doorward history`."
+	}
 	if errors.Is(err, client.ErrNoCredentials) {
 		return "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a profile with --profile."
 	}
