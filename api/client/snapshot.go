@@ -30,13 +30,13 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) erro
 	if err := c.sign(request, iamService.name, nil); err != nil {
 		return err
 	}
-	patient, limit := *c.http, cmp.Or(c.http.Timeout, time.Hour)
-	patient.Timeout = 0
+	unbounded, limit := *c.http, cmp.Or(c.http.Timeout, time.Hour)
+	unbounded.Timeout = 0
 	late := time.AfterFunc(limit, func() {
 		cancel(&Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("nothing came for %v", limit)})
 	})
 	defer late.Stop()
-	answer, err := patient.Do(request)
+	answer, err := unbounded.Do(request)
 	if err != nil {
 		return cmp.Or(context.Cause(ctx), error(&Unavailable{Endpoint: c.Endpoint(), Cause: causeOf(err)}))
 	}

@@ -273,7 +273,7 @@ func changeGroup(r *request, g *iam.Group, x scim.Resource, wanted map[string]bo
 	return m.refusal("All else was changed.")
 }
 
-// asSeenGroup is inParts, unless the group or its members are others by then than the call sees: whoever changes them at
+// asSeenGroup is inParts, unless the group or its members are others by then than the call sees: a caller who changes them at
 // the same moment would lose that.
 func (r *request) asSeenGroup(g *iam.Group, commands []iam.Command) error {
 	same := iam.Provision{On: g.Ref(), SCIM: g.SCIM} // changes nothing, and so names the group to [call.Call.Seen]

@@ -71,7 +71,7 @@ type ServiceAccountChange struct {
 	Secret      string         `json:"secret_access_key,omitempty" audit:"kept"`
 }
 
-// Link is a URL that gets an object or a folder for whoever has it. URL is known in the answer to its creation
+// Link is a URL that gets an object or a folder for anyone who has it. URL is known in the answer to its creation
 // only.
 type Link struct {
 	ID       iam.AccessKeyID `json:"access_key_id"`
