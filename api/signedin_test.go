@@ -100,7 +100,7 @@ func TestServiceAccountsOfPeopleHaveTheirRole(t *testing.T) {
 	s.want(s.call(program, "ListUsers"), 403, "AccessDenied")
 }
 
-// TestServiceAccountsOfARemovedPersonEnd: whoever the provider lets in no more signs in no more.
+// TestServiceAccountsOfARemovedPersonEnd: a person whom the provider refuses cannot sign in.
 func TestServiceAccountsOfARemovedPersonEnd(t *testing.T) {
 	s := newPeopleWorld(t)
 	program := s.program(s.signInAs(example, "1", "ann", "staff"))

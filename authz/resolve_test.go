@@ -373,7 +373,7 @@ func someChange(t *rapid.T) iam.Change {
 }
 
 // TestNobodyIsForgottenWhenSomethingChanges makes random changes and compares
-// every identity before and after: whoever differs must be among those affected,
+// every identity before and after: each that differs must be among those affected,
 // and must have been made from the record that changed.
 func TestNobodyIsForgottenWhenSomethingChanges(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
@@ -414,7 +414,7 @@ func sameIdentity(a, b *Identity) bool {
 		a.Expires == b.Expires && a.UserID() == b.UserID() && cmp.Equal(a.Tags(), b.Tags())
 }
 
-// Whoever walks to the affected keys can stop at any of them.
+// A caller that walks to the affected keys can stop at any of them.
 func TestTheWalkToAffectedKeysStops(t *testing.T) {
 	bounded := func(u *iam.User) { u.Boundary = readonlyID }
 	v := household(iam.Change{User: alice(bounded)}, temporary(iam.SessionSelf, refTo(iam.KindUser, "alice"), "AIDAA", func(s *iam.Session) { s.PolicyARNs = []iam.ARN{readonlyID} }))

@@ -37,8 +37,8 @@ func (s *step) createSession(c iam.CreateSession) *iam.Error {
 // issuerLevel is the level from which sessions begin, and the commands of others take effect, only while the key that asked for it may be used.
 const issuerLevel = 10
 
-// checkIssuer refuses what was asked for with a key or session that was revoked before it takes effect: whoever did that
-// also ended the sessions that there were, and would not know of another, or of a new key.
+// checkIssuer refuses what was asked for with a key or session that was revoked before it takes effect: the revocation
+// also ended the sessions that there were, and does not cover another, or a new key.
 func (s *step) checkIssuer(issuer iam.AccessKeyID) *iam.Error {
 	if issuer == "" || s.view.Level() < issuerLevel {
 		return nil
@@ -181,7 +181,7 @@ func (s *step) checkSessionPolicies(n *iam.Session) *iam.Error {
 }
 
 // revokeSessions ends one session, or those of a parent that were issued before an
-// instant, up to maxChanges of them: whoever asked repeats while Count is that much.
+// instant, up to maxChanges of them: the caller repeats while Count is that much.
 func (s *step) revokeSessions(c iam.RevokeSessions) *iam.Error {
 	if c.Key != "" {
 		if _, ok := s.view.Session(c.Key); !ok {

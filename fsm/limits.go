@@ -7,7 +7,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Limits that hold whoever proposes, so that no record outgrows a snapshot frame
+// Limits that hold for every proposer, so that no record outgrows a snapshot frame
 // and no command holds the log up. Lengths are in bytes, but for those of [step.checkText]. The AWS ones are those of
 // the IAM user guide, "IAM and AWS STS quotas".
 const (

@@ -20,7 +20,7 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-var update = flag.Bool("update", false, "write the answers in testdata/*.txt anew; explain every difference")
+var update = flag.Bool("update", false, "write the answers in testdata/*.txt again; explain every difference")
 
 // TestTranscripts runs testdata/*.txt: each line that begins with a letter is a
 // command, and the indented lines after it are what it changed, or how it was

@@ -1,7 +1,7 @@
 package iam
 
 // AccessRequest is what a user has asked for: access to a bucket, or to a folder in it. What was asked for never changes, so that
-// whoever agrees gives what was shown.
+// the approver gives what was shown.
 type AccessRequest struct {
 	Account AccountID
 	UserID  UniqueID // of who asks and gets it; no namesake does
@@ -70,3 +70,12 @@ func (r *AccessRequest) Gives(now Time) bool {
 
 // Key finds the request among those of its account. The requests of one user stand together.
 func (r *AccessRequest) Key() string { return string(r.UserID) + "/" + r.ID }
+
+// PutAccessRequest makes a request, or changes what has become of one.
+type PutAccessRequest struct{ Request AccessRequest }
+
+// PutApprovers says who may agree to requests for a bucket or folder. With nobody in it, nobody is named for it any more.
+type PutApprovers struct{ Approvers Approvers }
+
+func (PutAccessRequest) command() {}
+func (PutApprovers) command()     {}

@@ -45,7 +45,7 @@ type CreateUser struct {
 
 // UpdateUser changes what is set. Renaming keeps keys, memberships and policies.
 // A name-and-password key is renamed with its user; since a sealed secret is bound
-// to the key's id, the command then carries it sealed anew.
+// to the key's id, the command then carries it sealed again.
 type UpdateUser struct {
 	User     Ref
 	NewName  string // empty: unchanged
@@ -384,7 +384,7 @@ type Guarded struct {
 	Parts   []Part
 	Command Command
 	// Seen are records that the command was made from. If one has changed, it is refused with
-	// [EntityTemporarilyUnmodifiable]: it has to be made anew, not only to be guarded anew.
+	// [EntityTemporarilyUnmodifiable]: it has to be made again, not only guarded again.
 	Seen []Seen
 	By   Signer // who asked for it; zero: nobody who has a key
 }
@@ -444,7 +444,7 @@ type DeleteAccount struct {
 	Cascade bool
 }
 
-// EmptyGroup ends all memberships of a group, up to as many as one command may change: whoever asked
+// EmptyGroup ends all memberships of a group, up to as many as one command may change: the caller
 // repeats while there are members.
 type EmptyGroup struct{ Group Ref }
 
@@ -454,7 +454,7 @@ type EmptyGroup struct{ Group Ref }
 type DetachFromAll struct {
 	Policy  ARN
 	Account AccountID
-	Holders [2]uint64 // their sum; package state makes it. Zero: whoever they are
+	Holders [2]uint64 // their sum; package state makes it. Zero: any
 }
 
 // SetLimits replaces the limits of an account (its root), a user or a bucket. Zero limits take them away.
@@ -469,15 +469,6 @@ type EndSharedBuckets struct{}
 // PutGossip changes the keys of the nodes' gossip by one step, if they still are what
 // the proposer saw.
 type PutGossip struct{ Was, Now Gossip }
-
-// PutAccessRequest makes a request, or changes what has become of one.
-type PutAccessRequest struct{ Request AccessRequest }
-
-// PutApprovers says who may agree to requests for a bucket or folder. With nobody in it, nobody is named for it any more.
-type PutApprovers struct{ Approvers Approvers }
-
-// PutNode records the site of a node and whether it may vote. With neither, the record is deleted.
-type PutNode struct{ Node Node }
 
 func (Initialize) command()              {}
 func (CreateUser) command()              {}
@@ -548,10 +539,7 @@ func (EmptyGroup) command()              {}
 func (KeepPerson) command()              {}
 func (DetachFromAll) command()           {}
 func (SetLimits) command()               {}
-func (PutAccessRequest) command()        {}
-func (PutApprovers) command()            {}
 func (EndSharedBuckets) command()        {}
-func (PutNode) command()                 {}
 func (Provision) command()               {}
 func (Restore) command()                 {}
 func (Forget) command()                  {}

@@ -226,7 +226,7 @@ type PolicyVersion struct {
 }
 
 // Policy is a managed policy: a named document in up to five versions, one of
-// them in force.
+// them the default.
 type Policy struct {
 	Account     AccountID
 	Name        string

@@ -7,3 +7,8 @@ type Node struct {
 	Site       string // where it stands; empty: it does not say
 	NeverVotes bool
 }
+
+// PutNode records the site of a node and whether it may vote. With neither, the record is deleted.
+type PutNode struct{ Node Node }
+
+func (PutNode) command() {}

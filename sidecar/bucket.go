@@ -22,8 +22,8 @@ type bucket struct {
 	open bool
 }
 
-// newBucket returns a bucket that is about to be made: the caller's account will own it, whoever
-// has the name.
+// newBucket returns a bucket that is about to be made: the caller's account will own it, even if
+// another has the name.
 func (i *inquiry) newBucket(name string, owner iam.AccountID, document string) bucket {
 	return bucket{name: name, owner: cmp.Or(owner, i.callersAccount()), policy: i.compiled(document)}
 }

@@ -59,7 +59,7 @@ func (l *leftOut) holds(who string, policies []string, inline []iam.InlinePolicy
 	}
 }
 
-// warn tells whoever exports.
+// warn tells the caller.
 func (l *leftOut) warn() {
 	if l.users+l.groups > 0 {
 		l.Warnings = append(l.Warnings, fmt.Sprintf("Users and groups of directories and identity providers are not in the export: %d users and %d groups.", l.users, l.groups))

@@ -72,7 +72,7 @@ const (
 	defaultRingBytes = 64 << 20
 	chunkRecords     = 512 // of a snapshot
 	readSteps        = 256 // at a time
-	patience         = 2 * time.Second
+	catchUpTimeout   = 2 * time.Second
 	goAwayRetry      = 1000 // ms
 	maxSnapshots     = 4    // sent at once: a fleet that comes back takes turns
 )
@@ -318,7 +318,7 @@ func (f *Feed) placeOf(ctx context.Context, v *state.View) (at, era uint64, ok b
 // more than the whole store, that has gone back itself, and what the follower has counts
 // for nothing: the position that is returned is in no history.
 func (f *Feed) await(ctx context.Context, from wire.Position, out outlet) (wire.Position, error) {
-	deadline := time.NewTimer(patience)
+	deadline := time.NewTimer(catchUpTimeout)
 	defer deadline.Stop()
 	for asked := false; ; {
 		added := f.ring.news()
@@ -364,7 +364,7 @@ func (f *Feed) newest(ctx context.Context) (iam.Index, bool) {
 	if f.cfg.Confirm == nil {
 		return 0, false
 	}
-	ctx, cancel := context.WithTimeout(ctx, patience)
+	ctx, cancel := context.WithTimeout(ctx, catchUpTimeout)
 	defer cancel()
 	index, err := f.cfg.Confirm(ctx)
 	return index, err == nil

@@ -180,7 +180,7 @@ func (v *View) Unpacked() iter.Seq[iam.Change] {
 }
 
 // AddPacked adds a record of [View.Packed] to a narrow view: split bytes of key, then the
-// value. It does not look into it: whoever did not get it from a place that can be trusted
+// value. It does not look into it: a caller that did not get it from a trusted place
 // compares the sum of the whole.
 func (b *Builder) AddPacked(record []byte, split int) error {
 	key := record[:split]

@@ -59,7 +59,7 @@ func TestWebhooksKeepTenantsApart(t *testing.T) {
 	}
 }
 
-// TestTenantsSeeNoNamesOfOthersBuckets: MinIO and RustFS show every bucket to whoever may list all, and to others those
+// TestTenantsSeeNoNamesOfOthersBuckets: MinIO and RustFS show every bucket to callers who may list all, and to others those
 // that they may list.
 func TestTenantsSeeNoNamesOfOthersBuckets(t *testing.T) {
 	h := webhookWorld(t, map[string]string{"operator": `,"Condition":{"Null":{"aws:username":"true"}}`})
