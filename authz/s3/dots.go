@@ -12,9 +12,6 @@ import (
 // objects as files could take for another folder, or bucket. A policy about ann/* matches ann/../bob, too. Some of them
 // take a backslash for a slash.
 func Dotted(key string) bool {
-	if !strings.Contains(key, "/.") && !strings.HasPrefix(key, ".") && !strings.Contains(key, `\`) {
-		return false // as nearly all are
-	}
 	for segment := range strings.FieldsFuncSeq(key, separates) {
 		if segment == "." || segment == ".." {
 			return true

@@ -134,9 +134,6 @@ func (m *Mapper) bucketOfHost(authority string) (string, Style, error) {
 // looks like a host name or an address.
 func hostName(authority string) (string, bool) {
 	host := authority
-	if only(host, nameByte) { // as nearly all are
-		return plainEnds(host)
-	}
 	if i := strings.LastIndexByte(host, ':'); i >= 0 && strings.IndexByte(host[i:], ']') < 0 {
 		if !only(host[i+1:], digitByte) {
 			return "", false

@@ -11,9 +11,6 @@ var once = head.SetOf(head.Host, head.Authorization, head.AmzDate, head.Security
 // body is in the signature by its value; see presignedPayload.
 var toSign = head.Amz &^ head.SetOf(head.ContentSHA256)
 
-// onlyHost is what nearly all presigned URLs sign.
-var onlyHost = head.SetOf(head.Host)
-
 // paramSet is a set of query parameters, one bit each.
 type paramSet uint16
 

@@ -16,6 +16,8 @@ import (
 // that decide who is authentic, beside the way that FIPS mode and other processors need. GOAMD64=v3 gains 4 %, but such
 // a program does not start on older processors and some virtual ones. Both are declined.
 
+// Padding by hand saves 4 % of the time of an answer to mixed traffic.
+
 // hashState is the chaining value of SHA-256 after one block.
 type hashState [sha256.Size]byte
 

@@ -210,9 +210,6 @@ func (p *parser) presigned(c *Credential) error {
 		return err
 	}
 	c.signedHeaders, c.signature, c.token = q.signedHeaders, q.signature, q.token
-	if c.signedHeaders == "host" {
-		c.signed = onlyHost
-	}
 	if err := p.presignedWindow(c); err != nil {
 		return err
 	}

@@ -60,7 +60,7 @@ func (h *hasher) appendKnown(dst []byte, c *Credential, signed *signedSet) []byt
 // of it is there twice.
 func (h *hasher) covered(c *Credential, signed head.Set) bool {
 	x := h.head
-	return (x.Seen&toSign&^signed)|(x.Repeated&signed) == 0 && !x.OtherAmz && (c.kind == Presigned || signed.Has(c.dateField()))
+	return (x.Seen&toSign&^signed)|(x.Repeated&signed) == 0 && !x.OtherAmz && signed.Has(c.dateField())
 }
 
 // appendListed appends the fields that a list of signed headers names, and leaves the
