@@ -99,3 +99,52 @@ func TestALimitIsTakenBackBesideALaterOne(t *testing.T) {
 		t.Errorf("bob has the limits %v", got)
 	}
 }
+
+func TestATenantTakesBackWhatRemovedTheLastLimits(t *testing.T) {
+	w := changing(t)
+	physics := w.withAccount("physics")
+	w.must(physics, "CreateUser", "UserName", "alice")
+	w.mustJSON(physics, "PUT", "/v1/users/alice/limits", `{"requests_per_second":5}`)
+	w.mustJSON(physics, "DELETE", "/v1/users/alice?cascade=true", "")
+	w.mustUndo(physics, w.newest())
+	if w.mustJSON(physics, "GET", "/v1/users/alice", "")["limits"] == nil || !w.store.View().Has(iam.FlagLimits) {
+		t.Error("alice is back without her limits")
+	}
+}
+
+func TestReleasedSidecarsKeepLookingForLimits(t *testing.T) {
+	w := changing(t)
+	w.mustJSON(w.root, "PUT", "/v1/buckets/bbb/limits", `{"requests_per_second":5}`)
+	w.mustJSON(w.root, "PUT", "/v1/buckets/bbb/limits", `{}`)
+	removed := w.newest()
+	w.mustJSON(w.root, "PUT", "/v1/buckets/aaa/limits", `{"requests_per_second":5}`)
+	w.mustUndo(w.root, removed, w.newest())
+	v := w.store.View()
+	if _, limited := v.Limits(iam.LimitsOfBucket("bbb")); !limited || v.Len(iam.TableLimits) != 1 || !v.Has(iam.FlagLimits) {
+		t.Errorf("bbb is limited: %v; there are %d limits; the flag is there: %v", limited, v.Len(iam.TableLimits), v.Has(iam.FlagLimits))
+	}
+}
+
+func TestAConflictNamesWhoseLimitItIs(t *testing.T) {
+	w := changing(t)
+	w.user("bob")
+	w.mustJSON(w.root, "PUT", "/v1/users/bob/limits", `{"requests_per_second":5}`)
+	set := w.newest()
+	w.mustJSON(w.root, "PUT", "/v1/users/bob/limits", `{"requests_per_second":7}`)
+	if a := w.undo(w.root, set); !strings.Contains(a.body, "A limit of user/bob was changed since") {
+		t.Errorf("%d %s", a.status, a.body)
+	}
+}
+
+func TestOnlyTheOperatorTakesBackWhatLimitsAnAccount(t *testing.T) {
+	w := changing(t)
+	physics := w.withAccount("physics")
+	clerk := w.user("clerk", allow("doorward:ReadAudit doorward:ReadAccountAudit", "*"))
+	w.mustJSON(w.root, "PATCH", "/v1/accounts/physics", `{"quotas":{"users":1}}`)
+	w.want(w.undo(physics, w.newest()), 404, "NoSuchEntity")
+	w.mustJSON(w.root, "PATCH", "/v1/accounts/physics", `{"status":"Inactive"}`)
+	disabled := w.newest()
+	w.want(w.undo(clerk, disabled), 403, "AccessDenied")
+	w.mustUndo(w.root, disabled)
+	w.must(physics, "ListUsers")
+}

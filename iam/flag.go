@@ -7,6 +7,6 @@ const (
 	// FlagSharedBuckets lets every account use the buckets that nobody owns, at S3 servers that ask about one action at a
 	// time. Stores that had tenants before feature level 10 begin with it.
 	FlagSharedBuckets Flag = "shared-buckets"
-	// FlagLimits is there while anything is [Limited], so that sidecars of other stores look for no limits. It may stay longer.
+	// FlagLimits is there while anything is [Limited], and may stay longer. Sidecars of released builds look for no limits without it.
 	FlagLimits Flag = "limits"
 )

@@ -48,6 +48,10 @@ func (l Limits) Quota() bool { return l.Storage > 0 || l.Objects > 0 || l.Bucket
 type Limited struct {
 	Name   string // see [LimitsOfAccount], [User.LimitsName] and [LimitsOfBucket]; compared ignoring case
 	Limits Limits
+
+	// Written has the limits in the order in which an earlier build left them when it took a change back; nil: the usual order.
+	// Sums depend on it. It is for package released alone, and counts only while it says the same as Limits.
+	Written []Tag
 }
 
 const limitsPrefix = "limits-"

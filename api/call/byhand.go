@@ -33,6 +33,10 @@ func (c *Authorization) needByHand(e *effect.Effect, after *state.View) error {
 		if e.What == effect.Exists || e.Who.Account != c.Caller.Account {
 			permission = "doorward:AssignBucket"
 		}
+	case iam.KindRoot:
+		if e.Who.Account != c.Caller.Account {
+			on = c.AccountTarget(e.Who.Account)
+		}
 	case iam.KindServiceAccount:
 		if sa, ok := after.ServiceAccount(iam.AccessKeyID(e.Who.Name)); ok && c.isOwn(sa.ParentRef(), after) {
 			return c.ForbiddenOn(permission, on)

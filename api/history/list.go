@@ -79,7 +79,7 @@ func (s *sight) of(e *iam.HistoryEntry) (seen []iam.Changed) {
 			}
 		case account == s.Caller.Account, state.AccountOf(&r.Is) == s.Caller.Account, account == "" && (s.store || s.ownLimits(e, &r)):
 			seen = append(seen, r)
-		case limitsUser(&r):
+		case limitsUser(&r), limitsFlag(&r):
 			limits = append(limits, r)
 		}
 	}
@@ -286,11 +286,14 @@ func memberOf(c *iam.Change, group string) bool {
 	return c.User != nil && slices.ContainsFunc(c.User.MemberOf(), func(g string) bool { return iam.Fold(g) == iam.Fold(group) })
 }
 
+// unnamed are the tables whose records people do not know by a name.
+var unnamed = []iam.Table{iam.TableSettings, iam.TableControls, iam.TableLimits, iam.TableFlags}
+
 // hasHistory reports whether records of a kind, such as user, have one.
 func hasHistory(kind string) bool {
 	for t := iam.TableUsers; t <= iam.LastTable; t++ {
 		if t.Noun() == kind {
-			return state.HasHistory(t)
+			return state.HasHistory(t) && !slices.Contains(unnamed, t)
 		}
 	}
 	return false

@@ -8,7 +8,7 @@ import (
 )
 
 // volatile are fields that change by themselves, so that nobody loses anything when they stay as they are.
-var volatile = []string{"LastUsed", "LastAPI", "SignedIn", "Updated", "Next"}
+var volatile = []string{"LastUsed", "LastAPI", "SignedIn", "Updated", "Next", "Written"}
 
 // merge takes a change of a record back and keeps what has changed since: was and is are the record before the change and behind it,
 // now the record as it is. It returns the record as it is to be, and the fields that have changed since in another way.

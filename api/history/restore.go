@@ -73,6 +73,9 @@ func (r *restoring) maySignIn(u *iam.User) error {
 	if u == nil || u.Role == "" {
 		return nil
 	}
+	if _, exists := r.View.User(u.Account, u.Name); exists { // who keeps the role, see asItWas
+		return nil
+	}
 	role, ok := entity.SignInRole(r.Call, u)
 	if !ok || role.Account != u.Account {
 		return iam.Errorf(iam.NoSuchEntity, "User %s signs in as %s, which the account does not have: restore that first.", u.Name, u.Role)
@@ -104,7 +107,6 @@ func (r *restoring) belongs(i int) bool {
 
 // isLimits reports whether a record has the limits of the thing.
 func (r *restoring) isLimits(x *iam.Changed) bool {
-	table, _, name := state.KeyOf(x.Was)
 	thing, of := &r.records[0].Was, ""
 	switch {
 	case thing.User != nil:
@@ -112,7 +114,7 @@ func (r *restoring) isLimits(x *iam.Changed) bool {
 	case thing.Bucket != nil:
 		of = iam.LimitsOfBucket(thing.Bucket.Name)
 	}
-	return table == iam.TableLimits && name == iam.Fold(of)
+	return x.Was.Limited != nil && x.Was.Limited.Name == of
 }
 
 // choose sets what each record is to be.
@@ -159,6 +161,9 @@ func asItWas(was, now iam.Change) iam.Change {
 	if was.User != nil && now.User != nil {
 		u := *was.User
 		u.Status, u.Left, u.DN, u.Person, u.Role, u.SCIM = now.User.Status, now.User.Left, now.User.DN, now.User.Person, now.User.Role, now.User.SCIM
+		if u.Role != "" {
+			u.Boundary = ""
+		}
 		was.User = &u
 	}
 	to, _ := merge(was, now, now)

@@ -75,12 +75,29 @@ func (u *undoing) carryOut(answer *v1.Undone, dryRun bool) (*v1.Undone, error) {
 		return answer, err
 	}
 	c.Token = "" // what was refused for what was in the way may be possible now
-	for _, part := range wire.RestoreParts(cmd) {
+	for _, part := range inParts(cmd) {
 		if err := c.Propose(part); err != nil {
 			return nil, err
 		}
 	}
 	return answer, nil
+}
+
+// inParts splits a command that is too large for one entry, or that both sets and removes limits. A command does not see its own
+// changes: it would remove [iam.FlagLimits] with what it takes for the last limits.
+func inParts(cmd iam.Restore) []iam.Restore {
+	if !slices.ContainsFunc(cmd.Records, func(r iam.Restored) bool { return r.Change.Limited != nil }) {
+		return wire.RestoreParts(cmd)
+	}
+	var first, last iam.Restore
+	for _, r := range cmd.Records {
+		if d := r.Change.Delete; d != nil && d.Table == iam.TableLimits {
+			last.Records = append(last.Records, r)
+		} else {
+			first.Records = append(first.Records, r)
+		}
+	}
+	return append(wire.RestoreParts(first), wire.RestoreParts(last)...)
 }
 
 // blocked refuses to change anything while something is in the way.
@@ -252,13 +269,16 @@ func (u *undoing) takeBack(e *iam.HistoryEntry) {
 			u.stays = append(u.stays, reason)
 			continue
 		}
-		u.back(r, t)
+		u.back(e, r, t)
 	}
 }
 
 // back sets what a record is to be.
-func (u *undoing) back(r *iam.Changed, t *target) {
+func (u *undoing) back(e *iam.HistoryEntry, r *iam.Changed, t *target) {
 	name, later := placeName(r), ""
+	if who, limits := u.limited(r, e.Changed); limits {
+		name = "A limit of " + nameOf(who)
+	}
 	if ids := u.later[placeOf(r.Is)]; len(ids) > 0 {
 		later = ": see " + changes(ids)
 	}

@@ -3,6 +3,7 @@
 package released
 
 import (
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/iam"
@@ -21,7 +22,13 @@ func Controls(c *iam.Controls) *iam.Policy {
 }
 
 // Limited returns the policy that stands for limits.
-func Limited(l *iam.Limited) *iam.Policy { return l.Limits.Record(l.Name) }
+func Limited(l *iam.Limited) *iam.Policy {
+	p := l.Limits.Record(l.Name)
+	if l.Written != nil && iam.LimitsIn(&iam.Policy{Tags: l.Written}) == l.Limits {
+		p.Tags = l.Written
+	}
+	return p
+}
 
 // Flag returns the policy that stands for a flag.
 func Flag(f *iam.Flag) *iam.Policy {
@@ -63,7 +70,11 @@ func readPolicy(c *iam.Change) *iam.Change {
 	case iam.TableFlags:
 		return &iam.Change{Flag: new(iam.Flag(name))}
 	case iam.TableLimits:
-		return &iam.Change{Limited: &iam.Limited{Name: name, Limits: iam.LimitsIn(p)}}
+		l := &iam.Limited{Name: name, Limits: iam.LimitsIn(p)}
+		if len(p.Tags) > 1 && !slices.Equal(p.Tags, Limited(l).Tags) {
+			l.Written = p.Tags
+		}
+		return &iam.Change{Limited: l}
 	case iam.TableControls:
 		controls := &iam.Controls{Account: iam.AccountID(name), Disabled: p.Disables(), Deleted: p.Former()}
 		for _, v := range p.Versions {

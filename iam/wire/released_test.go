@@ -110,3 +110,14 @@ func TestAUserThatWouldBeReadAsAnotherIsNotWritten(t *testing.T) {
 		}
 	}
 }
+
+// TestLimitsKeepTheirOrder, on which the sums of a store depend.
+func TestLimitsKeepTheirOrder(t *testing.T) {
+	limits := &iam.Limited{Name: iam.LimitsOfUser("AIDABOB"), Limits: iam.Limits{Requests: 5, Upload: 2000}}
+	limits.Written = []iam.Tag{{Key: "upload-per-second", Value: "2000"}, {Key: "requests-per-second", Value: "5"}}
+	b := writeSnapshot(t, state.Empty().Apply(1, []iam.Change{{Limited: limits}}), nil)
+	golden(t, "released-order.hex", b)
+	if _, err := ReadSnapshot(bytes.NewReader(b), state.InTurn); err != nil {
+		t.Error(err)
+	}
+}

@@ -178,7 +178,7 @@ func (r *Replica) publish(v *View) {
 
 func (r *Replica) publishLocked(v *View) {
 	v.Account, v.Buckets = v.Store().Account, v.Len(iam.TableBuckets)
-	v.Limited = v.Has(iam.FlagLimits)
+	v.Limited = v.Len(iam.TableLimits) > 0
 	v.limit = time.Duration(iam.Or(v.Settings().MaxStaleness, iam.DefaultMaxStaleness)) * time.Second
 	r.current.Store(v)
 	for len(r.proofs) > 0 && r.proofs[0].index <= v.Index() {
