@@ -155,7 +155,6 @@ func readTokens(resp *http.Response) (string, error) {
 // State is what is known of an issuer without asking it.
 type State struct {
 	Fetched time.Time // when it gave its keys; zero: never
-	Asked   time.Time // when it was asked last
 	Error   string    // why it did not answer then; empty: it did
 }
 
@@ -164,7 +163,7 @@ func (v *Verifier) State(issuer Issuer) State {
 	kept := v.entry(issuer)
 	kept.mu.Lock()
 	defer kept.mu.Unlock()
-	return State{kept.fetched, kept.asked, kept.problem}
+	return State{kept.fetched, kept.problem}
 }
 
 // Try asks an issuer for its keys, unless it was asked a moment ago.
