@@ -18,6 +18,7 @@ import (
 
 	api "github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
@@ -215,31 +216,31 @@ func records(v *state.View, n int) []iam.Command {
 func (s *filled) change(round, leader int) {
 	c, ctx := s.client(leader), s.t.Context()
 	until(s.t, func() error {
-		status, err := c.DescribeCluster(ctx)
+		status, err := api.Get(ctx, c, v1.DescribeCluster)
 		if err != nil || status.Leader == status.Node {
 			return err
 		}
-		return errors.Join(errors.New("another node leads"), c.TransferLeadership(ctx, status.Node))
+		_, err = api.Change(ctx, c, v1.TransferLeadership, v1.Successor{To: status.Node})
+		return errors.Join(errors.New("another node leads"), err)
 	})
 	name := func(kind string) string { return fmt.Sprint(kind, "-", 2*round) }
 	done := func(_ api.Meta, err error) { s.t.Helper(); s.must(err) }
 	done(c.AttachPolicy(ctx, api.UserNamed(name("alice")), (&iam.Policy{Account: iam.FirstAccount, Name: "readonly"}).ARN()))
 	if s.level >= 9 {
-		_, err := c.CreateAccount(ctx, api.AccountChange{Name: new(name("new")), ServiceControl: &[]string{allowAll}})
+		_, _, err := api.Do(ctx, c, v1.CreateAccount, v1.AccountChange{Name: new(name("new")), ServiceControl: &[]string{allowAll}})
 		s.must(err)
-		done(c.UpdateAccount(ctx, name("new"), api.AccountChange{Status: "Inactive"}))
-		done(c.UpdateAccount(ctx, name("disabled"), api.AccountChange{Status: "Active"}))
-		_, meta, err := c.DeleteAccount(ctx, name("physics"), true)
-		done(meta, err)
-		done(c.UpdateUser(ctx, name("person"), api.UserChange{Status: iam.Inactive}))
+		done(api.Change(ctx, c, v1.UpdateAccount, v1.AccountChange{Status: "Inactive"}, v1.AccountName.Is(name("new"))))
+		done(api.Change(ctx, c, v1.UpdateAccount, v1.AccountChange{Status: "Active"}, v1.AccountName.Is(name("disabled"))))
+		done(api.Change(ctx, c, v1.DeleteAccount, v1.None{}, v1.AccountName.Is(name("physics")), v1.Cascade.Is(true)))
+		done(api.Change(ctx, c, v1.UpdateUser, v1.UserChange{Status: iam.Inactive.String()}, v1.UserName.Is(name("person"))))
 	}
 	if s.level >= 10 {
-		done(c.LimitUser(ctx, name("person"), portable.Limits{Requests: 7}))
-		done(c.LimitUser(ctx, name("alice"), portable.Limits{}))
+		done(api.Change(ctx, c, v1.LimitUser, portable.Limits{Requests: 7}, v1.UserName.Is(name("person"))))
+		done(api.Change(ctx, c, v1.LimitUser, portable.Limits{}, v1.UserName.Is(name("alice"))))
 		done(c.AddToGroupUntil(ctx, name("team"), name("pushed"), iam.Time(farAway).ISO()))
-		done(c.DeleteUser(ctx, name("pushed"), true))
+		done(api.Change(ctx, c, v1.DeleteUser, v1.None{}, v1.UserName.Is(name("pushed")), v1.Cascade.Is(true)))
 		if round > 0 {
-			done(c.EndSharedBuckets(ctx))
+			done(api.Change(ctx, c, v1.EndSharedBuckets, v1.None{}))
 		}
 	}
 	until(s.t, s.agree)
@@ -260,9 +261,9 @@ func (s *filled) agree() error {
 			return fmt.Errorf("node %d has the sums %v and %v, node 0 has %v and %v", node, h.Sum, h.SecretSum, first.Sum, first.SecretSum)
 		}
 	}
-	sidecars, _, err := s.client(0).Sidecars(s.t.Context())
-	if !slices.ContainsFunc(sidecars, func(one api.Sidecar) bool { return one.Connected && one.Index >= first.Index }) {
-		return errors.Join(fmt.Errorf("the sidecars are %+v, want one at index %d", sidecars, first.Index), err)
+	all, err := api.Get(s.t.Context(), s.client(0), v1.ListSidecars)
+	if !slices.ContainsFunc(all.Sidecars, func(one v1.Sidecar) bool { return one.Connected && one.Index >= first.Index }) {
+		return errors.Join(fmt.Errorf("the sidecars are %+v, want one at index %d", all.Sidecars, first.Index), err)
 	}
 	answer, err := http.Get(s.SidecarHTTP() + "/metrics")
 	if err != nil {
