@@ -278,7 +278,7 @@ func TestTenantsAreToldNoIndex(t *testing.T) {
 		_ = json.Unmarshal([]byte(a.body), &in) // answers in XML have no index
 		header, _ := strconv.ParseUint(a.header.Get("X-Doorward-Index"), 10, 64)
 		for _, index := range []iam.Index{in.Index, iam.Index(header)} {
-			if index != 0 && (index == iam.NewestIndex) == operator {
+			if index != 0 && (index == 2) == operator {
 				t.Errorf("%s: %d %v %.200s", text, a.status, a.header, a.body)
 			}
 			told += min(1, int(index))

@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/sidecar"
 )
 
@@ -153,9 +154,9 @@ func (g *Gateway) reached(ctx context.Context, index string) {
 	if err != nil {
 		return
 	}
-	if iam.Index(at) == iam.NewestIndex {
+	if released.ReadIndex(iam.Index(at)).Newest {
 		q := sidecar.FromHTTP(&http.Request{Method: http.MethodOptions, Host: "any", RequestURI: "/any/any"}) // a preflight, which counts as no client's request
-		q.SourceRewritten, q.MinIndex = true, iam.NewestIndex
+		q.SourceRewritten, q.MinIndex = true, iam.Index(at)
 		var d sidecar.Decision
 		g.config.Sidecar.AuthorizeObjects(ctx, &q, &d, func(*sidecar.Decision) {})
 		at = uint64(d.Index)

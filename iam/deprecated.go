@@ -142,8 +142,9 @@ func CutUntil[S ~string](all []S) (lasting []S, ending []Until[S]) {
 	return lasting, ending
 }
 
-// NewestIndex stands for the newest index of the store at the time when somebody asks for it. Accounts other than
-// the store's first are told it in the place of every index, which would show them how much others change. It is
-// smaller than the index of any change that a client makes, so that sidecars and gateways of earlier releases,
-// which take it for an ordinary one, do not wait for it in vain.
+// NewestIndex stands for [Freshness.Newest] in answers and in the minimum index of a request. It is smaller than the index of
+// any change that a client makes, so that sidecars and gateways of earlier releases, which take it for an ordinary one, do not
+// wait for it in vain.
+//
+// Deprecated: pass on the index that an answer has, or use [Freshness].
 const NewestIndex Index = 2

@@ -81,6 +81,14 @@ type UniqueID string
 // the first entry.
 type Index uint64
 
+// Freshness says how recent a state has to be. The zero value takes any.
+type Freshness struct {
+	Index Index // at least this one
+	// Newest asks for all that the store has at the time. Accounts other than the store's first are told this in the place of
+	// every index, which would show them how much others change.
+	Newest bool
+}
+
 // Time is an instant in milliseconds since the Unix epoch, UTC. Zero means
 // unset (never, or no limit).
 type Time int64

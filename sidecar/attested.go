@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/sidecar/protocol"
 	"github.com/doorward/doorward/sidecar/replica"
 )
@@ -53,7 +54,7 @@ func (a *Authorizer) AuthorizeEachNow(q *Attested, d *Decision, each func(*Decis
 
 func (a *Authorizer) authorizeEach(ctx context.Context, q *Attested, d *Decision, each func(*Decision)) bool {
 	i := a.inquire(ctx, d)
-	i.least, i.connection = q.MinIndex, connected(q.Remote, q.Secure, q.TLSVersion)
+	i.least, i.connection = released.ReadIndex(q.MinIndex), connected(q.Remote, q.Secure, q.TLSVersion)
 	err := i.parseAttested(&q.Claim)
 	if err == nil {
 		err = i.take(steps[1:3]) // who is it, and does the signature hold?

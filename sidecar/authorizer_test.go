@@ -14,6 +14,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
@@ -296,13 +297,13 @@ func TestTenantsReadTheirOwnWrites(t *testing.T) {
 	w.store.Hold()
 	w.user("alice", document(readAll))
 	q := w.signed(cred("AKIAALICE"), "GET", "/bucket/x")
-	q.MinIndex = iam.NewestIndex
+	q.MinIndex = released.Index(iam.Freshness{Newest: true})
 	var d Decision
 	if w.auth.Authorize(context.Background(), q, &d); d.Status() != 503 {
 		t.Errorf("before the change has come: %s %d, want 503", d.Code(), d.Status())
 	}
 	w.store.Release()
-	if err := w.auth.Wait(t.Context(), iam.NewestIndex); err != nil {
+	if err := w.auth.Wait(t.Context(), released.Index(iam.Freshness{Newest: true})); err != nil {
 		t.Fatal(err)
 	}
 	w.auth.Authorize(context.Background(), q, &d)

@@ -154,7 +154,7 @@ func (i *inquiry) statedBucket(name string, stated []protocol.Bucket) (_ bucket,
 // BucketAccount returns the account that owns a bucket for the store, for S3 servers that list
 // a caller's own buckets.
 func (a *Authorizer) BucketAccount(name string) (iam.AccountID, error) {
-	v, err := a.replica.Pin(context.Background(), 0)
+	v, err := a.replica.Pin(context.Background(), iam.Freshness{})
 	if err == nil {
 		_, err = a.replica.Fresh(v, a.config.Now())
 	}

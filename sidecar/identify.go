@@ -16,7 +16,7 @@ import (
 // identify pins the view that decides, finds who the access key stands for in it,
 // and makes sure that the key may be used now and that a session's token is its
 // own. The caller is nil for an anonymous request.
-func (i *inquiry) identify(least iam.Index) error {
+func (i *inquiry) identify(least iam.Freshness) error {
 	if err := i.pin(least); err != nil {
 		return err
 	}
@@ -38,7 +38,7 @@ func (i *inquiry) identify(least iam.Index) error {
 }
 
 // pin chooses the one view that decides, and refuses one that is too old.
-func (i *inquiry) pin(least iam.Index) (err error) {
+func (i *inquiry) pin(least iam.Freshness) (err error) {
 	if i.view, err = i.authorizer.replica.Pin(i.ctx, least); err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (i *inquiry) find(id iam.AccessKeyID) (sigv4.Refusal, error) {
 		if why != 0 || err != nil {
 			return why, err
 		}
-		if err := i.pin(least); err != nil {
+		if err := i.pin(iam.Freshness{Index: least}); err != nil {
 			return 0, err
 		}
 		if i.who = callersOf(i.view).find(i.view.View, id); i.who == nil {
@@ -197,7 +197,7 @@ func (i *inquiry) compare() error {
 	if unknown != nil || newest <= i.view.Index() {
 		return err
 	}
-	if again := i.identify(newest); again != nil {
+	if again := i.identify(iam.Freshness{Index: newest}); again != nil {
 		return again
 	}
 	if i.who == before {
@@ -245,7 +245,7 @@ func (i *inquiry) reconsider() (bool, error) {
 	if err != nil || newest <= i.view.Index() {
 		return false, err
 	}
-	if err := i.identify(newest); err != nil {
+	if err := i.identify(iam.Freshness{Index: newest}); err != nil {
 		return false, err
 	}
 	d.Refusal = nil

@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/sidecar/protocol"
 	"github.com/doorward/doorward/sidecar/replica"
 )
@@ -38,8 +39,8 @@ type inquiry struct {
 	signed    sigv4.Request
 	claim     sigv4.Credential
 	token     string
-	tokenless bool      // a session needs no token
-	least     iam.Index // that the view has to have
+	tokenless bool          // a session needs no token
+	least     iam.Freshness // that the view has to have
 	view      *replica.View
 	who       *caller     // nil: anonymous
 	ended     iam.Time    // when the access key ended that was refused
@@ -84,12 +85,12 @@ func (i *inquiry) begin(a *Authorizer, ctx context.Context, d *Decision, now tim
 	d.reset()
 	i.authorizer, i.ctx, i.decision, i.began, i.beside = a, ctx, d, now, 1
 	i.now = iam.At(i.began)
-	i.token, i.tokenless, i.least, i.toRegion, i.connection, i.seen, i.listing = "", false, 0, "", connection{}, true, false
+	i.token, i.tokenless, i.least, i.toRegion, i.connection, i.seen, i.listing = "", false, iam.Freshness{}, "", connection{}, true, false
 }
 
 // about says which request it is.
 func (i *inquiry) about(q *Request) {
-	i.request, i.least = q, q.MinIndex
+	i.request, i.least = q, released.ReadIndex(q.MinIndex)
 	c := &i.connection
 	if c.remote = q.Remote; !c.remote.Is4() {
 		c.remote = connected(q.Remote, false, "").remote

@@ -5,6 +5,7 @@ import (
 	"net/http"
 
 	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/sidecar/protocol"
 	"github.com/doorward/doorward/sidecar/replica"
 )
@@ -18,7 +19,7 @@ func (a *Authorizer) SeesBuckets(ctx context.Context, q *Attested, names []strin
 	i.connection, i.listing = connected(q.Remote, q.Secure, q.TLSVersion), true
 	err := i.parseAttested(&q.Claim)
 	if err == nil {
-		err = i.identify(q.MinIndex)
+		err = i.identify(released.ReadIndex(q.MinIndex))
 	}
 	if err == nil {
 		err = i.prove()

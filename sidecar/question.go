@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/sidecar/protocol"
 	"github.com/doorward/doorward/sidecar/replica"
 )
@@ -68,7 +69,7 @@ func (a *Authorizer) Inspect(ctx context.Context, q *Question, d *Decision) (Ins
 // identifyKey is identify for a key that comes without a signature.
 func (i *inquiry) identifyKey(id iam.AccessKeyID, least iam.Index) error {
 	i.claim = sigv4.Credential{} // there is none
-	if err := i.pin(least); err != nil {
+	if err := i.pin(released.ReadIndex(least)); err != nil {
 		return err
 	}
 	why, err := i.find(id)
@@ -184,7 +185,7 @@ func (a *Authorizer) Identify(ctx context.Context, id iam.AccessKeyID) (Identity
 	var d Decision
 	i := a.inquire(ctx, &d)
 	defer i.release()
-	if err := i.pin(0); err != nil {
+	if err := i.pin(iam.Freshness{}); err != nil {
 		return Identity{}, err
 	}
 	who := callersOf(i.view).find(i.view.View, id)
@@ -193,7 +194,7 @@ func (a *Authorizer) Identify(ctx context.Context, id iam.AccessKeyID) (Identity
 		if err != nil {
 			return Identity{}, err
 		}
-		if err := i.pin(least); err != nil {
+		if err := i.pin(iam.Freshness{Index: least}); err != nil {
 			return Identity{}, err
 		}
 		who = callersOf(i.view).find(i.view.View, id)
@@ -206,7 +207,7 @@ func (a *Authorizer) Identify(ctx context.Context, id iam.AccessKeyID) (Identity
 
 // Account returns the id of the store's first account.
 func (a *Authorizer) Account() (iam.AccountID, error) {
-	v, err := a.replica.Pin(context.Background(), 0)
+	v, err := a.replica.Pin(context.Background(), iam.Freshness{})
 	if err != nil {
 		return "", err
 	}
@@ -217,7 +218,7 @@ func (a *Authorizer) Account() (iam.AccountID, error) {
 // ("123456789012" or its root ARN), an existing user or role of any account by its ARN, or a
 // session of an existing role. The error says that the sidecar cannot tell.
 func (a *Authorizer) PrincipalExists(ctx context.Context, principal string) (bool, error) {
-	v, err := a.replica.Pin(ctx, 0)
+	v, err := a.replica.Pin(ctx, iam.Freshness{})
 	if err != nil {
 		return false, err
 	}
@@ -228,7 +229,7 @@ func (a *Authorizer) PrincipalExists(ctx context.Context, principal string) (boo
 	if err != nil {
 		return false, err
 	}
-	if v, err = a.replica.Pin(ctx, least); err != nil {
+	if v, err = a.replica.Pin(ctx, iam.Freshness{Index: least}); err != nil {
 		return false, err
 	}
 	return exists(v, principal), nil

@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // Run follows the source until ctx is done and leaves nothing running. It returns
@@ -82,10 +83,10 @@ func (a *Authorizer) RemovedNode(enrolment string) bool {
 }
 
 // Wait returns once requests are decided under a view at or past index, or with an
-// error when ctx is done. For [iam.NewestIndex], which accounts other than the store's first are
-// told, the store has to answer.
+// error when ctx is done. For the index that accounts other than the store's first are
+// told, the store has to answer: see [iam.Freshness].
 func (a *Authorizer) Wait(ctx context.Context, index iam.Index) error {
-	known := index != iam.NewestIndex
+	known := !released.ReadIndex(index).Newest
 	for {
 		moved := a.replica.Moved()
 		if !known {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/iam"
 )
 
 // ErrStranger says that the store has no such access key.
@@ -29,7 +30,7 @@ func (a *Authorizer) SignerFor(ctx context.Context, server netip.Addr, claim *si
 	i.tokenless = true
 	err := i.parseAttested(claim)
 	if err == nil {
-		err = i.identify(0)
+		err = i.identify(iam.Freshness{})
 	}
 	if err == nil {
 		err = i.prove()

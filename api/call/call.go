@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // Call is an authorized request with what it changes: it commits commands, records them and answers.
@@ -89,10 +90,7 @@ func (c *Call) Answered(header http.Header, label string) {
 // Told is the log index that an answer names: that of the change, or of the state that was read. Only the store's
 // first account learns it.
 func (c *Call) Told() iam.Index {
-	if !c.Operator() {
-		return iam.NewestIndex
-	}
-	return cmp.Or(c.Index, c.View.Index())
+	return released.Index(iam.Freshness{Index: cmp.Or(c.Index, c.View.Index()), Newest: !c.Operator()})
 }
 
 // Refuse is refused for a client of the Query services or of /v1, and returns what it is told.

@@ -11,6 +11,7 @@
 //	iam.DeletedUser            an instance profile of the account "left-ID"
 //	iam.User.Role              the permissions boundary of the user
 //	iam.Until                  the suffix " until MILLISECONDS" of a name
+//	iam.Freshness.Newest       the index 2, in answers and requests
 //
 // In each case a build that does not know the thing allows nothing by it. The list is closed: what is new gets a table,
 // a field or a command of its own, in bytes too.

@@ -34,3 +34,19 @@ func Names[S ~string](lasting []S, ending []iam.Until[S]) []S { return iam.WithU
 
 // ReadNames undoes [Names], in the memory of the list.
 func ReadNames[S ~string](all []S) (lasting []S, ending []iam.Until[S]) { return iam.CutUntil(all) }
+
+// Index returns the number that answers and requests have for a freshness.
+func Index(f iam.Freshness) iam.Index {
+	if f.Newest {
+		return iam.NewestIndex
+	}
+	return f.Index
+}
+
+// ReadIndex undoes [Index].
+func ReadIndex(i iam.Index) iam.Freshness {
+	if i == iam.NewestIndex {
+		return iam.Freshness{Newest: true}
+	}
+	return iam.Freshness{Index: i}
+}

@@ -115,14 +115,15 @@ func (r *Replica) SigningKey(ctx context.Context, id iam.AccessKeyID, scope wire
 	return r.keys.get(ctx, id, scope)
 }
 
-// Pin returns the newest view, at or past least. It waits for least, but not for
-// longer than Patience. [iam.NewestIndex] is what the source has.
-func (r *Replica) Pin(ctx context.Context, least iam.Index) (*View, error) {
+// Pin returns the newest view, which is as fresh as asked for. It waits for that, but not for
+// longer than [Config.Patience].
+func (r *Replica) Pin(ctx context.Context, fresh iam.Freshness) (*View, error) {
 	v := r.current.Load()
 	if v == nil {
 		return nil, ErrNotReady
 	}
-	if least == iam.NewestIndex {
+	least := fresh.Index
+	if fresh.Newest {
 		var err error
 		if least, err = r.Newest(ctx); err != nil {
 			return nil, err

@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/internal/printable"
 )
 
@@ -205,7 +206,7 @@ func (a *app) done(meta client.Meta, err error, action, on, format string, args 
 // effect says at which index a change was made, which tenants are not told, and how many sidecars have followed.
 func effect(index iam.Index, followed *client.Fence) string {
 	at, by := fmt.Sprint("index ", index), applied(followed)
-	switch told := index != iam.NewestIndex; {
+	switch told := !released.ReadIndex(index).Newest; {
 	case told && by != "":
 		return " (" + at + ", " + by + ")"
 	case told:
