@@ -148,7 +148,7 @@ func TestAPersonIsLimitedThroughARoleToo(t *testing.T) {
 	settle(t)
 	shared.authorizer.Turn(&protocol.Turn{AccessKey: string(orphan.AccessKeyID), Requests: 15})
 	if !waits(who.AccessKeyID, "") {
-		t.Error("whoever deletes the key that began a session has no limit there")
+		t.Error("a user who deletes the key that began a session has no limit there")
 	}
 }
 

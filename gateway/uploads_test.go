@@ -38,7 +38,7 @@ func (c *hastyConn) Write(b []byte) (int, error) {
 
 func (c *hastyConn) Read(b []byte) (int, error) {
 	<-c.failed.Done()
-	time.Sleep(time.Second) // until whoever gives up at a failed write has done so
+	time.Sleep(time.Second) // until a client that gives up at a failed write has done so
 	if c.closed.Err() != nil {
 		return 0, net.ErrClosed
 	}

@@ -297,7 +297,7 @@ func (i *inquiry) evaluateAll(needs []s3.Need) error {
 	return err
 }
 
-// record notes the decision for whoever listens, and ends the inquiry. It returns
+// record notes the decision for its listeners, and ends the inquiry. It returns
 // false if there is none, because it would have to be waited for.
 func (i *inquiry) record(err error) bool {
 	decided := err != replica.ErrImpatient

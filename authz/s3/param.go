@@ -151,7 +151,7 @@ response-cache-control response-content-disposition response-content-encoding re
 response-content-type response-expires`
 
 // webParams are names that others put behind the address of an object, which S3 ignores: web pages so
-// that browsers load a file anew, or to say how they use it; social networks and advertisers; S3 itself,
+// that browsers load a file again, or to say how they use it; social networks and advertisers; S3 itself,
 // behind the success_action_redirect of a form; and Apache Libcloud the version of the API. They are
 // words that could be those of subresources, and are none at any S3 server.
 const webParams = `

@@ -190,7 +190,7 @@ func checkSemicolons(name, raw string) error {
 }
 
 // checkUnknown lets a parameter of GET and HEAD pass that S3 does not know, such as the time
-// that web pages append to have a file loaded anew. A word of letters and hyphens could be a
+// that web pages append to have a file loaded again. A word of letters and hyphens could be a
 // subresource, so that it is refused, and so is a name that is one but for its case.
 func (r *Result) checkUnknown(name, raw string) error {
 	if spelled, ok := paramSpelled[strings.ToLower(name)]; ok {

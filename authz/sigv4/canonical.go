@@ -193,7 +193,7 @@ type span struct{ start, equal, end int }
 // reports false if the query is not well formed. ";" is an ordinary character.
 //
 // Clients send nearly every parameter as it has to be, so the query is copied
-// once and parameters are taken where they are; the others are encoded anew
+// once and parameters are taken where they are; the others are encoded again
 // behind it. What ends the copy ends the last parameter, and fills up the eight
 // characters that are looked at together.
 func (h *hasher) scanQuery(query string) bool {

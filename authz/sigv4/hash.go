@@ -61,7 +61,7 @@ type hasher struct {
 	canonical []byte // the canonical request
 	message   []byte // the string to sign
 	names     []byte // the decoded list of signed headers
-	text      []byte // the query parameters, encoded anew
+	text      []byte // the query parameters, encoded again
 	spans     []span // where each lies in text
 }
 

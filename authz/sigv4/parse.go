@@ -290,7 +290,7 @@ func (c *Credential) window(expires int64, skew time.Duration) error {
 }
 
 // presignedPayload takes the payload hash from the parameter or the header field; without
-// either the body is not covered. A field that is not signed says nothing: whoever has the
+// either the body is not covered. A field that is not signed says nothing: anyone who has the
 // URL could have added it.
 func (p *parser) presignedPayload(c *Credential) error {
 	c.payload = unsignedPayload

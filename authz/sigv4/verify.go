@@ -10,7 +10,7 @@ import (
 )
 
 // Verified is an authenticated request. Only the Verify functions of this
-// package make one; the zero value is not valid, and whoever decides about a
+// package make one; the zero value is not valid, and code that decides about a
 // request must ask Valid first. It refers to the Request it was made from.
 type Verified struct {
 	cred   Credential

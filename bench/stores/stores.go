@@ -1,7 +1,7 @@
 // Package stores runs a real store for a benchmark: a process for each node, on
 // loopback, with real files, and a sidecar that follows it. Start with [Start].
 //
-// Nodes and sidecars speak without TLS, as whoever they are compared with on loopback
+// Nodes and sidecars speak without TLS, like the products that they are compared with on loopback
 // does.
 package stores
 
@@ -86,7 +86,7 @@ func Start(ctx context.Context, c Config) (_ *Store, err error) {
 	return s, s.AwaitVoters(ctx)
 }
 
-// Close ends everything, whoever asks before whom is asked.
+// Close ends everything, clients before their servers.
 func (s *Store) Close() error {
 	err := s.sidecar.Stop()
 	for i := range s.Nodes {

@@ -29,7 +29,7 @@ type Keep struct {
 }
 
 const (
-	// fileSize is the size in bytes from which on a new file begins. Whoever looks at one entry reads one file.
+	// fileSize is the size in bytes from which on a new file begins. Looking at one entry reads one file.
 	fileSize = 1 << 20
 	// fileTime is for how long entries go into one file, so that old ones can go.
 	fileTime = 24 * time.Hour
@@ -366,7 +366,7 @@ func (l *Log) Rewind(to iam.Index) error {
 	return nil
 }
 
-// Rewrite has edit change entries, and writes the files anew in which it has. Those without records go. The log goes on meanwhile, but for the newest file.
+// Rewrite has edit change entries, and writes the files again in which it has. Those without records go. The log goes on meanwhile, but for the newest file.
 func (l *Log) Rewrite(edit func(*iam.HistoryEntry) (changed bool)) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -30,7 +30,7 @@ var (
 func frontSection(p *page) error {
 	p.WriteString(`## In front of an S3 server
 
-Objects read and written directly, through Doorward's gateway, which signs anew, through nginx with auth_request, which does not, and through a proxy of
+Objects read and written directly, through Doorward's gateway, which signs again, through nginx with auth_request, which does not, and through a proxy of
 net/http that decides nothing: the same server and requests, in turns; the median turn counts. Each front has a process of its own, and all share the processors. This server only
 answers, so that all that a front costs is seen. 32 ask at once for small objects, 2 for large ones. The gateway recognises it as one that compares
 bodies with their hashes; [for other servers](../docs/reference/gateway.md#s3-servers) it hashes uploads itself.
