@@ -265,7 +265,7 @@ func TestFollowerAheadOfTheNodeIsSentAwayAfterAWhile(t *testing.T) {
 		ahead.Index += 10
 		began := time.Now()
 		err := w.Follow(t.Context(), ahead, (&replica{t: t}).take)
-		if err == nil || !strings.Contains(err.Error(), "sent away") || time.Since(began) != patience {
+		if err == nil || !strings.Contains(err.Error(), "sent away") || time.Since(began) != catchUpTimeout {
 			t.Errorf("after %v: %v", time.Since(began), err)
 		}
 	})

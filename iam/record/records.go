@@ -296,8 +296,8 @@ var (
 	DeletedUser = standing(InstanceProfile, released.DeletedUser)
 )
 
-// use is no record of a store. Followers see S3 servers alone, so that theirs are for no API.
-var use = Told(func(c *Codec, u *iam.Use) {
+// A use is no record of a store, but a part of commands and frames. Followers see S3 servers alone, so that theirs are for no API.
+var _ = Told(func(c *Codec, u *iam.Use) {
 	Text(c, &u.Key)
 	c.Time(&u.Time)
 }, Since(6, func(c *Codec, u *iam.Use) {
