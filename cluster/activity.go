@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/cluster/activity"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -129,7 +130,7 @@ func (n *usedActions) save() {
 	}
 	content, err := n.table.Encode(n.today())
 	if err == nil {
-		err = raft.WriteFileDurably(filepath.Join(n.cfg.Dir, actionsFile), content)
+		err = durable.Write(filepath.Join(n.cfg.Dir, actionsFile), content)
 	}
 	if err != nil {
 		n.log.Warn("the record of used actions is not saved", "error", err)

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/raft"
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // backups is when the last backups of the store were taken, as far as this node knows. Nodes tell it whenever they ask one another
@@ -72,7 +72,7 @@ func (b *backups) keep(file string, was, is iam.Time) iam.Time {
 	if is <= was {
 		return was
 	}
-	if err := raft.WriteFileDurably(filepath.Join(b.dir, file), []byte(is.Go().UTC().Format(time.RFC3339))); err != nil {
+	if err := durable.Write(filepath.Join(b.dir, file), []byte(is.Go().UTC().Format(time.RFC3339))); err != nil {
 		b.log.Warn("the time of the backup is not saved", "error", err)
 	}
 	return is

@@ -12,9 +12,9 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/internal/token"
-	"github.com/doorward/doorward/raft"
 )
 
 // clusterFile says which cluster a data directory belongs to. It is written before
@@ -81,7 +81,7 @@ func (n *store) writeRecord(r clusterRecord) error {
 	if err != nil {
 		return fmt.Errorf("cluster: %w", err)
 	}
-	if err := raft.WriteFileDurably(filepath.Join(n.cfg.Dir, clusterFile), append(text, '\n')); err != nil {
+	if err := durable.Write(filepath.Join(n.cfg.Dir, clusterFile), append(text, '\n')); err != nil {
 		return fmt.Errorf("cluster: %w", err)
 	}
 	return nil

@@ -7,6 +7,8 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // SetAside moves the log of a node, and other files of its data directory, into a folder there, so that the directory becomes that
@@ -26,10 +28,10 @@ func SetAside(dir, id, folder string, others []string) error {
 		return fmt.Errorf("raft: %w", err)
 	}
 	for _, name := range slices.Concat(others, []string{snapshotDir, walDir, logFile, idFile}) {
-		if err := replaceFile(filepath.Join(dir, name), filepath.Join(aside, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+		if err := durable.Rename(filepath.Join(dir, name), filepath.Join(aside, name)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 			return err
 		}
-		if err := syncDirectory(dir); err != nil {
+		if err := durable.SyncDir(dir); err != nil {
 			return err
 		}
 	}

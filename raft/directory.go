@@ -11,6 +11,8 @@ import (
 	"syscall"
 
 	"github.com/cespare/xxhash/v2"
+
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // The files of a data directory.
@@ -83,51 +85,8 @@ func mintID(dir, path string) (string, error) {
 	raw := make([]byte, 16)
 	rand.Read(raw)
 	id := idEncoding.EncodeToString(raw)
-	if err := WriteFileDurably(path, []byte(id+" "+idSum(id)+"\n")); err != nil {
+	if err := durable.Write(path, []byte(id+" "+idSum(id)+"\n")); err != nil {
 		return "", err
 	}
 	return id, nil
-}
-
-// WriteFileDurably replaces the file at path by one with that content and mode
-// 0600. After a crash either the old or the new content is there, whole.
-func WriteFileDurably(path string, content []byte) error {
-	temporary := path + ".tmp"
-	f, err := os.OpenFile(temporary, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
-		return fmt.Errorf("raft: %w", err)
-	}
-	_, err = f.Write(content)
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return fmt.Errorf("raft: %w", err)
-	}
-	return replaceFile(temporary, path)
-}
-
-// replaceFile gives a file, whose content is durable, the name of another, durably.
-func replaceFile(temporary, path string) error {
-	if err := os.Rename(temporary, path); err != nil {
-		return fmt.Errorf("raft: %w", err)
-	}
-	return syncDirectory(filepath.Dir(path))
-}
-
-// RemoveFileDurably removes a file, so that it does not come back after a crash.
-func RemoveFileDurably(path string) error {
-	if err := os.Remove(path); err != nil {
-		return fmt.Errorf("raft: %w", err)
-	}
-	return syncDirectory(filepath.Dir(path))
-}
-
-func syncDirectory(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return fmt.Errorf("raft: %w", err)
-	}
-	defer dir.Close()
-	if err := dir.Sync(); err != nil {
-		return fmt.Errorf("raft: %w", err)
-	}
-	return nil
 }

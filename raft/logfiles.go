@@ -14,6 +14,7 @@ import (
 	raftboltdb "github.com/hashicorp/raft-boltdb/v2"
 	"go.etcd.io/bbolt"
 
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/raft/wal"
 )
 
@@ -159,7 +160,7 @@ func (f *logFiles) convert(dir, kind string, segmentSize int) error {
 	if err != nil {
 		return errors.Join(err, bolt.Close())
 	}
-	return replaceFile(unfinished, path)
+	return durable.Rename(unfinished, path)
 }
 
 func (f *logFiles) copyTo(to *logFiles) error {

@@ -11,6 +11,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	hraft "github.com/hashicorp/raft"
+
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // The folder of a data directory that holds the snapshots, and the file in each
@@ -122,7 +124,7 @@ func sumMeta(dir, id string) error {
 	if err != nil {
 		return fmt.Errorf("raft: %w", err)
 	}
-	return WriteFileDurably(filepath.Join(dir, id+sumSuffix), fmt.Appendf(nil, "%016x\n", xxhash.Sum64(text)))
+	return durable.Write(filepath.Join(dir, id+sumSuffix), fmt.Appendf(nil, "%016x\n", xxhash.Sum64(text)))
 }
 
 // removeUnfinished deletes what crashes left behind: snapshots that were never

@@ -8,6 +8,8 @@ import (
 	"os"
 	"path/filepath"
 	"time"
+
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // Keep says which files stay. Zero fields are no limit. The newest file always stays.
@@ -82,7 +84,7 @@ func remove(dir, name string) error {
 	if err := os.Remove(name); err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
-	return syncDir(dir)
+	return durable.SyncDir(dir)
 }
 
 func writeBeginning(dir string, b beginning) error {
@@ -90,18 +92,7 @@ func writeBeginning(dir string, b beginning) error {
 	if err != nil {
 		return err
 	}
-	f, err := os.CreateTemp(dir, beginningFile+".new-*")
-	if err != nil {
-		return err
-	}
-	_, err = f.Write(append(text, '\n'))
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(f.Name()))
-	}
-	if err := os.Rename(f.Name(), filepath.Join(dir, beginningFile)); err != nil {
-		return err
-	}
-	return syncDir(dir)
+	return durable.Write(filepath.Join(dir, beginningFile), append(text, '\n'))
 }
 
 // tidy removes files that a crash has left before the beginning of the log.

@@ -11,6 +11,8 @@ import (
 	"strings"
 	"sync"
 	"time"
+
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // Limits of a log.
@@ -135,7 +137,7 @@ func (l *Log) begin(sequence uint64) error {
 	if err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
-	if err := syncDir(l.dir); err != nil {
+	if err := durable.SyncDir(l.dir); err != nil {
 		return errors.Join(err, file.Close())
 	}
 	if l.file != nil {
@@ -143,14 +145,6 @@ func (l *Log) begin(sequence uint64) error {
 	}
 	l.file, l.size = file, 0
 	return nil
-}
-
-func syncDir(dir string) error {
-	d, err := os.Open(dir)
-	if err != nil {
-		return fmt.Errorf("audit: %w", err)
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 // Append adds a record, whose Sequence and Node it sets. If durable, the record is on

@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // StoreDir is the folder of the store's log in that of a node's.
@@ -61,14 +62,10 @@ func (s *Store) Open() error {
 }
 
 func mark(dir string) error {
-	f, err := os.OpenFile(filepath.Join(dir, storeMark), os.O_CREATE|os.O_EXCL, 0o600)
-	if errors.Is(err, fs.ErrExist) {
-		return nil
-	}
-	if err != nil {
+	if err := durable.Create(filepath.Join(dir, storeMark), nil); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("audit: %w", err)
 	}
-	return errors.Join(f.Close(), syncDir(dir))
+	return nil
 }
 
 // mend cuts lines off the end of a file that a loss of power has left unreadable.

@@ -19,7 +19,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
-	"github.com/doorward/doorward/raft"
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // Keep says for how long entries stay, and how large all files together may be, in bytes. Zero fields are no limit.
@@ -425,7 +425,7 @@ func (l *Log) replace(behind iam.Index, b []byte) error {
 		}
 		whole = slices.Concat(b, end) // the last entry may be gone
 	}
-	if err := errors.Join(raft.WriteFileDurably(l.name(behind), whole), os.Chtimes(l.name(behind), f.last, f.last)); err != nil {
+	if err := errors.Join(durable.Write(l.name(behind), whole), os.Chtimes(l.name(behind), f.last, f.last)); err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
 	if f.size = int64(len(b)); newest {

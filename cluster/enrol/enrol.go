@@ -16,6 +16,7 @@ import (
 
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // Config says who wants to be a member, and of what.
@@ -108,7 +109,7 @@ func keptKey(path string) ([]byte, error) {
 	if _, key, err = pki.NewRequest(); err != nil {
 		return nil, err
 	}
-	return key, os.WriteFile(path, key, 0o600)
+	return key, durable.Write(path, key)
 }
 
 // Renew gets a new certificate for the key that there is, by right of the certificate; if

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -124,7 +125,7 @@ func (h *History) write(change func(*Place)) error {
 	if err != nil {
 		return err
 	}
-	return raft.WriteFileDurably(h.path, append(text, '\n'))
+	return durable.Write(h.path, append(text, '\n'))
 }
 
 // Contradicted notes a node with another history.

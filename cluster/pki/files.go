@@ -16,6 +16,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/textfile"
 	"github.com/doorward/doorward/internal/textfile/pemfile"
 )
@@ -127,27 +128,12 @@ func (f *Files) KeepAuthorities(authorities []byte) error {
 	return replaceFile(f.Authority, authorities)
 }
 
-// replaceFile writes a private file that is either as it was or as it should be,
-// whenever the machine stops.
+// replaceFile is durable.Write for callers that may write the same file at the same time.
 func replaceFile(path string, text []byte) error {
-	fresh, err := os.CreateTemp(filepath.Dir(path), ".new-*") // mode 0600
-	if err != nil {
+	if err := textfile.Replace(path, text, 0o600); err != nil {
 		return fmt.Errorf("pki: %w", err)
 	}
-	defer os.Remove(fresh.Name())
-	_, err = fresh.Write(text)
-	if err = errors.Join(err, fresh.Sync(), fresh.Close()); err != nil {
-		return fmt.Errorf("pki: %w", err)
-	}
-	if err := os.Rename(fresh.Name(), path); err != nil {
-		return fmt.Errorf("pki: %w", err)
-	}
-	dir, err := os.Open(filepath.Dir(path))
-	if err != nil {
-		return fmt.Errorf("pki: %w", err)
-	}
-	defer dir.Close()
-	return dir.Sync()
+	return durable.SyncDir(filepath.Dir(path))
 }
 
 // Identity returns who the member is, and when its certificate was made and ends, as

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/cluster/lineage"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -153,7 +154,7 @@ func (n *Agent) writeOrder(o peer.Order) error {
 	if err != nil {
 		return err
 	}
-	return raft.WriteFileDurably(filepath.Join(n.Dir, orderFile), append(text, '\n'))
+	return durable.Write(filepath.Join(n.Dir, orderFile), append(text, '\n'))
 }
 
 // CarryOut does what the order in a data directory says, as far as that is possible without other nodes. It returns the order, nil if
@@ -177,7 +178,7 @@ func CarryOut(dir string, records []string, begin func() error) (*Order, error) 
 	if err := begin(); err != nil {
 		return nil, err
 	}
-	return &o, raft.RemoveFileDurably(path) // or a later start would recover a store that has members
+	return &o, durable.Remove(path) // or a later start would recover a store that has members
 }
 
 // finishJoin returns once the node is a member of the store that it was ordered to join.
@@ -205,7 +206,7 @@ func (n *Agent) finishJoin(ctx context.Context) error {
 		}
 	}
 	n.rejoining.Store(nil)
-	if err := raft.RemoveFileDurably(filepath.Join(n.Dir, orderFile)); err != nil {
+	if err := durable.Remove(filepath.Join(n.Dir, orderFile)); err != nil {
 		n.Logger.Warn("routine task failed", "error", err)
 	}
 	return nil

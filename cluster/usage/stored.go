@@ -10,7 +10,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
-	"github.com/doorward/doorward/raft"
+	"github.com/doorward/doorward/internal/durable"
 )
 
 const (
@@ -105,7 +105,7 @@ func (b *Buckets) Save(now iam.Time) error {
 			return err
 		}
 	}
-	if err = raft.WriteFileDurably(b.file, content); err != nil {
+	if err = durable.Write(b.file, content); err != nil {
 		b.mu.Lock()
 		b.changed = true
 		b.mu.Unlock()

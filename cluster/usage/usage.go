@@ -20,7 +20,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
-	"github.com/doorward/doorward/raft"
+	"github.com/doorward/doorward/internal/durable"
 )
 
 const (
@@ -138,7 +138,7 @@ func (t *Table) write(d iam.Day, all []iam.Usage) error {
 			return err
 		}
 	}
-	return raft.WriteFileDurably(t.file(d), content)
+	return durable.Write(t.file(d), content)
 }
 
 // thin adds up the hours of the day that is just old enough, and removes files that are too old.

@@ -36,6 +36,7 @@ var ownFiles = map[string]string{
 	"cmd/doorward/cli/snapshot.go":   "backups, which are encrypted",
 	"cmd/doorward/server/member.go":  "the key that the node has written, to compare it",
 	"cmd/doorward/server/memory.go":  "written by the node",
+	"internal/durable":               "directories, to sync them",
 	"internal/manual":                "the pages of the documentation",
 	"internal/seal/root.go":          "opened for textfile.Decode, once its mode is checked",
 	"internal/textfile":              "the readers themselves",

@@ -14,6 +14,7 @@ import (
 	"path/filepath"
 	"strings"
 
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/textfile"
 )
 
@@ -112,28 +113,11 @@ func CreateRootFile(path string) (*Root, error) {
 	if err := os.MkdirAll(filepath.Dir(path), 0o700); err != nil {
 		return nil, fmt.Errorf("create encryption key file: %w", err)
 	}
-	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return nil, fmt.Errorf("create encryption key file: %w", err)
-	}
-	defer f.Close()
 	root := NewRoot()
-	if _, err := f.WriteString(base64.StdEncoding.EncodeToString(root.key.Reveal()) + "\n"); err != nil {
-		return nil, fmt.Errorf("create encryption key file: %w", err)
-	}
-	if err := errors.Join(f.Sync(), syncDir(filepath.Dir(path))); err != nil {
+	if err := durable.Create(path, append(base64.StdEncoding.AppendEncode(nil, root.key.Reveal()), '\n')); err != nil {
 		return nil, fmt.Errorf("create encryption key file: %w", err)
 	}
 	return root, nil
-}
-
-func syncDir(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	defer dir.Close()
-	return dir.Sync()
 }
 
 func rootFromFile(path string, forbidden fs.FileMode) (*Root, error) {

@@ -8,6 +8,8 @@ import (
 	"strconv"
 	"strings"
 	"syscall"
+
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // The files of a log are its segments, named by their numbers, which follow one another.
@@ -33,7 +35,7 @@ func Create(dir string, segmentSize int) error {
 	if err != nil {
 		return fmt.Errorf("wal: %w", err)
 	}
-	return syncDirectory(filepath.Dir(dir))
+	return durable.SyncDir(filepath.Dir(dir))
 }
 
 // Open reads the log in a directory through and makes it ready to go on. New segments
@@ -119,7 +121,7 @@ func (l *Log) resume() (err error) {
 		return err
 	}
 	_, err = l.file.WriteAt(make([]byte, l.newest.torn*sectorSize), int64(l.newest.used)*sectorSize)
-	if err := errors.Join(err, l.file.Sync(), syncDirectory(l.dir)); err != nil {
+	if err := errors.Join(err, l.file.Sync(), durable.SyncDir(l.dir)); err != nil {
 		return errors.Join(err, l.file.Close())
 	}
 	return nil
@@ -143,29 +145,15 @@ func (l *Log) create(number uint64, sectors int) error {
 	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
 		return errors.Join(err, os.Remove(path+unfinished))
 	}
-	if err := os.Rename(path+unfinished, path); err != nil {
-		return err
-	}
-	return syncDirectory(l.dir)
+	return durable.Rename(path+unfinished, path)
 }
 
 // remove removes a segment. It is gone for good before the next one can be.
 func (l *Log) remove(number uint64) error {
-	if err := os.Remove(l.path(number)); err != nil {
-		return err
-	}
-	return syncDirectory(l.dir)
+	return durable.Remove(l.path(number))
 }
 
 // openSegment opens a segment such that a write returns when it is durable.
 func openSegment(path string) (*os.File, error) {
 	return os.OpenFile(path, os.O_WRONLY|syscall.O_DSYNC, 0)
-}
-
-func syncDirectory(path string) error {
-	dir, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(dir.Sync(), dir.Close())
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/state/packed"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/sidecar/internal/sealedfile"
 )
 
@@ -171,19 +172,11 @@ func (k *keeper) remove() error {
 	if err := os.Remove(k.config.Path); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := syncDir(filepath.Dir(k.config.Path)); err != nil {
+	if err := durable.SyncDir(filepath.Dir(k.config.Path)); err != nil {
 		return err
 	}
 	k.there = false
 	return nil
-}
-
-func syncDir(path string) error {
-	d, err := os.Open(path)
-	if err != nil {
-		return err
-	}
-	return errors.Join(d.Sync(), d.Close())
 }
 
 func (k *keeper) end() {
@@ -278,10 +271,7 @@ func (k *keeper) anew() (err error) {
 		return err
 	}
 	k.base, k.there, k.provedAt = k.size, true, time.Time{}
-	if err := os.Rename(f.Name(), k.config.Path); err != nil {
-		return err
-	}
-	return syncDir(filepath.Dir(k.config.Path))
+	return durable.Rename(f.Name(), k.config.Path)
 }
 
 // keptChunk is how many records or keys are in a frame of a file, and keptBytes about how

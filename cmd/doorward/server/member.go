@@ -17,8 +17,8 @@ import (
 	"github.com/doorward/doorward/cluster/enrol"
 	"github.com/doorward/doorward/cmd/doorward/config"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/seal"
-	"github.com/doorward/doorward/raft"
 	"github.com/doorward/doorward/store"
 )
 
@@ -44,7 +44,7 @@ func found(ctx context.Context, node *cluster.Node, settings *config.Server, log
 		if _, err := os.Lstat(settings.Init); !errors.Is(err, fs.ErrNotExist) {
 			return errors.Join(fmt.Errorf("init: %s is there, and the root user's access key of a new store needs a new file", settings.Init), err)
 		}
-		if err := raft.WriteFileDurably(owed, nil); err != nil {
+		if err := durable.Write(owed, nil); err != nil {
 			return err
 		}
 	}
@@ -67,7 +67,7 @@ func found(ctx context.Context, node *cluster.Node, settings *config.Server, log
 	if there, err := os.ReadFile(settings.Init); err == nil && !bytes.Equal(there, pair) {
 		return fmt.Errorf("init: %s is there and holds something else: name a new file for the root user's access key", settings.Init)
 	}
-	if err := raft.WriteFileDurably(settings.Init, pair); err != nil {
+	if err := durable.Write(settings.Init, pair); err != nil {
 		return err
 	}
 	log.Info("first node of a new store; keep the root user's access key, and remove its file", "file", settings.Init,

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 	"strings"
 
-	"github.com/doorward/doorward/raft"
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // storeFile says in the second of systemd's state directories, which is on another disk than the
@@ -32,7 +32,7 @@ func remember(path, cluster string) error {
 	if was, err := os.ReadFile(path); err == nil && strings.TrimSpace(string(was)) == cluster {
 		return nil
 	}
-	return raft.WriteFileDurably(path, []byte(cluster+"\n"))
+	return durable.Write(path, []byte(cluster+"\n"))
 }
 
 // mayBegin refuses to begin a store on a host that had a node of one: its disk may be missing.
