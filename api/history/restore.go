@@ -7,7 +7,6 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
@@ -65,22 +64,7 @@ func (r *restoring) check() error {
 	if len(r.records) == 0 {
 		return iam.Errorf(iam.ValidationError, "There are no records of %s.", r.of)
 	}
-	return r.maySignIn(r.records[0].Was.User)
-}
-
-// maySignIn asks for the permission to let somebody into a role, if a user signs in as one. Records can name any role.
-func (r *restoring) maySignIn(u *iam.User) error {
-	if u == nil || u.Role == "" {
-		return nil
-	}
-	if _, exists := r.View.User(u.Account, u.Name); exists { // who keeps the role, see asItWas
-		return nil
-	}
-	role, ok := entity.SignInRole(r.Call, u)
-	if !ok || role.Account != u.Account {
-		return iam.Errorf(iam.NoSuchEntity, "User %s signs in as %s, which the account does not have: restore that first.", u.Name, u.Role)
-	}
-	return r.Need("iam:UpdateAssumeRolePolicy", entity.TargetOf(entity.OfRole(role)))
+	return r.mayReturn(&r.records[0])
 }
 
 // belongs reports whether a record is that of the thing, which comes first, or one that goes with it.
@@ -154,20 +138,6 @@ func (r *restoring) choose() error {
 			"Enable the access keys that are still wanted; service accounts can be enabled by their user alone.")
 	}
 	return nil
-}
-
-// asItWas is a record as the backup has it, over the one that there is now. Whom a user stands for, and whether it is disabled, stays.
-func asItWas(was, now iam.Change) iam.Change {
-	if was.User != nil && now.User != nil {
-		u := *was.User
-		u.Status, u.Left, u.DN, u.Person, u.Role, u.SCIM = now.User.Status, now.User.Left, now.User.DN, now.User.Person, now.User.Role, now.User.SCIM
-		if u.Role != "" {
-			u.Boundary = ""
-		}
-		was.User = &u
-	}
-	to, _ := merge(was, now, now)
-	return to
 }
 
 // credential prepares an access key or service account to come back, disabled. It is false for those that stay as they are.

@@ -10,7 +10,7 @@ var (
 	Forget = Call[ToForget, Forgotten]{route("POST /v1/history/forget", "doorward:ForgetHistory",
 		"remove a deleted user or account from the history of every node, for good: `of` `user/alice` or `account/123456789012`. Accounts are the operator's. With `dry_run` nothing is removed. `stays` says what other places still have")}
 	Restore = Call[BackupRecords, Undone]{route("POST /v1/cluster/restore", "doorward:RestoreSnapshot",
-		"put one user, group, role, policy or bucket back as a backup has it, such as `of` `user/alice`. `doorward cluster snapshot restore` reads the `records` from the backup. It also needs the permissions to do the same by hand, and for somebody of an identity provider `iam:UpdateAssumeRolePolicy` on the role; `dry_run` as for `/v1/undo`")}
+		"put one user, group, role, policy or bucket back as a backup has it, such as `of` `user/alice`. `doorward cluster snapshot restore` reads the `records` from the backup. It also needs the permissions to do the same by hand. A deleted user of an identity provider needs `iam:UpdateAssumeRolePolicy` on the role, one of the LDAP directory `iam:AttachUserPolicy`, a group of the directory `iam:AddUserToGroup`; `dry_run` as for `/v1/undo`")}
 )
 
 // Parameters of the history.

@@ -1,0 +1,136 @@
+package api
+
+import (
+	"reflect"
+	"strings"
+	"testing"
+
+	"github.com/google/go-cmp/cmp"
+
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/wire"
+)
+
+// withRecords returns a backup that has other records.
+func withRecords(t *testing.T, from v1.BackupRecords, records []iam.Changed) v1.BackupRecords {
+	t.Helper()
+	var err error
+	if from.Records, err = wire.AppendHistory(nil, iam.HistoryEntry{Index: 1, Changed: records}); err != nil {
+		t.Fatal(err)
+	}
+	return from
+}
+
+// forgeEach changes each field in v, calls try with its name, and changes it back.
+func forgeEach(t *testing.T, v reflect.Value, name string, try func(field string)) {
+	was := reflect.New(v.Type()).Elem()
+	was.Set(v)
+	defer v.Set(was)
+	switch {
+	case v.Kind() == reflect.Struct:
+		for field, value := range v.Fields() {
+			forgeEach(t, value, name+"."+field.Name, try)
+		}
+		return
+	case v.Kind() == reflect.Pointer:
+		if v.IsNil() {
+			v.Set(reflect.New(v.Type().Elem()))
+		}
+		forgeEach(t, v.Elem(), name, try)
+		return
+	case v.Kind() == reflect.Slice:
+		for i := range v.Len() {
+			forgeEach(t, v.Index(i), name, try)
+		}
+		v.Set(reflect.MakeSlice(v.Type(), 1-min(v.Len(), 1), 1))
+	case v.Kind() == reflect.String:
+		text := v.String() // some of these are valid as a name, a path, a document
+		for _, other := range []string{strings.ToUpper(text), text + "x/", text + " "} {
+			v.SetString(other)
+			try(name)
+		}
+		v.SetString(text + "x")
+	case v.Kind() == reflect.Bool:
+		v.SetBool(!v.Bool())
+	case v.CanInt():
+		v.SetInt(v.Int() + 1)
+	case v.CanUint():
+		v.SetUint(v.Uint() + 1)
+	default:
+		t.Fatalf("%s is a %s, which the test cannot change", name, v.Kind())
+	}
+	try(name)
+}
+
+// TestAForgedBackupChangesNoField has a caller who may restore, and may do nothing by hand. New fields are tried too.
+func TestAForgedBackupChangesNoField(t *testing.T) {
+	w := changing(t)
+	w.alice()
+	const names = `"Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"}`
+	w.must(w.root, "CreateRole", "RoleName", "admin", "AssumeRolePolicyDocument", `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole",`+names+`}}`)
+	arn := w.must(w.root, "CreatePolicy", "PolicyName", "drafts", "PolicyDocument", allow("s3:GetObject", "*")).text("Arn")
+	w.must(w.root, "CreatePolicyVersion", "PolicyArn", arn, "PolicyDocument", allow("s3:PutObject", "*"))
+	w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "photos", Account: account, Policy: `{"Statement":{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*",` + names + `}}`}})
+	clerk := w.user("clerk", allow("doorward:RestoreSnapshot", "*"))
+
+	for _, of := range []string{"user/alice", "group/staff", "role/admin", "policy/drafts", "bucket/photos"} {
+		from := w.backup(of)
+		records := readRecords(t, from)
+		w.mustRestore(clerk, from) // so the call itself is allowed
+		for _, record := range reflect.ValueOf(records[0].Was).Fields() {
+			if record.IsNil() {
+				continue
+			}
+			forgeEach(t, record.Elem(), of, func(field string) {
+				if u := records[0].Was.User; u != nil && u.Role != "" {
+					u.Role = "arn:aws:iam::000000000000:role/admin" // records have room for nothing else
+				}
+				before := w.store.View().Inverse(records[0].Is)
+				a := w.restore(clerk, withRecords(t, from, records))
+				if diff := cmp.Diff(before, w.store.View().Inverse(records[0].Is)); diff != "" || a.status >= 500 {
+					t.Errorf("%s: %d, and the record has changed by\n%s", field, a.status, diff)
+				}
+			})
+		}
+	}
+}
+
+// TestABackupGivesNoAccessByTheDirectory brings records that are gone back with the DN of a directory entry.
+func TestABackupGivesNoAccessByTheDirectory(t *testing.T) {
+	const dn = "cn=admins,dc=example,dc=org"
+	for _, c := range []struct {
+		of, needs string
+		forge     func(iam.Change)
+	}{
+		{"user/ann", "iam:AttachUserPolicy", func(c iam.Change) { c.User.DN = dn }},
+		{"group/team", "iam:AddUserToGroup", func(c iam.Change) { c.Group.DN = dn }},
+	} {
+		t.Run(c.of, func(t *testing.T) {
+			w := changing(t)
+			w.must(w.root, "CreateUser", "UserName", "ann")
+			w.must(w.root, "CreateGroup", "GroupName", "team")
+			from := w.backup(c.of)
+			w.must(w.root, "DeleteUser", "UserName", "ann")
+			w.must(w.root, "DeleteGroup", "GroupName", "team")
+			w.forget()
+			records := readRecords(t, from)
+			c.forge(records[0].Was)
+			const creates = "doorward:RestoreSnapshot iam:CreateUser iam:CreateGroup"
+			w.want(w.restore(w.user("clerk", allow(creates, "*")), withRecords(t, from, records)), 403, "AccessDenied")
+			w.mustRestore(w.user("operator", allow(creates+" "+c.needs, "*")), withRecords(t, from, records))
+		})
+	}
+}
+
+func TestABackupGivesARoleNoPOSIXIDs(t *testing.T) {
+	w := changing(t)
+	w.must(w.root, "CreateRole", "RoleName", "admin", "AssumeRolePolicyDocument", `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"000000000000"}}}`)
+	from := w.backup("role/admin")
+	w.must(w.root, "DeleteRole", "RoleName", "admin")
+	w.forget()
+	records := readRecords(t, from)
+	records[0].Was.Role.POSIX = &iam.POSIX{UID: 0, GID: 0}
+	w.want(w.restore(w.root, withRecords(t, from, records)), 400, "ValidationError")
+	w.mustRestore(w.root, from)
+}

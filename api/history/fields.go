@@ -1,0 +1,80 @@
+package history
+
+import (
+	"slices"
+
+	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/iam"
+)
+
+// Records of a backup can be forged. Package effect judges the fields that calls change; this file is about the others.
+
+// fromBackup are the fields that a backup changes in a record that exists. All others stay, also those that are added later.
+// The ID is among them so that the store refuses the record of a namesake.
+var fromBackup = map[iam.Table][]string{
+	iam.TableUsers:    {"ID", "Name", "Path", "Tags", "POSIX", "Groups", "GroupsUntil", "Attached", "AttachedUntil", "Inline", "Boundary", "Origin"},
+	iam.TableGroups:   {"ID", "Name", "Path", "Attached", "AttachedUntil", "Inline", "Origin"},
+	iam.TableRoles:    {"ID", "Description", "Trust", "Named", "MaxSession", "Tags", "Attached", "AttachedUntil", "Inline", "Boundary", "Origin"},
+	iam.TablePolicies: {"ID", "Versions", "Default", "Tags", "Origin"},
+	iam.TableBuckets:  {"Policy", "Named"},
+	iam.TableLimits:   {"Limits"},
+}
+
+// asItWas is a record as the backup has it, over the one that there is now.
+func asItWas(was, now iam.Change) iam.Change {
+	to, _ := merge(now, now, now) // a copy
+	for field, value := range recordIn(&was).Fields() {
+		if slices.Contains(fromBackup[now.Table()], field.Name) {
+			recordIn(&to).FieldByIndex(field.Index).Set(value)
+		}
+	}
+	switch {
+	case to.User != nil && to.User.Role != "":
+		to.User.Boundary = ""
+	case to.Role != nil && to.Role.Trust == now.Role.Trust:
+		to.Role.Named = now.Role.Named
+	case to.Bucket != nil && to.Bucket.Policy == now.Bucket.Policy:
+		to.Bucket.Named = now.Bucket.Named
+	case to.Policy != nil: // a version never changes
+		to.Policy.Versions = slices.Clone(to.Policy.Versions)
+		for i, v := range to.Policy.Versions {
+			if j := slices.IndexFunc(now.Policy.Versions, func(x iam.PolicyVersion) bool { return x.Number == v.Number }); j >= 0 {
+				to.Policy.Versions[i] = now.Policy.Versions[j]
+			}
+		}
+	}
+	return to
+}
+
+// mayReturn asks for the permissions to give what a deleted record comes back with, where that has no effect of its own.
+func (r *restoring) mayReturn(thing *iam.Changed) error {
+	if r.View.Inverse(thing.Is).Delete == nil {
+		return nil
+	}
+	switch c := thing.Was; {
+	case c.User != nil:
+		return r.mayStandFor(c.User)
+	case c.Group != nil && c.Group.DN != "": // the people of that entry get its policies
+		return r.Need("iam:AddUserToGroup", entity.TargetOf(entity.OfGroup(c.Group)))
+	case c.Role != nil && c.Role.POSIX != nil:
+		return iam.Errorf(iam.ValidationError, "Role %s has POSIX ids, which no role in a backup has.", c.Role.Name)
+	}
+	return nil
+}
+
+// mayStandFor asks for the permissions to give a user what somebody of a directory or an identity provider may do.
+func (r *restoring) mayStandFor(u *iam.User) error {
+	if u.DN != "" { // the user gets the policies of that entry
+		if err := r.Need("iam:AttachUserPolicy", entity.TargetOf(entity.OfUser(u))); err != nil {
+			return err
+		}
+	}
+	if u.Role == "" {
+		return nil
+	}
+	role, ok := entity.SignInRole(r.Call, u)
+	if !ok || role.Account != u.Account {
+		return iam.Errorf(iam.NoSuchEntity, "User %s signs in as %s, which the account does not have: restore that first.", u.Name, u.Role)
+	}
+	return r.Need("iam:UpdateAssumeRolePolicy", entity.TargetOf(entity.OfRole(role)))
+}
