@@ -90,14 +90,20 @@ func TestIgnorableCommandsArePassedOver(t *testing.T) {
 // TestEveryCommandHasAHandler reads package iam's source, since Go cannot list the types that implement
 // an interface.
 func TestEveryCommandHasAHandler(t *testing.T) {
-	file, err := parser.ParseFile(token.NewFileSet(), filepath.Join("..", "iam", "command.go"), nil, 0)
+	paths, err := filepath.Glob(filepath.Join("..", "iam", "*.go"))
 	if err != nil {
 		t.Fatal(err)
 	}
 	var declared, handled []string
-	for _, d := range file.Decls {
-		if f, ok := d.(*ast.FuncDecl); ok && f.Recv != nil && f.Name.Name == "command" {
-			declared = append(declared, f.Recv.List[0].Type.(*ast.Ident).Name)
+	for _, path := range paths {
+		file, err := parser.ParseFile(token.NewFileSet(), path, nil, 0)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, d := range file.Decls {
+			if f, ok := d.(*ast.FuncDecl); ok && f.Recv != nil && f.Name.Name == "command" {
+				declared = append(declared, f.Recv.List[0].Type.(*ast.Ident).Name)
+			}
 		}
 	}
 	for c := range handlers {
