@@ -9,11 +9,12 @@ import (
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
 )
 
 // withRecords returns a backup that has other records.
-func withRecords(t *testing.T, from v1.BackupRecords, records []iam.Changed) v1.BackupRecords {
+func withRecords(t testing.TB, from v1.BackupRecords, records []iam.Changed) v1.BackupRecords {
 	t.Helper()
 	var err error
 	if from.Records, err = wire.AppendHistory(nil, iam.HistoryEntry{Index: 1, Changed: records}); err != nil {
@@ -133,4 +134,51 @@ func TestABackupGivesARoleNoPOSIXIDs(t *testing.T) {
 	records[0].Was.Role.POSIX = &iam.POSIX{UID: 0, GID: 0}
 	w.want(w.restore(w.root, withRecords(t, from, records)), 400, "ValidationError")
 	w.mustRestore(w.root, from)
+}
+
+// forged returns the backup of a thing with other contents.
+func (w *world) forged(from v1.BackupRecords, forge func(records []iam.Changed)) v1.BackupRecords {
+	w.t.Helper()
+	records := readRecords(w.t, from)
+	forge(records)
+	return withRecords(w.t, from, records)
+}
+
+// neverThere returns the backup of a user, group, role or policy that the store never had.
+func (w *world) neverThere(c iam.Change) v1.BackupRecords {
+	w.t.Helper()
+	table, account, name := state.KeyOf(c)
+	gone := iam.Change{Delete: &iam.Deletion{Table: table, Account: account, Name: name}}
+	return withRecords(w.t, v1.BackupRecords{ClusterID: "test", Of: table.Noun() + "/" + name}, []iam.Changed{{Was: c, Is: gone}})
+}
+
+// TestABackupHasNamesAndIDsAsCallsGiveThem tries those by which policies, approvers and limits would take a user for somebody else.
+func TestABackupHasNamesAndIDsAsCallsGiveThem(t *testing.T) {
+	const unused = "AIDAAAAAAAAAAAAAAAAAA"
+	w := changing(t)
+	w.alice()
+	w.roleFor("admin", "000000000000", "")
+	role, _ := w.store.View().Role(account, "admin")
+	group, _ := w.store.View().Group(account, "staff")
+	user := func(path, name string, id iam.UniqueID) iam.Change {
+		return iam.Change{User: &iam.User{Account: account, Path: path, Name: name, ID: id, Status: iam.Active}}
+	}
+	for name, c := range map[string]iam.Change{
+		"the ARN of another user":           user("/al", "ice", unused+"1"),
+		"a name with a slash":               user("/", "alice/docs", unused+"2"),
+		"the name of the parent folder":     user("/", "..", unused+"3"),
+		"the aws:userid of a role session":  user("/", "a", role.ID+":x"),
+		"the aws:userid of the root user":   user("/", "b", iam.UniqueID(account)),
+		"the id of a group":                 user("/", "c", group.ID),
+		"the limits of another user":        user("/", "d", "AIDA"+iam.UniqueID(strings.ToLower(string(w.idOf("alice")[4:])))),
+		"a group with the id of a role":     {Group: &iam.Group{Account: account, Path: "/", Name: "e", ID: role.ID}},
+		"a role with the ARN of another":    {Role: &iam.Role{Account: account, Path: "/ad", Name: "min", ID: "AROAAAAAAAAAAAAAAAAAA", Trust: role.Trust, MaxSession: 3600}},
+		"a policy with a slash in its name": {Policy: &iam.Policy{Account: account, Path: "/", Name: "f/g", ID: "ANPAAAAAAAAAAAAAAAAAA", Default: 1, Next: 2, Versions: []iam.PolicyVersion{{Number: 1, Document: allow("s3:*", "*")}}}},
+	} {
+		if a := w.restore(w.root, w.neverThere(c)); a.status != 400 {
+			t.Errorf("%s: %d %.100s", name, a.status, a.body)
+		}
+	}
+	w.mustRestore(w.root, w.neverThere(user("/", "ann", unused)))
+	w.want(w.restore(w.root, w.forged(w.backup("user/ann"), func(r []iam.Changed) { r[0].Was.User.Path = "/jo" })), 400, "ValidationError")
 }

@@ -6,6 +6,9 @@ import (
 	"testing"
 	"time"
 
+	"github.com/google/go-cmp/cmp"
+	"github.com/google/go-cmp/cmp/cmpopts"
+
 	"github.com/doorward/doorward/api/history"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
@@ -213,7 +216,7 @@ func TestNobodyGainsByABackup(t *testing.T) {
 	w.want(w.call(bob, "GetCallerIdentity"), 403, "InvalidClientTokenId")
 }
 
-func readRecords(t *testing.T, from v1.BackupRecords) []iam.Changed {
+func readRecords(t testing.TB, from v1.BackupRecords) []iam.Changed {
 	t.Helper()
 	all, _, err := wire.ReadHistory(from.Records)
 	if err != nil || len(all) != 1 {
@@ -275,4 +278,52 @@ func TestABackupLetsNobodyIntoARole(t *testing.T) {
 	const ofUsers = "doorward:RestoreSnapshot iam:*User*"
 	w.want(w.restore(w.user("clerk", allow(ofUsers, "*")), person(own)), 403, "AccessDenied")
 	w.mustRestore(w.user("operator", allow(ofUsers+" iam:UpdateAssumeRolePolicy", "*")), person(own))
+}
+
+// TestWhatWasChangedComesBackFromABackup compares whole records.
+func TestWhatWasChangedComesBackFromABackup(t *testing.T) {
+	w := changing(t)
+	w.alice()
+	w.user("ann")
+	w.roleFor("admin", arnOf+"ann", "", allow("s3:*", "*"))
+	w.must(w.root, "UpdateUser", "UserName", "ann", "NewUserName", "anna")
+	w.mustJSON(w.root, "PUT", "/v1/users/alice/limits", `{"requests_per_second":5}`)
+	arn := w.must(w.root, "CreatePolicy", "PolicyName", "drafts", "PolicyDocument", allow("s3:GetObject", "*")).text("Arn")
+	w.must(w.root, "CreatePolicyVersion", "PolicyArn", arn, "PolicyDocument", allow("s3:PutObject", "*"))
+	w.propose(iam.CreateGroup{Group: iam.Group{Account: account, Name: "pushed", Path: "/scim/", ID: "AGPAAAAAAAAAAAAAAAAAA", SCIM: &iam.SCIM{Name: "Pushed"}}})
+	w.propose(iam.KeepPerson{User: iam.User{Account: account, Name: "jörg m", Path: "/ldap/", ID: "AIDAAAAAAAAAAAAAAAAAA", Status: iam.Active, DN: "uid=jörg m"}})
+	role, _ := w.store.View().Role(account, "admin")
+	proof := []iam.Tag{{Key: iam.ProviderTag, Value: "arn:aws:iam::000000000000:oidc-provider/idp"}, {Key: iam.SourceIdentityTag, Value: "idp:1"}}
+	w.propose(iam.KeepPerson{User: iam.User{
+		Account: account, Name: "eve-1", Path: "/oidc/", ID: role.ID + ":eve", Status: iam.Active, Role: role.ARN(), Person: iam.Person{Provider: "idp", Subject: "1"}, Tags: proof,
+	}})
+	var backups []v1.BackupRecords
+	for _, of := range []string{"user/alice", "role/admin", "policy/drafts", "group/pushed", "user/jörg m", "user/eve-1"} {
+		backups = append(backups, w.backup(of))
+		w.mustRestore(w.root, w.backup(of))
+	}
+
+	tagger := w.user("tagger", allow("iam:TagUser", "*"))
+	w.must(tagger, "TagUser", "UserName", "alice", "Tags.member.1.Key", "TEAM", "Tags.member.1.Value", "red")
+	w.must(w.root, "UpdateUser", "UserName", "alice", "NewUserName", "Alice", "NewPath", "/guests/")
+	w.mustJSON(w.root, "PUT", "/v1/users/alice/limits", `{"requests_per_second":9}`)
+	w.must(w.root, "UpdateAssumeRolePolicy", "RoleName", "admin", "PolicyDocument", strings.Replace(role.Trust, arnOf+"anna", string(account), 1))
+	w.must(w.root, "DeletePolicyVersion", "PolicyArn", arn, "VersionId", "v2")
+	w.must(w.root, "CreatePolicyVersion", "PolicyArn", arn, "PolicyDocument", allow("s3:*", "*"), "SetAsDefault", "true")
+	w.propose(iam.DeleteGroup{Group: iam.Ref{Account: account, Kind: iam.KindGroup, Name: "pushed"}})
+	for _, name := range []string{"jörg m", "eve-1"} {
+		w.propose(iam.DeleteUser{User: iam.Ref{Account: account, Kind: iam.KindUser, Name: name}, Cascade: true})
+	}
+	w.forget()
+	for _, from := range backups {
+		w.mustRestore(w.root, from)
+		for _, x := range readRecords(t, from) {
+			if x.Is.Delete == nil || x.Was.AccessKey != nil || x.Was.ServiceAccount != nil {
+				continue
+			}
+			if diff := cmp.Diff(x.Was, w.store.View().Inverse(x.Is), cmpopts.EquateEmpty(), cmpopts.IgnoreFields(iam.Policy{}, "Next", "Updated")); diff != "" {
+				t.Errorf("%s differs from the backup by\n%s", from.Of, diff)
+			}
+		}
+	}
 }

@@ -1,9 +1,12 @@
 package history
 
 import (
+	"cmp"
 	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -46,6 +49,45 @@ func asItWas(was, now iam.Change) iam.Change {
 	return to
 }
 
+// checkNames refuses a name, path or unique id that no call gives. Policies, approvers and limits know users and roles by these:
+// the path "/al" and the name "ice" make the ARN of alice.
+func checkNames(was, now iam.Change) error {
+	var name, path error
+	prefix, id := "", uniqueID(&was)
+	switch {
+	case was.User != nil:
+		u := was.User
+		prefix, path = "AIDA", form.Check(form.Path, u.Path)
+		if u.DN == "" || strings.Contains(u.Name, "/") || strings.Trim(u.Name, ".") == "" { // a directory has names with other characters
+			name = form.Check(form.NewUserName, u.Name)
+		}
+		if u.Role != "" {
+			prefix = "AROA"
+			_, id, _ = u.SignInRole()
+		}
+	case was.Group != nil:
+		prefix, name, path = "AGPA", form.Check(form.GroupName, was.Group.Name), form.Check(form.Path, was.Group.Path)
+	case was.Role != nil:
+		prefix, name, path = "AROA", form.Check(form.RoleName, was.Role.Name), form.Check(form.Path, was.Role.Path)
+	case was.Policy != nil:
+		prefix, name, path = "ANPA", form.Check(form.PolicyName, was.Policy.Name), form.Check(form.Path, was.Policy.Path)
+	default:
+		return nil
+	}
+	if now.Delete == nil { // whose name differs in case at most, and whose id the store compares
+		return path
+	}
+	if !isID(string(id), prefix) {
+		return iam.Errorf(iam.ValidationError, "The unique id %q is in no backup: it must be %s with upper-case letters and digits behind it.", id, prefix)
+	}
+	return cmp.Or(name, path)
+}
+
+// isID reports whether a text has the form of a unique id. Case matters, because the names of limits ignore it.
+func isID(text, prefix string) bool {
+	return strings.HasPrefix(text, prefix) && strings.Trim(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") == ""
+}
+
 // mayReturn asks for the permissions to give what a deleted record comes back with, where that has no effect of its own.
 func (r *restoring) mayReturn(thing *iam.Changed) error {
 	if r.View.Inverse(thing.Is).Delete == nil {
@@ -73,7 +115,7 @@ func (r *restoring) mayStandFor(u *iam.User) error {
 		return nil
 	}
 	role, ok := entity.SignInRole(r.Call, u)
-	if !ok || role.Account != u.Account {
+	if _, id, _ := u.SignInRole(); !ok || role.Account != u.Account || role.ID != id {
 		return iam.Errorf(iam.NoSuchEntity, "User %s signs in as %s, which the account does not have: restore that first.", u.Name, u.Role)
 	}
 	return r.Need("iam:UpdateAssumeRolePolicy", entity.TargetOf(entity.OfRole(role)))

@@ -64,7 +64,12 @@ func (r *restoring) check() error {
 	if len(r.records) == 0 {
 		return iam.Errorf(iam.ValidationError, "There are no records of %s.", r.of)
 	}
-	return r.mayReturn(&r.records[0])
+	thing := &r.records[0]
+	now := r.View.Inverse(thing.Is)
+	if err := checkNames(thing.Was, now); err != nil {
+		return err
+	}
+	return r.mayReturn(thing)
 }
 
 // belongs reports whether a record is that of the thing, which comes first, or one that goes with it.
