@@ -182,3 +182,20 @@ func TestABackupHasNamesAndIDsAsCallsGiveThem(t *testing.T) {
 	w.mustRestore(w.root, w.neverThere(user("/", "ann", unused)))
 	w.want(w.restore(w.root, w.forged(w.backup("user/ann"), func(r []iam.Changed) { r[0].Was.User.Path = "/jo" })), 400, "ValidationError")
 }
+
+// TestABackupMovesNobodyOutOfReach asks for the permission on both paths, as UpdateUser and UpdateGroup do.
+func TestABackupMovesNobodyOutOfReach(t *testing.T) {
+	w := changing(t)
+	w.must(w.root, "CreateUser", "UserName", "ann", "Path", "/admins/")
+	w.must(w.root, "CreateGroup", "GroupName", "team", "Path", "/admins/")
+	backups := []v1.BackupRecords{w.backup("user/ann"), w.backup("group/team")}
+	w.must(w.root, "UpdateUser", "UserName", "ann", "NewPath", "/guests/")
+	w.must(w.root, "UpdateGroup", "GroupName", "team", "NewPath", "/guests/")
+	restores, under := allow("doorward:RestoreSnapshot", "*"), func(path string) string { return allow("iam:Update*", "arn:aws:iam::*:*"+path+"*") }
+	clerk, operator := w.user("clerk", restores, under("/guests/")), w.user("operator", restores, under("/guests/"), under("/admins/"))
+	w.want(w.call(clerk, "UpdateUser", "UserName", "ann", "NewPath", "/admins/"), 403, "AccessDenied")
+	for _, from := range backups {
+		w.want(w.restore(clerk, from), 403, "AccessDenied")
+		w.mustRestore(operator, from)
+	}
+}

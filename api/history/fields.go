@@ -88,12 +88,22 @@ func isID(text, prefix string) bool {
 	return strings.HasPrefix(text, prefix) && strings.Trim(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") == ""
 }
 
-// mayReturn asks for the permissions to give what a deleted record comes back with, where that has no effect of its own.
-func (r *restoring) mayReturn(thing *iam.Changed) error {
-	if r.View.Inverse(thing.Is).Delete == nil {
-		return nil
+// mayMove asks for the permission on the ARN that a user or group gets. The effect needs it on the ARN that it has now.
+func (r *restoring) mayMove(was, now iam.Change) error {
+	switch {
+	case was.User != nil && was.User.ARN() != now.User.ARN():
+		moved := entity.TargetOf(entity.OfUser(now.User))
+		moved.ARN = was.User.ARN()
+		return r.Need("iam:UpdateUser", moved)
+	case was.Group != nil && was.Group.ARN() != now.Group.ARN():
+		return r.Need("iam:UpdateGroup", entity.TargetOf(entity.OfGroup(was.Group)))
 	}
-	switch c := thing.Was; {
+	return nil
+}
+
+// mayReturn asks for the permissions to give what a deleted record comes back with, where that has no effect of its own.
+func (r *restoring) mayReturn(c iam.Change) error {
+	switch {
 	case c.User != nil:
 		return r.mayStandFor(c.User)
 	case c.Group != nil && c.Group.DN != "": // the people of that entry get its policies

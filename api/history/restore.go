@@ -69,7 +69,10 @@ func (r *restoring) check() error {
 	if err := checkNames(thing.Was, now); err != nil {
 		return err
 	}
-	return r.mayReturn(thing)
+	if now.Delete == nil {
+		return r.mayMove(thing.Was, now)
+	}
+	return r.mayReturn(thing.Was)
 }
 
 // belongs reports whether a record is that of the thing, which comes first, or one that goes with it.
