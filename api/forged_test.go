@@ -199,3 +199,19 @@ func TestABackupMovesNobodyOutOfReach(t *testing.T) {
 		w.mustRestore(operator, from)
 	}
 }
+
+// TestABackupSetsNoTagsOfTheStore tries the tags that say who has signed in, and where.
+func TestABackupSetsNoTagsOfTheStore(t *testing.T) {
+	w := changing(t)
+	w.user("ann")
+	w.roleFor("admin", "000000000000", "")
+	proof := []iam.Tag{{Key: iam.SourceIdentityTag, Value: "idp:boss"}}
+	w.want(w.call(w.root, "TagUser", "UserName", "ann", "Tags.member.1.Key", proof[0].Key, "Tags.member.1.Value", "x"), 400, "InvalidInput")
+	for _, from := range []v1.BackupRecords{
+		w.forged(w.backup("user/ann"), func(r []iam.Changed) { r[0].Was.User.Tags = proof }),
+		w.forged(w.backup("role/admin"), func(r []iam.Changed) { r[0].Was.Role.Tags = proof }),
+		w.neverThere(iam.Change{User: &iam.User{Account: account, Path: "/", Name: "bob", ID: "AIDAAAAAAAAAAAAAAAAAA", Status: iam.Active, Tags: proof}}),
+	} {
+		w.want(w.restore(w.root, from), 400, "InvalidInput")
+	}
+}

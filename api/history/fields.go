@@ -34,6 +34,9 @@ func asItWas(was, now iam.Change) iam.Change {
 	switch {
 	case to.User != nil && to.User.Role != "":
 		to.User.Boundary = ""
+		if proof := proofIn(now.User.Tags); !slices.Equal(proof, proofIn(to.User.Tags)) {
+			to.User.Tags = append(proof, slices.DeleteFunc(slices.Clone(to.User.Tags), iam.Tag.Proves)...)
+		}
 	case to.Role != nil && to.Role.Trust == now.Role.Trust:
 		to.Role.Named = now.Role.Named
 	case to.Bucket != nil && to.Bucket.Policy == now.Bucket.Policy:
@@ -47,6 +50,33 @@ func asItWas(was, now iam.Change) iam.Change {
 		}
 	}
 	return to
+}
+
+// proofIn returns the tags that say who has signed in, and where.
+func proofIn(tags []iam.Tag) []iam.Tag {
+	return slices.DeleteFunc(slices.Clone(tags), func(t iam.Tag) bool { return !t.Proves() })
+}
+
+// checkTags refuses the tags that only the store sets. Somebody of an identity provider has some: see [asItWas] and
+// [restoring.mayStandFor].
+func checkTags(was, now iam.Change) error {
+	var tags []iam.Tag
+	switch {
+	case was.User != nil && cmp.Or(now.User, was.User).Role != "":
+		tags = slices.DeleteFunc(slices.Clone(was.User.Tags), iam.Tag.Proves)
+	case was.User != nil:
+		tags = was.User.Tags
+	case was.Role != nil:
+		tags = was.Role.Tags
+	case was.Policy != nil:
+		tags = was.Policy.Tags
+	}
+	for _, t := range tags {
+		if strings.HasPrefix(iam.Fold(t.Key), "aws:") {
+			return iam.Errorf(iam.InvalidInput, "The tag key %s begins with aws:, which is reserved for AWS.", t.Key)
+		}
+	}
+	return nil
 }
 
 // checkNames refuses a name, path or unique id that no call gives. Policies, approvers and limits know users and roles by these:
