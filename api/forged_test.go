@@ -215,3 +215,20 @@ func TestABackupSetsNoTagsOfTheStore(t *testing.T) {
 		w.want(w.restore(w.root, from), 400, "InvalidInput")
 	}
 }
+
+// TestABackupTakesNoVersionNumberAhead adds a default version with the number that the next one would get.
+func TestABackupTakesNoVersionNumberAhead(t *testing.T) {
+	w := changing(t)
+	arn := w.must(w.root, "CreatePolicy", "PolicyName", "drafts", "PolicyDocument", allow("s3:*", "*")).text("Arn")
+	from := w.forged(w.backup("policy/drafts"), func(r []iam.Changed) {
+		p := r[0].Was.Policy
+		p.Versions, p.Default = append(p.Versions, iam.PolicyVersion{Number: 2, Document: p.DefaultDocument()}), 2
+	})
+	w.want(w.restore(w.user("clerk", allow("doorward:RestoreSnapshot", "*")), from), 403, "AccessDenied")
+	w.mustRestore(w.root, from)
+	less := allow("s3:GetObject", "*")
+	w.must(w.root, "CreatePolicyVersion", "PolicyArn", arn, "PolicyDocument", less, "SetAsDefault", "true")
+	if p, _ := w.store.View().Policy(iam.ARN(arn)); p.DefaultDocument() != less {
+		t.Errorf("the new version is not the default one: %+v", p.Versions)
+	}
+}

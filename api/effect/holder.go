@@ -64,13 +64,13 @@ func (d *differ) policy(was, is *iam.Policy) {
 	d.text(Origin, old.Origin, new.Origin)
 }
 
-// versions notes those that are there beside the default one, or were.
+// versions notes those that come and go. A new default one with another text is told of as the document.
 func (d *differ) versions(was, is *iam.Policy) {
 	has := func(p *iam.Policy, number uint32) bool {
 		return slices.ContainsFunc(p.Versions, func(v iam.PolicyVersion) bool { return v.Number == number })
 	}
 	for _, v := range is.Versions {
-		if v.Number != is.Default && !has(was, v.Number) {
+		if !has(was, v.Number) && (v.Number != is.Default || v.Document == was.DefaultDocument()) {
 			d.add(Version, strconv.Itoa(int(v.Number)), 0, Forever, "", v.Document)
 		}
 	}

@@ -2,6 +2,7 @@ package history
 
 import (
 	"cmp"
+	"math"
 	"slices"
 	"strings"
 
@@ -50,6 +51,18 @@ func asItWas(was, now iam.Change) iam.Change {
 		}
 	}
 	return to
+}
+
+// countVersions has the next version of a policy get a number that no other has. Of two with one number, the older would count.
+func countVersions(p *iam.Policy) error {
+	seen := map[uint32]bool{}
+	for _, v := range p.Versions {
+		if seen[v.Number] || v.Number == 0 || v.Number > math.MaxInt32 {
+			return iam.Errorf(iam.ValidationError, "Policy %s has a version with the number %d twice, or out of range, which no policy in a backup has.", p.Name, v.Number)
+		}
+		seen[v.Number], p.Next = true, max(min(p.Next, math.MaxInt32), v.Number+1)
+	}
+	return nil
 }
 
 // proofIn returns the tags that say who has signed in, and where.

@@ -135,6 +135,11 @@ func (r *restoring) choose() error {
 		case now.Delete == nil:
 			t.to = asItWas(x.Was, now)
 		}
+		if p := t.to.Policy; p != nil {
+			if err := countVersions(p); err != nil {
+				return err
+			}
+		}
 		at := placeOf(x.Is)
 		r.targets[at], r.order = t, append(r.order, at)
 	}
