@@ -8,6 +8,7 @@ import (
 	"github.com/google/go-cmp/cmp"
 
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
@@ -230,5 +231,30 @@ func TestABackupTakesNoVersionNumberAhead(t *testing.T) {
 	w.must(w.root, "CreatePolicyVersion", "PolicyArn", arn, "PolicyDocument", less, "SetAsDefault", "true")
 	if p, _ := w.store.View().Policy(iam.ARN(arn)); p.DefaultDocument() != less {
 		t.Errorf("the new version is not the default one: %+v", p.Versions)
+	}
+}
+
+// TestABackupHidesNoPrincipal has policies shown with other names than those that count.
+func TestABackupHidesNoPrincipal(t *testing.T) {
+	const vendor = "arn:aws:iam::111111111111:user/vendor"
+	w := changing(t)
+	w.user("ann")
+	w.roleFor("admin", arnOf+"ann", "")
+	document := `{"Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*","Principal":{"AWS":"` + arnOf + `ann"}}]}`
+	w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "photos", Account: account, Policy: document, Named: fsm.NamesIn(document)}})
+	disguise := iam.NamesOf([]iam.Named{{Written: vendor, Now: arnOf + "ann"}})
+
+	w.restore(w.root, w.forged(w.backup("role/admin"), func(r []iam.Changed) { r[0].Was.Role.Trust += " "; r[0].Was.Role.Named = disguise }))
+	if shown := w.must(w.root, "GetRole", "RoleName", "admin").body; strings.Contains(shown, "vendor") {
+		t.Errorf("the role trusts ann, and is shown as %s", shown)
+	}
+
+	before, _ := w.store.View().Bucket("photos")
+	w.restore(w.user("clerk", allow("doorward:RestoreSnapshot", "*")), w.forged(w.backup("bucket/photos"), func(r []iam.Changed) {
+		b := r[0].Was.Bucket // with a statement of the store's own, which is taken out again
+		b.Policy, b.Named = strings.TrimSuffix(document, "]}")+`,{"Sid":"DoorwardPublicAccessBlocknone"}]}`, nil
+	}))
+	if after, _ := w.store.View().Bucket("photos"); !cmp.Equal(before, after) {
+		t.Errorf("the bucket has changed by\n%s", cmp.Diff(before, after))
 	}
 }

@@ -40,7 +40,7 @@ func asItWas(was, now iam.Change) iam.Change {
 		}
 	case to.Role != nil && to.Role.Trust == now.Role.Trust:
 		to.Role.Named = now.Role.Named
-	case to.Bucket != nil && to.Bucket.Policy == now.Bucket.Policy:
+	case to.Bucket != nil && ownPolicy(to.Bucket) == ownPolicy(now.Bucket):
 		to.Bucket.Named = now.Bucket.Named
 	case to.Policy != nil: // a version never changes
 		to.Policy.Versions = slices.Clone(to.Policy.Versions)
@@ -51,6 +51,31 @@ func asItWas(was, now iam.Change) iam.Change {
 		}
 	}
 	return to
+}
+
+// ownPolicy is the policy of a bucket without the statement for its public access block, which is not restored over another.
+func ownPolicy(b *iam.Bucket) string {
+	own, _ := entity.OwnPolicy(b.Policy)
+	return own
+}
+
+// checkNamed refuses to have a principal shown as somebody of another account, see [entity.ShownPolicy]. A user or role that
+// was renamed stays in its account, and one that was deleted is named by its unique id.
+func checkNamed(c iam.Change) error {
+	var names *iam.Names
+	if c.Role != nil {
+		names = c.Role.Named
+	} else if c.Bucket != nil {
+		names = c.Bucket.Named
+	}
+	for _, n := range names.All() {
+		kind, _, _ := strings.Cut(n.Now.Resource(), "/")
+		renamed := (kind == "user" || kind == "role") && n.Now.Account() == n.Written.Account()
+		if !renamed && !strings.HasPrefix(string(n.Now), "AIDA") && !strings.HasPrefix(string(n.Now), "AROA") {
+			return iam.Errorf(iam.ValidationError, "The records say that %s has become %s, which no backup says.", n.Written, n.Now)
+		}
+	}
+	return nil
 }
 
 // countVersions has the next version of a policy get a number that no other has. Of two with one number, the older would count.

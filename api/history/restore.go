@@ -66,7 +66,7 @@ func (r *restoring) check() error {
 	}
 	thing := &r.records[0]
 	now := r.View.Inverse(thing.Is)
-	if err := cmp.Or(checkNames(thing.Was, now), checkTags(thing.Was, now)); err != nil {
+	if err := cmp.Or(checkNames(thing.Was, now), checkTags(thing.Was, now), checkNamed(thing.Was)); err != nil {
 		return err
 	}
 	if now.Delete == nil {
