@@ -258,3 +258,27 @@ func TestABackupHidesNoPrincipal(t *testing.T) {
 		t.Errorf("the bucket has changed by\n%s", cmp.Diff(before, after))
 	}
 }
+
+// TestAKeyOfABackupSignsForNobodyElse has the key of a service account name another one as its owner.
+func TestAKeyOfABackupSignsForNobodyElse(t *testing.T) {
+	w := changing(t)
+	_, alices := w.alice()
+	ann := w.user("ann")
+	made := w.mustJSON(ann, "POST", "/v1/service-accounts", `{}`)
+	service := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
+	from := w.forged(w.backup("user/ann"), func(records []iam.Changed) {
+		for _, x := range records {
+			if k := x.Was.AccessKey; k != nil && string(k.ID) == service.id {
+				k.Owner.Name = alices.id
+			}
+		}
+	})
+	w.mustJSON(w.root, "DELETE", "/v1/users/ann?cascade=true", "")
+	w.forget()
+	a := w.restore(w.user("clerk", allow("doorward:RestoreSnapshot", "*"), allow("iam:*", arnOf+"ann")), from)
+	if w.want(a, 400, "ValidationError"); a.status == 200 {
+		w.must(w.root, "UpdateAccessKey", "UserName", "ann", "AccessKeyId", ann.id, "Status", "Active")
+		w.mustJSON(ann, "PATCH", "/v1/service-accounts/"+service.id, `{"status":"Active"}`)
+		t.Errorf("the key signs as %q", w.arnOf(service))
+	}
+}

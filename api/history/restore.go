@@ -91,7 +91,7 @@ func (r *restoring) belongs(i int) bool {
 		return c.ServiceAccount.ParentRef() == owner && !c.ServiceAccount.IsLink()
 	case c.AccessKey != nil && c.AccessKey.Owner.Kind == iam.KindServiceAccount:
 		return slices.ContainsFunc(r.records, func(x iam.Changed) bool {
-			return x.Was.ServiceAccount != nil && x.Was.ServiceAccount.Key == c.AccessKey.ID
+			return x.Was.ServiceAccount != nil && x.Was.ServiceAccount.Key == c.AccessKey.ID && x.Was.ServiceAccount.Ref() == c.AccessKey.Owner
 		})
 	}
 	return c.AccessKey != nil && c.AccessKey.Owner == owner
