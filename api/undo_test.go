@@ -144,6 +144,20 @@ func TestADelegateTakesNothingBackBeyondTheBoundary(t *testing.T) {
 	w.mustUndo(w.root, deleted)
 }
 
+func TestTakingAMoveBackNeedsThePermissionOnBothARNs(t *testing.T) {
+	for _, move := range []struct{ parameter, value, arn string }{{"NewPath", "/guests/", "user/guests/ann"}, {"NewUserName", "anna", "user/admins/anna"}} {
+		w := changing(t)
+		reads, on := allow("doorward:ReadAccountAudit", "*"), func(arn string) string { return allow("iam:UpdateUser", "arn:aws:iam::*:"+arn) }
+		ofOld, ofNew, ofBoth := w.user("old", reads, on("user/admins/ann")), w.user("new", reads, on(move.arn)), w.user("both", reads, on("user/admins/ann"), on(move.arn))
+		w.must(w.root, "CreateUser", "UserName", "ann", "Path", "/admins/")
+		w.must(w.root, "UpdateUser", "UserName", "ann", move.parameter, move.value)
+		moved := w.newest()
+		w.want(w.undo(ofOld, moved), 403, "AccessDenied")
+		w.want(w.undo(ofNew, moved), 403, "AccessDenied")
+		w.mustUndo(ofBoth, moved)
+	}
+}
+
 // TestAKeyThatEndedForItselfStaysEnded deletes a key between the deletion of its user and another try to take that back.
 func TestAKeyThatEndedForItselfStaysEnded(t *testing.T) {
 	w := changing(t)

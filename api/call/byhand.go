@@ -1,6 +1,8 @@
 package call
 
 import (
+	"cmp"
+
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
@@ -23,6 +25,12 @@ func (c *Call) MayByHand(cmd iam.Command, tried *fsm.Rehearsal) error {
 // needByHand asks for the permissions of which the table of causes says that the call has asked for them.
 func (c *Authorization) needByHand(e *effect.Effect, after *state.View) error {
 	options, byCall := needed(e)
+	if e.What == effect.Place { // as UpdateUser and UpdateGroup ask: on the old ARN, and on the new one
+		from := c.targetOf(e, after)
+		to := from
+		from.ARN, to.ARN = iam.ARN(e.Old), iam.ARN(e.New)
+		return cmp.Or(c.Need(options[0], from), c.Need(options[0], to))
+	}
 	if !byCall {
 		return nil
 	}

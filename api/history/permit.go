@@ -7,19 +7,6 @@ import (
 
 // This file asks for the permissions that a restore needs beside those for its effects.
 
-// mayMove asks for the permission on the ARN that a user or group gets. The effect needs it on the ARN that it has now.
-func (r *restoring) mayMove(was, now iam.Change) error {
-	switch {
-	case was.User != nil && was.User.ARN() != now.User.ARN():
-		moved := entity.TargetOf(entity.OfUser(now.User))
-		moved.ARN = was.User.ARN()
-		return r.Need("iam:UpdateUser", moved)
-	case was.Group != nil && was.Group.ARN() != now.Group.ARN():
-		return r.Need("iam:UpdateGroup", entity.TargetOf(entity.OfGroup(was.Group)))
-	}
-	return nil
-}
-
 // mayReturn asks for the permissions to give what a deleted record comes back with, where that has no effect of its own.
 func (r *restoring) mayReturn(c iam.Change) error {
 	switch {

@@ -70,7 +70,7 @@ func (r *restoring) check() error {
 		return err
 	}
 	if now.Delete == nil {
-		return r.mayMove(thing.Was, now)
+		return nil
 	}
 	return r.mayReturn(thing.Was)
 }
