@@ -12,7 +12,7 @@ var reasons = map[string]string{
 	"evaluation, growth from 1 to 100,000 statements": "The single statement is of the simplest kind. Among a hundred there are wildcards, conditions and a Deny too, and a decision " +
 		"takes half as many instructions more. From there to 100,000, the time grows by a quarter.",
 	"ext_authz, one client": "The service asks the sidecar over its socket. That round trip alone, added to the bare handler, makes it 1.8 times as slow; " +
-		"translating question and answer adds the rest.",
+		"translating question and answer adds the rest. The target compares medians, and that of the bare handler can lie far below its mean: by the rates, the ratio is about 2.",
 	"`/auth` under wrk": "The target lies between the quartiles of the turns. Reading the question and deciding add some 5 µs to the 30 µs that net/http takes.",
 	"gateway, GET of 4 KiB": "The gateway verifies one signature, decides and makes another, which takes 7 % of its processor time in a profile. " +
 		"The plain proxy does none of that.",
