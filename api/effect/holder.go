@@ -164,15 +164,21 @@ func (d *differ) tags(was, is []iam.Tag) {
 	if slices.Equal(was, is) {
 		return
 	}
-	for _, t := range is {
-		if i := slices.IndexFunc(was, func(old iam.Tag) bool { return old.Key == t.Key }); i >= 0 {
-			d.add(Tag, t.Key, Forever, Forever, was[i].Value, t.Value)
-		} else {
-			d.add(Tag, t.Key, 0, Forever, "", t.Value)
+	find := func(list []iam.Tag, key string) (value string, until iam.Time) {
+		if i := slices.IndexFunc(list, func(t iam.Tag) bool { return iam.Fold(t.Key) == iam.Fold(key) }); i >= 0 {
+			return list[i].Value, Forever
 		}
+		return "", 0
 	}
-	for _, t := range was { // a key that is written in another case now was set, not removed
-		if !slices.ContainsFunc(is, func(now iam.Tag) bool { return iam.Fold(now.Key) == iam.Fold(t.Key) }) {
+	for _, t := range is {
+		old, until := find(was, t.Key)
+		if old == t.Value && !slices.Contains(was, t) { // set again, with the key in another case
+			old, until = "", 0
+		}
+		d.add(Tag, t.Key, until, Forever, old, t.Value)
+	}
+	for _, t := range was {
+		if _, until := find(is, t.Key); until == 0 {
 			d.add(Tag, t.Key, Forever, 0, t.Value, "")
 		}
 	}
