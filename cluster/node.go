@@ -172,7 +172,7 @@ func (n *Node) portLoops() []func(context.Context) error {
 
 // workLoops are what a node does by itself.
 func (n *Node) workLoops() []func(context.Context) error {
-	loops := []func(context.Context) error{n.feed.Run, n.expireLoop, n.useLoop, n.actionsLoop, n.tried.loop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.recallLoop}
+	loops := []func(context.Context) error{n.feed.Run, n.expireLoop, n.useLoop, n.actionsLoop, n.tried.loop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.informLoop, n.recallLoop}
 	if n.mesh != nil {
 		loops = append(loops, n.meetLoop, n.reconcileLoop, n.compareLoop, n.Takeover.Run, n.Takeover.Watch)
 	}

@@ -108,9 +108,6 @@ func (n *selfCheck) followLoop(ctx context.Context) error {
 			return ctx.Err()
 		}
 		leader, known := n.askLeader(ctx)
-		if known && !n.secrets.read.Load() {
-			n.upToDate(ctx)
-		}
 		if known {
 			n.compareClock(leader)
 			n.refusal.Store(nonEmpty(leader.Refusal))

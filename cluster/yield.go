@@ -89,6 +89,24 @@ func (n *selfCheck) Informed() bool {
 	return n.upToDate(ctx)
 }
 
+// informLoop ends when the node is informed. It waits apart from followLoop, which has to
+// notice meanwhile if the leader is lost.
+func (n *selfCheck) informLoop(ctx context.Context) error {
+	tick := time.NewTicker(n.cfg.ReconcileEvery)
+	defer tick.Stop()
+	for !n.secrets.read.Load() {
+		select {
+		case <-tick.C:
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		if leader, _ := n.raft.Leader(); leader != "" {
+			n.upToDate(ctx)
+		}
+	}
+	return nil
+}
+
 // upToDate waits until all that is committed now is in effect here. It reports false if
 // that cannot be had.
 func (n *selfCheck) upToDate(ctx context.Context) bool {

@@ -28,6 +28,7 @@ func TestANodeWithoutAMajorityNamesWhoIsMissing(t *testing.T) {
 		second.Restart()
 		second.MustCreate("again")
 		w.Await("writes work", 2*time.Second, func() bool { return first.Unwritable() == "" })
+		time.Sleep(2 * second.cfg.ReconcileEvery) // a node that has seen no leader yet reports at once
 
 		lost := w.Leader()
 		left := w.Others(lost)[0]
@@ -43,6 +44,26 @@ func TestANodeWithoutAMajorityNamesWhoIsMissing(t *testing.T) {
 		names(t, left, lost.host, third.host)
 		lost.Restart()
 		third.Restart()
+	})
+}
+
+// TestANodeThatIsCatchingUpNamesWhoIsMissingAsSoon cuts off a node that has been started
+// and still waits for what it has missed.
+func TestANodeThatIsCatchingUpNamesWhoIsMissingAsSoon(t *testing.T) {
+	within(t, 3, nil, func(t *testing.T, w *World) {
+		left := w.Follower()
+		left.Stop()
+		w.Leader().MustCreate("missed")
+		left.FillDisk(0)
+		left.Restart()
+		time.Sleep(1500 * time.Millisecond)
+		if leader := left.Status().Log.Leader; leader == "" || left.Informed() {
+			t.Fatalf("the node has to know the leader (%q) and to lack an entry", leader)
+		}
+		w.Isolate(left)
+		time.Sleep(left.cfg.Timeout + 5*time.Second) // each question to the others takes a second to fail
+		others := w.Others(left)
+		names(t, left, others[0].host, others[1].host)
 	})
 }
 
