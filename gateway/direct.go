@@ -47,7 +47,9 @@ func (d *direct) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	if c := d.take(); c != nil {
 		answer, err := c.ask(r)
-		if err == nil || !c.missed(err) || r.Context().Err() != nil {
+		if err == nil && answer.StatusCode == http.StatusRequestTimeout { // about the time that it was idle
+			answer.Body.Close()
+		} else if err == nil || !c.missed(err) || r.Context().Err() != nil {
 			return answer, err
 		}
 	}

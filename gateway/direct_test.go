@@ -195,6 +195,11 @@ func TestARequestThatMeetsTheEndOfAnIdleConnectionIsSentOnceMore(t *testing.T) {
 	s.want(got, "200 again")
 
 	got = s.ask(t.Context(), "GET")
+	conn.answer("HTTP/1.1 408 Request Timeout\r\nContent-Length: 0\r\nConnection: close\r\n\r\n").Close()
+	conn = s.accept().answer(okWith("again"))
+	s.want(got, "200 again")
+
+	got = s.ask(t.Context(), "GET")
 	conn.answer("").Close()
 	s.accept().answer("").Close()
 	s.want(got, "error: unexpected EOF")

@@ -60,24 +60,38 @@ func stream(to io.Writer, from io.Reader, length int64) (int64, error) {
 // does not fit into its own buffer.
 //
 // A server that refuses an upload early closes the connection, and a write fails while its answer waits to be read.
-// The transport would give up at that: so a write that has failed returns when the connection is closed, which
-// reading sees to.
+// The transport would give up at that: so a write that has failed returns when nothing more can be read.
 type wide struct {
 	net.Conn
-	closed context.Context
-	close  context.CancelFunc
+	ended context.Context // by Close, or by a read that has failed
+	end   context.CancelFunc
 }
 
+// refusalTime bounds that wait. Nobody else would end it for the alert that TLS writes before it closes a connection.
+const refusalTime = 3 * time.Second
+
 func newWide(conn net.Conn) *wide {
-	closed, end := context.WithCancel(context.Background())
-	return &wide{conn, closed, end}
+	ended, end := context.WithCancel(context.Background())
+	return &wide{conn, ended, end}
+}
+
+// Read implements [net.Conn].
+func (c *wide) Read(b []byte) (int, error) {
+	n, err := c.Conn.Read(b)
+	if err != nil {
+		c.end()
+	}
+	return n, err
 }
 
 // Write implements [net.Conn].
 func (c *wide) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
 	if err != nil {
-		<-c.closed.Done()
+		select {
+		case <-c.ended.Done():
+		case <-time.After(refusalTime):
+		}
 	}
 	return n, err
 }
@@ -95,6 +109,6 @@ func (c *wide) ReadFrom(from io.Reader) (int64, error) {
 
 // Close implements [net.Conn].
 func (c *wide) Close() error {
-	c.close()
+	c.end()
 	return c.Conn.Close()
 }
