@@ -51,10 +51,7 @@ func (x *exchange) attach(out *http.Request) (err error) {
 		x.frame(out, x.unframed, names)
 		return nil
 	}
-	payload := sigv4.UnsignedPayload
-	if sum := x.in.Header.Get(contentSum); len(sum) == 2*sha256.Size {
-		payload = strings.ToLower(sum)
-	}
+	payload := x.signedSum()
 	x.prove(out, payload)
 	if out.ContentLength == 0 {
 		if x.proof != nil { // that there is nothing is said too
@@ -113,10 +110,8 @@ func dropChecksums(header http.Header) {
 // prove has those sums compared with the body here that the server does not compare.
 func (x *exchange) prove(out *http.Request, payload string) {
 	var sums []sum
-	if !x.server.proves {
-		if want, err := hex.DecodeString(payload); err == nil {
-			sums = append(sums, sum{sha256.New(), want, sigv4.XAmzContentSHA256Mismatch, "x-amz-content-sha256"})
-		}
+	if !x.server.proves || x.in.Method == http.MethodPut && out.ContentLength == 0 { // versitygw makes a folder whatever the hash
+		sums = payloadSum(payload)
 	}
 	if !x.server.checksums {
 		if x.in.Method == http.MethodPut { // that of a POST is about an object of several parts
@@ -140,6 +135,15 @@ type sum struct {
 	want []byte
 	code iam.Code
 	name string
+}
+
+// payloadSum returns the sum that a value of x-amz-content-sha256 is, if it is one.
+func payloadSum(payload string) []sum {
+	want, err := hex.DecodeString(payload)
+	if err != nil {
+		return nil
+	}
+	return []sum{{sha256.New(), want, sigv4.XAmzContentSHA256Mismatch, "x-amz-content-sha256"}}
 }
 
 // sumsOf returns the checksums in a header. One that is not in base64 fits no body.

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bytes"
+	"crypto/sha256"
 	"errors"
 	"io"
 	"net/http"
@@ -34,8 +35,27 @@ func (x *exchange) whole() (document []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	x.document, err = io.ReadAll(body)
-	return x.document, err
+	if document, err = io.ReadAll(&summed{from: body, sums: payloadSum(x.signedSum())}); err != nil { // the server never sees the client's hash
+		return nil, err
+	}
+	x.document = document
+	return document, nil
+}
+
+// signedSum returns the SHA-256 that the client says its body has, or [sigv4.UnsignedPayload]. A presigned URL can have it in its query.
+func (x *exchange) signedSum() string {
+	said := x.in.Header.Get(contentSum)
+	if x.in.Header["Authorization"] == nil && x.in.Method != http.MethodGet && x.in.Method != http.MethodHead {
+		for name, values := range x.in.URL.Query() {
+			if strings.EqualFold(name, contentSum) && len(values[0]) == 2*sha256.Size {
+				said = values[0]
+			}
+		}
+	}
+	if len(said) != 2*sha256.Size {
+		return sigv4.UnsignedPayload
+	}
+	return strings.ToLower(said)
 }
 
 // content returns the body without its aws-chunked framing, and its length, -1 if that is not
