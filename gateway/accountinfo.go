@@ -49,12 +49,12 @@ func (i informing) inform(r *http.Request) (*http.Response, error) {
 }
 
 func (g *Gateway) bucketsForStore(ctx context.Context) (string, error) {
-	var all buckets
-	if _, err := g.read(ctx, http.MethodGet, "", "", nil, &all); err != nil {
+	all, err := g.allBuckets(ctx)
+	if err != nil {
 		return "", fmt.Errorf("list the buckets of the S3 server: %w", err)
 	}
-	names := make([]string, len(all.Buckets))
-	for n, b := range all.Buckets {
+	names := make([]string, len(all))
+	for n, b := range all {
 		names[n] = b.Name + "=" + b.CreationDate
 	}
 	return strings.Join(names, ","), nil

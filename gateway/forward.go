@@ -112,6 +112,9 @@ func path(bucket, key string) string {
 	return string(out)
 }
 
+// encoded writes a query likewise.
+func encoded(query url.Values) string { return strings.ReplaceAll(query.Encode(), "+", "%20") }
+
 const userMetadata = "X-Amz-Meta-"
 
 // spelled returns the name of a field as it goes on: that of metadata in small letters, as S3

@@ -5,9 +5,11 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/url"
 	"strconv"
 
 	"github.com/doorward/doorward/authz/access"
+	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -39,37 +41,51 @@ var using = func() (all []protocol.Context) {
 // listBuckets shows the buckets of the caller's account that the caller may list or use, of all
 // that the server's key sees.
 func (x *exchange) listBuckets() error {
-	out, err := x.request()
-	if err == nil {
-		err = x.forward(out)
-	}
+	want, query, err := pageOf(x.in.URL.Query())
 	if err != nil {
 		return err
 	}
-	if x.response.StatusCode != http.StatusOK {
+	list, err := everyPage(query, x.visiblePage)
+	if _, refused := errors.AsType[unsuccessful](err); refused {
 		return x.answer()
-	}
-	defer x.response.Body.Close()
-	text, err := io.ReadAll(io.LimitReader(x.response.Body, 64<<20))
-	if err != nil {
+	} else if errors.Is(err, errEndless) {
 		return x.unanswered(err)
-	}
-	var list buckets
-	if err := list.read(text); err != nil {
-		return x.unanswered(err)
-	}
-	if list.XMLName.Local != "ListAllMyBucketsResult" {
-		return x.unanswered(errors.New("the list of buckets is a document called " + list.XMLName.Local))
-	}
-	list.XMLName.Space = "http://s3.amazonaws.com/doc/2006-03-01/" // not all servers spell it so
-	if list.Buckets, err = x.visible(list.Buckets); err != nil {
+	} else if err != nil {
 		return err
 	}
+	want.cut(&list)
+	list.XMLName.Space = "http://s3.amazonaws.com/doc/2006-03-01/" // not all servers spell it so
 	list.Owner.ID, list.Owner.DisplayName = string(x.decision.Account), x.decision.Name
-	if text, err = list.text(); err != nil {
+	text, err := list.text()
+	if err != nil {
 		return err
 	}
 	return x.write(text)
+}
+
+// visiblePage reads what the caller sees of one page of the server's list. After [unsuccessful], its answer is unread.
+func (x *exchange) visiblePage(query url.Values, page *buckets) error {
+	header := x.header()
+	header[contentSum] = []string{sigv4.UnsignedPayload}
+	if err := x.forward(x.to(http.MethodGet, "", "", header, encoded(query))); err != nil {
+		return err
+	}
+	if x.response.StatusCode != http.StatusOK {
+		return unsuccessful(x.response.StatusCode)
+	}
+	defer x.response.Body.Close()
+	text, err := io.ReadAll(io.LimitReader(x.response.Body, maxListed))
+	if err == nil {
+		err = page.read(text)
+	}
+	if err != nil {
+		return x.unanswered(err)
+	}
+	if page.XMLName.Local != "ListAllMyBucketsResult" {
+		return x.unanswered(errors.New("the list of buckets is a document called " + page.XMLName.Local))
+	}
+	page.Buckets, err = x.visible(page.Buckets)
+	return err
 }
 
 // location tells the region that clients sign for, which the server may call otherwise.

@@ -100,12 +100,12 @@ func (g *Gateway) measureAll(ctx context.Context, known *measured) error {
 	if wanted, err := g.config.Sidecar.Stored(ctx, []protocol.Stored{{}}); err != nil || !wanted[0].Measure && !known.shown || !wanted[0].Shown && known.shown {
 		return err
 	}
-	var all buckets
-	if _, err := g.read(ctx, http.MethodGet, "", "", nil, &all); err != nil {
+	all, err := g.allBuckets(ctx)
+	if err != nil {
 		return err
 	}
-	there, list := map[string]bool{}, make([]protocol.Stored, 0, len(all.Buckets))
-	for _, b := range all.Buckets {
+	there, list := map[string]bool{}, make([]protocol.Stored, 0, len(all))
+	for _, b := range all {
 		there[b.Name] = known.buckets[b.Name]
 		list = append(list, protocol.Stored{Bucket: b.Name})
 	}
@@ -275,8 +275,7 @@ func (status unsuccessful) Error() string {
 
 // read asks the S3 server with the gateway's own key for a document.
 func (g *Gateway) read(ctx context.Context, method, bucket, key string, query url.Values, into any) (http.Header, error) {
-	text := strings.ReplaceAll(query.Encode(), "+", "%20")
-	r := g.to(ctx, method, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, text)
+	r := g.to(ctx, method, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, encoded(query))
 	if err := g.signer.Sign(r, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 		return nil, err
 	}
