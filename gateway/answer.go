@@ -4,11 +4,13 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"crypto/tls"
 	"errors"
 	"io"
 	"net"
 	"net/http"
 	"strconv"
+	"strings"
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
@@ -86,9 +88,30 @@ func (x *exchange) answer() error {
 	n, err := stream(out, response.Body, length)
 	if x.record.Sent = n; err != nil {
 		x.record.Broken = true
-		panic(http.ErrAbortHandler) // the client must not take a part for the whole
+		breakOff(x.out, x.in)
 	}
 	return nil
+}
+
+// breakOff ends the handler and an answer that has begun, so that the client does not take a part for the whole.
+func breakOff(w http.ResponseWriter, r *http.Request) {
+	if !r.ProtoAtLeast(1, 1) { // which has no chunks: an orderly close would be the end of the body
+		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
+			reset(conn)
+		}
+	}
+	panic(http.ErrAbortHandler)
+}
+
+// reset closes a connection so that reading at its other end fails.
+func reset(conn net.Conn) {
+	if secure, is := conn.(*tls.Conn); is {
+		conn = secure.NetConn()
+	}
+	if tcp, is := conn.(*net.TCPConn); is {
+		_ = tcp.SetLinger(0) // it is closed in any case
+	}
+	conn.Close()
 }
 
 // identify gives the answer an id, by which people find it in logs: the server's, if it has one.
@@ -121,7 +144,11 @@ func (x *exchange) unanswered(err error) error {
 		return context.Canceled // the client is gone
 	}
 	x.doubtful = x.body == nil || x.body.whole.Load()
-	x.gateway.config.Logger.Warn("the S3 server does not answer", "backend", x.gateway.config.Backend.Host, "reason", err)
+	reason := err.Error()
+	if strings.Contains(reason, "malformed") { // net/http quotes what came, which may be the rest of an object
+		reason = "its answer is malformed"
+	}
+	x.gateway.config.Logger.Warn("the S3 server does not answer", "backend", x.gateway.config.Backend.Host, "reason", reason)
 	if failed, ok := errors.AsType[net.Error](err); ok && failed.Timeout() {
 		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server does not answer in time. Please try again.")
 	}

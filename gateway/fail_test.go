@@ -220,3 +220,20 @@ func TestAGatewayWithTheWrongKeySaysSo(t *testing.T) {
 		}
 	}
 }
+
+// TestWhatIsNoHTTPIsNotLogged: it may be the rest of an object.
+func TestWhatIsNoHTTPIsNotLogged(t *testing.T) {
+	as := user(t, "garbled", everything)
+	for _, answer := range []string{"private\r\n", "private words\r\n", "HTTP/1.1 200 OK\r\nprivate\r\n\r\n"} {
+		var log bytes.Buffer
+		front := front(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			conn, _, _ := w.(http.Hijacker).Hijack()
+			io.WriteString(conn, answer)
+			conn.Close()
+		}), func(c *Config) { c.Logger = slog.New(slog.NewTextHandler(&log, nil)) })
+		status, _ := send(t, request(t, as, "GET", front, "/bucket/k", sigv4.UnsignedPayload, nil))
+		if text := log.String(); status != 500 || !strings.Contains(text, "malformed") || strings.Contains(text, "private") || strings.Contains(text, "words") {
+			t.Errorf("%q: %d, and the log says %s", answer, status, text)
+		}
+	}
+}

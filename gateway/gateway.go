@@ -129,6 +129,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 // ends in an S3 error; afterwards the connection is broken off, so that nobody takes part of
 // an answer for all of it.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
+	continueEmpty(w, r)
 	if forStore(r) || asksCephUsage(r) {
 		g.store.ServeHTTP(w, r)
 		return

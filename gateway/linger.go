@@ -51,6 +51,14 @@ func (u *upload) Read(b []byte) (int, error) {
 // Close implements io.Closer.
 func (u *upload) Close() error { return nil }
 
+// continueEmpty tells a client that waits for it to send its empty body, which net/http does only for others.
+// Without it botocore takes the answer for that of its next upload too, and waits until it times out.
+func continueEmpty(w http.ResponseWriter, r *http.Request) {
+	if r.ContentLength == 0 && r.Header["Expect"] != nil && r.ProtoAtLeast(1, 1) { // net/http refuses other expectations
+		w.WriteHeader(http.StatusContinue)
+	}
+}
+
 // linger reads the rest of an upload that was answered early. Many clients send all of it before
 // they read the answer, which they lose if the connection is closed meanwhile.
 func (x *exchange) linger(body *upload) {

@@ -217,7 +217,7 @@ func (l *link) folder() error {
 		list, err := l.list(next)
 		switch {
 		case err != nil && page.begun:
-			panic(http.ErrAbortHandler) // the client must not take a part for the whole
+			breakOff(l.out, l.in)
 		case err != nil:
 			return err
 		case !page.begun:

@@ -71,7 +71,7 @@ var GatewaySettings = []Setting[Gateway]{
 	{"exact_keys", "`BOOL`: the S3 server keeps a//b and x/../b apart from a/b and b; such keys are refused otherwise. Default: as the server does that the gateway recognises", func(g *Gateway) any { return &g.ExactKeys }},
 	{"trailing_checksums", "`BOOL`: the S3 server takes the checksums of today's SDKs, behind a body too; they are checked, and not passed on otherwise. Default: as the server does that the gateway recognises", func(g *Gateway) any { return &g.Trailers }},
 	{"conditional_writes", "`BOOL`: the S3 server heeds If-Match and If-None-Match at every operation that stores or deletes; where it does not, such requests are refused. Default: as the server does that the gateway recognises", func(g *Gateway) any { return &g.Conditions }},
-	{"payload_verification", "`BOOL`: the S3 server refuses a body that does not match its signed SHA-256; the gateway hashes uploads itself otherwise. Default: as the server does that the gateway recognises", func(g *Gateway) any { return &g.Hashes }},
+	{"payload_verification", "`BOOL`: the S3 server refuses a body that does not match its signed SHA-256, so the gateway need not hash uploads. If it does not, `true` lets changed bodies be stored. Default: as the server does that the gateway recognises", func(g *Gateway) any { return &g.Hashes }},
 	{"listen", "`ADDRESS` for S3 clients", func(g *Gateway) any { return &g.Listen }},
 	{"tls.certificate", "`FILE` of the certificate for clients, PEM", func(g *Gateway) any { return &g.TLS.Certificate }},
 	{"tls.key", "`FILE` of its private key, PEM", func(g *Gateway) any { return &g.TLS.Key }},
