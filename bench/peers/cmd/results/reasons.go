@@ -16,9 +16,9 @@ var reasons = map[string]string{
 	"`/auth` under wrk": "The target lies between the quartiles of the turns. Reading the question and deciding add some 5 µs to the 30 µs that net/http takes.",
 	"gateway, GET of 4 KiB": "The gateway verifies one signature, decides and makes another, which takes 7 % of its processor time in a profile. " +
 		"The plain proxy does none of that.",
-	"the same, two clients that look at nothing: GET": "The gateway copies each byte in and out, on the two processors that clients and server already keep busy: " +
+	"the same, two clients without disk and checksums: GET": "The gateway copies each byte in and out, on the two processors that clients and server already keep busy: " +
 		"the table of large objects has its processor time, and the rate of a plain proxy.",
-	"the same, two clients that look at nothing: PUT": "The gateway's copying takes processor time from versitygw, which needs all there is: " +
+	"the same, two clients without disk and checksums: PUT": "The gateway's copying takes processor time from versitygw, which needs all there is: " +
 		"the table of large objects has the time of both, and the rate of a plain proxy.",
 	"changes through the API, 128 clients": spent,
 	"AssumeRole, 128 clients":              "It costs the leader as much as any change. " + spent,

@@ -20,7 +20,7 @@ var summary = []comparison{
 	{"policy decision, 1,000 statements", place{"policies", "1000", "Doorward"}, "OPA", place{"policies", "1000", "OPA"}, true},
 	{"signed request, verified and decided, 1,000 statements", place{"requests", "end to end; 1000 statements", "processor time"},
 		"MinIO's signer and policies", place{"requests", "minio-go signer, then minio/pkg policy; 1000 statements", "processor time"}, true},
-	{"question of versitygw, 1,000 users", place{"gateway", "Doorward, 1000 users", "requests"}, "its own IAM service", place{"gateway", "versitygw's own, 1000 users", "requests"}, false},
+	{"authorizations for versitygw, 1,000 users", place{"gateway", "Doorward, 1000 users", "requests"}, "its own IAM service", place{"gateway", "versitygw's own, 1000 users", "requests"}, false},
 	{"writes of 128 clients into the log", place{"write", "Doorward, 128 writers", "rate"}, "etcd", place{"write", "etcd, 128 writers", "rate"}, false},
 	{"changes of 128 clients through the IAM API", place{"write", "Doorward API, 128 writers", "rate"}, "bare writes into etcd", place{"write", "etcd, 128 writers", "rate"}, false},
 	{"GET of 4 KiB through nginx, which asks Doorward", place{"auth/nginx", nginxAsks, "rate"}, "nginx alone", place{"auth/nginx", nginxAlone, "rate"}, false},

@@ -24,7 +24,7 @@ func (p *page) transfers() error {
 		return err
 	}
 	p.WriteString(`Large objects of versitygw, which keeps them on a disk. What a user pays is the difference in *a file*: aws-sdk-go-v2 copies one file at a time from a disk or to
-it, with its checksums. The other clients look at nothing, so that client, gateway and server want all of the same processors. *Server* and *gateway* are the processor
+it, with its checksums. The other clients use neither a disk nor checksums, so that client, gateway and server want all of the same processors. *Server* and *gateway* are the processor
 time that these two take for a GiB.
 
 `)
