@@ -1,6 +1,8 @@
 package api
 
 import (
+	"maps"
+
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/operate"
@@ -25,7 +27,7 @@ var searched = []struct {
 const foundEach = "8"
 
 // search answers the first records of each list that the caller may read, as the list itself answers them. So it tells
-// nobody more than the lists do.
+// nobody more than the lists do, and reads no more than one page of each.
 func search(c *call.Call) (*v1.Found, error) {
 	if c.Form["MaxItems"] == "" {
 		c.Form["MaxItems"] = foundEach
@@ -39,5 +41,24 @@ func search(c *call.Call) (*v1.Found, error) {
 			return nil, err
 		}
 	}
+	found.Markers = markersOf(found)
 	return found, nil
+}
+
+// markersOf returns the markers of the lists that have more pages.
+func markersOf(f *v1.Found) map[string]string {
+	markers := map[string]string{
+		"users": nextOf(f.Users), "groups": nextOf(f.Groups), "roles": nextOf(f.Roles), "policies": nextOf(f.Policies),
+		"buckets": nextOf(f.Buckets), "accounts": nextOf(f.Accounts), "access_keys": nextOf(f.AllAccessKeys),
+	}
+	maps.DeleteFunc(markers, func(_, marker string) bool { return marker == "" })
+	return markers
+}
+
+// nextOf returns the marker of a list, which is nil if the caller may not read it.
+func nextOf[L interface{ Next() string }](list *L) string {
+	if list == nil {
+		return ""
+	}
+	return (*list).Next()
 }

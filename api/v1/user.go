@@ -37,7 +37,7 @@ var (
 	ListAccessKeys = Call[None, AllAccessKeys]{list("GET /v1/access-keys", "doorward:ListAccessKeys",
 		"list the access keys of all users, service accounts, links and the root user with owner, age, expiry and last use; `kind=` lists only those of a `user`, `service account`, `link` or `root`; `show=old` lists only active ones of more than 90 days, `unused` those that nobody used for so long, `expiring` those that end within 14 days and whose owner has no newer one, all without links, `inactive` the others; takes `search`, also for the owner", ShowKeys, KindOfKey)}
 	Find = Call[None, Found]{route("GET /v1/search", "",
-		"with `search=TEXT`, find `users`, `groups`, `roles`, `policies`, `buckets`, `accounts` and `access_keys` in one call: the first 8 of each list that the caller may read, or `MaxItems`", MaxItems, SearchAll)}
+		"with `search=TEXT`, find `users`, `groups`, `roles`, `policies`, `buckets`, `accounts` and `access_keys` in one call: the first 8 of each list that the caller may read, or `MaxItems`. `markers` continue the incomplete lists", MaxItems, SearchAll)}
 )
 
 // User is a user as the IAM API shows it, and what Doorward adds to AWS's user.
@@ -147,8 +147,8 @@ type AllAccessKeys struct {
 
 func (p AllAccessKeys) Items() []OwnedKey { return p.Keys }
 
-// Found are the first records of each list that the caller may read; nil: it may not. Package json leaves out the markers,
-// since all lists have one: a search has no next page.
+// Found are the first records of each list that the caller may read; nil: it may not. Package json leaves out the marker
+// of each list, since all have the same name.
 type Found struct {
 	*Users
 	*Groups
@@ -157,6 +157,9 @@ type Found struct {
 	*Buckets
 	*Accounts
 	*AllAccessKeys
+	// Markers continue the lists that were not read to their end, by the name of their field in the answer. Such a list
+	// can be empty although it has records that match.
+	Markers map[string]string `json:"markers,omitempty"`
 }
 
 // NewUser is a user to create. With a secret key, the user signs with it and [User.AccessKey].
