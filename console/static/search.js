@@ -30,19 +30,34 @@ export function search(pages) {
     const mine = turn, text = input.value.trim();
     if (!text) return;
     pages.filter(({ title }) => title.toLowerCase().includes(text.toLowerCase())).forEach(({ title, name }) => add(title, [name], "Page"));
+    const current = () => mine === turn && box.open;
     const own = await bucketNames(text);
-    if (mine !== turn) return;
+    if (!current()) return;
     own.slice(0, most).forEach((name) => add(name, ["buckets", name], "Bucket"));
-    const found = await v1("GET", ["search"], { parameters: { search: text, MaxItems: most + 1 } }).catch((error) => error);
-    if (mine !== turn) return;
-    for (const [kind, place] of Object.entries(places)) {
-      const records = (found[kind] || []).filter((one) => kind !== "buckets" || !own.includes(one.name)), page = kind === "access_keys" ? "keys" : kind;
-      records.slice(0, most).forEach((record) => add(...place(record)));
-      if (records.length > most) results.append(element("li", {}, element("a", { href: `#/${page}?search=${encodeURIComponent(text)}` }, `More ${kind.replace("_", " ")}`)));
+    const found = await v1("GET", ["search"], { parameters: { search: text, MaxItems: most + 1 } });
+    if (!current()) return;
+    // show adds records of a list, and reports whether there is room for more.
+    const counts = { buckets: own.length };
+    const show = (kind, records = []) => {
+      counts[kind] ||= 0;
+      for (const record of records) if (!(kind === "buckets" && own.includes(record.name)) && ++counts[kind] <= most) add(...places[kind](record));
+      if (counts[kind] > most) results.append(element("li", {}, element("a", { href: `#/${kind === "access_keys" ? "keys" : kind}?search=${encodeURIComponent(text)}` }, `More ${kind.replace("_", " ")}`)));
+      return counts[kind] <= most;
+    };
+    // One call reads only a part of a long list. What it found is shown at once, and then each list continues at its marker.
+    for (const kind of Object.keys(places).filter((kind) => show(kind, found[kind]))) {
+      for (let Marker = found.markers?.[kind]; Marker;) {
+        const page = await v1("GET", [kind.replace("_", "-")], { parameters: { search: text, MaxItems: most + 1, Marker } });
+        if (!current()) return;
+        Marker = show(kind, page[kind]) && page.marker;
+      }
     }
-    status.textContent = found instanceof Error ? found.message : results.children.length ? "" : "Nothing has such a name. Files are found on the page of their bucket.";
+    status.textContent = results.children.length ? "" : "Nothing has such a name. Files are found on the page of their bucket.";
   };
-  const later = soon(find);
+  const later = soon(() => {
+    const mine = turn;
+    find().catch((error) => { if (mine === turn) status.textContent = `The search is incomplete. ${error.message}`; });
+  });
   // What was found for another text goes at once, so that Enter opens none of it.
   const change = () => {
     turn++;

@@ -118,3 +118,46 @@ func TestTwoListsOfAPageAreSearched(t *testing.T) {
 	b.fill("Search service accounts", "nothing")
 	b.see("No match.")
 }
+
+// intercept has the page wait for the later pages of a list until release, and fail on them after release(true).
+func (b *browser) intercept(path string) {
+	b.Helper()
+	b.run(`const real = window.real ||= fetch, wait = new Promise((go) => { window.release = go; });
+		window.held = 0;
+		window.fetch = async (path, request) => {
+			if (path.startsWith(%s + "?") && path.includes("Marker=") && ++window.held && await wait) throw new Error("no answer");
+			return real(path, request);
+		}`, path)
+}
+
+// TestTheSearchReadsLongListsToTheirEnd looks for a user behind the 10,000 records that one call reads.
+func TestTheSearchReadsLongListsToTheirEnd(t *testing.T) {
+	s := start(t)
+	var list strings.Builder
+	list.WriteString("name\n")
+	for i := range 10_010 {
+		fmt.Fprintf(&list, "user-%05d\n", i)
+	}
+	s.doorward(t, "import", "csv", s.file(t, list.String()), "--yes")
+	s.doorward(t, strings.Fields("bucket assign photos-1 photos-2 photos-3 photos-4 photos-5 photos-6 photos-7 photos-8 photos-9 000000000000")...)
+	b := open(t, s.Endpoint+"/console/#/groups")
+	b.signIn(s.AccessKeyID, s.SecretAccessKey)
+	b.see("No groups yet")
+	b.key("/", 191, "")
+	search := func(text string) string {
+		t.Helper()
+		b.fill("Search everything", text)
+		return b.run(`await patiently("end of the search", () => !top().innerText.includes("Searching…")); return top().innerText`).(string)
+	}
+	for text, want := range map[string]string{"R-10009": "user-10009", "0000": "More users", "photos": "More buckets", "nobody": "Nothing has such a name"} {
+		if shown := search(text); !strings.Contains(shown, want) {
+			t.Fatalf("the search for %s shows %q", text, shown)
+		}
+	}
+
+	b.intercept("/v1/users")
+	b.run(`window.release(true)`)
+	if shown := search("user-10009"); !strings.Contains(shown, "The search is incomplete.") || strings.Contains(shown, "Nothing") {
+		t.Errorf("a search that fails midway shows %q", shown)
+	}
+}
