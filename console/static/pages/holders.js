@@ -1,17 +1,17 @@
 // Who has access to a bucket, a folder or a file, and where from.
 
-import { all, bucketPolicy, list, may, might } from "../api.js";
+import { all, bucketPolicy, list, may, might, v1 } from "../api.js";
 import { dialog } from "../form.js";
 import { face } from "../icons.js";
 import { pick } from "../pick.js";
 import { marks, origin, reaches, takeAway, ways } from "../reach.js";
 import { csv, save, table } from "../table.js";
-import { button, code, element, empty, keep, link, listed, many, named, note, number, section } from "../view.js";
+import { button, code, element, empty, keep, link, listed, many, named, note, number, problem, section } from "../view.js";
 import { findFolder, give } from "./give.js";
 
 const order = ["everyone", "link", "other account", "group", "user", "service account", "role", "root"];
 const pages = { user: "users", group: "groups", role: "roles" };
-const most = 1000; // principals that are read at once
+const most = 1000; // principals that are read, or drawn, at once
 
 // stop takes the bucket's policy away, by which everybody has access.
 const stop = (name, again) => dialog({
@@ -22,21 +22,43 @@ const stop = (name, again) => dialog({
 // keyOf is the folder or file that a link leads to, within its bucket.
 const keyOf = ({ resource = "" }) => resource.slice("s3://".length).replace(/^[^/]+\/?/, "");
 
+// membersOf are the names of the users who have access through a group, by the group's name.
+function membersOf(principals) {
+  const groups = new Map();
+  for (const { name, sources = [] } of principals.filter(({ kind }) => kind === "user")) {
+    for (const { what } of sources.filter(({ has }) => has === "group")) (groups.get(what) || groups.set(what, []).get(what)).push(name);
+  }
+  return groups;
+}
+
+// some is a table of records that says so if it shows only the first ones: a page of many thousand rows is slow.
+function some(titles, records, row) {
+  const rows = table(titles, [], row), count = element("p", { class: "warning" }), next = element("div", {}, button("Show more", () => grow()));
+  let shown = 0;
+  const grow = () => {
+    for (const record of records.slice(shown, shown += most)) rows.add(record);
+    count.textContent = `${number(shown)} of ${number(records.length)} are shown. Export lists all.`;
+    if (shown >= records.length) count.remove(), next.remove();
+  };
+  const made = element("div", { class: "stack" }, count, rows, next);
+  grow();
+  return made;
+}
+
 // holders are all who have access to a bucket, or to a folder in it that somebody chooses. Who has no more than everybody is left out.
 export function holders(bucket, folder = "", address = undefined) {
-  let at = folder;
+  let at = folder, turn = 0;
   const file = at && !at.endsWith("/"), where = pick({
     "aria-label": "Folder", placeholder: `All of ${bucket}`, value: at, find: findFolder(() => bucket),
     onchange: ({ target }) => { at = target.value.trim(); if (address) keep(...address(at)); made.again(); },
   });
-  const made = section("Who has access", async (again) => {
-    const resource = `s3://${bucket}${at ? "/" + at : ""}`, found = await all(list(["access"], "principals", { resource, MaxItems: most }), most + 1), cut = found.length > most;
-    if (cut) for (const kind of ["group", "role", "link"]) found.push(...(await all(list(["access"], "principals", { resource, kind, MaxItems: most }), most)).filter((p) => !found.some((one) => one.kind === kind && one.name === p.name))); // which stand behind all users
+  // shown is what was found. Unless that is complete, it has no totals and cannot be exported.
+  const shown = (found, complete, again) => {
     const open = found.find((p) => p.kind === "everyone")?.access || {}, linked = found.filter(({ kind }) => kind === "link");
     const more = ({ kind, access }) => kind === "everyone" || Object.keys(ways).some((way) => reaches(access, way) && !reaches(open, way));
     const people = found.filter((p) => more(p) && (p.kind !== "link" || p === linked[0])).sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
     const member = ({ kind, sources = [] }) => kind === "user" && sources.some(({ has }) => has === "group") && sources.every(({ has }) => ["group", "bucket policy"].includes(has));
-    const members = people.filter(member), main = people.filter((p) => !member(p)), rows = element("div");
+    const members = people.filter(member), main = people.filter((p) => !member(p)), rows = element("div"), groups = membersOf(found);
     const titles = ["Who", ...Object.values(ways), "From", " "];
     const row = (p) => {
       const { kind, name, access, sources = [] } = p, whole = bucket + (at ? "/" + at : "");
@@ -46,17 +68,49 @@ export function holders(bucket, folder = "", address = undefined) {
       if (kind === "other account") return cells(named(face("", "tenant"), element("strong", {}, name), "of another account"), "The bucket's policy");
       if (kind === "link") return cells(named(face("", "link"), element("strong", {}, "Anybody with a link"), ["To ", linked.slice(0, 3).flatMap((one, i) => [i > 0 && ", ", link(keyOf(one) || "the whole bucket", "buckets", bucket, "files", keyOf(one)), ` by ${one.user}`]), linked.length > 3 && ` and ${linked.length - 3} more`]), link(many(linked.length, "link"), "buckets", bucket, "links"));
       if (kind === "service account") return cells(named(face("", "app"), code(name), ["Service account of ", link(p.user, "users", p.user, "keys")]), origin(sources));
-      const inside = kind === "group" && found.filter((one) => one.kind === "user" && one.sources?.some(({ has, what }) => has === "group" && what === name)).map((one) => one.name);
-      return cells(named(face(name, p.application ? "app" : kind), link(name, pages[kind], name), inside ? listed(inside, 4) || "Group" : p.application ? "Application" : kind === "role" && "Role"), origin(sources), kind === "group" ? undefined : { [kind]: name },
+      const inside = kind === "group" && (groups.get(name) || []), about = inside && (complete ? listed(inside, 4) : inside.length > 0 && [...inside.slice(0, 4), "…"].join(", "));
+      return cells(named(face(name, p.application ? "app" : kind), link(name, pages[kind], name), inside ? about || "Group" : p.application ? "Application" : kind === "role" && "Role"), origin(sources), kind === "group" ? undefined : { [kind]: name },
         !at && might("iam:DeleteUserPolicy") && sources.some((s) => s.grant || s.has === "group") && button("Take away", () => takeAway(kind, name, bucket, sources, again)));
     };
-    const draw = (every) => rows.replaceChildren(table(titles, every ? people : main, row));
+    const draw = (every) => rows.replaceChildren(some(titles, every ? [...main, ...members] : main, row));
+    if (!complete) return [table(titles, main.slice(0, most), row)];
     draw(false);
     const lone = people.every(({ kind }) => kind === "root");
     return [lone ? empty("people", "Nobody has been given access yet", "Give it to a person, a group or an application: to read, to upload, or to do everything with the files.", might("iam:PutUserPolicy") && button("Give access", () => give({ bucket, folder: file ? "" : at }, again), "main", "plus")) : rows,
-      members.length > 0 && element("label", { class: "choice note" }, element("input", { type: "checkbox", onchange: ({ target }) => draw(target.checked) }), `Show also ${cut ? "more than " : ""}${members.length === 1 ? "1 person" : `${number(members.length)} people`} with access through a group alone`),
-      cut && note(`These are the first ${number(most)} people, and all groups. The command doorward access lists everybody.`), Object.keys(open).length > 0 && note("People who may do no more than everybody are not listed."),
+      members.length > 0 && element("label", { class: "choice note" }, element("input", { type: "checkbox", onchange: ({ target }) => draw(target.checked) }), `Show also ${members.length === 1 ? "1 person" : `${number(members.length)} people`} with access through a group alone`),
+      Object.keys(open).length > 0 && note("People who may do no more than everybody are not listed."),
       !lone && element("div", { class: "buttons" }, button("Export", () => save(`access-${bucket}.csv`, csv(titles, table(titles, people, row)))))];
+  };
+  // The store lists every member of a group, by name, so anybody can be on the last page. A long list is shown in part until all is read.
+  const made = section("Who has access", async (again) => {
+    const mine = ++turn, asked = { resource: `s3://${bucket}${at ? "/" + at : ""}`, MaxItems: most }, found = [];
+    let Marker;
+    const read = async () => {
+      const page = await v1("GET", ["access"], { parameters: { ...asked, Marker } });
+      found.push(...page.principals);
+      Marker = page.marker;
+    };
+    do await read(); while (Marker && found.length < most);
+    if (!Marker) return shown(found, true, again);
+
+    const groups = await all(list(["access"], "principals", { ...asked, kind: "group" }), most); // which stand behind all users
+    const progress = element("span"), warning = element("p", { class: "warning" }, "The list is incomplete: others may have access too. ", progress);
+    const body = element("div", { "aria-busy": "true" }, shown([...found.filter(({ kind }) => kind !== "group"), ...groups], false, again)), whole = element("div", { class: "stack" }, warning, body);
+    const finish = async () => {
+      while (Marker) {
+        if (mine !== turn || !made.isConnected) return;
+        progress.textContent = `Still reading, ${number(found.length)} found so far…`;
+        await read();
+      }
+      if (whole.contains(document.activeElement)) made.focus();
+      whole.replaceChildren(...shown(found, true, again).filter(Boolean));
+    };
+    finish().catch((error) => {
+      progress.replaceWith("Reload the page, or use the command doorward access.");
+      warning.after(problem(error));
+      body.removeAttribute("aria-busy");
+    });
+    return whole;
   }, () => where);
   return made;
 }
