@@ -22,7 +22,8 @@ var delegation = []string{
 // administration says that an identity would administer others by this import. Those of
 // another system need leave for it.
 func (w *plannedItem) administration(ref iam.Ref) {
-	if w.err != nil || !w.i.administers(w.trial.View(), ref) || w.whole == nil && w.i.administers(w.i.rehearsal.View(), ref) {
+	same := w.whole == nil && len(w.commands) == 0
+	if w.err != nil || same || !w.i.administers(w.trial.View(), ref) || w.whole == nil && w.i.administers(w.i.rehearsal.View(), ref) {
 		return
 	}
 	if w.i.Foreign() && !w.i.AllowAdministrators {
@@ -60,7 +61,7 @@ func (i *importing) administers(v *state.View, ref iam.Ref) bool {
 	if policies.Boundary != nil {
 		limits.Boundary = &authz.Policy{Document: anywhere(policies.Boundary.Document)}
 	}
-	return delegates(limits)
+	return i.allowsDelegation(limits)
 }
 
 // delegates reports whether a policy lets anybody administer others. Most of a site hold
@@ -68,18 +69,21 @@ func (i *importing) administers(v *state.View, ref iam.Ref) bool {
 func (i *importing) delegates(p authz.Policy) bool {
 	found, known := i.grants[p.Document]
 	if !known {
-		found = delegates(authz.Policies{Identity: widest(authz.PolicySet{p})})
+		found = i.allowsDelegation(authz.Policies{Identity: widest(authz.PolicySet{p})})
 		i.grants[p.Document] = found
 	}
 	return found
 }
 
-func delegates(p authz.Policies) bool {
+// allowsDelegation reports whether policies, as anywhere returns them, allow a call of delegation. Those of
+// many teams differ in their resources alone, and are one text here.
+func (i *importing) allowsDelegation(p authz.Policies) bool {
+	policies := i.reader.Read(p)
 	who := authz.Principal{Type: authz.User, Account: iam.FirstAccount, ARN: (&iam.User{Account: iam.FirstAccount, Name: "any.user"}).ARN()}
 	ask := authz.Request{Principal: who, Resource: "*", ResourceAccount: who.Account, Context: &authz.Context{}}
 	return slices.ContainsFunc(delegation, func(permission string) bool {
 		ask.Action = permission
-		return authz.Reference(p, &ask).Allowed()
+		return policies.Weigh(&ask).Allowed()
 	})
 }
 

@@ -45,7 +45,7 @@ func Import(may func(c *call.Call, action string) error) func(*call.Call) (*port
 // of the user, and needs iam:CreateAccessKey too. One that exists is left to its user. What
 // is there is added to and brought up to date; only an exact import takes anything away.
 func importDocument(c *call.Call, may func(*call.Call, string) error) (*portable.Plan, error) {
-	i := &importing{Call: c, may: may, rehearsal: fsm.Rehearse(c.View, c.Now)}
+	i := &importing{Call: c, may: may, reader: authz.NewReader(), rehearsal: fsm.Rehearse(c.View, c.Now)}
 	if bytes.Count(c.Body, []byte("{")) > maxObjects {
 		return nil, errManyIdentities
 	}
@@ -120,6 +120,7 @@ type importing struct {
 	portable.Import
 	may       func(c *call.Call, action string) error // refuses a call of the IAM API that the caller may not make
 	rehearsal *fsm.Rehearsal
+	reader    *authz.Reader
 	clashes   map[[2]string]string        // of kind and name: what it cannot be told from
 	grants    map[string]bool             // of the text of a policy: whether it lets anybody administer identities
 	moved     map[[2]string]iam.AccountID // of kind and name: which account's number its policies had
