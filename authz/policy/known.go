@@ -19,6 +19,15 @@ var knownActions = map[string][]string{
 	"doorward": strings.Fields(doorwardActions),
 }
 
+// foldedKnown is knownActions in lower case.
+var foldedKnown = func() map[string][]string {
+	folded := map[string][]string{}
+	for service, names := range knownActions {
+		folded[service] = strings.Fields(strings.ToLower(strings.Join(names, " ")))
+	}
+	return folded
+}()
+
 // iamActions and stsActions are the operations of the two APIs and the actions
 // that are permissions only (service authorization reference).
 const iamActions = `

@@ -196,9 +196,9 @@ func (l *linter) carried(key string) bool {
 func matched(entry string) (names []string, known bool) {
 	service, pattern, _ := strings.Cut(strings.ToLower(entry), ":")
 	list, known := knownActions[service]
-	for _, name := range list {
-		if covers(pattern, strings.ToLower(name)) {
-			names = append(names, service+":"+name)
+	for i, folded := range foldedKnown[service] {
+		if covers(pattern, folded) {
+			names = append(names, service+":"+list[i])
 		}
 	}
 	return names, known || entry == "*"

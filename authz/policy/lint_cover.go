@@ -104,16 +104,15 @@ func coversResource(p, q string) bool {
 	if p == "*" || p == q {
 		return true
 	}
-	ps, qs := strings.SplitN(p, ":", 6), strings.SplitN(q, ":", 6)
-	if q == "*" || len(ps) < 6 || len(qs) < 6 {
-		return false
-	}
-	for i := range ps {
-		if !covers(ps[i], qs[i]) {
+	for range 5 { // the colons of an ARN
+		pPart, pRest, pFound := strings.Cut(p, ":")
+		qPart, qRest, qFound := strings.Cut(q, ":")
+		if !pFound || !qFound || !covers(pPart, qPart) {
 			return false
 		}
+		p, q = pRest, qRest
 	}
-	return true
+	return covers(p, q)
 }
 
 // entries finds entries of a list that another one covers.

@@ -27,3 +27,14 @@ func TestLintLooksAtFewActions(t *testing.T) {
 		t.Errorf("%.0f allocations", n)
 	}
 }
+
+// TestLintComparesWithoutAllocating: a list of policies is searched for warnings, and each entry of a statement is
+// compared with all known actions and with all other entries.
+func TestLintComparesWithoutAllocating(t *testing.T) {
+	if n := testing.AllocsPerRun(10, func() { matched("s3:GetObject") }); n > 5 {
+		t.Errorf("%.0f allocations to find an action", n)
+	}
+	if n := testing.AllocsPerRun(10, func() { coversResource("arn:aws:s3:::a/*", "arn:aws:s3:::b/*") }); n > 0 {
+		t.Errorf("%.0f allocations to compare two resources", n)
+	}
+}
