@@ -292,7 +292,9 @@ func (s *scanner) string() (string, *Error) {
 			b.WriteRune(r)
 		default:
 			start := s.off
-			s.advance()
+			for ; c >= 0x20 && c != '"' && c != '\\'; c = s.peek() {
+				s.advance()
+			}
 			b.WriteString(s.src[start:s.off])
 		}
 	}

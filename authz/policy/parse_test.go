@@ -362,3 +362,15 @@ func FuzzParseStored(f *testing.F) {
 		}
 	})
 }
+
+// TestParseAllocatesLittleForAResource: imports and lists of who has access parse every policy of an account.
+func TestParseAllocatesLittleForAResource(t *testing.T) {
+	work := func(resources int) float64 {
+		list := strings.Repeat(`"arn:aws:s3:::project-00011/reports/*",`, resources)
+		document := []byte(`{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"s3:*","Resource":[` + list + `"*"]}}`)
+		return testing.AllocsPerRun(10, func() { ParseStored(document, Identity) })
+	}
+	if each := (work(100) - work(0)) / 100; each > 4 {
+		t.Errorf("%.1f allocations for each resource, want at most 4", each)
+	}
+}

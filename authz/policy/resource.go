@@ -47,7 +47,6 @@ func completed(parts []string) string {
 func deadBucket(parts []string) (wrong, right string) {
 	region, account, resource := parts[3], parts[4], parts[5]
 	kind, _, _ := strings.Cut(resource, "/")
-	right = "write " + strconv.Quote("arn:"+parts[1]+":s3:::"+resource)
 	switch {
 	case resource == "":
 		return "names no bucket", `write "arn:aws:s3:::BUCKET" or "arn:aws:s3:::BUCKET/*"`
@@ -55,7 +54,9 @@ func deadBucket(parts []string) (wrong, right string) {
 		return "", ""
 	case !mayBeEmpty(account) && (slices.Contains(withAccount, kind) || strings.ContainsAny(kind, "*?$")):
 		return "", ""
-	case !mayBeEmpty(region):
+	}
+	right = "write " + strconv.Quote("arn:"+parts[1]+":s3:::"+resource)
+	if !mayBeEmpty(region) {
 		return "has a region, which buckets and objects have not", right
 	}
 	return "has an account, which buckets and objects have not", right

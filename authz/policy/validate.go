@@ -45,18 +45,17 @@ func (r *reader) checkResource(element string, t Text) bool {
 		return true
 	}
 	parts := strings.SplitN(t.Value, ":", 4)
-	quoted := strconv.Quote(t.Value)
 	switch {
 	case parts[0] != "arn" || len(parts) < 3:
-		r.fail(element, t.Pos, "the resource "+quoted+" is not an ARN", `"*" or arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE such as "arn:aws:s3:::bucket/*"`)
+		r.fail(element, t.Pos, "the resource "+strconv.Quote(t.Value)+" is not an ARN", `"*" or arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE such as "arn:aws:s3:::bucket/*"`)
 		return false
 	case !covers(parts[1], "aws"): // AWS refuses those of its other partitions, too
-		r.refuse(element, t.Pos, "the partition "+strconv.Quote(parts[1])+" of "+quoted+" does not exist here, so that it matches nothing", `"aws"`)
+		r.refuse(element, t.Pos, "the partition "+strconv.Quote(parts[1])+" of "+strconv.Quote(t.Value)+" does not exist here, so that it matches nothing", `"aws"`)
 	case len(parts) > 3 && (parts[2] == "" || strings.IndexFunc(parts[2], notServiceName) >= 0):
-		r.refuse(element, t.Pos, "the service "+strconv.Quote(parts[2])+" of "+quoted+" is not a service", `a name without wildcards such as "s3"`)
+		r.refuse(element, t.Pos, "the service "+strconv.Quote(parts[2])+" of "+strconv.Quote(t.Value)+" is not a service", `a name without wildcards such as "s3"`)
 	default:
 		if wrong, right := deadResource(t.Value); wrong != "" {
-			r.refuse(element, t.Pos, "the resource "+quoted+" "+wrong+", so that it matches nothing", right)
+			r.refuse(element, t.Pos, "the resource "+strconv.Quote(t.Value)+" "+wrong+", so that it matches nothing", right)
 		}
 	}
 	return true
