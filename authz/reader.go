@@ -92,12 +92,11 @@ func (r *Reader) Read(p Policies) Bundle { return Bundle{r, readBy(p, r.parse)} 
 // between their callers.
 func (u Bundle) Set() int {
 	p := u.policies
-	set := -4 * len(p.ServiceControl) // a layer that has no policies counts too
-	if p.Parent != nil {
-		set--
-	}
-	if p.Session != nil {
-		set -= 2
+	set := -len(p.ServiceControl) // a layer counts that has no policies, or none about the bucket
+	for _, has := range []bool{p.Parent != nil, p.Boundary != nil, p.Session != nil, p.Trust != nil} {
+		if set *= 2; has {
+			set--
+		}
 	}
 	for _, text := range u.texts {
 		next := link{set, text}

@@ -184,7 +184,9 @@ func TestAnswersAgreeWithDecisions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		other.Policies.Boundary, other.Policies.ServiceControl = who.Policies.Boundary, who.Policies.ServiceControl
+		if other.Policies.ServiceControl = who.Policies.ServiceControl; g.IntN(2) == 0 {
+			other.Policies.Boundary = who.Policies.Boundary
+		}
 		q.Of(other) // whose answer serves for who only if they are alike
 		for kind, a := range q.Of(who) {
 			if kind := Kind(kind); kind.onObjects() {
@@ -277,6 +279,23 @@ func TestObjectsStandForAll(t *testing.T) {
 		objects, complete := q.Objects(user(t, row.statements), "s3:PutObject")
 		if len(objects) != row.samples || complete != row.complete {
 			t.Errorf("%s, %s: %q, %t", row.resource, row.statements, objects, complete)
+		}
+	}
+}
+
+func TestABoundaryThatNamesOnlyOtherBucketsTellsCallersApart(t *testing.T) {
+	free, bounded := user(t, allow("s3:*", "*", "")), named(t, "bob", allow("s3:*", "*", ""))
+	bounded.Policies.Boundary = &authz.Policy{Name: "boundary", Document: document(allow("s3:*", bucketARN+"other/*", ""))}
+	want := map[*authz.Identity]Reach{free: All, bounded: No}
+	for _, order := range [][]*authz.Identity{{free, bounded}, {bounded, free}} {
+		q, err := New(bucketARN+"photos", nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for i, who := range order {
+			if got := q.Of(who)[Read].Reach; got != want[who] {
+				t.Errorf("%s, asked as number %d: %v, want %v", who.Principal.ARN, i+1, got, want[who])
+			}
 		}
 	}
 }
