@@ -305,6 +305,21 @@ func TestAnswersInJSON(t *testing.T) {
 	}
 }
 
+func TestTheSimulatorsPagesHaveEveryQuestion(t *testing.T) {
+	w := newWorld(t)
+	ask := []string{"PolicyInputList.member.1", allow("s3:*", "*"), "MaxItems", "1",
+		"ActionNames.member.1", "s3:PutObject", "ActionNames.member.2", "s3:GetObject", "ActionNames.member.3", "s3:PutObject"}
+	page := w.must(w.root, "SimulateCustomPolicy", ask...)
+	got := page.text("EvalActionName")
+	for page.text("IsTruncated") == "true" {
+		page = w.must(w.root, "SimulateCustomPolicy", append(ask, "Marker", page.text("Marker"))...)
+		got += " " + page.text("EvalActionName")
+	}
+	if got != "s3:PutObject s3:GetObject s3:PutObject" {
+		t.Error(got)
+	}
+}
+
 func TestTheSimulatorSaysWhereAndWhy(t *testing.T) {
 	w := newWorld(t)
 	document := "{\"Version\":\"2012-10-17\",\n \"Statement\":[{\"Effect\":\"Allow\",\"Action\":\"s3:GetObject\",\n  \"Resource\":\"arn:aws:s3:::a/}*\"}]}"

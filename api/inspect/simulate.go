@@ -109,8 +109,8 @@ type decisionDetailXML struct {
 	Decision   string `xml:"value"`
 }
 
-// question is one simulated request.
-type question struct{ action, resource string }
+// question is one simulated request. Its number orders the pages, as text.
+type question struct{ action, resource, number string }
 
 func SimulatePrincipalPolicy(c *call.Call) (any, error) {
 	e, err := source(c)
@@ -153,12 +153,10 @@ func simulate(c *call.Call, policies authz.Policies, principal authz.Principal) 
 		}
 		warnAction(c, a)
 		for _, r := range resources {
-			questions = append(questions, question{a, r})
+			questions = append(questions, question{a, r, strconv.Itoa(1_000_000 + len(questions))})
 		}
 	}
-	numbered := func(q question) string {
-		return strconv.Itoa(1_000_000 + slices.Index(questions, q))
-	}
+	numbered := func(q question) string { return q.number }
 	shown, end, err := call.PagedSlice(c, questions, numbered, call.Every)
 	return struct {
 		EvaluationResults form.ListOf[evaluationXML]
