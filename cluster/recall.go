@@ -34,7 +34,8 @@ func (n *store) nodes() map[string]raft.Position {
 
 // wasAt implements raft.Config.Recall. Whoever has forgotten something votes only for a node that
 // has all that is known now: others may have gone on since they heard of this one. Those who do
-// not answer before anybody can miss a leader are not waited for.
+// not answer before anybody can miss a leader are not waited for. No node votes in a term of which
+// another has entries: that term has had its leader, whether or not anybody remembers the votes.
 func (n *store) wasAt(ctx context.Context) (was raft.Position) {
 	is := n.raft.Position()
 	if n.pool == nil {
@@ -44,6 +45,7 @@ func (n *store) wasAt(ctx context.Context) (was raft.Position) {
 	defer cancel()
 	var mu sync.Mutex
 	var others raft.Position
+	var led uint64
 	var asked sync.WaitGroup
 	for _, m := range n.raft.Status().Members {
 		if m.ID == n.ID() {
@@ -56,6 +58,9 @@ func (n *store) wasAt(ctx context.Context) (was raft.Position) {
 					mu.Lock()
 					defer mu.Unlock()
 					was, others = was.Furthest(h.Nodes[n.ID()]), others.Furthest(h.Nodes[m.ID])
+					if epoch := n.past.Get().Epoch; epoch == 0 || epoch == h.Epoch { // the terms of a recovered store are its own
+						led = max(led, h.Nodes[m.ID].LogTerm)
+					}
 					return
 				}
 				select {
@@ -68,7 +73,7 @@ func (n *store) wasAt(ctx context.Context) (was raft.Position) {
 	}
 	asked.Wait()
 	if !is.Forgot(was) {
-		return raft.Position{}
+		return raft.Position{Term: led}
 	}
 	n.log.Error("the disk of this node was put back to an older copy", "node", n.ID(), "is_at", is.Last, "was_at", was.Last, "is_in_term", is.Term, "was_in_term", was.Term)
 	return was.Furthest(others)

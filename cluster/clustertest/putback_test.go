@@ -287,3 +287,37 @@ func TestAPutBackDiskDoesNotElectANodeThatLacksChanges(t *testing.T) {
 		})
 	}
 }
+
+// TestNobodyLeadsInATermOfWhichAnotherNodeHasEntries puts two disks back so soon that the third node has not noted how
+// far they were. Two leaders in one term would write different entries that Raft takes for the same.
+func TestNobodyLeadsInATermOfWhichAnotherNodeHasEntries(t *testing.T) {
+	within(t, 3, nil, func(t *testing.T, w *World) {
+		copies := map[*Node]string{}
+		for _, n := range w.nodes {
+			n.Stop()
+			copies[n] = n.Copy()
+		}
+		for _, n := range w.nodes {
+			n.Restart()
+		}
+		intact := w.Leader()
+		intact.MustCreate("lost")
+		led := intact.Status().Log.Term
+		w.Isolate(intact) // or it would hand over
+		for _, n := range w.Others(intact) {
+			n.Stop()
+			n.PutBack(copies[n])
+		}
+		intact.Stop()
+		w.Heal()
+		for _, n := range w.nodes {
+			n.Restart()
+		}
+		time.Sleep(intact.cfg.Raft.Heartbeat / 2) // for which they ask one another
+		w.Isolate(intact)
+		time.Sleep(5 * time.Second)
+		if term := w.Leader().Status().Log.Term; term <= led {
+			t.Errorf("a node leads in term %d, and another has entries of term %d", term, led)
+		}
+	})
+}
