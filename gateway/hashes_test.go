@@ -97,9 +97,13 @@ func TestAURLThatIsPresignedForOneBodyTakesNoOther(t *testing.T) {
 			key = mac.Sum(nil)
 		}
 		target := "/bucket/k?" + query + "&X-Amz-Signature=" + hex.EncodeToString(key)
-		for _, body := range []string{"<Other/>", "<Tagging/>"} {
-			send(t, request(t, sigv4.Credentials{}, "PUT", front, target, "", strings.NewReader(body)))
+		for _, unsigned := range [][]string{
+			nil, {"Authorization", ""}, {"Authorization", "Basic YTpi"}, {"Authorization", "Bearer token"},
+			{contentSum, sigv4.UnsignedPayload}, {contentSum, sigv4.HexBody([]byte("<Other/>"))}, {contentSum, "STREAMING-UNSIGNED-PAYLOAD-TRAILER"},
+		} {
+			send(t, request(t, sigv4.Credentials{}, "PUT", front, target, "", strings.NewReader("<Other/>"), unsigned...))
 		}
+		send(t, request(t, sigv4.Credentials{}, "PUT", front, target, "", strings.NewReader("<Tagging/>")))
 		if len(behind.got) != 1 || behind.got[0].body != "<Tagging/>" {
 			t.Errorf("%q: the server takes %v", operation, behind.got)
 		}
