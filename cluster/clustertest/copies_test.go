@@ -2,6 +2,7 @@ package clustertest
 
 import (
 	"bytes"
+	"errors"
 	"fmt"
 	"math/rand/v2"
 	"os"
@@ -12,6 +13,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/raft"
 )
 
 // copies is what an operator has to go back to.
@@ -108,6 +110,12 @@ func (c *copies) putBack() {
 	}
 	c.StopLoad()
 	time.Sleep(noticed)
+	for _, n := range c.nodes {
+		if !n.running() && errors.Is(n.err, raft.ErrRestart) { // as its service manager would
+			n.Restart()
+			time.Sleep(noticed)
+		}
+	}
 	c.told = c.told || c.tellsLoss()
 	c.Load(clients, c.random.Uint64())
 }

@@ -249,6 +249,7 @@ func (w *World) Verify() {
 	if c := w.load.history.Contradiction(); c != "" {
 		w.t.Errorf("the history is not linearizable:\n%s", c)
 	}
+	time.Sleep(3 * w.nodes[0].cfg.ReconcileEvery) // until nodes have seen that their clocks are right again
 	w.agree()
 	if w.tellsLoss() {
 		w.t.Error("the store warns of lost changes, and there are none")
