@@ -227,6 +227,9 @@ func fingerprintsOf(v *state.View) (all []string) {
 // NewJoinToken makes a token for one new member: its id and text, and the hash that
 // an iam.CreateEnrolment carries. It is of use once that has been committed.
 func (n *certificates) NewJoinToken() (id, text string, hash []byte, err error) {
+	if n.cfg.OwnTLS && !n.certified.Load() { // as just after a restore: nobody could join with the token
+		return "", "", nil, fmt.Errorf("cluster: this node has no certificate yet; %w", iam.ErrUnchanged)
+	}
 	authority := n.View().Authority()
 	if authority == nil {
 		return "", "", nil, ErrNoAuthority

@@ -75,6 +75,33 @@ func TestANodeKnowsItsCertificateFromTheStart(t *testing.T) {
 	}
 }
 
+// TestARestoredNodeMakesNoTokenBeforeItsCertificate: a script that joins with it at once would fail.
+func TestARestoredNodeMakesNoTokenBeforeItsCertificate(t *testing.T) {
+	w := newTown(t)
+	old, _ := newStore(t, w.ownTLS(0))
+	saved := backup(t, old.Node)
+	old.stop(t)
+	config := w.ownTLS(1)
+	if _, err := Restore(config, bytes.NewReader(saved)); err != nil {
+		t.Fatal(err)
+	}
+	if err := os.Symlink("nowhere", TLSDir(config.Dir)); err != nil { // so that no certificate can be kept
+		t.Fatal(err)
+	}
+	restored := start(t, config)
+	if _, err := restored.Consistent(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if _, _, _, err := restored.NewJoinToken(); !errors.Is(err, iam.ErrUnchanged) {
+		t.Errorf("got %v, want an error after which clients ask again", err)
+	}
+	if err := os.Remove(TLSDir(config.Dir)); err != nil {
+		t.Fatal(err)
+	}
+	w.until("it makes tokens", func() bool { _, _, _, err := restored.NewJoinToken(); return err == nil })
+	w.enroll(w.ownTLS(2), restored)
+}
+
 // host wants to become a member at a node.
 func host(t *testing.T, name string, at *started) enrol.Config {
 	return enrol.Config{Dir: filepath.Join(t.TempDir(), "tls"), Name: name, Addresses: func() []string { return []string{at.Address()} }}

@@ -127,6 +127,10 @@ func (f *Fleet) grow(ctx context.Context) error {
 
 // Join lets nodes with empty data directories join the store of the i-th, and waits until all vote.
 func (f *Fleet) Join(ctx context.Context, i int, joining ...int) error {
+	// Releases make tokens before they have the certificate that it takes to join with one.
+	if err := f.wait(ctx, i, 0); err != nil {
+		return err
+	}
 	for _, other := range joining {
 		token, err := f.tokenOf(ctx, i, "node")
 		if err == nil {
@@ -146,8 +150,13 @@ func (f *Fleet) Join(ctx context.Context, i int, joining ...int) error {
 			return err
 		}
 	}
+	return f.wait(ctx, i, len(f.nodes))
+}
+
+// wait returns when the store of the i-th node is healthy and has so many voters; 0: any number.
+func (f *Fleet) wait(ctx context.Context, i, voters int) error {
 	// The first release has no other name for --wait-timeout.
-	_, err := f.Doorward(ctx, i, "cluster", "wait", "--patience", "3m", "--voters", fmt.Sprint(len(f.nodes)))
+	_, err := f.Doorward(ctx, i, "cluster", "wait", "--patience", "3m", "--voters", fmt.Sprint(voters))
 	return err
 }
 
