@@ -7,7 +7,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -117,30 +116,6 @@ func (p *Process) tail() string {
 	}
 	lines := strings.Split(string(bytes.TrimSpace(raw)), "\n")
 	return strings.Join(lines[max(0, len(lines)-15):], "\n")
-}
-
-// FreeAddress finds a loopback address that nobody listens on.
-func FreeAddress() (string, error) {
-	found, err := FreeAddresses(1)
-	if err != nil {
-		return "", err
-	}
-	return found[0], nil
-}
-
-// FreeAddresses finds several, which differ: one that was found before can be found again until
-// somebody listens there.
-func FreeAddresses(n int) ([]string, error) {
-	found := make([]string, n)
-	for i := range found {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			return nil, err
-		}
-		defer l.Close() // when all are found
-		found[i] = l.Addr().String()
-	}
-	return found, nil
 }
 
 // ID is the process id.

@@ -24,6 +24,7 @@ import (
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/peer"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // Config says what to run, and where.
@@ -65,7 +66,7 @@ func Start(ctx context.Context, c Config) (_ *Store, err error) {
 		}
 		return conn, nil
 	})
-	free, err := process.FreeAddresses(2 * len(s.Nodes))
+	free, err := freeport.Addresses(2 * len(s.Nodes))
 	if err != nil {
 		return nil, err
 	}
@@ -250,7 +251,7 @@ func (s *Store) Pool() *peer.Pool { return s.pool }
 // StartSidecar starts a sidecar that knows all nodes, with its own files in the
 // directory, waits until it decides, and returns its socket.
 func (s *Store) StartSidecar(ctx context.Context) (socket string, err error) {
-	address, err := process.FreeAddress()
+	address, err := freeport.Address()
 	if err != nil {
 		return "", err
 	}

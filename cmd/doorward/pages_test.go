@@ -2,7 +2,6 @@ package main
 
 import (
 	"io"
-	"net"
 	"net/http"
 	"net/http/httptest"
 	"os"
@@ -16,6 +15,7 @@ import (
 	"github.com/rogpeppe/go-internal/txtar"
 
 	"github.com/doorward/doorward/api/ldap/slapdtest"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // elsewhere has the commands of the manual that TestPagesRun does not run: page, how their block begins ("" is the whole page), and
@@ -188,12 +188,11 @@ func otherAddresses(t *testing.T, script string) string {
 	taken := map[string]string{"127.0.0.1:9000": s3, "127.0.0.1:7070": s3}
 	return address.ReplaceAllStringFunc(script, func(address string) string {
 		if taken[address] == "" {
-			l, err := net.Listen("tcp", "127.0.0.1:0")
+			free, err := freeport.Address()
 			if err != nil {
 				t.Fatal(err)
 			}
-			taken[address] = l.Addr().String()
-			l.Close()
+			taken[address] = free
 		}
 		return taken[address]
 	})

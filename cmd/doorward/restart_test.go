@@ -21,6 +21,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
@@ -143,7 +144,7 @@ type doors struct {
 
 func openDoors(t *testing.T, peer string) *doors {
 	t.Helper()
-	http, err := process.FreeAddress()
+	http, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -266,11 +267,11 @@ func (d *doors) terminate(t *testing.T, sidecar *exec.Cmd) {
 // root user's access key.
 func startStore(t *testing.T) (peer string, root sigv4.Credentials) {
 	t.Helper()
-	api, err := process.FreeAddress()
+	api, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	if peer, err = process.FreeAddress(); err != nil {
+	if peer, err = freeport.Address(); err != nil {
 		t.Fatal(err)
 	}
 	dir := t.TempDir()

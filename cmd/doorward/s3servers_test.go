@@ -1,13 +1,14 @@
 package main
 
 import (
-	"net"
 	"os"
 	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
+
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // TestServersAskAsDocumented runs the commands of examples/README.md at other ports, and
@@ -26,12 +27,10 @@ func TestServersAskAsDocumented(t *testing.T) {
 	proxy := read(t, "../../deploy/nginx/doorward.conf")
 	at := map[string]string{}
 	for _, port := range []string{"8470", "8475", "8080", "9000"} {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
+		address, err := freeport.Address()
 		if err != nil {
 			t.Fatal(err)
 		}
-		address := l.Addr().String()
-		l.Close()
 		_, free, _ := strings.Cut(address, ":")
 		page, proxy, at[port] = strings.ReplaceAll(page, port, free), strings.ReplaceAll(proxy, port, free), address
 	}

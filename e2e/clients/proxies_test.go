@@ -20,6 +20,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/frontend"
 )
@@ -346,12 +347,11 @@ func (p deployed) startBefore(t *testing.T, server string) string {
 
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().String()
+	return address
 }
 
 // run starts a program, with further variables, until the test ends and waits until it listens.

@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // before starts a Doorward with a gateway before an S3 server that has one key.
@@ -35,7 +36,7 @@ func versitygw(t *testing.T) string {
 			t.Fatal(err)
 		}
 	}
-	address, err := process.FreeAddress()
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}

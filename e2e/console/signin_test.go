@@ -11,6 +11,7 @@ import (
 
 	"github.com/doorward/doorward/api/ldap/slapdtest"
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // serve starts a node with settings, which dev mode has none of.
@@ -20,7 +21,7 @@ func serve(t *testing.T, settings ...string) store {
 	if err != nil {
 		t.Fatal(err)
 	}
-	address, err := process.FreeAddress()
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}

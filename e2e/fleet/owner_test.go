@@ -10,7 +10,7 @@ import (
 	"syscall"
 	"testing"
 
-	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // TestAStoreThatRootRestoresIsTheServices restores a backup as administrators do, as root, into
@@ -37,7 +37,7 @@ func TestAStoreThatRootRestoresIsTheServices(t *testing.T) {
 	if out, err := run.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	api, err := process.FreeAddress()
+	api, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -11,6 +11,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // Fleet is a store of three nodes, a sidecar that joined it with a token, and a stock
@@ -97,7 +98,7 @@ func (f *Fleet) Doorward(ctx context.Context, i int, args ...string) (string, er
 }
 
 func (f *Fleet) init(ctx context.Context) error {
-	free, err := process.FreeAddresses(1 + 2*len(f.nodes))
+	free, err := freeport.Addresses(1 + 2*len(f.nodes))
 	if err != nil {
 		return err
 	}

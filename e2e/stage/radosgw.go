@@ -14,6 +14,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // Ceph is a cluster of one monitor and one OSD in memory, with a radosgw in front, from
@@ -80,7 +81,7 @@ func (c *Ceph) AddKey(ctx context.Context, user, key, secret string, more ...str
 }
 
 func (c *Ceph) start(ctx context.Context, settings string) error {
-	free, err := process.FreeAddresses(2)
+	free, err := freeport.Addresses(2)
 	if err != nil {
 		return err
 	}

@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // Config says which binaries to start and where their data goes.
@@ -60,7 +61,7 @@ func Start(ctx context.Context, config Config) (*Stage, error) {
 }
 
 func (s *Stage) start(ctx context.Context) (err error) {
-	free, err := process.FreeAddresses(2)
+	free, err := freeport.Addresses(2)
 	if err != nil {
 		return err
 	}
@@ -126,7 +127,7 @@ func startGateway(ctx context.Context, config Config, socket string) (*process.P
 			return nil, "", err
 		}
 	}
-	address, err := process.FreeAddress()
+	address, err := freeport.Address()
 	if err != nil {
 		return nil, "", err
 	}

@@ -5,7 +5,6 @@ import (
 	"encoding/base64"
 	"fmt"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -16,6 +15,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // TestStockGateway starts the versitygw binary named by DOORWARD_VERSITYGW and lets
@@ -102,12 +102,8 @@ func TestStockGateway(t *testing.T) {
 // gateway starts the binary and returns its URL.
 func (w *world) gateway(binary string) string {
 	w.t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
-		w.t.Fatal(err)
-	}
-	address := l.Addr().String()
-	if err := l.Close(); err != nil {
 		w.t.Fatal(err)
 	}
 	dir := w.t.TempDir()

@@ -9,6 +9,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // The directory that [Start] fills: two users below ou=people, whose passwords are
@@ -160,10 +162,9 @@ func Start(t testing.TB) string {
 }
 
 func freeAddress(t testing.TB) string {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().String()
+	return address
 }

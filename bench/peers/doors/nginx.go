@@ -8,12 +8,13 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // Nginx runs nginx in front of a server, with the configuration that ships, at other addresses. It
 // asks at the address door, or nobody if that is empty. Its files are in dir.
 func Nginx(ctx context.Context, dir, server, door string) (address string, end func() error, err error) {
-	if address, err = process.FreeAddress(); err != nil {
+	if address, err = freeport.Address(); err != nil {
 		return "", nil, err
 	}
 	text, err := os.ReadFile("../deploy/nginx/doorward.conf")

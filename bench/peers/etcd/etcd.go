@@ -16,6 +16,7 @@ import (
 
 	"github.com/doorward/doorward/bench"
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // nodes is how many there are.
@@ -43,10 +44,10 @@ func Start(ctx context.Context, program, dir string, connections int) (_ *Cluste
 	var members string
 	var clients, peers [nodes]string
 	for i := range nodes {
-		if clients[i], err = process.FreeAddress(); err != nil {
+		if clients[i], err = freeport.Address(); err != nil {
 			return nil, err
 		}
-		if peers[i], err = process.FreeAddress(); err != nil {
+		if peers[i], err = freeport.Address(); err != nil {
 			return nil, err
 		}
 		members += fmt.Sprintf(",n%d=http://%s", i, peers[i])

@@ -22,6 +22,7 @@ import (
 	"github.com/doorward/doorward/bench"
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // Site is a server and what stands in front of it.
@@ -106,7 +107,7 @@ func (s *Site) start(ctx context.Context, doorward, versitygw, dir string) (err 
 // startGateway runs Doorward with a gateway, and returns the gateway's URL, the sidecar's
 // address for proxies, and who may do everything.
 func (s *Site) startGateway(ctx context.Context, doorward, server, dir string) (gateway, door string, as sigv4.Credentials, err error) {
-	addresses, err := free(3)
+	addresses, err := freeport.Addresses(3)
 	if err != nil {
 		return "", "", as, err
 	}
@@ -130,7 +131,7 @@ func (s *Site) startGateway(ctx context.Context, doorward, server, dir string) (
 
 // startVersitygw runs versitygw with a bucket, and returns its address.
 func (s *Site) startVersitygw(ctx context.Context, program, dir string) (string, error) {
-	address, err := process.FreeAddress()
+	address, err := freeport.Address()
 	if err != nil {
 		return "", err
 	}
@@ -142,17 +143,6 @@ func (s *Site) startVersitygw(ctx context.Context, program, dir string) (string,
 	err = s.run(ctx, filepath.Join(dir, "versitygw.log"), env, func() error { return reached(address) }, program, "--port", address, "posix", data)
 	s.server = s.newest()
 	return address, err
-}
-
-func free(n int) ([]string, error) {
-	addresses := make([]string, n)
-	for i := range addresses {
-		var err error
-		if addresses[i], err = process.FreeAddress(); err != nil {
-			return nil, err
-		}
-	}
-	return addresses, nil
 }
 
 func reached(address string) error {
@@ -177,7 +167,7 @@ func (s *Site) listen(handler http.Handler) (string, error) {
 
 // startNginx runs nginx with the configuration that ships, at other addresses, and returns its own.
 func (s *Site) startNginx(ctx context.Context, dir, server, door string) (string, error) {
-	address, err := process.FreeAddress()
+	address, err := freeport.Address()
 	if err != nil {
 		return "", err
 	}

@@ -10,7 +10,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // ProxyCommand is the first argument with which [Start] runs its own program. That has to call [Proxy] with the
@@ -45,7 +45,7 @@ func (s *Site) startProxy(ctx context.Context, dir, server string) (string, erro
 	if err != nil {
 		return "", err
 	}
-	address, err := process.FreeAddress()
+	address, err := freeport.Address()
 	if err != nil {
 		return "", err
 	}

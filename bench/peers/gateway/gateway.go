@@ -22,6 +22,7 @@ import (
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/bench/workload"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // root signs the gateway's questions.
@@ -50,7 +51,7 @@ func Start(ctx context.Context, program, dir string, p *workload.Population) (ru
 	if err := os.WriteFile(filepath.Join(files, "iam.json"), text, 0o600); err != nil {
 		return nil, "", err
 	}
-	address, err := process.FreeAddress()
+	address, err := freeport.Address()
 	if err != nil {
 		return nil, "", err
 	}

@@ -4,7 +4,6 @@ import (
 	"context"
 	"io"
 	"log/slog"
-	"net"
 	"net/http"
 	"path/filepath"
 	"strings"
@@ -12,22 +11,19 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cmd/doorward/config"
+	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/internal/seal"
 )
 
 // TestANodeThatReachesNobodySaysWhom, and does not advise to begin a second store.
 func TestANodeThatReachesNobodySaysWhom(t *testing.T) {
-	free := func() string {
-		l, err := net.Listen("tcp", "127.0.0.1:0")
-		if err != nil {
-			t.Fatal(err)
-		}
-		defer l.Close()
-		return l.Addr().String()
+	free, err := freeport.Addresses(2)
+	if err != nil {
+		t.Fatal(err)
 	}
 	dir := t.TempDir()
 	s := config.Default()
-	s.Data, s.Listen, s.Join = filepath.Join(dir, "data"), free(), []string{free()}
+	s.Data, s.Listen, s.Join = filepath.Join(dir, "data"), free[0], free[1:]
 	s.EncryptionKey.File = filepath.Join(dir, "encryption.key")
 	s.Peer = config.Peer{Listen: "127.0.0.1:0", Plain: true}
 	if _, err := seal.CreateRootFile(s.EncryptionKey.File); err != nil {

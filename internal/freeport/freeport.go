@@ -1,0 +1,60 @@
+// Package freeport reserves loopback addresses for the programs that tests and benchmarks start.
+package freeport
+
+import (
+	"errors"
+	"fmt"
+	"runtime"
+	"syscall"
+)
+
+// Address returns a loopback address that nobody listens on.
+//
+// On Linux the port stays reserved until this process ends, so that a test beside this one cannot
+// get it before its server starts, or while that restarts. A socket that is bound and does not listen
+// keeps the kernel from handing the port out, and lets a server with SO_REUSEADDR listen on it.
+func Address() (string, error) {
+	syscall.ForkLock.RLock()
+	socket, err := syscall.Socket(syscall.AF_INET, syscall.SOCK_STREAM, 0)
+	if err == nil {
+		syscall.CloseOnExec(socket)
+	}
+	syscall.ForkLock.RUnlock()
+	if err != nil {
+		return "", fmt.Errorf("reserve a port: %w", err)
+	}
+	port, err := bind(socket)
+	if err != nil || runtime.GOOS != "linux" {
+		err = errors.Join(err, syscall.Close(socket))
+	}
+	if err != nil {
+		return "", fmt.Errorf("reserve a port: %w", err)
+	}
+	return fmt.Sprint("127.0.0.1:", port), nil
+}
+
+// Addresses returns n times what [Address] does.
+func Addresses(n int) (all []string, err error) {
+	all = make([]string, n)
+	for i := range all {
+		if all[i], err = Address(); err != nil {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+// bind has the kernel choose a port for a socket.
+func bind(socket int) (port int, err error) {
+	if err := syscall.SetsockoptInt(socket, syscall.SOL_SOCKET, syscall.SO_REUSEADDR, 1); err != nil {
+		return 0, err
+	}
+	if err := syscall.Bind(socket, &syscall.SockaddrInet4{Addr: [4]byte{127, 0, 0, 1}}); err != nil {
+		return 0, err
+	}
+	bound, err := syscall.Getsockname(socket)
+	if err != nil {
+		return 0, err
+	}
+	return bound.(*syscall.SockaddrInet4).Port, nil
+}
