@@ -46,23 +46,24 @@ func (s *secretFlags) given(a *app) bool {
 // read returns the secret from wherever it was given. On a terminal it asks,
 // twice if confirm is set.
 func (s *secretFlags) read(ctx context.Context, a *app, prompt string, confirm bool) (string, error) {
+	piped := s.value == "-" || s.file == "-"
 	switch valued := s.cmd.Flags().Changed("secret-key"); {
 	case valued && s.value == "":
 		return "", withHint(errors.New("the secret key is empty"), "Was a variable unset? Say --secret-key - to be asked for it.")
 	case valued && s.value != "-":
 		return s.value, nil
-	case s.file != "":
+	case s.file != "" && s.file != "-":
 		secret, err := secretFile(s.file)
 		a.sayQuoted(secret)
 		return secret, err
-	case s.value == "" && a.Getenv(secretVariable) != "":
+	case !piped && a.Getenv(secretVariable) != "":
 		if textfile.Quoted(a.Getenv(secretVariable)) {
 			return "", withHint(fmt.Errorf("%s: %w", secretVariable, textfile.ErrQuoted), "If the secret does have them, pass it with --secret-key - or --secret-key-file.")
 		}
 		return a.Getenv(secretVariable), nil
 	case a.atTerminal():
 		return a.ask(ctx, prompt, confirm)
-	case s.value == "-":
+	case piped:
 		secret, err := secretFrom(a.In, "standard input")
 		a.sayQuoted(secret)
 		return secret, err
