@@ -234,6 +234,10 @@ func TestRefusedRequestsOutlastARestart(t *testing.T) {
 	stop()
 	k.pass(time.Minute)
 	a, stop = k.start(where)
+	file, err := os.ReadFile(k.path + "-refused") // as it is when the sidecar begins to answer
+	if err != nil || bytes.Contains(file, []byte("bucket")) {
+		t.Fatalf("the file is readable, or not there: %v", err)
+	}
 	k.caughtUp(a)
 	after, since := a.RefusalsOf("", 10)
 	if len(before) != 1 || !slices.Equal(before, after) || since != began {
@@ -242,10 +246,6 @@ func TestRefusedRequestsOutlastARestart(t *testing.T) {
 	k.ask(a, cred("AKIAALICE"), "PUT", "/bucket/y")
 	if all := a.Refusals(10); len(all) != 2 || all[0].Number != 2 {
 		t.Errorf("the next one is not the second: %+v", all)
-	}
-	file, err := os.ReadFile(k.path + "-refused") // as it is while the sidecar runs
-	if err != nil || bytes.Contains(file, []byte("bucket")) {
-		t.Fatalf("the file is readable, or not there: %v", err)
 	}
 	stop()
 	if err := os.WriteFile(k.path+"-refused", file, 0o600); err != nil {

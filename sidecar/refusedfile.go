@@ -7,7 +7,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"math"
 	"os"
 	"slices"
 	"time"
@@ -123,33 +122,29 @@ func writeRefused(file io.Writer, key sealedfile.Deriver, about aboutRefused, al
 	return err
 }
 
+// saveRefused writes the file, and tells if it cannot.
+func (a *Authorizer) saveRefused(ended bool) {
+	if err := a.refusals.save(a.config.Refused, ended); err != nil && a.config.Events.KeepFailed != nil {
+		a.config.Events.KeepFailed(err)
+	}
+}
+
 // keepRefused saves what is refused, until ctx is done.
 func (a *Authorizer) keepRefused(ctx context.Context) {
-	to, saved := a.config.Refused, uint64(math.MaxUint64)
-	if to == nil {
-		return
-	}
-	save := func(ended bool) {
-		a.refusals.mu.Lock()
-		count := a.refusals.count
-		a.refusals.mu.Unlock()
-		if count == saved && !ended {
-			return
-		}
-		saved = count
-		if err := a.refusals.save(to, ended); err != nil && a.config.Events.KeepFailed != nil {
-			a.config.Events.KeepFailed(err)
-		}
-	}
-	save(false) // which ends that the file has all
 	tick := time.NewTicker(saveRefusedEvery)
 	defer tick.Stop()
-	for {
+	for saved := uint64(0); ; {
 		select {
 		case <-tick.C:
-			save(false)
+			a.refusals.mu.Lock()
+			count := a.refusals.count
+			a.refusals.mu.Unlock()
+			if count != saved {
+				a.saveRefused(false)
+			}
+			saved = count
 		case <-ctx.Done():
-			save(true)
+			a.saveRefused(true)
 			return
 		}
 	}

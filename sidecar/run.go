@@ -14,7 +14,10 @@ import (
 // ctx's error.
 func (a *Authorizer) Run(ctx context.Context) error {
 	var saving sync.WaitGroup
-	saving.Go(func() { a.keepRefused(ctx) })
+	if a.config.Refused != nil {
+		a.saveRefused(false) // before the first decision, from which on the file does not have all
+		saving.Go(func() { a.keepRefused(ctx) })
+	}
 	defer saving.Wait()
 	return a.replica.Run(ctx)
 }
