@@ -55,7 +55,7 @@ func TestAPageCostsWhatItShows(t *testing.T) {
 				t.Errorf("got %d pages", shown)
 			}
 			for _, marker := range []string{"", last} {
-				if bytes := allocated(func() { page(5, marker) }); bytes > most {
+				if bytes := allocated(most, func() { page(5, marker) }); bytes > most {
 					t.Errorf("a page behind %q takes %d bytes", marker, bytes)
 				}
 			}
@@ -103,10 +103,11 @@ func TestEachAccountListsItsOwn(t *testing.T) {
 	w.want(w.json(operator, "GET", "/v1/access-keys?Marker=QUtJQQ", ""), 400, "ValidationError")
 }
 
-// allocated is how many bytes a call takes: the least of some, because the whole process is counted.
-func allocated(do func()) uint64 {
+// allocated is the fewest bytes that a call was seen to take. The whole process is counted, in which other work may
+// go on for a while, so the call is repeated until it has taken no more than enough.
+func allocated(enough uint64, do func()) uint64 {
 	least := uint64(math.MaxUint64)
-	for range 5 {
+	for try := 0; try < 2000 && least > enough; try++ {
 		var before, after runtime.MemStats
 		runtime.ReadMemStats(&before)
 		do()
