@@ -65,6 +65,7 @@ func TestAccessIsAskedFor(t *testing.T) {
 	b.press("Sign out")
 	b.signIn("zoe", password)
 	b.visit("#/my-requests")
+	b.check("Follow") // what a node tells of refused requests may be a second old
 	b.inRow("wanted to delete", "Ask for access")
 	b.press("Ask")
 	b.visit("#/requests")
