@@ -96,6 +96,10 @@ printf '[default]\naws_access_key_id = backend\naws_secret_access_key = backend-
 ROOT_ACCESS_KEY=backend ROOT_SECRET_KEY=backend-secret "$versitygw" --quiet --port 127.0.0.1:9000 posix objects >../versitygw.log 2>&1 &
 server=$!
 trap 'kill -KILL -- -$terminal -$server 2>/dev/null || true' EXIT
+until (: </dev/tcp/127.0.0.1/9000) 2>/dev/null; do
+	kill -0 $server || { cat ../versitygw.log; exit 1; }
+	sleep 0.1
+done
 start ../before ../third
 aws --endpoint-url http://127.0.0.1:8080 s3 ls | grep reports
 stop ../third
