@@ -136,13 +136,13 @@ different runs are rejected, because their results are not comparable.`,
 				}
 				r := &report.Report{}
 				if err := json.Unmarshal(text, r); err != nil {
-					return fmt.Errorf("%s is no report of a benchmark: %w", name, err)
+					return fmt.Errorf("%s is not a benchmark report: %w", name, err)
 				}
 				reports = append(reports, r)
 			}
 			all, err := report.Join(reports...)
 			if err != nil {
-				return withHint(err, "Make both in one run: give them the same --run, on one machine, with one build.")
+				return withHint(err, "Create both reports in one run: use the same --run, machine and build.")
 			}
 			return a.show(all)
 		},

@@ -43,7 +43,7 @@ func TestTheLastBackupIsUnknownWhileANodeIsSilent(t *testing.T) {
 		want       string
 	}{
 		{"all nodes say none", "", []v1.ClusterMember{here, here}, "none"},
-		{"one does not answer", "", []v1.ClusterMember{here, silent}, "unknown, because not all nodes answer"},
+		{"one does not answer", "", []v1.ClusterMember{here, silent}, "unknown, because some nodes did not respond"},
 		{"another one knows", "2026-12-22T03:00:00Z", []v1.ClusterMember{here, silent}, "2026-12-22T03:00:00Z"},
 	} {
 		if got := lastBackup(v1.ClusterStatus{Members: row.members, LastBackup: row.last}); got != row.want {

@@ -77,10 +77,10 @@ func keyFile(name string) (key client.Credentials, endpoint string, err error) {
 	}
 	key = client.Credentials{AccessKeyID: cmp.Or(file.ID, file.DevID), SecretAccessKey: cmp.Or(file.Secret, file.DevKey), SessionToken: file.Token}
 	if key.AccessKeyID == "" || key.SecretAccessKey == "" {
-		return key, "", errors.New("it has no access key with its secret: want access_key_id and secret_access_key, as in the root.json of a new store")
+		return key, "", errors.New("the file has no access key with a secret: it must contain access_key_id and secret_access_key, like the root.json of a new store")
 	}
 	if strings.ContainsFunc(key.AccessKeyID+key.SecretAccessKey+key.SessionToken+file.Address, unicode.IsControl) {
-		return key, "", errors.New("the access key in it has a line break or another control character")
+		return key, "", errors.New("the access key in the file contains a line break or another control character")
 	}
 	return key, file.Address, nil
 }

@@ -109,7 +109,7 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 		return hinted.hint
 	}
 	if failed, ok := errors.AsType[*client.Unavailable](err); ok && failed.Unconfirmed {
-		return "Run the command again only if the change was not made: see `doorward history`."
+		return "Run the command again only if the change was not applied: see `doorward history`."
 	}
 	if errors.Is(err, client.ErrNoCredentials) {
 		return "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a profile with --profile."
@@ -125,7 +125,7 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 			return group.Annotations[string(refused.Code)]
 		}
 		if refused.Code == client.HTTPSRequired {
-			return "Begin the address with https://."
+			return "Use an address that starts with https://."
 		}
 		if strings.HasPrefix(string(refused.Code), "HTTP") {
 			return a.otherAddress()
@@ -133,7 +133,7 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 		switch refused.Code {
 		case iam.AccessDenied:
 			if strings.HasSuffix(refused.Message, "which only the operator of the store can") {
-				return "Ask the operator. `doorward account show` shows your own account with its quotas."
+				return "Contact the operator. `doorward account show` shows your own account with its quotas."
 			}
 		case iam.SignatureDoesNotMatch:
 			if hint := a.clocksDiffer(refused.Message); hint != "" {
@@ -154,7 +154,7 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 			return otherCertificate(bad.Err)
 		}
 		if errors.Is(err, http.ErrSchemeMismatch) {
-			return "This address speaks HTTP without TLS: begin it with http://, if it is the store's."
+			return "This address serves HTTP without TLS. If it is the store's address, use http:// instead of https://."
 		}
 		return a.otherAddress()
 	}
@@ -180,7 +180,7 @@ func (a *app) clocksDiffer(refusal string) string {
 	if by < 0 {
 		which, by = "behind", -by
 	}
-	return fmt.Sprintf("The clock of the node is %v %s that of this machine. Set the wrong one right (timedatectl): `doorward cluster status` at another node says whether it is the node's.", by, which)
+	return fmt.Sprintf("The node's clock is %v %s this machine's clock. Correct the wrong clock (timedatectl). To check whether the node's clock is wrong, run `doorward cluster status` against another node.", by, which)
 }
 
 // ownership says to whom a file has to belong that a service may not use, as after a copy by root.
@@ -193,16 +193,16 @@ func ownership(cmd *cobra.Command, err error) string {
 	if u, err := user.Current(); err == nil {
 		name = u.Username
 	}
-	return fmt.Sprintf("This process runs as %[1]s, who has to own the whole data directory and the keys, and to read the settings (chown -R %[1]s:).", name)
+	return fmt.Sprintf("This process runs as %[1]s. That user must own the whole data directory and the keys, and be able to read the settings (chown -R %[1]s:).", name)
 }
 
 // otherCertificate says what to do about a certificate of the store that is not accepted.
 func otherCertificate(err error) string {
 	if _, ok := errors.AsType[x509.HostnameError](err); ok {
-		return "Use an address that the certificate names, or have it issued for this one too (doorward tls issue --host)."
+		return "Use an address that the certificate is valid for, or issue a certificate that includes this address (doorward tls issue --host)."
 	}
 	if invalid, ok := errors.AsType[x509.CertificateInvalidError](err); ok && invalid.Reason == x509.Expired {
-		return "If the clock of this machine is right, replace the files tls.certificate and tls.key of the node, which reads them again without a restart."
+		return "If this machine's clock is correct, replace the files tls.certificate and tls.key of the node. The node reloads them without a restart."
 	}
 	return "Name the certificate authority's file with --ca-bundle or AWS_CA_BUNDLE."
 }
@@ -210,25 +210,25 @@ func otherCertificate(err error) string {
 // otherAddress says how to name the store's address, if the one that was asked is another's.
 func (a *app) otherAddress() string {
 	if a.endpointFrom != "" && a.endpointFrom != "--endpoint" && a.endpointFrom != "DOORWARD_ENDPOINT" {
-		return fmt.Sprintf("This address is from %s. If it is that of an S3 server, set DOORWARD_ENDPOINT to the store's address.", a.endpointFrom)
+		return fmt.Sprintf("This address is from %s. If it is the address of an S3 server, set DOORWARD_ENDPOINT to the store's address.", a.endpointFrom)
 	}
-	return "Is the store running, and is this its address? Start one with `doorward dev`, or name another with --endpoint or DOORWARD_ENDPOINT."
+	return "Is the store running at this address? Start a store with `doorward dev`, or set another address with --endpoint or DOORWARD_ENDPOINT."
 }
 
 // missing says where to see what there is, instead of what a refusal says is not.
 func missing(cmd *cobra.Command, refusal string) string {
 	switch {
 	case cmd.Name() == "detach" && beside(cmd, "show") != nil:
-		return fmt.Sprintf("See what is attached with `%s show %s`.", cmd.Parent().CommandPath(), cmd.Flags().Arg(0))
+		return fmt.Sprintf("List the attached policies with `%s show %s`.", cmd.Parent().CommandPath(), cmd.Flags().Arg(0))
 	case cmd.Name() == "explain":
 		return "`doorward user list` and `doorward role list` show the names."
 	}
 	if strings.HasPrefix(refusal, "There is no account ") {
-		return "See what there is with `doorward account list`."
+		return "List the existing names with `doorward account list`."
 	}
 	for _, kind := range []string{"user", "group", "role"} {
 		if strings.HasPrefix(refusal, "The "+kind+" with name ") {
-			return fmt.Sprintf("See what there is with `doorward %s list`.", kind)
+			return fmt.Sprintf("List the existing names with `doorward %s list`.", kind)
 		}
 	}
 	return listing(cmd)
@@ -237,7 +237,7 @@ func missing(cmd *cobra.Command, refusal string) string {
 // existing says how to see what has the name already, if a command beside cmd shows it.
 func existing(cmd *cobra.Command) string {
 	if show := beside(cmd, "show"); show != nil && cmd.Flags().NArg() > 0 {
-		return fmt.Sprintf("Choose another name, or see what has this one with `%s %s`.", show.CommandPath(), cmd.Flags().Arg(0))
+		return fmt.Sprintf("Choose another name, or show the existing entry with `%s %s`.", show.CommandPath(), cmd.Flags().Arg(0))
 	}
 	return ""
 }
@@ -265,7 +265,7 @@ func listing(cmd *cobra.Command) string {
 	if strings.HasPrefix(cmd.Use, cmd.Name()+" USER") {
 		line = strings.Replace(line, "[USER]", cmd.Flags().Arg(0), 1)
 	}
-	return fmt.Sprintf("See what there is with `%s`.", line)
+	return fmt.Sprintf("List the existing entries with `%s`.", line)
 }
 
 func (a *app) hintForCode(code iam.Code) string {
@@ -273,23 +273,23 @@ func (a *app) hintForCode(code iam.Code) string {
 	case iam.InvalidClientTokenID:
 		switch {
 		case a.signer.SessionToken != "":
-			return fmt.Sprintf("This store does not know the session of access key %s. Get a new one, or unset AWS_SESSION_TOKEN to sign with a long-term key.", a.signer)
+			return fmt.Sprintf("This store has no session for access key %s. Get a new session, or unset AWS_SESSION_TOKEN to sign with a long-term key.", a.signer)
 		case strings.HasPrefix(a.signer.AccessKeyID, "ASIA"):
-			return fmt.Sprintf("The access key %s is a temporary one: it needs its AWS_SESSION_TOKEN too.", a.signer)
+			return fmt.Sprintf("The access key %s is temporary: it needs its AWS_SESSION_TOKEN too.", a.signer)
 		}
-		return fmt.Sprintf("This store does not know the access key %s, or it is inactive or expired. Check --endpoint, and AWS_ACCESS_KEY_ID or --profile.", a.signer)
+		return fmt.Sprintf("The access key %s does not exist in this store, is disabled, or has expired. Check --endpoint, and AWS_ACCESS_KEY_ID or --profile.", a.signer)
 	case iam.SignatureDoesNotMatch:
 		return fmt.Sprintf("The secret does not belong to access key %s. Check AWS_SECRET_ACCESS_KEY or the profile.", a.signer)
 	case iam.ExpiredToken:
-		return "The session has expired. Get a new one with `doorward sts assume-role`, or unset AWS_SESSION_TOKEN and use long-term keys."
+		return "The session has expired. Get a new session with `doorward sts assume-role`, or unset AWS_SESSION_TOKEN and use long-term keys."
 	case sigv4.RequestTimeTooSkewed:
-		return "The clocks of this machine and of the store differ by more than 15 minutes. Set them right."
+		return "The clocks of this machine and of the store differ by more than 15 minutes. Synchronize them."
 	case iam.AccessDenied:
 		return "Ask an administrator for this permission, or sign with other credentials (--profile)."
 	case iam.MalformedPolicyDocument:
-		return "See all that is wrong with a document with `doorward policy lint FILE`."
+		return "Check the document for errors with `doorward policy lint FILE`."
 	case iam.LimitExceeded:
-		return "Remove what is no longer needed. `doorward account show` shows the quotas of your account, which its operator can change, and `doorward settings show` the limits of the store."
+		return "Delete entries that are no longer needed. `doorward account show` shows the quotas of your account, which the operator can change. `doorward settings show` shows the limits of the store."
 	case iam.MissingAuthenticationToken:
 		return "Set AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY, or name a profile with --profile."
 	}

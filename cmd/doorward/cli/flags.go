@@ -99,11 +99,11 @@ func checkFlags(cmd *cobra.Command) error {
 		return withHint(fmt.Errorf("--%s is missing", missing), "See `%s --help`.", cmd.CommandPath())
 	}
 	if empty != "" {
-		return withHint(fmt.Errorf("--%s is empty", empty), "Was a variable unset? Nothing was done: without --%s the command does something else.", empty)
+		return withHint(fmt.Errorf("--%s is empty", empty), "Was a variable unset? Nothing was done, because the command behaves differently without --%s.", empty)
 	}
 	for _, names := range given {
 		if len(names) > 1 {
-			return withHint(fmt.Errorf("%s exclude each other", strings.Join(names, " and ")), "Give one of them. See `%s --help`.", cmd.CommandPath())
+			return withHint(fmt.Errorf("%s are mutually exclusive", strings.Join(names, " and ")), "Use only one of them. See `%s --help`.", cmd.CommandPath())
 		}
 	}
 	return nil

@@ -38,7 +38,7 @@ func (a *app) forget(ctx context.Context, c *client.Client, of string, check, ye
 		a.say("%d changes were made by %s or to it.", plan.Changes, of)
 	}
 	if !check {
-		if err := a.confirm(ctx, yes, "Remove them for good? [y/N] ", "nothing was removed"); err != nil {
+		if err := a.confirm(ctx, yes, "Remove them permanently? [y/N] ", "nothing was removed"); err != nil {
 			return err
 		}
 		if plan, _, err = client.Do(ctx, c, v1.Forget, v1.ToForget{Of: of, DryRun: false}); err != nil {
@@ -49,7 +49,7 @@ func (a *app) forget(ctx context.Context, c *client.Client, of string, check, ye
 		return a.json(plan)
 	}
 	if !check {
-		a.say("%s is forgotten, with %d changes", of, plan.Changes)
+		a.say("%s was removed from the history (%d changes)", of, plan.Changes)
 	}
 	for _, line := range plan.Stays {
 		a.say("%s", line)

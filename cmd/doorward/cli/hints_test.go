@@ -184,8 +184,8 @@ func TestACertificateThatIsRefusedGetsTheHintForItsFault(t *testing.T) {
 // TestAClockThatDiffersIsNamedAndNotTheSecret takes what a node answers whose clock is two hours behind, or ahead.
 func TestAClockThatDiffersIsNamedAndNotTheSecret(t *testing.T) {
 	for message, want := range map[string]string{
-		"Signature not yet current: 20261223T053000Z is still later than 20261223T034500Z (20261223T033000Z + 15 min.)": "clock of the node is 2h0m0s behind that of this machine",
-		"Signature expired: 20261223T033000Z is now earlier than 20261223T051500Z (20261223T053000Z - 15 min.)":         "clock of the node is 2h0m0s ahead of that of this machine",
+		"Signature not yet current: 20261223T053000Z is still later than 20261223T034500Z (20261223T033000Z + 15 min.)": "node's clock is 2h0m0s behind this machine's clock",
+		"Signature expired: 20261223T033000Z is now earlier than 20261223T051500Z (20261223T053000Z - 15 min.)":         "node's clock is 2h0m0s ahead of this machine's clock",
 		"The request signature we calculated does not match the signature you provided.":                                "The secret does not belong",
 	} {
 		err := &client.Error{Code: iam.SignatureDoesNotMatch, Message: message}
@@ -212,7 +212,7 @@ func TestASidecarThatIsTooOldForAChangeIsNamedAsSuch(t *testing.T) {
 	var out strings.Builder
 	a := &app{Process: Process{Err: &out}}
 	a.warnBehind(&client.Fence{Behind: []client.Behind{{Name: "s3-7", Until: "9999-12-31T23:59:59Z"}, {Name: "s3-8", Until: "2026-12-23T06:00:00Z"}}})
-	if got := out.String(); !strings.Contains(got, "s3-7 ignores it") || !strings.Contains(got, "s3-8 has not confirmed it and may serve what was before until 2026-12-23T06:00:00Z") {
+	if got := out.String(); !strings.Contains(got, "s3-7 ignores the change") || !strings.Contains(got, "s3-8 has not confirmed the change and may use the previous state until 2026-12-23T06:00:00Z") {
 		t.Errorf("got %q", got)
 	}
 }

@@ -27,14 +27,14 @@ modification. For policies, the statements that differ are shown.
   doorward history --about bucket/photos --from 2026-12-01 --to 2026-12-24`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
 			if q.Limit < 1 {
-				return withHint(fmt.Errorf("cannot show %d changes", q.Limit), "Say --lines 1 or more.")
+				return withHint(fmt.Errorf("cannot show %d changes", q.Limit), "Set --lines to 1 or more.")
 			}
 			changes, since, err := c.History(ctx, q)
 			if err != nil {
 				return err
 			}
 			if since != "" {
-				defer a.say("The history begins at %s. Older changes are gone: the settings history.keep_days and history.keep_mib of the nodes say how much is kept.", since)
+				defer a.say("The history begins at %s. Older changes are not retained: the node settings history.keep_days and history.keep_mib control the retention.", since)
 			}
 			return a.listChanges(changes)
 		}),
@@ -168,7 +168,7 @@ func (a *app) undo(ctx context.Context, c *client.Client, changes v1.ChangesToUn
 // putBackWords are what a command says that puts records back as they were.
 type putBackWords struct{ question, done, hint string }
 
-var undoWords = putBackWords{"Take it back? [y/N] ", "taken back", "Take back what has changed since, too, in the same command, or change by hand what differs."}
+var undoWords = putBackWords{"Undo? [y/N] ", "undone", "Undo the later changes in the same command, or make the remaining changes manually."}
 
 // putBack shows what a call will do, asks, and has it done.
 func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (v1.Undone, client.Meta, error), check, yes bool, words putBackWords) error {
@@ -190,13 +190,13 @@ func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (v1.Undone, cli
 		a.say("%s", line)
 	}
 	if len(plan.Disabled) > 0 {
-		a.say("If the secrets are safe, pass --enable-secrets, or enable them afterwards.")
+		a.say("If the secrets have not leaked, pass --enable-secrets, or enable them afterwards.")
 	}
 	switch {
 	case len(plan.InTheWay) > 0:
 		return withHint(errors.New("nothing was "+words.done+": "+strings.Join(plan.InTheWay, " ")), "%s", words.hint)
 	case len(plan.Effects) == 0:
-		a.say("Everything is as it was before.")
+		a.say("Nothing to change: the records are already in their previous state.")
 		return nil
 	case check && a.output == outputJSON:
 		return a.json(plan)
@@ -227,6 +227,6 @@ func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (v1.Undone, cli
 // saySteps tells how to take back at once what a command has done by several requests.
 func (a *app) saySteps(requests []string) {
 	if len(requests) > 1 {
-		a.say("To take all %d steps back: doorward undo %s", len(requests), strings.Join(requests, " "))
+		a.say("To undo all %d steps: doorward undo %s", len(requests), strings.Join(requests, " "))
 	}
 }

@@ -155,8 +155,8 @@ func packed(folder string) ([]byte, error) {
 		folder = inner
 	}
 	if !exists(filepath.Join(folder, "users.json")) && !exists(filepath.Join(folder, "policies.json")) {
-		return nil, withHint(fmt.Errorf("%s is a folder, and not that of an unpacked export of MinIO: it has neither users.json nor policies.json", folder),
-			"Name a file. A folder of identities as code is for `doorward apply --file %s`.", folder)
+		return nil, withHint(fmt.Errorf("%s is a directory, but not an unpacked MinIO export: it contains neither users.json nor policies.json", folder),
+			"Specify a file. For a directory of identities as code, use `doorward apply --file %s`.", folder)
 	}
 	var out bytes.Buffer
 	z := zip.NewWriter(&out)
@@ -192,7 +192,7 @@ func (a *app) fileOf(name string, most int64) ([]byte, error) {
 	content.Grow(int(min(info.Size(), most)) + bytes.MinRead) // a large file is read without copies
 	_, err = content.ReadFrom(io.LimitReader(f, most+1))
 	if err == nil && int64(content.Len()) > most {
-		err = fmt.Errorf("%s has more than %d bytes", name, most)
+		err = fmt.Errorf("%s is larger than %d bytes", name, most)
 	}
 	return content.Bytes(), err
 }
@@ -201,7 +201,7 @@ func (a *app) fileOf(name string, most int64) ([]byte, error) {
 func readOwn(_ context.Context, _ *client.Client, content []byte, flags importFlags) (*migrate.Result, error) {
 	if bytes.HasPrefix(content, []byte("age-encryption.org/")) {
 		if flags.identity == "" {
-			return nil, withHint(errors.New("it is encrypted"), "Name the age identity with --identity FILE.")
+			return nil, withHint(errors.New("the file is encrypted"), "Name the age identity with --identity FILE.")
 		}
 		keys, err := textfile.Read(flags.identity, 1<<20)
 		if err != nil {
@@ -228,10 +228,10 @@ func readOwn(_ context.Context, _ *client.Client, content []byte, flags importFl
 		Index any `json:"index"` // an answer of GET /v1/export that was saved has it
 	}
 	if err := textfile.StrictJSON(text, &d, func(offset int) textfile.Position { return textfile.PositionOf(text, offset) }); err != nil {
-		return nil, fmt.Errorf("not an export of doorward: %w", err)
+		return nil, fmt.Errorf("not a Doorward export: %w", err)
 	}
 	if d.Format != portable.Format {
-		return nil, fmt.Errorf("not an export of doorward in the format %s: its \"format\" is %q", portable.Format, d.Format)
+		return nil, fmt.Errorf("not a Doorward export in the format %s: its \"format\" is %q", portable.Format, d.Format)
 	}
 	return &migrate.Result{Document: d.Document}, nil
 }

@@ -72,11 +72,11 @@ func decoded(content []byte, encoding string) ([]byte, error) {
 		return text, nil
 	}
 	if encoding == "" {
-		return nil, withHint(wrong, "Or name its encoding: --encoding windows-1252 for one that Excel saved as plain CSV in Western Europe.")
+		return nil, withHint(wrong, "Or specify the file's encoding, such as --encoding windows-1252 for a file that Excel saved as plain CSV in Western Europe.")
 	}
 	from, err := htmlindex.Get(encoding)
 	if err != nil {
-		return nil, withHint(fmt.Errorf("the encoding %q is not known", encoding), "Such as windows-1252, iso-8859-2, windows-1251, gbk or shift_jis.")
+		return nil, withHint(fmt.Errorf("unknown encoding %q", encoding), "For example windows-1252, iso-8859-2, windows-1251, gbk or shift_jis.")
 	}
 	return from.NewDecoder().Bytes(text)
 }

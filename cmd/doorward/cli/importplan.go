@@ -64,16 +64,16 @@ func (a *app) importResult(ctx context.Context, c *client.Client, result *migrat
 	switch {
 	case plan.Unsupported > 0 && !flags.skip:
 		if flags.dryRun {
-			a.say("%d cannot be imported; the rest can be with --skip-unsupported.", plan.Unsupported)
+			a.say("%d items cannot be imported. Add --skip-unsupported to import the rest.", plan.Unsupported)
 			return nil
 		}
 		if a.output == outputJSON {
 			a.showPlan(plan, flags)
 		}
-		return withHint(fmt.Errorf("%d cannot be imported; nothing was changed", plan.Unsupported),
-			"Mend them where they come from, or import the rest with --skip-unsupported.")
+		return withHint(fmt.Errorf("%d items cannot be imported; nothing was changed", plan.Unsupported),
+			"Fix them in the source system, or import the rest with --skip-unsupported.")
 	case flags.dryRun:
-		a.say("Nothing was changed: this is only the plan.")
+		a.say("Dry run: nothing was changed.")
 		return nil
 	case todo == 0:
 		a.say("There is nothing to do.")
@@ -113,7 +113,7 @@ func (a *app) planImport(ctx context.Context, c *client.Client, result *migrate.
 	for _, clash := range d.Clashes() {
 		gone[[2]string{clash.Kind, clash.Name}] = true
 		findings = append(findings, migrate.Finding{Kind: clash.Kind, Name: clash.Name, Unsupported: true,
-			Text: fmt.Sprintf("the %s is there too, and both would be one here", clash.With)})
+			Text: fmt.Sprintf("the source also contains the %s, and both would have the same name in Doorward", clash.With)})
 	}
 	d = d.Without(gone)
 	var plan portable.Plan
@@ -185,8 +185,8 @@ func sameSite(d portable.Document, plan portable.Plan, flags importFlags) error 
 	if joined == 0 || len(signs) == 0 || known > 0 && known*2 >= users {
 		return nil
 	}
-	return withHint(errors.New("identities of these names came from a site before, but hardly any of its users is in this file with the same secret: it looks like another site"),
-		"Name the site with --site NAME, so that the two stay apart. If it is the same one: --site "+defaultSite+".")
+	return withHint(errors.New("identities with these names were already imported from a site, but few or none of that site's users are in this file with the same secret: the file seems to come from another site"),
+		"Name the site with --site NAME to import the two sites separately. If it is the same site, use --site "+defaultSite+".")
 }
 
 // finished joins what the store and the reader have to say.
@@ -227,12 +227,12 @@ func (a *app) showPlan(plan importPlan, flags importFlags) error {
 	if err := a.listPlan(plan); err != nil {
 		return err
 	}
-	a.say("%d to create, %d to update, %d the same, %d unsupported", plan.Create, plan.Update, plan.Same, plan.Unsupported)
+	a.say("%d to create, %d to update, %d unchanged, %d unsupported", plan.Create, plan.Update, plan.Same, plan.Unsupported)
 	for _, l := range plan.Limits {
 		if flags.raise {
-			a.say("The setting %s is %d and will be %d.", l.Setting, l.Is, l.Needed)
+			a.say("The setting %s will be raised from %d to %d.", l.Setting, l.Is, l.Needed)
 		} else {
-			a.say("The setting %s is %d and has to be %d: --raise-limits does it in the same step.", l.Setting, l.Is, l.Needed)
+			a.say("The setting %s is %d and must be %d. Add --raise-limits to raise it in the same step.", l.Setting, l.Is, l.Needed)
 		}
 	}
 	return nil
@@ -255,9 +255,9 @@ func (a *app) sayGenerated(done, plan []portable.Item) {
 
 func (a *app) confirmImport(ctx context.Context, todo int) error {
 	if !a.atTerminal() {
-		return withHint(errors.New("the import was not confirmed; nothing was changed"), "Say --yes, or --dry-run for the plan alone.")
+		return withHint(errors.New("the import was not confirmed; nothing was changed"), "Add --yes to confirm, or --dry-run to show only the plan.")
 	}
-	return a.agree(ctx, fmt.Sprintf("Import %d? [y/N] ", todo), "nothing was imported")
+	return a.agree(ctx, fmt.Sprintf("Import %d items? [y/N] ", todo), "nothing was imported")
 }
 
 // A step of an import is one entry of the log. These bounds keep it well below the
@@ -280,7 +280,7 @@ func (a *app) apply(ctx context.Context, c *client.Client, in portable.Import, p
 		if err != nil {
 			bar.end()
 			if done > 0 {
-				a.say("%d of %d were imported before this and stay. Run the same command again to complete the import.", done, d.Len())
+				a.say("%d of %d items were imported before the error and remain in the store. Run the same command again to complete the import.", done, d.Len())
 			}
 			return err
 		}

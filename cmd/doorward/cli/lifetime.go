@@ -50,7 +50,7 @@ func parseLifetime(text string) (time.Duration, error) {
 		d, err = time.ParseDuration(rest)
 	}
 	if err != nil || text == "" {
-		return 0, fmt.Errorf("%q is no duration: write 15m, 12h, 1d or a number of seconds", text)
+		return 0, fmt.Errorf("%q is not a duration: use a value such as 15m, 12h, 1d or a number of seconds", text)
 	}
 	return time.Duration(days)*day + d, nil
 }

@@ -70,7 +70,7 @@ contain. The exit code is 1 if a document is invalid or, with --strict, has warn
 		RunE: func(cmd *cobra.Command, args []string) error {
 			as, known := documentKinds[kind]
 			if !known {
-				return withHint(fmt.Errorf("kind %q is not known", kind), "Say %s.", documentKindNames)
+				return withHint(fmt.Errorf("unknown policy kind %q", kind), "Use %s.", documentKindNames)
 			}
 			var findings []finding
 			for _, name := range args {
@@ -171,7 +171,7 @@ func (a *app) showFindings(findings []finding, strict bool) error {
 		}
 	}
 	if refused > 0 {
-		return fmt.Errorf("%d of %d documents would be refused", refused, len(findings))
+		return fmt.Errorf("%d of %d documents would be rejected", refused, len(findings))
 	}
 	if strict && doubtful > 0 {
 		return fmt.Errorf("%d of %d documents have warnings", doubtful, len(findings))

@@ -232,13 +232,13 @@ func (a *app) warnBehind(f *client.Fence) {
 	}
 	for _, s := range f.Behind {
 		if s.Outdated() {
-			a.say("  sidecar %s ignores it, because its version is too old for it: upgrade that host (doorward sidecars shows versions)", s.Name)
+			a.say("  sidecar %s ignores the change, because its version is too old: upgrade that host (doorward sidecars shows versions)", s.Name)
 			continue
 		}
-		a.say("  sidecar %s has not confirmed it and may serve what was before until %s", s.Name, s.Until)
+		a.say("  sidecar %s has not confirmed the change and may use the previous state until %s", s.Name, s.Until)
 	}
 	for _, node := range f.Silent {
-		a.say("  node %s did not answer: its sidecars are not listed", node)
+		a.say("  node %s did not respond: its sidecars are not listed", node)
 	}
 }
 

@@ -22,7 +22,7 @@ func newPolicyAttach(a *app) *cobra.Command {
 		RunE: func(cmd *cobra.Command, args []string) error {
 			holder, kind := target.holder()
 			if kind == "" {
-				return withHint(errors.New("no user, group or role is named"), "Add --user, --group or --role.")
+				return withHint(errors.New("no user, group or role given"), "Add --user, --group or --role.")
 			}
 			until, err := instantOrNever(expires)
 			if err != nil {

@@ -38,7 +38,7 @@ func newPolicyRestore(a *app) *cobra.Command {
 			if err != nil {
 				return withHint(err, "See `doorward policy versions %s`.", args[0])
 			}
-			return a.done(meta, nil, "restored", args[0], "policy %s has the document of version %s again", args[0], args[1])
+			return a.done(meta, nil, "restored", args[0], "policy %s restored to version %s", args[0], args[1])
 		}),
 	}
 }

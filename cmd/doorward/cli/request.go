@@ -36,7 +36,7 @@ administrators and to the bucket's approvers (doorward bucket approvers).
 				return err
 			}
 			r, meta, err := client.Do(ctx, c, v1.RequestAccess, v1.NewAccessRequest{Resource: args[0], Access: access, Expires: v1.TimeOf(end), Reason: because})
-			return a.requested(r, meta, err, "asked for %s access to %s. See what becomes of it: doorward request show %s", strings.Join(r.Access, ", "), r.Resource, r.ID)
+			return a.requested(r, meta, err, "requested %s access to %s. To check the status: doorward request show %s", strings.Join(r.Access, ", "), r.Resource, r.ID)
 		}),
 	}
 	flags := cmd.Flags()
@@ -147,7 +147,7 @@ your own permission to approve it.`,
 				return err
 			}
 			r, meta, err := client.Do(ctx, c, v1.ApproveAccess, v1.Approval{Expires: v1.TimeOf(end), Answer: answer}, v1.ID.Is(args[0]))
-			return a.requested(r, meta, err, "%s now has %s access to %s, until %s", r.User, strings.Join(r.Access, ", "), r.Resource, cmp.Or(r.Ends, "somebody ends it"))
+			return a.requested(r, meta, err, "%s now has %s access to %s, until %s", r.User, strings.Join(r.Access, ", "), r.Resource, cmp.Or(r.Ends, "it is revoked"))
 		}),
 	}
 	cmd.Flags().StringVar(&expires, "expires", "", "`WHEN` the access expires: a duration such as 1d, or a time (default: as requested)")
@@ -163,7 +163,7 @@ func newRequestDeny(a *app) *cobra.Command {
 		Example: `  doorward request deny k3v9q2mzpa --because "ask for the folder 2026/ alone"`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			r, meta, err := client.Do(ctx, c, v1.DenyAccess, v1.Denial{Answer: answer}, v1.ID.Is(args[0]))
-			return a.requested(r, meta, err, "the request of %s is refused", r.User)
+			return a.requested(r, meta, err, "the access request of %s is denied", r.User)
 		}),
 	}
 	cmd.Flags().StringVar(&answer, "because", "", "comment `TEXT` for the requester")
@@ -177,7 +177,7 @@ func newRequestEnd(a *app) *cobra.Command {
 		Example: `  doorward request end k3v9q2mzpa`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			r, meta, err := client.Do(ctx, c, v1.EndAccessRequest, v1.None{}, v1.ID.Is(args[0]))
-			return a.requested(r, meta, err, "the request of %s for %s is %s", r.User, r.Resource, r.Status)
+			return a.requested(r, meta, err, "the access request of %s for %s is %s", r.User, r.Resource, r.Status)
 		}),
 	}
 }
@@ -211,8 +211,8 @@ always approve.`,
 				return withHint(errors.New("the bucket or folder is missing"), "For example s3://photos/2026/.")
 			}
 			meta, err := client.Change(ctx, c, v1.SetApprovers, named)
-			who := cmp.Or(strings.Join(names, ", "), "administrators alone")
-			return a.done(meta, err, "approvers set", args[0], "who may agree to requests for %s: %s", args[0], who)
+			who := cmp.Or(strings.Join(names, ", "), "administrators only")
+			return a.done(meta, err, "approvers set", args[0], "approvers of access requests for %s: %s", args[0], who)
 		}),
 	}
 	flags := cmd.Flags()

@@ -33,11 +33,11 @@ func (r *restoreOne) add(cmd *cobra.Command) {
 	f.BoolVar(&r.allowUnauthenticated, "allow-unauthenticated", false, "with --only: accept a backup that has no MAC, or whose encryption key the store no longer has")
 }
 
-var restoreWords = putBackWords{"Restore it? [y/N] ", "restored", "Restore or remove first what is in the way."}
+var restoreWords = putBackWords{"Restore it? [y/N] ", "restored", "Restore or delete the conflicting records first."}
 
 func (r *restoreOne) run(ctx context.Context, a *app, keys *backupKeys, path string) error {
 	if kind, name, _ := strings.Cut(r.name, "/"); name == "" || !slices.Contains(backupitem.Kinds, kind) {
-		return withHint(fmt.Errorf("--only %s does not name anything that can be restored by itself", r.name), "Say %s/NAME.", strings.Join(backupitem.Kinds, "/NAME, "))
+		return withHint(fmt.Errorf("--only %s is not a record that can be restored individually", r.name), "Use %s/NAME.", strings.Join(backupitem.Kinds, "/NAME, "))
 	}
 	c, err := a.client()
 	if err != nil {
@@ -60,7 +60,7 @@ func (r *restoreOne) run(ctx context.Context, a *app, keys *backupKeys, path str
 	if err != nil {
 		return err
 	}
-	a.say("The backup is of %s.", s.Header.Time.ISO())
+	a.say("The backup contains the state as of %s.", s.Header.Time.ISO())
 	return a.putBack(ctx, func(dryRun bool) (v1.Undone, client.Meta, error) {
 		request.DryRun = dryRun
 		return client.Do(ctx, c, v1.Restore, request)

@@ -48,8 +48,8 @@ func TestAReviewedListInEveryFormIsRead(t *testing.T) {
 // TestTheWrongOneKeepsItsAccess where a spreadsheet has made 7 of 007.
 func TestTheWrongOneKeepsItsAccess(t *testing.T) {
 	for text, want := range map[string]string{
-		"DECISION,KIND,NAME,HAS,WHAT\nend,user,7,group,ops\nkeep,user,7,group,ops\n": "lines 2 and 3 are alike",
-		"DECISION,KIND,NAME,HAS\nend,user,7,group\n":                                 "no line names the column WHAT",
+		"DECISION,KIND,NAME,HAS,WHAT\nend,user,7,group,ops\nkeep,user,7,group,ops\n": "lines 2 and 3 are duplicates",
+		"DECISION,KIND,NAME,HAS\nend,user,7,group\n":                                 "the header has no column WHAT",
 		"DECISION,KIND,NAME,HAS,WHAT\nend,user,,group,ops\n":                         "line 2: the column NAME is empty",
 		"DECISION,KIND,NAME,HAS,WHAT\nend,user,1E+05,group,ops\n":                    "line 2: the spreadsheet has rounded",
 	} {
@@ -61,7 +61,7 @@ func TestTheWrongOneKeepsItsAccess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := mistaken(ends, []v1.Held{{Kind: "user", Name: "007", Has: "group", What: "ops"}}); err == nil || !strings.Contains(err.Error(), "line 2: user 7 may be another") {
+	if err := mistaken(ends, []v1.Held{{Kind: "user", Name: "007", Has: "group", What: "ops"}}); err == nil || !strings.Contains(err.Error(), "line 2: user 7 is ambiguous") {
 		t.Errorf("007 is 7: %v", err)
 	}
 	if err := mistaken(ends, []v1.Held{{Kind: "user", Name: "7", Has: "group", What: "ops"}, {Kind: "group", Name: "07"}}); err != nil {

@@ -30,7 +30,7 @@ func readDecisions(text []byte) (ends []decision, kept int, err error) {
 	at := make([]int, len(decidedColumns))
 	for i, column := range decidedColumns {
 		if at[i] = slices.IndexFunc(header.Cells, func(cell string) bool { return sheet.Name(cell) == sheet.Name(column) }); at[i] < 0 {
-			return nil, 0, fmt.Errorf("no line names the column %s: the list begins with the line that `doorward review --output csv` writes first", column)
+			return nil, 0, fmt.Errorf("the header has no column %s: the list must start with the header line that `doorward review --output csv` writes", column)
 		}
 		if slices.ContainsFunc(header.Cells[at[i]+1:], func(cell string) bool { return sheet.Name(cell) == sheet.Name(column) }) {
 			return nil, 0, fmt.Errorf("line %d: there are two columns %s: remove or rename one", header.Line, column)
@@ -50,12 +50,12 @@ func readDecisions(text []byte) (ends []decision, kept int, err error) {
 			}
 		}
 		if empty := slices.Index(cells[1:], ""); empty >= 0 {
-			return nil, 0, fmt.Errorf("line %d: the column %s is empty: take the row from the list that `doorward review` has written", row.Line, decidedColumns[empty+1])
+			return nil, 0, fmt.Errorf("line %d: the column %s is empty: copy the row from the output of `doorward review`", row.Line, decidedColumns[empty+1])
 		}
 		h := v1.Held{Kind: cells[1], Name: cells[2], Has: cells[3], What: cells[4]}
 		what := iam.Fold(strings.Join(cells[1:4], "\n")) + "\n" + h.What // inline policies may differ in case alone
 		if first, again := lines[what]; again {
-			return nil, 0, fmt.Errorf("lines %d and %d are alike: remove one, or write the whole name if the spreadsheet has made two names one, such as 7 of 007", first, row.Line)
+			return nil, 0, fmt.Errorf("lines %d and %d are duplicates: remove one, or enter the full name if the spreadsheet shortened a name, such as 007 to 7", first, row.Line)
 		}
 		lines[what] = row.Line
 		switch strings.ToLower(cells[0]) {
@@ -64,7 +64,7 @@ func readDecisions(text []byte) (ends []decision, kept int, err error) {
 		case "end":
 			ends = append(ends, decision{h, row.Line})
 		default:
-			return nil, 0, fmt.Errorf("line %d: the decision is %q; it has to be keep or end", row.Line, cells[0])
+			return nil, 0, fmt.Errorf("line %d: the decision is %q; it must be keep or end", row.Line, cells[0])
 		}
 	}
 	return ends, kept, nil
@@ -91,7 +91,7 @@ func mistaken(ends []decision, all []v1.Held) error {
 	for _, e := range ends {
 		for _, h := range all {
 			if h.Kind == e.Kind && (cutNumber(h.Name, e.Name) || h.Name == e.Name && h.Has == e.Has && cutNumber(h.What, e.What)) {
-				return fmt.Errorf("line %d: %s %s may be another, whose zeros the spreadsheet has cut off, and there are both: give the column the format of a text, or end it by hand, such as with `doorward user detach`", e.line, e.Kind, e.Name)
+				return fmt.Errorf("line %d: %s %s is ambiguous, because a name with leading zeros also exists and the spreadsheet may have removed the zeros: format the column as text, or revoke the access manually, such as with `doorward user detach`", e.line, e.Kind, e.Name)
 			}
 		}
 	}

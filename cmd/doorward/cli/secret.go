@@ -49,7 +49,7 @@ func (s *secretFlags) read(ctx context.Context, a *app, prompt string, confirm b
 	piped := s.value == "-" || s.file == "-"
 	switch valued := s.cmd.Flags().Changed("secret-key"); {
 	case valued && s.value == "":
-		return "", withHint(errors.New("the secret key is empty"), "Was a variable unset? Say --secret-key - to be asked for it.")
+		return "", withHint(errors.New("the secret key is empty"), "Was a variable unset? Use --secret-key - to be prompted for the secret.")
 	case valued && s.value != "-":
 		return s.value, nil
 	case s.file != "" && s.file != "-":
@@ -58,7 +58,7 @@ func (s *secretFlags) read(ctx context.Context, a *app, prompt string, confirm b
 		return secret, err
 	case !piped && a.Getenv(secretVariable) != "":
 		if textfile.Quoted(a.Getenv(secretVariable)) {
-			return "", withHint(fmt.Errorf("%s: %w", secretVariable, textfile.ErrQuoted), "If the secret does have them, pass it with --secret-key - or --secret-key-file.")
+			return "", withHint(fmt.Errorf("%s: %w", secretVariable, textfile.ErrQuoted), "If the quotation marks are part of the secret, pass it with --secret-key - or --secret-key-file.")
 		}
 		return a.Getenv(secretVariable), nil
 	case a.atTerminal():
@@ -68,14 +68,14 @@ func (s *secretFlags) read(ctx context.Context, a *app, prompt string, confirm b
 		a.sayQuoted(secret)
 		return secret, err
 	}
-	return "", withHint(errors.New("no secret key given, and there is no terminal to ask on"),
+	return "", withHint(errors.New("no secret key given, and there is no terminal for a prompt"),
 		"Pipe it in with --secret-key -, or use --secret-key-file or %s.", secretVariable)
 }
 
 // sayQuoted warns of quotation marks that a program such as jq may have put around a secret.
 func (a *app) sayQuoted(secret string) {
 	if textfile.Quoted(secret) {
-		a.say("The secret has quotation marks around it, which are a part of it: set it again without them if a program has added them.")
+		a.say("The secret is enclosed in quotation marks, which are treated as part of it. If a program added them, set the secret again without them.")
 	}
 }
 
@@ -99,7 +99,7 @@ func secretFrom(r io.Reader, name string) (string, error) {
 	case errors.Is(err, textfile.ErrNotOneLine), len(secret) > maxSecret:
 		return "", fmt.Errorf("secret from %s: want one line of 1 to %d bytes", name, maxSecret)
 	case errors.Is(err, textfile.ErrBlankEnd):
-		return "", withHint(fmt.Errorf("secret from %s: it ends with a space", name), "Remove the space, or pass a secret that has one in %s.", secretVariable)
+		return "", withHint(fmt.Errorf("secret from %s: it ends with a space", name), "Remove the space. If the space is part of the secret, pass the secret in %s.", secretVariable)
 	case err != nil:
 		return "", fmt.Errorf("secret from %s: %w", name, err)
 	}
@@ -160,9 +160,9 @@ func (a *app) askOnce(ctx context.Context, prompt string) (string, error) {
 // recordSecret is record for a thing with a new secret, which cannot be shown again.
 func (a *app) recordSecret(whose string, thing any, fields ...field) error {
 	if err := a.record(thing, fields...); err != nil {
-		return withHint(err, "%s has a new secret, and nobody knows it: replace or delete it.", whose)
+		return withHint(err, "%s has a new secret that could not be shown: replace or delete it.", whose)
 	}
-	a.say("The secret is shown only once. Keep it now.")
+	a.say("The secret is shown only once. Save it now.")
 	return nil
 }
 

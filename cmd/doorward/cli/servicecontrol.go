@@ -40,9 +40,9 @@ func (a *app) confirmServiceControl(ctx context.Context, c *client.Client, chang
 	if len(taken) == 0 {
 		return nil
 	}
-	a.say("These service control policies take %d actions away, from everybody on some or all resources:\n  %s\n"+
+	a.say("These service control policies deny %d more actions to all principals, on some or all resources:\n  %s\n"+
 		"The root user of the store's first account can still read and change the settings.", len(taken), strings.Join(taken, " "))
-	return a.confirm(ctx, yes, "Change them? [y/N] ", "nothing was changed")
+	return a.confirm(ctx, yes, "Change the policies? [y/N] ", "nothing was changed")
 }
 
 // levelsIn reads the service control policies of settings, if they have any.

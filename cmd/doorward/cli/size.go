@@ -41,7 +41,7 @@ func (s *size) Set(text string) error {
 	}
 	n, err := strconv.ParseFloat(number, 64)
 	if err != nil || !(n >= 0 && n*factor < math.MaxInt64) {
-		return fmt.Errorf("%q is no size, such as 500MB, 20GiB or 5TB", text)
+		return fmt.Errorf("%q is not a size: use a value such as 500MB, 20GiB or 5TB", text)
 	}
 	*s = size(math.Round(n * factor))
 	return nil

@@ -31,7 +31,7 @@ func (s *siteCommand) add(a *app, cmd *cobra.Command, run func(ctx context.Conte
 			return err
 		}
 		if err = run(cmd.Context(), loaded.Data); errors.Is(err, server.ErrNotRunning) {
-			return withHint(err, "Run this on the host of a node that is running, as root or as its user, with its settings: --config FILE.")
+			return withHint(err, "Run this command on the host of a running node, as root or as the node's user, with the node's settings: --config FILE.")
 		}
 		return err
 	}
@@ -50,7 +50,7 @@ func (s *siteCommand) carryOut(ctx context.Context, a *app, question string, do 
 		return nil
 	case s.yes:
 	case !a.atTerminal():
-		return withHint(errors.New(refusal), "Run it at a terminal, or add --yes.")
+		return withHint(errors.New(refusal), "Run the command in a terminal, or add --yes.")
 	default:
 		if err := a.agree(ctx, question+" [y/N] ", refusal); err != nil {
 			return err
@@ -80,15 +80,15 @@ a second store (split brain). When they return, add them with doorward cluster r
 		if err != nil {
 			return err
 		}
-		a.say("Do not answer: %s\nGo on:         %s", nodeList(t.Lost), nodeList(t.Nodes))
-		a.say("They have the changes up to %s. What only the others confirmed later is missing.", t.Until)
-		err = s.carryOut(ctx, a, "Are the others down? Take over?", func(ctx context.Context) (err error) {
+		a.say("Unreachable: %s\nSurviving:   %s", nodeList(t.Lost), nodeList(t.Nodes))
+		a.say("The surviving nodes have the changes up to %s. Later changes that only the unreachable nodes acknowledged are missing.", t.Until)
+		err = s.carryOut(ctx, a, "Are the unreachable nodes down? Take over?", func(ctx context.Context) (err error) {
 			if t, err = server.TakeOver(ctx, data); err != nil {
 				return err
 			}
-			a.say("The store takes changes again, at %s. Revoke again what was revoked after %s.", nodeList(t.Nodes), t.Until)
+			a.say("The store accepts changes again, at %s. Repeat all revocations that were made after %s.", nodeList(t.Nodes), t.Until)
 			if len(slices.DeleteFunc(slices.Clone(t.Nodes), func(m server.Member) bool { return m.NeverVotes })) < 3 {
-				a.say("Warning: fewer than three nodes may vote, so writes stop if one fails. Bring the other site back, add nodes, or remove peer.vote from their settings.")
+				a.say("Warning: fewer than three nodes can vote, so writes stop if one fails. Recover the other site, add nodes, or remove peer.vote from the nodes' settings.")
 			}
 			return nil
 		})
@@ -118,14 +118,14 @@ folder former-DATE of its data directory until you delete the folder.`,
 		if err != nil {
 			return err
 		}
-		a.say("Another store took over at %s. These nodes join it: %s", r.Since, nodeList(r.Nodes))
+		a.say("Another store took over at %s. These nodes will join it: %s", r.Since, nodeList(r.Nodes))
 		if err := a.showLost(r); err != nil {
 			return err
 		}
-		return s.carryOut(ctx, a, "Give this store up, and join the other?", func(ctx context.Context) error {
+		return s.carryOut(ctx, a, "Abandon this store and join the other store?", func(ctx context.Context) error {
 			joined, err := server.JoinAgain(ctx, data)
 			if err == nil {
-				a.say("Members again: %s. Those that may vote get their votes within a minute.", nodeList(joined.Nodes))
+				a.say("Rejoined: %s. Nodes that can vote become voters within a minute.", nodeList(joined.Nodes))
 			}
 			return err
 		})
@@ -138,11 +138,11 @@ func (a *app) showLost(r server.Rejoin) error {
 	case a.output == outputJSON:
 		return a.json(r)
 	case !r.Compared:
-		a.say("Which changes only they have is not known: the audit logs of the two stores have no known record in common. Compare them with `doorward audit tail --show changes`.")
+		a.say("Cannot determine which changes only these nodes have: no common record was found in the audit logs of the two stores. Compare the logs with `doorward audit tail --show changes`.")
 	case len(r.Lost) == 0:
-		a.say("They have no change that the other store lacks.")
+		a.say("These nodes have no changes that the other store lacks.")
 	default:
-		a.say("Only they have these changes, which are lost:")
+		a.say("Only these nodes have the following changes, which will be lost:")
 	}
 	for _, e := range r.Lost {
 		var call audit.Record
@@ -154,7 +154,7 @@ func (a *app) showLost(r server.Rejoin) error {
 		}
 	}
 	if r.More > 0 {
-		a.say("… and %d more, which their audit log has.", r.More)
+		a.say("… and %d more, which are in the audit log of these nodes.", r.More)
 	}
 	return nil
 }

@@ -88,6 +88,6 @@ func (a *app) credentials(ctx context.Context) (client.Credentials, error) {
 // warnOpen warns of a file with a secret that everybody on this machine can read.
 func (a *app) warnOpen(file string) {
 	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o007 != 0 {
-		a.say("Everybody on this machine can use the secret in %s. Say: chmod 600 %s", file, printable.ShellWord(file))
+		a.say("Every user on this machine can use the secret in %s. Run: chmod 600 %s", file, printable.ShellWord(file))
 	}
 }

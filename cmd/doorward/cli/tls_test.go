@@ -75,7 +75,7 @@ func TestAnAuthorityThatIsHalfThereIsNamed(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, err := readAuthority(dir)
-	if hinted, ok := errors.AsType[*hintedError](err); !ok || !strings.Contains(hinted.hint, "ca.key is there without it") {
+	if hinted, ok := errors.AsType[*hintedError](err); !ok || !strings.Contains(hinted.hint, "ca.key exists, but the certificate is missing") {
 		t.Errorf("%v: %+v", err, hinted)
 	}
 }
