@@ -5,7 +5,7 @@ import (
 	"strings"
 )
 
-// How values read in tables and records.
+// Formatting of values in tables and records.
 
 func orDash(text string) string { return cmp.Or(text, "-") }
 
@@ -25,7 +25,7 @@ func yesNo(is bool) string {
 	return "no"
 }
 
-// names returns a text for each item of a list.
+// names maps each item of a list to a string.
 func names[T any](list []T, name func(T) string) []string {
 	out := make([]string, len(list))
 	for i, item := range list {

@@ -10,13 +10,13 @@ import (
 	"github.com/doorward/doorward/internal/printable"
 )
 
-// The first words of commands that work in an account, and of others that ask a store.
+// Top-level commands that work within an account, and other top-level commands that call a store.
 var (
 	ofAccounts = strings.Fields("user group role policy access-key service-account session oidc ldap explain simulate access refused export import apply history")
 	ofStores   = strings.Fields("account bucket settings cluster sidecars audit whoami")
 )
 
-// noteChosen remembers the flags that named store, profile and account.
+// recordTargetFlags records the flags that select the store, the profile and the account.
 func (a *app) noteChosen(flags *pflag.FlagSet) {
 	a.chosen = nil
 	for _, name := range []string{"endpoint", "use-context", "profile", "ca-bundle", "account"} {
@@ -26,10 +26,12 @@ func (a *app) noteChosen(flags *pflag.FlagSet) {
 	}
 }
 
-// toRun is a command that a message tells people to run: in backticks, or after a colon at the end.
+// suggestedCommand matches a command that a message suggests: in backticks, or after a colon at the end of
+// the message.
 var toRun = regexp.MustCompile("[`]doorward [^`]+|: doorward [a-z].*$")
 
-// withChosen adds these flags to the commands in a message, which would ask another store or account without them.
+// withTargetFlags appends the recorded flags to the commands that a message suggests. Without the flags,
+// those commands would call another store or account.
 func (a *app) withChosen(message string) string {
 	if len(a.chosen) == 0 {
 		return message

@@ -41,7 +41,8 @@ too, if one of these sources contains it.`,
 	return cmd
 }
 
-// shown returns the access key that is asked for. The app says which store it belongs to.
+// loadAccessKey returns the access key from the file in args or, without a file, the key that commands sign
+// with. It also sets the app's endpoint, if the key's source has one and --endpoint is not set.
 func (a *app) shown(cmd *cobra.Command, args []string) (client.Credentials, error) {
 	if len(args) == 0 {
 		return a.credentials(cmd.Context())
@@ -57,8 +58,8 @@ func (a *app) shown(cmd *cobra.Command, args []string) (client.Credentials, erro
 	return key, nil
 }
 
-// keyFile reads an access key from JSON as doorward writes it, in root.json, with --ready-file and with
-// --output json, and the store's address if it is there.
+// readKeyFile reads an access key, and the store's address if present, from JSON that doorward wrote:
+// root.json, a --ready-file, or the output of --output json.
 func keyFile(name string) (key client.Credentials, endpoint string, err error) {
 	text, err := textfile.Read(name, 1<<20)
 	if err != nil {
@@ -85,7 +86,7 @@ func keyFile(name string) (key client.Credentials, endpoint string, err error) {
 	return key, file.Address, nil
 }
 
-// variables are the lines for a key and the store that it is for.
+// formatVariables returns the environment variable assignments for a key and its store.
 func (a *app) variables(key client.Credentials, plain bool) (lines string) {
 	add := func(name, value string) {
 		switch {

@@ -88,7 +88,7 @@ func (a *app) listChanges(changes []v1.PastChange) error {
 
 var signs = map[string]string{"added": "+", "removed": "-", "changed": "~"}
 
-// effectLine tells one effect in a line.
+// effectLine formats one effect as a line.
 func effectLine(e v1.Effect) string {
 	line := signs[e.Change] + " " + e.Of
 	for _, word := range []string{e.What, e.Name} {
@@ -165,12 +165,12 @@ func (a *app) undo(ctx context.Context, c *client.Client, changes v1.ChangesToUn
 	}, check, yes, undoWords)
 }
 
-// putBackWords are what a command says that puts records back as they were.
+// revertWords holds the messages of a command that restores records to an earlier state.
 type putBackWords struct{ question, done, hint string }
 
 var undoWords = putBackWords{"Undo? [y/N] ", "undone", "Undo the later changes in the same command, or make the remaining changes manually."}
 
-// putBack shows what a call will do, asks, and has it done.
+// revertRecords runs a call as a dry run, shows the plan, prompts for confirmation, and then runs the call.
 func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (v1.Undone, client.Meta, error), check, yes bool, words putBackWords) error {
 	plan, _, err := ask(true)
 	if err != nil {
@@ -224,7 +224,7 @@ func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (v1.Undone, cli
 	return nil
 }
 
-// saySteps tells how to take back at once what a command has done by several requests.
+// printUndoHint prints one command that undoes all requests of a multi-step operation.
 func (a *app) saySteps(requests []string) {
 	if len(requests) > 1 {
 		a.say("To undo all %d steps: doorward undo %s", len(requests), strings.Join(requests, " "))

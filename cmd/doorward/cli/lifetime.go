@@ -9,8 +9,7 @@ import (
 	"github.com/spf13/pflag"
 )
 
-// lifetime is a flag that holds a duration as people write it: 15m, 1d, or seconds as the AWS CLI
-// wants them.
+// lifetime is a duration flag that accepts 15m, 1d, or a number of seconds as in the AWS CLI.
 type lifetime struct{ d *time.Duration }
 
 func lifetimeVar(flags *pflag.FlagSet, d *time.Duration, name, usage string) {
@@ -20,7 +19,7 @@ func lifetimeVar(flags *pflag.FlagSet, d *time.Duration, name, usage string) {
 // Type implements [pflag.Value].
 func (lifetime) Type() string { return "duration" }
 
-// String implements [pflag.Value]. Zero is no default.
+// String implements [pflag.Value]. Zero is empty, so that the help shows no default.
 func (l lifetime) String() string {
 	if l.d == nil || *l.d == 0 {
 		return ""

@@ -9,7 +9,7 @@ import (
 	"github.com/doorward/doorward/internal/textfile"
 )
 
-// decimal is the value of a flag that takes a whole number. Package pflag alone would read 0100 as 64.
+// decimal parses an integer flag in base 10. Package pflag alone would read 0100 as octal 64.
 type decimal struct{ pflag.Value }
 
 // Set implements [pflag.Value].
@@ -21,7 +21,7 @@ func (d decimal) Set(text string) error {
 	return d.Value.Set(number)
 }
 
-// readDecimals has all flags of a command, and of those below it, that take whole numbers read them as people type them.
+// useDecimalFlags makes all integer flags of a command and its subcommands parse in base 10.
 func readDecimals(cmd *cobra.Command) {
 	for _, one := range cmd.Commands() {
 		readDecimals(one)

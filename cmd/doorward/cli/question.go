@@ -10,10 +10,11 @@ import (
 	"golang.org/x/term"
 )
 
-// atTerminal reports whether a person can be asked on standard input.
+// isTerminal reports whether standard input is a terminal.
 func (a *app) atTerminal() bool { return term.IsTerminal(int(a.In.Fd())) }
 
-// confirm asks a question, unless --yes has answered it or there is no terminal: scripts go on.
+// confirm prompts for confirmation, unless --yes is set or there is no terminal, so that scripts do not
+// block.
 func (a *app) confirm(ctx context.Context, yes bool, question, refusal string) error {
 	if yes || !a.atTerminal() {
 		return nil
@@ -21,11 +22,11 @@ func (a *app) confirm(ctx context.Context, yes bool, question, refusal string) e
 	return a.agree(ctx, question, refusal)
 }
 
-// agree asks a question at the terminal; anything but yes is the error refusal.
+// promptYesNo prompts on the terminal. Any answer other than yes returns refusal as an error.
 func (a *app) agree(ctx context.Context, question, refusal string) error {
 	fmt.Fprint(a.Err, question)
 	answer := make(chan string, 1)
-	go func() { // ends with the line, or with the process
+	go func() { // exits after one line, or with the process
 		line, _ := bufio.NewReader(a.In).ReadString('\n')
 		answer <- strings.ToLower(strings.TrimSpace(line))
 	}()

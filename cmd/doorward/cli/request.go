@@ -47,7 +47,7 @@ administrators and to the bucket's approvers (doorward bucket approvers).
 	return cmd
 }
 
-// endAt is the time that a flag names; empty: none.
+// parseExpiry converts the value of --expires to an RFC 3339 time. It returns "" for no expiration.
 func endAt(expires string) (string, error) {
 	if expires == "" || expires == "never" {
 		return "", nil
@@ -55,7 +55,7 @@ func endAt(expires string) (string, error) {
 	return instant(expires, time.Now())
 }
 
-// requested reports what has become of a request.
+// reportRequest reports the result of a call that creates or changes an access request.
 func (a *app) requested(r v1.AccessRequest, meta client.Meta, err error, format string, args ...any) error {
 	if err == nil && a.output == outputJSON {
 		return a.json(r)
@@ -113,7 +113,8 @@ func newRequestShow(a *app) *cobra.Command {
 	}
 }
 
-// ends is when the access ends that a request has led to, empty if there is none.
+// accessExpiry returns the expiration of the access that a request granted, or "" if its status is not
+// approved.
 func ends(r v1.AccessRequest) string {
 	if r.Status != "approved" {
 		return ""
@@ -121,7 +122,7 @@ func ends(r v1.AccessRequest) string {
 	return orNever(r.Ends)
 }
 
-// reached is what the user of a request can do of what it asks for.
+// reachableAccess returns the requested kinds of access that can allows, each with its extent.
 func reached(r v1.AccessRequest, can map[string]v1.Reach) (words []string) {
 	for _, word := range r.Access {
 		if reach := can[word].Reach; reach != "" && reach != "no" {

@@ -17,7 +17,7 @@ import (
 	backupitem "github.com/doorward/doorward/iam/wire/backup"
 )
 
-// restoreOne restores one thing of a backup into a running store.
+// restoreOne restores one item from a backup into a running store.
 type restoreOne struct {
 	name       string
 	check, yes bool

@@ -10,18 +10,18 @@ import (
 	"github.com/doorward/doorward/internal/textfile/sheet"
 )
 
-// decidedColumns are those of [reviewColumns] that a decision needs. A spreadsheet may have moved or removed the
-// others, and people add some.
+// requiredColumns are the [reviewColumns] that a decision needs. The reviewer may have moved or removed the
+// other columns, or added new ones.
 var decidedColumns = reviewColumns[:5]
 
-// decision is a row of a reviewed list that says "end".
+// decision is a row of a reviewed list that is marked "end".
 type decision struct {
 	v1.Held
 	line int
 }
 
-// readDecisions returns what is to end. Two rows that are alike are refused: a spreadsheet makes 7 of 007, and the
-// access of the wrong one would end.
+// readDecisions returns the rows to revoke and the number of rows to keep. It rejects duplicate rows: a
+// spreadsheet turns 007 into 7, so the wrong principal could lose access.
 func readDecisions(text []byte) (ends []decision, kept int, err error) {
 	header, rows, err := sheet.Read(text, reviewed)
 	if err != nil {
@@ -53,7 +53,7 @@ func readDecisions(text []byte) (ends []decision, kept int, err error) {
 			return nil, 0, fmt.Errorf("line %d: the column %s is empty: copy the row from the output of `doorward review`", row.Line, decidedColumns[empty+1])
 		}
 		h := v1.Held{Kind: cells[1], Name: cells[2], Has: cells[3], What: cells[4]}
-		what := iam.Fold(strings.Join(cells[1:4], "\n")) + "\n" + h.What // inline policies may differ in case alone
+		what := iam.Fold(strings.Join(cells[1:4], "\n")) + "\n" + h.What // names of inline policies may differ only in case
 		if first, again := lines[what]; again {
 			return nil, 0, fmt.Errorf("lines %d and %d are duplicates: remove one, or enter the full name if the spreadsheet shortened a name, such as 007 to 7", first, row.Line)
 		}
@@ -72,7 +72,8 @@ func readDecisions(text []byte) (ends []decision, kept int, err error) {
 
 func isDecision(cell string) bool { return sheet.Name(cell) == "keep" || sheet.Name(cell) == "end" }
 
-// reviewed counts the columns of a review that a row names. A row with only one is a title or data.
+// countReviewColumns counts the review column names in a row. It returns 0 for a row with only one, which is
+// a title or data.
 func reviewed(row sheet.Row) (n int) {
 	for _, cell := range row.Cells {
 		if slices.ContainsFunc(reviewColumns, func(column string) bool { return sheet.Name(column) == sheet.Name(cell) }) {
@@ -85,8 +86,8 @@ func reviewed(row sheet.Row) (n int) {
 	return n
 }
 
-// mistaken returns an error if a name in a list may be another one, whose zeros a spreadsheet has cut off: all tells
-// who has what.
+// checkAmbiguousNames returns an error if a name in the list could be another name whose leading zeros a
+// spreadsheet removed. all is the current access review.
 func mistaken(ends []decision, all []v1.Held) error {
 	for _, e := range ends {
 		for _, h := range all {
@@ -98,7 +99,7 @@ func mistaken(ends []decision, all []v1.Held) error {
 	return nil
 }
 
-// cutNumber reports whether a spreadsheet would write one name as the other.
+// isTrimmedNumber reports whether a spreadsheet would turn name into as by removing leading zeros.
 func cutNumber(name, as string) bool {
 	return name != as && isNumeral(as) && isNumeral(name) && strings.TrimLeft(name, "0") == as
 }

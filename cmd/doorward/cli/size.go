@@ -9,7 +9,7 @@ import (
 	"github.com/doorward/doorward/internal/textfile"
 )
 
-// size is a number of bytes, as flags take it: 1500, 20MB, 1.5GiB or 5TB.
+// size is a flag that holds a number of bytes: 1500, 20MB, 1.5GiB or 5TB.
 type size uint64
 
 var units = []struct {
@@ -29,7 +29,7 @@ func (s *size) Set(text string) error {
 			break
 		}
 	}
-	if factor == 1 { // half a byte is a mistake, and 10.000 are ten thousand to some
+	if factor == 1 { // bytes are whole numbers, and 10.000 means ten thousand in some locales
 		whole, err := textfile.Decimal(number)
 		if n, outside := strconv.ParseUint(whole, 10, 64); err == nil && outside == nil {
 			*s = size(n)
@@ -47,7 +47,7 @@ func (s *size) Set(text string) error {
 	return nil
 }
 
-// String writes the size in the unit that takes the smallest whole number.
+// String formats the size in the unit that gives the smallest whole number.
 func (s *size) String() string {
 	least, unit := uint64(*s), "B"
 	for _, u := range units {

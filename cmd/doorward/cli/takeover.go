@@ -16,14 +16,14 @@ import (
 	"github.com/doorward/doorward/cmd/doorward/server"
 )
 
-// siteCommand is a command that the node of this host carries out, with the others of its site.
+// siteCommand is a command that the node on this host runs together with the nodes that it can reach.
 type siteCommand struct {
 	serverFlags
 	check, yes bool
 	timeout    time.Duration
 }
 
-// add makes cmd run with the data directory of the node.
+// add makes cmd call run with the node's data directory, and adds the shared flags.
 func (s *siteCommand) add(a *app, cmd *cobra.Command, run func(ctx context.Context, data string) error) *cobra.Command {
 	cmd.RunE = func(cmd *cobra.Command, _ []string) error {
 		loaded, err := s.load(a, cmd)
@@ -42,7 +42,8 @@ func (s *siteCommand) add(a *app, cmd *cobra.Command, run func(ctx context.Conte
 	return cmd
 }
 
-// carryOut asks, and has it done. Neither command can be taken back, so a script has to say --yes.
+// confirmAndRun prompts for confirmation and calls do. Takeover and rejoin cannot be undone, so a script must
+// pass --yes.
 func (s *siteCommand) carryOut(ctx context.Context, a *app, question string, do func(context.Context) error) error {
 	const refusal = "nothing was changed"
 	switch {
@@ -132,7 +133,7 @@ folder former-DATE of its data directory until you delete the folder.`,
 	})
 }
 
-// showLost lists the changes that only a former store has.
+// showLost lists the changes that only the replaced store has.
 func (a *app) showLost(r server.Rejoin) error {
 	switch {
 	case a.output == outputJSON:
@@ -159,7 +160,8 @@ func (a *app) showLost(r server.Rejoin) error {
 	return nil
 }
 
-// wordsOfCall has all that the audit log knows of what a call asked for, so that it can be made again.
+// callWords returns a call's action, parameters and account from its audit record, so that the user can
+// repeat the call.
 func wordsOfCall(call *audit.Record) []string {
 	words := []string{call.Action}
 	for _, name := range slices.Sorted(maps.Keys(call.Parameters)) {

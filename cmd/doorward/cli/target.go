@@ -9,9 +9,9 @@ import (
 	"github.com/doorward/doorward/internal/printable"
 )
 
-// settle finds out which store is meant, and as whom to sign. A context counts as a whole: an endpoint
-// that a flag or DOORWARD_ENDPOINT names comes with credentials of its own, unless --use-context names
-// the context.
+// resolveTarget determines the endpoint, profile, account and CA bundle. If --endpoint or DOORWARD_ENDPOINT
+// sets the endpoint, the whole context is ignored, including its profile, unless --use-context selects the
+// context.
 func (a *app) settle() error {
 	if a.settled {
 		return nil
@@ -41,7 +41,7 @@ func (a *app) settle() error {
 	return nil
 }
 
-// enterContext takes from the context in use what no flag says.
+// applyContext fills in the settings that are still unset from the selected context.
 func (a *app) enterContext() error {
 	saved, err := a.readContexts()
 	if err != nil {
@@ -62,7 +62,7 @@ func (a *app) enterContext() error {
 	return nil
 }
 
-// credentials returns those that sign. A profile with a role_arn gets a session of that role.
+// credentials returns the credentials to sign with. For a profile with a role_arn, it assumes that role.
 func (a *app) credentials(ctx context.Context) (client.Credentials, error) {
 	if err := a.settle(); err != nil {
 		return client.Credentials{}, err
@@ -85,7 +85,7 @@ func (a *app) credentials(ctx context.Context) (client.Credentials, error) {
 	return session.Credentials(string(role.Role) + ", assumed by " + by.String()), err
 }
 
-// warnOpen warns of a file with a secret that everybody on this machine can read.
+// warnWorldReadable warns if a file with a secret is accessible to every user on this machine.
 func (a *app) warnOpen(file string) {
 	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o007 != 0 {
 		a.say("Every user on this machine can use the secret in %s. Run: chmod 600 %s", file, printable.ShellWord(file))
