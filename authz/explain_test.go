@@ -69,7 +69,7 @@ func TestExplanationsReadAsSentences(t *testing.T) {
 		want []string
 	}{
 		{"an allowed request names its statement", readers(), ask("s3:GetObject", "arn:aws:s3:::reports/alice/x"), []string{
-			`ALLOW s3:GetObject on arn:aws:s3:::reports/alice/x, asked by arn:aws:iam::111122223333:user/alice: allowed by readers, statement 1 "Read" (Allow, line 4)`,
+			`ALLOW s3:GetObject on arn:aws:s3:::reports/alice/x, requested by arn:aws:iam::111122223333:user/alice: allowed by readers, statement 1 "Read" (Allow, line 4)`,
 			`identity: allows, by readers, statement 1 "Read" (Allow, line 4)`,
 			`  closest non-matching statement: readers, statement 3 (Deny, line 7): aws:SourceIp (NotIpAddress, line 7) expected anything but "10.0.0.0/8", got "10.1.2.3"`,
 		}},
@@ -100,7 +100,7 @@ func TestExplanationsReadAsSentences(t *testing.T) {
 			`Principal (line 1) expected "arn:aws:iam::111122223333:user/bob", got "arn:aws:iam::111122223333:user/alice"`,
 		}},
 		{"an anonymous caller has only the bucket policy", readers(), anonymous, []string{
-			`asked by an anonymous caller: the resource's policy does not allow it`,
+			`requested by an anonymous caller: the resource's policy does not allow it`,
 			`identity: does not apply`,
 			`resource: does not allow, there is no policy`,
 		}},
@@ -111,7 +111,7 @@ func TestExplanationsReadAsSentences(t *testing.T) {
 			`closest non-matching statement: old, statement 1 (Allow, line 1): Condition.StringIs (line 1) cannot be read: the operator "StringIs" does not exist`,
 		}},
 		{"a multivalued key asks for a set operator", Policies{Identity: PolicySet{{"via", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"aws:CalledVia":"c"}}}]}`}}}, withList(ask("s3:GetObject", "arn:aws:s3:::a/b"), "aws:CalledVia", "b", "c"), []string{
-			`got "b" and "c"; the key can have several values and asks for ForAnyValue: or ForAllValues:`,
+			`got "b" and "c"; the key can have several values and requires ForAnyValue: or ForAllValues:`,
 		}},
 		{"service control policies are told level by level", readers(guarded), ask("s3:GetObject", "arn:aws:s3:::reports/alice/x"), []string{
 			`a service control policy does not allow it`,
@@ -123,10 +123,10 @@ func TestExplanationsReadAsSentences(t *testing.T) {
 			`; ${aws:PrincipalTag/team} is "none" by default, ${aws:FederatedProvider} has no value`,
 		}},
 		{"a condition on the absence of a key says what Null asks for", Policies{Identity: PolicySet{{"long", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{"Null":{"aws:TokenIssueTime":"false"}}}]}`}}}, ask("s3:GetObject", "arn:aws:s3:::a/b"), []string{
-			`aws:TokenIssueTime (Null, line 1) expected "false", got nothing; "true" asks for a key that is missing, "false" for one that is there`,
+			`aws:TokenIssueTime (Null, line 1) expected "false", got nothing; "true" requires that the key is missing, "false" that it is present`,
 		}},
 		{"the root user needs no policy", readers(), &Request{Principal: Principal{Type: Root, Account: "111122223333", ARN: "arn:aws:iam::111122223333:root"}, Action: "s3:GetObject", Resource: "*"}, []string{
-			`ALLOW s3:GetObject on *`, `the root user is allowed what no policy denies`,
+			`ALLOW s3:GetObject on *`, `the root user is allowed every action that no policy denies`,
 		}},
 	} {
 		t.Run(row.name, func(t *testing.T) {

@@ -12,7 +12,7 @@ import (
 // each layer with its closest non-matching statements below it.
 func (x Explanation) String() string {
 	var b strings.Builder
-	fmt.Fprintf(&b, "%s %s on %s, asked by %s: %s\n", x.Effect, x.Action, x.Resource, orAnonymous(x.Principal), x.reason())
+	fmt.Fprintf(&b, "%s %s on %s, requested by %s: %s\n", x.Effect, x.Action, x.Resource, orAnonymous(x.Principal), x.reason())
 	for i := range x.Layers {
 		x.Layers[i].write(&b)
 	}
@@ -36,7 +36,7 @@ func (x *Explanation) reason() string {
 	case x.By != nil:
 		return "allowed by " + x.By.String()
 	case x.Effect == Allow.String():
-		return "the root user is allowed what no policy denies"
+		return "the root user is allowed every action that no policy denies"
 	}
 	return phrase(x.Layer) + " does not allow it"
 }
@@ -55,7 +55,7 @@ var phrases = [...]string{
 	BoundaryLayer:       "the permissions boundary",
 	SessionLayer:        "the session policy",
 	ResourceLayer:       "the resource's policy",
-	RootLayer:           "the root user's right",
+	RootLayer:           "the root user's permission",
 }
 
 // String returns e.g. `readers, statement 1 "Read" (Allow, line 4)`.

@@ -76,7 +76,7 @@ func (k *Keys) authority(ctx context.Context, now time.Time) (*pki.Authority, er
 	}
 	if held == nil {
 		if encryption != nil {
-			return nil, fmt.Errorf("the Secret %s is gone, and has signed the certificates of the store: put it back from your copy", name)
+			return nil, fmt.Errorf("the Secret %s is missing, and it signed the certificates of the store: restore it from your backup", name)
 		}
 		if held, err = k.newAuthority(ctx, name, now); err != nil {
 			return nil, err
@@ -87,7 +87,7 @@ func (k *Keys) authority(ctx context.Context, now time.Time) (*pki.Authority, er
 			return nil, err
 		}
 	} else if encryption == nil {
-		return nil, fmt.Errorf("the Secret %s-encryption-key is gone, and without it nothing in the store can be read: put it back from your copy", k.Name)
+		return nil, fmt.Errorf("the Secret %s-encryption-key is missing, and the store cannot be read without it: restore it from your backup", k.Name)
 	}
 	return pki.ParseAuthority(Entry(held, tlsCertificate), Entry(held, tlsKey))
 }
@@ -106,7 +106,7 @@ func (k *Keys) newAuthority(ctx context.Context, name string, now time.Time) (*u
 	}
 	held, err := find(ctx, k.Secrets, name) // another process may have been faster
 	if err == nil && held == nil {
-		err = fmt.Errorf("the Secret %s is gone again", name)
+		err = fmt.Errorf("the Secret %s was deleted right after its creation", name)
 	}
 	return held, err
 }
@@ -170,7 +170,7 @@ func (k *Keys) certify(ctx context.Context, authority *pki.Authority, name strin
 		return err
 	}
 	if held != nil && held.GetLabels()[managedBy] != manager {
-		return fmt.Errorf("the certificate in the Secret %s-tls ends soon or lacks a host, and somebody else made it: renew it, or delete the Secret for a new one", name)
+		return fmt.Errorf("the certificate in the Secret %s-tls expires soon or lacks a host, and this controller did not issue it: renew it, or delete the Secret to get a new certificate", name)
 	}
 	certificate, key, err := authority.Issue(role, name, hosts, now)
 	if err != nil {

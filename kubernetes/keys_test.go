@@ -92,8 +92,8 @@ func TestKeysAreMadeOnceAndCertificatesRenewed(t *testing.T) {
 // TestWhatIsLostIsNotReplaced: another encryption key or authority would make the store unreadable.
 func TestWhatIsLostIsNotReplaced(t *testing.T) {
 	for _, row := range []struct{ lost, want string }{
-		{"doorward-encryption-key", "nothing in the store can be read"},
-		{"doorward-authority", "has signed the certificates"},
+		{"doorward-encryption-key", "the store cannot be read without it"},
+		{"doorward-authority", "it signed the certificates"},
 		{"doorward-root", ""}, // somebody keeps the key elsewhere
 	} {
 		k := newKeys(t)
@@ -121,7 +121,7 @@ func TestSecretsOfOthersStay(t *testing.T) {
 	if err := k.create(t.Context(), theirs); err != nil {
 		t.Fatal(err)
 	}
-	if err := k.Keep(t.Context(), time.Now()); err == nil || !strings.Contains(err.Error(), "somebody else made it") {
+	if err := k.Keep(t.Context(), time.Now()); err == nil || !strings.Contains(err.Error(), "this controller did not issue it") {
 		t.Error(err)
 	}
 	if got := contents(t, k)["doorward-node-tls"]; got != "theirs" {

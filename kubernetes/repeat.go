@@ -14,7 +14,7 @@ func Repeat(ctx context.Context, interval time.Duration, do func() error, log *s
 	for {
 		pause := interval
 		if err := do(); err != nil {
-			log.Error("not done, trying again", "error", err)
+			log.Error("cannot create or renew a Secret, trying again", "error", err)
 			pause, retry = retry, min(2*retry, last)
 		} else {
 			retry = first

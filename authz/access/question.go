@@ -56,7 +56,7 @@ func New(resource string, record *iam.Bucket) (*Question, error) {
 func With(reader *authz.Reader, resource string, record *iam.Bucket) (*Question, error) {
 	path, inS3 := strings.CutPrefix(resource, bucketARN)
 	if !inS3 || path == "*" {
-		return nil, fmt.Errorf("%q is no bucket", resource)
+		return nil, fmt.Errorf("%q is not a bucket", resource)
 	}
 	q := &Question{reader: reader, sampled: map[string]samples{}, open: map[opening]bool{}, shared: map[alike]*shared{}}
 	q.bucket, q.key, _ = strings.Cut(path, "/")

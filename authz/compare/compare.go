@@ -143,16 +143,16 @@ func prepare(first, second *policy.Document) (c *comparison, reason string) {
 	c = &comparison{pair: [2]*policy.Document{first, second}}
 	for side, d := range c.pair {
 		if notUnderstood(d) {
-			return nil, "a document holds what this version does not understand"
+			return nil, "a document contains an element that this version does not support"
 		}
 		c.texts[side] = string(policy.Print(d))
 	}
 	if first.Kind.HasPrincipal() != second.Kind.HasPrincipal() || first.Kind.HasResource() != second.Kind.HasResource() {
-		return nil, "a " + first.Kind.String() + " policy and a " + second.Kind.String() + " policy have nothing to compare"
+		return nil, "a " + first.Kind.String() + " policy and a " + second.Kind.String() + " policy cannot be compared"
 	}
 	var ok bool
 	if c.settings, ok = settings(first.Kind, first, second); !ok {
-		return nil, "the documents tell too many callers apart"
+		return nil, "the documents distinguish too many callers"
 	}
 	return c, ""
 }
@@ -193,9 +193,9 @@ func (c *comparison) direction(side int, gains ...gain) (*Witness, outcome) {
 		}
 	}
 	if result == open {
-		c.reason = "conditions or variables leave open whether there is such a request"
+		c.reason = "conditions or variables prevent deciding whether such a request exists"
 		if b.hit {
-			c.reason = "the documents take more work to compare than the bound allows"
+			c.reason = "the documents are too complex to compare within the work limit"
 		}
 	}
 	return nil, result

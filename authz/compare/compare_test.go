@@ -339,7 +339,7 @@ func TestABoundThatIsHitClaimsNothing(t *testing.T) {
 	old := document(t, policy.Identity, readOn(strings.Join(patterns, ",")))
 	new := document(t, policy.Identity, readOn(strings.Join(append(patterns[1:], "'arn:aws:s3:::*a?*b*'", "'arn:aws:s3:::*ab*'"), ",")))
 	r := Compare(old, new)
-	if r.Verdict != Unknown || !strings.Contains(r.Reason, "bound") {
+	if r.Verdict != Unknown || !strings.Contains(r.Reason, "work limit") {
 		t.Errorf("%v %q", r.Verdict, r.Reason)
 	}
 }

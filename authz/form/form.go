@@ -76,7 +76,7 @@ func Read(contentType string, body io.Reader) (f *Form, file io.Reader, err erro
 			return nil, nil, iam.Errorf(tooLarge, "Your POST request fields preceding the upload file were too large.")
 		}
 		if _, twice := f.Field(name); twice {
-			return nil, nil, iam.Errorf(malformed, "The form field %q is there twice.", name)
+			return nil, nil, iam.Errorf(malformed, "The form field %q appears twice.", name)
 		}
 		f.fields = append(f.fields, Field{name, string(value)})
 	}

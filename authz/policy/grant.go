@@ -20,9 +20,9 @@ type Access struct {
 // Accesses are the words that there are.
 var Accesses = []Access{
 	{"read", "list and download"},
-	{"write", "upload, and overwrite what is there"},
-	{"delete", "delete, but no earlier versions"},
-	{"versions", "list and download earlier versions, and what was deleted"},
+	{"write", "upload and overwrite objects"},
+	{"delete", "delete objects, but not earlier versions"},
+	{"versions", "list and download earlier versions and deleted objects"},
 }
 
 // Grant is access to a bucket, or to one folder in it.

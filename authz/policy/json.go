@@ -54,7 +54,7 @@ func scanJSON(src string) (node, *Error) {
 	}
 	s.space()
 	if s.off < len(src) {
-		return node{}, s.wrong("there is more after the document's last brace", "one JSON object and nothing else")
+		return node{}, s.wrong("there is text after the document's last brace", "a policy is one JSON object and nothing else")
 	}
 	return n, nil
 }
@@ -136,7 +136,7 @@ func (s *scanner) unexpected(want string) *Error {
 	case strings.ContainsRune("}]", r) && strings.HasSuffix(before, ","):
 		return s.wrong("there is a comma before "+strconv.QuoteRune(r), "remove it: no item follows")
 	case strings.ContainsRune("/#", r):
-		return s.wrong("there is a comment", "remove it: JSON has none")
+		return s.wrong("there is a comment", "remove it: JSON does not allow comments")
 	case strings.ContainsRune("'‘’“”„", r):
 		want = `a plain double quotation mark, "`
 	}
@@ -244,7 +244,7 @@ func (s *scanner) number() (string, *Error) {
 	}
 	leadingZero := s.peek() == '0'
 	if n := s.digits(); n == 0 || leadingZero && n > 1 {
-		return "", s.wrong("this is not a JSON number", "digits without leading zeros")
+		return "", s.wrong("this is not a JSON number", "use digits without leading zeros")
 	}
 	if s.peek() == '.' {
 		s.advance()
@@ -311,14 +311,14 @@ func (s *scanner) escape() (rune, *Error) {
 		if pair := utf16.DecodeRune(r, low); pair != utf8.RuneError {
 			return pair, nil
 		}
-		return 0, s.wrong("half of a surrogate pair stands alone", `a character above U+FFFF is two \u escapes`)
+		return 0, s.wrong("a surrogate pair is incomplete", `a character above U+FFFF is two \u escapes`)
 	}
 	s.advance()
 	if r, ok := escapes[s.peek()]; ok {
 		s.advance()
 		return r, nil
 	}
-	return 0, s.wrong("this escape does not exist", `escapes are \" \\ \/ \b \f \n \r \t and \uXXXX`)
+	return 0, s.wrong("this escape sequence is not valid", `escapes are \" \\ \/ \b \f \n \r \t and \uXXXX`)
 }
 
 // unicodeEscape steps over \uXXXX if one follows.

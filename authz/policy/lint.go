@@ -150,9 +150,9 @@ func (l *linter) unknownVariables() {
 func (l *linter) unknownVariable(element string, pos Position, v Part) bool {
 	switch {
 	case !l.doc.HasVariables() && strings.Contains(v.Text, ":"):
-		l.warn("variable", element, pos, `"Version": "2012-10-17"`, "${%s} is plain text here, for only version 2012-10-17 has variables", v.Text)
+		l.warn("variable", element, pos, `"Version": "2012-10-17"`, "${%s} is plain text here, because only version 2012-10-17 has variables", v.Text)
 	case l.doc.HasVariables() && !v.HasDefault && !l.carried(v.Text):
-		l.warn("variable", element, pos, "a condition key such as ${aws:username}, or the text that a template would have put here", "no request has a value for ${%s}, so this text matches nothing", v.Text)
+		l.warn("variable", element, pos, "use a condition key such as ${aws:username}, or replace the template placeholder with its value", "no request has a value for ${%s}, so this text matches nothing", v.Text)
 	default:
 		return false
 	}
@@ -206,7 +206,7 @@ func matched(entry string) (names []string, known bool) {
 // on may be any.
 func CheckAction(action string) error {
 	if action != "*" && !strings.Contains(action, ":") {
-		right := "s3:GetObject is one with it"
+		right := "add the service, as in s3:GetObject"
 		if CheckAction("s3:"+action) == nil {
 			right = "did you mean s3:" + action + "?"
 		}
@@ -241,7 +241,7 @@ func (l *linter) actions() {
 		l.warn("never-applies", "Action", l.st.Actions.Pos, "name an action that exists", "no action here matches anything, %s", l.never())
 	}
 	if l.st.Actions.Not && slices.ContainsFunc(l.st.Actions.List, func(t Text) bool { return t.Value == "*" }) {
-		l.warn("never-applies", "NotAction", l.st.Actions.Pos, "Action, or the actions to leave out", "NotAction leaves out every action, %s", l.never())
+		l.warn("never-applies", "NotAction", l.st.Actions.Pos, "use Action, or list only the actions to exclude", "NotAction excludes every action, %s", l.never())
 	}
 }
 
@@ -354,7 +354,7 @@ func (l *linter) unused(acted reach) {
 		if r[OnObject] {
 			noun = levelNouns[OnObject]
 		}
-		l.warn("resource", "Resource", t.Pos, "leave it out, or add the action that was meant", "%q is %s, and no action here acts on one", t.Value, noun)
+		l.warn("resource", "Resource", t.Pos, "remove it, or add the intended action", "%q is %s, and no action here acts on one", t.Value, noun)
 	}
 }
 
@@ -373,11 +373,11 @@ func (l *linter) resources() {
 		case bucket == "" && slash:
 			l.warn("resource", name, t.Pos, `"arn:aws:s3:::BUCKET/KEY"`, "%q names no bucket and matches nothing", t.Value)
 		case oddBucket(parts[5]):
-			l.warn("resource", name, t.Pos, "the name as the bucket has it", "%q has a blank or capitals in the name of the bucket, which only very old buckets have", t.Value)
+			l.warn("resource", name, t.Pos, "use the exact name of the bucket", "%q has a space or uppercase letters in the bucket name, which only very old buckets have", t.Value)
 		}
 	}
 	if l.st.Resources.Not && slices.ContainsFunc(l.st.Resources.List, func(t Text) bool { return t.Value == "*" }) {
-		l.warn("never-applies", "NotResource", l.st.Resources.Pos, "Resource, or the resources to leave out", "NotResource leaves out every resource, %s", l.never())
+		l.warn("never-applies", "NotResource", l.st.Resources.Pos, "use Resource, or list only the resources to exclude", "NotResource excludes every resource, %s", l.never())
 	}
 }
 
@@ -401,13 +401,13 @@ func (l *linter) breadth() {
 	st := l.st
 	narrows := l.doc.Kind == Session || l.doc.Kind == Boundary || l.doc.Kind == ServiceControl
 	if st.Effect == Allow && st.Actions.Not && !narrows {
-		l.warn("broad-allow", "NotAction", st.Actions.Pos, "list the actions, or Deny those that were meant", "Allow with NotAction allows every other action of every service")
+		l.warn("broad-allow", "NotAction", st.Actions.Pos, "list the actions to allow, or use Deny with the actions to exclude", "Allow with NotAction allows every other action of every service")
 	}
 	if st.Effect == Allow && st.Resources.Not && !narrows {
-		l.warn("broad-allow", "NotResource", st.Resources.Pos, "list the resources, or Deny those that were meant", "Allow with NotResource allows every other resource")
+		l.warn("broad-allow", "NotResource", st.Resources.Pos, "list the resources to allow, or use Deny with the resources to exclude", "Allow with NotResource allows every other resource")
 	}
 	if st.Effect == Deny && st.Principals.Not {
-		l.warn("not-principal", "NotPrincipal", st.Principals.Pos, `Principal "*" with a condition on aws:PrincipalArn, such as ArnNotEquals`,
-			"Deny with NotPrincipal also denies whom it lists if their account or session is not listed too, or if they have a permissions boundary")
+		l.warn("not-principal", "NotPrincipal", st.Principals.Pos, `use Principal "*" with a condition on aws:PrincipalArn, such as ArnNotEquals`,
+			"Deny with NotPrincipal also denies the listed principals if their account or session is not listed too, or if they have a permissions boundary")
 	}
 }

@@ -75,5 +75,5 @@ func (l *linter) character(element string, t Text, name int) {
 
 // hardlyEver ends the description of something that requests have to carry for the statement to apply.
 func (l *linter) hardlyEver() string {
-	return "which requests hardly ever have, so the " + l.st.Effect.String() + " hardly ever applies"
+	return "which requests almost never contain, so the " + l.st.Effect.String() + " almost never applies"
 }

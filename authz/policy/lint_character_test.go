@@ -11,9 +11,9 @@ import (
 // TestWhatCopyingLeavesInAPolicyIsTold: AWS takes such policies, too, and their Deny applies to nothing.
 func TestWhatCopyingLeavesInAPolicyIsTold(t *testing.T) {
 	for resource, want := range map[string]string{
-		"arn:aws:s3:::reports/secret/* ":       `ends with a space, which requests hardly ever have, so the Deny hardly ever applies; remove it`,
+		"arn:aws:s3:::reports/secret/* ":       `ends with a space, which requests almost never contain, so the Deny almost never applies; remove it`,
 		`arn:aws:s3:::reports/secret/*\u00a0`:  "ends with a space",
-		`arn:aws:s3:::my\u2013bucket/*`:        "has the character – (U+2013), which requests hardly ever have, so the Deny hardly ever applies; write -",
+		`arn:aws:s3:::my\u2013bucket/*`:        "has the character – (U+2013), which requests almost never contain, so the Deny almost never applies; write -",
 		`arn:aws:s3:::reports/\u200bsecret/*`:  "has an invisible character (U+200B)",
 		`arn:aws:s3:::reports/Q1 \u2013 Q2/*`:  "",
 		`arn:aws:s3:::reports/\u0645\u200c/a*`: "",

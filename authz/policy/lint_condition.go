@@ -12,16 +12,16 @@ func (l *linter) condition(c *Condition) {
 	_, _, isTag := TagOf(c.Key.Value)
 	switch {
 	case l.st.NeedsBucketTags(c):
-		l.warn("unknown-key", path, c.Key.Pos, "the names of the buckets in Resource", "bucket tags are not evaluated here: for S3, no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
+		l.warn("unknown-key", path, c.Key.Pos, "list the buckets by name in Resource", "bucket tags are not evaluated here: for S3, no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
 	case inTable && OnlyInAWS(c.Key.Value):
-		l.warn("unknown-key", path, c.Key.Pos, "a key that requests have here, such as aws:SourceIp or aws:PrincipalAccount", "requests carry the key %q only in AWS%s", c.Key.Value, l.withoutKey(c))
+		l.warn("unknown-key", path, c.Key.Pos, "use a key that requests carry here, such as aws:SourceIp or aws:PrincipalAccount", "requests carry the key %q only in AWS%s", c.Key.Value, l.withoutKey(c))
 	case isIdentityKey(c.Key.Value) && l.carried(c.Key.Value) && l.st.coversOnlyS3():
-		l.warn("key-of-action", path, c.Key.Pos, "a key of S3 requests or of the caller, such as aws:PrincipalTag/NAME", "only IAM and STS calls carry the key %q%s", c.Key.Value, l.withoutKey(c))
+		l.warn("key-of-action", path, c.Key.Pos, "use a key of S3 requests or of the caller, such as aws:PrincipalTag/NAME", "only IAM and STS calls carry the key %q%s", c.Key.Value, l.withoutKey(c))
 	case inTable:
 		l.keyType(c, path, key.Info())
 		l.severalValues(c, path, key.Info())
 	case !l.carried(c.Key.Value):
-		l.warn("unknown-key", path, c.Key.Pos, "a key of the service authorization reference", "no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
+		l.warn("unknown-key", path, c.Key.Pos, "use a key from the service authorization reference", "no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
 	}
 	if (inTable || isTag) && !OnlyInAWS(c.Key.Value) {
 		l.keyOfAction(c, path)
@@ -32,7 +32,7 @@ func (l *linter) condition(c *Condition) {
 		l.secondsForDates(c, path)
 	}
 	if inTable && key == MultiFactorAuthPresent {
-		l.warn("mfa", path, c.Pos, "leave the condition out, and ask for a second factor where people sign in", "nobody has multi-factor authentication here%s", l.withoutMFA(c))
+		l.warn("mfa", path, c.Pos, "remove the condition, and require a second factor at the identity provider", "multi-factor authentication is not supported here%s", l.withoutMFA(c))
 	}
 }
 
@@ -42,9 +42,9 @@ func (l *linter) withoutMFA(c *Condition) string {
 	case sessions && keys:
 		return ", so the condition always holds"
 	case sessions:
-		return ", so the " + l.st.Effect.String() + " is for sessions alone, and for no access key of a user"
+		return ", so the " + l.st.Effect.String() + " applies only to sessions, and not to access keys of users"
 	case keys:
-		return ", so the " + l.st.Effect.String() + " is for access keys of users alone, and for no session"
+		return ", so the " + l.st.Effect.String() + " applies only to access keys of users, and not to sessions"
 	}
 	return ", " + l.never()
 }
@@ -116,15 +116,15 @@ func (l *linter) carriers(key string) string {
 	}
 	switch {
 	case len(names) == 0:
-		return "leave the condition out"
+		return "remove the condition"
 	case len(names) > 4:
 		names = append(names[:4:4], "others")
 	}
 	last := len(names) - 1
 	if last == 0 {
-		return "a statement of its own for " + names[0] + ", which does"
+		return "use a separate statement for " + names[0] + ", which carries the key"
 	}
-	return "a statement of its own for " + strings.Join(names[:last], ", ") + " and " + names[last] + ", which do"
+	return "use a separate statement for " + strings.Join(names[:last], ", ") + " and " + names[last] + ", which carry the key"
 }
 
 // keyType finds operators that cannot compare the values of a key.
@@ -136,27 +136,27 @@ func (l *linter) keyType(c *Condition, path string, info KeyInfo) {
 	switch info.Type {
 	case StringFamily:
 		if family != StringFamily && !(family == BoolFamily || family == ARNFamily) {
-			suits = "StringEquals or StringLike"
+			suits = "use StringEquals or StringLike"
 		}
 	case NumericFamily:
 		if family != NumericFamily && family != StringFamily {
-			suits = "NumericEquals, NumericLessThan and their like"
+			suits = "use NumericEquals, NumericLessThan or a similar operator"
 		}
 	case DateFamily:
 		if family != DateFamily && family != NumericFamily {
-			suits = "DateLessThan, DateGreaterThan and their like"
+			suits = "use DateLessThan, DateGreaterThan or a similar operator"
 		}
 	case BoolFamily:
 		if family != BoolFamily && family != StringFamily {
-			suits = "Bool"
+			suits = "use Bool"
 		}
 	case IPFamily:
 		if family != IPFamily {
-			suits = "IpAddress or NotIpAddress"
+			suits = "use IpAddress or NotIpAddress"
 		}
 	case ARNFamily:
 		if family != ARNFamily && family != StringFamily {
-			suits = "ArnLike"
+			suits = "use ArnLike"
 		}
 	}
 	if suits != "" {
@@ -173,11 +173,11 @@ func (l *linter) severalValues(c *Condition, path string, info KeyInfo) {
 	case info.Multi && op.Quantifier == Single:
 		effect := l.never()
 		if l.st.Effect == Deny {
-			effect = "and what AWS does is not defined"
+			effect = "and the behavior in AWS is undefined"
 		}
 		l.warn("set-operator", path, c.Pos, "ForAnyValue:"+op.String()+" or ForAllValues:"+op.String(), "%s can have several values, %s", info.Name, effect)
 	case op.Quantifier == ForAllValues && l.st.Effect == Allow && !l.guarded(c.Key.Value):
-		l.warn("for-all-values", path, c.Pos, `also "Null": {`+strconv.Quote(c.Key.Value)+`: "false"}`, "ForAllValues holds for a request without %s too", info.Name)
+		l.warn("for-all-values", path, c.Pos, `add "Null": {`+strconv.Quote(c.Key.Value)+`: "false"}`, "ForAllValues holds for a request without %s too", info.Name)
 	}
 }
 
@@ -215,7 +215,7 @@ func (l *linter) secondsForDates(c *Condition, path string) {
 			continue
 		}
 		if year := at.Second().UTC().Year(); year < 2000 || year > 9999 {
-			l.warn("seconds", path, t.Pos, "a time such as 2030-01-01T00:00:00Z", "%q is read as seconds since 1970, which is in the year %d", t.Value, year)
+			l.warn("seconds", path, t.Pos, "use a time such as 2030-01-01T00:00:00Z", "%q is read as seconds since 1970, which is in the year %d", t.Value, year)
 		}
 	}
 }
@@ -232,12 +232,12 @@ func (l *linter) contradictions() {
 			needs := op.Comparison == Null && !slices.ContainsFunc(other.Values, isTrue) || op.Quantifier == ForAnyValue ||
 				op.Comparison != Null && op.Quantifier == Single && !op.IfExists && !op.Comparison.Negated()
 			if i != j && needs && strings.EqualFold(other.Key.Value, c.Key.Value) {
-				l.warn("never-applies", "Condition", c.Pos, "one of the two", "Null asks for %s to be missing and %s for it to be there, %s", c.Key.Value, op, l.never())
+				l.warn("never-applies", "Condition", c.Pos, "remove one of the two conditions", "Null requires %s to be missing and %s requires it to be present, %s", c.Key.Value, op, l.never())
 			}
 		}
 	}
 	if ps := l.st.Principals; ps.Not && slices.ContainsFunc(ps.List, func(p Principal) bool { return p.Type == Everyone }) {
-		l.warn("never-applies", "NotPrincipal", ps.Pos, "Principal", "NotPrincipal leaves out everyone, %s", l.never())
+		l.warn("never-applies", "NotPrincipal", ps.Pos, "use Principal", "NotPrincipal excludes everyone, %s", l.never())
 	}
 }
 

@@ -121,7 +121,7 @@ func (l *linter) entries() {
 		for i, t := range e.List {
 			for j, by := range e.List {
 				if i != j && covers(by.Value, t.Value) && (j < i || !covers(t.Value, by.Value)) {
-					l.warn("redundant", element(name, e.Not), t.Pos, "leave it out", "%q is covered by %q", t.Value, by.Value)
+					l.warn("redundant", element(name, e.Not), t.Pos, "remove it", "%q is covered by %q", t.Value, by.Value)
 					break
 				}
 			}
@@ -141,10 +141,10 @@ func (l *linter) covered() {
 		same := other.Effect == l.st.Effect
 		switch {
 		case same && (i < l.index || !coversStatement(l.st, other)):
-			l.warn("redundant", "Statement", l.st.Pos, "leave it out", "%s covers this %s", nth(i, other), l.st.Effect)
+			l.warn("redundant", "Statement", l.st.Pos, "remove it", "%s covers this %s", nth(i, other), l.st.Effect)
 			return
 		case !same && l.st.Effect == Allow:
-			l.warn("taken-back", "Statement", l.st.Pos, "leave it out, or narrow the Deny", "%s denies all that this Allow allows", nth(i, other))
+			l.warn("taken-back", "Statement", l.st.Pos, "remove it, or narrow the Deny", "%s denies everything that this Allow allows", nth(i, other))
 			return
 		}
 	}

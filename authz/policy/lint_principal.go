@@ -25,11 +25,11 @@ func (l *linter) everyone() {
 			return
 		}
 	}
-	who := "everyone in, anonymous callers too"
+	who := "access by everyone, including anonymous callers"
 	if l.doc.Kind == Trust {
-		who = "every caller of every account assume the role"
+		who = "every caller of every account to assume the role"
 	}
-	l.warn("public", "Principal", st.Principals.Pos, `name the principals, or add a condition on the caller, such as aws:PrincipalAccount or aws:SourceIp`, "this lets %s", who)
+	l.warn("public", "Principal", st.Principals.Pos, `name the principals, or add a condition on the caller, such as aws:PrincipalAccount or aws:SourceIp`, "this allows %s", who)
 }
 
 const withWebIdentity = "sts:AssumeRoleWithWebIdentity"
@@ -49,7 +49,7 @@ func (l *linter) federated() {
 	others := slices.ContainsFunc(st.Principals.List, func(p Principal) bool { return p.Type != Federated })
 	asks := slices.ContainsFunc(st.Actions.List, func(t Text) bool { return coversAction(t.Value, withWebIdentity) })
 	if l.doc.Kind == Trust && st.Effect == Allow && !others && !st.Principals.Not && asks == st.Actions.Not {
-		l.warn("never-applies", element("Action", st.Actions.Not), st.Actions.Pos, withWebIdentity, "who has a provider's token calls %s, %s", withWebIdentity, l.never())
+		l.warn("never-applies", element("Action", st.Actions.Not), st.Actions.Pos, withWebIdentity, "callers with a provider's token use %s, %s", withWebIdentity, l.never())
 	}
 }
 
@@ -60,11 +60,11 @@ func (l *linter) provider(p Principal) {
 	kind, issuer := providerOf(p.Value)
 	switch {
 	case l.doc.Kind != Trust:
-		warn("name the role whose sessions the provider's users have", "requests are signed by sessions and not by a provider, so %q matches nobody", p.Value)
+		warn("name the role that the provider's users assume", "requests are signed by sessions and not by a provider, so %q matches no caller", p.Value)
 	case kind != "oidc-provider":
-		warn("an OpenID Connect provider, arn:aws:iam::ACCOUNT:oidc-provider/HOST", "%q brings no OpenID Connect tokens, and AssumeRoleWithSAML is not supported, so it matches nobody", p.Value)
+		warn("use an OpenID Connect provider, arn:aws:iam::ACCOUNT:oidc-provider/HOST", "%q issues no OpenID Connect tokens, and AssumeRoleWithSAML is not supported, so it matches no caller", p.Value)
 	case l.st.Effect == Allow && !l.st.Principals.Not && !l.holds(issuer+":sub"):
-		warn("add a condition on "+issuer+":sub", "this lets in whoever has a token of %s for one of its clients", issuer)
+		warn("add a condition on "+issuer+":sub", "this allows any caller with a token from %s for one of its clients", issuer)
 	}
 }
 

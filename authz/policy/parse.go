@@ -131,9 +131,9 @@ func (r *reader) members(n node, path string, known ...string) map[string]member
 		_, seen := got[name.Value]
 		switch {
 		case len(known) > 0 && !contains(known, name.Value):
-			r.fail(join(path, name.Value), name.Pos, strconv.Quote(name.Value)+" is not an element here", "elements are "+strings.Join(known, ", ")+", with these capitals")
+			r.fail(join(path, name.Value), name.Pos, strconv.Quote(name.Value)+" is not an element here", "elements are "+strings.Join(known, ", ")+" (case-sensitive)")
 		case seen || twice[name.Value]:
-			r.fail(join(path, name.Value), name.Pos, strconv.Quote(name.Value)+" is here twice", "each element once")
+			r.fail(join(path, name.Value), name.Pos, strconv.Quote(name.Value)+" appears twice", "use each element only once")
 			twice[name.Value] = true
 			delete(got, name.Value)
 		default:
@@ -175,7 +175,7 @@ func (r *reader) document(root node) {
 		return
 	}
 	if at := policyIn(root); at != "" {
-		r.fail("", root.pos, "this is the answer of a tool, which has the policy under "+at, "the policy alone, from its own first brace to its last")
+		r.fail("", root.pos, "this is the output of a tool, which has the policy under "+at, "use only the policy, from its own first brace to its last")
 		r.unreadable()
 		return
 	}
@@ -190,7 +190,7 @@ func (r *reader) document(root node) {
 	case m.kind == object:
 		statements = []node{m.node}
 	case m.kind != array:
-		r.fail("Statement", m.node.pos, "Statement is "+string(m.kind), "an object, or a list of objects")
+		r.fail("Statement", m.node.pos, "Statement is "+string(m.kind), "use an object or a list of objects")
 	case len(m.items) == 0:
 		r.fail("Statement", m.node.pos, "Statement is empty", "a policy has at least one statement")
 	}
@@ -231,7 +231,7 @@ func (r *reader) version(got map[string]member) {
 	}
 	r.doc.Version = Text{m.text, m.node.pos}
 	if m.kind != str || m.text != Version2008 && m.text != Version2012 {
-		r.fail("Version", m.node.pos, "the version "+strconv.Quote(m.text)+" does not exist", `"2012-10-17" or "2008-10-17"`)
+		r.fail("Version", m.node.pos, "the version "+strconv.Quote(m.text)+" does not exist", `use "2012-10-17" or "2008-10-17"`)
 	}
 }
 
@@ -241,7 +241,7 @@ func (r *reader) id(got map[string]member) {
 		return
 	}
 	if m.kind != str {
-		r.refuse("Id", m.node.pos, "Id is "+string(m.kind), "a string")
+		r.refuse("Id", m.node.pos, "Id is "+string(m.kind), "use a string")
 		return
 	}
 	r.doc.ID = Text{m.text, m.node.pos}
@@ -255,7 +255,7 @@ func (r *reader) statement(n node) Statement {
 	r.unknown = &st.Unknown
 	defer func() { r.unknown = &r.doc.Unknown }()
 	if n.kind != object {
-		r.fail("Statement", n.pos, "the statement is "+string(n.kind), "an object")
+		r.fail("Statement", n.pos, "the statement is "+string(n.kind), "use an object")
 		return st
 	}
 	got := r.members(n, "", "Sid", "Effect", "Principal", "NotPrincipal", "Action", "NotAction", "Resource", "NotResource", "Condition")
@@ -272,7 +272,7 @@ func (r *reader) statement(n node) Statement {
 		st.Conditions = r.conditions(m.node)
 	}
 	if st.Effect == Allow && st.Principals.Not {
-		r.refuse("NotPrincipal", st.Principals.Pos, "an Allow with NotPrincipal lets everybody else in, anonymous callers too", "name the principals, or use Deny")
+		r.refuse("NotPrincipal", st.Principals.Pos, "an Allow with NotPrincipal allows all other callers, including anonymous callers", "name the principals, or use Deny")
 	}
 	if r.doc.Unknown != nil {
 		st.dropVariables()
@@ -310,16 +310,16 @@ func (r *reader) statementID(got map[string]member) Text {
 		return Text{}
 	}
 	if m.kind != str {
-		r.refuse("Sid", m.node.pos, "Sid is "+string(m.kind), "a string")
+		r.refuse("Sid", m.node.pos, "Sid is "+string(m.kind), "use a string")
 		return Text{}
 	}
 	r.sid = m.text
 	if r.doc.Kind != Resource {
 		if strings.IndexFunc(m.text, notAlphanumeric) >= 0 {
-			r.refuse("Sid", m.node.pos, "the Sid "+strconv.Quote(m.text)+" has other characters than letters and digits", "A-Z, a-z and 0-9")
+			r.refuse("Sid", m.node.pos, "the Sid "+strconv.Quote(m.text)+" has characters other than letters and digits", "use only A-Z, a-z and 0-9")
 		}
 		if m.text != "" && r.sids[m.text] {
-			r.refuse("Sid", m.node.pos, "the Sid "+strconv.Quote(m.text)+" is used twice", "a Sid is unique in its document")
+			r.refuse("Sid", m.node.pos, "the Sid "+strconv.Quote(m.text)+" is used twice", "a Sid must be unique in its document")
 		}
 		r.sids[m.text] = true
 	}
@@ -334,11 +334,11 @@ func (r *reader) effect(at Position, got map[string]member) Effect {
 	m, ok := got["Effect"]
 	switch {
 	case !ok:
-		r.fail("Effect", at, "there is no Effect", `"Allow" or "Deny"`)
+		r.fail("Effect", at, "there is no Effect", `use "Allow" or "Deny"`)
 	case m.kind == str && m.text == "Allow":
 		return Allow
 	case m.kind != str || m.text != "Deny":
-		r.fail("Effect", m.node.pos, "the effect "+strconv.Quote(m.text)+" does not exist", `"Allow" or "Deny", with a capital`)
+		r.fail("Effect", m.node.pos, "the effect "+strconv.Quote(m.text)+" does not exist", `use "Allow" or "Deny" (case-sensitive)`)
 	}
 	return Deny
 }
@@ -347,7 +347,7 @@ func (r *reader) effect(at Position, got map[string]member) Effect {
 func (r *reader) forbid(got map[string]member, names ...string) {
 	for _, name := range names {
 		if m, ok := got[name]; ok {
-			r.fail(name, m.pos, "a statement of "+article(r.doc.Kind.String())+" policy has no "+name, "leave it out")
+			r.fail(name, m.pos, "a statement of "+article(r.doc.Kind.String())+" policy has no "+name, "remove it")
 		}
 	}
 }
@@ -365,10 +365,10 @@ func (r *reader) either(name string, at Position, got map[string]member) (m memb
 	n, notOK := got["Not"+name]
 	switch {
 	case ok && notOK:
-		r.fail(name, n.pos, "there are both "+name+" and Not"+name, "one of them")
+		r.fail(name, n.pos, "there are both "+name+" and Not"+name, "use exactly one of them")
 		return member{}, false, false
 	case !ok && !notOK:
-		r.fail(name, at, "there is neither "+name+" nor Not"+name, "one of them")
+		r.fail(name, at, "there is neither "+name+" nor Not"+name, "use exactly one of them")
 	case notOK:
 		return n, true, true
 	}
@@ -404,13 +404,13 @@ func (r *reader) strings(element string, n node, kinds ...nodeKind) ([]Text, boo
 		items = n.items
 	}
 	if len(items) == 0 {
-		r.fail(element, n.pos, element+" is an empty list", "at least one value")
+		r.fail(element, n.pos, element+" is an empty list", "add at least one value")
 		return nil, false
 	}
 	list := make([]Text, 0, len(items))
 	for _, item := range items {
 		if !hasKind(kinds, item.kind) {
-			r.fail(element, item.pos, "a value of "+element+" is "+string(item.kind), "a string")
+			r.fail(element, item.pos, "a value of "+element+" is "+string(item.kind), "use a string")
 			return nil, false
 		}
 		list = append(list, Text{item.text, item.pos})

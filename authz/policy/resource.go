@@ -57,14 +57,14 @@ func deadBucket(parts []string) (wrong, right string) {
 	}
 	right = "write " + strconv.Quote("arn:"+parts[1]+":s3:::"+resource)
 	if !mayBeEmpty(region) {
-		return "has a region, which buckets and objects have not", right
+		return "has a region, which buckets and objects do not have", right
 	}
-	return "has an account, which buckets and objects have not", right
+	return "has an account, which buckets and objects do not have", right
 }
 
 func deadIdentity(parts []string) (wrong, right string) {
 	if !mayBeEmpty(parts[3]) {
-		return "has a region, which resources of IAM have not", "write " + strconv.Quote("arn:"+parts[1]+":iam::"+parts[4]+":"+parts[5])
+		return "has a region, which IAM resources do not have", "write " + strconv.Quote("arn:"+parts[1]+":iam::"+parts[4]+":"+parts[5])
 	}
 	fixed := parts[5]
 	if i := strings.IndexAny(fixed, "*?$"); i >= 0 {
@@ -75,7 +75,7 @@ func deadIdentity(parts []string) (wrong, right string) {
 			return "", ""
 		}
 	}
-	return "names no resource of IAM", `write "user/NAME", "role/NAME", "group/NAME" or "policy/NAME" after the account`
+	return "names no IAM resource", `write "user/NAME", "role/NAME", "group/NAME" or "policy/NAME" after the account`
 }
 
 // mayBeEmpty reports whether a segment of a pattern matches the empty text.

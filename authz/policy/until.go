@@ -41,7 +41,7 @@ func (d *Document) end(instant string) {
 		switch s := &d.Statements[i]; {
 		case s.Effect == Deny:
 		case instant == Ended:
-			s.Unknown = &Error{Statement: i, Sid: s.Sid.Value, Pos: s.Pos, Wrong: "it has ended"}
+			s.Unknown = &Error{Statement: i, Sid: s.Sid.Value, Pos: s.Pos, Wrong: "it has expired"}
 		default:
 			s.Conditions = append(s.Conditions, before(instant))
 		}

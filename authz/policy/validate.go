@@ -15,12 +15,12 @@ func (r *reader) checkAction(element string, t Text) bool {
 	service, name, ok := strings.Cut(t.Value, ":")
 	switch {
 	case !ok || service == "" || strings.IndexFunc(service, notServiceName) >= 0:
-		r.fail(element, t.Pos, "the action "+strconv.Quote(t.Value)+" has no service before a colon", `"*" or SERVICE:NAME such as "s3:GetObject"; wildcards only in the name`)
+		r.fail(element, t.Pos, "the action "+strconv.Quote(t.Value)+" has no service before a colon", `use "*" or SERVICE:NAME such as "s3:GetObject"; wildcards only in the name`)
 		return false
 	case name == "" || strings.IndexFunc(name, notActionName) >= 0:
-		r.refuse(element, t.Pos, "the action "+strconv.Quote(t.Value)+" has no valid name after the colon", "letters, digits, * and ?")
+		r.refuse(element, t.Pos, "the action "+strconv.Quote(t.Value)+" has no valid name after the colon", "use only letters, digits, * and ?")
 	case r.doc.Kind == Trust && !strings.EqualFold(service, "sts"):
-		r.refuse(element, t.Pos, "the action "+strconv.Quote(t.Value)+" is not one of STS", `a trust policy allows "sts:AssumeRole" and its like`)
+		r.refuse(element, t.Pos, "the action "+strconv.Quote(t.Value)+" is not an STS action", `a trust policy allows "sts:AssumeRole" and similar actions`)
 	case r.doc.Kind == Trust:
 		if names, _ := matched(t.Value); len(names) == 0 {
 			r.refuse(element, t.Pos, "the action "+strconv.Quote(t.Value)+" does not exist", "did you mean "+strconv.Quote(nearestAction(t.Value))+"?")
@@ -47,15 +47,15 @@ func (r *reader) checkResource(element string, t Text) bool {
 	parts := strings.SplitN(t.Value, ":", 4)
 	switch {
 	case parts[0] != "arn" || len(parts) < 3:
-		r.fail(element, t.Pos, "the resource "+strconv.Quote(t.Value)+" is not an ARN", `"*" or arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE such as "arn:aws:s3:::bucket/*"`)
+		r.fail(element, t.Pos, "the resource "+strconv.Quote(t.Value)+" is not an ARN", `use "*" or arn:PARTITION:SERVICE:REGION:ACCOUNT:RESOURCE such as "arn:aws:s3:::bucket/*"`)
 		return false
 	case !covers(parts[1], "aws"): // AWS refuses those of its other partitions, too
-		r.refuse(element, t.Pos, "the partition "+strconv.Quote(parts[1])+" of "+strconv.Quote(t.Value)+" does not exist here, so that it matches nothing", `"aws"`)
+		r.refuse(element, t.Pos, "the partition "+strconv.Quote(parts[1])+" of "+strconv.Quote(t.Value)+" does not exist here, so it matches nothing", `use "aws"`)
 	case len(parts) > 3 && (parts[2] == "" || strings.IndexFunc(parts[2], notServiceName) >= 0):
-		r.refuse(element, t.Pos, "the service "+strconv.Quote(parts[2])+" of "+strconv.Quote(t.Value)+" is not a service", `a name without wildcards such as "s3"`)
+		r.refuse(element, t.Pos, "the service "+strconv.Quote(parts[2])+" of "+strconv.Quote(t.Value)+" is not a service", `use a name without wildcards such as "s3"`)
 	default:
 		if wrong, right := deadResource(t.Value); wrong != "" {
-			r.refuse(element, t.Pos, "the resource "+strconv.Quote(t.Value)+" "+wrong+", so that it matches nothing", right)
+			r.refuse(element, t.Pos, "the resource "+strconv.Quote(t.Value)+" "+wrong+", so it matches nothing", right)
 		}
 	}
 	return true
@@ -83,7 +83,7 @@ func (r *reader) principals(at Position, got map[string]member) Principals {
 			return Principals{}
 		}
 	default:
-		r.fail(name, m.node.pos, name+" is "+describe(m.node), `"*" or an object such as {"AWS": "111122223333"}`)
+		r.fail(name, m.node.pos, name+" is "+describe(m.node), `use "*" or an object such as {"AWS": "111122223333"}`)
 		return Principals{}
 	}
 	return p
@@ -134,14 +134,14 @@ func (r *reader) checkPrincipal(element string, p Principal) bool {
 		return true
 	}
 	if p.Value == "" || strings.ContainsAny(p.Value, "*?") {
-		r.fail(element, p.Pos, "the principal "+strconv.Quote(p.Value)+" is a pattern", `the whole name, or "*" for everyone; patterns go into a condition on aws:PrincipalArn`)
+		r.fail(element, p.Pos, "the principal "+strconv.Quote(p.Value)+" is a pattern", `use the full name, or "*" for everyone; patterns go into a condition on aws:PrincipalArn`)
 		return false
 	}
 	if p.Type == Federated && !isProvider(p.Value) {
-		r.refuse(element, p.Pos, "the identity provider "+strconv.Quote(p.Value)+" does not exist", `the ARN of a provider such as "arn:aws:iam::111122223333:oidc-provider/idp.example.com"`)
+		r.refuse(element, p.Pos, "the identity provider "+strconv.Quote(p.Value)+" does not exist", `use the ARN of a provider such as "arn:aws:iam::111122223333:oidc-provider/idp.example.com"`)
 	}
 	if p.Type == AWS && !isAWSPrincipal(p.Value) {
-		r.refuse(element, p.Pos, "the principal "+strconv.Quote(p.Value)+" does not exist", "a 12-digit account id, or the ARN of an account's root, a user, a role or a session, such as arn:aws:iam::111122223333:user/ann")
+		r.refuse(element, p.Pos, "the principal "+strconv.Quote(p.Value)+" does not exist", "use a 12-digit account id, or the ARN of an account's root, a user, a role or a session, such as arn:aws:iam::111122223333:user/ann")
 	}
 	return true
 }
@@ -195,7 +195,7 @@ func isAccount(v string) bool {
 // clear meaning; the blocks they stand in are left out.
 func (r *reader) conditions(n node) []Condition {
 	if n.kind != object {
-		r.fail("Condition", n.pos, "Condition is "+string(n.kind), `an object such as {"StringEquals": {"s3:prefix": "home/"}}`)
+		r.fail("Condition", n.pos, "Condition is "+string(n.kind), `use an object such as {"StringEquals": {"s3:prefix": "home/"}}`)
 		return nil
 	}
 	got := r.members(n, "Condition")
@@ -227,13 +227,13 @@ func operatorAdvice(name string) string {
 			return "did you mean " + known + "?"
 		}
 	}
-	return "operators are StringEquals, StringLike, NumericLessThan, DateGreaterThan, Bool, IpAddress, ArnLike, Null and their like"
+	return "operators are StringEquals, StringLike, NumericLessThan, DateGreaterThan, Bool, IpAddress, ArnLike, Null and similar operators"
 }
 
 func (r *reader) conditionBlock(op Operator, at Position, n node) []Condition {
 	path := join("Condition", op.String())
 	if n.kind != object {
-		r.fail(path, n.pos, op.String()+" is "+string(n.kind), "an object of condition keys and values")
+		r.fail(path, n.pos, op.String()+" is "+string(n.kind), "use an object of condition keys and values")
 		return nil
 	}
 	got := r.members(n, path)
@@ -258,7 +258,7 @@ func (r *reader) conditionBlock(op Operator, at Position, n node) []Condition {
 func (r *reader) checkKey(element string, key Text) {
 	service, name, _ := strings.Cut(key.Value, ":")
 	if service == "" || name == "" {
-		r.refuse(element, key.Pos, "the condition key "+strconv.Quote(key.Value)+" has no service before a colon", `SERVICE:NAME such as "aws:SourceIp"`)
+		r.refuse(element, key.Pos, "the condition key "+strconv.Quote(key.Value)+" has no service before a colon", `use SERVICE:NAME such as "aws:SourceIp"`)
 	}
 }
 
@@ -270,19 +270,19 @@ func (r *reader) checkValues(element string, op Operator, values []Text) bool {
 		switch op.Comparison.Family() {
 		case NumericFamily:
 			_, valid = ParseNumber(v.Value)
-			right = "a number such as 10 or 1.2"
+			right = "use a number such as 10 or 1.2"
 		case DateFamily:
 			_, valid = ParseDate(v.Value)
-			right = "an ISO 8601 date such as 2024-05-20T10:00:00Z, or seconds since 1970"
+			right = "use an ISO 8601 date such as 2024-05-20T10:00:00Z, or seconds since 1970"
 		case BoolFamily, NullFamily:
 			valid = strings.EqualFold(v.Value, "true") || strings.EqualFold(v.Value, "false")
-			right = "true or false"
+			right = "use true or false"
 		case BinaryFamily:
 			_, valid = ParseBinary(v.Value)
-			right = "base64"
+			right = "use base64"
 		case IPFamily:
 			_, valid = ParseCIDR(v.Value)
-			right = "an address or a range such as 203.0.113.0/24 or 2001:db8::/32"
+			right = "use an address or a range such as 203.0.113.0/24 or 2001:db8::/32"
 		}
 		if !valid {
 			r.fail(element, v.Pos, "the value "+strconv.Quote(v.Value)+" cannot be read by "+op.String(), right)

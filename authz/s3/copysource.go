@@ -25,7 +25,7 @@ type source struct {
 // the client's. Ceph 16 decodes the source of a part twice, which may be another again.
 func (r *Result) parseCopySource() error {
 	if r.request.Unchanged && r.has(fieldDoubtful) {
-		return iam.Errorf(InvalidArgument, "a copy has header fields in its query, which the S3 server may not look at; send them as headers")
+		return iam.Errorf(InvalidArgument, "a copy request has header fields in its query string, which the S3 server may ignore; send them as headers")
 	}
 	raw := r.value(field(KeyCopySource))
 	path, version, versioned := strings.Cut(raw, versionMark)
@@ -73,7 +73,7 @@ func checkCopySource(path, version string, versioned bool) error {
 	case strings.ContainsFunc(path, func(c rune) bool { return c != ' ' && blankOrControl(c) }):
 		return errCopySource("has an unencoded control character")
 	case strings.HasPrefix(path, "arn:"):
-		return iam.Errorf(NotImplemented, "x-amz-copy-source names an access point, which this service has none of")
+		return iam.Errorf(NotImplemented, "x-amz-copy-source names an access point, which this service does not support")
 	}
 	return nil
 }
@@ -87,7 +87,7 @@ func (r *Result) addReading(path, version string) error {
 		return errCopySource("has a malformed percent escape")
 	}
 	if version, ok = r.text.unescape(version); !ok || strings.ContainsFunc(version, blankOrControl) {
-		return errCopySource("has a malformed percent escape, a blank or a control character in its versionId")
+		return errCopySource("has a malformed percent escape, a space or a control character in its versionId")
 	}
 	path = strings.TrimPrefix(path, "/")
 	bucket, key, _ := strings.Cut(path, "/")
@@ -95,7 +95,7 @@ func (r *Result) addReading(path, version string) error {
 	case bucket == "" || key == "":
 		return errCopySource("does not name a bucket and a key")
 	case strings.Contains(key, versionMark):
-		return errCopySource("has an encoded " + versionMark + ", which some servers take for a version")
+		return errCopySource("has an encoded " + versionMark + ", which some servers interpret as a version")
 	}
 	var s source
 	if err := s.fill(r.text.join(arnPrefix, path), len(bucket)); err != nil {

@@ -33,7 +33,7 @@ func (r *Result) NeedFiles() error {
 		needs = append(needs, n)
 		if file := fileOf(n.Key); file != n.Key {
 			if file == "" {
-				return iam.Errorf(InvalidArgument, "the key %q has slashes alone, which the S3 server could take for the bucket", n.Key)
+				return iam.Errorf(InvalidArgument, "the key %q consists only of slashes, which the S3 server could interpret as the bucket", n.Key)
 			}
 			place := Place{VersionID: n.VersionID}
 			place.split(arnPrefix+n.Bucket+"/"+file, len(n.Bucket))

@@ -329,7 +329,7 @@ func (r *Result) checkTaken(op *row) error {
 
 func (r *Result) errNoOperation(method string) error {
 	if methodIndex(method) < 0 {
-		return iam.Errorf(MethodNotAllowed, "method %q is not one of S3's", method)
+		return iam.Errorf(MethodNotAllowed, "method %q is not an S3 method", method)
 	}
 	if r.sub == plain {
 		return iam.Errorf(MethodNotAllowed, "%s is not allowed on this resource", method)

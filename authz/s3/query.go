@@ -112,7 +112,7 @@ func (r *Result) takeParam(p param, value string) error {
 		r.VersionID = value
 	case pListType:
 		if value != "2" {
-			return iam.Errorf(InvalidArgument, "list-type is %q; 2 is the only one", value)
+			return iam.Errorf(InvalidArgument, "list-type is %q; the only valid value is 2", value)
 		}
 	case pMaxKeys:
 		if !only(value, digitByte) { // as at AWS; a policy could not compare it
@@ -200,7 +200,7 @@ func checkSemicolons(name, raw string) error {
 // subresource, so that it is refused, and so is a name that is one but for its case.
 func (r *Result) checkUnknown(name, raw string) error {
 	if spelled, ok := paramSpelled[strings.ToLower(name)]; ok {
-		return iam.Errorf(InvalidArgument, "query parameter %s is spelled %s", name, spelled)
+		return iam.Errorf(InvalidArgument, "query parameter %s must be spelled %s", name, spelled)
 	}
 	if r.dropped() {
 		return nil

@@ -107,5 +107,5 @@ func unpacks(name string) bool {
 }
 
 func errUnpacks(name string) error {
-	return iam.Errorf(InvalidArgument, "%s has the server unpack an archive into other objects, which cannot be authorized: upload them one by one", name)
+	return iam.Errorf(InvalidArgument, "%s makes the server unpack an archive into other objects, which cannot be authorized: upload them one by one", name)
 }

@@ -215,7 +215,7 @@ func CheckKey(key string) error {
 	case len(key) > maxKey:
 		return iam.Errorf(KeyTooLong, "key has %d bytes; the limit is %d", len(key), maxKey)
 	case strings.IndexByte(key, 0) >= 0:
-		return iam.Errorf(InvalidArgument, "key holds a NUL byte")
+		return iam.Errorf(InvalidArgument, "key contains a NUL byte")
 	case !utf8.ValidString(key):
 		return iam.Errorf(InvalidURI, "key is not UTF-8")
 	}

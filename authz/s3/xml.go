@@ -101,7 +101,7 @@ func (p *xmlParser) epilog() error {
 			return err
 		}
 		if text, ok := t.(xml.CharData); !ok || !blank(text) {
-			return iam.Errorf(MalformedXML, "document goes on after its root")
+			return iam.Errorf(MalformedXML, "document has content after its root")
 		}
 	}
 }
@@ -113,7 +113,7 @@ func (p *xmlParser) element(start xml.StartElement, depth int) (element, error) 
 		return e, iam.Errorf(MalformedXML, "document has too many or too deeply nested elements")
 	}
 	if start.Name.Space != p.space {
-		return e, iam.Errorf(MalformedXML, "element %s is of another namespace than the document", e.name)
+		return e, iam.Errorf(MalformedXML, "element %s is not in the namespace of the document", e.name)
 	}
 	var text strings.Builder
 	for {
@@ -133,7 +133,7 @@ func (p *xmlParser) element(start xml.StartElement, depth int) (element, error) 
 		case xml.EndElement:
 			return e, e.close(text.String())
 		default:
-			return e, iam.Errorf(MalformedXML, "element %s holds a comment, an instruction or a document type", e.name)
+			return e, iam.Errorf(MalformedXML, "element %s contains a comment, an instruction or a document type", e.name)
 		}
 	}
 }
@@ -146,7 +146,7 @@ func (e *element) close(text string) error {
 		return nil
 	}
 	if !blank([]byte(text)) {
-		return iam.Errorf(MalformedXML, "element %s holds text beside elements", e.name)
+		return iam.Errorf(MalformedXML, "element %s contains text beside elements", e.name)
 	}
 	return nil
 }
@@ -164,15 +164,15 @@ func (e *element) allow(names ...string) error {
 			}
 		}
 		if at < 0 {
-			return iam.Errorf(MalformedXML, "element %s holds an unexpected %s", e.name, name)
+			return iam.Errorf(MalformedXML, "element %s contains an unexpected %s", e.name, name)
 		}
 		if seen>>at&1 != 0 && !strings.HasSuffix(names[at], "*") {
-			return iam.Errorf(MalformedXML, "element %s holds more than one %s", e.name, name)
+			return iam.Errorf(MalformedXML, "element %s contains more than one %s", e.name, name)
 		}
 		seen |= 1 << at
 	}
 	if len(e.children) == 0 && !blank([]byte(e.content)) {
-		return iam.Errorf(MalformedXML, "element %s holds text where elements are expected", e.name)
+		return iam.Errorf(MalformedXML, "element %s contains text where elements are expected", e.name)
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func (c *Credential) VerifyECDSA(key *PublicKey) (Verified, error) {
 	case c.kind != HeaderSigned && c.kind != Presigned:
 		return Verified{}, c.Refuse(CredentialNeeded)
 	case c.algorithm != ECDSAP256 || key == nil || key.id != c.AccessKeyID():
-		return Verified{}, c.internal("the public key is for another access key or algorithm than the request")
+		return Verified{}, c.internal("the public key does not match the access key or algorithm of the request")
 	}
 	h := hashers.Get().(*hasher)
 	defer h.release()

@@ -134,7 +134,7 @@ func (b *plainBody) end() error {
 		}
 	}
 	if b.length >= 0 && b.length != b.read {
-		return incomplete("the body has %d bytes, Content-Length says %d", b.read, b.length)
+		return incomplete("the body has %d bytes, but Content-Length is %d", b.read, b.length)
 	}
 	return io.EOF
 }

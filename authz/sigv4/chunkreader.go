@@ -151,7 +151,7 @@ func (b *chunkedBody) end() error {
 	}
 	switch _, err := b.src.ReadByte(); {
 	case err == nil:
-		return incomplete("there is more after the final chunk")
+		return incomplete("there is data after the final chunk")
 	case err != io.EOF:
 		return cut(err)
 	}

@@ -139,7 +139,7 @@ func (h *hasher) load(state *hashState) {
 	own := *state // which is not in h: copied without a call
 	*(*hashState)(h.state[marshaledMagic:]) = own
 	if err := h.digest.UnmarshalBinary(h.state[:]); err != nil {
-		panic("sigv4: crypto/sha256 refuses its own state: " + err.Error())
+		panic("sigv4: crypto/sha256 rejects its own state: " + err.Error())
 	}
 }
 

@@ -143,7 +143,7 @@ func (p *parser) repeated(code iam.Code) error {
 	if p.head.Repeated&once == 0 {
 		return nil
 	}
-	return errorf(code, "A header field that decides about the request was sent twice; send it once.")
+	return errorf(code, "A header field that affects the signature or the body was sent twice; send it once.")
 }
 
 // signedDate takes the time from X-Amz-Date, else from Date.
@@ -281,7 +281,7 @@ func (c *Credential) window(expires int64, skew time.Duration) error {
 		e := errorf(iam.AccessDenied, "Request is not valid yet")
 		return e.with("X-Amz-Date", c.date).with("ServerTime", c.now.ISO())
 	case c.now > end && c.query:
-		return errorf(iam.SignatureDoesNotMatch, "Signature expired: %s was good for %d seconds", c.date, expires)
+		return errorf(iam.SignatureDoesNotMatch, "Signature expired: %s was valid for %d seconds", c.date, expires)
 	case c.now > end:
 		e := errorf(iam.AccessDenied, "Request has expired")
 		return e.with("X-Amz-Expires", itoa(expires)).with("Expires", end.ISO()).with("ServerTime", c.now.ISO())

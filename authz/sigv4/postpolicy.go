@@ -43,7 +43,7 @@ func parsePostPolicy(encoded string) (*postPolicy, error) {
 	seen := map[string]bool{}
 	err = eachMember(dec, func(name string, value json.RawMessage) error {
 		if seen[name] {
-			return invalidPolicy("%q is there twice", name)
+			return invalidPolicy("%q appears twice", name)
 		}
 		seen[name] = true
 		switch name {
@@ -58,7 +58,7 @@ func parsePostPolicy(encoded string) (*postPolicy, error) {
 		return nil, err
 	}
 	if _, err := dec.Token(); err != io.EOF {
-		return nil, invalidPolicy("there is more after the document")
+		return nil, invalidPolicy("there is data after the document")
 	}
 	if !seen["expiration"] || !seen["conditions"] {
 		return nil, invalidPolicy("it must hold expiration and conditions")
@@ -189,7 +189,7 @@ func (p *postPolicy) check(c *Credential) error {
 		return againstPolicy("Policy expired.")
 	}
 	if bucket, ok := c.form.Field("bucket"); ok && bucket != c.form.bucket {
-		return againstPolicy("the field bucket names another bucket than the request")
+		return againstPolicy("the field bucket does not match the bucket of the request")
 	}
 	covered := map[string]bool{}
 	for _, condition := range p.conditions {

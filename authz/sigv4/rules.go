@@ -61,10 +61,10 @@ func (r *Rules) Validate() error {
 		return errors.New("sigv4: no service is accepted: name at least one in Services")
 	}
 	if len(r.Regions) == 0 {
-		return errors.New("sigv4: no region is accepted: name the server's own in Regions")
+		return errors.New("sigv4: no region is accepted: add the server's region to Regions")
 	}
 	if r.MaxSkew < 0 {
-		return errors.New("sigv4: MaxSkew is negative: it is a tolerance each way")
+		return errors.New("sigv4: MaxSkew is negative: it is a tolerance in both directions")
 	}
 	return nil
 }

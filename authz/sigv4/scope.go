@@ -36,11 +36,11 @@ func (p *parser) authorization(c *Credential, field string) (credential string, 
 		case c.query && strings.IndexByte(part, '=') < 0:
 			return "", c.malformed("Authorization component %q is malformed.", part)
 		default:
-			strange = c.malformed("it has a part that is none of Credential, SignedHeaders and Signature.")
+			strange = c.malformed("it has a part other than Credential, SignedHeaders and Signature.")
 			continue
 		}
 		if *slot != "" {
-			return "", c.malformed("%s is there twice.", key)
+			return "", c.malformed("%s appears twice.", key)
 		}
 		*slot = part[len(key)+1:]
 	}

@@ -25,7 +25,7 @@ func (h *hasher) appendHeaders(dst []byte, c *Credential) ([]byte, error) {
 	dst, err := h.appendSigned(dst, c, &signed)
 	c.tabs = signed.tabs
 	if err == nil && signed.lineBreak {
-		err = errorf(iam.SignatureDoesNotMatch, "The value of a signed header field holds a line break.")
+		err = errorf(iam.SignatureDoesNotMatch, "The value of a signed header field contains a line break.")
 	}
 	return dst, err
 }

@@ -200,7 +200,7 @@ func (t *trailer) line(line []byte, signed bool) (signature string, err error) {
 	}
 	sum := t.find(name)
 	if sum == nil || sum.seen {
-		return "", malformedTrailer("%q is not announced in x-amz-trailer, or is there twice", name)
+		return "", malformedTrailer("%q is not announced in x-amz-trailer, or appears twice", name)
 	}
 	sum.seen, sum.value = true, value
 	return "", nil

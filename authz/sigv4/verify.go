@@ -74,7 +74,7 @@ func (c *Credential) Prove(key *SigningKey) (err error) {
 	case c.accessKeyID == "":
 		return c.Refuse(CredentialNeeded)
 	case c.algorithm != HMACSHA256 || !key.Fits(c):
-		return c.internal("the signing key is for another scope or algorithm than the request")
+		return c.internal("the signing key does not match the scope or algorithm of the request")
 	case c.kind == PostForm:
 		return c.proveForm(key)
 	}
@@ -155,7 +155,7 @@ func (c *Credential) checkPayload() error {
 }
 
 func invalidPayload() *Error {
-	return errorf(InvalidArgument, "x-amz-content-sha256 must be %s, a STREAMING- word that S3 documents, or a valid sha256 value.", unsignedPayload)
+	return errorf(InvalidArgument, "x-amz-content-sha256 must be %s, a STREAMING- value that S3 documents, or a valid sha256 value.", unsignedPayload)
 }
 
 // stringToSign writes the text that the signature is made of.

@@ -247,7 +247,7 @@ func (c *Codec) Fixed(b []byte) {
 			return
 		}
 		if got := c.content(); len(got) != len(b) {
-			c.Fail("%d bytes where %d belong", len(got), len(b))
+			c.Fail("%d bytes where %d are expected", len(got), len(b))
 		} else {
 			copy(b, got)
 		}

@@ -102,7 +102,7 @@ func bind(v reflect.Value) func(*Codec) {
 	case reflect.Pointer:
 		return bindPointer(v)
 	}
-	panic(fmt.Sprintf("record: nothing says how a %v is written", v.Type()))
+	panic(fmt.Sprintf("record: no encoding is defined for %v", v.Type()))
 }
 
 // bindAs is for types that have the underlying type T.
@@ -128,7 +128,7 @@ func bindStruct(v reflect.Value) func(*Codec) {
 			}
 		}
 		if n := len(d.levels); n > 0 && uint64(d.levels[n-1]) > level {
-			panic(fmt.Sprintf("record: %v.%s stands behind a field of a later level", v.Type(), f.Name))
+			panic(fmt.Sprintf("record: %v.%s is declared after a field of a later level", v.Type(), f.Name))
 		}
 		d.add(v.Field(i), uint16(level))
 	}

@@ -41,7 +41,7 @@ func Untold[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
 	for i := range later {
 		later[i].count = countOf(later[i].code)
 		if i > 0 && later[i].level < later[i-1].level {
-			panic(fmt.Sprintf("record: fields of level %d stand behind those of level %d", later[i].level, later[i-1].level))
+			panic(fmt.Sprintf("record: fields of level %d are declared after fields of level %d", later[i].level, later[i-1].level))
 		}
 	}
 	as(f.Code)

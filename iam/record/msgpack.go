@@ -131,7 +131,7 @@ func (c *Codec) read(code byte, err error) bool {
 	if err != nil {
 		c.Fail("%w", err)
 	} else if code == msgpcode.Nil {
-		c.Fail("nothing where a value belongs")
+		c.Fail("nil where a value is expected")
 	}
 	return c.err == nil
 }

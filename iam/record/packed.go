@@ -21,7 +21,7 @@ func appendFlag(b []byte, set bool) []byte {
 	return append(b, 0)
 }
 
-var errDamaged = errors.New("record: its bytes end too early, or hold what cannot be")
+var errDamaged = errors.New("record: the data is truncated or invalid")
 
 func (c *Codec) damaged() { c.packed, c.err = "", errDamaged }
 

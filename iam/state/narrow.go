@@ -128,7 +128,7 @@ func (b *Builder) sumOfPacked(key, value []byte) Sum {
 }
 
 func (t packedTable[R]) in(iam.AccountID, string) iter.Seq[*R] {
-	panic("state: a narrow view has these records in no order")
+	panic("state: a narrow view does not store these records in order")
 }
 
 func (t packedTable[R]) all() iter.Seq[*R] {

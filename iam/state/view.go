@@ -86,7 +86,7 @@ func begin(v *View) *View {
 // empty and wrong.
 func (v *View) wide() *View {
 	if v.narrow {
-		panic("state: a narrow view does not know who has to do with an entity")
+		panic("state: a narrow view has no index of the references to an entity")
 	}
 	return v
 }

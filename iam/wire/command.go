@@ -216,7 +216,7 @@ func member(c *record.Codec, v *iam.Command, most uint16) {
 		record.Number(c, &n)
 		k, known := kindOf(n)
 		if !known || k.level > most && k.level < 5 || k.of == reflect.TypeFor[iam.Initialize]() {
-			c.Fail("a command of kind %d may not be in another", n)
+			c.Fail("a command of kind %d must not be nested in another command", n)
 			return
 		}
 		if k.level >= 5 {

@@ -155,7 +155,7 @@ func cutEntry(b []byte) (entry, rest []byte, err error) {
 	}
 	size := uint64(entryHeader) + uint64(binary.BigEndian.Uint16(b[32:])) + uint64(binary.BigEndian.Uint32(b[34:])) + entryChecksum
 	if size > MaxEntry || size > uint64(len(b)) {
-		return nil, nil, fmt.Errorf("%w: entry says that it has %d bytes; %d are there, %d are the most", ErrCorrupt, size, len(b), MaxEntry)
+		return nil, nil, fmt.Errorf("%w: entry declares %d bytes; %d are present, and the maximum is %d", ErrCorrupt, size, len(b), MaxEntry)
 	}
 	entry, rest = b[:size], b[size:]
 	sum := size - entryChecksum

@@ -222,7 +222,7 @@ func typeOf(f Frame) byte {
 			return byte(kind)
 		}
 	}
-	panic(fmt.Sprintf("wire: %T is no frame", f))
+	panic(fmt.Sprintf("wire: %T is not a frame", f))
 }
 
 func snapshotChunk(c *record.Codec, v *SnapshotChunk) {

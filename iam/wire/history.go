@@ -52,7 +52,7 @@ func whole(c *record.Codec, v *iam.Change) {
 		change(c, v)
 	}
 	if v.Table() == 0 {
-		c.Fail("a change is of no record")
+		c.Fail("a change has no record")
 		return
 	}
 	if c.Writes() {
@@ -167,7 +167,7 @@ func DecodeHistory(b []byte) (e iam.HistoryEntry, rest []byte, err error) {
 	}
 	size := uint64(binary.BigEndian.Uint32(b)) + historyHeader
 	if size > historyHeader+MaxHistory || size+8 > uint64(len(b)) {
-		return e, b, fmt.Errorf("%w: history says that it has %d bytes; %d are there", ErrCorrupt, size, len(b))
+		return e, b, fmt.Errorf("%w: history declares %d bytes; %d are present", ErrCorrupt, size, len(b))
 	}
 	if got, want := xxhash.Sum64(b[:size]), binary.BigEndian.Uint64(b[size:]); got != want {
 		return e, b, fmt.Errorf("%w: history has checksum %016x, its bytes give %016x", ErrCorrupt, want, got)

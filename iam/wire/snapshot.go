@@ -368,7 +368,7 @@ func (r *snapshotReader) decode() (ended bool, err error) {
 	case frameOfTrailer:
 		return true, r.end(f.body, f.before)
 	default:
-		return false, fmt.Errorf("%w: frame of type %d where a section or the trailer belongs", ErrCorrupt, f.kind)
+		return false, fmt.Errorf("%w: frame of type %d where a section or the trailer is expected", ErrCorrupt, f.kind)
 	}
 }
 
@@ -393,7 +393,7 @@ func (r *snapshotReader) begin() error {
 		return err
 	}
 	if r.next.kind != frameOfHeader {
-		return fmt.Errorf("%w: frame of type %d where the header belongs", ErrCorrupt, r.next.kind)
+		return fmt.Errorf("%w: frame of type %d where the header is expected", ErrCorrupt, r.next.kind)
 	}
 	r.c.Reset(r.next.body)
 	header.Code(r.c, &r.header)
@@ -429,7 +429,7 @@ func knownSection(id uint16) bool {
 func (r *snapshotReader) read() error {
 	if r.decoding.kind == frameOfTrailer {
 		if _, err := r.in.ReadByte(); err != io.EOF {
-			return fmt.Errorf("%w: something follows the trailer", ErrCorrupt)
+			return fmt.Errorf("%w: data follows the trailer", ErrCorrupt)
 		}
 		return nil
 	}
@@ -444,7 +444,7 @@ func (r *snapshotReader) read() error {
 	}
 	size := binary.BigEndian.Uint32(header[1:])
 	if size > maxSnapshotFrame {
-		return fmt.Errorf("%w: frame of %d bytes, %d are the most", ErrCorrupt, size, maxSnapshotFrame)
+		return fmt.Errorf("%w: frame of %d bytes, the maximum is %d", ErrCorrupt, size, maxSnapshotFrame)
 	}
 	f.kind, f.body = header[0], append(f.body[:0], make([]byte, size)...)
 	if err := r.full(f.body); err != nil {
@@ -486,7 +486,7 @@ func (r *snapshotReader) readRecords(body []byte) error {
 		r.section++
 	}
 	if r.section == len(r.header.Sections) {
-		return fmt.Errorf("%w: section %d is not where the header says", ErrCorrupt, id)
+		return fmt.Errorf("%w: section %d is not at the position that the header declares", ErrCorrupt, id)
 	}
 	r.counts[r.section] += uint64(count)
 	if !knownSection(id) {
@@ -538,12 +538,12 @@ func (r *snapshotReader) end(body []byte, sum uint64) error {
 	}
 	for i, s := range r.header.Sections {
 		if r.counts[i] != s.Records {
-			return fmt.Errorf("%w: section %d has %d records, the header says %d", ErrCorrupt, s.ID, r.counts[i], s.Records)
+			return fmt.Errorf("%w: section %d has %d records, the header declares %d", ErrCorrupt, s.ID, r.counts[i], s.Records)
 		}
 		read += r.counts[i]
 	}
 	if read != records || sum != want {
-		return fmt.Errorf("%w: %d records with file sum %016x, the trailer says %d with %016x", ErrCorrupt, read, sum, records, want)
+		return fmt.Errorf("%w: %d records with file sum %016x, the trailer declares %d with %016x", ErrCorrupt, read, sum, records, want)
 	}
 	return nil
 }
@@ -555,7 +555,7 @@ func (r *snapshotReader) verified() (*Snapshot, error) {
 		return nil, fmt.Errorf("%w: %w", ErrCorrupt, err)
 	}
 	if at := PositionOf(v); at != r.header.Position || v.SecretSum() != r.header.SecretSum {
-		return nil, fmt.Errorf("%w: its records are at %+v with secrets %v, the header says %+v with secrets %v",
+		return nil, fmt.Errorf("%w: its records are at %+v with secrets %v, the header declares %+v with secrets %v",
 			ErrCorrupt, at, v.SecretSum(), r.header.Position, r.header.SecretSum)
 	}
 	var requests state.Sum
@@ -563,7 +563,7 @@ func (r *snapshotReader) verified() (*Snapshot, error) {
 		requests = requests.Add(r.requests[i].Sum())
 	}
 	if requests != r.header.RequestSum {
-		return nil, fmt.Errorf("%w: its requests have sum %v, the header says %v", ErrCorrupt, requests, r.header.RequestSum)
+		return nil, fmt.Errorf("%w: its requests have sum %v, the header declares %v", ErrCorrupt, requests, r.header.RequestSum)
 	}
 	return &Snapshot{Header: r.header, View: v, Requests: r.requests, Records: r.records, MACs: r.macs}, nil
 }

@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-var update = flag.Bool("update", false, "write docs/reference anew")
+var update = flag.Bool("update", false, "regenerate docs/reference")
 
 // Page asks that a file is what the code says, or writes it.
 func Page(t *testing.T, file, want string) {

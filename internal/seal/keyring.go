@@ -108,7 +108,7 @@ func (k *Keyring) Open(rec Record, sealed iam.Sealed) ([]byte, error) {
 	nonce, text := sealed[1+keyIDSize:][:nonceSize], sealed[1+keyIDSize+nonceSize:]
 	secret, err := aead.Open(nil, nonce, text, rec.additional())
 	if err != nil {
-		return nil, fmt.Errorf("%w: it was altered or belongs to another record than %s %q", ErrOpen, rec.Table, rec.Key)
+		return nil, fmt.Errorf("%w: it was altered or belongs to a record other than %s %q", ErrOpen, rec.Table, rec.Key)
 	}
 	return secret, nil
 }

@@ -163,7 +163,7 @@ func resumed(getenv func(string) string) (Inherited, error) {
 	for name, s := range before.Sockets {
 		l, err := listener(s.Descriptor, name)
 		if err != nil {
-			return nil, fmt.Errorf("socket %s of the program before: %w", name, err)
+			return nil, fmt.Errorf("socket %s of the previous process: %w", name, err)
 		}
 		sockets[name] = Socket{l, s.Own}
 	}
@@ -175,7 +175,7 @@ func listener(descriptor int, name string) (net.Listener, error) {
 	syscall.CloseOnExec(descriptor)
 	file := os.NewFile(uintptr(descriptor), name)
 	if file == nil {
-		return nil, errors.New("descriptor " + strconv.Itoa(descriptor) + " cannot be")
+		return nil, errors.New("descriptor " + strconv.Itoa(descriptor) + " is not valid")
 	}
 	defer file.Close()
 	return net.FileListener(file)

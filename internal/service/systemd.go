@@ -83,7 +83,7 @@ func Tell(getenv func(string) string, word string) error {
 	}
 	conn, err := net.DialUnix("unixgram", nil, &net.UnixAddr{Name: path, Net: "unixgram"})
 	if err != nil {
-		return fmt.Errorf("tell systemd: %w", err)
+		return fmt.Errorf("notify systemd: %w", err)
 	}
 	_, err = conn.Write([]byte(word))
 	return errors.Join(err, conn.Close())

@@ -68,7 +68,7 @@ func CheckJSON(text []byte) error {
 }
 
 var kinds = map[reflect.Kind]string{
-	reflect.String: "a text in quotation marks", reflect.Bool: "true or false", reflect.Slice: "a list in [ ]",
+	reflect.String: "a string in quotation marks", reflect.Bool: "true or false", reflect.Slice: "a list in [ ]",
 	reflect.Struct: "an object in { }", reflect.Map: "an object in { }",
 }
 
@@ -84,11 +84,11 @@ func misfitted(cause error, at func(offset int) Position) error {
 	}
 	field := err.Field
 	if field == "" {
-		field = "the whole"
+		field = "the document"
 	}
 	got, _, _ := strings.Cut(err.Value, " ")                        // the rest is the value
 	if want == "a number" && (got == "number" || got == "string") { // YAML takes 0100 for a text
-		return fmt.Errorf("line %d: %s has to be a whole number of a possible size, written in digits alone, without quotation marks and zeros in front", at(int(err.Offset)).Line, field)
+		return fmt.Errorf("line %d: %s has to be a whole number in the valid range, written in digits only, without quotation marks or leading zeros", at(int(err.Offset)).Line, field)
 	}
 	return fmt.Errorf("line %d: %s has to be %s; it is of type %s", at(int(err.Offset)).Line, field, want, got)
 }
@@ -117,15 +117,15 @@ func cause(text []byte, at int, state string) string {
 	r, _ := utf8.DecodeRune(rest)
 	switch {
 	case strings.Contains(state, "in string escape") || strings.Contains(state, `in \u`):
-		return `a backslash in a text has to be written twice: \\`
+		return `a backslash in a string has to be written twice: \\`
 	case strings.Contains(state, "in string literal"):
-		return "a text goes over the end of its line, or holds a tab: is its closing quotation mark missing?"
+		return "a string continues past the end of its line, or contains a tab: is its closing quotation mark missing?"
 	case bytes.HasPrefix(rest, []byte("```")):
 		return "there is a code fence (```): remove its lines"
 	case r == '<' && lastByte(text, at) < 0:
 		return "it is a page in HTML or XML, not JSON: was it saved from a browser, or is it an error message?"
 	case r == '%' && lastByte(text, at) < 0:
-		return "it is percent-encoded, as answers of IAM's API have policies: decode it first"
+		return "it is percent-encoded, like policies in IAM API responses: decode it first"
 	case strings.ContainsRune("“”„‟″‘’‚‛′", r):
 		return fmt.Sprintf("there is a typographic quotation mark %c: write a plain one, \"", r)
 	case r == '\'':
@@ -135,15 +135,15 @@ func cause(text []byte, at int, state string) string {
 	case unicode.IsSpace(r) || unicode.Is(unicode.Cf, r):
 		return fmt.Sprintf("there is a special space or an invisible character (%U): write a plain space", r)
 	case strings.Contains(state, "after top-level value"):
-		return "something follows after the end of the JSON value: remove it, or save it as a file of its own"
+		return "text follows the end of the JSON value: remove it, or save it as a separate file"
 	case strings.Contains(state, "after object key:value pair"), strings.Contains(state, "after array element"):
 		return "a comma is missing before this"
 	case strings.Contains(state, "after object key"):
 		return "a colon is missing before this"
 	case unicode.IsLetter(r):
-		return "it is not JSON from here on: names and texts need quotation marks"
+		return "it is not JSON from here on: names and strings need quotation marks"
 	}
-	return fmt.Sprintf("%q cannot stand here: it is not JSON", r)
+	return fmt.Sprintf("%q is not allowed here: it is not JSON", r)
 }
 
 // cutOffAt says of a text that ends too early what was open.
@@ -155,7 +155,7 @@ func cutOffAt(text []byte) error {
 	open, inText := unclosed(text)
 	switch {
 	case inText:
-		return &SyntaxError{end, fmt.Sprintf("it ends within the text that begins at %s: was it cut off?", PositionOf(text, open))}
+		return &SyntaxError{end, fmt.Sprintf("it ends within the string that begins at %s: was it cut off?", PositionOf(text, open))}
 	case open >= 0:
 		return &SyntaxError{end, fmt.Sprintf("it ends before the %c of %s is closed: was it cut off?", text[open], PositionOf(text, open))}
 	}

@@ -26,7 +26,7 @@ func CheckNames(text []byte, into any) error {
 
 // Twice says that a name is there again; first is where it was before.
 func Twice(name string, first Position) string {
-	return fmt.Sprintf("%q is there twice, first at %s: join the two, or remove one", name, first)
+	return fmt.Sprintf("%q appears twice, first at %s: merge the two, or remove one", name, first)
 }
 
 // twice is a name that an object has two times, with the offsets of both.

@@ -28,13 +28,13 @@ type inner struct{ Source string }
 
 func TestANameThatIsThereTwiceIsRefused(t *testing.T) {
 	for text, want := range map[string]string{
-		`{"users": [{"name": "ann"}],` + "\n" + ` "users": [{"name": "guest"}]}`: `line 2, column 2: "users" is there twice, first at line 1, column 2`,
-		`{"users": [], "Users": []}`:                          `"Users" is there twice`,
-		`{"users": [], "\u0075sers": []}`:                     `"users" is there twice`,
-		`{"users": [{"tags": {"a": "1", "b": "", "a": ""}}]}`: `"a" is there twice`,
-		`{"left": {"bare": [1, {"x": 1, "x": 2}]}}`:           `"x" is there twice`,
-		`{"left": {"policy": {"Effect": 1, "Effect": 2}}}`:    `"Effect" is there twice`,
-		`{"source": "a", "Source": "b"}`:                      `"Source" is there twice`,
+		`{"users": [{"name": "ann"}],` + "\n" + ` "users": [{"name": "guest"}]}`: `line 2, column 2: "users" appears twice, first at line 1, column 2`,
+		`{"users": [], "Users": []}`:                          `"Users" appears twice`,
+		`{"users": [], "\u0075sers": []}`:                     `"users" appears twice`,
+		`{"users": [{"tags": {"a": "1", "b": "", "a": ""}}]}`: `"a" appears twice`,
+		`{"left": {"bare": [1, {"x": 1, "x": 2}]}}`:           `"x" appears twice`,
+		`{"left": {"policy": {"Effect": 1, "Effect": 2}}}`:    `"Effect" appears twice`,
+		`{"source": "a", "Source": "b"}`:                      `"Source" appears twice`,
 	} {
 		if err := JSON([]byte(text), new(people)); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", text, err)
@@ -50,7 +50,7 @@ func TestANameThatIsThereTwiceIsRefused(t *testing.T) {
 		}
 	}
 	strict := StrictJSON([]byte(`{"users": [], "users": []}`), new(people), func(offset int) Position { return Position{offset, 7} })
-	if strict == nil || !strings.Contains(strict.Error(), `line 14, column 7: "users" is there twice, first at line 1, column 7`) {
+	if strict == nil || !strings.Contains(strict.Error(), `line 14, column 7: "users" appears twice, first at line 1, column 7`) {
 		t.Errorf("in a text made from another: %v", strict)
 	}
 }

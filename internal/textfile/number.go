@@ -28,11 +28,11 @@ func Decimal(text string) (string, error) {
 	case zeros.MatchString(text):
 		number = number[:strings.IndexAny(number, ".,")]
 	case thousands.MatchString(text):
-		return "", fmt.Errorf("%q may be a fraction or thousands: write a whole number in digits alone, without points, commas and spaces", text)
+		return "", fmt.Errorf("%q may be a fraction or have a thousands separator: write a whole number in digits only, without points, commas or spaces", text)
 	case ofPrograms.MatchString(text):
 		return text, nil
 	case !digits.MatchString(text):
-		return "", fmt.Errorf("%q is not a whole number: write it in digits alone", text)
+		return "", fmt.Errorf("%q is not a whole number: write it in digits only", text)
 	}
 	if number = strings.TrimLeft(number, "0"); number == "" {
 		return "0", nil

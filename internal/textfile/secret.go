@@ -32,8 +32,8 @@ func ReadToken(name string, most int64) (string, error) {
 // The reasons for which [Secret] refuses a text.
 var (
 	ErrNotOneLine = errors.New("a secret has to be one line, and nothing else")
-	ErrBlankEnd   = errors.New("there is a space at its end, which would be a part of the secret: remove it")
-	ErrQuoted     = errors.New("there are quotation marks around it, which would be a part of the secret: remove them (`docker run --env-file` keeps them, and shells do not)")
+	ErrBlankEnd   = errors.New("there is a space at its end, which would become part of the secret: remove it")
+	ErrQuoted     = errors.New("there are quotation marks around it, which would become part of the secret: remove them (`docker run --env-file` keeps them, and shells do not)")
 )
 
 // Secret returns the secret that is all of a text, of which its last line end is no part. It refuses what

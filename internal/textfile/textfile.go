@@ -46,9 +46,9 @@ var (
 		what  string
 	}{
 		{[]byte{0x1F, 0x8B}, "it is compressed with gzip: unpack it first"},
-		{[]byte("PK\x03\x04"), "it is a ZIP archive or a workbook, not a text: unpack it, or save the sheet as CSV"},
-		{[]byte("\xD0\xCF\x11\xE0"), "it is an Excel workbook, not a text: save the sheet as CSV"},
-		{[]byte("%PDF-"), "it is a PDF document, not a text"},
+		{[]byte("PK\x03\x04"), "it is a ZIP archive or a workbook, not a text file: unpack it, or save the sheet as CSV"},
+		{[]byte("\xD0\xCF\x11\xE0"), "it is an Excel workbook, not a text file: save the sheet as CSV"},
+		{[]byte("%PDF-"), "it is a PDF document, not a text file"},
 	}
 )
 
@@ -69,7 +69,7 @@ func Decode(raw []byte) ([]byte, error) {
 	}
 	text = bytes.TrimRight(text, "\x00")
 	if at := bytes.IndexByte(text, 0); at >= 0 {
-		return nil, fmt.Errorf("%s: there is a NUL character: it is no text, or was damaged", PositionOf(text, at))
+		return nil, fmt.Errorf("%s: there is a NUL character: it is not a text file, or is damaged", PositionOf(text, at))
 	}
 	// Files that were joined have the mark of each at the start of a line.
 	return bytes.ReplaceAll(plainLines(text), []byte("\n\ufeff"), []byte("\n")), nil

@@ -73,14 +73,14 @@ func TestWhatIsWrongWithJSONIsNamed(t *testing.T) {
 		"no comma between members":       {"{\"a\": 1\n \"b\": 2}", "line 2, column 2: a comma is missing"},
 		"no comma between elements":      {"[1 2]", "line 1, column 4: a comma is missing"},
 		"no colon":                       {"{\"a\" 1}", "line 1, column 6: a colon is missing"},
-		"a path of Windows":              {`{"a": "C:\data"}`, `line 1, column 11: a backslash in a text has to be written twice`},
-		"a text over two lines":          {"{\"a\": \"b\nc\"}", "line 1, column 9: a text goes over the end of its line"},
+		"a path of Windows":              {`{"a": "C:\data"}`, `line 1, column 11: a backslash in a string has to be written twice`},
+		"a text over two lines":          {"{\"a\": \"b\nc\"}", "line 1, column 9: a string continues past the end of its line"},
 		"cut off in an object":           {"{\"a\": [1, 2]\n", "line 1, column 13: it ends before the { of line 1, column 1 is closed"},
-		"cut off in a text":              {"{\"a\": \"bc", "it ends within the text that begins at line 1, column 7"},
+		"cut off in a text":              {"{\"a\": \"bc", "it ends within the string that begins at line 1, column 7"},
 		"a code page":                    {"{\n\"Zo\xeb\": 1}", "line 2, column 4: the character of byte 0xEB is not UTF-8"},
 		"nothing":                        {" \n", "it is empty"},
 		"a page":                         {"\n<!DOCTYPE html><html>", "line 2, column 1: it is a page in HTML"},
-		"two documents":                  {"{}\n{}", "line 2, column 1: something follows after the end"},
+		"two documents":                  {"{}\n{}", "line 2, column 1: text follows the end"},
 	} {
 		if err := CheckJSON([]byte(c.in)); err == nil || !strings.Contains(err.Error(), c.want) {
 			t.Errorf("%s: %v", name, err)
@@ -108,7 +108,7 @@ func TestWhatIsWrongWithYAMLIsNamed(t *testing.T) {
 func TestAMisfitDoesNotShowTheValue(t *testing.T) {
 	var into struct{ Users []struct{ Secret string } }
 	err := JSON([]byte("{\"users\": [\n  {\"secret\": 271828}]}"), &into)
-	if err == nil || !strings.Contains(err.Error(), "line 2: users.secret has to be a text") && !strings.Contains(err.Error(), "line 2: Users.Secret has to be a text") || strings.Contains(err.Error(), "271828") {
+	if err == nil || !strings.Contains(err.Error(), "line 2: users.secret has to be a string") && !strings.Contains(err.Error(), "line 2: Users.Secret has to be a string") || strings.Contains(err.Error(), "271828") {
 		t.Error(err)
 	}
 }

@@ -21,7 +21,7 @@ func ExplainYAML(text []byte, err error) error {
 		case bytes.HasPrefix(line, []byte("```")):
 			return &SyntaxError{PositionOf(text, at), "there is a code fence (```): remove its lines"}
 		case bytes.Contains(line[:indent], []byte("\t")):
-			return &SyntaxError{PositionOf(text, at+bytes.IndexByte(line, '\t')), "there is a tab before the text of a line: YAML takes spaces there"}
+			return &SyntaxError{PositionOf(text, at+bytes.IndexByte(line, '\t')), "there is a tab before the text of a line: YAML requires spaces for indentation"}
 		case special >= 0:
 			r, _ := utf8.DecodeRune(line[special:])
 			return &SyntaxError{PositionOf(text, at+special), fmt.Sprintf("there is a special space or an invisible character (%U): write a plain space", r)}

@@ -161,7 +161,7 @@ func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstru
 		switch {
 		case string(key.ID) != secret.ID:
 		case key.Status != iam.Active.String(): // another one would undo that
-			return now, fmt.Errorf("somebody has disabled the access key %s: enable it, or delete it for a new one", key.ID)
+			return now, fmt.Errorf("the access key %s was disabled: enable it, or delete it to get a new key", key.ID)
 		case !ends && (every == 0 || now.Before(made.Add(every))):
 			current, since = key.ID, made
 		}
@@ -209,7 +209,7 @@ func expire(ctx context.Context, store *client.Client, at string, keys []v1.Owne
 	case failed != nil:
 		return failed
 	case !now.Before(end):
-		return fmt.Errorf("spec.expires has passed: the key ended at %s", at)
+		return fmt.Errorf("spec.expires has passed: the key expired at %s", at)
 	}
 	return nil
 }

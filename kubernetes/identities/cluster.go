@@ -23,7 +23,7 @@ func (n *Namespace) group() string { return "namespace_" + n.Name }
 func (n *Namespace) hold(ctx context.Context, store *client.Client, known bool) error {
 	system, err := n.API.Resource(namespaces).Get(ctx, "kube-system", meta.GetOptions{})
 	if err != nil {
-		return fmt.Errorf("read the namespace kube-system, whose uid tells this cluster from others: %w", err)
+		return fmt.Errorf("read the namespace kube-system, whose uid identifies this cluster: %w", err)
 	}
 	in := portable.Import{Document: portable.Document{
 		Format: portable.Format, Source: portable.SetSource("kubernetes-cluster-" + string(system.GetUID())),
@@ -48,5 +48,5 @@ func (n *Namespace) hold(ctx context.Context, store *client.Client, known bool) 
 }
 
 func (n *Namespace) held(why string) error {
-	return fmt.Errorf("another Kubernetes cluster has a namespace %s in this account: give this one another account or name. If that cluster is gone, delete the groups %s and %[2]s_cluster in the account, and this one takes its place (%s)", n.Name, n.group(), why)
+	return fmt.Errorf("another Kubernetes cluster has a namespace %s in this account: use another account or namespace name. If that cluster no longer exists, delete the groups %s and %[2]s_cluster in the account, and this cluster takes over (%s)", n.Name, n.group(), why)
 }

@@ -370,7 +370,7 @@ func TestADisabledKeyIsNotReplaced(t *testing.T) {
 	if got := w.secret("app")["AWS_ACCESS_KEY_ID"]; got != key {
 		t.Errorf("the Secret has another key, %s", got)
 	}
-	w.wantReady("photos", "accesskeys", "app", "False Failed: somebody has disabled the access key "+key)
+	w.wantReady("photos", "accesskeys", "app", "False Failed: the access key "+key+" was disabled")
 }
 
 // TestADeletedPolicyGivesNothing, even if a resource still names it or somebody else has it.
@@ -579,7 +579,7 @@ func TestNobodyGetsMoreThanTheNamespaceHas(t *testing.T) {
 		if _, _, err := w.namespace("videos").Apply(t.Context(), now); err == nil {
 			t.Error("no error")
 		}
-		w.wantReady("videos", "users", "mallory", "False Failed: the namespace videos was deleted and made again")
+		w.wantReady("videos", "users", "mallory", "False Failed: the namespace videos was deleted and recreated")
 		w.wantNames(videos, "") // eve was the former namespace's
 	})
 }

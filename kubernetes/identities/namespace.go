@@ -68,7 +68,7 @@ func (n *Namespace) Apply(ctx context.Context, now time.Time) (versions map[stri
 	case has:
 		next, err = n.keep(ctx, store, all, refused, now)
 	default:
-		err = fmt.Errorf("the namespace %s was deleted and made again since it got its account: if it is still to have it, remove the annotation %s from the Secret %s", n.Name, n.note(), n.Account.Name)
+		err = fmt.Errorf("the namespace %s was deleted and recreated after its account was assigned: to assign the account to the new namespace, remove the annotation %s from the Secret %s", n.Name, n.note(), n.Account.Name)
 	}
 	if told := n.tell(ctx, all, refused, err, now); told != nil {
 		return nil, now, told
@@ -89,7 +89,7 @@ func (n *Namespace) keep(ctx context.Context, store *client.Client, all resource
 	for name, v := range refused {
 		next = earlier(next, now.Add(lastRetry))
 		if v.reason == needed {
-			n.Log.Warn("identity of a deleted resource is still there, trying again", "namespace", n.Name, "identity", name, "reason", v.message)
+			n.Log.Warn("identity of a deleted resource still exists, trying again", "namespace", n.Name, "identity", name, "reason", v.message)
 		}
 	}
 	return next, err
@@ -140,7 +140,7 @@ func (n *Namespace) apply(ctx context.Context, store *client.Client, all resourc
 		case len(plan.Items) == plan.Count(portable.Same):
 			return nil
 		case plan.Count(portable.Refuse) > 0:
-			return fmt.Errorf("the store refuses a change of the namespace: %s", firstRefusal(plan))
+			return fmt.Errorf("the store rejects a change of the namespace: %s", firstRefusal(plan))
 		}
 		in.DryRun = false
 	}

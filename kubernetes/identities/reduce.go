@@ -46,7 +46,7 @@ func (n *Namespace) reduce(ctx context.Context, store *client.Client, all resour
 
 func (v verdicts) unreduced(name string, err error) {
 	if one := v[name]; one.reason == rejected {
-		one.message += fmt.Sprintf(" What the resource takes away could not be taken either: %v", err)
+		one.message += fmt.Sprintf(" The permissions that the resource removes could not be revoked either: %v", err)
 		v[name] = one
 	}
 }

@@ -111,7 +111,7 @@ func (r resources) document(refused verdicts) portable.Document {
 			continue
 		}
 		if spec.User != "" {
-			refused["accesskey/"+o.GetName()] = verdict{"Invalid", "spec.user and spec.bucket are both set: a key of a user may do what the user may"}
+			refused["accesskey/"+o.GetName()] = verdict{"Invalid", "spec.user and spec.bucket are both set: a user's key always has that user's permissions"}
 			continue
 		}
 		grant, err := spec.grant()

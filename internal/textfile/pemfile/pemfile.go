@@ -55,7 +55,7 @@ func Pool(name string) (*x509.CertPool, error) {
 	}
 	pool := x509.NewCertPool()
 	if !pool.AppendCertsFromPEM(text) {
-		return nil, fmt.Errorf("%s: no certificate in PEM form in it", name)
+		return nil, fmt.Errorf("%s: the file contains no certificate in PEM form", name)
 	}
 	return pool, nil
 }
@@ -75,10 +75,10 @@ func Pair(certificate, key string) (tls.Certificate, error) {
 		return pair, nil
 	}
 	if locked(private) {
-		return pair, fmt.Errorf("the private key in %s has a password, which nobody could type when this starts: openssl pkey -in %[1]s -out plain.key", key)
+		return pair, fmt.Errorf("the private key in %s has a password, which cannot be entered at startup; decrypt the key: openssl pkey -in %[1]s -out plain.key", key)
 	}
 	if at := fitting(chain, private); at > 0 {
-		return pair, fmt.Errorf("the private key is that of certificate %d in %s: put that one first, and then those that signed it, in order", at+1, certificate)
+		return pair, fmt.Errorf("the private key belongs to certificate %d in %s: put that certificate first, followed by its issuers in order", at+1, certificate)
 	}
 	return pair, fmt.Errorf("%s and %s: %w", certificate, key, err)
 }

@@ -86,7 +86,7 @@ func TestWhatIsNoPEMIsNamedWithItsCommand(t *testing.T) {
 		"a key in DER form":              {text("CERTIFICATE", certificate), string(key), "openssl pkey -inform der"},
 		"an archive with both":           {string(pfx), private, "openssl pkcs12 -nodes"},
 		"a key with a password":          {text("CERTIFICATE", certificate), text("ENCRYPTED PRIVATE KEY", []byte("unreadable")), "has a password"},
-		"a chain that begins at its end": {text("CERTIFICATE", other) + text("CERTIFICATE", certificate), private, "the private key is that of certificate 2"},
+		"a chain that begins at its end": {text("CERTIFICATE", other) + text("CERTIFICATE", certificate), private, "the private key belongs to certificate 2"},
 		"the key of another":             {text("CERTIFICATE", other), private, "private key does not match"},
 		"no certificate":                 {"hello", private, "find any PEM data"},
 	} {

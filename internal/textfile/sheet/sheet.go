@@ -79,7 +79,7 @@ func Read(text []byte, names func(Row) int) (header Header, rows []Row, err erro
 
 // SecondHeaderError reports that a file has two different headers.
 func SecondHeaderError(first, second Row) error {
-	return fmt.Errorf("line %d looks like a header, and so does line %d, with other columns: save each list as a file of its own, or give both the same header", second.Line, first.Line)
+	return fmt.Errorf("line %d looks like a header, and so does line %d, with other columns: save each list as a separate file, or give both the same header", second.Line, first.Line)
 }
 
 // withoutHeaders removes repetitions of the header from rows, and rejects a row that has some of its titles.
@@ -158,7 +158,7 @@ func split(text []byte, separator rune, trim bool) (rows []Row, err error) {
 			return rows, nil
 		}
 		if wrong, ok := errors.AsType[*csv.ParseError](err); ok {
-			return rows, fmt.Errorf("line %d: a quotation mark stands where none can: a cell with one is written \"like \"\"this\"\"\"", wrong.Line)
+			return rows, fmt.Errorf("line %d: a quotation mark is misplaced: write a cell that contains one \"like \"\"this\"\"\"", wrong.Line)
 		}
 		if err != nil {
 			return rows, err
@@ -193,11 +193,11 @@ func Plain(cell string) (string, error) {
 	}
 	switch {
 	case isType.MatchString(text):
-		return "", fmt.Errorf("%q is the name of a type, which Export-Csv of PowerShell writes in the place of a list: select the names alone, joined by -join ';'", text)
+		return "", fmt.Errorf("%q is the name of a type, which PowerShell's Export-Csv writes instead of a list: select only the names, joined by -join ';'", text)
 	case Rounded(text):
-		return "", fmt.Errorf("the spreadsheet has rounded a number to %q: give the column the format of a text or of a number without decimals, and check it", text)
+		return "", fmt.Errorf("the spreadsheet has rounded a number to %q: format the column as text or as a number without decimals, and check the value", text)
 	case strings.HasPrefix(text, "="), strings.HasPrefix(text, "#") && strings.ToUpper(text) == text && strings.ContainsAny(text, "!?/"):
-		return "", fmt.Errorf("%q is a formula or its error: copy the column and paste it as values", text)
+		return "", fmt.Errorf("%q is a formula or a formula error: copy the column and paste it as values", text)
 	}
 	return strings.TrimPrefix(text, "'"), nil
 }

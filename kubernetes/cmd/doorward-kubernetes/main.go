@@ -37,13 +37,13 @@ func run(ctx context.Context, args []string, log *slog.Logger) error {
 	keys := &kubernetes.Keys{Members: map[string]pki.Role{}, Log: log}
 	flags := flag.NewFlagSet("doorward-kubernetes", flag.ContinueOnError)
 	namespace := flags.String("namespace", "", "`NAMESPACE` of the store")
-	flags.StringVar(&keys.Name, "release", "", "`NAME` of the release, with which the Secrets of the store begin")
+	flags.StringVar(&keys.Name, "release", "", "`NAME` of the Helm release, the prefix of the store's Secret names")
 	flags.Func("node", "`NAME` of a certificate for nodes; may be repeated", member(keys, pki.Node))
 	flags.Func("sidecar", "`NAME` of a sidecar or gateway that needs a certificate; may be repeated", member(keys, pki.Sidecar))
 	flags.Func("host", "`NAME` under which clients reach the nodes; may be repeated", appendTo(&keys.Hosts))
 	flags.Func("random", "`NAME` of a Secret that gets a random root-secret; may be repeated", appendTo(&keys.Random))
 	accounts := map[string]string{}
-	flags.Func("account", "`NAMESPACE=SECRET`: keep the resources of the namespace in the account whose access key is in the Secret; may be repeated", func(text string) error {
+	flags.Func("account", "`NAMESPACE=SECRET`: synchronize the resources of the namespace to the account whose access key is in the Secret; may be repeated", func(text string) error {
 		name, secret, ok := strings.Cut(text, "=")
 		if accounts[name] = secret; !ok || name == "" || secret == "" {
 			return errors.New("want NAMESPACE=SECRET")
@@ -52,7 +52,7 @@ func run(ctx context.Context, args []string, log *slog.Logger) error {
 	})
 	store := client.Config{Timeout: time.Minute, UserAgent: "doorward-kubernetes"}
 	flags.StringVar(&store.Endpoint, "endpoint", "", "`URL` of the store's API")
-	flags.StringVar(&store.CABundle, "ca-bundle", "", "`FILE` of certificates to trust for it")
+	flags.StringVar(&store.CABundle, "ca-bundle", "", "`FILE` of CA certificates to trust for the store's API")
 	s3 := flags.String("s3-url", "", "`URL` of the S3 endpoint, for the Secrets of access keys")
 	region := flags.String("region", "us-east-1", "`REGION` of the S3 endpoint")
 	if err := flags.Parse(args); err != nil {
@@ -63,7 +63,7 @@ func run(ctx context.Context, args []string, log *slog.Logger) error {
 	}
 	config, err := rest.InClusterConfig()
 	if err != nil {
-		return fmt.Errorf("this program runs in a pod with a service account: %w", err)
+		return fmt.Errorf("this program must run in a pod with a service account: %w", err)
 	}
 	api, err := dynamic.NewForConfig(config)
 	if err != nil {
