@@ -1,14 +1,14 @@
 package authz
 
-// The short way of [CompiledPolicies.DecideTo], for callers with identity policies alone, saves 4 % of the instructions of an
-// answer to mixed traffic.
+// The fast path of [CompiledPolicies.DecideTo], for callers with only identity policies, saves 4% of the instructions per
+// response in mixed traffic.
 
-// CompiledPolicies are all policies of one principal: immutable, and shared by all
-// principals with the same policies. Bucket policies are not among them.
+// CompiledPolicies holds all policies of one principal, except bucket policies. It is immutable, and shared by all
+// principals with the same policies.
 type CompiledPolicies struct {
 	identity, parent, boundary, session *set
 	serviceControl                      []*set
-	// plain is true if there are no policies but the identity's, as for most.
+	// plain is true if there are only identity policies, as for most principals.
 	plain bool
 }
 
@@ -21,11 +21,11 @@ type BucketPolicy struct{ set *set }
 // set is the policies of one layer.
 type set struct {
 	serial uint64
-	// documents are kept so that the compiler finds them again.
+	// documents are retained so that the compiler can reuse them.
 	documents []*document
 	names     []string
-	// parts are asked one after the other: one for each document while there are
-	// few, so that sets share them, or one for all.
+	// parts are evaluated in order. A small set has one part per document, so that sets can share parts. A large set has one
+	// part for all documents.
 	parts []setPart
 }
 
@@ -35,15 +35,14 @@ type setPart struct {
 	first int32
 }
 
-// Decide answers a request: an explicit Deny of any layer, else what the layers
-// allow together. The bucket's policy may be nil. A nil receiver has no
-// policies, as anonymous callers. Of S3 actions Decide allocates nothing.
+// Decide evaluates a request. An explicit Deny in any layer wins; otherwise the layers' Allows are combined. The bucket
+// policy may be nil. A nil receiver has no policies, like an anonymous caller. Decide does not allocate for S3 actions.
 func (c *CompiledPolicies) Decide(r *Request, bucket *BucketPolicy) (d Decision) {
 	c.DecideTo(&d, r, bucket)
 	return d
 }
 
-// DecideTo is Decide into the caller's memory, whatever is there.
+// DecideTo is like Decide, but overwrites *d with the result.
 func (c *CompiledPolicies) DecideTo(d *Decision, r *Request, bucket *BucketPolicy) {
 	*d = Decision{}
 	if bucket != nil || c == nil || !c.plain || !r.Principal.Type.plain() || !r.sameOwner() {
@@ -62,10 +61,10 @@ func (c *CompiledPolicies) DecideTo(d *Decision, r *Request, bucket *BucketPolic
 	}
 }
 
-// plain reports whether a caller may do what its own policies allow, and no more.
+// isPlain reports whether a caller of this type has exactly the permissions that its own policies allow.
 func (t PrincipalType) plain() bool { return t == User || t == AssumedRole }
 
-// sameOwner reports whether the resource belongs to the caller's account.
+// hasSameOwner reports whether the resource belongs to the caller's account.
 func (r *Request) sameOwner() bool {
 	return r.ResourceAccount == "" || r.ResourceAccount == r.Principal.Account
 }

@@ -8,14 +8,13 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 )
 
-// Reader decides as [Reference] does for many callers, and reads each document once. It is for
-// one goroutine at a time.
+// Reader evaluates like [Reference] for many callers, and parses each document once. It is not safe for concurrent use.
 type Reader struct {
-	// Open names the condition keys that have no value yet, whatever a context has.
+	// Open reports whether a condition key is undetermined, regardless of the request context.
 	Open func(key string) bool
 
 	documents map[documentKey]*policy.Document
-	speakers  map[*policy.Document]string // the Action elements of each, which many documents have in common
+	speakers  map[*policy.Document]string // the encoded Action elements, which many documents have in common
 	speaking  map[speaker][]int
 	sets      map[link]int
 	buckets   map[*policy.Document]map[string]bool // see Bundle.On
@@ -27,15 +26,15 @@ type link struct {
 	policyText
 }
 
-// speaker is the Action elements of a document that is asked about an action.
+// actionQuery is the cache key for the statements that match an action: a document's Action elements and the action.
 type speaker struct{ elements, action string }
 
-// NewReader returns a reader that has read nothing.
+// NewReader returns a reader with an empty cache.
 func NewReader() *Reader {
 	return &Reader{documents: map[documentKey]*policy.Document{}, speakers: map[*policy.Document]string{}, speaking: map[speaker][]int{}, sets: map[link]int{}, buckets: map[*policy.Document]map[string]bool{}}
 }
 
-// Documents is how many documents were read.
+// Documents returns the number of documents that were parsed.
 func (r *Reader) Documents() int { return len(r.documents) }
 
 func (r *Reader) parse(kind policy.Kind, source string) *policy.Document {
@@ -50,7 +49,7 @@ func (r *Reader) parse(kind policy.Kind, source string) *policy.Document {
 	return d
 }
 
-// actionsOf is the Action elements of a document as one text that no others have.
+// encodeActions returns a string that is unique to the Action elements of a document.
 func actionsOf(d *policy.Document) string {
 	var text []byte
 	for _, statement := range d.Statements {
@@ -63,7 +62,7 @@ func actionsOf(d *policy.Document) string {
 	return string(text)
 }
 
-// about lists the statements of a document that speak on an action.
+// findStatements returns the indexes of the statements of a document that match an action.
 func (r *Reader) about(d *policy.Document, action string) []int {
 	key := speaker{r.speakers[d], action}
 	list, ok := r.speaking[key]
@@ -79,20 +78,20 @@ func (r *Reader) about(d *policy.Document, action string) []int {
 	return list
 }
 
-// Bundle is the policies of one caller, read.
+// Bundle holds the parsed policies of one caller.
 type Bundle struct {
 	reader *Reader
 	*reading
 }
 
-// Read reads the policies of a caller.
+// Read parses the policies of a caller.
 func (r *Reader) Read(p Policies) Bundle { return Bundle{r, readBy(p, r.parse)} }
 
-// Set numbers what the policies are. Bundles of one reader with the same number are decided alike, but for what differs
-// between their callers.
+// Set returns a number that identifies the policies. Bundles of one reader with the same number yield the same decisions,
+// except for differences between their callers.
 func (u Bundle) Set() int {
 	p := u.policies
-	set := -len(p.ServiceControl) // a layer counts that has no policies, or none about the bucket
+	set := -len(p.ServiceControl) // a layer counts even if it has no policies, or none for the bucket
 	for _, has := range []bool{p.Parent != nil, p.Boundary != nil, p.Session != nil, p.Trust != nil} {
 		if set *= 2; has {
 			set--
@@ -108,8 +107,8 @@ func (u Bundle) Set() int {
 	return set
 }
 
-// On is the bundle for requests about one bucket and what is in it: without the documents that name
-// other buckets alone. Who asks about each of many buckets need not read about all of them each time.
+// On returns the bundle for requests to one bucket and its objects. It omits the documents that name only other buckets, so
+// that a query for each of many buckets does not evaluate every document each time.
 func (u Bundle) On(bucket string) Bundle {
 	on := *u.reading
 	on.texts = nil
@@ -121,7 +120,7 @@ func (u Bundle) On(bucket string) Bundle {
 	return Bundle{u.reader, &on}
 }
 
-// bucketsOf are the buckets that a document speaks on, nil if that is not a list of names.
+// listBuckets returns the buckets that a document applies to, or nil if they are not all literal names.
 func bucketsOf(d *policy.Document) map[string]bool {
 	named := map[string]bool{}
 	for _, statement := range d.Statements {
@@ -143,27 +142,26 @@ func bucketsOf(d *policy.Document) map[string]bool {
 	return named
 }
 
-// Alike reports whether two actions are decided alike on every resource, since the same statements
-// speak on both. It holds as long as the same condition keys are open for both.
+// Alike reports whether the same statements match two actions, so that their decisions are equal on every resource. This
+// holds only if the same condition keys are open for both actions.
 func (u Bundle) Alike(a, b string) bool {
 	return !slices.ContainsFunc(u.texts, func(text policyText) bool {
 		return !slices.Equal(u.reader.about(text.document, a), u.reader.about(text.document, b))
 	})
 }
 
-// Balance is a decision with both of its sides.
+// Balance is a decision with the statements for and against it.
 type Balance struct {
 	Decision
-	// Gives is a statement that allows the request, or would if nothing else refused it.
+	// Gives is a statement that allows the request, or would allow it if nothing else denied it.
 	Gives *StatementName
-	// Takes is a Deny that refuses it. What is refused without one is not allowed by the layer
-	// of the decision.
+	// Takes is a Deny that applies to the request. If a request is denied without one, the decision's layer lacks an Allow.
 	Takes *StatementName
-	// Keys are the open condition keys that a decision of [Need] turns on, as policies write them.
+	// Keys are the open condition keys that a [Need] decision depends on, spelled as in the policies.
 	Keys []string
 }
 
-// Weigh decides a request.
+// Weigh evaluates a request.
 func (u Bundle) Weigh(q *Request) Balance {
 	e := &evaluation{policies: u.policies, request: q, open: u.reader.Open, acts: true}
 	for _, text := range u.texts {
@@ -193,7 +191,7 @@ func (u Bundle) Weigh(q *Request) Balance {
 	return b
 }
 
-// openKeys lists the open keys of the statements that may apply or not.
+// openKeys returns the open keys of the statements whose result is undetermined.
 func (e *evaluation) openKeys() (keys []string) {
 	open := e.open
 	e.open = func(key string) bool {
@@ -212,8 +210,8 @@ func (e *evaluation) openKeys() (keys []string) {
 	return slices.Compact(keys)
 }
 
-// Paths returns the patterns of buckets and keys in the statements that speak on a request's
-// action, with the caller's values in the places of variables.
+// Paths returns the bucket and key patterns of the statements that match a request's action, with the caller's values
+// substituted for variables.
 func (u Bundle) Paths(q *Request) []policy.Pattern {
 	var paths []policy.Pattern
 	for _, text := range u.texts {

@@ -9,9 +9,9 @@ import (
 )
 
 const (
-	mostPending   = 20  // requests of one user that nobody has answered, those of the last day that were withdrawn included
-	mostRequests  = 100 // of one user that are kept, with those that are over
-	mostApprovers = 100 // of one bucket or folder
+	mostPending   = 20  // pending requests per user, including requests from the last day that were withdrawn
+	mostRequests  = 100 // stored requests per user, including closed ones
+	mostApprovers = 100 // per bucket or folder
 	maxReason     = 1000
 )
 
@@ -24,7 +24,7 @@ func (s *step) putAccessRequest(c iam.PutAccessRequest) *iam.Error {
 	if !r.Status.Follows(before.Status) {
 		return iam.Errorf(iam.UnmodifiableEntity, "The request %s is %s, and cannot become %s.", r.ID, before.Status, r.Status)
 	}
-	after := *before // what was asked for stays
+	after := *before // the requested access never changes
 	after.Status, after.By, after.Changed, after.Answer, after.Ends = r.Status, r.By, r.Changed, r.Answer, r.Ends
 	if err := s.checkText("The answer", after.Answer, 0, maxReason); err != nil {
 		return err
@@ -50,8 +50,8 @@ func (s *step) newAccessRequest(r *iam.AccessRequest) *iam.Error {
 	return s.makeRoomFor(r)
 }
 
-// makeRoomFor adds a request, in the place of the oldest that is over if there are too many. One by which a user has access stays,
-// because it says who agreed, and who may end that.
+// makeRoomFor adds a request. If the user has too many, it evicts the oldest closed request. A request that still grants
+// access is retained, because it records the approver and determines who can revoke the access.
 func (s *step) makeRoomFor(r *iam.AccessRequest) *iam.Error {
 	all, unanswered := 0, 0
 	var oldest *iam.AccessRequest
@@ -86,7 +86,7 @@ func (s *step) requestsOf(account iam.AccountID, user iam.UniqueID) func(yield f
 	}
 }
 
-// renameRequests gives the requests of a user the new name.
+// renameRequests updates the user name in the requests of a user.
 func (s *step) renameRequests(u *iam.User, name string) {
 	for r := range s.requestsOf(u.Account, u.ID) {
 		renamed := *r

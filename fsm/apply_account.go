@@ -7,17 +7,17 @@ import (
 )
 
 const (
-	// accountLevel is the level from which accounts have records, and there is nobody in one
-	// that has none.
+	// accountLevel is the feature level from which accounts have records, and entities can exist only in such an account or in
+	// the store's first account.
 	accountLevel = 7
-	// formerLevel is the level from which the numbers of deleted accounts are not given out again.
+	// retiredAccountLevel is the feature level from which the numbers of deleted accounts are not reused.
 	formerLevel = 10
-	// maxAccountPolicies is the most service control policies of an account (AWS
-	// Organizations, "Quotas": five to each level).
+	// maxAccountPolicies is the maximum number of service control policies per account (AWS Organizations, "Quotas": five per
+	// level).
 	maxAccountPolicies = 5
 )
 
-// createAccount adds an account. Its root user is there by its key alone.
+// createAccount adds an account. Its root user has no record other than its access key.
 func (s *step) createAccount(c iam.CreateAccount) *iam.Error {
 	a, k := clone(&c.Account), clone(&c.RootKey)
 	a.Status = orActive(a.Status)
@@ -71,13 +71,13 @@ func (s *step) checkAccountRecord(a *iam.Account) *iam.Error {
 	return checkGuardRails([][]string{a.ServiceControl})
 }
 
-// checkQuotas bounds what may be given as the settings of that name are bounded.
+// checkQuotas applies to quotas the same bounds as to the settings of the same name.
 func checkQuotas(q *iam.Quotas) *iam.Error {
 	return checkSettings(&iam.Settings{PolicySize: q.PolicySize, KeysPerUser: q.KeysPerUser, ServiceAccounts: q.ServiceAccounts})
 }
 
-// deleteAccount holds the promise of [iam.DeleteAccount]. Nobody signs for an account that is
-// half gone, because it is disabled first.
+// deleteAccount implements [iam.DeleteAccount]. If the deletion needs several commands, the account is disabled first, so
+// that the credentials of a partly deleted account do not work.
 func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 	a, err := s.account(c.Account)
 	if err != nil {
@@ -117,8 +117,8 @@ func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 	return nil
 }
 
-// belongings are what an account has beside its root user: what goes with a user or a role is
-// not among them.
+// listOwnedRecords yields the records of an account, except for its root user and the records that are deleted with a user
+// or role.
 func (s *step) belongings(id iam.AccountID) iter.Seq2[iam.Table, string] {
 	v := s.view
 	return func(yield func(iam.Table, string) bool) {
@@ -141,7 +141,7 @@ func each[R any](records iter.Seq[*R], table iam.Table, yield func(iam.Table, st
 	return true
 }
 
-// drop removes one of the belongings of an account, with what goes with it.
+// drop removes one record of an account, with its dependent records.
 func (s *step) drop(account iam.AccountID, table iam.Table, name string) {
 	switch table {
 	case iam.TableUsers:
@@ -153,7 +153,8 @@ func (s *step) drop(account iam.AccountID, table iam.Table, name string) {
 		s.moves(r.ARN(), iam.ARN(r.ID))
 		s.dropSessions(iam.Ref{Account: account, Kind: iam.KindRole, Name: name})
 	case iam.TableBuckets:
-		// The objects stay on the S3 server, and so the operator sees the bucket. Without a record, other tenants could use it where they share buckets.
+		// The objects stay on the S3 server, so the bucket is assigned to the operator. Without a record, other tenants could use it
+		// if buckets are shared.
 		if s.view.Level() >= formerLevel || s.view.Has(iam.FlagSharedBuckets) {
 			s.put(iam.Change{Bucket: &iam.Bucket{Name: name, Account: s.view.Store().Account}})
 			return
@@ -164,12 +165,12 @@ func (s *step) drop(account iam.AccountID, table iam.Table, name string) {
 	}
 }
 
-// checkUserCount holds the quota of users that an account has.
+// checkUserCount enforces the account's quota of users.
 func (s *step) checkUserCount(account iam.AccountID) *iam.Error {
 	return within("UsersPerAccount", s.view.Held(account).Users, s.quotas(account).Users)
 }
 
-// quotas are those of an account; the store's first has none.
+// quotas returns the quotas of an account. The store's first account has none.
 func (s *step) quotas(account iam.AccountID) iam.Quotas {
 	if a, ok := s.view.Account(account); ok {
 		return a.Quotas
@@ -177,7 +178,7 @@ func (s *step) quotas(account iam.AccountID) iam.Quotas {
 	return iam.Quotas{}
 }
 
-// within refuses one more than a quota, where there is one.
+// checkQuota rejects one more item if the quota is reached. A zero quota is unlimited.
 func within(name string, has int, quota uint32) *iam.Error {
 	if quota > 0 && has >= int(quota) {
 		return tooMany(name, quota)
@@ -185,7 +186,7 @@ func within(name string, has int, quota uint32) *iam.Error {
 	return nil
 }
 
-// checkAccount refuses an account that there is none of.
+// checkAccount rejects an account that does not exist.
 func (s *step) checkAccount(id iam.AccountID) *iam.Error {
 	if err := checkNumber(id); err != nil || s.view.Level() < accountLevel || id == s.view.Store().Account {
 		return err
@@ -194,7 +195,7 @@ func (s *step) checkAccount(id iam.AccountID) *iam.Error {
 	return err
 }
 
-// setAccountAlias holds CreateAccountAlias: one alias to an account, the newest.
+// setAccountAlias implements CreateAccountAlias. An account has one alias, so a new alias replaces the old.
 func (s *step) setAccountAlias(c iam.SetAccountAlias) *iam.Error {
 	if err := checkLength("The alias", c.Alias, 0, 63); err != nil {
 		return err

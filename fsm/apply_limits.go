@@ -24,7 +24,7 @@ func (s *step) putLimits(l *iam.Limited) {
 	s.put(iam.Change{Limited: l})
 }
 
-// limited returns the name of the record with the limits of an account, a user or a bucket.
+// findLimitsName returns the name of the record with the limits of an account, a user or a bucket.
 func (s *step) limited(of iam.Ref) (string, *iam.Error) {
 	switch of.Kind {
 	case iam.KindBucket:
@@ -42,7 +42,7 @@ func (s *step) limited(of iam.Ref) (string, *iam.Error) {
 	return "", wantKind(of, iam.KindRoot, iam.KindUser, iam.KindBucket)
 }
 
-// dropLimits removes a record of limits, if there is one, and with the last the flag.
+// dropLimits removes a limits record, if it exists. With the last record it also removes [iam.FlagLimits].
 func (s *step) dropLimits(name string) {
 	if _, limited := s.view.Limits(name); !limited {
 		return

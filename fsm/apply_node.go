@@ -6,11 +6,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// NodeLevel is the feature level from which on the store knows which node has which certificate, and keeps
-// the enrolments of those that were removed.
+// NodeLevel is the feature level from which the store records which node has which certificate, and retains the enrolments
+// of removed nodes.
 const NodeLevel = 10
 
-// SiteLevel is the feature level from which on the store knows the sites of its nodes, and which of them never vote.
+// SiteLevel is the feature level from which the store records the sites of its nodes, and which nodes never vote.
 const SiteLevel = 11
 
 func (s *step) putNode(c iam.PutNode) *iam.Error {
@@ -47,8 +47,8 @@ func (s *step) enrolNode(c iam.EnrolNode) *iam.Error {
 	return nil
 }
 
-// endEnrolment keeps the enrolment of a node as that of one that was removed: without it, its certificate
-// would be good again.
+// revokeEnrolment marks the enrolment of a node as removed. The record is a tombstone: without it, the node's certificate
+// would be valid again.
 func (s *step) endEnrolment(c iam.DeleteEnrolment) *iam.Error {
 	e, ok := s.view.Enrolment(c.ID)
 	switch {

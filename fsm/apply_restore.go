@@ -8,7 +8,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// restore holds the promise of [iam.Restore]. Each record is checked with all others in place, so that their order does not matter.
+// restore implements [iam.Restore]. Each record is checked with all others in place, so that their order does not matter.
 func (s *step) restore(c iam.Restore) *iam.Error {
 	for i := range c.Records {
 		if err := s.putBack(&c.Records[i]); err != nil {
@@ -32,7 +32,8 @@ func (s *step) restore(c iam.Restore) *iam.Error {
 	return s.settle(c)
 }
 
-// putBack collects what makes one record as it was. The controls of accounts and the flag of limits follow from these.
+// restoreRecord collects the changes that restore one record. Account controls and the limits flag are derived from other
+// records.
 func (s *step) putBack(r *iam.Restored) *iam.Error {
 	table, _, name := state.KeyOf(r.Change)
 	switch c := r.Change; {
@@ -47,7 +48,7 @@ func (s *step) putBack(r *iam.Restored) *iam.Error {
 		s.put(c, iam.Change{Controls: c.Account.Controls()})
 	case table == iam.TableAccounts:
 		s.put(c, iam.Change{Controls: iam.DeletedAccount(iam.AccountID(name))})
-	case c.Policy != nil: // numbers of versions are never used again
+	case c.Policy != nil: // version numbers are never reused
 		p := clone(c.Policy)
 		if old, ok := s.view.PolicyNamed(p.Account, p.Name); ok {
 			p.Next = max(p.Next, old.Next)
@@ -61,12 +62,13 @@ func (s *step) putBack(r *iam.Restored) *iam.Error {
 	return nil
 }
 
-// fits asks the same of a record as the command that makes or deletes one by hand. After has all records in place.
+// checkRestored validates a record like the command that creates or deletes it directly. The view of after has all records
+// in place.
 func (s *step) fits(c *iam.Change, after *step) *iam.Error {
 	switch {
 	case c.User != nil:
 		u := clone(c.User)
-		c.User = u // whose groups are spelled as they are now
+		c.User = u // checkUser updates the spelling of its group names
 		if old, exists := s.view.User(u.Account, u.Name); exists && old.ID != u.ID {
 			return taken(iam.KindUser, u.Name)
 		} else if !exists {
@@ -156,7 +158,7 @@ func (s *step) keyFits(k *iam.AccessKey, after *step) *iam.Error {
 	return after.keysFit(k)
 }
 
-// keysFit holds the limits of [step.checkKeyCount] with a key in place.
+// checkKeyQuotas enforces the limits of [step.checkKeyCount] on a view that already has the key.
 func (s *step) keysFit(k *iam.AccessKey) *iam.Error {
 	generated, passwords := 0, 0
 	for other := range s.view.KeysOf(k.Owner) {
@@ -207,7 +209,7 @@ func (s *step) serviceAccountFits(sa *iam.ServiceAccount, after *step) *iam.Erro
 	return after.checkServiceAccount(sa)
 }
 
-// mayGo refuses to delete what something else needs that stays.
+// checkDeletion rejects the deletion of a record that a remaining record depends on.
 func (s *step) mayGo(d *iam.Deletion, after *step) *iam.Error {
 	switch d.Table {
 	case iam.TableUsers:
@@ -256,7 +258,8 @@ func (s *step) mayGo(d *iam.Deletion, after *step) *iam.Error {
 	return nil
 }
 
-// belongs asks whether a key or service account gets to the user who had it. A namesake, or who has the name now, is somebody else.
+// checkOwner verifies that a key or service account is restored to its original user, and not to another user who has the
+// same name now.
 func (s *step) belongs(r *iam.Restored) *iam.Error {
 	k, sa := r.Change.AccessKey, r.Change.ServiceAccount
 	if k == nil && sa == nil || k != nil && k.Owner.Kind == iam.KindRoot {
@@ -274,8 +277,9 @@ func (s *step) belongs(r *iam.Restored) *iam.Error {
 	return nil
 }
 
-// settle has the policies name again who comes back, and void sessions stay void: those of somebody who was gone are there until
-// they expire. Who gets another name back keeps them.
+// reconcilePrincipals makes policies name restored principals again. It deletes the old sessions of a principal that was
+// deleted: they are stored until they expire, and must not become valid again. A principal that only gets its old name back
+// keeps its sessions.
 func (s *step) settle(c iam.Restore) *iam.Error {
 	now, stays := map[iam.UniqueID]principal{}, map[iam.UniqueID]bool{}
 	for i := range c.Records {
@@ -346,9 +350,9 @@ func tooManySessions(of iam.Ref) *iam.Error {
 	return iam.Errorf(iam.LimitExceeded, "The %s %s has too many sessions. Revoke them, or wait until they have expired.", of.Kind, of.Name)
 }
 
-// principal is who can have sessions. Policies name users and roles by their ARNs, or by their unique ids once they are gone.
+// principal is an entity that can have sessions. Policies name users and roles by ARN, or by unique id after their deletion.
 type principal struct {
-	id  iam.UniqueID // empty: policies do not follow
+	id  iam.UniqueID // empty if policies do not track the principal
 	arn iam.ARN
 	ref iam.Ref
 }

@@ -2,7 +2,7 @@ package fsm
 
 import "github.com/doorward/doorward/iam"
 
-// maxAttributes bounds what is kept of a user or group that an identity provider pushes, in bytes.
+// maxAttributes is the maximum size, in bytes, of the stored attributes of a provisioned user or group.
 const maxAttributes = 16 << 10
 
 func checkSCIM(s *iam.SCIM) *iam.Error {
@@ -40,7 +40,7 @@ func (s *step) provision(c iam.Provision) *iam.Error {
 	return err
 }
 
-// depart notes that a user who was pushed is gone.
+// recordDeletedUser stores tombstones for a provisioned user that is deleted.
 func (s *step) depart(u *iam.User) {
 	if u.SCIM == nil {
 		return

@@ -7,7 +7,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// past returns the records that the command changes, each once. Nothing was changed yet.
+// listChanged returns the records that the command changes, each once. It must be called before the changes are applied.
 func (s *step) past(c iam.Command) (all []iam.Changed) {
 	if s.routine(c) {
 		return nil
@@ -39,15 +39,15 @@ func (s *step) past(c iam.Command) (all []iam.Changed) {
 	return slices.DeleteFunc(all, func(c iam.Changed) bool { return c.Was.Delete != nil && c.Is.Delete != nil })
 }
 
-// routine reports whether a command changes nothing that anybody would take back: it notes a use, encrypts the same again, or is
-// the store's own.
+// isRoutine reports whether a command changes nothing that needs undo: it records a use, re-encrypts secrets, manages
+// sessions, or is internal to the store.
 func (s *step) routine(c iam.Command) bool {
 	switch c := c.(type) {
 	case iam.Recorded:
 		return s.routine(c.Command)
 	case iam.Guarded:
 		return s.routine(c.Command)
-	case iam.KeepPerson: // who has signed in
+	case iam.KeepPerson: // an SSO user has signed in
 		_, exists := s.view.User(c.User.Account, c.User.Name)
 		return exists && len(s.changes) == 1
 	case iam.Initialize, iam.RaiseLevel, iam.PutBuiltins, iam.Reseal, iam.RecordLastUsed, iam.CreateSession, iam.ExpireSessions, iam.RevokeSessions:
@@ -56,7 +56,8 @@ func (s *step) routine(c iam.Command) bool {
 	return false
 }
 
-// owner returns the unique id of the user whom a record is about, or who has it as a key or service account; empty: it is nobody's.
+// owner returns the unique id of the user that a record describes, or that owns the key or service account. It returns ""
+// for other records.
 func (s *step) owner(c iam.Change) iam.UniqueID {
 	switch {
 	case c.User != nil:
@@ -73,7 +74,7 @@ func (s *step) owner(c iam.Change) iam.UniqueID {
 	return ""
 }
 
-// forget holds the promise of [iam.Forget]. The nodes remove what they have: see package cluster/changes.
+// forget implements [iam.Forget]. Each node removes its own history entries: see package cluster/changes.
 func (s *step) forget(c iam.Forget) *iam.Error {
 	for _, g := range c.Gone {
 		if _, exists := s.view.Account(g.Account); g.Digest == "" && (exists || g.Account == s.view.Store().Account) {
@@ -85,14 +86,14 @@ func (s *step) forget(c iam.Forget) *iam.Error {
 	return nil
 }
 
-// remember notes what a command has changed, for the history.
+// addHistory adds the changes of a command to the history.
 func (a *Applied) remember(n int, e *iam.Envelope, done *step) {
 	if len(done.changed) == 0 {
 		return
 	}
 	h := iam.HistoryEntry{Index: a.Index, Command: uint32(n), Time: e.Time, Actor: e.Actor, Changed: done.changed}
 	for i := range done.records {
-		if r := &done.records[i]; r.change && len(done.forgotten) == 0 { // the call says whom it is about
+		if r := &done.records[i]; r.change && len(done.forgotten) == 0 { // the call would name the forgotten user
 			h.Call = r.text
 		}
 	}

@@ -9,15 +9,15 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// The principals of trust policies and bucket policies are who had the name when the policy was saved
-// (IAM user guide, "AWS JSON policy elements: Principal"): a rename goes on into the policies, and who
-// gets the name of somebody who was deleted gets nothing of theirs.
+// A principal in a trust policy or bucket policy refers to the user or role that had the name when the policy was saved (IAM
+// user guide, "AWS JSON policy elements: Principal"). A rename is propagated to the policies, and a new principal with the
+// name of a deleted one inherits no access.
 
-// maxForeign is how many policies of other accounts follow a user or role. Nobody has to wait for what
-// others write.
+// maxForeign is the maximum number of policies in other accounts that are updated for one user or role. It prevents other
+// accounts from blocking a rename or deletion.
 const maxForeign = 1000
 
-// move says that a user or role has another ARN, or that it is gone and its unique id stands for it.
+// move records that a user or role has a new ARN, or that it was deleted and its unique id replaces the ARN.
 type move struct{ was, now iam.ARN }
 
 func (s *step) moves(was, now iam.ARN) {
@@ -26,8 +26,8 @@ func (s *step) moves(was, now iam.ARN) {
 	}
 }
 
-// remembered returns the names of a policy as it has them when it is saved. A name that nobody has yet is
-// whose it becomes first.
+// bindNames returns the names of a policy as they are stored when the policy is saved. A name that does not exist yet refers
+// to the first principal that gets it.
 func remembered(names *iam.Names) *iam.Names {
 	list := slices.Clone(names.All())
 	for i := range list {
@@ -49,8 +49,8 @@ func NamesIn(document string) *iam.Names {
 	return iam.NamesOf(list)
 }
 
-// rememberAll has the policies from before a store remembered names do so, as many as one command may change at the level
-// that the store is raised to.
+// bindAllNames binds the names in policies that were saved before the store tracked names. It changes at most as many
+// records as one command can change at the store's new feature level.
 func (s *step) rememberAll() {
 	accounts := []iam.AccountID{s.view.Store().Account}
 	for a := range s.view.Accounts("") {
@@ -74,7 +74,7 @@ func (s *step) rememberAll() {
 	}
 }
 
-// follow brings the policies up to date that name who has moved with this command.
+// updatePrincipals updates the policies that name a principal that this command renamed, deleted or restored.
 func (s *step) follow() *iam.Error {
 	moved := s.moved
 	s.moved = nil
@@ -121,8 +121,8 @@ func (s *step) follow() *iam.Error {
 	return nil
 }
 
-// policiesChanged are the roles and buckets that the command itself changes or deletes, by what
-// [state.View.Naming] calls them.
+// policiesChanged returns the roles and buckets that the command itself changes or deletes, indexed by the references that
+// [state.View.Naming] returns.
 func (s *step) policiesChanged() map[iam.Ref]iam.Change {
 	changed := map[iam.Ref]iam.Change{}
 	for _, c := range s.changes {
@@ -157,7 +157,7 @@ func (s *step) policyOf(ref iam.Ref) iam.Change {
 	return iam.Change{Bucket: b}
 }
 
-// renamed is a policy after some of those that it names have moved.
+// renameInPolicy returns a policy and its names after some of its principals have moved.
 func renamed(document string, names *iam.Names, now map[iam.ARN]iam.ARN) (string, *iam.Names) {
 	list := make([]iam.Named, len(names.All()))
 	meant := map[string]string{}

@@ -13,11 +13,11 @@ import (
 // record is an audit record as its proposer wrote it.
 type record struct {
 	text   []byte
-	change bool // it is of a command that took effect
+	change bool // the record belongs to a command that took effect
 }
 
-// recorded works a command out. Its record is kept if it takes effect: its proposer hears
-// of a refusal, and records it with others.
+// recorded runs a command, and stores its audit record if the command succeeds. On failure the proposer receives the error,
+// and records it later in a batch.
 func (s *step) recorded(c iam.Recorded) *iam.Error {
 	switch c.Command.(type) {
 	case nil, iam.Recorded, iam.Initialize, iam.PutRecords:
@@ -51,15 +51,15 @@ func (s *step) putForwarded(c iam.PutForwarded) *iam.Error {
 	return nil
 }
 
-// Audit returns how far the audit log has come. Only the owner calls it.
+// Audit returns the position of the audit log. Only the owner calls it.
 func (m *Machine) Audit() wire.Audit { return m.audit }
 
-// ContinueAudit makes the audit log go on behind a record that a backup does not know of.
-// Only the owner calls it, and not while the machine takes part in a log.
+// ContinueAudit makes the audit log continue after a record that is newer than a backup. Only the owner calls it, and not
+// while the machine applies a Raft log.
 func (m *Machine) ContinueAudit(behind iam.AuditHead) { m.audit.Head = behind }
 
-// enter adds what the commands of an entry recorded to the audit log, each with its place
-// there, and changes with the entry's index and the digests of the state around it.
+// appendAudit adds the audit records of an entry to the audit log, each with its sequence number. The record of a change
+// also gets the entry's index and the state digests before and after the entry.
 func (m *Machine) enter(a *Applied, records []record, before state.Sum) {
 	if len(records) == 0 {
 		return

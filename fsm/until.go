@@ -6,18 +6,18 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// temporary is what somebody has: groups, or managed policies.
+// temporary is a list of groups or managed policies, some of which expire.
 type temporary[S ~string] struct {
 	lasting []S
 	until   []iam.Until[S]
 }
 
-// has reports whether name is in it, whether or not it has ended.
+// has reports whether the list contains name, even if it has expired.
 func (t temporary[S]) has(name S) bool {
 	return slices.Contains(t.lasting, name) || iam.ExpiresOf(t.until, name) != 0
 }
 
-// without returns it less a name.
+// without returns the list without name.
 func (t temporary[S]) without(name S) temporary[S] {
 	return temporary[S]{
 		without(t.lasting, func(other S) bool { return other == name }),
@@ -25,7 +25,7 @@ func (t temporary[S]) without(name S) temporary[S] {
 	}
 }
 
-// with returns it with a name that lasts until an instant, or for good if that is zero.
+// with returns the list with a name that expires at an instant, or never if the instant is zero.
 func (t temporary[S]) with(name S, expires iam.Time) temporary[S] {
 	t = t.without(name)
 	if expires == 0 {
@@ -36,8 +36,8 @@ func (t temporary[S]) with(name S, expires iam.Time) temporary[S] {
 	return t
 }
 
-// given returns it once a command gave a name. Who has that already keeps it as it is, unless the command
-// sets an end. What has ended is given anew.
+// grant returns the list after a command granted name. An existing grant is unchanged, unless the command sets the
+// expiration. An expired grant is renewed.
 func (t temporary[S]) given(name S, set bool, expires, now iam.Time) (after temporary[S], changed bool) {
 	ends := iam.ExpiresOf(t.until, name)
 	switch lasts := slices.Contains(t.lasting, name); {

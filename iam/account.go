@@ -7,37 +7,36 @@ type Account struct {
 	Name    string // unique ignoring case
 	Email   string // of a contact; empty: none
 	Created Time
-	Status  Status // Inactive: every credential of the account is refused
-	Alias   string // as that of the [Store]
+	Status  Status // Inactive: every credential of the account is rejected
+	Alias   string // like the alias of the [Store]
 	Quotas  Quotas
-	// ServiceControl is service control policies. What one of them allows is allowed;
-	// empty: they limit nothing.
+	// ServiceControl has the account's service control policies. They permit what any one of them allows. An empty list
+	// restricts nothing.
 	ServiceControl []string
 }
 
-// Quotas bound an account. Zero fields mean what the [Settings] say, or no limit where they
-// say nothing.
+// Quotas limit an account. A zero field means the value in the [Settings], or no limit if there is no such setting.
 type Quotas struct {
 	Users           uint32 // in the account
 	KeysPerUser     uint32 // generated access keys of a user
 	ServiceAccounts uint32 // of a user
-	PolicySize      uint32 // bytes of a policy document, white space aside
-	SessionRate     uint32 // sessions that each node begins in a second
+	PolicySize      uint32 // bytes of a policy document, excluding white space
+	SessionRate     uint32 // new sessions per second on each node
 
 	TotalKeys            uint32 // generated access keys of all users
 	TotalServiceAccounts uint32 // service accounts of all users
 }
 
-// Controls are what sidecars are told of an account. Those of a deleted account stay, so that its number is not
-// given out again: policies of others may still name it.
+// Controls is the part of an account that is replicated to sidecars. The controls of a deleted account are retained, so that
+// its number is not reused: policies of other accounts may still name it.
 type Controls struct {
 	Account        AccountID
-	Disabled       bool // every credential of the account is refused
-	Deleted        bool // and so disabled, without service control policies
+	Disabled       bool // every credential of the account is rejected
+	Deleted        bool // implies Disabled, and no service control policies
 	ServiceControl []string
 }
 
-// Controls returns what sidecars are told of the account.
+// Controls returns the part of the account that is replicated to sidecars.
 func (a *Account) Controls() *Controls {
 	return &Controls{Account: a.ID, Disabled: a.Status == Inactive, ServiceControl: a.ServiceControl}
 }

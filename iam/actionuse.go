@@ -1,7 +1,6 @@
 package iam
 
-// ActionUse says that a user or role was allowed an action on a day, the last that is known. People of
-// LDAP directories are neither: see [PeopleWith].
+// ActionUse records the last known day on which a user or role was allowed an action. For LDAP users, see [PeopleWith].
 type ActionUse struct {
 	By     Ref
 	Action string // as the service authorization reference spells it
@@ -11,13 +10,13 @@ type ActionUse struct {
 // Day counts days since 1970, in UTC.
 type Day uint32
 
-// PeopleWith stands for the people of an account's LDAP directory who have a policy.
+// PeopleWith returns a reference to all users of an account's LDAP directory that have a policy.
 func PeopleWith(account AccountID, policy ARN) Ref { return Ref{account, KindPolicy, string(policy)} }
 
 // Day returns the day of an instant.
 func (t Time) Day() Day { return Day(t / dayLength) }
 
-// Time returns when a day begins.
+// Time returns the start of the day.
 func (d Day) Time() Time { return Time(d) * dayLength }
 
 const dayLength = 24 * 60 * 60 * 1000

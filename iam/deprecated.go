@@ -6,25 +6,26 @@ import (
 	"strings"
 )
 
-// This file has the names by which released builds kept things in the form of others. Only package released uses them.
+// This file has the names with which released builds encode some records as records of another type. Only package released
+// uses them.
 
-// OrganizationAccount is the account of the policies that stand for other records in stored bytes.
+// OrganizationAccount is the account of the policies that encode other records in stored data.
 //
 // Deprecated: use [Controls], [Limited] and [Flag].
 const OrganizationAccount AccountID = "organizations"
 
-// SharedBuckets returns the policy that stands for [FlagSharedBuckets].
+// SharedBuckets returns the policy that encodes [FlagSharedBuckets].
 //
 // Deprecated: use [FlagSharedBuckets].
 func SharedBuckets() *Policy {
 	return &Policy{Account: OrganizationAccount, Name: "shared-buckets", Path: "/"}
 }
 
-// The paths of the limits of an account that is disabled, and of one that was deleted.
+// The paths of the policies that encode a disabled account and a deleted account.
 const disabledPath, deletedPath = "/disabled/", "/deleted/"
 
-// Limits returns the policy that stands for the controls of the account: its versions are the service control policies,
-// and its path says whether the account is disabled.
+// Limits returns the policy that encodes the controls of the account. Its versions are the service control policies, and its
+// path indicates whether the account is disabled.
 //
 // Deprecated: use [Account.Controls].
 func (a *Account) Limits() *Policy {
@@ -38,14 +39,14 @@ func (a *Account) Limits() *Policy {
 	return p
 }
 
-// FormerAccount returns the policy that stands for the controls of a deleted account.
+// FormerAccount returns the policy that encodes the controls of a deleted account.
 //
 // Deprecated: use [DeletedAccount].
 func FormerAccount(id AccountID) *Policy {
 	return &Policy{Account: OrganizationAccount, Name: string(id), Path: deletedPath}
 }
 
-// Disables reports whether the policy stands for the controls of a disabled or deleted account.
+// Disables reports whether the policy encodes the controls of a disabled or deleted account.
 //
 // Deprecated: use [Controls.Disabled].
 func (p *Policy) Disables() bool {
@@ -57,7 +58,7 @@ func (p *Policy) Disables() bool {
 // Deprecated: use [Controls.Deleted].
 func (p *Policy) Former() bool { return p.Account == OrganizationAccount && p.Path == deletedPath }
 
-// Record returns the policy that stands for limits, which are its tags.
+// Record returns the policy that encodes the limits in its tags.
 //
 // Deprecated: use [Limited].
 func (l Limits) Record(name string) *Policy {
@@ -70,7 +71,7 @@ func (l Limits) Record(name string) *Policy {
 	return p
 }
 
-// LimitsIn returns the limits of a policy that [Limits.Record] has made.
+// LimitsIn returns the limits in a policy from [Limits.Record].
 //
 // Deprecated: use [Limited].
 func LimitsIn(p *Policy) (l Limits) {
@@ -84,27 +85,27 @@ func LimitsIn(p *Policy) (l Limits) {
 	return l
 }
 
-// AnyLimits is the name of the policy that stands for [FlagLimits], and begins the names of all limits.
+// AnyLimits is the name of the policy that encodes [FlagLimits], and the prefix of the names of all limits records.
 //
 // Deprecated: use [FlagLimits].
 const AnyLimits = limitsPrefix
 
-// Departure returns the instance profile that stands for a deleted user whom an identity provider knows by an id.
+// Departure returns the instance profile that encodes a deleted user with the given id at an identity provider.
 //
 // Deprecated: use [DeletedUser].
 func Departure(account AccountID, id string, at Time) *InstanceProfile {
 	return &InstanceProfile{Account: DeparturesFrom(account), Name: DigestOf(id), Path: "/", Created: at}
 }
 
-// DeparturesFrom is the account with the departures from another one.
+// DeparturesFrom returns the account that holds the [Departure] records of another account.
 //
 // Deprecated: use [DeletedUser].
 func DeparturesFrom(account AccountID) AccountID { return "left-" + account }
 
-// until separates a name from its end where both are one text. No name has a blank.
+// until separates a name from its expiration time in one string. No name contains a space.
 const until = " until "
 
-// WithUntil returns the list of what lasts, and behind it what ends, each with its end in its name.
+// WithUntil returns the permanent names, followed by the expiring names with their expiration times appended.
 //
 // Deprecated: use the lists of [Until] that users, groups and roles have.
 func WithUntil[S ~string](lasting []S, ending []Until[S]) []S {
@@ -118,7 +119,7 @@ func WithUntil[S ~string](lasting []S, ending []Until[S]) []S {
 	return all
 }
 
-// CutUntil undoes [WithUntil], in the memory of the list.
+// CutUntil reverses [WithUntil]. The result shares the memory of the list.
 //
 // Deprecated: use the lists of [Until] that users, groups and roles have.
 func CutUntil[S ~string](all []S) (lasting []S, ending []Until[S]) {
@@ -142,9 +143,9 @@ func CutUntil[S ~string](all []S) (lasting []S, ending []Until[S]) {
 	return lasting, ending
 }
 
-// NewestIndex stands for [Freshness.Newest] in answers and in the minimum index of a request. It is smaller than the index of
-// any change that a client makes, so that sidecars and gateways of earlier releases, which take it for an ordinary one, do not
-// wait for it in vain.
+// NewestIndex encodes [Freshness.Newest] in responses and in the minimum index of a request. It is smaller than the index of
+// any change that a client makes, so sidecars and gateways of earlier releases, which treat it as an ordinary index, do not
+// wait for it.
 //
-// Deprecated: pass on the index that an answer has, or use [Freshness].
+// Deprecated: pass on the index from a response, or use [Freshness].
 const NewestIndex Index = 2

@@ -1,12 +1,13 @@
 package iam
 
-// Flag is something that holds for the whole store while it has the record.
+// Flag is a store-wide option that is set while its record exists.
 type Flag string
 
 const (
-	// FlagSharedBuckets lets every account use the buckets that nobody owns, at S3 servers that ask about one action at a
-	// time. Stores that had tenants before feature level 10 begin with it.
+	// FlagSharedBuckets lets every account use buckets without an owner, on S3 servers that authorize one action at a time. It
+	// is initially set in stores that had tenants before feature level 10.
 	FlagSharedBuckets Flag = "shared-buckets"
-	// FlagLimits is there while anything is [Limited], and may stay longer. Sidecars of released builds look for no limits without it.
+	// FlagLimits is set while any [Limited] record exists, and may stay set longer. Without it, sidecars of released builds
+	// ignore limits.
 	FlagLimits Flag = "limits"
 )

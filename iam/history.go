@@ -5,54 +5,54 @@ import (
 	"encoding/hex"
 )
 
-// HistoryEntry is what one command has changed, as every node keeps it beside the audit log. A change can be looked at and
-// taken back by it.
+// HistoryEntry holds the changes of one command. Every node stores it next to the audit log, so that a change can be
+// inspected and undone.
 type HistoryEntry struct {
-	Index   Index  // of the entry of the log
-	Command uint32 // which command of that entry, from 0
+	Index   Index  // of the Raft log entry
+	Command uint32 // position of the command in that entry, from 0
 	Time    Time   // by the clock of the node that proposed it
 	Actor   ARN
-	Call    []byte // audit record of the call, without its place in the log; empty: the store did it by itself
+	Call    []byte // audit record of the call, without its position in the log; empty for internal commands
 	Changed []Changed
 }
 
-// Changed is a record before a command and behind it: Was is the change that takes Is back. Either deletes the record if there
-// was or is none.
+// Changed is a record before and after a command: Was is the change that undoes Is. Either is a deletion if the record did
+// not exist at that time.
 type Changed struct {
 	Was, Is Change
-	// Owner is the unique id of the user whom the record is about, or whose access key or service account it is. Names may come
-	// to mean others.
+	// Owner is the unique id of the user that the record describes, or that owns the access key or service account. A name would
+	// be ambiguous, because names can be reused.
 	Owner UniqueID
 }
 
-// Restore puts records back as they were, with all that they had: unique ids, secrets and versions. It is refused if something
-// that they refer to is gone, or has another meaning. Sessions that have ended stay ended.
+// Restore restores records completely, with their unique ids, secrets and versions. It fails if a record that they refer to
+// was deleted or replaced. Expired and revoked sessions stay invalid.
 type Restore struct{ Records []Restored }
 
-// Restored is a record as it is to be, or the deletion of one.
+// Restored is a record to restore, or the deletion of a record.
 type Restored struct {
 	Change Change
-	Owner  UniqueID // as that of [Changed]
+	Owner  UniqueID // see [Changed]
 }
 
-// Forget has the histories of all nodes lose what they have of somebody who is gone, or of a whole account. It changes no state: as a
-// change of its own, it is in the history until everything before it has left, and so reaches nodes that are off now.
+// Forget erases a deleted user, or a whole account, from the history of every node. It changes no state. The command itself
+// stays in the history until all earlier entries have been removed, so it also reaches nodes that are offline now.
 type Forget struct{ Gone []Forgotten }
 
-// Forgotten is one of the texts by which somebody is found: a unique id, an access key id, the name of a record or the ARN of who
-// has made a change.
+// Forgotten is one identifier to erase: a unique id, an access key id, the name of a record, or the ARN of the actor of a
+// change.
 type Forgotten struct {
 	Account AccountID
-	Digest  string // see [DigestOf], so that the wish does not keep what it is about; empty: everything of the account
+	Digest  string // see [DigestOf], so that the command does not retain the identifier; empty: the whole account
 }
 
-// DigestOf stands for a text that the store must recognise and is not to keep.
+// DigestOf returns the hash of a string that the store must recognize but not retain.
 func DigestOf(text string) string {
 	sum := sha256.Sum256([]byte(text))
 	return hex.EncodeToString(sum[:])
 }
 
-// Changed returns g as the history has it: as the deletion of what was not there.
+// Changed returns g as the history encodes it: as the deletion of a record that did not exist.
 func (g Forgotten) Changed() Changed {
 	gone := Change{Delete: &Deletion{Table: TableUsers, Account: g.Account, Name: g.Digest}}
 	if g.Digest == "" {
@@ -61,7 +61,7 @@ func (g Forgotten) Changed() Changed {
 	return Changed{Was: gone, Is: gone}
 }
 
-// Forgets returns what [Forgotten.Changed] was made of, if c is that.
+// Forgets reverses [Forgotten.Changed]. It returns false for other changes.
 func (c *Changed) Forgets() (g Forgotten, is bool) {
 	switch d := c.Is.Delete; {
 	case c.Was.Delete == nil || d == nil:
@@ -73,5 +73,5 @@ func (c *Changed) Forgets() (g Forgotten, is bool) {
 	}
 }
 
-// Somebody stands in the history for who has made a change and is forgotten.
+// Somebody replaces a forgotten actor in the history.
 const Somebody ARN = "somebody who is forgotten"

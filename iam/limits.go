@@ -8,12 +8,11 @@ import (
 // KindBucket is a bucket in a [Ref], which has no account: names of buckets are global.
 const KindBucket Kind = 9
 
-// Limits bound what an account, a user or a bucket may use of the S3 servers. Zero fields limit
-// nothing.
+// Limits restrict the use of the S3 servers by an account, a user or a bucket. A zero field means no limit.
 type Limits struct {
-	Requests uint64 // in a second
-	Upload   uint64 // bytes in a second
-	Download uint64 // bytes in a second
+	Requests uint64 // per second
+	Upload   uint64 // bytes per second
+	Download uint64 // bytes per second
 
 	Storage uint64 // bytes of an account or bucket
 	Objects uint64 // of an account or bucket
@@ -41,7 +40,7 @@ func (l *Limits) fields() []limitField {
 		{"storage", &l.Storage}, {"objects", &l.Objects}, {"buckets", &l.Buckets}}
 }
 
-// Quota reports whether the limits are also about what is stored.
+// Quota reports whether the limits include a quota on storage, objects or buckets.
 func (l Limits) Quota() bool { return l.Storage > 0 || l.Objects > 0 || l.Buckets > 0 }
 
 // Limited is the record with the limits of an account, a user or a bucket.
@@ -49,8 +48,8 @@ type Limited struct {
 	Name   string // see [LimitsOfAccount], [User.LimitsName] and [LimitsOfBucket]; compared ignoring case
 	Limits Limits
 
-	// Written has the limits in the order in which an earlier build left them when it took a change back; nil: the usual order.
-	// Sums depend on it. It is for package released alone, and counts only while it says the same as Limits.
+	// Written has the limits in the order that an earlier build wrote during an undo; nil means the usual order. Checksums
+	// depend on it. Only package released uses it, and only while its values equal Limits.
 	Written []Tag
 }
 
@@ -59,11 +58,11 @@ const limitsPrefix = "limits-"
 // LimitsOfAccount is the name of the record with the limits of an account.
 func LimitsOfAccount(id AccountID) string { return limitsPrefix + "account-" + string(id) }
 
-// LimitsOfUser is that of a user, who keeps the limits under another name.
+// LimitsOfUser is the name of a user's limits record. It uses the unique id, so the limits survive a rename.
 func LimitsOfUser(id UniqueID) string { return limitsPrefix + "user-" + string(id) }
 
-// LimitsName is that of any user. The ID of somebody of an identity provider has the name of the last
-// session, which people choose themselves, so that the limits stay with the name of the user.
+// LimitsName is the name of the limits record of any user. The ID of an SSO user contains the name of the last session,
+// which the user chooses, so the limits of an SSO user are stored under the user name.
 func (u *User) LimitsName() string {
 	if strings.Contains(string(u.ID), ":") {
 		return LimitsOfUser(UniqueID(string(u.Account) + ":" + u.Name))
@@ -71,11 +70,11 @@ func (u *User) LimitsName() string {
 	return LimitsOfUser(u.ID)
 }
 
-// LimitsTag is a tag of a session of a role: the name of the record with the limits of the user who began it, whose key may
-// be deleted while it lasts. Clients can neither pass nor remove tags that begin with "aws:".
+// LimitsTag is a tag of a role session. It names the limits record of the user who started the session, because that user's
+// key may be deleted during the session. Clients can neither pass nor remove tags that begin with "aws:".
 const LimitsTag = "aws:Limits"
 
-// LimitsOfBucket is that of a bucket. Names of records ignore case, and those of old buckets do not.
+// LimitsOfBucket is the name of a bucket's limits record. Record names ignore case, but legacy bucket names do not.
 func LimitsOfBucket(name string) string {
 	var b strings.Builder
 	b.WriteString(limitsPrefix + "bucket-")
@@ -88,8 +87,8 @@ func LimitsOfBucket(name string) string {
 	return b.String()
 }
 
-// Tried is what somebody with [Limits] tried to use for some seconds, whether or not it was let through.
+// Tried is the demand against one set of [Limits] during a few seconds, including throttled requests.
 type Tried struct {
-	Of                         string // as the record of the limits is called, or those who share it
+	Of                         string // the name of the limits record, or of the callers that share it
 	Requests, Upload, Download uint64
 }

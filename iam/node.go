@@ -1,14 +1,14 @@
 package iam
 
-// Node is what a store knows of one of its nodes beside its membership, as the node's settings say it. A node whose settings say
-// nothing of the kind has no record.
+// Node holds the settings of a node that the store records in addition to its membership. A node without such settings has
+// no record.
 type Node struct {
 	ID         string
-	Site       string // where it stands; empty: it does not say
+	Site       string // location of the node; empty: not set
 	NeverVotes bool
 }
 
-// PutNode records the site of a node and whether it may vote. With neither, the record is deleted.
+// PutNode records the site of a node and whether it never votes. If neither is set, the record is deleted.
 type PutNode struct{ Node Node }
 
 func (PutNode) command() {}

@@ -1,21 +1,21 @@
 package iam
 
-// RefusedRequest is a request to an S3 server that a sidecar refused. Its texts are the
-// client's own where no policy or record gave them.
+// RefusedRequest is an S3 request that a sidecar denied or rejected. Strings that do not come from a policy or record are
+// supplied by the client.
 type RefusedRequest struct {
-	Number    uint64 // counts the refusals of one sidecar
+	Number    uint64 // sequence number within one sidecar
 	Time      Time
-	Account   AccountID // of the caller, empty if it is not known
-	Principal ARN       // empty: anonymous, or not known
-	Parent    ARN       // of a role session, the role; of a service account, its user
+	Account   AccountID // of the caller; empty: unknown
+	Principal ARN       // empty: anonymous or unknown
+	Parent    ARN       // the role of a role session, or the user of a service account
 	AccessKey AccessKeyID
-	Action    string // empty: refused before the operation was known
-	Resource  string // then the method and the path
+	Action    string // empty: rejected before the operation was identified
+	Resource  string // the method and path if Action is empty
 	Client    string // address
-	RequestID string // as the S3 server, the proxy or the client names the request
+	RequestID string // assigned by the S3 server, the proxy or the client
 	Code      Code
 	Reason    string
-	Policy    string // that decided, with the statement's Sid or number
+	Policy    string // the deciding policy; Statement is the Sid or number in it
 	Statement string
-	NoAllow   bool // refused for want of an identity policy that allows it
+	NoAllow   bool // denied because no identity policy allows the request
 }

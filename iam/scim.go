@@ -2,21 +2,21 @@ package iam
 
 import "bytes"
 
-// SCIM is what an identity provider has pushed of a user or group, with names and values as it has sent
-// them. The user in whose name it pushes has the token.
+// SCIM holds the attributes of a user or group as an identity provider provisioned them. Token is set on the user as whom
+// the provider makes its SCIM calls.
 type SCIM struct {
-	Name       string // userName or displayName; empty: the user was not pushed
+	Name       string // userName or displayName; empty: not provisioned
 	ExternalID string
-	Attributes string // the others, a JSON object
-	Subject    string // claim sub of the person's identity tokens, if that is not ExternalID
-	Disabled   bool   // the provider has made the user inactive, and can make it active again
-	Token      []byte // SHA-256 of the token with which the user pushes others; nil: none
+	Attributes string // the other attributes, a JSON object
+	Subject    string // claim sub of the user's identity tokens, if it differs from ExternalID
+	Disabled   bool   // the provider has disabled the user, and can enable the user again
+	Token      []byte // SHA-256 of the token with which this user provisions others; nil: none
 }
 
-// Pushed reports whether an identity provider has pushed the user or group that has s, which may be nil.
+// Pushed reports whether an identity provider provisioned the user or group. The receiver may be nil.
 func (s *SCIM) Pushed() bool { return s != nil && s.Name != "" }
 
-// Equal reports whether two say the same; either may be nil.
+// Equal reports whether s and other are equal. Either may be nil.
 func (s *SCIM) Equal(other *SCIM) bool {
 	if s == nil || other == nil {
 		return s == other
@@ -25,8 +25,8 @@ func (s *SCIM) Equal(other *SCIM) bool {
 		s.Subject == other.Subject && s.Disabled == other.Disabled && bytes.Equal(s.Token, other.Token)
 }
 
-// DeletedUser is what the store keeps of a pushed user who was deleted, for each id by which tokens of the identity provider
-// may name the user: those that it issued before can be valid for long.
+// DeletedUser is the tombstone of a provisioned user, one for each id by which the identity provider's tokens can name the
+// user. Tokens that were issued before the deletion can stay valid for a long time.
 type DeletedUser struct {
 	Account AccountID
 	Digest  string // of the id, see [DigestOf]

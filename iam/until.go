@@ -2,14 +2,14 @@ package iam
 
 import "slices"
 
-// Until is a group or a managed policy that somebody has until an instant. Then it allows nothing more,
-// and what it denies stays denied until it is taken away: nobody gains by an end.
+// Until is a group membership or policy attachment that expires. After that its Allows no longer apply, but its Denies apply
+// until it is removed, so that expiration never adds permissions.
 type Until[S ~string] struct {
 	Name    S
 	Expires Time
 }
 
-// NamesUntil returns the names of what lasts and of what ends, or has ended.
+// NamesUntil returns the permanent names and the expiring names, including those that have expired.
 func NamesUntil[S ~string](lasting []S, ending []Until[S]) []S {
 	if len(ending) == 0 {
 		return lasting
@@ -21,7 +21,7 @@ func NamesUntil[S ~string](lasting []S, ending []Until[S]) []S {
 	return all
 }
 
-// ExpiresOf returns when one of a list ends, zero if it is not in it.
+// ExpiresOf returns the expiration time of name, or zero if it is not in the list.
 func ExpiresOf[S ~string](ending []Until[S], name S) Time {
 	for _, u := range ending {
 		if u.Name == name {
@@ -31,7 +31,7 @@ func ExpiresOf[S ~string](ending []Until[S], name S) Time {
 	return 0
 }
 
-// MemberOf returns the names of the groups that the user is in, or was until an instant, sorted.
+// MemberOf returns the sorted names of the user's groups, including expired memberships.
 func (u *User) MemberOf() []string {
 	if len(u.GroupsUntil) == 0 {
 		return u.Groups

@@ -8,20 +8,20 @@ const hourLength = 60 * 60 * 1000
 // Hour returns the hour of an instant.
 func (t Time) Hour() Hour { return Hour(t / hourLength) }
 
-// Time returns when an hour begins.
+// Time returns the start of the hour.
 func (h Hour) Time() Time { return Time(h) * hourLength }
 
-// Usage is what requests of one kind used in an hour.
+// Usage is the usage of one kind of request in one hour.
 type Usage struct {
 	Hour      Hour
-	Account   AccountID // that pays: the owner of the bucket, or of a request that was refused or is about none the caller's
-	Bucket    string    // empty: about none
-	Principal ARN       // a user or role; empty: nobody signed
+	Account   AccountID // the account that pays: the bucket's owner, or the caller's account if the request was denied or has no bucket
+	Bucket    string    // empty: no bucket
+	Principal ARN       // a user or role; empty: anonymous
 	Kind      UsageKind
 	Requests  uint64
-	Successes uint64 // of them
-	Received  uint64 // bytes of bodies, from clients
-	Sent      uint64 // and to them
+	Successes uint64 // successful requests
+	Received  uint64 // body bytes from clients
+	Sent      uint64 // body bytes to clients
 }
 
 // Add adds the counts of other.
@@ -32,16 +32,16 @@ func (u *Usage) Add(other *Usage) {
 	u.Sent += other.Sent
 }
 
-// Row is the usage without its counts: those with an equal one are added up.
+// Row returns the usage without its counts. Usages with equal rows are added up.
 func (u Usage) Row() Usage {
 	u.Requests, u.Successes, u.Received, u.Sent = 0, 0, 0, 0
 	return u
 }
 
-// Stored is how much was in a bucket when its S3 server was asked.
+// Stored is the size of a bucket at the time of a scan.
 type Stored struct {
 	Bucket  string
-	Account AccountID // that owned it
+	Account AccountID // the owner at that time
 	Bytes   uint64
 	Objects uint64
 	At      Time
@@ -59,24 +59,24 @@ const (
 	UsageOther  UsageKind = "other"
 )
 
-// UsageOf asks for usage.
+// UsageOf is a usage query.
 type UsageOf struct {
-	Account  AccountID // empty: of all
-	From, To Hour      // the first, and the first that is not asked for
+	Account  AccountID // empty: all accounts
+	From, To Hour      // From is inclusive, To exclusive
 	Per      UsagePer
 }
 
-// UsagePer says what is added up.
+// UsagePer is the period over which usage is added up.
 type UsagePer string
 
-// The periods. Hours are kept for 35 days.
+// The periods. Hourly data is retained for 35 days.
 const (
 	PerHour  UsagePer = "hour"
 	PerDay   UsagePer = "day"
 	PerTotal UsagePer = "total"
 )
 
-// Floor returns the hour that stands for the period of another one.
+// Floor returns the first hour of the period that contains h.
 func (q *UsageOf) Floor(h Hour) Hour {
 	switch q.Per {
 	case PerHour:

@@ -1,3 +1,3 @@
-// Package kubernetes does in a Kubernetes cluster what a store needs there: it makes keys and
-// certificates, keeps them in Secrets, and renews the certificates.
+// Package kubernetes creates the keys and certificates that a store needs in a Kubernetes cluster, stores them in Secrets,
+// and renews the certificates.
 package kubernetes

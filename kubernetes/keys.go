@@ -22,8 +22,8 @@ import (
 	"github.com/doorward/doorward/cluster/pki"
 )
 
-// Keys are those that a release of the Helm chart needs. Secrets that exist are never replaced, except
-// for certificates that this package issued and that end soon.
+// Keys manages the keys and certificates of a Helm release. Existing Secrets are never replaced, except for certificates
+// that this package issued and that expire soon or lack a host.
 type Keys struct {
 	Secrets dynamic.ResourceInterface // of the release's namespace
 	Name    string                    // of the release
@@ -41,10 +41,10 @@ const (
 	tlsAuthority   = "ca.crt"
 )
 
-// complete is an annotation of the authority's Secret from when the store has all its keys.
+// complete is the annotation that the authority's Secret gets once all keys of the store exist.
 const complete = "doorward.io/complete"
 
-// Keep makes what is missing and renews the certificates that end soon.
+// Keep creates missing Secrets and renews the certificates that expire soon.
 func (k *Keys) Keep(ctx context.Context, now time.Time) error {
 	for _, name := range k.Random {
 		if err := k.create(ctx, NewSecret(name, "Opaque", map[string][]byte{"root-secret": []byte(random())})); err != nil {
@@ -62,8 +62,8 @@ func (k *Keys) Keep(ctx context.Context, now time.Time) error {
 	return failed
 }
 
-// authority returns the one that signs the certificates. A new one comes with the store's encryption
-// key and the root user's access key. None of them is made again: what they protect would be lost.
+// authority returns the certificate authority. A new authority is created together with the store's encryption key and the
+// root user's access key. None of them is ever recreated, because the data that they protect would be lost.
 func (k *Keys) authority(ctx context.Context, now time.Time) (*pki.Authority, error) {
 	name := k.Name + "-authority"
 	held, err := find(ctx, k.Secrets, name)
@@ -111,7 +111,7 @@ func (k *Keys) newAuthority(ctx context.Context, name string, now time.Time) (*u
 	return held, err
 }
 
-// newStore makes the keys that a store begins with. Nodes wait for the encryption key, so that comes last.
+// newStore creates the initial keys of a store. Nodes wait for the encryption key, so it is created last.
 func (k *Keys) newStore(ctx context.Context, authority *unstructured.Unstructured) error {
 	id, key := "AKIA"+rand.Text()[:16], random()
 	profile := fmt.Sprintf("[default]\naws_access_key_id = %s\naws_secret_access_key = %s\n", id, key)
@@ -137,14 +137,14 @@ func (k *Keys) newStore(ctx context.Context, authority *unstructured.Unstructure
 	return nil
 }
 
-// random returns 40 characters, as a secret access key has.
+// random returns 40 random characters, the length of a secret access key.
 func random() string {
 	b := make([]byte, 25)
 	rand.Read(b)
 	return base32.StdEncoding.EncodeToString(b)
 }
 
-// create makes a Secret, unless there is one of the name.
+// create creates a Secret, unless one of that name exists.
 func (k *Keys) create(ctx context.Context, s *unstructured.Unstructured) error {
 	name := s.GetName()
 	_, err := k.Secrets.Create(ctx, s, meta.CreateOptions{})
@@ -158,8 +158,8 @@ func (k *Keys) create(ctx context.Context, s *unstructured.Unstructured) error {
 	return nil
 }
 
-// certify gives a member its certificate, unless it has one for all its hosts with more than a third
-// of its time left.
+// certify issues a certificate for a member, unless it has one for all its hosts with more than a third of its lifetime
+// left.
 func (k *Keys) certify(ctx context.Context, authority *pki.Authority, name string, role pki.Role, now time.Time) error {
 	hosts := []string{name}
 	if role == pki.Node {

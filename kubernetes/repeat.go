@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Repeat calls a function again and again until ctx is done: after a success when the interval has
-// passed, after a failure sooner.
+// Repeat calls do until ctx is done: at the interval after a success, and with exponential backoff after a failure.
 func Repeat(ctx context.Context, interval time.Duration, do func() error, log *slog.Logger) error {
 	const first, last = time.Second, time.Minute
 	retry := first

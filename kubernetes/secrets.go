@@ -12,18 +12,18 @@ import (
 	"k8s.io/client-go/dynamic"
 )
 
-// Secrets are those of a namespace.
+// Secrets returns a client for the Secrets of a namespace.
 func Secrets(client dynamic.Interface, namespace string) dynamic.ResourceInterface {
 	return client.Resource(schema.GroupVersionResource{Version: "v1", Resource: "secrets"}).Namespace(namespace)
 }
 
-// The label by which a Secret of this program is known.
+// The label that marks the Secrets that this program manages.
 const (
 	managedBy = "app.kubernetes.io/managed-by"
 	manager   = "doorward"
 )
 
-// NewSecret returns a Secret of a type with some entries.
+// NewSecret returns a Secret with the given type and entries.
 func NewSecret(name, kind string, data map[string][]byte) *unstructured.Unstructured {
 	s := &unstructured.Unstructured{Object: map[string]any{
 		"apiVersion": "v1", "kind": "Secret", "type": kind,

@@ -9,14 +9,14 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Reach is how much of what was asked about a caller may access.
+// Reach is how much of the queried resource a caller can access.
 type Reach uint8
 
-// The reaches.
+// The values of Reach.
 const (
-	// No means nothing, whatever the request.
+	// No means no access, for any request.
 	No Reach = iota
-	// Conditional means that it depends on the request.
+	// Conditional means that access depends on the request.
 	Conditional
 	// Part means some objects.
 	Part
@@ -24,28 +24,28 @@ const (
 	All
 )
 
-// String returns the word for the reach.
+// String returns the name of the reach.
 func (r Reach) String() string { return [...]string{"no", "conditional", "part", "all"}[r] }
 
-// Answer says what a caller may do in one way, and why. The zero Answer is that nothing allows it.
+// Answer describes one kind of access of a caller, with the reason. The zero Answer means that no policy allows the access.
 type Answer struct {
 	Reach Reach
-	// Action is the one that reaches furthest.
+	// Action is the action with the greatest reach.
 	Action string
-	// Example is a resource of the part.
+	// Example is an accessible resource, if Reach is Part.
 	Example string
-	// Conditions are the condition keys that decide.
+	// Conditions are the condition keys that the decision depends on.
 	Conditions []string
-	// Gives is the statement that allows, nil for the root user.
+	// Gives is the statement that allows the access, nil for the root user.
 	Gives *authz.StatementName
-	// Takes is a Deny that refuses all or some of it, and Layer, without one, what does not allow it.
+	// Takes is a Deny that applies to all or part of the access. Without a Deny, Layer names the layer that lacks an Allow.
 	Takes *authz.StatementName
 	Layer string
-	// Incomplete is true if the policies tell apart more objects than were looked at.
+	// Incomplete is true if the policies may distinguish more objects than were sampled.
 	Incomplete bool
 }
 
-// Of answers for a user, a role or a service account.
+// Of returns the access of a user, a role or a service account.
 func (q *Question) Of(who *authz.Identity) [Kinds]Answer {
 	q.differs = nil
 	if who.Role != nil {
@@ -56,7 +56,7 @@ func (q *Question) Of(who *authz.Identity) [Kinds]Answer {
 	return q.of(who.Principal, who.Policies)
 }
 
-// OfGroup answers for what the policies of a group give each member.
+// OfGroup returns the access that the policies of a group grant to each member.
 func (q *Question) OfGroup(account iam.AccountID, p authz.Policies) [Kinds]Answer {
 	q.differs = ofMember
 	q.context.Reset()
@@ -65,7 +65,7 @@ func (q *Question) OfGroup(account iam.AccountID, p authz.Policies) [Kinds]Answe
 	return q.of(authz.Principal{Type: authz.User, Account: account}, p)
 }
 
-// OfEveryone answers for requests without credentials.
+// OfEveryone returns the access of anonymous requests.
 func (q *Question) OfEveryone() [Kinds]Answer {
 	q.differs = nil
 	q.context.Reset()
@@ -99,7 +99,7 @@ func (q *Question) decide(own authz.Bundle, request *authz.Request) (answers [Ki
 	return answers
 }
 
-// decided is an answer about one action, which serves all that are decided alike.
+// actionAnswer caches the answer for one action. It is reused for all actions that are decided the same way.
 type decided struct {
 	action    string
 	onObjects bool
@@ -120,12 +120,12 @@ func (q *Question) answerOnce(kind Kind, action string, own authz.Bundle, r *aut
 	return a
 }
 
-// alike reports whether two actions have the same answer for the caller.
+// isAlike reports whether two actions have the same answer for the caller.
 func (q *Question) alike(own authz.Bundle, a, b string) bool {
 	return own.Alike(a, b) && !slices.ContainsFunc(q.asked, func(key string) bool { return q.opens(a, key) != q.opens(b, key) })
 }
 
-// answer asks about one action.
+// answer evaluates one action.
 func (q *Question) answer(kind Kind, action string, own authz.Bundle, r *authz.Request) (a Answer) {
 	q.action, r.Action = action, action
 	on := samples{[]string{q.bucket}, true}
@@ -153,7 +153,7 @@ func (q *Question) answer(kind Kind, action string, own authz.Bundle, r *authz.R
 	return a
 }
 
-// add counts the decision on one sample in.
+// add merges the decision on one sample into the answer.
 func (a *Answer) add(b authz.Balance, resource string) {
 	reach := [...]Reach{authz.Deny: No, authz.Need: Conditional, authz.Allow: All}[b.Effect]
 	if reach > a.Reach || a.Gives == nil {

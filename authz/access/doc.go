@@ -1,7 +1,7 @@
-// Package access tells who may read, write, delete, list and administer a bucket, or what is under a
-// prefix of it.
+// Package access determines which principals can read, write, delete, list and administer a bucket, or the objects under a
+// prefix.
 //
-// A [Question] is asked of one caller after the other. Each answer is that of the decision engine on
-// samples: one object for each way in which the caller's policies can tell objects under the prefix
-// apart. Condition keys that only a request has stay open.
+// A [Question] is evaluated for one caller at a time. The decision engine runs on samples: one object for each class of
+// objects under the prefix that the caller's policies distinguish. Condition keys that only a real request has remain
+// undetermined (open).
 package access

@@ -16,7 +16,7 @@ const (
 	Delete
 	List
 	Administer
-	// Kinds is their number.
+	// Kinds is the number of kinds.
 	Kinds
 )
 
@@ -25,7 +25,7 @@ var kindNames = [Kinds]string{"read", "write", "delete", "list", "administer"}
 // String returns the kind as a verb.
 func (k Kind) String() string { return kindNames[k] }
 
-// actions are those of which any one is access of a kind.
+// actions lists the actions of each kind. One allowed action is enough for access of that kind.
 var actions = [Kinds][]string{
 	Read:       {"s3:GetObject", "s3:GetObjectVersion"},
 	Write:      {"s3:PutObject"},
@@ -34,7 +34,7 @@ var actions = [Kinds][]string{
 	Administer: administration(),
 }
 
-// administration is every action that changes a bucket itself, its policy first.
+// listAdminActions returns every action that changes a bucket itself, s3:PutBucketPolicy first.
 func administration() []string {
 	list := []string{"s3:PutBucketPolicy"}
 	for _, a := range policy.S3Actions {
@@ -47,5 +47,5 @@ func administration() []string {
 	return list
 }
 
-// onObjects reports whether a kind of access is to objects, not to the bucket.
+// isOnObjects reports whether a kind of access applies to objects, not to the bucket.
 func (k Kind) onObjects() bool { return k <= Delete }

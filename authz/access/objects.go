@@ -6,8 +6,8 @@ import (
 	"github.com/doorward/doorward/authz"
 )
 
-// Objects returns objects that stand for all that the question is about: one for each way in which the policies of
-// a caller and of the bucket tell objects apart for an action. It returns false if there may be more ways.
+// Objects returns sample objects for the question: one for each class of objects that the policies of the caller and the
+// bucket distinguish for an action. It returns false if there may be more classes.
 func (q *Question) Objects(who *authz.Identity, action string) (resources []string, complete bool) {
 	q.differs, q.action, q.asked = nil, action, nil
 	q.context.Reset()
@@ -19,7 +19,7 @@ func (q *Question) Objects(who *authz.Identity, action string) (resources []stri
 	for _, path := range found.paths {
 		resources = append(resources, bucketARN+path)
 	}
-	// A variable in the name of a resource may have any value that a request gives it.
+	// A request can supply any value for a variable in a resource name.
 	variable := slices.ContainsFunc(q.asked, func(key string) bool { return q.opens(action, key) })
 	return resources, found.complete && !variable
 }

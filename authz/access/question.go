@@ -15,8 +15,8 @@ import (
 
 const bucketARN = "arn:aws:s3:::"
 
-// Question asks about a bucket, about the objects under a prefix, or about one object. It keeps what
-// it has read of policies, and is for one goroutine at a time.
+// Question is an access query about a bucket, the objects under a prefix, or one object. It caches parsed policies, and is
+// not safe for concurrent use.
 type Question struct {
 	bucket, key string
 	owner       iam.AccountID
@@ -27,15 +27,15 @@ type Question struct {
 	shared      map[alike]*shared
 	context     authz.Context // of the caller
 
-	// The request under way.
+	// State of the current evaluation.
 	action  string
-	differs []policy.Key // what is not known of the caller, see ofSession and ofMember
+	differs []policy.Key // keys whose values are unknown for the caller, see sessionKeys and memberKeys
 	open    map[opening]bool
 	asked   []string // the condition keys that were looked up
 	decided []decided
 }
 
-// opening asks whether a key is open for an action.
+// openKey is the cache key for whether a condition key is open for an action.
 type opening struct {
 	action, key string
 	differs     int
@@ -46,13 +46,13 @@ type samples struct {
 	complete bool
 }
 
-// New asks about a resource: the ARN of a bucket, of an object or, with a slash at its end, of all
-// objects under a prefix. The record is that of the bucket, nil if the store has none.
+// New returns a question about a resource: the ARN of a bucket, of an object or, with a trailing slash, of all objects under
+// a prefix. The record is the bucket's record, or nil if the store has none.
 func New(resource string, record *iam.Bucket) (*Question, error) {
 	return With(authz.NewReader(), resource, record)
 }
 
-// With is New with a reader, which may have read policies for other questions. These are answered no more.
+// With is like New, but reuses a reader and its cached policies. Earlier questions of that reader must no longer be used.
 func With(reader *authz.Reader, resource string, record *iam.Bucket) (*Question, error) {
 	path, inS3 := strings.CutPrefix(resource, bucketARN)
 	if !inS3 || path == "*" {
@@ -71,26 +71,26 @@ func With(reader *authz.Reader, resource string, record *iam.Bucket) (*Question,
 	return q, nil
 }
 
-// Documents is how many policy documents were read.
+// Documents returns the number of policy documents that were parsed.
 func (q *Question) Documents() int { return q.reader.Documents() }
 
-// ofSession are keys that the sessions of a role differ in.
+// sessionKeys are the condition keys that differ between the sessions of a role.
 var ofSession = []policy.Key{
 	policy.UserID, policy.TokenIssueTime, policy.MultiFactorAuthPresent, policy.MultiFactorAuthAge, policy.FederatedProvider,
 	policy.SourceIdentity, policy.RoleSessionName,
 }
 
-// ofMember are keys that the members of a group differ in, beside their tags.
+// memberKeys are the condition keys, other than tags, that differ between the members of a group.
 var ofMember = []policy.Key{policy.Username, policy.UserID, policy.PrincipalARN}
 
-// ofCaller are the keys that are known, or missing, once it is known who asks for which bucket.
+// callerKeys are the condition keys that the caller and the bucket determine, as present or missing.
 var ofCaller = []policy.Key{
 	policy.Username, policy.UserID, policy.TokenIssueTime, policy.MultiFactorAuthPresent, policy.MultiFactorAuthAge, policy.FederatedProvider,
 	policy.SourceIdentity, policy.RoleSessionName, policy.PrincipalTypeKey, policy.PrincipalARN, policy.PrincipalAccount, policy.PrincipalOrgID, policy.PrincipalOrgPaths,
 	policy.PrincipalIsAWSService, policy.PrincipalServiceName, policy.PrincipalServiceNamesList, policy.ResourceAccount, policy.S3ResourceAccount,
 }
 
-// isOpen reports whether only a request has a value for a key.
+// isOpen reports whether only a real request has a value for a key, and records the lookup.
 func (q *Question) isOpen(key string) bool {
 	if !slices.Contains(q.asked, key) {
 		q.asked = append(q.asked, key)
@@ -122,7 +122,7 @@ func (q *Question) carries(action, key string) bool {
 	return s3.Carries(action, key)
 }
 
-// samplesFor returns objects that stand for all that the question is about.
+// samplesFor returns sample objects that represent all objects of the question.
 func (q *Question) samplesFor(own authz.Bundle, r *authz.Request) samples {
 	path := q.bucket + "/" + q.key
 	if q.key != "" && !strings.HasSuffix(q.key, "/") {
@@ -149,7 +149,7 @@ func (q *Question) samplesFor(own authz.Bundle, r *authz.Request) samples {
 	return found
 }
 
-// joined has no two literal parts beside one another, as the value of a variable leaves them.
+// joinLiterals merges adjacent literal parts, which variable substitution produces.
 func joined(pattern policy.Pattern) (out policy.Pattern) {
 	for _, part := range pattern {
 		if last := len(out) - 1; last >= 0 && part.Kind == policy.Literal && out[last].Kind == policy.Literal {
@@ -161,8 +161,8 @@ func joined(pattern policy.Pattern) (out policy.Pattern) {
 	return out
 }
 
-// beginnings are what [compare.Samples] finds, in less time, for patterns that are a text and "*" each: that text is the
-// shortest that matches, and something else behind the path matches none. It is false for other patterns.
+// samplePrefixes is a faster [compare.Samples] for patterns that each consist of a literal and "*". The literal is the
+// shortest match, and the path with one unused character appended matches no pattern. It returns false for other patterns.
 func beginnings(path string, patterns []policy.Pattern) (texts []string, ok bool) {
 	for _, p := range patterns {
 		if len(p) != 2 || p[0].Kind != policy.Literal || p[1].Kind != policy.Any {
@@ -179,7 +179,7 @@ func beginnings(path string, patterns []policy.Pattern) (texts []string, ok bool
 	return append(texts, path+string(other)), true
 }
 
-// textOf writes patterns as no others are written.
+// encodePatterns returns a string that is unique to the patterns.
 func textOf(patterns []policy.Pattern) string {
 	var text []byte
 	for _, pattern := range patterns {
@@ -192,7 +192,7 @@ func textOf(patterns []policy.Pattern) string {
 	return string(text)
 }
 
-// tells reports whether a pattern may match some texts that begin with path and not others.
+// isDistinguishing reports whether a pattern may match some, but not all, strings that begin with path.
 func tells(pattern policy.Pattern, path string) bool {
 	begin := ""
 	if len(pattern) > 0 && pattern[0].Kind == policy.Literal {

@@ -9,24 +9,24 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Most callers have the same few policies, so that one answer serves many of them: all whose policies are the same,
-// whom the bucket's policy does not tell apart, and who have the same values for the condition keys that were looked up
-// to find the answer.
+// Most callers have the same few policies, so answers are memoized. Callers share an answer if they have the same policies,
+// the bucket policy does not distinguish them, and they have the same values for the condition keys that the evaluation
+// looked up.
 
-// alike is what callers have in common whose answers differ by condition keys alone.
+// callerGroup identifies callers whose answers differ only by condition keys.
 type alike struct {
 	set     int             // of policies
 	differs int             // see Question.differs
 	who     authz.Principal // without ARNs that the bucket's policy does not name
 }
 
-// shared are the answers for such callers, by their values for the keys.
+// shared holds the answers for a callerGroup, indexed by the callers' values for the keys.
 type shared struct {
 	keys    []string
 	answers map[string][Kinds]Answer
 }
 
-// share returns an answer that was found for another caller, or finds one.
+// answerShared returns a memoized answer, or computes and stores one.
 func (q *Question) share(who authz.Principal, own authz.Bundle, find func() [Kinds]Answer) [Kinds]Answer {
 	group := alike{own.Set(), len(q.differs), q.toldApart(who)}
 	s := q.shared[group]
@@ -39,12 +39,12 @@ func (q *Question) share(who authz.Principal, own authz.Bundle, find func() [Kin
 	}
 	q.asked = slices.Clone(s.keys)
 	answers := find()
-	s.keys = q.asked // these and maybe more; what was found by fewer keys is found by no text again
+	s.keys = q.asked // a superset; answers that were stored under fewer keys no longer match
 	s.answers[q.values(s.keys)] = answers
 	return answers
 }
 
-// values are those of the caller for keys, as one text that no other values have.
+// encodeValues returns a string that is unique to the caller's values for keys.
 func (q *Question) values(keys []string) string {
 	text := strconv.AppendInt(nil, int64(len(keys)), 10)
 	for _, key := range keys {
@@ -57,7 +57,7 @@ func (q *Question) values(keys []string) string {
 	return string(text)
 }
 
-// toldApart is what the bucket's policy can tell of a caller.
+// reducePrincipal clears the ARNs of a caller that the bucket policy does not name.
 func (q *Question) toldApart(who authz.Principal) authz.Principal {
 	if !q.named[who.ARN] && !q.named[who.RoleARN] && !q.named[who.UserARN] {
 		who.ARN, who.RoleARN, who.UserARN = "", "", ""
@@ -65,7 +65,7 @@ func (q *Question) toldApart(who authz.Principal) authz.Principal {
 	return who
 }
 
-// namedBy are the principals that a bucket's policy names.
+// listPrincipals returns the principals that a bucket policy names.
 func namedBy(document string) map[iam.ARN]bool {
 	named := map[iam.ARN]bool{}
 	for _, statement := range policy.ParseStored([]byte(document), policy.Resource).Statements {

@@ -5,7 +5,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Report is a [Result] in JSON.
+// Report is the JSON form of a [Result].
 type Report struct {
 	Verdict  Verdict  `json:"verdict"`
 	Wider    *Example `json:"wider,omitempty"`
@@ -13,7 +13,7 @@ type Report struct {
 	Reason   string   `json:"reason,omitempty"`
 }
 
-// Example is a [Witness] in JSON.
+// Example is the JSON form of a [Witness].
 type Example struct {
 	Principal       iam.ARN             `json:"principal,omitempty"`
 	Role            iam.ARN             `json:"role,omitempty"`
@@ -28,12 +28,12 @@ type Example struct {
 	New             string              `json:"new"`
 }
 
-// Report returns the result in JSON.
+// Report returns the JSON form of the result.
 func (r Result) Report() Report {
 	return Report{r.Verdict, r.Wider.Example(), r.Narrower.Example(), r.Reason}
 }
 
-// Example returns the witness in JSON, nil for none.
+// Example returns the JSON form of the witness, or nil if w is nil.
 func (w *Witness) Example() *Example {
 	if w == nil {
 		return nil

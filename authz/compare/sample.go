@@ -2,11 +2,11 @@ package compare
 
 import "github.com/doorward/doorward/authz/policy"
 
-// maxSampled is how many steps a search for samples takes at most.
+// maxSampled is the maximum number of steps in a search for samples.
 const maxSampled = 50_000
 
-// Samples returns a text of a shape for each way in which patterns can match such texts, shortest
-// first. It returns false if there may be more ways. Neither has variables.
+// Samples returns strings that match shape, shortest first: one for each combination of patterns that such a string can
+// match. It returns false if there may be more combinations. Neither shape nor patterns may contain variables.
 func Samples(shape policy.Pattern, patterns []policy.Pattern) (texts []string, complete bool) {
 	exprs := make([]expr, 0, 1+len(patterns))
 	for _, p := range append([]policy.Pattern{shape}, patterns...) {

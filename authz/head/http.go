@@ -5,8 +5,8 @@ import (
 	"strconv"
 )
 
-// FromHTTP returns the method, target and header fields of r as a server of net/http received it, or
-// as a client is about to send it. The fields go to buf[:0].
+// FromHTTP returns the method, target and header fields of r as a net/http server received it, or as a client is about to
+// send it. The fields are appended to buf[:0].
 func FromHTTP(r *http.Request, buf []Header) (method, target string, headers []Header) {
 	host := r.Host
 	if host == "" {

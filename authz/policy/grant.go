@@ -11,13 +11,13 @@ import (
 	"unicode/utf8"
 )
 
-// Access is a word by which people give access to a bucket.
+// Access is an access word, which names one kind of access in a grant.
 type Access struct {
 	Name        string `json:"name"`
 	Description string `json:"description"`
 }
 
-// Accesses are the words that there are.
+// Accesses lists the valid access words.
 var Accesses = []Access{
 	{"read", "list and download"},
 	{"write", "upload and overwrite objects"},
@@ -28,16 +28,16 @@ var Accesses = []Access{
 // Grant is access to a bucket, or to one folder in it.
 type Grant struct {
 	Bucket string
-	// Prefix is the folder; empty is the whole bucket.
+	// Prefix is the folder; empty means the whole bucket.
 	Prefix string
-	// Access has names of [Accesses].
+	// Access contains names from [Accesses].
 	Access []string
-	// Expires is when it allows nothing more, such as 2027-01-31T18:00:00Z; empty: never.
+	// Expires is the expiration time, such as 2027-01-31T18:00:00Z; empty means no expiration.
 	Expires string
 }
 
-// NewGrant checks what somebody has asked for. A prefix without a slash at its end gets one: access
-// to ann is none to anna.
+// NewGrant validates a requested grant. It adds a missing trailing slash to the prefix, so that access to ann does not
+// include anna.
 func NewGrant(bucket, prefix string, access []string) (Grant, error) {
 	g := Grant{Bucket: bucket, Prefix: prefix}
 	if err := CheckBucket(bucket); err != nil {
@@ -74,7 +74,7 @@ func accessNames() (names []string) {
 	return names
 }
 
-// Path is what the grant is about, as people write it: BUCKET or BUCKET/PREFIX/.
+// Path returns the grant's target as users write it: BUCKET or BUCKET/PREFIX/.
 func (g Grant) Path() string {
 	if g.Prefix == "" {
 		return g.Bucket
@@ -82,14 +82,14 @@ func (g Grant) Path() string {
 	return g.Bucket + "/" + g.Prefix
 }
 
-// InlinePolicy is a policy with the name under which a user, group or role has it.
+// InlinePolicy is a named inline policy of a user, group or role.
 type InlinePolicy struct {
 	Name     string `json:"name"`
 	Document string `json:"document"`
 }
 
-// Inline returns an inline policy for each word of access, so that each can be taken back alone.
-// The name says what the policy allows, and the same grant always has the same.
+// Inline returns one inline policy for each access word, so that each can be revoked separately. The name describes what the
+// policy allows, and is the same for equal grants.
 func (g Grant) Inline() (policies []InlinePolicy) {
 	for _, access := range g.Access {
 		one := Grant{g.Bucket, g.Prefix, []string{access}, g.Expires}
@@ -98,14 +98,14 @@ func (g Grant) Inline() (policies []InlinePolicy) {
 	return policies
 }
 
-// named matches the prefixes that an inline policy's name can have in it, but for the slashes.
+// plainPrefix matches the prefixes that can appear in an inline policy's name once their slashes are replaced.
 var named = regexp.MustCompile(`^[A-Za-z0-9_./-]*$`)
 
-// maxName is the longest name of an inline policy.
+// maxName is the maximum length of an inline policy's name.
 const maxName = 128
 
-// name is such as grant-read@photos+2026+. A folder that cannot be written so is replaced by its hash, which
-// no plus sign follows.
+// name returns a name such as grant-read@photos+2026+. A folder that does not fit this form is replaced by its hash, without
+// a trailing plus sign.
 func (g Grant) name(access string) string {
 	name := "grant-" + access + "@" + g.Bucket
 	whole := name

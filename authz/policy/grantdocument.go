@@ -12,8 +12,8 @@ type permissions struct {
 	uploads    []string // on objects, but only as part of an upload or copy
 }
 
-// locating includes s3:ListAllMyBuckets on the bucket's own ARN. The gateway then shows this bucket in ListBuckets. Other S3
-// servers authorize ListBuckets on "*" and would show every bucket's name, so there it allows nothing.
+// locateActions includes s3:ListAllMyBuckets on the bucket's own ARN. The gateway then shows this bucket in ListBuckets.
+// Other S3 servers authorize ListBuckets on "*" and would show every bucket's name, so there it allows nothing.
 var locating = []string{"s3:GetBucketLocation", "s3:ListAllMyBuckets"}
 
 // grantPermissions cover what common tools need. A write grant cannot change the tags of an existing object, because other
@@ -101,7 +101,7 @@ func (g Grant) collect(table map[string]permissions) (all permissions) {
 }
 
 func allowing(sid, resource string, actions ...string) Statement {
-	at := Position{1, 1} // elements that have one are printed
+	at := Position{1, 1} // only elements with a position are printed
 	return Statement{Sid: Text{Value: sid}, Actions: Entries{Pos: at, List: written(actions...)}, Resources: Entries{Pos: at, List: written(resource)}}
 }
 

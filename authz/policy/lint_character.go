@@ -6,19 +6,19 @@ import (
 	"unicode"
 )
 
-// invisible are characters that copying leaves in a text and that nobody sees. Joiners are not among them: some
-// scripts and emoji need them.
+// isInvisible reports whether c is an invisible character that copy and paste can leave in text. Joiners are excluded,
+// because some scripts and emoji need them.
 func invisible(c rune) bool {
 	return c == 0xAD || c == 0x200B || c == 0x200E || c == 0x200F || c == 0xFEFF || 0x202A <= c && c <= 0x202E || 0x2060 <= c && c <= 0x2069
 }
 
-// typographic are characters that text programs put in the place of others.
+// typographic maps characters that word processors substitute to the plain characters.
 var typographic = map[rune]string{
 	'‐': "-", '‑': "-", '‒': "-", '–': "-", '—': "-", '−': "-", '“': `"`, '”': `"`, '„': `"`, '‘': "'", '’': "'", '…': "...", '∗': "*", '＊': "*", '：': ":", '／': "/",
 }
 
-// oddCharacter says what a character is that a person did not mean to write, and what is right; both are empty for
-// others.
+// describeOddCharacter describes a character that is probably unintended, and the remedy. Both are empty for other
+// characters.
 func oddCharacter(c rune) (what, right string) {
 	switch plain := typographic[c]; {
 	case invisible(c):
@@ -31,8 +31,8 @@ func oddCharacter(c rune) (what, right string) {
 	return "", ""
 }
 
-// characters finds what copying adds to an action, an ARN or a value and nobody sees. Keys of objects may have nearly
-// any character, so that only those at their ends and invisible ones are doubtful there.
+// findOddCharacters finds hard-to-see characters that copy and paste adds to an action, an ARN or a value. Object keys can
+// contain almost any character, so in a key only invisible characters and trailing spaces are reported.
 func (l *linter) characters() {
 	for _, t := range l.st.Actions.List {
 		l.character(element("Action", l.st.Actions.Not), t, len(t.Value))
@@ -55,7 +55,7 @@ func (l *linter) characters() {
 	}
 }
 
-// character looks at a text whose first bytes, so many, are a name, in which every odd character is one too many.
+// checkText checks one value. Its first name bytes are a name, in which every odd character is reported.
 func (l *linter) character(element string, t Text, name int) {
 	for i, c := range t.Value {
 		if what, right := oddCharacter(c); what != "" && (i < name || invisible(c)) {
@@ -73,7 +73,7 @@ func (l *linter) character(element string, t Text, name int) {
 	l.warn("character", element, t.Pos, "remove it", "%+q %s with a space, %s", t.Value, where, l.hardlyEver())
 }
 
-// hardlyEver ends the description of something that requests have to carry for the statement to apply.
+// describeRareMatch returns the end of a warning about a character that requests must contain for the statement to apply.
 func (l *linter) hardlyEver() string {
 	return "which requests almost never contain, so the " + l.st.Effect.String() + " almost never applies"
 }

@@ -8,11 +8,11 @@ import (
 
 const bucketARN = "arn:aws:s3:::"
 
-// bucketName has the characters that S3 servers take in the name of a bucket, by today's rules or
-// the former ones (S3 user guide, "General purpose bucket naming rules").
+// bucketName matches the characters that S3 servers accept in a bucket name, by the current or the legacy rules (S3 user
+// guide, "General purpose bucket naming rules").
 var bucketName = regexp.MustCompile(`^[A-Za-z0-9][A-Za-z0-9._-]*$`)
 
-// CheckBucket refuses what cannot be the name of a bucket.
+// CheckBucket rejects an invalid bucket name.
 func CheckBucket(name string) error {
 	if bucketName.MatchString(name) && len(name) >= 3 && len(name) <= 255 {
 		return nil
@@ -20,13 +20,12 @@ func CheckBucket(name string) error {
 	return fmt.Errorf("%q cannot be the name of a bucket: it has 3 to 255 letters, digits, dots, hyphens and underscores, and begins with a letter or digit", name)
 }
 
-// Quote returns the pattern that matches a text and nothing else.
+// Quote returns the pattern that matches exactly text.
 func Quote(text string) string { return quoter.Replace(text) }
 
 var quoter = strings.NewReplacer("*", "${*}", "?", "${?}", "$", "${$}")
 
-// ResourceNamed reads the resource that a question is about as people write it: an ARN, "*",
-// s3://BUCKET/KEY or BUCKET/KEY. It returns the ARN, or "*".
+// ResourceNamed parses a resource as users write it: an ARN, "*", s3://BUCKET/KEY or BUCKET/KEY. It returns the ARN, or "*".
 func ResourceNamed(text string) (string, error) {
 	path, inURL := strings.CutPrefix(text, "s3://")
 	if path, inARN := strings.CutPrefix(text, bucketARN); inARN && path != "*" {
@@ -41,7 +40,7 @@ func ResourceNamed(text string) (string, error) {
 	if err := CheckBucket(bucket); err != nil {
 		return "", err
 	}
-	if inURL && key == "" { // s3://BUCKET/ is the bucket for all clients
+	if inURL && key == "" { // all clients treat s3://BUCKET/ as the bucket
 		return bucketARN + bucket, nil
 	}
 	return bucketARN + path, nil

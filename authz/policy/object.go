@@ -2,8 +2,8 @@ package policy
 
 import "strings"
 
-// LinkDocument is the policy that lets one object be downloaded, and nothing else: the one at a path such
-// as photos/2026/a.jpg. If that ends with a slash, it is a folder, whose objects can be listed too.
+// LinkDocument returns the policy that allows only the download of the object at a path such as photos/2026/a.jpg. A path
+// with a trailing slash is a folder, whose objects can be downloaded and listed.
 func LinkDocument(path string) string {
 	if bucket, prefix, _ := strings.Cut(path, "/"); strings.HasSuffix(path, "/") {
 		return Grant{Bucket: bucket, Prefix: prefix, Access: []string{"read"}}.render(legacyPermissions)
@@ -12,7 +12,7 @@ func LinkDocument(path string) string {
 	return string(Print(&Document{Version: Text{Value: Version2012}, Statements: []Statement{statement}}))
 }
 
-// LinkedBy returns the path that a policy of [LinkDocument] is about.
+// LinkedBy returns the path from which [LinkDocument] built a policy.
 func LinkedBy(document string) (path string, ok bool) {
 	d := ParseStored([]byte(document), Identity)
 	if len(d.Statements) == 0 || len(d.Statements[len(d.Statements)-1].Resources.List) != 1 {

@@ -5,9 +5,8 @@ import (
 	"strings"
 )
 
-// RenamePrincipals returns the text of a document with other names for its AWS principals, and all else
-// as it is. What is no JSON stays. The replicas of a store compute with it: for one text and the same
-// names it must return the same for ever.
+// RenamePrincipals returns the document with its AWS principals renamed and all other text unchanged. Invalid JSON is
+// returned unchanged. The state machine calls it, so its result for a given input must never change.
 func RenamePrincipals(document string, rename func(string) string) string {
 	root, err := scanJSON(document)
 	if err != nil {
@@ -28,10 +27,10 @@ func RenamePrincipals(document string, rename func(string) string) string {
 	return document
 }
 
-// escaper writes what names of users and roles can have as JSON.
+// escaper escapes, for JSON, the characters that user and role names can contain.
 var escaper = strings.NewReplacer(`"`, `\"`, `\`, `\\`)
 
-// under returns the members of an object that have a name.
+// findMembers returns the members of an object that have the given name.
 func (n node) under(name string) (found []node) {
 	for i := range n.names {
 		if n.names[i].Value == name {
@@ -41,7 +40,7 @@ func (n node) under(name string) (found []node) {
 	return found
 }
 
-// listed returns the items of lists, and what is none as it is.
+// flattenLists replaces each list by its items. Other nodes are unchanged.
 func listed(nodes []node) (items []node) {
 	for _, n := range nodes {
 		if n.kind == array {

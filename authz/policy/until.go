@@ -5,15 +5,15 @@ import (
 	"time"
 )
 
-// untilMark begins a document of [Until]. No policy does.
+// untilMark is the prefix of a document from [Until]. No policy begins with it.
 const untilMark = "until "
 
-// Ended is an instant in the past, for who does not know the time.
+// Ended is an instant in the past, for callers that have no clock.
 const Ended = "ended"
 
-// Until returns a document that [ParseStored] reads as one whose Allows end at an instant, which is written
-// as policies write it: each of them gets the condition that aws:CurrentTime is before it. A Deny stays, so
-// that nobody gains by an end. Of two ends the first counts.
+// Until returns a document whose Allows expire at an instant, given in the time format of policies. [ParseStored] adds to
+// each Allow the condition that aws:CurrentTime is before the instant. A Deny does not expire, so that expiration never adds
+// permissions. Of two expiration times, the earlier applies.
 func Until(instant, document string) string {
 	if before, plain := CutUntil(document); before != "" {
 		instant, document = min(instant, before), plain
@@ -21,7 +21,7 @@ func Until(instant, document string) string {
 	return untilMark + instant + "\n" + document
 }
 
-// CutUntil undoes [Until]; the instant of other documents is empty.
+// CutUntil reverses [Until]. For other documents, the instant is empty.
 func CutUntil(source string) (instant, document string) {
 	if !strings.HasPrefix(source, untilMark) {
 		return "", source
@@ -30,12 +30,12 @@ func CutUntil(source string) (instant, document string) {
 	return instant, document
 }
 
-// before is the condition that an instant has not come.
+// newExpiryCondition returns the condition that the current time is before an instant.
 func before(instant string) Condition {
 	return Condition{Operator: Operator{Comparison: DateLessThan}, Key: Text{Value: CurrentTime.String()}, Values: written(instant)}
 }
 
-// end gives every Allow the condition of [Until].
+// setExpiry adds the condition of [Until] to every Allow.
 func (d *Document) end(instant string) {
 	for i := range d.Statements {
 		switch s := &d.Statements[i]; {
@@ -48,7 +48,7 @@ func (d *Document) end(instant string) {
 	}
 }
 
-// Ends is [Expires] of a stored document. Most say nothing of the time, and are not parsed.
+// Ends is [Expires] for a stored document. Most documents do not mention the time, and are not parsed.
 func Ends(document string) string {
 	if !strings.Contains(document, CurrentTime.String()) {
 		return ""
@@ -56,8 +56,8 @@ func Ends(document string) string {
 	return Expires(ParseStored([]byte(document), Identity))
 }
 
-// Expires returns the instant from which on no Allow of a document applies, because each has the condition
-// that aws:CurrentTime is before it or before an earlier one; empty: there is none.
+// Expires returns the instant from which no Allow of a document applies, because each Allow requires aws:CurrentTime to be
+// before that instant or an earlier one. It returns "" if there is no such instant.
 func Expires(d *Document) (last string) {
 	for i := range d.Statements {
 		s := &d.Statements[i]
@@ -78,7 +78,7 @@ func Expires(d *Document) (last string) {
 	return last
 }
 
-// isInstant reports whether a text is as Doorward writes instants, which compare as texts.
+// isInstant reports whether text is in Doorward's time format, which sorts lexically.
 func isInstant(text string) bool {
 	_, err := time.Parse("2006-01-02T15:04:05Z", text)
 	return err == nil

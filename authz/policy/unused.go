@@ -5,15 +5,15 @@ import (
 	"strings"
 )
 
-// EntryUse says what of an entry of an Action element was used.
+// EntryUse describes the use of one entry of an Action element.
 type EntryUse struct {
 	Entry string   // as written
-	Used  []string // the actions that were, of those that it matches
+	Used  []string // the matching actions that were used
 }
 
-// WithoutUnused returns the entries of Allow statements of which something was not used, and the
-// document without that: a pattern gives way to the actions that were used. NotAction and services
-// that Doorward does not decide on stay as they are. The document is nil if it allows nothing then.
+// WithoutUnused returns the entries of Allow statements that match an unused action, and the document without the unused
+// actions: a pattern is replaced by the actions that were used. NotAction, and services that Doorward does not authorize,
+// are unchanged. The document is nil if no Allow remains.
 func WithoutUnused(d *Document, used func(action string) bool) (unused []EntryUse, narrow *Document) {
 	narrow = new(*d)
 	narrow.Statements = nil
@@ -45,7 +45,8 @@ func WithoutUnused(d *Document, used func(action string) bool) (unused []EntryUs
 	return unused, narrow
 }
 
-// useOf returns what of an entry was used, and whether that is all of it or not known.
+// findUse returns the used actions of an entry. The result all is true if every action was used, or if the service is
+// unknown.
 func useOf(entry string, used func(action string) bool) (use EntryUse, all bool) {
 	use.Entry = entry
 	service, _, _ := strings.Cut(strings.ToLower(entry), ":")
@@ -67,7 +68,7 @@ func useOf(entry string, used func(action string) bool) (use EntryUse, all bool)
 	return use, all
 }
 
-// Matches reports whether an action is one of those that the entry stands for.
+// Matches reports whether the entry matches an action.
 func (u EntryUse) Matches(action string) bool {
 	return covers(strings.ToLower(u.Entry), strings.ToLower(action))
 }

@@ -8,9 +8,9 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Dotted reports whether a key, or what a list begins with, has a segment that is . or .., which a server that keeps
-// objects as files could take for another folder, or bucket. A policy about ann/* matches ann/../bob, too. Some of them
-// take a backslash for a slash.
+// Dotted reports whether a key or list prefix has a . or .. segment. On a server that stores objects as files, this allows
+// path traversal to another folder or bucket: a policy for ann/* also matches ann/../bob. Some of these servers treat a
+// backslash as a slash.
 func Dotted(key string) bool {
 	for segment := range strings.FieldsFuncSeq(key, separates) {
 		if segment == "." || segment == ".." {
@@ -22,8 +22,9 @@ func Dotted(key string) bool {
 
 func separates(r rune) bool { return r == '/' || r == '\\' }
 
-// NeedFiles is for callers whose server may keep objects as files. It takes a//b for a/b, and perhaps a\b: so a request
-// for the one needs what it would need for the other, too. A key of slashes alone is refused: it is the bucket's folder.
+// NeedFiles is for callers whose server may store objects as files. Such a server treats a//b, and perhaps a\b, as a/b, so a
+// request also needs the permissions for the normalized key. A key of only slashes is rejected, because it is the bucket's
+// directory.
 func (r *Result) NeedFiles() error {
 	if !slices.ContainsFunc(r.Needs, func(n Need) bool { return n.Key != fileOf(n.Key) }) {
 		return nil
@@ -48,10 +49,10 @@ func (r *Result) NeedFiles() error {
 	return nil
 }
 
-// fileOf returns the key of the object that such a server takes a key for.
+// normalizeKey returns the key as a file-based server interprets it.
 func fileOf(key string) string {
 	if !strings.Contains(key, "//") && !strings.HasPrefix(key, "/") && !strings.Contains(key, `\`) {
-		return key // as nearly all are
+		return key // the common case
 	}
 	file := strings.Join(strings.FieldsFunc(key, separates), "/")
 	if file != "" && separates(rune(key[len(key)-1])) {
@@ -60,7 +61,8 @@ func fileOf(key string) string {
 	return file
 }
 
-// ListsDotted reports whether a list of a bucket is to begin with or behind such a key.
+// ListsDotted reports whether the prefix or start position of a list request is [Dotted]. It also returns true if a query
+// with a dot or an escape is malformed.
 func ListsDotted(target string) bool {
 	_, query, _ := strings.Cut(target, "?")
 	if !strings.Contains(query, ".") && !strings.Contains(query, "%") {

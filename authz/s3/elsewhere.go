@@ -9,21 +9,21 @@ import (
 	"strings"
 )
 
-// elsewhere are the actions whose documents name buckets into which the server writes from then on, with rights of
-// its own: logs, copies, inventories, and what a query finds in an archive.
+// indirectWriteActions are the actions whose documents name buckets to which the server then writes with its own
+// permissions: logs, replicas, inventories, and the results of a query on an archive.
 var elsewhere = map[string]bool{
 	"s3:PutBucketLogging": true, "s3:PutReplicationConfiguration": true, "s3:PutInventoryConfiguration": true, "s3:PutAnalyticsConfiguration": true,
 	"s3:RestoreObject": true,
 }
 
-// WritesElsewhere reports whether an action may have the server write into buckets that the body of the request names.
+// WritesElsewhere reports whether an action can make the server write to buckets that the request body names.
 func WritesElsewhere(action string) bool { return elsewhere[action] }
 
-// everywhere is every object of every bucket.
+// allObjects is every object of every bucket.
 var everywhere = Place{Resource: arnPrefix + "*/*", Bucket: "*", Key: "*"}
 
-// NeedEverywhere is for callers that send on a body at which they do not look. It adds that the caller may write
-// everywhere, if the server may do so where the body says and that is not known.
+// NeedEverywhere is for callers that forward a body without inspecting it. If the body can make the server write to other
+// buckets, and is not known to name none, NeedEverywhere adds the requirement that the caller can write to every bucket.
 func (r *Result) NeedEverywhere() {
 	writes := func(n Need) bool { return WritesElsewhere(n.Action.Name()) }
 	if !slices.ContainsFunc(r.Needs, writes) {
@@ -37,14 +37,14 @@ func (r *Result) NeedEverywhere() {
 	r.Needs = append(r.Needs, Need{Action: PutObject, Place: &everywhere})
 }
 
-// naming are the elements with the name of a bucket.
+// bucketElements are the XML elements that contain a bucket name.
 var naming = map[string]bool{"TargetBucket": true, "Bucket": true, "BucketName": true}
 
-// Targets returns the buckets that the document of such an action names. MinIO's own names of targets are for its
-// administrator to give.
+// Targets returns the buckets that the document of such an action names. MinIO's own target ARNs are skipped, because only
+// its administrator can define them.
 func Targets(document []byte) (names []string, err error) {
 	d := xml.NewDecoder(bytes.NewReader(document))
-	for open := [][]byte{nil}; ; { // the text of each element that has not ended: others may stand within it
+	for open := [][]byte{nil}; ; { // the text of each open element; elements can be nested
 		last := len(open) - 1
 		token, err := d.Token()
 		if errors.Is(err, io.EOF) {

@@ -10,14 +10,13 @@ import (
 // minBucket is the length of the shortest bucket name that S3 ever allowed.
 const minBucket = 3
 
-// OtherReadings returns a Mapper for each other way in which an S3 server may read a request
-// that was mapped as path style: one for each name that could be the server's own, so that
-// what stands before it in Host is the bucket.
+// OtherReadings returns a Mapper for each virtual-hosted-style interpretation of a request that was mapped as path style.
+// There is one for each suffix of Host that could be the S3 server's domain, with the part before it as the bucket.
 func (r *Result) OtherReadings() (mappers []*Mapper) {
 	if r.Style != PathStyle {
 		return nil
 	}
-	host, _ := hostName(r.authority()) // it has been mapped
+	host, _ := hostName(r.authority()) // Map has validated it
 	if _, err := netip.ParseAddr(strings.Trim(host, "[]")); err == nil {
 		return nil
 	}
@@ -29,20 +28,19 @@ func (r *Result) OtherReadings() (mappers []*Mapper) {
 	return mappers
 }
 
-// authority returns the Host that the request was mapped by.
+// authority returns the Host that was used to map the request.
 func (r *Result) authority() string {
 	if r.has(fieldHost) {
 		return r.value(fieldHost)
 	}
 	if target := r.request.Target; target != "" && target[0] != '/' {
-		_, host, _ := originForm(target, r.request.Host) // it has been mapped
+		_, host, _ := originForm(target, r.request.Host) // Map has validated it
 		return host
 	}
 	return r.request.Host
 }
 
-// publicSuffix reports whether name is one below which everybody can register, such as org,
-// so that no S3 server has it for its own.
+// isPublicSuffix reports whether name is a public suffix, such as org, which cannot be the domain of an S3 server.
 func publicSuffix(name string) bool {
 	suffix, managed := publicsuffix.PublicSuffix(strings.ToLower(name))
 	return managed && len(suffix) == len(name)

@@ -9,8 +9,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// sentHeaders are the header fields that a server is sent, by their usual names: those that the
-// mapping reads, but for the ones that belong to a connection or a signature, and the ordinary ones.
+// sentHeaders is the allowlist of header fields that are forwarded to a server, by canonical name. It has the ordinary
+// fields and the fields that the mapping reads, except those that belong to a connection or a signature.
 var sentHeaders = func() map[string]bool {
 	sent := make(map[string]bool, 96)
 	for _, h := range headers {
@@ -26,7 +26,7 @@ var sentHeaders = func() map[string]bool {
 	return sent
 }()
 
-// ordinaryHeaders are the other header fields of the S3 API, and those of HTTP that it gives a meaning.
+// ordinaryHeaders are the other header fields of the S3 API, including the HTTP fields that S3 uses.
 const ordinaryHeaders = `
 accept accept-encoding accept-language access-control-request-headers access-control-request-method cache-control
 content-disposition content-encoding content-language content-md5 expires if-modified-since if-range if-unmodified-since origin range
@@ -46,43 +46,44 @@ x-amz-server-side-encryption-bucket-key-enabled x-amz-server-side-encryption-con
 x-amz-server-side-encryption-customer-key x-amz-server-side-encryption-customer-key-md5
 x-amz-skip-destination-validation x-amz-transition-default-minimum-object-size x-amz-write-offset-bytes`
 
-// metadata begins the names of the fields that an object keeps.
+// metadata is the prefix of the header fields for user-defined object metadata.
 const metadata = "X-Amz-Meta-"
 
-// SendsHeader reports whether a header field of a client may go on to the server that does what
-// was authorized: it is one of the S3 API and says nothing about the client's connection,
-// signature or account. Servers obey others that nobody has decided about. The name is in the
-// canonical form of net/http. The source of a copy goes on as [Place.CopySource] alone.
+// SendsHeader reports whether a client's header field can be forwarded to the server that executes the authorized request.
+// The field must belong to the S3 API and must not describe the client's connection, signature or account. Other fields
+// could make a server do something that was not authorized. The name is in the canonical form of net/http. A copy source is
+// forwarded only as [Place.CopySource].
 func SendsHeader(name string) bool {
 	return sentHeaders[name] || strings.HasPrefix(name, metadata) && !unpacks(name)
 }
 
-// SendsParameter reports the same of a query parameter, by its decoded name. Those that begin with
-// x-amz- are header fields.
+// SendsParameter is like SendsHeader for a query parameter, by its decoded name. Parameters that begin with x-amz- are
+// header fields.
 func SendsParameter(name string) bool {
 	p, known := paramIDs[name]
-	return known && p != webParam && name != "x-id" // by which SDKs tell people what the request is
+	return known && p != webParam && name != "x-id" // SDKs add x-id only to label the request
 }
 
-// upgrade asks for another protocol on the connection. What comes through it then, no proxy sees.
+// upgrade switches the connection to another protocol, whose traffic a proxy cannot inspect.
 const upgrade = "upgrade"
 
-// foreign begins the names of fields by which S3 servers take orders that S3 does not have: Swift copies and joins the
-// objects that they name, shares buckets, and takes a token for a signature; others take them for those of their own kin.
+// foreign lists the name prefixes of header fields for non-S3 features of S3 servers. With them, Swift copies and
+// concatenates the named objects, shares buckets, and accepts a token instead of a signature. Other servers treat them as
+// internal fields from their peers.
 const foreign = `x-auth-token x-storage-token x-service-token x-copy-from x-object-manifest x-static-large-object x-symlink-target x-container- x-account- x-versions- x-history-
 x-minio- x-rustfs- x-rgw- x-seaweedfs- seaweed-`
 
 var foreignFields = strings.Fields(foreign)
 
-// Foreign reports whether a header field may order something of a server that nobody has decided about. Who sends the
-// client's fields on as they are has to refuse it. CGI and WSGI take - and _ in a name for the same.
+// Foreign reports whether a header field could make a server do something that was not authorized. A caller that forwards
+// the client's fields unchanged must reject such a field. CGI and WSGI treat - and _ in a name as equal.
 func Foreign(name string) bool {
 	name = strings.ReplaceAll(strings.ToLower(name), "_", "-")
 	return name == upgrade || slices.ContainsFunc(foreignFields, func(begins string) bool { return strings.HasPrefix(name, begins) })
 }
 
-// NamesNewer reports whether a request-target has a subresource that S3 servers may not know. They do what the request
-// asks without it: to DELETE an annotation is to DELETE the object.
+// NamesNewer reports whether a request-target has a subresource that S3 servers may not support. Such a server ignores the
+// subresource, so a DELETE of an annotation deletes the object.
 func NamesNewer(target string) bool {
 	_, query, _ := strings.Cut(target, "?")
 	for piece := range strings.SplitSeq(query, "&") {
@@ -94,8 +95,8 @@ func NamesNewer(target string) bool {
 	return false
 }
 
-// unpacks reports whether a metadata field makes servers unpack an archive into keys that nobody
-// has decided about, as those of AWS Snowball do.
+// isAutoExtract reports whether a metadata field makes servers extract an archive into keys that were not authorized, as the
+// fields of AWS Snowball do.
 func unpacks(name string) bool {
 	const order = "snowball"
 	for i := 0; i+len(order) <= len(name); i++ {

@@ -12,37 +12,37 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Codec takes the fields of a record one after the other and does one thing with all of them: see form. So one
-// function describes a record for every purpose. After the first error every call does nothing; the caller looks
-// at it once, at the end. The zero value makes sums.
+// Codec visits the fields of a record in order and applies one operation to each: see form. So one function describes a
+// record for every purpose. Errors are sticky: the caller checks for the first error once, at the end. The zero value is
+// ready for [Fields.Sum].
 type Codec struct {
-	buffer         // what was written, or what is still to be read
-	Public  bool   // a writer leaves out what sidecars are not told
-	Lenient bool   // a reader skips fields that a newer writer appended, and does not refuse them
+	buffer         // the written bytes, or the remaining input
+	Public  bool   // a writer omits the fields that are not replicated to sidecars
+	Lenient bool   // a reader skips fields that a newer writer appended, instead of rejecting them
 	Newest  uint16 // the newest feature level whose fields were written
 
 	form   form
-	hidden bool   // the sum is of what sidecars are not told
-	set    bool   // looking has found a field that is not zero
-	left   int    // fields of the current record that are still to come
-	packed string // what is still to be unpacked; the texts of a record share it
+	hidden bool   // the sum covers the fields that are not replicated to sidecars
+	set    bool   // the form looking has found a nonzero field
+	left   int    // remaining fields of the current record
+	packed string // remaining packed input; the strings of a record share its memory
 	err    error
-	many   *pieces // where readers of many records put them; nil: each is on its own
+	many   *pieces // arena for readers of many records; nil: each record is allocated separately
 	enc    *msgpack.Encoder
 	dec    *msgpack.Decoder
 }
 
-// form is what happens to fields.
+// form is the operation that a Codec applies to fields.
 type form uint8
 
 const (
 	writing   form = iota // as MessagePack
 	reading               // MessagePack
-	summing               // appended in the form that is hashed, and that sidecars keep
-	unpacking             // read from that form
-	looking               // is any of them not zero?
-	counting              // how many are there?
-	clearing              // made zero
+	summing               // append in the packed form, which is hashed and which sidecars store
+	unpacking             // read the packed form
+	looking               // check for a nonzero field
+	counting              // count the fields
+	clearing              // set the fields to zero
 )
 
 // NewWriter returns a codec that writes.
@@ -52,14 +52,14 @@ func NewWriter() *Codec {
 	return c
 }
 
-// NewReader returns a codec that reads what it is given by [Codec.Reset].
+// NewReader returns a codec that reads the bytes passed to [Codec.Reset].
 func NewReader() *Codec {
 	c := &Codec{form: reading}
 	c.dec = msgpack.NewDecoder(&c.buffer)
 	return c
 }
 
-// Many makes a reader keep what it returns in pieces of memory for many records, from now on; false: no longer.
+// Many enables or disables arena allocation for the records that a reader returns.
 func (c *Codec) Many(many bool) {
 	c.many = nil
 	if many {
@@ -70,17 +70,16 @@ func (c *Codec) Many(many bool) {
 // Writes reports whether c is a writer.
 func (c *Codec) Writes() bool { return c.form == writing }
 
-// Reset makes a codec ready for other bytes. What it read stays valid: nothing that it returns shares memory
-// with b.
+// Reset prepares a codec for new bytes. Records that it has read stay valid, because they share no memory with b.
 func (c *Codec) Reset(b []byte) { c.Buf, c.err, c.left, c.Newest = b, nil, 1, 0 }
 
-// Next makes a reader ready for the next of several records that follow one another.
+// Next prepares a reader for the next of several consecutive records.
 func (c *Codec) Next() { c.left = 1 }
 
 // Err returns the first error.
 func (c *Codec) Err() error { return c.err }
 
-// Finish returns the first error, or that bytes are left over.
+// Finish returns the first error, or an error if bytes are left over.
 func (c *Codec) Finish() error {
 	if c.err == nil && len(c.Buf) > 0 {
 		c.Fail("%d bytes too many", len(c.Buf))
@@ -88,15 +87,15 @@ func (c *Codec) Finish() error {
 	return c.err
 }
 
-// Fail notes an error, if it is the first.
+// Fail records an error, if it is the first.
 func (c *Codec) Fail(format string, args ...any) {
 	if c.err == nil {
 		c.err = fmt.Errorf(format, args...)
 	}
 }
 
-// next reports whether the current record has another field, and takes it. Fields that the writer did not know
-// yet stay zero.
+// next reports whether the current record has another field, and consumes it. Fields that an older writer did not have stay
+// zero.
 func (c *Codec) next() bool {
 	if c.err != nil || c.left == 0 {
 		return false
@@ -105,7 +104,7 @@ func (c *Codec) next() bool {
 	return true
 }
 
-// look is for the forms that only look at fields. It reports whether the field is to be made zero.
+// look handles a field in the forms looking, counting and clearing. It reports whether the field must be set to zero.
 func (c *Codec) look(set bool) bool {
 	switch c.form {
 	case looking:
@@ -116,8 +115,8 @@ func (c *Codec) look(set bool) bool {
 	return c.form == clearing
 }
 
-// Record is a record within another: the fields that body names, in its order. A reader accepts fewer (written
-// before the later ones existed) and, if lenient, more.
+// Record codes a nested record: the fields that body visits, in order. A reader accepts fewer fields (written before the
+// later ones existed) and, if lenient, more.
 func (c *Codec) Record(fields int, body func()) {
 	switch c.form {
 	case writing:
@@ -175,8 +174,7 @@ func Text[S ~string](c *Codec, s *S) {
 	}
 }
 
-// Common is a string that many records have alike: an account, a path, an ARN. Readers of many records keep one
-// copy of it.
+// Common is a string that many records have in common: an account, a path, an ARN. Readers of many records intern it.
 func Common[S ~string](c *Codec, s *S) {
 	if c.form != reading || c.many == nil {
 		Text(c, s)
@@ -196,12 +194,12 @@ func Common[S ~string](c *Codec, s *S) {
 	*s = S(*slot)
 }
 
-// Texts is a list of texts that tend to repeat between records.
+// Texts is a list of strings that tend to repeat between records.
 func Texts[S ~string](c *Codec, items *[]S) {
 	List(c, items, func(s *S) { Common(c, s) })
 }
 
-// Bytes is a byte string. Nil and empty are alike.
+// Bytes is a byte string. Nil and empty are equivalent.
 func (c *Codec) Bytes(b *[]byte) {
 	switch c.form {
 	case writing:
@@ -226,7 +224,7 @@ func (c *Codec) Bytes(b *[]byte) {
 	}
 }
 
-// Secret is a sealed secret. Sidecars are told of none, wherever it stands.
+// Secret is a sealed secret. No such field is replicated to sidecars.
 func (c *Codec) Secret(s *iam.Sealed) {
 	switch {
 	case c.form == writing && c.Public:
@@ -399,7 +397,7 @@ func Optional[T any](c *Codec, p **T, body func(*T)) {
 			body(*p)
 		}
 	case summing:
-		if !c.hidden { // what is hidden and not there does not count
+		if !c.hidden { // a hidden field that is nil adds nothing
 			c.Buf = appendFlag(c.Buf, *p != nil)
 		}
 		if *p != nil {
@@ -417,7 +415,7 @@ func Optional[T any](c *Codec, p **T, body func(*T)) {
 	}
 }
 
-// absent reports whether the next value is not there, and takes a nil.
+// skipAbsent reports whether the next value is missing or nil, and consumes a nil.
 func (c *Codec) absent() bool {
 	if c.err != nil || c.left == 0 {
 		return true

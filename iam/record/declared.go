@@ -9,24 +9,23 @@ import (
 	"github.com/vmihailenco/msgpack/v5/msgpcode"
 )
 
-// Commands and frames are no records of a store, and nothing is summed of them. They are written as their types
-// declare them: a record of their fields, in that order. New fields are declared last, with the feature level that
-// they came with in a tag: `since:"10"`. They are left out while they and those behind them are zero, so that
-// builds of lower levels read the rest.
+// Commands and frames are not records of a store, and have no checksums in it. They are encoded as a record of their fields,
+// in declaration order. New fields are declared last, with their feature level in a tag: `since:"10"`. They are omitted
+// while they and all later fields are zero, so that builds of lower levels can read the rest.
 
 // Declared writes and reads values of type T as T declares them.
 //
-// Reflection finds the fields once, in a T of its own, through which all others go: that way a small command takes
-// no longer than with a function that names its fields, and half as long as with reflection at each of them.
+// Reflection binds the fields once, in a scratch T through which all values are copied. A small command then takes no longer
+// than with a hand-written function, and half as long as with reflection on each value.
 type Declared[T any] struct{ spare atomic.Pointer[place[T]] }
 
-// place is a T with the function that writes or reads what is in it.
+// scratch is a T with the function that writes or reads it.
 type place[T any] struct {
 	value T
 	code  func(*Codec)
 }
 
-// Declare returns how values of type T are written.
+// Declare returns the encoding of type T.
 func Declare[T any]() *Declared[T] {
 	d := &Declared[T]{}
 	d.spare.Store(newPlace[T]())
@@ -42,7 +41,7 @@ func newPlace[T any]() *place[T] {
 // Code writes or reads a value.
 func (d *Declared[T]) Code(c *Codec, v *T) {
 	p := d.spare.Swap(nil)
-	if p == nil { // another value is on its way
+	if p == nil { // the spare is in use
 		p = newPlace[T]()
 	}
 	if c.form == reading {
@@ -56,8 +55,8 @@ func (d *Declared[T]) Code(c *Codec, v *T) {
 	d.spare.Store(p)
 }
 
-// binders make the functions for fields of types that are not written as they are declared, or that are written
-// often: records are among them by their [Fields]. The functions are for one field in one place.
+// binders create the coding functions for types that are not encoded as declared, or that are encoded often. Records are
+// registered through their [Fields]. Each function is bound to one field of one scratch value.
 var binders = map[reflect.Type]func(reflect.Value) func(*Codec){}
 
 func as[T any](code func(*Codec, *T)) {
@@ -114,7 +113,7 @@ func bindAs[T any](v reflect.Value, code func(*Codec, *T)) func(*Codec) {
 // declared are the fields of a struct.
 type declared struct {
 	fields []func(*Codec)
-	levels []uint16 // with which they came; zero: the type was born with them
+	levels []uint16 // feature level of each field; zero: the type has always had the field
 }
 
 func bindStruct(v reflect.Value) func(*Codec) {
@@ -135,7 +134,7 @@ func bindStruct(v reflect.Value) func(*Codec) {
 	return d.code
 }
 
-// add adds a field. The numbers of an array that has no type of its own are fields of their own.
+// add adds a field. Each element of an unnamed array of numbers is a separate field.
 func (d *declared) add(v reflect.Value, level uint16) {
 	if v.Kind() != reflect.Array || v.Type().Name() != "" || v.Type().Elem().Kind() == reflect.Uint8 {
 		d.fields, d.levels = append(d.fields, bind(v)), append(d.levels, level)
@@ -172,8 +171,8 @@ func (d *declared) code(c *Codec) {
 	}
 }
 
-// written returns how many fields there are up to the last that a lower level does not need. Those of one level
-// come together.
+// written returns the number of fields to write. It omits the fields of the newest levels while they are zero. The fields of
+// one level are written or omitted together.
 func (d *declared) written(c *Codec) int {
 	n := len(d.fields)
 	for n > 0 && d.levels[n-1] > 0 {
@@ -194,7 +193,7 @@ func (d *declared) written(c *Codec) int {
 	return n
 }
 
-// bindArray is for arrays of bytes, and of numbers if the array has a type of its own.
+// bindArray binds byte arrays, and named array types of numbers.
 func bindArray(v reflect.Value) func(*Codec) {
 	if v.Type().Elem().Kind() == reflect.Uint8 {
 		b := v.Bytes()
@@ -207,7 +206,7 @@ func bindArray(v reflect.Value) func(*Codec) {
 	return d.code
 }
 
-// bindSlice has all items pass through one place.
+// bindSlice copies all items through one scratch value.
 func bindSlice(v reflect.Value) func(*Codec) {
 	item := reflect.New(v.Type().Elem()).Elem()
 	code := bind(item)

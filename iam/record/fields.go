@@ -8,33 +8,33 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Fields are those of a record: the ones that it began with, and those that came later.
+// Fields describes a record's original fields and the fields that were added later.
 type Fields[R any] struct {
 	first  func(*Codec, *R)
 	count  int                  // of the first fields
-	told   bool                 // sidecars are told of them
-	secret func(*R) *iam.Sealed // the one among them; nil: there is none
+	told   bool                 // the first fields are replicated to sidecars
+	secret func(*R) *iam.Sealed // the sealed secret among them; nil: none
 	later  []Later[R]
 }
 
-// Later are fields that a record got with a feature level. While they and those behind them are zero they are not
-// written, so that builds of lower levels read the rest. Sidecars are not told of them, unless they say so.
+// Later describes fields that a feature level added to a record. They are omitted while they and all later fields are zero,
+// so that builds of lower levels can read the rest. They are replicated to sidecars only after [Later.Told].
 type Later[R any] struct {
 	level uint16
 	code  func(*Codec, *R)
 	count int
 	told  bool
-	lone  bool // counts without its length while it is the only thing that is hidden
+	lone  bool // summed without its length while it is the only hidden field that is set
 }
 
-// Told describes records whose first fields sidecars are told.
+// Told describes records whose first fields are replicated to sidecars.
 func Told[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
 	f := Untold(first, later...)
 	f.told = true
 	return f
 }
 
-// Untold describes records of which sidecars are told nothing.
+// Untold describes records that are not replicated to sidecars.
 func Untold[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
 	f := &Fields[R]{first: first, later: later}
 	f.count = countOf(first)
@@ -48,7 +48,7 @@ func Untold[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
 	return f
 }
 
-// standing describes records that are written and summed as others, and never read.
+// encodedAs describes records that are written and summed as another record type, and never read.
 func standing[R, S any](as *Fields[S], form func(*R) *S) *Fields[R] {
 	return &Fields[R]{count: as.count, told: as.told, first: func(c *Codec, r *R) {
 		if c.form == reading || c.form == unpacking {
@@ -59,20 +59,19 @@ func standing[R, S any](as *Fields[S], form func(*R) *S) *Fields[R] {
 	}}
 }
 
-// Since describes fields that came with a feature level. What came with one level and is set together stands
-// together.
+// Since describes fields that a feature level added. Fields of one level that are set together belong in one call.
 func Since[R any](level uint16, code func(*Codec, *R)) Later[R] {
 	return Later[R]{level: level, code: code}
 }
 
-// Told makes sidecars told of the fields. Those of older builds skip them and then have another checksum than the
-// store: no store may have such fields before its sidecars know them.
+// Told replicates the fields to sidecars. Sidecars of older builds skip them, and their checksum then differs from the
+// store's. So a store must not have such fields until its sidecars support them.
 func (l Later[R]) Told() Later[R] {
 	l.told = true
 	return l
 }
 
-// lone is Since for a text whose released sum is that of its bytes alone.
+// lone is like Since, for a string that released builds sum without its length.
 func lone[R any](level uint16, code func(*Codec, *R)) Later[R] {
 	return Later[R]{level: level, code: code, lone: true}
 }
@@ -83,13 +82,13 @@ func countOf[R any](code func(*Codec, *R)) int {
 	return c.left
 }
 
-// sealing says where the sealed secret is among the first fields.
+// withSecret declares which of the first fields is the sealed secret.
 func (f *Fields[R]) sealing(secret func(*R) *iam.Sealed) *Fields[R] {
 	f.secret = secret
 	return f
 }
 
-// Told reports whether sidecars are told of such records.
+// Told reports whether such records are replicated to sidecars.
 func (f *Fields[R]) Told() bool { return f.told }
 
 // Code writes or reads a record.
@@ -106,7 +105,7 @@ func (f *Fields[R]) Code(c *Codec, r *R) {
 	}
 }
 
-// Whole is Code for a record that is always there. A reader makes it.
+// Whole is like Code, for a required record. A reader allocates the record.
 func (f *Fields[R]) Whole(c *Codec, r **R) {
 	if c.form == reading {
 		if c.left == 0 {
@@ -138,7 +137,8 @@ func (f *Fields[R]) write(c *Codec, r *R) {
 	}
 }
 
-// last returns how many of the later fields there are up to the last that is set, or that is set and told.
+// last returns the number of later fields up to the last one that is set. If told is true, only replicated fields count as
+// set.
 func (f *Fields[R]) last(c *Codec, r *R, told bool) int {
 	for i := len(f.later) - 1; i >= 0; i-- {
 		if l := &f.later[i]; (l.told || !told) && l.isSet(c, r) {
@@ -172,7 +172,7 @@ func (f *Fields[R]) read(c *Codec, r *R) {
 	c.close(outer)
 }
 
-// Sum appends what sidecars are told of a record, in the form that is hashed. Later fields count up to the last
+// Sum appends the replicated fields of a record, in the form that is hashed. Later fields are included up to the last one
 // that is set.
 func (f *Fields[R]) Sum(c *Codec, r *R) {
 	c.form = summing
@@ -186,8 +186,8 @@ func (f *Fields[R]) Sum(c *Codec, r *R) {
 
 var unpackers = sync.Pool{New: func() any { return new(Codec) }}
 
-// Unpack reads what Sum has written. The texts of the record share packed. It is false if the bytes are not those
-// of a record.
+// Unpack reads what Sum has written. The strings of the record share the memory of packed. It returns false if the bytes are
+// not a valid record.
 func (f *Fields[R]) Unpack(packed string) (*R, bool) {
 	c := unpackers.Get().(*Codec)
 	c.form, c.packed, c.err = unpacking, packed, nil
@@ -207,15 +207,16 @@ func (f *Fields[R]) Unpack(packed string) (*R, bool) {
 	return r, true
 }
 
-// The sums of hidden fields are as they were released. Fields up to the level always count whenever anything is
-// hidden, those up to the level bare while they are set, and newer ones behind the number of their place.
+// The sums of hidden fields must match released builds. Fields up to the level always are included whenever any hidden field
+// other than a lone string is set. Fields up to the level bare are included while they are set. Newer fields are also
+// prefixed with their position.
 const (
 	always = 8
 	bare   = 10
 )
 
-// SumHidden appends what sidecars are not told of a record, in the form that is hashed: nothing if there is
-// nothing.
+// SumHidden appends the fields that are not replicated to sidecars, in the form that is hashed. It appends nothing if there
+// are none.
 func (f *Fields[R]) SumHidden(c *Codec, r *R) {
 	set, others := f.setHidden(c, r)
 	if f.secret != nil {
@@ -251,8 +252,7 @@ func (f *Fields[R]) SumHidden(c *Codec, r *R) {
 	}
 }
 
-// setHidden returns a bit for each of the later fields that is hidden and set, and whether any of them is no lone
-// text.
+// setHidden returns a bit for each later field that is hidden and set, and whether any of them is not a lone string.
 func (f *Fields[R]) setHidden(c *Codec, r *R) (set uint64, others bool) {
 	for i := range f.later {
 		if l := &f.later[i]; !l.told && l.isSet(c, r) {
@@ -263,7 +263,7 @@ func (f *Fields[R]) setHidden(c *Codec, r *R) (set uint64, others bool) {
 	return set, others
 }
 
-// Public returns a record as sidecars are told of it: a copy, or r itself if it has nothing to hide.
+// Public returns a record as sidecars receive it: a copy, or r itself if it has no hidden data.
 func (f *Fields[R]) Public(c *Codec, r *R) *R {
 	if set, _ := f.setHidden(c, r); set == 0 && f.secret == nil {
 		return r

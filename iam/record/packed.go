@@ -5,11 +5,10 @@ import (
 	"errors"
 )
 
-// This file has the form that is hashed, and that sidecars keep of many records: each field after the other, texts
-// and lists behind their lengths. It is read only where it was written, so that what is wrong with bytes is noted
-// and not described.
+// This file implements the packed form, which is hashed and in which sidecars store many records: the fields in order, with
+// length-prefixed strings and lists. Only the process that wrote the bytes reads them, so errors have no details.
 
-// AppendText appends a text behind its length.
+// AppendText appends a length-prefixed string.
 func AppendText(b []byte, s string) []byte {
 	return append(binary.AppendUvarint(b, uint64(len(s))), s...)
 }

@@ -5,11 +5,10 @@ import (
 	"github.com/doorward/doorward/iam/released"
 )
 
-// This file describes every record, with its fields in the order in which they are written. New ones come last, with
-// Since and the feature level that brings them; none is ever removed: old logs and snapshots are read by the same
-// descriptions.
+// This file describes every record, with its fields in encoding order. New fields come last, with Since and their feature
+// level. No field is ever removed, because the same descriptions read old logs and snapshots.
 
-// User, Group and the others describe the records of package iam that have their names.
+// User, Group and the others describe the records of the same name in package iam.
 var User = Told(func(c *Codec, u *iam.User) {
 	Common(c, &u.Account)
 	Text(c, &u.Name)
@@ -189,7 +188,7 @@ var Settings = Told(func(c *Codec, s *iam.Settings) {
 }), Since(9, func(c *Codec, s *iam.Settings) {
 	Number(c, &s.MaxSignInAge)
 }), Since(10, func(c *Codec, s *iam.Settings) {
-	if c.form == summing && s.MaxSignInAge == 0 { // which counts, too, as released
+	if c.form == summing && s.MaxSignInAge == 0 { // released builds include this field even if it is zero
 		Number(c, &s.MaxSignInAge)
 	}
 	Texts(c, &s.NoPublicAccess)
@@ -200,7 +199,7 @@ var Store = Told(func(c *Codec, s *iam.Store) {
 	Common(c, &s.Account)
 	c.Time(&s.Created)
 	Number(c, &s.Epoch)
-	if c.form != summing || s.Alias != "" { // stores without one have the sums that they had before there were any
+	if c.form != summing || s.Alias != "" { // a store without an alias keeps the checksum from before aliases existed
 		Text(c, &s.Alias)
 	}
 }, Since(3, func(c *Codec, s *iam.Store) {
@@ -272,7 +271,7 @@ var Account = Untold(func(c *Codec, a *iam.Account) {
 	Text(c, &a.Alias)
 	quotas.Code(c, &a.Quotas)
 	Texts(c, &a.ServiceControl)
-	if late := &quotas.later[0]; c.form == summing && late.isSet(c, &a.Quotas) { // they count behind all others, as released
+	if late := &quotas.later[0]; c.form == summing && late.isSet(c, &a.Quotas) { // released builds sum these after all other fields
 		late.code(c, &a.Quotas)
 	}
 })
@@ -288,7 +287,7 @@ var quotas = Untold(func(c *Codec, q *iam.Quotas) {
 	Number(c, &q.TotalServiceAccounts)
 }))
 
-// Controls and the next three are written and summed in the form of other records, see package released.
+// Controls and the next three are written and summed as other record types, see package released.
 var (
 	Controls    = standing(Policy, released.Controls)
 	Limited     = standing(Policy, released.Limited)
@@ -296,7 +295,7 @@ var (
 	DeletedUser = standing(InstanceProfile, released.DeletedUser)
 )
 
-// A use is no record of a store, but a part of commands and frames. Followers see S3 servers alone, so that theirs are for no API.
+// A use is not a stored record, but a part of commands and frames. Followers see only S3 servers, so their uses have no API.
 var _ = Told(func(c *Codec, u *iam.Use) {
 	Text(c, &u.Key)
 	c.Time(&u.Time)
@@ -346,7 +345,7 @@ func (c *Codec) policyVersion(v *iam.PolicyVersion) {
 	})
 }
 
-// temporary is a list of names and one of those that end, see [released.Names].
+// temporary codes a list of permanent names and a list of expiring names, see [released.Names].
 func temporary[S ~string](c *Codec, lasting *[]S, until *[]iam.Until[S]) {
 	if len(*until) > 0 && (c.form == writing || c.form == summing) {
 		c.Newest = max(c.Newest, 10)
@@ -390,7 +389,7 @@ func (c *Codec) scim(s *iam.SCIM) {
 }
 
 func (c *Codec) names(n *iam.Names) {
-	if c.form == summing { // without their number, as released
+	if c.form == summing { // without the length of the list, as in released builds
 		for i := range n.List {
 			c.named(&n.List[i])
 		}

@@ -1,7 +1,7 @@
 // Package released translates between the records of package iam and the form that released builds read and compare.
 //
-// Those builds keep some things in the form of others. Snapshots, log entries, the history, the feed and all sums have that
-// form towards everybody, so that nodes and sidecars of all builds work together:
+// Those builds encode some records as records of another type. Snapshots, log entries, the history, the feed and all
+// checksums always use that form, so that nodes and sidecars of all builds work together:
 //
 //	in memory                  in bytes and sums
 //	iam.Controls               a policy of the account "organizations": its path says disabled or deleted
@@ -13,6 +13,6 @@
 //	iam.Until                  the suffix " until MILLISECONDS" of a name
 //	iam.Freshness.Newest       the index 2, in answers and requests
 //
-// In each case a build that does not know the thing allows nothing by it. The list is closed: what is new gets a table,
-// a field or a command of its own, in bytes too.
+// In each case, a build that does not support the feature grants no access because of it. The list is closed: a new feature
+// gets its own table, field or command, also in the encoding.
 package released

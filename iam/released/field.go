@@ -8,8 +8,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Boundary returns what stands in the place of a user's permissions boundary. It is false for a user that would be read
-// as another: one with both a role and a boundary, or whose role is none.
+// Boundary returns the value that is encoded as a user's permissions boundary. It returns false for a user that would not
+// round-trip: one with both a role and a boundary, or whose Role is not a role ARN.
 func Boundary(u *iam.User) (iam.ARN, bool) {
 	if u.Role == "" {
 		return u.Boundary, true
@@ -17,7 +17,7 @@ func Boundary(u *iam.User) (iam.ARN, bool) {
 	return u.Role, u.Boundary == "" && isRole(u.Role)
 }
 
-// ReadBoundary undoes [Boundary].
+// ReadBoundary reverses [Boundary].
 func ReadBoundary(arn iam.ARN) (boundary, role iam.ARN) {
 	if arn != "" && isRole(arn) {
 		return "", arn
@@ -29,13 +29,13 @@ func isRole(arn iam.ARN) bool {
 	return strings.HasPrefix(arn.Resource(), "role/") && !strings.HasSuffix(string(arn), "/")
 }
 
-// Names returns one list for the groups or policies that last and those that end.
+// Names returns one list for the permanent and the expiring groups or policies.
 func Names[S ~string](lasting []S, ending []iam.Until[S]) []S { return iam.WithUntil(lasting, ending) }
 
-// ReadNames undoes [Names], in the memory of the list.
+// ReadNames reverses [Names]. The result shares the memory of the list.
 func ReadNames[S ~string](all []S) (lasting []S, ending []iam.Until[S]) { return iam.CutUntil(all) }
 
-// Index returns the number that answers and requests have for a freshness.
+// Index returns the number that encodes a freshness in responses and requests.
 func Index(f iam.Freshness) iam.Index {
 	if f.Newest {
 		return iam.NewestIndex
@@ -43,7 +43,7 @@ func Index(f iam.Freshness) iam.Index {
 	return f.Index
 }
 
-// ReadIndex undoes [Index].
+// ReadIndex reverses [Index].
 func ReadIndex(i iam.Index) iam.Freshness {
 	if i == iam.NewestIndex {
 		return iam.Freshness{Newest: true}

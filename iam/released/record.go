@@ -9,7 +9,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Controls returns the policy that stands for the controls of an account.
+// Controls returns the policy that encodes the controls of an account.
 func Controls(c *iam.Controls) *iam.Policy {
 	if c.Deleted {
 		return iam.FormerAccount(c.Account)
@@ -21,7 +21,7 @@ func Controls(c *iam.Controls) *iam.Policy {
 	return a.Limits()
 }
 
-// Limited returns the policy that stands for limits.
+// Limited returns the policy that encodes limits.
 func Limited(l *iam.Limited) *iam.Policy {
 	p := l.Limits.Record(l.Name)
 	if l.Written != nil && iam.LimitsIn(&iam.Policy{Tags: l.Written}) == l.Limits {
@@ -30,19 +30,18 @@ func Limited(l *iam.Limited) *iam.Policy {
 	return p
 }
 
-// Flag returns the policy that stands for a flag.
+// Flag returns the policy that encodes a flag.
 func Flag(f *iam.Flag) *iam.Policy {
 	_, account, name := Key(iam.TableFlags, "", string(*f))
 	return &iam.Policy{Account: account, Name: name, Path: "/"}
 }
 
-// DeletedUser returns the instance profile that stands for a deleted user.
+// DeletedUser returns the instance profile that encodes a deleted user.
 func DeletedUser(u *iam.DeletedUser) *iam.InstanceProfile {
 	return &iam.InstanceProfile{Account: iam.DeparturesFrom(u.Account), Name: u.Digest, Path: "/", Created: u.Deleted}
 }
 
-// Read returns the change that one in the released form stands for. For most changes that is c itself, which is never
-// written to.
+// Read decodes a change in the released form. For most changes it returns c itself. It never modifies c.
 func Read(c *iam.Change) *iam.Change {
 	switch {
 	case c.Policy != nil && c.Policy.Account == iam.OrganizationAccount:
@@ -85,7 +84,7 @@ func readPolicy(c *iam.Change) *iam.Change {
 	return c
 }
 
-// Table returns the table in which released builds have the records of another.
+// Table returns the table in which released builds store the records of t.
 func Table(t iam.Table) iam.Table {
 	switch t {
 	case iam.TableControls, iam.TableLimits, iam.TableFlags:
@@ -96,7 +95,7 @@ func Table(t iam.Table) iam.Table {
 	return t
 }
 
-// Key returns how released builds name a record.
+// Key returns the key of a record in released builds.
 func Key(t iam.Table, account iam.AccountID, name string) (iam.Table, iam.AccountID, string) {
 	switch {
 	case Table(t) == t:
@@ -109,7 +108,7 @@ func Key(t iam.Table, account iam.AccountID, name string) (iam.Table, iam.Accoun
 	return iam.TablePolicies, iam.OrganizationAccount, name
 }
 
-// ReadKey undoes [Key].
+// ReadKey reverses [Key].
 func ReadKey(t iam.Table, account iam.AccountID, name string) (iam.Table, iam.AccountID, string) {
 	if from, left := strings.CutPrefix(string(account), string(iam.DeparturesFrom(""))); left && t == iam.TableProfiles {
 		return iam.TableDeletedUsers, iam.AccountID(from), name
@@ -138,7 +137,7 @@ func Command(c iam.Command) iam.Command {
 	return c
 }
 
-// ReadCommand undoes [Command].
+// ReadCommand reverses [Command].
 func ReadCommand(c iam.Command) iam.Command {
 	if d, is := c.(iam.DeletePolicy); is && d == endSharedBuckets {
 		return iam.EndSharedBuckets{}

@@ -7,16 +7,15 @@ import (
 	"github.com/doorward/doorward/iam/state/btree"
 )
 
-// Held is how many records an account has of those that are counted, for its quotas or to know whether it has any.
+// Held has the record counts of an account, for quotas and existence checks.
 type Held struct {
 	Users           int
 	Keys            int // generated access keys of users
 	ServiceAccounts int
-	Pushed          int // users that an identity provider has pushed
+	Pushed          int // users that an identity provider has provisioned
 }
 
-// heldIndex has the numbers of each account, so that quotas cost the same however much an
-// account has.
+// heldIndex stores the counts of each account, so that the cost of a quota check does not depend on the account's size.
 type heldIndex struct{ accounts *btree.Tree[heldBy] }
 
 type heldBy struct {
@@ -33,7 +32,7 @@ func (x heldIndex) of(account iam.AccountID) Held {
 	return found.Held
 }
 
-// add counts a record n times; -1 takes it away.
+// add counts a record n times; -1 subtracts it.
 func (x heldIndex) add(one heldBy, n int) {
 	if one.Held == (Held{}) {
 		return

@@ -8,8 +8,8 @@ import (
 	"github.com/doorward/doorward/iam/released"
 )
 
-// appendKey writes what identifies a record, in the form that is hashed: equal for records that replace one
-// another, and in all builds.
+// appendKey appends the key of a record, in the form that is hashed. The key is equal for records that replace one another,
+// and in all builds.
 func appendKey(b []byte, table iam.Table, account iam.AccountID, name string) []byte {
 	if released.Table(table) != table {
 		table, account, name = released.Key(table, account, name)

@@ -7,8 +7,8 @@ import (
 	"github.com/doorward/doorward/iam/record"
 )
 
-// RecordSum returns the sum of a whole record, also of what sidecars are not told; zero if there is none. It is
-// false for a table that commands cannot depend on.
+// RecordSum returns the checksum of a whole record, including the fields that are not replicated to sidecars, or zero if the
+// record does not exist. It returns false for a table that commands cannot depend on.
 func (v *View) RecordSum(t iam.Table, account iam.AccountID, name string) (Sum, bool) {
 	if t == iam.TableMembers {
 		return v.sumOfMembers(account, name), true
@@ -19,7 +19,7 @@ func (v *View) RecordSum(t iam.Table, account iam.AccountID, name string) (Sum, 
 	return tables[t].sum(v, account, name), true
 }
 
-// sumOfMembers takes time for each member of a group.
+// sumOfMembers takes time linear in the size of the group.
 func (v *View) sumOfMembers(account iam.AccountID, name string) Sum {
 	var names []byte
 	for member := range v.wide().membersByGroup.of(account, iam.Fold(name), "") {

@@ -9,8 +9,8 @@ import (
 	"github.com/doorward/doorward/iam/state/packed"
 )
 
-// tables are all tables of a store, by their numbers. Each row says everything about one: package record has its
-// fields, and [View] its records.
+// tables describes every table of a store, indexed by its number. Package record has the fields of each table, and [View]
+// has its records.
 var tables = [iam.LastTable + 1]schema{
 	iam.TableUsers: &schemaOf[iam.User]{
 		many:    true,
@@ -212,22 +212,22 @@ func init() {
 	}
 }
 
-// schemaOf is what there is to say about the records of a table.
+// schemaOf describes the records of a table.
 type schemaOf[R any] struct {
 	table   iam.Table
 	fields  *record.Fields[R]
 	names   naming
-	many    bool // sidecars keep them packed, see narrow.go
-	history bool // changes are kept in the history, and can be taken back
-	seen    bool // commands can depend on a record, see [View.RecordSum]. All builds have to agree
+	many    bool // sidecars store the records packed, see narrow.go
+	history bool // changes are stored in the history, and can be undone
+	seen    bool // commands can depend on a record, see [View.RecordSum]; must be equal in all builds
 	change  func(*iam.Change) **R
 	records func(*View) *records[R]
-	only    func(*View) *R                   // in the place of records, if there is always one record
+	only    func(*View) *R                   // replaces records if there is always exactly one record
 	key     func(*R) (iam.AccountID, string) // nil: there is one record at most
-	index   func(b *Builder, old, new *R)    // keeps up what leads from other records to one; nil: nothing does
+	index   func(b *Builder, old, new *R)    // updates the secondary indexes; nil: there are none
 }
 
-// naming is how the records of a table are told apart.
+// naming is how the records of a table are identified.
 type naming uint8
 
 const (
@@ -237,7 +237,7 @@ const (
 	noNames                   // there is one record at most
 )
 
-// place returns what identifies a record, in the form that compares.
+// place returns the normalized key of a record.
 func (n naming) place(account iam.AccountID, name string) (iam.AccountID, string) {
 	switch n {
 	case foldedNames:
@@ -250,14 +250,14 @@ func (n naming) place(account iam.AccountID, name string) (iam.AccountID, string
 	return "", ""
 }
 
-// schema is a [schemaOf] the records of any table.
+// schema is a [schemaOf] for any record type.
 type schema interface {
 	numbered(iam.Table)
 	told() bool
 	depends() bool
 	hasHistory() bool
 
-	// place returns what identifies the record that a change writes, or that it deletes.
+	// place returns the key of the record that a change writes or deletes.
 	place(*iam.Change) (iam.AccountID, string)
 	code(*record.Codec, *iam.Change)
 	public(*record.Codec, *iam.Change)
@@ -271,7 +271,7 @@ type schema interface {
 
 	own(*Builder)
 	apply(b *Builder, account iam.AccountID, name string, c *iam.Change)
-	// add is apply for a record whose key comes after all that are there. It reports whether it does.
+	// add is like apply, for a record whose key sorts after all existing keys. It reports whether the key does.
 	add(b *Builder, account iam.AccountID, name string, c *iam.Change) bool
 }
 
@@ -342,7 +342,7 @@ func (s *schemaOf[R]) sum(v *View, account iam.AccountID, name string) Sum {
 func (s *schemaOf[R]) inverse(v *View, c *iam.Change) (back iam.Change) {
 	was, ok := s.in(v).get(s.place(c))
 	switch {
-	case ok && s.only != nil: // which the next change writes to
+	case ok && s.only != nil: // copy, because the next change modifies the record in place
 		was = new(*was)
 		fallthrough
 	case ok:
@@ -358,7 +358,7 @@ func (s *schemaOf[R]) inverse(v *View, c *iam.Change) (back iam.Change) {
 	return back
 }
 
-// packed returns the bytes of a table of a narrow view; nil: it has records.
+// packed returns the packed table of a narrow view, or nil if the table is not packed.
 func (s *schemaOf[R]) packed(v *View) *packed.Table {
 	if rows, ok := s.in(v).(packedTable[R]); ok {
 		return rows.rows
@@ -366,7 +366,7 @@ func (s *schemaOf[R]) packed(v *View) *packed.Table {
 	return nil
 }
 
-// own makes the table one that may be written to.
+// own makes the table writable (copy-on-write).
 func (s *schemaOf[R]) own(b *Builder) {
 	if s.only == nil && b.own(1<<s.table) {
 		rows := s.records(b.view)
@@ -387,8 +387,7 @@ func (s *schemaOf[R]) add(b *Builder, account iam.AccountID, name string, c *iam
 	return s.in(b.view).add(b, account, name, *s.change(c))
 }
 
-// KeyOf returns what identifies the record of a change: its table, its account
-// (empty where names are global) and its name in the form that compares.
+// KeyOf returns the key of a change's record: its table, its account (empty if names are global) and its normalized name.
 func KeyOf(c iam.Change) (iam.Table, iam.AccountID, string) { return placeOf(released.Read(&c)) }
 
 func placeOf(c *iam.Change) (iam.Table, iam.AccountID, string) {
@@ -400,7 +399,8 @@ func placeOf(c *iam.Change) (iam.Table, iam.AccountID, string) {
 	return t, account, name
 }
 
-// AccountOf returns the account that a record belongs to; empty: the store's own, or it is not there.
+// AccountOf returns the account that a record belongs to, or "" if the record belongs to the store or the change does not
+// name its account.
 func AccountOf(c *iam.Change) iam.AccountID {
 	switch {
 	case c.AccessKey != nil:
@@ -417,8 +417,8 @@ func AccountOf(c *iam.Change) iam.AccountID {
 	return account
 }
 
-// Inverse returns the change that takes another one back which the view does not have yet: the record as it is, or the
-// deletion of one that is not there.
+// Inverse returns the change that undoes c, which must not be applied to the view yet. That is the current record, or a
+// deletion if the record does not exist.
 func (v *View) Inverse(c iam.Change) iam.Change {
 	t := c.Table()
 	if !known(t) {
@@ -427,18 +427,18 @@ func (v *View) Inverse(c iam.Change) iam.Change {
 	return tables[t].inverse(v, &c)
 }
 
-// known is false for the tables of later builds.
+// isKnownTable is false for the tables of later builds.
 func known(t iam.Table) bool { return t >= iam.TableUsers && t <= iam.LastTable }
 
-// Told reports whether sidecars are told of the records of a table.
+// Told reports whether the records of a table are replicated to sidecars.
 func Told(t iam.Table) bool { return known(t) && tables[t].told() }
 
-// HasHistory reports whether changes to a table are kept in the history. Sessions that end are not to come back, requests say
-// themselves what became of them, and what the nodes of a store need is theirs alone.
+// HasHistory reports whether changes to a table are stored in the history. Sessions must not be restored, access requests
+// record their own status, and the records of the cluster's nodes are internal.
 func HasHistory(t iam.Table) bool { return known(t) && tables[t].hasHistory() }
 
-// Code writes or reads the record of a change to a table. Readers set one pointer: that of the table, or of
-// the record that it stands for (package released).
+// Code writes or reads the record of a change to a table. A reader sets one pointer in the change: the table's, or the
+// pointer for the record type that it encodes (package released).
 func Code(c *record.Codec, t iam.Table, change *iam.Change) {
 	if !known(t) {
 		c.Fail("table %d is not known", t)
@@ -451,8 +451,8 @@ func Code(c *record.Codec, t iam.Table, change *iam.Change) {
 	}
 }
 
-// Public returns changes as sidecars may see them: without what [View.SecretSum] counts. Records that have nothing
-// of it are shared with the argument.
+// Public returns changes as sidecars receive them: without the data that [View.SecretSum] covers. Records without such data
+// are shared with the argument.
 func Public(changes []iam.Change) []iam.Change {
 	public := make([]iam.Change, 0, len(changes))
 	var c record.Codec

@@ -17,14 +17,14 @@ import (
 //	n   body, msgpack
 //	8   xxhash64 of all of the above
 //
-// One of many records is written as several, which follow one another: those behind the first have no call.
+// An entry with many records is written as several consecutive parts. Only the first part has the call.
 const (
 	historyHeader = 4
-	// MaxHistory is the size of the largest body, in bytes. A part is full from historyPart on, and the largest record is
-	// well below what is left.
+	// MaxHistory is the maximum size of a body, in bytes. A part is full at historyPart bytes, and the largest record is well
+	// below the difference.
 	MaxHistory  = 8 << 20
 	historyPart = 256 << 10
-	historyFew  = 4 // records that are not measured
+	historyFew  = 4 // this many records are written without measuring their size
 )
 
 func historyEntry(c *record.Codec, e *iam.HistoryEntry) {
@@ -46,7 +46,7 @@ func changed(c *record.Codec, r *iam.Changed) {
 	})
 }
 
-// whole is a change that is of some record.
+// codeChange codes a change that must have a record.
 func whole(c *record.Codec, v *iam.Change) {
 	if !c.Writes() {
 		change(c, v)
@@ -71,7 +71,8 @@ func restore(c *record.Codec, v *iam.Restore) {
 	})
 }
 
-// restorePart is how many bytes of records one command has, so that its guard and the record of the call fit into an entry, too.
+// restorePart is the maximum size of the records in one command, in bytes. It leaves room in the entry for the guard and the
+// audit record.
 const restorePart = 200 << 10
 
 // RestoreParts splits a command that is too large for one entry. Records of one name stay together. So does a user with its keys and
@@ -106,7 +107,8 @@ func RestoreParts(all iam.Restore) (parts []iam.Restore) {
 	return parts
 }
 
-// withCredentials groups each user with the keys and service accounts that follow it. Every other record is a group of its own.
+// groupCredentials groups each user with the keys and service accounts that follow it. Every other record is a group of its
+// own.
 func withCredentials(records []iam.Restored) (groups [][]iam.Restored) {
 	users := map[iam.UniqueID]int{}
 	for _, r := range records {
@@ -150,7 +152,7 @@ func AppendHistory(b []byte, e iam.HistoryEntry) ([]byte, error) {
 	return b, nil
 }
 
-// partOf returns how many records one part holds.
+// countPart returns the number of records that fit into one part.
 func partOf(c *record.Codec, all []iam.Changed) (n int) {
 	for size := 0; n < len(all) && size < historyPart; n++ {
 		c.Reset(c.Buf[:0])
@@ -183,7 +185,7 @@ func DecodeHistory(b []byte) (e iam.HistoryEntry, rest []byte, err error) {
 	return e, b[size+8:], nil
 }
 
-// ReadHistory reads whole entries, and returns what is behind the last that is whole.
+// ReadHistory reads complete entries, and returns the bytes after the last complete one.
 func ReadHistory(b []byte) (all []iam.HistoryEntry, rest []byte, err error) {
 	for len(b) > 0 {
 		var e iam.HistoryEntry

@@ -8,7 +8,8 @@ import (
 	"github.com/doorward/doorward/iam/record"
 )
 
-// An authenticated backup ends with two sections. Neither is required, so builds that do not know them still read the file.
+// An authenticated backup ends with two sections. Neither is required, so builds that do not support them still read the
+// file.
 const (
 	// sectionItemMACs has one MAC for each item that can be restored on its own.
 	sectionItemMACs uint16 = 102

@@ -1,5 +1,5 @@
-// Package clientlines has the lines with which programs use a key of an S3 endpoint. The command
-// line fills them in here, and the console in the browser, which sends no secret for it.
+// Package clientlines has configuration templates for S3 clients. The CLI fills them in with this package. The console fills
+// them in in the browser, so that it sends no secret.
 package clientlines
 
 import (
@@ -16,30 +16,30 @@ import (
 //go:embed clientlines.json
 var JSON []byte
 
-// Program is one that uses S3.
+// Program is an S3 client with its configuration.
 type Program struct {
 	Name string `json:"name"`
-	// Bucket says that it is of use with one bucket only.
+	// Bucket is true if the configuration requires a bucket.
 	Bucket bool `json:"bucket"`
-	// Text has {id}, {secret}, {endpoint} and {path}. A quotation mark in the braces says how the value
-	// is quoted: {path'} for a shell, {path"} for Python.
+	// Text has the placeholders {id}, {secret}, {endpoint} and {path}. A quotation mark in the braces selects the quoting:
+	// {path'} for a shell, {path"} for Python.
 	Text string `json:"text"`
 }
 
-// Values are what the lines are filled with.
+// Values are the values of the placeholders.
 type Values struct {
 	ID, Secret string
-	// Endpoint is the URL of the S3 server, and Path the bucket with the folder; empty is none.
+	// Endpoint is the URL of the S3 server. Path is the bucket and folder, and may be empty.
 	Endpoint, Path string
 }
 
 var place = regexp.MustCompile(`\{(\w+)(['"]?)\}`)
 
-// Fill returns the programs with their lines.
+// Fill returns the programs with their placeholders replaced.
 func Fill(v Values) (filled []Program) {
 	var programs []Program
 	if err := json.Unmarshal(JSON, &programs); err != nil {
-		panic(err) // it is part of the program
+		panic(err) // the JSON is embedded
 	}
 	values := map[string]string{"id": v.ID, "secret": v.Secret, "endpoint": v.Endpoint, "path": v.Path}
 	for _, p := range programs {
@@ -63,7 +63,7 @@ func quote(value, by string) string {
 		var text strings.Builder
 		encoder := json.NewEncoder(&text)
 		encoder.SetEscapeHTML(false)
-		_ = encoder.Encode(value) // a text always has a form
+		_ = encoder.Encode(value) // encoding a string cannot fail
 		return strings.TrimSpace(text.String())
 	}
 	return value

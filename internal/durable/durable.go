@@ -1,6 +1,6 @@
 // Package durable changes files so that the change survives a crash once a function has returned.
 //
-// The files that it makes have mode 0600.
+// The files that it creates have mode 0600.
 package durable
 
 import (
@@ -29,7 +29,7 @@ func Create(path string, content []byte) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// write removes a file that it cannot complete, which would be in the way of the next attempt.
+// write removes a file that it cannot complete, because the file would block the next attempt.
 func write(path string, flag int, content []byte) error {
 	f, err := os.OpenFile(path, os.O_WRONLY|os.O_CREATE|flag, 0o600)
 	if err != nil {
@@ -42,7 +42,7 @@ func write(path string, flag int, content []byte) error {
 	return nil
 }
 
-// Rename gives a new name to a file whose content is on the disk already.
+// Rename renames a file whose content is already synced.
 func Rename(from, to string) error {
 	if err := os.Rename(from, to); err != nil {
 		return err
@@ -58,7 +58,7 @@ func Remove(path string) error {
 	return SyncDir(filepath.Dir(path))
 }
 
-// SyncDir writes the names in a directory to the disk.
+// SyncDir flushes the entries of a directory to disk.
 func SyncDir(path string) error {
 	dir, err := os.Open(path)
 	if err != nil {

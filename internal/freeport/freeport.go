@@ -8,11 +8,11 @@ import (
 	"syscall"
 )
 
-// Address returns a loopback address that nobody listens on.
+// Address returns an unused loopback address.
 //
-// On Linux the port stays reserved until this process ends, so that a test beside this one cannot
-// get it before its server starts, or while that restarts. A socket that is bound and does not listen
-// keeps the kernel from handing the port out, and lets a server with SO_REUSEADDR listen on it.
+// On Linux the port stays reserved until this process exits, so that a concurrent test cannot take it before its server
+// starts or while the server restarts. A bound socket that does not listen keeps the kernel from assigning the port, and
+// lets a server with SO_REUSEADDR listen on it.
 func Address() (string, error) {
 	socket, err := newSocket()
 	if err != nil {
@@ -28,7 +28,7 @@ func Address() (string, error) {
 	return fmt.Sprint("127.0.0.1:", port), nil
 }
 
-// Addresses returns n times what [Address] does.
+// Addresses returns n results of [Address].
 func Addresses(n int) (all []string, err error) {
 	all = make([]string, n)
 	for i := range all {

@@ -1,8 +1,8 @@
-// Package linkpath makes and reads the paths under which a gateway serves links to objects and folders.
+// Package linkpath builds and parses the paths under which a gateway serves links to objects and folders.
 //
-// Such a path is /-/TOKEN/BUCKET/KEY: no bucket is called "-". The token names the access key that was
-// made for the link, and has a secret of which the key's own is the hash. So a gateway can ask the sidecar
-// as that key, nobody who reads the store can make the path, and the keys of users are no tokens.
+// Such a path is /-/TOKEN/BUCKET/KEY; no bucket is called "-". The token contains the id of the link's access key and a
+// random value, and the key's secret is the hash of the token. So a gateway can authorize the request with that key, read
+// access to the store does not reveal the path, and the keys of users are not valid tokens.
 package linkpath
 
 import (
@@ -17,13 +17,12 @@ import (
 
 const prefix = "/-/"
 
-// Entropy is how many random bytes a token needs.
+// Entropy is the number of random bytes in a token.
 const Entropy = 20
 
 var token = regexp.MustCompile(`^(AKIA[A-Z2-7]{16})\.[A-Z2-7]{32}$`)
 
-// New returns the beginning of the paths of a link, which the path of the object follows, and the secret
-// for its access key.
+// New returns the path prefix of a link, to which the object's path is appended, and the secret for the link's access key.
 func New(key iam.AccessKeyID, random [Entropy]byte) (begins, secret string) {
 	text := string(key) + "." + base32.StdEncoding.EncodeToString(random[:])
 	return prefix + text, secretOf(text)
@@ -34,8 +33,8 @@ func secretOf(token string) string {
 	return base64.StdEncoding.EncodeToString(sum[:])
 }
 
-// Parse returns the access key of a link with its secret, and the path that is asked for, as it was sent.
-// It reports false for a path that is none of a link.
+// Parse returns the access key and secret of a link, and the requested path as it was sent. It returns false if the path is
+// not a link.
 func Parse(path string) (key iam.AccessKeyID, secret, rest string, is bool) {
 	path, is = strings.CutPrefix(path, prefix)
 	if !is {

@@ -36,7 +36,7 @@ func rootFromPassphrase(path, salt string) (*Root, error) {
 	return stretch(path, line, salt)
 }
 
-// passphrase returns the first line of a file as a person sees it: typed again elsewhere, it gives the same key.
+// passphrase returns the first line of a file as an editor shows it, so that typing the line again gives the same key.
 func passphrase(raw string) (string, error) {
 	text, err := textfile.Decode([]byte(raw))
 	if err == nil {
@@ -59,13 +59,12 @@ func stretch(path, line, salt string) (*Root, error) {
 	return RootFromBytes(argon2.IDKey([]byte(line), []byte("doorward root\x00"+salt), argonPasses, argonMemory, argonLanes, RootSize))
 }
 
-// Unrecorded stands for the id of the encryption key of a store whose nodes have not written it down.
+// Unrecorded is the encryption key id of a store whose nodes have not recorded the id.
 const Unrecorded = "unrecorded"
 
-// LoadRootOf is [LoadRoot] for a store that encrypts with the key of an id. The first releases took the
-// bytes of a passphrase's file for the passphrase, with the byte-order mark of Notepad, the NULs of
-// PowerShell and spaces at the end. Such a store goes on with the key that it has: bytewise reports that.
-// If no reading of the source has the id, the key is that of LoadRoot.
+// LoadRootOf is like [LoadRoot], for a store whose encryption key has the given id. The first releases used the raw bytes of
+// a passphrase file, including Notepad's byte-order mark, PowerShell's NULs and trailing spaces. Such a store keeps its key,
+// and bytewise is true. If no interpretation of the source matches the id, the result is the key from LoadRoot.
 func LoadRootOf(s Source, salt, id string) (root *Root, bytewise bool, err error) {
 	if s.Passphrase == "" {
 		root, err = LoadRoot(s, salt)
@@ -93,8 +92,8 @@ func LoadRootOf(s Source, salt, id string) (root *Root, bytewise bool, err error
 	return root, false, err
 }
 
-// formerLines returns what the first releases may have taken for the passphrase: the bytes of this file, and those of
-// the files that Notepad and PowerShell make of the same line.
+// formerLines returns the passphrases that the first releases may have used: the raw first line of this file, and of the
+// files that Notepad and PowerShell write for the same line.
 func formerLines(raw, line string) []string {
 	first, _, _ := strings.Cut(raw, "\n")
 	wide := func(text string) string {
@@ -107,8 +106,8 @@ func formerLines(raw, line string) []string {
 	return []string{strings.TrimSuffix(first, "\r"), "\ufeff" + line, wide(line + "\r"), wide(line)}
 }
 
-// Readable reports why a key that is there cannot be used, before a store exists that it is for. One that is
-// not there yet is no error: it may be created or copied.
+// Readable returns an error if a key exists but cannot be used. It is for checks before the store exists. A missing key is
+// not an error, because it may still be created or copied.
 func (s Source) Readable() error {
 	if s.Env != "" && !isSet(s.Env) || s.Credential != "" && !isSet("CREDENTIALS_DIRECTORY") {
 		return nil

@@ -6,8 +6,7 @@ import (
 	"strings"
 )
 
-// ErrorLog is the ErrorLog of an http.Server, which tells there of connections that fail, as in
-// a TLS handshake.
+// ErrorLog returns the ErrorLog for an http.Server, which reports failed connections there, such as TLS handshake errors.
 func ErrorLog(to *slog.Logger) *log.Logger { return log.New(httpErrors{to}, "", 0) }
 
 type httpErrors struct{ to *slog.Logger }

@@ -10,7 +10,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// WritableFile says why a file could be neither appended to nor made.
+// WritableFile returns an error if a file can neither be appended to nor created.
 func WritableFile(path string) error {
 	info, err := os.Stat(path)
 	switch {
@@ -22,7 +22,8 @@ func WritableFile(path string) error {
 	return permitted(path)
 }
 
-// WritableDirectory says why nothing could be written in a directory, which is made with those above it.
+// WritableDirectory returns an error if a directory is not writable or, if it is missing, cannot be created with its
+// parents.
 func WritableDirectory(path string) error {
 	info, err := os.Stat(path)
 	parent := filepath.Dir(path)

@@ -11,12 +11,12 @@ import (
 	"unicode"
 )
 
-// CheckNames refuses a valid JSON text in which an object has a name twice, as two files that were
-// joined by hand have. Package json would read both values into one: the first user of the second
-// list would keep what the first list says of another user.
+// CheckNames rejects valid JSON in which an object has a duplicate name, as after two files were merged by hand. Package
+// json would decode both values into one: the first user of the second list would inherit fields from a user of the first
+// list.
 //
-// The names of a struct are the same in upper and lower case, as package json reads them, and those
-// that into does not have are not read. In everything else, each name counts as it is written.
+// Struct field names are compared ignoring case, as in package json, and names that into does not have are not checked. All
+// other names are compared exactly.
 func CheckNames(text []byte, into any) error {
 	if twice := findTwice(text, into); twice != nil {
 		return &SyntaxError{PositionOf(text, twice.at), twice.cause(PositionOf(text, twice.first))}
@@ -24,12 +24,12 @@ func CheckNames(text []byte, into any) error {
 	return nil
 }
 
-// Twice says that a name is there again; first is where it was before.
+// Twice returns the message for a duplicate name; first is the position of its first occurrence.
 func Twice(name string, first Position) string {
 	return fmt.Sprintf("%q appears twice, first at %s: merge the two, or remove one", name, first)
 }
 
-// twice is a name that an object has two times, with the offsets of both.
+// duplicate is a name that occurs twice in an object, with both offsets.
 type twice struct {
 	name      string
 	first, at int
@@ -43,7 +43,7 @@ func findTwice(text []byte, into any) *twice {
 	return s.found
 }
 
-// nameScanner reads valid JSON. It ends at the first name that is there twice.
+// nameScanner scans valid JSON. It stops at the first duplicate name.
 type nameScanner struct {
 	text  []byte
 	at    int
@@ -60,7 +60,7 @@ func (s *nameScanner) next() byte {
 	return 0
 }
 
-// value passes over a value that is read into a type; nil is any.
+// value skips a value that is decoded into type t; nil means any type.
 func (s *nameScanner) value(t reflect.Type) {
 	t = structure(t)
 	switch s.next() {
@@ -81,7 +81,7 @@ func (s *nameScanner) value(t reflect.Type) {
 	}
 }
 
-// items calls item for each that stands between brackets.
+// items calls item for each item between the brackets.
 func (s *nameScanner) items(end byte, item func()) {
 	s.at++
 	for s.found == nil {
@@ -131,7 +131,7 @@ func (s *nameScanner) object(t reflect.Type) {
 	})
 }
 
-// string passes over a text and returns it.
+// string consumes a string and returns its value.
 func (s *nameScanner) string() string {
 	begin, plain := s.at, true
 	for s.at++; s.at < len(s.text) && s.text[s.at] != '"'; s.at++ {
@@ -152,7 +152,7 @@ func (s *nameScanner) string() string {
 	return text
 }
 
-// names are those of one object, with their offsets. Most objects have few.
+// names holds the names of one object, with their offsets. Most objects have few names.
 type names struct {
 	few  []placed
 	many map[string]int
@@ -165,7 +165,7 @@ type placed struct {
 
 const fewNames = 16
 
-// add returns where a name was before.
+// add adds a name. For a duplicate, it returns the offset of the first occurrence.
 func (n *names) add(name string, at int) (first int, again bool) {
 	if n.many != nil {
 		if first, again = n.many[name]; !again {
@@ -192,7 +192,7 @@ var (
 	textUnmarshaler = reflect.TypeFor[encoding.TextUnmarshaler]()
 )
 
-// structure returns a type without pointers; nil for one that reads its value in its own way.
+// derefType returns a type without pointers, or nil for an interface or a type with a custom unmarshaler.
 func structure(t reflect.Type) reflect.Type {
 	for t != nil && t.Kind() == reflect.Pointer {
 		if t.Implements(unmarshaler) {
@@ -218,7 +218,7 @@ func fieldsOf(t reflect.Type) map[string]reflect.Type {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		switch {
 		case !f.IsExported(), f.Tag.Get("json") == "-", f.Anonymous && name == "" && structure(f.Type) != nil && structure(f.Type).Kind() == reflect.Struct:
-			continue // not read, or read as the fields that it has
+			continue // ignored, or an embedded struct whose fields are decoded
 		case name == "":
 			name = f.Name
 		}
@@ -228,7 +228,7 @@ func fieldsOf(t reflect.Type) map[string]reflect.Type {
 	return fields
 }
 
-// folded returns a name as package json compares it: K, k and the sign of Kelvin are one.
+// foldName returns a name as package json compares it: K, k and the Kelvin sign are equal.
 func folded(name string) string {
 	for i := 0; i < len(name); i++ {
 		if c := name[i]; c < 'a' && c != '_' && (c < '0' || c > '9') || c > 'z' {

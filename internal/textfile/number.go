@@ -8,17 +8,17 @@ import (
 
 var (
 	digits = regexp.MustCompile(`^[+-]?[0-9]+$`)
-	// zeros is a number that a program wrote with a fraction, though it has none.
+	// zeros matches a whole number with a zero fraction, such as 1001.0.
 	zeros = regexp.MustCompile(`^[+-]?[0-9]+[.,]0{1,2}$`)
-	// thousands is a number that counts thousands to some people, and thousandths to others.
+	// thousands matches a number whose separator marks thousands in some locales and decimals in others.
 	thousands = regexp.MustCompile(`^[+-]?[0-9]{1,3}([., '’\x{a0}\x{202f}][0-9]{3})+$`)
-	// ofPrograms are the other forms that Go has for whole numbers, such as 0x1F and 1_000.
+	// goLiteral matches Go's other integer literals, such as 0x1F and 1_000.
 	ofPrograms = regexp.MustCompile(`^[+-]?(0[xX][0-9a-fA-F_]+|0[oO][0-7_]+|0[bB][01_]+|[1-9][0-9_]*)$`)
 )
 
-// Decimal returns a whole number as people type it in the form that package strconv reads alike in
-// any base that it takes: 01001 and 1001.0 are 1001. Numbers with the prefix of another base stay as
-// they are. What could mean two numbers, such as 1.000, is refused.
+// Decimal normalizes a typed whole number, so that package strconv parses it the same way in base 0 and base 10: 01001 and
+// 1001.0 become 1001. Numbers with the prefix of another base are unchanged. An ambiguous number, such as 1.000, is
+// rejected.
 func Decimal(text string) (string, error) {
 	sign, number := "", text
 	if number != "" && strings.ContainsRune("+-", rune(number[0])) {

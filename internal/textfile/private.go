@@ -6,8 +6,8 @@ import (
 	"syscall"
 )
 
-// Private reports whether a file with a secret is closed to others. Its owner may read it, and
-// where root owns it, a group, too: Kubernetes mounts secrets so for users that are not root.
+// Private reports whether other users cannot access a file with a secret. If root owns the file, the group may read it too,
+// because Kubernetes mounts secrets that way for non-root users.
 func Private(info fs.FileInfo) bool {
 	forbidden := fs.FileMode(0o077)
 	if owner, ok := info.Sys().(*syscall.Stat_t); ok && owner.Uid == 0 && os.Getuid() != 0 {

@@ -6,7 +6,7 @@ import (
 	"path/filepath"
 )
 
-// Replace writes a file all at once: until the new one is complete, the old one stays.
+// Replace writes a file atomically: the old file stays until the new one is complete.
 func Replace(name string, text []byte, mode os.FileMode) error {
 	f, err := os.CreateTemp(filepath.Dir(name), filepath.Base(name)+".*") // mode 0600
 	if err != nil {

@@ -12,8 +12,8 @@ func FirstLine(text []byte) (line string, more bool) {
 	return line, strings.TrimSpace(below) != ""
 }
 
-// ReadLine returns the first line of a file with a secret, which has up to most bytes, however a
-// program saved it. What is below it does not count.
+// ReadLine returns the first line of a secret file of up to most bytes, in any encoding that [Read] supports. Later lines
+// are ignored.
 func ReadLine(name string, most int64) (string, error) {
 	text, err := Read(name, most)
 	if err != nil {
@@ -23,21 +23,21 @@ func ReadLine(name string, most int64) (string, error) {
 	return line, nil
 }
 
-// ReadToken returns the token that is all of a file. White space is no part of one.
+// ReadToken returns the content of a token file, without surrounding white space.
 func ReadToken(name string, most int64) (string, error) {
 	text, err := Read(name, most)
 	return strings.TrimSpace(string(text)), err
 }
 
-// The reasons for which [Secret] refuses a text.
+// The errors for invalid secrets.
 var (
 	ErrNotOneLine = errors.New("a secret has to be one line, and nothing else")
 	ErrBlankEnd   = errors.New("there is a space at its end, which would become part of the secret: remove it")
 	ErrQuoted     = errors.New("there are quotation marks around it, which would become part of the secret: remove them (`docker run --env-file` keeps them, and shells do not)")
 )
 
-// Secret returns the secret that is all of a text, of which its last line end is no part. It refuses what
-// programs add to one and nobody sees. For a secret that signs, ask [Quoted], too.
+// Secret returns text as a secret, without its trailing line break. It rejects invisible additions: more lines and trailing
+// spaces. For a signing secret, also check [Quoted].
 func Secret(text []byte) (string, error) {
 	if err := Valid(text); err != nil {
 		return "", err
@@ -52,10 +52,10 @@ func Secret(text []byte) (string, error) {
 	return secret, nil
 }
 
-// quotes are the marks that open a quotation, each with those that may close it.
+// quotes maps each opening quotation mark to the marks that can close it.
 var quotes = map[rune]string{'"': `"`, '\'': `'`, '“': "”“", '”': "”", '„': "“”", '«': "»", '‘': "’"}
 
-// Quoted reports whether there are quotation marks around the whole of a text.
+// Quoted reports whether text is enclosed in quotation marks.
 func Quoted(text string) bool {
 	first, size := utf8.DecodeRuneInString(text)
 	last, _ := utf8.DecodeLastRuneInString(text)

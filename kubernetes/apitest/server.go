@@ -1,5 +1,5 @@
-// Package apitest is an API of Kubernetes in memory, for tests: it creates, reads, lists, watches,
-// updates and deletes objects of every kind, and knows nobody's rights.
+// Package apitest is an in-memory Kubernetes API server for tests. It creates, reads, lists, watches, updates and deletes
+// objects of every kind, without authorization.
 package apitest
 
 import (
@@ -13,12 +13,12 @@ import (
 	"time"
 )
 
-// Object is one of Kubernetes, as JSON.
+// Object is a Kubernetes object as decoded JSON.
 type Object = map[string]any
 
-// Server is the API. The zero value is ready.
+// Server is the API server. The zero value is ready to use.
 type Server struct {
-	// Changed is called with each object that was created or updated; nil: nobody is told.
+	// Changed, if set, is called with each object that was created or updated.
 	Changed func(resource, namespace, name string, o Object)
 
 	mu      sync.Mutex
@@ -34,7 +34,7 @@ type event struct {
 	object           Object
 }
 
-// place is what the path of a request names.
+// place is the parsed path of a request.
 type place struct{ prefix, namespace, resource, name, part string }
 
 func parse(path string) (p place, ok bool) {
@@ -64,7 +64,7 @@ func (p place) key() string {
 	return strings.Join([]string{p.prefix, p.resource, p.namespace, p.name}, "/")
 }
 
-// holds reports whether an object at another place is in this collection.
+// holds reports whether the object with the given key is in this collection.
 func (p place) holds(key string) bool {
 	if p.namespace == "" {
 		return strings.HasPrefix(key, p.prefix+"/"+p.resource+"/")
@@ -72,7 +72,7 @@ func (p place) holds(key string) bool {
 	return strings.HasPrefix(key, p.prefix+"/"+p.resource+"/"+p.namespace+"/")
 }
 
-// ServeHTTP answers a client such as k8s.io/client-go/dynamic.
+// ServeHTTP serves a client such as k8s.io/client-go/dynamic.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	p, ok := parse(r.URL.Path)
 	if !ok {
@@ -139,7 +139,7 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// merge returns what is kept when one part of an object is written: its status, or all else.
+// merge returns the object to store after an update of either its status or its other fields.
 func merge(part string, there, given Object) Object {
 	text, _ := json.Marshal(there)
 	var kept Object
@@ -207,7 +207,7 @@ func (s *Server) list(w http.ResponseWriter, p place) {
 	answer(w, http.StatusOK, Object{"kind": "List", "apiVersion": "v1", "metadata": Object{"resourceVersion": strconv.Itoa(s.version)}, "items": items})
 }
 
-// watch sends the events after a version, until the client is gone.
+// watch streams the events after a version, until the client disconnects.
 func (s *Server) watch(w http.ResponseWriter, r *http.Request, p place) {
 	after, _ := strconv.Atoi(r.URL.Query().Get("resourceVersion"))
 	w.Header().Set("Content-Type", "application/json")

@@ -24,7 +24,7 @@ import (
 	"github.com/doorward/doorward/kubernetes"
 )
 
-// Overlap is how long a key works after another has taken its place in the Secret.
+// Overlap is how long a key stays valid after it was replaced in the Secret.
 const Overlap = 24 * time.Hour
 
 // shortestRotation leaves a day for programs to read the new key.
@@ -37,8 +37,8 @@ func (s *accessKeySpec) grant() (policy.Grant, error) {
 	return policy.NewGrant(s.Bucket, s.Prefix, s.Access)
 }
 
-// The ids of access keys say which resource they belong to: KUBE_NAMESPACE_RESOURCE_RANDOM, the first two as
-// hashes. The uid tells a resource from another of the same name that was there before.
+// The id of an access key identifies its resource: KUBE_NAMESPACE_RESOURCE_RANDOM, with the first two parts hashed. The uid
+// distinguishes a resource from an earlier one of the same name.
 func (n *Namespace) prefix() string { return "KUBE_" + hash(n.Name)[:8] + "_" }
 
 func (n *Namespace) prefixOf(o *unstructured.Unstructured) string {
@@ -50,8 +50,8 @@ func hash(text string) string {
 	return hex.EncodeToString(sum[:])
 }
 
-// endKeys deletes the keys that are of no AccessKey any more, or of another user than theirs names, and has the others
-// end when theirs says. It returns those that are left, by the uid of the AccessKey.
+// endKeys deletes the keys whose AccessKey no longer exists or names another user, and applies each AccessKey's expiration
+// to the other keys. It returns the remaining keys, by the uid of the AccessKey.
 func (n *Namespace) endKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, refused verdicts, now time.Time) (map[types.UID][]v1.OwnedKey, error) {
 	keys, err := client.List(ctx, store, v1.ListAccessKeys)
 	if err != nil {
@@ -80,7 +80,8 @@ func (n *Namespace) endKeys(ctx context.Context, store *client.Client, objects [
 	return left, failed
 }
 
-// endOwn ends the keys of one AccessKey, whatever else it says. None lasts longer by that.
+// endOwn deletes or expires the keys of one AccessKey, even if the rest of its spec is invalid. It never extends a key's
+// lifetime.
 func endOwn(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []v1.OwnedKey, now time.Time) (left []v1.OwnedKey, err error) {
 	spec, err := specOf[struct{ User, Bucket, Expires string }](o)
 	if err != nil {
@@ -111,7 +112,7 @@ func verdictOf(err error) verdict {
 	return verdict{"Failed", err.Error()}
 }
 
-// keepKeys gives each AccessKey its key and Secret. It returns when the next one has to be replaced or deleted.
+// keepKeys reconciles the key and Secret of each AccessKey. It returns the time of the next rotation or deletion.
 func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, keys map[types.UID][]v1.OwnedKey, refused verdicts, now time.Time) (next time.Time) {
 	next = now.Add(time.Hour)
 	for _, o := range objects {
@@ -129,8 +130,8 @@ func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects 
 	return next
 }
 
-// keepKey makes a key if the Secret has none that the store knows, or an old one. The former ones go
-// when the overlap is over.
+// keepKey creates a key if the Secret has no key that exists in the store, or if rotation is due. Former keys are deleted
+// after the overlap.
 func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []v1.OwnedKey, refused verdicts, now time.Time) (next time.Time, err error) {
 	spec, err := specOf[accessKeySpec](o)
 	if err != nil {
@@ -154,13 +155,13 @@ func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstru
 		return now, err
 	}
 	next = now.Add(time.Hour)
-	current, since := iam.AccessKeyID(""), now // when it took the place of others
+	current, since := iam.AccessKeyID(""), now // when it replaced the other keys
 	for _, key := range keys {
 		made, _ := time.Parse(time.RFC3339, key.Created)
 		ends := spec.Expires == "" && key.Expires != ""
 		switch {
 		case string(key.ID) != secret.ID:
-		case key.Status != iam.Active.String(): // another one would undo that
+		case key.Status != iam.Active.String(): // a new key would bypass the disabling
 			return now, fmt.Errorf("the access key %s was disabled: enable it, or delete it to get a new key", key.ID)
 		case !ends && (every == 0 || now.Before(made.Add(every))):
 			current, since = key.ID, made
@@ -186,8 +187,8 @@ func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstru
 	return next, nil
 }
 
-// expire has the keys that there are end when the resource says. A time that has passed deletes them, because
-// the store takes none.
+// expire sets the resource's expiration on existing keys. If that time has passed it deletes the keys, because the store
+// rejects an expiration in the past.
 func expire(ctx context.Context, store *client.Client, at string, keys []v1.OwnedKey, now time.Time) error {
 	if at == "" {
 		return nil
@@ -214,7 +215,7 @@ func expire(ctx context.Context, store *client.Client, at string, keys []v1.Owne
 	return nil
 }
 
-// replace makes a key and puts it into the Secret.
+// replace creates a key and writes it to the Secret.
 func (n *Namespace) replace(ctx context.Context, store *client.Client, o *unstructured.Unstructured, spec *accessKeySpec, user string, there held) (iam.AccessKeyID, error) {
 	id, secret := n.prefixOf(o)+rand.Text()[:8], rand.Text()+rand.Text()
 	if _, _, err := client.Do(ctx, store, v1.CreateAccessKey, v1.NewAccessKey{ID: id, Secret: secret, Expires: v1.TimeOf(spec.Expires)}, v1.UserName.Is(user)); err != nil {
@@ -235,8 +236,8 @@ func earlier(a, b time.Time) time.Time {
 	return b
 }
 
-// has refuses users that are not resources of the namespace: a key of them would give away what somebody
-// else was given.
+// has rejects users that are not resources of the namespace. A key for such a user would expose permissions that were
+// granted outside the namespace.
 func (n *Namespace) has(ctx context.Context, user string, refused verdicts) error {
 	_, err := n.API.Resource(resource("users")).Namespace(n.Name).Get(ctx, user, meta.GetOptions{})
 	if _, out := refused["user/"+user]; out || apierrors.IsNotFound(err) {
@@ -245,11 +246,10 @@ func (n *Namespace) has(ctx context.Context, user string, refused verdicts) erro
 	return err
 }
 
-// held is what an AccessKey's Secret has; an empty version: there is none yet.
+// held is the state of an AccessKey's Secret. Version is empty if the Secret does not exist yet.
 type held struct{ Version, ID string }
 
-// ownSecret returns the Secret of an AccessKey. One that belongs to anything else is neither read nor
-// written.
+// ownSecret returns the Secret of an AccessKey. A Secret with another owner is neither read nor written.
 func (n *Namespace) ownSecret(ctx context.Context, o *unstructured.Unstructured, name string) (held, error) {
 	name = cmp.Or(name, o.GetName())
 	found, err := kubernetes.Secrets(n.API, n.Name).Get(ctx, name, meta.GetOptions{})
@@ -265,7 +265,7 @@ func (n *Namespace) ownSecret(ctx context.Context, o *unstructured.Unstructured,
 	return held{found.GetResourceVersion(), string(kubernetes.Entry(found, "AWS_ACCESS_KEY_ID"))}, nil
 }
 
-// write puts a key into the Secret, with all that SDKs read.
+// write stores a key in the Secret, with the other variables that SDKs read.
 func (n *Namespace) write(ctx context.Context, o *unstructured.Unstructured, spec *accessKeySpec, id, key string, there held) error {
 	name := cmp.Or(spec.SecretName, o.GetName())
 	data := map[string][]byte{
@@ -285,7 +285,7 @@ func (n *Namespace) write(ctx context.Context, o *unstructured.Unstructured, spe
 	if there.Version == "" {
 		_, err = secrets.Create(ctx, secret, meta.CreateOptions{})
 	} else {
-		secret.SetResourceVersion(there.Version) // or somebody has changed it meanwhile
+		secret.SetResourceVersion(there.Version) // the update fails if the Secret was changed concurrently
 		_, err = secrets.Update(ctx, secret, meta.UpdateOptions{})
 	}
 	return err

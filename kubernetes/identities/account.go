@@ -14,7 +14,7 @@ import (
 	"github.com/doorward/doorward/kubernetes"
 )
 
-// Account is that of a namespace: a Secret with an access key of it, among those of the store.
+// Account is the account of a namespace. It names a Secret, in the store's namespace, with an access key of that account.
 type Account struct {
 	Secrets dynamic.ResourceInterface
 	Name    string // of the Secret
@@ -22,12 +22,12 @@ type Account struct {
 
 var namespaces = schema.GroupVersionResource{Version: "v1", Resource: "namespaces"}
 
-// living returns the namespace, nil if it is gone or being deleted. Then nobody may read its resources any
-// more, because the roles for that go with it.
+// living returns the namespace, or nil if it was deleted or is terminating. Its resources can then no longer be read,
+// because the RBAC roles are deleted with it.
 func (n *Namespace) living(ctx context.Context) (*unstructured.Unstructured, error) {
 	namespace, err := n.API.Resource(namespaces).Get(ctx, n.Name, meta.GetOptions{})
 	switch {
-	case apierrors.IsNotFound(err) && !apierrors.IsUnexpectedServerError(err): // else something before the API server says so
+	case apierrors.IsNotFound(err) && !apierrors.IsUnexpectedServerError(err): // otherwise the 404 came from a proxy in front of the API server
 		return nil, nil
 	case err != nil:
 		return nil, fmt.Errorf("read namespace %s: %w", n.Name, err)
@@ -37,8 +37,8 @@ func (n *Namespace) living(ctx context.Context) (*unstructured.Unstructured, err
 	return namespace, nil
 }
 
-// open returns a client that signs with the account's access key, and whether the account is the
-// namespace's: it belongs to the first that had it. One that was deleted and made again may be somebody else's.
+// open returns a client that signs with the account's access key, and whether the namespace owns the account. The account
+// belongs to the first namespace that claimed it, because a recreated namespace may have another owner.
 func (n *Namespace) open(ctx context.Context, namespace *unstructured.Unstructured) (store *client.Client, has bool, err error) {
 	secret, err := n.Account.Secrets.Get(ctx, n.Account.Name, meta.GetOptions{})
 	if err != nil {
@@ -65,10 +65,10 @@ func (n *Namespace) open(ctx context.Context, namespace *unstructured.Unstructur
 	return store, has, err
 }
 
-// note is the annotation of the account's Secret that says which namespace has it.
+// note returns the annotation of the account's Secret that records the owning namespace.
 func (n *Namespace) note() string { return n.Name + ".namespace.doorward.io/uid" }
 
-// claim reports whether the namespace has the account, and gives it one that nobody had.
+// claim reports whether the namespace owns the account. It claims an account that has no owner yet.
 func (n *Namespace) claim(ctx context.Context, secret, namespace *unstructured.Unstructured) (bool, error) {
 	if owner := secret.GetAnnotations()[n.note()]; owner != "" {
 		return namespace != nil && owner == string(namespace.GetUID()), nil

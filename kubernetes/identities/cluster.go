@@ -13,13 +13,13 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// group is the name of the group that the identities of a namespace come with.
+// group returns the name of the marker group that is created with the identities of a namespace.
 func (n *Namespace) group() string { return "namespace_" + n.Name }
 
-// hold makes sure that the identities of a namespace of this name are those of this cluster. Another one may have such
-// a namespace and the same account, and each would delete what is no resource of its own. The first creates a group in
-// a set of its cluster, which the store lets no other set have. Known says that this cluster has had the account before:
-// then what a controller without that group has made is its own.
+// hold ensures that this cluster owns the identities of the namespace. Another cluster may have a namespace of the same name
+// and the same account, and each would delete the other's identities. As a lock, the first cluster creates a group in a set
+// of its own, and the store lets no other set have that group. If known is true, this cluster has used the account before,
+// so it owns the identities that a controller created without the lock.
 func (n *Namespace) hold(ctx context.Context, store *client.Client, known bool) error {
 	system, err := n.API.Resource(namespaces).Get(ctx, "kube-system", meta.GetOptions{})
 	if err != nil {

@@ -1,7 +1,7 @@
-// Package identities keeps the users, groups, policies, roles and access keys that are resources of a
-// Kubernetes namespace in the account of the namespace.
+// Package identities synchronizes the user, group, policy, role and access key resources of a Kubernetes namespace to the
+// namespace's account.
 //
-// What a namespace may is what its access key may: the controller signs with a key of one account, so
-// the store keeps namespaces apart. The resources of a namespace are one set of files to the store
-// (`doorward apply`), which never changes what something else has created.
+// A namespace has the permissions of its access key. The controller signs with a key of one account, so the store isolates
+// namespaces from each other. The store treats the resources of a namespace as one set of files (`doorward apply`), and a
+// set never changes identities that it did not create.
 package identities

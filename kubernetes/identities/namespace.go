@@ -17,35 +17,35 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// Namespace is one whose resources are kept in an account.
+// Namespace is a Kubernetes namespace whose resources are synchronized to an account.
 type Namespace struct {
 	Name    string
 	API     dynamic.Interface
 	Account Account
 	Store   client.Config // without credentials
-	// Region and S3 are what programs get beside their access key; an empty URL: nothing.
+	// Region and S3 are written to the Secrets of access keys. An empty URL is omitted.
 	Region, S3 string
 	Log        *slog.Logger
 }
 
-// verdict is why a resource is not as it says.
+// verdict is the reason why a resource was not applied.
 type verdict struct{ reason, message string }
 
-// rejected is the reason of what the store does not take.
+// rejected is the reason for a resource that the store rejects.
 const rejected = "Refused"
 
 // The reasons for the identity of a deleted resource that the store does not delete, because it is in use.
 const (
 	gone   = "Gone"   // the other resources are applied without it
-	needed = "Needed" // somebody else has it
+	needed = "Needed" // an identity outside the namespace's resources uses it
 )
 
-// verdicts are those of a namespace, by KIND/NAME.
+// verdicts holds the verdicts of a namespace, by KIND/NAME.
 type verdicts map[string]verdict
 
-// Apply makes the account as the resources of the namespace say, and tells each what became of it. It
-// returns where to go on watching, and when to come back at the latest, because a key has to be replaced
-// or removed then. The identities of a namespace that ends go, also if another has its name by then.
+// Apply reconciles the account with the resources of the namespace, and updates the status of each resource. It returns the
+// resource versions to watch from, and the deadline for the next call, when a key must be rotated or removed. The identities
+// of a deleted namespace are deleted, even if a new namespace has the same name.
 func (n *Namespace) Apply(ctx context.Context, now time.Time) (versions map[string]string, next time.Time, err error) {
 	namespace, err := n.living(ctx)
 	if err != nil {
@@ -56,7 +56,7 @@ func (n *Namespace) Apply(ctx context.Context, now time.Time) (versions map[stri
 		next, err = n.keep(ctx, store, nil, verdicts{}, now)
 	}
 	if namespace == nil {
-		return nil, now.Add(lastRetry), err // it may be made again
+		return nil, now.Add(lastRetry), err // it may be recreated
 	}
 	all, versions, failed := n.list(ctx)
 	if failed != nil {
@@ -76,8 +76,8 @@ func (n *Namespace) Apply(ctx context.Context, now time.Time) (versions map[stri
 	return versions, next, err
 }
 
-// keep has the account hold what the resources say, as far as nothing is refused. That is tried again soon: what
-// is in the way may go without a change of a resource. What the resources take away does not wait for what they give.
+// keep applies all resources that are not rejected. Rejected resources are retried soon, because the obstacle may disappear
+// without a change to a resource. Revocations do not wait until grants can be applied.
 func (n *Namespace) keep(ctx context.Context, store *client.Client, all resources, refused verdicts, now time.Time) (next time.Time, err error) {
 	keys, err := n.endKeys(ctx, store, all["accesskeys"], refused, now)
 	applied := n.apply(ctx, store, all, refused)
@@ -95,14 +95,14 @@ func (n *Namespace) keep(ctx context.Context, store *client.Client, all resource
 	return next, err
 }
 
-// apply has the store take over all that it does not refuse. What it refuses stays as it was, and
-// the rest does not wait for it.
+// apply imports every resource that the store accepts. The identities of rejected resources stay unchanged, and do not block
+// the others.
 func (n *Namespace) apply(ctx context.Context, store *client.Client, all resources, refused verdicts) error {
 	in := portable.Import{Exact: true, Prune: true, DryRun: true}
 	for {
 		in.Document = all.document(refused)
 		in.Source = portable.SetSource("kubernetes-" + n.Name)
-		// The store refuses to delete everything that a set has made. This group is always there.
+		// The store rejects the deletion of everything that a set has created. This group keeps the set non-empty.
 		in.Groups = append(in.Groups, portable.Group{Name: n.group()})
 		in.Kept = nil
 		for name, v := range refused {
@@ -171,10 +171,10 @@ func kept(name string) string {
 	return name
 }
 
-// singular are the kinds as plans name them.
+// singular maps resource names to the kinds in plans.
 var singular = map[string]string{"policies": "policy", "groups": "group", "roles": "role", "users": "user", "accesskeys": "accesskey"}
 
-// tell writes the condition Ready of each resource that has another one.
+// tell updates the Ready condition of each resource whose condition has changed.
 func (n *Namespace) tell(ctx context.Context, all resources, refused verdicts, failed error, now time.Time) error {
 	for plural, objects := range all {
 		for _, o := range objects {
@@ -192,7 +192,7 @@ func (n *Namespace) tell(ctx context.Context, all resources, refused verdicts, f
 			o.Object["status"] = map[string]any{"conditions": []any{ready}}
 			_, err := n.API.Resource(resource(plural)).Namespace(n.Name).UpdateStatus(ctx, o, meta.UpdateOptions{})
 			if apierrors.IsConflict(err) || apierrors.IsNotFound(err) {
-				continue // somebody has changed it meanwhile, which the watch shows
+				continue // changed concurrently; the watch reports that
 			}
 			if err != nil {
 				return fmt.Errorf("status of %s %s: %w", singular[plural], o.GetName(), err)
@@ -202,7 +202,7 @@ func (n *Namespace) tell(ctx context.Context, all resources, refused verdicts, f
 	return nil
 }
 
-// readyOf returns the condition of an object, nil if it has none or others.
+// readyOf returns the condition of an object, or nil if it does not have exactly one.
 func readyOf(object map[string]any) map[string]any {
 	status, _ := object["status"].(map[string]any)
 	conditions, _ := status["conditions"].([]any)
@@ -213,7 +213,7 @@ func readyOf(object map[string]any) map[string]any {
 	return ready
 }
 
-// transition is when the status of a condition became what it is. Another message or generation does not change it.
+// transition returns when the status of a condition last changed. A new message or generation does not count as a change.
 func transition(had, ready map[string]any, now time.Time) any {
 	if at := had["lastTransitionTime"]; at != nil && had["status"] == ready["status"] {
 		return at
@@ -221,7 +221,7 @@ func transition(had, ready map[string]any, now time.Time) any {
 	return now.UTC().Format(time.RFC3339)
 }
 
-// same reports whether a condition says the same as another one, apart from its time.
+// same reports whether two conditions are equal, except for their times.
 func same(had, ready map[string]any) bool {
 	for field, value := range ready {
 		if fmt.Sprint(had[field]) != fmt.Sprint(value) {

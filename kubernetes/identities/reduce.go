@@ -15,8 +15,8 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 )
 
-// reduce takes from the identities of refused resources, or of all, what those no longer say. It gives
-// nothing, so it does not wait until the rest can be applied.
+// reduce revokes the permissions that a resource no longer lists, for rejected resources or, if every is true, for all. It
+// grants nothing, so it need not wait until the rest can be applied.
 func (n *Namespace) reduce(ctx context.Context, store *client.Client, all resources, refused verdicts, every bool) {
 	out := resources{}
 	for _, plural := range []string{"groups", "roles", "users"} {
@@ -51,7 +51,7 @@ func (v verdicts) unreduced(name string, err error) {
 	}
 }
 
-// reduced returns what is left of each identity that has more than its resource says, as KIND/NAME.
+// reduced returns the reduced form of each identity that has more permissions than its resource lists, by KIND/NAME.
 func (r resources) reduced(is *portable.Document, refused verdicts) map[string]portable.Document {
 	left, h := map[string]portable.Document{}, holdingsOf(is)
 	for _, g := range is.Groups {
@@ -90,8 +90,8 @@ func (r resources) reduced(is *portable.Document, refused verdicts) map[string]p
 	return left
 }
 
-// both returns the groups or policies that somebody has and the resource still names, until the earlier end. Those
-// with a Deny stay as they are: what is to take their place may be what is missing.
+// both returns the groups or policies that an identity has and its resource still lists, with the earlier expiration. Groups
+// and policies with a Deny stay unchanged, because their replacement may be the part that could not be applied.
 func both(has, says []string, denies func(name string) bool) (left []string) {
 	for _, one := range has {
 		at := slices.IndexFunc(says, func(other string) bool { return lastName(other) == lastName(one) })
@@ -115,7 +115,8 @@ func sooner(has, says string) string {
 	return has
 }
 
-// lastName is the name of a group or policy that may be written with its path, as an ARN, or with an end.
+// lastName returns the lowercase name of a group or policy that may be written with a path, as an ARN, or with an
+// expiration.
 func lastName(text string) string {
 	name, _ := portable.CutUntil(text)
 	return strings.ToLower(name[strings.LastIndexByte(name, '/')+1:])
@@ -141,7 +142,7 @@ func holdingsOf(is *portable.Document) holdings {
 	return h
 }
 
-// policyDenies reports whether a policy may take something away, as one does that is not known.
+// policyDenies reports whether a policy may deny access. An unknown policy is assumed to.
 func (h holdings) policyDenies(name string) bool { return denies(h.policies[name]) }
 
 func (h holdings) groupDenies(name string) bool {
@@ -153,7 +154,8 @@ func denies(document string) bool {
 	return slices.ContainsFunc(policy.ParseStored([]byte(document), policy.Identity).Statements, func(st policy.Statement) bool { return st.Effect == policy.Deny })
 }
 
-// denying returns the inline policies that stay: no resource has one, so that the others go.
+// denying returns the inline policies that contain a Deny. The others are removed, because resources have no inline
+// policies.
 func denying(inline []portable.Inline) (left []portable.Inline) {
 	for _, p := range inline {
 		if denies(string(p.Document)) {
@@ -163,7 +165,7 @@ func denying(inline []portable.Inline) (left []portable.Inline) {
 	return left
 }
 
-// narrower reports whether a trust policy is proved to let in fewer than the old one, and nobody else.
+// narrower reports whether the new trust policy provably allows a strict subset of the old one.
 func narrower(old, new portable.Text) bool {
 	to, err := policy.Parse([]byte(new), policy.Trust)
 	return err == nil && compare.Compare(policy.ParseStored([]byte(old), policy.Trust), to).Verdict == compare.Narrower

@@ -19,14 +19,14 @@ const (
 	Version = "v1alpha1"
 )
 
-// kinds are those of the resources, by the names in the API's paths.
+// kinds lists the resource kinds, by their names in API paths.
 var kinds = []string{"policies", "groups", "roles", "users", "accesskeys"}
 
 func resource(plural string) schema.GroupVersionResource {
 	return schema.GroupVersionResource{Group: Group, Version: Version, Resource: plural}
 }
 
-// These are the specifications of the resources, whose names are those of the identities.
+// The specs of the resources. An identity has the name of its resource.
 type (
 	userSpec struct {
 		Groups, Policies []string
@@ -53,10 +53,10 @@ type (
 	}
 )
 
-// resources are those of a namespace, by kind.
+// resources holds the resources of a namespace, by kind.
 type resources map[string][]*unstructured.Unstructured
 
-// list reads all of a namespace, and returns where a watch of each kind goes on.
+// list reads all resources of a namespace, and returns the resource version of each kind for a watch.
 func (n *Namespace) list(ctx context.Context) (resources, map[string]string, error) {
 	all, versions := resources{}, map[string]string{}
 	for _, kind := range kinds {
@@ -82,7 +82,7 @@ func specOf[T any](o *unstructured.Unstructured) (spec T, err error) {
 	return spec, err
 }
 
-// document is what the resources say, without those that were refused.
+// document converts the resources, except for rejected ones, to an import document.
 func (r resources) document(refused verdicts) portable.Document {
 	d := portable.Document{Format: portable.Format}
 	for _, o := range r["policies"] {
@@ -146,7 +146,7 @@ func (r resources) has(name string) bool {
 	return false
 }
 
-// find returns what the resource of an identity says, if there is one that can be read.
+// find returns the spec of an identity's resource, if the resource exists and can be parsed.
 func find[T any](objects []*unstructured.Unstructured, name string) (spec T, ok bool) {
 	at := slices.IndexFunc(objects, func(o *unstructured.Unstructured) bool { return o.GetName() == name })
 	if at < 0 {
@@ -168,6 +168,6 @@ func read[T any](o *unstructured.Unstructured, kind string, refused verdicts) (s
 	return spec, err == nil
 }
 
-// ownUser is the name of the user behind an access key that names none. No resource can have it,
-// because names in Kubernetes have no underscores.
+// ownUser returns the name of the user that is created for an AccessKey without spec.user. No resource can have this name,
+// because Kubernetes names have no underscores.
 func ownUser(accessKey string) string { return "key_" + accessKey }

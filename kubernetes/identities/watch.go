@@ -8,7 +8,7 @@ import (
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
 )
 
-// The pauses after a failure.
+// The bounds of the backoff after a failure.
 const (
 	firstRetry = time.Second
 	lastRetry  = time.Minute
@@ -35,8 +35,7 @@ func (n *Namespace) Run(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// await returns when something has changed since the versions, when a watch has ended, or when it is
-// time.
+// await returns when a resource has changed since versions, when a watch closes, or at the deadline.
 func (n *Namespace) await(ctx context.Context, versions map[string]string, until time.Time) error {
 	ctx, cancel := context.WithDeadline(ctx, until)
 	defer cancel()
@@ -46,7 +45,7 @@ func (n *Namespace) await(ctx context.Context, versions map[string]string, until
 			return fmt.Errorf("watch %s of namespace %s: %w", kind, n.Name, err)
 		}
 		defer events.Stop()
-		go func() { // ends with its watch
+		go func() { // returns when its watch stops
 			<-events.ResultChan()
 			cancel()
 		}()

@@ -1,5 +1,5 @@
-// Package pemfile reads certificates and private keys from files, as people and certificate
-// authorities save them. What is in another form than PEM is named, with the command that converts it.
+// Package pemfile reads certificates and private keys from files, as users and certificate authorities save them. For a
+// format other than PEM, the error names the format and the command that converts it.
 package pemfile
 
 import (
@@ -16,7 +16,7 @@ import (
 	"strings"
 )
 
-// maxFile bounds a file, in bytes. That of all public authorities has 250 kB.
+// maxFile is the maximum file size, in bytes. A bundle of all public authorities has 250 kB.
 const maxFile = 16 << 20
 
 // Read returns the text of a PEM file. A damaged block is a warning in the default log, not an error: the other blocks may be
@@ -83,7 +83,7 @@ func Pair(certificate, key string) (tls.Certificate, error) {
 	return pair, fmt.Errorf("%s and %s: %w", certificate, key, err)
 }
 
-// locked reports whether a private key is encrypted.
+// isEncrypted reports whether a private key is encrypted.
 func locked(key []byte) bool {
 	for block, rest := pem.Decode(key); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED") {
@@ -93,7 +93,7 @@ func locked(key []byte) bool {
 	return false
 }
 
-// fitting returns which certificate of a chain a private key belongs to, -1 if it is none.
+// findMatchingCertificate returns the position of the certificate in a chain that matches a private key, or -1.
 func fitting(chain, key []byte) int {
 	n := 0
 	for block, rest := pem.Decode(chain); block != nil; block, rest = pem.Decode(rest) {
@@ -108,7 +108,8 @@ func fitting(chain, key []byte) int {
 	return -1
 }
 
-// binary says what a file is that Windows and Java save certificates and keys in, nil if it is none.
+// checkBinaryFormat returns an error that names the format if raw is a binary certificate or key file, as Windows and Java
+// save them.
 func binary(name string, raw []byte) error {
 	if !bytes.HasPrefix(raw, []byte{0x30}) || !bytes.ContainsFunc(raw, func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\r\n", r) }) {
 		return nil

@@ -1,6 +1,6 @@
-// Package sheet reads tables with named columns as spreadsheets, databases and scripts save them:
-// with any separator, in any order of columns, with titles and empty rows between. A cell has what its
-// author sees, and what a spreadsheet has changed is refused.
+// Package sheet reads tables with named columns as spreadsheets, databases and scripts save them: with any common separator,
+// in any column order, and with titles and empty rows. A cell has the value that its author sees. Values that a spreadsheet
+// has altered are rejected.
 package sheet
 
 import (
@@ -15,16 +15,16 @@ import (
 	"unicode"
 )
 
-// highestHeader bounds how many lines may stand above the header, such as a title.
+// maxHeaderRow is the number of rows that are searched for the header. A title can precede the header.
 const highestHeader = 30
 
-// Row is a line of a table that has something in it.
+// Row is a non-empty line of a table.
 type Row struct {
 	Line  int
 	Cells []string
 }
 
-// Cell returns what stands in a column, nothing if the row is shorter.
+// Cell returns the value in a column, or "" if the row is shorter.
 func (r Row) Cell(column int) string {
 	if column < 0 || column >= len(r.Cells) {
 		return ""
@@ -38,16 +38,16 @@ type Header struct {
 	Above []Row // rows before it, such as a title; the caller must not drop data silently
 }
 
-// Read splits a text into a header and the rows below it. Names returns how many columns a row
-// names, 0 if it is no header; the separator and the line of which it finds most are taken. Without a
-// header, that of the result has no cells.
+// Read splits a text into a header and the rows below it. The function names returns the number of columns that a row names,
+// or 0 if the row is not a header. Read selects the separator and line with the highest number. If there is no header, the
+// returned header has no cells.
 //
 // Files that were joined are one table if their headers are equal, and are rejected otherwise. Repeated headers, and the
 // rules and row counts that database clients and Markdown add, are omitted.
 func Read(text []byte, names func(Row) int) (header Header, rows []Row, err error) {
 	separators := ",;\t|"
 	if first, rest, _ := bytes.Cut(text, []byte("\n")); len(first) == 5 && bytes.EqualFold(first[:4], []byte("sep=")) {
-		separators, text = string(first[4:]), append([]byte("\n"), rest...) // Excel's own way to say it
+		separators, text = string(first[4:]), append([]byte("\n"), rest...) // Excel's separator declaration
 	}
 	most := 0
 	var first [2]Row // the topmost possible header, and the row below it
@@ -134,7 +134,7 @@ func titlesOf(r Row) (titles []string) {
 	return titles
 }
 
-// Name returns the name of a column without case, spaces and signs: people write them as they like.
+// Name normalizes a column name to lowercase letters and digits.
 func Name(cell string) string {
 	return strings.Map(func(r rune) rune {
 		if unicode.IsLetter(r) || unicode.IsDigit(r) {
@@ -144,7 +144,7 @@ func Name(cell string) string {
 	}, cell)
 }
 
-// blankAfterSeparators says whether a header is written as "name, groups": then the blanks are no part of the cells.
+// hasSpaceAfterSeparators reports whether a header is written as "name, groups". Then the spaces are not part of the cells.
 func blankAfterSeparators(header Row) bool {
 	return len(header.Cells) > 1 && !slices.ContainsFunc(header.Cells[1:], func(cell string) bool { return !strings.HasPrefix(cell, " ") })
 }
@@ -174,18 +174,18 @@ func split(text []byte, separator rune, trim bool) (rows []Row, err error) {
 // separator line of a second Excel file.
 var isDecoration = regexp.MustCompile(`^([-+=:|,;\s]*|\([0-9]+ rows?( affected)?\)|\x{feff}?(?i:sep)=.?)$`)
 
-// isRounded holds for a long number as a program shortens it, 1.23E+15 or 1e+05, also if it was a
-// name such as 12e14.
+// isRounded matches a number in scientific notation, such as 1.23E+15 or 1e+05. Spreadsheets write long numbers that way,
+// and also names such as 12e14.
 var isRounded = regexp.MustCompile(`^[0-9][.,0-9]*[Ee]\+[0-9]+$`)
 
-// isType holds for what PowerShell writes for a value that is no text.
+// isType matches the type names that PowerShell writes for values that are not strings.
 var isType = regexp.MustCompile(`^(System|Microsoft)\.[A-Za-z0-9_.+]+(\[\]|Collection|Dictionary|List|Entry|` + "`" + `[0-9].*)$`)
 
-// Rounded reports whether a program has made another text of a number.
+// Rounded reports whether a program has converted a cell to scientific notation.
 func Rounded(cell string) bool { return isRounded.MatchString(strings.TrimSpace(cell)) }
 
-// Plain returns a cell as a spreadsheet shows it. Text that was kept from becoming a number or a
-// formula is written ="007" or '007 there. Numbers that were rounded and formulas are refused.
+// Plain returns a cell as a spreadsheet shows it. It removes the escapes ="007" and '007, which keep text from becoming a
+// number or formula. Rounded numbers and formulas are rejected.
 func Plain(cell string) (string, error) {
 	text := strings.TrimSpace(cell)
 	if inner, ok := strings.CutPrefix(text, `="`); ok && strings.HasSuffix(inner, `"`) && strings.Count(inner, `"`) == 1 {

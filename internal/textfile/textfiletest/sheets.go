@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Sheets returns a table as spreadsheets, databases and scripts save it, by the name of the form. Its first row
-// has the names of the columns, and each row has as many cells.
+// Sheets returns a table in the formats of spreadsheets, databases and scripts, indexed by a description of the format. The
+// first row has the column names, and all rows have the same length.
 func Sheets(table [][]string) map[string]string {
 	width := len(table[0])
 	empty := make([]string, width)
@@ -38,7 +38,7 @@ func written(table [][]string, separator rune) string {
 	w := csv.NewWriter(&out)
 	w.Comma = separator
 	if err := w.WriteAll(table); err != nil {
-		panic(err) // a separator that there is not
+		panic(err) // invalid separator
 	}
 	return out.String()
 }

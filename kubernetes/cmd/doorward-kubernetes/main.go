@@ -1,4 +1,4 @@
-// Command doorward-kubernetes runs in a Kubernetes cluster beside a store: the Helm chart starts it.
+// Command doorward-kubernetes is the Kubernetes controller for a store. The Helm chart starts it.
 package main
 
 import (
@@ -74,7 +74,7 @@ func run(ctx context.Context, args []string, log *slog.Logger) error {
 	defer parts.Wait()
 	for name, secret := range accounts {
 		n := &identities.Namespace{Name: name, API: api, Store: store, Account: identities.Account{Secrets: keys.Secrets, Name: secret}, Region: *region, S3: *s3, Log: log}
-		parts.Go(func() { _ = n.Run(ctx) }) // ends with ctx
+		parts.Go(func() { _ = n.Run(ctx) }) // returns when ctx is done
 	}
 	return kubernetes.Repeat(ctx, time.Hour, func() error { return keys.Keep(ctx, time.Now()) }, log)
 }
