@@ -39,7 +39,7 @@ async function send(by, request, headers) {
       credentials: "omit", cache: "no-store", redirect: "error",
     });
   } catch {
-    throw new Refusal("Unreachable", "The server does not answer. Check that it is running and reachable, then try again.");
+    throw new Refusal("Unreachable", "The server is not responding. Check that it is running and reachable, then try again.");
   }
   return response;
 }
@@ -99,7 +99,7 @@ function followed(headers) {
   const [, applied, all] = /^(\d+)\/(\d+)/.exec(headers.get("X-Doorward-Applied")) || [];
   if (!(all > 0)) return "";
   const behind = (headers.get("X-Doorward-Behind") || "").matchAll(/([^\s,;]+); until=([^\s,]+)/g);
-  const late = Array.from(behind, ([, name, until]) => `${decodeURIComponent(name)} may lag until ${new Date(until).toLocaleTimeString()}.`);
+  const late = Array.from(behind, ([, name, until]) => `${decodeURIComponent(name)} may not apply it until ${new Date(until).toLocaleTimeString()}.`);
   return applied === all && !late.length ? "" : [`${applied} of ${all} S3 servers have applied the change.`, ...late].join(" ");
 }
 
@@ -117,7 +117,7 @@ export function query(Action, parameters = {}, by = undefined, seen = undefined)
 // answers is the one way around the content policy, by which text never becomes markup.
 const answers = globalThis.trustedTypes?.createPolicy("answer", { createHTML: (text) => text }) || { createHTML: String };
 
-const foreign = (text) => new Refusal("Foreign", "The answer is not from Doorward: " + text.slice(0, 200));
+const foreign = (text) => new Refusal("Foreign", "The response is not from Doorward: " + text.slice(0, 200));
 
 // parse reads a text as XML.
 export const parse = (text) => new DOMParser().parseFromString(answers.createHTML(text), "text/xml").documentElement;
@@ -224,7 +224,7 @@ export async function learn() {
 // ready makes sure that the server answers, and reads its clock.
 async function ready() {
   const answer = await fetch("/readyz", { cache: "no-store" }).catch(() => undefined);
-  if (!answer) throw new Refusal("Unreachable", "The server does not answer. Check that it is running and reachable, then try again.");
+  if (!answer) throw new Refusal("Unreachable", "The server is not responding. Check that it is running and reachable, then try again.");
   if (!answer.ok) throw new Refusal("NotReady", await answer.text());
   skew = Date.parse(answer.headers.get("Date")) - Date.now();
 }
@@ -236,16 +236,16 @@ const isKey = (id) => /^A[KS]IA[A-Z0-9]{12,}$/.test(id);
 // that is kept. Whoever renews a session is asked by the directory of the same account. The secret key of an access key is
 // never sent, whatever the way.
 export async function signIn(id, secret, way) {
-  if (way === "directory" && isKey(id)) throw new Refusal("AccessDenied", `${id} is an access key. Choose "Access key or user of this store".`);
+  if (way === "directory" && isKey(id)) throw new Refusal("AccessDenied", `${id} is an access key. Choose "Doorward user or access key".`);
   if (way === "directory") return assume("LDAPIdentity", { LDAPUsername: id, LDAPPassword: secret, ConfigName: who ? who.arn.split(":")[4] : ways.account }, { name: id, way });
   const own = await credentials(id, secret);
   try {
     await assume("", { RoleSessionName: "console" }, { name: id }, own);
   } catch (error) {
     if (["SignatureDoesNotMatch", "InvalidClientTokenId"].includes(error.code) && !closed(error.message)) {
-      const other = ways.directory ? " With a password of the company directory, choose that account." : "";
-      const key = isKey(id) ? "" : " If you were given an access key with your secret key, enter it in place of your name.";
-      throw new Refusal(error.code, "The access key or the secret key is wrong, or the key is inactive." + key + other);
+      const other = ways.directory ? " To use your LDAP password, choose that sign-in method." : "";
+      const key = isKey(id) ? "" : " If you received an access key with your secret key, enter the access key instead of your user name.";
+      throw new Refusal(error.code, "The access key or the secret key is wrong, or the key is disabled." + key + other);
     }
     if (error.code !== "AccessDenied") throw error;
     // The store gives this key no sessions. It signs by itself then, until the page is left.

@@ -7,7 +7,7 @@ import { element, many, note, number, size } from "./view.js";
 export function bars(name, values, say, date) {
   const most = Math.max(...values.map(([, n]) => n)), top = values.find(([, n]) => n === most);
   const bar = ([day, n], i) => draw("rect", { x: i + 0.1, width: 0.8, y: 100 - 100 * n / most, height: 100 * n / most }, draw("title", {}, `${date(day)}: ${say(n)}`));
-  const told = `At most ${say(most)}, on ${date(top[0])}`;
+  const told = `Peak: ${say(most)} on ${date(top[0])}`;
   const caption = element("figcaption", {}, element("strong", {}, say(values.reduce((sum, [, n]) => sum + n, 0))), name);
   if (values.filter(([, n]) => n).length < 2) return element("figure", {}, caption, note(most ? `All on ${date(top[0])}` : "None"));
   return element("figure", {}, caption,
@@ -29,17 +29,17 @@ export function day(hours, href) {
   const most = Math.max(1, ...hours.map((h) => h.all)), sum = (what) => hours.reduce((total, h) => total + h[what], 0);
   const column = (h, i) => {
     const good = 100 * (h.all - h.refused) / most, bad = h.refused && Math.max(1.5, 100 * h.refused / most), x = i + 0.14, width = 0.72;
-    return draw("g", {}, draw("title", {}, `${hour(h.time)}: ${many(h.all, "request")}, ${number(h.refused)} refused`), draw("rect", { class: "touch", x: i, width: 1, height: 100 }),
+    return draw("g", {}, draw("title", {}, `${hour(h.time)}: ${many(h.all, "request")}, ${number(h.refused)} denied`), draw("rect", { class: "touch", x: i, width: 1, height: 100 }),
       draw("rect", { x, width, y: 100 - good, height: good }), bad && draw("rect", { class: "bad", x, width, y: 100 - good - bad - 1, height: bad }));
   };
   const grid = [0, 50, 100].map((y) => draw("line", { class: "grid", x2: hours.length, y1: y, y2: y }));
   const totals = element("div", { class: "keys" },
-    element("div", {}, element("strong", {}, number(sum("all"))), element("i"), sum("all") === 1 ? "request" : "requests"), element(sum("refused") ? "a" : "div", { class: "is-bad", href: sum("refused") && href }, element("strong", {}, number(sum("refused"))), element("i"), "refused"));
+    element("div", {}, element("strong", {}, number(sum("all"))), element("i"), sum("all") === 1 ? "request" : "requests"), element(sum("refused") ? "a" : "div", { class: "is-bad", href: sum("refused") && href }, element("strong", {}, number(sum("refused"))), element("i"), "denied"));
   const busy = hours.filter((h) => h.all);
   if (busy.length === 1) return element("div", { class: "stack" }, totals, note(`All in the hour from ${hour(busy[0].time)}. A chart appears when there are requests in more than one hour.`));
   return element("figure", { class: "day" }, totals,
-    element("div", { class: "scale" }, element("span", {}, many(most, "request"), " an hour")),
-    draw("svg", { viewBox: `0 0 ${hours.length} 100`, preserveAspectRatio: "none", role: "img", "aria-label": `${many(sum("all"), "request")} in the last day, ${number(sum("refused"))} of them refused.` }, grid, hours.map(column)),
+    element("div", { class: "scale" }, element("span", {}, many(most, "request"), " per hour")),
+    draw("svg", { viewBox: `0 0 ${hours.length} 100`, preserveAspectRatio: "none", role: "img", "aria-label": `${many(sum("all"), "request")} in the last day, ${number(sum("refused"))} of them denied.` }, grid, hours.map(column)),
     element("div", { class: "ends" }, [hours[0], hours[Math.floor(hours.length / 2)], hours.at(-1)].map((h, i) => element("span", {}, i === 2 ? "Now" : hour(h.time)))));
 }
 

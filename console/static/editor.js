@@ -23,7 +23,7 @@ export function editor(kind, text, { replaces, templates, ...attributes }) {
 }
 
 const choice = (templates, use) => element("select", { "aria-label": "Template", onchange: (event) => event.target.value && use(event.target.value) },
-  element("option", { value: "" }, "Begin with a template…"), Object.entries(templates).map(([name, document]) => element("option", { value: document }, name)));
+  element("option", { value: "" }, "Choose a template…"), Object.entries(templates).map(([name, document]) => element("option", { value: document }, name)));
 
 // check asks the store what it would say. Without an answer there is nothing to say.
 async function check(kind, document, replaces) {
@@ -36,12 +36,12 @@ async function check(kind, document, replaces) {
   ];
 }
 
-const verdicts = { equal: "It allows the same as before.", unknown: "Whether it allows more than before could not be found out." };
+const verdicts = { equal: "The permissions are unchanged.", unknown: "The check could not determine whether the policy allows more than before." };
 
 // difference tells what becomes wider or narrower, with an example of each.
 const difference = ({ verdict, wider, narrower }) => [
   verdicts[verdict] && note(verdicts[verdict]),
-  wider && example("It allows more", wider), narrower && example("It allows less", narrower),
+  wider && example("The policy allows more", wider), narrower && example("The policy allows less", narrower),
 ].filter(Boolean);
 
 const example = (meaning, { action, resource, context, old, new: now }) => element("p", { class: "change" }, element("strong", {}, meaning + ": "),

@@ -13,8 +13,9 @@ const pageSize = 50;
 // searched for, by its name unless told otherwise. Kinds are what a choice narrows the list to: each has a label, and a test
 // unless the store knows it. Actions change many records at once, except those that are fixed. Newer reads what was added since.
 // Key is what the address calls the text, where a page has several such lists.
+// Headers are the column names of the CSV file, which stay the same when a title changes.
 /** @param {Record<string, any>} options */
-export function finder({ key = "search", label = "Search by name", titles, records, cells, name, stored, fits, empty, kinds, actions = [], fixed, file, newer }) {
+export function finder({ key = "search", label = "Search by name", titles, records, cells, name, stored, fits, empty, kinds, actions = [], fixed, file, headers = titles, newer }) {
   fits ||= (record, text) => stored || name(record).toLowerCase().includes(text);
   const given = new URLSearchParams(location.hash.split("?")[1]), filter = kinds && choice(kinds, given.get("show"));
   actions = actions.filter(({ needs }) => might(needs));
@@ -28,7 +29,7 @@ export function finder({ key = "search", label = "Search by name", titles, recor
     for (const end = shown + pageSize; shown < end; next++) {
       const record = await list.at(next);
       if (mine !== turn) return;
-      if (!record) return shown ? rest.remove() : results.replaceChildren(note(asked().search ? "No match. Try a shorter text." : list.known.length || asked().show ? "None." : empty));
+      if (!record) return shown ? rest.remove() : results.replaceChildren(note(asked().search ? "No matches. Try a shorter search term." : list.known.length || asked().show ? "None." : empty));
       add(record);
     }
     rest.replaceChildren(button("Show more", more));
@@ -73,10 +74,10 @@ export function finder({ key = "search", label = "Search by name", titles, recor
   const whole = async () => {
     const from = list, what = encode(asked()), found = [];
     for (let i = 0, record; (record = await from.at(i)); i++) if (wanted(record)) found.push(record);
-    if (what !== encode(asked())) throw new Error("The search has changed meanwhile. Try again.");
+    if (what !== encode(asked())) throw new Error("The search changed while the list was loading. Try again.");
     return found;
   };
-  const keep = file && ((some) => save(file + ".csv", csv(titles, table(titles, some, cells))));
+  const keep = file && ((some) => save(file + ".csv", csv(headers, table(titles, some, cells))));
   const chosen = selection(name, actions, async () => (await whole()).filter((record) => !fixed?.(record)), restart, keep);
   const look = async () => {
     await reading;
@@ -121,5 +122,5 @@ function follow(list, look) {
     setTimeout(turn, 3000);
   };
   const on = element("input", { type: "checkbox", onchange: turn });
-  return element("label", { class: "choice" }, on, "Follow");
+  return element("label", { class: "choice" }, on, "Auto-refresh");
 }

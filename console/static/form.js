@@ -75,8 +75,8 @@ function several(name, label, choices) {
     const checked = [...boxes.querySelectorAll("input")].filter((one) => one.checked), kept = checked.map((one) => one.closest("div")), known = checked.map(({ value }) => value);
     const shown = found instanceof Error ? problem(found) : found.slice(0, mostChoices).filter(([value]) => !known.includes(value)).map(box);
     boxes.replaceChildren(...[kept, shown].flat());
-    if (!boxes.children.length) boxes.append(note(text ? "No match." : "There are none yet."));
-    more.textContent = found.length > mostChoices ? "There are more. Search for them by name." : "";
+    if (!boxes.children.length) boxes.append(note(text ? "No matches." : "There are none yet."));
+    more.textContent = found.length > mostChoices ? "More results exist. Search by name to find them." : "";
     boxes.removeAttribute("aria-busy");
   };
   const finder = element("input", { type: "search", "aria-label": `Search ${label.toLowerCase()}`, placeholder: "Search", oninput: soon(look) });
@@ -118,7 +118,7 @@ export function form({ fields, verb, danger, run, tools }) {
     submit.disabled = true;
     try {
       const lacking = controls.find((control) => control.required && !control.value && !control.closest("[hidden]"));
-      if (lacking) throw Object.assign(new Error(lacking.labels[0].textContent + " is needed."), { at: lacking });
+      if (lacking) throw Object.assign(new Error(lacking.labels[0].textContent + " is required."), { at: lacking });
       const half = controls.find((control) => control.validity.badInput); // such as a date without its year, whose value is empty
       if (half) throw Object.assign(new Error(half.labels[0].textContent + " is incomplete. Complete or clear it."), { at: half });
       const values = valuesOf(made, fields), open = fields.find(({ name, choices, required }) => choices && required && !values[name].length);
@@ -161,7 +161,7 @@ export const atStake = (part = document.body) => (part.matches("[data-once]") ||
   : [...part.querySelectorAll(".editor textarea")].some((area) => area.value !== area.defaultValue) && "unsaved");
 
 const losses = {
-  once: ["Close without saving it?", "It is shown only once, and you have not said that you have saved it.", "Close it"],
+  once: ["Close without saving the secret?", "The secret is shown only once, and you have not confirmed that you saved it.", "Close anyway"],
   unsaved: ["Discard your changes?", "The policy is not saved.", "Discard"],
 };
 
@@ -182,7 +182,7 @@ const plain = (text) => String(text).replace(/[\s.,'’]/g, "").toLowerCase();
 // change is made with the etag that is returned, so that it is refused if somebody else is faster.
 export async function asSeen(seen, read, of) {
   const now = await read();
-  if (JSON.stringify(of(now)) !== JSON.stringify(seen)) throw new Error("Somebody else has changed this meanwhile. Copy what you need, close this and try again.");
+  if (JSON.stringify(of(now)) !== JSON.stringify(seen)) throw new Error("Another user changed this after you opened it. Copy your edits, close the form and try again.");
   return now.etag;
 }
 
@@ -209,7 +209,7 @@ export function dialog({ title, text, fields = [], verb, not = "Cancel", danger,
   return new Promise((resolve) => {
     let answer, running;
     const act = async (values, progress) => {
-      if (typed && plain(values.typed) !== plain(typed)) throw new Error(`This is not ${typed}. Nothing was changed.`);
+      if (typed && plain(values.typed) !== plain(typed)) throw new Error(`The confirmation does not match ${typed}. Nothing was changed.`);
       running = (async () => run(values, progress))();
       answer = await running || {};
       box.close();
@@ -246,9 +246,9 @@ export const risky = (verb, what, text, run, again, typed) =>
 
 // toggle deactivates what is active, and activates what is not.
 export const toggle = (what, status, set, again) => (status === "Active"
-  ? risky("Deactivate", what, "Requests with it are refused from then on. You can activate it again.", () => set("Inactive"), again)
-  : button("Activate", () => dialog({
-    title: `Activate ${what}?`, text: "Requests with it are accepted again.", verb: "Activate", run: () => set("Active"), again, done: "Done.",
+  ? risky("Disable", what, "Its requests are denied immediately. You can enable it again.", () => set("Inactive"), again)
+  : button("Enable", () => dialog({
+    title: `Enable ${what}?`, text: "Its requests are accepted again.", verb: "Enable", run: () => set("Active"), again, done: "Done.",
   })));
 
 // copier is a button that copies a text.
@@ -277,7 +277,7 @@ export const given = (label, text) => element("div", { class: "beside" }, elemen
 export function clients(id, secret, path = "") {
   const endpoint = who.s3_url || "https://" + (who.s3_endpoints?.[0] || "s3.example.com"), lines = element("div", { class: "lines-of" });
   fetch("programs.json").then((answer) => answer.json()).then((programs) => lines.replaceChildren(...fill(programs, { id, secret, endpoint, path })
-    .flatMap(({ name, text }) => [element("header", {}, element("h3", {}, name), copier(text)), element("pre", { tabindex: 0, "aria-label": `Lines for ${name}` }, text)])), (error) => lines.append(problem(error)));
-  return element("details", {}, element("summary", {}, "Lines for aws, rclone, restic and others"),
-    !who.s3_url && !who.s3_endpoints && note("Replace ", code(endpoint), " by the address of your S3 server."), lines);
+    .flatMap(({ name, text }) => [element("header", {}, element("h3", {}, name), copier(text)), element("pre", { tabindex: 0, "aria-label": `Configuration for ${name}` }, text)])), (error) => lines.append(problem(error)));
+  return element("details", {}, element("summary", {}, "Client configuration (aws, rclone, restic and others)"),
+    !who.s3_url && !who.s3_endpoints && note("Replace ", code(endpoint), " with the address of your S3 server."), lines);
 }

@@ -36,7 +36,7 @@ export function frame(sections, current, leave) {
 // account names the one that somebody works in, if that is not the first one, with the way back for the operator.
 function account() {
   if (!who.account_name) return undefined;
-  const made = element("div", { class: "account", title: `Account ${who.account}` }, element("span", {}, who.account_name), who.session.account && [element("small", {}, "You work in this account"), button("Leave", async () => {
+  const made = element("div", { class: "account", title: `Account ${who.account}` }, element("span", {}, who.account_name), who.session.account && [element("small", {}, "Acting as operator"), button("Leave", async () => {
     if (!await mayLeave()) return;
     await enter("");
     keep(""); // the page may be about somebody whose name another has here
@@ -73,7 +73,7 @@ async function look() {
   if (!may("doorward:DescribeCluster")) return;
   const cluster = await v1("GET", ["cluster"]).catch(() => undefined);
   const well = cluster?.healthy;
-  health.replaceChildren(element("span", { class: "dot " + (well ? "" : "bad") }), well ? "All nodes are healthy" : cluster ? "A node needs attention" : "The store does not answer");
+  health.replaceChildren(element("span", { class: "dot " + (well ? "" : "bad") }), well ? "All nodes are healthy" : cluster ? "A node needs attention" : "The cluster is not responding");
 }
 look.last = 0;
 

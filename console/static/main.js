@@ -38,14 +38,14 @@ const guarded = (kind, one) => (...given) => opened(kind, one, ...given);
 const sections = [
   { title: "Home", symbol: "home", pages: [page("", "Home", [], home)] },
   { title: "Buckets", symbol: "bucket", pages: [page("buckets", "Buckets", [], buckets, bucket)] },
-  { title: "People and apps", short: "People", symbol: "people", pages: [
-    page("users", "People", "iam:ListUsers", people, guarded("users", person)), page("applications", "Applications", "iam:ListUsers", applications, guarded("users", person)), page("groups", "Groups", "iam:ListGroups", groups, guarded("groups", group)),
+  { title: "Users and apps", short: "Users", symbol: "people", pages: [
+    page("users", "Users", "iam:ListUsers", people, guarded("users", person)), page("applications", "Applications", "iam:ListUsers", applications, guarded("users", person)), page("groups", "Groups", "iam:ListGroups", groups, guarded("groups", group)),
     page("keys", "Access keys", "doorward:ListAccessKeys", keys), page("roles", "Roles", "iam:ListRoles", roles, guarded("roles", role)), page("providers", "Identity providers", "iam:ListOpenIDConnectProviders", providers, provider),
   ] },
   { title: "Access", symbol: "access", pages: [
-    page("refused", "Refused", "doorward:ListRefusedRequests", refused), page("my-requests", "Refused", [], myRequests, undefined, "doorward:ListRefusedRequests"), page("requests", "Requests", [], requests),
-    page("access", "Who can", "iam:SimulatePrincipalPolicy", access, access), page("access", "What you may do", [], access, access, "iam:SimulatePrincipalPolicy"), page("review", "Review", "iam:GetAccountAuthorizationDetails", review),
-    page("unused", "Unused", "doorward:ListUnusedAccess", unused), page("policies", "Policies", "iam:ListPolicies", policies, guarded("policies", policy)),
+    page("refused", "Denied requests", "doorward:ListRefusedRequests", refused), page("my-requests", "Denied requests", [], myRequests, undefined, "doorward:ListRefusedRequests"), page("requests", "Access requests", [], requests),
+    page("access", "Access check", "iam:SimulatePrincipalPolicy", access, access), page("access", "Access check", [], access, access, "iam:SimulatePrincipalPolicy"), page("review", "Access review", "iam:GetAccountAuthorizationDetails", review),
+    page("unused", "Unused access", "doorward:ListUnusedAccess", unused), page("policies", "Policies", "iam:ListPolicies", policies, guarded("policies", policy)),
   ] },
   { title: "Accounts", symbol: "tenants", far: true, pages: [page("accounts", "Accounts", "doorward:ListAccounts", accounts, tenant), page("usage", "Usage", "doorward:ListUsage", usage, usage)] },
   { title: "System", symbol: "system", far: true, pages: [page("cluster", "Cluster", "doorward:DescribeCluster", cluster), page("audit", "Audit log", mayRead, audit), page("history", "History", mayRead, past), page("settings", "Settings", "doorward:GetSettings", settings)] },
@@ -77,7 +77,7 @@ function route() {
   forward();
   const [name, ...rest] = location.hash.replace(/^#\/?|\?.*/g, "").split("/").map(decodeURIComponent);
   const { title, all, one } = pages.find((page) => page.name === name) ||
-    { title: "Not found", all: () => [element("h1", {}, "Not found"), note("There is no such page.")] };
+    { title: "Not found", all: () => [element("h1", {}, "Not found"), note("This page does not exist.")] };
   frame(sections, name, leave);
   const made = [rest.length && one ? one(...rest) : all()].flat(Infinity).filter(Boolean);
   if (!rest.length || one === all) made.splice(1, 0, parts(sections, name)); // behind the heading

@@ -28,10 +28,10 @@ export async function comeBack(choose) {
   sessionStorage.removeItem("attempt"); // an answer counts once
   history.replaceState(null, "", home + (attempt?.back || ""));
   if (!attempt || answer.get("state") !== attempt.state) {
-    throw new Refusal("Foreign", "This answer of an identity provider is not for a sign-in that was begun in this tab. Sign in again.");
+    throw new Refusal("Foreign", "The identity provider's response does not match a sign-in that was started in this tab. Sign in again.");
   }
   if (answer.has("error")) {
-    throw new Refusal("Refused", `The identity provider did not sign you in: ${answer.get("error_description") || answer.get("error")}. Try again, or ask its administrator.`);
+    throw new Refusal("Refused", `The identity provider did not sign you in: ${answer.get("error_description") || answer.get("error")}. Try again, or contact its administrator.`);
   }
   const { provider, redirect_uri, nonce, code_verifier, account } = attempt;
   const { token, name, roles } = await ask("finish", { provider, redirect_uri, nonce, code_verifier, code: answer.get("code") || "" });

@@ -23,7 +23,7 @@ export function opened(kind, page, name, ...rest) {
   const [action] = things[kind], make = () => page(name, ...rest);
   if (may(action) || !might(action) && ["users", "groups"].includes(kind) || kind === "policies" && name === "new") return make();
   const place = element("p", { class: "note", "aria-busy": "true" }, "Loading…");
-  const instead = () => [element("h1", {}, name.split("/").pop()), note("You may not see this.")];
+  const instead = () => [element("h1", {}, name.split("/").pop()), note("You are not allowed to see this.")];
   closed(kind, name).then((is) => place.isConnected && place.replaceWith(...[is ? instead() : make()].flat(Infinity).filter(Boolean)), (error) => place.replaceWith(problem(error)));
   return place;
 }

@@ -27,9 +27,9 @@ const joins = { Attach: "to", Detach: "from", Add: "to", Remove: "from" };
 // gift says that somebody was given access to a bucket, or has lost it. The policies that do that have such names.
 function gift(verb, noun, p) {
   const grant = grantOf(p.PolicyName), whose = p.UserName || p.GroupName || p.RoleName, single = verb === "Put" && /^allowed-/.test(p.PolicyName) && [read(p.PolicyDocument)?.Statement].flat()[0];
-  if (typeof single?.Action === "string" && typeof single.Resource === "string") return `let ${whose} ${deed(single.Action)} ${placeOf(single.Resource)}`;
+  if (typeof single?.Action === "string" && typeof single.Resource === "string") return `allowed ${whose} to ${deed(single.Action)} ${placeOf(single.Resource)}`;
   if (!grant || !["Put", "Delete"].includes(verb)) return undefined;
-  return `${verb === "Put" ? "let" : "no longer lets"} ${whose} ${given[grant.access]} ${grant.bucket}${grant.folder && "/" + grant.folder}`;
+  return `${verb === "Put" ? `allowed ${whose}` : `revoked the permission of ${whose}`} to ${given[grant.access]} ${grant.bucket}${grant.folder && "/" + grant.folder}`;
 }
 
 const place = (text = "") => text.replace(/^s3:\/\//, "");
@@ -38,26 +38,26 @@ const read = (text = "null") => { try { return JSON.parse(text); } catch { retur
 
 // sentences are about calls of /v1 whose parameters say more than their paths.
 const sentences = {
-  "POST /v1/users": (p) => { const all = [read(p.grants) || []].flat().filter(({ bucket }) => bucket); return all.length > 0 && `created user ${p.name}, who may ${listed(all.map((one) => `${listed(one.access.map((word) => given[word]))} ${one.bucket}${one.prefix ? "/" + one.prefix : ""}`))}`; },
+  "POST /v1/users": (p) => { const all = [read(p.grants) || []].flat().filter(({ bucket }) => bucket); return all.length > 0 && `created user ${p.name} with permission to ${listed(all.map((one) => `${listed(one.access.map((word) => given[word]))} ${one.bucket}${one.prefix ? "/" + one.prefix : ""}`))}`; },
   "POST /v1/links": (p, time) => p.resource && `shared ${place(p.resource)}${time ? ` until ${day(Date.parse(time) + 1000 * p.seconds)}` : ""}`,
-  "DELETE /v1/links/{key}": () => "ended a link",
-  "POST /v1/grants": (p) => { const words = [read(p.access)].flat().filter(Boolean).map((one) => given[one]); return `let ${p.user || p.group || p.role} ${listed(words)} ${p.bucket}${p.prefix ? "/" + p.prefix : ""}`; },
-  "DELETE /v1/grants": (p) => `took ${p.bucket}${p.prefix ? "/" + p.prefix : ""} away from ${p.user || p.group || p.role}`,
-  "PUT /v1/buckets/{name}/limits": (p) => p.storage_bytes && `let bucket ${p.Bucket} store ${size(p.storage_bytes)}`,
-  "PATCH /v1/accounts/{account}": (p) => { const { storage_bytes: most } = read(p.limits) || {}; return p.status ? `${states[p.status]} account ${p.Account}` : most && `let account ${p.Account} store ${size(most)}`; },
+  "DELETE /v1/links/{key}": () => "revoked a link",
+  "POST /v1/grants": (p) => { const words = [read(p.access)].flat().filter(Boolean).map((one) => given[one]); return `allowed ${p.user || p.group || p.role} to ${listed(words)} ${p.bucket}${p.prefix ? "/" + p.prefix : ""}`; },
+  "DELETE /v1/grants": (p) => `revoked access to ${p.bucket}${p.prefix ? "/" + p.prefix : ""} from ${p.user || p.group || p.role}`,
+  "PUT /v1/buckets/{name}/limits": (p) => p.storage_bytes && `set the storage limit of bucket ${p.Bucket} to ${size(p.storage_bytes)}`,
+  "PATCH /v1/accounts/{account}": (p) => { const { storage_bytes: most } = read(p.limits) || {}; return p.status ? `${states[p.status]} account ${p.Account}` : most && `set the storage quota of account ${p.Account} to ${size(most)}`; },
   "PATCH /v1/users/{name}": (p) => p.status && `${states[p.status]} user ${p.UserName}`,
-  "POST /v1/access-requests": (p) => p.resource && `asked to ${listed([read(p.access)].flat().map((one) => given[one]))} ${place(p.resource)}`,
-  "POST /v1/access-requests/{id}/approve": (p) => `approved request ${p.Id} for access`,
-  "POST /v1/access-requests/{id}/deny": (p) => `denied request ${p.Id} for access`,
-  "DELETE /v1/access-requests/{id}": (p) => `ended request ${p.Id} for access`,
-  "PUT /v1/approvers": (p) => `named who may approve requests for ${p.bucket}${p.prefix ? "/" + p.prefix : ""}`,
-  "POST /v1/undo": (p) => `${p.dry_run === "true" ? "looked at taking" : "took"} back change ${listed([read(p.changes)].flat().map(String))}`,
-  "POST /v1/history/forget": (p) => `${p.dry_run === "true" ? "looked at removing" : "removed"} somebody from the history`,
-  "POST /v1/cluster/restore": (p) => `${p.dry_run === "true" ? "looked at restoring" : "restored"} ${p.of?.replace("/", " ")} from a backup`,
+  "POST /v1/access-requests": (p) => p.resource && `requested permission to ${listed([read(p.access)].flat().map((one) => given[one]))} ${place(p.resource)}`,
+  "POST /v1/access-requests/{id}/approve": (p) => `approved access request ${p.Id}`,
+  "POST /v1/access-requests/{id}/deny": (p) => `denied access request ${p.Id}`,
+  "DELETE /v1/access-requests/{id}": (p) => `withdrew or revoked access request ${p.Id}`,
+  "PUT /v1/approvers": (p) => `set the approvers for ${p.bucket}${p.prefix ? "/" + p.prefix : ""}`,
+  "POST /v1/undo": (p) => `${p.dry_run === "true" ? "previewed undoing" : "undid"} change ${listed([read(p.changes)].flat().map(String))}`,
+  "POST /v1/history/forget": (p) => `${p.dry_run === "true" ? "previewed removing" : "removed"} a user from the history`,
+  "POST /v1/cluster/restore": (p) => `${p.dry_run === "true" ? "previewed restoring" : "restored"} ${p.of?.replace("/", " ")} from a backup`,
   "POST /v1/import": () => "imported identities",
   "POST /v1/service-accounts": (p) => p.description && `created service account ${p.description}`,
 };
-const states = { Active: "activated", Inactive: "deactivated" };
+const states = { Active: "enabled", Inactive: "disabled" };
 
 // pair says what a call was about that concerns two things, such as a policy and who has it.
 function pair(verb, noun, p) {

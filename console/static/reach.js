@@ -20,8 +20,8 @@ export const said = (access) => names(Object.keys(ways).filter((way) => reaches(
 // marks are a cell for each way in a bucket, a folder or a file. Each tells why, if whose is somebody that the store can explain.
 export const marks = (access, place, whose, sources = []) => Object.keys(ways).map((way) => {
   const { reach = "no", conditions = [] } = access[way] || {}, kind = reach === "all" ? "" : reach === "no" ? "no" : "part";
-  const text = ways[way] + (reach === "part" ? " in part" : reach !== "conditional" ? "" : conditions.join() === "aws:CurrentTime" ? " for a time" : " under conditions");
-  if (kind === "no" || !whose) return element("span", { class: "can " + kind, title: kind === "no" ? "May not " + doing[way] : text }, icon(kind === "no" ? "part" : "check"), element("span", {}, kind === "no" ? "No" : text));
+  const text = ways[way] + (reach === "part" ? " (partial)" : reach !== "conditional" ? "" : conditions.join() === "aws:CurrentTime" ? " (temporary)" : " (conditional)");
+  if (kind === "no" || !whose) return element("span", { class: "can " + kind, title: kind === "no" ? "Cannot " + doing[way] : text }, icon(kind === "no" ? "part" : "check"), element("span", {}, kind === "no" ? "No" : text));
   const made = button("", () => explain(way, access[way], within(way, place, sources), whose), "can " + kind);
   made.title = text + ". Why?";
   made.append(icon("check"), element("span", {}, text));
@@ -38,7 +38,7 @@ function within(way, place, sources) {
 // explain asks about something that is within reach.
 const explain = async (way, { example, action }, place, whose) => {
   const [name] = Object.values(whose);
-  return tellWhy(`Why ${name} may ${doing[way]}`, name, await v1("POST", ["explain"], { body: { ...whose, action: action || actions[way], resource: example || place } }));
+  return tellWhy(`Why ${name} can ${doing[way]}`, name, await v1("POST", ["explain"], { body: { ...whose, action: action || actions[way], resource: example || place } }));
 };
 
 const until = (source) => source.expires && [", until ", when(source.expires)];
@@ -51,17 +51,17 @@ export function origin(sources = []) {
     alike.set(key, [...(alike.get(key) || []), source]);
   }
   const given = [...alike.values()].map((some) => {
-    const [{ places }] = some, where = places ? `only ${listed(places, 3)}` : "given directly", whole = alike.size > 1 ? `${names(some.flatMap(({ access }) => access))}: ${where}` : where;
+    const [{ places }] = some, where = places ? `only ${listed(places, 3)}` : "granted directly", whole = alike.size > 1 ? `${names(some.flatMap(({ access }) => access))}: ${where}` : where;
     return [whole[0].toUpperCase() + whole.slice(1), until(some[0])];
   });
   const rest = sources.filter(({ grant }) => !grant).map((source) => [{
     policy: () => ["Policy ", link(source.what, "policies", source.arn)], "inline policy": () => `Policy ${source.what}`, group: () => ["Group ", link(source.what, "groups", source.what)],
-    role: () => ["Role ", link(source.what, "roles", source.what)], user: () => ["Rights of ", link(source.what, "users", source.what)], "bucket policy": () => "The bucket's policy",
+    role: () => ["Role ", link(source.what, "roles", source.what)], user: () => ["Permissions of ", link(source.what, "users", source.what)], "bucket policy": () => "Bucket policy",
   }[source.has](), until(source)]);
   return [...given, ...rest].flatMap((part, i) => (i ? ["; ", part] : [part]));
 }
 
-const through = (sources) => listed([...new Set(sources.map(({ has, what }) => ({ group: `the group ${what}`, role: `the role ${what}`, "bucket policy": "the policy of the bucket" }[has] || `the policy ${what}`)))]);
+const through = (sources) => listed([...new Set(sources.map(({ has, what }) => ({ group: `the group ${what}`, role: `the role ${what}`, "bucket policy": "the bucket policy" }[has] || `the policy ${what}`)))]);
 
 // now asks what somebody may do with a bucket at this moment.
 const now = async (kind, name, bucket) =>
@@ -74,24 +74,24 @@ const noun = { user: "User", group: "Group", role: "Role" };
 export function takeAway(kind, name, bucket, sources, again) {
   const grants = sources.filter(({ grant }) => grant), rest = sources.filter(({ grant }) => !grant), groups = might("iam:RemoveUserFromGroup") ? rest.filter(({ has }) => has === "group") : [];
   const stays = names(rest.flatMap(({ access = [] }) => access)), own = (PolicyName) => ({ [noun[kind] + "Name"]: name, PolicyName });
-  const left = rest.length ? `${name} can still ${stays || "see the names of files"} through ${through(rest)}.` : "";
+  const left = rest.length ? `${name} can still ${stays || "list files"} through ${through(rest)}.` : "";
   return dialog({
-    title: `Take ${bucket} away from ${name}?`, danger: true, verb: "Take away", again,
-    text: [left ? `${grants.length ? "What was given directly ends. " : ""}${left}` : `${name} can no longer open the bucket, from the next request on. That holds for service accounts and links of ${name}, too.`,
-      rest.some(({ has }) => has === "policy") && element("p", {}, "A policy is changed or detached on the page ", link("of " + name, kind + "s", name), ", under As policies.")].filter(Boolean),
-    fields: groups.length ? [{ name: "groups", label: "End that too", required: !grants.length, checked: !grants.length && groups.length === 1, boxes: groups.map(({ what }) => [what, `Take ${name} out of the group ${what}, with all that it gives`]) }] : [],
+    title: `Revoke access to ${bucket} from ${name}?`, danger: true, verb: "Revoke", again,
+    text: [left ? `${grants.length ? "Direct grants are revoked. " : ""}${left}` : `${name} loses access to the bucket immediately. This also applies to the service accounts and links of ${name}.`,
+      rest.some(({ has }) => has === "policy") && element("p", {}, "To change or detach a policy, open the page ", link("of " + name, kind + "s", name), ", then Policy details.")].filter(Boolean),
+    fields: groups.length ? [{ name: "groups", label: "Group memberships", required: !grants.length, checked: !grants.length && groups.length === 1, boxes: groups.map(({ what }) => [what, `Remove ${name} from the group ${what}, which revokes all permissions of that group`]) }] : [],
     run: async ({ groups: out = [] }) => {
-      if (!grants.length && !out.length) throw new Error(`Nothing was given to ${name} directly. ${left}`);
+      if (!grants.length && !out.length) throw new Error(`${name} has no direct grant. ${left}`);
       const texts = await Promise.all(grants.filter(() => might(`iam:Get${noun[kind]}Policy`)).map(async ({ what }) => [what, decodeURIComponent((await query(`Get${noun[kind]}Policy`, own(what))).PolicyDocument)]));
       if (grants.length) await v1("DELETE", ["grants"], { parameters: { [kind]: name, bucket } });
       for (const GroupName of out) await query("RemoveUserFromGroup", { GroupName, UserName: name });
       const has = may("iam:SimulatePrincipalPolicy") && await now(kind, name, bucket), still = has && said(has.access);
-      return { texts, out, told: !has ? `${name} can no longer open ${bucket}.` : still === "nothing" ? `${name} can no longer read or change anything in ${bucket}.` : `${name} can still ${still}, through ${through(has.sources || [])}.` };
+      return { texts, out, told: !has ? `${name} can no longer access ${bucket}.` : still === "nothing" ? `${name} can no longer read or change anything in ${bucket}.` : `${name} can still ${still}, through ${through(has.sources || [])}.` };
     },
     undo: async ({ texts, out }) => {
       for (const [one, text] of texts) await query(`Put${noun[kind]}Policy`, { ...own(one), PolicyDocument: text });
       for (const GroupName of out) await query("AddUserToGroup", { GroupName, UserName: name, Expires: groups.find(({ what }) => what === GroupName).expires });
-      tell("It is given again.");
+      tell("Access is restored.");
       again();
     },
   });

@@ -5,11 +5,11 @@ import { mayCall, now, parse, Refusal, renewed, who } from "./api.js";
 import { encode, escape, flag, presign, signS3 } from "./sign.js";
 
 export const pathOf = (bucket, key = "") => {
-  if (/(^|\/)\.\.?(\/|$)/.test(key)) throw new Refusal("InvalidArgument", `Browsers cannot ask for ${key}, because of its part . or ... Use another S3 client.`);
+  if (/(^|\/)\.\.?(\/|$)/.test(key)) throw new Refusal("InvalidArgument", `Browsers cannot request ${key}, because it has a "." or ".." segment. Use another S3 client.`);
   return "/" + [bucket, ...(key && key.split("/"))].map(escape).join("/");
 };
 
-const silent = () => new Refusal("Unreachable", `The S3 server at ${who.s3_url} does not answer this page. Check that it is reachable, and that the gateway has "console: [${location.origin}]" in its settings.`);
+const silent = () => new Refusal("Unreachable", `The S3 server at ${who.s3_url} is not responding to this page. Check that it is reachable, and that the gateway has "console: [${location.origin}]" in its settings.`);
 
 // send is a request whose progress can be followed, and which can be stopped.
 const send = (method, url, headers, body, { progress, signal } = {}) => new Promise((resolve, reject) => {
@@ -57,7 +57,7 @@ export async function s3(method, bucket, key, { parameters = {}, headers = {}, b
     if (answer.status < 500 && !isRetry) return s3(method, bucket, key, { parameters, headers, isRetry: true }); // the session may be renewed now
   }
   const root = parse(answer.responseText), told = (name) => root.querySelector(name)?.textContent;
-  const error = new Refusal(told("Code") || `HTTP ${answer.status}`, told("Message") || `The S3 server answers ${answer.status}.`);
+  const error = new Refusal(told("Code") || `HTTP ${answer.status}`, told("Message") || `The S3 server returned HTTP ${answer.status}.`);
   if (answer.status === 501) error.message = `Unavailable: ${error.message}`;
   if (await renewed(error)) return s3(method, bucket, key, { parameters, headers, body, ...how });
   throw Object.assign(error, { status: answer.status });

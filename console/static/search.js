@@ -7,7 +7,7 @@ import { element, soon } from "./view.js";
 
 // places are the text, page and kind of a record, by the list that it is of.
 const places = {
-  users: (u) => [u.name, ["users", u.name], u.kind === "application" ? "Application" : "Person"],
+  users: (u) => [u.name, ["users", u.name], u.kind === "application" ? "Application" : "User"],
   groups: (g) => [g.name, ["groups", g.name], "Group"],
   roles: (r) => [r.name, ["roles", r.name], "Role"],
   policies: (p) => [p.policy, ["policies", p.arn], "Policy"],
@@ -19,7 +19,7 @@ const places = {
 const most = 8; // of each list
 
 export function search(pages) {
-  const input = element("input", { type: "search", id: "everything", autocomplete: "off", spellcheck: "false", placeholder: "Buckets, people, keys, pages…" });
+  const input = element("input", { type: "search", id: "everything", autocomplete: "off", spellcheck: "false", placeholder: "Buckets, users, keys, pages…" });
   const results = element("ul", { class: "found" }), status = element("p", { class: "note", role: "status" });
   const box = element("dialog", { "aria-label": "Search", class: "finding" }, element("label", { for: "everything" }, "Search everything"), input, results, status);
 
@@ -52,7 +52,7 @@ export function search(pages) {
         Marker = show(kind, page[kind]) && page.marker;
       }
     }
-    status.textContent = results.children.length ? "" : "Nothing has such a name. Files are found on the page of their bucket.";
+    status.textContent = results.children.length ? "" : "No results. To find a file, search on the page of its bucket.";
   };
   const later = soon(() => {
     const mine = turn;

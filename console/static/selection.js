@@ -46,8 +46,8 @@ const many = ({ verb, text, fields, danger, final, run, spares = () => false, re
   const records = selected.filter((record) => !spares(record)), spared = selected.filter(spares), total = number(records.length);
   return dialog({
     title: `${verb}: ${total} selected`, fields, verb, danger, again, done: "Done.", typed: final && records.length >= fewest && total,
-    text: [some(records.map(name)), text, spared.length > 0 && `${number(spared.length)} more left out, because ${reason}: ${some(spared.map(name))}.`,
-      final && save && element("div", { class: "buttons" }, button("Export them first", () => save(records)))].filter(Boolean),
+    text: [some(records.map(name)), text, spared.length > 0 && `${number(spared.length)} more skipped, because ${reason}: ${some(spared.map(name))}.`,
+      final && save && element("div", { class: "buttons" }, button("Export the selection first", () => save(records)))].filter(Boolean),
     run: async (given, progress) => {
       const waiting = [...records], failed = [];
       let finished = 0;

@@ -16,6 +16,6 @@ export const traffic = (bucket) => section("Requests in the last 24 hours", asyn
   const at = (time) => sums[Date.parse(time) / hour - last + hours - 1];
   for (const row of usage.filter((one) => !bucket || one.bucket === bucket)) if (at(row.time)) at(row.time).all += row.requests - (row.refused || 0);
   for (const [time, n] of Object.entries(refused)) if (at(time)) at(time).refused = n, at(time).all += n;
-  if (!sums.some((one) => one.all)) return empty("app", "No requests yet", "As soon as somebody uses the storage, you see here how much.");
+  if (!sums.some((one) => one.all)) return empty("app", "No requests yet", "Traffic appears here after the first S3 request.");
   return day(sums, "#/refused" + (bucket ? `?search=${encodeURIComponent(bucket)}` : ""));
 });

@@ -87,7 +87,7 @@ export async function upload(files) {
 
 // stop ends all uploads, and forgets them.
 export function stop() {
-  all?.stop.abort(new Error("Cancelled."));
+  all?.stop.abort(new Error("Canceled."));
   all = undefined;
   draw();
 }
@@ -106,7 +106,7 @@ function draw() {
   panel.hidden = false;
   panel.replaceChildren(
     element("header", {}, element("h2", {}, over ? `${many(done, "file")} uploaded` : `Uploading ${number(done)} of ${many(jobs.length, "file")}`),
-      element("div", { class: "buttons" }, over && failed.length > 0 && button("Try again", again), over ? button("Close", close) : button("Cancel", () => stop.abort(new Error("Cancelled."))))),
+      element("div", { class: "buttons" }, over && failed.length > 0 && button("Try again", again), over ? button("Close", close) : button("Cancel", () => stop.abort(new Error("Canceled."))))),
     ...(over ? [] : [bar(sent, total, "All uploads"), element("p", { class: "note", role: "status" }, `${size(sent)} of ${size(total)}`)]),
     ...(jobs.length > 1 ? jobs : []).filter((job) => !job.ended && job.sent).slice(0, most).map((job) => element("div", { class: "upload" }, element("span", {}, job.file.name), bar(job.sent, job.file.size, job.file.name))),
     ...failed.slice(0, 10).map(([job, error]) => element("p", { class: "problem" }, `${job.file.name}: ${error.message}`)));

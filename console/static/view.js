@@ -50,7 +50,7 @@ export const refresh = () => dispatchEvent(new Event("hashchange"));
 export const code = (text) => element("code", {}, text);
 export const note = (...text) => element("p", { class: "note" }, ...text);
 export const badge = (text, mood = "") => element("span", { class: "badge " + mood }, text);
-export const state = (status) => badge(status, status === "Active" ? "good" : "bad");
+export const state = (status) => badge(status === "Inactive" ? "Disabled" : status, status === "Active" ? "good" : "bad");
 
 // when is an instant for people, in their own time zone. The time style "medium" has seconds.
 export const when = (iso, timeStyle = "short") => iso &&
@@ -71,7 +71,7 @@ export function ago(iso) {
 }
 
 // lastUse is when an access key was last used, as far as the store knows: S3 servers report it after a moment.
-export const lastUse = (iso) => ago(iso) || "Not known yet";
+export const lastUse = (iso) => ago(iso) || "Not recorded";
 
 // soon runs the last of calls that follow one another quickly, as those of somebody who types.
 export function soon(run) {
@@ -113,7 +113,7 @@ export function tell(text, undo) {
 
 // problem shows a refusal in the place of what was asked for.
 export const problem = (error) => (error.code === "AccessDenied"
-  ? element("details", { class: "denied" }, element("summary", {}, "You may not see this."), error.message)
+  ? element("details", { class: "denied" }, element("summary", {}, "You are not allowed to see this."), error.message)
   : element("p", { class: error.status === 501 ? "warning" : "problem" }, error.message));
 
 // title heads a page, with what can be done there.
@@ -158,7 +158,7 @@ export function tabs(path, parts, current) {
 
 // tabBar is one line of links. On narrow screens it scrolls sideways, and starts with the current link in view.
 export function tabBar(links) {
-  const bar = element("nav", { class: "tabs", "aria-label": "Parts" }, links);
+  const bar = element("nav", { class: "tabs", "aria-label": "Tabs" }, links);
   new ResizeObserver(() => {
     const current = bar.querySelector("[aria-current]");
     if (current) bar.scrollLeft = current.offsetLeft - (bar.clientWidth - current.offsetWidth) / 2;

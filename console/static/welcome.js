@@ -10,7 +10,7 @@ const secretKey = { name: "secret", label: "Secret key", type: "password", autoc
 const name = { name: "id", label: "Access key or user name", autocomplete: "username", required: true, autofocus: true };
 // The first way is the one that sends nothing: who does not look at the choice must not give a secret key away.
 const people = [
-  { name: "way", label: "Account", options: [["key", "Access key or user of this store"], ["directory", "Company directory (LDAP)"]] },
+  { name: "way", label: "Sign-in method", options: [["key", "Doorward user or access key"], ["directory", "Company directory (LDAP)"]] },
   { ...name, label: "Name" }, { ...secretKey, label: "Password or secret key" },
 ];
 
@@ -25,7 +25,7 @@ let problem = "";
 export async function arrive() {
   try {
     await comeBack((roles) => dialog({
-      title: "Choose a role", text: "Each has permissions of its own.", verb: "Continue", run: ({ role }) => ({ role }),
+      title: "Choose a role", text: "Each role has its own permissions.", verb: "Continue", run: ({ role }) => ({ role }),
       fields: [{ name: "role", label: "Role", options: roles.map((arn) => [arn, arn.split("/").pop()]) }],
     }).then((chosen) => chosen?.role));
   } catch (error) {
@@ -41,7 +41,7 @@ const enter = (go) => [
   } }),
   (ways.providers || []).map(({ arn, name }) => button(`Sign in with ${name}`, () => leaveFor(arn))),
   note("The secret key stays in this browser. It signs one request for temporary credentials and is not saved."),
-  ways.directory && note("The password of the company directory is sent to this store, which asks the directory. It is not saved."),
+  ways.directory && note("An LDAP password is sent to Doorward, which verifies it with the directory. The password is not saved."),
 ];
 
 const insecure = () => [
@@ -54,11 +54,11 @@ const insecure = () => [
 export async function renew(reason) {
   if (reason) return void await dialog({ title: "You are signed out", text: reason, verb: "Close", run: () => {} });
   if (who.way?.startsWith("arn:")) {
-    return dialog({ title: "Your session has ended", text: "Sign in again with your identity provider to continue.", verb: "Continue", run: () => leaveFor(who.way).then(() => new Promise(() => {})) });
+    return dialog({ title: "Your session is no longer valid", text: "Sign in again with your identity provider to continue.", verb: "Continue", run: () => leaveFor(who.way).then(() => new Promise(() => {})) });
   }
   const field = who.way === "directory" ? { ...secretKey, label: "Password" } : secretKey;
   return dialog({
-    title: "Your session has ended", text: `Enter the ${field.label.toLowerCase()} of ${who.name} to continue.`,
+    title: "Your session is no longer valid", text: `Enter the ${field.label.toLowerCase()} of ${who.name} to continue.`,
     fields: [field], verb: "Continue", run: ({ secret }) => signIn(who.name, secret, who.way),
   });
 }

@@ -1,9 +1,9 @@
 // Says in plain words what requests ask for, and why they were refused.
 
 const deeds = {
-  "s3:GetObject": "download", "s3:PutObject": "upload", "s3:DeleteObject": "delete", "s3:ListBucket": "look into", "s3:ListAllMyBuckets": "see all buckets", "s3:GetObjectVersion": "download an earlier version of",
-  "s3:DeleteObjectVersion": "delete an earlier version of", "s3:ListBucketVersions": "see earlier versions in", "s3:CreateBucket": "create the bucket", "s3:DeleteBucket": "delete the bucket",
-  "s3:GetBucketPolicy": "read the policy of", "s3:PutBucketPolicy": "change the policy of", "s3:GetBucketLocation": "ask for the region of", "s3:ListBucketMultipartUploads": "see unfinished uploads in", "s3:AbortMultipartUpload": "cancel an upload to",
+  "s3:GetObject": "download", "s3:PutObject": "upload", "s3:DeleteObject": "delete", "s3:ListBucket": "list", "s3:ListAllMyBuckets": "list all buckets", "s3:GetObjectVersion": "download an earlier version of",
+  "s3:DeleteObjectVersion": "delete an earlier version of", "s3:ListBucketVersions": "list earlier versions in", "s3:CreateBucket": "create the bucket", "s3:DeleteBucket": "delete the bucket",
+  "s3:GetBucketPolicy": "read the policy of", "s3:PutBucketPolicy": "change the policy of", "s3:GetBucketLocation": "get the region of", "s3:ListBucketMultipartUploads": "list incomplete uploads in", "s3:AbortMultipartUpload": "cancel an upload to",
 };
 
 // deed is an action as what somebody wants to do with a thing.
@@ -13,18 +13,18 @@ export const deed = (action) => deeds[action] || `${action.replace(/^\w+:/, "").
 export const placeOf = (resource = "") => resource.replace(/^arn:aws:s3:::/, "").replace(/^\*$/, "");
 
 const faults = {
-  SignatureDoesNotMatch: "The secret key is wrong.", InvalidAccessKeyId: "There is no such access key, or it is inactive.", ExpiredToken: "The session had ended.", InvalidClientTokenId: "There is no such session any more.",
+  SignatureDoesNotMatch: "The secret key is wrong.", InvalidAccessKeyId: "The access key does not exist or is disabled.", ExpiredToken: "The session had expired.", InvalidClientTokenId: "The session no longer exists.",
   RequestTimeTooSkewed: "The clock of the client is wrong.", InvalidToken: "The session token is wrong.", QuotaExceeded: "The bucket or its account is full.", SlowDown: "Too many requests at once.",
 };
-const limits = { "service-control": "The operator of the store does not allow it to anybody here.", boundary: "The limit that is set for them does not allow it.", session: "The session may do less than its user.", parent: "The owner of this key may not do it either." };
+const limits = { "service-control": "A service control policy does not allow this.", boundary: "The permissions boundary does not allow this.", session: "The session policy does not allow this.", parent: "The policies of the key's owner do not allow this." };
 
 // reason says why a request was refused.
-export function reason({ reason: text = "", policy, code, principal, access_key_id: key }, name) {
+export function reason({ reason: text = "", policy, code, principal, access_key_id: key }) {
   const [, layer] = /^no (\S+) policy allows/.exec(text) || [];
-  if (/^explicit deny/.test(text)) return `A rule forbids it${policy ? `: ${policy}` : ""}.`;
-  if (layer === "identity") return `${name} ${name === "You" ? "were" : "was"} not given this.`;
-  if (layer === "resource" && !principal && !key) return "Not signed in, and not open to everybody.";
-  if (layer) return limits[layer] || "The bucket's policy does not allow it.";
+  if (/^explicit deny/.test(text)) return `A policy explicitly denies this${policy ? `: ${policy}` : ""}.`;
+  if (layer === "identity") return "No policy allows this.";
+  if (layer === "resource" && !principal && !key) return "The request is anonymous, and no bucket policy allows it.";
+  if (layer) return limits[layer] || "The bucket policy does not allow this.";
   return faults[code] || text || code;
 }
 
@@ -35,4 +35,4 @@ export const grantOf = (policy = "") => {
 };
 
 // given are the kinds of access as what somebody may do to a bucket.
-export const given = { read: "read", write: "upload to", delete: "delete from", versions: "see earlier versions in" };
+export const given = { read: "read", write: "upload to", delete: "delete from", versions: "read earlier versions in" };

@@ -112,11 +112,11 @@ func TestAnAdministratorsDay(t *testing.T) {
 	b.fill("Name", "auditors")
 	b.check("readonly")
 	b.press("Create")
-	b.see("None yet. Add the first one here.")
+	b.see("No members yet.")
 
 	b.visit("#/users")
-	b.see("Nobody yet")
-	b.press("Add a person")
+	b.see("No users yet")
+	b.press("Add a user")
 	b.fill("Name", "alice")
 	b.press("More")
 	b.fill("Secret key", "short")
@@ -125,10 +125,10 @@ func TestAnAdministratorsDay(t *testing.T) {
 	b.fill("Secret key", "")
 	b.check("auditors")
 	b.check("writeonly")
-	b.fill("POSIX user id", "1001")
+	b.fill("POSIX user ID", "1001")
 	b.press("Add")
-	b.see("go together")
-	b.fill("POSIX group id", "100")
+	b.see("Enter both the POSIX user ID and the group ID")
+	b.fill("POSIX group ID", "100")
 	b.press("Add")
 	alice := b.revealed(s)
 	b.press("I have saved it")
@@ -138,7 +138,7 @@ func TestAnAdministratorsDay(t *testing.T) {
 	b.see("1001:100")
 
 	b.visit("#/users/alice/access")
-	b.press("As policies")
+	b.press("Policy details")
 	b.press("Create an inline policy")
 	b.fill("Name", "inbox")
 	b.fill("Policy", strings.Replace(inbox, "Allow", "Alow", 1))
@@ -160,46 +160,46 @@ func TestAnAdministratorsDay(t *testing.T) {
 	b.see("created user alice")
 
 	b.visit("#/access")
-	b.fill("What", "photos/a.jpg")
-	b.fill("Who", "alice")
-	b.fill("Wants to", "s3:DeleteObject")
+	b.fill("Resource", "photos/a.jpg")
+	b.fill("Principal", "alice")
+	b.fill("Operation", "s3:DeleteObject")
 	b.press("More")
 	b.fill("Condition keys", "aws:SourceIp: 10.0.0.7")
-	b.press("Ask")
+	b.press("Check")
 	b.see("Write KEY=VALUE")
 	b.fill("Condition keys", "")
-	b.press("Ask")
-	b.see("alice may not delete photos/a.jpg")
+	b.press("Check")
+	b.see("alice cannot delete photos/a.jpg")
 	b.photograph("access")
 	b.press("Paste an AccessDenied message")
 	b.fill("Message", `An error occurred (AccessDenied) when calling the PutObject operation: User: arn:aws:iam::000000000000:user/alice is not authorized to perform: s3:PutObject on resource: "arn:aws:s3:::inbox/a.jpg" because no identity-based policy allows the s3:PutObject action`)
 	b.press("Explain")
-	b.see("alice may upload inbox/a.jpg")
-	b.fill("What", "photos/b.jpg")
-	b.press("Ask")
-	b.see("alice may upload photos/b.jpg")
+	b.see("alice can upload inbox/a.jpg")
+	b.fill("Resource", "photos/b.jpg")
+	b.press("Check")
+	b.see("alice can upload photos/b.jpg")
 	b.reload()
-	b.see("alice may upload photos/b.jpg")
-	b.fill("Who", "")
-	b.fill("What", "inbox")
-	b.press("Ask")
-	b.see("Who has access")
+	b.see("alice can upload photos/b.jpg")
+	b.fill("Principal", "")
+	b.fill("Resource", "inbox")
+	b.press("Check")
+	b.see("Principals with access")
 	b.see("Policy writeonly")
 	if list := b.exported(); !strings.Contains(list, `"alice"`) || !strings.Contains(list, "Policy writeonly") {
 		t.Errorf("who can access the bucket, as a file: %s", list)
 	}
 
 	b.visit("#/users/alice")
-	b.press("This person has left")
+	b.press("Disable user")
 	b.see("2 access keys")
-	b.press("End all access")
-	b.see("alice is deactivated.")
+	b.press("Disable")
+	b.see("alice is disabled.")
 	if out, err := alice.try("whoami"); err == nil {
 		t.Errorf("who has left is still %s", out)
 	}
-	b.press("Activate")
-	b.press("Activate")
-	b.gone("alice is deactivated.")
+	b.press("Enable")
+	b.press("Enable")
+	b.gone("alice is disabled.")
 	if focus := b.run(`return document.activeElement.tagName`); focus == "BODY" {
 		t.Errorf("after a change, the keyboard goes on at %s", focus)
 	}
@@ -237,7 +237,7 @@ func TestAPolicyIsEdited(t *testing.T) {
 	b.fill("Policy", strings.Replace(inbox, "PutObject", "PutObjects", 1))
 	b.see("did you mean")
 	b.fill("Policy", strings.Replace(inbox, "inbox", "*", 1))
-	b.see("It allows more: s3:PutObject on ")
+	b.see("The policy allows more: s3:PutObject on ")
 	b.run(`const text = document.querySelector("textarea"), at = text.value.indexOf("PutObject") + 5;
 		text.focus(); text.setRangeText("", at, at + 5); text.setSelectionRange(at, at); text.dispatchEvent(new Event("input"));
 		await patiently("completion", () => document.querySelector("[aria-selected]"))`)
@@ -256,7 +256,7 @@ func TestAPolicyIsEdited(t *testing.T) {
 	b.see("Default version\nv1")
 	b.press("Document") // where no version can be deleted
 	b.press("Delete")
-	b.see("It is detached from everybody")
+	b.see("The policy is detached from all users, groups and roles")
 	b.press("Delete")
 	b.see("Create a policy")
 }
@@ -282,8 +282,8 @@ func TestManyUsersAreChangedAtOnce(t *testing.T) {
 	b.ask("Input.insertText", map[string]any{"text": "er-42"})
 	b.see("user-42")
 	b.key("Enter", 13, "\r")
-	b.see("user-42 sees no bucket.")
-	b.press("People and apps")
+	b.see("user-42 cannot access any bucket.")
+	b.press("Users and apps")
 	b.check("Select all")
 	b.see("60 selected")
 	b.press("Attach policies")
@@ -303,14 +303,14 @@ func TestManyUsersAreChangedAtOnce(t *testing.T) {
 	b.press("Detach all")
 	b.fill("To confirm, type readonly", "readonly")
 	b.press("Detach all")
-	b.see("Nobody yet.")
+	b.see("Not attached yet.")
 	b.visit("#/groups")
 	b.press("staff")
 	b.see("user-00")
 	b.press("Remove all")
 	b.fill("To confirm, type staff", "staff")
 	b.press("Remove all")
-	b.see("None yet. Add the first one here.")
+	b.see("No members yet.")
 
 	b.visit("#/users")
 	b.check("Select all")
@@ -318,7 +318,7 @@ func TestManyUsersAreChangedAtOnce(t *testing.T) {
 	b.press("Delete")
 	b.fill("To confirm, type 60", "60")
 	b.press("Delete")
-	b.see("Nobody yet")
+	b.see("No users yet")
 }
 
 // TestAUsersOwnPages uses My access by the keyboard alone.
@@ -331,7 +331,7 @@ func TestAUsersOwnPages(t *testing.T) {
 	b.signIn("alice", password)
 	b.see("Hello, alice")
 	b.visit("#/account")
-	b.see("Every bucket")
+	b.see("All buckets")
 	if menu := b.run(`return document.querySelector("nav").innerText`); menu != ownPages {
 		t.Errorf("the menu of a user who administers nothing: %v", menu)
 	}
@@ -374,7 +374,7 @@ func TestAUsersOwnPages(t *testing.T) {
 	// When the session has ended, whoever is there goes on where they are.
 	s.doorward(t, "session", "revoke", "--user", "alice")
 	b.choose("Buckets")
-	b.see("Your session has ended")
+	b.see("Your session is no longer valid")
 	b.write("Secret key", password+"2")
 	b.choose("Continue")
 	b.see("No buckets yet")
@@ -401,7 +401,7 @@ func TestAnObserverSeesEverything(t *testing.T) {
 		}
 	}
 	for _, page := range pages {
-		if seen := b.run(`await visit(%s); return main.innerText`, page).(string); strings.Contains(seen, "may not") || len(seen) < 50 {
+		if seen := b.run(`await visit(%s); return main.innerText`, page).(string); strings.Contains(seen, "not allowed to") || len(seen) < 50 {
 			t.Errorf("%s: %s", page, seen)
 		}
 		if changes := b.run(`return [...document.querySelectorAll("main .danger")].map((b) => b.innerText).join(", ")`); changes != "" {
@@ -460,10 +460,10 @@ func TestTheAuditLogTellsSessionsFromUsers(t *testing.T) {
 	b.see("Root user")
 
 	// What comes later is added, and all of it can be exported.
-	b.check("Follow")
+	b.check("Auto-refresh")
 	s.doorward(t, "group", "create", "=staff")
 	b.see("created group =staff")
-	b.check("Follow")
+	b.check("Auto-refresh")
 	exported := b.exported()
 	if !strings.HasPrefix(exported, `"Time","Caller","Action","Outcome"`+"\r\n") || !strings.Contains(exported, `"deploy/root"`) {
 		t.Errorf("exported: %s", exported)
@@ -532,13 +532,13 @@ func TestARefusedRequestIsAllowed(t *testing.T) {
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
 	b.see("Needs attention")
 	b.visit("#/refused")
-	b.see("alice wanted to download 2 files in photos/")
+	b.see("alice tried to download 2 files in photos/")
 	b.see("3 times")
 	b.press("Why?")
-	b.see("Why alice was refused")
+	b.see("Why alice was denied")
 	b.press("Close")
 	b.press("Allow this")
-	b.see("alice may read photos")
+	b.see("alice will be able to read photos")
 	b.press("Allow")
 	b.see("Allowed now")
 	for _, path := range []string{"/photos/a.jpg", "/photos/b.jpg"} {
@@ -584,17 +584,17 @@ func TestAnOperatorWorksInAnAccount(t *testing.T) {
 	b.press("Create")
 	tenant := b.revealed(s)
 	b.press("I have saved it")
-	b.press("Work in this account")
-	b.see("You work in this account")
+	b.press("Switch to this account")
+	b.see("Acting as operator")
 	b.visit("#/groups")
 	b.press("Create a group")
 	b.fill("Name", "staff")
 	b.press("Create")
-	b.see("None yet. Add the first one here.")
+	b.see("No members yet.")
 	b.reload()
-	b.see("You work in this account")
+	b.see("Acting as operator")
 	b.press("Leave")
-	b.gone("You work in this account")
+	b.gone("Acting as operator")
 	b.visit("#/groups")
 	b.see("No groups yet")
 	s.doorward(t, "account", "update", "physics", "--users", "500")
@@ -611,7 +611,7 @@ func TestAnOperatorWorksInAnAccount(t *testing.T) {
 		t.Errorf("a tenant is offered what only the operator may do: %v", menu)
 	}
 	b.visit("#/account")
-	b.see("Quotas of the account")
+	b.see("Account quotas")
 	b.see("Users\t1\t500")
 	b.visit("#/users/ada/sessions") // as the part was called before
 	b.see("Sessions")
@@ -625,8 +625,8 @@ func TestAnOperatorWorksInAnAccount(t *testing.T) {
 	}
 	b.visit("#/users/ada")
 	b.press("Check a request")
-	b.fill("What", "photos/a.jpg")
-	b.press("Ask")
+	b.fill("Resource", "photos/a.jpg")
+	b.press("Check")
 	b.see("The bucket photos is not in account ")
 }
 

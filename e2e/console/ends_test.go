@@ -22,16 +22,16 @@ func TestAnEndStaysUnlessSomebodyChangesIt(t *testing.T) {
 	b.part("access to a bucket", func(t *testing.T) {
 		b.visit("#/users/dave")
 		before := ends()
-		b.press("Give access")
+		b.press("Grant access")
 		b.fill("Bucket", "photos")
-		b.see("Until now: read.")
-		b.press("Give access")
-		b.see("dave has this until")
+		b.see("Current access: read.")
+		b.press("Grant access")
+		b.see("dave already has this access until")
 		if now := ends(); now != before {
 			t.Errorf("before it is confirmed, the store names the end %d times, before %d", now, before)
 		}
-		b.press("Give access")
-		b.gone("has this until")
+		b.press("Grant access")
+		b.gone("has this access until")
 		if now := ends(); now >= before {
 			t.Errorf("after it was confirmed, the store names the end %d times, before %d", now, before)
 		}
@@ -41,27 +41,27 @@ func TestAnEndStaysUnlessSomebodyChangesIt(t *testing.T) {
 		b.part(form.name, func(t *testing.T) {
 			b.visit("#/users/dave/access")
 			if form.verb == "Attach" {
-				b.press("As policies")
+				b.press("Policy details")
 			}
 			// again gives the same once more, and returns how often the store names the end then.
 			again := func(change func()) int {
 				b.press(form.name)
 				b.check(form.choice)
 				b.press(form.verb)
-				b.see("An end is set already")
+				b.see("An expiration is already set")
 				if day := b.run(`return top().querySelector("[name=expires]").value`); day != "2999-01-31" {
 					t.Errorf("the form shows the end %v", day)
 				}
 				change()
 				b.press(form.verb)
-				b.gone("An end is set already")
+				b.gone("An expiration is already set")
 				return ends()
 			}
 			before := ends()
 			if now := again(func() {}); now != before {
 				t.Errorf("after the end was confirmed, the store names it %d times, before %d", now, before)
 			}
-			if now := again(func() { b.fill("Ends", "") }); now >= before {
+			if now := again(func() { b.fill("Expires", "") }); now >= before {
 				t.Errorf("after the end was cleared, the store names it %d times, before %d", now, before)
 			}
 		})

@@ -34,23 +34,23 @@ func TestAccessIsCompleteBehindALargeGroup(t *testing.T) {
 	}
 
 	b.visit(tab)
-	shown("Export", "user-0003 and 2,097 more", "zoe", "Service account of zoe", "Show also 2,100 people", "not: incomplete")
+	shown("Export", "user-0003 and 2,097 more", "zoe", "Service account of zoe", "Also show 2,100 users", "not: incomplete")
 	if lines := strings.Count(b.exported(), "\r\n"); lines != 2105 { // with titles, group, service account and root user
 		t.Errorf("the file has %d lines", lines)
 	}
-	b.check("Show also 2,100 people with access through a group alone")
+	b.check("Also show 2,100 users with access only through a group")
 	shown("1,000 of 2,104 are shown", "zoe", "Service account of zoe", "not: user-1500")
 	b.press("Show more")
 	shown("user-1500")
 
 	// Until all is read, the page says so, and offers neither totals nor a file.
-	partial := []string{"The list is incomplete", "staff", "user-0003, …", "not: Show also", "not: Export"}
+	partial := []string{"The list is incomplete", "staff", "user-0003, …", "not: Also show", "not: Export"}
 	b.visit("#/roles")
 	b.intercept("/v1/access")
 	b.run(`location.hash = %s`, tab)
 	shown(partial...)
 	b.run(`window.release(true)`)
-	shown(append([]string{"The server does not answer"}, partial...)...)
+	shown(append([]string{"The server is not responding"}, partial...)...)
 
 	// Nothing more is read for a page that was left.
 	b.visit("#/roles")

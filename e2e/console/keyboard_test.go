@@ -68,7 +68,7 @@ func TestTheKeyboardAloneChangesEverything(t *testing.T) {
 
 	b.find("Roles")
 	b.choose("Create a role")
-	b.see("Who may assume it")
+	b.see("Trust policy")
 	if at := b.escape(); at != "Create a role" {
 		t.Errorf("after Escape, the keyboard goes on at %v", at)
 	}
@@ -78,9 +78,9 @@ func TestTheKeyboardAloneChangesEverything(t *testing.T) {
 	b.key("ArrowDown", 40, "") // for everybody of the account
 	b.key("ArrowDown", 40, "") // for one user
 	b.choose("Create")
-	b.see("What it can open")
+	b.see("Bucket access")
 	s.has(t, "user/alice", "role", "show", "deploy")
-	b.choose("Edit who may assume it")
+	b.choose("Edit trust policy")
 	b.reach("Template")
 	b.key("ArrowDown", 40, "")
 	b.choose("Save")
@@ -88,7 +88,7 @@ func TestTheKeyboardAloneChangesEverything(t *testing.T) {
 	s.has(t, "000000000000:root", "role", "show", "deploy")
 
 	b.find("Access keys")
-	b.choose("Replace")
+	b.choose("Rotate")
 	b.choose("Create a new key")
 	b.choose("I have saved it")
 	b.run(`await patiently("two keys", () => [...document.querySelectorAll("td a")].filter((a) => a.innerText === "anna").length === 2)`)
@@ -97,26 +97,26 @@ func TestTheKeyboardAloneChangesEverything(t *testing.T) {
 	b.reach("Select all")
 	b.key(" ", 32, " ")
 	b.see("2 selected")
-	b.choose("Deactivate")
-	b.choose("Deactivate")
+	b.choose("Disable")
+	b.choose("Disable")
 	b.see("Done.")
 	if out := s.doorward(t, "access-key", "list", "anna"); strings.Count(out, "Inactive") != 2 {
 		t.Errorf("after all keys were deactivated: %s", out)
 	}
 
 	b.find("Settings")
-	b.write("Longest session", "0.5") // days
+	b.write("Maximum session duration", "0.5") // days
 	b.enter()
 	b.see("Saved. It applies to all nodes and sidecars.")
 	s.has(t, `"max_session": 43200`, "settings", "show")
-	b.reach("Administrators manage service accounts of others")
+	b.reach("Service account management by administrators")
 	b.key("ArrowUp", 38, "")
 	b.choose("Save")
 	b.see("Saved. It applies to all nodes and sidecars.")
 	s.has(t, `"manage_service_accounts": true`, "settings", "show")
 
-	b.find("People")
-	b.choose("Add a person")
+	b.find("Users")
+	b.choose("Add a user")
 	b.write("Name", "Zoë")
 	b.enter()
 	if place := b.run(`return (await patiently("fault", () => top().querySelector(".field .problem"))).parentNode.innerText`); !strings.HasPrefix(place.(string), "Name") {
@@ -145,5 +145,5 @@ func TestTheKeyboardAloneChangesEverything(t *testing.T) {
 	s.has(t, "user/alice", "bucket", "show", "photos")
 	b.choose("Delete")
 	b.choose("Delete")
-	b.see("None. The bucket is open to those who were given access.")
+	b.see("No bucket policy. Only users with access can open the bucket.")
 }

@@ -29,13 +29,13 @@ func TestALargeStoreIsSearched(t *testing.T) {
 	// A reload, and the way back from a user, lead to the same part of the list.
 	b.reload()
 	b.press("user-2499")
-	b.see("user-2499 sees no bucket.")
+	b.see("user-2499 cannot access any bucket.")
 	b.run(`history.back(); await see("user-2498")`)
 	if shown := b.run(`await quiet(); return document.querySelectorAll("tbody tr").length`); shown != 10.0 {
 		t.Errorf("back in the list, %v users are shown", shown)
 	}
 	b.fill("Search by name", "<b>er")
-	b.see("No match.")
+	b.see("No matches.")
 	b.fill("Search by name", "user-24")
 	if lines := strings.Count(b.exported(), "\r\n"); lines != 101 {
 		t.Errorf("right after a search for 100 users, the file has %d lines", lines)
@@ -116,7 +116,7 @@ func TestTwoListsOfAPageAreSearched(t *testing.T) {
 	b.run(`await visit("#/users/alice/keys")`)
 	b.see("Search service accounts")
 	b.fill("Search service accounts", "nothing")
-	b.see("No match.")
+	b.see("No matches.")
 }
 
 // intercept has the page wait for the later pages of a list until release, and fail on them after release(true).
@@ -149,7 +149,7 @@ func TestTheSearchReadsLongListsToTheirEnd(t *testing.T) {
 		b.fill("Search everything", text)
 		return b.run(`await patiently("end of the search", () => !top().innerText.includes("Searching…")); return top().innerText`).(string)
 	}
-	for text, want := range map[string]string{"R-10009": "user-10009", "0000": "More users", "photos": "More buckets", "nobody": "Nothing has such a name"} {
+	for text, want := range map[string]string{"R-10009": "user-10009", "0000": "More users", "photos": "More buckets", "nobody": "No results."} {
 		if shown := search(text); !strings.Contains(shown, want) {
 			t.Fatalf("the search for %s shows %q", text, shown)
 		}
@@ -157,7 +157,7 @@ func TestTheSearchReadsLongListsToTheirEnd(t *testing.T) {
 
 	b.intercept("/v1/users")
 	b.run(`window.release(true)`)
-	if shown := search("user-10009"); !strings.Contains(shown, "The search is incomplete.") || strings.Contains(shown, "Nothing") {
+	if shown := search("user-10009"); !strings.Contains(shown, "The search is incomplete.") || strings.Contains(shown, "No results.") {
 		t.Errorf("a search that fails midway shows %q", shown)
 	}
 }

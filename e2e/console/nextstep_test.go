@@ -185,8 +185,8 @@ func TestEachJobHasItsNextStep(t *testing.T) {
 		b.see("You do not have access to this bucket")
 		b.review("denied")
 		b.visit("#/my-requests")
-		b.check("Follow") // a node caches its list for a second
-		b.see("You wanted to look into photos")
+		b.check("Auto-refresh") // a node caches its list for a second
+		b.see("You tried to list photos")
 		b.openFolder("photos", "")
 		b.press("Request access")
 		b.press("Send request")
@@ -196,13 +196,13 @@ func TestEachJobHasItsNextStep(t *testing.T) {
 		b.fill("Bucket", "photos")
 		b.fill("Folder", "\u202eevil")
 		b.press("Send request")
-		b.see(`You want to read photos/\u202eevil/ until`) // without a reload
+		b.see(`You requested permission to read photos/\u202eevil/ until`) // without a reload
 		b.press("Sign out")
 		b.signIn("nora", password)
 		b.see("Needs attention")
 		b.visit("#/requests")
-		b.inRow("wants to read photos until", "Yes…")
-		b.press("Yes, give access")
+		b.inRow("requested permission to read photos until", "Approve")
+		b.press("Approve")
 		b.see("approved")
 		b.press("Sign out")
 		b.signIn("zoe", password)

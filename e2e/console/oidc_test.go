@@ -61,8 +61,8 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.see("Needs attention")
 	b.visit("#/providers")
 	b.press("Add a provider")
-	b.fill("Address", "https://"+providerIP)
-	b.fill("Client id", "console")
+	b.fill("Issuer URL", "https://"+providerIP)
+	b.fill("Client ID", "console")
 	b.press("Add")
 	b.see("Reachable")
 	b.press("Allow sign-in")
@@ -71,13 +71,13 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.fill("Client secret", "s3cr3t")
 	b.photograph("provider-allow")
 	b.press("Allow")
-	b.press("Let a group in")
+	b.press("Map a group to a role")
 	b.fill("Group", "staff")
-	b.fill("Name of the role", "people")
+	b.fill("Role name", "people")
 	b.check("auditor")
 	b.photograph("provider-group")
 	b.press("Create the role")
-	b.see("Who may assume it")
+	b.see("Trusted principals")
 	b.visit("#/providers")
 	b.see("Example Inc.")
 	b.ask("Accessibility.enable", nil)
@@ -86,8 +86,8 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 
 	// One that cannot be reached says why.
 	b.press("Add a provider")
-	b.fill("Address", "https://"+providerIP+":444")
-	b.fill("Client id", "console")
+	b.fill("Issuer URL", "https://"+providerIP+":444")
+	b.fill("Client ID", "console")
 	b.press("Add")
 	b.see("connection refused")
 	b.press("Cancel")
@@ -113,12 +113,12 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 		t.Errorf("signed in at %s", at)
 	}
 	b.visit("#/users")
-	b.see("Nobody yet")
+	b.see("No users yet")
 
 	// When her session has ended, she goes on where she was.
 	s.doorward(t, "session", "revoke", "--role", "people")
 	b.run(`location.hash = "#/groups"`)
-	b.see("Your session has ended")
+	b.see("Your session is no longer valid")
 	b.leave("Continue")
 	b.arrive("https://" + providerIP)
 	b.leave("Ann")
@@ -135,7 +135,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	program.AccessKeyID, program.SecretAccessKey = key[0].(string), key[1].(string)
 	program.has(t, "assumed-role/people/ann", "whoami")
 	b.press("I have saved it")
-	b.see("Unless you sign in again before")
+	b.see("Unless you sign in again, these service accounts expire")
 	b.inspect("my account, of somebody who signs in with a provider")
 	b.photograph("people-provider")
 	b.press("Sign out")
@@ -148,28 +148,28 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.visit("#/users")
 	b.see("Role people")
 	b.run(`[...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes("Role people")).querySelector("input").click(); await see("1 selected")`)
-	if offers := b.run(`return document.querySelector(".selection").innerText`).(string); strings.Contains(offers, "Add to groups") || strings.Contains(offers, "Attach policies") || !strings.Contains(offers, "Deactivate") {
+	if offers := b.run(`return document.querySelector(".selection").innerText`).(string); strings.Contains(offers, "Add to groups") || strings.Contains(offers, "Attach policies") || !strings.Contains(offers, "Disable") {
 		t.Errorf("for somebody of a provider, the list offers %s", offers)
 	}
 	b.check("Select all")
 	b.see("2 selected")
 	b.press("Attach policies")
-	b.see("1 more left out, because a role gives permissions to people who sign in with an identity provider: ann-")
+	b.see("1 more skipped, because SSO users get their permissions from a role: ann-")
 	b.press("Cancel")
 	user := b.run(`return [...document.querySelectorAll("main a")].map((a) => a.innerText).find((name) => name.startsWith("ann-"))`).(string)
 	b.press(user)
 	b.press("Sign-in")
 	b.see("https://" + providerIP + " as ann")
 	b.visit("#/users/" + user + "/access")
-	b.press("As policies")
+	b.press("Policy details")
 	b.see("auditor")
 	b.run(`await quiet()
 		for (const offer of ["Add to groups", "Attach policies"]) if (document.querySelector("main").innerText.includes(offer)) throw new Error(offer + " is offered, which the store refuses")`)
 	b.inspect("a user who signs in with a provider")
 	s.has(t, "role/people", "user", "show", user)
-	b.press("This person has left")
-	b.press("End all access")
-	b.see("is deactivated.")
+	b.press("Disable user")
+	b.press("Disable")
+	b.see("is disabled.")
 	if out, err := program.try("whoami"); err == nil {
 		t.Errorf("the program of a user who is inactive is still %s", out)
 	}
@@ -201,7 +201,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	// The answer of a sign-in that somebody else began signs nobody in.
 	b.navigate("about:blank")
 	b.navigate(s.Endpoint + "/console/#" + p.answer("ann", url.Values{"state": {"foreign"}, "redirect_uri": {s.Endpoint + "/console/"}}).Encode())
-	b.see("not for a sign-in that was begun in this tab")
+	b.see("does not match a sign-in that was started in this tab")
 }
 
 // leave presses what leads to another page, once the browser has said that it will.

@@ -18,15 +18,15 @@ func TestAnOperatorSeesWhatMatters(t *testing.T) {
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
 
 	b.part("a bucket that everybody can write", func(t *testing.T) {
-		b.see("dropbox is open to everybody")
+		b.see("dropbox is public")
 		b.visit("#/buckets?show=public")
-		b.see("Everybody can upload")
+		b.see("Anyone can upload")
 		b.visit("#/buckets")
 		b.see("Account physics")
 		b.visit("#/buckets/dropbox/policy")
-		b.see("Without credentials\nEverybody can upload")
+		b.see("Public access\nAnyone can upload")
 		b.visit("#/buckets/dorpbox/policy")
-		b.see("The store has no record of a bucket dorpbox.")
+		b.see("The bucket dorpbox is not registered.")
 	})
 
 	b.part("a refused request is allowed for its folder", func(t *testing.T) {
@@ -35,14 +35,14 @@ func TestAnOperatorSeesWhatMatters(t *testing.T) {
 			t.Fatalf("a request that nothing allows: status %d", status)
 		}
 		b.visit("#/refused")
-		b.see("backup wanted to download archive/2026/may/1.tar")
+		b.see("backup tried to download archive/2026/may/1.tar")
 		b.see("Complete since")
 		b.press("Allow this")
 		b.check("The folder 2026/may/")
-		b.see("backup may read archive/2026/may/")
+		b.see("backup will be able to read archive/2026/may/")
 		b.photograph("refused-allow")
 		b.press("Allow")
-		b.see("Allowed from now on.")
+		b.see("Allowed, with no expiration.")
 		s.allowed(t, "backup", password, "/archive/2026/may/2.tar")
 		if status := s.get(t, "backup", password, "/archive/2026/june/1.tar"); status != http.StatusForbidden {
 			t.Errorf("a file in another folder: status %d", status)
@@ -52,10 +52,10 @@ func TestAnOperatorSeesWhatMatters(t *testing.T) {
 	b.part("a quota that is nearly used up", func(t *testing.T) {
 		s.doorward(t, "account", "update", "physics", "--buckets", "1", "--requests-per-second", "200")
 		b.press("Home")
-		b.see("1 account has nearly used up a quota")
+		b.see("1 account is near a quota")
 		b.run(`await visit("#/usage/now/physics")`)
-		b.see("Buckets: 1 of 1 are in use.")
-		b.see("Requests a second\t\t200")
+		b.see("Buckets: 1 of 1 used.")
+		b.see("Requests per second\t\t200")
 	})
 
 	b.part("the audit log says whose root user it was", func(t *testing.T) {
@@ -70,7 +70,7 @@ func TestAnOperatorSeesWhatMatters(t *testing.T) {
 		b.ask("Input.insertText", map[string]any{"text": "physi"})
 		b.see("Account")
 		b.key("Enter", 13, "\r")
-		b.see("They limit everybody in the account")
+		b.see("These policies limit all principals in the account")
 		b.press("Create a service control policy")
 		b.press("Create")
 		b.see("Policy 1")
@@ -81,15 +81,15 @@ func TestAnOperatorSeesWhatMatters(t *testing.T) {
 		b.see("Level 1, policy 1")
 		b.press("Edit")
 		b.run(`const text = top().querySelector("textarea"); text.value = text.value.replace("DeleteBucket", "PutBucketPolicy"); text.dispatchEvent(new Event("input"))`)
-		b.see("It allows less")
+		b.see("The policy allows less")
 		b.press("Save")
-		b.gone("It allows less")
+		b.gone("The policy allows less")
 		s.has(t, "s3:PutBucketPolicy", "settings", "show")
 		b.press("Sign out")
 
 		b.signIn("ada", password)
 		b.visit("#/account")
-		b.press("As policies")
+		b.press("Policy details")
 		b.see("of the account, policy 1")
 		if shown := b.run(`document.querySelectorAll("td summary").forEach((one) => one.click()); return document.querySelector("main").innerText`).(string); !strings.Contains(shown, "s3:DeleteBucket") || !strings.Contains(shown, "s3:PutBucketPolicy") {
 			t.Errorf("ada reads %s", shown)

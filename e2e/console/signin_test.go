@@ -61,7 +61,7 @@ func serve(t *testing.T, settings ...string) store {
 func (b *browser) chooseDirectory() {
 	b.Helper()
 	b.see("Company directory")
-	b.fill("Account", "directory")
+	b.fill("Sign-in method", "directory")
 	b.run(`document.querySelector("[autofocus]").focus()`)
 }
 
@@ -80,8 +80,8 @@ func TestPeopleOfTheDirectorySignIn(t *testing.T) {
 	b.navigate(s.Endpoint)
 	b.run(`const was = fetch; window.sent = ""; window.fetch = (url, options) => { window.sent += url + (options?.body || ""); return was(url, options) }`)
 	b.signIn(s.AccessKeyID, "not-the-secret") // with the default choice
-	b.see("choose that account")
-	b.run(`await fill("Account", "directory")`)
+	b.see("choose that sign-in method")
+	b.run(`await fill("Sign-in method", "directory")`)
 	b.press("Sign in")
 	b.see("is an access key")
 	if sent, _ := b.run(`return window.sent`).(string); !strings.Contains(sent, "AssumeRole") || strings.Contains(sent, "not-the-secret") {
@@ -95,8 +95,8 @@ func TestPeopleOfTheDirectorySignIn(t *testing.T) {
 	b.press("Sign in")
 	b.see("Needs attention")
 	b.visit("#/users")
-	b.see("Nobody yet")
-	if buttons := b.run(`return document.querySelector("main .title").innerText`); buttons != "People and applications" {
+	b.see("No users yet")
+	if buttons := b.run(`return document.querySelector("main .title").innerText`); buttons != "Users and apps" {
 		t.Errorf("an auditor is offered to change something: %v", buttons)
 	}
 	b.visit("#/account")
@@ -114,7 +114,7 @@ func TestPeopleOfTheDirectorySignIn(t *testing.T) {
 	b.signIn("bob", "bob-secret")
 	b.see("Hello, bob")
 	b.visit("#/account")
-	b.see("Every bucket")
+	b.see("All buckets")
 	if menu := b.run(`return document.querySelector("nav").innerText`); menu != ownPages {
 		t.Errorf("the menu of somebody who administers nothing: %v", menu)
 	}
@@ -126,30 +126,30 @@ func TestPeopleOfTheDirectorySignIn(t *testing.T) {
 	// An administrator gives policies to a group, and looks at what a person gets.
 	b.visit("#/providers")
 	b.see("From the nodes' file ldap.policies")
-	b.press("Test a login")
+	b.press("Test sign-in")
 	b.fill("Name", "carol")
 	b.fill("Password", "carol-secret")
 	b.press("Test")
 	b.see("no policy is mapped to the user or its groups")
 	b.press("Cancel")
 	b.press("Attach policies")
-	b.fill("Group or person", "cn=Nobody,"+slapdtest.Base)
+	b.fill("Group or user", "cn=Nobody,"+slapdtest.Base)
 	b.check("readwrite")
 	b.press("Attach")
 	b.see("The LDAP directory has no entry")
-	b.fill("Group or person", slapdtest.InnerDN)
+	b.fill("Group or user", slapdtest.InnerDN)
 	b.press("Attach")
 	b.see(slapdtest.InnerDN)
 	b.ask("Accessibility.enable", nil)
 	b.inspect("policies of the directory")
 	b.photograph("providers-ldap")
-	b.press("Test a login")
+	b.press("Test sign-in")
 	b.fill("Name", "carol")
 	b.fill("Password", "carol-secret")
 	b.press("Test")
-	b.see("lets this person in, as arn:aws:sts::000000000000:federated-user/carol")
+	b.see("Sign-in succeeded as arn:aws:sts::000000000000:federated-user/carol")
 	b.press("Detach")
-	b.see("lose it at their next sign-in")
+	b.see("lose the policy at their next sign-in")
 	b.press("Detach")
 	b.run(`await patiently("end of the policy", () => !document.querySelector("dialog") && !document.querySelector("main").innerText.includes(%s))`, slapdtest.InnerDN)
 }
@@ -192,7 +192,7 @@ func TestPeopleOfAnAccountsDirectorySignIn(t *testing.T) {
 	b.navigate(s.Endpoint + "/console/")
 	b.see("Needs attention")
 	b.visit("#/users")
-	b.see("Nobody yet")
+	b.see("No users yet")
 	var sessions []struct {
 		ID string `json:"access_key_id"`
 	}
@@ -201,7 +201,7 @@ func TestPeopleOfAnAccountsDirectorySignIn(t *testing.T) {
 	}
 	tenant.doorward(t, "session", "revoke", sessions[0].ID)
 	b.run(`location.hash = "#/groups"`)
-	b.see("Your session has ended")
+	b.see("Your session is no longer valid")
 	b.fill("Password", "alice-secret")
 	b.press("Continue")
 	b.see("cn=Staff")
@@ -209,9 +209,9 @@ func TestPeopleOfAnAccountsDirectorySignIn(t *testing.T) {
 	b.see("arn:aws:sts::" + number + ":federated-user/alice")
 	b.visit("#/providers")
 	b.see("Reachable")
-	b.press("Test a login")
+	b.press("Test sign-in")
 	b.fill("Name", "alice")
 	b.fill("Password", "alice-secret")
 	b.press("Test")
-	b.see("The directory lets this person in, as arn:aws:sts::" + number + ":federated-user/alice")
+	b.see("Sign-in succeeded as arn:aws:sts::" + number + ":federated-user/alice")
 }

@@ -54,7 +54,7 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 		b.signIn(s.AccessKeyID, s.SecretAccessKey)
 		b.see("Needs attention")
 		b.visit("#/keys?search=alice")
-		b.run(`[...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes(%s)))).querySelectorAll("button")].find((b) => b.innerText === "Replace").click()`, strings.Fields(expired)[0])
+		b.run(`[...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes(%s)))).querySelectorAll("button")].find((b) => b.innerText === "Rotate").click()`, strings.Fields(expired)[0])
 		b.see("has expired")
 		b.press("Create a new key")
 		b.revealed(s)
@@ -66,9 +66,9 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 
 	b.part("the key that a user signs in with keeps its name, and gets another secret", func(t *testing.T) {
 		b.visit("#/users/alice/keys")
-		b.run(`[...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.trim().startsWith("alice")))).querySelectorAll("button")].find((b) => b.innerText === "Replace").click()`)
+		b.run(`[...(await patiently("key", () => [...document.querySelectorAll("tbody tr")].find((row) => row.innerText.trim().startsWith("alice")))).querySelectorAll("button")].find((b) => b.innerText === "Rotate").click()`)
 		b.see("The old secret key stops working immediately")
-		b.press("Replace")
+		b.press("Rotate")
 		now := b.revealed(s)
 		if now.AccessKeyID != "alice" {
 			t.Errorf("alice signs in as %s from now on", now.AccessKeyID)
@@ -80,9 +80,9 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 	b.part("keys keep their ends unless a day is given", func(t *testing.T) {
 		b.visit("#/keys?search=alice")
 		b.check("Select all")
-		b.press("Set expiry")
-		b.press("Set expiry")
-		b.see("Expires is needed.")
+		b.press("Set expiration")
+		b.press("Set expiration")
+		b.see("Expires is required.")
 		b.press("Cancel")
 	})
 
@@ -91,7 +91,7 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 		s.doorward(t, "access-key", "create", "bob")
 		s.doorward(t, "settings", "set", "key_max_age=864000")
 		b.run(`await visit("#/users/bob/keys")`)
-		b.press("Set when it ends")
+		b.press("Set expiration")
 		b.press("Save")
 		b.see("Nothing has changed.")
 		b.press("Cancel")
@@ -101,9 +101,9 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 			window.fetch = real;
 			throw new TypeError("Failed to fetch");
 		}`)
-		b.press("Replace")
+		b.press("Rotate")
 		b.press("Create a new key")
-		b.see("The server does not answer.")
+		b.see("The server is not responding.")
 		b.press("Cancel")
 		s.doorward(t, "settings", "set", "key_max_age=0")
 		if keys := s.doorward(t, "access-key", "list", "bob", "--output", "json"); strings.Contains(keys, "expires") {
@@ -128,8 +128,8 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 	b.part("who signs out of another account has no session left", func(t *testing.T) {
 		b.press("Accounts")
 		b.press("physics")
-		b.press("Work in this account")
-		b.see("You work in this account")
+		b.press("Switch to this account")
+		b.see("Acting as operator")
 		b.press("Sign out")
 		b.see("Sign in to Doorward")
 		for end := time.Now().Add(time.Minute); strings.Contains(s.doorward(t, "session", "list"), "root"); time.Sleep(100 * time.Millisecond) {
@@ -168,7 +168,7 @@ func TestNoChangeIsLost(t *testing.T) {
 	b.see("Needs attention")
 	somebody("PutUserPolicy", map[string]string{"UserName": "old", "PolicyName": "own", "PolicyDocument": reading("old")})
 
-	const meanwhile = "Somebody else has changed this meanwhile."
+	const meanwhile = "Another user changed this after you opened it."
 	for name, edited := range map[string]struct {
 		page, edit string
 		change     func()
@@ -181,7 +181,7 @@ func TestNoChangeIsLost(t *testing.T) {
 		"a managed policy": {"#/policies/" + url.PathEscape("arn:aws:iam::000000000000:policy/team"), "Edit", func() {
 			s.doorward(t, "policy", "update", "team", s.file(t, reading("theirs")))
 		}, "theirs", []string{"policy", "show", "team"}},
-		"who may assume a role": {"#/roles/backup", "Edit who may assume it", func() {
+		"who may assume a role": {"#/roles/backup", "Edit trust policy", func() {
 			s.doorward(t, "role", "update", "backup", "--trust", s.file(t, trusting("theirs")))
 		}, "theirs", []string{"role", "show", "backup"}},
 		"a bucket policy": {"#/buckets/photos/policy", "Edit", func() {
@@ -191,7 +191,7 @@ func TestNoChangeIsLost(t *testing.T) {
 		b.part(name, func(t *testing.T) {
 			b.visit(edited.page)
 			if name == "an inline policy" {
-				b.press("As policies")
+				b.press("Policy details")
 			}
 			b.press(edited.edit)
 			b.run(`const text = await patiently("text", () => top().querySelector("textarea")); text.value = text.value.replaceAll("old", "mine")`)
@@ -205,7 +205,7 @@ func TestNoChangeIsLost(t *testing.T) {
 
 	b.part("an inline policy, in the moment of saving", func(t *testing.T) {
 		b.visit("#/users/old")
-		b.press("As policies")
+		b.press("Policy details")
 		b.press("Edit")
 		b.run(`const { query } = await import("/console/api.js"), real = fetch;
 			window.fetch = async (path, request) => {
@@ -224,23 +224,23 @@ func TestNoChangeIsLost(t *testing.T) {
 	b.part("access to a bucket that somebody has edited", func(t *testing.T) {
 		b.visit("#/users/old")
 		somebody("PutUserPolicy", map[string]string{"UserName": "old", "PolicyName": "grant-read@photos", "PolicyDocument": reading("edited")})
-		b.press("Give access")
+		b.press("Grant access")
 		b.fill("Bucket", "photos")
-		b.press("Give access")
+		b.press("Grant access")
 		b.see("has an inline policy grant-read@photos that somebody has edited.")
 		b.reload()
 	})
 
 	b.part("two kinds of access are given in one step, and taken back", func(t *testing.T) {
 		b.visit("#/users/mine")
-		b.press("Give access")
+		b.press("Grant access")
 		b.fill("Bucket", "photos")
 		b.check("Read and upload")
-		b.press("Give access")
-		b.see("mine has access from now on.")
+		b.press("Grant access")
+		b.see("mine now has access.")
 		s.has(t, "grant-write@photos", "user", "show", "mine")
 		b.press("Undo")
-		b.see("Taken back.")
+		b.see("Grant undone.")
 		if out := s.doorward(t, "user", "show", "mine"); strings.Contains(out, "grant-") {
 			t.Errorf("after it was taken back, the user has: %s", out)
 		}
@@ -248,18 +248,18 @@ func TestNoChangeIsLost(t *testing.T) {
 
 	b.part("a new inline policy does not replace one of the same name", func(t *testing.T) {
 		b.visit("#/users/old")
-		b.press("As policies")
+		b.press("Policy details")
 		b.press("Create an inline policy")
 		b.fill("Name", "own")
 		b.press("Save")
-		b.see("old has an inline policy own already.")
+		b.see("old already has an inline policy own.")
 		b.press("Cancel")
 	})
 
 	b.part("quotas", func(t *testing.T) {
 		b.run(`await visit("#/accounts")`)
 		b.press("physics")
-		b.press("Change what it may have")
+		b.press("Edit quotas")
 		b.fill("Users", "5")
 		s.doorward(t, "account", "update", "physics", "--keys-per-user", "7")
 		b.press("Save")
@@ -267,7 +267,7 @@ func TestNoChangeIsLost(t *testing.T) {
 		b.press("Cancel")
 		b.gone(meanwhile)
 		b.run(`await quiet()`)
-		b.press("Change what it may have")
+		b.press("Edit quotas")
 		b.fill("Users", "5")
 		b.press("Save")
 		b.see("Saved. It applies now.")
@@ -308,12 +308,12 @@ func TestWhoSeesLittleLosesNothing(t *testing.T) {
 
 	b.part("an inline policy", func(t *testing.T) {
 		b.visit("#/users/dave")
-		b.press("As policies")
+		b.press("Policy details")
 		b.press("Create an inline policy")
 		b.fill("Name", "grant-read@photos")
 		b.fill("Policy", inbox)
 		b.press("Save")
-		b.see("You may not see whether dave has an inline policy of this name already.")
+		b.see("You are not allowed to see whether dave has an inline policy with this name.")
 		b.photograph("inline-replace")
 		b.press("Cancel")
 		b.see("Nothing was saved.")
@@ -330,7 +330,7 @@ func TestWhoSeesLittleLosesNothing(t *testing.T) {
 		b.fill("Name", "staff")
 		b.check("readonly")
 		b.press("Create")
-		b.see("staff is there without all that you chose")
+		b.see("staff was created only in part")
 	})
 }
 
@@ -357,7 +357,7 @@ func TestNoObjectIsLost(t *testing.T) {
 	b.see("a.txt")
 
 	b.part("a file replaces one that the list does not show", func(t *testing.T) {
-		b.fill("Names that begin with", "z")
+		b.fill("File name prefix", "z")
 		b.see("No matches in this folder.")
 		b.drop(files[0])
 		b.see("Replace a.txt?")
@@ -465,7 +465,7 @@ func TestANewSecretKeyIsNotLostWithItsAnswer(t *testing.T) {
 			return answer;
 		}`)
 	b.press("Change")
-	b.see("Your secret key may be changed already.")
+	b.see("Your secret key may already have changed.")
 	b.run(`window.fetch = window.real`)
 	b.press("Change")
 	now := b.revealed(s)

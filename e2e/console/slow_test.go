@@ -51,7 +51,7 @@ func TestASlowAnswerIsNotLost(t *testing.T) {
 
 	b.part("who presses twice is asked once", func(t *testing.T) {
 		b.run(`await visit("#/users/alice")`)
-		if asked := b.run(`const give = await patiently("button", () => [...document.querySelectorAll("button")].find((b) => b.innerText === "Give access"));
+		if asked := b.run(`const give = await patiently("button", () => [...document.querySelectorAll("button")].find((b) => b.innerText === "Grant access"));
 			give.click(); give.click(); await see("Folder"); await new Promise((resolve) => setTimeout(resolve, 200)); return document.querySelectorAll("dialog").length`); asked != 1.0 {
 			t.Errorf("%v dialogs are open", asked)
 		}
@@ -73,17 +73,17 @@ func TestASlowAnswerIsNotLost(t *testing.T) {
 	b.part("what was begun in another account changes nobody of the same name here", func(t *testing.T) {
 		b.run(`await visit("#/accounts")`)
 		b.press("physics")
-		b.press("Work in this account")
-		b.see("You work in this account")
+		b.press("Switch to this account")
+		b.see("Acting as operator")
 		b.visit("#/users")
-		b.press("Add a person")
+		b.press("Add a user")
 		b.fill("Name", "alice")
 		b.press("More")
 		b.check("readwrite")
 		b.hold("POST", "/v1/users")
 		b.abandon()
 		b.press("Leave")
-		b.gone("You work in this account")
+		b.gone("Acting as operator")
 		b.run(`window.release(); await new Promise((resolve) => setTimeout(resolve, 500)); await quiet()`)
 		if alice := s.doorward(t, "user", "show", "alice"); strings.Contains(alice, "readwrite") {
 			t.Errorf("alice of this account now has: %s", alice)

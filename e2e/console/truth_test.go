@@ -66,8 +66,8 @@ func TestNobodyIsToldWhatIsNotTrue(t *testing.T) {
 
 	b.part("a policy that was attached is on the whole page", func(t *testing.T) {
 		b.visit("#/users/dave")
-		b.see("dave sees no bucket.")
-		b.press("As policies")
+		b.see("dave cannot access any bucket.")
+		b.press("Policy details")
 		b.see("Without a policy, dave has no permissions.")
 		b.press("Attach policies")
 		b.see("Read and list every bucket and object; change nothing.")
@@ -87,7 +87,7 @@ func TestNobodyIsToldWhatIsNotTrue(t *testing.T) {
 			b.key("Escape", 27, "")
 		}
 		b.run(`history.back(); await patiently("question", () => document.querySelectorAll("dialog").length === 2)`)
-		b.see("Close without saving it?")
+		b.see("Close without saving the secret?")
 		b.press("Cancel")
 		b.see(key.SecretAccessKey)
 		b.press("I have saved it")
@@ -95,13 +95,13 @@ func TestNobodyIsToldWhatIsNotTrue(t *testing.T) {
 
 		b.run(`await visit("#/policies/new")`)
 		b.fill("Policy", inbox)
-		b.press("People and apps")
+		b.press("Users and apps")
 		b.see("Discard your changes?")
 		b.press("Cancel")
 		if text := b.run(`return location.hash + document.querySelector("textarea").value`); text != "#/policies/new"+inbox {
 			t.Errorf("after it was not discarded: %v", text)
 		}
-		b.press("People and apps")
+		b.press("Users and apps")
 		b.press("Discard")
 		b.see("dave")
 	})
@@ -118,17 +118,17 @@ func TestNobodyIsToldWhatIsNotTrue(t *testing.T) {
 		b.press("Delete")
 		b.see("temp-00, temp-01, temp-02, …")
 		b.run(`window.saved = new Promise((resolve) => { URL.createObjectURL = (blob) => { blob.text().then(resolve); return ""; }; })`)
-		b.press("Export them first")
+		b.press("Export the selection first")
 		if file := b.run(`return await window.saved`).(string); strings.Count(file, "temp-") != 12 {
 			t.Errorf("exported: %s", file)
 		}
 		b.fill("To confirm, type 12", "13")
 		b.press("Delete")
-		b.see("This is not 12.")
+		b.see("The confirmation does not match 12.")
 		s.has(t, "temp-11", "user", "list")
 		b.fill("To confirm, type 12", "12")
 		b.press("Delete")
-		b.see("No match.")
+		b.see("No matches.")
 		if left := s.doorward(t, "user", "list"); strings.Contains(left, "temp-") {
 			t.Errorf("left: %s", left)
 		}
@@ -137,12 +137,12 @@ func TestNobodyIsToldWhatIsNotTrue(t *testing.T) {
 	var carol store
 	b.part("a user whose name is an access key elsewhere signs in with another one", func(t *testing.T) {
 		b.visit("#/users")
-		b.press("Add a person")
+		b.press("Add a user")
 		b.fill("Name", "carol")
 		b.press("More")
 		b.check("self-service")
 		b.press("Add")
-		b.see("The name carol is in use as an access key already.")
+		b.see("The name carol is already in use as an access key.")
 		carol = b.revealed(s)
 		b.press("I have saved it")
 		b.press("Sign-in")
@@ -152,7 +152,7 @@ func TestNobodyIsToldWhatIsNotTrue(t *testing.T) {
 
 	b.part("who signs in next begins at Home, and changes the secret key", func(t *testing.T) {
 		b.signIn("carol", carol.SecretAccessKey)
-		b.see("enter it in place of your name")
+		b.see("enter the access key instead of your user name")
 		b.fill("Access key or user name", carol.AccessKeyID)
 		b.press("Sign in")
 		b.see("Hello, carol")
@@ -216,8 +216,8 @@ func TestUsersHelpThemselves(t *testing.T) {
 	b.signIn("alice", password)
 	b.see("Hello, alice")
 	b.visit("#/my-requests")
-	b.see("You wanted to download photos/alice.jpg")
-	b.see("You were not given this.")
+	b.see("You tried to download photos/alice.jpg")
+	b.see("No policy allows this.")
 	if text := b.run(`return document.querySelector("main").innerText`).(string); strings.Contains(text, "bob") {
 		t.Errorf("alice sees what was refused to bob: %s", text)
 	}
@@ -225,21 +225,21 @@ func TestUsersHelpThemselves(t *testing.T) {
 	b.inspect("my refused requests")
 	b.photograph("my-requests")
 	b.press("Why?")
-	b.see("You may not download photos/alice.jpg")
+	b.see("You cannot download photos/alice.jpg")
 	b.press("Close")
 
 	s.doorward(t, "user", "grant", "alice", "--bucket", "photos", "--access", "read")
 	b.press("Why?")
-	b.see("It is allowed by now")
+	b.see("The request is now allowed")
 	b.press("Close")
-	b.press("What you may do")
-	b.fill("What", "s3://photos/alice.jpg")
+	b.press("Access check")
+	b.fill("Resource", "s3://photos/alice.jpg")
 	b.press("Check")
-	b.see("You may download")
-	b.fill("Wants to", "s3:DeleteObject")
+	b.see("You can download")
+	b.fill("Operation", "s3:DeleteObject")
 	b.press("Check")
-	b.see("You may not delete")
+	b.see("You cannot delete")
 	b.inspect("check one's own access")
 	b.reload()
-	b.see("You may not delete")
+	b.see("You cannot delete")
 }

@@ -7,7 +7,7 @@ import { endOf, lasting } from "./expiration.js";
 import { levels } from "./give.js";
 import { findBucket, findFolder } from "./pickers.js";
 
-const deleting = ["delete", "Delete only", "See and open nothing"]; // for who was refused just that
+const deleting = ["delete", "Delete only", "No listing or download"]; // for who was refused just that
 
 /** mayAsk reports whether requests of the caller can exist: what is given belongs to a user. */
 export const mayAsk = () => who.kind === "user" && !!who.user && !who.session.account;
@@ -20,7 +20,7 @@ export const mayAsk = () => who.kind === "user" && !!who.user && !who.session.ac
 export const ask = ({ bucket = "", folder = "", access = "read" } = {}, again = renew) => dialog({
   title: bucket ? `Request access to ${bucket}` : "Request access",
   verb: "Send request",
-  done: "Your access request was sent. Its status is under Access, Requests.",
+  done: "Your access request was sent. Its status is under Access requests.",
   again,
   fields: [
     !bucket && { name: "bucket", label: "Bucket", required: true, autofocus: true, find: findBucket },

@@ -18,10 +18,11 @@ export function approvers(bucket) {
     ...(a.roles || []).map((name) => `the role ${name}`),
   ];
   const edit = (a, again) => dialog({
-    title: `Who may agree to requests for ${bucket}?`,
+    title: `Approvers for ${bucket}`,
     verb: "Save",
     again,
-    text: "They need no other permission, and give nothing but what was asked for. Administrators may always agree.",
+    text: "Approvers need no other permission, and can grant only the requested access. "
+      + "Administrators can always approve.",
     fields: [
       {
         name: "prefix", label: "Folder", placeholder: "The whole bucket", value: a.prefix || "",
@@ -31,7 +32,7 @@ export function approvers(bucket) {
         name: kind,
         label: kind[0].toUpperCase() + kind.slice(1),
         value: (a[kind] || []).join(", "),
-        hint: kind === "users" ? "Names with commas between them. Nobody: administrators alone." : undefined,
+        hint: kind === "users" ? "Comma-separated names. Without approvers, only administrators approve." : undefined,
       })),
     ],
     run: ({ prefix, ...lists }) => v1("PUT", ["approvers"], {
@@ -47,14 +48,14 @@ export function approvers(bucket) {
       },
     }),
   });
-  return may("doorward:GetApprovers") && section("Who may agree to requests", async (again) => {
+  return may("doorward:GetApprovers") && section("Approvers", async (again) => {
     const { approvers: named } = await v1("GET", ["approvers"], { parameters: { bucket } });
     return named.length
-      ? table(["Folder", "Who", ""], named, (a) => [
+      ? table(["Folder", "Approvers", ""], named, (a) => [
         a.prefix || "The whole bucket",
         listed(names(a), 10),
-        change && button("Change", () => edit(a, again), "plain"),
+        change && button("Edit", () => edit(a, again), "plain"),
       ])
-      : note("Administrators alone.");
-  }, ...(change ? [(again) => button("Name somebody", () => edit({}, again), "plain", "plus")] : []));
+      : note("Only administrators can approve access requests.");
+  }, ...(change ? [(again) => button("Add approvers", () => edit({}, again), "plain", "plus")] : []));
 }

@@ -36,11 +36,11 @@ const from = (arn = "", account = arn.split(":")[4]) =>
  */
 export const told = (r, name = nameOf) => phrase(r).replace(/\b\d{12}\b/g, (id) => (name ? name(id) : id));
 
-const kinds = { changes: ["Changes"], refusals: ["Refusals"], all: ["Everything"] };
+const kinds = { changes: ["Changes"], refusals: ["Denied calls"], all: ["All calls"] };
 
 /** @param {string} user */
 const kindsOf = (user) => ({
-  changes: [`What ${user} changed`], done: [`What was done to ${user}`], refusals: ["Refusals"], all: ["Everything"],
+  changes: [`Changes by ${user}`], done: [`Changes to ${user}`], refusals: ["Denied calls"], all: ["All calls"],
 });
 
 /**
@@ -88,12 +88,12 @@ const columns = {
   titles: ["Time", "Caller", "Action", "Outcome"],
   stored: true,
   file: "audit-log",
-  empty: "Nothing yet.",
+  empty: "No audit records yet.",
   cells: (r) => [
     when(r.time),
     [caller(r.caller), from(r.caller)],
     element("details", {}, element("summary", {}, told(r)), details(r)),
-    badge(r.outcome === "ok" ? "Done" : r.outcome, r.outcome === "ok" ? "good" : "bad"),
+    badge(r.outcome === "ok" ? "Success" : r.outcome, r.outcome === "ok" ? "good" : "bad"),
   ],
 };
 

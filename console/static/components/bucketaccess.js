@@ -20,7 +20,7 @@ export const buckets = (title, kind, name) => section(title, async (again) => {
     v1("GET", kind ? [kind + "s", name, "buckets"] : ["caller", "buckets"]),
     kind === "user" && might("iam:GetUser") ? v1("GET", ["users", name]) : { status: "" },
   ]);
-  if (status === "Inactive") return note("Nothing, as long as the name is deactivated.");
+  if (status === "Inactive") return note("No access while the user is disabled.");
   const shown = all.filter(({ access }) => Object.keys(ways).some((way) => reaches(access, way)));
   const gives = kind && might(`iam:Put${noun[kind]}Policy`);
   const takes = kind && might(`iam:Delete${noun[kind]}Policy`);
@@ -28,15 +28,15 @@ export const buckets = (title, kind, name) => section(title, async (again) => {
     return kind
       ? empty(
         "bucket",
-        "Nothing yet",
-        kind === "group" ? "Members see no bucket by this group." : `${name} sees no bucket.`,
-        gives && button("Give access", () => give({ kind, name }, again), "main", "plus"),
+        "No access yet",
+        kind === "group" ? "This group grants no bucket access." : `${name} cannot access any bucket.`,
+        gives && button("Grant access", () => give({ kind, name }, again), "main", "plus"),
       )
-      : note("Nothing yet. An administrator gives access.");
+      : note("No access yet. An administrator can grant access.");
   }
-  const called = (bucket) => (bucket === "*" ? (shown.length > 1 ? "Every other bucket" : "Every bucket") : bucket);
+  const called = (bucket) => (bucket === "*" ? (shown.length > 1 ? "All other buckets" : "All buckets") : bucket);
   return table(
-    ["Bucket", ...Object.values(ways), ...(kind ? ["From", " "] : [])],
+    ["Bucket", ...Object.values(ways), ...(kind ? ["Source", " "] : [])],
     shown,
     ({ bucket, access, sources = [] }) => {
       const every = /[*?]/.test(bucket);
@@ -49,7 +49,7 @@ export const buckets = (title, kind, name) => section(title, async (again) => {
         ...marks(access, every ? "any-bucket" : bucket, explains, sources),
         ...(kind ? [origin(sources),
           !every && takes && sources.some((s) => s.grant || s.has === "group")
-            && button("Take away", () => takeAway(kind, name, bucket, sources, again))] : []),
+            && button("Revoke", () => takeAway(kind, name, bucket, sources, again))] : []),
       ];
     },
   );

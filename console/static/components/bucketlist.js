@@ -16,7 +16,7 @@ import { forget } from "./pickers.js";
 /** @param {{public?: string[]}} record */
 export const openTo = ({ public: open }) =>
   open && badge(
-    `Everybody can ${listed(open.map((way) => ({ write: "upload", list: "see names" })[way] || way))}`,
+    `Anyone can ${listed(open.map((way) => ({ write: "upload", list: "list" })[way] || way))}`,
     open.some((way) => !["read", "list"].includes(way)) ? "bad" : "warn",
   );
 
@@ -33,10 +33,10 @@ const held = ({ stored, limits }) => {
         most && [
           " of ",
           size(most),
-          meter(stored.storage_bytes, most, `${size(stored.storage_bytes)} of ${size(most)} are in use`),
+          meter(stored.storage_bytes, most, `${size(stored.storage_bytes)} of ${size(most)} used`),
         ],
       ]
-      : most ? `May store ${size(most)}` : "Not measured");
+      : most ? `Quota: ${size(most)}` : "Not measured");
 };
 
 /**
@@ -82,7 +82,7 @@ export const buckets = () => {
     "bucket",
     "No buckets yet",
     all
-      ? "A bucket holds files and folders. Create one, put files into it, then give people and applications access."
+      ? "A bucket holds files and folders. Create one, upload files, then grant access to users and applications."
       : "Buckets appear here when you are granted access.",
     !all && mayAsk() && button("Request access", () => ask(), "main"),
   );
@@ -92,22 +92,23 @@ export const buckets = () => {
     b.account && b.account !== who.account && `Account ${accountOf(b.account)}`,
   );
   return [title("Buckets", tools), !who.s3_url && may("doorward:GetSettings") && connectionHelp(), all ? finder({
-    titles: ["Bucket", "In use", "Files", "Open to"],
+    titles: ["Bucket", "Storage used", "Files", "Access"],
+    headers: ["Bucket", "In use", "Files", "Open to"],
     records: every,
     stored: true,
     name: ({ name }) => name,
     file: "buckets",
     empty: none,
-    kinds: { all: ["All"], public: ["Open to everybody"], "nearly-full": ["Nearly full"] },
+    kinds: { all: ["All"], public: ["Public"], "nearly-full": ["Nearly full"] },
     cells: (b) => [
       called(b),
       held(b),
       b.stored ? number(b.stored.objects) : "",
-      openTo(b) || element("span", { class: "note" }, "People with access"),
+      openTo(b) || element("span", { class: "note" }, "Private"),
     ],
   })
   : finder({
-    titles: ["Bucket", "You may"],
+    titles: ["Bucket", "Your permissions"],
     records: mine,
     name: ({ name }) => name,
     empty: none,
@@ -118,7 +119,7 @@ export const buckets = () => {
 export const create = () => dialog({
   title: "Create a bucket",
   verb: "Create",
-  done: ({ name }) => `The bucket ${name} is there.`,
+  done: ({ name }) => `The bucket ${name} is created.`,
   again: ({ name }) => { forget(); go("buckets", name); },
   fields: [
     {
@@ -126,13 +127,13 @@ export const create = () => dialog({
       label: "Name",
       required: true,
       placeholder: "holiday-photos",
-      hint: "3 to 63 small letters, digits and hyphens. Names cannot be changed later.",
+      hint: "3 to 63 lowercase letters, digits and hyphens. Names cannot be changed later.",
     },
   ],
   run: async ({ name }) => {
     if (!/^[a-z0-9][a-z0-9.-]{1,61}[a-z0-9]$/.test(name)) {
       throw Object.assign(
-        new Error("Use 3 to 63 small letters, digits and hyphens, with a letter or digit at both ends."),
+        new Error("Use 3 to 63 lowercase letters, digits and hyphens, with a letter or digit at both ends."),
         { on: "name" },
       );
     }

@@ -22,7 +22,7 @@ const forReading = (bucket) => JSON.stringify({
 
 /** @param {string} name */
 export const bucketRecord = (name) => [
-  section("Policy of the bucket", async (again) => {
+  section("Bucket policy", async (again) => {
     const read = () => v1("GET", ["buckets", name]).catch((error) => {
       if (error.code !== "NoSuchEntity") throw error;
       return { etag: error.etag };
@@ -31,15 +31,15 @@ export const bucketRecord = (name) => [
     const text = known.policy && laidOut(known.policy);
     const mine = (known.account || who.account) === who.account && await administers(name);
     const unknown = !known.account && element("p", { class: "warning" },
-      `The store has no record of a bucket ${name}. Check the name, unless the bucket was created before the store `
-        + "knew of its S3 server.");
+      `The bucket ${name} is not registered. Check the name. The bucket may also have been created before its `
+        + "S3 server was connected to Doorward.");
     return [
       unknown,
-      known.account && facts({ Account: (await accountNames())(known.account), "Without credentials": openTo(known) }),
+      known.account && facts({ Account: (await accountNames())(known.account), "Public access": openTo(known) }),
       text
         ? element("pre", { tabindex: 0, "aria-label": "Bucket policy" }, text)
         : note(
-          "None. The bucket is open to those who were given access. A policy opens it to everybody, or to people of "
+          "No bucket policy. Only users with access can open the bucket. A policy can make it public, or share it with "
             + "other accounts.",
         ),
       mine && element("div", { class: "buttons" }, button(text ? "Edit" : "Create a bucket policy", () => dialog({
@@ -58,7 +58,7 @@ export const bucketRecord = (name) => [
       text && risky(
         "Delete",
         `the policy of ${name}`,
-        "Whoever had access by it alone loses it immediately. This cannot be undone.",
+        "Access that only this policy grants is revoked immediately. This cannot be undone.",
         () => bucketPolicy("DELETE", name),
         again,
       )),

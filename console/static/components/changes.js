@@ -23,7 +23,7 @@ function said(e) {
   const grant = e.what === "inline policy" && grantOf(e.name);
   const what = [e.what, e.name && short(e.name)].filter(Boolean).join(" ");
   if (grant && e.change !== "changed") {
-    return `${e.of.split("/").pop()} may ${e.change === "removed" ? "no longer " : ""}${given[grant.access]} `
+    return `${e.of.split("/").pop()} can ${e.change === "removed" ? "no longer " : ""}${given[grant.access]} `
       + `${grant.bucket}${grant.folder && "/" + grant.folder}`;
   }
   return `${verbs[e.change]} ${what ? `${what} of ` : ""}${spaced(e.of)}`;
@@ -43,7 +43,7 @@ const statements = (e) => e.policy && (!grantOf(e.name) || e.change === "changed
  * @param {Record<string, any>} e
  */
 const line = (e) => element("li", {}, said(e),
-  (e.before || e.after) && `: ${e.before || "nothing"} → ${e.after || "nothing"}`,
+  (e.before || e.after) && `: ${e.before || "none"} → ${e.after || "none"}`,
   e.until && ` until ${e.until}`,
   e.policy?.verdict && ` (${e.policy.verdict})`,
   statements(e));
@@ -53,7 +53,7 @@ const line = (e) => element("li", {}, said(e),
  * @param {number} [others]
  */
 const first = ({ effects, more = 0 }, others = effects.length + more - 1) =>
-  (effects.length ? said(effects[0]) : "Nothing") + (others > 0 ? ` and ${others} more` : "");
+  (effects.length ? said(effects[0]) : "No changes") + (others > 0 ? ` and ${others} more` : "");
 
 /** @param {{effects?: any[], more?: number}} record */
 const lines = ({ effects, more }) =>
@@ -67,10 +67,10 @@ const lines = ({ effects, more }) =>
 async function undo(id, again) {
   const ask = (dry_run, options) => v1("POST", ["undo"], { body: { changes: [id], dry_run, ...options } });
   const plan = await ask(true), { stays = [], in_the_way: blocked = [] } = plan;
-  if (blocked.length) throw new Error("This cannot be taken back. " + blocked.join(" "));
-  if (!plan.effects.length) throw new Error(["Everything is as it was before.", ...stays].join(" "));
+  if (blocked.length) throw new Error("This change cannot be undone. " + blocked.join(" "));
+  if (!plan.effects.length) throw new Error(["There is nothing to undo.", ...stays].join(" "));
   return dialog({
-    title: "Take this back?", text: [lines(plan), ...stays], verb: "Take back", done: "Taken back.", again,
+    title: "Undo this change?", text: [lines(plan), ...stays], verb: "Undo", done: "Change undone.", again,
     fields: plan.disabled?.length
       ? [
         {
@@ -97,7 +97,7 @@ export function changes(about) {
     for (let Marker, page; !page || (Marker = page.marker);) {
       page = await v1("GET", ["history"], { parameters: { MaxItems: 100, ...asked, about, Marker } });
       begins.replaceChildren(
-        ...(page.since ? ["The history begins on ", when(page.since), ". Older changes are gone."] : []),
+        ...(page.since ? ["The history begins on ", when(page.since), ". Older changes are not retained."] : []),
       );
       yield* page.changes;
     }
@@ -107,7 +107,7 @@ export function changes(about) {
     titles: ["Time", "Caller", "Change", ""],
     stored: true,
     file: "history",
-    empty: "Nothing yet.",
+    empty: "No changes yet.",
     records, cells: (x) => [
       when(x.time),
       caller(x.caller),
@@ -126,7 +126,7 @@ export function changes(about) {
 export const pastOf = (about) =>
   mayRead.some(may) && {
     History: () => [
-      note("What was changed here. What somebody did elsewhere stands in the audit log."),
+      note("This list shows changes to this resource. The audit log shows all other activity."),
       changes(about),
     ],
   };

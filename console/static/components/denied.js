@@ -35,7 +35,7 @@ const caller = ({ principal = "", access_key_id: key }) => {
   return principal
     ? (/:root$/.test(principal) ? "The root user" : nameOf(principal))
       + (account === who.account ? "" : ` of ${accountOf ? accountOf(account) : account}`)
-    : key ? `The access key ${key}` : "Somebody";
+    : key ? `The access key ${key}` : "An anonymous caller";
 };
 
 /**
@@ -75,9 +75,9 @@ export function above([first, ...others]) {
  */
 const wish = (r, name) => {
   const places = [...r.places];
-  if (!r.action) return [name, " was not recognised: ", code(r.resource)];
-  if (places.length === 1) return [name, ` wanted to ${deed(r.action)} `, places[0] && code(places[0])];
-  return [name, ` wanted to ${deed(r.action)} ${many(places.length, "file")} in `, code(above(places))];
+  if (!r.action) return [name, " could not be authenticated: ", code(r.resource)];
+  if (places.length === 1) return [name, ` tried to ${deed(r.action)} `, places[0] && code(places[0])];
+  return [name, ` tried to ${deed(r.action)} ${many(places.length, "file")} in `, code(above(places))];
 };
 
 /** @param {Record<string, any>} r */
@@ -94,7 +94,7 @@ export const entry = (r, whose, more) => {
   return named(
     face(r.principal ? name : "", isApp ? "app" : r.principal ? "user" : r.access_key_id ? "key" : "world"),
     element("span", {}, wish(r, shown)),
-    reason(r, name),
+    reason(r),
     more,
   );
 };
@@ -106,7 +106,7 @@ export const entry = (r, whose, more) => {
 export const entryOf = (r) => named(
   face(r.principal ? nameOf(r.principal) : "", r.principal ? "user" : "key"),
   element("span", {}, wish(r, element("strong", {}, "You"))),
-  reason(r, "You"),
+  reason(r),
 );
 
 /**
@@ -152,7 +152,7 @@ export const refusals = (of, heading, most = 5) => section(heading, async (again
       element(
         "a",
         { href: "#/refused" + (of.user || of.bucket ? "?search=" + encodeURIComponent(of.user || of.bucket) : "") },
-        "All that was refused",
+        "All denied requests",
       )),
   ];
 });
@@ -168,10 +168,10 @@ const ask = async (r) => v1("POST", ["explain"], { body: r.explain });
 const explain = async (r, again) => {
   const answer = await ask(r), name = caller(r), helps = r.allow && r.principal && might("iam:PutUserPolicy");
   if (answer.effect === "ALLOW" || !helps) {
-    return tellWhy(answer.effect === "ALLOW" ? "It is allowed by now" : `Why ${name} was refused`, name, answer);
+    return tellWhy(answer.effect === "ALLOW" ? "The request is now allowed" : `Why ${name} was denied`, name, answer);
   }
   const next = await dialog({
-    title: `Why ${name} was refused`, text: explained(answer, name), verb: "Allow this", not: "Close",
+    title: `Why ${name} was denied`, text: explained(answer, name), verb: "Allow this", not: "Close",
     run: () => ({ allow: true }),
   });
   return next && allow(r, again);
@@ -198,7 +198,7 @@ function placesOf({ allow: policy, places }) {
     ...folders.map((folder) => ({
       text: `The folder ${folder}`, path: `${bucket}/${folder}`, folder, policy: on(`${arn}/${folder}*`),
     })),
-    { text: `All of ${bucket}`, path: bucket, folder: "", policy: on(`${arn}/*`) },
+    { text: `The whole bucket ${bucket}`, path: bucket, folder: "", policy: on(`${arn}/*`) },
   ];
 }
 
@@ -215,7 +215,7 @@ export const words = {
  */
 async function allow(r, again) {
   const now = may("iam:SimulatePrincipalPolicy") ? await ask(r) : {};
-  if (now.effect === "ALLOW") return tellWhy("It is allowed by now", caller(r), now).then(again);
+  if (now.effect === "ALLOW") return tellWhy("The request is now allowed", caller(r), now).then(again);
   const [, role] = /:(?:assumed-role|role)\/(?:.*\/)?([^/]+)/.exec(
     r.principal.replace(/(:assumed-role\/[^/]+)\/.*/, "$1"),
   ) || [];
@@ -225,7 +225,7 @@ async function allow(r, again) {
     : [];
   const receivers = [
     [(role ? "role " : "user ") + name, name],
-    ...groups.map((g) => ["group " + g.GroupName, `Everybody in ${g.GroupName}`]),
+    ...groups.map((g) => ["group " + g.GroupName, `Group ${g.GroupName}`]),
   ];
   const places = placesOf(r);
   const bucket = placeOf(r.resource).split("/")[0];
@@ -242,7 +242,7 @@ async function allow(r, again) {
     told.replaceChildren(
       element("p", {},
         element("strong", {}, whom.join(" ")),
-        ` may ${place.folder === undefined ? deed(r.action) : given[words[r.action]] || deed(r.action)} `,
+        ` will be able to ${place.folder === undefined ? deed(r.action) : given[words[r.action]] || deed(r.action)} `,
         element("strong", {}, place.path),
         untilWhen(end)),
     );
@@ -254,7 +254,7 @@ async function allow(r, again) {
     show();
   };
   show();
-  const more = button("Give more than this", () => {
+  const more = button("Grant more permissions", () => {
     const form = told.closest("form"), { place } = chosen(form), days = form.elements.days.value;
     form.closest("dialog").close();
     return give(
@@ -269,9 +269,9 @@ async function allow(r, again) {
     );
   }, "inline");
   return dialog({
-    title: `Let ${name} ${deed(r.action)} this?`,
+    title: `Allow this request from ${name}?`,
     verb: "Allow",
-    done: (given) => (endOf(given) ? `Allowed${untilWhen(endOf(given))}` : "Allowed from now on."),
+    done: (given) => (endOf(given) ? `Allowed${untilWhen(endOf(given))}` : "Allowed, with no expiration."),
     again,
     text: [],
     fields: [
@@ -279,17 +279,17 @@ async function allow(r, again) {
         ? [
           {
             name: "place",
-            label: "Where",
+            label: "Scope",
             tiles: places.map(({ text }, i) => [String(i), text]),
             oninput: write,
             autofocus: true,
           },
         ]
         : []),
-      ...(receivers.length > 1 ? [{ name: "receiver", label: "For whom", tiles: receivers, oninput: show }] : []),
+      ...(receivers.length > 1 ? [{ name: "receiver", label: "Principal", tiles: receivers, oninput: show }] : []),
       ...lasting(show),
       { part: told },
-      { ...editor, folded: "As a policy" },
+      { ...editor, folded: "Policy document" },
       bucket && { part: element("div", {}, more) },
     ].filter(Boolean),
     run: async ({ place = "0", receiver, policyDocument, ...time }) => {

@@ -7,10 +7,10 @@ export const expiry = {
   label: "Expires",
   type: "date",
   max: "9999-12-31",
-  hint: "Empty: never. The settings of the store may end it earlier.",
+  hint: "Leave empty for no expiration. The maximum key age in Settings still applies.",
 };
 // ending is the same for what people are given: a policy, or a place in a group.
-export const ending = { ...expiry, label: "Ends", hint: "Last day. Empty: never." };
+export const ending = { ...expiry, hint: "Last day of access. Leave empty for no expiration." };
 
 /**
  * dayOf is the day of an instant as fields for dates have it, such as 2026-12-31.
@@ -43,7 +43,7 @@ export function ends() {
     if (!text || text === shown) return text ? "never" : undefined;
     [shown, first] = [text, set[0][1]];
     throw Object.assign(
-      new Error(`An end is set already: ${text}. Confirm this day, or change it.`),
+      new Error(`An expiration is already set: ${text}. Confirm this date, or change it.`),
       { field: ending.name, value: dayOf(first) },
     );
   };
@@ -62,7 +62,7 @@ export const already = (records) => all(records).catch((error) => {
 // lasting are the times for which anything is given, and endOf the instant that a form with them means; undefined: for
 // good.
 const spans = [
-  ["", "For good"], ["1", "1 day"], ["7", "1 week"], ["30", "1 month"], ["90", "3 months"], ["day", "Until…"],
+  ["", "No expiration"], ["1", "1 day"], ["7", "1 week"], ["30", "1 month"], ["90", "3 months"], ["day", "Until…"],
 ];
 
 /**
@@ -70,7 +70,7 @@ const spans = [
  * @param {string} [chosen]
  */
 export const lasting = (oninput, chosen = "") => [
-  { name: "days", label: "For how long", tiles: spans, chosen, oninput },
+  { name: "days", label: "Duration", tiles: spans, chosen, oninput },
   {
     name: "until", label: "Last day", type: "date", value: dayOf(Date.now() + 14 * 864e5), max: "9999-12-31",
     only: ["days", "day"], oninput,

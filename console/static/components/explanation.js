@@ -13,7 +13,7 @@ export const layers = {
   boundary: "Permissions boundary",
   session: "Session policy", resource: "Bucket policy",
 };
-const verdicts = { ALLOW: ["Yes", "good"], DENY: ["No", "bad"], NEED: ["It depends", ""] };
+const verdicts = { ALLOW: ["Allowed", "good"], DENY: ["Denied", "bad"], NEED: ["Conditional", ""] };
 
 // where a word of the API says too little
 const results = { open: "depends on condition keys", "has no say": "does not apply" };
@@ -35,18 +35,19 @@ const pathOf = ({ bucket, folder }) => bucket + (folder && "/" + folder);
  */
 const miss = (m, name) => grantOf(m.statement.policy)
   ? element("li", {},
-    `${name} may ${given[grantOf(m.statement.policy).access]} `,
+    `${name} can ${given[grantOf(m.statement.policy).access]} `,
     code(pathOf(grantOf(m.statement.policy))),
     ".")
   : element("li", {},
     code(m.statement.policy),
     m.element === "Action"
       ? " allows only "
-      : m.element === "Resource" ? " is for " : ` asks that ${m.key || m.element} is ${m.none ? "none of " : ""}`,
+      : m.element === "Resource" ? " applies to "
+        : ` requires that ${m.key || m.element} is ${m.none ? "none of " : ""}`,
     code(m.expected.map(placeOf).join(", ")),
     m.element === "Resource" || m.element === "Action"
       ? "."
-      : m.got ? [", and it was ", code(m.got.join(", ")), "."] : ", and there was none.",
+      : m.got ? [", but the value was ", code(m.got.join(", ")), "."] : ", but the request had no value.",
     m.note && ` ${m.note}.`);
 
 /**
@@ -60,23 +61,23 @@ export function explained(x, name = "This caller") {
   const near = x.layers.flatMap((layer) => layer.near || []);
   const what = [` ${deed(x.action)} `, code(placeOf(x.resource) || "all")];
   const because = x.fault
-    ? `The access key is refused before anything else: ${x.fault}.`
-    : x.missing ? ["It depends on ", code(x.missing.join(", ")), ". Enter its value to be sure."]
+    ? `The access key is rejected before policies are evaluated: ${x.fault}.`
+    : x.missing ? ["The result depends on ", code(x.missing.join(", ")), ". Enter the missing values."]
       : x.by
-        ? [x.effect === "DENY" ? "A rule forbids it: " : "Because of ", statement(x.by), "."]
-        : x.effect === "DENY" ? `Nothing allows it${x.layer === "identity" ? "" : `: ${layers[x.layer]}`}.` : "";
+        ? [x.effect === "DENY" ? "Explicitly denied by " : "Allowed by ", statement(x.by), "."]
+        : x.effect === "DENY" ? `No policy allows this${x.layer === "identity" ? "" : `: ${layers[x.layer]}`}.` : "";
   return element("div", { class: "verdict" },
     element("p", {},
       badge(word, mood),
-      ` ${name} may${x.effect === "ALLOW" ? "" : x.effect === "DENY" ? " not" : ", depending on the request,"}`,
+      ` ${name} ${x.effect === "ALLOW" ? "can" : x.effect === "DENY" ? "cannot" : "can, depending on the request,"}`,
       what,
       ". ",
       because),
     x.told && note(x.told),
     near.length > 0
-      && [element("h3", {}, "What comes closest"), element("ul", {}, near.slice(0, 3).map((m) => miss(m, name)))],
+      && [element("h3", {}, "Closest matches"), element("ul", {}, near.slice(0, 3).map((m) => miss(m, name)))],
     element("details", {},
-      element("summary", { class: "note" }, "As policies"),
+      element("summary", { class: "note" }, "Policy details"),
       table(["Layer", "Result", "Statement"], x.layers, (l) => [
         layers[l.layer] || l.layer, results[l.verdict] || l.verdict, statement(l.by) || "",
       ])));

@@ -15,8 +15,8 @@ import { idFields, idsOf, notItsName } from "./users.js";
 
 export const levels = [
   ["read", "Read", "Open and download"], ["read,write", "Read and upload", "Also replace files"],
-  ["read,write,delete", "Read, upload, delete", "Everything with files"],
-  ["write", "Upload only", "See and open nothing"],
+  ["read,write,delete", "Read, upload, delete", "All file operations"],
+  ["write", "Upload only", "No listing or download"],
 ];
 const doing = {
   read: "read",
@@ -54,7 +54,7 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
   const told = element("div", { class: "tell", "aria-live": "polite" });
   const policy = element("pre", { tabindex: 0, "aria-label": "Policy" });
   const adding = element("select", { "aria-label": "Kind", onchange: () => show() },
-    element("option", { value: "person" }, "a person"),
+    element("option", { value: "person" }, "a user"),
     element("option", { value: "application" }, "an application"));
   adding.value = adds || "person";
   let found = name ? { kind, value: name } : undefined, turn = 0, sure = "", already;
@@ -92,25 +92,25 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
     if (mine !== turn || !formOf()) return;
     already = before;
     const fresh = who && (adds || !found && may("iam:ListUsers"));
-    const verb = adds ? "Add" : fresh ? `Add ${who} and give access` : "Give access";
+    const verb = adds ? "Add" : fresh ? `Add ${who} and grant access` : "Grant access";
     const main = access.split(",").filter((one) => one !== "versions").join();
     formOf().querySelector(":scope > .buttons > button").textContent = verb;
     policy.textContent = document || "Choose a bucket first.";
     const sentence = who && where
       ? [
         element("strong", {}, who),
-        ` may ${doing[main]} `,
+        ` will be able to ${doing[main]} `,
         element("strong", {}, prefix ? `${where}/${prefix}` : where),
         untilWhen(endOf(end)),
-        before && said(before.access) !== "nothing" && ` Until now: ${said(before.access)}.`,
+        before && said(before.access) !== "nothing" && ` Current access: ${said(before.access)}.`,
       ]
       : fresh && adds
-        ? [element("strong", {}, who), " is added, and can open nothing yet."]
-        : ["Say who, and which bucket."];
+        ? [element("strong", {}, who), " will be added without access to any bucket."]
+        : ["Choose a user or group, and a bucket."];
     told.replaceChildren(
       element("p", {}, ...sentence.filter(Boolean)),
       ...(fresh && !adds
-        ? [element("p", {}, "Nobody is called ", element("strong", {}, who), " yet. Add ", adding, "?")]
+        ? [element("p", {}, "The name ", element("strong", {}, who), " does not exist yet. Add ", adding, "?")]
         : []),
     );
   });
@@ -128,8 +128,8 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
       }
       : {
         name: "who",
-        label: "Who",
-        placeholder: "Name of a person, application or group",
+        label: "User or group",
+        placeholder: "Name of a user, application or group",
         find: known,
         taken: (one) => { found = one; show(); },
         oninput: () => { found = undefined; show(); },
@@ -139,13 +139,13 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
     !bucket && {
       name: "bucket",
       label: "Bucket",
-      placeholder: adds ? "May be given later" : "Name of a bucket",
+      placeholder: adds ? "Optional" : "Name of a bucket",
       find: findBucket,
       taken: show,
       oninput,
       required: !adds,
     },
-    { name: "access", label: "May", tiles: levels, oninput },
+    { name: "access", label: "Permissions", tiles: levels, oninput },
     {
       name: "prefix",
       label: "Folder",
@@ -158,26 +158,26 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
     ...lasting(oninput, days), { part: told },
     {
       part: element("details", {},
-        element("summary", { class: "note" }, "As a policy"),
+        element("summary", { class: "note" }, "Policy document"),
         element("label", { class: "choice" },
           element("input", { type: "checkbox", name: "more", value: "versions", onchange: show }),
-          "Also see and download earlier versions, and what was deleted"),
+          "Also list and download earlier versions and deleted files"),
         policy),
     },
     ...(adds
       ? [
         { ...groupsField, under: "More" },
         { ...policiesField, under: "More" },
-        { ...secretKey, under: "More", hint: "Empty: one is generated." },
+        { ...secretKey, under: "More", hint: "Leave empty to generate a secret key." },
         ...idFields().map((field) => ({ ...field, under: "More" })),
       ]
       : []),
   ].filter(Boolean);
   const title = adds
-    ? `Add ${adds === "person" ? "a person" : "an application"}`
+    ? `Add ${adds === "person" ? "a user" : "an application"}`
     : name && bucket
-      ? `Give ${name} access to ${bucket}`
-      : name ? `Give ${name} access` : bucket ? `Give access to ${bucket}` : "Give access";
+      ? `Grant ${name} access to ${bucket}`
+      : name ? `Grant ${name} access` : bucket ? `Grant access to ${bucket}` : "Grant access";
 
   // confirmed has somebody press again before an end is lifted or set that was otherwise.
   const confirmed = (end, where, prefix) => {
@@ -191,25 +191,26 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
     throw wrong(
       "days",
       ends
-        ? `${found.value} has this until ${new Date(ends).toLocaleString()} already. To let it stay for good, press `
-          + "the button again."
-        : `${found.value} has this for good already. To let it end, press the button again.`,
+        ? `${found.value} already has this access until ${new Date(ends).toLocaleString()}. To remove the expiration, `
+          + "submit again."
+        : `${found.value} already has this access with no expiration. To set an expiration, submit again.`,
     );
   };
 
   const run = async ({ secretKey: typed, groups, policies, ...rest }) => {
     const { who, bucket: where, prefix, access, ...time } = about(), expires = endOf(time);
-    if (/\s/.test(who)) throw wrong("who", "Names have no spaces. Use a hyphen.");
+    if (/\s/.test(who)) throw wrong("who", "A name cannot contain spaces. Use a hyphen.");
     if (where) await exists(where);
     const { problem } = where ? await policyOf({ bucket: where, prefix, access, expires }) : { problem: "" };
     if (problem) {
-      throw wrong(/folder|prefix/i.test(problem) ? "prefix" : /end|time/.test(problem) ? "days" : "bucket", problem);
+      const isAboutTime = /\bend|expir|time/.test(problem);
+      throw wrong(/folder|prefix/i.test(problem) ? "prefix" : isAboutTime ? "days" : "bucket", problem);
     }
     await look(who);
     const grant = where ? { bucket: where, prefix, access: access.split(","), expires: expires || null } : undefined;
     if (!adds && !found && !may("iam:ListUsers")) found = { kind: "user", value: who };
     if (adds || !found) {
-      if (!might("iam:CreateUser")) throw wrong("who", `Nobody is called ${who}, and you may not add anybody.`);
+      if (!might("iam:CreateUser")) throw wrong("who", `${who} does not exist, and you are not allowed to add users.`);
       return {
         added: await addUser(who, adding.value, grant, {
           secret: typed, groups, policies, posix: adds ? idsOf(rest) : undefined,
@@ -234,7 +235,7 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
         parameters: { [to.kind]: to.value, bucket: grant.bucket, prefix: grant.prefix, access },
       });
     }
-    tell("Taken back.");
+    tell("Grant undone.");
     again();
   };
   const shownOnce = async (answer) => {
@@ -245,11 +246,11 @@ export function give({ kind = "user", name = "", bucket = "", folder = "", days 
   show();
   return dialog({
     title,
-    verb: adds ? "Add" : "Give access",
+    verb: adds ? "Add" : "Grant access",
     fields,
     run,
     again: shownOnce,
-    done: ({ who = name }) => (adds ? "" : `${who} has access from now on.`),
+    done: ({ who = name }) => (adds ? "" : `${who} now has access.`),
     undo: (answer) => answer.given && undo(answer),
     undoes: ({ given }) => !!given,
   });
@@ -277,7 +278,7 @@ async function addUser(name, kind, grant, { secret: typed, groups = [], policies
   try {
     return { ...user, kind, ...await v1("POST", ["users", name, "access-keys"], { body: {} }) };
   } catch (error) {
-    return { ...user, kind, about: `${name} is added, and has no access key yet: ${error.message}` };
+    return { ...user, kind, about: `${name} was added, but the access key could not be created: ${error.message}` };
   }
 }
 

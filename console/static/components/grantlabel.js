@@ -3,7 +3,7 @@
 import { link } from "../view.js";
 import { grantOf } from "../words.js";
 
-const does = { read: "Read", write: "Upload", delete: "Delete", versions: "See earlier versions" };
+const does = { read: "Read", write: "Upload", delete: "Delete", versions: "Read earlier versions" };
 
 /**
  * what somebody was given, in words where it is access to a bucket.

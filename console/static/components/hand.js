@@ -24,7 +24,7 @@ export function hand({ name, kind, access_key_id: id, secret_access_key: secret,
     text: [
       person
         ? `Send ${name} this message. The secret key is shown only once.`
-        : "The application needs these lines. The secret key is shown only once.",
+        : "Configure the application with these credentials. The secret key is shown only once.",
       about && element("p", {}, about),
       element("div", { class: "message" },
         facts(Object.fromEntries(Object.entries(rows).map(([what, value]) => [what, code(value)]))),

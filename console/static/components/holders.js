@@ -49,7 +49,7 @@ function some(titles, records, row) {
   let shown = 0;
   const grow = () => {
     for (const record of records.slice(shown, shown += most)) rows.add(record);
-    count.textContent = `${number(shown)} of ${number(records.length)} are shown. Export lists all.`;
+    count.textContent = `${number(shown)} of ${number(records.length)} are shown. The export contains all rows.`;
     if (shown >= records.length) count.remove(), next.remove();
   };
   const made = element("div", { class: "stack" }, count, rows, next);
@@ -67,7 +67,7 @@ function some(titles, records, row) {
 export function holders(bucket, folder = "", address = undefined) {
   let at = folder, turn = 0;
   const file = at && !at.endsWith("/"), where = pick({
-    "aria-label": "Folder", placeholder: `All of ${bucket}`, value: at, find: findFolder(() => bucket),
+    "aria-label": "Folder", placeholder: "The whole bucket", value: at, find: findFolder(() => bucket),
     onchange: ({ target }) => { at = target.value.trim(); if (address) keep(...address(at)); made.again(); },
   });
   // shown is what was found. Unless that is complete, it has no totals and cannot be exported.
@@ -85,30 +85,31 @@ export function holders(bucket, folder = "", address = undefined) {
     const main = people.filter((p) => !member(p));
     const rows = element("div");
     const groups = membersOf(found);
-    const titles = ["Who", ...Object.values(ways), "From", " "];
+    const titles = ["Principal", ...Object.values(ways), "Source", " "];
+    const headers = ["Who", ...Object.values(ways), "From", " "]; // of the CSV file, which scripts may read
     const row = (p) => {
       const { kind, name, access, sources = [] } = p, whole = bucket + (at ? "/" + at : "");
       const cells = (who, from, whose, tool) => [who, ...marks(access, whole, whose, sources), from, tool || ""];
       if (kind === "everyone") {
         return cells(
-          named(face("", "world"), element("strong", {}, "Everybody"), "without signing in"),
-          "The bucket's policy",
+          named(face("", "world"), element("strong", {}, "Anyone"), "without signing in"),
+          "Bucket policy",
           undefined,
           might("iam:PutUserPolicy") && !at && button("Disable", () => disablePublicAccess(bucket, again)),
         );
       }
       if (kind === "root") {
-        return cells(named(face("", "root"), element("strong", {}, "Root user"), "may do everything"), "");
+        return cells(named(face("", "root"), element("strong", {}, "Root user"), "full access"), "");
       }
       if (kind === "other account") {
         return cells(
-          named(face("", "tenant"), element("strong", {}, name), "of another account"),
-          "The bucket's policy",
+          named(face("", "tenant"), element("strong", {}, name), "another account"),
+          "Bucket policy",
         );
       }
       if (kind === "link") {
         return cells(
-          named(face("", "link"), element("strong", {}, "Anybody with a link"), [
+          named(face("", "link"), element("strong", {}, "Anyone with a link"), [
             "To ",
             linked.slice(0, 3).flatMap((one, i) => [
               i > 0 && ", ",
@@ -138,7 +139,7 @@ export function holders(bucket, folder = "", address = undefined) {
         origin(sources),
         kind === "group" ? undefined : { [kind]: name },
         !at && might("iam:DeleteUserPolicy") && sources.some((s) => s.grant || s.has === "group")
-          && button("Take away", () => takeAway(kind, name, bucket, sources, again)),
+          && button("Revoke", () => takeAway(kind, name, bucket, sources, again)),
       );
     };
     const draw = (every) => rows.replaceChildren(some(titles, every ? [...main, ...members] : main, row));
@@ -149,24 +150,24 @@ export function holders(bucket, folder = "", address = undefined) {
       lone
         ? empty(
           "people",
-          "Nobody has been given access yet",
-          "Give it to a person, a group or an application: to read, to upload, or to do everything with the files.",
+          "No access granted yet",
+          "Grant a user, group or application permission to read, upload or delete files.",
           might("iam:PutUserPolicy")
-            && button("Give access", () => give({ bucket, folder: file ? "" : at }, again), "main", "plus"),
+            && button("Grant access", () => give({ bucket, folder: file ? "" : at }, again), "main", "plus"),
         )
         : rows,
       members.length > 0 && element("label", { class: "choice note" },
         element("input", { type: "checkbox", onchange: ({ target }) => draw(target.checked) }),
-        `Show also ${members.length === 1 ? "1 person" : `${number(members.length)} people`} with access through a `
-          + "group alone"),
-      Object.keys(open).length > 0 && note("People who may do no more than everybody are not listed."),
+        `Also show ${many(members.length, "user")} with access only through a `
+          + "group"),
+      Object.keys(open).length > 0 && note("Users who have only the public permissions are not listed."),
       !lone && element("div", { class: "buttons" },
-        button("Export", () => save(`access-${bucket}.csv`, csv(titles, table(titles, people, row))))),
+        button("Export", () => save(`access-${bucket}.csv`, csv(headers, table(titles, people, row))))),
     ];
   };
   // The store lists every member of a group, by name, so anybody can be on the last page. A long list is shown in part
   // until all is read.
-  const made = section("Who has access", async (again) => {
+  const made = section("Principals with access", async (again) => {
     const mine = ++turn, asked = { resource: `s3://${bucket}${at ? "/" + at : ""}`, MaxItems: most }, found = [];
     let Marker;
     const read = async () => {
@@ -181,7 +182,7 @@ export function holders(bucket, folder = "", address = undefined) {
     const groups = await all(list(["access"], "principals", { ...asked, kind: "group" }), most);
     const progress = element("span");
     const warning = element("p", { class: "warning" },
-      "The list is incomplete: others may have access too. ",
+      "The list is incomplete: other principals may also have access. ",
       progress);
     const body = element("div", { "aria-busy": "true" },
       shown([...found.filter(({ kind }) => kind !== "group"), ...groups], false, again));
@@ -189,7 +190,7 @@ export function holders(bucket, folder = "", address = undefined) {
     const finish = async () => {
       while (Marker) {
         if (mine !== turn || !made.isConnected) return;
-        progress.textContent = `Still reading, ${number(found.length)} found so far…`;
+        progress.textContent = `Loading, ${number(found.length)} found so far…`;
         await read();
       }
       if (whole.contains(document.activeElement)) made.focus();

@@ -88,7 +88,7 @@ export const links = (resource, bucket) => section(resource ? "Links to this fil
   const none = empty(
     "link",
     "No links yet",
-    "A link lets people without an account download one file or a folder. Open the file, and choose Share.",
+    "A link lets anyone download one file or a folder. Open the file, and choose Share.",
     bucket && button("Open the files", () => go("buckets", bucket)),
   );
   if (!shown.length) return resource ? note("No links to this file.") : none;

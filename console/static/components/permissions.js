@@ -55,8 +55,8 @@ const sources = {
   inline: () => "Inline",
   group: (p) => ["Group ", might("iam:GetGroup") ? link(p.group, "groups", p.group) : p.group],
   role: (p) => ["Role ", might("iam:GetRole") ? link(p.role, "roles", p.role) : p.role],
-  boundary: () => "Permissions boundary: limits the others",
-  "service-control": () => "Service control policy: limits everybody",
+  boundary: () => "Permissions boundary: limits the other policies",
+  "service-control": () => "Service control policy: limits all principals",
 };
 
 /**
@@ -88,9 +88,9 @@ export const effective = (kind, name) => section("Permissions", async () => {
 });
 
 /** hidden stands in place of what would be refused. */
-const hidden = () => note("You may not see them.");
+const hidden = () => note("You are not allowed to see this.");
 
-const loss = "Permissions that only this policy grants end immediately.";
+const loss = "Permissions that only this policy grants are revoked immediately.";
 
 /**
  * @param {string} kind
@@ -102,8 +102,8 @@ const attached = (kind, name, whose, own) => section("Attached policies", async 
   if (!await own) return;
   if (!might(`iam:ListAttached${kind}Policies`)) return hidden();
   const policies = await all(each(`ListAttached${kind}Policies`, "AttachedPolicies", whose));
-  if (!policies.length) return note(`None is attached to ${name} itself.`);
-  return table(["Policy", "Ends", ""], policies, ({ PolicyName, PolicyArn, Expires }) => [
+  if (!policies.length) return note(`No policy is attached directly to ${name}.`);
+  return table(["Policy", "Expires", ""], policies, ({ PolicyName, PolicyArn, Expires }) => [
     link(PolicyName, "policies", PolicyArn),
     when(Expires) || "Never",
     might(`iam:Detach${kind}Policy`)
@@ -146,7 +146,7 @@ export async function attach(kind, name, policies, Expires) {
  */
 export const whole = (name, rest, remove) => rest().catch(async (error) => {
   await remove(name).catch(() => {
-    throw new Error(`${name} is there without all that you chose, and could not be deleted again. ${error.message}`);
+    throw new Error(`${name} was created only in part, and could not be deleted. ${error.message}`);
   });
   throw error;
 });
@@ -176,9 +176,9 @@ export async function putInline(kind, name, PolicyName, PolicyDocument, seen) {
   const now = !sees ? { hidden: true } : there ? await query(`Get${kind}Policy`, which) : {};
   if (now.hidden && !await dialog({
     title: `Replace ${PolicyName}?`, verb: "Replace", danger: true, run: () => {},
-    text: `You may not see whether ${name} has an inline policy of this name already. Its text would be lost.`,
+    text: `You are not allowed to see whether ${name} has an inline policy with this name. It would be overwritten.`,
   })) throw new Error("Nothing was saved.");
-  if (textIn(now) && !seen) throw new Error(`${name} has an inline policy ${PolicyName} already. Choose another name.`);
+  if (textIn(now) && !seen) throw new Error(`${name} already has an inline policy ${PolicyName}. Choose another name.`);
   return query(`Put${kind}Policy`, { ...which, PolicyDocument }, undefined, await asSeen(seen, () => now, textIn));
 }
 
@@ -203,7 +203,7 @@ const inline = (kind, name, whose, own) => {
     if (!might(`iam:List${kind}Policies`)) return hidden();
     const names = await all(each(`List${kind}Policies`, "PolicyNames", whose));
     if (!names.length) {
-      return note(`None. An inline policy belongs to one ${kind.toLowerCase()} and is deleted with it.`);
+      return note(`No inline policies. An inline policy belongs to one ${kind.toLowerCase()} and is deleted with it.`);
     }
     return table(["Policy", ""], names, (PolicyName) => [
       PolicyName,
@@ -232,7 +232,7 @@ export const asPolicies = (held) => {
         if (made.open && made.children.length === 1) made.append(...[held()].flat(Infinity).filter(Boolean));
       },
     },
-    element("summary", {}, "As policies"),
+    element("summary", {}, "Policy details"),
   );
   return made;
 };

@@ -25,7 +25,7 @@ export async function known(search) {
   return [
     ...groups.map(shown("group", "Group")),
     ...users.filter((u) => !u.role).map(
-      (u) => shown(u.kind === "application" ? "app" : "user", u.kind === "application" ? "Application" : "Person")(u),
+      (u) => shown(u.kind === "application" ? "app" : "user", u.kind === "application" ? "Application" : "User")(u),
     ),
   ];
 }

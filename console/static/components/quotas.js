@@ -8,17 +8,17 @@ import { badge, many, note, number, size, when } from "../view.js";
 export const quotas = {
   users: "Users",
   total_keys: "Access keys",
-  keys_per_user: "Access keys of a user",
+  keys_per_user: "Access keys per user",
   total_service_accounts: "Service accounts",
-  service_accounts: "Service accounts of a user",
-  policy_size: "Size of a policy",
-  sessions_per_second: "Sessions a second",
+  service_accounts: "Service accounts per user",
+  policy_size: "Policy size",
+  sessions_per_second: "Sessions per second",
 };
 
 // uses are about the S3 servers.
 export const uses = {
-  storage_bytes: "Storage", buckets: "Buckets", objects: "Files", requests_per_second: "Requests a second",
-  upload_bytes_per_second: "Uploads a second", download_bytes_per_second: "Downloads a second",
+  storage_bytes: "Storage", buckets: "Buckets", objects: "Files", requests_per_second: "Requests per second",
+  upload_bytes_per_second: "Upload per second", download_bytes_per_second: "Download per second",
 };
 
 const labels = { ...quotas, ...uses };
@@ -60,20 +60,20 @@ export const limited = (account) => Object.keys(labels).filter((quota) => mostOf
  */
 export function quotaTable(account, names) {
   const most = mostOf(account), now = account.in_use || {}, full = nearlyFull(account);
-  return table(["Quota", "In use", "At most"], names, (quota) => [
+  return table(["Quota", "Used", "Limit"], names, (quota) => [
     [
       labels[quota],
       measured.includes(quota) && quota in now && note(
         "Measured ",
         when(now.measured),
-        now.unmeasured > 0 && `, without ${many(now.unmeasured, "new bucket")}`,
+        now.unmeasured > 0 && `; not yet measured: ${many(now.unmeasured, "new bucket")}`,
       ),
     ],
     quota in now && [
       said(quota, now[quota]),
       full.includes(quota) && [" ", now[quota] >= most[quota] ? badge("full", "bad") : badge("nearly full", "warn")],
     ],
-    most[quota] ? said(quota, most[quota]) : bySettings.includes(quota) ? "As the store's settings say" : "Any number",
+    most[quota] ? said(quota, most[quota]) : bySettings.includes(quota) ? "Cluster default" : "Unlimited",
   ]);
 }
 
@@ -89,4 +89,4 @@ const nearlyFull = (account) =>
  * @param {Record<string, any>} account
  */
 export const warnings = (account) => nearlyFull(account).map((quota) =>
-  `${labels[quota]}: ${said(quota, account.in_use[quota])} of ${said(quota, mostOf(account)[quota])} are in use.`);
+  `${labels[quota]}: ${said(quota, account.in_use[quota])} of ${said(quota, mostOf(account)[quota])} used.`);

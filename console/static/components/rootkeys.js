@@ -8,7 +8,7 @@ import { closed } from "./serviceaccounts.js";
 
 export const rootKeys = () => closed(
   "Access keys",
-  "Those of the root user, which may do everything. Only the root user can see and change them.",
+  "The root user's access keys have full access. Only the root user can view and change them.",
   (by) => query("ListAccessKeys", {}, by),
   keysBy,
 );
@@ -27,7 +27,7 @@ const keysBy = (by) => section("Access keys", async (again) => {
       risky(
         "Delete",
         AccessKeyId,
-        "Its requests are refused from then on. This cannot be undone.",
+        "The key stops working immediately. This cannot be undone.",
         () => query("DeleteAccessKey", { AccessKeyId }, by),
         again,
       ),
@@ -36,13 +36,13 @@ const keysBy = (by) => section("Access keys", async (again) => {
 }, (again) => button("Create an access key", async () => {
   const made = await dialog({
     title: "Create an access key for the root user",
-    text: "It may do everything. Prefer keys of users for daily work.",
+    text: "This key has full access. For daily work, use the access key of a user instead.",
     verb: "Create",
     again,
     run: () => query("CreateAccessKey", {}, by),
   });
   if (made) {
-    await reveal("A new access key", {
+    await reveal("New access key", {
       access_key_id: made.AccessKey.AccessKeyId,
       secret_access_key: made.AccessKey.SecretAccessKey,
     });

@@ -7,8 +7,8 @@ import { note } from "../view.js";
 
 export const secretKey = {
   name: "secretKey", label: "Secret key", type: "password", autocomplete: "new-password",
-  hint: "Empty: one is generated and shown once. Your own needs at least 8 characters, with upper and lower case and "
-    + "a digit or special character.",
+  hint: "Leave empty to generate a key, which is shown once. A custom key needs at least 8 characters, with upper "
+    + "and lower case and a digit or special character.",
 };
 
 /** generated is a secret as the store would make one: 240 random bits. */
@@ -21,8 +21,8 @@ export const generated = () => btoa(String.fromCharCode(...crypto.getRandomValue
 export const replaced = (instead) => [
   "The old secret key stops working immediately, also for programs that use it.",
   instead
-    ? note(instead, ", and get an access key that takes its place.")
-    : note("To change programs one after the other, cancel, and create an access key for them first."),
+    ? note(instead, " and create an access key to replace it.")
+    : note("To update programs one at a time, cancel and first create an access key for them."),
 ];
 
 /** change lets the caller replace its own. */
@@ -61,8 +61,8 @@ async function changed(secret, error) {
   if (answer.code === "SignatureDoesNotMatch") throw error;
   if (answer instanceof Error) {
     throw new Error(
-      `${answer.message} Your secret key may be changed already. Keep this open and choose Change again: only then `
-        + "you see the new one.",
+      `${answer.message} Your secret key may already have changed. Keep this dialog open and choose Change again `
+        + "to see the new key.",
     );
   }
 }

@@ -12,7 +12,7 @@ import { findBucket } from "./pickers.js";
 
 /** People of a directory or an identity provider have no secret key: their session manages them. */
 export const serviceAccounts = () => (who.service_accounts ? accountsOf() : closed("Service accounts",
-  "Each is an access key for one application, which can do no more than you. Only you can see and change it.",
+  "A service account is an access key for one application, with at most your permissions. Only you can manage it.",
   (by) => v1("GET", ["service-accounts"], { by }), (by) => accountsOf(who.user, by)));
 
 /**
@@ -41,8 +41,8 @@ export const closed = (heading, text, prove, show) => {
  */
 const unlock = (heading, prove) => dialog({
   title: "Your secret key", verb: "Open",
-  text: `${heading} are managed with the key ${who.name} itself, not with a session. The secret key is not saved: `
-    + "leaving this page removes it.",
+  text: `${heading} are managed with the key ${who.name} itself, not with a session. The secret key is not saved, `
+    + "and is discarded when you leave this page.",
   fields: [{ name: "secret", label: "Secret key", type: "password", autocomplete: "current-password", required: true }],
   run: async ({ secret }) => {
     const by = await credentials(who.name, secret);
@@ -64,14 +64,14 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
   const create = manageable && element("div", { class: "buttons" }, button("Create a service account", () => make({
     title: "Create a service account",
     again,
-    text: "An access key for one application. It can do what its user may, or less.",
+    text: "An access key for one application. It has at most the permissions of its user.",
     fields: [
       { name: "description", label: "Description", placeholder: "nightly backup" },
       {
-        name: "bucket", label: "Bucket", placeholder: "All that its user may open", find: findBucket,
+        name: "bucket", label: "Bucket", placeholder: "All buckets of the user", find: findBucket,
         "data-first": "true",
       },
-      { name: "access", label: "May", tiles: levels },
+      { name: "access", label: "Permissions", tiles: levels },
       { name: "prefix", label: "Folder", placeholder: "The whole bucket" },
       expiry,
       {
@@ -79,12 +79,12 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
         value: "",
         required: false,
         rows: 8,
-        folded: "As a policy",
-        hint: "In place of a bucket: it may do what this policy and those of its user both allow.",
+        folded: "Policy document",
+        hint: "Instead of a bucket. A request must be allowed by this policy and by the user's policies.",
       },
     ],
     run: async ({ description, expires, policyDocument, bucket, prefix, access }) => {
-      if (bucket && policyDocument) throw wrong("bucket", "Choose a bucket, or write a policy, and not both.");
+      if (bucket && policyDocument) throw wrong("bucket", "Choose a bucket or write a policy, but not both.");
       const { problem = "", path = "", document = "" } = bucket ? await policyOf({ bucket, prefix, access }) : {};
       if (problem) throw wrong(/folder|prefix/i.test(problem) ? "prefix" : "bucket", problem);
       return {
@@ -103,11 +103,11 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
   })));
   if (!service_accounts.length) {
     return manageable
-      && [note("None yet. Each application gets a key of its own, which can do no more than its user."), create];
+      && [note("No service accounts yet. Each is a key for one application, limited to the user's access."), create];
   }
   const cells = (account) => {
     const id = account.access_key_id, path = ["service-accounts", id];
-    const about = [account.description || account.name || "", account.policy && badge("own policy")];
+    const about = [account.description || account.name || "", account.policy && badge("custom policy")];
     return [
       code(id),
       about,
@@ -122,8 +122,8 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
           (status) => v1("PATCH", path, { by, body: { status } }),
           again,
         ),
-        button("Replace", () => make({
-          title: `Replace the secret key of ${id}?`,
+        button("Rotate", () => make({
+          title: `Rotate the secret key of ${id}?`,
           text: "The old secret key stops working immediately.",
           again,
           run: () => v1("POST", [...path, "rotate"], { by }),
@@ -131,7 +131,7 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
         risky(
           "Delete",
           `the service account ${id}`,
-          "The application is refused from then on. This cannot be undone.",
+          "The application loses access immediately. This cannot be undone.",
           () => v1("DELETE", path, { by }),
           again,
         ),
@@ -141,15 +141,15 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
   return [finder({
     key: "service-account",
     label: "Search service accounts",
-    titles: ["Access key", "Description", "Status", "Created", "Last used", "Ends", ""],
+    titles: ["Access key", "Description", "Status", "Created", "Last used", "Expires", ""],
     cells,
     records: (asked) => list(["service-accounts"], "service_accounts", { user, ...asked }, by),
     stored: true,
     name: (account) => account.access_key_id,
   }),
   ends && note(
-    user ? `Without another sign-in of ${user}, ` : "Unless you sign in again before, ",
-    "they work until ",
+    user ? `Unless ${user} signs in again, ` : "Unless you sign in again, ",
+    "these service accounts expire on ",
     when(ends),
     ".",
   ),

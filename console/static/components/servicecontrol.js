@@ -55,12 +55,12 @@ export const serviceControl = (whom, load, save, single) => section("Service con
     run: ({ policyDocument }) => put((now) => { now[p.at][p.n] = policyDocument; }),
   });
   const places = [
-    ...levels.map((_, at) => [String(at), `Level ${at + 1}: beside its other policies`]),
-    [String(levels.length), "A new level, which has to allow a request too"],
+    ...levels.map((_, at) => [String(at), `Level ${at + 1}: add to its policies`]),
+    [String(levels.length), "New level, which must also allow each request"],
   ];
   const create = () => dialog({
     title: "Create a service control policy", verb: "Create", again, done: "Created. It applies now.",
-    text: `It limits ${whom}. A request is refused unless a policy of each level allows it.`,
+    text: `It limits ${whom}. A request is denied unless a policy at each level allows it.`,
     fields: [
       ...(single || !levels.length
         ? []
@@ -87,7 +87,7 @@ export const serviceControl = (whom, load, save, single) => section("Service con
           ),
         ],
       ])
-      : note(`None. They limit ${whom}, whatever other policies allow: for example, that nobody deletes buckets.`),
+      : note(`None. These policies limit ${whom}, whatever other policies allow. Example: deny bucket deletion.`),
     save && element("div", { class: "buttons" }, button("Create a service control policy", create)),
   ];
 });

@@ -12,7 +12,7 @@ import { code, note, section, when } from "../view.js";
 export const sessions = (whose) => section("Sessions", async (again) => {
   const { sessions, marker } = await v1("GET", ["sessions"], { parameters: { ...whose, MaxItems: 1 } });
   if (!sessions.length && !marker) {
-    return note("None. Sessions are temporary credentials, such as those of this console.");
+    return note("No sessions. A session is a set of temporary credentials, such as a console sign-in.");
   }
   return finder({
     key: "session", label: "Search sessions", titles: ["Session", "Name", "Created", "Expires", ""],
@@ -23,9 +23,9 @@ export const sessions = (whose) => section("Sessions", async (again) => {
     cells: (s) => [
       code(s.access_key_id), s.name || s.kind, when(s.issued), when(s.expires),
       might("doorward:RevokeSessions") && risky(
-        "End",
+        "Revoke",
         `the session ${s.access_key_id}`,
-        "Its requests are refused from then on.",
+        "The session stops working immediately.",
         () => v1("DELETE", ["sessions", s.access_key_id]),
         again,
       ),
@@ -33,9 +33,9 @@ export const sessions = (whose) => section("Sessions", async (again) => {
   });
 },
 (again) => might("doorward:RevokeSessions") && risky(
-  "End all",
+  "Revoke all",
   "sessions",
-  "All temporary credentials issued so far are refused from then on. Access keys keep working.",
+  "All temporary credentials issued so far stop working immediately. Access keys keep working.",
   () => v1("POST", ["sessions", "revoke"], { body: whose }),
   again,
 ));

@@ -18,14 +18,14 @@ import { newSecret } from "./users.js";
 async function createKey(name, again) {
   const key = await dialog({
     title: `Create an access key for ${name}`,
-    text: "It works until it expires, or is deactivated or deleted.",
+    text: "The key works until it expires, or is disabled or deleted.",
     verb: "Create",
     again,
     fields: [expiry],
     run: ({ expires }) =>
       v1("POST", ["users", name, "access-keys"], { body: expires ? { expires: instant(expires) } : {} }),
   });
-  if (key) await reveal("A new access key", key);
+  if (key) await reveal("New access key", key);
 }
 
 /** @param {string} name */
@@ -34,30 +34,30 @@ export const userKeys = (name) => section("Access keys", async (again) => {
     v1("GET", ["users", name, "access-keys"]),
     may("iam:GetUser") ? v1("GET", ["users", name]) : { status: "" },
   ]);
-  if (!access_keys.length) return note("None. Without one, no request can be signed.");
-  return table(["Access key", "Status", "Created", "Last used", "Ends", " "], access_keys, (key) => {
+  if (!access_keys.length) return note("No access keys. The user needs one to sign requests.");
+  return table(["Access key", "Status", "Created", "Last used", "Expires", " "], access_keys, (key) => {
     const id = key.access_key_id;
     const path = ["users", name, "access-keys", id];
     const known = { ...key, kind: "user", user: name };
     // which may come from the settings, and is not saved as its own then
     const shown = key.expires ? dayOf(key.expires) : "";
     return [
-      named(face("", "key"), code(id), itsName(known) && "Signs in to this console, too"),
-      status === "Inactive" ? badge("Stopped", "bad") : state(key.status),
+      named(face("", "key"), code(id), itsName(known) && "Also used for console sign-in"),
+      status === "Inactive" ? badge("User disabled", "bad") : state(key.status),
       since(key.created),
       lastUse(key.last_used),
       when(key.expires) || "Never",
       element("div", { class: "buttons" },
-        might("iam:CreateAccessKey") && button("Replace", () => replace(known)),
+        might("iam:CreateAccessKey") && button("Rotate", () => replace(known)),
         menu("More",
-          might("iam:UpdateAccessKey") && button("Set when it ends", () => dialog({
-            title: `When the access key ${id} ends`,
+          might("iam:UpdateAccessKey") && button("Set expiration", () => dialog({
+            title: `Expiration of the access key ${id}`,
             fields: [{ ...expiry, value: shown }],
             verb: "Save",
             again,
             done: "Saved.",
             run: async ({ expires }) => {
-              if (expires === shown) throw new Error("Nothing has changed. Choose another day, or cancel.");
+              if (expires === shown) throw new Error("Nothing has changed. Choose another date, or cancel.");
               return v1("PATCH", path, { body: { expires: instant(expires) } });
             },
           })),
@@ -66,7 +66,7 @@ export const userKeys = (name) => section("Access keys", async (again) => {
           might("iam:DeleteAccessKey") && risky(
             "Delete",
             `the access key ${id}`,
-            "Requests with it are refused from then on. This cannot be undone.",
+            "The key stops working immediately. This cannot be undone.",
             () => query("DeleteAccessKey", { UserName: name, AccessKeyId: id }),
             again,
           ))),
@@ -109,27 +109,27 @@ async function rotate(k) {
   const latest = k.expires ? dayOf(k.expires) : expiry.max;
   const week = dayOf(Date.now() + 7 * 864e5);
   const made = await dialog({
-    title: `Replace the access key ${k.access_key_id}`, verb: "Create a new key", again: renew,
+    title: `Rotate the access key ${k.access_key_id}`, verb: "Create a new key", again: renew,
     text: `${k.user} gets a new access key. `
       + (over
-        ? "The old one has expired, and stays so."
-        : "The old one goes on for a while, so that there is time to change the application. "
-          + "If others may have seen it, end it now."),
+        ? "The old key has expired and stays expired."
+        : "The old key keeps working for a grace period, so that you can update the application. "
+          + "If the old key may have leaked, disable it now."),
     fields: [
       ...(over
         ? []
         : [
           {
             name: "days",
-            label: "The old key",
-            tiles: [["7", "Works for 1 week"], ["1", "Works for 1 day"], ["0", "Ends now"], ["day", "Until…"]],
+            label: "Grace period of the old key",
+            tiles: [["7", "1 week"], ["1", "1 day"], ["0", "None (disable now)"], ["day", "Until…"]],
           },
           {
             ...expiry, label: "Last day of the old key", hint: "", value: week < latest ? week : latest, max: latest,
             required: true, only: ["days", "day"],
           },
         ]),
-      { ...expiry, name: "until", label: "The new key expires" },
+      { ...expiry, name: "until", label: "Expiration of the new key" },
     ],
     run: async ({ days, expires: typed, until }) => {
       const made = await v1("POST", ["users", k.user, "access-keys"], {
@@ -141,9 +141,9 @@ async function rotate(k) {
         days === "0" ? { status: "Inactive" } : { expires: instant(last < latest ? last : latest, k.expires) },
       )(k).then(() => made, ({ message }) => ({
         ...made,
-        about: `The old key ${k.access_key_id} works as before, without an end: ${message}`,
+        about: `The old key ${k.access_key_id} still works, and its expiration is unchanged: ${message}`,
       }));
     },
   });
-  if (made) await reveal("A new access key", made);
+  if (made) await reveal("New access key", made);
 }

@@ -9,7 +9,7 @@ import { generated, replaced, secretKey } from "./secretkey.js";
 
 /** @param {{uid?: number | string, gid?: number | string}} record */
 export const idsOf = ({ uid, gid }) => {
-  if (!uid !== !gid) throw new Error("The POSIX user id and group id go together: enter both or none.");
+  if (!uid !== !gid) throw new Error("Enter both the POSIX user ID and the group ID, or neither.");
   return uid ? { uid: Number(uid), gid: Number(gid) } : null;
 };
 
@@ -17,13 +17,13 @@ export const idsOf = ({ uid, gid }) => {
 export const idFields = ({ uid, gid } = {}) => [
   {
     name: "uid",
-    label: "POSIX user id",
+    label: "POSIX user ID",
     type: "number",
     min: 0,
     value: uid,
-    hint: "Owner of the files behind this user's objects. Optional.",
+    hint: "File system owner of this user's objects. Optional.",
   },
-  { name: "gid", label: "POSIX group id", type: "number", min: 0, value: gid },
+  { name: "gid", label: "POSIX group ID", type: "number", min: 0, value: gid },
 ];
 
 /**
@@ -40,8 +40,8 @@ const path = (name) => ["users", name];
 
 /** @param {string} name */
 export const remove = (name) => v1("DELETE", path(name), { parameters: { cascade: true } });
-const everythingGoes = "All access keys, service accounts, sessions and inline policies go too. It can be taken back "
-  + "under System, History.";
+const everythingGoes = "All access keys, service accounts, sessions and inline policies are also deleted. "
+  + "You can undo this under System, History.";
 
 /** @param {string} status */
 export const setStatus = (status) => ({ name }) => v1("PATCH", path(name), { body: { status } });
@@ -49,7 +49,7 @@ export const setStatus = (status) => ({ name }) => v1("PATCH", path(name), { bod
 // People of identity providers have the permissions of a role, and take no others.
 const others = {
   spares: (u) => u.role,
-  reason: "a role gives permissions to people who sign in with an identity provider",
+  reason: "SSO users get their permissions from a role",
 };
 
 export const bulk = () => [
@@ -64,11 +64,11 @@ export const bulk = () => [
     fields: [{ ...policiesField, required: true }],
     run: (u, { policies }) => attach("User", u.name, policies),
   },
-  { verb: "Activate", needs: "iam:UpdateUser", text: "Their requests are accepted again.", run: setStatus("Active") },
+  { verb: "Enable", needs: "iam:UpdateUser", text: "The users regain their access.", run: setStatus("Active") },
   {
-    verb: "Deactivate",
+    verb: "Disable",
     needs: "iam:UpdateUser",
-    text: "Their requests are refused from then on. You can activate them again.",
+    text: "The users lose all access immediately. You can enable them again.",
     danger: true,
     run: setStatus("Inactive"),
   },
@@ -79,8 +79,8 @@ export const bulk = () => [
 ];
 
 /** @param {string} name */
-export const notItsName = (name) => `The name ${name} is in use as an access key already. So this user signs in with `
-  + "the access key below, and not with the name.";
+export const notItsName = (name) => `The name ${name} is already in use as an access key. This user signs in with `
+  + "the access key below instead of the name.";
 
 /**
  * more is what is done to a user now and then.
@@ -89,9 +89,9 @@ export const notItsName = (name) => `The name ${name} is in use as an access key
  */
 export const more = (u, again) => [
   might("iam:CreateAccessKey")
-    && button(u.secret_key ? "Replace the secret key" : "Set a secret key", () => newSecret(u, again)),
-  might("iam:UpdateUser") && button("Set POSIX ids", () => dialog({
-    title: `POSIX ids of ${u.name}`, fields: idFields(u.posix), verb: "Save", again, done: "Saved.",
+    && button(u.secret_key ? "Rotate the secret key" : "Set a secret key", () => newSecret(u, again)),
+  might("iam:UpdateUser") && button("Set POSIX IDs", () => dialog({
+    title: `POSIX IDs of ${u.name}`, fields: idFields(u.posix), verb: "Save", again, done: "Saved.",
     run: async (given) => v1("PATCH", path(u.name), {
       seen: await asSeen(u.posix, () => v1("GET", path(u.name)), (now) => now.posix),
       body: { posix: idsOf(given) },
@@ -108,15 +108,15 @@ export const more = (u, again) => [
  */
 export async function newSecret({ name, secret_key: old }, again, gently) {
   const instead = gently && button(
-    "Let the old one work for a while",
+    "Keep the old key for a grace period",
     () => { instead.closest("dialog").close(); return gently(); },
     "inline",
   );
   const made = await dialog({
-    title: `${old ? "Replace the" : "A"} secret key of ${name}`,
+    title: `${old ? "Rotate" : "Set"} the secret key of ${name}`,
     text: old && replaced(instead),
     fields: [secretKey],
-    verb: old ? "Replace" : "Save",
+    verb: old ? "Rotate" : "Save",
     again,
     done: "Saved.",
     run: async (given) => {

@@ -12,7 +12,7 @@ import { bucketNames, findBucket, findPeople } from "../components/pickers.js";
 // Everybody may ask about themselves.
 export const access = (part, ...given) => {
   const others = might("iam:SimulatePrincipalPolicy"), about = part === "who-can-access" ? ["user", "", "s3:GetObject", given[0]] : others ? given : given[0] === myself ? given : [myself];
-  return [title("Access"), note(others ? "Ask who can open a bucket, a folder or a file, or what one person may do there and why." : "Ask what you may do, and why."), request(...about)];
+  return [title("Access"), note(others ? "List the principals that can access a bucket, folder or file, or check whether a request is allowed and why." : "Check whether your request is allowed, and why."), request(...about)];
 };
 
 const actions = ["s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:ListBucket", "s3:CreateBucket", "s3:DeleteBucket", "s3:PutBucketPolicy"], other = "other";
@@ -26,13 +26,13 @@ const request = (kind = "user", name = "", action = "s3:GetObject", resource = "
     const given = {}, action = chosen === other ? typed.trim() : chosen;
     for (const line of context.split("\n").map((line) => line.trim()).filter(Boolean)) {
       const [, key, value] = /^([^=\s]+)\s*=\s*(.*)$/.exec(line) || [];
-      if (!key) throw new Error(`"${line}" is no condition key with its value. Write KEY=VALUE, such as aws:SourceIp=10.0.0.7.`);
+      if (!key) throw new Error(`"${line}" is not a condition key with a value. Write KEY=VALUE, such as aws:SourceIp=10.0.0.7.`);
       (given[key] ||= []).push(value);
     }
     answer.replaceChildren();
     if (!own && !who) {
       const path = placeOf(resource).replace(/^s3:\/\//, ""), [bucket, ...folder] = path.split("/");
-      if (!maySee()) throw new Error("Enter a name. You may not ask who can open something.");
+      if (!maySee()) throw new Error("Enter a name. You are not allowed to list the principals with access.");
       keep("access", "who-can-access", path);
       return answer.append(holders(bucket, folder.join("/")));
     }
@@ -41,12 +41,12 @@ const request = (kind = "user", name = "", action = "s3:GetObject", resource = "
     return answer.scrollIntoView({ block: "nearest" });
   };
   const questions = form({
-    verb: own ? "Check" : "Ask", run, tools: !own && button("Paste an AccessDenied message", paste), fields: [
-      { name: "resource", label: "What", value: placeOf(resource), placeholder: "photos/2026/a.jpg", required: true, find: findBucket, hint: "A bucket, or a folder or file in it." },
-      ...(own ? [] : [{ name: "who", label: "Who", value: name, find: findPeople, placeholder: "Everybody who can", hint: "Empty: the answer lists all who can." }]),
-      { name: "deed", label: "Wants to", options: [...actions.map((one) => [one, deed(one)]), [other, "do something else"]], chosen: actions.includes(action) ? action : other },
-      { name: "action", label: "Action", value: action, required: true, only: ["deed", other], hint: "As policies name it." },
-      { name: "context", label: "Condition keys", lines: 2, placeholder: "aws:SourceIp=10.0.0.7", hint: "One per line, if policies have conditions.", under: "More" }, ...(own ? [] : [{ name: "kind", label: "The name is that of a", options: kinds, chosen: kind, under: "More" }]),
+    verb: "Check", run, tools: !own && button("Paste an AccessDenied message", paste), fields: [
+      { name: "resource", label: "Resource", value: placeOf(resource), placeholder: "photos/2026/a.jpg", required: true, find: findBucket, hint: "A bucket, or a folder or file in it." },
+      ...(own ? [] : [{ name: "who", label: "Principal", value: name, find: findPeople, placeholder: "All principals", hint: "Leave empty to list all principals with access." }]),
+      { name: "deed", label: "Operation", options: [...actions.map((one) => [one, deed(one)]), [other, "another action"]], chosen: actions.includes(action) ? action : other },
+      { name: "action", label: "Action", value: action, required: true, only: ["deed", other], hint: "The action name as used in policies." },
+      { name: "context", label: "Condition keys", lines: 2, placeholder: "aws:SourceIp=10.0.0.7", hint: "One per line, if policies have conditions.", under: "More" }, ...(own ? [] : [{ name: "kind", label: "Principal type", options: kinds, chosen: kind, under: "More" }]),
     ],
   });
   if (resource) setTimeout(() => questions.requestSubmit());
@@ -55,7 +55,7 @@ const request = (kind = "user", name = "", action = "s3:GetObject", resource = "
 };
 
 // choices are the first buckets, for whoever does not know what to enter.
-const choices = () => section("Or choose a bucket", async () => {
+const choices = () => section("Access by bucket", async () => {
   const names = (await bucketNames()).slice(0, 12);
   return names.length > 0 && element("div", { class: "buttons" }, names.map((name) => element("a", { class: "button", href: `#/access/who-can-access/${encodeURIComponent(name)}` }, icon("bucket"), name)));
 });
@@ -68,7 +68,7 @@ const paste = () => dialog({
     const [, role] = /:assumed-role\/([^\s/"]+)/.exec(message) || [];
     const [, action] = /perform: (\w+:\w+)/.exec(message) || [];
     const [, resource = "*"] = /on resource: "?([^\s"]+)/.exec(message) || [];
-    if (!name || !action) throw new Error("This message does not say who was refused what. It has the form \"User: ARN is not authorized to perform: ACTION on resource: ARN\".");
+    if (!name || !action) throw new Error("The message does not contain a principal and an action. The expected form is \"User: ARN is not authorized to perform: ACTION on resource: ARN\".");
     go("access", "one-request", kind === "user" ? "user" : "role", role || name, action, resource);
   },
 });

@@ -25,20 +25,20 @@ export const account = () => {
   const root = who.arn.endsWith(":root"), name = who.user || (root ? "Root user" : who.name);
   return [
     head(undefined, face(name, root ? "root" : "user"), "My access", name, who.secret_key_id && might("iam:ChangePassword") && button("Change secret key", change)),
-    buckets("What you can open"),
+    buckets("Your buckets"),
     mayShare() && links(),
     who.kind === "user" && who.user && permitted("iam:ListAccessKeys", () => userKeys(who.user)),
     who.kind === "root" && !who.session.account && rootKeys(), // those of another account are its own
     (who.kind === "user" && who.user || who.kind !== "user" && who.service_accounts) && serviceAccounts(),
     who.kind === "user" && who.user && permitted("doorward:ListSessions", () => sessions({ user: who.user })),
     may("iam:GetAccountSummary") && quotas(),
-    element("section", {}, element("h2", {}, "For programs"), facts({ "Access key": who.secret_key_id && code(who.secret_key_id), ARN: code(who.arn) }), clients(who.secret_key_id || who.name, "YOUR SECRET KEY")),
+    element("section", {}, element("h2", {}, "Programmatic access"), facts({ "Access key": who.secret_key_id && code(who.secret_key_id), ARN: code(who.arn) }), clients(who.secret_key_id || who.name, "YOUR SECRET KEY")),
     who.kind === "user" && who.user && asPolicies(() => effective("User", who.user)),
   ];
 };
 
 // quotas tells administrators of an account what the operator of the store has set. The operator's own has no name and no quotas.
-const quotas = () => section("Quotas of the account", async () => {
+const quotas = () => section("Account quotas", async () => {
   const account = await v1("GET", ["account"]), { id, name } = account, most = limited(account);
-  return name && [facts({ Account: name, Number: code(id) }), most.length ? quotaTable(account, most) : note("None.")];
+  return name && [facts({ Account: name, "Account ID": code(id) }), most.length ? quotaTable(account, most) : note("None.")];
 });

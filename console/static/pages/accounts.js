@@ -14,23 +14,23 @@ const path = (id) => ["accounts", id];
 export const accounts = () => [
   title("Accounts", may("doorward:CreateAccount") && button("Create an account", create, "main", "plus")),
   finder({
-    titles: ["Account", "Storage", "Has", "Created"], records: (asked) => list(["accounts"], "accounts", asked), stored: true, name: (a) => a.name || a.id, file: "accounts",
+    titles: ["Account", "Storage", "Resources", "Created"], headers: ["Account", "Storage", "Has", "Created"], records: (asked) => list(["accounts"], "accounts", asked), stored: true, name: (a) => a.name || a.id, file: "accounts",
     cells: (a) => [named(face("", "tenant"), link(a.name || "First account", "accounts", a.id), a.status !== "Active" && state(a.status)), ...use(a), since(a.created)], empty: "None.",
-    kinds: { all: ["All"], "nearly-full": ["With a quota that is nearly used up"] },
+    kinds: { all: ["All"], "nearly-full": ["Near a quota"] },
   }),
 ];
 
 // use is how much of its storage an account uses, and what it has.
 function use(a) {
   const now = a.in_use, most = mostOf(a).storage_bytes, bytes = now.storage_bytes;
-  return [element("span", { class: "bare" }, bytes >= 0 ? [size(bytes), most && [" of ", size(most), meter(bytes, most, `${size(bytes)} of ${size(most)}`)]] : most ? `May store ${size(most)}` : "Not measured yet"),
+  return [element("span", { class: "bare" }, bytes >= 0 ? [size(bytes), most && [" of ", size(most), meter(bytes, most, `${size(bytes)} of ${size(most)}`)]] : most ? `Quota: ${size(most)}` : "Not measured yet"),
     `${many(now.buckets, "bucket")}, ${many(now.users, "user")}`];
 }
 
 async function create() {
   const made = await dialog({
-    title: "Create an account", verb: "Create", text: "An account has people and buckets of its own, and sees nobody else. You get the first access key, and pass it on.",
-    fields: [{ name: "name", label: "Name", required: true, placeholder: "physics" }, { name: "storage", label: "May store", units: sizes, hint: "Empty: as much as there is." }, { name: "email", label: "Email address", type: "email", hint: "Optional." }],
+    title: "Create an account", verb: "Create", text: "An account (tenant) has its own users and buckets, and is isolated from other accounts. You receive its first access key to pass on to its administrator.",
+    fields: [{ name: "name", label: "Name", required: true, placeholder: "physics" }, { name: "storage", label: "Storage quota", units: sizes, hint: "Leave empty for no limit." }, { name: "email", label: "Email address", type: "email", hint: "Optional." }],
     run: ({ name, email, storage }) => v1("POST", ["accounts"], { body: { name, ...(email && { email }), ...(Number(storage) && { limits: { storage_bytes: Number(storage) } }) } }),
   });
   if (!made) return;
@@ -38,7 +38,7 @@ async function create() {
   go("accounts", made.id);
 }
 
-export const tenant = (id) => [identity(id), serviceControl("everybody in the account", async () => {
+export const tenant = (id) => [identity(id), serviceControl("all principals in the account", async () => {
   const { first, service_control_policies: policies, etag } = await v1("GET", path(id));
   return !first && { levels: [policies], etag };
 },
@@ -46,9 +46,9 @@ export const tenant = (id) => [identity(id), serviceControl("everybody in the ac
 
 const identity = (id) => {
   const name = element("span", {}, id), about = element("span"), tools = element("span", { class: "buttons" });
-  const page = section("What it has and may have", async (again) => show(id, again, (account, ...held) => {
+  const page = section("Usage and quotas", async (again) => show(id, again, (account, ...held) => {
     name.textContent = account.name || "First account";
-    about.replaceChildren("Number ", code(account.id), ...[account.email && ` · ${account.email}`, account.status !== "Active" && state(account.status)].filter(Boolean));
+    about.replaceChildren("Account ID ", code(account.id), ...[account.email && ` · ${account.email}`, account.status !== "Active" && state(account.status)].filter(Boolean));
     tools.replaceChildren(...held.flat().filter(Boolean));
   }));
   return [head(["accounts", "Accounts"], face("", "tenant"), name, about, tools), page];
@@ -60,21 +60,21 @@ async function show(id, again, heading) {
   const account = await v1("GET", path(id)), { name, quotas: limits = {}, in_use: now = {} } = account, most = mostOf(account).storage_bytes, owned = account.has.find(({ kind }) => kind === "bucket")?.names || [];
   const change = (body, seen) => v1("PATCH", path(id), { body, seen });
   const set = () => dialog({
-    title: `What ${name} may have and use`, text: "Empty fields: as much as there is.", verb: "Save", again, done: "Saved. It applies now.",
+    title: `Quotas of ${name}`, text: "Leave a field empty for no limit.", verb: "Save", again, done: "Saved. It applies now.",
     fields: [...Object.keys(uses), ...Object.keys(quotas)].map((quota) => ({ ...quotaField(quota, { ...limits, ...account.limits }), under: !often.includes(quota) && "More limits" })),
     run: async (given) => {
       const seen = await asSeen([limits, account.limits], () => v1("GET", path(id)), (one) => [one.quotas, one.limits]), of = (names) => Object.fromEntries(Object.keys(names).map((quota) => [quota, Number(given[quota] || 0)]));
       return change({ quotas: of(quotas), limits: of(uses) }, seen);
     },
   });
-  heading(account, !account.first && may("doorward:EnterAccount") && button("Work in this account", async () => { await enter(id); go(""); refresh(); }), menu("More", may("doorward:ListUsage") && button("Usage", () => go("usage", "now", id)),
+  heading(account, !account.first && may("doorward:EnterAccount") && button("Switch to this account", async () => { await enter(id); go(""); refresh(); }), menu("More", may("doorward:ListUsage") && button("Usage", () => go("usage", "now", id)),
     !account.first && may("doorward:UpdateAccount") && toggle(name, account.status, (status) => change({ status }), again),
     !account.first && may("doorward:DeleteAccount") && risky("Delete", name, contents(account.has), () => v1("DELETE", path(id), { parameters: { cascade: true } }), () => go("accounts"), account.has.length > 0 && name)));
   return [
-    now.storage_bytes >= 0 && [element("div", { class: "sum" }, element("strong", {}, size(now.storage_bytes)), most ? `of ${size(most)} are stored, ` : "are stored, ", many(now.objects || 0, "file"), " in ", many(now.buckets || 0, "bucket"), now.measured && [". Measured ", since(now.measured), "."]), most && meter(now.storage_bytes, most, `${size(now.storage_bytes)} of ${size(most)}`)],
+    now.storage_bytes >= 0 && [element("div", { class: "sum" }, element("strong", {}, size(now.storage_bytes)), most ? `of ${size(most)} used, ` : "used, ", many(now.objects || 0, "file"), " in ", many(now.buckets || 0, "bucket"), now.measured && [". Measured ", since(now.measured), "."]), most && meter(now.storage_bytes, most, `${size(now.storage_bytes)} of ${size(most)}`)],
     quotaTable(account, [...new Set([...often, ...limited(account)])].filter((quota) => quota !== "storage_bytes" || !(now.storage_bytes >= 0))),
     owned.length > 0 && !account.first && facts({ Buckets: owned.map((name, i) => [i > 0 && ", ", link(name, "buckets", name, "policy")]) }),
-    element("div", { class: "buttons" }, !account.first && may("doorward:UpdateAccount") && button("Change what it may have", set)),
+    element("div", { class: "buttons" }, !account.first && may("doorward:UpdateAccount") && button("Edit quotas", set)),
   ];
 }
 
@@ -84,7 +84,7 @@ const listed = ({ kind, count, names }) => `${many(count, kind)} (${names.slice(
 function contents(has) {
   const gone = has.filter(({ kind }) => kind !== "bucket"), buckets = has.find(({ kind }) => kind === "bucket");
   return [
-    gone.length ? `Its identities are deleted, and nobody can sign in to it: ${gone.map(listed).join("; ")}. It can be taken back under System, History.` : "Nobody can sign in to it any more. It can be taken back under System, History.",
-    buckets && `No object is deleted. Your own account gets ${listed(buckets)}. Bucket policies end.`,
+    gone.length ? `Sign-in to the account stops working, and its identities are deleted: ${gone.map(listed).join("; ")}. You can undo this under System, History.` : "Sign-in to the account stops working. You can undo this under System, History.",
+    buckets && `No object is deleted. Your own account takes over ${listed(buckets)}. Bucket policies are removed.`,
   ].filter(Boolean);
 }

@@ -25,19 +25,19 @@ const recordOf = (name) => (may("doorward:GetBucket") ? v1("GET", ["buckets", na
   return { etag: error.etag };
 }) : Promise.resolve({}));
 
-const remove = (name) => dialog({ title: `Delete the bucket ${name}?`, text: "It has to be empty. This cannot be undone.", verb: "Delete", danger: true, done: "Deleted.", run: () => s3("DELETE", name), again: () => { forget(); go("buckets"); } });
+const remove = (name) => dialog({ title: `Delete the bucket ${name}?`, text: "The bucket must be empty. This cannot be undone.", verb: "Delete", danger: true, done: "Deleted.", run: () => s3("DELETE", name), again: () => { forget(); go("buckets"); } });
 
 // bucket is the page of one. A part of its address says which tab, and for files and access which folder or file.
 export function bucket(name, tab = "files", key = "") {
   const record = recordOf(name), about = element("span"), tools = element("span", { class: "buttons" });
   record.then((known) => about.replaceChildren(...[
-    known.stored && `${size(known.stored.storage_bytes)} in ${many(known.stored.objects, "file")}`, openTo(known) || may("doorward:GetBucket") && "Only people with access",
+    known.stored && `${size(known.stored.storage_bytes)} in ${many(known.stored.objects, "file")}`, openTo(known) || may("doorward:GetBucket") && "Private",
   ].filter(Boolean).flatMap((part, i) => (i ? [" · ", part] : [part]))), () => {});
   if (who.s3_url && !who.session.account) mayCall("s3:DeleteBucket", "arn:aws:s3:::" + name).then((can) => can && tools.append(menu("More", button("Delete the bucket", () => remove(name), "danger"))), () => {});
   const settings = who.s3_url && !who.session.account && readableSettings(name);
-  const page = [head(["buckets", "Buckets"], face("", "bucket"), name, about, might("iam:PutUserPolicy") && button("Give access", () => give({ bucket: name, folder: key.endsWith("/") ? key : "" }, refresh), tab === "files" ? "" : "main", "plus"), tools), tabs(["buckets", name], {
+  const page = [head(["buckets", "Buckets"], face("", "bucket"), name, about, might("iam:PutUserPolicy") && button("Grant access", () => give({ bucket: name, folder: key.endsWith("/") ? key : "" }, refresh), tab === "files" ? "" : "main", "plus"), tools), tabs(["buckets", name], {
     Files: () => fileBrowser(name, key),
-    ...(maySee() && { Access: () => [holders(name, key, (at) => ["buckets", name, "access", at]), may("doorward:ListRefusedRequests") && refusals({ bucket: name }, "Refused here lately"), approvers(name)] }),
+    ...(maySee() && { Access: () => [holders(name, key, (at) => ["buckets", name, "access", at]), may("doorward:ListRefusedRequests") && refusals({ bucket: name }, "Recent denied requests"), approvers(name)] }),
     Links: () => links(undefined, name),
     ...(settings && { Settings: () => bucketSettings(name, settings) }),
     ...(may("doorward:GetBucket") && { "Storage and limits": () => [limits(name), may("doorward:ListUsage") && traffic(name)], Policy: () => bucketRecord(name) }),
@@ -54,7 +54,7 @@ export function bucket(name, tab = "files", key = "") {
 async function accountQuota(id = who.account) {
   const isOwn = id === who.account;
   if (isOwn && who.operator && !who.session.account) return undefined; // the first account has no quotas
-  if (!may(isOwn ? "iam:GetAccountSummary" : "doorward:GetAccount")) return note("Quotas of the account also apply.");
+  if (!may(isOwn ? "iam:GetAccountSummary" : "doorward:GetAccount")) return note("Account quotas also apply.");
   const account = await v1("GET", isOwn ? ["account"] : ["accounts", id]).catch((error) => {
     if (error.code !== "NoSuchEntity") throw error;
     return {};
@@ -68,11 +68,11 @@ async function accountQuota(id = who.account) {
 const limits = (name) => section("Storage and limits", async (again) => {
   const { limits: now = {}, stored, etag, account } = await recordOf(name), most = now.storage_bytes, used = stored?.storage_bytes;
   const set = () => dialog({
-    title: `What ${name} may hold and use`, verb: "Save", again, done: "Saved. It applies now.", text: "Leave a field empty for no limit. Quotas of the account still apply.",
+    title: `Limits of ${name}`, verb: "Save", again, done: "Saved. It applies now.", text: "Leave a field empty for no limit. Account quotas still apply.",
     fields: [
-      { name: "storage_bytes", label: "Files together", units: sizes, value: now.storage_bytes }, ...[
-        { name: "objects", label: "Number of files", type: "number", min: 0 }, { name: "requests_per_second", label: "Requests a second", type: "number", min: 0 },
-        { name: "upload_bytes_per_second", label: "Uploads a second", units: sizes }, { name: "download_bytes_per_second", label: "Downloads a second", units: sizes },
+      { name: "storage_bytes", label: "Storage", units: sizes, value: now.storage_bytes }, ...[
+        { name: "objects", label: "Number of files", type: "number", min: 0 }, { name: "requests_per_second", label: "Requests per second", type: "number", min: 0 },
+        { name: "upload_bytes_per_second", label: "Upload per second", units: sizes }, { name: "download_bytes_per_second", label: "Download per second", units: sizes },
       ].map((field) => ({ ...field, value: now[field.name], under: "More limits" })),
     ],
     run: async (values) => {
@@ -80,8 +80,8 @@ const limits = (name) => section("Storage and limits", async (again) => {
       return v1("PUT", ["buckets", name, "limits"], { seen, body: Object.fromEntries(Object.entries(values).filter(([, value]) => Number(value)).map(([what, value]) => [what, Number(value)])) });
     },
   });
-  const rest = { "Most files": now.objects && number(now.objects), "Requests a second": now.requests_per_second && number(now.requests_per_second), "Uploads a second": now.upload_bytes_per_second && size(now.upload_bytes_per_second), "Downloads a second": now.download_bytes_per_second && size(now.download_bytes_per_second) };
-  return [stored ? element("div", { class: "sum" }, element("strong", {}, size(used)), most ? ` of ${size(most)}, in ${many(stored.objects, "file")}` : ` in ${many(stored.objects, "file")}. The bucket has no storage limit of its own.`) : note(`The gateway has not measured the bucket yet.${most ? ` It may store ${size(most)}.` : ""}`),
-    stored && most && meter(used, most, `${size(used)} of ${size(most)}`), stored && most && used > 0.8 * most && element("p", { class: "warning" }, used >= most ? "The bucket is full, and uploads are refused. Allow more, or delete something." : `${Math.floor(100 * used / most)} % are in use. When it is full, uploads are refused.`),
-    await accountQuota(account), stored && note("Measured ", since(stored.measured), "."), facts(rest), may("doorward:SetLimits") && element("div", { class: "buttons" }, button(most ? "Change limits" : "Set a limit", set))];
+  const rest = { "Maximum files": now.objects && number(now.objects), "Requests per second": now.requests_per_second && number(now.requests_per_second), "Upload per second": now.upload_bytes_per_second && size(now.upload_bytes_per_second), "Download per second": now.download_bytes_per_second && size(now.download_bytes_per_second) };
+  return [stored ? element("div", { class: "sum" }, element("strong", {}, size(used)), most ? ` of ${size(most)}, in ${many(stored.objects, "file")}` : ` in ${many(stored.objects, "file")}. The bucket has no storage limit of its own.`) : note(`The gateway has not measured the bucket yet.${most ? ` Its storage limit is ${size(most)}.` : ""}`),
+    stored && most && meter(used, most, `${size(used)} of ${size(most)}`), stored && most && used > 0.8 * most && element("p", { class: "warning" }, used >= most ? "The bucket is full, and uploads are rejected. Raise the limit, or delete files." : `${Math.floor(100 * used / most)}% used. Uploads are rejected when the bucket is full.`),
+    await accountQuota(account), stored && note("Measured ", since(stored.measured), "."), facts(rest), may("doorward:SetLimits") && element("div", { class: "buttons" }, button(most ? "Edit limits" : "Set a limit", set))];
 });

@@ -24,14 +24,14 @@ const nodes = () => section("Nodes", async (again) => {
     element("p", {}, cluster.healthy ? badge("Healthy", "good") : badge("Needs attention", "bad"),
       ` ${cluster.voters} of ${many(cluster.members.length, "node")} ${cluster.voters === 1 ? "votes" : "vote"}.`),
     (cluster.warnings || []).map((text) => element("p", { class: "warning" }, text)),
-    table(["Node", "Role", "Health", "Lag", "Disk", "Version", "Certificate ends", ""], cluster.members, (m) => [
-      [addressed(m), m.id === cluster.node && badge("answers")], m.role,
+    table(["Node", "Role", "Health", "Lag", "Disk", "Version", "Certificate expires", ""], cluster.members, (m) => [
+      [addressed(m), m.id === cluster.node && badge("this node")], m.role,
       m.healthy ? badge("Healthy", "good") : [badge("Unhealthy", "bad"), " ", m.reason], number(m.lag),
       m.free_bytes > 0 && `${m.disk_ms.toFixed(1)} ms, ${number(Math.round(m.free_bytes / 2 ** 30))} GB free`, m.version, when(m.certificate_expires),
       may("doorward:ChangeMembers") && cluster.members.length > 1 && [
-        m.role === "follower" && button("Give a vote", async () => { await change(m.id, "promote"); again(); }),
+        m.role === "follower" && button("Promote to voter", async () => { await change(m.id, "promote"); again(); }),
         m.role === "voter" && button("Make leader", async () => { await v1("POST", ["cluster", "transfer"], { body: { to: m.id } }); again(); }),
-        risky("Remove", m.id, "The node leaves the store for good. To come back, it joins with an empty data directory.", () => change(m.id, "remove"), again),
+        risky("Remove", m.id, "The node is removed from the cluster permanently. To rejoin, it needs an empty data directory.", () => change(m.id, "remove"), again),
       ],
     ]),
   ];
@@ -39,9 +39,9 @@ const nodes = () => section("Nodes", async (again) => {
 
 const sidecars = () => section("Sidecars", async () => {
   const { sidecars, silent_nodes } = await v1("GET", ["sidecars"]);
-  const missing = silent_nodes && element("p", { class: "problem" }, "These nodes did not answer: " + silent_nodes.join(", "));
-  if (!sidecars.length) return [missing, note("None. A sidecar beside each S3 server answers its requests.")];
-  return [missing, table(["Sidecar", "State", "Lag", "Last contact with the store", "Decisions/s"], sidecars, (s) => [
+  const missing = silent_nodes && element("p", { class: "problem" }, "These nodes did not respond: " + silent_nodes.join(", "));
+  if (!sidecars.length) return [missing, note("No sidecars. A sidecar runs beside each S3 server and authorizes its requests.")];
+  return [missing, table(["Sidecar", "State", "Lag", "Last contact", "Decisions/s"], sidecars, (s) => [
     s.name, s.connected ? badge("Connected", "good") : badge("Disconnected", "bad"), number(s.lag), `${s.staleness_seconds.toFixed(1)} s ago`,
     number(s.decisions_per_second),
   ])];
@@ -50,10 +50,10 @@ const sidecars = () => section("Sidecars", async () => {
 // join makes a token and shows the command that uses it.
 async function join() {
   const made = await dialog({
-    title: "Add a node or sidecar", verb: "Create a join token", text: "The token admits one member, and can be used for an hour.",
+    title: "Add a node or sidecar", verb: "Create a join token", text: "The token admits one member, and expires after one hour.",
     fields: [
-      { name: "kind", label: "Kind", options: [["sidecar", "Sidecar, beside an S3 server"], ["node", "Node of the store"]] },
-      { name: "name", label: "Name", hint: "Optional: the only name that the token admits." },
+      { name: "kind", label: "Kind", options: [["sidecar", "Sidecar, beside an S3 server"], ["node", "Store node"]] },
+      { name: "name", label: "Name", hint: "Optional. Restricts the token to this name." },
     ],
     run: async ({ kind, name }) => {
       const { members } = await v1("GET", ["cluster"]); // first, since a token is told only once
@@ -66,7 +66,7 @@ async function join() {
     : ["DOORWARD_JOIN_TOKEN=" + made.token, "systemctl enable --now doorward-sidecar"];
   await dialog({
     title: "Join token", must: true, verb: "I have saved it", run: () => {},
-    again: renew, text: [`It is shown only once. On the new host, save the first line as ${made.kind === "node" ? "join.token" : "/etc/doorward/join.env"}, then run the second:`,
+    again: renew, text: [`The token is shown only once. On the new host, save the first line as ${made.kind === "node" ? "join.token" : "/etc/doorward/join.env"}, then run the second:`,
       facts({ File: copied(file), Command: copied(command) })],
   });
 }
@@ -74,14 +74,14 @@ async function join() {
 const tokens = (signers) => section("Join tokens", async (again) => {
   if (!await signers) return undefined;
   const { tokens } = await v1("GET", ["cluster", "tokens"]);
-  if (!tokens.length) return note("None. A join token admits a new node or sidecar.");
+  if (!tokens.length) return note("No join tokens. A join token admits a new node or sidecar.");
   return table(["Kind", "Name", "State", "Created", "Expires", ""], tokens, (t) => [t.kind, t.name || "Any", t.state, when(t.created), when(t.expires),
-    may("doorward:DeleteJoinToken") && risky("Delete", `the token of ${t.name || t.kind}`, "A sidecar that joined with it is no longer a member.", () => v1("DELETE", ["cluster", "tokens", t.id]), again)]);
+    may("doorward:DeleteJoinToken") && risky("Delete", `the token of ${t.name || t.kind}`, "A sidecar that joined with this token is removed from the cluster.", () => v1("DELETE", ["cluster", "tokens", t.id]), again)]);
 }, () => may("doorward:CreateJoinToken") && button("Add a node or sidecar", join));
 
 const certificates = (signers) => section("Certificates", async () => {
   const known = await signers;
-  return known && table(["Certificate authority", "Duty", "Expires"], known, (a) => [code(a.fingerprint.slice(0, 16)), a.duty, when(a.expires)]);
+  return known && table(["Certificate authority", "Purpose", "Expires"], known, (a) => [code(a.fingerprint.slice(0, 16)), a.duty, when(a.expires)]);
 });
 
 const store = () => section("Store", async () => {

@@ -14,13 +14,13 @@ import { asPolicies, attach, permissions, policiesField, whole } from "../compon
 const usersField = () => (may("iam:ListUsers") ? {
   name: "users", label: "Users", required: true,
   choices: async (search, most) => (await all(list(["users"], "users", { search, MaxItems: most }), most)).filter((u) => !u.role).map((u) => [u.name]),
-} : { name: "users", label: "Users", required: true, hint: "Several names have spaces between them." });
+} : { name: "users", label: "Users", required: true, hint: "Separate names with spaces." });
 
 const remove = (name) => v1("DELETE", ["groups", name], { parameters: { cascade: true } });
-const loss = "The members immediately lose the permissions that only this group grants. It can be taken back under System, History.";
+const loss = "The members immediately lose the permissions that only this group grants. You can undo this under System, History.";
 
 export const groups = () => [
-  title("People and applications", might("iam:CreateGroup") && button("Create a group", create, "main", "plus")),
+  title("Users and apps", might("iam:CreateGroup") && button("Create a group", create, "main", "plus")),
   finder({
     titles: ["Name", "Members", "Created"], records: (asked) => list(["groups"], "groups", asked), stored: true, name: (g) => g.name, file: "groups",
     cells: (g) => [named(face(g.name, "group"), link(g.name, "groups", g.name)), may("iam:GetGroup") && membersOf(g), since(g.created)],
@@ -47,19 +47,19 @@ const rename = (GroupName) => dialog({
 });
 
 export const group = (GroupName, tab) => [
-  head(["groups", "Groups"], face(GroupName, "group"), GroupName, "What is given to the group, all its members have", might("iam:PutGroupPolicy") && button("Give access", () => give({ kind: "group", name: GroupName }), "main", "plus"),
+  head(["groups", "Groups"], face(GroupName, "group"), GroupName, "Members inherit the permissions of the group", might("iam:PutGroupPolicy") && button("Grant access", () => give({ kind: "group", name: GroupName }), "main", "plus"),
     menu("More", might("iam:UpdateGroup") && button("Rename", () => rename(GroupName)), might("iam:DeleteGroup") && risky("Delete", GroupName, loss, () => remove(GroupName), () => go("groups")))),
-  tabs(["groups", GroupName], { ...(might("iam:GetGroup") && { Members: () => members(GroupName) }), Access: () => [may("iam:SimulatePrincipalPolicy") && buckets("What the members can open", "group", GroupName), asPolicies(() => permissions("Group", GroupName))], ...pastOf("group/" + GroupName) }, { policies: "access" }[tab] || tab),
+  tabs(["groups", GroupName], { ...(might("iam:GetGroup") && { Members: () => members(GroupName) }), Access: () => [may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "group", GroupName), asPolicies(() => permissions("Group", GroupName))], ...pastOf("group/" + GroupName) }, { policies: "access" }[tab] || tab),
 ];
 
 const members = (GroupName) => section("Members", async () => finder({
-  titles: ["Name", "Until"], records: () => each("GetGroup", "Users", { GroupName }), name: (u) => u.UserName,
+  titles: ["Name", "Expires"], records: () => each("GetGroup", "Users", { GroupName }), name: (u) => u.UserName,
   cells: (u) => [named(face(u.UserName, u.Path.startsWith("/applications/") ? "app" : "user"), link(u.UserName, "users", u.UserName)), when(u.Expires) || ""],
   actions: [{
     verb: "Remove", needs: "iam:RemoveUserFromGroup", text: "They immediately lose the permissions that only this group grants.", danger: true, final: true,
     run: ({ UserName }) => query("RemoveUserFromGroup", { GroupName, UserName }),
   }],
-  empty: "None yet. Add the first one here.",
+  empty: "No members yet.",
 }), (again) => might("iam:AddUserToGroup") && button("Add members", () => dialog({
   title: `Add users to ${GroupName}`, verb: "Add", again, done: "Added.",
   fields: [usersField()],

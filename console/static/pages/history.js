@@ -3,4 +3,4 @@
 import { note, title } from "../view.js";
 import { changes } from "../components/changes.js";
 
-export const past = () => [title("System"), note("What was changed, with what was there before. To take a change back, you need the permissions to make the same changes by hand."), changes()];
+export const past = () => [title("System"), note("Changes with their previous values. To undo a change, you need the permissions to make the same changes manually."), changes()];

@@ -40,32 +40,32 @@ const checks = [
   }],
   ["doorward:ListSidecars", async () => {
     const { sidecars, silent_nodes: silent = [] } = await v1("GET", ["sidecars"]), late = sidecars.filter((s) => !s.connected || s.staleness_seconds > 60);
-    return [late.length > 0 && ["bad", `${many(late.length, "sidecar")} ${late.length === 1 ? "lags" : "lag"} behind the store`, "cluster"], silent.length > 0 && ["bad", `These nodes did not answer: ${silent.join(", ")}`, "cluster"]];
+    return [late.length > 0 && ["bad", `${many(late.length, "sidecar")} ${late.length === 1 ? "lags" : "lag"} behind the cluster`, "cluster"], silent.length > 0 && ["bad", `These nodes did not respond: ${silent.join(", ")}`, "cluster"]];
   }],
   ["doorward:ListBuckets", () => named("nearly-full", ({ name, stored, limits }) => {
     const part = Math.max(stored.storage_bytes / (limits.storage_bytes || Infinity), stored.objects / (limits.objects || Infinity));
-    return [part >= 1 ? "bad" : "warn", `${name} is ${part >= 1 ? "full" : `${Math.floor(100 * part)} % full`}: ${limits.storage_bytes ? `${size(stored.storage_bytes)} of ${size(limits.storage_bytes)}` : `${number(stored.objects)} of ${many(limits.objects, "file")}`}`, toBucket(name, "storage-and-limits"), "Change limits"];
+    return [part >= 1 ? "bad" : "warn", `${name} is ${part >= 1 ? "full" : `${Math.floor(100 * part)}% full`}: ${limits.storage_bytes ? `${size(stored.storage_bytes)} of ${size(limits.storage_bytes)}` : `${number(stored.objects)} of ${many(limits.objects, "file")}`}`, toBucket(name, "storage-and-limits"), "Edit limits"];
   }, [["is nearly full", "are nearly full"], "warn"])],
   ["doorward:ListAccessKeys", () => Promise.all([
-    keys("old", [`is older than ${oldest} days`, `are older than ${oldest} days`]), keys("unused", [`was not used for ${oldest} days`, `were not used for ${oldest} days`]), keys("expiring", ["ends within 14 days", "end within 14 days"]),
+    keys("old", [`is older than ${oldest} days`, `are older than ${oldest} days`]), keys("unused", [`was not used for ${oldest} days`, `were not used for ${oldest} days`]), keys("expiring", ["expires within 14 days", "expire within 14 days"]),
   ])],
-  ["doorward:ListAccounts", async () => [await among("accounts", "accounts", "accounts", "nearly-full", ["account", "has nearly used up a quota", "have nearly used up a quota"])]],
+  ["doorward:ListAccounts", async () => [await among("accounts", "accounts", "accounts", "nearly-full", ["account", "is near a quota", "are near a quota"])]],
   ["iam:GetAccountSummary", async () => warnings(await v1("GET", ["account"])).map((text) => ["warn", text, "account"])],
   ["iam:ListPolicies", async () => [await among("policies", "policies", "policies", "idle", ["policy", "never applies", "never apply"])]],
-  ["doorward:ListBuckets", () => named("public", ({ name }) => ["info", [link(name, "buckets", name), " is open to everybody, without signing in"], toBucket(name, "access"), "Who has access"], [["is open to everybody", "are open to everybody"], "info"])],
+  ["doorward:ListBuckets", () => named("public", ({ name }) => ["info", [link(name, "buckets", name), " is public: anyone can access it without signing in"], toBucket(name, "access"), "View access"], [["is public", "are public"], "info"])],
   ["iam:GetUser", async () => (may("iam:ListUsers") ? [await among("users", "users", "users", "no-permissions", ["user", "has no access yet", "have no access yet"], "info")] : [])],
 ];
 
 export const home = () => {
   const mine = checks.filter(([needs]) => may(needs));
   if (!may("iam:ListUsers") && !mine.length) return member();
-  return [title("Home", might("iam:PutUserPolicy") && button("Give access", () => give({}, renew), "main", "plus")), mayAdd() && may("iam:ListUsers") && steps(), attention(mine),
+  return [title("Home", might("iam:PutUserPolicy") && button("Grant access", () => give({}, renew), "main", "plus")), mayAdd() && may("iam:ListUsers") && steps(), attention(mine),
     element("div", { class: "pair later" }, may("doorward:ListUsage") && traffic(), may("doorward:ListBuckets") && storage()),
-    element("div", { class: "pair" }, may("doorward:ListRefusedRequests") && refusals({}, "Refused lately", 4), (may("doorward:ReadAudit") || may("doorward:ReadAccountAudit")) && changes())];
+    element("div", { class: "pair" }, may("doorward:ListRefusedRequests") && refusals({}, "Recent denied requests", 4), (may("doorward:ReadAudit") || may("doorward:ReadAccountAudit")) && changes())];
 };
 
 // member is the home of those who only use the storage.
-const member = () => [title(`Hello, ${who.user || who.name}`), ...buckets().slice(1), element("section", {}, element("h2", {}, "Use it from a program"), note("Backups, scripts and file managers that know S3 take these lines, with your secret key."), clients(who.secret_key_id || who.name, "YOUR SECRET KEY")),
+const member = () => [title(`Hello, ${who.user || who.name}`), ...buckets().slice(1), element("section", {}, element("h2", {}, "Programmatic access"), note("Use this configuration and your secret key in S3 clients such as backup tools, scripts and file managers."), clients(who.secret_key_id || who.name, "YOUR SECRET KEY")),
   element("section", {}, element("h2", {}, "Missing access?"), element("p", {}, link("See your denied requests", "my-requests"), ", and request access from there."))];
 
 // steps lead a newcomer to the first useful thing, and go away once all are done.
@@ -73,9 +73,9 @@ const steps = () => section("First steps", async () => {
   const found = may("doorward:ListBuckets") ? (await v1("GET", ["buckets"], { parameters: { MaxItems: 1 } })).buckets : [true], { users } = await v1("GET", ["users"], { parameters: { MaxItems: 20 } });
   const others = users.filter(({ name }) => name !== who.user), has = others.some(({ policies }) => policies > 0);
   const todo = [
-    ...(who.s3_url && !who.session.account ? [[found.length > 0, "Create a bucket", "It holds files and folders, like a shared drive.", () => create()]] : []),
-    [others.length > 0, "Add a person or an application", "Each gets a name and a key of its own.", () => give({ adds: "person" })],
-    [has || others.length === 20, "Give access", "Say who may read, upload or delete, and for how long.", () => give({}, renew)],
+    ...(who.s3_url && !who.session.account ? [[found.length > 0, "Create a bucket", "A bucket holds files and folders, like a shared drive.", () => create()]] : []),
+    [others.length > 0, "Add a user or an application", "Each gets its own name and key.", () => give({ adds: "person" })],
+    [has || others.length === 20, "Grant access", "Choose who can read, upload or delete, and for how long.", () => give({}, renew)],
   ];
   if (todo.every(([done]) => done)) return undefined;
   const next = todo.findIndex(([done]) => !done);
@@ -86,8 +86,8 @@ const symbols = { bad: "refused", warn: "warn", info: "info" };
 
 // attention shows what each check finds as soon as it does, in the order of the checks. If there is nothing, a line says so.
 function attention(checks) {
-  const places = checks.map(() => element("li", { hidden: true })), found = element("ul", { class: "lines-with" }, places), end = element("p", { class: "note", "aria-busy": "true" }, "Looking for what needs attention…");
-  const entry = ([mood, text, href, verb = "Look"]) => element("li", { class: "is-" + mood }, icon(symbols[mood]), element("div", {}, text), element("a", { class: "button", href: "#/" + href }, verb));
+  const places = checks.map(() => element("li", { hidden: true })), found = element("ul", { class: "lines-with" }, places), end = element("p", { class: "note", "aria-busy": "true" }, "Checking for problems…");
+  const entry = ([mood, text, href, verb = "View"]) => element("li", { class: "is-" + mood }, icon(symbols[mood]), element("div", {}, text), element("a", { class: "button", href: "#/" + href }, verb));
   const look = async ([, find], i) => {
     const said = await find().catch((error) => [error]);
     places[i].replaceWith(...said.filter(Boolean).map((one) => (one instanceof Error ? element("li", {}, problem(one)) : entry(one))));
@@ -104,14 +104,14 @@ const most = 5;
 const storage = () => section("Storage by bucket", async () => {
   const own = (await all(list(["buckets"], "buckets", { MaxItems: 1000 }))).filter(({ account }) => account === who.account), known = own.filter(({ stored }) => stored);
   if (!own.length) return undefined;
-  if (!known.length) return note("No bucket is measured yet. The gateway does that by itself.");
+  if (!known.length) return note("No bucket has been measured yet. The gateway measures buckets automatically.");
   const sum = (what) => known.reduce((total, { stored }) => total + stored[what], 0);
   return [element("div", { class: "keys" }, element("div", {}, element("strong", {}, size(sum("storage_bytes"))), element("span", {}, `in ${many(known.length, "bucket")}`)), element("div", {}, element("strong", {}, number(sum("objects"))), element("span", {}, sum("objects") === 1 ? "file" : "files"))),
     shares(known.sort((a, b) => b.stored.storage_bytes - a.stored.storage_bytes).slice(0, most).map(({ name, stored }) => ({ name, bytes: stored.storage_bytes, href: "#/buckets/" + encodeURIComponent(name) })))];
 }, () => link("All buckets", "buckets"));
 
 // changes are the newest ones of people, access and settings. The same again is told once.
-const changes = () => section("Changed lately", async () => {
+const changes = () => section("Recent changes", async () => {
   const every = may("doorward:ReadAudit"), named = await accountNames(), answer = every ? await v1("GET", ["audit"], { parameters: { show: "changes", limit: 40 } }) : await v1("GET", ["account", "audit"], { parameters: { show: "changes", MaxItems: 40 } }), shown = [];
   for (const record of every ? answer.entries.map((one) => one.record).reverse() : answer.records) {
     const text = told(record, named), last = shown.at(-1);

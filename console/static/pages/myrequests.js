@@ -8,7 +8,7 @@ import { ask, mayAsk } from "../components/accessrequest.js";
 import { above, entryOf, often, together, words } from "../components/denied.js";
 import { tellWhy } from "../components/explanation.js";
 
-const missing = element("p", { class: "warning", hidden: true }, "Some S3 servers did not answer, so requests may be missing here. Try again in a moment.");
+const missing = element("p", { class: "warning", hidden: true }, "Some S3 servers did not respond, so requests may be missing here. Try again in a moment.");
 
 const newest = async (limit) => {
   const { refused, complete } = await v1("GET", ["caller", "refused-requests"], { parameters: { limit } });
@@ -24,7 +24,7 @@ const newer = async (last) => together((await newest(100)).filter((r) => !last |
 
 const explain = async (r) => {
   const answer = await v1("POST", ["caller", "explain"], { body: r.explain });
-  return tellWhy(answer.effect === "ALLOW" ? "It is allowed by now" : "Why it is refused", "You", answer);
+  return tellWhy(answer.effect === "ALLOW" ? "The request is now allowed" : "Why the request is denied", "You", answer);
 };
 
 // message is what S3 servers answer, for an administrator: the page Access reads it.
@@ -37,7 +37,7 @@ const asking = (r) => {
 };
 
 export const myRequests = () => [title("Access"), note("Your recent denied requests. Request access, or copy the message for an administrator."), missing, finder({
-  label: "Search", titles: ["Request", "Last", " "], records, newer, file: "my-refused-requests", fits: (r, text) => JSON.stringify(r).toLowerCase().includes(text),
+  label: "Search", titles: ["Request", "Last attempt", " "], headers: ["Request", "Last", " "], records, newer, file: "my-refused-requests", fits: (r, text) => JSON.stringify(r).toLowerCase().includes(text),
   empty: empty("access", "No denied requests", "Denied requests from you and your programs appear here, with the reason.", mayAsk() && button("Request access", () => ask())),
   cells: (r) => [entryOf(r), often(r), element("div", { class: "buttons" }, r.explain && button("Why?", () => explain(r), "plain"), r.explain && mayAsk() && ["read", "write", "delete"].includes(words[r.action]) && asking(r), r.action && copier(message(r), "Copy for an administrator"))],
 })];

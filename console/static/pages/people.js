@@ -18,27 +18,27 @@ import { sessions } from "../components/sessions.js";
 import { userKeys } from "../components/userkeys.js";
 import { bulk, join, more, notItsName, remove, setStatus } from "../components/users.js";
 
-const kinds = { all: ["All"], "no-permissions": ["Without access"], inactive: ["Deactivated"] };
+const kinds = { all: ["All"], "no-permissions": ["Without access"], inactive: ["Disabled"] };
 
 // reachOf says what somebody can open, in a few words.
 const reachOf = (u) => {
-  if (u.status === "Inactive") return badge("Deactivated", "bad");
-  if (u.policies === 0) return badge("Nothing yet", "warn");
-  const names = (u.buckets || []).map((name) => (name === "*" ? "Every bucket" : name));
-  return names.length ? listed(names.includes("Every bucket") ? ["Every bucket"] : names, 3) : u.policies > 0 ? "No bucket" : "";
+  if (u.status === "Inactive") return badge("Disabled", "bad");
+  if (u.policies === 0) return badge("No access yet", "warn");
+  const names = (u.buckets || []).map((name) => (name === "*" ? "All buckets" : name));
+  return names.length ? listed(names.includes("All buckets") ? ["All buckets"] : names, 3) : u.policies > 0 ? "No bucket" : "";
 };
 
 const those = (kind, adding) => finder({
-  titles: ["Name", "Can open", "Last used"], stored: true, name: (u) => u.name, kinds, actions: bulk(), file: kind === "person" ? "people" : "applications",
+  titles: ["Name", "Bucket access", "Last used"], headers: ["Name", "Can open", "Last used"], stored: true, name: (u) => u.name, kinds, actions: bulk(), file: kind === "person" ? "people" : "applications",
   records: (asked) => list(["users"], "users", { kind, reach: may("iam:SimulatePrincipalPolicy") || undefined, ...asked }),
   cells: (u) => [named(face(u.name, kind === "person" ? "user" : "app"), link(u.name, "users", u.name), u.role ? `Role ${u.role}` : listed(u.groups || [], 3)), reachOf(u), u.last_used || u.oldest_key ? lastUse(u.last_used) : ""],
-  empty: kind === "person" ? empty("people", "Nobody yet", "Add the people who use the storage. Each gets a name and a secret key, and opens only what you give.", adding)
-    : empty("app", "No applications yet", "A backup, a website or a script signs in with an access key of its own, so that you can see what it does and end it alone.", adding),
+  empty: kind === "person" ? empty("people", "No users yet", "Each user gets a name and a secret key, and has only the access that you grant.", adding)
+    : empty("app", "No applications yet", "Give each backup job, website or script its own access key, so that you can audit and revoke its access separately.", adding),
 });
 
 const page = (kind) => {
-  const adding = (look) => mayAdd() && button(kind === "person" ? "Add a person" : "Add an application", () => give({ adds: kind }), look, "plus");
-  return [title("People and applications", adding("main")), those(kind, adding(""))];
+  const adding = (look) => mayAdd() && button(kind === "person" ? "Add a user" : "Add an application", () => give({ adds: kind }), look, "plus");
+  return [title("Users and apps", adding("main")), those(kind, adding(""))];
 };
 export const people = () => page("person");
 export const applications = () => page("application");
@@ -46,24 +46,24 @@ export const applications = () => page("application");
 // person is the page of one, also of an application.
 export function person(name, tab) {
   const read = async () => (might("iam:GetUser") ? v1("GET", ["users", name]) : { name, status: "Active" }), symbol = element("span", {}, face(name)), about = element("span", {}), tools = element("span", { class: "buttons" });
-  const gives = might("iam:PutUserPolicy") && button("Give access", () => give({ kind: "user", name }), "main", "plus");
+  const gives = might("iam:PutUserPolicy") && button("Grant access", () => give({ kind: "user", name }), "main", "plus");
   // describe is called again when something about the person has changed.
   const describe = async () => {
     const u = await read(), app = u.kind === "application", active = u.status === "Active";
     symbol.replaceChildren(face(name, app ? "app" : "user"));
     if (gives) gives.className = active ? "main" : "";
-    about.replaceChildren(...[app ? "Application" : "Person", u.groups?.length && [" in ", u.groups.map((g, i) => [i > 0 && ", ", link(g, "groups", g)])], !active && [" ", badge("Deactivated", "bad")]].flat(Infinity).filter(Boolean));
+    about.replaceChildren(...[app ? "Application" : "User", u.groups?.length && [" in ", u.groups.map((g, i) => [i > 0 && ", ", link(g, "groups", g)])], !active && [" ", badge("Disabled", "bad")]].flat(Infinity).filter(Boolean));
     const held = tools.contains(document.activeElement); // on what is about to go
-    tools.replaceChildren(...[!active && might("iam:UpdateUser") && button("Activate", () => back(name), "main"), menu("More", more(u, renew), may("iam:SimulatePrincipalPolicy") && button("Check a request", () => go("access", "one-request", "user", name)),
-      active && might("iam:UpdateUser") && button(app ? "This application is no longer used" : "This person has left", () => left(u), "danger"),
-      might("iam:DeleteUser") && risky("Delete", name, "All access keys, service accounts, links, sessions and inline policies go too. It can be taken back under System, History.", () => remove(name), () => go(app ? "applications" : "users")))].filter(Boolean));
+    tools.replaceChildren(...[!active && might("iam:UpdateUser") && button("Enable", () => back(name), "main"), menu("More", more(u, renew), may("iam:SimulatePrincipalPolicy") && button("Check a request", () => go("access", "one-request", "user", name)),
+      active && might("iam:UpdateUser") && button(app ? "Disable application" : "Disable user", () => left(u), "danger"),
+      might("iam:DeleteUser") && risky("Delete", name, "All access keys, service accounts, links, sessions and inline policies are also deleted. You can undo this under System, History.", () => remove(name), () => go(app ? "applications" : "users")))].filter(Boolean));
     if (held) document.getElementById("main").focus({ preventScroll: true });
     return u;
   };
   const known = describe(), own = known.then((u) => !u.sign_in, () => true);
-  const heading = head(["users", "People and applications"], symbol, name, about, gives, tools);
+  const heading = head(["users", "Users and apps"], symbol, name, about, gives, tools);
   return [heading, notice(name, known, describe), tabs(["users", name], {
-    Access: () => [may("iam:SimulatePrincipalPolicy") && buckets("What they can open", "user", name), memberships(name, own), may("doorward:ListRefusedRequests") && refusals({ user: name }, "Refused lately"), policies(name, own)],
+    Access: () => [may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "user", name), memberships(name, own), may("doorward:ListRefusedRequests") && refusals({ user: name }, "Recent denied requests"), policies(name, own)],
     ...(might("iam:ListAccessKeys") && { Keys: () => [userKeys(name), may("doorward:ListServiceAccounts") && accountsOf(name)] }),
     "Sign-in": () => [signIn(name, known), may("doorward:ListSessions") && sessions({ user: name })],
     ...(mayRead.some(may) && { Activity: () => activity(name) }),
@@ -74,24 +74,24 @@ export function person(name, tab) {
 // notice says above all parts that somebody is deactivated, or that there is nobody of the name. It keeps the heading up to date.
 function notice(name, known, describe) {
   const made = element("section", { class: "notice" });
-  const say = (u) => made.replaceChildren(...(u.status === "Active" ? [] : [element("p", { class: "warning" }, `${name} is deactivated. All requests are refused, also those with access keys, service accounts and links. Nothing is deleted.`)]));
+  const say = (u) => made.replaceChildren(...(u.status === "Active" ? [] : [element("p", { class: "warning" }, `${name} is disabled. All requests are denied, including requests with access keys, service accounts and links. Nothing is deleted.`)]));
   const fail = (error) => made.replaceChildren(element("p", { class: "problem" }, error.message));
   known.then(say, fail);
   made.again = () => describe().then(say, fail);
   return made;
 }
 
-const back = (name) => dialog({ title: `Activate ${name}?`, text: "Access keys, service accounts and links that have not ended work again.", verb: "Activate", run: () => setStatus("Active")({ name }), again: renew, done: `${name} can sign in again.` });
+const back = (name) => dialog({ title: `Enable ${name}?`, text: "Access keys, service accounts and links that have not expired work again.", verb: "Enable", run: () => setStatus("Active")({ name }), again: renew, done: `${name} can sign in again.` });
 
 // left ends all access of somebody, and says before what that is.
 async function left({ name, kind }) {
   const keys = may("doorward:ListAccessKeys") ? (await all(list(["access-keys"], "access_keys", { search: name }))).filter((k) => k.user === name && k.status === "Active") : [];
   const open = may("doorward:ListSessions") ? await all(list(["sessions"], "sessions", { user: name })) : [], count = (of, noun) => { const n = keys.filter((k) => k.kind === of).length; return n > 0 && many(n, noun); };
-  const stops = [kind === "person" && "signing in to this console", count("user", "access key"), count("service account", "service account"), count("link", "shared link"), open.length > 0 && many(open.length, "session")].filter(Boolean);
+  const stops = [kind === "person" && "console sign-in", count("user", "access key"), count("service account", "service account"), count("link", "shared link"), open.length > 0 && many(open.length, "session")].filter(Boolean);
   return dialog({
-    title: `End all access of ${name}?`, verb: "End all access", danger: true, again: renew, text: [element("p", {}, "This stops at once, also in programs:"), element("ul", {}, (stops.length ? stops : ["everything that is signed in this name"]).map((one) => element("li", {}, one))),
-      "Nothing is deleted, and files stay. You can activate the name again, or delete it later."],
-    done: `All access of ${name} has ended.`, run: () => setStatus("Inactive")({ name }),
+    title: `Disable ${name}?`, verb: "Disable", danger: true, again: renew, text: [element("p", {}, "The following stop working immediately, also in programs:"), element("ul", {}, (stops.length ? stops : ["all requests signed with this user's credentials"]).map((one) => element("li", {}, one))),
+      "No credentials or files are deleted. You can enable the user again, or delete the user later."],
+    done: `${name} no longer has access.`, run: () => setStatus("Inactive")({ name }),
     undo: async () => { await setStatus("Active")({ name }); tell(`${name} can sign in again.`); renew(); },
   });
 }
@@ -99,13 +99,13 @@ async function left({ name, kind }) {
 const memberships = (name, own) => section("Groups", async (again) => {
   if (!await own) return undefined;
   const groups = might("iam:ListGroupsForUser") ? await all(each("ListGroupsForUser", "Groups", { UserName: name })) : [];
-  if (!groups.length) return note("None. What is given to a group, all its members have.");
+  if (!groups.length) return note("No groups. Members inherit the permissions of their groups.");
   const out = ({ GroupName, Expires }) => dialog({
-    title: `Take ${name} out of ${GroupName}?`, verb: "Take out", danger: true, again, text: "What only this group gives ends at once.", done: `${name} is no longer in ${GroupName}.`, run: () => query("RemoveUserFromGroup", { GroupName, UserName: name }),
+    title: `Remove ${name} from ${GroupName}?`, verb: "Remove", danger: true, again, text: "Permissions that only this group grants are revoked immediately.", done: `${name} is no longer in ${GroupName}.`, run: () => query("RemoveUserFromGroup", { GroupName, UserName: name }),
     undo: async () => { await query("AddUserToGroup", { GroupName, UserName: name, Expires }); tell(`${name} is in ${GroupName} again.`); again(); },
   });
   return element("ul", { class: "lines-with" }, groups.map((group) => element("li", {}, face(group.GroupName, "group"), element("div", {}, link(group.GroupName, "groups", group.GroupName), group.Expires && [" until ", when(group.Expires)]),
-    might("iam:RemoveUserFromGroup") && button("Take out", () => out(group)))));
+    might("iam:RemoveUserFromGroup") && button("Remove", () => out(group)))));
 }, () => might("iam:AddUserToGroup") && button("Add to groups", async () => {
   if (!await own) return tell(`${name} signs in with an identity provider, and has the permissions of a role.`);
   const { confirmed } = ends();
@@ -122,8 +122,8 @@ const policies = (name, own) => (might("iam:ListAttachedUserPolicies") || might(
 const signIn = (name, known) => section("Sign-in", async () => {
   const u = await known, { sign_in: by } = u, role = by?.role.split("/").pop();
   return facts({
-    "Signs in with": by ? [element("bdi", {}, by.provider), " as ", element("bdi", {}, by.subject)] : u.access_key_id ? ["The name ", code(u.access_key_id), " and a secret key", u.access_key_id !== u.name && note(notItsName(u.name).replace("below", "above"))] : "Access keys only",
-    Role: by && link(role, "roles", role), "Last sign-in": by && when(by.last), Status: state(u.status), Added: when(u.created), "POSIX ids": u.posix && `${u.posix.uid}:${u.posix.gid}`, ARN: code(u.arn),
+    "Sign-in method": by ? [element("bdi", {}, by.provider), " as ", element("bdi", {}, by.subject)] : u.access_key_id ? ["The name ", code(u.access_key_id), " and a secret key", u.access_key_id !== u.name && note(notItsName(u.name).replace("below", "above"))] : "Access keys only",
+    Role: by && link(role, "roles", role), "Last sign-in": by && when(by.last), Status: state(u.status), Created: when(u.created), "POSIX IDs": u.posix && `${u.posix.uid}:${u.posix.gid}`, ARN: code(u.arn),
     "Permissions boundary": u.permissions_boundary && link(u.permissions_boundary.split("/").pop(), "policies", u.permissions_boundary),
     Tags: u.tags?.map(({ key, value }, i) => [i ? ", " : "", element("bdi", {}, key), "=", element("bdi", {}, value)]),
   });

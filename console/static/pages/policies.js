@@ -11,15 +11,15 @@ import { documentField, laidOut } from "../components/permissions.js";
 
 const builtin = (p) => p.Arn.includes("::aws:") || ["readonly", "writeonly", "readwrite"].includes(p.PolicyName);
 const remove = (name) => v1("DELETE", ["policies", name], { parameters: { cascade: true } });
-const loss = "It is detached from everybody, who immediately lose the permissions that only it grants. Its versions are deleted too. It can be taken back under System, History.";
+const loss = "The policy is detached from all users, groups and roles. They immediately lose the permissions that only this policy grants. Its versions are deleted too. You can undo this under System, History.";
 
-const kinds = { all: ["All"], custom: ["Not built in"], warnings: ["With warnings"], idle: ["Never apply"] };
+const kinds = { all: ["All"], custom: ["Custom"], warnings: ["With warnings"], idle: ["Never applicable"] };
 
 export const policies = () => [
   title("Access", might("iam:CreatePolicy") && button("Create a policy", () => go("policies", "new"), "main", "plus")),
   finder({
     titles: ["Name", "Attached to", "Warnings", "Size", "Versions", "Changed"], records: (asked) => list(["policies"], "policies", asked), stored: true, name: (p) => p.policy, kinds, file: "policies",
-    cells: (p) => [named(face("", "access"), link(p.policy, "policies", p.arn), p.builtin && "Built in"), p.holders || "Nobody",
+    cells: (p) => [named(face("", "access"), link(p.policy, "policies", p.arn), p.builtin && "Built in"), p.holders || "None",
       p.idle ? badge("never applies", "bad") : p.warnings > 0 && badge(many(p.warnings, "warning"), "warn"), number(p.size), p.versions, when(p.updated)],
     actions: [{ verb: "Delete", needs: "iam:DeletePolicy", text: loss, danger: true, final: true, run: (p) => remove(p.policy) }], fixed: (p) => p.builtin,
     empty: "No policies yet. Create one and attach it to users or groups.",
@@ -59,7 +59,7 @@ const edit = (PolicyArn) => [title(`Edit ${nameOf(PolicyArn)}`), section("Docume
 const nameOf = (arn) => arn.split("/").pop();
 const textOf = async (PolicyArn, VersionId) =>
   laidOut(decodeURIComponent((await query("GetPolicyVersion", { PolicyArn, VersionId })).PolicyVersion.Document));
-const shown = (document) => element("pre", { tabindex: 0, "aria-label": "Text of the policy" }, document);
+const shown = (document) => element("pre", { tabindex: 0, "aria-label": "Policy document" }, document);
 
 const identity = (PolicyArn) => {
   const name = nameOf(PolicyArn), about = element("span"), tools = element("span", { class: "buttons" });
@@ -106,6 +106,6 @@ const holders = (PolicyArn) => section("Attached to", async () => finder({
     verb: "Detach", needs: "iam:DetachUserPolicy", text: "They immediately lose the permissions that only this policy grants.", danger: true, final: true,
     run: ({ kind, name }) => query(`Detach${kind}Policy`, { [kind + "Name"]: name, PolicyArn }),
   }],
-  empty: "Nobody yet. Attach it on the page of a user, group or role.",
+  empty: "Not attached yet. Attach the policy on the page of a user, group or role.",
 }), (again) => ["User", "Group", "Role"].every((kind) => might(`iam:Detach${kind}Policy`)) && risky("Detach all", `holders of ${nameOf(PolicyArn)}`,
   "All users, groups and roles immediately lose the permissions that only this policy grants. The policy stays.", () => v1("POST", ["policies", "detach"], { body: { policy: PolicyArn } }), again, nameOf(PolicyArn)));

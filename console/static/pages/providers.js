@@ -13,29 +13,29 @@ import { add } from "../components/rolechanges.js";
 const hostOf = (arn) => arn.split(":oidc-provider/")[1];
 const remove = (OpenIDConnectProviderArn) => query("DeleteOpenIDConnectProvider", { OpenIDConnectProviderArn });
 const loss = "Its tokens can no longer assume roles.";
-const health = ({ pending, problem }) => (pending ? badge("Waits for the operator", "warn") : problem ? badge("Not reachable", "bad") : badge("Reachable", "good"));
+const health = ({ pending, problem }) => (pending ? badge("Awaiting operator approval", "warn") : problem ? badge("Not reachable", "bad") : badge("Reachable", "good"));
 
 async function* records() {
   yield* (await v1("GET", ["identity-providers"])).providers;
 }
 
 export const providers = () => [
-  title("People and applications", might("iam:CreateOpenIDConnectProvider") && button("Add a provider", create, "main", "plus")),
-  note("People and workloads with a token of an OpenID Connect provider assume a role that trusts it. People can also sign in to this console with it, if you allow that."),
+  title("Users and apps", might("iam:CreateOpenIDConnectProvider") && button("Add a provider", create, "main", "plus")),
+  note("Users and workloads with a token from an OpenID Connect (OIDC) provider can assume a role that trusts the provider. You can also allow single sign-on (SSO) to this console."),
   finder({
-    titles: ["Provider", "State", "Sign-in to the console"], records, name: (p) => hostOf(p.arn),
+    titles: ["Provider", "State", "Console sign-in (SSO)"], records, name: (p) => hostOf(p.arn),
     cells: (p) => [named(face("", "key"), link(hostOf(p.arn), "providers", p.arn)), [health(p), p.problem && note(p.problem)], p.sign_in ? p.sign_in.name : "Not allowed"],
     actions: [{ verb: "Delete", needs: "iam:DeleteOpenIDConnectProvider", text: loss, danger: true, final: true, run: (p) => remove(p.arn) }],
-    empty: "None yet. Add the one that your people or workloads have tokens of.",
+    empty: "No identity providers yet. Add the provider that issues tokens to your users or workloads.",
   }),
   section("LDAP directory", async (again) => {
     const { directory } = await v1("GET", ["identity-providers"]);
-    if (!directory) return note("None. The operator of the store sets one up with the settings ldap.… of the nodes.");
+    if (!directory) return note("No LDAP directory. The operator can configure one with the ldap.* settings of the nodes.");
     return [
       facts({ State: health(directory), "Last error": directory.problem }),
-      directory.missing?.length > 0 && [note("Policies are mapped to entries that the directory does not have:"), directory.missing.map((dn) => element("p", {}, code(dn)))],
-      directory.mapping.length > 0 ? table(["Group or person", "Policy", ""], directory.mapping, (row) => mapped(row, again)) : note("No group has policies yet, so nobody can sign in."),
-      element("div", { class: "buttons" }, might("iam:AttachGroupPolicy") && button("Attach policies", () => attach(again)), button("Test a login", tryLogin)),
+      directory.missing?.length > 0 && [note("Policies are mapped to entries that do not exist in the directory:"), directory.missing.map((dn) => element("p", {}, code(dn)))],
+      directory.mapping.length > 0 ? table(["Group or user", "Policy", ""], directory.mapping, (row) => mapped(row, again)) : note("No group has policies yet, so no LDAP user can sign in."),
+      element("div", { class: "buttons" }, might("iam:AttachGroupPolicy") && button("Attach policies", () => attach(again)), button("Test sign-in", tryLogin)),
     ];
   }),
 ];
@@ -45,13 +45,13 @@ const entry = (verb, dn, policy) => v1("POST", ["identity-providers", "ldap", ve
 // mapped are the cells for a policy of an entry of the directory.
 const mapped = ({ dn, policy, arn, file }, again) => [
   code(dn), arn ? link(policy, "policies", arn) : [policy, " ", badge("Does not exist", "bad")],
-  file ? "From the nodes' file ldap.policies" : might("iam:DetachGroupPolicy") && risky("Detach", policy, `The people of ${dn} lose it at their next sign-in.`, () => entry("detach", dn, arn), again),
+  file ? "From the nodes' file ldap.policies" : might("iam:DetachGroupPolicy") && risky("Detach", policy, `The users of ${dn} lose the policy at their next sign-in.`, () => entry("detach", dn, arn), again),
 ];
 
 const attach = (again) => dialog({
   title: "Attach policies", verb: "Attach", again, done: "Attached. It applies from the next sign-in.",
   fields: [
-    { name: "dn", label: "Group or person", required: true, placeholder: "cn=staff,ou=groups,dc=example,dc=org", hint: "The DN of the entry in the directory." },
+    { name: "dn", label: "Group or user", required: true, placeholder: "cn=staff,ou=groups,dc=example,dc=org", hint: "The DN of the entry in the directory." },
     { ...policiesField, required: true },
   ],
   run: async ({ dn, policies }) => {
@@ -61,20 +61,20 @@ const attach = (again) => dialog({
 
 // tryLogin shows what somebody could do, without signing in.
 const tryLogin = () => dialog({
-  title: "Test a login", verb: "Test", text: "The directory is asked as at a sign-in. Nobody is signed in.",
+  title: "Test sign-in", verb: "Test", text: "The test verifies the name and password with the directory. It does not sign you in as that user.",
   fields: [{ name: "LDAPUsername", label: "Name", required: true }, { name: "LDAPPassword", label: "Password", type: "password", required: true }],
   run: async (given) => {
     const { AssumedRoleUser, Credentials } = await query("AssumeRoleWithLDAPIdentity", { ...given, ConfigName: who.account });
     v1("DELETE", ["sessions", Credentials.AccessKeyId]).catch(() => {});
-    return { told: `The directory lets this person in, as ${AssumedRoleUser.Arn}.` };
+    return { told: `Sign-in succeeded as ${AssumedRoleUser.Arn}.` };
   },
 });
 
 const create = () => dialog({
-  title: "Add a provider", verb: "Add", done: "Added. Let a group in, or create a role that trusts it.", again: (made) => go("providers", made.OpenIDConnectProviderArn),
+  title: "Add a provider", verb: "Add", done: "Added. Map a group to a role, or create a role that trusts the provider.", again: (made) => go("providers", made.OpenIDConnectProviderArn),
   fields: [
-    { name: "url", label: "Address", required: true, placeholder: "https://login.example.com", hint: "The issuer of its tokens." },
-    { name: "clientId", label: "Client id", required: true, hint: "The audience (aud) of the tokens." },
+    { name: "url", label: "Issuer URL", required: true, placeholder: "https://login.example.com", hint: "The issuer (iss) of the tokens." },
+    { name: "clientId", label: "Client ID", required: true, hint: "The audience (aud) of the tokens." },
   ],
   run: ({ url, clientId }) => query("CreateOpenIDConnectProvider", { Url: url, "ClientIDList.member.1": clientId }),
 });
@@ -84,17 +84,17 @@ const find = ({ providers }, arn) => providers.find((p) => p.arn === arn);
 
 export const provider = (arn) => [head(["providers", "Identity providers"], face("", "key"), hostOf(arn), "OpenID Connect"), section("About", async (again) => {
   const given = find(await all(), arn);
-  if (!given) return note("There is no such provider.");
+  if (!given) return note("This provider does not exist.");
   return [
-    facts({ Address: given.url, ARN: code(arn), State: health(given), "Last error": given.problem, "Keys fetched": when(given.keys_fetched) }),
-    element("h2", {}, "Sign-in to the console"), signIn(given, again),
-    element("h2", {}, "Client ids"),
-    table(["Client id", ""], given.client_ids || [], (ClientID) => [code(ClientID), might("iam:RemoveClientIDFromOpenIDConnectProvider") && risky("Remove", ClientID, "Tokens for it are refused from then on.",
+    facts({ "Issuer URL": given.url, ARN: code(arn), State: health(given), "Last error": given.problem, "Keys fetched": when(given.keys_fetched) }),
+    element("h2", {}, "Console sign-in (SSO)"), signIn(given, again),
+    element("h2", {}, "Client IDs"),
+    table(["Client ID", ""], given.client_ids || [], (ClientID) => [code(ClientID), might("iam:RemoveClientIDFromOpenIDConnectProvider") && risky("Remove", ClientID, "Tokens for this client ID are rejected immediately.",
       () => query("RemoveClientIDFromOpenIDConnectProvider", { OpenIDConnectProviderArn: arn, ClientID }), again)]),
     element("div", { class: "buttons" }, given.pending && who.operator && might("iam:CreateOpenIDConnectProvider") && risky("Allow", given.url,
-      "The store then connects to this address and to those that the provider names, which may be in the network of its nodes.", () => v1("POST", ["identity-providers", arn, "allow"]), again),
-    might("iam:AddClientIDToOpenIDConnectProvider") && button("Add a client id", () => dialog({
-      title: "Add a client id", verb: "Add", again, done: "Added.", fields: [{ name: "clientID", label: "Client id", required: true }],
+      "The nodes will connect to this URL and to the URLs that the provider returns. These URLs may be in the internal network of the nodes.", () => v1("POST", ["identity-providers", arn, "allow"]), again),
+    might("iam:AddClientIDToOpenIDConnectProvider") && button("Add a client ID", () => dialog({
+      title: "Add a client ID", verb: "Add", again, done: "Added.", fields: [{ name: "clientID", label: "Client ID", required: true }],
       run: ({ clientID }) => query("AddClientIDToOpenIDConnectProvider", { OpenIDConnectProviderArn: arn, ClientID: clientID }),
     })), might("iam:DeleteOpenIDConnectProvider") && risky("Delete", hostOf(arn), loss, () => remove(arn), () => go("providers"))),
   ];
@@ -104,18 +104,18 @@ const path = (arn) => ["identity-providers", arn, "sign-in"];
 
 // signIn shows whether people can sign in to the console with a provider, and changes that.
 const signIn = ({ arn, client_ids, sign_in: now, sign_in_page: page }, again) => [
-  now ? facts({ Name: now.name, "Client id": code(now.client_id), "Client secret": now.has_client_secret ? "Saved" : "None: a public client", Scopes: now.scopes, "People sign in at": copied(page), Addresses: now.addresses.map((at) => element("p", {}, code(at))) })
-    : note(who.operator ? "Not allowed." : "Not allowed. Ask the operator of the store for it."),
+  now ? facts({ Name: now.name, "Client ID": code(now.client_id), "Client secret": now.has_client_secret ? "Saved" : "None: a public client", Scopes: now.scopes, "Sign-in URL": copied(page), Addresses: now.addresses.map((at) => element("p", {}, code(at))) })
+    : note(who.operator ? "Not allowed." : "Not allowed. The operator can allow it."),
   element("div", { class: "buttons" },
-    who.operator && might("iam:AddClientIDToOpenIDConnectProvider") && button(now ? "Change" : "Allow sign-in", () => dialog({
-      title: "Allow sign-in to the console", verb: "Allow", again, done: "Allowed. People need a role that trusts them: let a group in.",
-      text: ["Register this address at the provider, as redirect URI of a confidential web client:", element("p", {}, copied(home))],
+    who.operator && might("iam:AddClientIDToOpenIDConnectProvider") && button(now ? "Edit" : "Allow sign-in", () => dialog({
+      title: "Allow sign-in to the console", verb: "Allow", again, done: "Allowed. Users also need a role: map a group to a role.",
+      text: ["Register this address with the provider as the redirect URI of a confidential web client:", element("p", {}, copied(home))],
       fields: [
         { name: "name", label: "Name", value: now?.name, hint: "For the button on the sign-in page. Example: Example Inc." },
-        { name: "client_id", label: "Client id", required: true, value: now?.client_id || client_ids?.[0] },
-        { name: "client_secret", label: "Client secret", type: "password", hint: now?.has_client_secret ? "If empty, the saved one stays." : "Stored encrypted. Leave it empty for a public client." },
-        { name: "scopes", label: "Scopes", value: now?.scopes || "openid profile email", hint: "Some providers tell groups for the scope groups only." },
-        { name: "addresses", label: "Addresses of this console", lines: 2, required: true, value: (now?.addresses || [home]).join("\n"), hint: "One a line, as they are registered at the provider." },
+        { name: "client_id", label: "Client ID", required: true, value: now?.client_id || client_ids?.[0] },
+        { name: "client_secret", label: "Client secret", type: "password", hint: now?.has_client_secret ? "Leave empty to keep the saved secret." : "Stored encrypted. Leave it empty for a public client." },
+        { name: "scopes", label: "Scopes", value: now?.scopes || "openid profile email", hint: "Some providers send groups only if the scope groups is requested." },
+        { name: "addresses", label: "Addresses of this console", lines: 2, required: true, value: (now?.addresses || [home]).join("\n"), hint: "One per line, as registered with the provider." },
       ],
       run: async ({ addresses, ...given }) => {
         const { etag: seen } = await query("GetOpenIDConnectProvider", { OpenIDConnectProviderArn: arn }); // before what it is about is compared
@@ -123,21 +123,21 @@ const signIn = ({ arn, client_ids, sign_in: now, sign_in_page: page }, again) =>
         return v1("PUT", path(arn), { seen, body: { ...given, addresses: addresses.split(/\s+/).filter(Boolean) } });
       },
     })),
-    now && might("iam:CreateRole") && button("Let a group in", () => letIn(arn, now)),
+    now && might("iam:CreateRole") && button("Map a group to a role", () => letIn(arn, now)),
     now && element("a", { href: page, target: "_blank", rel: "noopener" }, "Test in a new tab"),
-    now && might("iam:RemoveClientIDFromOpenIDConnectProvider") && risky("Forbid sign-in", now.name, "People can no longer sign in to the console with it.", () => v1("DELETE", path(arn)), again)),
+    now && might("iam:RemoveClientIDFromOpenIDConnectProvider") && risky("Disable sign-in", now.name, "Users can no longer sign in to the console with this provider.", () => v1("DELETE", path(arn)), again)),
 ];
 
 // letIn makes a role for the people whose tokens have a claim.
 function letIn(arn, { client_id }) {
   const host = hostOf(arn);
   return dialog({
-    title: "Let a group in", verb: "Create the role", done: "Created. Members of the group can sign in now.", again: ({ name }) => go("roles", name),
-    text: "People of the group get a role with the policies that you choose.",
+    title: "Map a group to a role", verb: "Create the role", done: "Created. Members of the group can sign in now.", again: ({ name }) => go("roles", name),
+    text: "Members of the group get a role with the policies that you choose.",
     fields: [
-      { name: "group", label: "Group", required: true, hint: "As the provider writes it into its tokens. Entra ID writes the object id." },
+      { name: "group", label: "Group", required: true, hint: "The group as it appears in the provider's tokens. Entra ID uses the object ID." },
       { name: "claim", label: "Claim", value: "groups", required: true },
-      { name: "name", label: "Name of the role", required: true },
+      { name: "name", label: "Role name", required: true },
       policiesField,
     ],
     run: async ({ group, claim, name, policies }) => {
@@ -148,7 +148,7 @@ function letIn(arn, { client_id }) {
           Condition: { StringEquals: { [`${host}:aud`]: client_id }, "ForAnyValue:StringEquals": { [`${host}:${claim}`]: group } },
         }],
       };
-      await add({ RoleName: name, AssumeRolePolicyDocument: JSON.stringify(trust), Description: `People of ${group} at ${host}` }, policies);
+      await add({ RoleName: name, AssumeRolePolicyDocument: JSON.stringify(trust), Description: `Members of ${group} at ${host}` }, policies);
       return { name };
     },
   });

@@ -12,7 +12,7 @@ const day = (hours = {}) => Object.values(hours).reduce((sum, n) => sum + n, 0);
 async function* records() {
   await loadAccountNames();
   const { refused, silent_nodes = [], silent_sidecars = [], complete_since: complete, by_hour: hours } = await newest(1000), missing = [...silent_nodes, ...silent_sidecars];
-  about.replaceChildren(element("span", {}, `${many(day(hours), "request")} in the last 24 hours. `), missing.length ? `These did not answer, so requests may be missing: ${missing.join(", ")}.` : complete ? element("span", {}, "Complete since ", when(complete), ".") : "Older requests may be missing.");
+  about.replaceChildren(element("span", {}, `${many(day(hours), "request")} in the last 24 hours. `), missing.length ? `These nodes or sidecars did not respond, so requests may be missing: ${missing.join(", ")}.` : complete ? element("span", {}, "Complete since ", when(complete), ".") : "Older requests may be missing.");
   yield* together(refused);
 }
 
@@ -20,8 +20,8 @@ const newer = async (last) => together((await newest(200)).refused.filter((r) =>
 
 export const refused = () => {
   const found = finder({
-    label: "Search", titles: ["Request", "Last", " "], records, newer, file: "refused-requests", fits: (r, text) => [JSON.stringify(r), ...r.places].join(" ").toLowerCase().includes(text),
-    empty: empty("access", "Nothing was refused", "When a person or an application asks for something that it was not given, it stands here, with the reason and a way to allow it."),
+    label: "Search", titles: ["Request", "Last attempt", " "], headers: ["Request", "Last", " "], records, newer, file: "refused-requests", fits: (r, text) => [JSON.stringify(r), ...r.places].join(" ").toLowerCase().includes(text),
+    empty: empty("access", "No denied requests", "Denied requests from users and applications appear here, with the reason and an option to allow them."),
     cells: (r) => [entry(r), often(r), element("div", { class: "buttons" }, asksWhy(r, () => found.again(), "plain"), allows(r, () => found.again()))],
   });
   return [title("Access"), about, found];

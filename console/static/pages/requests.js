@@ -18,39 +18,39 @@ const on = (r, ...verb) => ["access-requests", r.id, ...verb];
 
 // agree shows what would change before it does.
 async function agree(r, again) {
-  const { today = {}, after = {}, others = [] } = await v1("GET", on(r)), ends = r.until, refused = r.access.filter((word) => !reaches(after, word)), choices = [["", ends ? `As asked, until ${new Date(ends).toLocaleDateString()}` : "For good"], ["1", "1 day"], ["7", "1 week"]];
+  const { today = {}, after = {}, others = [] } = await v1("GET", on(r)), ends = r.until, refused = r.access.filter((word) => !reaches(after, word)), choices = [["", ends ? `As requested, until ${new Date(ends).toLocaleDateString()}` : "No expiration"], ["1", "1 day"], ["7", "1 week"]];
   return dialog({
-    title: `Let ${r.user} do this?`, verb: "Yes, give access", again, done: `${r.user} has access from now on.`,
-    text: [element("p", {}, element("strong", {}, r.user), " may then ", wish(r), untilWhen(ends)), r.reason && element("p", {}, `“${r.reason}”`),
-      refused.length > 0 && element("p", { class: "warning" }, `That alone does not help: another policy keeps ${r.user} from it (${listed(refused)}).`),
-      note(said(today) === "nothing" ? `Until now, ${r.user} can do nothing there.` : `Until now, ${r.user} can ${said(today)} there${Object.values(today).some(({ reach }) => ["part", "conditional"].includes(reach)) ? ", but not everything or not for good" : ""}.`), note(others.length ? `The same access: ${listed(others, 5)}.` : "Nobody else has the same access.")].filter(Boolean),
-    fields: [{ name: "days", label: "For how long", tiles: choices.filter(([days]) => !days || !ends || Date.now() + days * 864e5 < Date.parse(ends)) }, { name: "answer", label: `A word to ${r.user}`, max: 1000 }],
+    title: `Approve the access request from ${r.user}?`, verb: "Approve", again, done: `${r.user} now has access.`,
+    text: [element("p", {}, element("strong", {}, r.user), " will be able to ", wish(r), untilWhen(ends)), r.reason && element("p", {}, `“${r.reason}”`),
+      refused.length > 0 && element("p", { class: "warning" }, `Approval is not enough: another policy denies ${r.user} this access (${listed(refused)}).`),
+      note(said(today) === "nothing" ? `Currently, ${r.user} has no access there.` : `Currently, ${r.user} can ${said(today)} there${Object.values(today).some(({ reach }) => ["part", "conditional"].includes(reach)) ? ", but only in part or temporarily" : ""}.`), note(others.length ? `Others with the same access: ${listed(others, 5)}.` : "No other user has the same access.")].filter(Boolean),
+    fields: [{ name: "days", label: "Duration", tiles: choices.filter(([days]) => !days || !ends || Date.now() + days * 864e5 < Date.parse(ends)) }, { name: "answer", label: `Comment for ${r.user}`, max: 1000 }],
     run: ({ days, answer }) => v1("POST", on(r, "approve"), { body: { answer, ...(days && { expires: endOf({ days }) }) } }),
   });
 }
 
 const refuse = (r, again) => dialog({
-  title: `Refuse the request of ${r.user}?`, verb: "Refuse", again, done: "The request is refused.", fields: [{ name: "answer", label: "Why", autofocus: true, max: 1000, placeholder: `For ${r.user}` }],
+  title: `Deny the access request from ${r.user}?`, verb: "Deny", again, done: "The access request is denied.", fields: [{ name: "answer", label: "Reason", autofocus: true, max: 1000, placeholder: `Shown to ${r.user}` }],
   run: ({ answer }) => v1("POST", on(r, "deny"), { body: { answer } }),
 });
 
 const moods = { approved: "good", denied: "bad", pending: "warn" };
 const ended = (r) => r.status === "approved" && r.ends && Date.parse(r.ends) < Date.now();
-const became = (r) => [badge(ended(r) ? "over" : r.status, ended(r) ? "" : moods[r.status]), r.by && note(r.status === "approved" && [r.ends ? ["until ", when(r.ends)] : "for good", ", "], `by ${r.by.split("/").pop()}`, r.answer && `: ${r.answer}`)];
+const became = (r) => [badge(ended(r) ? "expired" : r.status, ended(r) ? "" : moods[r.status]), r.by && note(r.status === "approved" && [r.ends ? ["until ", when(r.ends)] : "no expiration", ", "], `by ${r.by.split("/").pop()}`, r.answer && `: ${r.answer}`)];
 
-const tools = (r, again) => element("div", { class: "buttons" }, r.status === "pending" && r.decidable && [button("Yes…", () => agree(r, again)), button("No…", () => refuse(r, again), "plain")],
-  r.status === "pending" && r.own && risky("Withdraw", "the request", "Nobody can agree to it any more.", () => v1("DELETE", on(r)), again),
-  r.status === "approved" && !ended(r) && risky("End", "this access", `${r.own ? "You have" : `${r.user} has`} it no longer, from the next request on.`, () => v1("DELETE", on(r)), again));
+const tools = (r, again) => element("div", { class: "buttons" }, r.status === "pending" && r.decidable && [button("Approve", () => agree(r, again)), button("Deny", () => refuse(r, again), "plain")],
+  r.status === "pending" && r.own && risky("Withdraw", "the access request", "The access request can no longer be approved.", () => v1("DELETE", on(r)), again),
+  r.status === "approved" && !ended(r) && risky("Revoke", "this access", `${r.own ? "You lose" : `${r.user} loses`} this access immediately.`, () => v1("DELETE", on(r)), again));
 
 // isLinked reports whether the address names a request, as that in a notification does.
 const isLinked = (r) => new URLSearchParams(location.hash.split("?")[1]).get("id") === r.id;
 
-const rows = (some, again) => table(["Request", "Asked", "Answer", ""], some, (r) => [named(face(r.user, "user"), element("span", { class: isLinked(r) && "linked" }, element("strong", {}, r.own ? "You" : r.user), r.own ? " want to " : " wants to ", wish(r), untilWhen(r.expires)), r.reason), since(r.created), became(r), tools(r, again)]);
+const rows = (some, again) => table(["Access request", "Created", "Status", ""], some, (r) => [named(face(r.user, "user"), element("span", { class: isLinked(r) && "linked" }, element("strong", {}, r.own ? "You" : r.user), " requested permission to ", wish(r), untilWhen(r.expires)), r.reason), since(r.created), became(r), tools(r, again)]);
 
-export const requests = () => [title("Access", mayAsk() && button("Request access", () => ask(), "main", "plus")), section("Requests", async (again) => {
+export const requests = () => [title("Access", mayAsk() && button("Request access", () => ask(), "main", "plus")), section("Access requests", async (again) => {
   const { requests: all, pending } = await v1("GET", ["access-requests"]), open = all.filter((r) => r.status === "pending" && r.decidable), others = all.filter((r) => !open.includes(r));
   count(pending);
   setTimeout(() => document.querySelector(".linked")?.scrollIntoView({ block: "nearest" }));
   if (!all.length) return empty("access", "No access requests", mayAsk() ? "Request access to a bucket or folder here. Approvers see your request immediately." : "Access requests from users appear here, with the permissions that they would grant.");
-  return [open.length > 0 && rows(open, again), open.length > 0 && others.length > 0 && element("h3", {}, "Yours, and those that are answered"), others.length > 0 && rows(others, again)].filter(Boolean);
+  return [open.length > 0 && rows(open, again), open.length > 0 && others.length > 0 && element("h3", {}, "Your access requests and past decisions"), others.length > 0 && rows(others, again)].filter(Boolean);
 })];

@@ -14,11 +14,11 @@ const end = (r) => {
   return r.arn ? query(`Detach${Kinds[r.kind]}Policy`, { ...whose, PolicyArn: r.arn }) : query(`Delete${Kinds[r.kind]}Policy`, { ...whose, PolicyName: r.what });
 };
 
-const kinds = { all: ["All"], ending: ["That end", (r) => r.expires], idle: ["Not used", (r) => !r.last_used] };
+const kinds = { all: ["All"], ending: ["With expiration", (r) => r.expires], idle: ["Not used", (r) => !r.last_used] };
 
-export const review = () => [title("Access"), note("Everything that people, applications and groups were given. Select what is no longer needed, and take it away."), finder({
-  titles: ["Who", "Has", "Since", "Last used", "Ends"], name: (r) => `${r.name}: ${r.what}`, kinds, file: "access-review", empty: "Nothing was given yet.",
+export const review = () => [title("Access"), note("All permissions of users, applications and groups. Select the permissions that are no longer needed, and revoke them."), finder({
+  titles: ["Principal", "Permission", "Granted", "Last used", "Expires"], headers: ["Who", "Has", "Since", "Last used", "Ends"], name: (r) => `${r.name}: ${r.what}`, kinds, file: "access-review", empty: "No permissions granted yet.",
   records: () => list(["access-review"], "access"),
   cells: (r) => [named(face(r.name, r.kind), link(r.name, pages[r.kind] || "users", r.name)), what(r), r.since ? since(r.since) : "", r.has === "group" || r.kind !== "group" ? lastUse(r.last_used) : "", r.expires ? when(r.expires) : "Never"],
-  actions: [{ verb: "Take away", needs: "iam:DeleteUserPolicy", danger: true, text: "What only this gives ends at once. What somebody has from elsewhere stays.", run: end }],
+  actions: [{ verb: "Revoke", needs: "iam:DeleteUserPolicy", danger: true, text: "The selected permissions are revoked immediately. Access from other sources is not affected.", run: end }],
 })];

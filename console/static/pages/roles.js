@@ -19,27 +19,27 @@ const tokens = (issuer, conditions) => trust({ Federated: `arn:aws:iam::${who.ac
   { StringEquals: Object.fromEntries(Object.entries(conditions).map(([claim, value]) => [`${issuer}:${claim}`, value])) });
 
 const templates = () => ({
-  "Users of this store whose policies allow it": trust({ AWS: `arn:aws:iam::${who.account}:root` }),
+  "Users of this account whose policies allow it": trust({ AWS: `arn:aws:iam::${who.account}:root` }),
   "One user": trust({ AWS: `arn:aws:iam::${who.account}:user/alice` }),
   "Kubernetes service account": tokens("kubernetes.example.com", { sub: "system:serviceaccount:NAMESPACE:NAME", aud: "sts.amazonaws.com" }),
   "GitHub Actions": tokens("token.actions.githubusercontent.com", { sub: "repo:OWNER/REPOSITORY:ref:refs/heads/main", aud: "sts.amazonaws.com" }),
 });
 
 const trustField = (text, replaces) => ({
-  name: "assumeRolePolicyDocument", label: "Who may assume it", kind: "trust", value: laidOut(text || Object.values(templates())[0]), replaces, templates: templates(), required: true,
+  name: "assumeRolePolicyDocument", label: "Trust policy", kind: "trust", value: laidOut(text || Object.values(templates())[0]), replaces, templates: templates(), required: true,
 });
 const lasting = (seconds = 3600) => ({
-  name: "maxSessionDuration", label: "Longest session, in seconds", type: "number", min: 3600, max: 43200, value: seconds, required: true,
+  name: "maxSessionDuration", label: "Maximum session duration (seconds)", type: "number", min: 3600, max: 43200, value: seconds, required: true,
 });
-const loss = "Its policies go too, and its sessions are refused from then on.";
+const loss = "The role's inline policies are also deleted, and its sessions stop working immediately.";
 
 export const roles = () => [
-  title("People and applications", might("iam:CreateRole") && button("Create a role", create, "main", "plus")),
+  title("Users and apps", might("iam:CreateRole") && button("Create a role", create, "main", "plus")),
   finder({
     titles: ["Name", "Description", "Created"], records: (asked) => list(["roles"], "roles", asked), stored: true, name: (r) => r.name, file: "roles",
     cells: (r) => [named(face(r.name, "role"), link(r.name, "roles", r.name)), r.description, when(r.created)],
     actions: [{ verb: "Delete", needs: "iam:DeleteRole", text: loss, danger: true, final: true, run: (r) => remove(r.name) }],
-    empty: "No roles yet. Create one for applications that sign in with a token, or for users who need more for a while.",
+    empty: "No roles yet. Create one for applications that sign in with a token, or for users who need additional permissions temporarily.",
   }),
 ];
 
@@ -63,8 +63,8 @@ export function role(RoleName, tab) {
     tools.replaceChildren(menu("More", might("iam:UpdateRole") && button("Edit description", () => describing(Role, read)), might("iam:DeleteRole") && risky("Delete", RoleName, loss, () => remove(RoleName), () => go("roles"))));
     return Role;
   };
-  return [head(["roles", "Roles"], face(RoleName, "role"), RoleName, about, might("iam:PutRolePolicy") && button("Give access", () => give({ kind: "role", name: RoleName }), "main", "plus"), tools), identity(RoleName, describe, read), tabs(["roles", RoleName], {
-    Access: () => [may("iam:SimulatePrincipalPolicy") && buckets("What it can open", "role", RoleName), might("iam:ListAttachedRolePolicies") && asPolicies(() => permissions("Role", RoleName))],
+  return [head(["roles", "Roles"], face(RoleName, "role"), RoleName, about, might("iam:PutRolePolicy") && button("Grant access", () => give({ kind: "role", name: RoleName }), "main", "plus"), tools), identity(RoleName, describe, read), tabs(["roles", RoleName], {
+    Access: () => [may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "role", RoleName), might("iam:ListAttachedRolePolicies") && asPolicies(() => permissions("Role", RoleName))],
     ...(may("doorward:ListSessions") && { Sessions: () => sessions({ role: RoleName }) }),
     ...pastOf("role/" + RoleName),
   }, { permissions: "access" }[tab] || tab)];
@@ -84,19 +84,19 @@ const tokensOf = (arn) => arn.split("oidc-provider/")[1];
 function trusted({ Effect, Principal, Condition }) {
   const all = (kind) => [Principal[kind] || []].flat(), one = (arn) => {
     const [, , , , account, what = ""] = arn.split(":"), name = what.split("/").pop(), elsewhere = account && account !== who.account && ` of account ${account}`;
-    if (arn === "*") return "Everybody with an access key of this store";
-    if (!account || what === "root") return `Those of ${elsewhere ? "account " + account : account ? "this account" : "account " + arn} whose policies allow it`;
+    if (arn === "*") return "Any principal with an access key for this cluster";
+    if (!account || what === "root") return `Principals of ${elsewhere ? "account " + account : account ? "this account" : "account " + arn} whose policies allow it`;
     return [what.startsWith("user/") && !elsewhere ? link(name, "users", name) : name, elsewhere];
   };
-  const names = Principal === "*" ? [one("*")] : [...all("AWS").map(one), ...all("Federated").map((arn) => `Whoever has a token of ${tokensOf(arn) || arn}`), ...all("Service")];
-  return names.map((name) => element("li", {}, Effect === "Deny" && "Not: ", name, Condition && ", under conditions"));
+  const names = Principal === "*" ? [one("*")] : [...all("AWS").map(one), ...all("Federated").map((arn) => `Any caller with a token from ${tokensOf(arn) || arn}`), ...all("Service")];
+  return names.map((name) => element("li", {}, Effect === "Deny" && "Denied: ", name, Condition && ", under conditions"));
 }
 
-const identity = (RoleName, describe, read) => section("Who may assume it", async (again) => {
+const identity = (RoleName, describe, read) => section("Trusted principals", async (again) => {
   const Role = await describe(), document = laidOut(decodeURIComponent(Role.AssumeRolePolicyDocument));
-  return [element("ul", {}, [JSON.parse(document).Statement].flat().filter(({ Principal }) => Principal).map(trusted)), element("details", {}, element("summary", { class: "note" }, "As a policy"), element("pre", { tabindex: 0, "aria-label": "Trust policy" }, document)), facts({ "Longest session": span(Role.MaxSessionDuration), Created: when(Role.CreateDate), ARN: code(Role.Arn) }),
-    element("div", { class: "buttons" }, might("iam:UpdateAssumeRolePolicy") && button("Edit who may assume it", () => dialog({
-      title: `Who may assume ${RoleName}`, fields: [trustField(document, document)], verb: "Save", again, done: "Saved. It applies now.",
+  return [element("ul", {}, [JSON.parse(document).Statement].flat().filter(({ Principal }) => Principal).map(trusted)), element("details", {}, element("summary", { class: "note" }, "Policy document"), element("pre", { tabindex: 0, "aria-label": "Trust policy" }, document)), facts({ "Maximum session duration": span(Role.MaxSessionDuration), Created: when(Role.CreateDate), ARN: code(Role.Arn) }),
+    element("div", { class: "buttons" }, might("iam:UpdateAssumeRolePolicy") && button("Edit trust policy", () => dialog({
+      title: `Trust policy of ${RoleName}`, fields: [trustField(document, document)], verb: "Save", again, done: "Saved. It applies now.",
       run: async ({ assumeRolePolicyDocument }) => {
         const seen = await asSeen(Role.AssumeRolePolicyDocument, read, (now) => now.Role.AssumeRolePolicyDocument);
         return query("UpdateAssumeRolePolicy", { RoleName, PolicyDocument: assumeRolePolicyDocument }, undefined, seen);

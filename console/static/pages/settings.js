@@ -10,25 +10,25 @@ const seconds = (n) => (n ? span(n) : "Never"), count = number;
 // known are the settings that have a field, by what they are about: label, meaning and, for numbers, how people say them.
 const known = {
   Sessions: {
-    min_session: ["Shortest session", "Whoever asks for less is refused.", seconds],
-    max_session: ["Longest session", "Temporary credentials end after that at the latest.", seconds],
-    self_assume: ["Users get sessions of their own", "This console needs them to stay signed in when the page is reloaded."],
-    unknown_role_is_self: ["An unknown role means one's own identity", "For programs made for MinIO, which name a role that there is not."],
+    min_session: ["Minimum session duration", "Requests for a shorter session are rejected.", seconds],
+    max_session: ["Maximum session duration", "Temporary credentials expire after this time at the latest.", seconds],
+    self_assume: ["Sessions without a role", "Users can create sessions with their own permissions. The console needs this to stay signed in after a reload."],
+    unknown_role_is_self: ["Accept unknown role ARNs", "MinIO clients send a placeholder role; the session gets the caller's own permissions."],
   },
   "Access keys": {
-    key_max_age: ["Access keys end after", "All but those of the root user. Empty: never.", seconds],
-    keys_per_user: ["Most access keys of a user", "Generated ones. The secret key of the user's name is not counted.", count],
-    service_accounts: ["Most service accounts of a user", "Each is the access key of one application.", count],
-    max_sign_in_age: ["Service accounts end without a sign-in after", "Those of people who sign in with an identity provider: somebody who was removed there keeps them that long.", seconds],
-    manage_service_accounts: ["Administrators manage service accounts of others", "No: they see them, and only the user changes them."],
+    key_max_age: ["Maximum access key age", "Keys expire at this age, except the root user's keys. Leave empty for no limit.", seconds],
+    keys_per_user: ["Maximum access keys per user", "Counts generated keys only, not the secret key that belongs to the user name.", count],
+    service_accounts: ["Maximum service accounts per user", "A service account is an access key for one application.", count],
+    max_sign_in_age: ["Maximum time since the last sign-in", "Service accounts of SSO users expire this long after the user's last sign-in. A user who was removed at the identity provider can use them until then.", seconds],
+    manage_service_accounts: ["Service account management by administrators", "With No, administrators can view the service accounts of other users, but only the owner can change them."],
   },
   "Policies and groups": {
-    policy_size: ["Longest policy", "Characters, white space aside.", count],
-    attached_policies: ["Most policies of a user, group or role", "Managed policies that can be attached to it.", count],
-    groups_per_user: ["Most groups of a user", "Each gives the user its policies.", count],
+    policy_size: ["Maximum policy size", "In characters, not counting white space.", count],
+    attached_policies: ["Maximum policies per user, group or role", "Counts attached managed policies.", count],
+    groups_per_user: ["Maximum groups per user", "A user inherits the policies of each group.", count],
   },
-  "When the store is down": {
-    max_staleness: ["S3 servers decide without the store for", "After that, S3 servers refuse requests until the store is reachable. Revoked keys may work until then.", seconds],
+  "Cluster outage": {
+    max_staleness: ["Maximum staleness", "S3 servers authorize requests from their cache for this long, so revoked keys may still work. After that, they deny requests until the cluster is reachable.", seconds],
   },
 };
 
@@ -59,7 +59,7 @@ const group = (about, settings) => section(about, async (_, again) => {
 });
 
 export const settings = () => [title("System"), Object.entries(known).map(([about, settings]) => group(about, settings)),
-  serviceControl("everybody in the store", async () => {
+  serviceControl("all principals in the cluster", async () => {
     const { guard_rails: levels, etag } = await v1("GET", ["settings"]);
     return { levels: levels || [], etag };
   }, may("doorward:UpdateSettings") && ((levels, seen) => v1("PATCH", ["settings"], { seen, body: { guard_rails: levels } })))];

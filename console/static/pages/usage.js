@@ -50,9 +50,9 @@ async function used({ month, account }, names) {
   const all = days(month), { usage: rows, silent_nodes: silent = [] } = await v1("GET", ["usage"], { parameters: { from: all[0], to: all.at(-1), per: "day", account } });
   const sums = byDay(month, rows), chart = (name, count, say) => bars(name, sums.map((sum) => [sum.day, sum[count]]), say, date);
   return [
-    silent.length > 0 && element("p", { class: "warning" }, `These nodes did not answer, and what they know is missing: ${silent.join(", ")}.`),
+    silent.length > 0 && element("p", { class: "warning" }, `These nodes did not respond, so their data is missing: ${silent.join(", ")}.`),
     element("div", { class: "charts" }, chart("Requests", "requests", number), chart("Uploaded", "received_bytes", size), chart("Downloaded", "sent_bytes", size)),
-    note("Days are in UTC. Requests count through the gateway, and for the account that owns the bucket."),
+    note("Days are in UTC. Requests through the gateway are counted for the account that owns the bucket."),
     rows.length > 0 && [element("div", { class: "buttons" }, button("Download as CSV", () => save(`usage-${month}.csv`, csvOf(titles, lines(rows))))), buckets(rows, names)],
   ];
 }
@@ -61,7 +61,7 @@ const buckets = (rows, names) => finder({
   titles: ["Bucket", ...(everywhere() ? ["Account"] : []), "Requests", "Successful", "Uploaded", "Downloaded"], name: (b) => b.bucket, empty: "None.",
   async *records() { yield* byBucket(rows); },
   cells: (b) => [
-    b.bucket ? may("doorward:GetBucket") ? link(b.bucket, "buckets", b.bucket) : code(b.bucket) : "None, or refused",
+    b.bucket ? may("doorward:GetBucket") ? link(b.bucket, "buckets", b.bucket) : code(b.bucket) : "No bucket, or denied",
     ...(everywhere() ? [may("doorward:GetAccount") ? link(names.get(b.account) || b.account, "accounts", b.account) : b.account] : []),
     number(b.requests), number(b.successes), size(b.received_bytes), size(b.sent_bytes),
   ],
@@ -69,11 +69,11 @@ const buckets = (rows, names) => finder({
 
 // allowed shows what an account may use. The operator chooses one.
 async function allowed(name) {
-  if (!may(everywhere() ? "doorward:GetAccount" : "iam:GetAccountSummary")) return note("You may not see them.");
-  if (everywhere() && !name) return note("Choose an account to see what it may use. ", may("doorward:ListAccounts") && element("a", { href: "#/accounts?show=nearly-full" }, "Accounts that have nearly used up a quota"));
+  if (!may(everywhere() ? "doorward:GetAccount" : "iam:GetAccountSummary")) return note("You are not allowed to see this.");
+  if (everywhere() && !name) return note("Choose an account to see its quotas. ", may("doorward:ListAccounts") && element("a", { href: "#/accounts?show=nearly-full" }, "Accounts near a quota"));
   const account = await v1("GET", name ? ["accounts", name] : ["account"]), has = limited(account);
   return has.length ? [
     warnings(account).map((text) => element("p", { class: "warning" }, text)), quotaTable(account, has),
-    has.some((quota) => ["storage_bytes", "objects"].includes(quota)) && note("The gateways measure how much is stored, and log a warning at 80 %."),
+    has.some((quota) => ["storage_bytes", "objects"].includes(quota)) && note("The gateways measure storage use, and log a warning at 80%."),
   ] : note("None.");
 }

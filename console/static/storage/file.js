@@ -42,7 +42,7 @@ function fileActions(bucket, entry, type, access) {
       can(access, "delete") && button("Rename", () => rename(bucket, entry).then(follow)),
       can(access, "delete") && button("Move", () => moveOrCopy("Move", bucket, [entry]).then(follow)),
       button("Copy", () => moveOrCopy("Copy", bucket, [entry])),
-      maySee() && button("Who has access", () => go("buckets", bucket, "access", key)),
+      maySee() && button("View access", () => go("buckets", bucket, "access", key)),
       can(access, "delete") && button("Delete", remove, "danger")),
   ].filter(Boolean);
 }

@@ -44,7 +44,7 @@ const rowHeight = 40; // pixels, as in style.css
  */
 export function folderView(bucket, prefix) {
   const search = element("input", {
-    type: "search", placeholder: "Find a file", "aria-label": "Names that begin with", autocomplete: "off",
+    type: "search", placeholder: "Find a file", "aria-label": "File name prefix", autocomplete: "off",
     spellcheck: "false",
   });
   const show = element("select", { "aria-label": "Show", hidden: true },
@@ -79,7 +79,7 @@ function toolbar(folder) {
   const canShare = prefix && can(access, "read") && can(access, "list") && mayShare();
   const more = [
     uploads && button("Upload a folder", uploads.chooseFolder),
-    prefix && maySee() && button("Who has access", () => go("buckets", bucket, "access", prefix)),
+    prefix && maySee() && button("View access", () => go("buckets", bucket, "access", prefix)),
   ].filter(Boolean);
   return [
     canShare && button("Share this folder", () => share(bucket, prefix), "compact", "link"),
