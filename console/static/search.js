@@ -3,6 +3,7 @@
 import { v1 } from "./api.js";
 import { bucketNames } from "./components/pickers.js";
 import { face, icon } from "./icons.js";
+import { findPages } from "./topics.js";
 import { element, soon } from "./view.js";
 
 // places are the text, page and kind of a record, by the list that it is of.
@@ -29,7 +30,7 @@ export function search(pages) {
   const find = async () => {
     const mine = turn, text = input.value.trim();
     if (!text) return;
-    pages.filter(({ title }) => title.toLowerCase().includes(text.toLowerCase())).forEach(({ title, name }) => add(title, [name], "Page"));
+    findPages(pages, text).forEach(({ title, name }) => add(title, [name], "Page"));
     const current = () => mine === turn && box.open;
     const own = await bucketNames(text);
     if (!current()) return;

@@ -1,0 +1,51 @@
+// Finds pages by their titles, and by the usual terms for their topics.
+
+/**
+ * topics are the search terms of each page, by the page's route.
+ * @type {Record<string, string>}
+ */
+const topics = {
+  "": "dashboard overview",
+  buckets: "files objects folders upload download share sharing links presigned public cors versioning quotas limits",
+  users: "people persons identities members offboard disable passwords",
+  applications: "apps users service accounts",
+  groups: "teams members",
+  keys: "credentials secrets rotate rotation expire expiration",
+  roles: "sts assume trust",
+  providers: "sso single sign-on login oidc openid ldap active directory federation idp mfa 2fa",
+  refused: "accessdenied denials refused forbidden 403 errors logs",
+  "my-requests": "accessdenied denials refused forbidden 403 errors logs",
+  requests: "approve approvals approvers",
+  access: "permissions simulate simulator explain",
+  review: "permissions grants revoke",
+  unused: "least privilege",
+  policies: "permissions iam",
+  accounts: "tenants tenancy organizations quotas limits",
+  usage: "billing chargeback costs traffic metering quotas",
+  cluster: "backups snapshots nodes sidecars health certificates join tokens",
+  audit: "logs events activity trail",
+  history: "undo rollback changes",
+  settings: "configuration limits sessions scp",
+  account: "profile keys credentials secrets passwords rotate sessions links share service accounts permissions quotas",
+};
+
+const minTermLength = 3; // shorter input is more likely the start of a name
+
+/**
+ * findPages returns the pages whose title contains the text, followed by the pages that have a search term for each
+ * word of the text.
+ * @template {{name: string, title: string}} Page
+ * @param {Page[]} pages those that the user is allowed to open
+ * @param {string} text
+ * @returns {Page[]}
+ */
+export function findPages(pages, text) {
+  const query = text.trim().toLowerCase();
+  const byTitle = pages.filter(({ title }) => title.toLowerCase().includes(query));
+  if (query.length < minTermLength) return byTitle;
+  const byTopic = pages.filter(({ name, title }) => {
+    const terms = `${title.toLowerCase()} ${topics[name] || ""}`.split(" ");
+    return query.split(/\s+/).every((word) => terms.some((term) => term.startsWith(word)));
+  });
+  return [...new Set([...byTitle, ...byTopic])];
+}
