@@ -494,7 +494,7 @@ func (s store) ask(t *testing.T, method, id, secret, path string) (status int) {
 	if err := sigv4.Sign(r, key, "us-east-1", sigv4.S3, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 		t.Fatal(err)
 	}
-	r.Method, r.URL.Path = http.MethodGet, "/auth/nginx"
+	r.Method, r.URL.Path, r.URL.RawQuery = http.MethodGet, "/auth/nginx", ""
 	for name, value := range map[string]string{
 		"Method": method, "URI": path, "Content-Length": "", "Scheme": "http",
 	} {
@@ -546,6 +546,24 @@ func TestARefusedRequestIsAllowed(t *testing.T) {
 	}
 	if out := s.doorward(t, "user", "show", "alice"); !strings.Contains(out, "grant-read@photos") {
 		t.Errorf("alice has: %s", out)
+	}
+
+	// A denied listing is recorded without its folder. The dialog reports that, and offers a narrower grant.
+	const folder, wholeBucket = "/reports?list-type=2&prefix=2026%2F", "/reports?list-type=2"
+	if status := s.get(t, "alice", password, folder); status != http.StatusForbidden {
+		t.Fatalf("a listing that nothing allows: status %d", status)
+	}
+	b.check("Auto-refresh") // a node caches its list for a second
+	b.see("alice tried to list reports")
+	b.inRow("alice tried to list reports", "Allow this")
+	b.see("This allows listing the whole bucket reports, including the file names in every folder.")
+	b.press("Grant read access to one folder instead")
+	b.fill("Folder", "2026/")
+	b.see("alice will be able to read reports/2026/")
+	b.press("Grant access")
+	s.allowed(t, "alice", password, folder)
+	if status := s.get(t, "alice", password, wholeBucket); status != http.StatusForbidden {
+		t.Errorf("a listing of the whole bucket: status %d", status)
 	}
 }
 

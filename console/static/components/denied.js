@@ -202,6 +202,9 @@ function placesOf({ allow: policy, places }) {
   ];
 }
 
+// listings are the actions whose resource is the bucket, even if the request was for one folder.
+const listings = ["s3:ListBucket", "s3:ListBucketVersions", "s3:ListBucketMultipartUploads"];
+
 // words are the kinds of access that an action belongs to. What belongs to none is allowed by a policy for it alone.
 export const words = {
   "s3:GetObject": "read", "s3:ListBucket": "read", "s3:PutObject": "write", "s3:DeleteObject": "delete",
@@ -227,7 +230,7 @@ async function allow(r, again) {
     [(role ? "role " : "user ") + name, name],
     ...groups.map((g) => ["group " + g.GroupName, `Group ${g.GroupName}`]),
   ];
-  const places = placesOf(r);
+  const places = placesOf(r), isListing = listings.includes(r.action);
   const bucket = placeOf(r.resource).split("/")[0];
   const told = element("div", { class: "tell", "aria-live": "polite" });
   const editor = { ...documentField(JSON.stringify(places[0].policy)), rows: 10 };
@@ -254,7 +257,7 @@ async function allow(r, again) {
     show();
   };
   show();
-  const more = button("Grant more permissions", () => {
+  const more = button(isListing ? "Grant read access to one folder instead" : "Grant more permissions", () => {
     const form = told.closest("form"), { place } = chosen(form), days = form.elements.days.value;
     form.closest("dialog").close();
     return give(
@@ -273,7 +276,11 @@ async function allow(r, again) {
     verb: "Allow",
     done: (given) => (endOf(given) ? `Allowed${untilWhen(endOf(given))}` : "Allowed, with no expiration."),
     again,
-    text: [],
+    text: isListing
+      ? element("p", { class: "warning" },
+        `This allows listing the whole bucket ${bucket}, including the file names in every folder. `
+        + "The record of the denied request does not include the folder.")
+      : [],
     fields: [
       ...(places.length > 1
         ? [
