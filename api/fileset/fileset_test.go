@@ -118,10 +118,10 @@ func TestWhatIsWrongIsNamedWithItsPlace(t *testing.T) {
 		"a function of CloudFormation":   {"a.yaml", "policies:\n  - name: a\n    document:\n      Resource: !Sub \"${Bucket}/*\"\n", `a.yaml: line 4, column 17: !Sub is a function of another program`},
 		"a list of one":                  {"a.yaml", "policies:\n  - name: a\n    document:\n      Resource: !Join [\"\", [a, b]]\n", `a.yaml: line 4, column 17: !Join is a function`},
 		"the same in JSON":               {"a.json", "{\"users\": [\n {\"name\": \"alice\", \"grups\": []}]}", `a.json: line 2, column 20: "grups" is not known here`},
-		"a list for a tag":               {"a.yaml", "users:\n  - name: alice\n    tags: {team: [red]}\n", "a.yaml: line 3, column 18: the value of a tag has to be a text"},
+		"a list for a tag":               {"a.yaml", "users:\n  - name: alice\n    tags: {team: [red]}\n", "a.yaml: line 3, column 18: a tag value must be a string"},
 		"a text for a list":              {"a.yaml", "users:\n  - name: alice\n    groups: eng\n", "a.yaml: line 3: users.groups has to be a list"},
 		"a number for a name":            {"a.yaml", "# x\nusers:\n  - name: 12\n", "a.yaml: line 3: users.name has to be a text"},
-		"a policy that is none":          {"a.yaml", "policies:\n  - name: p\n    document: 7\n", "a policy document has to be an object"},
+		"a policy that is none":          {"a.yaml", "policies:\n  - name: p\n    document: 7\n", "a policy document must be a JSON object"},
 		"an alias":                       {"a.yaml", "groups: &g [{name: a}]\nusers: *g\n", "line 2, column 8: an alias"},
 		"a name twice":                   {"a.yaml", "users: []\nusers: []\n", `line 2, column 1: "users" is there twice`},
 		"a list twice in JSON":           {"a.json", "{\"users\": [{\"name\": \"ann\"}],\n \"users\": [{\"name\": \"guest\"}]}", `a.json: line 2, column 2: "users" is there twice, first at line 1, column 2`},
@@ -131,10 +131,10 @@ func TestWhatIsWrongIsNamedWithItsPlace(t *testing.T) {
 		"one with zeros":                 {"a.yaml", "roles:\n  - name: a\n    max_session: 7200.0\n", "line 3: roles.max_session has to be a whole number"},
 		"what is no YAML":                {"a.yaml", "users:\n\t- name: a\n", "line 2, column 1: there is a tab"},
 		"what is no YAML either":         {"a.yaml", "users: [", "a.yaml: line 1"},
-		"another format":                 {"a.yaml", "format: doorward/2\nusers: [{name: a}]\n", `"doorward/1" is known`},
-		"nothing":                        {"a.yaml", "", "there are no identities"},
+		"another format":                 {"a.yaml", "format: doorward/2\nusers: [{name: a}]\n", `only "doorward/1" is supported`},
+		"nothing":                        {"a.yaml", "", "no identities found"},
 		"no name":                        {"a.yaml", "users: [{path: /x/}]", "a user has no name"},
-		"a user twice":                   {"a.yaml", "users: [{name: alice}, {name: Alice}]", "user Alice is in"},
+		"a user twice":                   {"a.yaml", "users: [{name: alice}, {name: Alice}]", "user Alice is also defined in"},
 		"a secret in the repository":     {"a.yaml", "users: [{name: alice, secret_key: hunter22}]", "the secret of user alice is in plain text in the file"},
 		"a variable that is not set":     {"a.yaml", "users: [{name: alice, secret_key: env:ALICE}]", "the variable ALICE is not set"},
 		"a secret's file that is not":    {"a.yaml", "users: [{name: alice, secret_key: file:/none}]", "the secret of user alice: open /none"},
@@ -268,7 +268,7 @@ func TestQuotationMarksAroundASecretStay(t *testing.T) {
 		if err != nil || got.Users[0].Secret != quoted {
 			t.Errorf("%s: %+v, %v", from, got, err)
 		}
-		if len(told) != 1 || !strings.Contains(told[0], "user ann has quotation marks") || strings.Contains(told[0], "Horse") {
+		if len(told) != 1 || !strings.Contains(told[0], "user ann is enclosed in quotation marks") || strings.Contains(told[0], "Horse") {
 			t.Errorf("%s: %q", from, told)
 		}
 	}

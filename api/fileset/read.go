@@ -48,10 +48,10 @@ func ReadFor(account func() (iam.AccountID, error), path string, getenv func(str
 		}
 	}
 	for _, name := range passedOver(path) {
-		warn(name + " is not read, because its name ends in .txt: remove that ending, or move the file away.")
+		warn(name + " is not read, because its name ends in .txt: remove that extension, or move the file elsewhere.")
 	}
 	if s.all.Len() == 0 {
-		return s.all, fmt.Errorf("%s: there are no identities in it", path)
+		return s.all, fmt.Errorf("%s: no identities found", path)
 	}
 	return s.all, nil
 }
@@ -116,7 +116,7 @@ func readFile(name string) (parts []portable.Document, err error) {
 	}
 	for _, d := range parts {
 		if d.Format != "" && d.Format != portable.Format {
-			err = errors.Join(err, fmt.Errorf("it is of format %q; %q is known", d.Format, portable.Format))
+			err = errors.Join(err, fmt.Errorf("the format is %q; only %q is supported", d.Format, portable.Format))
 		}
 	}
 	return parts, err
@@ -141,7 +141,7 @@ func readJSON(text []byte) ([]portable.Document, error) {
 func decode(text []byte, at func(offset int) textfile.Position) (d portable.Document, err error) {
 	var bare struct{ Statement json.RawMessage }
 	if textfile.JSON(text, &bare) == nil && bare.Statement != nil {
-		return d, errors.New("it is a policy document without a name: write policies: [{name: NAME, document: …}], with the document in its place")
+		return d, errors.New("it is a policy document without a name: write policies: [{name: NAME, document: …}], with the policy as the value of document")
 	}
 	return d, textfile.StrictJSON(text, &d, at)
 }
@@ -177,7 +177,7 @@ func (s *set) move(file string, d *portable.Document) error {
 		return nil
 	}
 	if from = cmp.Or(from, iam.FirstAccount); !from.Valid() {
-		return fmt.Errorf("the source %q does not end in an account id: correct or remove it", d.Source)
+		return fmt.Errorf("the source %q does not end in an account ID: correct or remove it", d.Source)
 	}
 	to, err := s.account()
 	if err == nil && len(d.Move(from, to)) > 0 {
@@ -194,7 +194,7 @@ func (s *set) add(file string, d portable.Document) error {
 		case name == "":
 			err = errors.Join(err, fmt.Errorf("a %s has no name", kind))
 		case twice:
-			err = errors.Join(err, fmt.Errorf("%s %s is in %s too", kind, name, other))
+			err = errors.Join(err, fmt.Errorf("%s %s is also defined in %s", kind, name, other))
 		}
 		s.from[key] = file
 	}
@@ -259,6 +259,6 @@ func (s *set) secret(of string, value *string) error {
 // look warns of quotation marks around a secret. `docker run --env-file` and jq leave them there; a secret may have them, too.
 func (s *set) look(of, secret string) {
 	if textfile.Quoted(secret) {
-		s.warn("The secret of " + of + " has quotation marks around it, which are a part of it: remove them if a program has added them.")
+		s.warn("The secret of " + of + " is enclosed in quotation marks, which count as part of the secret: remove them if a program added them.")
 	}
 }

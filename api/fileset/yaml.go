@@ -75,7 +75,7 @@ func (t *translation) value(n *yaml.Node) error {
 		return nil
 	}
 	// An alias may stand for itself many times over, and a reviewer would not see it.
-	return t.wrong(n, "an alias (*NAME) is not taken here: write it out")
+	return t.wrong(n, "an alias (*NAME) is not supported: write the value in full")
 }
 
 func (t *translation) wrong(n *yaml.Node, cause string) error {
@@ -120,7 +120,7 @@ func (t *translation) tags(n *yaml.Node) error {
 	return t.each('[', ']', keys, func(key *yaml.Node) error {
 		value := values[key]
 		if value.Kind != yaml.ScalarNode {
-			return t.wrong(value, "the value of a tag has to be a text")
+			return t.wrong(value, "a tag value must be a string")
 		}
 		t.places = append(t.places, place{len(t.json), textfile.Position{Line: key.Line, Column: key.Column}})
 		t.json = append(append(append(t.json, `{"key":`...), quoted(key.Value)...), `,"value":`...)
@@ -136,7 +136,7 @@ func (t *translation) members(n *yaml.Node) (keys []*yaml.Node, values map[*yaml
 	for i := 0; i < len(n.Content); i += 2 {
 		key := n.Content[i]
 		if key.Kind != yaml.ScalarNode || key.ShortTag() == "!!merge" {
-			return nil, nil, t.wrong(key, "a name has to be a text")
+			return nil, nil, t.wrong(key, "a name must be a string")
 		}
 		if first, twice := seen[key.Value]; twice {
 			return nil, nil, t.wrong(key, textfile.Twice(key.Value, first))

@@ -51,7 +51,7 @@ func idOf(c *call.Call, j job) string {
 func jobOf(c *call.Call, id string) (job, error) {
 	opened, err := c.Node.Tokens.OpenToken(id)
 	if err != nil || !strings.HasPrefix(string(opened.Key), "arn:") || opened.Expires <= c.Now {
-		return job{}, iam.Errorf(iam.NoSuchEntity, "There is no such report, or it is older than a day. Send the JobId that GenerateServiceLastAccessedDetails answered, unchanged.")
+		return job{}, iam.Errorf(iam.NoSuchEntity, "The report does not exist or is more than a day old. Send the JobId that GenerateServiceLastAccessedDetails returned, unchanged.")
 	}
 	return job{iam.ARN(opened.Key), opened.Index&1 == 1, iam.Time(opened.Index >> 1)}, nil
 }

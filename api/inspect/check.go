@@ -62,5 +62,5 @@ func policyKind(name string) (policy.Kind, error) {
 			return k, nil
 		}
 	}
-	return 0, iam.Errorf(iam.InvalidInput, "There is no kind of policy %q: it is identity, session, boundary, bucket, trust or service-control.", name)
+	return 0, iam.Errorf(iam.InvalidInput, "The policy kind %q is unknown. Use identity, session, boundary, bucket, trust or service-control.", name)
 }

@@ -14,7 +14,7 @@ import (
 // checkInquiry completes a request that is to be explained, and refuses one that names no action or resource.
 func checkInquiry(c *call.Call, q *v1.Inquiry) error {
 	if q.Action == "" || q.Resource == "" {
-		return iam.Errorf(iam.InvalidInput, "Both action, e.g. \"s3:GetObject\", and resource, e.g. \"s3://photos/a.jpg\", an ARN or \"*\", are needed.")
+		return iam.Errorf(iam.InvalidInput, "Specify both action (such as \"s3:GetObject\") and resource (such as \"s3://photos/a.jpg\", an ARN or \"*\").")
 	}
 	resource, err := policy.ResourceNamed(q.Resource)
 	if err != nil {
@@ -42,7 +42,7 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 		return nil, err
 	}
 	if !found || who.ServiceAccount != nil && !shown(c, who.ServiceAccount) {
-		return nil, iam.Errorf(iam.NoSuchEntity, "There is no such user, role or access key in account %s, or it is that of a service account, which is explained to its own user alone, unless the setting manage_service_accounts is true.", c.Caller.Account)
+		return nil, iam.Errorf(iam.NoSuchEntity, "There is no such user, role or access key in account %s, or the key belongs to another user's service account. Only that user can explain its requests, unless the setting manage_service_accounts is true.", c.Caller.Account)
 	}
 	return answerTo(c, who, asked), nil
 }
@@ -60,7 +60,7 @@ func answerTo(c *call.Call, who *authz.Identity, in *v1.Inquiry) *v1.Explanation
 		r.ResourceAccount = record.Account
 		hidden = !entity.SeesBucket(c, record)
 		if record.Account != c.Caller.Account {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("The bucket %s is not in account %s, so its bucket policy has to allow the request too. The operator of the store assigns buckets to accounts.", record.Name, c.Caller.Account))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("The bucket %s is not in account %s, so its bucket policy must also allow the request. The cluster operator assigns buckets to accounts.", record.Name, c.Caller.Account))
 		}
 		if record.Policy != "" {
 			policies.Resource = &authz.Policy{Name: "policy of bucket " + record.Name, Document: record.Policy}
@@ -119,7 +119,7 @@ func subject(c *call.Call, user, role string, key iam.AccessKeyID) (who *authz.I
 		who, at, found = holder(c, key)
 		return who, at, found, nil
 	default:
-		return nil, at, false, iam.Errorf(iam.InvalidParameterCombination, "Say one of user, role and access_key_id.")
+		return nil, at, false, iam.Errorf(iam.InvalidParameterCombination, "Specify exactly one of user, role and access_key_id.")
 	}
 	who, found = authz.ResolveRef(c.View, ref)
 	return who, entity.RefTarget(c, ref), found, nil

@@ -77,9 +77,9 @@ func warnHidden(c *call.Call, b *iam.Bucket) {
 	if b == nil || b.Account == c.Caller.Account {
 		return
 	}
-	text := fmt.Sprintf("The bucket %s is not in account %s: who of other accounts can access it is not visible to you.", b.Name, c.Caller.Account)
+	text := fmt.Sprintf("The bucket %s is not in account %s, so you cannot see which principals of other accounts can access it.", b.Name, c.Caller.Account)
 	if entity.SeesAllBuckets(c) {
-		text = fmt.Sprintf("The bucket %s is in account %s. Only access from account %s is listed here: to see who has access in the account of the bucket, ask for that account.", b.Name, b.Account, c.Caller.Account)
+		text = fmt.Sprintf("The bucket %s is in account %s. Only access from account %s is listed here. To list the principals of the bucket's account, repeat the request for that account.", b.Name, b.Account, c.Caller.Account)
 	}
 	c.Warnings = append(c.Warnings, text)
 }

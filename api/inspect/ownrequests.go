@@ -21,7 +21,7 @@ func ExplainCaller(c *call.Call, in *v1.Inquiry) (*v1.Explanation, error) {
 	}
 	for name := range in.Context {
 		if !aboutRequest(name) {
-			return nil, iam.Errorf(iam.InvalidInput, "The condition key %q does not say how a request is made. Give keys such as aws:SourceIp or s3:prefix; the others are those of the caller.", name)
+			return nil, iam.Errorf(iam.InvalidInput, "The condition key %q does not describe the request. Specify only request keys, such as aws:SourceIp or s3:prefix; the other keys come from the caller's identity.", name)
 		}
 	}
 	x := answerTo(c, c.Caller.Identity, in)

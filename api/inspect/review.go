@@ -129,7 +129,7 @@ func given(c *call.Call, rows []reviewRow) {
 	}
 	known, err := c.Node.Given(gifts)
 	if err != nil {
-		c.Node.Log.Warn("an access review does not tell since when there is access", "error", err)
+		c.Node.Log.Warn("an access review omits when access was granted", "error", err)
 	}
 	for i, g := range known {
 		rows[i].Since, rows[i].By = g.Since, g.By

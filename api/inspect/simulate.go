@@ -141,7 +141,7 @@ func simulate(c *call.Call, policies authz.Policies, principal authz.Principal) 
 	}
 	actions := c.Form.List("ActionNames")
 	if len(actions)*len(resources) > maxSimulated {
-		return nil, iam.Errorf(iam.InvalidInput, "%d actions on %d resources are more than %d questions.", len(actions), len(resources), maxSimulated)
+		return nil, iam.Errorf(iam.InvalidInput, "%d actions on %d resources exceed the limit of %d simulated requests.", len(actions), len(resources), maxSimulated)
 	}
 	var questions []question
 	for _, a := range actions {

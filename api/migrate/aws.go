@@ -111,7 +111,7 @@ func AWS(src []byte, account iam.AccountID) (*Result, error) {
 		return nil, fmt.Errorf("not the output of `aws iam get-account-authorization-details --output json`: %w", err)
 	}
 	if in.TerraformVersion != "" {
-		return nil, errors.New("it is a state of Terraform: apply the configuration to this store instead, with its address as the provider's endpoint for iam")
+		return nil, errors.New("it is a Terraform state file: apply the configuration to Doorward instead, with Doorward's address as the provider's iam endpoint")
 	}
 	if len(in.UserDetailList)+len(in.GroupDetailList)+len(in.RoleDetailList)+len(in.Policies) == 0 {
 		return nil, errors.New("not the output of `aws iam get-account-authorization-details`: it has no users, groups, roles and policies with their details")
@@ -206,7 +206,7 @@ func (a *fromAWS) rest() {
 	default:
 		token = " '" + token + "'"
 	}
-	a.unsupported("file", "details", "it has only a part of the account. Import the rest first: aws iam get-account-authorization-details%s > rest.json",
+	a.unsupported("file", "details", "it contains only part of the account. Import the rest first: aws iam get-account-authorization-details%s > rest.json",
 		strings.TrimRight(" "+option+token, " "))
 }
 
@@ -217,7 +217,7 @@ func (a *fromAWS) moved(kind, name string, at iam.ARN, as policy.Kind, d documen
 		a.note(kind, name, "ARNs that begin with %s are imported with arn:aws:", otherPartition.FindString(string(d)))
 	}
 	for _, key := range alwaysDenies(text, as) {
-		a.note(kind, name, "it denies by %s, which only requests in AWS can satisfy: here it denies everybody. Change the policy if that is not meant", key)
+		a.note(kind, name, "a Deny has a condition on %s that only requests in AWS can satisfy, so in Doorward it denies all callers. Change the policy if that is not intended", key)
 	}
 	old := at.Account()
 	if old == "" || old == "aws" || old == a.account {
@@ -228,7 +228,7 @@ func (a *fromAWS) moved(kind, name string, at iam.ARN, as policy.Kind, d documen
 		text = strings.ReplaceAll(text, ":"+service+"::"+string(old)+":", ":"+service+"::"+string(a.account)+":")
 	}
 	if text != before {
-		a.note(kind, name, "ARNs of account %s are imported as ones of %s", old, a.account)
+		a.note(kind, name, "ARNs of account %s are imported as ARNs of %s", old, a.account)
 	}
 	return text
 }
@@ -256,7 +256,7 @@ func (a *fromAWS) policies() {
 			wanted[arn] = "aws-" + p.PolicyName
 		}
 		if cut {
-			a.note("policy", p.PolicyName, "what it allows of all services does not reach Doorward's own")
+			a.note("policy", p.PolicyName, "its wildcards for all services do not include Doorward's own actions")
 		}
 	}
 	names := distinct(wanted)
@@ -271,7 +271,7 @@ func (a *fromAWS) policies() {
 			made.Path = strings.TrimSuffix(portable.CopyOf(arn), p.PolicyName)
 		}
 		if name != p.PolicyName {
-			a.note("policy", name, "it is %s in AWS, a name that another policy has too", arn)
+			a.note("policy", name, "renamed from %s in AWS, because another policy has the same name", arn)
 		}
 		if len(p.PolicyVersionList) > 1 {
 			a.note("policy", name, "only the default version is imported")
@@ -335,7 +335,7 @@ func (a *fromAWS) held(kind, name string, at iam.ARN, attached []awsAttached, in
 			return nil, nil, "", fmt.Errorf("its inline policy %s: %w", p.PolicyName, err)
 		}
 		if cut {
-			a.note(kind, name, "what its policy %s allows of all services does not reach Doorward's own", p.PolicyName)
+			a.note(kind, name, "the wildcards for all services in its policy %s do not include Doorward's own actions", p.PolicyName)
 		}
 		own = append(own, portable.Inline{Name: p.PolicyName, Document: portable.Text(text)})
 	}
@@ -362,7 +362,7 @@ func (a *fromAWS) convertGroups() {
 func (a *fromAWS) roles() {
 	for _, r := range a.RoleDetailList {
 		if strings.HasPrefix(r.Path, "/aws-service-role/") {
-			a.unsupported("role", r.RoleName, "it belongs to a service of AWS")
+			a.unsupported("role", r.RoleName, "it belongs to an AWS service")
 			continue
 		}
 		trust := a.moved("role", r.RoleName, r.Arn, policy.Trust, r.AssumeRolePolicyDocument)
@@ -375,7 +375,7 @@ func (a *fromAWS) roles() {
 			continue
 		}
 		if len(r.InstanceProfileList) > 0 {
-			a.note("role", r.RoleName, "its instance profiles have no counterpart here")
+			a.note("role", r.RoleName, "its instance profiles are not imported")
 		}
 		a.Document.Roles = append(a.Document.Roles, portable.Role{
 			Name: r.RoleName, Path: r.Path, Trust: portable.Text(trust), Policies: names, Inline: own, Boundary: limit, Tags: r.Tags,
@@ -395,7 +395,7 @@ func (a *fromAWS) users() {
 			a.unsupported("user", u.UserName, "%v", err)
 			continue
 		}
-		a.note("user", u.UserName, "AWS gives no secrets out: it needs a new access key")
+		a.note("user", u.UserName, "AWS does not export secrets: the user needs a new access key")
 		a.Document.Users = append(a.Document.Users, portable.User{
 			Name: u.UserName, Path: u.Path, Groups: u.GroupList, Policies: names, Inline: own, Boundary: limit, Tags: u.Tags,
 		})

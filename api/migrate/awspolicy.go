@@ -67,9 +67,9 @@ func deniesHere(d *policy.Document) error {
 			switch {
 			case c.HoldsWithoutKey(), policy.IsIndirect(c.Key.Value):
 			case policy.OnlyInAWS(c.Key.Value), st.NeedsBucketTags(&c):
-				return fmt.Errorf("it denies by %s, which requests have only in AWS, so that the Deny would never apply", c.Key.Value)
+				return fmt.Errorf("a Deny has a condition on %s, which is set only in AWS, so the Deny would never apply", c.Key.Value)
 			case provesOnlyInAWS(c):
-				return fmt.Errorf("it denies by %s, and names an identity provider that there is only in AWS, so that the Deny would never apply to its people", c.Key.Value)
+				return fmt.Errorf("a Deny has a condition on %s, with an identity provider that exists only in AWS, so the Deny would never apply to that provider's users", c.Key.Value)
 			}
 		}
 	}

@@ -60,9 +60,9 @@ func Ceph(src []byte) (*Result, error) {
 	case err != nil:
 		return nil, fmt.Errorf("not the output of `radosgw-admin user info` or `bucket stats`: %w", err)
 	case len(c.users) == 0 && len(c.listed) > 0:
-		return nil, errors.New("it has only names: `radosgw-admin user info --uid NAME` prints what belongs to one")
+		return nil, errors.New("it contains only names: `radosgw-admin user info --uid NAME` prints the details of a user")
 	case len(c.users) == 0:
-		return nil, errors.New("there are no users in it: `radosgw-admin user info --uid NAME` prints one")
+		return nil, errors.New("it contains no users: `radosgw-admin user info --uid NAME` prints a user")
 	}
 	c.convert()
 	return &c.Result, nil
@@ -137,7 +137,7 @@ func (c *fromCeph) convert() {
 	}
 	for _, id := range sorted(c.users) {
 		if same := names[iam.Fold(cephName(id))]; len(same) > 1 {
-			c.unsupported("user", id, "%s would all have one name here: rename all but one in Ceph", strings.Join(same, " and "))
+			c.unsupported("user", id, "%s would have the same name in Doorward: rename all but one in Ceph", strings.Join(same, " and "))
 			continue
 		}
 		c.user(c.users[id])
@@ -148,10 +148,10 @@ func (c *fromCeph) convert() {
 		}
 	}
 	if c.lists {
-		c.noteLists("owners of buckets")
+		c.noteLists("bucket owners")
 	}
 	if c.tenants {
-		c.note("bucket", "of tenants", "are left out: a policy cannot tell them from buckets of the same name outside")
+		c.note("bucket", "of tenants", "are not imported: a policy cannot distinguish them from buckets of the same name outside the tenant")
 	}
 }
 
@@ -168,13 +168,13 @@ func (c *fromCeph) user(in cephItem) {
 	for _, has := range []portable.Tag{{Key: "email", Value: in.Email}, {Key: "display_name", Value: in.DisplayName}} {
 		switch tag, err := tagOf(has.Key, has.Value); {
 		case err != nil:
-			c.note("user", u.Name, "its %s is left out: %v", has.Key, err)
+			c.note("user", u.Name, "its %s is not imported: %v", has.Key, err)
 		case tag.Value != "":
 			u.Tags = append(u.Tags, tag)
 		}
 	}
 	if u.Name != in.UserID {
-		c.note("user", u.Name, "it is %s in Ceph", in.UserID)
+		c.note("user", u.Name, "renamed from %s in Ceph", in.UserID)
 	}
 	c.notes(u.Name, in)
 	for _, k := range in.Keys {
@@ -182,7 +182,7 @@ func (c *fromCeph) user(in cephItem) {
 		case k.User != in.UserID:
 			c.subuser(u.Name, in, k)
 		case k.AccessKey == u.Name && k.inactive():
-			c.note("user", u.Name, "the access key of the user's own name is inactive in Ceph and is left out")
+			c.note("user", u.Name, "the access key whose ID is the user's name is disabled in Ceph and is not imported")
 		case k.AccessKey == u.Name:
 			u.Secret = k.SecretKey
 		case len(u.Keys) < generatedKeys:
@@ -191,7 +191,7 @@ func (c *fromCeph) user(in cephItem) {
 			c.Document.ServiceAccounts = append(c.Document.ServiceAccounts, portable.ServiceAccount{
 				ID: k.AccessKey, Secret: k.SecretKey, Parent: u.Name, Description: "access key from Ceph", Disabled: k.inactive(),
 			})
-			c.note("service account", k.AccessKey, "a user has %d access keys here: further ones become service accounts, which may do the same", generatedKeys)
+			c.note("service account", k.AccessKey, "a user can have %d access keys in Doorward: additional keys become service accounts with the same permissions", generatedKeys)
 		}
 	}
 	c.Document.Users = append(c.Document.Users, u)
@@ -206,16 +206,16 @@ func isSet(flag json.RawMessage) bool {
 // notes says what about a user has no counterpart here.
 func (c *fromCeph) notes(name string, in cephItem) {
 	if len(in.Caps) > 0 || isSet(in.System) {
-		c.note("user", name, "its rights to administer the gateway are not imported")
+		c.note("user", name, "its permissions to administer the gateway are not imported")
 	}
 	if len(in.SwiftKeys) > 0 {
 		c.note("user", name, "its Swift keys are not imported")
 	}
 	if in.AccountID != "" {
-		c.note("user", name, "what its account's policies allow is not imported")
+		c.note("user", name, "the permissions from its account's policies are not imported")
 	}
 	if len(c.buckets) == 0 {
-		c.note("user", name, "it may do nothing yet: add the output of `radosgw-admin bucket stats` for the buckets that it owns")
+		c.note("user", name, "it has no permissions yet: add the output of `radosgw-admin bucket stats` for the buckets that it owns")
 	}
 }
 
@@ -249,10 +249,10 @@ func (c *fromCeph) subuser(parent string, in cephItem, k cephKey) {
 	case "read-write":
 		account.Policy = allowed(slices.Concat(cephReads, cephWrites), []string{"*"})
 	case "<none>":
-		c.note("user", parent, "the key %s of the subuser %s may do nothing and is left out", k.AccessKey, k.User)
+		c.note("user", parent, "the key %s of the subuser %s has no permissions and is not imported", k.AccessKey, k.User)
 		return
 	default:
-		c.unsupported("service account", k.AccessKey, "the permissions %q of its subuser %s are not known", permissions, k.User)
+		c.unsupported("service account", k.AccessKey, "the permissions %q of its subuser %s are unknown", permissions, k.User)
 		return
 	}
 	c.Document.ServiceAccounts = append(c.Document.ServiceAccounts, account)

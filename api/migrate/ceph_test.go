@@ -73,8 +73,8 @@ func TestCeph(t *testing.T) {
 
 func TestCephThatIsNotImported(t *testing.T) {
 	for name, c := range map[string]struct{ in, want string }{
-		"names alone":       {`["alice","bob"]`, "it has only names"},
-		"nothing":           {`[]`, "there are no users in it"},
+		"names alone":       {`["alice","bob"]`, "it contains only names"},
+		"nothing":           {`[]`, "it contains no users"},
 		"something else":    {"{\"user_id\": \"alice\"}\n[null,\n {\"id\": \"default\"}]", "line 3, column 2: this is neither a user nor a bucket"},
 		"a name twice":      {"[{\"user_id\": \"alice\"},\n {\"user_id\": \"bob\",\n  \"email\": \"\", \"email\": \"b\"}]", "line 3, column 16: \"email\" is there twice, first at line 3, column 3"},
 		"a trailing comma":  {"{\"user_id\": \"alice\"}\n{\"user_id\": \"bob\",}", "line 2, column 18: there is a comma"},

@@ -75,7 +75,7 @@ func CSV(text []byte, exists func(group string) bool) (*Result, error) {
 	}
 	for _, r := range rows {
 		if l.isHeader(r) {
-			return nil, fmt.Errorf("%w; `doorward user create` makes a user with the name of a column", sheet.SecondHeaderError(header.Row, r))
+			return nil, fmt.Errorf("%w; `doorward user create` can create a user who is named like a column", sheet.SecondHeaderError(header.Row, r))
 		}
 		l.user(r)
 	}
@@ -151,9 +151,9 @@ func (l *list) header(r sheet.Row, rows []sheet.Row) error {
 	columns, named := columnsOf(r)
 	switch {
 	case len(r.Cells) == 0:
-		return errors.New("no line names the columns: begin with one such as name,groups,policies,uid,gid,email")
+		return errors.New("the header is missing: begin with a line such as name,groups,policies,uid,gid,email")
 	case !named:
-		return fmt.Errorf("line %d: no column is that of the users' names: call it name", r.Line)
+		return fmt.Errorf("line %d: the column of user names is missing: give it the title name", r.Line)
 	}
 	if err := checkTitlesDiffer(r, columns); err != nil {
 		return err
@@ -171,17 +171,17 @@ func (l *list) header(r sheet.Row, rows []sheet.Row) error {
 		case column == columnDisabled:
 			l.barred = append(l.barred, i)
 		case column == "" && ofSecrets.MatchString(cell):
-			l.unsupported("column", cell, "it is not known, and may have secrets: %s is the column of the secret that a user signs with, beside the user's name", columnSecret)
+			l.unsupported("column", cell, "it is unknown and may contain secrets: use the column %s for the secret key that a user signs with, with the user name as access key ID", columnSecret)
 		case column == "" && ofEnds.MatchString(cell):
 			l.ends = append(l.ends, i)
 		case column == "" && (ofStates.MatchString(cell) || hasStates(rows, i)):
-			l.unsupported("column", cell, "it is not known, and may say who must not sign in: if it does, call it %s and write yes or no; remove it otherwise", columnDisabled)
+			l.unsupported("column", cell, "it is unknown and may mark disabled users: if it does, rename it to %s and write yes or no; otherwise remove it", columnDisabled)
 		case column == "":
-			l.unsupported("column", cell, "it is not known: call it %s%s to have it as a tag", tagPrefix, cell)
+			l.unsupported("column", cell, "it is unknown: rename it to %s%s to import it as a tag", tagPrefix, cell)
 		case twice && (column == columnStatus || column == columnControl):
-			return fmt.Errorf("line %d: the columns %q and %q both say which users are disabled: remove one", r.Line, r.Cells[other], cell)
+			return fmt.Errorf("line %d: the columns %q and %q both mark disabled users: remove one", r.Line, r.Cells[other], cell)
 		case twice:
-			return fmt.Errorf("line %d: the columns %q and %q are both the %s: remove one, or call it %s%s to have it as a tag", r.Line, r.Cells[other], cell, column, tagPrefix, cell)
+			return fmt.Errorf("line %d: the columns %q and %q are both the %s: remove one, or rename it to %s%s to import it as a tag", r.Line, r.Cells[other], cell, column, tagPrefix, cell)
 		default:
 			l.columns[column] = i
 		}
@@ -203,25 +203,25 @@ func (l *list) user(r sheet.Row) {
 	case len(l.wrong) > wrong:
 		return
 	case name == "":
-		l.refuse(r, "there is no name")
+		l.refuse(r, "the name is missing")
 		return
 	case !isName.MatchString(name):
-		l.refuse(r, "%q is no name: it takes letters without accents, digits and +=,.@_-", name)
+		l.refuse(r, "%q is not a valid name: use letters without accents, digits and +=,.@_-", name)
 		return
 	case isDate.MatchString(name):
-		l.refuse(r, "%q looks like a date that the spreadsheet made of a name such as sep2: write the name; `doorward user create` makes a user called %[1]s", name)
+		l.refuse(r, "%q looks like a date that the spreadsheet converted from a name such as sep2: write the name; `doorward user create` can create a user named %[1]s", name)
 		return
 	case isFraction.MatchString(name):
-		l.refuse(r, "%q looks like a number that a program made of the name %s: export the column as text; `doorward user create` makes a user called %[1]s", name, strings.TrimSuffix(name, ".0"))
+		l.refuse(r, "%q looks like a number that a program converted from the name %s: export the column as text; `doorward user create` can create a user named %[1]s", name, strings.TrimSuffix(name, ".0"))
 		return
 	case slices.Contains(missingNames, name):
-		l.refuse(r, "%q looks like a missing value: write the name, or remove the line; `doorward user create` makes a user called %[1]s", name)
+		l.refuse(r, "%q looks like a missing value: write the name, or remove the line; `doorward user create` can create a user named %[1]s", name)
 		return
 	case isSum.MatchString(name) && len(l.names(r, columnGroups))+len(l.names(r, columnPolicies)) == 0:
-		l.refuse(r, "%q looks like the sum below a table: remove the line; `doorward user create` makes a user of that name", name)
+		l.refuse(r, "%q looks like the totals row of a table: remove the line; `doorward user create` can create a user with that name", name)
 		return
 	case twice:
-		l.refuse(r, "the user %s is on line %d too: make one line of them", name, at)
+		l.refuse(r, "the user %s is also on line %d: merge the two lines", name, at)
 		return
 	}
 	l.lines[iam.Fold(name)] = r.Line
@@ -229,12 +229,12 @@ func (l *list) user(r sheet.Row) {
 		return !isNeverDate.MatchString(strings.TrimSpace(r.Cell(i))) && !isNever(l.value(r, i))
 	}); i >= 0 {
 		column := l.ends[i]
-		l.unsupported("user", name, "the column %s has %q, and users do not end by themselves here: remove the line, or empty the cell to import the user without an end",
+		l.unsupported("user", name, "the column %s has %q, but users do not expire in Doorward: remove the line, or empty the cell to import the user without an expiration",
 			strings.TrimSpace(l.titles[column]), l.value(r, column))
 		return
 	}
 	if outside := strings.TrimSpace(strings.Join(r.Cells[min(l.width, len(r.Cells)):], " ")); outside != "" {
-		l.refuse(r, "%q stands in no column that has a name: a cell with separators in it needs quotation marks", outside)
+		l.refuse(r, "%q is outside the named columns: a cell that contains separators needs quotation marks", outside)
 	}
 	u := portable.User{
 		Name: name, Groups: l.names(r, columnGroups), Policies: l.names(r, columnPolicies), POSIX: l.posix(r),
@@ -243,7 +243,7 @@ func (l *list) user(r sheet.Row) {
 	for _, g := range u.Groups {
 		if !l.made[iam.Fold(g)] && !l.exists(g) {
 			if strings.Trim(g, "0123456789") == "" {
-				l.refuse(r, "there is no group %q: is it how many groups the user has? Write their names, or create the group first", g)
+				l.refuse(r, "there is no group %q: is this the user's number of groups? Write the group names, or create the group first", g)
 			}
 			l.made[iam.Fold(g)] = true
 			l.Document.Groups = append(l.Document.Groups, portable.Group{Name: g})
@@ -345,7 +345,7 @@ var isName = regexp.MustCompile(`^[A-Za-z0-9_+=,.@-]+$`)
 func (l *list) names(r sheet.Row, column string) (names []string) {
 	cell := l.cell(r, column)
 	if strings.Contains(cell, "=") && strings.Contains(cell, ",") {
-		l.refuse(r, "%q among the %s is a distinguished name: write the name alone", cell, column)
+		l.refuse(r, "%q among the %s is a distinguished name: write only the name", cell, column)
 		return nil
 	}
 	for _, name := range strings.FieldsFunc(cell, func(c rune) bool { return strings.ContainsRune(",;|\n", c) }) {
@@ -355,11 +355,11 @@ func (l *list) names(r sheet.Row, column string) (names []string) {
 		case isMissing(name) && !(column == columnGroups && l.exists(name)):
 			l.none(column, name)
 		case isFraction.MatchString(name) && column == columnGroups && !l.exists(name):
-			l.refuse(r, "%q among the %s looks like a number that a program made of the name %s: export the column as text", name, column, strings.TrimSuffix(name, ".0"))
+			l.refuse(r, "%q among the %s looks like a number that a program converted from the name %s: export the column as text", name, column, strings.TrimSuffix(name, ".0"))
 		case isDate.MatchString(name):
-			l.refuse(r, "%q among the %s looks like a date that the spreadsheet made of a name such as sep2: write the name", name, column)
+			l.refuse(r, "%q among the %s looks like a date that the spreadsheet converted from a name such as sep2: write the name", name, column)
 		case !isName.MatchString(name):
-			l.refuse(r, "%q among the %s is no name: it takes letters without accents, digits and +=.@_-, and commas go between two", name, column)
+			l.refuse(r, "%q among the %s is not a valid name: use letters without accents, digits and +=.@_-, and separate names with commas", name, column)
 		default:
 			names = append(names, name)
 		}
@@ -374,7 +374,7 @@ func (l *list) posix(r sheet.Row) *portable.POSIX {
 		return nil
 	}
 	if uid == "" || gid == "" {
-		l.refuse(r, "one POSIX id is missing: uid and gid go together")
+		l.refuse(r, "one POSIX ID is missing: specify both uid and gid")
 		return nil
 	}
 	return portable.IDs(l.number(r, columnUID, uid), l.number(r, columnGID, gid))
@@ -385,7 +385,7 @@ func (l *list) number(r sheet.Row, column, text string) uint32 {
 	whole, err := textfile.Decimal(text)
 	n, outside := strconv.ParseUint(whole, 10, 32)
 	if err != nil || outside != nil {
-		l.refuse(r, "the %s %q is no number from 0 to 4294967295: write it without points, commas and spaces", column, text)
+		l.refuse(r, "the %s %q is not a number from 0 to 4294967295: write it without periods, commas or spaces", column, text)
 	}
 	return uint32(n)
 }
@@ -412,9 +412,9 @@ func (l *list) disabled(r sheet.Row) bool {
 	if i, has := l.columns[columnStatus]; has {
 		switch name, status := sheet.Name(l.titles[i]), strings.ToLower(l.cell(r, columnStatus)); {
 		case status == "":
-			l.refuse(r, "there is no status: write active or inactive, or remove the column if all users are active")
+			l.refuse(r, "the status is missing: write active or inactive, or remove the column if all users are active")
 		case strings.Contains(name, "stat") && (status == "0" || status == "1"):
-			l.refuse(r, "the status %q may mean either: write active or inactive", status)
+			l.refuse(r, "the status %q is ambiguous: write active or inactive", status)
 		default:
 			disabled = !l.state(r, status, true)
 		}
@@ -440,7 +440,7 @@ func (l *list) isDisabledByFlags(r sheet.Row) bool {
 	whole, err := textfile.Decimal(text)
 	flags, outside := strconv.ParseUint(whole, 0, 32)
 	if err != nil || outside != nil || flags < 0x100 { // every account has a flag for its type, from 0x100 on
-		l.refuse(r, "%q is no value of %s: write the number from Active Directory, such as 512 (enabled) or 514 (disabled)", text, columnControl)
+		l.refuse(r, "%q is not a valid value of %s: write the number from Active Directory, such as 512 (enabled) or 514 (disabled)", text, columnControl)
 	}
 	return flags&(accountDisable|lockout) != 0
 }
@@ -452,7 +452,7 @@ func (l *list) state(r sheet.Row, text string, yes bool) bool {
 	}
 	answer, is := answers[text]
 	if !is {
-		l.refuse(r, "the status %q is not known: write active or inactive", text)
+		l.refuse(r, "the status %q is unknown: write active or inactive", text)
 	}
 	return answer == yes
 }

@@ -66,10 +66,10 @@ func TestListsThatWouldLoseOrMixDataAreRejected(t *testing.T) {
 		"name,mail,tag:email\nann,a@example.org,b@example.org":                  `"mail" and "tag:email" are the same`,
 		"name,tag:email,mail\nann,a@example.org,b@example.org":                  `"tag:email" and "mail" are the same`,
 		"upn,UPN\nann,bob":                          `"upn" and "UPN" are the same`,
-		"name,status,Account Status\nann,ok,locked": "both say which users are disabled: remove one",
-		"name,Account Status\nann,1":                "may mean either",
-		"name,userAccountControl\nann,":             "no value of userAccountControl",
-		"name,userAccountControl\nann,1":            "no value of userAccountControl",
+		"name,status,Account Status\nann,ok,locked": "both mark disabled users: remove one",
+		"name,Account Status\nann,1":                "is ambiguous",
+		"name,userAccountControl\nann,":             "not a valid value of userAccountControl",
+		"name,userAccountControl\nann,1":            "not a valid value of userAccountControl",
 	} {
 		if got, _, err := summarize(text); err == nil || !strings.Contains(err.Error(), want) {
 			t.Errorf("%q: %q, %v; want %s", text, got, err, want)

@@ -15,7 +15,7 @@ const listing = "s3:ListAllMyBuckets"
 
 // noteLists says who may list buckets, and where that shows more than before.
 func (r *Result) noteLists(who string) {
-	r.note("user", "all", "%s may list buckets, as before, by the inline policy %s. The gateway shows each the own ones; versitygw, and servers behind a proxy, show the names of all: delete the policy there if that is too much", who, listsBuckets.Name)
+	r.note("user", "all", "%s can still list buckets, through the inline policy %s. The gateway lists only each user's own buckets. versitygw and servers behind a proxy list all bucket names: delete the policy if you do not want that", who, listsBuckets.Name)
 }
 
 // withLists is a policy of a service account with the right to list buckets, which the user has: it limits the user's rights.

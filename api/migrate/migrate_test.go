@@ -165,7 +165,7 @@ func TestDetailsInEveryFormAreRead(t *testing.T) {
 			t.Errorf("%s: %+v, %v", name, got, err)
 		}
 	}
-	if _, err := AWS([]byte(`{"version": 4, "terraform_version": "1.9.5", "resources": []}`), ""); err == nil || !strings.Contains(err.Error(), "state of Terraform") {
+	if _, err := AWS([]byte(`{"version": 4, "terraform_version": "1.9.5", "resources": []}`), ""); err == nil || !strings.Contains(err.Error(), "Terraform state file") {
 		t.Error(err)
 	}
 	if _, err := AWS([]byte("{\"UserDetailList\": [],\n}"), ""); err == nil || !strings.Contains(err.Error(), "line 1, column 22: there is a comma") {
@@ -287,7 +287,7 @@ func TestOtherPartitionsOfAWS(t *testing.T) {
 	}
 	said := 0
 	for _, f := range r.Findings {
-		if strings.Contains(f.Text, "ARNs that begin with arn:aws-us-gov:") || f.Name == "Keep" && strings.Contains(f.Text, "it denies by aws:MultiFactorAuthPresent") {
+		if strings.Contains(f.Text, "ARNs that begin with arn:aws-us-gov:") || f.Name == "Keep" && strings.Contains(f.Text, "a Deny has a condition on aws:MultiFactorAuthPresent") {
 			said++
 		}
 	}
@@ -321,7 +321,7 @@ func TestWhoComesFromMinIOMayListBuckets(t *testing.T) {
 			t.Errorf("the service account %s has the policy %s", s.ID, s.Policy)
 		}
 	}
-	if !slices.ContainsFunc(r.Findings, func(f Finding) bool { return strings.Contains(f.Text, "may list buckets") && !f.Unsupported }) {
+	if !slices.ContainsFunc(r.Findings, func(f Finding) bool { return strings.Contains(f.Text, "can still list buckets") && !f.Unsupported }) {
 		t.Errorf("the plan does not say so: %+v", r.Findings)
 	}
 }

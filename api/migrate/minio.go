@@ -87,7 +87,7 @@ func MinIO(archive []byte) (*Result, error) {
 	}
 	for _, name := range besideUsers {
 		if len(in.users) > 0 && !found[name] {
-			return nil, fmt.Errorf("it has users and no %s.json, which may deny them something: an export has all files", name)
+			return nil, fmt.Errorf("it has users but no %s.json, which may deny them access: use a complete export", name)
 		}
 	}
 	return in.convert(), nil
@@ -160,11 +160,11 @@ func (c *conversion) convertPolicies() {
 		case (document == "" || ours) && !used[name]: // MinIO's own policies, which nobody has
 		case document == "":
 			c.named[name] = ""
-			c.note("policy", name, "it only allows what is MinIO's alone, so nothing is left of it")
+			c.note("policy", name, "it allows only MinIO-specific actions, so nothing is left to import")
 		case ours && says(b.Document, document):
 			c.named[name] = b.Name
 		case ours:
-			wanted[name], done[name] = "minio-"+name, converted{document, append(notes, name+" is built in here with another text, so MinIO's gets this name")}
+			wanted[name], done[name] = "minio-"+name, converted{document, append(notes, name+" is a built-in policy with a different document, so the MinIO policy is renamed")}
 		default:
 			wanted[name], done[name] = name, converted{document, notes}
 		}
@@ -174,7 +174,7 @@ func (c *conversion) convertPolicies() {
 		ours := names[name]
 		c.named[name] = ours
 		if ours != wanted[name] {
-			c.note("policy", ours, "it is %q in MinIO, a name that cannot be here, or that another policy has too", name)
+			c.note("policy", ours, "renamed from %q in MinIO, because that name is invalid in Doorward or another policy has it", name)
 		}
 		for _, n := range done[name].notes {
 			c.note("policy", ours, "%s", n)
@@ -229,7 +229,7 @@ func (c *conversion) attached(kind, name string, m minioMapping) (names []string
 			continue
 		}
 		if c.administrates(p) {
-			c.note(kind, name, "in MinIO it administers by policy %s; here no right on identities comes of it: attach %s for that", p, administrator)
+			c.note(kind, name, "its policy %s grants admin actions in MinIO, but no permissions on identities in Doorward: attach %s to grant them", p, administrator)
 		}
 		ours, imported := c.named[p]
 		if !imported {
@@ -274,7 +274,7 @@ func (c *conversion) convertGroups() {
 			continue
 		}
 		if ours[name] != name {
-			c.note("group", ours[name], "it is %q in MinIO, a name that cannot be here, or that another group has too", name)
+			c.note("group", ours[name], "renamed from %q in MinIO, because that name is invalid in Doorward or another group has it", name)
 		}
 		if c.groups[name].Status == "disabled" {
 			c.note("group", ours[name], "it is disabled, so policy %s denies its members everything, as MinIO does", c.named[""])
@@ -284,7 +284,7 @@ func (c *conversion) convertGroups() {
 		c.Document.Groups = append(c.Document.Groups, portable.Group{Name: ours[name], Policies: names})
 		for _, member := range c.groups[name].Members {
 			if _, ok := c.users[member]; !ok {
-				c.note("group", ours[name], "its member %s is no user of MinIO itself and is left out", member)
+				c.note("group", ours[name], "its member %s is not an internal MinIO user and is not imported", member)
 			}
 		}
 	}
@@ -312,7 +312,7 @@ func (c *conversion) convertUsers() {
 	for _, name := range sorted(c.users) {
 		u := portable.User{Name: name, Secret: c.users[name].SecretKey, Disabled: c.users[name].Status == "disabled"}
 		if same := twins[iam.Fold(name)]; len(same) > 1 {
-			c.unsupported("user", name, "MinIO has the users %s, which would be one here: rename all but one there", strings.Join(same, " and "))
+			c.unsupported("user", name, "MinIO has the users %s, which would have the same name in Doorward: rename all but one in MinIO", strings.Join(same, " and "))
 			continue
 		}
 		var missing string
@@ -361,7 +361,7 @@ func (c *conversion) convertAccounts() {
 			c.unsupported("service account", id, "its user %s comes from LDAP: create one for the user who replaces it", in.Parent)
 			continue
 		case !known:
-			c.unsupported("service account", id, "its user %s is not in the archive: MinIO's root, or a user of an identity provider", in.Parent)
+			c.unsupported("service account", id, "its user %s is not in the archive: it is MinIO's root user, or a user of an identity provider", in.Parent)
 			continue
 		case !c.user[in.Parent]:
 			c.unsupported("service account", id, "its user %s is not imported", in.Parent)
@@ -385,7 +385,7 @@ func (c *conversion) convertAccounts() {
 	}
 }
 
-var errNothing = errors.New("nothing of it is about S3")
+var errNothing = errors.New("none of its statements applies to S3")
 
 // narrowed reports whether a service account has a policy of its own. One that says
 // it has must not pass for one without.

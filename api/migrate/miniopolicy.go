@@ -58,7 +58,7 @@ func convertMinIOPolicy(src []byte, kind policy.Kind) (document string, notes []
 	d := json.NewDecoder(strings.NewReader(asName.Replace(string(src))))
 	d.DisallowUnknownFields()
 	if err := d.Decode(&in); err != nil {
-		return "", nil, fmt.Errorf("its document has something that policies here have not: %w", err)
+		return "", nil, fmt.Errorf("its document has an element that Doorward does not support: %w", err)
 	}
 	var kept []statement
 	dropped, added := map[string]bool{}, map[string]bool{}
@@ -79,22 +79,22 @@ func convertMinIOPolicy(src []byte, kind policy.Kind) (document string, notes []
 	}
 	for _, service := range foreign {
 		if dropped[service] {
-			notes = append(notes, "actions "+service+":… are MinIO's own and are dropped")
+			notes = append(notes, "actions "+service+":… are MinIO-specific and are dropped")
 		}
 	}
 	if len(kept) == 0 {
 		return "", notes, nil
 	}
 	if cleanSids(kept) {
-		notes = append(notes, "names of statements (Sid) have only letters and digits here, each once, and are changed")
+		notes = append(notes, "statement IDs (Sid) are changed, because they must be unique and contain only letters and digits")
 	}
 	if dropped["*"] {
-		notes = append(notes, "patterns for all services are imported for S3 alone, so that they do not reach the identities of this store")
+		notes = append(notes, "wildcards for all services are limited to S3, so that they grant no permissions on identities")
 	}
 	version := in.Version
 	if version == "" {
 		version = policy.Version2012
-		notes = append(notes, "it names no version and is imported with "+version+", as MinIO reads it")
+		notes = append(notes, "it has no version and is imported with "+version+", which is how MinIO interprets it")
 	}
 	out, err := json.Marshal(struct {
 		Version   string
@@ -240,7 +240,7 @@ func ownWords(st statement) error {
 	text := strings.ToLower(strings.Join(slices.Concat(st.Resource, st.NotResource), " ") + string(st.Condition))
 	for _, word := range []string{"jwt:", "ldap:", "svc:", "aws:groups"} {
 		if strings.Contains(text, `"`+word) || strings.Contains(text, "${"+word) {
-			return errors.New("it asks for " + word + "… of the caller, which only MinIO knows")
+			return errors.New("it uses the caller attribute " + word + "…, which only MinIO provides")
 		}
 	}
 	return nil

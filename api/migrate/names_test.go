@@ -59,7 +59,7 @@ func TestADenyThatWouldNeverApplyIsNotImported(t *testing.T) {
 		"an Allow, which gives less where it is not": {"Allow", s3, `"StringEquals":{"aws:SourceVpc":"vpc-1"}`, ""},
 	} {
 		_, _, err := awsPolicy(`{"Version":"2012-10-17","Statement":[{"Effect":"` + c.effect + `",` + c.rest + `,"Condition":{` + c.condition + `}}]}`)
-		if (err != nil) != (c.missed != "") || err != nil && !strings.Contains(err.Error(), "denies by "+c.missed+",") {
+		if (err != nil) != (c.missed != "") || err != nil && !strings.Contains(err.Error(), "a Deny has a condition on "+c.missed+",") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

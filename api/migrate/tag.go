@@ -21,11 +21,11 @@ func tagOf(key, value string) (portable.Tag, error) {
 	for _, r := range value {
 		length++
 		if !unicode.In(r, unicode.L, unicode.Z, unicode.N) && !strings.ContainsRune("_.:/=+-@", r) {
-			return portable.Tag{}, fmt.Errorf("%q has the character %q, which there is not in tags: they have letters, digits, spaces and _.:/=+-@", value, r)
+			return portable.Tag{}, fmt.Errorf("%q has the character %q, which is not allowed in tags: use letters, digits, spaces and _.:/=+-@", value, r)
 		}
 	}
 	if length > maxTagValue {
-		return portable.Tag{}, fmt.Errorf("%q has %d characters, and a tag has up to %d", value, length, maxTagValue)
+		return portable.Tag{}, fmt.Errorf("%q has %d characters, but a tag value can have at most %d", value, length, maxTagValue)
 	}
 	return portable.Tag{Key: key, Value: value}, nil
 }

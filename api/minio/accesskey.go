@@ -81,7 +81,7 @@ type userKeys struct {
 func listAccessKeys(r *Request) (any, error) {
 	kind := cmp.Or(r.Query.Get("listType"), "all")
 	if !slices.Contains([]string{"all", "users-only", "sts-only", "svcacc-only"}, kind) {
-		return nil, iam.Errorf(iam.InvalidInput, "There is no list of the type %q.", kind)
+		return nil, iam.Errorf(iam.InvalidInput, "The list type %q is unknown. Use all, users-only, sts-only or svcacc-only.", kind)
 	}
 	whose := []Parameters{{}}
 	if r.Query.Get("all") == "true" {
@@ -159,7 +159,7 @@ var errAllDenied = iam.Errorf(iam.AccessDenied, "Access Denied.")
 // revokeSessions ends all temporary credentials of a user.
 func revokeSessions(r *Request) (any, error) {
 	if r.Query.Get("tokenRevokeType") != "" || r.Query.Get("fullRevoke") != "true" {
-		return nil, iam.Errorf(notImplemented, "Sessions have no revocation type here. Revoke all of a user with --all, or one with `doorward session revoke`.")
+		return nil, iam.Errorf(notImplemented, "Doorward does not support token revocation types. Revoke all sessions of a user with --all, or a single session with `doorward session revoke`.")
 	}
 	user := r.Query.Get("user")
 	return nil, r.orNoUser(user, r.V1("POST /v1/sessions/revoke", nil, map[string]string{"user": user}, nil))

@@ -71,10 +71,10 @@ func (r *Request) change(verb string) (changed []string, err error) {
 		kind, name = "Group", in.Group
 	}
 	if in.User != "" && in.Group != "" || name == "" || len(in.Policies) == 0 {
-		return nil, iam.Errorf(iam.InvalidInput, "Name policies, and either a user or a group.")
+		return nil, iam.Errorf(iam.InvalidInput, "Specify at least one policy, and either a user or a group.")
 	}
 	if changed, err = r.apply(verb, kind, name, in.Policies); err == nil && len(changed) == 0 {
-		err = iam.Errorf(alreadyApplied, "The policies are attached or detached already.")
+		err = iam.Errorf(alreadyApplied, "The policies are already attached or detached.")
 	}
 	return changed, err
 }

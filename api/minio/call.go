@@ -134,7 +134,7 @@ var Calls = []Call{
 // decode reads the JSON body. Fields that are not known are passed over, as clients expect.
 func (r *Request) decode(into any) error {
 	if err := json.Unmarshal(r.Body, into); err != nil {
-		return iam.Errorf(badJSON, "The body is not the JSON object that is expected: %w.", err)
+		return iam.Errorf(badJSON, "The body is not the expected JSON object: %w.", err)
 	}
 	return nil
 }

@@ -55,4 +55,4 @@ func Status(code iam.Code) (status int, known bool) {
 }
 
 // ErrBusy refuses a request for which there is no room; clients try again after a while.
-var ErrBusy = iam.Errorf(slowDown, "Too many encrypted requests are waiting. Try again after a moment.")
+var ErrBusy = iam.Errorf(slowDown, "Too many encrypted requests are waiting. Try again in a moment.")

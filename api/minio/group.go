@@ -49,7 +49,7 @@ func updateMembers(r *Request) (any, error) {
 			return nil, err
 		}
 	} else if g.Name != in.Group {
-		return nil, iam.Errorf(iam.EntityAlreadyExists, "The group %s exists, which is the same name here.", g.Name)
+		return nil, iam.Errorf(iam.EntityAlreadyExists, "The group %s already exists, and group names are case-insensitive in Doorward.", g.Name)
 	}
 	return nil, r.eachMember("AddUserToGroup", in.Group, in.Members)
 }
@@ -176,7 +176,7 @@ func setGroupStatus(r *Request) (any, error) {
 			return nil, err
 		}
 	case !r.disables(there.ARN()):
-		return nil, iam.Errorf(iam.InvalidInput, "The policy %s, which disables groups, does not say what it should. Delete it, and the store makes it again.", deny.Name)
+		return nil, iam.Errorf(iam.InvalidInput, "The policy %s, which disables groups, does not have the expected document. Delete the policy and try again; Doorward then recreates it.", deny.Name)
 	}
 	return nil, r.IAM(action, p)
 }

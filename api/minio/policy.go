@@ -55,7 +55,7 @@ func (r *Request) policy(name string) (*iam.Policy, error) {
 		return p, nil
 	}
 	if name == "consoleAdmin" || name == "diagnostics" {
-		return nil, iam.Errorf(noSuchPolicy, "There is no policy %s. Whoever shall administer Doorward gets the policy administrator.", name)
+		return nil, iam.Errorf(noSuchPolicy, "There is no policy %s. To let a user administer Doorward, attach the policy administrator.", name)
 	}
 	return nil, iam.Errorf(noSuchPolicy, "There is no policy %q.", name)
 }
@@ -111,7 +111,7 @@ func onlyStorage(text string) error {
 	}
 	for i, st := range d.Statements {
 		if st.Effect == policy.Allow && (st.Actions.Not || slices.ContainsFunc(st.Actions.List, everyService)) && !objectsOnly(st.Resources) {
-			return iam.Errorf(badPolicy, "Statement %d allows actions of every service, which here would administer identities too. "+
+			return iam.Errorf(badPolicy, "Statement %d allows actions of every service, which in Doorward includes the administration of identities. "+
 				`Write "s3:*" instead of "*", or name the buckets in Resource.`, i+1)
 		}
 	}
@@ -121,7 +121,7 @@ func onlyStorage(text string) error {
 // ownWords refuses a policy that asks what only MinIO knows, as the import does.
 func ownWords(text string) error {
 	if err := migrate.OwnWords(text); err != nil {
-		return iam.Errorf(badPolicy, "The policy would not do here what it says: %w. Use a condition key of the policy language here, such as aws:username or aws:PrincipalTag.", err)
+		return iam.Errorf(badPolicy, "The policy would not work as written in Doorward: %w. Use a supported condition key, such as aws:username or aws:PrincipalTag.", err)
 	}
 	return nil
 }

@@ -41,14 +41,14 @@ func setBucketQuota(r *Request) (any, error) {
 		return nil, err
 	}
 	if in.Type != "" && in.Type != "hard" {
-		return nil, iam.Errorf(badJSON, "The type of quota is %q; it must be hard.", in.Type)
+		return nil, iam.Errorf(badJSON, "The quota type is %q; it must be hard.", in.Type)
 	}
 	limits, err := r.bucketLimits()
 	if err != nil {
 		return nil, err
 	}
 	if in.Rate != 0 || in.Requests != 0 && in.Requests != limits["requests_per_second"] {
-		return nil, iam.Errorf(notImplemented, "A quota is about the size of a bucket alone. Use `doorward bucket limit` for requests and bytes per second.")
+		return nil, iam.Errorf(notImplemented, "A quota limits only the size of a bucket. Use `doorward bucket limit` for requests and bytes per second.")
 	}
 	limits["storage_bytes"] = max(in.Quota, in.Size)
 	return nil, r.V1("PUT /v1/buckets/{name}/limits", r.bucket(), limits, nil)

@@ -26,11 +26,11 @@ func info(r *Request) (any, error) {
 
 // instead says what to do where Doorward has no such call, by the beginning of its name.
 var instead = []struct{ prefix, remedy string }{
-	{"export-iam", "Use `doorward export`, which holds no secrets."},
+	{"export-iam", "Use `doorward export`, whose output contains no secrets."},
 	{"import-iam", "Use `doorward import minio FILE`."},
 	{"idp/ldap/", "Use `doorward ldap` for the policies of groups. Users of a directory sign in with AssumeRoleWithLDAPIdentity: see the page on temporary credentials."},
-	{"idp-config/ldap", "The directory is a setting of the store's nodes, ldap.url: see the page on temporary credentials."},
-	{"idp", "Identity providers are made with `aws iam create-open-id-connect-provider`: see the page on temporary credentials."},
+	{"idp-config/ldap", "Configure the directory with the node setting ldap.url: see the page on temporary credentials."},
+	{"idp", "Create identity providers with `aws iam create-open-id-connect-provider`: see the page on temporary credentials."},
 	{"", "Manage the S3 server itself with its own tools."},
 }
 
@@ -39,7 +39,7 @@ func absent(name string) *Call {
 	return &Call{Name: "unknown", run: func(*Request) (any, error) {
 		for _, row := range instead {
 			if strings.HasPrefix(name, row.prefix) {
-				return nil, iam.Errorf(notImplemented, "Doorward has no call %s of MinIO's. %s", name, row.remedy)
+				return nil, iam.Errorf(notImplemented, "Doorward does not support the MinIO call %s. %s", name, row.remedy)
 			}
 		}
 		return nil, nil

@@ -62,7 +62,7 @@ func addServiceAccount(r *Request) (any, error) {
 	}
 	caller, of := r.Caller()
 	if in.User == "" && caller == of.Root() {
-		return nil, iam.Errorf(iam.InvalidInput, "The root user has no service accounts. Name a user: mc admin accesskey create ALIAS USER.")
+		return nil, iam.Errorf(iam.InvalidInput, "The root user has no service accounts. Specify a user: mc admin accesskey create ALIAS USER.")
 	}
 	if err := ownWords(in.Policy.document()); err != nil {
 		return nil, err

@@ -29,10 +29,10 @@ func addUser(r *Request) (any, error) {
 		return nil, err
 	}
 	if utf8.RuneCountInString(name) < shortestName {
-		return nil, iam.Errorf(badUserName, "The user name %q has less than %d characters.", name, shortestName)
+		return nil, iam.Errorf(badUserName, "The user name %q has fewer than %d characters.", name, shortestName)
 	}
 	if utf8.RuneCountInString(in.Secret) < shortestSecret {
-		return nil, iam.Errorf(badSecret, "The secret key has less than %d characters.", shortestSecret)
+		return nil, iam.Errorf(badSecret, "The secret key has fewer than %d characters.", shortestSecret)
 	}
 	// Asked for in both cases, so that a refusal does not tell whether the user exists.
 	of := Parameters{"UserName": name}
@@ -47,7 +47,7 @@ func addUser(r *Request) (any, error) {
 			return nil, err
 		}
 	case u.Name != name:
-		return nil, iam.Errorf(iam.EntityAlreadyExists, "The user %s exists, which is the same name here.", u.Name)
+		return nil, iam.Errorf(iam.EntityAlreadyExists, "The user %s already exists, and user names are case-insensitive in Doorward.", u.Name)
 	default:
 		if err := r.V1("PUT /v1/users/{name}/secret-key", of, secret, nil); err != nil {
 			return nil, err

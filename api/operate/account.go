@@ -86,9 +86,9 @@ func checkAccountTexts(a *iam.Account) error {
 	case strings.TrimSpace(a.Name) != a.Name || a.Name == "" || strings.ContainsFunc(a.Name, control):
 		return iam.Errorf(iam.ValidationError, "The account name %q is empty, begins or ends with a space, or contains a slash or control character.", a.Name)
 	case iam.AccountID(a.Name).Valid():
-		return iam.Errorf(iam.ValidationError, "The account name %s looks like the number of an account.", a.Name)
+		return iam.Errorf(iam.ValidationError, "The account name %s looks like an account ID. Choose another name.", a.Name)
 	case a.Email != "" && (!strings.Contains(a.Email, "@") || strings.ContainsFunc(a.Email, unicode.IsSpace)):
-		return iam.Errorf(iam.ValidationError, "The contact %q is no email address.", a.Email)
+		return iam.Errorf(iam.ValidationError, "The contact %q is not an email address.", a.Email)
 	}
 	return nil
 }
@@ -96,10 +96,10 @@ func checkAccountTexts(a *iam.Account) error {
 // AddAccount makes an account, and answers the access key of its root user, once.
 func AddAccount(c *call.Call, in *v1.AccountChange) (*v1.NewAccount, error) {
 	if level := c.View.Level(); level < accountLevel {
-		return nil, iam.Errorf(iam.ServiceUnavailable, "Accounts need cluster version %d, and the store is at %d: upgrade every node first (doorward cluster status).", accountLevel, level)
+		return nil, iam.Errorf(iam.ServiceUnavailable, "Accounts need cluster version %d, but the cluster is at %d: upgrade every node first (doorward cluster status).", accountLevel, level)
 	}
 	if in.ID != "" && !in.ID.Valid() {
-		return nil, iam.Errorf(iam.ValidationError, "The account is %q; it must be a number of twelve digits.", in.ID)
+		return nil, iam.Errorf(iam.ValidationError, "The account ID is %q; it must be a number of twelve digits.", in.ID)
 	}
 	a, err := changed(c, iam.Account{ID: cmp.Or(in.ID, newAccountID(c)), Created: c.Now, Status: iam.Active}, in)
 	if err != nil {
@@ -198,7 +198,7 @@ func wholeAccount(c *call.Call, a *iam.Account) *v1.WholeAccount {
 func tenant(c *call.Call) (*iam.Account, error) {
 	a, err := c.AccountNamed(c.Form["Account"])
 	if err == nil && a.ID == c.View.Store().Account {
-		return nil, iam.Errorf(iam.UnmodifiableEntity, "The store's first account is the operator's. It has no quotas, and can be neither renamed, disabled nor deleted.")
+		return nil, iam.Errorf(iam.UnmodifiableEntity, "The first account is the operator's account. It has no quotas and cannot be renamed, disabled or deleted.")
 	}
 	return a, err
 }
@@ -217,7 +217,7 @@ func ChangeAccount(c *call.Call, in *v1.AccountChange) (*v1.WholeAccount, error)
 		return nil, err
 	}
 	if in.ID != "" && in.ID != old.ID {
-		return nil, iam.Errorf(iam.ValidationError, "The number of an account cannot be changed.")
+		return nil, iam.Errorf(iam.ValidationError, "The ID of an account cannot be changed.")
 	}
 	a, err := changed(c, *old, in)
 	if err != nil {
@@ -237,7 +237,7 @@ func RemoveAccount(c *call.Call) (*v1.DeletedAccount, error) {
 	}
 	had, cascade := belongings(c, a.ID), c.Form["cascade"] == "true"
 	if len(had) > 0 && !cascade {
-		return nil, iam.Errorf(iam.DeleteConflict, "Account %s is not empty: it has %s. Delete that first, or all of it with cascade=true.", a.Name, summary(had))
+		return nil, iam.Errorf(iam.DeleteConflict, "Account %s is not empty: it has %s. Delete these first, or delete everything with cascade=true.", a.Name, summary(had))
 	}
 	c.Token = "" // it may take several commands, and a retry deletes what is left
 	if cascade {

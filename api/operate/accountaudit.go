@@ -74,7 +74,7 @@ func sealPlace(c *call.Call, sequence uint64) string {
 func openPlace(c *call.Call, marker string) (uint64, error) {
 	opened, err := c.Node.Tokens.OpenToken(marker)
 	if err != nil || opened.Key != placeKey(c) || opened.Expires <= c.Now {
-		return 0, iam.Errorf(iam.ValidationError, "Invalid Marker. Send the Marker of the answer before, unchanged, within a day.")
+		return 0, iam.Errorf(iam.ValidationError, "Invalid Marker. Send the Marker of the previous response, unchanged, within a day.")
 	}
 	return uint64(opened.Index), nil
 }

@@ -22,7 +22,7 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 	var next, first uint64 // first is the sequence before the first that was read
 	if text := c.Form["after"]; text != "" {
 		if c.Form["before"] != "" {
-			return nil, iam.Errorf(iam.InvalidInput, "Say after or before, not both: after reads on from a record, before reads back from one.")
+			return nil, iam.Errorf(iam.InvalidInput, "Specify after or before, not both: after reads forward from a record, and before reads backward.")
 		}
 		if first, err = strconv.ParseUint(text, 10, 64); err == nil {
 			entries, next, err = search.behind(first)
@@ -47,7 +47,7 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 // auditHead has the newest calls written to the audit log, and returns the sequence and hash of the last one.
 func auditHead(c *call.Call) (uint64, audit.Hash, error) {
 	if c.Node.Audit == nil {
-		return 0, audit.Hash{}, iam.Errorf(form.NotFound, "This node keeps no audit log.")
+		return 0, audit.Hash{}, iam.Errorf(form.NotFound, "This node has no audit log.")
 	}
 	if err := c.Node.Audit.Flush(c.Context); err != nil {
 		c.Node.Log.Warn("the newest calls are not in the audit log yet", slog.Any("error", err))

@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-var errNoUsage = iam.Errorf(iam.ServiceUnavailable, "This node keeps no usage.")
+var errNoUsage = iam.Errorf(iam.ServiceUnavailable, "This node does not record usage.")
 
 // ListUsage tells what requests have used: the operator of all accounts, everybody else of their own.
 func ListUsage(c *call.Call) (*v1.UsageList, error) {
@@ -88,7 +88,7 @@ func payer(c *call.Call, name string) (iam.AccountID, error) {
 		}
 		return a.ID, nil
 	case name != "" && name != string(own.ID) && name != own.Name:
-		return "", iam.Errorf(iam.AccessDenied, "You see the usage of your own account alone. Leave out the parameter that names another.")
+		return "", iam.Errorf(iam.AccessDenied, "You can view only the usage of your own account. Omit the parameter that names another account.")
 	}
 	return own.ID, nil
 }

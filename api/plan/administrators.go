@@ -27,7 +27,7 @@ func (w *plannedItem) administration(ref iam.Ref) {
 		return
 	}
 	if w.i.Foreign() && !w.i.AllowAdministrators {
-		w.err = iam.Errorf(iam.AccessDenied, "It would administer identities here. Allow that with --allow-administrators, or take its permissions of iam: away first.")
+		w.err = iam.Errorf(iam.AccessDenied, "It would be able to administer identities. Allow that with --allow-administrators, or remove its iam: permissions first.")
 		return
 	}
 	w.note("administers identities")

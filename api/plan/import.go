@@ -28,7 +28,7 @@ const (
 )
 
 var errManyIdentities = iam.Errorf(iam.LimitExceeded,
-	"The import is too large: one request takes at most %d identities, with %d JSON objects in all. Split it; `doorward import` does so by itself.", maxIdentities, maxObjects)
+	"The import is too large: one request can contain at most %d identities and %d JSON objects in total. Split it; `doorward import` does so automatically.", maxIdentities, maxObjects)
 
 // Import returns the call that takes a document over. May refuses a call of the IAM API that the
 // caller may not make.
@@ -135,11 +135,11 @@ type importing struct {
 func (i *importing) sound() error {
 	switch {
 	case i.Format != portable.Format:
-		return iam.Errorf(iam.InvalidInput, "The document is of format %q; %q is known.", i.Format, portable.Format)
+		return iam.Errorf(iam.InvalidInput, "The document format is %q; only %q is supported.", i.Format, portable.Format)
 	case i.Len() > maxIdentities || i.Given != nil && i.Given.Len() > maxIdentities:
 		return errManyIdentities
 	case len(i.Source) > maxSource || strings.ContainsFunc(i.Source, notPrintable):
-		return iam.Errorf(iam.InvalidInput, "The source has to be at most %d printable characters, such as minio:SITE.", maxSource)
+		return iam.Errorf(iam.InvalidInput, "The source must be at most %d printable characters, such as minio:SITE.", maxSource)
 	case i.Prune && !i.Files():
 		return iam.Errorf(iam.InvalidInput, "Only a set of files can be pruned: its source is apply:SET.")
 	}
@@ -193,7 +193,7 @@ func (i *importing) plan(kind, name string, work func(*plannedItem)) {
 	}
 	w.View = w.trial.View()
 	if with, clash := i.clashes[[2]string{kind, name}]; clash {
-		w.err = iam.Errorf(iam.EntityAlreadyExists, "The document has the %s too, and both would be one here: names differ by more than case, and an access key has one owner.", with)
+		w.err = iam.Errorf(iam.EntityAlreadyExists, "It conflicts with the %s in the same document: names must differ by more than case, and an access key can have only one owner.", with)
 	} else {
 		work(w)
 		i.Heed(w.Call)
@@ -226,7 +226,7 @@ func (i *importing) commit() error {
 		_, err = wire.AppendEntry(nil, iam.Envelope{Command: command, Actor: i.Caller.ARN})
 	}
 	if errors.Is(err, wire.ErrTooLarge) {
-		return iam.Errorf(iam.LimitExceeded, "The import is more than fits into one entry of the log. Split it; what one part needs of another has to be in the same part or in an earlier one.")
+		return iam.Errorf(iam.LimitExceeded, "The import does not fit into one log entry. Split it, and put each identity's dependencies into the same part or an earlier part.")
 	}
 	if err != nil {
 		return err
@@ -245,11 +245,11 @@ func (i *importing) joins(kind, name string, is existing) string {
 	case i.Adopts(kind, name) || i.Source == own || i.Files() && !portable.IsSet(is.origin):
 		return ""
 	case is.origin != i.Source && is.origin == "":
-		return fmt.Sprintf("The %s %s exists already, and no import is known to have created it. If it is the same, adopt it: --adopt '%s/%s'.", kind, is.name, kind, name)
+		return fmt.Sprintf("The %s %s already exists, and no import is known to have created it. If it is the same, adopt it: --adopt '%s/%s'.", kind, is.name, kind, name)
 	case is.origin != i.Source:
 		return fmt.Sprintf("The %s %s belongs to %s. If it is the same, adopt it: --adopt '%s/%s'.", kind, is.name, is.origin, kind, name)
 	case is.name != name && i.Source != "":
-		return fmt.Sprintf("The %s %s exists, which is the same name here. If it is the same, adopt it: --adopt '%s/%s'.", kind, is.name, kind, name)
+		return fmt.Sprintf("The %s %s already exists, and names are case-insensitive. If it is the same, adopt it: --adopt '%s/%s'.", kind, is.name, kind, name)
 	}
 	return ""
 }

@@ -30,7 +30,7 @@ func (w *plannedItem) spare(detail string, c iam.Command) {
 	if slices.ContainsFunc(effect.Of(before, side.View(), side.Changes()), func(e effect.Effect) bool { return !w.gives(&e, side.View()) }) {
 		kind, name := w.item.Kind, w.item.Name
 		w.err = iam.Errorf(iam.EntityAlreadyExists,
-			"The %s %s was not created by %s, which can give it more and take nothing from it: %s. To let the files change it, adopt it: --adopt '%s/%s'.",
+			"The %s %s was not created by %s, which can only add to it and cannot make this change: %s. To let the files change it, adopt it: --adopt '%s/%s'.",
 			kind, name, w.i.Source, detail, kind, name)
 	}
 }

@@ -115,7 +115,7 @@ func (w *plannedItem) serviceAccount(s portable.ServiceAccount) {
 	if old, exists := w.View.ServiceAccount(id); exists && old.Account == u.Account {
 		key, _ := w.View.AccessKey(id)
 		if iam.Fold(old.Parent) != iam.Fold(u.Name) || key == nil || !entity.HasSecret(w.Call, key, s.Secret) {
-			w.check(iam.Errorf(iam.EntityAlreadyExists, "A service account with this access key exists already; only its user may change it."))
+			w.check(iam.Errorf(iam.EntityAlreadyExists, "A service account with this access key already exists; only its user can change it."))
 		}
 		return
 	}
@@ -137,7 +137,7 @@ func expiry(text string) (iam.Time, error) {
 	}
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil {
-		return 0, iam.Errorf(iam.ValidationError, "The expiry %q is no time of RFC 3339, such as 2027-01-31T12:00:00Z.", text)
+		return 0, iam.Errorf(iam.ValidationError, "The expiration %q is not an RFC 3339 time, such as 2027-01-31T12:00:00Z.", text)
 	}
 	return iam.At(at), nil
 }

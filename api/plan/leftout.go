@@ -65,10 +65,10 @@ func (l *leftOut) warn() {
 		l.Warnings = append(l.Warnings, fmt.Sprintf("Users and groups of directories and identity providers are not in the export: %d users and %d groups.", l.users, l.groups))
 	}
 	if len(l.holders) > 0 {
-		l.Warnings = append(l.Warnings, "Where you import, give these their policies again: "+first(l.holders)+".")
+		l.Warnings = append(l.Warnings, "After the import, grant these identities their policies again: "+first(l.holders)+".")
 	}
 	if len(l.members) > 0 {
-		l.Warnings = append(l.Warnings, "Where you import, add these users to their groups again: "+first(l.members)+".")
+		l.Warnings = append(l.Warnings, "After the import, add these users to their groups again: "+first(l.members)+".")
 	}
 }
 
@@ -79,7 +79,7 @@ func withoutApprovers(c *call.Call) {
 		places = append(places, "s3://"+policy.Grant{Bucket: a.Bucket, Prefix: a.Prefix}.Path())
 	}
 	if len(places) > 0 {
-		c.Warnings = append(c.Warnings, "Who may agree to requests for access is not in the export. Where you import, name them again for "+first(places)+". The command doorward bucket approvers lists them.")
+		c.Warnings = append(c.Warnings, "Approvers of access requests are not in the export. After the import, set them again for "+first(places)+". The command doorward bucket approvers lists them.")
 	}
 }
 

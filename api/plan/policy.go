@@ -39,7 +39,7 @@ func (w *plannedItem) policy(p portable.Policy) {
 		w.newPolicy(p, create)
 	case old.Builtin: // every store has it, so there is nothing to hide
 		if !same(policy.Identity, old.DefaultDocument(), string(p.Document)) {
-			w.check(iam.Errorf(iam.UnmodifiableEntity, "Policy %s is built in with another text. Import it under another name.", p.Name))
+			w.check(iam.Errorf(iam.UnmodifiableEntity, "Policy %s is a built-in policy with a different document. Import it under another name.", p.Name))
 		}
 		return
 	default:

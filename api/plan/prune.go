@@ -38,7 +38,7 @@ func (i *importing) prune() {
 	for _, m := range gone {
 		i.plan(m.kind, m.name, func(w *plannedItem) {
 			if !left {
-				w.err = iam.Errorf(iam.DeleteConflict, "Everything that %s created would be deleted, because none of it is in the files. If these are other files, give their set another name. Otherwise apply them once without pruning.", i.Source)
+				w.err = iam.Errorf(iam.DeleteConflict, "Everything that %s created would be deleted, because none of it is in the files. If these files are a different set, use another set name. Otherwise apply them once without pruning.", i.Source)
 				return
 			}
 			m.delete(w)

@@ -34,7 +34,7 @@ func (w *plannedItem) group(g portable.Group) {
 func (w *plannedItem) role(r portable.Role) {
 	lasts := iam.Or(r.MaxSession, entity.DefaultMaxSession)
 	if lasts < 3600 || lasts > 43200 {
-		w.check(iam.Errorf(iam.ValidationError, "The longest session is of %d seconds; 3600 to 43200 are allowed.", lasts))
+		w.check(iam.Errorf(iam.ValidationError, "The maximum session duration is %d seconds; it must be from 3600 to 43200.", lasts))
 	}
 	if !w.check(form.Check(form.RoleName.Required(), r.Name), form.Check(form.Path, orRoot(r.Path)), form.Check(form.Description, r.Description),
 		checkTagSet(r.Tags), entity.CheckTrust(w.Call, string(r.Trust))) || !w.checkInline(r.Inline) {

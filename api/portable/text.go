@@ -21,7 +21,7 @@ func (t *Text) UnmarshalJSON(b []byte) error {
 	}
 	var text string
 	if json.Unmarshal(b, &text) != nil {
-		return errors.New("a policy document has to be an object, or the text of one")
+		return errors.New("a policy document must be a JSON object, or a string that contains one")
 	}
 	*t = Text(text)
 	return nil

@@ -135,7 +135,7 @@ func (m *changed) refusal(then string) error {
 		return nil
 	}
 	if len(out) > most {
-		out = append(slices.Clone(out[:most]), fmt.Sprintf("%d more cannot be members.", len(out)-most))
+		out = append(slices.Clone(out[:most]), fmt.Sprintf("%d more users cannot be added.", len(out)-most))
 	}
 	return &scim.Error{Status: http.StatusBadRequest, Type: "invalidValue", Detail: strings.Join(append(slices.Clone(out), then), " ")}
 }
@@ -165,9 +165,9 @@ func memberships(r *request, g *iam.Group, has, wanted map[string]bool) (m chang
 		switch u := known[id]; {
 		case has[id]:
 		case u == nil:
-			m.out = append(m.out, "There is no user "+id+" that could be a member. Push the user first.")
+			m.out = append(m.out, "There is no provisioned user "+id+". Provision the user first.")
 		case len(u.MemberOf()) >= most && !slices.Contains(u.MemberOf(), g.Name):
-			m.out = append(m.out, fmt.Sprintf("User %s is in %d groups, which is the limit. Raise the setting groups_per_user, or take the user out of another group.", u.SCIM.Name, most))
+			m.out = append(m.out, fmt.Sprintf("User %s is in %d groups, which is the limit. Raise the setting groups_per_user, or remove the user from another group.", u.SCIM.Name, most))
 		default:
 			m.join = append(m.join, iam.AddUserToGroup{User: u.Ref(), Group: g.Ref()})
 		}
@@ -277,7 +277,7 @@ func changeGroup(r *request, g *iam.Group, x scim.Resource, wanted map[string]bo
 	if err := r.asSeenGroup(g, commands); err != nil {
 		return err
 	}
-	return m.refusal("All else was changed.")
+	return m.refusal("All other changes were applied.")
 }
 
 // asSeenGroup is inParts, unless the group or its members are others by then than the call sees: a caller who changes them at
@@ -296,7 +296,7 @@ func (r *request) asSeenGroup(g *iam.Group, commands []iam.Command) error {
 }
 
 // errOthers has a call decided again.
-var errOthers = iam.Errorf(iam.ConcurrentModification, "Others were changing the same group. Try again.")
+var errOthers = iam.Errorf(iam.ConcurrentModification, "Another request changed the group at the same time. Try again.")
 
 // deleteGroup also takes the policies that administrators have attached: a later group of that name has none.
 func deleteGroup(r *request) (answer, error) {

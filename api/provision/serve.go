@@ -87,7 +87,7 @@ func oneOf(all []scim.Resource) func(*request) (answer, error) {
 				return answer{status: http.StatusOK, body: x}, nil
 			}
 		}
-		return answer{}, &scim.Error{Status: http.StatusNotFound, Detail: "There is no " + r.id + " here."}
+		return answer{}, &scim.Error{Status: http.StatusNotFound, Detail: "The resource " + r.id + " does not exist."}
 	}
 }
 
@@ -98,7 +98,7 @@ func New(n *call.Node) *Server {
 		s.mux.HandleFunc(to.pattern, func(w http.ResponseWriter, r *http.Request) { s.serve(w, r, &to) })
 	}
 	s.mux.HandleFunc("/", func(w http.ResponseWriter, r *http.Request) {
-		scim.WriteError(w, &scim.Error{Status: http.StatusNotFound, Detail: "There is no call " + r.Method + " " + prefix + r.URL.Path + "."})
+		scim.WriteError(w, &scim.Error{Status: http.StatusNotFound, Detail: "There is no endpoint " + r.Method + " " + prefix + r.URL.Path + "."})
 	})
 	return s
 }

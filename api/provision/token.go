@@ -28,7 +28,7 @@ const pushing = `{
 const tokenPrefix = "doorward-scim-"
 
 // errToken is the answer to every wrong token.
-var errToken = iam.Errorf(iam.InvalidClientTokenID, "The bearer token is not valid. An administrator makes a new one with `doorward scim token`.")
+var errToken = iam.Errorf(iam.InvalidClientTokenID, "The bearer token is not valid. An administrator can create a new token with `doorward scim token`.")
 
 // authenticate finds out whose token a request has.
 func authenticate(c *call.Call) error {
@@ -65,7 +65,7 @@ func CreateToken(c *call.Call) (*v1.SCIM, error) {
 			Inline: []iam.InlinePolicy{{Name: entity.Pusher, Document: pushing}},
 		}}
 	case u.Path != entity.PusherPath || u.SCIM != nil && len(u.SCIM.Token) == 0:
-		return nil, iam.Errorf(iam.EntityAlreadyExists, "The account has a user %s for something else. Rename it: the identity provider makes its changes under this name.", u.Name)
+		return nil, iam.Errorf(iam.EntityAlreadyExists, "The account already has an unrelated user %s. Rename that user: the identity provider makes its changes under this name.", u.Name)
 	}
 	if err := c.ProposeSecret(cmd); err != nil {
 		return nil, err
@@ -96,7 +96,7 @@ func describeToken(c *call.Call) *v1.SCIM {
 func DeleteToken(c *call.Call) (*v1.Done, error) {
 	u, ok := c.View.User(c.Caller.Account, entity.Pusher)
 	if !ok || u.SCIM == nil || len(u.SCIM.Token) == 0 {
-		return nil, iam.Errorf(iam.NoSuchEntity, "The account has no token for SCIM.")
+		return nil, iam.Errorf(iam.NoSuchEntity, "The account has no SCIM token.")
 	}
 	return nil, c.Propose(iam.Provision{On: u.Ref()})
 }

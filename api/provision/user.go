@@ -147,7 +147,7 @@ func getUser(r *request) (answer, error) {
 func activeOf(x scim.Resource) (active, said bool, err error) {
 	value := x.Get("active")
 	if active, said = scim.Bool(value); value != nil && !said {
-		err = &scim.Error{Status: http.StatusBadRequest, Type: "invalidValue", Detail: "The attribute active is true or false."}
+		err = &scim.Error{Status: http.StatusBadRequest, Type: "invalidValue", Detail: "The attribute active must be true or false."}
 	}
 	return active, said, err
 }
@@ -186,12 +186,12 @@ func createUser(r *request) (answer, error) {
 }
 
 func taken(kind, name string) error {
-	return &scim.Error{Status: http.StatusConflict, Type: "uniqueness", Detail: "There is a " + kind + " " + name + " already."}
+	return &scim.Error{Status: http.StatusConflict, Type: "uniqueness", Detail: "The " + kind + " " + name + " already exists."}
 }
 
 // madeHere refuses to take over what an administrator has made.
 func madeHere(kind, name string) error {
-	return &scim.Error{Status: http.StatusConflict, Type: "uniqueness", Detail: "The store has a " + kind + " " + name + " that no identity provider pushed, and leaves it alone. Rename or delete one of the two."}
+	return &scim.Error{Status: http.StatusConflict, Type: "uniqueness", Detail: "Doorward already has a " + kind + " " + name + " that was not provisioned by SCIM, and SCIM cannot change it. Rename or delete one of the two."}
 }
 
 func replaceUser(r *request) (answer, error) {

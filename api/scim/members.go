@@ -56,7 +56,7 @@ func MemberIDs(value any) (ids []string, err error) {
 			id, ok = o[key(o, "value")].(string)
 		}
 		if !ok || id == "" {
-			return nil, &Error{400, "invalidValue", "A member has the attribute value, which is the id of a user."}
+			return nil, &Error{400, "invalidValue", "Each member must have the attribute value, which is the ID of a user."}
 		}
 		ids = append(ids, id)
 	}

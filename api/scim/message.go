@@ -69,7 +69,7 @@ func ParsePage(start, count string) (p Page, err error) {
 			continue
 		}
 		if *n.to, err = strconv.Atoi(n.text); err != nil {
-			return p, &Error{400, "invalidValue", fmt.Sprintf("%s is %q; it has to be a number.", n.name, n.text)}
+			return p, &Error{400, "invalidValue", fmt.Sprintf("%s is %q; it must be a number.", n.name, n.text)}
 		}
 	}
 	return Page{max(p.Start, 1), min(max(p.Count, 0), maxCount)}, nil

@@ -24,15 +24,15 @@ func ParsePatch(body []byte) ([]Operation, error) {
 		Operations []Operation `json:"Operations"` // encoding/json takes any case
 	}
 	if err := json.Unmarshal(body, &message); err != nil {
-		return nil, &Error{400, "invalidSyntax", "The body is not the JSON of a PATCH: " + err.Error() + "."}
+		return nil, &Error{400, "invalidSyntax", "The body is not a valid PATCH request: " + err.Error() + "."}
 	}
 	if n := len(message.Operations); n == 0 || n > maxOperations {
-		return nil, &Error{400, "invalidValue", "A PATCH has 1 to 10,000 Operations."}
+		return nil, &Error{400, "invalidValue", "A PATCH must have 1 to 10,000 Operations."}
 	}
 	for i := range message.Operations {
 		op := &message.Operations[i]
 		if op.Op = strings.ToLower(op.Op); op.Op != "add" && op.Op != "replace" && op.Op != "remove" {
-			return nil, &Error{400, "invalidSyntax", "An operation is add, replace or remove."}
+			return nil, &Error{400, "invalidSyntax", "An operation must be add, replace or remove."}
 		}
 		if isCore(op.Path) && isSchema(op.Path) {
 			op.Path = "" // all attributes of the resource itself
@@ -65,7 +65,7 @@ func (r Resource) extend(schema string, op Operation) error {
 	case op.Op == "remove":
 		delete(r, schema)
 	case more == nil:
-		return &Error{400, "invalidValue", "The path " + schema + " is a schema. Its value is an object of attributes."}
+		return &Error{400, "invalidValue", "The path " + schema + " is a schema. Its value must be an object of attributes."}
 	default:
 		r[schema] = merged(asObject(r[schema]), more)
 	}
@@ -76,7 +76,7 @@ func (r Resource) extend(schema string, op Operation) error {
 func (r Resource) merge(op Operation) error {
 	values, ok := op.Value.(map[string]any)
 	if !ok || op.Op == "remove" {
-		return &Error{400, "noTarget", "An operation without a path adds or replaces an object of attributes."}
+		return &Error{400, "noTarget", "An operation without a path must add or replace an object of attributes."}
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if asObject(values[name]) != nil && isURN(name) && !isSchema(name[:strings.LastIndexByte(name, ':')]) {

@@ -31,7 +31,7 @@ func ParseFilter(text string) (Filter, error) {
 	p := parser{left: text}
 	f, err := p.filter(true)
 	if err == nil && p.left != "" {
-		err = p.wrong("the end, or and")
+		err = p.wrong("the word and or the end of the filter")
 	}
 	if err != nil {
 		return nil, &Error{400, "invalidFilter", err.Error()}
@@ -60,12 +60,12 @@ func (p *parser) wrong(want string) error {
 	if len(got) > 40 {
 		got = strings.ToValidUTF8(got[:40], "") + "…"
 	}
-	return fmt.Errorf("the text has %q where %s belongs; understood are comparisons such as userName eq \"ann\", joined by and", got, want)
+	return fmt.Errorf("found %q where %s was expected; only comparisons such as userName eq \"ann\", joined by and, are supported", got, want)
 }
 
 func (p *parser) filter(nested bool) (f Filter, err error) {
 	if len(p.left) > maxFilter {
-		return nil, fmt.Errorf("the filter has %d bytes; at most %d are read", len(p.left), maxFilter)
+		return nil, fmt.Errorf("the filter has %d bytes; the maximum is %d", len(p.left), maxFilter)
 	}
 	for {
 		c, err := p.comparison(nested)
@@ -84,7 +84,7 @@ func (p *parser) comparison(nested bool) (c Comparison, err error) {
 		return c, err
 	}
 	if c.Path.Name == "" {
-		return c, p.wrong("an attribute behind the schema")
+		return c, p.wrong("an attribute after the schema")
 	}
 	if !p.word("eq") {
 		return c, p.wrong("eq")
@@ -120,7 +120,7 @@ func (p *parser) word(want string) bool {
 func (p *parser) path(nested bool) (path Path, err error) {
 	p.blanks()
 	if len(p.left) > maxFilter {
-		return path, fmt.Errorf("the path has %d bytes; at most %d are read", len(p.left), maxFilter)
+		return path, fmt.Errorf("the path has %d bytes; the maximum is %d", len(p.left), maxFilter)
 	}
 	end := strings.IndexAny(p.left, ` []"`)
 	if end < 0 {
