@@ -15,7 +15,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// ListAccess tells who can access a bucket, or what is under a prefix of it.
+// ListAccess lists the principals that can access a bucket or a prefix in it.
 func ListAccess(c *call.Call) (*v1.Access, error) {
 	resource, err := policy.ResourceNamed(c.Form["resource"])
 	if err != nil {
@@ -56,7 +56,7 @@ func ListAccess(c *call.Call) (*v1.Access, error) {
 	}
 	for _, a := range shown {
 		if err := c.HTTP.Context().Err(); err != nil {
-			return nil, err // nobody waits any more
+			return nil, err // the client has disconnected
 		}
 		if who := identityOf(c, a.ref); who != nil {
 			a.Sources = source.of(a.ref, who)
@@ -66,7 +66,7 @@ func ListAccess(c *call.Call) (*v1.Access, error) {
 	return answer, nil
 }
 
-// identityOf is that of a principal, nil if it has none.
+// resolveIdentity returns the identity of a principal, or nil if it has none.
 func identityOf(c *call.Call, ref iam.Ref) *authz.Identity {
 	if ref.Kind == iam.KindGroup {
 		g, _ := c.View.Group(ref.Account, ref.Name)
@@ -83,7 +83,7 @@ type accessor struct {
 	ref iam.Ref
 }
 
-// mark is where principals goes on behind a. Service accounts stand by their users.
+// marker returns the pagination marker at which listPrincipals resumes after a. Service accounts are sorted by their user.
 func (a *accessor) mark() string {
 	ref := a.ref
 	if ref.Kind == iam.KindServiceAccount {
@@ -109,7 +109,7 @@ func accessorOf(c *call.Call, ref iam.Ref) *accessor {
 	return a
 }
 
-// reaches asks for one principal. It is false if nothing allows anything.
+// evaluateAccess fills in a.Access, and reports whether any statement allows the principal any access.
 func reaches(c *call.Call, question *access.Question, a *accessor) bool {
 	var answers [access.Kinds]access.Answer
 	switch ref := a.ref; ref.Kind {
@@ -129,7 +129,7 @@ func reaches(c *call.Call, question *access.Question, a *accessor) bool {
 	return len(a.Access) > 0
 }
 
-// reachesJSON are the ways to access that a statement allows.
+// describeAccess returns the kinds of access that a statement allows.
 func reachesJSON(answers [access.Kinds]access.Answer) map[string]v1.Reach {
 	reaches := map[string]v1.Reach{}
 	for kind, x := range answers {
@@ -143,14 +143,14 @@ func reachesJSON(answers [access.Kinds]access.Answer) map[string]v1.Reach {
 	return reaches
 }
 
-// groupPolicies are those of a group under the account's service control policies.
+// groupPolicies returns a group's policies together with the account's service control policies.
 func groupPolicies(c *call.Call, e entity.Holder) authz.Policies {
 	root, _ := authz.ResolveRef(c.View, iam.Ref{Account: e.Ref.Account, Kind: iam.KindRoot})
 	return authz.Policies{Identity: entity.PoliciesOfGroup(c, e).At(c.Now), ServiceControl: root.Policies.ServiceControl}
 }
 
-// principals yields everybody who can be asked about behind a mark: requests without credentials as the
-// zero reference, then the root user, users, groups, roles and service accounts.
+// listPrincipals yields the account's principals after a marker: anonymous callers as the zero
+// reference, then the root user, users, groups, roles and service accounts.
 func principals(c *call.Call, after string) iter.Seq[iam.Ref] {
 	account := c.Caller.Account
 	section, name, _ := strings.Cut(after, " ")

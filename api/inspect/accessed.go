@@ -15,8 +15,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// "Last accessed" is AWS's report on which services somebody may use and has used. In AWS it is a job; here its id says all that
-// the answer needs, so that any node answers.
+// "Last accessed" is AWS's report on the services that an identity is allowed to use and has used. AWS runs it as a job.
+// Here the job ID encodes all parameters, so any node can compute the report.
 
 var (
 	AccessedARN = form.Param{Name: "Arn", Presence: form.NotNull, Min: 20, Max: 2048}
@@ -24,22 +24,22 @@ var (
 	JobID       = form.Param{Name: "JobId", Presence: form.NotNull, Min: 36, Max: 4096}
 )
 
-// servicesHere are those that Doorward decides on, by their names in AWS.
+// serviceNames maps the services that Doorward authorizes to their display names.
 var servicesHere = map[string]string{
 	"doorward": "Doorward", "iam": "AWS Identity and Access Management", "s3": "Amazon S3", "sts": "AWS Security Token Service",
 }
 
-// job is a report that was asked for.
+// job is a requested report.
 type job struct {
 	arn     iam.ARN
-	actions bool // also by action
+	actions bool // also report each action
 	begun   iam.Time
 }
 
-// keepJob is how long the answer to a job can be asked for.
+// jobTTL is how long a job ID is valid.
 const keepJob = 24 * time.Hour
 
-// idOf returns a job's id. It is encrypted like the tokens of sessions, because it says whom its bearer may ask about.
+// encodeJobID returns a job's ID. It is encrypted like a session token, because it authorizes its bearer to read the report.
 func idOf(c *call.Call, j job) string {
 	number := iam.Index(j.begun) << 1
 	if j.actions {
@@ -56,7 +56,7 @@ func jobOf(c *call.Call, id string) (job, error) {
 	return job{iam.ARN(opened.Key), opened.Index&1 == 1, iam.Time(opened.Index >> 1)}, nil
 }
 
-// Reported is the entity or policy that a report is about.
+// ReportTargets returns the entity or policy that a report is about.
 func Reported(c *call.Call) []call.Target { return call.On(reportedTarget(c, iam.ARN(c.Form["Arn"]))) }
 
 func reportedTarget(c *call.Call, arn iam.ARN) call.Target {
@@ -121,7 +121,7 @@ func GetServiceLastAccessedDetails(c *call.Call) (any, error) {
 	}, err
 }
 
-// reach is what a report is about: policies, and the users and roles that have them.
+// reportScope is the subject of a report: policies, and the users and roles that have them.
 type reach struct {
 	policies []*policy.Document
 	holders  iter.Seq[iam.Ref]
@@ -163,7 +163,7 @@ func (a *reach) allows(service string) bool {
 	})
 }
 
-// accessed reports on one service.
+// describeServiceAccess returns the report's entry for one service.
 func accessed(c *call.Call, a reach, service string, byAction bool) serviceAccessedXML {
 	known := c.Node.LastUses(c.Context, c.Caller.Account)
 	x := serviceAccessedXML{ServiceName: servicesHere[service], ServiceNamespace: service}
@@ -204,7 +204,7 @@ func accessed(c *call.Call, a reach, service string, byAction bool) serviceAcces
 	return x
 }
 
-// arnOf is the ARN of a user or role.
+// arnOf returns the ARN of a user or role.
 func arnOf(c *call.Call, ref iam.Ref) iam.ARN {
 	identity, ok := authz.ResolveRef(c.View, ref)
 	if !ok {

@@ -11,11 +11,11 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 )
 
-// prepared is a policy by which a refused request passes, for the user or role that asked. It is nil if the request would be refused
-// all the same, as by a permissions boundary. Of credentials that are gone nothing more can be said.
+// suggestPolicy returns a policy that would allow a denied request if its user or role had it. It returns nil if the request would
+// still be denied, for example by a permissions boundary. If the credentials no longer exist, the policy is returned unchecked.
 func prepared(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) json.RawMessage {
 	resource := x.Resource
-	if resource != "*" { // which actions on the account have
+	if resource != "*" { // "*" is the resource of account-level actions
 		resource = policy.Quote(resource)
 	}
 	document := allowing(x.Action, resource)
@@ -24,7 +24,7 @@ func prepared(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) json.RawMe
 		return document
 	}
 	then, more := *who, authz.Policy{Name: "the prepared policy", Document: string(document)}
-	if parent := then.Policies.Parent; parent != nil { // of a service account: its user's
+	if parent := then.Policies.Parent; parent != nil { // a service account: add the policy to its user
 		with := append(slices.Clip(*parent), more)
 		then.Policies.Parent = &with
 	} else {

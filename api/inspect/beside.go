@@ -11,10 +11,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// mostBeside is how many others are named.
+// maxOthers is the maximum number of principals that OthersWithAccess returns.
 const mostBeside = 100
 
-// ReachOf tells what a user can do in a bucket or folder. It asks for no permission: who decides about access has to know.
+// UserAccess returns a user's access to a bucket or folder. It checks no permission, because approvers need this information.
 func ReachOf(c *call.Call, user iam.Ref, resource string) (map[string]v1.Reach, error) {
 	question, err := questionOn(c, resource)
 	if err != nil {
@@ -27,7 +27,8 @@ func ReachOf(c *call.Call, user iam.Ref, resource string) (map[string]v1.Reach, 
 	return a.Access, nil
 }
 
-// Beside tells which users, groups and roles but one user can do all of some kinds of access in a bucket or folder, likewise.
+// OthersWithAccess returns the users, groups and roles, except user, that have all the given kinds of access to a whole bucket
+// or folder. Like UserAccess, it checks no permission.
 func Beside(c *call.Call, user iam.Ref, resource string, kinds []string) (others []string, err error) {
 	question, err := questionOn(c, resource)
 	if err != nil {
@@ -41,7 +42,7 @@ func Beside(c *call.Call, user iam.Ref, resource string, kinds []string) (others
 			break
 		}
 		if err := c.HTTP.Context().Err(); err != nil {
-			return nil, err // nobody waits any more
+			return nil, err // the client has disconnected
 		}
 		a := accessorOf(c, ref)
 		if reaches(c, question, a) && !slices.ContainsFunc(kinds, func(kind string) bool { return a.Access[kind].Reach != access.All.String() }) {

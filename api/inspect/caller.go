@@ -14,8 +14,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// GetCaller tells callers who they are and which administrative actions they may take, so that a
-// program can leave out what would be refused.
+// GetCaller returns the caller's identity and administrative permissions, so that a client can hide
+// the actions that would be denied.
 func GetCaller(c *call.Call) (*v1.Caller, error) {
 	answer := &v1.Caller{
 		ARN: c.Caller.ARN, Account: c.Caller.Account, AccountName: c.OwnAccount().Name, Operator: c.Operator(), Kind: kindOf(c.Caller.Identity).String(),
@@ -44,7 +44,7 @@ func GetCaller(c *call.Call) (*v1.Caller, error) {
 	return answer, nil
 }
 
-// kindOf tells whose credentials signed, also of an operator who works in another account and is nobody there.
+// credentialKind returns the kind of principal that signed the request, even for an operator who acts in another account.
 func kindOf(who *authz.Identity) iam.Kind {
 	if who.Session != nil {
 		return who.Session.Parent.Kind
@@ -52,19 +52,19 @@ func kindOf(who *authz.Identity) iam.Kind {
 	return who.Key.Owner.Kind
 }
 
-// allowsSome tries the resources that statements on the action name. A pattern matches itself.
+// allowsSome reports whether the action is allowed on any resource that its statements name. A pattern matches itself.
 func allowsSome(c *call.Call, own authz.Bundle, action string) bool {
 	return slices.ContainsFunc(own.Paths(c.RequestFor(action, call.Target{ARN: "*"})), func(path policy.Pattern) bool {
 		return c.Allows(own, action, iam.ARN("arn:aws:iam::"+string(c.Caller.Account)+":"+patternText(path)))
 	})
 }
 
-// ListCallerBuckets tells callers what they may do with buckets.
+// ListCallerBuckets lists the caller's access to buckets.
 func ListCallerBuckets(c *call.Call) (*v1.OwnBuckets, error) {
 	return bucketsOf(c, iam.Ref{}, c.Caller.Identity)
 }
 
-// ListBucketsOf tells the same of a user, group or role, with what gives it.
+// ListBucketsOf lists the bucket access of a user, group or role, with the sources of that access.
 func ListBucketsOf(k iam.Kind) func(*call.Call) (*v1.OwnBuckets, error) {
 	return func(c *call.Call) (*v1.OwnBuckets, error) {
 		e, err := entity.Named(c, k)
@@ -79,8 +79,8 @@ func ListBucketsOf(k iam.Kind) func(*call.Call) (*v1.OwnBuckets, error) {
 	}
 }
 
-// Reach returns a function that names the buckets that a user can access, as policies write them. It names none unless the list
-// asks for them and the caller may ask what everybody can access.
+// BucketLister returns a function that lists the bucket names and patterns that a user can access. The function returns nothing
+// unless the request has reach=true and the caller is allowed to simulate the policies of all principals.
 func Reach(c *call.Call) func(*iam.User) []string {
 	const permission = "iam:SimulatePrincipalPolicy"
 	if c.Form["reach"] != "true" || !c.DecideUse(permission, call.Target{ARN: "*"}, nil).Allowed() {
@@ -101,7 +101,7 @@ func Reach(c *call.Call) func(*iam.User) []string {
 	}
 }
 
-// reachIn says what somebody may do with the buckets of a name as policies write it.
+// evaluateBucket returns a principal's access to the buckets that match a name or pattern.
 func reachIn(c *call.Call, reader *authz.Reader, name string, ref iam.Ref, who *authz.Identity) (answers [access.Kinds]access.Answer, err error) {
 	question, err := access.With(reader, patternARN(name), recordOf(c, name))
 	if err != nil {
@@ -110,7 +110,8 @@ func reachIn(c *call.Call, reader *authz.Reader, name string, ref iam.Ref, who *
 	return ask(question, ref, who), nil
 }
 
-// patternARN is that of a name as policies write it. A bucket that has the pattern for its name stands for those that no other pattern matches.
+// patternARN returns the ARN for a bucket name or pattern. A bucket named like the pattern represents the buckets that no other
+// pattern matches.
 func patternARN(name string) string { return "arn:aws:s3:::" + strings.Replace(name, "*", "**", 1) }
 
 func recordOf(c *call.Call, name string) *iam.Bucket {
@@ -120,14 +121,14 @@ func recordOf(c *call.Call, name string) *iam.Bucket {
 	return entity.KnownBucket(c, "arn:aws:s3:::"+name)
 }
 
-// bucketsOf says what somebody may do with the buckets that its policies name, and unless the reference is empty, what gives it.
+// listBucketAccess returns a principal's access to the buckets of namedBuckets. Unless ref is zero, it includes the sources.
 func bucketsOf(c *call.Call, ref iam.Ref, who *authz.Identity) (*v1.OwnBuckets, error) {
 	answer := &v1.OwnBuckets{Buckets: []v1.BucketAccess{}}
 	reader := authz.NewReader()
 	who = who.At(c.Now)
 	for _, name := range namedBuckets(c, who) {
 		if err := c.HTTP.Context().Err(); err != nil {
-			return nil, err // nobody waits any more
+			return nil, err // the client has disconnected
 		}
 		answers, err := reachIn(c, reader, name, ref, who)
 		if err != nil {
@@ -150,8 +151,8 @@ func bucketsOf(c *call.Call, ref iam.Ref, who *authz.Identity) (*v1.OwnBuckets, 
 	return answer, nil
 }
 
-// namedBuckets are the names and patterns of buckets in somebody's policies, and the buckets of the
-// account that have a policy of their own.
+// namedBuckets returns the bucket names and patterns in a principal's policies, and the account's
+// buckets that have a bucket policy.
 func namedBuckets(c *call.Call, who *authz.Identity) []string {
 	names := map[string]bool{}
 	context := &authz.Context{}
@@ -174,7 +175,7 @@ func namedBuckets(c *call.Call, who *authz.Identity) []string {
 	return slices.Sorted(maps.Keys(names))
 }
 
-// patternText is a pattern as policies write it.
+// patternText formats a pattern in policy syntax.
 func patternText(pattern policy.Pattern) string {
 	var text strings.Builder
 	for _, part := range pattern {

@@ -13,15 +13,15 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// CheckPolicy says what saving a document would answer, what in it is probably not meant, and how
-// it differs from the one that it replaces. It saves nothing.
+// CheckPolicy validates a document without saving it. It returns the error that saving would cause,
+// lint warnings, and the difference from the document that it replaces.
 func CheckPolicy(c *call.Call, in *v1.Draft) (*v1.Remarks, error) {
 	kind, err := policyKind(in.Kind)
 	if err != nil {
 		return nil, err
 	}
 	answer := &v1.Remarks{Size: policy.Size([]byte(in.Document)), Warnings: []v1.Remark{}}
-	switch kind { // each with the limit that applies when it is saved
+	switch kind { // each kind has the size limit that applies when it is saved
 	case policy.Resource:
 		answer.Size, answer.MaxSize, err = len(in.Document), entity.MaxBucketPolicy, entity.CheckBucketPolicy(in.Document)
 	case policy.Trust:
@@ -52,7 +52,7 @@ func CheckPolicy(c *call.Call, in *v1.Draft) (*v1.Remarks, error) {
 	return answer, nil
 }
 
-// policyKind finds a kind of documents by its name, identity if there is none.
+// policyKind parses the name of a policy kind. The default is identity.
 func policyKind(name string) (policy.Kind, error) {
 	if name == "" {
 		return policy.Identity, nil

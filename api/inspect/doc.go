@@ -1,3 +1,3 @@
-// Package inspect answers questions about permissions and changes nothing: simulations, explanations, who can
-// access a bucket, what was refused, what is not used, and the reports of an account.
+// Package inspect implements read-only queries about permissions: simulations, explanations, bucket access,
+// denied requests, unused permissions and account reports.
 package inspect

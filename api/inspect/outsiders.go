@@ -13,8 +13,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// outsiders tells whom of other accounts the policy of a bucket of the caller's account lets access it.
-// What their own policies allow is not visible here: it is taken to be everything.
+// listExternalAccess lists the principals of other accounts that a bucket policy of the caller's account allows.
+// Their identity policies are not visible to the caller, and are assumed to allow everything.
 func outsiders(c *call.Call, question *access.Question, b *iam.Bucket) []v1.Accessor {
 	found := []v1.Accessor{}
 	if b == nil || b.Policy == "" || b.Account != c.Caller.Account {
@@ -37,7 +37,7 @@ func outsiders(c *call.Call, question *access.Question, b *iam.Bucket) []v1.Acce
 			reaches := reachesJSON(question.Of(who))
 			for way, x := range reaches {
 				x.AllowedBy = by
-				if reaches[way] = x; x.Reach == "no" { // by its own policies alone
+				if reaches[way] = x; x.Reach == "no" { // only the assumed identity policy allows it
 					delete(reaches, way)
 				}
 			}
@@ -49,8 +49,8 @@ func outsiders(c *call.Call, question *access.Question, b *iam.Bucket) []v1.Acce
 	return found
 }
 
-// outsider is a principal of a bucket policy as somebody who may do everything by its own policies; nil:
-// it names no account.
+// externalIdentity returns a bucket policy's principal as an identity whose own policies allow everything.
+// It returns nil if the principal names no account.
 func outsider(p policy.Principal, name iam.ARN) *authz.Identity {
 	who := authz.Principal{Type: authz.User, Account: name.Account(), ARN: iam.ARN(p.Value)}
 	if id := iam.AccountID(p.Value); id.Valid() {
@@ -71,8 +71,8 @@ func outsider(p policy.Principal, name iam.ARN) *authz.Identity {
 
 const anything = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}`
 
-// warnHidden says what about the access to a bucket of another account is not visible. It says the same of a
-// bucket that there is none of.
+// warnHidden warns that part of the access to another account's bucket is not visible. A bucket that does not
+// exist gets the same warning.
 func warnHidden(c *call.Call, b *iam.Bucket) {
 	if b == nil || b.Account == c.Caller.Account {
 		return
@@ -84,15 +84,15 @@ func warnHidden(c *call.Call, b *iam.Bucket) {
 	c.Warnings = append(c.Warnings, text)
 }
 
-// explained is the explanation of a request. Where the policy of the bucket is hidden and would decide, that
-// is said, and not that the request is refused.
+// explainRequest explains a request. If the result depends on a hidden bucket policy, the effect is NEED
+// instead of DENY.
 func explained(c *call.Call, policies authz.Policies, r *authz.Request, hidden bool) authz.Explanation {
 	x := authz.Explain(policies, r)
 	if !hidden || x.Explicit || x.Effect != "DENY" {
 		return x
 	}
 	policies.Resource = &authz.Policy{Name: "policy of the bucket", Document: letsAnybodyIn}
-	if authz.Explain(policies, r).Effect == "DENY" { // whatever the bucket's policy says
+	if authz.Explain(policies, r).Effect == "DENY" { // denied under any bucket policy
 		return x
 	}
 	x.Effect, x.Layer, x.By, x.Missing = "NEED", "", nil, []string{"the bucket's policy, which is not visible to you"}

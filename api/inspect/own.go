@@ -14,8 +14,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// GetCallerAccess tells callers what they may do with a bucket or folder, and which folders and
-// objects in it their policies name, so that they find these where they may not list the rest.
+// GetCallerAccess returns the caller's access to a bucket or folder, and the folders and objects in it that the
+// caller's policies name. A caller who cannot list the parent can still find these.
 func GetCallerAccess(c *call.Call) (*v1.CallerAccess, error) {
 	resource, err := policy.ResourceNamed(c.Form["resource"])
 	if err != nil {
@@ -29,7 +29,7 @@ func GetCallerAccess(c *call.Call) (*v1.CallerAccess, error) {
 	answer := &v1.CallerAccess{Resource: resource, Access: reachesJSON(reaches), Named: []string{}}
 	for _, name := range namedIn(c, reader, strings.TrimPrefix(resource, "arn:aws:s3:::")) {
 		if err := c.HTTP.Context().Err(); err != nil {
-			return nil, err // nobody waits any more
+			return nil, err // the client has disconnected
 		}
 		if part, err := access.With(reader, "arn:aws:s3:::"+name, bucket); err == nil && opens(part.Of(c.Caller.Identity)) {
 			answer.Named = append(answer.Named, name)
@@ -38,11 +38,11 @@ func GetCallerAccess(c *call.Call) (*v1.CallerAccess, error) {
 	return answer, nil
 }
 
-// unnamed is an object that no policy names.
+// unnamed is an object key that no policy is expected to name.
 const unnamed = "an object that no policy names"
 
-// within says what the caller may do with a resource. Of a folder, it is what holds for any object in
-// it, whatever else its policies say of some.
+// evaluateCallerAccess returns the caller's access to a resource. For a folder, this is the access to an
+// arbitrary object in it, ignoring statements about specific objects.
 func within(c *call.Call, reader *authz.Reader, resource string, bucket *iam.Bucket) (answers [access.Kinds]access.Answer, err error) {
 	question, err := access.With(reader, resource, bucket)
 	if err != nil {
@@ -68,10 +68,10 @@ func opens(answers [access.Kinds]access.Answer) bool {
 	return slices.ContainsFunc(answers[:], func(a access.Answer) bool { return a.Reach != access.No })
 }
 
-// objectActions are those for which policies name folders and objects.
+// objectActions are the actions whose resources are folders and objects.
 var objectActions = []string{"s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:GetObjectVersion"}
 
-// namedIn returns what the caller's policies name in a bucket or folder, one level deep.
+// listNamedPaths returns the folders and objects that the caller's policies name directly below a bucket or folder.
 func namedIn(c *call.Call, reader *authz.Reader, folder string) []string {
 	if !strings.Contains(folder, "/") {
 		folder += "/"

@@ -11,10 +11,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// What callers are told about themselves needs no permission, as everything below /v1/caller. So it says nothing that
-// is about others: not whom a bucket policy names, and not what it says of anybody else.
+// Like all routes below /v1/caller, these need no permission. They must therefore reveal nothing about other
+// principals, such as the principals and statements of a bucket policy.
 
-// ExplainCaller says why a request of the caller would be decided as it is.
+// ExplainCaller explains how a request of the caller would be evaluated.
 func ExplainCaller(c *call.Call, in *v1.Inquiry) (*v1.Explanation, error) {
 	if err := checkInquiry(c, in); err != nil {
 		return nil, err
@@ -33,13 +33,13 @@ func ExplainCaller(c *call.Call, in *v1.Inquiry) (*v1.Explanation, error) {
 	return x, nil
 }
 
-// aboutRequest reports whether a condition key says how a request is made, and not by whom.
+// isRequestKey reports whether a condition key describes the request rather than the caller.
 func aboutRequest(name string) bool {
 	key, known := policy.KeyOf(name)
 	return known && (key < policy.UserID || strings.HasPrefix(key.Info().Name, "s3:"))
 }
 
-// ListCallerRefused lists the newest requests of the caller that any sidecar refused.
+// ListCallerRefused lists the caller's most recent denied requests from all sidecars.
 func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 	limit := v1.Limit.In(c.Form, call.DefaultItems)
 	all, mine := c.Node.Refusals(c.Context, c.Caller.Account), ownRefusals(c)
@@ -52,7 +52,7 @@ func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 		if !mine(&r) {
 			continue
 		}
-		r.Number, r.Sidecar = 0, "" // they tell of the store, and of the requests of others
+		r.Number, r.Sidecar = 0, "" // these would reveal the cluster's layout and other callers' activity
 		alike[r]++
 		r.Number = alike[r]
 		answer.Requests = append(answer.Requests, ownRefusal(c, &r))
@@ -60,8 +60,8 @@ func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 	return answer, nil
 }
 
-// ownRefusals tells which refusals are of the caller: a user's with any of its keys, sessions and service accounts, and
-// of all others those with the credentials at hand, because whoever assumes a role chooses the session's name.
+// ownDenialFilter returns a predicate for the caller's denied requests. For a user, it matches all keys, sessions and service
+// accounts. For other callers it matches only the current credentials, because the caller of AssumeRole chooses the session name.
 func ownRefusals(c *call.Call) func(r *backend.Refusal) bool {
 	u := c.Caller.User
 	if u == nil || c.Caller.ServiceAccount != nil {
@@ -69,7 +69,7 @@ func ownRefusals(c *call.Call) func(r *backend.Refusal) bool {
 	}
 	arn := u.ARN()
 	return func(r *backend.Refusal) bool {
-		return r.Account == u.Account && (r.Principal == arn || r.Parent == arn) && r.Time >= u.Created // and not of a former namesake
+		return r.Account == u.Account && (r.Principal == arn || r.Parent == arn) && r.Time >= u.Created // excludes an earlier user with the same name
 	}
 }
 

@@ -76,7 +76,7 @@ func permissions(c *call.Call, e entity.Holder) []v1.Permission {
 	return all
 }
 
-// ofMember has the policies of a group end with the membership, unless it lasts.
+// capExpiration makes the policies of a group expire no later than the membership. Zero means no expiration.
 func ofMember(all []v1.Permission, expires iam.Time) []v1.Permission {
 	for i := range all {
 		if p := &all[i]; expires != 0 && (p.Expires == "" || p.Expires > expires.ISO()) {
@@ -86,7 +86,7 @@ func ofMember(all []v1.Permission, expires iam.Time) []v1.Permission {
 	return all
 }
 
-// held are the policies of a user, group or role itself.
+// listOwnPolicies returns the managed and inline policies of a user, group or role itself.
 func held(e entity.Holder, managed, own, group string) []v1.Permission {
 	all := []v1.Permission{}
 	for _, arn := range e.Attached {

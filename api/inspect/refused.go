@@ -16,10 +16,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// allRefusals is how many refused requests are looked through for those that are asked for.
+// maxDenialsScanned is the number of denied requests that are searched for matches.
 const allRefusals = 100_000
 
-// ListRefused lists the newest requests that any sidecar refused.
+// ListRefused lists the most recent denied requests from all sidecars.
 func ListRefused(c *call.Call) (*v1.Refused, error) {
 	limit := v1.Limit.In(c.Form, call.DefaultItems)
 	ctx, cancel := context.WithTimeout(c.Context, c.Node.Timeout)
@@ -36,13 +36,13 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 		switch {
 		case !sees:
 		case len(answer.Requests) < limit:
-			r.Number = 0 // it would tell how many requests of others were refused
+			r.Number = 0 // it would reveal how many requests of other accounts were denied
 			alike[r]++
 			r.Number = alike[r]
 			x := refusedJSON(c, &r)
 			x.AllowedNow = allowed(x.Explain)
 			answer.Requests = append(answer.Requests, x)
-		case r.Account == c.Caller.Account: // others do not change the time
+		case r.Account == c.Caller.Account: // requests of other accounts must not affect the time
 			all.Since = max(all.Since, r.Time)
 		}
 	}
@@ -52,7 +52,8 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 	return answer, nil
 }
 
-// allowedNow returns a function that tells whether a request would be allowed by now. It never does for whom the caller may not ask about.
+// allowedNow returns a function that reports whether a request would be allowed now. It reports false for principals
+// whose policies the caller is not allowed to simulate.
 func allowedNow(c *call.Call) func(*v1.Question) bool {
 	const permission = "iam:SimulatePrincipalPolicy"
 	if !c.DecideUse(permission, call.Target{ARN: "*"}, nil).Allowed() {
@@ -60,7 +61,7 @@ func allowedNow(c *call.Call) func(*v1.Question) bool {
 	}
 	hidden, known := entity.Hidden(c, permission), map[string]bool{}
 	return func(q *v1.Question) bool {
-		if q == nil || q.User+q.Role == "" { // the access key of a service account is explained to its user alone
+		if q == nil || q.User+q.Role == "" { // only a service account's user can explain its access key
 			return false
 		}
 		key := fmt.Sprintf("%q", []any{q.User, q.Role, q.Action, q.Resource, q.Context})
@@ -80,9 +81,9 @@ func allowedNow(c *call.Call) func(*v1.Question) bool {
 	}
 }
 
-// seesRefusal reports whether a refusal is for the caller and as asked for: an account sees what
-// was refused to its own and in its buckets, the store's first account also what nobody's key
-// asked for.
+// isDenialListed reports whether a denied request is visible to the caller and matches the filters. An account
+// sees the requests of its principals and the requests to its buckets. The first account also sees
+// requests that belong to no account.
 func seesRefusal(c *call.Call, r *backend.Refusal) bool {
 	bucket := entity.BucketOf(r.Resource)
 	if user := c.Form["user"]; user != "" && entity.UserOf(r.Principal) != user && entity.UserOf(r.Parent) != user {
@@ -117,7 +118,7 @@ func refusedJSON(c *call.Call, r *backend.Refusal) v1.RefusedRequest {
 	return x
 }
 
-// allowing is a policy with one statement.
+// newAllowPolicy returns a policy with one Allow statement.
 func allowing(action, resource string) json.RawMessage {
 	type statement struct{ Effect, Action, Resource string }
 	document, err := json.Marshal(struct {
@@ -125,13 +126,13 @@ func allowing(action, resource string) json.RawMessage {
 		Statement []statement
 	}{"2012-10-17", []statement{{"Allow", action, resource}}})
 	if err != nil {
-		panic(err) // texts always have a JSON
+		panic(err) // strings can always be marshaled
 	}
 	return document
 }
 
-// questionAbout is the question that explains a refusal. It names the access key where that has
-// a policy of its own, or belongs to nobody that has a name. A service account is explained to its user alone.
+// explainQuery returns the query that explains a denied request. It names the access key if the key has its own policy or
+// belongs to no user or role. For a service account with its own policy, it returns nil unless the caller owns that account.
 func questionAbout(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) *v1.Question {
 	q := &v1.Question{User: entity.UserOf(r.Principal), Action: x.Action, Resource: x.Resource}
 	if q.User == "" {
@@ -151,7 +152,7 @@ func questionAbout(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) *v1.Q
 	return q
 }
 
-// valid makes a text that a client sent one of JSON.
+// toValidUTF8 makes a string from a client safe for JSON.
 func valid[S ~string](s S) S { return S(strings.ToValidUTF8(string(s), "\uFFFD")) }
 
 func validAll(texts []string) []string {

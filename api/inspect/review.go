@@ -23,8 +23,8 @@ type reviewRow struct {
 	gift      string // see [call.Gift]
 }
 
-// ReviewAccess lists who has what, a page of users, groups and roles at a time; with days only what ends
-// within so many days, or has ended.
+// ReviewAccess lists the policies and memberships of one page of users, groups and roles. With the parameter days, it
+// lists only those that have expired or expire within that many days.
 func ReviewAccess(c *call.Call) (*v1.Review, error) {
 	most := iam.Time(0)
 	if days := v1.EndsWithin.In(c.Form, 0); days > 0 {
@@ -49,7 +49,7 @@ func ReviewAccess(c *call.Call) (*v1.Review, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows = slices.DeleteFunc(rows, func(r reviewRow) bool { return !slices.Contains(shown, r.holder) }) // one holder too many is read
+	rows = slices.DeleteFunc(rows, func(r reviewRow) bool { return !slices.Contains(shown, r.holder) }) // Searched reads one holder beyond the page
 	known := c.Node.Activity.Known(c.Context)
 	for i := range rows {
 		rows[i].used(c, &known)
@@ -62,7 +62,7 @@ func ReviewAccess(c *call.Call) (*v1.Review, error) {
 	return answer, nil
 }
 
-// reviewed is what a user, group or role has.
+// listReviewRows returns the policies and memberships of a user, group or role.
 func reviewed(c *call.Call, ref iam.Ref) (rows []reviewRow) {
 	e, err := entity.Lookup(c, ref.Kind, ref.Name)
 	if err != nil {
@@ -103,7 +103,7 @@ func reviewed(c *call.Call, ref iam.Ref) (rows []reviewRow) {
 	return rows
 }
 
-// used finds the last use of what a row allows.
+// fillLastUsed sets the last day on which an action that the row allows was used.
 func (r *reviewRow) used(c *call.Call, known *backend.LastUses) {
 	last := iam.Day(0)
 	for by := range grantees(c, sole(r.holder)) {
@@ -118,7 +118,7 @@ func (r *reviewRow) used(c *call.Call, known *backend.LastUses) {
 	}
 }
 
-// given finds in the audit log since when and by whom each row is.
+// fillGrantors looks up in the audit log when and by whom each row was granted.
 func given(c *call.Call, rows []reviewRow) {
 	if c.Node.Audit == nil {
 		return

@@ -14,19 +14,19 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// SeenBucket is a bucket that the caller sees, and what it may do there.
+// SeenBucket is a bucket that is visible to the caller, with the caller's permissions on it.
 type SeenBucket struct {
 	Name    string
-	Created string     // empty: not known
-	Actions []string   // that some of the caller's requests may take
-	Stored  iam.Stored // zero: that is not known, or not to whoever may not list the bucket
+	Created string     // empty if unknown
+	Actions []string   // allowed for at least some of the caller's requests
+	Stored  iam.Stored // zero if unknown, or if the caller cannot list the bucket
 }
 
-// AnyBucket stands for the buckets that there are none of yet.
+// AnyBucket represents buckets that do not exist yet.
 const AnyBucket = "*"
 
-// SeenBuckets returns the buckets of the caller's account that a list of buckets shows the caller, each with those of some
-// S3 actions that it may take there; and before them [AnyBucket], with what needs no bucket. Whoever may not list buckets gets none.
+// SeenBuckets returns the account's buckets that ListBuckets shows to the caller, each with the subset of actions that is allowed
+// on it. The first entry is [AnyBucket], with the actions that need no existing bucket. A caller who cannot list buckets gets nil.
 func SeenBuckets(c *call.Call, actions []string) ([]SeenBucket, error) {
 	s, on := newSight(c), usesOf(actions)
 	s.lookAt(&iam.Bucket{Name: AnyBucket, Account: c.Caller.Account})
@@ -36,7 +36,7 @@ func SeenBuckets(c *call.Call, actions []string) ([]SeenBucket, error) {
 	all := []SeenBucket{{Name: AnyBucket, Actions: s.taken([]access.Use{access.Shows[0], {Action: "s3:CreateBucket"}})}}
 	for b, created := range ownBuckets(c) {
 		if err := c.HTTP.Context().Err(); err != nil {
-			return nil, err // nobody waits any more
+			return nil, err // the client has disconnected
 		}
 		s.lookAt(b)
 		if len(s.taken(access.Shows[:1])) == 0 || len(s.taken(access.Shows[1:])) == 0 {
@@ -51,12 +51,12 @@ func SeenBuckets(c *call.Call, actions []string) ([]SeenBucket, error) {
 	return all, nil
 }
 
-// serverHeader is the field in which a gateway says which buckets its S3 server has, and since when. Whoever else sends it
-// hears what it may do with buckets that it has named itself.
+// serverHeader is the header in which a gateway lists its S3 server's buckets and their creation times. Any other client
+// that sends it learns only its own permissions on the buckets that it named.
 const serverHeader = "X-Doorward-Buckets"
 
-// ownBuckets yields the buckets of the caller's account with the time at which they were made: those of the S3 server if a gateway
-// names them, or else those that have a record.
+// ownBuckets yields the buckets of the caller's account with their creation times: the S3 server's buckets if a gateway
+// lists them, otherwise the buckets that have a record.
 func ownBuckets(c *call.Call) iter.Seq2[*iam.Bucket, string] {
 	return func(yield func(*iam.Bucket, string) bool) {
 		told, is := c.HTTP.Header[serverHeader]
@@ -77,7 +77,7 @@ func ownBuckets(c *call.Call) iter.Seq2[*iam.Bucket, string] {
 	}
 }
 
-// usesOf says on what each S3 action is.
+// actionUses pairs each S3 action with its resource: the bucket or its objects.
 func usesOf(actions []string) (all []access.Use) {
 	for _, a := range policy.S3Actions {
 		if slices.Contains(actions, a.Name) {
@@ -87,15 +87,15 @@ func usesOf(actions []string) (all []access.Use) {
 	return all
 }
 
-// sight decides about S3 requests that the caller could make now, from where it is.
+// bucketEvaluator evaluates S3 requests that the caller could make now, from its current connection.
 type sight struct {
 	*call.Call
 	reader  *authz.Reader
 	context *authz.Context
 
-	bucket *iam.Bucket // that is looked at
+	bucket *iam.Bucket // the current bucket
 	own    authz.Bundle
-	action string // that is decided about
+	action string // the action being evaluated
 }
 
 func newSight(c *call.Call) *sight {
@@ -105,7 +105,7 @@ func newSight(c *call.Call) *sight {
 	return s
 }
 
-// open reports whether only a request says what value a condition key has.
+// isUnresolved reports whether the value of a condition key is known only in an actual request.
 func (s *sight) open(key string) bool {
 	name := strings.ToLower(key)
 	if !slices.ContainsFunc(ofRequests, func(begin string) bool { return strings.HasPrefix(name, begin) }) || !s3.Carries(s.action, key) {
@@ -115,7 +115,7 @@ func (s *sight) open(key string) bool {
 	return !value.Present
 }
 
-// ofRequests is how the condition keys begin that tell of a request, or of what it is about, and not of the caller.
+// requestKeyPrefixes are the prefixes of condition keys that describe a request or its resource, not the caller.
 var ofRequests = []string{"s3:", "aws:resourcetag/", "aws:requesttag/", "aws:tagkeys"}
 
 func (s *sight) lookAt(b *iam.Bucket) {
@@ -127,7 +127,7 @@ func (s *sight) lookAt(b *iam.Bucket) {
 	s.context.SetOwner(b.Account)
 }
 
-// taken are the actions that some requests may take.
+// allowedActions returns the actions that are allowed for at least some requests.
 func (s *sight) taken(uses []access.Use) (actions []string) {
 	for _, use := range uses {
 		if s.decide(use.Action, "arn:aws:s3:::"+s.bucket.Name+use.On) != authz.Deny {

@@ -10,11 +10,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// sources tells where access to a bucket comes from.
+// sources finds where a principal's access to a bucket comes from.
 type sources struct {
 	*call.Call
 	bucket     string
-	own, whole *access.Question // without the bucket's policy, and with it; nil: it has none
+	own, whole *access.Question // without and with the bucket policy; whole is nil if there is none
 }
 
 func newSources(c *call.Call, resource string, bucket *iam.Bucket) (*sources, error) {
@@ -30,7 +30,7 @@ func newSources(c *call.Call, resource string, bucket *iam.Bucket) (*sources, er
 	return s, err
 }
 
-// of lists what gives a user, group, role or service account access. Who is its identity, of a group one with its policies alone.
+// list returns the sources of access of a user, group, role or service account. For a group, who has only the group's policies.
 func (s *sources) of(ref iam.Ref, who *authz.Identity) []v1.Source {
 	found := []v1.Source{}
 	if account, ok := s.View.ServiceAccount(iam.AccessKeyID(ref.Name)); ok && ref.Kind == iam.KindServiceAccount {
@@ -52,7 +52,7 @@ func (s *sources) of(ref iam.Ref, who *authz.Identity) []v1.Source {
 		for n, document := range r.documents {
 			places, alone := entity.PlacesIn(s.Node.Document(policy.Identity, document), s.bucket)
 			if x.Grant = alone && r.Has == "inline policy"; len(places) == 0 && (alone || len(r.documents) == 1) {
-				x.Places = nil // all of it
+				x.Places = nil // the whole bucket
 				break
 			}
 			if x.Places = append(x.Places, places...); n > 0 {
@@ -71,7 +71,7 @@ func (s *sources) of(ref iam.Ref, who *authz.Identity) []v1.Source {
 	return found
 }
 
-// has is what a user, group or role has, and of somebody who signs in with an identity provider the role.
+// listGrants returns the policies and memberships of a user, group or role, and the sign-in role of an SSO user.
 func (s *sources) has(ref iam.Ref) []reviewRow {
 	rows := reviewed(s.Call, ref)
 	u, ok := s.View.User(ref.Account, ref.Name)
@@ -89,7 +89,7 @@ func (s *sources) has(ref iam.Ref) []reviewRow {
 	return rows
 }
 
-// ask answers a question for a principal.
+// evaluateQuestion evaluates q for a principal.
 func ask(q *access.Question, ref iam.Ref, who *authz.Identity) [access.Kinds]access.Answer {
 	if ref.Kind == iam.KindGroup {
 		return q.OfGroup(ref.Account, who.Policies)
@@ -97,7 +97,7 @@ func ask(q *access.Question, ref iam.Ref, who *authz.Identity) [access.Kinds]acc
 	return q.Of(who)
 }
 
-// waysOf are the ways in which something is reached.
+// accessKinds returns the kinds of access that are at least partly allowed.
 func waysOf(answers [access.Kinds]access.Answer) (ways []string) {
 	for kind, a := range answers {
 		if a.Reach != access.No {
@@ -107,7 +107,7 @@ func waysOf(answers [access.Kinds]access.Answer) (ways []string) {
 	return ways
 }
 
-// asGroup stands for the members of a group, with its policies alone.
+// groupIdentity returns an identity that represents a group's members and has only the group's policies.
 func asGroup(c *call.Call, e entity.Holder) *authz.Identity {
 	return &authz.Identity{Principal: authz.Principal{Type: authz.User, Account: e.Ref.Account, ARN: e.ARN}, Policies: groupPolicies(c, e)}
 }

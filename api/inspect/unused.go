@@ -16,17 +16,17 @@ import (
 const (
 	unusedDays = 90
 
-	// mostJudged is how many policies a page reads: each is held against all uses of its holders.
+	// maxPoliciesPerPage limits the policies that one page reads, because each is compared with all activity of its holders.
 	mostJudged = 500
 )
 
-// ListUnused lists the policies that somebody has and of which something was not used in a time.
+// ListUnused lists the policies that have holders and contain permissions that were not used in a period.
 func ListUnused(c *call.Call) (*v1.Unused, error) {
 	days := v1.UnusedFor.In(c.Form, unusedDays)
 	var known backend.LastUses
 	if c.Form["Marker"] == "" {
 		known = c.Node.Activity.Known(c.Context).For(c.Caller.Account)
-	} else { // the first page has just asked all nodes, of which some may not answer for seconds
+	} else { // the first page has just queried all nodes, which can take seconds
 		known = c.Node.LastUses(c.Context, c.Caller.Account)
 	}
 	from := c.Now.Day() - iam.Day(days) + 1
@@ -59,7 +59,7 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 	}, err
 }
 
-// policiesOfPeople are those that the LDAP directory gives to people.
+// directoryPolicies returns the policies that are mapped to users of the LDAP directory.
 func policiesOfPeople(c *call.Call) map[iam.ARN]bool {
 	held := map[iam.ARN]bool{}
 	if directory := c.Node.Directory(c.Caller.Account); directory != nil {
@@ -72,17 +72,17 @@ func policiesOfPeople(c *call.Call) map[iam.ARN]bool {
 
 func dayOf(d iam.Day) string { return d.Time().ISO()[:len("2026-12-20")] }
 
-// grant is a policy and those whom it gives rights, some perhaps twice.
+// grant is a policy and the principals that have it, possibly with duplicates.
 type grant struct {
 	name     string
 	arn      iam.ARN // of a managed policy
 	on       iam.Ref // of an inline one
 	document string
 	to       iter.Seq[iam.Ref]
-	people   iam.Ref // of the LDAP directory; zero: none has it
+	people   iam.Ref // the LDAP users who have it; zero if none
 }
 
-// grants yields the managed policies of the account and then the inline ones, behind a mark.
+// listPolicyGrants yields the account's managed policies and then its inline policies, starting after a marker.
 func grants(c *call.Call, after string) iter.Seq[grant] {
 	last, inline := strings.CutPrefix(after, inlineMark)
 	return func(yield func(grant) bool) {
@@ -98,7 +98,7 @@ func grants(c *call.Call, after string) iter.Seq[grant] {
 	}
 }
 
-// inlineMark is before the marks of inline policies. No name of a policy has it.
+// inlineMark is the prefix of the markers of inline policies. No policy name contains it.
 const inlineMark = ":"
 
 func (g grant) mark() string {
@@ -108,7 +108,7 @@ func (g grant) mark() string {
 	return inlineMark + entity.PrincipalMark(g.on) + " " + g.name
 }
 
-// inlineGrants yields the inline policies of users, groups and roles behind the mark of one.
+// inlineGrants yields the inline policies of users, groups and roles, starting after a marker.
 func inlineGrants(c *call.Call, after string, yield func(grant) bool) {
 	holder := after[:max(strings.LastIndexByte(after, ' '), 0)]
 	of := func(ref iam.Ref) bool {
@@ -135,7 +135,7 @@ func inlineGrants(c *call.Call, after string, yield func(grant) bool) {
 	}
 }
 
-// unusedOf is false if nobody has the policy, or if all of it was used.
+// findUnused returns a policy's unused permissions. It reports false if the policy has no holders or was fully used.
 func unusedOf(p *grant, known *backend.LastUses, from iam.Day) (x v1.UnusedPolicy, some bool) {
 	document, err := policy.Parse([]byte(p.document), policy.Identity)
 	if err != nil {
@@ -186,7 +186,7 @@ func unusedOf(p *grant, known *backend.LastUses, from iam.Day) (x v1.UnusedPolic
 	return x, len(unused) > 0
 }
 
-// grantees yields the users and roles that holders of a policy are, also by their groups.
+// grantees yields the users and roles among holders, and the members of the groups among them.
 func grantees(c *call.Call, holders iter.Seq[iam.Ref]) iter.Seq[iam.Ref] {
 	return func(yield func(iam.Ref) bool) {
 		for ref := range holders {

@@ -8,7 +8,7 @@ import (
 	"github.com/doorward/doorward/internal/textfile/sheet"
 )
 
-// This file tells the header of a list of users from its data, so that no user is dropped and no header becomes a user.
+// This file distinguishes the header of a user list from its data, so that no user is dropped and no header becomes a user.
 
 // commonWords are titles of the name column that are also plausible values, such as a user's name or role.
 var commonWords = []string{"user", "account", "login"}
@@ -72,7 +72,7 @@ func checkTitlesDiffer(header sheet.Row, columns []string) error {
 	return nil
 }
 
-// hasStates reports whether the values of a column could say which users are disabled: one is a state such as
+// hasStates reports whether the values of a column could mark disabled users: one is a state such as
 // "suspended", or all are yes or no.
 func hasStates(rows []sheet.Row, column int) bool {
 	yesOrNo, other := false, false

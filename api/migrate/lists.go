@@ -7,18 +7,18 @@ import (
 	"github.com/doorward/doorward/api/portable"
 )
 
-// listsBuckets lets somebody list buckets. MinIO and Ceph show users those that they may use without such a right, and most programs
-// begin with it.
+// listBucketsPolicy allows ListBuckets. MinIO and Ceph list a user's accessible buckets without that permission, and most
+// clients call ListBuckets first.
 var listsBuckets = portable.Inline{Name: "list-buckets", Document: allowed([]string{listing}, []string{"*"})}
 
 const listing = "s3:ListAllMyBuckets"
 
-// noteLists says who may list buckets, and where that shows more than before.
+// noteLists reports which users can list buckets, and on which servers the list shows more than before.
 func (r *Result) noteLists(who string) {
 	r.note("user", "all", "%s can still list buckets, through the inline policy %s. The gateway lists only each user's own buckets. versitygw and servers behind a proxy list all bucket names: delete the policy if you do not want that", who, listsBuckets.Name)
 }
 
-// withLists is a policy of a service account with the right to list buckets, which the user has: it limits the user's rights.
+// addListBuckets adds ListBuckets to a service account's policy, which would otherwise exclude this permission of its user.
 func withLists(document string) string {
 	var in struct {
 		Version   string

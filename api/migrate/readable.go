@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// InS3 is what a policy says about S3, in the words that MinIO has, whose clients read no other. What is written in a way
-// that it does not know stays as it is.
+// InS3 reduces a policy to its S3 part, because MinIO's clients cannot parse other actions and resources.
+// A document that it cannot decode is returned unchanged.
 func InS3(document string) string {
 	var in struct {
 		Version   string `json:",omitempty"`
@@ -35,7 +35,7 @@ func (st *statement) concernsS3() bool {
 	return (len(st.Action) == 0 || len(s3Actions(st.Action)) > 0) && (len(st.Resource) == 0 || len(s3Resources(st.Resource)) > 0)
 }
 
-// cutToS3 cuts a list, or the exceptions from everything. Without exceptions in S3, everything is left.
+// cutToS3 reduces a list, or its Not form, to the S3 entries. A Not form without S3 entries becomes everything.
 func cutToS3(list, except oneOrMany, cut func(oneOrMany) oneOrMany, everything string) (oneOrMany, oneOrMany) {
 	if len(list) > 0 {
 		return cut(list), nil
@@ -68,7 +68,7 @@ func s3Resources(all oneOrMany) (kept oneOrMany) {
 	return kept
 }
 
-// OwnWords refuses a policy with condition keys or variables that only MinIO fills: what it denies by them would be allowed.
+// CheckMinIOKeys rejects a policy with condition keys or variables that only MinIO sets: a Deny that uses them would not apply.
 func OwnWords(document string) error {
 	return ownWords(statement{Condition: json.RawMessage(document)})
 }

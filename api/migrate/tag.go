@@ -10,11 +10,11 @@ import (
 	"github.com/doorward/doorward/api/portable"
 )
 
-// maxTagValue is the length of the longest value of a tag, in characters.
+// maxTagValue is the maximum length of a tag value, in characters.
 const maxTagValue = 256
 
-// tagOf returns a tag, or what about its value is wrong. macOS writes ö as two characters, which are one
-// in a tag.
+// newTag validates a value and returns the tag. It normalizes the value to NFC, because macOS writes ö as
+// two code points.
 func tagOf(key, value string) (portable.Tag, error) {
 	value = norm.NFC.String(value)
 	length := 0

@@ -10,10 +10,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// impliedSession reports whether a session may do what its user may.
+// hasImpliedPolicy reports whether a session has all permissions of its user.
 func impliedSession(s *v1.IssuedSession) bool { return len(s.Policies)+len(s.PolicyARNs) == 0 }
 
-// userOf is the name of the user whose session it is; empty: a role's or the root's.
+// sessionUser returns the name of a session's user, or "" for a session of a role or the root user.
 func userOf(s *v1.IssuedSession) string {
 	kind, path, _ := strings.Cut(s.Parent.Resource(), "/")
 	if kind != "user" {
@@ -29,7 +29,7 @@ func (r *Request) sessions(of Parameters) ([]v1.IssuedSession, error) {
 	return answer.Sessions, err
 }
 
-// sessionInfo describes a temporary credential. Whose it is decides who may ask.
+// sessionInfo describes a temporary credential. The required permission depends on its owner.
 func sessionInfo(r *Request) (any, error) {
 	key, of := r.Query.Get("accessKey"), Parameters{}
 	_, account := r.Caller()
@@ -77,7 +77,7 @@ type userKeys struct {
 	Sessions        []keyJSON `json:"stsKeys"`
 }
 
-// listAccessKeys lists the keys of the named users, of everybody, or else of the caller.
+// listAccessKeys lists the keys of the named users, of all users, or by default of the caller.
 func listAccessKeys(r *Request) (any, error) {
 	kind := cmp.Or(r.Query.Get("listType"), "all")
 	if !slices.Contains([]string{"all", "users-only", "sts-only", "svcacc-only"}, kind) {
@@ -142,7 +142,7 @@ func (r *Request) addKeys(all map[string]*userKeys, kind string, of Parameters) 
 	}
 	sessions, err := r.sessions(Parameters{"user": user})
 	if kind == "all" && errors.Is(err, &iam.Error{Code: iam.AccessDenied}) {
-		return nil // who may see service accounts alone gets these
+		return nil // the caller can see only service accounts
 	}
 	for _, s := range sessions {
 		if name := userOf(&s); name != "" {
@@ -153,10 +153,10 @@ func (r *Request) addKeys(all map[string]*userKeys, kind string, of Parameters) 
 	return err
 }
 
-// errAllDenied has the message by which clients know that they may ask for the caller's own.
+// errAllDenied has the message that makes clients fall back to listing the caller's own keys.
 var errAllDenied = iam.Errorf(iam.AccessDenied, "Access Denied.")
 
-// revokeSessions ends all temporary credentials of a user.
+// revokeSessions revokes all temporary credentials of a user.
 func revokeSessions(r *Request) (any, error) {
 	if r.Query.Get("tokenRevokeType") != "" || r.Query.Get("fullRevoke") != "true" {
 		return nil, iam.Errorf(notImplemented, "Doorward does not support token revocation types. Revoke all sessions of a user with --all, or a single session with `doorward session revoke`.")

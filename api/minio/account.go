@@ -6,15 +6,15 @@ import (
 	"time"
 )
 
-// Bucket is one that the caller sees, and what it may do there. The name "*" stands for those that there are none of yet.
+// Bucket is a bucket that is visible to the caller, with the allowed actions. The name "*" represents buckets that do not exist yet.
 type Bucket struct {
 	Name           string
-	Created        string // empty: not known
+	Created        string // empty if unknown
 	Actions        []string
-	Bytes, Objects uint64 // zero if they are not known
+	Bytes, Objects uint64 // zero if unknown
 }
 
-// consoleActions are those by which MinIO's consoles choose what to show, as far as both systems have them.
+// consoleActions are the actions that MinIO's consoles check to decide what to show, limited to those that Doorward has too.
 var consoleActions = strings.Fields(`s3:AbortMultipartUpload s3:BypassGovernanceRetention s3:DeleteBucket s3:DeleteBucketPolicy s3:DeleteObject
 	s3:DeleteObjectTagging s3:DeleteObjectVersion s3:GetBucketLocation s3:GetBucketNotification s3:GetBucketObjectLockConfiguration s3:GetBucketPolicy
 	s3:GetBucketTagging s3:GetBucketVersioning s3:GetEncryptionConfiguration s3:GetLifecycleConfiguration s3:GetObject s3:GetObjectLegalHold
@@ -23,8 +23,8 @@ var consoleActions = strings.Fields(`s3:AbortMultipartUpload s3:BypassGovernance
 	s3:PutBucketTagging s3:PutBucketVersioning s3:PutEncryptionConfiguration s3:PutLifecycleConfiguration s3:PutObject s3:PutObjectLegalHold
 	s3:PutObjectRetention s3:PutObjectTagging s3:PutReplicationConfiguration`)
 
-// administration is what MinIO's policies call the administration of identities, by which its consoles choose their pages
-// too, each with the permissions that it needs here.
+// adminActions maps MinIO's identity administration actions, which its consoles check to choose their pages, to the
+// permissions that each needs in Doorward.
 var administration = []struct{ action, needs string }{
 	{"admin:ListUsers", "iam:GetAccountAuthorizationDetails"},
 	{"admin:GetUser", "iam:GetUser iam:ListGroupsForUser iam:ListAttachedUserPolicies"},
@@ -75,8 +75,8 @@ type accessJSON struct {
 	Write bool `json:"write"`
 }
 
-// accountInfo tells callers which buckets they see and what they may do there. Consoles read the policy to know what to
-// offer. It is not one that anybody has, but what all policies together come to.
+// accountInfo returns the buckets that are visible to the caller and the caller's permissions. Consoles read the policy to
+// decide what to offer. It is not a stored policy, but the combined result of all the caller's policies.
 func accountInfo(r *Request) (any, error) {
 	buckets, err := r.Buckets(consoleActions)
 	if err != nil {
@@ -88,7 +88,7 @@ func accountInfo(r *Request) (any, error) {
 	}
 	caller, _ := r.Caller()
 	answer := accountJSON{string(caller[strings.LastIndexAny(string(caller), ":/")+1:]), policyJSON{"2012-10-17", []*statementJSON{}}, []bucketJSON{}}
-	alike := map[string]*statementJSON{} // by their actions
+	alike := map[string]*statementJSON{} // keyed by their actions
 	for _, b := range buckets {
 		answer.Policy.allow(alike, &b)
 		if b.Name != "*" {
@@ -101,7 +101,7 @@ func accountInfo(r *Request) (any, error) {
 	return answer, nil
 }
 
-// administers returns which of the administration the caller may do, whatever user, group or policy it is about.
+// allowedAdminActions returns the adminActions that the caller is allowed on all users, groups and policies.
 func (r *Request) administers() (actions []string, err error) {
 	var caller struct{ Permissions []string }
 	if err := r.V1("GET /v1/caller", nil, nil, &caller); err != nil {
@@ -116,7 +116,7 @@ func (r *Request) administers() (actions []string, err error) {
 	return actions, nil
 }
 
-// allow adds what may be done with a bucket, to the statement on others with which the same may be done.
+// allow adds a bucket to the policy. Buckets with the same actions share a statement.
 func (p *policyJSON) allow(alike map[string]*statementJSON, b *Bucket) {
 	if len(b.Actions) == 0 {
 		return
@@ -130,7 +130,7 @@ func (p *policyJSON) allow(alike map[string]*statementJSON, b *Bucket) {
 	alike[name].Resource = append(alike[name].Resource, on, on+"/*")
 }
 
-// createdAt leaves out a time in another form, for which clients would refuse the answer.
+// createdAt returns nil for a time that is not in RFC 3339 format, because clients would reject the response.
 func createdAt(b *Bucket) *time.Time {
 	at, err := time.Parse(time.RFC3339, b.Created)
 	if err != nil {

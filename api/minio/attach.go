@@ -6,14 +6,14 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// holder is a user or group and what is attached to it.
+// holder is a user or group with its attached policies.
 type holder struct {
-	kind     string // as in the names of actions
+	kind     string // "User" or "Group", as in action names
 	name     string
-	attached []iam.ARN // also what has ended
+	attached []iam.ARN // including expired attachments
 }
 
-// holder finds one; permission to change it was asked before.
+// findHolder looks up a user or group. The permission check must come first.
 func (r *Request) holder(kind, name string) (holder, error) {
 	if kind == "Group" {
 		g, err := r.group(name)
@@ -29,7 +29,7 @@ func (r *Request) holder(kind, name string) (holder, error) {
 	return holder{kind, u.Name, iam.NamesUntil(u.Attached, u.AttachedUntil)}, nil
 }
 
-// named are the attached policies of a name: those of the account and of the store may share one.
+// policiesNamed returns the attached policies with a name. An account's policy and a built-in policy can have the same name.
 func (h *holder) named(name string) (all []iam.ARN) {
 	for _, arn := range h.attached {
 		if nameOf(arn) == name {
@@ -55,8 +55,8 @@ func detach(r *Request) (any, error) {
 	}{changed, now()}, err
 }
 
-// change attaches or detaches the policies of a request for which that makes a difference,
-// and refuses a request for which it makes none at all.
+// changeAttachments attaches or detaches the policies of a request, and returns those that changed.
+// It rejects a request that changes nothing.
 func (r *Request) change(verb string) (changed []string, err error) {
 	var in struct {
 		Policies []string `json:"policies"`
@@ -79,9 +79,9 @@ func (r *Request) change(verb string) (changed []string, err error) {
 	return changed, err
 }
 
-// apply attaches or detaches policies by their names and returns those that were not so. Clients name what is attached
-// together with what is new: so a policy that has ended is given anew only if
-// the request is about nothing else.
+// applyAttachments attaches or detaches policies by name and returns those that changed. Clients send the
+// attached policies together with the new ones, so an expired attachment is renewed only if the request
+// names no new policy.
 func (r *Request) apply(verb, kind, name string, policies []string) (changed []string, err error) {
 	action := verb + kind + "Policy"
 	with := func(arn iam.ARN) Parameters { return Parameters{kind + "Name": name, "PolicyArn": string(arn)} }
@@ -121,7 +121,7 @@ func (r *Request) apply(verb, kind, name string, policies []string) (changed []s
 	return changed, nil
 }
 
-// replacePolicies gives a user or group the named policies and no others. The others go first, since there is a limit.
+// replacePolicies replaces the policies of a user or group. It detaches first, because the number of attachments is limited.
 func replacePolicies(r *Request) (any, error) {
 	kind, name := "User", r.Query.Get("userOrGroup")
 	if r.Query.Get("isGroup") == "true" {
@@ -139,7 +139,7 @@ func replacePolicies(r *Request) (any, error) {
 	if _, err := r.apply("Detach", kind, name, without(attached, wanted)); err != nil {
 		return nil, err
 	}
-	_, err = r.apply("Attach", kind, name, wanted) // also those that have ended, unless others are new
+	_, err = r.apply("Attach", kind, name, wanted) // also renews expired attachments, unless a policy is new
 	return nil, err
 }
 

@@ -13,11 +13,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// An encrypted body has no length and no end mark:
+// An encrypted body has no length field and no terminator:
 //
 //	salt 32 | cipher 1 | nonce 8 | chunk | chunk | …
 //
-// A chunk is up to 16 KiB of text with its tag; all but the last are full.
+// A chunk is up to 16 KiB of ciphertext followed by its tag. All chunks except the last are full.
 const (
 	saltSize  = 32
 	nonceSize = 8
@@ -27,14 +27,14 @@ const (
 	keySize   = 32
 )
 
-// The ciphers, by the byte that names them. Clients choose; answers have the first.
+// The cipher IDs. Clients choose any of them; responses use argonAES.
 const (
 	argonAES    = 0
 	argonChaCha = 1
-	pbkdf2AES   = 2 // of builds that follow FIPS 140
+	pbkdf2AES   = 2 // used by FIPS 140 builds
 )
 
-// ErrSealed refuses a body that is not encrypted with the caller's secret key.
+// ErrSealed is returned for a body that is not encrypted with the caller's secret key.
 var ErrSealed = iam.Errorf(badJSON, "The body is not encrypted with the secret key that signed the request.")
 
 // Open decrypts a body. It takes 64 MiB of memory and a tenth of a second: see [Gate].
@@ -84,11 +84,11 @@ func seal(secret string, head, text []byte) ([]byte, error) {
 	}
 }
 
-// stream numbers the chunks of a body, so that none can be left out, moved or put last.
+// stream numbers the chunks of a body and marks the last, so that omission, reordering and truncation are detected.
 type stream struct {
 	aead  cipher.AEAD
 	nonce [nonceSize + 4]byte
-	data  [1 + tagSize]byte // associated with each chunk
+	data  [1 + tagSize]byte // associated data of each chunk
 	chunk uint32
 }
 

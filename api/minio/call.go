@@ -10,41 +10,41 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// Doorward makes calls of Doorward's own APIs as whoever signed the request. Each is tried
-// on top of those before it; they take effect together after the request, or not at all.
+// Doorward calls Doorward's own APIs as the principal that signed the request. Each call is dry-run on
+// top of the previous calls. All are committed atomically after the request.
 type Doorward interface {
-	// May refuses what IAM would refuse the caller.
+	// May returns an error if the IAM API would deny the action to the caller.
 	May(action string, p Parameters) error
-	// IAM makes a call of the IAM API.
+	// IAM calls the IAM API.
 	IAM(action string, p Parameters) error
-	// V1 makes a call of the JSON API, which is named as in its table: in is the body, and
-	// out gets the answer. Both may be nil.
+	// V1 calls the JSON API. route is the pattern in the route table, in is the request body, and
+	// out receives the response. Both may be nil.
 	V1(route string, p Parameters, in, out any) error
-	// View is what is stored, with what the calls before have changed. It is good until the
+	// View returns the stored state with the changes of the previous calls. It is valid until the
 	// next call.
 	View() *state.View
-	// Buckets are those of the caller's account that it sees, with those of some S3 actions that it may take there.
+	// Buckets returns the account's buckets that are visible to the caller, each with the allowed subset of actions.
 	Buckets(actions []string) ([]Bucket, error)
-	// Caller is who signed the request, and of which account.
+	// Caller returns the principal that signed the request, and its account.
 	Caller() (iam.ARN, iam.AccountID)
 }
 
-// Parameters are those of a call, by the names that the IAM API has for them.
+// Parameters are a call's parameters, named as in the IAM API.
 type Parameters map[string]string
 
 // Call is one call of the API.
 type Call struct {
 	Name      string // method and path, without the prefix
-	Encrypted bool   // its body is
+	Encrypted bool   // the body is encrypted
 	Answer    Answer
 	run       func(*Request) (any, error)
-	Document  bool // its body is a policy
+	Document  bool // the body is a policy
 }
 
-// Answer is the form of a call's answer.
+// Answer is the format of a call's response.
 type Answer uint8
 
-// The forms. Clients accept no other status than the one of the call.
+// The response formats. Clients accept only the status that belongs to the call.
 const (
 	Empty     Answer = iota // 200
 	NoContent               // 204
@@ -52,26 +52,26 @@ const (
 	Encrypted               // JSON, encrypted like a body
 )
 
-// Request is one request, whose signature is verified and whose body is in the clear.
+// Request is a request with a verified signature and a decrypted body.
 type Request struct {
 	Doorward
 	Query url.Values
 	Body  []byte
-	Host  string // under which the client knows the server
+	Host  string // the host name that the client used
 }
 
-// Run makes the call and returns what to answer.
+// Run executes the call and returns the response.
 func (c *Call) Run(r *Request) (any, error) {
 	answer, err := c.run(r)
 	return answer, translated(err)
 }
 
-// The prefixes of the two versions, whose calls are alike. Clients of the newer one fall back
-// to the other after a wait.
+// The prefixes of the two API versions, which have the same calls. Clients of v4 fall back to v3
+// only after a delay.
 var prefixes = []string{"/minio/admin/v3/", "/minio/admin/v4/"}
 
-// Find returns the call of a request. What there is none for has one that says what to do
-// instead.
+// Find returns the call for a request. For an unsupported request, it returns a call that fails
+// and names an alternative.
 func Find(method, path string) *Call {
 	for _, prefix := range prefixes {
 		if name, ok := strings.CutPrefix(path, prefix); ok {
@@ -92,7 +92,7 @@ var byName = func() map[string]*Call {
 	return table
 }()
 
-// Calls are all that there are.
+// Calls lists all supported calls.
 var Calls = []Call{
 	{"PUT add-user", true, Empty, addUser, false},
 	{"PUT set-user-status", false, Empty, setUserStatus, false},
@@ -131,7 +131,7 @@ var Calls = []Call{
 	{"GET accountinfo", false, Plain, accountInfo, false},
 }
 
-// decode reads the JSON body. Fields that are not known are passed over, as clients expect.
+// decode parses the JSON body. Unknown fields are ignored, as clients expect.
 func (r *Request) decode(into any) error {
 	if err := json.Unmarshal(r.Body, into); err != nil {
 		return iam.Errorf(badJSON, "The body is not the expected JSON object: %w.", err)
@@ -139,7 +139,7 @@ func (r *Request) decode(into any) error {
 	return nil
 }
 
-// status reads the word that enables or disables.
+// parseStatus parses MinIO's name for a status.
 func status(word string) (iam.Status, error) {
 	switch word {
 	case "enabled", "on":
@@ -150,7 +150,7 @@ func status(word string) (iam.Status, error) {
 	return 0, iam.Errorf(iam.InvalidInput, "The status is %q; it must be enabled or disabled.", word)
 }
 
-// shownStatus is the word for users and groups.
+// formatStatus returns MinIO's name for the status of a user or group.
 func shownStatus(active bool) string {
 	if active {
 		return "enabled"
@@ -158,11 +158,11 @@ func shownStatus(active bool) string {
 	return "disabled"
 }
 
-// never is how the API writes the expiry of what does not expire.
+// never is the API's value for no expiration.
 const never = "1970-01-01T00:00:00Z"
 
 func now() string { return time.Now().UTC().Format(time.RFC3339) }
 
-// Fields are the names in queries and bodies, for the audit log.
+// Fields are the names of query parameters and body fields, for the audit log.
 var Fields = strings.Fields(`accessKey all bucket quota quotatype size description expiration fullRevoke group isGroup isRemove listType members name newDescription
 	newExpiration newName newPolicy newSecretKey newStatus policies policy policyName secretKey status targetUser user userOrGroup users`)

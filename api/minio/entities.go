@@ -28,8 +28,8 @@ type policyEntityMap struct {
 	Groups []string `json:"groups,omitempty"`
 }
 
-// policyEntities tells who has which policies: of the users, groups and policies that are
-// named, or of all policies. What does not exist is left out.
+// policyEntities lists the policy attachments of the named users, groups and policies, or by default
+// of all policies. Names that do not exist are ignored.
 func policyEntities(r *Request) (any, error) {
 	if err := r.May("GetAccountAuthorizationDetails", nil); err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Codes by which clients decide what to do.
+// Error codes that clients act on.
 const (
 	noSuchUser           iam.Code = "XMinioAdminNoSuchUser"
 	noSuchGroup          iam.Code = "XMinioAdminNoSuchGroup"
@@ -26,13 +26,13 @@ const (
 	slowDown             iam.Code = "SlowDown"
 )
 
-// codes are those that clients know for refusals of the IAM API.
+// codes maps error codes of the IAM API to MinIO's codes.
 var codes = map[iam.Code]iam.Code{
 	iam.MalformedPolicyDocument: badPolicy,
 	iam.DeleteConflict:          policyInUse,
 }
 
-// translated gives an error the code that clients know.
+// translateError gives an error the code that MinIO's clients expect.
 func translated(err error) error {
 	var refused *iam.Error
 	if errors.As(err, &refused) && codes[refused.Code] != "" {
@@ -41,7 +41,7 @@ func translated(err error) error {
 	return err
 }
 
-// Status returns the HTTP status of a code of this API; others have that of the IAM API.
+// Status returns the HTTP status for a code of this API. Other codes have the same status as in the IAM API.
 func Status(code iam.Code) (status int, known bool) {
 	switch code {
 	case noSuchUser, noSuchGroup, noSuchPolicy, noSuchAccessKey, noSuchServiceAccount:
@@ -54,5 +54,5 @@ func Status(code iam.Code) (status int, known bool) {
 	return 0, false
 }
 
-// ErrBusy refuses a request for which there is no room; clients try again after a while.
+// ErrBusy throttles a request when the queue is full. Clients retry after a delay.
 var ErrBusy = iam.Errorf(slowDown, "Too many encrypted requests are waiting. Try again in a moment.")

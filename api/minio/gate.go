@@ -7,9 +7,9 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Gate bounds what encrypted bodies cost: one is opened or sealed at a time, and few requests
-// wait for that, so that however many arrive leave the rest of the store its processors and
-// memory. The zero value is ready to use.
+// Gate is the admission control for encrypted bodies. One body is decrypted or encrypted at a time
+// and the queue is bounded, so a flood of requests cannot exhaust the node's CPU and memory.
+// The zero value is ready to use.
 type Gate struct {
 	turn    sync.Mutex
 	mu      sync.Mutex
@@ -17,14 +17,14 @@ type Gate struct {
 	all     int
 }
 
-// How many requests may be on their way with encrypted bodies: in all, and of one access key,
-// so that nobody shuts the others out.
+// The maximum number of requests in progress with encrypted bodies: in total, and per access key,
+// so that one caller cannot fill the queue.
 const (
 	room       = 64
 	roomForOne = 32
 )
 
-// Enter asks for a place, which leave gives back.
+// Enter reserves a place in the queue, and leave releases it.
 func (g *Gate) Enter(key iam.AccessKeyID) (leave func(), err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
@@ -46,7 +46,7 @@ func (g *Gate) Enter(key iam.AccessKeyID) (leave func(), err error) {
 	}, nil
 }
 
-// Do opens or seals a body when it is the caller's turn, unless the caller is gone by then.
+// Do runs work exclusively, unless ctx is done before its turn.
 func (g *Gate) Do(ctx context.Context, work func() ([]byte, error)) ([]byte, error) {
 	g.turn.Lock()
 	defer g.turn.Unlock()

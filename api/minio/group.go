@@ -16,8 +16,8 @@ func (r *Request) group(name string) (*iam.Group, error) {
 	return nil, iam.Errorf(noSuchGroup, "The specified group does not exist: %q.", name)
 }
 
-// updateMembers adds users to a group, which it makes if there is none; takes them out; or,
-// without any, removes a group that has none.
+// updateMembers adds users to a group, creating the group if needed, or removes users from it.
+// A removal without users deletes the group, which must be empty.
 func updateMembers(r *Request) (any, error) {
 	var in struct {
 		Group   string   `json:"group"`
@@ -34,7 +34,7 @@ func updateMembers(r *Request) (any, error) {
 	case in.Remove:
 		return nil, r.eachMember("RemoveUserFromGroup", in.Group, in.Members)
 	}
-	for _, name := range in.Members { // first, so that a refusal does not tell whether the group exists
+	for _, name := range in.Members { // first, so that the error does not reveal whether the group exists
 		if err := r.May("AddUserToGroup", Parameters{"GroupName": in.Group, "UserName": name}); err != nil {
 			return nil, err
 		}
@@ -73,7 +73,7 @@ func (r *Request) eachMember(action, group string, users []string) error {
 	return nil
 }
 
-// removeGroup removes a group with its policies, but not one with members.
+// removeGroup deletes a group with its policies. It fails if the group has members.
 func (r *Request) removeGroup(name string) error {
 	of := Parameters{"GroupName": name}
 	if err := r.May("DeleteGroup", of); err != nil {
@@ -139,17 +139,17 @@ func listGroups(r *Request) (any, error) {
 }
 
 func (r *Request) isDisabled(g *iam.Group) bool {
-	return slices.ContainsFunc(iam.NamesUntil(g.Attached, g.AttachedUntil), r.disables) // which denies, also when it has ended
+	return slices.ContainsFunc(iam.NamesUntil(g.Attached, g.AttachedUntil), r.disables) // its Deny applies even after the attachment expires
 }
 
-// disables reports whether a policy is the one that stands for a disabled group. Another may have its name.
+// isDisablingPolicy reports whether a policy marks a disabled group. It compares the document, because another policy can have the name.
 func (r *Request) disables(arn iam.ARN) bool {
 	p, ok := r.View().Policy(arn)
 	return ok && p.Name == migrate.DisabledGroup.Name && p.DefaultDocument() == string(migrate.DisabledGroup.Document)
 }
 
-// setGroupStatus disables a group by a policy that denies its members everything, as the
-// import does.
+// setGroupStatus enables or disables a group. Like the import, it disables a group by attaching a
+// policy that denies everything.
 func setGroupStatus(r *Request) (any, error) {
 	name := r.Query.Get("group")
 	wanted, err := status(r.Query.Get("status"))

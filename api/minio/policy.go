@@ -13,10 +13,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// nameOf is the name at the end of a policy's ARN.
+// nameOf returns the name at the end of a policy's ARN.
 func nameOf(arn iam.ARN) string { return string(arn[strings.LastIndexByte(string(arn), '/')+1:]) }
 
-// policyNames are the names of attached policies.
+// policyNames returns the names of attached policies, except the policy that disables a group.
 func (r *Request) policyNames(attached []iam.ARN) (names []string) {
 	for _, arn := range attached {
 		if !r.disables(arn) {
@@ -26,9 +26,9 @@ func (r *Request) policyNames(attached []iam.ARN) (names []string) {
 	return names
 }
 
-// policyARN finds a managed policy by its name, whatever its path: one of the account, or else
-// one that every store has. A name that there is none of has the ARN that it would get; clients
-// tell names apart that differ in case alone.
+// policyARN finds a managed policy by name, regardless of its path: first in the account, then among
+// the built-in policies. For an unknown name it returns the ARN that a new policy would get. Names are
+// case-sensitive, as clients expect.
 func (r *Request) policyARN(name string) iam.ARN {
 	_, account := r.Caller()
 	for _, owner := range r.policyAccounts() {
@@ -39,8 +39,8 @@ func (r *Request) policyARN(name string) iam.ARN {
 	return (&iam.Policy{Account: account, Name: name}).ARN()
 }
 
-// policyAccounts are those whose policies the caller may attach, its own first: of the others, those
-// that are built in.
+// policyAccounts returns the accounts whose policies the caller can attach, its own account first.
+// Of the other accounts, only built-in policies can be attached.
 func (r *Request) policyAccounts() []iam.AccountID {
 	_, account := r.Caller()
 	all := []iam.AccountID{account, iam.ManagedAccount}
@@ -60,7 +60,7 @@ func (r *Request) policy(name string) (*iam.Policy, error) {
 	return nil, iam.Errorf(noSuchPolicy, "There is no policy %q.", name)
 }
 
-// addPolicy makes a policy, or gives one that is there the text.
+// addPolicy creates a policy, or replaces the document of an existing policy.
 func addPolicy(r *Request) (any, error) {
 	name, text := r.Query.Get("name"), migrate.Tidy(string(r.Body))
 	if strings.Contains(name, ",") {
@@ -76,13 +76,13 @@ func addPolicy(r *Request) (any, error) {
 	return nil, r.IAM("CreatePolicy", Parameters{"PolicyName": name, "PolicyDocument": text})
 }
 
-// versions is how many a policy may have.
+// maxVersions is the maximum number of versions of a policy.
 const versions = 5
 
 func (r *Request) newVersion(old *iam.Policy, text string) error {
 	of := Parameters{"PolicyArn": string(old.ARN()), "PolicyDocument": text, "SetAsDefault": "true"}
 	if err := r.May("CreatePolicyVersion", of); err != nil {
-		// Who may do neither is not told by the action whether the policy exists.
+		// For a caller with neither permission, the denied action must not reveal that the policy exists.
 		return cmp.Or(r.May("CreatePolicy", Parameters{"PolicyName": old.Name, "PolicyDocument": text}), err)
 	}
 	if old.DefaultDocument() == text {
@@ -101,13 +101,13 @@ func (r *Request) removeVersion(p *iam.Policy, v iam.PolicyVersion) error {
 	return r.IAM("DeletePolicyVersion", Parameters{"PolicyArn": string(p.ARN()), "VersionId": "v" + strconv.FormatUint(uint64(v.Number), 10)})
 }
 
-// onlyStorage refuses a policy that allows actions of every service: in MinIO these are
-// actions on objects, but here they would administer identities too. Changing the text would
-// show Terraform a difference for ever.
+// checkOnlyStorage rejects a policy that allows the actions of every service. In MinIO these are
+// only S3 actions, but in Doorward they include the administration of identities. Rewriting the
+// document instead would make Terraform report a permanent difference.
 func onlyStorage(text string) error {
 	d, err := policy.Parse([]byte(text), policy.Identity)
 	if err != nil {
-		return nil // which the IAM API words
+		return nil // the IAM API reports the error
 	}
 	for i, st := range d.Statements {
 		if st.Effect == policy.Allow && (st.Actions.Not || slices.ContainsFunc(st.Actions.List, everyService)) && !objectsOnly(st.Resources) {
@@ -118,7 +118,7 @@ func onlyStorage(text string) error {
 	return nil
 }
 
-// ownWords refuses a policy that asks what only MinIO knows, as the import does.
+// checkMinIOKeys rejects a policy with MinIO-specific condition keys or variables, as the import does.
 func ownWords(text string) error {
 	if err := migrate.OwnWords(text); err != nil {
 		return iam.Errorf(badPolicy, "The policy would not work as written in Doorward: %w. Use a supported condition key, such as aws:username or aws:PrincipalTag.", err)
@@ -126,7 +126,7 @@ func ownWords(text string) error {
 	return nil
 }
 
-// everyService reports whether an action is that of all services. Patterns are in names only.
+// isEveryService reports whether an action matches all services. A service prefix cannot contain wildcards.
 func everyService(action policy.Text) bool { return !strings.Contains(action.Value, ":") }
 
 func objectsOnly(resources policy.Entries) bool {
@@ -159,14 +159,14 @@ func policyInfo(r *Request) (any, error) {
 	}{p.Name, json.RawMessage(p.DefaultDocument()), p.Created.ISO(), p.Updated.ISO()}, nil
 }
 
-// listPolicies tells what policies say about S3: consoles show none at all if one of them has something that MinIO's have not.
+// listPolicies returns the S3 part of each policy. MinIO's consoles show no policies at all if one has an element unknown to MinIO.
 func listPolicies(r *Request) (any, error) {
 	if err := r.May("GetAccountAuthorizationDetails", nil); err != nil {
 		return nil, err
 	}
 	all := map[string]json.RawMessage{}
 	_, account := r.Caller()
-	for _, owner := range slices.Backward(r.policyAccounts()) { // one's own count where names are the same
+	for _, owner := range slices.Backward(r.policyAccounts()) { // the account's own policy wins if names are equal
 		for p := range r.View().Policies(owner, "") {
 			if p.Builtin || p.Account == account {
 				all[p.Name] = json.RawMessage(migrate.InS3(p.DefaultDocument()))
@@ -176,7 +176,7 @@ func listPolicies(r *Request) (any, error) {
 	return all, nil
 }
 
-// removePolicy removes a policy with its versions; one that is not there is removed already.
+// removePolicy deletes a policy with its versions. It succeeds if the policy does not exist.
 func removePolicy(r *Request) (any, error) {
 	name := r.Query.Get("name")
 	of := Parameters{"PolicyArn": string(r.policyARN(name))}
@@ -197,7 +197,7 @@ func removePolicy(r *Request) (any, error) {
 	return nil, r.IAM("DeletePolicy", of)
 }
 
-// names splits a list of policies.
+// splitNames splits a list of policy names.
 func names(list string) []string {
 	return strings.FieldsFunc(list, func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
 }

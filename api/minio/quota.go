@@ -6,7 +6,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// bucketQuota is what clients send and read. Older ones know quota alone.
+// bucketQuota is the quota format of MinIO's clients. Older clients use only the field quota.
 type bucketQuota struct {
 	Quota    uint64 `json:"quota"`
 	Size     uint64 `json:"size"`
@@ -15,7 +15,7 @@ type bucketQuota struct {
 	Type     string `json:"quotatype,omitempty"`
 }
 
-// bucketLimits are the limits of a bucket as /v1 has them.
+// bucketLimits are a bucket's limits in the format of /v1.
 type bucketLimits map[string]uint64
 
 func (r *Request) bucketLimits() (bucketLimits, error) {
@@ -23,7 +23,7 @@ func (r *Request) bucketLimits() (bucketLimits, error) {
 		Limits bucketLimits `json:"limits"`
 	}
 	err := r.V1("GET /v1/buckets/{name}", r.bucket(), nil, &bucket)
-	if errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) { // one without a record
+	if errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) { // the bucket has no record
 		err = nil
 	}
 	if bucket.Limits == nil {
@@ -34,7 +34,7 @@ func (r *Request) bucketLimits() (bucketLimits, error) {
 
 func (r *Request) bucket() Parameters { return Parameters{"Bucket": r.Query.Get("bucket")} }
 
-// setBucketQuota changes how much a bucket may store; 0 takes the quota away.
+// setBucketQuota sets a bucket's storage quota; 0 removes it.
 func setBucketQuota(r *Request) (any, error) {
 	var in bucketQuota
 	if err := r.decode(&in); err != nil {

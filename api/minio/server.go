@@ -10,8 +10,8 @@ import (
 
 var started = time.Now()
 
-// info says that the server that answers is up. What MinIO tells of its disks has no
-// counterpart.
+// info reports that this server is online. MinIO's information about disks has no
+// equivalent.
 func info(r *Request) (any, error) {
 	version := "unknown"
 	if build, ok := debug.ReadBuildInfo(); ok {
@@ -24,7 +24,7 @@ func info(r *Request) (any, error) {
 	return map[string]any{"mode": "online", "servers": []any{server}, "backend": map[string]string{"backendType": "Erasure"}}, nil
 }
 
-// instead says what to do where Doorward has no such call, by the beginning of its name.
+// alternatives maps the name prefixes of unsupported calls to a remedy.
 var instead = []struct{ prefix, remedy string }{
 	{"export-iam", "Use `doorward export`, whose output contains no secrets."},
 	{"import-iam", "Use `doorward import minio FILE`."},
@@ -34,7 +34,7 @@ var instead = []struct{ prefix, remedy string }{
 	{"", "Manage the S3 server itself with its own tools."},
 }
 
-// absent is the call that stands for one that there is none of.
+// unsupportedCall returns a call that fails with NotImplemented and a remedy.
 func absent(name string) *Call {
 	return &Call{Name: "unknown", run: func(*Request) (any, error) {
 		for _, row := range instead {

@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// onOrOff is the word for the status of a service account.
+// onOrOff returns MinIO's name for the status of a service account.
 func onOrOff(a *v1.ServiceAccount) string {
 	if a.Status == iam.Active.String() {
 		return "on"
@@ -19,8 +19,8 @@ func onOrOff(a *v1.ServiceAccount) string {
 	return "off"
 }
 
-// written is a policy in a body. Clients write one without version and statements for none. With a version, it
-// would allow nothing, and is refused.
+// policyField is a policy in a request body. For no policy, clients send one without version and statements.
+// A policy with a version but no statements would allow nothing, and is rejected.
 type written struct{ json.RawMessage }
 
 func (w written) document() string {
@@ -34,12 +34,12 @@ func (w written) document() string {
 	return string(w.RawMessage)
 }
 
-// takesAway reports whether a change is to leave a service account without a policy of its own. Without the field, the policy stays.
+// isRemoval reports whether an update removes the service account's own policy. If the field is absent, the policy is unchanged.
 func (w written) takesAway() bool {
 	return len(w.RawMessage) > 0 && !bytes.Equal(w.RawMessage, []byte("null")) && w.document() == ""
 }
 
-// ends is an expiry in a body: nil stands for never.
+// parseExpiration converts an expiration from a request body; nil means no expiration.
 func ends(at string) *string {
 	if at == "" || at == never {
 		return nil
@@ -80,7 +80,7 @@ func addServiceAccount(r *Request) (any, error) {
 	}}, nil
 }
 
-// orNoUser words the refusal of a user that does not exist as clients expect.
+// translateNoUser converts NoSuchEntity for a missing user into the error that clients expect.
 func (r *Request) orNoUser(name string, err error) error {
 	if name == "" || !errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) {
 		return err
@@ -89,7 +89,7 @@ func (r *Request) orNoUser(name string, err error) error {
 	return err
 }
 
-// ofKey makes a call about the service account that the request names.
+// callForKey calls a route for the service account that the request names.
 func (r *Request) ofKey(route string, in, out any) error {
 	key := r.Query.Get("accessKey")
 	err := r.V1(route, Parameters{"AccessKeyId": key}, in, out)
@@ -142,18 +142,18 @@ func deleteServiceAccount(r *Request) (any, error) {
 	return nil, r.ofKey("DELETE /v1/service-accounts/{key}", nil, nil)
 }
 
-// keyInfo is what the calls about one access key answer.
+// keyInfo is the response of the calls about one access key.
 type keyInfo struct {
 	Parent      string `json:"parentUser"`
 	Status      string `json:"accountStatus"`
-	Implied     bool   `json:"impliedPolicy"` // it may do what its user may
+	Implied     bool   `json:"impliedPolicy"` // the key has all permissions of its user
 	Policy      string `json:"policy"`
 	Name        string `json:"name,omitempty"`
 	Description string `json:"description,omitempty"`
 	Expires     string `json:"expiration,omitempty"`
 }
 
-// noPolicy is what clients accept where there is none.
+// noPolicy is the document that clients accept for no policy.
 const noPolicy = `{"Version":"2012-10-17","Statement":[]}`
 
 func serviceAccountInfo(r *Request) (any, error) {
@@ -164,7 +164,8 @@ func serviceAccountInfo(r *Request) (any, error) {
 	return keyInfo{a.Parent, onOrOff(&a), r.implied(&a), cmp.Or(a.Policy, noPolicy), a.Name, a.Description, a.Expires}, nil
 }
 
-// implied reports whether a service account may do what its user may. The JSON API leaves out a policy that is not for the caller.
+// isPolicyImplied reports whether a service account has no policy of its own. It reads the view, because the JSON API omits
+// a policy that the caller is not allowed to see.
 func (r *Request) implied(a *v1.ServiceAccount) bool {
 	s, ok := r.View().ServiceAccount(a.ID)
 	return ok && s.Policy == ""
@@ -198,7 +199,7 @@ func listServiceAccounts(r *Request) (any, error) {
 	return map[string]any{"accounts": keys}, nil
 }
 
-// accounts lists the service accounts of a user, of everybody, or else of the caller.
+// listAccounts lists the service accounts of a user, of all users, or by default of the caller.
 func (r *Request) accounts(of Parameters) ([]v1.ServiceAccount, error) {
 	var answer v1.ServiceAccounts
 	of["MaxItems"] = everything
@@ -207,5 +208,5 @@ func (r *Request) accounts(of Parameters) ([]v1.ServiceAccount, error) {
 	return answer.ServiceAccounts, err
 }
 
-// everything is the length of a page that holds all there is.
+// unlimitedPage is a page size that is large enough for any list.
 const everything = "1000000000"

@@ -7,7 +7,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// shortestName is that of an access key, which a user's name is too.
+// Minimum lengths. A user's name is also its access key ID.
 const shortestName, shortestSecret = 3, 8
 
 func (r *Request) user(name string) (*iam.User, error) {
@@ -18,7 +18,7 @@ func (r *Request) user(name string) (*iam.User, error) {
 	return nil, iam.Errorf(noSuchUser, "There is no user %q.", name)
 }
 
-// addUser makes a user, or gives one that is there the secret and status.
+// addUser creates a user, or sets the secret and status of an existing user.
 func addUser(r *Request) (any, error) {
 	name := r.Query.Get("accessKey")
 	var in struct {
@@ -34,7 +34,7 @@ func addUser(r *Request) (any, error) {
 	if utf8.RuneCountInString(in.Secret) < shortestSecret {
 		return nil, iam.Errorf(badSecret, "The secret key has fewer than %d characters.", shortestSecret)
 	}
-	// Asked for in both cases, so that a refusal does not tell whether the user exists.
+	// Checked in both cases, so that the error does not reveal whether the user exists.
 	of := Parameters{"UserName": name}
 	if err := r.May("CreateAccessKey", of); err != nil {
 		return nil, err

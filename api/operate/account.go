@@ -19,10 +19,10 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// accountLevel is the feature level from which a store has other accounts than its first.
+// accountLevel is the feature level that introduced multiple accounts.
 const accountLevel = 7
 
-// limited adds the limits that the operator gives an account to the command that makes it or changes it.
+// withLimits adds the requested limits to the command that creates or updates an account.
 func limited(in *v1.AccountChange, id iam.AccountID, cmd iam.Command) iam.Command {
 	if in.Limits == nil {
 		return cmd
@@ -52,7 +52,7 @@ func TheAccount(c *call.Call) []call.Target {
 	return call.On(call.Target{ARN: "*"})
 }
 
-// changed returns an account with what the call changes.
+// applyAccountChange returns the account with the requested changes, and validates them.
 func changed(c *call.Call, a iam.Account, in *v1.AccountChange) (iam.Account, error) {
 	if in.Name != nil {
 		a.Name = *in.Name
@@ -93,7 +93,7 @@ func checkAccountTexts(a *iam.Account) error {
 	return nil
 }
 
-// AddAccount makes an account, and answers the access key of its root user, once.
+// AddAccount creates an account and returns its root user's access key. The secret is returned only once.
 func AddAccount(c *call.Call, in *v1.AccountChange) (*v1.NewAccount, error) {
 	if level := c.View.Level(); level < accountLevel {
 		return nil, iam.Errorf(iam.ServiceUnavailable, "Accounts need cluster version %d, but the cluster is at %d: upgrade every node first (doorward cluster status).", accountLevel, level)
@@ -115,7 +115,7 @@ func AddAccount(c *call.Call, in *v1.AccountChange) (*v1.NewAccount, error) {
 	return &v1.NewAccount{Account: describeAccount(c.View, &a), Key: key.ID, Secret: secret}, nil
 }
 
-// newAccountID returns a number that does not begin with a zero, which spreadsheets leave out.
+// newAccountID returns a random ID without a leading zero, which spreadsheets would drop.
 func newAccountID(c *call.Call) iam.AccountID {
 	const least, most = 100_000_000_000, 1_000_000_000_000
 	return iam.AccountID(fmt.Sprint(least + binary.BigEndian.Uint64(c.Random(8))%(most-least)))
@@ -148,10 +148,10 @@ func ListAccounts(c *call.Call) (*v1.Accounts, error) {
 	return answer, err
 }
 
-// shownBelongings is how many things of a kind are named.
+// maxListedResources is the maximum number of names listed per kind of resource.
 const shownBelongings = 100
 
-// belongings are what an account has, by kind, and what is deleted with it.
+// listResources lists an account's resources by kind. They are deleted with the account.
 func belongings(c *call.Call, id iam.AccountID) []v1.Belonging {
 	return slices.DeleteFunc([]v1.Belonging{
 		belonging("user", c.View.Users(id, ""), func(u *iam.User) string { return u.Name }),
@@ -182,7 +182,7 @@ func GetAccount(c *call.Call) (*v1.WholeAccount, error) {
 	return wholeAccount(c, a), about(c, a)
 }
 
-// GetOwnAccount shows their account to those in it.
+// GetOwnAccount describes the caller's account.
 func GetOwnAccount(c *call.Call) (*v1.Account, error) {
 	a := c.OwnAccount()
 	x := describeAccount(c.View, a)
@@ -194,7 +194,7 @@ func wholeAccount(c *call.Call, a *iam.Account) *v1.WholeAccount {
 	return &v1.WholeAccount{Account: accountAnswer(c, a), Has: belongings(c, a.ID)}
 }
 
-// tenant is the account that the call names, which must not be the first.
+// findTenant returns the account that the call names, which must not be the first account.
 func tenant(c *call.Call) (*iam.Account, error) {
 	a, err := c.AccountNamed(c.Form["Account"])
 	if err == nil && a.ID == c.View.Store().Account {
@@ -203,7 +203,7 @@ func tenant(c *call.Call) (*iam.Account, error) {
 	return a, err
 }
 
-// about says that a call is about an account.
+// trackAccount declares the account and its limits as the records that the call is about; see [call.Call.About].
 func about(c *call.Call, a *iam.Account) error {
 	return c.About(authz.Record{Table: iam.TableAccounts, Name: string(a.ID)}, entity.LimitsRecord(iam.LimitsOfAccount(a.ID)))
 }
@@ -229,7 +229,7 @@ func ChangeAccount(c *call.Call, in *v1.AccountChange) (*v1.WholeAccount, error)
 	return wholeAccount(c, &a), nil
 }
 
-// RemoveAccount deletes an account, in as many commands as it takes, and answers what went.
+// RemoveAccount deletes an account, in several commands if needed, and returns the deleted resources.
 func RemoveAccount(c *call.Call) (*v1.DeletedAccount, error) {
 	a, err := tenant(c)
 	if err != nil {
@@ -239,7 +239,7 @@ func RemoveAccount(c *call.Call) (*v1.DeletedAccount, error) {
 	if len(had) > 0 && !cascade {
 		return nil, iam.Errorf(iam.DeleteConflict, "Account %s is not empty: it has %s. Delete these first, or delete everything with cascade=true.", a.Name, summary(had))
 	}
-	c.Token = "" // it may take several commands, and a retry deletes what is left
+	c.Token = "" // deletion can take several commands, and a retry deletes the rest
 	if cascade {
 		disabled := *a
 		disabled.Status = iam.Inactive

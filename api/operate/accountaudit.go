@@ -12,8 +12,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// ListAccountAudit lists the calls about the caller's account, the newest first. It tells nothing of the store itself or of
-// other accounts: neither their number, nor which node answered, nor from where the operator works in the account.
+// ListAccountAudit lists the calls about the caller's account, newest first. It reveals nothing about the cluster or other
+// accounts: not the number of their calls, the node that served a call, or the operator's source address.
 func ListAccountAudit(c *call.Call) (*v1.AccountAudit, error) {
 	sequence, _, err := auditHead(c)
 	if err != nil {
@@ -50,18 +50,18 @@ func ListAccountAudit(c *call.Call) (*v1.AccountAudit, error) {
 	return answer, nil
 }
 
-// hideStore takes out of a record what is not the account's affair.
+// redactRecord removes the fields that the account is not allowed to see.
 func hideStore(r *audit.Record, account iam.AccountID) {
 	r.Node = ""
 	if r.Caller.Account() != account {
 		r.AccessKey, r.Source, r.Agent = "", "", ""
 	}
-	if slices.Contains(r.Accounts, account) && r.Parameters["RoleArn"] == "" && r.Parameters["Account"] == "" { // it may be about others too
+	if slices.Contains(r.Accounts, account) && r.Parameters["RoleArn"] == "" && r.Parameters["Account"] == "" { // the call may concern other accounts too
 		r.Parameters = nil
 	}
 }
 
-// A place in the log counts the calls about all accounts, so it is encrypted.
+// A sequence number counts the calls of all accounts, so markers are encrypted.
 
 const keepPlace = 24 * time.Hour
 

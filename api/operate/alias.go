@@ -10,8 +10,8 @@ import (
 
 var AccountAlias = form.Param{Name: "AccountAlias", Presence: form.NotNull, Min: 3, Max: 63, Chars: aliasChars, Wrong: form.WrongAlias}
 
-// aliasChars is the pattern of account aliases: lower-case letters, digits and
-// single hyphens inside, and not twelve digits, which would be an account's number.
+// isValidAlias reports whether s consists of lower-case letters, digits and single inner
+// hyphens, and is not twelve digits, which would be an account ID.
 func aliasChars(s string) bool {
 	if iam.AccountID(s).Valid() || strings.Contains(s, "--") || strings.HasPrefix(s, "-") || strings.HasSuffix(s, "-") {
 		return false

@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// ReadAudit returns records of the audit log, for those who follow it.
+// ReadAudit returns a page of the audit log, for clients that follow or search it.
 func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 	sequence, head, err := auditHead(c)
 	if err != nil {
@@ -19,7 +19,7 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 	}
 	search := searchAudit(c, int(c.Seconds("limit", 100)))
 	var entries []audit.Entry
-	var next, first uint64 // first is the sequence before the first that was read
+	var next, first uint64 // first is the sequence number before the first record read
 	if text := c.Form["after"]; text != "" {
 		if c.Form["before"] != "" {
 			return nil, iam.Errorf(iam.InvalidInput, "Specify after or before, not both: after reads forward from a record, and before reads backward.")
@@ -44,7 +44,7 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 	return &v1.AuditLog{Entries: append([]audit.Entry{}, entries...), Next: next, Sequence: sequence, Head: head.String()}, nil
 }
 
-// auditHead has the newest calls written to the audit log, and returns the sequence and hash of the last one.
+// auditHead flushes recent calls to the audit log, and returns the sequence number and hash of the last record.
 func auditHead(c *call.Call) (uint64, audit.Hash, error) {
 	if c.Node.Audit == nil {
 		return 0, audit.Hash{}, iam.Errorf(form.NotFound, "This node has no audit log.")

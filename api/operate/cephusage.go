@@ -13,7 +13,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// CephUsage is what Ceph's admin API answers to GET /admin/usage. The names are Ceph's, whose users are accounts here.
+// CephUsage is the response to GET /admin/usage in Ceph's admin API. A Ceph user corresponds to an account.
 type CephUsage struct {
 	XMLName xml.Name               `json:"-" xml:"usage"`
 	Entries *cephList[cephEntries] `json:"entries,omitempty" xml:"entries,omitempty"`
@@ -26,7 +26,7 @@ type cephEntries struct {
 	Buckets cephList[cephBucket] `json:"buckets" xml:"buckets"`
 }
 
-// cephBucket is what was used of a bucket in an hour. Its name is empty where no bucket was asked for.
+// cephBucket is one hour's usage of a bucket. The name is empty for requests without a bucket.
 type cephBucket struct {
 	XMLName    xml.Name               `json:"-" xml:"bucket"`
 	Bucket     string                 `json:"bucket" xml:"bucket"`
@@ -63,7 +63,7 @@ func (c *cephCounts) add(u *iam.Usage) {
 	c.Successes += u.Successes
 }
 
-// cephList is an array in JSON, and in XML an element that holds others, also if there are none.
+// cephList is an array in JSON, and a container element in XML that is written even when empty.
 type cephList[T any] []T
 
 // MarshalXML implements [xml.Marshaler].
@@ -79,7 +79,7 @@ func (l cephList[T]) MarshalXML(e *xml.Encoder, start xml.StartElement) error {
 	return e.EncodeToken(start.End())
 }
 
-// ListCephUsage tells what requests have used to programs that know Ceph.
+// ListCephUsage returns usage in Ceph's format.
 func ListCephUsage(c *call.Call) (any, error) {
 	entries, err := cephBool(c, "show-entries")
 	if err != nil {
@@ -100,7 +100,7 @@ func ListCephUsage(c *call.Call) (any, error) {
 		return nil, err
 	}
 	q.Account, err = payer(c, c.Form["uid"])
-	if errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) { // Ceph has empty lists for a user that it does not know, or no longer
+	if errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) { // Ceph returns empty lists for an unknown or deleted user
 		q.To, err = q.From, nil
 	}
 	if err != nil {
@@ -120,7 +120,7 @@ func ListCephUsage(c *call.Call) (any, error) {
 	return answer, nil
 }
 
-// wholeUsage asks all nodes. Ceph's answer cannot say that something is missing, and who gets it writes bills.
+// queryCompleteUsage queries all nodes and fails unless all respond. Ceph's format cannot mark missing data, and it is used for billing.
 func wholeUsage(c *call.Call, q iam.UsageOf) ([]iam.Usage, error) {
 	if c.Node.Usage == nil {
 		return nil, errNoUsage
@@ -159,7 +159,7 @@ func cephHour(c *call.Call, name string, absent iam.Hour) (iam.Hour, error) {
 	return 0, iam.Errorf(iam.ValidationError, "The parameter %s is %q; it must be a time in UTC, such as 2026-12-31 or 2026-12-31 16:00:00.", name, text)
 }
 
-// cephCategoryOf is Ceph's name for the commonest requests of a kind.
+// cephCategoryOf returns Ceph's name for the most common operation of a kind.
 func cephCategoryOf(u *iam.Usage) string {
 	switch {
 	case u.Kind == iam.UsageList && u.Bucket == "":
@@ -170,7 +170,7 @@ func cephCategoryOf(u *iam.Usage) string {
 	return cmp.Or(map[iam.UsageKind]string{iam.UsageRead: "get_obj", iam.UsageWrite: "put_obj", iam.UsageDelete: "delete_obj"}[u.Kind], "other")
 }
 
-// cephUser names an account. One that was deleted has only its number.
+// cephUser returns an account's name, or its ID if the account was deleted.
 func cephUser(c *call.Call, id iam.AccountID) string {
 	if a, there := c.View.Account(id); there && a.Name != "" {
 		return a.Name

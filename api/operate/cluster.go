@@ -17,7 +17,7 @@ func DescribeCluster(c *call.Call) (*v1.ClusterStatus, error) {
 	return &status, nil
 }
 
-// tokenTime is how long a join token is good for if the caller does not say.
+// defaultTokenTTL is the default lifetime of a join token.
 const tokenTime = time.Hour
 
 var members = map[string]iam.Member{"node": iam.MemberNode, "sidecar": iam.MemberSidecar}
@@ -38,13 +38,13 @@ func joinTokenAnswer(c *call.Call, e *iam.Enrolment) *v1.JoinToken {
 	return x
 }
 
-// CreateJoinToken is the only place where the text of a token shows.
+// CreateJoinToken creates a join token. No other call returns the token's secret.
 func CreateJoinToken(c *call.Call, in *v1.NewJoinToken) (*v1.JoinToken, error) {
 	kind, known := members[in.Kind]
 	if !known {
 		return nil, iam.Errorf(iam.ValidationError, "The kind is %q; it must be node or sidecar.", in.Kind)
 	}
-	if kind == iam.MemberNode { // which can change everything, and so make its owner an administrator
+	if kind == iam.MemberNode { // a node can change everything, so its owner could become an administrator
 		if err := c.Need("iam:CreateAccessKey", call.Target{ARN: "*"}); err != nil {
 			return nil, err
 		}
@@ -71,7 +71,7 @@ func CreateJoinToken(c *call.Call, in *v1.NewJoinToken) (*v1.JoinToken, error) {
 func ListJoinTokens(c *call.Call) (*v1.JoinTokens, error) {
 	tokens := []v1.JoinToken{}
 	for e := range c.View.Enrolments() {
-		if len(e.Hash) > 0 { // or the member had no token
+		if len(e.Hash) > 0 { // members that joined without a token have no hash
 			tokens = append(tokens, *joinTokenAnswer(c, e))
 		}
 	}
@@ -98,7 +98,7 @@ func LeaveCluster(c *call.Call, in *v1.Force) (*v1.Done, error) {
 	return nil, c.Node.Cluster.Leave(c.Context, in.Force)
 }
 
-// KeepStore says which of two stores stays that have one origin: that of the node which is asked.
+// KeepStore resolves a split brain: of two clusters with the same origin, the cluster of this node is retained.
 func KeepStore(c *call.Call) (*v1.Done, error) {
 	return nil, c.Node.Cluster.Keep()
 }
@@ -106,7 +106,7 @@ func KeepStore(c *call.Call) (*v1.Done, error) {
 func SaveSnapshot(c *call.Call) (*v1.Stream, error) {
 	stale := c.Form["stale"] == "true"
 	if !stale {
-		// Asked before the answer begins, because nothing can be refused afterwards.
+		// Checked before the response starts, because no error can be returned afterwards.
 		if err := c.Pin(true); err != nil {
 			return nil, err
 		}
@@ -122,7 +122,7 @@ func SaveSnapshot(c *call.Call) (*v1.Stream, error) {
 	return &answer, nil
 }
 
-// ConfirmBackup notes a backup whose file its owner has read through. Earlier ones that failed do not count.
+// ConfirmBackup records a backup after the client has verified the file. Failed backups are thus not counted.
 func ConfirmBackup(c *call.Call) (*v1.Done, error) {
 	c.Node.Cluster.NoteBackup(true)
 	return nil, nil

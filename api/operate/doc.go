@@ -1,2 +1,2 @@
-// Package operate has the calls about the store itself: members and sidecars, accounts, and the audit log.
+// Package operate implements the calls for operating a cluster: members, sidecars, accounts, usage and the audit log.
 package operate

@@ -8,7 +8,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// inUse is what an account has of what its quotas limit.
+// quotaUsage returns an account's current use of the resources that quotas limit.
 func inUse(c *call.Call, account iam.AccountID) *v1.InUse {
 	held := c.View.Held(account)
 	now := &v1.InUse{Users: held.Users, TotalKeys: held.Keys, TotalServiceAccounts: held.ServiceAccounts}
@@ -16,7 +16,7 @@ func inUse(c *call.Call, account iam.AccountID) *v1.InUse {
 	return now
 }
 
-// storedBy adds up the buckets of an account, and counts them. The sum is nil if none was measured.
+// sumStorage returns the total storage and the number of an account's buckets. The total is nil if no bucket was measured.
 func storedBy(c *call.Call, account iam.AccountID) (*v1.Stored, int) {
 	var sum v1.Stored
 	oldest, measured, buckets := c.Now, false, 0
@@ -27,13 +27,13 @@ func storedBy(c *call.Call, account iam.AccountID) (*v1.Stored, int) {
 	}
 	for b := range c.View.BucketsWithin(account, "") {
 		buckets++
-		if m, known := c.Node.Stored(b.Name); known && m.Account == account { // what a former owner had there is nobody's business
+		if m, known := c.Node.Stored(b.Name); known && m.Account == account { // a previous owner's usage must not be revealed
 			add(m)
 		} else {
 			sum.Unmeasured++
 		}
 	}
-	if account == c.View.Store().Account { // which also has those without a record
+	if account == c.View.Store().Account { // the first account also owns the buckets without a record
 		for _, m := range c.Node.AllStored() {
 			if _, recorded := c.View.Bucket(m.Bucket); !recorded && m.Account == account {
 				buckets++
@@ -53,7 +53,7 @@ func limitsOf(c *call.Call, account iam.AccountID) iam.Limits {
 	return most
 }
 
-// nearlyFull reports whether an account uses 80 % or more of a quota.
+// isNearlyFull reports whether an account uses 80% or more of any quota.
 func nearlyFull(c *call.Call, a *iam.Account) bool {
 	most, now := limitsOf(c, a.ID), inUse(c, a.ID)
 	stored := cmp.Or(now.Stored, &v1.Stored{})

@@ -14,8 +14,8 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// auditChunk is how many records are read at once to find those that are wanted, and mostAudited how
-// many an answer reads. One that ends there has those found so far, and says where to go on.
+// auditChunk is the number of records that a search reads at once, and maxAuditScan the number that it reads per
+// response. At that limit, the response contains the matches so far and the position at which to continue.
 const (
 	auditChunk  = 1000
 	mostAudited = 50 * auditChunk
@@ -24,22 +24,22 @@ const (
 // auditSearch reads the audit log for a call.
 type auditSearch struct {
 	*call.Call
-	limit  int // of the records that are wanted
-	most   int // records that are read
+	limit  int // maximum number of matches
+	most   int // maximum number of records to read
 	narrow bool
-	own    bool                  // those about the caller's account alone
-	hide   func(r *audit.Record) // takes out what the caller may neither see nor search for
+	own    bool                  // only records about the caller's account
+	hide   func(r *audit.Record) // removes fields that the caller must not see or search
 }
 
 func searchAudit(c *call.Call, limit int) *auditSearch {
 	s := &auditSearch{Call: c, limit: limit, most: math.MaxInt, narrow: c.Caller.Inside || auditFilter(c) != "", own: c.Caller.Inside, hide: func(*audit.Record) {}}
 	if c.Form[v1.Before.Name] != "" || auditFilter(c) != "" {
-		s.most = mostAudited // without these, an answer reads as many as it takes
+		s.most = mostAudited // other searches read until the page is full
 	}
 	return s
 }
 
-// auditFilter is one text for all that narrows what is searched for.
+// auditFilter encodes all search filters as one string.
 func auditFilter(c *call.Call) (text string) {
 	for _, name := range []string{"show", "caller", "user", "search"} {
 		if value := c.Form[name]; value != "" {
@@ -49,7 +49,7 @@ func auditFilter(c *call.Call) (text string) {
 	return text
 }
 
-// wants reports whether a record is among those that are searched for. A tenant sees those of its account.
+// isMatch reports whether a record matches the filters. A tenant sees only the records of its account.
 func (s *auditSearch) wants(r *audit.Record) bool {
 	by, user := s.Form["caller"], s.Form["user"]
 	switch show := s.Form["show"]; {
@@ -64,8 +64,8 @@ func (s *auditSearch) wants(r *audit.Record) bool {
 		s.Matches(slices.Collect(maps.Values(r.Parameters))...)
 }
 
-// before returns the newest records before a sequence, oldest first, and before which one to go on;
-// zero: there are no more.
+// readBefore returns the newest matches before a sequence number, oldest first, and the number before which to
+// continue. next is zero if there are no more records.
 func (s *auditSearch) before(end uint64) (found []audit.Entry, next uint64, err error) {
 	for read := 0; end > 1 && len(found) < s.limit && read < s.most; read += auditChunk {
 		from := end - 1 - min(end-1, s.chunk())
@@ -85,7 +85,7 @@ func (s *auditSearch) before(end uint64) (found []audit.Entry, next uint64, err 
 		}
 		slices.Reverse(part)
 		found = append(part, found...)
-		if len(records) == 0 || records[0].Sequence >= end { // older ones are not kept
+		if len(records) == 0 || records[0].Sequence >= end { // older records are no longer retained
 			return found, 0, nil
 		}
 		end = first
@@ -96,7 +96,7 @@ func (s *auditSearch) before(end uint64) (found []audit.Entry, next uint64, err 
 	return found, end, nil
 }
 
-// behind returns the first records behind a sequence, and behind which one to go on.
+// readAfter returns the first matches after a sequence number, and the number after which to continue.
 func (s *auditSearch) behind(after uint64) (found []audit.Entry, next uint64, err error) {
 	for read := 0; len(found) < s.limit && read < s.most; read += auditChunk {
 		entries, records, err := s.read(after)
@@ -123,7 +123,7 @@ func (s *auditSearch) chunk() uint64 {
 	return uint64(s.limit)
 }
 
-// read returns the next records behind a sequence.
+// read returns the next chunk of records after a sequence number.
 func (s *auditSearch) read(after uint64) ([]audit.Entry, []audit.Record, error) {
 	if err := s.Context.Err(); err != nil {
 		return nil, nil, call.Unavailable(err)
@@ -133,7 +133,7 @@ func (s *auditSearch) read(after uint64) ([]audit.Entry, []audit.Record, error) 
 		return nil, nil, fmt.Errorf("read the audit log: %w", err)
 	}
 	records := make([]audit.Record, len(entries))
-	number := "" // of a tenant: most records are about others, and reading them takes long
+	number := "" // the tenant's ID: most records are about other accounts, and decoding them is slow
 	if s.own {
 		number = string(s.AccountInLog())
 	}

@@ -9,7 +9,7 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// ListSidecars tells who follows the store.
+// ListSidecars lists the sidecars that follow the cluster.
 func ListSidecars(c *call.Call) (*v1.Sidecars, error) {
 	all := c.Node.Sidecars.Sidecars(c.Context)
 	answer := &v1.Sidecars{Sidecars: []v1.Sidecar{}, SilentNodes: all.Silent}

@@ -13,7 +13,7 @@ import (
 
 var errNoUsage = iam.Errorf(iam.ServiceUnavailable, "This node does not record usage.")
 
-// ListUsage tells what requests have used: the operator of all accounts, everybody else of their own.
+// ListUsage returns the usage of all accounts to the operator, and of their own account to other callers.
 func ListUsage(c *call.Call) (*v1.UsageList, error) {
 	q, err := usageAsked(c)
 	if err != nil {
@@ -29,7 +29,7 @@ func ListUsage(c *call.Call) (*v1.UsageList, error) {
 	answer := &v1.UsageList{Usage: make([]v1.Usage, 0, len(rows)), SilentNodes: silent}
 	for _, u := range rows {
 		if own := u.Principal.Account(); !entity.SeesAllBuckets(c) && own != q.Account && own != "" {
-			u.Principal = own.Root() // whom another account has is its own affair
+			u.Principal = own.Root() // principals of other accounts are not revealed
 		}
 		row := v1.Usage{Time: u.Hour.Time().ISO(), Account: u.Account, Bucket: u.Bucket, Principal: u.Principal, Kind: string(u.Kind), Requests: u.Requests, Successes: u.Successes, Received: u.Received, Sent: u.Sent}
 		if u.Bucket == "" {
@@ -65,14 +65,14 @@ func usageAsked(c *call.Call) (q iam.UsageOf, err error) {
 	return q, err
 }
 
-// kept leaves out the time of which no node keeps anything.
+// clampToRetention removes from a query the period that no node retains.
 func kept(c *call.Call, q iam.UsageOf) iam.UsageOf {
 	const most = 500 * 24
 	q.From = max(q.From, c.Now.Hour()-min(c.Now.Hour(), most))
 	return q
 }
 
-// payer is the account whose usage is asked for, empty for all. Only the operator learns which others there are.
+// usageAccount returns the account whose usage is requested, or "" for all. Only the operator can learn which other accounts exist.
 func payer(c *call.Call, name string) (iam.AccountID, error) {
 	own := c.OwnAccount()
 	switch {
@@ -80,7 +80,7 @@ func payer(c *call.Call, name string) (iam.AccountID, error) {
 		return "", nil
 	case entity.SeesAllBuckets(c):
 		a, err := c.AccountNamed(name)
-		if deleted := iam.AccountID(name); err != nil && deleted.Valid() { // which gets a last bill
+		if deleted := iam.AccountID(name); err != nil && deleted.Valid() { // a deleted account still gets a final bill
 			return deleted, nil
 		}
 		if err != nil {

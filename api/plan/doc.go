@@ -1,3 +1,3 @@
-// Package plan makes one command of a document of identities: import, pruning, and export, which is its
-// counterpart. It asks for the permissions of the calls of the IAM API that would have the same effect.
+// Package plan implements import, pruning and export of identity documents. An import becomes one command,
+// and needs the permissions of the IAM API calls that would have the same effect.
 package plan

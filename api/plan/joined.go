@@ -13,11 +13,11 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// joined reports whether a set of files changes what something else has made, and has not adopted
-// it. That may get more by the set, and loses nothing.
+// isForeign reports whether a set of files changes an identity that it has neither created nor adopted.
+// The set can add to such an identity, but cannot remove anything from it.
 func (w *plannedItem) joined() bool { return w.i.Files() && w.whole == nil && !w.owned() }
 
-// spare refuses a change by which something that the set only joined would lose anything.
+// checkAdditive rejects a change that would remove anything from a foreign identity.
 func (w *plannedItem) spare(detail string, c iam.Command) {
 	if w.err != nil || !w.joined() {
 		return
@@ -25,7 +25,7 @@ func (w *plannedItem) spare(detail string, c iam.Command) {
 	before := w.trial.View()
 	side := fsm.Rehearse(before, w.Now)
 	if side.Do(c) != nil {
-		return // the item is refused for that reason
+		return // the item is rejected with that error later
 	}
 	if slices.ContainsFunc(effect.Of(before, side.View(), side.Changes()), func(e effect.Effect) bool { return !w.gives(&e, side.View()) }) {
 		kind, name := w.item.Kind, w.item.Name
@@ -35,7 +35,7 @@ func (w *plannedItem) spare(detail string, c iam.Command) {
 	}
 }
 
-// gives reports whether an effect is proved to take nothing. After is the view behind it.
+// isAdditive reports whether an effect is certain to remove nothing. after is the view with the effect applied.
 func (w *plannedItem) gives(e *effect.Effect, after *state.View) bool {
 	if e.Shorter() {
 		return false
@@ -63,7 +63,7 @@ func (w *plannedItem) gives(e *effect.Effect, after *state.View) bool {
 	return false
 }
 
-// keepsDetails reports whether a user had no POSIX ids, or whether the sessions of a role last at least as long as they did.
+// preservesDetails reports whether a user had no POSIX IDs before, or a role's maximum session duration did not decrease.
 func keepsDetails(who iam.Ref, before, after *state.View) bool {
 	if who.Kind == iam.KindUser {
 		u, ok := before.User(who.Account, who.Name)
@@ -74,13 +74,13 @@ func keepsDetails(who iam.Ref, before, after *state.View) bool {
 	return who.Kind == iam.KindRole && ok && still && is.MaxSession >= was.MaxSession
 }
 
-// denies reports whether a policy can take something from whoever gets it.
+// hasDeny reports whether a policy can reduce the permissions of its holder.
 func denies(document string) bool {
 	return policy.ParseStored([]byte(document), policy.Identity).Denies()
 }
 
-// allowsAllOf reports whether a policy is proved to allow all that another one does, whatever other
-// policies there are.
+// allowsAllOf reports whether the new policy is certain to allow everything that the old policy allows,
+// regardless of other policies.
 func allowsAllOf(kind policy.Kind, old, new string) bool {
 	verdict := compare.Compare(policy.ParseStored([]byte(old), kind), policy.ParseStored([]byte(new), kind)).Verdict
 	return verdict == compare.Equal || verdict == compare.Wider

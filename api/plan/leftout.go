@@ -9,16 +9,16 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// leftOut is what an export does not hold: who and what an LDAP directory or an identity provider brings back. What
-// administrators gave them here does not come back, so that is named.
+// omissions collects the users and groups that an export omits because an LDAP directory or identity provider recreates them.
+// Their policies and memberships that administrators added are not recreated, so warnings list them.
 type leftOut struct {
 	*call.Call
 	users, groups int
-	holders       []string // with their policies
-	members       []string // with groups, one of both being left out
+	holders       []string // omitted identities, with their policies
+	members       []string // memberships in which either the user or the group is omitted
 }
 
-// group notes a group, and reports whether the export has it.
+// checkGroup reports whether a group is exported, and records it otherwise.
 func (l *leftOut) group(g *iam.Group) (exported bool) {
 	if !comesBack(g) {
 		return true
@@ -28,9 +28,9 @@ func (l *leftOut) group(g *iam.Group) (exported bool) {
 	return false
 }
 
-// user notes a user, and reports whether the export has it.
+// checkUser reports whether a user is exported, and records the omitted policies and memberships.
 func (l *leftOut) user(u *iam.User) (exported bool) {
-	if u.SCIM != nil && u.SCIM.Token != nil { // it is made with the token of the identity provider
+	if u.SCIM != nil && u.SCIM.Token != nil { // this user is created with the SCIM token
 		return false
 	}
 	own := u.DN == "" && u.Person == (iam.Person{}) && u.SCIM == nil
@@ -59,7 +59,7 @@ func (l *leftOut) holds(who string, policies []string, inline []iam.InlinePolicy
 	}
 }
 
-// warn tells the caller.
+// warn adds the omissions to the call's warnings.
 func (l *leftOut) warn() {
 	if l.users+l.groups > 0 {
 		l.Warnings = append(l.Warnings, fmt.Sprintf("Users and groups of directories and identity providers are not in the export: %d users and %d groups.", l.users, l.groups))
@@ -72,7 +72,7 @@ func (l *leftOut) warn() {
 	}
 }
 
-// withoutApprovers names the buckets and folders whose approvers the export does not hold.
+// warnApprovers warns about the buckets and folders whose approvers are not exported.
 func withoutApprovers(c *call.Call) {
 	var places []string
 	for a := range c.View.ApproversIn(c.Caller.Account, "") {

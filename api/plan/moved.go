@@ -6,7 +6,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// exportedFrom is the number of the account that a document was exported from; empty: it is no export of a store.
+// exportedFrom returns the ID of the account that a document was exported from, or "" if it is not a Doorward export.
 func exportedFrom(c *call.Call, source string) iam.AccountID {
 	cluster, account, isExport := (&portable.Document{Source: source}).ExportedFrom()
 	switch {
@@ -20,8 +20,8 @@ func exportedFrom(c *call.Call, source string) iam.AccountID {
 	return iam.FirstAccount
 }
 
-// move has a document that another account exported mean this one wherever it names its own: who was trusted there, and who was
-// denied something, would be of that account otherwise.
+// rewriteAccount replaces the exporting account's ID with the caller's in a document. Otherwise its trust policies and
+// Deny statements would still refer to the old account.
 func (i *importing) move(d *portable.Document) {
 	old := exportedFrom(i.Call, d.Source)
 	if !old.Valid() || old == i.Caller.Account {

@@ -13,8 +13,8 @@ func nameIn(text string) string {
 	return name
 }
 
-// cutUntil returns the name of a group or policy in a document, and when it ends there: never, if the document says no
-// more than the name or until never. What has ended comes back as it is: without what it allowed.
+// cutUntil splits a group or policy entry into its name and expiration. An entry with only a name, or with "until never",
+// has no expiration. An expired entry is imported as it is, and allows nothing.
 func (w *plannedItem) cutUntil(text string) (name string, end ending) {
 	name, at := portable.CutUntil(text)
 	if end.said = at != ""; end.said && at != "never" {
@@ -25,14 +25,14 @@ func (w *plannedItem) cutUntil(text string) (name string, end ending) {
 	return name, end
 }
 
-// ending is when something ends, zero: never, and whether the document says so.
+// expiration is an expiration time (zero for none), and whether the document specifies it.
 type ending struct {
 	at   iam.Time
 	said bool
 }
 
-// ends tells whether somebody has to be given something who may have it, until an instant or for good, and
-// whether the command has to say until when. A document that does not say lifts no end: it was set here, by hand.
+// compareExpiration reports whether a command must set the expiration of a membership or attachment, and whether a command
+// is needed at all. A document that specifies no expiration preserves the current one, which was set manually.
 func (w *plannedItem) ends(has bool, is iam.Time, name string, wanted ending) (set, changed bool) {
 	if has && !wanted.said {
 		if is != 0 && w.err == nil {

@@ -1,6 +1,6 @@
 package portable
 
-// Limits bound what an account, a user or a bucket may use of the S3 servers. Zero: no limit.
+// Limits are the S3 rate limits and quotas of an account, user or bucket. Zero means no limit.
 type Limits struct {
 	Requests uint64 `json:"requests_per_second,omitempty" audit:"kept"`
 	Upload   uint64 `json:"upload_bytes_per_second,omitempty" audit:"kept"`

@@ -2,11 +2,11 @@ package portable
 
 import "strings"
 
-// until separates the name of a group or policy from the instant until which somebody has it, in RFC 3339.
-// No name has a blank, so that a store of an earlier release refuses such a document.
+// until separates the name of a group or policy from its expiration in RFC 3339 format.
+// Names cannot contain spaces, so an earlier release rejects such a document.
 const until = " until "
 
-// Until returns a name with the instant until which somebody has it; empty: for good.
+// Until appends an expiration to a name. An empty instant means no expiration.
 func Until(name, instant string) string {
 	if instant == "" {
 		return name
@@ -14,7 +14,7 @@ func Until(name, instant string) string {
 	return name + until + instant
 }
 
-// CutUntil undoes [Until].
+// CutUntil is the inverse of [Until].
 func CutUntil(text string) (name, instant string) {
 	name, instant, _ = strings.Cut(text, until)
 	return name, instant

@@ -1,3 +1,3 @@
-// Package provision answers identity providers that push their users and groups by SCIM 2.0, each account
-// with a token of its own. It changes only what was pushed.
+// Package provision implements the SCIM 2.0 endpoints through which identity providers provision users and
+// groups. Each account has its own token. SCIM can change only provisioned users and groups.
 package provision

@@ -14,7 +14,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// groups yields the groups of the account that were pushed.
+// provisionedGroups yields the account's provisioned groups.
 func groups(c *call.Call) iter.Seq[*iam.Group] {
 	return func(yield func(*iam.Group) bool) {
 		for g := range c.View.Groups(c.Caller.Account, "") {
@@ -39,7 +39,7 @@ func groupNamed(c *call.Call, name string) bool {
 	return ok && g.SCIM.Pushed() && sameName(g.SCIM.Name, name)
 }
 
-// ofGroup is a group as it was sent, with the members that were pushed if they are asked for: there may be many.
+// groupResource returns a group's SCIM resource. Its provisioned members are optional, because there can be many.
 func ofGroup(r *request, g *iam.Group, withMembers bool) scim.Resource {
 	x := attributes(g.SCIM)
 	x["schemas"], x["id"], x["displayName"] = schemasOf(scim.GroupSchema, x), string(g.ID), g.SCIM.Name
@@ -121,13 +121,13 @@ func createGroup(r *request) (answer, error) {
 	return answer{http.StatusCreated, ofGroup(r, &g, r.shows.Wants("members")), groupAt(&g)}, nil
 }
 
-// changed is what makes the members of a group those that are wanted.
+// memberChanges are the commands that give a group the requested members.
 type changed struct {
 	leave, join []iam.Command
-	out         []string // why others cannot join, a sentence for each
+	out         []string // one sentence for each user who cannot be added
 }
 
-// refusal names those who cannot join, nil if there are none.
+// rejectionError returns an error that names the users who cannot be added, or nil if there are none.
 func (m *changed) refusal(then string) error {
 	const most = 10
 	out := m.out
@@ -140,8 +140,8 @@ func (m *changed) refusal(then string) error {
 	return &scim.Error{Status: http.StatusBadRequest, Type: "invalidValue", Detail: strings.Join(append(slices.Clone(out), then), " ")}
 }
 
-// memberships returns the commands after which a group has the members that are wanted, by id. Nobody who was not pushed joins
-// or leaves. If nobody may join, there is an error beside the commands for those who leave.
+// planMemberships returns the commands that give a group the wanted members, by ID. Only provisioned users are added or
+// removed. If adding members is denied, it returns the error together with the removals.
 func memberships(r *request, g *iam.Group, has, wanted map[string]bool) (m changed, err error) {
 	if maps.Equal(has, wanted) {
 		return m, nil
@@ -181,14 +181,14 @@ func memberships(r *request, g *iam.Group, has, wanted map[string]bool) (m chang
 	return m, nil
 }
 
-// isMember reports whether the identity provider sees a user of a group as a member. An expired membership is none, so that the
-// provider can add the user again.
+// isMember reports whether the identity provider sees a user as a member of a group. An expired membership does not count,
+// so that the provider can add the user again.
 func isMember(r *request, u *iam.User, g *iam.Group) bool {
 	expires := iam.ExpiresOf(u.GroupsUntil, g.Name)
 	return u.SCIM.Pushed() && (expires == 0 || expires > r.Now)
 }
 
-// membersOf are the ids of the members that were pushed.
+// memberIDs returns the IDs of a group's provisioned members.
 func membersOf(r *request, g *iam.Group) map[string]bool {
 	ids := map[string]bool{}
 	for u := range r.View.MembersOf(g.Account, g.Name) {
@@ -246,8 +246,8 @@ func patchGroup(r *request) (answer, error) {
 	return answer{status: http.StatusNoContent}, changeGroup(r, g, x, wanted)
 }
 
-// changeGroup makes a group what a resource says. Nobody waits for others: who cannot join keeps nobody else in or out, and
-// the provider is told the name.
+// changeGroup updates a group to match a resource. A user who cannot be added does not block the other changes;
+// the error names that user.
 func changeGroup(r *request, g *iam.Group, x scim.Resource, wanted map[string]bool) error {
 	s, err := recordOf(x, "displayName")
 	if err != nil {
@@ -280,10 +280,10 @@ func changeGroup(r *request, g *iam.Group, x scim.Resource, wanted map[string]bo
 	return m.refusal("All other changes were applied.")
 }
 
-// asSeenGroup is inParts, unless the group or its members are others by then than the call sees: a caller who changes them at
-// the same moment would lose that.
+// commitGroupIfUnchanged is like commitInBatches, but fails if the group or its members have changed since the call read
+// them. This optimistic concurrency control prevents lost updates.
 func (r *request) asSeenGroup(g *iam.Group, commands []iam.Command) error {
-	same := iam.Provision{On: g.Ref(), SCIM: g.SCIM} // changes nothing, and so names the group to [call.Call.Seen]
+	same := iam.Provision{On: g.Ref(), SCIM: g.SCIM} // a no-op that makes [call.Call.Seen] include the group
 	for part := range slices.Chunk(commands, mostTogether) {
 		if now, ok := r.View.Group(g.Account, g.Name); !ok || now.ID != g.ID || !now.SCIM.Equal(g.SCIM) {
 			return errOthers
@@ -295,10 +295,10 @@ func (r *request) asSeenGroup(g *iam.Group, commands []iam.Command) error {
 	return nil
 }
 
-// errOthers has a call decided again.
+// errGroupChanged makes retryOnConflict repeat the call.
 var errOthers = iam.Errorf(iam.ConcurrentModification, "Another request changed the group at the same time. Try again.")
 
-// deleteGroup also takes the policies that administrators have attached: a later group of that name has none.
+// deleteGroup also removes the policies that administrators added, so a later group with the same name has none.
 func deleteGroup(r *request) (answer, error) {
 	g, err := groupWith(r)
 	if err == nil {
@@ -317,11 +317,11 @@ func deleteGroup(r *request) (answer, error) {
 	return answer{status: http.StatusNoContent}, r.together(append(commands, iam.DeleteGroup{Group: g.Ref()}))
 }
 
-// mostTogether is how many memberships fit into one entry of the log.
+// maxBatch is the number of membership changes that fit into one log entry.
 const mostTogether = 1000
 
-// inParts has commands take effect, more than fit into one entry one part after the other. A client whose
-// call fails in between repeats it, which does the rest; a group that was created is there then, and gets the rest as a change.
+// commitInBatches commits commands in as many log entries as needed. If it fails midway, the client's retry applies
+// the rest. A newly created group then already exists, and gets its remaining members through an update.
 func (r *request) inParts(commands []iam.Command) error {
 	for part := range slices.Chunk(commands, mostTogether) {
 		if err := r.together(part); err != nil {

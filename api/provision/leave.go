@@ -5,6 +5,6 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// expel ends the access of somebody whom the provider has disabled. Committing that change does so too; this also covers a user
-// whom an administrator had disabled before, and a request that is repeated.
+// revokeAccess revokes the access of a user whom the provider has disabled. Committing the status change does so too; this
+// call also covers a user whom an administrator had already disabled, and a repeated request.
 func (r *request) expel(u *iam.User) error { return r.FollowUp(settle.Departure(u.Ref())) }

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// nameFor returns the name in IAM of a user or group that is called something else at the provider. Blanks,
-// umlauts and what else IAM does not allow become dashes; a digest then keeps apart what would look alike.
+// iamName returns the IAM name for a provider's user or group name. Characters that IAM does not allow, such as
+// spaces and umlauts, become dashes, and a hash suffix then keeps the names distinct.
 func nameFor(name string, longest int) string {
 	plain := strings.Map(func(r rune) rune {
 		if 'a' <= r|0x20 && r|0x20 <= 'z' && r < 128 || '0' <= r && r <= '9' || strings.ContainsRune("+=,.@_-", r) {
@@ -18,7 +18,7 @@ func nameFor(name string, longest int) string {
 	if plain == name && len(name) <= longest && name != "." && name != ".." {
 		return name
 	}
-	sum := sha256.Sum256([]byte(strings.ToLower(strings.ToUpper(name)))) // the same for all names that sameName takes for one
+	sum := sha256.Sum256([]byte(strings.ToLower(strings.ToUpper(name)))) // equal for all names that sameName treats as equal
 	return plain[:min(len(plain), longest-9)] + "-" + hex.EncodeToString(sum[:4])
 }
 

@@ -15,28 +15,28 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// prefix begins the paths of all calls.
+// prefix is the path prefix of all SCIM endpoints.
 const prefix = "/scim/v2"
 
-// Handles reports whether a request is one for this package.
+// Handles reports whether a path belongs to this package.
 func Handles(path string) bool {
 	return path == prefix || len(path) > len(prefix) && path[:len(prefix)] == prefix && path[len(prefix)] == '/'
 }
 
-// Server answers the calls of SCIM.
+// Server serves the SCIM endpoints.
 type Server struct {
 	node *call.Node
 	mux  *http.ServeMux
 }
 
-// answer is what a call comes to.
+// response is the result of a call.
 type answer struct {
 	status   int
-	body     any // nil: none
+	body     any // nil for no body
 	location string
 }
 
-// route is one call. Writes are decided on a view that holds all that was committed before.
+// route is one endpoint. Writes are evaluated on a view that includes all earlier commits.
 type route struct {
 	pattern    string
 	permission string
@@ -44,7 +44,7 @@ type route struct {
 	do         func(*request) (answer, error)
 }
 
-// request is a call with what its address says.
+// request is a call with the parameters from its URL.
 type request struct {
 	*call.Call
 	id         string // of a user or group
@@ -53,7 +53,7 @@ type request struct {
 	permission string
 }
 
-// may refuses what a policy of the user in whose name the provider pushes does not allow with a user or group.
+// authorize checks the route's permission on a user or group against the policies of the SCIM user.
 func (r *request) may(t call.Target) error { return r.Need(r.permission, t) }
 
 var routes = []route{
@@ -103,8 +103,8 @@ func New(n *call.Node) *Server {
 	return s
 }
 
-// ServeHTTP answers a request of an identity provider. One that was given the address with a slash at its end sends two;
-// the mux would send it on to a path without the prefix.
+// ServeHTTP serves a request from an identity provider. It cleans the path, because a provider configured with a trailing
+// slash sends two slashes, and the mux would redirect to a path without the prefix.
 func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	r = r.Clone(r.Context())
 	r.URL.Path, r.URL.RawPath = path.Clean("/"+strings.TrimPrefix(r.URL.Path, prefix)), ""
@@ -114,8 +114,8 @@ func (s *Server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (s *Server) serve(w http.ResponseWriter, r *http.Request, to *route) {
 	ctx, cancel := context.WithTimeout(r.Context(), s.node.Timeout)
 	defer cancel()
-	r.Header.Del(call.AccountHeader) // the token says which account it is for
-	r.Header.Del("If-Match")         // resources have no versions here, as ServiceProviderConfig says
+	r.Header.Del(call.AccountHeader) // the token determines the account
+	r.Header.Del("If-Match")         // resources have no versions, as ServiceProviderConfig declares
 	c := s.node.NewCall(ctx, r, w.Header().Get("X-Amzn-RequestId"))
 	defer c.End()
 	label := "SCIM " + to.pattern
@@ -162,11 +162,11 @@ func (to *route) answer(c *call.Call) (a answer, err error) {
 	return a, err
 }
 
-// attempts is how often something is decided because others changed what it is about. Providers send many changes of
-// one group at once, and of those that are decided on the same state one takes effect.
+// maxAttempts limits the retries after concurrent changes. Providers send many changes to one group at once,
+// and of the changes evaluated on the same state only one is committed.
 const attempts = 50
 
-// again decides something on the newest view once more if it is refused because of what has changed meanwhile.
+// retryOnConflict runs decide, and repeats it on the newest view while it fails because of a concurrent change.
 func (r *request) again(decide func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := decide()
@@ -178,7 +178,7 @@ func (r *request) again(decide func() error) error {
 	}
 }
 
-// refusal words an error as SCIM does.
+// toSCIMError converts an error to SCIM's format.
 func refusal(err error, told form.Refusal) *scim.Error {
 	if own, ok := errors.AsType[*scim.Error](err); ok {
 		return own
@@ -191,14 +191,14 @@ func refusal(err error, told form.Refusal) *scim.Error {
 		e.Status = http.StatusNotFound
 	case iam.EntityAlreadyExists:
 		e.Status, e.Type = http.StatusConflict, "uniqueness"
-	case iam.ConcurrentModification: // providers repeat a call after this status, and not after 409
+	case iam.ConcurrentModification: // providers retry after 503, but not after 409
 		e.Status = http.StatusServiceUnavailable
 	case form.Throttling:
 		e.Status = http.StatusTooManyRequests
 	case iam.ValidationError, iam.InvalidInput:
 		e.Type = "invalidValue"
 	default:
-		if e.Status == http.StatusConflict { // which says here that there is such a user or group already
+		if e.Status == http.StatusConflict { // in SCIM, 409 means that the user or group already exists
 			e.Status = http.StatusBadRequest
 		}
 	}

@@ -13,8 +13,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// pushing is the policy of the user in whose name an identity provider makes changes. That user has no access
-// key: the hash of the token is in its record, and its policy and status limit what the token can do.
+// scimUserPolicy is the policy of the SCIM user, in whose name an identity provider makes changes. That user has no
+// access key: its record stores the token's hash, and its policy and status limit what the token can do.
 const pushing = `{
   "Version": "2012-10-17",
   "Statement": [{
@@ -24,13 +24,13 @@ const pushing = `{
   }]
 }`
 
-// tokenPrefix begins every token; the number of the account follows.
+// tokenPrefix starts every token, and is followed by the account ID.
 const tokenPrefix = "doorward-scim-"
 
-// errToken is the answer to every wrong token.
+// errToken is the error for every invalid token.
 var errToken = iam.Errorf(iam.InvalidClientTokenID, "The bearer token is not valid. An administrator can create a new token with `doorward scim token`.")
 
-// authenticate finds out whose token a request has.
+// authenticate verifies the request's bearer token and sets the caller.
 func authenticate(c *call.Call) error {
 	scheme, token, _ := strings.Cut(c.HTTP.Header.Get("Authorization"), " ")
 	account, _, _ := strings.Cut(strings.TrimPrefix(token, tokenPrefix), "-")
@@ -51,7 +51,7 @@ func isToken(u *iam.User, token string) bool {
 	return u.SCIM != nil && subtle.ConstantTimeCompare(u.SCIM.Token, hash[:]) == 1
 }
 
-// CreateToken gives the account a token, in the place of the one before.
+// CreateToken creates the account's SCIM token, replacing any previous token.
 func CreateToken(c *call.Call) (*v1.SCIM, error) {
 	token := tokenPrefix + string(c.Caller.Account) + "-" + base64.RawURLEncoding.EncodeToString(c.Random(32))
 	hash := sha256.Sum256([]byte(token))
@@ -75,7 +75,7 @@ func CreateToken(c *call.Call) (*v1.SCIM, error) {
 	return answer, nil
 }
 
-// Get tells whether there is a token, and what was pushed.
+// Get returns whether the account has a token, and the numbers of provisioned users and groups.
 func Get(c *call.Call) (*v1.SCIM, error) { return describeToken(c), nil }
 
 func describeToken(c *call.Call) *v1.SCIM {
@@ -92,7 +92,7 @@ func describeToken(c *call.Call) *v1.SCIM {
 	return x
 }
 
-// DeleteToken ends the token. What was pushed stays.
+// DeleteToken revokes the token. Provisioned users and groups remain.
 func DeleteToken(c *call.Call) (*v1.Done, error) {
 	u, ok := c.View.User(c.Caller.Account, entity.Pusher)
 	if !ok || u.SCIM == nil || len(u.SCIM.Token) == 0 {

@@ -15,7 +15,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// users yields the users of the account that were pushed.
+// provisionedUsers yields the account's provisioned users.
 func users(c *call.Call) iter.Seq[*iam.User] {
 	return func(yield func(*iam.User) bool) {
 		for u := range c.View.Users(c.Caller.Account, "") {
@@ -26,7 +26,7 @@ func users(c *call.Call) iter.Seq[*iam.User] {
 	}
 }
 
-// userWith finds the user of a call by its id. One that was not pushed is none.
+// findUser finds the provisioned user with the request's ID, and authorizes the call on that user.
 func userWith(r *request) (*iam.User, error) {
 	for u := range users(r.Call) {
 		if string(u.ID) == r.id {
@@ -36,7 +36,7 @@ func userWith(r *request) (*iam.User, error) {
 	return nil, &scim.Error{Status: http.StatusNotFound, Detail: "There is no user " + r.id + "."}
 }
 
-// userNamed finds a user by its userName. Nobody else renames it.
+// findUserByName finds a provisioned user by userName. Only the provider can rename such a user.
 func userNamed(c *call.Call, name string) (*iam.User, bool) {
 	if u, ok := c.View.User(c.Caller.Account, nameFor(name, longestUser)); ok && u.SCIM.Pushed() && sameName(u.SCIM.Name, name) {
 		return u, true
@@ -44,7 +44,7 @@ func userNamed(c *call.Call, name string) (*iam.User, bool) {
 	return nil, false
 }
 
-// resourceOf is a user as it was sent, with what the store adds.
+// userResource returns a user's SCIM resource: the attributes that the provider sent, and those that Doorward adds.
 func resourceOf(r *request, u *iam.User) scim.Resource {
 	x := attributes(u.SCIM)
 	x["schemas"], x["id"], x["userName"] = schemasOf(scim.UserSchema, x), string(u.ID), u.SCIM.Name
@@ -74,11 +74,11 @@ func schemasOf(own string, x scim.Resource) []string {
 	return all
 }
 
-// attributes are what the provider sent beside the names, a copy.
+// decodeAttributes returns a copy of the attributes that the provider sent, except the name.
 func attributes(s *iam.SCIM) scim.Resource {
 	x := scim.Resource{}
 	if s.Attributes != "" {
-		_ = json.Unmarshal([]byte(s.Attributes), &x) // written by recordOf
+		_ = json.Unmarshal([]byte(s.Attributes), &x) // written by newRecord
 	}
 	if s.ExternalID != "" {
 		x["externalId"] = s.ExternalID
@@ -86,7 +86,7 @@ func attributes(s *iam.SCIM) scim.Resource {
 	return x
 }
 
-// recordOf is what is kept of a resource. Passwords are not: nobody signs in with one here.
+// newRecord returns the stored form of a resource. Passwords are dropped, because provisioned users do not sign in with them.
 func recordOf(x scim.Resource, name string) (*iam.SCIM, error) {
 	s := &iam.SCIM{ExternalID: x.Text("externalId"), Name: x.Text(name)}
 	for _, known := range []string{"schemas", "id", "meta", "groups", "members", "password", "externalId", name} {
@@ -105,7 +105,7 @@ func listUsers(r *request) (answer, error) {
 	if err != nil {
 		return answer{}, err
 	}
-	if name, only := filter.Only("userName"); only { // which is what providers ask before each user that they push
+	if name, only := filter.Only("userName"); only { // providers send this query before they provision each user
 		if u, ok := userNamed(r.Call, name); ok {
 			l.Add(func() scim.Resource { return r.shows.Of(resourceOf(r, u)) })
 		}
@@ -121,7 +121,7 @@ func listUsers(r *request) (answer, error) {
 	return answer{status: http.StatusOK, body: l.Message()}, nil
 }
 
-// list begins the answer to a search.
+// startList authorizes a search and parses its page and filter.
 func (r *request) list() (*scim.List, scim.Filter, error) {
 	if err := r.may(call.Target{ARN: "*"}); err != nil {
 		return nil, nil, err
@@ -142,8 +142,8 @@ func getUser(r *request) (answer, error) {
 	return answer{status: http.StatusOK, body: resourceOf(r, u)}, nil
 }
 
-// activeOf reads whether the provider lets a user in, if it says so. What is neither true nor false may have been to
-// disable the user.
+// parseActive reads the optional attribute active. A value that is not a boolean is an error, because it may have
+// been meant to disable the user.
 func activeOf(x scim.Resource) (active, said bool, err error) {
 	value := x.Get("active")
 	if active, said = scim.Bool(value); value != nil && !said {
@@ -189,7 +189,7 @@ func taken(kind, name string) error {
 	return &scim.Error{Status: http.StatusConflict, Type: "uniqueness", Detail: "The " + kind + " " + name + " already exists."}
 }
 
-// madeHere refuses to take over what an administrator has made.
+// notProvisionedError rejects the takeover of a user or group that an administrator created.
 func madeHere(kind, name string) error {
 	return &scim.Error{Status: http.StatusConflict, Type: "uniqueness", Detail: "Doorward already has a " + kind + " " + name + " that was not provisioned by SCIM, and SCIM cannot change it. Rename or delete one of the two."}
 }
@@ -225,7 +225,7 @@ func patchUser(r *request) (answer, error) {
 	return changeUser(r, u, x)
 }
 
-// changeUser makes a user what a resource says. One that says nothing of the attribute active lets nobody in or out.
+// changeUser updates a user to match a resource. If the attribute active is absent, the status is unchanged.
 func changeUser(r *request, u *iam.User, x scim.Resource) (answer, error) {
 	active, said, err := activeOf(x)
 	if err != nil {
@@ -247,7 +247,7 @@ func changeUser(r *request, u *iam.User, x scim.Resource) (answer, error) {
 	switch {
 	case leaves && u.Status == iam.Active:
 		s.Disabled, change.Status = true, iam.Inactive
-	case said && active && s.Disabled: // what an administrator has disabled stays so
+	case said && active && s.Disabled: // a user whom an administrator disabled stays disabled
 		s.Disabled, change.Status = false, iam.Active
 	}
 	var commands []iam.Command
@@ -273,7 +273,7 @@ func changeUser(r *request, u *iam.User, x scim.Resource) (answer, error) {
 	return answer{status: http.StatusOK, body: resourceOf(r, u)}, err
 }
 
-// newName is the name in IAM of a user that the provider calls otherwise now, empty if that stays.
+// newName returns the new IAM name of a user whom the provider has renamed, or "" if the name is unchanged.
 func newName(r *request, u *iam.User, userName string) (string, error) {
 	if sameName(userName, u.SCIM.Name) {
 		return "", nil
@@ -288,7 +288,7 @@ func newName(r *request, u *iam.User, userName string) (string, error) {
 	return name, nil
 }
 
-// deleteUser disables the user before, so that nothing begins any more when it ends what there is.
+// deleteUser disables the user first, so that no new credentials are issued while the existing ones are revoked.
 func deleteUser(r *request) (answer, error) {
 	u, err := userWith(r)
 	if err != nil {
@@ -299,13 +299,13 @@ func deleteUser(r *request) (answer, error) {
 	if _, err := changeUser(r, u, x); err != nil {
 		return answer{}, err
 	}
-	if err := entity.DeniedWithUser(r.Call, u); err != nil { // who leaves stays, and disabled
+	if err := entity.DeniedWithUser(r.Call, u); err != nil { // on error the user remains, but disabled
 		return answer{}, err
 	}
 	return answer{status: http.StatusNoContent}, r.together([]iam.Command{iam.DeleteUser{User: u.Ref(), Cascade: true}})
 }
 
-// together has commands take effect at once.
+// commitAtomically commits commands in one log entry.
 func (r *request) together(commands []iam.Command) error {
 	if len(commands) == 0 {
 		return nil
@@ -313,7 +313,7 @@ func (r *request) together(commands []iam.Command) error {
 	return r.ProposeSecret(asOne(commands))
 }
 
-// asSeen is together, unless the user's record is another one by then than the call sees.
+// commitUserIfUnchanged is like commitAtomically, but fails if the user's record has changed since the call read it.
 func (r *request) asSeen(user iam.Ref, commands []iam.Command) error {
 	if len(commands) == 0 {
 		return nil

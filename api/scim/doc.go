@@ -1,3 +1,3 @@
-// Package scim reads and writes SCIM 2.0, by which identity providers push their users and groups
-// (RFC 7643, RFC 7644): filters, changes and resources as JSON objects. It knows no store.
+// Package scim parses and writes the messages of SCIM 2.0 (RFC 7643, RFC 7644): filters, PATCH operations
+// and resources as JSON objects. It does not depend on the identity store.
 package scim

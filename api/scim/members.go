@@ -2,8 +2,8 @@ package scim
 
 import "strings"
 
-// Members makes a change to the members of a group, a set of their ids. It is false if the change is about
-// something else. An operation without a path may be about both: what is left is for [Resource.Apply].
+// Members applies an operation to a group's set of member IDs, and reports whether the operation affects only members.
+// An operation without a path can also affect other attributes; [Resource.Apply] handles that remainder.
 func (op *Operation) Members(has map[string]bool) (only bool, err error) {
 	value, filter := op.Value, Filter(nil)
 	switch {
@@ -21,7 +21,7 @@ func (op *Operation) Members(has map[string]bool) (only bool, err error) {
 			return false, err
 		}
 		if path.Sub != "" && !strings.EqualFold(path.Sub, "value") {
-			return true, nil // such as display, which the store does not keep
+			return true, nil // such as display, which is not stored
 		}
 		filter = path.Filter
 	}
@@ -48,7 +48,7 @@ func (op *Operation) Members(has map[string]bool) (only bool, err error) {
 	return op.Path != "" || len(rest) == 0, nil
 }
 
-// MemberIDs reads a list of members: of objects with a value, or of ids.
+// MemberIDs parses a list of members, which are IDs or objects with the attribute value.
 func MemberIDs(value any) (ids []string, err error) {
 	for _, item := range asList(value) {
 		id, ok := item.(string)

@@ -16,17 +16,17 @@ const (
 	errorSchema      = "urn:ietf:params:scim:api:messages:2.0:Error"
 )
 
-// Error is a refusal.
+// Error is a SCIM error response.
 type Error struct {
 	Status int
-	Type   string // scimType; empty: none
+	Type   string // scimType; optional
 	Detail string
 }
 
 // Error returns the detail.
 func (e *Error) Error() string { return e.Detail }
 
-// Write sends an answer; nil has no body.
+// Write sends a response. A nil body sends only the status.
 func Write(w http.ResponseWriter, status int, body any) {
 	if body == nil {
 		w.WriteHeader(status)
@@ -34,10 +34,10 @@ func Write(w http.ResponseWriter, status int, body any) {
 	}
 	w.Header().Set("Content-Type", "application/scim+json")
 	w.WriteHeader(status)
-	_ = json.NewEncoder(w).Encode(body) // a client that is gone needs none
+	_ = json.NewEncoder(w).Encode(body) // fails only if the client has disconnected
 }
 
-// WriteError sends a refusal.
+// WriteError sends an error response.
 func WriteError(w http.ResponseWriter, e *Error) {
 	if e.Status == http.StatusUnauthorized {
 		w.Header().Set("WWW-Authenticate", `Bearer error="invalid_token"`) // RFC 6750, section 3
@@ -49,10 +49,10 @@ func WriteError(w http.ResponseWriter, e *Error) {
 	Write(w, e.Status, body)
 }
 
-// Page is which part of a list a client asks for.
+// Page is the requested part of a list.
 type Page struct{ Start, Count int }
 
-// The page of clients that ask for none, and the largest one.
+// The default and maximum page sizes.
 const (
 	defaultCount = 100
 	maxCount     = 1000
@@ -82,36 +82,36 @@ type List struct {
 	resources []Resource
 }
 
-// NewList begins one.
+// NewList returns an empty list for a page.
 func NewList(p Page) *List { return &List{page: p, resources: []Resource{}} }
 
-// Add counts a resource, which is made only if it is on the page.
+// Add counts a resource, and calls the function only if the resource is on the page.
 func (l *List) Add(resource func() Resource) {
 	if l.total++; l.total >= l.page.Start && len(l.resources) < l.page.Count {
 		l.resources = append(l.resources, resource())
 	}
 }
 
-// All is the answer that has all of some resources.
+// All returns a list response with all the given resources.
 func All(resources []Resource) any {
 	return (&List{Page{1, len(resources)}, len(resources), resources}).Message()
 }
 
-// Message is the answer.
+// Message returns the list response.
 func (l *List) Message() any {
 	return map[string]any{
 		"schemas": []string{listSchema}, "totalResults": l.total, "startIndex": l.page.Start, "itemsPerPage": len(l.resources), "Resources": l.resources,
 	}
 }
 
-// Config is the answer to ServiceProviderConfig.
+// Config returns the ServiceProviderConfig response.
 func Config() any {
 	no := map[string]any{"supported": false}
 	return map[string]any{
 		"schemas":          []string{"urn:ietf:params:scim:schemas:core:2.0:ServiceProviderConfig"},
 		"documentationUri": "https://www.rfc-editor.org/rfc/rfc7644",
 		"patch":            map[string]any{"supported": true},
-		// Authentik takes maxOperations for how many members one PATCH may have.
+		// Authentik uses maxOperations as the maximum number of members per PATCH.
 		"bulk":                  map[string]any{"supported": false, "maxOperations": 1000, "maxPayloadSize": 1 << 20},
 		"filter":                map[string]any{"supported": true, "maxResults": maxCount},
 		"changePassword":        no,
@@ -121,7 +121,7 @@ func Config() any {
 	}
 }
 
-// Types are the types of resources, as the answer to ResourceTypes lists them.
+// Types returns the entries of the ResourceTypes response.
 func Types() []Resource {
 	kind := func(name, schema string, extensions ...any) Resource {
 		r := Resource{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:ResourceType"}, "id": name, "name": name, "endpoint": "/" + name + "s", "schema": schema}
@@ -133,7 +133,7 @@ func Types() []Resource {
 	return []Resource{kind("User", UserSchema, map[string]any{"schema": EnterpriseSchema, "required": false}), kind("Group", GroupSchema)}
 }
 
-// Schemas are what the store itself understands. It keeps other attributes, too.
+// Schemas returns the attributes that Doorward declares. Other attributes are stored too.
 func Schemas() []Resource {
 	attribute := func(name, kind string, required bool, uniqueness string) any {
 		return map[string]any{"name": name, "type": kind, "multiValued": name == "members" || name == "emails", "required": required, "caseExact": name == "externalId", "mutability": "readWrite", "returned": "default", "uniqueness": uniqueness}

@@ -15,13 +15,13 @@ type Operation struct {
 	Value any    `json:"value"`
 }
 
-// maxOperations is how many changes one PATCH may have.
+// maxOperations is the maximum number of operations in one PATCH.
 const maxOperations = 10_000
 
 // ParsePatch reads the body of a PATCH.
 func ParsePatch(body []byte) ([]Operation, error) {
 	var message struct {
-		Operations []Operation `json:"Operations"` // encoding/json takes any case
+		Operations []Operation `json:"Operations"` // encoding/json ignores case
 	}
 	if err := json.Unmarshal(body, &message); err != nil {
 		return nil, &Error{400, "invalidSyntax", "The body is not a valid PATCH request: " + err.Error() + "."}
@@ -42,7 +42,7 @@ func ParsePatch(body []byte) ([]Operation, error) {
 	return message.Operations, nil
 }
 
-// Apply makes a change to a resource, whose values it may share with the operation.
+// Apply applies an operation to a resource. The resource may then share values with the operation.
 func (r Resource) Apply(op Operation) error {
 	if op.Path == "" {
 		return r.merge(op)
@@ -57,7 +57,7 @@ func (r Resource) Apply(op Operation) error {
 	return r.change(path, op)
 }
 
-// extend changes the attributes of an extension together.
+// applyToExtension applies an operation to a whole schema extension.
 func (r Resource) extend(schema string, op Operation) error {
 	schema = key(r, schema)
 	more := asObject(op.Value)
@@ -72,7 +72,7 @@ func (r Resource) extend(schema string, op Operation) error {
 	return nil
 }
 
-// merge takes an object of attributes, whose names may be paths.
+// merge applies an operation without a path. Its value is an object whose keys can be paths.
 func (r Resource) merge(op Operation) error {
 	values, ok := op.Value.(map[string]any)
 	if !ok || op.Op == "remove" {
@@ -125,7 +125,7 @@ func (r Resource) change(path Path, op Operation) error {
 			return nil
 		}
 		o[name] = inner
-	case op.Op == "remove" && op.Value != nil: // a list of values: those go, and no others
+	case op.Op == "remove" && op.Value != nil: // remove only the listed values
 		o[name] = without(asList(old), asList(op.Value))
 	case op.Op == "add" && isList(old):
 		o[name] = with(asList(old), asList(op.Value))
@@ -143,8 +143,8 @@ func set(o map[string]any, name string, op Operation) {
 	o[name] = op.Value
 }
 
-// changeSome changes the values of a list that fit the filter of a path. One that is set and not there is
-// added, with what the filter says of it.
+// changeMatching changes the list values that match a path's filter. If none matches an add or replace, it appends a
+// value with the attributes from the filter.
 func changeSome(o map[string]any, name string, path Path, op Operation) error {
 	var all []any
 	found := false
@@ -192,7 +192,7 @@ func isList(v any) bool { _, ok := v.([]any); return ok }
 
 func asObject(v any) map[string]any { o, _ := v.(map[string]any); return o }
 
-// asList is a list of one for a single value.
+// asList wraps a single value in a list.
 func asList(v any) []any {
 	switch v := v.(type) {
 	case nil:
@@ -203,7 +203,7 @@ func asList(v any) []any {
 	return []any{v}
 }
 
-// same compares values of a list: by their attribute value, if they have one.
+// isSameValue compares two list values, by the attribute value if they have it.
 func same(a, b any) bool {
 	x, y := asObject(a), asObject(b)
 	if x != nil && y != nil && x[key(x, "value")] != nil {

@@ -6,27 +6,27 @@ import (
 	"strings"
 )
 
-// Path names an attribute, as PATCH does and as a filter does: emails[type eq "work"].value.
+// Path names an attribute in a PATCH or a filter, such as emails[type eq "work"].value.
 type Path struct {
-	Schema string // URN of an extension; empty: the resource's own
-	Name   string // empty: all attributes of the schema
-	Filter Filter // of a list, which values are meant; nil: all
-	Sub    string // attribute of the value; empty: the value itself
+	Schema string // URN of the schema, if the path has one
+	Name   string // empty for all attributes of the schema
+	Filter Filter // selects values of a list; nil selects all
+	Sub    string // sub-attribute; empty for the value itself
 }
 
-// Filter is comparisons that all have to hold.
+// Filter is a conjunction of comparisons.
 type Filter []Comparison
 
-// Comparison asks for a value, which is a string, a number or a bool.
+// Comparison tests an attribute for equality with a string, number or bool.
 type Comparison struct {
 	Path  Path
 	Value any
 }
 
-// maxFilter is the length of the longest filter or path, in bytes.
+// maxFilter is the maximum length of a filter or path, in bytes.
 const maxFilter = 4096
 
-// ParseFilter reads comparisons with eq, joined by and: what identity providers send.
+// ParseFilter parses eq comparisons joined by "and", the subset that identity providers send.
 func ParseFilter(text string) (Filter, error) {
 	p := parser{left: text}
 	f, err := p.filter(true)
@@ -39,7 +39,7 @@ func ParseFilter(text string) (Filter, error) {
 	return f, nil
 }
 
-// ParsePath reads the path of a change.
+// ParsePath parses the path of a PATCH operation.
 func ParsePath(text string) (Path, error) {
 	p := parser{left: text}
 	path, err := p.path(true)
@@ -52,7 +52,7 @@ func ParsePath(text string) (Path, error) {
 	return path, nil
 }
 
-// parser reads from the left. Filters in a path hold no filters themselves.
+// parser is a recursive descent parser; left is the remaining input. A filter inside a path cannot contain another filter.
 type parser struct{ left string }
 
 func (p *parser) wrong(want string) error {
@@ -106,7 +106,7 @@ func (p *parser) comparison(nested bool) (c Comparison, err error) {
 
 func (p *parser) blanks() { p.left = strings.TrimLeft(p.left, " ") }
 
-// word takes a word that stands by itself, ignoring case.
+// acceptWord consumes a word that is followed by a space, ignoring case.
 func (p *parser) word(want string) bool {
 	p.blanks()
 	rest := p.left
@@ -131,7 +131,7 @@ func (p *parser) path(nested bool) (path Path, err error) {
 		path.Schema, p.left = name, p.left[end:]
 		return path, nil
 	}
-	if isURN(name) { // the attribute stands behind the last colon
+	if isURN(name) { // the attribute follows the last colon
 		at := strings.LastIndexByte(name, ':')
 		path.Schema, name = name[:at], name[at+1:]
 		if dot := strings.LastIndexByte(path.Schema, ':'); dot < 4 {
@@ -178,7 +178,7 @@ const (
 	coreSchemas = schemas + "core:"
 )
 
-// isSchema reports whether a name is that of a whole schema, and not of an attribute in one.
+// isSchema reports whether a name is a whole schema rather than an attribute in a schema.
 func isSchema(name string) bool {
 	parts := strings.Split(name, ":")
 	return hasPrefix(name, schemas) && len(parts) > 7 && isName(parts[len(parts)-1]) && strings.Trim(parts[len(parts)-2], "0123456789.") == ""
@@ -190,7 +190,7 @@ func hasPrefix(name, prefix string) bool {
 	return len(name) >= len(prefix) && strings.EqualFold(name[:len(prefix)], prefix)
 }
 
-// isName holds the rule for names of attributes (RFC 7643, section 2.1), with the $ of $ref.
+// isName reports whether name is a valid attribute name (RFC 7643, section 2.1). It allows the $ of $ref.
 func isName(name string) bool {
 	for i, c := range []byte(name) {
 		letter := 'a' <= c|0x20 && c|0x20 <= 'z' || c == '$' && i == 0
@@ -201,7 +201,7 @@ func isName(name string) bool {
 	return name != ""
 }
 
-// Only returns the text that an attribute has to be, if a filter asks for nothing else.
+// Only returns the string that an attribute must equal, if that is the filter's only comparison.
 func (f Filter) Only(name string) (text string, only bool) {
 	if len(f) != 1 || f[0].Path.Schema != "" || f[0].Path.Filter != nil || f[0].Path.Sub != "" || !strings.EqualFold(f[0].Path.Name, name) {
 		return "", false

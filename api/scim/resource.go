@@ -9,10 +9,10 @@ import (
 	"strings"
 )
 
-// Resource is the JSON object of a user or group. Names of attributes compare ignoring case.
+// Resource is the JSON object of a user or group. Attribute names are case-insensitive.
 type Resource map[string]any
 
-// key returns the name under which o has an attribute, or else the name itself.
+// findKey returns the key of an attribute in o, ignoring case, or name itself if o has no such attribute.
 func key(o map[string]any, name string) string {
 	if _, ok := o[name]; ok {
 		return name
@@ -28,7 +28,7 @@ func key(o map[string]any, name string) string {
 // Get returns an attribute, nil if there is none.
 func (r Resource) Get(name string) any { return r[key(r, name)] }
 
-// Text returns an attribute that is a text.
+// Text returns a string attribute.
 func (r Resource) Text(name string) string {
 	text, _ := r.Get(name).(string)
 	return text
@@ -52,7 +52,7 @@ func Parse(body []byte) (Resource, error) {
 	return r, nil
 }
 
-// unfold moves attributes to where they belong that a client has put into an object called like the resource's own schema.
+// flattenCore moves attributes to the top level if a client nested them under the URN of the core schema.
 func unfold(o map[string]any) {
 	for _, name := range slices.Sorted(maps.Keys(o)) {
 		if inner := asObject(o[name]); inner != nil && isCore(name) && isSchema(name) {
@@ -64,7 +64,7 @@ func unfold(o map[string]any) {
 	}
 }
 
-// Bool reads a bool, which some clients send as a text.
+// Bool parses a bool, which some clients send as a string.
 func Bool(value any) (b, ok bool) {
 	switch v := value.(type) {
 	case bool:
@@ -76,12 +76,12 @@ func Bool(value any) (b, ok bool) {
 	return false, false
 }
 
-// holds reports whether a resource or a value of a list fits a filter.
+// matchesObject reports whether a resource or a list value matches the filter.
 func (f Filter) holds(o map[string]any) bool {
 	return !slices.ContainsFunc(f, func(c Comparison) bool { return !c.holds(o) })
 }
 
-// Holds reports whether a resource fits the filter. Texts compare ignoring case, but for ids.
+// Matches reports whether a resource matches the filter. Strings are compared ignoring case, except IDs.
 func (f Filter) Holds(r Resource) bool { return f.holds(r) }
 
 func (c Comparison) holds(o map[string]any) bool {

@@ -6,8 +6,8 @@ import (
 	"strings"
 )
 
-// Selection is which attributes a client wants to be told (RFC 7644, section 3.9). It changes what an answer shows, not
-// what is found.
+// Selection is the set of attributes that a client requests (RFC 7644, section 3.9). It affects the attributes in a
+// response, not which resources match.
 type Selection struct{ only, but []string }
 
 // ParseSelection reads the parameters attributes and excludedAttributes.
@@ -23,7 +23,7 @@ func ParseSelection(attributes, excluded string) Selection {
 	}
 	for _, path := range paths(excluded) {
 		switch {
-		case path.Sub != "" || path.Filter != nil: // a part; the whole is told
+		case path.Sub != "" || path.Filter != nil: // excluding part of an attribute is ignored
 		case path.Name == "":
 			s.but = append(s.but, path.Schema)
 		case path.Schema == "", isCore(path.Schema):
@@ -33,7 +33,7 @@ func ParseSelection(attributes, excluded string) Selection {
 	return s
 }
 
-// paths reads a list of attributes. What is none names nothing.
+// parsePaths parses a list of attributes, and skips invalid entries.
 func paths(list string) (all []Path) {
 	for name := range strings.SplitSeq(list, ",") {
 		if path, err := ParsePath(strings.TrimSpace(name)); err == nil {
@@ -43,7 +43,7 @@ func paths(list string) (all []Path) {
 	return all
 }
 
-// Wants reports whether an attribute is to be told.
+// Includes reports whether the response includes an attribute.
 func (s Selection) Wants(name string) bool {
 	among := func(list []string) bool {
 		return slices.ContainsFunc(list, func(other string) bool { return strings.EqualFold(name, other) })
@@ -51,7 +51,7 @@ func (s Selection) Wants(name string) bool {
 	return name == "id" || name == "schemas" || (len(s.only) == 0 || among(s.only)) && !among(s.but)
 }
 
-// Of returns what of a resource is to be told.
+// Apply returns a resource with only the selected attributes.
 func (s Selection) Of(r Resource) Resource {
 	if len(s.only)+len(s.but) == 0 {
 		return r
@@ -61,7 +61,7 @@ func (s Selection) Of(r Resource) Resource {
 	return r
 }
 
-// About reports whether a filter asks for an attribute.
+// HasAttribute reports whether a filter compares an attribute.
 func (f Filter) About(name string) bool {
 	return slices.ContainsFunc(f, func(c Comparison) bool { return strings.EqualFold(c.Path.Name, name) })
 }
