@@ -203,7 +203,7 @@ func tenant(c *call.Call) (*iam.Account, error) {
 	return a, err
 }
 
-// trackAccount declares the account and its limits as the records that the call is about; see [call.Call.About].
+// trackAccount derives the ETag and the If-Match check from the account and its limits; see [call.Request.About].
 func about(c *call.Call, a *iam.Account) error {
 	return c.About(authz.Record{Table: iam.TableAccounts, Name: string(a.ID)}, entity.LimitsRecord(iam.LimitsOfAccount(a.ID)))
 }
