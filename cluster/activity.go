@@ -58,7 +58,7 @@ func (n *usedActions) open() {
 			return
 		}
 	}
-	n.log.Warn("the record of used actions begins anew", "error", err)
+	n.log.Warn("cannot load the record of used actions; starting an empty one", "error", err)
 }
 
 // RecordActions records actions that users and roles were allowed to perform.
@@ -133,7 +133,7 @@ func (n *usedActions) save() {
 		err = durable.Write(filepath.Join(n.cfg.Dir, actionsFile), content)
 	}
 	if err != nil {
-		n.log.Warn("the record of used actions is not saved", "error", err)
+		n.log.Warn("cannot save the record of used actions", "error", err)
 		return
 	}
 	n.saved = to

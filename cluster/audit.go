@@ -38,7 +38,7 @@ type AuditLog interface {
 	Close() error
 }
 
-var errNoAuditLog = errors.New("this node keeps no audit log")
+var errNoAuditLog = errors.New("this node has no audit log")
 
 // recorder writes a node's audit log as Raft entries are applied.
 type recorder struct {
@@ -169,7 +169,7 @@ func (n *upkeep) askRecords(ctx context.Context, after uint64) ([]iam.AuditRecor
 			return records, nil
 		}
 		if err != nil {
-			silent = errors.Join(silent, fmt.Errorf("records behind %d: node %s: %w", after, m.ID, err))
+			silent = errors.Join(silent, fmt.Errorf("records after %d: node %s: %w", after, m.ID, err))
 		}
 	}
 	return nil, silent

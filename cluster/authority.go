@@ -144,7 +144,7 @@ func (a *Authorities) askNodes(s Survey) {
 		has := func(authority string) bool { return slices.Contains(m.Trust.Authorities, authority) }
 		switch {
 		case m.Gone != "":
-			late(m, "it does not answer; start it, or take it out (doorward cluster remove)")
+			late(m, "it does not respond; start it, or remove it (doorward cluster remove)")
 		case m.ByHand && !slices.ContainsFunc(a.fingerprints(), has):
 			a.ByHand = append(a.ByHand, m.Member.ID)
 		case a.Next == Use && !has(staged) && m.ByHand:
@@ -152,7 +152,7 @@ func (a *Authorities) askNodes(s Survey) {
 		case a.Next == Use && !has(staged):
 			late(m, "it does not trust certificate authority %s yet", staged)
 		case a.Next != Use && m.Trust.Signer != signs && m.ByHand:
-			late(m, "its certificate was issued by hand, by another certificate authority than %s; replace its files", signs)
+			late(m, "its certificate was issued by hand, and not by certificate authority %s; replace its files", signs)
 		case a.Next != Use && m.Trust.Signer != signs:
 			late(m, "it has no certificate from certificate authority %s yet", signs)
 		case a.Next == Stage && len(m.Trust.Authorities) > 1 && !m.ByHand:
@@ -205,7 +205,7 @@ func absent(enrolment string) string {
 	if enrolment == "" {
 		return "it is not connected; start it"
 	}
-	return "it is not connected; start it, or take its leave to connect back (doorward cluster token delete " + enrolment + ")"
+	return "it is not connected; start it, or revoke its permission to connect (doorward cluster token delete " + enrolment + ")"
 }
 
 // lacks says for what the next step is too early for a sidecar, nothing if it is not.
@@ -213,13 +213,13 @@ func (a *Authorities) lacks(f feed.Follower, byHand bool) string {
 	staged, signs := a.named(Staged), a.named(Signing)
 	switch {
 	case a.Next == Use && f.Trusts == nil:
-		return fmt.Sprintf("its build (%s) does not say whose certificates it accepts; upgrade it", f.Version)
+		return fmt.Sprintf("its build (%s) does not report which certificate authorities it trusts; upgrade it", f.Version)
 	case a.Next == Use && !slices.Contains(f.Trusts, staged) && byHand:
 		return fmt.Sprintf("its certificate was issued by hand; add the certificate of certificate authority %s to its authority file", staged)
 	case a.Next == Use && !slices.Contains(f.Trusts, staged):
 		return fmt.Sprintf("it does not trust certificate authority %s yet", staged)
 	case a.Next == Drop && f.Signer != signs && byHand:
-		return fmt.Sprintf("its certificate was issued by hand, by another certificate authority than %s; replace its files and restart it", signs)
+		return fmt.Sprintf("its certificate was issued by hand, and not by certificate authority %s; replace its files and restart it", signs)
 	case a.Next == Drop && f.Signer != signs:
 		return fmt.Sprintf("it has no certificate from certificate authority %s yet", signs)
 	}
@@ -265,7 +265,7 @@ func (n *certificates) StageAuthority(ctx context.Context) error {
 	case Use:
 		return nil
 	case Drop:
-		return fmt.Errorf("%w, because the authority %s is to be dropped first", ErrAuthority, a.named(Former))
+		return fmt.Errorf("%w, because the authority %s must be dropped first", ErrAuthority, a.named(Former))
 	}
 	authority, err := n.newAuthority()
 	if err != nil {
@@ -310,7 +310,7 @@ func (n *certificates) DropAuthority(ctx context.Context, fingerprint string, fo
 		case Stage:
 			return nil
 		case Use:
-			return fmt.Errorf("%w, because the authority %s has not signed yet; it is dropped if it is named", ErrAuthority, a.named(Staged))
+			return fmt.Errorf("%w, because the authority %s has not signed yet; to drop it, specify it explicitly", ErrAuthority, a.named(Staged))
 		}
 		fingerprint = a.named(Former)
 	}

@@ -73,7 +73,7 @@ func (b *backups) keep(file string, was, is iam.Time) iam.Time {
 		return was
 	}
 	if err := durable.Write(filepath.Join(b.dir, file), []byte(is.Go().UTC().Format(time.RFC3339))); err != nil {
-		b.log.Warn("the time of the backup is not saved", "error", err)
+		b.log.Warn("cannot save the time of the backup", "error", err)
 	}
 	return is
 }
@@ -90,7 +90,7 @@ func (n *store) NoteBackup(whole bool) {
 // unconfirmed returns a warning if the last backup has not been confirmed complete, and "" otherwise.
 func (b *backups) unconfirmed() string {
 	if last := b.get(); last.taken > last.whole {
-		return "nobody has confirmed that the file of the last backup is whole: upgrade the command that makes backups, and all nodes (doorward cluster snapshot save)"
+		return "the last backup file was not confirmed to be complete: upgrade all nodes and the command that makes backups (doorward cluster snapshot save)"
 	}
 	return ""
 }

@@ -61,7 +61,7 @@ func (k *keys) verifyBackup(s *wire.Snapshot) error {
 	}
 	err := k.forBackups().VerifyFile(s)
 	if _, unknown := errors.AsType[*seal.UnknownKeyError](err); unknown {
-		return fmt.Errorf("cluster: the backup cannot be authenticated: %w: name that key as previous_encryption_key", err)
+		return fmt.Errorf("cluster: the backup cannot be authenticated: %w: set previous_encryption_key to that key", err)
 	}
 	if err != nil {
 		return fmt.Errorf("cluster: the backup was altered after it was saved: %w: restore another backup", err)
@@ -86,7 +86,7 @@ func Restore(cfg Config, backup io.Reader) (wire.Header, error) {
 	}
 	cluster := s.View.Store().ClusterID
 	if cluster == "" {
-		return wire.Header{}, errors.New("cluster: the backup is of a store that was not initialised")
+		return wire.Header{}, errors.New("cluster: the backup comes from a store that was not initialised")
 	}
 	if err := n.checkRoot(cluster, s.View); err != nil {
 		return wire.Header{}, err
@@ -97,7 +97,7 @@ func Restore(cfg Config, backup io.Reader) (wire.Header, error) {
 	was, err := readCluster(cfg.Dir)
 	switch {
 	case errors.Is(err, ErrRemoved):
-		return wire.Header{}, fmt.Errorf("%w: %s is of a node that was removed from its cluster", raft.ErrNotEmpty, cfg.Dir)
+		return wire.Header{}, fmt.Errorf("%w: %s belongs to a node that was removed from its cluster", raft.ErrNotEmpty, cfg.Dir)
 	case err != nil:
 		return wire.Header{}, err
 	case was.Cluster != "" && was.Cluster != cluster:
@@ -184,7 +184,7 @@ func (n *store) checkRoot(cluster string, v *state.View) error {
 			continue
 		}
 		if _, err := k.seal.Open(k.record(key.ID), key.Secret); err != nil {
-			return fmt.Errorf("cluster: the encryption key is not that of the backup, which previous_encryption_key can name: %w", err)
+			return fmt.Errorf("cluster: the encryption key is not that of the backup; set previous_encryption_key to the backup's key: %w", err)
 		}
 		return nil
 	}

@@ -147,7 +147,7 @@ func TestBackupsThatCannotBeRestored(t *testing.T) {
 		config Config
 		want   string
 	}{
-		"into a removed node's directory":  {saved, marked(4, clusterRecord{Cluster: s.clusterID(), Removed: true}), "node4 is of a node that was removed from its cluster"},
+		"into a removed node's directory":  {saved, marked(4, clusterRecord{Cluster: s.clusterID(), Removed: true}), "node4 belongs to a node that was removed from its cluster"},
 		"into another cluster's directory": {saved, marked(5, clusterRecord{Cluster: "another"}), "node5 belongs to cluster another"},
 		"cut short":                        {saved[:len(saved)-1], w.ownTLS(1), "ends too early"},
 		"with a flipped bit":               {flipped, w.ownTLS(2), "corrupt"},

@@ -36,7 +36,7 @@ func TLSDir(data string) string { return filepath.Join(data, "tls") }
 
 // ErrNoAuthority: the store signs no certificates, because its only node has no members to
 // speak to, or because their certificates are issued by hand.
-var ErrNoAuthority = errors.New("cluster: the store has no certificate authority: set peer.listen, so that others can join, unless the nodes' certificates were issued by hand (doorward tls issue)")
+var ErrNoAuthority = errors.New("cluster: the store has no certificate authority: set peer.listen so that other hosts can join, unless the nodes' certificates were issued by hand (doorward tls issue)")
 
 // keepCertificate makes sure that the store has an authority, and this node a
 // certificate of the one that signs, that is good for a while, and trust in all. A node
@@ -140,7 +140,7 @@ func (n *certificates) revive() error {
 	if err != nil || logged.View().Authority() == nil {
 		return err
 	}
-	n.log.Warn("the certificate of this node has expired and is renewed", "from", from, "until", until)
+	n.log.Warn("the certificate of this node has expired; renewing it", "from", from, "until", until)
 	return n.certifyAlone(logged.View(), id)
 }
 
@@ -261,7 +261,7 @@ func (n *certificates) admitted(id pki.Identity) error {
 		return nil
 	}
 	if e, ok := v.Enrolment(id.Enrolment); !ok || e.Used == 0 {
-		return fmt.Errorf("%s %q was taken out of the cluster, or this node does not know it yet", id.Role, id.Name)
+		return fmt.Errorf("%s %q was removed from the cluster, or is not yet known to this node", id.Role, id.Name)
 	}
 	return nil
 }
@@ -306,7 +306,7 @@ func (i issuer) suits(ctx context.Context, hash []byte, wanted pki.Identity) err
 	if !ok || subtle.ConstantTimeCompare(e.Hash, hash) != 1 || e.Used != 0 || roles[e.Kind] == wanted.Role {
 		return nil // the log decides
 	}
-	return fmt.Errorf("%w: the token lets a %s in, not a %s; it is still good for one (doorward cluster token create --kind %s makes the other)",
+	return fmt.Errorf("%w: the token is for a %s, not a %s, and is still valid for that role (create another with doorward cluster token create --kind %s)",
 		enrol.ErrRefused, roles[e.Kind], wanted.Role, wanted.Role)
 }
 
@@ -314,7 +314,7 @@ func (i issuer) suits(ctx context.Context, hash []byte, wanted pki.Identity) err
 // a node, from a disk without the encryption key, would outlast the authority that is replaced because of that.
 func (i issuer) Renew(ctx context.Context, member pki.Identity, r pki.Request) (enrol.Grant, error) {
 	if member.Role != pki.Sidecar {
-		return enrol.Grant{}, fmt.Errorf("%w: a node makes its certificates itself, with the encryption key of the store", enrol.ErrRefused)
+		return enrol.Grant{}, fmt.Errorf("%w: a node issues its own certificates with the store's encryption key", enrol.ErrRefused)
 	}
 	v, err := i.node.Consistent(ctx)
 	if err != nil {
@@ -351,8 +351,8 @@ func (i issuer) Return(ctx context.Context, enrolment string, hosts []string, r 
 	}
 	e, ok := v.Enrolment(enrolment)
 	if !ok || e.Used == 0 || e.Kind != iam.MemberSidecar || subtle.ConstantTimeCompare(e.Key, r.KeyHash()) != 1 {
-		return enrol.Grant{}, fmt.Errorf("%w: the certificate of this host has expired, and its key is not that of a sidecar of the store: "+
-			"it was removed, or its files are older than its last certificate; it has to join again with a new token (doorward cluster token create --kind sidecar)", enrol.ErrRefused)
+		return enrol.Grant{}, fmt.Errorf("%w: the certificate of this host has expired, and its key does not belong to any sidecar of the store: "+
+			"the host was removed, or its files are older than its last certificate; it has to join again with a new token (doorward cluster token create --kind sidecar)", enrol.ErrRefused)
 	}
 	i.node.log.Warn("certificate renewed after it had expired", "sidecar", e.Name, "enrolment", e.ID)
 	return i.grant(v, e.ID, hosts, r)

@@ -196,7 +196,7 @@ func TestAHostBelievesNoOtherCluster(t *testing.T) {
 	here, _ := newStore(t, w.ownTLS(0))
 	there, _ := newStore(t, v.ownTLS(0))
 	_, err := enrol.Enrol(t.Context(), host(t, "s3-1", there), joinToken(t, here.Node, iam.MemberSidecar, ""))
-	if err == nil || !strings.Contains(err.Error(), "not of the cluster that is meant") {
+	if err == nil || !strings.Contains(err.Error(), "the peer belongs to another cluster") {
 		t.Errorf("%v", err)
 	}
 }

@@ -31,7 +31,7 @@ func (n *upkeep) historyLoop(ctx context.Context) error {
 			continue
 		}
 		if failed++; failed == 1 && ctx.Err() == nil {
-			n.log.Warn("the history of changes is not complete yet on this node", "error", err)
+			n.log.Warn("the change history of this node is not complete yet", "error", err)
 		}
 		if _, to := n.cfg.History.Reach(); to == 0 && failed == askHistoryTimes {
 			n.replica.Lost.Store(true)
@@ -129,7 +129,7 @@ func (n *upkeep) askHistory(ctx context.Context, after iam.Index) (best changes.
 		cancel()
 		switch {
 		case failed != nil:
-			err = errors.Join(err, fmt.Errorf("changes behind %d: node %s: %w", after, m.ID, failed))
+			err = errors.Join(err, fmt.Errorf("changes after %d: node %s: %w", after, m.ID, failed))
 		case part.To > after && part.Behind <= after:
 			return part, nil
 		case part.To > after && (best.To == 0 || part.Behind < best.Behind):

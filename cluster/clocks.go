@@ -61,5 +61,5 @@ func (n *selfCheck) wrongTime() string {
 	if ahead < 0 {
 		which = "behind"
 	}
-	return fmt.Sprintf("the clock of this node is %v %s those of the other nodes: set it right (timedatectl)", ahead.Abs().Round(time.Minute), which)
+	return fmt.Sprintf("the clock of this node is %v %s the clocks of the other nodes: correct it (timedatectl)", ahead.Abs().Round(time.Minute), which)
 }

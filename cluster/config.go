@@ -159,7 +159,7 @@ func (c *Config) Validate() error {
 	case c.RecordUsesEvery <= 0:
 		return errors.New("cluster config: RecordUsesEvery has to be positive")
 	case c.RemoveDeadAfter < 0:
-		return fmt.Errorf("cluster config: RemoveDeadAfter %v is negative; zero is never", c.RemoveDeadAfter)
+		return fmt.Errorf("cluster config: RemoveDeadAfter %v is negative; use zero to disable removal", c.RemoveDeadAfter)
 	case c.MaxVoters < 1 || c.Stable < 0 || c.ReconcileEvery <= 0 || c.MeetEvery <= 0 || c.CompareEvery <= 0:
 		return errors.New("cluster config: MaxVoters has to be at least 1, ReconcileEvery, MeetEvery and CompareEvery positive")
 	}

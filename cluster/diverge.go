@@ -77,6 +77,6 @@ func (n *selfCheck) diverge(index uint64, mine, theirs string, ids []string) {
 // abdicate gives leadership away, if this node has it.
 func (n *selfCheck) abdicate(ctx context.Context) {
 	if err := n.members.handOver(ctx); err != nil {
-		n.log.Error("cannot hand leadership over", "error", err)
+		n.log.Error("cannot transfer leadership", "error", err)
 	}
 }

@@ -26,21 +26,21 @@ var (
 
 	// ErrDiskFull: the leader has no room for more log. Nothing happened; reads go
 	// on, and writes do again once there is room.
-	ErrDiskFull = fmt.Errorf("cluster: disk full, writes are refused; %w", iam.ErrUnchanged)
+	ErrDiskFull = fmt.Errorf("cluster: disk full, writes are rejected; %w", iam.ErrUnchanged)
 
 	// ErrTooLarge: the command does not fit into a log entry.
 	ErrTooLarge = errors.New("cluster: command is too large")
 
 	// ErrDiverged: the state of this node is not that of the others. Nothing happened;
 	// ask another node, and see Node.Trouble.
-	ErrDiverged = errors.New("cluster: the state of this node differs from that of the others; ask another node")
+	ErrDiverged = errors.New("cluster: the state of this node differs from that of the others; use another node")
 
 	// ErrFormer: another store has taken the place of this one, and the change would be lost. Nothing happened.
-	ErrFormer = fmt.Errorf("cluster: this store takes no changes; %w", iam.ErrUnchanged)
+	ErrFormer = fmt.Errorf("cluster: this store accepts no changes; %w", iam.ErrUnchanged)
 
 	// ErrLevel: a node of the cluster runs a build that does not know the command.
 	// Nothing happened; it is accepted a moment after the last node was upgraded.
-	ErrLevel = errors.New("cluster: not every node knows this command yet; upgrade them all (doorward cluster status)")
+	ErrLevel = errors.New("cluster: not every node supports this command yet; upgrade them all (doorward cluster status)")
 
 	// ErrNotInitialized: the node belongs to no cluster yet; run init or join.
 	ErrNotInitialized = errors.New("cluster: node is not initialised (run doorward init or doorward join)")
@@ -56,7 +56,7 @@ var (
 	ErrRemoved = errors.New("cluster: node was removed from its cluster (move the data directory away and join again)")
 
 	// ErrReopen: the node takes part in a takeover, and has stopped for that. Open it again.
-	ErrReopen = errors.New("cluster: node has stopped to go on in another store; start it again")
+	ErrReopen = errors.New("cluster: node has stopped in order to switch to another store; start it again")
 
 	// ErrStopped: the node is closed, or has stopped itself because it could not go
 	// on safely.

@@ -64,9 +64,9 @@ func (n *membership) reconcileLoop(ctx context.Context) error {
 		n.raft.HoldWrites(n.crowded(members))
 		if id := n.candidate(members); id != "" {
 			if err := n.Change(ctx, peer.Change{Op: peer.Promote, ID: id}); err != nil {
-				n.log.Warn("cannot give a node a vote", "node", id, "error", err)
+				n.log.Warn("cannot promote a node to voter", "node", id, "error", err)
 			} else {
-				n.log.Info("node has a vote", "node", id)
+				n.log.Info("node promoted to voter", "node", id)
 			}
 		} else {
 			n.keepSites(ctx, members)
@@ -96,7 +96,7 @@ func (n *membership) crowded(members []raft.Member) string {
 	if len(full) == 0 || able > voters/2 {
 		return ""
 	}
-	return fmt.Sprintf("writes need %d of %d voting nodes, and there is no space left on the disks of %s; delete files there, or give them larger disks", voters/2+1, voters, strings.Join(full, ", "))
+	return fmt.Sprintf("writes need %d of %d voting nodes, and there is no space left on the disks of %s; delete files there, or enlarge the disks", voters/2+1, voters, strings.Join(full, ", "))
 }
 
 // askTime is how long a member has to say how it is.

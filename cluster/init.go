@@ -42,7 +42,7 @@ func (n *Node) Init(ctx context.Context, b Bootstrap) (RootKey, error) {
 	}
 	switch k := n.keys.Load(); {
 	case k == nil && n.cfg.NeverVotes:
-		return RootKey{}, errors.New("peer.vote is never, and the first node of a store has to vote: begin with another node, or remove the setting")
+		return RootKey{}, errors.New("peer.vote is never, but the first node of a store has to vote: initialize another node, or remove the setting")
 	case k == nil:
 		k, err := n.deriveKeys(newClusterID(), "")
 		if err == nil {
@@ -52,7 +52,7 @@ func (n *Node) Init(ctx context.Context, b Bootstrap) (RootKey, error) {
 			return RootKey{}, err
 		}
 	case k.joined: // or there would be two stores of one id
-		return RootKey{}, fmt.Errorf("%w: it has begun to join cluster %s; join it, or begin with an empty directory", ErrInitialized, k.cluster)
+		return RootKey{}, fmt.Errorf("%w: it has begun to join cluster %s; complete the join, or start with an empty directory", ErrInitialized, k.cluster)
 	}
 	if len(n.raft.Status().Members) == 0 {
 		if err := n.raft.Bootstrap(); err != nil {

@@ -48,7 +48,7 @@ func readCluster(dir string) (clusterRecord, error) {
 	}
 	var r clusterRecord
 	if err := json.Unmarshal(text, &r); err != nil || r.Cluster == "" {
-		return clusterRecord{}, fmt.Errorf("cluster: %s is damaged; it holds {\"cluster\": ID}, and doorward cluster status on another node tells the id", filepath.Join(dir, clusterFile))
+		return clusterRecord{}, fmt.Errorf("cluster: %s is damaged; it must contain {\"cluster\": ID}, and doorward cluster status on another node shows the ID", filepath.Join(dir, clusterFile))
 	}
 	if r.Removed {
 		return clusterRecord{}, ErrRemoved

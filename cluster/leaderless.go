@@ -67,9 +67,9 @@ func (l *leaderless) text(members []MemberState, voters int) string {
 	need := voters/2 + 1
 	switch {
 	case voters == 0:
-		return "no leader: this node has not been let into its cluster yet"
+		return "no leader: this node has not been admitted to its cluster yet"
 	case voters-len(l.missing) >= need:
-		return fmt.Sprintf("no leader since %s, though %d of %d voting nodes answer: an election is under way, or they do not reach one another",
+		return fmt.Sprintf("no leader since %s, though %d of %d voting nodes respond: an election is in progress, or the nodes cannot reach each other",
 			clock(l.since), voters-len(l.missing), voters)
 	}
 	var gone []string
@@ -78,8 +78,8 @@ func (l *leaderless) text(members []MemberState, voters int) string {
 			gone = append(gone, fmt.Sprintf("%s (%s) since %s", m.Member.ID, m.Address, clock(since)))
 		}
 	}
-	return fmt.Sprintf("no leader: %d of %d voting nodes do not answer, and %d are needed: %s; start them, or restore the network to them; "+
-		"if they are lost for good, see doorward cluster takeover --help", len(gone), voters, need, strings.Join(gone, ", "))
+	return fmt.Sprintf("no leader: %d of %d voting nodes do not respond, and %d are needed: %s; start them, or restore the network to them; "+
+		"if they are permanently lost, see doorward cluster takeover --help", len(gone), voters, need, strings.Join(gone, ", "))
 }
 
 func clock(t time.Time) string { return t.UTC().Format("2006-01-02 15:04:05 UTC") }

@@ -69,7 +69,7 @@ func (n *membership) changeHere(ctx context.Context, c peer.Change) error {
 	case n.changing <- struct{}{}:
 		defer func() { <-n.changing }()
 	case <-ctx.Done():
-		return fmt.Errorf("%w: another change of membership is under way; try again: %w", ErrUnavailable, ctx.Err())
+		return fmt.Errorf("%w: another membership change is in progress; try again: %w", ErrUnavailable, ctx.Err())
 	}
 	if _, err := n.raft.ReadIndex(ctx); err != nil {
 		return err
@@ -105,7 +105,7 @@ func (n *membership) changeHere(ctx context.Context, c peer.Change) error {
 	case peer.Transfer:
 		return n.raft.Transfer(ctx, c.ID)
 	}
-	return fmt.Errorf("%w: %q is not a change", ErrMember, c.Op)
+	return fmt.Errorf("%w: %q is not a membership operation", ErrMember, c.Op)
 }
 
 // replace removes the member that a joiner was before it took part in another store.
@@ -168,7 +168,7 @@ func (n *membership) remove(ctx context.Context, m raft.Member, force bool, memb
 		n.askAll(ctx, members) // this node may lead only since now
 		voters, well := n.without(m.ID, members)
 		if well < voters/2+1 {
-			return fmt.Errorf("%w: without %s, %d of %d voters would be healthy, and %d are needed; bring them back first, or use force", ErrMember, m.ID, well, voters, voters/2+1)
+			return fmt.Errorf("%w: without %s, %d of %d voters would be healthy, and %d are needed; repair the unhealthy voters first, or use force", ErrMember, m.ID, well, voters, voters/2+1)
 		}
 	}
 	return n.raft.Remove(ctx, m.ID, configuration)
@@ -260,7 +260,7 @@ func (n *membership) joinAt(ctx context.Context, address string) error {
 func (n *membership) awaitState(ctx context.Context) error {
 	for n.View().Store().ClusterID == "" {
 		if !wait(ctx, n.feed.News()) {
-			return fmt.Errorf("cluster: joined, but the state has not come yet: %w", ctx.Err())
+			return fmt.Errorf("cluster: joined, but the state has not arrived yet: %w", ctx.Err())
 		}
 	}
 	return nil

@@ -67,7 +67,7 @@ func (n *membership) meetLoop(ctx context.Context) error {
 		if leader, _ := n.raft.Leader(); leader == "" {
 			n.meetPeers(ctx)
 		} else if err := n.announce(ctx); err != nil && ctx.Err() == nil {
-			n.log.Warn("cannot tell the leader this node's address", "error", err)
+			n.log.Warn("cannot report this node's address to the leader", "error", err)
 		}
 		n.mesh.Remember(ctx, n.memberAddresses())
 		pause := time.NewTimer(n.cfg.MeetEvery)
@@ -131,7 +131,7 @@ func (n *membership) meetPeers(ctx context.Context) {
 func (n *membership) wasRemoved(says string) {
 	n.log.Error("node was removed from its cluster", "node", n.ID(), "says", says)
 	if err := n.markRemoved(); err != nil {
-		n.log.Error("cannot save that the node was removed", "error", err)
+		n.log.Error("cannot record that the node was removed", "error", err)
 	}
 }
 

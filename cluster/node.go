@@ -133,7 +133,7 @@ func (n *Node) Run(ctx context.Context) error {
 	case <-ctx.Done():
 		farewell, cancel := context.WithTimeout(context.WithoutCancel(ctx), handOverTime)
 		if err := n.handOver(farewell); err != nil && !errors.Is(err, ErrMember) {
-			n.log.Warn("cannot hand leadership over", "error", err)
+			n.log.Warn("cannot transfer leadership", "error", err)
 		}
 		cancel()
 	case <-n.removed:

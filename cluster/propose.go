@@ -80,7 +80,7 @@ func (n *store) attempt(ctx context.Context, command []byte) (iam.Result, error)
 		return outcome.Result.(iam.Result), nil
 	}
 	if n.raft.NoRoom() { // or it would be done, and never in effect here
-		return iam.Result{}, fmt.Errorf("%w: %s, or ask another node", raft.ErrDiskFull, n.raft.DiskFull())
+		return iam.Result{}, fmt.Errorf("%w: %s, or use another node", raft.ErrDiskFull, n.raft.DiskFull())
 	}
 	leads, stop := n.whileLeads(ctx, id)
 	defer stop()
@@ -89,7 +89,7 @@ func (n *store) attempt(ctx context.Context, command []byte) (iam.Result, error)
 		return iam.Result{}, err
 	}
 	if err := n.raft.WaitApplied(ctx, uint64(result.Index)); err != nil {
-		return iam.Result{}, fmt.Errorf("%w: it is done, but not in effect on this node yet: %w", raft.ErrUnknownOutcome, err)
+		return iam.Result{}, fmt.Errorf("%w: the command is committed, but not applied on this node yet: %w", raft.ErrUnknownOutcome, err)
 	}
 	return result, nil
 }

@@ -75,7 +75,7 @@ func (n *store) wasAt(ctx context.Context) (was raft.Position) {
 	if !is.Forgot(was) {
 		return raft.Position{Term: led}
 	}
-	n.log.Error("the disk of this node was put back to an older copy", "node", n.ID(), "is_at", is.Last, "was_at", was.Last, "is_in_term", is.Term, "was_in_term", was.Term)
+	n.log.Error("the disk of this node was rolled back to an older copy", "node", n.ID(), "is_at", is.Last, "was_at", was.Last, "is_in_term", is.Term, "was_in_term", was.Term)
 	return was.Furthest(others)
 }
 

@@ -72,7 +72,7 @@ func (n *Node) endAllBut(ctx context.Context, root iam.Ref, key iam.AccessKeyID)
 			return nil
 		}
 		if err := n.command(ctx, others); err != nil {
-			return fmt.Errorf("delete keys that were made meanwhile: %w", err)
+			return fmt.Errorf("delete keys that were created in the meantime: %w", err)
 		}
 	}
 }
@@ -94,7 +94,7 @@ func (n *Node) endSessionsOf(ctx context.Context, parent iam.Ref) error {
 			err = result.Err
 		}
 		if err != nil {
-			return fmt.Errorf("end the sessions of the old keys: %w", err)
+			return fmt.Errorf("revoke the sessions of the old keys: %w", err)
 		}
 	}
 }

@@ -33,9 +33,9 @@ func (n *upkeep) Reseal(ctx context.Context, limit int) (Rotation, error) {
 	for _, m := range survey.Members {
 		switch {
 		case m.Gone != "":
-			return Rotation{}, fmt.Errorf("%w: node %s does not answer, so it may lack the key", ErrMember, m.Member.ID)
+			return Rotation{}, fmt.Errorf("%w: node %s does not respond, so it may lack the key", ErrMember, m.Member.ID)
 		case m.SealKey != k.seal.ID():
-			return Rotation{}, fmt.Errorf("%w: node %s encrypts with key %s, this one with %s; give every node the new encryption key first, and the old one as previous_encryption_key", ErrMember, m.Member.ID, m.SealKey, k.seal.ID())
+			return Rotation{}, fmt.Errorf("%w: node %s encrypts with key %s, this one with %s; first configure every node with the new encryption key, and with the old one as previous_encryption_key", ErrMember, m.Member.ID, m.SealKey, k.seal.ID())
 		}
 	}
 	r := Rotation{SealKey: k.seal.ID()}
@@ -152,7 +152,7 @@ func (n *upkeep) RotateGossip(ctx context.Context) (GossipRotation, error) {
 		}
 		absent := n.awaitGossip(ctx, was.Next())
 		if done := was.Next(); done.Oldest == done.Newest {
-			n.log.Info("key of the gossip replaced", "key", done.Current, "absent", absent)
+			n.log.Info("gossip key replaced", "key", done.Current, "absent", absent)
 			return GossipRotation{done.Current, absent}, nil
 		}
 	}

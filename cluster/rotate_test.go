@@ -64,7 +64,7 @@ func TestAFormerRootKeyIsNeededNoLongerOnceAllIsSealedAnew(t *testing.T) {
 	})
 	w.until("rotation is refused while nodes have different keys", func() bool {
 		_, err := w.nodes[0].Reseal(t.Context(), 1000)
-		return errors.Is(err, ErrMember) && strings.Contains(err.Error(), "give every node the new encryption key first")
+		return errors.Is(err, ErrMember) && strings.Contains(err.Error(), "first configure every node with the new encryption key")
 	})
 	roll(fresh, old)
 	// A node that has just moved may be unknown to one that follows, for a moment.

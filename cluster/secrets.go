@@ -33,13 +33,13 @@ type lack struct {
 // String says what is missing and what helps. Anybody may read it, so it names no record.
 func (l *lack) String() string {
 	if l.some {
-		return fmt.Sprintf("this node lacks encryption key %s, which has encrypted some of the store's secrets; give it that key, too, as previous_encryption_key, and restart it", l.key)
+		return fmt.Sprintf("this node lacks encryption key %s, which has encrypted some of the store's secrets; add that key as previous_encryption_key, and restart the node", l.key)
 	}
-	return fmt.Sprintf("the encryption key of this node does not open the store's secrets, which key %s has encrypted; give it the right one and restart it", l.key)
+	return fmt.Sprintf("the encryption key of this node cannot decrypt the store's secrets, which key %s has encrypted; configure that key and restart the node", l.key)
 }
 
 // reading is what a node says while its log may still replace what an encryption key has encrypted.
-const reading = "this node is reading its log, and does not know yet whether it has all encryption keys"
+const reading = "this node is reading its log, and has not yet verified that it has all encryption keys"
 
 // changed hears of changes that the view shows.
 func (s *secrets) changed(k *keys, changes []iam.Change) {
@@ -117,7 +117,7 @@ func sealedWith(cluster string, v *state.View) string {
 // fit returns an error if k opens none of the secrets of a view.
 func (k *keys) fit(v *state.View) error {
 	if l := k.lacking(v); l != nil && !l.some {
-		return fmt.Errorf("%w: that was %s", ErrEncryptionKey, l.key)
+		return fmt.Errorf("%w: they were encrypted with key %s", ErrEncryptionKey, l.key)
 	}
 	return nil
 }

@@ -210,10 +210,10 @@ func TestAWrongRootKeyIsLoggedOnceWithItsFile(t *testing.T) {
 		}
 		time.Sleep(s.cfg.ReconcileEvery)
 	}
-	if log.count("an encryption key is missing") != 1 || log.count(c.Root.File) != 1 || log.count("give it the right one and restart it") != 1 {
+	if log.count("an encryption key is missing") != 1 || log.count(c.Root.File) != 1 || log.count("configure that key and restart the node") != 1 {
 		t.Errorf("the log says\n%s", log.text.String())
 	}
-	if !strings.Contains(s.Unready(), "the encryption key of this node does not open") {
+	if !strings.Contains(s.Unready(), "the encryption key of this node cannot decrypt") {
 		t.Errorf("the node is ready: %q", s.Unready())
 	}
 }
@@ -227,7 +227,7 @@ func TestANodeAsksForARootKeyOnceItHasReadItsLog(t *testing.T) {
 	s.stop(t)
 	c.Root = rootKey(t, filepath.Join(dir, "wrong.key"))
 	s = start(t, c)
-	(&town{t: t}).until("it asks", func() bool { return strings.Contains(s.Trouble(), "does not open the store's secrets") })
+	(&town{t: t}).until("it asks", func() bool { return strings.Contains(s.Trouble(), "cannot decrypt the store's secrets") })
 	s.stop(t) // nobody changes what it knows any more
 	s.secrets.read.Store(false)
 	if said := s.Trouble(); said != reading {

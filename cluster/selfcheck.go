@@ -57,7 +57,7 @@ func (n *selfCheck) ailment() ailment {
 		return ailment{diskFull, full, true}
 	}
 	if reason := n.unrecorded.Load(); reason != nil { // its folder may have a disk of its own
-		return ailment{auditFailed, "the audit log cannot be written, so this node changes nothing: " + *reason, true}
+		return ailment{auditFailed, "the audit log cannot be written, so this node rejects changes: " + *reason, true}
 	}
 	if late := n.late.Load(); late != nil && n.raft.Applied() < late.goal {
 		return ailment{behindLog, late.text, true}

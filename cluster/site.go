@@ -16,7 +16,7 @@ import (
 )
 
 // errNeverVotes rejects a non-voting node while a leader of an earlier version could still promote it to voter.
-var errNeverVotes = errors.New("peer.vote is never, which not every node of the store knows yet: upgrade them all first (doorward cluster status)")
+var errNeverVotes = errors.New("peer.vote is never, which not every node of the store supports yet: upgrade them all first (doorward cluster status)")
 
 // preferred reports whether the node is at the preferred leader site and is allowed to vote.
 func (c *Config) preferred() bool { return c.Site != "" && c.Site == c.LeaderSite && !c.NeverVotes }
@@ -103,11 +103,11 @@ func (n *membership) keepSites(ctx context.Context, members []raft.Member) {
 	case errors.Is(err, raft.ErrNotLeader):
 	case err != nil:
 		n.siteFailed = time.Now()
-		n.log.Warn("cannot move a vote or leadership to the right site", "change", string(c.Op), "node", c.ID, "error", err)
+		n.log.Warn("cannot move a vote or leadership to the intended site", "change", string(c.Op), "node", c.ID, "error", err)
 	case c.Op == peer.Demote:
-		n.log.Info("node has no vote any more", "node", c.ID)
+		n.log.Info("node demoted to non-voter", "node", c.ID)
 	default:
-		n.log.Info("leadership handed over", "to", c.ID, "site", n.View().Node(c.ID).Site)
+		n.log.Info("leadership transferred", "to", c.ID, "site", n.View().Node(c.ID).Site)
 	}
 }
 

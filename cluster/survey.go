@@ -105,7 +105,7 @@ func (n *membership) warnings(members []raft.Member) (all []string) {
 	case voters == 2:
 		all = append(all, "2 nodes vote, so writes stop when either of them fails: add a third (doorward cluster token create --kind node)")
 	case voters > 0 && voters%2 == 0:
-		all = append(all, fmt.Sprintf("%d nodes vote, which survives no more failures than %d: add a node or remove one", voters, voters-1))
+		all = append(all, fmt.Sprintf("%d nodes vote, which tolerates no more failures than %d: add a node or remove one", voters, voters-1))
 	}
 	return all
 }

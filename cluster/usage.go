@@ -31,10 +31,10 @@ const (
 func (n *usages) open() {
 	var err error
 	if n.kept, err = usage.Open(filepath.Join(n.cfg.Dir, usageDir), iam.At(n.cfg.Now())); err != nil {
-		n.log.Warn("some of the usage cannot be read", "error", err)
+		n.log.Warn("some usage data cannot be read", "error", err)
 	}
 	if n.buckets, err = usage.OpenBuckets(filepath.Join(n.cfg.Dir, usageDir), iam.At(n.cfg.Now())); err != nil {
-		n.log.Warn("some of the usage cannot be read", "error", err)
+		n.log.Warn("some usage data cannot be read", "error", err)
 	}
 }
 
@@ -128,6 +128,6 @@ func (n *usages) loop(ctx context.Context) error {
 func (n *usages) save() {
 	now := iam.At(n.cfg.Now())
 	if err := errors.Join(n.kept.Save(now), n.buckets.Save(now)); err != nil {
-		n.log.Warn("the usage is not saved", "error", err)
+		n.log.Warn("cannot save usage data", "error", err)
 	}
 }

@@ -151,6 +151,6 @@ func (n *selfCheck) giveWay(ctx context.Context, voter string) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
 	defer cancel()
 	if err := n.raft.Transfer(ctx, voter); err != nil && !errors.Is(err, raft.ErrNotLeader) {
-		n.log.Warn("cannot hand leadership over", "to", voter, "error", err)
+		n.log.Warn("cannot transfer leadership", "to", voter, "error", err)
 	}
 }

@@ -95,7 +95,7 @@ func (b *boltFile) checkBucket(name string, value []byte) error {
 		return fmt.Errorf("unexpected bucket %q", name)
 	}
 	if len(value) < 16 {
-		return fmt.Errorf("bucket %q is cut short", name)
+		return fmt.Errorf("bucket %q is truncated", name)
 	}
 	if root := binary.NativeEndian.Uint64(value); root != 0 {
 		return b.walk(root, entry)
@@ -111,7 +111,7 @@ func (b *boltFile) readMetas(head []byte) (root uint64, err error) {
 	for page := range int64(2) {
 		at := page*b.pageSize + boltPageHeader
 		if at+boltMetaSum+8 > int64(len(head)) {
-			return 0, errors.New("it is cut short")
+			return 0, errors.New("it is truncated")
 		}
 		meta := head[at : at+boltMetaSum+8]
 		sum := fnv.New64a()
@@ -126,7 +126,7 @@ func (b *boltFile) readMetas(head []byte) (root uint64, err error) {
 	}
 	last := make([]byte, 1)
 	if _, err := b.file.ReadAt(last, int64(b.end)*b.pageSize-1); err != nil {
-		return 0, errors.New("it is cut short")
+		return 0, errors.New("it is truncated")
 	}
 	return root, nil
 }
@@ -142,7 +142,7 @@ func (b *boltFile) walk(id uint64, leaf func(key, value []byte, isBucket bool) e
 		return fmt.Errorf("page %d: %w", id, err)
 	}
 	if binary.NativeEndian.Uint64(page) != id {
-		return fmt.Errorf("page %d claims to be another", id)
+		return fmt.Errorf("page %d has the ID of another page", id)
 	}
 	overflow := uint64(binary.NativeEndian.Uint32(page[12:]))
 	if id+overflow >= b.end {
@@ -168,7 +168,7 @@ func (b *boltFile) walk(id uint64, leaf func(key, value []byte, isBucket bool) e
 
 func (b *boltFile) walkPage(page []byte, leaf func(key, value []byte, isBucket bool) error) error {
 	if len(page) < boltPageHeader {
-		return errors.New("cut short")
+		return errors.New("it is truncated")
 	}
 	flags, count := binary.NativeEndian.Uint16(page[8:]), int(binary.NativeEndian.Uint16(page[10:]))
 	if flags != boltBranch && flags != boltLeaf {
@@ -214,7 +214,7 @@ func readElement(element []byte, kind uint16) (key, value []byte, rest uint64, e
 		}
 	}
 	if position+keySize+valueSize > uint64(len(element)) {
-		return nil, nil, 0, errors.New("an element reaches beyond its page")
+		return nil, nil, 0, errors.New("an element extends beyond its page")
 	}
 	return element[position:][:keySize], element[position+keySize:][:valueSize], rest, nil
 }

@@ -54,7 +54,7 @@ func splitEntry(data []byte) ([][]byte, error) {
 	for rest := data[1:]; len(rest) > 0; {
 		n, used := binary.Uvarint(rest)
 		if used <= 0 || n > uint64(len(rest)-used) {
-			return nil, errors.New("cut short")
+			return nil, errors.New("it is truncated")
 		}
 		commands = append(commands, rest[used:used+int(n):used+int(n)])
 		rest = rest[used+int(n):]

@@ -15,7 +15,7 @@ var (
 	ErrOverloaded = errors.New("raft: too many commands in flight")
 	// ErrDiskFull: too little room is left for more log. Reads go on; writes do when
 	// there is room again.
-	ErrDiskFull = errors.New("raft: disk full, writes are refused")
+	ErrDiskFull = errors.New("raft: disk full, writes are rejected")
 	// ErrTooLarge: the command is larger than Config.MaxCommand.
 	ErrTooLarge = errors.New("raft: command is too large")
 	// ErrStopped: the node is closed, or has stopped itself.

@@ -94,7 +94,7 @@ func (f *logFiles) has(dir string) (string, error) {
 	stable := stableStore{store: f.bolt}
 	switch layout, err := stable.GetUint64([]byte(keyLog)); {
 	case err == nil && layout != walLayout:
-		return "", fmt.Errorf("the log is in layout %d, which this build does not know", layout)
+		return "", fmt.Errorf("the log has layout %d, which this build does not support", layout)
 	case err != errNotFound:
 		return LogWAL, err
 	}

@@ -124,7 +124,7 @@ func (s *logStore) DeleteRange(low, high uint64) error {
 			// What a snapshot has is taken off from the first on. No leader has others in the place of the
 			// rest, unless a majority has forgotten what it confirmed. The state machine cannot go back, so
 			// it has to replay the log that there is now.
-			s.disk.fail(fmt.Errorf("%w: entries %d to %d had taken effect here, and the leader has others: disks of other nodes were put back", ErrRestart, low, applied))
+			s.disk.fail(fmt.Errorf("%w: entries %d to %d were applied here, but the leader has different entries: the disks of other nodes were rolled back", ErrRestart, low, applied))
 		}
 		return err
 	}

@@ -188,11 +188,11 @@ func (n *Node) Transfer(ctx context.Context, id string) error {
 		return ErrNotLeader
 	}
 	if id == n.id { // the library would count as one that failed
-		return fmt.Errorf("%w: transfer: %s leads already", ErrMember, id)
+		return fmt.Errorf("%w: transfer: %s is already the leader", ErrMember, id)
 	}
 	term := r.CurrentTerm()
 	if left := n.handOver.wait(term); left > 0 {
-		return fmt.Errorf("%w: transfer: the one before failed and may still be under way; try again in %v", ErrMember, left.Round(time.Second))
+		return fmt.Errorf("%w: transfer: the previous transfer failed and may still be in progress; try again in %v", ErrMember, left.Round(time.Second))
 	}
 	var future hraft.Future
 	if id == "" {

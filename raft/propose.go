@@ -330,7 +330,7 @@ func (n *Node) completeLoop(context.Context) {
 			refusedSince = time.Now()
 		case time.Since(refusedSince) > 4*n.cfg.Election:
 			// hashicorp/raft#696: the flag can stay set for ever.
-			n.fail(fmt.Errorf("%w: a leadership transfer never ended", ErrRestart))
+			n.fail(fmt.Errorf("%w: a leadership transfer never completed", ErrRestart))
 		}
 	}
 }

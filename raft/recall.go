@@ -58,9 +58,9 @@ func (n *Node) Position() Position {
 }
 
 var (
-	errRecalling = errors.New("this node has just started and does not vote before it has asked the others how far it was")
-	errForgotten = errors.New("this node has an older copy of its disk, and votes for nobody who lacks what it had")
-	errVoted     = errors.New("this node has voted for that candidate in that term, which does not remember it")
+	errRecalling = errors.New("this node has just started and does not vote until the other nodes have reported its previous log position")
+	errForgotten = errors.New("the disk of this node was rolled back, so the node does not vote for a candidate that lacks the entries it had")
+	errVoted     = errors.New("this node has already voted for that candidate in that term, but the candidate has no record of it")
 )
 
 // recall queries this node's previous position once, using Config.Recall.

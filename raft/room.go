@@ -89,9 +89,9 @@ func (r *room) complaint() string {
 		return ""
 	}
 	if float64(r.left.Files) < limit*minFiles {
-		return fmt.Sprintf("the disk of %s is full: no space for more files (%d inodes are left); delete files, or give it a larger disk", r.dir, r.left.Files)
+		return fmt.Sprintf("the disk of %s is full: no space for more files (%d inodes are left); delete files, or enlarge the disk", r.dir, r.left.Files)
 	}
-	return fmt.Sprintf("the disk of %s is full: no space left on device for the log (%d MiB are free, and %d MiB are needed); delete files, or give it a larger disk",
+	return fmt.Sprintf("the disk of %s is full: no space left on device for the log (%d MiB are free, and %d MiB are needed); delete files, or enlarge the disk",
 		r.dir, r.left.Bytes>>20, uint64(limit*float64(r.min))>>20)
 }
 

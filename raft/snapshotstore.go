@@ -73,7 +73,7 @@ func (k *snapshotSink) Close() error {
 	k.store.last.Store(k.index)
 	k.store.configurations.saw(k.members.index, k.members.servers)
 	if dropped {
-		k.store.disk.fail(fmt.Errorf("%w: the snapshot at %d replaced a log that had gone another way", ErrRestart, k.index))
+		k.store.disk.fail(fmt.Errorf("%w: the snapshot at %d replaced a log that had diverged", ErrRestart, k.index))
 	}
 	return nil
 }

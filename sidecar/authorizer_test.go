@@ -440,7 +440,7 @@ func TestDeleteObjectsNeedsItsBody(t *testing.T) {
 		w.auth.Authorize(context.Background(), q, &d)
 		return d
 	}
-	if d := ask(""); d.Effect != authz.Need || d.Missing[0] != "body:Delete" || !strings.Contains(d.Message(), "Delete them one by one") {
+	if d := ask(""); d.Effect != authz.Need || d.Missing[0] != "body:Delete" || !strings.Contains(d.Message(), "Delete the objects one by one") {
 		t.Errorf("without the body: got %v, missing %q", d.Effect, d.Missing)
 	}
 	w.want(ask(`<Delete><Object><Key>mine/a</Key></Object></Delete>`), "")

@@ -85,7 +85,7 @@ func DefaultConfig() Config {
 func (c *Config) Validate() error {
 	switch {
 	case c.Region == "":
-		return errors.New("sidecar: no region: name the S3 server's own, e.g. us-east-1")
+		return errors.New("sidecar: no region: specify the region of the S3 server, e.g. us-east-1")
 	case c.Prove <= 0 || c.ConfirmGap <= 0 || c.Patience <= 0:
 		return errors.New("sidecar: Prove, ConfirmGap and Patience must be positive")
 	case c.MaxWaiting <= 0 || c.Keys <= 0:

@@ -154,8 +154,8 @@ func (d *Decision) Region() string {
 
 // bodiless says what to do where nobody passes a body on that the decision turns on.
 var bodiless = map[string]string{
-	"body:" + s3.DeleteBody.String(): "The list of objects is in the body of the request, which the proxy does not show. Delete them one by one.",
-	"body:" + s3.FormBody.String():   "The proxy does not show browser forms. Upload with a presigned URL.",
+	"body:" + s3.DeleteBody.String(): "The list of objects is in the request body, which the proxy does not forward for authorization. Delete the objects one by one.",
+	"body:" + s3.FormBody.String():   "The proxy does not forward browser forms for authorization. Upload with a presigned URL.",
 }
 
 // openMessage says what a decision turns on, and what lets the request pass without that.
@@ -164,10 +164,10 @@ func (d *Decision) openMessage() string {
 	if text := bodiless[missing]; text != "" {
 		return text
 	}
-	text := "The decision turns on what is not known here: " + missing + "."
+	text := "The decision depends on information that is not available here: " + missing + "."
 	switch d.Action {
 	case "s3:GetObjectTagging", "s3:GetObjectVersionTagging", "s3:PutObjectTagging":
-		text += " A copy carries the tags of its source along. Allow " + d.Action + " on " + strconv.Quote(d.Resource)
+		text += " A copy inherits the tags of its source. Allow " + d.Action + " on " + strconv.Quote(d.Resource)
 		if d.Action != "s3:PutObjectTagging" {
 			text += " and s3:PutObjectTagging on the copy"
 		}

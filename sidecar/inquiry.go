@@ -173,7 +173,7 @@ func (i *inquiry) readBy(m *s3.Mapper) error {
 	return i.result.NeedFiles()
 }
 
-var errDotted = iam.Errorf(s3.InvalidArgument, "a key has a segment that is . or .., which the S3 server could take for another folder")
+var errDotted = iam.Errorf(s3.InvalidArgument, "a key has a segment that is . or .., which the S3 server could resolve to another folder")
 
 func (i *inquiry) dotted() bool {
 	return slices.ContainsFunc(i.result.Needs, func(n s3.Need) bool { return s3.Dotted(n.Resource) }) || i.result.Key == "" && s3.ListsDotted(i.request.Target)

@@ -84,7 +84,7 @@ func TestAListingAnswersAsSingleQuestionsDo(t *testing.T) {
 func TestAListingIsForThoseWhoMayVerify(t *testing.T) {
 	s := serve(t, func(c *ServerConfig) { c.Users = map[protocol.Type][]int{protocol.TypeVerify: {1 << 20}} })
 	_, err := s.connect(t, client.Config{}).Listing(t.Context(), &protocol.Listing{Names: []string{"b"}})
-	if err == nil || err.Error() != "sidecar refused (100): this user may not ask this; see users and its like in the sidecar's settings" {
+	if err == nil || err.Error() != "sidecar rejected the request (100): this user is not allowed to send this type of request; see users and the related lists in the sidecar's settings" {
 		t.Errorf("got %v", err)
 	}
 }

@@ -36,6 +36,6 @@ func (i *inquiry) weighReadings() error {
 
 func errEndpoints(bucket string) error {
 	return &sigv4.Error{Code: iam.AccessDenied, Status: 403, Message: fmt.Sprintf(
-		"The S3 server may take the bucket from the host name: %q, for which this request is not allowed. "+
-			"Set endpoints of the sidecar to the S3 server's host names, or to [].", bucket)}
+		"The S3 server may read the bucket from the host name: %q, for which this request is not allowed. "+
+			"Set the sidecar's endpoints setting to the S3 server's host names, or to [].", bucket)}
 }

@@ -47,7 +47,7 @@ func TestAKeptHostIsAllowedInEveryReading(t *testing.T) {
 		if d.Allowed() && (row.of == w.auth) && (d.Bucket != "mine" || d.Key != "secret") {
 			t.Errorf("%s: decided about %s/%s", row.name, d.Bucket, d.Key)
 		}
-		if !d.Allowed() && row.of == w.auth && !strings.Contains(d.Message(), "Set endpoints") {
+		if !d.Allowed() && row.of == w.auth && !strings.Contains(d.Message(), "Set the sidecar's endpoints") {
 			t.Errorf("%s: the message names no remedy: %s", row.name, d.Message())
 		}
 	}

@@ -193,7 +193,7 @@ func (i *inquiry) refusedList() {
 		return
 	}
 	if l.others > 0 {
-		l.first.Reason += fmt.Sprintf("; %d more objects of this request were refused", l.others)
+		l.first.Reason += fmt.Sprintf("; %d more objects of this request were denied", l.others)
 	}
 	i.authorizer.refusals.add(l.first, l.to...)
 	*l = refusedObjects{}

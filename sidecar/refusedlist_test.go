@@ -17,7 +17,7 @@ func TestAListOfObjectsIsOneRefusal(t *testing.T) {
 		objects int
 		reason  string
 	}{
-		{1000, "no identity policy allows; 999 more objects of this request were refused"}, {1, "no identity policy allows"},
+		{1000, "no identity policy allows; 999 more objects of this request were denied"}, {1, "no identity policy allows"},
 	} {
 		body := []byte("<Delete>" + strings.Repeat("<Object><Key>a/b</Key></Object>", row.objects) + "</Delete>")
 		q := w.signed(cred("AKIAALICE"), "POST", "/bucket?delete")

@@ -54,7 +54,7 @@ func (s Status) Trouble() string {
 	if s.Err != nil || s.Staleness < silent {
 		return ""
 	}
-	return fmt.Sprintf("the store has not answered for %v: the sidecar decides from memory, and requests that need the store get 503", s.Staleness.Round(time.Second))
+	return fmt.Sprintf("the store has not responded for %v: the sidecar decides from memory, and requests that need the store get 503", s.Staleness.Round(time.Second))
 }
 
 // Authorities returns what the view has of the authorities of the cluster's members, by

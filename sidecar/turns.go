@@ -74,13 +74,13 @@ func (i *inquiry) reached(l *rates.Limit, kind rates.Kind) string {
 	case rates.Download:
 		limit = fmt.Sprintf("%d bytes of downloads", l.Download)
 	}
-	return fmt.Sprintf("%s: the limit of %s is %s a second, and too many wait for it.", please, whose, limit)
+	return fmt.Sprintf("%s: the limit of %s is %s per second, and too many requests are queued.", please, whose, limit)
 }
 
 // mostAdmitting is the maximum number of queued proxy requests. Each holds a connection that other requests also need.
 const mostAdmitting = 256
 
-var errAdmitting = &sigv4.Error{Code: sigv4.SlowDown, Status: 503, Message: "Please reduce your request rate: too many requests wait for their turn."}
+var errAdmitting = &sigv4.Error{Code: sigv4.SlowDown, Status: 503, Message: "Please reduce your request rate: too many requests are queued."}
 
 // Admit blocks until the rate limits admit a request that a proxy will then forward. It returns the error for the client, or nil.
 func (a *Authorizer) Admit(ctx context.Context, q *Request, d *Decision) *sigv4.Error {

@@ -110,14 +110,14 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 			counting := service.Serve("metrics", service.NewServer(apart, log), clients.Metrics, time.Second)
 			defer func() {
 				if err := counting.Stop(); err != nil {
-					log.Warn("metrics were not served to the end", "error", err)
+					log.Warn("metrics server stopped with an error", "error", err)
 				}
 			}()
 		}
 		recording := service.Start("audit log", calls.Run) // ends last: calls in flight are recorded, too
 		defer func() {
 			if err := recording.Stop(); err != nil {
-				log.Warn("the newest refused calls and reads are not in the audit log", "error", err)
+				log.Warn("the newest denied or rejected calls and reads are not in the audit log", "error", err)
 			}
 		}()
 		return service.ServeHTTP(ctx, server, listener, nil)
@@ -128,7 +128,7 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 func recorder(node *cluster.Node, records Records) (*audit.Recorder, error) {
 	store, ok := node.Audit().(*audit.Store)
 	if !ok {
-		return nil, errors.New("the node keeps no audit log")
+		return nil, errors.New("the node has no audit log")
 	}
 	return &audit.Recorder{
 		Node: node.ID(), Dir: records.Dir, Keep: records.Keep, Store: store, Propose: node.PutRecords,
@@ -220,15 +220,15 @@ func waiting(node *cluster.Node) error {
 	cluster, reason := node.Status().Cluster, node.Unwritable()
 	switch {
 	case cluster == "" && node.Joining() != "":
-		return fmt.Errorf("this node has not joined its store yet, and tries again: %s", node.Joining())
+		return fmt.Errorf("this node has not joined its store yet, and is retrying: %s", node.Joining())
 	case cluster == "":
-		return errors.New("this node is not initialised: run `doorward init` for a new store, or start it with --join for one that there is")
+		return errors.New("this node is not initialised: run `doorward init` for a new store, or start it with --join for an existing one")
 	case node.Trouble() != "":
 		reason = node.Trouble()
 	case reason == "":
-		reason = "it reads its log, or has not heard of the other nodes yet"
+		reason = "it is reading its log, or has no contact with the other nodes yet"
 	}
-	return fmt.Errorf("this node belongs to cluster %s and does not know its newest state yet: %s", cluster, reason)
+	return fmt.Errorf("this node belongs to cluster %s and does not have its newest state yet: %s", cluster, reason)
 }
 
 // writes says why changes fail, nil if they do not.

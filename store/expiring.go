@@ -28,5 +28,5 @@ func expiring(v *state.View, now iam.Time) string {
 	if keys == 0 {
 		return ""
 	}
-	return fmt.Sprintf("%d access keys expire within 14 days by the setting key_max_age: replace them (doorward access-key list --all)", keys)
+	return fmt.Sprintf("%d access keys expire within 14 days because of the setting key_max_age: replace them (doorward access-key list --all)", keys)
 }

@@ -90,7 +90,7 @@ func describe(m *cluster.MemberState, leader string) v1.ClusterMember {
 	}
 	why := m.Trouble
 	if m.Gone != "" {
-		why = "it does not answer: " + m.Gone
+		why = "it does not respond: " + m.Gone
 	}
 	expires := ""
 	if !m.Until.IsZero() {

@@ -27,7 +27,7 @@ func keepPeople(ctx context.Context, node *cluster.Node, server *api.Server, log
 		if status := node.Status().Log; status.Leader != status.ID || status.ID == "" {
 			clear(heard)
 		} else if err := server.ReviewSignIns(ctx); err != nil && ctx.Err() == nil {
-			log.Warn("users who do not sign in any more cannot be made inactive", "error", err)
+			log.Warn("cannot disable users who no longer sign in", "error", err)
 		} else {
 			reviewPeople(ctx, server, heard, log)
 		}

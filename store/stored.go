@@ -33,9 +33,9 @@ func reportPolicies(v *state.View, log *slog.Logger) {
 		}
 		seen[text{s.document, s.kind}] = true
 		if _, err := policy.Parse([]byte(s.document), s.kind); err != nil {
-			log.Warn("a stored policy would be refused today; replace it", "policy", s.where, "reason", err)
+			log.Warn("a stored policy is no longer valid; replace it", "policy", s.where, "reason", err)
 			if reported++; reported == mostReported {
-				log.Warn("more stored policies may be wrong; correct those above and restart this node", "reported", reported)
+				log.Warn("more stored policies may be invalid; correct the reported ones and restart this node", "reported", reported)
 				return
 			}
 		}

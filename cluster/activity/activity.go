@@ -213,7 +213,7 @@ func Decode(b []byte, today iam.Day) (*Table, error) {
 		}
 		part, ok := frame.(wire.ActionsUsed)
 		if !ok {
-			return nil, fmt.Errorf("activity: %T where uses of actions belong", frame)
+			return nil, fmt.Errorf("activity: unexpected frame %T; expected used actions", frame)
 		}
 		t.Begin(part.Since, part.People)
 		t.Add(part.Uses, today)

@@ -370,7 +370,7 @@ func (l *Log) Rewind(to iam.Index) error {
 		rest = next
 	}
 	if f.size, f.usage = size, nil; os.Truncate(l.name(f.behind), size) != nil {
-		return fmt.Errorf("history: %s cannot be shortened", l.name(f.behind))
+		return fmt.Errorf("history: cannot truncate %s", l.name(f.behind))
 	}
 	return nil
 }

@@ -40,12 +40,12 @@ func (w *Writer) Remember(applied []fsm.Applied) {
 		w.resealed.giveTo(&entries[i])
 	}
 	if w.Lost.Swap(false) {
-		w.Logger.Warn("the history of changes begins anew: no node has what is before", "index", behind)
+		w.Logger.Warn("starting a new change history: no node has the earlier changes", "index", behind)
 		err = errors.Join(err, w.History.Begin(behind))
 	}
 	err = errors.Join(err, w.History.Put(behind, applied[len(applied)-1].Index, entries))
 	if err != nil && !w.fails {
-		w.Logger.Error("the history of changes cannot be written", "error", err)
+		w.Logger.Error("the change history cannot be written", "error", err)
 	}
 	w.fails = err != nil
 }

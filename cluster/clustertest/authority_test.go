@@ -192,7 +192,7 @@ func TestWhoIsRestartedAtAnyStepComesBack(t *testing.T) {
 			down.Crash()
 			if i > 0 {
 				err := force(t.Context(), w.Leader(), step.name)
-				if !errors.Is(err, cluster.ErrAuthority) || !strings.Contains(err.Error(), "node "+down.ID()+": it does not answer") {
+				if !errors.Is(err, cluster.ErrAuthority) || !strings.Contains(err.Error(), "node "+down.ID()+": it does not respond") {
 					t.Errorf("%s without a node: %v", step.name, err)
 				}
 			}

@@ -338,7 +338,7 @@ func TestSidecarThatIsTakenOutIsSentAwayAndNotLetInAgain(t *testing.T) {
 			time.Sleep(time.Second)
 		}
 		again := mesh.SidecarDialer("goes", pki.FilesIn(goes.config.State), w.Carrier("goes"))
-		if _, err := again(t.Context(), w.Leader().Host()); !errors.Is(err, mesh.ErrRefused) || !strings.Contains(err.Error(), `"goes" was taken out`) {
+		if _, err := again(t.Context(), w.Leader().Host()); !errors.Is(err, mesh.ErrRefused) || !strings.Contains(err.Error(), `"goes" was removed from the cluster`) {
 			t.Errorf("it is told %v", err)
 		}
 	})

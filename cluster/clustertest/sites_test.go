@@ -211,7 +211,7 @@ func TestNeverVotingIsRefusedUntilEveryNodeKnowsIt(t *testing.T) {
 			n.cfg.Level, n.cfg.NeverVotes = 11, i == 0
 			n.Restart()
 			time.Sleep(10 * time.Second)
-			if got := warningsOf(n); i < 2 && (!votes(w.Node(0)) || !strings.Contains(got, "not every node of the store knows")) {
+			if got := warningsOf(n); i < 2 && (!votes(w.Node(0)) || !strings.Contains(got, "not every node of the store supports")) {
 				t.Errorf("with %d nodes upgraded, the status says %q", i+1, got)
 			}
 		}

@@ -236,7 +236,7 @@ func (c *Config) fits(files *pki.Files) (bool, error) {
 
 // ask puts a question to one node after the other, until one decides.
 func (c *Config) ask(ctx context.Context, settings *tls.Config, q question) (answer, error) {
-	reasons := []error{errors.New("enrol: no node has given a certificate")}
+	reasons := []error{errors.New("enrol: no node issued a certificate")}
 	for _, address := range c.Addresses() {
 		a, err := c.askAt(ctx, settings, address, q)
 		if err == nil || errors.Is(err, ErrRefused) {
@@ -275,7 +275,7 @@ func (c *Config) askAt(ctx context.Context, settings *tls.Config, address string
 	case a.Refusal != "":
 		return answer{}, fmt.Errorf("%w: %s", ErrRefused, a.Refusal)
 	case !bytes.Contains(a.Certificate, []byte("BEGIN CERTIFICATE")):
-		return answer{}, errors.New("enrol: the answer has no certificate")
+		return answer{}, errors.New("enrol: the response has no certificate")
 	}
 	return a, nil
 }

@@ -34,7 +34,7 @@ type Issuer interface {
 
 // ErrRefused: the cluster does not want the host, and has said why. A new token may
 // help, asking again does not.
-var ErrRefused = errors.New("enrol: refused")
+var ErrRefused = errors.New("enrol: rejected")
 
 const (
 	// answerTime bounds one question.
@@ -56,7 +56,7 @@ func Serve(l net.Listener, issuer Issuer, log *slog.Logger) {
 			defer func() { <-busy }()
 			defer conn.Close()
 			if err := serve(conn, issuer); err != nil {
-				log.Warn("no certificate was given", "from", conn.RemoteAddr().String(), "reason", err)
+				log.Warn("certificate not issued", "from", conn.RemoteAddr().String(), "reason", err)
 			}
 		}()
 	}
@@ -96,7 +96,7 @@ func decide(ctx context.Context, q *question, member pki.Identity, issuer Issuer
 	case member.Name == "" && q.Member != "":
 		return issuer.Return(ctx, q.Member, q.Hosts, r)
 	case member.Name == "":
-		return Grant{}, errors.Join(ErrRefused, errors.New("neither a token nor a certificate was shown"))
+		return Grant{}, errors.Join(ErrRefused, errors.New("neither a token nor a certificate was presented"))
 	}
 	return issuer.Renew(ctx, member, r)
 }

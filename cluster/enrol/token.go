@@ -75,10 +75,10 @@ func ParseToken(text string) (Token, error) {
 	}
 	raw, err := base64.RawURLEncoding.Strict().DecodeString(body)
 	if err != nil || len(raw) != tokenSize {
-		return Token{}, errors.New("enrol: the token is cut short or was changed; copy all of it")
+		return Token{}, errors.New("enrol: the token is truncated or was changed; copy all of it")
 	}
 	if raw[0] != tokenVersion {
-		return Token{}, fmt.Errorf("enrol: the token is of version %d, only %d is known", raw[0], tokenVersion)
+		return Token{}, fmt.Errorf("enrol: the token has version %d; only version %d is supported", raw[0], tokenVersion)
 	}
 	t := Token{
 		ID:        idEncoding.EncodeToString(raw[1:][:idSize]),
@@ -99,5 +99,5 @@ func (t Token) LogValue() slog.Value { return slog.StringValue(t.ID) }
 
 // MarshalText refuses: a token is shown by [Token.Reveal], on purpose.
 func (t Token) MarshalText() ([]byte, error) {
-	return nil, errors.New("enrol: a token is not written by accident")
+	return nil, errors.New("enrol: a token is secret and cannot be serialized implicitly")
 }

@@ -14,7 +14,7 @@ const maxReports = 16
 // returns an index at which the bucket's record is up to date.
 func (f *Feed) BucketChanged(ctx context.Context, bucket string, by iam.AccessKeyID, gone bool) (iam.Index, error) {
 	if f.cfg.BucketChanged == nil {
-		return 0, iam.Errorf(iam.ServiceUnavailable, "the node takes no reports of buckets")
+		return 0, iam.Errorf(iam.ServiceUnavailable, "the node does not accept bucket reports")
 	}
 	return f.cfg.BucketChanged(ctx, bucket, by, gone)
 }
@@ -24,7 +24,7 @@ func (f *Feed) takeReport(ctx context.Context, q wire.BucketChanged, out *networ
 	select {
 	case f.reports <- struct{}{}:
 	default:
-		out.answer(refused(q.Nonce, iam.Errorf(iam.ServiceUnavailable, "too many reports of buckets at once")))
+		out.answer(refused(q.Nonce, iam.Errorf(iam.ServiceUnavailable, "too many concurrent bucket reports")))
 		return
 	}
 	go func() { // exits when the command completes or the connection closes

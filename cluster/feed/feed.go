@@ -294,7 +294,7 @@ func (f *Feed) begin(ctx context.Context, from wire.Position, out outlet) (at, e
 	if at, era, ok := f.placeOf(ctx, v); ok {
 		return at, era, nil
 	}
-	return 0, 0, fmt.Errorf("%w: while it took a snapshot", ErrBehind)
+	return 0, 0, fmt.Errorf("%w: while it received a snapshot", ErrBehind)
 }
 
 // placeOf waits until the ring has caught up with a view.
@@ -340,7 +340,7 @@ func (f *Feed) await(ctx context.Context, from wire.Position, out outlet) (wire.
 		case <-ctx.Done():
 			return from, ctx.Err()
 		case <-deadline.C:
-			reason := fmt.Sprintf("node %s is at %d, the follower at %d already", f.cfg.Node, here.Index, from.Index)
+			reason := fmt.Sprintf("node %s is at index %d, but the follower is already at %d", f.cfg.Node, here.Index, from.Index)
 			if !ready {
 				reason = fmt.Sprintf("node %s has no state yet", f.cfg.Node)
 			}

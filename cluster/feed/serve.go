@@ -170,7 +170,7 @@ func refused(nonce uint64, err error) wire.Refused {
 	if errors.As(err, &told) {
 		return wire.Refused{Nonce: nonce, Code: told.Code, Message: told.Message}
 	}
-	return wire.Refused{Nonce: nonce, Code: iam.ServiceUnavailable, Message: "the node cannot tell at the moment"}
+	return wire.Refused{Nonce: nonce, Code: iam.ServiceUnavailable, Message: "the node cannot handle this request at the moment"}
 }
 
 // network is an outlet at the other end of a connection.

@@ -20,7 +20,7 @@ func (h *History) succeeded(by peer.Successor) {
 		return
 	}
 	if has.Successor == nil || has.Successor.Began < by.Began {
-		h.log.Error("changes are refused: another store has taken the place of this one", "reason", by.Reason)
+		h.log.Error("changes are rejected: another store has replaced this one", "reason", by.Reason)
 	}
 	h.change(func(has *Place) {
 		if replaces(by, has) {
@@ -69,14 +69,14 @@ func (h *History) Heed(told *peer.Health) {
 
 func (h *History) change(change func(*Place)) {
 	if err := h.write(change); err != nil {
-		h.log.Warn("the history of the store is not saved", "error", err)
+		h.log.Warn("cannot save the history of the store", "error", err)
 	}
 }
 
 // Former returns the reason why changes to this cluster would be lost, or "" if it has not been superseded.
 func (h *History) Former() string {
 	if by := h.has.Load().Successor; by != nil {
-		return by.Reason + ". If this store is to stay instead, run `doorward cluster keep` here"
+		return by.Reason + ". To keep this store instead, run `doorward cluster keep` here"
 	}
 	return ""
 }

@@ -101,7 +101,7 @@ func (h *History) Follow(s iam.Store) {
 		h.were.forget() // the positions refer to another log
 	}
 	if err := h.Save(s, mesh.Fork{}); err != nil {
-		h.log.Warn("the history of the store is not saved", "error", err)
+		h.log.Warn("cannot save the history of the store", "error", err)
 	}
 }
 
@@ -175,7 +175,7 @@ func (h *History) Outrun(member string, has, index iam.Index) {
 	}
 	h.mu.Unlock()
 	if err := h.write(func(*Place) {}); err != nil {
-		h.log.Warn("the history of the store is not saved", "error", err)
+		h.log.Warn("cannot save the history of the store", "error", err)
 	}
 }
 
@@ -196,8 +196,8 @@ func (h *History) Lost() (most Ahead) {
 func (h *History) Contradictions() []string {
 	all := h.Others()
 	if lost := h.Lost(); lost.Has > 0 {
-		all = append(all, fmt.Sprintf("changes are lost: on %s the store was at index %d, and a sidecar or node had seen other changes up to %d; disks of nodes were put back to an older state. "+
-			"Make the changes since then again; an audit log that is forwarded has them", lost.At.UTC().Format(time.DateTime+" UTC"), lost.Store, lost.Has))
+		all = append(all, fmt.Sprintf("changes are lost: on %s the store was at index %d, and a sidecar or node had seen other changes up to %d; node disks were rolled back to an older state. "+
+			"Repeat the changes made since then; a forwarded audit log lists them", lost.At.UTC().Format(time.DateTime+" UTC"), lost.Store, lost.Has))
 	}
 	return all
 }

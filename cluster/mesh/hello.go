@@ -29,7 +29,7 @@ const (
 var protocols = []string{string(Raft), string(RPC), string(Feed)}
 
 // ErrRefused: the other side does not want the connection, and has said why.
-var ErrRefused = errors.New("mesh: refused")
+var ErrRefused = errors.New("mesh: rejected")
 
 // RemovedError refuses the certificate of a node that was removed from the cluster.
 type RemovedError struct {
@@ -37,7 +37,7 @@ type RemovedError struct {
 }
 
 func (e *RemovedError) Error() string {
-	return fmt.Sprintf("the certificate is that of node %s, which was removed from the cluster; to join again, move the data directory of the node away "+
+	return fmt.Sprintf("the certificate belongs to node %s, which was removed from the cluster; to join again, move the data directory of the node away "+
 		"and start it with a new token (doorward cluster token create --kind node)", e.Node)
 }
 

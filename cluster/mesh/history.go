@@ -29,9 +29,9 @@ func (h History) Contradicts(other History, id, address string) string {
 	case h.Epoch == 0 || other.Epoch == 0 || h.Epoch == other.Epoch:
 		return ""
 	case h.Began > other.Began:
-		return fmt.Sprintf("this store was restored or recovered on %s, and node %s (%s) has it as it was before; %s", date(h.Began), id, address, keep)
+		return fmt.Sprintf("this store was restored or recovered on %s, and node %s (%s) still has the former store; %s", date(h.Began), id, address, keep)
 	case h.Began < other.Began:
-		return fmt.Sprintf("the store was restored or recovered on %s at node %s (%s), and this node has it as it was before; %s", date(other.Began), id, address, keep)
+		return fmt.Sprintf("the store was restored or recovered on %s at node %s (%s), and this node still has the former store; %s", date(other.Began), id, address, keep)
 	}
 	return fmt.Sprintf("the store was restored or recovered, and node %s (%s) has another history than this one; %s", id, address, keep)
 }

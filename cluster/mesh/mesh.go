@@ -289,7 +289,7 @@ func (cfg *Config) review(k kept, authorities []string) error {
 	case k.signer == "": // no certificate was shown yet
 		return nil
 	case !slices.Contains(authorities, k.signer):
-		return errors.New("the authority of its certificate is trusted no longer")
+		return errors.New("the authority of its certificate is no longer trusted")
 	}
 	return cfg.admit(k.id)
 }
@@ -305,7 +305,7 @@ func (m *Mesh) greet(raw net.Conn) {
 	c, p, err := m.accept(raw)
 	if err != nil {
 		if from := raw.RemoteAddr().String(); m.tells(from, err) {
-			m.cfg.Logger.Warn("connection refused", "from", from, "reason", err)
+			m.cfg.Logger.Warn("connection rejected", "from", from, "reason", err)
 		}
 		raw.Close()
 		return
@@ -456,19 +456,19 @@ func (m *Mesh) check(h hello, role pki.Role, name, negotiated string) error {
 	case m.listeners[h.Protocol] == nil || h.Protocol == Enrol:
 		return fmt.Errorf("protocol %q is not known", h.Protocol)
 	case negotiated != "" && negotiated != string(h.Protocol):
-		return fmt.Errorf("protocol %q was negotiated and %q is asked for", negotiated, h.Protocol)
+		return fmt.Errorf("protocol %q was negotiated, but %q is requested", negotiated, h.Protocol)
 	case m.server != nil && negotiated == "":
 		return errors.New("no protocol was negotiated")
 	case role != pki.Node && h.Protocol != Feed:
 		return fmt.Errorf("a %s may not use protocol %q", role, h.Protocol)
 	case role == pki.Sidecar && h.From != name:
-		return fmt.Errorf("the certificate names %q, the member says it is %q", name, h.From)
+		return fmt.Errorf("the certificate names %q, but the member identifies itself as %q", name, h.From)
 	case h.From == "" || h.From == m.cfg.ID:
-		return fmt.Errorf("the id %q of the caller cannot be", h.From)
+		return fmt.Errorf("the caller's ID %q is invalid", h.From)
 	case h.To != "" && h.To != m.cfg.ID:
 		return fmt.Errorf("this is node %s, not %s", m.cfg.ID, h.To)
 	case h.Protocol == Raft && (h.To == "" || h.Cluster == "" || mine == ""):
-		return errors.New("the log is for nodes of one cluster that know one another")
+		return errors.New("a Raft connection requires the ID of the target node, and two nodes that belong to one cluster")
 	case h.Cluster != "" && mine != "" && h.Cluster != mine:
 		return fmt.Errorf("this is cluster %s, not %s", mine, h.Cluster)
 	}

@@ -172,7 +172,7 @@ func TestRefusals(t *testing.T) {
 		{"a certificate of a strange authority", member(t, "x", "c1", files(t, stranger, pki.Node, "x")), server, "", RPC, "certificate"},
 		{"no certificate", plain, server, "", RPC, ""},
 		{"TLS towards a plain port", member(t, "x", "c1", files(t, a, pki.Node, "x")), plain, "", RPC, ""},
-		{"a sidecar in place of a node", server, member(t, "x", "c1", files(t, a, pki.Sidecar, "x")), "", RPC, "in place of a node"},
+		{"a sidecar in place of a node", server, member(t, "x", "c1", files(t, a, pki.Sidecar, "x")), "", RPC, `the peer is sidecar "x", not a node`},
 	} {
 		c, err := row.from.Dial(t.Context(), row.p, row.id, row.to.Address())
 		if err == nil {

@@ -20,7 +20,7 @@ var ErrUnreachable = errors.New("peer: node cannot be reached")
 
 // ErrNoAnswer: the question was sent, and whether the other node has acted on it
 // is not known.
-var ErrNoAnswer = errors.New("peer: no answer")
+var ErrNoAnswer = errors.New("peer: no response")
 
 // Pool asks other nodes, over one connection to each. All methods are safe for
 // concurrent use.
@@ -165,7 +165,7 @@ func (p *Pool) alive(ctx context.Context, id, address string) (*client, error) {
 func (p *Pool) leave(ctx context.Context, id, address string, c *client) error {
 	err := ctx.Err()
 	if err == nil {
-		err = errors.New("it leads no longer")
+		err = errors.New("the node is no longer the leader")
 	}
 	// Too slow an answer may mean that the connection leads nowhere.
 	if !errors.Is(err, context.Canceled) {

@@ -110,7 +110,7 @@ func (p *proposals) sendAll(to *rpc.Client, batch []*proposal) {
 			return
 		}
 		if err == nil && len(*replies) != len(batch) {
-			err = fmt.Errorf("%d answers to %d commands", len(*replies), len(batch))
+			err = fmt.Errorf("%d responses to %d commands", len(*replies), len(batch))
 		}
 		for i, q := range batch {
 			if err != nil {

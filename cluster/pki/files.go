@@ -24,7 +24,7 @@ import (
 // ErrOtherAuthority: the certificate of one side of a connection is of an authority that
 // the other does not trust. Whoever was away has to become a member anew.
 var ErrOtherAuthority = errors.New("the two sides trust different certificate authorities: they belong to different clusters, " +
-	"or the cluster's certificate authority was replaced while this host was disconnected; then it has to join again with a new token")
+	"or the cluster's certificate authority was replaced while this host was disconnected; in that case the host has to join again with a new token")
 
 // ErrExpired: a certificate is not valid at the time that the clock of the host says which
 // checks it.
@@ -109,7 +109,7 @@ func FilesIn(dir string) *Files {
 // certificate also trusts those who have one like it.
 func (f *Files) Keep(certificate, key, authorities []byte) error {
 	if f.Certificate != f.Key {
-		return errors.New("pki: certificate and key are kept in one file only")
+		return errors.New("pki: the certificate and the key can only be saved to a single file")
 	}
 	if err := os.MkdirAll(filepath.Dir(f.Key), 0o700); err != nil {
 		return fmt.Errorf("pki: %w", err)
@@ -155,7 +155,7 @@ func (f *Files) PrivateKey() ([]byte, error) {
 	}
 	key, ok := m.own.PrivateKey.(*ecdsa.PrivateKey)
 	if !ok {
-		return nil, fmt.Errorf("pki: the private key in %s is not one of an elliptic curve", f.Key)
+		return nil, fmt.Errorf("pki: the private key in %s is not an elliptic curve key", f.Key)
 	}
 	return encodeKey(key)
 }
@@ -252,7 +252,7 @@ func (f *Files) read() (*material, error) {
 	for block, rest := pem.Decode(text); block != nil; block, rest = pem.Decode(rest) {
 		authority, err := x509.ParseCertificate(block.Bytes)
 		if err != nil || block.Type != "CERTIFICATE" {
-			return nil, fmt.Errorf("pki: %s holds something else than PEM certificates", f.Authority)
+			return nil, fmt.Errorf("pki: %s contains data other than PEM certificates", f.Authority)
 		}
 		m.pool.AddCert(authority)
 		m.authorities = append(m.authorities, authority)
@@ -355,15 +355,15 @@ func Pinned(protocol, authority string) *tls.Config {
 					}
 				}
 			}
-			return fmt.Errorf("pki: the other side is not of the cluster that is meant, or its authority was replaced: it has no certificate of %s, "+
-				"which the token names; ask for a new token", authority)
+			return fmt.Errorf("pki: the peer belongs to another cluster, or its authority was replaced: it has no certificate from %s, "+
+				"which the token names; request a new token", authority)
 		},
 	}
 }
 
 func verifyNode(s tls.ConnectionState, pool *x509.CertPool, now time.Time) error {
 	if len(s.PeerCertificates) == 0 {
-		return errors.New("pki: the other side has no certificate")
+		return errors.New("pki: the peer has no certificate")
 	}
 	between := x509.NewCertPool()
 	for _, c := range s.PeerCertificates[1:] {
@@ -383,7 +383,7 @@ func verifyNode(s tls.ConnectionState, pool *x509.CertPool, now time.Time) error
 	if role, name, err := RoleOf(leaf); err != nil {
 		return err
 	} else if role != Node {
-		return fmt.Errorf("pki: %s %q answers in place of a node", role, name)
+		return fmt.Errorf("pki: the peer is %s %q, not a node", role, name)
 	}
 	return nil
 }

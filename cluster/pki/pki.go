@@ -177,7 +177,7 @@ func ParseRequest(text []byte) (Request, error) {
 		return Request{}, fmt.Errorf("pki: certificate request: %w", err)
 	}
 	if key, ok := csr.PublicKey.(*ecdsa.PublicKey); !ok || key.Curve != elliptic.P256() {
-		return Request{}, errors.New("pki: the key of a certificate request has to be one on the curve P-256")
+		return Request{}, errors.New("pki: a certificate request must use a key on the curve P-256")
 	}
 	return Request{csr}, nil
 }
@@ -285,7 +285,7 @@ func parseKey(text []byte) (*ecdsa.PrivateKey, error) {
 	}
 	ec, ok := private.(*ecdsa.PrivateKey)
 	if !ok {
-		return nil, errors.New("pki: the private key is not one of an elliptic curve")
+		return nil, errors.New("pki: the private key is not an elliptic curve key")
 	}
 	return ec, nil
 }

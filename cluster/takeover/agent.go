@@ -77,7 +77,7 @@ type Agent struct {
 	reopen    chan struct{}
 }
 
-var errNoMember = errors.New("this node is no member of a store")
+var errNoMember = errors.New("this node is not a member of a store")
 
 // New returns an agent. Begun is the order that [CarryOut] returned.
 func New(cfg Config, begun *Order) *Agent {

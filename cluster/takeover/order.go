@@ -49,9 +49,9 @@ func (n *Agent) Obey(o peer.Order) error {
 	leader, _ := n.Log.Leader()
 	switch {
 	case o.Recover == (len(o.Join) > 0):
-		return errors.New("an order is either to recover or to join")
+		return errors.New("a takeover order must specify either a recovery or a join")
 	case len(n.Log.Status().Members) == 0:
-		return fmt.Errorf("node %s is no member of a store", n.Log.ID())
+		return fmt.Errorf("node %s is not a member of a store", n.Log.ID())
 	case o.Recover && n.Past.Former() != "":
 		return errors.New(n.Past.Former())
 	case leader != "" && n.Past.Former() == "":
@@ -95,7 +95,7 @@ func (n *Agent) Run(ctx context.Context) error {
 		case time.Since(since) < successorTime:
 			continue
 		default:
-			err = fmt.Errorf("no store has taken the place of this one at %s", strings.Join(waiting.Join, ", "))
+			err = fmt.Errorf("no store at %s has replaced this one", strings.Join(waiting.Join, ", "))
 		}
 		n.Logger.Error("this node cannot take part in a takeover", "error", err)
 		waiting = peer.Order{}
@@ -221,5 +221,5 @@ func (n *Agent) joinLater(ctx context.Context, o *Order) error {
 			return n.Node.Join(ctx, []string{address})
 		}
 	}
-	return fmt.Errorf("the store that has taken over answers at none of %s", strings.Join(o.Join, ", "))
+	return fmt.Errorf("the store that has taken over does not respond at any of %s", strings.Join(o.Join, ", "))
 }

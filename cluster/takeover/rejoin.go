@@ -22,7 +22,7 @@ type Rejoin struct {
 }
 
 // ErrNotFormer rejects a rejoin when no successor of this cluster is known.
-var ErrNotFormer = errors.New("no store is known to have taken the place of this one; if one has, this node does not reach it yet: name one of its nodes in peer.known")
+var ErrNotFormer = errors.New("no store is known to have replaced this one; if one has, this node cannot reach it yet: add one of its nodes to peer.known")
 
 // PlanRejoin is a dry run of [Agent.Rejoin]. It calls lost for each audit record that only this cluster has, oldest first.
 func (n *Agent) PlanRejoin(ctx context.Context, lost func(iam.AuditRecord)) (Rejoin, error) {

@@ -59,7 +59,7 @@ func (n *Agent) SendAway(sidecar net.Conn) (sent bool) {
 		return false
 	}
 	time.Sleep(orderPause) // a sidecar that reaches no other node reconnects immediately
-	frame, err := wire.AppendFrame(nil, wire.GoAway{Reason: "another store has taken the place of that of this node", Peers: n.knownAddresses()})
+	frame, err := wire.AppendFrame(nil, wire.GoAway{Reason: "another store has replaced the store of this node", Peers: n.knownAddresses()})
 	if err = errors.Join(err, sidecar.SetDeadline(time.Now().Add(askTime))); err == nil {
 		_, err = sidecar.Write(frame)
 	}
@@ -70,7 +70,7 @@ func (n *Agent) SendAway(sidecar net.Conn) (sent bool) {
 }
 
 // ErrNothingToKeep rejects Keep when no successor is known. An undiscovered successor would still supersede this cluster.
-var ErrNothingToKeep = errors.New("no store is known to have taken the place of this one, so nothing was changed. If one has and the line to it is cut, run this again when the line is back")
+var ErrNothingToKeep = errors.New("no store is known to have replaced this one, so nothing was changed. If one has and is unreachable, run this command again when the network is restored")
 
 // Keep makes this node's superseded cluster authoritative again. It waits up to Timeout for the other nodes to receive the decision.
 func (n *Agent) Keep(ctx context.Context) error {

@@ -73,7 +73,7 @@ func mayTakeOver(left, lost []Member) error {
 		}
 	}
 	if there, gone := votes(left), votes(lost); there > gone {
-		return fmt.Errorf("%d of %d voting nodes answer, which is enough to elect a leader: see doorward cluster status", there, there+gone)
+		return fmt.Errorf("%d of %d voting nodes respond, which is enough to elect a leader: see doorward cluster status", there, there+gone)
 	}
 	return nil
 }

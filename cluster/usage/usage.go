@@ -35,7 +35,7 @@ const (
 )
 
 // ErrTooMuch rejects a query whose response would have too many rows.
-var ErrTooMuch = iam.Errorf(iam.LimitExceeded, "The answer has more than %d rows. Ask for a shorter time, for one account, or for days instead of hours.", maxAnswer)
+var ErrTooMuch = iam.Errorf(iam.LimitExceeded, "The result has more than %d rows. Request a shorter period, a single account, or days instead of hours.", maxAnswer)
 
 // Table holds the usage that one node has recorded. Its methods are safe for concurrent use.
 type Table struct {
@@ -219,7 +219,7 @@ func eachFrame(content []byte, take func(wire.Usage)) error {
 		}
 		part, ok := frame.(wire.Usage)
 		if !ok {
-			return fmt.Errorf("%T where usage belongs", frame)
+			return fmt.Errorf("unexpected frame %T; expected usage data", frame)
 		}
 		take(part)
 	}

@@ -98,7 +98,7 @@ func (l *Log) replay(number uint64) error {
 		l.put(first, places)
 	})
 	if err == nil && oldest && number > 1 && l.newest.used == 1 {
-		err = errors.New("it is empty, though older ones have made way for it")
+		err = errors.New("it is empty, although older segments were already deleted")
 	}
 	if err != nil {
 		return &DamageError{l.path(number), err.Error()}

@@ -54,7 +54,7 @@ func (l *Log) StoreLogs(logs []*hraft.Log) error {
 	}
 	for i, log := range logs {
 		if want := logs[0].Index + uint64(i); log.Index != want {
-			return fmt.Errorf("wal: entry %d is where entry %d belongs", log.Index, want)
+			return fmt.Errorf("wal: got entry %d, expected entry %d", log.Index, want)
 		}
 	}
 	return l.append(logs[0].Index, logs)
@@ -230,7 +230,7 @@ func (l *Log) read(segment uint64, at place) (*window, error) {
 	for i := range n / sectorSize {
 		part, _, err := unseal(text[i*sectorSize:][:sectorSize], segment, first+i)
 		if part == nil && i < need {
-			return nil, &DamageError{l.path(segment), fmt.Sprintf("sector %d is not as it was written: %v", first+i, err)}
+			return nil, &DamageError{l.path(segment), fmt.Sprintf("sector %d has changed since it was written: %v", first+i, err)}
 		}
 		if part == nil {
 			break // it is not written yet, or just now

@@ -55,16 +55,16 @@ func header(number uint64, sectors int) []byte {
 // checkHeader verifies the header and the length of a segment.
 func checkHeader(text []byte, number uint64) error {
 	if len(text) < sectorSize {
-		return errors.New("it is cut short")
+		return errors.New("it is truncated")
 	}
 	payload, _, err := unseal(text[:sectorSize], number, 0)
 	switch {
 	case err != nil:
 		return err
 	case payload == nil || string(payload[:len(magic)]) != magic:
-		return errors.New("it does not begin as a segment does (made by a newer doorward?)")
+		return errors.New("it has no valid segment header (made by a newer doorward?)")
 	case binary.BigEndian.Uint64(payload[len(magic):])*sectorSize != uint64(len(text)):
-		return errors.New("it does not have the length that it was made with")
+		return errors.New("its length differs from the length at creation")
 	}
 	return nil
 }
@@ -113,7 +113,7 @@ func decode(payload []byte, sector int) (first uint64, places []place, whole boo
 	for rest := payload[appendHead:][:size]; len(rest) > 0; {
 		n := entrySize(rest)
 		if n == 0 {
-			return 0, nil, false, fmt.Errorf("sector %d begins something else than entries", sector)
+			return 0, nil, false, fmt.Errorf("sector %d is not the start of a batch of entries", sector)
 		}
 		places = append(places, place{at, n})
 		rest, at = rest[n:], at+n
@@ -184,7 +184,7 @@ func scan(text []byte, segment, number uint64, put func(first uint64, places []p
 		case of == number:
 			torn = at + 1 - end
 		case of != 0:
-			return 0, 0, fmt.Errorf("append %d is not whole, though append %d follows", number, of)
+			return 0, 0, fmt.Errorf("append %d is incomplete, although append %d follows", number, of)
 		}
 	}
 	return end, torn, nil

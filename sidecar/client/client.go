@@ -39,11 +39,11 @@ var ErrClosed = errors.New("sidecar client is closed")
 
 // ErrProtocol is returned, wrapped, when the sidecar's answer is not what was asked
 // for. The connection is dropped and the next call makes a new one.
-var ErrProtocol = errors.New("sidecar broke the protocol")
+var ErrProtocol = errors.New("sidecar violated the protocol")
 
 // ErrBusy is returned, wrapped, when too many requests wait for the sidecar. Tell the client to
 // slow down: 503 SlowDown.
-var ErrBusy = errors.New("too many requests wait for the sidecar")
+var ErrBusy = errors.New("too many requests are waiting for the sidecar")
 
 // Client asks one sidecar. It is safe for use by many goroutines.
 type Client struct {
@@ -107,7 +107,7 @@ func (c *Client) Check(ctx context.Context, q *protocol.Check) (protocol.Answer,
 // the order of the questions; after an error none of them counts.
 func (c *Client) CheckAll(ctx context.Context, questions []protocol.Check, answers []protocol.Answer) error {
 	if len(answers) != len(questions) {
-		return fmt.Errorf("sidecar client: %d answers for %d questions", len(answers), len(questions))
+		return fmt.Errorf("sidecar client: %d responses for %d requests", len(answers), len(questions))
 	}
 	write := func(b []byte) (_ []byte, err error) {
 		for i := range questions {
@@ -162,7 +162,7 @@ func (c *Client) Listing(ctx context.Context, q *protocol.Listing) (protocol.Lis
 		return err
 	})
 	if err == nil && answer.Status == http.StatusOK && len(answer.Seen) != len(q.Names) {
-		err = fmt.Errorf("%w: %d answers for %d buckets", ErrProtocol, len(answer.Seen), len(q.Names))
+		err = fmt.Errorf("%w: %d responses for %d buckets", ErrProtocol, len(answer.Seen), len(q.Names))
 	}
 	if err != nil {
 		return protocol.ListingAnswer{}, err

@@ -450,7 +450,7 @@ func (k *call) result(t protocol.Type, answers int, read func(*call) error, c *c
 		answers = int(k.header.Items)
 	}
 	if k.header.Type != t.Answer() || int(k.header.Items) != answers {
-		err = fmt.Errorf("%w: type %#x with %d answers, want %#x with %d", ErrProtocol, k.header.Type, k.header.Items, t.Answer(), answers)
+		err = fmt.Errorf("%w: type %#x with %d responses, want %#x with %d", ErrProtocol, k.header.Type, k.header.Items, t.Answer(), answers)
 	} else {
 		k.items = protocol.ReadItems(k.body, k.header.Items)
 		err = read(k)
@@ -464,7 +464,7 @@ func (k *call) result(t protocol.Type, answers int, read func(*call) error, c *c
 // refusalOf makes a refusal an error.
 func refusalOf(h protocol.Header, body string) error {
 	if h.Type != protocol.TypeRefusal {
-		return fmt.Errorf("%w: type %#x where none is due", ErrProtocol, h.Type)
+		return fmt.Errorf("%w: type %#x when no response is expected", ErrProtocol, h.Type)
 	}
 	refusal := new(protocol.Refusal)
 	if err := refusal.Read(body); err != nil {

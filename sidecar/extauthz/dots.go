@@ -13,7 +13,7 @@ import (
 
 var errDotted = &sigv4.Error{
 	Code: sigv4.InvalidArgument, Status: http.StatusBadRequest,
-	Message: "A key has a segment that is . or .., which the S3 server could take for another folder.",
+	Message: "A key has a segment that is . or .., which the S3 server could resolve to another folder.",
 }
 
 // dotted reports whether a request has a key with a "." or ".." segment: in its path, in the copy source, in the

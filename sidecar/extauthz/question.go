@@ -53,7 +53,7 @@ func question(a *authv3.AttributeContext) (*protocol.Check, *sigv4.Error) {
 // headers copies the header fields, and returns the values of partialBody.
 func headers(q *protocol.Check, h *authv3.AttributeContext_HttpRequest) (partial []string, _ *sigv4.Error) {
 	if len(h.GetHeaders()) != 0 || len(h.GetHeaderMap().GetHeaders()) == 0 {
-		return nil, setupError("header fields come merged; set encode_raw_headers to true")
+		return nil, setupError("header fields are merged; set encode_raw_headers to true")
 	}
 	pseudo := map[string]string{":method": h.GetMethod(), ":path": h.GetPath(), ":authority": h.GetHost(), ":scheme": h.GetScheme()}
 	q.Headers = append(make([]protocol.Pair, 0, len(h.HeaderMap.Headers)+1), protocol.Pair{Name: "Host", Value: h.GetHost()})
@@ -65,14 +65,14 @@ func headers(q *protocol.Check, h *authv3.AttributeContext_HttpRequest) (partial
 		value := string(field.RawValue)
 		switch want, isPseudo := pseudo[name]; {
 		case isPseudo && value != want:
-			return nil, setupError("the header " + name + " is not what the attributes say")
+			return nil, setupError("the header " + name + " does not match the request attributes")
 		case isPseudo:
 		case strings.HasPrefix(name, ":"), name == "host": // Envoy has made it :authority
 			return nil, setupError("the header " + name + " is not known here")
 		case rewritten[name]:
-			return nil, setupError("the header " + name + " tells that the request was rewritten")
+			return nil, setupError("the header " + name + " indicates that the request was rewritten")
 		case s3.Foreign(name):
-			return nil, &sigv4.Error{Code: sigv4.InvalidArgument, Status: http.StatusBadRequest, Message: "The header field " + name + " is not one of S3's, and the S3 server could take it for an order."}
+			return nil, &sigv4.Error{Code: sigv4.InvalidArgument, Status: http.StatusBadRequest, Message: "The header field " + name + " is not an S3 header, and the S3 server could interpret it as an instruction."}
 		case name == partialBody:
 			partial = append(partial, value)
 		default:

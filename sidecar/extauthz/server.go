@@ -52,11 +52,11 @@ func (s *Server) Check(ctx context.Context, r *authv3.CheckRequest) (*authv3.Che
 	answer, err := s.sidecar.Check(ctx, q)
 	switch {
 	case errors.Is(err, protocol.ErrTooLarge):
-		return denied(&sigv4.Error{Code: "RequestHeaderSectionTooLarge", Status: http.StatusBadRequest, Message: "The request is larger than can be authorized."}, q.Target), nil
+		return denied(&sigv4.Error{Code: "RequestHeaderSectionTooLarge", Status: http.StatusBadRequest, Message: "The request is too large to be authorized."}, q.Target), nil
 	case errors.Is(err, client.ErrBusy):
 		return denied(&sigv4.Error{Code: sigv4.SlowDown, Status: http.StatusServiceUnavailable, Message: "Please reduce your request rate: " + err.Error() + "."}, q.Target), nil
 	case err != nil:
-		s.log.Error("sidecar did not answer", "error", err)
+		s.log.Error("sidecar did not respond", "error", err)
 		return denied(&sigv4.Error{Code: iam.ServiceUnavailable, Status: http.StatusServiceUnavailable, Message: "The request cannot be authorized at the moment. Try again."}, q.Target), nil
 	case answer.Decision == protocol.Allow:
 		if target := served(q.Target, answer.Object); target != "" {

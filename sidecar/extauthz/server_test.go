@@ -311,7 +311,7 @@ func TestAdministratorsSeeWhatEnvoyCannotTell(t *testing.T) {
 		t.Fatalf("a list of objects that Envoy does not show: %d %s", status, code)
 	}
 	all := w.authorizer.Refusals(2)
-	if len(all) != 1 || all[0].AccessKey != "alice" || !strings.Contains(all[0].Reason, "The list of objects is in the body") {
+	if len(all) != 1 || all[0].AccessKey != "alice" || !strings.Contains(all[0].Reason, "The list of objects is in the request body") {
 		t.Errorf("refused requests: %+v", all)
 	}
 }

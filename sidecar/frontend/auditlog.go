@@ -100,7 +100,7 @@ func readVersityLog(body []byte) ([]bucketEvent, error) {
 // authenticates with the same token as for its other requests.
 func (d *doors) log(w http.ResponseWriter, r *http.Request, token string, read func([]byte) ([]bucketEvent, error)) {
 	if subtle.ConstantTimeCompare([]byte(token), []byte(d.config.MinIOToken)) != 1 {
-		http.Error(w, "The token is not the one in minio_token_file.", http.StatusForbidden)
+		http.Error(w, "The token does not match minio_token_file.", http.StatusForbidden)
 		return
 	}
 	body, err := io.ReadAll(http.MaxBytesReader(w, r.Body, maxLog))
@@ -109,7 +109,7 @@ func (d *doors) log(w http.ResponseWriter, r *http.Request, token string, read f
 		events, err = read(body)
 	}
 	if err != nil {
-		http.Error(w, "The body holds no entries of the audit log.", http.StatusBadRequest)
+		http.Error(w, "The body contains no audit log entries.", http.StatusBadRequest)
 		return
 	}
 	for _, e := range events {
@@ -117,7 +117,7 @@ func (d *doors) log(w http.ResponseWriter, r *http.Request, token string, read f
 		if err == nil {
 			continue
 		}
-		d.config.Logger.Warn("the store does not know whose a bucket is", "bucket", e.bucket, "deleted", e.gone, "access_key", e.by, "error", err)
+		d.config.Logger.Warn("cannot record the owner of a bucket", "bucket", e.bucket, "deleted", e.gone, "access_key", e.by, "error", err)
 		if _, refused := errors.AsType[*iam.Error](err); !refused {
 			http.Error(w, "The store cannot be reached.", http.StatusServiceUnavailable)
 			return

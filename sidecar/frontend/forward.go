@@ -155,7 +155,7 @@ func (d *doors) forward(p *Proxy, pathStyle bool, w http.ResponseWriter, r *http
 
 var errInHost = &sigv4.Error{
 	Code: "InvalidRequest", Status: http.StatusBadRequest,
-	Message: "This proxy takes the bucket from the path only. Set the client to path-style requests.",
+	Message: "This proxy reads the bucket from the path only. Set the client to path-style requests.",
 }
 
 // refuse answers with the S3 error document. A proxy that does not pass it on can
@@ -262,7 +262,7 @@ func (p *Proxy) connection(r *http.Request, q *sidecar.Request) *sigv4.Error {
 	last := strings.TrimSpace(remote[strings.LastIndexByte(remote, ',')+1:])
 	address, bad := netip.ParseAddr(last)
 	if bad != nil {
-		return proxyError(p.Remote + " is no address")
+		return proxyError(p.Remote + " is not an IP address")
 	}
 	q.Remote = address
 	if p.Scheme != "" {

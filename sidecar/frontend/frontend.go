@@ -113,7 +113,7 @@ func (d *doors) serve(w http.ResponseWriter, r *http.Request) {
 
 var errForeign = &sigv4.Error{
 	Code: sigv4.InvalidArgument, Status: http.StatusBadRequest,
-	Message: "The request has a header field that is not one of S3's, or a subresource that few servers know: the S3 server could do something else than was decided about.",
+	Message: "The request has a header field that is not an S3 header, or a subresource that few servers support: the S3 server could perform an operation other than the authorized one.",
 }
 
 func hasForeign(header http.Header) bool {

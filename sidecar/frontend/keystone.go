@@ -86,7 +86,7 @@ func (d *doors) keystoneSigner(w http.ResponseWriter, r *http.Request) {
 	case isRefused && refused.Status < http.StatusInternalServerError:
 		keystoneError(w, http.StatusUnauthorized, refused.Message)
 	default:
-		keystoneError(w, http.StatusServiceUnavailable, "The sidecar cannot tell now.")
+		keystoneError(w, http.StatusServiceUnavailable, "The sidecar cannot verify the request at the moment.")
 	}
 }
 
@@ -105,7 +105,7 @@ func readClaim(body io.Reader) (*sigv4.Attestation, error) {
 		Credentials struct{ Access, Token, Signature string }
 	}
 	if err := json.NewDecoder(body).Decode(&q); err != nil {
-		return nil, errors.New("the question is not the JSON object that is expected")
+		return nil, errors.New("the request body is not the expected JSON object")
 	}
 	// Swift uses the URL-safe base64 alphabet.
 	text, err := base64.StdEncoding.DecodeString(strings.NewReplacer("-", "+", "_", "/").Replace(q.Credentials.Token))

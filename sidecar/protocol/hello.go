@@ -37,7 +37,7 @@ func (h *Hello) Read(body string) error {
 func (h *Hello) Choose() (uint16, error) {
 	v := min(h.MaxVersion, Version)
 	if v < h.MinVersion || v < MinVersion {
-		return 0, fmt.Errorf("client speaks versions %d to %d, this sidecar %d to %d",
+		return 0, fmt.Errorf("client supports versions %d to %d, this sidecar %d to %d",
 			h.MinVersion, h.MaxVersion, MinVersion, Version)
 	}
 	return v, nil
@@ -116,4 +116,4 @@ func (r *Refusal) Read(body string) error {
 }
 
 // Error makes a refusal an error for the client.
-func (r *Refusal) Error() string { return fmt.Sprintf("sidecar refused (%d): %s", r.Reason, r.Message) }
+func (r *Refusal) Error() string { return fmt.Sprintf("sidecar rejected the request (%d): %s", r.Reason, r.Message) }

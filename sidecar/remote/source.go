@@ -78,10 +78,10 @@ const (
 var ErrLost = errors.New("remote: no node of the store is connected")
 
 // errBusy is for a question that could not be sent in its time.
-var errBusy = iam.Errorf(iam.Throttling, "Rate exceeded: too many questions wait for the node.")
+var errBusy = iam.Errorf(iam.Throttling, "Rate exceeded: too many requests are waiting for the node.")
 
 // errDoubt ends a connection to a node that is cut off from the others.
-var errDoubt = errors.New("remote: node cannot tell what is current")
+var errDoubt = errors.New("remote: node cannot confirm the current index")
 
 // Source follows one node at a time. Its methods are safe for concurrent use, but
 // Follow is for one caller at a time.
@@ -103,7 +103,7 @@ type Source struct {
 func New(config Config) (*Source, error) {
 	switch {
 	case len(config.Nodes) == 0:
-		return nil, errors.New("remote: no node: name at least one, such as store-1:8471")
+		return nil, errors.New("remote: no node: specify at least one, such as store-1:8471")
 	case config.Dial == nil || config.Name == "":
 		return nil, errors.New("remote: Dial and Name have to be set")
 	}
@@ -295,7 +295,7 @@ func (s *Source) SigningKey(ctx context.Context, id iam.AccessKeyID, scope wire.
 	}
 	key, ok := answer.(wire.Key)
 	if !ok {
-		return wire.SigningKey{}, fmt.Errorf("remote: %T in answer to a question for a signing key", answer)
+		return wire.SigningKey{}, fmt.Errorf("remote: unexpected response %T to a signing key request", answer)
 	}
 	return key.Key, nil
 }
@@ -309,7 +309,7 @@ func (s *Source) BucketChanged(ctx context.Context, bucket string, by iam.Access
 	}
 	pong, ok := answer.(wire.Pong)
 	if !ok {
-		return 0, fmt.Errorf("remote: %T in answer to a report of a bucket", answer)
+		return 0, fmt.Errorf("remote: unexpected response %T to a bucket report", answer)
 	}
 	return pong.Index, nil
 }
@@ -323,7 +323,7 @@ func (s *Source) Confirm(ctx context.Context) (iam.Index, error) {
 	}
 	pong, ok := answer.(wire.Pong)
 	if !ok {
-		return 0, fmt.Errorf("remote: %T in answer to a question for the index", answer)
+		return 0, fmt.Errorf("remote: unexpected response %T to an index request", answer)
 	}
 	if pong.Time != 0 {
 		s.skew.Store(int64(pong.Time.Go().Sub(asked.Add(time.Since(asked) / 2))))

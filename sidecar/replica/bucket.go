@@ -18,7 +18,7 @@ type BucketTeller interface {
 func (r *Replica) BucketChanged(ctx context.Context, bucket string, by iam.AccessKeyID, gone bool) error {
 	source, ok := r.source.(BucketTeller)
 	if !ok {
-		return errors.New("the source takes no reports of buckets")
+		return errors.New("the source does not accept bucket reports")
 	}
 	_, err := source.BucketChanged(ctx, bucket, by, gone)
 	return err

@@ -19,12 +19,12 @@ var (
 	ErrBehind = errors.New("the sidecar lags behind the index that the request needs")
 	// ErrUnconfirmed says that the store could not be asked about something that is
 	// not in the view.
-	ErrUnconfirmed = errors.New("the store could not be asked")
+	ErrUnconfirmed = errors.New("the store could not be queried")
 	// ErrOverloaded says that too many requests are waiting.
 	ErrOverloaded = errors.New("too many requests are waiting")
 
 	// ErrImpatient ends a call with the context [Impatient] that would have to wait.
-	ErrImpatient = errors.New("the answer has to be waited for")
+	ErrImpatient = errors.New("the call would block")
 )
 
 // Impatient is the context of a call that may not wait.

@@ -355,7 +355,7 @@ func appendProof(b []byte, p proof, now time.Time, m Moment) []byte {
 // readProof returns a proof whose time is what its age and the time since say.
 func readProof(b []byte, now time.Time, m Moment) (proof, error) {
 	if len(b) != proofSize {
-		return proof{}, fmt.Errorf("proof of %d bytes, %d are needed", len(b), proofSize)
+		return proof{}, fmt.Errorf("freshness record has %d bytes, %d are needed", len(b), proofSize)
 	}
 	then := Moment{Wall: time.Unix(0, int64(binary.BigEndian.Uint64(b[16:]))), Since: time.Duration(binary.BigEndian.Uint64(b[40:]))}
 	copy(then.Boot[:], b[24:])
@@ -365,7 +365,7 @@ func readProof(b []byte, now time.Time, m Moment) (proof, error) {
 	}
 	age := time.Duration(binary.BigEndian.Uint64(b[8:])) + since
 	if age < 0 {
-		return proof{}, errors.New("proof of an age that cannot be")
+		return proof{}, errors.New("freshness record has an invalid age")
 	}
 	return proof{asked: now.Add(-age), index: iam.Index(binary.BigEndian.Uint64(b))}, nil
 }
@@ -479,7 +479,7 @@ func (r *Replica) settle(proofs []proof) error {
 		r.current.Store(nil)
 		r.cluster = ""
 		r.keys.clear()
-		return errors.New("nothing says how old it is")
+		return errors.New("its age is not recorded")
 	}
 	r.mu.Lock()
 	defer r.mu.Unlock()

@@ -91,7 +91,7 @@ func (k *keys) fetch(ctx context.Context, name keyName, f *fetch, forgotten uint
 		k.config.Events.KeyFetched(k.config.Now().Sub(asked), f.err)
 	}
 	if f.err == nil && (f.key.AccessKey != name.id || f.key.Scope != name.scope) {
-		f.err = errors.New("source answered with the signing key of something else")
+		f.err = errors.New("source returned a signing key other than the requested one")
 	}
 	switch {
 	case errors.Is(f.err, throttled):

@@ -79,10 +79,10 @@ type snapshot struct {
 var errDiverged = errors.New("view differs from the source's")
 
 // errFormer ends a feed of a store that was restored or recovered elsewhere since.
-var errFormer = errors.New("the node has the store as it was before it was restored or recovered elsewhere")
+var errFormer = errors.New("the node still has the former store, which was restored or recovered elsewhere")
 
 // errGoAway ends a feed that the source asked to end.
-var errGoAway = errors.New("source asked to go away")
+var errGoAway = errors.New("source requested a disconnect")
 
 // New returns a replica of source. It starts nothing and has no view until
 // [Replica.Run] has received one.
@@ -232,7 +232,7 @@ func (r *Replica) proved(asked time.Time, index iam.Index) error {
 	return nil
 }
 
-var errUnplaced = errors.New("the node has not said yet whether it continues what the sidecar has")
+var errUnplaced = errors.New("the node has not yet confirmed that its history continues the sidecar's state")
 
 func (r *Replica) proveLocked(p proof) {
 	if known := r.proven.Load(); known == nil || known.asked.Before(p.asked) {

@@ -177,10 +177,10 @@ func (c *conn) answer(ctx context.Context, h protocol.Header, body string) error
 		return c.reply(h, nil)
 	case protocol.TypeCheck, protocol.TypeVerify, protocol.TypeSigningKey, protocol.TypeChunk, protocol.TypeListing, protocol.TypeTraffic, protocol.TypeStored, protocol.TypeTurn, protocol.TypeStoreAPI:
 		if c.barred[h.Type] {
-			return c.refuse(h, protocol.ReasonNotPermitted, "this user may not ask this; see users and its like in the sidecar's settings")
+			return c.refuse(h, protocol.ReasonNotPermitted, "this user is not allowed to send this type of request; see users and the related lists in the sidecar's settings")
 		}
 	default:
-		return c.refuse(h, protocol.ReasonUnknownType, "this sidecar does not know this type of request")
+		return c.refuse(h, protocol.ReasonUnknownType, "this sidecar does not support this type of request")
 	}
 	if c.burdened() {
 		return c.refuse(h, protocol.ReasonSlowDown, slowDown)
@@ -196,7 +196,7 @@ func (c *conn) answer(ctx context.Context, h protocol.Header, body string) error
 	return c.reply(h, c.work)
 }
 
-const slowDown = "too much waits on this connection: tell the client to slow down"
+const slowDown = "too many requests are pending on this connection: the client must slow down"
 
 // burdened reports whether so much waits that no further request is looked at.
 func (c *conn) burdened() bool {
@@ -271,7 +271,7 @@ func (c *conn) reply(h protocol.Header, w Work) error {
 		answers, items = w.Answers()
 	}
 	if len(answers) > protocol.MaxAnswer {
-		return c.refuseLocked(h, protocol.ReasonAnswerSize, "the answer exceeds its cap: ask in smaller frames or for brief answers")
+		return c.refuseLocked(h, protocol.ReasonAnswerSize, "the response exceeds the size limit: send smaller frames or request brief responses")
 	}
 	return c.queueLocked(h.Type.Answer(), h.Flags, items, h.ID, func(b []byte) ([]byte, error) { return append(b, answers...), nil })
 }

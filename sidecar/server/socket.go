@@ -155,7 +155,7 @@ func lockFile(path string) (*os.File, error) {
 		return nil, err
 	}
 	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, errors.Join(fmt.Errorf("another process has it: %w", err), f.Close())
+		return nil, errors.Join(fmt.Errorf("another process is using it: %w", err), f.Close())
 	}
 	return f, nil
 }

@@ -10,7 +10,7 @@ import (
 
 // ErrMapped: this process runs in a user namespace, where the kernel shows users that are
 // not mapped as the overflow user, usually nobody.
-var ErrMapped = errors.New("this process sees other users as nobody, as with PrivateUsers= of systemd: run it without")
+var ErrMapped = errors.New("this process sees other users as the overflow user ID, as with PrivateUsers= of systemd: run it without that option")
 
 // Distinct reports whether the kernel can tell a user from others here.
 func Distinct(uid int) error {

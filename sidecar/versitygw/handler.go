@@ -101,7 +101,7 @@ func answer[Q, A any](h *Handler, f func(context.Context, *Q) (*A, error)) http.
 		}
 		var question Q
 		if err := json.Unmarshal(body, &question); err != nil {
-			h.fail(w, r, malformed("body is not the JSON of this question"))
+			h.fail(w, r, malformed("body is not the expected JSON for this request"))
 			return
 		}
 		result, err := f(r.Context(), &question)
@@ -150,7 +150,7 @@ func malformed(text string) error { return &failure{http.StatusBadRequest, "BadR
 // gateway's client, who is told; everything else is a fault of the gateway or of
 // the store, which the gateway answers with 500 and its client tries again.
 func (h *Handler) fail(w http.ResponseWriter, r *http.Request, err error) {
-	f := &failure{http.StatusInternalServerError, "InternalFailure", "the question could not be answered"}
+	f := &failure{http.StatusInternalServerError, "InternalFailure", "the request could not be processed"}
 	var refused *sigv4.Error
 	switch {
 	case errors.As(err, &f):
@@ -183,8 +183,8 @@ func aboutClient(err error) error {
 func (h *Handler) write(w http.ResponseWriter, r *http.Request, status int, v any) {
 	body, err := json.Marshal(v)
 	if err != nil {
-		status, body = http.StatusInternalServerError, []byte(`{"code":"InternalFailure","error":"answer could not be written"}`)
-		h.config.Logger.Error("answer could not be written", "path", r.URL.Path, "error", err)
+		status, body = http.StatusInternalServerError, []byte(`{"code":"InternalFailure","error":"response could not be written"}`)
+		h.config.Logger.Error("response could not be written", "path", r.URL.Path, "error", err)
 	}
 	w.WriteHeader(status)
 	// The gateway may be gone; then it asks again.

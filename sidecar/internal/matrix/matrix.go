@@ -40,10 +40,10 @@ func (w *World) Wrong(i *Interface, c *Case) (wrong string, asked bool) {
 	allowed, why := i.Allows(c)
 	switch {
 	case allowed && !want:
-		return fmt.Sprintf("%s allows what the reference refuses\n%s", i.Name, w.describe(c)), true
+		return fmt.Sprintf("%s allows a request that the reference denies\n%s", i.Name, w.describe(c)), true
 	case i.Bodiless && c.Body != nil:
 	case !allowed && want && !w.mentions(c, blind):
-		return fmt.Sprintf("%s refuses (%s) what the reference allows, and no policy mentions %q\n%s", i.Name, why, blind, w.describe(c)), true
+		return fmt.Sprintf("%s denies (%s) a request that the reference allows, and no policy mentions %q\n%s", i.Name, why, blind, w.describe(c)), true
 	}
 	return "", true
 }

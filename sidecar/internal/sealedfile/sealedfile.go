@@ -41,7 +41,7 @@ const (
 const MaxChunk = 64 << 20
 
 // ErrFormat says that a file is none of these, or that another key sealed it.
-var ErrFormat = errors.New("sealedfile: not a file of this key")
+var ErrFormat = errors.New("sealedfile: the file has an unknown format or was encrypted with another key")
 
 // ErrDamaged says that a chunk is not what was written. What is before it may be older than what
 // a reader has to know of.
@@ -153,7 +153,7 @@ func (r *Reader) Next() ([]byte, error) {
 	}
 	chunk, err := r.aead.Open(r.buf[:0], r.nonce(), r.buf, r.header)
 	if err != nil {
-		return nil, fmt.Errorf("%w: chunk %d does not match its seal", ErrDamaged, r.next-1)
+		return nil, fmt.Errorf("%w: chunk %d failed authentication", ErrDamaged, r.next-1)
 	}
 	return chunk, nil
 }

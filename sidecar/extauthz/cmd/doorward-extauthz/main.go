@@ -38,8 +38,8 @@ func main() {
 
 func run(ctx context.Context, args []string) error {
 	flags := flag.NewFlagSet("doorward-extauthz", flag.ContinueOnError)
-	listen := flags.String("listen", "127.0.0.1:8476", "where Envoy asks: a loopback `ADDRESS`, or unix:PATH")
-	users := flags.String("uids", "", "numbers of the users that may connect to unix:PATH, separated by commas (default: this process's and root)")
+	listen := flags.String("listen", "127.0.0.1:8476", "where to listen for Envoy: a loopback `ADDRESS`, or unix:PATH")
+	users := flags.String("uids", "", "comma-separated IDs of the users that are allowed to connect to unix:PATH (default: this process's user and root)")
 	socket := flags.String("socket", client.DefaultSocket, "`PATH` of the sidecar's socket")
 	if err := flags.Parse(args); err != nil {
 		return err
@@ -58,7 +58,7 @@ func run(ctx context.Context, args []string) error {
 		return err
 	}
 	server := extauthz.NewGRPC(extauthz.New(extauthz.Config{Sidecar: asked, Logger: log}))
-	log.Info("answering Envoy", "address", l.Addr().String(), "socket", *socket)
+	log.Info("listening for Envoy", "address", l.Addr().String(), "socket", *socket)
 	return serve(ctx, server, l)
 }
 
@@ -69,7 +69,7 @@ func door(listen, users string) (net.Listener, error) {
 		for _, text := range strings.FieldsFunc(users, func(r rune) bool { return r == ',' }) {
 			id, err := strconv.Atoi(text)
 			if err != nil {
-				return nil, fmt.Errorf("--uids: %q is no number", text)
+				return nil, fmt.Errorf("--uids: %q is not a number", text)
 			}
 			socket.Users = append(socket.Users, id)
 		}
