@@ -33,9 +33,9 @@ const (
 	actionsFile = "actions-used"
 	// saveActionsEvery is the interval for polling the other nodes and writing the file.
 	saveActionsEvery = time.Hour
-	// askActionsTime is the timeout for polling one node.
+	// actionsPollTimeout is the timeout for polling one node.
 	askActionsTime = 2 * time.Second
-	// actionsAnswer is the maximum number of uses in one response.
+	// maxActionsPerResponse is the maximum number of uses in one response.
 	actionsAnswer = 1 << 15
 )
 
@@ -96,7 +96,7 @@ func (n *usedActions) learnFrom(ctx context.Context, m raft.Member) error {
 	}
 }
 
-// toldActions returns the updates after a cursor, in response to another node's request.
+// actionsSince returns the updates after a cursor, in response to another node's request.
 func (n *usedActions) toldActions(after peer.ActionsAfter) peer.ActionsUsed {
 	if after.Instance != n.instance { // this node has restarted, which resets its sequence
 		after = peer.ActionsAfter{Instance: n.instance}

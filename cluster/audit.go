@@ -150,7 +150,7 @@ func (n *upkeep) fetchRecords(ctx context.Context) error {
 	return ctx.Err()
 }
 
-// askRecords requests the records after a sequence number from the other nodes. It returns no records and no error only if
+// requestRecords requests the records after a sequence number from the other nodes. It returns no records and no error only if
 // all nodes responded and none has any. A joining node gets an error, because it does not know all members yet.
 func (n *upkeep) askRecords(ctx context.Context, after uint64) ([]iam.AuditRecord, error) {
 	silent := errors.New("this node is not a member yet")

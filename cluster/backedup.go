@@ -26,7 +26,7 @@ type backups struct {
 }
 
 type backupTimes struct {
-	taken, whole iam.Time // zero if there was none; whole is never after taken
+	taken, whole iam.Time // zero if there was none; confirmedAt is never after taken
 }
 
 // The files that store the times. Earlier versions use only the first.
@@ -56,7 +56,7 @@ func (b *backups) get() backupTimes {
 	return b.last
 }
 
-// learn records backup times that are newer than the known ones. It ignores times far in the future: a wrong
+// mergeTimes records backup times that are newer than the known ones. It ignores times far in the future: a wrong
 // clock would otherwise hide that backups have stopped.
 func (b *backups) learn(told backupTimes) {
 	b.mu.Lock()
@@ -87,7 +87,7 @@ func (n *store) NoteBackup(whole bool) {
 	n.backups.learn(told)
 }
 
-// unconfirmed returns a warning if the last backup has not been confirmed complete, and "" otherwise.
+// unconfirmedWarning returns a warning if the last backup has not been confirmed complete, and "" otherwise.
 func (b *backups) unconfirmed() string {
 	if last := b.get(); last.taken > last.whole {
 		return "the last backup file was not confirmed to be complete: upgrade all nodes and the command that makes backups (doorward cluster snapshot save)"

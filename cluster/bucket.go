@@ -43,7 +43,7 @@ func (n *feedServer) BucketChanged(ctx context.Context, bucket string, by iam.Ac
 	}
 }
 
-// recordOf returns the command that brings a bucket's record up to date, or nil if none is needed.
+// bucketCommand returns the command that brings a bucket's record up to date, or nil if none is needed.
 func recordOf(v *state.View, bucket string, owner iam.AccountID, gone bool) (iam.Command, error) {
 	if err := policy.CheckBucket(bucket); err != nil {
 		return nil, iam.Errorf(iam.ValidationError, "%w", err)

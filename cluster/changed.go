@@ -39,7 +39,7 @@ func (n *upkeep) historyLoop(ctx context.Context) error {
 	}
 }
 
-// askHistoryTimes is the number of consecutive failures after which a node with no history stops waiting for
+// maxHistoryFailures is the number of consecutive failures after which a node with no history stops waiting for
 // unresponsive nodes and starts an empty history. It records no changes while it waits.
 const askHistoryTimes = 60
 
@@ -113,7 +113,7 @@ func (k *keys) reseal(c *iam.Change) bool {
 	return true
 }
 
-// askHistory requests the changes after an index from the other nodes. It prefers a node that has all of them to
+// requestHistory requests the changes after an index from the other nodes. It prefers a node that has all of them to
 // one whose history starts later. It returns an empty part and no error if all nodes responded and none has any.
 func (n *upkeep) askHistory(ctx context.Context, after iam.Index) (best changes.Part, err error) {
 	members := n.raft.Status().Members

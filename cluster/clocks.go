@@ -8,12 +8,12 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 )
 
-// maxClock is the maximum clock skew between a node and the majority. Request signatures are valid for 15
+// maxClockSkew is the maximum clock skew between a node and the majority. Request signatures are valid for 15
 // minutes.
 const maxClock = 5 * time.Minute
 
-// commonTime returns the median time of the members' clocks, given their offsets from now in ahead. It returns
-// zero unless a majority of the members is within maxClock of the median.
+// majorityTime returns the median time of the members' clocks, given their offsets from now in ahead. It returns
+// zero unless a majority of the members is within maxClockSkew of the median.
 func commonTime(now time.Time, ahead []time.Duration, members int) time.Time {
 	slices.Sort(ahead)
 	middle, agree := ahead[len(ahead)/2], 0
@@ -52,7 +52,7 @@ func (n *selfCheck) compareClock(leader peer.Health) {
 	n.ahead.Store(int64(ahead))
 }
 
-// wrongTime describes this node's clock skew, or returns "" if the skew is within the limit.
+// describeClockSkew describes this node's clock skew, or returns "" if the skew is within the limit.
 func (n *selfCheck) wrongTime() string {
 	ahead, which := time.Duration(n.ahead.Load()), "ahead of"
 	if ahead == 0 {

@@ -11,7 +11,7 @@ import (
 // superseded its own. It returns "" if none has.
 func (n *store) Former() string { return n.past.Former() }
 
-// mayChange returns an error if the cluster is superseded, because changes would be lost.
+// checkNotSuperseded returns an error if the cluster is superseded, because changes would be lost.
 func (n *store) mayChange() error {
 	if reason := n.Former(); reason != "" {
 		return fmt.Errorf("%w: %s", ErrFormer, reason)
@@ -19,7 +19,7 @@ func (n *store) mayChange() error {
 	return nil
 }
 
-// confirm returns the read index that sidecars must catch up to. A superseded cluster returns an error, or sidecars would keep allowing what
+// confirmReadIndex returns the read index that sidecars must catch up to. A superseded cluster returns an error, or sidecars would keep allowing what
 // its successor has revoked. They then look for a node of the successor, and stop after max_staleness if they find none.
 func (n *store) confirm(ctx context.Context) (iam.Index, error) {
 	if err := n.mayChange(); err != nil {

@@ -46,10 +46,10 @@ func (n *store) ProposeIn(ctx context.Context, term uint64, e iam.Envelope) (iam
 	return iam.Result{}, clusterError(err)
 }
 
-// refused is a command that always fails: its guard requires two different checksums of the same partition.
+// failingCommand is a command that always fails: its guard requires two different checksums of the same partition.
 var refused = iam.Guarded{Command: iam.ExpireSessions{}, Parts: []iam.Part{{Sum: [2]uint64{1}}, {Sum: [2]uint64{2}}}}
 
-// preclude resolves a command whose outcome is unknown. It returns the result if the command was applied;
+// resolveUnknownOutcome resolves a command whose outcome is unknown. It returns the result if the command was applied;
 // otherwise it consumes the request ID, so that the command never will be.
 func (n *store) preclude(ctx context.Context, e iam.Envelope) (iam.Result, error) {
 	e.Command = refused

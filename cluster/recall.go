@@ -13,7 +13,7 @@ import (
 	"github.com/doorward/doorward/raft"
 )
 
-// askHealth requests a node's health and merges the log positions, lineage and backup times that it reports.
+// requestHealth requests a node's health and merges the log positions, lineage and backup times that it reports.
 func (n *store) askHealth(ctx context.Context, id, address string) (peer.Health, error) {
 	h, err := n.pool.Health(ctx, id, address)
 	if err == nil {
@@ -24,7 +24,7 @@ func (n *store) askHealth(ctx context.Context, id, address string) (peer.Health,
 	return h, err
 }
 
-// nodes returns this node's current log position and the last known positions of the other members.
+// memberPositions returns this node's current log position and the last known positions of the other members.
 func (n *store) nodes() map[string]raft.Position {
 	if at := n.raft.Position(); at != (raft.Position{}) {
 		n.past.Learn(map[string]raft.Position{n.ID(): at})
@@ -32,7 +32,7 @@ func (n *store) nodes() map[string]raft.Position {
 	return n.past.Positions(n.raft.Status().Members)
 }
 
-// wasAt implements raft.Config.Recall. A node that has lost entries votes only for a candidate that has every
+// previousPosition implements raft.Config.Recall. A node that has lost entries votes only for a candidate that has every
 // entry known now, because the others may have advanced since they last saw this node. It waits for responses
 // for half the heartbeat timeout, before any node can time out on the leader. No node votes in a term for which
 // another node has entries: that term already had a leader, even if the votes were lost.
@@ -79,7 +79,7 @@ func (n *store) wasAt(ctx context.Context) (was raft.Position) {
 	return was.Furthest(others)
 }
 
-// recallLoop reports data loss if the cluster lacks changes that this node applied before its restart: other nodes may
+// dataLossLoop reports data loss if the cluster lacks changes that this node applied before its restart: other nodes may
 // have lost entries that they acknowledged. After that check, it periodically saves this node's progress.
 func (n *selfCheck) recallLoop(ctx context.Context) error {
 	tick := time.NewTicker(n.cfg.MeetEvery)

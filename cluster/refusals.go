@@ -9,10 +9,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// maxRefusals is the maximum number of denied requests that another node can query.
+// maxDenials is the maximum number of denied requests that another node can query.
 const maxRefusals = 1000
 
-// refusalsAnswer is the timeout for another node's response. It allows for that node waiting on unresponsive sidecars.
+// denialsTimeout is the timeout for another node's response. It allows for that node waiting on unresponsive sidecars.
 const refusalsAnswer = 4 * time.Second
 
 // Refusals returns the newest denied requests that account can read, from the sidecars of all nodes, newest

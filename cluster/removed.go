@@ -21,7 +21,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// removedNode rejects the certificate of a node that was removed from the cluster.
+// checkNotRemoved rejects the certificate of a node that was removed from the cluster.
 func removedNode(v *state.View, id pki.Identity) error {
 	if e, ok := v.Enrolment(id.OfNode()); ok && e.Kind == iam.MemberRemoved {
 		return &mesh.RemovedError{Node: cmp.Or(e.Node, e.Name)}
@@ -30,7 +30,7 @@ func removedNode(v *state.View, id pki.Identity) error {
 }
 
 // enrol registers a joining node's certificate once the node is a member. If the certificate belongs to another
-// node, [certificates.claim] later issues a new one.
+// node, [certificates.claimEnrolment] later issues a new one.
 func (n *membership) enrol(ctx context.Context, c peer.Change) error {
 	if c.Enrolment == "" || n.View().Level() < fsm.NodeLevel {
 		return nil
@@ -42,7 +42,7 @@ func (n *membership) enrol(ctx context.Context, c peer.Change) error {
 	return err
 }
 
-// keepEnrolments registers this node's certificate and, on the leader, revokes the certificates of removed nodes.
+// reconcileEnrolments registers this node's certificate and, on the leader, revokes the certificates of removed nodes.
 func (n *certificates) keepEnrolments(ctx context.Context) error {
 	v := n.View() // read before the members, so every node enrolled in v has already joined
 	if v.Level() < fsm.NodeLevel {
@@ -69,7 +69,7 @@ func (n *certificates) keepEnrolments(ctx context.Context) error {
 	return nil
 }
 
-// claim registers the enrolment of this node's certificate. If the enrolment is revoked or belongs to another
+// claimEnrolment registers the enrolment of this node's certificate. If the enrolment is revoked or belongs to another
 // node, as with a cloned disk, this node issues itself a new certificate.
 func (n *certificates) claim(ctx context.Context, v *state.View) error {
 	id, _, _, err := n.cfg.TLS.Identity()

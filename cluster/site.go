@@ -18,7 +18,7 @@ import (
 // errNeverVotes rejects a non-voting node while a leader of an earlier version could still promote it to voter.
 var errNeverVotes = errors.New("peer.vote is never, which not every node of the store supports yet: upgrade them all first (doorward cluster status)")
 
-// preferred reports whether the node is at the preferred leader site and is allowed to vote.
+// isPreferredLeader reports whether the node is at the preferred leader site and is allowed to vote.
 func (c *Config) preferred() bool { return c.Site != "" && c.Site == c.LeaderSite && !c.NeverVotes }
 
 // nearSite returns the site to advertise to sidecars. A node that cannot serve them returns "", so that they do not switch to it.
@@ -29,7 +29,7 @@ func (n *selfCheck) nearSite() string {
 	return n.cfg.Site
 }
 
-// keepRecords reconciles this node's record with its settings. The leader also deletes the records of former members.
+// reconcileRecords reconciles this node's record with its settings. The leader also deletes the records of former members.
 func (n *membership) keepRecords(ctx context.Context) error {
 	v := n.View() // read before the members, so every node with a record in v has already joined
 	members, configuration := n.raft.Configuration()
@@ -60,7 +60,7 @@ func (n *membership) putRecord(ctx context.Context, record iam.Node) error {
 
 func (n *membership) neverVotes(id string) bool { return n.View().Node(id).NeverVotes }
 
-// heir returns a stable voter that is eligible to lead, or "" if there is none. It favors the preferred site.
+// chooseNextLeader returns a stable voter that is eligible to lead, or "" if there is none. It favors the preferred site.
 func (n *membership) heir(members []raft.Member) (id string, preferred bool) {
 	for _, m := range members {
 		if h := n.health.get(m.ID); m.Voter && h.stableFor(n.cfg.Stable) && !n.neverVotes(m.ID) && !preferred {
@@ -87,10 +87,10 @@ func (n *membership) siteChange(members []raft.Member) (c peer.Change, due bool)
 	return c, false
 }
 
-// sitePause is the delay before a failed change is retried.
+// siteRetryDelay is the delay before a failed change is retried.
 const sitePause = 30 * time.Second
 
-// keepSites applies at most one change that the site settings require.
+// reconcileSites applies at most one change that the site settings require.
 func (n *membership) keepSites(ctx context.Context, members []raft.Member) {
 	c, due := n.siteChange(members)
 	if !due || time.Since(n.siteFailed) < sitePause {

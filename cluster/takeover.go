@@ -13,7 +13,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// takingPart adapts a Node to the takeover.Node interface.
+// takeoverNode adapts a Node to the takeover.Node interface.
 type takingPart struct{ *Node }
 
 func (n takingPart) agent(begun *takeover.Order) *takeover.Agent {
@@ -48,7 +48,7 @@ func (n takingPart) Newest() (iam.Time, error) {
 	return logged.Time(), nil
 }
 
-// logged returns the state that results from replaying this node's entire log, including uncommitted entries.
+// replayLog returns the state that results from replaying this node's entire log, including uncommitted entries.
 func (n *store) logged() (*fsm.Machine, error) {
 	aside := &recovering{machine: fsm.New()}
 	if err := n.raft.Replay(aside); err != nil {

@@ -22,17 +22,17 @@ type triedAt struct {
 }
 
 const (
-	// askTriedEvery is the interval for polling other nodes. It matches the sidecars' reporting interval.
+	// demandPollInterval is the interval for polling other nodes. It matches the sidecars' reporting interval.
 	askTriedEvery = 5 * time.Second
-	// triedCounts is the lifetime of a report: it expires when the next one is overdue.
+	// demandReportTTL is the lifetime of a report: it expires when the next one is overdue.
 	triedCounts = 12 * time.Second
-	// maxTried caps the tracked subjects. Each sidecar enforces the limits of any further subjects on its own.
+	// maxDemandSubjects caps the tracked subjects. Each sidecar enforces the limits of any further subjects on its own.
 	maxTried = 1 << 17
 )
 
 func newTried(s *store) *tried { return &tried{store: s, by: make(map[string]map[any]triedAt)} }
 
-// take records a sidecar's report and returns the cluster-wide demand of the same subjects.
+// mergeReport records a sidecar's report and returns the cluster-wide demand of the same subjects.
 func (t *tried) take(sidecar uint64, all []iam.Tried) []iam.Tried {
 	t.note(sidecar, all)
 	t.mu.Lock()
@@ -75,7 +75,7 @@ func (t *tried) sumLocked(of string, reports map[any]triedAt, others bool) iam.T
 	return sum
 }
 
-// here returns the demand at this node's own sidecars.
+// localDemand returns the demand at this node's own sidecars.
 func (t *tried) here() (all []iam.Tried) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -87,7 +87,7 @@ func (t *tried) here() (all []iam.Tried) {
 	return all
 }
 
-// forget removes expired reports and reports whether any remain.
+// expireReports removes expired reports and reports whether any remain.
 func (t *tried) forget() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -22,9 +22,9 @@ const (
 	// A node that crashes loses the usage recorded since the last save. The save interval is 100 times the duration
 	// of the last save, clamped to these bounds.
 	saveUsageSoonest, saveUsageLatest = 5 * time.Second, time.Minute
-	// askUsageTime is the timeout for a query to another node.
+	// usageQueryTimeout is the timeout for a query to another node.
 	askUsageTime = 5 * time.Second
-	// askStoredEvery is the interval for polling other nodes for bucket sizes.
+	// sizePollInterval is the interval for polling other nodes for bucket sizes.
 	askStoredEvery = 10 * time.Second
 )
 
@@ -63,7 +63,7 @@ func (n *usages) Stored(bucket string) (iam.Stored, bool) { return n.buckets.Of(
 // AllStored returns the last measured size of every bucket that has been measured.
 func (n *usages) AllStored() []iam.Stored { return n.buckets.Since(0) }
 
-// askStored pulls bucket sizes from the other nodes. The map asked holds the cursor for each node.
+// pullBucketSizes pulls bucket sizes from the other nodes. The map asked holds the cursor for each node.
 func (n *usages) askStored(ctx context.Context, asked map[string]iam.Time) {
 	if n.pool == nil {
 		return

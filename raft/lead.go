@@ -45,12 +45,12 @@ func (n *Node) Leading() (term, index uint64) {
 
 const checksumSize = 8
 
-// forTerm appends to extensions the only term in which the entry may be written.
+// appendExpectedTerm appends to extensions the only term in which the entry may be written.
 func forTerm(term uint64, extensions []byte) []byte {
 	return binary.BigEndian.AppendUint64(extensions, term)
 }
 
-// holdToTerm turns entries into no-ops if the library is about to write them in a term other than the expected
+// enforceTerm turns entries into no-ops if the library is about to write them in a term other than the expected
 // one. Their proposals fail with [ErrNotLeader].
 func holdToTerm(logs []*hraft.Log) {
 	for _, log := range logs {

@@ -26,7 +26,7 @@ type question struct {
 	answers chan<- bool
 }
 
-// majority reports whether a quorum of voters, counting this node if it votes, follows this node in term. Only
+// hasQuorum reports whether a quorum of voters, counting this node if it votes, follows this node in term. Only
 // probes sent after the call count, and limit is the timeout.
 func (f *followers) majority(id string, members []hraft.Server, term uint64, limit time.Duration) bool {
 	answers := make(chan bool, len(members))
@@ -81,7 +81,7 @@ func (f *followers) work(q question) {
 	}
 }
 
-// after dequeues the next probe for a voter. If there is none, it marks the voter as idle.
+// nextProbe dequeues the next probe for a voter. If there is none, it marks the voter as idle.
 func (f *followers) after(id hraft.ServerID) question {
 	f.mu.Lock()
 	defer f.mu.Unlock()

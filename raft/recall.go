@@ -63,7 +63,7 @@ var (
 	errVoted     = errors.New("this node has already voted for that candidate in that term, but the candidate has no record of it")
 )
 
-// recall queries this node's previous position once, using Config.Recall.
+// queryPreviousPosition queries this node's previous position once, using Config.Recall.
 func (n *Node) recall(ctx context.Context) {
 	var was Position
 	if n.cfg.Recall != nil {

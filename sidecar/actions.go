@@ -9,13 +9,13 @@ import (
 // actions collects each caller's first use of an action on each day.
 type actions struct{ reports[iam.ActionUse] }
 
-// acted lists the actions that a caller used on one day. It is immutable.
+// dailyActions lists the actions that a caller used on one day. It is immutable.
 type acted struct {
 	day     iam.Day
 	actions []string
 }
 
-// used records the use of the caller's key and, if counts is set, of the action. counts is false if the action was denied
+// recordUse records the use of the caller's key and, if counts is set, of the action. counts is false if the action was denied
 // or is not what the client is doing. After the first use on a day, this costs a few comparisons.
 func (i *inquiry) used(action string, counts bool) {
 	day, known := i.now.Day(), i.who.acted.Load()
@@ -28,7 +28,7 @@ func (i *inquiry) used(action string, counts bool) {
 	}
 }
 
-// first records a caller's first use of an allowed action on a day. It copies action.
+// recordFirstUse records a caller's first use of an allowed action on a day. It copies action.
 func (l *actions) first(c *caller, known *acted, action string, day iam.Day) {
 	action = ownText(action)
 	next := &acted{day: day, actions: []string{action}}

@@ -9,14 +9,14 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// This file has every question that is put to the policy engine. A question says whose the
-// resource is: what belongs to another account needs more than the caller's own policies.
+// This file contains every query to the policy engine. Each query names the resource's owner,
+// because cross-account access needs more than the caller's own policies.
 
-// question is the memory of one.
+// question is the reusable storage for one query.
 type question struct{ authz.Request }
 
-// ask asks the caller's policies and the resource's about one action, under the context that is in
-// place. place is where authz has the action.
+// ask evaluates the caller's policies and the resource's policy for one action, with the current
+// context. place is the action's index in authz.
 func (i *inquiry) ask(answer *authz.Decision, action string, place uint8, resource string, owner iam.AccountID, policy *authz.BucketPolicy) {
 	q := &i.question.Request
 	q.Action, q.Place, q.Resource, q.ResourceAccount, q.Context = action, place, resource, owner, &i.context
@@ -54,7 +54,7 @@ func (i *inquiry) askNamedBuckets(answer *authz.Decision, owner iam.AccountID) {
 	}
 }
 
-// exampleOf returns a text that a pattern matches.
+// exampleOf returns a string that a pattern matches.
 func exampleOf(pattern policy.Pattern) string {
 	var text strings.Builder
 	for _, part := range pattern {
@@ -67,9 +67,9 @@ func exampleOf(pattern policy.Pattern) string {
 	return text.String()
 }
 
-// askHalves repeats the question for an S3 server that keeps bucket policies, which adds what they
-// say: own is what the caller's own policies say, and limit, if limited, what cuts even the grant of a
-// bucket policy. Both are asked as if the resource were of the caller's account.
+// askHalves repeats the query for an S3 server that stores and evaluates bucket policies itself. own is the
+// decision of the caller's own policies. limit, if limited is true, is the decision of the policies that also restrict
+// a bucket policy's grant. Both are evaluated as if the resource belonged to the caller's account.
 func (i *inquiry) askHalves() (own, limit authz.Decision, limited bool) {
 	q, p := i.question.Request, &i.who.policies
 	q.ResourceAccount = q.Principal.Account
@@ -77,7 +77,7 @@ func (i *inquiry) askHalves() (own, limit authz.Decision, limited bool) {
 	if p.limit == nil {
 		return own, authz.Decision{}, false
 	}
-	q.Principal.Type = authz.User // the limit is asked for by itself, as if it were a user's
+	q.Principal.Type = authz.User // the limit is evaluated alone, as if it were a user's policy
 	p.limit.DecideTo(&limit, &q, nil)
 	return own, limit, true
 }

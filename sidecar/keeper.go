@@ -32,7 +32,7 @@ func (c *Config) newKeeper(server string) *keeper {
 	return k
 }
 
-// note sets known if a request includes a bucket's owner or policy.
+// observeRequest sets known if a request includes a bucket's owner or policy.
 func (k *keeper) note(owner iam.AccountID, document string, stated []protocol.Bucket) {
 	if (owner != "" || document != "" || len(stated) > 0) && !k.known.Load() {
 		k.learn()

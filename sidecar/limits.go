@@ -18,10 +18,10 @@ import (
 // buckets are charged to a second budget of the same size, so outsiders cannot exhaust the budget of the account's
 // own users, and the account cannot bypass its limit with a public bucket.
 
-// others is the name prefix of the second budget.
+// outsiderPrefix is the name prefix of the second budget.
 const others = "others-"
 
-// limit rejects a request that exceeds a rate limit of its caller or bucket, or a storage quota.
+// enforceLimits rejects a request that exceeds a rate limit of its caller or bucket, or a storage quota.
 // A request is counted once, when its decision is final.
 func (i *inquiry) limit() error {
 	if !i.view.Limited || !i.request.Counts {
@@ -50,7 +50,7 @@ func (i *inquiry) limit() error {
 	return i.fill()
 }
 
-// afford throttles a caller whose request budget is exhausted before the data for the decision, such as a list of
+// checkBudget throttles a caller whose request budget is exhausted before the data for the decision, such as a list of
 // 1,000 objects, is fetched or read. A caller with budget left is not charged until the request is decided.
 func (i *inquiry) afford() error {
 	if i.authorizer.rates.Spent(i.now, i.limitsOfCaller()) {
@@ -59,7 +59,7 @@ func (i *inquiry) afford() error {
 	return nil
 }
 
-// spend charges one HTTP request as the given number of requests, or returns an error if a limit is exhausted.
+// chargeRequests charges one HTTP request as the given number of requests, or returns an error if a limit is exhausted.
 func (i *inquiry) spend(requests uint64, allowed bool) error {
 	limits := i.limitsOfCaller()
 	use := rates.Use{Requests: requests}
@@ -80,7 +80,7 @@ func (i *inquiry) spend(requests uint64, allowed bool) error {
 
 var lengthRequired = &sigv4.Error{Code: sigv4.MissingContentLength, Status: 411, Message: "You must provide the Content-Length HTTP header: uploads are limited."}
 
-// uncounted reports whether an upload limit applies and the size of this upload cannot be determined.
+// needsContentLength reports whether an upload limit applies and the size of this upload cannot be determined.
 func (i *inquiry) uncounted(limits []rates.Limit) bool {
 	return i.hidesLength() && slices.ContainsFunc(limits, func(l rates.Limit) bool { return l.Upload > 0 })
 }
@@ -106,10 +106,10 @@ func (i *inquiry) limitsOfCaller() (all []rates.Limit) {
 	return i.limits(all, "", iam.LimitsOfAccount(i.who.identity.Principal.Account))
 }
 
-// longestChain is the maximum number of chained sessions that person follows.
+// maxSessionChain is the maximum number of chained sessions that userLimitsName follows.
 const longestChain = 16
 
-// person returns the name of the calling user's limits. For a role session, that is the user whose key or session assumed the role.
+// userLimitsName returns the name of the calling user's limits. For a role session, that is the user whose key or session assumed the role.
 func (i *inquiry) person() (limits string) {
 	if u := i.who.identity.User; u != nil {
 		return u.LimitsName()
@@ -158,7 +158,7 @@ func (i *inquiry) limits(all []rates.Limit, purse, record string) []rates.Limit 
 	return all
 }
 
-// announced returns the declared size in bytes of the request body. X-Amz-Decoded-Content-Length is used only if the body
+// declaredSize returns the declared size in bytes of the request body. X-Amz-Decoded-Content-Length is used only if the body
 // is aws-chunked and the caller inspects the body; otherwise nothing verifies that header.
 func announced(q *Request) uint64 {
 	if q.Method != "PUT" && q.Method != "POST" {
@@ -182,7 +182,7 @@ func announced(q *Request) uint64 {
 	return body
 }
 
-// limitList is limit for a list of objects; each object counts as a request. The bucket is charged if any object is allowed.
+// limitList is enforceLimits for a list of objects; each object counts as a request. The bucket is charged if any object is allowed.
 func (i *inquiry) limitList() (err error) {
 	if !i.view.Limited || !i.request.Counts {
 		return nil

@@ -10,9 +10,9 @@ import (
 	"github.com/doorward/doorward/sidecar/replica"
 )
 
-// SeesBuckets verifies the signature once and reports for each bucket whether the caller of a
-// list sees it, as [protocol.Listing] says. The contexts of q are those of a listing. If it cannot
-// tell, it returns nil, and why is in d.
+// SeesBuckets verifies the signature once and reports for each bucket whether it is visible to the
+// caller, as defined by [protocol.Listing]. The contexts of q are those of a listing. If visibility cannot
+// be determined, it returns nil, and d holds the reason.
 func (a *Authorizer) SeesBuckets(ctx context.Context, q *Attested, names []string, d *Decision) []bool {
 	i := a.inquire(ctx, d)
 	defer i.release()
@@ -39,7 +39,7 @@ func (a *Authorizer) SeesBuckets(ctx context.Context, q *Attested, names []strin
 	return seen
 }
 
-// sees asks about one bucket, and no more than it takes.
+// isBucketVisible evaluates the contexts for one bucket, and stops as soon as the result is known.
 func (i *inquiry) sees(q *Attested, name string, contexts []protocol.Context) (bool, error) {
 	for n := range contexts {
 		q.Contexts[0] = contexts[n]
@@ -58,7 +58,7 @@ func (i *inquiry) sees(q *Attested, name string, contexts []protocol.Context) (b
 	return false, nil
 }
 
-// answerListing answers aside, because a long list takes a while.
+// answerListing declines to run inline on the connection, because a long list is slow to evaluate.
 func (w *frameWork) answerListing(ctx context.Context) bool {
 	if ctx == replica.Impatient {
 		return false

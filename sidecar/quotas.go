@@ -13,7 +13,7 @@ var QuotaExceeded = &sigv4.Error{
 	Message: "The bucket or its account has reached its quota. Delete objects, or ask your storage administrator for a higher quota. Freed space appears after the next scan.",
 }
 
-// fill rejects an allowed request that would exceed the quota of the bucket or its owner, before the body is read.
+// reserveQuota rejects an allowed request that would exceed the quota of the bucket or its owner, before the body is read.
 func (i *inquiry) fill() error {
 	more := i.stores()
 	if more == (stored.Size{}) {
@@ -33,7 +33,7 @@ func (i *inquiry) fill() error {
 	return nil
 }
 
-// stores returns the storage that a request adds. The size of a copy is unknown here; gateways add it.
+// addedStorage returns the storage that a request adds. The size of a copy is unknown here; gateways add it.
 func (i *inquiry) stores() stored.Size {
 	switch i.result.Operation.Name() {
 	case "PutObject", "PostObject":

@@ -8,13 +8,13 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// uncertain reports whether the S3 server may resolve the request to a different bucket than
+// isBucketAmbiguous reports whether the S3 server may resolve the request to a different bucket than
 // the mapping does, because the server's own host names are not configured.
 func (i *inquiry) uncertain() bool {
 	return i.request.HostKept && i.authorizer.config.Endpoints == nil
 }
 
-// weighReadings denies an allowed request unless it is also allowed under every other
+// checkOtherReadings denies an allowed request unless it is also allowed under every other
 // interpretation that the S3 server might apply.
 func (i *inquiry) weighReadings() error {
 	d := i.decision

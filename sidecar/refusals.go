@@ -21,9 +21,9 @@ import (
 const (
 	firstShare = 1 << 20 // for the store's first account; as much as one response holds
 	eachShare  = 32 << 10
-	// maxRefusalText is the maximum length of each string. Every object ARN is shorter.
+	// maxDenialText is the maximum length of each string. Every object ARN is shorter.
 	maxRefusalText = 1200
-	// refusalSize is the size of a row without its strings.
+	// denialRowSize is the size of a row without its strings.
 	refusalSize = 400
 )
 
@@ -74,7 +74,7 @@ func (m *refusedRows) add(r iam.RefusedRequest, first bool) {
 	m.rows, m.size = append(m.rows, r), m.size+sizeOf(&r)
 	for m.size > most {
 		m.size, m.lost = m.size-sizeOf(&m.rows[0]), m.rows[0].Time
-		m.rows[0] = iam.RefusedRequest{} // its texts are free at once
+		m.rows[0] = iam.RefusedRequest{} // release its strings immediately
 		m.rows = m.rows[1:]
 	}
 }
@@ -97,7 +97,7 @@ func (l *refusals) newest(most int, in ...share) []iam.RefusedRequest {
 	return all[:min(most, len(all))]
 }
 
-// complete returns the time after which no request is missing from a share.
+// completeSince returns the time after which no request is missing from a share.
 func (l *refusals) complete(s share) iam.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -132,7 +132,7 @@ func (a *Authorizer) reader(account iam.AccountID) iam.AccountID {
 	return account
 }
 
-// forList reports whether an S3 server or the gateway is filtering a ListBuckets response. Only that filtering
+// isListFiltering reports whether an S3 server or the gateway is filtering a ListBuckets response. Only that filtering
 // checks s3:ListAllMyBuckets on a single bucket. The client did not name these buckets, and must not
 // learn their names from the list of denied requests.
 func forList(contexts []protocol.Context) bool {
@@ -149,21 +149,21 @@ func (a *Authorizer) Refuse(q *Request, d *Decision) {
 	a.refusals.add(r, share{a.reader(r.Account), r.Account == ""})
 }
 
-// unsupplied records a Need as denied if the request came over the socket from a proxy, which cannot supply more data.
+// recordUnmetNeed records a Need as denied if the request came over the socket from a proxy, which cannot supply more data.
 func (a *Authorizer) unsupplied(q *Request, d *Decision) {
 	if d.Effect == authz.Need && q.BodyUnseen {
 		a.Refuse(q, d)
 	}
 }
 
-// refusedObjects summarizes the denied objects of a list: the first one, the shares that record it, and the number of others.
+// deniedObjects summarizes the denied objects of a list: the first one, the shares that record it, and the number of others.
 type refusedObjects struct {
 	first  iam.RefusedRequest
 	to     []share // nil if no object was denied
 	others int
 }
 
-// refused records a denial. The objects of a list share one row; otherwise a single request could evict most other rows.
+// recordDenial records a denial. The objects of a list share one row; otherwise a single request could evict most other rows.
 func (i *inquiry) refused() {
 	if i.decision.Each && i.listed.to != nil {
 		i.listed.others++
@@ -186,7 +186,7 @@ func (i *inquiry) refused() {
 	i.authorizer.refusals.add(r, to...)
 }
 
-// refusedList records the summary row for the denied objects of a list, if any.
+// recordDeniedList records the summary row for the denied objects of a list, if any.
 func (i *inquiry) refusedList() {
 	l := &i.listed
 	if l.to == nil {
@@ -199,7 +199,7 @@ func (i *inquiry) refusedList() {
 	*l = refusedObjects{}
 }
 
-// refusalOf builds the record of a denial, copying the strings it needs. q is nil if the sidecar
+// newDenial builds the record of a denial, copying the strings it needs. q is nil if the sidecar
 // received only the request's signature.
 func refusalOf(d *Decision, q *Request, remote netip.Addr, now iam.Time) iam.RefusedRequest {
 	r := iam.RefusedRequest{
@@ -243,5 +243,5 @@ func requestID(headers []protocol.Pair) (id string) {
 	return id
 }
 
-// copied returns a copy of s that can outlive the request, truncated to [maxRefusalText] bytes.
+// cloneTruncated returns a copy of s that can outlive the request, truncated to [maxDenialText] bytes.
 func copied[S ~string](s S) S { return S(strings.Clone(string(s[:min(len(s), maxRefusalText)]))) }

@@ -15,7 +15,7 @@ import (
 	"github.com/doorward/doorward/sidecar/internal/sealedfile"
 )
 
-// saveRefusedEvery is how often denied requests are saved if there are new ones. A crash loses those
+// denialSaveInterval is how often denied requests are saved if there are new ones. A crash loses those
 // recorded since the last save.
 const saveRefusedEvery = time.Minute
 
@@ -122,14 +122,14 @@ func writeRefused(file io.Writer, key sealedfile.Deriver, about aboutRefused, al
 	return err
 }
 
-// saveRefused writes the file, and reports a failure to the KeepFailed callback.
+// saveDenials writes the file, and reports a failure to the KeepFailed callback.
 func (a *Authorizer) saveRefused(ended bool) {
 	if err := a.refusals.save(a.config.Refused, ended); err != nil && a.config.Events.KeepFailed != nil {
 		a.config.Events.KeepFailed(err)
 	}
 }
 
-// keepRefused saves denied requests periodically, and a final time when ctx is done.
+// saveDenialsLoop saves denied requests periodically, and a final time when ctx is done.
 func (a *Authorizer) keepRefused(ctx context.Context) {
 	tick := time.NewTicker(saveRefusedEvery)
 	defer tick.Stop()

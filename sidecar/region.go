@@ -8,7 +8,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 )
 
-// lookupRegion is the region that clients sign for until they know the right one.
+// lookupRegion is the region that clients sign for until they have looked up the bucket's region.
 const lookupRegion = "us-east-1"
 
 // Region returns the S3 server's own region.

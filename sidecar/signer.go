@@ -52,7 +52,7 @@ func isUnknown(err error) bool {
 	return is && refused.Code == sigv4.InvalidAccessKeyID
 }
 
-// excused reports whether a missing session token is acceptable for this request.
+// isTokenOptional reports whether a missing session token is acceptable for this request.
 func (i *inquiry) excused(why sigv4.Refusal) bool {
 	return i.tokenless && why == sigv4.TokenMissing && i.who.identity.Refused(i.now) == authz.NoFault
 }

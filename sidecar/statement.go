@@ -60,7 +60,7 @@ func valueOf(p protocol.Pair) string {
 	return p.Value
 }
 
-// state sets the condition keys that an S3 server supplies, with all values of each key.
+// setStatedKeys sets the condition keys that an S3 server supplies, with all values of each key.
 func (i *inquiry) state(s statement) {
 	for n := range s.len() {
 		p := s.at(n)
@@ -74,7 +74,7 @@ func (i *inquiry) state(s statement) {
 	}
 }
 
-// statable reports whether an S3 server is allowed to supply a condition key for the current action. A key that the
+// isStatable reports whether an S3 server is allowed to supply a condition key for the current action. A key that the
 // action does not support comes from a request parameter that has no effect, and is not vouched for by the server.
 func (i *inquiry) statable(name string) bool {
 	if wholeFamily(name) != 0 || !factual(name) && (i.need != nil || !observed(name)) {
@@ -87,7 +87,7 @@ func (i *inquiry) statable(name string) bool {
 	return !isTag || i.takes(tagFamilies[f])
 }
 
-// takes reports whether the current action supports condition key k. It returns true if the action or key is unknown (zero).
+// supportsKey reports whether the current action supports condition key k. It returns true if the action or key is unknown (zero).
 func (i *inquiry) takes(k s3.Key) bool {
 	action := i.action
 	if i.need != nil {
@@ -96,7 +96,7 @@ func (i *inquiry) takes(k s3.Key) bool {
 	return action == 0 || k == 0 || action.Keys().Has(k)
 }
 
-// observed reports whether a condition key describes the connection, which only the
+// isConnectionKey reports whether a condition key describes the connection, which only the
 // S3 server can observe.
 func observed(name string) bool {
 	return slices.ContainsFunc(observedKeys, func(key string) bool { return strings.EqualFold(name, key) })
@@ -122,7 +122,7 @@ func actionNamed(name string) s3.Action {
 	return action
 }
 
-// placed maps the policy engine's action indexes to the mapping's actions.
+// actionsByIndex maps the policy engine's action indexes to the mapping's actions.
 var placed = func() (table [256]s3.Action) {
 	for a := range s3.Action(s3.NumActions) {
 		if a != 0 {
@@ -132,7 +132,7 @@ var placed = func() (table [256]s3.Action) {
 	return table
 }()
 
-// knows reports whether the sidecar can determine the request's value for a condition key, or that
+// isKeyKnown reports whether the sidecar can determine the request's value for a condition key, or that
 // the key is absent.
 func (i *inquiry) knows(k policy.Key) bool {
 	of, c := s3Keys[k], &i.connection
@@ -156,7 +156,7 @@ func (i *inquiry) knows(k policy.Key) bool {
 // region returns the S3 server's own region, regardless of the region that the client signed for.
 func (i *inquiry) region() string { return cmp.Or(i.toRegion, i.authorizer.config.Region) }
 
-// supplyProven sets the condition keys that derive from the connection and the signature, if the
+// supplyVerified sets the condition keys that derive from the connection and the signature, if the
 // sidecar itself verified the request's signature.
 func (i *inquiry) supplyProven(ctx *authz.Context, k policy.Key) {
 	if !i.seen {

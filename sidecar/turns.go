@@ -54,7 +54,7 @@ func (a *Authorizer) Turn(t *protocol.Turn) (answer protocol.TurnAnswer) {
 	return answer
 }
 
-// reached returns the message for a throttled request. It does not disclose the owner or the value of another account's limit.
+// throttleMessage returns the message for a throttled request. It does not disclose the owner or the value of another account's limit.
 func (i *inquiry) reached(l *rates.Limit, kind rates.Kind) string {
 	const please = "Please reduce your request rate"
 	bucket, ofBucket := strings.CutPrefix(l.Of, iam.LimitsOfBucket(""))
@@ -77,7 +77,7 @@ func (i *inquiry) reached(l *rates.Limit, kind rates.Kind) string {
 	return fmt.Sprintf("%s: the limit of %s is %s per second, and too many requests are queued.", please, whose, limit)
 }
 
-// mostAdmitting is the maximum number of queued proxy requests. Each holds a connection that other requests also need.
+// maxQueuedRequests is the maximum number of queued proxy requests. Each holds a connection that other requests also need.
 const mostAdmitting = 256
 
 var errAdmitting = &sigv4.Error{Code: sigv4.SlowDown, Status: 503, Message: "Please reduce your request rate: too many requests are queued."}

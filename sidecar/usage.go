@@ -9,7 +9,7 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// firstWaiting and eachWaiting are the maximum numbers of pending usage rows for the store's first account and for each other
+// maxPendingFirst and maxPendingOther are the maximum numbers of pending usage rows for the store's first account and for each other
 // account. Separate caps keep a busy account from costing others detail while the store is unreachable. Usage beyond the cap is
 // aggregated per account, without bucket and principal. 5,000 accounts at their caps take 270 MiB of memory.
 const firstWaiting, eachWaiting = 1 << 15, 128
@@ -62,7 +62,7 @@ func (a *Authorizer) Usage(most int) (all []iam.Usage) {
 	return all
 }
 
-// charge records the usage in t for the account that is billed for it.
+// recordUsage records the usage in t for the account that is billed for it.
 func (i *inquiry) charge(t *protocol.Traffic) {
 	row := iam.Usage{
 		Hour: i.now.Hour(), Kind: kindOf(t.Action), Requests: uint64(t.Requests), Successes: uint64(t.Requests - min(t.Failed, t.Requests)), Received: t.Received, Sent: t.Sent,

@@ -25,31 +25,31 @@ import (
 	"github.com/doorward/doorward/internal/service"
 )
 
-// headerTime is how long a client may take for the header of a request.
+// headerTime is the timeout for reading the header of a request.
 const headerTime = 10 * time.Second
 
-// Records says where the audit log is, and what it has.
+// Records configures the location and contents of the audit log.
 type Records struct {
 	Dir         string
 	Keep        audit.Keep
-	ChangesOnly bool             // and what was refused
-	Forward     forward.Receiver // of all records, while the node leads; nil: none
+	ChangesOnly bool             // record only changes and denied or rejected calls
+	Forward     forward.Receiver // receives all records while the node is the leader; nil disables forwarding
 }
 
-// Clients says how the API treats those who ask; see [api.Config].
+// Clients configures how the API treats its clients; see [api.Config].
 type Clients struct {
 	Limits         call.Limits
 	Directories    func() map[iam.AccountID]backend.Directory
 	Endpoints      []string
 	S3             string
 	TrustedProxies []netip.Prefix
-	Webhook        string       // a file with its URL, which hears of requests for access; empty: none
+	Webhook        string       // file with the URL that is notified of access requests; empty: none
 	Console        string       // URL of the console, for links in notifications; empty: no links
-	Metrics        net.Listener // for metrics, which are not at the API then; nil: they are, as [openMetrics] has them
+	Metrics        net.Listener // serves the metrics instead of the API; if nil, the API serves [openMetrics]
 }
 
-// Serve serves the API of a node on listener until it is stopped, and keeps the record
-// of its calls as records says.
+// Serve serves a node's API on listener until it is stopped, and writes its calls to the audit
+// log that records configures.
 func Serve(node *cluster.Node, listener net.Listener, records Records, clients Clients, log *slog.Logger) (*service.Part, error) {
 	calls, err := recorder(node, records)
 	if err != nil {
@@ -114,7 +114,7 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 				}
 			}()
 		}
-		recording := service.Start("audit log", calls.Run) // ends last: calls in flight are recorded, too
+		recording := service.Start("audit log", calls.Run) // stops after the server, so calls in flight are recorded too
 		defer func() {
 			if err := recording.Stop(); err != nil {
 				log.Warn("the newest denied or rejected calls and reads are not in the audit log", "error", err)
@@ -124,7 +124,7 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 	}), nil
 }
 
-// recorder returns the audit log as the API of a node writes it.
+// newRecorder returns the recorder through which a node's API writes the audit log.
 func recorder(node *cluster.Node, records Records) (*audit.Recorder, error) {
 	store, ok := node.Audit().(*audit.Store)
 	if !ok {
@@ -140,7 +140,7 @@ func forwarder(node *cluster.Node, records *audit.Store, to forward.Receiver, lo
 	return &forward.Forwarder{Log: records, Receiver: to, Leads: node.Leads, Position: node.Forwarded, Advance: node.PutForwarded, Logger: log}
 }
 
-// follows tells the API of a node's sidecars.
+// sidecarSource reports a node's sidecars to the API.
 type follows struct{ node *cluster.Node }
 
 func (f follows) Sidecars(ctx context.Context) backend.Sidecars {
@@ -160,7 +160,7 @@ func (f follows) Refusals(ctx context.Context, account iam.AccountID, most int) 
 	return all
 }
 
-// activity tells the API which actions were used.
+// activity reports used actions to the API.
 type activity struct{ node *cluster.Node }
 
 func (a activity) Note(by iam.Ref, action string) {
@@ -174,7 +174,7 @@ func (a activity) Known(ctx context.Context) backend.LastUses {
 		if s.Left.IsZero() && !s.TellsActions {
 			known.Silent = append(known.Silent, s.Name)
 		}
-		if s.Left.IsZero() && !s.Witnesses { // of a build that does not tell what people of LDAP directories use
+		if s.Left.IsZero() && !s.Witnesses { // this build does not report the actions of LDAP users
 			known.People = 0
 		}
 	}
@@ -186,7 +186,7 @@ func (f follows) tell(all cluster.Sidecars) backend.Sidecars {
 	limit := f.node.MaxStaleness()
 	for _, s := range all.Followers {
 		until := s.Proved.Add(cmp.Or(s.Limit, limit))
-		if !s.Left.IsZero() && len(all.Silent) > 0 { // it may have gone on with a node that does not answer
+		if !s.Left.IsZero() && len(all.Silent) > 0 { // it may have switched to a node that does not respond
 			until = time.Now().Add(cmp.Or(s.Limit, limit))
 		}
 		if s.Outdated {
@@ -200,12 +200,12 @@ func (f follows) tell(all cluster.Sidecars) backend.Sidecars {
 	return told
 }
 
-// ready says why a node does not serve, nil if it does.
+// checkReady returns the reason why a node cannot serve, or nil if it can.
 func ready(node *cluster.Node) error {
 	if node.View().Store().ClusterID == "" {
 		return waiting(node)
 	}
-	informed := node.Informed() // first: what the log tells may be what is wrong
+	informed := node.Informed() // read first: applying the log may reveal a problem
 	if trouble := cmp.Or(node.Unready(), node.Former()); trouble != "" {
 		return errors.New(trouble)
 	}
@@ -215,7 +215,7 @@ func ready(node *cluster.Node) error {
 	return nil
 }
 
-// waiting says what a node waits for that does not know the state of the store.
+// waitingError describes what a node without the store's current state is waiting for.
 func waiting(node *cluster.Node) error {
 	cluster, reason := node.Status().Cluster, node.Unwritable()
 	switch {
@@ -231,7 +231,7 @@ func waiting(node *cluster.Node) error {
 	return fmt.Errorf("this node belongs to cluster %s and does not have its newest state yet: %s", cluster, reason)
 }
 
-// writes says why changes fail, nil if they do not.
+// checkWritable returns the reason why changes fail, or nil if the node accepts them.
 func writes(node *cluster.Node) error {
 	if reason := node.Unwritable(); reason != "" {
 		return errors.New(reason)

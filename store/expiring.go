@@ -12,7 +12,7 @@ import (
 // expiringIn is how long before its expiration a key counts as expiring. The warning to the key's user has the same period.
 const expiringIn = iam.Time(14 * 24 * time.Hour / time.Millisecond)
 
-// expiring returns a warning about access keys that expire soon under key_max_age, or "" if there are none.
+// expiringKeysWarning returns a warning about access keys that expire soon under key_max_age, or "" if there are none.
 // Their users may never call the store's API, which would warn them.
 func expiring(v *state.View, now iam.Time) string {
 	set := v.Settings()

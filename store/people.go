@@ -11,18 +11,18 @@ import (
 )
 
 const (
-	// peopleEvery is how often the leader asks the directory for the owners of service accounts.
+	// ownerReviewInterval is how often the leader looks up the owners of service accounts in the LDAP directory.
 	peopleEvery = 10 * time.Minute
-	// peopleGrace is how long their rights last while the directory cannot be asked.
+	// directoryGracePeriod is how long their permissions remain valid while the directory is unreachable.
 	peopleGrace = 24 * time.Hour
 )
 
-// keepPeople has the users that stand for people of a directory follow it, and those of identity
-// providers end some time after the last sign-in.
+// syncFederatedUsers synchronizes LDAP users with their directory, and disables SSO users some time
+// after their last sign-in.
 func keepPeople(ctx context.Context, node *cluster.Node, server *api.Server, log *slog.Logger) {
 	tick := time.NewTicker(peopleEvery)
 	defer tick.Stop()
-	heard := map[iam.AccountID]time.Time{} // when the directory of an account answered last
+	heard := map[iam.AccountID]time.Time{} // when each account's directory last responded
 	for ctx.Err() == nil {
 		if status := node.Status().Log; status.Leader != status.ID || status.ID == "" {
 			clear(heard)
@@ -38,7 +38,7 @@ func keepPeople(ctx context.Context, node *cluster.Node, server *api.Server, log
 	}
 }
 
-// reviewPeople asks each directory. One that does not answer takes nothing from the people of others.
+// reviewDirectories queries each account's directory. An unreachable directory does not affect the users of other directories.
 func reviewPeople(ctx context.Context, server *api.Server, heard map[iam.AccountID]time.Time, log *slog.Logger) {
 	for _, account := range server.DirectoryAccounts() {
 		if heard[account].IsZero() {

@@ -15,7 +15,7 @@ const (
 	leadershipEvery = 2 * time.Second
 )
 
-// keepSettled calls settle when this node becomes the leader, and then periodically while it leads.
+// settleLoop calls settle when this node becomes the leader, and then periodically while it leads.
 func keepSettled(ctx context.Context, ticks <-chan time.Time, leads func() bool, settle func(context.Context) error, log *slog.Logger) {
 	var last time.Time // zero: not since this node became the leader
 	for {

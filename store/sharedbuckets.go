@@ -5,7 +5,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// sharedBuckets returns a warning if tenants share the buckets that have no owner, and "" otherwise.
+// sharedBucketsWarning returns a warning if tenants share the buckets that have no owner, and "" otherwise.
 func sharedBuckets(v *state.View) string {
 	if !v.Has(iam.FlagSharedBuckets) {
 		return ""

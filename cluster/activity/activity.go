@@ -21,7 +21,7 @@ import (
 // that has the most, so that other accounts are unaffected.
 const maxUses = 1 << 20
 
-// keepDays is the retention period of a use, in days.
+// retentionDays is the retention period of a use, in days.
 const keepDays = 400
 
 // Table holds the last use of each action by each user and role. Its methods are safe for concurrent use.
@@ -135,7 +135,7 @@ func (t *Table) Full(account iam.AccountID) bool {
 	return t.full[account]
 }
 
-// PeopleSince returns the first day on which uses by LDAP users were recorded.
+// LDAPSince returns the first day on which uses by LDAP users were recorded.
 func (t *Table) PeopleSince() iam.Day {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -149,7 +149,7 @@ func (t *Table) Sequence() uint64 {
 	return t.sequence
 }
 
-// Learned returns the uses that were updated after a sequence number, oldest first and limited to most, and the
+// UpdatedAfter returns the uses that were updated after a sequence number, oldest first and limited to most, and the
 // sequence number from which to continue.
 func (t *Table) Learned(after uint64, most int) (uses []iam.ActionUse, to uint64) {
 	t.mu.Lock()
@@ -173,7 +173,7 @@ func (t *Table) Learned(after uint64, most int) (uses []iam.ActionUse, to uint64
 	return uses, after
 }
 
-// Begin extends the table's coverage back to the first days of another table. The value of people is zero for a
+// ExtendCoverage extends the table's coverage back to the first days of another table. The value of people is zero for a
 // table from a build that does not record uses by LDAP users.
 func (t *Table) Begin(day, people iam.Day) {
 	t.mu.Lock()
@@ -184,7 +184,7 @@ func (t *Table) Begin(day, people iam.Day) {
 	}
 }
 
-// Encode serializes the table as feed frames, omitting uses older than keepDays.
+// Encode serializes the table as feed frames, omitting uses older than retentionDays.
 func (t *Table) Encode(today iam.Day) ([]byte, error) {
 	uses, _ := t.Learned(0, maxUses)
 	uses = slices.DeleteFunc(uses, func(u iam.ActionUse) bool { return u.Day+keepDays < today })

@@ -10,18 +10,18 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// wishes are what is to be forgotten from all entries before an index.
+// erasures holds the erasure requests, each of which applies to all entries before an index.
 //
-// A wish names an account and the digest of a text, which its caller may have chosen: a user can be named like the number of an
-// account. So a digest matches only users, credentials and callers of that account. Account records match only a wish for the
-// whole account, and limits only through the record of their user.
+// A request names an account and the digest of a string that its caller may have chosen: a user name can look like an account
+// ID. A digest therefore matches only users, credentials and callers of that account. Account records match only a request for the
+// whole account, and limits match only through the record of their user.
 type wishes struct {
 	before map[iam.Forgotten]iam.Index
 	limits map[string]iam.Index // likewise, by the folded names of limits
 
-	// A password has the name of its user as its id, and the entry that creates an access key does not have its owner's unique id.
-	unclear   map[iam.Ref][]createdKey // keys with a forgotten id, until the scan reaches a record of the owner
-	namesakes map[createdKey]bool      // those of them whose owner is not forgotten
+	// The ID of a password is its user's name, and the entry that creates an access key lacks the owner's unique ID.
+	unclear   map[iam.Ref][]createdKey // keys with an erased ID, until the scan reaches a record of the owner
+	namesakes map[createdKey]bool      // the subset of those keys whose owner is not erased
 }
 
 type createdKey struct {
@@ -29,12 +29,12 @@ type createdKey struct {
 	id iam.AccessKeyID
 }
 
-// isWish reports whether an entry says that something is to be forgotten.
+// isErasure reports whether an entry contains an erasure request.
 func isWish(e iam.HistoryEntry) bool {
 	return slices.ContainsFunc(e.Changed, func(c iam.Changed) bool { _, is := c.Forgets(); return is })
 }
 
-// Forget removes what is to be forgotten: see [iam.Forget]. It does nothing if no such wish has come since the last time.
+// Forget applies the erasure requests in the log; see [iam.Forget]. It does nothing if none has arrived since the last call.
 func (l *Log) Forget() error {
 	if !l.wished.Swap(false) {
 		return nil
@@ -60,7 +60,7 @@ func (l *Log) Forget() error {
 	return nil
 }
 
-// collect notes the wishes of an entry, and what the entry reveals about newer wishes. It is called for the newest entry first.
+// collect records an entry's erasure requests, and the owners that it reveals for newer requests. Entries are passed newest first.
 func (w wishes) collect(e *iam.HistoryEntry) {
 	for i := range e.Changed {
 		r := &e.Changed[i]
@@ -90,7 +90,7 @@ func (w wishes) collect(e *iam.HistoryEntry) {
 	}
 }
 
-// fulfil takes records and names out of an entry. What the call said goes with them: it may name whom it was about.
+// applyTo removes erased records and names from an entry. It also removes the call's details, which may name the erased subject.
 func (w wishes) fulfil(e *iam.HistoryEntry) (changed bool) {
 	var left []iam.Changed
 	for _, r := range e.Changed {
@@ -98,7 +98,7 @@ func (w wishes) fulfil(e *iam.HistoryEntry) (changed bool) {
 			left = append(left, r)
 			continue
 		}
-		// A bucket that moved between accounts stays in the history of the account that is not forgotten.
+		// A bucket that moved between accounts stays in the history of the account that is not erased.
 		was, is := w.haveRecord(&r.Was, r.Owner, e.Index), w.haveRecord(&r.Is, r.Owner, e.Index)
 		moved := r.Was.Bucket != nil && r.Is.Bucket != nil && was != is
 		switch {
@@ -120,7 +120,7 @@ func (w wishes) fulfil(e *iam.HistoryEntry) (changed bool) {
 	return changed
 }
 
-// haveRecord reports whether one side of a changed record is to be forgotten. Owner is that of [iam.Changed].
+// matchesRecord reports whether one side of a changed record must be erased. The owner comes from [iam.Changed].
 func (w wishes) haveRecord(r *iam.Change, owner iam.UniqueID, at iam.Index) bool {
 	table, _, name := state.KeyOf(*r)
 	account := state.AccountOf(r)
@@ -143,12 +143,12 @@ func (w wishes) haveRecord(r *iam.Change, owner iam.UniqueID, at iam.Index) bool
 	return w.have(account, string(owner), at)
 }
 
-// have reports whether a text of an account is to be forgotten from an entry. An empty text matches only the whole account.
+// matchesText reports whether an account's string must be erased from an entry. An empty string matches only the whole account.
 func (w wishes) have(account iam.AccountID, text string, at iam.Index) bool {
 	return at < w.until(account, text)
 }
 
-// until returns the index before which a text of an account is to be forgotten.
+// erasedBefore returns the index before which an account's string must be erased.
 func (w wishes) until(account iam.AccountID, text string) iam.Index {
 	whole := w.before[iam.Forgotten{Account: account}]
 	if text == "" || len(w.before) == 0 {

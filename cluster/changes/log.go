@@ -1,9 +1,9 @@
-// Package changes keeps what the commands of a store have changed, in files of a node, so that changes can be looked at and taken
-// back.
+// Package changes stores the change history of a cluster in a node's local files, so that changes can be inspected and undone.
 //
-// All nodes have the same entries, because they write them as the log is applied. A [Log] has everything from one index of the
-// log up to another, except the oldest entries of accounts that exceeded their share of its size (share.go).
-// Entries are with the operating system once [Log.Put] returns, and on the disk after [Log.Sync]: until then the log of the store has their commands, too.
+// All nodes have the same entries, because they write them as the Raft log is applied. A [Log] covers a contiguous range of Raft
+// indexes, except for the oldest entries of accounts that exceeded their share of its size (share.go).
+// Entries are in the page cache once [Log.Append] returns, and durable after [Log.Sync]. Until then, the Raft log still has
+// their commands.
 package changes
 
 import (
@@ -21,16 +21,16 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// Keep says for how long entries stay, and how large all files together may be, in bytes. Zero fields are no limit.
+// Retention limits the age of entries and the total size of all files, in bytes. A zero field means no limit.
 type Keep struct {
 	Age  time.Duration
 	Size int64
 }
 
 const (
-	// fileSize is the size in bytes from which on a new file begins. Looking at one entry reads one file.
+	// maxSegmentSize is the size in bytes at which a new segment starts. Reading one entry reads its whole segment.
 	fileSize = 1 << 20
-	// fileTime is for how long entries go into one file, so that old ones can go.
+	// maxSegmentAge is how long entries are appended to one segment, so that old entries can expire.
 	fileTime = 24 * time.Hour
 )
 
@@ -43,28 +43,28 @@ type Log struct {
 	mu    sync.Mutex
 	files []file // oldest first
 	place iam.Index
-	out   *os.File // the newest file; nil: there is none, or it is not open yet
-	dirty bool     // something was written since the last Sync
-	spare []byte   // memory for the next Put
-	added usage    // likewise
-	edits int      // counts how often stored entries were replaced or cut off
+	out   *os.File // the newest segment; nil if there is none or it is not open yet
+	dirty bool     // data was written since the last Sync
+	spare []byte   // buffer reused by Append
+	added usage    // also reused by Append
+	edits int      // number of times that stored entries were replaced or truncated
 
 	trimmed map[iam.AccountID]Trim // replaced, never modified
 
-	wished atomic.Bool // something may be there that is to be forgotten
+	wished atomic.Bool // the log may contain an erasure request that has not been applied
 }
 
-// file has the entries from behind an index up to that behind which the next file begins. Behind them, the newest has an entry
-// without records that says how far the log has come. The next one is written over it.
+// segment is a file with the entries after prevIndex, up to the next segment's prevIndex. The newest segment may end with a
+// checkpoint: an entry without records that holds the log's last index. The next entry overwrites the checkpoint.
 type file struct {
 	behind iam.Index
 	size   int64     // of the entries
-	first  time.Time // when the first and the last were proposed
+	first  time.Time // when the first and the last entry were proposed
 	last   time.Time
 	usage  usage // nil: not measured yet
 }
 
-// New returns the log in a folder, which [Log.Open] opens.
+// New returns a log for a directory. Call [Log.Open] before using it.
 func New(dir string, keep Keep) *Log {
 	return &Log{dir: dir, keep: keep, now: time.Now, added: usage{}}
 }
@@ -73,7 +73,7 @@ func (l *Log) name(behind iam.Index) string {
 	return filepath.Join(l.dir, fmt.Sprintf("changes-%016d", behind))
 }
 
-// Open makes the log ready to go on. The process has to own the folder. What a crash has left incomplete is cut off.
+// Open loads the log. The process must have exclusive use of the directory. An entry left incomplete by a crash is discarded.
 func (l *Log) Open() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -102,7 +102,7 @@ func (l *Log) Open() error {
 	return errors.Join(l.mend(), l.loadTrimmed())
 }
 
-// mend finds out where the newest file ends.
+// recoverTail finds the last complete entry of the newest segment.
 func (l *Log) mend() error {
 	if len(l.files) == 0 {
 		return nil
@@ -129,7 +129,7 @@ func (l *Log) mend() error {
 	return nil
 }
 
-// Reach returns from behind which index up to which one the log has everything.
+// Reach returns the range of Raft indexes that the log covers: after behind, up to and including to.
 func (l *Log) Reach() (behind, to iam.Index) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -143,8 +143,8 @@ func (l *Log) reach() (behind, to iam.Index) {
 	return l.files[0].behind, l.place
 }
 
-// Put adds what was changed behind one index up to another. What the log has is passed over, and so is what comes behind a gap.
-// After an error the entries are missing, and there is a gap.
+// Append adds the changes after the index behind, up to the index to. It skips entries that the log already has, and all entries
+// if they would follow a gap. After an error the entries are missing, which leaves a gap.
 func (l *Log) Put(behind, to iam.Index, entries []iam.HistoryEntry) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -182,7 +182,7 @@ func (l *Log) Put(behind, to iam.Index, entries []iam.HistoryEntry) error {
 	return nil
 }
 
-// write adds whole entries to the newest file, or to a new one.
+// write appends complete entries to the newest segment, or to a new one.
 func (l *Log) write(b []byte, first, last time.Time) error {
 	if n := len(l.files); n == 0 || l.files[n-1].size >= fileSize || first.Sub(l.files[n-1].first) > fileTime && l.files[n-1].size > 0 {
 		if err := l.begin(); err != nil {
@@ -203,7 +203,7 @@ func (l *Log) write(b []byte, first, last time.Time) error {
 	return nil
 }
 
-// reopen makes the newest file ready to be written.
+// reopen opens the newest segment for writing, if necessary.
 func (l *Log) reopen(newest *file) (err error) {
 	if l.out == nil {
 		if l.out, err = os.OpenFile(l.name(newest.behind), os.O_WRONLY, 0o600); err != nil {
@@ -213,7 +213,7 @@ func (l *Log) reopen(newest *file) (err error) {
 	return nil
 }
 
-// begin starts a file behind the last entry. The first one of a log reaches back to where the store began.
+// rotate starts a segment after the last entry. The first segment of a log starts at index zero.
 func (l *Log) begin() error {
 	if len(l.files) == 0 {
 		return l.beginAt(0)
@@ -233,7 +233,7 @@ func (l *Log) beginAt(behind iam.Index) error {
 	return l.prune()
 }
 
-// close ends the newest file. Its time on the disk becomes that of its last entry.
+// close syncs and closes the newest segment, and sets its modification time to the time of its last entry.
 func (l *Log) close() error {
 	if l.out == nil {
 		return nil
@@ -261,7 +261,7 @@ func (l *Log) prune() error {
 	return nil
 }
 
-// Sync returns once everything is on the disk, and removes the entries that are beyond the limits.
+// Sync makes all entries durable, and removes the entries that exceed the retention limits.
 func (l *Log) Sync() error {
 	return errors.Join(l.flush(), l.trim())
 }
@@ -283,14 +283,14 @@ func (l *Log) flush() error {
 	return l.prune()
 }
 
-// Mark notes on the disk how far the log has come. It is called before the log of the store is shortened.
+// Checkpoint persists the log's last index. It is called before the Raft log is compacted.
 func (l *Log) Mark() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	return l.mark()
 }
 
-// end is the entry behind the others that says how far the log has come.
+// checkpointEntry encodes an entry without records that holds the log's last index.
 func (l *Log) end() ([]byte, error) {
 	mark, err := wire.AppendHistory(nil, iam.HistoryEntry{Index: l.place, Time: iam.At(l.now())})
 	if err != nil {
@@ -323,7 +323,7 @@ func (l *Log) mark() error {
 	return nil
 }
 
-// Close notes how far the log has come. It may be called again.
+// Close writes a checkpoint and closes the log. It is idempotent.
 func (l *Log) Close() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -333,7 +333,7 @@ func (l *Log) Close() error {
 	return errors.Join(l.mark(), l.close())
 }
 
-// Rewind takes off what is behind an index: the log of the store is about to replay it, or has lost it.
+// TruncateAfter removes the entries after an index, because the Raft log is about to replay them or has lost them.
 func (l *Log) Rewind(to iam.Index) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -383,7 +383,7 @@ func (l *Log) remove(n int) error {
 	return nil
 }
 
-// Begin has the log begin behind an index, without what it had: no node has what is between.
+// Reset discards all entries and restarts the log after an index. It is used when no node has the entries in between.
 func (l *Log) Begin(behind iam.Index) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()

@@ -14,8 +14,7 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// Backward yields the entries before an index, the newest first. It ends with an error if some cannot be read, and without one
-// where the log begins.
+// Backward yields the entries before an index, newest first. If a segment cannot be read, it yields the error and stops.
 func (l *Log) Backward(before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
 	return func(yield func(iam.HistoryEntry, error) bool) {
 		for _, behind := range slices.Backward(l.listFiles()) {
@@ -47,7 +46,7 @@ func (l *Log) listFiles() []iam.Index {
 	return all
 }
 
-// findLocked returns the position of a file in l.files, if the file still exists.
+// findLocked returns the position of a file in l.segments, if the file still exists.
 func (l *Log) findLocked(behind iam.Index) (n int, exists bool) {
 	return slices.BinarySearchFunc(l.files, behind, func(f file, behind iam.Index) int { return cmp.Compare(f.behind, behind) })
 }
@@ -112,14 +111,14 @@ func (s snapshot) isTrimmed(e iam.HistoryEntry) bool {
 	return len(s.trimmed) > 0 && e.Index <= s.trimmed[accountOf(&e)].Index
 }
 
-// Part is a piece of the history on its way to another node: all entries behind an index up to another one.
+// Part is a range of the history that is sent to another node: all entries after Behind, up to To.
 type Part struct {
 	Behind, To iam.Index
 	Entries    []byte
 	Trimmed    map[iam.AccountID]Trim // the entries that the sender has removed
 }
 
-// Since returns a part that begins behind an index, or where the log begins if that is later.
+// Since returns a part that starts after an index, or at the start of the log if that is later.
 func (l *Log) Since(after iam.Index) (Part, error) {
 	l.mu.Lock()
 	begin, to := l.reach()
@@ -149,7 +148,7 @@ func (l *Log) Since(after iam.Index) (Part, error) {
 	return Part{after, to, b, s.trimmed}, err
 }
 
-// Take adds a part that another node has. If it begins behind a gap, the log has nothing from before that any more.
+// Ingest adds a part from another node. If the part follows a gap, the log discards all earlier entries.
 func (l *Log) Take(p Part) error {
 	all, _, err := wire.ReadHistory(p.Entries)
 	if err != nil {

@@ -6,11 +6,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// resealed are the secrets of entries that the log of the store is about to replay. The history may have encrypted them with a newer
-// key since, while that log has them under one that the node has no longer.
+// resealed holds the secrets of entries that the Raft log is about to replay. The history may have re-encrypted them with a newer
+// key, while the Raft log has them under a key that the node no longer has.
 type resealed map[secretAt]iam.Sealed
 
-// secretAt names a secret in the history. The time tells the entries of two logs apart, as after a recovery.
+// secretAt identifies a secret in the history. The time distinguishes the entries of two logs, for example after a recovery.
 type secretAt struct {
 	index   iam.Index
 	command uint32
@@ -19,7 +19,7 @@ type secretAt struct {
 	before  bool // in the record before the change
 }
 
-// secretsBehind returns those of all entries behind an index, as far as they can be read.
+// secretsAfter returns the secrets of all readable entries after an index.
 func (l *Log) secretsBehind(index iam.Index) resealed {
 	all := resealed{}
 	for e, err := range l.Backward(^iam.Index(0)) {
@@ -35,7 +35,7 @@ func (l *Log) secretsBehind(index iam.Index) resealed {
 	return all
 }
 
-// giveTo has a replayed entry get the secrets that it had, once.
+// restoreSecrets puts the saved secrets back into a replayed entry. Each secret is used once.
 func (all resealed) giveTo(e *iam.HistoryEntry) {
 	if len(all) == 0 {
 		return
@@ -48,7 +48,7 @@ func (all resealed) giveTo(e *iam.HistoryEntry) {
 	})
 }
 
-// eachSecret calls do for the secrets of an entry. It gives the entry copies of their records first, which the state may share.
+// eachSecret calls do for each secret of an entry. It copies the records first, because the state may share them.
 func eachSecret(e *iam.HistoryEntry, do func(secretAt, *iam.Sealed)) {
 	e.Changed = slices.Clone(e.Changed)
 	for i := range e.Changed {

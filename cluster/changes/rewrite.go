@@ -11,7 +11,7 @@ import (
 )
 
 // Rewrite calls edit for every entry, oldest first, and replaces the files in which edit changed one. Entries that are left
-// without records are removed. [Log.Put] waits only while the newest file is edited, or while a file is replaced.
+// without records are removed. [Log.Append] waits only while the newest file is edited, or while a file is replaced.
 func (l *Log) Rewrite(edit func(*iam.HistoryEntry) (changed bool)) error {
 	for _, behind := range l.listFiles() {
 		if err := l.rewriteFile(behind, edit); err != nil {

@@ -24,7 +24,7 @@ import (
 const headroom = 16
 
 // accountOf returns the account that an entry counts for: that of its first record which has one, or else that of the caller.
-// A request to forget counts for the account that it is about, so that it is removed only after the entries that it applies to.
+// An erasure request counts for the account that it is about, so that it is removed only after the entries that it applies to.
 func accountOf(e *iam.HistoryEntry) iam.AccountID {
 	for i := range e.Changed {
 		r := &e.Changed[i]
@@ -126,7 +126,7 @@ func (l *Log) Trimmed(account iam.AccountID) (iam.Index, iam.Time) {
 	return t.Index, t.Time
 }
 
-// trim reduces each account of a full log to its share. It records which entries go before it removes them, so that a crash
+// trim reduces each account of a full log to its share. It records which entries are trimmed before it removes them, so that a crash
 // leaves no unknown gap.
 func (l *Log) trim() error {
 	unchanged := func(*iam.HistoryEntry) bool { return false }
@@ -196,7 +196,7 @@ func (s snapshot) chooseTrims(excess usage, trims map[iam.AccountID]Trim) error 
 	return err
 }
 
-// adoptTrimmed takes over the trims of another node that leave a gap in the entries which this log copies from that node.
+// adoptTrimmed copies the trims of another node that leave a gap in the entries which this log copies from that node.
 func (l *Log) adoptTrimmed(trims map[iam.AccountID]Trim) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
@@ -220,7 +220,7 @@ func (l *Log) raiseTrimmed(trims map[iam.AccountID]Trim) error {
 	return l.saveTrimmed(all)
 }
 
-// rewindTrimmed keeps the trims from hiding the entries that will be written after an index. The caller holds the lock.
+// rewindTrimmed prevents the trims from hiding the entries that will be written after an index. The caller holds the lock.
 func (l *Log) rewindTrimmed(to iam.Index) error {
 	all := maps.Clone(l.trimmed)
 	for account, t := range all {

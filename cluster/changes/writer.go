@@ -9,19 +9,19 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Writer writes the history of a node as the log of the store is applied.
+// Writer writes a node's history as the Raft log is applied.
 type Writer struct {
 	History *Log // nil: none
 	Logger  *slog.Logger
-	Lost    atomic.Bool // no node has what is between the history and the state
+	Lost    atomic.Bool // no node has the entries between the history and the state
 
-	began bool // something was applied since the start
-	fails bool // the last attempt to write did
+	began bool // an entry has been applied since startup
+	fails bool // the last write failed
 
 	resealed resealed
 }
 
-// Remember adds what entries have changed. What cannot be written now is fetched from other nodes later.
+// Record appends the changes of applied entries. Changes that cannot be written now are fetched from other nodes later.
 func (w *Writer) Remember(applied []fsm.Applied) {
 	if w.History == nil || len(applied) == 0 {
 		return

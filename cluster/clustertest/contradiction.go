@@ -11,7 +11,7 @@ import (
 	"github.com/anishathalye/porcupine"
 )
 
-// shown is the maximum number of operations listed for a violation. The last operations are the conflicting ones.
+// maxListedOperations is the maximum number of operations listed for a violation. The last operations are the conflicting ones.
 const shown = 30
 
 // Contradiction returns "" if the history is linearizable: all responses could have come from a single copy of

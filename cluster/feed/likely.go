@@ -11,10 +11,10 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// lately is the period after its last use or creation during which a credential is considered likely to be used again.
+// recentUsePeriod is the period after its last use or creation during which a credential is considered likely to be used again.
 const lately = iam.Time(7 * 24 * time.Hour / time.Millisecond)
 
-// bringKeys prewarms the key cache of a follower that has just received a snapshot. It sends today's signing
+// prewarmKeys prewarms the key cache of a follower that has just received a snapshot. It sends today's signing
 // keys (near midnight UTC, also tomorrow's), so that the follower can authenticate new callers while no node is
 // reachable. It stops at about the default cache size.
 func (f *Feed) bringKeys(ctx context.Context, v *state.View, out outlet) error {
@@ -44,7 +44,7 @@ func (f *Feed) bringKeys(ctx context.Context, v *state.View, out outlet) error {
 	return out.frame(wire.SigningKeys{Keys: batch})
 }
 
-// likely yields the usable credentials of a view: recent access keys, then sessions, then other access keys. Root keys are
+// likelyCredentials yields the usable credentials of a view: recent access keys, then sessions, then other access keys. Root keys are
 // fetched only on demand: they are not for daily use, and are the most valuable to a thief of a sidecar's disk.
 func likely(v *state.View, now iam.Time) iter.Seq[secret] {
 	return func(yield func(secret) bool) {

@@ -33,7 +33,7 @@ const NotKnown = iam.Time(math.MaxInt64)
 
 const (
 	refusalsTime = 2 * time.Second
-	// maxRefusals is the approximate limit on the requests returned by all followers together.
+	// maxDenials is the approximate limit on the requests returned by all followers together.
 	maxRefusals = 100_000
 )
 
@@ -56,7 +56,7 @@ func (r *Refusals) Sort() {
 	})
 }
 
-// inquiry is a scatter-gather query for the denied requests of all currently connected followers.
+// denialQuery is a scatter-gather query for the denied requests of all currently connected followers.
 type inquiry struct {
 	most    int
 	done    chan struct{} // closed when all followers have responded
@@ -78,7 +78,7 @@ func newInquiries() inquiries {
 	return inquiries{open: make(map[uint64]*inquiry), served: make(map[*network]struct{}), inside: make(map[string]tellRefusals)}
 }
 
-// tellRefusals returns the newest denied requests that an account can read, limited to most, and the time from
+// denialSource returns the newest denied requests that an account can read, limited to most, and the time from
 // which the account's own requests are complete.
 type tellRefusals = func(account iam.AccountID, most int) (all []iam.RefusedRequest, since iam.Time)
 
@@ -150,7 +150,7 @@ func (l *inquiries) leave(n *network) {
 	delete(l.served, n)
 }
 
-// answered records a follower's response if the follower was queried and the query is still open.
+// recordResponse records a follower's response if the follower was queried and the query is still open.
 func (l *inquiries) answered(n *network, a wire.Refusals) {
 	l.mu.Lock()
 	q := l.open[a.Nonce]

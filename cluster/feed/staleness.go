@@ -23,7 +23,7 @@ func (f *Feed) limitOf(who Follower) time.Duration {
 	return max(f.MaxStaleness(), f.limits.since(max(who.Index, who.had)))
 }
 
-// had returns the index that a follower starts from, or zero if its position belongs to another cluster or epoch.
+// startIndex returns the index that a follower starts from, or zero if its position belongs to another cluster or epoch.
 func (f *Feed) had(from wire.Position) iam.Index {
 	if s := f.cfg.View().Store(); from.Cluster != s.ClusterID || from.Epoch != s.Epoch {
 		return 0

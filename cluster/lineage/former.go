@@ -13,7 +13,7 @@ import (
 // cluster therefore reject changes, even after losing contact with the successor, until an operator chooses to keep their cluster.
 // It then counts as the later one: sidecars switch to it, and the nodes of the other cluster reject changes.
 
-// succeeded records that another cluster has superseded this one.
+// recordSuccessor records that another cluster has superseded this one.
 func (h *History) succeeded(by peer.Successor) {
 	has := h.has.Load()
 	if !replaces(by, has) {
@@ -29,13 +29,13 @@ func (h *History) succeeded(by peer.Successor) {
 	})
 }
 
-// replaces reports whether by should replace the recorded successor. A new node of the successor may not know the fork point yet.
+// isNewerSuccessor reports whether by should replace the recorded successor. A new node of the successor may not know the fork point yet.
 func replaces(by peer.Successor, has *Place) bool {
 	known := has.Successor
 	return by.Began > has.Began && (known == nil || known.Began < by.Began || known.Began == by.Began && known.Fork == mesh.Fork{} && by.Fork != mesh.Fork{})
 }
 
-// Stays makes this cluster the later one, if it has been superseded.
+// KeepCluster makes this cluster the later one, if it has been superseded.
 func (h *History) Stays(now time.Time) error {
 	return h.write(func(has *Place) {
 		if has.Successor != nil {
@@ -45,7 +45,7 @@ func (h *History) Stays(now time.Time) error {
 	})
 }
 
-// Heed merges the lineage that another node of the same epoch reports.
+// MergeLineage merges the lineage that another node of the same epoch reports.
 func (h *History) Heed(told *peer.Health) {
 	has := h.has.Load()
 	if told.Epoch == 0 || told.Epoch != has.Epoch {
@@ -81,7 +81,7 @@ func (h *History) Former() string {
 	return ""
 }
 
-// Later returns the known node addresses of the cluster that superseded this one.
+// SuccessorAddresses returns the known node addresses of the cluster that superseded this one.
 func (h *History) Later() (addresses []string) {
 	has := h.has.Load()
 	if has.Successor != nil && has.Successor.Address != "" {

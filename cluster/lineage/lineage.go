@@ -56,7 +56,7 @@ type Ahead struct {
 	At    time.Time `json:"at"`
 }
 
-// another describes a node with a divergent history.
+// divergentNode describes a node with a divergent history.
 type another struct {
 	reason, address string
 	began           iam.Time
@@ -127,7 +127,7 @@ func (h *History) write(change func(*Place)) error {
 	return durable.Write(h.path, append(text, '\n'))
 }
 
-// Contradicted records a node with a divergent history.
+// RecordDivergence records a node with a divergent history.
 func (h *History) Contradicted(id, address string, theirs mesh.History, reason string) {
 	h.succeeded(peer.Successor{Began: theirs.Began, Reason: reason, Fork: theirs.Fork, Address: address})
 	h.mu.Lock()
@@ -163,7 +163,7 @@ func (h *History) Others() (reasons []string) {
 	return reasons
 }
 
-// Outrun records a sidecar or node that has seen changes that this cluster lacks.
+// RecordLostChanges records a sidecar or node that has seen changes that this cluster lacks.
 func (h *History) Outrun(member string, has, index iam.Index) {
 	h.log.Error("changes are lost: a member had seen more than the store has", "member", member, "seen_up_to", uint64(has), "store_at", uint64(index))
 	h.mu.Lock()
@@ -192,7 +192,7 @@ func (h *History) Lost() (most Ahead) {
 	return most
 }
 
-// Contradictions returns warnings about divergent nodes and lost changes.
+// Warnings returns warnings about divergent nodes and lost changes.
 func (h *History) Contradictions() []string {
 	all := h.Others()
 	if lost := h.Lost(); lost.Has > 0 {

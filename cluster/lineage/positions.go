@@ -46,7 +46,7 @@ func (p *positions) forget() {
 	clear(p.all)
 }
 
-// Learn merges log positions, by node ID, retaining the furthest for each node.
+// MergePositions merges log positions, by node ID, retaining the furthest for each node.
 func (h *History) Learn(of map[string]raft.Position) { h.were.learn(of) }
 
 // Positions returns the known log positions of members, by node ID.
@@ -54,7 +54,7 @@ func (h *History) Positions(members []raft.Member) map[string]raft.Position {
 	return h.were.of(members)
 }
 
-// NoteProgress persists the positions of this node and the other members. Sum is the checksum of the state at index.
+// SaveProgress persists the positions of this node and the other members. Sum is the checksum of the state at index.
 func (h *History) NoteProgress(index iam.Index, sum string, members []raft.Member) {
 	has, nodes := h.has.Load(), h.were.of(members)
 	if has.Epoch == 0 || has.Index == index && maps.Equal(has.Nodes, nodes) {

@@ -2,7 +2,7 @@
 //
 // A running node can be ordered to continue as the only member of its cluster, or to join the cluster that
 // superseded its own. Neither is possible while the Raft log is open, so the node persists the order and stops,
-// and [CarryOut] executes it at the next start. After a crash at any point, the next start completes the order.
+// and [ExecuteOrder] executes it at the next start. After a crash at any point, the next start completes the order.
 package takeover
 
 import (
@@ -79,7 +79,7 @@ type Agent struct {
 
 var errNoMember = errors.New("this node is not a member of a store")
 
-// New returns an agent. Begun is the order that [CarryOut] returned.
+// New returns an agent. Begun is the order that [ExecuteOrder] returned.
 func New(cfg Config, begun *Order) *Agent {
 	n := &Agent{Config: cfg, Begun: begun, given: make(chan peer.Order, 1), reopen: make(chan struct{})}
 	if begun != nil && begun.Recover {

@@ -23,11 +23,11 @@ import (
 const (
 	orderFile = "order.json"
 
-	// successorTime is how long a node waits for the cluster that it was ordered to join before it drops the order.
+	// successorTimeout is how long a node waits for the cluster that it was ordered to join before it drops the order.
 	successorTime = 5 * time.Minute
-	// askTime is the timeout for a node to identify itself.
+	// identifyTimeout is the timeout for a node to identify itself.
 	askTime = time.Second
-	// orderPause is the delay between attempts to find that cluster.
+	// retryDelay is the delay between attempts to find that cluster.
 	orderPause = 200 * time.Millisecond
 )
 
@@ -102,7 +102,7 @@ func (n *Agent) Run(ctx context.Context) error {
 	}
 }
 
-// succeeded reports whether another cluster has superseded this one. The handshake with a node of that cluster reveals it.
+// isSuperseded reports whether another cluster has superseded this one. The handshake with a node of that cluster reveals it.
 func (n *Agent) succeeded(ctx context.Context, addresses []string) bool {
 	if n.Past.Former() == "" {
 		n.meetAll(ctx, addresses)
@@ -110,7 +110,7 @@ func (n *Agent) succeeded(ctx context.Context, addresses []string) bool {
 	return n.Past.Former() != ""
 }
 
-// meetAll contacts the other nodes at addresses concurrently, and returns the cards of those that respond, by address.
+// contactAll contacts the other nodes at addresses concurrently, and returns the cards of those that respond, by address.
 func (n *Agent) meetAll(ctx context.Context, addresses []string) map[string]peer.Card {
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
@@ -121,7 +121,7 @@ func (n *Agent) meetAll(ctx context.Context, addresses []string) map[string]peer
 		if address == n.Address {
 			continue
 		}
-		asked.Go(func() { // ends after askTime
+		asked.Go(func() { // ends after identifyTimeout
 			if card, err := n.Pool.Meet(ctx, address); err == nil {
 				mu.Lock()
 				defer mu.Unlock()
@@ -157,7 +157,7 @@ func (n *Agent) writeOrder(o peer.Order) error {
 	return durable.Write(filepath.Join(n.Dir, orderFile), append(text, '\n'))
 }
 
-// CarryOut executes the local steps of the order in a data directory and returns the order, or nil if there is none. For a
+// ExecuteOrder executes the local steps of the order in a data directory and returns the order, or nil if there is none. For a
 // join, the folders named in records are moved aside with the log. For a recovery, begin makes the node the only member.
 func CarryOut(dir string, records []string, begin func() error) (*Order, error) {
 	path := filepath.Join(dir, orderFile)
@@ -212,7 +212,7 @@ func (n *Agent) finishJoin(ctx context.Context) error {
 	return nil
 }
 
-// joinLater joins through a node with a later history. Nodes of the superseded cluster may still be running at some of the addresses.
+// joinSuccessor joins through a node with a later history. Nodes of the superseded cluster may still be running at some of the addresses.
 func (n *Agent) joinLater(ctx context.Context, o *Order) error {
 	for address, card := range n.meetAll(ctx, slices.Concat(o.Join, n.Peers)) {
 		if card.Began > o.Began {

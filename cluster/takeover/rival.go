@@ -16,7 +16,7 @@ import (
 const (
 	// watchEvery is the interval at which a node checks whether its cluster has been superseded or kept.
 	watchEvery = time.Second
-	// After a takeover, the first node contacts the members that it dropped every greetEvery, for a period of greetFor.
+	// After a takeover, the first node contacts the members that it dropped every contactInterval, for a period of contactPeriod.
 	greetEvery = 10 * time.Second
 	greetFor   = 30 * 24 * time.Hour
 )
@@ -53,7 +53,7 @@ func (n *Agent) Watch(ctx context.Context) error {
 	}
 }
 
-// SendAway redirects a sidecar to the successor if this cluster is superseded, and reports whether it is.
+// RedirectSidecar redirects a sidecar to the successor if this cluster is superseded, and reports whether it is.
 func (n *Agent) SendAway(sidecar net.Conn) (sent bool) {
 	if n.Past.Former() == "" {
 		return false

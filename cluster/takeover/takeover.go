@@ -50,7 +50,7 @@ func (n *Agent) PlanTakeover(ctx context.Context) (Plan, error) {
 	return t, err
 }
 
-// byAnswer partitions members into those that respond and those that do not.
+// splitByReachability partitions members into those that respond and those that do not.
 func byAnswer(members []Member) (left, lost []Member) {
 	for _, m := range members {
 		if m.Answers {
@@ -62,7 +62,7 @@ func byAnswer(members []Member) (left, lost []Member) {
 	return left, lost
 }
 
-// mayTakeOver rejects a takeover if the cluster has a leader or a quorum (split brain), or if a surviving node is too old.
+// checkTakeover rejects a takeover if the cluster has a leader or a quorum (split brain), or if a surviving node is too old.
 func mayTakeOver(left, lost []Member) error {
 	for _, m := range left {
 		switch {

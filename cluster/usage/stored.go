@@ -15,7 +15,7 @@ import (
 
 const (
 	storedFile = "stored"
-	// keepStored is the retention of a measurement, in days. Buckets with quotas are measured at least daily.
+	// sizeRetentionDays is the retention of a measurement, in days. Buckets with quotas are measured at least daily.
 	keepStored = 3
 	// maxStored is the maximum number of buckets tracked.
 	maxStored = 1 << 20

@@ -24,17 +24,17 @@ import (
 )
 
 const (
-	// keepHours is the retention of hourly rows and keepDays that of daily rows, both in days.
+	// hourlyRetentionDays is the retention of hourly rows and dailyRetentionDays that of daily rows, both in days.
 	keepHours, keepDays = 35, 400
 	// firstRows and eachRows cap the rows per day of the cluster's first account and of each other account, so that
 	// no account can crowd out another. Usage beyond the cap is aggregated for the account without bucket and
 	// principal. With 5,000 accounts at their caps, a day uses 410 MiB of memory.
 	firstRows, eachRows = 1 << 17, 768
-	// maxAnswer is the maximum number of rows in a response.
+	// maxResponseRows is the maximum number of rows in a response.
 	maxAnswer = 2 * firstRows
 )
 
-// ErrTooMuch rejects a query whose response would have too many rows.
+// ErrTooManyRows rejects a query whose response would have too many rows.
 var ErrTooMuch = iam.Errorf(iam.LimitExceeded, "The result has more than %d rows. Request a shorter period, a single account, or days instead of hours.", maxAnswer)
 
 // Table holds the usage that one node has recorded. Its methods are safe for concurrent use.
@@ -141,7 +141,7 @@ func (t *Table) write(d iam.Day, all []iam.Usage) error {
 	return durable.Write(t.file(d), content)
 }
 
-// thin rolls up the days older than keepHours and deletes the files older than keepDays.
+// applyRetention rolls up the days older than hourlyRetentionDays and deletes the files older than dailyRetentionDays.
 func (t *Table) thin(now iam.Time) error {
 	files, err := os.ReadDir(t.dir)
 	if err != nil {
@@ -162,7 +162,7 @@ func (t *Table) thin(now iam.Time) error {
 	return err
 }
 
-// addUp rolls up a day's hourly rows into daily rows. It is idempotent.
+// rollUp rolls up a day's hourly rows into daily rows. It is idempotent.
 func (t *Table) addUp(d iam.Day) error {
 	known, err := t.read(d, "")
 	if err != nil {

@@ -51,7 +51,7 @@ type auditEntry struct {
 	Parent    string            `json:"parentUser"` // set for MinIO's own sessions and service accounts
 }
 
-// forced reports whether the client may have used force-create, which succeeds even if the bucket already exists.
+// isForced reports whether the client may have used force-create, which succeeds even if the bucket already exists.
 func (e *auditEntry) forced() bool {
 	for name := range e.Header {
 		if strings.EqualFold(name, "X-Minio-Force-Create") {

@@ -11,7 +11,7 @@ var errBusy = &sigv4.Error{
 	Message: "Please reduce your request rate: too many requests are waiting.",
 }
 
-// refuseBusy throttles a request and closes its connection, so that only as many requests are
+// throttleBusy throttles a request and closes its connection, so that only as many requests are
 // rejected as there are excess connections.
 func (d *doors) refuseBusy(w http.ResponseWriter) {
 	d.told.Do(func() { d.config.Logger.Warn("too many connections, throttling requests") })

@@ -65,7 +65,7 @@ func (c webhookConditions) signature() (form, version string) {
 	return form, version
 }
 
-// told reports whether a condition key's absence from pairs means that the request has no value for it.
+// isAbsenceKnown reports whether a condition key's absence from pairs means that the request has no value for it.
 func (c webhookConditions) told(key string) bool {
 	for _, known := range serverConditions {
 		if key == known {

@@ -90,7 +90,7 @@ func (d *doors) keystoneSigner(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// askerOf returns the remote address of r, or the loopback address for a Unix socket.
+// remoteAddrOf returns the remote address of r, or the loopback address for a Unix socket.
 func askerOf(r *http.Request) netip.Addr {
 	if from, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
 		return from.Addr().Unmap()

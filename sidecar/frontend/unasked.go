@@ -80,7 +80,7 @@ func (q *webhook) needs() []need {
 	return list
 }
 
-// shares reports whether the request has a grant header or a canned ACL other than private.
+// grantsAccess reports whether the request has a grant header or a canned ACL other than private.
 func (c webhookConditions) shares() bool {
 	for name, values := range c {
 		name = strings.ToLower(name)
@@ -91,7 +91,7 @@ func (c webhookConditions) shares() bool {
 	return false
 }
 
-// replicates reports whether the request has server-to-server replication headers, which set versions, times and states
+// isReplication reports whether the request has server-to-server replication headers, which set versions, times and states
 // that S3 clients cannot choose. An archive that the server extracts (snowball) can set the same values.
 func (c webhookConditions) replicates() bool {
 	for name := range c {
@@ -104,10 +104,10 @@ func (c webhookConditions) replicates() bool {
 	return false
 }
 
-// believed lists the headers from which MinIO takes the client's address.
+// clientAddressHeaders lists the headers from which MinIO takes the client's address.
 var believed = []string{"X-Forwarded-For", "X-Real-Ip", "Forwarded"}
 
-// distrust removes values that MinIO presents as its own but that the client can spoof: a source address from a header,
+// dropSpoofable removes values that MinIO presents as its own but that the client can spoof: a source address from a header,
 // unless a proxy sets it, and the version ID of a DeleteObjects request, whose body has a version for each object.
 func (q *webhook) distrust(behindProxy bool) {
 	c := q.Input.Conditions

@@ -1,7 +1,7 @@
 package protocol
 
-// StoreAPI is the answer to a frame of TypeStoreAPI, which has one item of the same form with an
-// empty address. Sidecars that do not know the type reject it with ReasonUnknownType.
+// StoreAPI is the response to a frame of TypeStoreAPI, which has one item of the same form with an
+// empty address. Sidecars that do not support the type reject it with ReasonUnknownType.
 type StoreAPI struct {
 	// Address is the HOST:PORT of the API of the node that the sidecar follows. It is empty if the
 	// sidecar follows no node, or if the node does not report an address.
@@ -22,5 +22,5 @@ func (s *StoreAPI) read(r reader) error {
 	return r.err("store API")
 }
 
-// NextStoreAPI reads the next item of a request or answer of TypeStoreAPI.
+// NextStoreAPI reads the next item of a request or response of TypeStoreAPI.
 func (it *Items) NextStoreAPI(s *StoreAPI) (bool, error) { return it.next(s) }

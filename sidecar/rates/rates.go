@@ -37,14 +37,14 @@ const (
 )
 
 const (
-	// longestDebt caps the cost of one request, in seconds of the limit, so that a large transfer or a list of 1,000
+	// maxDebt caps the cost of one request, in seconds of the limit, so that a large transfer or a list of 1,000
 	// objects locks no client out. A client that sends its requests sequentially therefore always gets a turn.
 	longestDebt = 20
-	// longestWait is the maximum wait of a request, in seconds. SDKs time out after 30 to 60 seconds.
+	// maxWait is the maximum wait of a request, in seconds. SDKs time out after 30 to 60 seconds.
 	longestWait = 25
-	// mostWaiting is the maximum queue length of one limit. It bounds memory use during a flood.
+	// maxQueueLength is the maximum queue length of one limit. It bounds memory use during a flood.
 	mostWaiting = 256
-	// leastShare is the minimum fraction of a limit that each host gets, so that a host whose clients
+	// minShare is the minimum fraction of a limit that each host gets, so that a host whose clients
 	// return can serve them before the shares are recomputed.
 	leastShare = 0.1
 	// idle is how long an unused meter is retained, in milliseconds. It is longer than any debt lasts.
@@ -142,7 +142,7 @@ func (t *Table) Return(now iam.Time, from []Limit, use Use) {
 	}
 }
 
-// Flow charges transferred bytes, and returns how many milliseconds the body must pause to stay within all limits, at most [longestWait] seconds.
+// Flow charges transferred bytes, and returns how many milliseconds the body must pause to stay within all limits, at most [maxWait] seconds.
 func (t *Table) Flow(now iam.Time, from []Limit, use Use) (rest iam.Time) {
 	t.Spend(now, from, use)
 	t.mu.Lock()
@@ -193,7 +193,7 @@ func (t *Table) spendLocked(from []Limit, use Use) {
 	}
 }
 
-// cost returns the tokens that one request is charged for used, capped by [longestDebt].
+// cost returns the tokens that one request is charged for used, capped by [maxDebt].
 func (m *meter) cost(used, limit uint64, k int) float64 {
 	return min(float64(used), longestDebt*float64(limit)*m.share[k])
 }

@@ -9,7 +9,7 @@ import (
 // nearEvery is how often a sidecar that is connected to a node at another site looks for a node at its own site.
 const nearEvery = 15 * time.Second
 
-// keepNear switches to a node at the sidecar's own site as soon as one can serve it. It starts looking once the session is serving,
+// switchToLocalSite switches to a node at the sidecar's own site as soon as one can serve it. It starts looking once the session is serving,
 // and returns after one attempt to switch or when ctx is done.
 func (c *session) keepNear(ctx context.Context) {
 	near := c.source.config.Near

@@ -48,7 +48,7 @@ type Table struct {
 	watched  bool
 	buckets  map[string]*bucket
 	accounts map[iam.AccountID]Size
-	// untold holds measurements not yet reported to the store. An entry without a time is a query for the store's last measurement.
+	// unreported holds measurements not yet reported to the store. An entry without a time is a query for the store's last measurement.
 	untold map[string]iam.Stored
 }
 

@@ -7,7 +7,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Grow gives the world so many times the users and buckets that it began with.
+// Grow multiplies the initial number of users and buckets by times.
 func (w *World) Grow(ctx context.Context, times int) error {
 	for _, account := range accounts {
 		for n := 4; n < 4*times; n++ {

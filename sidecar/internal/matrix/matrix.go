@@ -1,5 +1,5 @@
-// Package matrix has random accounts, identities, policies and requests, and says what the reference
-// engine answers about each: tests put the same request to every interface of a sidecar.
+// Package matrix generates random accounts, identities, policies and requests for differential tests: they send
+// the same request to every interface of a sidecar and compare the decision with that of the reference engine.
 package matrix
 
 import (
@@ -13,28 +13,28 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Interface is a way to ask a sidecar.
+// Interface is one way to query a sidecar.
 type Interface struct {
 	Name string
-	// Blind are the condition keys that whoever asks there does not tell. What depends on one may be refused
-	// though it is allowed.
+	// Blind lists the condition keys that this interface does not supply. An allowed request that depends on one
+	// may be denied.
 	Blind []string
-	// Bodiless: bodies are not shown there, so that what one decides is refused.
+	// Bodiless means that the interface receives no bodies, so requests whose decision depends on the body are denied.
 	Bodiless bool
-	// Asks reports whether such a request is asked about there at all; nil: each is.
+	// Asks reports whether the interface handles a request at all. If nil, it handles every request.
 	Asks func(*Case) bool
-	// Allows asks.
+	// Allows queries the interface.
 	Allows func(*Case) (allowed bool, why string)
 }
 
-// Wrong says what is wrong with an answer of the interface, and is empty if nothing is. asked reports
-// whether the interface was asked.
+// Wrong describes how the interface's decision differs from the reference, or returns "" if it is correct. asked
+// reports whether the interface was queried.
 func (w *World) Wrong(i *Interface, c *Case) (wrong string, asked bool) {
 	if i.Asks != nil && !i.Asks(c) {
 		return "", false
 	}
 	want, blind := w.Reference(c), i.Blind
-	if c.Source != "" { // nobody says which tags the object has that a copy overwrites
+	if c.Source != "" { // no interface supplies the tags of the object that a copy overwrites
 		blind = append(slices.Clip(blind), s3.KeyExistingObjectTag.Name())
 	}
 	allowed, why := i.Allows(c)
@@ -48,7 +48,7 @@ func (w *World) Wrong(i *Interface, c *Case) (wrong string, asked bool) {
 	return "", true
 }
 
-// Reference is the answer of the reference engine, which is told everything.
+// Reference returns the decision of the reference engine, which receives every condition key.
 func (w *World) Reference(c *Case) bool {
 	r, err := c.Mapped()
 	if err != nil {
@@ -57,7 +57,7 @@ func (w *World) Reference(c *Case) bool {
 	identity := &authz.Identity{}
 	if c.Who.AccessKeyID != "" {
 		identity, _ = authz.Resolve(w.Store.View(), c.Who.AccessKeyID)
-		// What has ended is to count as if it were not there: see former.
+		// Expired grants must have no effect; see expiredPolicy.
 		identity.Policies.Identity = slices.DeleteFunc(identity.Policies.Identity, func(p authz.Policy) bool { return strings.HasPrefix(p.Document, "until ") })
 	}
 	for n := range r.Needs {
@@ -68,7 +68,7 @@ func (w *World) Reference(c *Case) bool {
 	return len(r.Needs) > 0
 }
 
-// Mapped is the request as a server reads it that knows its objects.
+// Mapped returns the request as mapped by a server that has the tags of its objects.
 func (c *Case) Mapped() (*s3.Result, error) {
 	mapper, err := s3.New(s3.Config{Endpoints: []string{Host}})
 	if err != nil {
@@ -88,7 +88,7 @@ func (c *Case) Mapped() (*s3.Result, error) {
 	return r, mapper.Map(&q, r)
 }
 
-// allows decides about one need.
+// allows evaluates one required permission.
 func (w *World) allows(identity *authz.Identity, r *s3.Result, n *s3.Need) bool {
 	policies, owner := identity.Policies, iam.FirstAccount
 	if record, ok := w.Store.View().Bucket(n.Bucket); ok {
@@ -105,7 +105,7 @@ func (w *World) allows(identity *authz.Identity, r *s3.Result, n *s3.Need) bool 
 	}).Allowed()
 }
 
-// describe tells the reference engine every condition key.
+// describe builds the reference engine's context with every condition key.
 func describe(identity *authz.Identity, r *s3.Result, n *s3.Need, owner iam.AccountID) *authz.Context {
 	ctx := new(authz.Context)
 	if identity.Principal.ARN != "" {
@@ -136,7 +136,7 @@ func describe(identity *authz.Identity, r *s3.Result, n *s3.Need, owner iam.Acco
 	return ctx
 }
 
-// mentions reports whether a policy that counts for the request mentions one of the condition keys.
+// mentions reports whether a policy that applies to the request mentions one of the condition keys.
 func (w *World) mentions(c *Case, keys []string) bool {
 	for _, document := range w.documents(c) {
 		for _, key := range keys {
@@ -148,7 +148,7 @@ func (w *World) mentions(c *Case, keys []string) bool {
 	return false
 }
 
-// documents are the policies that count for a request.
+// documents returns the policies that apply to a request.
 func (w *World) documents(c *Case) (all []string) {
 	view := w.Store.View()
 	if identity, ok := authz.Resolve(view, c.Who.AccessKeyID); ok {

@@ -28,13 +28,13 @@ import (
 	"github.com/doorward/doorward/sidecar/internal/memstore"
 )
 
-// What all requests have in common.
+// The host and region of all requests.
 const (
 	Host   = "s3.example"
 	Region = "us-east-1"
 )
 
-// Now is when the requests are sent: keys are older.
+// Now is the time of all requests. Access keys are older.
 var Now = time.Now().Truncate(time.Second)
 
 // World is a store with several accounts, and a sidecar that follows it.
@@ -43,15 +43,15 @@ type World struct {
 	Sidecar *sidecar.Authorizer
 
 	random     *rand.Rand
-	conditions [][3]string // some of all, so that many policies have each
+	conditions [][3]string // a small subset, so that each condition occurs in many policies
 	callers    []sigv4.Credentials
 	buckets    []string
 }
 
 var accounts = []iam.AccountID{iam.FirstAccount, "111111111111", "222222222222"}
 
-// New makes a world of a seed, whose policies have conditions on some keys, or on those that are named. The
-// sidecar follows the store until ctx is done.
+// New generates a world from a seed. Its policies have conditions on the given keys, or on random keys if none is
+// given. The sidecar follows the store until ctx is done.
 func New(ctx context.Context, seed uint64, keys ...string) (*World, error) {
 	w := &World{Store: memstore.New(), random: rand.New(rand.NewPCG(seed, 36)), callers: []sigv4.Credentials{{}}, buckets: []string{"unrecorded"}}
 	for _, c := range conditions {
@@ -86,7 +86,7 @@ func New(ctx context.Context, seed uint64, keys ...string) (*World, error) {
 	return w, w.Sidecar.Wait(ctx, w.Store.View().Index())
 }
 
-// Config is that of the sidecar.
+// Config returns the sidecar's configuration.
 func Config() sidecar.Config {
 	config := sidecar.DefaultConfig()
 	config.Endpoints, config.Callers, config.Now = []string{Host}, 1<<10, func() time.Time { return Now }
@@ -104,7 +104,7 @@ func (w *World) key(owner iam.Ref, id string) {
 	w.callers = append(w.callers, c)
 }
 
-// user writes a user with some policies, and often a session of it that has one of its own.
+// user writes a user with some policies and, half of the time, a session of that user with a session policy.
 func (w *World) user(account iam.AccountID, n int) {
 	id := fmt.Sprintf("%s%d", account, n)
 	u := &iam.User{
@@ -132,14 +132,14 @@ func (w *World) user(account iam.AccountID, n int) {
 	w.callers = append(w.callers, sigv4.Credentials{AccessKeyID: s.Key, Secret: secret, Token: w.Store.Token(s.Key, index, s.Expires)})
 }
 
-// former allows everything. Every user had it until now, and by a group until an hour ago.
+// expiredPolicy allows everything. For every user, its attachment expires at Now, and a group that has it expired an hour earlier.
 func former(account iam.AccountID) *iam.Policy {
 	everything := `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"*","Resource":"*"}}`
 	return &iam.Policy{Account: account, Name: "former", Path: "/", ID: iam.UniqueID("ANPA" + string(account)), Versions: []iam.PolicyVersion{{Number: 1, Document: everything}}, Default: 1, Next: 2}
 }
 
-// Live has an account change what nobody else may learn of: its users, their policies, and those of its buckets, which
-// let nobody else in. Then its callers ask for things, the more the greater the seed.
+// Live changes data of an account that no other account may observe: its users, their policies, and the policies of its
+// buckets, which admit no other account. Its callers then send requests, in a number proportional to seed.
 func (w *World) Live(ctx context.Context, account iam.AccountID, seed uint64) error {
 	w.random = rand.New(rand.NewPCG(seed, 37))
 	w.callers = slices.DeleteFunc(w.callers, func(c sigv4.Credentials) bool { return w.AccountOf(c) == account })
@@ -166,7 +166,7 @@ func (w *World) Live(ctx context.Context, account iam.AccountID, seed uint64) er
 	return nil
 }
 
-// AccountOf is the account of a caller, empty for an anonymous one.
+// AccountOf returns the account of a caller, or "" for an anonymous caller.
 func (w *World) AccountOf(c sigv4.Credentials) iam.AccountID {
 	if identity, ok := authz.Resolve(w.Store.View(), c.AccessKeyID); ok {
 		return identity.Principal.Account
@@ -179,7 +179,7 @@ func (w *World) principal() string {
 	return pick(w, `"*"`, `{"AWS":"`+account+`"}`, `{"AWS":"arn:aws:iam::`+account+`:user/user1"}`)
 }
 
-// document is a policy that mostly allows, and denies under conditions.
+// document returns a policy that mostly allows, and denies under conditions.
 func (w *World) document(principal string) string {
 	statements := make([]string, 0, 3)
 	for n := range 1 + w.random.IntN(3) {
@@ -229,14 +229,14 @@ type Case struct {
 	Presigned      bool
 	Source         string   // the bucket that a copy reads from
 	Tags           []s3.Tag // of the object that the target names, or that a copy reads
-	Body           []byte   // a list of objects to delete, or a browser form; nil: what it says decides nothing
+	Body           []byte   // a list of objects to delete, or a browser form; nil if the body does not affect the decision
 	Form           string   // the media type of a browser form
-	// Noise is a parameter that the client adds where the S3 server takes any. It has a name that webhooks give
-	// to a condition key.
+	// Noise is a parameter that the client adds if the S3 server accepts arbitrary ones. Its name is one that webhooks
+	// use for a condition key.
 	Noise [2]string
 }
 
-// Case makes the next request.
+// Case generates the next request.
 func (w *World) Case() *Case {
 	c := &Case{
 		Who: pick(w, w.callers...), Bucket: pick(w, w.buckets...), TLS: pick(w, "", "1.2", "1.3"),
@@ -286,7 +286,7 @@ func (w *World) Case() *Case {
 	return c
 }
 
-// fill makes a browser form that uploads an object, signed by whoever sends it.
+// fill builds a browser form that uploads an object, signed by the caller.
 func (c *Case) fill(key string) {
 	fields, at := [][2]string{{"key", key}}, Now.UTC()
 	if c.Who.AccessKeyID != "" {
@@ -321,7 +321,7 @@ func (c *Case) fill(key string) {
 	c.Body, c.Form = body.Bytes(), form.FormDataContentType()
 }
 
-// Received is the request as a server of net/http gets it.
+// Received returns the request as a net/http server receives it.
 func (c *Case) Received() *http.Request {
 	sent, err := http.NewRequest(c.Method, "http://"+Host+c.Target, bytes.NewReader(c.Body))
 	if err != nil {
@@ -334,7 +334,7 @@ func (c *Case) Received() *http.Request {
 		sent.Header.Add(h[0], h[1])
 	}
 	switch {
-	case c.Form != "": // which is signed itself
+	case c.Form != "": // the form carries its own signature
 	case c.Presigned:
 		err = sigv4.Presign(sent, c.Who, Region, sigv4.S3, 3600, iam.At(Now))
 	case c.Who.AccessKeyID != "":
@@ -369,7 +369,7 @@ func (c *Case) signature() s3.Signature {
 	return s
 }
 
-// AuthType is how the request is signed, as the condition key s3:authType says it.
+// AuthType returns the request's value of the condition key s3:authType.
 func (c *Case) AuthType() string {
 	switch {
 	case c.Form != "":
