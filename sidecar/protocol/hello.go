@@ -116,4 +116,6 @@ func (r *Refusal) Read(body string) error {
 }
 
 // Error makes a refusal an error for the client.
-func (r *Refusal) Error() string { return fmt.Sprintf("sidecar rejected the request (%d): %s", r.Reason, r.Message) }
+func (r *Refusal) Error() string {
+	return fmt.Sprintf("sidecar rejected the request (%d): %s", r.Reason, r.Message)
+}
