@@ -26,7 +26,7 @@ var cephRoute = route{
 // whoever got that would see the usage of whoever made it.
 func listCephUsage(c *call.Call) (any, error) {
 	if c.Proof.AuthType != "REST-HEADER" {
-		return nil, iam.Errorf(iam.AccessDenied, "The request has to be signed in the header Authorization.")
+		return nil, iam.Errorf(iam.AccessDenied, "The request must be signed in the Authorization header.")
 	}
 	return operate.ListCephUsage(c)
 }
@@ -67,9 +67,9 @@ func answerCeph(c *call.Call) (any, error) {
 	case http.MethodGet:
 		return cephRoute.answer(c)
 	case http.MethodDelete:
-		return nil, iam.Errorf(s3.MethodNotAllowed, "Usage cannot be deleted. The store removes it by itself: hours after 35 days, and days after 13 months.")
+		return nil, iam.Errorf(s3.MethodNotAllowed, "Usage cannot be deleted. The store removes hourly usage after 35 days and daily usage after 13 months.")
 	}
-	return nil, iam.Errorf(s3.MethodNotAllowed, "Of Ceph's admin API there is only GET %s.", cephUsage)
+	return nil, iam.Errorf(s3.MethodNotAllowed, "The only supported call of Ceph's admin API is GET %s.", cephUsage)
 }
 
 type cephError struct {

@@ -30,14 +30,14 @@ func receiverOf(user, group, role string) (r receiver, err error) {
 	all := []receiver{{iam.KindUser, "User", user}, {iam.KindGroup, "Group", group}, {iam.KindRole, "Role", role}}
 	for _, one := range all {
 		if one.name != "" && r.name != "" {
-			return r, iam.Errorf(iam.ValidationError, "Name a user, a group or a role, and not several of them.")
+			return r, iam.Errorf(iam.ValidationError, "Specify only one of user, group and role.")
 		}
 		if one.name != "" {
 			r = one
 		}
 	}
 	if r.name == "" {
-		return r, iam.Errorf(iam.ValidationError, "It is not said who: name a user, a group or a role.")
+		return r, iam.Errorf(iam.ValidationError, "The grantee is missing: specify a user, a group or a role.")
 	}
 	return r, nil
 }
@@ -113,12 +113,12 @@ func givenBefore(l lent, to receiver, g policy.Grant, endGiven bool) (*v1.GivenB
 		if refused := l.May("Get"+to.noun+"Policy", to.with(name, "")); refused != nil && endGiven {
 			return nil, nil
 		} else if refused != nil {
-			return nil, iam.Errorf(iam.AccessDenied, "You may not see whether %s has this access already, and until when. Say with expires when it ends, or null for never.", to.name)
+			return nil, iam.Errorf(iam.AccessDenied, "You are not allowed to see whether %s already has this access, or when it expires. Set expires to a time, or to null for no expiration.", to.name)
 		}
 		was := policy.Ends(p.Document)
 		g.Expires = was
 		if !g.IsUnedited(p.Document) {
-			return nil, iam.Errorf(iam.UnmodifiableEntity, "%s has an inline policy %s that somebody has edited. Edit it too, or delete it first.", e.Ref.Name, name)
+			return nil, iam.Errorf(iam.UnmodifiableEntity, "%s has an inline policy %s that was edited. Edit that policy directly, or delete it first.", e.Ref.Name, name)
 		}
 		if was == "" || was > l.Now.ISO() {
 			return &v1.GivenBefore{Expires: was}, nil
@@ -162,7 +162,7 @@ func takeAccess(c *call.Call) (*v1.Taken, error) {
 		taken = append(taken, p.Name)
 	}
 	if len(taken) == 0 {
-		return nil, iam.Errorf(iam.NoSuchEntity, "%s was not given this access to bucket %s. GET /v1/access tells where access comes from.", e.Ref.Name, bucket)
+		return nil, iam.Errorf(iam.NoSuchEntity, "%s was not granted this access to bucket %s. GET /v1/access lists the sources of access.", e.Ref.Name, bucket)
 	}
 	return &v1.Taken{Taken: taken}, t.Commit(c, call.Options{})
 }

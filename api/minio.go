@@ -141,7 +141,7 @@ func signedForMinIO(c *call.Call) (url.Values, []byte, error) {
 		return nil, nil, err
 	}
 	if c.HTTP.Header.Get("Authorization") == "" { // a presigned URL, which says nothing of the body
-		return nil, nil, iam.Errorf(iam.AccessDenied, "The request has to be signed in the header Authorization.")
+		return nil, nil, iam.Errorf(iam.AccessDenied, "The request must be signed in the Authorization header.")
 	}
 	if err := c.Barred("iam:*"); err != nil {
 		return nil, nil, err
@@ -157,7 +157,7 @@ func signedForMinIO(c *call.Call) (url.Values, []byte, error) {
 func (s *Server) crypt(c *call.Call, text []byte, do func(secret string, text []byte) ([]byte, error)) ([]byte, error) {
 	secret, err := c.Node.Secrets.OpenSecret(c.Caller.KeyID, call.SealedSecret(c.Caller.Identity))
 	if err != nil {
-		return nil, fmt.Errorf("open the secret of %s: %w", c.Caller.KeyID, err)
+		return nil, fmt.Errorf("decrypt the secret of %s: %w", c.Caller.KeyID, err)
 	}
 	return s.minio.Do(c.Context, func() ([]byte, error) { return do(string(secret), text) })
 }
@@ -168,7 +168,7 @@ func (s *Server) encodeForMinIO(c *call.Call, to *minio.Call, answer any) ([]byt
 	}
 	text, err := json.Marshal(answer)
 	if err != nil {
-		return nil, fmt.Errorf("encode the answer: %w", err)
+		return nil, fmt.Errorf("encode the response: %w", err)
 	}
 	if to.Answer == minio.Plain {
 		return text, nil

@@ -78,7 +78,7 @@ func perform(c *call.Call, a *action) (any, error) {
 		return nil, err
 	}
 	if c.Caller.Inside && a.service == sigv4.STS && a.name != "GetCallerIdentity" {
-		return nil, iam.Errorf(iam.AccessDenied, "The operator gets no credentials of another account: %s cannot be called with the header %s.", a.name, call.AccountHeader)
+		return nil, iam.Errorf(iam.AccessDenied, "The operator cannot get credentials for another account: %s cannot be called with the header %s.", a.name, call.AccountHeader)
 	}
 	if err := a.authorize(c); err != nil {
 		return nil, err

@@ -131,7 +131,7 @@ func keep(t reflect.Type, names map[string]bool, all bool) {
 			kept := all || said != ""
 			if name != "" && name != "-" {
 				if before, known := names[name]; known && before != kept {
-					panic("api: the audit log keeps " + name + " in one place of a call and not in another")
+					panic("api: the audit log records " + name + " in one part of a request but not in another")
 				}
 				names[name] = kept
 			}
@@ -155,7 +155,7 @@ func (s *Server) routes() *http.ServeMux {
 // the API.
 func (s *Server) serveV1(w http.ResponseWriter, r *http.Request, id string) {
 	if _, pattern := s.v1.Handler(r); pattern == "" {
-		form.RefusalOf(iam.Errorf(form.NotFound, "There is no call %s %s.", r.Method, r.URL.Path)).WriteJSON(w, id)
+		form.RefusalOf(iam.Errorf(form.NotFound, "The API has no route %s %s.", r.Method, r.URL.Path)).WriteJSON(w, id)
 		return
 	}
 	s.v1.ServeHTTP(w, r)
@@ -175,7 +175,7 @@ func (s *Server) serveRoute(w http.ResponseWriter, r *http.Request, to *route) {
 	c.Answered(w.Header(), to.Pattern)
 	if body, ok := answer.(*v1.Stream); ok {
 		if err := form.WriteStream(w, *body); err != nil {
-			s.node.Log.Error("answer was cut short", slog.String("request", id), slog.String("action", to.Pattern), slog.Any("error", err))
+			s.node.Log.Error("response was truncated", slog.String("request", id), slog.String("action", to.Pattern), slog.Any("error", err))
 			panic(http.ErrAbortHandler)
 		}
 		return

@@ -26,7 +26,7 @@ func Ask(c *call.Call, in *v1.NewAccessRequest) (*v1.AccessRequest, error) {
 		return nil, err
 	}
 	if in.Expires.At != 0 && in.Expires.At <= c.Now {
-		return nil, iam.Errorf(iam.ValidationError, "The end %s lies in the past.", in.Expires.At.ISO())
+		return nil, iam.Errorf(iam.ValidationError, "The expiration %s is in the past.", in.Expires.At.ISO())
 	}
 	if err := c.Forbidden("doorward:RequestAccess", u.ARN()); err != nil {
 		return nil, err
@@ -83,7 +83,7 @@ func asking(c *call.Call) (*iam.User, error) {
 	u := c.Caller.User
 	switch {
 	case u == nil || c.Caller.Inside || !c.Caller.Is(u.Name) || narrowed(c):
-		return nil, iam.Errorf(iam.AccessDenied, "Access can be asked for by users alone, with their own name and secret key or in the console. Ask as the user, or tell an administrator.")
+		return nil, iam.Errorf(iam.AccessDenied, "Only users can request access, with their own name and secret key or in the console. Send the request as the user, or contact an administrator.")
 	case u.Person != iam.Person{} || u.DN != "":
 		return nil, iam.Errorf(iam.AccessDenied, "Your access comes from the identity provider or directory that you sign in with. Ask an administrator.")
 	}
@@ -103,12 +103,12 @@ func wantedBy(in *v1.NewAccessRequest) (policy.Grant, error) {
 	}
 	for _, word := range in.Access {
 		if !slices.Contains(askable, word) {
-			return policy.Grant{}, iam.Errorf(iam.ValidationError, "Access %q cannot be asked for: it is one or more of %s. An administrator gives all others.", word, strings.Join(askable, ", "))
+			return policy.Grant{}, iam.Errorf(iam.ValidationError, "Access %q cannot be requested: choose one or more of %s. Only an administrator can grant other access.", word, strings.Join(askable, ", "))
 		}
 	}
 	bucket, prefix, _ := strings.Cut(path, "/")
 	if prefix != "" && !strings.HasSuffix(prefix, "/") {
-		return policy.Grant{}, iam.Errorf(iam.ValidationError, "Access is asked for to a bucket or a folder. Say s3://%s/ if that is a folder, or s3://%s if it is a file.", path, path[:strings.LastIndexByte(path, '/')+1])
+		return policy.Grant{}, iam.Errorf(iam.ValidationError, "You can request access only to a bucket or a folder. Specify s3://%s/ if that is a folder, or s3://%s if it is a file.", path, path[:strings.LastIndexByte(path, '/')+1])
 	}
 	wanted, err := policy.NewGrant(bucket, prefix, in.Access)
 	if err != nil {

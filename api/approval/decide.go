@@ -20,7 +20,7 @@ func Approve(c *call.Call, in *v1.Approval) (*v1.AccessRequest, error) {
 	}
 	u, _ := c.View.User(r.Account, r.User)
 	if u == nil || u.ID != r.UserID || u.Status != iam.Active {
-		return nil, iam.Errorf(iam.UnmodifiableEntity, "%s is not an active user any more.", r.User)
+		return nil, iam.Errorf(iam.UnmodifiableEntity, "%s is no longer an active user.", r.User)
 	}
 	ends, err := endOf(c, r, in.Expires.At, until)
 	if err != nil {
@@ -68,11 +68,11 @@ func endOf(c *call.Call, r *iam.AccessRequest, chosen, until iam.Time) (iam.Time
 	ends := earliest(r.Until, until)
 	switch {
 	case chosen != 0 && chosen <= c.Now:
-		return 0, iam.Errorf(iam.ValidationError, "The end %s lies in the past.", chosen.ISO())
+		return 0, iam.Errorf(iam.ValidationError, "The expiration %s is in the past.", chosen.ISO())
 	case chosen != 0 && ends != 0 && chosen > ends:
-		return 0, iam.Errorf(iam.ValidationError, "The access can end at %s at the latest: that is what was asked for, or as long as you may agree to it.", ends.ISO())
+		return 0, iam.Errorf(iam.ValidationError, "The access must expire at %s at the latest: that is the requested expiration, or the time when your permission to approve expires.", ends.ISO())
 	case ends != 0 && ends <= c.Now:
-		return 0, iam.Errorf(iam.UnmodifiableEntity, "The access was asked for until %s, which is over.", ends.ISO())
+		return 0, iam.Errorf(iam.UnmodifiableEntity, "The access was requested until %s, which is in the past.", ends.ISO())
 	}
 	return earliest(chosen, ends), nil
 }
@@ -174,5 +174,5 @@ func named(c *call.Call) (*iam.AccessRequest, error) {
 			return r, nil
 		}
 	}
-	return nil, iam.Errorf(iam.NoSuchEntity, "There is no request %s for you.", c.Form["Id"])
+	return nil, iam.Errorf(iam.NoSuchEntity, "The access request %s does not exist or is not visible to you.", c.Form["Id"])
 }

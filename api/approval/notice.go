@@ -13,9 +13,9 @@ import (
 // tell has people hear of a request where they are, and of what has become of it.
 func tell(c *call.Call, r *iam.AccessRequest) {
 	place := "s3://" + grant.Of(r, 0).Path()
-	text := fmt.Sprintf("%s asks for %s access to %s%s%s", code(r.User), strings.Join(r.Access, ", "), code(place), until(r.Until), because(r.Reason))
+	text := fmt.Sprintf("%s requests %s access to %s%s%s", code(r.User), strings.Join(r.Access, ", "), code(place), until(r.Until), because(r.Reason))
 	if r.Status != iam.RequestPending {
-		text = fmt.Sprintf("The request of %s for %s is %s, by %s%s%s", code(r.User), code(place), r.Status, code(grant.ChangedBy(r).Resource()), until(r.Ends), because(r.Answer))
+		text = fmt.Sprintf("The access request of %s for %s was %s by %s%s%s", code(r.User), code(place), r.Status, code(grant.ChangedBy(r).Resource()), until(r.Ends), because(r.Answer))
 	}
 	if r.Account != c.View.Store().Account {
 		text = "Account " + code(c.OwnAccount().Name) + ": " + text

@@ -107,7 +107,7 @@ func mayCall(c *call.Call, asked *s3.Result, b entity.Bucket) error {
 		c.LastsByTime(nil, func() bool { return decide().Allowed() })
 	}
 	if len(asked.Needs) == 0 {
-		return iam.Errorf(iam.AccessDenied, "The request does not say what it needs.")
+		return iam.Errorf(iam.AccessDenied, "The permissions that the request needs cannot be determined.")
 	}
 	return nil
 }

@@ -94,7 +94,7 @@ func checkBucketPolicy(bucket, document string) error {
 	for _, st := range policy.ParseStored([]byte(document), policy.Resource).Statements {
 		for _, r := range st.Resources.List {
 			if name := entity.BucketOf(r.Value); name != bucket && !strings.ContainsAny(name, "*?$") && r.Value != "*" {
-				return iam.Errorf(iam.MalformedPolicyDocument, "Policy has invalid resource: %s at %s is not of bucket %s.", r.Value, r.Pos, bucket)
+				return iam.Errorf(iam.MalformedPolicyDocument, "Policy has invalid resource: %s at %s is not in bucket %s.", r.Value, r.Pos, bucket)
 			}
 		}
 	}

@@ -21,7 +21,7 @@ func AsksS3(r *http.Request) bool {
 		strings.Contains(r.URL.RawQuery, "X-Amz-Credential=") && strings.HasSuffix(r.URL.Query().Get("X-Amz-Credential"), scope)
 }
 
-const noS3 = "This is the API of Doorward, for IAM and STS: it stores no objects. Your credentials are right. " +
+const noS3 = "This is the API of Doorward, for IAM and STS: it stores no objects. Your credentials are valid. " +
 	"Send S3 requests to the address of your S3 server."
 
 // s3Answer is the response to an S3 request. The zero value is 200 without a body.

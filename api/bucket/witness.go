@@ -27,6 +27,6 @@ func vouched(c *call.Call, b entity.Bucket) error {
 	if c.OlderBuilds() { // gateways of older builds send no attestation
 		return nil
 	}
-	return iam.Errorf(iam.AccessDenied, "Only the S3 server knows whether it has the bucket %s: send the request to the address of its gateway. "+
-		"If you did, the gateway is older than its sidecar and has to be restarted.", b.Name)
+	return iam.Errorf(iam.AccessDenied, "Only the S3 server can determine whether the bucket %s exists: send the request to the address of its gateway. "+
+		"If you did, the gateway is older than its sidecar and must be restarted.", b.Name)
 }

@@ -25,7 +25,7 @@ func (c *Call) auditable() error {
 	}
 	if err := c.Node.Audit.Err(); err != nil {
 		c.Node.Log.Error("the audit log cannot be written", slog.Any("error", err))
-		return iam.Errorf(iam.ServiceUnavailable, "The audit log of this node cannot be written, so nothing is changed. Try again, or at another node.")
+		return iam.Errorf(iam.ServiceUnavailable, "The audit log of this node cannot be written, so nothing was changed. Try again, or use another node.")
 	}
 	return nil
 }

@@ -45,7 +45,7 @@ func (c *Request) AuthenticateBy(rules *sigv4.Rules, req *sigv4.Request) error {
 	}
 	c.Node.Lockout.Right(string(cred.AccessKeyID()), c.Peer())
 	if account := identity.ServiceAccount; account != nil && account.IsLink() { // every holder of the link has the key
-		return iam.Errorf(iam.AccessDenied, "The access key of a link gets what the link is for, and nothing else.")
+		return iam.Errorf(iam.AccessDenied, "The access key of a link can only read the link's object or folder.")
 	}
 	if identity.Session == nil {
 		c.Node.Used([]iam.Use{{Key: cred.AccessKeyID(), Time: c.Now, API: apiOf(cred.Scope().Service)}})
@@ -69,7 +69,7 @@ func (n *Node) signingKey(id iam.AccessKeyID, sealed iam.Sealed, scope sigv4.Sco
 	return n.signingKeys.Get(secretKey{id, string(sealed), scope}, func() (*sigv4.SigningKey, error) {
 		secret, err := n.Secrets.OpenSecret(id, sealed)
 		if err != nil {
-			return nil, fmt.Errorf("open the secret of %s: %w", id, err)
+			return nil, fmt.Errorf("decrypt the secret of %s: %w", id, err)
 		}
 		key := sigv4.DeriveSigningKey(string(secret), scope)
 		return &key, nil
@@ -162,7 +162,7 @@ func (c *Request) meet() error {
 	}
 	identity := inUse(c.View, c.Caller.KeyID, c.Caller.Session != nil, c.Now)
 	if identity == nil || identity.Principal.ARN != c.Caller.ARN || !c.sameSecret(identity) {
-		return iam.Errorf(iam.InvalidClientTokenID, "The access key was changed at the same moment. Try again.")
+		return iam.Errorf(iam.InvalidClientTokenID, "The access key was changed during the request. Try again.")
 	}
 	c.Caller.Identity, c.seen = identity, c.View.Index()
 	return nil

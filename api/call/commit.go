@@ -35,8 +35,8 @@ func (c *Call) overtaken(err error) bool {
 }
 
 var (
-	errChanged   = errors.New("others were changing the same")
-	errOvertaken = iam.Errorf(iam.ConcurrentModification, "The request was not carried out, because %w. Try again.", errChanged)
+	errChanged   = errors.New("another request changed the same records")
+	errOvertaken = iam.Errorf(iam.ConcurrentModification, "The request was not applied, because %w. Try again.", errChanged)
 )
 
 // Propose has a command committed and moves the call to a view that holds it.
@@ -73,7 +73,7 @@ func (c *Call) proposeInTurn(look func() (iam.Command, error), tried *fsm.Rehear
 		return nil, err
 	}
 	if err := c.Node.turns.take(c.Context, c.Caller.Account); err != nil {
-		return nil, Unavailable(fmt.Errorf("%w: too many changes wait: %w", iam.ErrUnchanged, err))
+		return nil, Unavailable(fmt.Errorf("%w: too many pending changes: %w", iam.ErrUnchanged, err))
 	}
 	defer c.Node.turns.give()
 	before := c.Node.Store.View()
@@ -209,9 +209,9 @@ func (c *Call) proposeOnce(e iam.Envelope) (iam.Result, error) {
 // that nothing happened, and then the client is told when to ask again.
 func Unavailable(err error) error {
 	if errors.Is(err, iam.ErrUnchanged) {
-		return iam.Errorf(iam.ServiceUnavailable, "The store cannot do this now: %w. Try again after a moment.", err)
+		return iam.Errorf(iam.ServiceUnavailable, "The store cannot process the request now: %w. Try again shortly.", err)
 	}
-	return iam.Errorf(iam.ServiceUnavailable, "The store did not answer in time: %w. Try again.", err)
+	return iam.Errorf(iam.ServiceUnavailable, "The store did not respond in time: %w. Try again.", err)
 }
 
 // ProposeSecret proposes a command that carries a fresh secret. A retry makes

@@ -102,7 +102,7 @@ type Config struct {
 
 func (c *Config) complete() error {
 	if c.Store == nil || c.Secrets == nil || c.Tokens == nil {
-		return errors.New("api: Store, Secrets and Tokens have to be set")
+		return errors.New("api: Store, Secrets and Tokens must be set")
 	}
 	c.Limits.complete()
 	if c.Region == "" {

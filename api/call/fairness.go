@@ -39,7 +39,7 @@ func (r *sessionRates) Allow(account iam.AccountID, v *state.View, now iam.Time)
 	if l.AllowN(now.Go(), 1) {
 		return nil
 	}
-	return iam.Errorf(form.Throttling, "Rate exceeded: the account may begin %d sessions a second.", a.Quotas.SessionRate)
+	return iam.Errorf(form.Throttling, "Rate exceeded: the account is limited to %d new sessions per second.", a.Quotas.SessionRate)
 }
 
 // oneEach has the calls of an account that take much time and memory answered one after another, so that
@@ -71,7 +71,7 @@ func (o *oneEach) enter(ctx context.Context, account iam.AccountID) (leave func(
 		o.each[account] = l
 	case l.calls == maxInLine:
 		o.mu.Unlock()
-		return nil, iam.Errorf(form.Throttling, "Rate exceeded: %d calls of this kind are under way for the account.", maxInLine)
+		return nil, iam.Errorf(form.Throttling, "Rate exceeded: the account already has %d calls of this kind in progress.", maxInLine)
 	}
 	l.calls++
 	o.mu.Unlock()
@@ -112,7 +112,7 @@ const turnsAtOnce = 1024
 // Fewer would not help: to refuse a change costs a good part of what it costs to make it.
 const maxWaiting = 4 * turnsAtOnce
 
-var errTurns = fmt.Errorf("%d of the account do", maxWaiting)
+var errTurns = fmt.Errorf("this account has %d", maxWaiting)
 
 // turns lets accounts make changes by turns when there are more than can be proposed together:
 // one that asks for very many waits for itself, and not the others for it. The zero value is ready.

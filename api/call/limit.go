@@ -88,7 +88,7 @@ func (c *Request) Throttled() error {
 	if c.Node.limiter.allow(c.Peer(), c.Now.Go()) {
 		return nil
 	}
-	return iam.Errorf(form.Throttling, "Rate exceeded: more than %d calls a second came from your address.", c.Node.Limits.Requests)
+	return iam.Errorf(form.Throttling, "Rate exceeded: more than %d calls per second came from your address.", c.Node.Limits.Requests)
 }
 
 // LockedOut refuses an access key for a source that sent too many wrong signatures of
@@ -98,7 +98,7 @@ func (c *Request) LockedOut(key iam.AccessKeyID) error {
 	if !locked {
 		return nil
 	}
-	return iam.Errorf(iam.AccessDenied, "Too many requests with a wrong signature of this access key came from your address. Try again after %s.",
+	return iam.Errorf(iam.AccessDenied, "Too many requests with a wrong signature for this access key came from your address. Try again after %s.",
 		until.UTC().Format(time.RFC3339))
 }
 

@@ -39,7 +39,7 @@ func (c *Request) AboutPlan(plan []byte, records []authz.Record, shown bool) err
 func (c *Request) match(etag string) error {
 	seen := c.HTTP.Header.Get("If-Match")
 	if seen != "" && seen != "*" && !strings.Contains(seen, etag) { // proxies that compress make W/"…" or "…-gzip" of it
-		return iam.Errorf(iam.PreconditionFailed, "Others have changed this since you read it: its ETag is no longer that of If-Match. Read it again, then repeat the change.")
+		return iam.Errorf(iam.PreconditionFailed, "The resource has changed since you read it: its ETag no longer matches If-Match. Read it again, then repeat the change.")
 	}
 	return nil
 }
@@ -63,7 +63,7 @@ func (c *Request) Tag(header http.Header) {
 // unmatched refuses a change that does not heed its header If-Match.
 func (c *Request) unmatched() error {
 	if c.matched == nil && c.HTTP.Header.Get("If-Match") != "" {
-		return iam.Errorf(iam.InvalidInput, "This call cannot depend on the header If-Match. Send it without.")
+		return iam.Errorf(iam.InvalidInput, "This call does not support the If-Match header. Send the request without it.")
 	}
 	return nil
 }

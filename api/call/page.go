@@ -43,7 +43,7 @@ func PageWithin[R any](c *Call, from func(after string) iter.Seq[R], name func(R
 	after, valid := markedName(c.Form["Marker"])
 	all := from(after)
 	if !valid || all == nil {
-		return nil, form.Page{}, iam.Errorf(iam.ValidationError, "Invalid Marker. Send the Marker of the answer before, unchanged.")
+		return nil, form.Page{}, iam.Errorf(iam.ValidationError, "Invalid Marker. Send the Marker of the previous response, unchanged.")
 	}
 	var records []R
 	var last R

@@ -53,14 +53,14 @@ func (c *Request) Label(action string, writes bool) { c.action, c.writes = actio
 // ReadBody reads the body of a request, which may have so many bytes at most.
 func ReadBody(r *http.Request, most int64) ([]byte, error) {
 	if r.ContentLength > most {
-		return nil, iam.Errorf(form.RequestTooLarge, "The request body has %d bytes; at most %d are read.", r.ContentLength, most)
+		return nil, iam.Errorf(form.RequestTooLarge, "The request body has %d bytes; the maximum is %d.", r.ContentLength, most)
 	}
 	body, err := io.ReadAll(io.LimitReader(r.Body, most+1))
 	if err != nil {
 		return nil, iam.Errorf(form.InvalidRequest, "The request body could not be read.")
 	}
 	if int64(len(body)) > most {
-		return nil, iam.Errorf(form.RequestTooLarge, "The request body is larger than %d bytes, the most that is read.", most)
+		return nil, iam.Errorf(form.RequestTooLarge, "The request body is larger than the maximum of %d bytes.", most)
 	}
 	return body, nil
 }
@@ -68,7 +68,7 @@ func ReadBody(r *http.Request, most int64) ([]byte, error) {
 // InFuture refuses an expiry that has passed; unset is none.
 func (c *Request) InFuture(t form.TimeJSON) error {
 	if t != 0 && iam.Time(t) <= c.Now {
-		return iam.Errorf(iam.ValidationError, "The expiry %s lies in the past.", iam.Time(t).ISO())
+		return iam.Errorf(iam.ValidationError, "The expiration %s is in the past.", iam.Time(t).ISO())
 	}
 	return nil
 }
@@ -98,13 +98,13 @@ func (c *Request) Decode(into any) error {
 		return iam.Errorf(iam.InvalidInput, "The value of %s cannot be this %s.", embedded.ReplaceAllString(misfit.Field, ""), misfit.Value)
 	}
 	if err != nil {
-		return iam.Errorf(iam.InvalidInput, "The request body is not the JSON object that is expected: %s.", strings.TrimPrefix(err.Error(), "json: "))
+		return iam.Errorf(iam.InvalidInput, "The request body is not the expected JSON object: %s.", strings.TrimPrefix(err.Error(), "json: "))
 	}
 	if d.More() {
-		return iam.Errorf(iam.InvalidInput, "The request body goes on after its JSON object.")
+		return iam.Errorf(iam.InvalidInput, "The request body has extra data after its JSON object.")
 	}
 	if err := textfile.CheckNames(c.Body, into); err != nil {
-		return iam.Errorf(iam.InvalidInput, "The request body is not the JSON object that is expected: %s.", err)
+		return iam.Errorf(iam.InvalidInput, "The request body is not the expected JSON object: %s.", err)
 	}
 	return nil
 }

@@ -37,7 +37,7 @@ func (f Values) Parse(text string) error {
 			return iam.Errorf(iam.InvalidQueryParameter, "The request has more than %d parameters.", maxParameters)
 		}
 		if _, twice := f[name]; twice {
-			return iam.Errorf(iam.InvalidQueryParameter, "The parameter %s is given more than once.", name)
+			return iam.Errorf(iam.InvalidQueryParameter, "The parameter %s is specified more than once.", name)
 		}
 		f[name] = value
 	}

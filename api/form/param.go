@@ -157,7 +157,7 @@ func (p Param) checkText(f Values) ([]string, error) {
 	case p.Max > 0 && length > p.Max:
 		return []string{p.Constraint(value, "have length less than or equal to "+strconv.Itoa(p.Max))}, nil
 	case slices.Contains(p.not, value):
-		return nil, iam.Errorf(iam.ValidationError, "The specified value for %s is invalid: %q cannot be a name, because it means a folder in a URL.", p.field(), value)
+		return nil, iam.Errorf(iam.ValidationError, "The specified value for %s is invalid: %q cannot be a name, because URLs treat it as a relative path.", p.field(), value)
 	case p.Chars == nil || p.Chars(value):
 		return nil, nil
 	case strings.HasPrefix(p.Wrong, "Member must "):
@@ -228,7 +228,7 @@ func onlyKnown(f Values, params []Param) error {
 			continue
 		}
 		if !slices.ContainsFunc(params, func(p Param) bool { return p.owns(name, f[name]) }) {
-			return iam.Errorf(iam.InvalidQueryParameter, "The parameter %s is not one that %s takes here.", name, cmp.Or(f["Action"], "the call"))
+			return iam.Errorf(iam.InvalidQueryParameter, "The parameter %s is not supported by %s.", name, cmp.Or(f["Action"], "the call"))
 		}
 	}
 	return nil

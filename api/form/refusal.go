@@ -162,7 +162,7 @@ func writeXML(w http.ResponseWriter, status int, write func(*encoder) error) {
 	e.Reset()
 	e.WriteString(xml.Header)
 	if err := write(e); err != nil { // it is of no use any longer
-		http.Error(w, "the answer could not be encoded", http.StatusInternalServerError)
+		http.Error(w, "the response could not be encoded", http.StatusInternalServerError)
 		return
 	}
 	w.Header().Set("Content-Type", "text/xml")
@@ -196,7 +196,7 @@ func WriteIndexed(w http.ResponseWriter, answer any, index iam.Index) {
 func encoded(w http.ResponseWriter, answer any) ([]byte, bool) {
 	body, err := json.Marshal(answer)
 	if err != nil {
-		http.Error(w, "the answer could not be encoded", http.StatusInternalServerError)
+		http.Error(w, "the response could not be encoded", http.StatusInternalServerError)
 	}
 	return body, err == nil
 }

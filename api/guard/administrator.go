@@ -31,7 +31,7 @@ func (c *Request) KeepsAdministrator(after *state.View) ([]authz.Record, error) 
 		}
 	}
 	return nil, iam.Errorf(iam.UnmodifiableEntity,
-		"This would leave the account without an administrator: %s is the last user with a key who may manage users and their policies. Create another one first, or use the root user's access key.",
+		"This would leave the account without an administrator: %s is the last user who has an access key and permission to manage users and their policies. Create another administrator first, or use the root user's access key.",
 		c.Caller.ARN)
 }
 

@@ -85,7 +85,7 @@ func (g *guard) keepRootKey(e *effect.Effect) error {
 			return nil
 		}
 	}
-	return iam.Errorf(iam.UnmodifiableEntity, "This is the root's last access key in use. Create another one first.")
+	return iam.Errorf(iam.UnmodifiableEntity, "This is the root user's last active access key without an expiration. Create another one first.")
 }
 
 // serviceAccount authorizes an effect on a service account or link. Its owner needs no Allow. Any other caller needs the permission,

@@ -188,7 +188,7 @@ func (g *guard) user(e *effect.Effect) error {
 	case e.What == effect.Inline && g.belongsToRequest(e):
 		return nil
 	case e.What == effect.Place && was.Name != is.Name && was.SCIM.Pushed() && is.SCIM.Pushed() && was.SCIM.Name == is.SCIM.Name:
-		return cmp.Or(g.entity(e), error(iam.Errorf(iam.UnmodifiableEntity, "User %s has its name from the identity provider that pushes it.", was.Name)))
+		return cmp.Or(g.entity(e), error(iam.Errorf(iam.UnmodifiableEntity, "The name of user %s is managed by the identity provider that provisions the user.", was.Name)))
 	}
 	return g.entity(e)
 }

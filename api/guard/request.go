@@ -97,7 +97,7 @@ func (g *guard) revokesAgain(e *effect.Effect, p iam.InlinePolicy) bool {
 // own request, whatever role they have assumed.
 func (c *Request) MayDecide(r *iam.AccessRequest) (until iam.Time, err error) {
 	if c.IsBehind(r.Of()) {
-		return 0, iam.Errorf(iam.AccessDenied, "Nobody decides about the own request. Ask somebody else who may.")
+		return 0, iam.Errorf(iam.AccessDenied, "You cannot approve or deny your own access request. Ask another approver.")
 	}
 	put := question{permission: "iam:PutUserPolicy", on: targetIn(c.View, r.Of())}
 	administers := c.decide(&put).Allowed()
@@ -109,7 +109,7 @@ func (c *Request) MayDecide(r *iam.AccessRequest) (until iam.Time, err error) {
 		expires, named = c.approverUntil(r)
 	}
 	if !administers && !named {
-		return 0, iam.Errorf(iam.NoSuchEntity, "There is no request %s for you.", r.ID)
+		return 0, iam.Errorf(iam.NoSuchEntity, "The access request %s does not exist or is not visible to you.", r.ID)
 	}
 	if err := c.needNoDeny(question{permission: "doorward:ApproveAccess", on: put.on}); err != nil {
 		return 0, err

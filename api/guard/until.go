@@ -56,15 +56,15 @@ func (o *outlasting) check(e *effect.Effect) error {
 	switch {
 	case o.keyEnd != 0 && o.renews(e):
 		return iam.Errorf(iam.AccessDenied,
-			"Your access key ends at %s, and can give you nothing that lasts longer. Choose an end that is not later, or ask an administrator.", o.keyEnd.ISO())
+			"Your access key expires at %s, so you cannot use it to get anything that lasts longer. Choose that expiration or an earlier one, or ask an administrator.", o.keyEnd.ISO())
 	case o.end == 0 || IsCredential(e.What):
 		return nil
 	case o.frees(e):
 		return iam.Errorf(iam.AccessDenied,
-			"You may do this until %s, and cannot take a policy from yourself that denies something: you would keep what it denies. Ask an administrator.", o.end.ISO())
+			"Your permission for this expires at %s, so you cannot remove a Deny that applies to you: the access that you gain would outlast your permission. Ask an administrator.", o.end.ISO())
 	case o.keeps(e):
 		return iam.Errorf(iam.AccessDenied,
-			"You may do this until %s, and can give yourself nothing that lasts longer. Choose an end that is not later, or ask an administrator.", o.end.ISO())
+			"Your permission for this expires at %s, so you cannot grant yourself anything that lasts longer. Choose that expiration or an earlier one, or ask an administrator.", o.end.ISO())
 	}
 	return nil
 }

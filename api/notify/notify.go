@@ -74,7 +74,7 @@ func (w *Webhook) Notify(n Notice) {
 	select {
 	case w.queue <- n:
 	default:
-		w.log.Warn("a notice is not sent, because too many wait for the webhook", "request", n.Request)
+		w.log.Warn("notification dropped: the webhook queue is full", "request", n.Request)
 	}
 }
 
@@ -96,9 +96,9 @@ func (w *Webhook) send(ctx context.Context, n Notice) {
 	switch err := w.deliver(ctx, w.withLink(n)); {
 	case err == nil:
 	case ctx.Err() != nil:
-		w.log.Warn("a notice is not sent, because the node is stopping", "request", n.Request)
+		w.log.Warn("notification dropped: the node is stopping", "request", n.Request)
 	default:
-		w.log.Warn("a notice is not sent, because the webhook does not take it", "request", n.Request, "error", err)
+		w.log.Warn("notification dropped: delivery to the webhook failed", "request", n.Request, "error", err)
 	}
 }
 
@@ -123,7 +123,7 @@ func (w *Webhook) deliver(ctx context.Context, n Notice) error {
 		if throttled, ok := errors.AsType[*throttledError](err); ok {
 			delay = throttled.retryAfter
 			if delayed += delay; delayed > maxDelay {
-				return fmt.Errorf("%w, and a notice waits at most %v", err, maxDelay)
+				return fmt.Errorf("%w, and a notification waits at most %v", err, maxDelay)
 			}
 		} else if failures++; failures == attempts {
 			return err

@@ -59,7 +59,7 @@ func TestTheURLIsNotLogged(t *testing.T) {
 		w.pause = 0
 		w.send(t.Context(), Notice{Request: "r1"})
 	}
-	if text := logged.String(); strings.Contains(text, "SECRET") || strings.Count(text, "is not sent") != 3 {
+	if text := logged.String(); strings.Contains(text, "SECRET") || strings.Count(text, "notification dropped") != 3 {
 		t.Errorf("logged %s", text)
 	}
 }

@@ -25,7 +25,7 @@ type throttledError struct {
 }
 
 func (e *throttledError) Error() string {
-	return fmt.Sprintf("the webhook answered %d with a Retry-After of %v", e.status, e.retryAfter)
+	return fmt.Sprintf("the webhook returned %d with a Retry-After of %v", e.status, e.retryAfter)
 }
 
 // post sends body, again to the target of a redirect: net/http would continue with a GET that succeeds without the body.
@@ -42,7 +42,7 @@ func post(ctx context.Context, client *http.Client, to string, body []byte) erro
 			err = failed.Err
 		}
 		if err != nil && strings.Contains(err.Error(), "Location header") { // which net/http quotes
-			return fmt.Errorf("the webhook answered with an invalid Location: %w", errRedirect)
+			return fmt.Errorf("the webhook returned an invalid Location: %w", errRedirect)
 		}
 		if err != nil {
 			return err
@@ -54,7 +54,7 @@ func post(ctx context.Context, client *http.Client, to string, body []byte) erro
 		}
 		next, err := response.Location()
 		if err != nil || redirects == maxRedirects || !isSafeRedirect(response.StatusCode, request.URL, next) {
-			return fmt.Errorf("the webhook answered %d: %w", response.StatusCode, errRedirect)
+			return fmt.Errorf("the webhook returned %d: %w", response.StatusCode, errRedirect)
 		}
 		to = next.String()
 	}
@@ -78,7 +78,7 @@ func errorOf(response *http.Response) error {
 		}
 	}
 	if response.StatusCode/100 != 2 {
-		return fmt.Errorf("the webhook answered %s", response.Status)
+		return fmt.Errorf("the webhook returned %s", response.Status)
 	}
 	return nil
 }

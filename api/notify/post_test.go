@@ -71,15 +71,15 @@ func TestANoticeIsDeliveredOrLoggedWithTheReason(t *testing.T) {
 	}{
 		"301":                        {[]string{"301 Location /SECRET2"}, "[]", ""},
 		"307 and 308":                {[]string{"307 Location /a", "308 Location /b"}, "[]", ""},
-		"302 to a login page":        {[]string{"302 Location /login?next=SECRET"}, "[]", "answered 302: the redirect is not followed"},
-		"301 without a target":       {[]string{"301"}, "[]", "answered 301"},
+		"302 to a login page":        {[]string{"302 Location /login?next=SECRET"}, "[]", "returned 302: the redirect is not followed"},
+		"301 without a target":       {[]string{"301"}, "[]", "returned 301"},
 		"301 with an invalid target": {[]string{"301 Location http://[/SECRET"}, "[]", "invalid Location"},
-		"a redirect loop":            {repeat("308 Location /SECRET", 20), "[]", "answered 308"},
+		"a redirect loop":            {repeat("308 Location /SECRET", 20), "[]", "returned 308"},
 		"Retry-After":                {[]string{"429 Retry-After 30", "503 Retry-After 1.5"}, "[30s 1.5s]", ""},
 		"Retry-After many times":     {repeat("429 Retry-After 0", 5), "[1s 1s 1s 1s 1s]", ""},
-		"Retry-After for too long":   {repeat("429 Retry-After 600", 2), "[10m0s]", "Retry-After of 10m0s, and a notice waits at most 15m0s"},
+		"Retry-After for too long":   {repeat("429 Retry-After 600", 2), "[10m0s]", "Retry-After of 10m0s, and a notification waits at most 15m0s"},
 		"429 without Retry-After":    {[]string{"429", "429 Retry-After soon"}, "[1s 4s]", ""},
-		"a lasting failure":          {repeat("404", 4), "[1s 4s 16s]", "answered 404"},
+		"a lasting failure":          {repeat("404", 4), "[1s 4s 16s]", "returned 404"},
 	} {
 		accepted, delays, logged := sendTo(t, "", c.script...)
 		if delivered := c.reason == ""; (len(accepted) == 1) != delivered || (logged == "") != delivered || !strings.Contains(logged, c.reason) {

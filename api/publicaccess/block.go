@@ -134,14 +134,14 @@ func cutStatements(document string) (before, statements, after string, err error
 // Check denies a new public policy where the bucket or its account blocks that.
 func Check(s iam.Settings, account iam.AccountID, document string, block *Block) error {
 	if strings.Contains(document, Sid) {
-		return iam.Errorf(iam.MalformedPolicyDocument, "Statements called %s are the store's own: use PutPublicAccessBlock.", Sid)
+		return iam.Errorf(iam.MalformedPolicyDocument, "The statement id %s is reserved for the store: use PutPublicAccessBlock.", Sid)
 	}
 	switch {
 	case !IsPublic(policy.ParseStored([]byte(document), policy.Resource)):
 	case isBlocked(s, account):
-		return iam.Errorf(iam.AccessDenied, "The policy gives access to everybody, which the operator of the store blocks for account %s.", account)
+		return iam.Errorf(iam.AccessDenied, "The policy grants public access, which the operator of the store blocks for account %s.", account)
 	case block != nil && block.BlockPublicPolicy:
-		return iam.Errorf(iam.AccessDenied, "The policy gives access to everybody, and BlockPublicPolicy of the bucket's public access block prevents public policies.")
+		return iam.Errorf(iam.AccessDenied, "The policy grants public access, and BlockPublicPolicy of the bucket's public access block prevents public policies.")
 	}
 	return nil
 }
