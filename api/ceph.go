@@ -14,7 +14,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// cephUsage is the one call of Ceph's admin API that the store answers: scripts write bills by it.
+// cephUsage is the only call of Ceph's admin API that the store serves. Billing scripts use it.
 const cephUsage = "/admin/usage"
 
 var cephRoute = route{
@@ -22,8 +22,8 @@ var cephRoute = route{
 	params: []form.Param{{Name: "uid"}, {Name: "start"}, {Name: "end"}, {Name: "show-entries"}, {Name: "show-summary"}, {Name: "format", Enum: []string{"json", "xml"}}},
 }
 
-// listCephUsage refuses presigned URLs: a link to the object usage in a bucket called admin has the same signature, and
-// whoever got that would see the usage of whoever made it.
+// listCephUsage denies presigned URLs. A link to the object "usage" in a bucket named "admin" has the same signature, so the recipient
+// of such a link could read the usage of its creator.
 func listCephUsage(c *call.Call) (any, error) {
 	if c.Proof.AuthType != "REST-HEADER" {
 		return nil, iam.Errorf(iam.AccessDenied, "The request must be signed in the Authorization header.")
@@ -31,7 +31,7 @@ func listCephUsage(c *call.Call) (any, error) {
 	return operate.ListCephUsage(c)
 }
 
-// serveCeph answers it as a radosgw does, which takes signatures for S3.
+// serveCeph responds as radosgw does, and like radosgw accepts signatures for S3.
 func (s *Server) serveCeph(w http.ResponseWriter, r *http.Request, id string) {
 	ctx, cancel := context.WithTimeout(r.Context(), s.node.Timeout)
 	defer cancel()
@@ -57,9 +57,9 @@ func (s *Server) serveCeph(w http.ResponseWriter, r *http.Request, id string) {
 	w.WriteHeader(status)
 	text, err := xml.Marshal(answer)
 	if err != nil {
-		panic(err) // a type that has no XML
+		panic(err) // the type cannot be encoded as XML
 	}
-	_, _ = w.Write(append([]byte(xml.Header), text...)) // a client that is gone needs none
+	_, _ = w.Write(append([]byte(xml.Header), text...)) // a write error means that the client has disconnected
 }
 
 func answerCeph(c *call.Call) (any, error) {

@@ -15,14 +15,14 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Grants give somebody access to a bucket, or to a folder in it, by inline policies that say so in their names: the same that
-// `doorward user grant` makes. Each call here is made of calls of the IAM API, which need their own permissions and take effect
-// together, so that it gives and takes nothing that these do not.
+// A grant is access to a bucket or folder, stored as inline policies whose names describe the access. `doorward user grant` creates
+// the same policies. Each call in this file consists of IAM API calls that need their own permissions and commit atomically, so it
+// cannot grant or revoke anything that those calls cannot.
 
-// receiver is who gets access: a user, a group or a role.
+// grantee is the user, group or role that receives access.
 type receiver struct {
 	kind iam.Kind
-	noun string // in the names of actions
+	noun string // as it appears in action names
 	name string
 }
 
@@ -42,7 +42,7 @@ func receiverOf(user, group, role string) (r receiver, err error) {
 	return r, nil
 }
 
-// with are the parameters of a call about one of the receiver's policies.
+// parameters returns the parameters of a call on one of the grantee's inline policies.
 func (r receiver) with(policy, document string) minio.Parameters {
 	p := minio.Parameters{r.noun + "Name": r.name, "PolicyName": policy}
 	if document != "" {
@@ -95,14 +95,14 @@ func give(l lent, to receiver, g *v1.Grant) (all []v1.Given, err error) {
 	return all, nil
 }
 
-// givenBefore is the end of one kind of access that somebody has already, nil if there is none, or it has ended. What somebody has
-// edited is not replaced. Who may not read it learns nothing, and has to say when the access ends.
+// findExistingGrant returns the grantee's existing grant for one kind of access, or nil if there is none or it has expired. It fails
+// if the policy was edited. A caller who is not allowed to read the policy learns nothing about it, and must specify the expiration.
 func givenBefore(l lent, to receiver, g policy.Grant, endGiven bool) (*v1.GivenBefore, error) {
 	name := g.Inline()[0].Name
 	e, err := entity.Lookup(l.inner(nil), to.kind, to.name)
 	if err != nil {
 		if refused := l.May("Put"+to.noun+"Policy", to.with(name, g.Inline()[0].Document)); refused != nil {
-			return nil, refused // and not who there is
+			return nil, refused // do not reveal whether the grantee exists
 		}
 		return nil, err
 	}
@@ -127,8 +127,8 @@ func givenBefore(l lent, to receiver, g policy.Grant, endGiven bool) (*v1.GivenB
 	return nil, nil
 }
 
-// takeAccess takes away what a user, group or role was given for one bucket, or with a folder or kinds of access only that. What
-// comes from elsewhere stays: GET /v1/access tells it.
+// revokeAccess revokes the grants of a user, group or role for one bucket, or only those for a given folder or kinds of access. Access
+// from other sources remains; GET /v1/access lists it.
 func takeAccess(c *call.Call) (*v1.Taken, error) {
 	from, err := receiverOf(c.Form["user"], c.Form["group"], c.Form["role"])
 	if err != nil {
@@ -154,7 +154,7 @@ func takeAccess(c *call.Call) (*v1.Taken, error) {
 			continue
 		}
 		deleted := from.kind == iam.KindUser && slices.ContainsFunc(taken, func(plain string) bool { return grant.IsApprovedAs(p.Name, plain) })
-		if !deleted { // with the administrator's grant of the same access
+		if !deleted { // otherwise it was deleted with the administrator's grant of the same access
 			if err := l.IAM(remove, from.with(p.Name, "")); err != nil {
 				return nil, err
 			}
@@ -167,7 +167,7 @@ func takeAccess(c *call.Call) (*v1.Taken, error) {
 	return &v1.Taken{Taken: taken}, t.Commit(c, call.Options{})
 }
 
-// wantedGrants are the names of the policies that are meant, nil: all that are about the bucket alone.
+// grantFilter lists the names of the policies to revoke. Nil matches all policies that concern only the bucket.
 type wantedGrants []string
 
 func grantsIn(bucket, prefix, access string) (names wantedGrants, err error) {
@@ -206,7 +206,7 @@ func (w wantedGrants) has(name string, alone bool) bool {
 	return w == nil && alone
 }
 
-// addUser creates a user, and in the same step puts it into groups, attaches policies and gives it access.
+// addUser creates a user and, in the same step, adds the user to groups, attaches policies and grants access.
 func addUser(c *call.Call, in *v1.NewUserWith) (*v1.WholeUser, error) {
 	if len(in.Groups)+len(in.Policies)+len(in.Grants) == 0 {
 		return entity.AddUser(c, &in.NewUser)

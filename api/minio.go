@@ -21,23 +21,22 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// This file lends the store's calls to package minio, which answers MinIO's admin API.
+// This file exposes the store's calls to package minio, which implements MinIO's admin API.
 
 const (
 	minioAdmin  = "/minio/admin/"
 	minioHealth = "/minio/health/"
 )
 
-// changeRules take no scope but that of MinIO's clients: service S3, and no region. No key for it ever leaves
-// the store, so whoever has the signing keys of a sidecar or an S3 server changes nothing here. What can be read
-// a sidecar knows, or it is encrypted for the caller's secret key: readRules take any region, as MinIO does.
+// changeRules accept only the scope of MinIO's clients: service S3 and an empty region. No signing key for that scope ever leaves the
+// store, so the signing keys of a sidecar or an S3 server cannot change anything here. readRules accept any region, as MinIO does: the
+// readable data is already on every sidecar, or is encrypted with the caller's secret key.
 var (
 	changeRules = &sigv4.Rules{Services: []sigv4.Service{sigv4.S3}, Regions: []string{""}, SymmetricOnly: true}
 	readRules   = &sigv4.Rules{Services: []sigv4.Service{sigv4.S3}, Regions: []string{""}, AnyRegion: true, SymmetricOnly: true}
 )
 
-// serveMinIOHealth answers what start scripts wait for. The cluster is up once the store takes
-// changes.
+// serveMinIOHealth serves the health checks that startup scripts poll. The cluster is healthy once the store accepts changes.
 func (s *Server) serveMinIOHealth(w http.ResponseWriter, r *http.Request) {
 	switch strings.TrimPrefix(r.URL.Path, minioHealth) {
 	case "live":
@@ -51,7 +50,7 @@ func (s *Server) serveMinIOHealth(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// serveMinIO answers a call of MinIO's admin API.
+// serveMinIO serves a call of MinIO's admin API.
 func (s *Server) serveMinIO(w http.ResponseWriter, r *http.Request, id string) {
 	ctx, cancel := context.WithTimeout(r.Context(), s.node.Timeout)
 	defer cancel()
@@ -71,11 +70,11 @@ func (s *Server) serveMinIO(w http.ResponseWriter, r *http.Request, id string) {
 		return
 	}
 	w.Header().Set("Content-Type", "application/json")
-	_, _ = w.Write(answer) // a client that is gone needs none
+	_, _ = w.Write(answer) // a write error means that the client has disconnected
 }
 
-// callMinIO opens and runs a call, and encodes the answer before anything takes effect, so that no
-// change is lost on its way to the client.
+// callMinIO decrypts and runs a call. The response is encoded before the commit, so that an encoding failure cannot hide a committed
+// change from the client.
 func (s *Server) callMinIO(c *call.Call, to *minio.Call) ([]byte, error) {
 	query, body, err := signedForMinIO(c)
 	if err != nil {
@@ -101,7 +100,7 @@ func (s *Server) callMinIO(c *call.Call, to *minio.Call) ([]byte, error) {
 	return text, err
 }
 
-// runMinIO decides a call and makes it.
+// runMinIO authorizes, runs and commits a call.
 func (s *Server) runMinIO(c *call.Call, to *minio.Call, query url.Values, body []byte) ([]byte, error) {
 	if err := c.Pin(true); err != nil {
 		return nil, err
@@ -118,8 +117,8 @@ func (s *Server) runMinIO(c *call.Call, to *minio.Call, query url.Values, body [
 	return text, t.Commit(c, call.Options{})
 }
 
-// signedForMinIO reads a request and finds out who signed it. Clients name the service S3, most of them
-// no region, and the hash of the body.
+// authenticateMinIO reads a request and verifies its signature. Clients sign for service S3, usually without a region, and include the
+// hash of the body.
 func signedForMinIO(c *call.Call) (url.Values, []byte, error) {
 	if err := c.Throttled(); err != nil {
 		return nil, nil, err
@@ -140,7 +139,7 @@ func signedForMinIO(c *call.Call) (url.Values, []byte, error) {
 	if err := c.AuthenticateBy(rules, &req); err != nil {
 		return nil, nil, err
 	}
-	if c.HTTP.Header.Get("Authorization") == "" { // a presigned URL, which says nothing of the body
+	if c.HTTP.Header.Get("Authorization") == "" { // a presigned URL, whose signature does not cover the body
 		return nil, nil, iam.Errorf(iam.AccessDenied, "The request must be signed in the Authorization header.")
 	}
 	if err := c.Barred("iam:*"); err != nil {
@@ -153,7 +152,7 @@ func signedForMinIO(c *call.Call) (url.Values, []byte, error) {
 	return query, body, nil
 }
 
-// crypt opens or seals a text with the secret key of the caller, when it is the caller's turn.
+// crypt decrypts or encrypts text with the caller's secret key. It first waits for a free slot.
 func (s *Server) crypt(c *call.Call, text []byte, do func(secret string, text []byte) ([]byte, error)) ([]byte, error) {
 	secret, err := c.Node.Secrets.OpenSecret(c.Caller.KeyID, call.SealedSecret(c.Caller.Identity))
 	if err != nil {
@@ -178,8 +177,8 @@ func (s *Server) encodeForMinIO(c *call.Call, to *minio.Call, answer any) ([]byt
 	})
 }
 
-// keepParameters puts what the call asks for where the audit log finds it. What no call of this API reads is
-// left out: clients may send anything beside it.
+// recordParameters stores the call's parameters for the audit log. It omits fields that no call of this API reads, because clients can
+// send arbitrary extra fields.
 func keepParameters(c *call.Call, to *minio.Call, query url.Values, body []byte) {
 	for name, values := range query {
 		if slices.Contains(minio.Fields, name) {
@@ -198,7 +197,7 @@ func keepParameters(c *call.Call, to *minio.Call, query url.Values, body []byte)
 	c.Body, _ = json.Marshal(fields)
 }
 
-// lent makes calls of the IAM API and of /v1 for a call of MinIO's.
+// innerCaller makes IAM API and /v1 calls on behalf of an outer call, and adds their commands to one plan.
 type lent struct {
 	*call.Call
 	together *call.Plan
@@ -271,7 +270,7 @@ func (l lent) Buckets(actions []string) (all []minio.Bucket, err error) {
 // Caller implements minio.Doorward.
 func (l lent) Caller() (iam.ARN, iam.AccountID) { return l.Call.Caller.ARN, l.Call.Caller.Account }
 
-// refuseMinIO is [call.Call.Refuse] for a client of MinIO's admin API, which has codes of its own.
+// failMinIO is [call.Call.Fail] for MinIO's admin API, which has its own error codes.
 func refuseMinIO(c *call.Call, label string, err error) form.Refusal {
 	told := form.RefusalOf(err)
 	if status, own := minio.Status(told.Code); own {
@@ -281,7 +280,7 @@ func refuseMinIO(c *call.Call, label string, err error) form.Refusal {
 	return told
 }
 
-// writeMinIO sends a refusal in the form of MinIO's admin API.
+// writeMinIO writes an error response in the format of MinIO's admin API.
 func writeMinIO(w http.ResponseWriter, r form.Refusal, path, requestID string) {
 	r.Announce(w.Header())
 	form.WriteJSON(w, r.Status, map[string]any{"Code": r.Code, "Message": r.Message, "Resource": path, "RequestId": requestID, "HostId": ""})

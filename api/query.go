@@ -12,7 +12,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// serveQuery answers a call of the IAM or STS Query API.
+// serveQuery serves a call of the IAM or STS Query API.
 func (s *Server) serveQuery(w http.ResponseWriter, r *http.Request, id string) {
 	ctx, cancel := context.WithTimeout(r.Context(), s.node.Timeout)
 	defer cancel()
@@ -28,8 +28,8 @@ func (s *Server) serveQuery(w http.ResponseWriter, r *http.Request, id string) {
 	form.WriteAnswer(w, r, form.Response{Action: a.name, Namespace: a.namespace(), Result: answer, Id: id})
 }
 
-// query reads, authenticates, validates, authorises and runs the call, in this
-// order: nobody learns more than the syntax of an action without a permission.
+// query reads, authenticates, validates, authorizes and runs the call, in this order, so that a caller without permission learns only
+// the syntax of an action.
 func query(c *call.Call) (*action, any, error) {
 	if err := c.Throttled(); err != nil {
 		return nil, nil, err
@@ -64,7 +64,7 @@ func query(c *call.Call) (*action, any, error) {
 	}
 	answer, err := perform(c, a)
 	for c.Again(err) {
-		clear(c.Form) // to which the decision may have added
+		clear(c.Form) // the previous attempt may have added parameters
 		if err = readForm(c, body); err == nil {
 			answer, err = perform(c, a)
 		}
@@ -72,7 +72,7 @@ func query(c *call.Call) (*action, any, error) {
 	return a, answer, err
 }
 
-// perform decides and makes the call.
+// perform authorizes and runs the call.
 func perform(c *call.Call, a *action) (any, error) {
 	if err := c.Pin(a.writes); err != nil {
 		return nil, err
@@ -85,13 +85,13 @@ func perform(c *call.Call, a *action) (any, error) {
 	}
 	c.Label(a.label(), a.writes)
 	c.Basis = a.basis
-	if a.name == "GetCallerIdentity" { // which needs no permission, and so is not noted with one
+	if a.name == "GetCallerIdentity" { // it needs no permission, so authorization has not recorded the use
 		c.NoteUse(a.permission())
 	}
 	return a.run(c)
 }
 
-// recognise refuses actions and versions that there are none of.
+// checkAction rejects unknown actions and versions.
 func recognise(c *call.Call, a *action, known bool) error {
 	name, version := c.Form["Action"], c.Form["Version"]
 	switch {
@@ -105,7 +105,7 @@ func recognise(c *call.Call, a *action, known bool) error {
 	return iam.Errorf(iam.InvalidAction, "Could not find operation %s for version %s", name, version)
 }
 
-// readForm takes the parameters from the query and, for a form, from the body.
+// readForm reads the parameters from the query string and from a form-encoded body.
 func readForm(c *call.Call, body []byte) error {
 	if err := c.Form.Parse(c.HTTP.URL.RawQuery); err != nil {
 		return err

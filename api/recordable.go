@@ -8,11 +8,12 @@ import (
 	"github.com/doorward/doorward/api/minio"
 )
 
-// scimFields are the fields in the bodies of SCIM that the audit log may have.
+// scimFields are the fields of SCIM request bodies that the audit log may record.
 var scimFields = strings.Fields("userName displayName externalId active members value")
 
-// recordable returns what says whether the audit log may have a parameter or field of a call, which it names as the log does.
-// Each call has its own: a name that one of them keeps may be a secret's in another.
+// newAuditFilter returns a function that reports whether the audit log may record a parameter or field of a call. The call is
+// identified by its name in the log. Each call has its own list, because a name that is harmless in one call can hold a secret in
+// another.
 func recordable() func(call, name string) bool {
 	kept := map[string]map[string]bool{}
 	keepAll := func(call string, params []form.Param) {

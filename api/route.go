@@ -15,31 +15,31 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// route serves one call of the JSON API: what AWS has no call for. Parameters of its path and query are in
-// [call.Call.Form], under the names that the contract gives them, where the functions of the Query API find them too.
+// route serves one call of the JSON API, which covers the features that AWS has no call for. Path and query parameters are stored in
+// [call.Call.Form] under their names in the contract, so that the handlers of the Query API can read them too.
 type route struct {
 	v1.Route
 	do      func(*call.Call) (any, error)
 	params  []form.Param
-	kept    map[string]bool // names of parameters and fields that the audit log may have
-	most    int64           // bytes of the body
-	service sigv4.Service   // that it is signed for; empty: it serves people who are about to sign in
+	kept    map[string]bool // the parameters and fields that the audit log may record
+	most    int64           // in bytes
+	service sigv4.Service   // the service in the signature's scope; empty for the unsigned sign-in calls
 	in, out reflect.Type    // of the request and response bodies
-	told    bool            // the index is added to its answer
+	told    bool            // the log index is added to the response
 
-	// The permission is needed on each target; nil: on everything. Or the function finds out itself.
+	// The permission is required on each target, or on "*" if targets is nil. With authorizesItself, the handler checks it.
 	targets func(*call.Call) []call.Target
 	decides bool
 
-	basis guard.Basis // the facts outside the store that the function establishes
+	basis guard.Basis // the facts outside the store that the handler verifies
 }
 
-// serve has a function answer a call without a body.
+// serve returns the route for a call without a request body.
 func serve[Out any](to v1.Call[v1.None, Out], do func(*call.Call) (*Out, error)) route {
 	return routeOf[v1.None, Out](&to.Route, plain(do))
 }
 
-// take has a function answer a call with the body that was read.
+// serveWithBody returns the route for a call whose handler receives the decoded request body.
 func take[In, Out any](to v1.Call[In, Out], do func(*call.Call, *In) (*Out, error)) route {
 	return routeOf[In, Out](&to.Route, func(c *call.Call) (any, error) {
 		in := new(In)
@@ -50,12 +50,12 @@ func take[In, Out any](to v1.Call[In, Out], do func(*call.Call, *In) (*Out, erro
 	})
 }
 
-// read is take for a function that reads the body itself, since it has to look at something else first.
+// serveRawBody is serveWithBody for a handler that decodes the body itself, because it must check something else first.
 func read[In, Out any](to v1.Call[In, Out], do func(*call.Call) (*Out, error)) route {
 	return routeOf[In, Out](&to.Route, plain(do))
 }
 
-// plain forgets the type of an answer.
+// eraseType adapts a handler to return any. A nil pointer becomes an untyped nil.
 func plain[Out any](do func(*call.Call) (*Out, error)) func(*call.Call) (any, error) {
 	return func(c *call.Call) (any, error) {
 		answer, err := do(c)
@@ -80,22 +80,22 @@ func routeOf[In, Out any](of *v1.Route, do func(*call.Call) (any, error)) route 
 	return r
 }
 
-// about says what the permission is needed on.
+// about sets the resources on which the permission is required.
 func (r route) about(targets func(*call.Call) []call.Target) route { r.targets = targets; return r }
 
-// itself says that the function finds out what the permission is needed on, and asks for it.
+// selfAuthorized declares that the handler determines the resources and checks the permission.
 func (r route) itself() route { r.decides = true; return r }
 
-// basedOn declares facts outside the store that the function establishes.
+// basedOn declares the facts outside the store that the handler verifies.
 func (r route) basedOn(basis guard.Basis) route { r.basis = basis; return r }
 
-// open is for a call that is not signed.
+// unsigned declares that the call needs no signature.
 func (r route) open() route { r.service, r.told = "", false; return r }
 
-// upTo sets the largest body.
+// upTo sets the maximum size of the request body.
 func (r route) upTo(bytes int64) route { r.most = bytes; return r }
 
-// hasIndex reports whether an answer names its log index itself.
+// hasIndex reports whether a response type has its own log index field.
 func hasIndex(t reflect.Type) bool {
 	if t.Kind() != reflect.Struct {
 		return false
@@ -118,8 +118,8 @@ func paramOf(p *v1.Param) form.Param {
 	return x
 }
 
-// keep notes of all fields by their names whether the audit log keeps them: those whose tags say so, or all. Since the log
-// knows them by name alone, it panics if one object of a body keeps a name and another does not.
+// collectAuditedFields stores in names whether the audit log records each field: the fields with an audit tag, or every field if all
+// is set. The log identifies fields by name alone, so it panics if a name is audited in one object of a body but not in another.
 func keep(t reflect.Type, names map[string]bool, all bool) {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Map:
@@ -151,8 +151,7 @@ func (s *Server) routes() *http.ServeMux {
 	return mux
 }
 
-// serveV1 finds the route of a request. What has none is refused in the form of
-// the API.
+// serveV1 dispatches a request to its route. A request without a route gets an error in the API's format.
 func (s *Server) serveV1(w http.ResponseWriter, r *http.Request, id string) {
 	if _, pattern := s.v1.Handler(r); pattern == "" {
 		form.RefusalOf(iam.Errorf(form.NotFound, "The API has no route %s %s.", r.Method, r.URL.Path)).WriteJSON(w, id)
@@ -187,7 +186,7 @@ func (s *Server) serveRoute(w http.ResponseWriter, r *http.Request, to *route) {
 	form.WriteIndexed(w, answer, c.Told())
 }
 
-// answer reads a call, finds out who makes it, and makes it.
+// answer reads, authenticates and runs a call.
 func (r *route) answer(c *call.Call) (any, error) {
 	if err := c.Throttled(); err != nil {
 		return nil, err
@@ -212,9 +211,9 @@ func (r *route) answer(c *call.Call) (any, error) {
 	return answer, err
 }
 
-// perform decides a call that was read, and makes it.
+// perform validates the parameters, pins the view and runs the call.
 func (r *route) perform(c *call.Call) (any, error) {
-	clear(c.Form) // to which an earlier decision may have added
+	clear(c.Form) // the previous attempt may have added parameters
 	if err := c.Form.Parse(c.HTTP.URL.RawQuery); err != nil {
 		return nil, err
 	}
@@ -232,7 +231,7 @@ func (r *route) perform(c *call.Call) (any, error) {
 	return r.run(c)
 }
 
-// run makes a call that was read, if the caller may.
+// run authorizes the call and invokes its handler.
 func (r *route) run(c *call.Call) (any, error) {
 	if r.Permission != "" && !r.decides {
 		if err := c.Reserved(r.Permission); err != nil {

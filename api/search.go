@@ -9,7 +9,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// searched are the lists that a search looks through, and what each needs.
+// searchedLists are the lists that a search covers, with the permission that each requires.
 var searched = []struct {
 	permission string
 	list       func(*call.Call, *v1.Found) error
@@ -23,11 +23,11 @@ var searched = []struct {
 	{"doorward:ListAccessKeys", func(c *call.Call, f *v1.Found) (err error) { f.AllAccessKeys, err = entity.ListAllKeys(c); return err }},
 }
 
-// foundEach is how many records of each list a search finds, unless the caller asks for another number.
+// defaultSearchLimit is the number of results per list, unless the caller sets MaxItems.
 const foundEach = "8"
 
-// search answers the first records of each list that the caller may read, as the list itself answers them. So it tells
-// nobody more than the lists do, and reads no more than one page of each.
+// search returns the first records of each list that the caller is allowed to read, exactly as that list returns them. It therefore
+// reveals no more than the lists do, and reads at most one page of each.
 func search(c *call.Call) (*v1.Found, error) {
 	if c.Form["MaxItems"] == "" {
 		c.Form["MaxItems"] = foundEach

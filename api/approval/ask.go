@@ -11,11 +11,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// askable are the kinds of access that people may ask for. All others take an administrator.
+// requestable lists the kinds of access that users can request. Only an administrator can grant the others.
 var askable = []string{"read", "write", "delete"}
 
-// Ask notes what the caller asks for. While the same question waits for its answer, it is not asked again; one with another end or
-// reason takes its place.
+// Ask creates an access request for the caller. An identical pending request is not duplicated. A request with a different expiration
+// or reason replaces the pending one.
 func Ask(c *call.Call, in *v1.NewAccessRequest) (*v1.AccessRequest, error) {
 	u, err := asking(c)
 	if err != nil {
@@ -56,7 +56,7 @@ func Ask(c *call.Call, in *v1.NewAccessRequest) (*v1.AccessRequest, error) {
 	return answerOf(c, &r), nil
 }
 
-// waiting returns the request of a user for the same access that nobody has answered, nil if there is none.
+// findPending returns the user's pending request for the same access, or nil.
 func waiting(c *call.Call, r *iam.AccessRequest) *iam.AccessRequest {
 	for old := range requestsOf(c, r) {
 		if old.Status == iam.RequestPending && old.Bucket == r.Bucket && old.Prefix == r.Prefix && slices.Equal(old.Access, r.Access) {
@@ -66,7 +66,7 @@ func waiting(c *call.Call, r *iam.AccessRequest) *iam.AccessRequest {
 	return nil
 }
 
-// requestsOf yields the requests of the user who has made one.
+// requestsOf yields all access requests of the user who made r.
 func requestsOf(c *call.Call, r *iam.AccessRequest) iter.Seq[*iam.AccessRequest] {
 	return func(yield func(*iam.AccessRequest) bool) {
 		for old := range c.View.AccessRequests(r.Account, string(r.UserID)+"/") {
@@ -77,8 +77,8 @@ func requestsOf(c *call.Call, r *iam.AccessRequest) iter.Seq[*iam.AccessRequest]
 	}
 }
 
-// asking is the user who asks. What is given lasts longer than a session and reaches further than a service account, so that neither
-// a service account nor a session that a policy narrows may ask.
+// requester returns the user who requests access. A grant outlasts a session and applies beyond a service account, so neither a
+// service account nor a session with a session policy can request access.
 func asking(c *call.Call) (*iam.User, error) {
 	u := c.Caller.User
 	switch {
@@ -90,7 +90,7 @@ func asking(c *call.Call) (*iam.User, error) {
 	return u, nil
 }
 
-// narrowed reports whether the caller's session has a policy of its own.
+// isNarrowed reports whether the caller's session has a session policy.
 func narrowed(c *call.Call) bool {
 	s := c.Caller.Session
 	return s != nil && len(s.Policies)+len(s.PolicyARNs) > 0

@@ -12,7 +12,7 @@ import (
 
 const putPolicy, deletePolicy, approveAccess = "iam:PutUserPolicy", "iam:DeleteUserPolicy", "doorward:ApproveAccess"
 
-// Approve gives what a request asks for, in the same step in which it says so.
+// Approve grants the requested access and marks the request as approved, in one step.
 func Approve(c *call.Call, in *v1.Approval) (*v1.AccessRequest, error) {
 	r, until, err := decidable(c)
 	if err != nil {
@@ -30,7 +30,7 @@ func Approve(c *call.Call, in *v1.Approval) (*v1.AccessRequest, error) {
 	return decide(c, r, iam.RequestApproved, in.Answer, ends, func() error { return give(c, u, r, ends) })
 }
 
-// give writes the policies of a request, and deletes the expired policies of earlier ones.
+// grantPolicies writes the policies of a request, and deletes the expired policies of earlier requests.
 func give(c *call.Call, u *iam.User, r *iam.AccessRequest, ends iam.Time) error {
 	var expired []iam.InlinePolicy
 	for _, p := range u.Inline {
@@ -63,7 +63,8 @@ func deletePolicies(c *call.Call, u *iam.User, policies []iam.InlinePolicy) erro
 	return nil
 }
 
-// endOf is when the access ends: as it was asked for, or as the approver says, and not behind the approver's own right to agree.
+// chooseExpiry returns when the access expires: as requested, or earlier if the approver chooses, and never after the approver's own
+// permission to approve expires.
 func endOf(c *call.Call, r *iam.AccessRequest, chosen, until iam.Time) (iam.Time, error) {
 	ends := earliest(r.Until, until)
 	switch {
@@ -77,7 +78,7 @@ func endOf(c *call.Call, r *iam.AccessRequest, chosen, until iam.Time) (iam.Time
 	return earliest(chosen, ends), nil
 }
 
-// earliest returns the first of two ends, of which zero is none.
+// earliest returns the earlier of two expirations. Zero means no expiration.
 func earliest(a, b iam.Time) iam.Time {
 	if a == 0 || b != 0 && b < a {
 		return b
@@ -85,7 +86,7 @@ func earliest(a, b iam.Time) iam.Time {
 	return a
 }
 
-// Deny refuses a request.
+// Deny denies an access request.
 func Deny(c *call.Call, in *v1.Denial) (*v1.AccessRequest, error) {
 	r, _, err := decidable(c)
 	if err != nil {
@@ -94,7 +95,7 @@ func Deny(c *call.Call, in *v1.Denial) (*v1.AccessRequest, error) {
 	return decide(c, r, iam.RequestDenied, in.Answer, 0, func() error { return nil })
 }
 
-// decidable returns the request that the call names, if the caller may decide it.
+// findDecidable returns the access request that the call names, if the caller is allowed to decide it.
 func decidable(c *call.Call) (*iam.AccessRequest, iam.Time, error) {
 	r, err := named(c)
 	if err != nil {
@@ -104,7 +105,7 @@ func decidable(c *call.Call) (*iam.AccessRequest, iam.Time, error) {
 	return r, until, err
 }
 
-// decide notes what has become of a request, together with what else changes.
+// decide commits the new status of an access request atomically with the commands of change.
 func decide(c *call.Call, r *iam.AccessRequest, status iam.RequestStatus, answer string, ends iam.Time, change func() error) (*v1.AccessRequest, error) {
 	c.NoteUse(approveAccess)
 	after := *r
@@ -125,8 +126,8 @@ func decide(c *call.Call, r *iam.AccessRequest, status iam.RequestStatus, answer
 	return answerOf(c, &after), nil
 }
 
-// End withdraws a request, or ends the access that it has led to. Who asked may do so, and who may decide it: then a request that
-// nobody has answered is refused.
+// End withdraws an access request, or revokes the access that it granted. The requester and the approvers can call it. If an approver
+// calls it for a pending request, the request is denied.
 func End(c *call.Call) (*v1.AccessRequest, error) {
 	r, err := named(c)
 	if err != nil {
@@ -167,7 +168,7 @@ func revoke(c *call.Call, r *iam.AccessRequest) error {
 	return deletePolicies(c, u, unedited)
 }
 
-// named returns the request that the call names. To those whom it does not concern, there is none.
+// findRequest returns the access request that the call names. Its error is the same as for a request that the caller cannot see.
 func named(c *call.Call) (*iam.AccessRequest, error) {
 	for r := range c.View.AccessRequests(c.Caller.Account, "") {
 		if r.ID == c.Form["Id"] {

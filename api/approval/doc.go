@@ -1,2 +1,2 @@
-// Package approval has the calls by which users ask for access to buckets, and others agree to it.
+// Package approval implements access requests and their approval.
 package approval

@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// SetApprovers says who may agree to requests for a bucket or folder.
+// SetApprovers sets the approvers of a bucket or folder.
 func SetApprovers(c *call.Call, in *v1.Approvers) (*v1.Done, error) {
 	g, err := policy.NewGrant(strings.TrimPrefix(in.Bucket, "s3://"), in.Prefix, askable)
 	if err != nil {
@@ -35,7 +35,7 @@ func SetApprovers(c *call.Call, in *v1.Approvers) (*v1.Done, error) {
 	return nil, c.Propose(iam.PutApprovers{Approvers: a})
 }
 
-// GetApprovers lists who is named for which bucket or folder. Who is gone is left out.
+// GetApprovers lists the approvers of each bucket and folder. Deleted approvers are omitted.
 func GetApprovers(c *call.Call) (*v1.ApproversList, error) {
 	names, bucket := namesIn(c), strings.TrimPrefix(c.Form["bucket"], "s3://")
 	answer := &v1.ApproversList{Approvers: []v1.Approvers{}}
@@ -59,7 +59,7 @@ func GetApprovers(c *call.Call) (*v1.ApproversList, error) {
 	return answer, nil
 }
 
-// namesIn are the users, groups and roles of the account, by their unique ids.
+// namesIn returns the users, groups and roles of the account, by their unique ids.
 func namesIn(c *call.Call) map[iam.UniqueID]iam.Ref {
 	names, account := map[iam.UniqueID]iam.Ref{}, c.Caller.Account
 	for u := range c.View.Users(account, "") {

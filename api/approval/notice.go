@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// tell has people hear of a request where they are, and of what has become of it.
+// sendNotice sends a notification about a new access request or its new status.
 func tell(c *call.Call, r *iam.AccessRequest) {
 	place := "s3://" + grant.Of(r, 0).Path()
 	text := fmt.Sprintf("%s requests %s access to %s%s%s", code(r.User), strings.Join(r.Access, ", "), code(place), until(r.Until), because(r.Reason))
@@ -37,8 +37,8 @@ func because(text string) string {
 	return ": " + code(text)
 }
 
-// inCode has what chats would take for markup, mentions or links in a piece of code.
+// inCode escapes the characters that chat services interpret as markup, mentions or links inside a code span.
 var inCode = strings.NewReplacer("`", "'", "&", "&amp;", "<", "&lt;", ">", "&gt;", "\n", " ", "\r", " ")
 
-// code is a user's text as chats show it, and do nothing with it.
+// code formats a user's text as a code span, which chat services display without interpreting it.
 func code(text string) string { return "`" + inCode.Replace(text) + "`" }

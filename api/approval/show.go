@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Reach tells what a user can do in a bucket or folder, and Beside who else can do something there.
+// Reach returns a user's access to a bucket or folder. Beside returns the other principals that have the given access to it.
 type (
 	Reach  func(c *call.Call, user iam.Ref, resource string) (map[string]v1.Reach, error)
 	Beside func(c *call.Call, user iam.Ref, resource string, access []string) ([]string, error)
@@ -36,7 +36,7 @@ func List(c *call.Call) (*v1.AccessRequests, error) {
 	return answer, nil
 }
 
-// ShowWith returns the call that shows one request. Who may decide it also sees what it would change.
+// ShowWith returns the handler that shows one access request. Approvers also see what an approval would change.
 func ShowWith(reach Reach, beside Beside) func(*call.Call) (*v1.AccessRequest, error) {
 	return func(c *call.Call) (*v1.AccessRequest, error) {
 		r, err := named(c)
@@ -61,8 +61,8 @@ func ShowWith(reach Reach, beside Beside) func(*call.Call) (*v1.AccessRequest, e
 	}
 }
 
-// ifGiven is the call as if the request had led to access. Policies that deny it would do so then, too. The end is left out: it is
-// shown by itself, and would make all that is given conditional.
+// simulateApproval returns a call whose view includes the requested access. Policies that deny the access still apply. The expiration
+// is omitted: it is shown separately, and would make all granted access conditional.
 func ifGiven(c *call.Call, r *iam.AccessRequest) *call.Call {
 	then := c.NewPlan().Inner(c)
 	if u, ok := c.View.User(r.Account, r.User); ok && give(then, u, r, 0) != nil {
@@ -76,7 +76,7 @@ func answerOf(c *call.Call, r *iam.AccessRequest) *v1.AccessRequest {
 		ID: r.ID, User: r.User, Resource: "s3://" + grant.Of(r, 0).Path(), Access: r.Access, Expires: textOf(r.Until), Reason: r.Reason, Created: r.Created.ISO(),
 		Status: r.Status.String(), By: grant.ChangedBy(r), Changed: textOf(r.Changed), Answer: r.Answer, Ends: textOf(r.Ends), Own: isOwn(c, r),
 	}
-	if r.Gives(c.Now) && !holds(c, r) { // somebody has taken it away otherwise
+	if r.Gives(c.Now) && !holds(c, r) { // the access was revoked in another way
 		x.Status, x.By, x.Changed = iam.RequestEnded.String(), "", ""
 	}
 	if r.Status == iam.RequestEnded && (r.Ends == 0 || r.Ends > c.Now) && holds(c, r) { // after undo or a restore
@@ -88,7 +88,7 @@ func answerOf(c *call.Call, r *iam.AccessRequest) *v1.AccessRequest {
 	return x
 }
 
-// holds reports whether the user has anything yet of what the request has led to.
+// hasPolicies reports whether the user still has any policy that the request granted.
 func holds(c *call.Call, r *iam.AccessRequest) bool {
 	u, ok := c.View.User(r.Account, r.User)
 	if !ok {
@@ -105,7 +105,7 @@ func textOf(t iam.Time) string {
 	return t.ISO()
 }
 
-// isOwn reports whether the caller asked, with credentials that no policy narrows.
+// isOwn reports whether the caller is the requester, with credentials that no policy restricts.
 func isOwn(c *call.Call, r *iam.AccessRequest) bool {
 	u := c.Caller.User
 	return u != nil && u.ID == r.UserID && c.Caller.Is(u.Name) && !c.Caller.Inside && !narrowed(c)

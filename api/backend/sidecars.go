@@ -45,7 +45,7 @@ type Follows interface {
 	Refusals(ctx context.Context, account iam.AccountID, most int) Refusals
 }
 
-// NobodyFollows implements [Follows] for a store without sidecars.
+// NoSidecars implements [Follows] for a store without sidecars.
 type NobodyFollows struct{}
 
 func (NobodyFollows) Sidecars(context.Context) Sidecars                     { return Sidecars{} }

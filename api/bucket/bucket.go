@@ -15,22 +15,22 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Codes of S3's error list that calls on buckets answer with.
+// S3 error codes that bucket operations return.
 const (
 	bucketExists   iam.Code = "BucketAlreadyExists"
 	bucketOwned    iam.Code = "BucketAlreadyOwnedByYou"
 	noBucketPolicy iam.Code = "NoSuchBucketPolicy"
 )
 
-// Operation is a call of S3 on a bucket that the store answers.
+// Operation is an S3 bucket operation that the store serves.
 type Operation struct {
 	writes bool
 	basis  guard.Basis
-	// run returns the answer, and the change that it is the answer to; nil: none.
+	// run returns the command to commit, or nil if there is none, and the response.
 	run func(c *call.Call, b entity.Bucket, body []byte) (iam.Command, s3Answer, error)
 }
 
-// Operations are all, by the name of their operation.
+// Operations maps S3 operation names to their implementations.
 var Operations = map[string]Operation{
 	"CreateBucket":            {true, guard.CreateBucket, createBucket},
 	"DeleteBucket":            {true, guard.DeleteBucket, deleteBucket},
@@ -43,10 +43,9 @@ var Operations = map[string]Operation{
 	"GetPublicAccessBlock":    {false, 0, getPublicAccess},
 }
 
-// perform decides and runs a call. Both see the same record, also if somebody else
-// changes it at the same moment.
+// perform authorizes and runs a call. Both steps see the same record, even if it is changed concurrently.
 func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer s3Answer, err error) {
-	c.Token = "" // a repeated call finds what it did in the record
+	c.Token = "" // a retry detects its earlier result in the record
 	c.Form["Bucket"] = asked.Bucket
 	c.Label(asked.Operation.Name(), to.writes)
 	c.Basis, c.S3Keys = to.basis, func(ctx *authz.Context, action string) {
@@ -84,8 +83,8 @@ func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer 
 	return answer, err
 }
 
-// mayCall refuses unless the caller's policies and the bucket's own allow all that the call
-// needs. A bucket that is about to be made is the caller's account's.
+// authorizeCall returns an error unless the caller's policies and the bucket policy allow every action that the call needs. A bucket
+// that is being created counts as a bucket of the caller's account.
 func mayCall(c *call.Call, asked *s3.Result, b entity.Bucket) error {
 	policies, owner := c.Caller.Policies, b.Account
 	if asked.Operation.Name() == "CreateBucket" {
@@ -112,8 +111,7 @@ func mayCall(c *call.Call, asked *s3.Result, b entity.Bucket) error {
 	return nil
 }
 
-// bucketConditions are the condition keys of a call on a bucket. The tags of the bucket are
-// known to the S3 server only.
+// bucketConditions returns the condition keys of a call on a bucket. Only the S3 server has the bucket's tags.
 func bucketConditions(c *call.Call, asked *s3.Result, n *s3.Need, owner iam.AccountID) *authz.Context {
 	ctx := c.Connection()
 	c.Caller.Describe(ctx)
@@ -146,14 +144,13 @@ func describeNeed(ctx *authz.Context, asked *s3.Result, n *s3.Need) {
 	ctx.SetTags(policy.RequestTag, tags)
 }
 
-// stateHeader is the field in which a gateway says what its S3 server has: see the package
-// comment.
+// stateHeader is the header in which a gateway reports the bucket's state on its S3 server. See the package comment.
 const stateHeader = "X-Doorward-Bucket"
 
-// requestLevel is the feature level from which records hold the request that made them.
+// requestLevel is the feature level from which bucket records identify the request that created them.
 const requestLevel = 6
 
-// signedRequest is a digest of the call's signature, by which the same request is known.
+// signedRequest returns a digest of the call's signature, which identifies retries of the same request.
 func signedRequest(c *call.Call) string {
 	if c.View.Level() < requestLevel {
 		return ""
@@ -162,8 +159,8 @@ func signedRequest(c *call.Call) string {
 	return hex.EncodeToString(sum[:16])
 }
 
-// createBucket makes the record of a bucket that the S3 server does not have yet. The newest
-// request for it is the one that can take it back.
+// createBucket creates the record of a bucket that the S3 server does not have yet. Only the newest request for the bucket can roll
+// the creation back.
 func createBucket(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
 	request, own := signedRequest(c), b.Account == c.Caller.Account
 	made := request != "" && b.CreateRequest == request

@@ -11,9 +11,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// keepsPolicy refuses callers of other accounts: a bucket's policy is managed by the
-// account that owns it, whoever else it allows to (Amazon S3 API Reference,
-// PutBucketPolicy).
+// checkPolicyOwner rejects callers of other accounts. Only the owning account manages a bucket policy, whatever the policy allows to
+// other principals (Amazon S3 API Reference, PutBucketPolicy).
 func keepsPolicy(c *call.Call, b entity.Bucket) error {
 	if b.Account != c.Caller.Account {
 		return iam.Errorf(s3.MethodNotAllowed, "The specified method is not allowed against this resource: the policy of a bucket is managed by the account that owns it.")
@@ -65,7 +64,7 @@ func getBucketPolicyStatus(c *call.Call, b entity.Bucket, _ []byte) (iam.Command
 	if err != nil {
 		return nil, s3Answer{}, err
 	}
-	public := "false" // SDKs do not know the capitals that S3's reference has
+	public := "false" // SDKs do not parse the uppercase values of S3's reference
 	if entity.IsPublic(policy.ParseStored([]byte(own), policy.Resource)) {
 		public = "true"
 	}
@@ -74,7 +73,7 @@ func getBucketPolicyStatus(c *call.Call, b entity.Bucket, _ []byte) (iam.Command
 	return nil, s3Answer{media: "application/xml", body: []byte(form + public + "</IsPublic></PolicyStatus>")}, nil
 }
 
-// havePolicy returns the policy of a bucket as its owner wrote it.
+// requirePolicy returns the bucket policy as its owner wrote it, or an error if there is none.
 func havePolicy(c *call.Call, b entity.Bucket) (string, error) {
 	if err := keepsPolicy(c, b); err != nil {
 		return "", err
@@ -86,7 +85,7 @@ func havePolicy(c *call.Call, b entity.Bucket) (string, error) {
 	return own, nil
 }
 
-// checkBucketPolicy refuses a document that is no policy for that bucket.
+// checkBucketPolicy rejects a document that is not a valid policy for the bucket.
 func checkBucketPolicy(bucket, document string) error {
 	if err := entity.CheckBucketPolicy(document); err != nil {
 		return err

@@ -12,9 +12,9 @@ import (
 // package comment.
 const witnessHeader = "X-Doorward-Witness"
 
-// vouched denies a change to a bucket's record unless a gateway attests the request or the caller is allowed to assign
-// the bucket anyway. The change depends on whether the bucket exists, which only the S3 server can determine, and the
-// signed request is no evidence of that: the client may have sent it directly to the store, bypassing the gateway.
+// checkWitness denies a change to a bucket's record unless a gateway attests the request or the caller is allowed to assign the bucket
+// anyway. The change depends on whether the bucket exists, which only the S3 server can determine, and the signed request is no
+// evidence of that: the client may have sent it directly to the store, bypassing the gateway.
 func vouched(c *call.Call, b entity.Bucket) error {
 	proof, err := hex.DecodeString(c.HTTP.Header.Get(witnessHeader))
 	if err == nil && len(proof) > 0 && c.Node.Secrets.Witnessed(c.Caller.Signature, proof) {

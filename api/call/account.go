@@ -5,13 +5,13 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// FirstAccount is the store's first account, which has no record, as if it had one.
+// FirstAccount returns a synthetic record for the store's first account, which has no stored record.
 func (c *Request) FirstAccount() *iam.Account {
 	store := c.View.Store()
 	return &iam.Account{ID: store.Account, Alias: store.Alias, Status: iam.Active, Created: store.Created}
 }
 
-// OwnAccount is the account that the call is about.
+// OwnAccount returns the account in which the call acts.
 func (c *Request) OwnAccount() *iam.Account {
 	if a, ok := c.View.Account(c.Caller.Account); ok {
 		return a
@@ -35,5 +35,5 @@ func (c *Request) AccountNamed(name string) (*iam.Account, error) {
 	return nil, iam.Errorf(iam.NoSuchEntity, "There is no account %s.", name)
 }
 
-// AccountTarget is an account as policies name it: a resource of the operator's account.
+// AccountTarget returns an account as policies name it: a resource of the operator's account.
 func (c *Request) AccountTarget(id iam.AccountID) Target { return guard.AccountTarget(c.View, id) }

@@ -18,7 +18,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// auditable refuses to change anything while the audit log cannot be written.
+// checkAuditLog rejects changes while the audit log cannot be written.
 func (c *Call) auditable() error {
 	if c.Node.Audit == nil {
 		return nil
@@ -33,8 +33,8 @@ func (c *Call) auditable() error {
 // digest is the digest of a view's state: its index and its sum.
 func digest(v *state.View) string { return fmt.Sprintf("%d:%s", v.Index(), v.Sum()) }
 
-// Recorded adds the record of the call to a command that is to change something, once every
-// node can read it. It takes effect, and gets to the disks, with the change.
+// Recorded attaches the call's audit record to a command, if every node can read that format. The record is then committed and
+// persisted atomically with the change.
 func (c *Call) Recorded(cmd iam.Command) (iam.Command, error) {
 	log := c.Node.Audit
 	if log == nil {
@@ -47,8 +47,8 @@ func (c *Call) Recorded(cmd iam.Command) (iam.Command, error) {
 	return iam.Recorded{Record: text, Command: cmd}, nil
 }
 
-// record keeps the call in the audit log, unless its changes have. What is refused before
-// anybody was authenticated is counted by metrics instead: it must not be able to fill a disk.
+// record appends the call to the audit log, unless its record was committed with a change. Requests that fail before authentication
+// are only counted in metrics, so that anonymous clients cannot fill a disk.
 func (c *Call) record(label string, code iam.Code) {
 	log := c.Node.Audit
 	if log == nil || c.Caller.ARN == "" || code == "" && (c.travels || c.followed) || code == "" && !c.writes && c.Node.AuditChangesOnly {
@@ -79,11 +79,11 @@ func (c *Call) entry(label string, code iam.Code) audit.Record {
 	return r
 }
 
-// hidden stands for a value that is a secret.
+// hidden replaces the value of a secret.
 const hidden = "(hidden)"
 
-// parameters are what the call asked for, without secrets. If that is too much, all long values are cut
-// shorter, so that none hides another one.
+// parameters returns the call's parameters without secrets. If they are too large, all long values are truncated further, so that no
+// value displaces another.
 func (c *Call) parameters(label string) map[string]string {
 	longest := longestValue
 	out := c.parametersUpTo(label, longest)
@@ -101,12 +101,12 @@ func sizeOf(parameters map[string]string) (size int) {
 	return size
 }
 
-// added are the parameters by which functions tell conditions of policies, and this log, what any call is about.
+// commonParameters are the parameters that handlers add to any call, to describe its subject to policy conditions and the audit log.
 var added = strings.Fields(`Bucket NewPath NewUserName Path PermissionsBoundary PolicyArn PolicyDocument SourceIdentity Status Tags
 	TransitiveTagKeys UserName`)
 
-// parametersUpTo cuts values behind a number of bytes. What the call does not say that it is kept is left out: it may be a
-// secret, also under a misspelt name.
+// parametersUpTo truncates each value to longest bytes. It omits parameters that the call does not declare as audited, because they
+// may hold a secret, for example under a misspelled name.
 func (c *Call) parametersUpTo(label string, longest int) map[string]string {
 	out := map[string]string{}
 	for name, value := range c.Form {
@@ -128,10 +128,10 @@ func (c *Call) parametersUpTo(label string, longest int) map[string]string {
 	return out
 }
 
-// longestRecord is how much of all parameters together is recorded, in bytes.
+// longestRecord is the maximum total size of the recorded parameters, in bytes.
 const longestRecord = 32 << 10
 
-// bounded leaves out the last parameters of a call that has too many, and says how many.
+// limitParameters drops the parameters that exceed longestRecord, in order of name, and records how many were dropped.
 func bounded(parameters map[string]string) map[string]string {
 	size, names := 0, slices.Sorted(maps.Keys(parameters))
 	for i, name := range names {
@@ -147,7 +147,7 @@ func bounded(parameters map[string]string) map[string]string {
 	return parameters
 }
 
-// secretive reports whether a parameter of that name may hold a secret.
+// isSecretName reports whether a parameter with this name may hold a secret.
 func secretive(name string) bool {
 	name = strings.ToLower(name)
 	for _, word := range []string{"secret", "password", "token", "assertion"} {
@@ -158,8 +158,8 @@ func secretive(name string) bool {
 	return false
 }
 
-// open returns what may be recorded of a value in the body of a call: fields that it keeps, secrets hidden. The
-// names of condition keys have a colon.
+// redact removes the fields that are not audited from a value in a request body, and hides secrets. Names with a colon are condition
+// keys, and are retained.
 func (n *Node) open(label string, value any) any {
 	switch v := value.(type) {
 	case map[string]any:
@@ -182,7 +182,7 @@ func (n *Node) open(label string, value any) any {
 	return value
 }
 
-// textOf is a value of a JSON body for the record.
+// textOf formats a value of a JSON body for the audit record.
 func textOf(value any) string {
 	if text, ok := value.(string); ok {
 		return text
@@ -194,7 +194,7 @@ func textOf(value any) string {
 	return string(text)
 }
 
-// How much of a value is recorded, in bytes, and how much of it if a call has many long ones.
+// The maximum recorded size of a value, in bytes: normally, and when a call has many long values.
 const (
 	longestValue  = 2048
 	shortestValue = 128
@@ -202,7 +202,7 @@ const (
 
 func cut(text string) string { return cutTo(text, longestValue) }
 
-// cutTo shortens a long value to its beginning and a digest of all of it.
+// cutTo truncates a long value, and appends the size and digest of the whole value.
 func cutTo(text string, longest int) string {
 	text = strings.ToValidUTF8(text, "\uFFFD")
 	if len(text) <= longest {

@@ -13,14 +13,14 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// Authenticate finds out who signed the request. One for S3 may leave its body unsigned.
+// Authenticate verifies the request's signature and sets the caller. An S3 request may leave its body unsigned.
 func (c *Request) Authenticate(body sigv4.BodyHash, service sigv4.Service) error {
 	req := sigv4.FromHTTP(c.HTTP, nil)
 	req.Body = body
 	return c.AuthenticateBy(c.Node.rules[service], &req)
 }
 
-// AuthenticateBy finds out who signed a request, by rules of its own.
+// AuthenticateBy is Authenticate with the given signature rules.
 func (c *Request) AuthenticateBy(rules *sigv4.Rules, req *sigv4.Request) error {
 	cred, err := rules.Parse(req, c.Now)
 	if err != nil {
@@ -57,14 +57,14 @@ func (c *Request) AuthenticateBy(rules *sigv4.Rules, req *sigv4.Request) error {
 	return nil
 }
 
-// secretKey is a secret as it is stored, and what it signs for.
+// secretKey is the cache key of a signing key: the encrypted secret and the scope.
 type secretKey struct {
 	id     iam.AccessKeyID
 	sealed string
 	scope  sigv4.Scope
 }
 
-// signingKey derives a signing key, unless a call has done so lately.
+// signingKey derives a signing key, or returns it from the cache.
 func (n *Node) signingKey(id iam.AccessKeyID, sealed iam.Sealed, scope sigv4.Scope) (*sigv4.SigningKey, error) {
 	return n.signingKeys.Get(secretKey{id, string(sealed), scope}, func() (*sigv4.SigningKey, error) {
 		secret, err := n.Secrets.OpenSecret(id, sealed)
@@ -76,7 +76,7 @@ func (n *Node) signingKey(id iam.AccessKeyID, sealed iam.Sealed, scope sigv4.Sco
 	})
 }
 
-// apiOf returns what a use says of its service.
+// apiOf returns the service name for a last-used record. It is empty for S3.
 func apiOf(s sigv4.Service) string {
 	if s == sigv4.S3 {
 		return ""
@@ -84,7 +84,7 @@ func apiOf(s sigv4.Service) string {
 	return string(s)
 }
 
-// SealedSecret is the encrypted secret that somebody signs with.
+// SealedSecret returns the encrypted secret with which an identity signs.
 func SealedSecret(i *authz.Identity) iam.Sealed {
 	if i.Session != nil {
 		return i.Session.Secret
@@ -92,9 +92,8 @@ func SealedSecret(i *authz.Identity) iam.Sealed {
 	return i.Key.Secret
 }
 
-// identify finds whom the access key stands for, in the view at hand or, if it has
-// no such key in use, in one that holds all that was committed. A node that has just started has no other:
-// it begins with its newest snapshot, in which keys may work that were deleted long ago.
+// identify resolves the access key in the local view or, if that view has no such usable key, in a consistent view. A node that has
+// just started always uses a consistent view: it starts from its newest snapshot, which may contain keys that were deleted long ago.
 func (c *Request) identify(cred *sigv4.Credential) (*authz.Identity, error) {
 	if err := c.checkToken(cred); err != nil {
 		return nil, err
@@ -124,8 +123,8 @@ func (c *Request) identify(cred *sigv4.Credential) (*authz.Identity, error) {
 	return nil, cred.Refuse(sigv4.UnknownAccessKey)
 }
 
-// closed says that the caller's whole account is disabled. Only who proves to hold one of its keys is told: to everybody
-// else, the key is unknown.
+// checkAccountDisabled returns an error if the caller's account is disabled. Only a caller with a valid signature gets this error; for
+// any other caller, the key is unknown.
 func (c *Request) closed(view *state.View, cred *sigv4.Credential) error {
 	identity, ok := authz.Resolve(view, cred.AccessKeyID())
 	if !ok || (identity.Session != nil) != (cred.Token() != "") || identity.Refused(c.Now) != authz.OwnerInactive {
@@ -146,7 +145,7 @@ func (c *Request) closed(view *state.View, cred *sigv4.Credential) error {
 	return iam.Errorf(iam.InvalidClientTokenID, "The account %s is disabled. The operator of the store can enable it.", a.Name)
 }
 
-// homeOf is the account that a key belongs to, also if the key may not be used.
+// homeOf returns the account that a key belongs to, even if the key cannot be used.
 func homeOf(i *authz.Identity) iam.AccountID {
 	if i.Session != nil {
 		return i.Session.Parent.Account
@@ -154,8 +153,8 @@ func homeOf(i *authz.Identity) iam.AccountID {
 	return i.Key.Owner.Account
 }
 
-// meet looks the caller up again if the call's view is another one than the signature was
-// verified with: the access key may have been disabled meanwhile, or policies taken away.
+// refreshCaller resolves the caller again if the call's view differs from the view in which the signature was verified. The access key
+// may have been disabled in the meantime, or its policies detached.
 func (c *Request) meet() error {
 	if c.Caller.KeyID == "" || c.View.Index() == c.seen {
 		return nil
@@ -180,8 +179,8 @@ func (c *Request) sameSecret(now *authz.Identity) bool {
 	return err == nil && err2 == nil && subtle.ConstantTimeCompare(was, is) == 1
 }
 
-// checkToken refuses a session token that is not of this store, not of this access
-// key, or has expired, and a session's key without one.
+// checkToken rejects a session token that belongs to another store or access key, or has expired. It also rejects a session's key
+// without a token.
 func (c *Request) checkToken(cred *sigv4.Credential) error {
 	if cred.Token() == "" {
 		if strings.HasPrefix(string(cred.AccessKeyID()), SessionPrefix) {
@@ -199,8 +198,8 @@ func (c *Request) checkToken(cred *sigv4.Credential) error {
 	return nil
 }
 
-// inUse returns whom an access key stands for, nil if the view has no such key that
-// may be used now: a session for those who sent a token, a long-term key for others.
+// resolveUsable returns the identity of an access key, or nil if the view has no such key that is usable now. The key must belong to a
+// session if temporary is set, and be a long-term key otherwise.
 func inUse(view *state.View, id iam.AccessKeyID, temporary bool, now iam.Time) *authz.Identity {
 	identity, ok := authz.Resolve(view, id)
 	if !ok || (identity.Session != nil) != temporary {
@@ -212,8 +211,8 @@ func inUse(view *state.View, id iam.AccessKeyID, temporary bool, now iam.Time) *
 	return identity
 }
 
-// ageless reports whether the key is the root user's and has no expiry of its own:
-// the greatest age of keys must not lock out the user who could change it.
+// isExemptFromMaxAge reports whether the key belongs to the root user and has no expiration of its own. The maximum key age must not
+// lock out the user who can change that setting.
 func ageless(i *authz.Identity) bool {
 	return i.Key != nil && i.Key.Owner.Kind == iam.KindRoot && i.Key.Expires == 0
 }

@@ -14,20 +14,20 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Authorization decides what the caller of a request may do. Handlers use it before they look anything up, so that errors reveal
-// nothing. It grants no change: package guard authorizes each command by its effects.
+// Authorization evaluates the caller's permissions. Handlers use it before any lookup, so that errors reveal nothing. It does not
+// authorize changes: package guard authorizes each command by its effects.
 type Authorization struct {
 	Request
 
-	facts *authz.Context // condition keys of the decision under way; nil before the first
-	until iam.Time       // when the caller may not do any more what was allowed; zero: never
+	facts *authz.Context // condition keys of the current decision; nil before the first
+	until iam.Time       // when the first of the permissions used so far expires; zero means never
 }
 
-// Target is a resource that a call is about, and what policies may ask about it.
+// Target is a resource of a call, with the attributes that policy conditions can test.
 type Target = guard.Target
 
-// Authorize refuses unless the caller may do one thing to all that a call is about; nil: nothing in particular,
-// which policies allow on "*". An error of any kind refuses.
+// Authorize returns an error unless the caller has the permission on every target of the call. If about is nil, the target is "*". Any
+// error denies the call.
 func (c *Call) Authorize(permission string, about func(*Call) []Target) error {
 	targets := []Target{{ARN: "*"}}
 	if about != nil {
@@ -41,18 +41,17 @@ func (c *Call) Authorize(permission string, about func(*Call) []Target) error {
 	return nil
 }
 
-// KeepsSettings reports whether the root user of the store's first account reads or changes
-// the settings. Service control policies have no say then, unlike for the root users of other
-// accounts: otherwise one that denies everybody everything could never be taken back.
+// IsExemptForSettings reports whether the root user of the store's first account reads or changes the settings. Service control
+// policies do not apply then, unlike for the root users of other accounts. Otherwise a policy that denies everything to every user
+// could never be removed.
 func (c *Authorization) KeepsSettings(permission string) bool {
 	return c.Caller.KeepsSettings(c.View, permission)
 }
 
-// Barred refuses what temporary credentials of a kind cannot do, whatever the
-// policies say. Source: IAM user guide, "Compare AWS STS credentials":
-// GetSessionToken without MFA gives no IAM calls and of STS only AssumeRole and
-// GetCallerIdentity, GetFederationToken only the latter. People of the directory have no
-// other credentials, and may do what their policies allow.
+// CheckSessionKind denies the actions that a kind of temporary credentials can never perform, regardless of policies. Source: IAM user
+// guide, "Compare AWS STS credentials". Credentials from GetSessionToken without MFA allow no IAM calls, and in STS only AssumeRole
+// and GetCallerIdentity. Those from GetFederationToken allow only GetCallerIdentity. LDAP users have no other credentials, so only
+// their policies limit them.
 func (c *Authorization) Barred(permission string) error {
 	if c.Caller.Session == nil || permission == "sts:GetCallerIdentity" {
 		return nil
@@ -73,7 +72,7 @@ func (c *Authorization) Barred(permission string) error {
 		c.Caller.ARN, permission)
 }
 
-// Need refuses unless the caller may do one thing to one resource.
+// Need returns an error unless the caller has the permission on the resource.
 func (c *Authorization) Need(permission string, t Target) error {
 	d := c.DecideUse(permission, t, nil)
 	if d.Allowed() || c.KeepsSettings(permission) {
@@ -82,8 +81,8 @@ func (c *Authorization) Need(permission string, t Target) error {
 	return c.Caller.DeniedOn(c.View, permission, t.ARN, d)
 }
 
-// DecideUse asks whether the caller may do one thing to one resource. Trust is the
-// trust policy of a role that is about to be assumed, nil for all else.
+// DecideUse evaluates a permission of the caller on a resource, and records the use if it is allowed. trust is the trust policy of the
+// role that is being assumed, or nil.
 func (c *Authorization) DecideUse(permission string, t Target, trust *authz.Policy) authz.Decision {
 	d := c.decideFor(c.Caller.Identity, permission, t, trust)
 	if d.Allowed() {
@@ -93,7 +92,7 @@ func (c *Authorization) DecideUse(permission string, t Target, trust *authz.Poli
 	return d
 }
 
-// decideFor asks whether somebody who makes this call may do one thing to one resource.
+// decideFor evaluates a permission of an identity on a resource, with the condition keys of this call.
 func (c *Authorization) decideFor(who *authz.Identity, permission string, t Target, trust *authz.Policy) authz.Decision {
 	policies := who.Policies
 	policies.Trust = trust
@@ -106,34 +105,33 @@ func (c *Authorization) decideFor(who *authz.Identity, permission string, t Targ
 	})
 }
 
-// NoteUse remembers that the caller used an action.
+// NoteUse records that the caller used an action.
 func (c *Authorization) NoteUse(permission string) {
 	for _, holder := range c.Caller.Holders() {
 		c.Node.Activity.Note(holder, permission)
 	}
 }
 
-// documentKey is a policy document as it is stored.
+// documentKey is the cache key of a parsed policy: its kind and stored text.
 type documentKey struct {
 	kind   policy.Kind
 	source string
 }
 
-// Document parses a stored policy, unless a call has done so lately.
+// Document parses a stored policy, or returns it from the cache.
 func (n *Node) Document(kind policy.Kind, source string) *policy.Document {
 	d, _ := n.documents.Get(documentKey{kind, source}, func() (*policy.Document, error) { return policy.ParseStored([]byte(source), kind), nil })
 	return d
 }
 
-// Denied words a refusal as AWS does, naming the layer that did not allow.
+// Denied returns a denial in AWS's wording, which names the policy type that did not allow the action.
 func (c *Authorization) Denied(permission string, d authz.Decision) error {
 	return c.Caller.Denied(permission, d)
 }
 
-// conditions are the condition keys of a call: those of the caller, of the
-// connection, of the resource and of what is asked for. Source: IAM user guide,
-// "AWS global condition context keys"; service authorization reference, "Actions,
-// resources, and condition keys for AWS IAM" and "for AWS STS".
+// conditions returns the condition keys of a call: those of the caller, the connection, the resource and the parameters. Source: IAM
+// user guide, "AWS global condition context keys"; service authorization reference, "Actions, resources, and condition keys for AWS
+// IAM" and "for AWS STS".
 func (c *Authorization) conditions(permission string, t Target) *authz.Context {
 	ctx := c.Connection()
 	c.Caller.Describe(ctx)
@@ -146,15 +144,15 @@ func (c *Authorization) conditions(permission string, t Target) *authz.Context {
 	return ctx
 }
 
-// Concerned adds the condition keys of the resource that a call is about.
+// DescribeTarget adds the condition keys of a resource.
 func (c *Authorization) Concerned(ctx *authz.Context, t Target) {
 	t.Describe(ctx, c.Caller.OwnerOf(c.View, t.ARN))
 }
 
-// contexts are for calls to come: one has room for many keys.
+// contexts pools condition contexts, which are large.
 var contexts = sync.Pool{New: func() any { return new(authz.Context) }}
 
-// End gives back what the call needed to decide.
+// End returns the call's condition context to the pool.
 func (c *Authorization) End() {
 	if c.facts != nil {
 		contexts.Put(c.facts)
@@ -162,8 +160,8 @@ func (c *Authorization) End() {
 	}
 }
 
-// Connection are the condition keys of every call: the time, and how it came. They serve
-// one decision: the next one uses their memory.
+// Connection returns the condition keys that every call has: the time and the connection. The result is valid for one decision; the
+// next decision reuses its memory.
 func (c *Authorization) Connection() *authz.Context {
 	if c.facts == nil {
 		c.facts = contexts.Get().(*authz.Context)
@@ -182,19 +180,19 @@ func (c *Request) connection() guard.Connection {
 	}
 }
 
-// Common sets the condition keys that do not depend on who makes a request now, nor on how.
+// DescribeCommon sets the condition keys that depend on neither the caller nor the connection.
 func (c *Authorization) Common(ctx *authz.Context) {
 	ctx.SetMoment(c.Now)
 	ctx.Set(policy.RequestedRegion, c.Node.Region)
 	ctx.Set(policy.ViaAWSService, "false")
 }
 
-// Requested adds the condition keys that repeat what the call asks for.
+// DescribeParameters adds the condition keys that come from the call's parameters.
 func (c *Authorization) Requested(ctx *authz.Context) {
 	guard.Parameters{Tags: c.Form.Tags(), TagKeys: c.Form.List("TagKeys"), Policy: iam.ARN(c.Form["PolicyArn"])}.Describe(ctx)
 }
 
-// RequestedSession adds the condition keys of a session that is asked for.
+// DescribeSession adds the condition keys of the requested session.
 func (c *Authorization) RequestedSession(ctx *authz.Context) {
 	if id := c.Form["ExternalId"]; id != "" {
 		ctx.Set(policy.STSExternalID, id)
@@ -219,7 +217,7 @@ func KeysOf(tags []iam.Tag) []string {
 	return keys
 }
 
-// peerOf is the address of the connection, never of a header.
+// peerOf returns the IP address in remote, which is the connection's address and never a header value.
 func peerOf(remote string) (string, bool) {
 	host, _, err := net.SplitHostPort(remote)
 	if err != nil {
@@ -232,12 +230,11 @@ func peerOf(remote string) (string, bool) {
 	return addr.Unmap().WithZone("").String(), true
 }
 
-// DefaultSession is how long a session lasts, in seconds, if the call does not say.
+// DefaultSession is the session duration in seconds if the call specifies none.
 const DefaultSession = 3600
 
-// Each function names what a call is about, as the ARN that policies have to
-// allow. What does not exist is named as if it stood at the root path, so that the
-// answer without a permission is the same whether or not it exists.
+// A target function returns the ARNs on which policies must allow a call. An entity that does not exist gets an ARN with the root
+// path, so that a caller without permission gets the same response whether or not the entity exists.
 
-// On is one resource as all that a call is about.
+// On returns t as the only target of a call.
 func On(t Target) []Target { return []Target{t} }

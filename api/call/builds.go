@@ -10,31 +10,31 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// witnessLevel is the feature level from which gateways prove what they pass on, and sidecars open session tokens that
+// witnessLevel is the feature level from which gateways attest the requests that they forward, and sidecars accept session tokens that
 // are JSON Web Tokens.
 const witnessLevel = 10
 
-// OlderBuilds reports whether a node or a connected sidecar may be of a build before witnessLevel.
+// OlderBuilds reports whether a node or a connected sidecar may run a build older than witnessLevel.
 func (c *Request) OlderBuilds() bool {
 	if c.View.Level() < witnessLevel {
 		return true
 	}
-	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), FenceTime) // a client that leaves makes no sidecar newer
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), FenceTime) // a client that disconnects must not hide an old sidecar
 	defer cancel()
 	return slices.ContainsFunc(c.Node.Sidecars.Sidecars(ctx).Sidecars, func(s backend.Sidecar) bool { return s.Connected && !s.Witnesses })
 }
 
-// knownBuilds is what OlderBuilds said last.
+// buildCache caches the result of OlderBuilds.
 type knownBuilds struct {
 	sync.Mutex
 	older bool
 	until iam.Time
 }
 
-// buildsKnown is for how long that holds for sign-ins: each would wait for a node that is down.
+// buildCacheTTL is how long sign-ins use the cached result. Without the cache, each sign-in would wait for a node that is down.
 const buildsKnown = 10 * time.Second
 
-// OpensJWT reports whether all nodes and sidecars open session tokens that are JSON Web Tokens.
+// OpensJWT reports whether all nodes and sidecars accept session tokens that are JSON Web Tokens.
 func (c *Request) OpensJWT() bool {
 	known := &c.Node.builds
 	known.Lock()

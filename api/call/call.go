@@ -18,47 +18,46 @@ import (
 	"github.com/doorward/doorward/iam/released"
 )
 
-// Call is an authorized request with what it changes: it commits commands, records them and answers.
+// Call is an authorized request and its changes. It commits commands, writes the audit record and completes the response.
 type Call struct {
 	Authorization
 
 	Basis  guard.Basis                             // of the route
-	S3Keys func(ctx *authz.Context, action string) // adds the condition keys of an S3 request; nil: it is none
+	S3Keys func(ctx *authz.Context, action string) // adds the condition keys of an S3 request; nil for other requests
 
-	Lenient  bool      // it may choose a weak secret
+	Lenient  bool      // weak secrets are accepted
 	Warnings []string  // about the policies that were saved
-	Index    iam.Index // of the last command that was committed; zero: none
+	Index    iam.Index // of the last committed command; zero if none
 	Touched  int       // records that bulk commands changed
 
-	term     uint64 // the call was decided on what the node had when it led, and no command has proved it yet; zero: no
+	term     uint64 // the term of the leader's local view that the call uses, until a commit confirms the view; otherwise zero
 	plan     *Plan  // if set, collects the commands of the call
-	overtook int    // how often the call was refused because others had changed what it was decided on
+	overtook int    // how often a concurrent change has made the call fail
 
 	authorized map[effectKey]bool // the effects of a plan that is being committed in several log entries
 
-	takes bool          // a command that was committed may have taken authority away
-	wait  time.Duration // for sidecars to follow, if takes
+	takes bool          // a committed command may have revoked permissions
+	wait  time.Duration // how long to wait for sidecars if needsFence is set
 
 	// For the audit log.
-	before, after string          // digests of the state before what was committed and behind it
-	carried       bool            // the command that was proposed last has the call's record with it
-	travels       bool            // and it took effect
-	followed      bool            // the call goes on with one that was recorded
-	calls         []audit.Call    // that took part
-	gave          []string        // by the command that was proposed last: see [audit.Record]
-	others        []iam.AccountID // in which it did something, likewise
+	before, after string          // digests of the state before and after the commit
+	carried       bool            // the last proposed command carries the call's audit record
+	travels       bool            // that command was committed
+	followed      bool            // the call continues a read of the audit log that is already recorded
+	calls         []audit.Call    // the inner calls
+	gave          []string        // by the last proposed command; see [audit.Record]
+	others        []iam.AccountID // that the last proposed command affects
 }
 
-// NewCall returns the call of a request. Its owner ends it.
+// NewCall returns the call for a request. [Authorization.End] releases its resources.
 func (n *Node) NewCall(ctx context.Context, r *http.Request, id string) *Call {
 	c := new(Call)
 	c.Request = Request{Context: ctx, Node: n, HTTP: r, ID: id, Now: iam.At(n.Now()), Form: form.Values{}, Caller: unsigned, signer: unsigned}
 	return c
 }
 
-// Pin fixes the view that the call is decided and answered from. A call that
-// changes something, or that asks for it, is decided on a view that holds all
-// that was committed before it; so is each call while the node does not know yet what that is.
+// Pin selects the view that the call is authorized and served from. The view is consistent (it holds everything committed before the
+// call) if the call writes, if the client requests that, or if the node has not caught up since it started.
 func (c *Call) Pin(consistent bool) error {
 	var err error
 	if c.wait, err = fenceLimit(c.HTTP); err != nil {
@@ -79,8 +78,8 @@ func (c *Call) Pin(consistent bool) error {
 	return c.enter()
 }
 
-// Answered tells the observer of a call that went through, and the client at
-// which index, once the sidecars have followed.
+// RecordSuccess audits a successful call and reports it to the observer. After a change, it waits for the sidecars and sets the log
+// index in the response header.
 func (c *Call) Answered(header http.Header, label string) {
 	c.record(label, "")
 	c.Node.Observe(backend.Outcome{Action: label, Caller: c.Caller.ARN, Took: c.Node.Now().Sub(c.Now.Go()), Index: c.Index})
@@ -94,23 +93,23 @@ func (c *Call) Answered(header http.Header, label string) {
 	}
 }
 
-// Told is the log index that an answer names: that of the change, or of the state that was read. Only the store's
-// first account learns it.
+// ResponseIndex returns the log index for the response: that of the change, or of the state that was read. Only the store's first
+// account sees the actual index.
 func (c *Call) Told() iam.Index {
 	return released.Index(iam.Freshness{Index: cmp.Or(c.Index, c.View.Index()), Newest: !c.Operator()})
 }
 
-// Refuse is refused for a client of the Query services or of /v1, and returns what it is told.
+// Fail is RecordFailure for the Query APIs and /v1. It returns the error response.
 func (c *Call) Refuse(label string, err error) form.Refusal {
 	told := form.RefusalOf(err)
 	c.Refused(label, err, told)
 	return told
 }
 
-// Refused tells the observer and logs what an operator has to know.
+// RecordFailure audits a failed call, reports it to the observer, and logs unexpected server errors.
 func (c *Call) Refused(label string, err error, told form.Refusal) {
 	c.awaitTaken(err)
-	if !errors.Is(err, errTurns) { // a node with too much to do gets no more of it
+	if !errors.Is(err, errTurns) { // an overloaded node skips the extra work
 		c.record(label, told.Code)
 		if told.Status >= http.StatusInternalServerError && !told.Usual {
 			c.Node.Log.Error("request failed", slog.String("request", c.ID), slog.String("action", label), slog.Any("error", err))
@@ -119,8 +118,8 @@ func (c *Call) Refused(label string, err error, told form.Refusal) {
 	c.Node.Observe(backend.Outcome{Action: label, Caller: c.Caller.ARN, Code: told.Code, Took: c.Node.Now().Sub(c.Now.Go())})
 }
 
-// awaitTaken waits for the sidecars before a client is told that there is nothing to take away. It may be a client that tries
-// again because the answer to its first attempt was lost, and takes this one for the news that nobody has the authority any more.
+// fenceNotFound waits for the sidecars before a write returns NoSuchEntity. The client may be retrying a revocation whose response was
+// lost, and will take this error as confirmation that the access is revoked everywhere.
 func (c *Call) awaitTaken(err error) {
 	if refusal, is := errors.AsType[*iam.Error](err); !is || refusal.Code != iam.NoSuchEntity || !c.writes || c.View == nil || c.wait == 0 {
 		return

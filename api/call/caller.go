@@ -8,15 +8,15 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Caller is who signed a request.
+// Caller is the principal that signed a request.
 type Caller = guard.Caller
 
 var unsigned = Caller{Identity: &authz.Identity{}}
 
-// SameOwner reports whether two references name the same, ignoring case.
+// SameOwner reports whether two references name the same entity, ignoring case.
 func SameOwner(a, b iam.Ref) bool { return guard.SameOwner(a, b) }
 
-// keyWarning is how long before its end a caller who signs with a long-term key is told.
+// keyWarning is how long before its expiration the responses to a long-term key carry a warning.
 const keyWarning = 14 * 24 * time.Hour
 
 // keyExpiresSoon returns when the caller's long-term key expires, if that is near.
@@ -25,29 +25,30 @@ func (c *Request) keyExpiresSoon() (expires iam.Time, soon bool) {
 	return expires, c.Caller.Key != nil && expires != 0 && expires < c.Now.Add(keyWarning)
 }
 
-// forGuard returns what package guard needs to know of the request, except for the connection.
+// forGuard returns the request for package guard, without the connection.
 func (c *Request) forGuard() *guard.Request {
 	return &guard.Request{Caller: c.Caller, Signer: c.signer.Identity, View: c.View, Now: c.Now, Parse: c.Node.Document}
 }
 
-// connectedForGuard is forGuard with the connection, which conditions of policies may ask for.
+// connectedForGuard is forGuard with the connection, which policy conditions can test.
 func (c *Request) connectedForGuard() *guard.Request {
 	r := c.forGuard()
 	r.Connection = c.connection()
 	return r
 }
 
-// IsBehind reports whether a user is behind the caller, whatever sessions and roles are in between. It is true if that is not known.
+// IsOriginalCaller reports whether user started the caller's chain of sessions and roles. It returns true if that is unknown.
 func (c *Request) IsBehind(user iam.Ref) bool { return c.forGuard().IsBehind(user) }
 
-// LimitsBehind names the record with the limits of the user who is behind the caller; empty: there is none.
+// OriginalCallerLimits returns the name of the limits record of the user who started the caller's chain of sessions, or "" if there is
+// none.
 func (c *Request) LimitsBehind() string { return c.forGuard().LimitsBehind() }
 
-// KeyExpires returns when the long-term key expires that the caller's credentials go back to, zero if it never does.
+// KeyExpires returns the expiration of the long-term key from which the caller's credentials derive, or zero if it has none.
 func (c *Request) KeyExpires() iam.Time { return c.forGuard().KeyExpires() }
 
-// MayDecide returns until when the caller may approve an access request (zero: no expiration), or why the caller may not.
-// This is no use of a permission.
+// MayDecide returns until when the caller is allowed to approve an access request (zero: no expiration), or the denial. It does not
+// count as a use of a permission.
 func (c *Request) MayDecide(r *iam.AccessRequest) (until iam.Time, err error) {
 	return c.connectedForGuard().MayDecide(r)
 }

@@ -13,17 +13,17 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// verdict is what a command would do, and on what that depends.
+// checkResult holds the effects of a command and their preconditions.
 type verdict struct {
 	changes []iam.Change
 	effects []effect.Effect
-	takes   bool       // it may take authority away, or give some that the next request needs: sidecars follow first
-	parts   []iam.Part // that have to stay as they are, or the command is checked again
-	refused *iam.Error // what the log will answer; nil: the command takes effect
+	takes   bool       // it may revoke permissions, or grant some that the next request needs, so the response waits for sidecars
+	parts   []iam.Part // if these parts change, the command is checked again
+	refused *iam.Error // the error that the state machine will return; nil if the command succeeds
 }
 
-// checkCommand dry-runs a command and has package guard authorize its effects. Tried is a dry run of the command from the call's view,
-// or nil if there is none yet.
+// checkCommand dry-runs a command and authorizes its effects with package guard. tried is an existing dry run of the command from the
+// call's view, or nil.
 func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (verdict, error) {
 	if tried == nil {
 		tried = fsm.Rehearse(c.View, c.Now)
@@ -41,13 +41,13 @@ func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (verdict, err
 		c.NoteUse(permission)
 	}
 	c.until, c.gave, c.others = allowed.Until, gifts(effects, after, c.Now), others(effects, c.Caller.Account)
-	v := verdict{takes: len(effects) == 0 || slices.ContainsFunc(effects, follows)} // a change may be repeated because its first answer was lost
+	v := verdict{takes: len(effects) == 0 || slices.ContainsFunc(effects, follows)} // a command without effects may be a retry after a lost response
 	v.changes, v.effects, v.parts = tried.Changes(), effects, Parts(c.View, allowed.Depends)
 	if c.until != 0 || slices.ContainsFunc(effects, func(e effect.Effect) bool { return e.What < effect.Key && e.Is != 0 && e.Is != effect.Forever }) {
-		v.parts = append(v.parts, partsOf(c.View, tried.Changes())...) // others may have had it for longer by then
+		v.parts = append(v.parts, partsOf(c.View, tried.Changes())...) // a concurrent change may extend the expiration
 	}
 	if home := c.Caller.Principal.Account; slices.ContainsFunc(effects, func(e effect.Effect) bool { return e.What == effect.Session && e.Longer() && e.Who.Account != home }) {
-		v.parts = append(v.parts, Parts(c.View, []authz.Record{{Table: iam.TableControls, Name: string(home)}})...) // which may be disabled
+		v.parts = append(v.parts, Parts(c.View, []authz.Record{{Table: iam.TableControls, Name: string(home)}})...) // that account may be disabled concurrently
 	}
 	if !v.takes || c.Basis == guard.FollowUp || !slices.ContainsFunc(effects, func(e effect.Effect) bool { return e.Who.Kind != iam.KindBucket }) {
 		return v, nil
@@ -75,7 +75,7 @@ func keyOfEffect(e *effect.Effect) effectKey {
 	return effectKey{e.What, account, table, record, e.Name, e.Was, e.Is, e.Old, e.New}
 }
 
-// unauthorized leaves out the effects that the guard has allowed for the whole of a plan with several log entries.
+// unauthorized omits the effects that the guard has already allowed for a whole plan that spans several log entries.
 func (c *Call) unauthorized(effects []effect.Effect) []effect.Effect {
 	if c.authorized == nil {
 		return effects
@@ -83,8 +83,8 @@ func (c *Call) unauthorized(effects []effect.Effect) []effect.Effect {
 	return slices.DeleteFunc(slices.Clone(effects), func(e effect.Effect) bool { return c.authorized[keyOfEffect(&e)] })
 }
 
-// follows reports whether sidecars have to know of an effect before the call is answered. They ask for what they do not know, so
-// that nobody waits for what is new.
+// needsFence reports whether sidecars must apply an effect before the call returns. Sidecars query the store for unknown credentials,
+// so new entities need no wait.
 func follows(e effect.Effect) bool {
 	switch {
 	case e.Who.Kind == iam.KindProfile, e.Born, e.What == effect.SignedIn, e.What == effect.Person:
@@ -97,7 +97,7 @@ func follows(e effect.Effect) bool {
 	return true
 }
 
-// partsOf are the parts of a view in which changes are.
+// preconditionsFor returns the parts of a view that contain the changed records.
 func partsOf(v *state.View, changes []iam.Change) []iam.Part {
 	in := map[int]bool{}
 	for _, c := range changes {

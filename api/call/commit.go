@@ -10,13 +10,13 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Lead has a call that writes decided on what this node has, if it leads. That is final once a command
-// was committed, and is done again on a view that a majority confirms if none was: see [Call.Again].
+// Lead makes a write use this node's local view if the node is the leader. A committed command confirms that view. If no command is
+// committed, the call is repeated on a view that a quorum confirms; see [Call.ShouldRetry].
 func (c *Call) Lead() { c.led, c.term = c.Node.Store.Leading(c.Context) }
 
-// Again reports whether the call has to be decided once more, on a view that a majority confirms: when it
-// was refused, another leader was elected, or others have changed what it was decided on. Who is refused because
-// too many changes wait is not made to wait for a majority.
+// ShouldRetry reports whether the call must be repeated on a view that a quorum confirms, and resets the call if so. That is the case
+// if the call used an unconfirmed leader's view, for example because it was denied or the leader changed, or if it conflicted with a
+// concurrent change. A call that failed because the queue is full is not repeated.
 func (c *Call) Again(err error) bool {
 	if c.term == 0 && !c.overtaken(err) || errors.Is(err, errTurns) {
 		return false
@@ -25,7 +25,8 @@ func (c *Call) Again(err error) bool {
 	return true
 }
 
-// overtaken reports whether nothing but a change of others stopped the call, and not too often yet.
+// retryConflict counts a conflict with a concurrent change, and reports whether attempts remain. It returns false for other errors,
+// and after a commit.
 func (c *Call) overtaken(err error) bool {
 	if c.Index != 0 || !errors.Is(err, errChanged) {
 		return false
@@ -39,12 +40,12 @@ var (
 	errOvertaken = iam.Errorf(iam.ConcurrentModification, "The request was not applied, because %w. Try again.", errChanged)
 )
 
-// Propose has a command committed and moves the call to a view that holds it.
+// Propose commits a command and advances the call to a view that includes it.
 func (c *Call) Propose(cmd iam.Command) error {
 	if c.plan != nil {
 		return c.plan.addFor(c, cmd)
 	}
-	seen := c.Seen(cmd) // before others change them, also if the command is guarded again
+	seen := c.Seen(cmd) // computed once, so that a retry still detects concurrent changes
 	return c.propose(func() (iam.Command, error) {
 		guarded := asGuarded(cmd)
 		guarded.Seen = slices.Concat(guarded.Seen, seen)
@@ -52,13 +53,13 @@ func (c *Call) Propose(cmd iam.Command) error {
 	}, nil)
 }
 
-// ProposeAsSeen is propose for a command that depends on the call's view: look returns it,
-// guarded, and is asked again if the view has changed before the command's turn. The second argument has no meaning.
+// ProposeAsSeen is Propose for a command that depends on the call's view. look returns the guarded command, and is called again if the
+// view changes before the command is applied. The second argument is ignored.
 func (c *Call) ProposeAsSeen(look func() (iam.Command, error), _ bool) error {
 	return c.propose(look, nil)
 }
 
-// propose is ProposeAsSeen for a command that may have been tried on the side already.
+// propose is ProposeAsSeen with an optional existing dry run of the command.
 func (c *Call) propose(look func() (iam.Command, error), tried *fsm.Rehearsal) error {
 	written, err := c.proposeInTurn(look, tried)
 	if err != nil {
@@ -67,7 +68,7 @@ func (c *Call) propose(look func() (iam.Command, error), tried *fsm.Rehearsal) e
 	return c.FollowUp(settle.After(c.View, written)...)
 }
 
-// proposeInTurn commits one command when it is the account's turn, and returns the changes of its dry run.
+// proposeInTurn waits in the fair queue, commits one command, and returns the changes of its dry run.
 func (c *Call) proposeInTurn(look func() (iam.Command, error), tried *fsm.Rehearsal) ([]iam.Change, error) {
 	if err := c.auditable(); err != nil {
 		return nil, err
@@ -96,12 +97,10 @@ func (c *Call) proposeInTurn(look func() (iam.Command, error), tried *fsm.Rehear
 	return checked.changes, nil
 }
 
-// commitAttempts is how often a command is proposed whose guard does not hold, because
-// what it had looked at changed before its turn.
+// commitAttempts is the maximum number of attempts for a command whose preconditions fail because of concurrent changes.
 const commitAttempts = 5
 
-// commit has a command committed, looking again at what it depends on if that has
-// changed meanwhile.
+// commit checks and commits a command. If its preconditions fail, it rebuilds the command from the newest view.
 func (c *Call) commit(look func() (iam.Command, error), tried *fsm.Rehearsal) (result iam.Result, checked verdict, err error) {
 	for attempt := range commitAttempts {
 		cmd, err := look()
@@ -137,8 +136,9 @@ func (c *Call) commit(look func() (iam.Command, error), tried *fsm.Rehearsal) (r
 	return result, checked, nil
 }
 
-// refused answers for a command that the log would refuse. It is proposed for the client that asks again and has to hear what it
-// was told before: as a command that cannot take effect, because nobody has judged what it would do by then.
+// replayRejection returns the result for a command that failed its dry run. If the call has a client token, it may be a retry that
+// must get the original result, so the command is still proposed. Its effects were not authorized, so it gets a precondition that
+// always fails.
 func (c *Call) refused(why *iam.Error, cmd iam.Guarded, attempt int) (result iam.Result, err error) {
 	if c.Token == "" {
 		return iam.Result{Err: why}, nil
@@ -152,7 +152,7 @@ func (c *Call) refused(why *iam.Error, cmd iam.Guarded, attempt int) (result iam
 	return result, err
 }
 
-// asGuarded returns a command as a guarded one.
+// asGuarded wraps a command in [iam.Guarded], unless it is one already.
 func asGuarded(cmd iam.Command) iam.Guarded {
 	guarded, is := cmd.(iam.Guarded)
 	if !is {
@@ -161,7 +161,7 @@ func asGuarded(cmd iam.Command) iam.Guarded {
 	return guarded
 }
 
-// proposed proposes a command with the record of the call.
+// proposeRecorded proposes a command together with the call's audit record.
 func (c *Call) proposed(guarded iam.Guarded, attempt int) (iam.Result, error) {
 	c.sign(&guarded)
 	cmd := iam.Command(guarded)
@@ -181,8 +181,8 @@ func (c *Call) proposed(guarded iam.Guarded, attempt int) (iam.Result, error) {
 	return result, nil
 }
 
-// sign has a command take effect only while the key that signed the request may be used. What a call has begun it
-// finishes: the first of its commands may have taken that key away.
+// sign makes a command conditional on the request's access key still being usable. Only the first command of a call is signed: it may
+// revoke that key, and the call must still finish.
 func (c *Call) sign(cmd *iam.Guarded) {
 	if c.Caller.KeyID == "" || c.Index != 0 || c.View.Level() < seenLevel {
 		return
@@ -204,9 +204,8 @@ func (c *Call) proposeOnce(e iam.Envelope) (iam.Result, error) {
 	return result, err
 }
 
-// Unavailable is what a client is told when the store did not answer: the outcome
-// is not known, and asking again is safe with the same client token; or it is known
-// that nothing happened, and then the client is told when to ask again.
+// Unavailable returns the error for a store that did not respond. Either the outcome is unknown, and a retry with the same client
+// token is safe; or nothing changed, and the response states when to retry.
 func Unavailable(err error) error {
 	if errors.Is(err, iam.ErrUnchanged) {
 		return iam.Errorf(iam.ServiceUnavailable, "The store cannot process the request now: %w. Try again shortly.", err)
@@ -214,8 +213,7 @@ func Unavailable(err error) error {
 	return iam.Errorf(iam.ServiceUnavailable, "The store did not respond in time: %w. Try again.", err)
 }
 
-// ProposeSecret proposes a command that carries a fresh secret. A retry makes
-// another secret, so it must not pass for the same command.
+// ProposeSecret proposes a command that carries a new secret. A retry generates a different secret, so it must not be deduplicated.
 func (c *Call) ProposeSecret(cmd iam.Command) error {
 	c.Token = ""
 	return c.Propose(cmd)

@@ -13,13 +13,13 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// sessionRates hold accounts to their quotas of sessions a second. The zero value is ready.
+// sessionRates enforces each account's quota of new sessions per second. The zero value is ready to use.
 type sessionRates struct {
 	mu   sync.Mutex
 	each map[iam.AccountID]*rate.Limiter
 }
 
-// Allow refuses a session beyond the quota of its account.
+// Allow throttles a session that exceeds the quota of its account.
 func (r *sessionRates) Allow(account iam.AccountID, v *state.View, now iam.Time) error {
 	a, ok := v.Account(account)
 	if !ok || a.Quotas.SessionRate == 0 {
@@ -42,23 +42,23 @@ func (r *sessionRates) Allow(account iam.AccountID, v *state.View, now iam.Time)
 	return iam.Errorf(form.Throttling, "Rate exceeded: the account is limited to %d new sessions per second.", a.Quotas.SessionRate)
 }
 
-// oneEach has the calls of an account that take much time and memory answered one after another, so that
-// it takes them once however many it makes. The zero value is ready.
+// accountSerializer runs the expensive calls of an account one at a time, so that an account uses the CPU and memory of only one such
+// call. The zero value is ready to use.
 type oneEach struct {
 	mu   sync.Mutex
 	each map[iam.AccountID]*line
 }
 
-// line is the calls of an account: one is under way, and the others wait.
+// accountQueue holds the calls of an account: one is running, and the others wait.
 type line struct {
-	turn  chan struct{} // capacity 1: full while one is under way
+	turn  chan struct{} // capacity 1; full while a call is running
 	calls int
 }
 
-// maxInLine is how many such calls an account may have made and not heard of.
+// maxInLine is the maximum number of running and waiting calls per account.
 const maxInLine = 8
 
-// enter waits until no other call of an account is under way, unless too many do. Whoever enters leaves.
+// enter waits until no other call of the account is running, or fails if the queue is full. On success, the caller must call leave.
 func (o *oneEach) enter(ctx context.Context, account iam.AccountID) (leave func(), err error) {
 	o.mu.Lock()
 	l := o.each[account]
@@ -91,7 +91,7 @@ func (o *oneEach) enter(ctx context.Context, account iam.AccountID) (leave func(
 	}
 }
 
-// OneAtATime answers a call once no other of the account is under way that takes as much.
+// OneAtATime wraps an expensive handler so that each account runs only one such call at a time.
 func OneAtATime[Answer any](answer func(*Call) (Answer, error)) func(*Call) (Answer, error) {
 	return func(c *Call) (none Answer, err error) {
 		leave, err := c.Node.heavy.enter(c.HTTP.Context(), c.Caller.Account)
@@ -103,27 +103,27 @@ func OneAtATime[Answer any](answer func(*Call) (Answer, error)) func(*Call) (Ans
 	}
 }
 
-// turnsAtOnce is how many changes a node proposes together: enough for full entries of the log,
-// and a part of what the log has room for.
+// maxConcurrentChanges is how many changes a node proposes concurrently: enough to fill log entries, and only a part of the log's
+// capacity.
 const turnsAtOnce = 1024
 
-// maxWaiting is how many more of one account may wait for their turn: what a node does in about half a
-// second. What comes then is refused at once, and its client comes back when there is less to do.
-// Fewer would not help: to refuse a change costs a good part of what it costs to make it.
+// maxWaiting is how many more changes of one account can wait: about half a second of work for a node. Further changes are rejected
+// immediately, and their clients retry later. A lower limit would not help, because rejecting a change costs a large part of what
+// applying it costs.
 const maxWaiting = 4 * turnsAtOnce
 
 var errTurns = fmt.Errorf("this account has %d", maxWaiting)
 
-// turns lets accounts make changes by turns when there are more than can be proposed together:
-// one that asks for very many waits for itself, and not the others for it. The zero value is ready.
+// fairQueue admits changes round-robin by account when more arrive than can be proposed concurrently. An account that sends many
+// changes delays only itself. The zero value is ready to use.
 type turns struct {
 	mu      sync.Mutex
 	taken   int
-	waiting map[iam.AccountID][]chan struct{} // each in the order of arrival
-	order   []iam.AccountID                   // accounts that wait, the next one first
+	waiting map[iam.AccountID][]chan struct{} // each in order of arrival
+	order   []iam.AccountID                   // the waiting accounts, next first
 }
 
-// take waits for a turn of an account, unless too many do. Whoever gets one gives it back.
+// acquire waits for a slot, or fails if too many changes of the account are waiting. On success, the caller must call release.
 func (t *turns) take(ctx context.Context, account iam.AccountID) error {
 	t.mu.Lock()
 	if t.taken < turnsAtOnce {
@@ -148,14 +148,14 @@ func (t *turns) take(ctx context.Context, account iam.AccountID) error {
 	case <-turn:
 		return nil
 	case <-ctx.Done():
-		if !t.leave(account, turn) { // it came at the same moment
+		if !t.leave(account, turn) { // the slot was granted concurrently
 			t.give()
 		}
 		return ctx.Err()
 	}
 }
 
-// leave takes a caller that waits out of the queue; false: it is not there any more.
+// leave removes a waiter from the queue, and reports whether it was still there.
 func (t *turns) leave(account iam.AccountID, turn chan struct{}) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -171,7 +171,7 @@ func (t *turns) leave(account iam.AccountID, turn chan struct{}) bool {
 	return true
 }
 
-// give lets the next one go on: the first of the account that has waited longest for its turn.
+// release passes the slot to the first waiter of the account that has waited longest.
 func (t *turns) give() {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -10,37 +10,36 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// followGap is how long one who follows the audit log may stay away.
+// followGap is the maximum pause between two requests of a client that follows the audit log.
 const followGap = time.Minute
 
-// follower is one who reads the audit log, from a record on.
+// follower is a client that reads the audit log from a position.
 type follower struct {
-	from uint64 // the sequence before the first record that was read
+	from uint64 // the sequence number before the first record that was read
 	last time.Time
 }
 
-// followed is whose calls are read, by which access key, and what is searched for.
+// followerKey identifies a follower by access key, account and filter.
 type followed struct {
 	by     iam.AccessKeyID
 	of     iam.AccountID
 	filter string
 }
 
-// followers are known by access key, account and search. Following the log, or reading back in it, is one
-// call for the log, however often the client asks for more: it would have something new to show each time
-// otherwise.
+// followers tracks the clients that read the audit log. Following the log, or paging back through it, is audited as one call, however
+// many requests it takes. Otherwise each poll would create a new record to show.
 type followers struct {
 	mu  sync.Mutex
 	all map[followed]follower
 }
 
-// Follow notes that the call has read the audit log behind a sequence, with a filter.
+// Follow records that the call has read the audit log after the sequence number first, with a filter.
 func (c *Call) Follow(filter string, first uint64) {
 	c.followed = c.Node.followers.covers(followed{c.Caller.KeyID, c.Caller.Account, filter}, c.Form, first, c.Now.Go())
 }
 
-// covers reports whether a call that has read what is behind a sequence goes on with one that was
-// recorded: it follows the log from there, or reads back from where that one has come to.
+// covers reports whether a read after the sequence number first continues a call that is already audited: it follows the log from that
+// call's position, or pages back from there.
 func (f *followers) covers(key followed, asked form.Values, first uint64, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()

@@ -14,16 +14,16 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// Gift names something that a user, group or role has, as the audit log does. Names may come to mean others; unique ids do not.
-// Of a group that a user is in, name is its unique id.
+// GrantKey identifies a policy or membership of a user, group or role in the audit log. It uses unique ids, because names can be
+// reused. For a membership, name is the group's unique id.
 func Gift(holder iam.UniqueID, what effect.What, name string) string {
 	return string(holder) + " " + map[effect.What]string{effect.Attached: "policy ", effect.Inline: "inline policy ", effect.Member: "group "}[what] + name
 }
 
-// mostGifts is how many things one record names.
+// maxGrantsPerRecord is the maximum number of grants in one audit record.
 const mostGifts = 1000
 
-// gifts are the effects by which somebody has something that they had not at all.
+// newGrants returns the keys of the policies and memberships that the effects add. Extensions do not count.
 func gifts(effects []effect.Effect, after *state.View, now iam.Time) (all []string) {
 	for _, e := range effects {
 		given := (e.Was == 0 || e.Was <= now) && e.Is > now
@@ -38,7 +38,7 @@ func gifts(effects []effect.Effect, after *state.View, now iam.Time) (all []stri
 	return all
 }
 
-// others are the accounts beside that of a call in which it does something.
+// otherAccounts returns the accounts that the effects concern, except own.
 func others(effects []effect.Effect, own iam.AccountID) (all []iam.AccountID) {
 	for _, e := range effects {
 		if of := e.Who.Account; of != own && of.Valid() && !slices.Contains(all, of) {
@@ -48,7 +48,7 @@ func others(effects []effect.Effect, own iam.AccountID) (all []iam.AccountID) {
 	return all
 }
 
-// Given says since when and by whom somebody has something, zero if the audit log does not tell.
+// Given holds when and by whom something was granted. It is zero if the audit log has no record of the grant.
 type Given struct {
 	Since string
 	By    iam.ARN
@@ -57,21 +57,21 @@ type Given struct {
 }
 
 const (
-	// mostRemembered is how many records of the audit log are looked through, the newest.
+	// maxScannedRecords is how many of the newest audit records are searched.
 	mostRemembered = 50_000
 	givenChunk     = 1000
 )
 
-// knownGifts keeps what the newest records of the audit log say, because a review asks page by page:
-// each record is read once.
+// grantCache indexes the grants in the newest audit records. An access review is requested page by page, and with the cache each
+// record is read only once.
 type knownGifts struct {
 	mu   sync.Mutex
 	of   map[string]Given
-	last uint64 // sequence of the last record that was read
+	last uint64 // sequence number of the last record that was read
 	hash string // of that record
 }
 
-// AccountInLog is how records of the audit log name the caller's account: the store's first has no name there.
+// AccountInLog returns the caller's account as audit records name it. It is empty for the store's first account.
 func (c *Request) AccountInLog() iam.AccountID {
 	if c.Caller.Account == c.View.Store().Account {
 		return ""
@@ -79,7 +79,7 @@ func (c *Request) AccountInLog() iam.AccountID {
 	return c.Caller.Account
 }
 
-// Given returns since when and by whom there is each [Gift]. If the error is not nil, some may be missing.
+// Given returns the time and grantor for each [GrantKey]. If the error is not nil, some may be missing.
 func (n *Node) Given(gifts []string) ([]Given, error) {
 	k, found := &n.gifts, make([]Given, len(gifts))
 	k.mu.Lock()
@@ -91,7 +91,7 @@ func (n *Node) Given(gifts []string) ([]Given, error) {
 	return found, err
 }
 
-// readOn takes the records since the last time.
+// catchUp reads the records that were appended since the last call.
 func (k *knownGifts) readOn(log backend.Auditor) error {
 	newest, _, err := log.Head()
 	if err != nil {
@@ -116,8 +116,8 @@ func (k *knownGifts) readOn(log backend.Auditor) error {
 	return nil
 }
 
-// check forgets everything if the log is not the one that was read: a node takes up the log of the
-// store when all nodes know it, and cuts off what was not committed.
+// check clears the cache if the log no longer has the last record that was read. A node switches to the replicated log once all nodes
+// support it, and truncates uncommitted records.
 func (k *knownGifts) check(log backend.Auditor) error {
 	if k.last > 0 {
 		entries, err := log.Read(k.last-1, 1)

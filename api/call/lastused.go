@@ -9,7 +9,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// knownUses keeps what the nodes know of used actions for a minute, because clients ask role by role.
+// useCache caches the nodes' last-used data for a minute, because clients query it role by role.
 type knownUses struct {
 	mu   sync.Mutex
 	at   time.Time
@@ -18,7 +18,8 @@ type knownUses struct {
 
 const keepUses = time.Minute
 
-// LastUses returns what all nodes know of an account, at most a minute old; what this node knows is new.
+// LastUses returns the last-used data of all nodes for an account. The data of other nodes is at most a minute old; this node's is
+// current.
 func (n *Node) LastUses(ctx context.Context, account iam.AccountID) backend.LastUses {
 	k := &n.uses
 	k.mu.Lock()

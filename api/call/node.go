@@ -13,7 +13,7 @@ import (
 	"github.com/doorward/doorward/internal/lockout"
 )
 
-// Node is what the calls of a node share. It is safe for concurrent use.
+// Node holds the state that the calls of a node share. It is safe for concurrent use.
 type Node struct {
 	Config
 	Lockout *lockout.Table
@@ -34,11 +34,11 @@ type Node struct {
 	gifts       knownGifts
 	builds      knownBuilds
 
-	// recordable reports whether the audit log may have a parameter or a field of the body of a call, which it names as that does.
+	// recordable reports whether the audit log may record a parameter or body field of a call, identified by its name in the log.
 	recordable func(call, name string) bool
 }
 
-// NewNode returns what calls share, as c says.
+// NewNode returns a Node with the configuration c.
 func NewNode(c Config, recordable func(call, name string) bool) (*Node, error) {
 	if err := c.complete(); err != nil {
 		return nil, err
@@ -51,12 +51,12 @@ func NewNode(c Config, recordable func(call, name string) bool) (*Node, error) {
 	for _, service := range []sigv4.Service{sigv4.IAM, sigv4.STS, sigv4.S3} {
 		n.rules[service] = c.rulesFor(service)
 	}
-	n.rules[sigv4.STS] = c.rulesFor(sigv4.STS, "") // MinIO's SDKs name no region unless they are told one
+	n.rules[sigv4.STS] = c.rulesFor(sigv4.STS, "") // MinIO's SDKs sign with an empty region unless one is configured
 	return n, nil
 }
 
-// rulesFor returns what a signature for one service must obey. They are kept: they learn how
-// clients sign, and prove the next signature of the same kind sooner.
+// rulesFor returns the signature rules for one service. The node retains them, because they cache how clients sign and so verify the
+// next signature of the same kind faster.
 func (c *Config) rulesFor(service sigv4.Service, regions ...string) *sigv4.Rules {
 	return &sigv4.Rules{
 		Services:  []sigv4.Service{service},
@@ -67,7 +67,7 @@ func (c *Config) rulesFor(service sigv4.Service, regions ...string) *sigv4.Rules
 	}
 }
 
-// random returns bytes of the random source.
+// random returns size bytes from the random source.
 func (n *Node) random(size int) []byte {
 	out := make([]byte, size)
 	if _, err := io.ReadFull(n.Random, out); err != nil {
@@ -84,6 +84,6 @@ func (n *Node) NewRequestID() string {
 	return strings.Join([]string{text[:8], text[8:12], text[12:16], text[16:20], text[20:]}, "-")
 }
 
-// Directory returns the one whose people are of an account, nil if it has none. No other gives
-// anybody an identity there. It may be another one at the next call.
+// Directory returns the LDAP directory of an account, or nil if it has none. No other directory authenticates users for that account.
+// The result can change between calls.
 func (n *Node) Directory(account iam.AccountID) backend.Directory { return n.Directories()[account] }

@@ -7,24 +7,24 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// AccountHeader names the account that a call of the operator is about, by number or by its name,
-// percent-encoded. Every signature covers it, as all fields that begin with X-Amz.
+// AccountHeader names the account in which an operator's call acts, by number or percent-encoded name. Every signature covers it, like
+// all headers that begin with X-Amz.
 const AccountHeader = "X-Amz-Doorward-Account"
 
-// ForOperator are the permissions that count in the store's first account alone.
+// ForOperator lists the permissions that apply only in the store's first account.
 var ForOperator = guard.ForOperator
 
 // Operator reports whether the caller belongs to the store's first account.
 func (c *Request) Operator() bool { return c.Caller.IsOperator(c.View) }
 
-// Reserved refuses what only the store's first account can do.
+// CheckReserved denies an operator-only permission to the callers of other accounts.
 func (c *Authorization) Reserved(permission string) error {
 	return c.Caller.CheckReserved(c.View, permission)
 }
 
-// enter has a call of the operator act in another account. The caller stays who it is, with its own
-// policies, and the account's resources count as its own account's. It has no name there, so that
-// nothing which users do for themselves is done for a namesake.
+// enter makes an operator's call act in another account. The caller retains its identity and policies, and the account's resources
+// count as resources of the caller's own account. The caller has no user name there, so that self-service calls cannot affect a user
+// with the same name.
 func (c *Authorization) enter() error {
 	name, err := url.PathUnescape(c.HTTP.Header.Get(AccountHeader))
 	if name == "" || err != nil {
@@ -53,7 +53,7 @@ func (c *Request) inside(account iam.AccountID) {
 	c.Caller.Identity, c.Caller.Account, c.Caller.Inside = &inside, account, true
 }
 
-// EnterDeleted has a call of the operator go on in an account that it brings back, as if the account were there.
+// EnterDeleted makes an operator's call act in a deleted account that it is restoring, as if the account existed.
 func (c *Authorization) EnterDeleted(account iam.AccountID) error {
 	const permission = "doorward:EnterAccount"
 	if err := c.Reserved(permission); err != nil {
@@ -66,6 +66,6 @@ func (c *Authorization) EnterDeleted(account iam.AccountID) error {
 	return nil
 }
 
-// Judged is the owner of a resource as policies see it: what the account has that the operator
-// acts in counts as the operator's own.
+// EvaluatedOwner returns the owner of a resource as policies see it: the resources of an account that the operator has entered count
+// as the operator's own.
 func (c *Request) Judged(owner iam.AccountID) iam.AccountID { return c.Caller.EvaluatedAs(owner) }

@@ -14,27 +14,26 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// DefaultItems is the length of a page when the client names none.
+// DefaultItems is the page size if the client specifies none.
 const DefaultItems = 100
 
-// Paged reads one page of a sequence that can begin after a name. A marker is the
-// name of the last record of the page before, so that records which come or go in
-// between shift nothing. From returns nil for what cannot be one.
+// Paged reads one page of a sequence that can start after a name. A marker holds the name of the last record of the previous page, so
+// that records added or deleted between requests do not shift the pages. from returns nil for an invalid name.
 func Paged[R any](c *Call, from func(after string) iter.Seq[R], name func(R) string, keep func(R) bool) ([]R, form.Page, error) {
 	return PageWithin(c, from, name, keep, math.MaxInt)
 }
 
-// mostRead is how many records a page of a searched list reads. A page that ends there has the records found so far,
-// perhaps none, and a marker.
+// maxScanned is the maximum number of records that one page of a search reads. A page that reaches it has the records found so far,
+// possibly none, and a marker.
 const mostRead = 10_000
 
-// Searched is paged for lists that are searched. The caller must be allowed to see the name of every record of the
-// sequence, kept or not, since it can become the marker.
+// Searched is Paged for searches. The caller must be allowed to see the name of every record in the sequence, matching or not, because
+// any name can become the marker.
 func Searched[R any](c *Call, from func(after string) iter.Seq[R], name func(R) string, keep func(R) bool) ([]R, form.Page, error) {
 	return PageWithin(c, from, name, keep, mostRead)
 }
 
-// PageWithin is paged, and ends the page after it has read so many records.
+// PageWithin is Paged, but ends the page after it has read most records.
 func PageWithin[R any](c *Call, from func(after string) iter.Seq[R], name func(R) string, keep func(R) bool, most int) ([]R, form.Page, error) {
 	limit := DefaultItems
 	if text := c.Form["MaxItems"]; text != "" {
@@ -69,7 +68,7 @@ func pageAfter(name string) form.Page {
 	return form.Page{IsTruncated: true, Marker: base64.RawURLEncoding.EncodeToString(append(sum, name...))}
 }
 
-// markedName returns the name in a marker, which a checksum tells from any other text.
+// markedName returns the name in a marker. A checksum distinguishes markers from other text.
 func markedName(marker string) (name string, valid bool) {
 	if marker == "" {
 		return "", true
@@ -81,7 +80,7 @@ func markedName(marker string) (name string, valid bool) {
 	return string(b[4:]), binary.BigEndian.Uint32(b) == crc32.ChecksumIEEE(b[4:])
 }
 
-// PagedSlice is paged over records that are at hand, put in order of their names.
+// PagedSlice is Paged for a slice of records, sorted by name.
 func PagedSlice[R any](c *Call, records []R, name func(R) string, keep func(R) bool) ([]R, form.Page, error) {
 	sorted := slices.Clone(records)
 	slices.SortFunc(sorted, func(a, b R) int { return strings.Compare(name(a), name(b)) })
@@ -99,16 +98,16 @@ func PagedSlice[R any](c *Call, records []R, name func(R) string, keep func(R) b
 	return Paged(c, from, name, keep)
 }
 
-// Every keeps all records of a list.
+// Every is the filter that accepts all records.
 func Every[R any](R) bool { return true }
 
-// Matches reports whether one of the names of a record has the text of the search parameter in it, ignoring case.
+// Matches reports whether one of a record's names contains the search parameter, ignoring case.
 func (c *Request) Matches(names ...string) bool {
 	text := iam.Fold(c.Form["search"])
 	return text == "" || slices.ContainsFunc(names, func(name string) bool { return strings.Contains(iam.Fold(name), text) })
 }
 
-// Under returns a test for paths below the PathPrefix parameter.
+// Under returns a filter for the paths that start with the PathPrefix parameter.
 func (c *Request) Under() func(path string) bool {
 	prefix := c.Form["PathPrefix"]
 	return func(path string) bool { return strings.HasPrefix(path, prefix) }

@@ -23,12 +23,12 @@ type Plan struct {
 	until    iam.Time     // when the first of the permissions for its commands expires; zero: never
 }
 
-// Options say how a [Plan] is committed.
+// Options control how a [Plan] is committed.
 type Options struct {
 	// DryRun authorizes the plan and changes nothing.
 	DryRun bool
-	// Concurrent lets the plan commit although others have changed records meanwhile, except for the records that it replaces.
-	// A large plan needs this, because it touches every part of the state.
+	// Concurrent lets the plan commit despite concurrent changes, except to the records that it replaces. A large plan needs this,
+	// because it touches every part of the state.
 	Concurrent bool
 }
 
@@ -47,7 +47,7 @@ func (p *Plan) Add(cmd iam.Command) error {
 	return nil
 }
 
-// addFor adds a command that a call proposes, and moves the call to a view that holds it.
+// addFor adds a command that a call proposes, and advances the call to a view that includes it.
 func (p *Plan) addFor(c *Call, cmd iam.Command) error {
 	if err := p.Add(cmd); err != nil {
 		return err
@@ -63,17 +63,17 @@ func (p *Plan) Inner(of *Call) *Call {
 	return &c
 }
 
-// mostNoted bounds how many inner calls one audit record names.
+// maxInnerCalls is the maximum number of inner calls in one audit record.
 const mostNoted = 100
 
-// Note names an inner call of the IAM API in the audit record of the outer call.
+// Note adds an inner IAM API call to the audit record of the outer call.
 func (p *Plan) Note(part *Call, action string) {
 	if len(p.calls) < mostNoted {
 		p.calls = append(p.calls, audit.Call{Action: action, Parameters: part.parametersUpTo(action, shortestValue)})
 	}
 }
 
-// AtOnce commits everything that do proposes as one plan.
+// Atomically commits everything that do proposes as one plan.
 func (c *Call) AtOnce(do func() error) error {
 	if c.plan != nil {
 		return do()
@@ -87,8 +87,8 @@ func (c *Call) AtOnce(do func() error) error {
 	return p.Commit(c, Options{})
 }
 
-// Commit authorizes the plan, proposes it and runs the follow-up steps. It fails if others have changed a record that the plan
-// changes, because their change would be lost. A plan of one [iam.Restore] is always concurrent, and may take several log entries.
+// Commit authorizes the plan, proposes it and runs the follow-up steps. It fails if a record that the plan changes was changed
+// concurrently, because that update would be lost. A plan of one [iam.Restore] is always concurrent, and may take several log entries.
 func (p *Plan) Commit(c *Call, o Options) error {
 	if c.View = p.from; len(p.commands) == 0 {
 		return nil
@@ -97,7 +97,7 @@ func (p *Plan) Commit(c *Call, o Options) error {
 	if len(p.commands) > 1 {
 		cmd = iam.Batch{Commands: p.commands}
 	}
-	c.Token = "" // a plan may have fresh secrets, and a retry has others
+	c.Token = "" // a plan may contain new secrets, and a retry generates different ones
 	c.calls, c.until, c.Basis = p.calls, guard.Earlier(c.until, p.until), c.Basis|p.basis
 	if o.DryRun {
 		_, err := c.checkCommand(cmd, p.trial)
@@ -124,8 +124,8 @@ func (p *Plan) Commit(c *Call, o Options) error {
 	}, p.trial)
 }
 
-// commitInParts authorizes a restore as a whole, so that a denial changes nothing, and then proposes its log entries. An effect of
-// an entry is authorized again only if the whole did not have it, because others have changed something meanwhile.
+// commitInParts authorizes a restore as a whole, so that a denial changes nothing, and then proposes its log entries. An entry's
+// effect is authorized again only if it was not part of the whole, which happens after a concurrent change.
 func (p *Plan) commitInParts(c *Call, whole iam.Restore, parts []iam.Restore) error {
 	checked, err := c.checkCommand(whole, p.trial)
 	if err != nil {
@@ -144,8 +144,8 @@ func (p *Plan) commitInParts(c *Call, whole iam.Restore, parts []iam.Restore) er
 	return nil
 }
 
-// splitRestore splits a command that is too large for one log entry, or that both sets and removes limits. A command does not see
-// its own changes: it would remove [iam.FlagLimits] together with what it takes for the last limits.
+// splitRestore splits a command that is too large for one log entry, or that both sets and removes limits. A command does not see its
+// own changes: it would remove [iam.FlagLimits] together with the limits that appear to be the last.
 func splitRestore(cmd iam.Restore) []iam.Restore {
 	if !slices.ContainsFunc(cmd.Records, func(r iam.Restored) bool { return r.Change.Limited != nil }) {
 		return wire.RestoreParts(cmd)

@@ -26,11 +26,10 @@ func (c *Request) newID(prefix string, n int) string {
 // Random returns n random bytes.
 func (c *Request) Random(n int) []byte { return c.Node.random(n) }
 
-// NewUniqueID returns an identifier of 21 characters that names one entity for
-// ever: 85 bits of randomness.
+// NewUniqueID returns an identifier of 21 characters, with 85 random bits, that permanently identifies one entity.
 func (c *Request) NewUniqueID(prefix string) iam.UniqueID { return iam.UniqueID(c.newID(prefix, 17)) }
 
-// NewKeyID returns an access key id of 20 characters, as AWS's have.
+// NewKeyID returns an access key id of 20 characters, like those of AWS.
 func (c *Request) NewKeyID(prefix string) iam.AccessKeyID {
 	return iam.AccessKeyID(c.newID(prefix, 16))
 }

@@ -5,8 +5,8 @@ import (
 	"sync/atomic"
 )
 
-// recent keeps what calls have worked out lately, each value at the place that its key's hash
-// says. So it stays small, and no call waits for another. The zero value is not usable.
+// hashCache is a direct-mapped cache: the hash of a key selects its only slot. It has a fixed size and is lock-free. The zero value is
+// not usable.
 type recent[K comparable, V any] struct {
 	seed   maphash.Seed
 	places [256]atomic.Pointer[worked[K, V]]
@@ -19,7 +19,7 @@ type worked[K comparable, V any] struct {
 
 func NewRecent[K comparable, V any]() *recent[K, V] { return &recent[K, V]{seed: maphash.MakeSeed()} }
 
-// Get returns the value of a key, which work returns if it is not there.
+// Get returns the cached value for key, or computes it with work.
 func (r *recent[K, V]) Get(key K, work func() (V, error)) (V, error) {
 	place := &r.places[maphash.Comparable(r.seed, key)%uint64(len(r.places))]
 	if known := place.Load(); known != nil && known.key == key {

@@ -9,8 +9,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// knownRefusals keeps for a second what the sidecars refused to an account, because all callers may ask for their own.
-// No account waits for another.
+// denialCache caches each account's denied requests for a second, because every caller can list its own. Accounts do not block each
+// other.
 type knownRefusals struct {
 	mu sync.Mutex
 	of map[iam.AccountID]*refusalsOf
@@ -24,9 +24,9 @@ type refusalsOf struct {
 
 const (
 	keepRefusals = time.Second
-	// keepAccounts is how many accounts are kept. The next one takes the place of all.
+	// maxCachedAccounts is the capacity of the cache. One more account clears it.
 	keepAccounts = 64
-	// mostRefusals is more than all sidecars remember of an account.
+	// maxDenials is more than all sidecars retain for one account.
 	mostRefusals = 100_000
 )
 
@@ -42,8 +42,8 @@ func (k *knownRefusals) account(id iam.AccountID) *refusalsOf {
 	return k.of[id]
 }
 
-// Refusals returns the requests that any sidecar refused to an account lately, at most a second old. They are shared, and
-// not to be changed.
+// RecentDenials returns the requests of an account that sidecars recently denied. The result is at most a second old. It is shared,
+// and must not be modified.
 func (n *Node) Refusals(ctx context.Context, account iam.AccountID) backend.Refusals {
 	k := n.refusals.account(account)
 	k.mu.Lock()

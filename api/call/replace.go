@@ -11,11 +11,11 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// seenLevel is the cluster version from which a command can say which records it was made from.
+// seenLevel is the feature level from which a command can list the records that it was built from.
 const seenLevel = 10
 
-// Seen are the sums of some records as the call sees them, of those that a command replaces, and of those that the client
-// has seen: others would lose what they change of these meanwhile. The command has to be made again then: see [Call.Again].
+// Seen returns the checksums, in the call's view, of the given records, of those that cmd replaces, and of those that the client has
+// read. They prevent lost updates: if one of these records changes, the command must be rebuilt. See [Call.ShouldRetry].
 func (c *Call) Seen(cmd iam.Command, records ...authz.Record) (all []iam.Seen) {
 	records = slices.Concat(records, c.replaced(cmd), c.matched)
 	if len(records) == 0 || c.View.Level() < seenLevel {
@@ -28,8 +28,8 @@ func (c *Call) Seen(cmd iam.Command, records ...authz.Record) (all []iam.Seen) {
 	return all
 }
 
-// replaced are the records of which a command holds more than what the call changes: all, a secret that is
-// encrypted for another name, or who is meant by a name.
+// replaced returns the records from which a command copies more than the call changes: the whole record, a secret that is re-encrypted
+// for a new name, or the principal that a name refers to.
 func (c *Call) replaced(cmd iam.Command) (all []authz.Record) {
 	switch cmd := cmd.(type) {
 	case iam.Batch:
@@ -37,7 +37,7 @@ func (c *Call) replaced(cmd iam.Command) (all []authz.Record) {
 			all = append(all, c.replaced(part)...)
 		}
 	case iam.Restore:
-		named := map[effect.Reference]bool{} // whose names must not come to mean other records
+		named := map[effect.Reference]bool{} // these names must not be reassigned to other records
 		for _, r := range cmd.Records {
 			table, account, name := state.KeyOf(r.Change)
 			if _, known := c.View.RecordSum(table, account, name); known {
@@ -77,8 +77,8 @@ func (c *Call) replaced(cmd iam.Command) (all []authz.Record) {
 	return all
 }
 
-// Principals are the records of the users and roles of an account whom a trust policy or bucket policy names. Who was deleted
-// or renamed at the same moment is not meant by the name any more, which somebody else may get.
+// Principals returns the records of an account's users and roles that a trust policy or bucket policy names. If such a principal is
+// concurrently deleted or renamed, its name can be reused for another principal.
 func Principals(account iam.AccountID, document string) (all []authz.Record) {
 	for _, n := range fsm.NamesIn(document).All() {
 		path := strings.Split(n.Written.Resource(), "/")
@@ -93,7 +93,7 @@ func Principals(account iam.AccountID, document string) (all []authz.Record) {
 	return all
 }
 
-// passwords are the keys of a user whose id may be the user's name.
+// passwords returns the password keys of a user, whose id may be the user's name.
 func (c *Call) passwords(user iam.Ref) (all []authz.Record) {
 	for key := range c.View.KeysOf(user) {
 		if key.Password {
@@ -103,7 +103,7 @@ func (c *Call) passwords(user iam.Ref) (all []authz.Record) {
 	return all
 }
 
-// Parts are the parts of a view that hold some records.
+// Parts returns the parts of a view that contain the given records.
 func Parts(v *state.View, records []authz.Record) []iam.Part {
 	var all []iam.Part
 	for _, r := range records {

@@ -19,38 +19,38 @@ import (
 	"github.com/doorward/doorward/internal/textfile"
 )
 
-// MaxBody is the largest request body, in bytes.
+// MaxBody is the maximum size of a request body, in bytes.
 const MaxBody = 1 << 20
 
-// Request is what is asked, and who asks. It decides nothing and changes nothing.
+// Request holds a request and its caller. It authorizes nothing and changes nothing.
 type Request struct {
 	Context context.Context
 	Node    *Node
 	HTTP    *http.Request
-	ID      string // request id, as the client is told
+	ID      string // the request id that the client receives
 	Now     iam.Time
 	Form    form.Values
 	Body    []byte // of a call under /v1
-	Token   string // what the client gave to make a retry harmless; empty: nothing
+	Token   string // the client's idempotency token; empty if none
 	Caller  Caller
-	Proof   s3.Signature // of a request for S3
+	Proof   s3.Signature // of an S3 request
 	View    *state.View
 
-	action string // as the audit log names it
-	writes bool   // it may change something
+	action string // the call's name in the audit log
+	writes bool   // the call may change something
 
-	signer Caller      // the caller, as the signature has proved it
-	seen   iam.Index   // of the view that says who the caller is
-	led    *state.View // what the node had when it led: see [Call.Lead]
+	signer Caller      // the caller that the signature authenticated
+	seen   iam.Index   // of the view in which the caller was resolved
+	led    *state.View // the leader's local view; see [Call.Lead]
 
-	etag    string         // of what the call answers
-	matched []authz.Record // that have to stay as the client has seen them; nil: none
+	etag    string         // of the records that the call returns
+	matched []authz.Record // must be unchanged since the client read them; nil if none
 }
 
-// Label says what the audit log calls it, and whether it may change something.
+// Label sets the call's name in the audit log, and whether the call may change something.
 func (c *Request) Label(action string, writes bool) { c.action, c.writes = action, writes }
 
-// ReadBody reads the body of a request, which may have so many bytes at most.
+// ReadBody reads a request body. It fails if the body has more than most bytes.
 func ReadBody(r *http.Request, most int64) ([]byte, error) {
 	if r.ContentLength > most {
 		return nil, iam.Errorf(form.RequestTooLarge, "The request body has %d bytes; the maximum is %d.", r.ContentLength, most)
@@ -65,7 +65,7 @@ func ReadBody(r *http.Request, most int64) ([]byte, error) {
 	return body, nil
 }
 
-// InFuture refuses an expiry that has passed; unset is none.
+// InFuture rejects an expiration in the past. Zero means no expiration.
 func (c *Request) InFuture(t form.TimeJSON) error {
 	if t != 0 && iam.Time(t) <= c.Now {
 		return iam.Errorf(iam.ValidationError, "The expiration %s is in the past.", iam.Time(t).ISO())
@@ -73,7 +73,7 @@ func (c *Request) InFuture(t form.TimeJSON) error {
 	return nil
 }
 
-// Seconds returns an integer parameter that was validated, or a default.
+// Seconds returns a validated integer parameter, or byDefault if it is absent.
 func (c *Request) Seconds(name string, byDefault uint32) uint32 {
 	number, err := strconv.ParseUint(c.Form[name], 10, 32)
 	if err != nil {
@@ -82,11 +82,10 @@ func (c *Request) Seconds(name string, byDefault uint32) uint32 {
 	return uint32(number)
 }
 
-// embedded matches the types in the path of a field that package json names, which the sender of a body does not know.
+// embedded matches the Go type names in the field paths of package json's errors. They mean nothing to clients.
 var embedded = regexp.MustCompile(`\b[A-Z]\w*\.`)
 
-// Decode reads the JSON body. Unknown names are refused, so that a misspelt limit
-// is not silently none.
+// Decode decodes the JSON body. It rejects unknown fields, so that a misspelled limit is not silently ignored.
 func (c *Request) Decode(into any) error {
 	d := json.NewDecoder(bytes.NewReader(c.Body))
 	d.DisallowUnknownFields()
@@ -109,8 +108,7 @@ func (c *Request) Decode(into any) error {
 	return nil
 }
 
-// Fill puts the fields of a JSON body where the checks and condition keys of the
-// Query API look for them.
+// Fill copies the fields of a JSON body to the form, where the validation and condition keys of the Query API read them.
 func (c *Request) Fill(fields map[string]string, tags []form.TagJSON) {
 	for name, value := range fields {
 		if value != "" {

@@ -10,16 +10,16 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// FollowUp commits follow-up steps in the name of the call. They need no permission; the guard limits what they can do.
+// FollowUp commits follow-up steps on behalf of the call. They need no permission; the guard limits what they can do.
 func (c *Call) FollowUp(steps ...settle.Step) error {
 	if len(steps) == 0 {
 		return nil
 	}
 	defer func(basis guard.Basis, touched int) { c.Basis, c.Touched = basis, touched }(c.Basis, c.Touched)
-	c.Basis, c.Token = guard.FollowUp, "" // each command is a new one, and a retry finds what is left
+	c.Basis, c.Token = guard.FollowUp, "" // no deduplication: a retry computes the remaining steps from the state
 	return runSteps(steps, func(step settle.Step) error {
 		c.View = c.Node.Store.View()
-		if step(c.View, c.Now) == nil { // which is usual, and needs no turn
+		if step(c.View, c.Now) == nil { // the usual case, which skips the queue
 			return errSettled
 		}
 		_, err := c.proposeInTurn(func() (iam.Command, error) {
@@ -32,8 +32,8 @@ func (c *Call) FollowUp(steps ...settle.Step) error {
 	})
 }
 
-// Settle commits all outstanding follow-up steps in the name of the store. The leader calls it periodically, because a node can
-// crash between a commit and its follow-up steps.
+// Settle commits all outstanding follow-up steps on behalf of the store. The leader calls it periodically, because a node can crash
+// between a commit and its follow-up steps.
 func (n *Node) Settle(ctx context.Context) error {
 	return runSteps(settle.All(n.Store.View()), func(step settle.Step) error {
 		v, now := n.Store.View(), iam.At(n.Now())
@@ -54,10 +54,10 @@ func (n *Node) Settle(ctx context.Context) error {
 
 var errSettled = errors.New("nothing is left to do")
 
-// mostStepCommands bounds the commands of one step, including those that concurrent changes have outdated.
+// maxStepCommands limits the commands of one step, including those that fail because of concurrent changes.
 const mostStepCommands = 1000
 
-// runSteps repeats each step until nothing is left. A step that is rejected does not keep the others from running.
+// runSteps repeats each step until nothing is left. A rejected step does not prevent the others from running.
 func runSteps(steps []settle.Step, commitNext func(settle.Step) error) (first error) {
 	for _, step := range steps {
 		var err error

@@ -6,10 +6,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Until is until when the caller may do what the call did so far, zero for good.
+// Until returns when the first of the permissions that the call has used expires. Zero means never.
 func (c *Authorization) Until() iam.Time { return c.forGuard().Until(c.until) }
 
-// LastsByTime notes until when the caller may do what the call was just allowed. It calls may with c.Now set to later instants.
+// LastsByTime records when the permission that was just allowed expires. It calls may with c.Now set to later instants.
 func (c *Authorization) LastsByTime(trust *authz.Policy, may func() bool) {
 	defer func(now iam.Time) { c.Now = now }(c.Now)
 	c.until = guard.Earlier(c.until, c.forGuard().Lasts(c.Caller.Identity, trust, c.until, func(at iam.Time) bool {
@@ -18,5 +18,5 @@ func (c *Authorization) LastsByTime(trust *authz.Policy, may func() bool) {
 	}))
 }
 
-// Heed takes over until when the caller may do what a part of the call did.
+// InheritExpiry applies the expiration of an inner call's permissions to this call.
 func (c *Authorization) Heed(part *Call) { c.until = guard.Earlier(c.until, part.until) }

@@ -12,10 +12,10 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 )
 
-// maxWarnings bounds the header of warnings, in bytes: proxies refuse answers with long headers.
+// maxWarnings is the maximum size of the warnings header, in bytes. Proxies reject responses with long headers.
 const maxWarnings = 2000
 
-// Lint notes what a document that is being saved says and probably does not mean.
+// Lint collects warnings about probable mistakes in a policy document that is being saved.
 func (c *Call) Lint(kind policy.Kind, document string) {
 	parsed, err := policy.Parse([]byte(document), kind)
 	if err != nil {
@@ -26,8 +26,8 @@ func (c *Call) Lint(kind policy.Kind, document string) {
 	}
 }
 
-// warn tells the warnings in a header field, for the answers of the IAM API have no place for
-// them. It is a list of texts in JSON, in ASCII alone.
+// warn sends the warnings in a header, because IAM API responses have no field for them. The value is a JSON array of strings, in
+// ASCII only.
 func (c *Call) warn(header http.Header) {
 	if len(c.Warnings) == 0 {
 		return
@@ -42,7 +42,7 @@ func (c *Call) warn(header http.Header) {
 }
 
 func asciiJSON(texts []string) string {
-	encoded, _ := json.Marshal(texts) // texts always have a form
+	encoded, _ := json.Marshal(texts) // encoding strings cannot fail
 	var b strings.Builder
 	for _, r := range string(encoded) {
 		if r < utf8.RuneSelf {

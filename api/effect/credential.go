@@ -6,7 +6,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// of begins with a credential, which comes and goes with its owner.
+// beginCredential makes owner the subject of the next effects. A credential is created and deleted with its owner.
 func (d *differ) of(owner iam.Ref) {
 	at := folded(owner)
 	if now, renamed := d.now[at]; renamed {
@@ -15,7 +15,7 @@ func (d *differ) of(owner iam.Ref) {
 	d.about = Effect{Who: owner, Born: d.born[at], Gone: d.gone[at]}
 }
 
-// works is until when a credential can be used.
+// usableUntil returns when a credential stops being usable, or zero if it is disabled.
 func works(status iam.Status, expires iam.Time) iam.Time {
 	switch {
 	case status != iam.Active:
@@ -26,7 +26,7 @@ func works(status iam.Status, expires iam.Time) iam.Time {
 	return expires
 }
 
-// key notes an access key. That of a service account counts as a part of the service account.
+// key compares an access key. The key of a service account is compared as part of the service account.
 func (d *differ) key(was, is *iam.AccessKey) {
 	_, _, last := either(was, is)
 	if last.Owner.Kind == iam.KindServiceAccount {
@@ -48,7 +48,7 @@ func (d *differ) key(was, is *iam.AccessKey) {
 	d.changed(Expiry, string(last.ID), was != nil && is != nil && hasHiddenChange(was, is))
 }
 
-// renamedPassword returns the other half of a password key whose id changes with the name of its user, or nil.
+// renamedPassword returns the counterpart of a password key whose id changes with the name of its user, or nil.
 func (d *differ) renamedPassword(was, is *iam.AccessKey) *iam.AccessKey {
 	_, _, last := either(was, is)
 	if !last.Password || was != nil && is != nil {
@@ -68,7 +68,7 @@ func (d *differ) renamedPassword(was, is *iam.AccessKey) *iam.AccessKey {
 	return nil
 }
 
-// hasHiddenChange reports whether a key has a change that shows neither in its secret nor in how long it works.
+// hasHiddenChange reports whether a key has a change that affects neither its secret nor how long it is usable.
 func hasHiddenChange(was, is *iam.AccessKey) bool {
 	return was.Expires != is.Expires && is.Status != iam.Active || was.Created != is.Created && bytes.Equal(was.Secret, is.Secret)
 }
@@ -106,7 +106,7 @@ func (d *differ) serviceAccount(id iam.AccessKeyID) {
 	d.changed(Details, "", was != nil && is != nil && (was.Description != is.Description || was.Label != is.Label || was.Origin != is.Origin))
 }
 
-// says is what gives a service account its rights, and who can use it.
+// secretAndPolicy returns the encrypted secret and the policy of a service account, which determine who can use it and for what.
 func says(s *iam.ServiceAccount, key *iam.AccessKey) string {
 	switch {
 	case s == nil:

@@ -11,7 +11,7 @@ import (
 // Derived returns a function that reports whether one of the records of a history entry changed only as a consequence of the others.
 // The state machine makes such changes itself, also when the entry is undone, so they need neither permission nor visibility:
 //
-//   - a trust policy or bucket policy follows the rename, deletion or return of a principal that it names;
+//   - a trust policy or bucket policy follows the rename, deletion or restoration of a principal that it names;
 //   - the controls of an account follow the account, and the flag of limits follows the limits.
 func Derived(changed []iam.Changed) func(*iam.Changed) bool {
 	var moved moves
@@ -56,7 +56,7 @@ func (m *moves) add(was, is *iam.Change) {
 	note(m.is, is)
 }
 
-// renames maps what stood for a principal in policies to what stands for it now: its ARN, or its unique id while it is deleted.
+// renames maps the old identifier of a principal in policies to the current one: its ARN, or its unique id while it is deleted.
 type renames map[iam.ARN]iam.ARN
 
 func (m *moves) arns() renames {

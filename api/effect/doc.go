@@ -1,11 +1,12 @@
-// Package effect says what commands do, and to whom.
+// Package effect computes the effects of commands, and the subject of each effect.
 //
-// It compares the records before a command and behind it, whatever the command and the call are called: somebody has something
-// for longer, for less long, or with another text. What follows from an effect is in one place each: the permission for it, who
-// keeps something beyond the end of a right, whether sidecars have to follow first, and whose audit log tells of it.
+// It compares the records before and after a command, regardless of which command or call made the change. An effect extends or
+// shortens how long a subject has something, or changes its value. Each consequence of an effect is implemented in one place: the
+// permission that it requires, whether it outlasts a temporary permission, whether the response waits for sidecars, and which
+// account's audit log records it.
 //
-// The comparison is closed. Every field of every record is declared in field.go, and a change to a field without a class yields an
+// The comparison is exhaustive. Every field of every record is declared in field.go, and a change to a field without a class yields an
 // effect that package guard denies.
 //
-// Start with [Effect], then [Of].
+// Start with [Effect], then [Diff].
 package effect

@@ -8,38 +8,38 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// What is a kind of thing that somebody can have.
+// Aspect is the part of a subject that an effect changes.
 type What uint8
 
-// The kinds.
+// The aspects.
 const (
 	Exists         What = iota + 1 // the user, group, role, policy, bucket or other record itself
 	Place                          // its name and path
-	Works                          // a user or account that is active
-	Details                        // what gives nobody a right: a description, POSIX ids, how long sessions last
+	Works                          // the enabled status of a user or account
+	Details                        // attributes that grant no permission: a description, POSIX ids, the session duration
 	Origin                         // the import or set of files that it belongs to
 	Attached                       // a managed policy, by its ARN
-	Inline                         // a policy of its own, by its name
+	Inline                         // an inline policy, by its name
 	Member                         // a group, by its name
-	Boundary                       // the permissions boundary that cuts it
-	Role                           // as which somebody of an identity provider signs in
-	Trust                          // who may assume a role, or use a bucket
+	Boundary                       // the permissions boundary
+	Role                           // the role of an SSO user or an instance profile
+	Trust                          // a trust policy or bucket policy
 	Document                       // the default version of a managed policy
 	Version                        // another version of it, by its number
 	Tag                            // by its key
 	Key                            // an access key
 	ServiceAccount                 // by its access key id
-	Link                           // a service account that signs a link, likewise
+	Link                           // the service account that signs a link, by its access key id
 	Session                        // by its access key id
-	Pushed                         // what an identity provider has said of a user or group
-	Token                          // the token with which it says so
-	Request                        // for access, by its id, or who may agree to those for a bucket
+	Pushed                         // the attributes that an identity provider has provisioned for a user or group
+	Token                          // the token with which the provider provisions them
+	Request                        // an access request, by its id, or the approvers of a bucket
 	Kept                           // a record of the store itself, such as its settings and the limits of accounts
 
 	Default     // which of several versions with the same text is the default
 	Named       // the principals that a trust policy or bucket policy follows through renames
-	Directory   // the LDAP entry that a user or group stands for
-	Person      // the SSO user that a user stands for
+	Directory   // the LDAP entry that a user or group represents
+	Person      // the SSO identity that a user represents
 	SignedIn    // when an SSO or LDAP user last signed in, and whether that user has left
 	Expiry      // the expiration or age of a credential, where no other effect shows it
 	Client      // a client id of an identity provider
@@ -50,35 +50,35 @@ const (
 	Undeclared  // a field that is fixed or has no class, as TYPE.FIELD; no rule allows it
 )
 
-// Forever is until when somebody has what has no end. Zero is not at all.
+// NoExpiry is the expiration of something that never expires. Zero means that the subject does not have it at all.
 const Forever = iam.Time(1<<63 - 1)
 
-// Effect says that somebody has a thing for longer or for less long, or that it says something else.
+// Effect is a change to one aspect of a subject: to its expiration, its value, or both.
 type Effect struct {
 	What What
-	Name string // of the thing, if one can have several
+	Name string // identifies the item, if a subject can have several
 
-	// Who has it: a user, group, role, policy, bucket, or whatever the record is about. Names are those behind the command.
-	// Credentials are their owner's: a user, a role or the root user.
+	// Subject is the user, group, role, policy, bucket or other entity that the record describes, with its name after the command. The
+	// subject of a credential is its owner: a user, a role or the root user.
 	Who iam.Ref
-	ID  iam.UniqueID // of Who, which no namesake has; empty: there is none
+	ID  iam.UniqueID // empty if the subject has no unique id
 
-	Was, Is  iam.Time // until when
-	Old, New string   // what it said and says; of credentials the encrypted secret, and the policy
+	Was, Is  iam.Time // zero if absent; NoExpiry if permanent
+	Old, New string   // for credentials, the encrypted secret and the policy
 
-	Born, Gone bool // Who comes or goes with the same command
+	Born, Gone bool // the same command creates or deletes the subject
 
-	Record *Record // that has the effect
+	Record *Record // the changed record
 }
 
-// Longer reports whether somebody has the thing for longer.
+// Extends reports whether the effect adds the item or postpones its expiration.
 func (e *Effect) Longer() bool { return e.Is > e.Was }
 
-// Shorter reports whether somebody has the thing for less long.
+// Shortens reports whether the effect removes the item or makes it expire earlier.
 func (e *Effect) Shorter() bool { return e.Is < e.Was }
 
-// Of returns the effects of changes that turn one view into the next. The comparison is closed: every changed field yields an
-// effect, unless it is bookkeeping or the change is derived (see [Derived]).
+// Diff returns the effects of the changes that turn one view into the next. The comparison is exhaustive: every changed field yields
+// an effect, unless it is bookkeeping or the change is derived (see [Derived]).
 func Of(before, after *state.View, changes []iam.Change) []Effect {
 	records := Records(before, changes)
 	d := differ{before: before, after: after, records: records, columns: columns, all: make([]Effect, 0, len(records))}
@@ -92,14 +92,14 @@ type differ struct {
 	columns       map[reflect.Type][]column
 	all           []Effect
 
-	now, then  map[iam.Ref]iam.Ref // of who was renamed, the new name by the folded old name, and the reverse
+	now, then  map[iam.Ref]iam.Ref // the new name by the folded old name, and the reverse
 	arns       renames
 	born, gone map[iam.Ref]bool // by the folded name
 
-	serviceAccounts map[iam.AccessKeyID]bool // that were compared
+	serviceAccounts map[iam.AccessKeyID]bool // already compared
 	limited         map[string]iam.Ref       // the users among the records, by the folded name of their limits
 
-	about Effect // says who has the record at hand
+	about Effect // the template for the effects of the current record
 }
 
 func (d *differ) run() []Effect {
@@ -118,14 +118,14 @@ func (d *differ) run() []Effect {
 	return d.all
 }
 
-// note finds out who comes, goes and has another name.
+// indexRenames indexes the subjects that are created, deleted or renamed.
 func (d *differ) note() {
 	d.now, d.then, d.born, d.gone = map[iam.Ref]iam.Ref{}, map[iam.Ref]iam.Ref{}, map[iam.Ref]bool{}, map[iam.Ref]bool{}
 	var moved moves
 	for i := range d.records {
 		r := &d.records[i]
 		if sameName(r) {
-			continue // quickly, because bulk commands change very many
+			continue // fast path, because bulk commands change very many users
 		}
 		moved.add(&r.Was, &r.Is)
 		switch was, is := nameOf(r.Was), nameOf(r.Is); {
@@ -141,7 +141,7 @@ func (d *differ) note() {
 	d.arns = moved.arns()
 }
 
-// undeclared notes the changed fields of a record that nothing else compares.
+// undeclared adds an effect for each changed field that nothing else compares.
 func (d *differ) undeclared(r *Record) {
 	was, is := recordIn(&r.Was), recordIn(&r.Is)
 	if !is.IsValid() {
@@ -162,7 +162,7 @@ func (d *differ) undeclared(r *Record) {
 	}
 }
 
-// ownerOf returns whom the renamed field of a record names.
+// ownerOf returns the principal in the record's field of class renamed.
 func ownerOf(c iam.Change) iam.Ref {
 	switch {
 	case c.AccessKey != nil:
@@ -175,7 +175,7 @@ func ownerOf(c iam.Change) iam.Ref {
 	return c.AccessRequest.Of()
 }
 
-// sameName reports whether a record is of a user who was there before and has the same name and path.
+// sameName reports whether a record is an existing user whose name and path are unchanged.
 func sameName(r *Record) bool {
 	was, is := r.Was.User, r.Is.User
 	return was != nil && is != nil && was.Name == is.Name && was.Path == is.Path
@@ -203,7 +203,7 @@ func nameOf(c iam.Change) iam.Ref {
 	return iam.Ref{}
 }
 
-// add notes a thing unless it is as it was.
+// add adds an effect, unless the expiration and the value are unchanged.
 func (d *differ) add(what What, name string, was, is iam.Time, old, new string) {
 	if was == is && old == new {
 		return
@@ -213,12 +213,12 @@ func (d *differ) add(what What, name string, was, is iam.Time, old, new string) 
 	d.all = append(d.all, e)
 }
 
-// text notes what is there as long as it has a text.
+// addValue adds an effect for an aspect that is present when its value is not empty.
 func (d *differ) text(what What, old, new string) {
 	d.add(what, "", lasting(old != ""), lasting(new != ""), old, new)
 }
 
-// changed notes that something says something else which nothing here asks for.
+// addOpaque adds an effect without old and new values, if yes is true.
 func (d *differ) changed(what What, name string, yes bool) {
 	if yes {
 		d.add(what, name, Forever, Forever, "", "changed")
@@ -267,17 +267,17 @@ func (d *differ) record(r *Record) {
 		d.store(was.Store, is.Store)
 	case iam.TableControls:
 		d.changed(Kept, r.Table.Noun(), !d.followsAccount(was.Controls, is.Controls))
-	case iam.TableDeletedUsers: // which follow from the deletion of a user or account
+	case iam.TableDeletedUsers: // a consequence of deleting a user or account
 		d.changed(Kept, r.Table.Noun(), len(d.gone) == 0)
 	default:
 		d.changed(Kept, r.Table.Noun(), !IsLimitsFlag(was) && !IsLimitsFlag(is))
 	}
 }
 
-// IsLimitsFlag reports whether a change writes [iam.FlagLimits], which comes and goes with the limits themselves.
+// IsLimitsFlag reports whether a change writes [iam.FlagLimits], which is set and cleared with the limits themselves.
 func IsLimitsFlag(c *iam.Change) bool { return c.Flag != nil && *c.Flag == iam.FlagLimits }
 
-// either returns two records, with an empty one in the place of one that is not there, and the one that is there last.
+// orZero returns both records, with a zero record in place of nil. last is the newer one that exists.
 func either[R any](was, is *R) (before, after, last *R) {
 	before, after, last = was, is, is
 	if is == nil {
@@ -289,7 +289,7 @@ func either[R any](was, is *R) (before, after, last *R) {
 	return before, after, last
 }
 
-// begin notes whether somebody or something is there.
+// beginSubject sets the subject of the next effects, and adds an effect if the subject is created or deleted.
 func (d *differ) begin(who iam.Ref, id iam.UniqueID, was, is bool) {
 	d.about = Effect{Who: who, ID: id, Born: !was, Gone: !is}
 	d.add(Exists, "", lasting(was), lasting(is), "", "")

@@ -6,7 +6,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// class says how a change to a field of a record is detected. A field without a class cannot be set or changed: it yields
+// class determines how a change to a field of a record is detected. A field without a class cannot be set or changed: it yields
 // [Undeclared], which no rule allows.
 type class uint8
 
@@ -24,7 +24,7 @@ type field struct {
 	refers iam.Table
 }
 
-// principals stands for the tables of users and roles in [field].
+// principals represents the tables of users and roles in [field].
 const principals iam.Table = 254
 
 var (

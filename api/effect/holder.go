@@ -72,7 +72,7 @@ func (d *differ) policy(was, is *iam.Policy) {
 	d.text(Origin, old.Origin, new.Origin)
 }
 
-// versions notes those that come and go. A new default one with another text is told of as the document.
+// versions compares the versions that are added and deleted. A new default version with a different text is reported as [Document].
 func (d *differ) versions(was, is *iam.Policy) {
 	has := func(p *iam.Policy, v iam.PolicyVersion) bool {
 		return slices.ContainsFunc(p.Versions, func(other iam.PolicyVersion) bool { return other.Number == v.Number && other.Document == v.Document })
@@ -89,7 +89,7 @@ func (d *differ) versions(was, is *iam.Policy) {
 	}
 }
 
-// had is what somebody has for good, and until an instant.
+// grants holds a subject's permanent and expiring attachments or memberships.
 type had[S ~string] struct {
 	lasting []S
 	until   []iam.Until[S]
@@ -104,14 +104,14 @@ func (h had[S]) end(name S) iam.Time {
 	switch i := slices.IndexFunc(h.until, func(u iam.Until[S]) bool { return u.Name == name }); {
 	case i < 0:
 		return 0
-	case h.until[i].Expires <= 0: // no call stores this, and it must not pass for absence
+	case h.until[i].Expires <= 0: // no call stores this, and it must not be mistaken for absence
 		return Forever
 	default:
 		return h.until[i].Expires
 	}
 }
 
-// compare notes what somebody has for another time.
+// compare adds an effect for each item that is added or removed, or whose expiration changes.
 func compare[S ~string](d *differ, what What, was, is had[S]) {
 	for _, name := range is.names() {
 		d.add(what, string(name), was.end(name), is.end(name), "", "")
@@ -129,7 +129,7 @@ func (d *differ) attached(was, is []iam.ARN, wasUntil, isUntil []iam.Until[iam.A
 	}
 }
 
-// member notes the groups of a user, by the names that they have now.
+// member compares the groups of a user, by their current names.
 func (d *differ) member(was, is *iam.User) {
 	if slices.Equal(was.Groups, is.Groups) && slices.Equal(was.GroupsUntil, is.GroupsUntil) {
 		return
@@ -199,7 +199,7 @@ func (d *differ) tags(was, is []iam.Tag) {
 	}
 }
 
-// trust notes another trust policy or bucket policy, unless all that is new are the names of whom it names.
+// trust compares a trust policy or bucket policy. It ignores changes that only follow the renames of principals.
 func (d *differ) trust(was, is string, wasNamed, isNamed *iam.Names) {
 	if was == is && same(wasNamed, isNamed) {
 		return

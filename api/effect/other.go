@@ -8,7 +8,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// bucket notes whose a bucket is, and who may use it. One that another account gets is gone from the account before.
+// bucket compares the owner and policy of a bucket. A bucket that moves to another account counts as deleted from the old account and
+// created in the new one.
 func (d *differ) bucket(was, is *iam.Bucket) {
 	old, new, last := either(was, is)
 	ref := func(b *iam.Bucket) iam.Ref { return iam.Ref{Account: b.Account, Kind: iam.KindBucket, Name: b.Name} }
@@ -69,7 +70,7 @@ func (d *differ) account(was, is *iam.Account) {
 	}
 }
 
-// followsAccount reports whether the controls of an account are what the account's record makes them.
+// followsAccount reports whether the controls of an account match the account's record.
 func (d *differ) followsAccount(was, is *iam.Controls) bool {
 	_, _, last := either(was, is)
 	if a, exists := d.after.Account(last.Account); exists {
@@ -78,7 +79,7 @@ func (d *differ) followsAccount(was, is *iam.Controls) bool {
 	return d.gone[iam.Ref{Account: last.Account, Kind: iam.KindRoot}] && (is == nil || same(is, iam.DeletedAccount(last.Account)))
 }
 
-// store notes the alias of the first account, which has no record of its own.
+// store compares the alias of the first account, which has no record of its own.
 func (d *differ) store(was, is *iam.Store) {
 	if was == nil || is == nil {
 		d.changed(Kept, iam.TableStore.Noun(), true)
@@ -88,8 +89,8 @@ func (d *differ) store(was, is *iam.Store) {
 	d.text(Alias, was.Alias, is.Alias)
 }
 
-// limits notes the limits of an account, bucket or user. Who is left empty for a user that is not among the records, and has
-// no account for a bucket.
+// limits compares the limits of an account, bucket or user. The subject is empty for a user that is not among the records, and has no
+// account for a bucket.
 func (d *differ) limits(was, is *iam.Limited) {
 	_, _, last := either(was, is)
 	if id, ok := strings.CutPrefix(last.Name, iam.LimitsOfAccount("")); ok {
@@ -114,7 +115,7 @@ func (d *differ) usersByLimits() map[string]iam.Ref {
 	return d.limited
 }
 
-// request notes that a user has asked for something, or what has become of it. The access itself is an effect of its own.
+// request compares an access request and its status. The granted access is a separate effect.
 func (d *differ) request(was, is *iam.AccessRequest) {
 	old, new, last := either(was, is)
 	d.of(last.Of())
@@ -124,7 +125,7 @@ func (d *differ) request(was, is *iam.AccessRequest) {
 	d.changed(Undeclared, "AccessRequest.By", decided && old.Status == new.Status) // a decision changes only with the status
 }
 
-// approvers notes who is named for a bucket or folder, by unique ids with spaces between them.
+// approvers compares the approvers of a bucket or folder, as space-separated unique ids.
 func (d *differ) approvers(was, is *iam.Approvers) {
 	old, new, last := either(was, is)
 	d.about = Effect{Who: iam.Ref{Account: last.Account, Kind: iam.KindBucket, Name: last.Bucket}}

@@ -7,14 +7,14 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// Record is a record before a command and behind it. Was or Is is empty if there was or is none.
+// Record is a record before and after a command. Before or After is empty if the record does not exist at that point.
 type Record struct {
 	Table   iam.Table
 	Was, Is iam.Change
 }
 
-// Records returns the records that changes make, change and delete, each once. Somebody who was renamed is one record, and
-// somebody who has the name of another one now is a second.
+// Records returns the records that changes create, update and delete, each once. A renamed entity is one record. An entity that takes
+// over the name of another entity is a separate record.
 func Records(before *state.View, changes []iam.Change) []Record {
 	all, born, gone := make([]Record, 0, len(changes)), false, false
 	for r := range lastChanges(before, changes) {
@@ -84,13 +84,12 @@ func keyOf(c iam.Change) key {
 	return key{table, account, name}
 }
 
-// samePerson reports whether two users stand for the same person of an identity provider, whose ID has the name of the last
-// session.
+// samePerson reports whether two users represent the same SSO identity. The ID of such a user contains the name of the last session.
 func samePerson(a, b *iam.User) bool {
 	return a != nil && b != nil && a.Person != (iam.Person{}) && a.Person == b.Person
 }
 
-// joined makes one record of the two that a rename leaves.
+// mergeRenames merges the deletion and the creation that a rename produces into one record.
 func joined(all []Record) []Record {
 	before := map[iam.UniqueID]iam.Change{}
 	for _, r := range all {
@@ -115,7 +114,7 @@ func joined(all []Record) []Record {
 	return kept
 }
 
-// idOf is what no namesake has; empty for records that cannot be renamed.
+// idOf returns the unique id of a user, group or role, and "" for other records.
 func idOf(c iam.Change) iam.UniqueID {
 	switch {
 	case c.User != nil:
@@ -128,7 +127,8 @@ func idOf(c iam.Change) iam.UniqueID {
 	return ""
 }
 
-// in returns what a view has in the place of a change, as the change that would write it; empty: nothing.
+// lookup returns the record that a view has under the key of a change, as the change that would write it. It is empty if there is
+// none.
 func in(v *state.View, c iam.Change) iam.Change {
 	if has := v.Inverse(c); has.Delete == nil {
 		return has

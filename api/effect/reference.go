@@ -16,8 +16,8 @@ type Reference struct {
 	Name    string
 }
 
-// References returns the records that a record refers to by name, each once. A name can come to mean another record.
-// The owner of a credential is not among them: the state machine checks its unique id.
+// References returns the records that a record refers to by name, each once. A name can be reused for another record. The owner of a
+// credential is not included, because the state machine checks its unique id.
 func References(c iam.Change) (all []Reference) {
 	record := recordIn(&c)
 	if !record.IsValid() {

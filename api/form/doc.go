@@ -1,3 +1,3 @@
-// Package form reads the parameters of calls and writes their answers and refusals, in XML and JSON.
-// Refusals are worded as AWS words them; refusal.go alone decides HTTP statuses.
+// Package form parses the parameters of calls and writes their responses and errors, in XML and JSON. Errors use AWS's wording; only
+// refusal.go maps them to HTTP statuses.
 package form

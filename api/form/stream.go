@@ -7,11 +7,11 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// streamTime bounds the writing of a stream.
+// streamTime is the timeout for writing a stream.
 const streamTime = 15 * time.Minute
 
-// WriteStream writes an answer as it comes. A failure in the middle ends the connection, so that the
-// client does not take a part for the whole.
+// WriteStream streams a response. After a failure, the caller must abort the connection, so that the client does not mistake a partial
+// response for a complete one.
 func WriteStream(w http.ResponseWriter, answer v1.Stream) error {
 	if err := http.NewResponseController(w).SetWriteDeadline(time.Now().Add(streamTime)); err != nil {
 		return err

@@ -27,7 +27,7 @@ const (
 	SCIM
 	// SCIMToken creates the user that holds such a token, with a fixed policy.
 	SCIMToken
-	// CreateBucket and DeleteBucket have a gateway's witness of whether the S3 server has the bucket.
+	// CreateBucket and DeleteBucket have a gateway's attestation of whether the S3 server has the bucket.
 	CreateBucket
 	DeleteBucket
 	// FollowUp is a step of package settle. It needs no permission, and permits only the effects of [guard.isFollowUp].
@@ -36,7 +36,7 @@ const (
 
 func (b Basis) has(other Basis) bool { return b&other != 0 }
 
-// isSignIn reports whether an effect begins a session, or records the sign-in with the user who signed in.
+// isSignIn reports whether an effect starts a session, or records the sign-in on the user who signed in.
 func isSignIn(e *effect.Effect) bool {
 	was, is := e.Record.Was.User, e.Record.Is.User
 	switch {
@@ -50,14 +50,14 @@ func isSignIn(e *effect.Effect) bool {
 	return was.Person != (iam.Person{}) && was.Person == is.Person && slices.Contains(renewed, e.What)
 }
 
-// renewed are the effects that a sign-in can have on an SSO user, and mapped those that a directory can have on its user.
+// signInAspects are the aspects of an SSO user that a sign-in can change. directoryAspects are those that a directory can change.
 var (
 	renewed = []effect.What{effect.SignedIn, effect.Person, effect.Role, effect.Works, effect.Boundary}
 	mapped  = append([]effect.What{effect.Exists, effect.Directory, effect.Attached, effect.Tag}, renewed...)
 )
 
-// isFromDirectory reports whether an effect creates or updates the user that stands for an LDAP or SSO caller. That user replaces
-// the user of an earlier LDAP entry with the same name.
+// isFromDirectory reports whether an effect creates or updates the user that represents an LDAP or SSO caller. That user replaces the
+// user of an earlier LDAP entry with the same name.
 func (g *guard) isFromDirectory(e *effect.Effect) bool {
 	if e.Record.Table != iam.TableUsers || !g.Caller.Person() && !g.Caller.SignedIn() || !g.Caller.isUser(e.Who, g.After) {
 		return false
@@ -85,8 +85,8 @@ func (g *guard) isFollowUp(e *effect.Effect) bool {
 	return false
 }
 
-// provisioned authorizes what an identity provider does by SCIM. The provider's user needs permission to create, rename, enable and
-// delete the users and groups that were provisioned. For the other effects on them only an explicit Deny counts.
+// provisioned authorizes an identity provider's SCIM changes. The provider's user needs permission to create, rename, enable and
+// delete provisioned users and groups. For other effects on them, only an explicit Deny counts.
 func (g *guard) provisioned(e *effect.Effect, general rule) error {
 	r := e.Record
 	if e.Who.Account != g.Caller.Account {

@@ -11,11 +11,11 @@ import (
 
 func bucketTarget(name string) Target { return Target{ARN: iam.ARN("arn:aws:s3:::" + name)} }
 
-// onBucket returns the question for an S3 action, which the bucket's present policy decides too.
+// onBucket returns the query for an S3 action, to which the bucket's current policy also applies.
 func (g *guard) onBucket(action string, b *iam.Bucket) question {
 	q := question{permission: action, on: bucketTarget(b.Name), bucket: b, s3Keys: g.S3Keys}
 	if q.s3Keys == nil {
-		q.s3Keys = func(ctx *authz.Context, _ string) { ctx.Leave(authz.BucketTags) } // only the S3 server knows them
+		q.s3Keys = func(ctx *authz.Context, _ string) { ctx.Leave(authz.BucketTags) } // only the S3 server has the tags
 	}
 	return q
 }
@@ -28,7 +28,7 @@ func (g *guard) bucket(e *effect.Effect) error {
 	switch {
 	case g.Basis.has(DeleteBucket) && r.Deletes():
 		return g.need(g.onBucket("s3:DeleteBucket", was))
-	case g.Basis.has(CreateBucket): // which also removes its record again, if the S3 server rejects the bucket
+	case g.Basis.has(CreateBucket): // includes the rollback of the record if the S3 server rejects the bucket
 		if was.Policy != "" || is.Policy != "" || r.Was.Bucket != nil && was.Account != own || r.Is.Bucket != nil && is.Account != own {
 			return errNoRule
 		}
@@ -48,10 +48,10 @@ func (g *guard) bucket(e *effect.Effect) error {
 	return g.bucketPolicy(was, is, e.What == effect.Named)
 }
 
-// bucketChanges says which of the two parts of a stored bucket policy differ.
+// bucketChanges records which of the two parts of a stored bucket policy differ.
 type bucketChanges struct{ policy, block bool }
 
-// bucketChanges ignores what follows from the public access block of the account.
+// bucketChanges ignores changes that result from the account's public access block.
 func (g *guard) bucketChanges(was, is *iam.Bucket) bucketChanges {
 	own, oldBlock := publicaccess.Split(was.Policy)
 	_, block := publicaccess.Split(is.Policy)

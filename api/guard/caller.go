@@ -6,17 +6,16 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// Caller is who signed a request. Of a call that comes unsigned it has the account
-// and, once that is proved, the ARN; its identity is the zero one, which may do
-// nothing.
+// Caller is the principal that signed a request. For an unsigned call, it has the account and, after authentication, the ARN. Its
+// identity is then the zero value, which has no permissions.
 type Caller struct {
-	KeyID   iam.AccessKeyID // empty: unsigned
+	KeyID   iam.AccessKeyID // empty for an unsigned call
 	Account iam.AccountID
 	ARN     iam.ARN
-	// Signature is the call's.
+	// Signature is the signature of the request.
 	Signature string
 	*authz.Identity
-	// Inside says that account is another one than the caller's own, which the operator has entered.
+	// Inside is set if the operator has entered Account, which is then not the caller's own account.
 	Inside bool
 }
 
@@ -26,11 +25,10 @@ func (c *Caller) Root() bool {
 	return c.KeyID != "" && c.User == nil && c.Role == nil && c.Principal.Type != authz.FederatedUser
 }
 
-// Person reports whether the caller signed in with a password of the directory.
+// Person reports whether the caller signed in with an LDAP password.
 func (c *Caller) Person() bool { return c.OfDirectory() }
 
-// LongTerm reports whether the caller signed with a key of its own and not with
-// temporary credentials.
+// LongTerm reports whether the caller signed with a long-term key, not with temporary credentials.
 func (c *Caller) LongTerm() bool { return c.Session == nil }
 
 // Own reports whether the caller is a user who signed with a key of the user's
@@ -42,7 +40,7 @@ func (c *Caller) Is(user string) bool {
 	return c.Principal.Type == authz.User && c.User != nil && c.ServiceAccount == nil && iam.Fold(c.User.Name) == iam.Fold(user)
 }
 
-// Ref is the parent of a session that the caller asks for as itself.
+// Ref returns the parent for a session that the caller requests for itself.
 func (c *Caller) Ref() iam.Ref {
 	switch {
 	case c.ServiceAccount != nil:
@@ -55,7 +53,7 @@ func (c *Caller) Ref() iam.Ref {
 	return iam.Ref{Account: c.Account, Kind: iam.KindRoot}
 }
 
-// ParentID is the identifier of the caller that no namesake has.
+// ParentID returns the unique id of the caller's user or role, or the account id for the root user.
 func (c *Caller) ParentID() iam.UniqueID {
 	switch {
 	case c.User != nil:
@@ -69,7 +67,7 @@ func (c *Caller) ParentID() iam.UniqueID {
 // SignedIn reports whether the caller signed in to the console with an identity provider.
 func (c *Caller) SignedIn() bool { return c.Session != nil && c.Session.Person.Provider != "" }
 
-// SameOwner reports whether two references name the same, ignoring case.
+// SameOwner reports whether two references name the same entity, ignoring case.
 func SameOwner(a, b iam.Ref) bool {
 	return a.Kind == b.Kind && a.Account == b.Account && iam.Fold(a.Name) == iam.Fold(b.Name)
 }
@@ -79,7 +77,7 @@ func (c *Caller) isNarrowed() bool {
 	return c.Session != nil && len(c.Session.Policies)+len(c.Session.PolicyARNs) > 0 && !c.Person()
 }
 
-// isUser reports whether a user in a view is the caller, or stands for the caller.
+// isUser reports whether a user in a view is the caller, or represents the caller.
 func (c *Caller) isUser(user iam.Ref, v *state.View) bool {
 	u, ok := v.User(user.Account, user.Name)
 	switch s := c.Session; {

@@ -32,7 +32,7 @@ func (c Connection) Describe(ctx *authz.Context, now iam.Time) {
 	}
 }
 
-// Target is a resource that a call is about, and what policies may ask about it.
+// Target is a resource of a call, with the attributes that policy conditions can test.
 type Target struct {
 	ARN      iam.ARN
 	Tags     []iam.Tag

@@ -14,7 +14,7 @@ func IsCredential(what effect.What) bool {
 	return what == effect.Key || what == effect.ServiceAccount || what == effect.Link || what == effect.Session
 }
 
-// onOwner returns the questions for a permission on the owner of a credential.
+// onOwner returns the queries for a permission on the owner of a credential.
 func (g *guard) onOwner(permission string, owner iam.Ref) (all []question) {
 	for _, on := range g.targetsOf(owner) {
 		on.ARN = cmp.Or(on.ARN, "*") // a session can outlive its parent
@@ -66,7 +66,7 @@ func (g *guard) changeKey(e *effect.Effect, key *iam.AccessKey) error {
 	return g.need(g.onOwner("iam:UpdateAccessKey", e.Who)...)
 }
 
-// rootKey leaves the keys of a root user to that root user.
+// rootKey allows only a root user to change that root user's keys.
 func (g *guard) rootKey(e *effect.Effect) error {
 	if g.Caller.Root() && g.Caller.LongTerm() && !g.Caller.Inside {
 		return nil
@@ -74,7 +74,7 @@ func (g *guard) rootKey(e *effect.Effect) error {
 	return iam.Errorf(iam.AccessDenied, "Only the root user of account %s, with an access key of its own, can change its access key %s.", e.Who.Account, e.Name)
 }
 
-// keepRootKey rejects a change after which no one could sign as the root user.
+// checkRootKeyRemains rejects a change that leaves the root user without an active key that has no expiration.
 func (g *guard) keepRootKey(e *effect.Effect) error {
 	if !e.Shorter() {
 		return nil
@@ -89,7 +89,7 @@ func (g *guard) keepRootKey(e *effect.Effect) error {
 }
 
 // serviceAccount authorizes an effect on a service account or link. Its owner needs no Allow. Any other caller needs the permission,
-// the setting manage_service_accounts and, to give access, iam:CreateAccessKey.
+// the setting manage_service_accounts and, to grant access, iam:CreateAccessKey.
 func (g *guard) serviceAccount(e *effect.Effect) error {
 	_, _, id := state.KeyOf(cmp.Or(e.Record.Is, e.Record.Was))
 	was, _ := g.View.ServiceAccount(iam.AccessKeyID(id))
@@ -113,7 +113,7 @@ func (g *guard) serviceAccount(e *effect.Effect) error {
 		return g.need(manage...)
 	case was == nil && last.IsLink():
 		return errNoRule
-	case was == nil && e.Born && !g.Basis.has(Import): // it returns with its user
+	case was == nil && e.Born && !g.Basis.has(Import): // it is restored with its user
 		return g.need(createKey...)
 	}
 	switch imported := whole && g.isImported(last); {
@@ -138,17 +138,17 @@ func (g *guard) owns(s *iam.ServiceAccount, createdOrDeleted bool) bool {
 	return c.Own() || c.Person() || c.SignedIn() || s.IsLink() && createdOrDeleted && !c.isNarrowed()
 }
 
-// isImported reports whether an import creates or prunes a service account, or the caller could have one do so.
+// isImported reports whether an import creates or prunes a service account, or the caller could run an import that does.
 func (g *guard) isImported(s *iam.ServiceAccount) bool {
 	return g.Basis.has(Import) || s.Origin != "" && g.need(onAll("doorward:Import")) == nil
 }
 
-// session authorizes the beginning or revocation of a session.
+// session authorizes the creation or revocation of a session.
 func (g *guard) session(e *effect.Effect) error {
 	switch {
 	case !e.Record.Deletes():
 		return allowIf(g.Basis.has(STS))
-	case e.Gone, e.Born: // the state machine revokes the sessions of a parent that is deleted or returns
+	case e.Gone, e.Born: // the state machine revokes the sessions of a parent that is deleted or restored
 		return nil
 	case e.Who.Account != g.Caller.Account:
 		return errNoRule

@@ -10,16 +10,16 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// mostInstants is how many instants are tried. Who has more in the own policies may do a thing until the first.
+// maxInstants is the maximum number of instants to test. If the caller's policies have more, a permission expires at the first.
 const mostInstants = 100
 
-// Lasts returns the first instant at which somebody may not do something any more, zero if there is none before an end.
-// Attachments and memberships expire, and policies have conditions on the time.
+// AllowedUntil returns the first instant before end at which an identity loses a permission, or zero if there is none. Attachments and
+// memberships expire, and policies have time conditions.
 func (c *Request) Lasts(who *authz.Identity, trust *authz.Policy, end iam.Time, may func(at iam.Time) bool) iam.Time {
 	return firstFailure(c.instants(who, trust), end, may)
 }
 
-// firstFailure returns the first of some instants before an end at which may is false, or zero.
+// firstFailure returns the first of the instants before end at which may is false, or zero.
 func firstFailure(instants []iam.Time, end iam.Time, may func(at iam.Time) bool) iam.Time {
 	if end != 0 {
 		before, _ := slices.BinarySearch(instants, end)
@@ -33,8 +33,8 @@ func firstFailure(instants []iam.Time, end iam.Time, may func(at iam.Time) bool)
 	return 0
 }
 
-// instants are when conditions on the time can begin or cease to hold, in all policies that decide what somebody may do: what
-// one denies may begin. They are in the future, and sorted.
+// instants returns the future instants, sorted, at which a time condition can change its result. It covers all policies that apply to
+// the identity, because a Deny can also start to apply.
 func (c *Request) instants(who *authz.Identity, trust *authz.Policy) (all []iam.Time) {
 	read := func(kind policy.Kind, set ...authz.Policy) {
 		for _, p := range set {
@@ -70,7 +70,7 @@ func instantsIn(d *policy.Document) (all []iam.Time) {
 				continue
 			}
 			for _, v := range condition.Values {
-				if at, ok := policy.ParseDate(v.Value); ok { // "until" counts from the instant on, or from behind it
+				if at, ok := policy.ParseDate(v.Value); ok { // depending on the operator, the result changes at the instant or one second later
 					all = append(all, iam.At(at.Second()), iam.At(at.Second().Add(time.Second)))
 				}
 			}
@@ -79,7 +79,7 @@ func instantsIn(d *policy.Document) (all []iam.Time) {
 	return all
 }
 
-// ofTime reports whether a condition asks for the time of a request.
+// isTimeCondition reports whether a condition tests the time of the request.
 func ofTime(c policy.Condition) bool {
 	return strings.EqualFold(c.Key.Value, policy.CurrentTime.String()) || strings.EqualFold(c.Key.Value, policy.EpochTime.String())
 }

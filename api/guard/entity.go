@@ -42,7 +42,7 @@ func isCovered(e *effect.Effect) bool {
 	return e.Born && slices.Contains(createdWith[e.Who.Kind], e.What)
 }
 
-// questionsFor returns the calls that have an effect, of which the caller must be allowed one.
+// queriesFor returns the calls that can have an effect. The caller must be allowed to make one of them.
 func (g *guard) questionsFor(e *effect.Effect) (all []question) {
 	if isCovered(e) {
 		return nil
@@ -68,7 +68,8 @@ func hasVersion(p *iam.Policy, number uint32, document string) bool {
 }
 
 // targetsFor returns the resource of an effect. Conditions can refer to its name, tags and boundary, and the same change can alter
-// these. Effects on them count on the old resource. A caller could make every other effect before or afterwards, so both count.
+// these. Effects on those attributes are checked on the old resource. A caller could make any other effect before or after them, so
+// either resource is accepted.
 func (g *guard) targetsFor(e *effect.Effect) []Target {
 	if e.What == effect.Member {
 		return g.targetsOf(iam.Ref{Account: e.Who.Account, Kind: iam.KindGroup, Name: e.Name})
@@ -93,7 +94,7 @@ func (g *guard) targetsOf(who iam.Ref) []Target {
 	return distinct(targetIn(g.View, who), targetIn(g.After, who))
 }
 
-// distinct returns those of two targets that exist and differ.
+// distinct returns the two targets without missing or duplicate ones.
 func distinct(a, b Target) []Target {
 	if b.ARN == "" || a.ARN == b.ARN && a.Boundary == b.Boundary && slices.Equal(a.Tags, b.Tags) {
 		return []Target{a}
@@ -104,7 +105,7 @@ func distinct(a, b Target) []Target {
 	return []Target{a, b}
 }
 
-// targetIn is zero if the view does not have the entity. A service account counts as its user.
+// targetIn returns an entity as a resource, or the zero Target if the view does not have it. A service account counts as its user.
 func targetIn(v *state.View, who iam.Ref) Target {
 	var c iam.Change
 	switch who.Kind {
@@ -193,7 +194,7 @@ func (g *guard) user(e *effect.Effect) error {
 	return g.entity(e)
 }
 
-// ofTokenHolder are the parts of the user that is created with a SCIM token.
+// tokenHolderAspects are the aspects of the user that is created with a SCIM token.
 var ofTokenHolder = []effect.What{effect.Exists, effect.Works, effect.Inline}
 
 func (g *guard) signInRole(u *iam.User) Target {
@@ -203,10 +204,10 @@ func (g *guard) signInRole(u *iam.User) Target {
 	return t
 }
 
-// pendingLevel is the feature level from which the providers of tenants wait for the operator.
+// pendingLevel is the feature level from which the identity providers of tenants need the operator's approval.
 const pendingLevel = 10
 
-// provider reserves for the operator what makes the store connect to an address, which may be in the operator's network.
+// provider allows only the operator to make the store connect to an address, which may be in the operator's network.
 func (g *guard) provider(e *effect.Effect) error {
 	connects := e.What == effect.SignIn && e.Is != 0 || e.What == effect.Connects && e.Longer() && g.View.Level() >= pendingLevel
 	if connects && !g.Caller.IsOperator(g.View) {

@@ -16,10 +16,10 @@ type Request struct {
 	View       *state.View
 	Now        iam.Time
 	Connection Connection
-	// Parse returns a stored policy. It may cache.
+	// Parse parses a stored policy. It may cache the result.
 	Parse func(policy.Kind, string) *policy.Document
 
-	keys *authz.Context // memory for one decision at a time
+	keys *authz.Context // reused for each decision
 }
 
 // at returns the same request at another instant.
@@ -39,7 +39,7 @@ func (c *Request) context() *authz.Context {
 	return c.keys
 }
 
-// question asks whether the caller may make one call.
+// query is an authorization query for one call of the caller.
 type question struct {
 	permission string
 	on         Target
@@ -56,7 +56,7 @@ func onAccount(permission string, v *state.View, id iam.AccountID) question {
 	return question{permission: permission, on: AccountTarget(v, id)}
 }
 
-// at returns the same question about another ARN.
+// at returns the same query for another ARN.
 func (q question) at(arn iam.ARN) question {
 	q.on.ARN = arn
 	return q
@@ -82,7 +82,7 @@ func (c *Request) decide(q *question) authz.Decision {
 	})
 }
 
-// check returns the denial of a question, or nil if policies allow it.
+// check returns the denial of a query, or nil if policies allow it.
 func (c *Request) check(q *question) error {
 	if err := c.Caller.CheckReserved(c.View, q.permission); err != nil || c.Caller.KeepsSettings(c.View, q.permission) {
 		return err
@@ -93,7 +93,7 @@ func (c *Request) check(q *question) error {
 	return nil
 }
 
-// needNoDeny allows what needs no Allow, unless an explicit Deny or a service control policy forbids it.
+// needNoDeny allows an action that needs no Allow, unless an explicit Deny or a service control policy forbids it.
 func (c *Request) needNoDeny(q question) error {
 	if d := c.decide(&q); Forbids(d) {
 		return c.Caller.Denied(q.permission, d)
@@ -101,18 +101,18 @@ func (c *Request) needNoDeny(q question) error {
 	return nil
 }
 
-// Forbids reports whether a decision also denies what needs no Allow.
+// Forbids reports whether a decision also denies an action that needs no Allow.
 func Forbids(d authz.Decision) bool {
 	return d.Explicit || !d.Allowed() && d.Layer == authz.ServiceControlLayer
 }
 
-// cached is a question without tags or bucket. Bulk changes repeat these.
+// cached is the cache key of a query without tags or bucket. Bulk changes repeat such queries.
 type cached struct {
 	permission           string
 	on, boundary, policy iam.ARN
 }
 
-// need requires that policies allow one of some questions, and otherwise returns the denial of the first.
+// need requires that policies allow one of the queries, and otherwise returns the denial of the first.
 func (g *guard) need(anyOf ...question) error {
 	denial := error(errNoRule)
 	for i := range anyOf {
@@ -138,7 +138,7 @@ func (g *guard) need(anyOf ...question) error {
 
 const mostCached = 4096
 
-// use records that a question was allowed, and until when it is.
+// use records that a query was allowed, and when the permission expires.
 func (g *guard) use(q *question) {
 	if g.allowed == nil {
 		g.allowed, g.instants = map[cached]bool{}, g.Request.instants(g.Caller.Identity, nil)
@@ -164,7 +164,7 @@ func (c *Caller) OwnerOf(v *state.View, arn iam.ARN) iam.AccountID {
 	return c.Account
 }
 
-// Denied words a denial as AWS does, naming the layer that did not allow.
+// Denied returns a denial in AWS's wording, which names the policy type that did not allow the action.
 func (c *Caller) Denied(permission string, d authz.Decision) error {
 	return iam.Errorf(iam.AccessDenied, "User: %s is not authorized to perform: %s%s", c.ARN, permission,
 		authz.Because(permission, d.Layer, d.Explicit, c.Policies.Parent != nil))

@@ -64,7 +64,7 @@ type guard struct {
 	verdict Verdict
 
 	instants []iam.Time         // at which the caller's permissions can change; nil before the first use
-	allowed  map[cached]bool    // questions that policies have allowed
+	allowed  map[cached]bool    // queries that policies have allowed
 	limited  map[string]iam.Ref // the account's users by the folded names of their limits; nil before the first use
 
 	decided map[iam.UniqueID][]*effect.Record // the access requests that change, by their user; nil before the first use

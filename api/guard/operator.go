@@ -6,8 +6,8 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// ForOperator are the permissions that count in the store's first account alone, whatever
-// policies say elsewhere: they are about the store, or about more than one account.
+// ForOperator lists the permissions that apply only in the store's first account, regardless of policies in other accounts. They
+// concern the whole store, or more than one account.
 var ForOperator = map[string]bool{
 	"doorward:GetSettings": true, "doorward:UpdateSettings": true, "doorward:ReadAudit": true, "doorward:ListSidecars": true,
 	"doorward:AssignBucket":  true,
@@ -29,7 +29,7 @@ func (c *Caller) CheckReserved(v *state.View, permission string) error {
 	return iam.Errorf(iam.AccessDenied, "User: %s is not authorized to perform: %s, which only the operator of the store can", c.ARN, permission)
 }
 
-// KeepsSettings reports whether the root user of the store's first account reads or changes the settings. Service control
+// IsExemptForSettings reports whether the root user of the store's first account reads or changes the settings. Service control
 // policies do not apply then; otherwise one that denies everything could never be removed.
 func (c *Caller) KeepsSettings(v *state.View, permission string) bool {
 	return c.Session == nil && c.Principal.Type == authz.Root && c.Account == v.Store().Account &&

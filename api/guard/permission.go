@@ -8,7 +8,7 @@ import (
 // anyOf lists permissions of which one is enough. A denial names the first.
 type anyOf []string
 
-// needs are the permissions to grant or extend, to revoke or shorten, and to change something. An empty list denies.
+// effectPermissions are the permissions to grant or extend, to revoke or shorten, and to modify an aspect. An empty list denies.
 type needs struct{ grant, revoke, change anyOf }
 
 // always needs one of the permissions for every change.
@@ -97,5 +97,6 @@ var createdWith = map[iam.Kind][]effect.What{
 	iam.KindProvider: {effect.Client, effect.Thumbprints, effect.Connects},
 }
 
-// deletedFirst are the parts that IAM wants deleted before their entity. The permission to delete an entity covers its other parts.
+// deletedFirst are the parts that IAM requires to be deleted before their entity. The permission to delete an entity covers its other
+// parts.
 var deletedFirst = []effect.What{effect.Attached, effect.Inline, effect.Member, effect.Version}

@@ -9,13 +9,13 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// person is who is behind a caller, whatever sessions and roles are in between.
+// person is the original caller: the identity that started the caller's chain of sessions and roles.
 type person struct {
-	from *authz.Identity // what began the first session; of a caller without one, the caller
-	gone bool            // it is not known any more: from is the last session that is
+	from *authz.Identity // the identity that started the first session, or the caller itself if it has no session
+	gone bool            // that identity no longer exists; from is the earliest session that does
 }
 
-// behind returns who is behind the caller, also if it acts in another account.
+// originalCaller returns the start of the caller's chain of sessions, even if the caller acts in another account.
 func (c *Request) behind() person {
 	from := c.Signer
 	if !c.Caller.Inside {
@@ -31,7 +31,7 @@ func (c *Request) behind() person {
 	return person{from, false}
 }
 
-// LimitsBehind names the record with the limits of the user who is behind the caller; empty: there is none.
+// OriginalCallerLimits returns the name of the original caller's limits record, or "" if there is none.
 func (c *Request) LimitsBehind() string {
 	from := c.behind().from
 	if from.User != nil {
@@ -42,7 +42,7 @@ func (c *Request) LimitsBehind() string {
 	return from.Session.Tag(iam.LimitsTag)
 }
 
-// user returns the person's user, or the root user; zero: it has none.
+// user returns the original caller's user or root user, or the zero Ref if there is none.
 func (p person) user() iam.Ref {
 	switch {
 	case p.from.User != nil:
@@ -53,30 +53,31 @@ func (p person) user() iam.Ref {
 	return iam.Ref{}
 }
 
-// keyEnds is when the long-term key ends that the person has, if somebody gave it an end, and so meant the person to
-// have it until then. A key that only the greatest age of the settings ends can be replaced. Zero: never.
+// keyExpiry returns the explicit expiration of the original caller's long-term key, or zero if it has none. An explicit expiration is
+// meant to limit the caller's access, whereas a key that expires only by the maximum key age can be replaced.
 func (p person) keyEnds() iam.Time {
 	switch {
 	case p.gone:
 		return p.from.Expires
-	case p.from.Key == nil: // it signed in without one
+	case p.from.Key == nil: // it signed in without a key
 		return 0
 	}
 	return p.from.Key.Expires
 }
 
-// KeyExpires is when the long-term key expires that the caller's credentials go back to, zero if it never does. No session
-// outlives that key. If it is not known, the caller's own session is the limit.
+// KeyExpires returns the expiration of the long-term key from which the caller's credentials derive, or zero if it has none. No
+// session outlives that key. If the key is unknown, the earliest known session is the limit.
 func (c *Request) KeyExpires() iam.Time {
 	p := c.behind()
-	if p.from.Session != nil && !p.gone { // begun without a key: by an identity provider
+	if p.from.Session != nil && !p.gone { // started without a key, through an identity provider
 		return 0
 	}
 	return p.from.Expires
 }
 
-// lease is until when somebody in a session of a role may begin one. Who has a right until an instant keeps nothing by such a
-// session: neither another one, nor what it gives its user. Zero: for good.
+// assumableUntil returns until when the holder of a role session is allowed to assume that role. Zero means no expiration. The holder
+// of a temporary permission cannot extend it through such a session, whether by starting another session or by granting access to the
+// holder's own user.
 func (c *Request) lease(i *authz.Identity) (until iam.Time) {
 	if i.Session == nil || i.Role == nil {
 		return 0
@@ -89,7 +90,7 @@ func (c *Request) lease(i *authz.Identity) (until iam.Time) {
 			return i.Session.Expires
 		}
 		from, action, until = before, "sts:AssumeRole", c.lease(before)
-	} else if from.Principal.ARN == "" { // begun in a store of a lower version, which did not note by whom
+	} else if from.Principal.ARN == "" { // started at a lower feature level, which did not record the issuer
 		return 0
 	}
 	may := func(at iam.Time) bool { return c.at(at).mightAssume(from, action, i.Role) }
@@ -101,7 +102,7 @@ func (c *Request) lease(i *authz.Identity) (until iam.Time) {
 
 const withWebIdentity = "sts:AssumeRoleWithWebIdentity"
 
-// signedInBy stands for the identity provider that has proved who began a session.
+// signedInBy returns an identity for the identity provider that authenticated a session.
 func signedInBy(i *authz.Identity) *authz.Identity {
 	provider := iam.ARN(i.FederatedProvider())
 	if p := i.Session.Person.Provider; provider == "" && p != "" {
@@ -110,7 +111,7 @@ func signedInBy(i *authz.Identity) *authz.Identity {
 	return &authz.Identity{Principal: authz.Principal{Type: authz.WebIdentity, ARN: provider}}
 }
 
-// Earlier returns the first of two ends, of which zero is none.
+// Earlier returns the earlier of two expirations. Zero means no expiration.
 func Earlier(a, b iam.Time) iam.Time {
 	if a == 0 || b != 0 && b < a {
 		return b
@@ -118,15 +119,15 @@ func Earlier(a, b iam.Time) iam.Time {
 	return a
 }
 
-// mightAssume reports whether somebody may assume a role at the time of the call, by some request: of the conditions in
-// policies, those on the time count alone.
+// mightAssume reports whether some request by an identity could assume a role at the time of the call. Only the time conditions in
+// policies are evaluated.
 func (c *Request) mightAssume(who *authz.Identity, action string, role *iam.Role) bool {
 	policies := who.Policies
 	policies.Trust = &authz.Policy{Document: role.Trust}
 	return c.might(who, policies, action, role.ARN())
 }
 
-// IsBehind reports whether a user is behind the caller, whatever sessions and roles are in between. It is true if that is not known.
+// IsOriginalCaller reports whether user started the caller's chain of sessions and roles. It returns true if that is unknown.
 func (c *Request) IsBehind(user iam.Ref) bool {
 	p := c.behind()
 	return p.gone || SameOwner(p.user(), user) || c.Caller.isUser(user, c.View)
@@ -141,7 +142,8 @@ func (c *Request) might(who *authz.Identity, policies authz.Policies, action str
 	}).Allowed()
 }
 
-// possibly parses a policy with what it allows by some request, and denies by every one.
+// parseTimeOnly parses a policy and retains only its time conditions. It drops each Deny that has other conditions, so the result
+// allows everything that some request could be allowed.
 func (c *Request) possibly(kind policy.Kind, source string) *policy.Document {
 	all := *c.Parse(kind, source)
 	d := all
@@ -156,14 +158,14 @@ func (c *Request) possibly(kind policy.Kind, source string) *policy.Document {
 	return &d
 }
 
-// reach knows what is a person's at an instant: its user, the groups of that, and the roles that it can assume, also one by
-// another.
+// reach computes the identities whose permissions the original caller has at an instant: its user, that user's groups, and the roles
+// that it can assume, including by role chaining.
 type reach struct {
 	*Request
 	person
 	view  *state.View
 	at    iam.Time
-	roles map[iam.AccountID]map[iam.ARN]bool // that it can assume, by the account that was asked for
+	roles map[iam.AccountID]map[iam.ARN]bool // the assumable roles, cached by the queried account
 }
 
 func (c *Request) reach(p person, v *state.View, at iam.Time) *reach {
@@ -172,7 +174,7 @@ func (c *Request) reach(p person, v *state.View, at iam.Time) *reach {
 	return &reach{&in, p, v, at, map[iam.AccountID]map[iam.ARN]bool{}}
 }
 
-// has reports whether the person has what a user, group or role gets.
+// has reports whether the original caller has the permissions of a user, group or role.
 func (r *reach) has(who iam.Ref) bool {
 	switch who.Kind {
 	case iam.KindUser:
@@ -190,7 +192,7 @@ func (r *reach) has(who iam.Ref) bool {
 	return false
 }
 
-// ids are those of the person's user, of its groups, and of the roles of an account that the person can assume.
+// ids returns the unique ids of the original caller's user, its groups, and the roles of an account that it can assume.
 func (r *reach) ids(account iam.AccountID) map[iam.UniqueID]bool {
 	all := map[iam.UniqueID]bool{}
 	if u, ok := r.view.User(r.user().Account, r.user().Name); ok {
@@ -216,7 +218,7 @@ func (r *reach) assumes(role *iam.Role) bool {
 	return r.roles[role.Account][role.ARN()]
 }
 
-// assumable are the roles of an account, and of the person's own, that the person can assume: by itself, and then by each of these.
+// assumable returns the roles, in account and in its own account, that the original caller can assume directly or by role chaining.
 func (r *reach) assumable(account iam.AccountID) map[iam.ARN]bool {
 	rest := slices.Collect(r.view.Roles(account, ""))
 	if own := r.from.Principal.Account; own != account {
@@ -241,7 +243,7 @@ func (r *reach) assumable(account iam.AccountID) map[iam.ARN]bool {
 	return can
 }
 
-// byItself returns what reports whether the person can assume a role without another one.
+// directRoleTest returns a function that reports whether the original caller can assume a role without role chaining.
 func (r *reach) byItself() func(*iam.Role) bool {
 	if r.from.Session != nil && r.from.Role != nil { // it has signed in, and can do so again
 		provider := signedInBy(r.from)

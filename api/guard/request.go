@@ -18,7 +18,7 @@ func (g *guard) accessRequest(e *effect.Effect) error {
 	was, is := e.Record.Was.AccessRequest, e.Record.Is.AccessRequest
 	own := g.Caller.isUser(e.Who, g.View) && !g.Caller.isNarrowed()
 	switch {
-	case is == nil: // with its user, or to make room for a new request
+	case is == nil: // deleted with its user, or to make room for a new request
 		return allowIf(e.Gone || own && was.Status != iam.RequestPending && !was.Gives(g.Now))
 	case was == nil && own && is.Status == iam.RequestPending:
 		return g.needNoDeny(question{permission: "doorward:RequestAccess", on: Target{ARN: targetIn(g.View, e.Who).ARN}})
@@ -70,8 +70,8 @@ func (g *guard) belongsToRequest(e *effect.Effect) bool {
 	})
 }
 
-// revokesAgain reports whether an effect deletes a policy of an ended request, which undo or a restore has written again, and the
-// caller may end that request. The request's record does not change.
+// revokesAgain reports whether an effect deletes a policy of a revoked access request, which undo or a restore has written again, and
+// the caller is allowed to revoke that request. The request's record does not change.
 func (g *guard) revokesAgain(e *effect.Effect, p iam.InlinePolicy) bool {
 	id, owned := grant.RequestID(p.Name)
 	if !owned || e.Is != 0 || e.Record.Was.User == nil {
@@ -171,7 +171,7 @@ func (c *Request) isApprover(r *iam.AccessRequest, id iam.UniqueID) bool {
 	return false
 }
 
-// later returns the last of two expirations, of which zero is none.
+// later returns the later of two expirations. Zero means no expiration.
 func later(a, b iam.Time) iam.Time {
 	if a == 0 || b == 0 {
 		return 0

@@ -7,8 +7,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// isBeingDeleted reports whether the change deletes an account, or the account is a disabled one beside the caller's.
-// Deleting a large account takes several commands, and the first disables it.
+// isBeingDeleted reports whether the change deletes an account, or the account is disabled and is not the caller's. Deleting a large
+// account takes several commands, and the first disables it.
 func (g *guard) isBeingDeleted(id iam.AccountID) bool {
 	if _, existed := g.View.Account(id); !existed {
 		return false
@@ -47,7 +47,7 @@ func (g *guard) alias(e *effect.Effect) error {
 
 func (g *guard) settings(*effect.Effect) error { return g.need(onAll("doorward:UpdateSettings")) }
 
-// flag allows only the end of shared buckets.
+// flag allows only the removal of the shared-buckets flag.
 func (g *guard) flag(e *effect.Effect) error {
 	if !e.Record.Deletes() || *e.Record.Was.Flag != iam.FlagSharedBuckets {
 		return errNoRule
@@ -55,7 +55,7 @@ func (g *guard) flag(e *effect.Effect) error {
 	return g.need(onAll("doorward:AssignBucket"))
 }
 
-// joinToken authorizes the creation or deletion of a join token. A node can change everything, so its token is worth every key.
+// joinToken authorizes the creation or deletion of a join token. A node can change everything, so its token is as powerful as any key.
 func (g *guard) joinToken(e *effect.Effect) error {
 	create, remove := onAll("doorward:CreateJoinToken"), onAll("doorward:DeleteJoinToken")
 	switch was, is := e.Record.Was.Enrolment, e.Record.Is.Enrolment; {

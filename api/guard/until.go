@@ -10,8 +10,8 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// Until returns when a permission that expires at an instant expires for this caller; zero means never. No session of a role
-// outlives the permission to assume it, and none that an LDAP user begins outlives the user's own session.
+// Until returns when a permission with the given expiration expires for this caller; zero means never. No role session outlives the
+// permission to assume the role, and no session that an LDAP user starts outlives the user's own session.
 func (c *Request) Until(expires iam.Time) iam.Time {
 	until := Earlier(expires, c.lease(c.Caller.Identity))
 	if s := c.Caller.Session; s != nil && s.Entry() != "" {
@@ -20,18 +20,18 @@ func (c *Request) Until(expires iam.Time) iam.Time {
 	return until
 }
 
-// outlasting judges what the person behind a caller would keep beyond an end.
+// expiryCheck detects access that the original caller would retain after an expiration.
 type outlasting struct {
 	*Request
 	person
-	end    iam.Time // of the permission for the call; zero: none
-	keyEnd iam.Time // of the person's access key; zero: none
-	before *reach   // what is the person's at the end, as it was
-	after  *reach   // and as it will be
+	end    iam.Time // of the permission for the call; zero if none
+	keyEnd iam.Time // of the original caller's access key; zero if none
+	before *reach   // the original caller's identities at end, before the change
+	after  *reach   // and after the change
 }
 
-// keepEnds refuses a command by which the person behind the caller would keep something beyond the end of what it may do, or of
-// its access key: the administrator who gave that an end meant the person to have it until then. After is the view behind the command.
+// checkExpiryEscape denies a command by which the original caller would retain access after its permission or its access key expires.
+// The administrator who set that expiration intended the access to stop then. after is the view after the command.
 func (c *Request) keepEnds(effects []effect.Effect, after *state.View, until iam.Time) error {
 	if c.Caller.KeyID == "" {
 		return nil
@@ -69,7 +69,7 @@ func (o *outlasting) check(e *effect.Effect) error {
 	return nil
 }
 
-// renews reports whether the person gets credentials that last longer than its access key, or others in their place.
+// renewsCredential reports whether the original caller creates, extends or replaces a credential that outlasts its access key.
 func (o *outlasting) renews(e *effect.Effect) bool {
 	if e.What == effect.Token {
 		return e.New != ""
@@ -77,7 +77,8 @@ func (o *outlasting) renews(e *effect.Effect) bool {
 	return IsCredential(e.What) && e.What != effect.Session && SameOwner(e.Who, o.user()) && e.Is > o.keyEnd && (e.Longer() || e.New != e.Old)
 }
 
-// frees reports whether an effect takes from the person what denies something. What a policy denies stays when it ends.
+// removesDeny reports whether an effect removes a Deny from the original caller. A policy's Deny still applies after the policy
+// expires.
 func (o *outlasting) frees(e *effect.Effect) bool {
 	switch e.What {
 	case effect.Attached:
@@ -115,7 +116,7 @@ func (o *outlasting) groupDenies(e *effect.Effect) bool {
 		slices.ContainsFunc(g.Inline, func(p iam.InlinePolicy) bool { return o.denies(p.Document) }))
 }
 
-// held reports whether the person has a managed policy, also as a permissions boundary.
+// holdsPolicy reports whether the original caller has a managed policy, attached or as a permissions boundary.
 func (o *outlasting) held(e *effect.Effect) bool {
 	p, ok := o.after.view.PolicyNamed(e.Who.Account, e.Who.Name)
 	if !ok {
@@ -134,15 +135,15 @@ func (o *outlasting) held(e *effect.Effect) bool {
 	return false
 }
 
-// keeps reports whether the person has something by an effect beyond the end. What is not known to give nothing counts as if it
-// gave something.
+// outlivesGrant reports whether an effect grants the original caller something beyond the expiration. An aspect that is not known to
+// be harmless counts as a grant.
 func (o *outlasting) keeps(e *effect.Effect) bool {
 	switch e.What {
 	case effect.Exists, effect.Origin, effect.Version, effect.Pushed, effect.Kept:
 		return false
-	case effect.Token: // every holder of it pushes, not only the person
+	case effect.Token: // any holder of the token can provision, not only the original caller
 		return e.New != ""
-	case effect.Request: // what a user asks for is nothing yet
+	case effect.Request: // an access request grants nothing yet
 		return e.Who.Kind == iam.KindBucket && o.isApprover(e)
 	case effect.Document:
 		return o.outlasts(e.New) && o.held(e)
@@ -161,13 +162,13 @@ func (o *outlasting) keeps(e *effect.Effect) bool {
 	return e.Longer() && e.Is > o.end && o.after.has(e.Who)
 }
 
-// isApprover reports whether the person is newly named to agree to requests, as a user or by a group or role.
+// isApprover reports whether the original caller becomes an approver, as a user or through a group or role.
 func (o *outlasting) isApprover(e *effect.Effect) bool {
 	before, own := strings.Fields(e.Old), o.after.ids(e.Who.Account)
 	return slices.ContainsFunc(strings.Fields(e.New), func(id string) bool { return own[iam.UniqueID(id)] && !slices.Contains(before, id) })
 }
 
-// outlasts reports whether a policy may allow something from the end on.
+// outlasts reports whether a policy may allow something after the expiration.
 func (o *outlasting) outlasts(document string) bool {
 	expires := policy.Ends(document)
 	return expires == "" || expires > o.end.ISO()
@@ -178,7 +179,7 @@ func (o *outlasting) outlastsAlone(s policy.Statement) bool {
 	return expires == "" || expires > o.end.ISO()
 }
 
-// lost returns the statements of a document that another one has not.
+// removedStatements returns the statements of the document from that the document to does not have.
 func (o *outlasting) lost(kind policy.Kind, from, to string) (all []policy.Statement) {
 	if from == "" {
 		return nil
@@ -198,8 +199,8 @@ func (o *outlasting) lost(kind policy.Kind, from, to string) (all []policy.State
 	return all
 }
 
-// names reports whether a statement of a bucket policy is about the person, and not about everybody alike. To the account of
-// the bucket it gives nothing that the policies of users do not.
+// namesCaller reports whether a statement of a bucket policy applies to the original caller specifically, not to all principals alike.
+// A statement for the bucket's own account grants nothing beyond the users' policies.
 func (o *outlasting) names(s policy.Statement, owner iam.AccountID) bool {
 	if s.Principals.Not || s.Unknown != nil {
 		return true
@@ -222,7 +223,7 @@ func (o *outlasting) names(s policy.Statement, owner iam.AccountID) bool {
 	})
 }
 
-// isNamed reports whether an ARN is that of the person's user, or of a role that it can assume or a session of one.
+// isNamed reports whether an ARN names the original caller's user, a role that it can assume, or a session of such a role.
 func (o *outlasting) isNamed(arn iam.ARN) bool {
 	kind, name, _ := strings.Cut(arn.Resource(), "/")
 	switch kind {

@@ -1,4 +1,4 @@
-// Package notify tells people by a webhook, such as one of Slack or Mattermost, what they should hear of.
+// Package notify sends notifications to a webhook, such as one of Slack or Mattermost.
 package notify
 
 import (
@@ -16,14 +16,14 @@ import (
 )
 
 const (
-	waiting  = 100 // notices at most
+	waiting  = 100 // notices
 	attempts = 4
-	pause    = time.Second // after the first failure; each other one takes four times as long
+	pause    = time.Second // after the first failure; each further delay is four times as long
 	oneTry   = 10 * time.Second
-	maxDelay = 15 * time.Minute // of one notice by Retry-After, in total
+	maxDelay = 15 * time.Minute // total delay of one notice by Retry-After
 )
 
-// Notice is something that people should hear of. Text is what chats show.
+// Notice is a notification. Chat services display its Text.
 type Notice struct {
 	Text    string        `json:"text"`
 	Account iam.AccountID `json:"account"`
@@ -32,7 +32,7 @@ type Notice struct {
 	URL     string        `json:"url,omitempty"` // of the access request in the console; the webhook sets it
 }
 
-// Webhook sends notices to the URL in a file. That is a secret: whoever knows it can write there.
+// Webhook sends notices to the URL in a file. The URL is a secret, because it is all that is needed to post messages.
 type Webhook struct {
 	// Console is the URL of the console, for a link in each notice; empty for none. It comes from the settings,
 	// because the Host header of a request is the requester's choice. Set it before Run.
@@ -46,13 +46,13 @@ type Webhook struct {
 	after  func(time.Duration) <-chan time.Time
 }
 
-// New returns a webhook that sends while it runs.
+// New returns a webhook. It sends notices only while Run is running.
 func New(file string, log *slog.Logger) *Webhook {
 	client := &http.Client{Timeout: oneTry, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
 	return &Webhook{file: file, log: log, client: client, queue: make(chan Notice, waiting), pause: pause, after: time.After}
 }
 
-// Check says why the file has no URL to send to, nil if it has one.
+// Check returns an error if the file does not contain a valid webhook URL.
 func Check(file string) error {
 	_, err := read(file)
 	return err
@@ -69,7 +69,7 @@ func read(file string) (string, error) {
 	return text, nil
 }
 
-// Notify has a notice sent soon. It never waits: if too many do, the notice is dropped.
+// Notify queues a notice. It never blocks: if the queue is full, the notice is dropped.
 func (w *Webhook) Notify(n Notice) {
 	select {
 	case w.queue <- n:
@@ -102,7 +102,7 @@ func (w *Webhook) send(ctx context.Context, n Notice) {
 	}
 }
 
-// withLink appends the address of the access request. Chats make a link of a bare URL.
+// withLink appends the URL of the access request. Chat services turn a bare URL into a link.
 func (w *Webhook) withLink(n Notice) Notice {
 	if w.Console != "" {
 		n.URL = w.Console + "#/requests?id=" + url.QueryEscape(n.Request)

@@ -18,7 +18,7 @@ const maxRedirects = 5
 // errRedirect reports a redirect that is not followed. A retry would get the same response.
 var errRedirect = errors.New("the redirect is not followed: put the new URL into webhook_file")
 
-// throttledError is a response that names when to retry.
+// throttledError is a response that specifies when to retry.
 type throttledError struct {
 	status     int
 	retryAfter time.Duration
@@ -28,7 +28,7 @@ func (e *throttledError) Error() string {
 	return fmt.Sprintf("the webhook returned %d with a Retry-After of %v", e.status, e.retryAfter)
 }
 
-// post sends body, again to the target of a redirect: net/http would continue with a GET that succeeds without the body.
+// post sends body, and sends it again to the target of a redirect: net/http would continue with a GET that succeeds without the body.
 // No error contains a URL, which is a secret.
 func post(ctx context.Context, client *http.Client, to string, body []byte) error {
 	for redirects := 0; ; redirects++ {

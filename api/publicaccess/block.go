@@ -12,8 +12,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Block is what of the public's access to a bucket is blocked (Amazon S3 API Reference,
-// PublicAccessBlockConfiguration). ACLs give nobody anything here, so that the first two hold anyway.
+// Block is the public access block of a bucket (Amazon S3 API Reference, PublicAccessBlockConfiguration). ACLs grant nothing in
+// Doorward, so the first two settings are always in effect.
 type Block struct {
 	XMLName               xml.Name `xml:"PublicAccessBlockConfiguration"`
 	Namespace             string   `xml:"xmlns,attr,omitempty"`
@@ -23,14 +23,14 @@ type Block struct {
 	RestrictPublicBuckets bool
 }
 
-// Sid begins the name of the statement, which ends with a digit for each of the four, or with
-// noBlock if it is there for the whole account alone.
+// Sid is the prefix of the statement's id. One digit for each of the four settings follows, or noBlock if only the account's block
+// requires the statement.
 const (
 	Sid     = "DoorwardPublicAccessBlock"
 	noBlock = "none"
 )
 
-// emptyPolicy is the policy of a bucket that has a block alone, without its statement.
+// emptyPolicy is the policy of a bucket that has only a block, without the block's statement.
 const emptyPolicy = `{"Version":"2012-10-17","Statement":[]}`
 
 func (a *Block) sid() string {
@@ -71,7 +71,7 @@ func Split(document string) (own string, block *Block) {
 // Equal reports whether two blocks have the same settings. Either may be nil.
 func (a *Block) Equal(other *Block) bool { return a.sid() == other.sid() }
 
-// EveryAccount stands for all accounts in the setting block_public_access.
+// EveryAccount matches all accounts in the setting block_public_access.
 const EveryAccount = "*"
 
 // isBlocked reports whether the operator blocks public access to all buckets of an account.
@@ -88,8 +88,8 @@ func Join(s iam.Settings, b *iam.Bucket, own string, block *Block) (string, erro
 	if own == "" {
 		own = emptyPolicy
 	}
-	// A public policy that is restricted counts for the account of the bucket alone.
-	effect := fmt.Sprintf(`"NotAction":"s3:*","Resource":"arn:aws:s3:::%s"`, b.Name) // none
+	// A restricted public policy applies only to the bucket's own account.
+	effect := fmt.Sprintf(`"NotAction":"s3:*","Resource":"arn:aws:s3:::%s"`, b.Name) // denies nothing
 	if restricted {
 		effect = fmt.Sprintf(`"Action":"s3:*","Resource":["arn:aws:s3:::%s","arn:aws:s3:::%[1]s/*"],"Condition":{"StringNotEquals":{"aws:PrincipalAccount":"%s"}}`, b.Name, b.Account)
 	}
@@ -103,8 +103,7 @@ func Join(s iam.Settings, b *iam.Bucket, own string, block *Block) (string, erro
 	return fmt.Sprintf(`%s[%s{"Sid":"%s","Effect":"Deny","Principal":"*",%s}]%s`, before, statements, block.sid(), effect, after), nil
 }
 
-// cutStatements returns the statements of a policy without the brackets around them, and what is
-// before and behind.
+// cutStatements returns the statements of a policy without the enclosing brackets, and the text before and after them.
 func cutStatements(document string) (before, statements, after string, err error) {
 	d := json.NewDecoder(strings.NewReader(document))
 	if _, err = d.Token(); err != nil {
@@ -131,7 +130,7 @@ func cutStatements(document string) (before, statements, after string, err error
 	return "", "", "", fmt.Errorf("the policy has no Statement")
 }
 
-// Check denies a new public policy where the bucket or its account blocks that.
+// Check denies a new public policy if the bucket or its account blocks public policies.
 func Check(s iam.Settings, account iam.AccountID, document string, block *Block) error {
 	if strings.Contains(document, Sid) {
 		return iam.Errorf(iam.MalformedPolicyDocument, "The statement id %s is reserved for the store: use PutPublicAccessBlock.", Sid)

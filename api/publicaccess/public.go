@@ -7,16 +7,15 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 )
 
-// fixing are the condition keys that make an Allow for everybody less than public if they
-// are compared with fixed values (S3 user guide, "Blocking public access", The meaning of
-// "public").
+// restrictingKeys are the condition keys that make an Allow for all principals non-public if they are compared with fixed values (S3
+// user guide, "Blocking public access", The meaning of "public").
 var fixing = []string{
 	"aws:PrincipalArn", "aws:PrincipalAccount", "aws:PrincipalOrgID", "aws:SourceArn", "aws:SourceVpc", "aws:SourceVpce", "aws:SourceAccount", "aws:SourceIp",
 	"aws:userid", "s3:x-amz-server-side-encryption-aws-kms-key-id", "s3:DataAccessPointArn", "s3:DataAccessPointAccount",
 }
 
-// IsPublic reports whether a bucket policy counts as public: whether an Allow is for
-// everybody and no condition fixes who or from where.
+// IsPublic reports whether a bucket policy is public: an Allow applies to all principals, and no condition restricts the caller or the
+// source to fixed values.
 func IsPublic(document *policy.Document) bool {
 	for _, st := range document.Statements {
 		if st.Effect == policy.Allow && forEverybody(st.Principals) && !fixed(st.Conditions) {
@@ -49,7 +48,7 @@ func fixed(conditions []policy.Condition) bool {
 	return false
 }
 
-// varies reports whether one of the values stands for many callers.
+// hasVariableValue reports whether one of the values matches many callers.
 func varies(key string, values []policy.Text) bool {
 	return slices.ContainsFunc(values, func(v policy.Text) bool {
 		switch {
@@ -58,11 +57,11 @@ func varies(key string, values []policy.Text) bool {
 		case key == "aws:SourceIp":
 			return broad(v.Value)
 		}
-		return key == "aws:userid" && strings.EqualFold(v.Value, "anonymous") // who does not sign
+		return key == "aws:userid" && strings.EqualFold(v.Value, "anonymous") // matches all unsigned requests
 	})
 }
 
-// broad reports whether a range has more addresses than AWS takes for a fixed one: those of an IPv4 /8 or an IPv6 /32.
+// isBroadRange reports whether a range is larger than AWS accepts as a fixed value: an IPv4 /8 or an IPv6 /32.
 func broad(text string) bool {
 	addresses, ok := policy.ParseCIDR(text)
 	return !ok || addresses.Bits() < 8 || addresses.Addr().Is6() && addresses.Bits() < 32

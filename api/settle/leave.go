@@ -8,7 +8,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// mostTogether is how many commands fit into one log entry.
+// maxBatch is how many commands fit into one log entry.
 const mostTogether = 1000
 
 // batch returns the first commands as one, or nil if there are none.
@@ -19,10 +19,10 @@ func batch(commands []iam.Command) iam.Command {
 	return iam.Batch{Commands: commands[:min(len(commands), mostTogether)]}
 }
 
-// sessionsBegun returns the unexpired sessions that leaving users began, directly or through other sessions and in any account.
-// A session of a role outlives the user who began it, and names only the key or session that requested it and that user's unique id.
-// Keys are the users' access keys, and first selects further sessions that begin a chain. A chain's last session comes first,
-// so that revoking some leaves the others discoverable.
+// findSessions returns the unexpired sessions that departing users started, directly or through other sessions, in any account. A role
+// session outlives the user who started it, and records only the requesting key or session and that user's unique id. keys are the
+// users' access keys, and first selects further sessions that start a chain. A chain's last session comes first, so that revoking some
+// sessions leaves the others discoverable.
 func sessionsBegun(v *state.View, now iam.Time, keys map[iam.AccessKeyID]bool, first func(*iam.Session) bool) (all []*iam.Session) {
 	for more := true; more; {
 		more = false
@@ -31,7 +31,7 @@ func sessionsBegun(v *state.View, now iam.Time, keys map[iam.AccessKeyID]bool, f
 				continue
 			}
 			keys[s.Key], more = true, true
-			if s.Expires > now { // the store removes the others by itself
+			if s.Expires > now { // the store removes expired sessions automatically
 				all = append(all, s)
 			}
 		}
@@ -101,8 +101,8 @@ func departedIn(v *state.View, account iam.AccountID) (all []iam.Ref) {
 	return all
 }
 
-// Departure ends the access of provisioned users who are disabled. Their keys and service accounts are disabled, and stay so if the
-// user returns. Their sessions are revoked, also those of roles in any account. The same applies to the users that stand for them
+// Departure revokes the access of provisioned users who are disabled. Their keys and service accounts are disabled, and stay so if the
+// user returns. Their sessions are revoked, including role sessions in any account. The same applies to the users that represent them
 // when they sign in with OpenID Connect.
 func Departure(users ...iam.Ref) Step {
 	return func(v *state.View, now iam.Time) iam.Command {
@@ -123,12 +123,12 @@ func Departure(users ...iam.Ref) Step {
 	}
 }
 
-// departure collects what identifies the users who leave, and the commands that disable their credentials.
+// departure collects the identifiers of the departing users, and the commands that disable their credentials.
 type departure struct {
 	view     *state.View
 	keys     map[iam.AccessKeyID]bool
 	ids      map[string]bool                   // unique ids
-	sources  map[string]bool                   // source identities of the sessions that identity tokens begin
+	sources  map[string]bool                   // source identities of the sessions that identity tokens start
 	subjects map[iam.AccountID]map[string]bool // in another account, the same subject may be another user
 	commands []iam.Command
 }
@@ -146,7 +146,7 @@ func (d *departure) addProvisioned(u *iam.User) {
 	}
 }
 
-// addSignedIn disables the users that stand for the same subjects, until their next sign-in.
+// addSignedIn disables the SSO users with the same subjects, until their next sign-in.
 func (d *departure) addSignedIn() {
 	for account, subjects := range d.subjects {
 		for u := range d.view.Users(account, "") {

@@ -17,8 +17,8 @@ import (
 // Step returns its next command for a state, or nil if nothing is left to do.
 type Step func(v *state.View, now iam.Time) iam.Command
 
-// After returns the steps that follow from written records. The view holds these, and what others have committed meanwhile.
-// A record counts even if it did not change, so that repeating a call finishes its steps.
+// After returns the steps that follow from written records. The view includes these records and any concurrent commits. A record
+// counts even if it did not change, so that repeating a call finishes its steps.
 func After(v *state.View, written []iam.Change) (steps []Step) {
 	var departed []iam.Ref
 	for i := range written {

@@ -30,47 +30,47 @@ var (
 		"list the newest requests that the sidecars denied, at most `limit`, optionally filtered by `user` and `bucket`. Each entry has `explain`, the body for `POST /v1/explain`, and `allow`, a policy that allows the request; `allowed_now` marks requests that would now be allowed. After the time `complete_since`, the list has every request by the account's own users that a connected sidecar denied. If that field is absent, completeness is unknown. `by_hour` counts the denied requests of the last 24 hours", Limit, OfUser, OfBucket)}
 )
 
-// Caller is who asks, and which administrative actions it may take.
+// Caller describes the caller and the administrative actions that it is allowed to perform.
 type Caller struct {
 	ARN         iam.ARN         `json:"arn"`
 	Account     iam.AccountID   `json:"account"`
 	AccountName string          `json:"account_name,omitempty"`
-	Operator    bool            `json:"operator,omitempty"` // the caller is of the store's first account, also while it works in another
-	Kind        string          `json:"kind"`               // of whose permissions these are: root, user, role, service account or directory user
+	Operator    bool            `json:"operator,omitempty"` // the caller belongs to the store's first account, even while it acts in another
+	Kind        string          `json:"kind"`               // root, user, role, service account or directory user
 	User        string          `json:"user,omitempty"`
-	SecretKeyID iam.AccessKeyID `json:"secret_key_id,omitempty"` // with which the user signs by its secret key
+	SecretKeyID iam.AccessKeyID `json:"secret_key_id,omitempty"` // the access key id for the user's secret key
 	Permissions []string        `json:"permissions"`             // on every resource
 	Partial     []string        `json:"partial,omitempty"`       // on some resources
-	Endpoints   []string        `json:"s3_endpoints,omitempty"`  // host names of the S3 servers, if the node knows them
-	S3          string          `json:"s3_url,omitempty"`        // under which people reach the S3 servers, if the node knows it
-	Manages     bool            `json:"service_accounts"`        // the caller manages service accounts of its own with these credentials
+	Endpoints   []string        `json:"s3_endpoints,omitempty"`  // host names of the S3 servers, if configured
+	S3          string          `json:"s3_url,omitempty"`        // the URL at which users reach the S3 servers, if configured
+	Manages     bool            `json:"service_accounts"`        // the caller can manage its own service accounts with these credentials
 }
 
-// Accessor is somebody whom a policy lets, or would let, access a bucket.
+// Accessor is a principal that a policy allows, or would allow, to access a bucket.
 type Accessor struct {
-	// Kind is everyone (requests without credentials), root, user, group, role, service account, link, or other
-	// account: somebody there whom the bucket's policy lets in.
+	// Kind is everyone (anonymous requests), root, user, group, role, service account, link, or other account (a principal of another
+	// account that the bucket policy allows).
 	Kind        string           `json:"kind"`
 	Name        string           `json:"name,omitempty"`
 	User        string           `json:"user,omitempty"`        // of a service account or link
-	Application bool             `json:"application,omitempty"` // a user who is no person
-	Resource    string           `json:"resource,omitempty"`    // the folder, with a slash at its end, or object that a link opens
-	Access      map[string]Reach `json:"access"`                // by read, write, delete, list and administer, as far as a statement allows it
-	Sources     []Source         `json:"sources,omitempty"`     // what gives it: all of them, not only the one that decides
+	Application bool             `json:"application,omitempty"` // the user represents an application
+	Resource    string           `json:"resource,omitempty"`    // the object that a link opens, or the folder with a trailing slash
+	Access      map[string]Reach `json:"access"`                // by read, write, delete, list and administer, if a statement allows it
+	Sources     []Source         `json:"sources,omitempty"`     // all sources of the access, not only the deciding one
 }
 
-// Source is something that gives access to a bucket.
+// Source is a policy, membership or identity that grants access to a bucket.
 type Source struct {
 	Has     string   `json:"has"` // policy, inline policy, group, role, user or bucket policy
 	What    string   `json:"what,omitempty"`
 	ARN     iam.ARN  `json:"arn,omitempty"` // of a managed policy
 	Expires string   `json:"expires,omitempty"`
-	Access  []string `json:"access,omitempty"` // the ways in which this alone reaches something of what was asked about
-	Places  []string `json:"places,omitempty"` // the folders, with a slash at their end, and objects that it is about, if that is not the whole bucket
-	Grant   bool     `json:"grant,omitempty"`  // it gives access to this bucket and does nothing else, so that [TakeAccess] takes it away
+	Access  []string `json:"access,omitempty"` // the kinds of access that this source alone grants within the queried resource
+	Places  []string `json:"places,omitempty"` // the objects and folders (with a trailing slash) that it covers, unless it covers the whole bucket
+	Grant   bool     `json:"grant,omitempty"`  // it only grants access to this bucket, so [TakeAccess] revokes it
 }
 
-// Reach is one way to access, with both of its sides.
+// Reach is the extent of one kind of access, with the statements that allow and deny it.
 type Reach struct {
 	Reach      string               `json:"reach"` // all, part, conditional or no
 	Action     string               `json:"action"`
@@ -78,11 +78,11 @@ type Reach struct {
 	Conditions []string             `json:"conditions,omitempty"`
 	AllowedBy  *authz.StatementName `json:"allowed_by,omitempty"`
 	DeniedBy   *authz.StatementName `json:"denied_by,omitempty"`
-	LimitedBy  string               `json:"limited_by,omitempty"` // the layer that does not allow
+	LimitedBy  string               `json:"limited_by,omitempty"` // the policy type that does not allow it
 	Incomplete bool                 `json:"incomplete,omitempty"`
 }
 
-// Access is a page of those who can access a resource.
+// Access is a page of the principals that can access a resource.
 type Access struct {
 	Resource   string     `json:"resource"`
 	Principals []Accessor `json:"principals"`
@@ -91,34 +91,33 @@ type Access struct {
 
 func (p Access) Items() []Accessor { return p.Principals }
 
-// BucketAccess is what somebody may do with the buckets that match a name in its policies, such as photos-*.
+// BucketAccess is a principal's access to the buckets that match a name in its policies, such as photos-*.
 type BucketAccess struct {
 	Bucket  string           `json:"bucket"`
 	Access  map[string]Reach `json:"access"`
 	Sources []Source         `json:"sources,omitempty"` // of a user, group or role
 }
 
-// OwnBuckets are what somebody may do, bucket by bucket.
+// OwnBuckets lists a principal's access by bucket.
 type OwnBuckets struct {
 	Buckets []BucketAccess `json:"buckets"`
 }
 
-// CallerAccess is what the caller may do with a bucket or folder.
+// CallerAccess is the caller's access to a bucket or folder.
 type CallerAccess struct {
 	Resource string           `json:"resource"`
 	Access   map[string]Reach `json:"access"`
-	Named    []string         `json:"named"` // folders, with a slash at their end, and objects
+	Named    []string         `json:"named"` // objects, and folders with a trailing slash
 }
 
-// Inquiry is a request of the caller that is to be explained.
+// Inquiry is a request by the caller that is to be explained.
 type Inquiry struct {
 	Action   string              `json:"action" audit:"kept"`
 	Resource string              `json:"resource" audit:"kept"`
 	Context  map[string][]string `json:"context,omitempty" audit:"kept"` // condition keys
 }
 
-// Question asks why a request of somebody would be decided as it is. One of User,
-// Role and AccessKeyID is set.
+// Question is a request by any principal that is to be explained. One of User, Role and AccessKeyID is set.
 type Question struct {
 	User        string              `json:"user,omitempty" audit:"kept"`
 	Role        string              `json:"role,omitempty" audit:"kept"`
@@ -128,56 +127,55 @@ type Question struct {
 	Context     map[string][]string `json:"context,omitempty" audit:"kept"`
 }
 
-// Explanation is the answer.
+// Explanation explains the decision for a request.
 type Explanation struct {
 	authz.Explanation
-	// Fault says why the credential is refused whatever the policies say, empty if
-	// it is good.
+	// Fault is the reason why the credential is rejected regardless of policies. It is empty if the credential is valid.
 	Fault string `json:"fault,omitempty"`
-	// Index is that of the view that was asked.
+	// Index is the log index of the view that was queried.
 	Index iam.Index `json:"index"`
 }
 
-// RefusedRequest is a request that a sidecar refused.
+// RefusedRequest is a request that a sidecar denied.
 type RefusedRequest struct {
 	ID        string          `json:"id"`
 	Time      string          `json:"time"`
 	Sidecar   string          `json:"sidecar"`
-	Principal iam.ARN         `json:"principal,omitempty"` // empty: anonymous, or not known
+	Principal iam.ARN         `json:"principal,omitempty"` // empty if anonymous or unknown
 	AccessKey iam.AccessKeyID `json:"access_key_id,omitempty"`
-	Action    string          `json:"action,omitempty"` // empty: refused before the operation was known
-	Resource  string          `json:"resource"`         // then the method and the path
+	Action    string          `json:"action,omitempty"` // empty if it was denied before the operation was identified
+	Resource  string          `json:"resource"`         // the method and path if Action is empty
 	Client    string          `json:"client,omitempty"` // address
 	RequestID string          `json:"request_id,omitempty"`
 	Code      iam.Code        `json:"code"`
 	Reason    string          `json:"reason"`
-	Policy    string          `json:"policy,omitempty"` // that decided
+	Policy    string          `json:"policy,omitempty"` // the deciding policy
 	Statement string          `json:"statement,omitempty"`
-	Explain   *Question       `json:"explain,omitempty"` // asks [Explain] why
-	Allow     json.RawMessage `json:"allow,omitempty"`   // a policy that would allow the request, to be reviewed; nil where an Allow would not help
-	// AllowedNow: the same request would be allowed by now, as far as the caller may know.
+	Explain   *Question       `json:"explain,omitempty"` // the request body for [Explain]
+	Allow     json.RawMessage `json:"allow,omitempty"`   // a policy that would allow the request, to be reviewed; nil if an Allow would not help
+	// AllowedNow is set if the same request would now be allowed, as far as the caller is allowed to see.
 	AllowedNow bool `json:"allowed_now,omitempty"`
 }
 
-// Refused are the newest refused requests, and who could not be asked for theirs.
+// Refused lists the newest denied requests, and the nodes and sidecars that could not be queried.
 type Refused struct {
 	Requests       []RefusedRequest `json:"refused"`
 	SilentNodes    []string         `json:"silent_nodes,omitempty"`
 	SilentSidecars []string         `json:"silent_sidecars,omitempty"`
-	// CompleteSince is since when the sidecars that are connected have every refused request of the account's own
-	// users; empty: not known.
+	// CompleteSince is the time since which the connected sidecars have every denied request of the account's own users. It is empty
+	// if that is unknown.
 	CompleteSince string `json:"complete_since,omitempty"`
-	// Hours is how many there were in each of the last 24 hours that had any, by when the hour began.
+	// Hours counts the denied requests of the last 24 hours, by the start of the hour. Hours without any are omitted.
 	Hours map[string]int `json:"by_hour,omitempty"`
 }
 
-// OwnRefused are the newest requests of the caller that were refused.
+// OwnRefused lists the caller's newest denied requests.
 type OwnRefused struct {
 	Requests []RefusedRequest `json:"refused"`
-	Complete bool             `json:"complete"` // every node and sidecar has answered
+	Complete bool             `json:"complete"` // every node and sidecar responded
 }
 
-// Held is something that a user, group or role has: one row of an access review.
+// Held is one row of an access review: a policy or membership of a user, group or role.
 type Held struct {
 	Kind     string  `json:"kind"` // user, group or role
 	Name     string  `json:"name"`
@@ -185,7 +183,7 @@ type Held struct {
 	Has      string  `json:"has"`              // policy, inline policy or group
 	What     string  `json:"what"`             // its name
 	ARN      iam.ARN `json:"arn,omitempty"`    // of a managed policy
-	Since    string  `json:"since,omitempty"`  // since when and by whom, if the audit log tells it
+	Since    string  `json:"since,omitempty"`  // when and by whom it was granted, if the audit log has a record
 	By       iam.ARN `json:"by,omitempty"`
 	Expires  string  `json:"expires,omitempty"`
 	LastUsed string  `json:"last_used,omitempty"` // the day on which the holder, or a member of the group, used an action that this allows
@@ -199,27 +197,27 @@ type Review struct {
 
 func (p Review) Items() []Held { return p.Access }
 
-// UnusedPolicy is a policy that somebody has and of which something was not used.
+// UnusedPolicy is a policy that is in use and has unused permissions.
 type UnusedPolicy struct {
 	Policy   string        `json:"policy"`
 	ARN      iam.ARN       `json:"arn,omitempty"`   // of a managed policy
-	User     string        `json:"user,omitempty"`  // that an inline policy belongs to
+	User     string        `json:"user,omitempty"`  // the owner of an inline policy
 	Group    string        `json:"group,omitempty"` // likewise
 	Role     string        `json:"role,omitempty"`  // likewise
-	Holders  int           `json:"holders"`         // users and roles, by groups as well
+	Holders  int           `json:"holders"`         // users and roles, including through groups
 	Actions  []UnusedEntry `json:"actions"`
-	People   bool          `json:"people,omitempty"`   // of the LDAP directory have it, and not all that they used is known
-	Document string        `json:"document,omitempty"` // without what was not used; empty if nothing was
+	People   bool          `json:"people,omitempty"`   // LDAP users have it, and their usage is not fully known
+	Document string        `json:"document,omitempty"` // the policy without the unused actions; empty if none were used
 }
 
-// UnusedEntry is an action or pattern as a policy writes it.
+// UnusedEntry is an action or pattern as it appears in a policy.
 type UnusedEntry struct {
 	Action   string   `json:"action"`
-	LastUsed string   `json:"last_used,omitempty"` // empty: never, as far as is known
-	Used     []string `json:"used,omitempty"`      // of what the pattern matches
+	LastUsed string   `json:"last_used,omitempty"` // empty if no use is known
+	Used     []string `json:"used,omitempty"`      // the used actions that the pattern matches
 }
 
-// Unused is a page of policies of which something was not used, and how far that is known.
+// Unused is a page of policies with unused permissions, and the completeness of the usage data.
 type Unused struct {
 	Since          string         `json:"since"`
 	Complete       bool           `json:"complete"`

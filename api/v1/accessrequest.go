@@ -21,21 +21,21 @@ var (
 		"replace the `users`, `groups` and `roles` that can approve access requests for a `bucket` or the folder `prefix` in it. Approvers need no other permission, but a Deny of `doorward:ApproveAccess` or `iam:PutUserPolicy` applies")}
 )
 
-// NewAccessRequest is what a user asks for.
+// NewAccessRequest is an access request to create.
 type NewAccessRequest struct {
 	Resource string   `json:"resource" audit:"kept"` // s3://BUCKET or s3://BUCKET/FOLDER/
 	Access   []string `json:"access" audit:"kept"`
-	Expires  Time     `json:"expires,omitzero" audit:"kept"` // left out: never
+	Expires  Time     `json:"expires,omitzero" audit:"kept"` // no expiration if omitted
 	Reason   string   `json:"reason,omitempty" audit:"kept"`
 }
 
-// AccessRequest is what a user has asked for, and what has become of it.
+// AccessRequest is an access request and its status.
 type AccessRequest struct {
 	ID       string   `json:"id"`
 	User     string   `json:"user"`
 	Resource string   `json:"resource"`
 	Access   []string `json:"access"`
-	Expires  string   `json:"expires,omitempty"` // as asked for; empty: never
+	Expires  string   `json:"expires,omitempty"` // as requested; empty for no expiration
 	Reason   string   `json:"reason,omitempty"`
 	Created  string   `json:"created"`
 
@@ -43,35 +43,35 @@ type AccessRequest struct {
 	By      iam.ARN `json:"by,omitempty"`
 	Changed string  `json:"changed,omitempty"`
 	Answer  string  `json:"answer,omitempty"`
-	Ends    string  `json:"ends,omitempty"` // when the access ends that was given
+	Ends    string  `json:"ends,omitempty"` // when the granted access expires
 
 	Own       bool   `json:"own,omitempty"`
 	Decidable bool   `json:"decidable,omitempty"`
-	Until     string `json:"until,omitempty"` // when it would end at the latest if the caller agreed; empty: as asked for
+	Until     string `json:"until,omitempty"` // the latest expiration if the caller approved it; empty means as requested
 
-	Today  map[string]Reach `json:"today,omitempty"`  // what the user may do there without it
-	After  map[string]Reach `json:"after,omitempty"`  // and would with it: policies can deny it all the same
+	Today  map[string]Reach `json:"today,omitempty"`  // the user's current access to the resource
+	After  map[string]Reach `json:"after,omitempty"`  // the access after approval, which policies can still deny
 	Others []string         `json:"others,omitempty"` // users, groups and roles who have the same access
 }
 
-// AccessRequests are requests that concern the caller.
+// AccessRequests lists the access requests that concern the caller.
 type AccessRequests struct {
 	Requests []AccessRequest `json:"requests"`
-	Pending  int             `json:"pending"` // how many wait for the caller's decision
+	Pending  int             `json:"pending"` // the number that await the caller's decision
 }
 
-// Approval agrees to a request.
+// Approval approves an access request.
 type Approval struct {
-	Expires Time   `json:"expires,omitzero" audit:"kept"` // earlier than asked for
+	Expires Time   `json:"expires,omitzero" audit:"kept"` // earlier than requested
 	Answer  string `json:"answer,omitempty" audit:"kept"`
 }
 
-// Denial refuses a request.
+// Denial denies an access request.
 type Denial struct {
 	Answer string `json:"answer,omitempty" audit:"kept"`
 }
 
-// Approvers are named for a bucket or folder.
+// Approvers are the approvers of a bucket or folder.
 type Approvers struct {
 	Bucket string   `json:"bucket" audit:"kept"`
 	Prefix string   `json:"prefix,omitempty" audit:"kept"`
@@ -80,7 +80,7 @@ type Approvers struct {
 	Roles  []string `json:"roles,omitempty" audit:"kept"`
 }
 
-// ApproversList is who is named for which bucket or folder.
+// ApproversList lists the approvers by bucket and folder.
 type ApproversList struct {
 	Approvers []Approvers `json:"approvers"`
 }

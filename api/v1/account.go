@@ -30,36 +30,36 @@ type Account struct {
 	Alias          string        `json:"alias,omitempty"`
 	Status         string        `json:"status"`
 	Created        string        `json:"created"`
-	First          bool          `json:"first,omitempty"` // the store was created with it: the operator's
+	First          bool          `json:"first,omitempty"` // the operator's account, which was created with the store
 	Quotas         Quotas        `json:"quotas"`
 	ServiceControl []string      `json:"service_control_policies"`
 
-	Limits *portable.Limits `json:"limits,omitempty"` // of the S3 servers; nil: none
-	InUse  *InUse           `json:"in_use,omitempty"` // nil: not asked for
+	Limits *portable.Limits `json:"limits,omitempty"` // on the S3 servers; nil if none
+	InUse  *InUse           `json:"in_use,omitempty"` // nil if not requested
 }
 
-// InUse is what an account has of what its quotas limit.
+// InUse is an account's usage of its quotas.
 type InUse struct {
 	Users                int `json:"users"`
 	TotalKeys            int `json:"total_keys"`
 	TotalServiceAccounts int `json:"total_service_accounts"`
 	Buckets              int `json:"buckets"`
-	*Stored                  // nil: it is not known
+	*Stored                  // nil if unknown
 }
 
-// Stored is what the buckets of an account store, as their S3 servers have told.
+// Stored is the storage usage of an account's buckets, as their S3 servers reported it.
 type Stored struct {
 	Storage    uint64 `json:"storage_bytes"`
 	Objects    uint64 `json:"objects"`
-	Measured   string `json:"measured"`             // since when storage and objects hold
-	Unmeasured int    `json:"unmeasured,omitempty"` // buckets that are not in them
+	Measured   string `json:"measured"`             // when storage and objects were measured
+	Unmeasured int    `json:"unmeasured,omitempty"` // buckets that are not included
 }
 
-// Quotas bound an account. Zero is what the settings of the store say, or no limit.
+// Quotas limit an account. Zero means the store's setting, or no limit.
 type Quotas struct {
 	Users           uint32 `json:"users"`
 	KeysPerUser     uint32 `json:"keys_per_user"`
-	ServiceAccounts uint32 `json:"service_accounts"` // of a user
+	ServiceAccounts uint32 `json:"service_accounts"` // per user
 	PolicySize      uint32 `json:"policy_size"`
 	SessionRate     uint32 `json:"sessions_per_second"`
 
@@ -67,39 +67,39 @@ type Quotas struct {
 	TotalServiceAccounts uint32 `json:"total_service_accounts"`
 }
 
-// AccountChange is what to say of an account. What is nil or empty stays as it is.
+// AccountChange holds the fields of an account to set. Nil or empty fields are unchanged.
 type AccountChange struct {
-	ID             iam.AccountID `json:"id,omitempty" audit:"kept"` // of a new account; empty: any that is free
+	ID             iam.AccountID `json:"id,omitempty" audit:"kept"` // of a new account; generated if empty
 	Name           *string       `json:"name,omitempty" audit:"kept"`
 	Email          *string       `json:"email,omitempty" audit:"kept"`
 	Status         string        `json:"status,omitempty" audit:"kept"`
 	Quotas         *Quotas       `json:"quotas,omitempty" audit:"all"`
 	ServiceControl *[]string     `json:"service_control_policies,omitempty" audit:"kept"`
 
-	Limits *portable.Limits `json:"limits,omitempty" audit:"all"` // of the S3 servers
+	Limits *portable.Limits `json:"limits,omitempty" audit:"all"` // on the S3 servers
 }
 
-// NewAccount is an account with the access key of its root user, which is told once.
+// NewAccount is an account with the access key of its root user, which is returned only once.
 type NewAccount struct {
 	Account
 	Key    iam.AccessKeyID `json:"access_key_id"`
 	Secret string          `json:"secret_access_key"`
 }
 
-// Belonging is how many things of a kind an account has, and the names of the first hundred.
+// Belonging is the number of an account's records of one kind, and the names of the first hundred.
 type Belonging struct {
 	Kind  string   `json:"kind"`
 	Count int      `json:"count"`
 	Names []string `json:"names"`
 }
 
-// WholeAccount is an account with what it has.
+// WholeAccount is an account with its contents.
 type WholeAccount struct {
 	Account
 	Has []Belonging `json:"has"`
 }
 
-// DeletedAccount is what an account had.
+// DeletedAccount lists the contents of a deleted account.
 type DeletedAccount struct {
 	Deleted []Belonging `json:"deleted"`
 }
@@ -112,7 +112,7 @@ type Accounts struct {
 
 func (p Accounts) Items() []Account { return p.Accounts }
 
-// AccountRecord is a record of the audit log for those in the account that it is about.
+// AccountRecord is an audit record as the users of the affected account see it.
 type AccountRecord struct {
 	Time       string            `json:"time"`
 	Request    string            `json:"request"`
@@ -125,7 +125,7 @@ type AccountRecord struct {
 	Outcome    string            `json:"outcome"`
 }
 
-// AccountAudit is a page of the calls about an account, the newest first.
+// AccountAudit is a page of the calls that concern an account, newest first.
 type AccountAudit struct {
 	Records []AccountRecord `json:"records"`
 	Page

@@ -24,26 +24,26 @@ var (
 		"list requests and bytes by account, bucket, principal and kind of request, `from` one day `to` another, `per` `hour`, `day` or `total`; the operator may name one `account`; `refused` counts the unsuccessful requests of a row; see [usage](../accounts.md#usage-and-bills)", OfAccount, From, To, Per)}
 )
 
-// Bucket is what the store has of a bucket.
+// Bucket is the store's record of a bucket.
 type Bucket struct {
 	Name    string        `json:"name"`
-	Account iam.AccountID `json:"account"` // that owns it
+	Account iam.AccountID `json:"account"` // the owner
 	Policy  string        `json:"policy,omitempty"`
-	Public  []string      `json:"public,omitempty"` // what everybody can do without credentials
+	Public  []string      `json:"public,omitempty"` // the kinds of anonymous access
 
-	Limits *portable.Limits `json:"limits,omitempty"` // of the S3 servers; nil: none
-	Stored *Stored          `json:"stored,omitempty"` // nil: it is not known
+	Limits *portable.Limits `json:"limits,omitempty"` // on the S3 servers; nil if none
+	Stored *Stored          `json:"stored,omitempty"` // nil if unknown
 }
 
 // Grant is access to a bucket, or to a folder in it.
 type Grant struct {
 	Bucket  string         `json:"bucket" audit:"kept"`
-	Prefix  string         `json:"prefix,omitempty" audit:"kept"` // the folder; empty: the whole bucket
-	Access  []string       `json:"access" audit:"kept"`           // words of policy.Accesses
-	Expires Nullable[Time] `json:"expires,omitzero" audit:"kept"` // null: never; left out: access that was given before keeps its end
+	Prefix  string         `json:"prefix,omitempty" audit:"kept"` // the folder; empty for the whole bucket
+	Access  []string       `json:"access" audit:"kept"`           // names from policy.Accesses
+	Expires Nullable[Time] `json:"expires,omitzero" audit:"kept"` // null for no expiration; if omitted, an existing grant retains its expiration
 }
 
-// NewGrant gives access to a user, a group or a role.
+// NewGrant grants access to a user, a group or a role.
 type NewGrant struct {
 	User  string `json:"user,omitempty" audit:"kept"`
 	Group string `json:"group,omitempty" audit:"kept"`
@@ -51,20 +51,20 @@ type NewGrant struct {
 	Grant
 }
 
-// Granted is what was given.
+// Granted lists the granted access.
 type Granted struct {
 	Given []Given `json:"given"`
 }
 
-// Given is a part of what was given.
+// Given is one kind of granted access.
 type Given struct {
 	Access  string       `json:"access"`
 	Policy  string       `json:"policy"`
 	Expires string       `json:"expires,omitempty"`
-	Before  *GivenBefore `json:"before,omitempty"` // there if it was given before, with the end that it had
+	Before  *GivenBefore `json:"before,omitempty"` // set if the access was already granted
 }
 
-// GivenBefore is the end of access that was given before; empty: never.
+// GivenBefore holds the previous expiration of a grant, which is empty if it had none.
 type GivenBefore struct {
 	Expires string `json:"expires,omitempty"`
 }
@@ -82,27 +82,27 @@ type Buckets struct {
 
 func (p Buckets) Items() []Bucket { return p.Buckets }
 
-// Owner is the account that a bucket is given to, by name or number.
+// Owner is the account to which a bucket is assigned, by name or number.
 type Owner struct {
 	Account iam.AccountID `json:"account" audit:"kept"`
 }
 
-// Usage is what requests of one kind used.
+// Usage is the usage by requests of one kind.
 type Usage struct {
-	Time      string        `json:"time"`    // when the period begins
-	Account   iam.AccountID `json:"account"` // that pays
+	Time      string        `json:"time"`    // the start of the period
+	Account   iam.AccountID `json:"account"` // the billed account
 	Bucket    string        `json:"bucket,omitempty"`
-	Principal iam.ARN       `json:"principal,omitempty"` // empty: nobody signed
+	Principal iam.ARN       `json:"principal,omitempty"` // empty for anonymous requests
 	Kind      string        `json:"kind"`                // read, write, list, delete or other
 	Requests  uint64        `json:"requests"`
 	Successes uint64        `json:"successes"`
-	Refused   uint64        `json:"refused,omitempty"` // of those that are about no bucket
+	Refused   uint64        `json:"refused,omitempty"` // unsuccessful requests, in rows without a bucket
 	Received  uint64        `json:"received_bytes"`
 	Sent      uint64        `json:"sent_bytes"`
 }
 
-// UsageList is what was used in a time.
+// UsageList is the usage in a period.
 type UsageList struct {
 	Usage       []Usage  `json:"usage"`
-	SilentNodes []string `json:"silent_nodes,omitempty"` // what they know is missing
+	SilentNodes []string `json:"silent_nodes,omitempty"` // nodes whose data is missing
 }

@@ -41,16 +41,16 @@ var (
 		"remove the previous certificate authority")}
 )
 
-// WillConfirm is a header field of [SaveSnapshot]. With it, the backup counts when the client calls [ConfirmBackup]; without it,
-// when all of it was sent.
+// WillConfirm is a request header of [SaveSnapshot]. With it, the backup is recorded when the client calls [ConfirmBackup]; without
+// it, when the whole snapshot has been sent.
 const WillConfirm = "X-Doorward-Will-Confirm"
 
-// ClusterStatus is the state of a cluster as its members tell it.
+// ClusterStatus is the state of a cluster as its members report it.
 type ClusterStatus struct {
 	ClusterID    string          `json:"cluster_id"`
 	Epoch        string          `json:"epoch"`
-	Node         string          `json:"node"`   // that answers
-	Leader       string          `json:"leader"` // empty: none is known
+	Node         string          `json:"node"`   // the responding node
+	Leader       string          `json:"leader"` // empty if unknown
 	Term         uint64          `json:"term"`
 	Index        uint64          `json:"index"`
 	FeatureLevel uint16          `json:"feature_level"`
@@ -58,9 +58,9 @@ type ClusterStatus struct {
 	Voters       int             `json:"voters"`
 	Healthy      bool            `json:"healthy"` // there is a leader, and every member is healthy
 	Members      []ClusterMember `json:"members"`
-	Warnings     []string        `json:"warnings,omitempty"` // what endangers the store as a whole
+	Warnings     []string        `json:"warnings,omitempty"` // risks to the store as a whole
 	LastBackup   string          `json:"last_backup,omitempty"`
-	Authority    string          `json:"authority,omitempty"` // fingerprint of the one that signs the members' certificates; empty: they are made by hand
+	Authority    string          `json:"authority,omitempty"` // fingerprint of the CA that signs the members' certificates; empty if they are issued manually
 }
 
 // ClusterMember is a node of a cluster.
@@ -74,16 +74,16 @@ type ClusterMember struct {
 	FeatureLevel uint16  `json:"feature_level"`
 	Term         uint64  `json:"term"`
 	Index        uint64  `json:"index"`
-	Lag          uint64  `json:"lag"` // commands behind the furthest member
+	Lag          uint64  `json:"lag"` // commands behind the most advanced member
 	DiskMillis   float64 `json:"disk_ms"`
 	FreeBytes    uint64  `json:"free_bytes"`
 	Healthy      bool    `json:"healthy"`
-	Reason       string  `json:"reason,omitempty"` // why it is not
-	Gossip       string  `json:"gossip"`           // alive, suspect, left or dead; empty: nothing was heard of it
+	Reason       string  `json:"reason,omitempty"` // why it is unhealthy
+	Gossip       string  `json:"gossip"`           // alive, suspect, left or dead; empty if unknown
 	CertExpires  string  `json:"certificate_expires,omitempty"`
 }
 
-// JoinToken is leave to become a member. Token is known in the answer to its creation only.
+// JoinToken authorizes a node or sidecar to join. Token is returned only on creation.
 type JoinToken struct {
 	ID      string  `json:"id"`
 	Kind    string  `json:"kind"` // node or sidecar
@@ -96,51 +96,51 @@ type JoinToken struct {
 	Token   string  `json:"token,omitempty"`
 }
 
-// JoinTokens are the tokens that wait and those that members used.
+// JoinTokens lists the unused tokens and those that members used.
 type JoinTokens struct {
 	Tokens []JoinToken `json:"tokens"`
 }
 
-// NewJoinToken is a token to make.
+// NewJoinToken is a join token to create.
 type NewJoinToken struct {
 	Kind string `json:"kind" audit:"kept"` // node or sidecar
 	Name string `json:"name,omitempty" audit:"kept"`
-	TTL  uint32 `json:"ttl_seconds,omitempty" audit:"kept"` // zero: an hour
+	TTL  uint32 `json:"ttl_seconds,omitempty" audit:"kept"` // one hour if zero
 }
 
-// Force has a change made that can endanger the cluster.
+// Force allows a change that can endanger the cluster.
 type Force struct {
 	Force bool `json:"force" audit:"kept"`
 }
 
-// Successor is the node that is to lead; empty: any that has a vote.
+// Successor is the next leader. Empty means any voter.
 type Successor struct {
 	To string `json:"to" audit:"kept"`
 }
 
-// Rotation is how far the secrets have come to be encrypted with the current encryption key.
+// Rotation is the progress of re-encrypting the secrets with the current encryption key.
 type Rotation struct {
 	SealKey  string `json:"seal_key"`
 	Resealed int    `json:"resealed"` // by this call
-	Stale    int    `json:"stale"`    // still encrypted with a former key
+	Stale    int    `json:"stale"`    // still encrypted with a previous key
 }
 
-// GossipRotation is what a rotation of the gossip's keys came to.
+// GossipRotation is the result of rotating the gossip encryption key.
 type GossipRotation struct {
-	Key    uint32   `json:"key"`    // number of the one in use
-	Absent []string `json:"absent"` // nodes that learn of it when they are back
+	Key    uint32   `json:"key"`    // number of the key in use
+	Absent []string `json:"absent"` // nodes that receive the key when they return
 }
 
-// Authorities is how far the replacement of the members' authority has come.
+// Authorities is the progress of rotating the cluster's certificate authority (CA).
 type Authorities struct {
-	Authorities []Authority `json:"authorities"` // the one that signs first
+	Authorities []Authority `json:"authorities"` // the signing CA first
 	Next        string      `json:"next"`        // stage, use or drop
-	Behind      []Straggler `json:"behind"`      // the first of those for whom that is too early
+	Behind      []Straggler `json:"behind"`      // the first of the members that are not ready for that step
 	BehindTotal int         `json:"behind_total"`
-	ByHand      []string    `json:"by_hand"` // nodes that have no certificate of these
+	ByHand      []string    `json:"by_hand"` // nodes whose certificates none of these CAs issued
 }
 
-// Authority signs the certificates of members, or is to, or did.
+// Authority is a current, staged or former CA for the members' certificates.
 type Authority struct {
 	Fingerprint string `json:"fingerprint"`
 	Duty        string `json:"duty"`            // signing, staged, former
@@ -149,15 +149,15 @@ type Authority struct {
 	Certificate string `json:"certificate"` // PEM
 }
 
-// Straggler is a member for whom a step is too early.
+// Straggler is a member that is not ready for a step.
 type Straggler struct {
 	Kind   string `json:"kind"` // node or sidecar
 	Name   string `json:"name"`
 	Reason string `json:"reason"`
 }
 
-// AuthorityStep is a step of the replacement.
+// AuthorityStep is a step of the CA rotation.
 type AuthorityStep struct {
 	Force       bool   `json:"force" audit:"kept"`
-	Fingerprint string `json:"fingerprint,omitempty" audit:"kept"` // of the one to drop; empty: the one that signed before
+	Fingerprint string `json:"fingerprint,omitempty" audit:"kept"` // of the CA to drop; empty for the previous signing CA
 }

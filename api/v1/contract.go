@@ -1,11 +1,11 @@
-// Package v1 is the contract of the calls under /v1: how each is named, what it takes and answers, and which permission
-// it needs. The server, the client and docs/reference/api.md are held to it.
+// Package v1 is the contract of the calls under /v1: their routes, request and response types, and required permissions. The server,
+// the client and docs/reference/api.md must all conform to it.
 //
-// Each answer to a signed call has the field index too, the log index of the change or of the state that was read. The
-// server adds it, so that messages leave it out.
+// Each response to a signed call also has the field index: the log index of the change, or of the state that was read. The server adds
+// it, so the response types omit it.
 //
-// A field of a request is kept by the audit log if its tag says audit:"kept", or audit:"all" for one with all that is in
-// it. Of a field whose name speaks of a secret, only the name is kept.
+// The audit log records a request field that has the tag audit:"kept". With audit:"all", it also records all nested fields. If a
+// field's name suggests a secret, only the name is recorded.
 package v1
 
 import (
@@ -15,38 +15,38 @@ import (
 	"strings"
 )
 
-// Call is a call whose request has a body of type In, or [None], and whose answer is an Out.
+// Call is a call with a request body of type In, or [None], and a response of type Out.
 type Call[In, Out any] struct{ Route }
 
-// Route is what there is to say of a call beside its messages.
+// Route describes a call, apart from its request and response types.
 type Route struct {
-	// Pattern is its method and path as [http.ServeMux] writes them. Logs, metrics and the audit log name the call by it.
+	// Pattern is the method and path in the syntax of [http.ServeMux]. Logs, metrics and the audit log use it as the call's name.
 	Pattern string
-	// Permission is what the caller needs; empty: nothing, or none but being whom the call is about.
+	// Permission is the required permission. It is empty if the call needs none, or none for the caller's own resources.
 	Permission string
 	// Purpose is Markdown for the reference.
 	Purpose string
 	Params  []Param
-	// Changes tells calls that may change something from those that only read.
+	// Changes is set if the call may change something, and unset if it only reads.
 	Changes bool
 }
 
 // None is the body of a request without one.
 type None struct{}
 
-// Done is the answer to a change that has nothing else to tell. Nil stands for it.
+// Done is the empty response to a change. Handlers return nil for it.
 type Done struct{}
 
-// Stream is an answer that is written as it comes, and no JSON.
+// Stream is a streamed response that is not JSON.
 type Stream func(w io.Writer) error
 
-// Page ends the answer of a list. Marker asks for the page that follows; empty: this is the last one.
-// An answer that also has a method Items can be read as a whole by the client.
+// Page is the pagination part of a list response. Marker requests the next page, and is empty on the last page. If the response also
+// has an Items method, the client can read all pages in one call.
 type Page struct {
 	Marker string `json:"marker,omitempty"`
 }
 
-// Next is the marker of the page that follows.
+// Next returns the marker of the next page.
 func (p Page) Next() string { return p.Marker }
 
 func route(pattern, permission, purpose string, params ...parameter) Route {
@@ -57,20 +57,19 @@ func route(pattern, permission, purpose string, params ...parameter) Route {
 	return r
 }
 
-// list is the route of a list that is read in pages and can be searched.
+// list returns the route of a paginated, searchable list.
 func list(pattern, permission, purpose string, params ...parameter) Route {
 	return route(pattern, permission, purpose, append([]parameter{Marker, MaxItems, Search}, params...)...)
 }
 
-// question is the route of a POST that changes nothing.
+// question returns the route of a POST that changes nothing.
 func question(pattern, permission, purpose string) Route {
 	r := route(pattern, permission, purpose)
 	r.Changes = false
 	return r
 }
 
-// Request returns the method of a call, and its path with a query, for parameters with values. Those without a value are
-// left out.
+// Request returns the method of a call, and its path and query for the given parameter values. Empty values are omitted.
 func (r *Route) Request(values ...Value) (method, target string) {
 	method, target, _ = strings.Cut(r.Pattern, " ")
 	query := url.Values{}
@@ -88,8 +87,8 @@ func (r *Route) Request(values ...Value) (method, target string) {
 	return method, target
 }
 
-// escape writes a name as a segment of a path. Clients and proxies take the names "." and ".." for folders, escaped or not,
-// so these are escaped once more. New users cannot have them.
+// escape encodes a name as a path segment. Clients and proxies treat "." and ".." as relative paths, escaped or not, so these names
+// are escaped twice. New users cannot have them.
 func escape(name string) string {
 	if name == "." || name == ".." {
 		name = strings.ReplaceAll(name, ".", "%2E")
@@ -97,7 +96,7 @@ func escape(name string) string {
 	return url.PathEscape(name)
 }
 
-// Unescape undoes what is special about "." and ".." in a segment that was read from a path.
+// Unescape reverses the extra escaping of "." and ".." in a path segment.
 func Unescape(segment string) string {
 	switch segment {
 	case "%2E":

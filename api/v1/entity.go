@@ -32,7 +32,7 @@ var (
 		"validate a `document` of a `kind` (`identity`, `session`, `boundary`, `bucket`, `trust`, `service-control`) without saving it. Returns the `problem` or `warnings` that saving would produce, and how the document differs from the one that it `replaces`, with an example")}
 )
 
-// Entity is what users, groups and roles have in common in a list.
+// Entity holds the fields that users, groups and roles have in common in a list.
 type Entity struct {
 	Name    string       `json:"name"`
 	ARN     iam.ARN      `json:"arn"`
@@ -47,7 +47,7 @@ type Group struct {
 	Members []string `json:"members,omitempty"` // the first MembersShown
 }
 
-// MembersShown is how many members a list of groups names.
+// MembersShown is the maximum number of members per group in a list.
 const MembersShown = 5
 
 // Groups is a page of groups.
@@ -69,23 +69,23 @@ type Roles struct {
 	Page
 }
 
-// Policy is a managed policy in a list, with what tells at a glance whether it needs attention.
+// Policy is a managed policy in a list, with a summary that shows whether it needs attention.
 type Policy struct {
 	Policy      string  `json:"policy"`
 	ARN         iam.ARN `json:"arn"`
 	Builtin     bool    `json:"builtin"`
 	Description string  `json:"description,omitempty"`
-	Holders     int     `json:"holders"`  // users, groups and roles of the account that have it, as a boundary too
+	Holders     int     `json:"holders"`  // users, groups and roles of the account that have it, including as a boundary
 	Version     string  `json:"version"`  // the default
-	Versions    int     `json:"versions"` // that are kept
+	Versions    int     `json:"versions"` // the number of stored versions
 	Updated     string  `json:"updated"`
 	Verdict
 }
 
-// Verdict is what there is to say of a document in a list.
+// Verdict summarizes a policy document in a list.
 type Verdict struct {
 	Size     int  `json:"size"`     // in characters without white space; of a bucket policy, in bytes
-	Warnings int  `json:"warnings"` // that [CheckPolicy] has
+	Warnings int  `json:"warnings"` // the number that [CheckPolicy] reports
 	Idle     bool `json:"idle"`     // none of its statements can apply
 }
 
@@ -95,36 +95,36 @@ type Policies struct {
 	Page
 }
 
-// Permission is a policy that speaks on what a user or role may do.
+// Permission is a policy that applies to a user or role.
 type Permission struct {
 	// Source is direct, inline, group, role, boundary or service-control.
 	Source string  `json:"source"`
 	Group  string  `json:"group,omitempty"`
-	Role   string  `json:"role,omitempty"` // of somebody who signs in with an identity provider
+	Role   string  `json:"role,omitempty"` // of an SSO user
 	Policy string  `json:"policy"`
 	ARN    iam.ARN `json:"arn,omitempty"` // of a managed policy
-	// Expires is when it allows nothing more, in RFC 3339.
+	// Expires is when the policy stops allowing anything, in RFC 3339.
 	Expires string `json:"expires,omitempty"`
-	// Document is that of a service control policy: whom it limits may read it.
+	// Document is set for a service control policy. The principals that it limits are allowed to read it.
 	Document string `json:"document,omitempty"`
 }
 
-// Permissions are those of a user or role.
+// Permissions lists the policies of a user or role.
 type Permissions struct {
 	Permissions []Permission `json:"permissions"`
 }
 
-// Removed is how many members a group had.
+// Removed is the number of members that were removed from a group.
 type Removed struct {
 	Removed int `json:"removed"`
 }
 
-// PolicyToDetach is a managed policy to detach from everybody.
+// PolicyToDetach is a managed policy to detach from all users, groups and roles.
 type PolicyToDetach struct {
 	Policy iam.ARN `json:"policy" audit:"kept"`
 }
 
-// Detached is from how many a policy was detached.
+// Detached is the number of attachments that were removed.
 type Detached struct {
 	Detached int `json:"detached"`
 }
@@ -136,9 +136,9 @@ type Draft struct {
 	Replaces string `json:"replaces,omitempty"`
 }
 
-// Remarks are what saving a draft would answer, and how it differs from what it replaces.
+// Remarks holds the result that saving a draft would have, and how the draft differs from the document that it replaces.
 type Remarks struct {
-	Problem  string          `json:"problem,omitempty"` // why it would be refused
+	Problem  string          `json:"problem,omitempty"` // why it would be rejected
 	Size     int             `json:"size"`              // in characters without white space; of a bucket policy, in bytes
 	MaxSize  int             `json:"max_size"`          // zero for a service control policy
 	Warnings []Remark        `json:"warnings"`

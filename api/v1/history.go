@@ -19,32 +19,32 @@ var (
 	OneChange = Text{Name: "change", Max: 128, Audited: true}
 )
 
-// PastChange is what one command has changed.
+// PastChange holds the changes of one command.
 type PastChange struct {
 	ID      string   `json:"id"`
 	Time    string   `json:"time"`
 	Caller  iam.ARN  `json:"caller"`
-	Action  string   `json:"action,omitempty"`  // the call; empty: the store did it by itself
+	Action  string   `json:"action,omitempty"`  // the call; empty for an automatic change by the store
 	Request string   `json:"request,omitempty"` // id of the call, which may have made more changes
 	Effects []Effect `json:"effects"`
 	More    int      `json:"more,omitempty"` // effects that are not listed
 }
 
-// Effect is one thing that a change does.
+// Effect is one effect of a change.
 type Effect struct {
 	Of     string      `json:"of"`               // such as user/alice
 	Change string      `json:"change"`           // added, removed or changed
-	What   string      `json:"what,omitempty"`   // of it, such as policy or group; empty: itself
-	Name   string      `json:"name,omitempty"`   // of what, if it can have several
+	What   string      `json:"what,omitempty"`   // the changed aspect, such as policy or group; empty for the record itself
+	Name   string      `json:"name,omitempty"`   // identifies the item, if the record can have several
 	Before string      `json:"before,omitempty"` // never a secret
 	After  string      `json:"after,omitempty"`
-	Until  string      `json:"until,omitempty"` // when it ends
+	Until  string      `json:"until,omitempty"` // the expiration
 	Policy *PolicyDiff `json:"policy,omitempty"`
 }
 
-// PolicyDiff tells how a policy document differs from the one before.
+// PolicyDiff describes how a policy document differs from its previous version.
 type PolicyDiff struct {
-	Verdict string   `json:"verdict,omitempty"` // equal, narrower, wider, incomparable or unknown; empty: there was or is none
+	Verdict string   `json:"verdict,omitempty"` // equal, narrower, wider, incomparable or unknown; empty if either document is absent
 	Removed []string `json:"removed,omitempty"` // statements
 	Added   []string `json:"added,omitempty"`
 }
@@ -52,11 +52,11 @@ type PolicyDiff struct {
 // History is a page of changes.
 type History struct {
 	Changes []PastChange `json:"changes"`
-	Since   string       `json:"since,omitempty"` // when the history begins, on the last page, if older changes are gone
+	Since   string       `json:"since,omitempty"` // the start of the history; set on the last page if older changes were removed
 	Page
 }
 
-// ChangesToUndo names changes.
+// ChangesToUndo lists the changes to undo.
 type ChangesToUndo struct {
 	Changes []string `json:"changes" audit:"kept"`
 	// EnableSecrets restores replaced and separately deleted secrets with their former status, instead of disabled.
@@ -64,32 +64,32 @@ type ChangesToUndo struct {
 	DryRun        bool `json:"dry_run,omitempty" audit:"kept"`
 }
 
-// BackupRecords are the records of one thing in a backup.
+// BackupRecords holds the records of one item in a backup.
 type BackupRecords struct {
 	ClusterID string `json:"cluster_id"` // of the backup
 	Of        string `json:"of" audit:"kept"`
 	Records   []byte `json:"records"`       // secrets are encrypted
-	MAC       []byte `json:"mac,omitempty"` // that the backup has for the records
+	MAC       []byte `json:"mac,omitempty"` // the backup's MAC for the records
 	// AllowUnauthenticated accepts a MAC whose encryption key the store no longer has, as if there were none.
 	AllowUnauthenticated bool `json:"allow_unauthenticated,omitempty" audit:"kept"`
 	DryRun               bool `json:"dry_run,omitempty" audit:"kept"`
 }
 
-// ToForget names a user or an account that is gone.
+// ToForget names a deleted user or account.
 type ToForget struct {
 	Of     string `json:"of" audit:"kept"`
 	DryRun bool   `json:"dry_run,omitempty" audit:"kept"`
 }
 
-// Forgotten is what the history no longer has.
+// Forgotten describes what was removed from the history.
 type Forgotten struct {
-	Changes int      `json:"changes"` // that are about it, or were made by it
-	Stays   []string `json:"stays"`   // what other places still have
+	Changes int      `json:"changes"` // changes about the user or account, or made by it
+	Stays   []string `json:"stays"`   // the data that remains elsewhere
 }
 
-// Undone is what taking changes back does.
+// Undone is the result of an undo or restore.
 type Undone struct {
-	Changes  []PastChange `json:"changes"` // that are taken back, without their effects
+	Changes  []PastChange `json:"changes"` // the undone changes, without their effects
 	Effects  []Effect     `json:"effects"`
 	More     int          `json:"more,omitempty"` // effects that are not listed
 	Stays    []string     `json:"stays,omitempty"`

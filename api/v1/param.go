@@ -7,16 +7,16 @@ import (
 
 // Param is a parameter in the path or the query of a call.
 type Param struct {
-	Name     string // that of the query; in a path, that of the same parameter of the IAM API
-	Wildcard string // that stands for it in the path; empty: it is in the query
+	Name     string // the name in the query; for a path parameter, the name of the same parameter in the IAM API
+	Wildcard string // its wildcard in the path; empty for a query parameter
 	Kind     Kind
-	Min, Max int      // characters of a text, or values of a number; a Max of zero bounds nothing
-	OneOf    []string // the values that a text may have; nil: any
+	Min, Max int      // length of a text, or range of a number; a Max of zero means no limit
+	OneOf    []string // the allowed values of a text; nil allows any
 	Required bool
-	Audited  bool // the audit log keeps it
+	Audited  bool // the audit log records it
 }
 
-// Kind is what a parameter holds.
+// Kind is the type of a parameter's value.
 type Kind uint8
 
 const (
@@ -44,12 +44,12 @@ type Value struct {
 	text string
 }
 
-// Is gives the parameter a value. An empty text and false leave it out.
+// Is returns the parameter with a value. An empty text or false omits the parameter.
 func (p Text) Is(text string) Value { return Value{Param(p), text} }
 
 func (p Number) Is(n int) Value { return Value{Param(p), strconv.Itoa(n)} }
 
-// IfAny is Is, but zero leaves the parameter out.
+// IfAny is Is, but zero omits the parameter.
 func (p Number) IfAny(n int) Value {
 	if n == 0 {
 		return Value{of: Param(p)}
@@ -64,7 +64,7 @@ func (p Flag) Is(set bool) Value {
 	return Value{Param(p), "true"}
 }
 
-// In returns the value of the parameter in a request that was checked, or a default.
+// In returns the value of the parameter in a validated request, or byDefault if it is absent.
 func (p Number) In(request map[string]string, byDefault int) int {
 	if n, err := strconv.Atoi(request[p.Name]); err == nil {
 		return n
@@ -92,7 +92,7 @@ var (
 	Marker    = Text{Name: "Marker", Min: 1, Audited: true}
 	MaxItems  = Number{Name: "MaxItems", Min: 1, Max: 1000, Audited: true}
 	Search    = Text{Name: "search", Audited: true}
-	Cascade   = Flag{Name: "cascade", Audited: true} // with all that it has
+	Cascade   = Flag{Name: "cascade", Audited: true} // also delete the contents
 	Limit     = Number{Name: "limit", Min: 1, Max: 1000, Audited: true}
 	Resource  = Text{Name: "resource", Required: true, Audited: true}
 	OfAccount = Text{Name: "account", Audited: true}
@@ -104,7 +104,7 @@ var (
 	OfAll     = Flag{Name: "all", Audited: true}
 )
 
-// Parameters of queries that narrow one list.
+// Query parameters that filter one list.
 var (
 	SearchAll    = Text{Name: "search", Required: true, Audited: true}
 	ShowUsers    = Text{Name: "show", OneOf: []string{"no-permissions", "inactive"}, Audited: true}
@@ -124,7 +124,7 @@ var (
 
 	InBucket = Text{Name: "bucket", Required: true, Audited: true}
 	Prefix   = Text{Name: "prefix", Audited: true}
-	Kinds    = Text{Name: "access", Audited: true} // of access, with commas between them
+	Kinds    = Text{Name: "access", Audited: true} // comma-separated kinds of access
 
 	From = Text{Name: "from", Audited: true} // day, such as 2026-12-31
 	To   = Text{Name: "to", Audited: true}

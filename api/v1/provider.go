@@ -25,35 +25,34 @@ var (
 		"revoke the token")}
 )
 
-// Provider is an OpenID Connect provider with what the node that answers knows of it.
+// Provider is an OpenID Connect provider and its state on the responding node.
 type Provider struct {
 	ARN     iam.ARN  `json:"arn"`
 	URL     string   `json:"url"`
 	Clients []string `json:"client_ids"`
-	Pending bool     `json:"pending,omitempty"` // the operator of the store has to allow it
-	Problem string   `json:"problem,omitempty"` // why it did not answer the node that was asked
+	Pending bool     `json:"pending,omitempty"` // awaits the approval of the store's operator
+	Problem string   `json:"problem,omitempty"` // why the responding node could not reach it
 	Keys    string   `json:"keys_fetched,omitempty"`
 	SignIn  *SignIn  `json:"sign_in,omitempty"`
-	Page    string   `json:"sign_in_page,omitempty"` // where people sign in with it
+	Page    string   `json:"sign_in_page,omitempty"` // where users sign in with it
 }
 
-// SignIn is how people sign in to the web console with a provider.
+// SignIn configures single sign-on (SSO) to the web console with a provider.
 type SignIn struct {
 	Name      string   `json:"name" audit:"kept"`
 	ClientID  string   `json:"client_id" audit:"kept"`
-	Secret    string   `json:"client_secret,omitempty" audit:"kept"` // never answered
+	Secret    string   `json:"client_secret,omitempty" audit:"kept"` // never returned
 	HasSecret bool     `json:"has_client_secret,omitempty"`
 	Scopes    string   `json:"scopes" audit:"kept"`
 	Addresses []string `json:"addresses" audit:"kept"`
 }
 
-// EntryPolicy is a managed policy that the people of an entry of the LDAP directory have: the members
-// of a group, or one person.
+// EntryPolicy maps a managed policy to an LDAP entry: the members of a group, or one user.
 type EntryPolicy struct {
 	DN     string  `json:"dn"`
 	Policy string  `json:"policy"`
-	ARN    iam.ARN `json:"arn,omitempty"`  // empty: there is no such policy
-	File   bool    `json:"file,omitempty"` // from the file ldap.policies of the node that answered
+	ARN    iam.ARN `json:"arn,omitempty"`  // empty if the policy does not exist
+	File   bool    `json:"file,omitempty"` // from the responding node's ldap.policies file
 }
 
 // EntryChange is a policy to attach to an entry or to detach from it.
@@ -65,21 +64,21 @@ type EntryChange struct {
 // Directory is the state of the LDAP directory.
 type Directory struct {
 	Problem string        `json:"problem,omitempty"`
-	Missing []string      `json:"missing,omitempty"` // DNs that policies are mapped to and that it does not have
+	Missing []string      `json:"missing,omitempty"` // DNs that have policies mapped to them but are not in the directory
 	Mapping []EntryPolicy `json:"mapping"`
 }
 
-// IdentityProviders are those of the account.
+// IdentityProviders lists the identity providers of the account.
 type IdentityProviders struct {
 	Providers []Provider `json:"providers"`
 	Directory *Directory `json:"directory,omitempty"`
 }
 
-// SCIM is how an identity provider pushes users and groups to the account.
+// SCIM is the state of SCIM provisioning for the account.
 type SCIM struct {
 	URL     string `json:"url"`
-	Token   string `json:"token,omitempty"` // known in the answer to its creation only
+	Token   string `json:"token,omitempty"` // returned only on creation
 	Enabled bool   `json:"enabled"`
-	Users   int    `json:"users"` // that were pushed
+	Users   int    `json:"users"` // that were provisioned
 	Groups  int    `json:"groups"`
 }

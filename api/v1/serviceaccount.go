@@ -25,8 +25,7 @@ var (
 		"revoke a link of the caller, or any link with `doorward:DeleteServiceAccount` on its user", AccessKeyID)}
 )
 
-// ServiceAccount is a child of a user with a key pair of its own. Secret is known
-// in the answer to its creation and rotation only.
+// ServiceAccount is a child identity of a user, with its own key pair. Secret is returned only on creation and rotation.
 type ServiceAccount struct {
 	ID          iam.AccessKeyID `json:"access_key_id"`
 	Secret      string          `json:"secret_access_key,omitempty"`
@@ -43,14 +42,14 @@ type ServiceAccount struct {
 // ServiceAccounts is a page of service accounts.
 type ServiceAccounts struct {
 	ServiceAccounts []ServiceAccount `json:"service_accounts"`
-	Manageable      bool             `json:"manageable"`     // the caller may change those of the user
-	Ends            string           `json:"ends,omitempty"` // when all of them end, unless their owner signs in with an identity provider before
+	Manageable      bool             `json:"manageable"`     // the caller is allowed to change the user's service accounts
+	Ends            string           `json:"ends,omitempty"` // when they all expire, unless their owner signs in with an identity provider before then
 	Page
 }
 
 func (p ServiceAccounts) Items() []ServiceAccount { return p.ServiceAccounts }
 
-// NewServiceAccount is a service account to make for a user, or for the caller.
+// NewServiceAccount is a service account to create for a user, or for the caller.
 type NewServiceAccount struct {
 	User        string `json:"user,omitempty" audit:"kept"`
 	ID          string `json:"access_key_id,omitempty" audit:"kept"`
@@ -61,22 +60,21 @@ type NewServiceAccount struct {
 	Expires     Time   `json:"expires,omitzero" audit:"kept"`
 }
 
-// ServiceAccountChange is what to change of a service account. What is left out stays as it is.
+// ServiceAccountChange holds the fields of a service account to change. Omitted fields are unchanged.
 type ServiceAccountChange struct {
 	Name        string         `json:"name,omitempty" audit:"kept"`
 	Description *string        `json:"description,omitempty" audit:"kept"`
-	Policy      *string        `json:"policy,omitempty" audit:"kept"` // empty: all that the user may
+	Policy      *string        `json:"policy,omitempty" audit:"kept"` // empty for all permissions of the user
 	Status      string         `json:"status,omitempty" audit:"kept"`
-	Expires     Nullable[Time] `json:"expires,omitzero" audit:"kept"` // null: never
+	Expires     Nullable[Time] `json:"expires,omitzero" audit:"kept"` // null for no expiration
 	Secret      string         `json:"secret_access_key,omitempty" audit:"kept"`
 }
 
-// Link is a URL that gets an object or a folder for anyone who has it. URL is known in the answer to its creation
-// only.
+// Link is a URL with which any holder can read an object or a folder. URL is returned only on creation.
 type Link struct {
 	ID       iam.AccessKeyID `json:"access_key_id"`
-	User     string          `json:"user"`     // whose link it is
-	Resource string          `json:"resource"` // s3://BUCKET/KEY, with a slash at the end for a folder
+	User     string          `json:"user"`     // the owner
+	Resource string          `json:"resource"` // s3://BUCKET/KEY, with a trailing slash for a folder
 	URL      string          `json:"url,omitempty"`
 	Created  string          `json:"created"`
 	Expires  string          `json:"expires"`
@@ -89,11 +87,11 @@ type Links struct {
 	Page
 }
 
-// NewLink is a link to make.
+// NewLink is a link to create.
 type NewLink struct {
 	Resource string `json:"resource" audit:"kept"`
-	Seconds  int64  `json:"seconds" audit:"kept"`  // until it ends
-	Download bool   `json:"download" audit:"kept"` // browsers save the object and do not show it
+	Seconds  int64  `json:"seconds" audit:"kept"`  // until it expires
+	Download bool   `json:"download" audit:"kept"` // browsers save the object instead of displaying it
 	// Gateway declares that s3_url is a Doorward gateway, so that a link to an object is short and not a presigned URL.
 	Gateway bool `json:"gateway,omitempty" audit:"kept"`
 }

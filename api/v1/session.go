@@ -42,27 +42,26 @@ type Sessions struct {
 
 func (p Sessions) Items() []IssuedSession { return p.Sessions }
 
-// SessionsToRevoke are those of a user or role that were issued before an instant; zero: until now.
+// SessionsToRevoke selects the sessions of a user or role that were issued before a time. Zero means now.
 type SessionsToRevoke struct {
 	User         string `json:"user,omitempty" audit:"kept"`
 	Role         string `json:"role,omitempty" audit:"kept"`
 	IssuedBefore Time   `json:"issued_before,omitzero" audit:"kept"`
 }
 
-// SignInWays are the ways to sign in to the console beside access keys.
+// SignInWays lists the console's sign-in methods other than access keys.
 type SignInWays struct {
-	Directory bool        `json:"directory"` // names and passwords of LDAP
+	Directory bool        `json:"directory"` // LDAP user names and passwords
 	Providers []SignInWay `json:"providers"`
 }
 
-// SignInWay is an identity provider with which people sign in.
+// SignInWay is an identity provider with which users sign in.
 type SignInWay struct {
 	ARN  iam.ARN `json:"arn"`
 	Name string  `json:"name"`
 }
 
-// SignInAttempt is one sign-in with a provider, as a browser tells of it. Names are those of OpenID
-// Connect.
+// SignInAttempt holds a browser's parameters for one sign-in with a provider. The names are those of OpenID Connect.
 type SignInAttempt struct {
 	Provider  iam.ARN `json:"provider"`
 	Redirect  string  `json:"redirect_uri"`
@@ -78,9 +77,9 @@ type SignInAddress struct {
 	Location string `json:"location"`
 }
 
-// SignedIn is the proof of somebody's identity, and what it is good for.
+// SignedIn holds a user's identity token and the roles that it can assume.
 type SignedIn struct {
 	Token string    `json:"token"`
-	Name  string    `json:"name"` // of the person, fit for a session
+	Name  string    `json:"name"` // the user's name, valid as a session name
 	Roles []iam.ARN `json:"roles"`
 }

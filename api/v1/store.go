@@ -23,47 +23,45 @@ var (
 		"export the identities of the account, without secrets", Origin)}
 )
 
-// Status tells which store answers and where it stands.
+// Status identifies the responding store.
 type Status struct {
 	ClusterID string        `json:"cluster_id"`
 	Account   iam.AccountID `json:"account"`
 	Created   string        `json:"created"`
 }
 
-// Sidecar is an authorizer that follows the store, or did lately.
+// Sidecar is an authorizer that replicates the store, or did so recently.
 type Sidecar struct {
 	Name      string    `json:"name"`
 	Version   string    `json:"version"`
-	Address   string    `json:"address,omitempty"` // of its connection; empty: in a node's process
+	Address   string    `json:"address,omitempty"` // of its connection; empty if it runs in a node's process
 	Connected bool      `json:"connected"`
 	Index     iam.Index `json:"index"`
-	Lag       uint64    `json:"lag"` // entries that the node which answers is ahead
+	Lag       uint64    `json:"lag"` // log entries behind the responding node
 	Staleness float64   `json:"staleness_seconds"`
 	Rate      uint32    `json:"decisions_per_second"`
-	Until     string    `json:"serves_until,omitempty"` // unless it hears from the store again; empty: it does not serve
+	Until     string    `json:"serves_until,omitempty"` // unless the store contacts it again; empty if it is not serving
 	Token     string    `json:"token,omitempty"`        // id of the join token that it used
-	Outdated  bool      `json:"outdated,omitempty"`     // it passes over records that the store can have and its version does not know
+	Outdated  bool      `json:"outdated,omitempty"`     // its version skips record types that the store can contain
 }
 
-// Sidecars are those that are known.
+// Sidecars lists the known sidecars.
 type Sidecars struct {
 	Sidecars    []Sidecar `json:"sidecars"`
-	SilentNodes []string  `json:"silent_nodes,omitempty"` // that were asked in vain for theirs
+	SilentNodes []string  `json:"silent_nodes,omitempty"` // nodes that could not be queried for their sidecars
 }
 
-// AuditLog is a piece of a node's audit log.
+// AuditLog is a range of a node's audit log.
 type AuditLog struct {
 	Entries []audit.Entry `json:"entries"`
-	// Next is where to go on: the next After, or the next Before, which is zero if there are no
-	// older records.
+	// Next is the After or Before value for the next page. With Before, it is zero if there are no older records.
 	Next uint64 `json:"next,omitempty"`
-	// Sequence and Head are of the newest record.
+	// Sequence and Head identify the newest record.
 	Sequence uint64 `json:"sequence"`
 	Head     string `json:"head"`
 }
 
-// Settings are those of the store, with their defaults filled in. The names are
-// those of the documentation and stay as they are.
+// Settings holds the store's settings, with defaults filled in. The JSON names are documented and must not change.
 type Settings struct {
 	PolicySize       uint32     `json:"policy_size" audit:"kept"`
 	KeysPerUser      uint32     `json:"keys_per_user" audit:"kept"`

@@ -40,7 +40,7 @@ var (
 		"with `search=TEXT`, find `users`, `groups`, `roles`, `policies`, `buckets`, `accounts` and `access_keys` in one call: the first 8 of each list that the caller may read, or `MaxItems`. `markers` continue the incomplete lists", MaxItems, SearchAll)}
 )
 
-// User is a user as the IAM API shows it, and what Doorward adds to AWS's user.
+// User is a user as the IAM API returns it, with Doorward's additional fields.
 type User struct {
 	Name    string  `xml:"UserName" json:"name"`
 	ARN     iam.ARN `xml:"Arn" json:"arn"`
@@ -50,14 +50,13 @@ type User struct {
 	Status  string  `xml:"-" json:"status,omitempty"`
 	POSIX   *POSIX  `xml:"-" json:"posix,omitempty"`
 	Tags    []Tag   `xml:"Tags>member" json:"tags,omitempty"`
-	// AccessKey is the access key id of the user's secret key; empty: it has none, or a list
-	// does not say.
+	// AccessKey is the access key id of the user's secret key. It is empty if there is none, and may be omitted in lists.
 	AccessKey string `xml:"-" json:"access_key_id,omitempty"`
-	// SignIn is how somebody of an identity provider signs in; nil for other users, and in lists.
+	// SignIn describes the sign-in of an SSO user. It is nil for other users, and in lists.
 	SignIn *UserSignIn `xml:"-" json:"sign_in,omitempty"`
-	// Expires is, of a member of a group, when the membership ends.
+	// Expires is set for a member of a group, and is when the membership expires.
 	Expires string `xml:"Expires" json:"expires,omitempty"`
-	// Limits are those of the S3 servers; nil: none, or a list does not say.
+	// Limits are the user's limits on the S3 servers. It is nil if there are none, and may be omitted in lists.
 	Limits *portable.Limits `xml:"-" json:"limits,omitempty"`
 }
 
@@ -66,12 +65,12 @@ type WholeUser struct {
 	User
 	Kind        string            `json:"kind"` // person or application
 	Groups      []string          `json:"groups,omitempty"`
-	GroupsUntil map[string]string `json:"groups_until,omitempty"` // when memberships end, by the name of the group
+	GroupsUntil map[string]string `json:"groups_until,omitempty"` // when memberships expire, by group name
 	Boundary    iam.ARN           `json:"permissions_boundary,omitempty"`
 	SecretKey   bool              `json:"secret_key"` // the user has the name-and-password form of a key
 }
 
-// POSIX is the owner of the files behind a user's objects.
+// POSIX is the owner of the files that store a user's objects.
 type POSIX struct {
 	UID uint32 `json:"uid"`
 	GID uint32 `json:"gid"`
@@ -85,26 +84,26 @@ func (p *POSIX) String() string {
 	return fmt.Sprintf("%d:%d", p.UID, p.GID)
 }
 
-// UserSignIn is how a user signs in who stands for somebody of an identity provider.
+// UserSignIn describes the sign-in of an SSO user.
 type UserSignIn struct {
 	Provider string  `json:"provider"`
 	Subject  string  `json:"subject"`
-	Role     iam.ARN `json:"role"` // gives the user's permissions
+	Role     iam.ARN `json:"role"` // grants the user's permissions
 	Last     string  `json:"last"`
-	Ends     string  `json:"ends"` // when the service accounts end without another sign-in
+	Ends     string  `json:"ends"` // when the service accounts expire unless the user signs in again
 }
 
-// UserSummary tells at a glance how a user is doing. What is below Created needs the permission iam:GetUser.
+// UserSummary is a user in a list. The fields after Kind require the permission iam:GetUser.
 type UserSummary struct {
 	Entity
 	Kind      string   `json:"kind"` // person or application
 	Status    string   `json:"status,omitempty"`
 	Groups    []string `json:"groups,omitempty"`
-	Role      string   `json:"role,omitempty"`       // that gives its permissions to somebody who signs in with an identity provider
-	Policies  *int     `json:"policies,omitempty"`   // that give the user something, by groups or that role as well
+	Role      string   `json:"role,omitempty"`       // grants the permissions of an SSO user
+	Policies  *int     `json:"policies,omitempty"`   // that apply to the user, including through groups or that role
 	OldestKey string   `json:"oldest_key,omitempty"` // when it was created
-	LastUsed  string   `json:"last_used,omitempty"`  // the day, of any key
-	Buckets   []string `json:"buckets,omitempty"`    // that the user can access, as policies write them, if the caller asked for them
+	LastUsed  string   `json:"last_used,omitempty"`  // the day of the last use of any key
+	Buckets   []string `json:"buckets,omitempty"`    // that the user can access, as policies name them; only if requested
 }
 
 // Users is a page of users.
@@ -115,8 +114,7 @@ type Users struct {
 
 func (p Users) Items() []UserSummary { return p.Users }
 
-// AccessKey is a long-term credential. Secret is known in the answer to its
-// creation only.
+// AccessKey is a long-term credential. Secret is returned only on creation.
 type AccessKey struct {
 	User    string          `xml:"UserName" json:"user,omitempty"`
 	ID      iam.AccessKeyID `xml:"AccessKeyId" json:"access_key_id"`
@@ -124,22 +122,22 @@ type AccessKey struct {
 	Status  string          `xml:"Status" json:"status"`
 	Created string          `xml:"CreateDate" json:"created"`
 	Expires string          `xml:"-" json:"expires,omitempty"`
-	// LastUsed is when it last signed a request at the latest: only the day is known. Empty: none is known of.
+	// LastUsed is the latest possible time of the last use, because only the day is recorded. It is empty if no use is known.
 	LastUsed string `xml:"-" json:"last_used,omitempty"`
 }
 
-// AccessKeys are those of a user.
+// AccessKeys lists the access keys of a user.
 type AccessKeys struct {
 	Keys []AccessKey `json:"access_keys"`
 }
 
-// OwnedKey is the access key of a user, a service account, a link or the root user, which Kind says.
+// OwnedKey is the access key of a user, a service account, a link or the root user, according to Kind.
 type OwnedKey struct {
 	Kind string `json:"kind"`
 	AccessKey
 }
 
-// AllAccessKeys is a page of the access keys of everybody.
+// AllAccessKeys is a page of all access keys of the account.
 type AllAccessKeys struct {
 	Keys []OwnedKey `json:"access_keys"`
 	Page
@@ -147,8 +145,8 @@ type AllAccessKeys struct {
 
 func (p AllAccessKeys) Items() []OwnedKey { return p.Keys }
 
-// Found are the first records of each list that the caller may read; nil: it may not. Package json leaves out the marker
-// of each list, since all have the same name.
+// Found holds the first records of each list. A list is nil if the caller is not allowed to read it. Package json omits the marker of
+// each list, because all markers have the same name.
 type Found struct {
 	*Users
 	*Groups
@@ -157,8 +155,8 @@ type Found struct {
 	*Buckets
 	*Accounts
 	*AllAccessKeys
-	// Markers continue the lists that were not read to their end, by the name of their field in the answer. Such a list
-	// can be empty although it has records that match.
+	// Markers continue the lists that were not read completely, by the name of their field in the response. Such a list can be empty
+	// although it has matching records.
 	Markers map[string]string `json:"markers,omitempty"`
 }
 
@@ -172,7 +170,7 @@ type NewUser struct {
 	Boundary  string          `json:"permissions_boundary,omitempty" audit:"kept"`
 }
 
-// NewUserWith is a user to create together with what it may do.
+// NewUserWith is a user to create together with groups, policies and grants.
 type NewUserWith struct {
 	NewUser
 	Groups   []string  `json:"groups,omitempty" audit:"kept"`
@@ -180,7 +178,7 @@ type NewUserWith struct {
 	Grants   []Grant   `json:"grants,omitempty" audit:"kept"`
 }
 
-// UserChange is what to change of a user. What is left out stays as it is.
+// UserChange holds the fields of a user to change. Omitted fields are unchanged.
 type UserChange struct {
 	NewName string                   `json:"new_name,omitempty" audit:"kept"`
 	NewPath string                   `json:"new_path,omitempty" audit:"kept"`
@@ -193,20 +191,20 @@ type SecretKey struct {
 	SecretKey string `json:"secret_key" audit:"kept"`
 }
 
-// SecretKeyID is the access key id to sign with by a user's secret key.
+// SecretKeyID is the access key id to use with a user's secret key.
 type SecretKeyID struct {
 	ID iam.AccessKeyID `json:"access_key_id"`
 }
 
-// NewAccessKey is a key to make, or with an id and a secret to take over from elsewhere.
+// NewAccessKey is an access key to create, or to import if it has an id and a secret.
 type NewAccessKey struct {
 	ID      string `json:"access_key_id,omitempty" audit:"kept"`
 	Secret  string `json:"secret_access_key,omitempty" audit:"kept"`
 	Expires Time   `json:"expires,omitzero" audit:"kept"`
 }
 
-// AccessKeyChange is what to change of a key. What is left out stays as it is.
+// AccessKeyChange holds the fields of an access key to change. Omitted fields are unchanged.
 type AccessKeyChange struct {
 	Status  string         `json:"status,omitempty" audit:"kept"`
-	Expires Nullable[Time] `json:"expires,omitzero" audit:"kept"` // null: never
+	Expires Nullable[Time] `json:"expires,omitzero" audit:"kept"` // null for no expiration
 }

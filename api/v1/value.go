@@ -13,13 +13,13 @@ type Tag struct {
 	Value string `json:"value"`
 }
 
-// Nullable tells a field that was left out from one that is null.
+// Nullable distinguishes an omitted field from a null field.
 type Nullable[T any] struct {
 	Given bool
 	Value *T
 }
 
-// Set is a field with a value, or null.
+// Set returns a field with a value, or with null if value is nil.
 func Set[T any](value *T) Nullable[T] { return Nullable[T]{true, value} }
 
 // UnmarshalJSON implements json.Unmarshaler.
@@ -28,19 +28,19 @@ func (n *Nullable[T]) UnmarshalJSON(text []byte) error {
 	return json.Unmarshal(text, &n.Value)
 }
 
-// MarshalJSON implements json.Marshaler. One that was left out needs the tag omitzero.
+// MarshalJSON implements json.Marshaler. The field needs the tag omitzero to be omitted.
 func (n Nullable[T]) MarshalJSON() ([]byte, error) { return json.Marshal(n.Value) }
 
-// Time is an instant as RFC 3339 text. The server reads it; a client passes on the text that its user wrote.
+// Time is an instant as RFC 3339 text. The server parses it; a client sends the text that its user entered.
 type Time struct {
 	At   iam.Time
 	text string
 }
 
-// TimeOf is the instant that a text names; empty: none.
+// TimeOf returns the Time for a text. An empty text means no time.
 func TimeOf(text string) Time { return Time{text: text} }
 
-// Until is the end that a text names; empty: never.
+// Until returns the expiration for a text. An empty text means no expiration.
 func Until(text string) Nullable[Time] {
 	if text == "" {
 		return Set[Time](nil)
