@@ -42,7 +42,7 @@ func writeGrant(w http.ResponseWriter, given url.Values) {
 func end(text string) (string, error) {
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || !at.After(time.Now()) {
-		return "", fmt.Errorf("the end %q is not a time in the future", text)
+		return "", fmt.Errorf("the expiration %q is not a time in the future", text)
 	}
 	return at.UTC().Format(time.RFC3339), nil
 }

@@ -71,7 +71,7 @@ func Handler(s3 string) http.Handler {
 		}
 		body, err := file(name)
 		if err != nil {
-			http.Error(w, "The console has no such file. It begins at /console/.", http.StatusNotFound)
+			http.Error(w, "The console has no such file. Its start page is /console/.", http.StatusNotFound)
 			return
 		}
 		sum := sha256.Sum256(body)

@@ -96,7 +96,7 @@ func Open(ctx context.Context, config Config) (*Host, error) {
 		return nil, fmt.Errorf("state directory: %w", err)
 	}
 	if config.Authorizer.Endpoints == nil {
-		config.Logger.Warn("endpoints is not set: buckets in host names are not recognised")
+		config.Logger.Warn("endpoints is not set: virtual-hosted-style requests are not recognized")
 	}
 	lock, err := lockState(config.State)
 	if err != nil {
@@ -115,12 +115,12 @@ func Open(ctx context.Context, config Config) (*Host, error) {
 
 func (c *Config) complete() error {
 	if len(c.Nodes) == 0 || c.State == "" {
-		return errors.New("embed: Nodes and State have to be set")
+		return errors.New("embed: Nodes and State are required")
 	}
 	if c.Name == "" {
 		name, err := os.Hostname()
 		if err != nil {
-			return fmt.Errorf("embed: no Name, and the host has none: %w", err)
+			return fmt.Errorf("embed: Name is empty, and the host name is unavailable: %w", err)
 		}
 		c.Name = name
 	}
@@ -140,7 +140,7 @@ func (h *Host) open() (err error) {
 		Nodes: c.Nodes, Name: c.Name, Version: c.Version, Dial: mesh.SidecarDialer(c.Name, h.files, c.Carrier),
 		Near: mesh.AtSite(c.Site),
 		Far: func(following string) {
-			c.Logger.Warn("no node of this site can serve", "site", c.Site, "following", following)
+			c.Logger.Warn("no node at this site is available", "site", c.Site, "following", following)
 		},
 		Report: h.report,
 		Refusals: func(account iam.AccountID, most int) ([]iam.RefusedRequest, iam.Time) {
@@ -266,7 +266,7 @@ func Log(log *slog.Logger) sidecar.Events {
 		},
 		SourceLost: func(err error, retry time.Duration) {
 			if reason := err.Error(); reason != lost || time.Since(told) >= lostAgain {
-				log.Warn("store lost, serving from memory", "retry", retry, "reason", err)
+				log.Warn("lost the connection to the store, serving from memory", "retry", retry, "reason", err)
 				lost, told = reason, time.Now()
 			}
 		},

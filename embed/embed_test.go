@@ -17,7 +17,7 @@ func TestAStoreThatStaysAwayIsToldOnceForEachReason(t *testing.T) {
 	for _, reason := range []string{"refused", "refused", "refused", "no route", "no route", "refused"} {
 		lost(errors.New(reason), time.Second)
 	}
-	if told := strings.Count(out.String(), "store lost"); told != 3 {
+	if told := strings.Count(out.String(), "lost the connection to the store"); told != 3 {
 		t.Errorf("told %d times, want 3:\n%s", told, &out)
 	}
 }

@@ -10,7 +10,7 @@ import (
 )
 
 // ErrInUse says that another process works with the state directory.
-var ErrInUse = errors.New("it is used by another sidecar or gateway: stop that one, or set another directory as state for this one")
+var ErrInUse = errors.New("it is used by another sidecar or gateway: stop that process, or set state to another directory")
 
 // lockState makes this host the only one to use a state directory until the file is closed,
 // which the kernel does for a process that dies. It holds between containers too, which do not

@@ -22,7 +22,7 @@ var ErrNoToken = errors.New("a join token is needed")
 
 // ErrNodeToken says that the token was made for a node. What it brought is worth more
 // than a host of an S3 server should have, and is given up.
-var ErrNodeToken = errors.New("the token lets a node in, not a sidecar")
+var ErrNodeToken = errors.New("the join token is for a node, not for a sidecar")
 
 // joinTime bounds joining, and rejoinTime joining anew, which a start does not depend on.
 const (
@@ -123,7 +123,7 @@ func (h *Host) renew(ctx context.Context) error {
 	c.Wanted, c.Wake = h.wanted, h.wake
 	c.Renewed = func(ctx context.Context) {
 		if err := h.source.Redial(ctx); err != nil {
-			h.config.Logger.Info("the new certificate is shown to the next node", "reason", err)
+			h.config.Logger.Info("the new certificate will be used for the next connection", "reason", err)
 		}
 	}
 	return enrol.Keep(ctx, c)

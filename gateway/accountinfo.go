@@ -25,7 +25,7 @@ func (i informing) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	informed, err := i.inform(r)
 	if err != nil {
-		i.gateway.config.Logger.Warn("cannot tell the store which buckets the S3 server has", "reason", err)
+		i.gateway.config.Logger.Warn("cannot send the S3 server's bucket list to the store", "reason", err)
 		return answer, nil
 	}
 	answer.Body.Close()
@@ -43,7 +43,7 @@ func (i informing) inform(r *http.Request) (*http.Response, error) {
 	answer, err := i.RoundTripper.RoundTrip(r)
 	if err == nil && answer.StatusCode != http.StatusOK {
 		answer.Body.Close()
-		return nil, fmt.Errorf("the store answers %s", answer.Status)
+		return nil, fmt.Errorf("the store returned %s", answer.Status)
 	}
 	return answer, err
 }

@@ -8,7 +8,7 @@ import (
 // errGrant refuses an ACL that gives something to anybody but the owner: policies alone decide, and
 // the S3 server knows nobody but the gateway.
 var errGrant = refusal("AccessControlListNotSupported", http.StatusBadRequest,
-	"ACLs grant nothing here. Make objects public with a bucket policy that allows s3:GetObject to \"*\", and share them with a bucket policy or a policy of the user.")
+	"ACLs cannot grant access. Make objects public with a bucket policy that allows s3:GetObject to \"*\", and share them with a bucket policy or a user policy.")
 
 const cannedACL = "X-Amz-Acl"
 

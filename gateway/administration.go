@@ -38,12 +38,12 @@ type administration struct {
 func (g *Gateway) closed(ctx context.Context, name string) error {
 	switch administers, err := g.administers(ctx, name); {
 	case err != nil:
-		g.config.Logger.Warn("the S3 server does not say where its administration is", "backend", g.config.Backend.Host, "path", "/"+name, "reason", err)
+		g.config.Logger.Warn("cannot locate the admin API of the S3 server", "backend", g.config.Backend.Host, "path", "/"+name, "reason", err)
 		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable,
-			fmt.Sprintf("The S3 server does not say whether /%s is a bucket or its administration. Please try again.", name))
+			fmt.Sprintf("The gateway cannot determine whether /%s is a bucket or the admin API of the S3 server. Please try again.", name))
 	case administers:
 		return refusal(iam.AccessDenied, http.StatusForbidden,
-			fmt.Sprintf("/%s is no bucket but the administration of the S3 server, which the gateway keeps closed. Its administrators ask the server itself.", name))
+			fmt.Sprintf("/%s is not a bucket but the admin API of the S3 server, which the gateway blocks. Administrators must connect to the S3 server directly.", name))
 	}
 	return nil
 }
@@ -64,7 +64,7 @@ func (g *Gateway) administers(ctx context.Context, name string) (bool, error) {
 	case err != nil:
 		return false, err
 	case status >= 500 || toMend[code] != "":
-		return false, fmt.Errorf("it answers %d %s", status, code)
+		return false, fmt.Errorf("the S3 server returned %d %s", status, code)
 	case status == http.StatusNotFound && (code == "NoSuchBucket" || code == "NoSuchKey"):
 		a.bucket = time.Now()
 		return false, nil
@@ -115,7 +115,7 @@ func (g *Gateway) Inspect(ctx context.Context) {
 		}
 		for _, path := range paths {
 			if status, _, err := g.inquire(ctx, name, path); err == nil && status != http.StatusForbidden && status != http.StatusUnauthorized && status < 500 {
-				g.config.Logger.Warn("the gateway's access key opens the administration of the S3 server",
+				g.config.Logger.Warn("the gateway's access key has access to the admin API of the S3 server",
 					"backend", g.config.Backend.Host, "path", "/"+name+"/"+path)
 				break
 			}

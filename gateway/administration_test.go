@@ -122,7 +122,7 @@ func TestAKeyThatMayDoTooMuchIsNamedInTheLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.Inspect(t.Context())
-		if text := log.String(); strings.Contains(text, "opens the administration") != (row.named != "") || !strings.Contains(text, row.named) {
+		if text := log.String(); strings.Contains(text, "has access to the admin API") != (row.named != "") || !strings.Contains(text, row.named) {
 			t.Errorf("the log says %q, want %q", text, row.named)
 		}
 	}
@@ -151,7 +151,7 @@ func TestAServerThatStartsLaterIsInspectedThen(t *testing.T) {
 			t.Fatal(err)
 		}
 		g.Inspect(t.Context())
-		if text := log.String(); !strings.Contains(text, "recognised the S3 server") || !strings.Contains(text, "opens the administration") {
+		if text := log.String(); !strings.Contains(text, "detected the S3 server") || !strings.Contains(text, "has access to the admin API") {
 			t.Errorf("the log says %q", text)
 		}
 	})

@@ -151,18 +151,18 @@ func (x *exchange) unanswered(err error) error {
 	x.doubtful = x.body == nil || x.body.whole.Load()
 	reason := err.Error()
 	if strings.Contains(reason, "malformed") { // net/http quotes what came, which may be the rest of an object
-		reason = "its answer is malformed"
+		reason = "the response is malformed"
 	}
-	x.gateway.config.Logger.Warn("the S3 server does not answer", "backend", x.gateway.config.Backend.Host, "reason", reason)
+	x.gateway.config.Logger.Warn("the S3 server is not responding", "backend", x.gateway.config.Backend.Host, "reason", reason)
 	if failed, ok := errors.AsType[net.Error](err); ok && failed.Timeout() {
-		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server does not answer in time. Please try again.")
+		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not respond in time. Please try again.")
 	}
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
 		x.gateway.known.Store(nil) // another server may take its place
 		x.doubtful = false
 		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server cannot be reached. Please try again.")
 	}
-	return refusal(sigv4.InternalError, http.StatusInternalServerError, "The S3 server broke off before it answered. Please try again.")
+	return refusal(sigv4.InternalError, http.StatusInternalServerError, "The S3 server closed the connection before it responded. Please try again.")
 }
 
 // refuse answers with an S3 error.
@@ -175,9 +175,9 @@ func (x *exchange) refuse(err error) {
 	switch {
 	case ok:
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		e = refusal(sigv4.IncompleteBody, http.StatusBadRequest, "The body ends too early.")
+		e = refusal(sigv4.IncompleteBody, http.StatusBadRequest, "The request body is incomplete.")
 	default:
-		x.gateway.config.Logger.Error("cannot answer a request", "reason", err)
+		x.gateway.config.Logger.Error("cannot serve a request", "reason", err)
 		e = refusal(sigv4.InternalError, http.StatusInternalServerError, "We encountered an internal error. Please try again.")
 	}
 	x.record.Status, x.record.Code = e.Status, e.Code

@@ -86,7 +86,7 @@ func (x *exchange) content() (body io.ReadCloser, length int64, err error) {
 
 // errFraming rejects an aws-chunked body that is signed as an unframed body.
 var errFraming = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
-	"The body comes in chunks (aws-chunked), but x-amz-content-sha256 says that it does not. Have the client sign STREAMING-UNSIGNED-PAYLOAD-TRAILER, or send no trailing checksum.")
+	"The body has aws-chunked encoding, but x-amz-content-sha256 does not declare it. Configure the client to sign STREAMING-UNSIGNED-PAYLOAD-TRAILER, or to send no trailing checksum.")
 
 // unsaidFraming rejects undeclared framing, which would be stored as object content. SDKs send it when configured to leave
 // the payload unsigned. A body is unframed if it has no trailer and its decoded length is absent or equals Content-Length.

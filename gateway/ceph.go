@@ -40,7 +40,7 @@ func (x *exchange) copiesIf(operation s3.Operation) error {
 		return refusal("PreconditionFailed", http.StatusPreconditionFailed, "At least one of the pre-conditions you specified did not hold.")
 	}
 	if tags := response.Header.Get("X-Amz-Tagging-Count"); untagged && tags != "" && tags != "0" {
-		return refusal("NotImplemented", http.StatusNotImplemented, "The S3 server copies the tags of an object in any case. Leave out x-amz-tagging-directive, and remove the tags of the copy.")
+		return refusal("NotImplemented", http.StatusNotImplemented, "The S3 server always copies the tags of an object. Omit x-amz-tagging-directive, and then remove the tags from the copy.")
 	}
 	return nil
 }

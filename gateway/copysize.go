@@ -45,7 +45,7 @@ func (x *exchange) copyFits() error {
 func (x *exchange) room(s protocol.Stored) (protocol.StoredAnswer, error) {
 	answers, err := x.gateway.config.Sidecar.Stored(x.in.Context(), []protocol.Stored{s})
 	if err != nil {
-		x.gateway.config.Logger.Warn("cannot find out how much is stored", "backend", x.gateway.config.Backend.Host, "reason", err)
+		x.gateway.config.Logger.Warn("cannot measure storage usage", "backend", x.gateway.config.Backend.Host, "reason", err)
 		return protocol.StoredAnswer{}, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The quota of the bucket cannot be checked. Please try again.")
 	}
 	return answers[0], nil
@@ -69,9 +69,9 @@ func (x *exchange) copySize() (uint64, error) {
 	case response.StatusCode == http.StatusNotFound:
 		return 0, nil
 	case response.StatusCode >= 500:
-		return 0, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server does not tell how large the source of the copy is. Please try again.")
+		return 0, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report the size of the copy source. Please try again.")
 	case response.StatusCode != http.StatusOK || unknown != nil: // a copy that the server makes all the same would count nothing
-		return 0, refusal("InvalidRequest", http.StatusBadRequest, "The bucket has a quota, and the S3 server does not tell how large the source of the copy is. Is the key right with which it is encrypted?")
+		return 0, refusal("InvalidRequest", http.StatusBadRequest, "The bucket has a quota, and the S3 server did not report the size of the copy source. If the source is encrypted, check the encryption key.")
 	}
 	return size, nil
 }

@@ -97,7 +97,7 @@ func TestCopiesCountWithTheirSize(t *testing.T) {
 			try("a part of a part", "a?partNumber=1&uploadId=u", "source", 200, "", "X-Amz-Copy-Source-Range", "bytes=10-109")
 			try("one byte too many", "a?partNumber=1&uploadId=u", "source", 403, "QuotaExceeded", "X-Amz-Copy-Source-Range", "bytes=0-99")
 			try("an object onto itself, for another type", "source", "source", 200, "", "X-Amz-Metadata-Directive", "REPLACE")
-			try("a source that is encrypted with another key", "a", "secret", 400, "does not tell how large", "X-Amz-Copy-Source-Server-Side-Encryption-Customer-Key", "guessed")
+			try("a source that is encrypted with another key", "a", "secret", 400, "did not report the size", "X-Amz-Copy-Source-Server-Side-Encryption-Customer-Key", "guessed")
 			try("with the right one", "a", "secret", 403, "QuotaExceeded", "X-Amz-Copy-Source-Server-Side-Encryption-Customer-Key", "key")
 		})
 	}

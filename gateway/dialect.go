@@ -155,7 +155,7 @@ func (g *Gateway) server(ctx context.Context) (*dialect, error) {
 		found.proves = *g.config.Hashes
 	}
 	found.capabilities = g.declared.With(found.name, found.release)
-	g.config.Logger.Info("recognised the S3 server", "backend", g.config.Backend.Host, "server", string(found.name),
+	g.config.Logger.Info("detected the S3 server", "backend", g.config.Backend.Host, "server", string(found.name),
 		"exact_keys", found.exact, "trailing_checksums", found.checksums, "payload_verification", found.proves)
 	g.known.Store(&found)
 	return &found, nil

@@ -200,7 +200,7 @@ func (c *directConn) head(r *http.Request) (*http.Response, error) {
 		case err != nil:
 			return nil, cmp.Or(broken, err)
 		case answer.StatusCode == http.StatusSwitchingProtocols || answer.StatusCode < http.StatusContinue:
-			return nil, errors.New("the server answers " + answer.Status)
+			return nil, errors.New("the server returned " + answer.Status)
 		case answer.StatusCode >= http.StatusOK:
 			c.limit.N, answer.Close = math.MaxInt64, answer.Close || broken != nil
 			return answer, c.SetDeadline(time.Time{})

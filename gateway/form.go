@@ -126,7 +126,7 @@ func taggingHeader(document string) (string, error) {
 		Tags []struct{ Key, Value string } `xml:"TagSet>Tag"`
 	}
 	if err := xml.Unmarshal([]byte(document), &tagging); err != nil {
-		return "", refusal("MalformedXML", http.StatusBadRequest, "The field tagging is not well-formed.")
+		return "", refusal("MalformedXML", http.StatusBadRequest, "The form field tagging is not well-formed.")
 	}
 	var pairs []string
 	for _, t := range tagging.Tags {

@@ -222,7 +222,7 @@ func sent(method, query string, header http.Header) (string, error) {
 			if piece == "" || name == "x-id" || method == http.MethodGet || method == http.MethodHead { // x-id is a note of SDKs
 				continue
 			}
-			return "", refusal("NotImplemented", http.StatusNotImplemented, "The query parameter "+name+" is not one of S3's.")
+			return "", refusal("NotImplemented", http.StatusNotImplemented, "The query parameter "+name+" is not an S3 parameter.")
 		}
 		if len(out) > 0 {
 			out = append(out, '&')

@@ -111,7 +111,7 @@ type Gateway struct {
 // New returns a gateway.
 func New(config Config) (*Gateway, error) {
 	if config.Sidecar == nil || config.Backend == nil || config.Key.AccessKeyID == "" {
-		return nil, errors.New("gateway: Sidecar, Backend and Key have to be set")
+		return nil, errors.New("gateway: Sidecar, Backend and Key are required")
 	}
 	if config.Transport == nil {
 		config.Transport = NewTransport()

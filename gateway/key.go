@@ -41,10 +41,10 @@ func (x *exchange) refuseAmbiguous() (err error) {
 }
 
 var errAmbiguous = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
-	"The key has a backslash, an empty segment, or one that is . or .., which the S3 server could take for another object. The gateway's setting exact_keys allows it for servers that do not.")
+	"The key has a backslash, an empty segment, or a . or .. segment, so the S3 server could resolve it to another object. If the server does not normalize keys, the gateway's setting exact_keys allows such keys.")
 
 var errTwice = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
-	"The S3 server could take a source with a percent sign in its key for another object. Copy it as a whole, or download it and upload it in parts.")
+	"The key of the copy source has a percent sign, so the S3 server could resolve it to another object. Copy the object in a single request, or download it and upload it in parts.")
 
 // copiesPart reports whether a copy becomes a part of an upload.
 func (x *exchange) copiesPart() bool {

@@ -86,7 +86,7 @@ func (l *link) serve() {
 
 var (
 	errEnded = refusal(iam.AccessDenied, http.StatusForbidden, "This link has expired or was revoked, or its address is incomplete. Ask the sender for a new link.")
-	errNone  = refusal("NoSuchKey", http.StatusNotFound, "There is no such file.")
+	errNone  = refusal("NoSuchKey", http.StatusNotFound, "The file does not exist.")
 )
 
 // refuse sends an error page to browsers, and plain text to other clients.
@@ -149,7 +149,7 @@ func (l *link) ask(method, key, query string) (*exchange, error) {
 	case status == http.StatusNotFound:
 		err = errNone
 	case status >= 400 && status != http.StatusPreconditionFailed && status != http.StatusRequestedRangeNotSatisfiable:
-		err = fmt.Errorf("the S3 server answers %s", x.response.Status)
+		err = fmt.Errorf("the S3 server returned %s", x.response.Status)
 	}
 	if err != nil {
 		x.response.Body.Close()

@@ -120,7 +120,7 @@ func TestALinkOpensItsFolderAndNothingElse(t *testing.T) {
 			{"an empty folder in it", "GET", "/photos/2026/06/", 200, `This folder is empty.`},
 			{"its head", "HEAD", "/photos/2026/", 200, ""},
 			{"an object", "GET", "/photos/2026/a%20b%2Bc%2541%20%C3%BC.txt", 200, "content of 2026/a b+c%41 ü.txt"},
-			{"what is not there", "GET", "/photos/2026/z.txt", 404, "There is no such file."},
+			{"what is not there", "GET", "/photos/2026/z.txt", 404, "The file does not exist."},
 			{"the folder above", "GET", "/photos/", 403, "expired or was revoked"},
 			{"the bucket without a slash", "GET", "/photos", 403, "expired or was revoked"},
 			{"no bucket", "GET", "/", 403, "expired or was revoked"},

@@ -82,7 +82,7 @@ func (x *exchange) visiblePage(query url.Values, page *buckets) error {
 		return x.unanswered(err)
 	}
 	if page.XMLName.Local != "ListAllMyBucketsResult" {
-		return x.unanswered(errors.New("the list of buckets is a document called " + page.XMLName.Local))
+		return x.unanswered(errors.New("the bucket list has the unexpected root element " + page.XMLName.Local))
 	}
 	page.Buckets, err = x.visible(page.Buckets)
 	return err

@@ -84,7 +84,7 @@ func (g *Gateway) keepMeasuring(ctx context.Context, known *measured) {
 		known.newOnly = began.Before(again)
 		err := g.measureAll(ctx, known)
 		if err != nil && ctx.Err() == nil && !known.failing {
-			g.config.Logger.Warn("cannot find out how much is stored", "backend", g.config.Backend.Host, "reason", err)
+			g.config.Logger.Warn("cannot measure storage usage", "backend", g.config.Backend.Host, "reason", err)
 		}
 		known.failing = err != nil
 		if !known.newOnly {
@@ -250,7 +250,7 @@ func (g *Gateway) partsOf(ctx context.Context, bucket string) (bytes uint64, err
 
 // errUncountable refuses the parts of an object that the server lists under another key than its own.
 var errUncountable = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
-	"The key has a control character. The S3 server does not tell how large the parts of such an object are, and the bucket has a quota: upload it as a whole.")
+	"The key has a control character. The bucket has a quota, and the S3 server does not report the part sizes of such an object. Upload the object in a single request.")
 
 // countable refuses parts that nobody could count for a quota, because XML has no way to write their key.
 func (x *exchange) countable() error {
@@ -272,7 +272,7 @@ func (x *exchange) countable() error {
 type unsuccessful int
 
 func (status unsuccessful) Error() string {
-	return fmt.Sprintf("the S3 server answers %d %s", int(status), http.StatusText(int(status)))
+	return fmt.Sprintf("the S3 server returned %d %s", int(status), http.StatusText(int(status)))
 }
 
 // read asks the S3 server with the gateway's own key for a document.

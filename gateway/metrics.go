@@ -25,7 +25,7 @@ type Metrics struct {
 // NewMetrics returns a Metrics with all counters at zero.
 func NewMetrics() *Metrics {
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{
-		Name: "doorward_gateway_requests_total", Help: "Requests of S3 clients by class of the HTTP status.",
+		Name: "doorward_gateway_requests_total", Help: "Requests from S3 clients, by HTTP status class.",
 	}, []string{"status"})
 	counter := func(name, help string) prometheus.Counter {
 		return prometheus.NewCounter(prometheus.CounterOpts{Name: "doorward_gateway_" + name, Help: help})
@@ -35,9 +35,9 @@ func NewMetrics() *Metrics {
 			Name: "doorward_gateway_request_seconds", Help: "Duration of requests, bodies included.",
 			Buckets: prometheus.ExponentialBuckets(0.0005, 4, 10),
 		}),
-		received: counter("received_bytes_total", "Bytes in the bodies of requests."),
-		sent:     counter("sent_bytes_total", "Bytes in the bodies of answers."),
-		broken:   counter("broken_answers_total", "Answers that ended early, because the S3 server or the client broke off."),
+		received: counter("received_bytes_total", "Bytes received in request bodies."),
+		sent:     counter("sent_bytes_total", "Bytes sent in response bodies."),
+		broken:   counter("broken_answers_total", "Responses that were truncated because the S3 server or the client closed the connection."),
 	}
 	for i := range m.requests {
 		m.requests[i] = requests.WithLabelValues(strconv.Itoa(i) + "xx")

@@ -41,7 +41,7 @@ func (x *exchange) belongs(field string, owner iam.AccountID) error {
 			return errOldSidecar
 		case account != owner:
 			return refusal(iam.AccessDenied, http.StatusForbidden,
-				fmt.Sprintf("The bucket does not belong to account %s, which %s expects.", account, field))
+				fmt.Sprintf("The bucket does not belong to account %s, which %s specifies.", account, field))
 		}
 	}
 	return nil

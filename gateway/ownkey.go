@@ -50,7 +50,7 @@ func (g *Gateway) blame(document []byte) bool {
 	}
 	if check != "" {
 		g.signer.rejection.set(fmt.Errorf("the S3 server at %s rejects the gateway's credentials with %s: check %s", g.config.Backend.Host, cause.Code, check))
-		g.config.Logger.Warn("the S3 server refuses the gateway's own signature",
+		g.config.Logger.Warn("the S3 server rejects the gateway's own signature",
 			"backend", g.config.Backend.Host, "code", cause.Code, "reason", cause.Message, "check", check)
 	}
 	return check != ""
@@ -78,5 +78,5 @@ func (x *exchange) ownKeyWorks(asked *http.Request) error {
 	}
 	refused.Body.Close()
 	return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable,
-		"The S3 server does not accept the gateway's own access key. The gateway's log says what its administrator has to check.")
+		"The S3 server does not accept the gateway's own access key. An administrator can find the setting to check in the gateway's log.")
 }

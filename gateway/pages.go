@@ -19,7 +19,7 @@ const (
 	maxPages = 1000
 )
 
-var errEndless = errors.New("the list of buckets does not end")
+var errEndless = errors.New("the pagination of the bucket list does not terminate")
 
 // everyPage follows continuation tokens and returns the buckets of all pages. read fetches one page.
 func everyPage(query url.Values, read func(url.Values, *buckets) error) (all buckets, err error) {

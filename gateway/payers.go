@@ -25,13 +25,13 @@ func newPayers() *payers {
 	labels := []string{"account", "bucket"}
 	return &payers{
 		requests: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "doorward_gateway_account_requests_total", Help: "Requests by the account that pays for them, and by bucket.",
+			Name: "doorward_gateway_account_requests_total", Help: "Requests, by billed account and bucket.",
 		}, labels),
 		received: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "doorward_gateway_account_received_bytes_total", Help: "Bytes in the bodies of requests, by account and bucket.",
+			Name: "doorward_gateway_account_received_bytes_total", Help: "Bytes received in request bodies, by account and bucket.",
 		}, labels),
 		sent: prometheus.NewCounterVec(prometheus.CounterOpts{
-			Name: "doorward_gateway_account_sent_bytes_total", Help: "Bytes in the bodies of responses, by account and bucket.",
+			Name: "doorward_gateway_account_sent_bytes_total", Help: "Bytes sent in response bodies, by account and bucket.",
 		}, labels),
 		known: make(map[[2]string]bool),
 	}

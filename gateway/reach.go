@@ -20,11 +20,11 @@ func (g *Gateway) Reach(ctx context.Context) error {
 	}
 	answer, err := g.config.Transport.RoundTrip(question)
 	if err != nil {
-		return fmt.Errorf("the S3 server at %s does not answer: %w", g.config.Backend.Host, err)
+		return fmt.Errorf("the S3 server at %s is not responding: %w", g.config.Backend.Host, err)
 	}
 	answer.Body.Close()
 	if answer.StatusCode >= http.StatusBadGateway {
-		return fmt.Errorf("the S3 server at %s answers %s", g.config.Backend.Host, answer.Status)
+		return fmt.Errorf("the S3 server at %s returned %s", g.config.Backend.Host, answer.Status)
 	}
 	return g.checkKey(ctx)
 }

@@ -79,15 +79,15 @@ func (s Socket) StoreAPI(ctx context.Context) string {
 // silent is what the client hears if the sidecar has not decided.
 func (s Socket) silent(ctx context.Context, err error) *sigv4.Error {
 	if errors.Is(err, protocol.ErrTooLarge) { // SDKs would repeat it for ever
-		return refusal("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too large for the sidecar. If it is older than the gateway, update it; otherwise name fewer objects at once.")
+		return refusal("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too large for the sidecar. If it is older than the gateway, update it; otherwise specify fewer objects per request.")
 	}
 	if errors.Is(err, client.ErrBusy) {
 		return refusal(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: "+err.Error()+".")
 	}
 	if ctx.Err() == nil { // else the client is gone
-		s.Logger.Warn("the sidecar does not answer: start it, or correct the setting sidecar_socket", "reason", err)
+		s.Logger.Warn("the sidecar is not responding: start it, or correct the setting sidecar_socket", "reason", err)
 	}
-	return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar does not answer: "+err.Error())
+	return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar is not responding: "+err.Error())
 }
 
 func tlsOf(secure bool, version string) protocol.TLS {

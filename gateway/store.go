@@ -73,7 +73,7 @@ func (c *Config) CheckStore(ctx context.Context) error { return c.storeNodes().C
 func newStore(config *Config, transport http.RoundTripper, reached func(ctx context.Context, index string)) http.Handler {
 	if config.Store == nil {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			refuseQuery(w, refusal("NotImplemented", http.StatusNotImplemented, "This gateway serves S3 alone: its setting store names no store for IAM and STS."))
+			refuseQuery(w, refusal("NotImplemented", http.StatusNotImplemented, "This gateway serves only S3. IAM and STS require its setting store, which is empty."))
 		})
 	}
 	return &httputil.ReverseProxy{
@@ -84,7 +84,7 @@ func newStore(config *Config, transport http.RoundTripper, reached func(ctx cont
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			config.Logger.Warn("the store does not answer", "store", config.Store.Host, "reason", err)
+			config.Logger.Warn("the store is not responding", "store", config.Store.Host, "reason", err)
 			w.Header().Set("Retry-After", "1")
 			refuseQuery(w, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again."))
 		},
@@ -151,7 +151,7 @@ func (x *exchange) tellStore(state string) (*http.Response, error) {
 	}
 	response, err := g.nodes.RoundTrip(out)
 	if err != nil {
-		g.config.Logger.Warn("the store does not answer", "store", g.config.Store.Host, "reason", err)
+		g.config.Logger.Warn("the store is not responding", "store", g.config.Store.Host, "reason", err)
 		return nil, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
 	}
 	g.reached(x.in.Context(), response.Header.Get("X-Doorward-Index"))
@@ -270,9 +270,9 @@ func (x *exchange) exists() (bool, error) {
 	case status == http.StatusNotFound:
 		return false, nil
 	case status == http.StatusBadRequest:
-		return false, refusal(s3.InvalidBucketName, http.StatusBadRequest, "The S3 server does not take this name for a bucket.")
+		return false, refusal(s3.InvalidBucketName, http.StatusBadRequest, "The S3 server does not accept this bucket name.")
 	case status >= 500:
-		return false, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server does not say whether it has the bucket. Please try again.")
+		return false, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report whether the bucket exists. Please try again.")
 	}
 	return true, nil
 }

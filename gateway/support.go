@@ -79,7 +79,7 @@ const eventHoldYears = "X-Amz-Object-Lock-Event-Hold-Duration-Years"
 // checkCreation checks the demands on a new object that are not in the table.
 func (x *exchange) checkCreation(operation s3.Operation) error {
 	if x.hasField(eventHoldYears) {
-		return errNotImplemented(eventHoldYears + " is not supported. Give the duration in days.")
+		return errNotImplemented(eventHoldYears + " is not supported. Specify the duration in days.")
 	}
 	if x.form != nil {
 		if document, ok := x.form.Field("tagging"); ok {

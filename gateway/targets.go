@@ -41,7 +41,7 @@ func (x *exchange) writesInto() error {
 	}
 	for n, name := range names {
 		if !may[n] {
-			return refusal(iam.AccessDenied, http.StatusForbidden, "The server would write into the bucket "+name+", which needs s3:PutObject on all objects of a bucket of your account.")
+			return refusal(iam.AccessDenied, http.StatusForbidden, "The server would write into the bucket "+name+". That bucket must belong to your account, and you need s3:PutObject on all of its objects.")
 		}
 	}
 	return nil

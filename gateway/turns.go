@@ -20,7 +20,7 @@ import (
 // The sidecar bounds the queue of each individual limit.
 const mostWaiting = 8192
 
-var errWaiting = refusal(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: too many requests wait for their turn.")
+var errWaiting = refusal(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: too many requests are queued.")
 
 // await blocks until the rate limits admit the given number of requests. paid means that the client had a turn before that number was known.
 func (x *exchange) await(requests int, allowed, paid bool) error {

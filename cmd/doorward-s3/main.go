@@ -51,7 +51,7 @@ func serve(input io.Reader, socket, objects, metadata string) error {
 	line, err := lines.ReadString('\n')
 	id, secret, _ := strings.Cut(strings.TrimSpace(line), ":")
 	if err != nil || id == "" || secret == "" {
-		return errors.New("want a line ACCESSKEY:SECRET on standard input, which has to stay open")
+		return errors.New("want a line ACCESSKEY:SECRET on standard input, which must stay open")
 	}
 	files, err := openBackend(objects, metadata, os.Stderr)
 	if err != nil {

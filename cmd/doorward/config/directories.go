@@ -27,9 +27,9 @@ func (l *LDAP) OfAccounts() (directories map[iam.AccountID]LDAP, wrong error) {
 		var settings LDAP
 		switch {
 		case !id.Valid():
-			err = fmt.Errorf("%s: the name has to be the number of an account with .yaml, such as 111111111111.yaml: `doorward account list` shows the numbers", path)
+			err = fmt.Errorf("%s: the file name must be an account number followed by .yaml, such as 111111111111.yaml: `doorward account list` shows the numbers", path)
 		case id == iam.FirstAccount:
-			err = fmt.Errorf("%s: the directory of the operator's account is in the settings ldap.… themselves", path)
+			err = fmt.Errorf("%s: configure the directory of the operator's account in the node's ldap.… settings", path)
 		default:
 			settings, err = readDirectory(path)
 		}
@@ -73,7 +73,7 @@ func readDirectory(path string) (LDAP, error) {
 	}
 	switch {
 	case in.LDAP.Accounts != "", !reflect.DeepEqual(in, Server{LDAP: in.LDAP}):
-		err = errors.New("an account has the settings of one directory alone, such as ldap.url: the others are for the configuration of the node")
+		err = errors.New("an account's file can contain only the settings of one directory, such as ldap.url: move other settings to the node's configuration")
 	case in.LDAP.URL == "":
 		err = errors.New("ldap.url is empty: set it, such as ldaps://ldap.example.org")
 	default:

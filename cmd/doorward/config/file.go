@@ -131,7 +131,7 @@ func (f *settingsFile[C]) duplicate(path string, first, second *yaml.Node) error
 			return fmt.Errorf("line %d: %s is the former name of %s: set only %[3]s", key.Line, key.Value, path)
 		}
 	}
-	return f.errorAt(second, "%s is already set on line %d: join the two, or remove one", path, first.Line)
+	return f.errorAt(second, "%s is already set on line %d: merge the two, or remove one", path, first.Line)
 }
 
 // maxShownLine is the length of the longest line that an error quotes, in bytes.
@@ -158,7 +158,7 @@ func (s Setting[C]) setFromYAML(in *C, node *yaml.Node) (err error) {
 		}
 	case *string:
 		if node.Kind != yaml.ScalarNode {
-			return errors.New("want a text")
+			return errors.New("want a string")
 		}
 		*v = node.Value
 	case *int:
@@ -188,10 +188,10 @@ func scalarsIn(list *yaml.Node) ([]string, error) {
 	values, size := []string{}, 0
 	for i, item := range list.Content {
 		if item = resolveAlias(item); item.Kind != yaml.ScalarNode {
-			return nil, fmt.Errorf("want a list of texts, and item %d is none: put it in quotation marks", i+1)
+			return nil, fmt.Errorf("want a list of strings, but item %d is not a string: put it in quotation marks", i+1)
 		}
 		if size += len(item.Value); size > maxFile {
-			return nil, errors.New("the aliases in this list make it larger than a settings file can be")
+			return nil, errors.New("the aliases in this list expand beyond the maximum size of a settings file")
 		}
 		if !isNull(item) {
 			values = append(values, item.Value)

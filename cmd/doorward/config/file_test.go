@@ -66,7 +66,7 @@ func TestAmbiguousSettingsAreRejectedAndSuggestionsStayInTheirGroup(t *testing.T
 		"keep_days: 90":                                              "did you mean audit.keep_days or history.keep_days?",
 		"changes.keep_days: 90":                                      "unknown field \"changes.keep_days\"\n",
 		"plain_http: maybe":                                          "[1:13] want true or false\n    1 | plain_http: maybe\n                    ^",
-		"listen: [a]":                                                "want a text",
+		"listen: [a]":                                                "want a string",
 		"regions: [a: b]":                                            "item 1 is none",
 		"history: {keep_days: 1e-1}":                                 "not a whole number",
 		"site: a\ndata: b\ntls:\n  key: c\n certificate: d\ninit: e": "line 5: did not find expected key",
@@ -91,7 +91,7 @@ func TestAliasesAreNeverExpanded(t *testing.T) {
 	}
 	for text, want := range map[string]string{
 		"a: [" + strings.Join(lists, ", ") + "]\nregions: *a40":                             `unknown field "a"`,
-		"regions: [" + strings.Join(lists, ", ") + "]":                                      "want a list of texts",
+		"regions: [" + strings.Join(lists, ", ") + "]":                                      "want a list of strings",
 		"regions: [&a " + strings.Repeat("x", 1<<20) + strings.Repeat(", *a", 10_000) + "]": "the aliases in this list",
 	} {
 		if _, err := parseServer(text); err == nil || !strings.Contains(err.Error(), want) {

@@ -149,15 +149,15 @@ func (g *Gateway) Complete(hostname string) {
 func (g *Gateway) Validate() error {
 	switch {
 	case g.Backend == "":
-		return errors.New("backend is empty: name the S3 server, such as http://127.0.0.1:9000")
+		return errors.New("backend is empty: set it to the URL of the S3 server, such as http://127.0.0.1:9000")
 	case !origin(g.Backend):
 		return fmt.Errorf("backend is %q: want the URL of an S3 server without a path, such as http://127.0.0.1:9000", g.Backend)
 	case g.BackendKey == "":
-		return errors.New("backend_key_file is empty: name a file with the S3 server's ACCESSKEY:SECRET")
+		return errors.New("backend_key_file is empty: set it to a file with the S3 server's ACCESSKEY:SECRET")
 	case count(g.TLS.Certificate, g.TLS.Key) == 1:
-		return errors.New("one of tls.certificate and tls.key is set: set both or none")
+		return errors.New("only one of tls.certificate and tls.key is set: set both or none")
 	case g.Region == "":
-		return errors.New("region is empty: name the S3 server's own, such as us-east-1")
+		return errors.New("region is empty: set it to the region of the S3 server, such as us-east-1")
 	}
 	if _, err := compat.Declare(g.Supports, false); err != nil {
 		return fmt.Errorf("backend_supports: %w", err)
@@ -190,7 +190,7 @@ func (g *Gateway) Validate() error {
 		return follower.Validate()
 	}
 	if len(g.Domains)+len(g.Regions) > 0 || g.AnyRegion {
-		return errors.New("domain, regions or any_region is set, but the sidecar decides what they mean: set endpoints, regions or any_region there, or name store nodes in nodes")
+		return errors.New("domain, regions or any_region is set, but this gateway uses the sidecar's settings: set endpoints, regions or any_region on the sidecar, or list store nodes in nodes")
 	}
 	return validateLog(g.LogLevel, g.LogFormat)
 }

@@ -46,7 +46,7 @@ func TestWrongPeerSettingsAreNamed(t *testing.T) {
 		want string
 	}{
 		"gossip that is no address": {Peer{Listen: "127.0.0.1:1", Gossip: "on"}, `peer.gossip is "on": want HOST:PORT, :PORT or off`},
-		"gossip of a lone node":     {Peer{Gossip: ":1"}, "peer.listen is empty, but other settings of peer are set: set it, such as :8471, or none of them"},
+		"gossip of a lone node":     {Peer{Gossip: ":1"}, "peer.listen is empty, but other peer settings are set: set it, such as :8471, or remove them"},
 		"negative time":             {Peer{Listen: "127.0.0.1:1", RemoveDeadHours: -1}, "peer.remove_dead_hours is -1: want a number of hours, or 0 for never"},
 	} {
 		s := Server{Peer: row.peer}

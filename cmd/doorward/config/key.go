@@ -33,7 +33,7 @@ func ReadKey(setting, file string) (sigv4.Credentials, error) {
 	}
 	if !found || id == "" || secret == "" || strings.ContainsAny(id+secret, " \t\r\n") ||
 		strings.ContainsAny(id+secret[:1], "\"'{") { // as in JSON, or with quotation marks around it
-		return sigv4.Credentials{}, fmt.Errorf("%s: %s holds no access key: want one line ACCESSKEY:SECRET, the AWS console's accessKeys.csv, or a profile as `aws configure` writes it", setting, file)
+		return sigv4.Credentials{}, fmt.Errorf("%s: %s contains no access key: want one line ACCESSKEY:SECRET, the AWS console's accessKeys.csv, or a profile as `aws configure` writes it", setting, file)
 	}
 	return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(id), Secret: secret}, nil
 }

@@ -75,7 +75,7 @@ var Settings = []Setting[Server]{
 	{"ldap.user_filter", "search `FILTER` for a user, with %s for the name; empty: (uid=%s)", func(s *Server) any { return &s.LDAP.UserFilter }},
 	{"ldap.name_attribute", "`ATTRIBUTE` that supplies the user's name in Doorward; empty: uid", func(s *Server) any { return &s.LDAP.NameAttribute }},
 	{"ldap.group_base", "base `DN` for group searches; empty: groups are ignored", func(s *Server) any { return &s.LDAP.GroupBase }},
-	{"ldap.group_filter", "`FILTER` for the groups of a user, %d for its DN; empty for groups of names", func(s *Server) any { return &s.LDAP.GroupFilter }},
+	{"ldap.group_filter", "`FILTER` for the groups of a user, %d for its DN; empty: a filter for groupOfNames entries", func(s *Server) any { return &s.LDAP.GroupFilter }},
 	{"ldap.policies", "`FILE` that maps DNs of users and groups to policies, JSON", func(s *Server) any { return &s.LDAP.Policies }},
 	{"ldap.accounts", "`DIR` with the LDAP settings of other accounts: one file NUMBER.yaml per account, with the settings above; empty for none", func(s *Server) any { return &s.LDAP.Accounts }},
 	{"log_level", "log `LEVEL`: debug, info, warn or error", func(s *Server) any { return &s.LogLevel }},
@@ -217,7 +217,7 @@ func readFile[C any](settings []Setting[C], in *C, origin map[string]string, nam
 	}
 	if err := parse(settings, in, origin, text, name); err != nil {
 		if ofVariables.Match(text) {
-			return fmt.Errorf("configuration %s: it has variables, not settings in YAML: give it to the environment, as EnvironmentFile= of systemd and --env-file of docker do", name)
+			return fmt.Errorf("configuration %s: the file contains environment variables, not YAML settings: load it into the environment, for example with systemd's EnvironmentFile= or docker's --env-file", name)
 		}
 		return fmt.Errorf("configuration %s: %w", name, textfile.ExplainYAML(text, err))
 	}

@@ -102,7 +102,7 @@ func TestSidecarSettingsThatCannotWorkAreRefusedByName(t *testing.T) {
 		{"a node without a port", func(s *Sidecar) { s.Nodes = []string{"store-1"} }, `nodes has "store-1"`},
 		{"no certificates to another machine", func(s *Sidecar) { s.Plain = true }, "plain is set"},
 		{"a certificate without its key", func(s *Sidecar) { s.Certificate = "c" }, "some of certificate"},
-		{"no door at all", func(s *Sidecar) { s.Socket, s.Gateway, s.HTTP = "", "", "" }, "nobody could ask"},
+		{"no door at all", func(s *Sidecar) { s.Socket, s.Gateway, s.HTTP = "", "", "" }, "are empty: set at least one"},
 		{"HTTP for everybody", func(s *Sidecar) { s.HTTP = ":8475" }, `http is ":8475"`},
 		{"an unknown proxy", func(s *Sidecar) { s.Proxy = "squid" }, `proxy is "squid"`},
 		{"a proxy without HTTP", func(s *Sidecar) { s.HTTP, s.Proxy = "", "nginx" }, "http is empty"},
@@ -110,7 +110,7 @@ func TestSidecarSettingsThatCannotWorkAreRefusedByName(t *testing.T) {
 		{"a snapshot key that is not wanted", func(s *Sidecar) { s.SnapshotKey = SnapshotKey{File: "f", None: true} }, "snapshot_key"},
 		{"no allow ever written", func(s *Sidecar) { s.Allows = 0 }, "decision_log_allows"},
 		{"host names", func(s *Sidecar) { s.Endpoints = []string{"s3.example.org", "S3:9000", "10.0.0.7", "[::1]:9000"} }, ""},
-		{"a URL for a host name", func(s *Sidecar) { s.Endpoints = []string{"https://s3.example.org"} }, `endpoints has "https://s3.example.org": want a host name alone`},
+		{"a URL for a host name", func(s *Sidecar) { s.Endpoints = []string{"https://s3.example.org"} }, `endpoints has "https://s3.example.org": want only a host name`},
 		{"one socket for two protocols", func(s *Sidecar) { s.Gateway = s.Socket }, "socket and versitygw_socket are both"},
 		{"no region", func(s *Sidecar) { s.Region = "" }, "region is empty"},
 		{"a region in capitals", func(s *Sidecar) { s.Region = "EU-Central-1" }, "clients sign for eu-central-1"},
@@ -240,13 +240,13 @@ func TestQuotationMarksAreNoPartOfAValue(t *testing.T) {
 	if err := os.MkdirAll(`"/store"`, 0o700); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Load("", os.Getenv, map[string]string{"data": `"/store"`}); err == nil || !strings.Contains(err.Error(), "what is there so far is in /") {
+	if _, err := Load("", os.Getenv, map[string]string{"data": `"/store"`}); err == nil || !strings.Contains(err.Error(), "the existing data is in /") {
 		t.Errorf("a store that is in such a folder: %v", err)
 	}
 }
 
 func TestRegionsThatNobodySignsForAreRefused(t *testing.T) {
-	for region, want := range map[string]string{"us-east-1": "", "RegionOne": "", "garage": "", "my_region.2": "", "us-east-1 eu-central-1": "commas between two", "'eu-1'": "name of a region", "EU-Central-1": "sign for eu-central-1"} {
+	for region, want := range map[string]string{"us-east-1": "", "RegionOne": "", "garage": "", "my_region.2": "", "us-east-1 eu-central-1": "commas between regions", "'eu-1'": "name of a region", "EU-Central-1": "sign for eu-central-1"} {
 		if err := validateRegions("regions", region); (err == nil) != (want == "") || err != nil && !strings.Contains(err.Error(), want) {
 			t.Errorf("%s: %v", region, err)
 		}
@@ -258,7 +258,7 @@ func TestAFileOfVariablesIsNoConfiguration(t *testing.T) {
 	if err := os.WriteFile(file, []byte("# ours\n\nDOORWARD_LISTEN=:8470\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Load(file, os.Getenv, nil); err == nil || !strings.Contains(err.Error(), "it has variables, not settings") {
+	if _, err := Load(file, os.Getenv, nil); err == nil || !strings.Contains(err.Error(), "contains environment variables, not YAML settings") {
 		t.Error(err)
 	}
 }

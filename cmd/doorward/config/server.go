@@ -142,7 +142,7 @@ type LDAP struct {
 func (l *LDAP) validate() error {
 	switch {
 	case l.URL == "" && *l != (LDAP{Accounts: l.Accounts}):
-		return errors.New("ldap.url is empty, but other settings of ldap are set: set it, such as ldaps://ldap.example.org, or none of them")
+		return errors.New("ldap.url is empty, but other ldap settings are set: set it, such as ldaps://ldap.example.org, or remove them")
 	case l.URL == "":
 	case count(l.PasswordFile, l.PasswordEnv) != 1:
 		return errors.New("set one of ldap.lookup_password_file and ldap.lookup_password_env")
@@ -203,21 +203,21 @@ func Default() Server {
 // would.
 func (s *Server) Validate() error {
 	if s.Data == "" {
-		return errors.New("data is empty: name the directory of the node's data")
+		return errors.New("data is empty: set it to the node's data directory")
 	}
 	switch {
 	case s.Init != "" && len(s.Join) > 0:
-		return errors.New("init and join are both set: set init for the first node of a store only, and join for each other")
+		return errors.New("init and join are both set: set init only on the first node of a store, and join on all other nodes")
 	case s.RootKey != "" && len(s.Join) == 0:
-		return errors.New("root_access_key_file is set, but join is empty: name the nodes of the new store in join, the one that begins it first")
+		return errors.New("root_access_key_file is set, but join is empty: list the nodes of the new store in join, starting with the node that creates it")
 	case len(s.Join) > 0 && s.Peer.Listen == "":
 		return errors.New("join is set, but peer.listen is empty, so no other node could reach this one: set it, such as :8471")
 	}
 	if s.LogStore != "" && s.LogStore != "wal" && s.LogStore != "bolt" {
-		return fmt.Errorf("log_store is %q: want wal or bolt, or nothing to leave the log as it is", s.LogStore)
+		return fmt.Errorf("log_store is %q: want wal or bolt, or empty to keep the current kind", s.LogStore)
 	}
 	if l := s.Limits; l.Requests < 0 || l.WrongSignatures < 0 || l.LockSeconds < 1 {
-		return errors.New("limits cannot be negative, and a lock lasts at least a second: set limits.requests or limits.wrong_signatures to 0 for none")
+		return errors.New("limits cannot be negative, and a lockout lasts at least a second: to disable a limit, set limits.requests or limits.wrong_signatures to 0")
 	}
 	if s.Audit.KeepDays < 0 || s.Audit.KeepMiB < 0 {
 		return errors.New("audit.keep_days and audit.keep_mib cannot be negative: set 0 for no limit")
@@ -258,7 +258,7 @@ func (s *Server) Validate() error {
 		return fmt.Errorf("%d of previous_encryption_key.file, .env, .credential and .passphrase are set: set one or none", n)
 	}
 	if len(s.Regions) == 0 {
-		return errors.New("regions is empty: name the region of the S3 servers, such as us-east-1")
+		return errors.New("regions is empty: set it to the region of the S3 servers, such as us-east-1")
 	}
 	if err := validateRegions("regions", s.Regions...); err != nil {
 		return err
@@ -286,9 +286,9 @@ func (s *Server) validateAPI() error {
 	case s.Metrics != "" && !isAddress(s.Metrics):
 		return fmt.Errorf("metrics is %q: want an address such as 127.0.0.1:8478", s.Metrics)
 	case (s.TLS.Certificate == "") != (s.TLS.Key == ""):
-		return errors.New("one of tls.certificate and tls.key is set: set both or none")
+		return errors.New("only one of tls.certificate and tls.key is set: set both or none")
 	case s.TLS.Certificate == "" && !s.Plain && !Loopback(host):
-		return fmt.Errorf("listen is %q, which others can reach, without TLS: set tls.certificate and tls.key, or plain_http if a proxy terminates TLS", s.Listen)
+		return fmt.Errorf("listen is %q, which other hosts can reach, without TLS: set tls.certificate and tls.key, or plain_http if a proxy terminates TLS", s.Listen)
 	}
 	return nil
 }
@@ -298,7 +298,7 @@ func (s *Server) validatePeer() error {
 	files := count(p.Certificate, p.Key, p.Authority)
 	if p.Listen == "" {
 		if files > 0 || p.Advertise != "" || len(p.Known) > 0 || p.Plain || p.Gossip != "" {
-			return errors.New("peer.listen is empty, but other settings of peer are set: set it, such as :8471, or none of them")
+			return errors.New("peer.listen is empty, but other peer settings are set: set it, such as :8471, or remove them")
 		}
 		return nil
 	}
@@ -310,15 +310,15 @@ func (s *Server) validatePeer() error {
 	case !isAddress(p.Listen):
 		return fmt.Errorf("peer.listen is %q: want HOST:PORT or :PORT", p.Listen)
 	case p.Advertise == "" && !Loopback(host) && (host == "" || net.ParseIP(host).IsUnspecified()):
-		return fmt.Errorf("peer.listen is %q, which is no address that other nodes could use: set peer.advertise, such as store-1:8471", p.Listen)
+		return fmt.Errorf("peer.listen is %q, which is not an address that other nodes could use: set peer.advertise, such as store-1:8471", p.Listen)
 	case p.Plain && files > 0:
-		return errors.New("peer.plain is set, and so is a certificate: set one of them")
+		return errors.New("peer.plain and a certificate are both set: set only one of them")
 	case p.Plain && !Loopback(host):
-		return fmt.Errorf("peer.listen is %q, which others can reach: peer.plain is for loopback", p.Listen)
+		return fmt.Errorf("peer.listen is %q, which other hosts can reach: peer.plain is for loopback", p.Listen)
 	case p.Gossip != "" && p.Gossip != GossipOff && !isAddress(p.Gossip):
 		return fmt.Errorf("peer.gossip is %q: want HOST:PORT, :PORT or %s", p.Gossip, GossipOff)
 	case files != 0 && files != 3:
-		return errors.New("some of peer.certificate, peer.key and peer.authority are set: set all three")
+		return errors.New("only some of peer.certificate, peer.key and peer.authority are set: set all three")
 	}
 	return nil
 }

@@ -167,19 +167,19 @@ func (s *Sidecar) Complete(hostname string) {
 func (s *Sidecar) Validate() error {
 	switch {
 	case len(s.Nodes) == 0:
-		return errors.New("nodes is empty: name a store node at least, such as store-1:8471")
+		return errors.New("nodes is empty: list at least one store node, such as store-1:8471")
 	case count(s.Certificate, s.Key, s.Authority)%3 != 0:
-		return errors.New("some of certificate, key and authority are set: set all three or none")
+		return errors.New("only some of certificate, key and authority are set: set all three or none")
 	case s.Plain && s.Certificate != "":
-		return errors.New("plain is set, and so is certificate: set one of them")
+		return errors.New("plain and certificate are both set: set only one of them")
 	case s.State == "":
-		return errors.New("state is empty: name a directory")
+		return errors.New("state is empty: set it to a directory")
 	case s.Socket == "" && s.Gateway == "" && s.HTTP == "":
-		return errors.New("socket, versitygw_socket and http are empty: nobody could ask")
+		return errors.New("socket, versitygw_socket and http are empty: set at least one, so that clients can connect")
 	case s.Socket != "" && s.Socket == s.Gateway:
 		return fmt.Errorf("socket and versitygw_socket are both %q: each needs a path of its own", s.Socket)
 	case s.Region == "":
-		return errors.New("region is empty: name the S3 server's own, such as us-east-1")
+		return errors.New("region is empty: set it to the region of the S3 server, such as us-east-1")
 	case s.Allows < 1:
 		return fmt.Errorf("decision_log_allows is %d: want 1 or more", s.Allows)
 	case s.SnapshotKey.None && (s.SnapshotKey.File != "" || s.SnapshotKey.Credential != ""), s.SnapshotKey.File != "" && s.SnapshotKey.Credential != "":
@@ -220,7 +220,7 @@ func (s *Sidecar) Validate() error {
 func validateHosts(setting string, hosts []string) error {
 	for _, host := range hosts {
 		if _, err := s3.New(s3.Config{Endpoints: []string{host}}); err != nil {
-			return fmt.Errorf("%s has %q: want a host name alone, such as s3.example.org", setting, host)
+			return fmt.Errorf("%s has %q: want only a host name, such as s3.example.org", setting, host)
 		}
 	}
 	return nil
@@ -235,7 +235,7 @@ func (s *Sidecar) validateHTTP() error {
 		return fmt.Errorf("http is %q: want HOST:PORT, such as 127.0.0.1:8475", s.HTTP)
 	}
 	if !Loopback(host) {
-		return fmt.Errorf("http is %q, which others can reach: callers there are trusted, so want 127.0.0.1, ::1 or localhost", s.HTTP)
+		return fmt.Errorf("http is %q, which other hosts can reach: callers at this address are trusted, so use 127.0.0.1, ::1 or localhost", s.HTTP)
 	}
 	return nil
 }

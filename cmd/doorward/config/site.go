@@ -17,9 +17,9 @@ func (s *Server) validateSite() error {
 	case p.Vote != "" && p.Vote != VoteAuto && p.Vote != VoteNever:
 		return fmt.Errorf("peer.vote is %q: want %s or %s", p.Vote, VoteAuto, VoteNever)
 	case p.Vote == VoteNever && p.Listen == "":
-		return errors.New("peer.vote is never, but peer.listen is empty, so this node is alone and has to vote: set peer.listen, such as :8471")
+		return errors.New("peer.vote is never, but peer.listen is empty, so this node is standalone and must vote: set peer.listen, such as :8471")
 	case p.LeaderSite != "" && s.Site == "":
-		return errors.New("peer.leader_site is set, but site is empty: name the site of this node")
+		return errors.New("peer.leader_site is set, but site is empty: set it to the site of this node")
 	}
 	return errors.Join(validateSite("site", s.Site), validateSite("peer.leader_site", s.Peer.LeaderSite))
 }

@@ -27,7 +27,7 @@ func parseDocument(text []byte) (*yaml.Node, error) {
 	case err != nil:
 		return nil, locateSyntaxError(text, err)
 	case len(documents) > 1:
-		return nil, fmt.Errorf("line %d: another YAML document begins here, and settings are one: remove the line ---", documents[1].Line)
+		return nil, fmt.Errorf("line %d: another YAML document begins here, but a settings file must be a single document: remove the line ---", documents[1].Line)
 	case len(documents) == 0 || len(documents[0].Content) == 0:
 		return nil, nil
 	}

@@ -19,7 +19,7 @@ func wholeNumber(text string) (int, error) {
 	}
 	number, err := strconv.ParseInt(plain, 0, strconv.IntSize)
 	if err != nil {
-		return 0, fmt.Errorf("%q is not a number that a setting can have", text)
+		return 0, fmt.Errorf("%q is not a whole number in the supported range", text)
 	}
 	return int(number), nil
 }
@@ -40,9 +40,9 @@ func (s Setting[C]) check(in *C) error {
 	for _, value := range values {
 		switch {
 		case textfile.Quoted(value):
-			return fmt.Errorf("the value %s has quotation marks, which would be a part of it: remove them%s", value, filesIn(s, value))
+			return fmt.Errorf("the value %s has quotation marks, which would become part of the value: remove them%s", value, filesIn(s, value))
 		case ofPath.MatchString(s.Usage) && value != "" && strings.ContainsRune("~$\"'“”„«", []rune(value)[0]):
-			return fmt.Errorf("%s is not a path: only a shell knows what it begins with: write the whole path%s", value, filesIn(s, value))
+			return fmt.Errorf("%s is not a path: only a shell interprets its first character: write the full path%s", value, filesIn(s, value))
 		}
 	}
 	return nil
@@ -57,7 +57,7 @@ func filesIn[C any](s Setting[C], value string) string {
 	if _, err := os.Stat(where); err != nil {
 		return ""
 	}
-	return "; what is there so far is in " + where + ": move it"
+	return "; the existing data is in " + where + ": move it"
 }
 
 var (
@@ -72,7 +72,7 @@ func validateRegions(setting string, regions ...string) error {
 	for _, region := range regions {
 		switch lower := strings.ToLower(region); {
 		case notInRegions.MatchString(region):
-			return fmt.Errorf("%s has %q: want the name of a region, such as us-east-1, and commas between two", setting, region)
+			return fmt.Errorf("%s has %q: want the name of a region, such as us-east-1, with commas between regions", setting, region)
 		case lower != region && awsRegion.MatchString(lower):
 			return fmt.Errorf("%s has %q: clients sign for %s, in lower case", setting, region, lower)
 		}

@@ -65,7 +65,7 @@ func takeSockets(config *Config) (sockets daemon.Sockets, err error) {
 			flag = "--data"
 		}
 		if inside && errors.Is(failed, syscall.EAGAIN) {
-			inUse = fmt.Errorf("another doorward runs with the data in %s: stop it, or choose another folder with --data", config.Dir)
+			inUse = fmt.Errorf("another doorward process is using the data in %s: stop it, or choose another directory with --data", config.Dir)
 		} else {
 			err = errors.Join(err, fmt.Errorf("%w: choose another path with %s", failed, flag))
 		}

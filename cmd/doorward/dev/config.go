@@ -58,7 +58,7 @@ type Config struct {
 
 func (c *Config) complete() error {
 	if c.Sample && !c.S3 {
-		return errors.New("--sample fills the S3 server that --s3 starts: say both")
+		return errors.New("--sample fills the S3 server that --s3 starts: pass both flags")
 	}
 	if c.S3 {
 		c.unasked = c.defaults()
@@ -141,5 +141,5 @@ func loopback(address string) error {
 	if serverconfig.Loopback(host) {
 		return nil
 	}
-	return errors.New("listen address " + address + " is not on loopback: dev mode speaks plain HTTP, for this machine only; choose 127.0.0.1, ::1 or localhost")
+	return errors.New("listen address " + address + " is not on loopback: dev mode serves plain HTTP, for this machine only; choose 127.0.0.1, ::1 or localhost")
 }

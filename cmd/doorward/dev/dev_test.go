@@ -72,7 +72,7 @@ func TestASecondStartWithTheSameDataSaysWhoHasIt(t *testing.T) {
 		t.Fatal(err)
 	}
 	defer sockets.Close()
-	want := "another doorward runs with the data in " + first.Dir + ": stop it, or choose another folder with --data"
+	want := "another doorward process is using the data in " + first.Dir + ": stop it, or choose another directory with --data"
 	if _, err := takeSockets(first); err == nil || err.Error() != want {
 		t.Errorf("error %v, want %s", err, want)
 	}

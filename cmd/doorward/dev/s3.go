@@ -47,7 +47,7 @@ func startS3(config Config) (*s3Server, error) {
 	}
 	s := &s3Server{socket: filepath.Join(dir, "s3.sock"), key: sigv4.Credentials{AccessKeyID: "gateway", Secret: rand.Text()}}
 	if len(s.socket) > maxSocket || strings.Contains(s.socket, ":") {
-		return nil, fmt.Errorf("the S3 server cannot have its socket at %s: choose a shorter path without a colon with --data", s.socket)
+		return nil, fmt.Errorf("the S3 server cannot create its socket at %s: choose a shorter path without a colon with --data", s.socket)
 	}
 	s.Part = service.Start("S3 server", func(ctx context.Context) error {
 		command := exec.CommandContext(ctx, program, s.socket, config.Objects, dir)
@@ -68,7 +68,7 @@ func startS3(config Config) (*s3Server, error) {
 			return err
 		}
 		if ctx.Err() == nil {
-			return errors.New("it ended by itself")
+			return errors.New("the process exited unexpectedly")
 		}
 		return nil
 	})
@@ -85,7 +85,7 @@ func findS3() (string, error) {
 	}
 	found, err := exec.LookPath(s3Program)
 	if err != nil {
-		return "", fmt.Errorf("the S3 server %s is neither beside this program nor in PATH: packages bring it, and `make run` builds it", s3Program)
+		return "", fmt.Errorf("the S3 server %s is neither in this program's directory nor in PATH: the packages include it, and `make run` builds it", s3Program)
 	}
 	return filepath.Abs(found)
 }
@@ -100,7 +100,7 @@ func (s *s3Server) wait(ctx context.Context) error {
 		}
 		select {
 		case <-ctx.Done():
-			return errors.New("the S3 server does not answer")
+			return errors.New("the S3 server is not responding")
 		case <-time.After(10 * time.Millisecond):
 		}
 	}

@@ -57,7 +57,7 @@ func (c *Config) begin(ctx context.Context, node *cluster.Node, api, s3 string) 
 	}
 	if c.Sample {
 		if err := (&sample{store, root, s3}).fill(ctx); err != nil {
-			return fmt.Errorf("fill the new store: %w", err)
+			return fmt.Errorf("add sample data to the new store: %w", err)
 		}
 	}
 	if err := makeUser(ctx, store, administrator); err != nil {

@@ -43,8 +43,8 @@ func (r Ready) write(name string) error {
 	return nil
 }
 
-const warning = `This is dev mode, for this machine only: plain HTTP on loopback, and the key
-that encrypts the secrets lies beside the data.
+const warning = `This is dev mode, for this machine only: it uses plain HTTP on loopback, and the key
+that encrypts the secrets is stored next to the data.
 `
 
 // readyOf says where everything is, and the root user's access key if the store is new.
@@ -94,7 +94,7 @@ func (c *Config) welcome(r Ready) error {
 		key = fmt.Sprintf("  export AWS_ACCESS_KEY_ID=%s\n  export AWS_SECRET_ACCESS_KEY=%s\n", r.AccessKeyID, r.SecretAccessKey)
 		b.WriteString("The root user's access key is in the lines below. It is shown only once: save it now.\n")
 	} else {
-		fmt.Fprintf(&b, `The root user's access key was shown at the first start. If it is lost, stop this and make a
+		fmt.Fprintf(&b, `The root user's access key was shown at the first start. If it is lost, stop Doorward and create a
 new one:
 
   %s
@@ -115,7 +115,7 @@ Paste into another terminal:
   aws --endpoint-url %[1]s iam list-users
   aws --endpoint-url %[1]s sts get-caller-identity
 
-An S3 server that asks on every request (versitygw v1.8.0, which `+"`make gateway`"+`
+To run an S3 server that has Doorward authorize every request (versitygw v1.8.0, which `+"`make gateway`"+`
 builds; its own root user's access key is not Doorward's):
 
   mkdir -p %[3]s
@@ -141,13 +141,13 @@ func (c *Config) welcomeS3(r Ready) error {
 	doorward, _ := programs()
 	fmt.Fprintf(&b, "\nDoorward serves. Its web console is at\n\n  %s/console/\n\n", r.Endpoint)
 	if r.AccessKeyID == "" {
-		fmt.Fprintf(&b, "The secret key of %s is no longer the one of the first start, and is not shown. If nobody knows it, stop\nthis and make an access key for the root user:\n\n  %s\n",
+		fmt.Fprintf(&b, "The secret key of %s has changed since the first start, and is not shown. If it is lost, stop\nDoorward and create an access key for the root user:\n\n  %s\n",
 			administrator, newRootKey(doorward, r.Data))
 	} else {
 		fmt.Fprintf(&b, "  user name   %s\n  secret key  %s\n", r.AccessKeyID, r.SecretAccessKey)
 	}
 	if r.AccessKeyID == "" {
-		fmt.Fprintf(&b, "\nS3 clients use %s. Paste into another terminal, after an access key:\n\n", r.Gateway)
+		fmt.Fprintf(&b, "\nS3 clients use %s. Export an access key in another terminal, then paste:\n\n", r.Gateway)
 	} else {
 		fmt.Fprintf(&b, "\nS3 clients use %s. Paste into another terminal:\n\n", r.Gateway)
 		fmt.Fprintf(&b, "  export AWS_ACCESS_KEY_ID=%s AWS_SECRET_ACCESS_KEY=%s\n", r.AccessKeyID, r.SecretAccessKey)

@@ -69,7 +69,7 @@ func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 			case <-told:
 				err := renewal.Check(ctx, follow.CheckFlag, sockets.own())
 				if err == nil {
-					p.Log.Info("waiting for long transfers to end before the reload")
+					p.Log.Info("waiting for long transfers to finish before the reload")
 					err = requests.settle(working, told, func() error {
 						return renewal.Check(ctx, follow.CheckFlag, sockets.own()) // it may have changed
 					})
@@ -81,12 +81,12 @@ func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 					err = sockets.hold(renewal)
 				}
 				if err == nil {
-					p.Log.Info("making place for a new program")
+					p.Log.Info("handing over to the new program")
 					_ = service.Tell(p.Getenv, "RELOADING=1") // the new one says READY=1
 					return true
 				}
 				requests.open()
-				p.Log.Error("reload refused, keeping the running program", "error", err)
+				p.Log.Error("reload rejected, keeping the running program", "error", err)
 			case <-working.Done():
 				return false
 			}

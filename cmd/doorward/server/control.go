@@ -64,7 +64,7 @@ type standing struct {
 func serveControl(node *cluster.Node, data string, log *slog.Logger) (stop func() error) {
 	listener, err := sidecar.Socket{Path: filepath.Join(data, controlSocket), Group: -1}.Listen()
 	if err != nil { // such as a path that is too long for a socket
-		log.Info("a takeover cannot be run at this node", "reason", err)
+		log.Info("takeover is unavailable on this node", "reason", err)
 		return func() error { return nil }
 	}
 	routes := http.NewServeMux()
@@ -146,7 +146,7 @@ func standingOf(s cluster.Survey) (is standing) {
 }
 
 // ErrNotRunning: no node answers in a data directory.
-var ErrNotRunning = errors.New("no node answers")
+var ErrNotRunning = errors.New("no node is responding")
 
 // ask calls the node that runs with a data directory.
 func ask[T any](ctx context.Context, data, method, path string) (result T, err error) {

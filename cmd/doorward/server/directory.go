@@ -57,9 +57,9 @@ func (d *directories) get() map[iam.AccountID]backend.Directory {
 		return d.read
 	}
 	if err := d.readAgain(stamps); err != nil {
-		d.log.Error("changed LDAP settings are wrong, keeping the former ones", "error", err)
+		d.log.Error("changed LDAP settings are invalid, keeping the previous settings", "error", err)
 	} else {
-		d.log.Info("changed LDAP settings are read", "accounts", slices.Sorted(maps.Keys(d.read)))
+		d.log.Info("reloaded the LDAP settings", "accounts", slices.Sorted(maps.Keys(d.read)))
 		d.review()
 	}
 	return d.read

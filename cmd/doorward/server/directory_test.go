@@ -81,7 +81,7 @@ func TestDirectoriesFollowTheirFiles(t *testing.T) {
 	write("policies.json", `{"cn=staff": ["readwrite"]}`)
 	want("readwrite", physics)
 	want("readwrite", physics)
-	if text := log.String(); strings.Count(text, "keeping the former") != 1 || !strings.Contains(text, path("later")) {
+	if text := log.String(); strings.Count(text, "keeping the previous") != 1 || !strings.Contains(text, path("later")) {
 		t.Errorf("log: %s", text)
 	}
 	write("later", "secret")

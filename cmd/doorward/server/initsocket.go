@@ -30,7 +30,7 @@ const initSocket = "init.sock"
 func serveInit(node *cluster.Node, settings *config.Server, log *slog.Logger, token func() (string, error)) (stop func() error) {
 	listener, err := sidecar.Socket{Path: filepath.Join(settings.Data, initSocket), Group: -1}.Listen()
 	if err != nil { // such as a path that is too long for a socket
-		log.Info("doorward init needs this node stopped", "reason", err)
+		log.Info("doorward init requires stopping this node first", "reason", err)
 		return func() error { return nil }
 	}
 	server := &http.Server{ReadHeaderTimeout: initTime, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -75,7 +75,7 @@ func initHere(ctx context.Context, node *cluster.Node, settings *config.Server, 
 		case err == nil:
 			return cluster.RootKey{}, fmt.Errorf("%w: %s belongs to a store, which this node has joined", cluster.ErrInitialized, address)
 		case !errors.Is(err, cluster.ErrNotInitialized):
-			return cluster.RootKey{}, fmt.Errorf("%s may belong to a store already, and a new one begins only when all nodes of the setting join say that they belong to none: %w", address, err)
+			return cluster.RootKey{}, fmt.Errorf("%s may already belong to a store, and a new store is created only when all nodes in the setting join report that they belong to none: %w", address, err)
 		}
 	}
 	begin := store.Bootstrap(time.Now())

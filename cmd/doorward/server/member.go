@@ -42,7 +42,7 @@ func found(ctx context.Context, node *cluster.Node, settings *config.Server, log
 			return err
 		}
 		if _, err := os.Lstat(settings.Init); !errors.Is(err, fs.ErrNotExist) {
-			return errors.Join(fmt.Errorf("init: %s is there, and the root user's access key of a new store needs a new file", settings.Init), err)
+			return errors.Join(fmt.Errorf("init: %s already exists, and the root user's access key of a new store needs a new file", settings.Init), err)
 		}
 		if err := durable.Write(owed, nil); err != nil {
 			return err
@@ -65,12 +65,12 @@ func found(ctx context.Context, node *cluster.Node, settings *config.Server, log
 		return err
 	}
 	if there, err := os.ReadFile(settings.Init); err == nil && !bytes.Equal(there, pair) {
-		return fmt.Errorf("init: %s is there and holds something else: name a new file for the root user's access key", settings.Init)
+		return fmt.Errorf("init: %s already exists with other content: specify a new file for the root user's access key", settings.Init)
 	}
 	if err := durable.Write(settings.Init, pair); err != nil {
 		return err
 	}
-	log.Info("first node of a new store; keep the root user's access key, and remove its file", "file", settings.Init,
+	log.Info("first node of a new store; save the root user's access key, and remove its file", "file", settings.Init,
 		"next", "create an administrator with `doorward user create NAME --generate --policy administrator`")
 	return os.Remove(owed)
 }
@@ -105,7 +105,7 @@ func MakeRootKey(file string) (made bool, err error) {
 		return false, err
 	}
 	if _, err := seal.CreateRootFile(file); err != nil {
-		return false, fmt.Errorf("make encryption key: %w", err)
+		return false, fmt.Errorf("create encryption key: %w", err)
 	}
 	return true, nil
 }
@@ -126,11 +126,11 @@ func joinPatiently(ctx context.Context, node *cluster.Node, settings *config.Ser
 		return nil
 	}
 	if cluster := node.Status().Cluster; cluster != "" && len(settings.Join) == 0 {
-		log.Warn("node has not been let into its cluster yet", "cluster", cluster, "next", "start this node with --join and the addresses of its nodes")
+		log.Warn("node has not been admitted to its cluster yet", "cluster", cluster, "next", "start this node with --join and the addresses of its nodes")
 		return nil
 	}
 	if len(settings.Join) == 0 {
-		log.Warn("not initialised", "next", "run doorward init for a new store, or start this node with --join for one that there is")
+		log.Warn("not initialised", "next", "run doorward init for a new store, or start this node with --join for an existing store")
 		return nil
 	}
 	token, err := ask()
@@ -169,7 +169,7 @@ func joinPatiently(ctx context.Context, node *cluster.Node, settings *config.Ser
 		case ctx.Err() != nil, errors.Is(err, ErrNoToken), errors.Is(err, ErrSidecarToken), errors.Is(err, enrol.ErrRefused), errors.Is(err, cluster.ErrRootKey):
 			return err
 		}
-		node.SetJoining(fmt.Sprintf("nobody has let it in at %s: %v", strings.Join(settings.Join, ", "), err))
+		node.SetJoining(fmt.Sprintf("no node has admitted it at %s: %v", strings.Join(settings.Join, ", "), err))
 		if reason := err.Error(); reason != told {
 			log.Warn("cannot join yet, trying again", "addresses", settings.Join, "reason", reason)
 			told = reason

@@ -34,7 +34,7 @@ func TestANodeThatReachesNobodySaysWhom(t *testing.T) {
 	go func() {
 		ended <- Run(ctx, &s, "test", slog.New(slog.DiscardHandler), func() (string, error) { return "", nil })
 	}()
-	for said := ""; !strings.Contains(said, "nobody has let it in at "+s.Join[0]); {
+	for said := ""; !strings.Contains(said, "no node has admitted it at "+s.Join[0]); {
 		select {
 		case err := <-ended:
 			t.Fatalf("the node ended: %v", err)

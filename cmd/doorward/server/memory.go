@@ -44,6 +44,6 @@ func mayBegin(path, data string) error {
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
 	}
-	return errors.Join(err, fmt.Errorf("init: %s is empty, and this host had a node of store %s: mount its disk, or restore a backup; for a new store remove %s",
+	return errors.Join(err, fmt.Errorf("init: %s is empty, but this host previously ran a node of store %s: mount its disk, or restore a backup; for a new store remove %s",
 		data, strings.TrimSpace(string(was)), path))
 }

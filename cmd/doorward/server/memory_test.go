@@ -21,7 +21,7 @@ func TestAHostThatHadANodeBeginsNoOtherStore(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	if err := mayBegin(path, "data"); err == nil || !strings.Contains(err.Error(), "this host had a node of store c1: mount its disk") {
+	if err := mayBegin(path, "data"); err == nil || !strings.Contains(err.Error(), "this host previously ran a node of store c1: mount its disk") {
 		t.Errorf("after a node of c1: %v", err)
 	}
 	if err := os.Remove(path); err != nil {

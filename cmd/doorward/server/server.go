@@ -93,7 +93,7 @@ func Run(ctx context.Context, settings *config.Server, version string, log *slog
 		if !errors.Is(err, cluster.ErrReopen) {
 			return err
 		}
-		log.Info("starting again, to go on in another store")
+		log.Info("restarting to continue in another store")
 	}
 }
 
@@ -124,7 +124,7 @@ func serve(ctx context.Context, settings *config.Server, version string, log *sl
 		return err
 	}
 	if len(settings.Join) > 0 {
-		node.SetJoining("it asks at " + strings.Join(settings.Join, ", "))
+		node.SetJoining("it is contacting " + strings.Join(settings.Join, ", "))
 	}
 	running := service.Start("store node", node.Run)
 	defer func() { err = errors.Join(err, running.Stop()) }()
@@ -170,7 +170,7 @@ func serve(ctx context.Context, settings *config.Server, version string, log *sl
 		return err
 	}
 	if err := remember(memory(os.Getenv), node.Status().Cluster); err != nil {
-		log.Warn("cannot save which store this host has a node of", "error", err)
+		log.Warn("cannot record which store this host belongs to", "error", err)
 	}
 	noteTakeover(working, node)
 	<-working.Done()
@@ -280,7 +280,7 @@ func Join(ctx context.Context, settings *config.Server, version string, log *slo
 }
 
 // ErrSidecarToken: the token was made for a sidecar, and a node needs one of its own kind.
-var ErrSidecarToken = errors.New("the token lets a sidecar in, not a node")
+var ErrSidecarToken = errors.New("the join token is for a sidecar, not for a node")
 
 // enroll gets the node's certificate, if it has none yet.
 func enroll(ctx context.Context, settings *config.Server, text string, addresses []string) error {

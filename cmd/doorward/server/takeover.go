@@ -46,12 +46,12 @@ func change[T any](ctx context.Context, data, path string, nodes func(T) []Membe
 	if err != nil {
 		return result, err
 	}
-	missing := errors.New("this node has not gone on yet")
+	missing := errors.New("this node is not running in the new store yet")
 	for {
 		select {
 		case <-time.After(startPause):
 		case <-ctx.Done():
-			return result, fmt.Errorf("it has begun and goes on, but %w: see the logs of the nodes, and doorward cluster status", missing)
+			return result, fmt.Errorf("the operation has started and continues, but %w: see the logs of the nodes, and doorward cluster status", missing)
 		}
 		if now, err := ask[standing](ctx, data, http.MethodGet, "/standing"); err == nil { // the node stops and starts
 			if missing = now.lacks(before.Began, nodes(result)); missing == nil {
@@ -64,7 +64,7 @@ func change[T any](ctx context.Context, data, path string, nodes func(T) []Membe
 // lacks says what is missing for nodes to be healthy members of a store that began after an instant.
 func (s standing) lacks(after iam.Time, nodes []Member) error {
 	if s.Began <= after || !s.Leader {
-		return errors.New("this node has not gone on yet")
+		return errors.New("this node is not running in the new store yet")
 	}
 	var missing []string
 	for _, m := range nodes {

@@ -25,10 +25,10 @@ func (r *reload) wait(ctx context.Context, sockets daemon.Sockets, follower, ope
 		select {
 		case <-r.told:
 			if err := r.prepare(ctx, sockets); err != nil {
-				r.Log.Error("reload refused, keeping the running program", "error", err)
+				r.Log.Error("reload rejected, keeping the running program", "error", err)
 				continue
 			}
-			r.Log.Info("making place for a new program")
+			r.Log.Info("handing over to the new program")
 			_ = service.Tell(r.Getenv, "RELOADING=1") // the new one says READY=1
 			return true
 		case <-ctx.Done():

@@ -70,7 +70,7 @@ func refusedAt(log *slog.Logger, path, setting string) func(server.Peer) {
 		if u, err := user.LookupId(name); err == nil {
 			name = u.Username
 		}
-		log.Warn("refused a user of this host", "user", name, "socket", path, "setting", setting)
+		log.Warn("rejected a connection from a local user", "user", name, "socket", path, "setting", setting)
 	}
 }
 
@@ -182,7 +182,7 @@ func frontDoors(s *config.Sidecar, p Process) (frontend.Config, error) {
 			return c, fmt.Errorf("minio_token_file: %w", err)
 		}
 		if c.MinIOToken == "" {
-			return c, fmt.Errorf("minio_token_file %s is empty: write what MINIO_POLICY_PLUGIN_AUTH_TOKEN says", s.MinIOToken)
+			return c, fmt.Errorf("minio_token_file %s is empty: write the value of MINIO_POLICY_PLUGIN_AUTH_TOKEN to it", s.MinIOToken)
 		}
 	}
 	return c, nil
