@@ -11,15 +11,15 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 )
 
-// writeGrant answers which policy gives access to a bucket, for forms that ask for one. It knows
-// nothing of the store, and so answers everybody.
+// writeGrant responds with the policy that grants access to a bucket, for the console's forms. It reads nothing from
+// the store, so it needs no authentication.
 func writeGrant(w http.ResponseWriter, given url.Values) {
 	answer := struct {
-		Accesses []policy.Access       `json:"accesses"` // the words that there are
+		Accesses []policy.Access       `json:"accesses"` // the available access levels
 		Problem  string                `json:"problem,omitempty"`
 		Path     string                `json:"path,omitempty"`
 		Document string                `json:"document,omitempty"`
-		Inline   []policy.InlinePolicy `json:"inline,omitempty"` // the same for users, groups and roles
+		Inline   []policy.InlinePolicy `json:"inline,omitempty"` // the same grant as inline policies, for users, groups and roles
 	}{Accesses: policy.Accesses}
 	access := strings.FieldsFunc(given.Get("access"), func(r rune) bool { return r == ',' })
 	g, err := policy.NewGrant(given.Get("bucket"), given.Get("prefix"), access)
@@ -35,10 +35,10 @@ func writeGrant(w http.ResponseWriter, given url.Values) {
 	header.Set("Content-Type", types[".json"])
 	header.Set("X-Content-Type-Options", "nosniff")
 	header.Set("Cache-Control", "no-store")
-	_ = json.NewEncoder(w).Encode(answer) // a browser that is gone needs none
+	_ = json.NewEncoder(w).Encode(answer) // fails only if the browser has disconnected
 }
 
-// end reads when a grant ends, and writes it as policies do.
+// parseExpiration parses the expiration of a grant, and returns it in the format of policies.
 func end(text string) (string, error) {
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || !at.After(time.Now()) {

@@ -9,13 +9,12 @@ import (
 	"syscall"
 )
 
-// ErrInUse says that another process works with the state directory.
+// ErrInUse means that another process is using the state directory.
 var ErrInUse = errors.New("it is used by another sidecar or gateway: stop that process, or set state to another directory")
 
-// lockState makes this host the only one to use a state directory until the file is closed,
-// which the kernel does for a process that dies. It holds between containers too, which do not
-// see each other's processes. There is no file where a host can write nothing, and so overwrites
-// nothing, as after a failure of the disk, nor where the file system has no locks.
+// lockState takes an exclusive lock on a state directory until the file is closed or the process exits. The lock also
+// works between containers. It returns no file if the file system does not support locks, or if the directory is not
+// writable, as after a disk failure: the host then cannot overwrite anything.
 func lockState(dir string) (*os.File, error) {
 	path := filepath.Join(dir, "sidecar.lock")
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)

@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// anonymous reports whether nobody signed the request, and it only reads.
+// isAnonymousRead reports whether the request is an unsigned GET or HEAD.
 func (x *exchange) anonymous() bool {
 	if x.in.Method != http.MethodGet && x.in.Method != http.MethodHead {
 		return false
@@ -19,16 +19,15 @@ func (x *exchange) anonymous() bool {
 	return err == nil && claim.Kind() == sigv4.Anonymous
 }
 
-// absent returns the error for what a refused caller is told that it is not there, nil if there is
-// none: as S3, it tells everybody of a bucket, and who has no signature of an object in a bucket that
-// everybody may list.
+// checkNotFound returns the 404 error that a denied caller gets instead of the denial, or nil. Like S3, it reports a
+// missing bucket to every caller, and a missing object to an anonymous caller who is allowed to list the bucket.
 func (x *exchange) absent() error {
 	d := &x.decision
 	if d.Bucket == "" || d.Action == "s3:CreateBucket" || d.Refusal != nil && d.Refusal.Code != iam.AccessDenied {
 		return nil
 	}
 	if exists, err := x.exists(); err != nil {
-		return nil // the refusal holds whatever the server says
+		return nil // the denial applies even if the server fails
 	} else if !exists {
 		return refusal("NoSuchBucket", http.StatusNotFound, "The specified bucket does not exist.")
 	}

@@ -11,7 +11,7 @@ import (
 // no record of buckets that predate the gateway.
 const bucketsHeader = "X-Doorward-Buckets"
 
-// informing is a transport that adds the bucket list to MinIO accountinfo requests, which MinIO consoles send.
+// accountInfoTransport is a transport that adds the bucket list to MinIO accountinfo requests, which MinIO consoles send.
 type informing struct {
 	http.RoundTripper
 	gateway *Gateway
@@ -32,7 +32,7 @@ func (i informing) RoundTrip(r *http.Request) (*http.Response, error) {
 	return informed, nil
 }
 
-// inform resends r with the bucket list. The store rejects a list that exceeds the header limit of 1 MiB.
+// resendWithBuckets resends r with the bucket list. The store rejects a list that exceeds the header limit of 1 MiB.
 func (i informing) inform(r *http.Request) (*http.Response, error) {
 	known, err := i.gateway.bucketsForStore(r.Context())
 	if err != nil {

@@ -5,8 +5,8 @@ import (
 	"net/http"
 )
 
-// errGrant refuses an ACL that gives something to anybody but the owner: policies alone decide, and
-// the S3 server knows nobody but the gateway.
+// errGrant rejects an ACL with a grantee other than the owner: only policies grant access, and the gateway is the S3
+// server's only user.
 var errGrant = refusal("AccessControlListNotSupported", http.StatusBadRequest,
 	"ACLs cannot grant access. Make objects public with a bucket policy that allows s3:GetObject to \"*\", and share them with a bucket policy or a user policy.")
 
@@ -15,12 +15,12 @@ const cannedACL = "X-Amz-Acl"
 // grantFields name the grantees of an ACL.
 var grantFields = [...]string{"X-Amz-Grant-Read", "X-Amz-Grant-Write", "X-Amz-Grant-Read-Acp", "X-Amz-Grant-Write-Acp", "X-Amz-Grant-Full-Control"}
 
-// keeps reports whether a canned ACL leaves everything with the owner.
+// isOwnerOnlyACL reports whether a canned ACL grants access only to the owner.
 func keeps(canned string) bool {
 	return canned == "private" || canned == "bucket-owner-full-control" || canned == "bucket-owner-read"
 }
 
-// setsACL reports whether the request is about an ACL alone.
+// isACLRequest reports whether the request sets only an ACL.
 func (x *exchange) setsACL() bool {
 	switch x.decision.Action {
 	case "s3:PutBucketAcl", "s3:PutObjectAcl", "s3:PutObjectVersionAcl":
@@ -29,7 +29,7 @@ func (x *exchange) setsACL() bool {
 	return false
 }
 
-// shares refuses header fields, parameters and form fields that grant something.
+// checkACLFields rejects headers, query parameters and form fields that grant access.
 func (x *exchange) shares() error {
 	for _, field := range grantFields {
 		if x.hasField(field) {
@@ -50,7 +50,7 @@ func (x *exchange) shares() error {
 	return nil
 }
 
-// grants refuses the same, and documents that grant something.
+// checkACL runs checkACLFields, and also rejects an ACL document that grants access.
 func (x *exchange) grants() error {
 	if err := x.shares(); err != nil || !x.setsACL() || x.in.ContentLength == 0 {
 		return err
@@ -74,7 +74,7 @@ func (x *exchange) grants() error {
 		return refusal("MalformedACLError", http.StatusBadRequest, "The ACL is not well-formed.")
 	}
 	for _, g := range acl.Grants {
-		// The owner's own grant is in every ACL, at MinIO with an owner whose ID is empty.
+		// Every ACL contains the owner's grant. In MinIO, the owner's ID is empty.
 		if to := g.Grantee; to.Type != "CanonicalUser" && to.ID == "" || to.URI != "" || to.Email != "" || to.ID != acl.Owner {
 			return errGrant
 		}

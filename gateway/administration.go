@@ -13,7 +13,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// administrations maps each first path segment under which an S3 server may serve its admin API, instead of a bucket,
+// adminAPIPaths maps each first path segment under which an S3 server may serve its admin API, instead of a bucket,
 // to read-only paths of that API. A server that treats the segment as a bucket name responds to the first path
 // with NoSuchBucket or NoSuchKey.
 var administrations = map[string][]string{
@@ -26,14 +26,14 @@ var administrations = map[string][]string{
 // The result "this name is the admin API" is cached until the gateway restarts.
 const bucketRecheck = time.Minute
 
-// administration caches the probe result for one name in [administrations].
+// adminProbe caches the probe result for one name in [adminAPIPaths].
 type administration struct {
 	mu     sync.Mutex
 	is     bool      // the server has its admin API under this name
 	bucket time.Time // when a probe last found that the name is a bucket name
 }
 
-// closed returns an error if the server has its admin API under name, or if the probe fails (fail closed).
+// checkNotAdminAPI returns an error if the server has its admin API under name, or if the probe fails (fail closed).
 // The gateway's access key may have access to that API.
 func (g *Gateway) closed(ctx context.Context, name string) error {
 	switch administers, err := g.administers(ctx, name); {
@@ -48,7 +48,7 @@ func (g *Gateway) closed(ctx context.Context, name string) error {
 	return nil
 }
 
-// administers reports whether the server has its admin API under name. It probes the server unless the result is cached.
+// hasAdminAPI reports whether the server has its admin API under name. It probes the server unless the result is cached.
 func (g *Gateway) administers(ctx context.Context, name string) (bool, error) {
 	a := g.administrations[name]
 	if a == nil {
@@ -73,7 +73,7 @@ func (g *Gateway) administers(ctx context.Context, name string) (bool, error) {
 	return true, nil
 }
 
-// inquire sends a GET signed with the gateway's own key, and returns the status and S3 error code of the response.
+// probePath sends a GET signed with the gateway's own key, and returns the status and S3 error code of the response.
 func (g *Gateway) inquire(ctx context.Context, name, path string) (status int, code iam.Code, err error) {
 	r := g.to(ctx, http.MethodGet, name, path, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")
 	if err := g.signer.Sign(r, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {

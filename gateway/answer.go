@@ -17,15 +17,15 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// bucketStands makes a success of the answer that a bucket is the caller's own already, as S3 does in
-// us-east-1, where scripts make sure of a bucket that way.
+// acceptExistingBucket turns BucketAlreadyOwnedByYou into a success for the bucket's owner, as S3 does in us-east-1.
+// Scripts rely on this to ensure that a bucket exists.
 func (x *exchange) bucketStands() {
 	d, r := &x.decision, x.response
 	if d.Action != "s3:CreateBucket" || r.StatusCode != http.StatusConflict || x.gateway.config.Region != "us-east-1" ||
 		d.BucketAccount != d.Account || d.Account == "" {
 		return
 	}
-	text, _ := io.ReadAll(io.LimitReader(r.Body, maxDocument)) // what cannot be read here breaks off for the client, too
+	text, _ := io.ReadAll(io.LimitReader(r.Body, maxDocument)) // a read error recurs when the body is relayed
 	if !bytes.Contains(text, []byte("<Code>BucketAlreadyOwnedByYou</Code>")) {
 		r.Body = readAgain(text, r.Body)
 		return
@@ -35,14 +35,14 @@ func (x *exchange) bucketStands() {
 	r.Header = http.Header{"Location": {"/" + d.Bucket}, "Content-Length": {"0"}}
 }
 
-// bucketGone has a bucket no longer count for quotas whose end the answer tells, which measuring would notice later.
+// reportDeletedBucket removes a deleted bucket from quota usage without waiting for the next scan.
 func (x *exchange) bucketGone() {
 	if d := &x.decision; d.Action == "s3:DeleteBucket" && x.response.StatusCode < 300 {
 		_, _ = x.gateway.config.Sidecar.Stored(x.in.Context(), []protocol.Stored{{Bucket: d.Bucket, Gone: true}})
 	}
 }
 
-// readAgain returns a body of which the beginning was read.
+// prependBody returns body preceded by the bytes that were already read from it.
 func readAgain(begins []byte, body io.ReadCloser) io.ReadCloser {
 	return struct {
 		io.Reader
@@ -50,7 +50,7 @@ func readAgain(begins []byte, body io.ReadCloser) io.ReadCloser {
 	}{io.MultiReader(bytes.NewReader(begins), body), body}
 }
 
-// answer passes the server's answer on.
+// relayResponse sends the server's response to the client.
 func (x *exchange) answer() error {
 	x.bucketStands()
 	x.bucketGone()
@@ -64,7 +64,7 @@ func (x *exchange) answer() error {
 			header[spelled(name)] = values
 		}
 	}
-	if header[bucketRegion] != nil || x.looksUpRegion(response.StatusCode) { // clients sign for it next
+	if header[bucketRegion] != nil || x.looksUpRegion(response.StatusCode) { // clients sign later requests for this region
 		header[bucketRegion] = []string{x.gateway.config.Region}
 	}
 	x.record.Status = response.StatusCode
@@ -74,7 +74,7 @@ func (x *exchange) answer() error {
 		return nil
 	}
 	out := io.Writer(x.out)
-	if response.ContentLength < 0 { // the server may send blanks for minutes to keep the client waiting
+	if response.ContentLength < 0 { // the server may send whitespace as a keepalive for minutes
 		out = prompt{x.out}
 	}
 	length := response.ContentLength
@@ -91,16 +91,16 @@ func (x *exchange) answer() error {
 
 const bucketRegion = "X-Amz-Bucket-Region"
 
-// looksUpRegion reports whether a response of this status names the region. Clients discover it by a HEAD or GET of a bucket,
+// isRegionLookup reports whether a response of this status names the region. Clients discover it by a HEAD or GET of a bucket,
 // often without credentials, so denials name it too.
 func (x *exchange) looksUpRegion(status int) bool {
 	reads := x.in.Method == http.MethodHead || x.in.Method == http.MethodGet
 	return reads && x.decision.Key == "" && (status == http.StatusOK || status == http.StatusForbidden)
 }
 
-// breakOff ends the handler and an answer that has begun, so that the client does not take a part for the whole.
+// abortResponse aborts the handler and a response in progress, so that the client detects the truncation.
 func breakOff(w http.ResponseWriter, r *http.Request) {
-	if !r.ProtoAtLeast(1, 1) { // which has no chunks: an orderly close would be the end of the body
+	if !r.ProtoAtLeast(1, 1) { // HTTP/1.0 has no chunks: an orderly close would look like the end of the body
 		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
 			reset(conn)
 		}
@@ -108,18 +108,18 @@ func breakOff(w http.ResponseWriter, r *http.Request) {
 	panic(http.ErrAbortHandler)
 }
 
-// reset closes a connection so that reading at its other end fails.
+// closeWithReset closes a connection with a TCP reset, so that the peer's read fails.
 func reset(conn net.Conn) {
 	if secure, is := conn.(*tls.Conn); is {
 		conn = secure.NetConn()
 	}
 	if tcp, is := conn.(*net.TCPConn); is {
-		_ = tcp.SetLinger(0) // it is closed in any case
+		_ = tcp.SetLinger(0) // the connection is closed even if this fails
 	}
 	conn.Close()
 }
 
-// identify gives the answer an id, by which people find it in logs: the server's, if it has one.
+// setRequestID returns the response's request ID, and generates one if the server sent none.
 func (x *exchange) identify() string {
 	const name = "X-Amz-Request-Id"
 	header := x.out.Header()
@@ -130,7 +130,7 @@ func (x *exchange) identify() string {
 	return x.record.ID
 }
 
-// write answers with an XML document of the gateway's own.
+// writeXML responds with an XML document that the gateway generated.
 func (x *exchange) write(text []byte) error {
 	header := x.out.Header()
 	header.Set("Content-Type", "application/xml")
@@ -138,19 +138,19 @@ func (x *exchange) write(text []byte) error {
 	x.record.Status = http.StatusOK
 	x.identify()
 	x.readable()
-	n, _ := x.out.Write(text) // a client that is gone needs no answer
+	n, _ := x.out.Write(text) // fails only if the client has disconnected
 	x.record.Sent = int64(n)
 	return nil
 }
 
-// unanswered is what the client hears if the server behind has not answered.
+// mapBackendError logs a failed request to the S3 server, and returns the error for the client.
 func (x *exchange) unanswered(err error) error {
 	if x.in.Context().Err() != nil {
-		return context.Canceled // the client is gone
+		return context.Canceled // the client has disconnected
 	}
 	x.doubtful = x.body == nil || x.body.whole.Load()
 	reason := err.Error()
-	if strings.Contains(reason, "malformed") { // net/http quotes what came, which may be the rest of an object
+	if strings.Contains(reason, "malformed") { // net/http quotes the received bytes, which may be object content
 		reason = "the response is malformed"
 	}
 	x.gateway.config.Logger.Warn("the S3 server is not responding", "backend", x.gateway.config.Backend.Host, "reason", reason)
@@ -158,14 +158,14 @@ func (x *exchange) unanswered(err error) error {
 		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not respond in time. Please try again.")
 	}
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
-		x.gateway.known.Store(nil) // another server may take its place
+		x.gateway.known.Store(nil) // a different server may replace it
 		x.doubtful = false
 		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server cannot be reached. Please try again.")
 	}
 	return refusal(sigv4.InternalError, http.StatusInternalServerError, "The S3 server closed the connection before it responded. Please try again.")
 }
 
-// refuse answers with an S3 error.
+// writeError responds with an S3 error.
 func (x *exchange) refuse(err error) {
 	if errors.Is(err, context.Canceled) && x.in.Context().Err() != nil {
 		x.record.Broken = true
@@ -187,7 +187,7 @@ func (x *exchange) refuse(err error) {
 		header.Set(bucketRegion, x.gateway.config.Region)
 	}
 	for _, f := range e.Fields {
-		if f.Name == "Region" { // clients look for it in either place
+		if f.Name == "Region" { // clients read the region from the header or from the body
 			header.Set(bucketRegion, f.Value)
 		}
 	}
@@ -201,7 +201,7 @@ func (x *exchange) refuse(err error) {
 	header.Set("Content-Length", strconv.Itoa(len(document)))
 	x.out.WriteHeader(e.Status)
 	if x.in.Method != http.MethodHead {
-		n, _ := x.out.Write(document) // a client that is gone needs none
+		n, _ := x.out.Write(document) // fails only if the client has disconnected
 		x.record.Sent = int64(n)
 	}
 }

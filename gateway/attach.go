@@ -19,16 +19,16 @@ import (
 const (
 	contentSum = "X-Amz-Content-Sha256"
 	contentMD5 = "Content-Md5"
-	// checksumPrefix begins the fields with the checksum of a body, and those that ask for one.
+	// checksumPrefix starts the headers that carry or request a checksum of the body.
 	checksumPrefix = "X-Amz-Checksum-"
 )
 
-// attach gives the request its body. What the client says about it is proven before the server
-// has the last byte: by the server, if it does, and here otherwise.
+// attachBody sets the body of out. The client's checksums are verified before the object is stored: by the server if
+// it supports them, and otherwise by the gateway, before it sends the last byte.
 func (x *exchange) attach(out *http.Request) (err error) {
-	delete(out.Header, "X-Amz-Sdk-Checksum-Algorithm") // which is between a client's SDK and itself
+	delete(out.Header, "X-Amz-Sdk-Checksum-Algorithm") // only the client's SDK uses it
 	if !x.setsACL() {
-		delete(out.Header, cannedACL) // which says private: not every server takes it
+		delete(out.Header, cannedACL) // it grants nothing, and some servers reject it
 	}
 	if x.document == nil && x.describes() {
 		if _, err := x.whole(); err != nil {
@@ -54,7 +54,7 @@ func (x *exchange) attach(out *http.Request) (err error) {
 	payload := x.signedSum()
 	x.prove(out, payload)
 	if out.ContentLength == 0 {
-		if x.proof != nil { // that there is nothing is said too
+		if x.proof != nil { // the checksums of an empty body are verified too
 			if _, err := io.Copy(io.Discard, x.proof); err != nil {
 				return err
 			}
@@ -63,24 +63,25 @@ func (x *exchange) attach(out *http.Request) (err error) {
 	}
 	out.Header[contentSum] = []string{payload}
 	unproven := x.in.Method == http.MethodPut && out.ContentLength > 0 && payload == sigv4.UnsignedPayload && len(sumsOf(out.Header)) == 0
-	// A client completes no part that it saw fail, and versitygw would want to hear the checksum of a part again then.
+	// Parts need no trailer: a client does not complete an upload with a failed part, and versitygw would require the
+	// part's checksum again at completion.
 	if unproven && x.server.takesParts() && x.server.checksums && !x.isPart() {
 		x.frame(out, addTrailer(out.Body), ownTrailer)
 	}
 	return nil
 }
 
-// errLength refuses an upload of which nobody knows how much it stores before it is there.
+// errLength rejects an upload whose size is not known in advance.
 var errLength = refusal(sigv4.MissingContentLength, http.StatusLengthRequired, "You must provide the Content-Length HTTP header.")
 
-// describes reports whether the body is a document about a bucket or an object, which not every
-// server takes with the checksums of today. An upload can be of any size, and is none.
+// hasDocumentBody reports whether the body is a configuration document and not object content, which can have any
+// size. Some servers reject current checksums on such documents.
 func (x *exchange) describes() bool {
 	return (x.in.Method == http.MethodPut && x.decision.Action != "s3:PutObject" || s3.WritesElsewhere(x.decision.Action)) && x.in.ContentLength != 0
 }
 
-// enclose gives the request the document that was read, with an MD5 sum, the one checksum that
-// all servers take.
+// attachDocument sets the buffered document as the body of out, with Content-MD5, the only checksum that all servers
+// accept.
 func (x *exchange) enclose(out *http.Request) error {
 	if !x.rewritten {
 		if _, err := io.Copy(io.Discard, &summed{from: bytes.NewReader(x.document), sums: sumsOf(out.Header)}); err != nil {
@@ -98,7 +99,7 @@ func (x *exchange) enclose(out *http.Request) error {
 	return nil
 }
 
-// dropChecksums removes the checksums of S3, and the questions for them.
+// dropChecksums removes the headers that carry or request S3 checksums.
 func dropChecksums(header http.Header) {
 	for name := range header {
 		if strings.HasPrefix(name, checksumPrefix) {
@@ -107,14 +108,14 @@ func dropChecksums(header http.Header) {
 	}
 }
 
-// prove has those sums compared with the body here that the server does not compare.
+// addVerification makes the gateway verify the checksums that the server does not verify.
 func (x *exchange) prove(out *http.Request, payload string) {
 	var sums []sum
-	if !x.server.proves || x.in.Method == http.MethodPut && out.ContentLength == 0 { // versitygw makes a folder whatever the hash
+	if !x.server.proves || x.in.Method == http.MethodPut && out.ContentLength == 0 { // versitygw creates a folder object without checking the hash
 		sums = payloadSum(payload)
 	}
 	if !x.server.checksums {
-		if x.in.Method == http.MethodPut { // that of a POST is about an object of several parts
+		if x.in.Method == http.MethodPut { // the checksum of a POST covers a multipart object, not the body
 			sums = append(sums, sumsOf(x.in.Header)...)
 		}
 		dropChecksums(out.Header)
@@ -129,7 +130,7 @@ func (x *exchange) prove(out *http.Request, payload string) {
 	}
 }
 
-// sum is what a client says about a body.
+// declaredChecksum is a checksum that the client declares for a body.
 type sum struct {
 	hash.Hash
 	want []byte
@@ -137,7 +138,7 @@ type sum struct {
 	name string
 }
 
-// payloadSum returns the sum that a value of x-amz-content-sha256 is, if it is one.
+// payloadSum returns the checksum in an x-amz-content-sha256 value, or nil if the value is not a hash.
 func payloadSum(payload string) []sum {
 	want, err := hex.DecodeString(payload)
 	if err != nil {
@@ -146,7 +147,7 @@ func payloadSum(payload string) []sum {
 	return []sum{{sha256.New(), want, sigv4.XAmzContentSHA256Mismatch, "x-amz-content-sha256"}}
 }
 
-// sumsOf returns the checksums in a header. One that is not in base64 fits no body.
+// headerChecksums returns the checksums in header. A value that is not valid base64 fails verification.
 func sumsOf(header http.Header) (sums []sum) {
 	for name, values := range header {
 		digest := sigv4.NewChecksum(strings.ToLower(name))
@@ -161,7 +162,7 @@ func sumsOf(header http.Header) (sums []sum) {
 	return sums
 }
 
-// summed is a body that ends with [io.EOF] only if it has all its sums.
+// checksumReader returns [io.EOF] only if the body matches all its checksums.
 type summed struct {
 	from io.Reader
 	sums []sum

@@ -12,50 +12,50 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// exchange is one request and its answer.
+// exchange holds the state of one request and its response.
 type exchange struct {
 	gateway *Gateway
 	in      *http.Request
 	out     http.ResponseWriter
 	began   time.Time
-	body    *upload // of in; nil: none
-	down    *flow   // of the answer; nil: as fast as it gets
+	body    *upload // the body of in; nil if there is none
+	down    *flow   // throttles the response; nil if unlimited
 
-	seen     sigv4.Request // as it was signed
+	seen     sigv4.Request // the request as the client signed it
 	question sidecar.Request
 	decision sidecar.Decision
-	raw      []byte // the whole body as it was sent, where it was read
-	document []byte // the whole body, where it was needed for the decision
-	// rewritten says that the document has lost the checksum that came with it.
+	raw      []byte // the body as received, if it was buffered
+	document []byte // the decoded body, if it was buffered
+	// rewritten reports that the document was modified, so the client's checksums no longer apply.
 	rewritten bool
-	listed    []object    // those that a DeleteObjects names
-	form      *sigv4.Form // of a browser
-	proof     *proof      // of a body that is proven here
-	unframed  *sigv4.Body // that body, if it came with framing
-	server    *dialect    // of the server behind, known once the request is allowed
+	listed    []object    // the objects of a DeleteObjects request
+	form      *sigv4.Form // set for a browser POST upload
+	proof     *proof      // set if the gateway verifies the body
+	unframed  *sigv4.Body // the decoded body, if it arrived aws-chunked
+	server    *dialect    // the S3 server's dialect; set once the request is allowed
 	response  *http.Response
-	console   bool   // a page of the console has sent it
-	witness   string // for the store, that this gateway passes the request on
+	console   bool   // the request comes from the console's origin
+	witness   string // authenticates this gateway to the store
 	record    Record
-	fills     bool   // what it stores has been counted for quotas
-	copied    uint64 // bytes of that, beyond the first of a copy
-	doubtful  bool   // the server has not answered, and may have done what it was asked for
+	fills     bool   // the write was counted toward quotas
+	copied    uint64 // bytes counted for a copy, in addition to the first
+	doubtful  bool   // the server did not respond, but may have executed the request
 }
 
-// object is the decision about one of a list.
+// object is the decision for one object of a DeleteObjects request.
 type object struct {
 	key     string
-	version string       // known if one of the list is refused
-	refusal *sigv4.Error // nil: allowed
+	version string       // set only if some object of the request is denied
+	refusal *sigv4.Error // nil if allowed
 }
 
-// authorize asks about the request as the client sent it, and again with what the decision
-// turns on.
+// authorize has the sidecar evaluate the request as the client sent it, and repeats the evaluation with any facts that
+// the decision needs.
 func (x *exchange) authorize() error {
 	x.ask()
 	waited := false
 	for x.decision.Effect == authz.Need && len(x.listed) == 0 {
-		if x.decision.Limited && !waited { // before anybody reads or fetches what the decision turns on
+		if x.decision.Limited && !waited { // throttle before reading the body or fetching tags
 			if err := x.await(1, false, false); err != nil {
 				return err
 			}
@@ -68,7 +68,7 @@ func (x *exchange) authorize() error {
 		}
 		x.decide()
 	}
-	x.question.Counts = false // what is asked beside is no request of the client
+	x.question.Counts = false // further queries do not count as client requests
 	allowed := x.decision.Allowed() || slices.ContainsFunc(x.listed, func(o object) bool { return o.refusal == nil })
 	x.fills = x.decision.Allowed()
 	if x.decision.Limited {
@@ -80,7 +80,7 @@ func (x *exchange) authorize() error {
 		}
 	}
 	if len(x.listed) > 0 {
-		x.decision.Key = "" // that of the last
+		x.decision.Key = "" // it was the key of the last object
 	}
 	x.record.about(&x.decision)
 	if x.decision.Allowed() || len(x.listed) > 0 {
@@ -91,14 +91,14 @@ func (x *exchange) authorize() error {
 	}
 	refused := denied(&x.decision)
 	if refused.Code == iam.AccessDenied {
-		if err := x.shares(); err != nil { // which no permission would change
+		if err := x.shares(); err != nil { // no permission would allow such an ACL
 			return err
 		}
 	}
 	return refused
 }
 
-// denied is what the client hears of a refusal.
+// newDenialError returns the client's error for a denied request.
 func denied(d *sidecar.Decision) *sigv4.Error {
 	if d.Refusal == nil {
 		return refusal(iam.AccessDenied, http.StatusForbidden, d.Message())
@@ -112,7 +112,7 @@ func refusal(code iam.Code, status int, message string) *sigv4.Error {
 	return &sigv4.Error{Code: code, Status: status, Message: message}
 }
 
-// ask makes the question and puts it.
+// requestDecision builds the authorization request and sends it to the sidecar.
 func (x *exchange) ask() {
 	x.question = sidecar.FromHTTP(x.in)
 	q := &x.question
@@ -126,7 +126,7 @@ func (x *exchange) decide() {
 	x.gateway.config.Sidecar.AuthorizeObjects(x.in.Context(), &x.question, &x.decision, x.heard)
 }
 
-// heard takes the decision about one object of a list; any other is in x.decision.
+// collectDecision records the decision for one object of a DeleteObjects request. Other decisions are in x.decision.
 func (x *exchange) heard(d *sidecar.Decision) {
 	if !d.Each {
 		return
@@ -138,7 +138,7 @@ func (x *exchange) heard(d *sidecar.Decision) {
 	x.listed = append(x.listed, o)
 }
 
-// supply finds out what the decision turns on, and reports false if it cannot.
+// supplyFacts fetches the tags or the body that the decision needs. It reports false if they were already supplied.
 func (x *exchange) supply() (more bool, err error) {
 	q, missing := &x.question, x.decision.Missing
 	if slices.Contains(missing, storedTags+"*") {

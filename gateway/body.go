@@ -19,7 +19,7 @@ import (
 // with 1,000 long keys.
 const maxDocument = 4 << 20
 
-// whole buffers and verifies a body that is needed for authorization or is sent to the store.
+// readDocument buffers and verifies a body that is needed for authorization or is sent to the store.
 func (x *exchange) whole() (document []byte, err error) {
 	if x.document != nil {
 		return x.document, nil
@@ -42,7 +42,7 @@ func (x *exchange) whole() (document []byte, err error) {
 	return document, nil
 }
 
-// signedSum returns the SHA-256 that the client declares for its body, or [sigv4.UnsignedPayload]. A presigned URL can declare it in the query.
+// declaredPayloadHash returns the SHA-256 that the client declares for its body, or [sigv4.UnsignedPayload]. A presigned URL can declare it in the query.
 func (x *exchange) signedSum() string {
 	said := x.in.Header.Get(contentSum)
 	if x.in.Header["Authorization"] == nil && x.in.Method != http.MethodGet && x.in.Method != http.MethodHead {
@@ -58,7 +58,7 @@ func (x *exchange) signedSum() string {
 	return strings.ToLower(said)
 }
 
-// content returns the body without its aws-chunked framing, and its length, or -1 if unknown. The gateway verifies
+// decodeBody returns the body without its aws-chunked framing, and its length, or -1 if unknown. The gateway verifies
 // the signatures and checksums in the framing. The S3 server verifies an unframed body, because the gateway
 // signs the client's payload hash again.
 func (x *exchange) content() (body io.ReadCloser, length int64, err error) {
@@ -88,7 +88,7 @@ func (x *exchange) content() (body io.ReadCloser, length int64, err error) {
 var errFraming = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
 	"The body has aws-chunked encoding, but x-amz-content-sha256 does not declare it. Configure the client to sign STREAMING-UNSIGNED-PAYLOAD-TRAILER, or to send no trailing checksum.")
 
-// unsaidFraming rejects undeclared framing, which would be stored as object content. SDKs send it when configured to leave
+// checkUndeclaredFraming rejects undeclared framing, which would be stored as object content. SDKs send it when configured to leave
 // the payload unsigned. A body is unframed if it has no trailer and its decoded length is absent or equals Content-Length.
 func (x *exchange) unsaidFraming() error {
 	decoded := x.in.Header.Get("X-Amz-Decoded-Content-Length")
@@ -101,7 +101,7 @@ func (x *exchange) unsaidFraming() error {
 // streaming parses the credentials of requests that the sidecar has already allowed.
 var streaming = &sigv4.Rules{Services: []sigv4.Service{sigv4.S3}, AnyRegion: true, SymmetricOnly: true}
 
-// proof is a reader that withholds the last byte of a body until the whole body is verified. The S3 server does not
+// verifyingReader is a reader that withholds the last byte of a body until the whole body is verified. The S3 server does not
 // create the object without that byte.
 type proof struct {
 	from   io.Reader // returns io.EOF only if verification succeeds
@@ -125,7 +125,7 @@ func (p *proof) Read(b []byte) (n int, err error) {
 	return n, err
 }
 
-// last reads the last byte, if any, and returns it only if the body then ends without an error.
+// readLastByte reads the last byte, if any, and returns it only if the body then ends without an error.
 func (p *proof) last(b []byte) (n int, err error) {
 	if p.left == 1 {
 		if _, err := io.ReadFull(p.from, b[:1]); err != nil {
@@ -139,7 +139,7 @@ func (p *proof) last(b []byte) (n int, err error) {
 	return n, io.EOF
 }
 
-// ends returns nil if body is at EOF, and an error if it has more bytes or the read fails.
+// expectEOF returns nil if body is at EOF, and an error if it has more bytes or the read fails.
 func ends(body io.Reader) error {
 	var beyond [1]byte
 	switch _, err := io.ReadFull(body, beyond[:]); {

@@ -10,12 +10,12 @@ import (
 	"github.com/doorward/doorward/gateway/compat"
 )
 
-// copyIf are the conditions on the source of a copy, without what they begin with.
+// copyConditions are the conditional headers for a copy source, without the prefix X-Amz-Copy-Source-.
 var copyIf = [...]string{"If-Match", "If-None-Match", "If-Modified-Since", "If-Unmodified-Since"}
 
-// copiesIf has a Ceph heed the conditions on the source of a copy, which reads them under names of its own, and none for
-// parts. Those the gateway asks it about before. So it does if the copy is to have none of the tags of the source, which
-// Ceph copies in any case.
+// checkCephCopyConditions evaluates the conditions on a copy source with a HEAD request, because Ceph reads them under
+// nonstandard names, and ignores them for parts. It also rejects a copy that would replace existing tags, because Ceph
+// always copies the source's tags.
 func (x *exchange) copiesIf(operation s3.Operation) error {
 	if x.server.name != compat.Ceph || operation != s3.OpCopyObject && operation != s3.OpUploadPartCopy {
 		return nil
@@ -45,11 +45,12 @@ func (x *exchange) copiesIf(operation s3.Operation) error {
 	return nil
 }
 
-// quotedETag is one ETag of a Ceph, as clients send it.
+// quotedETag matches a single Ceph ETag as clients send it.
 var quotedETag = regexp.MustCompile(`^"([0-9a-f-]+)"$`)
 
-// putsIf has a Ceph before 20 heed the preconditions of an upload. It compares ETags with their quotation marks, and in a bucket
-// with versioning it looks at the version that is to be, of which there is none yet.
+// checkCephPutConditions adapts the preconditions of an upload to Ceph before release 20. Ceph does not strip the
+// quotation marks from an ETag, so they are removed here. In a bucket with versioning, Ceph checks the new version,
+// which does not exist yet, so the request is rejected.
 func (x *exchange) putsIf(operation s3.Operation) error {
 	if x.server.name != compat.Ceph || x.server.release >= 20 || x.gateway.declaresConditions() || operation != s3.OpPutObject {
 		return nil
@@ -64,7 +65,7 @@ func (x *exchange) putsIf(operation s3.Operation) error {
 		return nil
 	}
 	switch status, err := x.versioning(); {
-	case errors.Is(err, unsuccessful(http.StatusNotFound)): // which the server tells the client, too
+	case errors.Is(err, unsuccessful(http.StatusNotFound)): // the server reports the missing bucket
 	case err != nil:
 		return x.unanswered(err)
 	case status == "Enabled":

@@ -8,7 +8,7 @@ import (
 // cephUsage is the path of the Ceph admin API call that the store serves, for scripts that use one endpoint for this call and for S3.
 const cephUsage = "/admin/usage"
 
-// asksCephUsage reports whether r is that call. Its query parameters distinguish it from a request for the key "usage" in a bucket "admin".
+// isCephUsageRequest reports whether r is that call. Its query parameters distinguish it from a request for the key "usage" in a bucket "admin".
 func asksCephUsage(r *http.Request) bool {
 	if r.URL.Path != cephUsage || r.URL.RawQuery == "" || r.Method != http.MethodGet && r.Method != http.MethodDelete {
 		return false

@@ -11,7 +11,7 @@ import (
 // maxCompleted is the maximum size in bytes of a CompleteMultipartUpload response.
 const maxCompleted = 1 << 20
 
-// completed is a CompleteMultipartUpload response body whose Location is rewritten to the URL that the client used. The
+// completionBody is a CompleteMultipartUpload response body whose Location is rewritten to the URL that the client used. The
 // S3 server returns its own address there, and applications store the value. Some servers send whitespace as a keepalive
 // until the object is complete; it is forwarded without delay.
 type completed struct {
@@ -25,7 +25,7 @@ func newCompleted(body io.ReadCloser, address string) *completed {
 	return &completed{Closer: body, from: bufio.NewReader(body), address: address}
 }
 
-// locate rewrites the Location of a successful CompleteMultipartUpload response.
+// rewriteLocation rewrites the Location of a successful CompleteMultipartUpload response.
 func (x *exchange) locate() {
 	r := x.response
 	if x.in.Method != http.MethodPost || x.decision.Action != "s3:PutObject" || r.StatusCode != http.StatusOK {
@@ -64,7 +64,7 @@ func (c *completed) Read(p []byte) (int, error) {
 	return n, err
 }
 
-// relocated replaces the content of the Location element, if text has one.
+// replaceLocation replaces the content of the Location element, if text has one.
 func relocated(text []byte, address string) []byte {
 	before, rest, begins := bytes.Cut(text, []byte("<Location>"))
 	_, after, ends := bytes.Cut(rest, []byte("</Location>"))
@@ -80,7 +80,7 @@ func relocated(text []byte, address string) []byte {
 	return out.Bytes()
 }
 
-// prompt is a ResponseWriter that flushes after each write.
+// flushWriter is a ResponseWriter that flushes after each write.
 type prompt struct{ http.ResponseWriter }
 
 func (p prompt) Write(text []byte) (int, error) {

@@ -7,8 +7,7 @@ import (
 	"strings"
 )
 
-// Origin returns the URL of a server in the form in which browsers name the origin of a page,
-// without a port that is the scheme's own.
+// Origin returns u in the form of a browser's Origin header, which omits the scheme's default port.
 func Origin(u *url.URL) string {
 	scheme, host := strings.ToLower(u.Scheme), strings.ToLower(u.Host)
 	if port := map[string]string{"https": ":443", "http": ":80"}[scheme]; port != "" {
@@ -17,8 +16,8 @@ func Origin(u *url.URL) string {
 	return scheme + "://" + host
 }
 
-// The fields that pages of the console may send, beside those that begin with X-Amz-, and those of
-// answers that they may read.
+// The request headers that the console is allowed to send, in addition to X-Amz-*, and the response headers that it is
+// allowed to read.
 var (
 	consoleSends = []string{
 		"authorization", "cache-control", "content-disposition", "content-encoding", "content-language", "content-type", "expires",
@@ -27,9 +26,9 @@ var (
 	consoleReads = "Content-Length, Content-Range, ETag, X-Amz-Delete-Marker, X-Amz-Request-Id, X-Amz-Version-Id, *" // the names of user metadata are not known in advance
 )
 
-// fromConsole lets pages of the console use the gateway. They sign with the keys of those who have
-// signed in there, for all buckets, whatever the CORS rules of a bucket say. Other pages have to do
-// with those rules alone.
+// applyConsoleCORS reports whether the request comes from the console's origin, and if so sets the CORS headers. The
+// console signs with the signed-in user's key, and can reach every bucket regardless of its CORS rules. Those rules
+// apply to all other origins.
 func (x *exchange) fromConsole() bool {
 	origin := x.in.Header["Origin"]
 	if x.console = len(origin) == 1 && slices.Contains(x.gateway.config.Console, origin[0]); x.console {
@@ -41,7 +40,7 @@ func (x *exchange) fromConsole() bool {
 	return x.console
 }
 
-// welcome answers a preflight of the console.
+// serveOwnPreflight responds to a CORS preflight from the console, or to a request for [linksPath].
 func (x *exchange) welcome() {
 	var fields []string
 	for _, line := range x.in.Header["Access-Control-Request-Headers"] {
@@ -60,7 +59,7 @@ func (x *exchange) welcome() {
 	x.out.WriteHeader(http.StatusNoContent)
 }
 
-// aboutOrigins reports whether a field of the server's answer says which pages may read it.
+// isCORSHeader reports whether a response header controls which origins can read the response.
 func aboutOrigins(name string) bool {
 	return name == "Vary" || strings.HasPrefix(name, "Access-Control-")
 }

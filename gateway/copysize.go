@@ -15,13 +15,14 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// copyFits has a copy count for quotas with its size, which only the S3 server knows. The decision has counted one byte.
+// checkCopyQuota counts the size of a copy toward quotas. Only the S3 server has the size, so the decision counted one
+// byte.
 func (x *exchange) copyFits() error {
 	d := &x.decision
 	if d.CopySource == "" || !d.Allowed() {
 		return nil
 	}
-	if isEscaped(d.CopySource, d.Bucket+"/"+d.Key) && !x.copiesPart() { // as clients change metadata, which has to fit beside a large object
+	if isEscaped(d.CopySource, d.Bucket+"/"+d.Key) && !x.copiesPart() { // a copy onto itself changes metadata, and must succeed for a large object too
 		return nil
 	}
 	counts, err := x.room(protocol.Stored{Bucket: d.Bucket, Added: true})
@@ -41,7 +42,7 @@ func (x *exchange) copyFits() error {
 	return sidecar.QuotaExceeded
 }
 
-// room tells the sidecar of the bucket that a copy goes to, or asks about it.
+// updateQuota adds s to the usage of its bucket, and returns the bucket's quota state.
 func (x *exchange) room(s protocol.Stored) (protocol.StoredAnswer, error) {
 	answers, err := x.gateway.config.Sidecar.Stored(x.in.Context(), []protocol.Stored{s})
 	if err != nil {
@@ -51,7 +52,8 @@ func (x *exchange) room(s protocol.Stored) (protocol.StoredAnswer, error) {
 	return answers[0], nil
 }
 
-// copySize returns how many bytes a copy adds; none if its source is not there, which the copy will tell.
+// copySize returns the number of bytes that a copy adds. It returns zero for a missing source, which the copy itself
+// reports.
 func (x *exchange) copySize() (uint64, error) {
 	var first, last uint64
 	if ranges := x.given("X-Amz-Copy-Source-Range"); x.copiesPart() && len(ranges) == 1 {
@@ -70,13 +72,13 @@ func (x *exchange) copySize() (uint64, error) {
 		return 0, nil
 	case response.StatusCode >= 500:
 		return 0, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report the size of the copy source. Please try again.")
-	case response.StatusCode != http.StatusOK || unknown != nil: // a copy that the server makes all the same would count nothing
+	case response.StatusCode != http.StatusOK || unknown != nil: // if the copy succeeded anyway, it would not be counted
 		return 0, refusal("InvalidRequest", http.StatusBadRequest, "The bucket has a quota, and the S3 server did not report the size of the copy source. If the source is encrypted, check the encryption key.")
 	}
 	return size, nil
 }
 
-// headSource asks for the source of a copy, with the client's key if that encrypts it, under conditions if there are any.
+// headSource sends a HEAD request for the copy source, with the client's SSE-C key and the given conditions, if any.
 func (x *exchange) headSource(conditions http.Header) (*http.Response, error) {
 	const ofSource, ofObject = "X-Amz-Copy-Source-Server-Side-Encryption-Customer-", "X-Amz-Server-Side-Encryption-Customer-"
 	object, version, _ := strings.Cut(x.decision.CopySource, "?")

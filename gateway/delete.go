@@ -29,7 +29,7 @@ type deleted struct {
 	Size             string `xml:",omitempty"`
 }
 
-// deleteError is what the client hears of an object that it may not delete.
+// deleteError is the response entry for an object whose deletion is denied.
 type deleteError struct {
 	XMLName   xml.Name `xml:"Error"`
 	Key       string
@@ -38,8 +38,7 @@ type deleteError struct {
 	Message   string
 }
 
-// deleteAllowed deletes the objects of a list that the caller may delete, and says of the
-// others why not.
+// deleteAllowed deletes the allowed objects of a DeleteObjects request, and reports an error for each of the others.
 func (x *exchange) deleteAllowed() error {
 	some, err := x.narrow()
 	if err != nil {
@@ -58,8 +57,8 @@ func (x *exchange) deleteAllowed() error {
 	return err
 }
 
-// narrow leaves those objects out of a DeleteObjects that may not be deleted. It reports
-// whether any is left.
+// removeDeniedObjects removes the denied objects from the DeleteObjects document. It reports whether any object
+// remains.
 func (x *exchange) narrow() (some bool, err error) {
 	if !slices.ContainsFunc(x.listed, func(o object) bool { return o.refusal != nil }) {
 		return true, nil
@@ -83,7 +82,7 @@ func (x *exchange) narrow() (some bool, err error) {
 	return true, err
 }
 
-// refusals are the errors of a DeleteObjects, as the answer has them.
+// marshalDeleteErrors returns the Error elements for the denied objects.
 func (x *exchange) refusals() (out []byte, err error) {
 	for _, o := range x.listed {
 		if o.refusal == nil {
@@ -98,8 +97,8 @@ func (x *exchange) refusals() (out []byte, err error) {
 	return out, nil
 }
 
-// deletesIf refuses those objects of a list that are to be deleted only if they are as it says, or only a version of them,
-// where the server would delete them in any case.
+// checkDeleteConditions rejects the entries of a DeleteObjects request that have a precondition or a version ID that
+// the server would ignore.
 func (x *exchange) deletesIf() error {
 	has := func(field string) bool { return bytes.Contains(x.document, []byte(field)) }
 	var refused, unversioned error
@@ -135,8 +134,8 @@ var errList = refusal("MalformedXML", http.StatusBadRequest, "The list of object
 
 const endOfResult = "</DeleteResult>"
 
-// answerDelete adds the objects that were not deleted here to the server's answer, nil if it
-// was not asked.
+// writeDeleteResult adds the denied objects to the server's response. x.response is nil if the request was not
+// forwarded.
 func (x *exchange) answerDelete() error {
 	refused, err := x.refusals()
 	if err != nil {
@@ -153,7 +152,7 @@ func (x *exchange) answerDelete() error {
 		}
 	}
 	before, after, found := bytes.Cut(text, []byte(endOfResult))
-	if !found { // an empty one may be <DeleteResult/>
+	if !found { // an empty result may be <DeleteResult/>
 		before, after = []byte("<DeleteResult>"), nil
 	}
 	return x.write(append(append(append(append([]byte(nil), before...), refused...), endOfResult...), after...))

@@ -14,15 +14,15 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// dialect is how an S3 server takes what the gateway sends on. The zero value suits every server.
+// dialect describes how an S3 server handles forwarded requests. The zero value is safe for every server.
 type dialect struct {
 	name compat.Product
-	// exact: the server keeps a//b and x/../b apart from a/b and b.
+	// exact: the server treats a//b and x/../b as different keys from a/b and b.
 	exact bool
-	// checksums: it takes the checksums of S3, before and behind a body. Otherwise they are proven
-	// here and not passed on.
+	// checksums: the server accepts S3 checksums in headers and trailers. Otherwise the gateway verifies them and does not
+	// forward them.
 	checksums bool
-	// proves: it compares a body with the hash that is signed. Otherwise that is done here.
+	// verifiesPayload: the server compares a body with its signed hash. Otherwise the gateway does.
 	proves bool
 	// release is the version of a server that reports it: 19 for Ceph squid, 397 for SeaweedFS 3.97. Zero is the oldest.
 	release int
@@ -30,27 +30,26 @@ type dialect struct {
 	capabilities compat.Set
 }
 
-// unescapesTwice reports whether the server may do that with the source of a part that is copied. Ceph 16 then reads
-// another object than the one that was authorised, or ends if what is left is no escape.
+// mayUnescapeTwice reports whether the server may unescape the source of UploadPartCopy twice. Ceph 16 then reads a
+// different object from the authorized one, or crashes on an invalid escape.
 func (d *dialect) unescapesTwice() bool { return d.name == compat.Ceph || d.name == compat.Unknown }
 
-// turnsBackslashes reports whether the server may take a\b for a/b, as SeaweedFS does.
+// mayConvertBackslashes reports whether the server may treat a\b as a/b, as SeaweedFS does.
 func (d *dialect) turnsBackslashes() bool {
 	return d.name == compat.SeaweedFS || d.name == compat.Unknown
 }
 
-// takesParts reports whether the server takes what came of an upload before the connection broke for all of it, unless
-// framing or a sum tells it more. It also keeps aws-chunked, which only says that there is framing, as a coding of the object.
+// acceptsTruncatedUploads reports whether the server stores an interrupted upload as complete, unless framing or a
+// checksum reveals the truncation. Such a server also stores aws-chunked as the object's Content-Encoding.
 func (d *dialect) takesParts() bool { return d.name == compat.Versitygw }
 
-// garbles reports whether the server may list uploads in parts under another key than theirs, although it is asked for
+// mayCorruptUploadKeys reports whether the server may list multipart uploads under a wrong key, even with
 // encoding-type=url.
 func (d *dialect) garbles() bool {
 	return d.name != compat.Ceph && d.name != compat.AmazonS3 && d.name != compat.MinIO
 }
 
-// dialects are those of servers that say who they are: by the end of their host's name, or by
-// the beginning of a field of their answers.
+// dialects lists the servers that can be identified by a host name suffix or by the prefix of a response header.
 var dialects = []struct {
 	host, field, begins string
 	dialect
@@ -66,15 +65,14 @@ var dialects = []struct {
 	{"", "Server", "SeaweedFS", dialect{name: compat.SeaweedFS, exact: false, checksums: false, proves: false}},
 }
 
-// cephRequest is the form of radosgw's request ids, which it sends under whatever name its operator gives it. One that
-// does not name its release may be an old one, which refuses checksums.
+// cephRequest matches radosgw's request IDs, which identify it even if the Server header is customized. A server that
+// does not report its release may be an old one, which rejects checksums.
 var cephRequest = regexp.MustCompile(`^tx[0-9a-f]{21}-[0-9a-f]{10}-[0-9a-f]+-`)
 
-// cephServer is followed by the name of the release, the first letter of which is the next of
-// the alphabet each time.
+// cephServer precedes the release name, whose first letter advances through the alphabet with each release.
 const cephServer = "Ceph Object Gateway ("
 
-// recognise returns the dialect of a server by its host's name and the header of an answer.
+// detectDialect returns the dialect of a server from its host name and the headers of a response.
 func recognise(host string, answer http.Header) (dialect, bool) {
 	for _, d := range dialects {
 		values := answer[d.field]
@@ -107,15 +105,14 @@ func seaweedRelease(server string) (release int) {
 	return release
 }
 
-// garageDenial is how Garage refuses to answer without a signature. It has no name in its header.
+// garageDenial is Garage's error for an unsigned request. Garage does not identify itself in a header.
 const garageDenial = "Garage does not support anonymous access"
 
-// recogniseTime bounds how long a request waits for the server to be recognised.
+// detectionTimeout is the maximum time that a request waits for server detection.
 const recogniseTime = 20 * time.Second
 
-// server returns the dialect of the server behind. Until the server has answered once, it is
-// asked: for its buckets with the gateway's own key, which is tried thereby, and if that does not
-// tell, without a key.
+// backendDialect returns the cached dialect of the S3 server. To detect it, the gateway sends a signed ListBuckets
+// request, which also tests its key, and then an unsigned one if the response does not identify the server.
 func (g *Gateway) server(ctx context.Context) (*dialect, error) {
 	if known := g.known.Load(); known != nil {
 		return known, nil
@@ -161,7 +158,7 @@ func (g *Gateway) server(ctx context.Context) (*dialect, error) {
 	return &found, nil
 }
 
-// root asks for the list of buckets, and returns the header and the beginning of the answer.
+// requestRoot sends a ListBuckets request, and returns the response headers and the start of the body.
 func (g *Gateway) root(ctx context.Context, signed bool) (http.Header, string, error) {
 	out, err := http.NewRequestWithContext(ctx, http.MethodGet, g.config.Backend.Scheme+"://"+g.config.Backend.Host+"/", nil)
 	if err == nil && signed {

@@ -72,7 +72,7 @@ func (d *direct) covers(r *http.Request) bool {
 	return true
 }
 
-// unusual reports whether text has a character outside printable ASCII. Encoding or rejecting it is left to [http.Transport].
+// hasUnprintable reports whether text has a character outside printable ASCII. Encoding or rejecting it is left to [http.Transport].
 func unusual(text string) bool {
 	return strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
 }
@@ -82,7 +82,7 @@ func (d *direct) dial(ctx context.Context) (*directConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if w, is := conn.(*wide); is { // unwrap: a failed write on a wide waits for a concurrent reader, and direct has none
+	if w, is := conn.(*wide); is { // unwrap: a failed write on a bulkConn waits for a concurrent reader, and direct has none
 		conn = w.Conn
 	}
 	c := &directConn{Conn: conn, pool: d, limit: io.LimitedReader{R: conn}, out: bufio.NewWriter(conn)}
@@ -91,7 +91,7 @@ func (d *direct) dial(ctx context.Context) (*directConn, error) {
 	return c, nil
 }
 
-// take removes a usable idle connection from the pool and returns it, or nil if there is none.
+// takeIdle removes a usable idle connection from the pool and returns it, or nil if there is none.
 func (d *direct) take() *directConn {
 	for {
 		d.mu.Lock()
@@ -110,7 +110,7 @@ func (d *direct) take() *directConn {
 	}
 }
 
-// keep returns c to the idle pool. It reports false if the pool is full.
+// putIdle returns c to the idle pool. It reports false if the pool is full.
 func (d *direct) keep(c *directConn) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
@@ -144,7 +144,7 @@ func (c *directConn) close() {
 	c.Close()
 }
 
-// silent reports whether the server has neither closed the connection nor sent data since its last response.
+// isQuiet reports whether the server has neither closed the connection nor sent data since its last response.
 // Unsolicited data, such as a 408 or a body after a HEAD, would be read as the response to another client's request.
 func (c *directConn) silent() (silent bool) {
 	socket, is := c.Conn.(syscall.Conn)
@@ -158,13 +158,14 @@ func (c *directConn) silent() (silent bool) {
 	}) == nil && silent
 }
 
-// missed reports whether ask may have failed because the server closed the idle connection: no byte arrived, and err is not a timeout.
+// wasClosedIdle reports whether roundTrip may have failed because the server closed the idle connection: no byte
+// arrived, and err is not a timeout.
 func (c *directConn) missed(err error) bool {
 	failed, is := errors.AsType[net.Error](err)
 	return c.limit.N == maxHead && !(is && failed.Timeout())
 }
 
-// ask performs one round trip on c. Canceling the request closes the connection.
+// roundTrip performs one round trip on c. Canceling the request closes the connection.
 func (c *directConn) ask(r *http.Request) (*http.Response, error) {
 	body := &directBody{conn: c, ctx: r.Context(), own: context.AfterFunc(r.Context(), c.close)}
 	answer, err := c.head(r)
@@ -181,7 +182,7 @@ func (c *directConn) ask(r *http.Request) (*http.Response, error) {
 	return answer, nil
 }
 
-// head writes the request and reads the headers of the final response, skipping 1xx responses.
+// readHead writes the request and reads the headers of the final response, skipping 1xx responses.
 func (c *directConn) head(r *http.Request) (*http.Response, error) {
 	c.limit.N = maxHead
 	if wait := c.pool.next.ResponseHeaderTimeout; wait > 0 {

@@ -6,12 +6,12 @@ import (
 	"strings"
 )
 
-// given returns the values of a header, including those that a client presigned as a query parameter or put into a form.
+// fieldValues returns the values of a header, including those that a client presigned as a query parameter or put into a form.
 func (x *exchange) given(field string) []string {
 	values := slices.Clip(x.in.Header[field])
 	for piece := range strings.SplitSeq(x.in.URL.RawQuery, "&") {
 		name, value, _ := strings.Cut(piece, "=")
-		if len(name) < len(field) { // as most are; unescaped it is no longer
+		if len(name) < len(field) { // fast path: unescaping never lengthens a name
 			continue
 		}
 		if name, _ = url.QueryUnescape(name); strings.EqualFold(name, field) {

@@ -14,7 +14,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 )
 
-// recorder keeps what is read of a form up to its file.
+// recorder retains the bytes of a form that are read before its file.
 type recorder struct {
 	from io.Reader
 	read []byte
@@ -37,8 +37,8 @@ func (x *exchange) readForm() ([]byte, error) {
 	return head.read, err
 }
 
-// upload stores the file of a form as PutObject does, since not every server knows forms. The
-// file waits on disk until its length is known and within what the form's policy allows.
+// uploadForm stores the file of a form with PutObject, because some servers do not support POST uploads. The file is
+// spooled to disk until its length is known and checked against the form's policy.
 func (x *exchange) upload() error {
 	if x.in.ContentLength < 0 {
 		return errLength
@@ -48,7 +48,7 @@ func (x *exchange) upload() error {
 		return err
 	}
 	defer file.Close()
-	if err := os.Remove(file.Name()); err != nil { // it lives as long as it is open
+	if err := os.Remove(file.Name()); err != nil { // the file remains usable while it is open
 		return err
 	}
 	content, err := x.form.Trusted()
@@ -60,7 +60,7 @@ func (x *exchange) upload() error {
 		return err
 	}
 	maps.DeleteFunc(header, func(name string, _ []string) bool { return !ofSender[name] && !strings.HasPrefix(name, "X-Amz-") })
-	dropChecksums(header) // which are of the form, and not of the file
+	dropChecksums(header) // they cover the form, not the file
 	if err := x.fields(header); err != nil {
 		return err
 	}
@@ -90,14 +90,14 @@ func (x *exchange) upload() error {
 	return x.stored()
 }
 
-// ofSender are the fields of a form's request that go on: they are about who sends it, or were decided about. The others
-// describe the form, or what a browser wants of the answer, and would describe the object. Those of S3, which only a form
-// that nobody signed may have beside it, were decided about.
+// formRequestHeaders are the headers of a form's request that are forwarded: they identify the sender or were
+// authorized. Other headers describe the form or the desired response, and would be applied to the object. X-Amz-*
+// headers are forwarded too: only an unsigned form is allowed to have them, and they were authorized.
 var ofSender = map[string]bool{
 	"If-Match": true, "If-None-Match": true, "Origin": true, "Referer": true, "User-Agent": true, "X-Auth-Principal": true, "X-Forwarded-For": true,
 }
 
-// fields makes header fields of those of the form.
+// copyFormFields converts the form's fields to headers.
 func (x *exchange) fields(header http.Header) error {
 	for _, f := range x.form.Fields() {
 		switch name := http.CanonicalHeaderKey(f.Name); {
@@ -115,12 +115,12 @@ func (x *exchange) fields(header http.Header) error {
 	return nil
 }
 
-// described are the fields of a form that describe its file.
+// objectHeaders are the form fields that describe the file.
 var described = map[string]bool{
 	"Cache-Control": true, "Content-Disposition": true, "Content-Encoding": true, "Content-Language": true, "Content-Type": true, "Expires": true,
 }
 
-// taggingHeader writes the tags of a form's field as x-amz-tagging has them.
+// taggingHeader converts the form field tagging to an x-amz-tagging value.
 func taggingHeader(document string) (string, error) {
 	var tagging struct {
 		Tags []struct{ Key, Value string } `xml:"TagSet>Tag"`
@@ -135,22 +135,22 @@ func taggingHeader(document string) (string, error) {
 	return strings.Join(pairs, "&"), nil
 }
 
-// postResponse is the answer to a form that asks for status 201.
+// postResponse is the response to a form that requests status 201.
 type postResponse struct {
 	XMLName                     xml.Name `xml:"PostResponse"`
 	Location, Bucket, Key, ETag string
 }
 
-// address is the URL of the object that a form has made, as its page reaches it.
+// objectURL returns the URL of the uploaded object as the client addresses it.
 func (x *exchange) address() string {
 	object := path(x.decision.Bucket, x.decision.Key)
-	if strings.Trim(x.in.URL.Path, "/") == "" { // the bucket stands in the host name
+	if strings.Trim(x.in.URL.Path, "/") == "" { // a virtual-hosted-style request
 		object = string(sigv4.AppendEscaped([]byte("/"), x.decision.Key, true))
 	}
 	return x.origin() + object
 }
 
-// origin is the URL of the gateway as the client knows it.
+// origin returns the gateway's URL as the client addresses it.
 func (x *exchange) origin() string {
 	if x.in.TLS != nil {
 		return "https://" + x.in.Host
@@ -158,7 +158,7 @@ func (x *exchange) origin() string {
 	return "http://" + x.in.Host
 }
 
-// stored answers as the form asks to.
+// writeFormResponse responds with the status or redirect that the form requests.
 func (x *exchange) stored() error {
 	d, header := &x.decision, x.out.Header()
 	etag := x.response.Header.Get("ETag")
@@ -192,6 +192,6 @@ func (x *exchange) stored() error {
 	x.identify()
 	x.readable()
 	x.out.WriteHeader(x.record.Status)
-	_, _ = x.out.Write(text) // a client that is gone needs no answer
+	_, _ = x.out.Write(text) // fails only if the client has disconnected
 	return nil
 }

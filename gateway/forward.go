@@ -15,7 +15,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// request makes the one request that was authorised.
+// buildRequest builds the backend request from the authorized values.
 func (x *exchange) request() (*http.Request, error) {
 	header := x.header()
 	query, err := sent(x.in.Method, x.in.URL.RawQuery, header)
@@ -26,7 +26,7 @@ func (x *exchange) request() (*http.Request, error) {
 	return out, x.attach(out)
 }
 
-// to makes a request for a bucket or an object.
+// newBackendRequest returns an unsigned request for a bucket or an object.
 func (x *exchange) to(method, bucket, key string, header http.Header, query string) *http.Request {
 	return x.gateway.to(x.in.Context(), method, bucket, key, header, query)
 }
@@ -39,8 +39,7 @@ func (g *Gateway) to(ctx context.Context, method, bucket, key string, header htt
 	}).WithContext(ctx)
 }
 
-// forward signs a request for the server behind and sends it. What it signs about the body is
-// in X-Amz-Content-Sha256.
+// forward signs out with the payload hash in its X-Amz-Content-Sha256 header, and sends it to the S3 server.
 func (x *exchange) forward(out *http.Request) error {
 	if err := x.gateway.signer.Sign(out, out.Header.Get(contentSum), iam.At(time.Now())); err != nil {
 		return err
@@ -80,14 +79,14 @@ func (x *exchange) send(out *http.Request) (err error) {
 	return nil
 }
 
-// unfinished is a body that stops when the server has answered. Such a server may take what it has
-// not read for the next request on the connection, which is another client's; [http.Transport] does
-// not use a connection again on which a request was not sent to its end.
+// stoppableBody is a request body that stops once the server has responded. The server could parse the unread rest as
+// the next request on the connection, which belongs to another client. [http.Transport] does not reuse a connection
+// after an incomplete request.
 type unfinished struct {
 	io.ReadCloser
-	ctx      context.Context // of the client's request
-	left     int64           // to be read; negative if that is not known
-	slow     bool            // it flows at a limit
+	ctx      context.Context // the context of the client's request
+	left     int64           // bytes remaining; negative if unknown
+	slow     bool            // the body is throttled
 	answered atomic.Bool
 }
 
@@ -97,14 +96,14 @@ func (u *unfinished) Read(p []byte) (n int, err error) {
 		n, err = u.ReadCloser.Read(p)
 		u.left -= int64(n)
 	}
-	if !ended && u.answered.Load() { // maybe while the client kept us waiting
+	if !ended && u.answered.Load() { // the response may have arrived during the read
 		<-u.ctx.Done()
 		return 0, u.ctx.Err()
 	}
 	return n, err
 }
 
-// path names bucket and key in the one form that all servers read alike.
+// escapePath encodes bucket and key in a canonical form that all servers parse identically.
 func path(bucket, key string) string {
 	out := make([]byte, 0, len(bucket)+len(key)+16)
 	if out = sigv4.AppendEscaped(append(out, '/'), bucket, false); key != "" {
@@ -113,13 +112,13 @@ func path(bucket, key string) string {
 	return string(out)
 }
 
-// encoded writes a query likewise.
+// encodeQuery encodes a query in a canonical form, with %20 for spaces.
 func encoded(query url.Values) string { return strings.ReplaceAll(query.Encode(), "+", "%20") }
 
 const userMetadata = "X-Amz-Meta-"
 
-// spelled returns the name of a field as it goes on: that of metadata in small letters, as S3
-// has it, since clients tell cases apart there.
+// forwardedName returns the name under which a header is forwarded. Metadata names are lowercase, as in S3, because
+// clients treat them as case-sensitive.
 func spelled(name string) string {
 	if strings.HasPrefix(name, userMetadata) {
 		return strings.ToLower(name)
@@ -127,7 +126,7 @@ func spelled(name string) string {
 	return name
 }
 
-// header makes the fields that go on, with who asks and the one object that a copy reads.
+// buildHeader returns the headers to forward, including the caller's identity and the authorized copy source.
 func (x *exchange) header() http.Header {
 	d := &x.decision
 	header := make(http.Header, len(x.in.Header)+6)
@@ -146,7 +145,7 @@ func (x *exchange) header() http.Header {
 		header["X-Forwarded-For"] = []string{x.question.Remote.String()}
 	}
 	if header["User-Agent"] == nil {
-		header["User-Agent"] = []string{""} // or net/http would set its own
+		header["User-Agent"] = []string{""} // otherwise net/http sets its own
 	}
 	if coding := header["Content-Encoding"]; len(coding) > 0 {
 		header["Content-Encoding"] = unframed(coding)
@@ -154,7 +153,7 @@ func (x *exchange) header() http.Header {
 	return header
 }
 
-// unframed removes aws-chunked from the codings of a body.
+// removeChunkedCoding removes aws-chunked from Content-Encoding values.
 func unframed(codings []string) (left []string) {
 	for _, line := range codings {
 		for coding := range strings.SplitSeq(line, ",") {
@@ -169,7 +168,8 @@ func unframed(codings []string) (left []string) {
 	return []string{strings.Join(left, ",")}
 }
 
-// setPresigned gives a write the header that its URL was signed with. That value replaces one which the sender of the URL chose.
+// setPresigned sets a header of a write to the value that was signed into its URL, replacing any value that the client
+// sent.
 func setPresigned(header http.Header, method, field, value string) error {
 	switch {
 	case strings.ContainsFunc(value, unicode.IsControl):
@@ -183,9 +183,9 @@ func setPresigned(header http.Header, method, field, value string) error {
 	return nil
 }
 
-// sent returns the query to send on, encoded as all servers read it. Presigning clients move
-// header fields into the query, where the decision took them for such: they become fields
-// again. What S3 does not know and ignores of a read is taken off.
+// buildQuery returns the query to forward, in canonical encoding. Presigning clients move headers into the query;
+// these were authorized as headers, and are moved back into header. Unknown parameters are dropped from reads, where
+// S3 ignores them, and rejected otherwise.
 func sent(method, query string, header http.Header) (string, error) {
 	if query == "" {
 		return "", nil
@@ -201,7 +201,7 @@ func sent(method, query string, header http.Header) (string, error) {
 			return "", refusal(sigv4.InvalidURI, http.StatusBadRequest, "Couldn't parse the specified URI.")
 		}
 		if len(name) > 6 && strings.EqualFold(name[:6], "X-Amz-") {
-			if sigv4.NewChecksum(strings.ToLower(name)) != nil { // which SDKs make of the empty body that they presign
+			if sigv4.NewChecksum(strings.ToLower(name)) != nil { // SDKs compute it over an empty body when they presign
 				continue
 			}
 			if field := http.CanonicalHeaderKey(name); s3.SendsHeader(field) && !isEmptyOption(field, value) {
@@ -219,7 +219,7 @@ func sent(method, query string, header http.Header) (string, error) {
 			return "", refusal(s3.InvalidRequest, http.StatusBadRequest, "Request specific response headers cannot be used for anonymous GET requests.")
 		}
 		if !s3.SendsParameter(name) {
-			if piece == "" || name == "x-id" || method == http.MethodGet || method == http.MethodHead { // x-id is a note of SDKs
+			if piece == "" || name == "x-id" || method == http.MethodGet || method == http.MethodHead { // SDKs add x-id as an annotation
 				continue
 			}
 			return "", refusal("NotImplemented", http.StatusNotImplemented, "The query parameter "+name+" is not an S3 parameter.")

@@ -18,7 +18,7 @@ const unsignedTrailer = "STREAMING-UNSIGNED-PAYLOAD-TRAILER"
 // chunkSize is the size in bytes of every chunk but the last. A fixed size makes the framed length known in advance.
 const chunkSize = 64 << 10
 
-// trailed is a body whose trailing checksums are available after it has been read.
+// trailerSource is a body whose trailing checksums are available after it has been read.
 type trailed interface {
 	io.Reader
 	Trailers() []sigv4.Header
@@ -27,7 +27,7 @@ type trailed interface {
 // ownTrailer is the checksum added to bodies that have none. Older versions of versitygw reject framing without a trailer.
 const ownTrailer = "x-amz-checksum-crc32"
 
-// added is a body to which the gateway adds [ownTrailer].
+// trailerAdder is a body to which the gateway adds [ownTrailer].
 type added struct {
 	io.Reader
 	sum hash.Hash

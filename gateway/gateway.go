@@ -22,69 +22,69 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// Sidecar decides about requests. [Inside] and [Socket] are the two.
+// Sidecar authorizes requests. [Inside] and [Socket] implement it.
 type Sidecar interface {
-	// AuthorizeObjects is that of [sidecar.Authorizer].
+	// AuthorizeObjects is [sidecar.Authorizer.AuthorizeObjects].
 	AuthorizeObjects(context.Context, *sidecar.Request, *sidecar.Decision, func(*sidecar.Decision))
-	// Witness is that of [sidecar.Authorizer].
+	// Witness is [sidecar.Authorizer.Witness].
 	Witness(context.Context, *sidecar.Request) (string, error)
-	// SeesBuckets is that of [sidecar.Authorizer].
+	// SeesBuckets is [sidecar.Authorizer.SeesBuckets].
 	SeesBuckets(context.Context, *sidecar.Attested, []string, *sidecar.Decision) []bool
-	// Links proves the chunk signatures of a request that was allowed.
+	// Links returns a verifier for the chunk signatures of an allowed request.
 	Links(context.Context, *sigv4.Credential) (sigv4.Links, error)
-	// Turn says when a request may begin or a body go on that counts against limits.
+	// Turn returns when a throttled request can start, or a throttled body can continue.
 	Turn(context.Context, *protocol.Turn) (protocol.TurnAnswer, error)
-	// Traffic takes what requests have moved that have ended. After an error it is told again.
+	// Traffic records the traffic of finished requests. After an error, the gateway sends the rows again.
 	Traffic([]protocol.Traffic) error
-	// Stored takes what the S3 server says of buckets, and answers which count for a quota.
+	// Stored records the storage usage of buckets, and reports which of them count toward a quota.
 	Stored(context.Context, []protocol.Stored) ([]protocol.StoredAnswer, error)
-	// StoreAPI is that of [sidecar.Authorizer].
+	// StoreAPI is [sidecar.Authorizer.StoreAPI].
 	StoreAPI(context.Context) string
 }
 
-// Config says what a gateway stands between.
+// Config configures a gateway.
 type Config struct {
 	Sidecar Sidecar
 	// Backend is the URL of the S3 server, without a path.
 	Backend *url.URL
-	// Key is the server's own, which may do everything there, and Region what it is signed for.
+	// Key is the S3 server's access key, with full access. Region is the region to sign for.
 	Key    sigv4.Credentials
 	Region string
 	// KeySource, if set, renews Key while [Gateway.Run] runs.
 	KeySource KeySource
-	// ExactKeys says whether the server keeps a//b and x/../b apart from a/b and b. Keys with such
-	// segments are refused otherwise. Nil: as the server that it proves to be does.
+	// ExactKeys declares whether the server treats a//b and x/../b as different keys from a/b and b. Otherwise such keys
+	// are rejected. If nil, it depends on the detected server.
 	ExactKeys *bool
-	// Trailers says whether the server takes the checksums of S3, before and behind a body. They
-	// are proven here and not passed on otherwise. Nil: as the server that it proves to be does.
+	// Trailers declares whether the server accepts S3 checksums in headers and trailers. Otherwise the gateway verifies
+	// them and does not forward them. If nil, it depends on the detected server.
 	Trailers *bool
-	// Conditions says that the server heeds If-Match and If-None-Match at all operations that store or delete, as Amazon S3
-	// does. Nil: as the server that it proves to be does.
+	// Conditions declares that the server honors If-Match and If-None-Match on every operation that stores or deletes, as
+	// Amazon S3 does. If nil, it depends on the detected server.
 	Conditions *bool
 	// Supports names operations, such as PutBucketWebsite, and groups, such as versioning, that the server supports in
 	// addition to those known for it.
 	Supports []string
 	// AES256 is what happens to writes that request SSE-S3 from a server that ignores it.
 	AES256 AES256Mode
-	// Hashes says whether the server compares a body with the SHA-256 that is signed. That is done here
-	// otherwise. Nil: as the server that it proves to be does.
+	// Hashes declares whether the server compares a body with its signed SHA-256. Otherwise the gateway does. If nil, it
+	// depends on the detected server.
 	Hashes *bool
-	// Store is the URL of the store's API, which answers IAM and STS and keeps the policies of
-	// buckets; nil: nobody does.
+	// Store is the URL of the store's API, which serves IAM and STS and stores bucket policies. If nil, IAM and STS calls
+	// are rejected.
 	Store *url.URL
 	// MoreStores are the URLs of other nodes to fail over to.
 	MoreStores []*url.URL
-	// StoreTransport reaches it; nil is [NewTransport].
+	// StoreTransport connects to the store. The default is [NewTransport].
 	StoreTransport *http.Transport
-	// Console are the origins of the web console, as [Origin] writes them: its pages may use the gateway.
+	// Console lists the origins of the web console, in the form of [Origin]. They bypass the CORS rules of buckets.
 	Console []string
-	// TrustedProxies are the load balancers whose X-Forwarded-For and X-Forwarded-Proto count.
+	// TrustedProxies are the load balancers whose X-Forwarded-For and X-Forwarded-Proto are trusted.
 	TrustedProxies []netip.Prefix
-	// Transport reaches the server; nil is [NewTransport].
+	// Transport connects to the S3 server. The default is [NewTransport].
 	Transport http.RoundTripper
-	// Observe is told of each request that has ended; nil: nobody is.
+	// Observe, if set, is called after each request.
 	Observe func(*Record)
-	// Logger is told what an operator can mend; nil: nobody is.
+	// Logger, if set, receives the problems that an operator can fix.
 	Logger *slog.Logger
 }
 
@@ -95,16 +95,16 @@ type Gateway struct {
 	proxies *forwarded.Proxies
 	nodes   *failover.Transport
 	store   http.Handler
-	least   atomic.Uint64 // index of the newest change that passed here
+	least   atomic.Uint64 // index of the latest change made through this gateway
 	known   atomic.Pointer[dialect]
-	asking  chan struct{} // full while one request finds out the dialect
+	asking  chan struct{} // a semaphore, held while one request detects the dialect
 
 	traffic   traffic
-	lingering *rate.Limiter // of bytes that clients send after their answer
-	waiting   atomic.Int64  // requests, for their turn
+	lingering *rate.Limiter // limits the draining of uploads after their response
+	waiting   atomic.Int64  // the number of queued requests
 
 	administrations map[string]*administration
-	declared        compat.Set  // by the settings
+	declared        compat.Set  // capabilities declared in the settings
 	ignoredAES256   atomic.Bool // a write that requested AES256 went to a server that ignores it
 }
 
@@ -141,8 +141,8 @@ func New(config Config) (*Gateway, error) {
 	return g, nil
 }
 
-// Run does what a gateway does beside requests, until ctx is done: it finds out which server is behind, tells the
-// sidecar what requests have moved, measures buckets that have quotas, renews its credentials and probes the store's nodes.
+// Run runs the background tasks until ctx is done: it detects the S3 server, reports traffic to the sidecar, measures
+// buckets, renews the credentials and probes the store's nodes.
 func (g *Gateway) Run(ctx context.Context) error {
 	var parts sync.WaitGroup
 	for _, part := range []func(context.Context){g.Inspect, g.Report, g.Measure, g.maintainKey, g.nodes.Watch} {
@@ -152,9 +152,8 @@ func (g *Gateway) Run(ctx context.Context) error {
 	return nil
 }
 
-// ServeHTTP answers one request. Whatever goes wrong before the server behind has answered
-// ends in an S3 error; afterwards the connection is broken off, so that nobody takes part of
-// an answer for all of it.
+// ServeHTTP serves one request. A failure before the response starts becomes an S3 error. A later failure aborts the
+// connection, so that the client detects the truncation.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	continueEmpty(w, r)
 	r = g.proxies.Resolve(r)
@@ -170,7 +169,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	x := &exchange{gateway: g, in: r, out: w, began: time.Now()}
 	if r.ContentLength != 0 {
 		x.body = &upload{from: r.Body}
-		x.in = r.WithContext(r.Context()) // a copy: net/http looks at the body of its own
+		x.in = r.WithContext(r.Context()) // a copy: net/http inspects the body of the original
 		x.in.Body = x.body
 		defer x.linger(x.body)
 	}
@@ -190,9 +189,9 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		return
 	}
-	err := x.authorize() // may the caller do that?
+	err := x.authorize() // is the caller allowed to do this?
 	if err == nil {
-		err = x.refuseAmbiguous() // and would the server do just that?
+		err = x.refuseAmbiguous() // would the server do exactly what was authorized?
 	}
 	if err == nil {
 		err = x.checkBackendSupport()
@@ -225,7 +224,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	}
 }
 
-// pass sends the request on, and the answer back.
+// proxyRequest forwards the request and relays the response.
 func (x *exchange) pass() error {
 	out, err := x.request()
 	if err == nil {

@@ -9,8 +9,8 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 )
 
-// refuseAmbiguous refuses keys that a server which keeps objects as files takes for those of others:
-// the decision would be about another object than the one that is served.
+// checkAmbiguousKeys rejects keys that a file-based server would resolve to a different object from the authorized
+// one.
 func (x *exchange) refuseAmbiguous() (err error) {
 	if x.server, err = x.gateway.server(x.in.Context()); err != nil {
 		return x.unanswered(err)
@@ -46,23 +46,23 @@ var errAmbiguous = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
 var errTwice = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
 	"The key of the copy source has a percent sign, so the S3 server could resolve it to another object. Copy the object in a single request, or download it and upload it in parts.")
 
-// copiesPart reports whether a copy becomes a part of an upload.
+// isPartCopy reports whether the request is an UploadPartCopy.
 func (x *exchange) copiesPart() bool {
 	return x.decision.CopySource != "" && x.isPart()
 }
 
-// isPart reports whether the request is about an upload in parts.
+// isPart reports whether the request belongs to a multipart upload.
 func (x *exchange) isPart() bool { return x.in.URL.RawQuery != "" && x.in.URL.Query().Has("uploadId") }
 
-// mistakes reports whether the server may take a key for another.
+// isAmbiguousKey reports whether the server may resolve key to another key.
 func (d *dialect) mistakes(key string) bool {
 	return ambiguous(key) || d.turnsBackslashes() && strings.Contains(key, `\`)
 }
 
-// ambiguous reports whether a key is no clean path. A slash may end it.
+// isUncleanPath reports whether a key has an empty, . or .. segment. A trailing slash is allowed.
 func ambiguous(key string) bool {
 	if !strings.Contains(key, "//") && !strings.Contains(key, "./") && !strings.HasPrefix(key, "/") && !strings.HasSuffix(key, ".") {
-		return false // as nearly all are
+		return false // fast path
 	}
 	for segment := range strings.SplitSeq(strings.TrimSuffix(key, "/"), "/") {
 		if segment == "" || segment == "." || segment == ".." {

@@ -17,13 +17,12 @@ import (
 	"github.com/doorward/doorward/internal/linkpath"
 )
 
-// linksPath is the path at which browsers and the command line ask whether this is a gateway, which serves
-// links. No bucket is called "-".
+// linksPath is the path that browsers and the CLI request to detect a gateway, which serves links. "-" is not a valid
+// bucket name.
 const linksPath = "/-/"
 
-// link is a request whose path has the access key of a link. The gateway signs requests with it and treats
-// them like those of any client, so that the sidecar decides what the link gets: no more than its owner would
-// at this moment, from the same address.
+// link is a request whose path contains the access key of a share link. The gateway signs requests with that key and
+// authorizes them like any others, so the link grants no more than its owner currently has from the same address.
 type link struct {
 	gateway     *Gateway
 	in          *http.Request
@@ -33,7 +32,7 @@ type link struct {
 	expires     iam.Time // known after an allowed request; zero from an older sidecar
 }
 
-// linked returns the link in the path of a request, nil if there is none. A path with a truncated token
+// parseLink returns the link in the path of a request, nil if there is none. A path with a truncated token
 // is a link without credentials.
 func (g *Gateway) linked(w http.ResponseWriter, r *http.Request) *link {
 	id, secret, rest, is := linkpath.Parse(r.URL.EscapedPath())
@@ -47,8 +46,8 @@ func (g *Gateway) linked(w http.ResponseWriter, r *http.Request) *link {
 	return l
 }
 
-// onLinks are the fields of all answers to links. The address is a secret, and whoever has written an object
-// must not learn it from the page that shows it.
+// linkHeaders are set on every response to a link. The URL is a secret, which must not leak to the author of a
+// displayed object.
 var onLinks = http.Header{
 	"Cache-Control": {"private, no-cache"}, "Referrer-Policy": {"no-referrer"},
 	"X-Content-Type-Options": {"nosniff"}, "X-Robots-Tag": {"noindex"},
@@ -75,7 +74,7 @@ func (l *link) serve() {
 	e, known := errors.AsType[*sigv4.Error](err)
 	switch {
 	case l.in.Context().Err() != nil:
-		panic(http.ErrAbortHandler) // the client is gone
+		panic(http.ErrAbortHandler) // the client has disconnected
 	case !known || e.Status >= 500:
 		l.out.Header().Set("Retry-After", "1")
 		l.refuse(http.StatusServiceUnavailable, "The files cannot be reached at the moment. Please try again.")
@@ -89,7 +88,7 @@ var (
 	errNone  = refusal("NoSuchKey", http.StatusNotFound, "The file does not exist.")
 )
 
-// refuse sends an error page to browsers, and plain text to other clients.
+// writeError sends an error page to browsers, and plain text to other clients.
 func (l *link) refuse(status int, why string) {
 	if isNavigation(l.in) {
 		writeErrorPage(l.out, status, why)
@@ -97,14 +96,13 @@ func (l *link) refuse(status int, why string) {
 	}
 	l.out.Header().Set("Content-Type", "text/plain; charset=utf-8")
 	l.out.WriteHeader(status)
-	_, _ = io.WriteString(l.out, why+"\n") // a client that is gone needs none
+	_, _ = io.WriteString(l.out, why+"\n") // fails only if the client has disconnected
 }
 
-// carried are the fields of a request that go on: those about the part of an object that is wanted, and
-// those that policies ask for.
+// linkRequestHeaders are the forwarded request headers: ranges, conditions, and the headers that policies can test.
 var carried = [...]string{"If-Match", "If-Modified-Since", "If-None-Match", "If-Range", "If-Unmodified-Since", "Range", "Referer", "User-Agent"}
 
-// ask sends a request of the link to the S3 server, if the sidecar allows it. The caller has to end the exchange.
+// sendRequest authorizes a request with the link's key and forwards it. The caller must call finish on the exchange.
 func (l *link) ask(method, key, query string) (*exchange, error) {
 	in := l.in.WithContext(l.in.Context()) // a copy
 	in.Method, in.Body, in.ContentLength, in.TransferEncoding, in.RequestURI = method, http.NoBody, 0, nil, ""
@@ -120,7 +118,7 @@ func (l *link) ask(method, key, query string) (*exchange, error) {
 	}
 	x := &exchange{gateway: l.gateway, in: in, out: l.out, began: time.Now()}
 	x.identify()
-	x.record.Status = http.StatusServiceUnavailable // until somebody has answered
+	x.record.Status = http.StatusServiceUnavailable // until there is a response
 	if err := sigv4.Presign(in, l.by, l.gateway.config.Region, sigv4.S3, 60, iam.At(x.began)); err != nil {
 		return x, err
 	}
@@ -131,7 +129,7 @@ func (l *link) ask(method, key, query string) (*exchange, error) {
 	}
 	if e, known := errors.AsType[*sigv4.Error](err); known && e.Status < 500 {
 		x.record.Status, x.record.Code = e.Status, e.Code
-		return x, errEnded // whatever the reason: who has no link learns nothing
+		return x, errEnded // one error for all causes, so that an invalid link reveals nothing
 	}
 	if err != nil {
 		return x, err
@@ -157,12 +155,12 @@ func (l *link) ask(method, key, query string) (*exchange, error) {
 	return x, err
 }
 
-// told are the fields of the server's answer that go on. What else it says of an object is for its owner.
+// linkObjectHeaders are the relayed response headers. Other metadata is visible only to the owner.
 var told = [...]string{
 	"Accept-Ranges", "Content-Encoding", "Content-Language", "Content-Length", "Content-Range", "Content-Type", "Etag", "Last-Modified",
 }
 
-// object sends one.
+// serveObject sends the linked object.
 func (l *link) object() error {
 	x, err := l.ask(l.in.Method, l.key, "")
 	defer x.end()
@@ -176,7 +174,7 @@ func (l *link) object() error {
 			x.response.Header[name] = values
 		}
 	}
-	if answered.Get("Content-Type") == "text/plain" { // which browsers would not read as UTF-8
+	if answered.Get("Content-Type") == "text/plain" { // browsers would not assume UTF-8
 		x.response.Header["Content-Type"] = []string{"text/plain; charset=utf-8"}
 	}
 	how := "attachment"
@@ -190,8 +188,8 @@ func (l *link) object() error {
 	return x.answer()
 }
 
-// harmless reports whether browsers show a media type without running anything of it. All else is saved:
-// a page could read its own address, which is the link, and send it away.
+// isSafeInline reports whether browsers display a media type without running scripts. Other types are sent as
+// attachments, because a script could read the page's URL, which is the link, and leak it.
 func harmless(contentType string) bool {
 	media, _, err := mime.ParseMediaType(contentType)
 	kind, _, _ := strings.Cut(media, "/")
@@ -204,7 +202,7 @@ func harmless(contentType string) bool {
 	return kind == "image" || kind == "audio" || kind == "video"
 }
 
-// listing is the answer to ListObjectsV2.
+// listing is a ListObjectsV2 response.
 type listing struct {
 	XMLName        xml.Name `xml:"ListBucketResult"`
 	EncodingType   string
@@ -218,7 +216,7 @@ type listing struct {
 	}
 }
 
-// folder sends a page with links to what is in it, as long as the list may be.
+// serveFolder streams a page with links to the folder's contents, however long the listing is.
 func (l *link) folder() error {
 	page := folderPage{out: l.out, bucket: l.bucket, prefix: l.key}
 	for next := ""; ; {
@@ -232,7 +230,7 @@ func (l *link) folder() error {
 			page.begin(l.expires)
 		}
 		if err := page.add(list); err != nil || l.in.Method == http.MethodHead {
-			return nil // the client is gone, or wants no more
+			return nil // the client has disconnected or needs no body
 		}
 		if !list.IsTruncated || list.Next == "" || list.Next == next {
 			page.end()
@@ -242,7 +240,7 @@ func (l *link) folder() error {
 	}
 }
 
-// list returns a part of what is in the folder.
+// list returns one page of the folder's listing.
 func (l *link) list(from string) (*listing, error) {
 	query := url.Values{"list-type": {"2"}, "delimiter": {"/"}, "encoding-type": {"url"}, "max-keys": {"1000"}, "prefix": {l.key}}
 	if from != "" {
@@ -267,7 +265,8 @@ func (l *link) list(from string) (*listing, error) {
 	return list, nil
 }
 
-// plain returns a key of a list, which servers are asked to encode because XML has no way to write some characters.
+// decodeKey decodes a key from a listing. The gateway requests URL encoding because XML cannot represent some
+// characters.
 func plain(key, encoding string) string {
 	if text, err := url.QueryUnescape(key); err == nil && encoding == "url" {
 		return text

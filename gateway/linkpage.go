@@ -72,14 +72,14 @@ func (p *folderPage) begin(expires iam.Time) {
 	fmt.Fprint(p.out, "</p>\n<table>\n<tr><th>Name</th><th>Size</th><th>Modified (UTC)</th></tr>\n")
 }
 
-// add writes a row for each folder and object. An error says that the client is gone.
+// add writes a row for each folder and object. An error means that the client has disconnected.
 func (p *folderPage) add(list *listing) error {
 	out := bufio.NewWriter(p.out)
 	for _, folder := range list.CommonPrefixes {
 		p.row(out, folder.Prefix, "", "")
 	}
 	for _, object := range list.Contents {
-		if object.Key != p.prefix { // which is the folder itself
+		if object.Key != p.prefix { // skip the folder object itself
 			p.row(out, object.Key, sizeOf(object.Size), object.LastModified.UTC().Format("2006-01-02 15:04"))
 		}
 	}
@@ -90,7 +90,7 @@ func (p *folderPage) row(out *bufio.Writer, key, size, modified string) {
 	p.empty = false
 	name := strings.TrimPrefix(key, p.prefix)
 	shown := "<bdi>" + escapeName(name) + "</bdi>"
-	if segment := strings.TrimSuffix(name, "/"); segment != "." && segment != ".." { // which browsers take for another folder
+	if segment := strings.TrimSuffix(name, "/"); segment != "." && segment != ".." { // browsers would resolve these to another folder
 		shown = `<a href="./` + string(sigv4.AppendEscaped(nil, name, true)) + `">` + shown + "</a>"
 	}
 	fmt.Fprintf(out, "<tr><td>%s</td><td>%s</td><td>%s</td></tr>\n", shown, size, modified)
@@ -103,7 +103,7 @@ func (p *folderPage) end() {
 	fmt.Fprint(p.out, "</table>"+pageEnd)
 }
 
-// sizeOf is a number of bytes as people read it.
+// formatSize returns a byte count in human-readable form.
 func sizeOf(bytes int64) string {
 	if bytes < 1000 {
 		return fmt.Sprintf("%d B", bytes)

@@ -15,7 +15,7 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// buckets is the answer to ListBuckets. What the gateway does not read of a bucket stays.
+// buckets is a ListBuckets response.
 type buckets struct {
 	XMLName xml.Name
 	Owner   struct{ ID, DisplayName string }
@@ -30,7 +30,7 @@ type listedBucket struct {
 	BucketRegion string `xml:",omitempty"`
 }
 
-// using are the uses by which a list shows somebody a bucket.
+// visibilityChecks are the permissions that make a bucket visible in a bucket list.
 var using = func() (all []protocol.Context) {
 	for _, use := range access.Shows {
 		all = append(all, protocol.Context{Action: use.Action, Resource: use.On})
@@ -38,8 +38,8 @@ var using = func() (all []protocol.Context) {
 	return all
 }()
 
-// listBuckets shows the buckets of the caller's account that the caller may list or use, of all
-// that the server's key sees.
+// listBuckets filters the server's bucket list to the buckets of the caller's account that the caller is allowed to
+// list or use.
 func (x *exchange) listBuckets() error {
 	want, query, err := pageOf(x.in.URL.Query())
 	if err != nil {
@@ -54,7 +54,7 @@ func (x *exchange) listBuckets() error {
 		return err
 	}
 	want.cut(&list)
-	list.XMLName.Space = "http://s3.amazonaws.com/doc/2006-03-01/" // not all servers spell it so
+	list.XMLName.Space = "http://s3.amazonaws.com/doc/2006-03-01/" // some servers use another namespace
 	list.Owner.ID, list.Owner.DisplayName = string(x.decision.Account), x.decision.Name
 	text, err := list.text()
 	if err != nil {
@@ -63,7 +63,8 @@ func (x *exchange) listBuckets() error {
 	return x.write(text)
 }
 
-// visiblePage reads what the caller sees of one page of the server's list. After [unsuccessful], its answer is unread.
+// visiblePage reads one page of the server's list and filters it for the caller. After a [statusError], x.response is
+// unread.
 func (x *exchange) visiblePage(query url.Values, page *buckets) error {
 	header := x.header()
 	header[contentSum] = []string{sigv4.UnsignedPayload}
@@ -88,7 +89,7 @@ func (x *exchange) visiblePage(query url.Values, page *buckets) error {
 	return err
 }
 
-// location tells the region that clients sign for, which the server may call otherwise.
+// serveLocation responds with the region that clients must sign for. The server may use another name.
 func (x *exchange) location() error {
 	out, err := x.request()
 	if err == nil {
@@ -102,13 +103,13 @@ func (x *exchange) location() error {
 	}
 	x.response.Body.Close()
 	region := x.gateway.config.Region
-	if region == "us-east-1" { // which S3 has no name for here
+	if region == "us-east-1" { // S3 reports this region as empty
 		region = ""
 	}
 	return x.write([]byte(xml.Header + `<LocationConstraint xmlns="http://s3.amazonaws.com/doc/2006-03-01/">` + region + "</LocationConstraint>"))
 }
 
-// visible leaves the buckets that the caller sees.
+// filterVisible returns the buckets that are visible to the caller.
 func (x *exchange) visible(all []listedBucket) (seen []listedBucket, err error) {
 	claim, err := streaming.Parse(&x.seen, iam.At(x.began))
 	if err != nil {

@@ -11,7 +11,7 @@ import (
 // path: it parses and writes Bucket elements in the plain form that S3 servers use, and leaves the rest of the document
 // to package xml. For 2,000 buckets, this saves 75% of the gateway's time.
 
-// stand is a placeholder for the buckets in plain form while package xml parses the rest of the list.
+// bucketsPlaceholder is a placeholder for the buckets in plain form while package xml parses the rest of the list.
 const stand = "<Bucket><Name>\u2026</Name></Bucket>"
 
 // read parses a ListBuckets response.
@@ -32,7 +32,7 @@ func (l *buckets) read(text []byte) error {
 	return nil
 }
 
-// cutPlain parses the leading buckets that are in plain form, and returns them and the text with [stand] in their place.
+// cutPlain parses the leading buckets that are in plain form, and returns them and the text with [bucketsPlaceholder] in their place.
 func cutPlain(text string) (plain []listedBucket, around string) {
 	before, rest, _ := strings.Cut(text, "<Buckets>")
 	for {

@@ -22,9 +22,9 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// The S3 server is asked how much is in buckets with quotas for a twentieth of the time, and for a hundredth how much is
-// in the others, which is only shown; but not more often than every ten seconds and at least once a day. A new bucket, or
-// one that got a quota, is measured within ten seconds.
+// Scans take at most 5% of the time for buckets with quotas, and 1% for other buckets, whose size is only displayed.
+// The pause between scans is at least ten seconds and at most a day. A new bucket, or a bucket with a new quota, is
+// measured within ten seconds.
 const (
 	quotaRest    = 19
 	shownRest    = 99
@@ -32,25 +32,25 @@ const (
 	measureMost  = 24 * time.Hour
 	// nearlyFull is the percentage of a quota at which operators are warned.
 	nearlyFull = 80
-	// maxListed bounds a page of a list, in bytes.
+	// maxListed is the maximum size in bytes of one page of a listing.
 	maxListed = 64 << 20
 )
 
-// measured is what is known of the buckets that were there last, with quotas or without.
+// scanState is the state of one scan loop: for buckets with quotas, or for buckets without.
 type measured struct {
-	shown   bool                 // they have no quotas
-	buckets map[string]bool      // true: was measured
-	full    map[string]bool      // was warned about
-	failed  map[string]time.Time // could not be measured, and when to try again
-	newOnly bool                 // those that were measured have time
-	failing bool                 // which was said
+	shown   bool                 // the loop scans buckets without quotas
+	buckets map[string]bool      // the buckets of the last scan; true if measured
+	full    map[string]bool      // a quota warning was logged
+	failed  map[string]time.Time // when to retry a failed measurement
+	newOnly bool                 // skip buckets that were already measured
+	failing bool                 // the current failure was logged
 }
 
 func newMeasured(shown bool) *measured {
 	return &measured{shown: shown, buckets: map[string]bool{}, full: map[string]bool{}, failed: map[string]time.Time{}}
 }
 
-// rest returns how long the S3 server is left alone after it was asked.
+// pauseAfter returns the pause after a scan of the given duration.
 func (m *measured) rest(took time.Duration) time.Duration {
 	share := time.Duration(quotaRest)
 	if m.shown {
@@ -59,7 +59,7 @@ func (m *measured) rest(took time.Duration) time.Duration {
 	return min(max(share*took, measureLeast), measureMost)
 }
 
-// due reports whether a bucket is to be measured now.
+// isDue reports whether a bucket needs to be measured now.
 func (m *measured) due(name string, a protocol.StoredAnswer) bool {
 	wanted, isNew := a.Measure, a.New
 	if m.shown {
@@ -68,7 +68,8 @@ func (m *measured) due(name string, a protocol.StoredAnswer) bool {
 	return wanted && (!m.newOnly || isNew && time.Now().After(m.failed[name]))
 }
 
-// Measure finds out how much buckets store, until ctx is done. Those with quotas do not wait for the others.
+// Measure scans the storage usage of buckets until ctx is done. Buckets with quotas have their own loop, so other
+// buckets do not delay them.
 func (g *Gateway) Measure(ctx context.Context) {
 	var both sync.WaitGroup
 	for _, shown := range []bool{false, true} {
@@ -78,7 +79,7 @@ func (g *Gateway) Measure(ctx context.Context) {
 }
 
 func (g *Gateway) keepMeasuring(ctx context.Context, known *measured) {
-	var again time.Time // when all are due
+	var again time.Time // the time of the next full scan
 	for ctx.Err() == nil {
 		began := time.Now()
 		known.newOnly = began.Before(again)
@@ -97,7 +98,8 @@ func (g *Gateway) keepMeasuring(ctx context.Context, known *measured) {
 	}
 }
 
-// measureAll asks about each bucket that counts for a quota, or about the others. Without any, the S3 server is not asked at all.
+// measureAll measures the due buckets of one scan loop. If the sidecar needs no such measurements, the S3 server gets
+// no request.
 func (g *Gateway) measureAll(ctx context.Context, known *measured) error {
 	if wanted, err := g.config.Sidecar.Stored(ctx, []protocol.Stored{{}}); err != nil || !wanted[0].Measure && !known.shown || !wanted[0].Shown && known.shown {
 		return err
@@ -125,7 +127,7 @@ func (g *Gateway) measureAll(ctx context.Context, known *measured) error {
 		}
 	}
 	var due []string
-	for part := range slices.Chunk(list, protocol.MaxItems) { // all before any is measured, which can take hours
+	for part := range slices.Chunk(list, protocol.MaxItems) { // report all buckets first, because measuring can take hours
 		wanted, err := g.config.Sidecar.Stored(ctx, part)
 		if err != nil {
 			return err
@@ -167,7 +169,7 @@ func (g *Gateway) measure(ctx context.Context, bucket string, known *measured) e
 	return nil
 }
 
-// sizeOf returns what the S3 server says of a bucket, or else the sum of what it lists.
+// readBucketSize returns the usage that the S3 server reports for a bucket, or else sums its listing.
 func (g *Gateway) sizeOf(ctx context.Context, bucket string) (protocol.Stored, error) {
 	size := protocol.Stored{Bucket: bucket, Measured: true}
 	server, err := g.server(ctx)
@@ -182,7 +184,7 @@ func (g *Gateway) sizeOf(ctx context.Context, bucket string) (protocol.Stored, e
 		bytes, known := strconv.ParseUint(header.Get("X-Rgw-Bytes-Used"), 10, 64)
 		objects, also := strconv.ParseUint(header.Get("X-Rgw-Object-Count"), 10, 64)
 		if known == nil && also == nil {
-			size.Bytes, size.Objects = bytes, objects // with the parts of uploads
+			size.Bytes, size.Objects = bytes, objects // includes the parts of multipart uploads
 			return size, nil
 		}
 	}
@@ -210,7 +212,7 @@ func (g *Gateway) sizeOf(ctx context.Context, bucket string) (protocol.Stored, e
 	return size, err
 }
 
-// partsOf returns the bytes of uploads that are not complete.
+// sumUploadParts returns the size in bytes of incomplete multipart uploads.
 func (g *Gateway) partsOf(ctx context.Context, bucket string) (bytes uint64, err error) {
 	query := url.Values{"uploads": {""}, "max-uploads": {"1000"}, "encoding-type": {"url"}}
 	for {
@@ -234,7 +236,7 @@ func (g *Gateway) partsOf(ctx context.Context, bucket string) (bytes uint64, err
 			}
 			_, err := g.read(ctx, http.MethodGet, bucket, plain(u.Key, page.Encoding), url.Values{"uploadId": {u.ID}, "max-parts": {"10000"}}, &parts)
 			if err != nil && ctx.Err() != nil {
-				return bytes, err // else it was completed or aborted meanwhile
+				return bytes, err // other errors are ignored: the upload may have been completed or aborted
 			}
 			for _, p := range parts.Parts {
 				bytes += p.Size
@@ -248,11 +250,12 @@ func (g *Gateway) partsOf(ctx context.Context, bucket string) (bytes uint64, err
 	}
 }
 
-// errUncountable refuses the parts of an object that the server lists under another key than its own.
+// errUncountable rejects a multipart upload that the server would list under a wrong key.
 var errUncountable = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
 	"The key has a control character. The bucket has a quota, and the S3 server does not report the part sizes of such an object. Upload the object in a single request.")
 
-// countable refuses parts that nobody could count for a quota, because XML has no way to write their key.
+// checkQuotaCountable rejects a multipart upload whose parts cannot be counted toward a quota, because XML cannot
+// represent its key.
 func (x *exchange) countable() error {
 	if !x.server.garbles() || !strings.ContainsFunc(x.decision.Key, unicode.IsControl) {
 		return nil
@@ -268,14 +271,14 @@ func (x *exchange) countable() error {
 	return nil
 }
 
-// unsuccessful is the status of an answer that has no document.
+// statusError is the status of a response other than 200.
 type unsuccessful int
 
 func (status unsuccessful) Error() string {
 	return fmt.Sprintf("the S3 server returned %d %s", int(status), http.StatusText(int(status)))
 }
 
-// read asks the S3 server with the gateway's own key for a document.
+// read sends a request signed with the gateway's own key, and decodes the XML response into into, unless that is nil.
 func (g *Gateway) read(ctx context.Context, method, bucket, key string, query url.Values, into any) (http.Header, error) {
 	r := g.to(ctx, method, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, encoded(query))
 	if err := g.signer.Sign(r, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
@@ -308,7 +311,7 @@ func (s Inside) Stored(_ context.Context, all []protocol.Stored) ([]protocol.Sto
 func (s Socket) Stored(ctx context.Context, all []protocol.Stored) ([]protocol.StoredAnswer, error) {
 	answers, err := s.Client.Stored(ctx, all)
 	if refused, ok := errors.AsType[*protocol.Refusal](err); ok && refused.Reason == protocol.ReasonUnknownType {
-		return make([]protocol.StoredAnswer, len(all)), nil // an older one knows no quotas
+		return make([]protocol.StoredAnswer, len(all)), nil // an older sidecar has no quotas
 	}
 	return answers, err
 }

@@ -22,8 +22,8 @@ func (x *exchange) operation() s3.Operation {
 	return s3.Identify(x.in.Method, d.Bucket, d.Key, x.in.URL.RawQuery, d.CopySource != "")
 }
 
-// takeBack has what was counted for quotas and not stored after all count no more. If the server may have stored it, it
-// counts until the bucket is measured.
+// refundQuota releases the quota usage of a failed write. If the server may have stored the data, it counts until the
+// next scan.
 func (x *exchange) takeBack() {
 	r := &x.record
 	failed := r.Status >= 400 && !x.doubtful || r.Status == 0 && x.body != nil && !x.body.whole.Load()
@@ -44,10 +44,10 @@ func (x *exchange) takeBack() {
 	default:
 		return
 	}
-	_, _ = x.gateway.config.Sidecar.Stored(context.WithoutCancel(x.in.Context()), []protocol.Stored{s}) // else it counts until the bucket is measured
+	_, _ = x.gateway.config.Sidecar.Stored(context.WithoutCancel(x.in.Context()), []protocol.Stored{s}) // on failure, it counts until the next scan
 }
 
-// announced is how much an upload was going to store.
+// declaredSize returns the content length that an upload declares.
 func (x *exchange) announced() uint64 {
 	if strings.HasPrefix(x.in.Header.Get(contentSum), "STREAMING-") {
 		size, _ := strconv.ParseUint(x.in.Header.Get("X-Amz-Decoded-Content-Length"), 10, 63)

@@ -8,15 +8,15 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// The header fields by which a client names the account that it expects a bucket to belong to.
-// The accounts are those of the store, so that the fields do not go on to the S3 server.
+// The headers in which a client specifies the expected owner of a bucket. They name accounts of the store, so they are
+// not forwarded to the S3 server.
 const (
 	expectedOwner       = "X-Amz-Expected-Bucket-Owner"
 	expectedSourceOwner = "X-Amz-Source-Expected-Bucket-Owner"
 )
 
-// owned refuses an allowed request whose buckets do not belong to whom the client expects. If
-// nothing is allowed, the caller does not learn whose the bucket is.
+// checkBucketOwner denies an allowed request if a bucket does not belong to the expected owner. It skips denied
+// requests, so that they do not reveal the owner.
 func (x *exchange) owned() error {
 	d := &x.decision
 	allowed := d.Allowed() || slices.ContainsFunc(x.listed, func(o object) bool { return o.refusal == nil })
@@ -30,7 +30,7 @@ func (x *exchange) owned() error {
 	return err
 }
 
-// belongs compares a bucket's owner with each account that a field names.
+// checkExpectedOwner compares a bucket's owner with each account in a header.
 func (x *exchange) belongs(field string, owner iam.AccountID) error {
 	for _, expected := range x.given(field) {
 		switch account := iam.AccountID(expected); {

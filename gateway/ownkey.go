@@ -12,8 +12,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// toMend are the codes by which an S3 server refuses the gateway's own signature, with what an
-// operator has to check. The client's signature was proven before, so it must not hear them.
+// signatureErrorHints maps the codes with which an S3 server rejects the gateway's own signature to what the operator
+// must check. The client's signature was already verified, so the client must not receive these codes.
 var toMend = map[iam.Code]string{
 	sigv4.InvalidAccessKeyID: "backend_key_file", iam.SignatureDoesNotMatch: "backend_key_file", "InvalidSecurity": "backend_key_file", "Unauthorized": "backend_key_file",
 	"ExpiredToken": "backend_key_file", "InvalidToken": "backend_key_file", "InvalidTokenId": "backend_key_file", "TokenRefreshRequired": "backend_key_file",
@@ -21,21 +21,20 @@ var toMend = map[iam.Code]string{
 	sigv4.AuthorizationHeaderMalformed: "region", "InvalidRegionName": "region", sigv4.RequestTimeTooSkewed: "the clocks of both hosts",
 }
 
-// toCheck returns what an operator has to check, empty if the server did not refuse the
-// gateway's own signature.
+// signatureErrorHint returns what the operator must check, or "" if the server did not reject the gateway's signature.
 func toCheck(code iam.Code, message string) string {
 	check := toMend[code]
 	switch {
-	case check == "backend_key_file" && strings.Contains(strings.ToLower(message), "region"): // of versitygw
+	case check == "backend_key_file" && strings.Contains(strings.ToLower(message), "region"): // versitygw
 		return "region"
-	case code == iam.AccessDenied && (strings.HasPrefix(message, "Forbidden: No such key: ") || strings.HasPrefix(message, "Forbidden: Invalid signature")): // of Garage
+	case code == iam.AccessDenied && (strings.HasPrefix(message, "Forbidden: No such key: ") || strings.HasPrefix(message, "Forbidden: Invalid signature")): // Garage
 		return "backend_key_file"
 	}
 	return check
 }
 
-// blame logs what has to be checked if an error document says that the server refused the
-// gateway's own signature, and reports whether it does.
+// recordKeyRejection reports whether an error document rejects the gateway's own signature. If so, it records and logs
+// the rejection.
 func (g *Gateway) blame(document []byte) bool {
 	var cause struct {
 		Code    iam.Code
@@ -56,11 +55,11 @@ func (g *Gateway) blame(document []byte) bool {
 	return check != ""
 }
 
-// ownKeyWorks reports an error if the server refused the request for the gateway's own
-// signature. Any other refusal stays in x.response.
+// checkKeyAccepted returns an error if the server rejected the gateway's own signature. Any other error response stays
+// in x.response.
 func (x *exchange) ownKeyWorks(asked *http.Request) error {
 	refused := x.response
-	if asked.Method == http.MethodHead { // whose answer has no body to say why
+	if asked.Method == http.MethodHead { // a HEAD response has no error document
 		again := x.to(http.MethodGet, x.decision.Bucket, "", http.Header{contentSum: {sigv4.UnsignedPayload}}, "location")
 		if err := x.gateway.signer.Sign(again, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 			return err
@@ -70,7 +69,7 @@ func (x *exchange) ownKeyWorks(asked *http.Request) error {
 		}
 		defer x.response.Body.Close()
 	}
-	text, _ := io.ReadAll(io.LimitReader(x.response.Body, maxDocument)) // what cannot be read here breaks off for the client, too
+	text, _ := io.ReadAll(io.LimitReader(x.response.Body, maxDocument)) // a read error recurs when the body is relayed
 	x.response.Body = readAgain(text, x.response.Body)
 	x.response = refused
 	if !x.gateway.blame(text) {

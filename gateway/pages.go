@@ -21,7 +21,7 @@ const (
 
 var errEndless = errors.New("the pagination of the bucket list does not terminate")
 
-// everyPage follows continuation tokens and returns the buckets of all pages. read fetches one page.
+// fetchAllPages follows continuation tokens and returns the buckets of all pages. read fetches one page.
 func everyPage(query url.Values, read func(url.Values, *buckets) error) (all buckets, err error) {
 	for range maxPages {
 		var page buckets

@@ -6,14 +6,14 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 )
 
-// maxPayers bounds the pairs of account and bucket that are counted apart: a tenant can make buckets without
-// end, and each would be a time series for ever. Those beyond count for their account, and accounts beyond
-// for "others".
+// maxPayers limits the cardinality of the account and bucket labels: a tenant can create any number of buckets, and
+// each would be a permanent time series. Above the limit, buckets are counted as "others" of their account, and above
+// twice the limit, so are accounts.
 const maxPayers = 2000
 
 const otherPayers = "others"
 
-// payers counts what accounts pay for, by bucket.
+// payers counts traffic by billed account and bucket.
 type payers struct {
 	requests, received, sent *prometheus.CounterVec
 
@@ -42,7 +42,7 @@ func (p *payers) observe(r *Record) {
 		return
 	}
 	bucket, received := r.Bucket, r.Received
-	if r.Refused { // the bucket does not pay, and the body was announced and not taken
+	if r.Refused { // not billed to the bucket, and the body was not accepted
 		bucket, received = "", 0
 	}
 	account, bucket := p.labels(string(r.Account), bucket)
@@ -51,7 +51,7 @@ func (p *payers) observe(r *Record) {
 	p.sent.WithLabelValues(account, bucket).Add(float64(r.Sent))
 }
 
-// labels returns the first of the pairs under which there is room to count.
+// labels returns the most specific label pair that fits within the limit.
 func (p *payers) labels(account, bucket string) (string, string) {
 	p.mu.Lock()
 	defer p.mu.Unlock()

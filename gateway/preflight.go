@@ -5,15 +5,14 @@ import (
 	"strings"
 )
 
-// asked are the header fields of a CORS preflight.
+// preflightHeaders are the request headers of a CORS preflight.
 var asked = [...]string{"Origin", "Access-Control-Request-Method", "Access-Control-Request-Headers"}
 
-// preflight passes on a browser's question whether a page may send a request. Nobody signs it,
-// and the server answers by the bucket's CORS rules, as AWS does. So the gateway does not sign
-// it either, and nothing goes on but the object and what the page would send.
+// preflight forwards a CORS preflight. Browsers do not sign it, and the server responds according to the bucket's CORS
+// rules, as AWS does. The gateway forwards it unsigned too, with only the path and [preflightHeaders].
 func (x *exchange) preflight() error {
-	x.in.RequestURI, _, _ = strings.Cut(x.in.RequestURI, "?") // a presigned query is for the request to come
-	x.ask()                                                   // what it is about
+	x.in.RequestURI, _, _ = strings.Cut(x.in.RequestURI, "?") // a presigned query belongs to the actual request
+	x.ask()                                                   // resolves the bucket and key
 	d := &x.decision
 	x.record.about(d)
 	if d.Bucket == "" {
@@ -34,8 +33,8 @@ func (x *exchange) preflight() error {
 	return x.answer()
 }
 
-// readable lets a browser's page read an answer of the gateway's own. Whether it may is for the
-// bucket's CORS rules, and so for the server to say, as for a preflight.
+// addCORSHeaders adds CORS headers to a response that the gateway generated. The server has the bucket's CORS rules,
+// so the gateway obtains the headers with a preflight.
 func (x *exchange) readable() {
 	origin := x.in.Header["Origin"]
 	if x.console || origin == nil || x.decision.Bucket == "" || x.in.Method == http.MethodOptions {
@@ -44,7 +43,7 @@ func (x *exchange) readable() {
 	header := http.Header{"User-Agent": {""}, "Origin": origin, "Access-Control-Request-Method": {x.in.Method}}
 	told, err := x.gateway.config.Transport.RoundTrip(x.to(http.MethodOptions, x.decision.Bucket, "", header, ""))
 	if err != nil {
-		return // the answer is worth more than who may read it
+		return // send the response without CORS headers
 	}
 	told.Body.Close()
 	for name, values := range told.Header {

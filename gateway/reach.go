@@ -7,7 +7,7 @@ import (
 	"time"
 )
 
-// reachTime is how long the S3 server may take to answer a question without a signature.
+// reachTimeout is the timeout of a health or credential check of the S3 server.
 const reachTime = 2 * time.Second
 
 // Reach returns an error if the S3 server does not respond, or if it rejects the gateway's credentials.

@@ -41,7 +41,7 @@ func (r *Record) about(d *sidecar.Decision) {
 	}
 }
 
-// end completes the request's record, adds it to the traffic counters and passes it to [Config.Observe].
+// finish completes the request's record, adds it to the traffic counters and passes it to [Config.Observe].
 func (x *exchange) end() {
 	r := &x.record
 	r.Time, r.Took, r.Method = x.began, time.Since(x.began), x.in.Method

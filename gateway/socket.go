@@ -17,10 +17,10 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// Socket is a sidecar that is asked over its socket.
+// Socket is a [Sidecar] that is reached over its socket.
 type Socket struct {
 	Client *client.Client
-	Logger *slog.Logger // is told when the sidecar does not answer
+	Logger *slog.Logger // receives a warning when the sidecar does not respond
 }
 
 // AuthorizeObjects implements [Sidecar].
@@ -76,15 +76,15 @@ func (s Socket) StoreAPI(ctx context.Context) string {
 	return address
 }
 
-// silent is what the client hears if the sidecar has not decided.
+// mapSidecarError returns the client's error for a failed call to the sidecar.
 func (s Socket) silent(ctx context.Context, err error) *sigv4.Error {
-	if errors.Is(err, protocol.ErrTooLarge) { // SDKs would repeat it for ever
+	if errors.Is(err, protocol.ErrTooLarge) { // not 503, which SDKs would retry in vain
 		return refusal("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too large for the sidecar. If it is older than the gateway, update it; otherwise specify fewer objects per request.")
 	}
 	if errors.Is(err, client.ErrBusy) {
 		return refusal(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: "+err.Error()+".")
 	}
-	if ctx.Err() == nil { // else the client is gone
+	if ctx.Err() == nil { // otherwise the client has disconnected
 		s.Logger.Warn("the sidecar is not responding: start it, or correct the setting sidecar_socket", "reason", err)
 	}
 	return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar is not responding: "+err.Error())
@@ -104,7 +104,7 @@ func tlsOf(secure bool, version string) protocol.TLS {
 
 var errOldSidecar = refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar is older than the gateway: update it.")
 
-// decisionOf reads an answer. One that does not say what it is about allows nothing.
+// decisionOf converts a response of the sidecar. A response without an object is a denial.
 func decisionOf(a *protocol.Answer) sidecar.Decision {
 	d := sidecar.Decision{
 		Principal: iam.ARN(a.Principal), Account: iam.AccountID(a.Account), Name: a.User, AccessKey: iam.AccessKeyID(a.AccessKey),
@@ -141,11 +141,11 @@ func (s Socket) Links(ctx context.Context, claim *sigv4.Credential) (sigv4.Links
 	return l, err
 }
 
-// links asks about each chunk, so that the signing key stays in the sidecar.
+// links has the sidecar verify each chunk, so that the signing key stays in the sidecar.
 type links struct {
 	ctx    context.Context
 	socket Socket
-	next   protocol.Chunk // its signature is the one before the next
+	next   protocol.Chunk // holds the previous signature between calls
 }
 
 func (l *links) Chunk(sum [32]byte, signature string) error {

@@ -5,7 +5,7 @@ import (
 	"sync/atomic"
 )
 
-// Warnings returns the problems that leave the gateway able to serve objects. It does not block.
+// Warnings returns the problems that do not prevent the gateway from serving objects. It does not block.
 func (g *Gateway) Warnings() []string {
 	var warnings []string
 	if err := g.signer.renewal.get(); err != nil {

@@ -21,15 +21,14 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// The paths of MinIO's administration, up to its version, and of its health, which the store
-// answers, begin so.
+// The path prefixes of MinIO's admin API, up to its version number, and of its health checks. The store serves both.
 const (
 	minioAdmin  = "/minio/admin/v"
 	minioHealth = "/minio/health/"
 )
 
-// forStore reports whether a request is for the store's API, as a whole: one of IAM, STS or
-// MinIO's administration. What else clients ask of a bucket called minio is for the S3 server.
+// isStoreRequest reports whether a request goes entirely to the store's API: IAM, STS or MinIO's admin API. Other
+// requests for a bucket named minio go to the S3 server.
 func forStore(r *http.Request) bool {
 	path, signed := r.URL.Path, r.Header.Get("Authorization")
 	if strings.Contains(signed, "/iam/aws4_request") || strings.Contains(signed, "/sts/aws4_request") {
@@ -38,7 +37,7 @@ func forStore(r *http.Request) bool {
 	if version, is := strings.CutPrefix(path, minioAdmin); is && len(version) > 1 && '0' <= version[0] && version[0] <= '9' && version[1] == '/' {
 		return true
 	}
-	if strings.HasPrefix(path, minioHealth) && (r.Method == http.MethodGet || r.Method == http.MethodHead) { // nobody signs that
+	if strings.HasPrefix(path, minioHealth) && (r.Method == http.MethodGet || r.Method == http.MethodHead) { // health checks are unsigned
 		return signed == "" && !strings.Contains(r.URL.RawQuery, "X-Amz-Signature=")
 	}
 	if path != "/" && path != "" {
@@ -49,7 +48,7 @@ func forStore(r *http.Request) bool {
 		return true
 	}
 	for name := range query {
-		if s3.SendsParameter(name) { // the bucket may stand in the host name
+		if s3.SendsParameter(name) { // a virtual-hosted-style S3 request
 			return false
 		}
 	}
@@ -68,8 +67,8 @@ func (c *Config) storeNodes() *failover.Transport {
 // CheckStore returns an error if Store has the wrong scheme or certificate, or is not a node. It needs StoreTransport, but no Sidecar.
 func (c *Config) CheckStore(ctx context.Context) error { return c.storeNodes().CheckSettings(ctx) }
 
-// newStore returns what passes requests to the store's API as they were signed, by a transport. Reached hears
-// the index of each change.
+// newStore returns a reverse proxy that forwards requests to the store's API with the client's signature. It calls
+// reached with the index of each change.
 func newStore(config *Config, transport http.RoundTripper, reached func(ctx context.Context, index string)) http.Handler {
 	if config.Store == nil {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -91,17 +90,17 @@ func newStore(config *Config, transport http.RoundTripper, reached func(ctx cont
 	}
 }
 
-// refuseQuery answers a client of IAM or STS, which have errors of another form than S3.
+// writeQueryError sends an error in the format of IAM and STS, which differs from that of S3.
 func refuseQuery(w http.ResponseWriter, e *sigv4.Error) {
 	id := rand.Text()[:16]
 	w.Header().Set("Content-Type", "text/xml")
 	w.Header().Set("X-Amzn-Requestid", id)
 	w.WriteHeader(e.Status)
-	_, _ = w.Write(e.AppendQuery(nil, "https://iam.amazonaws.com/doc/2010-05-08/", id)) // a client that is gone needs none
+	_, _ = w.Write(e.AppendQuery(nil, "https://iam.amazonaws.com/doc/2010-05-08/", id)) // fails only if the client has disconnected
 }
 
-// readdress sends out what came in to the store, which proves the client's signature: Host,
-// target and header fields stay. Two further fields tell of the client's connection.
+// redirectToStore addresses out to the store. The store verifies the client's signature, so Host, the request target
+// and the headers are unchanged. X-Forwarded-For and X-Forwarded-Proto describe the client's connection.
 func readdress(out, in *http.Request, store *url.URL) {
 	target, query, _ := strings.Cut(in.RequestURI, "?")
 	out.URL = &url.URL{Scheme: store.Scheme, Host: store.Host, Opaque: target, RawQuery: query}
@@ -116,13 +115,14 @@ func readdress(out, in *http.Request, store *url.URL) {
 	}
 }
 
-// stateHeader is the field in which the store hears what the S3 server has of a bucket.
+// stateHeader sends the store the state of a bucket on the S3 server.
 const stateHeader = "X-Doorward-Bucket"
 
-// witnessHeader is the field that proves to the store that it hears a gateway, and not its client.
+// witnessHeader authenticates the gateway to the store, so that a client cannot impersonate it.
 const witnessHeader = "X-Doorward-Witness"
 
-// vouch gets that proof, which the store wants where only the S3 server can know something.
+// fetchWitness obtains the value of [witnessHeader]. The store requires it for facts that only the S3 server can
+// supply.
 func (x *exchange) vouch() (err error) {
 	if x.witness, err = x.gateway.config.Sidecar.Witness(x.in.Context(), &x.question); err == nil {
 		return nil
@@ -133,7 +133,7 @@ func (x *exchange) vouch() (err error) {
 	return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
 }
 
-// tellStore sends a call on a bucket to the store as the client signed it.
+// sendToStore sends a bucket operation to the store with the client's signature.
 func (x *exchange) tellStore(state string) (*http.Response, error) {
 	g := x.gateway
 	out := x.in.Clone(x.in.Context())
@@ -158,16 +158,16 @@ func (x *exchange) tellStore(state string) (*http.Response, error) {
 	return response, nil
 }
 
-// reached notes the index of a change, which later requests have to see. Tenants are not told it: the sidecar
-// then says what it has once it knows everything that was changed before. If it cannot be sure, requests are
-// decided by what it has, as while it is disconnected.
+// raiseMinIndex records the index of a change that later requests must observe (read-your-writes). Tenants receive a
+// placeholder instead of the index; the sidecar then catches up with the store and reports its own index. If it cannot
+// catch up, requests are evaluated against its current state, as during a disconnection.
 func (g *Gateway) reached(ctx context.Context, index string) {
 	at, err := strconv.ParseUint(index, 10, 64)
 	if err != nil {
 		return
 	}
 	if released.ReadIndex(iam.Index(at)).Newest {
-		q := sidecar.FromHTTP(&http.Request{Method: http.MethodOptions, Host: "any", RequestURI: "/any/any"}) // a preflight, which counts as no client's request
+		q := sidecar.FromHTTP(&http.Request{Method: http.MethodOptions, Host: "any", RequestURI: "/any/any"}) // a preflight does not count as a client request
 		q.SourceRewritten, q.MinIndex = true, iam.Index(at)
 		var d sidecar.Decision
 		g.config.Sidecar.AuthorizeObjects(ctx, &q, &d, func(*sidecar.Decision) {})
@@ -181,8 +181,7 @@ func (g *Gateway) reached(ctx context.Context, index string) {
 	}
 }
 
-// bucketCalls are the calls that change or tell the store's record of a bucket, by the action
-// that they need.
+// bucketCalls are the operations that read or change the store's record of a bucket, by their required action.
 var bucketCalls = map[string]func(*exchange) error{
 	"s3:CreateBucket": (*exchange).createBucket, "s3:DeleteBucket": (*exchange).deleteBucket,
 	"s3:PutBucketPolicy": (*exchange).putBucketPolicy, "s3:DeleteBucketPolicy": (*exchange).storeAnswers,
@@ -190,12 +189,12 @@ var bucketCalls = map[string]func(*exchange) error{
 	"s3:PutBucketPublicAccessBlock": (*exchange).putBucketPolicy, "s3:GetBucketPublicAccessBlock": (*exchange).storeAnswers,
 }
 
-// ownCalls are those whose answer is not the server's alone.
+// ownCalls are the operations whose response the gateway rewrites.
 var ownCalls = map[string]func(*exchange) error{
 	"s3:ListAllMyBuckets": (*exchange).listBuckets, "s3:GetBucketLocation": (*exchange).location,
 }
 
-// bucketCall returns what does such a call, nil for any other.
+// bucketCall returns the handler from [ownCalls] or [bucketCalls], or nil for other operations.
 func (x *exchange) bucketCall() func(*exchange) error {
 	if x.decision.Key != "" {
 		return nil
@@ -206,7 +205,7 @@ func (x *exchange) bucketCall() func(*exchange) error {
 	return bucketCalls[x.decision.Action]
 }
 
-// storeAnswers has the store answer.
+// proxyToStore sends the request to the store and relays the response.
 func (x *exchange) storeAnswers() (err error) {
 	if _, err = x.whole(); err != nil {
 		return err
@@ -217,8 +216,8 @@ func (x *exchange) storeAnswers() (err error) {
 	return x.answer()
 }
 
-// createBucket makes the record before the server's bucket, so that nobody else can have the
-// name, and takes it back if the server refuses; see package api, "Buckets".
+// createBucket creates the record before the server's bucket, which reserves the name, and rolls the record back if
+// the server does not create the bucket; see package api, "Buckets".
 func (x *exchange) createBucket() (err error) {
 	if _, err = x.whole(); err != nil {
 		return err
@@ -259,7 +258,7 @@ func (x *exchange) createBucket() (err error) {
 	return x.answer()
 }
 
-// exists asks whether the server has the bucket.
+// bucketExists reports whether the server has the bucket.
 func (x *exchange) exists() (bool, error) {
 	out := x.to(http.MethodHead, x.decision.Bucket, "", http.Header{contentSum: {sigv4.UnsignedPayload}}, "")
 	if err := x.forward(out); err != nil {
@@ -277,8 +276,8 @@ func (x *exchange) exists() (bool, error) {
 	return true, nil
 }
 
-// deleteBucket deletes the server's bucket, and then the record. It needs to be believed before
-// anything is gone.
+// deleteBucket deletes the server's bucket, and then the record. It obtains the witness first, so that a failure to
+// obtain it deletes nothing.
 func (x *exchange) deleteBucket() error {
 	if err := x.vouch(); err != nil {
 		return err
@@ -308,7 +307,7 @@ func (x *exchange) deleteBucket() error {
 	return x.answer()
 }
 
-// putBucketPolicy sets or changes what the store keeps of a bucket that the server has.
+// putBucketPolicy stores the policy or public access block of a bucket, if the bucket exists on the server.
 func (x *exchange) putBucketPolicy() error {
 	exists, err := x.exists()
 	if err == nil && !exists {

@@ -21,8 +21,8 @@ func (g *Gateway) declaresConditions() bool {
 	return g.config.Conditions != nil && *g.config.Conditions
 }
 
-// checkBackendSupport rejects a request that the backend would take for another operation, or execute without something
-// that the request demands. A policy may allow the request only because of that demand.
+// checkBackendSupport rejects a request that the backend would mistake for another operation, or execute without a
+// feature that the request demands. A policy may allow the request only because of that demand.
 func (x *exchange) checkBackendSupport() error {
 	operation := x.operation()
 	if err := x.checkOperation(operation); err != nil || x.in.Method == http.MethodGet || x.in.Method == http.MethodHead {
@@ -55,7 +55,7 @@ func (x *exchange) checkBackendSupport() error {
 }
 
 func (x *exchange) checkOperation(operation s3.Operation) error {
-	if x.server.routes(operation) || x.bucketCall() != nil { // the store keeps policies, whatever the backend supports
+	if x.server.routes(operation) || x.bucketCall() != nil { // the store holds policies, whatever the backend supports
 		return nil
 	}
 	return errUnsupported(operation.Name(), operation.Name())

@@ -12,7 +12,7 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// storedTags is the family of condition keys that only the S3 server knows the values of.
+// storedTags is the prefix of the condition keys whose values only the S3 server has.
 var storedTags = s3.KeyExistingObjectTag.Name()
 
 // fetchTags gives the sidecar the tags of the object that the decision is about, and states whether they are those of the
@@ -29,11 +29,12 @@ func (x *exchange) fetchTags() error {
 	if err != nil {
 		return err
 	}
-	// The sidecar takes one set of tags for both objects of a copy, so the destination's stand for the source's only if neither has any.
+	// The sidecar accepts one set of tags for both objects of a copy, so the destination's tags apply to the source only
+	// if neither object has any.
 	if isDestination && (len(tags) > 0 || !x.isUntagged(sourceObject, sourceVersion)) {
 		source = ""
 	}
-	x.question.Facts = append([]protocol.Pair{{Name: storedTags + "*", Value: source}}, tags...) // these are all
+	x.question.Facts = append([]protocol.Pair{{Name: storedTags + "*", Value: source}}, tags...) // marks the set as complete
 	return nil
 }
 
@@ -70,7 +71,7 @@ func (x *exchange) readTags(object, version string) (tags []protocol.Pair, err e
 	case x.response.StatusCode == http.StatusNotFound: // no object, or one without tags
 		return nil, nil
 	case x.response.StatusCode != http.StatusOK,
-		!routed && x.response.Header.Get("ETag") != "": // the object itself, whose writer would choose its tags
+		!routed && x.response.Header.Get("ETag") != "": // the server returned the object itself, whose writer could forge tags
 		return nil, denied(&x.decision)
 	}
 	var tagging struct {

@@ -10,10 +10,10 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// own lists the checks that a bucket belongs to the caller's account and that the caller is allowed to write to it.
+// targetChecks lists the checks that a bucket belongs to the caller's account and that the caller is allowed to write to it.
 var own = []protocol.Context{{Action: "s3:ListAllMyBuckets"}, {Action: "s3:PutObject", Resource: "/*"}}
 
-// writesInto denies a configuration document that names a target bucket to which the caller cannot write. The server would
+// checkTargetBuckets denies a configuration document that names a target bucket to which the caller cannot write. The server would
 // write there with the gateway's key, which has access to every bucket (a confused deputy).
 func (x *exchange) writesInto() error {
 	if !s3.WritesElsewhere(x.decision.Action) || len(x.document) == 0 {

@@ -98,7 +98,7 @@ func (g *Gateway) report() {
 	}
 }
 
-// keep puts back rows that could not be reported. It drops rows with new keys once the table is half full.
+// requeue puts back rows that could not be reported. It drops rows with new keys once the table is half full.
 func (t *traffic) keep(rows []protocol.Traffic) {
 	t.mu.Lock()
 	defer t.mu.Unlock()

@@ -9,7 +9,7 @@ import (
 	"time"
 )
 
-// NewTransport returns connections to a server behind, many of which stay open.
+// NewTransport returns a transport for backend servers, with a large pool of idle connections.
 func NewTransport() *http.Transport {
 	dialer := &net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}
 	return &http.Transport{
@@ -31,9 +31,9 @@ func NewTransport() *http.Transport {
 	}
 }
 
-// A large object goes through a buffer of largeBuffer bytes: with the 32 KiB of [io.Copy], to pass
-// bytes on takes half as much processor time again, most of it for system calls. To do so inside
-// the kernel (splice) would save a sixth, but net/http reads and counts bodies itself.
+// Large objects are copied through a buffer of largeBuffer bytes. The 32 KiB of [io.Copy] cost 50% more CPU time,
+// mostly in system calls. Copying in the kernel (splice) would save a sixth, but net/http reads and counts bodies
+// itself.
 const (
 	smallBuffer = 16 << 10
 	largeBuffer = 512 << 10
@@ -45,7 +45,7 @@ func buffers(size int) *sync.Pool {
 	return &sync.Pool{New: func() any { b := make([]byte, size); return &b }}
 }
 
-// stream copies a body of a length, -1 if that is not known.
+// stream copies a body of the given length, which is -1 if unknown.
 func stream(to io.Writer, from io.Reader, length int64) (int64, error) {
 	pool := small
 	if length > smallBuffer {
@@ -56,18 +56,19 @@ func stream(to io.Writer, from io.Reader, length int64) (int64, error) {
 	return io.CopyBuffer(struct{ io.Writer }{to}, from, *buffer)
 }
 
-// wide is a connection that takes large bodies in large pieces. [http.Transport] hands it what
-// does not fit into its own buffer.
+// bulkConn is a connection that writes large bodies in large blocks. [http.Transport] passes it whatever does not fit
+// into the transport's own buffer.
 //
-// A server that refuses an upload early closes the connection, and a write fails while its answer waits to be read.
-// The transport would give up at that: so a write that has failed returns when nothing more can be read.
+// A server that rejects an upload early closes the connection, so a write fails while the response is still unread.
+// The transport would then discard the response, so a failed write blocks until nothing more can be read.
 type wide struct {
 	net.Conn
-	ended context.Context // by Close, or by a read that has failed
+	ended context.Context // canceled by Close or by a failed read
 	end   context.CancelFunc
 }
 
-// refusalTime bounds that wait. Nobody else would end it for the alert that TLS writes before it closes a connection.
+// earlyResponseTimeout limits that wait. Nothing else would unblock the alert that TLS writes before it closes a
+// connection.
 const refusalTime = 3 * time.Second
 
 func newWide(conn net.Conn) *wide {
@@ -99,8 +100,8 @@ func (c *wide) Write(b []byte) (int, error) {
 // ReadFrom implements [io.ReaderFrom].
 func (c *wide) ReadFrom(from io.Reader) (int64, error) {
 	length := int64(largeBuffer)
-	if body, is := from.(*io.LimitedReader); is { // as the transport makes one of what it sends
-		if body, is := body.R.(*unfinished); is && body.slow { // thousands may share a limit
+	if body, is := from.(*io.LimitedReader); is { // the transport wraps request bodies in one
+		if body, is := body.R.(*unfinished); is && body.slow { // thousands of uploads may share a limit
 			length = smallBuffer
 		}
 	}

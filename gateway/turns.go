@@ -16,13 +16,13 @@ import (
 
 // This file implements throttling: requests over a rate limit are queued, and bodies are slowed to their bandwidth limits.
 
-// mostWaiting is the maximum number of queued requests across all clients. Each holds a connection and a few kilobytes.
+// maxQueued is the maximum number of queued requests across all clients. Each holds a connection and a few kilobytes.
 // The sidecar bounds the queue of each individual limit.
 const mostWaiting = 8192
 
 var errWaiting = refusal(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: too many requests are queued.")
 
-// await blocks until the rate limits admit the given number of requests. paid means that the client had a turn before that number was known.
+// waitForTurn blocks until the rate limits admit the given number of requests. paid means that the client had a turn before that number was known.
 func (x *exchange) await(requests int, allowed, paid bool) error {
 	g := x.gateway
 	defer g.waiting.Add(-1)
@@ -65,7 +65,7 @@ const (
 	shortRest, longRest               = 10 * time.Millisecond, time.Second
 )
 
-// slowDown applies the payer's bandwidth limits to both bodies of an allowed exchange.
+// throttleBodies applies the payer's bandwidth limits to both bodies of an allowed exchange.
 func (x *exchange) slowDown() {
 	x.down = &flow{x: x, download: true, piece: firstPiece}
 	if x.body != nil {
@@ -95,7 +95,7 @@ func (f *flow) pass(n int) error {
 	return nil
 }
 
-// settle charges the remaining bytes of both directions in one call to the sidecar, without waiting for a turn.
+// chargeRemainder charges the remaining bytes of both directions in one call to the sidecar, without waiting for a turn.
 func (x *exchange) settle() {
 	t := protocol.Turn{AccessKey: string(x.decision.AccessKey), Bucket: x.decision.Bucket, Download: x.down.rest()}
 	if x.body != nil {
@@ -106,7 +106,7 @@ func (x *exchange) settle() {
 	}
 }
 
-// rest returns the bytes not yet charged and marks them as charged.
+// takeUncharged returns the bytes not yet charged and marks them as charged.
 func (f *flow) rest() uint64 {
 	if f == nil || !f.mu.TryLock() { // pass is still waiting, for bytes that are already charged
 		return 0
@@ -131,7 +131,7 @@ func (f *flow) payLocked(ctx context.Context, ask func(context.Context, *protoco
 	return sidecar.TakeTurn(ctx, t, ask)
 }
 
-// flowing is a writer throttled by a [flow].
+// throttledWriter is a writer throttled by a [flow].
 type flowing struct {
 	io.Writer
 	*flow

@@ -25,10 +25,11 @@ func (x *exchange) checkVersionDeletion() error {
 	return nil
 }
 
-// errVersion is S3's answer where a bucket has no versions.
+// errVersion is S3's error for a version ID in a bucket without versioning.
 var errVersion = refusal(sigv4.InvalidArgument, http.StatusBadRequest, "Invalid version id specified: the bucket has no versions.")
 
-// unversioned refuses to delete a version where there are none and the server would delete the object itself.
+// checkBucketVersioned rejects the deletion of a version in a bucket without versioning, where the server would delete
+// the object itself.
 func (x *exchange) unversioned() error {
 	status, err := x.versioning()
 	if _, failed := errors.AsType[net.Error](err); failed {
@@ -40,7 +41,7 @@ func (x *exchange) unversioned() error {
 	return nil
 }
 
-// versioning asks whether the bucket keeps versions: Enabled, Suspended, or empty if it never has.
+// readVersioning returns the bucket's versioning status: Enabled, Suspended, or empty if it was never enabled.
 func (x *exchange) versioning() (status string, err error) {
 	var versioning struct{ Status string }
 	_, err = x.gateway.read(x.in.Context(), http.MethodGet, x.decision.Bucket, "", url.Values{"versioning": {""}}, &versioning)

@@ -1,15 +1,14 @@
 // Command doorward-s3 is the S3 server of `doorward dev --s3`: versitygw, with objects as plain
 // files, on a unix socket.
 //
-// It is a program and a module of its own because inside doorward it would serve no node and no sidecar,
-// and cost each of them: measured with versitygw 1.8, the program grows from 49 to 81 MB and takes 10 MB
-// more memory, compiling takes two more minutes of a processor, and the module graph that importers of embed
-// and sidecar/client load grows from 156 to 217 modules. Besides, versitygw changes the working directory of
-// its process.
+// It is a separate program and module because nodes and sidecars do not need it, but would pay for it. Measured with
+// versitygw 1.8, doorward would grow from 49 to 81 MB, use 10 MB more memory and take two more CPU minutes to compile,
+// and the module graph for importers of embed and sidecar/client would grow from 156 to 217 modules. versitygw also
+// changes the working directory of its process.
 //
-// Whoever starts it writes one line ACCESSKEY:SECRET to its standard input, and keeps that open for
-// as long as it shall serve. So it never outlives its parent, however that ends, and the key is in
-// no file, argument or environment.
+// The parent process writes one line ACCESSKEY:SECRET to standard input, and the server runs until standard input is
+// closed. So it never outlives its parent, even after a crash, and the key appears in no file, argument or environment
+// variable.
 package main
 
 import (
@@ -38,15 +37,15 @@ func main() {
 	}
 }
 
-// serve answers on a unix socket until the input ends. Current objects are files below objects;
-// metadata holds noncurrent versions and whatever does not fit into extended attributes.
+// serve serves S3 on a unix socket until input is closed. Current objects are files below objects; metadata holds
+// noncurrent versions and whatever does not fit into extended attributes.
 func serve(input io.Reader, socket, objects, metadata string) error {
 	if !filepath.IsAbs(socket) || strings.Contains(socket, ":") {
-		return fmt.Errorf("socket %q: want an absolute path without a colon", socket) // else it may be taken for HOST:PORT
+		return fmt.Errorf("socket %q: want an absolute path without a colon", socket) // otherwise it may be parsed as HOST:PORT
 	}
-	// A terminal's Ctrl-C reaches this process too, and requests in flight are to end first.
+	// Ctrl-C in a terminal also reaches this process, but requests in flight must finish first.
 	signal.Ignore(os.Interrupt)
-	syscall.Umask(0o077) // whatever is made here, the socket first of all, is for this user alone
+	syscall.Umask(0o077) // all files, especially the socket, are private to this user
 	lines := bufio.NewReader(input)
 	line, err := lines.ReadString('\n')
 	id, secret, _ := strings.Cut(strings.TrimSpace(line), ":")

@@ -79,9 +79,8 @@ func copyLegacyDirectory(dir, path string, store meta.MetadataStorer) error {
 	return nil
 }
 
-// contentTime returns when the upload whose ETag is in dir wrote the file. If the file is more
-// recent than its ETag, it was copied or edited, its time says nothing about the order of uploads,
-// and contentTime returns the zero time.
+// contentTime returns when the upload whose ETag is in dir wrote the file. If the file is more recent than its ETag,
+// it was copied or edited, its time does not indicate the order of uploads, and contentTime returns the zero time.
 func contentTime(dir string, data fs.FileInfo) time.Time {
 	etag, err := os.Stat(filepath.Join(dir, etagAttribute))
 	if err != nil || data.IsDir() || etag.ModTime().Before(data.ModTime()) {

@@ -58,7 +58,7 @@ func (c *Set) add(release int, supports ...support) {
 	}
 }
 
-// core is what every backend has.
+// core is the set that every backend supports.
 var core = func() (c Set) {
 	c.add(0, routes(coreOperations...))
 	return c

@@ -12,7 +12,7 @@ import (
 	"github.com/doorward/doorward/internal/textfile/sheet"
 )
 
-// rootKeyFile matches the older form of rootkey.csv, which is no table.
+// rootKeyFile matches the older format of rootkey.csv, which is not a table.
 var rootKeyFile = regexp.MustCompile(`^AWSAccessKeyId=(\S+)\s+AWSSecretKey=(\S+)\s*$`)
 
 // parseDownloadedKey reads a file that the AWS console offers for a new access key: accessKeys.csv, credentials.csv or

@@ -13,9 +13,9 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// OfAccounts reads the LDAP directories of other accounts than the operator's: a file for each, with the group
-// ldap of a node's configuration and the account's number for its name. Numbers stay when accounts are renamed.
-// Beside an error, it returns those whose files are right.
+// OfAccounts reads the LDAP settings of accounts other than the operator's. Each account has one file with the group
+// ldap of a node's configuration. The file is named after the account number, which survives renaming. On error,
+// OfAccounts still returns the valid directories.
 func (l *LDAP) OfAccounts() (directories map[iam.AccountID]LDAP, wrong error) {
 	directories = map[iam.AccountID]LDAP{}
 	files, err := l.AccountFiles()
@@ -56,8 +56,8 @@ func (l *LDAP) AccountFiles() (paths []string, err error) {
 	return paths, err
 }
 
-// settingsOfAccount reports whether a file is meant to have settings: passwords, mappings of policies and backups
-// may lie beside them. Some editors add .txt to names.
+// isAccountFile reports whether a file is meant to contain settings. Passwords, policy mappings and backups may be in
+// the same directory. Some editors append .txt to file names.
 func settingsOfAccount(name string) bool {
 	kind := filepath.Ext(strings.TrimSuffix(strings.ToLower(name), ".txt"))
 	return name[0] != '.' && (kind == ".yaml" || kind == ".yml")

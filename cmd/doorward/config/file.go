@@ -36,7 +36,7 @@ type settingsFile[C any] struct {
 	settings []Setting[C]
 	in       *C
 	text     []byte
-	keys     map[string]*yaml.Node // that set a setting, by its name
+	keys     map[string]*yaml.Node // the key that sets each setting, by setting name
 	visited  map[visit]bool
 }
 
@@ -149,7 +149,8 @@ func (f *settingsFile[C]) errorAt(node *yaml.Node, format string, args ...any) e
 	return errors.New(message)
 }
 
-// setFromYAML sets a value from the text in the file, not from what YAML makes of it: to YAML, 0365 is 245 and the user 01001 is 513.
+// setFromYAML sets a value from its source text, not from YAML's interpretation, in which 0365 is 245 and the user
+// 01001 is 513.
 func (s Setting[C]) setFromYAML(in *C, node *yaml.Node) (err error) {
 	switch v := s.field(in).(type) {
 	case *[]string:
@@ -200,7 +201,7 @@ func scalarsIn(list *yaml.Node) ([]string, error) {
 	return values, nil
 }
 
-// yamlNumber is [wholeNumber] that also accepts an exponent, as in 1e3, which Helm writes for large numbers.
+// yamlNumber is [parseWholeNumber] that also accepts an exponent, as in 1e3, which Helm writes for large numbers.
 func yamlNumber(text string) (int, error) {
 	if n, err := strconv.ParseFloat(text, 64); err == nil && strings.ContainsAny(text, "eE") && n == math.Trunc(n) && math.Abs(n) < 1<<53 {
 		return wholeNumber(strconv.FormatFloat(n, 'f', 0, 64))

@@ -13,20 +13,19 @@ import (
 	"github.com/doorward/doorward/internal/forwarded"
 )
 
-// Gateway is what a gateway is told. [DefaultGateway] fills what has a default.
+// Gateway holds the settings of a gateway. [DefaultGateway] returns the defaults.
 type Gateway struct {
 	// Backend is the URL of the S3 server, and BackendKey a file with its access key.
 	Backend    string `yaml:"backend"`
 	BackendKey string `yaml:"backend_key_file"`
-	// ExactKeys says whether the S3 server keeps a//b and x/../b apart from a/b and b. Nil: the gateway
-	// finds out.
+	// ExactKeys declares whether the S3 server treats a//b and x/../b as different keys from a/b and b. Nil: detected.
 	ExactKeys *bool `yaml:"exact_keys"`
-	// Trailers says whether the S3 server takes the checksums of S3. Nil: the gateway finds out.
+	// Trailers declares whether the S3 server accepts S3 checksums. Nil: detected.
 	Trailers *bool `yaml:"trailing_checksums"`
-	// Conditions says whether the S3 server heeds If-Match and If-None-Match wherever it stores or deletes. Nil: the
-	// gateway finds out.
+	// Conditions declares whether the S3 server honors If-Match and If-None-Match on every write and deletion. Nil:
+	// detected.
 	Conditions *bool `yaml:"conditional_writes"`
-	// Hashes says whether the S3 server compares a body with its signed SHA-256. Nil: the gateway finds out.
+	// Hashes declares whether the S3 server compares a body with its signed SHA-256. Nil: detected.
 	Hashes *bool `yaml:"payload_verification"`
 	// Supports are operations and groups of them that the S3 server supports in addition to those known for it.
 	Supports []string `yaml:"backend_supports"`
@@ -37,18 +36,18 @@ type Gateway struct {
 	TLS    Certificate `yaml:"tls"`
 	// TrustedProxies are the addresses or networks of load balancers in front of Listen.
 	TrustedProxies []string `yaml:"trusted_proxies"`
-	// Domains are the gateway's host names, for bucket names in Host.
+	// Domains are the gateway's host names, for virtual-hosted-style requests.
 	Domains []string `yaml:"domain"`
-	// Store has comma-separated URLs of the store's API, which gets the calls of IAM and STS and those on
-	// bucket records; Authorities are to be trusted for it.
+	// Store has comma-separated URLs of the store's API, which serves IAM, STS and bucket records. Authorities is a file
+	// of certificates to trust for it.
 	Store       string `yaml:"store"`
 	Authorities string `yaml:"store_authorities"`
 
 	// Console are the URLs of the web console, whose pages may use the gateway.
 	Console []string `yaml:"console"`
 
-	// Socket is that of the sidecar which is asked, unless Nodes are named: then the gateway
-	// follows the store itself, as a sidecar does, and the settings below are those of one.
+	// Socket is the path of the sidecar's socket. If Nodes is set, the gateway instead replicates from the store itself,
+	// and the settings below have the same meaning as for a sidecar.
 	Socket      string      `yaml:"sidecar_socket"`
 	Nodes       []string    `yaml:"nodes"`
 	Site        string      `yaml:"site"`
@@ -60,14 +59,14 @@ type Gateway struct {
 	Plain       bool        `yaml:"plain"`
 	SnapshotKey SnapshotKey `yaml:"snapshot_key"`
 
-	// Region is the S3 server's own, Regions others that are accepted, AnyRegion all.
+	// Region is the S3 server's region. Regions are also accepted in signatures, and AnyRegion accepts all.
 	Region    string   `yaml:"region"`
 	Regions   []string `yaml:"regions"`
 	AnyRegion bool     `yaml:"any_region"`
 
 	// HTTP is the address of health and metrics; empty: none.
 	HTTP string `yaml:"http"`
-	// ReadyNeedsBackend has /readyz fail while the S3 server does not answer.
+	// ReadyNeedsBackend makes /readyz fail while the S3 server is not responding.
 	ReadyNeedsBackend bool `yaml:"ready_needs_backend"`
 	// Requests is a file that requests are appended to, - for standard output.
 	Requests  string `yaml:"request_log"`
@@ -115,7 +114,7 @@ var GatewaySettings = []Setting[Gateway]{
 	{"log_format", "`FORM` of the log: text or json", func(g *Gateway) any { return &g.LogFormat }},
 }
 
-// DefaultGateway returns the values named at the fields of [Gateway].
+// DefaultGateway returns the default settings.
 func DefaultGateway() Gateway {
 	return Gateway{
 		Listen: ":8080", Socket: DefaultSidecar().Socket, State: "/var/lib/doorward-gateway", Region: "us-east-1",
@@ -145,7 +144,7 @@ func (g *Gateway) Complete(hostname string) {
 	}
 }
 
-// Validate says the first thing that cannot work, by the setting's name, and what would.
+// Validate returns an error for the first invalid setting, with its name and a remedy.
 func (g *Gateway) Validate() error {
 	switch {
 	case g.Backend == "":
@@ -213,9 +212,9 @@ func (g *Gateway) StoreURLs() ([]*url.URL, error) {
 	return all, nil
 }
 
-// Follower is the gateway as a sidecar, which it is to the store if it has Nodes.
+// Follower returns the settings of the embedded sidecar that a gateway runs if Nodes is set.
 func (g *Gateway) Follower() Sidecar {
-	endpoints := append([]string{}, g.Domains...) // not nil: bucket and key that go on are those that were decided about
+	endpoints := append([]string{}, g.Domains...) // not nil: the gateway forwards exactly the authorized bucket and key
 	return Sidecar{
 		Nodes: g.Nodes, Site: g.Site, Name: g.Name, State: g.State, Certificate: g.Certificate, Key: g.Key, Authority: g.Authority, Plain: g.Plain,
 		SnapshotKey: g.SnapshotKey, Region: g.Region, Regions: g.Regions, AnyRegion: g.AnyRegion, Endpoints: endpoints,
@@ -223,7 +222,7 @@ func (g *Gateway) Follower() Sidecar {
 	}
 }
 
-// origin reports whether text is the URL of a server without a path.
+// isOriginURL reports whether text is the URL of a server without a path.
 func origin(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && u.User == nil && (u.Path == "" || u.Path == "/") && u.RawQuery == ""

@@ -7,16 +7,16 @@ import (
 	"github.com/agnivade/levenshtein"
 )
 
-// Misspelt is an environment variable that looks like one of Doorward's and is none. Its value
-// stays out of messages: it may be a secret.
+// Misspelt is an unknown environment variable with Doorward's prefix. Its value is omitted from messages, because it
+// may be a secret.
 type Misspelt struct {
 	Name    string
 	Nearest string // the variable that was probably meant, empty if none is similar
 }
 
-// FindMisspelt returns the variables of an environment, as NAME=VALUE, that begin with DOORWARD_
-// and that no program of Doorward reads. One file of variables may serve several programs, so
-// the settings of all of them are known. The variables in others are known, too.
+// FindMisspelt returns the variables in environ (NAME=VALUE) that begin with DOORWARD_ and that no Doorward program
+// reads. Several programs may share an environment file, so the settings of all programs count as known, as do the
+// variables in others.
 func FindMisspelt[C any](settings []Setting[C], in *C, environ, others []string) (found []Misspelt) {
 	meant := slices.Clone(others)
 	for _, s := range settings {
@@ -33,7 +33,7 @@ func FindMisspelt[C any](settings []Setting[C], in *C, environ, others []string)
 	return found
 }
 
-// variables returns those of settings, with their former names.
+// variables returns the environment variables of settings, including their former names.
 func variables[C any](settings []Setting[C]) (all []string) {
 	for _, s := range settings {
 		all = append(all, s.Variable())
@@ -44,7 +44,7 @@ func variables[C any](settings []Setting[C]) (all []string) {
 	return all
 }
 
-// namedBy returns the variables that settings name, such as encryption_key.env.
+// referencedVariables returns the variables that settings name, such as encryption_key.env.
 func namedBy[C any](settings []Setting[C], in *C) (all []string) {
 	for _, s := range settings {
 		if strings.HasSuffix(s.Flag(), "-env") {
@@ -54,7 +54,7 @@ func namedBy[C any](settings []Setting[C], in *C) (all []string) {
 	return all
 }
 
-// ofService reports whether Kubernetes sets the variable in every pod because of a Service, such
+// isServiceVariable reports whether Kubernetes sets the variable in every pod because of a Service, such
 // as DOORWARD_PORT_8470_TCP for one named doorward.
 func ofService(name string, environ []string) bool {
 	for _, v := range environ {
@@ -67,8 +67,8 @@ func ofService(name string, environ []string) bool {
 	return false
 }
 
-// nearestVariable returns the variable that is most like a misspelt one, empty if less than half
-// of their letters agree.
+// nearestVariable returns the variable that is most similar to a misspelt one, or "" if at least half of the letters
+// differ.
 func nearestVariable(misspelt string, of []string) (found string) {
 	misspelt = strings.TrimPrefix(misspelt, prefix)
 	least := (len(misspelt) + 1) / 2
@@ -80,8 +80,8 @@ func nearestVariable(misspelt string, of []string) (found string) {
 	return found
 }
 
-// distance is the number of letters in which a name differs from a misspelt one. A name that only
-// goes on where the other ends counts as near.
+// distance returns the Levenshtein distance between a name and a misspelt one, or 1 if the misspelt one is a prefix of
+// the name.
 func distance(name, misspelt string) int {
 	if strings.HasPrefix(name, misspelt) {
 		return 1

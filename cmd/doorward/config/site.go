@@ -24,7 +24,7 @@ func (s *Server) validateSite() error {
 	return errors.Join(validateSite("site", s.Site), validateSite("peer.leader_site", s.Peer.LeaderSite))
 }
 
-// siteName has no capitals, so that two spellings cannot be two sites.
+// siteName allows no uppercase letters, so that a difference in case cannot create a second site.
 var siteName = regexp.MustCompile(`^[a-z0-9._-]{0,63}$`)
 
 func validateSite(setting, site string) error {

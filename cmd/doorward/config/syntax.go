@@ -77,8 +77,8 @@ var (
 	needsQuotes  = regexp.MustCompile(`^(:[^']+|[^'#?][^']*\?[^']*)$`)
 )
 
-// locateSyntaxError names the first line with which a text has an error. The library names no line for the first, and for
-// wrong indentation the start of the enclosing mapping.
+// locateSyntaxError adds the number of the first line at which parsing fails. The library reports no number for line
+// 1, and reports the start of the enclosing mapping for wrong indentation.
 func locateSyntaxError(text []byte, err error) error {
 	problem := errorPrefix.ReplaceAllString(err.Error(), "")
 	lines := bytes.SplitAfter(text, []byte("\n"))

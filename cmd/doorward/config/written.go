@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/internal/textfile"
 )
 
-// wholeNumber reads the value of a setting as its author means it, see [textfile.Decimal].
+// parseWholeNumber parses the value of a numeric setting; see [textfile.Decimal].
 func wholeNumber(text string) (int, error) {
 	plain, err := textfile.Decimal(text)
 	if err != nil {
@@ -24,11 +24,11 @@ func wholeNumber(text string) (int, error) {
 	return int(number), nil
 }
 
-// ofPath holds for the usage of settings that name a file or folder.
+// pathUsage matches the usage text of settings that name a file or directory.
 var ofPath = regexp.MustCompile("^[^`]*`(DIR|FILE|PATH)`")
 
-// check refuses a text that is valid and that nobody means: `docker run --env-file` keeps quotation marks, and a shell
-// alone knows what ~ and $HOME are.
+// check rejects values that are valid but certainly unintended: `docker run --env-file` preserves quotation marks, and
+// only a shell expands ~ and $HOME.
 func (s Setting[C]) check(in *C) error {
 	var values []string
 	switch v := s.field(in).(type) {
@@ -48,7 +48,7 @@ func (s Setting[C]) check(in *C) error {
 	return nil
 }
 
-// filesIn says where the files are that a former start wrote to such a path.
+// existingDataHint returns a hint with the location of files that an earlier run wrote to such a path, or "".
 func filesIn[C any](s Setting[C], value string) string {
 	where, err := filepath.Abs(value)
 	if err != nil || !ofPath.MatchString(s.Usage) {
@@ -67,7 +67,8 @@ var (
 	awsRegion = regexp.MustCompile(`^[a-z]{2}(-[a-z]+)+-[0-9]+$`)
 )
 
-// validateRegions refuses what no client signs for. Regions have capitals in some systems, such as RegionOne, and never at AWS.
+// validateRegions rejects names that no client signs for. Some systems have uppercase letters in regions, such as
+// RegionOne, but AWS does not.
 func validateRegions(setting string, regions ...string) error {
 	for _, region := range regions {
 		switch lower := strings.ToLower(region); {

@@ -14,7 +14,7 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// completeGateway looks at what has to be said of a gateway, if there is to be one.
+// completeGateway validates the gateway's settings and fills in defaults, if a gateway is configured.
 func (c *Config) completeGateway() error {
 	if c.S3 {
 		if c.Backend != "" || c.BackendKey != "" || len(c.BackendSupports) > 0 {
@@ -32,7 +32,7 @@ func (c *Config) completeGateway() error {
 	return loopback(c.Gateway)
 }
 
-// takeGateway listens for S3 clients, nil if there is no gateway.
+// listenForGateway opens the listener for S3 clients. It returns nil if there is no gateway.
 func takeGateway(config *Config) (net.Listener, error) {
 	if config.Gateway == "" {
 		return nil, nil
@@ -48,7 +48,8 @@ func addressOf(clients net.Listener) string {
 	return "http://" + clients.Addr().String()
 }
 
-// behind returns what the gateway is told of the S3 server, once the one that was started here answers.
+// backendConfig returns the gateway's configuration for the S3 server. If dev mode started the server, it waits until
+// the server accepts connections.
 func (c *Config) behind(ctx context.Context, started *s3Server) (gateway.Config, error) {
 	if started != nil {
 		return started.behind(), started.wait(ctx)
@@ -61,8 +62,7 @@ func (c *Config) behind(ctx context.Context, started *s3Server) (gateway.Config,
 	return front.Settings(ctx, &settings, c.Log)
 }
 
-// openGateway answers S3 clients in front of the S3 server, and finds out which server that is. The
-// store's API is at the URL api, and so is the console.
+// openGateway starts the gateway and its background tasks. api is the URL of the store's API and of the console.
 func openGateway(config Config, c gateway.Config, listener net.Listener, authorizer *sidecar.Authorizer, api string) (serving, inspection *service.Part, err error) {
 	store, err := url.Parse(api)
 	if err != nil {

@@ -18,21 +18,21 @@ import (
 	"github.com/doorward/doorward/internal/service"
 )
 
-// s3Program is the S3 server that comes with this program. It is one of its own; its main.go says why.
+// s3Program is the bundled S3 server. Its main.go explains why it is a separate program.
 const s3Program = "doorward-s3"
 
-// stopTime is how long that has for the requests in flight at the end.
+// stopTime is the time that the S3 server has to finish requests at shutdown.
 const stopTime = 10 * time.Second
 
-// s3Server is a running one. Nobody but the gateway of this process can ask it: its socket lies in a
-// folder that is closed to other users, and its access key is in the memory of the two processes alone.
+// s3Server is a running S3 server. Only this process's gateway can use it: its socket is in a directory that other
+// users cannot access, and its access key exists only in the memory of the two processes.
 type s3Server struct {
 	*service.Part
 	socket string
 	key    sigv4.Credentials
 }
 
-// startS3 starts an S3 server with its objects in config.Objects, which answers when its wait returns.
+// startS3 starts an S3 server with its objects in config.Objects. The server is ready when its wait method returns.
 func startS3(config Config) (*s3Server, error) {
 	program, err := findS3()
 	if err != nil {
@@ -42,7 +42,7 @@ func startS3(config Config) (*s3Server, error) {
 	if err := os.MkdirAll(dir, 0o700); err != nil {
 		return nil, err
 	}
-	if err := os.Chmod(dir, 0o700); err != nil { // it may be there already, and not be ours
+	if err := os.Chmod(dir, 0o700); err != nil { // it may already exist, with another mode or owner
 		return nil, err
 	}
 	s := &s3Server{socket: filepath.Join(dir, "s3.sock"), key: sigv4.Credentials{AccessKeyID: "gateway", Secret: rand.Text()}}
@@ -56,7 +56,7 @@ func startS3(config Config) (*s3Server, error) {
 		if err != nil {
 			return err
 		}
-		// It serves until its input ends, so it ends with this process, however that does.
+		// The server exits when its input is closed, so it never outlives this process.
 		command.Cancel, command.WaitDelay = input.Close, stopTime
 		if err := command.Start(); err != nil {
 			return err
@@ -75,7 +75,7 @@ func startS3(config Config) (*s3Server, error) {
 	return s, nil
 }
 
-// findS3 returns the path of the program: beside this one, or where the shell finds it.
+// findS3 returns the path of the S3 server: in this program's directory, or else in PATH.
 func findS3() (string, error) {
 	if own, err := os.Executable(); err == nil {
 		beside := filepath.Join(filepath.Dir(own), s3Program)
@@ -90,7 +90,7 @@ func findS3() (string, error) {
 	return filepath.Abs(found)
 }
 
-// wait returns when the server answers or ctx ends, as it does when the server exits. There is no
+// wait returns when the server accepts connections or ctx is done, as it is when the server exits. There is no
 // timeout, because the first start migrates the metadata of every object of an earlier release.
 func (s *s3Server) wait(ctx context.Context) error {
 	for {
@@ -110,7 +110,7 @@ func (s *s3Server) dial(ctx context.Context) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "unix", s.socket)
 }
 
-// behind is what a gateway is told of the server.
+// backendConfig returns the gateway's configuration for this server.
 func (s *s3Server) behind() gateway.Config {
 	transport := gateway.NewTransport()
 	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.dial(ctx) }

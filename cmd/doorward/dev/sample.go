@@ -18,7 +18,7 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// The bucket that a new store has to see, and the user who may read it.
+// The sample bucket, and the user who is allowed to read it.
 const (
 	sampleBucket = "photos"
 	sampleUser   = "alice"
@@ -28,14 +28,14 @@ const (
 //go:embed sample
 var samples embed.FS
 
-// sample fills a new store with something to see, by the calls that anybody would make.
+// sample adds sample data to a new store through the public API.
 type sample struct {
 	store *client.Client
 	root  client.Credentials
 	s3    string // URL of the gateway
 }
 
-// fill makes a bucket with a few objects, and a user who may read them. What an earlier try has made stays.
+// fill creates a bucket with a few objects, and a user who is allowed to read them. It is idempotent.
 func (s *sample) fill(ctx context.Context) error {
 	if err := s.put(ctx, "", nil, http.StatusOK, http.StatusConflict); err != nil {
 		return err
@@ -68,7 +68,7 @@ func (s *sample) fill(ctx context.Context) error {
 	return nil
 }
 
-// put sends the gateway the bucket or an object in it, and is content with the answers that are wanted.
+// put creates the bucket or an object through the gateway. It fails unless the response has a status in want.
 func (s *sample) put(ctx context.Context, key string, body []byte, want ...int) error {
 	request, err := signed(ctx, s.root, http.MethodPut, s.s3, key, body)
 	if err != nil {
@@ -86,8 +86,8 @@ func (s *sample) put(ctx context.Context, key string, body []byte, want ...int) 
 	return fmt.Errorf("%s %s: %s: %s", request.Method, request.URL.Path, answer.Status, text)
 }
 
-// refuse has the user's wish to delete a picture refused, unless some request was before. The authorizer alone is asked, so
-// that the picture stays if the user may delete it by now.
+// recordSampleDenial records a denied DeleteObject request by the sample user, unless a denial is already recorded.
+// Only the authorizer gets the request, so the object survives if the user has since been allowed to delete it.
 func refuse(ctx context.Context, node *cluster.Node, authorizer *sidecar.Authorizer, s3 string) error {
 	if len(authorizer.Refusals(1)) > 0 {
 		return nil
@@ -107,7 +107,7 @@ func refuse(ctx context.Context, node *cluster.Node, authorizer *sidecar.Authori
 	return nil
 }
 
-// signed returns a request for the bucket, or for an object in it.
+// newSignedRequest returns a request for the bucket, or for an object in it.
 func signed(ctx context.Context, as client.Credentials, method, s3, key string, body []byte) (*http.Request, error) {
 	request, err := http.NewRequestWithContext(ctx, method, s3+"/"+sampleBucket+"/"+key, bytes.NewReader(body))
 	if err != nil {

@@ -19,16 +19,16 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// administrator is the user of a new store that comes with an S3 server. People sign in as this user and
-// not as the root user, who can share no links.
+// administrator is the sign-in user of a new store that has a bundled S3 server. The root user is unsuitable because
+// it cannot share links.
 const administrator = "admin"
 
-// unfinished is the file in the data directory that says that the first start of such a store has not come
-// to its end yet. If it was broken off, the next start goes on with it.
+// unfinishedMarker returns the path of the file that marks the setup of such a store as incomplete. After an
+// interruption, the next start resumes the setup.
 func (c *Config) unfinished() string { return filepath.Join(c.Dir, "unfinished") }
 
-// furnish makes the administrator of a new store, and what there is to see in it. It returns the name and the
-// generated secret to sign in with, nothing if they are no longer valid.
+// ensureSetup creates the administrator and the sample data of a new store. It returns the sign-in name and generated
+// secret, or empty credentials if they are no longer valid.
 func (c *Config) furnish(ctx context.Context, node *cluster.Node, authorizer *sidecar.Authorizer, api, s3 string) (client.Credentials, error) {
 	_, err := os.Stat(c.unfinished())
 	if err == nil {
@@ -45,7 +45,7 @@ func (c *Config) furnish(ctx context.Context, node *cluster.Node, authorizer *si
 	return generatedKey(node, administrator)
 }
 
-// begin fills a new store, or goes on where an earlier start was broken off.
+// runSetup sets up a new store, or resumes an interrupted setup.
 func (c *Config) begin(ctx context.Context, node *cluster.Node, api, s3 string) error {
 	root, err := keyOf(node, iam.KindRoot, "")
 	if err != nil {
@@ -69,7 +69,7 @@ func (c *Config) begin(ctx context.Context, node *cluster.Node, api, s3 string) 
 	return os.Remove(c.unfinished())
 }
 
-// makeUser makes a user who signs with the name and a generated secret, if there is none.
+// ensureUser creates a user with a generated secret key, unless the user exists.
 func makeUser(ctx context.Context, store *client.Client, name string) error {
 	_, _, err := client.Do(ctx, store, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: name, SecretKey: generateSecret()}})
 	if errors.Is(err, &client.Error{Code: iam.EntityAlreadyExists}) {
@@ -78,15 +78,16 @@ func makeUser(ctx context.Context, store *client.Client, name string) error {
 	return err
 }
 
-// generateSecret returns a secret of letters and digits alone, so that a double click selects all of it. Secrets
-// need a digit.
+// generateSecret returns an alphanumeric secret, so that a double click selects all of it. Secrets must contain a
+// digit.
 func generateSecret() string { return rand.Text()[:16] + "0" + strings.ToLower(rand.Text()[:16]) }
 
-// generated is the form of those secrets. No other part of Doorward generates such, and nobody chooses one.
+// generatedSecret matches those secrets. No other part of Doorward generates this format, and users are unlikely to
+// choose it.
 var generated = regexp.MustCompile(`^[A-Z2-7]{16}0[a-z2-7]{16}$`)
 
-// generatedKey returns the name and secret key that makeUser gave a user, nothing if they are no longer valid. A
-// secret that somebody has set since is not for a terminal.
+// generatedKey returns the name and secret key that ensureUser generated, or empty credentials if they are no longer
+// valid. A secret that a user has set must not be printed.
 func generatedKey(node *cluster.Node, name string) (client.Credentials, error) {
 	key, err := keyOf(node, iam.KindUser, name)
 	if err != nil || !generated.MatchString(key.SecretAccessKey) {
@@ -95,7 +96,7 @@ func generatedKey(node *cluster.Node, name string) (client.Credentials, error) {
 	return key, nil
 }
 
-// keyOf returns a valid access key of the root user, or the name and secret key of a user, as the store has it.
+// findActiveKey returns a valid access key of the root user, or the name and secret key of a user.
 func keyOf(node *cluster.Node, kind iam.Kind, name string) (client.Credentials, error) {
 	now := iam.At(time.Now())
 	for key := range node.View().KeysOf(iam.Ref{Account: node.View().Store().Account, Kind: kind, Name: name}) {

@@ -17,12 +17,12 @@ import (
 	"github.com/doorward/doorward/sidecar/metrics"
 )
 
-// decider is who decides: the sidecar on this host, or one in this process.
+// decider authorizes requests, with the sidecar on this host or with one embedded in this process.
 type decider struct {
 	gateway.Sidecar
 	ready    func() error
 	counters []prometheus.Collector
-	while    func(context.Context) (context.Context, context.CancelFunc) // ends with it
+	while    func(context.Context) (context.Context, context.CancelFunc) // derives a context that is canceled when the decider stops
 	stop     func() error
 }
 
@@ -48,7 +48,7 @@ func overSocket(s *config.Gateway, log *slog.Logger) (*decider, error) {
 	}, nil
 }
 
-// firstView is how long clients wait for the first view of the store.
+// firstViewTimeout is the maximum time that startup waits for the first state from the store.
 const firstView = time.Second
 
 func inside(ctx context.Context, s *config.Gateway, p follow.Process) (*decider, error) {

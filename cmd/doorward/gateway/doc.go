@@ -1,4 +1,4 @@
-// Package gateway runs a gateway in front of an S3 server, as its configuration says.
+// Package gateway runs a gateway in front of an S3 server from its settings.
 //
-// [Run] serves; it says in which order the parts start and stop, and why.
+// [Run] is the entry point. The function run shows the order in which the parts start and stop, with the reasons.
 package gateway

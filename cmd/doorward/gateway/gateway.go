@@ -24,7 +24,7 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// Check says why a gateway could not start here with settings that are valid by themselves.
+// Check returns an error if a gateway with these valid settings could not start on this host.
 func Check(ctx context.Context, s *config.Gateway, p follow.Process) error {
 	settings, err := Settings(ctx, s, p.Log)
 	if err != nil {
@@ -53,9 +53,8 @@ func Check(ctx context.Context, s *config.Gateway, p follow.Process) error {
 	return follow.Check(&follower, p)
 }
 
-// Run serves until ctx is done or a part fails. The settings are complete and valid. At
-// SIGUSR2 it ends too, and the program begins anew in this process, as it then is, with the
-// settings as they then are and the sockets as they were.
+// Run serves until ctx is done or a part fails. The settings must be complete and valid. On SIGUSR2, it re-executes
+// the current program in this process, which reads the settings again and inherits the sockets.
 func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 	told := make(chan os.Signal, 1)
 	signal.Notify(told, syscall.SIGUSR2)
@@ -71,7 +70,7 @@ func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 				if err == nil {
 					p.Log.Info("waiting for long transfers to finish before the reload")
 					err = requests.settle(working, told, func() error {
-						return renewal.Check(ctx, follow.CheckFlag, sockets.own()) // it may have changed
+						return renewal.Check(ctx, follow.CheckFlag, sockets.own()) // the program or settings may have changed
 					})
 				}
 				if working.Err() != nil {
@@ -82,7 +81,7 @@ func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 				}
 				if err == nil {
 					p.Log.Info("handing over to the new program")
-					_ = service.Tell(p.Getenv, "RELOADING=1") // the new one says READY=1
+					_ = service.Tell(p.Getenv, "RELOADING=1") // the new program sends READY=1
 					return true
 				}
 				requests.open()
@@ -101,12 +100,12 @@ func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 	return renewal.Begin()
 }
 
-// run serves until wait returns, and returns what that does. The context of wait ends with
-// that of run, and with the first part that fails.
+// run serves until wait returns, and returns its result. The context of wait is canceled with ctx, or when a part
+// fails.
 func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(context.Context, *sockets, *inFlight) bool) (renewing bool, err error) {
 	closing := func(close func() error) { err = errors.Join(err, close()) }
 
-	// The addresses are taken first: a second gateway ends here, before it has touched anything.
+	// Bind the addresses first, so that a second gateway fails before it changes anything.
 	sockets, err := listen(s, p.Getenv)
 	if err != nil {
 		return false, err
@@ -117,7 +116,7 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 		return false, err
 	}
 
-	// Whoever decides comes before the clients, and goes after them.
+	// The decider starts before clients are served, and stops after them.
 	decider, err := newDecider(ctx, s, p)
 	if err != nil {
 		return false, err
@@ -146,7 +145,7 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	if err != nil {
 		return false, err
 	}
-	beside := service.Start("gateway", handler.Run) // which tells at its end what the last requests have used
+	beside := service.Start("gateway", handler.Run) // reports the traffic of the last requests when it stops
 	defer closing(beside.Stop)
 	requests := new(inFlight)
 	requests.server = newServer(requests.counting(handler), p.Log)
@@ -161,19 +160,19 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	}
 	if renewing = wait(ctx, sockets, requests); !renewing {
 		p.Log.Info("stopping")
-		_ = service.Tell(p.Getenv, "STOPPING=1") // if systemd does not hear, nothing is lost
+		_ = service.Tell(p.Getenv, "STOPPING=1") // a lost notification is harmless
 	}
 	return renewing, nil
 }
 
-// The limits of a connection. A body may take as long as it likes.
+// Connection timeouts. Bodies have no time limit.
 const (
 	headerTime = 10 * time.Second
 	idleTime   = 2 * time.Minute
-	drainTime  = 30 * time.Second // for requests in flight at the end
+	drainTime  = 30 * time.Second // for requests in flight at shutdown
 )
 
-// Serve answers HTTP on a listener until it is stopped.
+// Serve serves HTTP on a listener until the returned part is stopped.
 func Serve(handler http.Handler, listener net.Listener, log *slog.Logger) *service.Part {
 	return service.Serve("gateway", newServer(handler, log), listener, drainTime)
 }
@@ -185,7 +184,7 @@ func newServer(handler http.Handler, log *slog.Logger) *http.Server {
 	}
 }
 
-// Settings is what they say about the servers that the gateway talks to.
+// Settings converts the settings to the gateway's configuration for the S3 server and the store.
 func Settings(ctx context.Context, s *config.Gateway, log *slog.Logger) (c gateway.Config, err error) {
 	c = gateway.Config{Region: s.Region, ExactKeys: s.ExactKeys, Trailers: s.Trailers, Conditions: s.Conditions, Hashes: s.Hashes, Logger: log}
 	c.Supports, c.AES256 = s.Supports, gateway.AES256Mode(s.AES256)
@@ -215,7 +214,7 @@ func Settings(ctx context.Context, s *config.Gateway, log *slog.Logger) (c gatew
 	return c, err
 }
 
-// trusting returns connections to the store's API.
+// newStoreTransport returns a transport for the store's API that trusts the certificates in the given file, if any.
 func trusting(authorities string) (*http.Transport, error) {
 	transport := gateway.NewTransport()
 	if authorities == "" {
@@ -229,14 +228,14 @@ func trusting(authorities string) (*http.Transport, error) {
 	return transport, nil
 }
 
-// sockets are where clients and operators ask.
+// sockets are the listeners for S3 clients and for health checks.
 type sockets struct {
 	clients, health net.Listener // health: nil if there is none
 	held            service.Inherited
 	addresses       map[string]string // by name
 }
 
-// The names of the sockets that may be held (FileDescriptorName= of systemd).
+// The names of the sockets that can be inherited (systemd's FileDescriptorName=).
 const (
 	clientSocket = "gateway"
 	healthSocket = "http"
@@ -265,7 +264,7 @@ func (o *sockets) close() {
 	}
 }
 
-// own returns where this process listens at each open socket; empty for systemd's.
+// ownAddresses returns the address of each open socket, or "" for a socket that systemd opened.
 func (o *sockets) own() map[string]string {
 	own := map[string]string{clientSocket: o.addresses[clientSocket]}
 	if o.health != nil {
@@ -279,7 +278,7 @@ func (o *sockets) own() map[string]string {
 	return own
 }
 
-// hold keeps the sockets open for the program that begins next.
+// hold keeps the sockets open for the next program.
 func (o *sockets) hold(r *service.Renewal) error {
 	for name, socket := range map[string]net.Listener{clientSocket: o.clients, healthSocket: o.health} {
 		if socket == nil {

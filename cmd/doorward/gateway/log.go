@@ -15,8 +15,8 @@ type requestLog struct {
 	close   func() error
 }
 
-// openLog appends to a file, which only its owner may read, because it tells who reads what;
-// "-" is out, and no name nowhere.
+// openLog opens the request log for appending. Only the owner can read the file, because it reveals who accesses which
+// objects. The name "-" selects out, and an empty name disables the log.
 func openLog(name string, out io.Writer) (requestLog, error) {
 	log := requestLog{observe: func(*gateway.Record) {}, close: func() error { return nil }}
 	switch name {

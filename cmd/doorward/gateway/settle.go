@@ -10,23 +10,23 @@ import (
 	"time"
 )
 
-// While a new program takes the place of this one, clients wait. So it does not begin in the
-// middle of long transfers, unless they go on for longer than settleLimit.
+// Clients wait while a new program replaces this one. A reload therefore waits for long transfers to finish, for at
+// most settleLimit.
 const (
 	settleLimit = time.Hour
 	settlePause = 50 * time.Millisecond
-	shortly     = time.Second            // what requests that are not long take at most
-	goodbye     = 250 * time.Millisecond // for clients that ask constantly to be told to connect anew
+	shortly     = time.Second            // the maximum duration of a short request
+	goodbye     = 250 * time.Millisecond // time for busy clients to receive Connection: close
 )
 
-// inFlight counts the requests of a server by the turn in which they began, and can keep new
-// clients waiting.
+// inFlight counts a server's requests by the generation in which they started, and can pause the acceptance of new
+// connections.
 type inFlight struct {
 	server  *http.Server
 	turn    atomic.Uint32
 	count   [2]atomic.Int64
-	closing atomic.Bool // the door is closed, and connections end with their next answer
-	closed  atomic.Bool // no request begins any more
+	closing atomic.Bool // the gate is closed, and each connection closes after its next response
+	closed  atomic.Bool // new requests are aborted
 	door    sync.RWMutex
 }
 
@@ -36,7 +36,7 @@ func (f *inFlight) counting(handler http.Handler) http.Handler {
 		count.Add(1)
 		defer count.Add(-1)
 		if f.closed.Load() {
-			panic(http.ErrAbortHandler) // as if it had come a moment later, to a closed connection
+			panic(http.ErrAbortHandler) // as if the connection had already been closed
 		}
 		if f.closing.Load() {
 			w.Header().Set("Connection", "close")
@@ -45,9 +45,8 @@ func (f *inFlight) counting(handler http.Handler) http.Handler {
 	})
 }
 
-// settle waits for a moment in which no request is in flight, and leaves the door closed then.
-// Requests are served meanwhile. It ends early when it is told so, and when the last check
-// before that moment fails.
+// settle waits until no request is in flight, and leaves the gate closed. Requests are served meanwhile. It returns
+// early on a signal, when ctx is done, after settleLimit, or if check fails.
 func (f *inFlight) settle(ctx context.Context, told <-chan os.Signal, check func() error) error {
 	ctx, cancel := context.WithTimeout(ctx, settleLimit)
 	defer cancel()
@@ -59,8 +58,8 @@ func (f *inFlight) settle(ctx context.Context, told <-chan os.Signal, check func
 	}
 }
 
-// onlyShort waits until all requests in flight have only just begun. It reports false if it was
-// not to wait so long.
+// waitForLongRequests waits until all requests in flight have started recently. It reports false if a signal arrives
+// or ctx is done first.
 func (f *inFlight) onlyShort(ctx context.Context, told <-chan os.Signal) bool {
 	pause := time.NewTicker(settlePause)
 	defer pause.Stop()
@@ -81,8 +80,8 @@ func (f *inFlight) onlyShort(ctx context.Context, told <-chan os.Signal) bool {
 	}
 }
 
-// pause closes the door, and then the connections, so that nothing can begin that would be cut.
-// It opens the door again and reports false if one of the requests in flight proves to be long.
+// pause closes the gate and then the connections, so that no request starts that the reload would interrupt. If a
+// request in flight takes too long, it reopens the gate and reports false.
 func (f *inFlight) pause(ctx context.Context) bool {
 	f.door.Lock()
 	f.closing.Store(true)
@@ -108,7 +107,7 @@ func (f *inFlight) close() bool {
 		return false
 	}
 	f.closed.Store(true)
-	if f.busy() { // one has begun without seeing it
+	if f.busy() { // a request started before closed was set
 		f.closed.Store(false)
 		return false
 	}
@@ -117,7 +116,7 @@ func (f *inFlight) close() bool {
 
 func (f *inFlight) busy() bool { return f.count[0].Load()+f.count[1].Load() > 0 }
 
-// open opens the door if it is closed.
+// open opens the gate if it is closed.
 func (f *inFlight) open() {
 	if f.closing.CompareAndSwap(true, false) {
 		f.closed.Store(false)
@@ -126,13 +125,13 @@ func (f *inFlight) open() {
 	}
 }
 
-// await returns when the door is open. It does not hold it open: a client may be long in coming.
+// waitForGate returns when the gate is open. It releases the lock, because Accept may block for a long time.
 func (f *inFlight) await() {
 	f.door.RLock()
 	defer f.door.RUnlock()
 }
 
-// admitting returns a listener whose clients wait while the door is closed.
+// gateListener returns a listener that accepts no connections while the gate is closed.
 func (f *inFlight) admitting(listener net.Listener) net.Listener { return admission{listener, f} }
 
 type admission struct {

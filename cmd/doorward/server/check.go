@@ -10,8 +10,8 @@ import (
 	"github.com/doorward/doorward/internal/service"
 )
 
-// Check says why a node could not start here with its settings: because a file that they name is not there or
-// cannot be used. The node may be running.
+// Check returns an error if a node could not start on this host because a file in its settings is missing or unusable.
+// It is safe to call while the node is running.
 func Check(settings *config.Server, log *slog.Logger) error {
 	c, err := clusterConfig(settings, "", log)
 	if err != nil {
@@ -20,7 +20,7 @@ func Check(settings *config.Server, log *slog.Logger) error {
 	if err := service.WritableDirectory(settings.Data); err != nil {
 		return fmt.Errorf("data: %w", err)
 	}
-	// Systemd passes credentials to the service alone, not to a shell.
+	// Systemd passes credentials only to the service, not to a shell.
 	if settings.EncryptionKey.Credential+settings.PreviousEncryptionKey.Credential == "" || os.Getenv("CREDENTIALS_DIRECTORY") != "" {
 		if err := cluster.CheckKeys(c); err != nil {
 			return err

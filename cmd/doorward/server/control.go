@@ -1,7 +1,8 @@
 package server
 
-// A takeover makes a second store, and a rejoin gives one up. So both are for the operator of a host, as recover is, and not for
-// callers of the API: without a majority, nobody could tell whether their access key was revoked.
+// A takeover creates a second store, and a rejoin abandons one. Like recover, both are available only to the host's
+// operator, not through the API: without a quorum, a node cannot determine whether the caller's access key was
+// revoked.
 
 import (
 	"context"
@@ -24,43 +25,43 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// controlSocket is in the data directory of a running node. Only the owner of the directory and root can ask there.
+// controlSocket is in the data directory of a running node. Only the directory's owner and root can connect.
 const controlSocket = "control.sock"
 
-// Member is a node as the operator is told of it.
+// Member describes a node to the operator.
 type Member struct {
 	Address    string `json:"address"`
 	Site       string `json:"site,omitempty"`
 	NeverVotes bool   `json:"never_votes,omitempty"`
 }
 
-// Takeover is what a takeover does.
+// Takeover is the plan or result of a takeover.
 type Takeover struct {
-	Nodes []Member `json:"nodes"` // that go on, with the log of the first
+	Nodes []Member `json:"nodes"` // the remaining nodes, which continue with the log of the first
 	Lost  []Member `json:"lost"`
 	Until string   `json:"changes_until"`
 }
 
-// Rejoin is what a rejoin does.
+// Rejoin is the plan or result of a rejoin.
 type Rejoin struct {
 	Nodes    []Member      `json:"nodes"`
 	Since    string        `json:"other_store_since"`
-	Compared bool          `json:"compared"`     // false: nobody can tell which changes are lost
-	Lost     []audit.Entry `json:"lost_changes"` // the first mostLost
+	Compared bool          `json:"compared"`     // if false, the lost changes cannot be determined
+	Lost     []audit.Entry `json:"lost_changes"` // at most maxLostChanges
 	More     int           `json:"more,omitempty"`
 }
 
-// mostLost is how many lost changes are listed.
+// maxLostChanges is the maximum number of lost changes that are listed.
 const mostLost = 10_000
 
-// standing is how a node finds its store.
+// nodeStatus is a node's view of its store.
 type standing struct {
-	Began   iam.Time // its history
+	Began   iam.Time // when the store's history started
 	Leader  bool
 	Healthy []string // addresses of members
 }
 
-// serveControl answers `doorward cluster takeover` and `rejoin` while the node runs, until stop is called. GET says what POST does.
+// serveControl serves `doorward cluster takeover` and `rejoin` until stop is called. GET is a dry run of POST.
 func serveControl(node *cluster.Node, data string, log *slog.Logger) (stop func() error) {
 	listener, err := sidecar.Socket{Path: filepath.Join(data, controlSocket), Group: -1}.Listen()
 	if err != nil { // such as a path that is too long for a socket
@@ -78,20 +79,20 @@ func serveControl(node *cluster.Node, data string, log *slog.Logger) (stop func(
 	return func() error {
 		ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 		defer cancel()
-		_ = server.Shutdown(ctx) // the answer to what stops the node is on its way
+		_ = server.Shutdown(ctx) // let the response to the request that stops the node finish
 		return errors.Join(server.Close(), ignoreClosed(part.Stop()))
 	}
 }
 
 func route[T any](routes *http.ServeMux, pattern string, answer func(context.Context) (T, error)) {
 	routes.HandleFunc(pattern, func(w http.ResponseWriter, r *http.Request) {
-		// What was begun is not left half done because the command was interrupted.
+		// An interrupted command must not leave the operation half done.
 		result, err := answer(context.WithoutCancel(r.Context()))
 		if err != nil {
 			http.Error(w, err.Error(), http.StatusConflict)
 			return
 		}
-		_ = json.NewEncoder(w).Encode(result) // the command says that it got no answer
+		_ = json.NewEncoder(w).Encode(result) // the command reports a missing response
 	})
 }
 
@@ -127,7 +128,7 @@ func planRejoin(ctx context.Context, node *cluster.Node) (Rejoin, error) {
 	return r, err
 }
 
-// changesCluster reports whether a call has changed members or keys of the cluster, of which its record has no index.
+// changesCluster reports whether a call changed the cluster's members or keys. The record of such a call has no index.
 func changesCluster(call *audit.Record) bool {
 	return call.Outcome == "ok" && strings.HasPrefix(call.Action, "POST /v1/cluster/")
 }
@@ -145,10 +146,10 @@ func standingOf(s cluster.Survey) (is standing) {
 	return is
 }
 
-// ErrNotRunning: no node answers in a data directory.
+// ErrNotRunning means that no node responds on the socket in a data directory.
 var ErrNotRunning = errors.New("no node is responding")
 
-// ask calls the node that runs with a data directory.
+// callControl calls the control socket of the node that uses a data directory.
 func ask[T any](ctx context.Context, data, method, path string) (result T, err error) {
 	client := socketClient(filepath.Join(data, controlSocket))
 	defer client.CloseIdleConnections()

@@ -22,11 +22,10 @@ import (
 	"github.com/doorward/doorward/store"
 )
 
-// initSocket is in the data directory of a running node. Only the owner of the directory and
-// root can ask there.
+// initSocket is in the data directory of a running node. Only the directory's owner and root can connect.
 const initSocket = "init.sock"
 
-// serveInit answers `doorward init` while the node runs, until stop is called.
+// serveInit serves `doorward init` until stop is called.
 func serveInit(node *cluster.Node, settings *config.Server, log *slog.Logger, token func() (string, error)) (stop func() error) {
 	listener, err := sidecar.Socket{Path: filepath.Join(settings.Data, initSocket), Group: -1}.Listen()
 	if err != nil { // such as a path that is too long for a socket
@@ -42,7 +41,7 @@ func serveInit(node *cluster.Node, settings *config.Server, log *slog.Logger, to
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		default:
 			log.Info("first node of a new store")
-			// A key that does not arrive is replaced with `doorward operator root-access-key`.
+			// If the response is lost, `doorward operator root-access-key` creates a new key.
 			_ = json.NewEncoder(w).Encode(RootPair{string(key.ID), string(key.Secret.Reveal())})
 		}
 	})}
@@ -57,9 +56,9 @@ func ignoreClosed(err error) error {
 	return err
 }
 
-// initHere makes a running node the first of a new store, with a root user's access key of its own
-// if none is given. It asks the other nodes of the
-// setting join first: a node that has lost its data must not begin a second store.
+// initHere makes a running node the first node of a new store, and generates the root user's access key if none is
+// given. It first contacts the other nodes in the setting join: a node that has lost its data must not create a second
+// store.
 func initHere(ctx context.Context, node *cluster.Node, settings *config.Server, ask func() (string, error), root cluster.RootKey) (cluster.RootKey, error) {
 	ctx, cancel := context.WithTimeout(ctx, initTime)
 	defer cancel()
@@ -83,7 +82,7 @@ func initHere(ctx context.Context, node *cluster.Node, settings *config.Server, 
 	return node.Init(ctx, begin)
 }
 
-// askToInit has the node that runs with a data directory do it. Nobody may run.
+// requestInit has the node that uses a data directory create a store. running is false if there is no such node.
 func askToInit(ctx context.Context, data string) (key cluster.RootKey, running bool, err error) {
 	client := socketClient(filepath.Join(data, initSocket))
 	defer client.CloseIdleConnections()

@@ -11,11 +11,11 @@ import (
 	"github.com/doorward/doorward/internal/durable"
 )
 
-// storeFile says in the second of systemd's state directories, which is on another disk than the
-// data if that has one of its own, which store this host has had a node of.
+// storeFile records the store that this host's node belongs to. It is in systemd's second state directory, so it
+// survives if the data is on a separate disk that is not mounted.
 const storeFile = "store"
 
-// memory returns the path of that file, empty if there is no such directory.
+// storeFilePath returns the path of that file, or "" if there is no such directory.
 func memory(getenv func(string) string) string {
 	_, second, _ := strings.Cut(getenv("STATE_DIRECTORY"), ":")
 	if second == "" {
@@ -24,7 +24,7 @@ func memory(getenv func(string) string) string {
 	return filepath.Join(second, storeFile)
 }
 
-// remember notes the store that a node belongs to.
+// recordStore records the store that a node belongs to.
 func remember(path, cluster string) error {
 	if path == "" || cluster == "" {
 		return nil
@@ -35,7 +35,8 @@ func remember(path, cluster string) error {
 	return durable.Write(path, []byte(cluster+"\n"))
 }
 
-// mayBegin refuses to begin a store on a host that had a node of one: its disk may be missing.
+// checkNoPreviousStore prevents the creation of a store on a host that previously ran a node, whose disk may be
+// missing.
 func mayBegin(path, data string) error {
 	if path == "" {
 		return nil

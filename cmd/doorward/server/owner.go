@@ -7,8 +7,8 @@ import (
 	"syscall"
 )
 
-// keepOwner gives what root has made in a data directory to the directory's owner: the service
-// that runs as that user could not open it.
+// restoreOwner transfers root's files in a data directory to the directory's owner. Otherwise the service, which runs
+// as that user, could not open them.
 func keepOwner(dir string) error {
 	if os.Getuid() != 0 {
 		return nil
@@ -38,7 +38,7 @@ func keepOwner(dir string) error {
 			return err
 		}
 		has, ok := info.Sys().(*syscall.Stat_t)
-		// The owner may have linked a file of root's here.
+		// Skip hard links: the owner may have linked one of root's files here.
 		if !ok || has.Uid != 0 || !entry.IsDir() && (!entry.Type().IsRegular() || has.Nlink != 1) {
 			return nil
 		}

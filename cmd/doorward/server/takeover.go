@@ -15,29 +15,29 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// PlanTakeover asks the node that runs with a data directory what [TakeOver] would do.
+// PlanTakeover is a dry run of [TakeOver].
 func PlanTakeover(ctx context.Context, data string) (Takeover, error) {
 	return ask[Takeover](ctx, data, http.MethodGet, "/takeover")
 }
 
-// TakeOver has the node that runs with a data directory, and those that it reaches, go on without the others. It returns when they
-// are one store.
+// TakeOver makes the node that uses a data directory, and the nodes that it can reach, continue without the others. It
+// returns when they form one store.
 func TakeOver(ctx context.Context, data string) (Takeover, error) {
 	return change(ctx, data, "/takeover", func(t Takeover) []Member { return t.Nodes })
 }
 
-// PlanRejoin asks the node that runs with a data directory what [JoinAgain] would do.
+// PlanRejoin is a dry run of [JoinAgain].
 func PlanRejoin(ctx context.Context, data string) (Rejoin, error) {
 	return ask[Rejoin](ctx, data, http.MethodGet, "/rejoin")
 }
 
-// JoinAgain has the node that runs with a data directory, and those of its store that it reaches, join the store that has taken the
-// place of theirs. It returns when they are members.
+// JoinAgain makes the node that uses a data directory, and the nodes of its store that it can reach, join the store
+// that replaced theirs. It returns when they are members.
 func JoinAgain(ctx context.Context, data string) (Rejoin, error) {
 	return change(ctx, data, "/rejoin", func(r Rejoin) []Member { return r.Nodes })
 }
 
-// change has nodes go on in a later store, and waits until they are healthy there.
+// switchStore moves nodes to a newer store, and waits until they are healthy there.
 func change[T any](ctx context.Context, data, path string, nodes func(T) []Member) (result T, err error) {
 	before, err := ask[standing](ctx, data, http.MethodGet, "/standing")
 	if err == nil {
@@ -53,7 +53,7 @@ func change[T any](ctx context.Context, data, path string, nodes func(T) []Membe
 		case <-ctx.Done():
 			return result, fmt.Errorf("the operation has started and continues, but %w: see the logs of the nodes, and doorward cluster status", missing)
 		}
-		if now, err := ask[standing](ctx, data, http.MethodGet, "/standing"); err == nil { // the node stops and starts
+		if now, err := ask[standing](ctx, data, http.MethodGet, "/standing"); err == nil { // errors are expected while the node restarts
 			if missing = now.lacks(before.Began, nodes(result)); missing == nil {
 				return result, nil
 			}
@@ -61,7 +61,7 @@ func change[T any](ctx context.Context, data, path string, nodes func(T) []Membe
 	}
 }
 
-// lacks says what is missing for nodes to be healthy members of a store that began after an instant.
+// checkMembers returns an error unless all nodes are healthy members of a store that started after the given time.
 func (s standing) lacks(after iam.Time, nodes []Member) error {
 	if s.Began <= after || !s.Leader {
 		return errors.New("this node is not running in the new store yet")
@@ -78,8 +78,8 @@ func (s standing) lacks(after iam.Time, nodes []Member) error {
 	return nil
 }
 
-// noteTakeover has the audit log say that a node has begun a store, or come to it from a former one: changes may be lost by that.
-// It returns once the store has taken the record, or ctx is done.
+// auditTakeover writes an audit record if the node has taken over or rejoined a store, because either can lose
+// changes. It returns when the store has accepted the record, or ctx is done.
 func noteTakeover(ctx context.Context, node *cluster.Node) {
 	o := node.Takeover.Begun
 	if o == nil {
@@ -90,7 +90,7 @@ func noteTakeover(ctx context.Context, node *cluster.Node) {
 	if o.Recover {
 		r.Action, r.Parameters = "Takeover", map[string]string{"address": node.Address(), "changes_until": o.Until.ISO()}
 	}
-	text, _ := json.Marshal(r) // of texts alone
+	text, _ := json.Marshal(r) // cannot fail: r contains only strings
 	for node.PutRecords(ctx, [][]byte{text}) != nil {
 		select {
 		case <-time.After(startPause):

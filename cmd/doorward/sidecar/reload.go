@@ -18,8 +18,7 @@ type reload struct {
 	held     service.Inherited
 }
 
-// wait returns when ctx is done or a part has ended, or, with true, when a new program is to
-// take over.
+// wait returns false when ctx is done or a part has stopped, and true when a new program is ready to take over.
 func (r *reload) wait(ctx context.Context, sockets daemon.Sockets, follower, open, decisions <-chan struct{}) bool {
 	for {
 		select {
@@ -29,12 +28,11 @@ func (r *reload) wait(ctx context.Context, sockets daemon.Sockets, follower, ope
 				continue
 			}
 			r.Log.Info("handing over to the new program")
-			_ = service.Tell(r.Getenv, "RELOADING=1") // the new one says READY=1
+			_ = service.Tell(r.Getenv, "RELOADING=1") // the new program sends READY=1
 			return true
 		case <-ctx.Done():
 			r.Log.Info("stopping")
-			// Systemd is told, so that it does not take the silence for a fault; if it does not
-			// hear, nothing is lost.
+			// Notify systemd, so that it does not treat the shutdown as a failure. A lost notification is harmless.
 			_ = service.Tell(r.Getenv, "STOPPING=1")
 			return false
 		case <-follower:
