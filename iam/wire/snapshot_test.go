@@ -264,7 +264,8 @@ func TestReadersPassErrorsOn(t *testing.T) {
 }
 
 func TestSnapshotsAreWrittenAsEver(t *testing.T) {
-	golden(t, "snapshot-level11.hex", writeSnapshot(t, fullView(), someRequests()))
+	golden(t, "snapshot-level12.hex", writeSnapshot(t, fullView(), someRequests()))
+	before(12, func() { golden(t, "snapshot-level11.hex", writeSnapshot(t, fullView(), someRequests())) })
 	before(11, func() { golden(t, "snapshot-level10.hex", writeSnapshot(t, fullView(), someRequests())) })
 	before(10, func() { golden(t, "snapshot-level9.hex", writeSnapshot(t, fullView(), someRequests())) })
 	before(9, func() { golden(t, "snapshot-level8.hex", writeSnapshot(t, fullView(), someRequests())) })

@@ -42,6 +42,7 @@ package wire
 //	11 2026-12: requests for access and who may agree to them, with the commands 76 and 77.
 //	   Changes are taken back, with the command 73, and forgotten, with the command 74.
 //	   The sites of nodes, and nodes that never vote, with the command 78.
+//	12 2026-12: the fields and commands that name level 12.
 //
 // What a reader may rely on:
 //
@@ -59,7 +60,7 @@ package wire
 //   - Zero is no valid format, kind, kind version or frame type.
 const (
 	// FeatureLevel is the newest level that this build can write and apply.
-	FeatureLevel uint16 = 11
+	FeatureLevel uint16 = 12
 
 	// FollowersLevel is the newest level that has brought something of which followers are told.
 	FollowersLevel uint16 = 10

@@ -538,7 +538,8 @@ func TestFramesAreWrittenAsEver(t *testing.T) {
 	}
 	before(10, func() { write(".hex") })
 	before(11, func() { write("-level10.hex") })
-	write("-level11.hex")
+	before(12, func() { write("-level11.hex") })
+	write("-level12.hex")
 }
 
 // TestABatchHasTheLevelOfWhatIsInIt holds that a node which does not know a command in a
