@@ -90,11 +90,11 @@ func TestWhateverIsChangedBreaksTheChain(t *testing.T) {
 	}
 	line := strings.SplitAfter(string(good), "\n")
 	for _, row := range []struct{ name, text, why string }{
-		{"a record is altered", strings.Replace(string(good), "DeleteUser", "GetUser", 1), "line 3: record 3 or one before it was changed"},
-		{"a record is left out", line[0] + line[2] + line[3], "line 2: this is record 3, and record 2 is the next"},
-		{"a record comes twice", line[0] + line[0] + line[1], "line 2: this is record 1"},
-		{"two change places", line[1] + line[0], "line 1: this is record 2"},
-		{"the end is cut off", line[0] + line[1], "was cut off or rewritten"},
+		{"a record is altered", strings.Replace(string(good), "DeleteUser", "GetUser", 1), "line 3: record 3 or an earlier record was changed"},
+		{"a record is left out", line[0] + line[2] + line[3], "line 2: found record 3, expected record 2"},
+		{"a record comes twice", line[0] + line[0] + line[1], "line 2: found record 1"},
+		{"two change places", line[1] + line[0], "line 1: found record 2"},
+		{"the end is cut off", line[0] + line[1], "was truncated or rewritten"},
 		{"a hash is altered", strings.Replace(string(good), `{"hash":"`, `{"hash":"0`, 1), "line 1: record 1"},
 		{"a line is no entry", "{}\n", "the record cannot be read"},
 		{"something is added to a line", strings.Replace(string(good), `{"hash"`, `{"x":1,"hash"`, 1), "the line is not an entry"},

@@ -291,7 +291,7 @@ func (l *Log) Close() error {
 func firstOf(name string) (sequence uint64, err error) {
 	text := strings.TrimSuffix(strings.TrimPrefix(filepath.Base(name), "audit-"), ".jsonl")
 	if _, err := fmt.Sscanf(text, "%d", &sequence); err != nil {
-		return 0, fmt.Errorf("audit: %s is not named for its first record", name)
+		return 0, fmt.Errorf("audit: the name of %s is not the sequence number of its first record", name)
 	}
 	return sequence, nil
 }

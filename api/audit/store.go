@@ -116,7 +116,7 @@ func (l *Log) put(records []iam.AuditRecord) error {
 		case r.Sequence > l.sequence+1 || len(l.pending) > maxPending:
 			return nil
 		case l.sequence == known && (iam.AuditHead{Sequence: known, Hash: l.hash}).Next(r.Text) != r.AuditHead:
-			return fmt.Errorf("audit: record %d of the store does not follow what is in %s: move that folder away, and keep it", r.Sequence, l.dir)
+			return fmt.Errorf("audit: record %d of the cluster does not continue the hash chain in %s: move that directory elsewhere and retain it", r.Sequence, l.dir)
 		}
 		l.sequence, l.hash = r.Sequence, r.Hash
 		l.pending = appendEntry(l.pending, r)

@@ -196,7 +196,7 @@ func TestTheFilesOfAnotherStoreAreLeftAlone(t *testing.T) {
 	put(t, s, history(3))
 	other := iam.AuditHead{Sequence: 3}
 	text := []byte(`{"sequence":4}`)
-	if err := s.Put([]iam.AuditRecord{{AuditHead: other.Next(text), Text: text}}); err == nil || !strings.Contains(err.Error(), "move that folder away") {
+	if err := s.Put([]iam.AuditRecord{{AuditHead: other.Next(text), Text: text}}); err == nil || !strings.Contains(err.Error(), "move that directory elsewhere") {
 		t.Error(err)
 	}
 	if s.Place() != history(3)[2].AuditHead {

@@ -54,7 +54,7 @@ func Verify(dir string, known ...Hash) (s Summary, err error) {
 		if len(names) == 0 {
 			// A node never removes the newest file of a log, so one that has left a trace has files.
 			if slices.ContainsFunc(one.traces, isThere) {
-				return s, fmt.Errorf("audit: %w: those in %s", ErrMissing, one.dir)
+				return s, fmt.Errorf("audit: %w: expected in %s", ErrMissing, one.dir)
 			}
 			continue
 		}
@@ -68,7 +68,7 @@ func Verify(dir string, known ...Hash) (s Summary, err error) {
 		return s, fmt.Errorf("audit: there is no log in %s", dir)
 	}
 	if len(missing) > 0 {
-		return s, fmt.Errorf("audit: hash %s is not in the log: it was cut off or rewritten, or the record is older than the oldest that is kept", missing[0])
+		return s, fmt.Errorf("audit: hash %s is not in the log: the log was truncated or rewritten, or the record is older than the oldest retained record", missing[0])
 	}
 	return s, nil
 }
@@ -88,7 +88,7 @@ func verify(dir string, names []string, missing *[]Hash) (Summary, error) {
 			return c.summary, err
 		}
 		if first != c.sequence+1 {
-			return c.summary, fmt.Errorf("audit: %s begins with record %d, and record %d is the next: a file is missing", name, first, c.sequence+1)
+			return c.summary, fmt.Errorf("audit: %s begins with record %d, expected record %d: a file is missing", name, first, c.sequence+1)
 		}
 		if err := c.file(name, i == len(names)-1); err != nil {
 			return c.summary, err
@@ -124,7 +124,7 @@ func (c *chain) read(r io.Reader, name string, last bool) error {
 		return nil
 	})
 	if err == nil && cut > 0 && !last {
-		err = fmt.Errorf("audit: %s ends within a line", name)
+		err = fmt.Errorf("audit: %s ends with an incomplete line", name)
 	}
 	c.summary.Cut = cut
 	return err
@@ -139,9 +139,9 @@ func (c *chain) link(text []byte) error {
 	want := c.summary.Head.next(e.Record)
 	switch {
 	case r.Sequence != c.sequence+1:
-		return fmt.Errorf("this is record %d, and record %d is the next", r.Sequence, c.sequence+1)
+		return fmt.Errorf("found record %d, expected record %d", r.Sequence, c.sequence+1)
 	case e.Hash != want.String():
-		return fmt.Errorf("record %d or one before it was changed: its hash is %s, and the chain makes %s", r.Sequence, e.Hash, want)
+		return fmt.Errorf("record %d or an earlier record was changed: its hash is %s, but the hash chain yields %s", r.Sequence, e.Hash, want)
 	}
 	c.sequence, c.summary.Head = r.Sequence, want
 	c.summary.Records++
@@ -200,7 +200,7 @@ type tail struct {
 }
 
 // errNoEntry: the last line of a file is no entry.
-var errNoEntry = errors.New("move the file away to go on with a new chain, and keep it")
+var errNoEntry = errors.New("to start a new hash chain, move the file elsewhere and retain it")
 
 // readTail reads a file to its end. It does not check the chain.
 func readTail(name string) (end tail, err error) {

@@ -178,7 +178,7 @@ func (c *Client) query(ctx context.Context, s service, action string, form url.V
 		return meta, nil
 	}
 	if err := decodeResult(body, result); err != nil {
-		return meta, &Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("answer of %s: %w", action, err)}
+		return meta, &Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("response to %s: %w", action, err)}
 	}
 	return meta, nil
 }
@@ -224,7 +224,7 @@ func (c *Client) json(ctx context.Context, to v1.Route, in, out any, at ...v1.Va
 		return metaOf(answer), nil
 	}
 	if err := json.Unmarshal(content, out); err != nil {
-		return metaOf(answer), &Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("answer of %s: %w", m.path, err)}
+		return metaOf(answer), &Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("response to %s: %w", m.path, err)}
 	}
 	return metaOf(answer), nil
 }
@@ -367,7 +367,7 @@ func (c *Client) do(request *http.Request) (*http.Response, []byte, error) {
 	defer answer.Body.Close()
 	body, err := io.ReadAll(io.LimitReader(answer.Body, maxAnswer))
 	if err == nil && int64(len(body)) == maxAnswer {
-		err = fmt.Errorf("the answer has more than %d bytes", maxAnswer)
+		err = fmt.Errorf("the response is larger than %d bytes", maxAnswer)
 	}
 	if err != nil {
 		return nil, nil, &Unavailable{Endpoint: origin(request.URL), Cause: causeOf(err)}
@@ -384,7 +384,7 @@ func causeOf(err error) error {
 	}
 	for _, ended := range []error{io.EOF, io.ErrUnexpectedEOF, syscall.ECONNRESET, syscall.EPIPE} {
 		if errors.Is(err, ended) {
-			return fmt.Errorf("the connection ended before the node had answered (%w)", err)
+			return fmt.Errorf("the connection closed before the node responded (%w)", err)
 		}
 	}
 	return err

@@ -226,7 +226,7 @@ func TestWhatAnswersAnythingIsNoStore(t *testing.T) {
 		"IAM": func() error { _, err := c.DeletePolicy(t.Context(), "arn:aws:iam::000000000000:policy/p"); return err },
 		"/v1": func() error { _, err := c.DeleteGroup(t.Context(), "staff", true); return err },
 	} {
-		if err := call(); err == nil || !strings.Contains(err.Error(), "does the endpoint name one?") {
+		if err := call(); err == nil || !strings.Contains(err.Error(), "is not from a Doorward store; check the endpoint") {
 			t.Errorf("%s: something was deleted: %v", name, err)
 		}
 	}

@@ -98,7 +98,7 @@ func fromEnvironment(getenv func(string) string) (Credentials, error) {
 // tools, too, take them for a part of it.
 func (c Credentials) unquoted() error {
 	if textfile.Quoted(c.AccessKeyID) {
-		return fmt.Errorf("the access key id in %s has quotation marks around it, which would be a part of it: remove them there and around the secret", c.Source)
+		return fmt.Errorf("the access key ID in %s is enclosed in quotation marks, which would become part of the ID: remove them from the ID and the secret", c.Source)
 	}
 	return nil
 }

@@ -154,7 +154,7 @@ func TestQuotationMarksAreNoPartOfAKey(t *testing.T) {
 		"environment": {"AWS_ACCESS_KEY_ID": "'KEY'", "AWS_SECRET_ACCESS_KEY": "'secret'"},
 	} {
 		_, err := Lookup(func(name string) string { return env[name] }, "")
-		if err == nil || !strings.Contains(err.Error(), "has quotation marks around it") || strings.Contains(err.Error(), "secret'") {
+		if err == nil || !strings.Contains(err.Error(), "is enclosed in quotation marks") || strings.Contains(err.Error(), "secret'") {
 			t.Errorf("%s: %v", name, err)
 		}
 	}

@@ -63,13 +63,13 @@ func (c *Client) refusal(answer *http.Response, body []byte) error {
 	s3 := refused.RequestID == "" && answer.Header.Get("X-Amz-Request-Id") != "" // IAM and STS spell it otherwise
 	if s3 || !refused.readXML(body) && !refused.readJSON(body) {
 		refused.Code = iam.Code(fmt.Sprintf("HTTP%d", answer.StatusCode))
-		refused.Message = "the answer is not one of a Doorward store; does the endpoint name one?"
+		refused.Message = "the response is not from a Doorward store; check the endpoint"
 	}
 	if answer.StatusCode == http.StatusBadRequest && answer.TLS == nil && bytes.Contains(body, []byte("HTTPS")) { // as net/http and nginx say it
-		refused.Code, refused.Message = HTTPSRequired, c.Endpoint()+" takes HTTPS only"
+		refused.Code, refused.Message = HTTPSRequired, c.Endpoint()+" accepts only HTTPS"
 	}
 	if s3 {
-		refused.Message = "an S3 server answers at " + c.Endpoint() + ", and not a Doorward store"
+		refused.Message = "the endpoint " + c.Endpoint() + " is an S3 server, not a Doorward store"
 	}
 	if answer.StatusCode >= 500 || refused.Code == iam.Throttling {
 		return &Unavailable{Endpoint: c.Endpoint(), Cause: refused}

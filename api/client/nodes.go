@@ -29,7 +29,7 @@ func parseNodes(list string) (*nodes, error) {
 	for text := range strings.SplitSeq(list, ",") {
 		node, err := url.Parse(strings.TrimSpace(text))
 		if err != nil || (node.Scheme != "http" && node.Scheme != "https") || node.Host == "" {
-			return nil, fmt.Errorf("endpoint %q: want a URL such as http://127.0.0.1:8470, or several with commas between them", text)
+			return nil, fmt.Errorf("endpoint %q: want a URL such as http://127.0.0.1:8470, or a comma-separated list of URLs", text)
 		}
 		n.all = append(n.all, node)
 	}
@@ -49,7 +49,7 @@ func (n *nodes) each(ctx context.Context, do func(node *url.URL) (final bool, er
 		case final, last && err == nil, len(n.all) == 1, ctx.Err() != nil:
 			return err
 		case last:
-			return &Unavailable{Endpoint: "none of the nodes answered", Cause: errors.Join(failed...)}
+			return &Unavailable{Endpoint: "none of the nodes responded", Cause: errors.Join(failed...)}
 		}
 		n.at.CompareAndSwap(at, at+1)
 	}
@@ -82,7 +82,7 @@ func (m message) reads() bool {
 // LeaveCluster takes the node that is asked out for good.
 func (c *Client) LeaveCluster(ctx context.Context, force bool) error {
 	if len(c.nodes.all) > 1 {
-		return errors.New("several endpoints are given: name the one node that is to leave")
+		return errors.New("several endpoints are given: specify only the node that should leave")
 	}
 	_, err := Change(ctx, c, v1.LeaveCluster, v1.Force{Force: force})
 	return err

@@ -74,7 +74,7 @@ func TestEachNodeThatIsDownIsNamed(t *testing.T) {
 	if _, ok := errors.AsType[*Unavailable](err); !ok || !strings.Contains(err.Error(), a.URL) || !strings.Contains(err.Error(), b.URL) {
 		t.Errorf("got %v", err)
 	}
-	if err := c.LeaveCluster(t.Context(), false); err == nil || !strings.Contains(err.Error(), "name the one node") {
+	if err := c.LeaveCluster(t.Context(), false); err == nil || !strings.Contains(err.Error(), "specify only the node") {
 		t.Errorf("one of two nodes was asked to leave: %v", err)
 	}
 }

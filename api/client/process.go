@@ -66,7 +66,7 @@ func splitWords(command string) (words []string, err error) {
 		switch r := text[i]; {
 		case r == '\\' && quote != '\'':
 			if i++; i == len(text) {
-				return nil, errors.New("nothing follows the last backslash")
+				return nil, errors.New("the command ends with a backslash")
 			}
 			if quote == '"' && text[i] != '"' && text[i] != '\\' {
 				word.WriteRune(r)
@@ -95,7 +95,7 @@ func splitWords(command string) (words []string, err error) {
 		words = append(words, word.String())
 	}
 	if len(words) == 0 {
-		return nil, errors.New("it names no program")
+		return nil, errors.New("the command is empty")
 	}
 	return words, nil
 }

@@ -34,7 +34,7 @@ type section struct {
 func readProfile(getenv func(string) string, name string) (p profile, err error) {
 	one, other := getenv("AWS_PROFILE"), getenv("AWS_DEFAULT_PROFILE")
 	if name == "" && one != "" && other != "" && one != other { // boto3 prefers the second, version 2 of the AWS CLI the first
-		return p, fmt.Errorf("AWS_PROFILE is %q and AWS_DEFAULT_PROFILE is %q, and the AWS tools disagree on which counts: unset one", one, other)
+		return p, fmt.Errorf("AWS_PROFILE is %q and AWS_DEFAULT_PROFILE is %q, and the AWS tools disagree on which takes precedence: unset one", one, other)
 	}
 	name = cmp.Or(name, one, other)
 	p.name, p.named = cmp.Or(name, "default"), name != ""

@@ -33,7 +33,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) erro
 	unbounded, limit := *c.http, cmp.Or(c.http.Timeout, time.Hour)
 	unbounded.Timeout = 0
 	late := time.AfterFunc(limit, func() {
-		cancel(&Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("nothing came for %v", limit)})
+		cancel(&Unavailable{Endpoint: c.Endpoint(), Cause: fmt.Errorf("no data received for %v", limit)})
 	})
 	defer late.Stop()
 	answer, err := unbounded.Do(request)

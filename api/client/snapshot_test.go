@@ -56,7 +56,7 @@ func TestALargeSnapshotTakesItsTime(t *testing.T) {
 		}
 		pause = time.Hour
 		err = c.SaveSnapshot(t.Context(), io.Discard, false)
-		if unavailable, ok := errors.AsType[*Unavailable](err); !ok || !strings.Contains(err.Error(), "nothing came for 30s") {
+		if unavailable, ok := errors.AsType[*Unavailable](err); !ok || !strings.Contains(err.Error(), "no data received for 30s") {
 			t.Errorf("%v, %v", unavailable, err)
 		}
 	})

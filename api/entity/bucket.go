@@ -153,10 +153,10 @@ func AssignBucket(c *call.Call, in *v1.Owner) (*v1.Done, error) {
 	case !in.Account.Valid():
 		return nil, iam.Errorf(iam.ValidationError, "The account is %q; it must be the name of an account or a number of twelve digits.", in.Account)
 	default: // an S3 server may have accounts of its own
-		c.Warnings = append(c.Warnings, fmt.Sprintf("This store has no account %s. Until it has, nobody owns the bucket.", in.Account))
+		c.Warnings = append(c.Warnings, fmt.Sprintf("This store has no account %s. The bucket has no owner until that account exists.", in.Account))
 	}
 	if b := BucketNamed(c, c.Form["Bucket"]); b.Policy != "" && b.Account != in.Account {
-		c.Warnings = append(c.Warnings, fmt.Sprintf("The bucket keeps its policy, with the access that it gives account %s and others: see `doorward bucket policy get %s --account %s`.",
+		c.Warnings = append(c.Warnings, fmt.Sprintf("The bucket retains its policy, including the access that it grants to account %s and others: see `doorward bucket policy get %s --account %s`.",
 			b.Account, b.Name, in.Account))
 	}
 	return nil, c.ProposeAsSeen(func() (iam.Command, error) {

@@ -12,7 +12,7 @@ const MaxBucketPolicy = 20 << 10
 // CheckBucketPolicy rejects a bucket policy that is too large or malformed.
 func CheckBucketPolicy(document string) error {
 	if len(document) > MaxBucketPolicy {
-		return iam.Errorf(iam.MalformedPolicyDocument, "The policy has %d bytes; at most %d are possible.", len(document), MaxBucketPolicy)
+		return iam.Errorf(iam.MalformedPolicyDocument, "The policy has %d bytes; the maximum is %d.", len(document), MaxBucketPolicy)
 	}
 	return Malformed(policy.Resource, document)
 }

@@ -26,7 +26,7 @@ func DirectoryAccounts(n *call.Node) (accounts []iam.AccountID) {
 }
 
 // ErrDirectory does not reveal whether the name or the password was wrong.
-var ErrDirectory = iam.Errorf(iam.AccessDenied, "The directory does not know this name with this password, or no policy is mapped to the user or its groups.")
+var ErrDirectory = iam.Errorf(iam.AccessDenied, "The LDAP user name or password is incorrect, or no policy is mapped to the user or its groups.")
 
 // MappedPolicies returns an LDAP user's policies: those mapped in the ldap.policies file and those attached in
 // the store. It fails closed if a mapped policy does not exist, because that policy may have contained a Deny.
@@ -65,9 +65,9 @@ func mappedPolicy(v *state.View, account iam.AccountID, name string) (*iam.Polic
 // Unproved logs the cause of an LDAP failure for the operator and returns a generic error for the client.
 func Unproved(c *call.Call, err error) error {
 	if errors.Is(err, ldap.ErrRefused) {
-		c.Node.Log.Info("the directory refused a user", slog.Any("reason", err))
+		c.Node.Log.Info("the LDAP directory rejected a user", slog.Any("reason", err))
 		return ErrDirectory
 	}
 	c.Node.Log.Warn("LDAP directory is unreachable", slog.String("account", string(c.Caller.Account)), slog.Any("error", err))
-	return iam.Errorf(iam.ServiceUnavailable, "The directory could not be asked. Try again.")
+	return iam.Errorf(iam.ServiceUnavailable, "The LDAP directory could not be queried. Try again.")
 }

@@ -62,7 +62,7 @@ func Mapping(c *call.Call, directory backend.Directory) []v1.EntryPolicy {
 
 func checkEntryChange(c *call.Call, in *v1.EntryChange) error {
 	if in.DN == "" {
-		return iam.Errorf(iam.InvalidInput, "The DN is missing: it names a group or person of the LDAP directory.")
+		return iam.Errorf(iam.InvalidInput, "The DN is missing. Specify the DN of an LDAP group or user.")
 	}
 	c.Form["PolicyArn"] = string(in.Policy) // policy conditions may refer to it
 	return nil
@@ -86,7 +86,7 @@ func entryGroup(c *call.Call, permission, dn string) (*iam.Group, error) {
 	return g, nil
 }
 
-var errNoDirectory = iam.Errorf(iam.InvalidInput, "This account has no LDAP directory. The operator of the store sets one up with the settings ldap.… of the nodes.")
+var errNoDirectory = iam.Errorf(iam.InvalidInput, "This account has no LDAP directory. The operator of the store can configure one with the node settings ldap.*.")
 
 // entryName returns the group name for an LDAP entry: its DN if that is a valid name, or else a sanitized DN with a hash.
 func entryName(dn string) string {
@@ -138,7 +138,7 @@ func spelled(c *call.Call, dn string) (string, error) {
 	}
 	found, err := directory.Entry(c.Context, dn)
 	if errors.Is(err, ldap.ErrNoEntry) {
-		return "", iam.Errorf(iam.NoSuchEntity, "The LDAP directory has no entry %q. DNs are like cn=staff,ou=groups,dc=example,dc=org.", dn)
+		return "", iam.Errorf(iam.NoSuchEntity, "The LDAP directory has no entry %q. A DN has the form cn=staff,ou=groups,dc=example,dc=org.", dn)
 	}
 	if err != nil {
 		return "", Unproved(c, err)
@@ -156,7 +156,7 @@ func DetachFromEntry(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 		return nil, err
 	}
 	if !slices.Contains(g.Attached, in.Policy) {
-		return nil, iam.Errorf(iam.NoSuchEntity, "Policy %s is not attached to %q here. If the file ldap.policies of the nodes has it, change that file.", in.Policy, in.DN)
+		return nil, iam.Errorf(iam.NoSuchEntity, "Policy %s is not attached to %q in the store. If it is mapped in the ldap.policies file of the nodes, change that file.", in.Policy, in.DN)
 	}
 	commands := []iam.Command{iam.DetachPolicy{From: g.Ref(), Policy: in.Policy}}
 	if len(g.Attached) == 1 && Count(c.View.MembersOf(g.Account, g.Name)) == 0 {

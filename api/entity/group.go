@@ -102,7 +102,7 @@ func UpdateGroup(c *call.Call) (any, error) {
 		return nil, err
 	}
 	if g.SCIM != nil && c.Form["NewGroupName"] != "" && c.Form["NewGroupName"] != g.Name {
-		return nil, iam.Errorf(iam.UnmodifiableEntity, "Group %s has its name from the identity provider that pushes it.", g.Name)
+		return nil, iam.Errorf(iam.UnmodifiableEntity, "Group %s cannot be renamed here: it is provisioned by an identity provider.", g.Name)
 	}
 	return nil, c.Propose(iam.UpdateGroup{Group: ref(c, iam.KindGroup), NewName: c.Form["NewGroupName"], NewPath: c.Form["NewPath"]})
 }

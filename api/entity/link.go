@@ -37,10 +37,10 @@ func CreateLink(c *call.Call, in *v1.NewLink) (*v1.Link, error) {
 		return nil, err
 	}
 	if in.Seconds < 1 || in.Seconds > maxLink {
-		return nil, iam.Errorf(iam.ValidationError, "A link lasts %d seconds; it can last from 1 second to 365 days, which are %d.", in.Seconds, maxLink)
+		return nil, iam.Errorf(iam.ValidationError, "The link duration is %d seconds; it must be between 1 second and 365 days (%d seconds).", in.Seconds, maxLink)
 	}
 	if c.Node.S3 == "" {
-		return nil, iam.Errorf(iam.ValidationError, "The store does not know the address of the S3 server. Set s3_url of its nodes.")
+		return nil, iam.Errorf(iam.ValidationError, "The address of the S3 server is not configured. Set s3_url on the nodes.")
 	}
 	if err := mayLink(c, path); err != nil {
 		return nil, err
@@ -82,7 +82,7 @@ func linkOfSession(c *call.Call, path string, seconds int64, download bool) (*v1
 	s := c.Caller.Session
 	left := int64(s.Expires-c.Now) / 1000
 	if strings.HasSuffix(path, "/") || seconds > left {
-		return nil, iam.Errorf(iam.AccessDenied, "These credentials are limited by a policy and end at %s. They can make links to single objects, for %d seconds at most.", s.Expires.ISO(), left)
+		return nil, iam.Errorf(iam.AccessDenied, "These credentials are limited by a session policy and expire at %s. They can create links only to single objects, for at most %d seconds.", s.Expires.ISO(), left)
 	}
 	secret, err := c.Node.Secrets.OpenSecret(s.Key, s.Secret)
 	if err != nil {
@@ -112,10 +112,10 @@ func linkable(text string) (string, error) {
 		return bucket + "/", nil
 	}
 	if e, wrong := errors.AsType[*iam.Error](s3.CheckKey(key)); wrong {
-		return "", iam.Errorf(iam.InvalidInput, "No link can name the object %.100q: the %s.", text, e.Message)
+		return "", iam.Errorf(iam.InvalidInput, "Cannot create a link to the object %.100q: the %s.", text, e.Message)
 	}
 	if s3.Dotted(key) {
-		return "", iam.Errorf(iam.InvalidInput, "The key %q has a part . or .., which browsers take for a folder: no link can name it.", key)
+		return "", iam.Errorf(iam.InvalidInput, "Cannot create a link to the key %q: it has a segment . or .., which browsers resolve as a relative path.", key)
 	}
 	return path, nil
 }
@@ -139,10 +139,10 @@ func mayLink(c *call.Call, path string) error {
 		return reach == access.All || reach != access.No && c.Caller.Policies.Session == nil && !slices.Contains(may[kind].Conditions, "s3:prefix") // for a part of the folder
 	}
 	if !gives(access.Read) {
-		return iam.Errorf(iam.AccessDenied, "You may not download s3://%s, so that no link of yours could.", path)
+		return iam.Errorf(iam.AccessDenied, "You are not allowed to download s3://%s, so you cannot create a link to it.", path)
 	}
 	if strings.HasSuffix(path, "/") && !gives(access.List) {
-		return iam.Errorf(iam.AccessDenied, "You may not list s3://%s, so that no link of yours could.", path)
+		return iam.Errorf(iam.AccessDenied, "You are not allowed to list s3://%s, so you cannot create a link to it.", path)
 	}
 	return nil
 }
@@ -157,7 +157,7 @@ func linkHolder(c *call.Call) (*iam.User, error) {
 	case Self(c) != nil:
 		return Self(c), nil
 	}
-	return nil, iam.Errorf(iam.AccessDenied, "A link belongs to a user, and %s is none. Sign in as a user.", c.Caller.ARN)
+	return nil, iam.Errorf(iam.AccessDenied, "A link belongs to a user, and %s is not a user. Sign in as a user.", c.Caller.ARN)
 }
 
 // addLink stores a link, in the place of those of the same user that have ended.

@@ -27,7 +27,7 @@ func TheCaller(c *call.Call) []call.Target {
 // password counts toward that key's lockout like a wrong signature, to prevent brute-force guessing.
 func ChangePassword(c *call.Call) (any, error) {
 	if !c.Caller.Own() {
-		return nil, iam.Errorf(iam.AccessDenied, "Only a user with a key of its own may change its password.")
+		return nil, iam.Errorf(iam.AccessDenied, "Only a user that signs with its own access key can change its password.")
 	}
 	u := c.Caller.User
 	key := password(c, u.Ref())
@@ -39,7 +39,7 @@ func ChangePassword(c *call.Call) (any, error) {
 	}
 	secret, err := c.Node.Secrets.OpenSecret(key.ID, key.Secret)
 	if err != nil {
-		return nil, fmt.Errorf("open the secret of %s: %w", key.ID, err)
+		return nil, fmt.Errorf("decrypt the secret of %s: %w", key.ID, err)
 	}
 	if subtle.ConstantTimeCompare(secret, []byte(c.Form["OldPassword"])) != 1 {
 		c.Node.Lockout.Wrong(string(key.ID), c.Peer(), c.Now.Go())
@@ -110,7 +110,7 @@ func PasswordID(c *call.Call, owner iam.Ref) (iam.AccessKeyID, error) {
 // proposeUser proposes an update of a user. It rejects renaming a user that is provisioned by SCIM.
 func proposeUser(c *call.Call, u *iam.User, change iam.UpdateUser) error {
 	if u.SCIM != nil && change.NewName != "" && change.NewName != u.Name {
-		return iam.Errorf(iam.UnmodifiableEntity, "User %s has its name from the identity provider that pushes it.", u.Name)
+		return iam.Errorf(iam.UnmodifiableEntity, "User %s cannot be renamed here: it is provisioned by an identity provider.", u.Name)
 	}
 	commands, err := ChangedUser(c, u, change)
 	switch {
@@ -131,7 +131,7 @@ func ChangedUser(c *call.Call, u *iam.User, change iam.UpdateUser) ([]iam.Comman
 	}
 	secret, err := c.Node.Secrets.OpenSecret(key.ID, key.Secret)
 	if err != nil {
-		return nil, fmt.Errorf("open the secret of %s: %w", key.ID, err)
+		return nil, fmt.Errorf("decrypt the secret of %s: %w", key.ID, err)
 	}
 	moved := *key
 	moved.Owner.Name = change.NewName

@@ -62,7 +62,7 @@ func owner(c *call.Call) (u *iam.User, err error) {
 		u, err = keepPerson(c)
 	}
 	if err == nil && u.Status != iam.Active {
-		return nil, iam.Errorf(iam.AccessDenied, "User %s is inactive, and so are your service accounts. An administrator can activate it.", u.Name)
+		return nil, iam.Errorf(iam.AccessDenied, "User %s is disabled, and so are your service accounts. An administrator can enable the user.", u.Name)
 	}
 	return u, err
 }
@@ -78,7 +78,7 @@ func keepPerson(c *call.Call) (*iam.User, error) {
 		return nil, Unproved(c, err)
 	}
 	if !isEntry(c, &iam.User{DN: person.DN}) {
-		return nil, iam.Errorf(iam.AccessDenied, "Your session does not say that you are %s, who has the name %s in the directory now. Sign in again.", person.DN, person.Name)
+		return nil, iam.Errorf(iam.AccessDenied, "Your session was not issued to %s, the LDAP entry that now has the name %s. Sign in again.", person.DN, person.Name)
 	}
 	arns, err := MappedPolicies(c.Node, c.View, c.Caller.Account, person)
 	if err != nil || len(arns) == 0 || person.Name != c.Caller.Session.Name {
@@ -86,7 +86,7 @@ func keepPerson(c *call.Call) (*iam.User, error) {
 	}
 	if u, exists := c.View.User(c.Caller.Account, person.Name); exists && u.DN == "" {
 		return nil, iam.Errorf(iam.EntityAlreadyExists,
-			"The store has a user %s of its own, who may be somebody else. Use its access keys, or ask an administrator to rename it.", person.Name)
+			"The store has a local user %s, who may be a different person. Use that user's access keys, or ask an administrator to rename the user.", person.Name)
 	}
 	err = c.Propose(iam.KeepPerson{User: iam.User{
 		Account: c.Caller.Account, Name: person.Name, Path: personPath, ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active, Attached: arns, DN: person.DN,
@@ -117,7 +117,7 @@ func ReviewPeople(ctx context.Context, n *call.Node, account iam.AccountID, late
 		if now.Left == u.Left && slices.Equal(now.Attached, u.Attached) {
 			continue
 		}
-		n.Log.Info("the directory has changed a user", slog.String("user", u.Name), slog.Bool("left", now.Left))
+		n.Log.Info("a user was updated from the LDAP directory", slog.String("user", u.Name), slog.Bool("left", now.Left))
 		if err := savePerson(ctx, n, now); err != nil {
 			return err
 		}
@@ -148,9 +148,9 @@ func reviewSessions(ctx context.Context, n *call.Node, v *state.View, directory 
 		}
 		switch now, asked := people[who]; {
 		case now.Left:
-			n.Log.Info("a session ends, because the directory does not let its person in any more", slog.String("dn", s.Entry()))
+			n.Log.Info("revoking a session because its LDAP user has lost access", slog.String("dn", s.Entry()))
 		case asked && s.Parent.Kind != iam.KindRole && hasMore(n, v, s.PolicyARNs, now.Attached):
-			n.Log.Info("a session ends, because its person has lost a policy or got one that denies", slog.String("dn", s.Entry()))
+			n.Log.Info("revoking a session because its LDAP user has lost a policy or gained a policy with a Deny", slog.String("dn", s.Entry()))
 		default:
 			continue
 		}

@@ -82,12 +82,12 @@ func nobody(c *call.Call, p policy.Principal) string {
 	kind, name, _ := strings.Cut(arn.Resource(), "/")
 	switch {
 	case p.Type == policy.CanonicalUser:
-		return "is a canonical user id, which nobody has here; name the account or the user"
+		return "is a canonical user ID, which is not supported; specify the account or the user"
 	case p.Type != policy.AWS:
 		return ""
 	case isUniqueID(p.Value):
 		if byUniqueID(c, iam.UniqueID(p.Value)) == "" {
-			return "is the unique id of somebody who was deleted; take it out, or name somebody else"
+			return "is the unique ID of a deleted user or role; remove it, or specify another principal"
 		}
 		return ""
 	case arn.Account() != c.Caller.Account || kind == "root" || kind == "federated-user":
@@ -110,7 +110,7 @@ func nobody(c *call.Call, p policy.Principal) string {
 		return "is a user who does not exist" + meantARN(ok, func() iam.ARN { return u.ARN() })
 	}
 	if role, _, _ := u.SignInRole(); role.Name != "" {
-		return "signs in with an identity provider and asks as a session of the role " + role.Name + "; name that role"
+		return "signs in with an identity provider and makes requests as a session of the role " + role.Name + "; specify that role"
 	}
 	return ""
 }

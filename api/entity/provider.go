@@ -270,5 +270,5 @@ func checkExactTags(field string, members []form.Member) (violations []string, e
 const pendingLevel = 10
 
 func MustAllow(p *iam.Provider) string {
-	return fmt.Sprintf("The operator of the store has to allow the identity provider https://%s first, because the store connects to it: `doorward oidc allow https://%s --account %s`", p.URL, p.URL, p.Account)
+	return fmt.Sprintf("The operator of the store must first allow the identity provider https://%s, because the store connects to it: `doorward oidc allow https://%s --account %s`", p.URL, p.URL, p.Account)
 }

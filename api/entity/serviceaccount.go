@@ -27,14 +27,14 @@ func authorizeOwner(c *call.Call, permission, user string) (*iam.User, error) {
 	}
 	if user == "" {
 		return nil, iam.Errorf(iam.AccessDenied,
-			"Service accounts are managed with the access keys of their own user; %s is not such a key. Name a user to manage those of others.", c.Caller.ARN)
+			"Service accounts are managed with the access keys of their own user; %s is not such a key. Specify a user to manage that user's service accounts.", c.Caller.ARN)
 	}
 	if err := c.Need(permission, UserTarget(c, user)); err != nil {
 		return nil, err
 	}
 	if !c.View.Settings().ManageServiceAccounts && !onlyShows(permission) {
 		return nil, iam.Errorf(iam.AccessDenied,
-			"Only %s manages its service accounts, unless the setting manage_service_accounts is true. An administrator can change it.", user)
+			"Only %s can manage its service accounts, unless the setting manage_service_accounts is true. An administrator can change the setting.", user)
 	}
 	return UserNamed(c, user)
 }
@@ -181,7 +181,7 @@ func CheckServiceAccount(c *call.Call, document string, texts ...string) error {
 			return err
 		}
 		if text == iam.LinkLabel {
-			return iam.Errorf(iam.ValidationError, "The name %s is that of links. Choose another.", text)
+			return iam.Errorf(iam.ValidationError, "The name %s is reserved for links. Choose another name.", text)
 		}
 	}
 	if document == "" {

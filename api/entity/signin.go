@@ -119,7 +119,7 @@ func ReviewSignIns(ctx context.Context, n *call.Node) error {
 // reviewed returns the command that a review requires for a shadow user, or nil if there is none.
 func reviewed(n *call.Node, v *state.View, role *iam.Role, u *iam.User) iam.Command {
 	if u.Status == iam.Active && !comesBack(n, v, role, u) {
-		n.Log.Info("the service accounts of a user end, who does not sign in any more", slog.String("user", u.Name), slog.String("signed_in", u.SignedIn.ISO()))
+		n.Log.Info("disabling the service accounts of an SSO user who no longer signs in", slog.String("user", u.Name), slog.String("signed_in", u.SignedIn.ISO()))
 		gone := *u
 		gone.Left = true
 		return iam.KeepPerson{User: gone}

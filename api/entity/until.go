@@ -31,7 +31,7 @@ func ending(c *call.Call) (set bool, expires iam.Time, err error) {
 func ParseExpires(text string) (iam.Time, error) {
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || at.Unix() <= 0 || at.Year() > 9999 {
-		return 0, iam.Errorf(iam.ValidationError, "Expires is %q: it has to be a time such as 2027-01-31T18:00:00Z, or never.", text)
+		return 0, iam.Errorf(iam.ValidationError, "Expires is %q: it must be a time such as 2027-01-31T18:00:00Z, or never.", text)
 	}
 	return iam.At(at.Truncate(time.Second)), nil
 }

@@ -20,7 +20,7 @@ func POSIXOf(p *portable.POSIX) (*iam.POSIX, error) {
 	case p == nil:
 		return nil, nil
 	case p.UID == nil || p.GID == nil:
-		return nil, iam.Errorf(iam.ValidationError, "One of the POSIX ids is missing: uid and gid go together.")
+		return nil, iam.Errorf(iam.ValidationError, "One of the POSIX IDs is missing: specify both uid and gid.")
 	}
 	return &iam.POSIX{UID: *p.UID, GID: *p.GID}, nil
 }
@@ -300,7 +300,7 @@ func DeleteSecretKey(c *call.Call) (*v1.Done, error) {
 	}
 	key := password(c, u.Ref())
 	if key == nil {
-		return nil, iam.Errorf(iam.NoSuchEntity, "The user %s has no secret key of its own name.", u.Name)
+		return nil, iam.Errorf(iam.NoSuchEntity, "The user %s has no secret key that is paired with its user name.", u.Name)
 	}
 	return nil, c.Propose(iam.DeleteAccessKey{Owner: key.Owner, Key: key.ID})
 }
@@ -373,9 +373,9 @@ func ImportedID(c *call.Call, owner, id, secret string) (iam.AccessKeyID, error)
 	named, taken := c.View.User(c.Caller.Account, id)
 	switch {
 	case taken && iam.Fold(named.Name) != iam.Fold(owner):
-		return "", iam.Errorf(iam.EntityAlreadyExists, "The access key id %s is the name of a user, and only that user may sign with it. Choose another id.", id)
+		return "", iam.Errorf(iam.EntityAlreadyExists, "The access key ID %s is the name of a user, and is reserved for that user. Choose another ID.", id)
 	case len(id) < 3 || len(id) > 128 || !form.Only("")(id) || strings.HasPrefix(id, call.SessionPrefix):
-		return "", iam.Errorf(iam.ValidationError, "The access key id must have 3 to 128 word characters and not begin with %s.", call.SessionPrefix)
+		return "", iam.Errorf(iam.ValidationError, "The access key ID must have 3 to 128 word characters and not begin with %s.", call.SessionPrefix)
 	}
 	return iam.AccessKeyID(id), CheckSecret(secret)
 }

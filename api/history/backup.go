@@ -31,7 +31,7 @@ func authenticateRecords(c *call.Call, in *v1.BackupRecords) error {
 		case !isUnknown:
 			return err
 		case !in.AllowUnauthenticated:
-			return iam.Errorf(iam.ValidationError, "The backup cannot be authenticated without the encryption key %s. Name that key as previous_encryption_key, or add --allow-unauthenticated if you trust the file.", unknown.ID)
+			return iam.Errorf(iam.ValidationError, "The backup cannot be authenticated without the encryption key %s. Set that key as previous_encryption_key, or add --allow-unauthenticated if you trust the file.", unknown.ID)
 		}
 	}
 	return c.Need("doorward:RestoreUnauthenticatedSnapshot", call.Target{ARN: "*"})

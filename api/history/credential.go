@@ -93,13 +93,13 @@ func (c *credentials) keep(r *iam.Changed, t *target) string {
 	byUser := actor.Account() == parent.Account && iam.Fold(entity.UserOf(actor)) == iam.Fold(parent.Name) && !c.freed[place{iam.TableUsers, parent.Account, iam.Fold(parent.Name)}]
 	switch {
 	case sa != nil && sa.IsLink() && key != nil && c.revokes(key):
-		return stays(what, id, "it signs a link, which has ended for good.")
+		return stays(what, id, "it belongs to a link, and a revoked link cannot be restored.")
 	case len(later) > 0:
-		return stays(what, id, fmt.Sprintf("it was changed since, for itself: see %s.", changes(later)))
+		return stays(what, id, fmt.Sprintf("it was changed separately later: see %s.", changes(later)))
 	case key != nil && c.removesSecret(key) && !c.opens(key.Was.AccessKey):
-		return stays(what, id, "its secret was encrypted with an encryption key that the store has no longer.")
+		return stays(what, id, "its secret was encrypted with an encryption key that the store no longer has.")
 	case byUser && (c.Caller.Account != parent.Account || !c.Caller.Is(parent.Name)):
-		return stays(what, id, fmt.Sprintf("user %s has ended it, who alone can take that back.", parent.Name))
+		return stays(what, id, fmt.Sprintf("user %s changed or revoked it, and only that user can undo that.", parent.Name))
 	}
 	return ""
 }
@@ -111,7 +111,7 @@ func stays(what string, id iam.AccessKeyID, why string) string {
 	if what == "" {
 		return silent
 	}
-	return fmt.Sprintf("%s %s stays as it is: %s", what, id, why)
+	return fmt.Sprintf("%s %s is not restored: %s", what, id, why)
 }
 
 // removesSecret reports whether the change of an access key deletes or replaces its secret.

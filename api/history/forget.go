@@ -27,7 +27,7 @@ func Forget(c *call.Call, in *v1.ToForget) (*v1.Forgotten, error) {
 	case kind == "account" && iam.AccountID(name).Valid():
 		err = f.account(iam.AccountID(name))
 	default:
-		err = iam.Errorf(iam.ValidationError, "%q names nobody who can be forgotten. Say user/NAME, or account/ with the number of a deleted account.", in.Of)
+		err = iam.Errorf(iam.ValidationError, "%q is not a user or account that can be forgotten. Specify user/NAME, or account/ followed by the ID of a deleted account.", in.Of)
 	}
 	if err != nil {
 		return nil, err
@@ -172,12 +172,12 @@ func (f *forgetting) note(e *iam.HistoryEntry) {
 }
 
 func (f *forgetting) exists() error {
-	return iam.Errorf(iam.DeleteConflict, "%s exists, or has another name now. Only who is gone can be forgotten: delete it first.", f.of)
+	return iam.Errorf(iam.DeleteConflict, "%s still exists, possibly under another name. Only a deleted user or account can be forgotten: delete it first.", f.of)
 }
 
 func (f *forgetting) found(err error) error {
 	if err == nil && f.changes == 0 {
-		return iam.Errorf(iam.NoSuchEntity, "The history has nothing of %s.", f.of)
+		return iam.Errorf(iam.NoSuchEntity, "The history has no changes of %s.", f.of)
 	}
 	return err
 }
@@ -185,13 +185,13 @@ func (f *forgetting) found(err error) error {
 // stays says what other places still have.
 func (f *forgetting) stays() []string {
 	all := []string{
-		fmt.Sprintf("Backups from before %s still have %s. Remove them, and copies of them.", f.last.ISO(), f.of),
-		fmt.Sprintf("The audit log still has the calls by and about %s, for as long as the setting audit.keep_days says; so has every place that it is forwarded to.", f.of),
-		"Each node still has the commands in its log of the last changes, until it shortens that by itself.",
-		"Policies that name it keep the name in what the history has of them.",
+		fmt.Sprintf("Backups from before %s still contain %s. Delete them and their copies.", f.last.ISO(), f.of),
+		fmt.Sprintf("The audit log still contains the calls by and about %s, for the retention period audit.keep_days. So does every destination that the log is forwarded to.", f.of),
+		"The Raft log of each node still contains the commands of recent changes, until the node compacts the log automatically.",
+		"The history still contains the name in policies that refer to it.",
 	}
 	if f.other {
-		all = append(all, "Changes that were made under a name which another user has now keep that name.")
+		all = append(all, "Changes that were made under a name that now belongs to another user retain that name.")
 	}
 	return all
 }

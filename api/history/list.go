@@ -34,7 +34,7 @@ type sight struct {
 // kept refuses calls to a node without a history.
 func kept(c *call.Call) error {
 	if c.Node.History == nil {
-		return iam.Errorf(form.NotFound, "This node keeps no history.")
+		return iam.Errorf(form.NotFound, "This node has no change history.")
 	}
 	return nil
 }
@@ -195,7 +195,7 @@ func subject(c *call.Call) (string, error) {
 	switch {
 	case about == "" || about == "settings":
 	case name == "" || !hasHistory(kind):
-		return "", iam.Errorf(iam.ValidationError, "%q names nothing that has a history. Say user/NAME, group/NAME, role/NAME, policy/NAME, bucket/NAME, account/NAME or settings.", about)
+		return "", iam.Errorf(iam.ValidationError, "%q is not an item that has a history. Specify user/NAME, group/NAME, role/NAME, policy/NAME, bucket/NAME, account/NAME or settings.", about)
 	case kind == "account":
 		if a, err := c.AccountNamed(name); err == nil {
 			return "account/" + string(a.ID), nil
@@ -217,7 +217,7 @@ func beginning(c *call.Call) (before iam.Index, skip uint32, err error) {
 	}
 	index, command, err := parseID(text)
 	if err != nil {
-		return 0, 0, iam.Errorf(iam.ValidationError, "Invalid Marker. Send the Marker of the answer before, unchanged.")
+		return 0, 0, iam.Errorf(iam.ValidationError, "Invalid Marker. Send the Marker of the previous response, unchanged.")
 	}
 	return index + 1, command, nil
 }
@@ -243,7 +243,7 @@ func span(c *call.Call) (from, to iam.Time, err error) {
 		}
 		at, err := time.Parse(time.RFC3339, text)
 		if err != nil {
-			return 0, iam.Errorf(iam.ValidationError, "%s is %q; it must be a day, such as 2026-12-31, or an instant, such as 2026-12-31T10:00:00Z.", name, text)
+			return 0, iam.Errorf(iam.ValidationError, "%s is %q; it must be a date, such as 2026-12-31, or a time, such as 2026-12-31T10:00:00Z.", name, text)
 		}
 		return iam.At(at), nil
 	}

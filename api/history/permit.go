@@ -15,7 +15,7 @@ func (r *restoring) mayReturn(c iam.Change) error {
 	case c.Group != nil && c.Group.DN != "": // the people of that entry get its policies
 		return r.Need("iam:AddUserToGroup", entity.TargetOf(entity.OfGroup(c.Group)))
 	case c.Role != nil && c.Role.POSIX != nil:
-		return iam.Errorf(iam.ValidationError, "Role %s has POSIX ids, which no role in a backup has.", c.Role.Name)
+		return iam.Errorf(iam.ValidationError, "Role %s has POSIX IDs, which a role in a valid backup cannot have.", c.Role.Name)
 	}
 	return nil
 }
@@ -27,7 +27,7 @@ func (r *restoring) checkSignInRole(u *iam.User) error {
 	}
 	role, ok := entity.SignInRole(r.Call, u)
 	if _, id, _ := u.SignInRole(); !ok || role.Account != u.Account || role.ID != id {
-		return iam.Errorf(iam.NoSuchEntity, "User %s signs in as %s, which the account does not have: restore that first.", u.Name, u.Role)
+		return iam.Errorf(iam.NoSuchEntity, "User %s signs in as %s, which does not exist in the account: restore that role first.", u.Name, u.Role)
 	}
 	return nil
 }

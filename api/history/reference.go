@@ -165,7 +165,7 @@ func (u *undoing) checkReferences(t *target) {
 		switch same := identityOf(&to) == meant.identity; {
 		case same && trimmed <= meant.at:
 		case ref.Account != u.Caller.Account: // whose changes the caller may not know
-			u.block("%s refers to %s of account %s, which may no longer be the same. Set the policy by hand.", name, other, ref.Account)
+			u.block("%s refers to %s of account %s, which may no longer be the same. Set the policy manually.", name, other, ref.Account)
 		case meant.until != "":
 			u.block("%s refers to %s, which is no longer the same: see change %s.", name, other, meant.until)
 		default:

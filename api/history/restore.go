@@ -20,7 +20,7 @@ func Restore(c *call.Call, in *v1.BackupRecords) (*v1.Undone, error) {
 		return nil, err
 	}
 	if in.ClusterID != c.View.Store().ClusterID {
-		return nil, iam.Errorf(iam.ValidationError, "The backup is of another store, with the cluster id %q; this one has %q. Export and import identities of another store.", in.ClusterID, c.View.Store().ClusterID)
+		return nil, iam.Errorf(iam.ValidationError, "The backup is from another store, with the cluster ID %q; this store has %q. Use export and import to copy identities from another store.", in.ClusterID, c.View.Store().ClusterID)
 	}
 	if err := authenticateRecords(c, in); err != nil {
 		return nil, err
@@ -52,13 +52,13 @@ func (r *restoring) check() error {
 	for i := range r.records {
 		x := &r.records[i]
 		if x.Was.Delete != nil || placeOf(x.Was) != placeOf(x.Is) || x.Is.Delete == nil && (i == 0 || uniqueID(&x.Was) == "") {
-			return iam.Errorf(iam.ValidationError, "Record %d is neither one of a backup nor what such a record refers to.", i)
+			return iam.Errorf(iam.ValidationError, "Record %d is neither a backup record nor a record that a backup record refers to.", i)
 		}
 		if x.Is.Delete == nil {
 			continue
 		}
 		if account := state.AccountOf(&x.Was); account != r.Caller.Account && !r.isLimits(x) {
-			return iam.Errorf(iam.ValidationError, "%s is of account %s, and the call is about account %s.", placeName(x), account, r.Caller.Account)
+			return iam.Errorf(iam.ValidationError, "%s belongs to account %s, but the call is for account %s.", placeName(x), account, r.Caller.Account)
 		}
 		if !r.belongs(i) {
 			return iam.Errorf(iam.ValidationError, "%s does not belong to %q.", placeName(x), r.of)
@@ -147,11 +147,11 @@ func (r *restoring) choose() error {
 		r.targets[at], r.order = t, append(r.order, at)
 	}
 	if thing.Was.Group != nil && !there {
-		r.stays = append(r.stays, "The group comes back without members, because nobody knows who of them left it after the backup. Add those who are to be in it.")
+		r.stays = append(r.stays, "The group is restored without members, because the store cannot determine which members left after the backup. Add the members that it should have.")
 	}
 	if disabled {
-		r.stays = append(r.stays, "Access keys and service accounts come back disabled, because nobody knows which of them were deleted or disabled for themselves after the backup. "+
-			"Enable the access keys that are still wanted; service accounts can be enabled by their user alone.")
+		r.stays = append(r.stays, "Access keys and service accounts are restored as disabled, because the store cannot determine which of them were deleted or disabled individually after the backup. "+
+			"Enable the access keys that you still need; a service account can be enabled only by its user.")
 	}
 	return nil
 }
@@ -179,13 +179,13 @@ func (r *restoring) credential(x *iam.Changed, t *target, userThere bool) bool {
 	case userThere && taken:
 		return false
 	case userThere:
-		return stay("it has ended since the backup.")
+		return stay("it was deleted after the backup.")
 	case taken:
-		return stay("somebody else has an access key with this id.")
+		return stay("another access key now has this ID.")
 	}
 	secret, err := r.secretOf(id)
 	if err != nil {
-		return stay("its secret was encrypted with an encryption key that the store has no longer.")
+		return stay("its secret was encrypted with an encryption key that the store no longer has.")
 	}
 	if sa := x.Was.ServiceAccount; sa != nil {
 		disabled := *sa
@@ -228,7 +228,7 @@ func (r *restoring) undoable(thing *iam.Changed) error {
 		}
 		for i := range e.Changed {
 			if x := &e.Changed[i]; x.Is.Delete != nil && uniqueID(&x.Was) == id && (id != "" || placeOf(x.Is) == placeOf(thing.Is)) {
-				r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s was deleted by change %s: take that back instead, which restores all that was there last.", placeName(thing), idOf(&e)))
+				r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s was deleted by change %s: undo that change instead, which restores the latest state.", placeName(thing), idOf(&e)))
 				return nil
 			}
 		}
@@ -245,7 +245,7 @@ func (r *restoring) elsewhere(thing *iam.Changed) {
 	} else {
 		for c := range r.View.Table(thing.Was.Table()) {
 			if uniqueID(&c) == id && placeOf(c) != placeOf(thing.Was) {
-				r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s is called %s now.", placeName(thing), placeName(&iam.Changed{Was: c, Is: c})))
+				r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s was renamed to %s.", placeName(thing), placeName(&iam.Changed{Was: c, Is: c})))
 			}
 		}
 	}
@@ -255,9 +255,9 @@ func (r *restoring) elsewhere(thing *iam.Changed) {
 func (r *restoring) means(x *iam.Changed) {
 	switch now := r.View.Inverse(x.Is); {
 	case now.Delete != nil:
-		r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s refers to %s, which is gone: restore that first.", r.of, placeName(x)))
+		r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s refers to %s, which no longer exists: restore that first.", r.of, placeName(x)))
 	case uniqueID(&now) != uniqueID(&x.Was):
-		r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s refers to %s, and something else has that name now.", r.of, placeName(x)))
+		r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s refers to %s, but that name now belongs to a different entity.", r.of, placeName(x)))
 	}
 }
 

@@ -43,7 +43,7 @@ func Undo(c *call.Call, in *v1.ChangesToUndo) (*v1.Undone, error) {
 // mayTakeBack refuses to put records back while a node of the store does not know how.
 func mayTakeBack(c *call.Call) error {
 	if level := wire.LevelOf(iam.Restore{}); c.View.Level() < level {
-		return iam.Errorf(iam.ServiceUnavailable, "Changes can be taken back once all nodes of the store have been upgraded: it is at cluster version %d, and needs %d.", c.View.Level(), level)
+		return iam.Errorf(iam.ServiceUnavailable, "Changes can be undone once all nodes of the store have been upgraded: it is at cluster version %d, and needs %d.", c.View.Level(), level)
 	}
 	return nil
 }
@@ -194,7 +194,7 @@ const callTime = time.Minute
 // choose reads back to the changes with the ids, and takes each back as it comes.
 func (u *undoing) choose(ids []string) error {
 	if len(ids) == 0 {
-		return iam.Errorf(iam.ValidationError, "No changes are named. GET /v1/history lists them with their ids.")
+		return iam.Errorf(iam.ValidationError, "No changes are specified. GET /v1/history lists changes with their IDs.")
 	}
 	if err := u.current(); err != nil {
 		return err
@@ -217,7 +217,7 @@ func (u *undoing) choose(ids []string) error {
 			continue
 		}
 		if _, _, notIndex := parseID(ids[n]); notIndex == nil && found[ids[n]] != "" {
-			return iam.Errorf(iam.ValidationError, "%s are several changes: say %s, %s.0 or another one that the history lists.", ids[n], found[ids[n]], ids[n])
+			return iam.Errorf(iam.ValidationError, "%s matches several changes: specify %s, %s.0 or another ID that the history lists.", ids[n], found[ids[n]], ids[n])
 		}
 		found[ids[n]], until = idOf(&e), e.Time.Add(-callTime)
 		if request, err := u.reopen(&e); err != nil {
@@ -249,7 +249,7 @@ func (u *undoing) reopen(e *iam.HistoryEntry) (request string, err error) {
 			continue
 		}
 		if u.Caller.Inside {
-			return "", iam.Errorf(iam.ValidationError, "Several of the changes have deleted accounts. Take back one of them at a time.")
+			return "", iam.Errorf(iam.ValidationError, "More than one of the changes deleted an account. Undo them one at a time.")
 		}
 		if err := u.EnterDeleted(a.ID); err != nil {
 			return "", err
@@ -270,7 +270,7 @@ func (u *undoing) outOfSight(e *iam.HistoryEntry, id string) error {
 }
 
 func missing(id string) error {
-	return iam.Errorf(iam.NoSuchEntity, "The history has no change %s that you may take back. It may be older than the history, or also be about other accounts.", id)
+	return iam.Errorf(iam.NoSuchEntity, "The history has no change %s that you are allowed to undo. The change may be older than the history, or may also affect other accounts.", id)
 }
 
 // current waits until the history is where the call's view is.
@@ -285,7 +285,7 @@ func (u *undoing) current() error {
 			return call.Unavailable(u.Context.Err())
 		}
 	}
-	return call.Unavailable(errors.New("the history of this node is not complete yet; ask another node"))
+	return call.Unavailable(errors.New("the history of this node is not complete yet; try another node"))
 }
 
 // note remembers a change that stays.
@@ -356,22 +356,22 @@ func (u *undoing) back(e *iam.HistoryEntry, r *iam.Changed, t *target) {
 			block("%s exists again", name)
 		}
 	case r.Is.Delete != nil && later != "":
-		block("%s was changed since", name)
+		block("%s was changed later", name)
 	case r.Is.Delete != nil:
 		t.to = r.Was
 	case r.Was.Delete != nil && !is:
 	case r.Was.Delete != nil && !unchanged(r.Is, t.to):
-		block("%s was changed since", name)
+		block("%s was changed later", name)
 	case r.Was.Delete != nil:
 		t.to = r.Was
 	case !is:
-		block("%s was deleted since", name)
+		block("%s was deleted later", name)
 	case !isSameRecord(&r.Is, &t.to) && !isSameRecord(&r.Was, &t.to):
-		block("%s is no longer the one that change %s was about", name, idOf(e))
+		block("%s is no longer the same entity as in change %s", name, idOf(e))
 	default:
 		to, conflicts := merge(r.Was, r.Is, t.to)
 		if len(conflicts) > 0 {
-			block("%s was changed since in %s", name, strings.Join(conflicts, " and "))
+			block("%s has a later change of %s", name, strings.Join(conflicts, " and "))
 		}
 		t.to = to
 	}
@@ -416,7 +416,7 @@ func (u *undoing) command() (cmd iam.Restore, err error) {
 			p.Pending = p.Pending || t.now.Provider == nil || t.now.Provider.Pending
 			t.to.Provider = &p
 		case t.to.Account != nil && t.now.Delete != nil && t.to.Account.Status != iam.Active:
-			u.stays = append(u.stays, fmt.Sprintf("Account %s comes back disabled, as it was.", t.to.Account.Name))
+			u.stays = append(u.stays, fmt.Sprintf("Account %s is restored as disabled, which was its previous status.", t.to.Account.Name))
 		}
 		cmd.Records = append(cmd.Records, iam.Restored{Change: t.to, Owner: t.owner})
 	}

@@ -41,7 +41,7 @@ func checkNames(was, now iam.Change) error {
 		return path
 	}
 	if !isID(string(id), prefix) {
-		return iam.Errorf(iam.ValidationError, "The unique id %q is in no backup: it must be %s with upper-case letters and digits behind it.", id, prefix)
+		return iam.Errorf(iam.ValidationError, "The unique ID %q is invalid: it must be %s followed by upper-case letters and digits.", id, prefix)
 	}
 	return cmp.Or(name, path)
 }
@@ -86,7 +86,7 @@ func checkNamed(c iam.Change) error {
 		kind, _, _ := strings.Cut(n.Now.Resource(), "/")
 		renamed := (kind == "user" || kind == "role") && n.Now.Account() == n.Written.Account()
 		if !renamed && !strings.HasPrefix(string(n.Now), "AIDA") && !strings.HasPrefix(string(n.Now), "AROA") {
-			return iam.Errorf(iam.ValidationError, "The records say that %s has become %s, which no backup says.", n.Written, n.Now)
+			return iam.Errorf(iam.ValidationError, "The records map the principal %s to %s, which cannot occur in a valid backup.", n.Written, n.Now)
 		}
 	}
 	return nil
@@ -97,7 +97,7 @@ func countVersions(p *iam.Policy) error {
 	seen := map[uint32]bool{}
 	for _, v := range p.Versions {
 		if seen[v.Number] || v.Number == 0 || v.Number > math.MaxInt32 {
-			return iam.Errorf(iam.ValidationError, "Policy %s has a version with the number %d twice, or out of range, which no policy in a backup has.", p.Name, v.Number)
+			return iam.Errorf(iam.ValidationError, "Policy %s has a duplicate or out-of-range version number %d, which cannot occur in a valid backup.", p.Name, v.Number)
 		}
 		seen[v.Number], p.Next = true, max(min(p.Next, math.MaxInt32), v.Number+1)
 	}

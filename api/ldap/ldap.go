@@ -52,10 +52,10 @@ type Config struct {
 var (
 	// ErrRefused: there is no such user, or not exactly one, or the password is wrong.
 	// Which of them, only the operator may know.
-	ErrRefused = errors.New("the directory does not know this name with this password")
+	ErrRefused = errors.New("the LDAP user name or password is incorrect")
 	// ErrUnreachable: the directory did not answer, or refused the lookup account. Ask
 	// again later.
-	ErrUnreachable = errors.New("the directory cannot be asked")
+	ErrUnreachable = errors.New("the LDAP directory cannot be queried")
 	// ErrNoEntry is of [Directory.Entry]: the directory does not have the DN.
 	ErrNoEntry = errors.New("the directory has no such entry")
 )
@@ -94,13 +94,13 @@ func New(c Config) (*Directory, error) {
 	local := at.Hostname() == "localhost" || ip != nil && ip.IsLoopback()
 	switch {
 	case at.Scheme == "ldaps" && c.StartTLS:
-		return nil, errors.New("ldap: ldaps:// speaks TLS from the start: leave start_tls out")
+		return nil, errors.New("ldap: ldaps:// already uses TLS: omit start_tls")
 	case at.Scheme == "ldap" && !c.StartTLS && !local:
-		return nil, fmt.Errorf("ldap url %q: passwords would pass in the clear: use ldaps://, or start_tls", c.URL)
+		return nil, fmt.Errorf("ldap url %q: passwords would be sent in plain text: use ldaps://, or start_tls", c.URL)
 	case c.LookupDN == "" || c.LookupPassword == "":
 		return nil, errors.New("ldap: the lookup account needs a DN and a password")
 	case c.UserBase == "":
-		return nil, errors.New("ldap: the user base is empty: name the DN below which users are")
+		return nil, errors.New("ldap: the user base is empty: specify the base DN of the users")
 	}
 	c.UserFilter, c.NameAttribute = cmp.Or(c.UserFilter, "(uid=%s)"), cmp.Or(c.NameAttribute, "uid")
 	c.GroupFilter = cmp.Or(c.GroupFilter, "(&(objectClass=groupOfNames)(member=%d))")
@@ -108,10 +108,10 @@ func New(c Config) (*Directory, error) {
 		c.Timeout = 10 * time.Second
 	}
 	if !strings.Contains(c.UserFilter, "%s") {
-		return nil, fmt.Errorf("ldap user filter %q: %%s is missing, where the name goes", c.UserFilter)
+		return nil, fmt.Errorf("ldap user filter %q: %%s is missing, the placeholder for the user name", c.UserFilter)
 	}
 	if !strings.Contains(c.GroupFilter, "%d") && !strings.Contains(c.GroupFilter, "%s") {
-		return nil, fmt.Errorf("ldap group filter %q: %%d is missing, where the user's DN goes", c.GroupFilter)
+		return nil, fmt.Errorf("ldap group filter %q: %%d is missing, the placeholder for the user's DN", c.GroupFilter)
 	}
 	for _, filter := range []string{c.UserFilter, c.GroupFilter} {
 		if _, err := ldap.CompileFilter(filled(filter, "x", "cn=x")); err != nil {

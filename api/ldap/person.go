@@ -38,7 +38,7 @@ func (d *Directory) ask(ctx context.Context, name string, prove func(*ldap.Conn,
 	case d.asking <- struct{}{}:
 		defer func() { <-d.asking }()
 	case <-ctx.Done():
-		return Person{}, fmt.Errorf("%w: too many ask at once", ErrUnreachable)
+		return Person{}, fmt.Errorf("%w: too many concurrent queries", ErrUnreachable)
 	}
 	conn, err := d.lookup(ctx)
 	if err != nil {
@@ -97,7 +97,7 @@ func (d *Directory) person(conn *ldap.Conn, name string) (Person, error) {
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultNoSuchObject):
 		return Person{}, fmt.Errorf("%w: there is no user base %s", ErrUnreachable, d.config.UserBase)
 	case err != nil:
-		return Person{}, fmt.Errorf("%w: look for the user: %w", ErrUnreachable, err)
+		return Person{}, fmt.Errorf("%w: search for the user: %w", ErrUnreachable, err)
 	case len(users) != 1:
 		return Person{}, fmt.Errorf("%w: %d users have this name", ErrRefused, len(users))
 	}
@@ -107,7 +107,7 @@ func (d *Directory) person(conn *ldap.Conn, name string) (Person, error) {
 	}
 	if d.config.GroupBase != "" {
 		if p.Groups, err = d.groupsOf(conn, p, users[0]); err != nil {
-			return Person{}, fmt.Errorf("%w: look for groups: %w", ErrUnreachable, err)
+			return Person{}, fmt.Errorf("%w: search for groups: %w", ErrUnreachable, err)
 		}
 	}
 	d.resolve(conn)
@@ -139,7 +139,7 @@ func nameOf(values []string, typed string) (string, error) {
 			return value, nil
 		}
 	}
-	return "", fmt.Errorf("%d values, and none is the name that was typed", len(values))
+	return "", fmt.Errorf("%d values, and none matches the name that was entered", len(values))
 }
 
 // groupsOf returns the groups of a user: those that the filter finds for it, its primary

@@ -28,7 +28,7 @@ func (v *Verifier) ofCluster(name string) string { return filepath.Join(cmp.Or(v
 func (v *Verifier) verifyAPIServer(chain []*x509.Certificate, host string) error {
 	roots, err := pemfile.Pool(v.ofCluster("ca.crt"))
 	if err != nil {
-		return errors.New("this is no pod that knows the authority of its cluster")
+		return errors.New("this process is not in a pod that has the CA certificate of its cluster")
 	}
 	if err := verified(chain, host, roots); err != nil {
 		return err

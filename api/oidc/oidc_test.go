@@ -302,7 +302,7 @@ func TestAnIssuerIsNamedWithItsSlash(t *testing.T) {
 	i := newIssuer(t)
 	registered := i.trusted()
 	registered.URL += "/"
-	if err := i.verifier().Try(t.Context(), registered, noon); err == nil || !strings.Contains(err.Error(), `calls itself "https://`+issuerURL+`"`) {
+	if err := i.verifier().Try(t.Context(), registered, noon); err == nil || !strings.Contains(err.Error(), `the provider's issuer is "https://`+issuerURL+`"`) {
 		t.Errorf("the provider is registered under another address: %v", err)
 	}
 }

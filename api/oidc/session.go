@@ -55,16 +55,16 @@ func (t *Token) Session() (s Session, err error) {
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
 		value, ok := single(tags[key])
 		if !ok {
-			return s, fmt.Errorf("the session tag %s of the token does not have one text as its value", key)
+			return s, fmt.Errorf("the session tag %s of the token does not have a single string as its value", key)
 		}
 		s.Tags = append(s.Tags, Tag{key, value})
 	}
 	if s.Transitive, err = texts(transitive); err != nil {
-		return s, fmt.Errorf("the transitive tag keys of the token are not a list of texts")
+		return s, fmt.Errorf("the transitive tag keys of the token are not a list of strings")
 	}
 	if identity, ok := t.Claims[identityClaim]; ok {
 		if s.SourceIdentity, ok = single(identity); !ok || s.SourceIdentity == "" {
-			return s, errors.New("the claim " + identityClaim + " is not one text")
+			return s, errors.New("the claim " + identityClaim + " is not a single string")
 		}
 	}
 	return s, nil
@@ -87,7 +87,7 @@ func texts(value any) (all []string, err error) {
 	for _, v := range list {
 		text, ok := v.(string)
 		if !ok {
-			return nil, errors.New("not a text")
+			return nil, errors.New("not a string")
 		}
 		all = append(all, text)
 	}

@@ -20,13 +20,13 @@ func TestSession(t *testing.T) {
 			Session{Tags: []Tag{{"Project", "Automation"}}, Transitive: []string{"Project"}}, ""},
 		{"a source identity", `{"https://aws.amazon.com/source_identity":"ann"}`, Session{SourceIdentity: "ann"}, ""},
 		{"a tag without a value", `{"https://aws.amazon.com/tags":{"principal_tags":{"a":[""]}}}`, Session{Tags: []Tag{{"a", ""}}}, ""},
-		{"a tag with two values", `{"https://aws.amazon.com/tags":{"principal_tags":{"a":["b","c"]}}}`, Session{}, "does not have one text"},
-		{"a tag that is a number", `{"https://aws.amazon.com/tags/principal_tags/a":7}`, Session{}, "does not have one text"},
+		{"a tag with two values", `{"https://aws.amazon.com/tags":{"principal_tags":{"a":["b","c"]}}}`, Session{}, "does not have a single string"},
+		{"a tag that is a number", `{"https://aws.amazon.com/tags/principal_tags/a":7}`, Session{}, "does not have a single string"},
 		{"tags that are a text", `{"https://aws.amazon.com/tags":"a=b"}`, Session{}, "is not of the form"},
 		{"tags in a list", `{"https://aws.amazon.com/tags":{"principal_tags":["a"]}}`, Session{}, "is not of the form"},
 		{"transitive keys that are none", `{"https://aws.amazon.com/tags":{"transitive_tag_keys":{"a":1}}}`, Session{}, "transitive tag keys"},
-		{"two source identities", `{"https://aws.amazon.com/source_identity":["a","b"]}`, Session{}, "is not one text"},
-		{"an empty source identity", `{"https://aws.amazon.com/source_identity":""}`, Session{}, "is not one text"},
+		{"two source identities", `{"https://aws.amazon.com/source_identity":["a","b"]}`, Session{}, "is not a single string"},
+		{"an empty source identity", `{"https://aws.amazon.com/source_identity":""}`, Session{}, "is not a single string"},
 		{"tags that were too long", `{"_claim_names":{"https://aws.amazon.com/tags":"x"}}`, Session{}, "left out"},
 	} {
 		var token Token

@@ -43,7 +43,7 @@ func discover(ctx context.Context, client *http.Client, issuer Issuer) (e Endpoi
 		return e, fmt.Errorf("discovery: %w", err)
 	}
 	if e.Issuer != "https://"+issuer.URL {
-		return e, fmt.Errorf("discovery: the provider calls itself %q: register exactly this address", e.Issuer)
+		return e, fmt.Errorf("discovery: the provider's issuer is %q: register exactly this address", e.Issuer)
 	}
 	return e, nil
 }
@@ -53,7 +53,7 @@ func discover(ctx context.Context, client *http.Client, issuer Issuer) (e Endpoi
 func (e Endpoints) AuthorizationURL(parameters url.Values) (string, error) {
 	at, err := url.Parse(e.Authorization)
 	if err != nil || at.Scheme != "https" || at.Host == "" {
-		return "", fmt.Errorf("%w: discovery: authorization_endpoint is no https URL", ErrUnreachable)
+		return "", fmt.Errorf("%w: discovery: authorization_endpoint is not an https URL", ErrUnreachable)
 	}
 	query := at.Query()
 	for name, values := range parameters {
@@ -108,7 +108,7 @@ func (v *Verifier) Redeem(ctx context.Context, issuer Issuer, code Code, now tim
 // (RFC 6749, section 2.3.1).
 func (c Code) request(ctx context.Context, e Endpoints) (*http.Request, error) {
 	if at, err := url.Parse(e.Token); err != nil || at.Scheme != "https" || at.Host == "" {
-		return nil, errors.New("discovery: token_endpoint is no https URL")
+		return nil, errors.New("discovery: token_endpoint is not an https URL")
 	}
 	form := url.Values{"grant_type": {"authorization_code"}, "code": {c.Code}, "code_verifier": {c.Verifier}, "redirect_uri": {c.Redirect}}
 	inHeader := c.Secret != "" && (len(e.ClientProofs) == 0 || slices.Contains(e.ClientProofs, "client_secret_basic"))
@@ -145,9 +145,9 @@ func readTokens(resp *http.Response) (string, error) {
 	case answer.Error != "":
 		return "", &RefusedCodeError{answer.Error, answer.Description}
 	case resp.StatusCode != http.StatusOK || err != nil:
-		return "", fmt.Errorf("%w: the token endpoint answered %s without a token", ErrUnreachable, resp.Status)
+		return "", fmt.Errorf("%w: the token endpoint returned %s without a token", ErrUnreachable, resp.Status)
 	case answer.IDToken == "":
-		return "", &RefusedCodeError{"no id_token", "the client has to ask for the scope openid"}
+		return "", &RefusedCodeError{"no id_token", "the client must request the scope openid"}
 	}
 	return answer.IDToken, nil
 }

@@ -22,7 +22,7 @@ var (
 	ErrMalformed = errors.New("not a signed JSON Web Token")
 	// ErrRefused says that a token was not signed by its issuer, or with an
 	// algorithm that is not accepted, or lacks a claim.
-	ErrRefused = errors.New("token refused")
+	ErrRefused = errors.New("token rejected")
 	// ErrUnreachable says that the issuer's keys could not be fetched. Try again.
 	ErrUnreachable = errors.New("issuer not reachable")
 )
@@ -32,7 +32,7 @@ type ExpiredError struct{ Now, Expires time.Time }
 
 // Error names both times.
 func (e *ExpiredError) Error() string {
-	return fmt.Sprintf("token expired at %s, it is %s", e.Expires.UTC().Format(time.RFC3339), e.Now.UTC().Format(time.RFC3339))
+	return fmt.Sprintf("token expired at %s, the current time is %s", e.Expires.UTC().Format(time.RFC3339), e.Now.UTC().Format(time.RFC3339))
 }
 
 // Token is a token as it was sent.
@@ -66,7 +66,7 @@ func Parse(text string) (*Token, error) {
 		return nil, fmt.Errorf("%w: %v", ErrMalformed, err)
 	}
 	if critical, is := signed.Signatures[0].Protected.ExtraHeaders["crit"]; is {
-		return nil, fmt.Errorf("%w: critical header %v is not understood", ErrMalformed, critical)
+		return nil, fmt.Errorf("%w: critical header %v is not supported", ErrMalformed, critical)
 	}
 	t := &Token{signed: signed}
 	claims := json.NewDecoder(bytes.NewReader(signed.UnsafePayloadWithoutVerification()))

@@ -84,7 +84,7 @@ type issuerKeys struct {
 // Verify proves that issuer signed the token and that it is within its life.
 func (v *Verifier) Verify(ctx context.Context, t *Token, issuer Issuer, now time.Time) error {
 	if t.Text("iss") != "https://"+issuer.URL {
-		return fmt.Errorf("%w: issued by somebody else", ErrRefused)
+		return fmt.Errorf("%w: the issuer does not match", ErrRefused)
 	}
 	keys, err := v.keysOf(ctx, issuer, now, false)
 	if err != nil {
@@ -96,7 +96,7 @@ func (v *Verifier) Verify(ctx context.Context, t *Token, issuer Issuer, now time
 			return err
 		}
 		if !t.signedBy(keys) {
-			return fmt.Errorf("%w: no key of the issuer made the signature", ErrRefused)
+			return fmt.Errorf("%w: the signature matches no key of the issuer", ErrRefused)
 		}
 	}
 	return t.checkTimes(now)
@@ -108,7 +108,7 @@ func (v *Verifier) keysOf(ctx context.Context, issuer Issuer, now time.Time, fre
 	kept := v.entry(issuer)
 	kept.mu.Lock()
 	defer kept.mu.Unlock()
-	reason := errors.New("asked a moment ago")
+	reason := errors.New("the last attempt to fetch the keys was too recent to retry")
 	if since := now.Sub(kept.asked); (fresh || !kept.within(keysLive, now)) && (since < 0 || since >= refreshAfter) {
 		kept.asked = now
 		var keys []jose.JSONWebKey
@@ -155,7 +155,7 @@ func (v *Verifier) fetchKeys(ctx context.Context, issuer Issuer) (e Endpoints, k
 		return e, nil, err
 	}
 	if at, err := url.Parse(e.Keys); err != nil || at.Scheme != "https" {
-		return e, nil, errors.New("discovery: jwks_uri is no https URL")
+		return e, nil, errors.New("discovery: jwks_uri is not an https URL")
 	}
 	text, err := fetch(ctx, client, e.Keys)
 	if err != nil {

@@ -12,7 +12,7 @@ import (
 )
 
 var (
-	LDAPName     = form.Param{Name: "LDAPUsername", Presence: form.Needed, Min: 1, Max: 64, Chars: directoryName, Wrong: "The specified value for %s is invalid. It must contain only letters and digits of any language, blanks, and these: _+=,.@-"}
+	LDAPName     = form.Param{Name: "LDAPUsername", Presence: form.Needed, Min: 1, Max: 64, Chars: directoryName, Wrong: "The specified value for %s is invalid. It must contain only letters and digits of any language, spaces, and these: _+=,.@-"}
 	LDAPPassword = form.Param{Name: "LDAPPassword", Presence: form.Needed, Min: 1, Max: 1024}
 	LDAPConfig   = form.Param{Name: "ConfigName", Max: 128}
 )
@@ -51,9 +51,9 @@ func AssumeRoleWithLDAPIdentity(c *call.Call) (any, error) {
 	directory := c.Node.Directory(account)
 	switch name := c.Form["ConfigName"]; {
 	case directory == nil && name != "": // same error for an unknown account, to prevent enumeration
-		return nil, iam.Errorf(iam.InvalidAction, "The account %s has no directory. The operator of the store sets one up with the settings ldap.….", name)
+		return nil, iam.Errorf(iam.InvalidAction, "The account %s has no directory. The operator of the store can configure one with the settings ldap.*.", name)
 	case directory == nil:
-		return nil, iam.Errorf(iam.InvalidAction, "This store has no directory: AssumeRoleWithLDAPIdentity has to be set up with the settings ldap.….")
+		return nil, iam.Errorf(iam.InvalidAction, "This store has no directory: AssumeRoleWithLDAPIdentity must be configured with the settings ldap.*.")
 	}
 	c.Caller.Account = account
 	lasts, err := duration(c, call.DefaultSession, entity.MaxSelfSession)
@@ -69,7 +69,7 @@ func AssumeRoleWithLDAPIdentity(c *call.Call) (any, error) {
 		return nil, err
 	}
 	if len(arns) == 0 || form.Check(LDAPName, person.Name) != nil {
-		c.Node.Log.Info("directory user gets no session", slog.String("dn", person.DN), slog.Any("policies", arns))
+		c.Node.Log.Info("no session was issued to an LDAP user", slog.String("dn", person.DN), slog.Any("policies", arns))
 		return nil, entity.ErrDirectory
 	}
 	root := iam.Ref{Account: c.Caller.Account, Kind: iam.KindRoot}

@@ -76,7 +76,7 @@ func ask(c *call.Call, p *iam.Provider, x *v1.Provider) {
 func tell(c *call.Call, p *iam.Provider, x *v1.Provider) {
 	state := c.Node.Identity.State(issuerOf(p))
 	if x.Problem = state.Error; x.Problem != "" && !connects(c, p) {
-		x.Problem = "Its keys could not be fetched. The operator of the store sees why."
+		x.Problem = "The provider's keys could not be fetched. The operator of the store can see the reason."
 	}
 	if !state.Fetched.IsZero() {
 		x.Keys = iam.At(state.Fetched).ISO()
@@ -94,10 +94,10 @@ func AllowSignIn(c *call.Call, in *v1.SignIn) (*v1.Done, error) {
 		return nil, err
 	}
 	if !c.Operator() { // the store sends codes to URLs that the provider chooses, which may be in the operator's network
-		return nil, iam.Errorf(iam.AccessDenied, "Only the operator of the store lets people of this account sign in to the console: ask for it.")
+		return nil, iam.Errorf(iam.AccessDenied, "Only the operator of the store can enable console sign-in (SSO) for this account. Contact the operator.")
 	}
 	if in.ClientID == "" {
-		return nil, iam.Errorf(iam.InvalidInput, "The client id is missing: it is that of the console at the identity provider.")
+		return nil, iam.Errorf(iam.InvalidInput, "The client ID is missing. Specify the console's client ID at the identity provider.")
 	}
 	for _, address := range in.Addresses {
 		if err := checkConsoleAddress(address); err != nil {
@@ -124,7 +124,7 @@ func checkConsoleAddress(address string) error {
 	at, err := url.Parse(address)
 	local := err == nil && (at.Hostname() == "localhost" || at.Hostname() == "127.0.0.1" || at.Hostname() == "::1")
 	if err != nil || at.Host == "" || at.User != nil || at.RawQuery != "" || at.Fragment != "" || at.Path != "/console/" || at.Scheme != "https" && !(at.Scheme == "http" && local) {
-		return iam.Errorf(iam.InvalidInput, "%q is no address of the console: it is https://HOST/console/, as browsers show it.", address)
+		return iam.Errorf(iam.InvalidInput, "%q is not a console address: it must have the form https://HOST/console/, as shown in the browser.", address)
 	}
 	return nil
 }

@@ -40,19 +40,19 @@ func ListSignIn(c *call.Call) (*v1.SignInWays, error) {
 func providerFor(c *call.Call, in *v1.SignInAttempt, needed ...string) (*iam.Provider, error) {
 	for _, text := range needed {
 		if text == "" || len(text) > maxAttempt {
-			return nil, iam.Errorf(iam.InvalidInput, "The sign-in is incomplete. Begin again on the sign-in page.")
+			return nil, iam.Errorf(iam.InvalidInput, "The sign-in is incomplete. Start again on the sign-in page.")
 		}
 	}
 	p, ok := c.View.Provider(in.Provider.Account(), entity.ProviderOf(in.Provider))
 	if !ok || p.ARN() != in.Provider || p.SignIn == nil {
-		return nil, iam.Errorf(iam.AccessDenied, "People cannot sign in to the console with this identity provider. An administrator can allow it on the page Identity providers.")
+		return nil, iam.Errorf(iam.AccessDenied, "Console sign-in is not enabled for this identity provider. An administrator can enable it on the page Identity providers.")
 	}
 	for _, address := range p.SignIn.Addresses {
 		if address == in.Redirect {
 			return p, nil
 		}
 	}
-	return nil, iam.Errorf(iam.AccessDenied, "Sign-in with %s works at %s, and not at this address. An administrator can add addresses on the page Identity providers.",
+	return nil, iam.Errorf(iam.AccessDenied, "Sign-in with %s is enabled at %s, but not at this address. An administrator can add addresses on the page Identity providers.",
 		p.SignIn.Name, strings.Join(p.SignIn.Addresses, " and "))
 }
 
@@ -108,7 +108,7 @@ func FinishSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignedIn, error) {
 	}
 	answer := &v1.SignedIn{Token: text, Name: personName(id.token), Roles: rolesFor(c, p, id)}
 	if len(answer.Roles) == 0 {
-		return nil, iam.Errorf(iam.AccessDenied, "%s knows you, but no role of this store lets you in. Ask an administrator for a role that trusts you or one of your groups.", p.SignIn.Name)
+		return nil, iam.Errorf(iam.AccessDenied, "%s authenticated you, but you are not allowed to assume any role in this store. Ask an administrator for a role that trusts you or one of your groups.", p.SignIn.Name)
 	}
 	return answer, nil
 }
@@ -124,7 +124,7 @@ func signedIn(c *call.Call, text, nonce string, p *iam.Provider) (id webIdentity
 		return id, err
 	}
 	if id.audience != p.SignIn.Client || token.Text("nonce") != nonce {
-		return id, iam.Errorf(iam.AccessDenied, "The identity token was made for another sign-in. Begin again on the sign-in page.")
+		return id, iam.Errorf(iam.AccessDenied, "The identity token was issued for another sign-in. Start again on the sign-in page.")
 	}
 	if err := proved(c, id, p); err != nil {
 		return id, err
@@ -138,11 +138,11 @@ func noSignIn(c *call.Call, p *iam.Provider, err error) error {
 	refused, ok := errors.AsType[*oidc.RefusedCodeError](err)
 	switch {
 	case ok && refused.Code == "invalid_grant":
-		return iam.Errorf(iam.AccessDenied, "%s does not accept this sign-in: it has expired or was used already. Begin again on the sign-in page.", p.SignIn.Name)
+		return iam.Errorf(iam.AccessDenied, "%s does not accept this sign-in: it has expired or was already used. Start again on the sign-in page.", p.SignIn.Name)
 	case ok:
-		return iam.Errorf(iam.AccessDenied, "%s refuses the console (%s). An administrator has to compare client id, client secret and address with those at the provider.", p.SignIn.Name, refused)
+		return iam.Errorf(iam.AccessDenied, "%s rejected the console's request (%s). An administrator must check that the client ID, client secret and address match those at the provider.", p.SignIn.Name, refused)
 	}
-	return iam.Errorf(iam.ServiceUnavailable, "%s cannot be reached from the store, or gives no usable answer. Try again, or sign in with an access key. Administrators see the reason on the page Identity providers.", p.SignIn.Name)
+	return iam.Errorf(iam.ServiceUnavailable, "%s cannot be reached from the store, or returned an invalid response. Try again, or sign in with an access key. Administrators can see the reason on the page Identity providers.", p.SignIn.Name)
 }
 
 // signInPage returns the console URL at which users sign in with a provider.

@@ -56,7 +56,7 @@ func GetAccessKeyInfo(c *call.Call) (any, error) {
 		return nil, err
 	}
 	if account == "" || account != c.Caller.Account && !c.Operator() {
-		return nil, iam.Errorf(iam.ValidationError, "The Access Key with id %s is not one of this store.", id)
+		return nil, iam.Errorf(iam.ValidationError, "The Access Key with id %s does not belong to this store.", id)
 	}
 	return struct{ Account iam.AccountID }{account}, nil
 }
@@ -146,7 +146,7 @@ func noRole(c *call.Call, arn iam.ARN) error {
 	case asksForSelf:
 		return nil
 	}
-	c.Node.Log.Warn("AssumeRole of a role that does not exist gave a session with the caller's own permissions; refuse it with the setting unknown_role_is_self=false",
+	c.Node.Log.Warn("AssumeRole of a role that does not exist issued a session with the caller's own permissions; reject such calls with the setting unknown_role_is_self=false",
 		"role", string(arn), "caller", string(c.Caller.ARN))
 	return nil
 }
@@ -433,7 +433,7 @@ func passOn(c *call.Call) error {
 	tags, transitive := c.Form.Tags(), c.Form.List("TransitiveTagKeys")
 	for _, key := range before.TransitiveTags {
 		if _, ok := tagOf(tags, key); ok {
-			return iam.Errorf(iam.InvalidParameterValue, "The tag %s was passed on by an earlier session and cannot be set again.", key)
+			return iam.Errorf(iam.InvalidParameterValue, "The tag %s was inherited from an earlier session and cannot be set again.", key)
 		}
 		value, _ := tagOf(before.Tags, key)
 		tags = append(tags, iam.Tag{Key: key, Value: value})

@@ -29,7 +29,7 @@ var (
 // AssumeRoleWithSAML tells who has a SAML assertion where to go.
 func AssumeRoleWithSAML(*call.Call) (any, error) {
 	return nil, iam.Errorf(iam.InvalidAction,
-		"AssumeRoleWithSAML is not supported: identities from elsewhere come through OpenID Connect (AssumeRoleWithWebIdentity) or LDAP (AssumeRoleWithLDAPIdentity).")
+		"AssumeRoleWithSAML is not supported: use OpenID Connect (AssumeRoleWithWebIdentity) or LDAP (AssumeRoleWithLDAPIdentity) for federated identities.")
 }
 
 // webIdentity is a token that has been read, and whose it claims to be.
@@ -171,7 +171,7 @@ func trusted(c *call.Call, role *iam.Role, id webIdentity) (*iam.Provider, error
 	}
 	for _, permission := range passing(c) {
 		if d := decide(permission); !d.Allowed() {
-			return nil, iam.Errorf(iam.AccessDenied, "Not authorized to perform %s: the token has what this action sets, and the trust policy of the role does not allow it", permission)
+			return nil, iam.Errorf(iam.AccessDenied, "Not authorized to perform %s: the token has claims that require this action, and the trust policy of the role does not allow it", permission)
 		}
 	}
 	for _, permission := range append(passing(c), withWebIdentity) {

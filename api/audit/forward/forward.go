@@ -63,7 +63,7 @@ func (f *Forwarder) Run(ctx context.Context) error {
 		case err != nil:
 			pause = min(2*pause, longest)
 		case f.failing.Swap(false):
-			f.Logger.Info("audit records are forwarded again")
+			f.Logger.Info("audit record forwarding has resumed")
 			pause = idle
 		}
 		if more {
@@ -132,7 +132,7 @@ func (f *Forwarder) send(ctx context.Context, entries []audit.Entry) (done int, 
 		switch later := f.sendOnce(ctx, entries[i:i+1]); {
 		case later == nil:
 			first, last, _ := ends(entries[:i])
-			f.Logger.Warn("audit records were refused by the receiver and are not forwarded", "from", first, "to", last, "error", err)
+			f.Logger.Warn("audit records were rejected by the receiver and are not forwarded", "from", first, "to", last, "error", err)
 			return i + 1, nil
 		case !errors.Is(later, errRefused):
 			return 0, later

@@ -26,7 +26,7 @@ type Receiver interface {
 }
 
 // errRefused means that the receiver rejects these records permanently, so a retry does not help.
-var errRefused = errors.New("the records are refused")
+var errRefused = errors.New("the receiver rejected the records")
 
 // Config describes the destination of the records.
 type Config struct {
@@ -123,10 +123,10 @@ func (w *webhookReceiver) Send(ctx context.Context, entries []audit.Entry) error
 	_, _ = io.CopyN(io.Discard, answer.Body, 64<<10) // so that the connection can be used again
 	switch answer.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
-		return fmt.Errorf("%w: the webhook answered %s", errRefused, answer.Status)
+		return fmt.Errorf("%w: the webhook returned %s", errRefused, answer.Status)
 	}
 	if answer.StatusCode/100 != 2 {
-		return fmt.Errorf("the webhook answered %s", answer.Status)
+		return fmt.Errorf("the webhook returned %s", answer.Status)
 	}
 	return nil
 }
