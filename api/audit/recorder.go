@@ -18,7 +18,7 @@ const (
 	batchSize = 256 << 10
 	// batchPause is the interval between batches, except during a flush.
 	batchPause = 100 * time.Millisecond
-	// batchTime is the timeout for committing a batch.
+	// batchTimeout is the timeout for committing a batch.
 	batchTime = 5 * time.Second
 )
 

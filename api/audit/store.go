@@ -68,7 +68,7 @@ func mark(dir string) error {
 	return nil
 }
 
-// mend truncates the unreadable lines that a power failure left at the end of a file.
+// recoverTail truncates the unreadable lines that a power failure left at the end of a file.
 func mend(name string) error {
 	for {
 		end, err := readTail(name)
@@ -129,7 +129,7 @@ func appendEntry(b []byte, r iam.AuditRecord) []byte {
 	return append(append(append(b, `","record":`...), r.Text...), "}\n"...)
 }
 
-// beginBehind restarts the log after place if its last record is earlier. Existing files are moved to a separate
+// restartAfter restarts the log after place if its last record is earlier. Existing files are moved to a separate
 // directory.
 func (s *Store) beginBehind(place iam.AuditHead) error {
 	last := s.Place().Sequence

@@ -6,12 +6,12 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// UnusedAccess returns what was not used in a number of days, of one policy or, without a name, of
-// all.
+// UnusedAccess returns the permissions that were not used in the given number of days, for one policy or, if policy is
+// empty, for all policies.
 func (c *Client) UnusedAccess(ctx context.Context, policy string, days int) (all v1.Unused, err error) {
 	first := true
 	policies, err := pages(ctx, c, v1.ListUnusedAccess, func(page *v1.Unused) []v1.UnusedPolicy {
-		if first || all.Complete { // what is not known for one page is not known for all
+		if first || all.Complete { // if one page is incomplete, so is the result
 			all, first = *page, false
 		}
 		return page.Policies

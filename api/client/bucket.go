@@ -10,12 +10,12 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Usage returns what was used from one day to another, such as 2026-12-31, added up for each hour, day or in
-// total, and the nodes that did not tell theirs.
+// Usage returns the usage between two dates, such as 2026-12-31, summed per hour, per day or in total. It also returns the
+// nodes that did not report their usage.
 func (c *Client) Usage(ctx context.Context, from, to, per string) (all []v1.Usage, silent []string, err error) {
 	when := []v1.Value{v1.From.Is(from), v1.To.Is(to), v1.Per.Is(per)}
 	answer, err := Get(ctx, c, v1.ListUsage, when...)
-	if c.config.Account != "" && errors.Is(err, &Error{Code: iam.NoSuchEntity}) { // nobody can act in a deleted account, which still gets a last bill
+	if c.config.Account != "" && errors.Is(err, &Error{Code: iam.NoSuchEntity}) { // a deleted account accepts no calls, but still needs a final bill
 		operator := *c
 		operator.config.Account = ""
 		answer, err = Get(ctx, &operator, v1.ListUsage, append(when, v1.OfAccount.Is(c.config.Account))...)
@@ -29,25 +29,25 @@ func (c *Client) GetBucketPolicy(ctx context.Context, name string) (string, erro
 	return policy, err
 }
 
-// PutBucketPolicy sets it.
+// PutBucketPolicy sets a bucket's policy.
 func (c *Client) PutBucketPolicy(ctx context.Context, name, document string) (Meta, error) {
 	_, meta, err := c.s3(ctx, http.MethodPut, name, "?policy", document)
 	return meta, err
 }
 
-// DeleteBucketPolicy removes it.
+// DeleteBucketPolicy deletes a bucket's policy.
 func (c *Client) DeleteBucketPolicy(ctx context.Context, name string) (Meta, error) {
 	_, meta, err := c.s3(ctx, http.MethodDelete, name, "?policy", "")
 	return meta, err
 }
 
-// DeleteBucket removes the record of a bucket and its policy, and nothing from the S3 server.
+// DeleteBucket deletes the record of a bucket and its policy. It deletes nothing from the S3 server.
 func (c *Client) DeleteBucket(ctx context.Context, name string) (Meta, error) {
 	_, meta, err := c.s3(ctx, http.MethodDelete, name, "", "")
 	return meta, err
 }
 
-// s3 makes a call of S3 on a bucket.
+// s3 sends an S3 request for a bucket.
 func (c *Client) s3(ctx context.Context, method, bucket, query, body string) (string, Meta, error) {
 	answer, content, err := c.send(ctx, message{
 		service: "s3", method: method, path: "/" + url.PathEscape(bucket) + query, contentType: "application/json", body: []byte(body), changes: method != http.MethodGet,

@@ -8,7 +8,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// Get makes a call of package v1 that only reads, and returns its answer:
+// Get makes a read-only call of package v1 and returns its response:
 //
 //	user, err := client.Get(ctx, c, v1.GetUser, v1.UserName.Is("alice"))
 func Get[Out any](ctx context.Context, c *Client, to v1.Call[v1.None, Out], at ...v1.Value) (Out, error) {
@@ -16,7 +16,7 @@ func Get[Out any](ctx context.Context, c *Client, to v1.Call[v1.None, Out], at .
 	return answer, err
 }
 
-// List is [Get] for a list that comes in pages. It returns the items of all pages.
+// List is [Get] for a paginated list. It returns the items of all pages.
 func List[T any, Out interface {
 	Items() []T
 	Next() string
@@ -24,18 +24,18 @@ func List[T any, Out interface {
 	return pages(ctx, c, to, func(page *Out) []T { return (*page).Items() }, at...)
 }
 
-// Do makes any call of package v1, and returns its answer.
+// Do makes any call of package v1 and returns its response.
 func Do[In, Out any](ctx context.Context, c *Client, to v1.Call[In, Out], in In, at ...v1.Value) (answer Out, meta Meta, err error) {
 	meta, err = c.call(ctx, to.Route, in, &answer, at...)
 	return answer, meta, err
 }
 
-// Change is [Do] for a change whose answer is of no interest.
+// Change is [Do] that discards the response body.
 func Change[In, Out any](ctx context.Context, c *Client, to v1.Call[In, Out], in In, at ...v1.Value) (Meta, error) {
 	return c.call(ctx, to.Route, in, nil, at...)
 }
 
-// call sends in as the body, unless it is nil or [v1.None], and decodes the answer into out, unless that is nil.
+// call sends in as the body, unless it is nil or [v1.None], and decodes the response into out, unless out is nil.
 func (c *Client) call(ctx context.Context, to v1.Route, in, out any, at ...v1.Value) (Meta, error) {
 	if _, none := in.(v1.None); none {
 		in = nil
@@ -47,7 +47,7 @@ func (c *Client) call(ctx context.Context, to v1.Route, in, out any, at ...v1.Va
 	return c.json(ctx, to, in, out, at...)
 }
 
-// pages collects all pages of a list; items takes them out of an answer.
+// listPages collects all pages of a list; items extracts the items from a response.
 func pages[T any, Out interface{ Next() string }](ctx context.Context, c *Client, to v1.Call[v1.None, Out], items func(*Out) []T, at ...v1.Value) ([]T, error) {
 	all := []T{}
 	read, end := c.reading()

@@ -12,8 +12,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// FindEndpoint returns the endpoint that the variables of the AWS tools or a profile name for IAM and
-// STS, and where it was found; an empty one if none does. Source: AWS SDKs and Tools Reference Guide,
+// FindEndpoint returns the IAM and STS endpoint from the AWS environment variables or a profile, and its
+// source. The endpoint is empty if none is configured. Source: AWS SDKs and Tools Reference Guide,
 // "Service-specific endpoints".
 func FindEndpoint(getenv func(string) string, profile string) (endpoint, source string, err error) {
 	if strings.EqualFold(getenv("AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"), "true") {
@@ -41,9 +41,9 @@ func FindEndpoint(getenv func(string) string, profile string) (endpoint, source 
 	return endpoint, source, nil
 }
 
-// FindRole returns the role that a profile asks for with role_arn, and the credentials that assume it;
-// an empty role if it asks for none. Credentials in the environment come before profiles that nobody
-// has named.
+// FindRole returns the role in a profile's role_arn, and the credentials with which to assume it. The role
+// is empty if the profile has none. Credentials in the environment take precedence unless the profile
+// argument is set.
 func FindRole(ctx context.Context, getenv func(string) string, profile string) (wanted AssumeRole, by Credentials, err error) {
 	if profile == "" && getenv("AWS_ACCESS_KEY_ID") != "" {
 		return wanted, by, nil
@@ -84,7 +84,7 @@ func FindRole(ctx context.Context, getenv func(string) string, profile string) (
 	return wanted, by, nil
 }
 
-// lookupSource returns the credentials of a source_profile. Unless it has keys of its own, the AWS tools would first assume its role.
+// lookupSource returns the credentials of a source_profile. It rejects role chaining: a source profile with a role and no keys.
 func lookupSource(ctx context.Context, getenv func(string) string, name string) (Credentials, error) {
 	p, err := readProfile(getenv, name)
 	if err != nil {

@@ -6,15 +6,15 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// HistoryQuery says which changes are wanted: the newest ones, Limit at most.
+// HistoryQuery selects changes. At most Limit are returned, starting with the newest.
 type HistoryQuery struct {
 	Limit    int
 	About    string // KIND/NAME of a record, such as user/alice; empty: all
-	From, To string // days or instants; empty: no limit
+	From, To string // dates or times; empty: no limit
 	Search   string
 }
 
-// History returns what was changed, the newest first. If older changes are gone, and it has come to them, it says when the history begins.
+// History returns changes, newest first. If it reaches the start of a history that was trimmed, since is the time of that start.
 func (c *Client) History(ctx context.Context, q HistoryQuery) (changes []v1.PastChange, since string, err error) {
 	all, marker := []v1.PastChange{}, ""
 	for len(all) < q.Limit {

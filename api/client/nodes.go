@@ -14,16 +14,16 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 )
 
-// connectTime is how long a node may take to accept a connection if there is another one to ask.
+// connectTimeout is the timeout for connecting to a node if there is another node to try.
 const connectTime = 5 * time.Second
 
-// nodes are the addresses of one store. The one that answered last is asked first.
+// nodes are the addresses of one store. The node that responded last is tried first.
 type nodes struct {
 	all []*url.URL
 	at  atomic.Uint32
 }
 
-// parseNodes reads the URLs of nodes, with commas between them.
+// parseNodes parses a comma-separated list of node URLs.
 func parseNodes(list string) (*nodes, error) {
 	n := &nodes{}
 	for text := range strings.SplitSeq(list, ",") {
@@ -38,7 +38,7 @@ func parseNodes(list string) (*nodes, error) {
 
 func (n *nodes) current() *url.URL { return n.all[int(n.at.Load())%len(n.all)] }
 
-// each has do ask one node after the other, until it reports that another cannot do better.
+// tryEach calls do for one node after another (failover), until do reports a final result or all nodes were tried.
 func (n *nodes) each(ctx context.Context, do func(node *url.URL) (final bool, err error)) error {
 	var failed []error
 	for {
@@ -55,21 +55,21 @@ func (n *nodes) each(ctx context.Context, do func(node *url.URL) (final bool, er
 	}
 }
 
-// dialing sets the time for a connection, so that a node that is switched off does not take all the
-// time there is.
+// setDialTimeout limits the time to connect, so that a node that is down does not use up the timeout of the whole
+// request.
 func (n *nodes) dialing(t *http.Transport) {
 	if len(n.all) > 1 {
 		t.DialContext = (&net.Dialer{Timeout: connectTime, KeepAlive: 30 * time.Second}).DialContext
 	}
 }
 
-// unsent reports whether a request failed before the node could get any of it.
+// isUnsent reports whether a request failed before any of it reached the node.
 func unsent(err error) bool {
 	failed, ok := errors.AsType[*net.OpError](err)
 	return ok && failed.Op == "dial"
 }
 
-// reads reports whether a request changes nothing, so that it can be repeated whatever became of it.
+// isReadOnly reports whether a request changes nothing, so that it is always safe to retry.
 func (m message) reads() bool {
 	if m.method == http.MethodGet {
 		return true
@@ -79,7 +79,7 @@ func (m message) reads() bool {
 	return err == nil && m.service == iamService.name && (strings.HasPrefix(action, "Get") || strings.HasPrefix(action, "List"))
 }
 
-// LeaveCluster takes the node that is asked out for good.
+// LeaveCluster permanently removes the client's node from the cluster.
 func (c *Client) LeaveCluster(ctx context.Context, force bool) error {
 	if len(c.nodes.all) > 1 {
 		return errors.New("several endpoints are given: specify only the node that should leave")

@@ -18,7 +18,7 @@ func (c *Client) ListPolicyVersions(ctx context.Context, arn iam.ARN) ([]PolicyV
 	return list[PolicyVersion](ctx, c, "ListPolicyVersions", form("PolicyArn", string(arn)))
 }
 
-// CreatePolicyVersion gives a managed policy a new document, which is the default from then on.
+// CreatePolicyVersion adds a version to a managed policy and makes it the default.
 func (c *Client) CreatePolicyVersion(ctx context.Context, arn iam.ARN, document string) (PolicyVersion, Meta, error) {
 	var result struct{ PolicyVersion PolicyVersion }
 	meta, err := c.query(ctx, iamService, "CreatePolicyVersion",
@@ -31,7 +31,7 @@ func (c *Client) DeletePolicyVersion(ctx context.Context, arn iam.ARN, version s
 	return c.query(ctx, iamService, "DeletePolicyVersion", form("PolicyArn", string(arn), "VersionId", version), nil)
 }
 
-// SetDefaultPolicyVersion makes a version the one that counts.
+// SetDefaultPolicyVersion makes a version the default, which is the version in effect.
 func (c *Client) SetDefaultPolicyVersion(ctx context.Context, arn iam.ARN, version string) (Meta, error) {
 	return c.query(ctx, iamService, "SetDefaultPolicyVersion", form("PolicyArn", string(arn), "VersionId", version), nil)
 }

@@ -13,8 +13,8 @@ import (
 )
 
 // runProcess gets credentials from a program. Source: AWS SDKs and Tools Reference Guide, "Process
-// credential provider". Like the AWS command line it starts the program without a shell. What the
-// program prints is never shown, since secrets may be in it.
+// credential provider". Like the AWS CLI, it starts the program without a shell. The program's standard
+// output is never shown, because it may contain secrets.
 func runProcess(ctx context.Context, command, source string) (Credentials, error) {
 	failed := func(err error) (Credentials, error) {
 		return Credentials{}, fmt.Errorf("%w: credential_process of %s: %w", ErrNoCredentials, source, err)
@@ -49,7 +49,7 @@ func runProcess(ctx context.Context, command, source string) (Credentials, error
 	}, nil
 }
 
-// told is what a program complained of, nil if of nothing.
+// stderrError returns a program's standard error output as an error, or nil if it is empty.
 func told(complaint string) error {
 	if complaint = strings.TrimSpace(complaint); complaint != "" {
 		return errors.New(complaint)

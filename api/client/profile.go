@@ -16,10 +16,10 @@ import (
 	"github.com/doorward/doorward/internal/textfile"
 )
 
-// profile is what the credentials file and the config file of the AWS tools, in this order, say of one.
+// profile holds the sections for one profile from the AWS credentials file and config file, in this order.
 type profile struct {
 	name  string
-	named bool // and not the default for want of a name
+	named bool // false if the default profile is used because none was specified
 	files [2]section
 }
 
@@ -29,8 +29,8 @@ type section struct {
 	values map[string]string
 }
 
-// readProfile reads a profile; without a name, that of AWS_PROFILE or AWS_DEFAULT_PROFILE, or else the default one. What is not
-// there is empty.
+// readProfile reads a profile. An empty name selects AWS_PROFILE or AWS_DEFAULT_PROFILE, or else the default profile. A missing
+// file or section is treated as empty.
 func readProfile(getenv func(string) string, name string) (p profile, err error) {
 	one, other := getenv("AWS_PROFILE"), getenv("AWS_DEFAULT_PROFILE")
 	if name == "" && one != "" && other != "" && one != other { // boto3 prefers the second, version 2 of the AWS CLI the first
@@ -59,7 +59,7 @@ func (p *profile) source(file int) string {
 	return fmt.Sprintf("profile %q in %s", p.name, p.files[file].file)
 }
 
-// static returns the keys that stand in a file; none is not an error.
+// staticCredentials returns the access key in one of the files. A missing key is not an error.
 func (p *profile) static(file int) (Credentials, error) {
 	values := p.files[file].values
 	creds := Credentials{
@@ -97,7 +97,7 @@ func fileOr(getenv func(string) string, variable, name string) string {
 	return filepath.Join(getenv("HOME"), ".aws", name)
 }
 
-// fileSection reads a section of a file; no file is an empty one.
+// readFileSection reads a section of a file. A missing file is treated as empty.
 func fileSection(path, header string) (section, error) {
 	text, err := textfile.Read(path, 16<<20)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -113,8 +113,8 @@ func fileSection(path, header string) (section, error) {
 	return section{path, values}, nil
 }
 
-// names reports whether the header of a section is the one that is looked for. The AWS command line writes the name of a profile
-// with a blank in quotation marks, and takes both with a blank in front of the name.
+// matchesHeader reports whether a section header is the wanted one. The AWS CLI quotes a profile name that contains a space,
+// and accepts extra spaces before the name.
 func names(title, wanted string) bool {
 	if strings.Join(strings.Fields(title), " ") == wanted {
 		return true
@@ -130,7 +130,7 @@ func names(title, wanted string) bool {
 	return len(words) == 2 && words[0] == "profile" && words[1] == profile
 }
 
-// keyValue cuts a line at the first equals sign or colon.
+// cutKeyValue splits a line at the first equals sign or colon.
 func keyValue(line string) (key, value string, found bool) {
 	at := strings.IndexAny(line, "=:")
 	if at < 0 {
@@ -139,7 +139,7 @@ func keyValue(line string) (key, value string, found bool) {
 	return line[:at], line[at+1:], true
 }
 
-// readSection reads the key = value lines under [name]. Those below a key without a value, and further in, belong to it.
+// readSection reads the key = value lines under [name]. Indented lines below a key without a value are nested in that key.
 // As in botocore, the section inherits the values of [DEFAULT], and neither it nor a key in it may appear twice.
 func readSection(r io.Reader, name string) (map[string]string, error) {
 	var found, current map[string]string // current is nil in other sections

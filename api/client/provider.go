@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// CreateProvider registers a provider. Without thumbprints, the store fetches that of its certificate.
+// CreateProvider registers a provider. Without thumbprints, the store fetches the thumbprint of the provider's certificate.
 func (c *Client) CreateProvider(ctx context.Context, address string, clients, thumbprints []string) (iam.ARN, Meta, error) {
 	parameters := url.Values{"Url": {address}}
 	members(parameters, "ClientIDList", clients)
@@ -42,7 +42,7 @@ func (c *Client) GetProvider(ctx context.Context, name string) (v1.Provider, err
 	return v1.Provider{}, err
 }
 
-// ProviderChange is what to change of a provider.
+// ProviderChange describes an update of a provider.
 type ProviderChange struct{ AddClients, RemoveClients, Thumbprints []string }
 
 // UpdateProvider adds and removes client ids and replaces the thumbprints.
@@ -72,7 +72,7 @@ func (c *Client) DeleteProvider(ctx context.Context, provider iam.ARN) (Meta, er
 	return c.query(ctx, iamService, "DeleteOpenIDConnectProvider", url.Values{"OpenIDConnectProviderArn": {string(provider)}}, nil)
 }
 
-// AllowSignIn lets people sign in to the console with a provider, or with nil no more.
+// AllowSignIn enables console sign-in (SSO) with a provider, or disables it if to is nil.
 func (c *Client) AllowSignIn(ctx context.Context, provider iam.ARN, to *v1.SignIn) (Meta, error) {
 	if to == nil {
 		return Change(ctx, c, v1.EndSignIn, v1.None{}, v1.ProviderARN.Is(string(provider)))
@@ -80,14 +80,14 @@ func (c *Client) AllowSignIn(ctx context.Context, provider iam.ARN, to *v1.SignI
 	return Change(ctx, c, v1.AllowSignIn, *to, v1.ProviderARN.Is(string(provider)))
 }
 
-// CreateSCIMToken gives the account a token with which an identity provider pushes, in the place of the one before.
+// CreateSCIMToken creates the token with which an identity provider provisions the account. It replaces the previous token.
 func (c *Client) CreateSCIMToken(ctx context.Context) (v1.SCIM, Meta, error) {
 	s, meta, err := Do(ctx, c, v1.CreateSCIMToken, v1.None{})
 	s.URL = c.Endpoint() + s.URL
 	return s, meta, err
 }
 
-// GetSCIM tells whether there is a token, and what was pushed.
+// GetSCIM reports whether the account has a SCIM token, and what has been provisioned.
 func (c *Client) GetSCIM(ctx context.Context) (v1.SCIM, error) {
 	s, err := Get(ctx, c, v1.GetSCIM)
 	s.URL = c.Endpoint() + s.URL

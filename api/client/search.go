@@ -13,7 +13,7 @@ type FoundUser struct {
 	LastUsed string   `json:"last_used,omitempty"`
 }
 
-// each returns what a function makes of each item.
+// mapSlice returns the result of a function for each item.
 func each[A, B any](all []A, to func(*A) B) []B {
 	made := make([]B, len(all))
 	for i := range all {
@@ -22,8 +22,8 @@ func each[A, B any](all []A, to func(*A) B) []B {
 	return made
 }
 
-// FindUsers lists the users with a text in their names, ignoring case; the other Find methods do the same for theirs.
-// An empty text is in every name.
+// FindUsers lists the users whose names contain text, ignoring case. The other Find methods match in the same way.
+// An empty text matches every name.
 func (c *Client) FindUsers(ctx context.Context, text string) ([]FoundUser, error) {
 	return pages(ctx, c, v1.ListUsers, func(answer *v1.Users) []FoundUser {
 		return each(answer.Users, func(u *v1.UserSummary) FoundUser {

@@ -13,10 +13,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// SaveSnapshot writes the state of the store to w, secrets sealed. A snapshot that
-// was cut short shows when it is read. With stale, what the node has heard of will do.
-// The timeout is that of each wait for more: all of a large store takes longer. The backup counts once [Client.ConfirmBackup]
-// has told the store that it is whole.
+// SaveSnapshot writes the state of the store to w, with encrypted secrets. A truncated snapshot is detected
+// when it is read. With stale, the node's local state is used even if it is out of date.
+// The client's timeout is an idle timeout here, because a large store takes longer to download. The store records the backup
+// only after [Client.ConfirmBackup].
 func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) error {
 	method, path := v1.SaveSnapshot.Request(v1.Stale.Is(stale))
 	ctx, cancel := context.WithCancelCause(ctx)
@@ -52,8 +52,8 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) erro
 	return nil
 }
 
-// ConfirmBackup tells the store that a backup was taken, and that its file is whole. Stores of earlier versions count those that
-// were sent.
+// ConfirmBackup reports to the store that a backup was saved completely. Older stores record a backup as soon as they have
+// sent it.
 func (c *Client) ConfirmBackup(ctx context.Context) error {
 	_, err := Change(ctx, c, v1.ConfirmBackup, v1.None{})
 	if errors.Is(err, &Error{Code: notFound}) {
@@ -62,10 +62,10 @@ func (c *Client) ConfirmBackup(ctx context.Context) error {
 	return err
 }
 
-// notFound is the answer of a store that does not know a call.
+// notFound is the error code of a store that does not support a call.
 const notFound iam.Code = "NotFound"
 
-// awaited has a timer run while more is awaited.
+// idleReader runs a timer during each Read, to implement an idle timeout.
 type awaited struct {
 	io.Reader
 	late  *time.Timer

@@ -12,7 +12,7 @@ var (
 	AllUsers    = form.Param{Name: "AllUsers", Kind: form.Boolean}
 )
 
-// known returns an error if the call names a user that does not exist.
+// checkUserExists returns an error if the call names a user that does not exist.
 func known(c *call.Call) error {
 	if c.Form["UserName"] == "" {
 		return nil

@@ -25,7 +25,7 @@ func describeBucket(c *call.Call, b *iam.Bucket) *v1.Bucket {
 	}
 }
 
-// storedIn is nil if that is not known. What a former owner had there is nobody's business.
+// bucketUsage returns a bucket's measured size, or nil if it is unknown. It hides a size that was measured for a previous owner.
 func storedIn(c *call.Call, b *iam.Bucket) *v1.Stored {
 	m, known := c.Node.Stored(b.Name)
 	if !known || m.Account != b.Account {
@@ -34,23 +34,23 @@ func storedIn(c *call.Call, b *iam.Bucket) *v1.Stored {
 	return &v1.Stored{Storage: m.Bytes, Objects: m.Objects, Measured: m.At.ISO()}
 }
 
-// nearlyFull reports whether a bucket has 80 % or more of what it may store.
+// isNearlyFull reports whether a bucket has reached 80% of its storage or object quota.
 func nearlyFull(c *call.Call, b *iam.Bucket) bool {
 	most, now := LimitsOf(c.View, iam.LimitsOfBucket(b.Name)), storedIn(c, b)
 	full := func(has, most uint64) bool { return most > 0 && float64(has) >= 0.8*float64(most) }
 	return most != nil && now != nil && (full(now.Storage, most.Storage) || full(now.Objects, most.Objects))
 }
 
-// SeesBucket reports whether the caller may know of a record: its own account's, or all for the
-// store's first account, which assigns buckets.
+// SeesBucket reports whether a bucket record is visible to the caller. An account sees its own records. The
+// store's first account, which assigns buckets, sees all.
 func SeesBucket(c *call.Call, b *iam.Bucket) bool {
 	return b.Account == c.Caller.Account || SeesAllBuckets(c)
 }
 
-// SeesAllBuckets reports whether the caller may know of all records: it is the operator, in its own account.
+// SeesAllBuckets reports whether all records are visible to the caller: it is the operator, acting in its own account.
 func SeesAllBuckets(c *call.Call) bool { return !c.Caller.Inside && c.Operator() }
 
-// seenBuckets yields the buckets that the caller sees and whose names come after another.
+// visibleBuckets yields the buckets that are visible to the caller, starting after a name.
 func seenBuckets(c *call.Call, after string) iter.Seq[*iam.Bucket] {
 	if SeesAllBuckets(c) {
 		return withUnrecorded(c, after, c.View.Buckets(after))
@@ -58,8 +58,8 @@ func seenBuckets(c *call.Call, after string) iter.Seq[*iam.Bucket] {
 	return withUnrecorded(c, after, c.View.BucketsWithin(c.Caller.Account, after))
 }
 
-// withUnrecorded yields, beside those with a record, the buckets that an S3 server had before the store knew of it. They
-// belong to the store's first account, which alone sees them.
+// withUnrecorded merges the buckets without a record, which existed on the S3 server before the store did, into recorded. They
+// belong to the store's first account and are visible only to it.
 func withUnrecorded(c *call.Call, after string, recorded iter.Seq[*iam.Bucket]) iter.Seq[*iam.Bucket] {
 	first := c.View.Store().Account
 	if c.Caller.Account != first {
@@ -90,8 +90,8 @@ func withUnrecorded(c *call.Call, after string, recorded iter.Seq[*iam.Bucket]) 
 	}
 }
 
-// KnownBucket is the bucket of a resource as the caller may know it, nil if the resource is in
-// none. One of another account, which has its own policy, passes for one without a record.
+// VisibleBucket returns the bucket of a resource as the caller is allowed to see it, or nil if the resource is not in a
+// bucket. A bucket of another account appears as a bucket without a record, so that its policy is not disclosed.
 func KnownBucket(c *call.Call, resource string) *iam.Bucket {
 	name := BucketOf(resource)
 	if name == "" {
@@ -137,12 +137,12 @@ func GetBucket(c *call.Call) (*v1.Bucket, error) {
 	return describeBucket(c, &b.Bucket), nil
 }
 
-// AboutBucket says that a call is about a bucket, with a record or without.
+// AboutBucket declares a bucket, with or without a record, as the subject of a call: see [call.Call.About].
 func AboutBucket(c *call.Call, name string) error {
 	return c.About(authz.Record{Table: iam.TableBuckets, Name: name}, LimitsRecord(iam.LimitsOfBucket(name)))
 }
 
-// AssignBucket gives a bucket, with its policy, to an account.
+// AssignBucket transfers a bucket, with its policy, to an account.
 func AssignBucket(c *call.Call, in *v1.Owner) (*v1.Done, error) {
 	if err := policy.CheckBucket(c.Form["Bucket"]); err != nil {
 		return nil, iam.Errorf(iam.ValidationError, "%w.", err)
@@ -170,14 +170,14 @@ func AssignBucket(c *call.Call, in *v1.Owner) (*v1.Done, error) {
 	}, true)
 }
 
-// Bucket is what the store has of a bucket. One without a record belongs to the store's
+// Bucket is the store's information about a bucket. A bucket without a record belongs to the store's
 // first account.
 type Bucket struct {
 	iam.Bucket
 	Recorded bool
 }
 
-// BucketNamed is a bucket, with a record or without.
+// BucketNamed returns a bucket, whether or not it has a record.
 func BucketNamed(c *call.Call, name string) Bucket {
 	if b, ok := c.View.Bucket(name); ok {
 		return Bucket{*b, true}
@@ -185,10 +185,10 @@ func BucketNamed(c *call.Call, name string) Bucket {
 	return Bucket{Bucket: iam.Bucket{Name: name, Account: c.View.Store().Account}}
 }
 
-// ErrNoChange ends a call that finds the bucket as it should be.
+// ErrNoChange stops a call when the bucket is already in the requested state.
 var ErrNoChange = errors.New("nothing to change")
 
-// GuardBucket has a command refused if the bucket's record, or whom its policy names, is no longer as the call sees it.
+// GuardBucket makes a command fail if the bucket's record, or a principal in its policy, has changed since the call's view.
 func GuardBucket(c *call.Call, name string, cmd iam.Command) iam.Command {
 	seen := []authz.Record{{Table: iam.TableBuckets, Name: name}}
 	if put, ok := cmd.(iam.PutBucket); ok {

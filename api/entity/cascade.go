@@ -82,7 +82,7 @@ func needToStrip(c *call.Call, h Holder, permissions ...string) error {
 	return nil
 }
 
-// stripping yields the commands that remove all policies from a group or role. It returns false if yield does.
+// yieldPolicyRemovals yields the commands that remove all policies from a group or role. It returns false if yield does.
 func stripping(h Holder, yield func(iam.Command) bool) bool {
 	for _, arn := range h.Attached {
 		if !yield(iam.DetachPolicy{From: h.Ref, Policy: arn}) {
@@ -97,7 +97,7 @@ func stripping(h Holder, yield func(iam.Command) bool) bool {
 	return true
 }
 
-// leaving yields the commands that remove all members from a group. It returns false if further commands must
+// yieldMemberRemovals yields the commands that remove all members from a group. It returns false if further commands must
 // wait until these have been applied.
 func leaving(c *call.Call, g *iam.Group, yield func(iam.Command) bool) bool {
 	if c.View.Level() >= manyLevel {
@@ -198,7 +198,7 @@ func needToDetach(c *call.Call, arn iam.ARN, from iam.Kind, holder call.Target) 
 
 var detachPermission = map[iam.Kind]string{iam.KindUser: "iam:DetachUserPolicy", iam.KindGroup: "iam:DetachGroupPolicy", iam.KindRole: "iam:DetachRolePolicy"}
 
-// detaching yields the commands that detach a policy from all holders. Its result is like that of leaving.
+// yieldDetachments yields the commands that detach a policy from all holders. Its result is like that of yieldMemberRemovals.
 func detaching(c *call.Call, arn iam.ARN, yield func(iam.Command) bool) bool {
 	if c.View.Level() >= manyLevel {
 		n, _ := c.View.Uses(arn, c.Caller.Account)
@@ -240,7 +240,7 @@ func cascade(c *call.Call, may func() error, commands iter.Seq[iam.Command]) err
 	}
 }
 
-// changedMeanwhile reports whether a step may have failed because of a concurrent change: a member was deleted
+// isConflict reports whether a step may have failed because of a concurrent change: a member was deleted
 // or added, or the policy was attached.
 func changedMeanwhile(err error) bool {
 	refused, ok := errors.AsType[*iam.Error](err)

@@ -98,7 +98,7 @@ func Lookup(c *call.Call, k iam.Kind, name string) (Holder, error) {
 	return OfRole(r), nil
 }
 
-// created returns the stored version of an entity that a call has just created, so that a retried call returns
+// findCreated returns the stored version of an entity that a call has just created, so that a retried call returns
 // the result of the first. If the entity has been deleted since, the argument it is returned.
 func created[K, T any](c *call.Call, it *T, find func(*call.Call, K) (*T, error), name K) *T {
 	if found, err := find(c, name); err == nil {

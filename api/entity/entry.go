@@ -130,7 +130,7 @@ func AttachToEntry(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 	return nil, c.Propose(iam.CreateGroup{Group: *g})
 }
 
-// spelled returns the directory's canonical form of a DN.
+// canonicalDN returns the directory's canonical form of a DN.
 func spelled(c *call.Call, dn string) (string, error) {
 	directory := c.Node.Directory(c.Caller.Account)
 	if directory == nil {

@@ -42,7 +42,7 @@ func PlacesIn(d *policy.Document, bucket string) (places []string, alone bool) {
 	return slices.Compact(places), alone
 }
 
-// Beginning returns the literal prefix of a pattern, and whether that is the whole pattern.
+// LiteralPrefix returns the literal prefix of a pattern, and whether that is the whole pattern.
 func Beginning(pattern policy.Pattern) (string, bool) {
 	var text strings.Builder
 	for _, part := range pattern {

@@ -132,7 +132,7 @@ func RemoveUserFromGroup(c *call.Call) (any, error) {
 	return nil, c.Propose(iam.RemoveUserFromGroup{User: ref(c, iam.KindUser), Group: ref(c, iam.KindGroup)})
 }
 
-// bothExist returns an error unless the group and the user that the call names both exist.
+// checkGroupAndUser returns an error unless the group and the user that the call names both exist.
 func bothExist(c *call.Call) error {
 	if _, err := GroupNamed(c, c.Form["GroupName"]); err != nil {
 		return err

@@ -19,18 +19,18 @@ import (
 	"github.com/doorward/doorward/internal/linkpath"
 )
 
-// A link lets whoever has it download an object, or a folder. It is an access key made for it, of a
-// service account whose policy allows that alone: so it outlives the session that made it, is worth no
-// more than its user at the moment of use, and ends when the service account does. A gateway serves
+// A link lets anyone who has it download an object or a folder. It is the access key of a dedicated service
+// account whose policy allows only that. A link therefore outlives the session that created it, never exceeds its
+// user's current permissions, and expires with the service account. A gateway serves
 // links under short paths; see package linkpath. Without a gateway, a link to an object for up to 7 days is a
 // presigned URL, which every S3 server accepts.
 
 const objectARN = "arn:aws:s3:::"
 
-// maxLink is for how many seconds a link lasts at most: a year.
+// maxLink is the maximum duration of a link in seconds: one year.
 const maxLink = 365 * 24 * 3600
 
-// CreateLink makes a link to an object or folder that the caller may read.
+// CreateLink creates a link to an object or folder that the caller is allowed to read.
 func CreateLink(c *call.Call, in *v1.NewLink) (*v1.Link, error) {
 	path, err := linkable(in.Resource)
 	if err != nil {
@@ -70,14 +70,14 @@ func CreateLink(c *call.Call, in *v1.NewLink) (*v1.Link, error) {
 	return link, nil
 }
 
-// narrowed reports whether the caller has a session that a policy of its own limits. It is for a purpose and a time, so that it has
-// no part in the user's links. Those of people of an LDAP directory have the policies of their person instead.
+// hasSessionPolicy reports whether a session policy restricts the caller. Such a session has a limited purpose and duration, so it
+// has no access to its user's links. LDAP sessions do not count: their policies are the user's mapped policies.
 func narrowed(c *call.Call) bool {
 	s := c.Caller.Session
 	return s != nil && len(s.Policies)+len(s.PolicyARNs) > 0 && !c.Caller.Person()
 }
 
-// linkOfSession is a link that a session signs itself: it allows no more than the session, and ends with it.
+// presignSessionLink returns a link signed with the caller's session. It allows no more than the session, and cannot outlive it.
 func linkOfSession(c *call.Call, path string, seconds int64, download bool) (*v1.Link, error) {
 	s := c.Caller.Session
 	left := int64(s.Expires-c.Now) / 1000
@@ -96,7 +96,7 @@ func linkOfSession(c *call.Call, path string, seconds int64, download bool) (*v1
 	return &v1.Link{ID: s.Key, User: s.Parent.Name, Resource: "s3://" + path, URL: url, Created: c.Now.ISO(), Expires: c.Now.Add(time.Duration(seconds) * time.Second).ISO()}, nil
 }
 
-// linkable returns the path BUCKET/KEY of the object that a text names, or that of a folder, which ends
+// parseLinkPath returns the path BUCKET/KEY of the object or folder that text names. The path of a folder ends
 // with a slash.
 func linkable(text string) (string, error) {
 	resource, err := policy.ResourceNamed(text)
@@ -122,8 +122,8 @@ func linkable(text string) (string, error) {
 
 func escaped(path string) string { return string(sigv4.AppendEscaped([]byte("/"), path, true)) }
 
-// mayLink permits the caller a link to an object or folder. A link is worth what its user is. So a session
-// that a policy of its own narrows has to be allowed all of it whatever the request.
+// authorizeLink authorizes the caller to link to an object or folder. A link has its user's permissions, so a session
+// with a session policy must have unconditional access to the whole resource.
 func mayLink(c *call.Call, path string) error {
 	if err := c.Forbidden("doorward:CreateServiceAccount", c.Caller.ARN); err != nil {
 		return err
@@ -147,8 +147,8 @@ func mayLink(c *call.Call, path string) error {
 	return nil
 }
 
-// linkHolder returns the user that the caller's links belong to. People who have none yet get one with
-// their first.
+// linkOwner returns the user that owns the caller's links. LDAP and SSO users get a shadow user with
+// their first link.
 func linkHolder(c *call.Call) (*iam.User, error) {
 	switch u := c.Caller.User; {
 	case c.Caller.Inside:
@@ -160,7 +160,7 @@ func linkHolder(c *call.Call) (*iam.User, error) {
 	return nil, iam.Errorf(iam.AccessDenied, "A link belongs to a user, and %s is not a user. Sign in as a user.", c.Caller.ARN)
 }
 
-// addLink stores a link, in the place of those of the same user that have ended.
+// addLink stores a link and deletes the expired links of the same user.
 func addLink(c *call.Call, s iam.ServiceAccount, secret string) error {
 	u, err := linkHolder(c)
 	if err == nil && (u.Name == "" || !c.Caller.Is(u.Name)) {
@@ -180,7 +180,7 @@ func addLink(c *call.Call, s iam.ServiceAccount, secret string) error {
 	return addServiceAccount(c, s, secret)
 }
 
-// presigned is the URL that gets an object for some seconds.
+// presignGet returns a presigned URL for downloading an object.
 func presigned(c *call.Call, path string, by sigv4.Credentials, seconds int64, download bool) (string, error) {
 	target := c.Node.S3 + escaped(path)
 	if download {
@@ -196,7 +196,7 @@ func presigned(c *call.Call, path string, by sigv4.Credentials, seconds int64, d
 	return r.URL.String(), err
 }
 
-// linkAnswer tells of a link what its owner may know: all but the URL, which holds a signature.
+// describeLink returns the response for a link. It omits the URL, which contains a credential.
 func linkAnswer(c *call.Call, s *iam.ServiceAccount) *v1.Link {
 	x := &v1.Link{ID: s.Key, User: s.Parent, Created: s.Created.ISO(), Expires: s.Expires.ISO()}
 	if path, ok := policy.LinkedBy(s.Policy); ok {
@@ -204,12 +204,12 @@ func linkAnswer(c *call.Call, s *iam.ServiceAccount) *v1.Link {
 	}
 	if key, ok := c.View.AccessKey(s.Key); ok {
 		shown := keyAnswer(c, key)
-		x.Expires, x.LastUsed = shown.Expires, shown.LastUsed // the greatest age of keys may end it before
+		x.Expires, x.LastUsed = shown.Expires, shown.LastUsed // the maximum key age may make it expire earlier
 	}
 	return x
 }
 
-// ListLinks lists the caller's links that have not ended, or with all those of everybody in the account.
+// ListLinks lists the caller's unexpired links or, with all, those of all users of the account.
 func ListLinks(c *call.Call) (*v1.Links, error) {
 	shown, end, err := links(c)
 	if err != nil {
@@ -222,8 +222,8 @@ func ListLinks(c *call.Call) (*v1.Links, error) {
 	return answer, nil
 }
 
-// links are those of the caller, which need no permission, or those of everybody. Who sees these learns which files others have
-// shared: that needs the permissions to list service accounts and to ask who can access a bucket.
+// findLinks returns the caller's links, which needs no permission, or those of all users. The latter reveals which files others have
+// shared, so it needs the permissions to list service accounts and to query who can access a bucket.
 func links(c *call.Call) (shown []*iam.ServiceAccount, end form.Page, err error) {
 	works := func(s *iam.ServiceAccount) bool {
 		path, _ := policy.LinkedBy(s.Policy)
@@ -255,8 +255,8 @@ func links(c *call.Call) (shown []*iam.ServiceAccount, end form.Page, err error)
 	})
 }
 
-// DeleteLink ends a link of the caller, or one of a user whose service accounts the caller may delete. Whoever has its URL is refused
-// from then on. The setting manage_service_accounts has no say: it keeps the keys of others from those who would use them.
+// DeleteLink revokes a link of the caller, or of a user whose service accounts the caller is allowed to delete. The setting
+// manage_service_accounts does not apply: its purpose is to prevent the use of other users' keys.
 func DeleteLink(c *call.Call) (*v1.Done, error) {
 	id := iam.AccessKeyID(c.Form["AccessKeyId"])
 	s, ok := c.View.ServiceAccount(id)

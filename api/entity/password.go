@@ -70,7 +70,7 @@ func SecretKeyID(c *call.Call, user iam.Ref) iam.AccessKeyID {
 	return ""
 }
 
-// chosenKey returns the access key for a password that the user has chosen. It reuses the ID of the user's
+// newPasswordKey returns the access key for a password that the user has chosen. It reuses the ID of the user's
 // existing password key, if there is one.
 func chosenKey(c *call.Call, owner iam.Ref, secret string) (*iam.AccessKey, error) {
 	if err := checkChosen(c, owner.Name, secret); err != nil {

@@ -19,7 +19,7 @@ import (
 // They then get a shadow user with their mapped policies. The store keeps synchronizing that user with the
 // directory, so that the service accounts lose access when their owner does.
 
-// personPath is the path of the shadow users of LDAP users.
+// ldapUserPath is the path of the shadow users of LDAP users.
 const personPath = "/ldap/"
 
 // EntryLevel is the first feature level at which a session records its LDAP entry. The name alone is not enough,
@@ -54,7 +54,7 @@ func Self(c *call.Call) *iam.User {
 	return &iam.User{Account: c.Caller.Account}
 }
 
-// owner returns the shadow user that will own the caller's new service account, and creates that user if necessary.
+// ensureShadowUser returns the shadow user that will own the caller's new service account, and creates that user if necessary.
 func owner(c *call.Call) (u *iam.User, err error) {
 	if c.Caller.SignedIn() {
 		u, err = keepSignedIn(c)
@@ -67,7 +67,7 @@ func owner(c *call.Call) (u *iam.User, err error) {
 	return u, err
 }
 
-// keepPerson creates or updates the caller's shadow user from the current LDAP entry.
+// ensureLDAPUser creates or updates the caller's shadow user from the current LDAP entry.
 func keepPerson(c *call.Call) (*iam.User, error) {
 	directory := c.Node.Directory(c.Caller.Account)
 	if directory == nil {
@@ -97,7 +97,7 @@ func keepPerson(c *call.Call) (*iam.User, error) {
 	return UserNamed(c, person.Name)
 }
 
-// ReviewPeople synchronizes an account's shadow users with its LDAP directory: it updates those whose policies have changed or who
+// SyncLDAPUsers synchronizes an account's shadow users with its LDAP directory: it updates those whose policies have changed or who
 // have lost access, and revokes the affected sessions. If the directory is unreachable, it returns the error and makes no further
 // changes, unless late is true: then it fails closed and treats the users as having lost access.
 func ReviewPeople(ctx context.Context, n *call.Node, account iam.AccountID, late bool) error {
@@ -161,7 +161,7 @@ func reviewSessions(ctx context.Context, n *call.Node, v *state.View, directory 
 	return nil
 }
 
-// hasMore reports whether the kept policies may allow more than the present ones: a policy has been removed, or
+// mayAllowMore reports whether the kept policies may allow more than the present ones: a policy has been removed, or
 // a new policy contains a Deny.
 func hasMore(n *call.Node, v *state.View, kept, present []iam.ARN) bool {
 	lost := slices.ContainsFunc(kept, func(arn iam.ARN) bool { return !slices.Contains(present, arn) })
@@ -171,7 +171,7 @@ func hasMore(n *call.Node, v *state.View, kept, present []iam.ARN) bool {
 	})
 }
 
-// savePerson updates a shadow user on behalf of the store. It does not recreate a user that was deleted concurrently.
+// saveShadowUser updates a shadow user on behalf of the store. It does not recreate a user that was deleted concurrently.
 func savePerson(ctx context.Context, n *call.Node, u iam.User) (err error) {
 	for range saveAttempts {
 		v := n.Store.View()
@@ -199,7 +199,7 @@ func proposeAsStore(ctx context.Context, n *call.Node, v *state.View, c iam.Comm
 	return err
 }
 
-// reviewPerson returns a shadow user updated from the directory. If the name now belongs to an entry with
+// refreshLDAPUser returns a shadow user updated from the directory. If the name now belongs to an entry with
 // another DN, that is a different user, and this one loses access.
 func reviewPerson(ctx context.Context, n *call.Node, v *state.View, directory backend.Directory, u *iam.User, late bool) (iam.User, error) {
 	now := *u

@@ -15,11 +15,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// defaultPolicySize is the limit of a policy document in bytes, white space aside,
-// where the settings name none.
+// defaultPolicySize is the default maximum size of a policy document in bytes, excluding
+// white space.
 const defaultPolicySize = 2048
 
-// CheckDocument refuses a document that is not a valid policy of its kind, or too
+// CheckDocument rejects a document that is not a valid policy of its kind, or is too
 // large.
 func CheckDocument(c *call.Call, kind policy.Kind, document string) error {
 	if err := Malformed(kind, document); err != nil {
@@ -28,7 +28,7 @@ func CheckDocument(c *call.Call, kind policy.Kind, document string) error {
 	return checkSize(c, document)
 }
 
-// CheckExported is CheckDocument for a document that another store accepted: it may say what matches nothing.
+// CheckExported is CheckDocument for a document that another store accepted. It tolerates elements that match nothing.
 func CheckExported(c *call.Call, kind policy.Kind, document string) error {
 	if err := policy.Clear([]byte(document), kind); err != nil {
 		return iam.Errorf(iam.MalformedPolicyDocument, "%s", err.Error())
@@ -43,13 +43,13 @@ func checkSize(c *call.Call, document string) error {
 	return nil
 }
 
-// PolicySize is the limit of a document in bytes, white space aside.
+// PolicySize returns the maximum size of a document in bytes, excluding white space.
 func PolicySize(c *call.Call) int {
 	return int(iam.Or(c.View.SettingsOf(c.Caller.Account).PolicySize, defaultPolicySize))
 }
 
-// Malformed names the statement, the element, what was wrong and what would be
-// right.
+// CheckSyntax rejects a malformed policy. The error names the statement, the element, the fault and the
+// valid form.
 func Malformed(kind policy.Kind, document string) error {
 	_, err := policy.Parse([]byte(document), kind)
 	var wrong *policy.Error
@@ -144,9 +144,9 @@ func ListPolicies(c *call.Call) (any, error) {
 	}{form.Listing(policies, func(p *iam.Policy) PolicyXML { return describePolicyBriefly(c, p) }), end}, err
 }
 
-// PolicyMark is where a policy stands among those that the caller may attach: the account's own,
-// those that every store has under AWS's ARNs, and for tenants the built-in ones of the store's
-// first account. No name has a colon.
+// PolicyMark returns a policy's pagination marker. Attachable policies are ordered in sections: the account's own,
+// the AWS managed policies and, for tenants, the built-in policies of the store's first account. Leading
+// colons, which no name contains, encode the section.
 func PolicyMark(c *call.Call, p *iam.Policy) string {
 	for n, account := range PolicyAccounts(c) {
 		if p.Account == account {
@@ -164,7 +164,7 @@ func PolicyAccounts(c *call.Call) []iam.AccountID {
 	return all
 }
 
-// Policies yields the policies that the caller may attach, behind a mark.
+// Policies yields the policies that the caller can attach, starting after a pagination marker.
 func Policies(c *call.Call, after string) iter.Seq[*iam.Policy] {
 	name := strings.TrimLeft(after, ":")
 	section := len(after) - len(name)
@@ -183,7 +183,7 @@ func Policies(c *call.Call, after string) iter.Seq[*iam.Policy] {
 	}
 }
 
-// attachable reports whether a policy is the account's own, or one for all.
+// isAttachable reports whether a policy is the account's own or built in.
 func attachable(c *call.Call, p *iam.Policy) bool { return p.Account == c.Caller.Account || p.Builtin }
 
 func DeletePolicy(c *call.Call) (any, error) {
@@ -209,7 +209,7 @@ func DescribeVersion(p *iam.Policy, v iam.PolicyVersion) VersionXML {
 	return VersionXML{VersionID: VersionName(v.Number), IsDefaultVersion: v.Number == p.Default, CreateDate: form.Stamp(v.Created)}
 }
 
-// version finds the version that the call names.
+// findVersion returns the policy version that the call names.
 func version(c *call.Call) (*iam.Policy, iam.PolicyVersion, error) {
 	p, err := managedPolicy(c)
 	if err != nil {
@@ -240,9 +240,9 @@ func CreatePolicyVersion(c *call.Call) (any, error) {
 	return versionResult{createdVersion(c, p, text, makeDefault)}, nil
 }
 
-// createdVersion describes the version that was made of a policy. Somebody else may have made
-// one in between, so it is the first from the next number on that holds the text, or that number
-// if the version was deleted again.
+// createdVersion describes the version that the call has just created. Another caller may have created one
+// concurrently, so it is the first new version that has the text. If that version was already deleted, the
+// expected number is reported.
 func createdVersion(c *call.Call, before *iam.Policy, text string, isDefault bool) VersionXML {
 	p := created(c, before, PolicyAt, before.ARN())
 	for _, v := range p.Versions {
@@ -268,7 +268,7 @@ func ListPolicyVersions(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	// Clients that make room delete the last of the list, so the newest comes first, as in AWS.
+	// Clients at the version limit delete the last version of the list, so the newest comes first, as in AWS.
 	name := func(v iam.PolicyVersion) string { return fmt.Sprintf("%010d", math.MaxUint32-v.Number) }
 	versions, end, err := call.PagedSlice(c, p.Versions, name, call.Every)
 	return struct {
@@ -395,7 +395,7 @@ func ListEntitiesForPolicy(c *call.Call) (any, error) {
 // holderMark orders the holders of a policy as the view does.
 func holderMark(ref iam.Ref) string { return fmt.Sprintf("%d %s", ref.Kind, iam.Fold(ref.Name)) }
 
-// holders yields those who hold a policy behind a mark.
+// listHolders yields the users, groups and roles that use a policy, starting after a pagination marker.
 func holders(c *call.Call, arn iam.ARN, after string) iter.Seq[Holder] {
 	return func(yield func(Holder) bool) {
 		for _, kind := range []iam.Kind{iam.KindUser, iam.KindGroup, iam.KindRole} {
@@ -414,8 +414,8 @@ func holders(c *call.Call, arn iam.ARN, after string) iter.Seq[Holder] {
 	}
 }
 
-// usage yields the entities behind another of their kind that the PolicyUsageFilter asks for: those whose
-// boundary the policy is, or those that have it attached.
+// listUses yields the entities of one kind, starting after a given entity, that match the PolicyUsageFilter: they have
+// the policy as their permissions boundary, or attached.
 func usage(c *call.Call, arn iam.ARN, after iam.Ref) iter.Seq[iam.Ref] {
 	if c.Form["PolicyUsageFilter"] == "PermissionsBoundary" {
 		return c.View.BoundaryBehind(arn, after)
@@ -423,7 +423,7 @@ func usage(c *call.Call, arn iam.ARN, after iam.Ref) iter.Seq[iam.Ref] {
 	return c.View.AttachedBehind(arn, after)
 }
 
-// used reports whether somebody has a policy as the PolicyUsageFilter asks.
+// isUsed reports whether any entity uses a policy in the way that the PolicyUsageFilter selects.
 func used(c *call.Call, arn iam.ARN) bool {
 	attached, bounds := c.View.Uses(arn, c.Caller.Account)
 	if c.Form["PolicyUsageFilter"] == "PermissionsBoundary" {
@@ -432,7 +432,7 @@ func used(c *call.Call, arn iam.ARN) bool {
 	return attached > 0
 }
 
-// wants reports whether the EntityFilter lets entities of kind k through.
+// matchesEntityFilter reports whether the EntityFilter includes entities of kind k.
 func wants(c *call.Call, k iam.Kind) bool {
 	filter := c.Form["EntityFilter"]
 	return filter == "" || strings.EqualFold(filter, k.String())

@@ -76,7 +76,7 @@ func ShownPolicy(document string, names *iam.Names, to iam.AccountID) string {
 	return policy.RenamePrincipals(document, func(name string) string { return cmp.Or(written[name], name) })
 }
 
-// nobody returns the reason why a policy's principal can match no caller, or "" if it may match one.
+// explainInvalidPrincipal returns the reason why a policy's principal can match no caller, or "" if it may match one.
 func nobody(c *call.Call, p policy.Principal) string {
 	arn := iam.ARN(p.Value)
 	kind, name, _ := strings.Cut(arn.Resource(), "/")
@@ -115,7 +115,7 @@ func nobody(c *call.Call, p policy.Principal) string {
 	return ""
 }
 
-// meantARN suggests the ARN of a principal with the same name in a different case or under a different path.
+// suggestARN suggests the ARN of a principal with the same name in a different case or under a different path.
 func meantARN(exists bool, arn func() iam.ARN) string {
 	if !exists {
 		return ""

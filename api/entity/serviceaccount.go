@@ -20,7 +20,7 @@ import (
 //     SSO users, who have no key.
 //   - Any other caller needs the permission on the user and, for changes, the setting
 //     manage_service_accounts. Operations that delegate the user's permissions also require the
-//     permission to create its access keys: see [empowers].
+//     permission to create its access keys: see [authorizeDelegation].
 func authorizeOwner(c *call.Call, permission, user string) (*iam.User, error) {
 	if isSelf(c, user) {
 		return Self(c), c.Forbidden(permission, c.Caller.ARN)
@@ -45,7 +45,7 @@ func isSelf(c *call.Call, user string) bool {
 	return self != nil && (user == "" || iam.Fold(user) == iam.Fold(self.Name))
 }
 
-// empowers authorizes the caller to delegate a user's permissions through a service account. That is equivalent
+// authorizeDelegation authorizes the caller to delegate a user's permissions through a service account. That is equivalent
 // to creating an access key for the user, so it requires the same permission.
 func empowers(c *call.Call, user string) error {
 	if isSelf(c, user) {
@@ -54,7 +54,7 @@ func empowers(c *call.Call, user string) error {
 	return c.Need("iam:CreateAccessKey", UserTarget(c, user))
 }
 
-// manages reports whether the caller is allowed to change a user's service accounts, without recording a use of the permission.
+// canManage reports whether the caller is allowed to change a user's service accounts, without recording a use of the permission.
 func manages(c *call.Call, user string) bool {
 	policies := authz.NewReader().Read(c.Caller.Policies)
 	if isSelf(c, user) {
@@ -67,7 +67,7 @@ func manages(c *call.Call, user string) bool {
 	return c.Allows(policies, "doorward:UpdateServiceAccount", on) && c.Allows(policies, "iam:CreateAccessKey", on)
 }
 
-// onlyShows reports whether a service account permission is read-only.
+// isReadOnly reports whether a service account permission is read-only.
 func onlyShows(permission string) bool {
 	return permission == "doorward:ListServiceAccounts" || permission == "doorward:GetServiceAccount"
 }
@@ -95,7 +95,7 @@ func Owns(c *call.Call, s *iam.ServiceAccount) bool {
 	return self != nil && s.Account == self.Account && iam.Fold(s.Parent) == iam.Fold(self.Name)
 }
 
-// serviceAccountAnswer returns the response for a service account. It includes name, description and policy only if ToldOf allows it.
+// describeServiceAccount returns the response for a service account. It includes name, description and policy only if CanSeeDetails allows it.
 func serviceAccountAnswer(c *call.Call, s *iam.ServiceAccount) *v1.ServiceAccount {
 	x := &v1.ServiceAccount{ID: s.Key, Parent: s.Parent, Status: s.Status.String(), Created: s.Created.ISO()}
 	if key, ok := c.View.AccessKey(s.Key); ok {
@@ -169,7 +169,7 @@ func addServiceAccount(c *call.Call, s iam.ServiceAccount, secret string) error 
 	return c.ProposeSecret(iam.CreateServiceAccount{ServiceAccount: s, Key: key})
 }
 
-// opens reports whether secret is the secret of an access key.
+// isSecretOf reports whether secret is the secret of an access key.
 func opens(c *call.Call, id iam.AccessKeyID, secret string) bool {
 	key, ok := c.View.AccessKey(id)
 	return ok && HasSecret(c, key, secret)
@@ -207,7 +207,7 @@ func ListServiceAccounts(c *call.Call) (*v1.ServiceAccounts, error) {
 	return answer, nil
 }
 
-// ToldOf reports whether the caller is allowed to see a service account's name, description and policy.
+// CanSeeDetails reports whether the caller is allowed to see a service account's name, description and policy.
 func ToldOf(c *call.Call, s *iam.ServiceAccount) bool {
 	return Owns(c, s) || c.View.Settings().ManageServiceAccounts
 }
@@ -236,7 +236,7 @@ func serviceAccounts(c *call.Call) ([]*iam.ServiceAccount, form.Page, error) {
 	return call.Searched(c, from, func(s *iam.ServiceAccount) string { return string(s.Key) }, func(s *iam.ServiceAccount) bool { return !s.IsLink() && matchesOne(c, s) })
 }
 
-// matchesOne reports whether the search matches a service account's key or, if they are visible, its name or description.
+// matchesSearch reports whether the search matches a service account's key or, if they are visible, its name or description.
 func matchesOne(c *call.Call, s *iam.ServiceAccount) bool {
 	return c.Matches(string(s.Key)) || ToldOf(c, s) && c.Matches(s.Label, s.Description)
 }
@@ -296,7 +296,7 @@ func UpdateServiceAccount(c *call.Call, in *v1.ServiceAccountChange) (*v1.Servic
 	return serviceAccountAnswer(c, s), nil
 }
 
-// secretFromElsewhere validates and encrypts an imported secret.
+// sealImportedSecret validates and encrypts an imported secret.
 func secretFromElsewhere(c *call.Call, id iam.AccessKeyID, secret string) (iam.Sealed, error) {
 	if _, err := ImportedID(c, "", string(id), secret); err != nil {
 		return nil, err

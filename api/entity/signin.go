@@ -29,7 +29,7 @@ const defaultSignInAge = 30 * 24 * 3600
 // PersonLevel is the first feature level that supports the shadow users of SSO users.
 const PersonLevel = 9
 
-// standIn returns the shadow user for an SSO session, updated for that sign-in. Its ID is empty if it is not stored yet.
+// shadowUserFor returns the shadow user for an SSO session, updated for that sign-in. Its ID is empty if it is not stored yet.
 func standIn(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 	key := sha256.Sum256([]byte(s.Person.Provider + "\n" + s.Person.Subject + "\n" + string(role.ARN())))
 	u := iam.User{Account: role.Account, Name: fmt.Sprintf("%.55s-%.4x", s.Name, key), Path: signInPath, Role: role.ARN(), Person: s.Person, SignedIn: s.Issued, Status: iam.Active}
@@ -51,10 +51,10 @@ func standIn(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 	return u
 }
 
-// proofLevel is the first feature level at which shadow users, like SSO sessions, record the provider that authenticated them.
+// providerTagLevel is the first feature level at which shadow users, like SSO sessions, record the provider that authenticated them.
 const proofLevel = 10
 
-// proofOf returns the tags that record a shadow user's provider and source identity.
+// providerTags returns the tags that record a shadow user's provider and source identity.
 func proofOf(u *iam.User) []iam.Tag {
 	provider := iam.Provider{Account: u.Account, URL: u.Person.Provider}
 	return []iam.Tag{{Key: iam.ProviderTag, Value: string(provider.ARN())}, {Key: iam.SourceIdentityTag, Value: u.Person.Provider + ":" + u.Person.Subject}}
@@ -72,7 +72,7 @@ func Renewal(v *state.View, role *iam.Role, s *iam.Session) []iam.Command {
 	return []iam.Command{iam.KeepPerson{User: u}}
 }
 
-// keepSignedIn returns the caller's shadow user, and creates it if necessary, to own a service account.
+// ensureSSOUser returns the caller's shadow user, and creates it if necessary, to own a service account.
 func keepSignedIn(c *call.Call) (*iam.User, error) {
 	u := standIn(c.View, c.Caller.Role, c.Caller.Session)
 	if u.ID == "" {
@@ -116,7 +116,7 @@ func ReviewSignIns(ctx context.Context, n *call.Node) error {
 	return nil
 }
 
-// reviewed returns the command that a review requires for a shadow user, or nil if there is none.
+// reviewSSOUser returns the command that a review requires for a shadow user, or nil if there is none.
 func reviewed(n *call.Node, v *state.View, role *iam.Role, u *iam.User) iam.Command {
 	if u.Status == iam.Active && !comesBack(n, v, role, u) {
 		n.Log.Info("disabling the service accounts of an SSO user who no longer signs in", slog.String("user", u.Name), slog.String("signed_in", u.SignedIn.ISO()))
@@ -131,7 +131,7 @@ func reviewed(n *call.Node, v *state.View, role *iam.Role, u *iam.User) iam.Comm
 	return iam.SetTags{On: u.Ref(), Set: proof} // the user was created at a lower feature level
 }
 
-// comesBack reports whether an SSO user's last sign-in is still valid.
+// isSignInValid reports whether an SSO user's last sign-in is still valid.
 func comesBack(n *call.Node, v *state.View, role *iam.Role, u *iam.User) bool {
 	p, ok := v.Provider(u.Account, u.Person.Provider)
 	return ok && p.SignIn != nil && trusts(role, p) && iam.At(n.Now()) < signInEnds(v, u)
@@ -146,7 +146,7 @@ func trusts(role *iam.Role, p *iam.Provider) bool {
 	})
 }
 
-// signInEnds returns when an SSO user's keys expire unless the user signs in again.
+// signInExpiry returns when an SSO user's keys expire unless the user signs in again.
 func signInEnds(v *state.View, u *iam.User) iam.Time {
 	return u.SignedIn + 1000*iam.Time(iam.Or(v.Settings().MaxSignInAge, defaultSignInAge))
 }

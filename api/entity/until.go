@@ -11,7 +11,7 @@ import (
 // Expires is an extension to the AWS API: the expiration time of an attachment or membership, or "never".
 var Expires = form.Param{Name: "Expires", Min: 1, Max: 64}
 
-// ending parses the Expires parameter. If set is true and expires is zero, the grant does not expire.
+// readExpires parses the Expires parameter. If set is true and expires is zero, the grant does not expire.
 func ending(c *call.Call) (set bool, expires iam.Time, err error) {
 	switch text := c.Form["Expires"]; text {
 	case "":
@@ -38,7 +38,7 @@ func ParseExpires(text string) (iam.Time, error) {
 
 func ended(c *call.Call, expires iam.Time) bool { return expires != 0 && expires <= c.Now }
 
-// running counts the attachments that have not expired.
+// countUnexpired counts the attachments that have not expired.
 func running(c *call.Call, until []iam.Until[iam.ARN]) (n int) {
 	for _, a := range until {
 		if !ended(c, a.Expires) {

@@ -52,7 +52,7 @@ func readUser(c *call.Call) (iam.User, error) {
 	return u, boundaryExists(c, u.Boundary)
 }
 
-// boundaryExists rejects a permissions boundary whose policy does not exist.
+// checkBoundary rejects a permissions boundary whose policy does not exist.
 func boundaryExists(c *call.Call, arn iam.ARN) error {
 	if arn == "" {
 		return nil

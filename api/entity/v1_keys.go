@@ -47,7 +47,7 @@ const (
 	soonOver = 14 * day
 )
 
-// replaced reports whether the owner of an expiring key has a newer active key that outlives it.
+// isReplaced reports whether the owner of an expiring key has a newer active key that outlives it.
 func replaced(c *call.Call, k *iam.AccessKey, ends iam.Time) bool {
 	for other := range c.View.KeysOf(k.Owner) {
 		until := authz.KeyExpires(other, c.View.Settings())
@@ -58,7 +58,7 @@ func replaced(c *call.Call, k *iam.AccessKey, ends iam.Time) bool {
 	return false
 }
 
-// showsKey reports whether a key matches the call's filters. Links are meant to expire, so they never count as old, unused or expiring.
+// matchesKeyFilters reports whether a key matches the call's filters. Links are meant to expire, so they never count as old, unused or expiring.
 func showsKey(c *call.Call, k *iam.AccessKey) bool {
 	kind := kindOfKey(c, k)
 	if !c.Matches(string(k.ID), keyUser(c, k)) || c.Form["kind"] != "" && c.Form["kind"] != kind {

@@ -39,7 +39,7 @@ func SummarizePolicies(c *call.Call) (*v1.Policies, error) {
 	return answer, err
 }
 
-// verdicts caches lint results by policy document.
+// lintCache caches lint results by policy document.
 var verdicts = call.NewRecent[string, v1.Verdict]()
 
 func verdictOn(p *iam.Policy) v1.Verdict {

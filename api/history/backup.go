@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/internal/seal"
 )
 
-// BackupOf returns the records of one item of a backup, such as user/alice, as [Restore] takes them.
+// BackupOf returns the records of one item of a backup, such as user/alice, in the format that [Restore] accepts.
 func BackupOf(s *wire.Snapshot, account iam.AccountID, name string) ([]byte, error) {
 	return backup.Records(s.View, s.Header.Time, account, name)
 }

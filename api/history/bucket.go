@@ -48,7 +48,7 @@ func (s *sight) withUnrecordedBuckets(changed []iam.Changed, removed, added bool
 	return changed
 }
 
-// ownerName names the account of a bucket, as far as the caller may know it.
+// ownerName returns the account of a bucket, or a placeholder if the caller is not allowed to see it.
 func (s *sight) ownerName(b *iam.Bucket) string {
 	if b.Account != s.Caller.Account && !s.Operator() {
 		return string(otherAccount)
@@ -74,8 +74,8 @@ func blockOf(b *iam.Bucket) string {
 	return cmp.Or(strings.Join(on, ", "), "nothing blocked")
 }
 
-// bucket returns a bucket with the statement for the blocks of public access that will apply. Only undoing a change of the
-// bucket's own block changes that block: a backup does not.
+// planBucket returns the bucket to restore, with the statement for the public access blocks that will apply. The bucket's own
+// block changes only when a change of that block is undone, never by a restore from a backup.
 func (u *undoing) bucket(t *target) (iam.Change, error) {
 	b := entity.Bucket{Bucket: *t.to.Bucket}
 	own, block := entity.OwnPolicy(b.Policy)

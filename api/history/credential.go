@@ -11,7 +11,7 @@ import (
 )
 
 // A secret that was replaced, or deleted without its owner, may have been retired because it leaked. Undo restores it as disabled
-// unless the caller asks otherwise. A secret that was deleted together with its user or account works again.
+// unless the caller overrides that. A secret that was deleted together with its user or account works again.
 
 // ownerDeletion is the deletion of a user or account by one call, which may have taken several changes.
 type ownerDeletion struct {
@@ -64,7 +64,7 @@ func (u *undoing) credentialsIn(e *iam.HistoryEntry) *credentials {
 	return c
 }
 
-// keep returns why a credential stays as it is although its change is undone, or "" if it does not. A credential that was changed
+// skipReason returns why a credential is not restored although its change is undone, or "" if it is. A credential that was changed
 // again is not restored along with something else, and a credential that its user changed is restored only by that user.
 func (c *credentials) keep(r *iam.Changed, t *target) string {
 	k, sa := r.Was.AccessKey, r.Was.ServiceAccount
@@ -89,7 +89,7 @@ func (c *credentials) keep(r *iam.Changed, t *target) string {
 		id, parent = k.ID, k.Owner
 	}
 	actor, key := c.entry.Actor, c.keys[id]
-	later := c.later[place{iam.TableAccessKeys, "", string(id)}] // which service accounts have, too
+	later := c.later[place{iam.TableAccessKeys, "", string(id)}] // service accounts have an access key record too
 	byUser := actor.Account() == parent.Account && iam.Fold(entity.UserOf(actor)) == iam.Fold(parent.Name) && !c.freed[place{iam.TableUsers, parent.Account, iam.Fold(parent.Name)}]
 	switch {
 	case sa != nil && sa.IsLink() && key != nil && c.revokes(key):
@@ -104,7 +104,7 @@ func (c *credentials) keep(r *iam.Changed, t *target) string {
 	return ""
 }
 
-// silent is the reason of the key of a service account, which is told of once.
+// noMessage is the skip reason for the key of a service account. Only the service account itself is reported.
 const silent = "-"
 
 func stays(what string, id iam.AccessKeyID, why string) string {
@@ -131,7 +131,7 @@ func (s *sight) opens(k *iam.AccessKey) bool {
 }
 
 // isSameSecret compares two versions of an access key. Their encrypted secrets differ after a rotation of the encryption key.
-// If one cannot be decrypted, the time decides at which the secret was set.
+// If one cannot be decrypted, the times at which the secrets were set are compared.
 func (s *sight) isSameSecret(a, b *iam.AccessKey) bool {
 	if len(a.Secret) > 0 && bytes.Equal(a.Secret, b.Secret) {
 		return true

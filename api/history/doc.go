@@ -1,6 +1,6 @@
-// Package history shows what was changed in a store, and takes it back.
+// Package history lists the changes of a store and undoes them.
 //
-// Start with [List] and [Undo]. A change is shown by its effects (show.go), in which no secret is. It is taken back by one command
-// that has the records as they were (undo.go), merged with what has changed since (merge.go). Credentials, references by name
-// and buckets have rules of their own (credential.go, reference.go, bucket.go).
+// Start with [List] and [Undo]. A change is shown as its effects (show.go), which contain no secrets. It is undone by one command
+// that holds the previous records (undo.go), after a three-way merge with later changes (merge.go). Credentials, references by
+// name and buckets have their own rules (credential.go, reference.go, bucket.go).
 package history

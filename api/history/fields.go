@@ -7,10 +7,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Records of a backup can be forged. Package effect judges the fields that calls change; this file keeps the others as they are.
+// Backup records can be forged. The guard authorizes the fields that API calls can change; this file preserves all other fields.
 
-// fromBackup are the fields that a backup changes in a record that exists. All others stay, also those that are added later.
-// The ID is among them so that the store refuses the record of a namesake.
+// restorableFields is the allowlist of fields that a backup can change in an existing record.
+// It includes the ID, so that the store rejects the record of a different entity with the same name.
 var fromBackup = map[iam.Table][]string{
 	iam.TableUsers:    {"ID", "Name", "Path", "Tags", "POSIX", "Groups", "GroupsUntil", "Attached", "AttachedUntil", "Inline", "Boundary", "Origin"},
 	iam.TableGroups:   {"ID", "Name", "Path", "Attached", "AttachedUntil", "Inline", "Origin"},
@@ -20,7 +20,7 @@ var fromBackup = map[iam.Table][]string{
 	iam.TableLimits:   {"Limits"},
 }
 
-// asItWas is a record as the backup has it, over the one that there is now.
+// overlayBackup returns the current record with the restorable fields of the backup's record.
 func asItWas(was, now iam.Change) iam.Change {
 	to, _ := merge(now, now, now) // a copy
 	for field, value := range recordIn(&was).Fields() {
@@ -49,13 +49,13 @@ func asItWas(was, now iam.Change) iam.Change {
 	return to
 }
 
-// ownPolicy is the policy of a bucket without the statement for its public access block, which is not restored over another.
+// ownPolicy returns a bucket's policy without the statement for its public access block, which a restore does not overwrite.
 func ownPolicy(b *iam.Bucket) string {
 	own, _ := entity.OwnPolicy(b.Policy)
 	return own
 }
 
-// proofIn returns the tags that say who has signed in, and where.
+// identityTags returns the tags that record an SSO user's provider and source identity.
 func proofIn(tags []iam.Tag) []iam.Tag {
 	return slices.DeleteFunc(slices.Clone(tags), func(t iam.Tag) bool { return !t.Proves() })
 }

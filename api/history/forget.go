@@ -12,8 +12,8 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// Forget has all nodes remove from their history what is about a user or an account that is gone, and the name of a user where it
-// has changed something else.
+// Forget erases a deleted user or account from the history on all nodes. It also erases a user's name from the changes that the
+// user made to other records.
 func Forget(c *call.Call, in *v1.ToForget) (*v1.Forgotten, error) {
 	if err := cmp.Or(kept(c), mayTakeBack(c)); err != nil {
 		return nil, err
@@ -43,16 +43,16 @@ func Forget(c *call.Call, in *v1.ToForget) (*v1.Forgotten, error) {
 type forgetting struct {
 	*call.Call
 	of      string
-	ids     map[iam.UniqueID]bool // of all who had the name, and are gone
+	ids     map[iam.UniqueID]bool // of all deleted users that had the name
 	allIDs  map[iam.UniqueID]bool // of all users of the account, past and present
-	texts   map[string]bool       // by which they are found
+	texts   map[string]bool       // the identifiers to erase
 	gone    []iam.Forgotten
 	changes int
-	last    iam.Time // when the last record went
-	other   bool     // somebody has the name now
+	last    iam.Time // of the newest affected change
+	other   bool     // another user has the name now
 }
 
-// each calls do for the entries of the history, the newest first.
+// forEachEntry calls do for each entry of the history, newest first.
 func (f *forgetting) each(do func(*iam.HistoryEntry)) error {
 	u := undoing{sight: sight{Call: f.Call}}
 	if err := u.current(); err != nil {
@@ -113,7 +113,7 @@ func (f *forgetting) user(name string) error {
 			delete(f.ids, u.ID)
 		}
 	}
-	if exists && len(f.ids) == 0 { // it is no namesake of somebody who is gone
+	if exists && len(f.ids) == 0 { // no deleted user had the same name
 		return f.exists()
 	}
 	if err := f.each(func(e *iam.HistoryEntry) { f.collect(e, taken) }); err != nil {
@@ -126,8 +126,8 @@ func (f *forgetting) user(name string) error {
 	return f.found(nil)
 }
 
-// collect notes what is found of the users in an entry. Whatever they had is deleted after it was made, so the newest entry about it
-// says whose it was.
+// collect gathers the identifiers of the deleted users from an entry. Entries are read newest first, so the deletion of a key,
+// which identifies its owner, is seen before its creation.
 func (f *forgetting) collect(e *iam.HistoryEntry, taken map[string]bool) {
 	about := f.texts[string(e.Actor)]
 	for i := range e.Changed {
@@ -144,7 +144,7 @@ func (f *forgetting) collect(e *iam.HistoryEntry, taken map[string]bool) {
 					}
 				}
 			case c.AccessKey != nil && c.AccessKey.Owner.Account == f.Caller.Account && (f.ids[r.Owner] || f.texts[string(c.AccessKey.ID)]):
-				// The id of a key can be chosen, and a digest does not say which kind of text it stands for.
+				// A key's ID can be chosen freely, and a digest does not identify the kind of text that it was computed from.
 				if id := string(c.AccessKey.ID); !f.allIDs[iam.UniqueID(id)] && !strings.HasPrefix(id, "arn:") {
 					f.texts[id] = true
 				}
@@ -157,7 +157,7 @@ func (f *forgetting) collect(e *iam.HistoryEntry, taken map[string]bool) {
 	}
 }
 
-// actors are the ARNs under which a user makes changes: its own, and that of the role session of somebody of an identity provider.
+// actorARNs returns the ARNs under which a user makes changes: its own and, for an SSO user, that of the role session.
 func actors(u *iam.User) []iam.ARN {
 	all := []iam.ARN{u.ARN()}
 	if role, _, session := u.SignInRole(); role.Name != "" {
@@ -182,7 +182,7 @@ func (f *forgetting) found(err error) error {
 	return err
 }
 
-// stays says what other places still have.
+// describeRemains lists the places that still contain the erased data.
 func (f *forgetting) stays() []string {
 	all := []string{
 		fmt.Sprintf("Backups from before %s still contain %s. Delete them and their copies.", f.last.ISO(), f.of),

@@ -9,8 +9,8 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// limited reports whether a record has limits, and whose they are. The store keeps limits as records of its own, those of a user
-// under its unique id. A user who is neither among the other records nor in the caller's account has that id as name, and no account.
+// limitsOwner reports whether a record holds limits, and returns their owner. Limits are separate records, and a user's are keyed by
+// its unique ID. If the user is neither among the other records nor in the caller's account, the result has that ID as its name and no account.
 func (s *sight) limited(r *iam.Changed, others []iam.Changed) (who iam.Ref, is bool) {
 	table, _, name := state.KeyOf(r.Is)
 	if table != iam.TableLimits {
@@ -41,8 +41,8 @@ func (s *sight) limited(r *iam.Changed, others []iam.Changed) (who iam.Ref, is b
 	return cmp.Or(s.users[name], iam.Ref{Kind: iam.KindUser, Name: strings.ToUpper(id)}), true
 }
 
-// ownLimits reports whether a record has the limits of the caller's account or of something in it. What another tenant did to a
-// bucket of the same name is not among them.
+// isOwnLimits reports whether a record holds the limits of the caller's account or of a user or bucket in it. It excludes another
+// tenant's changes to a bucket of the same name.
 func (s *sight) ownLimits(e *iam.HistoryEntry, r *iam.Changed) bool {
 	who, is := s.limited(r, e.Changed)
 	by := e.Actor.Account()

@@ -18,20 +18,20 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// mostRead is how many changes an answer reads. One that ends there has those found so far.
+// maxScanned is the maximum number of changes scanned for one response. At that limit, the response has the matches so far and a marker.
 const mostRead = 50_000
 
-// sight is what the caller may see of the history: as much as of the audit log.
+// viewer is the caller's view of the history. Visibility follows the permissions for the audit log.
 type sight struct {
 	*call.Call
-	account bool         // what is in the caller's account
-	store   bool         // and the store's own records
-	own     iam.UniqueID // without account: only what this user has done to its own service accounts
+	account bool         // sees the records of the caller's account
+	store   bool         // also sees the store's own records
+	own     iam.UniqueID // if account is false: sees only this user's changes to its own service accounts
 
 	users map[string]iam.Ref // of the account, by the names of their limits; nil: not needed yet
 }
 
-// kept refuses calls to a node without a history.
+// checkHistoryEnabled rejects calls to a node without a history.
 func kept(c *call.Call) error {
 	if c.Node.History == nil {
 		return iam.Errorf(form.NotFound, "This node has no change history.")
@@ -39,7 +39,7 @@ func kept(c *call.Call) error {
 	return nil
 }
 
-// see finds out what the caller may see.
+// newViewer determines which changes the caller is allowed to see.
 func see(c *call.Call) (sight, error) {
 	s := sight{Call: c}
 	if err := kept(c); err != nil {
@@ -61,12 +61,12 @@ func see(c *call.Call) (sight, error) {
 	return s, nil
 }
 
-// of returns the records of a change that the caller may see.
+// visibleRecords returns the records of a change that the caller is allowed to see.
 func (s *sight) of(e *iam.HistoryEntry) (seen []iam.Changed) {
 	if !s.account && (e.Actor.Account() != s.Caller.Account || !s.Caller.Is(entity.UserOf(e.Actor))) {
 		return nil
 	}
-	var limits []iam.Changed // of users, which the store keeps for itself
+	var limits []iam.Changed // of users; these records belong to no account
 	for _, r := range withoutDerived(e) {
 		account := state.AccountOf(&r.Was)
 		if account == "" {
@@ -89,7 +89,7 @@ func (s *sight) of(e *iam.HistoryEntry) (seen []iam.Changed) {
 	return seen
 }
 
-// isOwnAlias reports whether a change is only of the alias of the caller's account. The rest of that record is the operator's.
+// isOwnAlias reports whether a change affects only the alias of the caller's account. The rest of that record belongs to the operator.
 func (s *sight) isOwnAlias(r *iam.Changed) bool {
 	if r.Was.Account == nil || r.Is.Account == nil || r.Is.Account.ID != s.Caller.Account || r.Was.Account.Alias == r.Is.Account.Alias {
 		return false
@@ -108,7 +108,7 @@ func (s *sight) serviceAccount(r *iam.Changed) bool {
 	return r.Was.ServiceAccount != nil || r.Was.AccessKey != nil && r.Was.AccessKey.Owner.Kind == iam.KindServiceAccount
 }
 
-// idOf names a change: the index of its entry in the log, and which command of that entry it was behind the first.
+// idOf returns the ID of a change: the index of its Raft entry and, except for the first command, its position in that entry.
 func idOf(e *iam.HistoryEntry) string {
 	if e.Command == 0 {
 		return strconv.FormatUint(uint64(e.Index), 10)
@@ -128,7 +128,7 @@ func describe(e *iam.HistoryEntry) v1.PastChange {
 	return x
 }
 
-// otherAccount stands for a caller of another tenant.
+// otherAccount is the placeholder for a caller of another tenant.
 const otherAccount iam.ARN = "another account"
 
 // describe is [describe] without the names of other tenants' principals, who can change a bucket if its policy allows them to.
@@ -140,7 +140,7 @@ func (s *sight) describe(e *iam.HistoryEntry) v1.PastChange {
 	return x
 }
 
-// List returns what was changed, the newest first.
+// List returns changes, newest first.
 func List(c *call.Call) (*v1.History, error) {
 	s, err := see(c)
 	if err != nil {
@@ -188,7 +188,7 @@ func List(c *call.Call) (*v1.History, error) {
 	return answer, nil
 }
 
-// subject returns the record whose changes are wanted, as KIND/NAME; empty: all. An account may be given by its name.
+// parseSubject returns the record to filter by, as KIND/NAME, or "" for all records. An account can be specified by name.
 func subject(c *call.Call) (string, error) {
 	about := c.Form["about"]
 	kind, name, _ := strings.Cut(about, "/")
@@ -204,7 +204,7 @@ func subject(c *call.Call) (string, error) {
 	return about, nil
 }
 
-// beginning returns before which entry an answer begins, and with which of its commands it does not.
+// parseStart returns where a page starts: below the index before, omitting the commands from skip on in the entry just below it.
 func beginning(c *call.Call) (before iam.Index, skip uint32, err error) {
 	text := c.Form["Marker"]
 	if one := c.Form["change"]; one != "" && text == "" {
@@ -233,7 +233,7 @@ func parseID(text string) (index iam.Index, command uint32, err error) {
 	return iam.Index(n), command, err
 }
 
-// span reads the days or instants between which changes are wanted.
+// parseTimeRange parses the from and to parameters, which are dates or times.
 func span(c *call.Call) (from, to iam.Time, err error) {
 	to = 1<<63 - 1
 	read := func(name string, end time.Duration) (iam.Time, error) {
@@ -256,7 +256,7 @@ func span(c *call.Call) (from, to iam.Time, err error) {
 	return from, to, err
 }
 
-// wants reports whether a change is among those that are searched for.
+// matchesFilters reports whether a change matches the call's filters.
 func (s *sight) wants(e *iam.HistoryEntry, seen []iam.Changed, about string) bool {
 	if one := s.Form["change"]; one != "" && !named(e, one) {
 		return false
@@ -278,7 +278,7 @@ func (s *sight) wants(e *iam.HistoryEntry, seen []iam.Changed, about string) boo
 	return s.Matches(names...)
 }
 
-// named reports whether an id is that of a change, or of the request that made it.
+// matchesID reports whether id identifies a change or the request that made it.
 func named(e *iam.HistoryEntry, id string) bool {
 	index, command, err := parseID(id)
 	if err == nil {
@@ -311,10 +311,10 @@ func memberOf(c *iam.Change, group string) bool {
 	return c.User != nil && slices.ContainsFunc(c.User.MemberOf(), func(g string) bool { return iam.Fold(g) == iam.Fold(group) })
 }
 
-// unnamed are the tables whose records people do not know by a name.
+// unnamedTables are the tables whose records users do not refer to by name.
 var unnamed = []iam.Table{iam.TableSettings, iam.TableControls, iam.TableLimits, iam.TableFlags}
 
-// hasHistory reports whether records of a kind, such as user, have one.
+// hasHistory reports whether the history can be filtered by a kind of record, such as user.
 func hasHistory(kind string) bool {
 	for t := iam.TableUsers; t <= iam.LastTable; t++ {
 		if t.Noun() == kind {
@@ -324,7 +324,7 @@ func hasHistory(kind string) bool {
 	return false
 }
 
-// placeName names the record that was changed, as it is or was spelled.
+// recordName returns the changed record as KIND/NAME, in its original case.
 func placeName(r *iam.Changed) string {
 	table, _, name := state.KeyOf(r.Is)
 	for _, c := range []*iam.Change{&r.Was, &r.Is} {

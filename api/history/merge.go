@@ -7,11 +7,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// volatile are fields that change by themselves, so that nobody loses anything when they stay as they are.
+// volatile are the fields that change automatically. Undo leaves them unchanged.
 var volatile = []string{"LastUsed", "LastAPI", "SignedIn", "Updated", "Next", "Written"}
 
-// merge takes a change of a record back and keeps what has changed since: was and is are the record before the change and behind it,
-// now the record as it is. It returns the record as it is to be, and the fields that have changed since in another way.
+// merge undoes a change of a record and preserves later changes (a three-way merge). was and is are the record before and after the
+// change, and now is the current record. It returns the merged record and the fields that conflict.
 func merge(was, is, now iam.Change) (to iam.Change, conflicts []string) {
 	n := recordIn(&now)
 	merged := reflect.New(n.Type())
@@ -31,7 +31,7 @@ func mergeFields(a, b, n reflect.Value) (conflicts []string) {
 		switch {
 		case field.Type() == reflect.TypeFor[iam.Limits]():
 			conflicts = append(conflicts, mergeFields(a.Field(i), b.Field(i), field)...)
-		case equal(b.Field(i), n.Field(i)) || name == "Secret" && equal(b.FieldByName("Created"), n.FieldByName("Created")): // encrypted with another key since
+		case equal(b.Field(i), n.Field(i)) || name == "Secret" && equal(b.FieldByName("Created"), n.FieldByName("Created")): // only re-encrypted since
 			field.Set(a.Field(i))
 		case field.Kind() != reflect.Slice || field.Type().Elem().Kind() == reflect.Uint8 || !mergeList(a.Field(i), b.Field(i), field):
 			conflicts = append(conflicts, snake(name))
@@ -40,7 +40,7 @@ func mergeFields(a, b, n reflect.Value) (conflicts []string) {
 	return conflicts
 }
 
-// change is the change that writes a record.
+// changeFor returns the change that writes a record.
 func change(record reflect.Value) (c iam.Change) {
 	v := reflect.ValueOf(&c).Elem()
 	for i := range v.NumField() {
@@ -51,7 +51,7 @@ func change(record reflect.Value) (c iam.Change) {
 	return c
 }
 
-// equal compares values of a field. Empty lists are alike.
+// equal compares two values of a field. Nil and empty lists are equal.
 func equal(a, b reflect.Value) bool {
 	if a.Kind() == reflect.Slice && a.Len() == 0 && b.Len() == 0 {
 		return true
@@ -59,7 +59,7 @@ func equal(a, b reflect.Value) bool {
 	return reflect.DeepEqual(a.Interface(), b.Interface())
 }
 
-// mergeList takes back what a change has added to a list and taken from it. It is false if an item says something else since.
+// mergeList undoes a change's additions to and removals from a list. It returns false if an item has a conflicting later change.
 func mergeList(was, is, now reflect.Value) bool {
 	find := func(list, item reflect.Value, same func(a, b reflect.Value) bool) int {
 		for i := range list.Len() {
@@ -76,7 +76,7 @@ func mergeList(was, is, now reflect.Value) bool {
 			merged = reflect.Append(merged, item)
 		}
 	}
-	for i := range is.Len() { // what was added or changed has to be as it was left, or gone
+	for i := range is.Len() { // an added or changed item must be unchanged since, or removed
 		if item := is.Index(i); find(was, item, equal) < 0 && find(now, item, equal) < 0 && find(now, item, sameKey) >= 0 {
 			return false
 		}
@@ -95,7 +95,7 @@ func mergeList(was, is, now reflect.Value) bool {
 	return true
 }
 
-// sameKey reports whether two items of a list stand for the same, such as tags with one key.
+// sameKey reports whether two list items have the same identity, such as tags with the same key.
 func sameKey(a, b reflect.Value) bool {
 	if a.Kind() == reflect.Struct {
 		return equal(a.Field(0), b.Field(0))
@@ -103,7 +103,7 @@ func sameKey(a, b reflect.Value) bool {
 	return equal(a, b)
 }
 
-// unchanged reports whether a record is as a change left it.
+// isUnchanged reports whether a record is as a change left it, ignoring volatile fields and re-encryption.
 func unchanged(is, now iam.Change) bool {
 	b, n := recordIn(&is), recordIn(&now)
 	for i := range n.NumField() {

@@ -5,14 +5,14 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// This file asks for the permissions that a restore needs beside those for its effects.
+// This file checks the permissions that a restore needs in addition to those for its effects.
 
-// mayReturn asks for the permissions to give what a deleted record comes back with, where that has no effect of its own.
+// authorizeRecreate authorizes the parts of a restored, previously deleted record that have no effect of their own.
 func (r *restoring) mayReturn(c iam.Change) error {
 	switch {
 	case c.User != nil:
 		return r.checkSignInRole(c.User)
-	case c.Group != nil && c.Group.DN != "": // the people of that entry get its policies
+	case c.Group != nil && c.Group.DN != "": // the LDAP users of that entry get its policies
 		return r.Need("iam:AddUserToGroup", entity.TargetOf(entity.OfGroup(c.Group)))
 	case c.Role != nil && c.Role.POSIX != nil:
 		return iam.Errorf(iam.ValidationError, "Role %s has POSIX IDs, which a role in a valid backup cannot have.", c.Role.Name)

@@ -57,7 +57,7 @@ func resourcePolicyOf(c *iam.Change) string {
 	return ""
 }
 
-// identity is what a reference means. It is zero for a name that no record has.
+// identity is the entity that a reference resolves to. It is zero for a name that no record has.
 type identity struct {
 	id  iam.UniqueID
 	arn iam.ARN // of a user or role, whose path policies name too
@@ -73,7 +73,7 @@ func identityOf(c *iam.Change) identity {
 	return identity{id: uniqueID(c)}
 }
 
-// isSameRecord reports whether two records of one name are versions of one record, and not namesakes.
+// isSameRecord reports whether two records with the same name are versions of the same entity.
 func isSameRecord(a, b *iam.Change) bool {
 	switch {
 	case a.User != nil && a.User.Person != (iam.Person{}): // whose id has the name of the last session
@@ -106,20 +106,20 @@ func (u *undoing) noteHolders(e *iam.HistoryEntry) {
 	}
 }
 
-// meaning is what a reference meant before the change that removed it.
+// referent is the entity that a reference resolved to before the change that removed the reference.
 type meaning struct {
 	holder
 	at iam.Index // of that change
 }
 
-// noteReferences notes the meaning of the references that undoing r restores. Before is the target until then.
+// noteReferences records the referents of the references that undoing r restores. before is the target's previous value.
 func (u *undoing) noteReferences(e *iam.HistoryEntry, r *iam.Changed, before iam.Change, t *target) {
 	all := effect.References(r.Was)
 	if len(all) == 0 {
 		return
 	}
 	kept, present := effect.References(r.Is), effect.References(before)
-	otherText := resourcePolicyOf(&r.Was) != resourcePolicyOf(&r.Is) // which may give more to the same principals
+	otherText := resourcePolicyOf(&r.Was) != resourcePolicyOf(&r.Is) // the restored text may grant more to the same principals
 	for _, ref := range all {
 		isPrincipal := ref.Table == iam.TableUsers || ref.Table == iam.TableRoles
 		if slices.Contains(kept, ref) && slices.Contains(present, ref) && !(isPrincipal && otherText) {
@@ -152,7 +152,7 @@ func (u *undoing) forgottenIn(c *iam.Change, ref effect.Reference) string {
 	return change
 }
 
-// checkReferences blocks a target that would get a reference back whose name means another record by then, or none.
+// checkReferences blocks a target if a restored reference would resolve to a different record, or to none.
 func (u *undoing) checkReferences(t *target) {
 	name := placeName(&iam.Changed{Was: t.to, Is: t.to})
 	for _, ref := range effect.References(t.to) {
@@ -164,7 +164,7 @@ func (u *undoing) checkReferences(t *target) {
 		trimmed, _ := u.Node.History.Trimmed(ref.Account)
 		switch same := identityOf(&to) == meant.identity; {
 		case same && trimmed <= meant.at:
-		case ref.Account != u.Caller.Account: // whose changes the caller may not know
+		case ref.Account != u.Caller.Account: // the caller is not allowed to see that account's changes
 			u.block("%s refers to %s of account %s, which may no longer be the same. Set the policy manually.", name, other, ref.Account)
 		case meant.until != "":
 			u.block("%s refers to %s, which is no longer the same: see change %s.", name, other, meant.until)
@@ -175,8 +175,8 @@ func (u *undoing) checkReferences(t *target) {
 	u.nameReturned(t)
 }
 
-// nameReturned has a restored policy name the principals again that were deleted then and have returned since. The policy has
-// their unique ids, which match no request: a Deny would have no effect.
+// resolveRestoredPrincipals puts the ARNs of principals that were deleted and later restored back into a restored policy. The policy
+// has their unique IDs, which match no request, so a Deny would have no effect.
 func (u *undoing) nameReturned(t *target) {
 	names, arns := slices.Clone(principalsOf(&t.to)), map[string]string{}
 	for i, n := range names {

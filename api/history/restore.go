@@ -13,8 +13,8 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// Restore puts one thing back as a backup has it, or says what that would do. Records without a MAC could be forged,
-// so it has a permission of its own, beside those for the same changes by hand.
+// Restore restores one item from a backup, or reports the effects in a dry run. It needs the permissions for making the same
+// changes manually. Records without a verified MAC could be forged, so they need an additional permission.
 func Restore(c *call.Call, in *v1.BackupRecords) (*v1.Undone, error) {
 	if err := cmp.Or(kept(c), mayTakeBack(c)); err != nil {
 		return nil, err
@@ -40,14 +40,14 @@ func Restore(c *call.Call, in *v1.BackupRecords) (*v1.Undone, error) {
 	return u.carryOut(&v1.Undone{Changes: []v1.PastChange{}, Effects: []v1.Effect{}}, in.DryRun)
 }
 
-// restoring works out what the records of a backup are to become.
+// restorer plans the restore of the records of a backup.
 type restoring struct {
 	*undoing
 	of      string
-	records []iam.Changed // as [BackupOf] has them
+	records []iam.Changed // as returned by [BackupOf]
 }
 
-// check refuses records that do not belong to what the call names, or to another account.
+// check rejects records that are invalid, are not part of the item that the call names, or belong to another account.
 func (r *restoring) check() error {
 	for i := range r.records {
 		x := &r.records[i]
@@ -78,7 +78,7 @@ func (r *restoring) check() error {
 	return r.mayReturn(thing.Was)
 }
 
-// belongs reports whether a record is that of the thing, which comes first, or one that goes with it.
+// belongs reports whether record i is the item itself, which comes first, or one of its dependent records.
 func (r *restoring) belongs(i int) bool {
 	thing, c := &r.records[0].Was, &r.records[i].Was
 	if i == 0 {
@@ -100,7 +100,7 @@ func (r *restoring) belongs(i int) bool {
 	return c.AccessKey != nil && c.AccessKey.Owner == owner
 }
 
-// isLimits reports whether a record has the limits of the thing.
+// isLimits reports whether a record holds the item's limits.
 func (r *restoring) isLimits(x *iam.Changed) bool {
 	thing, of := &r.records[0].Was, ""
 	switch {
@@ -112,7 +112,7 @@ func (r *restoring) isLimits(x *iam.Changed) bool {
 	return x.Was.Limited != nil && x.Was.Limited.Name == of
 }
 
-// choose sets what each record is to be.
+// planRecords sets the target of each record.
 func (r *restoring) choose() error {
 	thing := &r.records[0]
 	there := r.View.Inverse(thing.Is).Delete == nil
@@ -156,7 +156,7 @@ func (r *restoring) choose() error {
 	return nil
 }
 
-// credential prepares an access key or service account to come back, disabled. It is false for those that stay as they are.
+// planCredential prepares to restore an access key or service account as disabled. It returns false if it is not to be restored.
 func (r *restoring) credential(x *iam.Changed, t *target, userThere bool) bool {
 	id := iam.AccessKeyID("")
 	if sa := x.Was.ServiceAccount; sa != nil {
@@ -167,7 +167,7 @@ func (r *restoring) credential(x *iam.Changed, t *target, userThere bool) bool {
 	what := "Access key"
 	if slices.ContainsFunc(r.records, func(x iam.Changed) bool { return x.Was.ServiceAccount != nil && x.Was.ServiceAccount.Key == id }) {
 		if what = "Service account"; x.Was.ServiceAccount == nil {
-			what = "" // which is told of once
+			what = "" // only the service account itself is reported
 		}
 	}
 	stay := func(why string) bool {
@@ -213,7 +213,7 @@ func (r *restoring) secretOf(id iam.AccessKeyID) (iam.Sealed, error) {
 	return nil, fmt.Errorf("the access key %s is not among the records", id)
 }
 
-// undoable blocks what the history can bring back with all that it had last.
+// blockIfUndoable blocks the restore if the item's deletion is still in the history, because undo restores a more recent state.
 func (r *restoring) undoable(thing *iam.Changed) error {
 	if err := r.current(); err != nil {
 		return err
@@ -236,7 +236,7 @@ func (r *restoring) undoable(thing *iam.Changed) error {
 	return nil
 }
 
-// elsewhere blocks what has another name or owner now.
+// blockIfMoved blocks the restore if the item now has another name or owner.
 func (r *restoring) elsewhere(thing *iam.Changed) {
 	if b, id := thing.Was.Bucket, uniqueID(&thing.Was); b != nil {
 		if now, ok := r.View.Bucket(b.Name); ok && now.Account != b.Account {
@@ -251,7 +251,7 @@ func (r *restoring) elsewhere(thing *iam.Changed) {
 	}
 }
 
-// means blocks what refers to something that is gone, or whose name something else has now.
+// checkReferent blocks the restore if a referenced record no longer exists, or if its name now belongs to another entity.
 func (r *restoring) means(x *iam.Changed) {
 	switch now := r.View.Inverse(x.Is); {
 	case now.Delete != nil:
@@ -261,7 +261,7 @@ func (r *restoring) means(x *iam.Changed) {
 	}
 }
 
-// uniqueID is that of a user, group, role or policy, empty for other records.
+// uniqueID returns the ID of a user, group, role or policy, or "" for other records.
 func uniqueID(c *iam.Change) iam.UniqueID {
 	switch {
 	case c.User != nil:

@@ -20,16 +20,16 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// mostEffects is how many effects of a change are listed.
+// maxEffects is the maximum number of effects listed for a change.
 const mostEffects = 200
 
-// effectsOf returns what records that were changed mean for people, and how many effects are left out.
+// effectsOf returns the user-visible effects of changed records, and the number of omitted effects.
 func (s *sight) effectsOf(changed []iam.Changed) (all []v1.Effect, more int) {
 	changed = slices.DeleteFunc(slices.Clone(changed), func(r iam.Changed) bool { _, forgets := r.Forgets(); return forgets })
 	was, is, changes := state.NewBuilder(), state.NewBuilder(), make([]iam.Change, len(changed))
 	for i, r := range changed {
 		r.Was, r.Is = shown(r.Was), shown(r.Is)
-		if r.Was.Bucket != nil && r.Is.Bucket != nil { // fieldsOf shows another owner as one line
+		if r.Was.Bucket != nil && r.Is.Bucket != nil { // diffFields shows a change of owner as one line
 			r.Was.Bucket.Account = r.Is.Bucket.Account
 		}
 		changes[i] = r.Is
@@ -69,7 +69,7 @@ func (s *sight) effectsOf(changed []iam.Changed) (all []v1.Effect, more int) {
 	return all, more
 }
 
-// shown returns a record as its account sees it: a policy does not reveal what became of the principals of other accounts.
+// redact returns a record as its account sees it: a policy does not reveal renames or deletions of other accounts' principals.
 // A bucket's policy has no statement for its public access block. A role or bucket is a copy.
 func shown(c iam.Change) iam.Change {
 	switch {
@@ -90,7 +90,7 @@ func isShown(e *effect.Effect) bool {
 	switch {
 	case e.What == effect.Exists:
 		return true
-	case e.What == effect.Works && (e.Born || e.Gone): // it goes without saying that a new user is active
+	case e.What == effect.Works && (e.Born || e.Gone): // the status of a created or deleted entity is not listed
 		return false
 	}
 	return things[e.What] != "" && e.Who.Kind != iam.KindProvider && e.Who.Kind != iam.KindProfile
@@ -148,7 +148,7 @@ func expiration(at iam.Time) string {
 	return at.ISO()
 }
 
-// things are the names of what somebody can have.
+// aspectNames are the display names of the aspects of an entity.
 var things = map[effect.What]string{
 	effect.Place: "name", effect.Works: "status", effect.Origin: "origin", effect.Attached: "policy", effect.Inline: "inline policy",
 	effect.Member: "group", effect.Boundary: "permissions boundary", effect.Role: "role", effect.Trust: "trust policy", effect.Document: "default version",
@@ -156,7 +156,7 @@ var things = map[effect.What]string{
 	effect.Request: "approvers", effect.Pushed: "identity provider's data", effect.Token: "SCIM token",
 }
 
-// documents are the kinds of policies among them.
+// documentKinds maps the aspects that are policy documents to their kinds.
 var documents = map[effect.What]policy.Kind{
 	effect.Inline: policy.Identity, effect.Document: policy.Identity, effect.Version: policy.Identity, effect.Trust: policy.Trust,
 }
@@ -175,7 +175,7 @@ func show(c *call.Call, e *effect.Effect) v1.Effect {
 	switch e.What {
 	case effect.Works:
 		x.Change, x.Before, x.After = "changed", word(e.Was), word(e.Is)
-	case effect.Place, effect.Origin, effect.Boundary, effect.Role, effect.Tag: // none of the others has a text that is no secret or document
+	case effect.Place, effect.Origin, effect.Boundary, effect.Role, effect.Tag: // the values of all others are secrets or documents
 		x.Before, x.After = e.Old, e.New
 	}
 	if kind, is := documents[e.What]; is {
@@ -202,7 +202,7 @@ func nameOf(who iam.Ref) string {
 	return who.Kind.String() + "/" + who.Name
 }
 
-// differ compares two documents, of which one may be empty.
+// diffPolicies compares two documents, of which one may be empty.
 func differ(c *call.Call, kind policy.Kind, old, new string) *v1.PolicyDiff {
 	d := &v1.PolicyDiff{}
 	before, after := statements(c, kind, old), statements(c, kind, new)
@@ -223,20 +223,20 @@ func statements(c *call.Call, kind policy.Kind, document string) (all []string) 
 	}
 	for _, s := range printed.Statement {
 		var line bytes.Buffer
-		json.Compact(&line, s) // which is valid
+		json.Compact(&line, s) // cannot fail: s is valid JSON
 		all = append(all, line.String())
 	}
 	return all
 }
 
-// details are the fields that no effect tells of, by table.
+// detailFields are the fields that no effect covers, by table.
 var details = map[iam.Table][]string{
 	iam.TableUsers: {"POSIX", "DN"}, iam.TableGroups: {"DN"}, iam.TableRoles: {"Description", "MaxSession"}, iam.TableServiceAccounts: {"Description", "Label", "Policy"},
 	iam.TableProviders: {"ClientIDs", "Thumbprints", "Pending", "Tags"}, iam.TableProfiles: {"Role", "Tags"},
 	iam.TableAccounts: {"Name", "Email", "Alias", "Quotas", "ServiceControl"},
 }
 
-// fieldsOf compares the fields of a record which are there before and behind the change.
+// diffFields compares the fields of a record before and after a change.
 func (s *sight) fieldsOf(r *iam.Changed, others []iam.Changed) (all []v1.Effect) {
 	note := func(of, field, before, after string) {
 		if before != after {
@@ -301,7 +301,7 @@ func text(v reflect.Value) string {
 	return string(b)
 }
 
-// snake is the name of a field as JSON and settings have it.
+// snakeCase converts a field name to the form used in JSON and settings.
 func snake(name string) string {
 	var b strings.Builder
 	for i, r := range name {

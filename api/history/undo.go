@@ -17,7 +17,7 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// Undo takes changes back, or says what that would do.
+// Undo undoes changes, or reports the effects in a dry run.
 func Undo(c *call.Call, in *v1.ChangesToUndo) (*v1.Undone, error) {
 	s, err := see(c)
 	if err != nil {
@@ -40,7 +40,7 @@ func Undo(c *call.Call, in *v1.ChangesToUndo) (*v1.Undone, error) {
 	return u.carryOut(answer, in.DryRun)
 }
 
-// mayTakeBack refuses to put records back while a node of the store does not know how.
+// checkUndoSupported rejects an undo or restore until all nodes of the store support it.
 func mayTakeBack(c *call.Call) error {
 	if level := wire.LevelOf(iam.Restore{}); c.View.Level() < level {
 		return iam.Errorf(iam.ServiceUnavailable, "Changes can be undone once all nodes of the store have been upgraded: it is at cluster version %d, and needs %d.", c.View.Level(), level)
@@ -48,7 +48,7 @@ func mayTakeBack(c *call.Call) error {
 	return nil
 }
 
-// carryOut puts the records back as they are to be, or says what that would do.
+// execute writes the planned records, or reports the effects in a dry run.
 func (u *undoing) carryOut(answer *v1.Undone, dryRun bool) (*v1.Undone, error) {
 	c := u.Call
 	cmd, err := u.command()
@@ -98,7 +98,7 @@ func (u *undoing) recordedAfter(index iam.Index) (ids []string) {
 	return ids
 }
 
-// blocked refuses to change anything while something is in the way.
+// conflictError returns an error if there are conflicts, except in a dry run.
 func (u *undoing) blocked(dryRun bool) error {
 	if dryRun || len(u.inTheWay) == 0 {
 		return nil
@@ -106,7 +106,7 @@ func (u *undoing) blocked(dryRun bool) error {
 	return iam.Errorf(iam.DeleteConflict, "Nothing was changed. %s", strings.Join(u.inTheWay, " "))
 }
 
-// place names a record as package state does.
+// recordKey identifies a record as package state does.
 type place struct {
 	table   iam.Table
 	account iam.AccountID
@@ -123,13 +123,13 @@ func (at place) deletion() iam.Change {
 	return iam.Change{Delete: &iam.Deletion{Table: at.table, Account: at.account, Name: at.name}}
 }
 
-// undoing collects the records as they are to be.
+// undoer plans the records that an undo writes.
 type undoing struct {
 	sight
 	enableSecrets bool
 
 	chosen    []iam.HistoryEntry       // newest first
-	later     map[place][]string       // changes of each record that are not chosen, and come behind one that is
+	later     map[place][]string       // for each record, the later changes that are not chosen
 	holders   map[place]holder         // of the names that changed hands, before the oldest change that was read
 	forgotten map[iam.Forgotten]string // the changes that erased users and accounts from the history
 	deleted   map[ownerDeletion]bool   // by the chosen changes
@@ -146,7 +146,7 @@ func undoingIn(s sight) *undoing {
 	}
 }
 
-// target is a record as it is, and as it is to be.
+// target is the current and the planned value of a record.
 type target struct {
 	now, to iam.Change
 	owner   iam.UniqueID
@@ -157,7 +157,7 @@ type target struct {
 	meant         map[effect.Reference]meaning
 }
 
-// differs reports whether the record has to be written, once [undoing.settleSecrets] has run.
+// differs reports whether the record has to be written, once [undoer.settleSecrets] has run.
 func (t *target) differs() bool {
 	if t.to.Delete != nil || t.now.Delete != nil {
 		return t.to.Delete == nil || t.now.Delete == nil
@@ -165,7 +165,7 @@ func (t *target) differs() bool {
 	return !unchanged(t.to, t.now) || t.to.AccessKey != nil && !bytes.Equal(t.to.AccessKey.Secret, t.now.AccessKey.Secret)
 }
 
-// targetAt returns the target of a record, which starts as the record is now.
+// targetAt returns the target of a record, initialized to the record's current value.
 func (u *undoing) targetAt(at place) *target {
 	t := u.targets[at]
 	if t == nil {
@@ -176,7 +176,7 @@ func (u *undoing) targetAt(at place) *target {
 	return t
 }
 
-// planned returns a record as it is to be.
+// planned returns the planned value of a record.
 func (u *undoing) planned(at place) iam.Change {
 	if t := u.targets[at]; t != nil {
 		return t.to
@@ -188,10 +188,10 @@ func (u *undoing) block(format string, args ...any) {
 	u.inTheWay = append(u.inTheWay, fmt.Sprintf(format, args...))
 }
 
-// callTime is for how long one call may make changes.
+// maxCallDuration is the maximum time between the changes of one call.
 const callTime = time.Minute
 
-// choose reads back to the changes with the ids, and takes each back as it comes.
+// planUndo reads the history backward and plans the undo of each change with one of the IDs.
 func (u *undoing) choose(ids []string) error {
 	if len(ids) == 0 {
 		return iam.Errorf(iam.ValidationError, "No changes are specified. GET /v1/history lists changes with their IDs.")
@@ -240,8 +240,8 @@ func (u *undoing) choose(ids []string) error {
 	return nil
 }
 
-// reopen goes on in the account that a change has deleted. It returns the id of the call, which may have taken several changes, and
-// has disabled the account before.
+// enterDeletedAccount continues the call in the account that a change deleted. It returns the request ID of the deletion, which
+// may have taken several changes, including one that disabled the account first.
 func (u *undoing) reopen(e *iam.HistoryEntry) (request string, err error) {
 	for i := range e.Changed {
 		a := e.Changed[i].Was.Account
@@ -259,7 +259,7 @@ func (u *undoing) reopen(e *iam.HistoryEntry) (request string, err error) {
 	return request, nil
 }
 
-// outOfSight returns the error for a change of which the caller does not see every record.
+// hiddenChangeError returns the error for a change that has records that the caller cannot see.
 func (u *undoing) outOfSight(e *iam.HistoryEntry, id string) error {
 	for i := range e.Changed {
 		if a := e.Changed[i].Is.Account; a != nil && e.Changed[i].Was.Delete != nil && u.store {
@@ -273,7 +273,7 @@ func missing(id string) error {
 	return iam.Errorf(iam.NoSuchEntity, "The history has no change %s that you are allowed to undo. The change may be older than the history, or may also affect other accounts.", id)
 }
 
-// current waits until the history is where the call's view is.
+// waitForHistory waits until the history has caught up with the call's view.
 func (u *undoing) current() error {
 	for range 20 {
 		if _, to := u.Node.History.Reach(); to >= u.View.Index() {
@@ -288,7 +288,7 @@ func (u *undoing) current() error {
 	return call.Unavailable(errors.New("the history of this node is not complete yet; try another node"))
 }
 
-// note remembers a change that stays.
+// noteLaterChange records a change that is not being undone.
 func (u *undoing) note(e *iam.HistoryEntry) {
 	for i := range e.Changed {
 		at := placeOf(e.Changed[i].Is)
@@ -296,7 +296,7 @@ func (u *undoing) note(e *iam.HistoryEntry) {
 	}
 }
 
-// takeBack works one change out on top of those that were made behind it.
+// undoEntry plans the undo of one change, on top of the later changes.
 func (u *undoing) takeBack(e *iam.HistoryEntry) {
 	isDerived, credentials := derivedIn(e), u.credentialsIn(e)
 	for i := range e.Changed {
@@ -319,7 +319,7 @@ func (u *undoing) takeBack(e *iam.HistoryEntry) {
 	}
 }
 
-// followBack undoes a derived change of a trust policy or bucket policy, for the case that another chosen change restores or
+// undoDerived undoes a derived change of a trust policy or bucket policy, in case another chosen change restores or
 // edits that policy.
 func (u *undoing) followBack(r *iam.Changed) {
 	if r.Is.Role == nil && r.Is.Bucket == nil {
@@ -332,7 +332,7 @@ func (u *undoing) followBack(r *iam.Changed) {
 	}
 }
 
-// back sets what a record is to be.
+// undoRecord sets the planned value of a record, or records a conflict.
 func (u *undoing) back(e *iam.HistoryEntry, r *iam.Changed, t *target) {
 	name, later := placeName(r), ""
 	if who, limits := u.limited(r, e.Changed); limits {
@@ -348,7 +348,7 @@ func (u *undoing) back(e *iam.HistoryEntry, r *iam.Changed, t *target) {
 	switch {
 	case r.Is.Delete != nil && is:
 		was := r.Was
-		if a := was.Account; a != nil { // which was disabled before it was deleted
+		if a := was.Account; a != nil { // the account was disabled before it was deleted
 			as := *a
 			as.Status, was.Account = t.to.Account.Status, &as
 		}
@@ -377,10 +377,10 @@ func (u *undoing) back(e *iam.HistoryEntry, r *iam.Changed, t *target) {
 	}
 }
 
-// mostNamed is how many changes a message names.
+// maxListedChanges is the maximum number of changes that a message lists.
 const mostNamed = 5
 
-// changes names some, the oldest first.
+// formatChanges lists change IDs for a message, oldest first.
 func changes(ids []string) string {
 	ids = slices.Clone(ids)
 	slices.Reverse(ids)
@@ -393,7 +393,7 @@ func changes(ids []string) string {
 	return "changes " + strings.Join(ids, ", ")
 }
 
-// command has the records that are to be another than they are.
+// buildCommand returns the command that writes the records whose planned value differs from the current value.
 func (u *undoing) command() (cmd iam.Restore, err error) {
 	u.stays = slices.DeleteFunc(u.stays, func(reason string) bool { return reason == silent })
 	u.settleSecrets()
@@ -411,7 +411,7 @@ func (u *undoing) command() (cmd iam.Restore, err error) {
 			if t.to, err = u.bucket(t); err != nil {
 				return cmd, err
 			}
-		case t.to.Provider != nil && !u.Operator(): // whom the operator has to allow again
+		case t.to.Provider != nil && !u.Operator(): // the operator must allow the provider again
 			p := *t.to.Provider
 			p.Pending = p.Pending || t.now.Provider == nil || t.now.Provider.Pending
 			t.to.Provider = &p
@@ -426,8 +426,8 @@ func (u *undoing) command() (cmd iam.Restore, err error) {
 	return cmd, nil
 }
 
-// turn orders records so that none needs a later one, if they are too many for one command: what others refer to comes first and goes
-// last. A service account and its key, which have one name, stand together.
+// dependencyOrder orders records so that none depends on a later one, in case they need several commands: a referenced record is
+// created first and deleted last. A service account and its key, which have the same name, stay adjacent.
 func turn(c iam.Change) int {
 	n := slices.Index([]iam.Table{
 		iam.TableAccounts, iam.TableLimits, iam.TablePolicies, iam.TableGroups, iam.TableRoles, iam.TableUsers, iam.TableAccessKeys, iam.TableProfiles, iam.TableBuckets,
@@ -435,7 +435,7 @@ func turn(c iam.Change) int {
 	switch {
 	case c.Table() == iam.TableServiceAccounts:
 		n = 6
-	case c.AccessKey != nil && c.AccessKey.Owner.Kind == iam.KindRoot: // which comes back with its account alone
+	case c.AccessKey != nil && c.AccessKey.Owner.Kind == iam.KindRoot: // a root key is restored only with its account
 		n = 0
 	}
 	if c.Delete != nil {
@@ -444,7 +444,7 @@ func turn(c iam.Change) int {
 	return n
 }
 
-// effects are the records as they are and as they are to be.
+// plannedChanges returns the current and planned value of each record of cmd.
 func (u *undoing) effects(cmd iam.Restore) (all []iam.Changed) {
 	for _, r := range cmd.Records {
 		all = append(all, iam.Changed{Was: u.View.Inverse(r.Change), Is: r.Change})

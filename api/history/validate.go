@@ -10,10 +10,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Records of a backup can be forged. This file refuses those that no call could have made.
+// Backup records can be forged. This file rejects records that no API call could have created.
 
-// checkNames refuses a name, path or unique id that no call gives. Policies, approvers and limits know users and roles by these:
-// the path "/al" and the name "ice" make the ARN of alice.
+// checkNames rejects an invalid name, path or unique ID. Policies, approvers and limits identify users and roles by these values:
+// the path "/al" and the name "ice" would form the ARN of alice.
 func checkNames(was, now iam.Change) error {
 	var name, path error
 	prefix, id := "", uniqueID(&was)
@@ -21,7 +21,7 @@ func checkNames(was, now iam.Change) error {
 	case was.User != nil:
 		u := was.User
 		prefix, path = "AIDA", form.Check(form.Path, u.Path)
-		if u.DN == "" || strings.Contains(u.Name, "/") || strings.Trim(u.Name, ".") == "" { // a directory has names with other characters
+		if u.DN == "" || strings.Contains(u.Name, "/") || strings.Trim(u.Name, ".") == "" { // LDAP names can contain other characters
 			name = form.Check(form.NewUserName, u.Name)
 		}
 		if u.Role != "" {
@@ -37,7 +37,7 @@ func checkNames(was, now iam.Change) error {
 	default:
 		return nil
 	}
-	if now.Delete == nil { // whose name differs in case at most, and whose id the store compares
+	if now.Delete == nil { // the record exists: its name differs at most in case, and the store compares its ID
 		return path
 	}
 	if !isID(string(id), prefix) {
@@ -51,8 +51,8 @@ func isID(text, prefix string) bool {
 	return strings.HasPrefix(text, prefix) && strings.Trim(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") == ""
 }
 
-// checkTags refuses the tags that only the store sets. Somebody of an identity provider has some: see [asItWas] and
-// [restoring.checkSignInRole].
+// checkTags rejects the tags that only the store sets. SSO users have some of them: see [overlayBackup] and
+// [restorer.checkSignInRole].
 func checkTags(was, now iam.Change) error {
 	var tags []iam.Tag
 	switch {
@@ -73,7 +73,7 @@ func checkTags(was, now iam.Change) error {
 	return nil
 }
 
-// checkNamed refuses to have a principal shown as somebody of another account, see [entity.ShownPolicy]. A user or role that
+// checkNamed rejects records that would show a principal as one of another account: see [entity.ShownPolicy]. A user or role that
 // was renamed stays in its account, and one that was deleted is named by its unique id.
 func checkNamed(c iam.Change) error {
 	var names *iam.Names
@@ -92,7 +92,7 @@ func checkNamed(c iam.Change) error {
 	return nil
 }
 
-// countVersions has the next version of a policy get a number that no other has. Of two with one number, the older would count.
+// checkVersionNumbers rejects invalid or duplicate version numbers, and makes the next number unused. With a duplicate, the older version would apply.
 func countVersions(p *iam.Policy) error {
 	seen := map[uint32]bool{}
 	for _, v := range p.Versions {

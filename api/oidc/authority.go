@@ -15,13 +15,13 @@ import (
 	"github.com/doorward/doorward/internal/textfile/pemfile"
 )
 
-// inPod is where Kubernetes gives a pod the certificate authority of the cluster (ca.crt) and a token for its API server.
+// podCredentialsDir is where Kubernetes mounts the cluster's CA certificate (ca.crt) and a token for its API server.
 const inPod = "/var/run/secrets/kubernetes.io/serviceaccount"
 
-// apiServer is a name that the certificates of all API servers have, and no others of a cluster.
+// apiServer is a name that is in the certificate of every API server, and in no other certificate of a cluster.
 const apiServer = "kubernetes.default.svc"
 
-// ofCluster returns the path of one of the files in [inPod]. They change while a pod runs, and are not there outside of one.
+// podFile returns the path of a file in [podCredentialsDir]. These files change while a pod runs, and do not exist outside a pod.
 func (v *Verifier) ofCluster(name string) string { return filepath.Join(cmp.Or(v.Pod, inPod), name) }
 
 // verifyAPIServer verifies the certificate of an API server of the cluster in which this process runs.
@@ -45,9 +45,9 @@ func verified(chain []*x509.Certificate, host string, roots *x509.CertPool) erro
 	return err
 }
 
-// asPod asks an API server again, with the token of the pod, if it tells nothing to strangers (--anonymous-auth=false). Nobody
-// else gets the token: the second request is sent only to a server that the cluster's authority calls an API server, and
-// only for the two documents about the keys that sign tokens.
+// podTransport retries a request with the pod's token if an API server rejects anonymous requests (--anonymous-auth=false). The
+// retry is sent only to a server that the cluster's CA certifies as an API server, and only for the discovery document and the
+// key set, so that the token cannot leak.
 type asPod struct {
 	http.RoundTripper
 	verifier *Verifier
@@ -76,7 +76,7 @@ func (p asPod) RoundTrip(r *http.Request) (*http.Response, error) {
 	return again, nil
 }
 
-// secure connects and verifies the server's certificate.
+// dialTLS connects and verifies the server's certificate.
 func (v *Verifier) secure(ctx context.Context, network, address string, verify func(chain []*x509.Certificate, host string) error) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
@@ -88,7 +88,7 @@ func (v *Verifier) secure(ctx context.Context, network, address string, verify f
 	}
 	secured := tls.Client(conn, &tls.Config{
 		ServerName: host, MinVersion: tls.VersionTLS12,
-		// Verification is VerifyConnection's, which also knows thumbprints.
+		// VerifyConnection does the verification, and also supports thumbprints.
 		InsecureSkipVerify: true,
 		VerifyConnection: func(state tls.ConnectionState) error {
 			return verify(state.PeerCertificates, host) // the state has no name if the host is an IP address

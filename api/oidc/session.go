@@ -8,8 +8,8 @@ import (
 	"strings"
 )
 
-// Session is what a token says about the session that it is exchanged for: claims of the issuer's that
-// end up in policies as aws:PrincipalTag and aws:SourceIdentity (IAM user guide, "Pass session tags in AWS
+// Session holds a token's claims about the session that it is exchanged for. Policies see these claims
+// as aws:PrincipalTag and aws:SourceIdentity (IAM user guide, "Pass session tags in AWS
 // STS" and "Monitor and control actions taken with assumed roles").
 type Session struct {
 	Tags           []Tag // by key
@@ -27,8 +27,8 @@ const (
 	identityClaim   = "https://aws.amazon.com/source_identity"
 )
 
-// Session reads these claims, which providers write as one object or, if they have none in their tokens,
-// flat. What is not understood is an error: a Deny on a tag that was passed over would not apply.
+// Session parses these claims, in the nested format or, for providers without nested objects, the flattened format. An
+// invalid claim is an error, because a Deny on an ignored tag would not apply.
 func (t *Token) Session() (s Session, err error) {
 	for _, claim := range t.LeftOut() {
 		if strings.HasPrefix(claim, tagsClaim) || claim == identityClaim {
@@ -70,7 +70,7 @@ func (t *Token) Session() (s Session, err error) {
 	return s, nil
 }
 
-// single returns a text, which may stand alone in a list.
+// singleString returns value if it is a string, or its element if it is a list of one string.
 func single(value any) (string, bool) {
 	if list, isList := value.([]any); isList && len(list) == 1 {
 		value = list[0]

@@ -13,7 +13,7 @@ import (
 	"time"
 )
 
-// Endpoints are what an issuer publishes of itself (OpenID Connect Discovery 1.0, section 3).
+// Endpoints is an issuer's discovery document (OpenID Connect Discovery 1.0, section 3).
 type Endpoints struct {
 	Issuer        string   `json:"issuer"`
 	Keys          string   `json:"jwks_uri"`
@@ -23,7 +23,7 @@ type Endpoints struct {
 	ClientProofs  []string `json:"token_endpoint_auth_methods_supported"`
 }
 
-// Discover returns the endpoints of an issuer, which are asked for with its keys.
+// Discover returns the endpoints of an issuer. They are fetched and cached together with its keys.
 func (v *Verifier) Discover(ctx context.Context, issuer Issuer, now time.Time) (Endpoints, error) {
 	if _, err := v.keysOf(ctx, issuer, now, false); err != nil {
 		return Endpoints{}, err
@@ -48,8 +48,8 @@ func discover(ctx context.Context, client *http.Client, issuer Issuer) (e Endpoi
 	return e, nil
 }
 
-// AuthorizationURL is where a browser goes to sign in. The answer comes back in the fragment
-// where the issuer can do that: fragments are not sent, and so are in no log.
+// AuthorizationURL returns the URL at which a browser signs in. It requests the response in the URL fragment
+// if the issuer supports that, because fragments are not sent to servers and so are not logged.
 func (e Endpoints) AuthorizationURL(parameters url.Values) (string, error) {
 	at, err := url.Parse(e.Authorization)
 	if err != nil || at.Scheme != "https" || at.Host == "" {
@@ -67,16 +67,16 @@ func (e Endpoints) AuthorizationURL(parameters url.Values) (string, error) {
 	return at.String(), nil
 }
 
-// Code is an authorization code with what proves that it belongs to the client.
+// Code is an authorization code with the PKCE verifier and client credentials that redeem it.
 type Code struct {
 	Code, Verifier, Redirect string
 	Client, Secret           string // no secret: a public client
 }
 
-// RefusedCodeError is the answer of an issuer that gives no token.
+// RejectedCodeError is the response of an issuer that issues no token.
 type RefusedCodeError struct{ Code, Description string }
 
-// Error has the words of the issuer.
+// Error returns the issuer's error code and description.
 func (e *RefusedCodeError) Error() string {
 	return strings.TrimSuffix(strings.TrimSpace(e.Code+": "+e.Description), ":")
 }
@@ -104,7 +104,7 @@ func (v *Verifier) Redeem(ctx context.Context, issuer Issuer, code Code, now tim
 	return readTokens(resp)
 }
 
-// request proves the client in the header or, if the issuer does not know that, in the form
+// request builds the token request. It authenticates the client in the header or, if the issuer does not support that, in the form
 // (RFC 6749, section 2.3.1).
 func (c Code) request(ctx context.Context, e Endpoints) (*http.Request, error) {
 	if at, err := url.Parse(e.Token); err != nil || at.Scheme != "https" || at.Host == "" {
@@ -152,13 +152,13 @@ func readTokens(resp *http.Response) (string, error) {
 	return answer.IDToken, nil
 }
 
-// State is what is known of an issuer without asking it.
+// State is the cached status of an issuer.
 type State struct {
-	Fetched time.Time // when it gave its keys; zero: never
-	Error   string    // why it did not answer then; empty: it did
+	Fetched time.Time // when its keys were last fetched; zero: never
+	Error   string    // why the last attempt failed; empty: it succeeded
 }
 
-// State tells how asking an issuer went last.
+// State returns the result of the last attempt to fetch an issuer's keys.
 func (v *Verifier) State(issuer Issuer) State {
 	kept := v.entry(issuer)
 	kept.mu.Lock()
@@ -166,7 +166,7 @@ func (v *Verifier) State(issuer Issuer) State {
 	return State{kept.fetched, kept.problem}
 }
 
-// Try asks an issuer for its keys, unless it was asked a moment ago.
+// Try fetches an issuer's keys, unless the last attempt was too recent.
 func (v *Verifier) Try(ctx context.Context, issuer Issuer, now time.Time) error {
 	_, err := v.keysOf(ctx, issuer, now, true)
 	return err

@@ -17,7 +17,7 @@ var (
 	LDAPConfig   = form.Param{Name: "ConfigName", Max: 128}
 )
 
-// directoryName reports whether s is a valid LDAP user name. Any script is allowed, but no character that is
+// isLDAPName reports whether s is a valid LDAP user name. Any script is allowed, but no character that is
 // special in an ARN or an HTTP header.
 func directoryName(s string) bool {
 	for _, r := range s {

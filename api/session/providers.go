@@ -60,7 +60,7 @@ func AllowProvider(c *call.Call) (*v1.Done, error) {
 	return nil, c.Propose(iam.UpdateProvider{Provider: p.Ref(), Allow: true})
 }
 
-// connects reports whether the caller is allowed to make the store connect to a provider and to see the result.
+// canProbe reports whether the caller is allowed to make the store connect to a provider and to see the result.
 // This prevents server-side request forgery (SSRF) into the operator's network. A tenant is allowed once the
 // operator has enabled sign-in with the provider.
 func connects(c *call.Call, p *iam.Provider) bool {
@@ -72,7 +72,7 @@ func ask(c *call.Call, p *iam.Provider, x *v1.Provider) {
 	tell(c, p, x)
 }
 
-// tell fills in the result of the last attempt to fetch the provider's keys.
+// fillProviderStatus fills in the result of the last attempt to fetch the provider's keys.
 func tell(c *call.Call, p *iam.Provider, x *v1.Provider) {
 	state := c.Node.Identity.State(issuerOf(p))
 	if x.Problem = state.Error; x.Problem != "" && !connects(c, p) {

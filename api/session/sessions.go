@@ -92,7 +92,7 @@ func parentName(c *call.Call, s *iam.Session) string {
 	return s.Parent.Name
 }
 
-// sessionsBehind yields the sessions of a user or role, then those of its service accounts, starting after a
+// sessionsAfter yields the sessions of a user or role, then those of its service accounts, starting after a
 // pagination marker. The marker consists of the service account, if any, and the session's access key.
 func sessionsBehind(c *call.Call, parents []iam.Ref, mark string) iter.Seq[*iam.Session] {
 	last, key, _ := strings.Cut(mark, " ")
@@ -165,7 +165,7 @@ func RevokeAll(c *call.Call, in *v1.SessionsToRevoke) (*v1.Done, error) {
 	return nil, nil
 }
 
-// issued reports whether a parent has sessions that were issued before a time.
+// hasSessionsBefore reports whether a parent has sessions that were issued before a time.
 func issued(c *call.Call, parent iam.Ref, before iam.Time) bool {
 	for s := range c.View.SessionsOf(parent) {
 		if s.Issued < before {

@@ -113,7 +113,7 @@ func FinishSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignedIn, error) {
 	return answer, nil
 }
 
-// signedIn verifies an ID token and that it was issued for this attempt. A replayed token has a different nonce
+// verifySignIn verifies an ID token and that it was issued for this attempt. A replayed token has a different nonce
 // (OpenID Connect Core 1.0, section 3.1.3.7).
 func signedIn(c *call.Call, text, nonce string, p *iam.Provider) (id webIdentity, err error) {
 	token, err := oidc.Parse(text)
@@ -132,7 +132,7 @@ func signedIn(c *call.Call, text, nonce string, p *iam.Provider) (id webIdentity
 	return id, enabled(c, p.Account)
 }
 
-// noSignIn logs why a provider issued no token, and returns an error with the cause and remedy.
+// reportSignInError logs why a provider issued no token, and returns an error with the cause and remedy.
 func noSignIn(c *call.Call, p *iam.Provider, err error) error {
 	c.Node.Log.Warn("sign-in with an identity provider failed", "provider", p.URL, "error", err)
 	refused, ok := errors.AsType[*oidc.RefusedCodeError](err)
@@ -169,7 +169,7 @@ func rolesFor(c *call.Call, p *iam.Provider, id webIdentity) (roles []iam.ARN) {
 	return roles
 }
 
-// personName returns the user's display name, restricted to the characters and length of a session name.
+// displayName returns the user's display name, restricted to the characters and length of a session name.
 func personName(token *oidc.Token) string {
 	for _, claim := range []string{"preferred_username", "email", "sub"} {
 		name := strings.Map(func(r rune) rune {

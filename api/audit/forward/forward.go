@@ -12,16 +12,16 @@ import (
 )
 
 const (
-	// most is the maximum number of records in a batch.
+	// maxBatchRecords is the maximum number of records in a batch.
 	most = 1000
-	// largest is the approximate maximum size of a batch, in bytes. A single record may exceed it.
+	// maxBatchBytes is the approximate maximum size of a batch, in bytes. A single record may exceed it.
 	largest = 768 << 10
-	// refusedInARow is the maximum number of consecutive rejected records that can be skipped.
+	// maxConsecutiveRejected is the maximum number of consecutive rejected records that can be skipped.
 	refusedInARow = 10
-	// idle is the polling interval. After errors, it backs off exponentially up to longest.
+	// pollInterval is the pause between polls. After errors, it backs off exponentially up to maxBackoff.
 	idle    = time.Second
 	longest = 30 * time.Second
-	// sendTime is the timeout for one attempt.
+	// sendTimeout is the timeout for one attempt.
 	sendTime = 30 * time.Second
 )
 
@@ -34,7 +34,7 @@ type Log interface {
 type Forwarder struct {
 	Log      Log
 	Receiver Receiver
-	// Leads reports whether this node is the leader.
+	// IsLeader reports whether this node is the leader.
 	Leads func() bool
 	// Position returns the sequence number of the last record that any node forwarded. Advance replicates a new
 	// position to all nodes.
@@ -77,7 +77,7 @@ func (f *Forwarder) Run(ctx context.Context) error {
 	}
 }
 
-// step sends the next records, and reports whether there may be more.
+// forwardBatch sends the next records, and reports whether there may be more.
 func (f *Forwarder) step(ctx context.Context) (more bool, err error) {
 	if !f.Leads() {
 		return false, nil
@@ -104,7 +104,7 @@ func (f *Forwarder) step(ctx context.Context) (more bool, err error) {
 	return done < len(entries) || len(entries) == most, errors.Join(err, f.Advance(ctx, last))
 }
 
-// fitting returns the longest prefix of entries that fits into one batch. By default, nginx rejects request
+// limitBatch returns the longest prefix of entries that fits into one batch. By default, nginx rejects request
 // bodies larger than 1 MiB.
 func fitting(entries []audit.Entry) []audit.Entry {
 	size := 0

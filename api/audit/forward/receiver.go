@@ -25,7 +25,7 @@ type Receiver interface {
 	Close()
 }
 
-// errRefused means that the receiver rejects these records permanently, so a retry does not help.
+// errRejected means that the receiver rejects these records permanently, so a retry does not help.
 var errRefused = errors.New("the receiver rejected the records")
 
 // Config describes the destination of the records.
@@ -78,7 +78,7 @@ func (c Config) tls() (*tls.Config, error) {
 	return secure, nil
 }
 
-// lines encodes entries as newline-delimited JSON, the format of the audit log files.
+// encodeLines encodes entries as newline-delimited JSON, the format of the audit log files.
 func lines(entries []audit.Entry) ([]byte, error) {
 	var text bytes.Buffer
 	to := json.NewEncoder(&text)
@@ -131,7 +131,7 @@ func (w *webhookReceiver) Send(ctx context.Context, entries []audit.Entry) error
 	return nil
 }
 
-// withRecords follows a redirect only if it preserves the POST and its body. Most redirects change the method to GET.
+// checkRedirect follows a redirect only if it preserves the POST and its body. Most redirects change the method to GET.
 func withRecords(next *http.Request, before []*http.Request) error {
 	if next.Method != http.MethodPost || len(before) >= 10 {
 		return http.ErrUseLastResponse

@@ -17,7 +17,7 @@ import (
 
 type transport struct{ network, port string }
 
-// syslogs maps URL schemes to syslog transports. Sources: RFC 5426 (UDP), RFC 6587 (TCP), RFC 5425 (TLS).
+// syslogTransports maps URL schemes to syslog transports. Sources: RFC 5426 (UDP), RFC 6587 (TCP), RFC 5425 (TLS).
 var syslogs = map[string]transport{
 	"syslog": {"tcp", "514"}, "syslog+udp": {"udp", "514"}, "syslog+tls": {"tcp", "6514"},
 }
@@ -25,7 +25,7 @@ var syslogs = map[string]transport{
 const (
 	// priority is facility 13, log audit, with severity 6, informational.
 	priority = 13*8 + 6
-	// longestDatagram is the size, in bytes, to which longer datagrams are truncated.
+	// maxDatagram is the size, in bytes, to which longer datagrams are truncated.
 	longestDatagram = 60_000
 	// localTime is the timestamp format that local daemons expect, in the local time zone.
 	localTime = time.Stamp
@@ -33,7 +33,7 @@ const (
 	syslogTime = "2006-01-02T15:04:05.000000Z07:00"
 )
 
-// syslogReceiver sends one message per record, in the format of RFC 5424 or [localMessage]. Syslog has no
+// syslogReceiver sends one message per record, in the format of RFC 5424 or [formatLocal]. Syslog has no
 // acknowledgments, so messages in flight are lost when a connection breaks.
 type syslogReceiver struct {
 	network, address string
@@ -113,7 +113,7 @@ func (s *syslogReceiver) Close() {
 	}
 }
 
-// localMessage formats a record as syslog(3) does for /dev/log, the only format that journald and rsyslog parse
+// formatLocal formats a record as syslog(3) does for /dev/log, the only format that journald and rsyslog parse
 // on that socket.
 func localMessage(e audit.Entry) ([]byte, error) {
 	var r audit.Record
@@ -128,7 +128,7 @@ func localMessage(e audit.Entry) ([]byte, error) {
 	return fmt.Appendf(nil, "<%d>%s doorward: %s", priority, at.Local().Format(localTime), strings.TrimSuffix(string(text), "\n")), err
 }
 
-// message formats a record according to RFC 5424. The hostname field is the node that served the call.
+// formatRFC5424 formats a record according to RFC 5424. The hostname field is the node that served the call.
 func message(e audit.Entry) ([]byte, error) {
 	var r audit.Record
 	if err := json.Unmarshal(e.Record, &r); err != nil {
