@@ -350,7 +350,7 @@ func TestAFileThatIsNoLogIsNotWrittenTo(t *testing.T) {
 	if err := os.WriteFile(filepath.Join(dir, "audit-0000000000000001.jsonl"), []byte("hello\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if _, err := Open(dir, "", Keep{}); err == nil || !strings.Contains(err.Error(), "move the file away") {
+	if _, err := Open(dir, "", Keep{}); err == nil || !strings.Contains(err.Error(), "move the file elsewhere") {
 		t.Error(err)
 	}
 }

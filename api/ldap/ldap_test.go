@@ -196,9 +196,9 @@ func TestADirectoryThatSaysNothingIsGivenUp(t *testing.T) {
 
 func TestSettingsThatCannotWorkAreRefused(t *testing.T) {
 	for says, change := range map[string]func(*Config){
-		"in the clear":        func(c *Config) { c.URL = "ldap://ldap.example.org" },
+		"in plain text":       func(c *Config) { c.URL = "ldap://ldap.example.org" },
 		"want ldaps://HOST":   func(c *Config) { c.URL = "http://ldap.example.org" },
-		"from the start":      func(c *Config) { c.URL, c.StartTLS = "ldaps://ldap.example.org", true },
+		"already uses TLS":    func(c *Config) { c.URL, c.StartTLS = "ldaps://ldap.example.org", true },
 		"lookup account":      func(c *Config) { c.LookupPassword = "" },
 		"user base":           func(c *Config) { c.UserBase = "" },
 		"%s is missing":       func(c *Config) { c.UserFilter = "(uid=alice)" },
