@@ -330,14 +330,14 @@ func TestPeopleHearOfRequests(t *testing.T) {
 	zoe := w.user("zoe")
 	id := w.ask(zoe, `{"resource":"s3://photos/a<b/","access":["read","write"],"reason":"see <!channel>`+"`x`"+`\n@all"}`)
 	w.mustJSON(w.root, "POST", "/v1/access-requests/"+id+"/approve", `{}`)
-	if len(heard) != 2 || heard[0].Text != "`zoe` asks for read, write access to `s3://photos/a&lt;b/`: `see &lt;!channel&gt;'x' @all`" || heard[1].Status != "approved" {
+	if len(heard) != 2 || heard[0].Text != "`zoe` requests read, write access to `s3://photos/a&lt;b/`: `see &lt;!channel&gt;'x' @all`" || heard[1].Status != "approved" {
 		t.Errorf("heard %+v", heard)
 	}
 	if !slices.ContainsFunc(heard, func(n notify.Notice) bool { return n.Request == id }) {
 		t.Errorf("no notice names %s", id)
 	}
 	w.ask(w.tenant("tia", allow("s3:*", "*")), someReads)
-	if last := heard[len(heard)-1].Text; !strings.HasPrefix(last, "Account `other`: `tia` asks") {
+	if last := heard[len(heard)-1].Text; !strings.HasPrefix(last, "Account `other`: `tia` requests") {
 		t.Errorf("of another account people hear %s", last)
 	}
 }

@@ -71,7 +71,7 @@ func TestBillingScriptsOfCephWork(t *testing.T) {
 		{"a time that is none", w.root, "GET", "?start=yesterday", 400, "must be a time in UTC"},
 		{"neither true nor false", w.root, "GET", "?show-entries=maybe", 400, "must be True or False"},
 		{"an error in XML", w.root, "GET", "?format=xml&show-entries=maybe", 400, "<Error><Code>ValidationError</Code><Message>The parameter"},
-		{"trimming", w.root, "DELETE", "?uid=physics&remove-all=True", 405, "Usage cannot be deleted. The store removes it by itself"},
+		{"trimming", w.root, "DELETE", "?uid=physics&remove-all=True", 405, "Usage cannot be deleted. The store removes hourly usage after 35 days"},
 	} {
 		a := ask(row.who, row.method, row.query)
 		if text := strings.TrimSpace(string(a.body)); a.status != row.status || !strings.Contains(text, row.want) || strings.HasPrefix(row.want, "{") && text != row.want {
@@ -92,7 +92,7 @@ func TestBillingScriptsOfCephWork(t *testing.T) {
 	if err := sigv4.Presign(link, sigv4.Credentials{AccessKeyID: iam.AccessKeyID(w.root.id), Secret: w.root.secret}, "us-east-1", sigv4.S3, 60, iam.At(w.now())); err != nil {
 		t.Fatal(err)
 	}
-	if a := w.do(link); a.status != 403 || !strings.Contains(a.body, "in the header Authorization") {
+	if a := w.do(link); a.status != 403 || !strings.Contains(a.body, "in the Authorization header") {
 		t.Errorf("a link to the object usage in the bucket admin: %d %s", a.status, a.body)
 	}
 	silent = []string{"node-2"}

@@ -81,7 +81,7 @@ func TestNobodyStaysByARole(t *testing.T) {
 		"the token of a provider":     w.json(admin, "POST", "/v1/scim/token", ""),
 		"a tag that policies ask for": w.call(admin, "TagUser", "UserName", "tom", "Tags.member.1.Key", "team", "Tags.member.1.Value", "red"),
 	} {
-		if a.status != 403 || !strings.Contains(a.body, "nothing that lasts longer") {
+		if a.status != 403 || !strings.Contains(a.body, "anything that lasts longer") {
 			t.Errorf("%s: %d %s", name, a.status, a.body)
 		}
 	}
@@ -105,7 +105,7 @@ func TestAKeyThatEndsGivesNothingByARole(t *testing.T) {
 		"the own key":       w.json(admin, "PATCH", "/v1/users/ann/access-keys/"+key.id, `{"expires":null}`),
 		"a service account": w.json(key, "POST", "/v1/service-accounts", `{}`),
 	} {
-		if a.status != 403 || !strings.Contains(a.message, "nothing that lasts longer") {
+		if a.status != 403 || !strings.Contains(a.message, "anything that lasts longer") {
 			t.Errorf("%s: %d %s", name, a.status, a.body)
 		}
 	}
@@ -161,7 +161,7 @@ func TestAnExportSaysWhatItLeavesOut(t *testing.T) {
 	p.mustJSON(p.root, "PUT", "/v1/approvers", `{"bucket":"photos","prefix":"2026/","users":["anna"]}`)
 	exported := p.json(p.root, "GET", "/v1/export", "")
 	said := exported.header.Get("X-Doorward-Warnings")
-	for _, want := range []string{"1 users and 2 groups", "group staff (readwrite), user sam (boundary readonly, more)", "anna (staff), sam (own)", "requests for access is not in the export. Where you import, name them again for s3://photos/2026/"} {
+	for _, want := range []string{"1 users and 2 groups", "group staff (readwrite), user sam (boundary readonly, more)", "anna (staff), sam (own)", "Approvers of access requests are not in the export. After the import, set them again for s3://photos/2026/"} {
 		if !strings.Contains(said, want) {
 			t.Errorf("an export says %q, want %q", said, want)
 		}

@@ -31,7 +31,7 @@ func TestNobodyOutlastsAPolicysOwnEnd(t *testing.T) {
 			w.call(by, "AttachUserPolicy", "UserName", name, "PolicyArn", administratorARN, "Expires", at(3)),
 			w.call(by, "PutUserPolicy", "UserName", name, "PolicyName", "p", "PolicyDocument", allow("*", "*")),
 		} {
-			if a.status != 403 || !strings.Contains(a.message, "nothing that lasts longer") {
+			if a.status != 403 || !strings.Contains(a.message, "anything that lasts longer") {
 				t.Errorf("%s: got %d %s", name, a.status, a.body)
 			}
 		}

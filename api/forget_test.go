@@ -31,7 +31,7 @@ func TestADeletedUserIsForgotten(t *testing.T) {
 	w.want(w.forgetOf(w.root, "user/alice"), 409, "DeleteConflict")
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
 	a := w.forgetOf(w.root, "user/alice")
-	if a.status != 200 || !strings.Contains(a.body, "Backups from before 2026-") || !strings.Contains(a.body, "audit log still has") {
+	if a.status != 200 || !strings.Contains(a.body, "Backups from before 2026-") || !strings.Contains(a.body, "audit log still contains") {
 		t.Fatalf("%d %s", a.status, a.body)
 	}
 	gone := w.forgotten()
@@ -57,7 +57,7 @@ func TestNobodyHidesWhatOthersDo(t *testing.T) {
 	w.must(w.root, "DeleteUser", "UserName", "alice")
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	u, _ := w.store.View().User(account, "alice")
-	if a := w.forgetOf(w.root, "user/alice"); a.status != 200 || !strings.Contains(a.body, "another user has now") {
+	if a := w.forgetOf(w.root, "user/alice"); a.status != 200 || !strings.Contains(a.body, "now belongs to another user") {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 	gone := w.forgotten()

@@ -25,7 +25,7 @@ func TestAKeyGivesNothingThatOutlastsIt(t *testing.T) {
 			{"POST", "/v1/users/ann/access-keys", `{}`},
 			{"PUT", "/v1/users/ann/secret-key", `{"secret_key":"Battery-Staple"}`},
 		} {
-			if a := w.json(by, lasting[0], lasting[1], lasting[2]); a.status != 403 || !strings.Contains(a.message, "nothing that lasts longer") {
+			if a := w.json(by, lasting[0], lasting[1], lasting[2]); a.status != 403 || !strings.Contains(a.message, "anything that lasts longer") {
 				t.Errorf("%s: %v: %d %s", name, lasting, a.status, a.body)
 			}
 		}

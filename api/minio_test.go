@@ -309,7 +309,7 @@ func TestWhatOnlyMinIOKnowsDeniesNobody(t *testing.T) {
 			"a service account":           w.admin(ada, "PUT", "add-service-account", object{"policy": json.RawMessage(text)}),
 			"a change of service account": w.admin(ada, "POST", "update-service-account?accessKey="+key, object{"newPolicy": json.RawMessage(text)}),
 		} {
-			if a.code != "XMinioMalformedIAMPolicy" || !strings.Contains(a.message, "only MinIO knows") {
+			if a.code != "XMinioMalformedIAMPolicy" || !strings.Contains(a.message, "only MinIO provides") {
 				t.Errorf("%s with %s: %d %s", call, condition, a.status, a.body)
 			}
 		}

@@ -36,9 +36,9 @@ func TestParametersAreRefusedInTheWordsOfAWS(t *testing.T) {
 			form.Values{"UserName": "a", "Tags.member.1.Key": "k", "Tags.member.1.Value": "", "Tags.member.2.Key": "K", "Tags.member.2.Value": ""},
 			"InvalidInput: Duplicate tag keys found. Please note that Tag keys are case insensitive."},
 		{"a parameter of another action", "CreateUser", form.Values{"UserName": "a", "GroupName": "g"},
-			"InvalidQueryParameter: The parameter GroupName is not one that CreateUser takes here."},
+			"InvalidQueryParameter: The parameter GroupName is not supported by CreateUser."},
 		{"a field that tags do not have", "CreateUser", form.Values{"UserName": "a", "Tags.member.1.Name": "k"},
-			"InvalidQueryParameter: The parameter Tags.member.1.Name is not one that CreateUser takes here."},
+			"InvalidQueryParameter: The parameter Tags.member.1.Name is not supported by CreateUser."},
 		{"parameters of presigned requests belong to every action", "GetUser", form.Values{"X-Amz-Signature": "0", "x-amz-date": "0"}, ""},
 		{"DeleteUser words a missing name otherwise", "DeleteUser", form.Values{},
 			"MissingParameter: The request must contain the parameter UserName."},
@@ -50,12 +50,12 @@ func TestParametersAreRefusedInTheWordsOfAWS(t *testing.T) {
 		{"STS repeats the value", "AssumeRole", form.Values{"RoleSessionName": "a b"},
 			`ValidationError: 1 validation error detected: Value 'a b' at 'roleSessionName' failed to satisfy constraint: Member must satisfy regular expression pattern: [\w+=,.@-]*`},
 		{"what is not implemented is not passed over", "AssumeRole", form.Values{"TokenCode": "123456"},
-			"InvalidQueryParameter: The parameter TokenCode is not one that AssumeRole takes here."},
+			"InvalidQueryParameter: The parameter TokenCode is not supported by AssumeRole."},
 		{"nested lists", "SimulateCustomPolicy",
 			form.Values{"PolicyInputList.member.1": "{}", "ActionNames.member.1": "s3:GetObject", "ContextEntries.member.1.ContextKeyValues.member.1": "v"}, ""},
 		{"a list inside a list that there is none of", "SimulateCustomPolicy",
 			form.Values{"PolicyInputList.member.1": "{}", "ActionNames.member.1": "s3:GetObject", "ContextEntries.member.1.Values.member.1": "v"},
-			"InvalidQueryParameter: The parameter ContextEntries.member.1.Values.member.1 is not one that SimulateCustomPolicy takes here."},
+			"InvalidQueryParameter: The parameter ContextEntries.member.1.Values.member.1 is not supported by SimulateCustomPolicy."},
 	} {
 		t.Run(row.name, func(t *testing.T) {
 			row.form["Action"] = row.action

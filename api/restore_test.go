@@ -79,7 +79,7 @@ func TestAUserComesBackFromABackup(t *testing.T) {
 	w.forget()
 	w.encryptWith(seal.NewRoot(), former)
 	a := w.mustRestore(w.root, kept)
-	if !strings.Contains(a.body, "come back disabled") {
+	if !strings.Contains(a.body, "are restored as disabled") {
 		t.Errorf("the answer does not say that keys are disabled: %s", a.body)
 	}
 	if after := w.must(w.root, "GetUser", "UserName", "alice").body; cutRequest(after) != cutRequest(before) {
@@ -109,7 +109,7 @@ func TestKeysOfAUserWhoIsThereStayAsTheyAre(t *testing.T) {
 	w.must(w.root, "DeleteUserPolicy", "UserName", "alice", "PolicyName", "p0")
 	w.must(w.root, "UntagUser", "UserName", "alice", "TagKeys.member.1", "team")
 	w.propose(iam.UpdateUser{User: iam.Ref{Account: account, Kind: iam.KindUser, Name: "alice"}, Status: iam.Inactive})
-	if a := w.mustRestore(w.root, kept); !strings.Contains(a.body, key.id+" stays as it is") {
+	if a := w.mustRestore(w.root, kept); !strings.Contains(a.body, key.id+" is not restored") {
 		t.Errorf("the answer does not name the key that has ended: %s", a.body)
 	}
 	u, _ := w.store.View().User(account, "alice")
@@ -131,23 +131,23 @@ func TestWhatABackupMeansIsStillThere(t *testing.T) {
 		of, why string
 		change  func(*world)
 	}{
-		"the group is gone": {"user/alice", "group/staff, which is gone", func(w *world) {
+		"the group is gone": {"user/alice", "group/staff, which no longer exists", func(w *world) {
 			w.must(w.root, "RemoveUserFromGroup", "GroupName", "staff", "UserName", "alice")
 			w.must(w.root, "DeleteGroup", "GroupName", "staff")
 		}},
-		"the group is another one": {"user/alice", "group/staff, and something else has that name", func(w *world) {
+		"the group is another one": {"user/alice", "group/staff, but that name now belongs to a different entity", func(w *world) {
 			w.must(w.root, "RemoveUserFromGroup", "GroupName", "staff", "UserName", "alice")
 			w.must(w.root, "DeleteGroup", "GroupName", "staff")
 			w.must(w.root, "CreateGroup", "GroupName", "staff")
 		}},
-		"the user has another name": {"user/alice", "is called user/alicia now", func(w *world) {
+		"the user has another name": {"user/alice", "was renamed to user/alicia", func(w *world) {
 			w.must(w.root, "UpdateUser", "UserName", "alice", "NewUserName", "alicia")
 		}},
 		"the user is another one": {"user/alice", "already exists", func(w *world) {
 			w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
 			w.must(w.root, "CreateUser", "UserName", "alice")
 		}},
-		"the role trusts another one": {"role/backup", "user/alice, and something else has that name", func(w *world) {
+		"the role trusts another one": {"role/backup", "user/alice, but that name now belongs to a different entity", func(w *world) {
 			w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
 			w.must(w.root, "CreateUser", "UserName", "alice")
 		}},

@@ -21,8 +21,8 @@ func TestAnS3ClientLearnsWhatThisPortIs(t *testing.T) {
 		code, says   string
 	}{
 		{"aws s3 ls", w.root, "GET", "/", "AccessDenied", "Send S3 requests to the address of your S3 server"},
-		{"mc alias set", w.root, "GET", "/probe-bucket-sign-x1/?location=", "AccessDenied", "Your credentials are right"},
-		{"an upload", w.root, "PUT", "/bucket/v1/key", "AccessDenied", "Your credentials are right"},
+		{"mc alias set", w.root, "GET", "/probe-bucket-sign-x1/?location=", "AccessDenied", "Your credentials are valid"},
+		{"an upload", w.root, "PUT", "/bucket/v1/key", "AccessDenied", "Your credentials are valid"},
 		{"a wrong secret", wrong, "GET", "/", "SignatureDoesNotMatch", "does not match"},
 		{"an unknown key", unknown, "GET", "/", "InvalidAccessKeyId", "does not exist"},
 	} {

@@ -196,7 +196,7 @@ func TestALinkThatEndedStaysEnded(t *testing.T) {
 	link := string(w.store.past[len(w.store.past)-1].Changed[0].Is.ServiceAccount.Key)
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
 	a := w.mustUndo(w.root, w.newest())
-	if _, ok := w.store.View().ServiceAccount(iam.AccessKeyID(link)); ok || !strings.Contains(a.body, "has ended for good") {
+	if _, ok := w.store.View().ServiceAccount(iam.AccessKeyID(link)); ok || !strings.Contains(a.body, "a revoked link cannot be restored") {
 		t.Errorf("the link is back: %v, %s", ok, a.body)
 	}
 	if _, ok := w.store.View().AccessKey(iam.AccessKeyID(link)); ok {

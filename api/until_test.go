@@ -39,7 +39,7 @@ func TestNobodyOutlastsAPermissionThatEnds(t *testing.T) {
 			w.must(w.root, "CreateRole", "RoleName", "deploy", "AssumeRolePolicyDocument", trustRoot)
 			refuse := func(a answer) {
 				t.Helper()
-				if a.status != 403 || !strings.Contains(a.message, "nothing that lasts longer") {
+				if a.status != 403 || !strings.Contains(a.message, "anything that lasts longer") {
 					t.Errorf("got %d %s", a.status, a.body)
 				}
 			}
@@ -90,7 +90,7 @@ func TestNobodyWidensTheOwnBoundaryForLonger(t *testing.T) {
 		w.call(ann, "SetDefaultPolicyVersion", "PolicyArn", limit, "VersionId", "v2"),
 		w.call(ann, "DeleteUserPermissionsBoundary", "UserName", "ann"),
 	} {
-		if a.status != 403 || !strings.Contains(a.message, "nothing that lasts longer") {
+		if a.status != 403 || !strings.Contains(a.message, "anything that lasts longer") {
 			t.Errorf("got %d %s", a.status, a.body)
 		}
 	}
@@ -120,7 +120,7 @@ func TestNobodyLosesADenyForLonger(t *testing.T) {
 		"a managed policy, rewritten":   w.call(ann, "CreatePolicyVersion", "PolicyArn", frozen, "PolicyDocument", deny("s3:Put*", "arn:aws:s3:::none"), "SetAsDefault", "true"),
 		"the policy of a group, pruned": w.json(ann, "DELETE", "/v1/groups/guests?cascade=true", ""),
 	} {
-		if a.status != 403 || !strings.Contains(a.message, "from yourself that denies") {
+		if a.status != 403 || !strings.Contains(a.message, "cannot remove a Deny that applies to you") {
 			t.Errorf("%s: got %d %s", name, a.status, a.body)
 		}
 	}

@@ -167,7 +167,7 @@ func TestALinkEndsWithTheKeyThatMadeIt(t *testing.T) {
 	session := sessionOf(w.must(key, "AssumeRole", "RoleArn", "arn:xxx:xxx:xxx:xxxx", "RoleSessionName", "s1"))
 	for name, by := range map[string]credentials{"the key": key, "its session": session} {
 		for _, resource := range []string{"s3://photos/2026/", "s3://photos/2026/a.jpg"} {
-			if a := w.link(by, resource, 86400); a.status != 403 || !strings.Contains(a.message, "nothing that lasts longer") {
+			if a := w.link(by, resource, 86400); a.status != 403 || !strings.Contains(a.message, "anything that lasts longer") {
 				t.Errorf("%s: a link to %s for a day: %d %s", name, resource, a.status, a.body)
 			}
 			w.want(w.link(by, resource, 3600), 200, "")

@@ -143,7 +143,7 @@ func TestSignInWithAReplayedCodeIsRefused(t *testing.T) {
 	s := newSignInWorld(t)
 	s.begin(redirect)
 	s.want(s.finish(), 200, "")
-	if a := s.finish(); a.status != 403 || !strings.Contains(a.message, "used already") {
+	if a := s.finish(); a.status != 403 || !strings.Contains(a.message, "already used") {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 }
@@ -196,7 +196,7 @@ func TestSignInOfSomebodyWithoutARoleIsRefused(t *testing.T) {
 	s := newSignInWorld(t)
 	s.claims = `,"groups":["guests"]`
 	s.begin(redirect)
-	if a := s.finish(); a.status != 403 || !strings.Contains(a.message, "no role of this store lets you in") {
+	if a := s.finish(); a.status != 403 || !strings.Contains(a.message, "not allowed to assume any role") {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 }

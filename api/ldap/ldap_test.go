@@ -243,7 +243,7 @@ func TestAGroupOnTwoLinesIsRefused(t *testing.T) {
 	if err := os.WriteFile(file, []byte("{\n \"cn=staff,dc=example\": [\"no-deletes\"],\n \"cn=staff,dc=example\": [\"readwrite\"]\n}"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	if got, err := ReadPolicies(file); err == nil || !strings.Contains(err.Error(), `line 3, column 2: "cn=staff,dc=example" is there twice`) {
+	if got, err := ReadPolicies(file); err == nil || !strings.Contains(err.Error(), `line 3, column 2: "cn=staff,dc=example" appears twice`) {
 		t.Errorf("%v, %v", got, err)
 	}
 }

@@ -76,9 +76,9 @@ func TestCephThatIsNotImported(t *testing.T) {
 		"names alone":       {`["alice","bob"]`, "it contains only names"},
 		"nothing":           {`[]`, "it contains no users"},
 		"something else":    {"{\"user_id\": \"alice\"}\n[null,\n {\"id\": \"default\"}]", "line 3, column 2: this is neither a user nor a bucket"},
-		"a name twice":      {"[{\"user_id\": \"alice\"},\n {\"user_id\": \"bob\",\n  \"email\": \"\", \"email\": \"b\"}]", "line 3, column 16: \"email\" is there twice, first at line 3, column 3"},
+		"a name twice":      {"[{\"user_id\": \"alice\"},\n {\"user_id\": \"bob\",\n  \"email\": \"\", \"email\": \"b\"}]", "line 3, column 16: \"email\" appears twice, first at line 3, column 3"},
 		"a trailing comma":  {"{\"user_id\": \"alice\"}\n{\"user_id\": \"bob\",}", "line 2, column 18: there is a comma"},
-		"a secret in a typ": {"{\"user_id\": \"ann\"}\n{\"user_id\": \"alice\", \"keys\": [{\"secret_key\": 271828}]}", "line 2: keys.secret_key has to be a text"},
+		"a secret in a typ": {"{\"user_id\": \"ann\"}\n{\"user_id\": \"alice\", \"keys\": [{\"secret_key\": 271828}]}", "line 2: keys.secret_key has to be a string"},
 	} {
 		if _, err := Ceph([]byte(c.in)); err == nil || !strings.Contains(err.Error(), c.want) || strings.Contains(err.Error(), "271828") {
 			t.Errorf("%s: %v", name, err)

@@ -196,11 +196,11 @@ func TestExportsInEveryFormAreRead(t *testing.T) {
 // TestListsThatWereJoinedAreRefused: the first user of the second would get what the first list says of another.
 func TestListsThatWereJoinedAreRefused(t *testing.T) {
 	_, err := AWS([]byte("{\"UserDetailList\": [{\"UserName\": \"ann\"}],\n \"UserDetailList\": [{\"UserName\": \"bob\"}]}"), iam.FirstAccount)
-	if err == nil || !strings.Contains(err.Error(), `line 2, column 2: "UserDetailList" is there twice`) {
+	if err == nil || !strings.Contains(err.Error(), `line 2, column 2: "UserDetailList" appears twice`) {
 		t.Errorf("AWS: %v", err)
 	}
 	_, err = Ceph([]byte(`{"user_id": "ann", "keys": [{"access_key": "A"}], "keys": [{"access_key": "B"}]}`))
-	if err == nil || !strings.Contains(err.Error(), `"keys" is there twice`) {
+	if err == nil || !strings.Contains(err.Error(), `"keys" appears twice`) {
 		t.Errorf("Ceph: %v", err)
 	}
 }

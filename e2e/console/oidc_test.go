@@ -104,7 +104,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 		b.arrive(s.Endpoint)
 	}
 	through("Eve")
-	b.see("no role of this store lets you in")
+	b.see("not allowed to assume any role")
 	through("Nobody")
 	b.see("did not sign you in: The person said no")
 	through("Ann")

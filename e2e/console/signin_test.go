@@ -90,7 +90,7 @@ func TestPeopleOfTheDirectorySignIn(t *testing.T) {
 	b.fill("Name", "alice")
 	b.fill("Password or secret key", "wrong")
 	b.press("Sign in")
-	b.see("does not know this name with this password")
+	b.see("LDAP user name or password is incorrect")
 	b.fill("Password or secret key", "alice-secret")
 	b.press("Sign in")
 	b.see("Needs attention")

@@ -216,7 +216,7 @@ func TestNoChangeIsLost(t *testing.T) {
 			}`, map[string]string{"UserName": "old", "PolicyName": "own", "PolicyDocument": reading("in-the-gap")})
 		b.run(`const text = await patiently("text", () => top().querySelector("textarea")); text.value = text.value.replaceAll("theirs", "mine")`)
 		b.press("Save")
-		b.see("Others have changed this since you read it")
+		b.see("The resource has changed since you read it")
 		s.has(t, "in-the-gap", "export")
 		b.reload()
 	})
@@ -227,7 +227,7 @@ func TestNoChangeIsLost(t *testing.T) {
 		b.press("Grant access")
 		b.fill("Bucket", "photos")
 		b.press("Grant access")
-		b.see("has an inline policy grant-read@photos that somebody has edited.")
+		b.see("has an inline policy grant-read@photos that was edited.")
 		b.reload()
 	})
 

@@ -22,7 +22,7 @@ func TestAnS3ServerIsNotTakenForTheStore(t *testing.T) {
 	for _, command := range []string{"user list", "whoami", "policy unused"} {
 		var told bytes.Buffer
 		code := Main(t.Context(), Process{Args: strings.Fields(command), Out: io.Discard, Err: &told, Getenv: func(name string) string { return env[name] }})
-		if code != exitRefused || !strings.Contains(told.String(), "an S3 server answers at "+server.URL) || !strings.Contains(told.String(), "from AWS_ENDPOINT_URL. If it is the address of an S3 server, set DOORWARD_ENDPOINT") {
+		if code != exitRefused || !strings.Contains(told.String(), server.URL+" is an S3 server, not a Doorward store") || !strings.Contains(told.String(), "from AWS_ENDPOINT_URL. If it is the address of an S3 server, set DOORWARD_ENDPOINT") {
 			t.Errorf("%s: exit %d: %s", command, code, &told)
 		}
 	}
@@ -36,7 +36,7 @@ func TestHTTPAndHTTPSAreToldApart(t *testing.T) {
 	defer plain.Close()
 	defer secure.Close()
 	for endpoint, want := range map[string]string{
-		strings.Replace(secure.URL, "https", "http", 1): "takes HTTPS only\n  Use an address that starts with https://.",
+		strings.Replace(secure.URL, "https", "http", 1): "accepts only HTTPS\n  Use an address that starts with https://.",
 		strings.Replace(plain.URL, "http", "https", 1):  "This address serves HTTP without TLS. If it is the store's address, use http://",
 	} {
 		var told bytes.Buffer

@@ -11,7 +11,7 @@ import (
 
 // TestAChangeWithoutAnAnswerIsToldAsOneThatMayHaveBeenMade has the first of two nodes fail after it has read a request.
 func TestAChangeWithoutAnAnswerIsToldAsOneThatMayHaveBeenMade(t *testing.T) {
-	const ended, mayBe = "the connection ended before the node had answered", "the change may have been made"
+	const ended, mayBe = "the connection closed before the node responded", "the change may have been made"
 	detach := []string{"user", "detach", "alice", "arn:aws:iam::aws:policy/readonly"}
 	node := func(fail func(*net.TCPConn)) string {
 		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -131,7 +131,7 @@ func TestAWrongFileSaysWhatWouldBeRight(t *testing.T) {
 		"regions: eu-1 eu-2":              "want a list, such as [eu-1, eu-2]\n",
 		"Plain_HTTP: true":                "did you mean plain_http?",
 		"log-level: info":                 "did you mean log_level?",
-		"audit:\n  keep_mib: 10.000":      `[2:13] audit.keep_mib: "10.000" may be a fraction or thousands`,
+		"audit:\n  keep_mib: 10.000":      `[2:13] audit.keep_mib: "10.000" may be a fraction or have a thousands separator`,
 		"limits: {requests: 0.5}":         `limits.requests: "0.5" is not a whole number`,
 		"data: “/srv/store”":              "[1:7] data: the value “/srv/store” has quotation marks",
 		"data: ~/store":                   "data: ~/store is not a path",
@@ -220,7 +220,7 @@ func TestNumbersAreWhatTheirAuthorsMean(t *testing.T) {
 		strings.Join(s.Users, " ") != "01001 ann 1.10" || s.Name != "007" || s.Group != "0100" {
 		t.Errorf("%+v, %v", s.Sidecar, err)
 	}
-	for text, want := range map[string]string{"030": "", "1.000": "may be a fraction or thousands", "seven": "not a whole number"} {
+	for text, want := range map[string]string{"030": "", "1.000": "may be a fraction or have a thousands separator", "seven": "not a whole number"} {
 		l, err := Load("", func(name string) string { return map[string]string{"DOORWARD_AUDIT_KEEP_DAYS": text}[name] }, nil)
 		if want == "" && (err != nil || l.Audit.KeepDays != 30) || want != "" && (err == nil || !strings.Contains(err.Error(), want)) {
 			t.Errorf("a variable with %s: %v", text, err)

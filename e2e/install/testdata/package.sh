@@ -133,7 +133,7 @@ mkdir /srv/disk
 cp -r /var/lib/doorward /srv/disk
 sed -i 's,^#data:.*,data: /srv/disk/doorward,' /etc/doorward/server.yaml
 refused systemctl start doorward
-journalctl -u doorward | grep 'runs as doorward, who has to own the whole data directory'
+journalctl -u doorward | grep 'runs as doorward. That user must own the whole data directory'
 chown -R doorward: /srv/disk/doorward
 systemctl restart doorward
 doorward health --wait 60s
