@@ -286,7 +286,7 @@ var accountActions = []action{
 	reads("GetAccountAuthorizationDetails", nil, inspect.GetAccountAuthorizationDetails, inspect.DetailFilter, form.Marker, form.MaxItems),
 	writes("GenerateCredentialReport", nil, inspect.GenerateCredentialReport),
 	reads("GetCredentialReport", nil, inspect.GetCredentialReport),
-	reads("GenerateServiceLastAccessedDetails", inspect.Reported, inspect.GenerateServiceLastAccessedDetails, inspect.AccessedARN, inspect.Granularity),
+	reads("GenerateServiceLastAccessedDetails", inspect.ReportTargets, inspect.GenerateServiceLastAccessedDetails, inspect.AccessedARN, inspect.Granularity),
 	reads("GetServiceLastAccessedDetails", nil, inspect.GetServiceLastAccessedDetails, inspect.JobID, form.Marker, form.MaxItems),
 	reads("SimulatePrincipalPolicy", inspect.Simulated, inspect.SimulatePrincipalPolicy, append(inspect.Simulation, inspect.SourceARN, inspect.CallerARN)...),
 	reads("SimulateCustomPolicy", nil, inspect.SimulateCustomPolicy, append(inspect.Simulation, inspect.PolicyInput.Required(), inspect.CallerARN)...),

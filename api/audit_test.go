@@ -230,7 +230,7 @@ func TestACallKeepsOnlyWhatItSays(t *testing.T) {
 	}
 	before := v1Routes
 	t.Cleanup(func() { v1Routes = before })
-	v1Routes = append(slices.Clone(before), take(v1.Call[login, v1.Done]{Route: v1.Route{Pattern: "POST /v1/logins"}},
+	v1Routes = append(slices.Clone(before), serveWithBody(v1.Call[login, v1.Done]{Route: v1.Route{Pattern: "POST /v1/logins"}},
 		func(*call.Call, *login) (*v1.Done, error) { return nil, nil }))
 	w, dir := audited(t)
 	const secret = "Zq9-Planted"
@@ -262,7 +262,7 @@ func TestWhatACallAsksForIsRecorded(t *testing.T) {
 			t.Errorf("%q, want %q", got, want)
 		}
 	}
-	kept := recordable()
+	kept := newAuditFilter()
 	for pattern, row := range v1Matrix {
 		var body map[string]any
 		json.Unmarshal([]byte(row.body), &body)

@@ -18,7 +18,7 @@ import (
 const cephUsage = "/admin/usage"
 
 var cephRoute = route{
-	Route: v1.Route{Pattern: "GET " + cephUsage, Permission: v1.ListUsage.Permission}, do: listCephUsage, most: call.MaxBody, service: sigv4.S3,
+	Route: v1.Route{Pattern: "GET " + cephUsage, Permission: v1.ListUsage.Permission}, do: listCephUsage, maxBody: call.MaxBody, service: sigv4.S3,
 	params: []form.Param{{Name: "uid"}, {Name: "start"}, {Name: "end"}, {Name: "show-entries"}, {Name: "show-summary"}, {Name: "format", Enum: []string{"json", "xml"}}},
 }
 
@@ -43,11 +43,11 @@ func (s *Server) serveCeph(w http.ResponseWriter, r *http.Request, id string) {
 		if told.Code == s3.MethodNotAllowed {
 			told.Status = http.StatusMethodNotAllowed
 		}
-		c.Refused(cephRoute.Pattern, err, told)
+		c.RecordFailure(cephRoute.Pattern, err, told)
 		told.Announce(w.Header())
 		status, answer = told.Status, cephError{Code: told.Code, Message: told.Message, RequestID: id}
 	} else {
-		c.Answered(w.Header(), cephRoute.Pattern)
+		c.RecordSuccess(w.Header(), cephRoute.Pattern)
 	}
 	if r.URL.Query().Get("format") != "xml" {
 		form.WriteJSON(w, status, answer)

@@ -20,14 +20,14 @@ import (
 // cannot grant or revoke anything that those calls cannot.
 
 // grantee is the user, group or role that receives access.
-type receiver struct {
+type grantee struct {
 	kind iam.Kind
 	noun string // as it appears in action names
 	name string
 }
 
-func receiverOf(user, group, role string) (r receiver, err error) {
-	all := []receiver{{iam.KindUser, "User", user}, {iam.KindGroup, "Group", group}, {iam.KindRole, "Role", role}}
+func parseGrantee(user, group, role string) (r grantee, err error) {
+	all := []grantee{{iam.KindUser, "User", user}, {iam.KindGroup, "Group", group}, {iam.KindRole, "Role", role}}
 	for _, one := range all {
 		if one.name != "" && r.name != "" {
 			return r, iam.Errorf(iam.ValidationError, "Specify only one of user, group and role.")
@@ -43,7 +43,7 @@ func receiverOf(user, group, role string) (r receiver, err error) {
 }
 
 // parameters returns the parameters of a call on one of the grantee's inline policies.
-func (r receiver) with(policy, document string) minio.Parameters {
+func (r grantee) parameters(policy, document string) minio.Parameters {
 	p := minio.Parameters{r.noun + "Name": r.name, "PolicyName": policy}
 	if document != "" {
 		p["PolicyDocument"] = document
@@ -51,20 +51,20 @@ func (r receiver) with(policy, document string) minio.Parameters {
 	return p
 }
 
-func giveAccess(c *call.Call, in *v1.NewGrant) (*v1.Granted, error) {
-	to, err := receiverOf(in.User, in.Group, in.Role)
+func grantAccess(c *call.Call, in *v1.NewGrant) (*v1.Granted, error) {
+	to, err := parseGrantee(in.User, in.Group, in.Role)
 	if err != nil {
 		return nil, err
 	}
 	t := c.NewPlan()
-	given, err := give(lent{c, t}, to, &in.Grant)
+	given, err := putGrant(innerCaller{c, t}, to, &in.Grant)
 	if err == nil {
 		err = t.Commit(c, call.Options{})
 	}
 	return &v1.Granted{Given: given}, err
 }
 
-func give(l lent, to receiver, g *v1.Grant) (all []v1.Given, err error) {
+func putGrant(l innerCaller, to grantee, g *v1.Grant) (all []v1.Given, err error) {
 	if g.Expires.Value != nil {
 		if err := l.InFuture(form.TimeJSON(g.Expires.Value.At)); err != nil {
 			return nil, err
@@ -79,7 +79,7 @@ func give(l lent, to receiver, g *v1.Grant) (all []v1.Given, err error) {
 		if g.Expires.Value != nil {
 			one.Expires = g.Expires.Value.At.ISO()
 		}
-		has, err := givenBefore(l, to, one, g.Expires.Given)
+		has, err := findExistingGrant(l, to, one, g.Expires.Given)
 		if err != nil {
 			return nil, err
 		}
@@ -87,7 +87,7 @@ func give(l lent, to receiver, g *v1.Grant) (all []v1.Given, err error) {
 			one.Expires = has.Expires
 		}
 		p := one.Inline()[0]
-		if err := l.IAM("Put"+to.noun+"Policy", to.with(p.Name, p.Document)); err != nil {
+		if err := l.IAM("Put"+to.noun+"Policy", to.parameters(p.Name, p.Document)); err != nil {
 			return nil, err
 		}
 		all = append(all, v1.Given{Access: access, Policy: p.Name, Expires: one.Expires, Before: has})
@@ -97,11 +97,11 @@ func give(l lent, to receiver, g *v1.Grant) (all []v1.Given, err error) {
 
 // findExistingGrant returns the grantee's existing grant for one kind of access, or nil if there is none or it has expired. It fails
 // if the policy was edited. A caller who is not allowed to read the policy learns nothing about it, and must specify the expiration.
-func givenBefore(l lent, to receiver, g policy.Grant, endGiven bool) (*v1.GivenBefore, error) {
+func findExistingGrant(l innerCaller, to grantee, g policy.Grant, endGiven bool) (*v1.GivenBefore, error) {
 	name := g.Inline()[0].Name
 	e, err := entity.Lookup(l.inner(nil), to.kind, to.name)
 	if err != nil {
-		if refused := l.May("Put"+to.noun+"Policy", to.with(name, g.Inline()[0].Document)); refused != nil {
+		if refused := l.May("Put"+to.noun+"Policy", to.parameters(name, g.Inline()[0].Document)); refused != nil {
 			return nil, refused // do not reveal whether the grantee exists
 		}
 		return nil, err
@@ -110,7 +110,7 @@ func givenBefore(l lent, to receiver, g policy.Grant, endGiven bool) (*v1.GivenB
 		if p.Name != name {
 			continue
 		}
-		if refused := l.May("Get"+to.noun+"Policy", to.with(name, "")); refused != nil && endGiven {
+		if refused := l.May("Get"+to.noun+"Policy", to.parameters(name, "")); refused != nil && endGiven {
 			return nil, nil
 		} else if refused != nil {
 			return nil, iam.Errorf(iam.AccessDenied, "You are not allowed to see whether %s already has this access, or when it expires. Set expires to a time, or to null for no expiration.", to.name)
@@ -129,19 +129,19 @@ func givenBefore(l lent, to receiver, g policy.Grant, endGiven bool) (*v1.GivenB
 
 // revokeAccess revokes the grants of a user, group or role for one bucket, or only those for a given folder or kinds of access. Access
 // from other sources remains; GET /v1/access lists it.
-func takeAccess(c *call.Call) (*v1.Taken, error) {
-	from, err := receiverOf(c.Form["user"], c.Form["group"], c.Form["role"])
+func revokeAccess(c *call.Call) (*v1.Taken, error) {
+	from, err := parseGrantee(c.Form["user"], c.Form["group"], c.Form["role"])
 	if err != nil {
 		return nil, err
 	}
 	bucket := strings.TrimPrefix(c.Form["bucket"], "s3://")
-	wanted, err := grantsIn(bucket, c.Form["prefix"], c.Form["access"])
+	wanted, err := newGrantFilter(bucket, c.Form["prefix"], c.Form["access"])
 	if err != nil {
 		return nil, err
 	}
 	t := c.NewPlan()
-	l, remove := lent{c, t}, "Delete"+from.noun+"Policy"
-	if err := l.May(remove, from.with(cmp.Or(wanted.first(), "grant-read@"+bucket), "")); err != nil {
+	l, remove := innerCaller{c, t}, "Delete"+from.noun+"Policy"
+	if err := l.May(remove, from.parameters(cmp.Or(wanted.first(), "grant-read@"+bucket), "")); err != nil {
 		return nil, err
 	}
 	e, err := entity.Lookup(c, from.kind, from.name)
@@ -155,7 +155,7 @@ func takeAccess(c *call.Call) (*v1.Taken, error) {
 		}
 		deleted := from.kind == iam.KindUser && slices.ContainsFunc(taken, func(plain string) bool { return grant.IsApprovedAs(p.Name, plain) })
 		if !deleted { // otherwise it was deleted with the administrator's grant of the same access
-			if err := l.IAM(remove, from.with(p.Name, "")); err != nil {
+			if err := l.IAM(remove, from.parameters(p.Name, "")); err != nil {
 				return nil, err
 			}
 		}
@@ -168,9 +168,9 @@ func takeAccess(c *call.Call) (*v1.Taken, error) {
 }
 
 // grantFilter lists the names of the policies to revoke. Nil matches all policies that concern only the bucket.
-type wantedGrants []string
+type grantFilter []string
 
-func grantsIn(bucket, prefix, access string) (names wantedGrants, err error) {
+func newGrantFilter(bucket, prefix, access string) (names grantFilter, err error) {
 	words := strings.FieldsFunc(access, func(r rune) bool { return r == ',' })
 	if len(words) == 0 {
 		for _, a := range policy.Accesses {
@@ -190,14 +190,14 @@ func grantsIn(bucket, prefix, access string) (names wantedGrants, err error) {
 	return names, nil
 }
 
-func (w wantedGrants) first() string {
+func (w grantFilter) first() string {
 	if len(w) == 0 {
 		return ""
 	}
 	return w[0]
 }
 
-func (w wantedGrants) has(name string, alone bool) bool {
+func (w grantFilter) has(name string, alone bool) bool {
 	for _, one := range w {
 		if one == name || grant.IsApprovedAs(name, one) {
 			return true
@@ -212,7 +212,7 @@ func addUser(c *call.Call, in *v1.NewUserWith) (*v1.WholeUser, error) {
 		return entity.AddUser(c, &in.NewUser)
 	}
 	t := c.NewPlan()
-	l := lent{c, t}
+	l := innerCaller{c, t}
 	user := l.inner(nil)
 	if _, err := entity.AddUser(user, &in.NewUser); err != nil {
 		return nil, err
@@ -229,7 +229,7 @@ func addUser(c *call.Call, in *v1.NewUserWith) (*v1.WholeUser, error) {
 		}
 	}
 	for i := range in.Grants {
-		if _, err := give(l, receiver{iam.KindUser, "User", name}, &in.Grants[i]); err != nil {
+		if _, err := putGrant(l, grantee{iam.KindUser, "User", name}, &in.Grants[i]); err != nil {
 			return nil, err
 		}
 	}

@@ -333,7 +333,7 @@ func (e *escalation) undenied(before judge, by *authz.Identity) {
 			needed = "iam:" + strings.ReplaceAll(call, "*", thing[0])
 			return before.may(by, needed, entity.TargetOf(on), nil)
 		})
-		if !allowed && on.Ref.Name != entity.Pusher {
+		if !allowed && on.Ref.Name != entity.SCIMUser {
 			e.Fatalf("who is denied %s has changed %s of %s from %v to %v\nafter %s", needed, thing[2], on.ARN, was[thing], is[thing], strings.Join(e.asked, "\n"))
 		}
 	}

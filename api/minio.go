@@ -61,10 +61,10 @@ func (s *Server) serveMinIO(w http.ResponseWriter, r *http.Request, id string) {
 	c.Label(label, r.Method != http.MethodGet)
 	answer, err := s.callMinIO(c, to)
 	if err != nil {
-		writeMinIO(w, refuseMinIO(c, label, err), r.URL.Path, id)
+		writeMinIO(w, failMinIO(c, label, err), r.URL.Path, id)
 		return
 	}
-	c.Answered(w.Header(), label)
+	c.RecordSuccess(w.Header(), label)
 	if to.Answer == minio.NoContent {
 		w.WriteHeader(http.StatusNoContent)
 		return
@@ -76,7 +76,7 @@ func (s *Server) serveMinIO(w http.ResponseWriter, r *http.Request, id string) {
 // callMinIO decrypts and runs a call. The response is encoded before the commit, so that an encoding failure cannot hide a committed
 // change from the client.
 func (s *Server) callMinIO(c *call.Call, to *minio.Call) ([]byte, error) {
-	query, body, err := signedForMinIO(c)
+	query, body, err := authenticateMinIO(c)
 	if err != nil {
 		return nil, err
 	}
@@ -92,9 +92,9 @@ func (s *Server) callMinIO(c *call.Call, to *minio.Call) ([]byte, error) {
 			return nil, err
 		}
 	}
-	keepParameters(c, to, query, body)
+	recordParameters(c, to, query, body)
 	text, err := s.runMinIO(c, to, query, body)
-	for c.Again(err) {
+	for c.ShouldRetry(err) {
 		text, err = s.runMinIO(c, to, query, body)
 	}
 	return text, err
@@ -106,7 +106,7 @@ func (s *Server) runMinIO(c *call.Call, to *minio.Call, query url.Values, body [
 		return nil, err
 	}
 	t := c.NewPlan()
-	answer, err := to.Run(&minio.Request{Doorward: lent{c, t}, Query: query, Body: body, Host: c.HTTP.Host})
+	answer, err := to.Run(&minio.Request{Doorward: innerCaller{c, t}, Query: query, Body: body, Host: c.HTTP.Host})
 	if err != nil {
 		return nil, err
 	}
@@ -119,7 +119,7 @@ func (s *Server) runMinIO(c *call.Call, to *minio.Call, query url.Values, body [
 
 // authenticateMinIO reads a request and verifies its signature. Clients sign for service S3, usually without a region, and include the
 // hash of the body.
-func signedForMinIO(c *call.Call) (url.Values, []byte, error) {
+func authenticateMinIO(c *call.Call) (url.Values, []byte, error) {
 	if err := c.Throttled(); err != nil {
 		return nil, nil, err
 	}
@@ -142,7 +142,7 @@ func signedForMinIO(c *call.Call) (url.Values, []byte, error) {
 	if c.HTTP.Header.Get("Authorization") == "" { // a presigned URL, whose signature does not cover the body
 		return nil, nil, iam.Errorf(iam.AccessDenied, "The request must be signed in the Authorization header.")
 	}
-	if err := c.Barred("iam:*"); err != nil {
+	if err := c.CheckSessionKind("iam:*"); err != nil {
 		return nil, nil, err
 	}
 	query, err := url.ParseQuery(c.HTTP.URL.RawQuery)
@@ -179,7 +179,7 @@ func (s *Server) encodeForMinIO(c *call.Call, to *minio.Call, answer any) ([]byt
 
 // recordParameters stores the call's parameters for the audit log. It omits fields that no call of this API reads, because clients can
 // send arbitrary extra fields.
-func keepParameters(c *call.Call, to *minio.Call, query url.Values, body []byte) {
+func recordParameters(c *call.Call, to *minio.Call, query url.Values, body []byte) {
 	for name, values := range query {
 		if slices.Contains(minio.Fields, name) {
 			c.Form[name] = strings.Join(values, ",")
@@ -198,23 +198,23 @@ func keepParameters(c *call.Call, to *minio.Call, query url.Values, body []byte)
 }
 
 // innerCaller makes IAM API and /v1 calls on behalf of an outer call, and adds their commands to one plan.
-type lent struct {
+type innerCaller struct {
 	*call.Call
-	together *call.Plan
+	plan *call.Plan
 }
 
-func (l lent) inner(p minio.Parameters) *call.Call {
-	c := l.together.Inner(l.Call)
+func (l innerCaller) inner(p minio.Parameters) *call.Call {
+	c := l.plan.Inner(l.Call)
 	maps.Copy(c.Form, p)
 	return c
 }
 
 // May implements minio.Doorward.
-func (l lent) May(action string, p minio.Parameters) error {
-	return may(l.inner(p), actions[action])
+func (l innerCaller) May(action string, p minio.Parameters) error {
+	return authorizeAction(l.inner(p), actions[action])
 }
 
-func may(c *call.Call, a *action) error {
+func authorizeAction(c *call.Call, a *action) error {
 	if err := form.Validate(c.Form, a.params); err != nil {
 		return err
 	}
@@ -222,9 +222,9 @@ func may(c *call.Call, a *action) error {
 }
 
 // IAM implements minio.Doorward.
-func (l lent) IAM(action string, p minio.Parameters) error {
+func (l innerCaller) IAM(action string, p minio.Parameters) error {
 	c, a, before := l.inner(p), actions[action], l.View().Sum()
-	if err := may(c, a); err != nil {
+	if err := authorizeAction(c, a); err != nil {
 		return err
 	}
 	c.Basis = a.basis
@@ -232,13 +232,13 @@ func (l lent) IAM(action string, p minio.Parameters) error {
 		return err
 	}
 	if l.View().Sum() != before {
-		l.together.Note(c, action)
+		l.plan.Note(c, action)
 	}
 	return nil
 }
 
 // V1 implements minio.Doorward.
-func (l lent) V1(pattern string, p minio.Parameters, in, out any) error {
+func (l innerCaller) V1(pattern string, p minio.Parameters, in, out any) error {
 	c, to := l.inner(p), v1Routes[slices.IndexFunc(v1Routes, func(r route) bool { return r.Pattern == pattern })]
 	var err error
 	if c.Body, err = json.Marshal(in); err != nil {
@@ -256,10 +256,10 @@ func (l lent) V1(pattern string, p minio.Parameters, in, out any) error {
 }
 
 // View implements minio.Doorward.
-func (l lent) View() *state.View { return l.together.View() }
+func (l innerCaller) View() *state.View { return l.plan.View() }
 
 // Buckets implements minio.Doorward.
-func (l lent) Buckets(actions []string) (all []minio.Bucket, err error) {
+func (l innerCaller) Buckets(actions []string) (all []minio.Bucket, err error) {
 	seen, err := inspect.SeenBuckets(l.Call, actions)
 	for _, b := range seen {
 		all = append(all, minio.Bucket{Name: b.Name, Created: b.Created, Actions: b.Actions, Bytes: b.Stored.Bytes, Objects: b.Stored.Objects})
@@ -268,15 +268,17 @@ func (l lent) Buckets(actions []string) (all []minio.Bucket, err error) {
 }
 
 // Caller implements minio.Doorward.
-func (l lent) Caller() (iam.ARN, iam.AccountID) { return l.Call.Caller.ARN, l.Call.Caller.Account }
+func (l innerCaller) Caller() (iam.ARN, iam.AccountID) {
+	return l.Call.Caller.ARN, l.Call.Caller.Account
+}
 
 // failMinIO is [call.Call.Fail] for MinIO's admin API, which has its own error codes.
-func refuseMinIO(c *call.Call, label string, err error) form.Refusal {
+func failMinIO(c *call.Call, label string, err error) form.Refusal {
 	told := form.RefusalOf(err)
 	if status, own := minio.Status(told.Code); own {
 		told.Status, told.Usual = status, true
 	}
-	c.Refused(label, err, told)
+	c.RecordFailure(label, err, told)
 	return told
 }
 

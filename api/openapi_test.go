@@ -124,7 +124,7 @@ func (g *openAPIGenerator) responseContent(r *route) jsonObject {
 	if r.out == reflect.TypeFor[v1.Stream]() {
 		return jsonObject{"application/octet-stream": jsonObject{"schema": jsonObject{"type": "string", "format": "binary"}}}
 	}
-	if !r.told {
+	if !r.addsIndex {
 		return jsonContent(g.schema(r.out))
 	}
 	g.schemas["Indexed"] = jsonObject{"type": "object", "required": []string{"index"}, "properties": jsonObject{

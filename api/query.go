@@ -21,10 +21,10 @@ func (s *Server) serveQuery(w http.ResponseWriter, r *http.Request, id string) {
 	a, answer, err := query(c)
 	c.Tag(w.Header())
 	if err != nil {
-		form.WriteRefusal(w, r, c.Refuse(a.label(), err), a.namespace(), id)
+		form.WriteRefusal(w, r, c.Fail(a.label(), err), a.namespace(), id)
 		return
 	}
-	c.Answered(w.Header(), a.label())
+	c.RecordSuccess(w.Header(), a.label())
 	form.WriteAnswer(w, r, form.Response{Action: a.name, Namespace: a.namespace(), Result: answer, Id: id})
 }
 
@@ -53,17 +53,17 @@ func query(c *call.Call) (*action, any, error) {
 			return a, nil, err
 		}
 	}
-	if err := recognise(c, a, known); err != nil {
+	if err := checkAction(c, a, known); err != nil {
 		return nil, nil, err
 	}
-	if err := c.Barred(a.permission()); err != nil {
+	if err := c.CheckSessionKind(a.permission()); err != nil {
 		return a, nil, err
 	}
 	if err := form.Validate(c.Form, a.params); err != nil {
 		return a, nil, err
 	}
 	answer, err := perform(c, a)
-	for c.Again(err) {
+	for c.ShouldRetry(err) {
 		clear(c.Form) // the previous attempt may have added parameters
 		if err = readForm(c, body); err == nil {
 			answer, err = perform(c, a)
@@ -92,7 +92,7 @@ func perform(c *call.Call, a *action) (any, error) {
 }
 
 // checkAction rejects unknown actions and versions.
-func recognise(c *call.Call, a *action, known bool) error {
+func checkAction(c *call.Call, a *action, known bool) error {
 	name, version := c.Form["Action"], c.Form["Version"]
 	switch {
 	case name == "":

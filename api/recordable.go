@@ -14,7 +14,7 @@ var scimFields = strings.Fields("userName displayName externalId active members 
 // newAuditFilter returns a function that reports whether the audit log may record a parameter or field of a call. The call is
 // identified by its name in the log. Each call has its own list, because a name that is harmless in one call can hold a secret in
 // another.
-func recordable() func(call, name string) bool {
+func newAuditFilter() func(call, name string) bool {
 	kept := map[string]map[string]bool{}
 	keepAll := func(call string, params []form.Param) {
 		kept[call] = map[string]bool{}
@@ -27,7 +27,7 @@ func recordable() func(call, name string) bool {
 	}
 	keepAll(cephRoute.Pattern, cephRoute.params)
 	for _, r := range v1Routes {
-		kept[r.Pattern] = r.kept
+		kept[r.Pattern] = r.audited
 	}
 	return func(call, name string) bool {
 		switch {

@@ -19,44 +19,44 @@ import (
 // [call.Call.Form] under their names in the contract, so that the handlers of the Query API can read them too.
 type route struct {
 	v1.Route
-	do      func(*call.Call) (any, error)
-	params  []form.Param
-	kept    map[string]bool // the parameters and fields that the audit log may record
-	most    int64           // in bytes
-	service sigv4.Service   // the service in the signature's scope; empty for the unsigned sign-in calls
-	in, out reflect.Type    // of the request and response bodies
-	told    bool            // the log index is added to the response
+	do        func(*call.Call) (any, error)
+	params    []form.Param
+	audited   map[string]bool // the parameters and fields that the audit log may record
+	maxBody   int64           // in bytes
+	service   sigv4.Service   // the service in the signature's scope; empty for the unsigned sign-in calls
+	in, out   reflect.Type    // of the request and response bodies
+	addsIndex bool            // the log index is added to the response
 
 	// The permission is required on each target, or on "*" if targets is nil. With authorizesItself, the handler checks it.
-	targets func(*call.Call) []call.Target
-	decides bool
+	targets          func(*call.Call) []call.Target
+	authorizesItself bool
 
 	basis guard.Basis // the facts outside the store that the handler verifies
 }
 
 // serve returns the route for a call without a request body.
 func serve[Out any](to v1.Call[v1.None, Out], do func(*call.Call) (*Out, error)) route {
-	return routeOf[v1.None, Out](&to.Route, plain(do))
+	return routeOf[v1.None, Out](&to.Route, eraseType(do))
 }
 
 // serveWithBody returns the route for a call whose handler receives the decoded request body.
-func take[In, Out any](to v1.Call[In, Out], do func(*call.Call, *In) (*Out, error)) route {
+func serveWithBody[In, Out any](to v1.Call[In, Out], do func(*call.Call, *In) (*Out, error)) route {
 	return routeOf[In, Out](&to.Route, func(c *call.Call) (any, error) {
 		in := new(In)
 		if err := c.Decode(in); err != nil {
 			return nil, err
 		}
-		return plain(func(c *call.Call) (*Out, error) { return do(c, in) })(c)
+		return eraseType(func(c *call.Call) (*Out, error) { return do(c, in) })(c)
 	})
 }
 
 // serveRawBody is serveWithBody for a handler that decodes the body itself, because it must check something else first.
-func read[In, Out any](to v1.Call[In, Out], do func(*call.Call) (*Out, error)) route {
-	return routeOf[In, Out](&to.Route, plain(do))
+func serveRawBody[In, Out any](to v1.Call[In, Out], do func(*call.Call) (*Out, error)) route {
+	return routeOf[In, Out](&to.Route, eraseType(do))
 }
 
 // eraseType adapts a handler to return any. A nil pointer becomes an untyped nil.
-func plain[Out any](do func(*call.Call) (*Out, error)) func(*call.Call) (any, error) {
+func eraseType[Out any](do func(*call.Call) (*Out, error)) func(*call.Call) (any, error) {
 	return func(c *call.Call) (any, error) {
 		answer, err := do(c)
 		if answer == nil {
@@ -67,16 +67,16 @@ func plain[Out any](do func(*call.Call) (*Out, error)) func(*call.Call) (any, er
 }
 
 func routeOf[In, Out any](of *v1.Route, do func(*call.Call) (any, error)) route {
-	r := route{Route: *of, do: do, kept: map[string]bool{}, most: call.MaxBody, service: sigv4.IAM}
+	r := route{Route: *of, do: do, audited: map[string]bool{}, maxBody: call.MaxBody, service: sigv4.IAM}
 	for _, p := range of.Params {
-		r.kept[p.Name] = p.Audited
+		r.audited[p.Name] = p.Audited
 		if p.Wildcard == "" {
 			r.params = append(r.params, paramOf(&p))
 		}
 	}
 	r.in, r.out = reflect.TypeFor[In](), reflect.TypeFor[Out]()
-	keep(r.in, r.kept, false)
-	r.told = !hasIndex(r.out)
+	collectAuditedFields(r.in, r.audited, false)
+	r.addsIndex = !hasIndex(r.out)
 	return r
 }
 
@@ -84,16 +84,16 @@ func routeOf[In, Out any](of *v1.Route, do func(*call.Call) (any, error)) route 
 func (r route) about(targets func(*call.Call) []call.Target) route { r.targets = targets; return r }
 
 // selfAuthorized declares that the handler determines the resources and checks the permission.
-func (r route) itself() route { r.decides = true; return r }
+func (r route) selfAuthorized() route { r.authorizesItself = true; return r }
 
 // basedOn declares the facts outside the store that the handler verifies.
 func (r route) basedOn(basis guard.Basis) route { r.basis = basis; return r }
 
 // unsigned declares that the call needs no signature.
-func (r route) open() route { r.service, r.told = "", false; return r }
+func (r route) unsigned() route { r.service, r.addsIndex = "", false; return r }
 
 // upTo sets the maximum size of the request body.
-func (r route) upTo(bytes int64) route { r.most = bytes; return r }
+func (r route) upTo(bytes int64) route { r.maxBody = bytes; return r }
 
 // hasIndex reports whether a response type has its own log index field.
 func hasIndex(t reflect.Type) bool {
@@ -120,10 +120,10 @@ func paramOf(p *v1.Param) form.Param {
 
 // collectAuditedFields stores in names whether the audit log records each field: the fields with an audit tag, or every field if all
 // is set. The log identifies fields by name alone, so it panics if a name is audited in one object of a body but not in another.
-func keep(t reflect.Type, names map[string]bool, all bool) {
+func collectAuditedFields(t reflect.Type, names map[string]bool, all bool) {
 	switch t.Kind() {
 	case reflect.Pointer, reflect.Slice, reflect.Map:
-		keep(t.Elem(), names, all)
+		collectAuditedFields(t.Elem(), names, all)
 	case reflect.Struct:
 		for f := range t.Fields() {
 			name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
@@ -136,7 +136,7 @@ func keep(t reflect.Type, names map[string]bool, all bool) {
 				names[name] = kept
 			}
 			if f.Anonymous || kept {
-				keep(f.Type, names, all || said == "all")
+				collectAuditedFields(f.Type, names, all || said == "all")
 			}
 		}
 	}
@@ -168,10 +168,10 @@ func (s *Server) serveRoute(w http.ResponseWriter, r *http.Request, to *route) {
 	answer, err := to.answer(c)
 	c.Tag(w.Header())
 	if err != nil {
-		c.Refuse(to.Pattern, err).WriteJSON(w, id)
+		c.Fail(to.Pattern, err).WriteJSON(w, id)
 		return
 	}
-	c.Answered(w.Header(), to.Pattern)
+	c.RecordSuccess(w.Header(), to.Pattern)
 	if body, ok := answer.(*v1.Stream); ok {
 		if err := form.WriteStream(w, *body); err != nil {
 			s.node.Log.Error("response was truncated", slog.String("request", id), slog.String("action", to.Pattern), slog.Any("error", err))
@@ -179,11 +179,11 @@ func (s *Server) serveRoute(w http.ResponseWriter, r *http.Request, to *route) {
 		}
 		return
 	}
-	if answer != nil && !to.told {
+	if answer != nil && !to.addsIndex {
 		form.WriteJSON(w, http.StatusOK, answer)
 		return
 	}
-	form.WriteIndexed(w, answer, c.Told())
+	form.WriteIndexed(w, answer, c.ResponseIndex())
 }
 
 // answer reads, authenticates and runs a call.
@@ -191,7 +191,7 @@ func (r *route) answer(c *call.Call) (any, error) {
 	if err := c.Throttled(); err != nil {
 		return nil, err
 	}
-	body, err := call.ReadBody(c.HTTP, r.most)
+	body, err := call.ReadBody(c.HTTP, r.maxBody)
 	if err != nil {
 		return nil, err
 	}
@@ -200,12 +200,12 @@ func (r *route) answer(c *call.Call) (any, error) {
 			return nil, err
 		}
 	}
-	if err := c.Barred("iam:*"); err != nil {
+	if err := c.CheckSessionKind("iam:*"); err != nil {
 		return nil, err
 	}
 	c.Body = body
 	answer, err := r.perform(c)
-	for c.Again(err) {
+	for c.ShouldRetry(err) {
 		answer, err = r.perform(c)
 	}
 	return answer, err
@@ -233,8 +233,8 @@ func (r *route) perform(c *call.Call) (any, error) {
 
 // run authorizes the call and invokes its handler.
 func (r *route) run(c *call.Call) (any, error) {
-	if r.Permission != "" && !r.decides {
-		if err := c.Reserved(r.Permission); err != nil {
+	if r.Permission != "" && !r.authorizesItself {
+		if err := c.CheckReserved(r.Permission); err != nil {
 			return nil, err
 		}
 		if err := c.Authorize(r.Permission, r.targets); err != nil {

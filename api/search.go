@@ -10,7 +10,7 @@ import (
 )
 
 // searchedLists are the lists that a search covers, with the permission that each requires.
-var searched = []struct {
+var searchedLists = []struct {
 	permission string
 	list       func(*call.Call, *v1.Found) error
 }{
@@ -24,17 +24,17 @@ var searched = []struct {
 }
 
 // defaultSearchLimit is the number of results per list, unless the caller sets MaxItems.
-const foundEach = "8"
+const defaultSearchLimit = "8"
 
 // search returns the first records of each list that the caller is allowed to read, exactly as that list returns them. It therefore
 // reveals no more than the lists do, and reads at most one page of each.
 func search(c *call.Call) (*v1.Found, error) {
 	if c.Form["MaxItems"] == "" {
-		c.Form["MaxItems"] = foundEach
+		c.Form["MaxItems"] = defaultSearchLimit
 	}
 	found := new(v1.Found)
-	for _, in := range searched {
-		if c.Reserved(in.permission) != nil || c.Authorize(in.permission, nil) != nil {
+	for _, in := range searchedLists {
+		if c.CheckReserved(in.permission) != nil || c.Authorize(in.permission, nil) != nil {
 			continue
 		}
 		if err := in.list(c, found); err != nil {

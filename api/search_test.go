@@ -19,7 +19,7 @@ func TestSearchFindsWhatListsShow(t *testing.T) {
 	w.json(w.root, "PUT", "/v1/buckets/target-photos", `{"account":"000000000000"}`)
 	w.must(w.root, "CreateAccessKey", "UserName", "target")
 	names := []string{"users", "groups", "roles", "policies", "buckets", "accounts", "access_keys"}
-	for n, in := range searched {
+	for n, in := range searchedLists {
 		name := names[n]
 		caller := holders[0].make(w, fmt.Sprint("searcher-", n), allow(in.permission, "*"))
 		found := map[string]json.RawMessage{}
@@ -96,7 +96,7 @@ func TestEachListOfASearchHasItsMarker(t *testing.T) {
 		w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"`+name+`"}`)
 	}
 	markers, _ := w.mustJSON(w.root, "GET", "/v1/search?search=twin&MaxItems=1", "")["markers"].(map[string]any)
-	if len(markers) != len(searched) {
+	if len(markers) != len(searchedLists) {
 		t.Errorf("the markers are %v", markers)
 	}
 	for name, marker := range markers {

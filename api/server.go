@@ -25,7 +25,7 @@ type Server struct {
 
 // New returns a Server for c.
 func New(c call.Config) (*Server, error) {
-	n, err := call.NewNode(c, recordable())
+	n, err := call.NewNode(c, newAuditFilter())
 	if err != nil {
 		return nil, err
 	}
@@ -38,7 +38,7 @@ func New(c call.Config) (*Server, error) {
 // ReviewPeople has the users that stand for people of an account's directory follow it. While the directory
 // cannot be asked, it returns the error and nothing changes; with late, nobody is let in then.
 func (s *Server) ReviewPeople(ctx context.Context, account iam.AccountID, late bool) error {
-	return entity.ReviewPeople(ctx, s.node, account, late)
+	return entity.SyncLDAPUsers(ctx, s.node, account, late)
 }
 
 // ReviewSignIns makes the users inactive whose people have not signed in for too long, or cannot any more.

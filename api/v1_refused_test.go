@@ -16,7 +16,7 @@ import (
 
 // refusing are sidecars that have refused something.
 type refusing struct {
-	backend.NobodyFollows
+	backend.NoSidecars
 	all backend.Refusals
 }
 

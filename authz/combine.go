@@ -24,7 +24,7 @@ func (c *CompiledPolicies) combine(r *Request, bucket *BucketPolicy, d *Decision
 		p.says.name(true, p.layer, p.set, d)
 		return
 	}
-	s := p.standing(r.sameOwner())
+	s := p.standing(r.hasSameOwner())
 	switch allowed := s.allowed(p.request.Principal.Type); {
 	case allowed == no:
 		d.Layer, d.Statement = s.refusing(p.request.Principal.Type), -1

@@ -45,7 +45,7 @@ func (c *CompiledPolicies) Decide(r *Request, bucket *BucketPolicy) (d Decision)
 // DecideTo is like Decide, but overwrites *d with the result.
 func (c *CompiledPolicies) DecideTo(d *Decision, r *Request, bucket *BucketPolicy) {
 	*d = Decision{}
-	if bucket != nil || c == nil || !c.plain || !r.Principal.Type.plain() || !r.sameOwner() {
+	if bucket != nil || c == nil || !c.plain || !r.Principal.Type.isPlain() || !r.hasSameOwner() {
 		c.combine(r, bucket, d)
 		return
 	}
@@ -62,9 +62,9 @@ func (c *CompiledPolicies) DecideTo(d *Decision, r *Request, bucket *BucketPolic
 }
 
 // isPlain reports whether a caller of this type has exactly the permissions that its own policies allow.
-func (t PrincipalType) plain() bool { return t == User || t == AssumedRole }
+func (t PrincipalType) isPlain() bool { return t == User || t == AssumedRole }
 
 // hasSameOwner reports whether the resource belongs to the caller's account.
-func (r *Request) sameOwner() bool {
+func (r *Request) hasSameOwner() bool {
 	return r.ResourceAccount == "" || r.ResourceAccount == r.Principal.Account
 }

@@ -13,11 +13,11 @@ type Reader struct {
 	// Open reports whether a condition key is undetermined, regardless of the request context.
 	Open func(key string) bool
 
-	documents map[documentKey]*policy.Document
-	speakers  map[*policy.Document]string // the encoded Action elements, which many documents have in common
-	speaking  map[speaker][]int
-	sets      map[link]int
-	buckets   map[*policy.Document]map[string]bool // see Bundle.On
+	documents          map[documentKey]*policy.Document
+	actionTexts        map[*policy.Document]string // the encoded Action elements, which many documents have in common
+	statementsByAction map[actionQuery][]int
+	sets               map[link]int
+	buckets            map[*policy.Document]map[string]bool // see Bundle.On
 }
 
 // link adds a policy to a set of policies.
@@ -27,11 +27,11 @@ type link struct {
 }
 
 // actionQuery is the cache key for the statements that match an action: a document's Action elements and the action.
-type speaker struct{ elements, action string }
+type actionQuery struct{ elements, action string }
 
 // NewReader returns a reader with an empty cache.
 func NewReader() *Reader {
-	return &Reader{documents: map[documentKey]*policy.Document{}, speakers: map[*policy.Document]string{}, speaking: map[speaker][]int{}, sets: map[link]int{}, buckets: map[*policy.Document]map[string]bool{}}
+	return &Reader{documents: map[documentKey]*policy.Document{}, actionTexts: map[*policy.Document]string{}, statementsByAction: map[actionQuery][]int{}, sets: map[link]int{}, buckets: map[*policy.Document]map[string]bool{}}
 }
 
 // Documents returns the number of documents that were parsed.
@@ -43,14 +43,14 @@ func (r *Reader) parse(kind policy.Kind, source string) *policy.Document {
 	if !ok {
 		d = policy.ParseStored([]byte(source), kind)
 		r.documents[key] = d
-		r.speakers[d] = actionsOf(d)
-		r.buckets[d] = bucketsOf(d)
+		r.actionTexts[d] = encodeActions(d)
+		r.buckets[d] = listBuckets(d)
 	}
 	return d
 }
 
 // encodeActions returns a string that is unique to the Action elements of a document.
-func actionsOf(d *policy.Document) string {
+func encodeActions(d *policy.Document) string {
 	var text []byte
 	for _, statement := range d.Statements {
 		e := statement.Actions
@@ -63,9 +63,9 @@ func actionsOf(d *policy.Document) string {
 }
 
 // findStatements returns the indexes of the statements of a document that match an action.
-func (r *Reader) about(d *policy.Document, action string) []int {
-	key := speaker{r.speakers[d], action}
-	list, ok := r.speaking[key]
+func (r *Reader) findStatements(d *policy.Document, action string) []int {
+	key := actionQuery{r.actionTexts[d], action}
+	list, ok := r.statementsByAction[key]
 	if !ok {
 		for i := range d.Statements {
 			m := matcher{doc: d, statement: &d.Statements[i], request: &Request{Action: action}}
@@ -73,7 +73,7 @@ func (r *Reader) about(d *policy.Document, action string) []int {
 				list = append(list, i)
 			}
 		}
-		r.speaking[key] = list
+		r.statementsByAction[key] = list
 	}
 	return list
 }
@@ -121,7 +121,7 @@ func (u Bundle) On(bucket string) Bundle {
 }
 
 // listBuckets returns the buckets that a document applies to, or nil if they are not all literal names.
-func bucketsOf(d *policy.Document) map[string]bool {
+func listBuckets(d *policy.Document) map[string]bool {
 	named := map[string]bool{}
 	for _, statement := range d.Statements {
 		if !statement.Resources.Present() || statement.Resources.Not {
@@ -146,7 +146,7 @@ func bucketsOf(d *policy.Document) map[string]bool {
 // holds only if the same condition keys are open for both actions.
 func (u Bundle) Alike(a, b string) bool {
 	return !slices.ContainsFunc(u.texts, func(text policyText) bool {
-		return !slices.Equal(u.reader.about(text.document, a), u.reader.about(text.document, b))
+		return !slices.Equal(u.reader.findStatements(text.document, a), u.reader.findStatements(text.document, b))
 	})
 }
 
@@ -168,7 +168,7 @@ func (u Bundle) Weigh(q *Request) Balance {
 		if !q.hears(text.layer) {
 			continue
 		}
-		for _, i := range u.reader.about(text.document, q.Action) {
+		for _, i := range u.reader.findStatements(text.document, q.Action) {
 			e.ask(text, i)
 		}
 	}
@@ -215,7 +215,7 @@ func (e *evaluation) openKeys() (keys []string) {
 func (u Bundle) Paths(q *Request) []policy.Pattern {
 	var paths []policy.Pattern
 	for _, text := range u.texts {
-		for _, i := range u.reader.about(text.document, q.Action) {
+		for _, i := range u.reader.findStatements(text.document, q.Action) {
 			m := matcher{doc: text.document, statement: &text.document.Statements[i], request: q, open: u.reader.Open}
 			for _, entry := range m.statement.Resources.List {
 				path, _, _ := m.substitute(policy.ParsePattern(segments(entry.Value)[5], true, text.document.HasVariables()))

@@ -73,7 +73,7 @@ type Request struct {
 // That policy has no say then: otherwise one that denies everybody everything could never
 // be taken back (Amazon S3 API Reference, PutBucketPolicy).
 func (r *Request) keepsPolicy() bool {
-	if r.Principal.Type != Root || !r.sameOwner() {
+	if r.Principal.Type != Root || !r.hasSameOwner() {
 		return false
 	}
 	return strings.EqualFold(r.Action, "s3:GetBucketPolicy") || strings.EqualFold(r.Action, "s3:PutBucketPolicy") ||

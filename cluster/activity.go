@@ -24,9 +24,9 @@ type usedActions struct {
 	table    *activity.Table
 	instance uint64 // random; identifies this run of the node
 
-	mu    sync.Mutex
-	known map[string]peer.ActionsAfter // by node ID: how much of that node's table is merged into this one
-	saved uint64                       // table sequence last written to the file; owned by actionsLoop
+	mu      sync.Mutex
+	cursors map[string]peer.ActionsAfter // by node ID: how much of that node's table is merged into this one
+	saved   uint64                       // table sequence last written to the file; owned by actionsLoop
 }
 
 const (
@@ -34,9 +34,9 @@ const (
 	// saveActionsEvery is the interval for polling the other nodes and writing the file.
 	saveActionsEvery = time.Hour
 	// actionsPollTimeout is the timeout for polling one node.
-	askActionsTime = 2 * time.Second
+	actionsPollTimeout = 2 * time.Second
 	// maxActionsPerResponse is the maximum number of uses in one response.
-	actionsAnswer = 1 << 15
+	maxActionsPerResponse = 1 << 15
 )
 
 func (n *usedActions) today() iam.Day { return iam.At(n.cfg.Now()).Day() }
@@ -45,7 +45,7 @@ func (n *usedActions) today() iam.Day { return iam.At(n.cfg.Now()).Day() }
 // of the data.
 func (n *usedActions) open() {
 	n.instance = rand.Uint64()
-	n.known = make(map[string]peer.ActionsAfter)
+	n.cursors = make(map[string]peer.ActionsAfter)
 	n.table = activity.New(n.today())
 	content, err := os.ReadFile(filepath.Join(n.cfg.Dir, actionsFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -73,38 +73,38 @@ func (n *usedActions) ActionsUsed(ctx context.Context) (table *activity.Table, s
 		return n.table, nil
 	}
 	for _, m := range n.raft.Status().Members {
-		if m.ID != n.ID() && n.learnFrom(ctx, m) != nil {
+		if m.ID != n.ID() && n.pullActions(ctx, m) != nil {
 			silent = append(silent, m.ID)
 		}
 	}
 	return n.table, silent
 }
 
-func (n *usedActions) learnFrom(ctx context.Context, m raft.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, askActionsTime)
+func (n *usedActions) pullActions(ctx context.Context, m raft.Member) error {
+	ctx, cancel := context.WithTimeout(ctx, actionsPollTimeout)
 	defer cancel()
 	for {
-		told, err := n.pool.ActionsUsed(ctx, m.ID, m.Address, n.known[m.ID])
+		told, err := n.pool.ActionsUsed(ctx, m.ID, m.Address, n.cursors[m.ID])
 		if err != nil {
 			return err
 		}
-		n.table.Begin(told.Since, told.People)
+		n.table.ExtendCoverage(told.Since, told.People)
 		n.table.Add(told.Uses, n.today())
-		if n.known[m.ID] = told.To; len(told.Uses) < actionsAnswer {
+		if n.cursors[m.ID] = told.To; len(told.Uses) < maxActionsPerResponse {
 			return nil
 		}
 	}
 }
 
 // actionsSince returns the updates after a cursor, in response to another node's request.
-func (n *usedActions) toldActions(after peer.ActionsAfter) peer.ActionsUsed {
+func (n *usedActions) actionsSince(after peer.ActionsAfter) peer.ActionsUsed {
 	if after.Instance != n.instance { // this node has restarted, which resets its sequence
 		after = peer.ActionsAfter{Instance: n.instance}
 	}
 	since := n.table.Since()
 	var uses []iam.ActionUse
-	uses, after.Sequence = n.table.Learned(after.Sequence, actionsAnswer)
-	return peer.ActionsUsed{Since: since, People: n.table.PeopleSince(), Uses: uses, To: after}
+	uses, after.Sequence = n.table.UpdatedAfter(after.Sequence, maxActionsPerResponse)
+	return peer.ActionsUsed{Since: since, People: n.table.LDAPSince(), Uses: uses, To: after}
 }
 
 // actionsLoop polls the other nodes and saves the table hourly. It also saves at shutdown.

@@ -42,11 +42,11 @@ var errNoAuditLog = errors.New("this node has no audit log")
 
 // recorder writes a node's audit log as Raft entries are applied.
 type recorder struct {
-	audit AuditLog // nil if the node has no audit log
-	log   *slog.Logger
-	began bool        // a write has been attempted since startup
-	fails bool        // the last write failed
-	gone  atomic.Bool // no node has the records between the audit log and the state
+	audit           AuditLog // nil if the node has no audit log
+	log             *slog.Logger
+	writeAttempted  bool        // a write has been attempted since startup
+	lastWriteFailed bool        // the last write failed
+	recordsLost     atomic.Bool // no node has the records between the audit log and the state
 }
 
 // record appends the audit records of applied entries, which follow the position behind. A failed disk write is
@@ -60,19 +60,19 @@ func (r *recorder) record(behind iam.AuditHead, applied []fsm.Applied) {
 		return
 	}
 	var err error
-	if !r.began {
+	if !r.writeAttempted {
 		// Records that were not yet durable when the node stopped come after its newest snapshot.
-		err, r.began = r.audit.Rewind(behind.Sequence), true
+		err, r.writeAttempted = r.audit.Rewind(behind.Sequence), true
 	}
-	if r.gone.Swap(false) {
+	if r.recordsLost.Swap(false) {
 		r.log.Warn("audit records are missing: no node has them", "behind", r.audit.Place().Sequence, "up_to", behind.Sequence)
 		records = append([]iam.AuditRecord{{AuditHead: behind}}, records...)
 	}
 	err = errors.Join(err, r.audit.Put(records))
-	if err != nil && !r.fails {
+	if err != nil && !r.lastWriteFailed {
 		r.log.Error("the audit log cannot be written", "error", err)
 	}
-	r.fails = err != nil
+	r.lastWriteFailed = err != nil
 }
 
 // Audit returns the audit log of this node, nil if it has none.
@@ -132,15 +132,15 @@ func (n *upkeep) fetchRecords(ctx context.Context) error {
 	}
 	for ctx.Err() == nil {
 		place := n.cfg.Audit.Place()
-		if place.Sequence >= latest.Audit().Head.Sequence || n.replica.gone.Load() {
+		if place.Sequence >= latest.Audit().Head.Sequence || n.replica.recordsLost.Load() {
 			return nil
 		}
-		records, err := n.askRecords(ctx, place.Sequence)
+		records, err := n.requestRecords(ctx, place.Sequence)
 		if err != nil {
 			return err
 		}
 		if len(records) == 0 {
-			n.replica.gone.Store(true)
+			n.replica.recordsLost.Store(true)
 			return nil
 		}
 		if err := n.cfg.Audit.Put(records); err != nil {
@@ -152,7 +152,7 @@ func (n *upkeep) fetchRecords(ctx context.Context) error {
 
 // requestRecords requests the records after a sequence number from the other nodes. It returns no records and no error only if
 // all nodes responded and none has any. A joining node gets an error, because it does not know all members yet.
-func (n *upkeep) askRecords(ctx context.Context, after uint64) ([]iam.AuditRecord, error) {
+func (n *upkeep) requestRecords(ctx context.Context, after uint64) ([]iam.AuditRecord, error) {
 	silent := errors.New("this node is not a member yet")
 	members := n.raft.Status().Members
 	if slices.ContainsFunc(members, func(m raft.Member) bool { return m.ID == n.ID() }) {

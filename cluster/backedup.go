@@ -26,18 +26,18 @@ type backups struct {
 }
 
 type backupTimes struct {
-	taken, whole iam.Time // zero if there was none; confirmedAt is never after taken
+	taken, confirmedAt iam.Time // zero if there was none; confirmedAt is never after taken
 }
 
 // The files that store the times. Earlier versions use only the first.
 const (
-	takenFile = "last-backup"
-	wholeFile = "last-whole-backup"
+	takenFile     = "last-backup"
+	confirmedFile = "last-whole-backup"
 )
 
 func newBackups(cfg Config) *backups {
 	b := &backups{dir: cfg.Dir, now: cfg.Now, log: cfg.Logger}
-	b.last = backupTimes{b.read(takenFile), b.read(wholeFile)}
+	b.last = backupTimes{b.read(takenFile), b.read(confirmedFile)}
 	return b
 }
 
@@ -58,17 +58,17 @@ func (b *backups) get() backupTimes {
 
 // mergeTimes records backup times that are newer than the known ones. It ignores times far in the future: a wrong
 // clock would otherwise hide that backups have stopped.
-func (b *backups) learn(told backupTimes) {
+func (b *backups) mergeTimes(told backupTimes) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
-	if most := iam.At(b.now().Add(maxClock)); told.taken > most || told.whole > most {
+	if most := iam.At(b.now().Add(maxClockSkew)); told.taken > most || told.confirmedAt > most {
 		return
 	}
-	b.last.whole = b.keep(wholeFile, b.last.whole, told.whole)
-	b.last.taken = b.keep(takenFile, b.last.taken, max(told.taken, told.whole))
+	b.last.confirmedAt = b.saveIfNewer(confirmedFile, b.last.confirmedAt, told.confirmedAt)
+	b.last.taken = b.saveIfNewer(takenFile, b.last.taken, max(told.taken, told.confirmedAt))
 }
 
-func (b *backups) keep(file string, was, is iam.Time) iam.Time {
+func (b *backups) saveIfNewer(file string, was, is iam.Time) iam.Time {
 	if is <= was {
 		return was
 	}
@@ -82,14 +82,14 @@ func (b *backups) keep(file string, was, is iam.Time) iam.Time {
 func (n *store) NoteBackup(whole bool) {
 	told := backupTimes{taken: iam.At(n.cfg.Now().Truncate(time.Second))}
 	if whole {
-		told.whole = told.taken
+		told.confirmedAt = told.taken
 	}
-	n.backups.learn(told)
+	n.backups.mergeTimes(told)
 }
 
 // unconfirmedWarning returns a warning if the last backup has not been confirmed complete, and "" otherwise.
-func (b *backups) unconfirmed() string {
-	if last := b.get(); last.taken > last.whole {
+func (b *backups) unconfirmedWarning() string {
+	if last := b.get(); last.taken > last.confirmedAt {
 		return "the last backup file was not confirmed to be complete: upgrade all nodes and the command that makes backups (doorward cluster snapshot save)"
 	}
 	return ""

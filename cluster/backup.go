@@ -220,7 +220,7 @@ func (r *recovering) Apply(entries []raft.Entry) ([][]any, error) {
 		return nil, err
 	}
 	r.record(behind, applied)
-	r.Remember(applied)
+	r.Record(applied)
 	if r.fork.Last = r.machine.Audit().Head; r.machine.View().Index() <= r.committed {
 		r.fork.Committed = r.fork.Last
 	}

@@ -285,7 +285,7 @@ func TestAllNodesKnowWhenTheLastWholeBackupWas(t *testing.T) {
 	}))
 	taken.NoteBackup(true)
 	w.until("all know that it is whole", all(func(s *started) bool {
-		return s.backups.get().whole != 0 && len(s.Survey(t.Context()).Warnings) == 0
+		return s.backups.get().confirmedAt != 0 && len(s.Survey(t.Context()).Warnings) == 0
 	}))
 	taken.stop(t)
 	for _, s := range others {
@@ -297,8 +297,8 @@ func TestAllNodesKnowWhenTheLastWholeBackupWas(t *testing.T) {
 		}
 	}
 	late := others[0].backups
-	late.learn(backupTimes{whole: iam.At(time.Now().Add(time.Hour))})
-	if last := late.get(); last.whole > iam.At(time.Now()) {
+	late.mergeTimes(backupTimes{confirmedAt: iam.At(time.Now().Add(time.Hour))})
+	if last := late.get(); last.confirmedAt > iam.At(time.Now()) {
 		t.Errorf("a backup to come counts: %+v", last)
 	}
 }

@@ -23,7 +23,7 @@ func (n *feedServer) BucketChanged(ctx context.Context, bucket string, by iam.Ac
 		if !ok {
 			return 0, iam.Errorf(iam.NoSuchEntity, "there is no access key %q", by)
 		}
-		command, err := recordOf(v, bucket, who.Principal.Account, gone)
+		command, err := bucketCommand(v, bucket, who.Principal.Account, gone)
 		if command == nil {
 			return v.Index(), err
 		}
@@ -44,7 +44,7 @@ func (n *feedServer) BucketChanged(ctx context.Context, bucket string, by iam.Ac
 }
 
 // bucketCommand returns the command that brings a bucket's record up to date, or nil if none is needed.
-func recordOf(v *state.View, bucket string, owner iam.AccountID, gone bool) (iam.Command, error) {
+func bucketCommand(v *state.View, bucket string, owner iam.AccountID, gone bool) (iam.Command, error) {
 	if err := policy.CheckBucket(bucket); err != nil {
 		return nil, iam.Errorf(iam.ValidationError, "%w", err)
 	}

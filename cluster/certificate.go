@@ -136,7 +136,7 @@ func (n *certificates) revive() error {
 		return nil // one that has never had a certificate needs a token
 	}
 	n.revived = time.Now()
-	logged, err := n.logged()
+	logged, err := n.replayLog()
 	if err != nil || logged.View().Authority() == nil {
 		return err
 	}
@@ -255,7 +255,7 @@ func (n *certificates) TokenClock() iam.Time {
 func (n *certificates) admitted(id pki.Identity) error {
 	v := n.View()
 	if id.Role == pki.Node {
-		return removedNode(v, id)
+		return checkNotRemoved(v, id)
 	}
 	if id.Enrolment == "" || v.Store().ClusterID == "" {
 		return nil

@@ -33,7 +33,7 @@ func (n *upkeep) historyLoop(ctx context.Context) error {
 		if failed++; failed == 1 && ctx.Err() == nil {
 			n.log.Warn("the change history of this node is not complete yet", "error", err)
 		}
-		if _, to := n.cfg.History.Reach(); to == 0 && failed == askHistoryTimes {
+		if _, to := n.cfg.History.Reach(); to == 0 && failed == maxHistoryFailures {
 			n.replica.Lost.Store(true)
 		}
 	}
@@ -41,7 +41,7 @@ func (n *upkeep) historyLoop(ctx context.Context) error {
 
 // maxHistoryFailures is the number of consecutive failures after which a node with no history stops waiting for
 // unresponsive nodes and starts an empty history. It records no changes while it waits.
-const askHistoryTimes = 60
+const maxHistoryFailures = 60
 
 // fetchHistory returns when the history has caught up with the state, or no node can supply the missing part now.
 func (n *upkeep) fetchHistory(ctx context.Context) error {
@@ -54,7 +54,7 @@ func (n *upkeep) fetchHistory(ctx context.Context) error {
 		if to >= latest.View().Index() || n.replica.Lost.Load() {
 			return nil
 		}
-		part, err := n.askHistory(ctx, to)
+		part, err := n.requestHistory(ctx, to)
 		if err != nil {
 			return err
 		}
@@ -62,7 +62,7 @@ func (n *upkeep) fetchHistory(ctx context.Context) error {
 			n.replica.Lost.Store(true)
 			return nil
 		}
-		if err := n.cfg.History.Take(part); err != nil {
+		if err := n.cfg.History.Ingest(part); err != nil {
 			return err
 		}
 		n.sealedWith = ""
@@ -115,7 +115,7 @@ func (k *keys) reseal(c *iam.Change) bool {
 
 // requestHistory requests the changes after an index from the other nodes. It prefers a node that has all of them to
 // one whose history starts later. It returns an empty part and no error if all nodes responded and none has any.
-func (n *upkeep) askHistory(ctx context.Context, after iam.Index) (best changes.Part, err error) {
+func (n *upkeep) requestHistory(ctx context.Context, after iam.Index) (best changes.Part, err error) {
 	members := n.raft.Status().Members
 	if !slices.ContainsFunc(members, func(m raft.Member) bool { return m.ID == n.ID() }) {
 		return best, errors.New("this node is not a member yet")

@@ -12,7 +12,7 @@ import (
 
 // remembering gives a node a history.
 func remembering(c Config) Config {
-	c.History = changes.New(filepath.Join(c.Dir, "history"), changes.Keep{})
+	c.History = changes.New(filepath.Join(c.Dir, "history"), changes.Retention{})
 	return c
 }
 
@@ -189,7 +189,7 @@ func TestARecoveryKeepsTheHistory(t *testing.T) {
 	first.makes(t, 0, 3)
 	applied := first.View().Index()
 	first.makes(t, 3, 5)
-	if err := first.History().Rewind(applied); err != nil {
+	if err := first.History().TruncateAfter(applied); err != nil {
 		t.Fatal(err)
 	}
 	first.stop(t)

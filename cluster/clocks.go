@@ -10,15 +10,15 @@ import (
 
 // maxClockSkew is the maximum clock skew between a node and the majority. Request signatures are valid for 15
 // minutes.
-const maxClock = 5 * time.Minute
+const maxClockSkew = 5 * time.Minute
 
 // majorityTime returns the median time of the members' clocks, given their offsets from now in ahead. It returns
 // zero unless a majority of the members is within maxClockSkew of the median.
-func commonTime(now time.Time, ahead []time.Duration, members int) time.Time {
+func majorityTime(now time.Time, ahead []time.Duration, members int) time.Time {
 	slices.Sort(ahead)
 	middle, agree := ahead[len(ahead)/2], 0
 	for _, a := range ahead {
-		if (a - middle).Abs() <= maxClock {
+		if (a - middle).Abs() <= maxClockSkew {
 			agree++
 		}
 	}
@@ -46,14 +46,14 @@ func (n *selfCheck) compareClock(leader peer.Health) {
 		return
 	}
 	ahead := n.cfg.Now().Sub(leader.Common)
-	if ahead.Abs() <= maxClock {
+	if ahead.Abs() <= maxClockSkew {
 		ahead = 0
 	}
 	n.ahead.Store(int64(ahead))
 }
 
 // describeClockSkew describes this node's clock skew, or returns "" if the skew is within the limit.
-func (n *selfCheck) wrongTime() string {
+func (n *selfCheck) describeClockSkew() string {
 	ahead, which := time.Duration(n.ahead.Load()), "ahead of"
 	if ahead == 0 {
 		return ""

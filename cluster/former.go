@@ -12,7 +12,7 @@ import (
 func (n *store) Former() string { return n.past.Former() }
 
 // checkNotSuperseded returns an error if the cluster is superseded, because changes would be lost.
-func (n *store) mayChange() error {
+func (n *store) checkNotSuperseded() error {
 	if reason := n.Former(); reason != "" {
 		return fmt.Errorf("%w: %s", ErrFormer, reason)
 	}
@@ -21,8 +21,8 @@ func (n *store) mayChange() error {
 
 // confirmReadIndex returns the read index that sidecars must catch up to. A superseded cluster returns an error, or sidecars would keep allowing what
 // its successor has revoked. They then look for a node of the successor, and stop after max_staleness if they find none.
-func (n *store) confirm(ctx context.Context) (iam.Index, error) {
-	if err := n.mayChange(); err != nil {
+func (n *store) confirmReadIndex(ctx context.Context) (iam.Index, error) {
+	if err := n.checkNotSuperseded(); err != nil {
 		return 0, err
 	}
 	return n.readIndex(ctx)

@@ -26,7 +26,7 @@ func (h handler) Propose(commands [][]byte) []peer.Proposed {
 	ctx, cancel := h.bounded()
 	defer cancel()
 	results := make([]peer.Proposed, len(commands))
-	if err := h.node.mayChange(); err != nil { // the other node is of an earlier version, or does not know yet
+	if err := h.node.checkNotSuperseded(); err != nil { // the other node is of an earlier version, or does not know yet
 		for i := range results {
 			results[i].Err = err
 		}
@@ -86,13 +86,13 @@ func (h handler) Health() peer.Health {
 	}
 	return peer.Health{
 		Epoch: place.Epoch, Began: place.Began, Fork: place.Fork, Successor: successor,
-		Leader: s.Leader, Site: h.node.cfg.Site, NeverVotes: h.node.cfg.NeverVotes, Preferred: h.node.cfg.preferred(),
+		Leader: s.Leader, Site: h.node.cfg.Site, NeverVotes: h.node.cfg.NeverVotes, Preferred: h.node.cfg.isPreferredLeader(),
 		SealKey: sealKey, Trust: trust, ByHand: !h.node.cfg.OwnTLS, Gossip: h.node.gossipKeys(),
 		ID: s.ID, Applied: s.Applied, Last: s.Last, Term: s.Term,
 		Version: h.node.cfg.Version, Level: h.node.cfg.Level, Trouble: h.node.Trouble(),
 		Role: s.Role, Disk: s.Disk, Free: s.Free.Bytes, NoRoom: h.node.raft.NoRoom(), Refusal: h.node.raft.Refusal(),
-		Until: until, History: h.node.past.Contradictions(), Backup: backups.taken, WholeBackup: backups.whole, Clock: h.node.cfg.Now(), Common: h.node.health.time(),
-		Nodes: h.node.nodes(),
+		Until: until, History: h.node.past.Warnings(), Backup: backups.taken, WholeBackup: backups.confirmedAt, Clock: h.node.cfg.Now(), Common: h.node.health.time(),
+		Nodes: h.node.memberPositions(),
 	}
 }
 
@@ -103,19 +103,19 @@ func (h handler) Fence(index iam.Index, limit time.Duration) []feed.Follower {
 
 // Refusals returns what the sidecars of this node refused.
 func (h handler) Refusals(account iam.AccountID, most int) feed.Refusals {
-	return h.node.feed.Refusals(context.Background(), account, min(most, maxRefusals))
+	return h.node.feed.Refusals(context.Background(), account, min(most, maxDenials))
 }
 
 // ActionsUsed returns what this node knows of used actions.
 func (h handler) ActionsUsed(after peer.ActionsAfter) peer.ActionsUsed {
-	return h.node.toldActions(after)
+	return h.node.actionsSince(after)
 }
 
 // Tried returns what those who have limits tried to use at the sidecars of this node.
-func (h handler) Tried() []iam.Tried { return h.node.tried.here() }
+func (h handler) Tried() []iam.Tried { return h.node.tried.localDemand() }
 
 // Usage returns what the sidecars of this node have told.
-func (h handler) Usage(q iam.UsageOf) ([]iam.Usage, error) { return h.node.kept.Of(q) }
+func (h handler) Usage(q iam.UsageOf) ([]iam.Usage, error) { return h.node.usageTable.Of(q) }
 
 // Stored returns how much is in buckets, as this node has learned since an instant.
 func (h handler) Stored(since iam.Time) peer.Stored {
@@ -155,7 +155,7 @@ func (h handler) Changes(after iam.Index) (changes.Part, error) {
 }
 
 // Newest returns the time of the newest entry in the log of this node.
-func (h handler) Newest() (iam.Time, error) { return takingPart{h.node}.Newest() }
+func (h handler) Newest() (iam.Time, error) { return takeoverNode{h.node}.Newest() }
 
 // Order has this node go on in another store.
 func (h handler) Order(o peer.Order) error { return h.node.Takeover.Obey(o) }

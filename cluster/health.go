@@ -69,7 +69,7 @@ func (n *membership) reconcileLoop(ctx context.Context) error {
 				n.log.Info("node promoted to voter", "node", id)
 			}
 		} else {
-			n.keepSites(ctx, members)
+			n.reconcileSites(ctx, members)
 		}
 		n.reap(ctx, members)
 	}
@@ -125,13 +125,13 @@ func (n *membership) askAll(ctx context.Context, members []raft.Member) {
 		})
 	}
 	asked.Wait()
-	n.health.replace(all, commonTime(n.cfg.Now(), ahead, len(members)))
+	n.health.replace(all, majorityTime(n.cfg.Now(), ahead, len(members)))
 }
 
 func (n *membership) ask(ctx context.Context, m raft.Member) MemberHealth {
 	h := n.health.get(m.ID)
 	h.well, h.caughtUp = false, false
-	if answer, err := n.askHealth(ctx, m.ID, m.Address); err == nil {
+	if answer, err := n.requestHealth(ctx, m.ID, m.Address); err == nil {
 		h.Health, h.Seen = answer, n.cfg.Now()
 		h.well = answer.Trouble == ""
 		h.caughtUp = h.well && answer.Applied+n.cfg.CatchUp >= n.raft.Applied()

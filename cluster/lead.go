@@ -16,7 +16,7 @@ import (
 // confirmed with [Node.Consistent]. See raft/lead.go for the reasoning.
 func (n *store) Leading(ctx context.Context) (v *state.View, term uint64) {
 	term, index := n.raft.Leading()
-	if term == 0 || n.diverged.Load() || n.View().Level() < wire.LevelOf(refused) {
+	if term == 0 || n.diverged.Load() || n.View().Level() < wire.LevelOf(failingCommand) {
 		return nil, 0
 	}
 	if err := n.raft.WaitApplied(ctx, index); err != nil {
@@ -41,18 +41,18 @@ func (n *store) ProposeIn(ctx context.Context, term uint64, e iam.Envelope) (iam
 	case errors.Is(err, raft.ErrNotLeader), errors.Is(err, raft.ErrDiskFull):
 		return iam.Result{}, fmt.Errorf("%w: %w", iam.ErrOutdated, err)
 	case errors.Is(err, raft.ErrUnknownOutcome) && e.Request != [16]byte{}:
-		return n.preclude(ctx, e)
+		return n.resolveUnknownOutcome(ctx, e)
 	}
 	return iam.Result{}, clusterError(err)
 }
 
 // failingCommand is a command that always fails: its guard requires two different checksums of the same partition.
-var refused = iam.Guarded{Command: iam.ExpireSessions{}, Parts: []iam.Part{{Sum: [2]uint64{1}}, {Sum: [2]uint64{2}}}}
+var failingCommand = iam.Guarded{Command: iam.ExpireSessions{}, Parts: []iam.Part{{Sum: [2]uint64{1}}, {Sum: [2]uint64{2}}}}
 
 // resolveUnknownOutcome resolves a command whose outcome is unknown. It returns the result if the command was applied;
 // otherwise it consumes the request ID, so that the command never will be.
-func (n *store) preclude(ctx context.Context, e iam.Envelope) (iam.Result, error) {
-	e.Command = refused
+func (n *store) resolveUnknownOutcome(ctx context.Context, e iam.Envelope) (iam.Result, error) {
+	e.Command = failingCommand
 	result, err := n.Propose(ctx, e)
 	if err == nil && result.Err != nil && result.Err.Code == iam.ConcurrentModification {
 		return iam.Result{}, iam.ErrOutdated

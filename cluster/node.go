@@ -42,7 +42,7 @@ func Open(cfg Config) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
 		return nil, err
 	}
-	begun, err := takeover.CarryOut(cfg.Dir, cfg.Records, func() error {
+	begun, err := takeover.ExecuteOrder(cfg.Dir, cfg.Records, func() error {
 		_, _, err := Recover(cfg)
 		return err
 	})
@@ -68,7 +68,7 @@ func Open(cfg Config) (*Node, error) {
 	}
 	n.replica = &replica{past: n.past, machine: n.machine, secrets: &n.secrets, keys: &n.keys, recorder: recorder{audit: cfg.Audit, log: n.log}, Writer: changes.Writer{History: cfg.History, Logger: n.log}}
 	if cfg.Listen != "" {
-		cfg.Raft.Network, cfg.Raft.Recall = n.openMesh, n.wasAt
+		cfg.Raft.Network, cfg.Raft.Recall = n.openMesh, n.previousPosition
 	}
 	if n.raft, err = raft.Open(cfg.Raft, n.replica); err != nil {
 		if n.mesh != nil {
@@ -94,13 +94,13 @@ func Open(cfg Config) (*Node, error) {
 	n.noteCertificate() // one that is about to join has had it from another node
 	n.feed = feed.New(feed.Config{
 		Node: n.raft.ID(), View: n.machine.View, TokenKeys: n.tokenKeys, OpenSecret: n.OpenSecret, Witness: n.Witness, BucketChanged: n.BucketChanged,
-		Now: cfg.Now, Regions: cfg.Regions, Confirm: n.confirm, Nodes: n.feedNodes,
-		Used: func(reported []iam.Use) { n.uses.add(n.store, reported) }, Acted: n.RecordActions, Ahead: n.past.Outrun,
+		Now: cfg.Now, Regions: cfg.Regions, Confirm: n.confirmReadIndex, Nodes: n.feedNodes,
+		Used: func(reported []iam.Use) { n.uses.add(n.store, reported) }, Acted: n.RecordActions, Ahead: n.past.RecordLostChanges,
 		Began: func() iam.Time { return n.past.Get().Began },
-		Tried: n.tried.take, Usage: n.RecordUsage, Stored: n.RecordStored,
+		Tried: n.tried.mergeReport, Usage: n.RecordUsage, Stored: n.RecordStored,
 	})
-	n.replica.feed, n.Takeover = n.feed, takingPart{n}.agent(begun)
-	n.sendAway = n.Takeover.SendAway
+	n.replica.feed, n.Takeover = n.feed, takeoverNode{n}.agent(begun)
+	n.sendAway = n.Takeover.RedirectSidecar
 	return n, nil
 }
 
@@ -172,7 +172,7 @@ func (n *Node) portLoops() []func(context.Context) error {
 
 // workLoops are what a node does by itself.
 func (n *Node) workLoops() []func(context.Context) error {
-	loops := []func(context.Context) error{n.feed.Run, n.expireLoop, n.useLoop, n.actionsLoop, n.tried.loop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.informLoop, n.recallLoop}
+	loops := []func(context.Context) error{n.feed.Run, n.expireLoop, n.useLoop, n.actionsLoop, n.tried.loop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.informLoop, n.dataLossLoop}
 	if n.mesh != nil {
 		loops = append(loops, n.meetLoop, n.reconcileLoop, n.compareLoop, n.Takeover.Run, n.Takeover.Watch)
 	}

@@ -195,7 +195,7 @@ func (n *store) mayPropose(c iam.Command, level uint16) error {
 	case iam.RaiseLevel, iam.Initialize: // a new store has no other nodes
 		return nil
 	}
-	if err := n.mayChange(); err != nil {
+	if err := n.checkNotSuperseded(); err != nil {
 		return err
 	}
 	if level <= n.View().Level() {

@@ -14,20 +14,20 @@ import (
 )
 
 // requestHealth requests a node's health and merges the log positions, lineage and backup times that it reports.
-func (n *store) askHealth(ctx context.Context, id, address string) (peer.Health, error) {
+func (n *store) requestHealth(ctx context.Context, id, address string) (peer.Health, error) {
 	h, err := n.pool.Health(ctx, id, address)
 	if err == nil {
-		n.past.Learn(h.Nodes)
-		n.past.Heed(&h)
-		n.backups.learn(backupTimes{h.Backup, h.WholeBackup})
+		n.past.MergePositions(h.Nodes)
+		n.past.MergeLineage(&h)
+		n.backups.mergeTimes(backupTimes{h.Backup, h.WholeBackup})
 	}
 	return h, err
 }
 
 // memberPositions returns this node's current log position and the last known positions of the other members.
-func (n *store) nodes() map[string]raft.Position {
+func (n *store) memberPositions() map[string]raft.Position {
 	if at := n.raft.Position(); at != (raft.Position{}) {
-		n.past.Learn(map[string]raft.Position{n.ID(): at})
+		n.past.MergePositions(map[string]raft.Position{n.ID(): at})
 	}
 	return n.past.Positions(n.raft.Status().Members)
 }
@@ -36,7 +36,7 @@ func (n *store) nodes() map[string]raft.Position {
 // entry known now, because the others may have advanced since they last saw this node. It waits for responses
 // for half the heartbeat timeout, before any node can time out on the leader. No node votes in a term for which
 // another node has entries: that term already had a leader, even if the votes were lost.
-func (n *store) wasAt(ctx context.Context) (was raft.Position) {
+func (n *store) previousPosition(ctx context.Context) (was raft.Position) {
 	is := n.raft.Position()
 	if n.pool == nil {
 		return was
@@ -81,7 +81,7 @@ func (n *store) wasAt(ctx context.Context) (was raft.Position) {
 
 // dataLossLoop reports data loss if the cluster lacks changes that this node applied before its restart: other nodes may
 // have lost entries that they acknowledged. After that check, it periodically saves this node's progress.
-func (n *selfCheck) recallLoop(ctx context.Context) error {
+func (n *selfCheck) dataLossLoop(ctx context.Context) error {
 	tick := time.NewTicker(n.cfg.MeetEvery)
 	defer tick.Stop()
 	was := *n.past.Place()
@@ -90,29 +90,29 @@ func (n *selfCheck) recallLoop(ctx context.Context) error {
 		case <-tick.C:
 		case <-ctx.Done():
 			if recalled {
-				n.noteProgress()
+				n.saveProgress()
 			}
 			return ctx.Err()
 		}
 		if !recalled && n.upToDate(ctx) {
-			n.recall(was)
+			n.checkDataLoss(was)
 			recalled = true
 		}
 		if recalled {
-			n.noteProgress()
+			n.saveProgress()
 		}
 	}
 }
 
-func (n *selfCheck) recall(was lineage.Place) {
+func (n *selfCheck) checkDataLoss(was lineage.Place) {
 	at, _ := n.feed.Head()
 	sum, known := n.feed.SumAt(was.Index)
 	if was.Epoch == n.past.Get().Epoch && (at < was.Index || known && sum.String() != was.Sum) {
-		n.past.Outrun("node "+n.ID(), was.Index, at)
+		n.past.RecordLostChanges("node "+n.ID(), was.Index, at)
 	}
 }
 
-func (n *selfCheck) noteProgress() {
+func (n *selfCheck) saveProgress() {
 	index, sum := n.feed.Head()
-	n.past.NoteProgress(index, sum.String(), n.raft.Status().Members)
+	n.past.SaveProgress(index, sum.String(), n.raft.Status().Members)
 }

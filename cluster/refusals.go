@@ -10,15 +10,15 @@ import (
 )
 
 // maxDenials is the maximum number of denied requests that another node can query.
-const maxRefusals = 1000
+const maxDenials = 1000
 
 // denialsTimeout is the timeout for another node's response. It allows for that node waiting on unresponsive sidecars.
-const refusalsAnswer = 4 * time.Second
+const denialsTimeout = 4 * time.Second
 
 // Refusals returns the newest denied requests that account can read, from the sidecars of all nodes, newest
 // first and limited to most. It also returns the IDs of the nodes that did not respond.
 func (n *feedServer) Refusals(ctx context.Context, account iam.AccountID, most int) (all feed.Refusals, silent []string) {
-	ctx, cancel := context.WithTimeout(ctx, refusalsAnswer)
+	ctx, cancel := context.WithTimeout(ctx, denialsTimeout)
 	defer cancel()
 	var mu sync.Mutex
 	var asked sync.WaitGroup

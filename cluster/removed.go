@@ -22,7 +22,7 @@ import (
 )
 
 // checkNotRemoved rejects the certificate of a node that was removed from the cluster.
-func removedNode(v *state.View, id pki.Identity) error {
+func checkNotRemoved(v *state.View, id pki.Identity) error {
 	if e, ok := v.Enrolment(id.OfNode()); ok && e.Kind == iam.MemberRemoved {
 		return &mesh.RemovedError{Node: cmp.Or(e.Node, e.Name)}
 	}
@@ -43,13 +43,13 @@ func (n *membership) enrol(ctx context.Context, c peer.Change) error {
 }
 
 // reconcileEnrolments registers this node's certificate and, on the leader, revokes the certificates of removed nodes.
-func (n *certificates) keepEnrolments(ctx context.Context) error {
+func (n *certificates) reconcileEnrolments(ctx context.Context) error {
 	v := n.View() // read before the members, so every node enrolled in v has already joined
 	if v.Level() < fsm.NodeLevel {
 		return nil
 	}
 	if n.cfg.OwnTLS && n.cfg.TLS.Check() == nil {
-		if err := n.claim(ctx, v); err != nil {
+		if err := n.claimEnrolment(ctx, v); err != nil {
 			return err
 		}
 	}
@@ -71,7 +71,7 @@ func (n *certificates) keepEnrolments(ctx context.Context) error {
 
 // claimEnrolment registers the enrolment of this node's certificate. If the enrolment is revoked or belongs to another
 // node, as with a cloned disk, this node issues itself a new certificate.
-func (n *certificates) claim(ctx context.Context, v *state.View) error {
+func (n *certificates) claimEnrolment(ctx context.Context, v *state.View) error {
 	id, _, _, err := n.cfg.TLS.Identity()
 	if err != nil {
 		return err

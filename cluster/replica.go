@@ -42,7 +42,7 @@ func (r *replica) Apply(entries []raft.Entry) ([][]any, error) {
 		return nil, err
 	}
 	r.record(behind, applied)
-	r.Remember(applied)
+	r.Record(applied)
 	results := make([][]any, len(applied))
 	steps := make([]feed.Step, len(applied))
 	for i, a := range applied {
@@ -114,7 +114,7 @@ func (s snapshot) WriteTo(w io.Writer) (int64, error) {
 		}
 	}
 	if s.changes != nil {
-		if err := s.changes.Mark(); err != nil {
+		if err := s.changes.Checkpoint(); err != nil {
 			return 0, err
 		}
 	}

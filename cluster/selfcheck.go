@@ -65,7 +65,7 @@ func (n *selfCheck) ailment() ailment {
 	if n.cfg.OwnTLS && !n.certificates.certified.Load() {
 		return ailment{uncertificate, "this node has no certificate yet", false}
 	}
-	if wrong := n.wrongTime(); wrong != "" {
+	if wrong := n.describeClockSkew(); wrong != "" {
 		return ailment{clockWrong, wrong, true}
 	}
 	return ailment{}
@@ -136,7 +136,7 @@ func (n *selfCheck) askLeader(ctx context.Context) (peer.Health, bool) {
 	}
 	ctx, cancel := context.WithTimeout(ctx, askTime)
 	defer cancel()
-	h, err := n.askHealth(ctx, id, address)
+	h, err := n.requestHealth(ctx, id, address)
 	return h, err == nil
 }
 

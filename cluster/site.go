@@ -19,7 +19,9 @@ import (
 var errNeverVotes = errors.New("peer.vote is never, which not every node of the store supports yet: upgrade them all first (doorward cluster status)")
 
 // isPreferredLeader reports whether the node is at the preferred leader site and is allowed to vote.
-func (c *Config) preferred() bool { return c.Site != "" && c.Site == c.LeaderSite && !c.NeverVotes }
+func (c *Config) isPreferredLeader() bool {
+	return c.Site != "" && c.Site == c.LeaderSite && !c.NeverVotes
+}
 
 // nearSite returns the site to advertise to sidecars. A node that cannot serve them returns "", so that they do not switch to it.
 func (n *selfCheck) nearSite() string {
@@ -30,7 +32,7 @@ func (n *selfCheck) nearSite() string {
 }
 
 // reconcileRecords reconciles this node's record with its settings. The leader also deletes the records of former members.
-func (n *membership) keepRecords(ctx context.Context) error {
+func (n *membership) reconcileRecords(ctx context.Context) error {
 	v := n.View() // read before the members, so every node with a record in v has already joined
 	members, configuration := n.raft.Configuration()
 	if leader, _ := n.raft.Leader(); leader == "" || configuration == 0 || v.Level() < fsm.SiteLevel || n.Former() != "" {
@@ -61,7 +63,7 @@ func (n *membership) putRecord(ctx context.Context, record iam.Node) error {
 func (n *membership) neverVotes(id string) bool { return n.View().Node(id).NeverVotes }
 
 // chooseNextLeader returns a stable voter that is eligible to lead, or "" if there is none. It favors the preferred site.
-func (n *membership) heir(members []raft.Member) (id string, preferred bool) {
+func (n *membership) chooseNextLeader(members []raft.Member) (id string, preferred bool) {
 	for _, m := range members {
 		if h := n.health.get(m.ID); m.Voter && h.stableFor(n.cfg.Stable) && !n.neverVotes(m.ID) && !preferred {
 			id, preferred = m.ID, h.Preferred
@@ -72,8 +74,8 @@ func (n *membership) heir(members []raft.Member) (id string, preferred bool) {
 
 // siteChange returns the leadership transfer or demotion that the site settings require, if any.
 func (n *membership) siteChange(members []raft.Member) (c peer.Change, due bool) {
-	heir, preferred := n.heir(members)
-	if heir != "" && (preferred && !n.cfg.preferred() || n.neverVotes(n.ID())) {
+	heir, preferred := n.chooseNextLeader(members)
+	if heir != "" && (preferred && !n.cfg.isPreferredLeader() || n.neverVotes(n.ID())) {
 		return peer.Change{Op: peer.Transfer, ID: heir}, true
 	}
 	if n.neverVotes(n.ID()) {
@@ -88,12 +90,12 @@ func (n *membership) siteChange(members []raft.Member) (c peer.Change, due bool)
 }
 
 // siteRetryDelay is the delay before a failed change is retried.
-const sitePause = 30 * time.Second
+const siteRetryDelay = 30 * time.Second
 
 // reconcileSites applies at most one change that the site settings require.
-func (n *membership) keepSites(ctx context.Context, members []raft.Member) {
+func (n *membership) reconcileSites(ctx context.Context, members []raft.Member) {
 	c, due := n.siteChange(members)
-	if !due || time.Since(n.siteFailed) < sitePause {
+	if !due || time.Since(n.siteFailed) < siteRetryDelay {
 		return
 	}
 	c.Passed = true // decided for this leader; do not forward it to another

@@ -19,4 +19,6 @@ func (n *feedServer) Feed() *Source { return &Source{n.feed, n.store} }
 
 // Confirm returns an index at or past every write that was acknowledged before the
 // call. Questions at the same time share one answer.
-func (s *Source) Confirm(ctx context.Context) (iam.Index, error) { return s.store.confirm(ctx) }
+func (s *Source) Confirm(ctx context.Context) (iam.Index, error) {
+	return s.store.confirmReadIndex(ctx)
+}

@@ -92,7 +92,7 @@ func (n *membership) warnings(members []raft.Member) (all []string) {
 	if reason := n.Unwritable(); reason != "" {
 		all = append(all, "writes fail: "+reason)
 	}
-	if text := n.backups.unconfirmed(); text != "" {
+	if text := n.backups.unconfirmedWarning(); text != "" {
 		all = append(all, text)
 	}
 	voters := 0

@@ -14,9 +14,9 @@ import (
 )
 
 // takeoverNode adapts a Node to the takeover.Node interface.
-type takingPart struct{ *Node }
+type takeoverNode struct{ *Node }
 
-func (n takingPart) agent(begun *takeover.Order) *takeover.Agent {
+func (n takeoverNode) agent(begun *takeover.Order) *takeover.Agent {
 	return takeover.New(takeover.Config{
 		Node: n, Log: n.raft, Pool: n.pool, Past: n.past, Dir: n.cfg.Dir, Address: n.Address(), Peers: n.cfg.Peers,
 		Timeout: n.cfg.Timeout, Now: n.cfg.Now, Logger: n.log,
@@ -24,7 +24,7 @@ func (n takingPart) agent(begun *takeover.Order) *takeover.Agent {
 }
 
 // Members queries the health of all members.
-func (n takingPart) Members(ctx context.Context) (all []takeover.Member) {
+func (n takeoverNode) Members(ctx context.Context) (all []takeover.Member) {
 	for _, m := range n.Survey(ctx).Members {
 		all = append(all, takeover.Member{
 			Member: m.Member, Site: cmp.Or(m.Site, m.Record.Site), NeverVotes: m.NeverVotes || m.Record.NeverVotes,
@@ -35,13 +35,13 @@ func (n takingPart) Members(ctx context.Context) (all []takeover.Member) {
 }
 
 // Records returns a part of the audit log.
-func (n takingPart) Records(after uint64) ([]iam.AuditRecord, error) {
+func (n takeoverNode) Records(after uint64) ([]iam.AuditRecord, error) {
 	return handler{n.Node}.Records(after)
 }
 
 // Newest returns the time of the newest entry in the log of this node.
-func (n takingPart) Newest() (iam.Time, error) {
-	logged, err := n.logged()
+func (n takeoverNode) Newest() (iam.Time, error) {
+	logged, err := n.replayLog()
 	if err != nil {
 		return 0, err
 	}
@@ -49,7 +49,7 @@ func (n takingPart) Newest() (iam.Time, error) {
 }
 
 // replayLog returns the state that results from replaying this node's entire log, including uncommitted entries.
-func (n *store) logged() (*fsm.Machine, error) {
+func (n *store) replayLog() (*fsm.Machine, error) {
 	aside := &recovering{machine: fsm.New()}
 	if err := n.raft.Replay(aside); err != nil {
 		return nil, fmt.Errorf("cluster: read the log: %w", err)
@@ -58,17 +58,17 @@ func (n *store) logged() (*fsm.Machine, error) {
 }
 
 // SendOff closes the connections of sidecars.
-func (n takingPart) SendOff() { n.guests.sendOff() }
+func (n takeoverNode) SendOff() { n.guests.sendOff() }
 
 // PrepareJoin marks the node as joined, so that it never bootstraps a new cluster from its empty log.
-func (n takingPart) PrepareJoin() error {
+func (n takeoverNode) PrepareJoin() error {
 	joined := *n.keys.Load()
 	joined.joined = true
 	return n.adopt(&joined)
 }
 
 // Certify issues a certificate with a new enrolment. It leaves manually issued certificates alone, since they are never revoked.
-func (n takingPart) Certify() error {
+func (n takeoverNode) Certify() error {
 	if !n.cfg.OwnTLS {
 		return nil
 	}
@@ -76,7 +76,7 @@ func (n takingPart) Certify() error {
 	if err != nil {
 		return err
 	}
-	logged, err := n.logged()
+	logged, err := n.replayLog()
 	if err != nil {
 		return err
 	}

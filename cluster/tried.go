@@ -13,28 +13,28 @@ import (
 type tried struct {
 	*store
 	mu sync.Mutex
-	by map[string]map[any]triedAt // by subject, then by sidecar (uint64) or other node (string)
+	by map[string]map[any]demandReport // by subject, then by sidecar (uint64) or other node (string)
 }
 
-type triedAt struct {
+type demandReport struct {
 	iam.Tried
 	at time.Time
 }
 
 const (
 	// demandPollInterval is the interval for polling other nodes. It matches the sidecars' reporting interval.
-	askTriedEvery = 5 * time.Second
+	demandPollInterval = 5 * time.Second
 	// demandReportTTL is the lifetime of a report: it expires when the next one is overdue.
-	triedCounts = 12 * time.Second
+	demandReportTTL = 12 * time.Second
 	// maxDemandSubjects caps the tracked subjects. Each sidecar enforces the limits of any further subjects on its own.
-	maxTried = 1 << 17
+	maxDemandSubjects = 1 << 17
 )
 
-func newTried(s *store) *tried { return &tried{store: s, by: make(map[string]map[any]triedAt)} }
+func newTried(s *store) *tried { return &tried{store: s, by: make(map[string]map[any]demandReport)} }
 
 // mergeReport records a sidecar's report and returns the cluster-wide demand of the same subjects.
-func (t *tried) take(sidecar uint64, all []iam.Tried) []iam.Tried {
-	t.note(sidecar, all)
+func (t *tried) mergeReport(sidecar uint64, all []iam.Tried) []iam.Tried {
+	t.storeReport(sidecar, all)
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	sums := make([]iam.Tried, 0, len(all))
@@ -46,27 +46,27 @@ func (t *tried) take(sidecar uint64, all []iam.Tried) []iam.Tried {
 	return sums
 }
 
-func (t *tried) note(from any, all []iam.Tried) {
+func (t *tried) storeReport(from any, all []iam.Tried) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, one := range all {
 		reports := t.by[one.Of]
 		if reports == nil {
-			if len(t.by) >= maxTried {
+			if len(t.by) >= maxDemandSubjects {
 				continue
 			}
-			reports = make(map[any]triedAt)
+			reports = make(map[any]demandReport)
 			t.by[one.Of] = reports
 		}
-		reports[from] = triedAt{one, t.cfg.Now()}
+		reports[from] = demandReport{one, t.cfg.Now()}
 	}
 }
 
 // sumLocked sums the unexpired reports for one subject. It includes those of other nodes if others is true.
-func (t *tried) sumLocked(of string, reports map[any]triedAt, others bool) iam.Tried {
+func (t *tried) sumLocked(of string, reports map[any]demandReport, others bool) iam.Tried {
 	sum := iam.Tried{Of: of}
 	for from, r := range reports {
-		if _, here := from.(uint64); (here || others) && t.cfg.Now().Sub(r.at) < triedCounts {
+		if _, here := from.(uint64); (here || others) && t.cfg.Now().Sub(r.at) < demandReportTTL {
 			sum.Requests += r.Requests
 			sum.Upload += r.Upload
 			sum.Download += r.Download
@@ -76,7 +76,7 @@ func (t *tried) sumLocked(of string, reports map[any]triedAt, others bool) iam.T
 }
 
 // localDemand returns the demand at this node's own sidecars.
-func (t *tried) here() (all []iam.Tried) {
+func (t *tried) localDemand() (all []iam.Tried) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for of, reports := range t.by {
@@ -88,12 +88,12 @@ func (t *tried) here() (all []iam.Tried) {
 }
 
 // expireReports removes expired reports and reports whether any remain.
-func (t *tried) forget() bool {
+func (t *tried) expireReports() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for of, reports := range t.by {
 		for from, r := range reports {
-			if t.cfg.Now().Sub(r.at) >= triedCounts {
+			if t.cfg.Now().Sub(r.at) >= demandReportTTL {
 				delete(reports, from)
 			}
 		}
@@ -106,7 +106,7 @@ func (t *tried) forget() bool {
 
 // loop polls the other nodes as long as this node has unexpired reports.
 func (t *tried) loop(ctx context.Context) error {
-	tick := time.NewTicker(askTriedEvery)
+	tick := time.NewTicker(demandPollInterval)
 	defer tick.Stop()
 	for {
 		select {
@@ -114,7 +114,7 @@ func (t *tried) loop(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if !t.forget() || t.pool == nil {
+		if !t.expireReports() || t.pool == nil {
 			continue
 		}
 		for _, m := range t.raft.Status().Members {
@@ -123,7 +123,7 @@ func (t *tried) loop(ctx context.Context) error {
 			}
 			asking, cancel := context.WithTimeout(ctx, time.Second)
 			if all, err := t.pool.Tried(asking, m.ID, m.Address); err == nil { // on failure, that node's demand is left out of the shares
-				t.note(m.ID, all)
+				t.storeReport(m.ID, all)
 			}
 			cancel()
 		}

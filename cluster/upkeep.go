@@ -49,7 +49,7 @@ func (n *upkeep) keepUp(ctx context.Context) error {
 	}
 	n.keeping.Lock() // Init keeps up, too, and two would make two authorities
 	defer n.keeping.Unlock()
-	err := errors.Join(n.raiseLevel(ctx), n.certificates.keepCertificate(ctx), n.certificates.keepEnrolments(ctx), n.members.keepRecords(ctx))
+	err := errors.Join(n.raiseLevel(ctx), n.certificates.keepCertificate(ctx), n.certificates.reconcileEnrolments(ctx), n.members.reconcileRecords(ctx))
 	if n.mesh != nil {
 		n.mesh.Review()
 	}

@@ -13,24 +13,24 @@ import (
 // usages stores the usage that this node's sidecars report.
 type usages struct {
 	*store
-	kept    *usage.Table
-	buckets *usage.Buckets
+	usageTable *usage.Table
+	buckets    *usage.Buckets
 }
 
 const (
 	usageDir = "usage"
 	// A node that crashes loses the usage recorded since the last save. The save interval is 100 times the duration
 	// of the last save, clamped to these bounds.
-	saveUsageSoonest, saveUsageLatest = 5 * time.Second, time.Minute
+	minUsageSaveInterval, maxUsageSaveInterval = 5 * time.Second, time.Minute
 	// usageQueryTimeout is the timeout for a query to another node.
-	askUsageTime = 5 * time.Second
+	usageQueryTimeout = 5 * time.Second
 	// sizePollInterval is the interval for polling other nodes for bucket sizes.
-	askStoredEvery = 10 * time.Second
+	sizePollInterval = 10 * time.Second
 )
 
 func (n *usages) open() {
 	var err error
-	if n.kept, err = usage.Open(filepath.Join(n.cfg.Dir, usageDir), iam.At(n.cfg.Now())); err != nil {
+	if n.usageTable, err = usage.Open(filepath.Join(n.cfg.Dir, usageDir), iam.At(n.cfg.Now())); err != nil {
 		n.log.Warn("some usage data cannot be read", "error", err)
 	}
 	if n.buckets, err = usage.OpenBuckets(filepath.Join(n.cfg.Dir, usageDir), iam.At(n.cfg.Now())); err != nil {
@@ -40,7 +40,7 @@ func (n *usages) open() {
 
 // RecordUsage records the usage of requests.
 func (n *usages) RecordUsage(told []iam.Usage) {
-	n.kept.Add(told, iam.At(n.cfg.Now()), n.View().Store().Account)
+	n.usageTable.Add(told, iam.At(n.cfg.Now()), n.View().Store().Account)
 }
 
 // RecordStored records bucket sizes. An entry without a time is a query: the last known size of its bucket is returned.
@@ -64,7 +64,7 @@ func (n *usages) Stored(bucket string) (iam.Stored, bool) { return n.buckets.Of(
 func (n *usages) AllStored() []iam.Stored { return n.buckets.Since(0) }
 
 // pullBucketSizes pulls bucket sizes from the other nodes. The map asked holds the cursor for each node.
-func (n *usages) askStored(ctx context.Context, asked map[string]iam.Time) {
+func (n *usages) pullBucketSizes(ctx context.Context, asked map[string]iam.Time) {
 	if n.pool == nil {
 		return
 	}
@@ -72,7 +72,7 @@ func (n *usages) askStored(ctx context.Context, asked map[string]iam.Time) {
 		if m.ID == n.ID() {
 			continue
 		}
-		asking, cancel := context.WithTimeout(ctx, askUsageTime)
+		asking, cancel := context.WithTimeout(ctx, usageQueryTimeout)
 		if told, err := n.pool.Stored(asking, m.ID, m.Address, asked[m.ID]); err == nil { // on failure, the next poll retries
 			n.RecordStored(told.All)
 			asked[m.ID] = told.To
@@ -83,7 +83,7 @@ func (n *usages) askStored(ctx context.Context, asked map[string]iam.Time) {
 
 // Usage sums the usage from all nodes, and returns the IDs of the nodes that did not respond.
 func (n *usages) Usage(ctx context.Context, q iam.UsageOf) (all []iam.Usage, silent []string, err error) {
-	own, err := n.kept.Of(q)
+	own, err := n.usageTable.Of(q)
 	if err != nil || n.pool == nil {
 		return own, nil, err
 	}
@@ -92,7 +92,7 @@ func (n *usages) Usage(ctx context.Context, q iam.UsageOf) (all []iam.Usage, sil
 		if m.ID == n.ID() {
 			continue
 		}
-		asking, cancel := context.WithTimeout(ctx, askUsageTime)
+		asking, cancel := context.WithTimeout(ctx, usageQueryTimeout)
 		told, err := n.pool.Usage(asking, m.ID, m.Address, q)
 		if cancel(); err != nil {
 			silent = append(silent, m.ID)
@@ -105,14 +105,14 @@ func (n *usages) Usage(ctx context.Context, q iam.UsageOf) (all []iam.Usage, sil
 
 // loop polls for bucket sizes, and saves the usage periodically and at shutdown.
 func (n *usages) loop(ctx context.Context) error {
-	due, ask := time.NewTimer(saveUsageSoonest), time.NewTicker(askStoredEvery)
+	due, ask := time.NewTimer(minUsageSaveInterval), time.NewTicker(sizePollInterval)
 	defer due.Stop()
 	defer ask.Stop()
 	asked := make(map[string]iam.Time)
 	for {
 		select {
 		case <-ask.C:
-			n.askStored(ctx, asked)
+			n.pullBucketSizes(ctx, asked)
 			continue
 		case <-due.C:
 		case <-ctx.Done():
@@ -121,13 +121,13 @@ func (n *usages) loop(ctx context.Context) error {
 		}
 		began := time.Now()
 		n.save()
-		due.Reset(min(max(100*time.Since(began), saveUsageSoonest), saveUsageLatest))
+		due.Reset(min(max(100*time.Since(began), minUsageSaveInterval), maxUsageSaveInterval))
 	}
 }
 
 func (n *usages) save() {
 	now := iam.At(n.cfg.Now())
-	if err := errors.Join(n.kept.Save(now), n.buckets.Save(now)); err != nil {
+	if err := errors.Join(n.usageTable.Save(now), n.buckets.Save(now)); err != nil {
 		n.log.Warn("cannot save usage data", "error", err)
 	}
 }

@@ -24,7 +24,7 @@ func writeGrant(w http.ResponseWriter, given url.Values) {
 	access := strings.FieldsFunc(given.Get("access"), func(r rune) bool { return r == ',' })
 	g, err := policy.NewGrant(given.Get("bucket"), given.Get("prefix"), access)
 	if expires := given.Get("expires"); err == nil && expires != "" {
-		g.Expires, err = end(expires)
+		g.Expires, err = parseExpiration(expires)
 	}
 	if err != nil {
 		answer.Problem = err.Error()
@@ -39,7 +39,7 @@ func writeGrant(w http.ResponseWriter, given url.Values) {
 }
 
 // parseExpiration parses the expiration of a grant, and returns it in the format of policies.
-func end(text string) (string, error) {
+func parseExpiration(text string) (string, error) {
 	at, err := time.Parse(time.RFC3339, text)
 	if err != nil || !at.After(time.Now()) {
 		return "", fmt.Errorf("the expiration %q is not a time in the future", text)

@@ -86,7 +86,7 @@ func (s *step) checkKeyCount(k *iam.AccessKey) *iam.Error {
 		return nil // an account can always be administered
 	}
 	account := k.Owner.Account
-	return within("AccessKeysPerAccount", s.view.Held(account).Keys, s.quotas(account).TotalKeys)
+	return checkQuota("AccessKeysPerAccount", s.view.Held(account).Keys, s.quotas(account).TotalKeys)
 }
 
 func (s *step) updateAccessKey(c iam.UpdateAccessKey) *iam.Error {

@@ -9,10 +9,10 @@ import (
 )
 
 const (
-	mostPending   = 20  // pending requests per user, including requests from the last day that were withdrawn
-	mostRequests  = 100 // stored requests per user, including closed ones
-	mostApprovers = 100 // per bucket or folder
-	maxReason     = 1000
+	maxPendingRequests = 20  // pending requests per user, including requests from the last day that were withdrawn
+	maxAccessRequests  = 100 // stored requests per user, including closed ones
+	maxApprovers       = 100 // per bucket or folder
+	maxReason          = 1000
 )
 
 func (s *step) putAccessRequest(c iam.PutAccessRequest) *iam.Error {
@@ -65,11 +65,11 @@ func (s *step) makeRoomFor(r *iam.AccessRequest) *iam.Error {
 		}
 	}
 	switch {
-	case unanswered >= mostPending:
+	case unanswered >= maxPendingRequests:
 		return iam.Errorf(iam.LimitExceeded, "%d requests of %s have no answer, or were withdrawn in the last day. That is the most: wait for an answer.", unanswered, r.User)
-	case all >= mostRequests && oldest == nil:
+	case all >= maxAccessRequests && oldest == nil:
 		return iam.Errorf(iam.LimitExceeded, "%s has access by %d requests. That is the most: end one, or ask for a whole bucket.", r.User, all)
-	case all >= mostRequests:
+	case all >= maxAccessRequests:
 		s.delete(iam.TableAccessRequests, oldest.Account, oldest.Key())
 	}
 	s.put(iam.Change{AccessRequest: r})
@@ -110,8 +110,8 @@ func (s *step) putApprovers(c iam.PutApprovers) *iam.Error {
 	switch {
 	case a.Prefix != "" && !strings.HasSuffix(a.Prefix, "/"):
 		return iam.Errorf(iam.ValidationError, "The folder %q does not end with a slash.", a.Prefix)
-	case len(a.Who) > mostApprovers:
-		return tooMany("ApproversPerBucket", mostApprovers)
+	case len(a.Who) > maxApprovers:
+		return tooMany("ApproversPerBucket", maxApprovers)
 	case len(a.Who) > 0:
 		s.put(iam.Change{Approvers: &a})
 	case known:

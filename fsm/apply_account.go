@@ -11,7 +11,7 @@ const (
 	// the store's first account.
 	accountLevel = 7
 	// retiredAccountLevel is the feature level from which the numbers of deleted accounts are not reused.
-	formerLevel = 10
+	retiredAccountLevel = 10
 	// maxAccountPolicies is the maximum number of service control policies per account (AWS Organizations, "Quotas": five per
 	// level).
 	maxAccountPolicies = 5
@@ -83,7 +83,7 @@ func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 	if err != nil {
 		return err
 	}
-	for table, name := range s.belongings(a.ID) {
+	for table, name := range s.listOwnedRecords(a.ID) {
 		if !c.Cascade {
 			return conflict("delete what the account has")
 		}
@@ -109,7 +109,7 @@ func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 	for named := range s.view.ApproversIn(a.ID, "") {
 		s.delete(iam.TableApprovers, a.ID, named.Place())
 	}
-	if s.view.Level() >= formerLevel {
+	if s.view.Level() >= retiredAccountLevel {
 		s.put(iam.Change{Controls: iam.DeletedAccount(a.ID)})
 	} else {
 		s.delete(iam.TableControls, "", string(a.ID))
@@ -119,7 +119,7 @@ func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 
 // listOwnedRecords yields the records of an account, except for its root user and the records that are deleted with a user
 // or role.
-func (s *step) belongings(id iam.AccountID) iter.Seq2[iam.Table, string] {
+func (s *step) listOwnedRecords(id iam.AccountID) iter.Seq2[iam.Table, string] {
 	v := s.view
 	return func(yield func(iam.Table, string) bool) {
 		_ = each(v.Users(id, ""), iam.TableUsers, yield, func(u *iam.User) string { return u.Name }) &&
@@ -150,12 +150,12 @@ func (s *step) drop(account iam.AccountID, table iam.Table, name string) {
 	case iam.TableRoles:
 		r, _ := s.view.Role(account, name)
 		s.delete(table, account, name)
-		s.moves(r.ARN(), iam.ARN(r.ID))
+		s.recordMove(r.ARN(), iam.ARN(r.ID))
 		s.dropSessions(iam.Ref{Account: account, Kind: iam.KindRole, Name: name})
 	case iam.TableBuckets:
 		// The objects stay on the S3 server, so the bucket is assigned to the operator. Without a record, other tenants could use it
 		// if buckets are shared.
-		if s.view.Level() >= formerLevel || s.view.Has(iam.FlagSharedBuckets) {
+		if s.view.Level() >= retiredAccountLevel || s.view.Has(iam.FlagSharedBuckets) {
 			s.put(iam.Change{Bucket: &iam.Bucket{Name: name, Account: s.view.Store().Account}})
 			return
 		}
@@ -167,7 +167,7 @@ func (s *step) drop(account iam.AccountID, table iam.Table, name string) {
 
 // checkUserCount enforces the account's quota of users.
 func (s *step) checkUserCount(account iam.AccountID) *iam.Error {
-	return within("UsersPerAccount", s.view.Held(account).Users, s.quotas(account).Users)
+	return checkQuota("UsersPerAccount", s.view.Held(account).Users, s.quotas(account).Users)
 }
 
 // quotas returns the quotas of an account. The store's first account has none.
@@ -179,7 +179,7 @@ func (s *step) quotas(account iam.AccountID) iam.Quotas {
 }
 
 // checkQuota rejects one more item if the quota is reached. A zero quota is unlimited.
-func within(name string, has int, quota uint32) *iam.Error {
+func checkQuota(name string, has int, quota uint32) *iam.Error {
 	if quota > 0 && has >= int(quota) {
 		return tooMany(name, quota)
 	}

@@ -3,7 +3,7 @@ package fsm
 import "github.com/doorward/doorward/iam"
 
 func (s *step) setLimits(c iam.SetLimits) *iam.Error {
-	name, err := s.limited(c.Of)
+	name, err := s.findLimitsName(c.Of)
 	switch {
 	case err == nil && (c.Of.Kind == iam.KindUser && c.Limits.Quota() || c.Of.Kind == iam.KindBucket && c.Limits.Buckets > 0):
 		return iam.Errorf(iam.ValidationError, "A %s cannot have such a quota: users own no objects, and buckets no buckets.", c.Of.Kind)
@@ -25,7 +25,7 @@ func (s *step) putLimits(l *iam.Limited) {
 }
 
 // findLimitsName returns the name of the record with the limits of an account, a user or a bucket.
-func (s *step) limited(of iam.Ref) (string, *iam.Error) {
+func (s *step) findLimitsName(of iam.Ref) (string, *iam.Error) {
 	switch of.Kind {
 	case iam.KindBucket:
 		return iam.LimitsOfBucket(of.Name), checkLength("The bucket name", of.Name, 1, maxUserName)

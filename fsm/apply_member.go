@@ -235,7 +235,7 @@ func (s *step) raiseLevel(c iam.RaiseLevel) *iam.Error {
 			if s.hasTenants() {
 				s.put(iam.Change{Flag: new(iam.FlagSharedBuckets)})
 			}
-			s.rememberAll()
+			s.bindAllNames()
 		}
 		s.put(iam.Change{Level: &iam.Level{Number: c.Level}})
 	}

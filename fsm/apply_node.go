@@ -49,7 +49,7 @@ func (s *step) enrolNode(c iam.EnrolNode) *iam.Error {
 
 // revokeEnrolment marks the enrolment of a node as removed. The record is a tombstone: without it, the node's certificate
 // would be valid again.
-func (s *step) endEnrolment(c iam.DeleteEnrolment) *iam.Error {
+func (s *step) revokeEnrolment(c iam.DeleteEnrolment) *iam.Error {
 	e, ok := s.view.Enrolment(c.ID)
 	switch {
 	case !ok || e.Kind == iam.MemberSidecar || e.Used == 0 || s.view.Level() < NodeLevel:

@@ -11,7 +11,7 @@ import (
 // restore implements [iam.Restore]. Each record is checked with all others in place, so that their order does not matter.
 func (s *step) restore(c iam.Restore) *iam.Error {
 	for i := range c.Records {
-		if err := s.putBack(&c.Records[i]); err != nil {
+		if err := s.restoreRecord(&c.Records[i]); err != nil {
 			return err
 		}
 	}
@@ -19,22 +19,22 @@ func (s *step) restore(c iam.Restore) *iam.Error {
 	next.Add(s.changes)
 	after := &step{view: next.Peek(), now: s.now, proposed: s.proposed}
 	for i := range s.changes {
-		if err := s.fits(&s.changes[i], after); err != nil {
+		if err := s.checkRestored(&s.changes[i], after); err != nil {
 			return err
 		}
 	}
 	for i := range c.Records {
-		if err := after.belongs(&c.Records[i]); err != nil {
+		if err := after.checkOwner(&c.Records[i]); err != nil {
 			return err
 		}
 	}
 	s.count = len(c.Records)
-	return s.settle(c)
+	return s.reconcilePrincipals(c)
 }
 
 // restoreRecord collects the changes that restore one record. Account controls and the limits flag are derived from other
 // records.
-func (s *step) putBack(r *iam.Restored) *iam.Error {
+func (s *step) restoreRecord(r *iam.Restored) *iam.Error {
 	table, _, name := state.KeyOf(r.Change)
 	switch c := r.Change; {
 	case table == iam.TableControls, table == iam.TableFlags && name == string(iam.FlagLimits):
@@ -64,7 +64,7 @@ func (s *step) putBack(r *iam.Restored) *iam.Error {
 
 // checkRestored validates a record like the command that creates or deletes it directly. The view of after has all records
 // in place.
-func (s *step) fits(c *iam.Change, after *step) *iam.Error {
+func (s *step) checkRestored(c *iam.Change, after *step) *iam.Error {
 	switch {
 	case c.User != nil:
 		u := clone(c.User)
@@ -72,7 +72,7 @@ func (s *step) fits(c *iam.Change, after *step) *iam.Error {
 		if old, exists := s.view.User(u.Account, u.Name); exists && old.ID != u.ID {
 			return taken(iam.KindUser, u.Name)
 		} else if !exists {
-			if err := within("UsersPerAccount", after.view.Held(u.Account).Users-1, after.quotas(u.Account).Users); err != nil {
+			if err := checkQuota("UsersPerAccount", after.view.Held(u.Account).Users-1, after.quotas(u.Account).Users); err != nil {
 				return err
 			}
 		}
@@ -92,11 +92,11 @@ func (s *step) fits(c *iam.Change, after *step) *iam.Error {
 		}
 		return first(after.checkRole(r), after.checkTags(r.Tags), after.checkInline(r.Account, r.Inline), after.checkAttached(r.Attached, r.AttachedUntil), after.checkBoundary(r.Boundary))
 	case c.Policy != nil:
-		return s.policyFits(c.Policy, after)
+		return s.checkRestoredPolicy(c.Policy, after)
 	case c.AccessKey != nil:
-		return s.keyFits(c.AccessKey, after)
+		return s.checkRestoredKey(c.AccessKey, after)
 	case c.ServiceAccount != nil:
-		return s.serviceAccountFits(c.ServiceAccount, after)
+		return s.checkRestoredServiceAccount(c.ServiceAccount, after)
 	case c.Bucket != nil:
 		return first(checkLength("The bucket name", c.Bucket.Name, 1, maxUserName), after.checkAccount(c.Bucket.Account), checkLength("The bucket policy", c.Bucket.Policy, 0, maxBucketPolicy))
 	case c.Settings != nil:
@@ -114,12 +114,12 @@ func (s *step) fits(c *iam.Change, after *step) *iam.Error {
 	case c.Approvers != nil:
 		return after.checkAccount(c.Approvers.Account)
 	case c.Delete != nil:
-		return s.mayGo(c.Delete, after)
+		return s.checkDeletion(c.Delete, after)
 	}
 	return nil
 }
 
-func (s *step) policyFits(p *iam.Policy, after *step) *iam.Error {
+func (s *step) checkRestoredPolicy(p *iam.Policy, after *step) *iam.Error {
 	old, exists := s.view.PolicyNamed(p.Account, p.Name)
 	switch {
 	case p.Builtin || exists && old.Builtin:
@@ -137,7 +137,7 @@ func (s *step) policyFits(p *iam.Policy, after *step) *iam.Error {
 	return after.checkPolicy(p)
 }
 
-func (s *step) keyFits(k *iam.AccessKey, after *step) *iam.Error {
+func (s *step) checkRestoredKey(k *iam.AccessKey, after *step) *iam.Error {
 	_, exists := s.view.AccessKey(k.ID)
 	if k.Owner.Kind == iam.KindServiceAccount {
 		if sa, ok := after.view.ServiceAccount(k.ID); !ok || sa.Account != k.Owner.Account {
@@ -155,11 +155,11 @@ func (s *step) keyFits(k *iam.AccessKey, after *step) *iam.Error {
 	if err := s.keyIDFree(k.ID, k.Owner.Account); err != nil || k.Owner.Kind != iam.KindUser {
 		return err
 	}
-	return after.keysFit(k)
+	return after.checkKeyQuotas(k)
 }
 
 // checkKeyQuotas enforces the limits of [step.checkKeyCount] on a view that already has the key.
-func (s *step) keysFit(k *iam.AccessKey) *iam.Error {
+func (s *step) checkKeyQuotas(k *iam.AccessKey) *iam.Error {
 	generated, passwords := 0, 0
 	for other := range s.view.KeysOf(k.Owner) {
 		if other.Password {
@@ -178,10 +178,10 @@ func (s *step) keysFit(k *iam.AccessKey) *iam.Error {
 	case k.Password:
 		return nil
 	}
-	return within("AccessKeysPerAccount", s.view.Held(account).Keys-1, s.quotas(account).TotalKeys)
+	return checkQuota("AccessKeysPerAccount", s.view.Held(account).Keys-1, s.quotas(account).TotalKeys)
 }
 
-func (s *step) serviceAccountFits(sa *iam.ServiceAccount, after *step) *iam.Error {
+func (s *step) checkRestoredServiceAccount(sa *iam.ServiceAccount, after *step) *iam.Error {
 	if _, ok := after.view.AccessKey(sa.Key); !ok {
 		return iam.Errorf(iam.NoSuchEntity, "The access key %s of a service account cannot be found.", sa.Key)
 	}
@@ -202,7 +202,7 @@ func (s *step) serviceAccountFits(sa *iam.ServiceAccount, after *step) *iam.Erro
 		if limit := iam.Or(after.view.SettingsOf(sa.Account).ServiceAccounts, defaultServiceAccounts); count > limit {
 			return tooMany("ServiceAccountsPerUser", limit)
 		}
-		if err := within("ServiceAccountsPerAccount", after.view.Held(sa.Account).ServiceAccounts-1, after.quotas(sa.Account).TotalServiceAccounts); err != nil {
+		if err := checkQuota("ServiceAccountsPerAccount", after.view.Held(sa.Account).ServiceAccounts-1, after.quotas(sa.Account).TotalServiceAccounts); err != nil {
 			return err
 		}
 	}
@@ -210,7 +210,7 @@ func (s *step) serviceAccountFits(sa *iam.ServiceAccount, after *step) *iam.Erro
 }
 
 // checkDeletion rejects the deletion of a record that a remaining record depends on.
-func (s *step) mayGo(d *iam.Deletion, after *step) *iam.Error {
+func (s *step) checkDeletion(d *iam.Deletion, after *step) *iam.Error {
 	switch d.Table {
 	case iam.TableUsers:
 		ref := iam.Ref{Account: d.Account, Kind: iam.KindUser, Name: d.Name}
@@ -251,7 +251,7 @@ func (s *step) mayGo(d *iam.Deletion, after *step) *iam.Error {
 			return conflict("delete the access key " + d.Name)
 		}
 	case iam.TableAccounts:
-		for range after.belongings(iam.AccountID(d.Name)) {
+		for range after.listOwnedRecords(iam.AccountID(d.Name)) {
 			return conflict("delete what the account has")
 		}
 	}
@@ -260,7 +260,7 @@ func (s *step) mayGo(d *iam.Deletion, after *step) *iam.Error {
 
 // checkOwner verifies that a key or service account is restored to its original user, and not to another user who has the
 // same name now.
-func (s *step) belongs(r *iam.Restored) *iam.Error {
+func (s *step) checkOwner(r *iam.Restored) *iam.Error {
 	k, sa := r.Change.AccessKey, r.Change.ServiceAccount
 	if k == nil && sa == nil || k != nil && k.Owner.Kind == iam.KindRoot {
 		return nil
@@ -280,7 +280,7 @@ func (s *step) belongs(r *iam.Restored) *iam.Error {
 // reconcilePrincipals makes policies name restored principals again. It deletes the old sessions of a principal that was
 // deleted: they are stored until they expire, and must not become valid again. A principal that only gets its old name back
 // keeps its sessions.
-func (s *step) settle(c iam.Restore) *iam.Error {
+func (s *step) reconcilePrincipals(c iam.Restore) *iam.Error {
 	now, stays := map[iam.UniqueID]principal{}, map[iam.UniqueID]bool{}
 	for i := range c.Records {
 		if p := principalIn(s.view.Inverse(c.Records[i].Change)); p.id != "" {
@@ -293,7 +293,7 @@ func (s *step) settle(c iam.Restore) *iam.Error {
 		p, is := principalIn(change), s.view.Inverse(change)
 		if was, there := now[p.id]; there {
 			stays[p.id] = true
-			s.moves(was.arn, p.arn)
+			s.recordMove(was.arn, p.arn)
 			if err := s.moveSessions(was.ref, p.ref); err != nil {
 				return err
 			}
@@ -301,7 +301,7 @@ func (s *step) settle(c iam.Restore) *iam.Error {
 				s.renameRequests(change.User, p.ref.Name)
 			}
 		} else if p.ref.Kind != 0 && is.Delete != nil {
-			s.moves(iam.ARN(p.id), p.arn)
+			s.recordMove(iam.ARN(p.id), p.arn)
 			void = append(void, p.ref)
 		}
 	}
@@ -311,10 +311,10 @@ func (s *step) settle(c iam.Restore) *iam.Error {
 		if p.id == "" || stays[p.id] {
 			continue
 		}
-		s.moves(p.arn, iam.ARN(p.id))
+		s.recordMove(p.arn, iam.ARN(p.id))
 		void = append(void, p.ref)
 		if is.User != nil {
-			s.depart(is.User)
+			s.recordDeletedUser(is.User)
 			s.dropRequests(is.User)
 		} else {
 			s.leave(is.Role)

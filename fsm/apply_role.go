@@ -13,7 +13,7 @@ func (s *step) createRole(c iam.CreateRole) *iam.Error {
 	if _, exists := s.view.Role(r.Account, r.Name); exists {
 		return taken(iam.KindRole, r.Name)
 	}
-	r.Inline, r.Named = sortedInline(r.Inline), remembered(r.Named)
+	r.Inline, r.Named = sortedInline(r.Inline), bindNames(r.Named)
 	r.MaxSession = iam.Or(r.MaxSession, leastRoleSession)
 	if err := first(
 		s.checkRole(r),
@@ -50,7 +50,7 @@ func (s *step) updateRole(c iam.UpdateRole) *iam.Error {
 	}
 	r.MaxSession = iam.Or(c.MaxSession, r.MaxSession)
 	if c.Trust != "" {
-		r.Trust, r.Named = c.Trust, remembered(c.Named)
+		r.Trust, r.Named = c.Trust, bindNames(c.Named)
 	}
 	if err := s.checkRole(r); err != nil {
 		return err
@@ -77,7 +77,7 @@ func (s *step) deleteRole(c iam.DeleteRole) *iam.Error {
 		}
 	}
 	s.delete(iam.TableRoles, r.Account, r.Name)
-	s.moves(r.ARN(), iam.ARN(r.ID))
+	s.recordMove(r.ARN(), iam.ARN(r.ID))
 	s.dropSessions(r.Ref())
 	s.leave(r)
 	return nil

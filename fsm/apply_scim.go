@@ -41,7 +41,7 @@ func (s *step) provision(c iam.Provision) *iam.Error {
 }
 
 // recordDeletedUser stores tombstones for a provisioned user that is deleted.
-func (s *step) depart(u *iam.User) {
+func (s *step) recordDeletedUser(u *iam.User) {
 	if u.SCIM == nil {
 		return
 	}

@@ -52,7 +52,7 @@ func (s *step) checkServiceAccountCount(parent *iam.User, link bool) *iam.Error 
 	if n >= limit {
 		return tooMany(quota, limit)
 	}
-	return within("ServiceAccountsPerAccount", s.view.Held(parent.Account).ServiceAccounts, s.quotas(parent.Account).TotalServiceAccounts)
+	return checkQuota("ServiceAccountsPerAccount", s.view.Held(parent.Account).ServiceAccounts, s.quotas(parent.Account).TotalServiceAccounts)
 }
 
 func (s *step) updateServiceAccount(c iam.UpdateServiceAccount) *iam.Error {

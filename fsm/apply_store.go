@@ -73,7 +73,7 @@ func (s *step) putBuiltins(c iam.PutBuiltins) *iam.Error {
 
 func (s *step) putBucket(c iam.PutBucket) *iam.Error {
 	b := clone(&c.Bucket)
-	b.Named = remembered(b.Named)
+	b.Named = bindNames(b.Named)
 	if err := first(
 		checkLength("The bucket name", b.Name, 1, maxUserName),
 		checkNumber(b.Account),

@@ -172,7 +172,7 @@ func (s *step) updateUser(c iam.UpdateUser) *iam.Error {
 			return err
 		}
 	}
-	s.moves(old.ARN(), u.ARN())
+	s.recordMove(old.ARN(), u.ARN())
 	s.put(iam.Change{User: u})
 	return nil
 }
@@ -242,13 +242,13 @@ func (s *step) deleteUser(c iam.DeleteUser) *iam.Error {
 		}
 	}
 	s.dropUser(u)
-	s.depart(u)
+	s.recordDeletedUser(u)
 	return nil
 }
 
 func (s *step) dropUser(u *iam.User) {
 	s.delete(iam.TableUsers, u.Account, u.Name)
-	s.moves(u.ARN(), iam.ARN(u.ID))
+	s.recordMove(u.ARN(), iam.ARN(u.ID))
 	for k := range s.view.KeysOf(u.Ref()) {
 		s.delete(iam.TableAccessKeys, "", string(k.ID))
 	}

@@ -11,7 +11,7 @@ func (s *step) do(c iam.Command) *iam.Error {
 	if err := s.handle(c); err != nil {
 		return err
 	}
-	return s.follow()
+	return s.updatePrincipals()
 }
 
 // handle hands a command to its handler.
@@ -105,7 +105,7 @@ func init() {
 	on((*step).createEnrolment)
 	on((*step).takeEnrolment)
 	on((*step).renewEnrolment)
-	on((*step).endEnrolment)
+	on((*step).revokeEnrolment)
 	on((*step).enrolNode)
 	on((*step).putNode)
 	on((*step).raiseLevel)

@@ -8,8 +8,8 @@ import (
 )
 
 // listChanged returns the records that the command changes, each once. It must be called before the changes are applied.
-func (s *step) past(c iam.Command) (all []iam.Changed) {
-	if s.routine(c) {
+func (s *step) listChanged(c iam.Command) (all []iam.Changed) {
+	if s.isRoutine(c) {
 		return nil
 	}
 	type place struct {
@@ -41,12 +41,12 @@ func (s *step) past(c iam.Command) (all []iam.Changed) {
 
 // isRoutine reports whether a command changes nothing that needs undo: it records a use, re-encrypts secrets, manages
 // sessions, or is internal to the store.
-func (s *step) routine(c iam.Command) bool {
+func (s *step) isRoutine(c iam.Command) bool {
 	switch c := c.(type) {
 	case iam.Recorded:
-		return s.routine(c.Command)
+		return s.isRoutine(c.Command)
 	case iam.Guarded:
-		return s.routine(c.Command)
+		return s.isRoutine(c.Command)
 	case iam.KeepPerson: // an SSO user has signed in
 		_, exists := s.view.User(c.User.Account, c.User.Name)
 		return exists && len(s.changes) == 1
@@ -87,7 +87,7 @@ func (s *step) forget(c iam.Forget) *iam.Error {
 }
 
 // addHistory adds the changes of a command to the history.
-func (a *Applied) remember(n int, e *iam.Envelope, done *step) {
+func (a *Applied) addHistory(n int, e *iam.Envelope, done *step) {
 	if len(done.changed) == 0 {
 		return
 	}

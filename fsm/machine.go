@@ -112,7 +112,7 @@ func (m *Machine) Apply(entries []Entry) ([]Applied, error) {
 			}
 		}
 		a.Sum = next.Peek().Sum()
-		m.enter(a, records, sum)
+		m.appendAudit(a, records, sum)
 		sum = a.Sum
 	}
 	m.view.Store(next.View(index))
@@ -161,7 +161,7 @@ func (m *Machine) command(next *state.Builder, a *Applied, n int, bytes []byte, 
 	}
 	a.Changes = append(a.Changes, done.changes...)
 	*records = append(*records, done.records...)
-	a.remember(n, &envelope, &done)
+	a.addHistory(n, &envelope, &done)
 	m.audit.Forwarded = max(m.audit.Forwarded, done.forwarded)
 	m.requests.add(envelope, m.time, *result)
 	return alarm == nil, nil
@@ -183,7 +183,7 @@ func attempt(next *state.Builder, now, proposed iam.Time, c iam.Command, r *iam.
 	if r.Err = s.do(c); r.Err != nil {
 		return step{}, nil
 	}
-	s.changed = append(s.past(c), s.forgotten...)
+	s.changed = append(s.listChanged(c), s.forgotten...)
 	next.Add(s.changes)
 	r.Count = s.count
 	return s, nil

@@ -20,7 +20,7 @@ const maxForeign = 1000
 // move records that a user or role has a new ARN, or that it was deleted and its unique id replaces the ARN.
 type move struct{ was, now iam.ARN }
 
-func (s *step) moves(was, now iam.ARN) {
+func (s *step) recordMove(was, now iam.ARN) {
 	if was != now {
 		s.moved = append(s.moved, move{was, now})
 	}
@@ -28,7 +28,7 @@ func (s *step) moves(was, now iam.ARN) {
 
 // bindNames returns the names of a policy as they are stored when the policy is saved. A name that does not exist yet refers
 // to the first principal that gets it.
-func remembered(names *iam.Names) *iam.Names {
+func bindNames(names *iam.Names) *iam.Names {
 	list := slices.Clone(names.All())
 	for i := range list {
 		list[i].Now = cmp.Or(list[i].Now, list[i].Written)
@@ -51,14 +51,14 @@ func NamesIn(document string) *iam.Names {
 
 // bindAllNames binds the names in policies that were saved before the store tracked names. It changes at most as many
 // records as one command can change at the store's new feature level.
-func (s *step) rememberAll() {
+func (s *step) bindAllNames() {
 	accounts := []iam.AccountID{s.view.Store().Account}
 	for a := range s.view.Accounts("") {
 		accounts = append(accounts, a.ID)
 	}
 	for _, account := range accounts {
 		for r := range s.view.Roles(account, "") {
-			if names := remembered(NamesIn(r.Trust)); names != nil && len(s.changes) < MaxMany {
+			if names := bindNames(NamesIn(r.Trust)); names != nil && len(s.changes) < MaxMany {
 				r = clone(r)
 				r.Named = names
 				s.put(iam.Change{Role: r})
@@ -66,7 +66,7 @@ func (s *step) rememberAll() {
 		}
 	}
 	for b := range s.view.Buckets("") {
-		if names := remembered(NamesIn(b.Policy)); names != nil && len(s.changes) < MaxMany {
+		if names := bindNames(NamesIn(b.Policy)); names != nil && len(s.changes) < MaxMany {
 			b = clone(b)
 			b.Named = names
 			s.put(iam.Change{Bucket: b})
@@ -75,7 +75,7 @@ func (s *step) rememberAll() {
 }
 
 // updatePrincipals updates the policies that name a principal that this command renamed, deleted or restored.
-func (s *step) follow() *iam.Error {
+func (s *step) updatePrincipals() *iam.Error {
 	moved := s.moved
 	s.moved = nil
 	var naming []iam.Ref
@@ -110,11 +110,11 @@ func (s *step) follow() *iam.Error {
 		switch {
 		case c.Role != nil:
 			r := clone(c.Role)
-			r.Trust, r.Named = renamed(r.Trust, r.Named, now)
+			r.Trust, r.Named = renameInPolicy(r.Trust, r.Named, now)
 			s.put(iam.Change{Role: r})
 		case c.Bucket != nil:
 			b := clone(c.Bucket)
-			b.Policy, b.Named = renamed(b.Policy, b.Named, now)
+			b.Policy, b.Named = renameInPolicy(b.Policy, b.Named, now)
 			s.put(iam.Change{Bucket: b})
 		}
 	}
@@ -158,7 +158,7 @@ func (s *step) policyOf(ref iam.Ref) iam.Change {
 }
 
 // renameInPolicy returns a policy and its names after some of its principals have moved.
-func renamed(document string, names *iam.Names, now map[iam.ARN]iam.ARN) (string, *iam.Names) {
+func renameInPolicy(document string, names *iam.Names, now map[iam.ARN]iam.ARN) (string, *iam.Names) {
 	list := make([]iam.Named, len(names.All()))
 	meant := map[string]string{}
 	for i, n := range names.All() {

@@ -26,19 +26,19 @@ func (s *step) recorded(c iam.Recorded) *iam.Error {
 	if err := s.do(c.Command); err != nil {
 		return err
 	}
-	return s.keep(c.Record, true)
+	return s.addRecord(c.Record, true)
 }
 
 func (s *step) putRecords(c iam.PutRecords) *iam.Error {
 	for _, text := range c.Records {
-		if err := s.keep(text, false); err != nil {
+		if err := s.addRecord(text, false); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func (s *step) keep(text []byte, change bool) *iam.Error {
+func (s *step) addRecord(text []byte, change bool) *iam.Error {
 	if !json.Valid(text) || len(text) < len(`{"a":0}`) || text[0] != '{' || text[len(text)-1] != '}' || bytes.ContainsAny(text, "\r\n") {
 		return iam.Errorf(iam.InvalidInput, "An audit record has to be a JSON object in one line.")
 	}
@@ -60,7 +60,7 @@ func (m *Machine) ContinueAudit(behind iam.AuditHead) { m.audit.Head = behind }
 
 // appendAudit adds the audit records of an entry to the audit log, each with its sequence number. The record of a change
 // also gets the entry's index and the state digests before and after the entry.
-func (m *Machine) enter(a *Applied, records []record, before state.Sum) {
+func (m *Machine) appendAudit(a *Applied, records []record, before state.Sum) {
 	if len(records) == 0 {
 		return
 	}

@@ -38,7 +38,7 @@ func (t temporary[S]) with(name S, expires iam.Time) temporary[S] {
 
 // grant returns the list after a command granted name. An existing grant is unchanged, unless the command sets the
 // expiration. An expired grant is renewed.
-func (t temporary[S]) given(name S, set bool, expires, now iam.Time) (after temporary[S], changed bool) {
+func (t temporary[S]) grant(name S, set bool, expires, now iam.Time) (after temporary[S], changed bool) {
 	ends := iam.ExpiresOf(t.until, name)
 	switch lasts := slices.Contains(t.lasting, name); {
 	case !set && (lasts || ends > now), set && lasts && expires == 0, set && ends != 0 && ends == expires:

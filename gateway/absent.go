@@ -11,41 +11,41 @@ import (
 )
 
 // isAnonymousRead reports whether the request is an unsigned GET or HEAD.
-func (x *exchange) anonymous() bool {
+func (x *exchange) isAnonymousRead() bool {
 	if x.in.Method != http.MethodGet && x.in.Method != http.MethodHead {
 		return false
 	}
-	claim, err := streaming.Parse(&x.seen, iam.At(time.Now()))
+	claim, err := streaming.Parse(&x.signedRequest, iam.At(time.Now()))
 	return err == nil && claim.Kind() == sigv4.Anonymous
 }
 
 // checkNotFound returns the 404 error that a denied caller gets instead of the denial, or nil. Like S3, it reports a
 // missing bucket to every caller, and a missing object to an anonymous caller who is allowed to list the bucket.
-func (x *exchange) absent() error {
+func (x *exchange) checkNotFound() error {
 	d := &x.decision
 	if d.Bucket == "" || d.Action == "s3:CreateBucket" || d.Refusal != nil && d.Refusal.Code != iam.AccessDenied {
 		return nil
 	}
-	if exists, err := x.exists(); err != nil {
+	if exists, err := x.bucketExists(); err != nil {
 		return nil // the denial applies even if the server fails
 	} else if !exists {
-		return refusal("NoSuchBucket", http.StatusNotFound, "The specified bucket does not exist.")
+		return newS3Error("NoSuchBucket", http.StatusNotFound, "The specified bucket does not exist.")
 	}
 	before, isObject := strings.CutSuffix(x.in.URL.Path, d.Key)
-	if d.Key == "" || !isObject || ambiguous(d.Key) || !x.anonymous() {
+	if d.Key == "" || !isObject || isUncleanPath(d.Key) || !x.isAnonymousRead() {
 		return nil
 	}
-	list, listing := x.question, sidecar.Decision{}
+	list, listing := x.authzRequest, sidecar.Decision{}
 	list.Method, list.Target = http.MethodGet, before+"?list-type=2"
 	x.gateway.config.Sidecar.AuthorizeObjects(x.in.Context(), &list, &listing, func(*sidecar.Decision) {})
 	if !listing.Allowed() || listing.Bucket != d.Bucket || listing.Key != "" {
 		return nil
 	}
-	if err := x.forward(x.to(http.MethodHead, d.Bucket, d.Key, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")); err != nil {
+	if err := x.forward(x.newBackendRequest(http.MethodHead, d.Bucket, d.Key, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")); err != nil {
 		return nil
 	}
 	if x.response.Body.Close(); x.response.StatusCode != http.StatusNotFound {
 		return nil
 	}
-	return refusal("NoSuchKey", http.StatusNotFound, "The specified key does not exist.")
+	return newS3Error("NoSuchKey", http.StatusNotFound, "The specified key does not exist.")
 }

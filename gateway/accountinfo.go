@@ -12,18 +12,18 @@ import (
 const bucketsHeader = "X-Doorward-Buckets"
 
 // accountInfoTransport is a transport that adds the bucket list to MinIO accountinfo requests, which MinIO consoles send.
-type informing struct {
+type accountInfoTransport struct {
 	http.RoundTripper
 	gateway *Gateway
 }
 
 // RoundTrip sends an accountinfo request twice, so that the S3 server is queried only after the store has authenticated the caller.
-func (i informing) RoundTrip(r *http.Request) (*http.Response, error) {
+func (i accountInfoTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	answer, err := i.RoundTripper.RoundTrip(r)
 	if err != nil || answer.StatusCode != http.StatusOK || !strings.HasPrefix(r.URL.Opaque, minioAdmin) || !strings.HasSuffix(r.URL.Opaque, "/accountinfo") {
 		return answer, err
 	}
-	informed, err := i.inform(r)
+	informed, err := i.resendWithBuckets(r)
 	if err != nil {
 		i.gateway.config.Logger.Warn("cannot send the S3 server's bucket list to the store", "reason", err)
 		return answer, nil
@@ -33,7 +33,7 @@ func (i informing) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // resendWithBuckets resends r with the bucket list. The store rejects a list that exceeds the header limit of 1 MiB.
-func (i informing) inform(r *http.Request) (*http.Response, error) {
+func (i accountInfoTransport) resendWithBuckets(r *http.Request) (*http.Response, error) {
 	known, err := i.gateway.bucketsForStore(r.Context())
 	if err != nil {
 		return nil, err

@@ -7,7 +7,7 @@ import (
 
 // errGrant rejects an ACL with a grantee other than the owner: only policies grant access, and the gateway is the S3
 // server's only user.
-var errGrant = refusal("AccessControlListNotSupported", http.StatusBadRequest,
+var errGrant = newS3Error("AccessControlListNotSupported", http.StatusBadRequest,
 	"ACLs cannot grant access. Make objects public with a bucket policy that allows s3:GetObject to \"*\", and share them with a bucket policy or a user policy.")
 
 const cannedACL = "X-Amz-Acl"
@@ -16,12 +16,12 @@ const cannedACL = "X-Amz-Acl"
 var grantFields = [...]string{"X-Amz-Grant-Read", "X-Amz-Grant-Write", "X-Amz-Grant-Read-Acp", "X-Amz-Grant-Write-Acp", "X-Amz-Grant-Full-Control"}
 
 // isOwnerOnlyACL reports whether a canned ACL grants access only to the owner.
-func keeps(canned string) bool {
+func isOwnerOnlyACL(canned string) bool {
 	return canned == "private" || canned == "bucket-owner-full-control" || canned == "bucket-owner-read"
 }
 
 // isACLRequest reports whether the request sets only an ACL.
-func (x *exchange) setsACL() bool {
+func (x *exchange) isACLRequest() bool {
 	switch x.decision.Action {
 	case "s3:PutBucketAcl", "s3:PutObjectAcl", "s3:PutObjectVersionAcl":
 		return x.in.URL.Query().Has("acl")
@@ -30,20 +30,20 @@ func (x *exchange) setsACL() bool {
 }
 
 // checkACLFields rejects headers, query parameters and form fields that grant access.
-func (x *exchange) shares() error {
+func (x *exchange) checkACLFields() error {
 	for _, field := range grantFields {
 		if x.hasField(field) {
 			return errGrant
 		}
 	}
-	canned := x.given(cannedACL)
+	canned := x.fieldValues(cannedACL)
 	if x.form != nil {
 		if value, ok := x.form.Field("acl"); ok {
 			canned = append(canned, value)
 		}
 	}
 	for _, value := range canned {
-		if value != "" && !keeps(value) {
+		if value != "" && !isOwnerOnlyACL(value) {
 			return errGrant
 		}
 	}
@@ -51,11 +51,11 @@ func (x *exchange) shares() error {
 }
 
 // checkACL runs checkACLFields, and also rejects an ACL document that grants access.
-func (x *exchange) grants() error {
-	if err := x.shares(); err != nil || !x.setsACL() || x.in.ContentLength == 0 {
+func (x *exchange) checkACL() error {
+	if err := x.checkACLFields(); err != nil || !x.isACLRequest() || x.in.ContentLength == 0 {
 		return err
 	}
-	text, err := x.whole()
+	text, err := x.readDocument()
 	if err != nil {
 		return err
 	}
@@ -71,7 +71,7 @@ func (x *exchange) grants() error {
 		} `xml:"AccessControlList>Grant"`
 	}
 	if err := xml.Unmarshal(text, &acl); err != nil {
-		return refusal("MalformedACLError", http.StatusBadRequest, "The ACL is not well-formed.")
+		return newS3Error("MalformedACLError", http.StatusBadRequest, "The ACL is not well-formed.")
 	}
 	for _, g := range acl.Grants {
 		// Every ACL contains the owner's grant. In MinIO, the owner's ID is empty.

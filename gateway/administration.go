@@ -16,7 +16,7 @@ import (
 // adminAPIPaths maps each first path segment under which an S3 server may serve its admin API, instead of a bucket,
 // to read-only paths of that API. A server that treats the segment as a bucket name responds to the first path
 // with NoSuchBucket or NoSuchKey.
-var administrations = map[string][]string{
+var adminAPIPaths = map[string][]string{
 	"admin":  {"metadata/user", "user", "bucket", "usage"}, // Ceph
 	"minio":  {"admin/v3/info", "admin/v3/list-users"},     // MinIO and RustFS
 	"rustfs": {"admin/v3/info", "admin/v3/list-users"},
@@ -27,55 +27,55 @@ var administrations = map[string][]string{
 const bucketRecheck = time.Minute
 
 // adminProbe caches the probe result for one name in [adminAPIPaths].
-type administration struct {
-	mu     sync.Mutex
-	is     bool      // the server has its admin API under this name
-	bucket time.Time // when a probe last found that the name is a bucket name
+type adminProbe struct {
+	mu           sync.Mutex
+	isAdminAPI   bool      // the server has its admin API under this name
+	bucketSeenAt time.Time // when a probe last found that the name is a bucket name
 }
 
 // checkNotAdminAPI returns an error if the server has its admin API under name, or if the probe fails (fail closed).
 // The gateway's access key may have access to that API.
-func (g *Gateway) closed(ctx context.Context, name string) error {
-	switch administers, err := g.administers(ctx, name); {
+func (g *Gateway) checkNotAdminAPI(ctx context.Context, name string) error {
+	switch administers, err := g.hasAdminAPI(ctx, name); {
 	case err != nil:
 		g.config.Logger.Warn("cannot locate the admin API of the S3 server", "backend", g.config.Backend.Host, "path", "/"+name, "reason", err)
-		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable,
+		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable,
 			fmt.Sprintf("The gateway cannot determine whether /%s is a bucket or the admin API of the S3 server. Please try again.", name))
 	case administers:
-		return refusal(iam.AccessDenied, http.StatusForbidden,
+		return newS3Error(iam.AccessDenied, http.StatusForbidden,
 			fmt.Sprintf("/%s is not a bucket but the admin API of the S3 server, which the gateway blocks. Administrators must connect to the S3 server directly.", name))
 	}
 	return nil
 }
 
 // hasAdminAPI reports whether the server has its admin API under name. It probes the server unless the result is cached.
-func (g *Gateway) administers(ctx context.Context, name string) (bool, error) {
-	a := g.administrations[name]
+func (g *Gateway) hasAdminAPI(ctx context.Context, name string) (bool, error) {
+	a := g.adminProbes[name]
 	if a == nil {
 		return false, nil
 	}
 	a.mu.Lock()
 	defer a.mu.Unlock()
-	if a.is || time.Since(a.bucket) < bucketRecheck {
-		return a.is, nil
+	if a.isAdminAPI || time.Since(a.bucketSeenAt) < bucketRecheck {
+		return a.isAdminAPI, nil
 	}
-	status, code, err := g.inquire(ctx, name, administrations[name][0])
+	status, code, err := g.probePath(ctx, name, adminAPIPaths[name][0])
 	switch {
 	case err != nil:
 		return false, err
-	case status >= 500 || toMend[code] != "":
+	case status >= 500 || signatureErrorHints[code] != "":
 		return false, fmt.Errorf("the S3 server returned %d %s", status, code)
 	case status == http.StatusNotFound && (code == "NoSuchBucket" || code == "NoSuchKey"):
-		a.bucket = time.Now()
+		a.bucketSeenAt = time.Now()
 		return false, nil
 	}
-	a.is = true
+	a.isAdminAPI = true
 	return true, nil
 }
 
 // probePath sends a GET signed with the gateway's own key, and returns the status and S3 error code of the response.
-func (g *Gateway) inquire(ctx context.Context, name, path string) (status int, code iam.Code, err error) {
-	r := g.to(ctx, http.MethodGet, name, path, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")
+func (g *Gateway) probePath(ctx context.Context, name, path string) (status int, code iam.Code, err error) {
+	r := g.newBackendRequest(ctx, http.MethodGet, name, path, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")
 	if err := g.signer.Sign(r, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 		return 0, "", err
 	}
@@ -100,7 +100,7 @@ func (g *Gateway) inquire(ctx context.Context, name, path string) (status int, c
 // wait for Inspect: they run the probes that they need.
 func (g *Gateway) Inspect(ctx context.Context) {
 	for wait := 100 * time.Millisecond; ; wait = min(2*wait, 5*time.Second) {
-		if _, err := g.server(ctx); err == nil {
+		if _, err := g.backendDialect(ctx); err == nil {
 			break
 		}
 		select {
@@ -109,12 +109,12 @@ func (g *Gateway) Inspect(ctx context.Context) {
 		case <-time.After(wait):
 		}
 	}
-	for name, paths := range administrations {
-		if is, err := g.administers(ctx, name); !is || err != nil {
+	for name, paths := range adminAPIPaths {
+		if is, err := g.hasAdminAPI(ctx, name); !is || err != nil {
 			continue
 		}
 		for _, path := range paths {
-			if status, _, err := g.inquire(ctx, name, path); err == nil && status != http.StatusForbidden && status != http.StatusUnauthorized && status < 500 {
+			if status, _, err := g.probePath(ctx, name, path); err == nil && status != http.StatusForbidden && status != http.StatusUnauthorized && status < 500 {
 				g.config.Logger.Warn("the gateway's access key has access to the admin API of the S3 server",
 					"backend", g.config.Backend.Host, "path", "/"+name+"/"+path)
 				break

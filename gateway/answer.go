@@ -19,7 +19,7 @@ import (
 
 // acceptExistingBucket turns BucketAlreadyOwnedByYou into a success for the bucket's owner, as S3 does in us-east-1.
 // Scripts rely on this to ensure that a bucket exists.
-func (x *exchange) bucketStands() {
+func (x *exchange) acceptExistingBucket() {
 	d, r := &x.decision, x.response
 	if d.Action != "s3:CreateBucket" || r.StatusCode != http.StatusConflict || x.gateway.config.Region != "us-east-1" ||
 		d.BucketAccount != d.Account || d.Account == "" {
@@ -27,7 +27,7 @@ func (x *exchange) bucketStands() {
 	}
 	text, _ := io.ReadAll(io.LimitReader(r.Body, maxDocument)) // a read error recurs when the body is relayed
 	if !bytes.Contains(text, []byte("<Code>BucketAlreadyOwnedByYou</Code>")) {
-		r.Body = readAgain(text, r.Body)
+		r.Body = prependBody(text, r.Body)
 		return
 	}
 	r.Body.Close()
@@ -36,14 +36,14 @@ func (x *exchange) bucketStands() {
 }
 
 // reportDeletedBucket removes a deleted bucket from quota usage without waiting for the next scan.
-func (x *exchange) bucketGone() {
+func (x *exchange) reportDeletedBucket() {
 	if d := &x.decision; d.Action == "s3:DeleteBucket" && x.response.StatusCode < 300 {
 		_, _ = x.gateway.config.Sidecar.Stored(x.in.Context(), []protocol.Stored{{Bucket: d.Bucket, Gone: true}})
 	}
 }
 
 // prependBody returns body preceded by the bytes that were already read from it.
-func readAgain(begins []byte, body io.ReadCloser) io.ReadCloser {
+func prependBody(begins []byte, body io.ReadCloser) io.ReadCloser {
 	return struct {
 		io.Reader
 		io.Closer
@@ -51,40 +51,40 @@ func readAgain(begins []byte, body io.ReadCloser) io.ReadCloser {
 }
 
 // relayResponse sends the server's response to the client.
-func (x *exchange) answer() error {
-	x.bucketStands()
-	x.bucketGone()
+func (x *exchange) relayResponse() error {
+	x.acceptExistingBucket()
+	x.reportDeletedBucket()
 	response := x.response
 	defer response.Body.Close()
 	header := x.out.Header()
 	dropHopByHop(response.Header)
 	header["Content-Type"] = nil // otherwise net/http guesses a missing type from the body
 	for name, values := range response.Header {
-		if !x.console || !aboutOrigins(name) {
-			header[spelled(name)] = values
+		if !x.console || !isCORSHeader(name) {
+			header[forwardedName(name)] = values
 		}
 	}
-	if header[bucketRegion] != nil || x.looksUpRegion(response.StatusCode) { // clients sign later requests for this region
+	if header[bucketRegion] != nil || x.isRegionLookup(response.StatusCode) { // clients sign later requests for this region
 		header[bucketRegion] = []string{x.gateway.config.Region}
 	}
 	x.record.Status = response.StatusCode
-	x.identify()
+	x.setRequestID()
 	x.out.WriteHeader(response.StatusCode)
 	if x.in.Method == http.MethodHead || response.ContentLength == 0 {
 		return nil
 	}
 	out := io.Writer(x.out)
 	if response.ContentLength < 0 { // the server may send whitespace as a keepalive for minutes
-		out = prompt{x.out}
+		out = flushWriter{x.out}
 	}
 	length := response.ContentLength
-	if x.down != nil {
-		out, length = flowing{out, x.down}, smallBuffer
+	if x.downloadFlow != nil {
+		out, length = throttledWriter{out, x.downloadFlow}, smallBuffer
 	}
 	n, err := stream(out, response.Body, length)
 	if x.record.Sent = n; err != nil {
 		x.record.Broken = true
-		breakOff(x.out, x.in)
+		abortResponse(x.out, x.in)
 	}
 	return nil
 }
@@ -93,23 +93,23 @@ const bucketRegion = "X-Amz-Bucket-Region"
 
 // isRegionLookup reports whether a response of this status names the region. Clients discover it by a HEAD or GET of a bucket,
 // often without credentials, so denials name it too.
-func (x *exchange) looksUpRegion(status int) bool {
+func (x *exchange) isRegionLookup(status int) bool {
 	reads := x.in.Method == http.MethodHead || x.in.Method == http.MethodGet
 	return reads && x.decision.Key == "" && (status == http.StatusOK || status == http.StatusForbidden)
 }
 
 // abortResponse aborts the handler and a response in progress, so that the client detects the truncation.
-func breakOff(w http.ResponseWriter, r *http.Request) {
+func abortResponse(w http.ResponseWriter, r *http.Request) {
 	if !r.ProtoAtLeast(1, 1) { // HTTP/1.0 has no chunks: an orderly close would look like the end of the body
 		if conn, _, err := http.NewResponseController(w).Hijack(); err == nil {
-			reset(conn)
+			closeWithReset(conn)
 		}
 	}
 	panic(http.ErrAbortHandler)
 }
 
 // closeWithReset closes a connection with a TCP reset, so that the peer's read fails.
-func reset(conn net.Conn) {
+func closeWithReset(conn net.Conn) {
 	if secure, is := conn.(*tls.Conn); is {
 		conn = secure.NetConn()
 	}
@@ -120,7 +120,7 @@ func reset(conn net.Conn) {
 }
 
 // setRequestID returns the response's request ID, and generates one if the server sent none.
-func (x *exchange) identify() string {
+func (x *exchange) setRequestID() string {
 	const name = "X-Amz-Request-Id"
 	header := x.out.Header()
 	if header.Get(name) == "" {
@@ -131,42 +131,42 @@ func (x *exchange) identify() string {
 }
 
 // writeXML responds with an XML document that the gateway generated.
-func (x *exchange) write(text []byte) error {
+func (x *exchange) writeXML(text []byte) error {
 	header := x.out.Header()
 	header.Set("Content-Type", "application/xml")
 	header.Set("Content-Length", strconv.Itoa(len(text)))
 	x.record.Status = http.StatusOK
-	x.identify()
-	x.readable()
+	x.setRequestID()
+	x.addCORSHeaders()
 	n, _ := x.out.Write(text) // fails only if the client has disconnected
 	x.record.Sent = int64(n)
 	return nil
 }
 
 // mapBackendError logs a failed request to the S3 server, and returns the error for the client.
-func (x *exchange) unanswered(err error) error {
+func (x *exchange) mapBackendError(err error) error {
 	if x.in.Context().Err() != nil {
 		return context.Canceled // the client has disconnected
 	}
-	x.doubtful = x.body == nil || x.body.whole.Load()
+	x.outcomeUnknown = x.body == nil || x.body.whole.Load()
 	reason := err.Error()
 	if strings.Contains(reason, "malformed") { // net/http quotes the received bytes, which may be object content
 		reason = "the response is malformed"
 	}
 	x.gateway.config.Logger.Warn("the S3 server is not responding", "backend", x.gateway.config.Backend.Host, "reason", reason)
 	if failed, ok := errors.AsType[net.Error](err); ok && failed.Timeout() {
-		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not respond in time. Please try again.")
+		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not respond in time. Please try again.")
 	}
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
-		x.gateway.known.Store(nil) // a different server may replace it
-		x.doubtful = false
-		return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server cannot be reached. Please try again.")
+		x.gateway.detected.Store(nil) // a different server may replace it
+		x.outcomeUnknown = false
+		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server cannot be reached. Please try again.")
 	}
-	return refusal(sigv4.InternalError, http.StatusInternalServerError, "The S3 server closed the connection before it responded. Please try again.")
+	return newS3Error(sigv4.InternalError, http.StatusInternalServerError, "The S3 server closed the connection before it responded. Please try again.")
 }
 
 // writeError responds with an S3 error.
-func (x *exchange) refuse(err error) {
+func (x *exchange) writeError(err error) {
 	if errors.Is(err, context.Canceled) && x.in.Context().Err() != nil {
 		x.record.Broken = true
 		panic(http.ErrAbortHandler)
@@ -175,15 +175,15 @@ func (x *exchange) refuse(err error) {
 	switch {
 	case ok:
 	case errors.Is(err, io.ErrUnexpectedEOF):
-		e = refusal(sigv4.IncompleteBody, http.StatusBadRequest, "The request body is incomplete.")
+		e = newS3Error(sigv4.IncompleteBody, http.StatusBadRequest, "The request body is incomplete.")
 	default:
 		x.gateway.config.Logger.Error("cannot serve a request", "reason", err)
-		e = refusal(sigv4.InternalError, http.StatusInternalServerError, "We encountered an internal error. Please try again.")
+		e = newS3Error(sigv4.InternalError, http.StatusInternalServerError, "We encountered an internal error. Please try again.")
 	}
 	x.record.Status, x.record.Code = e.Status, e.Code
-	header, id := x.out.Header(), x.identify()
+	header, id := x.out.Header(), x.setRequestID()
 	header.Set("Content-Type", "application/xml")
-	if x.looksUpRegion(e.Status) {
+	if x.isRegionLookup(e.Status) {
 		header.Set(bucketRegion, x.gateway.config.Region)
 	}
 	for _, f := range e.Fields {
@@ -195,7 +195,7 @@ func (x *exchange) refuse(err error) {
 	case e.Status == http.StatusServiceUnavailable:
 		header.Set("Retry-After", "1")
 	case e.Status < 500:
-		x.readable()
+		x.addCORSHeaders()
 	}
 	document := e.AppendS3(nil, x.in.URL.Path, id, "")
 	header.Set("Content-Length", strconv.Itoa(len(document)))

@@ -25,23 +25,23 @@ const (
 
 // attachBody sets the body of out. The client's checksums are verified before the object is stored: by the server if
 // it supports them, and otherwise by the gateway, before it sends the last byte.
-func (x *exchange) attach(out *http.Request) (err error) {
+func (x *exchange) attachBody(out *http.Request) (err error) {
 	delete(out.Header, "X-Amz-Sdk-Checksum-Algorithm") // only the client's SDK uses it
-	if !x.setsACL() {
+	if !x.isACLRequest() {
 		delete(out.Header, cannedACL) // it grants nothing, and some servers reject it
 	}
-	if x.document == nil && x.describes() {
-		if _, err := x.whole(); err != nil {
+	if x.document == nil && x.hasDocumentBody() {
+		if _, err := x.readDocument(); err != nil {
 			return err
 		}
 	}
 	if x.document != nil {
-		if err := x.writesInto(); err != nil {
+		if err := x.checkTargetBuckets(); err != nil {
 			return err
 		}
-		return x.enclose(out)
+		return x.attachDocument(out)
 	}
-	if out.Body, out.ContentLength, err = x.content(); err != nil {
+	if out.Body, out.ContentLength, err = x.decodeBody(); err != nil {
 		return err
 	}
 	if out.ContentLength < 0 && x.in.Method == http.MethodPut {
@@ -51,40 +51,40 @@ func (x *exchange) attach(out *http.Request) (err error) {
 		x.frame(out, x.unframed, names)
 		return nil
 	}
-	payload := x.signedSum()
-	x.prove(out, payload)
+	payload := x.declaredPayloadHash()
+	x.addVerification(out, payload)
 	if out.ContentLength == 0 {
-		if x.proof != nil { // the checksums of an empty body are verified too
-			if _, err := io.Copy(io.Discard, x.proof); err != nil {
+		if x.verifier != nil { // the checksums of an empty body are verified too
+			if _, err := io.Copy(io.Discard, x.verifier); err != nil {
 				return err
 			}
 		}
 		out.Body = http.NoBody
 	}
 	out.Header[contentSum] = []string{payload}
-	unproven := x.in.Method == http.MethodPut && out.ContentLength > 0 && payload == sigv4.UnsignedPayload && len(sumsOf(out.Header)) == 0
+	unproven := x.in.Method == http.MethodPut && out.ContentLength > 0 && payload == sigv4.UnsignedPayload && len(headerChecksums(out.Header)) == 0
 	// Parts need no trailer: a client does not complete an upload with a failed part, and versitygw would require the
 	// part's checksum again at completion.
-	if unproven && x.server.takesParts() && x.server.checksums && !x.isPart() {
+	if unproven && x.server.acceptsTruncatedUploads() && x.server.checksums && !x.isPart() {
 		x.frame(out, addTrailer(out.Body), ownTrailer)
 	}
 	return nil
 }
 
 // errLength rejects an upload whose size is not known in advance.
-var errLength = refusal(sigv4.MissingContentLength, http.StatusLengthRequired, "You must provide the Content-Length HTTP header.")
+var errLength = newS3Error(sigv4.MissingContentLength, http.StatusLengthRequired, "You must provide the Content-Length HTTP header.")
 
 // hasDocumentBody reports whether the body is a configuration document and not object content, which can have any
 // size. Some servers reject current checksums on such documents.
-func (x *exchange) describes() bool {
+func (x *exchange) hasDocumentBody() bool {
 	return (x.in.Method == http.MethodPut && x.decision.Action != "s3:PutObject" || s3.WritesElsewhere(x.decision.Action)) && x.in.ContentLength != 0
 }
 
 // attachDocument sets the buffered document as the body of out, with Content-MD5, the only checksum that all servers
 // accept.
-func (x *exchange) enclose(out *http.Request) error {
+func (x *exchange) attachDocument(out *http.Request) error {
 	if !x.rewritten {
-		if _, err := io.Copy(io.Discard, &summed{from: bytes.NewReader(x.document), sums: sumsOf(out.Header)}); err != nil {
+		if _, err := io.Copy(io.Discard, &checksumReader{from: bytes.NewReader(x.document), sums: headerChecksums(out.Header)}); err != nil {
 			return err
 		}
 	}
@@ -109,29 +109,29 @@ func dropChecksums(header http.Header) {
 }
 
 // addVerification makes the gateway verify the checksums that the server does not verify.
-func (x *exchange) prove(out *http.Request, payload string) {
-	var sums []sum
-	if !x.server.proves || x.in.Method == http.MethodPut && out.ContentLength == 0 { // versitygw creates a folder object without checking the hash
+func (x *exchange) addVerification(out *http.Request, payload string) {
+	var sums []declaredChecksum
+	if !x.server.verifiesPayload || x.in.Method == http.MethodPut && out.ContentLength == 0 { // versitygw creates a folder object without checking the hash
 		sums = payloadSum(payload)
 	}
 	if !x.server.checksums {
 		if x.in.Method == http.MethodPut { // the checksum of a POST covers a multipart object, not the body
-			sums = append(sums, sumsOf(x.in.Header)...)
+			sums = append(sums, headerChecksums(x.in.Header)...)
 		}
 		dropChecksums(out.Header)
 	}
 	switch {
 	case len(sums) == 0 || out.ContentLength < 0:
-	case x.proof != nil:
-		x.proof.from = &summed{from: x.proof.from, sums: sums}
+	case x.verifier != nil:
+		x.verifier.from = &checksumReader{from: x.verifier.from, sums: sums}
 	default:
-		x.proof = &proof{from: &summed{from: out.Body, sums: sums}, left: out.ContentLength}
-		out.Body = x.proof
+		x.verifier = &verifyingReader{from: &checksumReader{from: out.Body, sums: sums}, left: out.ContentLength}
+		out.Body = x.verifier
 	}
 }
 
 // declaredChecksum is a checksum that the client declares for a body.
-type sum struct {
+type declaredChecksum struct {
 	hash.Hash
 	want []byte
 	code iam.Code
@@ -139,16 +139,16 @@ type sum struct {
 }
 
 // payloadSum returns the checksum in an x-amz-content-sha256 value, or nil if the value is not a hash.
-func payloadSum(payload string) []sum {
+func payloadSum(payload string) []declaredChecksum {
 	want, err := hex.DecodeString(payload)
 	if err != nil {
 		return nil
 	}
-	return []sum{{sha256.New(), want, sigv4.XAmzContentSHA256Mismatch, "x-amz-content-sha256"}}
+	return []declaredChecksum{{sha256.New(), want, sigv4.XAmzContentSHA256Mismatch, "x-amz-content-sha256"}}
 }
 
 // headerChecksums returns the checksums in header. A value that is not valid base64 fails verification.
-func sumsOf(header http.Header) (sums []sum) {
+func headerChecksums(header http.Header) (sums []declaredChecksum) {
 	for name, values := range header {
 		digest := sigv4.NewChecksum(strings.ToLower(name))
 		if name == contentMD5 {
@@ -156,19 +156,19 @@ func sumsOf(header http.Header) (sums []sum) {
 		}
 		if digest != nil {
 			want, _ := base64.StdEncoding.DecodeString(values[0])
-			sums = append(sums, sum{digest, want, sigv4.BadDigest, name})
+			sums = append(sums, declaredChecksum{digest, want, sigv4.BadDigest, name})
 		}
 	}
 	return sums
 }
 
 // checksumReader returns [io.EOF] only if the body matches all its checksums.
-type summed struct {
+type checksumReader struct {
 	from io.Reader
-	sums []sum
+	sums []declaredChecksum
 }
 
-func (s *summed) Read(b []byte) (int, error) {
+func (s *checksumReader) Read(b []byte) (int, error) {
 	n, err := s.from.Read(b)
 	for i := range s.sums {
 		s.sums[i].Write(b[:n])
@@ -176,7 +176,7 @@ func (s *summed) Read(b []byte) (int, error) {
 	if err == io.EOF {
 		for i := range s.sums {
 			if sum := &s.sums[i]; !bytes.Equal(sum.Sum(nil), sum.want) {
-				return n, refusal(sum.code, http.StatusBadRequest, "The "+sum.name+" that you specified did not match what we received.")
+				return n, newS3Error(sum.code, http.StatusBadRequest, "The "+sum.name+" that you specified did not match what we received.")
 			}
 		}
 	}

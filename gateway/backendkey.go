@@ -116,10 +116,10 @@ func (g *Gateway) checkKey(ctx context.Context) error {
 
 // verifyKey tries the credentials at the S3 server, and records the result.
 func (g *Gateway) verifyKey(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, reachTime)
+	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
 	g.signer.rejection.clearAfter(func() error {
-		_, _, err := g.root(ctx, true) // which records a rejection
+		_, _, err := g.requestRoot(ctx, true) // which records a rejection
 		return err
 	})
 	return g.signer.rejection.get()

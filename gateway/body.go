@@ -20,7 +20,7 @@ import (
 const maxDocument = 4 << 20
 
 // readDocument buffers and verifies a body that is needed for authorization or is sent to the store.
-func (x *exchange) whole() (document []byte, err error) {
+func (x *exchange) readDocument() (document []byte, err error) {
 	if x.document != nil {
 		return x.document, nil
 	}
@@ -28,14 +28,14 @@ func (x *exchange) whole() (document []byte, err error) {
 		return nil, err
 	}
 	if len(x.raw) > maxDocument {
-		return nil, refusal("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too big.")
+		return nil, newS3Error("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too big.")
 	}
 	x.in.Body = io.NopCloser(bytes.NewReader(x.raw))
-	body, _, err := x.content()
+	body, _, err := x.decodeBody()
 	if err != nil {
 		return nil, err
 	}
-	if document, err = io.ReadAll(&summed{from: body, sums: payloadSum(x.signedSum())}); err != nil { // verified here: the S3 server never receives the client's hash
+	if document, err = io.ReadAll(&checksumReader{from: body, sums: payloadSum(x.declaredPayloadHash())}); err != nil { // verified here: the S3 server never receives the client's hash
 		return nil, err
 	}
 	x.document = document
@@ -43,7 +43,7 @@ func (x *exchange) whole() (document []byte, err error) {
 }
 
 // declaredPayloadHash returns the SHA-256 that the client declares for its body, or [sigv4.UnsignedPayload]. A presigned URL can declare it in the query.
-func (x *exchange) signedSum() string {
+func (x *exchange) declaredPayloadHash() string {
 	said := x.in.Header.Get(contentSum)
 	if x.in.Header["Authorization"] == nil && x.in.Method != http.MethodGet && x.in.Method != http.MethodHead {
 		for name, values := range x.in.URL.Query() {
@@ -61,11 +61,11 @@ func (x *exchange) signedSum() string {
 // decodeBody returns the body without its aws-chunked framing, and its length, or -1 if unknown. The gateway verifies
 // the signatures and checksums in the framing. The S3 server verifies an unframed body, because the gateway
 // signs the client's payload hash again.
-func (x *exchange) content() (body io.ReadCloser, length int64, err error) {
+func (x *exchange) decodeBody() (body io.ReadCloser, length int64, err error) {
 	if !strings.HasPrefix(x.in.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
-		return x.in.Body, x.in.ContentLength, x.unsaidFraming()
+		return x.in.Body, x.in.ContentLength, x.checkUndeclaredFraming()
 	}
-	claim, err := streaming.Parse(&x.seen, iam.At(time.Now()))
+	claim, err := streaming.Parse(&x.signedRequest, iam.At(time.Now()))
 	if err != nil {
 		return nil, 0, err
 	}
@@ -80,17 +80,17 @@ func (x *exchange) content() (body io.ReadCloser, length int64, err error) {
 		return nil, 0, err
 	}
 	length, err = strconv.ParseInt(x.in.Header.Get("X-Amz-Decoded-Content-Length"), 10, 64)
-	x.unframed, x.proof = unframed, &proof{from: unframed, left: length}
-	return x.proof, length, err
+	x.unframed, x.verifier = unframed, &verifyingReader{from: unframed, left: length}
+	return x.verifier, length, err
 }
 
 // errFraming rejects an aws-chunked body that is signed as an unframed body.
-var errFraming = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
+var errFraming = newS3Error(sigv4.InvalidArgument, http.StatusBadRequest,
 	"The body has aws-chunked encoding, but x-amz-content-sha256 does not declare it. Configure the client to sign STREAMING-UNSIGNED-PAYLOAD-TRAILER, or to send no trailing checksum.")
 
 // checkUndeclaredFraming rejects undeclared framing, which would be stored as object content. SDKs send it when configured to leave
 // the payload unsigned. A body is unframed if it has no trailer and its decoded length is absent or equals Content-Length.
-func (x *exchange) unsaidFraming() error {
+func (x *exchange) checkUndeclaredFraming() error {
 	decoded := x.in.Header.Get("X-Amz-Decoded-Content-Length")
 	if x.in.Header.Get("X-Amz-Trailer") != "" || decoded != "" && decoded != strconv.FormatInt(x.in.ContentLength, 10) {
 		return errFraming
@@ -103,13 +103,13 @@ var streaming = &sigv4.Rules{Services: []sigv4.Service{sigv4.S3}, AnyRegion: tru
 
 // verifyingReader is a reader that withholds the last byte of a body until the whole body is verified. The S3 server does not
 // create the object without that byte.
-type proof struct {
+type verifyingReader struct {
 	from   io.Reader // returns io.EOF only if verification succeeds
 	left   int64
 	failed atomic.Pointer[error] // the read or verification error, if any
 }
 
-func (p *proof) Read(b []byte) (n int, err error) {
+func (p *verifyingReader) Read(b []byte) (n int, err error) {
 	if len(b) == 0 {
 		return 0, nil
 	}
@@ -117,7 +117,7 @@ func (p *proof) Read(b []byte) (n int, err error) {
 		n, err = p.from.Read(b[:min(int64(len(b)), p.left-1)])
 		p.left -= int64(n)
 	} else {
-		n, err = p.last(b)
+		n, err = p.readLastByte(b)
 	}
 	if err != nil && err != io.EOF {
 		p.failed.Store(&err)
@@ -126,13 +126,13 @@ func (p *proof) Read(b []byte) (n int, err error) {
 }
 
 // readLastByte reads the last byte, if any, and returns it only if the body then ends without an error.
-func (p *proof) last(b []byte) (n int, err error) {
+func (p *verifyingReader) readLastByte(b []byte) (n int, err error) {
 	if p.left == 1 {
 		if _, err := io.ReadFull(p.from, b[:1]); err != nil {
 			return 0, err
 		}
 	}
-	if err := ends(p.from); err != nil {
+	if err := expectEOF(p.from); err != nil {
 		return 0, err
 	}
 	n, p.left = int(p.left), 0
@@ -140,7 +140,7 @@ func (p *proof) last(b []byte) (n int, err error) {
 }
 
 // expectEOF returns nil if body is at EOF, and an error if it has more bytes or the read fails.
-func ends(body io.Reader) error {
+func expectEOF(body io.Reader) error {
 	var beyond [1]byte
 	switch _, err := io.ReadFull(body, beyond[:]); {
 	case errors.Is(err, io.EOF):
@@ -148,8 +148,8 @@ func ends(body io.Reader) error {
 	case err != nil:
 		return err
 	}
-	return refusal(sigv4.IncompleteBody, http.StatusBadRequest, "The body is longer than x-amz-decoded-content-length.")
+	return newS3Error(sigv4.IncompleteBody, http.StatusBadRequest, "The body is longer than x-amz-decoded-content-length.")
 }
 
 // Close implements io.Closer. The HTTP server closes the client's body.
-func (p *proof) Close() error { return nil }
+func (p *verifyingReader) Close() error { return nil }

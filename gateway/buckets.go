@@ -19,10 +19,10 @@ func (s Socket) SeesBuckets(ctx context.Context, q *sidecar.Attested, names []st
 		answer, err := s.list(ctx, q, part)
 		switch {
 		case err != nil:
-			*d = sidecar.Decision{Refusal: s.silent(ctx, err)}
+			*d = sidecar.Decision{Refusal: s.mapSidecarError(ctx, err)}
 			return nil
 		case answer.Status != http.StatusOK:
-			*d = sidecar.Decision{Refusal: refusal(iam.Code(answer.Code), int(answer.Status), answer.Message)}
+			*d = sidecar.Decision{Refusal: newS3Error(iam.Code(answer.Code), int(answer.Status), answer.Message)}
 			return nil
 		}
 		seen = append(seen, answer.Seen...)

@@ -27,7 +27,7 @@ func TestLongListsHaveTheSameBucketsFromEverySidecar(t *testing.T) {
 	for n := range 2000 {
 		names, want = append(names, fmt.Sprint("long-", n)), append(want, n%10 == 7)
 	}
-	q := sidecar.Attested{Claim: claim.Attest(0), Contexts: using}
+	q := sidecar.Attested{Claim: claim.Attest(0), Contexts: visibilityChecks}
 	socket := overSocket(t).(Socket)
 	for name, sees := range map[string]func() []bool{
 		"inside": func() []bool { return shared.authorizer.SeesBuckets(t.Context(), &q, names, new(sidecar.Decision)) },

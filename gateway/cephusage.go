@@ -9,7 +9,7 @@ import (
 const cephUsage = "/admin/usage"
 
 // isCephUsageRequest reports whether r is that call. Its query parameters distinguish it from a request for the key "usage" in a bucket "admin".
-func asksCephUsage(r *http.Request) bool {
+func isCephUsageRequest(r *http.Request) bool {
 	if r.URL.Path != cephUsage || r.URL.RawQuery == "" || r.Method != http.MethodGet && r.Method != http.MethodDelete {
 		return false
 	}

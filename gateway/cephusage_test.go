@@ -23,7 +23,7 @@ func TestABucketMayBeCalledAdmin(t *testing.T) {
 		"GET /admin/usage?format=%zz":                                     false,
 	} {
 		method, target, _ := strings.Cut(request, " ")
-		if got := asksCephUsage(httptest.NewRequest(method, target, nil)); got != want {
+		if got := isCephUsageRequest(httptest.NewRequest(method, target, nil)); got != want {
 			t.Errorf("%s is for the store: %v", request, got)
 		}
 	}

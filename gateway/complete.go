@@ -14,30 +14,30 @@ const maxCompleted = 1 << 20
 // completionBody is a CompleteMultipartUpload response body whose Location is rewritten to the URL that the client used. The
 // S3 server returns its own address there, and applications store the value. Some servers send whitespace as a keepalive
 // until the object is complete; it is forwarded without delay.
-type completed struct {
+type completionBody struct {
 	io.Closer
 	from    *bufio.Reader
 	address string
 	text    io.Reader // the rewritten document from its root element on; nil until that element arrives
 }
 
-func newCompleted(body io.ReadCloser, address string) *completed {
-	return &completed{Closer: body, from: bufio.NewReader(body), address: address}
+func newCompletionBody(body io.ReadCloser, address string) *completionBody {
+	return &completionBody{Closer: body, from: bufio.NewReader(body), address: address}
 }
 
 // rewriteLocation rewrites the Location of a successful CompleteMultipartUpload response.
-func (x *exchange) locate() {
+func (x *exchange) rewriteLocation() {
 	r := x.response
 	if x.in.Method != http.MethodPost || x.decision.Action != "s3:PutObject" || r.StatusCode != http.StatusOK {
 		return
 	}
-	r.Body = newCompleted(r.Body, x.origin()+x.in.URL.EscapedPath())
+	r.Body = newCompletionBody(r.Body, x.origin()+x.in.URL.EscapedPath())
 	r.ContentLength = -1
 	delete(r.Header, "Content-Length")
 }
 
 // Read implements [io.Reader].
-func (c *completed) Read(p []byte) (int, error) {
+func (c *completionBody) Read(p []byte) (int, error) {
 	if c.text != nil {
 		return c.text.Read(p)
 	}
@@ -51,7 +51,7 @@ func (c *completed) Read(p []byte) (int, error) {
 			if err != nil {
 				return 0, err
 			}
-			c.text = bytes.NewReader(relocated(text, c.address))
+			c.text = bytes.NewReader(replaceLocation(text, c.address))
 			return c.text.Read(p)
 		}
 	}
@@ -65,7 +65,7 @@ func (c *completed) Read(p []byte) (int, error) {
 }
 
 // replaceLocation replaces the content of the Location element, if text has one.
-func relocated(text []byte, address string) []byte {
+func replaceLocation(text []byte, address string) []byte {
 	before, rest, begins := bytes.Cut(text, []byte("<Location>"))
 	_, after, ends := bytes.Cut(rest, []byte("</Location>"))
 	if !begins || !ends {
@@ -81,9 +81,9 @@ func relocated(text []byte, address string) []byte {
 }
 
 // flushWriter is a ResponseWriter that flushes after each write.
-type prompt struct{ http.ResponseWriter }
+type flushWriter struct{ http.ResponseWriter }
 
-func (p prompt) Write(text []byte) (int, error) {
+func (p flushWriter) Write(text []byte) (int, error) {
 	n, err := p.ResponseWriter.Write(text)
 	if err == nil {
 		err = http.NewResponseController(p.ResponseWriter).Flush()

@@ -52,7 +52,7 @@ func TestOnlyTheAddressOfACompletedUploadChanges(t *testing.T) {
 		"<A><Location>x": "<A><Location>x",
 	} {
 		for name, from := range map[string]io.Reader{"whole": strings.NewReader(text), "byte by byte": iotest.OneByteReader(strings.NewReader(text))} {
-			if got, err := io.ReadAll(newCompleted(io.NopCloser(from), "http://s3/?a&b")); err != nil || string(got) != want {
+			if got, err := io.ReadAll(newCompletionBody(io.NopCloser(from), "http://s3/?a&b")); err != nil || string(got) != want {
 				t.Errorf("%q, %s: %q, %v; want %q", text, name, got, err, want)
 			}
 		}
@@ -63,11 +63,11 @@ func FuzzCompleted(f *testing.F) {
 	f.Add("<?xml version=\"1.0\"?>\n   <CompleteMultipartUploadResult><Location>http://10.0.0.7/b/k</Location></CompleteMultipartUploadResult>")
 	f.Add("<?a?><?b?> < <Location></Location>")
 	f.Fuzz(func(t *testing.T, text string) {
-		whole, err := io.ReadAll(newCompleted(io.NopCloser(strings.NewReader(text)), "http://s3/b/k"))
+		whole, err := io.ReadAll(newCompletionBody(io.NopCloser(strings.NewReader(text)), "http://s3/b/k"))
 		if err != nil {
 			t.Fatal(err)
 		}
-		pieces, err := io.ReadAll(newCompleted(io.NopCloser(iotest.OneByteReader(strings.NewReader(text))), "http://s3/b/k"))
+		pieces, err := io.ReadAll(newCompletionBody(io.NopCloser(iotest.OneByteReader(strings.NewReader(text))), "http://s3/b/k"))
 		if err != nil || string(pieces) != string(whole) {
 			t.Fatalf("%q becomes %q, and in pieces %q, %v", text, whole, pieces, err)
 		}

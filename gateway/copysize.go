@@ -17,15 +17,15 @@ import (
 
 // checkCopyQuota counts the size of a copy toward quotas. Only the S3 server has the size, so the decision counted one
 // byte.
-func (x *exchange) copyFits() error {
+func (x *exchange) checkCopyQuota() error {
 	d := &x.decision
 	if d.CopySource == "" || !d.Allowed() {
 		return nil
 	}
-	if isEscaped(d.CopySource, d.Bucket+"/"+d.Key) && !x.copiesPart() { // a copy onto itself changes metadata, and must succeed for a large object too
+	if isEscaped(d.CopySource, d.Bucket+"/"+d.Key) && !x.isPartCopy() { // a copy onto itself changes metadata, and must succeed for a large object too
 		return nil
 	}
-	counts, err := x.room(protocol.Stored{Bucket: d.Bucket, Added: true})
+	counts, err := x.updateQuota(protocol.Stored{Bucket: d.Bucket, Added: true})
 	if err != nil || !counts.Measure {
 		return err
 	}
@@ -33,7 +33,7 @@ func (x *exchange) copyFits() error {
 	if err != nil || size <= 1 {
 		return err
 	}
-	answer, err := x.room(protocol.Stored{Bucket: d.Bucket, Added: true, Bytes: size - 1})
+	answer, err := x.updateQuota(protocol.Stored{Bucket: d.Bucket, Added: true, Bytes: size - 1})
 	if err != nil || !answer.Full {
 		x.copied = size - 1
 		return err
@@ -43,11 +43,11 @@ func (x *exchange) copyFits() error {
 }
 
 // updateQuota adds s to the usage of its bucket, and returns the bucket's quota state.
-func (x *exchange) room(s protocol.Stored) (protocol.StoredAnswer, error) {
+func (x *exchange) updateQuota(s protocol.Stored) (protocol.StoredAnswer, error) {
 	answers, err := x.gateway.config.Sidecar.Stored(x.in.Context(), []protocol.Stored{s})
 	if err != nil {
 		x.gateway.config.Logger.Warn("cannot measure storage usage", "backend", x.gateway.config.Backend.Host, "reason", err)
-		return protocol.StoredAnswer{}, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The quota of the bucket cannot be checked. Please try again.")
+		return protocol.StoredAnswer{}, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The quota of the bucket cannot be checked. Please try again.")
 	}
 	return answers[0], nil
 }
@@ -56,14 +56,14 @@ func (x *exchange) room(s protocol.Stored) (protocol.StoredAnswer, error) {
 // reports.
 func (x *exchange) copySize() (uint64, error) {
 	var first, last uint64
-	if ranges := x.given("X-Amz-Copy-Source-Range"); x.copiesPart() && len(ranges) == 1 {
+	if ranges := x.fieldValues("X-Amz-Copy-Source-Range"); x.isPartCopy() && len(ranges) == 1 {
 		if n, _ := fmt.Sscanf(ranges[0], "bytes=%d-%d", &first, &last); n == 2 && first <= last && ranges[0] == fmt.Sprintf("bytes=%d-%d", first, last) {
 			return last - first + 1, nil
 		}
 	}
 	response, err := x.headSource(nil)
 	if err != nil {
-		return 0, x.unanswered(err)
+		return 0, x.mapBackendError(err)
 	}
 	defer response.Body.Close()
 	size, unknown := strconv.ParseUint(response.Header.Get("Content-Length"), 10, 63)
@@ -71,9 +71,9 @@ func (x *exchange) copySize() (uint64, error) {
 	case response.StatusCode == http.StatusNotFound:
 		return 0, nil
 	case response.StatusCode >= 500:
-		return 0, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report the size of the copy source. Please try again.")
+		return 0, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report the size of the copy source. Please try again.")
 	case response.StatusCode != http.StatusOK || unknown != nil: // if the copy succeeded anyway, it would not be counted
-		return 0, refusal("InvalidRequest", http.StatusBadRequest, "The bucket has a quota, and the S3 server did not report the size of the copy source. If the source is encrypted, check the encryption key.")
+		return 0, newS3Error("InvalidRequest", http.StatusBadRequest, "The bucket has a quota, and the S3 server did not report the size of the copy source. If the source is encrypted, check the encryption key.")
 	}
 	return size, nil
 }
@@ -89,13 +89,13 @@ func (x *exchange) headSource(conditions http.Header) (*http.Response, error) {
 	header := http.Header{contentSum: {sigv4.UnsignedPayload}}
 	maps.Copy(header, conditions)
 	for _, name := range []string{"Algorithm", "Key", "Key-Md5"} {
-		if given := x.given(ofSource + name); len(given) > 0 {
+		if given := x.fieldValues(ofSource + name); len(given) > 0 {
 			header[ofObject+name] = given[:1]
 		}
 	}
 	bucket, key, _ := strings.Cut(object, "/")
 	g := x.gateway
-	r := g.to(x.in.Context(), http.MethodHead, bucket, key, header, version)
+	r := g.newBackendRequest(x.in.Context(), http.MethodHead, bucket, key, header, version)
 	if err := g.signer.Sign(r, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 		return nil, err
 	}

@@ -56,10 +56,10 @@ func TestCopiesCountWithTheirSize(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				g.known.Store(&dialect{})
+				g.detected.Store(&dialect{})
 				gateway = g
 			})
-			known := newMeasured(false)
+			known := newScanState(false)
 			known.newOnly = true
 			measure := func(want int64) {
 				t.Helper()

@@ -40,27 +40,27 @@ type deleteError struct {
 
 // deleteAllowed deletes the allowed objects of a DeleteObjects request, and reports an error for each of the others.
 func (x *exchange) deleteAllowed() error {
-	some, err := x.narrow()
+	some, err := x.removeDeniedObjects()
 	if err != nil {
 		return err
 	}
 	if !some {
-		return x.answerDelete()
+		return x.writeDeleteResult()
 	}
-	out, err := x.request()
+	out, err := x.buildRequest()
 	if err == nil {
 		err = x.forward(out)
 	}
 	if err == nil {
-		err = x.answerDelete()
+		err = x.writeDeleteResult()
 	}
 	return err
 }
 
 // removeDeniedObjects removes the denied objects from the DeleteObjects document. It reports whether any object
 // remains.
-func (x *exchange) narrow() (some bool, err error) {
-	if !slices.ContainsFunc(x.listed, func(o object) bool { return o.refusal != nil }) {
+func (x *exchange) removeDeniedObjects() (some bool, err error) {
+	if !slices.ContainsFunc(x.listed, func(o object) bool { return o.denial != nil }) {
 		return true, nil
 	}
 	var list deletion
@@ -70,7 +70,7 @@ func (x *exchange) narrow() (some bool, err error) {
 	left := list.Objects[:0]
 	for i, o := range list.Objects {
 		x.listed[i].version = o.VersionID
-		if x.listed[i].refusal == nil && o.Key == x.listed[i].key {
+		if x.listed[i].denial == nil && o.Key == x.listed[i].key {
 			left = append(left, o)
 		}
 	}
@@ -83,12 +83,12 @@ func (x *exchange) narrow() (some bool, err error) {
 }
 
 // marshalDeleteErrors returns the Error elements for the denied objects.
-func (x *exchange) refusals() (out []byte, err error) {
+func (x *exchange) marshalDeleteErrors() (out []byte, err error) {
 	for _, o := range x.listed {
-		if o.refusal == nil {
+		if o.denial == nil {
 			continue
 		}
-		text, err := xml.Marshal(deleteError{Key: o.key, VersionID: o.version, Code: o.refusal.Code, Message: o.refusal.Message})
+		text, err := xml.Marshal(deleteError{Key: o.key, VersionID: o.version, Code: o.denial.Code, Message: o.denial.Message})
 		if err != nil {
 			return nil, err
 		}
@@ -99,7 +99,7 @@ func (x *exchange) refusals() (out []byte, err error) {
 
 // checkDeleteConditions rejects the entries of a DeleteObjects request that have a precondition or a version ID that
 // the server would ignore.
-func (x *exchange) deletesIf() error {
+func (x *exchange) checkDeleteConditions() error {
 	has := func(field string) bool { return bytes.Contains(x.document, []byte(field)) }
 	var refused, unversioned error
 	if has("ETag") || has("Size") || has("LastModifiedTime") {
@@ -123,37 +123,37 @@ func (x *exchange) deletesIf() error {
 		if why == nil && namesVersion(o.VersionID) {
 			why = unversioned
 		}
-		if x.listed[i].refusal == nil && why != nil {
-			x.listed[i].refusal, _ = errors.AsType[*sigv4.Error](why)
+		if x.listed[i].denial == nil && why != nil {
+			x.listed[i].denial, _ = errors.AsType[*sigv4.Error](why)
 		}
 	}
 	return nil
 }
 
-var errList = refusal("MalformedXML", http.StatusBadRequest, "The list of objects is not well-formed.")
+var errList = newS3Error("MalformedXML", http.StatusBadRequest, "The list of objects is not well-formed.")
 
 const endOfResult = "</DeleteResult>"
 
 // writeDeleteResult adds the denied objects to the server's response. x.response is nil if the request was not
 // forwarded.
-func (x *exchange) answerDelete() error {
-	refused, err := x.refusals()
+func (x *exchange) writeDeleteResult() error {
+	refused, err := x.marshalDeleteErrors()
 	if err != nil {
 		return err
 	}
 	text := []byte(`<?xml version="1.0" encoding="UTF-8"?>` + "\n" + `<DeleteResult xmlns="http://s3.amazonaws.com/doc/2006-03-01/">` + endOfResult)
 	if x.response != nil {
 		if x.response.StatusCode != http.StatusOK || len(refused) == 0 {
-			return x.answer()
+			return x.relayResponse()
 		}
 		defer x.response.Body.Close()
 		if text, err = io.ReadAll(io.LimitReader(x.response.Body, 4*maxDocument)); err != nil {
-			return x.unanswered(err)
+			return x.mapBackendError(err)
 		}
 	}
 	before, after, found := bytes.Cut(text, []byte(endOfResult))
 	if !found { // an empty result may be <DeleteResult/>
 		before, after = []byte("<DeleteResult>"), nil
 	}
-	return x.write(append(append(append(append([]byte(nil), before...), refused...), endOfResult...), after...))
+	return x.writeXML(append(append(append(append([]byte(nil), before...), refused...), endOfResult...), after...))
 }

@@ -11,7 +11,7 @@ import (
 	"github.com/doorward/doorward/gateway/compat"
 )
 
-var errDeleted = refusal("NoSuchKey", http.StatusNotFound, "The specified key does not exist.")
+var errDeleted = newS3Error("NoSuchKey", http.StatusNotFound, "The specified key does not exist.")
 
 // checkDeleteMarkers rejects a write that versitygw would serve from the content of a deleted object,
 // which it leaves in the delete marker's file. A copy would disclose that content to a caller
@@ -26,7 +26,7 @@ func (x *exchange) checkDeleteMarkers(operation s3.Operation) error {
 	if operation != s3.OpPutObject && operation != s3.OpCompleteMultipartUpload || !x.hasField("If-Match") {
 		return nil
 	}
-	if err := x.forward(x.to(http.MethodHead, x.decision.Bucket, x.decision.Key, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")); err != nil {
+	if err := x.forward(x.newBackendRequest(http.MethodHead, x.decision.Bucket, x.decision.Key, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")); err != nil {
 		return err
 	}
 	x.response.Body.Close()
@@ -36,11 +36,11 @@ func (x *exchange) checkDeleteMarkers(operation s3.Operation) error {
 func (x *exchange) checkCopySourceExists() error {
 	response, err := x.headSource(nil)
 	if err != nil {
-		return x.unanswered(err)
+		return x.mapBackendError(err)
 	}
 	response.Body.Close()
 	if response.StatusCode == http.StatusMethodNotAllowed {
-		return refusal(s3.InvalidRequest, http.StatusBadRequest, "The source of a copy cannot be a delete marker.")
+		return newS3Error(s3.InvalidRequest, http.StatusBadRequest, "The source of a copy cannot be a delete marker.")
 	}
 	if response.StatusCode == http.StatusNotFound && strings.Contains(x.decision.CopySource, "?") {
 		return nil // the server reports the missing version
@@ -52,12 +52,12 @@ func (x *exchange) checkCopySourceExists() error {
 // checkNotDeleted interprets the status of a HEAD request for an object in a bucket.
 func (x *exchange) checkNotDeleted(bucket string, status int) error {
 	if status >= http.StatusInternalServerError {
-		return refusal("ServiceUnavailable", http.StatusServiceUnavailable, "The S3 server does not report whether the object exists. Please try again.")
+		return newS3Error("ServiceUnavailable", http.StatusServiceUnavailable, "The S3 server does not report whether the object exists. Please try again.")
 	}
 	if status != http.StatusNotFound {
 		return nil
 	}
-	if _, err := x.gateway.read(x.in.Context(), http.MethodGet, bucket, "", url.Values{"location": {""}}, nil); errors.Is(err, unsuccessful(http.StatusNotFound)) {
+	if _, err := x.gateway.read(x.in.Context(), http.MethodGet, bucket, "", url.Values{"location": {""}}, nil); errors.Is(err, statusError(http.StatusNotFound)) {
 		return nil // the server reports the missing bucket
 	}
 	return errDeleted

@@ -23,7 +23,7 @@ type dialect struct {
 	// forward them.
 	checksums bool
 	// verifiesPayload: the server compares a body with its signed hash. Otherwise the gateway does.
-	proves bool
+	verifiesPayload bool
 	// release is the version of a server that reports it: 19 for Ceph squid, 397 for SeaweedFS 3.97. Zero is the oldest.
 	release int
 	// capabilities are what the server supports beyond the core operations.
@@ -32,20 +32,20 @@ type dialect struct {
 
 // mayUnescapeTwice reports whether the server may unescape the source of UploadPartCopy twice. Ceph 16 then reads a
 // different object from the authorized one, or crashes on an invalid escape.
-func (d *dialect) unescapesTwice() bool { return d.name == compat.Ceph || d.name == compat.Unknown }
+func (d *dialect) mayUnescapeTwice() bool { return d.name == compat.Ceph || d.name == compat.Unknown }
 
 // mayConvertBackslashes reports whether the server may treat a\b as a/b, as SeaweedFS does.
-func (d *dialect) turnsBackslashes() bool {
+func (d *dialect) mayConvertBackslashes() bool {
 	return d.name == compat.SeaweedFS || d.name == compat.Unknown
 }
 
 // acceptsTruncatedUploads reports whether the server stores an interrupted upload as complete, unless framing or a
 // checksum reveals the truncation. Such a server also stores aws-chunked as the object's Content-Encoding.
-func (d *dialect) takesParts() bool { return d.name == compat.Versitygw }
+func (d *dialect) acceptsTruncatedUploads() bool { return d.name == compat.Versitygw }
 
 // mayCorruptUploadKeys reports whether the server may list multipart uploads under a wrong key, even with
 // encoding-type=url.
-func (d *dialect) garbles() bool {
+func (d *dialect) mayCorruptUploadKeys() bool {
 	return d.name != compat.Ceph && d.name != compat.AmazonS3 && d.name != compat.MinIO
 }
 
@@ -54,15 +54,15 @@ var dialects = []struct {
 	host, field, begins string
 	dialect
 }{
-	{".amazonaws.com", "Server", "AmazonS3", dialect{name: compat.AmazonS3, exact: true, checksums: true, proves: true}},
-	{".amazonaws.com.cn", "", "", dialect{name: compat.AmazonS3, exact: true, checksums: true, proves: true}},
-	{".googleapis.com", "X-Guploader-Uploadid", "", dialect{name: compat.GoogleCloud, exact: true, checksums: false, proves: false}},
-	{".backblazeb2.com", "", "", dialect{name: compat.BackblazeB2, exact: true, checksums: false, proves: false}},
-	{".r2.cloudflarestorage.com", "", "", dialect{name: compat.CloudflareR2, exact: true, checksums: false, proves: false}},
-	{".wasabisys.com", "Server", "WasabiS3", dialect{name: compat.Wasabi, exact: true, checksums: false, proves: false}},
-	{"", "Server", "MinIO", dialect{name: compat.MinIO, exact: false, checksums: true, proves: true}},
-	{"", "Server", "VERSITYGW", dialect{name: compat.Versitygw, exact: false, checksums: true, proves: true}},
-	{"", "Server", "SeaweedFS", dialect{name: compat.SeaweedFS, exact: false, checksums: false, proves: false}},
+	{".amazonaws.com", "Server", "AmazonS3", dialect{name: compat.AmazonS3, exact: true, checksums: true, verifiesPayload: true}},
+	{".amazonaws.com.cn", "", "", dialect{name: compat.AmazonS3, exact: true, checksums: true, verifiesPayload: true}},
+	{".googleapis.com", "X-Guploader-Uploadid", "", dialect{name: compat.GoogleCloud, exact: true, checksums: false, verifiesPayload: false}},
+	{".backblazeb2.com", "", "", dialect{name: compat.BackblazeB2, exact: true, checksums: false, verifiesPayload: false}},
+	{".r2.cloudflarestorage.com", "", "", dialect{name: compat.CloudflareR2, exact: true, checksums: false, verifiesPayload: false}},
+	{".wasabisys.com", "Server", "WasabiS3", dialect{name: compat.Wasabi, exact: true, checksums: false, verifiesPayload: false}},
+	{"", "Server", "MinIO", dialect{name: compat.MinIO, exact: false, checksums: true, verifiesPayload: true}},
+	{"", "Server", "VERSITYGW", dialect{name: compat.Versitygw, exact: false, checksums: true, verifiesPayload: true}},
+	{"", "Server", "SeaweedFS", dialect{name: compat.SeaweedFS, exact: false, checksums: false, verifiesPayload: false}},
 }
 
 // cephRequest matches radosgw's request IDs, which identify it even if the Server header is customized. A server that
@@ -73,7 +73,7 @@ var cephRequest = regexp.MustCompile(`^tx[0-9a-f]{21}-[0-9a-f]{10}-[0-9a-f]+-`)
 const cephServer = "Ceph Object Gateway ("
 
 // detectDialect returns the dialect of a server from its host name and the headers of a response.
-func recognise(host string, answer http.Header) (dialect, bool) {
+func detectDialect(host string, answer http.Header) (dialect, bool) {
 	for _, d := range dialects {
 		values := answer[d.field]
 		if d.host != "" && strings.HasSuffix("."+strings.ToLower(host), d.host) || len(values) > 0 && strings.HasPrefix(values[0], d.begins) {
@@ -85,7 +85,7 @@ func recognise(host string, answer http.Header) (dialect, bool) {
 	}
 	name, named := strings.CutPrefix(answer.Get("Server"), cephServer)
 	if named || cephRequest.MatchString(answer.Get("X-Amz-Request-Id")) {
-		d := dialect{name: compat.Ceph, exact: true, proves: true}
+		d := dialect{name: compat.Ceph, exact: true, verifiesPayload: true}
 		if named && name != "" {
 			d.release = int(name[0]-'a') + 1
 		}
@@ -109,37 +109,37 @@ func seaweedRelease(server string) (release int) {
 const garageDenial = "Garage does not support anonymous access"
 
 // detectionTimeout is the maximum time that a request waits for server detection.
-const recogniseTime = 20 * time.Second
+const detectionTimeout = 20 * time.Second
 
 // backendDialect returns the cached dialect of the S3 server. To detect it, the gateway sends a signed ListBuckets
 // request, which also tests its key, and then an unsigned one if the response does not identify the server.
-func (g *Gateway) server(ctx context.Context) (*dialect, error) {
-	if known := g.known.Load(); known != nil {
+func (g *Gateway) backendDialect(ctx context.Context) (*dialect, error) {
+	if known := g.detected.Load(); known != nil {
 		return known, nil
 	}
-	ctx, cancel := context.WithTimeout(ctx, recogniseTime)
+	ctx, cancel := context.WithTimeout(ctx, detectionTimeout)
 	defer cancel()
 	select {
-	case g.asking <- struct{}{}:
-		defer func() { <-g.asking }()
+	case g.detecting <- struct{}{}:
+		defer func() { <-g.detecting }()
 	case <-ctx.Done():
 		return nil, ctx.Err()
 	}
-	if known := g.known.Load(); known != nil {
+	if known := g.detected.Load(); known != nil {
 		return known, nil
 	}
-	header, _, err := g.root(ctx, true)
+	header, _, err := g.requestRoot(ctx, true)
 	if err != nil {
 		return nil, err
 	}
-	found, named := recognise(g.config.Backend.Hostname(), header)
+	found, named := detectDialect(g.config.Backend.Hostname(), header)
 	if !named {
-		_, document, err := g.root(ctx, false)
+		_, document, err := g.requestRoot(ctx, false)
 		if err != nil {
 			return nil, err
 		}
 		if strings.Contains(document, garageDenial) {
-			found = dialect{name: compat.Garage, exact: true, proves: true}
+			found = dialect{name: compat.Garage, exact: true, verifiesPayload: true}
 		}
 	}
 	if g.config.ExactKeys != nil {
@@ -149,17 +149,17 @@ func (g *Gateway) server(ctx context.Context) (*dialect, error) {
 		found.checksums = *g.config.Trailers
 	}
 	if g.config.Hashes != nil {
-		found.proves = *g.config.Hashes
+		found.verifiesPayload = *g.config.Hashes
 	}
 	found.capabilities = g.declared.With(found.name, found.release)
 	g.config.Logger.Info("detected the S3 server", "backend", g.config.Backend.Host, "server", string(found.name),
-		"exact_keys", found.exact, "trailing_checksums", found.checksums, "payload_verification", found.proves)
-	g.known.Store(&found)
+		"exact_keys", found.exact, "trailing_checksums", found.checksums, "payload_verification", found.verifiesPayload)
+	g.detected.Store(&found)
 	return &found, nil
 }
 
 // requestRoot sends a ListBuckets request, and returns the response headers and the start of the body.
-func (g *Gateway) root(ctx context.Context, signed bool) (http.Header, string, error) {
+func (g *Gateway) requestRoot(ctx context.Context, signed bool) (http.Header, string, error) {
 	out, err := http.NewRequestWithContext(ctx, http.MethodGet, g.config.Backend.Scheme+"://"+g.config.Backend.Host+"/", nil)
 	if err == nil && signed {
 		err = g.signer.Sign(out, sigv4.HexBody(nil), iam.At(time.Now()))
@@ -174,7 +174,7 @@ func (g *Gateway) root(ctx context.Context, signed bool) (http.Header, string, e
 	defer response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(response.Body, 64<<10))
 	if signed && response.StatusCode >= 400 {
-		g.blame(text)
+		g.recordKeyRejection(text)
 	}
 	return response.Header, string(text), err
 }

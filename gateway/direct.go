@@ -34,7 +34,7 @@ const maxHead = 10 << 20
 // withDirect wraps the configured transport in a [direct] if possible, and otherwise returns it unchanged.
 func withDirect(config *Config) http.RoundTripper {
 	next, is := config.Transport.(*http.Transport)
-	if !is || next.DialContext == nil || next.Proxy != nil || unusual(config.Backend.Host) {
+	if !is || next.DialContext == nil || next.Proxy != nil || hasUnprintable(config.Backend.Host) {
 		return config.Transport
 	}
 	return &direct{next: next, host: config.Backend.Host, address: net.JoinHostPort(config.Backend.Hostname(), cmp.Or(config.Backend.Port(), "80"))}
@@ -42,14 +42,14 @@ func withDirect(config *Config) http.RoundTripper {
 
 // RoundTrip implements [http.RoundTripper].
 func (d *direct) RoundTrip(r *http.Request) (*http.Response, error) {
-	if !d.covers(r) {
+	if !d.canHandle(r) {
 		return d.next.RoundTrip(r)
 	}
-	if c := d.take(); c != nil {
-		answer, err := c.ask(r)
+	if c := d.takeIdle(); c != nil {
+		answer, err := c.roundTrip(r)
 		if err == nil && answer.StatusCode == http.StatusRequestTimeout { // the server timed out the idle connection: retry on a new one
 			answer.Body.Close()
-		} else if err == nil || !c.missed(err) || r.Context().Err() != nil {
+		} else if err == nil || !c.wasClosedIdle(err) || r.Context().Err() != nil {
 			return answer, err
 		}
 	}
@@ -57,15 +57,15 @@ func (d *direct) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	return c.ask(r)
+	return c.roundTrip(r)
 }
 
-func (d *direct) covers(r *http.Request) bool {
+func (d *direct) canHandle(r *http.Request) bool {
 	if r.Method != http.MethodGet && r.Method != http.MethodHead || r.Body != nil && r.Body != http.NoBody || r.URL.Scheme != "http" || r.URL.Host != d.host {
 		return false
 	}
 	for _, values := range r.Header {
-		if slices.ContainsFunc(values, unusual) { // such as a line break, which a client can supply through the query
+		if slices.ContainsFunc(values, hasUnprintable) { // such as a line break, which a client can supply through the query
 			return false
 		}
 	}
@@ -73,7 +73,7 @@ func (d *direct) covers(r *http.Request) bool {
 }
 
 // hasUnprintable reports whether text has a character outside printable ASCII. Encoding or rejecting it is left to [http.Transport].
-func unusual(text string) bool {
+func hasUnprintable(text string) bool {
 	return strings.ContainsFunc(text, func(r rune) bool { return r < ' ' || r > '~' })
 }
 
@@ -82,7 +82,7 @@ func (d *direct) dial(ctx context.Context) (*directConn, error) {
 	if err != nil {
 		return nil, err
 	}
-	if w, is := conn.(*wide); is { // unwrap: a failed write on a bulkConn waits for a concurrent reader, and direct has none
+	if w, is := conn.(*bulkConn); is { // unwrap: a failed write on a bulkConn waits for a concurrent reader, and direct has none
 		conn = w.Conn
 	}
 	c := &directConn{Conn: conn, pool: d, limit: io.LimitedReader{R: conn}, out: bufio.NewWriter(conn)}
@@ -92,7 +92,7 @@ func (d *direct) dial(ctx context.Context) (*directConn, error) {
 }
 
 // takeIdle removes a usable idle connection from the pool and returns it, or nil if there is none.
-func (d *direct) take() *directConn {
+func (d *direct) takeIdle() *directConn {
 	for {
 		d.mu.Lock()
 		if len(d.idle) == 0 {
@@ -103,7 +103,7 @@ func (d *direct) take() *directConn {
 		c := d.idle[last]
 		d.idle = slices.Delete(d.idle, last, last+1)
 		d.mu.Unlock()
-		if c.expiry.Stop() && c.silent() {
+		if c.expiry.Stop() && c.isQuiet() {
 			return c
 		}
 		c.close()
@@ -111,7 +111,7 @@ func (d *direct) take() *directConn {
 }
 
 // putIdle returns c to the idle pool. It reports false if the pool is full.
-func (d *direct) keep(c *directConn) bool {
+func (d *direct) putIdle(c *directConn) bool {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if len(d.idle) >= d.next.MaxIdleConnsPerHost {
@@ -146,7 +146,7 @@ func (c *directConn) close() {
 
 // isQuiet reports whether the server has neither closed the connection nor sent data since its last response.
 // Unsolicited data, such as a 408 or a body after a HEAD, would be read as the response to another client's request.
-func (c *directConn) silent() (silent bool) {
+func (c *directConn) isQuiet() (silent bool) {
 	socket, is := c.Conn.(syscall.Conn)
 	if !is || c.in.Buffered() > 0 {
 		return false
@@ -160,22 +160,22 @@ func (c *directConn) silent() (silent bool) {
 
 // wasClosedIdle reports whether roundTrip may have failed because the server closed the idle connection: no byte
 // arrived, and err is not a timeout.
-func (c *directConn) missed(err error) bool {
+func (c *directConn) wasClosedIdle(err error) bool {
 	failed, is := errors.AsType[net.Error](err)
 	return c.limit.N == maxHead && !(is && failed.Timeout())
 }
 
 // roundTrip performs one round trip on c. Canceling the request closes the connection.
-func (c *directConn) ask(r *http.Request) (*http.Response, error) {
-	body := &directBody{conn: c, ctx: r.Context(), own: context.AfterFunc(r.Context(), c.close)}
-	answer, err := c.head(r)
+func (c *directConn) roundTrip(r *http.Request) (*http.Response, error) {
+	body := &directBody{conn: c, ctx: r.Context(), claimConn: context.AfterFunc(r.Context(), c.close)}
+	answer, err := c.readHead(r)
 	if err != nil {
 		body.Close()
 		return nil, cmp.Or(r.Context().Err(), err)
 	}
 	body.from, body.last = answer.Body, answer.Close
 	if answer.Body == http.NoBody {
-		body.end(true)
+		body.releaseConn(true)
 	} else {
 		answer.Body = body
 	}
@@ -183,7 +183,7 @@ func (c *directConn) ask(r *http.Request) (*http.Response, error) {
 }
 
 // readHead writes the request and reads the headers of the final response, skipping 1xx responses.
-func (c *directConn) head(r *http.Request) (*http.Response, error) {
+func (c *directConn) readHead(r *http.Request) (*http.Response, error) {
 	c.limit.N = maxHead
 	if wait := c.pool.next.ResponseHeaderTimeout; wait > 0 {
 		if err := c.SetDeadline(time.Now().Add(wait)); err != nil {
@@ -211,17 +211,17 @@ func (c *directConn) head(r *http.Request) (*http.Response, error) {
 
 // directBody is a response body that releases its connection at EOF or on Close.
 type directBody struct {
-	from io.Reader // never closed, because Close would drain the rest of the body
-	conn *directConn
-	ctx  context.Context
-	own  func() bool // returns true at most once, and not after cancellation; the caller must then pool or close the connection
-	last bool        // the connection must not be reused
+	from      io.Reader // never closed, because Close would drain the rest of the body
+	conn      *directConn
+	ctx       context.Context
+	claimConn func() bool // returns true at most once, and not after cancellation; the caller must then pool or close the connection
+	last      bool        // the connection must not be reused
 }
 
 func (b *directBody) Read(p []byte) (int, error) {
 	n, err := b.from.Read(p)
 	if err != nil {
-		b.end(err == io.EOF)
+		b.releaseConn(err == io.EOF)
 	}
 	if err != nil && err != io.EOF {
 		err = cmp.Or(b.ctx.Err(), err)
@@ -231,12 +231,12 @@ func (b *directBody) Read(p []byte) (int, error) {
 
 // Close implements io.Closer.
 func (b *directBody) Close() error {
-	b.end(false)
+	b.releaseConn(false)
 	return nil
 }
 
-func (b *directBody) end(whole bool) {
-	if b.own() && (!whole || b.last || !b.conn.pool.keep(b.conn)) {
+func (b *directBody) releaseConn(whole bool) {
+	if b.claimConn() && (!whole || b.last || !b.conn.pool.putIdle(b.conn)) {
 		b.conn.close()
 	}
 }

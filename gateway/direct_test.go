@@ -318,7 +318,7 @@ func TestAllElseIsLeftToNetHTTP(t *testing.T) {
 		"a line in a line": func(r *http.Request) { r.Header.Set("X-Amz-Meta-A", "a\r\nX-Auth-Principal: b") },
 	} {
 		r := s.request(t.Context(), "GET")
-		if change(r); s.transport.covers(r) {
+		if change(r); s.transport.canHandle(r) {
 			t.Errorf("%s is sent directly", name)
 		}
 	}

@@ -7,7 +7,7 @@ import (
 )
 
 // fieldValues returns the values of a header, including those that a client presigned as a query parameter or put into a form.
-func (x *exchange) given(field string) []string {
+func (x *exchange) fieldValues(field string) []string {
 	values := slices.Clip(x.in.Header[field])
 	for piece := range strings.SplitSeq(x.in.URL.RawQuery, "&") {
 		name, value, _ := strings.Cut(piece, "=")
@@ -31,7 +31,7 @@ func (x *exchange) given(field string) []string {
 
 // hasField reports whether the request has a header with a value that is not empty.
 func (x *exchange) hasField(field string) bool {
-	return slices.ContainsFunc(x.given(field), func(value string) bool { return !isBlank(value) })
+	return slices.ContainsFunc(x.fieldValues(field), func(value string) bool { return !isBlank(value) })
 }
 
 // isEmptyOption reports whether an x-amz- header has no value. It counts as absent in the decision, so the backend
@@ -44,5 +44,5 @@ func isBlank(value string) bool { return strings.Trim(value, " \t") == "" }
 
 // hasValue reports whether the request has a header with that value, in any case of letters.
 func (x *exchange) hasValue(field, value string) bool {
-	return slices.ContainsFunc(x.given(field), func(given string) bool { return strings.EqualFold(given, value) })
+	return slices.ContainsFunc(x.fieldValues(field), func(given string) bool { return strings.EqualFold(given, value) })
 }

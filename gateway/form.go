@@ -32,14 +32,14 @@ func (r *recorder) Read(p []byte) (int, error) {
 // readForm reads the fields of a browser form, which hold the credential and the key.
 func (x *exchange) readForm() ([]byte, error) {
 	head := &recorder{from: x.in.Body}
-	posted, err := sigv4.ReadForm(&x.seen, head)
+	posted, err := sigv4.ReadForm(&x.signedRequest, head)
 	x.form, head.done = posted, true
 	return head.read, err
 }
 
 // uploadForm stores the file of a form with PutObject, because some servers do not support POST uploads. The file is
 // spooled to disk until its length is known and checked against the form's policy.
-func (x *exchange) upload() error {
+func (x *exchange) uploadForm() error {
 	if x.in.ContentLength < 0 {
 		return errLength
 	}
@@ -55,16 +55,18 @@ func (x *exchange) upload() error {
 	if err != nil {
 		return err
 	}
-	header := x.header()
-	if _, err := sent(x.in.Method, x.in.URL.RawQuery, header); err != nil {
+	header := x.buildHeader()
+	if _, err := buildQuery(x.in.Method, x.in.URL.RawQuery, header); err != nil {
 		return err
 	}
-	maps.DeleteFunc(header, func(name string, _ []string) bool { return !ofSender[name] && !strings.HasPrefix(name, "X-Amz-") })
+	maps.DeleteFunc(header, func(name string, _ []string) bool {
+		return !formRequestHeaders[name] && !strings.HasPrefix(name, "X-Amz-")
+	})
 	dropChecksums(header) // they cover the form, not the file
-	if err := x.fields(header); err != nil {
+	if err := x.copyFormFields(header); err != nil {
 		return err
 	}
-	length, err := io.Copy(file, &summed{from: content, sums: sumsOf(header)})
+	length, err := io.Copy(file, &checksumReader{from: content, sums: headerChecksums(header)})
 	if err == nil {
 		_, err = file.Seek(0, io.SeekStart)
 	}
@@ -76,7 +78,7 @@ func (x *exchange) upload() error {
 		dropChecksums(header)
 	}
 	header[contentSum] = []string{sigv4.UnsignedPayload}
-	out := x.to(http.MethodPut, x.decision.Bucket, x.decision.Key, header, "")
+	out := x.newBackendRequest(http.MethodPut, x.decision.Bucket, x.decision.Key, header, "")
 	if out.Body, out.ContentLength = io.NopCloser(file), length; length == 0 {
 		out.Body = http.NoBody
 	}
@@ -84,21 +86,21 @@ func (x *exchange) upload() error {
 		return err
 	}
 	if x.response.StatusCode != http.StatusOK {
-		return x.answer()
+		return x.relayResponse()
 	}
 	x.response.Body.Close()
-	return x.stored()
+	return x.writeFormResponse()
 }
 
 // formRequestHeaders are the headers of a form's request that are forwarded: they identify the sender or were
 // authorized. Other headers describe the form or the desired response, and would be applied to the object. X-Amz-*
 // headers are forwarded too: only an unsigned form is allowed to have them, and they were authorized.
-var ofSender = map[string]bool{
+var formRequestHeaders = map[string]bool{
 	"If-Match": true, "If-None-Match": true, "Origin": true, "Referer": true, "User-Agent": true, "X-Auth-Principal": true, "X-Forwarded-For": true,
 }
 
 // copyFormFields converts the form's fields to headers.
-func (x *exchange) fields(header http.Header) error {
+func (x *exchange) copyFormFields(header http.Header) error {
 	for _, f := range x.form.Fields() {
 		switch name := http.CanonicalHeaderKey(f.Name); {
 		case f.Name == "tagging":
@@ -108,15 +110,15 @@ func (x *exchange) fields(header http.Header) error {
 			}
 			header.Set("X-Amz-Tagging", tags)
 		case isEmptyOption(name, f.Value):
-		case strings.HasPrefix(name, "X-Amz-") && s3.SendsHeader(name), described[name]:
-			header[spelled(name)] = []string{f.Value}
+		case strings.HasPrefix(name, "X-Amz-") && s3.SendsHeader(name), objectHeaders[name]:
+			header[forwardedName(name)] = []string{f.Value}
 		}
 	}
 	return nil
 }
 
 // objectHeaders are the form fields that describe the file.
-var described = map[string]bool{
+var objectHeaders = map[string]bool{
 	"Cache-Control": true, "Content-Disposition": true, "Content-Encoding": true, "Content-Language": true, "Content-Type": true, "Expires": true,
 }
 
@@ -126,7 +128,7 @@ func taggingHeader(document string) (string, error) {
 		Tags []struct{ Key, Value string } `xml:"TagSet>Tag"`
 	}
 	if err := xml.Unmarshal([]byte(document), &tagging); err != nil {
-		return "", refusal("MalformedXML", http.StatusBadRequest, "The form field tagging is not well-formed.")
+		return "", newS3Error("MalformedXML", http.StatusBadRequest, "The form field tagging is not well-formed.")
 	}
 	var pairs []string
 	for _, t := range tagging.Tags {
@@ -142,8 +144,8 @@ type postResponse struct {
 }
 
 // objectURL returns the URL of the uploaded object as the client addresses it.
-func (x *exchange) address() string {
-	object := path(x.decision.Bucket, x.decision.Key)
+func (x *exchange) objectURL() string {
+	object := escapePath(x.decision.Bucket, x.decision.Key)
 	if strings.Trim(x.in.URL.Path, "/") == "" { // a virtual-hosted-style request
 		object = string(sigv4.AppendEscaped([]byte("/"), x.decision.Key, true))
 	}
@@ -159,11 +161,11 @@ func (x *exchange) origin() string {
 }
 
 // writeFormResponse responds with the status or redirect that the form requests.
-func (x *exchange) stored() error {
+func (x *exchange) writeFormResponse() error {
 	d, header := &x.decision, x.out.Header()
 	etag := x.response.Header.Get("ETag")
 	header.Set("ETag", etag)
-	location := x.address()
+	location := x.objectURL()
 	header.Set("Location", location)
 	status, _ := x.form.Field("success_action_status")
 	to, _ := x.form.Field("success_action_redirect")
@@ -189,8 +191,8 @@ func (x *exchange) stored() error {
 		status = "204"
 	}
 	x.record.Status, _ = strconv.Atoi(status)
-	x.identify()
-	x.readable()
+	x.setRequestID()
+	x.addCORSHeaders()
 	x.out.WriteHeader(x.record.Status)
 	_, _ = x.out.Write(text) // fails only if the client has disconnected
 	return nil

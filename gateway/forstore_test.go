@@ -38,7 +38,7 @@ func TestWhatIsForTheStoreAndWhatIsForABucket(t *testing.T) {
 		r := httptest.NewRequest(method, target, nil)
 		r.Header.Set("Content-Type", row.media)
 		r.Header.Set("Authorization", row.signed)
-		if got := forStore(r); got != row.want {
+		if got := isStoreRequest(r); got != row.want {
 			t.Errorf("%s, %s, signed %q, is for the store: %v", row.request, row.media, row.signed, got)
 		}
 	}

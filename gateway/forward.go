@@ -16,26 +16,26 @@ import (
 )
 
 // buildRequest builds the backend request from the authorized values.
-func (x *exchange) request() (*http.Request, error) {
-	header := x.header()
-	query, err := sent(x.in.Method, x.in.URL.RawQuery, header)
+func (x *exchange) buildRequest() (*http.Request, error) {
+	header := x.buildHeader()
+	query, err := buildQuery(x.in.Method, x.in.URL.RawQuery, header)
 	if err != nil {
 		return nil, err
 	}
-	out := x.to(x.in.Method, x.decision.Bucket, x.decision.Key, header, query)
-	return out, x.attach(out)
+	out := x.newBackendRequest(x.in.Method, x.decision.Bucket, x.decision.Key, header, query)
+	return out, x.attachBody(out)
 }
 
 // newBackendRequest returns an unsigned request for a bucket or an object.
-func (x *exchange) to(method, bucket, key string, header http.Header, query string) *http.Request {
-	return x.gateway.to(x.in.Context(), method, bucket, key, header, query)
+func (x *exchange) newBackendRequest(method, bucket, key string, header http.Header, query string) *http.Request {
+	return x.gateway.newBackendRequest(x.in.Context(), method, bucket, key, header, query)
 }
 
-func (g *Gateway) to(ctx context.Context, method, bucket, key string, header http.Header, query string) *http.Request {
+func (g *Gateway) newBackendRequest(ctx context.Context, method, bucket, key string, header http.Header, query string) *http.Request {
 	backend := g.config.Backend
 	return (&http.Request{
 		Method: method, Host: backend.Host, Header: header, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
-		URL: &url.URL{Scheme: backend.Scheme, Host: backend.Host, Opaque: path(bucket, key), RawQuery: query},
+		URL: &url.URL{Scheme: backend.Scheme, Host: backend.Host, Opaque: escapePath(bucket, key), RawQuery: query},
 	}).WithContext(ctx)
 }
 
@@ -49,32 +49,32 @@ func (x *exchange) forward(out *http.Request) error {
 	}
 	switch x.response.StatusCode {
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
-		return x.ownKeyWorks(out)
+		return x.checkKeyAccepted(out)
 	}
 	return nil
 }
 
 func (x *exchange) send(out *http.Request) (err error) {
 	bucket, _, _ := strings.Cut(out.URL.Opaque[1:], "/")
-	if err := x.gateway.closed(x.in.Context(), bucket); err != nil {
+	if err := x.gateway.checkNotAdminAPI(x.in.Context(), bucket); err != nil {
 		return err
 	}
-	var body *unfinished
+	var body *stoppableBody
 	if out.Body != nil && out.Body != http.NoBody {
-		body = &unfinished{ReadCloser: out.Body, ctx: x.in.Context(), left: out.ContentLength, slow: x.down != nil}
+		body = &stoppableBody{ReadCloser: out.Body, ctx: x.in.Context(), left: out.ContentLength, slow: x.downloadFlow != nil}
 		out.Body = body
 	}
 	x.response, err = x.gateway.config.Transport.RoundTrip(out)
 	if body != nil {
 		body.answered.Store(true)
 	}
-	if x.proof != nil {
-		if failed := x.proof.failed.Load(); failed != nil {
+	if x.verifier != nil {
+		if failed := x.verifier.failed.Load(); failed != nil {
 			return *failed
 		}
 	}
 	if err != nil {
-		return x.unanswered(err)
+		return x.mapBackendError(err)
 	}
 	return nil
 }
@@ -82,7 +82,7 @@ func (x *exchange) send(out *http.Request) (err error) {
 // stoppableBody is a request body that stops once the server has responded. The server could parse the unread rest as
 // the next request on the connection, which belongs to another client. [http.Transport] does not reuse a connection
 // after an incomplete request.
-type unfinished struct {
+type stoppableBody struct {
 	io.ReadCloser
 	ctx      context.Context // the context of the client's request
 	left     int64           // bytes remaining; negative if unknown
@@ -90,7 +90,7 @@ type unfinished struct {
 	answered atomic.Bool
 }
 
-func (u *unfinished) Read(p []byte) (n int, err error) {
+func (u *stoppableBody) Read(p []byte) (n int, err error) {
 	ended := u.left == 0
 	if ended || !u.answered.Load() {
 		n, err = u.ReadCloser.Read(p)
@@ -104,7 +104,7 @@ func (u *unfinished) Read(p []byte) (n int, err error) {
 }
 
 // escapePath encodes bucket and key in a canonical form that all servers parse identically.
-func path(bucket, key string) string {
+func escapePath(bucket, key string) string {
 	out := make([]byte, 0, len(bucket)+len(key)+16)
 	if out = sigv4.AppendEscaped(append(out, '/'), bucket, false); key != "" {
 		out = sigv4.AppendEscaped(append(out, '/'), key, true)
@@ -113,13 +113,13 @@ func path(bucket, key string) string {
 }
 
 // encodeQuery encodes a query in a canonical form, with %20 for spaces.
-func encoded(query url.Values) string { return strings.ReplaceAll(query.Encode(), "+", "%20") }
+func encodeQuery(query url.Values) string { return strings.ReplaceAll(query.Encode(), "+", "%20") }
 
 const userMetadata = "X-Amz-Meta-"
 
 // forwardedName returns the name under which a header is forwarded. Metadata names are lowercase, as in S3, because
 // clients treat them as case-sensitive.
-func spelled(name string) string {
+func forwardedName(name string) string {
 	if strings.HasPrefix(name, userMetadata) {
 		return strings.ToLower(name)
 	}
@@ -127,12 +127,12 @@ func spelled(name string) string {
 }
 
 // buildHeader returns the headers to forward, including the caller's identity and the authorized copy source.
-func (x *exchange) header() http.Header {
+func (x *exchange) buildHeader() http.Header {
 	d := &x.decision
 	header := make(http.Header, len(x.in.Header)+6)
 	for name, values := range x.in.Header {
 		if s3.SendsHeader(name) && !isEmptyOption(name, values[0]) {
-			header[spelled(name)] = values
+			header[forwardedName(name)] = values
 		}
 	}
 	if d.CopySource != "" {
@@ -141,20 +141,20 @@ func (x *exchange) header() http.Header {
 	if d.Principal != "" {
 		header["X-Auth-Principal"] = []string{string(d.Principal)}
 	}
-	if x.question.Remote.IsValid() {
-		header["X-Forwarded-For"] = []string{x.question.Remote.String()}
+	if x.authzRequest.Remote.IsValid() {
+		header["X-Forwarded-For"] = []string{x.authzRequest.Remote.String()}
 	}
 	if header["User-Agent"] == nil {
 		header["User-Agent"] = []string{""} // otherwise net/http sets its own
 	}
 	if coding := header["Content-Encoding"]; len(coding) > 0 {
-		header["Content-Encoding"] = unframed(coding)
+		header["Content-Encoding"] = removeChunkedCoding(coding)
 	}
 	return header
 }
 
 // removeChunkedCoding removes aws-chunked from Content-Encoding values.
-func unframed(codings []string) (left []string) {
+func removeChunkedCoding(codings []string) (left []string) {
 	for _, line := range codings {
 		for coding := range strings.SplitSeq(line, ",") {
 			if coding = strings.TrimSpace(coding); coding != "" && !strings.EqualFold(coding, "aws-chunked") {
@@ -173,10 +173,10 @@ func unframed(codings []string) (left []string) {
 func setPresigned(header http.Header, method, field, value string) error {
 	switch {
 	case strings.ContainsFunc(value, unicode.IsControl):
-		return refusal(sigv4.InvalidArgument, http.StatusBadRequest, "The query parameter "+field+" contains a control character.")
+		return newS3Error(sigv4.InvalidArgument, http.StatusBadRequest, "The query parameter "+field+" contains a control character.")
 	case method != http.MethodPut && method != http.MethodPost || isBlank(value):
 	case field == "Content-Encoding":
-		header[field] = unframed([]string{value})
+		header[field] = removeChunkedCoding([]string{value})
 	default:
 		header[field] = []string{value}
 	}
@@ -186,7 +186,7 @@ func setPresigned(header http.Header, method, field, value string) error {
 // buildQuery returns the query to forward, in canonical encoding. Presigning clients move headers into the query;
 // these were authorized as headers, and are moved back into header. Unknown parameters are dropped from reads, where
 // S3 ignores them, and rejected otherwise.
-func sent(method, query string, header http.Header) (string, error) {
+func buildQuery(method, query string, header http.Header) (string, error) {
 	if query == "" {
 		return "", nil
 	}
@@ -198,14 +198,14 @@ func sent(method, query string, header http.Header) (string, error) {
 			value, err = url.QueryUnescape(value)
 		}
 		if err != nil {
-			return "", refusal(sigv4.InvalidURI, http.StatusBadRequest, "Couldn't parse the specified URI.")
+			return "", newS3Error(sigv4.InvalidURI, http.StatusBadRequest, "Couldn't parse the specified URI.")
 		}
 		if len(name) > 6 && strings.EqualFold(name[:6], "X-Amz-") {
 			if sigv4.NewChecksum(strings.ToLower(name)) != nil { // SDKs compute it over an empty body when they presign
 				continue
 			}
 			if field := http.CanonicalHeaderKey(name); s3.SendsHeader(field) && !isEmptyOption(field, value) {
-				header[spelled(field)] = []string{value}
+				header[forwardedName(field)] = []string{value}
 			}
 			continue
 		}
@@ -216,13 +216,13 @@ func sent(method, query string, header http.Header) (string, error) {
 			continue
 		}
 		if strings.HasPrefix(name, "response-") && header["X-Auth-Principal"] == nil {
-			return "", refusal(s3.InvalidRequest, http.StatusBadRequest, "Request specific response headers cannot be used for anonymous GET requests.")
+			return "", newS3Error(s3.InvalidRequest, http.StatusBadRequest, "Request specific response headers cannot be used for anonymous GET requests.")
 		}
 		if !s3.SendsParameter(name) {
 			if piece == "" || name == "x-id" || method == http.MethodGet || method == http.MethodHead { // SDKs add x-id as an annotation
 				continue
 			}
-			return "", refusal("NotImplemented", http.StatusNotImplemented, "The query parameter "+name+" is not an S3 parameter.")
+			return "", newS3Error("NotImplemented", http.StatusNotImplemented, "The query parameter "+name+" is not an S3 parameter.")
 		}
 		if len(out) > 0 {
 			out = append(out, '&')

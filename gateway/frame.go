@@ -19,7 +19,7 @@ const unsignedTrailer = "STREAMING-UNSIGNED-PAYLOAD-TRAILER"
 const chunkSize = 64 << 10
 
 // trailerSource is a body whose trailing checksums are available after it has been read.
-type trailed interface {
+type trailerSource interface {
 	io.Reader
 	Trailers() []sigv4.Header
 }
@@ -28,43 +28,43 @@ type trailed interface {
 const ownTrailer = "x-amz-checksum-crc32"
 
 // trailerAdder is a body to which the gateway adds [ownTrailer].
-type added struct {
+type trailerAdder struct {
 	io.Reader
 	sum hash.Hash
 }
 
-func addTrailer(body io.Reader) added {
+func addTrailer(body io.Reader) trailerAdder {
 	sum := sigv4.NewChecksum(ownTrailer)
-	return added{io.TeeReader(body, sum), sum}
+	return trailerAdder{io.TeeReader(body, sum), sum}
 }
 
-func (a added) Trailers() []sigv4.Header {
+func (a trailerAdder) Trailers() []sigv4.Header {
 	return []sigv4.Header{{Name: ownTrailer, Value: base64.StdEncoding.EncodeToString(a.sum.Sum(nil))}}
 }
 
 // framed encodes a body as aws-chunked with trailing checksums. It withholds the final chunk, without which the server
 // does not create the object, until the body is verified.
 type framed struct {
-	from   trailed
-	left   int64 // content bytes not yet framed
-	buffer []byte
-	out    []byte // the unread part of buffer
-	ended  bool
-	proof  *proof // records a failure
+	from     trailerSource
+	left     int64 // content bytes not yet framed
+	buffer   []byte
+	out      []byte // the unread part of buffer
+	ended    bool
+	verifier *verifyingReader // records a failure
 }
 
 // frame sets the body of out to the aws-chunked encoding of from; the server must support it. names lists the trailers.
-func (x *exchange) frame(out *http.Request, from trailed, names string) {
+func (x *exchange) frame(out *http.Request, from trailerSource, names string) {
 	length := out.ContentLength
-	if x.proof == nil {
-		x.proof = new(proof)
+	if x.verifier == nil {
+		x.verifier = new(verifyingReader)
 	}
-	out.Body = &framed{from: from, left: length, buffer: make([]byte, 0, min(length, chunkSize)+128), proof: x.proof}
+	out.Body = &framed{from: from, left: length, buffer: make([]byte, 0, min(length, chunkSize)+128), verifier: x.verifier}
 	out.ContentLength = framedLength(length, names)
 	out.Header[contentSum] = []string{unsignedTrailer}
 	out.Header["X-Amz-Decoded-Content-Length"] = []string{strconv.FormatInt(length, 10)}
 	out.Header["X-Amz-Trailer"] = []string{names}
-	if !x.server.takesParts() {
+	if !x.server.acceptsTruncatedUploads() {
 		out.Header["Content-Encoding"] = []string{strings.Join(append([]string{"aws-chunked"}, out.Header["Content-Encoding"]...), ",")}
 	}
 }
@@ -88,7 +88,7 @@ func (f *framed) Read(b []byte) (int, error) {
 			return 0, io.EOF
 		}
 		if err := f.next(); err != nil {
-			f.proof.failed.Store(&err)
+			f.verifier.failed.Store(&err)
 			return 0, err
 		}
 	}
@@ -111,7 +111,7 @@ func (f *framed) next() error {
 		f.out = append(f.out, "\r\n"...)
 		return nil
 	}
-	if err := ends(f.from); err != nil {
+	if err := expectEOF(f.from); err != nil {
 		return err
 	}
 	for _, t := range f.from.Trailers() {

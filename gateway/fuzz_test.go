@@ -25,7 +25,7 @@ type lenient struct {
 func (l lenient) AuthorizeObjects(_ context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
 	var found s3.Result
 	err := l.mapper.Map(&s3.Request{Method: q.Method, Target: q.Target, Headers: q.Headers, SourceRewritten: q.SourceRewritten, QueryFiltered: q.QueryFiltered}, &found)
-	*d = sidecar.Decision{Refusal: refusal(sigv4.InvalidRequest, http.StatusBadRequest, "")}
+	*d = sidecar.Decision{Refusal: newS3Error(sigv4.InvalidRequest, http.StatusBadRequest, "")}
 	if err == nil && len(found.Needs) > 0 {
 		*d = sidecar.Decision{Effect: authz.Allow, Bucket: found.Bucket, Key: found.Key}
 		if found.Source() != nil {
@@ -77,7 +77,7 @@ func FuzzTheServerReadsWhatWasDecided(f *testing.F) {
 	backend := &url.URL{Scheme: "http", Host: "server:9000"}
 	f.Fuzz(func(t *testing.T, method, target, host, name, value string) {
 		in, err := http.ReadRequest(bufio.NewReader(strings.NewReader(method + " " + target + " HTTP/1.1\r\nHost: " + host + "\r\n" + name + ": " + value + "\r\n\r\n")))
-		if err != nil || forStore(in) {
+		if err != nil || isStoreRequest(in) {
 			return
 		}
 		behind, told := &wire{}, Record{}
@@ -86,7 +86,7 @@ func FuzzTheServerReadsWhatWasDecided(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		g.known.Store(&dialect{exact: true, proves: true})
+		g.detected.Store(&dialect{exact: true, verifiesPayload: true})
 		g.ServeHTTP(httptest.NewRecorder(), in)
 		if behind.got == nil {
 			return

@@ -90,22 +90,22 @@ type Config struct {
 
 // Gateway is the handler. It is safe for concurrent use.
 type Gateway struct {
-	config  Config
-	signer  *backendSigner
-	proxies *forwarded.Proxies
-	nodes   *failover.Transport
-	store   http.Handler
-	least   atomic.Uint64 // index of the latest change made through this gateway
-	known   atomic.Pointer[dialect]
-	asking  chan struct{} // a semaphore, held while one request detects the dialect
+	config    Config
+	signer    *backendSigner
+	proxies   *forwarded.Proxies
+	nodes     *failover.Transport
+	store     http.Handler
+	minIndex  atomic.Uint64 // index of the latest change made through this gateway
+	detected  atomic.Pointer[dialect]
+	detecting chan struct{} // a semaphore, held while one request detects the dialect
 
-	traffic   traffic
-	lingering *rate.Limiter // limits the draining of uploads after their response
-	waiting   atomic.Int64  // the number of queued requests
+	traffic      traffic
+	drainLimiter *rate.Limiter // limits the draining of uploads after their response
+	waiting      atomic.Int64  // the number of queued requests
 
-	administrations map[string]*administration
-	declared        compat.Set  // capabilities declared in the settings
-	ignoredAES256   atomic.Bool // a write that requested AES256 went to a server that ignores it
+	adminProbes   map[string]*adminProbe
+	declared      compat.Set  // capabilities declared in the settings
+	ignoredAES256 atomic.Bool // a write that requested AES256 went to a server that ignores it
 }
 
 // New returns a gateway.
@@ -126,17 +126,17 @@ func New(config Config) (*Gateway, error) {
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.DiscardHandler)
 	}
-	g := &Gateway{config: config, signer: newBackendSigner(config.Key, config.Region), asking: make(chan struct{}, 1), lingering: newLingering()}
+	g := &Gateway{config: config, signer: newBackendSigner(config.Key, config.Region), detecting: make(chan struct{}, 1), drainLimiter: newDrainLimiter()}
 	g.proxies, g.nodes = forwarded.New(config.TrustedProxies, config.Logger), config.storeNodes()
-	g.store = newStore(&config, informing{g.nodes, g}, g.reached)
+	g.store = newStore(&config, accountInfoTransport{g.nodes, g}, g.raiseMinIndex)
 	declared, unknown := compat.Declare(config.Supports, g.declaresConditions())
 	if err := errors.Join(unknown, config.AES256.Validate()); err != nil {
 		return nil, fmt.Errorf("gateway: %w", err)
 	}
 	g.declared = declared
-	g.administrations = make(map[string]*administration, len(administrations))
-	for name := range administrations {
-		g.administrations[name] = new(administration)
+	g.adminProbes = make(map[string]*adminProbe, len(adminAPIPaths))
+	for name := range adminAPIPaths {
+		g.adminProbes[name] = new(adminProbe)
 	}
 	return g, nil
 }
@@ -157,12 +157,12 @@ func (g *Gateway) Run(ctx context.Context) error {
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	continueEmpty(w, r)
 	r = g.proxies.Resolve(r)
-	if forStore(r) || asksCephUsage(r) {
+	if isStoreRequest(r) || isCephUsageRequest(r) {
 		g.store.ServeHTTP(w, r)
 		return
 	}
 	dropConnectionOptions(r.Header)
-	if link := g.linked(w, r); link != nil {
+	if link := g.parseLink(w, r); link != nil {
 		link.serve()
 		return
 	}
@@ -173,40 +173,40 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.in.Body = x.body
 		defer x.linger(x.body)
 	}
-	defer x.end()
-	switch console := x.fromConsole(); {
+	defer x.finish()
+	switch console := x.applyConsoleCORS(); {
 	case r.URL.Path == linksPath:
-		x.welcome()
+		x.serveOwnPreflight()
 		return
 	case x.serveFavicon():
 		return
 	case console && r.Method == http.MethodOptions:
-		x.welcome()
+		x.serveOwnPreflight()
 		return
 	case r.Method == http.MethodOptions:
 		if err := x.preflight(); err != nil {
-			x.refuse(err)
+			x.writeError(err)
 		}
 		return
 	}
 	err := x.authorize() // is the caller allowed to do this?
 	if err == nil {
-		err = x.refuseAmbiguous() // would the server do exactly what was authorized?
+		err = x.checkAmbiguousKeys() // would the server do exactly what was authorized?
 	}
 	if err == nil {
 		err = x.checkBackendSupport()
 	}
 	if err == nil {
-		err = x.owned()
+		err = x.checkBucketOwner()
 	}
 	if err == nil {
-		err = x.grants()
+		err = x.checkACL()
 	}
 	if err == nil {
-		err = x.countable()
+		err = x.checkQuotaCountable()
 	}
 	if err == nil {
-		err = x.copyFits()
+		err = x.checkCopyQuota()
 	}
 	switch call := x.bucketCall(); {
 	case err != nil:
@@ -215,24 +215,24 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	case len(x.listed) > 0:
 		err = x.deleteAllowed()
 	case x.form != nil:
-		err = x.upload()
+		err = x.uploadForm()
 	default:
-		err = x.pass()
+		err = x.proxyRequest()
 	}
 	if err != nil && !x.serveExpiredLink(err) {
-		x.refuse(err)
+		x.writeError(err)
 	}
 }
 
 // proxyRequest forwards the request and relays the response.
-func (x *exchange) pass() error {
-	out, err := x.request()
+func (x *exchange) proxyRequest() error {
+	out, err := x.buildRequest()
 	if err == nil {
 		err = x.forward(out)
 	}
 	if err == nil {
-		x.locate()
-		err = x.answer()
+		x.rewriteLocation()
+		err = x.relayResponse()
 	}
 	return err
 }

@@ -87,7 +87,7 @@ func TestAURLThatIsPresignedForOneBodyTakesNoOther(t *testing.T) {
 	for _, operation := range []string{"", "&tagging="} {
 		behind := new(server)
 		front := front(t, behind)
-		query := encoded(url.Values{"X-Amz-Algorithm": {"AWS4-HMAC-SHA256"}, "X-Amz-Credential": {string(as.AccessKeyID) + "/" + scope}, "X-Amz-Date": {date},
+		query := encodeQuery(url.Values{"X-Amz-Algorithm": {"AWS4-HMAC-SHA256"}, "X-Amz-Credential": {string(as.AccessKeyID) + "/" + scope}, "X-Amz-Date": {date},
 			"X-Amz-Expires": {"600"}, "X-Amz-SignedHeaders": {"host"}, contentSum: {signed}}) + operation
 		canonical := "PUT\n/bucket/k\n" + query + "\nhost:" + strings.TrimPrefix(front, "http://") + "\n\nhost\n" + signed
 		key := []byte("AWS4" + as.Secret)

@@ -20,7 +20,7 @@ const (
 	lingerPart = 64 << 10
 )
 
-func newLingering() *rate.Limiter { return rate.NewLimiter(lingerRate, lingerRate) }
+func newDrainLimiter() *rate.Limiter { return rate.NewLimiter(lingerRate, lingerRate) }
 
 // upload wraps the body of a client's request. The HTTP server closes the underlying body.
 type upload struct {
@@ -78,7 +78,7 @@ func (g *Gateway) discard(ctx context.Context, body io.Reader) {
 	defer cancel()
 	for {
 		n, err := io.CopyN(io.Discard, body, lingerPart)
-		if err != nil || g.lingering.WaitN(ctx, int(n)) != nil {
+		if err != nil || g.drainLimiter.WaitN(ctx, int(n)) != nil {
 			return
 		}
 	}

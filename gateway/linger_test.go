@@ -75,7 +75,7 @@ func TestWhoSendsAllBeforeReadingHearsWhyNot(t *testing.T) {
 
 // TestRefusedUploadsAreReadNoFasterThanAllTogetherMay, or a flood of them would keep the processors from others.
 func TestRefusedUploadsAreReadNoFasterThanAllTogetherMay(t *testing.T) {
-	g := &Gateway{lingering: rate.NewLimiter(0, 3*lingerPart)} // three parts, and then none
+	g := &Gateway{drainLimiter: rate.NewLimiter(0, 3*lingerPart)} // three parts, and then none
 	discarded := func(size int64) int64 {
 		body := &io.LimitedReader{R: zeros{}, N: size}
 		g.discard(t.Context(), body)

@@ -27,19 +27,19 @@ type link struct {
 	gateway     *Gateway
 	in          *http.Request
 	out         http.ResponseWriter
-	by          sigv4.Credentials
+	linkKey     sigv4.Credentials
 	bucket, key string
 	expires     iam.Time // known after an allowed request; zero from an older sidecar
 }
 
 // parseLink returns the link in the path of a request, nil if there is none. A path with a truncated token
 // is a link without credentials.
-func (g *Gateway) linked(w http.ResponseWriter, r *http.Request) *link {
+func (g *Gateway) parseLink(w http.ResponseWriter, r *http.Request) *link {
 	id, secret, rest, is := linkpath.Parse(r.URL.EscapedPath())
 	if !is && !(strings.HasPrefix(r.URL.Path, linksPath+"AKIA") && isNavigation(r)) {
 		return nil
 	}
-	l := &link{gateway: g, in: r, out: w, by: sigv4.Credentials{AccessKeyID: id, Secret: secret}}
+	l := &link{gateway: g, in: r, out: w, linkKey: sigv4.Credentials{AccessKeyID: id, Secret: secret}}
 	if rest, err := url.PathUnescape(strings.TrimPrefix(rest, "/")); err == nil {
 		l.bucket, l.key, _ = strings.Cut(rest, "/")
 	}
@@ -48,25 +48,25 @@ func (g *Gateway) linked(w http.ResponseWriter, r *http.Request) *link {
 
 // linkHeaders are set on every response to a link. The URL is a secret, which must not leak to the author of a
 // displayed object.
-var onLinks = http.Header{
+var linkHeaders = http.Header{
 	"Cache-Control": {"private, no-cache"}, "Referrer-Policy": {"no-referrer"},
 	"X-Content-Type-Options": {"nosniff"}, "X-Robots-Tag": {"noindex"},
 }
 
 func (l *link) serve() {
-	maps.Copy(l.out.Header(), onLinks)
+	maps.Copy(l.out.Header(), linkHeaders)
 	var err error
 	switch folder := l.key == "" || strings.HasSuffix(l.key, "/"); {
 	case l.in.Method != http.MethodGet && l.in.Method != http.MethodHead:
 		l.out.Header().Set("Allow", "GET, HEAD")
-		l.refuse(http.StatusMethodNotAllowed, "Links are for downloads only.")
+		l.writeError(http.StatusMethodNotAllowed, "Links are for downloads only.")
 		return
 	case l.bucket == "" || l.key == "" && !strings.HasSuffix(l.in.URL.Path, "/"):
-		err = errEnded
+		err = errLinkExpired
 	case folder:
-		err = l.folder()
+		err = l.serveFolder()
 	default:
-		err = l.object()
+		err = l.serveObject()
 	}
 	if err == nil {
 		return
@@ -77,19 +77,19 @@ func (l *link) serve() {
 		panic(http.ErrAbortHandler) // the client has disconnected
 	case !known || e.Status >= 500:
 		l.out.Header().Set("Retry-After", "1")
-		l.refuse(http.StatusServiceUnavailable, "The files cannot be reached at the moment. Please try again.")
+		l.writeError(http.StatusServiceUnavailable, "The files cannot be reached at the moment. Please try again.")
 	default:
-		l.refuse(e.Status, e.Message)
+		l.writeError(e.Status, e.Message)
 	}
 }
 
 var (
-	errEnded = refusal(iam.AccessDenied, http.StatusForbidden, "This link has expired or was revoked, or its address is incomplete. Ask the sender for a new link.")
-	errNone  = refusal("NoSuchKey", http.StatusNotFound, "The file does not exist.")
+	errLinkExpired  = newS3Error(iam.AccessDenied, http.StatusForbidden, "This link has expired or was revoked, or its address is incomplete. Ask the sender for a new link.")
+	errLinkNotFound = newS3Error("NoSuchKey", http.StatusNotFound, "The file does not exist.")
 )
 
 // writeError sends an error page to browsers, and plain text to other clients.
-func (l *link) refuse(status int, why string) {
+func (l *link) writeError(status int, why string) {
 	if isNavigation(l.in) {
 		writeErrorPage(l.out, status, why)
 		return
@@ -100,42 +100,42 @@ func (l *link) refuse(status int, why string) {
 }
 
 // linkRequestHeaders are the forwarded request headers: ranges, conditions, and the headers that policies can test.
-var carried = [...]string{"If-Match", "If-Modified-Since", "If-None-Match", "If-Range", "If-Unmodified-Since", "Range", "Referer", "User-Agent"}
+var linkRequestHeaders = [...]string{"If-Match", "If-Modified-Since", "If-None-Match", "If-Range", "If-Unmodified-Since", "Range", "Referer", "User-Agent"}
 
 // sendRequest authorizes a request with the link's key and forwards it. The caller must call finish on the exchange.
-func (l *link) ask(method, key, query string) (*exchange, error) {
+func (l *link) sendRequest(method, key, query string) (*exchange, error) {
 	in := l.in.WithContext(l.in.Context()) // a copy
 	in.Method, in.Body, in.ContentLength, in.TransferEncoding, in.RequestURI = method, http.NoBody, 0, nil, ""
 	in.Header = http.Header{}
-	for _, name := range carried {
+	for _, name := range linkRequestHeaders {
 		if values := l.in.Header[name]; values != nil {
 			in.Header[name] = values
 		}
 	}
-	in.URL = &url.URL{Path: "/" + l.bucket + "/" + key, RawPath: path(l.bucket, key), RawQuery: query}
+	in.URL = &url.URL{Path: "/" + l.bucket + "/" + key, RawPath: escapePath(l.bucket, key), RawQuery: query}
 	if key == "" {
 		in.URL.Path = "/" + l.bucket
 	}
 	x := &exchange{gateway: l.gateway, in: in, out: l.out, began: time.Now()}
-	x.identify()
+	x.setRequestID()
 	x.record.Status = http.StatusServiceUnavailable // until there is a response
-	if err := sigv4.Presign(in, l.by, l.gateway.config.Region, sigv4.S3, 60, iam.At(x.began)); err != nil {
+	if err := sigv4.Presign(in, l.linkKey, l.gateway.config.Region, sigv4.S3, 60, iam.At(x.began)); err != nil {
 		return x, err
 	}
 	in.RequestURI = in.URL.RequestURI()
 	err := x.authorize()
 	if err == nil {
-		err = x.refuseAmbiguous()
+		err = x.checkAmbiguousKeys()
 	}
 	if e, known := errors.AsType[*sigv4.Error](err); known && e.Status < 500 {
 		x.record.Status, x.record.Code = e.Status, e.Code
-		return x, errEnded // one error for all causes, so that an invalid link reveals nothing
+		return x, errLinkExpired // one error for all causes, so that an invalid link reveals nothing
 	}
 	if err != nil {
 		return x, err
 	}
 	l.expires = x.decision.KeyExpires
-	out, err := x.request()
+	out, err := x.buildRequest()
 	if err == nil {
 		err = x.forward(out)
 	}
@@ -145,7 +145,7 @@ func (l *link) ask(method, key, query string) (*exchange, error) {
 	x.record.Status = x.response.StatusCode
 	switch status := x.response.StatusCode; {
 	case status == http.StatusNotFound:
-		err = errNone
+		err = errLinkNotFound
 	case status >= 400 && status != http.StatusPreconditionFailed && status != http.StatusRequestedRangeNotSatisfiable:
 		err = fmt.Errorf("the S3 server returned %s", x.response.Status)
 	}
@@ -156,20 +156,20 @@ func (l *link) ask(method, key, query string) (*exchange, error) {
 }
 
 // linkObjectHeaders are the relayed response headers. Other metadata is visible only to the owner.
-var told = [...]string{
+var linkObjectHeaders = [...]string{
 	"Accept-Ranges", "Content-Encoding", "Content-Language", "Content-Length", "Content-Range", "Content-Type", "Etag", "Last-Modified",
 }
 
 // serveObject sends the linked object.
-func (l *link) object() error {
-	x, err := l.ask(l.in.Method, l.key, "")
-	defer x.end()
+func (l *link) serveObject() error {
+	x, err := l.sendRequest(l.in.Method, l.key, "")
+	defer x.finish()
 	if err != nil {
 		return err
 	}
 	answered := x.response.Header
 	x.response.Header = http.Header{}
-	for _, name := range told {
+	for _, name := range linkObjectHeaders {
 		if values := answered[name]; values != nil {
 			x.response.Header[name] = values
 		}
@@ -178,19 +178,19 @@ func (l *link) object() error {
 		x.response.Header["Content-Type"] = []string{"text/plain; charset=utf-8"}
 	}
 	how := "attachment"
-	if harmless(answered.Get("Content-Type")) && !l.in.URL.Query().Has("download") {
+	if isSafeInline(answered.Get("Content-Type")) && !l.in.URL.Query().Has("download") {
 		how = "inline"
 	}
 	name := sigv4.AppendEscaped(nil, l.key[strings.LastIndexByte(l.key, '/')+1:], false)
 	l.out.Header()["Content-Disposition"] = []string{how + "; filename*=UTF-8''" + string(name)}
 	// Without img-src, browsers still display an image, but do not request /favicon.ico.
 	l.out.Header()["Content-Security-Policy"] = []string{"default-src 'none'; style-src 'unsafe-inline'; media-src 'self'; frame-ancestors 'none'"}
-	return x.answer()
+	return x.relayResponse()
 }
 
 // isSafeInline reports whether browsers display a media type without running scripts. Other types are sent as
 // attachments, because a script could read the page's URL, which is the link, and leak it.
-func harmless(contentType string) bool {
+func isSafeInline(contentType string) bool {
 	media, _, err := mime.ParseMediaType(contentType)
 	kind, _, _ := strings.Cut(media, "/")
 	switch {
@@ -217,13 +217,13 @@ type listing struct {
 }
 
 // serveFolder streams a page with links to the folder's contents, however long the listing is.
-func (l *link) folder() error {
+func (l *link) serveFolder() error {
 	page := folderPage{out: l.out, bucket: l.bucket, prefix: l.key}
 	for next := ""; ; {
 		list, err := l.list(next)
 		switch {
 		case err != nil && page.begun:
-			breakOff(l.out, l.in)
+			abortResponse(l.out, l.in)
 		case err != nil:
 			return err
 		case !page.begun:
@@ -246,8 +246,8 @@ func (l *link) list(from string) (*listing, error) {
 	if from != "" {
 		query.Set("continuation-token", from)
 	}
-	x, err := l.ask(http.MethodGet, "", query.Encode())
-	defer x.end()
+	x, err := l.sendRequest(http.MethodGet, "", query.Encode())
+	defer x.finish()
 	if err != nil {
 		return nil, err
 	}
@@ -257,17 +257,17 @@ func (l *link) list(from string) (*listing, error) {
 		return nil, err
 	}
 	for i := range list.CommonPrefixes {
-		list.CommonPrefixes[i].Prefix = plain(list.CommonPrefixes[i].Prefix, list.EncodingType)
+		list.CommonPrefixes[i].Prefix = decodeKey(list.CommonPrefixes[i].Prefix, list.EncodingType)
 	}
 	for i := range list.Contents {
-		list.Contents[i].Key = plain(list.Contents[i].Key, list.EncodingType)
+		list.Contents[i].Key = decodeKey(list.Contents[i].Key, list.EncodingType)
 	}
 	return list, nil
 }
 
 // decodeKey decodes a key from a listing. The gateway requests URL encoding because XML cannot represent some
 // characters.
-func plain(key, encoding string) string {
+func decodeKey(key, encoding string) string {
 	if text, err := url.QueryUnescape(key); err == nil && encoding == "url" {
 		return text
 	}

@@ -30,10 +30,10 @@ func (x *exchange) serveExpiredLink(err error) bool {
 	if !expired && !ownerDenied && e.Code != sigv4.InvalidAccessKeyID {
 		return false
 	}
-	x.record.Status, x.record.Code = errEnded.Status, e.Code
-	x.identify()
-	maps.Copy(x.out.Header(), onLinks)
-	writeErrorPage(x.out, errEnded.Status, errEnded.Message)
+	x.record.Status, x.record.Code = errLinkExpired.Status, e.Code
+	x.setRequestID()
+	maps.Copy(x.out.Header(), linkHeaders)
+	writeErrorPage(x.out, errLinkExpired.Status, errLinkExpired.Message)
 	return true
 }
 

@@ -80,7 +80,7 @@ func (p *folderPage) add(list *listing) error {
 	}
 	for _, object := range list.Contents {
 		if object.Key != p.prefix { // skip the folder object itself
-			p.row(out, object.Key, sizeOf(object.Size), object.LastModified.UTC().Format("2006-01-02 15:04"))
+			p.row(out, object.Key, formatSize(object.Size), object.LastModified.UTC().Format("2006-01-02 15:04"))
 		}
 	}
 	return out.Flush()
@@ -104,7 +104,7 @@ func (p *folderPage) end() {
 }
 
 // formatSize returns a byte count in human-readable form.
-func sizeOf(bytes int64) string {
+func formatSize(bytes int64) string {
 	if bytes < 1000 {
 		return fmt.Sprintf("%d B", bytes)
 	}

@@ -31,7 +31,7 @@ type listedBucket struct {
 }
 
 // visibilityChecks are the permissions that make a bucket visible in a bucket list.
-var using = func() (all []protocol.Context) {
+var visibilityChecks = func() (all []protocol.Context) {
 	for _, use := range access.Shows {
 		all = append(all, protocol.Context{Action: use.Action, Resource: use.On})
 	}
@@ -45,11 +45,11 @@ func (x *exchange) listBuckets() error {
 	if err != nil {
 		return err
 	}
-	list, err := everyPage(query, x.visiblePage)
-	if _, refused := errors.AsType[unsuccessful](err); refused {
-		return x.answer()
-	} else if errors.Is(err, errEndless) {
-		return x.unanswered(err)
+	list, err := fetchAllPages(query, x.visiblePage)
+	if _, refused := errors.AsType[statusError](err); refused {
+		return x.relayResponse()
+	} else if errors.Is(err, errEndlessPagination) {
+		return x.mapBackendError(err)
 	} else if err != nil {
 		return err
 	}
@@ -60,19 +60,19 @@ func (x *exchange) listBuckets() error {
 	if err != nil {
 		return err
 	}
-	return x.write(text)
+	return x.writeXML(text)
 }
 
 // visiblePage reads one page of the server's list and filters it for the caller. After a [statusError], x.response is
 // unread.
 func (x *exchange) visiblePage(query url.Values, page *buckets) error {
-	header := x.header()
+	header := x.buildHeader()
 	header[contentSum] = []string{sigv4.UnsignedPayload}
-	if err := x.forward(x.to(http.MethodGet, "", "", header, encoded(query))); err != nil {
+	if err := x.forward(x.newBackendRequest(http.MethodGet, "", "", header, encodeQuery(query))); err != nil {
 		return err
 	}
 	if x.response.StatusCode != http.StatusOK {
-		return unsuccessful(x.response.StatusCode)
+		return statusError(x.response.StatusCode)
 	}
 	defer x.response.Body.Close()
 	text, err := io.ReadAll(io.LimitReader(x.response.Body, maxListed))
@@ -80,18 +80,18 @@ func (x *exchange) visiblePage(query url.Values, page *buckets) error {
 		err = page.read(text)
 	}
 	if err != nil {
-		return x.unanswered(err)
+		return x.mapBackendError(err)
 	}
 	if page.XMLName.Local != "ListAllMyBucketsResult" {
-		return x.unanswered(errors.New("the bucket list has the unexpected root element " + page.XMLName.Local))
+		return x.mapBackendError(errors.New("the bucket list has the unexpected root element " + page.XMLName.Local))
 	}
-	page.Buckets, err = x.visible(page.Buckets)
+	page.Buckets, err = x.filterVisible(page.Buckets)
 	return err
 }
 
 // serveLocation responds with the region that clients must sign for. The server may use another name.
-func (x *exchange) location() error {
-	out, err := x.request()
+func (x *exchange) serveLocation() error {
+	out, err := x.buildRequest()
 	if err == nil {
 		err = x.forward(out)
 	}
@@ -99,26 +99,26 @@ func (x *exchange) location() error {
 		return err
 	}
 	if x.response.StatusCode != http.StatusOK {
-		return x.answer()
+		return x.relayResponse()
 	}
 	x.response.Body.Close()
 	region := x.gateway.config.Region
 	if region == "us-east-1" { // S3 reports this region as empty
 		region = ""
 	}
-	return x.write([]byte(xml.Header + `<LocationConstraint xmlns="http://s3.amazonaws.com/doc/2006-03-01/">` + region + "</LocationConstraint>"))
+	return x.writeXML([]byte(xml.Header + `<LocationConstraint xmlns="http://s3.amazonaws.com/doc/2006-03-01/">` + region + "</LocationConstraint>"))
 }
 
 // filterVisible returns the buckets that are visible to the caller.
-func (x *exchange) visible(all []listedBucket) (seen []listedBucket, err error) {
-	claim, err := streaming.Parse(&x.seen, iam.At(x.began))
+func (x *exchange) filterVisible(all []listedBucket) (seen []listedBucket, err error) {
+	claim, err := streaming.Parse(&x.signedRequest, iam.At(x.began))
 	if err != nil {
 		return nil, err
 	}
 	expires, _ := strconv.ParseInt(x.in.URL.Query().Get("X-Amz-Expires"), 10, 64)
 	q := sidecar.Attested{
-		Claim: claim.Attest(expires), Contexts: using,
-		Remote: x.question.Remote, Secure: x.question.Secure, TLSVersion: x.question.TLSVersion,
+		Claim: claim.Attest(expires), Contexts: visibilityChecks,
+		Remote: x.authzRequest.Remote, Secure: x.authzRequest.Secure, TLSVersion: x.authzRequest.TLSVersion,
 	}
 	names := make([]string, len(all))
 	for n, b := range all {
@@ -127,7 +127,7 @@ func (x *exchange) visible(all []listedBucket) (seen []listedBucket, err error) 
 	var d sidecar.Decision
 	sees := x.gateway.config.Sidecar.SeesBuckets(x.in.Context(), &q, names, &d)
 	if len(sees) != len(all) {
-		return nil, denied(&d)
+		return nil, newDenialError(&d)
 	}
 	for n, b := range all {
 		if sees[n] {

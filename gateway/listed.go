@@ -12,7 +12,7 @@ import (
 // to package xml. For 2,000 buckets, this saves 75% of the gateway's time.
 
 // bucketsPlaceholder is a placeholder for the buckets in plain form while package xml parses the rest of the list.
-const stand = "<Bucket><Name>\u2026</Name></Bucket>"
+const bucketsPlaceholder = "<Bucket><Name>\u2026</Name></Bucket>"
 
 // read parses a ListBuckets response.
 func (l *buckets) read(text []byte) error {
@@ -38,7 +38,7 @@ func cutPlain(text string) (plain []listedBucket, around string) {
 	for {
 		b, behind, ok := plainBucket(rest)
 		if !ok {
-			return plain, before + "<Buckets>" + stand + rest
+			return plain, before + "<Buckets>" + bucketsPlaceholder + rest
 		}
 		plain, rest = append(plain, b), behind
 	}
@@ -54,7 +54,7 @@ func plainBucket(text string) (b listedBucket, rest string, ok bool) {
 		}
 		name, rest, _ = strings.Cut(rest, ">")
 		value, rest, _ = strings.Cut(rest, "<")
-		if rest, ok = strings.CutPrefix(rest, "/"+name+">"); !ok || strings.ContainsFunc(value, notPlain) {
+		if rest, ok = strings.CutPrefix(rest, "/"+name+">"); !ok || strings.ContainsFunc(value, isNotPlain) {
 			return b, text, false
 		}
 		switch name {
@@ -71,7 +71,7 @@ func plainBucket(text string) (b listedBucket, rest string, ok bool) {
 	return b, strings.TrimPrefix(rest, "</Bucket>"), ok
 }
 
-func notPlain(r rune) bool { return r < ' ' || r > '~' || r == '&' || r == '>' }
+func isNotPlain(r rune) bool { return r < ' ' || r > '~' || r == '&' || r == '>' }
 
 // text returns the list as the XML of a ListBuckets response.
 func (l buckets) text() ([]byte, error) {
@@ -89,10 +89,10 @@ func (l buckets) text() ([]byte, error) {
 	b.WriteString(open)
 	for i := range all {
 		b.WriteString("<Bucket>")
-		element(&b, "Name", all[i].Name)
-		element(&b, "CreationDate", all[i].CreationDate)
+		writeElement(&b, "Name", all[i].Name)
+		writeElement(&b, "CreationDate", all[i].CreationDate)
 		if all[i].BucketRegion != "" {
-			element(&b, "BucketRegion", all[i].BucketRegion)
+			writeElement(&b, "BucketRegion", all[i].BucketRegion)
 		}
 		b.WriteString("</Bucket>")
 	}
@@ -101,7 +101,7 @@ func (l buckets) text() ([]byte, error) {
 	return b.Bytes(), nil
 }
 
-func element(b *bytes.Buffer, name, value string) {
+func writeElement(b *bytes.Buffer, name, value string) {
 	for _, part := range []string{"<", name, ">"} {
 		b.WriteString(part)
 	}

@@ -26,10 +26,10 @@ import (
 // The pause between scans is at least ten seconds and at most a day. A new bucket, or a bucket with a new quota, is
 // measured within ten seconds.
 const (
-	quotaRest    = 19
-	shownRest    = 99
-	measureLeast = 10 * time.Second
-	measureMost  = 24 * time.Hour
+	quotaPauseFactor   = 19
+	displayPauseFactor = 99
+	minMeasurePause    = 10 * time.Second
+	maxMeasurePause    = 24 * time.Hour
 	// nearlyFull is the percentage of a quota at which operators are warned.
 	nearlyFull = 80
 	// maxListed is the maximum size in bytes of one page of a listing.
@@ -37,32 +37,32 @@ const (
 )
 
 // scanState is the state of one scan loop: for buckets with quotas, or for buckets without.
-type measured struct {
-	shown   bool                 // the loop scans buckets without quotas
-	buckets map[string]bool      // the buckets of the last scan; true if measured
-	full    map[string]bool      // a quota warning was logged
-	failed  map[string]time.Time // when to retry a failed measurement
-	newOnly bool                 // skip buckets that were already measured
-	failing bool                 // the current failure was logged
+type scanState struct {
+	displayOnly bool                 // the loop scans buckets without quotas
+	buckets     map[string]bool      // the buckets of the last scan; true if measured
+	full        map[string]bool      // a quota warning was logged
+	failed      map[string]time.Time // when to retry a failed measurement
+	newOnly     bool                 // skip buckets that were already measured
+	failing     bool                 // the current failure was logged
 }
 
-func newMeasured(shown bool) *measured {
-	return &measured{shown: shown, buckets: map[string]bool{}, full: map[string]bool{}, failed: map[string]time.Time{}}
+func newScanState(shown bool) *scanState {
+	return &scanState{displayOnly: shown, buckets: map[string]bool{}, full: map[string]bool{}, failed: map[string]time.Time{}}
 }
 
 // pauseAfter returns the pause after a scan of the given duration.
-func (m *measured) rest(took time.Duration) time.Duration {
-	share := time.Duration(quotaRest)
-	if m.shown {
-		share = shownRest
+func (m *scanState) pauseAfter(took time.Duration) time.Duration {
+	share := time.Duration(quotaPauseFactor)
+	if m.displayOnly {
+		share = displayPauseFactor
 	}
-	return min(max(share*took, measureLeast), measureMost)
+	return min(max(share*took, minMeasurePause), maxMeasurePause)
 }
 
 // isDue reports whether a bucket needs to be measured now.
-func (m *measured) due(name string, a protocol.StoredAnswer) bool {
+func (m *scanState) isDue(name string, a protocol.StoredAnswer) bool {
 	wanted, isNew := a.Measure, a.New
-	if m.shown {
+	if m.displayOnly {
 		wanted, isNew = a.Shown, !m.buckets[name]
 	}
 	return wanted && (!m.newOnly || isNew && time.Now().After(m.failed[name]))
@@ -73,12 +73,12 @@ func (m *measured) due(name string, a protocol.StoredAnswer) bool {
 func (g *Gateway) Measure(ctx context.Context) {
 	var both sync.WaitGroup
 	for _, shown := range []bool{false, true} {
-		both.Go(func() { g.keepMeasuring(ctx, newMeasured(shown)) })
+		both.Go(func() { g.runScanLoop(ctx, newScanState(shown)) })
 	}
 	both.Wait()
 }
 
-func (g *Gateway) keepMeasuring(ctx context.Context, known *measured) {
+func (g *Gateway) runScanLoop(ctx context.Context, known *scanState) {
 	var again time.Time // the time of the next full scan
 	for ctx.Err() == nil {
 		began := time.Now()
@@ -89,10 +89,10 @@ func (g *Gateway) keepMeasuring(ctx context.Context, known *measured) {
 		}
 		known.failing = err != nil
 		if !known.newOnly {
-			again = time.Now().Add(known.rest(time.Since(began)))
+			again = time.Now().Add(known.pauseAfter(time.Since(began)))
 		}
 		select {
-		case <-time.After(measureLeast):
+		case <-time.After(minMeasurePause):
 		case <-ctx.Done():
 		}
 	}
@@ -100,8 +100,8 @@ func (g *Gateway) keepMeasuring(ctx context.Context, known *measured) {
 
 // measureAll measures the due buckets of one scan loop. If the sidecar needs no such measurements, the S3 server gets
 // no request.
-func (g *Gateway) measureAll(ctx context.Context, known *measured) error {
-	if wanted, err := g.config.Sidecar.Stored(ctx, []protocol.Stored{{}}); err != nil || !wanted[0].Measure && !known.shown || !wanted[0].Shown && known.shown {
+func (g *Gateway) measureAll(ctx context.Context, known *scanState) error {
+	if wanted, err := g.config.Sidecar.Stored(ctx, []protocol.Stored{{}}); err != nil || !wanted[0].Measure && !known.displayOnly || !wanted[0].Shown && known.displayOnly {
 		return err
 	}
 	all, err := g.allBuckets(ctx)
@@ -121,7 +121,7 @@ func (g *Gateway) measureAll(ctx context.Context, known *measured) error {
 		}
 	}
 	known.buckets = there
-	if !known.shown {
+	if !known.displayOnly {
 		if _, err := g.config.Sidecar.Stored(ctx, []protocol.Stored{{Measured: true}}); err != nil {
 			return err
 		}
@@ -133,7 +133,7 @@ func (g *Gateway) measureAll(ctx context.Context, known *measured) error {
 			return err
 		}
 		for n := range part {
-			if known.due(part[n].Bucket, wanted[n]) {
+			if known.isDue(part[n].Bucket, wanted[n]) {
 				due = append(due, part[n].Bucket)
 			}
 		}
@@ -143,7 +143,7 @@ func (g *Gateway) measureAll(ctx context.Context, known *measured) error {
 		began := time.Now()
 		delete(known.failed, name)
 		if err := g.measure(ctx, name, known); err != nil {
-			known.failed[name] = time.Now().Add(known.rest(time.Since(began)))
+			known.failed[name] = time.Now().Add(known.pauseAfter(time.Since(began)))
 			failed = errors.Join(failed, err)
 			continue
 		}
@@ -152,8 +152,8 @@ func (g *Gateway) measureAll(ctx context.Context, known *measured) error {
 	return failed
 }
 
-func (g *Gateway) measure(ctx context.Context, bucket string, known *measured) error {
-	size, err := g.sizeOf(ctx, bucket)
+func (g *Gateway) measure(ctx context.Context, bucket string, known *scanState) error {
+	size, err := g.readBucketSize(ctx, bucket)
 	if err != nil {
 		return fmt.Errorf("bucket %s: %w", bucket, err)
 	}
@@ -170,9 +170,9 @@ func (g *Gateway) measure(ctx context.Context, bucket string, known *measured) e
 }
 
 // readBucketSize returns the usage that the S3 server reports for a bucket, or else sums its listing.
-func (g *Gateway) sizeOf(ctx context.Context, bucket string) (protocol.Stored, error) {
+func (g *Gateway) readBucketSize(ctx context.Context, bucket string) (protocol.Stored, error) {
 	size := protocol.Stored{Bucket: bucket, Measured: true}
-	server, err := g.server(ctx)
+	server, err := g.backendDialect(ctx)
 	if err != nil {
 		return size, err
 	}
@@ -207,13 +207,13 @@ func (g *Gateway) sizeOf(ctx context.Context, bucket string) (protocol.Stored, e
 		}
 		query.Set("continuation-token", page.Next)
 	}
-	parts, err := g.partsOf(ctx, bucket)
+	parts, err := g.sumUploadParts(ctx, bucket)
 	size.Bytes += parts
 	return size, err
 }
 
 // sumUploadParts returns the size in bytes of incomplete multipart uploads.
-func (g *Gateway) partsOf(ctx context.Context, bucket string) (bytes uint64, err error) {
+func (g *Gateway) sumUploadParts(ctx context.Context, bucket string) (bytes uint64, err error) {
 	query := url.Values{"uploads": {""}, "max-uploads": {"1000"}, "encoding-type": {"url"}}
 	for {
 		var page struct {
@@ -229,12 +229,12 @@ func (g *Gateway) partsOf(ctx context.Context, bucket string) (bytes uint64, err
 		if _, err := g.read(ctx, http.MethodGet, bucket, "", query, &page); err != nil {
 			return bytes, err
 		}
-		page.NextKey = plain(page.NextKey, page.Encoding)
+		page.NextKey = decodeKey(page.NextKey, page.Encoding)
 		for _, u := range page.Uploads {
 			var parts struct {
 				Parts []struct{ Size uint64 } `xml:"Part"`
 			}
-			_, err := g.read(ctx, http.MethodGet, bucket, plain(u.Key, page.Encoding), url.Values{"uploadId": {u.ID}, "max-parts": {"10000"}}, &parts)
+			_, err := g.read(ctx, http.MethodGet, bucket, decodeKey(u.Key, page.Encoding), url.Values{"uploadId": {u.ID}, "max-parts": {"10000"}}, &parts)
 			if err != nil && ctx.Err() != nil {
 				return bytes, err // other errors are ignored: the upload may have been completed or aborted
 			}
@@ -251,18 +251,18 @@ func (g *Gateway) partsOf(ctx context.Context, bucket string) (bytes uint64, err
 }
 
 // errUncountable rejects a multipart upload that the server would list under a wrong key.
-var errUncountable = refusal(sigv4.InvalidArgument, http.StatusBadRequest,
+var errUncountable = newS3Error(sigv4.InvalidArgument, http.StatusBadRequest,
 	"The key has a control character. The bucket has a quota, and the S3 server does not report the part sizes of such an object. Upload the object in a single request.")
 
 // checkQuotaCountable rejects a multipart upload whose parts cannot be counted toward a quota, because XML cannot
 // represent its key.
-func (x *exchange) countable() error {
-	if !x.server.garbles() || !strings.ContainsFunc(x.decision.Key, unicode.IsControl) {
+func (x *exchange) checkQuotaCountable() error {
+	if !x.server.mayCorruptUploadKeys() || !strings.ContainsFunc(x.decision.Key, unicode.IsControl) {
 		return nil
 	}
 	switch x.operation() {
 	case s3.OpCreateMultipartUpload, s3.OpUploadPart, s3.OpUploadPartCopy:
-		counts, err := x.room(protocol.Stored{Bucket: x.decision.Bucket, Added: true})
+		counts, err := x.updateQuota(protocol.Stored{Bucket: x.decision.Bucket, Added: true})
 		if err == nil && counts.Measure {
 			err = errUncountable
 		}
@@ -272,15 +272,15 @@ func (x *exchange) countable() error {
 }
 
 // statusError is the status of a response other than 200.
-type unsuccessful int
+type statusError int
 
-func (status unsuccessful) Error() string {
+func (status statusError) Error() string {
 	return fmt.Sprintf("the S3 server returned %d %s", int(status), http.StatusText(int(status)))
 }
 
 // read sends a request signed with the gateway's own key, and decodes the XML response into into, unless that is nil.
 func (g *Gateway) read(ctx context.Context, method, bucket, key string, query url.Values, into any) (http.Header, error) {
-	r := g.to(ctx, method, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, encoded(query))
+	r := g.newBackendRequest(ctx, method, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, encodeQuery(query))
 	if err := g.signer.Sign(r, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 		return nil, err
 	}
@@ -290,7 +290,7 @@ func (g *Gateway) read(ctx context.Context, method, bucket, key string, query ur
 	}
 	defer response.Body.Close()
 	if response.StatusCode != http.StatusOK {
-		return nil, unsuccessful(response.StatusCode)
+		return nil, statusError(response.StatusCode)
 	}
 	if into != nil {
 		err = xml.NewDecoder(io.LimitReader(response.Body, maxListed)).Decode(into)

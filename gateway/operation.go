@@ -24,18 +24,18 @@ func (x *exchange) operation() s3.Operation {
 
 // refundQuota releases the quota usage of a failed write. If the server may have stored the data, it counts until the
 // next scan.
-func (x *exchange) takeBack() {
+func (x *exchange) refundQuota() {
 	r := &x.record
-	failed := r.Status >= 400 && !x.doubtful || r.Status == 0 && x.body != nil && !x.body.whole.Load()
-	if !x.fills || !failed {
+	failed := r.Status >= 400 && !x.outcomeUnknown || r.Status == 0 && x.body != nil && !x.body.whole.Load()
+	if !x.quotaCharged || !failed {
 		return
 	}
 	s := protocol.Stored{Bucket: x.decision.Bucket, Failed: true, Bytes: x.copied, Age: uint32(time.Since(x.began).Milliseconds())}
 	switch x.operation() {
 	case s3.OpPutObject:
-		s.Bytes, s.Objects = x.announced(), 1
+		s.Bytes, s.Objects = x.declaredSize(), 1
 	case s3.OpUploadPart:
-		s.Bytes = x.announced()
+		s.Bytes = x.declaredSize()
 	case s3.OpCopyObject:
 		s.Objects = 1
 	case s3.OpCompleteMultipartUpload:
@@ -48,7 +48,7 @@ func (x *exchange) takeBack() {
 }
 
 // declaredSize returns the content length that an upload declares.
-func (x *exchange) announced() uint64 {
+func (x *exchange) declaredSize() uint64 {
 	if strings.HasPrefix(x.in.Header.Get(contentSum), "STREAMING-") {
 		size, _ := strconv.ParseUint(x.in.Header.Get("X-Amz-Decoded-Content-Length"), 10, 63)
 		return size

@@ -17,30 +17,30 @@ const (
 
 // checkBucketOwner denies an allowed request if a bucket does not belong to the expected owner. It skips denied
 // requests, so that they do not reveal the owner.
-func (x *exchange) owned() error {
+func (x *exchange) checkBucketOwner() error {
 	d := &x.decision
-	allowed := d.Allowed() || slices.ContainsFunc(x.listed, func(o object) bool { return o.refusal == nil })
+	allowed := d.Allowed() || slices.ContainsFunc(x.listed, func(o object) bool { return o.denial == nil })
 	if !allowed || d.Bucket == "" || d.Action == "s3:CreateBucket" {
 		return nil
 	}
-	err := x.belongs(expectedOwner, d.BucketAccount)
+	err := x.checkExpectedOwner(expectedOwner, d.BucketAccount)
 	if err == nil && d.CopySource != "" {
-		err = x.belongs(expectedSourceOwner, d.SourceAccount)
+		err = x.checkExpectedOwner(expectedSourceOwner, d.SourceAccount)
 	}
 	return err
 }
 
 // checkExpectedOwner compares a bucket's owner with each account in a header.
-func (x *exchange) belongs(field string, owner iam.AccountID) error {
-	for _, expected := range x.given(field) {
+func (x *exchange) checkExpectedOwner(field string, owner iam.AccountID) error {
+	for _, expected := range x.fieldValues(field) {
 		switch account := iam.AccountID(expected); {
 		case !account.Valid():
-			return refusal("InvalidBucketOwnerAWSAccountID", http.StatusBadRequest,
+			return newS3Error("InvalidBucketOwnerAWSAccountID", http.StatusBadRequest,
 				fmt.Sprintf("%s is %q; it must be an account number, which has 12 digits.", field, expected))
 		case owner == "":
 			return errOldSidecar
 		case account != owner:
-			return refusal(iam.AccessDenied, http.StatusForbidden,
+			return newS3Error(iam.AccessDenied, http.StatusForbidden,
 				fmt.Sprintf("The bucket does not belong to account %s, which %s specifies.", account, field))
 		}
 	}

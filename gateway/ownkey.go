@@ -14,7 +14,7 @@ import (
 
 // signatureErrorHints maps the codes with which an S3 server rejects the gateway's own signature to what the operator
 // must check. The client's signature was already verified, so the client must not receive these codes.
-var toMend = map[iam.Code]string{
+var signatureErrorHints = map[iam.Code]string{
 	sigv4.InvalidAccessKeyID: "backend_key_file", iam.SignatureDoesNotMatch: "backend_key_file", "InvalidSecurity": "backend_key_file", "Unauthorized": "backend_key_file",
 	"ExpiredToken": "backend_key_file", "InvalidToken": "backend_key_file", "InvalidTokenId": "backend_key_file", "TokenRefreshRequired": "backend_key_file",
 	"InvalidClientTokenId":             "backend_key_file",
@@ -22,8 +22,8 @@ var toMend = map[iam.Code]string{
 }
 
 // signatureErrorHint returns what the operator must check, or "" if the server did not reject the gateway's signature.
-func toCheck(code iam.Code, message string) string {
-	check := toMend[code]
+func signatureErrorHint(code iam.Code, message string) string {
+	check := signatureErrorHints[code]
 	switch {
 	case check == "backend_key_file" && strings.Contains(strings.ToLower(message), "region"): // versitygw
 		return "region"
@@ -35,7 +35,7 @@ func toCheck(code iam.Code, message string) string {
 
 // recordKeyRejection reports whether an error document rejects the gateway's own signature. If so, it records and logs
 // the rejection.
-func (g *Gateway) blame(document []byte) bool {
+func (g *Gateway) recordKeyRejection(document []byte) bool {
 	var cause struct {
 		Code    iam.Code
 		Message string
@@ -43,7 +43,7 @@ func (g *Gateway) blame(document []byte) bool {
 	if err := xml.Unmarshal(document, &cause); err != nil {
 		return false
 	}
-	check := toCheck(cause.Code, cause.Message)
+	check := signatureErrorHint(cause.Code, cause.Message)
 	if cause.Code == iam.AccessDenied && g.signer.isExpired() { // Ceph gives no other reason for an expired session
 		check = "backend_key_file"
 	}
@@ -57,10 +57,10 @@ func (g *Gateway) blame(document []byte) bool {
 
 // checkKeyAccepted returns an error if the server rejected the gateway's own signature. Any other error response stays
 // in x.response.
-func (x *exchange) ownKeyWorks(asked *http.Request) error {
+func (x *exchange) checkKeyAccepted(asked *http.Request) error {
 	refused := x.response
 	if asked.Method == http.MethodHead { // a HEAD response has no error document
-		again := x.to(http.MethodGet, x.decision.Bucket, "", http.Header{contentSum: {sigv4.UnsignedPayload}}, "location")
+		again := x.newBackendRequest(http.MethodGet, x.decision.Bucket, "", http.Header{contentSum: {sigv4.UnsignedPayload}}, "location")
 		if err := x.gateway.signer.Sign(again, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 			return err
 		}
@@ -70,12 +70,12 @@ func (x *exchange) ownKeyWorks(asked *http.Request) error {
 		defer x.response.Body.Close()
 	}
 	text, _ := io.ReadAll(io.LimitReader(x.response.Body, maxDocument)) // a read error recurs when the body is relayed
-	x.response.Body = readAgain(text, x.response.Body)
+	x.response.Body = prependBody(text, x.response.Body)
 	x.response = refused
-	if !x.gateway.blame(text) {
+	if !x.gateway.recordKeyRejection(text) {
 		return nil
 	}
 	refused.Body.Close()
-	return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable,
+	return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable,
 		"The S3 server does not accept the gateway's own access key. An administrator can find the setting to check in the gateway's log.")
 }

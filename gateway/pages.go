@@ -19,10 +19,10 @@ const (
 	maxPages = 1000
 )
 
-var errEndless = errors.New("the pagination of the bucket list does not terminate")
+var errEndlessPagination = errors.New("the pagination of the bucket list does not terminate")
 
 // fetchAllPages follows continuation tokens and returns the buckets of all pages. read fetches one page.
-func everyPage(query url.Values, read func(url.Values, *buckets) error) (all buckets, err error) {
+func fetchAllPages(query url.Values, read func(url.Values, *buckets) error) (all buckets, err error) {
 	for range maxPages {
 		var page buckets
 		if err := read(query, &page); err != nil {
@@ -39,12 +39,12 @@ func everyPage(query url.Values, read func(url.Values, *buckets) error) (all buc
 		}
 		query.Set("continuation-token", page.Token)
 	}
-	return all, errEndless
+	return all, errEndlessPagination
 }
 
 // allBuckets lists all buckets of the S3 server with the gateway's own key.
 func (g *Gateway) allBuckets(ctx context.Context) ([]listedBucket, error) {
-	all, err := everyPage(url.Values{}, func(query url.Values, page *buckets) error {
+	all, err := fetchAllPages(url.Values{}, func(query url.Values, page *buckets) error {
 		_, err := g.read(ctx, http.MethodGet, "", "", query, page)
 		return err
 	})
@@ -54,8 +54,8 @@ func (g *Gateway) allBuckets(ctx context.Context) ([]listedBucket, error) {
 // wantedPage is the page of buckets that a client requests. The gateway paginates the list itself, after filtering it,
 // because the server's continuation token can be the name of a bucket that the client is not allowed to see.
 type wantedPage struct {
-	after string // the last name on the previous page
-	most  int    // the page size; zero means unlimited
+	after      string // the last name on the previous page
+	maxBuckets int    // the page size; zero means unlimited
 }
 
 // pageOf returns the page that a client's query requests, and the query to send to the server.
@@ -67,8 +67,8 @@ func pageOf(asked url.Values) (want wantedPage, query url.Values, err error) {
 		}
 	}
 	if asked.Has("max-buckets") {
-		if want.most, err = strconv.Atoi(asked.Get("max-buckets")); err != nil || want.most < 1 || want.most > maxPage {
-			return want, nil, refusal(sigv4.InvalidArgument, http.StatusBadRequest, "Argument max-buckets must be an integer between 1 and 10000.")
+		if want.maxBuckets, err = strconv.Atoi(asked.Get("max-buckets")); err != nil || want.maxBuckets < 1 || want.maxBuckets > maxPage {
+			return want, nil, newS3Error(sigv4.InvalidArgument, http.StatusBadRequest, "Argument max-buckets must be an integer between 1 and 10000.")
 		}
 		query.Set("max-buckets", strconv.Itoa(maxPage)) // Amazon S3 rejects unpaginated requests from accounts with a higher bucket quota
 	}
@@ -82,7 +82,7 @@ func (w wantedPage) cut(list *buckets) {
 	}
 	list.Buckets = slices.DeleteFunc(list.Buckets, func(b listedBucket) bool { return b.Name <= w.after })
 	slices.SortFunc(list.Buckets, func(a, b listedBucket) int { return cmp.Compare(a.Name, b.Name) })
-	if w.most > 0 && len(list.Buckets) > w.most {
-		list.Buckets, list.Token = list.Buckets[:w.most], list.Buckets[w.most-1].Name
+	if w.maxBuckets > 0 && len(list.Buckets) > w.maxBuckets {
+		list.Buckets, list.Token = list.Buckets[:w.maxBuckets], list.Buckets[w.maxBuckets-1].Name
 	}
 }

@@ -6,48 +6,48 @@ import (
 )
 
 // preflightHeaders are the request headers of a CORS preflight.
-var asked = [...]string{"Origin", "Access-Control-Request-Method", "Access-Control-Request-Headers"}
+var preflightHeaders = [...]string{"Origin", "Access-Control-Request-Method", "Access-Control-Request-Headers"}
 
 // preflight forwards a CORS preflight. Browsers do not sign it, and the server responds according to the bucket's CORS
 // rules, as AWS does. The gateway forwards it unsigned too, with only the path and [preflightHeaders].
 func (x *exchange) preflight() error {
 	x.in.RequestURI, _, _ = strings.Cut(x.in.RequestURI, "?") // a presigned query belongs to the actual request
-	x.ask()                                                   // resolves the bucket and key
+	x.requestDecision()                                       // resolves the bucket and key
 	d := &x.decision
-	x.record.about(d)
+	x.record.setDecision(d)
 	if d.Bucket == "" {
-		return denied(d)
+		return newDenialError(d)
 	}
-	if err := x.refuseAmbiguous(); err != nil {
+	if err := x.checkAmbiguousKeys(); err != nil {
 		return err
 	}
 	header := http.Header{"User-Agent": {""}}
-	for _, name := range asked {
+	for _, name := range preflightHeaders {
 		if values := x.in.Header[name]; values != nil {
 			header[name] = values
 		}
 	}
-	if err := x.send(x.to(http.MethodOptions, d.Bucket, d.Key, header, "")); err != nil {
+	if err := x.send(x.newBackendRequest(http.MethodOptions, d.Bucket, d.Key, header, "")); err != nil {
 		return err
 	}
-	return x.answer()
+	return x.relayResponse()
 }
 
 // addCORSHeaders adds CORS headers to a response that the gateway generated. The server has the bucket's CORS rules,
 // so the gateway obtains the headers with a preflight.
-func (x *exchange) readable() {
+func (x *exchange) addCORSHeaders() {
 	origin := x.in.Header["Origin"]
 	if x.console || origin == nil || x.decision.Bucket == "" || x.in.Method == http.MethodOptions {
 		return
 	}
 	header := http.Header{"User-Agent": {""}, "Origin": origin, "Access-Control-Request-Method": {x.in.Method}}
-	told, err := x.gateway.config.Transport.RoundTrip(x.to(http.MethodOptions, x.decision.Bucket, "", header, ""))
+	told, err := x.gateway.config.Transport.RoundTrip(x.newBackendRequest(http.MethodOptions, x.decision.Bucket, "", header, ""))
 	if err != nil {
 		return // send the response without CORS headers
 	}
 	told.Body.Close()
 	for name, values := range told.Header {
-		if aboutOrigins(name) {
+		if isCORSHeader(name) {
 			x.out.Header()[name] = values
 		}
 	}

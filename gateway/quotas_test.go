@@ -51,10 +51,10 @@ func TestQuotasHold(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				g.known.Store(&dialect{})
+				g.detected.Store(&dialect{})
 				gateway = g
 			})
-			known := newMeasured(false)
+			known := newScanState(false)
 			measure := func() {
 				t.Helper()
 				settle(t)
@@ -148,10 +148,10 @@ func TestBucketsWithoutAQuotaAreMeasured(t *testing.T) {
 				if err != nil {
 					t.Fatal(err)
 				}
-				g.known.Store(&dialect{})
+				g.detected.Store(&dialect{})
 				gateway = g
 			})
-			known := newMeasured(true)
+			known := newScanState(true)
 			told := func(step string, want iam.Stored) {
 				t.Helper()
 				if err := gateway.measureAll(t.Context(), known); err != nil {

@@ -8,11 +8,11 @@ import (
 )
 
 // reachTimeout is the timeout of a health or credential check of the S3 server.
-const reachTime = 2 * time.Second
+const reachTimeout = 2 * time.Second
 
 // Reach returns an error if the S3 server does not respond, or if it rejects the gateway's credentials.
 func (g *Gateway) Reach(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, reachTime)
+	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
 	question, err := http.NewRequestWithContext(ctx, http.MethodHead, g.config.Backend.String(), nil)
 	if err != nil {

@@ -33,7 +33,7 @@ type Record struct {
 	flowed uint64 // bytes of Sent already charged to bandwidth limits
 }
 
-func (r *Record) about(d *sidecar.Decision) {
+func (r *Record) setDecision(d *sidecar.Decision) {
 	r.Principal, r.AccessKey, r.Action, r.Bucket, r.Key = d.Principal, d.AccessKey, d.Action, d.Bucket, d.Key
 	r.Refused, r.Account = !d.Allowed(), d.Account
 	if !r.Refused && d.BucketAccount != "" && d.Action != "s3:CreateBucket" { // a bucket being created has no owner yet
@@ -42,7 +42,7 @@ func (r *Record) about(d *sidecar.Decision) {
 }
 
 // finish completes the request's record, adds it to the traffic counters and passes it to [Config.Observe].
-func (x *exchange) end() {
+func (x *exchange) finish() {
 	r := &x.record
 	r.Time, r.Took, r.Method = x.began, time.Since(x.began), x.in.Method
 	r.Remote = x.in.RemoteAddr
@@ -50,11 +50,11 @@ func (x *exchange) end() {
 		r.Received = x.body.read.Load()
 		x.body.answered.Store(true)
 	}
-	if x.down != nil {
-		x.settle()
-		r.flowed = x.down.moved.Load()
+	if x.downloadFlow != nil {
+		x.chargeRemainder()
+		r.flowed = x.downloadFlow.moved.Load()
 	}
-	x.takeBack()
+	x.refundQuota()
 	if x.gateway.traffic.add(r) {
 		x.gateway.report()
 	}

@@ -34,7 +34,7 @@ func (s Socket) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sid
 		answers[0], err = s.Client.Check(ctx, &check)
 	}
 	if err != nil {
-		*d = sidecar.Decision{Refusal: s.silent(ctx, err)}
+		*d = sidecar.Decision{Refusal: s.mapSidecarError(ctx, err)}
 		each(d)
 		return
 	}
@@ -62,10 +62,10 @@ func (s Socket) Witness(ctx context.Context, q *sidecar.Request) (string, error)
 	check.Witness = true
 	answer, err := s.Client.Check(ctx, &check)
 	if err != nil {
-		return "", s.silent(ctx, err)
+		return "", s.mapSidecarError(ctx, err)
 	}
 	if d := decisionOf(&answer); !d.Allowed() {
-		return "", denied(&d)
+		return "", newDenialError(&d)
 	}
 	return answer.Object.Witness, nil
 }
@@ -77,17 +77,17 @@ func (s Socket) StoreAPI(ctx context.Context) string {
 }
 
 // mapSidecarError returns the client's error for a failed call to the sidecar.
-func (s Socket) silent(ctx context.Context, err error) *sigv4.Error {
+func (s Socket) mapSidecarError(ctx context.Context, err error) *sigv4.Error {
 	if errors.Is(err, protocol.ErrTooLarge) { // not 503, which SDKs would retry in vain
-		return refusal("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too large for the sidecar. If it is older than the gateway, update it; otherwise specify fewer objects per request.")
+		return newS3Error("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too large for the sidecar. If it is older than the gateway, update it; otherwise specify fewer objects per request.")
 	}
 	if errors.Is(err, client.ErrBusy) {
-		return refusal(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: "+err.Error()+".")
+		return newS3Error(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: "+err.Error()+".")
 	}
 	if ctx.Err() == nil { // otherwise the client has disconnected
 		s.Logger.Warn("the sidecar is not responding: start it, or correct the setting sidecar_socket", "reason", err)
 	}
-	return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar is not responding: "+err.Error())
+	return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar is not responding: "+err.Error())
 }
 
 func tlsOf(secure bool, version string) protocol.TLS {
@@ -102,7 +102,7 @@ func tlsOf(secure bool, version string) protocol.TLS {
 	return protocol.TLSUnknown
 }
 
-var errOldSidecar = refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar is older than the gateway: update it.")
+var errOldSidecar = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar is older than the gateway: update it.")
 
 // decisionOf converts a response of the sidecar. A response without an object is a denial.
 func decisionOf(a *protocol.Answer) sidecar.Decision {
@@ -119,7 +119,7 @@ func decisionOf(a *protocol.Answer) sidecar.Decision {
 	case a.Decision == protocol.Need:
 		d.Effect, d.Missing = authz.Need, strings.Split(a.Needs, ",")
 	default:
-		d.Refusal = refusal(iam.Code(a.Code), int(a.Status), a.Message)
+		d.Refusal = newS3Error(iam.Code(a.Code), int(a.Status), a.Message)
 		if a.Region != "" {
 			d.Refusal.Fields = []sigv4.Field{{Name: "Region", Value: a.Region}}
 		}
@@ -149,25 +149,25 @@ type links struct {
 }
 
 func (l *links) Chunk(sum [32]byte, signature string) error {
-	return l.ask(protocol.ChunkData, sum, signature)
+	return l.verifySignature(protocol.ChunkData, sum, signature)
 }
 
 func (l *links) Trailer(sum [32]byte, signature string) error {
-	return l.ask(protocol.ChunkTrailer, sum, signature)
+	return l.verifySignature(protocol.ChunkTrailer, sum, signature)
 }
 
-func (l *links) ask(kind protocol.ChunkKind, sum [32]byte, signature string) error {
+func (l *links) verifySignature(kind protocol.ChunkKind, sum [32]byte, signature string) error {
 	q := &l.next
 	q.Kind, q.Sum, q.Previous = kind, sum, q.Signature
 	if raw, err := hex.DecodeString(signature); err != nil || copy(q.Signature[:], raw) != len(q.Signature) || len(raw) != len(q.Signature) {
-		return refusal(iam.SignatureDoesNotMatch, http.StatusForbidden, "The signature of a chunk or trailer is not 64 hexadecimal digits.")
+		return newS3Error(iam.SignatureDoesNotMatch, http.StatusForbidden, "The signature of a chunk or trailer is not 64 hexadecimal digits.")
 	}
 	answer, err := l.socket.Client.Chunk(l.ctx, q)
 	if err != nil {
-		return l.socket.silent(l.ctx, err)
+		return l.socket.mapSidecarError(l.ctx, err)
 	}
 	if answer.Status != http.StatusOK {
-		return refusal(iam.Code(answer.Code), int(answer.Status), answer.Message)
+		return newS3Error(iam.Code(answer.Code), int(answer.Status), answer.Message)
 	}
 	return nil
 }

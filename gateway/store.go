@@ -29,7 +29,7 @@ const (
 
 // isStoreRequest reports whether a request goes entirely to the store's API: IAM, STS or MinIO's admin API. Other
 // requests for a bucket named minio go to the S3 server.
-func forStore(r *http.Request) bool {
+func isStoreRequest(r *http.Request) bool {
 	path, signed := r.URL.Path, r.Header.Get("Authorization")
 	if strings.Contains(signed, "/iam/aws4_request") || strings.Contains(signed, "/sts/aws4_request") {
 		return true
@@ -72,12 +72,12 @@ func (c *Config) CheckStore(ctx context.Context) error { return c.storeNodes().C
 func newStore(config *Config, transport http.RoundTripper, reached func(ctx context.Context, index string)) http.Handler {
 	if config.Store == nil {
 		return http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-			refuseQuery(w, refusal("NotImplemented", http.StatusNotImplemented, "This gateway serves only S3. IAM and STS require its setting store, which is empty."))
+			writeQueryError(w, newS3Error("NotImplemented", http.StatusNotImplemented, "This gateway serves only S3. IAM and STS require its setting store, which is empty."))
 		})
 	}
 	return &httputil.ReverseProxy{
 		Transport: transport,
-		Rewrite:   func(r *httputil.ProxyRequest) { readdress(r.Out, r.In, config.Store) },
+		Rewrite:   func(r *httputil.ProxyRequest) { redirectToStore(r.Out, r.In, config.Store) },
 		ModifyResponse: func(r *http.Response) error {
 			reached(r.Request.Context(), r.Header.Get("X-Doorward-Index"))
 			return nil
@@ -85,13 +85,13 @@ func newStore(config *Config, transport http.RoundTripper, reached func(ctx cont
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			config.Logger.Warn("the store is not responding", "store", config.Store.Host, "reason", err)
 			w.Header().Set("Retry-After", "1")
-			refuseQuery(w, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again."))
+			writeQueryError(w, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again."))
 		},
 	}
 }
 
 // writeQueryError sends an error in the format of IAM and STS, which differs from that of S3.
-func refuseQuery(w http.ResponseWriter, e *sigv4.Error) {
+func writeQueryError(w http.ResponseWriter, e *sigv4.Error) {
 	id := rand.Text()[:16]
 	w.Header().Set("Content-Type", "text/xml")
 	w.Header().Set("X-Amzn-Requestid", id)
@@ -101,7 +101,7 @@ func refuseQuery(w http.ResponseWriter, e *sigv4.Error) {
 
 // redirectToStore addresses out to the store. The store verifies the client's signature, so Host, the request target
 // and the headers are unchanged. X-Forwarded-For and X-Forwarded-Proto describe the client's connection.
-func readdress(out, in *http.Request, store *url.URL) {
+func redirectToStore(out, in *http.Request, store *url.URL) {
 	target, query, _ := strings.Cut(in.RequestURI, "?")
 	out.URL = &url.URL{Scheme: store.Scheme, Host: store.Host, Opaque: target, RawQuery: query}
 	out.Host = in.Host
@@ -123,18 +123,18 @@ const witnessHeader = "X-Doorward-Witness"
 
 // fetchWitness obtains the value of [witnessHeader]. The store requires it for facts that only the S3 server can
 // supply.
-func (x *exchange) vouch() (err error) {
-	if x.witness, err = x.gateway.config.Sidecar.Witness(x.in.Context(), &x.question); err == nil {
+func (x *exchange) fetchWitness() (err error) {
+	if x.witness, err = x.gateway.config.Sidecar.Witness(x.in.Context(), &x.authzRequest); err == nil {
 		return nil
 	}
 	if refused, is := errors.AsType[*sigv4.Error](err); is {
 		return refused
 	}
-	return refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
+	return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
 }
 
 // sendToStore sends a bucket operation to the store with the client's signature.
-func (x *exchange) tellStore(state string) (*http.Response, error) {
+func (x *exchange) sendToStore(state string) (*http.Response, error) {
 	g := x.gateway
 	out := x.in.Clone(x.in.Context())
 	out.RequestURI = ""
@@ -142,7 +142,7 @@ func (x *exchange) tellStore(state string) (*http.Response, error) {
 	if len(x.raw) == 0 {
 		out.Body = http.NoBody
 	}
-	readdress(out, x.in, g.config.Store)
+	redirectToStore(out, x.in, g.config.Store)
 	if out.Header.Del(stateHeader); state != "" {
 		out.Header.Set(stateHeader, state)
 	}
@@ -152,16 +152,16 @@ func (x *exchange) tellStore(state string) (*http.Response, error) {
 	response, err := g.nodes.RoundTrip(out)
 	if err != nil {
 		g.config.Logger.Warn("the store is not responding", "store", g.config.Store.Host, "reason", err)
-		return nil, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
+		return nil, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
 	}
-	g.reached(x.in.Context(), response.Header.Get("X-Doorward-Index"))
+	g.raiseMinIndex(x.in.Context(), response.Header.Get("X-Doorward-Index"))
 	return response, nil
 }
 
 // raiseMinIndex records the index of a change that later requests must observe (read-your-writes). Tenants receive a
 // placeholder instead of the index; the sidecar then catches up with the store and reports its own index. If it cannot
 // catch up, requests are evaluated against its current state, as during a disconnection.
-func (g *Gateway) reached(ctx context.Context, index string) {
+func (g *Gateway) raiseMinIndex(ctx context.Context, index string) {
 	at, err := strconv.ParseUint(index, 10, 64)
 	if err != nil {
 		return
@@ -174,8 +174,8 @@ func (g *Gateway) reached(ctx context.Context, index string) {
 		at = uint64(d.Index)
 	}
 	for {
-		least := g.least.Load()
-		if at <= least || g.least.CompareAndSwap(least, at) {
+		least := g.minIndex.Load()
+		if at <= least || g.minIndex.CompareAndSwap(least, at) {
 			return
 		}
 	}
@@ -184,14 +184,14 @@ func (g *Gateway) reached(ctx context.Context, index string) {
 // bucketCalls are the operations that read or change the store's record of a bucket, by their required action.
 var bucketCalls = map[string]func(*exchange) error{
 	"s3:CreateBucket": (*exchange).createBucket, "s3:DeleteBucket": (*exchange).deleteBucket,
-	"s3:PutBucketPolicy": (*exchange).putBucketPolicy, "s3:DeleteBucketPolicy": (*exchange).storeAnswers,
-	"s3:GetBucketPolicy": (*exchange).storeAnswers, "s3:GetBucketPolicyStatus": (*exchange).storeAnswers,
-	"s3:PutBucketPublicAccessBlock": (*exchange).putBucketPolicy, "s3:GetBucketPublicAccessBlock": (*exchange).storeAnswers,
+	"s3:PutBucketPolicy": (*exchange).putBucketPolicy, "s3:DeleteBucketPolicy": (*exchange).proxyToStore,
+	"s3:GetBucketPolicy": (*exchange).proxyToStore, "s3:GetBucketPolicyStatus": (*exchange).proxyToStore,
+	"s3:PutBucketPublicAccessBlock": (*exchange).putBucketPolicy, "s3:GetBucketPublicAccessBlock": (*exchange).proxyToStore,
 }
 
 // ownCalls are the operations whose response the gateway rewrites.
 var ownCalls = map[string]func(*exchange) error{
-	"s3:ListAllMyBuckets": (*exchange).listBuckets, "s3:GetBucketLocation": (*exchange).location,
+	"s3:ListAllMyBuckets": (*exchange).listBuckets, "s3:GetBucketLocation": (*exchange).serveLocation,
 }
 
 // bucketCall returns the handler from [ownCalls] or [bucketCalls], or nil for other operations.
@@ -206,61 +206,61 @@ func (x *exchange) bucketCall() func(*exchange) error {
 }
 
 // proxyToStore sends the request to the store and relays the response.
-func (x *exchange) storeAnswers() (err error) {
-	if _, err = x.whole(); err != nil {
+func (x *exchange) proxyToStore() (err error) {
+	if _, err = x.readDocument(); err != nil {
 		return err
 	}
-	if x.response, err = x.tellStore(""); err != nil {
+	if x.response, err = x.sendToStore(""); err != nil {
 		return err
 	}
-	return x.answer()
+	return x.relayResponse()
 }
 
 // createBucket creates the record before the server's bucket, which reserves the name, and rolls the record back if
 // the server does not create the bucket; see package api, "Buckets".
 func (x *exchange) createBucket() (err error) {
-	if _, err = x.whole(); err != nil {
+	if _, err = x.readDocument(); err != nil {
 		return err
 	}
 	state := ""
-	switch exists, err := x.exists(); {
+	switch exists, err := x.bucketExists(); {
 	case err != nil:
 		return err
 	case exists:
 		state = "exists"
 	}
-	if err := x.vouch(); err != nil {
+	if err := x.fetchWitness(); err != nil {
 		return err
 	}
-	if x.response, err = x.tellStore(state); err != nil {
+	if x.response, err = x.sendToStore(state); err != nil {
 		return err
 	}
 	if x.response.StatusCode != http.StatusOK {
-		return x.answer()
+		return x.relayResponse()
 	}
 	x.response.Body.Close()
-	out, err := x.request()
+	out, err := x.buildRequest()
 	if err == nil {
 		err = x.forward(out)
 	}
 	if err == nil && x.response.StatusCode < 300 {
-		return x.answer()
+		return x.relayResponse()
 	}
 	refused := x.response
-	if exists, unknown := x.exists(); unknown == nil && !exists {
-		if taken, failed := x.tellStore("refused"); failed == nil {
+	if exists, unknown := x.bucketExists(); unknown == nil && !exists {
+		if taken, failed := x.sendToStore("refused"); failed == nil {
 			taken.Body.Close()
 		}
 	}
 	if x.response = refused; err != nil {
 		return err
 	}
-	return x.answer()
+	return x.relayResponse()
 }
 
 // bucketExists reports whether the server has the bucket.
-func (x *exchange) exists() (bool, error) {
-	out := x.to(http.MethodHead, x.decision.Bucket, "", http.Header{contentSum: {sigv4.UnsignedPayload}}, "")
+func (x *exchange) bucketExists() (bool, error) {
+	out := x.newBackendRequest(http.MethodHead, x.decision.Bucket, "", http.Header{contentSum: {sigv4.UnsignedPayload}}, "")
 	if err := x.forward(out); err != nil {
 		return false, err
 	}
@@ -269,9 +269,9 @@ func (x *exchange) exists() (bool, error) {
 	case status == http.StatusNotFound:
 		return false, nil
 	case status == http.StatusBadRequest:
-		return false, refusal(s3.InvalidBucketName, http.StatusBadRequest, "The S3 server does not accept this bucket name.")
+		return false, newS3Error(s3.InvalidBucketName, http.StatusBadRequest, "The S3 server does not accept this bucket name.")
 	case status >= 500:
-		return false, refusal(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report whether the bucket exists. Please try again.")
+		return false, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report whether the bucket exists. Please try again.")
 	}
 	return true, nil
 }
@@ -279,10 +279,10 @@ func (x *exchange) exists() (bool, error) {
 // deleteBucket deletes the server's bucket, and then the record. It obtains the witness first, so that a failure to
 // obtain it deletes nothing.
 func (x *exchange) deleteBucket() error {
-	if err := x.vouch(); err != nil {
+	if err := x.fetchWitness(); err != nil {
 		return err
 	}
-	out, err := x.request()
+	out, err := x.buildRequest()
 	if err == nil {
 		err = x.forward(out)
 	}
@@ -291,9 +291,9 @@ func (x *exchange) deleteBucket() error {
 	}
 	deleted := x.response
 	if deleted.StatusCode >= 300 && deleted.StatusCode != http.StatusNotFound {
-		return x.answer()
+		return x.relayResponse()
 	}
-	told, err := x.tellStore("")
+	told, err := x.sendToStore("")
 	if err != nil {
 		deleted.Body.Close()
 		return err
@@ -301,20 +301,20 @@ func (x *exchange) deleteBucket() error {
 	if told.StatusCode >= 300 {
 		deleted.Body.Close()
 		x.response = told
-		return x.answer()
+		return x.relayResponse()
 	}
 	told.Body.Close()
-	return x.answer()
+	return x.relayResponse()
 }
 
 // putBucketPolicy stores the policy or public access block of a bucket, if the bucket exists on the server.
 func (x *exchange) putBucketPolicy() error {
-	exists, err := x.exists()
+	exists, err := x.bucketExists()
 	if err == nil && !exists {
-		err = refusal("NoSuchBucket", http.StatusNotFound, "The specified bucket does not exist.")
+		err = newS3Error("NoSuchBucket", http.StatusNotFound, "The specified bucket does not exist.")
 	}
 	if err != nil {
 		return err
 	}
-	return x.storeAnswers()
+	return x.proxyToStore()
 }

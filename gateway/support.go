@@ -35,9 +35,9 @@ func (x *exchange) checkBackendSupport() error {
 	case s3.OpCreateBucket:
 		return x.checkBucketTags()
 	case s3.OpDeleteObjects:
-		return x.deletesIf()
+		return x.checkDeleteConditions()
 	case s3.OpDeleteObject:
-		if slices.ContainsFunc(x.given("versionId"), namesVersion) {
+		if slices.ContainsFunc(x.fieldValues("versionId"), namesVersion) {
 			return x.checkVersionDeletion()
 		}
 	case s3.OpPutObject, s3.OpCopyObject, s3.OpCreateMultipartUpload:
@@ -45,13 +45,13 @@ func (x *exchange) checkBackendSupport() error {
 			return err
 		}
 	}
-	if err := x.putsIf(operation); err != nil {
+	if err := x.checkCephPutConditions(operation); err != nil {
 		return err
 	}
 	if err := x.checkDeleteMarkers(operation); err != nil {
 		return err
 	}
-	return x.copiesIf(operation)
+	return x.checkCephCopyConditions(operation)
 }
 
 func (x *exchange) checkOperation(operation s3.Operation) error {
@@ -64,7 +64,7 @@ func (x *exchange) checkOperation(operation s3.Operation) error {
 func (x *exchange) checkDemands(operation s3.Operation) error {
 	for i := range compat.Demands {
 		d := &compat.Demands[i]
-		if f := d.Feature(operation); f != 0 && slices.ContainsFunc(x.given(d.Header), d.IsMadeBy) {
+		if f := d.Feature(operation); f != 0 && slices.ContainsFunc(x.fieldValues(d.Header), d.IsMadeBy) {
 			if err := x.checkFeature(operation, f, d.Header); err != nil {
 				return err
 			}
@@ -97,7 +97,7 @@ func (x *exchange) checkBucketTags() error {
 	if x.in.ContentLength == 0 {
 		return nil
 	}
-	document, err := x.whole()
+	document, err := x.readDocument()
 	if err != nil {
 		return err
 	}
@@ -137,5 +137,5 @@ func errIgnored(name, operation string, f compat.Feature) error {
 }
 
 func errNotImplemented(message string) error {
-	return refusal(s3.NotImplemented, http.StatusNotImplemented, message)
+	return newS3Error(s3.NotImplemented, http.StatusNotImplemented, message)
 }

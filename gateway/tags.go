@@ -34,7 +34,7 @@ func (x *exchange) fetchTags() error {
 	if isDestination && (len(tags) > 0 || !x.isUntagged(sourceObject, sourceVersion)) {
 		source = ""
 	}
-	x.question.Facts = append([]protocol.Pair{{Name: storedTags + "*", Value: source}}, tags...) // marks the set as complete
+	x.authzRequest.Facts = append([]protocol.Pair{{Name: storedTags + "*", Value: source}}, tags...) // marks the set as complete
 	return nil
 }
 
@@ -50,9 +50,9 @@ func (x *exchange) isUntagged(escaped, version string) bool {
 
 // readTags returns the tags of BUCKET/KEY as facts. The version is escaped.
 func (x *exchange) readTags(object, version string) (tags []protocol.Pair, err error) {
-	server, err := x.gateway.server(x.in.Context())
+	server, err := x.gateway.backendDialect(x.in.Context())
 	if err != nil {
-		return nil, x.unanswered(err)
+		return nil, x.mapBackendError(err)
 	}
 	routed := server.routes(s3.OpGetObjectTagging)
 	if !routed && server.name.StoresNoTags() {
@@ -63,7 +63,7 @@ func (x *exchange) readTags(object, version string) (tags []protocol.Pair, err e
 		query += "&versionId=" + version
 	}
 	bucket, key, _ := strings.Cut(object, "/")
-	if err := x.forward(x.to(http.MethodGet, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, query)); err != nil {
+	if err := x.forward(x.newBackendRequest(http.MethodGet, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, query)); err != nil {
 		return nil, err
 	}
 	defer x.response.Body.Close()
@@ -72,7 +72,7 @@ func (x *exchange) readTags(object, version string) (tags []protocol.Pair, err e
 		return nil, nil
 	case x.response.StatusCode != http.StatusOK,
 		!routed && x.response.Header.Get("ETag") != "": // the server returned the object itself, whose writer could forge tags
-		return nil, denied(&x.decision)
+		return nil, newDenialError(&x.decision)
 	}
 	var tagging struct {
 		Tags []struct{ Key, Value string } `xml:"TagSet>Tag"`
@@ -82,7 +82,7 @@ func (x *exchange) readTags(object, version string) (tags []protocol.Pair, err e
 		err = xml.Unmarshal(text, &tagging)
 	}
 	if err != nil {
-		return nil, x.unanswered(err)
+		return nil, x.mapBackendError(err)
 	}
 	for _, t := range tagging.Tags {
 		tags = append(tags, protocol.Pair{Name: storedTags + t.Key, Value: t.Value})

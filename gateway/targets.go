@@ -11,37 +11,37 @@ import (
 )
 
 // targetChecks lists the checks that a bucket belongs to the caller's account and that the caller is allowed to write to it.
-var own = []protocol.Context{{Action: "s3:ListAllMyBuckets"}, {Action: "s3:PutObject", Resource: "/*"}}
+var targetChecks = []protocol.Context{{Action: "s3:ListAllMyBuckets"}, {Action: "s3:PutObject", Resource: "/*"}}
 
 // checkTargetBuckets denies a configuration document that names a target bucket to which the caller cannot write. The server would
 // write there with the gateway's key, which has access to every bucket (a confused deputy).
-func (x *exchange) writesInto() error {
+func (x *exchange) checkTargetBuckets() error {
 	if !s3.WritesElsewhere(x.decision.Action) || len(x.document) == 0 {
 		return nil
 	}
 	names, err := s3.Targets(x.document)
 	if err != nil {
-		return refusal("MalformedXML", http.StatusBadRequest, "The document is not well-formed.")
+		return newS3Error("MalformedXML", http.StatusBadRequest, "The document is not well-formed.")
 	}
 	if len(names) == 0 {
 		return nil
 	}
-	claim, err := streaming.Parse(&x.seen, iam.At(x.began))
+	claim, err := streaming.Parse(&x.signedRequest, iam.At(x.began))
 	if err != nil {
 		return err
 	}
 	var d sidecar.Decision
 	q := sidecar.Attested{
-		Claim: claim.Attest(sigv4.MaxExpires), Contexts: own,
-		Remote: x.question.Remote, Secure: x.question.Secure, TLSVersion: x.question.TLSVersion,
+		Claim: claim.Attest(sigv4.MaxExpires), Contexts: targetChecks,
+		Remote: x.authzRequest.Remote, Secure: x.authzRequest.Secure, TLSVersion: x.authzRequest.TLSVersion,
 	}
 	may := x.gateway.config.Sidecar.SeesBuckets(x.in.Context(), &q, names, &d)
 	if len(may) != len(names) {
-		return denied(&d)
+		return newDenialError(&d)
 	}
 	for n, name := range names {
 		if !may[n] {
-			return refusal(iam.AccessDenied, http.StatusForbidden, "The server would write into the bucket "+name+". That bucket must belong to your account, and you need s3:PutObject on all of its objects.")
+			return newS3Error(iam.AccessDenied, http.StatusForbidden, "The server would write into the bucket "+name+". That bucket must belong to your account, and you need s3:PutObject on all of its objects.")
 		}
 	}
 	return nil

@@ -93,13 +93,13 @@ func (g *Gateway) Report(ctx context.Context) {
 func (g *Gateway) report() {
 	for part := range slices.Chunk(g.traffic.take(), protocol.MaxItems) {
 		if g.config.Sidecar.Traffic(part) != nil {
-			g.traffic.keep(part) // retry with the next report: the sidecar may be restarting
+			g.traffic.requeue(part) // retry with the next report: the sidecar may be restarting
 		}
 	}
 }
 
 // requeue puts back rows that could not be reported. It drops rows with new keys once the table is half full.
-func (t *traffic) keep(rows []protocol.Traffic) {
+func (t *traffic) requeue(rows []protocol.Traffic) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if t.rows == nil {

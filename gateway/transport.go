@@ -18,7 +18,7 @@ func NewTransport() *http.Transport {
 			if err != nil {
 				return nil, err
 			}
-			return newWide(conn), nil
+			return newBulkConn(conn), nil
 		},
 		MaxIdleConnsPerHost:   1024,
 		IdleConnTimeout:       time.Minute,
@@ -61,7 +61,7 @@ func stream(to io.Writer, from io.Reader, length int64) (int64, error) {
 //
 // A server that rejects an upload early closes the connection, so a write fails while the response is still unread.
 // The transport would then discard the response, so a failed write blocks until nothing more can be read.
-type wide struct {
+type bulkConn struct {
 	net.Conn
 	ended context.Context // canceled by Close or by a failed read
 	end   context.CancelFunc
@@ -69,15 +69,15 @@ type wide struct {
 
 // earlyResponseTimeout limits that wait. Nothing else would unblock the alert that TLS writes before it closes a
 // connection.
-const refusalTime = 3 * time.Second
+const earlyResponseTimeout = 3 * time.Second
 
-func newWide(conn net.Conn) *wide {
+func newBulkConn(conn net.Conn) *bulkConn {
 	ended, end := context.WithCancel(context.Background())
-	return &wide{conn, ended, end}
+	return &bulkConn{conn, ended, end}
 }
 
 // Read implements [net.Conn].
-func (c *wide) Read(b []byte) (int, error) {
+func (c *bulkConn) Read(b []byte) (int, error) {
 	n, err := c.Conn.Read(b)
 	if err != nil {
 		c.end()
@@ -86,22 +86,22 @@ func (c *wide) Read(b []byte) (int, error) {
 }
 
 // Write implements [net.Conn].
-func (c *wide) Write(b []byte) (int, error) {
+func (c *bulkConn) Write(b []byte) (int, error) {
 	n, err := c.Conn.Write(b)
 	if err != nil {
 		select {
 		case <-c.ended.Done():
-		case <-time.After(refusalTime):
+		case <-time.After(earlyResponseTimeout):
 		}
 	}
 	return n, err
 }
 
 // ReadFrom implements [io.ReaderFrom].
-func (c *wide) ReadFrom(from io.Reader) (int64, error) {
+func (c *bulkConn) ReadFrom(from io.Reader) (int64, error) {
 	length := int64(largeBuffer)
 	if body, is := from.(*io.LimitedReader); is { // the transport wraps request bodies in one
-		if body, is := body.R.(*unfinished); is && body.slow { // thousands of uploads may share a limit
+		if body, is := body.R.(*stoppableBody); is && body.slow { // thousands of uploads may share a limit
 			length = smallBuffer
 		}
 	}
@@ -109,7 +109,7 @@ func (c *wide) ReadFrom(from io.Reader) (int64, error) {
 }
 
 // Close implements [net.Conn].
-func (c *wide) Close() error {
+func (c *bulkConn) Close() error {
 	c.end()
 	return c.Conn.Close()
 }

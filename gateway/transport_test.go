@@ -17,10 +17,10 @@ func (resetConn) Write([]byte) (int, error) { return 0, syscall.EPIPE }
 // TestAFailedWriteReturnsThoughNobodyCloses: TLS writes an alert before it closes a connection, in the goroutine that reads.
 func TestAFailedWriteReturnsThoughNobodyCloses(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		if _, err := newWide(resetConn{}).Write([]byte("alert")); err != syscall.EPIPE {
+		if _, err := newBulkConn(resetConn{}).Write([]byte("alert")); err != syscall.EPIPE {
 			t.Error(err)
 		}
-		conn, began := newWide(resetConn{}), time.Now()
+		conn, began := newBulkConn(resetConn{}), time.Now()
 		if _, err := conn.Read(make([]byte, 1)); err != syscall.ECONNRESET {
 			t.Error(err)
 		}

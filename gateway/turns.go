@@ -18,16 +18,16 @@ import (
 
 // maxQueued is the maximum number of queued requests across all clients. Each holds a connection and a few kilobytes.
 // The sidecar bounds the queue of each individual limit.
-const mostWaiting = 8192
+const maxQueued = 8192
 
-var errWaiting = refusal(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: too many requests are queued.")
+var errQueueFull = newS3Error(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: too many requests are queued.")
 
 // waitForTurn blocks until the rate limits admit the given number of requests. paid means that the client had a turn before that number was known.
-func (x *exchange) await(requests int, allowed, paid bool) error {
+func (x *exchange) waitForTurn(requests int, allowed, paid bool) error {
 	g := x.gateway
 	defer g.waiting.Add(-1)
-	if g.waiting.Add(1) > mostWaiting {
-		return errWaiting
+	if g.waiting.Add(1) > maxQueued {
+		return errQueueFull
 	}
 	t := protocol.Turn{AccessKey: string(x.decision.AccessKey), Requests: uint64(requests), Paid: paid}
 	if allowed {
@@ -41,7 +41,7 @@ func (x *exchange) await(requests int, allowed, paid bool) error {
 	}
 	err := sidecar.TakeTurn(x.in.Context(), t, g.config.Sidecar.Turn)
 	if _, refused := errors.AsType[*sigv4.Error](err); refused {
-		x.record.about(&x.decision)
+		x.record.setDecision(&x.decision)
 		x.record.Refused, x.record.Account = true, x.decision.Account
 	}
 	return err
@@ -55,19 +55,19 @@ type flow struct {
 
 	mu            sync.Mutex
 	unpaid, piece uint64
-	asked         time.Time
+	lastCharge    time.Time
 }
 
 // A piece is the number of bytes transferred between calls to the sidecar. It doubles while the limits have headroom, so fast
 // transfers need few calls, and halves when many transfers share a limit, so each makes progress every few seconds.
 const (
-	leastPiece, firstPiece, mostPiece = 4 << 10, 64 << 10, 1 << 20
-	shortRest, longRest               = 10 * time.Millisecond, time.Second
+	minPiece, firstPiece, maxPiece = 4 << 10, 64 << 10, 1 << 20
+	shortRest, longRest            = 10 * time.Millisecond, time.Second
 )
 
 // throttleBodies applies the payer's bandwidth limits to both bodies of an allowed exchange.
-func (x *exchange) slowDown() {
-	x.down = &flow{x: x, download: true, piece: firstPiece}
+func (x *exchange) throttleBodies() {
+	x.downloadFlow = &flow{x: x, download: true, piece: firstPiece}
 	if x.body != nil {
 		x.body.flow = &flow{x: x, piece: firstPiece}
 	}
@@ -87,19 +87,19 @@ func (f *flow) pass(n int) error {
 	}
 	switch took := time.Since(began); {
 	case took > longRest:
-		f.piece = max(f.piece/2, leastPiece)
-	case began.Sub(f.asked) < shortRest:
-		f.piece = min(f.piece*2, mostPiece)
+		f.piece = max(f.piece/2, minPiece)
+	case began.Sub(f.lastCharge) < shortRest:
+		f.piece = min(f.piece*2, maxPiece)
 	}
-	f.asked = began
+	f.lastCharge = began
 	return nil
 }
 
 // chargeRemainder charges the remaining bytes of both directions in one call to the sidecar, without waiting for a turn.
-func (x *exchange) settle() {
-	t := protocol.Turn{AccessKey: string(x.decision.AccessKey), Bucket: x.decision.Bucket, Download: x.down.rest()}
+func (x *exchange) chargeRemainder() {
+	t := protocol.Turn{AccessKey: string(x.decision.AccessKey), Bucket: x.decision.Bucket, Download: x.downloadFlow.takeUncharged()}
 	if x.body != nil {
-		t.Upload = x.body.flow.rest()
+		t.Upload = x.body.flow.takeUncharged()
 	}
 	if t.Upload > 0 || t.Download > 0 {
 		_, _ = x.gateway.config.Sidecar.Turn(context.WithoutCancel(x.in.Context()), &t)
@@ -107,7 +107,7 @@ func (x *exchange) settle() {
 }
 
 // takeUncharged returns the bytes not yet charged and marks them as charged.
-func (f *flow) rest() uint64 {
+func (f *flow) takeUncharged() uint64 {
 	if f == nil || !f.mu.TryLock() { // pass is still waiting, for bytes that are already charged
 		return 0
 	}
@@ -132,12 +132,12 @@ func (f *flow) payLocked(ctx context.Context, ask func(context.Context, *protoco
 }
 
 // throttledWriter is a writer throttled by a [flow].
-type flowing struct {
+type throttledWriter struct {
 	io.Writer
 	*flow
 }
 
-func (w flowing) Write(b []byte) (int, error) {
+func (w throttledWriter) Write(b []byte) (int, error) {
 	n, err := w.Writer.Write(b)
 	if err == nil {
 		err = w.pass(n)
@@ -154,7 +154,7 @@ func (s Inside) Turn(_ context.Context, t *protocol.Turn) (protocol.TurnAnswer, 
 func (s Socket) Turn(ctx context.Context, t *protocol.Turn) (protocol.TurnAnswer, error) {
 	answer, err := s.Client.Turn(ctx, t)
 	if err != nil {
-		return answer, s.silent(ctx, err)
+		return answer, s.mapSidecarError(ctx, err)
 	}
 	return answer, nil
 }

@@ -55,7 +55,7 @@ func TestTheServersOwnRefusalArrives(t *testing.T) {
 		conn.failed, conn.fail = context.WithCancel(t.Context())
 		conn.closed, conn.close = context.WithCancel(t.Context())
 		transport := NewTransport()
-		transport.DialContext = func(context.Context, string, string) (net.Conn, error) { return newWide(conn), nil }
+		transport.DialContext = func(context.Context, string, string) (net.Conn, error) { return newBulkConn(conn), nil }
 		r, err := http.NewRequestWithContext(t.Context(), http.MethodPut, "http://s3.example.org/b/k", strings.NewReader(strings.Repeat("x", 3<<20)))
 		if err != nil {
 			t.Fatal(err)

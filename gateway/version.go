@@ -18,7 +18,7 @@ func namesVersion(id string) bool { return id != "" && id != "null" }
 func (x *exchange) checkVersionDeletion() error {
 	switch {
 	case x.server.name == compat.Versitygw:
-		return x.unversioned()
+		return x.checkBucketVersioned()
 	case !x.server.routes(s3.OpListObjectVersions):
 		return errUnsupported("versionId in a deletion", "versioning")
 	}
@@ -26,14 +26,14 @@ func (x *exchange) checkVersionDeletion() error {
 }
 
 // errVersion is S3's error for a version ID in a bucket without versioning.
-var errVersion = refusal(sigv4.InvalidArgument, http.StatusBadRequest, "Invalid version id specified: the bucket has no versions.")
+var errVersion = newS3Error(sigv4.InvalidArgument, http.StatusBadRequest, "Invalid version id specified: the bucket has no versions.")
 
 // checkBucketVersioned rejects the deletion of a version in a bucket without versioning, where the server would delete
 // the object itself.
-func (x *exchange) unversioned() error {
-	status, err := x.versioning()
+func (x *exchange) checkBucketVersioned() error {
+	status, err := x.readVersioning()
 	if _, failed := errors.AsType[net.Error](err); failed {
-		return x.unanswered(err)
+		return x.mapBackendError(err)
 	}
 	if err != nil || status == "" {
 		return errVersion
@@ -42,7 +42,7 @@ func (x *exchange) unversioned() error {
 }
 
 // readVersioning returns the bucket's versioning status: Enabled, Suspended, or empty if it was never enabled.
-func (x *exchange) versioning() (status string, err error) {
+func (x *exchange) readVersioning() (status string, err error) {
 	var versioning struct{ Status string }
 	_, err = x.gateway.read(x.in.Context(), http.MethodGet, x.decision.Bucket, "", url.Values{"versioning": {""}}, &versioning)
 	return versioning.Status, err

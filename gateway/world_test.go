@@ -179,8 +179,8 @@ func front(t testing.TB, behind http.Handler, change ...func(*Config)) string {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g.known.Store(&dialect{
-		exact: config.ExactKeys == nil || *config.ExactKeys, checksums: config.Trailers != nil && *config.Trailers, proves: true,
+	g.detected.Store(&dialect{
+		exact: config.ExactKeys == nil || *config.ExactKeys, checksums: config.Trailers != nil && *config.Trailers, verifiesPayload: true,
 		capabilities: g.declared.With(compat.AmazonS3, 0),
 	})
 	f := httptest.NewServer(g)

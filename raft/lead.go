@@ -46,13 +46,13 @@ func (n *Node) Leading() (term, index uint64) {
 const checksumSize = 8
 
 // appendExpectedTerm appends to extensions the only term in which the entry may be written.
-func forTerm(term uint64, extensions []byte) []byte {
+func appendExpectedTerm(term uint64, extensions []byte) []byte {
 	return binary.BigEndian.AppendUint64(extensions, term)
 }
 
 // enforceTerm turns entries into no-ops if the library is about to write them in a term other than the expected
 // one. Their proposals fail with [ErrNotLeader].
-func holdToTerm(logs []*hraft.Log) {
+func enforceTerm(logs []*hraft.Log) {
 	for _, log := range logs {
 		if log.Type != hraft.LogCommand || len(log.Extensions) != checksumSize+8 {
 			continue

@@ -14,8 +14,8 @@ func TestAnEntryIsWrittenInItsTermAlone(t *testing.T) {
 		commands int
 	}{"in its term": {7, 1}, "after an election": {9, 0}} {
 		data, extensions := sealEntry([][]byte{[]byte("command")})
-		log := &hraft.Log{Index: 1, Term: row.written, Type: hraft.LogCommand, Data: data, Extensions: forTerm(7, extensions)}
-		holdToTerm([]*hraft.Log{log})
+		log := &hraft.Log{Index: 1, Term: row.written, Type: hraft.LogCommand, Data: data, Extensions: appendExpectedTerm(7, extensions)}
+		enforceTerm([]*hraft.Log{log})
 		if commands, err := openEntry(log); err != nil || len(commands) != row.commands {
 			t.Errorf("%s: %d commands, %v", name, len(commands), err)
 		}

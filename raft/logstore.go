@@ -68,7 +68,7 @@ func (s *logStore) StoreLog(log *hraft.Log) error { return s.StoreLogs([]*hraft.
 // StoreLogs appends entries. They are on the disk when it returns, unless all of them are
 // commands and the others may be sent them before: then those before them are.
 func (s *logStore) StoreLogs(logs []*hraft.Log) error {
-	holdToTerm(logs)
+	enforceTerm(logs)
 	commands := count(logs, hraft.LogCommand)
 	if !s.cut.Load() && s.disk.room.short(roomToTake) && commands > 0 {
 		return errFollowerFull

@@ -14,13 +14,13 @@ import (
 // followers probes whether the other voters still follow this node. At most one probe per voter is in flight, so
 // an unresponsive voter costs one goroutine instead of one per read.
 type followers struct {
-	ask func(of hraft.Server, term uint64) (follows bool)
+	sendProbe func(of hraft.Server, term uint64) (follows bool)
 
 	mu   sync.Mutex
-	next map[hraft.ServerID]question // the queued probe of each voter with a probe in flight; zero if none
+	next map[hraft.ServerID]leaderProbe // the queued probe of each voter with a probe in flight; zero if none
 }
 
-type question struct {
+type leaderProbe struct {
 	of      hraft.Server
 	term    uint64
 	answers chan<- bool
@@ -28,7 +28,7 @@ type question struct {
 
 // hasQuorum reports whether a quorum of voters, counting this node if it votes, follows this node in term. Only
 // probes sent after the call count, and limit is the timeout.
-func (f *followers) majority(id string, members []hraft.Server, term uint64, limit time.Duration) bool {
+func (f *followers) hasQuorum(id string, members []hraft.Server, term uint64, limit time.Duration) bool {
 	answers := make(chan bool, len(members))
 	voters, follow, asked := 0, 0, 0
 	for _, m := range members {
@@ -39,7 +39,7 @@ func (f *followers) majority(id string, members []hraft.Server, term uint64, lim
 			follow++
 		default:
 			asked++
-			f.put(question{m, term, answers})
+			f.put(leaderProbe{m, term, answers})
 		}
 		voters++
 	}
@@ -63,30 +63,30 @@ func (f *followers) majority(id string, members []hraft.Server, term uint64, lim
 
 // put sends a probe, or queues it until the voter's probe in flight completes. It replaces any probe already
 // queued, whose caller is no longer waiting.
-func (f *followers) put(q question) {
+func (f *followers) put(q leaderProbe) {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	if _, busy := f.next[q.of.ID]; busy {
 		f.next[q.of.ID] = q
 		return
 	}
-	f.next[q.of.ID] = question{}
+	f.next[q.of.ID] = leaderProbe{}
 	go f.work(q) // exits at the latest when the connection closes
 }
 
-func (f *followers) work(q question) {
+func (f *followers) work(q leaderProbe) {
 	for q.answers != nil {
-		q.answers <- f.ask(q.of, q.term)
-		q = f.after(q.of.ID)
+		q.answers <- f.sendProbe(q.of, q.term)
+		q = f.nextProbe(q.of.ID)
 	}
 }
 
 // nextProbe dequeues the next probe for a voter. If there is none, it marks the voter as idle.
-func (f *followers) after(id hraft.ServerID) question {
+func (f *followers) nextProbe(id hraft.ServerID) leaderProbe {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	q := f.next[id]
-	if f.next[id] = (question{}); q.answers == nil {
+	if f.next[id] = (leaderProbe{}); q.answers == nil {
 		delete(f.next, id)
 	}
 	return q

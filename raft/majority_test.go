@@ -21,7 +21,7 @@ func TestAnAnswerToAnOlderQuestionProvesNothing(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		late := make(chan struct{})
 		questions := 0
-		f := followers{next: make(map[hraft.ServerID]question), ask: func(hraft.Server, uint64) bool {
+		f := followers{next: make(map[hraft.ServerID]leaderProbe), sendProbe: func(hraft.Server, uint64) bool {
 			if questions++; questions == 1 {
 				<-late
 				return true
@@ -29,14 +29,14 @@ func TestAnAnswerToAnOlderQuestionProvesNothing(t *testing.T) {
 			return false
 		}}
 		members := voters("leader", "follower")
-		if f.majority("leader", members, 1, time.Second) {
+		if f.hasQuorum("leader", members, 1, time.Second) {
 			t.Error("the follower was silent, and counted")
 		}
 		go func() {
 			time.Sleep(time.Millisecond)
 			close(late)
 		}()
-		if f.majority("leader", members, 1, time.Second) {
+		if f.hasQuorum("leader", members, 1, time.Second) {
 			t.Error("the answer to the question before counted")
 		}
 		if synctest.Wait(); questions != 2 || len(f.next) != 0 {
@@ -64,8 +64,8 @@ func TestAMajorityOfVotersProvesLeadership(t *testing.T) {
 		{"a leader without a vote", voters("b", "c"), map[hraft.ServerID]bool{"b": true}, false},
 		{"one of two without its own", voters("b", "c", "d"), map[hraft.ServerID]bool{"b": true, "d": true}, true},
 	} {
-		f := followers{next: make(map[hraft.ServerID]question), ask: func(of hraft.Server, _ uint64) bool { return row.follow[of.ID] }}
-		if got := f.majority("leader", row.members, 1, time.Minute); got != row.want {
+		f := followers{next: make(map[hraft.ServerID]leaderProbe), sendProbe: func(of hraft.Server, _ uint64) bool { return row.follow[of.ID] }}
+		if got := f.hasQuorum("leader", row.members, 1, time.Minute); got != row.want {
 			t.Errorf("%s: %t, want %t", row.name, got, row.want)
 		}
 	}
@@ -75,7 +75,7 @@ func TestAMajorityOfVotersProvesLeadership(t *testing.T) {
 func TestASilentFollowerIsAskedOnce(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		silent, asked := make(chan struct{}), 0
-		f := followers{next: make(map[hraft.ServerID]question), ask: func(of hraft.Server, _ uint64) bool {
+		f := followers{next: make(map[hraft.ServerID]leaderProbe), sendProbe: func(of hraft.Server, _ uint64) bool {
 			if of.ID == "silent" {
 				asked++
 				<-silent
@@ -83,7 +83,7 @@ func TestASilentFollowerIsAskedOnce(t *testing.T) {
 			return true
 		}}
 		for range 100 {
-			if !f.majority("leader", voters("leader", "silent", "other"), 1, time.Second) {
+			if !f.hasQuorum("leader", voters("leader", "silent", "other"), 1, time.Second) {
 				t.Fatal("two of three were not enough")
 			}
 		}

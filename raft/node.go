@@ -87,7 +87,7 @@ func Open(cfg Config, to StateMachine) (*Node, error) {
 	}
 	n.queue = newQueue(cfg)
 	n.reads = newReadRounds()
-	n.followers = followers{ask: n.heartbeat, next: make(map[hraft.ServerID]question)}
+	n.followers = followers{sendProbe: n.heartbeat, next: make(map[hraft.ServerID]leaderProbe)}
 	n.machine = &machine{to: to, applied: newProgress(), fail: n.fail, settle: func(index uint64) error { return n.entries.settle(index) }}
 	if n.id, err = serverID(cfg.Dir); err == nil {
 		err = n.openStores()
@@ -183,7 +183,7 @@ func (n *Node) run(ctx context.Context) error {
 
 	var loops, watching sync.WaitGroup
 	background, stop := context.WithCancel(context.Background())
-	for _, loop := range []func(context.Context){n.proposeLoop, n.completeLoop, n.readLoop, n.observe, n.succeed, n.recall} {
+	for _, loop := range []func(context.Context){n.proposeLoop, n.completeLoop, n.readLoop, n.observe, n.succeed, n.queryPreviousPosition} {
 		loops.Go(func() { loop(background) }) // stopped below, all by background
 	}
 	watched, unwatch := context.WithCancel(context.Background())

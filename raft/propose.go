@@ -307,7 +307,7 @@ func (n *Node) proposeLoop(ctx context.Context) {
 				commands[i] = p.command
 			}
 			data, extensions := sealEntry(commands)
-			future := n.raft.ApplyLog(hraft.Log{Data: data, Extensions: forTerm(term, extensions)}, 0)
+			future := n.raft.ApplyLog(hraft.Log{Data: data, Extensions: appendExpectedTerm(term, extensions)}, 0)
 			n.queue.entries <- pendingEntry{future, batch}
 			if ctx.Err() != nil {
 				return

@@ -104,7 +104,7 @@ func (n *Node) confirm() (uint64, error) {
 	}
 	commit := n.committed()
 	members := n.raft.GetConfiguration().Configuration().Servers
-	if !n.followers.majority(n.id, members, term, n.cfg.Lease) || n.raft.CurrentTerm() != term || n.raft.State() != hraft.Leader {
+	if !n.followers.hasQuorum(n.id, members, term, n.cfg.Lease) || n.raft.CurrentTerm() != term || n.raft.State() != hraft.Leader {
 		return 0, ErrNotLeader
 	}
 	return n.lastCommand(commit)

@@ -58,13 +58,13 @@ func (n *Node) Position() Position {
 }
 
 var (
-	errRecalling = errors.New("this node has just started and does not vote until the other nodes have reported its previous log position")
-	errForgotten = errors.New("the disk of this node was rolled back, so the node does not vote for a candidate that lacks the entries it had")
-	errVoted     = errors.New("this node has already voted for that candidate in that term, but the candidate has no record of it")
+	errPositionUnknown = errors.New("this node has just started and does not vote until the other nodes have reported its previous log position")
+	errRolledBack      = errors.New("the disk of this node was rolled back, so the node does not vote for a candidate that lacks the entries it had")
+	errVoted           = errors.New("this node has already voted for that candidate in that term, but the candidate has no record of it")
 )
 
 // queryPreviousPosition queries this node's previous position once, using Config.Recall.
-func (n *Node) recall(ctx context.Context) {
+func (n *Node) queryPreviousPosition(ctx context.Context) {
 	var was Position
 	if n.cfg.Recall != nil {
 		was = n.cfg.Recall(ctx)
@@ -80,9 +80,9 @@ func (n *Node) votes(term, logTerm, last uint64) error {
 	was := n.was.Load()
 	switch {
 	case was == nil:
-		return errRecalling
+		return errPositionUnknown
 	case (Position{LogTerm: logTerm, Last: last}).Lacks(*was), 0 < term && term <= was.Term:
-		return errForgotten
+		return errRolledBack
 	}
 	return nil
 }

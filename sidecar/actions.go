@@ -10,28 +10,28 @@ import (
 type actions struct{ reports[iam.ActionUse] }
 
 // dailyActions lists the actions that a caller used on one day. It is immutable.
-type acted struct {
+type dailyActions struct {
 	day     iam.Day
 	actions []string
 }
 
 // recordUse records the use of the caller's key and, if counts is set, of the action. counts is false if the action was denied
 // or is not what the client is doing. After the first use on a day, this costs a few comparisons.
-func (i *inquiry) used(action string, counts bool) {
+func (i *inquiry) recordUse(action string, counts bool) {
 	day, known := i.now.Day(), i.who.acted.Load()
 	if counts && known != nil && known.day == day && slices.Contains(known.actions, action) {
 		return // the key's use is already recorded too
 	}
 	i.authorizer.uses.note(i.who, i.now)
 	if counts {
-		i.authorizer.actions.first(i.who, known, action, day)
+		i.authorizer.actions.recordFirstUse(i.who, known, action, day)
 	}
 }
 
 // recordFirstUse records a caller's first use of an allowed action on a day. It copies action.
-func (l *actions) first(c *caller, known *acted, action string, day iam.Day) {
+func (l *actions) recordFirstUse(c *caller, known *dailyActions, action string, day iam.Day) {
 	action = ownText(action)
-	next := &acted{day: day, actions: []string{action}}
+	next := &dailyActions{day: day, actions: []string{action}}
 	if known != nil && known.day == day {
 		next.actions = append(next.actions, known.actions...)
 	}

@@ -67,7 +67,7 @@ func (a *Authorizer) authorizeEach(ctx context.Context, q *Attested, d *Decision
 		i.release()
 		return false
 	}
-	i.listing = forList(q.Contexts)
+	i.listing = isListFiltering(q.Contexts)
 	for at := range q.Contexts {
 		d.restart()
 		if err == nil {
@@ -111,7 +111,7 @@ func (i *inquiry) evaluateContext(q *Attested, c *protocol.Context) error {
 
 func (i *inquiry) weighContext(q *Attested, c *protocol.Context) {
 	name, key := bucketAndKey(c.Resource)
-	i.authorizer.keeperOf(q.client).note(q.BucketAccount, q.BucketPolicy, q.Buckets)
+	i.authorizer.keeperOf(q.client).observeRequest(q.BucketAccount, q.BucketPolicy, q.Buckets)
 	b := i.bucketOf(name, q.BucketAccount, q.BucketPolicy, q.Buckets)
 	if first, _ := bucketAndKey(q.Contexts[0].Resource); name != first {
 		b = i.otherBucket(name, q.client, q.Buckets)

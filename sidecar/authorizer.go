@@ -82,12 +82,12 @@ func (a *Authorizer) AuthorizeObjects(ctx context.Context, q *Request, d *Decisi
 
 // steps are the whole decision. Each uses what those before it have found.
 var steps = [...]func(*inquiry) error{
-	(*inquiry).parse,    // what does the request claim?
-	(*inquiry).resolve,  // in one view: whose key is it, and may it be used?
-	(*inquiry).prove,    // does the signature hold?
-	(*inquiry).name,     // which operation is it, and what does it need?
-	(*inquiry).evaluate, // may the caller do that?
-	(*inquiry).limit,    // and that much in a second?
+	(*inquiry).parse,         // what does the request claim?
+	(*inquiry).resolve,       // in one view: whose key is it, and may it be used?
+	(*inquiry).prove,         // does the signature hold?
+	(*inquiry).name,          // which operation is it, and what does it need?
+	(*inquiry).evaluate,      // may the caller do that?
+	(*inquiry).enforceLimits, // and that much in a second?
 }
 
 // take takes some of the steps.
@@ -108,7 +108,7 @@ func (a *Authorizer) authorize(ctx context.Context, q *Request, d *Decision) boo
 func (a *Authorizer) authorizeObjects(ctx context.Context, q *Request, d *Decision, each func(*Decision)) bool {
 	i := a.inquireAbout(ctx, q, d)
 	err := i.take(steps[:4]) // the others for each object
-	if err == nil && i.lists() && !i.uncertain() {
+	if err == nil && i.lists() && !i.isBucketAmbiguous() {
 		return i.evaluateEach(each)
 	}
 	if err == nil {

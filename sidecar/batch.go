@@ -90,7 +90,7 @@ func (w *frameWork) answerBatch(ctx context.Context) bool {
 	}
 	decided := w.authorizer.authorizeBatch(all[:n])
 	for k := range all[:decided] {
-		w.authorizer.unsupplied(&all[k].request, &all[k].decision)
+		w.authorizer.recordUnmetNeed(&all[k].request, &all[k].decision)
 		w.forwards = all[k].check.Forwards
 		w.append(&all[k].decision)
 	}

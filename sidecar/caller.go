@@ -26,7 +26,7 @@ type caller struct {
 	madeAt    iam.Index
 	retiredAt atomic.Uint64                       // index of the first view that it does not hold for; zero: it holds
 	ready     [4]atomic.Pointer[sigv4.SigningKey] // recently used; see Authorizer.signingKey
-	acted     atomic.Pointer[acted]               // nil: nothing yet
+	acted     atomic.Pointer[dailyActions]        // nil: nothing yet
 	policies  policies
 	name      string     // of the user or role, for answers
 	posix     *iam.POSIX // nil: none

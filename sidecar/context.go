@@ -87,7 +87,7 @@ func (i *inquiry) describe(n *s3.Need, owner iam.AccountID) {
 		facts = nil
 	}
 	if len(facts) > 0 {
-		i.state(statement{shared: facts})
+		i.setStatedKeys(statement{shared: facts})
 	}
 	open := authz.Facts(0)
 	for rest := n.Unknown; rest != 0; rest &= rest - 1 {
@@ -110,7 +110,7 @@ func (i *inquiry) describeCaller(owner iam.AccountID) {
 // Supply implements [authz.Source]. A key gets its value, or it is said that the request has
 // none. One that gets neither is not known, and a decision that turns on it stays open.
 func (i *inquiry) Supply(ctx *authz.Context, k policy.Key) {
-	if !i.knows(k) {
+	if !i.isKeyKnown(k) {
 		if unknowns[s3Keys[k]] == 0 {
 			i.decision.unknown = append(i.decision.unknown, k.String())
 		}
@@ -133,7 +133,7 @@ func (i *inquiry) Supply(ctx *authz.Context, k policy.Key) {
 		case s3Keys[k] == 0:
 			i.who.describe(ctx)
 		case i.need == nil:
-			i.supplyProven(ctx, k)
+			i.supplyVerified(ctx, k)
 		default:
 			i.supply(ctx, k)
 		}

@@ -191,7 +191,7 @@ func (w *frameWork) answerCheck(ctx context.Context) bool {
 	if !w.authorizer.authorize(ctx, q, &w.decision) {
 		return false
 	}
-	w.authorizer.unsupplied(q, &w.decision)
+	w.authorizer.recordUnmetNeed(q, &w.decision)
 	if w.check.Witness && w.decision.Allowed() {
 		var err error
 		if w.witness, err = w.authorizer.Witness(ctx, q); err != nil {

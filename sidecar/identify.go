@@ -67,7 +67,7 @@ func (i *inquiry) find(id iam.AccessKeyID) (sigv4.Refusal, error) {
 		}
 	}
 	why := i.who.admits(i.view, i.token, i.now)
-	if why != 0 && i.excused(why) {
+	if why != 0 && i.isTokenOptional(why) {
 		why = 0
 	}
 	if why != 0 {

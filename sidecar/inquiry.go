@@ -57,7 +57,7 @@ type inquiry struct {
 	owner    iam.AccountID // of the bucket
 	tags     []authz.Tag
 	age, ip  []byte
-	listed   refusedObjects
+	listed   deniedObjects
 }
 
 var inquiries = sync.Pool{New: func() any { return newInquiry() }}
@@ -197,8 +197,8 @@ func (i *inquiry) evaluate() error {
 	if again {
 		i.weigh()
 	}
-	if err == nil && i.uncertain() {
-		err = i.weighReadings()
+	if err == nil && i.isBucketAmbiguous() {
+		err = i.checkOtherReadings()
 	}
 	return err
 }
@@ -220,7 +220,7 @@ func (i *inquiry) weigh() {
 // unless another takes its place.
 func (i *inquiry) weighAll(needs []s3.Need) {
 	q, d := i.request, i.decision
-	i.authorizer.keeperOf(q.client).note(q.BucketAccount, q.BucketPolicy, q.Buckets)
+	i.authorizer.keeperOf(q.client).observeRequest(q.BucketAccount, q.BucketPolicy, q.Buckets)
 	b := i.bucketOf(i.result.Bucket, q.BucketAccount, q.BucketPolicy, q.Buckets)
 	if needs[0].Action == s3.CreateBucket {
 		b = i.newBucket(i.result.Bucket, q.BucketAccount, q.BucketPolicy)
@@ -258,7 +258,7 @@ func (i *inquiry) lists() bool { return i.result.Evaluation == s3.Each && len(i.
 // evaluateEach is evaluate and record for each object of a list.
 func (i *inquiry) evaluateEach(each func(*Decision)) bool {
 	defer i.release()
-	defer i.refusedList()
+	defer i.recordDeniedList()
 	if i.ctx == replica.Impatient && i.who != nil && i.who.young(i.now) {
 		return false // a denial may have to be looked at again, and half an answer is none
 	}
@@ -331,7 +331,7 @@ func (i *inquiry) tell() {
 			return
 		}
 		if i.decision.Code() != sigv4.SlowDown { // a flood would take the place of what has to be mended
-			i.refused()
+			i.recordDenial()
 		}
 	}
 	if listen := i.authorizer.config.Events.Decided; listen != nil {

@@ -93,7 +93,7 @@ func TestAListOfAllBucketsIsForTheFirstAccount(t *testing.T) {
 
 // remembered is what the caller's account reads of a refusal, but for its resource.
 func remembered(d *Decision) string {
-	r := refusalOf(d, nil, netip.Addr{}, 0)
+	r := newDenial(d, nil, netip.Addr{}, 0)
 	r.Resource = ""
 	return fmt.Sprint(r)
 }

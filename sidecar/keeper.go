@@ -33,13 +33,13 @@ func (c *Config) newKeeper(server string) *keeper {
 }
 
 // observeRequest sets known if a request includes a bucket's owner or policy.
-func (k *keeper) note(owner iam.AccountID, document string, stated []protocol.Bucket) {
+func (k *keeper) observeRequest(owner iam.AccountID, document string, stated []protocol.Bucket) {
 	if (owner != "" || document != "" || len(stated) > 0) && !k.known.Load() {
-		k.learn()
+		k.markKnown()
 	}
 }
 
-func (k *keeper) learn() {
+func (k *keeper) markKnown() {
 	if k.known.Swap(true) || k.path == "" {
 		return
 	}

@@ -19,11 +19,11 @@ import (
 // own users, and the account cannot bypass its limit with a public bucket.
 
 // outsiderPrefix is the name prefix of the second budget.
-const others = "others-"
+const outsiderPrefix = "others-"
 
 // enforceLimits rejects a request that exceeds a rate limit of its caller or bucket, or a storage quota.
 // A request is counted once, when its decision is final.
-func (i *inquiry) limit() error {
+func (i *inquiry) enforceLimits() error {
 	if !i.view.Limited || !i.request.Counts {
 		return nil
 	}
@@ -34,38 +34,38 @@ func (i *inquiry) limit() error {
 		if allowed {
 			limits = append(limits, i.limitsOfBucket(i.result.Bucket)...)
 		}
-		if i.decision.Limited = len(limits) > 0; i.uncounted(limits) {
+		if i.decision.Limited = len(limits) > 0; i.needsContentLength(limits) {
 			return lengthRequired
 		}
 	case i.decision.Effect == authz.Need:
-		return i.afford()
+		return i.checkBudget()
 	default:
-		if err := i.spend(1, allowed); err != nil {
+		if err := i.chargeRequests(1, allowed); err != nil {
 			return err
 		}
 	}
 	if !allowed {
 		return nil
 	}
-	return i.fill()
+	return i.reserveQuota()
 }
 
 // checkBudget throttles a caller whose request budget is exhausted before the data for the decision, such as a list of
 // 1,000 objects, is fetched or read. A caller with budget left is not charged until the request is decided.
-func (i *inquiry) afford() error {
+func (i *inquiry) checkBudget() error {
 	if i.authorizer.rates.Spent(i.now, i.limitsOfCaller()) {
-		return i.spend(1, false)
+		return i.chargeRequests(1, false)
 	}
 	return nil
 }
 
 // chargeRequests charges one HTTP request as the given number of requests, or returns an error if a limit is exhausted.
-func (i *inquiry) spend(requests uint64, allowed bool) error {
+func (i *inquiry) chargeRequests(requests uint64, allowed bool) error {
 	limits := i.limitsOfCaller()
 	use := rates.Use{Requests: requests}
 	if allowed {
 		limits = append(limits, i.limitsOfBucket(i.result.Bucket)...)
-		if use.Upload = announced(i.request); i.uncounted(limits) {
+		if use.Upload = declaredSize(i.request); i.needsContentLength(limits) {
 			return lengthRequired
 		}
 		if i.request.Method == "GET" {
@@ -73,7 +73,7 @@ func (i *inquiry) spend(requests uint64, allowed bool) error {
 		}
 	}
 	if refused, kind := i.authorizer.rates.Take(i.now, limits, use); refused >= 0 {
-		return &sigv4.Error{Code: sigv4.SlowDown, Status: 503, Message: i.reached(&limits[refused], kind)}
+		return &sigv4.Error{Code: sigv4.SlowDown, Status: 503, Message: i.throttleMessage(&limits[refused], kind)}
 	}
 	return nil
 }
@@ -81,7 +81,7 @@ func (i *inquiry) spend(requests uint64, allowed bool) error {
 var lengthRequired = &sigv4.Error{Code: sigv4.MissingContentLength, Status: 411, Message: "You must provide the Content-Length HTTP header: uploads are limited."}
 
 // needsContentLength reports whether an upload limit applies and the size of this upload cannot be determined.
-func (i *inquiry) uncounted(limits []rates.Limit) bool {
+func (i *inquiry) needsContentLength(limits []rates.Limit) bool {
 	return i.hidesLength() && slices.ContainsFunc(limits, func(l rates.Limit) bool { return l.Upload > 0 })
 }
 
@@ -100,17 +100,17 @@ func (i *inquiry) limitsOfCaller() (all []rates.Limit) {
 	if i.who == nil {
 		return nil
 	}
-	if person := i.person(); person != "" { // first, so that a request waiting on the user's limit takes nothing from the account
+	if person := i.userLimitsName(); person != "" { // first, so that a request waiting on the user's limit takes nothing from the account
 		all = i.limits(all, "", person)
 	}
 	return i.limits(all, "", iam.LimitsOfAccount(i.who.identity.Principal.Account))
 }
 
 // maxSessionChain is the maximum number of chained sessions that userLimitsName follows.
-const longestChain = 16
+const maxSessionChain = 16
 
 // userLimitsName returns the name of the calling user's limits. For a role session, that is the user whose key or session assumed the role.
-func (i *inquiry) person() (limits string) {
+func (i *inquiry) userLimitsName() (limits string) {
 	if u := i.who.identity.User; u != nil {
 		return u.LimitsName()
 	}
@@ -119,7 +119,7 @@ func (i *inquiry) person() (limits string) {
 		return limits
 	}
 	issuer := s.Issuer
-	for range longestChain {
+	for range maxSessionChain {
 		owner := iam.Ref{}
 		if key, ok := i.view.AccessKey(issuer); ok {
 			owner = key.Owner
@@ -146,7 +146,7 @@ func (i *inquiry) limitsOfBucket(name string) (all []rates.Limit) {
 	}
 	all = i.limits(all, "", iam.LimitsOfBucket(name))
 	if owner := i.ownerOf(name); i.who == nil || owner != i.who.identity.Principal.Account {
-		all = i.limits(all, others, iam.LimitsOfAccount(owner))
+		all = i.limits(all, outsiderPrefix, iam.LimitsOfAccount(owner))
 	}
 	return all
 }
@@ -160,7 +160,7 @@ func (i *inquiry) limits(all []rates.Limit, purse, record string) []rates.Limit 
 
 // declaredSize returns the declared size in bytes of the request body. X-Amz-Decoded-Content-Length is used only if the body
 // is aws-chunked and the caller inspects the body; otherwise nothing verifies that header.
-func announced(q *Request) uint64 {
+func declaredSize(q *Request) uint64 {
 	if q.Method != "PUT" && q.Method != "POST" {
 		return 0
 	}
@@ -204,7 +204,7 @@ func (i *inquiry) limitList() (err error) {
 		i.decision.Limited = len(i.limitsOfCaller()) > 0 || allowed && len(i.limitsOfBucket(i.result.Bucket)) > 0
 		return nil
 	}
-	return i.spend(objects, allowed)
+	return i.chargeRequests(objects, allowed)
 }
 
 // Moved accounts for a gateway's report of finished requests. Response sizes are known only at that point.
@@ -217,7 +217,7 @@ func (a *Authorizer) Moved(t *protocol.Traffic) {
 	if t.AccessKey != "" {
 		i.who = callersOf(v).find(v.View, iam.AccessKeyID(t.AccessKey))
 	}
-	i.charge(t)
+	i.recordUsage(t)
 	if v.Limited && t.Sent > 0 && !t.Refused {
 		a.rates.Spend(i.now, append(i.limitsOfCaller(), i.limitsOfBucket(t.Bucket)...), rates.Use{Download: t.Sent - min(t.Sent, t.Flowed)})
 	}

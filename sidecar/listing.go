@@ -29,7 +29,7 @@ func (a *Authorizer) SeesBuckets(ctx context.Context, q *Attested, names []strin
 	seen := make([]bool, len(names))
 	for n := 0; n < len(names) && err == nil; n++ {
 		if err = ctx.Err(); err == nil {
-			seen[n], err = i.sees(&one, names[n], q.Contexts)
+			seen[n], err = i.isBucketVisible(&one, names[n], q.Contexts)
 		}
 	}
 	if err != nil {
@@ -40,7 +40,7 @@ func (a *Authorizer) SeesBuckets(ctx context.Context, q *Attested, names []strin
 }
 
 // isBucketVisible evaluates the contexts for one bucket, and stops as soon as the result is known.
-func (i *inquiry) sees(q *Attested, name string, contexts []protocol.Context) (bool, error) {
+func (i *inquiry) isBucketVisible(q *Attested, name string, contexts []protocol.Context) (bool, error) {
 	for n := range contexts {
 		q.Contexts[0] = contexts[n]
 		q.Contexts[0].Resource = "arn:aws:s3:::" + name + contexts[n].Resource

@@ -13,7 +13,7 @@ import (
 // one representative object for each class of objects that the policies distinguish. The action is allowed if it is allowed
 // on all of them. complete is false if the classes cannot be determined. Any other resource is returned unchanged.
 func (n Inspection) Objects(action, resource string) (resources []string, complete bool) {
-	if name, key := bucketAndKey(resource); name == "" || name == "*" || key != "" || !onObjects(action) {
+	if name, key := bucketAndKey(resource); name == "" || name == "*" || key != "" || !isObjectAction(action) {
 		return []string{resource}, true
 	}
 	return n.ObjectsBelow(action, resource)
@@ -30,7 +30,7 @@ func (n Inspection) ObjectsBelow(action, resource string) (resources []string, c
 	return q.Objects(&n.i.who.identity, action)
 }
 
-func onObjects(action string) bool {
+func isObjectAction(action string) bool {
 	known := &policy.S3Actions[authz.PlaceOf(action)]
 	return known.Level == policy.OnObject && strings.EqualFold(known.Name, action)
 }

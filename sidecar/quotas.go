@@ -14,8 +14,8 @@ var QuotaExceeded = &sigv4.Error{
 }
 
 // reserveQuota rejects an allowed request that would exceed the quota of the bucket or its owner, before the body is read.
-func (i *inquiry) fill() error {
-	more := i.stores()
+func (i *inquiry) reserveQuota() error {
+	more := i.addedStorage()
 	if more == (stored.Size{}) {
 		return nil
 	}
@@ -34,14 +34,14 @@ func (i *inquiry) fill() error {
 }
 
 // addedStorage returns the storage that a request adds. The size of a copy is unknown here; gateways add it.
-func (i *inquiry) stores() stored.Size {
+func (i *inquiry) addedStorage() stored.Size {
 	switch i.result.Operation.Name() {
 	case "PutObject", "PostObject":
-		return stored.Size{Bytes: announced(i.request), Objects: 1}
+		return stored.Size{Bytes: declaredSize(i.request), Objects: 1}
 	case "CopyObject":
 		return stored.Size{Bytes: 1, Objects: 1}
 	case "UploadPart":
-		return stored.Size{Bytes: announced(i.request)}
+		return stored.Size{Bytes: declaredSize(i.request)}
 	case "UploadPartCopy", "CreateMultipartUpload":
 		return stored.Size{Bytes: 1}
 	case "CompleteMultipartUpload":

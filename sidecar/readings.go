@@ -10,13 +10,13 @@ import (
 
 // isBucketAmbiguous reports whether the S3 server may resolve the request to a different bucket than
 // the mapping does, because the server's own host names are not configured.
-func (i *inquiry) uncertain() bool {
+func (i *inquiry) isBucketAmbiguous() bool {
 	return i.request.HostKept && i.authorizer.config.Endpoints == nil
 }
 
 // checkOtherReadings denies an allowed request unless it is also allowed under every other
 // interpretation that the S3 server might apply.
-func (i *inquiry) weighReadings() error {
+func (i *inquiry) checkOtherReadings() error {
 	d := i.decision
 	if d.Effect != authz.Allow {
 		return nil

@@ -22,15 +22,15 @@ const (
 	firstShare = 1 << 20 // for the store's first account; as much as one response holds
 	eachShare  = 32 << 10
 	// maxDenialText is the maximum length of each string. Every object ARN is shorter.
-	maxRefusalText = 1200
+	maxDenialText = 1200
 	// denialRowSize is the size of a row without its strings.
-	refusalSize = 400
+	denialRowSize = 400
 )
 
 // refusals buffers the most recent denied requests.
 type refusals struct {
 	mu     sync.Mutex
-	shares map[share]*refusedRows
+	shares map[share]*denialRows
 	count  uint64   // the total number ever added
 	began  iam.Time // when recording began
 }
@@ -40,14 +40,14 @@ type share struct {
 	others  bool          // the callers belong to other accounts or are unidentified
 }
 
-type refusedRows struct {
+type denialRows struct {
 	rows []iam.RefusedRequest // oldest first
 	size int
 	lost iam.Time // the time of the newest evicted row
 }
 
 func sizeOf(r *iam.RefusedRequest) int {
-	return refusalSize + len(r.Principal) + len(r.Parent) + len(r.AccessKey) + len(r.Action) + len(r.Resource) + len(r.Client) + len(r.RequestID) + len(r.Reason) + len(r.Policy) + len(r.Statement)
+	return denialRowSize + len(r.Principal) + len(r.Parent) + len(r.AccessKey) + len(r.Action) + len(r.Resource) + len(r.Client) + len(r.RequestID) + len(r.Reason) + len(r.Policy) + len(r.Statement)
 }
 
 func (l *refusals) add(r iam.RefusedRequest, to ...share) {
@@ -58,15 +58,15 @@ func (l *refusals) add(r iam.RefusedRequest, to ...share) {
 	for _, s := range to {
 		if l.shares[s] == nil {
 			if l.shares == nil {
-				l.shares = make(map[share]*refusedRows)
+				l.shares = make(map[share]*denialRows)
 			}
-			l.shares[s] = new(refusedRows)
+			l.shares[s] = new(denialRows)
 		}
 		l.shares[s].add(r, s.account == "")
 	}
 }
 
-func (m *refusedRows) add(r iam.RefusedRequest, first bool) {
+func (m *denialRows) add(r iam.RefusedRequest, first bool) {
 	most := eachShare
 	if first {
 		most = firstShare
@@ -98,7 +98,7 @@ func (l *refusals) newest(most int, in ...share) []iam.RefusedRequest {
 }
 
 // completeSince returns the time after which no request is missing from a share.
-func (l *refusals) complete(s share) iam.Time {
+func (l *refusals) completeSince(s share) iam.Time {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	if m := l.shares[s]; m != nil {
@@ -118,7 +118,7 @@ func (a *Authorizer) Refusals(most int) []iam.RefusedRequest {
 func (a *Authorizer) RefusalsOf(account iam.AccountID, most int) (all []iam.RefusedRequest, since iam.Time) {
 	own := share{a.reader(account), false}
 	all = a.refusals.newest(math.MaxInt, own, share{own.account, true})
-	if since = a.refusals.complete(own); len(all) > most {
+	if since = a.refusals.completeSince(own); len(all) > most {
 		all, since = all[:most], max(since, all[most].Time)
 	}
 	return all, since
@@ -135,7 +135,7 @@ func (a *Authorizer) reader(account iam.AccountID) iam.AccountID {
 // isListFiltering reports whether an S3 server or the gateway is filtering a ListBuckets response. Only that filtering
 // checks s3:ListAllMyBuckets on a single bucket. The client did not name these buckets, and must not
 // learn their names from the list of denied requests.
-func forList(contexts []protocol.Context) bool {
+func isListFiltering(contexts []protocol.Context) bool {
 	return slices.ContainsFunc(contexts, func(c protocol.Context) bool {
 		bucket, _ := bucketAndKey(c.Resource)
 		return bucket != "" && bucket != "*" && strings.EqualFold(c.Action, s3.ListAllMyBuckets.Name())
@@ -145,49 +145,49 @@ func forList(contexts []protocol.Context) bool {
 // Refuse records a request whose decision is Need as denied, for a caller that cannot supply
 // the missing data. A Deny is recorded automatically.
 func (a *Authorizer) Refuse(q *Request, d *Decision) {
-	r := refusalOf(d, q, q.Remote, iam.At(a.config.Now()))
+	r := newDenial(d, q, q.Remote, iam.At(a.config.Now()))
 	a.refusals.add(r, share{a.reader(r.Account), r.Account == ""})
 }
 
 // recordUnmetNeed records a Need as denied if the request came over the socket from a proxy, which cannot supply more data.
-func (a *Authorizer) unsupplied(q *Request, d *Decision) {
+func (a *Authorizer) recordUnmetNeed(q *Request, d *Decision) {
 	if d.Effect == authz.Need && q.BodyUnseen {
 		a.Refuse(q, d)
 	}
 }
 
 // deniedObjects summarizes the denied objects of a list: the first one, the shares that record it, and the number of others.
-type refusedObjects struct {
+type deniedObjects struct {
 	first  iam.RefusedRequest
 	to     []share // nil if no object was denied
 	others int
 }
 
 // recordDenial records a denial. The objects of a list share one row; otherwise a single request could evict most other rows.
-func (i *inquiry) refused() {
+func (i *inquiry) recordDenial() {
 	if i.decision.Each && i.listed.to != nil {
 		i.listed.others++
 		return
 	}
-	r := refusalOf(i.decision, i.request, i.connection.remote, i.now)
+	r := newDenial(i.decision, i.request, i.connection.remote, i.now)
 	if r.AccessKey == "" && i.view != nil {
-		r.AccessKey = copied(i.claim.AccessKeyID())
+		r.AccessKey = cloneTruncated(i.claim.AccessKeyID())
 	}
 	to := []share{{i.authorizer.reader(r.Account), r.Account == ""}}
 	if r.Action != "" && i.owner != "" && i.owner != r.Account { // the bucket's owner can read it too
-		if owner := (share{i.authorizer.reader(copied(i.owner)), true}); owner != to[0] {
+		if owner := (share{i.authorizer.reader(cloneTruncated(i.owner)), true}); owner != to[0] {
 			to = append(to, owner)
 		}
 	}
 	if i.decision.Each {
-		i.listed = refusedObjects{first: r, to: to}
+		i.listed = deniedObjects{first: r, to: to}
 		return
 	}
 	i.authorizer.refusals.add(r, to...)
 }
 
 // recordDeniedList records the summary row for the denied objects of a list, if any.
-func (i *inquiry) refusedList() {
+func (i *inquiry) recordDeniedList() {
 	l := &i.listed
 	if l.to == nil {
 		return
@@ -196,22 +196,22 @@ func (i *inquiry) refusedList() {
 		l.first.Reason += fmt.Sprintf("; %d more objects of this request were denied", l.others)
 	}
 	i.authorizer.refusals.add(l.first, l.to...)
-	*l = refusedObjects{}
+	*l = deniedObjects{}
 }
 
 // newDenial builds the record of a denial, copying the strings it needs. q is nil if the sidecar
 // received only the request's signature.
-func refusalOf(d *Decision, q *Request, remote netip.Addr, now iam.Time) iam.RefusedRequest {
+func newDenial(d *Decision, q *Request, remote netip.Addr, now iam.Time) iam.RefusedRequest {
 	r := iam.RefusedRequest{
-		Time: now, Account: copied(d.Account), Principal: copied(d.Principal), Parent: copied(d.Parent), AccessKey: copied(d.AccessKey),
-		Action: copied(d.Action), Resource: copied(d.Resource), Code: iam.AccessDenied, Reason: d.Why(),
-		Policy: copied(d.Reason.Policy), Statement: copied(d.Statement()),
+		Time: now, Account: cloneTruncated(d.Account), Principal: cloneTruncated(d.Principal), Parent: cloneTruncated(d.Parent), AccessKey: cloneTruncated(d.AccessKey),
+		Action: cloneTruncated(d.Action), Resource: cloneTruncated(d.Resource), Code: iam.AccessDenied, Reason: d.Why(),
+		Policy: cloneTruncated(d.Reason.Policy), Statement: cloneTruncated(d.Statement()),
 	}
 	switch {
 	case d.Effect == authz.Need:
-		r.Reason = copied(d.Message())
+		r.Reason = cloneTruncated(d.Message())
 	case d.Code() != iam.AccessDenied:
-		r.Code, r.Reason = d.Code(), copied(d.Message())
+		r.Code, r.Reason = d.Code(), cloneTruncated(d.Message())
 	case d.foreign: // the caller's account reads the record: hide the other account's policy
 		r.Reason, r.Policy, r.Statement = string(iam.AccessDenied), "", ""
 	default:
@@ -221,10 +221,10 @@ func refusalOf(d *Decision, q *Request, remote netip.Addr, now iam.Time) iam.Ref
 		r.Client = remote.String()
 	}
 	if q != nil {
-		r.RequestID = copied(requestID(q.Headers))
+		r.RequestID = cloneTruncated(requestID(q.Headers))
 		if d.Action == "" {
 			path, _, _ := strings.Cut(q.Target, "?") // the query may contain a signature
-			r.Resource = copied(q.Method + " " + path)
+			r.Resource = cloneTruncated(q.Method + " " + path)
 		}
 	}
 	return r
@@ -244,4 +244,6 @@ func requestID(headers []protocol.Pair) (id string) {
 }
 
 // cloneTruncated returns a copy of s that can outlive the request, truncated to [maxDenialText] bytes.
-func copied[S ~string](s S) S { return S(strings.Clone(string(s[:min(len(s), maxRefusalText)]))) }
+func cloneTruncated[S ~string](s S) S {
+	return S(strings.Clone(string(s[:min(len(s), maxDenialText)])))
+}

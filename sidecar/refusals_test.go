@@ -87,13 +87,13 @@ func TestARefusalNamesThePolicyThatRefuses(t *testing.T) {
 
 func TestTheNewestRefusalsAreKept(t *testing.T) {
 	w := newWorld(t)
-	const asked = firstShare / maxRefusalText
+	const asked = firstShare / maxDenialText
 	for i := range asked {
-		w.ask(w.auth, sigv4.Credentials{}, "GET", fmt.Sprintf("/bucket/%d%s", i, strings.Repeat("x", 2*maxRefusalText)))
+		w.ask(w.auth, sigv4.Credentials{}, "GET", fmt.Sprintf("/bucket/%d%s", i, strings.Repeat("x", 2*maxDenialText)))
 	}
 	all, size := w.auth.Refusals(asked), 0
 	for i, r := range all {
-		if size += sizeOf(&r); r.Number != uint64(asked-i) || !strings.HasPrefix(r.Resource, fmt.Sprintf("GET /bucket/%dx", asked-i-1)) || len(r.Resource) > maxRefusalText {
+		if size += sizeOf(&r); r.Number != uint64(asked-i) || !strings.HasPrefix(r.Resource, fmt.Sprintf("GET /bucket/%dx", asked-i-1)) || len(r.Resource) > maxDenialText {
 			t.Fatalf("at %d: refusal %d of %d bytes, %.30s", i, r.Number, len(r.Resource), r.Resource)
 		}
 	}
@@ -114,7 +114,7 @@ func TestWhatAnAccountReadsOfRefusalsIsItsOwn(t *testing.T) {
 		refuse := func(account iam.AccountID, bucket string, owner iam.AccountID, times int) {
 			for range times {
 				d := Decision{Effect: authz.Deny, Action: "s3:GetObject", Resource: "arn:aws:s3:::" + bucket + "/a", Account: account}
-				(&inquiry{authorizer: w.auth, decision: &d, owner: owner}).refused()
+				(&inquiry{authorizer: w.auth, decision: &d, owner: owner}).recordDenial()
 			}
 		}
 		refuse(quiet, "calm", quiet, 3)
@@ -123,7 +123,7 @@ func TestWhatAnAccountReadsOfRefusalsIsItsOwn(t *testing.T) {
 		refuse(busy, "loud", busy, flood)
 		refuse("", "loud", busy, flood)
 		refuse(iam.FirstAccount, "first", iam.FirstAccount, flood)
-		if all, _ := w.auth.RefusalsOf(busy, 1<<20); flood > 0 && (len(all) < 20 || len(all) > 2*eachShare/refusalSize) {
+		if all, _ := w.auth.RefusalsOf(busy, 1<<20); flood > 0 && (len(all) < 20 || len(all) > 2*eachShare/denialRowSize) {
 			t.Errorf("%d refusals are remembered of the busy account", len(all))
 		}
 		refuse(busy, "calm", quiet, 1)
@@ -148,7 +148,7 @@ func TestOthersDoNotPushOutWhatAnAccountWasRefused(t *testing.T) {
 		l.add(iam.RefusedRequest{}, share{"", true}, share{"111111111111", true})
 	}
 	all := l.newest(1<<20, share{"111111111111", false}, share{"111111111111", true})
-	if len(all) != 1+eachShare/refusalSize || all[len(all)-1].Resource != "own" {
+	if len(all) != 1+eachShare/denialRowSize || all[len(all)-1].Resource != "own" {
 		t.Errorf("%d refusals are left, the oldest of %q", len(all), all[len(all)-1].Resource)
 	}
 	if every := l.newest(1 << 20); len(every) != 1001 {
@@ -212,7 +212,7 @@ func TestAnAccountIsToldSinceWhenNoneOfItsRefusalsIsMissing(t *testing.T) {
 	if since := told(1 << 20); since != iam.At(noon) {
 		t.Errorf("beside others that were refused often, since %v after the start", since-iam.At(noon))
 	}
-	refuse(eachShare/refusalSize-1, share{account, false})
+	refuse(eachShare/denialRowSize-1, share{account, false})
 	if since := told(1 << 20); since != iam.At(noon)+1 {
 		t.Errorf("after the first row was dropped, since %v after the start", since-iam.At(noon))
 	}

@@ -17,15 +17,15 @@ import (
 
 // denialSaveInterval is how often denied requests are saved if there are new ones. A crash loses those
 // recorded since the last save.
-const saveRefusedEvery = time.Minute
+const denialSaveInterval = time.Minute
 
 // The file of denied requests consists of a header chunk followed by one chunk per share.
 type (
-	aboutRefused struct {
+	denialFileHeader struct {
 		Count uint64
 		Began iam.Time // zero unless saved at shutdown, since later denials may be missing
 	}
-	keptRefused struct {
+	savedDenials struct {
 		Account iam.AccountID
 		Others  bool
 		Lost    iam.Time
@@ -53,19 +53,19 @@ func (l *refusals) restore(from *KeepConfig) error {
 		}
 		return json.Unmarshal(chunk, into)
 	}
-	var about aboutRefused
+	var about denialFileHeader
 	if err := next(&about); err != nil {
 		return fmt.Errorf("%s: %w", from.Path, err)
 	}
-	shares := make(map[share]*refusedRows)
+	shares := make(map[share]*denialRows)
 	for {
-		var kept keptRefused
+		var kept savedDenials
 		if err := next(&kept); errors.Is(err, io.EOF) {
 			break
 		} else if err != nil {
 			return fmt.Errorf("%s: %w", from.Path, err)
 		}
-		rows := &refusedRows{rows: kept.Rows, lost: kept.Lost}
+		rows := &denialRows{rows: kept.Rows, lost: kept.Lost}
 		for i := range kept.Rows {
 			rows.size += sizeOf(&kept.Rows[i])
 		}
@@ -83,12 +83,12 @@ func (l *refusals) restore(from *KeepConfig) error {
 // save writes all buffered denials to a temporary file and renames it. ended means that no more will be recorded.
 func (l *refusals) save(to *KeepConfig, ended bool) error {
 	l.mu.Lock()
-	about, all := aboutRefused{Count: l.count}, make([]keptRefused, 0, len(l.shares))
+	about, all := denialFileHeader{Count: l.count}, make([]savedDenials, 0, len(l.shares))
 	if ended {
 		about.Began = l.began
 	}
 	for of, m := range l.shares {
-		all = append(all, keptRefused{of.account, of.others, m.lost, slices.Clone(m.rows)})
+		all = append(all, savedDenials{of.account, of.others, m.lost, slices.Clone(m.rows)})
 	}
 	l.mu.Unlock()
 
@@ -96,14 +96,14 @@ func (l *refusals) save(to *KeepConfig, ended bool) error {
 	if err != nil {
 		return err
 	}
-	err = writeRefused(file, to.Key, about, all)
+	err = writeDenials(file, to.Key, about, all)
 	if err = errors.Join(err, file.Close()); err != nil {
 		return errors.Join(err, os.Remove(file.Name()))
 	}
 	return os.Rename(file.Name(), to.Path)
 }
 
-func writeRefused(file io.Writer, key sealedfile.Deriver, about aboutRefused, all []keptRefused) error {
+func writeDenials(file io.Writer, key sealedfile.Deriver, about denialFileHeader, all []savedDenials) error {
 	out, err := sealedfile.NewWriter(file, key)
 	if err != nil {
 		return err
@@ -123,15 +123,15 @@ func writeRefused(file io.Writer, key sealedfile.Deriver, about aboutRefused, al
 }
 
 // saveDenials writes the file, and reports a failure to the KeepFailed callback.
-func (a *Authorizer) saveRefused(ended bool) {
+func (a *Authorizer) saveDenials(ended bool) {
 	if err := a.refusals.save(a.config.Refused, ended); err != nil && a.config.Events.KeepFailed != nil {
 		a.config.Events.KeepFailed(err)
 	}
 }
 
 // saveDenialsLoop saves denied requests periodically, and a final time when ctx is done.
-func (a *Authorizer) keepRefused(ctx context.Context) {
-	tick := time.NewTicker(saveRefusedEvery)
+func (a *Authorizer) saveDenialsLoop(ctx context.Context) {
+	tick := time.NewTicker(denialSaveInterval)
 	defer tick.Stop()
 	for saved := uint64(0); ; {
 		select {
@@ -140,11 +140,11 @@ func (a *Authorizer) keepRefused(ctx context.Context) {
 			count := a.refusals.count
 			a.refusals.mu.Unlock()
 			if count != saved {
-				a.saveRefused(false)
+				a.saveDenials(false)
 			}
 			saved = count
 		case <-ctx.Done():
-			a.saveRefused(true)
+			a.saveDenials(true)
 			return
 		}
 	}

@@ -15,8 +15,8 @@ import (
 func (a *Authorizer) Run(ctx context.Context) error {
 	var saving sync.WaitGroup
 	if a.config.Refused != nil {
-		a.saveRefused(false) // before the first decision, from which on the file does not have all
-		saving.Go(func() { a.keepRefused(ctx) })
+		a.saveDenials(false) // before the first decision, from which on the file does not have all
+		saving.Go(func() { a.saveDenialsLoop(ctx) })
 	}
 	defer saving.Wait()
 	return a.replica.Run(ctx)

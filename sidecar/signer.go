@@ -53,6 +53,6 @@ func isUnknown(err error) bool {
 }
 
 // isTokenOptional reports whether a missing session token is acceptable for this request.
-func (i *inquiry) excused(why sigv4.Refusal) bool {
+func (i *inquiry) isTokenOptional(why sigv4.Refusal) bool {
 	return i.tokenless && why == sigv4.TokenMissing && i.who.identity.Refused(i.now) == authz.NoFault
 }

@@ -61,11 +61,11 @@ func valueOf(p protocol.Pair) string {
 }
 
 // setStatedKeys sets the condition keys that an S3 server supplies, with all values of each key.
-func (i *inquiry) state(s statement) {
+func (i *inquiry) setStatedKeys(s statement) {
 	for n := range s.len() {
 		p := s.at(n)
 		switch {
-		case !i.statable(p.Name) || s.find(p.Name, 0) < n:
+		case !i.isStatable(p.Name) || s.find(p.Name, 0) < n:
 		case s.find(p.Name, n+1) == s.len():
 			i.context.SetStated(p.Name, valueOf(p))
 		default:
@@ -76,19 +76,19 @@ func (i *inquiry) state(s statement) {
 
 // isStatable reports whether an S3 server is allowed to supply a condition key for the current action. A key that the
 // action does not support comes from a request parameter that has no effect, and is not vouched for by the server.
-func (i *inquiry) statable(name string) bool {
-	if wholeFamily(name) != 0 || !factual(name) && (i.need != nil || !observed(name)) {
+func (i *inquiry) isStatable(name string) bool {
+	if wholeFamily(name) != 0 || !factual(name) && (i.need != nil || !isConnectionKey(name)) {
 		return false
 	}
 	if k, known := policy.KeyOf(name); known {
-		return i.takes(s3Keys[k])
+		return i.supportsKey(s3Keys[k])
 	}
 	f, _, isTag := policy.TagOf(name)
-	return !isTag || i.takes(tagFamilies[f])
+	return !isTag || i.supportsKey(tagFamilies[f])
 }
 
 // supportsKey reports whether the current action supports condition key k. It returns true if the action or key is unknown (zero).
-func (i *inquiry) takes(k s3.Key) bool {
+func (i *inquiry) supportsKey(k s3.Key) bool {
 	action := i.action
 	if i.need != nil {
 		action = i.need.Action
@@ -98,7 +98,7 @@ func (i *inquiry) takes(k s3.Key) bool {
 
 // isConnectionKey reports whether a condition key describes the connection, which only the
 // S3 server can observe.
-func observed(name string) bool {
+func isConnectionKey(name string) bool {
 	return slices.ContainsFunc(observedKeys, func(key string) bool { return strings.EqualFold(name, key) })
 }
 
@@ -109,21 +109,21 @@ var observedKeys = []string{"aws:SourceIp", "aws:SecureTransport", "aws:UserAgen
 func (i *inquiry) describeStated(action string, owner iam.AccountID, s statement) {
 	i.describeCaller(owner)
 	i.action = actionNamed(action)
-	i.state(s)
+	i.setStatedKeys(s)
 	i.context.Leave(authz.AllFacts &^ (families(s.shared) | families(s.own)))
 }
 
 // actionNamed returns the action with the given name, or zero if the mapping has none.
 func actionNamed(name string) s3.Action {
 	if at := authz.PlaceOf(name); policy.S3Actions[at].Name == name {
-		return placed[at]
+		return actionsByIndex[at]
 	}
 	action, _ := s3.ParseAction(name)
 	return action
 }
 
 // actionsByIndex maps the policy engine's action indexes to the mapping's actions.
-var placed = func() (table [256]s3.Action) {
+var actionsByIndex = func() (table [256]s3.Action) {
 	for a := range s3.Action(s3.NumActions) {
 		if a != 0 {
 			table[authz.PlaceOf(a.Name())] = a
@@ -134,10 +134,10 @@ var placed = func() (table [256]s3.Action) {
 
 // isKeyKnown reports whether the sidecar can determine the request's value for a condition key, or that
 // the key is absent.
-func (i *inquiry) knows(k policy.Key) bool {
+func (i *inquiry) isKeyKnown(k policy.Key) bool {
 	of, c := s3Keys[k], &i.connection
 	switch {
-	case of == 0, of == s3.KeyResourceAccount, !i.takes(of):
+	case of == 0, of == s3.KeyResourceAccount, !i.supportsKey(of):
 		return true
 	case of == s3.KeyVersionID && i.need == nil: // the action is on a version, but the server did not supply its ID
 		return false
@@ -158,7 +158,7 @@ func (i *inquiry) region() string { return cmp.Or(i.toRegion, i.authorizer.confi
 
 // supplyVerified sets the condition keys that derive from the connection and the signature, if the
 // sidecar itself verified the request's signature.
-func (i *inquiry) supplyProven(ctx *authz.Context, k policy.Key) {
+func (i *inquiry) supplyVerified(ctx *authz.Context, k policy.Key) {
 	if !i.seen {
 		return
 	}

@@ -44,7 +44,7 @@ func (a *Authorizer) Turn(t *protocol.Turn) (answer protocol.TurnAnswer) {
 		switch {
 		case full != rates.None:
 			a.rates.Return(i.now, limits[from:n], use)
-			answer.Refusal = i.reached(&limits[n], full)
+			answer.Refusal = i.throttleMessage(&limits[n], full)
 			return answer
 		case wait > 0:
 			answer.Wait, answer.More, answer.From = uint32(wait), true, uint8(n+1)
@@ -55,12 +55,12 @@ func (a *Authorizer) Turn(t *protocol.Turn) (answer protocol.TurnAnswer) {
 }
 
 // throttleMessage returns the message for a throttled request. It does not disclose the owner or the value of another account's limit.
-func (i *inquiry) reached(l *rates.Limit, kind rates.Kind) string {
+func (i *inquiry) throttleMessage(l *rates.Limit, kind rates.Kind) string {
 	const please = "Please reduce your request rate"
 	bucket, ofBucket := strings.CutPrefix(l.Of, iam.LimitsOfBucket(""))
 	whose := "your account"
 	switch {
-	case strings.HasPrefix(l.Of, others), i.who == nil, ofBucket && i.ownerOf(bucket) != i.who.identity.Principal.Account:
+	case strings.HasPrefix(l.Of, outsiderPrefix), i.who == nil, ofBucket && i.ownerOf(bucket) != i.who.identity.Principal.Account:
 		return please + "."
 	case ofBucket:
 		whose = "the bucket " + bucket
@@ -78,19 +78,19 @@ func (i *inquiry) reached(l *rates.Limit, kind rates.Kind) string {
 }
 
 // maxQueuedRequests is the maximum number of queued proxy requests. Each holds a connection that other requests also need.
-const mostAdmitting = 256
+const maxQueuedRequests = 256
 
-var errAdmitting = &sigv4.Error{Code: sigv4.SlowDown, Status: 503, Message: "Please reduce your request rate: too many requests are queued."}
+var errQueueFull = &sigv4.Error{Code: sigv4.SlowDown, Status: 503, Message: "Please reduce your request rate: too many requests are queued."}
 
 // Admit blocks until the rate limits admit a request that a proxy will then forward. It returns the error for the client, or nil.
 func (a *Authorizer) Admit(ctx context.Context, q *Request, d *Decision) *sigv4.Error {
 	defer a.admitting.Add(-1)
-	if a.admitting.Add(1) > mostAdmitting {
-		return errAdmitting
+	if a.admitting.Add(1) > maxQueuedRequests {
+		return errQueueFull
 	}
 	t := protocol.Turn{AccessKey: string(d.AccessKey), Requests: 1}
 	if d.Allowed() {
-		t.Bucket, t.Upload = d.Bucket, announced(q)
+		t.Bucket, t.Upload = d.Bucket, declaredSize(q)
 	}
 	err := TakeTurn(ctx, t, func(_ context.Context, t *protocol.Turn) (protocol.TurnAnswer, error) { return a.Turn(t), nil })
 	if err == nil {

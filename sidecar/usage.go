@@ -12,7 +12,7 @@ import (
 // maxPendingFirst and maxPendingOther are the maximum numbers of pending usage rows for the store's first account and for each other
 // account. Separate caps keep a busy account from costing others detail while the store is unreachable. Usage beyond the cap is
 // aggregated per account, without bucket and principal. 5,000 accounts at their caps take 270 MiB of memory.
-const firstWaiting, eachWaiting = 1 << 15, 128
+const maxPendingFirst, maxPendingOther = 1 << 15, 128
 
 // usage buffers the usage that gateways report until it is sent to the store.
 type usage struct {
@@ -63,7 +63,7 @@ func (a *Authorizer) Usage(most int) (all []iam.Usage) {
 }
 
 // recordUsage records the usage in t for the account that is billed for it.
-func (i *inquiry) charge(t *protocol.Traffic) {
+func (i *inquiry) recordUsage(t *protocol.Traffic) {
 	row := iam.Usage{
 		Hour: i.now.Hour(), Kind: kindOf(t.Action), Requests: uint64(t.Requests), Successes: uint64(t.Requests - min(t.Failed, t.Requests)), Received: t.Received, Sent: t.Sent,
 	}
@@ -83,9 +83,9 @@ func (i *inquiry) charge(t *protocol.Traffic) {
 }
 
 func (a *Authorizer) countUsage(row *iam.Usage) {
-	most := eachWaiting
+	most := maxPendingOther
 	if a.reader(row.Account) == "" {
-		most = firstWaiting
+		most = maxPendingFirst
 	}
 	a.usage.add(row, most)
 }

@@ -16,11 +16,11 @@ func TestNoAccountTakesTheRoomOfAnothersUsage(t *testing.T) {
 		w := newWorld(t)
 		use := func(account iam.AccountID, buckets int) {
 			for n := range buckets {
-				w.auth.usage.add(&iam.Usage{Account: account, Bucket: fmt.Sprint("bucket-", n), Principal: account.Root(), Kind: iam.UsageRead, Requests: 1}, eachWaiting)
+				w.auth.usage.add(&iam.Usage{Account: account, Bucket: fmt.Sprint("bucket-", n), Principal: account.Root(), Kind: iam.UsageRead, Requests: 1}, maxPendingOther)
 			}
 		}
 		use(busy, flood)
-		use(quiet, eachWaiting+7)
+		use(quiet, maxPendingOther+7)
 		own, others := map[string]uint64{}, map[string]uint64{}
 		for all := w.auth.Usage(50); len(all) > 0; all = w.auth.Usage(50) {
 			for _, one := range all {
@@ -28,13 +28,13 @@ func TestNoAccountTakesTheRoomOfAnothersUsage(t *testing.T) {
 				of[one.Bucket] += one.Requests
 			}
 		}
-		if flood > 0 && (len(others) != eachWaiting+1 || others[""] != uint64(flood-eachWaiting)) {
+		if flood > 0 && (len(others) != maxPendingOther+1 || others[""] != uint64(flood-maxPendingOther)) {
 			t.Errorf("the busy account has %d rows, one of them for %d requests", len(others), others[""])
 		}
 		return own
 	}
 	alone, beside := read(0), read(50_000)
-	if len(alone) != eachWaiting+1 || alone[""] != 7 || !maps.Equal(alone, beside) {
+	if len(alone) != maxPendingOther+1 || alone[""] != 7 || !maps.Equal(alone, beside) {
 		t.Errorf("the quiet account tells\n%v\nand beside a busy one\n%v", alone, beside)
 	}
 }

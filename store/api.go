@@ -51,11 +51,11 @@ type Clients struct {
 // Serve serves a node's API on listener until it is stopped, and writes its calls to the audit
 // log that records configures.
 func Serve(node *cluster.Node, listener net.Listener, records Records, clients Clients, log *slog.Logger) (*service.Part, error) {
-	calls, err := recorder(node, records)
+	calls, err := newRecorder(node, records)
 	if err != nil {
 		return nil, err
 	}
-	sender := forwarder(node, calls.Store, records.Forward, log)
+	sender := newForwarder(node, calls.Store, records.Forward, log)
 	counted, err := newMetrics(node, calls, sender, listener)
 	if err != nil {
 		return nil, err
@@ -77,11 +77,11 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 	handler, err := api.New(call.Config{
 		History: history,
 		Notify:  tell,
-		Store:   node, Secrets: node, Tokens: node, Log: log, Sidecars: follows{node}, Cluster: members{node}, Audit: calls, AuditChangesOnly: records.ChangesOnly, Limits: clients.Limits, Directories: clients.Directories,
+		Store:   node, Secrets: node, Tokens: node, Log: log, Sidecars: sidecarSource{node}, Cluster: members{node}, Audit: calls, AuditChangesOnly: records.ChangesOnly, Limits: clients.Limits, Directories: clients.Directories,
 		Endpoints: clients.Endpoints, S3: clients.S3, TrustedProxies: clients.TrustedProxies,
 		Observe: counted.observe, Used: node.RecordUses, Activity: activity{node}, Usage: node.Usage, Stored: node.Stored, AllStored: node.AllStored, Metrics: metrics, Console: console.Handler(clients.S3),
-		Ready: func() error { return ready(node) }, Informed: node.Informed, Writes: func() error { return errors.Join(writes(node), calls.Err()) },
-		Trouble: func() string { return cmp.Or(node.Trouble(), sharedBuckets(node.View())) },
+		Ready: func() error { return checkReady(node) }, Informed: node.Informed, Writes: func() error { return errors.Join(checkWritable(node), calls.Err()) },
+		Trouble: func() string { return cmp.Or(node.Trouble(), sharedBucketsWarning(node.View())) },
 	})
 	if err != nil {
 		return nil, err
@@ -92,9 +92,9 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 		var keeping sync.WaitGroup
 		serving, stop := context.WithCancel(ctx)
 		keeping.Go(func() { keepBuiltins(serving, node, log) })
-		keeping.Go(func() { keepPeople(serving, node, handler, log) })
+		keeping.Go(func() { syncFederatedUsers(serving, node, handler, log) })
 		keeping.Go(func() {
-			keepSettled(serving, time.Tick(leadershipEvery), func() bool { return isLeader(node) }, handler.Settle, log)
+			settleLoop(serving, time.Tick(leadershipEvery), func() bool { return isLeader(node) }, handler.Settle, log)
 		})
 		defer func() { stop(); keeping.Wait() }()
 		if records.Forward != nil {
@@ -125,7 +125,7 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 }
 
 // newRecorder returns the recorder through which a node's API writes the audit log.
-func recorder(node *cluster.Node, records Records) (*audit.Recorder, error) {
+func newRecorder(node *cluster.Node, records Records) (*audit.Recorder, error) {
 	store, ok := node.Audit().(*audit.Store)
 	if !ok {
 		return nil, errors.New("the node has no audit log")
@@ -136,22 +136,22 @@ func recorder(node *cluster.Node, records Records) (*audit.Recorder, error) {
 	}, nil
 }
 
-func forwarder(node *cluster.Node, records *audit.Store, to forward.Receiver, log *slog.Logger) *forward.Forwarder {
-	return &forward.Forwarder{Log: records, Receiver: to, Leads: node.Leads, Position: node.Forwarded, Advance: node.PutForwarded, Logger: log}
+func newForwarder(node *cluster.Node, records *audit.Store, to forward.Receiver, log *slog.Logger) *forward.Forwarder {
+	return &forward.Forwarder{Log: records, Receiver: to, IsLeader: node.Leads, Position: node.Forwarded, Advance: node.PutForwarded, Logger: log}
 }
 
 // sidecarSource reports a node's sidecars to the API.
-type follows struct{ node *cluster.Node }
+type sidecarSource struct{ node *cluster.Node }
 
-func (f follows) Sidecars(ctx context.Context) backend.Sidecars {
-	return f.tell(f.node.Sidecars(ctx))
+func (f sidecarSource) Sidecars(ctx context.Context) backend.Sidecars {
+	return f.convertSidecars(f.node.Sidecars(ctx))
 }
 
-func (f follows) Fence(ctx context.Context, index iam.Index, limit time.Duration) backend.Sidecars {
-	return f.tell(f.node.Fence(ctx, index, limit))
+func (f sidecarSource) Fence(ctx context.Context, index iam.Index, limit time.Duration) backend.Sidecars {
+	return f.convertSidecars(f.node.Fence(ctx, index, limit))
 }
 
-func (f follows) Refusals(ctx context.Context, account iam.AccountID, most int) backend.Refusals {
+func (f sidecarSource) Refusals(ctx context.Context, account iam.AccountID, most int) backend.Refusals {
 	told, silent := f.node.Refusals(ctx, account, most)
 	all := backend.Refusals{SilentNodes: silent, Silent: told.Silent, Since: told.Since}
 	for _, r := range told.Requests {
@@ -169,7 +169,7 @@ func (a activity) Note(by iam.Ref, action string) {
 
 func (a activity) Known(ctx context.Context) backend.LastUses {
 	table, silent := a.node.ActionsUsed(ctx)
-	known := backend.LastUses{Of: table.Of, Nodes: silent, Since: table.Since(), People: table.PeopleSince(), NoRoom: table.Full}
+	known := backend.LastUses{Of: table.Of, Nodes: silent, Since: table.Since(), People: table.LDAPSince(), NoRoom: table.Full}
 	for _, s := range a.node.Sidecars(ctx).Followers {
 		if s.Left.IsZero() && !s.TellsActions {
 			known.Silent = append(known.Silent, s.Name)
@@ -181,7 +181,7 @@ func (a activity) Known(ctx context.Context) backend.LastUses {
 	return known
 }
 
-func (f follows) tell(all cluster.Sidecars) backend.Sidecars {
+func (f sidecarSource) convertSidecars(all cluster.Sidecars) backend.Sidecars {
 	told := backend.Sidecars{Silent: all.Silent}
 	limit := f.node.MaxStaleness()
 	for _, s := range all.Followers {
@@ -201,22 +201,22 @@ func (f follows) tell(all cluster.Sidecars) backend.Sidecars {
 }
 
 // checkReady returns the reason why a node cannot serve, or nil if it can.
-func ready(node *cluster.Node) error {
+func checkReady(node *cluster.Node) error {
 	if node.View().Store().ClusterID == "" {
-		return waiting(node)
+		return waitingError(node)
 	}
 	informed := node.Informed() // read first: applying the log may reveal a problem
 	if trouble := cmp.Or(node.Unready(), node.Former()); trouble != "" {
 		return errors.New(trouble)
 	}
 	if !informed {
-		return waiting(node)
+		return waitingError(node)
 	}
 	return nil
 }
 
 // waitingError describes what a node without the store's current state is waiting for.
-func waiting(node *cluster.Node) error {
+func waitingError(node *cluster.Node) error {
 	cluster, reason := node.Status().Cluster, node.Unwritable()
 	switch {
 	case cluster == "" && node.Joining() != "":
@@ -232,7 +232,7 @@ func waiting(node *cluster.Node) error {
 }
 
 // checkWritable returns the reason why changes fail, or nil if the node accepts them.
-func writes(node *cluster.Node) error {
+func checkWritable(node *cluster.Node) error {
 	if reason := node.Unwritable(); reason != "" {
 		return errors.New(reason)
 	}

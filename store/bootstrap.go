@@ -53,7 +53,7 @@ func keepBuiltins(ctx context.Context, node *cluster.Node, log *slog.Logger) {
 			reportPolicies(v, log)
 			reported = true
 		}
-		if trouble := sharedBuckets(node.View()); trouble != "" && !warned {
+		if trouble := sharedBucketsWarning(node.View()); trouble != "" && !warned {
 			log.Warn("tenants share buckets", "reason", trouble)
 			warned = true
 		}

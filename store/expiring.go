@@ -14,7 +14,7 @@ const expiringIn = iam.Time(14 * 24 * time.Hour / time.Millisecond)
 
 // expiringKeysWarning returns a warning about access keys that expire soon under key_max_age, or "" if there are none.
 // Their users may never call the store's API, which would warn them.
-func expiring(v *state.View, now iam.Time) string {
+func expiringKeysWarning(v *state.View, now iam.Time) string {
 	set := v.Settings()
 	if set.KeyMaxAge == 0 {
 		return ""

@@ -61,7 +61,7 @@ func (m members) Describe(ctx context.Context) v1.ClusterStatus {
 		ClusterID: s.Cluster, Epoch: strconv.FormatUint(s.Epoch, 10), Node: s.Node, Leader: s.Leader, Term: s.Term, Index: uint64(s.Index),
 		FeatureLevel: s.Level, SealKey: s.SealKey, Healthy: s.Leader != "", Warnings: s.Warnings,
 	}
-	if text := expiring(m.node.View(), m.TokenClock()); text != "" {
+	if text := expiringKeysWarning(m.node.View(), m.TokenClock()); text != "" {
 		status.Warnings = append(status.Warnings, text)
 	}
 	var backup iam.Time

@@ -12,15 +12,15 @@ import (
 
 const (
 	// ownerReviewInterval is how often the leader looks up the owners of service accounts in the LDAP directory.
-	peopleEvery = 10 * time.Minute
+	ownerReviewInterval = 10 * time.Minute
 	// directoryGracePeriod is how long their permissions remain valid while the directory is unreachable.
-	peopleGrace = 24 * time.Hour
+	directoryGracePeriod = 24 * time.Hour
 )
 
 // syncFederatedUsers synchronizes LDAP users with their directory, and disables SSO users some time
 // after their last sign-in.
-func keepPeople(ctx context.Context, node *cluster.Node, server *api.Server, log *slog.Logger) {
-	tick := time.NewTicker(peopleEvery)
+func syncFederatedUsers(ctx context.Context, node *cluster.Node, server *api.Server, log *slog.Logger) {
+	tick := time.NewTicker(ownerReviewInterval)
 	defer tick.Stop()
 	heard := map[iam.AccountID]time.Time{} // when each account's directory last responded
 	for ctx.Err() == nil {
@@ -29,7 +29,7 @@ func keepPeople(ctx context.Context, node *cluster.Node, server *api.Server, log
 		} else if err := server.ReviewSignIns(ctx); err != nil && ctx.Err() == nil {
 			log.Warn("cannot disable users who no longer sign in", "error", err)
 		} else {
-			reviewPeople(ctx, server, heard, log)
+			reviewDirectories(ctx, server, heard, log)
 		}
 		select {
 		case <-tick.C:
@@ -39,12 +39,12 @@ func keepPeople(ctx context.Context, node *cluster.Node, server *api.Server, log
 }
 
 // reviewDirectories queries each account's directory. An unreachable directory does not affect the users of other directories.
-func reviewPeople(ctx context.Context, server *api.Server, heard map[iam.AccountID]time.Time, log *slog.Logger) {
+func reviewDirectories(ctx context.Context, server *api.Server, heard map[iam.AccountID]time.Time, log *slog.Logger) {
 	for _, account := range server.DirectoryAccounts() {
 		if heard[account].IsZero() {
 			heard[account] = time.Now()
 		}
-		err := server.ReviewPeople(ctx, account, time.Since(heard[account]) > peopleGrace)
+		err := server.ReviewPeople(ctx, account, time.Since(heard[account]) > directoryGracePeriod)
 		if err == nil {
 			heard[account] = time.Now()
 		} else if ctx.Err() == nil {

@@ -16,7 +16,7 @@ const (
 )
 
 // settleLoop calls settle when this node becomes the leader, and then periodically while it leads.
-func keepSettled(ctx context.Context, ticks <-chan time.Time, leads func() bool, settle func(context.Context) error, log *slog.Logger) {
+func settleLoop(ctx context.Context, ticks <-chan time.Time, leads func() bool, settle func(context.Context) error, log *slog.Logger) {
 	var last time.Time // zero: not since this node became the leader
 	for {
 		select {

@@ -24,7 +24,7 @@ func TestTheLeaderSettlesWhenElectedAndThenPeriodically(t *testing.T) {
 		}
 		return leading[tick]
 	}
-	keepSettled(ctx, ticks, leads, func(context.Context) error { settled = append(settled, tick); return nil }, slog.New(slog.DiscardHandler))
+	settleLoop(ctx, ticks, leads, func(context.Context) error { settled = append(settled, tick); return nil }, slog.New(slog.DiscardHandler))
 	if want := []int{1, 3, 5}; !slices.Equal(settled, want) {
 		t.Errorf("settled at the ticks %v, want %v", settled, want)
 	}

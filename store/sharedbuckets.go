@@ -6,7 +6,7 @@ import (
 )
 
 // sharedBucketsWarning returns a warning if tenants share the buckets that have no owner, and "" otherwise.
-func sharedBuckets(v *state.View) string {
+func sharedBucketsWarning(v *state.View) string {
 	if !v.Has(iam.FlagSharedBuckets) {
 		return ""
 	}

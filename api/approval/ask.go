@@ -12,34 +12,34 @@ import (
 )
 
 // requestable lists the kinds of access that users can request. Only an administrator can grant the others.
-var askable = []string{"read", "write", "delete"}
+var requestable = []string{"read", "write", "delete"}
 
 // Ask creates an access request for the caller. An identical pending request is not duplicated. A request with a different expiration
 // or reason replaces the pending one.
 func Ask(c *call.Call, in *v1.NewAccessRequest) (*v1.AccessRequest, error) {
-	u, err := asking(c)
+	u, err := requester(c)
 	if err != nil {
 		return nil, err
 	}
-	wanted, err := wantedBy(in)
+	wanted, err := parseGrant(in)
 	if err != nil {
 		return nil, err
 	}
 	if in.Expires.At != 0 && in.Expires.At <= c.Now {
 		return nil, iam.Errorf(iam.ValidationError, "The expiration %s is in the past.", in.Expires.At.ISO())
 	}
-	if err := c.Forbidden("doorward:RequestAccess", u.ARN()); err != nil {
+	if err := c.CheckNoDeny("doorward:RequestAccess", u.ARN()); err != nil {
 		return nil, err
 	}
 	r := iam.AccessRequest{
 		Account: u.Account, UserID: u.ID, ID: c.NewName(), User: u.Name, Bucket: wanted.Bucket, Prefix: wanted.Prefix, Access: wanted.Access,
 		Until: in.Expires.At, Reason: in.Reason, Created: c.Now, Status: iam.RequestPending,
 	}
-	before := waiting(c, &r)
+	before := findPending(c, &r)
 	if before != nil && before.Until == r.Until && before.Reason == r.Reason {
 		return answerOf(c, before), nil
 	}
-	err = c.AtOnce(func() error {
+	err = c.Atomically(func() error {
 		if before != nil {
 			replaced := *before
 			replaced.Status, replaced.By, replaced.Changed = iam.RequestWithdrawn, c.Caller.ARN, c.Now
@@ -52,12 +52,12 @@ func Ask(c *call.Call, in *v1.NewAccessRequest) (*v1.AccessRequest, error) {
 	if err != nil {
 		return nil, err
 	}
-	tell(c, &r)
+	sendNotice(c, &r)
 	return answerOf(c, &r), nil
 }
 
 // findPending returns the user's pending request for the same access, or nil.
-func waiting(c *call.Call, r *iam.AccessRequest) *iam.AccessRequest {
+func findPending(c *call.Call, r *iam.AccessRequest) *iam.AccessRequest {
 	for old := range requestsOf(c, r) {
 		if old.Status == iam.RequestPending && old.Bucket == r.Bucket && old.Prefix == r.Prefix && slices.Equal(old.Access, r.Access) {
 			return old
@@ -79,10 +79,10 @@ func requestsOf(c *call.Call, r *iam.AccessRequest) iter.Seq[*iam.AccessRequest]
 
 // requester returns the user who requests access. A grant outlasts a session and applies beyond a service account, so neither a
 // service account nor a session with a session policy can request access.
-func asking(c *call.Call) (*iam.User, error) {
+func requester(c *call.Call) (*iam.User, error) {
 	u := c.Caller.User
 	switch {
-	case u == nil || c.Caller.Inside || !c.Caller.Is(u.Name) || narrowed(c):
+	case u == nil || c.Caller.Inside || !c.Caller.Is(u.Name) || isNarrowed(c):
 		return nil, iam.Errorf(iam.AccessDenied, "Only users can request access, with their own name and secret key or in the console. Send the request as the user, or contact an administrator.")
 	case u.Person != iam.Person{} || u.DN != "":
 		return nil, iam.Errorf(iam.AccessDenied, "Your access comes from the identity provider or directory that you sign in with. Ask an administrator.")
@@ -91,19 +91,19 @@ func asking(c *call.Call) (*iam.User, error) {
 }
 
 // isNarrowed reports whether the caller's session has a session policy.
-func narrowed(c *call.Call) bool {
+func isNarrowed(c *call.Call) bool {
 	s := c.Caller.Session
 	return s != nil && len(s.Policies)+len(s.PolicyARNs) > 0
 }
 
-func wantedBy(in *v1.NewAccessRequest) (policy.Grant, error) {
+func parseGrant(in *v1.NewAccessRequest) (policy.Grant, error) {
 	path, named := strings.CutPrefix(in.Resource, "s3://")
 	if !named {
 		return policy.Grant{}, iam.Errorf(iam.InvalidInput, "The resource %q is neither a bucket nor a folder, such as s3://photos and s3://photos/2026/.", in.Resource)
 	}
 	for _, word := range in.Access {
-		if !slices.Contains(askable, word) {
-			return policy.Grant{}, iam.Errorf(iam.ValidationError, "Access %q cannot be requested: choose one or more of %s. Only an administrator can grant other access.", word, strings.Join(askable, ", "))
+		if !slices.Contains(requestable, word) {
+			return policy.Grant{}, iam.Errorf(iam.ValidationError, "Access %q cannot be requested: choose one or more of %s. Only an administrator can grant other access.", word, strings.Join(requestable, ", "))
 		}
 	}
 	bucket, prefix, _ := strings.Cut(path, "/")

@@ -14,7 +14,7 @@ const putPolicy, deletePolicy, approveAccess = "iam:PutUserPolicy", "iam:DeleteU
 
 // Approve grants the requested access and marks the request as approved, in one step.
 func Approve(c *call.Call, in *v1.Approval) (*v1.AccessRequest, error) {
-	r, until, err := decidable(c)
+	r, until, err := findDecidable(c)
 	if err != nil {
 		return nil, err
 	}
@@ -22,16 +22,16 @@ func Approve(c *call.Call, in *v1.Approval) (*v1.AccessRequest, error) {
 	if u == nil || u.ID != r.UserID || u.Status != iam.Active {
 		return nil, iam.Errorf(iam.UnmodifiableEntity, "%s is no longer an active user.", r.User)
 	}
-	ends, err := endOf(c, r, in.Expires.At, until)
+	ends, err := chooseExpiry(c, r, in.Expires.At, until)
 	if err != nil {
 		return nil, err
 	}
 	c.NoteUse(putPolicy)
-	return decide(c, r, iam.RequestApproved, in.Answer, ends, func() error { return give(c, u, r, ends) })
+	return decide(c, r, iam.RequestApproved, in.Answer, ends, func() error { return grantPolicies(c, u, r, ends) })
 }
 
 // grantPolicies writes the policies of a request, and deletes the expired policies of earlier requests.
-func give(c *call.Call, u *iam.User, r *iam.AccessRequest, ends iam.Time) error {
+func grantPolicies(c *call.Call, u *iam.User, r *iam.AccessRequest, ends iam.Time) error {
 	var expired []iam.InlinePolicy
 	for _, p := range u.Inline {
 		if grant.IsExpired(p, c.Now) {
@@ -65,7 +65,7 @@ func deletePolicies(c *call.Call, u *iam.User, policies []iam.InlinePolicy) erro
 
 // chooseExpiry returns when the access expires: as requested, or earlier if the approver chooses, and never after the approver's own
 // permission to approve expires.
-func endOf(c *call.Call, r *iam.AccessRequest, chosen, until iam.Time) (iam.Time, error) {
+func chooseExpiry(c *call.Call, r *iam.AccessRequest, chosen, until iam.Time) (iam.Time, error) {
 	ends := earliest(r.Until, until)
 	switch {
 	case chosen != 0 && chosen <= c.Now:
@@ -88,7 +88,7 @@ func earliest(a, b iam.Time) iam.Time {
 
 // Deny denies an access request.
 func Deny(c *call.Call, in *v1.Denial) (*v1.AccessRequest, error) {
-	r, _, err := decidable(c)
+	r, _, err := findDecidable(c)
 	if err != nil {
 		return nil, err
 	}
@@ -96,8 +96,8 @@ func Deny(c *call.Call, in *v1.Denial) (*v1.AccessRequest, error) {
 }
 
 // findDecidable returns the access request that the call names, if the caller is allowed to decide it.
-func decidable(c *call.Call) (*iam.AccessRequest, iam.Time, error) {
-	r, err := named(c)
+func findDecidable(c *call.Call) (*iam.AccessRequest, iam.Time, error) {
+	r, err := findRequest(c)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -113,7 +113,7 @@ func decide(c *call.Call, r *iam.AccessRequest, status iam.RequestStatus, answer
 	if status == iam.RequestApproved {
 		after.By = grant.MarkApprover(after.By)
 	}
-	err := c.AtOnce(func() error {
+	err := c.Atomically(func() error {
 		if err := c.Propose(iam.PutAccessRequest{Request: after}); err != nil {
 			return err
 		}
@@ -122,14 +122,14 @@ func decide(c *call.Call, r *iam.AccessRequest, status iam.RequestStatus, answer
 	if err != nil {
 		return nil, err
 	}
-	tell(c, &after)
+	sendNotice(c, &after)
 	return answerOf(c, &after), nil
 }
 
 // End withdraws an access request, or revokes the access that it granted. The requester and the approvers can call it. If an approver
 // calls it for a pending request, the request is denied.
 func End(c *call.Call) (*v1.AccessRequest, error) {
-	r, err := named(c)
+	r, err := findRequest(c)
 	if err != nil {
 		return nil, err
 	}
@@ -143,11 +143,11 @@ func End(c *call.Call) (*v1.AccessRequest, error) {
 	if r.Status == iam.RequestPending {
 		return decide(c, r, unanswered, "", 0, func() error { return nil })
 	}
-	if err := c.ForbiddenOn(deletePolicy, entity.UserTarget(c, r.User)); err != nil {
+	if err := c.CheckNoDenyOn(deletePolicy, entity.UserTarget(c, r.User)); err != nil {
 		return nil, err
 	}
-	if r.Status == iam.RequestEnded && holds(c, r) { // undo or a restore has written its policies again
-		if err := c.AtOnce(func() error { return revoke(c, r) }); err != nil {
+	if r.Status == iam.RequestEnded && hasPolicies(c, r) { // undo or a restore has written its policies again
+		if err := c.Atomically(func() error { return revoke(c, r) }); err != nil {
 			return nil, err
 		}
 		return answerOf(c, r), nil
@@ -169,7 +169,7 @@ func revoke(c *call.Call, r *iam.AccessRequest) error {
 }
 
 // findRequest returns the access request that the call names. Its error is the same as for a request that the caller cannot see.
-func named(c *call.Call) (*iam.AccessRequest, error) {
+func findRequest(c *call.Call) (*iam.AccessRequest, error) {
 	for r := range c.View.AccessRequests(c.Caller.Account, "") {
 		if r.ID == c.Form["Id"] {
 			return r, nil

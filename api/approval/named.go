@@ -13,7 +13,7 @@ import (
 
 // SetApprovers sets the approvers of a bucket or folder.
 func SetApprovers(c *call.Call, in *v1.Approvers) (*v1.Done, error) {
-	g, err := policy.NewGrant(strings.TrimPrefix(in.Bucket, "s3://"), in.Prefix, askable)
+	g, err := policy.NewGrant(strings.TrimPrefix(in.Bucket, "s3://"), in.Prefix, requestable)
 	if err != nil {
 		return nil, iam.Errorf(iam.ValidationError, "The %w.", err)
 	}

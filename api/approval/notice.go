@@ -11,11 +11,11 @@ import (
 )
 
 // sendNotice sends a notification about a new access request or its new status.
-func tell(c *call.Call, r *iam.AccessRequest) {
+func sendNotice(c *call.Call, r *iam.AccessRequest) {
 	place := "s3://" + grant.Of(r, 0).Path()
-	text := fmt.Sprintf("%s requests %s access to %s%s%s", code(r.User), strings.Join(r.Access, ", "), code(place), until(r.Until), because(r.Reason))
+	text := fmt.Sprintf("%s requests %s access to %s%s%s", code(r.User), strings.Join(r.Access, ", "), code(place), formatExpiry(r.Until), formatReason(r.Reason))
 	if r.Status != iam.RequestPending {
-		text = fmt.Sprintf("The access request of %s for %s was %s by %s%s%s", code(r.User), code(place), r.Status, code(grant.ChangedBy(r).Resource()), until(r.Ends), because(r.Answer))
+		text = fmt.Sprintf("The access request of %s for %s was %s by %s%s%s", code(r.User), code(place), r.Status, code(grant.ChangedBy(r).Resource()), formatExpiry(r.Ends), formatReason(r.Answer))
 	}
 	if r.Account != c.View.Store().Account {
 		text = "Account " + code(c.OwnAccount().Name) + ": " + text
@@ -23,14 +23,14 @@ func tell(c *call.Call, r *iam.AccessRequest) {
 	c.Node.Notify(notify.Notice{Text: text, Account: r.Account, Request: r.ID, Status: r.Status.String()})
 }
 
-func until(end iam.Time) string {
+func formatExpiry(end iam.Time) string {
 	if end == 0 {
 		return ""
 	}
 	return ", until " + end.ISO()
 }
 
-func because(text string) string {
+func formatReason(text string) string {
 	if text == "" {
 		return ""
 	}

@@ -39,7 +39,7 @@ func List(c *call.Call) (*v1.AccessRequests, error) {
 // ShowWith returns the handler that shows one access request. Approvers also see what an approval would change.
 func ShowWith(reach Reach, beside Beside) func(*call.Call) (*v1.AccessRequest, error) {
 	return func(c *call.Call) (*v1.AccessRequest, error) {
-		r, err := named(c)
+		r, err := findRequest(c)
 		if err != nil {
 			return nil, err
 		}
@@ -56,16 +56,16 @@ func ShowWith(reach Reach, beside Beside) func(*call.Call) (*v1.AccessRequest, e
 		if x.Today, err = reach(c, r.Of(), x.Resource); err != nil || r.Status != iam.RequestPending {
 			return x, err
 		}
-		x.After, err = reach(ifGiven(c, r), r.Of(), x.Resource)
+		x.After, err = reach(simulateApproval(c, r), r.Of(), x.Resource)
 		return x, err
 	}
 }
 
 // simulateApproval returns a call whose view includes the requested access. Policies that deny the access still apply. The expiration
 // is omitted: it is shown separately, and would make all granted access conditional.
-func ifGiven(c *call.Call, r *iam.AccessRequest) *call.Call {
+func simulateApproval(c *call.Call, r *iam.AccessRequest) *call.Call {
 	then := c.NewPlan().Inner(c)
-	if u, ok := c.View.User(r.Account, r.User); ok && give(then, u, r, 0) != nil {
+	if u, ok := c.View.User(r.Account, r.User); ok && grantPolicies(then, u, r, 0) != nil {
 		return c
 	}
 	return then
@@ -76,10 +76,10 @@ func answerOf(c *call.Call, r *iam.AccessRequest) *v1.AccessRequest {
 		ID: r.ID, User: r.User, Resource: "s3://" + grant.Of(r, 0).Path(), Access: r.Access, Expires: textOf(r.Until), Reason: r.Reason, Created: r.Created.ISO(),
 		Status: r.Status.String(), By: grant.ChangedBy(r), Changed: textOf(r.Changed), Answer: r.Answer, Ends: textOf(r.Ends), Own: isOwn(c, r),
 	}
-	if r.Gives(c.Now) && !holds(c, r) { // the access was revoked in another way
+	if r.Gives(c.Now) && !hasPolicies(c, r) { // the access was revoked in another way
 		x.Status, x.By, x.Changed = iam.RequestEnded.String(), "", ""
 	}
-	if r.Status == iam.RequestEnded && (r.Ends == 0 || r.Ends > c.Now) && holds(c, r) { // after undo or a restore
+	if r.Status == iam.RequestEnded && (r.Ends == 0 || r.Ends > c.Now) && hasPolicies(c, r) { // after undo or a restore
 		x.Status, x.By, x.Changed = iam.RequestApproved.String(), "", ""
 	}
 	if until, err := c.MayDecide(r); err == nil {
@@ -89,7 +89,7 @@ func answerOf(c *call.Call, r *iam.AccessRequest) *v1.AccessRequest {
 }
 
 // hasPolicies reports whether the user still has any policy that the request granted.
-func holds(c *call.Call, r *iam.AccessRequest) bool {
+func hasPolicies(c *call.Call, r *iam.AccessRequest) bool {
 	u, ok := c.View.User(r.Account, r.User)
 	if !ok {
 		return false
@@ -108,5 +108,5 @@ func textOf(t iam.Time) string {
 // isOwn reports whether the caller is the requester, with credentials that no policy restricts.
 func isOwn(c *call.Call, r *iam.AccessRequest) bool {
 	u := c.Caller.User
-	return u != nil && u.ID == r.UserID && c.Caller.Is(u.Name) && !c.Caller.Inside && !narrowed(c)
+	return u != nil && u.ID == r.UserID && c.Caller.Is(u.Name) && !c.Caller.Inside && !isNarrowed(c)
 }

@@ -19,7 +19,7 @@ const (
 	// batchPause is the interval between batches, except during a flush.
 	batchPause = 100 * time.Millisecond
 	// batchTimeout is the timeout for committing a batch.
-	batchTime = 5 * time.Second
+	batchTimeout = 5 * time.Second
 )
 
 // Recorder is the interface through which one node's API writes and reads the audit log. The record of a change
@@ -125,7 +125,7 @@ func (r *Recorder) Run(ctx context.Context) error {
 
 // Flush returns when all previously queued records are in the cluster's audit log.
 func (r *Recorder) Flush(ctx context.Context) error {
-	ctx, cancel := context.WithTimeout(ctx, batchTime)
+	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
 	for left := maxWaiting / batchSize; left >= 0; left-- {
 		if err := r.send(ctx); err != nil {
@@ -160,7 +160,7 @@ func (r *Recorder) send(ctx context.Context) error {
 		}
 		records = append(records[:len(records):len(records)], text)
 	}
-	ctx, cancel := context.WithTimeout(ctx, batchTime)
+	ctx, cancel := context.WithTimeout(ctx, batchTimeout)
 	defer cancel()
 	if err := r.Propose(ctx, records); err != nil {
 		return err

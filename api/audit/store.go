@@ -47,7 +47,7 @@ func (s *Store) Open() error {
 		return err
 	}
 	if len(names) > 0 {
-		if err := mend(names[len(names)-1]); err != nil {
+		if err := recoverTail(names[len(names)-1]); err != nil {
 			return err
 		}
 	}
@@ -58,10 +58,10 @@ func (s *Store) Open() error {
 		return err
 	}
 	s.closed = false
-	return mark(filepath.Dir(s.dir))
+	return writeStoreMark(filepath.Dir(s.dir))
 }
 
-func mark(dir string) error {
+func writeStoreMark(dir string) error {
 	if err := durable.Create(filepath.Join(dir, storeMark), nil); err != nil && !errors.Is(err, fs.ErrExist) {
 		return fmt.Errorf("audit: %w", err)
 	}
@@ -69,7 +69,7 @@ func mark(dir string) error {
 }
 
 // recoverTail truncates the unreadable lines that a power failure left at the end of a file.
-func mend(name string) error {
+func recoverTail(name string) error {
 	for {
 		end, err := readTail(name)
 		if !errors.Is(err, errNoEntry) {
@@ -92,7 +92,7 @@ func (s *Store) Place() iam.AuditHead {
 // the next call retries.
 func (s *Store) Put(records []iam.AuditRecord) error {
 	if len(records) > 0 && records[0].Text == nil {
-		if err := s.beginBehind(records[0].AuditHead); err != nil {
+		if err := s.restartAfter(records[0].AuditHead); err != nil {
 			return err
 		}
 		records = records[1:]
@@ -131,7 +131,7 @@ func appendEntry(b []byte, r iam.AuditRecord) []byte {
 
 // restartAfter restarts the log after place if its last record is earlier. Existing files are moved to a separate
 // directory.
-func (s *Store) beginBehind(place iam.AuditHead) error {
+func (s *Store) restartAfter(place iam.AuditHead) error {
 	last := s.Place().Sequence
 	if last >= place.Sequence {
 		return nil
@@ -154,7 +154,7 @@ func (s *Store) Rewind(to uint64) error {
 	if s.Place().Sequence <= to {
 		return nil
 	}
-	return s.log.reopen(func() error { return cutBehind(s.dir, to) })
+	return s.log.reopen(func() error { return truncateAfter(s.dir, to) })
 }
 
 // reopen runs change on the files while writes are blocked, then resumes after the last remaining record.
@@ -177,7 +177,7 @@ func (l *Log) reopen(change func() error) error {
 	return l.goOn(names)
 }
 
-func cutBehind(dir string, last uint64) error {
+func truncateAfter(dir string, last uint64) error {
 	names, err := segments(dir)
 	if err != nil {
 		return err
@@ -188,7 +188,7 @@ func cutBehind(dir string, last uint64) error {
 			return err
 		}
 		if first <= last {
-			return cutFile(names[i], last-first+1)
+			return truncateLines(names[i], last-first+1)
 		}
 		if err := os.Remove(names[i]); err != nil {
 			return err
@@ -198,7 +198,7 @@ func cutBehind(dir string, last uint64) error {
 }
 
 // cutFile truncates a file to its first count lines. The rest of the file may be unreadable.
-func cutFile(name string, count uint64) error {
+func truncateLines(name string, count uint64) error {
 	f, err := os.OpenFile(name, os.O_RDWR, 0)
 	if err != nil {
 		return err

@@ -46,11 +46,11 @@ type Follows interface {
 }
 
 // NoSidecars implements [Follows] for a store without sidecars.
-type NobodyFollows struct{}
+type NoSidecars struct{}
 
-func (NobodyFollows) Sidecars(context.Context) Sidecars                     { return Sidecars{} }
-func (NobodyFollows) Refusals(context.Context, iam.AccountID, int) Refusals { return Refusals{} }
-func (NobodyFollows) Fence(context.Context, iam.Index, time.Duration) Sidecars {
+func (NoSidecars) Sidecars(context.Context) Sidecars                     { return Sidecars{} }
+func (NoSidecars) Refusals(context.Context, iam.AccountID, int) Refusals { return Refusals{} }
+func (NoSidecars) Fence(context.Context, iam.Index, time.Duration) Sidecars {
 	return Sidecars{}
 }
 

@@ -58,7 +58,7 @@ func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer 
 	}
 	look := func() (cmd iam.Command, err error) {
 		b := entity.BucketNamed(c, asked.Bucket)
-		if err := mayCall(c, asked, b); err != nil {
+		if err := authorizeCall(c, asked, b); err != nil {
 			return nil, err
 		}
 		if err := entity.AboutBucket(c, b.Name); err != nil {
@@ -85,7 +85,7 @@ func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer 
 
 // authorizeCall returns an error unless the caller's policies and the bucket policy allow every action that the call needs. A bucket
 // that is being created counts as a bucket of the caller's account.
-func mayCall(c *call.Call, asked *s3.Result, b entity.Bucket) error {
+func authorizeCall(c *call.Call, asked *s3.Result, b entity.Bucket) error {
 	policies, owner := c.Caller.Policies, b.Account
 	if asked.Operation.Name() == "CreateBucket" {
 		owner = c.Caller.Account
@@ -96,7 +96,7 @@ func mayCall(c *call.Call, asked *s3.Result, b entity.Bucket) error {
 		n := &asked.Needs[i]
 		decide := func() authz.Decision {
 			return authz.Reference(policies, &authz.Request{
-				Principal: c.Caller.Principal, Action: n.Action.Name(), Resource: n.Resource, ResourceAccount: c.Judged(owner),
+				Principal: c.Caller.Principal, Action: n.Action.Name(), Resource: n.Resource, ResourceAccount: c.EvaluatedOwner(owner),
 				Context: bucketConditions(c, asked, n, owner),
 			})
 		}
@@ -170,7 +170,7 @@ func createBucket(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answe
 		case made:
 			return nil, s3Answer{}, nil
 		case !b.Recorded || own && b.Policy == "":
-			if err := vouched(c, b); err != nil {
+			if err := checkWitness(c, b); err != nil {
 				return nil, s3Answer{}, err
 			}
 			return iam.PutBucket{Bucket: iam.Bucket{Name: b.Name, Account: c.Caller.Account, CreateRequest: request}}, s3Answer{}, nil
@@ -178,7 +178,7 @@ func createBucket(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answe
 	case "exists":
 	case "refused":
 		if made && b.Policy == "" {
-			return iam.DeleteBucket{Name: b.Name}, s3Answer{}, vouched(c, b)
+			return iam.DeleteBucket{Name: b.Name}, s3Answer{}, checkWitness(c, b)
 		}
 		return nil, s3Answer{}, nil
 	default:
@@ -195,5 +195,5 @@ func deleteBucket(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answe
 	if !b.Recorded {
 		return nil, answer, nil
 	}
-	return iam.DeleteBucket{Name: b.Name}, answer, vouched(c, b)
+	return iam.DeleteBucket{Name: b.Name}, answer, checkWitness(c, b)
 }

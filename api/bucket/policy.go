@@ -13,7 +13,7 @@ import (
 
 // checkPolicyOwner rejects callers of other accounts. Only the owning account manages a bucket policy, whatever the policy allows to
 // other principals (Amazon S3 API Reference, PutBucketPolicy).
-func keepsPolicy(c *call.Call, b entity.Bucket) error {
+func checkPolicyOwner(c *call.Call, b entity.Bucket) error {
 	if b.Account != c.Caller.Account {
 		return iam.Errorf(s3.MethodNotAllowed, "The specified method is not allowed against this resource: the policy of a bucket is managed by the account that owns it.")
 	}
@@ -23,7 +23,7 @@ func keepsPolicy(c *call.Call, b entity.Bucket) error {
 func putBucketPolicy(c *call.Call, b entity.Bucket, body []byte) (iam.Command, s3Answer, error) {
 	answer := s3Answer{status: http.StatusNoContent}
 	c.Form["PolicyDocument"] = string(body)
-	if err := keepsPolicy(c, b); err != nil {
+	if err := checkPolicyOwner(c, b); err != nil {
 		return nil, answer, err
 	}
 	if err := checkBucketPolicy(b.Name, string(body)); err != nil {
@@ -46,7 +46,7 @@ func putBucketPolicy(c *call.Call, b entity.Bucket, body []byte) (iam.Command, s
 func deleteBucketPolicy(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
 	answer := s3Answer{status: http.StatusNoContent}
 	own, block := entity.OwnPolicy(b.Policy)
-	if err := keepsPolicy(c, b); err != nil || own == "" {
+	if err := checkPolicyOwner(c, b); err != nil || own == "" {
 		return nil, answer, err
 	}
 	b.Named = nil
@@ -55,12 +55,12 @@ func deleteBucketPolicy(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s
 }
 
 func getBucketPolicy(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
-	own, err := havePolicy(c, b)
+	own, err := requirePolicy(c, b)
 	return nil, s3Answer{media: "application/json", body: []byte(entity.ShownPolicy(own, b.Named, b.Account))}, err
 }
 
 func getBucketPolicyStatus(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
-	own, err := havePolicy(c, b)
+	own, err := requirePolicy(c, b)
 	if err != nil {
 		return nil, s3Answer{}, err
 	}
@@ -74,8 +74,8 @@ func getBucketPolicyStatus(c *call.Call, b entity.Bucket, _ []byte) (iam.Command
 }
 
 // requirePolicy returns the bucket policy as its owner wrote it, or an error if there is none.
-func havePolicy(c *call.Call, b entity.Bucket) (string, error) {
-	if err := keepsPolicy(c, b); err != nil {
+func requirePolicy(c *call.Call, b entity.Bucket) (string, error) {
+	if err := checkPolicyOwner(c, b); err != nil {
 		return "", err
 	}
 	own, _ := entity.OwnPolicy(b.Policy)

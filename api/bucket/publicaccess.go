@@ -20,7 +20,7 @@ const noPublicAccess iam.Code = "NoSuchPublicAccessBlockConfiguration"
 
 func putPublicAccess(c *call.Call, b entity.Bucket, body []byte) (iam.Command, s3Answer, error) {
 	var block entity.PublicAccess
-	if err := keepsPolicy(c, b); err != nil {
+	if err := checkPolicyOwner(c, b); err != nil {
 		return nil, s3Answer{}, err
 	}
 	if err := xml.Unmarshal(body, &block); err != nil {
@@ -34,7 +34,7 @@ func putPublicAccess(c *call.Call, b entity.Bucket, body []byte) (iam.Command, s
 func deletePublicAccess(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
 	answer := s3Answer{status: http.StatusNoContent}
 	own, block := entity.OwnPolicy(b.Policy)
-	if err := keepsPolicy(c, b); err != nil || block == nil {
+	if err := checkPolicyOwner(c, b); err != nil || block == nil {
 		return nil, answer, err
 	}
 	err := entity.SetPolicy(c, &b, own, nil)
@@ -42,7 +42,7 @@ func deletePublicAccess(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s
 }
 
 func getPublicAccess(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
-	if err := keepsPolicy(c, b); err != nil {
+	if err := checkPolicyOwner(c, b); err != nil {
 		return nil, s3Answer{}, err
 	}
 	_, block := entity.OwnPolicy(b.Policy)

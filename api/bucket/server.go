@@ -57,11 +57,11 @@ func (s *Server) Serve(w http.ResponseWriter, r *http.Request, id string) {
 	}
 	if err != nil {
 		told := s3Refusal(err)
-		c.Refused(label, err, told)
+		c.RecordFailure(label, err, told)
 		writeS3(w, r, told, err, id)
 		return
 	}
-	c.Answered(w.Header(), label)
+	c.RecordSuccess(w.Header(), label)
 	if answer.media != "" {
 		w.Header().Set("Content-Type", answer.media)
 	}

@@ -15,13 +15,13 @@ const witnessHeader = "X-Doorward-Witness"
 // checkWitness denies a change to a bucket's record unless a gateway attests the request or the caller is allowed to assign the bucket
 // anyway. The change depends on whether the bucket exists, which only the S3 server can determine, and the signed request is no
 // evidence of that: the client may have sent it directly to the store, bypassing the gateway.
-func vouched(c *call.Call, b entity.Bucket) error {
+func checkWitness(c *call.Call, b entity.Bucket) error {
 	proof, err := hex.DecodeString(c.HTTP.Header.Get(witnessHeader))
 	if err == nil && len(proof) > 0 && c.Node.Secrets.Witnessed(c.Caller.Signature, proof) {
 		return nil
 	}
 	const permission = "doorward:AssignBucket"
-	if c.Reserved(permission) == nil && c.Need(permission, call.Target{ARN: iam.ARN("arn:aws:s3:::" + b.Name)}) == nil {
+	if c.CheckReserved(permission) == nil && c.Need(permission, call.Target{ARN: iam.ARN("arn:aws:s3:::" + b.Name)}) == nil {
 		return nil
 	}
 	if c.OlderBuilds() { // gateways of older builds send no attestation

@@ -19,7 +19,7 @@ import (
 )
 
 // checkAuditLog rejects changes while the audit log cannot be written.
-func (c *Call) auditable() error {
+func (c *Call) checkAuditLog() error {
 	if c.Node.Audit == nil {
 		return nil
 	}
@@ -41,7 +41,7 @@ func (c *Call) Recorded(cmd iam.Command) (iam.Command, error) {
 		return cmd, nil
 	}
 	text, err := log.Encode(c.entry(c.action, ""))
-	if c.carried = text != nil; err != nil || !c.carried {
+	if c.recordAttached = text != nil; err != nil || !c.recordAttached {
 		return cmd, err
 	}
 	return iam.Recorded{Record: text, Command: cmd}, nil
@@ -51,7 +51,7 @@ func (c *Call) Recorded(cmd iam.Command) (iam.Command, error) {
 // are only counted in metrics, so that anonymous clients cannot fill a disk.
 func (c *Call) record(label string, code iam.Code) {
 	log := c.Node.Audit
-	if log == nil || c.Caller.ARN == "" || code == "" && (c.travels || c.followed) || code == "" && !c.writes && c.Node.AuditChangesOnly {
+	if log == nil || c.Caller.ARN == "" || code == "" && (c.recordCommitted || c.continuesRead) || code == "" && !c.writes && c.Node.AuditChangesOnly {
 		return
 	}
 	r := c.entry(label, code)
@@ -68,7 +68,7 @@ func (c *Call) entry(label string, code iam.Code) audit.Record {
 		Agent: cut(c.HTTP.UserAgent()), Action: label, Parameters: c.parameters(label), Outcome: string(code),
 	}
 	if code == "" {
-		r.Outcome, r.Calls, r.Gave, r.Accounts = "ok", c.calls, c.gave, c.others
+		r.Outcome, r.Calls, r.Gave, r.Accounts = "ok", c.calls, c.granted, c.otherAccounts
 	}
 	if peer, ok := peerOf(c.HTTP.RemoteAddr); ok {
 		r.Source = peer
@@ -91,7 +91,7 @@ func (c *Call) parameters(label string) map[string]string {
 		longest /= 2
 		out = c.parametersUpTo(label, longest)
 	}
-	return bounded(out)
+	return limitParameters(out)
 }
 
 func sizeOf(parameters map[string]string) (size int) {
@@ -102,7 +102,7 @@ func sizeOf(parameters map[string]string) (size int) {
 }
 
 // commonParameters are the parameters that handlers add to any call, to describe its subject to policy conditions and the audit log.
-var added = strings.Fields(`Bucket NewPath NewUserName Path PermissionsBoundary PolicyArn PolicyDocument SourceIdentity Status Tags
+var commonParameters = strings.Fields(`Bucket NewPath NewUserName Path PermissionsBoundary PolicyArn PolicyDocument SourceIdentity Status Tags
 	TransitiveTagKeys UserName`)
 
 // parametersUpTo truncates each value to longest bytes. It omits parameters that the call does not declare as audited, because they
@@ -112,8 +112,8 @@ func (c *Call) parametersUpTo(label string, longest int) map[string]string {
 	for name, value := range c.Form {
 		first, _, _ := strings.Cut(name, ".")
 		switch {
-		case !c.Node.recordable(label, first) && !slices.Contains(added, first):
-		case secretive(name):
+		case !c.Node.recordable(label, first) && !slices.Contains(commonParameters, first):
+		case isSecretName(name):
 			out[name] = hidden
 		default:
 			out[name] = cutTo(value, longest)
@@ -121,7 +121,7 @@ func (c *Call) parametersUpTo(label string, longest int) map[string]string {
 	}
 	var body map[string]any
 	if len(c.Body) > 0 && json.Unmarshal(c.Body, &body) == nil {
-		for name, value := range c.Node.open(label, body).(map[string]any) {
+		for name, value := range c.Node.redact(label, body).(map[string]any) {
 			out[name] = cutTo(textOf(value), longest)
 		}
 	}
@@ -132,7 +132,7 @@ func (c *Call) parametersUpTo(label string, longest int) map[string]string {
 const longestRecord = 32 << 10
 
 // limitParameters drops the parameters that exceed longestRecord, in order of name, and records how many were dropped.
-func bounded(parameters map[string]string) map[string]string {
+func limitParameters(parameters map[string]string) map[string]string {
 	size, names := 0, slices.Sorted(maps.Keys(parameters))
 	for i, name := range names {
 		if size += len(name) + len(parameters[name]); size <= longestRecord {
@@ -148,7 +148,7 @@ func bounded(parameters map[string]string) map[string]string {
 }
 
 // isSecretName reports whether a parameter with this name may hold a secret.
-func secretive(name string) bool {
+func isSecretName(name string) bool {
 	name = strings.ToLower(name)
 	for _, word := range []string{"secret", "password", "token", "assertion"} {
 		if strings.Contains(name, word) {
@@ -160,23 +160,23 @@ func secretive(name string) bool {
 
 // redact removes the fields that are not audited from a value in a request body, and hides secrets. Names with a colon are condition
 // keys, and are retained.
-func (n *Node) open(label string, value any) any {
+func (n *Node) redact(label string, value any) any {
 	switch v := value.(type) {
 	case map[string]any:
 		for name := range v {
 			switch _, isBool := v[name].(bool); {
 			case !n.recordable(label, name) && !strings.Contains(name, ":"):
 				delete(v, name)
-			case secretive(name) && !isBool:
+			case isSecretName(name) && !isBool:
 				v[name] = hidden
 			case name == "document" || name == "trust_policy" || name == "policy" || name == "newPolicy": // policies, which may be objects
 			default:
-				v[name] = n.open(label, v[name])
+				v[name] = n.redact(label, v[name])
 			}
 		}
 	case []any:
 		for i := range v {
-			v[i] = n.open(label, v[i])
+			v[i] = n.redact(label, v[i])
 		}
 	}
 	return value

@@ -104,7 +104,7 @@ func (c *Request) identify(cred *sigv4.Credential) (*authz.Identity, error) {
 		view = c.Node.Store.View()
 	}
 	if view != nil {
-		if identity := inUse(view, cred.AccessKeyID(), temporary, c.Now); identity != nil {
+		if identity := resolveUsable(view, cred.AccessKeyID(), temporary, c.Now); identity != nil {
 			c.seen = view.Index()
 			return identity, nil
 		}
@@ -113,11 +113,11 @@ func (c *Request) identify(cred *sigv4.Credential) (*authz.Identity, error) {
 	if err != nil {
 		return nil, Unavailable(err)
 	}
-	if identity := inUse(view, cred.AccessKeyID(), temporary, c.Now); identity != nil {
+	if identity := resolveUsable(view, cred.AccessKeyID(), temporary, c.Now); identity != nil {
 		c.seen = view.Index()
 		return identity, nil
 	}
-	if err := c.closed(view, cred); err != nil {
+	if err := c.checkAccountDisabled(view, cred); err != nil {
 		return nil, err
 	}
 	return nil, cred.Refuse(sigv4.UnknownAccessKey)
@@ -125,7 +125,7 @@ func (c *Request) identify(cred *sigv4.Credential) (*authz.Identity, error) {
 
 // checkAccountDisabled returns an error if the caller's account is disabled. Only a caller with a valid signature gets this error; for
 // any other caller, the key is unknown.
-func (c *Request) closed(view *state.View, cred *sigv4.Credential) error {
+func (c *Request) checkAccountDisabled(view *state.View, cred *sigv4.Credential) error {
 	identity, ok := authz.Resolve(view, cred.AccessKeyID())
 	if !ok || (identity.Session != nil) != (cred.Token() != "") || identity.Refused(c.Now) != authz.OwnerInactive {
 		return nil
@@ -155,11 +155,11 @@ func homeOf(i *authz.Identity) iam.AccountID {
 
 // refreshCaller resolves the caller again if the call's view differs from the view in which the signature was verified. The access key
 // may have been disabled in the meantime, or its policies detached.
-func (c *Request) meet() error {
+func (c *Request) refreshCaller() error {
 	if c.Caller.KeyID == "" || c.View.Index() == c.seen {
 		return nil
 	}
-	identity := inUse(c.View, c.Caller.KeyID, c.Caller.Session != nil, c.Now)
+	identity := resolveUsable(c.View, c.Caller.KeyID, c.Caller.Session != nil, c.Now)
 	if identity == nil || identity.Principal.ARN != c.Caller.ARN || !c.sameSecret(identity) {
 		return iam.Errorf(iam.InvalidClientTokenID, "The access key was changed during the request. Try again.")
 	}
@@ -200,12 +200,12 @@ func (c *Request) checkToken(cred *sigv4.Credential) error {
 
 // resolveUsable returns the identity of an access key, or nil if the view has no such key that is usable now. The key must belong to a
 // session if temporary is set, and be a long-term key otherwise.
-func inUse(view *state.View, id iam.AccessKeyID, temporary bool, now iam.Time) *authz.Identity {
+func resolveUsable(view *state.View, id iam.AccessKeyID, temporary bool, now iam.Time) *authz.Identity {
 	identity, ok := authz.Resolve(view, id)
 	if !ok || (identity.Session != nil) != temporary {
 		return nil
 	}
-	if fault := identity.Refused(now); fault != authz.NoFault && !(fault == authz.Expired && ageless(identity)) {
+	if fault := identity.Refused(now); fault != authz.NoFault && !(fault == authz.Expired && isExemptFromMaxAge(identity)) {
 		return nil
 	}
 	return identity
@@ -213,6 +213,6 @@ func inUse(view *state.View, id iam.AccessKeyID, temporary bool, now iam.Time) *
 
 // isExemptFromMaxAge reports whether the key belongs to the root user and has no expiration of its own. The maximum key age must not
 // lock out the user who can change that setting.
-func ageless(i *authz.Identity) bool {
+func isExemptFromMaxAge(i *authz.Identity) bool {
 	return i.Key != nil && i.Key.Owner.Kind == iam.KindRoot && i.Key.Expires == 0
 }

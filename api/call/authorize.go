@@ -44,15 +44,15 @@ func (c *Call) Authorize(permission string, about func(*Call) []Target) error {
 // IsExemptForSettings reports whether the root user of the store's first account reads or changes the settings. Service control
 // policies do not apply then, unlike for the root users of other accounts. Otherwise a policy that denies everything to every user
 // could never be removed.
-func (c *Authorization) KeepsSettings(permission string) bool {
-	return c.Caller.KeepsSettings(c.View, permission)
+func (c *Authorization) IsExemptForSettings(permission string) bool {
+	return c.Caller.IsExemptForSettings(c.View, permission)
 }
 
 // CheckSessionKind denies the actions that a kind of temporary credentials can never perform, regardless of policies. Source: IAM user
 // guide, "Compare AWS STS credentials". Credentials from GetSessionToken without MFA allow no IAM calls, and in STS only AssumeRole
 // and GetCallerIdentity. Those from GetFederationToken allow only GetCallerIdentity. LDAP users have no other credentials, so only
 // their policies limit them.
-func (c *Authorization) Barred(permission string) error {
+func (c *Authorization) CheckSessionKind(permission string) error {
 	if c.Caller.Session == nil || permission == "sts:GetCallerIdentity" {
 		return nil
 	}
@@ -75,7 +75,7 @@ func (c *Authorization) Barred(permission string) error {
 // Need returns an error unless the caller has the permission on the resource.
 func (c *Authorization) Need(permission string, t Target) error {
 	d := c.DecideUse(permission, t, nil)
-	if d.Allowed() || c.KeepsSettings(permission) {
+	if d.Allowed() || c.IsExemptForSettings(permission) {
 		return nil
 	}
 	return c.Caller.DeniedOn(c.View, permission, t.ARN, d)
@@ -100,7 +100,7 @@ func (c *Authorization) decideFor(who *authz.Identity, permission string, t Targ
 		Principal:       who.Principal,
 		Action:          permission,
 		Resource:        string(t.ARN),
-		ResourceAccount: c.Judged(c.Caller.OwnerOf(c.View, t.ARN)),
+		ResourceAccount: c.EvaluatedOwner(c.Caller.OwnerOf(c.View, t.ARN)),
 		Context:         c.conditions(permission, t),
 	})
 }
@@ -135,17 +135,17 @@ func (c *Authorization) Denied(permission string, d authz.Decision) error {
 func (c *Authorization) conditions(permission string, t Target) *authz.Context {
 	ctx := c.Connection()
 	c.Caller.Describe(ctx)
-	c.Concerned(ctx, t)
-	c.Requested(ctx)
+	c.DescribeTarget(ctx, t)
+	c.DescribeParameters(ctx)
 	guard.DescribeBoundary(ctx, permission, cmp.Or(iam.ARN(c.Form["PermissionsBoundary"]), t.Boundary))
 	if strings.HasPrefix(permission, "sts:") {
-		c.RequestedSession(ctx)
+		c.DescribeSession(ctx)
 	}
 	return ctx
 }
 
 // DescribeTarget adds the condition keys of a resource.
-func (c *Authorization) Concerned(ctx *authz.Context, t Target) {
+func (c *Authorization) DescribeTarget(ctx *authz.Context, t Target) {
 	t.Describe(ctx, c.Caller.OwnerOf(c.View, t.ARN))
 }
 
@@ -181,19 +181,19 @@ func (c *Request) connection() guard.Connection {
 }
 
 // DescribeCommon sets the condition keys that depend on neither the caller nor the connection.
-func (c *Authorization) Common(ctx *authz.Context) {
+func (c *Authorization) DescribeCommon(ctx *authz.Context) {
 	ctx.SetMoment(c.Now)
 	ctx.Set(policy.RequestedRegion, c.Node.Region)
 	ctx.Set(policy.ViaAWSService, "false")
 }
 
 // DescribeParameters adds the condition keys that come from the call's parameters.
-func (c *Authorization) Requested(ctx *authz.Context) {
+func (c *Authorization) DescribeParameters(ctx *authz.Context) {
 	guard.Parameters{Tags: c.Form.Tags(), TagKeys: c.Form.List("TagKeys"), Policy: iam.ARN(c.Form["PolicyArn"])}.Describe(ctx)
 }
 
 // DescribeSession adds the condition keys of the requested session.
-func (c *Authorization) RequestedSession(ctx *authz.Context) {
+func (c *Authorization) DescribeSession(ctx *authz.Context) {
 	if id := c.Form["ExternalId"]; id != "" {
 		ctx.Set(policy.STSExternalID, id)
 	}

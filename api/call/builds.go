@@ -25,14 +25,14 @@ func (c *Request) OlderBuilds() bool {
 }
 
 // buildCache caches the result of OlderBuilds.
-type knownBuilds struct {
+type buildCache struct {
 	sync.Mutex
 	older bool
 	until iam.Time
 }
 
 // buildCacheTTL is how long sign-ins use the cached result. Without the cache, each sign-in would wait for a node that is down.
-const buildsKnown = 10 * time.Second
+const buildCacheTTL = 10 * time.Second
 
 // OpensJWT reports whether all nodes and sidecars accept session tokens that are JSON Web Tokens.
 func (c *Request) OpensJWT() bool {
@@ -40,7 +40,7 @@ func (c *Request) OpensJWT() bool {
 	known.Lock()
 	defer known.Unlock()
 	if c.Now >= known.until {
-		known.older, known.until = c.OlderBuilds(), c.Now.Add(buildsKnown)
+		known.older, known.until = c.OlderBuilds(), c.Now.Add(buildCacheTTL)
 	}
 	return !known.older
 }

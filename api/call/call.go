@@ -30,23 +30,23 @@ type Call struct {
 	Index    iam.Index // of the last committed command; zero if none
 	Touched  int       // records that bulk commands changed
 
-	term     uint64 // the term of the leader's local view that the call uses, until a commit confirms the view; otherwise zero
-	plan     *Plan  // if set, collects the commands of the call
-	overtook int    // how often a concurrent change has made the call fail
+	term      uint64 // the term of the leader's local view that the call uses, until a commit confirms the view; otherwise zero
+	plan      *Plan  // if set, collects the commands of the call
+	conflicts int    // how often a concurrent change has made the call fail
 
 	authorized map[effectKey]bool // the effects of a plan that is being committed in several log entries
 
-	takes bool          // a committed command may have revoked permissions
-	wait  time.Duration // how long to wait for sidecars if needsFence is set
+	needsFence bool          // a committed command may have revoked permissions
+	wait       time.Duration // how long to wait for sidecars if needsFence is set
 
 	// For the audit log.
-	before, after string          // digests of the state before and after the commit
-	carried       bool            // the last proposed command carries the call's audit record
-	travels       bool            // that command was committed
-	followed      bool            // the call continues a read of the audit log that is already recorded
-	calls         []audit.Call    // the inner calls
-	gave          []string        // by the last proposed command; see [audit.Record]
-	others        []iam.AccountID // that the last proposed command affects
+	before, after   string          // digests of the state before and after the commit
+	recordAttached  bool            // the last proposed command carries the call's audit record
+	recordCommitted bool            // that command was committed
+	continuesRead   bool            // the call continues a read of the audit log that is already recorded
+	calls           []audit.Call    // the inner calls
+	granted         []string        // by the last proposed command; see [audit.Record]
+	otherAccounts   []iam.AccountID // that the last proposed command affects
 }
 
 // NewCall returns the call for a request. [Authorization.End] releases its resources.
@@ -72,7 +72,7 @@ func (c *Call) Pin(consistent bool) error {
 			return Unavailable(err)
 		}
 	}
-	if err := c.meet(); err != nil {
+	if err := c.refreshCaller(); err != nil {
 		return err
 	}
 	return c.enter()
@@ -80,12 +80,12 @@ func (c *Call) Pin(consistent bool) error {
 
 // RecordSuccess audits a successful call and reports it to the observer. After a change, it waits for the sidecars and sets the log
 // index in the response header.
-func (c *Call) Answered(header http.Header, label string) {
+func (c *Call) RecordSuccess(header http.Header, label string) {
 	c.record(label, "")
 	c.Node.Observe(backend.Outcome{Action: label, Caller: c.Caller.ARN, Took: c.Node.Now().Sub(c.Now.Go()), Index: c.Index})
 	if c.Index != 0 {
 		c.fence(header)
-		header.Set("X-Doorward-Index", fmt.Sprint(c.Told()))
+		header.Set("X-Doorward-Index", fmt.Sprint(c.ResponseIndex()))
 	}
 	c.warn(header)
 	if ends, soon := c.keyExpiresSoon(); soon {
@@ -95,21 +95,21 @@ func (c *Call) Answered(header http.Header, label string) {
 
 // ResponseIndex returns the log index for the response: that of the change, or of the state that was read. Only the store's first
 // account sees the actual index.
-func (c *Call) Told() iam.Index {
+func (c *Call) ResponseIndex() iam.Index {
 	return released.Index(iam.Freshness{Index: cmp.Or(c.Index, c.View.Index()), Newest: !c.Operator()})
 }
 
 // Fail is RecordFailure for the Query APIs and /v1. It returns the error response.
-func (c *Call) Refuse(label string, err error) form.Refusal {
+func (c *Call) Fail(label string, err error) form.Refusal {
 	told := form.RefusalOf(err)
-	c.Refused(label, err, told)
+	c.RecordFailure(label, err, told)
 	return told
 }
 
 // RecordFailure audits a failed call, reports it to the observer, and logs unexpected server errors.
-func (c *Call) Refused(label string, err error, told form.Refusal) {
-	c.awaitTaken(err)
-	if !errors.Is(err, errTurns) { // an overloaded node skips the extra work
+func (c *Call) RecordFailure(label string, err error, told form.Refusal) {
+	c.fenceNotFound(err)
+	if !errors.Is(err, errQueueFull) { // an overloaded node skips the extra work
 		c.record(label, told.Code)
 		if told.Status >= http.StatusInternalServerError && !told.Usual {
 			c.Node.Log.Error("request failed", slog.String("request", c.ID), slog.String("action", label), slog.Any("error", err))
@@ -120,7 +120,7 @@ func (c *Call) Refused(label string, err error, told form.Refusal) {
 
 // fenceNotFound waits for the sidecars before a write returns NoSuchEntity. The client may be retrying a revocation whose response was
 // lost, and will take this error as confirmation that the access is revoked everywhere.
-func (c *Call) awaitTaken(err error) {
+func (c *Call) fenceNotFound(err error) {
 	if refusal, is := errors.AsType[*iam.Error](err); !is || refusal.Code != iam.NoSuchEntity || !c.writes || c.View == nil || c.wait == 0 {
 		return
 	}

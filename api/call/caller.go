@@ -38,11 +38,11 @@ func (c *Request) connectedForGuard() *guard.Request {
 }
 
 // IsOriginalCaller reports whether user started the caller's chain of sessions and roles. It returns true if that is unknown.
-func (c *Request) IsBehind(user iam.Ref) bool { return c.forGuard().IsBehind(user) }
+func (c *Request) IsOriginalCaller(user iam.Ref) bool { return c.forGuard().IsOriginalCaller(user) }
 
 // OriginalCallerLimits returns the name of the limits record of the user who started the caller's chain of sessions, or "" if there is
 // none.
-func (c *Request) LimitsBehind() string { return c.forGuard().LimitsBehind() }
+func (c *Request) OriginalCallerLimits() string { return c.forGuard().OriginalCallerLimits() }
 
 // KeyExpires returns the expiration of the long-term key from which the caller's credentials derive, or zero if it has none.
 func (c *Request) KeyExpires() iam.Time { return c.forGuard().KeyExpires() }

@@ -14,52 +14,56 @@ import (
 )
 
 // checkResult holds the effects of a command and their preconditions.
-type verdict struct {
-	changes []iam.Change
-	effects []effect.Effect
-	takes   bool       // it may revoke permissions, or grant some that the next request needs, so the response waits for sidecars
-	parts   []iam.Part // if these parts change, the command is checked again
-	refused *iam.Error // the error that the state machine will return; nil if the command succeeds
+type checkResult struct {
+	changes       []iam.Change
+	effects       []effect.Effect
+	needsFence    bool       // it may revoke permissions, or grant some that the next request needs, so the response waits for sidecars
+	preconditions []iam.Part // if these parts change, the command is checked again
+	rejection     *iam.Error // the error that the state machine will return; nil if the command succeeds
 }
 
 // checkCommand dry-runs a command and authorizes its effects with package guard. tried is an existing dry run of the command from the
 // call's view, or nil.
-func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (verdict, error) {
+func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (checkResult, error) {
 	if tried == nil {
 		tried = fsm.Rehearse(c.View, c.Now)
 		if refused := tried.Do(cmd); refused != nil {
-			return verdict{refused: refused}, nil
+			return checkResult{rejection: refused}, nil
 		}
 	}
 	in := guard.Input{Request: *c.connectedForGuard(), After: tried.View(), Basis: c.Basis, Expires: c.until, Tags: c.Form.Tags(), S3Keys: c.S3Keys}
-	after, effects := in.After, effect.Of(c.View, in.After, tried.Changes())
+	after, effects := in.After, effect.Diff(c.View, in.After, tried.Changes())
 	allowed, err := guard.Authorize(in, c.unauthorized(effects))
 	if err != nil {
-		return verdict{}, err
+		return checkResult{}, err
 	}
 	for _, permission := range allowed.Used {
 		c.NoteUse(permission)
 	}
-	c.until, c.gave, c.others = allowed.Until, gifts(effects, after, c.Now), others(effects, c.Caller.Account)
-	v := verdict{takes: len(effects) == 0 || slices.ContainsFunc(effects, follows)} // a command without effects may be a retry after a lost response
-	v.changes, v.effects, v.parts = tried.Changes(), effects, Parts(c.View, allowed.Depends)
-	if c.until != 0 || slices.ContainsFunc(effects, func(e effect.Effect) bool { return e.What < effect.Key && e.Is != 0 && e.Is != effect.Forever }) {
-		v.parts = append(v.parts, partsOf(c.View, tried.Changes())...) // a concurrent change may extend the expiration
+	c.until, c.granted, c.otherAccounts = allowed.Until, newGrants(effects, after, c.Now), otherAccounts(effects, c.Caller.Account)
+	v := checkResult{needsFence: len(effects) == 0 || slices.ContainsFunc(effects, needsFence)} // a command without effects may be a retry after a lost response
+	v.changes, v.effects, v.preconditions = tried.Changes(), effects, Parts(c.View, allowed.Depends)
+	if c.until != 0 || slices.ContainsFunc(effects, func(e effect.Effect) bool {
+		return e.Aspect < effect.Key && e.NewExpiry != 0 && e.NewExpiry != effect.NoExpiry
+	}) {
+		v.preconditions = append(v.preconditions, preconditionsFor(c.View, tried.Changes())...) // a concurrent change may extend the expiration
 	}
-	if home := c.Caller.Principal.Account; slices.ContainsFunc(effects, func(e effect.Effect) bool { return e.What == effect.Session && e.Longer() && e.Who.Account != home }) {
-		v.parts = append(v.parts, Parts(c.View, []authz.Record{{Table: iam.TableControls, Name: string(home)}})...) // that account may be disabled concurrently
+	if home := c.Caller.Principal.Account; slices.ContainsFunc(effects, func(e effect.Effect) bool {
+		return e.Aspect == effect.Session && e.Extends() && e.Subject.Account != home
+	}) {
+		v.preconditions = append(v.preconditions, Parts(c.View, []authz.Record{{Table: iam.TableControls, Name: string(home)}})...) // that account may be disabled concurrently
 	}
-	if !v.takes || c.Basis == guard.FollowUp || !slices.ContainsFunc(effects, func(e effect.Effect) bool { return e.Who.Kind != iam.KindBucket }) {
+	if !v.needsFence || c.Basis == guard.FollowUp || !slices.ContainsFunc(effects, func(e effect.Effect) bool { return e.Subject.Kind != iam.KindBucket }) {
 		return v, nil
 	}
 	stays, err := in.KeepsAdministrator(after)
-	v.parts = append(v.parts, Parts(c.View, stays)...)
+	v.preconditions = append(v.preconditions, Parts(c.View, stays)...)
 	return v, err
 }
 
 // effectKey identifies an effect independently of the other effects of its command.
 type effectKey struct {
-	what             effect.What
+	what             effect.Aspect
 	account          iam.AccountID
 	kind             iam.Table
 	record, name     string
@@ -68,11 +72,11 @@ type effectKey struct {
 }
 
 func keyOfEffect(e *effect.Effect) effectKey {
-	table, account, record := state.KeyOf(cmp.Or(e.Record.Is, e.Record.Was))
+	table, account, record := state.KeyOf(cmp.Or(e.Record.After, e.Record.Before))
 	if table == iam.TableServiceAccounts { // either of its two records can have the effect
 		table = iam.TableAccessKeys
 	}
-	return effectKey{e.What, account, table, record, e.Name, e.Was, e.Is, e.Old, e.New}
+	return effectKey{e.Aspect, account, table, record, e.Name, e.OldExpiry, e.NewExpiry, e.OldValue, e.NewValue}
 }
 
 // unauthorized omits the effects that the guard has already allowed for a whole plan that spans several log entries.
@@ -85,20 +89,20 @@ func (c *Call) unauthorized(effects []effect.Effect) []effect.Effect {
 
 // needsFence reports whether sidecars must apply an effect before the call returns. Sidecars query the store for unknown credentials,
 // so new entities need no wait.
-func follows(e effect.Effect) bool {
+func needsFence(e effect.Effect) bool {
 	switch {
-	case e.Who.Kind == iam.KindProfile, e.Born, e.What == effect.SignedIn, e.What == effect.Person:
+	case e.Subject.Kind == iam.KindProfile, e.Created, e.Aspect == effect.SignedIn, e.Aspect == effect.Person:
 		return false
-	case guard.IsCredential(e.What):
-		return e.Shorter() || e.Old != "" && e.New != e.Old
-	case e.What == effect.Exists:
-		return e.Gone
+	case guard.IsCredential(e.Aspect):
+		return e.Shortens() || e.OldValue != "" && e.NewValue != e.OldValue
+	case e.Aspect == effect.Exists:
+		return e.Deleted
 	}
 	return true
 }
 
 // preconditionsFor returns the parts of a view that contain the changed records.
-func partsOf(v *state.View, changes []iam.Change) []iam.Part {
+func preconditionsFor(v *state.View, changes []iam.Change) []iam.Part {
 	in := map[int]bool{}
 	for _, c := range changes {
 		in[state.BucketOf(c)] = true

@@ -17,8 +17,8 @@ func (c *Call) Lead() { c.led, c.term = c.Node.Store.Leading(c.Context) }
 // ShouldRetry reports whether the call must be repeated on a view that a quorum confirms, and resets the call if so. That is the case
 // if the call used an unconfirmed leader's view, for example because it was denied or the leader changed, or if it conflicted with a
 // concurrent change. A call that failed because the queue is full is not repeated.
-func (c *Call) Again(err error) bool {
-	if c.term == 0 && !c.overtaken(err) || errors.Is(err, errTurns) {
+func (c *Call) ShouldRetry(err error) bool {
+	if c.term == 0 && !c.retryConflict(err) || errors.Is(err, errQueueFull) {
 		return false
 	}
 	c.Caller, c.seen, c.Warnings, c.term, c.until = c.signer, 0, nil, 0, 0
@@ -27,17 +27,17 @@ func (c *Call) Again(err error) bool {
 
 // retryConflict counts a conflict with a concurrent change, and reports whether attempts remain. It returns false for other errors,
 // and after a commit.
-func (c *Call) overtaken(err error) bool {
+func (c *Call) retryConflict(err error) bool {
 	if c.Index != 0 || !errors.Is(err, errChanged) {
 		return false
 	}
-	c.overtook++
-	return c.overtook < commitAttempts
+	c.conflicts++
+	return c.conflicts < commitAttempts
 }
 
 var (
-	errChanged   = errors.New("another request changed the same records")
-	errOvertaken = iam.Errorf(iam.ConcurrentModification, "The request was not applied, because %w. Try again.", errChanged)
+	errChanged  = errors.New("another request changed the same records")
+	errConflict = iam.Errorf(iam.ConcurrentModification, "The request was not applied, because %w. Try again.", errChanged)
 )
 
 // Propose commits a command and advances the call to a view that includes it.
@@ -70,13 +70,13 @@ func (c *Call) propose(look func() (iam.Command, error), tried *fsm.Rehearsal) e
 
 // proposeInTurn waits in the fair queue, commits one command, and returns the changes of its dry run.
 func (c *Call) proposeInTurn(look func() (iam.Command, error), tried *fsm.Rehearsal) ([]iam.Change, error) {
-	if err := c.auditable(); err != nil {
+	if err := c.checkAuditLog(); err != nil {
 		return nil, err
 	}
-	if err := c.Node.turns.take(c.Context, c.Caller.Account); err != nil {
+	if err := c.Node.turns.acquire(c.Context, c.Caller.Account); err != nil {
 		return nil, Unavailable(fmt.Errorf("%w: too many pending changes: %w", iam.ErrUnchanged, err))
 	}
-	defer c.Node.turns.give()
+	defer c.Node.turns.release()
 	before := c.Node.Store.View()
 	result, checked, err := c.commit(look, tried)
 	if err != nil {
@@ -85,9 +85,9 @@ func (c *Call) proposeInTurn(look func() (iam.Command, error), tried *fsm.Rehear
 	if result.Err != nil {
 		return nil, result.Err
 	}
-	c.Index, c.takes, c.Touched = result.Index, c.takes || checked.takes, c.Touched+result.Count
+	c.Index, c.needsFence, c.Touched = result.Index, c.needsFence || checked.needsFence, c.Touched+result.Count
 	c.View = c.Node.Store.View()
-	if c.travels = c.carried; c.travels {
+	if c.recordCommitted = c.recordAttached; c.recordCommitted {
 		return checked.changes, nil
 	}
 	if c.before == "" {
@@ -101,11 +101,11 @@ func (c *Call) proposeInTurn(look func() (iam.Command, error), tried *fsm.Rehear
 const commitAttempts = 5
 
 // commit checks and commits a command. If its preconditions fail, it rebuilds the command from the newest view.
-func (c *Call) commit(look func() (iam.Command, error), tried *fsm.Rehearsal) (result iam.Result, checked verdict, err error) {
+func (c *Call) commit(look func() (iam.Command, error), tried *fsm.Rehearsal) (result iam.Result, checked checkResult, err error) {
 	for attempt := range commitAttempts {
 		cmd, err := look()
 		if err == nil {
-			err = c.unmatched()
+			err = c.checkIfMatchSupported()
 		}
 		if err != nil {
 			return result, checked, err
@@ -114,19 +114,19 @@ func (c *Call) commit(look func() (iam.Command, error), tried *fsm.Rehearsal) (r
 		if checked, err = c.checkCommand(cmd, tried); err != nil {
 			return result, checked, err
 		}
-		if checked.refused != nil && len(guarded.Seen) > 0 && checked.refused.Code == iam.EntityTemporarilyUnmodifiable {
-			return result, checked, errOvertaken
+		if checked.rejection != nil && len(guarded.Seen) > 0 && checked.rejection.Code == iam.EntityTemporarilyUnmodifiable {
+			return result, checked, errConflict
 		}
-		if checked.refused != nil {
-			result, err = c.refused(checked.refused, guarded, attempt)
+		if checked.rejection != nil {
+			result, err = c.replayRejection(checked.rejection, guarded, attempt)
 			return result, checked, err
 		}
-		guarded.Parts, tried = slices.Concat(guarded.Parts, checked.parts), nil
-		if result, err = c.proposed(guarded, attempt); err != nil {
+		guarded.Parts, tried = slices.Concat(guarded.Parts, checked.preconditions), nil
+		if result, err = c.proposeRecorded(guarded, attempt); err != nil {
 			return result, checked, err
 		}
 		if len(guarded.Seen) > 0 && result.Err != nil && result.Err.Code == iam.EntityTemporarilyUnmodifiable {
-			return result, checked, errOvertaken
+			return result, checked, errConflict
 		}
 		if result.Err == nil || result.Err.Code != iam.ConcurrentModification {
 			break
@@ -139,14 +139,14 @@ func (c *Call) commit(look func() (iam.Command, error), tried *fsm.Rehearsal) (r
 // replayRejection returns the result for a command that failed its dry run. If the call has a client token, it may be a retry that
 // must get the original result, so the command is still proposed. Its effects were not authorized, so it gets a precondition that
 // always fails.
-func (c *Call) refused(why *iam.Error, cmd iam.Guarded, attempt int) (result iam.Result, err error) {
+func (c *Call) replayRejection(why *iam.Error, cmd iam.Guarded, attempt int) (result iam.Result, err error) {
 	if c.Token == "" {
 		return iam.Result{Err: why}, nil
 	}
 	never := c.View.BucketSum(0)
 	never[0]++
 	cmd.Seen, cmd.Parts = nil, []iam.Part{{Sum: never}}
-	if result, err = c.proposed(cmd, attempt); err == nil && result.Err != nil && result.Err.Code == iam.ConcurrentModification {
+	if result, err = c.proposeRecorded(cmd, attempt); err == nil && result.Err != nil && result.Err.Code == iam.ConcurrentModification {
 		result.Err = why
 	}
 	return result, err
@@ -162,7 +162,7 @@ func asGuarded(cmd iam.Command) iam.Guarded {
 }
 
 // proposeRecorded proposes a command together with the call's audit record.
-func (c *Call) proposed(guarded iam.Guarded, attempt int) (iam.Result, error) {
+func (c *Call) proposeRecorded(guarded iam.Guarded, attempt int) (iam.Result, error) {
 	c.sign(&guarded)
 	cmd := iam.Command(guarded)
 	if len(guarded.Parts)+len(guarded.Seen) == 0 && guarded.By == (iam.Signer{}) {
@@ -173,7 +173,7 @@ func (c *Call) proposed(guarded iam.Guarded, attempt int) (iam.Result, error) {
 		return iam.Result{}, err
 	}
 	result, err := c.proposeOnce(iam.Envelope{
-		Command: cmd, Request: c.requestKey(c.overtook*commitAttempts + attempt), Actor: c.Caller.ARN, Time: c.Now,
+		Command: cmd, Request: c.requestKey(c.conflicts*commitAttempts + attempt), Actor: c.Caller.ARN, Time: c.Now,
 	})
 	if err != nil {
 		return result, Unavailable(err)

@@ -139,7 +139,7 @@ func (c *Config) complete() error {
 		c.Activity = backend.Inactive{}
 	}
 	if c.Sidecars == nil {
-		c.Sidecars = backend.NobodyFollows{}
+		c.Sidecars = backend.NoSidecars{}
 	}
 	if c.Metrics == nil {
 		c.Metrics = http.NotFoundHandler()

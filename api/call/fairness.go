@@ -44,13 +44,13 @@ func (r *sessionRates) Allow(account iam.AccountID, v *state.View, now iam.Time)
 
 // accountSerializer runs the expensive calls of an account one at a time, so that an account uses the CPU and memory of only one such
 // call. The zero value is ready to use.
-type oneEach struct {
+type accountSerializer struct {
 	mu   sync.Mutex
-	each map[iam.AccountID]*line
+	each map[iam.AccountID]*accountQueue
 }
 
 // accountQueue holds the calls of an account: one is running, and the others wait.
-type line struct {
+type accountQueue struct {
 	turn  chan struct{} // capacity 1; full while a call is running
 	calls int
 }
@@ -59,15 +59,15 @@ type line struct {
 const maxInLine = 8
 
 // enter waits until no other call of the account is running, or fails if the queue is full. On success, the caller must call leave.
-func (o *oneEach) enter(ctx context.Context, account iam.AccountID) (leave func(), err error) {
+func (o *accountSerializer) enter(ctx context.Context, account iam.AccountID) (leave func(), err error) {
 	o.mu.Lock()
 	l := o.each[account]
 	switch {
 	case l == nil:
 		if o.each == nil {
-			o.each = map[iam.AccountID]*line{}
+			o.each = map[iam.AccountID]*accountQueue{}
 		}
-		l = &line{turn: make(chan struct{}, 1)}
+		l = &accountQueue{turn: make(chan struct{}, 1)}
 		o.each[account] = l
 	case l.calls == maxInLine:
 		o.mu.Unlock()
@@ -105,18 +105,18 @@ func OneAtATime[Answer any](answer func(*Call) (Answer, error)) func(*Call) (Ans
 
 // maxConcurrentChanges is how many changes a node proposes concurrently: enough to fill log entries, and only a part of the log's
 // capacity.
-const turnsAtOnce = 1024
+const maxConcurrentChanges = 1024
 
 // maxWaiting is how many more changes of one account can wait: about half a second of work for a node. Further changes are rejected
 // immediately, and their clients retry later. A lower limit would not help, because rejecting a change costs a large part of what
 // applying it costs.
-const maxWaiting = 4 * turnsAtOnce
+const maxWaiting = 4 * maxConcurrentChanges
 
-var errTurns = fmt.Errorf("this account has %d", maxWaiting)
+var errQueueFull = fmt.Errorf("this account has %d", maxWaiting)
 
 // fairQueue admits changes round-robin by account when more arrive than can be proposed concurrently. An account that sends many
 // changes delays only itself. The zero value is ready to use.
-type turns struct {
+type fairQueue struct {
 	mu      sync.Mutex
 	taken   int
 	waiting map[iam.AccountID][]chan struct{} // each in order of arrival
@@ -124,16 +124,16 @@ type turns struct {
 }
 
 // acquire waits for a slot, or fails if too many changes of the account are waiting. On success, the caller must call release.
-func (t *turns) take(ctx context.Context, account iam.AccountID) error {
+func (t *fairQueue) acquire(ctx context.Context, account iam.AccountID) error {
 	t.mu.Lock()
-	if t.taken < turnsAtOnce {
+	if t.taken < maxConcurrentChanges {
 		t.taken++
 		t.mu.Unlock()
 		return nil
 	}
 	if len(t.waiting[account]) >= maxWaiting {
 		t.mu.Unlock()
-		return errTurns
+		return errQueueFull
 	}
 	turn := make(chan struct{}, 1)
 	if t.waiting == nil {
@@ -149,14 +149,14 @@ func (t *turns) take(ctx context.Context, account iam.AccountID) error {
 		return nil
 	case <-ctx.Done():
 		if !t.leave(account, turn) { // the slot was granted concurrently
-			t.give()
+			t.release()
 		}
 		return ctx.Err()
 	}
 }
 
 // leave removes a waiter from the queue, and reports whether it was still there.
-func (t *turns) leave(account iam.AccountID, turn chan struct{}) bool {
+func (t *fairQueue) leave(account iam.AccountID, turn chan struct{}) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	at := slices.Index(t.waiting[account], turn)
@@ -172,7 +172,7 @@ func (t *turns) leave(account iam.AccountID, turn chan struct{}) bool {
 }
 
 // release passes the slot to the first waiter of the account that has waited longest.
-func (t *turns) give() {
+func (t *fairQueue) release() {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	if len(t.order) == 0 {

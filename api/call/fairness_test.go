@@ -19,9 +19,9 @@ import (
 
 // TestAccountsTakeTurns has one account ask for thousands of changes before another asks for one.
 func TestAccountsTakeTurns(t *testing.T) {
-	var all turns
-	for range turnsAtOnce {
-		if err := all.take(t.Context(), "greedy"); err != nil {
+	var all fairQueue
+	for range maxConcurrentChanges {
+		if err := all.acquire(t.Context(), "greedy"); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -29,7 +29,7 @@ func TestAccountsTakeTurns(t *testing.T) {
 	ask := func(account iam.AccountID) {
 		before := all.asked()
 		go func() {
-			if err := all.take(t.Context(), account); err == nil {
+			if err := all.acquire(t.Context(), account); err == nil {
 				got <- account
 			}
 		}()
@@ -44,7 +44,7 @@ func TestAccountsTakeTurns(t *testing.T) {
 	ask("modest")
 	var order []iam.AccountID
 	for range 4 {
-		all.give()
+		all.release()
 		order = append(order, <-got)
 	}
 	if want := "[greedy modest greedy modest]"; fmt.Sprint(order) != want {
@@ -52,7 +52,7 @@ func TestAccountsTakeTurns(t *testing.T) {
 	}
 	gone, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := all.take(gone, "gone"); !errors.Is(err, context.Canceled) {
+	if err := all.acquire(gone, "gone"); !errors.Is(err, context.Canceled) {
 		t.Errorf("a caller that is gone: %v", err)
 	}
 }
@@ -88,15 +88,15 @@ func TestAnAccountThatAsksForTooMuchIsRefusedAtOnce(t *testing.T) {
 		t.Fatal(err)
 	}
 	all := &n.turns
-	all.taken, all.order = turnsAtOnce, []iam.AccountID{"greedy"}
+	all.taken, all.order = maxConcurrentChanges, []iam.AccountID{"greedy"}
 	all.waiting = map[iam.AccountID][]chan struct{}{"greedy": make([]chan struct{}, maxWaiting)}
 	c := n.NewCall(t.Context(), httptest.NewRequest("POST", "/", nil), "id")
 	c.Caller.Account, c.Caller.ARN, c.term = "greedy", "arn:aws:iam::000000000000:user/alice", 1
 	err = c.Propose(iam.CreateUser{})
-	if told := c.Refuse("CreateUser", err); told.Status != 503 || told.Code != iam.ServiceUnavailable || !told.Again {
+	if told := c.Fail("CreateUser", err); told.Status != 503 || told.Code != iam.ServiceUnavailable || !told.Again {
 		t.Errorf("the refusal is %+v", told)
 	}
-	if c.Again(err) {
+	if c.ShouldRetry(err) {
 		t.Error("the call is to be decided again, by a majority")
 	}
 	if log.String() != "" {
@@ -104,12 +104,12 @@ func TestAnAccountThatAsksForTooMuchIsRefusedAtOnce(t *testing.T) {
 	}
 	others, cancel := context.WithCancel(t.Context())
 	cancel()
-	if err := all.take(others, "modest"); !errors.Is(err, context.Canceled) {
+	if err := all.acquire(others, "modest"); !errors.Is(err, context.Canceled) {
 		t.Errorf("another account did not wait: %v", err)
 	}
 }
 
-func (t *turns) asked() (n int) {
+func (t *fairQueue) asked() (n int) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, queue := range t.waiting {
@@ -121,7 +121,7 @@ func (t *turns) asked() (n int) {
 // TestAnAccountHasOneHeavyCallUnderWay holds an account to one import in memory at a time, and to a bound of
 // those that wait, while another account is not kept waiting.
 func TestAnAccountHasOneHeavyCallUnderWay(t *testing.T) {
-	var all oneEach
+	var all accountSerializer
 	leave, err := all.enter(t.Context(), "greedy")
 	if err != nil {
 		t.Fatal(err)

@@ -41,7 +41,7 @@ func fenceLimit(r *http.Request) (time.Duration, error) {
 //	X-Doorward-Behind: s3-7; until=2026-11-24T10:00:00Z
 //	X-Doorward-Silent: node-3
 func (c *Call) fence(header http.Header) {
-	if !c.takes || c.wait == 0 {
+	if !c.needsFence || c.wait == 0 {
 		return
 	}
 	began := time.Now()

@@ -20,7 +20,7 @@ type follower struct {
 }
 
 // followerKey identifies a follower by access key, account and filter.
-type followed struct {
+type followerKey struct {
 	by     iam.AccessKeyID
 	of     iam.AccountID
 	filter string
@@ -30,20 +30,20 @@ type followed struct {
 // many requests it takes. Otherwise each poll would create a new record to show.
 type followers struct {
 	mu  sync.Mutex
-	all map[followed]follower
+	all map[followerKey]follower
 }
 
 // Follow records that the call has read the audit log after the sequence number first, with a filter.
 func (c *Call) Follow(filter string, first uint64) {
-	c.followed = c.Node.followers.covers(followed{c.Caller.KeyID, c.Caller.Account, filter}, c.Form, first, c.Now.Go())
+	c.continuesRead = c.Node.followers.covers(followerKey{c.Caller.KeyID, c.Caller.Account, filter}, c.Form, first, c.Now.Go())
 }
 
 // covers reports whether a read after the sequence number first continues a call that is already audited: it follows the log from that
 // call's position, or pages back from there.
-func (f *followers) covers(key followed, asked form.Values, first uint64, now time.Time) bool {
+func (f *followers) covers(key followerKey, asked form.Values, first uint64, now time.Time) bool {
 	f.mu.Lock()
 	defer f.mu.Unlock()
-	maps.DeleteFunc(f.all, func(_ followed, old follower) bool { return now.Sub(old.last) > followGap })
+	maps.DeleteFunc(f.all, func(_ followerKey, old follower) bool { return now.Sub(old.last) > followGap })
 	known, found := f.all[key]
 	back, _ := strconv.ParseUint(asked["before"], 10, 64)
 	more := found && (asked["after"] != "" && first >= known.from || back > known.from)
@@ -52,7 +52,7 @@ func (f *followers) covers(key followed, asked form.Values, first uint64, now ti
 	}
 	known.last = now
 	if f.all == nil {
-		f.all = map[followed]follower{}
+		f.all = map[followerKey]follower{}
 	}
 	f.all[key] = known
 	return more

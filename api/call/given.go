@@ -16,32 +16,32 @@ import (
 
 // GrantKey identifies a policy or membership of a user, group or role in the audit log. It uses unique ids, because names can be
 // reused. For a membership, name is the group's unique id.
-func Gift(holder iam.UniqueID, what effect.What, name string) string {
-	return string(holder) + " " + map[effect.What]string{effect.Attached: "policy ", effect.Inline: "inline policy ", effect.Member: "group "}[what] + name
+func GrantKey(holder iam.UniqueID, what effect.Aspect, name string) string {
+	return string(holder) + " " + map[effect.Aspect]string{effect.Attached: "policy ", effect.Inline: "inline policy ", effect.Member: "group "}[what] + name
 }
 
 // maxGrantsPerRecord is the maximum number of grants in one audit record.
-const mostGifts = 1000
+const maxGrantsPerRecord = 1000
 
 // newGrants returns the keys of the policies and memberships that the effects add. Extensions do not count.
-func gifts(effects []effect.Effect, after *state.View, now iam.Time) (all []string) {
+func newGrants(effects []effect.Effect, after *state.View, now iam.Time) (all []string) {
 	for _, e := range effects {
-		given := (e.Was == 0 || e.Was <= now) && e.Is > now
-		if !given || len(all) == mostGifts || e.What != effect.Attached && e.What != effect.Inline && e.What != effect.Member {
+		given := (e.OldExpiry == 0 || e.OldExpiry <= now) && e.NewExpiry > now
+		if !given || len(all) == maxGrantsPerRecord || e.Aspect != effect.Attached && e.Aspect != effect.Inline && e.Aspect != effect.Member {
 			continue
 		}
-		if g, ok := after.Group(e.Who.Account, e.Name); ok && e.What == effect.Member {
+		if g, ok := after.Group(e.Subject.Account, e.Name); ok && e.Aspect == effect.Member {
 			e.Name = string(g.ID)
 		}
-		all = append(all, Gift(e.ID, e.What, e.Name))
+		all = append(all, GrantKey(e.SubjectID, e.Aspect, e.Name))
 	}
 	return all
 }
 
 // otherAccounts returns the accounts that the effects concern, except own.
-func others(effects []effect.Effect, own iam.AccountID) (all []iam.AccountID) {
+func otherAccounts(effects []effect.Effect, own iam.AccountID) (all []iam.AccountID) {
 	for _, e := range effects {
-		if of := e.Who.Account; of != own && of.Valid() && !slices.Contains(all, of) {
+		if of := e.Subject.Account; of != own && of.Valid() && !slices.Contains(all, of) {
 			all = append(all, of)
 		}
 	}
@@ -58,13 +58,13 @@ type Given struct {
 
 const (
 	// maxScannedRecords is how many of the newest audit records are searched.
-	mostRemembered = 50_000
-	givenChunk     = 1000
+	maxScannedRecords = 50_000
+	givenChunk        = 1000
 )
 
 // grantCache indexes the grants in the newest audit records. An access review is requested page by page, and with the cache each
 // record is read only once.
-type knownGifts struct {
+type grantCache struct {
 	mu   sync.Mutex
 	of   map[string]Given
 	last uint64 // sequence number of the last record that was read
@@ -81,10 +81,10 @@ func (c *Request) AccountInLog() iam.AccountID {
 
 // Given returns the time and grantor for each [GrantKey]. If the error is not nil, some may be missing.
 func (n *Node) Given(gifts []string) ([]Given, error) {
-	k, found := &n.gifts, make([]Given, len(gifts))
+	k, found := &n.grants, make([]Given, len(gifts))
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	err := k.readOn(n.Audit)
+	err := k.catchUp(n.Audit)
 	for i, gift := range gifts {
 		found[i] = k.of[gift]
 	}
@@ -92,7 +92,7 @@ func (n *Node) Given(gifts []string) ([]Given, error) {
 }
 
 // catchUp reads the records that were appended since the last call.
-func (k *knownGifts) readOn(log backend.Auditor) error {
+func (k *grantCache) catchUp(log backend.Auditor) error {
 	newest, _, err := log.Head()
 	if err != nil {
 		return err
@@ -100,7 +100,7 @@ func (k *knownGifts) readOn(log backend.Auditor) error {
 	if err := k.check(log); err != nil {
 		return err
 	}
-	oldest := newest - min(newest, mostRemembered)
+	oldest := newest - min(newest, maxScannedRecords)
 	for k.last = max(k.last, oldest); k.last < newest; {
 		entries, err := log.Read(k.last, givenChunk)
 		if err != nil || len(entries) == 0 {
@@ -118,7 +118,7 @@ func (k *knownGifts) readOn(log backend.Auditor) error {
 
 // check clears the cache if the log no longer has the last record that was read. A node switches to the replicated log once all nodes
 // support it, and truncates uncommitted records.
-func (k *knownGifts) check(log backend.Auditor) error {
+func (k *grantCache) check(log backend.Auditor) error {
 	if k.last > 0 {
 		entries, err := log.Read(k.last-1, 1)
 		if err != nil {
@@ -132,7 +132,7 @@ func (k *knownGifts) check(log backend.Auditor) error {
 	return nil
 }
 
-func (k *knownGifts) take(e audit.Entry) error {
+func (k *grantCache) take(e audit.Entry) error {
 	var r audit.Record
 	if err := json.Unmarshal(e.Record, &r); err != nil {
 		return fmt.Errorf("audit record: %w", err)

@@ -10,13 +10,13 @@ import (
 )
 
 // useCache caches the nodes' last-used data for a minute, because clients query it role by role.
-type knownUses struct {
+type useCache struct {
 	mu   sync.Mutex
 	at   time.Time
 	uses backend.LastUses
 }
 
-const keepUses = time.Minute
+const useCacheTTL = time.Minute
 
 // LastUses returns the last-used data of all nodes for an account. The data of other nodes is at most a minute old; this node's is
 // current.
@@ -24,7 +24,7 @@ func (n *Node) LastUses(ctx context.Context, account iam.AccountID) backend.Last
 	k := &n.uses
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	if now := n.Now(); k.uses.Of == nil || now.Sub(k.at).Abs() > keepUses {
+	if now := n.Now(); k.uses.Of == nil || now.Sub(k.at).Abs() > useCacheTTL {
 		k.uses, k.at = n.Activity.Known(context.WithoutCancel(ctx)), now
 	}
 	return k.uses.For(account)

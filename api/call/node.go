@@ -22,17 +22,17 @@ type Node struct {
 
 	followers followers
 	Sessions  sessionRates
-	turns     turns
-	heavy     oneEach
+	turns     fairQueue
+	heavy     accountSerializer
 
 	rules map[sigv4.Service]*sigv4.Rules
 
-	documents   *recent[documentKey, *policy.Document]
-	signingKeys *recent[secretKey, *sigv4.SigningKey]
-	uses        knownUses
-	refusals    knownRefusals
-	gifts       knownGifts
-	builds      knownBuilds
+	documents   *hashCache[documentKey, *policy.Document]
+	signingKeys *hashCache[secretKey, *sigv4.SigningKey]
+	uses        useCache
+	denials     denialCache
+	grants      grantCache
+	builds      buildCache
 
 	// recordable reports whether the audit log may record a parameter or body field of a call, identified by its name in the log.
 	recordable func(call, name string) bool
@@ -45,7 +45,7 @@ func NewNode(c Config, recordable func(call, name string) bool) (*Node, error) {
 	}
 	n := &Node{
 		Config: c, limiter: &limiter{limits: c.Limits, sources: newSources()}, Lockout: lockout.New(c.Limits.Lockout),
-		documents: NewRecent[documentKey, *policy.Document](), signingKeys: NewRecent[secretKey, *sigv4.SigningKey](),
+		documents: NewHashCache[documentKey, *policy.Document](), signingKeys: NewHashCache[secretKey, *sigv4.SigningKey](),
 		rules: map[sigv4.Service]*sigv4.Rules{}, recordable: recordable, Proxies: forwarded.New(c.TrustedProxies, c.Log),
 	}
 	for _, service := range []sigv4.Service{sigv4.IAM, sigv4.STS, sigv4.S3} {

@@ -18,7 +18,7 @@ var ForOperator = guard.ForOperator
 func (c *Request) Operator() bool { return c.Caller.IsOperator(c.View) }
 
 // CheckReserved denies an operator-only permission to the callers of other accounts.
-func (c *Authorization) Reserved(permission string) error {
+func (c *Authorization) CheckReserved(permission string) error {
 	return c.Caller.CheckReserved(c.View, permission)
 }
 
@@ -30,7 +30,7 @@ func (c *Authorization) enter() error {
 	if name == "" || err != nil {
 		return err
 	}
-	if err := c.Reserved("doorward:EnterAccount"); err != nil {
+	if err := c.CheckReserved("doorward:EnterAccount"); err != nil {
 		return err
 	}
 	a, err := c.AccountNamed(name)
@@ -56,7 +56,7 @@ func (c *Request) inside(account iam.AccountID) {
 // EnterDeleted makes an operator's call act in a deleted account that it is restoring, as if the account existed.
 func (c *Authorization) EnterDeleted(account iam.AccountID) error {
 	const permission = "doorward:EnterAccount"
-	if err := c.Reserved(permission); err != nil {
+	if err := c.CheckReserved(permission); err != nil {
 		return err
 	}
 	if err := c.Need(permission, c.AccountTarget(account)); err != nil {
@@ -68,4 +68,6 @@ func (c *Authorization) EnterDeleted(account iam.AccountID) error {
 
 // EvaluatedOwner returns the owner of a resource as policies see it: the resources of an account that the operator has entered count
 // as the operator's own.
-func (c *Request) Judged(owner iam.AccountID) iam.AccountID { return c.Caller.EvaluatedAs(owner) }
+func (c *Request) EvaluatedOwner(owner iam.AccountID) iam.AccountID {
+	return c.Caller.EvaluatedAs(owner)
+}

@@ -25,12 +25,12 @@ func Paged[R any](c *Call, from func(after string) iter.Seq[R], name func(R) str
 
 // maxScanned is the maximum number of records that one page of a search reads. A page that reaches it has the records found so far,
 // possibly none, and a marker.
-const mostRead = 10_000
+const maxScanned = 10_000
 
 // Searched is Paged for searches. The caller must be allowed to see the name of every record in the sequence, matching or not, because
 // any name can become the marker.
 func Searched[R any](c *Call, from func(after string) iter.Seq[R], name func(R) string, keep func(R) bool) ([]R, form.Page, error) {
-	return PageWithin(c, from, name, keep, mostRead)
+	return PageWithin(c, from, name, keep, maxScanned)
 }
 
 // PageWithin is Paged, but ends the page after it has read most records.

@@ -64,17 +64,17 @@ func (p *Plan) Inner(of *Call) *Call {
 }
 
 // maxInnerCalls is the maximum number of inner calls in one audit record.
-const mostNoted = 100
+const maxInnerCalls = 100
 
 // Note adds an inner IAM API call to the audit record of the outer call.
 func (p *Plan) Note(part *Call, action string) {
-	if len(p.calls) < mostNoted {
+	if len(p.calls) < maxInnerCalls {
 		p.calls = append(p.calls, audit.Call{Action: action, Parameters: part.parametersUpTo(action, shortestValue)})
 	}
 }
 
 // Atomically commits everything that do proposes as one plan.
-func (c *Call) AtOnce(do func() error) error {
+func (c *Call) Atomically(do func() error) error {
 	if c.plan != nil {
 		return do()
 	}
@@ -117,7 +117,7 @@ func (p *Plan) Commit(c *Call, o Options) error {
 	proposed := false
 	return c.propose(func() (iam.Command, error) {
 		if proposed {
-			return nil, errOvertaken
+			return nil, errConflict
 		}
 		proposed = true
 		return guarded, nil

@@ -8,12 +8,12 @@ import (
 
 // CheckNoDeny authorizes a self-service action, which needs no Allow. It fails if an explicit Deny applies, or if a level of service
 // control policies does not allow the action.
-func (c *Authorization) Forbidden(permission string, on iam.ARN) error {
-	return c.ForbiddenOn(permission, Target{ARN: on})
+func (c *Authorization) CheckNoDeny(permission string, on iam.ARN) error {
+	return c.CheckNoDenyOn(permission, Target{ARN: on})
 }
 
 // CheckNoDenyOn is CheckNoDeny for a resource with tags or a permissions boundary.
-func (c *Authorization) ForbiddenOn(permission string, t Target) error {
+func (c *Authorization) CheckNoDenyOn(permission string, t Target) error {
 	if d := c.DecideUse(permission, t, nil); guard.Forbids(d) {
 		return c.Denied(permission, d)
 	}
@@ -21,7 +21,7 @@ func (c *Authorization) ForbiddenOn(permission string, t Target) error {
 }
 
 // HasNoDeny reports whether [Authorization.CheckNoDeny] would succeed for the caller's own ARN. It records no use.
-func (c *Authorization) Lets(own authz.Bundle, permission string) bool {
+func (c *Authorization) HasNoDeny(own authz.Bundle, permission string) bool {
 	return !guard.Forbids(own.Weigh(c.RequestFor(permission, Target{ARN: c.Caller.ARN})).Decision)
 }
 
@@ -33,7 +33,7 @@ func (c *Authorization) Allows(own authz.Bundle, action string, resource iam.ARN
 // RequestFor returns the authorization request for an action of the caller on a resource.
 func (c *Authorization) RequestFor(action string, on Target) *authz.Request {
 	return &authz.Request{
-		Principal: c.Caller.Principal, Action: action, Resource: string(on.ARN), ResourceAccount: c.Judged(c.Caller.Account),
+		Principal: c.Caller.Principal, Action: action, Resource: string(on.ARN), ResourceAccount: c.EvaluatedOwner(c.Caller.Account),
 		Context: c.conditions(action, on),
 	}
 }

@@ -55,15 +55,15 @@ func (n *Node) Settle(ctx context.Context) error {
 var errSettled = errors.New("nothing is left to do")
 
 // maxStepCommands limits the commands of one step, including those that fail because of concurrent changes.
-const mostStepCommands = 1000
+const maxStepCommands = 1000
 
 // runSteps repeats each step until nothing is left. A rejected step does not prevent the others from running.
 func runSteps(steps []settle.Step, commitNext func(settle.Step) error) (first error) {
 	for _, step := range steps {
 		var err error
 		for n := 0; err == nil || isOutdated(err); n++ {
-			if n == mostStepCommands {
-				err = errOvertaken
+			if n == maxStepCommands {
+				err = errConflict
 				break
 			}
 			err = commitNext(step)

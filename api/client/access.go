@@ -10,7 +10,7 @@ import (
 // empty, for all policies.
 func (c *Client) UnusedAccess(ctx context.Context, policy string, days int) (all v1.Unused, err error) {
 	first := true
-	policies, err := pages(ctx, c, v1.ListUnusedAccess, func(page *v1.Unused) []v1.UnusedPolicy {
+	policies, err := listPages(ctx, c, v1.ListUnusedAccess, func(page *v1.Unused) []v1.UnusedPolicy {
 		if first || all.Complete { // if one page is incomplete, so is the result
 			all, first = *page, false
 		}

@@ -21,7 +21,7 @@ func List[T any, Out interface {
 	Items() []T
 	Next() string
 }](ctx context.Context, c *Client, to v1.Call[v1.None, Out], at ...v1.Value) ([]T, error) {
-	return pages(ctx, c, to, func(page *Out) []T { return (*page).Items() }, at...)
+	return listPages(ctx, c, to, func(page *Out) []T { return (*page).Items() }, at...)
 }
 
 // Do makes any call of package v1 and returns its response.
@@ -48,7 +48,7 @@ func (c *Client) call(ctx context.Context, to v1.Route, in, out any, at ...v1.Va
 }
 
 // listPages collects all pages of a list; items extracts the items from a response.
-func pages[T any, Out interface{ Next() string }](ctx context.Context, c *Client, to v1.Call[v1.None, Out], items func(*Out) []T, at ...v1.Value) ([]T, error) {
+func listPages[T any, Out interface{ Next() string }](ctx context.Context, c *Client, to v1.Call[v1.None, Out], items func(*Out) []T, at ...v1.Value) ([]T, error) {
 	all := []T{}
 	read, end := c.reading()
 	defer end()

@@ -67,7 +67,7 @@ func New(config Config) (*Client, error) {
 		return nil, err
 	}
 	transport := http.DefaultTransport.(*http.Transport).Clone()
-	nodes.dialing(transport)
+	nodes.setDialTimeout(transport)
 	if config.CABundle != "" {
 		if transport.TLSClientConfig, err = trusting(config.CABundle); err != nil {
 			return nil, err
@@ -168,7 +168,7 @@ func (c *Client) query(ctx context.Context, s service, action string, form url.V
 	values := url.Values{"Action": {action}, "Version": {s.version}}
 	maps.Copy(values, form)
 	m := message{service: s.name, method: http.MethodPost, path: "/", contentType: "application/x-www-form-urlencoded; charset=utf-8", body: []byte(values.Encode())}
-	m.changes = s == iamService && !m.reads() && !strings.HasPrefix(action, "Simulate")
+	m.changes = s == iamService && !m.isReadOnly() && !strings.HasPrefix(action, "Simulate")
 	answer, body, err := c.send(ctx, m)
 	if err != nil {
 		return Meta{}, err
@@ -240,7 +240,7 @@ func (c *Client) reading() (read func(items int), end func()) {
 // Ready asks /readyz and returns what is wrong with a store that serves all the same,
 // empty if nothing is. A store that is not ready is Unavailable.
 func (c *Client) Ready(ctx context.Context) (trouble string, err error) {
-	err = c.nodes.each(ctx, func(node *url.URL) (bool, error) {
+	err = c.nodes.tryEach(ctx, func(node *url.URL) (bool, error) {
 		trouble, err = c.ready(ctx, node)
 		return err == nil, err
 	})
@@ -312,11 +312,11 @@ func (c *Client) tellWarnings(header string) {
 // sendOnce sends a request to the first node that can answer. A change that may have happened is not
 // sent to another.
 func (c *Client) sendOnce(ctx context.Context, m message) (answer *http.Response, content []byte, err error) {
-	again := m.reads()
-	err = c.nodes.each(ctx, func(node *url.URL) (bool, error) {
+	again := m.isReadOnly()
+	err = c.nodes.tryEach(ctx, func(node *url.URL) (bool, error) {
 		answer, content, err = c.sendTo(ctx, node, m)
 		if err != nil {
-			return !again && !unsent(err), err
+			return !again && !isUnsent(err), err
 		}
 		return !again || answer.StatusCode < 502 || answer.StatusCode > 504, nil
 	})
@@ -337,7 +337,7 @@ func (c *Client) sendTo(ctx context.Context, node *url.URL, m message) (*http.Re
 	if c.config.Account != "" {
 		request.Header.Set("X-Amz-Doorward-Account", url.PathEscape(c.config.Account))
 	}
-	reading := m.reads()
+	reading := m.isReadOnly()
 	if c.seen != nil && reading {
 		request.Header.Set("X-Doorward-Consistent", "true")
 	} else if c.seen != nil && *c.seen != "" {
@@ -350,7 +350,7 @@ func (c *Client) sendTo(ctx context.Context, node *url.URL, m message) (*http.Re
 	trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(true) }}
 	answer, content, err := c.do(request.WithContext(httptrace.WithClientTrace(ctx, trace)))
 	if failed, ok := errors.AsType[*Unavailable](err); ok {
-		failed.Unconfirmed = m.changes && connected.Load() && !unsent(err)
+		failed.Unconfirmed = m.changes && connected.Load() && !isUnsent(err)
 	}
 	if c.seen != nil && err == nil && (reading || answer.StatusCode/100 == 2) { // a change that was refused is sent again as it was
 		*c.seen = answer.Header.Get("ETag") // what changes something has none

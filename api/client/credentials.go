@@ -65,12 +65,12 @@ func lookup(getenv func(string) string, named string, run func(command, source s
 	if err := p.checkSupported(getenv, named != ""); err != nil {
 		return Credentials{}, err
 	}
-	creds, err := p.static(0)
+	creds, err := p.staticCredentials(0)
 	if command, source := p.get("credential_process"); err == nil && creds.AccessKeyID == "" && command != "" {
 		creds, err = run(command, source)
 	}
 	if err == nil && creds.AccessKeyID == "" {
-		creds, err = p.static(1)
+		creds, err = p.staticCredentials(1)
 	}
 	if err != nil || creds.AccessKeyID != "" {
 		return creds, err

@@ -127,7 +127,7 @@ func FuzzReadSection(f *testing.F) {
 
 func TestACredentialsFileInEveryFormIsRead(t *testing.T) {
 	textfiletest.Each(t, credentialsText+"# müller\n", func(t *testing.T, file string) {
-		got, err := fileSection(file, "work")
+		got, err := readFileSection(file, "work")
 		if err != nil || got.values["aws_access_key_id"] != "WORKKEY" || got.values["aws_secret_access_key"] != "work-secret" {
 			t.Errorf("%v, %v", got, err)
 		}

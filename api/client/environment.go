@@ -29,7 +29,7 @@ func FindEndpoint(getenv func(string) string, profile string) (endpoint, source 
 		return "", "", err
 	}
 	if name, _ := p.get("services"); name != "" {
-		services, err := fileSection(configFile(getenv), "services "+name)
+		services, err := readFileSection(configFile(getenv), "services "+name)
 		if err != nil {
 			return "", "", err
 		}

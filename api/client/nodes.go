@@ -15,7 +15,7 @@ import (
 )
 
 // connectTimeout is the timeout for connecting to a node if there is another node to try.
-const connectTime = 5 * time.Second
+const connectTimeout = 5 * time.Second
 
 // nodes are the addresses of one store. The node that responded last is tried first.
 type nodes struct {
@@ -39,7 +39,7 @@ func parseNodes(list string) (*nodes, error) {
 func (n *nodes) current() *url.URL { return n.all[int(n.at.Load())%len(n.all)] }
 
 // tryEach calls do for one node after another (failover), until do reports a final result or all nodes were tried.
-func (n *nodes) each(ctx context.Context, do func(node *url.URL) (final bool, err error)) error {
+func (n *nodes) tryEach(ctx context.Context, do func(node *url.URL) (final bool, err error)) error {
 	var failed []error
 	for {
 		at := n.at.Load()
@@ -57,20 +57,20 @@ func (n *nodes) each(ctx context.Context, do func(node *url.URL) (final bool, er
 
 // setDialTimeout limits the time to connect, so that a node that is down does not use up the timeout of the whole
 // request.
-func (n *nodes) dialing(t *http.Transport) {
+func (n *nodes) setDialTimeout(t *http.Transport) {
 	if len(n.all) > 1 {
-		t.DialContext = (&net.Dialer{Timeout: connectTime, KeepAlive: 30 * time.Second}).DialContext
+		t.DialContext = (&net.Dialer{Timeout: connectTimeout, KeepAlive: 30 * time.Second}).DialContext
 	}
 }
 
 // isUnsent reports whether a request failed before any of it reached the node.
-func unsent(err error) bool {
+func isUnsent(err error) bool {
 	failed, ok := errors.AsType[*net.OpError](err)
 	return ok && failed.Op == "dial"
 }
 
 // isReadOnly reports whether a request changes nothing, so that it is always safe to retry.
-func (m message) reads() bool {
+func (m message) isReadOnly() bool {
 	if m.method == http.MethodGet {
 		return true
 	}

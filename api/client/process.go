@@ -29,7 +29,7 @@ func runProcess(ctx context.Context, command, source string) (Credentials, error
 	program.WaitDelay = time.Second // a child of the program may hold its output open
 	output, err := program.Output()
 	if err != nil && !errors.Is(err, exec.ErrWaitDelay) {
-		return failed(errors.Join(err, told(complaint.String())))
+		return failed(errors.Join(err, stderrError(complaint.String())))
 	}
 	var answer struct {
 		Version                                    int
@@ -50,7 +50,7 @@ func runProcess(ctx context.Context, command, source string) (Credentials, error
 }
 
 // stderrError returns a program's standard error output as an error, or nil if it is empty.
-func told(complaint string) error {
+func stderrError(complaint string) error {
 	if complaint = strings.TrimSpace(complaint); complaint != "" {
 		return errors.New(complaint)
 	}

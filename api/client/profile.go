@@ -38,10 +38,10 @@ func readProfile(getenv func(string) string, name string) (p profile, err error)
 	}
 	name = cmp.Or(name, one, other)
 	p.name, p.named = cmp.Or(name, "default"), name != ""
-	if p.files[0], err = fileSection(credentialsFile(getenv), p.name); err != nil {
+	if p.files[0], err = readFileSection(credentialsFile(getenv), p.name); err != nil {
 		return p, err
 	}
-	p.files[1], err = fileSection(configFile(getenv), "profile "+p.name)
+	p.files[1], err = readFileSection(configFile(getenv), "profile "+p.name)
 	return p, err
 }
 
@@ -60,7 +60,7 @@ func (p *profile) source(file int) string {
 }
 
 // staticCredentials returns the access key in one of the files. A missing key is not an error.
-func (p *profile) static(file int) (Credentials, error) {
+func (p *profile) staticCredentials(file int) (Credentials, error) {
 	values := p.files[file].values
 	creds := Credentials{
 		AccessKeyID:     values["aws_access_key_id"],
@@ -98,7 +98,7 @@ func fileOr(getenv func(string) string, variable, name string) string {
 }
 
 // readFileSection reads a section of a file. A missing file is treated as empty.
-func fileSection(path, header string) (section, error) {
+func readFileSection(path, header string) (section, error) {
 	text, err := textfile.Read(path, 16<<20)
 	if errors.Is(err, fs.ErrNotExist) {
 		return section{file: path}, nil
@@ -115,7 +115,7 @@ func fileSection(path, header string) (section, error) {
 
 // matchesHeader reports whether a section header is the wanted one. The AWS CLI quotes a profile name that contains a space,
 // and accepts extra spaces before the name.
-func names(title, wanted string) bool {
+func matchesHeader(title, wanted string) bool {
 	if strings.Join(strings.Fields(title), " ") == wanted {
 		return true
 	}
@@ -131,7 +131,7 @@ func names(title, wanted string) bool {
 }
 
 // cutKeyValue splits a line at the first equals sign or colon.
-func keyValue(line string) (key, value string, found bool) {
+func cutKeyValue(line string) (key, value string, found bool) {
 	at := strings.IndexAny(line, "=:")
 	if at < 0 {
 		return line, "", false
@@ -159,14 +159,14 @@ func readSection(r io.Reader, name string) (map[string]string, error) {
 				return nil, fmt.Errorf("line %d: section header without a closing bracket", n)
 			case title == "DEFAULT" && name != title:
 				current = inherited
-			case names(title, name) && found != nil:
+			case matchesHeader(title, name) && found != nil:
 				return nil, fmt.Errorf("line %d: [%s] is already defined on line %d: remove one of the two", n, title, foundAt)
-			case names(title, name):
+			case matchesHeader(title, name):
 				found, foundAt = map[string]string{}, n
 				current = found
 			}
 		case current != nil:
-			key, value, isPair := keyValue(text)
+			key, value, isPair := cutKeyValue(text)
 			key = strings.ToLower(strings.TrimSpace(key))
 			indent := len(line) - len(strings.TrimLeft(line, " \t"))
 			_, twice := current[key]

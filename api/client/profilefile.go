@@ -24,10 +24,10 @@ func FromProfileFile(ctx context.Context, file, defaultSTS string) (Credentials,
 	key, command, tokenFile, role := value("aws_access_key_id"), value("credential_process"), value("web_identity_token_file"), value("role_arn")
 	switch {
 	case key != "" && command+tokenFile == "":
-		if creds, err := p.static(0); err != nil || creds.AccessKeyID != "" {
+		if creds, err := p.staticCredentials(0); err != nil || creds.AccessKeyID != "" {
 			return creds, err
 		}
-		return p.static(1)
+		return p.staticCredentials(1)
 	case command != "" && key+tokenFile == "":
 		return runProcess(ctx, command, file)
 	case tokenFile != "" && key+command == "":

@@ -13,8 +13,8 @@ import (
 // CreateProvider registers a provider. Without thumbprints, the store fetches the thumbprint of the provider's certificate.
 func (c *Client) CreateProvider(ctx context.Context, address string, clients, thumbprints []string) (iam.ARN, Meta, error) {
 	parameters := url.Values{"Url": {address}}
-	members(parameters, "ClientIDList", clients)
-	members(parameters, "ThumbprintList", thumbprints)
+	setMembers(parameters, "ClientIDList", clients)
+	setMembers(parameters, "ThumbprintList", thumbprints)
 	var result struct {
 		ARN iam.ARN `xml:"OpenIDConnectProviderArn"`
 	}
@@ -22,7 +22,7 @@ func (c *Client) CreateProvider(ctx context.Context, address string, clients, th
 	return result.ARN, meta, err
 }
 
-func members(parameters url.Values, name string, values []string) {
+func setMembers(parameters url.Values, name string, values []string) {
 	for i, value := range values {
 		parameters.Set(fmt.Sprintf("%s.member.%d", name, i+1), value)
 	}
@@ -61,7 +61,7 @@ func (c *Client) UpdateProvider(ctx context.Context, provider iam.ARN, change Pr
 	}
 	if len(change.Thumbprints) > 0 {
 		parameters := url.Values{}
-		members(parameters, "ThumbprintList", change.Thumbprints)
+		setMembers(parameters, "ThumbprintList", change.Thumbprints)
 		call("UpdateOpenIDConnectProviderThumbprint", parameters)
 	}
 	return meta, err

@@ -14,7 +14,7 @@ type FoundUser struct {
 }
 
 // mapSlice returns the result of a function for each item.
-func each[A, B any](all []A, to func(*A) B) []B {
+func mapSlice[A, B any](all []A, to func(*A) B) []B {
 	made := make([]B, len(all))
 	for i := range all {
 		made[i] = to(&all[i])
@@ -25,8 +25,8 @@ func each[A, B any](all []A, to func(*A) B) []B {
 // FindUsers lists the users whose names contain text, ignoring case. The other Find methods match in the same way.
 // An empty text matches every name.
 func (c *Client) FindUsers(ctx context.Context, text string) ([]FoundUser, error) {
-	return pages(ctx, c, v1.ListUsers, func(answer *v1.Users) []FoundUser {
-		return each(answer.Users, func(u *v1.UserSummary) FoundUser {
+	return listPages(ctx, c, v1.ListUsers, func(answer *v1.Users) []FoundUser {
+		return mapSlice(answer.Users, func(u *v1.UserSummary) FoundUser {
 			return FoundUser{v1.User{Name: u.Name, ARN: u.ARN, ID: string(u.ID), Path: u.Path, Created: u.Created, Status: u.Status}, u.Groups, u.LastUsed}
 		})
 	}, v1.Search.Is(text))
@@ -34,8 +34,8 @@ func (c *Client) FindUsers(ctx context.Context, text string) ([]FoundUser, error
 
 // FindGroups lists groups.
 func (c *Client) FindGroups(ctx context.Context, text string) ([]Group, error) {
-	return pages(ctx, c, v1.ListGroups, func(answer *v1.Groups) []Group {
-		return each(answer.Groups, func(g *v1.Group) Group {
+	return listPages(ctx, c, v1.ListGroups, func(answer *v1.Groups) []Group {
+		return mapSlice(answer.Groups, func(g *v1.Group) Group {
 			return Group{Name: g.Name, ARN: g.ARN, ID: string(g.ID), Path: g.Path, Created: g.Created}
 		})
 	}, v1.Search.Is(text))
@@ -43,8 +43,8 @@ func (c *Client) FindGroups(ctx context.Context, text string) ([]Group, error) {
 
 // FindRoles lists roles, without their trust policies.
 func (c *Client) FindRoles(ctx context.Context, text string) ([]Role, error) {
-	return pages(ctx, c, v1.ListRoles, func(answer *v1.Roles) []Role {
-		return each(answer.Roles, func(r *v1.Role) Role {
+	return listPages(ctx, c, v1.ListRoles, func(answer *v1.Roles) []Role {
+		return mapSlice(answer.Roles, func(r *v1.Role) Role {
 			return Role{Name: r.Name, ARN: r.ARN, ID: string(r.ID), Path: r.Path, Created: r.Created, Description: r.Description, MaxSession: int(r.MaxSession)}
 		})
 	}, v1.Search.Is(text))

@@ -35,15 +35,15 @@ type Simulated struct {
 // Simulate asks how requests would be decided, without making them.
 func (c *Client) Simulate(ctx context.Context, s Simulation) ([]Simulated, error) {
 	query := form("PolicySourceArn", string(s.Source), "ResourcePolicy", s.Bucket)
-	members(query, "ActionNames", s.Actions)
-	members(query, "ResourceArns", s.Resources)
-	members(query, "PolicyInputList", s.Policies)
+	setMembers(query, "ActionNames", s.Actions)
+	setMembers(query, "ResourceArns", s.Resources)
+	setMembers(query, "PolicyInputList", s.Policies)
 	for i, key := range keysOf(s.Context) {
 		entry := "ContextEntries.member." + strconv.Itoa(i+1)
 		values := valuesOf(s.Context, key)
 		query.Set(entry+".ContextKeyName", key)
 		query.Set(entry+".ContextKeyType", contextType(values))
-		members(query, entry+".ContextKeyValues", values)
+		setMembers(query, entry+".ContextKeyValues", values)
 	}
 	return list[Simulated](ctx, c, "SimulatePrincipalPolicy", query)
 }

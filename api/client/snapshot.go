@@ -41,7 +41,7 @@ func (c *Client) SaveSnapshot(ctx context.Context, w io.Writer, stale bool) erro
 		return cmp.Or(context.Cause(ctx), error(&Unavailable{Endpoint: c.Endpoint(), Cause: causeOf(err)}))
 	}
 	defer answer.Body.Close()
-	body := awaited{answer.Body, late, limit}
+	body := idleReader{answer.Body, late, limit}
 	if answer.StatusCode != http.StatusOK {
 		content, err := io.ReadAll(io.LimitReader(body, maxAnswer))
 		return errors.Join(err, c.refusal(answer, content))
@@ -66,13 +66,13 @@ func (c *Client) ConfirmBackup(ctx context.Context) error {
 const notFound iam.Code = "NotFound"
 
 // idleReader runs a timer during each Read, to implement an idle timeout.
-type awaited struct {
+type idleReader struct {
 	io.Reader
 	late  *time.Timer
 	limit time.Duration
 }
 
-func (a awaited) Read(b []byte) (int, error) {
+func (a idleReader) Read(b []byte) (int, error) {
 	a.late.Reset(a.limit)
 	defer a.late.Stop()
 	return a.Reader.Read(b)

@@ -7,33 +7,33 @@ import (
 )
 
 // beginCredential makes owner the subject of the next effects. A credential is created and deleted with its owner.
-func (d *differ) of(owner iam.Ref) {
+func (d *differ) beginCredential(owner iam.Ref) {
 	at := folded(owner)
-	if now, renamed := d.now[at]; renamed {
+	if now, renamed := d.renamedTo[at]; renamed {
 		owner = now
 	}
-	d.about = Effect{Who: owner, Born: d.born[at], Gone: d.gone[at]}
+	d.subject = Effect{Subject: owner, Created: d.created[at], Deleted: d.deleted[at]}
 }
 
 // usableUntil returns when a credential stops being usable, or zero if it is disabled.
-func works(status iam.Status, expires iam.Time) iam.Time {
+func usableUntil(status iam.Status, expires iam.Time) iam.Time {
 	switch {
 	case status != iam.Active:
 		return 0
 	case expires == 0:
-		return Forever
+		return NoExpiry
 	}
 	return expires
 }
 
 // key compares an access key. The key of a service account is compared as part of the service account.
 func (d *differ) key(was, is *iam.AccessKey) {
-	_, _, last := either(was, is)
+	_, _, last := orZero(was, is)
 	if last.Owner.Kind == iam.KindServiceAccount {
 		d.serviceAccount(last.ID)
 		return
 	}
-	d.of(last.Owner)
+	d.beginCredential(last.Owner)
 	if other := d.renamedPassword(was, is); other != nil && is == nil {
 		return // compared under its new id
 	} else if other != nil {
@@ -43,20 +43,20 @@ func (d *differ) key(was, is *iam.AccessKey) {
 		}
 		was = &moved
 	}
-	old, new, _ := either(was, is)
-	d.add(Key, string(last.ID), works(old.Status, old.Expires), works(new.Status, new.Expires), string(old.Secret), string(new.Secret))
-	d.changed(Expiry, string(last.ID), was != nil && is != nil && hasHiddenChange(was, is))
+	old, new, _ := orZero(was, is)
+	d.add(Key, string(last.ID), usableUntil(old.Status, old.Expires), usableUntil(new.Status, new.Expires), string(old.Secret), string(new.Secret))
+	d.addOpaque(Expiry, string(last.ID), was != nil && is != nil && hasHiddenChange(was, is))
 }
 
 // renamedPassword returns the counterpart of a password key whose id changes with the name of its user, or nil.
 func (d *differ) renamedPassword(was, is *iam.AccessKey) *iam.AccessKey {
-	_, _, last := either(was, is)
+	_, _, last := orZero(was, is)
 	if !last.Password || was != nil && is != nil {
 		return nil
 	}
-	view, names := d.before, d.then
+	view, names := d.before, d.renamedFrom
 	if is == nil {
-		view, names = d.after, d.now
+		view, names = d.after, d.renamedTo
 	}
 	if owner, renamed := names[folded(last.Owner)]; renamed {
 		for other := range view.KeysOf(owner) {
@@ -85,29 +85,29 @@ func (d *differ) serviceAccount(id iam.AccessKeyID) {
 	was, _ := d.before.ServiceAccount(id)
 	is, _ := d.after.ServiceAccount(id)
 	if was == nil && is == nil {
-		d.changed(Undeclared, "AccessKey.Owner", true)
+		d.addOpaque(Undeclared, "AccessKey.Owner", true)
 		return
 	}
-	old, new, last := either(was, is)
+	old, new, last := orZero(was, is)
 	what := ServiceAccount
 	if last.IsLink() {
 		what = Link
 	}
 	before, _ := d.before.AccessKey(id)
 	after, _ := d.after.AccessKey(id)
-	d.of(last.ParentRef())
-	d.add(what, string(id), works(old.Status, old.Expires), works(new.Status, new.Expires), says(was, before), says(is, after))
+	d.beginCredential(last.ParentRef())
+	d.add(what, string(id), usableUntil(old.Status, old.Expires), usableUntil(new.Status, new.Expires), secretAndPolicy(was, before), secretAndPolicy(is, after))
 	if is != nil {
 		differsFromKey := after != nil && (after.Status != is.Status || after.Expires != is.Expires)
 		hidden := was != nil && (was.Created != is.Created || was.Expires != is.Expires && is.Status != iam.Active)
-		d.changed(Expiry, string(id), differsFromKey || hidden || before != nil && after != nil && hasHiddenChange(before, after))
+		d.addOpaque(Expiry, string(id), differsFromKey || hidden || before != nil && after != nil && hasHiddenChange(before, after))
 	}
-	d.about.Who = last.Ref()
-	d.changed(Details, "", was != nil && is != nil && (was.Description != is.Description || was.Label != is.Label || was.Origin != is.Origin))
+	d.subject.Subject = last.Ref()
+	d.addOpaque(Details, "", was != nil && is != nil && (was.Description != is.Description || was.Label != is.Label || was.Origin != is.Origin))
 }
 
 // secretAndPolicy returns the encrypted secret and the policy of a service account, which determine who can use it and for what.
-func says(s *iam.ServiceAccount, key *iam.AccessKey) string {
+func secretAndPolicy(s *iam.ServiceAccount, key *iam.AccessKey) string {
 	switch {
 	case s == nil:
 		return ""
@@ -118,7 +118,7 @@ func says(s *iam.ServiceAccount, key *iam.AccessKey) string {
 }
 
 func (d *differ) session(was, is *iam.Session) {
-	old, new, last := either(was, is)
-	d.of(last.Parent)
+	old, new, last := orZero(was, is)
+	d.beginCredential(last.Parent)
 	d.add(Session, string(last.Key), old.Expires, new.Expires, "", "")
 }

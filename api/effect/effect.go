@@ -9,32 +9,32 @@ import (
 )
 
 // Aspect is the part of a subject that an effect changes.
-type What uint8
+type Aspect uint8
 
 // The aspects.
 const (
-	Exists         What = iota + 1 // the user, group, role, policy, bucket or other record itself
-	Place                          // its name and path
-	Works                          // the enabled status of a user or account
-	Details                        // attributes that grant no permission: a description, POSIX ids, the session duration
-	Origin                         // the import or set of files that it belongs to
-	Attached                       // a managed policy, by its ARN
-	Inline                         // an inline policy, by its name
-	Member                         // a group, by its name
-	Boundary                       // the permissions boundary
-	Role                           // the role of an SSO user or an instance profile
-	Trust                          // a trust policy or bucket policy
-	Document                       // the default version of a managed policy
-	Version                        // another version of it, by its number
-	Tag                            // by its key
-	Key                            // an access key
-	ServiceAccount                 // by its access key id
-	Link                           // the service account that signs a link, by its access key id
-	Session                        // by its access key id
-	Pushed                         // the attributes that an identity provider has provisioned for a user or group
-	Token                          // the token with which the provider provisions them
-	Request                        // an access request, by its id, or the approvers of a bucket
-	Kept                           // a record of the store itself, such as its settings and the limits of accounts
+	Exists         Aspect = iota + 1 // the user, group, role, policy, bucket or other record itself
+	ARN                              // its name and path
+	Enabled                          // the enabled status of a user or account
+	Details                          // attributes that grant no permission: a description, POSIX ids, the session duration
+	Origin                           // the import or set of files that it belongs to
+	Attached                         // a managed policy, by its ARN
+	Inline                           // an inline policy, by its name
+	Member                           // a group, by its name
+	Boundary                         // the permissions boundary
+	Role                             // the role of an SSO user or an instance profile
+	Trust                            // a trust policy or bucket policy
+	Document                         // the default version of a managed policy
+	Version                          // another version of it, by its number
+	Tag                              // by its key
+	Key                              // an access key
+	ServiceAccount                   // by its access key id
+	Link                             // the service account that signs a link, by its access key id
+	Session                          // by its access key id
+	SCIMAttributes                   // the attributes that an identity provider has provisioned for a user or group
+	SCIMToken                        // the token with which the provider provisions them
+	Request                          // an access request, by its id, or the approvers of a bucket
+	StoreRecord                      // a record of the store itself, such as its settings and the limits of accounts
 
 	Default     // which of several versions with the same text is the default
 	Named       // the principals that a trust policy or bucket policy follows through renames
@@ -51,37 +51,37 @@ const (
 )
 
 // NoExpiry is the expiration of something that never expires. Zero means that the subject does not have it at all.
-const Forever = iam.Time(1<<63 - 1)
+const NoExpiry = iam.Time(1<<63 - 1)
 
 // Effect is a change to one aspect of a subject: to its expiration, its value, or both.
 type Effect struct {
-	What What
-	Name string // identifies the item, if a subject can have several
+	Aspect Aspect
+	Name   string // identifies the item, if a subject can have several
 
 	// Subject is the user, group, role, policy, bucket or other entity that the record describes, with its name after the command. The
 	// subject of a credential is its owner: a user, a role or the root user.
-	Who iam.Ref
-	ID  iam.UniqueID // empty if the subject has no unique id
+	Subject   iam.Ref
+	SubjectID iam.UniqueID // empty if the subject has no unique id
 
-	Was, Is  iam.Time // zero if absent; NoExpiry if permanent
-	Old, New string   // for credentials, the encrypted secret and the policy
+	OldExpiry, NewExpiry iam.Time // zero if absent; NoExpiry if permanent
+	OldValue, NewValue   string   // for credentials, the encrypted secret and the policy
 
-	Born, Gone bool // the same command creates or deletes the subject
+	Created, Deleted bool // the same command creates or deletes the subject
 
 	Record *Record // the changed record
 }
 
 // Extends reports whether the effect adds the item or postpones its expiration.
-func (e *Effect) Longer() bool { return e.Is > e.Was }
+func (e *Effect) Extends() bool { return e.NewExpiry > e.OldExpiry }
 
 // Shortens reports whether the effect removes the item or makes it expire earlier.
-func (e *Effect) Shorter() bool { return e.Is < e.Was }
+func (e *Effect) Shortens() bool { return e.NewExpiry < e.OldExpiry }
 
 // Diff returns the effects of the changes that turn one view into the next. The comparison is exhaustive: every changed field yields
 // an effect, unless it is bookkeeping or the change is derived (see [Derived]).
-func Of(before, after *state.View, changes []iam.Change) []Effect {
+func Diff(before, after *state.View, changes []iam.Change) []Effect {
 	records := Records(before, changes)
-	d := differ{before: before, after: after, records: records, columns: columns, all: make([]Effect, 0, len(records))}
+	d := differ{before: before, after: after, records: records, columns: columns, effects: make([]Effect, 0, len(records))}
 	return d.run()
 }
 
@@ -90,52 +90,52 @@ type differ struct {
 	before, after *state.View
 	records       []Record
 	columns       map[reflect.Type][]column
-	all           []Effect
+	effects       []Effect
 
-	now, then  map[iam.Ref]iam.Ref // the new name by the folded old name, and the reverse
-	arns       renames
-	born, gone map[iam.Ref]bool // by the folded name
+	renamedTo, renamedFrom map[iam.Ref]iam.Ref // the new name by the folded old name, and the reverse
+	arns                   renames
+	created, deleted       map[iam.Ref]bool // by the folded name
 
 	serviceAccounts map[iam.AccessKeyID]bool // already compared
 	limited         map[string]iam.Ref       // the users among the records, by the folded name of their limits
 
-	about Effect // the template for the effects of the current record
+	subject Effect // the template for the effects of the current record
 }
 
 func (d *differ) run() []Effect {
 	if len(d.records) > 1 {
-		d.note()
+		d.indexRenames()
 	}
 	for i := range d.records {
-		r, first := &d.records[i], len(d.all)
-		d.about = Effect{}
+		r, first := &d.records[i], len(d.effects)
+		d.subject = Effect{}
 		d.record(r)
 		d.undeclared(r)
-		for n := first; n < len(d.all); n++ {
-			d.all[n].Record = r
+		for n := first; n < len(d.effects); n++ {
+			d.effects[n].Record = r
 		}
 	}
-	return d.all
+	return d.effects
 }
 
 // indexRenames indexes the subjects that are created, deleted or renamed.
-func (d *differ) note() {
-	d.now, d.then, d.born, d.gone = map[iam.Ref]iam.Ref{}, map[iam.Ref]iam.Ref{}, map[iam.Ref]bool{}, map[iam.Ref]bool{}
+func (d *differ) indexRenames() {
+	d.renamedTo, d.renamedFrom, d.created, d.deleted = map[iam.Ref]iam.Ref{}, map[iam.Ref]iam.Ref{}, map[iam.Ref]bool{}, map[iam.Ref]bool{}
 	var moved moves
 	for i := range d.records {
 		r := &d.records[i]
 		if sameName(r) {
 			continue // fast path, because bulk commands change very many users
 		}
-		moved.add(&r.Was, &r.Is)
-		switch was, is := nameOf(r.Was), nameOf(r.Is); {
+		moved.add(&r.Before, &r.After)
+		switch was, is := nameOf(r.Before), nameOf(r.After); {
 		case was == is:
 		case is.Kind == 0:
-			d.gone[folded(was)] = true
+			d.deleted[folded(was)] = true
 		case was.Kind == 0:
-			d.born[folded(is)] = true
+			d.created[folded(is)] = true
 		default:
-			d.now[folded(was)], d.then[folded(is)] = is, was
+			d.renamedTo[folded(was)], d.renamedFrom[folded(is)] = is, was
 		}
 	}
 	d.arns = moved.arns()
@@ -143,7 +143,7 @@ func (d *differ) note() {
 
 // undeclared adds an effect for each changed field that nothing else compares.
 func (d *differ) undeclared(r *Record) {
-	was, is := recordIn(&r.Was), recordIn(&r.Is)
+	was, is := recordIn(&r.Before), recordIn(&r.After)
 	if !is.IsValid() {
 		return
 	}
@@ -155,9 +155,9 @@ func (d *differ) undeclared(r *Record) {
 		switch {
 		case f.class == compared, f.class == bookkeeping, f.class != 0 && created:
 		case equal(was.Field(f.index), is.Field(f.index)):
-		case f.class == renamed && d.now[folded(ownerOf(r.Was))] == ownerOf(r.Is):
+		case f.class == renamed && d.renamedTo[folded(ownerOf(r.Before))] == ownerOf(r.After):
 		default:
-			d.changed(Undeclared, f.name, true)
+			d.addOpaque(Undeclared, f.name, true)
 		}
 	}
 }
@@ -177,7 +177,7 @@ func ownerOf(c iam.Change) iam.Ref {
 
 // sameName reports whether a record is an existing user whose name and path are unchanged.
 func sameName(r *Record) bool {
-	was, is := r.Was.User, r.Is.User
+	was, is := r.Before.User, r.After.User
 	return was != nil && is != nil && was.Name == is.Name && was.Path == is.Path
 }
 
@@ -204,36 +204,36 @@ func nameOf(c iam.Change) iam.Ref {
 }
 
 // add adds an effect, unless the expiration and the value are unchanged.
-func (d *differ) add(what What, name string, was, is iam.Time, old, new string) {
+func (d *differ) add(what Aspect, name string, was, is iam.Time, old, new string) {
 	if was == is && old == new {
 		return
 	}
-	e := d.about
-	e.What, e.Name, e.Was, e.Is, e.Old, e.New = what, name, was, is, old, new
-	d.all = append(d.all, e)
+	e := d.subject
+	e.Aspect, e.Name, e.OldExpiry, e.NewExpiry, e.OldValue, e.NewValue = what, name, was, is, old, new
+	d.effects = append(d.effects, e)
 }
 
 // addValue adds an effect for an aspect that is present when its value is not empty.
-func (d *differ) text(what What, old, new string) {
-	d.add(what, "", lasting(old != ""), lasting(new != ""), old, new)
+func (d *differ) addValue(what Aspect, old, new string) {
+	d.add(what, "", expiryIf(old != ""), expiryIf(new != ""), old, new)
 }
 
 // addOpaque adds an effect without old and new values, if yes is true.
-func (d *differ) changed(what What, name string, yes bool) {
+func (d *differ) addOpaque(what Aspect, name string, yes bool) {
 	if yes {
-		d.add(what, name, Forever, Forever, "", "changed")
+		d.add(what, name, NoExpiry, NoExpiry, "", "changed")
 	}
 }
 
-func lasting(has bool) iam.Time {
+func expiryIf(has bool) iam.Time {
 	if has {
-		return Forever
+		return NoExpiry
 	}
 	return 0
 }
 
 func (d *differ) record(r *Record) {
-	was, is := &r.Was, &r.Is
+	was, is := &r.Before, &r.After
 	switch r.Table {
 	case iam.TableUsers:
 		d.user(was.User, is.User)
@@ -266,11 +266,11 @@ func (d *differ) record(r *Record) {
 	case iam.TableStore:
 		d.store(was.Store, is.Store)
 	case iam.TableControls:
-		d.changed(Kept, r.Table.Noun(), !d.followsAccount(was.Controls, is.Controls))
+		d.addOpaque(StoreRecord, r.Table.Noun(), !d.followsAccount(was.Controls, is.Controls))
 	case iam.TableDeletedUsers: // a consequence of deleting a user or account
-		d.changed(Kept, r.Table.Noun(), len(d.gone) == 0)
+		d.addOpaque(StoreRecord, r.Table.Noun(), len(d.deleted) == 0)
 	default:
-		d.changed(Kept, r.Table.Noun(), !IsLimitsFlag(was) && !IsLimitsFlag(is))
+		d.addOpaque(StoreRecord, r.Table.Noun(), !IsLimitsFlag(was) && !IsLimitsFlag(is))
 	}
 }
 
@@ -278,7 +278,7 @@ func (d *differ) record(r *Record) {
 func IsLimitsFlag(c *iam.Change) bool { return c.Flag != nil && *c.Flag == iam.FlagLimits }
 
 // orZero returns both records, with a zero record in place of nil. last is the newer one that exists.
-func either[R any](was, is *R) (before, after, last *R) {
+func orZero[R any](was, is *R) (before, after, last *R) {
 	before, after, last = was, is, is
 	if is == nil {
 		after, last = new(R), was
@@ -290,7 +290,7 @@ func either[R any](was, is *R) (before, after, last *R) {
 }
 
 // beginSubject sets the subject of the next effects, and adds an effect if the subject is created or deleted.
-func (d *differ) begin(who iam.Ref, id iam.UniqueID, was, is bool) {
-	d.about = Effect{Who: who, ID: id, Born: !was, Gone: !is}
-	d.add(Exists, "", lasting(was), lasting(is), "", "")
+func (d *differ) beginSubject(who iam.Ref, id iam.UniqueID, was, is bool) {
+	d.subject = Effect{Subject: who, SubjectID: id, Created: !was, Deleted: !is}
+	d.add(Exists, "", expiryIf(was), expiryIf(is), "", "")
 }

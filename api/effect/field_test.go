@@ -74,7 +74,7 @@ func effectsOf(was, is iam.Change, others ...iam.Change) []Effect {
 	if keyOf(is) != keyOf(was) {
 		changes = []iam.Change{state.Empty().Inverse(was), is}
 	}
-	return Of(before, before.Apply(2, changes), changes)
+	return Diff(before, before.Apply(2, changes), changes)
 }
 
 // TestEveryLeafHasAnEffect changes each leaf of each record alone, in an active and in a disabled record.
@@ -131,15 +131,15 @@ func TestAFieldWithoutAClassIsUndeclared(t *testing.T) {
 		record Record
 		denied bool
 	}{
-		"changed":            {Record{Was: plain, Is: set}, true},
-		"set at creation":    {Record{Is: set}, true},
-		"unchanged":          {Record{Was: set, Is: set}, false},
-		"created without it": {Record{Is: plain}, false},
+		"changed":            {Record{Before: plain, After: set}, true},
+		"set at creation":    {Record{After: set}, true},
+		"unchanged":          {Record{Before: set, After: set}, false},
+		"created without it": {Record{After: plain}, false},
 	} {
 		d := differ{columns: columnsOf(declared)}
 		d.undeclared(&c.record)
-		if denied := slices.ContainsFunc(d.all, func(e Effect) bool { return e.What == Undeclared && e.Name == "User.Origin" }); denied != c.denied {
-			t.Errorf("%s: the effects are %+v", name, d.all)
+		if denied := slices.ContainsFunc(d.effects, func(e Effect) bool { return e.Aspect == Undeclared && e.Name == "User.Origin" }); denied != c.denied {
+			t.Errorf("%s: the effects are %+v", name, d.effects)
 		}
 	}
 }
@@ -154,17 +154,17 @@ func TestARenameHidesNoOtherChange(t *testing.T) {
 	before := state.Empty().Apply(1, was)
 	for name, c := range map[string]struct {
 		is   []iam.Change
-		want []What
+		want []Aspect
 	}{
-		"nothing else":     {records("bea", 1, iam.Inactive), []What{Place}},
-		"another password": {records("bea", 2, iam.Inactive), []What{Place, Key}},
-		"another status":   {records("bea", 1, iam.Active), []What{Place, Key}},
-		"no password":      {records("bea", 1, iam.Inactive)[:1], []What{Key, Place}},
+		"nothing else":     {records("bea", 1, iam.Inactive), []Aspect{ARN}},
+		"another password": {records("bea", 2, iam.Inactive), []Aspect{ARN, Key}},
+		"another status":   {records("bea", 1, iam.Active), []Aspect{ARN, Key}},
+		"no password":      {records("bea", 1, iam.Inactive)[:1], []Aspect{Key, ARN}},
 	} {
 		changes := append([]iam.Change{state.Empty().Inverse(was[0]), state.Empty().Inverse(was[1])}, c.is...)
-		var got []What
-		for _, e := range Of(before, before.Apply(2, changes), changes) {
-			got = append(got, e.What)
+		var got []Aspect
+		for _, e := range Diff(before, before.Apply(2, changes), changes) {
+			got = append(got, e.Aspect)
 		}
 		if !slices.Equal(got, c.want) {
 			t.Errorf("%s: the effects are of the kinds %v, want %v", name, got, c.want)

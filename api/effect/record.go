@@ -9,8 +9,8 @@ import (
 
 // Record is a record before and after a command. Before or After is empty if the record does not exist at that point.
 type Record struct {
-	Table   iam.Table
-	Was, Is iam.Change
+	Table         iam.Table
+	Before, After iam.Change
 }
 
 // Records returns the records that changes create, update and delete, each once. A renamed entity is one record. An entity that takes
@@ -19,21 +19,21 @@ func Records(before *state.View, changes []iam.Change) []Record {
 	all, born, gone := make([]Record, 0, len(changes)), false, false
 	for r := range lastChanges(before, changes) {
 		if r.isReplaced() {
-			all = append(all, Record{r.Table, r.Was, iam.Change{}})
-			r.Was, gone = iam.Change{}, true
+			all = append(all, Record{r.Table, r.Before, iam.Change{}})
+			r.Before, gone = iam.Change{}, true
 		}
-		born, gone = born || r.Was == (iam.Change{}), gone || r.Is == (iam.Change{})
+		born, gone = born || r.Before == (iam.Change{}), gone || r.After == (iam.Change{})
 		all = append(all, r)
 	}
 	if born && gone {
-		return joined(all)
+		return mergeRenames(all)
 	}
 	return all
 }
 
 // isReplaced reports whether the record was deleted, and another one was created under its name.
 func (r *Record) isReplaced() bool {
-	switch was, is := &r.Was, &r.Is; {
+	switch was, is := &r.Before, &r.After; {
 	case was.Policy != nil && is.Policy != nil:
 		return was.Policy.ID != is.Policy.ID
 	case was.InstanceProfile != nil && is.InstanceProfile != nil:
@@ -41,12 +41,12 @@ func (r *Record) isReplaced() bool {
 	case was.Provider != nil && is.Provider != nil:
 		return was.Provider.Created != is.Provider.Created
 	}
-	was, is := idOf(r.Was), idOf(r.Is)
-	return was != is && was != "" && is != "" && !samePerson(r.Was.User, r.Is.User)
+	was, is := idOf(r.Before), idOf(r.After)
+	return was != is && was != "" && is != "" && !samePerson(r.Before.User, r.After.User)
 }
 
 // Deletes reports whether there is no record after the command.
-func (r *Record) Deletes() bool { return r.Is == iam.Change{} }
+func (r *Record) Deletes() bool { return r.After == iam.Change{} }
 
 // lastChanges yields each record in the order of its first change, as it was and as its last change leaves it.
 func lastChanges(before *state.View, changes []iam.Change) iter.Seq[Record] {
@@ -61,11 +61,11 @@ func lastChanges(before *state.View, changes []iam.Change) iter.Seq[Record] {
 			}
 		}
 		for _, c := range last {
-			r := Record{Table: c.Table(), Was: in(before, *c)}
+			r := Record{Table: c.Table(), Before: lookup(before, *c)}
 			if c.Delete == nil {
-				r.Is = *c
+				r.After = *c
 			}
-			if (r.Was != iam.Change{} || !r.Deletes()) && !yield(r) { // else it was created and deleted again
+			if (r.Before != iam.Change{} || !r.Deletes()) && !yield(r) { // else it was created and deleted again
 				return
 			}
 		}
@@ -90,24 +90,24 @@ func samePerson(a, b *iam.User) bool {
 }
 
 // mergeRenames merges the deletion and the creation that a rename produces into one record.
-func joined(all []Record) []Record {
+func mergeRenames(all []Record) []Record {
 	before := map[iam.UniqueID]iam.Change{}
 	for _, r := range all {
-		if id := idOf(r.Was); id != "" && r.Is == (iam.Change{}) {
-			before[id] = r.Was
+		if id := idOf(r.Before); id != "" && r.After == (iam.Change{}) {
+			before[id] = r.Before
 		}
 	}
 	renamed := map[iam.UniqueID]bool{}
 	for i := range all {
-		if r := &all[i]; r.Was == (iam.Change{}) && idOf(r.Is) != "" {
-			if was, moved := before[idOf(r.Is)]; moved {
-				r.Was, renamed[idOf(r.Is)] = was, true
+		if r := &all[i]; r.Before == (iam.Change{}) && idOf(r.After) != "" {
+			if was, moved := before[idOf(r.After)]; moved {
+				r.Before, renamed[idOf(r.After)] = was, true
 			}
 		}
 	}
 	kept := all[:0]
 	for _, r := range all {
-		if r.Is != (iam.Change{}) || !renamed[idOf(r.Was)] {
+		if r.After != (iam.Change{}) || !renamed[idOf(r.Before)] {
 			kept = append(kept, r)
 		}
 	}
@@ -129,7 +129,7 @@ func idOf(c iam.Change) iam.UniqueID {
 
 // lookup returns the record that a view has under the key of a change, as the change that would write it. It is empty if there is
 // none.
-func in(v *state.View, c iam.Change) iam.Change {
+func lookup(v *state.View, c iam.Change) iam.Change {
 	if has := v.Inverse(c); has.Delete == nil {
 		return has
 	}

@@ -13,7 +13,7 @@ var (
 )
 
 // checkUserExists returns an error if the call names a user that does not exist.
-func known(c *call.Call) error {
+func checkUserExists(c *call.Call) error {
 	if c.Form["UserName"] == "" {
 		return nil
 	}
@@ -25,14 +25,14 @@ func ListSSHPublicKeys(c *call.Call) (any, error) {
 	return struct {
 		SSHPublicKeys form.ListOf[string]
 		form.Page
-	}{}, known(c)
+	}{}, checkUserExists(c)
 }
 
 func ListMFADevices(c *call.Call) (any, error) {
 	return struct {
 		MFADevices form.ListOf[string]
 		form.Page
-	}{}, known(c)
+	}{}, checkUserExists(c)
 }
 
 func ListVirtualMFADevices(*call.Call) (any, error) {
@@ -46,14 +46,14 @@ func ListSigningCertificates(c *call.Call) (any, error) {
 	return struct {
 		Certificates form.ListOf[string]
 		form.Page
-	}{}, known(c)
+	}{}, checkUserExists(c)
 }
 
 func ListServiceSpecificCredentials(c *call.Call) (any, error) {
 	return struct {
 		ServiceSpecificCredentials form.ListOf[string]
 		form.Page
-	}{}, known(c)
+	}{}, checkUserExists(c)
 }
 
 func ListServerCertificates(*call.Call) (any, error) {

@@ -21,12 +21,12 @@ func describeBucket(c *call.Call, b *iam.Bucket) *v1.Bucket {
 	own, _ := OwnPolicy(b.Policy)
 	return &v1.Bucket{
 		Name: b.Name, Account: b.Account, Policy: ShownPolicy(own, b.Named, b.Account), Public: publicTo(b),
-		Limits: LimitsOf(c.View, iam.LimitsOfBucket(b.Name)), Stored: storedIn(c, b),
+		Limits: LimitsOf(c.View, iam.LimitsOfBucket(b.Name)), Stored: bucketUsage(c, b),
 	}
 }
 
 // bucketUsage returns a bucket's measured size, or nil if it is unknown. It hides a size that was measured for a previous owner.
-func storedIn(c *call.Call, b *iam.Bucket) *v1.Stored {
+func bucketUsage(c *call.Call, b *iam.Bucket) *v1.Stored {
 	m, known := c.Node.Stored(b.Name)
 	if !known || m.Account != b.Account {
 		return nil
@@ -35,8 +35,8 @@ func storedIn(c *call.Call, b *iam.Bucket) *v1.Stored {
 }
 
 // isNearlyFull reports whether a bucket has reached 80% of its storage or object quota.
-func nearlyFull(c *call.Call, b *iam.Bucket) bool {
-	most, now := LimitsOf(c.View, iam.LimitsOfBucket(b.Name)), storedIn(c, b)
+func isNearlyFull(c *call.Call, b *iam.Bucket) bool {
+	most, now := LimitsOf(c.View, iam.LimitsOfBucket(b.Name)), bucketUsage(c, b)
 	full := func(has, most uint64) bool { return most > 0 && float64(has) >= 0.8*float64(most) }
 	return most != nil && now != nil && (full(now.Storage, most.Storage) || full(now.Objects, most.Objects))
 }
@@ -51,7 +51,7 @@ func SeesBucket(c *call.Call, b *iam.Bucket) bool {
 func SeesAllBuckets(c *call.Call) bool { return !c.Caller.Inside && c.Operator() }
 
 // visibleBuckets yields the buckets that are visible to the caller, starting after a name.
-func seenBuckets(c *call.Call, after string) iter.Seq[*iam.Bucket] {
+func visibleBuckets(c *call.Call, after string) iter.Seq[*iam.Bucket] {
 	if SeesAllBuckets(c) {
 		return withUnrecorded(c, after, c.View.Buckets(after))
 	}
@@ -92,7 +92,7 @@ func withUnrecorded(c *call.Call, after string, recorded iter.Seq[*iam.Bucket]) 
 
 // VisibleBucket returns the bucket of a resource as the caller is allowed to see it, or nil if the resource is not in a
 // bucket. A bucket of another account appears as a bucket without a record, so that its policy is not disclosed.
-func KnownBucket(c *call.Call, resource string) *iam.Bucket {
+func VisibleBucket(c *call.Call, resource string) *iam.Bucket {
 	name := BucketOf(resource)
 	if name == "" {
 		return nil
@@ -106,14 +106,14 @@ func KnownBucket(c *call.Call, resource string) *iam.Bucket {
 
 func ListBuckets(c *call.Call) (*v1.Buckets, error) {
 	name := func(b *iam.Bucket) string { return b.Name }
-	list, end, err := call.Searched(c, func(after string) iter.Seq[*iam.Bucket] { return seenBuckets(c, after) }, name, func(b *iam.Bucket) bool {
+	list, end, err := call.Searched(c, func(after string) iter.Seq[*iam.Bucket] { return visibleBuckets(c, after) }, name, func(b *iam.Bucket) bool {
 		switch {
 		case !c.Matches(b.Name):
 			return false
 		case c.Form["show"] == "public":
 			return len(publicTo(b)) > 0
 		}
-		return c.Form["show"] != "nearly-full" || nearlyFull(c, b)
+		return c.Form["show"] != "nearly-full" || isNearlyFull(c, b)
 	})
 	answer := &v1.Buckets{Buckets: []v1.Bucket{}, Page: v1.Page{Marker: end.Marker}}
 	for _, b := range list {
@@ -131,7 +131,7 @@ func GetBucket(c *call.Call) (*v1.Bucket, error) {
 	if err := AboutBucket(c, b.Name); err != nil {
 		return nil, err
 	}
-	if !b.Recorded && LimitsOf(c.View, iam.LimitsOfBucket(b.Name)) == nil && storedIn(c, &b.Bucket) == nil {
+	if !b.Recorded && LimitsOf(c.View, iam.LimitsOfBucket(b.Name)) == nil && bucketUsage(c, &b.Bucket) == nil {
 		return nil, missing
 	}
 	return describeBucket(c, &b.Bucket), nil

@@ -14,5 +14,5 @@ func CheckBucketPolicy(document string) error {
 	if len(document) > MaxBucketPolicy {
 		return iam.Errorf(iam.MalformedPolicyDocument, "The policy has %d bytes; the maximum is %d.", len(document), MaxBucketPolicy)
 	}
-	return Malformed(policy.Resource, document)
+	return CheckSyntax(policy.Resource, document)
 }

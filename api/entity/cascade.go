@@ -38,7 +38,7 @@ func RemoveGroup(c *call.Call) (*v1.Done, error) {
 	}
 	err = cascade(c, may, func(yield func(iam.Command) bool) {
 		g, ok := c.View.Group(g.Account, g.Name)
-		if ok && leaving(c, g, yield) && stripping(OfGroup(g), yield) {
+		if ok && yieldMemberRemovals(c, g, yield) && yieldPolicyRemovals(OfGroup(g), yield) {
 			yield(iam.DeleteGroup{Group: g.Ref()})
 		}
 	})
@@ -61,7 +61,7 @@ func RemoveRole(c *call.Call) (*v1.Done, error) {
 		return nil
 	}
 	return nil, cascade(c, may, func(yield func(iam.Command) bool) {
-		if r, ok := c.View.Role(r.Account, r.Name); ok && stripping(OfRole(r), yield) {
+		if r, ok := c.View.Role(r.Account, r.Name); ok && yieldPolicyRemovals(OfRole(r), yield) {
 			yield(iam.DeleteRole{Role: r.Ref()})
 		}
 	})
@@ -83,7 +83,7 @@ func needToStrip(c *call.Call, h Holder, permissions ...string) error {
 }
 
 // yieldPolicyRemovals yields the commands that remove all policies from a group or role. It returns false if yield does.
-func stripping(h Holder, yield func(iam.Command) bool) bool {
+func yieldPolicyRemovals(h Holder, yield func(iam.Command) bool) bool {
 	for _, arn := range h.Attached {
 		if !yield(iam.DetachPolicy{From: h.Ref, Policy: arn}) {
 			return false
@@ -99,7 +99,7 @@ func stripping(h Holder, yield func(iam.Command) bool) bool {
 
 // yieldMemberRemovals yields the commands that remove all members from a group. It returns false if further commands must
 // wait until these have been applied.
-func leaving(c *call.Call, g *iam.Group, yield func(iam.Command) bool) bool {
+func yieldMemberRemovals(c *call.Call, g *iam.Group, yield func(iam.Command) bool) bool {
 	if c.View.Level() >= manyLevel {
 		n := Count(c.View.MembersOf(g.Account, g.Name))
 		return n == 0 || yield(iam.EmptyGroup{Group: g.Ref()}) && n < fsm.MaxMany/2
@@ -119,7 +119,7 @@ func EmptyGroup(c *call.Call) (*v1.Removed, error) {
 		return nil, err
 	}
 	may := func() error { return nil } // the permission is for the group
-	err = cascade(c, may, func(yield func(iam.Command) bool) { leaving(c, g, yield) })
+	err = cascade(c, may, func(yield func(iam.Command) bool) { yieldMemberRemovals(c, g, yield) })
 	return &v1.Removed{Removed: c.Touched}, err
 }
 
@@ -147,7 +147,7 @@ func RemovePolicy(c *call.Call) (*v1.Done, error) {
 	}
 	return nil, cascade(c, func() error { return needToDetachAll(c, arn) }, func(yield func(iam.Command) bool) {
 		p, ok := c.View.Policy(arn)
-		if !ok || !detaching(c, arn, yield) {
+		if !ok || !yieldDetachments(c, arn, yield) {
 			return
 		}
 		for _, v := range p.Versions {
@@ -172,7 +172,7 @@ func DetachFromAll(c *call.Call, in *v1.PolicyToDetach) (*v1.Detached, error) {
 		return nil, err
 	}
 	arn := p.ARN()
-	err = cascade(c, func() error { return needToDetachAll(c, arn) }, func(yield func(iam.Command) bool) { detaching(c, arn, yield) })
+	err = cascade(c, func() error { return needToDetachAll(c, arn) }, func(yield func(iam.Command) bool) { yieldDetachments(c, arn, yield) })
 	return &v1.Detached{Detached: c.Touched}, err
 }
 
@@ -199,7 +199,7 @@ func needToDetach(c *call.Call, arn iam.ARN, from iam.Kind, holder call.Target) 
 var detachPermission = map[iam.Kind]string{iam.KindUser: "iam:DetachUserPolicy", iam.KindGroup: "iam:DetachGroupPolicy", iam.KindRole: "iam:DetachRolePolicy"}
 
 // yieldDetachments yields the commands that detach a policy from all holders. Its result is like that of yieldMemberRemovals.
-func detaching(c *call.Call, arn iam.ARN, yield func(iam.Command) bool) bool {
+func yieldDetachments(c *call.Call, arn iam.ARN, yield func(iam.Command) bool) bool {
 	if c.View.Level() >= manyLevel {
 		n, _ := c.View.Uses(arn, c.Caller.Account)
 		return n == 0 || yield(iam.DetachFromAll{Policy: arn, Account: c.Caller.Account, Holders: c.View.HoldersSum(arn, c.Caller.Account)}) && n < fsm.MaxMany/2
@@ -231,7 +231,7 @@ func cascade(c *call.Call, may func() error, commands iter.Seq[iam.Command]) err
 		}
 		switch err := c.Propose(iam.Batch{Commands: step}); {
 		case err == nil:
-		case attempt < cascadeAttempts && changedMeanwhile(err):
+		case attempt < cascadeAttempts && isConflict(err):
 			attempt++
 			c.View = c.Node.Store.View()
 		default:
@@ -242,7 +242,7 @@ func cascade(c *call.Call, may func() error, commands iter.Seq[iam.Command]) err
 
 // isConflict reports whether a step may have failed because of a concurrent change: a member was deleted
 // or added, or the policy was attached.
-func changedMeanwhile(err error) bool {
+func isConflict(err error) bool {
 	refused, ok := errors.AsType[*iam.Error](err)
 	return ok && (refused.Code == iam.NoSuchEntity || refused.Code == iam.DeleteConflict || refused.Code == iam.ConcurrentModification)
 }

@@ -63,7 +63,7 @@ func mappedPolicy(v *state.View, account iam.AccountID, name string) (*iam.Polic
 }
 
 // ReportLDAPError logs the cause of an LDAP failure for the operator and returns a generic error for the client.
-func Unproved(c *call.Call, err error) error {
+func ReportLDAPError(c *call.Call, err error) error {
 	if errors.Is(err, ldap.ErrRefused) {
 		c.Node.Log.Info("the LDAP directory rejected a user", slog.Any("reason", err))
 		return ErrDirectory

@@ -100,7 +100,7 @@ func Lookup(c *call.Call, k iam.Kind, name string) (Holder, error) {
 
 // findCreated returns the stored version of an entity that a call has just created, so that a retried call returns
 // the result of the first. If the entity has been deleted since, the argument it is returned.
-func created[K, T any](c *call.Call, it *T, find func(*call.Call, K) (*T, error), name K) *T {
+func findCreated[K, T any](c *call.Call, it *T, find func(*call.Call, K) (*T, error), name K) *T {
 	if found, err := find(c, name); err == nil {
 		return found
 	}
@@ -141,7 +141,7 @@ func PolicyAt(c *call.Call, arn iam.ARN) (*iam.Policy, error) {
 	if !IsIdentity(arn, "policy/") {
 		return nil, iam.Errorf(iam.ValidationError, "Invalid ARN: %s is not the ARN of a policy, such as arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess", arn)
 	}
-	if p, ok := c.View.Policy(arn); ok && attachable(c, p) {
+	if p, ok := c.View.Policy(arn); ok && isAttachable(c, p) {
 		return p, nil
 	}
 	return nil, iam.Errorf(iam.NoSuchEntity, "Policy %s does not exist or is not attachable.", arn)

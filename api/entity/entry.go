@@ -32,7 +32,7 @@ func directoryGroups(v *state.View, account iam.AccountID) iter.Seq[*iam.Group] 
 	}
 }
 
-func MappedHere(v *state.View, account iam.AccountID) (dns []string) {
+func MappedDNs(v *state.View, account iam.AccountID) (dns []string) {
 	for g := range directoryGroups(v, account) {
 		dns = append(dns, g.DN)
 	}
@@ -71,7 +71,7 @@ func checkEntryChange(c *call.Call, in *v1.EntryChange) error {
 // entryGroup returns the group that represents an LDAP entry, if the caller has the permission on it. A group
 // that is not stored yet has no ID.
 func entryGroup(c *call.Call, permission, dn string) (*iam.Group, error) {
-	g := &iam.Group{Account: c.Caller.Account, Name: entryName(dn), Path: personPath, DN: dn}
+	g := &iam.Group{Account: c.Caller.Account, Name: entryName(dn), Path: ldapUserPath, DN: dn}
 	for known := range directoryGroups(c.View, g.Account) {
 		if ldap.Folded(known.DN) == ldap.Folded(dn) {
 			g = known
@@ -116,7 +116,7 @@ func AttachToEntry(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 		return nil, err
 	}
 	if g.ID == "" { // a group may exist under the directory's canonical form of the DN
-		if in.DN, err = spelled(c, in.DN); err == nil {
+		if in.DN, err = canonicalDN(c, in.DN); err == nil {
 			g, err = entryGroup(c, "iam:AttachGroupPolicy", in.DN)
 		}
 		if err != nil {
@@ -131,7 +131,7 @@ func AttachToEntry(c *call.Call, in *v1.EntryChange) (*v1.Done, error) {
 }
 
 // canonicalDN returns the directory's canonical form of a DN.
-func spelled(c *call.Call, dn string) (string, error) {
+func canonicalDN(c *call.Call, dn string) (string, error) {
 	directory := c.Node.Directory(c.Caller.Account)
 	if directory == nil {
 		return "", errNoDirectory
@@ -141,7 +141,7 @@ func spelled(c *call.Call, dn string) (string, error) {
 		return "", iam.Errorf(iam.NoSuchEntity, "The LDAP directory has no entry %q. A DN has the form cn=staff,ou=groups,dc=example,dc=org.", dn)
 	}
 	if err != nil {
-		return "", Unproved(c, err)
+		return "", ReportLDAPError(c, err)
 	}
 	return found, nil
 }

@@ -18,7 +18,7 @@ func PlacesIn(d *policy.Document, bucket string) (places []string, alone bool) {
 			continue
 		}
 		for _, r := range st.Resources.List {
-			text, exact := Beginning(policy.ParsePattern(r.Value, true, d.HasVariables()))
+			text, exact := LiteralPrefix(policy.ParsePattern(r.Value, true, d.HasVariables()))
 			path, ofS3 := strings.CutPrefix(text, objectARN)
 			name, key, inside := strings.Cut(path, "/")
 			switch {
@@ -43,7 +43,7 @@ func PlacesIn(d *policy.Document, bucket string) (places []string, alone bool) {
 }
 
 // LiteralPrefix returns the literal prefix of a pattern, and whether that is the whole pattern.
-func Beginning(pattern policy.Pattern) (string, bool) {
+func LiteralPrefix(pattern policy.Pattern) (string, bool) {
 	var text strings.Builder
 	for _, part := range pattern {
 		if part.Kind != policy.Literal {

@@ -33,7 +33,7 @@ func CreateGroup(c *call.Call) (any, error) {
 	if err := c.Propose(iam.CreateGroup{Group: g}); err != nil {
 		return nil, err
 	}
-	return struct{ Group GroupXML }{DescribeGroup(created(c, &g, GroupNamed, g.Name))}, nil
+	return struct{ Group GroupXML }{DescribeGroup(findCreated(c, &g, GroupNamed, g.Name))}, nil
 }
 
 func GetGroup(c *call.Call) (any, error) {
@@ -115,10 +115,10 @@ func DeleteGroup(c *call.Call) (any, error) {
 }
 
 func AddUserToGroup(c *call.Call) (any, error) {
-	if err := bothExist(c); err != nil {
+	if err := checkGroupAndUser(c); err != nil {
 		return nil, err
 	}
-	set, expires, err := ending(c)
+	set, expires, err := readExpires(c)
 	if err != nil {
 		return nil, err
 	}
@@ -126,14 +126,14 @@ func AddUserToGroup(c *call.Call) (any, error) {
 }
 
 func RemoveUserFromGroup(c *call.Call) (any, error) {
-	if err := bothExist(c); err != nil {
+	if err := checkGroupAndUser(c); err != nil {
 		return nil, err
 	}
 	return nil, c.Propose(iam.RemoveUserFromGroup{User: ref(c, iam.KindUser), Group: ref(c, iam.KindGroup)})
 }
 
 // checkGroupAndUser returns an error unless the group and the user that the call names both exist.
-func bothExist(c *call.Call) error {
+func checkGroupAndUser(c *call.Call) error {
 	if _, err := GroupNamed(c, c.Form["GroupName"]); err != nil {
 		return err
 	}

@@ -20,7 +20,7 @@ func PutInline(k iam.Kind) func(*call.Call) (any, error) {
 			return nil, err
 		}
 		document := c.Form["PolicyDocument"]
-		if err := Malformed(policy.Identity, document); err != nil {
+		if err := CheckSyntax(policy.Identity, document); err != nil {
 			return nil, err
 		}
 		if size := policy.Size([]byte(document)); size > PolicySize(c) {
@@ -78,7 +78,7 @@ func DeleteInline(k iam.Kind) func(*call.Call) (any, error) {
 		e, p, err := inline(c, k)
 		name := c.Form["PolicyName"]
 		if k == iam.KindUser && slices.ContainsFunc(e.Inline, func(p iam.InlinePolicy) bool { return grant.IsApprovedAs(p.Name, name) }) {
-			return nil, c.AtOnce(func() error { return revokeGrant(c, e, name) })
+			return nil, c.Atomically(func() error { return revokeGrant(c, e, name) })
 		}
 		if err != nil {
 			return nil, err

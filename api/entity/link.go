@@ -32,7 +32,7 @@ const maxLink = 365 * 24 * 3600
 
 // CreateLink creates a link to an object or folder that the caller is allowed to read.
 func CreateLink(c *call.Call, in *v1.NewLink) (*v1.Link, error) {
-	path, err := linkable(in.Resource)
+	path, err := parseLinkPath(in.Resource)
 	if err != nil {
 		return nil, err
 	}
@@ -42,11 +42,11 @@ func CreateLink(c *call.Call, in *v1.NewLink) (*v1.Link, error) {
 	if c.Node.S3 == "" {
 		return nil, iam.Errorf(iam.ValidationError, "The address of the S3 server is not configured. Set s3_url on the nodes.")
 	}
-	if err := mayLink(c, path); err != nil {
+	if err := authorizeLink(c, path); err != nil {
 		return nil, err
 	}
-	if narrowed(c) {
-		return linkOfSession(c, path, in.Seconds, in.Download)
+	if hasSessionPolicy(c) {
+		return presignSessionLink(c, path, in.Seconds, in.Download)
 	}
 	s := iam.ServiceAccount{
 		Key: c.NewKeyID(call.LongTermPrefix), Label: iam.LinkLabel, Policy: policy.LinkDocument(path), Status: iam.Active,
@@ -56,29 +56,29 @@ func CreateLink(c *call.Call, in *v1.NewLink) (*v1.Link, error) {
 	if in.Gateway || strings.HasSuffix(path, "/") || in.Seconds > sigv4.MaxExpires {
 		var begins string
 		begins, secret = linkpath.New(s.Key, [linkpath.Entropy]byte(c.Random(linkpath.Entropy)))
-		if url = c.Node.S3 + begins + escaped(path); in.Download {
+		if url = c.Node.S3 + begins + escapePath(path); in.Download {
 			url += "?download"
 		}
-	} else if url, err = presigned(c, path, sigv4.Credentials{AccessKeyID: s.Key, Secret: secret}, in.Seconds, in.Download); err != nil {
+	} else if url, err = presignGet(c, path, sigv4.Credentials{AccessKeyID: s.Key, Secret: secret}, in.Seconds, in.Download); err != nil {
 		return nil, err
 	}
-	if err := c.AtOnce(func() error { return addLink(c, s, secret) }); err != nil {
+	if err := c.Atomically(func() error { return addLink(c, s, secret) }); err != nil {
 		return nil, err
 	}
-	link := linkAnswer(c, &s)
+	link := describeLink(c, &s)
 	link.URL = url
 	return link, nil
 }
 
 // hasSessionPolicy reports whether a session policy restricts the caller. Such a session has a limited purpose and duration, so it
 // has no access to its user's links. LDAP sessions do not count: their policies are the user's mapped policies.
-func narrowed(c *call.Call) bool {
+func hasSessionPolicy(c *call.Call) bool {
 	s := c.Caller.Session
 	return s != nil && len(s.Policies)+len(s.PolicyARNs) > 0 && !c.Caller.Person()
 }
 
 // presignSessionLink returns a link signed with the caller's session. It allows no more than the session, and cannot outlive it.
-func linkOfSession(c *call.Call, path string, seconds int64, download bool) (*v1.Link, error) {
+func presignSessionLink(c *call.Call, path string, seconds int64, download bool) (*v1.Link, error) {
 	s := c.Caller.Session
 	left := int64(s.Expires-c.Now) / 1000
 	if strings.HasSuffix(path, "/") || seconds > left {
@@ -89,7 +89,7 @@ func linkOfSession(c *call.Call, path string, seconds int64, download bool) (*v1
 		return nil, err
 	}
 	by := sigv4.Credentials{AccessKeyID: s.Key, Secret: string(secret), Token: c.HTTP.Header.Get("X-Amz-Security-Token")}
-	url, err := presigned(c, path, by, seconds, download)
+	url, err := presignGet(c, path, by, seconds, download)
 	if err != nil {
 		return nil, err
 	}
@@ -98,7 +98,7 @@ func linkOfSession(c *call.Call, path string, seconds int64, download bool) (*v1
 
 // parseLinkPath returns the path BUCKET/KEY of the object or folder that text names. The path of a folder ends
 // with a slash.
-func linkable(text string) (string, error) {
+func parseLinkPath(text string) (string, error) {
 	resource, err := policy.ResourceNamed(text)
 	if err != nil {
 		return "", iam.Errorf(iam.InvalidInput, "The resource %w.", err)
@@ -120,16 +120,16 @@ func linkable(text string) (string, error) {
 	return path, nil
 }
 
-func escaped(path string) string { return string(sigv4.AppendEscaped([]byte("/"), path, true)) }
+func escapePath(path string) string { return string(sigv4.AppendEscaped([]byte("/"), path, true)) }
 
 // authorizeLink authorizes the caller to link to an object or folder. A link has its user's permissions, so a session
 // with a session policy must have unconditional access to the whole resource.
-func mayLink(c *call.Call, path string) error {
-	if err := c.Forbidden("doorward:CreateServiceAccount", c.Caller.ARN); err != nil {
+func authorizeLink(c *call.Call, path string) error {
+	if err := c.CheckNoDeny("doorward:CreateServiceAccount", c.Caller.ARN); err != nil {
 		return err
 	}
 	resource := objectARN + path
-	question, err := access.With(authz.NewReader(), resource, KnownBucket(c, resource))
+	question, err := access.With(authz.NewReader(), resource, VisibleBucket(c, resource))
 	if err != nil {
 		return iam.Errorf(iam.InvalidInput, "The resource %w.", err)
 	}
@@ -149,7 +149,7 @@ func mayLink(c *call.Call, path string) error {
 
 // linkOwner returns the user that owns the caller's links. LDAP and SSO users get a shadow user with
 // their first link.
-func linkHolder(c *call.Call) (*iam.User, error) {
+func linkOwner(c *call.Call) (*iam.User, error) {
 	switch u := c.Caller.User; {
 	case c.Caller.Inside:
 	case u != nil && c.Caller.Is(u.Name):
@@ -162,9 +162,9 @@ func linkHolder(c *call.Call) (*iam.User, error) {
 
 // addLink stores a link and deletes the expired links of the same user.
 func addLink(c *call.Call, s iam.ServiceAccount, secret string) error {
-	u, err := linkHolder(c)
+	u, err := linkOwner(c)
 	if err == nil && (u.Name == "" || !c.Caller.Is(u.Name)) {
-		u, err = owner(c)
+		u, err = ensureShadowUser(c)
 	}
 	if err != nil {
 		return err
@@ -181,8 +181,8 @@ func addLink(c *call.Call, s iam.ServiceAccount, secret string) error {
 }
 
 // presignGet returns a presigned URL for downloading an object.
-func presigned(c *call.Call, path string, by sigv4.Credentials, seconds int64, download bool) (string, error) {
-	target := c.Node.S3 + escaped(path)
+func presignGet(c *call.Call, path string, by sigv4.Credentials, seconds int64, download bool) (string, error) {
+	target := c.Node.S3 + escapePath(path)
 	if download {
 		name := path[strings.LastIndexByte(path, '/')+1:]
 		saved := "attachment; filename*=UTF-8''" + string(sigv4.AppendEscaped(nil, name, false))
@@ -197,7 +197,7 @@ func presigned(c *call.Call, path string, by sigv4.Credentials, seconds int64, d
 }
 
 // describeLink returns the response for a link. It omits the URL, which contains a credential.
-func linkAnswer(c *call.Call, s *iam.ServiceAccount) *v1.Link {
+func describeLink(c *call.Call, s *iam.ServiceAccount) *v1.Link {
 	x := &v1.Link{ID: s.Key, User: s.Parent, Created: s.Created.ISO(), Expires: s.Expires.ISO()}
 	if path, ok := policy.LinkedBy(s.Policy); ok {
 		x.Resource = "s3://" + path
@@ -211,28 +211,28 @@ func linkAnswer(c *call.Call, s *iam.ServiceAccount) *v1.Link {
 
 // ListLinks lists the caller's unexpired links or, with all, those of all users of the account.
 func ListLinks(c *call.Call) (*v1.Links, error) {
-	shown, end, err := links(c)
+	shown, end, err := findLinks(c)
 	if err != nil {
 		return nil, err
 	}
 	answer := &v1.Links{Links: []v1.Link{}, Page: v1.Page{Marker: end.Marker}}
 	for _, s := range shown {
-		answer.Links = append(answer.Links, *linkAnswer(c, s))
+		answer.Links = append(answer.Links, *describeLink(c, s))
 	}
 	return answer, nil
 }
 
 // findLinks returns the caller's links, which needs no permission, or those of all users. The latter reveals which files others have
 // shared, so it needs the permissions to list service accounts and to query who can access a bucket.
-func links(c *call.Call) (shown []*iam.ServiceAccount, end form.Page, err error) {
+func findLinks(c *call.Call) (shown []*iam.ServiceAccount, end form.Page, err error) {
 	works := func(s *iam.ServiceAccount) bool {
 		path, _ := policy.LinkedBy(s.Policy)
 		bucket, _, _ := strings.Cut(path, "/")
 		return s.IsLink() && s.Expires > c.Now && (c.Form["bucket"] == "" || bucket == strings.TrimPrefix(c.Form["bucket"], "s3://"))
 	}
 	if c.Form["all"] != "true" {
-		u, err := linkHolder(c)
-		if err != nil || narrowed(c) {
+		u, err := linkOwner(c)
+		if err != nil || hasSessionPolicy(c) {
 			return nil, end, err
 		}
 		for s := range c.View.ServiceAccountsOf(u.Account, u.Name) {
@@ -261,8 +261,8 @@ func DeleteLink(c *call.Call) (*v1.Done, error) {
 	id := iam.AccessKeyID(c.Form["AccessKeyId"])
 	s, ok := c.View.ServiceAccount(id)
 	ok = ok && s.IsLink() && s.Account == c.Caller.Account
-	u, none := linkHolder(c)
-	if ok && none == nil && !narrowed(c) && s.Account == u.Account && iam.Fold(s.Parent) == iam.Fold(u.Name) || ok && c.Need("doorward:DeleteServiceAccount", UserTarget(c, s.Parent)) == nil {
+	u, none := linkOwner(c)
+	if ok && none == nil && !hasSessionPolicy(c) && s.Account == u.Account && iam.Fold(s.Parent) == iam.Fold(u.Name) || ok && c.Need("doorward:DeleteServiceAccount", UserTarget(c, s.Parent)) == nil {
 		return nil, c.Propose(iam.DeleteServiceAccount{ServiceAccount: s.Ref()})
 	}
 	if none != nil && c.Need("doorward:DeleteServiceAccount", call.Target{ARN: "*"}) != nil {

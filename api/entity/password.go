@@ -45,7 +45,7 @@ func ChangePassword(c *call.Call) (any, error) {
 		c.Node.Lockout.Wrong(string(key.ID), c.Peer(), c.Now.Go())
 		return nil, iam.Errorf(iam.AccessDenied, "The old password was incorrect.")
 	}
-	changed, err := chosenKey(c, u.Ref(), c.Form["NewPassword"])
+	changed, err := newPasswordKey(c, u.Ref(), c.Form["NewPassword"])
 	if err != nil {
 		return nil, err
 	}
@@ -72,7 +72,7 @@ func SecretKeyID(c *call.Call, user iam.Ref) iam.AccessKeyID {
 
 // newPasswordKey returns the access key for a password that the user has chosen. It reuses the ID of the user's
 // existing password key, if there is one.
-func chosenKey(c *call.Call, owner iam.Ref, secret string) (*iam.AccessKey, error) {
+func newPasswordKey(c *call.Call, owner iam.Ref, secret string) (*iam.AccessKey, error) {
 	if err := checkChosen(c, owner.Name, secret); err != nil {
 		return nil, err
 	}

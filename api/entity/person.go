@@ -20,7 +20,7 @@ import (
 // directory, so that the service accounts lose access when their owner does.
 
 // ldapUserPath is the path of the shadow users of LDAP users.
-const personPath = "/ldap/"
+const ldapUserPath = "/ldap/"
 
 // EntryLevel is the first feature level at which a session records its LDAP entry. The name alone is not enough,
 // because it can be reassigned.
@@ -41,7 +41,7 @@ func Self(c *call.Call) *iam.User {
 	case c.Caller.Inside:
 		return nil
 	case c.Caller.SignedIn():
-		if u, ok := c.View.User(c.Caller.Account, standIn(c.View, c.Caller.Role, c.Caller.Session).Name); ok && u.Person == c.Caller.Session.Person {
+		if u, ok := c.View.User(c.Caller.Account, shadowUserFor(c.View, c.Caller.Role, c.Caller.Session).Name); ok && u.Person == c.Caller.Session.Person {
 			return u
 		}
 		return &iam.User{Account: c.Caller.Account}
@@ -55,11 +55,11 @@ func Self(c *call.Call) *iam.User {
 }
 
 // ensureShadowUser returns the shadow user that will own the caller's new service account, and creates that user if necessary.
-func owner(c *call.Call) (u *iam.User, err error) {
+func ensureShadowUser(c *call.Call) (u *iam.User, err error) {
 	if c.Caller.SignedIn() {
-		u, err = keepSignedIn(c)
+		u, err = ensureSSOUser(c)
 	} else {
-		u, err = keepPerson(c)
+		u, err = ensureLDAPUser(c)
 	}
 	if err == nil && u.Status != iam.Active {
 		return nil, iam.Errorf(iam.AccessDenied, "User %s is disabled, and so are your service accounts. An administrator can enable the user.", u.Name)
@@ -68,14 +68,14 @@ func owner(c *call.Call) (u *iam.User, err error) {
 }
 
 // ensureLDAPUser creates or updates the caller's shadow user from the current LDAP entry.
-func keepPerson(c *call.Call) (*iam.User, error) {
+func ensureLDAPUser(c *call.Call) (*iam.User, error) {
 	directory := c.Node.Directory(c.Caller.Account)
 	if directory == nil {
 		return nil, ErrDirectory
 	}
 	person, err := directory.Find(c.Context, c.Caller.Session.Name)
 	if err != nil {
-		return nil, Unproved(c, err)
+		return nil, ReportLDAPError(c, err)
 	}
 	if !isEntry(c, &iam.User{DN: person.DN}) {
 		return nil, iam.Errorf(iam.AccessDenied, "Your session was not issued to %s, the LDAP entry that now has the name %s. Sign in again.", person.DN, person.Name)
@@ -89,7 +89,7 @@ func keepPerson(c *call.Call) (*iam.User, error) {
 			"The store has a local user %s, who may be a different person. Use that user's access keys, or ask an administrator to rename the user.", person.Name)
 	}
 	err = c.Propose(iam.KeepPerson{User: iam.User{
-		Account: c.Caller.Account, Name: person.Name, Path: personPath, ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active, Attached: arns, DN: person.DN,
+		Account: c.Caller.Account, Name: person.Name, Path: ldapUserPath, ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active, Attached: arns, DN: person.DN,
 	}})
 	if err != nil {
 		return nil, err
@@ -100,7 +100,7 @@ func keepPerson(c *call.Call) (*iam.User, error) {
 // SyncLDAPUsers synchronizes an account's shadow users with its LDAP directory: it updates those whose policies have changed or who
 // have lost access, and revokes the affected sessions. If the directory is unreachable, it returns the error and makes no further
 // changes, unless late is true: then it fails closed and treats the users as having lost access.
-func ReviewPeople(ctx context.Context, n *call.Node, account iam.AccountID, late bool) error {
+func SyncLDAPUsers(ctx context.Context, n *call.Node, account iam.AccountID, late bool) error {
 	v := n.Store.View()
 	directory := n.Directory(account)
 	if directory == nil {
@@ -110,7 +110,7 @@ func ReviewPeople(ctx context.Context, n *call.Node, account iam.AccountID, late
 		if u.DN == "" {
 			continue
 		}
-		now, err := reviewPerson(ctx, n, v, directory, u, late)
+		now, err := refreshLDAPUser(ctx, n, v, directory, u, late)
 		if err != nil {
 			return err
 		}
@@ -118,7 +118,7 @@ func ReviewPeople(ctx context.Context, n *call.Node, account iam.AccountID, late
 			continue
 		}
 		n.Log.Info("a user was updated from the LDAP directory", slog.String("user", u.Name), slog.Bool("left", now.Left))
-		if err := savePerson(ctx, n, now); err != nil {
+		if err := saveShadowUser(ctx, n, now); err != nil {
 			return err
 		}
 	}
@@ -134,7 +134,7 @@ func reviewSessions(ctx context.Context, n *call.Node, v *state.View, directory 
 		if _, asked := people[who]; asked || who[1] == "" || s.Expires <= iam.At(n.Now()) {
 			continue
 		}
-		now, err := reviewPerson(ctx, n, v, directory, &iam.User{Account: account, Name: who[0], DN: who[1], Status: iam.Active}, late)
+		now, err := refreshLDAPUser(ctx, n, v, directory, &iam.User{Account: account, Name: who[0], DN: who[1], Status: iam.Active}, late)
 		if err != nil {
 			return err
 		}
@@ -149,7 +149,7 @@ func reviewSessions(ctx context.Context, n *call.Node, v *state.View, directory 
 		switch now, asked := people[who]; {
 		case now.Left:
 			n.Log.Info("revoking a session because its LDAP user has lost access", slog.String("dn", s.Entry()))
-		case asked && s.Parent.Kind != iam.KindRole && hasMore(n, v, s.PolicyARNs, now.Attached):
+		case asked && s.Parent.Kind != iam.KindRole && mayAllowMore(n, v, s.PolicyARNs, now.Attached):
 			n.Log.Info("revoking a session because its LDAP user has lost a policy or gained a policy with a Deny", slog.String("dn", s.Entry()))
 		default:
 			continue
@@ -163,7 +163,7 @@ func reviewSessions(ctx context.Context, n *call.Node, v *state.View, directory 
 
 // mayAllowMore reports whether the kept policies may allow more than the present ones: a policy has been removed, or
 // a new policy contains a Deny.
-func hasMore(n *call.Node, v *state.View, kept, present []iam.ARN) bool {
+func mayAllowMore(n *call.Node, v *state.View, kept, present []iam.ARN) bool {
 	lost := slices.ContainsFunc(kept, func(arn iam.ARN) bool { return !slices.Contains(present, arn) })
 	return lost || slices.ContainsFunc(present, func(arn iam.ARN) bool {
 		p, ok := v.Policy(arn)
@@ -172,7 +172,7 @@ func hasMore(n *call.Node, v *state.View, kept, present []iam.ARN) bool {
 }
 
 // saveShadowUser updates a shadow user on behalf of the store. It does not recreate a user that was deleted concurrently.
-func savePerson(ctx context.Context, n *call.Node, u iam.User) (err error) {
+func saveShadowUser(ctx context.Context, n *call.Node, u iam.User) (err error) {
 	for range saveAttempts {
 		v := n.Store.View()
 		if now, ok := v.User(u.Account, u.Name); !ok || now.DN != u.DN {
@@ -201,7 +201,7 @@ func proposeAsStore(ctx context.Context, n *call.Node, v *state.View, c iam.Comm
 
 // refreshLDAPUser returns a shadow user updated from the directory. If the name now belongs to an entry with
 // another DN, that is a different user, and this one loses access.
-func reviewPerson(ctx context.Context, n *call.Node, v *state.View, directory backend.Directory, u *iam.User, late bool) (iam.User, error) {
+func refreshLDAPUser(ctx context.Context, n *call.Node, v *state.View, directory backend.Directory, u *iam.User, late bool) (iam.User, error) {
 	now := *u
 	person, err := directory.Find(ctx, u.Name)
 	if err != nil && !errors.Is(err, ldap.ErrRefused) && !late {

@@ -22,7 +22,7 @@ const defaultPolicySize = 2048
 // CheckDocument rejects a document that is not a valid policy of its kind, or is too
 // large.
 func CheckDocument(c *call.Call, kind policy.Kind, document string) error {
-	if err := Malformed(kind, document); err != nil {
+	if err := CheckSyntax(kind, document); err != nil {
 		return err
 	}
 	return checkSize(c, document)
@@ -50,7 +50,7 @@ func PolicySize(c *call.Call) int {
 
 // CheckSyntax rejects a malformed policy. The error names the statement, the element, the fault and the
 // valid form.
-func Malformed(kind policy.Kind, document string) error {
+func CheckSyntax(kind policy.Kind, document string) error {
 	_, err := policy.Parse([]byte(document), kind)
 	var wrong *policy.Error
 	if errors.As(err, &wrong) {
@@ -117,7 +117,7 @@ func CreatePolicy(c *call.Call) (any, error) {
 	if err := c.Propose(iam.CreatePolicy{Policy: p}); err != nil {
 		return nil, err
 	}
-	return policyResult{DescribePolicy(c, created(c, &p, PolicyAt, p.ARN()))}, nil
+	return policyResult{DescribePolicy(c, findCreated(c, &p, PolicyAt, p.ARN()))}, nil
 }
 
 func GetPolicy(c *call.Call) (any, error) {
@@ -135,7 +135,7 @@ func ListPolicies(c *call.Call) (any, error) {
 		case scope == "AWS" && !p.Builtin, scope == "Local" && p.Builtin, !under(p.Path):
 			return false
 		}
-		return c.Form["OnlyAttached"] != "true" && c.Form["PolicyUsageFilter"] != "PermissionsBoundary" || used(c, p.ARN())
+		return c.Form["OnlyAttached"] != "true" && c.Form["PolicyUsageFilter"] != "PermissionsBoundary" || isUsed(c, p.ARN())
 	}
 	policies, end, err := call.Paged(c, func(after string) iter.Seq[*iam.Policy] { return Policies(c, after) }, func(p *iam.Policy) string { return PolicyMark(c, p) }, keep)
 	return struct {
@@ -174,7 +174,7 @@ func Policies(c *call.Call, after string) iter.Seq[*iam.Policy] {
 				continue
 			}
 			for p := range c.View.Policies(account, name) {
-				if attachable(c, p) && !yield(p) {
+				if isAttachable(c, p) && !yield(p) {
 					return
 				}
 			}
@@ -184,7 +184,9 @@ func Policies(c *call.Call, after string) iter.Seq[*iam.Policy] {
 }
 
 // isAttachable reports whether a policy is the account's own or built in.
-func attachable(c *call.Call, p *iam.Policy) bool { return p.Account == c.Caller.Account || p.Builtin }
+func isAttachable(c *call.Call, p *iam.Policy) bool {
+	return p.Account == c.Caller.Account || p.Builtin
+}
 
 func DeletePolicy(c *call.Call) (any, error) {
 	p, err := managedPolicy(c)
@@ -210,7 +212,7 @@ func DescribeVersion(p *iam.Policy, v iam.PolicyVersion) VersionXML {
 }
 
 // findVersion returns the policy version that the call names.
-func version(c *call.Call) (*iam.Policy, iam.PolicyVersion, error) {
+func findVersion(c *call.Call) (*iam.Policy, iam.PolicyVersion, error) {
 	p, err := managedPolicy(c)
 	if err != nil {
 		return nil, iam.PolicyVersion{}, err
@@ -244,7 +246,7 @@ func CreatePolicyVersion(c *call.Call) (any, error) {
 // concurrently, so it is the first new version that has the text. If that version was already deleted, the
 // expected number is reported.
 func createdVersion(c *call.Call, before *iam.Policy, text string, isDefault bool) VersionXML {
-	p := created(c, before, PolicyAt, before.ARN())
+	p := findCreated(c, before, PolicyAt, before.ARN())
 	for _, v := range p.Versions {
 		if v.Number >= before.Next && v.Document == text {
 			return DescribeVersion(p, v)
@@ -254,7 +256,7 @@ func createdVersion(c *call.Call, before *iam.Policy, text string, isDefault boo
 }
 
 func GetPolicyVersion(c *call.Call) (any, error) {
-	p, v, err := version(c)
+	p, v, err := findVersion(c)
 	if err != nil {
 		return nil, err
 	}
@@ -278,7 +280,7 @@ func ListPolicyVersions(c *call.Call) (any, error) {
 }
 
 func DeletePolicyVersion(c *call.Call) (any, error) {
-	p, v, err := version(c)
+	p, v, err := findVersion(c)
 	if err != nil {
 		return nil, err
 	}
@@ -286,7 +288,7 @@ func DeletePolicyVersion(c *call.Call) (any, error) {
 }
 
 func SetDefaultPolicyVersion(c *call.Call) (any, error) {
-	p, v, err := version(c)
+	p, v, err := findVersion(c)
 	if err != nil {
 		return nil, err
 	}
@@ -303,7 +305,7 @@ func Attach(k iam.Kind) func(*call.Call) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		set, expires, err := ending(c)
+		set, expires, err := readExpires(c)
 		if err != nil {
 			return nil, err
 		}
@@ -371,7 +373,7 @@ func ListEntitiesForPolicy(c *call.Call) (any, error) {
 	}
 	under := c.Under()
 	keep := func(e Holder) bool { return under(e.path) }
-	from := func(after string) iter.Seq[Holder] { return holders(c, p.ARN(), after) }
+	from := func(after string) iter.Seq[Holder] { return listHolders(c, p.ARN(), after) }
 	shown, end, err := call.Paged(c, from, func(e Holder) string { return holderMark(e.Ref) }, keep)
 	answer := struct {
 		PolicyGroups form.ListOf[policyGroupXML]
@@ -396,16 +398,16 @@ func ListEntitiesForPolicy(c *call.Call) (any, error) {
 func holderMark(ref iam.Ref) string { return fmt.Sprintf("%d %s", ref.Kind, iam.Fold(ref.Name)) }
 
 // listHolders yields the users, groups and roles that use a policy, starting after a pagination marker.
-func holders(c *call.Call, arn iam.ARN, after string) iter.Seq[Holder] {
+func listHolders(c *call.Call, arn iam.ARN, after string) iter.Seq[Holder] {
 	return func(yield func(Holder) bool) {
 		for _, kind := range []iam.Kind{iam.KindUser, iam.KindGroup, iam.KindRole} {
 			last := iam.Ref{Account: c.Caller.Account, Kind: kind}
-			if mark := holderMark(last); !wants(c, kind) || mark < after && !strings.HasPrefix(after, mark) {
+			if mark := holderMark(last); !matchesEntityFilter(c, kind) || mark < after && !strings.HasPrefix(after, mark) {
 				continue
 			} else if mark < after {
 				last.Name = after[len(mark):]
 			}
-			for ref := range usage(c, arn, last) {
+			for ref := range listUses(c, arn, last) {
 				if e, err := Lookup(c, ref.Kind, ref.Name); err == nil && !yield(e) {
 					return
 				}
@@ -416,7 +418,7 @@ func holders(c *call.Call, arn iam.ARN, after string) iter.Seq[Holder] {
 
 // listUses yields the entities of one kind, starting after a given entity, that match the PolicyUsageFilter: they have
 // the policy as their permissions boundary, or attached.
-func usage(c *call.Call, arn iam.ARN, after iam.Ref) iter.Seq[iam.Ref] {
+func listUses(c *call.Call, arn iam.ARN, after iam.Ref) iter.Seq[iam.Ref] {
 	if c.Form["PolicyUsageFilter"] == "PermissionsBoundary" {
 		return c.View.BoundaryBehind(arn, after)
 	}
@@ -424,7 +426,7 @@ func usage(c *call.Call, arn iam.ARN, after iam.Ref) iter.Seq[iam.Ref] {
 }
 
 // isUsed reports whether any entity uses a policy in the way that the PolicyUsageFilter selects.
-func used(c *call.Call, arn iam.ARN) bool {
+func isUsed(c *call.Call, arn iam.ARN) bool {
 	attached, bounds := c.View.Uses(arn, c.Caller.Account)
 	if c.Form["PolicyUsageFilter"] == "PermissionsBoundary" {
 		return bounds > 0
@@ -433,7 +435,7 @@ func used(c *call.Call, arn iam.ARN) bool {
 }
 
 // matchesEntityFilter reports whether the EntityFilter includes entities of kind k.
-func wants(c *call.Call, k iam.Kind) bool {
+func matchesEntityFilter(c *call.Call, k iam.Kind) bool {
 	filter := c.Form["EntityFilter"]
 	return filter == "" || strings.EqualFold(filter, k.String())
 }

@@ -27,7 +27,7 @@ func CheckImportedTrust(c *call.Call, document string, coming map[iam.ARN]bool) 
 func checkPrincipals(c *call.Call, kind policy.Kind, document string, except func(name string) bool) error {
 	for _, st := range policy.ParseStored([]byte(document), kind).Statements {
 		for _, p := range st.Principals.List {
-			if wrong := nobody(c, p); wrong != "" && !except(p.Value) {
+			if wrong := explainInvalidPrincipal(c, p); wrong != "" && !except(p.Value) {
 				return iam.Errorf(iam.MalformedPolicyDocument, "Invalid principal in policy: %s at %s %s.", p.Value, p.Pos, wrong)
 			}
 		}
@@ -77,7 +77,7 @@ func ShownPolicy(document string, names *iam.Names, to iam.AccountID) string {
 }
 
 // explainInvalidPrincipal returns the reason why a policy's principal can match no caller, or "" if it may match one.
-func nobody(c *call.Call, p policy.Principal) string {
+func explainInvalidPrincipal(c *call.Call, p policy.Principal) string {
 	arn := iam.ARN(p.Value)
 	kind, name, _ := strings.Cut(arn.Resource(), "/")
 	switch {
@@ -95,19 +95,19 @@ func nobody(c *call.Call, p policy.Principal) string {
 	case kind == "assumed-role":
 		name, _, _ = strings.Cut(name, "/")
 		if r, ok := c.View.Role(c.Caller.Account, name); !ok || r.Name != name {
-			return "is a session of a role that does not exist" + meantARN(ok, func() iam.ARN { return r.ARN() })
+			return "is a session of a role that does not exist" + suggestARN(ok, func() iam.ARN { return r.ARN() })
 		}
 		return ""
 	case kind == "role":
 		r, ok := c.View.Role(c.Caller.Account, LastSegment(arn))
 		if !ok || r.ARN() != arn {
-			return "is a role that does not exist" + meantARN(ok, func() iam.ARN { return r.ARN() })
+			return "is a role that does not exist" + suggestARN(ok, func() iam.ARN { return r.ARN() })
 		}
 		return ""
 	}
 	u, ok := c.View.User(c.Caller.Account, LastSegment(arn))
 	if !ok || u.ARN() != arn {
-		return "is a user who does not exist" + meantARN(ok, func() iam.ARN { return u.ARN() })
+		return "is a user who does not exist" + suggestARN(ok, func() iam.ARN { return u.ARN() })
 	}
 	if role, _, _ := u.SignInRole(); role.Name != "" {
 		return "signs in with an identity provider and makes requests as a session of the role " + role.Name + "; specify that role"
@@ -116,7 +116,7 @@ func nobody(c *call.Call, p policy.Principal) string {
 }
 
 // suggestARN suggests the ARN of a principal with the same name in a different case or under a different path.
-func meantARN(exists bool, arn func() iam.ARN) string {
+func suggestARN(exists bool, arn func() iam.ARN) string {
 	if !exists {
 		return ""
 	}

@@ -74,7 +74,7 @@ func CreateProfile(c *call.Call) (any, error) {
 	if err := c.Propose(iam.CreateInstanceProfile{Profile: p}); err != nil {
 		return nil, err
 	}
-	return profileResult{DescribeProfile(c, created(c, &p, profileNamed, p.Name))}, nil
+	return profileResult{DescribeProfile(c, findCreated(c, &p, profileNamed, p.Name))}, nil
 }
 
 func pageOfProfiles(c *call.Call, profiles []*iam.InstanceProfile, end form.Page, err error) (any, error) {

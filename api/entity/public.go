@@ -8,7 +8,7 @@ import (
 )
 
 // publicUses caches the results of publicTo by bucket name and policy.
-var publicUses = call.NewRecent[[2]string, []string]()
+var publicUses = call.NewHashCache[[2]string, []string]()
 
 // publicTo returns the kinds of anonymous access that a bucket allows: read, write, delete, list or administer.
 func publicTo(b *iam.Bucket) []string {

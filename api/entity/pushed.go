@@ -8,13 +8,13 @@ import (
 // SCIMUser is the user as which an identity provider makes SCIM changes. SCIMPath is the path of that user and
 // of all provisioned entities.
 const (
-	Pusher     = "scim"
-	PusherPath = "/scim/"
+	SCIMUser = "scim"
+	SCIMPath = "/scim/"
 )
 
 // FindProvisioned returns the provisioned user that matches an ID token, or nil. It matches the sub claim or, for
 // providers whose sub differs per application (Microsoft Entra ID), the oid claim.
-func PushedFor(v *state.View, account iam.AccountID, subject, object string) *iam.User {
+func FindProvisioned(v *state.View, account iam.AccountID, subject, object string) *iam.User {
 	if v.Held(account).Pushed == 0 {
 		return nil
 	}
@@ -27,7 +27,7 @@ func PushedFor(v *state.View, account iam.AccountID, subject, object string) *ia
 }
 
 // DeprovisionedAt returns the latest time at which a provisioned user with one of the IDs was deleted, or zero if none was.
-func Departed(v *state.View, account iam.AccountID, ids ...string) (at iam.Time) {
+func DeprovisionedAt(v *state.View, account iam.AccountID, ids ...string) (at iam.Time) {
 	for _, id := range ids {
 		at = max(at, v.Departed(account, id))
 	}
@@ -35,7 +35,7 @@ func Departed(v *state.View, account iam.AccountID, ids ...string) (at iam.Time)
 }
 
 // RecordSubject returns the commands that record the subject with which a provisioned user signs in.
-func Recognise(u *iam.User, subject string) []iam.Command {
+func RecordSubject(u *iam.User, subject string) []iam.Command {
 	if u == nil || u.SCIM.ExternalID == subject || u.SCIM.Subject == subject {
 		return nil
 	}

@@ -62,13 +62,13 @@ func CreateRole(c *call.Call) (any, error) {
 		MaxSession: c.Seconds("MaxSessionDuration", DefaultMaxSession),
 		Tags:       c.Form.Tags(), Boundary: iam.ARN(c.Form["PermissionsBoundary"]),
 	}
-	if err := boundaryExists(c, r.Boundary); err != nil {
+	if err := checkBoundary(c, r.Boundary); err != nil {
 		return nil, err
 	}
 	if err := c.Propose(iam.CreateRole{Role: r}); err != nil {
 		return nil, err
 	}
-	return roleResult{DescribeRole(c, created(c, &r, RoleNamed, r.Name))}, nil
+	return roleResult{DescribeRole(c, findCreated(c, &r, RoleNamed, r.Name))}, nil
 }
 
 // MaxTrust is the maximum size of a trust policy in bytes, excluding white space (IAM quota "role trust policy
@@ -76,7 +76,7 @@ func CreateRole(c *call.Call) (any, error) {
 const MaxTrust = 2048
 
 func CheckTrust(c *call.Call, document string) error {
-	if err := Malformed(policy.Trust, document); err != nil {
+	if err := CheckSyntax(policy.Trust, document); err != nil {
 		return err
 	}
 	if policy.Size([]byte(document)) > MaxTrust {

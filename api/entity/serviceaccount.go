@@ -23,7 +23,7 @@ import (
 //     permission to create its access keys: see [authorizeDelegation].
 func authorizeOwner(c *call.Call, permission, user string) (*iam.User, error) {
 	if isSelf(c, user) {
-		return Self(c), c.Forbidden(permission, c.Caller.ARN)
+		return Self(c), c.CheckNoDeny(permission, c.Caller.ARN)
 	}
 	if user == "" {
 		return nil, iam.Errorf(iam.AccessDenied,
@@ -32,7 +32,7 @@ func authorizeOwner(c *call.Call, permission, user string) (*iam.User, error) {
 	if err := c.Need(permission, UserTarget(c, user)); err != nil {
 		return nil, err
 	}
-	if !c.View.Settings().ManageServiceAccounts && !onlyShows(permission) {
+	if !c.View.Settings().ManageServiceAccounts && !isReadOnly(permission) {
 		return nil, iam.Errorf(iam.AccessDenied,
 			"Only %s can manage its service accounts, unless the setting manage_service_accounts is true. An administrator can change the setting.", user)
 	}
@@ -47,7 +47,7 @@ func isSelf(c *call.Call, user string) bool {
 
 // authorizeDelegation authorizes the caller to delegate a user's permissions through a service account. That is equivalent
 // to creating an access key for the user, so it requires the same permission.
-func empowers(c *call.Call, user string) error {
+func authorizeDelegation(c *call.Call, user string) error {
 	if isSelf(c, user) {
 		return nil
 	}
@@ -55,10 +55,10 @@ func empowers(c *call.Call, user string) error {
 }
 
 // canManage reports whether the caller is allowed to change a user's service accounts, without recording a use of the permission.
-func manages(c *call.Call, user string) bool {
+func canManage(c *call.Call, user string) bool {
 	policies := authz.NewReader().Read(c.Caller.Policies)
 	if isSelf(c, user) {
-		return c.Lets(policies, "doorward:UpdateServiceAccount")
+		return c.HasNoDeny(policies, "doorward:UpdateServiceAccount")
 	}
 	if user == "" || !c.View.Settings().ManageServiceAccounts {
 		return false
@@ -68,7 +68,7 @@ func manages(c *call.Call, user string) bool {
 }
 
 // isReadOnly reports whether a service account permission is read-only.
-func onlyShows(permission string) bool {
+func isReadOnly(permission string) bool {
 	return permission == "doorward:ListServiceAccounts" || permission == "doorward:GetServiceAccount"
 }
 
@@ -96,13 +96,13 @@ func Owns(c *call.Call, s *iam.ServiceAccount) bool {
 }
 
 // describeServiceAccount returns the response for a service account. It includes name, description and policy only if CanSeeDetails allows it.
-func serviceAccountAnswer(c *call.Call, s *iam.ServiceAccount) *v1.ServiceAccount {
+func describeServiceAccount(c *call.Call, s *iam.ServiceAccount) *v1.ServiceAccount {
 	x := &v1.ServiceAccount{ID: s.Key, Parent: s.Parent, Status: s.Status.String(), Created: s.Created.ISO()}
 	if key, ok := c.View.AccessKey(s.Key); ok {
 		shown := keyAnswer(c, key)
 		x.Expires, x.LastUsed = shown.Expires, shown.LastUsed
 	}
-	if ToldOf(c, s) {
+	if CanSeeDetails(c, s) {
 		x.Name, x.Description, x.Policy = s.Label, s.Description, s.Policy
 	}
 	return x
@@ -113,7 +113,7 @@ func serviceAccountAnswer(c *call.Call, s *iam.ServiceAccount) *v1.ServiceAccoun
 func CreateServiceAccount(c *call.Call, in *v1.NewServiceAccount) (*v1.ServiceAccount, error) {
 	u, err := authorizeOwner(c, "doorward:CreateServiceAccount", in.User)
 	if err == nil {
-		err = empowers(c, in.User)
+		err = authorizeDelegation(c, in.User)
 	}
 	if err != nil {
 		return nil, err
@@ -137,15 +137,15 @@ func CreateServiceAccount(c *call.Call, in *v1.NewServiceAccount) (*v1.ServiceAc
 	}
 	add := func() error {
 		s.Account, s.Parent = u.Account, u.Name
-		if old, exists := c.View.ServiceAccount(id); exists && call.SameOwner(old.ParentRef(), u.Ref()) && opens(c, id, secret) {
+		if old, exists := c.View.ServiceAccount(id); exists && call.SameOwner(old.ParentRef(), u.Ref()) && isSecretOf(c, id, secret) {
 			s = *old
 			return nil
 		}
 		return addServiceAccount(c, s, secret)
 	}
 	if in.User == "" && !c.Caller.Own() {
-		err = c.AtOnce(func() error {
-			if u, err = owner(c); err != nil {
+		err = c.Atomically(func() error {
+			if u, err = ensureShadowUser(c); err != nil {
 				return err
 			}
 			return add()
@@ -156,7 +156,7 @@ func CreateServiceAccount(c *call.Call, in *v1.NewServiceAccount) (*v1.ServiceAc
 	if err != nil {
 		return nil, err
 	}
-	x := serviceAccountAnswer(c, &s)
+	x := describeServiceAccount(c, &s)
 	x.Secret = secret
 	return x, nil
 }
@@ -170,7 +170,7 @@ func addServiceAccount(c *call.Call, s iam.ServiceAccount, secret string) error 
 }
 
 // isSecretOf reports whether secret is the secret of an access key.
-func opens(c *call.Call, id iam.AccessKeyID, secret string) bool {
+func isSecretOf(c *call.Call, id iam.AccessKeyID, secret string) bool {
 	key, ok := c.View.AccessKey(id)
 	return ok && HasSecret(c, key, secret)
 }
@@ -197,18 +197,18 @@ func ListServiceAccounts(c *call.Call) (*v1.ServiceAccounts, error) {
 	if err != nil {
 		return nil, err
 	}
-	answer := &v1.ServiceAccounts{ServiceAccounts: []v1.ServiceAccount{}, Manageable: manages(c, c.Form["user"]), Page: v1.Page{Marker: end.Marker}}
+	answer := &v1.ServiceAccounts{ServiceAccounts: []v1.ServiceAccount{}, Manageable: canManage(c, c.Form["user"]), Page: v1.Page{Marker: end.Marker}}
 	if in := signInOf(c, shown); in != nil && c.Form["all"] != "true" {
 		answer.Ends = in.Ends
 	}
 	for _, s := range shown {
-		answer.ServiceAccounts = append(answer.ServiceAccounts, *serviceAccountAnswer(c, s))
+		answer.ServiceAccounts = append(answer.ServiceAccounts, *describeServiceAccount(c, s))
 	}
 	return answer, nil
 }
 
 // CanSeeDetails reports whether the caller is allowed to see a service account's name, description and policy.
-func ToldOf(c *call.Call, s *iam.ServiceAccount) bool {
+func CanSeeDetails(c *call.Call, s *iam.ServiceAccount) bool {
 	return Owns(c, s) || c.View.Settings().ManageServiceAccounts
 }
 
@@ -223,7 +223,7 @@ func serviceAccounts(c *call.Call) ([]*iam.ServiceAccount, form.Page, error) {
 		mark := func(s *iam.ServiceAccount) string { return OwnedMark(s.ParentRef(), s.Key) }
 		hidden := Hidden(c, permission)
 		return call.Searched(c, from, mark, func(s *iam.ServiceAccount) bool {
-			return !s.IsLink() && (c.Matches(s.Parent) || matchesOne(c, s)) && !hidden(s.ParentRef())
+			return !s.IsLink() && (c.Matches(s.Parent) || matchesSearch(c, s)) && !hidden(s.ParentRef())
 		})
 	}
 	u, err := authorizeOwner(c, permission, c.Form["user"])
@@ -233,12 +233,12 @@ func serviceAccounts(c *call.Call) ([]*iam.ServiceAccount, form.Page, error) {
 	from := func(after string) iter.Seq[*iam.ServiceAccount] {
 		return c.View.ServiceAccountsBehind(u.Account, u.Name, iam.AccessKeyID(after))
 	}
-	return call.Searched(c, from, func(s *iam.ServiceAccount) string { return string(s.Key) }, func(s *iam.ServiceAccount) bool { return !s.IsLink() && matchesOne(c, s) })
+	return call.Searched(c, from, func(s *iam.ServiceAccount) string { return string(s.Key) }, func(s *iam.ServiceAccount) bool { return !s.IsLink() && matchesSearch(c, s) })
 }
 
 // matchesSearch reports whether the search matches a service account's key or, if they are visible, its name or description.
-func matchesOne(c *call.Call, s *iam.ServiceAccount) bool {
-	return c.Matches(string(s.Key)) || ToldOf(c, s) && c.Matches(s.Label, s.Description)
+func matchesSearch(c *call.Call, s *iam.ServiceAccount) bool {
+	return c.Matches(string(s.Key)) || CanSeeDetails(c, s) && c.Matches(s.Label, s.Description)
 }
 
 func serviceAccountAt(parent iam.Ref, key iam.AccessKeyID) *iam.ServiceAccount {
@@ -250,7 +250,7 @@ func GetServiceAccount(c *call.Call) (*v1.ServiceAccount, error) {
 	if err != nil {
 		return nil, err
 	}
-	return serviceAccountAnswer(c, s), nil
+	return describeServiceAccount(c, s), nil
 }
 
 func UpdateServiceAccount(c *call.Call, in *v1.ServiceAccountChange) (*v1.ServiceAccount, error) {
@@ -275,12 +275,12 @@ func UpdateServiceAccount(c *call.Call, in *v1.ServiceAccountChange) (*v1.Servic
 		change.Expires = in.Expires.Value.At
 	}
 	if in.Status == iam.Active.String() || in.Policy != nil || in.Expires.Given || in.Secret != "" {
-		if err := empowers(c, s.Parent); err != nil {
+		if err := authorizeDelegation(c, s.Parent); err != nil {
 			return nil, err
 		}
 	}
 	if in.Secret != "" {
-		if change.Secret, err = secretFromElsewhere(c, s.Key, in.Secret); err != nil {
+		if change.Secret, err = sealImportedSecret(c, s.Key, in.Secret); err != nil {
 			return nil, err
 		}
 	}
@@ -293,11 +293,11 @@ func UpdateServiceAccount(c *call.Call, in *v1.ServiceAccountChange) (*v1.Servic
 	if changed, ok := c.View.ServiceAccount(s.Key); ok {
 		s = changed
 	}
-	return serviceAccountAnswer(c, s), nil
+	return describeServiceAccount(c, s), nil
 }
 
 // sealImportedSecret validates and encrypts an imported secret.
-func secretFromElsewhere(c *call.Call, id iam.AccessKeyID, secret string) (iam.Sealed, error) {
+func sealImportedSecret(c *call.Call, id iam.AccessKeyID, secret string) (iam.Sealed, error) {
 	if _, err := ImportedID(c, "", string(id), secret); err != nil {
 		return nil, err
 	}
@@ -314,7 +314,7 @@ func secretFromElsewhere(c *call.Call, id iam.AccessKeyID, secret string) (iam.S
 func RotateServiceAccount(c *call.Call) (*v1.ServiceAccount, error) {
 	s, err := serviceAccount(c, "doorward:UpdateServiceAccount")
 	if err == nil {
-		err = empowers(c, s.Parent)
+		err = authorizeDelegation(c, s.Parent)
 	}
 	if err != nil {
 		return nil, err
@@ -326,7 +326,7 @@ func RotateServiceAccount(c *call.Call) (*v1.ServiceAccount, error) {
 	if err := c.ProposeSecret(iam.UpdateServiceAccount{ServiceAccount: s.Ref(), Secret: key.Secret}); err != nil {
 		return nil, err
 	}
-	x := serviceAccountAnswer(c, s)
+	x := describeServiceAccount(c, s)
 	x.Secret = secret
 	return x, nil
 }

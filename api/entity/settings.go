@@ -115,7 +115,7 @@ func (s Settings) Check() error {
 	}
 	for _, level := range s.GuardRails {
 		for _, document := range level {
-			if err := Malformed(policy.ServiceControl, document); err != nil {
+			if err := CheckSyntax(policy.ServiceControl, document); err != nil {
 				return err
 			}
 		}

@@ -30,7 +30,7 @@ const defaultSignInAge = 30 * 24 * 3600
 const PersonLevel = 9
 
 // shadowUserFor returns the shadow user for an SSO session, updated for that sign-in. Its ID is empty if it is not stored yet.
-func standIn(v *state.View, role *iam.Role, s *iam.Session) iam.User {
+func shadowUserFor(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 	key := sha256.Sum256([]byte(s.Person.Provider + "\n" + s.Person.Subject + "\n" + string(role.ARN())))
 	u := iam.User{Account: role.Account, Name: fmt.Sprintf("%.55s-%.4x", s.Name, key), Path: signInPath, Role: role.ARN(), Person: s.Person, SignedIn: s.Issued, Status: iam.Active}
 	known, ok := v.User(u.Account, u.Name)
@@ -42,8 +42,8 @@ func standIn(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 			}
 		}
 	}
-	if v.Level() >= proofLevel {
-		u.Tags = proofOf(&u)
+	if v.Level() >= providerTagLevel {
+		u.Tags = providerTags(&u)
 	}
 	if known != nil {
 		u.Name, u.Created, u.ID = known.Name, known.Created, iam.UniqueID(string(role.ID)+":"+s.Name)
@@ -52,10 +52,10 @@ func standIn(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 }
 
 // providerTagLevel is the first feature level at which shadow users, like SSO sessions, record the provider that authenticated them.
-const proofLevel = 10
+const providerTagLevel = 10
 
 // providerTags returns the tags that record a shadow user's provider and source identity.
-func proofOf(u *iam.User) []iam.Tag {
+func providerTags(u *iam.User) []iam.Tag {
 	provider := iam.Provider{Account: u.Account, URL: u.Person.Provider}
 	return []iam.Tag{{Key: iam.ProviderTag, Value: string(provider.ARN())}, {Key: iam.SourceIdentityTag, Value: u.Person.Provider + ":" + u.Person.Subject}}
 }
@@ -65,7 +65,7 @@ func Renewal(v *state.View, role *iam.Role, s *iam.Session) []iam.Command {
 	if s.Person == (iam.Person{}) {
 		return nil
 	}
-	u := standIn(v, role, s)
+	u := shadowUserFor(v, role, s)
 	if u.ID == "" {
 		return nil
 	}
@@ -73,8 +73,8 @@ func Renewal(v *state.View, role *iam.Role, s *iam.Session) []iam.Command {
 }
 
 // ensureSSOUser returns the caller's shadow user, and creates it if necessary, to own a service account.
-func keepSignedIn(c *call.Call) (*iam.User, error) {
-	u := standIn(c.View, c.Caller.Role, c.Caller.Session)
+func ensureSSOUser(c *call.Call) (*iam.User, error) {
+	u := shadowUserFor(c.View, c.Caller.Role, c.Caller.Session)
 	if u.ID == "" {
 		u.Created, u.ID = c.Now, iam.UniqueID(string(c.Caller.Role.ID)+":"+c.Caller.Session.Name)
 		if err := c.Propose(iam.KeepPerson{User: u}); err != nil {
@@ -101,7 +101,7 @@ func ReviewSignIns(ctx context.Context, n *call.Node) error {
 				if !ok || u.Role != role.ARN() {
 					continue
 				}
-				change := reviewed(n, v, role, u)
+				change := reviewSSOUser(n, v, role, u)
 				if change == nil {
 					continue
 				}
@@ -117,24 +117,24 @@ func ReviewSignIns(ctx context.Context, n *call.Node) error {
 }
 
 // reviewSSOUser returns the command that a review requires for a shadow user, or nil if there is none.
-func reviewed(n *call.Node, v *state.View, role *iam.Role, u *iam.User) iam.Command {
-	if u.Status == iam.Active && !comesBack(n, v, role, u) {
+func reviewSSOUser(n *call.Node, v *state.View, role *iam.Role, u *iam.User) iam.Command {
+	if u.Status == iam.Active && !isSignInValid(n, v, role, u) {
 		n.Log.Info("disabling the service accounts of an SSO user who no longer signs in", slog.String("user", u.Name), slog.String("signed_in", u.SignedIn.ISO()))
 		gone := *u
 		gone.Left = true
 		return iam.KeepPerson{User: gone}
 	}
-	proof := proofOf(u)
-	if v.Level() < proofLevel || !slices.ContainsFunc(proof, func(t iam.Tag) bool { return !slices.Contains(u.Tags, t) }) {
+	proof := providerTags(u)
+	if v.Level() < providerTagLevel || !slices.ContainsFunc(proof, func(t iam.Tag) bool { return !slices.Contains(u.Tags, t) }) {
 		return nil
 	}
 	return iam.SetTags{On: u.Ref(), Set: proof} // the user was created at a lower feature level
 }
 
 // isSignInValid reports whether an SSO user's last sign-in is still valid.
-func comesBack(n *call.Node, v *state.View, role *iam.Role, u *iam.User) bool {
+func isSignInValid(n *call.Node, v *state.View, role *iam.Role, u *iam.User) bool {
 	p, ok := v.Provider(u.Account, u.Person.Provider)
-	return ok && p.SignIn != nil && trusts(role, p) && iam.At(n.Now()) < signInEnds(v, u)
+	return ok && p.SignIn != nil && trusts(role, p) && iam.At(n.Now()) < signInExpiry(v, u)
 }
 
 // trusts reports whether a role's trust policy has an Allow statement for a provider or for all principals.
@@ -147,7 +147,7 @@ func trusts(role *iam.Role, p *iam.Provider) bool {
 }
 
 // signInExpiry returns when an SSO user's keys expire unless the user signs in again.
-func signInEnds(v *state.View, u *iam.User) iam.Time {
+func signInExpiry(v *state.View, u *iam.User) iam.Time {
 	return u.SignedIn + 1000*iam.Time(iam.Or(v.Settings().MaxSignInAge, defaultSignInAge))
 }
 
@@ -157,7 +157,7 @@ func describeSignIn(v *state.View, u *iam.User) *v1.UserSignIn {
 		return nil
 	}
 	return &v1.UserSignIn{
-		Provider: "https://" + u.Person.Provider, Subject: u.Person.Subject, Role: u.Role, Last: u.SignedIn.ISO(), Ends: signInEnds(v, u).ISO(),
+		Provider: "https://" + u.Person.Provider, Subject: u.Person.Subject, Role: u.Role, Last: u.SignedIn.ISO(), Ends: signInExpiry(v, u).ISO(),
 	}
 }
 

@@ -12,7 +12,7 @@ import (
 var Expires = form.Param{Name: "Expires", Min: 1, Max: 64}
 
 // readExpires parses the Expires parameter. If set is true and expires is zero, the grant does not expire.
-func ending(c *call.Call) (set bool, expires iam.Time, err error) {
+func readExpires(c *call.Call) (set bool, expires iam.Time, err error) {
 	switch text := c.Form["Expires"]; text {
 	case "":
 		return false, 0, nil
@@ -36,12 +36,12 @@ func ParseExpires(text string) (iam.Time, error) {
 	return iam.At(at.Truncate(time.Second)), nil
 }
 
-func ended(c *call.Call, expires iam.Time) bool { return expires != 0 && expires <= c.Now }
+func isExpired(c *call.Call, expires iam.Time) bool { return expires != 0 && expires <= c.Now }
 
 // countUnexpired counts the attachments that have not expired.
-func running(c *call.Call, until []iam.Until[iam.ARN]) (n int) {
+func countUnexpired(c *call.Call, until []iam.Until[iam.ARN]) (n int) {
 	for _, a := range until {
-		if !ended(c, a.Expires) {
+		if !isExpired(c, a.Expires) {
 			n++
 		}
 	}

@@ -39,7 +39,7 @@ func CreateUser(c *call.Call) (any, error) {
 	if err := c.Propose(iam.CreateUser{User: u}); err != nil {
 		return nil, err
 	}
-	return userResult{DescribeUser(created(c, &u, UserNamed, u.Name))}, nil
+	return userResult{DescribeUser(findCreated(c, &u, UserNamed, u.Name))}, nil
 }
 
 // readUser builds the new user from the call's parameters.
@@ -49,11 +49,11 @@ func readUser(c *call.Call) (iam.User, error) {
 		ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active,
 		Tags: c.Form.Tags(), Boundary: iam.ARN(c.Form["PermissionsBoundary"]),
 	}
-	return u, boundaryExists(c, u.Boundary)
+	return u, checkBoundary(c, u.Boundary)
 }
 
 // checkBoundary rejects a permissions boundary whose policy does not exist.
-func boundaryExists(c *call.Call, arn iam.ARN) error {
+func checkBoundary(c *call.Call, arn iam.ARN) error {
 	if arn == "" {
 		return nil
 	}

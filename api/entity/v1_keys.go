@@ -13,7 +13,7 @@ import (
 func ListAllKeys(c *call.Call) (*v1.AllAccessKeys, error) {
 	from := Owned(c, c.View.KeysWithin, func(owner iam.Ref, id iam.AccessKeyID) *iam.AccessKey { return &iam.AccessKey{Owner: owner, ID: id} })
 	hidden := Hidden(c, "iam:ListAccessKeys")
-	keep := func(k *iam.AccessKey) bool { return showsKey(c, k) && !hidden(k.Owner) }
+	keep := func(k *iam.AccessKey) bool { return matchesKeyFilters(c, k) && !hidden(k.Owner) }
 	shown, end, err := call.Searched(c, from, func(k *iam.AccessKey) string { return OwnedMark(k.Owner, k.ID) }, keep)
 	answer := &v1.AllAccessKeys{Keys: []v1.OwnedKey{}, Page: v1.Page{Marker: end.Marker}}
 	for _, k := range shown {
@@ -42,13 +42,13 @@ func keyUser(c *call.Call, k *iam.AccessKey) string {
 }
 
 const (
-	day      = iam.Time(24 * time.Hour / time.Millisecond)
-	oldKey   = 90 * day // a key this old should be rotated, or deleted if it was unused for as long
-	soonOver = 14 * day
+	day          = iam.Time(24 * time.Hour / time.Millisecond)
+	oldKey       = 90 * day // a key this old should be rotated, or deleted if it was unused for as long
+	expiringSoon = 14 * day
 )
 
 // isReplaced reports whether the owner of an expiring key has a newer active key that outlives it.
-func replaced(c *call.Call, k *iam.AccessKey, ends iam.Time) bool {
+func isReplaced(c *call.Call, k *iam.AccessKey, ends iam.Time) bool {
 	for other := range c.View.KeysOf(k.Owner) {
 		until := authz.KeyExpires(other, c.View.Settings())
 		if other.Created > k.Created && other.Status == iam.Active && (until == 0 || until > ends) {
@@ -59,7 +59,7 @@ func replaced(c *call.Call, k *iam.AccessKey, ends iam.Time) bool {
 }
 
 // matchesKeyFilters reports whether a key matches the call's filters. Links are meant to expire, so they never count as old, unused or expiring.
-func showsKey(c *call.Call, k *iam.AccessKey) bool {
+func matchesKeyFilters(c *call.Call, k *iam.AccessKey) bool {
 	kind := kindOfKey(c, k)
 	if !c.Matches(string(k.ID), keyUser(c, k)) || c.Form["kind"] != "" && c.Form["kind"] != kind {
 		return false
@@ -72,7 +72,7 @@ func showsKey(c *call.Call, k *iam.AccessKey) bool {
 		return active && c.Now-max(k.Created, k.LastUsed) > oldKey
 	case "expiring":
 		ends := authz.KeyExpires(k, c.View.Settings())
-		return active && ends != 0 && ends-c.Now < soonOver && !replaced(c, k, ends)
+		return active && ends != 0 && ends-c.Now < expiringSoon && !isReplaced(c, k, ends)
 	case "inactive":
 		return !active
 	}

@@ -20,10 +20,10 @@ func SummarizePolicies(c *call.Call) (*v1.Policies, error) {
 		case "custom":
 			return !p.Builtin
 		case "warnings":
-			return verdictOn(p).Warnings > 0
+			return lintResult(p).Warnings > 0
 		case "idle":
 			attached, bounds := c.View.Uses(p.ARN(), c.Caller.Account)
-			return !p.Builtin && (attached+bounds == 0 || verdictOn(p).Idle)
+			return !p.Builtin && (attached+bounds == 0 || lintResult(p).Idle)
 		}
 		return true
 	}
@@ -33,21 +33,21 @@ func SummarizePolicies(c *call.Call) (*v1.Policies, error) {
 		attached, bounds := c.View.Uses(p.ARN(), c.Caller.Account)
 		answer.Policies = append(answer.Policies, v1.Policy{
 			Policy: p.Name, ARN: p.ARN(), Builtin: p.Builtin, Description: p.Description, Holders: attached + bounds,
-			Version: VersionName(p.Default), Versions: len(p.Versions), Updated: p.Updated.ISO(), Verdict: verdictOn(p),
+			Version: VersionName(p.Default), Versions: len(p.Versions), Updated: p.Updated.ISO(), Verdict: lintResult(p),
 		})
 	}
 	return answer, err
 }
 
 // lintCache caches lint results by policy document.
-var verdicts = call.NewRecent[string, v1.Verdict]()
+var lintCache = call.NewHashCache[string, v1.Verdict]()
 
-func verdictOn(p *iam.Policy) v1.Verdict {
-	said, _ := verdicts.Get(p.DefaultDocument(), func() (v1.Verdict, error) { return remarkOn(p.DefaultDocument()), nil })
+func lintResult(p *iam.Policy) v1.Verdict {
+	said, _ := lintCache.Get(p.DefaultDocument(), func() (v1.Verdict, error) { return lintDocument(p.DefaultDocument()), nil })
 	return said
 }
 
-func remarkOn(document string) v1.Verdict {
+func lintDocument(document string) v1.Verdict {
 	parsed := policy.ParseStored([]byte(document), policy.Identity)
 	warnings, idle := policy.Lint(parsed, s3.Carries), map[int]bool{}
 	for _, w := range warnings {

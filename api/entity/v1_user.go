@@ -88,14 +88,14 @@ func AddUser(c *call.Call, in *v1.NewUser) (*v1.WholeUser, error) {
 	}
 	cmd := iam.CreateUser{User: u}
 	if in.SecretKey != "" {
-		if cmd.Password, err = chosenKey(c, u.Ref(), in.SecretKey); err != nil {
+		if cmd.Password, err = newPasswordKey(c, u.Ref(), in.SecretKey); err != nil {
 			return nil, err
 		}
 	}
 	if err := c.Propose(cmd); err != nil {
 		return nil, err
 	}
-	return userAnswer(c, created(c, &u, UserNamed, u.Name)), nil
+	return userAnswer(c, findCreated(c, &u, UserNamed, u.Name)), nil
 }
 
 // maxSecret is the length of the longest secret, in bytes: more than other systems give
@@ -238,7 +238,7 @@ func DeniedWithUser(c *call.Call, u *iam.User) error {
 		}
 	}
 	for _, p := range parts {
-		if err := c.ForbiddenOn(p.permission, p.on); err != nil {
+		if err := c.CheckNoDenyOn(p.permission, p.on); err != nil {
 			return err
 		}
 	}
@@ -249,13 +249,13 @@ func DeniedWithUser(c *call.Call, u *iam.User) error {
 func DeniedWithGroup(c *call.Call, g *iam.Group) error {
 	h := OfGroup(g)
 	for range c.View.MembersOf(g.Account, g.Name) {
-		if err := c.ForbiddenOn("iam:RemoveUserFromGroup", TargetOf(h)); err != nil {
+		if err := c.CheckNoDenyOn("iam:RemoveUserFromGroup", TargetOf(h)); err != nil {
 			return err
 		}
 		break
 	}
 	if len(h.Inline) > 0 {
-		if err := c.ForbiddenOn("iam:DeleteGroupPolicy", TargetOf(h)); err != nil {
+		if err := c.CheckNoDenyOn("iam:DeleteGroupPolicy", TargetOf(h)); err != nil {
 			return err
 		}
 	}
@@ -265,7 +265,7 @@ func DeniedWithGroup(c *call.Call, g *iam.Group) error {
 func deniedToDetach(c *call.Call, h Holder) error {
 	for _, attached := range h.Attached {
 		c.Form["PolicyArn"] = string(attached) // conditions may ask for it
-		if err := c.ForbiddenOn(detachPermission[h.Ref.Kind], TargetOf(h)); err != nil {
+		if err := c.CheckNoDenyOn(detachPermission[h.Ref.Kind], TargetOf(h)); err != nil {
 			return err
 		}
 	}
@@ -279,7 +279,7 @@ func SetSecretKey(c *call.Call, in *v1.SecretKey) (*v1.SecretKeyID, error) {
 	if err != nil {
 		return nil, err
 	}
-	key, err := chosenKey(c, u.Ref(), in.SecretKey)
+	key, err := newPasswordKey(c, u.Ref(), in.SecretKey)
 	if err != nil {
 		return nil, err
 	}

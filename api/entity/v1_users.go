@@ -62,12 +62,12 @@ func summarizeUsers(c *call.Call, reach func(*iam.User) []string) (*v1.Users, er
 // those of its role.
 func policiesFor(c *call.Call, u *iam.User) int {
 	if role, ok := SignInRole(c, u); ok {
-		return len(role.Attached) + running(c, role.AttachedUntil) + len(role.Inline)
+		return len(role.Attached) + countUnexpired(c, role.AttachedUntil) + len(role.Inline)
 	}
-	policies := len(u.Attached) + running(c, u.AttachedUntil) + len(u.Inline)
+	policies := len(u.Attached) + countUnexpired(c, u.AttachedUntil) + len(u.Inline)
 	for _, name := range u.MemberOf() {
-		if g, ok := c.View.Group(u.Account, name); ok && !ended(c, iam.ExpiresOf(u.GroupsUntil, name)) {
-			policies += len(g.Attached) + running(c, g.AttachedUntil) + len(g.Inline)
+		if g, ok := c.View.Group(u.Account, name); ok && !isExpired(c, iam.ExpiresOf(u.GroupsUntil, name)) {
+			policies += len(g.Attached) + countUnexpired(c, g.AttachedUntil) + len(g.Inline)
 		}
 	}
 	return policies

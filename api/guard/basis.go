@@ -38,49 +38,49 @@ func (b Basis) has(other Basis) bool { return b&other != 0 }
 
 // isSignIn reports whether an effect starts a session, or records the sign-in on the user who signed in.
 func isSignIn(e *effect.Effect) bool {
-	was, is := e.Record.Was.User, e.Record.Is.User
+	was, is := e.Record.Before.User, e.Record.After.User
 	switch {
-	case e.What == effect.Session:
-		return e.Was == 0
+	case e.Aspect == effect.Session:
+		return e.OldExpiry == 0
 	case was == nil || is == nil:
 		return false
-	case e.What == effect.Pushed:
+	case e.Aspect == effect.SCIMAttributes:
 		return was.SCIM.Pushed()
 	}
-	return was.Person != (iam.Person{}) && was.Person == is.Person && slices.Contains(renewed, e.What)
+	return was.Person != (iam.Person{}) && was.Person == is.Person && slices.Contains(signInAspects, e.Aspect)
 }
 
 // signInAspects are the aspects of an SSO user that a sign-in can change. directoryAspects are those that a directory can change.
 var (
-	renewed = []effect.What{effect.SignedIn, effect.Person, effect.Role, effect.Works, effect.Boundary}
-	mapped  = append([]effect.What{effect.Exists, effect.Directory, effect.Attached, effect.Tag}, renewed...)
+	signInAspects    = []effect.Aspect{effect.SignedIn, effect.Person, effect.Role, effect.Enabled, effect.Boundary}
+	directoryAspects = append([]effect.Aspect{effect.Exists, effect.Directory, effect.Attached, effect.Tag}, signInAspects...)
 )
 
 // isFromDirectory reports whether an effect creates or updates the user that represents an LDAP or SSO caller. That user replaces the
 // user of an earlier LDAP entry with the same name.
 func (g *guard) isFromDirectory(e *effect.Effect) bool {
-	if e.Record.Table != iam.TableUsers || !g.Caller.Person() && !g.Caller.SignedIn() || !g.Caller.isUser(e.Who, g.After) {
+	if e.Record.Table != iam.TableUsers || !g.Caller.Person() && !g.Caller.SignedIn() || !g.Caller.isUser(e.Subject, g.After) {
 		return false
 	}
 	if e.Record.Deletes() {
-		return e.Record.Was.User.DN != ""
+		return e.Record.Before.User.DN != ""
 	}
-	return slices.Contains(mapped, e.What)
+	return slices.Contains(directoryAspects, e.Aspect)
 }
 
 // isFollowUp reports whether an effect revokes a session, disables an SSO user or the credential of a disabled user, or applies the
 // account's public access block to a bucket.
 func (g *guard) isFollowUp(e *effect.Effect) bool {
-	switch r := e.Record; e.What {
+	switch r := e.Record; e.Aspect {
 	case effect.Session:
 		return r.Deletes()
 	case effect.Key, effect.ServiceAccount, effect.Link:
-		owner, ok := g.After.User(e.Who.Account, e.Who.Name)
-		return ok && owner.Status != iam.Active && e.Is == 0 && e.Old == e.New
-	case effect.Works, effect.SignedIn:
-		return r.Is.User != nil && r.Is.User.Person != iam.Person{} && r.Is.User.Status != iam.Active
+		owner, ok := g.After.User(e.Subject.Account, e.Subject.Name)
+		return ok && owner.Status != iam.Active && e.NewExpiry == 0 && e.OldValue == e.NewValue
+	case effect.Enabled, effect.SignedIn:
+		return r.After.User != nil && r.After.User.Person != iam.Person{} && r.After.User.Status != iam.Active
 	case effect.Trust:
-		return r.Was.Bucket != nil && r.Is.Bucket != nil && g.bucketChanges(r.Was.Bucket, r.Is.Bucket) == bucketChanges{}
+		return r.Before.Bucket != nil && r.After.Bucket != nil && g.bucketChanges(r.Before.Bucket, r.After.Bucket) == bucketChanges{}
 	}
 	return false
 }
@@ -89,36 +89,36 @@ func (g *guard) isFollowUp(e *effect.Effect) bool {
 // delete provisioned users and groups. For other effects on them, only an explicit Deny counts.
 func (g *guard) provisioned(e *effect.Effect, general rule) error {
 	r := e.Record
-	if e.Who.Account != g.Caller.Account {
+	if e.Subject.Account != g.Caller.Account {
 		return errNoRule
 	}
 	if r.Table != iam.TableUsers && r.Table != iam.TableGroups {
-		if !e.Gone || !r.Deletes() {
+		if !e.Deleted || !r.Deletes() {
 			return errNoRule
 		}
 		return g.apply(general, e) // it is deleted with its user
 	}
-	questions := g.questionsFor(e)
+	questions := g.queriesFor(e)
 	switch {
-	case len(questions) == 0 && (e.Born || e.Gone) && e.What != effect.Exists:
-		return allowIf(isProvisioned(r) && (e.Gone || e.What == effect.Works))
+	case len(questions) == 0 && (e.Created || e.Deleted) && e.Aspect != effect.Exists:
+		return allowIf(isProvisioned(r) && (e.Deleted || e.Aspect == effect.Enabled))
 	case len(questions) == 0:
 		return errNoRule
-	case e.What == effect.Member && !e.Gone:
-		group, kept := g.After.Group(e.Who.Account, e.Name)
+	case e.Aspect == effect.Member && !e.Deleted:
+		group, kept := g.After.Group(e.Subject.Account, e.Name)
 		if kept && !(group.SCIM.Pushed() && isProvisioned(r)) {
 			return errNoRule
 		}
 		return g.needNoDeny(questions[0])
 	case !isProvisioned(r):
 		return errNoRule
-	case e.What == effect.Pushed && e.Born:
+	case e.Aspect == effect.SCIMAttributes && e.Created:
 		return nil
-	case e.What == effect.Exists, e.What == effect.Works && e.Longer():
+	case e.Aspect == effect.Exists, e.Aspect == effect.Enabled && e.Extends():
 		return g.need(questions...)
-	case e.What == effect.Place:
-		return cmp.Or(g.need(questions[0]), g.needNoDeny(questions[0].at(iam.ARN(e.New))))
-	case e.Gone, e.What == effect.Works, e.What == effect.Pushed, e.What == effect.SignedIn:
+	case e.Aspect == effect.ARN:
+		return cmp.Or(g.need(questions[0]), g.needNoDeny(questions[0].at(iam.ARN(e.NewValue))))
+	case e.Deleted, e.Aspect == effect.Enabled, e.Aspect == effect.SCIMAttributes, e.Aspect == effect.SignedIn:
 		return g.needNoDeny(questions[0])
 	}
 	return errNoRule
@@ -126,6 +126,6 @@ func (g *guard) provisioned(e *effect.Effect, general rule) error {
 
 // isProvisioned reports whether a record is a user or group that an identity provider manages.
 func isProvisioned(r *effect.Record) bool {
-	c := cmp.Or(r.Was, r.Is)
+	c := cmp.Or(r.Before, r.After)
 	return c.User != nil && c.User.SCIM.Pushed() || c.Group != nil && c.Group.SCIM.Pushed()
 }

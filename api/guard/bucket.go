@@ -12,8 +12,8 @@ import (
 func bucketTarget(name string) Target { return Target{ARN: iam.ARN("arn:aws:s3:::" + name)} }
 
 // onBucket returns the query for an S3 action, to which the bucket's current policy also applies.
-func (g *guard) onBucket(action string, b *iam.Bucket) question {
-	q := question{permission: action, on: bucketTarget(b.Name), bucket: b, s3Keys: g.S3Keys}
+func (g *guard) onBucket(action string, b *iam.Bucket) query {
+	q := query{permission: action, on: bucketTarget(b.Name), bucket: b, s3Keys: g.S3Keys}
 	if q.s3Keys == nil {
 		q.s3Keys = func(ctx *authz.Context, _ string) { ctx.Leave(authz.BucketTags) } // only the S3 server has the tags
 	}
@@ -23,20 +23,20 @@ func (g *guard) onBucket(action string, b *iam.Bucket) question {
 // bucket authorizes an effect on the record of a bucket. A bucket without a record belongs to the store's first account.
 func (g *guard) bucket(e *effect.Effect) error {
 	r, own := e.Record, g.Caller.Account
-	unrecorded := &iam.Bucket{Name: e.Who.Name, Account: g.View.Store().Account}
-	was, is := cmp.Or(r.Was.Bucket, unrecorded), cmp.Or(r.Is.Bucket, unrecorded)
+	unrecorded := &iam.Bucket{Name: e.Subject.Name, Account: g.View.Store().Account}
+	was, is := cmp.Or(r.Before.Bucket, unrecorded), cmp.Or(r.After.Bucket, unrecorded)
 	switch {
 	case g.Basis.has(DeleteBucket) && r.Deletes():
 		return g.need(g.onBucket("s3:DeleteBucket", was))
 	case g.Basis.has(CreateBucket): // includes the rollback of the record if the S3 server rejects the bucket
-		if was.Policy != "" || is.Policy != "" || r.Was.Bucket != nil && was.Account != own || r.Is.Bucket != nil && is.Account != own {
+		if was.Policy != "" || is.Policy != "" || r.Before.Bucket != nil && was.Account != own || r.After.Bucket != nil && is.Account != own {
 			return errNoRule
 		}
 		return g.need(g.onBucket("s3:CreateBucket", &iam.Bucket{Name: is.Name, Account: own}))
 	case *is == *unrecorded && g.isBeingDeleted(was.Account) && g.need(onAccount("doorward:DeleteAccount", g.View, was.Account)) == nil:
 		return nil
-	case was.Account != is.Account, was.CreateRequest != is.CreateRequest, r.Deletes(), e.What == effect.Exists && is.Policy == "":
-		if err := g.need(question{permission: "doorward:AssignBucket", on: bucketTarget(is.Name)}); err != nil {
+	case was.Account != is.Account, was.CreateRequest != is.CreateRequest, r.Deletes(), e.Aspect == effect.Exists && is.Policy == "":
+		if err := g.need(query{permission: "doorward:AssignBucket", on: bucketTarget(is.Name)}); err != nil {
 			return err
 		}
 	}
@@ -45,7 +45,7 @@ func (g *guard) bucket(e *effect.Effect) error {
 			return err
 		}
 	}
-	return g.bucketPolicy(was, is, e.What == effect.Named)
+	return g.bucketPolicy(was, is, e.Aspect == effect.Named)
 }
 
 // bucketChanges records which of the two parts of a stored bucket policy differ.

@@ -10,60 +10,60 @@ import (
 )
 
 // IsCredential reports whether an effect is on an access key, service account, link or session.
-func IsCredential(what effect.What) bool {
+func IsCredential(what effect.Aspect) bool {
 	return what == effect.Key || what == effect.ServiceAccount || what == effect.Link || what == effect.Session
 }
 
 // onOwner returns the queries for a permission on the owner of a credential.
-func (g *guard) onOwner(permission string, owner iam.Ref) (all []question) {
+func (g *guard) onOwner(permission string, owner iam.Ref) (all []query) {
 	for _, on := range g.targetsOf(owner) {
 		on.ARN = cmp.Or(on.ARN, "*") // a session can outlive its parent
-		all = append(all, question{permission: permission, on: on})
+		all = append(all, query{permission: permission, on: on})
 	}
 	return all
 }
 
 // accessKey authorizes an effect on the key of a user, root user or service account.
 func (g *guard) accessKey(e *effect.Effect) error {
-	key := cmp.Or(e.Record.Is.AccessKey, e.Record.Was.AccessKey)
-	switch root := e.Who.Kind == iam.KindRoot; {
-	case root && e.Born:
+	key := cmp.Or(e.Record.After.AccessKey, e.Record.Before.AccessKey)
+	switch root := e.Subject.Kind == iam.KindRoot; {
+	case root && e.Created:
 		return g.need(onAll("doorward:CreateAccount"))
-	case e.Who.Account != g.Caller.Account:
+	case e.Subject.Account != g.Caller.Account:
 		return errNoRule
 	case key.Owner.Kind == iam.KindServiceAccount:
 		return g.serviceAccount(e)
 	case root:
-		return cmp.Or(g.rootKey(e), g.changeKey(e, key), g.keepRootKey(e))
+		return cmp.Or(g.rootKey(e), g.changeKey(e, key), g.checkRootKeyRemains(e))
 	}
 	return g.changeKey(e, key)
 }
 
 func (g *guard) changeKey(e *effect.Effect, key *iam.AccessKey) error {
 	switch {
-	case e.What == effect.Expiry:
-		return g.need(g.onOwner("iam:UpdateAccessKey", e.Who)...)
-	case e.New == "" && e.Gone:
-		return g.needNoDeny(g.onOwner("iam:DeleteAccessKey", e.Who)[0])
-	case e.New == "":
-		return g.need(g.onOwner("iam:DeleteAccessKey", e.Who)...)
-	case e.Old == "":
-		questions := g.onOwner("iam:CreateAccessKey", e.Who)
-		if on := targetIn(g.After, e.Who); e.Born && key.Password { // one call creates both, and has the tags as request tags
-			questions = append(questions, question{permission: "iam:CreateAccessKey", on: Target{ARN: on.ARN}, with: Parameters{Tags: on.Tags}})
+	case e.Aspect == effect.Expiry:
+		return g.need(g.onOwner("iam:UpdateAccessKey", e.Subject)...)
+	case e.NewValue == "" && e.Deleted:
+		return g.needNoDeny(g.onOwner("iam:DeleteAccessKey", e.Subject)[0])
+	case e.NewValue == "":
+		return g.need(g.onOwner("iam:DeleteAccessKey", e.Subject)...)
+	case e.OldValue == "":
+		questions := g.onOwner("iam:CreateAccessKey", e.Subject)
+		if on := targetIn(g.After, e.Subject); e.Created && key.Password { // one call creates both, and has the tags as request tags
+			questions = append(questions, query{permission: "iam:CreateAccessKey", on: Target{ARN: on.ARN}, with: Parameters{Tags: on.Tags}})
 		}
 		return g.need(questions...)
 	}
-	if e.Old != e.New {
+	if e.OldValue != e.NewValue {
 		permission := "iam:CreateAccessKey"
-		if g.Basis.has(Password) && key.Password && g.Caller.Own() && g.Caller.isUser(e.Who, g.View) {
+		if g.Basis.has(Password) && key.Password && g.Caller.Own() && g.Caller.isUser(e.Subject, g.View) {
 			permission = "iam:ChangePassword"
 		}
-		if err := g.need(g.onOwner(permission, e.Who)...); err != nil || e.Was == e.Is {
+		if err := g.need(g.onOwner(permission, e.Subject)...); err != nil || e.OldExpiry == e.NewExpiry {
 			return err
 		}
 	}
-	return g.need(g.onOwner("iam:UpdateAccessKey", e.Who)...)
+	return g.need(g.onOwner("iam:UpdateAccessKey", e.Subject)...)
 }
 
 // rootKey allows only a root user to change that root user's keys.
@@ -71,15 +71,15 @@ func (g *guard) rootKey(e *effect.Effect) error {
 	if g.Caller.Root() && g.Caller.LongTerm() && !g.Caller.Inside {
 		return nil
 	}
-	return iam.Errorf(iam.AccessDenied, "Only the root user of account %s, with an access key of its own, can change its access key %s.", e.Who.Account, e.Name)
+	return iam.Errorf(iam.AccessDenied, "Only the root user of account %s, with an access key of its own, can change its access key %s.", e.Subject.Account, e.Name)
 }
 
 // checkRootKeyRemains rejects a change that leaves the root user without an active key that has no expiration.
-func (g *guard) keepRootKey(e *effect.Effect) error {
-	if !e.Shorter() {
+func (g *guard) checkRootKeyRemains(e *effect.Effect) error {
+	if !e.Shortens() {
 		return nil
 	}
-	for key := range g.After.KeysOf(e.Who) {
+	for key := range g.After.KeysOf(e.Subject) {
 		if key.Status == iam.Active && key.Expires == 0 {
 			g.verdict.Depends = append(g.verdict.Depends, authz.Record{Table: iam.TableAccessKeys, Name: string(key.ID)})
 			return nil
@@ -91,7 +91,7 @@ func (g *guard) keepRootKey(e *effect.Effect) error {
 // serviceAccount authorizes an effect on a service account or link. Its owner needs no Allow. Any other caller needs the permission,
 // the setting manage_service_accounts and, to grant access, iam:CreateAccessKey.
 func (g *guard) serviceAccount(e *effect.Effect) error {
-	_, _, id := state.KeyOf(cmp.Or(e.Record.Is, e.Record.Was))
+	_, _, id := state.KeyOf(cmp.Or(e.Record.After, e.Record.Before))
 	was, _ := g.View.ServiceAccount(iam.AccessKeyID(id))
 	is, _ := g.After.ServiceAccount(iam.AccessKeyID(id))
 	last, permission := cmp.Or(is, was), "doorward:UpdateServiceAccount"
@@ -106,14 +106,14 @@ func (g *guard) serviceAccount(e *effect.Effect) error {
 	case own && is == nil && last.IsLink() && last.Expires <= g.Now:
 		return nil // a new link replaces expired ones
 	case own:
-		return g.needNoDeny(question{permission: permission, on: Target{ARN: g.Caller.ARN}})
-	case is == nil && e.Gone:
+		return g.needNoDeny(query{permission: permission, on: Target{ARN: g.Caller.ARN}})
+	case is == nil && e.Deleted:
 		return g.needNoDeny(manage[0])
 	case is == nil && last.IsLink():
 		return g.need(manage...)
 	case was == nil && last.IsLink():
 		return errNoRule
-	case was == nil && e.Born && !g.Basis.has(Import): // it is restored with its user
+	case was == nil && e.Created && !g.Basis.has(Import): // it is restored with its user
 		return g.need(createKey...)
 	}
 	switch imported := whole && g.isImported(last); {
@@ -122,7 +122,7 @@ func (g *guard) serviceAccount(e *effect.Effect) error {
 	case !g.View.Settings().ManageServiceAccounts && !(imported && was == nil):
 		return cmp.Or(g.need(manage...), error(iam.Errorf(iam.AccessDenied,
 			"Only %s manages its service accounts, unless the setting manage_service_accounts is true. An administrator can change it.", last.Parent)))
-	case is != nil && (e.What == effect.Expiry || e.What != effect.Details && (e.Longer() || e.Old != e.New)):
+	case is != nil && (e.Aspect == effect.Expiry || e.Aspect != effect.Details && (e.Extends() || e.OldValue != e.NewValue)):
 		return cmp.Or(g.need(manage...), g.need(createKey...))
 	}
 	return g.need(manage...)
@@ -148,10 +148,10 @@ func (g *guard) session(e *effect.Effect) error {
 	switch {
 	case !e.Record.Deletes():
 		return allowIf(g.Basis.has(STS))
-	case e.Gone, e.Born: // the state machine revokes the sessions of a parent that is deleted or restored
+	case e.Deleted, e.Created: // the state machine revokes the sessions of a parent that is deleted or restored
 		return nil
-	case e.Who.Account != g.Caller.Account:
+	case e.Subject.Account != g.Caller.Account:
 		return errNoRule
 	}
-	return g.need(g.onOwner("doorward:RevokeSessions", e.Who)...)
+	return g.need(g.onOwner("doorward:RevokeSessions", e.Subject)...)
 }

@@ -11,11 +11,11 @@ import (
 )
 
 // maxInstants is the maximum number of instants to test. If the caller's policies have more, a permission expires at the first.
-const mostInstants = 100
+const maxInstants = 100
 
 // AllowedUntil returns the first instant before end at which an identity loses a permission, or zero if there is none. Attachments and
 // memberships expire, and policies have time conditions.
-func (c *Request) Lasts(who *authz.Identity, trust *authz.Policy, end iam.Time, may func(at iam.Time) bool) iam.Time {
+func (c *Request) AllowedUntil(who *authz.Identity, trust *authz.Policy, end iam.Time, may func(at iam.Time) bool) iam.Time {
 	return firstFailure(c.instants(who, trust), end, may)
 }
 
@@ -26,7 +26,7 @@ func firstFailure(instants []iam.Time, end iam.Time, may func(at iam.Time) bool)
 		instants = instants[:before]
 	}
 	for _, at := range instants {
-		if len(instants) > mostInstants || !may(at) {
+		if len(instants) > maxInstants || !may(at) {
 			return at
 		}
 	}
@@ -66,7 +66,7 @@ func (c *Request) instants(who *authz.Identity, trust *authz.Policy) (all []iam.
 func instantsIn(d *policy.Document) (all []iam.Time) {
 	for _, s := range d.Statements {
 		for _, condition := range s.Conditions {
-			if !ofTime(condition) {
+			if !isTimeCondition(condition) {
 				continue
 			}
 			for _, v := range condition.Values {
@@ -80,6 +80,6 @@ func instantsIn(d *policy.Document) (all []iam.Time) {
 }
 
 // isTimeCondition reports whether a condition tests the time of the request.
-func ofTime(c policy.Condition) bool {
+func isTimeCondition(c policy.Condition) bool {
 	return strings.EqualFold(c.Key.Value, policy.CurrentTime.String()) || strings.EqualFold(c.Key.Value, policy.EpochTime.String())
 }

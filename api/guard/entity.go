@@ -15,13 +15,13 @@ func (g *guard) entity(e *effect.Effect) error {
 	if isCovered(e) {
 		return nil
 	}
-	questions := g.questionsFor(e)
+	questions := g.queriesFor(e)
 	switch {
 	case len(questions) == 0:
 		return errNoRule
-	case e.What == effect.Place:
-		return cmp.Or(g.need(questions[0]), g.need(questions[0].at(iam.ARN(e.New))))
-	case e.Gone && e.What != effect.Exists && (e.Who.Kind == iam.KindUser || e.Who.Kind == iam.KindPolicy):
+	case e.Aspect == effect.ARN:
+		return cmp.Or(g.need(questions[0]), g.need(questions[0].at(iam.ARN(e.NewValue))))
+	case e.Deleted && e.Aspect != effect.Exists && (e.Subject.Kind == iam.KindUser || e.Subject.Kind == iam.KindPolicy):
 		return g.needNoDeny(questions[0]) // as a deletion with cascade does
 	}
 	return g.need(questions...)
@@ -30,33 +30,33 @@ func (g *guard) entity(e *effect.Effect) error {
 // isCovered reports whether the permission to create or delete an entity covers an effect on one of its parts.
 func isCovered(e *effect.Effect) bool {
 	switch r := e.Record; {
-	case e.What == effect.Exists:
+	case e.Aspect == effect.Exists:
 		return false
-	case e.Gone && e.What == effect.Version:
-		return e.Name == strconv.Itoa(int(r.Was.Policy.Default))
-	case e.Gone:
-		return !slices.Contains(deletedFirst, e.What)
-	case e.Born && e.What == effect.Directory && r.Is.Group != nil: // attaching the first policy to an LDAP entry creates its group
-		return len(r.Is.Group.Attached) > 0
+	case e.Deleted && e.Aspect == effect.Version:
+		return e.Name == strconv.Itoa(int(r.Before.Policy.Default))
+	case e.Deleted:
+		return !slices.Contains(deletedFirst, e.Aspect)
+	case e.Created && e.Aspect == effect.Directory && r.After.Group != nil: // attaching the first policy to an LDAP entry creates its group
+		return len(r.After.Group.Attached) > 0
 	}
-	return e.Born && slices.Contains(createdWith[e.Who.Kind], e.What)
+	return e.Created && slices.Contains(createdWith[e.Subject.Kind], e.Aspect)
 }
 
 // queriesFor returns the calls that can have an effect. The caller must be allowed to make one of them.
-func (g *guard) questionsFor(e *effect.Effect) (all []question) {
+func (g *guard) queriesFor(e *effect.Effect) (all []query) {
 	if isCovered(e) {
 		return nil
 	}
-	names := permissions[e.Who.Kind][e.What].of(e)
-	if r := e.Record; e.What == effect.Details && r.Is.Role != nil && r.Was.Role.MaxSession == r.Is.Role.MaxSession {
+	names := permissions[e.Subject.Kind][e.Aspect].of(e)
+	if r := e.Record; e.Aspect == effect.Details && r.After.Role != nil && r.Before.Role.MaxSession == r.After.Role.MaxSession {
 		names = append(slices.Clip(names), "iam:UpdateRoleDescription")
-	} else if e.What == effect.Document && hasVersion(r.Was.Policy, r.Is.Policy.Default, e.New) {
+	} else if e.Aspect == effect.Document && hasVersion(r.Before.Policy, r.After.Policy.Default, e.NewValue) {
 		names = append(slices.Clip(names), "iam:SetDefaultPolicyVersion")
 	}
 	for _, on := range g.targetsFor(e) {
 		for _, with := range g.parametersFor(e) {
 			for _, permission := range names {
-				all = append(all, question{permission: permission, on: on, with: with})
+				all = append(all, query{permission: permission, on: on, with: with})
 			}
 		}
 	}
@@ -71,19 +71,19 @@ func hasVersion(p *iam.Policy, number uint32, document string) bool {
 // these. Effects on those attributes are checked on the old resource. A caller could make any other effect before or after them, so
 // either resource is accepted.
 func (g *guard) targetsFor(e *effect.Effect) []Target {
-	if e.What == effect.Member {
-		return g.targetsOf(iam.Ref{Account: e.Who.Account, Kind: iam.KindGroup, Name: e.Name})
+	if e.Aspect == effect.Member {
+		return g.targetsOf(iam.Ref{Account: e.Subject.Account, Kind: iam.KindGroup, Name: e.Name})
 	}
-	was, is := targetOf(e.Record.Was), targetOf(e.Record.Is)
+	was, is := targetOf(e.Record.Before), targetOf(e.Record.After)
 	switch {
-	case e.Born && (e.What == effect.Exists || e.What == effect.Tag):
+	case e.Created && (e.Aspect == effect.Exists || e.Aspect == effect.Tag):
 		return []Target{{ARN: is.ARN, Boundary: is.Boundary}} // its tags are request tags
-	case e.Born:
+	case e.Created:
 		return []Target{is}
-	case e.What == effect.Boundary:
+	case e.Aspect == effect.Boundary:
 		was.Boundary = cmp.Or(is.Boundary, was.Boundary)
 		return []Target{was}
-	case e.Gone, e.What == effect.Place, e.What == effect.Tag:
+	case e.Deleted, e.Aspect == effect.ARN, e.Aspect == effect.Tag:
 		return []Target{was}
 	}
 	return distinct(was, is)
@@ -146,9 +146,9 @@ func targetOf(c iam.Change) Target {
 // parametersFor returns the parameters of the calls that have an effect.
 func (g *guard) parametersFor(e *effect.Effect) []Parameters {
 	switch {
-	case e.What == effect.Attached:
+	case e.Aspect == effect.Attached:
 		return []Parameters{{Policy: iam.ARN(e.Name)}}
-	case e.What == effect.Exists && e.Born, e.What == effect.Tag:
+	case e.Aspect == effect.Exists && e.Created, e.Aspect == effect.Tag:
 		return g.tagParameters(e)
 	}
 	return []Parameters{{}}
@@ -156,8 +156,8 @@ func (g *guard) parametersFor(e *effect.Effect) []Parameters {
 
 // tagParameters treats all tags of an entity that change as one call. That call may repeat tags that do not change.
 func (g *guard) tagParameters(e *effect.Effect) []Parameters {
-	was, is := targetOf(e.Record.Was).Tags, targetOf(e.Record.Is).Tags
-	if e.Shorter() {
+	was, is := targetOf(e.Record.Before).Tags, targetOf(e.Record.After).Tags
+	if e.Shortens() {
 		var removed []string
 		for _, t := range was {
 			if t.Key == e.Name || !slices.ContainsFunc(is, func(kept iam.Tag) bool { return iam.Fold(kept.Key) == iam.Fold(t.Key) }) {
@@ -177,25 +177,25 @@ func (g *guard) tagParameters(e *effect.Effect) []Parameters {
 
 // user adds the rules that only users have.
 func (g *guard) user(e *effect.Effect) error {
-	was, is := e.Record.Was.User, e.Record.Is.User
+	was, is := e.Record.Before.User, e.Record.After.User
 	switch {
 	case is == nil:
-	case e.What == effect.Token && e.Is == 0:
+	case e.Aspect == effect.SCIMToken && e.NewExpiry == 0:
 		return g.need(onAll("doorward:DeleteSCIMToken"))
-	case e.What == effect.Token, g.Basis.has(SCIMToken) && e.Born && is.SCIM != nil && slices.Contains(ofTokenHolder, e.What):
+	case e.Aspect == effect.SCIMToken, g.Basis.has(SCIMToken) && e.Created && is.SCIM != nil && slices.Contains(tokenHolderAspects, e.Aspect):
 		return g.need(onAll("doorward:CreateSCIMToken"))
-	case e.What == effect.Role, e.What == effect.Person: // the user's keys get the permissions of that role
-		return g.need(question{permission: "iam:UpdateAssumeRolePolicy", on: g.signInRole(is)})
-	case e.What == effect.Inline && g.belongsToRequest(e):
+	case e.Aspect == effect.Role, e.Aspect == effect.Person: // the user's keys get the permissions of that role
+		return g.need(query{permission: "iam:UpdateAssumeRolePolicy", on: g.signInRole(is)})
+	case e.Aspect == effect.Inline && g.belongsToRequest(e):
 		return nil
-	case e.What == effect.Place && was.Name != is.Name && was.SCIM.Pushed() && is.SCIM.Pushed() && was.SCIM.Name == is.SCIM.Name:
+	case e.Aspect == effect.ARN && was.Name != is.Name && was.SCIM.Pushed() && is.SCIM.Pushed() && was.SCIM.Name == is.SCIM.Name:
 		return cmp.Or(g.entity(e), error(iam.Errorf(iam.UnmodifiableEntity, "The name of user %s is managed by the identity provider that provisions the user.", was.Name)))
 	}
 	return g.entity(e)
 }
 
 // tokenHolderAspects are the aspects of the user that is created with a SCIM token.
-var ofTokenHolder = []effect.What{effect.Exists, effect.Works, effect.Inline}
+var tokenHolderAspects = []effect.Aspect{effect.Exists, effect.Enabled, effect.Inline}
 
 func (g *guard) signInRole(u *iam.User) Target {
 	role, _, _ := u.SignInRole()
@@ -209,11 +209,11 @@ const pendingLevel = 10
 
 // provider allows only the operator to make the store connect to an address, which may be in the operator's network.
 func (g *guard) provider(e *effect.Effect) error {
-	connects := e.What == effect.SignIn && e.Is != 0 || e.What == effect.Connects && e.Longer() && g.View.Level() >= pendingLevel
+	connects := e.Aspect == effect.SignIn && e.NewExpiry != 0 || e.Aspect == effect.Connects && e.Extends() && g.View.Level() >= pendingLevel
 	if connects && !g.Caller.IsOperator(g.View) {
-		return iam.Errorf(iam.AccessDenied, "Only the operator of the store can allow the identity provider https://%s, or sign-in to the console with it.", e.Who.Name)
+		return iam.Errorf(iam.AccessDenied, "Only the operator of the store can allow the identity provider https://%s, or sign-in to the console with it.", e.Subject.Name)
 	}
-	if r := e.Record; e.What == effect.Connects && e.Longer() && !e.Born && r.Was.Provider.SignIn == nil && r.Is.Provider.SignIn != nil {
+	if r := e.Record; e.Aspect == effect.Connects && e.Extends() && !e.Created && r.Before.Provider.SignIn == nil && r.After.Provider.SignIn != nil {
 		return nil // allowing sign-in, which is an effect of its own, allows the provider too
 	}
 	return g.entity(e)

@@ -40,7 +40,7 @@ func (c *Request) context() *authz.Context {
 }
 
 // query is an authorization query for one call of the caller.
-type question struct {
+type query struct {
 	permission string
 	on         Target
 	with       Parameters
@@ -50,19 +50,19 @@ type question struct {
 	s3Keys func(*authz.Context, string)
 }
 
-func onAll(permission string) question { return question{permission: permission, on: Target{ARN: "*"}} }
+func onAll(permission string) query { return query{permission: permission, on: Target{ARN: "*"}} }
 
-func onAccount(permission string, v *state.View, id iam.AccountID) question {
-	return question{permission: permission, on: AccountTarget(v, id)}
+func onAccount(permission string, v *state.View, id iam.AccountID) query {
+	return query{permission: permission, on: AccountTarget(v, id)}
 }
 
 // at returns the same query for another ARN.
-func (q question) at(arn iam.ARN) question {
+func (q query) at(arn iam.ARN) query {
 	q.on.ARN = arn
 	return q
 }
 
-func (c *Request) decide(q *question) authz.Decision {
+func (c *Request) decide(q *query) authz.Decision {
 	ctx, policies, owner := c.context(), c.Caller.Policies, c.Caller.OwnerOf(c.View, q.on.ARN)
 	c.Caller.Describe(ctx)
 	if b := q.bucket; b == nil {
@@ -83,8 +83,8 @@ func (c *Request) decide(q *question) authz.Decision {
 }
 
 // check returns the denial of a query, or nil if policies allow it.
-func (c *Request) check(q *question) error {
-	if err := c.Caller.CheckReserved(c.View, q.permission); err != nil || c.Caller.KeepsSettings(c.View, q.permission) {
+func (c *Request) check(q *query) error {
+	if err := c.Caller.CheckReserved(c.View, q.permission); err != nil || c.Caller.IsExemptForSettings(c.View, q.permission) {
 		return err
 	}
 	if d := c.decide(q); !d.Allowed() {
@@ -94,7 +94,7 @@ func (c *Request) check(q *question) error {
 }
 
 // needNoDeny allows an action that needs no Allow, unless an explicit Deny or a service control policy forbids it.
-func (c *Request) needNoDeny(q question) error {
+func (c *Request) needNoDeny(q query) error {
 	if d := c.decide(&q); Forbids(d) {
 		return c.Caller.Denied(q.permission, d)
 	}
@@ -113,7 +113,7 @@ type cached struct {
 }
 
 // need requires that policies allow one of the queries, and otherwise returns the denial of the first.
-func (g *guard) need(anyOf ...question) error {
+func (g *guard) need(anyOf ...query) error {
 	denial := error(errNoRule)
 	for i := range anyOf {
 		q := &anyOf[i]
@@ -124,7 +124,7 @@ func (g *guard) need(anyOf ...question) error {
 		}
 		err := g.check(q)
 		if err == nil {
-			if g.use(q); cacheable && len(g.allowed) < mostCached {
+			if g.use(q); cacheable && len(g.allowed) < maxCached {
 				g.allowed[key] = true
 			}
 			return nil
@@ -136,10 +136,10 @@ func (g *guard) need(anyOf ...question) error {
 	return denial
 }
 
-const mostCached = 4096
+const maxCached = 4096
 
 // use records that a query was allowed, and when the permission expires.
-func (g *guard) use(q *question) {
+func (g *guard) use(q *query) {
 	if g.allowed == nil {
 		g.allowed, g.instants = map[cached]bool{}, g.Request.instants(g.Caller.Identity, nil)
 	}

@@ -54,7 +54,7 @@ func Authorize(in Input, effects []effect.Effect) (Verdict, error) {
 	if in.Basis.has(Directory) {
 		effects = slices.DeleteFunc(slices.Clone(effects), func(e effect.Effect) bool { return g.isFromDirectory(&e) })
 	}
-	return g.verdict, g.keepEnds(effects, in.After, g.verdict.Until)
+	return g.verdict, g.checkExpiryEscape(effects, in.After, g.verdict.Until)
 }
 
 // guard is one run of [Authorize].
@@ -104,7 +104,7 @@ var errNoRule = iam.Errorf(iam.AccessDenied, "The request would change something
 func (g *guard) authorize(e *effect.Effect) error {
 	rule, known := rules[e.Record.Table]
 	switch {
-	case !known, e.What == effect.Undeclared:
+	case !known, e.Aspect == effect.Undeclared:
 		return errNoRule
 	case g.Basis.has(FollowUp):
 		return allowIf(g.isFollowUp(e))
@@ -114,9 +114,9 @@ func (g *guard) authorize(e *effect.Effect) error {
 		return g.provisioned(e, rule)
 	case g.Basis.has(Directory) && g.isFromDirectory(e):
 		return nil
-	case e.Record.Deletes() && g.isBeingDeleted(e.Who.Account):
-		_, remains := g.After.Account(e.Who.Account)
-		if err := g.need(onAccount("doorward:DeleteAccount", g.View, e.Who.Account)); err == nil || !remains {
+	case e.Record.Deletes() && g.isBeingDeleted(e.Subject.Account):
+		_, remains := g.After.Account(e.Subject.Account)
+		if err := g.need(onAccount("doorward:DeleteAccount", g.View, e.Subject.Account)); err == nil || !remains {
 			return err
 		}
 	}
@@ -124,7 +124,7 @@ func (g *guard) authorize(e *effect.Effect) error {
 }
 
 func (g *guard) apply(r rule, e *effect.Effect) error {
-	if !r.anyAccount && e.Who.Account != g.Caller.Account {
+	if !r.anyAccount && e.Subject.Account != g.Caller.Account {
 		return errNoRule
 	}
 	return r.authorize(g, e)

@@ -30,7 +30,7 @@ func authorizeRoot(basis Basis, changes ...iam.Change) error {
 	_, err := Authorize(Input{Basis: basis, After: after, Request: Request{
 		Caller: Caller{KeyID: "AKIAROOT", Account: account, ARN: account.Root(), Identity: root}, Signer: root, View: before, Now: 1,
 		Parse: func(kind policy.Kind, text string) *policy.Document { return policy.ParseStored([]byte(text), kind) },
-	}}, effect.Of(before, after, changes))
+	}}, effect.Diff(before, after, changes))
 	return err
 }
 

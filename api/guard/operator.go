@@ -31,7 +31,7 @@ func (c *Caller) CheckReserved(v *state.View, permission string) error {
 
 // IsExemptForSettings reports whether the root user of the store's first account reads or changes the settings. Service control
 // policies do not apply then; otherwise one that denies everything could never be removed.
-func (c *Caller) KeepsSettings(v *state.View, permission string) bool {
+func (c *Caller) IsExemptForSettings(v *state.View, permission string) bool {
 	return c.Session == nil && c.Principal.Type == authz.Root && c.Account == v.Store().Account &&
 		(permission == "doorward:GetSettings" || permission == "doorward:UpdateSettings")
 }

@@ -9,50 +9,54 @@ import (
 type anyOf []string
 
 // effectPermissions are the permissions to grant or extend, to revoke or shorten, and to modify an aspect. An empty list denies.
-type needs struct{ grant, revoke, change anyOf }
+type effectPermissions struct{ grant, revoke, modify anyOf }
 
 // always needs one of the permissions for every change.
-func always(permissions ...string) needs { return needs{permissions, permissions, permissions} }
+func always(permissions ...string) effectPermissions {
+	return effectPermissions{permissions, permissions, permissions}
+}
 
 // pair needs the first permission to grant or change, and the second to revoke.
-func pair(grant, revoke string) needs { return needs{anyOf{grant}, anyOf{revoke}, anyOf{grant}} }
+func pair(grant, revoke string) effectPermissions {
+	return effectPermissions{anyOf{grant}, anyOf{revoke}, anyOf{grant}}
+}
 
 // of selects the permissions for the direction of an effect.
-func (n needs) of(e *effect.Effect) anyOf {
+func (n effectPermissions) of(e *effect.Effect) anyOf {
 	switch {
-	case e.Longer():
+	case e.Extends():
 		return n.grant
-	case e.Shorter():
+	case e.Shortens():
 		return n.revoke
 	}
-	return n.change
+	return n.modify
 }
 
 // permissions has the effects on entities that need a permission on the entity. A membership needs it on the group.
-var permissions = map[iam.Kind]map[effect.What]needs{
+var permissions = map[iam.Kind]map[effect.Aspect]effectPermissions{
 	iam.KindUser: {
-		effect.Exists:    pair("iam:CreateUser", "iam:DeleteUser"),
-		effect.Place:     always("iam:UpdateUser"),
-		effect.Works:     always("iam:UpdateUser"),
-		effect.Details:   always("iam:UpdateUser"),
-		effect.Pushed:    always("iam:UpdateUser"),
-		effect.SignedIn:  always("iam:UpdateUser"),
-		effect.Origin:    always("iam:CreateUser"),
-		effect.Attached:  pair("iam:AttachUserPolicy", "iam:DetachUserPolicy"),
-		effect.Inline:    pair("iam:PutUserPolicy", "iam:DeleteUserPolicy"),
-		effect.Member:    pair("iam:AddUserToGroup", "iam:RemoveUserFromGroup"),
-		effect.Boundary:  pair("iam:PutUserPermissionsBoundary", "iam:DeleteUserPermissionsBoundary"),
-		effect.Tag:       pair("iam:TagUser", "iam:UntagUser"),
-		effect.Directory: {grant: anyOf{"iam:AttachUserPolicy"}}, // the user gets the policies of that entry
+		effect.Exists:         pair("iam:CreateUser", "iam:DeleteUser"),
+		effect.ARN:            always("iam:UpdateUser"),
+		effect.Enabled:        always("iam:UpdateUser"),
+		effect.Details:        always("iam:UpdateUser"),
+		effect.SCIMAttributes: always("iam:UpdateUser"),
+		effect.SignedIn:       always("iam:UpdateUser"),
+		effect.Origin:         always("iam:CreateUser"),
+		effect.Attached:       pair("iam:AttachUserPolicy", "iam:DetachUserPolicy"),
+		effect.Inline:         pair("iam:PutUserPolicy", "iam:DeleteUserPolicy"),
+		effect.Member:         pair("iam:AddUserToGroup", "iam:RemoveUserFromGroup"),
+		effect.Boundary:       pair("iam:PutUserPermissionsBoundary", "iam:DeleteUserPermissionsBoundary"),
+		effect.Tag:            pair("iam:TagUser", "iam:UntagUser"),
+		effect.Directory:      {grant: anyOf{"iam:AttachUserPolicy"}}, // the user gets the policies of that entry
 	},
 	iam.KindGroup: {
-		effect.Exists:    pair("iam:CreateGroup", "iam:DeleteGroup"),
-		effect.Place:     always("iam:UpdateGroup"),
-		effect.Pushed:    always("iam:UpdateGroup"),
-		effect.Origin:    always("iam:CreateGroup"),
-		effect.Attached:  pair("iam:AttachGroupPolicy", "iam:DetachGroupPolicy"),
-		effect.Inline:    pair("iam:PutGroupPolicy", "iam:DeleteGroupPolicy"),
-		effect.Directory: {grant: anyOf{"iam:AddUserToGroup"}}, // the users of that entry get the group's policies
+		effect.Exists:         pair("iam:CreateGroup", "iam:DeleteGroup"),
+		effect.ARN:            always("iam:UpdateGroup"),
+		effect.SCIMAttributes: always("iam:UpdateGroup"),
+		effect.Origin:         always("iam:CreateGroup"),
+		effect.Attached:       pair("iam:AttachGroupPolicy", "iam:DetachGroupPolicy"),
+		effect.Inline:         pair("iam:PutGroupPolicy", "iam:DeleteGroupPolicy"),
+		effect.Directory:      {grant: anyOf{"iam:AddUserToGroup"}}, // the users of that entry get the group's policies
 	},
 	iam.KindRole: {
 		effect.Exists:   pair("iam:CreateRole", "iam:DeleteRole"),
@@ -89,8 +93,8 @@ var permissions = map[iam.Kind]map[effect.What]needs{
 }
 
 // createdWith are the parts of a new entity that the permission to create it covers.
-var createdWith = map[iam.Kind][]effect.What{
-	iam.KindUser:     {effect.Works, effect.Details, effect.Boundary, effect.Origin, effect.SignedIn},
+var createdWith = map[iam.Kind][]effect.Aspect{
+	iam.KindUser:     {effect.Enabled, effect.Details, effect.Boundary, effect.Origin, effect.SignedIn},
 	iam.KindGroup:    {effect.Origin},
 	iam.KindRole:     {effect.Details, effect.Boundary, effect.Trust, effect.Origin},
 	iam.KindPolicy:   {effect.Document, effect.Origin},
@@ -99,4 +103,4 @@ var createdWith = map[iam.Kind][]effect.What{
 
 // deletedFirst are the parts that IAM requires to be deleted before their entity. The permission to delete an entity covers its other
 // parts.
-var deletedFirst = []effect.What{effect.Attached, effect.Inline, effect.Member, effect.Version}
+var deletedFirst = []effect.Aspect{effect.Attached, effect.Inline, effect.Member, effect.Version}

@@ -16,7 +16,7 @@ type person struct {
 }
 
 // originalCaller returns the start of the caller's chain of sessions, even if the caller acts in another account.
-func (c *Request) behind() person {
+func (c *Request) originalCaller() person {
 	from := c.Signer
 	if !c.Caller.Inside {
 		from = c.Caller.Identity
@@ -32,8 +32,8 @@ func (c *Request) behind() person {
 }
 
 // OriginalCallerLimits returns the name of the original caller's limits record, or "" if there is none.
-func (c *Request) LimitsBehind() string {
-	from := c.behind().from
+func (c *Request) OriginalCallerLimits() string {
+	from := c.originalCaller().from
 	if from.User != nil {
 		if _, limited := c.View.Limits(from.User.LimitsName()); limited {
 			return from.User.LimitsName()
@@ -55,7 +55,7 @@ func (p person) user() iam.Ref {
 
 // keyExpiry returns the explicit expiration of the original caller's long-term key, or zero if it has none. An explicit expiration is
 // meant to limit the caller's access, whereas a key that expires only by the maximum key age can be replaced.
-func (p person) keyEnds() iam.Time {
+func (p person) keyExpiry() iam.Time {
 	switch {
 	case p.gone:
 		return p.from.Expires
@@ -68,7 +68,7 @@ func (p person) keyEnds() iam.Time {
 // KeyExpires returns the expiration of the long-term key from which the caller's credentials derive, or zero if it has none. No
 // session outlives that key. If the key is unknown, the earliest known session is the limit.
 func (c *Request) KeyExpires() iam.Time {
-	p := c.behind()
+	p := c.originalCaller()
 	if p.from.Session != nil && !p.gone { // started without a key, through an identity provider
 		return 0
 	}
@@ -78,7 +78,7 @@ func (c *Request) KeyExpires() iam.Time {
 // assumableUntil returns until when the holder of a role session is allowed to assume that role. Zero means no expiration. The holder
 // of a temporary permission cannot extend it through such a session, whether by starting another session or by granting access to the
 // holder's own user.
-func (c *Request) lease(i *authz.Identity) (until iam.Time) {
+func (c *Request) assumableUntil(i *authz.Identity) (until iam.Time) {
 	if i.Session == nil || i.Role == nil {
 		return 0
 	}
@@ -89,7 +89,7 @@ func (c *Request) lease(i *authz.Identity) (until iam.Time) {
 		if !known || before.Refused(c.Now) != authz.NoFault {
 			return i.Session.Expires
 		}
-		from, action, until = before, "sts:AssumeRole", c.lease(before)
+		from, action, until = before, "sts:AssumeRole", c.assumableUntil(before)
 	} else if from.Principal.ARN == "" { // started at a lower feature level, which did not record the issuer
 		return 0
 	}
@@ -97,7 +97,7 @@ func (c *Request) lease(i *authz.Identity) (until iam.Time) {
 	if !may(c.Now) {
 		return Earlier(until, i.Session.Expires)
 	}
-	return Earlier(until, c.Lasts(from, trust, until, may))
+	return Earlier(until, c.AllowedUntil(from, trust, until, may))
 }
 
 const withWebIdentity = "sts:AssumeRoleWithWebIdentity"
@@ -124,32 +124,32 @@ func Earlier(a, b iam.Time) iam.Time {
 func (c *Request) mightAssume(who *authz.Identity, action string, role *iam.Role) bool {
 	policies := who.Policies
 	policies.Trust = &authz.Policy{Document: role.Trust}
-	return c.might(who, policies, action, role.ARN())
+	return c.mightAllow(who, policies, action, role.ARN())
 }
 
 // IsOriginalCaller reports whether user started the caller's chain of sessions and roles. It returns true if that is unknown.
-func (c *Request) IsBehind(user iam.Ref) bool {
-	p := c.behind()
+func (c *Request) IsOriginalCaller(user iam.Ref) bool {
+	p := c.originalCaller()
 	return p.gone || SameOwner(p.user(), user) || c.Caller.isUser(user, c.View)
 }
 
-func (c *Request) might(who *authz.Identity, policies authz.Policies, action string, on iam.ARN) bool {
+func (c *Request) mightAllow(who *authz.Identity, policies authz.Policies, action string, on iam.ARN) bool {
 	ctx := new(authz.Context)
 	ctx.SetMoment(c.Now)
 	who.Describe(ctx)
-	return authz.ReferenceBy(c.possibly, policies, &authz.Request{
+	return authz.ReferenceBy(c.parseTimeOnly, policies, &authz.Request{
 		Principal: who.Principal, Action: action, Resource: string(on), ResourceAccount: on.Account(), Context: ctx,
 	}).Allowed()
 }
 
 // parseTimeOnly parses a policy and retains only its time conditions. It drops each Deny that has other conditions, so the result
 // allows everything that some request could be allowed.
-func (c *Request) possibly(kind policy.Kind, source string) *policy.Document {
+func (c *Request) parseTimeOnly(kind policy.Kind, source string) *policy.Document {
 	all := *c.Parse(kind, source)
 	d := all
 	d.Statements = make([]policy.Statement, 0, len(all.Statements))
 	for _, s := range all.Statements {
-		timed := slices.DeleteFunc(slices.Clone(s.Conditions), func(c policy.Condition) bool { return !ofTime(c) })
+		timed := slices.DeleteFunc(slices.Clone(s.Conditions), func(c policy.Condition) bool { return !isTimeCondition(c) })
 		if s.Effect == policy.Allow || len(timed) == len(s.Conditions) {
 			s.Conditions = timed
 			d.Statements = append(d.Statements, s)
@@ -235,7 +235,7 @@ func (r *reach) assumable(account iam.AccountID) map[iam.ARN]bool {
 		})
 		return entered
 	}
-	for next := enter(r.byItself()); len(next) > 0; next = next[1:] {
+	for next := enter(r.directRoleTest()); len(next) > 0; next = next[1:] {
 		if who, known := authz.ResolveRef(r.view, next[0].Ref()); known {
 			next = append(next, enter(func(role *iam.Role) bool { return r.mightAssume(who, "sts:AssumeRole", role) })...)
 		}
@@ -244,7 +244,7 @@ func (r *reach) assumable(account iam.AccountID) map[iam.ARN]bool {
 }
 
 // directRoleTest returns a function that reports whether the original caller can assume a role without role chaining.
-func (r *reach) byItself() func(*iam.Role) bool {
+func (r *reach) directRoleTest() func(*iam.Role) bool {
 	if r.from.Session != nil && r.from.Role != nil { // it has signed in, and can do so again
 		provider := signedInBy(r.from)
 		return func(role *iam.Role) bool {

@@ -15,13 +15,13 @@ func (g *guard) approvers(*effect.Effect) error { return g.need(onAll("doorward:
 
 // accessRequest authorizes each step in the life of an access request.
 func (g *guard) accessRequest(e *effect.Effect) error {
-	was, is := e.Record.Was.AccessRequest, e.Record.Is.AccessRequest
-	own := g.Caller.isUser(e.Who, g.View) && !g.Caller.isNarrowed()
+	was, is := e.Record.Before.AccessRequest, e.Record.After.AccessRequest
+	own := g.Caller.isUser(e.Subject, g.View) && !g.Caller.isNarrowed()
 	switch {
 	case is == nil: // deleted with its user, or to make room for a new request
-		return allowIf(e.Gone || own && was.Status != iam.RequestPending && !was.Gives(g.Now))
+		return allowIf(e.Deleted || own && was.Status != iam.RequestPending && !was.Gives(g.Now))
 	case was == nil && own && is.Status == iam.RequestPending:
-		return g.needNoDeny(question{permission: "doorward:RequestAccess", on: Target{ARN: targetIn(g.View, e.Who).ARN}})
+		return g.needNoDeny(query{permission: "doorward:RequestAccess", on: Target{ARN: targetIn(g.View, e.Subject).ARN}})
 	case was == nil || !is.Status.Follows(was.Status):
 		return errNoRule
 	case is.Status == iam.RequestWithdrawn:
@@ -39,7 +39,7 @@ func (g *guard) accessRequest(e *effect.Effect) error {
 		latest := Earlier(was.Until, until)
 		return allowIf(Earlier(is.Ends, latest) == is.Ends)
 	case iam.RequestEnded:
-		return g.needNoDeny(question{permission: "iam:DeleteUserPolicy", on: targetIn(g.View, e.Who)})
+		return g.needNoDeny(query{permission: "iam:DeleteUserPolicy", on: targetIn(g.View, e.Subject)})
 	}
 	return nil
 }
@@ -50,20 +50,20 @@ func (g *guard) belongsToRequest(e *effect.Effect) bool {
 	if g.decided == nil {
 		g.decided = map[iam.UniqueID][]*effect.Record{}
 		for _, other := range g.effects {
-			if r := other.Record; r.Was.AccessRequest != nil && r.Is.AccessRequest != nil {
-				g.decided[other.ID] = append(g.decided[other.ID], r)
+			if r := other.Record; r.Before.AccessRequest != nil && r.After.AccessRequest != nil {
+				g.decided[other.SubjectID] = append(g.decided[other.SubjectID], r)
 			}
 		}
 	}
-	p := iam.InlinePolicy{Name: e.Name, Document: cmp.Or(e.New, e.Old)}
-	return g.revokesAgain(e, p) || slices.ContainsFunc(g.decided[e.ID], func(r *effect.Record) bool {
-		switch status := r.Is.AccessRequest.Status; {
-		case status == iam.RequestApproved && e.Was == 0:
-			return slices.Contains(grant.Policies(r.Is.AccessRequest), p)
-		case status == iam.RequestApproved && e.Is == 0:
+	p := iam.InlinePolicy{Name: e.Name, Document: cmp.Or(e.NewValue, e.OldValue)}
+	return g.revokesAgain(e, p) || slices.ContainsFunc(g.decided[e.SubjectID], func(r *effect.Record) bool {
+		switch status := r.After.AccessRequest.Status; {
+		case status == iam.RequestApproved && e.OldExpiry == 0:
+			return slices.Contains(grant.Policies(r.After.AccessRequest), p)
+		case status == iam.RequestApproved && e.NewExpiry == 0:
 			return grant.IsExpired(p, g.Now)
-		case status == iam.RequestEnded && e.Is == 0:
-			unedited, _ := grant.Held(e.Record.Was.User, r.Was.AccessRequest)
+		case status == iam.RequestEnded && e.NewExpiry == 0:
+			unedited, _ := grant.Held(e.Record.Before.User, r.Before.AccessRequest)
 			return slices.Contains(unedited, p)
 		}
 		return false
@@ -74,35 +74,35 @@ func (g *guard) belongsToRequest(e *effect.Effect) bool {
 // the caller is allowed to revoke that request. The request's record does not change.
 func (g *guard) revokesAgain(e *effect.Effect, p iam.InlinePolicy) bool {
 	id, owned := grant.RequestID(p.Name)
-	if !owned || e.Is != 0 || e.Record.Was.User == nil {
+	if !owned || e.NewExpiry != 0 || e.Record.Before.User == nil {
 		return false
 	}
-	r, ok := g.View.AccessRequest(e.Who.Account, (&iam.AccessRequest{UserID: e.ID, ID: id}).Key())
+	r, ok := g.View.AccessRequest(e.Subject.Account, (&iam.AccessRequest{UserID: e.SubjectID, ID: id}).Key())
 	if !ok || r.Status != iam.RequestEnded {
 		return false
 	}
-	if unedited, _ := grant.Held(e.Record.Was.User, r); !slices.Contains(unedited, p) {
+	if unedited, _ := grant.Held(e.Record.Before.User, r); !slices.Contains(unedited, p) {
 		return false
 	}
-	if own := g.Caller.isUser(e.Who, g.View) && !g.Caller.isNarrowed(); !own {
+	if own := g.Caller.isUser(e.Subject, g.View) && !g.Caller.isNarrowed(); !own {
 		if _, err := g.MayDecide(r); err != nil {
 			return false
 		}
 	}
-	return g.needNoDeny(question{permission: "iam:DeleteUserPolicy", on: targetIn(g.View, e.Who)}) == nil
+	return g.needNoDeny(query{permission: "iam:DeleteUserPolicy", on: targetIn(g.View, e.Subject)}) == nil
 }
 
 // MayDecide returns until when the caller may approve an access request (zero: no expiration), or why the caller may not.
 // The caller must be allowed iam:PutUserPolicy on the requester, or be an approver of the bucket or folder. No user decides their
 // own request, whatever role they have assumed.
 func (c *Request) MayDecide(r *iam.AccessRequest) (until iam.Time, err error) {
-	if c.IsBehind(r.Of()) {
+	if c.IsOriginalCaller(r.Of()) {
 		return 0, iam.Errorf(iam.AccessDenied, "You cannot approve or deny your own access request. Ask another approver.")
 	}
-	put := question{permission: "iam:PutUserPolicy", on: targetIn(c.View, r.Of())}
+	put := query{permission: "iam:PutUserPolicy", on: targetIn(c.View, r.Of())}
 	administers := c.decide(&put).Allowed()
 	if administers {
-		until = c.Until(c.Lasts(c.Caller.Identity, nil, 0, func(at iam.Time) bool { return c.at(at).decide(&put).Allowed() }))
+		until = c.Until(c.AllowedUntil(c.Caller.Identity, nil, 0, func(at iam.Time) bool { return c.at(at).decide(&put).Allowed() }))
 	}
 	expires, named := iam.Time(0), false
 	if !administers || until != 0 {
@@ -111,7 +111,7 @@ func (c *Request) MayDecide(r *iam.AccessRequest) (until iam.Time, err error) {
 	if !administers && !named {
 		return 0, iam.Errorf(iam.NoSuchEntity, "The access request %s does not exist or is not visible to you.", r.ID)
 	}
-	if err := c.needNoDeny(question{permission: "doorward:ApproveAccess", on: put.on}); err != nil {
+	if err := c.needNoDeny(query{permission: "doorward:ApproveAccess", on: put.on}); err != nil {
 		return 0, err
 	}
 	switch {

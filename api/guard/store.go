@@ -19,17 +19,17 @@ func (g *guard) isBeingDeleted(id iam.AccountID) bool {
 
 // account authorizes an effect on the record of an account that is not deleted.
 func (g *guard) account(e *effect.Effect) error {
-	update := onAccount("doorward:UpdateAccount", g.View, e.Who.Account)
+	update := onAccount("doorward:UpdateAccount", g.View, e.Subject.Account)
 	switch {
-	case e.Born:
+	case e.Created:
 		return g.need(onAll("doorward:CreateAccount"))
-	case e.What == effect.Alias && e.Who.Account == g.Caller.Account:
+	case e.Aspect == effect.Alias && e.Subject.Account == g.Caller.Account:
 		return g.alias(e)
-	case e.What == effect.Alias:
-		return cmp.Or(g.need(onAccount("doorward:EnterAccount", g.View, e.Who.Account)), g.alias(e))
-	case e.What == effect.Works && e.Shorter():
-		return g.need(update, onAccount("doorward:DeleteAccount", g.View, e.Who.Account))
-	case e.What == effect.Works, e.What == effect.Details:
+	case e.Aspect == effect.Alias:
+		return cmp.Or(g.need(onAccount("doorward:EnterAccount", g.View, e.Subject.Account)), g.alias(e))
+	case e.Aspect == effect.Enabled && e.Shortens():
+		return g.need(update, onAccount("doorward:DeleteAccount", g.View, e.Subject.Account))
+	case e.Aspect == effect.Enabled, e.Aspect == effect.Details:
 		return g.need(update)
 	}
 	return errNoRule
@@ -37,9 +37,9 @@ func (g *guard) account(e *effect.Effect) error {
 
 func (g *guard) alias(e *effect.Effect) error {
 	switch {
-	case e.What != effect.Alias:
+	case e.Aspect != effect.Alias:
 		return errNoRule
-	case e.Is == 0:
+	case e.NewExpiry == 0:
 		return g.need(onAll("iam:DeleteAccountAlias"))
 	}
 	return g.need(onAll("iam:CreateAccountAlias"))
@@ -49,7 +49,7 @@ func (g *guard) settings(*effect.Effect) error { return g.need(onAll("doorward:U
 
 // flag allows only the removal of the shared-buckets flag.
 func (g *guard) flag(e *effect.Effect) error {
-	if !e.Record.Deletes() || *e.Record.Was.Flag != iam.FlagSharedBuckets {
+	if !e.Record.Deletes() || *e.Record.Before.Flag != iam.FlagSharedBuckets {
 		return errNoRule
 	}
 	return g.need(onAll("doorward:AssignBucket"))
@@ -58,7 +58,7 @@ func (g *guard) flag(e *effect.Effect) error {
 // joinToken authorizes the creation or deletion of a join token. A node can change everything, so its token is as powerful as any key.
 func (g *guard) joinToken(e *effect.Effect) error {
 	create, remove := onAll("doorward:CreateJoinToken"), onAll("doorward:DeleteJoinToken")
-	switch was, is := e.Record.Was.Enrolment, e.Record.Is.Enrolment; {
+	switch was, is := e.Record.Before.Enrolment, e.Record.After.Enrolment; {
 	case was == nil && is.Kind == iam.MemberSidecar:
 		return g.need(create)
 	case was == nil:
@@ -75,27 +75,27 @@ func (g *guard) joinToken(e *effect.Effect) error {
 func (g *guard) limits(e *effect.Effect) error {
 	const permission = "doorward:SetLimits"
 	removed := e.Record.Deletes()
-	switch e.Who.Kind {
+	switch e.Subject.Kind {
 	case iam.KindRoot:
-		if e.Born {
+		if e.Created {
 			return g.need(onAll("doorward:CreateAccount"))
 		}
-		return g.need(onAccount("doorward:UpdateAccount", g.View, e.Who.Account))
+		return g.need(onAccount("doorward:UpdateAccount", g.View, e.Subject.Account))
 	case iam.KindBucket:
-		_, recorded := g.After.Bucket(e.Who.Name)
+		_, recorded := g.After.Bucket(e.Subject.Name)
 		if removed && !recorded && g.Basis.has(CreateBucket|DeleteBucket) {
 			return nil
 		}
-		if !g.seesBucket(e.Who.Name) {
-			return iam.Errorf(iam.NoSuchEntity, "The store has no record of bucket %s.", e.Who.Name)
+		if !g.seesBucket(e.Subject.Name) {
+			return iam.Errorf(iam.NoSuchEntity, "The store has no record of bucket %s.", e.Subject.Name)
 		}
-		return g.need(question{permission: permission, on: bucketTarget(e.Who.Name)})
+		return g.need(query{permission: permission, on: bucketTarget(e.Subject.Name)})
 	}
 	user, found := g.limitedUser(e)
 	switch {
 	case !found:
 		return iam.Errorf(iam.NoSuchEntity, "The user with these limits is deleted, or in another account. Change its limits in that account.")
-	case removed && e.Gone:
+	case removed && e.Deleted:
 		return nil
 	}
 	return g.need(g.onOwner(permission, user)...)
@@ -111,13 +111,13 @@ func (g *guard) seesBucket(name string) bool {
 
 // limitedUser finds the user of the caller's account whose limits an effect changes.
 func (g *guard) limitedUser(e *effect.Effect) (iam.Ref, bool) {
-	if e.Who.Kind == iam.KindUser {
-		return e.Who, e.Who.Account == g.Caller.Account
+	if e.Subject.Kind == iam.KindUser {
+		return e.Subject, e.Subject.Account == g.Caller.Account
 	}
 	if g.limited == nil {
 		g.limited = map[string]iam.Ref{}
 		for _, other := range g.effects {
-			if l := cmp.Or(other.Record.Is.Limited, other.Record.Was.Limited); l != nil {
+			if l := cmp.Or(other.Record.After.Limited, other.Record.Before.Limited); l != nil {
 				g.limited[iam.Fold(l.Name)] = iam.Ref{}
 			}
 		}
@@ -128,6 +128,6 @@ func (g *guard) limitedUser(e *effect.Effect) (iam.Ref, bool) {
 			}
 		}
 	}
-	user := g.limited[iam.Fold(cmp.Or(e.Record.Is.Limited, e.Record.Was.Limited).Name)]
+	user := g.limited[iam.Fold(cmp.Or(e.Record.After.Limited, e.Record.Before.Limited).Name)]
 	return user, user.Kind != 0
 }

@@ -13,7 +13,7 @@ import (
 // Until returns when a permission with the given expiration expires for this caller; zero means never. No role session outlives the
 // permission to assume the role, and no session that an LDAP user starts outlives the user's own session.
 func (c *Request) Until(expires iam.Time) iam.Time {
-	until := Earlier(expires, c.lease(c.Caller.Identity))
+	until := Earlier(expires, c.assumableUntil(c.Caller.Identity))
 	if s := c.Caller.Session; s != nil && s.Entry() != "" {
 		return Earlier(until, s.Expires)
 	}
@@ -21,7 +21,7 @@ func (c *Request) Until(expires iam.Time) iam.Time {
 }
 
 // expiryCheck detects access that the original caller would retain after an expiration.
-type outlasting struct {
+type expiryCheck struct {
 	*Request
 	person
 	end    iam.Time // of the permission for the call; zero if none
@@ -32,12 +32,12 @@ type outlasting struct {
 
 // checkExpiryEscape denies a command by which the original caller would retain access after its permission or its access key expires.
 // The administrator who set that expiration intended the access to stop then. after is the view after the command.
-func (c *Request) keepEnds(effects []effect.Effect, after *state.View, until iam.Time) error {
+func (c *Request) checkExpiryEscape(effects []effect.Effect, after *state.View, until iam.Time) error {
 	if c.Caller.KeyID == "" {
 		return nil
 	}
-	p := c.behind()
-	o := outlasting{Request: c, person: p, end: Earlier(until, c.lease(c.Signer)), keyEnd: p.keyEnds()}
+	p := c.originalCaller()
+	o := expiryCheck{Request: c, person: p, end: Earlier(until, c.assumableUntil(c.Signer)), keyEnd: p.keyExpiry()}
 	if o.end == 0 && o.keyEnd == 0 {
 		return nil
 	}
@@ -52,17 +52,17 @@ func (c *Request) keepEnds(effects []effect.Effect, after *state.View, until iam
 	return nil
 }
 
-func (o *outlasting) check(e *effect.Effect) error {
+func (o *expiryCheck) check(e *effect.Effect) error {
 	switch {
-	case o.keyEnd != 0 && o.renews(e):
+	case o.keyEnd != 0 && o.renewsCredential(e):
 		return iam.Errorf(iam.AccessDenied,
 			"Your access key expires at %s, so you cannot use it to get anything that lasts longer. Choose that expiration or an earlier one, or ask an administrator.", o.keyEnd.ISO())
-	case o.end == 0 || IsCredential(e.What):
+	case o.end == 0 || IsCredential(e.Aspect):
 		return nil
-	case o.frees(e):
+	case o.removesDeny(e):
 		return iam.Errorf(iam.AccessDenied,
 			"Your permission for this expires at %s, so you cannot remove a Deny that applies to you: the access that you gain would outlast your permission. Ask an administrator.", o.end.ISO())
-	case o.keeps(e):
+	case o.outlivesGrant(e):
 		return iam.Errorf(iam.AccessDenied,
 			"Your permission for this expires at %s, so you cannot grant yourself anything that lasts longer. Choose that expiration or an earlier one, or ask an administrator.", o.end.ISO())
 	}
@@ -70,34 +70,34 @@ func (o *outlasting) check(e *effect.Effect) error {
 }
 
 // renewsCredential reports whether the original caller creates, extends or replaces a credential that outlasts its access key.
-func (o *outlasting) renews(e *effect.Effect) bool {
-	if e.What == effect.Token {
-		return e.New != ""
+func (o *expiryCheck) renewsCredential(e *effect.Effect) bool {
+	if e.Aspect == effect.SCIMToken {
+		return e.NewValue != ""
 	}
-	return IsCredential(e.What) && e.What != effect.Session && SameOwner(e.Who, o.user()) && e.Is > o.keyEnd && (e.Longer() || e.New != e.Old)
+	return IsCredential(e.Aspect) && e.Aspect != effect.Session && SameOwner(e.Subject, o.user()) && e.NewExpiry > o.keyEnd && (e.Extends() || e.NewValue != e.OldValue)
 }
 
 // removesDeny reports whether an effect removes a Deny from the original caller. A policy's Deny still applies after the policy
 // expires.
-func (o *outlasting) frees(e *effect.Effect) bool {
-	switch e.What {
+func (o *expiryCheck) removesDeny(e *effect.Effect) bool {
+	switch e.Aspect {
 	case effect.Attached:
-		return e.Is == 0 && o.denies(o.before.document(iam.ARN(e.Name))) && o.before.has(e.Who)
+		return e.NewExpiry == 0 && o.denies(o.before.document(iam.ARN(e.Name))) && o.before.has(e.Subject)
 	case effect.Inline:
-		return o.denies(e.Old) && o.before.has(e.Who)
+		return o.denies(e.OldValue) && o.before.has(e.Subject)
 	case effect.Document:
-		return o.denies(e.Old) && o.held(e)
+		return o.denies(e.OldValue) && o.holdsPolicy(e)
 	case effect.Member:
-		return e.Is == 0 && o.before.has(e.Who) && o.groupDenies(e)
+		return e.NewExpiry == 0 && o.before.has(e.Subject) && o.groupDenies(e)
 	case effect.Trust:
-		return e.Who.Kind == iam.KindBucket && slices.ContainsFunc(o.lost(policy.Resource, e.Old, e.New), func(s policy.Statement) bool {
-			return s.Effect == policy.Deny && o.names(s, e.Who.Account)
+		return e.Subject.Kind == iam.KindBucket && slices.ContainsFunc(o.removedStatements(policy.Resource, e.OldValue, e.NewValue), func(s policy.Statement) bool {
+			return s.Effect == policy.Deny && o.namesCaller(s, e.Subject.Account)
 		})
 	}
 	return false
 }
 
-func (o *outlasting) denies(document string) bool {
+func (o *expiryCheck) denies(document string) bool {
 	return document != "" && o.Parse(policy.Identity, document).Denies()
 }
 
@@ -110,15 +110,15 @@ func (r *reach) document(arn iam.ARN) string {
 	return p.DefaultDocument()
 }
 
-func (o *outlasting) groupDenies(e *effect.Effect) bool {
-	g, ok := o.before.view.Group(e.Who.Account, e.Name)
+func (o *expiryCheck) groupDenies(e *effect.Effect) bool {
+	g, ok := o.before.view.Group(e.Subject.Account, e.Name)
 	return ok && (slices.ContainsFunc(iam.NamesUntil(g.Attached, g.AttachedUntil), func(arn iam.ARN) bool { return o.denies(o.before.document(arn)) }) ||
 		slices.ContainsFunc(g.Inline, func(p iam.InlinePolicy) bool { return o.denies(p.Document) }))
 }
 
 // holdsPolicy reports whether the original caller has a managed policy, attached or as a permissions boundary.
-func (o *outlasting) held(e *effect.Effect) bool {
-	p, ok := o.after.view.PolicyNamed(e.Who.Account, e.Who.Name)
+func (o *expiryCheck) holdsPolicy(e *effect.Effect) bool {
+	p, ok := o.after.view.PolicyNamed(e.Subject.Account, e.Subject.Name)
 	if !ok {
 		return false
 	}
@@ -137,50 +137,50 @@ func (o *outlasting) held(e *effect.Effect) bool {
 
 // outlivesGrant reports whether an effect grants the original caller something beyond the expiration. An aspect that is not known to
 // be harmless counts as a grant.
-func (o *outlasting) keeps(e *effect.Effect) bool {
-	switch e.What {
-	case effect.Exists, effect.Origin, effect.Version, effect.Pushed, effect.Kept:
+func (o *expiryCheck) outlivesGrant(e *effect.Effect) bool {
+	switch e.Aspect {
+	case effect.Exists, effect.Origin, effect.Version, effect.SCIMAttributes, effect.StoreRecord:
 		return false
-	case effect.Token: // any holder of the token can provision, not only the original caller
-		return e.New != ""
+	case effect.SCIMToken: // any holder of the token can provision, not only the original caller
+		return e.NewValue != ""
 	case effect.Request: // an access request grants nothing yet
-		return e.Who.Kind == iam.KindBucket && o.isApprover(e)
+		return e.Subject.Kind == iam.KindBucket && o.isApprover(e)
 	case effect.Document:
-		return o.outlasts(e.New) && o.held(e)
+		return o.outlasts(e.NewValue) && o.holdsPolicy(e)
 	case effect.Trust:
-		if e.Who.Kind == iam.KindBucket {
-			return slices.ContainsFunc(o.lost(policy.Resource, e.New, e.Old), func(s policy.Statement) bool {
-				return s.Effect == policy.Allow && o.outlastsAlone(s) && o.names(s, e.Who.Account)
+		if e.Subject.Kind == iam.KindBucket {
+			return slices.ContainsFunc(o.removedStatements(policy.Resource, e.NewValue, e.OldValue), func(s policy.Statement) bool {
+				return s.Effect == policy.Allow && o.outlastsAlone(s) && o.namesCaller(s, e.Subject.Account)
 			})
 		}
-		return o.after.has(e.Who) && !o.before.has(e.Who)
-	case effect.Boundary, effect.Role, effect.Tag, effect.Place, effect.Details:
-		return (e.What != effect.Details || e.Who.Kind == iam.KindUser) && !e.Gone && o.after.has(e.Who)
+		return o.after.has(e.Subject) && !o.before.has(e.Subject)
+	case effect.Boundary, effect.Role, effect.Tag, effect.ARN, effect.Details:
+		return (e.Aspect != effect.Details || e.Subject.Kind == iam.KindUser) && !e.Deleted && o.after.has(e.Subject)
 	case effect.Inline:
-		return e.Is > o.end && o.outlasts(e.New) && o.after.has(e.Who)
+		return e.NewExpiry > o.end && o.outlasts(e.NewValue) && o.after.has(e.Subject)
 	}
-	return e.Longer() && e.Is > o.end && o.after.has(e.Who)
+	return e.Extends() && e.NewExpiry > o.end && o.after.has(e.Subject)
 }
 
 // isApprover reports whether the original caller becomes an approver, as a user or through a group or role.
-func (o *outlasting) isApprover(e *effect.Effect) bool {
-	before, own := strings.Fields(e.Old), o.after.ids(e.Who.Account)
-	return slices.ContainsFunc(strings.Fields(e.New), func(id string) bool { return own[iam.UniqueID(id)] && !slices.Contains(before, id) })
+func (o *expiryCheck) isApprover(e *effect.Effect) bool {
+	before, own := strings.Fields(e.OldValue), o.after.ids(e.Subject.Account)
+	return slices.ContainsFunc(strings.Fields(e.NewValue), func(id string) bool { return own[iam.UniqueID(id)] && !slices.Contains(before, id) })
 }
 
 // outlasts reports whether a policy may allow something after the expiration.
-func (o *outlasting) outlasts(document string) bool {
+func (o *expiryCheck) outlasts(document string) bool {
 	expires := policy.Ends(document)
 	return expires == "" || expires > o.end.ISO()
 }
 
-func (o *outlasting) outlastsAlone(s policy.Statement) bool {
+func (o *expiryCheck) outlastsAlone(s policy.Statement) bool {
 	expires := policy.Expires(&policy.Document{Statements: []policy.Statement{s}})
 	return expires == "" || expires > o.end.ISO()
 }
 
 // removedStatements returns the statements of the document from that the document to does not have.
-func (o *outlasting) lost(kind policy.Kind, from, to string) (all []policy.Statement) {
+func (o *expiryCheck) removedStatements(kind policy.Kind, from, to string) (all []policy.Statement) {
 	if from == "" {
 		return nil
 	}
@@ -201,7 +201,7 @@ func (o *outlasting) lost(kind policy.Kind, from, to string) (all []policy.State
 
 // namesCaller reports whether a statement of a bucket policy applies to the original caller specifically, not to all principals alike.
 // A statement for the bucket's own account grants nothing beyond the users' policies.
-func (o *outlasting) names(s policy.Statement, owner iam.AccountID) bool {
+func (o *expiryCheck) namesCaller(s policy.Statement, owner iam.AccountID) bool {
 	if s.Principals.Not || s.Unknown != nil {
 		return true
 	}
@@ -224,7 +224,7 @@ func (o *outlasting) names(s policy.Statement, owner iam.AccountID) bool {
 }
 
 // isNamed reports whether an ARN names the original caller's user, a role that it can assume, or a session of such a role.
-func (o *outlasting) isNamed(arn iam.ARN) bool {
+func (o *expiryCheck) isNamed(arn iam.ARN) bool {
 	kind, name, _ := strings.Cut(arn.Resource(), "/")
 	switch kind {
 	case "user":

@@ -15,7 +15,7 @@ import (
 
 // createsBucket reports whether a change records a new bucket. Otherwise a new record is that of a bucket which the S3 server
 // already had: the operator assigned the bucket, or set its policy.
-func (s *sight) createsBucket(e *iam.HistoryEntry, r *iam.Changed) bool {
+func (s *viewer) createsBucket(e *iam.HistoryEntry, r *iam.Changed) bool {
 	b, first := r.Is.Bucket, s.View.Store().Account
 	if b == nil || r.Was.Delete == nil {
 		return false
@@ -26,13 +26,13 @@ func (s *sight) createsBucket(e *iam.HistoryEntry, r *iam.Changed) bool {
 	return b.Account == first && b.Policy == "" && describe(e).Action != "AssignBucket" // as a sidecar reports it
 }
 
-func (s *sight) createsAnyBucket(e *iam.HistoryEntry) bool {
+func (s *viewer) createsAnyBucket(e *iam.HistoryEntry) bool {
 	return slices.ContainsFunc(e.Changed, func(r iam.Changed) bool { return s.createsBucket(e, &r) })
 }
 
 // withUnrecordedBuckets replaces the missing side of removed or added bucket records by a bucket of the first account, for
 // changes that neither delete nor create the bucket itself.
-func (s *sight) withUnrecordedBuckets(changed []iam.Changed, removed, added bool) []iam.Changed {
+func (s *viewer) withUnrecordedBuckets(changed []iam.Changed, removed, added bool) []iam.Changed {
 	changed = slices.Clone(changed)
 	unrecorded := func(b *iam.Bucket) iam.Change {
 		return iam.Change{Bucket: &iam.Bucket{Name: b.Name, Account: s.View.Store().Account}}
@@ -49,7 +49,7 @@ func (s *sight) withUnrecordedBuckets(changed []iam.Changed, removed, added bool
 }
 
 // ownerName returns the account of a bucket, or a placeholder if the caller is not allowed to see it.
-func (s *sight) ownerName(b *iam.Bucket) string {
+func (s *viewer) ownerName(b *iam.Bucket) string {
 	if b.Account != s.Caller.Account && !s.Operator() {
 		return string(otherAccount)
 	}
@@ -76,14 +76,14 @@ func blockOf(b *iam.Bucket) string {
 
 // planBucket returns the bucket to restore, with the statement for the public access blocks that will apply. The bucket's own
 // block changes only when a change of that block is undone, never by a restore from a backup.
-func (u *undoing) bucket(t *target) (iam.Change, error) {
+func (u *undoer) planBucket(t *target) (iam.Change, error) {
 	b := entity.Bucket{Bucket: *t.to.Bucket}
 	own, block := entity.OwnPolicy(b.Policy)
 	switch {
 	case t.now.Bucket != nil && len(u.chosen) == 0:
 		_, block = entity.OwnPolicy(t.now.Bucket.Policy)
-	case t.now.Bucket == nil && !slices.Contains(u.stays, onlyTheRecord):
-		u.stays = append(u.stays, onlyTheRecord)
+	case t.now.Bucket == nil && !slices.Contains(u.notes, bucketRestoreNote):
+		u.notes = append(u.notes, bucketRestoreNote)
 	}
 	var err error
 	if t.now.Bucket == nil || own != ownPolicy(t.now.Bucket) {
@@ -93,4 +93,4 @@ func (u *undoing) bucket(t *target) (iam.Change, error) {
 	return iam.Change{Bucket: &b.Bucket}, err
 }
 
-const onlyTheRecord = "Only the owner and the policy of a bucket are restored. A bucket or objects that were deleted from the S3 server stay deleted."
+const bucketRestoreNote = "Only the owner and the policy of a bucket are restored. A bucket or objects that were deleted from the S3 server stay deleted."

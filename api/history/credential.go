@@ -21,23 +21,23 @@ type ownerDeletion struct {
 
 // credentials are the access keys and service accounts of a change that is being undone.
 type credentials struct {
-	*undoing
+	*undoer
 	entry *iam.HistoryEntry
 	call  string // the id of its request, or else its own
 
 	keys            map[iam.AccessKeyID]*iam.Changed
 	serviceAccounts map[iam.AccessKeyID]*iam.ServiceAccount // as they were
 	users           map[iam.Ref]iam.UniqueID                // as they are after the change
-	freed           map[place]bool                          // the names of deleted and renamed users
+	freed           map[recordKey]bool                      // the names of deleted and renamed users
 	movedPassword   map[iam.UniqueID]bool                   // renamed users whose password is still the one that moved to the new name
 }
 
 // credentialsIn indexes a change, before its records are undone.
-func (u *undoing) credentialsIn(e *iam.HistoryEntry) *credentials {
+func (u *undoer) credentialsIn(e *iam.HistoryEntry) *credentials {
 	c := &credentials{
-		undoing: u, entry: e, call: cmp.Or(describe(e).Request, idOf(e)),
+		undoer: u, entry: e, call: cmp.Or(describe(e).Request, idOf(e)),
 		keys: map[iam.AccessKeyID]*iam.Changed{}, serviceAccounts: map[iam.AccessKeyID]*iam.ServiceAccount{},
-		users: map[iam.Ref]iam.UniqueID{}, freed: map[place]bool{}, movedPassword: map[iam.UniqueID]bool{},
+		users: map[iam.Ref]iam.UniqueID{}, freed: map[recordKey]bool{}, movedPassword: map[iam.UniqueID]bool{},
 	}
 	remaining := map[iam.UniqueID]bool{}
 	for i := range e.Changed {
@@ -52,10 +52,10 @@ func (u *undoing) credentialsIn(e *iam.HistoryEntry) *credentials {
 		case r.Was.ServiceAccount != nil:
 			c.serviceAccounts[r.Was.ServiceAccount.Key] = r.Was.ServiceAccount
 		case r.Is.AccessKey != nil && r.Is.AccessKey.Password:
-			t := u.targetAt(placeOf(r.Is))
+			t := u.targetAt(recordKeyOf(r.Is))
 			c.movedPassword[c.users[r.Is.AccessKey.Owner]] = t.to.Delete == nil && !t.retiredSecret
 		case r.Is.Delete != nil && r.Was.User != nil:
-			c.freed[placeOf(r.Is)] = true
+			c.freed[recordKeyOf(r.Is)] = true
 			u.deleted[ownerDeletion{c.call, string(r.Was.User.ID)}] = !remaining[r.Was.User.ID]
 		case r.Is.Delete != nil && r.Was.Account != nil:
 			u.deleted[ownerDeletion{c.call, string(r.Was.Account.ID)}] = true
@@ -66,7 +66,7 @@ func (u *undoing) credentialsIn(e *iam.HistoryEntry) *credentials {
 
 // skipReason returns why a credential is not restored although its change is undone, or "" if it is. A credential that was changed
 // again is not restored along with something else, and a credential that its user changed is restored only by that user.
-func (c *credentials) keep(r *iam.Changed, t *target) string {
+func (c *credentials) skipReason(r *iam.Changed, t *target) string {
 	k, sa := r.Was.AccessKey, r.Was.ServiceAccount
 	if k == nil && sa == nil || t.to.Delete == nil && r.Is.Delete != nil {
 		return ""
@@ -89,50 +89,50 @@ func (c *credentials) keep(r *iam.Changed, t *target) string {
 		id, parent = k.ID, k.Owner
 	}
 	actor, key := c.entry.Actor, c.keys[id]
-	later := c.later[place{iam.TableAccessKeys, "", string(id)}] // service accounts have an access key record too
-	byUser := actor.Account() == parent.Account && iam.Fold(entity.UserOf(actor)) == iam.Fold(parent.Name) && !c.freed[place{iam.TableUsers, parent.Account, iam.Fold(parent.Name)}]
+	later := c.later[recordKey{iam.TableAccessKeys, "", string(id)}] // service accounts have an access key record too
+	byUser := actor.Account() == parent.Account && iam.Fold(entity.UserOf(actor)) == iam.Fold(parent.Name) && !c.freed[recordKey{iam.TableUsers, parent.Account, iam.Fold(parent.Name)}]
 	switch {
 	case sa != nil && sa.IsLink() && key != nil && c.revokes(key):
-		return stays(what, id, "it belongs to a link, and a revoked link cannot be restored.")
+		return formatSkipReason(what, id, "it belongs to a link, and a revoked link cannot be restored.")
 	case len(later) > 0:
-		return stays(what, id, fmt.Sprintf("it was changed separately later: see %s.", changes(later)))
-	case key != nil && c.removesSecret(key) && !c.opens(key.Was.AccessKey):
-		return stays(what, id, "its secret was encrypted with an encryption key that the store no longer has.")
+		return formatSkipReason(what, id, fmt.Sprintf("it was changed separately later: see %s.", formatChanges(later)))
+	case key != nil && c.removesSecret(key) && !c.canDecrypt(key.Was.AccessKey):
+		return formatSkipReason(what, id, "its secret was encrypted with an encryption key that the store no longer has.")
 	case byUser && (c.Caller.Account != parent.Account || !c.Caller.Is(parent.Name)):
-		return stays(what, id, fmt.Sprintf("user %s changed or revoked it, and only that user can undo that.", parent.Name))
+		return formatSkipReason(what, id, fmt.Sprintf("user %s changed or revoked it, and only that user can undo that.", parent.Name))
 	}
 	return ""
 }
 
 // noMessage is the skip reason for the key of a service account. Only the service account itself is reported.
-const silent = "-"
+const noMessage = "-"
 
-func stays(what string, id iam.AccessKeyID, why string) string {
+func formatSkipReason(what string, id iam.AccessKeyID, why string) string {
 	if what == "" {
-		return silent
+		return noMessage
 	}
 	return fmt.Sprintf("%s %s is not restored: %s", what, id, why)
 }
 
 // removesSecret reports whether the change of an access key deletes or replaces its secret.
-func (s *sight) removesSecret(key *iam.Changed) bool {
+func (s *viewer) removesSecret(key *iam.Changed) bool {
 	return key.Is.Delete != nil || !s.isSameSecret(key.Was.AccessKey, key.Is.AccessKey)
 }
 
 // revokes reports whether the change of an access key stops its secret from working, at once or earlier than before.
-func (s *sight) revokes(key *iam.Changed) bool {
+func (s *viewer) revokes(key *iam.Changed) bool {
 	was, is := key.Was.AccessKey, key.Is.AccessKey
 	return s.removesSecret(key) || was.Status == iam.Active && is.Status != iam.Active || is.Expires != 0 && (was.Expires == 0 || is.Expires < was.Expires)
 }
 
-func (s *sight) opens(k *iam.AccessKey) bool {
+func (s *viewer) canDecrypt(k *iam.AccessKey) bool {
 	_, err := s.Node.Secrets.OpenSecret(k.ID, k.Secret)
 	return err == nil
 }
 
 // isSameSecret compares two versions of an access key. Their encrypted secrets differ after a rotation of the encryption key.
 // If one cannot be decrypted, the times at which the secrets were set are compared.
-func (s *sight) isSameSecret(a, b *iam.AccessKey) bool {
+func (s *viewer) isSameSecret(a, b *iam.AccessKey) bool {
 	if len(a.Secret) > 0 && bytes.Equal(a.Secret, b.Secret) {
 		return true
 	}
@@ -166,7 +166,7 @@ func scimToken(c *iam.Change) []byte {
 }
 
 // settleSecrets leaves the secrets that do not change as they are stored, and disables the retired secrets that are restored.
-func (u *undoing) settleSecrets() {
+func (u *undoer) settleSecrets() {
 	for _, at := range u.order {
 		t := u.targets[at]
 		disable := t.retiredSecret && !u.enableSecrets
@@ -186,7 +186,7 @@ func (u *undoing) settleSecrets() {
 	}
 }
 
-func (u *undoing) disableKey(t *target) {
+func (u *undoer) disableKey(t *target) {
 	key := *t.to.AccessKey
 	key.Status = iam.Inactive
 	t.to = iam.Change{AccessKey: &key}
@@ -194,7 +194,7 @@ func (u *undoing) disableKey(t *target) {
 		u.noteDisabled("Access key", string(key.ID))
 		return
 	}
-	if of := u.targetAt(place{iam.TableServiceAccounts, "", string(key.ID)}); of.to.ServiceAccount != nil {
+	if of := u.targetAt(recordKey{iam.TableServiceAccounts, "", string(key.ID)}); of.to.ServiceAccount != nil {
 		sa := *of.to.ServiceAccount
 		sa.Status = iam.Inactive
 		of.to, of.owner, of.derived = iam.Change{ServiceAccount: &sa}, t.owner, false
@@ -202,7 +202,7 @@ func (u *undoing) disableKey(t *target) {
 	u.noteDisabled("Service account", string(key.ID))
 }
 
-func (u *undoing) noteDisabled(what, name string) {
+func (u *undoer) noteDisabled(what, name string) {
 	u.disabled = append(u.disabled, name)
-	u.stays = append(u.stays, fmt.Sprintf("%s %s is restored as disabled: its secret was replaced or deleted, and may have leaked.", what, name))
+	u.notes = append(u.notes, fmt.Sprintf("%s %s is restored as disabled: its secret was replaced or deleted, and may have leaked.", what, name))
 }

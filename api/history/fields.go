@@ -11,7 +11,7 @@ import (
 
 // restorableFields is the allowlist of fields that a backup can change in an existing record.
 // It includes the ID, so that the store rejects the record of a different entity with the same name.
-var fromBackup = map[iam.Table][]string{
+var restorableFields = map[iam.Table][]string{
 	iam.TableUsers:    {"ID", "Name", "Path", "Tags", "POSIX", "Groups", "GroupsUntil", "Attached", "AttachedUntil", "Inline", "Boundary", "Origin"},
 	iam.TableGroups:   {"ID", "Name", "Path", "Attached", "AttachedUntil", "Inline", "Origin"},
 	iam.TableRoles:    {"ID", "Description", "Trust", "Named", "MaxSession", "Tags", "Attached", "AttachedUntil", "Inline", "Boundary", "Origin"},
@@ -21,17 +21,17 @@ var fromBackup = map[iam.Table][]string{
 }
 
 // overlayBackup returns the current record with the restorable fields of the backup's record.
-func asItWas(was, now iam.Change) iam.Change {
+func overlayBackup(was, now iam.Change) iam.Change {
 	to, _ := merge(now, now, now) // a copy
 	for field, value := range recordIn(&was).Fields() {
-		if slices.Contains(fromBackup[now.Table()], field.Name) {
+		if slices.Contains(restorableFields[now.Table()], field.Name) {
 			recordIn(&to).FieldByIndex(field.Index).Set(value)
 		}
 	}
 	switch {
 	case to.User != nil && to.User.Role != "":
 		to.User.Boundary = ""
-		if proof := proofIn(now.User.Tags); !slices.Equal(proof, proofIn(to.User.Tags)) {
+		if proof := identityTags(now.User.Tags); !slices.Equal(proof, identityTags(to.User.Tags)) {
 			to.User.Tags = append(proof, slices.DeleteFunc(slices.Clone(to.User.Tags), iam.Tag.Proves)...)
 		}
 	case to.Role != nil && to.Role.Trust == now.Role.Trust:
@@ -56,6 +56,6 @@ func ownPolicy(b *iam.Bucket) string {
 }
 
 // identityTags returns the tags that record an SSO user's provider and source identity.
-func proofIn(tags []iam.Tag) []iam.Tag {
+func identityTags(tags []iam.Tag) []iam.Tag {
 	return slices.DeleteFunc(slices.Clone(tags), func(t iam.Tag) bool { return !t.Proves() })
 }

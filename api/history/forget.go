@@ -15,17 +15,17 @@ import (
 // Forget erases a deleted user or account from the history on all nodes. It also erases a user's name from the changes that the
 // user made to other records.
 func Forget(c *call.Call, in *v1.ToForget) (*v1.Forgotten, error) {
-	if err := cmp.Or(kept(c), mayTakeBack(c)); err != nil {
+	if err := cmp.Or(checkHistoryEnabled(c), checkUndoSupported(c)); err != nil {
 		return nil, err
 	}
-	f := forgetting{Call: c, of: in.Of, ids: map[iam.UniqueID]bool{}, texts: map[string]bool{}, allIDs: map[iam.UniqueID]bool{}}
+	f := eraser{Call: c, of: in.Of, ids: map[iam.UniqueID]bool{}, texts: map[string]bool{}, allIDs: map[iam.UniqueID]bool{}}
 	kind, name, _ := strings.Cut(in.Of, "/")
 	var err error
 	switch {
 	case kind == "user" && name != "":
-		err = f.user(name)
+		err = f.planUser(name)
 	case kind == "account" && iam.AccountID(name).Valid():
-		err = f.account(iam.AccountID(name))
+		err = f.planAccount(iam.AccountID(name))
 	default:
 		err = iam.Errorf(iam.ValidationError, "%q is not a user or account that can be forgotten. Specify user/NAME, or account/ followed by the ID of a deleted account.", in.Of)
 	}
@@ -37,10 +37,10 @@ func Forget(c *call.Call, in *v1.ToForget) (*v1.Forgotten, error) {
 			return nil, err
 		}
 	}
-	return &v1.Forgotten{Changes: f.changes, Stays: f.stays()}, nil
+	return &v1.Forgotten{Changes: f.changes, Stays: f.describeRemains()}, nil
 }
 
-type forgetting struct {
+type eraser struct {
 	*call.Call
 	of      string
 	ids     map[iam.UniqueID]bool // of all deleted users that had the name
@@ -53,9 +53,9 @@ type forgetting struct {
 }
 
 // forEachEntry calls do for each entry of the history, newest first.
-func (f *forgetting) each(do func(*iam.HistoryEntry)) error {
-	u := undoing{sight: sight{Call: f.Call}}
-	if err := u.current(); err != nil {
+func (f *eraser) forEachEntry(do func(*iam.HistoryEntry)) error {
+	u := undoer{viewer: viewer{Call: f.Call}}
+	if err := u.waitForHistory(); err != nil {
 		return err
 	}
 	for e, err := range f.Node.History.Backward(^iam.Index(0)) {
@@ -70,14 +70,14 @@ func (f *forgetting) each(do func(*iam.HistoryEntry)) error {
 	return nil
 }
 
-func (f *forgetting) account(id iam.AccountID) error {
-	if err := f.Reserved("doorward:DeleteAccount"); err != nil {
+func (f *eraser) planAccount(id iam.AccountID) error {
+	if err := f.CheckReserved("doorward:DeleteAccount"); err != nil {
 		return err
 	}
 	if _, exists := f.View.Account(id); exists || id == f.View.Store().Account {
-		return f.exists()
+		return f.existsError()
 	}
-	err := f.each(func(e *iam.HistoryEntry) {
+	err := f.forEachEntry(func(e *iam.HistoryEntry) {
 		if slices.ContainsFunc(e.Changed, func(r iam.Changed) bool {
 			_, _, name := state.KeyOf(r.Is)
 			return state.AccountOf(&r.Was) == id || state.AccountOf(&r.Is) == id || r.Is.Table() == iam.TableAccounts && name == string(id)
@@ -86,11 +86,11 @@ func (f *forgetting) account(id iam.AccountID) error {
 		}
 	})
 	f.gone = []iam.Forgotten{{Account: id}}
-	return f.found(err)
+	return f.checkFound(err)
 }
 
-func (f *forgetting) user(name string) error {
-	err := f.each(func(e *iam.HistoryEntry) {
+func (f *eraser) planUser(name string) error {
+	err := f.forEachEntry(func(e *iam.HistoryEntry) {
 		for i := range e.Changed {
 			for _, u := range []*iam.User{e.Changed[i].Was.User, e.Changed[i].Is.User} {
 				if u == nil || u.Account != f.Caller.Account {
@@ -114,21 +114,21 @@ func (f *forgetting) user(name string) error {
 		}
 	}
 	if exists && len(f.ids) == 0 { // no deleted user had the same name
-		return f.exists()
+		return f.existsError()
 	}
-	if err := f.each(func(e *iam.HistoryEntry) { f.collect(e, taken) }); err != nil {
+	if err := f.forEachEntry(func(e *iam.HistoryEntry) { f.collect(e, taken) }); err != nil {
 		return err
 	}
 	for text := range f.texts {
 		f.gone = append(f.gone, iam.Forgotten{Account: f.Caller.Account, Digest: iam.DigestOf(text)})
 	}
 	slices.SortFunc(f.gone, func(a, b iam.Forgotten) int { return strings.Compare(a.Digest, b.Digest) })
-	return f.found(nil)
+	return f.checkFound(nil)
 }
 
 // collect gathers the identifiers of the deleted users from an entry. Entries are read newest first, so the deletion of a key,
 // which identifies its owner, is seen before its creation.
-func (f *forgetting) collect(e *iam.HistoryEntry, taken map[string]bool) {
+func (f *eraser) collect(e *iam.HistoryEntry, taken map[string]bool) {
 	about := f.texts[string(e.Actor)]
 	for i := range e.Changed {
 		r := &e.Changed[i]
@@ -136,7 +136,7 @@ func (f *forgetting) collect(e *iam.HistoryEntry, taken map[string]bool) {
 			switch {
 			case c.User != nil && f.ids[c.User.ID]:
 				f.texts[string(c.User.ID)], f.texts[iam.Fold(c.User.LimitsName())], about = true, true, true
-				for _, arn := range actors(c.User) {
+				for _, arn := range actorARNs(c.User) {
 					if !taken[iam.Fold(string(arn))] {
 						f.texts[string(arn)] = true
 					} else {
@@ -158,7 +158,7 @@ func (f *forgetting) collect(e *iam.HistoryEntry, taken map[string]bool) {
 }
 
 // actorARNs returns the ARNs under which a user makes changes: its own and, for an SSO user, that of the role session.
-func actors(u *iam.User) []iam.ARN {
+func actorARNs(u *iam.User) []iam.ARN {
 	all := []iam.ARN{u.ARN()}
 	if role, _, session := u.SignInRole(); role.Name != "" {
 		all = append(all, iam.ARN("arn:aws:sts::"+string(role.Account)+":assumed-role/"+role.Name+"/"+session))
@@ -166,16 +166,16 @@ func actors(u *iam.User) []iam.ARN {
 	return all
 }
 
-func (f *forgetting) note(e *iam.HistoryEntry) {
+func (f *eraser) note(e *iam.HistoryEntry) {
 	f.changes++
 	f.last = max(f.last, e.Time)
 }
 
-func (f *forgetting) exists() error {
+func (f *eraser) existsError() error {
 	return iam.Errorf(iam.DeleteConflict, "%s still exists, possibly under another name. Only a deleted user or account can be forgotten: delete it first.", f.of)
 }
 
-func (f *forgetting) found(err error) error {
+func (f *eraser) checkFound(err error) error {
 	if err == nil && f.changes == 0 {
 		return iam.Errorf(iam.NoSuchEntity, "The history has no changes of %s.", f.of)
 	}
@@ -183,7 +183,7 @@ func (f *forgetting) found(err error) error {
 }
 
 // describeRemains lists the places that still contain the erased data.
-func (f *forgetting) stays() []string {
+func (f *eraser) describeRemains() []string {
 	all := []string{
 		fmt.Sprintf("Backups from before %s still contain %s. Delete them and their copies.", f.last.ISO(), f.of),
 		fmt.Sprintf("The audit log still contains the calls by and about %s, for the retention period audit.keep_days. So does every destination that the log is forwarded to.", f.of),

@@ -11,7 +11,7 @@ import (
 
 // limitsOwner reports whether a record holds limits, and returns their owner. Limits are separate records, and a user's are keyed by
 // its unique ID. If the user is neither among the other records nor in the caller's account, the result has that ID as its name and no account.
-func (s *sight) limited(r *iam.Changed, others []iam.Changed) (who iam.Ref, is bool) {
+func (s *viewer) limitsOwner(r *iam.Changed, others []iam.Changed) (who iam.Ref, is bool) {
 	table, _, name := state.KeyOf(r.Is)
 	if table != iam.TableLimits {
 		return who, false
@@ -43,8 +43,8 @@ func (s *sight) limited(r *iam.Changed, others []iam.Changed) (who iam.Ref, is b
 
 // isOwnLimits reports whether a record holds the limits of the caller's account or of a user or bucket in it. It excludes another
 // tenant's changes to a bucket of the same name.
-func (s *sight) ownLimits(e *iam.HistoryEntry, r *iam.Changed) bool {
-	who, is := s.limited(r, e.Changed)
+func (s *viewer) isOwnLimits(e *iam.HistoryEntry, r *iam.Changed) bool {
+	who, is := s.limitsOwner(r, e.Changed)
 	by := e.Actor.Account()
 	return is && who.Account == s.Caller.Account && (by == s.Caller.Account || by == s.View.Store().Account)
 }

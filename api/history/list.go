@@ -19,10 +19,10 @@ import (
 )
 
 // maxScanned is the maximum number of changes scanned for one response. At that limit, the response has the matches so far and a marker.
-const mostRead = 50_000
+const maxScanned = 50_000
 
 // viewer is the caller's view of the history. Visibility follows the permissions for the audit log.
-type sight struct {
+type viewer struct {
 	*call.Call
 	account bool         // sees the records of the caller's account
 	store   bool         // also sees the store's own records
@@ -32,7 +32,7 @@ type sight struct {
 }
 
 // checkHistoryEnabled rejects calls to a node without a history.
-func kept(c *call.Call) error {
+func checkHistoryEnabled(c *call.Call) error {
 	if c.Node.History == nil {
 		return iam.Errorf(form.NotFound, "This node has no change history.")
 	}
@@ -40,19 +40,19 @@ func kept(c *call.Call) error {
 }
 
 // newViewer determines which changes the caller is allowed to see.
-func see(c *call.Call) (sight, error) {
-	s := sight{Call: c}
-	if err := kept(c); err != nil {
+func newViewer(c *call.Call) (viewer, error) {
+	s := viewer{Call: c}
+	if err := checkHistoryEnabled(c); err != nil {
 		return s, err
 	}
 	const permission = "doorward:ReadAccountAudit"
 	if c.Operator() && !c.Caller.Inside && c.DecideUse("doorward:ReadAudit", call.Target{ARN: "*"}, nil).Allowed() {
 		s.account, s.store = true, true
-		return s, c.Forbidden(permission, "*")
+		return s, c.CheckNoDeny(permission, "*")
 	}
 	if u := c.Caller.User; u != nil && c.Caller.Is(u.Name) && !c.DecideUse(permission, call.Target{ARN: "*"}, nil).Allowed() {
 		s.own = u.ID
-		return s, c.Forbidden(permission, "*")
+		return s, c.CheckNoDeny(permission, "*")
 	}
 	if err := c.Need(permission, call.Target{ARN: "*"}); err != nil {
 		return s, err
@@ -62,7 +62,7 @@ func see(c *call.Call) (sight, error) {
 }
 
 // visibleRecords returns the records of a change that the caller is allowed to see.
-func (s *sight) of(e *iam.HistoryEntry) (seen []iam.Changed) {
+func (s *viewer) visibleRecords(e *iam.HistoryEntry) (seen []iam.Changed) {
 	if !s.account && (e.Actor.Account() != s.Caller.Account || !s.Caller.Is(entity.UserOf(e.Actor))) {
 		return nil
 	}
@@ -74,12 +74,12 @@ func (s *sight) of(e *iam.HistoryEntry) (seen []iam.Changed) {
 		}
 		switch {
 		case !s.account:
-			if r.Owner == s.own && s.serviceAccount(&r) {
+			if r.Owner == s.own && s.isServiceAccount(&r) {
 				seen = append(seen, r)
 			}
-		case account == s.Caller.Account, state.AccountOf(&r.Is) == s.Caller.Account, account == "" && (s.store || s.ownLimits(e, &r) || s.isOwnAlias(&r)):
+		case account == s.Caller.Account, state.AccountOf(&r.Is) == s.Caller.Account, account == "" && (s.store || s.isOwnLimits(e, &r) || s.isOwnAlias(&r)):
 			seen = append(seen, r)
-		case limitsUser(&r):
+		case isUserLimits(&r):
 			limits = append(limits, r)
 		}
 	}
@@ -90,21 +90,21 @@ func (s *sight) of(e *iam.HistoryEntry) (seen []iam.Changed) {
 }
 
 // isOwnAlias reports whether a change affects only the alias of the caller's account. The rest of that record belongs to the operator.
-func (s *sight) isOwnAlias(r *iam.Changed) bool {
+func (s *viewer) isOwnAlias(r *iam.Changed) bool {
 	if r.Was.Account == nil || r.Is.Account == nil || r.Is.Account.ID != s.Caller.Account || r.Was.Account.Alias == r.Is.Account.Alias {
 		return false
 	}
 	was := *r.Was.Account
 	was.Alias = r.Is.Account.Alias
-	return unchanged(iam.Change{Account: &was}, r.Is)
+	return isUnchanged(iam.Change{Account: &was}, r.Is)
 }
 
-func limitsUser(r *iam.Changed) bool {
+func isUserLimits(r *iam.Changed) bool {
 	table, _, name := state.KeyOf(r.Is)
 	return table == iam.TableLimits && strings.HasPrefix(name, iam.LimitsOfUser(""))
 }
 
-func (s *sight) serviceAccount(r *iam.Changed) bool {
+func (s *viewer) isServiceAccount(r *iam.Changed) bool {
 	return r.Was.ServiceAccount != nil || r.Was.AccessKey != nil && r.Was.AccessKey.Owner.Kind == iam.KindServiceAccount
 }
 
@@ -132,7 +132,7 @@ func describe(e *iam.HistoryEntry) v1.PastChange {
 const otherAccount iam.ARN = "another account"
 
 // describe is [describe] without the names of other tenants' principals, who can change a bucket if its policy allows them to.
-func (s *sight) describe(e *iam.HistoryEntry) v1.PastChange {
+func (s *viewer) describe(e *iam.HistoryEntry) v1.PastChange {
 	x := describe(e)
 	if by := x.Caller.Account(); by.Valid() && by != s.Caller.Account && by != s.View.Store().Account {
 		x.Caller = otherAccount
@@ -142,19 +142,19 @@ func (s *sight) describe(e *iam.HistoryEntry) v1.PastChange {
 
 // List returns changes, newest first.
 func List(c *call.Call) (*v1.History, error) {
-	s, err := see(c)
+	s, err := newViewer(c)
 	if err != nil {
 		return nil, err
 	}
-	from, to, err := span(c)
+	from, to, err := parseTimeRange(c)
 	if err != nil {
 		return nil, err
 	}
-	before, skip, err := beginning(c)
+	before, skip, err := parseStart(c)
 	if err != nil {
 		return nil, err
 	}
-	about, err := subject(c)
+	about, err := parseSubject(c)
 	if err != nil {
 		return nil, err
 	}
@@ -168,12 +168,12 @@ func List(c *call.Call) (*v1.History, error) {
 			return answer, nil
 		case e.Index+1 == before && e.Command >= skip || e.Time > to:
 			continue
-		case len(answer.Changes) == limit || read == mostRead:
+		case len(answer.Changes) == limit || read == maxScanned:
 			answer.Marker = fmt.Sprintf("%d.%d", e.Index, e.Command+1)
 			return answer, nil
 		}
 		read++
-		if seen := s.of(&e); len(seen) > 0 && s.wants(&e, seen, about) {
+		if seen := s.visibleRecords(&e); len(seen) > 0 && s.matchesFilters(&e, seen, about) {
 			x := s.describe(&e)
 			x.Effects, x.More = s.effectsOf(s.withUnrecordedBuckets(seen, x.Action == "Undo", !s.createsAnyBucket(&e)))
 			answer.Changes = append(answer.Changes, x)
@@ -189,7 +189,7 @@ func List(c *call.Call) (*v1.History, error) {
 }
 
 // parseSubject returns the record to filter by, as KIND/NAME, or "" for all records. An account can be specified by name.
-func subject(c *call.Call) (string, error) {
+func parseSubject(c *call.Call) (string, error) {
 	about := c.Form["about"]
 	kind, name, _ := strings.Cut(about, "/")
 	switch {
@@ -205,7 +205,7 @@ func subject(c *call.Call) (string, error) {
 }
 
 // parseStart returns where a page starts: below the index before, omitting the commands from skip on in the entry just below it.
-func beginning(c *call.Call) (before iam.Index, skip uint32, err error) {
+func parseStart(c *call.Call) (before iam.Index, skip uint32, err error) {
 	text := c.Form["Marker"]
 	if one := c.Form["change"]; one != "" && text == "" {
 		if index, _, err := parseID(one); err == nil {
@@ -234,7 +234,7 @@ func parseID(text string) (index iam.Index, command uint32, err error) {
 }
 
 // parseTimeRange parses the from and to parameters, which are dates or times.
-func span(c *call.Call) (from, to iam.Time, err error) {
+func parseTimeRange(c *call.Call) (from, to iam.Time, err error) {
 	to = 1<<63 - 1
 	read := func(name string, end time.Duration) (iam.Time, error) {
 		text := c.Form[name]
@@ -257,12 +257,12 @@ func span(c *call.Call) (from, to iam.Time, err error) {
 }
 
 // matchesFilters reports whether a change matches the call's filters.
-func (s *sight) wants(e *iam.HistoryEntry, seen []iam.Changed, about string) bool {
-	if one := s.Form["change"]; one != "" && !named(e, one) {
+func (s *viewer) matchesFilters(e *iam.HistoryEntry, seen []iam.Changed, about string) bool {
+	if one := s.Form["change"]; one != "" && !matchesID(e, one) {
 		return false
 	}
 	if about != "" && !slices.ContainsFunc(seen, func(r iam.Changed) bool {
-		who, limits := s.limited(&r, seen)
+		who, limits := s.limitsOwner(&r, seen)
 		return isAbout(&r, about) || limits && iam.Fold(nameOf(who)) == iam.Fold(about)
 	}) {
 		return false
@@ -273,13 +273,13 @@ func (s *sight) wants(e *iam.HistoryEntry, seen []iam.Changed, about string) boo
 	x := s.describe(e)
 	names := []string{x.ID, string(x.Caller), x.Action, x.Request}
 	for i := range seen {
-		names = append(names, placeName(&seen[i]))
+		names = append(names, recordName(&seen[i]))
 	}
 	return s.Matches(names...)
 }
 
 // matchesID reports whether id identifies a change or the request that made it.
-func named(e *iam.HistoryEntry, id string) bool {
+func matchesID(e *iam.HistoryEntry, id string) bool {
 	index, command, err := parseID(id)
 	if err == nil {
 		return e.Index == index && (e.Command == command || !strings.Contains(id, "."))
@@ -290,7 +290,7 @@ func named(e *iam.HistoryEntry, id string) bool {
 // isAbout reports whether a record is the one that KIND/NAME means, or belongs to it.
 func isAbout(r *iam.Changed, about string) bool {
 	kind, name, _ := strings.Cut(about, "/")
-	if iam.Fold(placeName(r)) == iam.Fold(about) {
+	if iam.Fold(recordName(r)) == iam.Fold(about) {
 		return true
 	}
 	if kind == "group" && memberOf(&r.Was, name) != memberOf(&r.Is, name) {
@@ -312,20 +312,20 @@ func memberOf(c *iam.Change, group string) bool {
 }
 
 // unnamedTables are the tables whose records users do not refer to by name.
-var unnamed = []iam.Table{iam.TableSettings, iam.TableControls, iam.TableLimits, iam.TableFlags}
+var unnamedTables = []iam.Table{iam.TableSettings, iam.TableControls, iam.TableLimits, iam.TableFlags}
 
 // hasHistory reports whether the history can be filtered by a kind of record, such as user.
 func hasHistory(kind string) bool {
 	for t := iam.TableUsers; t <= iam.LastTable; t++ {
 		if t.Noun() == kind {
-			return state.HasHistory(t) && !slices.Contains(unnamed, t)
+			return state.HasHistory(t) && !slices.Contains(unnamedTables, t)
 		}
 	}
 	return false
 }
 
 // recordName returns the changed record as KIND/NAME, in its original case.
-func placeName(r *iam.Changed) string {
+func recordName(r *iam.Changed) string {
 	table, _, name := state.KeyOf(r.Is)
 	for _, c := range []*iam.Change{&r.Was, &r.Is} {
 		switch {

@@ -17,7 +17,7 @@ func merge(was, is, now iam.Change) (to iam.Change, conflicts []string) {
 	merged := reflect.New(n.Type())
 	merged.Elem().Set(n)
 	conflicts = mergeFields(recordIn(&was), recordIn(&is), merged.Elem())
-	return change(merged), conflicts
+	return changeFor(merged), conflicts
 }
 
 // mergeFields is merge for the fields of a struct, which it sets in n.
@@ -34,14 +34,14 @@ func mergeFields(a, b, n reflect.Value) (conflicts []string) {
 		case equal(b.Field(i), n.Field(i)) || name == "Secret" && equal(b.FieldByName("Created"), n.FieldByName("Created")): // only re-encrypted since
 			field.Set(a.Field(i))
 		case field.Kind() != reflect.Slice || field.Type().Elem().Kind() == reflect.Uint8 || !mergeList(a.Field(i), b.Field(i), field):
-			conflicts = append(conflicts, snake(name))
+			conflicts = append(conflicts, snakeCase(name))
 		}
 	}
 	return conflicts
 }
 
 // changeFor returns the change that writes a record.
-func change(record reflect.Value) (c iam.Change) {
+func changeFor(record reflect.Value) (c iam.Change) {
 	v := reflect.ValueOf(&c).Elem()
 	for i := range v.NumField() {
 		if v.Field(i).Type() == record.Type() {
@@ -104,7 +104,7 @@ func sameKey(a, b reflect.Value) bool {
 }
 
 // isUnchanged reports whether a record is as a change left it, ignoring volatile fields and re-encryption.
-func unchanged(is, now iam.Change) bool {
+func isUnchanged(is, now iam.Change) bool {
 	b, n := recordIn(&is), recordIn(&now)
 	for i := range n.NumField() {
 		name := n.Type().Field(i).Name

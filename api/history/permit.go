@@ -8,7 +8,7 @@ import (
 // This file checks the permissions that a restore needs in addition to those for its effects.
 
 // authorizeRecreate authorizes the parts of a restored, previously deleted record that have no effect of their own.
-func (r *restoring) mayReturn(c iam.Change) error {
+func (r *restorer) authorizeRecreate(c iam.Change) error {
 	switch {
 	case c.User != nil:
 		return r.checkSignInRole(c.User)
@@ -21,7 +21,7 @@ func (r *restoring) mayReturn(c iam.Change) error {
 }
 
 // checkSignInRole rejects an SSO user whose role no longer exists with the same unique id.
-func (r *restoring) checkSignInRole(u *iam.User) error {
+func (r *restorer) checkSignInRole(u *iam.User) error {
 	if u.Role == "" {
 		return nil
 	}

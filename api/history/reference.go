@@ -25,7 +25,7 @@ func derivedIn(e *iam.HistoryEntry) func(*iam.Changed) bool {
 		}
 		was, is := principalsOf(&r.Was), principalsOf(&r.Is)
 		return len(e.Call) == 0 && was != nil && is != nil && !slices.Equal(was, is) &&
-			e.Actor.Account() != state.AccountOf(&r.Is) && reflect.DeepEqual(shown(r.Was), shown(r.Is))
+			e.Actor.Account() != state.AccountOf(&r.Is) && reflect.DeepEqual(redact(r.Was), redact(r.Is))
 	}
 }
 
@@ -95,25 +95,25 @@ type holder struct {
 }
 
 // noteHolders notes the names that an entry gives to another record or frees, and the users and accounts that it forgets.
-func (u *undoing) noteHolders(e *iam.HistoryEntry) {
+func (u *undoer) noteHolders(e *iam.HistoryEntry) {
 	for i := range e.Changed {
 		r := &e.Changed[i]
 		if g, is := r.Forgets(); is {
 			u.forgotten[g] = idOf(e)
 		} else if was := identityOf(&r.Was); was != identityOf(&r.Is) {
-			u.holders[placeOf(r.Is)] = holder{was, idOf(e)}
+			u.holders[recordKeyOf(r.Is)] = holder{was, idOf(e)}
 		}
 	}
 }
 
 // referent is the entity that a reference resolved to before the change that removed the reference.
-type meaning struct {
+type referent struct {
 	holder
 	at iam.Index // of that change
 }
 
 // noteReferences records the referents of the references that undoing r restores. before is the target's previous value.
-func (u *undoing) noteReferences(e *iam.HistoryEntry, r *iam.Changed, before iam.Change, t *target) {
+func (u *undoer) noteReferences(e *iam.HistoryEntry, r *iam.Changed, before iam.Change, t *target) {
 	all := effect.References(r.Was)
 	if len(all) == 0 {
 		return
@@ -125,7 +125,7 @@ func (u *undoing) noteReferences(e *iam.HistoryEntry, r *iam.Changed, before iam
 		if slices.Contains(kept, ref) && slices.Contains(present, ref) && !(isPrincipal && otherText) {
 			continue
 		}
-		at := place{ref.Table, ref.Account, ref.Name}
+		at := recordKey{ref.Table, ref.Account, ref.Name}
 		was, moved := u.holders[at]
 		if !moved {
 			now := u.View.Inverse(at.deletion())
@@ -134,15 +134,15 @@ func (u *undoing) noteReferences(e *iam.HistoryEntry, r *iam.Changed, before iam
 		if change := u.forgottenIn(&r.Was, ref); isPrincipal && was.id == "" && change != "" {
 			was = holder{identity{id: "forgotten"}, change}
 		}
-		if t.meant == nil {
-			t.meant = map[effect.Reference]meaning{}
+		if t.referents == nil {
+			t.referents = map[effect.Reference]referent{}
 		}
-		t.meant[ref] = meaning{was, e.Index}
+		t.referents[ref] = referent{was, e.Index}
 	}
 }
 
 // forgottenIn returns the change that erased a principal of a policy from the history, if there is one.
-func (u *undoing) forgottenIn(c *iam.Change, ref effect.Reference) string {
+func (u *undoer) forgottenIn(c *iam.Change, ref effect.Reference) string {
 	change := u.forgotten[iam.Forgotten{Account: ref.Account}]
 	for _, n := range principalsOf(c) {
 		if strings.HasSuffix(iam.Fold(string(n.Now)), "/"+ref.Name) {
@@ -153,14 +153,14 @@ func (u *undoing) forgottenIn(c *iam.Change, ref effect.Reference) string {
 }
 
 // checkReferences blocks a target if a restored reference would resolve to a different record, or to none.
-func (u *undoing) checkReferences(t *target) {
-	name := placeName(&iam.Changed{Was: t.to, Is: t.to})
+func (u *undoer) checkReferences(t *target) {
+	name := recordName(&iam.Changed{Was: t.to, Is: t.to})
 	for _, ref := range effect.References(t.to) {
-		meant, restored := t.meant[ref]
+		meant, restored := t.referents[ref]
 		if !restored {
 			continue
 		}
-		to, other := u.planned(place{ref.Table, ref.Account, ref.Name}), ref.Table.Noun()+"/"+ref.Name
+		to, other := u.planned(recordKey{ref.Table, ref.Account, ref.Name}), ref.Table.Noun()+"/"+ref.Name
 		trimmed, _ := u.Node.History.Trimmed(ref.Account)
 		switch same := identityOf(&to) == meant.identity; {
 		case same && trimmed <= meant.at:
@@ -172,12 +172,12 @@ func (u *undoing) checkReferences(t *target) {
 			u.block("%s refers to %s, which would no longer be the same.", name, other)
 		}
 	}
-	u.nameReturned(t)
+	u.resolveRestoredPrincipals(t)
 }
 
 // resolveRestoredPrincipals puts the ARNs of principals that were deleted and later restored back into a restored policy. The policy
 // has their unique IDs, which match no request, so a Deny would have no effect.
-func (u *undoing) nameReturned(t *target) {
+func (u *undoer) resolveRestoredPrincipals(t *target) {
 	names, arns := slices.Clone(principalsOf(&t.to)), map[string]string{}
 	for i, n := range names {
 		if arn := u.findPrincipal(n); arn != "" {
@@ -201,7 +201,7 @@ func (u *undoing) nameReturned(t *target) {
 }
 
 // findPrincipal returns the ARN of a principal that a policy names by its unique id, if the principal exists and stays as it is.
-func (u *undoing) findPrincipal(n iam.Named) iam.ARN {
+func (u *undoer) findPrincipal(n iam.Named) iam.ARN {
 	if strings.HasPrefix(string(n.Now), "arn:") {
 		return ""
 	}
@@ -217,7 +217,7 @@ func (u *undoing) findPrincipal(n iam.Named) iam.ARN {
 		}
 	}
 	if now := identityOf(&found); now.id != "" {
-		if to := u.planned(placeOf(found)); identityOf(&to) == now {
+		if to := u.planned(recordKeyOf(found)); identityOf(&to) == now {
 			return now.arn
 		}
 	}

@@ -16,7 +16,7 @@ import (
 // Restore restores one item from a backup, or reports the effects in a dry run. It needs the permissions for making the same
 // changes manually. Records without a verified MAC could be forged, so they need an additional permission.
 func Restore(c *call.Call, in *v1.BackupRecords) (*v1.Undone, error) {
-	if err := cmp.Or(kept(c), mayTakeBack(c)); err != nil {
+	if err := cmp.Or(checkHistoryEnabled(c), checkUndoSupported(c)); err != nil {
 		return nil, err
 	}
 	if in.ClusterID != c.View.Store().ClusterID {
@@ -29,39 +29,39 @@ func Restore(c *call.Call, in *v1.BackupRecords) (*v1.Undone, error) {
 	if err != nil || len(all) != 1 {
 		return nil, iam.Errorf(iam.ValidationError, "Invalid records. With --only, `doorward cluster snapshot restore` reads them from a backup.")
 	}
-	u := undoingIn(sight{Call: c, account: true, store: c.Operator() && !c.Caller.Inside})
-	r := restoring{undoing: u, of: in.Of, records: all[0].Changed}
+	u := newUndoer(viewer{Call: c, account: true, store: c.Operator() && !c.Caller.Inside})
+	r := restorer{undoer: u, of: in.Of, records: all[0].Changed}
 	if err := r.check(); err != nil {
 		return nil, err
 	}
-	if err := r.choose(); err != nil {
+	if err := r.planRecords(); err != nil {
 		return nil, err
 	}
-	return u.carryOut(&v1.Undone{Changes: []v1.PastChange{}, Effects: []v1.Effect{}}, in.DryRun)
+	return u.execute(&v1.Undone{Changes: []v1.PastChange{}, Effects: []v1.Effect{}}, in.DryRun)
 }
 
 // restorer plans the restore of the records of a backup.
-type restoring struct {
-	*undoing
+type restorer struct {
+	*undoer
 	of      string
 	records []iam.Changed // as returned by [BackupOf]
 }
 
 // check rejects records that are invalid, are not part of the item that the call names, or belong to another account.
-func (r *restoring) check() error {
+func (r *restorer) check() error {
 	for i := range r.records {
 		x := &r.records[i]
-		if x.Was.Delete != nil || placeOf(x.Was) != placeOf(x.Is) || x.Is.Delete == nil && (i == 0 || uniqueID(&x.Was) == "") {
+		if x.Was.Delete != nil || recordKeyOf(x.Was) != recordKeyOf(x.Is) || x.Is.Delete == nil && (i == 0 || uniqueID(&x.Was) == "") {
 			return iam.Errorf(iam.ValidationError, "Record %d is neither a backup record nor a record that a backup record refers to.", i)
 		}
 		if x.Is.Delete == nil {
 			continue
 		}
 		if account := state.AccountOf(&x.Was); account != r.Caller.Account && !r.isLimits(x) {
-			return iam.Errorf(iam.ValidationError, "%s belongs to account %s, but the call is for account %s.", placeName(x), account, r.Caller.Account)
+			return iam.Errorf(iam.ValidationError, "%s belongs to account %s, but the call is for account %s.", recordName(x), account, r.Caller.Account)
 		}
 		if !r.belongs(i) {
-			return iam.Errorf(iam.ValidationError, "%s does not belong to %q.", placeName(x), r.of)
+			return iam.Errorf(iam.ValidationError, "%s does not belong to %q.", recordName(x), r.of)
 		}
 	}
 	if len(r.records) == 0 {
@@ -75,15 +75,15 @@ func (r *restoring) check() error {
 	if now.Delete == nil {
 		return nil
 	}
-	return r.mayReturn(thing.Was)
+	return r.authorizeRecreate(thing.Was)
 }
 
 // belongs reports whether record i is the item itself, which comes first, or one of its dependent records.
-func (r *restoring) belongs(i int) bool {
+func (r *restorer) belongs(i int) bool {
 	thing, c := &r.records[0].Was, &r.records[i].Was
 	if i == 0 {
 		kind, _, _ := strings.Cut(r.of, "/")
-		return slices.Contains(Restorable, kind) && iam.Fold(placeName(&r.records[0])) == iam.Fold(r.of)
+		return slices.Contains(Restorable, kind) && iam.Fold(recordName(&r.records[0])) == iam.Fold(r.of)
 	}
 	if thing.User == nil || r.isLimits(&r.records[i]) {
 		return r.isLimits(&r.records[i])
@@ -101,7 +101,7 @@ func (r *restoring) belongs(i int) bool {
 }
 
 // isLimits reports whether a record holds the item's limits.
-func (r *restoring) isLimits(x *iam.Changed) bool {
+func (r *restorer) isLimits(x *iam.Changed) bool {
 	thing, of := &r.records[0].Was, ""
 	switch {
 	case thing.User != nil:
@@ -113,11 +113,11 @@ func (r *restoring) isLimits(x *iam.Changed) bool {
 }
 
 // planRecords sets the target of each record.
-func (r *restoring) choose() error {
+func (r *restorer) planRecords() error {
 	thing := &r.records[0]
 	there := r.View.Inverse(thing.Is).Delete == nil
-	if r.elsewhere(thing); !there && len(r.inTheWay) == 0 {
-		if err := r.undoable(thing); err != nil {
+	if r.blockIfMoved(thing); !there && len(r.conflicts) == 0 {
+		if err := r.blockIfUndoable(thing); err != nil {
 			return err
 		}
 	}
@@ -128,36 +128,36 @@ func (r *restoring) choose() error {
 		t := &target{now: now, to: x.Was, owner: x.Owner}
 		switch {
 		case x.Is.Delete == nil:
-			r.means(x)
+			r.checkReferent(x)
 			continue
 		case x.Was.AccessKey != nil || x.Was.ServiceAccount != nil:
-			if !r.credential(x, t, there) {
+			if !r.planCredential(x, t, there) {
 				continue
 			}
 			disabled = true
 		case now.Delete == nil:
-			t.to = asItWas(x.Was, now)
+			t.to = overlayBackup(x.Was, now)
 		}
 		if p := t.to.Policy; p != nil {
-			if err := countVersions(p); err != nil {
+			if err := checkVersionNumbers(p); err != nil {
 				return err
 			}
 		}
-		at := placeOf(x.Is)
+		at := recordKeyOf(x.Is)
 		r.targets[at], r.order = t, append(r.order, at)
 	}
 	if thing.Was.Group != nil && !there {
-		r.stays = append(r.stays, "The group is restored without members, because the store cannot determine which members left after the backup. Add the members that it should have.")
+		r.notes = append(r.notes, "The group is restored without members, because the store cannot determine which members left after the backup. Add the members that it should have.")
 	}
 	if disabled {
-		r.stays = append(r.stays, "Access keys and service accounts are restored as disabled, because the store cannot determine which of them were deleted or disabled individually after the backup. "+
+		r.notes = append(r.notes, "Access keys and service accounts are restored as disabled, because the store cannot determine which of them were deleted or disabled individually after the backup. "+
 			"Enable the access keys that you still need; a service account can be enabled only by its user.")
 	}
 	return nil
 }
 
 // planCredential prepares to restore an access key or service account as disabled. It returns false if it is not to be restored.
-func (r *restoring) credential(x *iam.Changed, t *target, userThere bool) bool {
+func (r *restorer) planCredential(x *iam.Changed, t *target, userThere bool) bool {
 	id := iam.AccessKeyID("")
 	if sa := x.Was.ServiceAccount; sa != nil {
 		id = sa.Key
@@ -171,7 +171,7 @@ func (r *restoring) credential(x *iam.Changed, t *target, userThere bool) bool {
 		}
 	}
 	stay := func(why string) bool {
-		r.stays = append(r.stays, stays(what, id, why))
+		r.notes = append(r.notes, formatSkipReason(what, id, why))
 		return false
 	}
 	_, taken := r.View.AccessKey(id)
@@ -200,7 +200,7 @@ func (r *restoring) credential(x *iam.Changed, t *target, userThere bool) bool {
 }
 
 // secretOf returns the secret of an access key, encrypted with the current encryption key.
-func (r *restoring) secretOf(id iam.AccessKeyID) (iam.Sealed, error) {
+func (r *restorer) secretOf(id iam.AccessKeyID) (iam.Sealed, error) {
 	for i := range r.records {
 		if k := r.records[i].Was.AccessKey; k != nil && k.ID == id {
 			text, err := r.Node.Secrets.OpenSecret(id, k.Secret)
@@ -214,8 +214,8 @@ func (r *restoring) secretOf(id iam.AccessKeyID) (iam.Sealed, error) {
 }
 
 // blockIfUndoable blocks the restore if the item's deletion is still in the history, because undo restores a more recent state.
-func (r *restoring) undoable(thing *iam.Changed) error {
-	if err := r.current(); err != nil {
+func (r *restorer) blockIfUndoable(thing *iam.Changed) error {
+	if err := r.waitForHistory(); err != nil {
 		return err
 	}
 	id := uniqueID(&thing.Was)
@@ -227,8 +227,8 @@ func (r *restoring) undoable(thing *iam.Changed) error {
 			return call.Unavailable(err)
 		}
 		for i := range e.Changed {
-			if x := &e.Changed[i]; x.Is.Delete != nil && uniqueID(&x.Was) == id && (id != "" || placeOf(x.Is) == placeOf(thing.Is)) {
-				r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s was deleted by change %s: undo that change instead, which restores the latest state.", placeName(thing), idOf(&e)))
+			if x := &e.Changed[i]; x.Is.Delete != nil && uniqueID(&x.Was) == id && (id != "" || recordKeyOf(x.Is) == recordKeyOf(thing.Is)) {
+				r.conflicts = append(r.conflicts, fmt.Sprintf("%s was deleted by change %s: undo that change instead, which restores the latest state.", recordName(thing), idOf(&e)))
 				return nil
 			}
 		}
@@ -237,27 +237,27 @@ func (r *restoring) undoable(thing *iam.Changed) error {
 }
 
 // blockIfMoved blocks the restore if the item now has another name or owner.
-func (r *restoring) elsewhere(thing *iam.Changed) {
+func (r *restorer) blockIfMoved(thing *iam.Changed) {
 	if b, id := thing.Was.Bucket, uniqueID(&thing.Was); b != nil {
 		if now, ok := r.View.Bucket(b.Name); ok && now.Account != b.Account {
-			r.inTheWay = append(r.inTheWay, fmt.Sprintf("Bucket %s belongs to another account now.", b.Name))
+			r.conflicts = append(r.conflicts, fmt.Sprintf("Bucket %s belongs to another account now.", b.Name))
 		}
 	} else {
 		for c := range r.View.Table(thing.Was.Table()) {
-			if uniqueID(&c) == id && placeOf(c) != placeOf(thing.Was) {
-				r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s was renamed to %s.", placeName(thing), placeName(&iam.Changed{Was: c, Is: c})))
+			if uniqueID(&c) == id && recordKeyOf(c) != recordKeyOf(thing.Was) {
+				r.conflicts = append(r.conflicts, fmt.Sprintf("%s was renamed to %s.", recordName(thing), recordName(&iam.Changed{Was: c, Is: c})))
 			}
 		}
 	}
 }
 
 // checkReferent blocks the restore if a referenced record no longer exists, or if its name now belongs to another entity.
-func (r *restoring) means(x *iam.Changed) {
+func (r *restorer) checkReferent(x *iam.Changed) {
 	switch now := r.View.Inverse(x.Is); {
 	case now.Delete != nil:
-		r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s refers to %s, which no longer exists: restore that first.", r.of, placeName(x)))
+		r.conflicts = append(r.conflicts, fmt.Sprintf("%s refers to %s, which no longer exists: restore that first.", r.of, recordName(x)))
 	case uniqueID(&now) != uniqueID(&x.Was):
-		r.inTheWay = append(r.inTheWay, fmt.Sprintf("%s refers to %s, but that name now belongs to a different entity.", r.of, placeName(x)))
+		r.conflicts = append(r.conflicts, fmt.Sprintf("%s refers to %s, but that name now belongs to a different entity.", r.of, recordName(x)))
 	}
 }
 

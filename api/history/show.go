@@ -21,14 +21,14 @@ import (
 )
 
 // maxEffects is the maximum number of effects listed for a change.
-const mostEffects = 200
+const maxEffects = 200
 
 // effectsOf returns the user-visible effects of changed records, and the number of omitted effects.
-func (s *sight) effectsOf(changed []iam.Changed) (all []v1.Effect, more int) {
+func (s *viewer) effectsOf(changed []iam.Changed) (all []v1.Effect, more int) {
 	changed = slices.DeleteFunc(slices.Clone(changed), func(r iam.Changed) bool { _, forgets := r.Forgets(); return forgets })
 	was, is, changes := state.NewBuilder(), state.NewBuilder(), make([]iam.Change, len(changed))
 	for i, r := range changed {
-		r.Was, r.Is = shown(r.Was), shown(r.Is)
+		r.Was, r.Is = redact(r.Was), redact(r.Is)
 		if r.Was.Bucket != nil && r.Is.Bucket != nil { // diffFields shows a change of owner as one line
 			r.Was.Bucket.Account = r.Is.Bucket.Account
 		}
@@ -43,13 +43,13 @@ func (s *sight) effectsOf(changed []iam.Changed) (all []v1.Effect, more int) {
 	before, after := was.View(0), is.View(0)
 	all = []v1.Effect{}
 	add := func(effects []v1.Effect) {
-		room := min(len(effects), mostEffects-len(all))
+		room := min(len(effects), maxEffects-len(all))
 		all, more = append(all, effects[:room]...), more+len(effects)-room
 	}
-	for _, e := range effect.Of(before, after, changes) {
+	for _, e := range effect.Diff(before, after, changes) {
 		switch {
 		case !isShown(&e):
-		case len(all) < mostEffects:
+		case len(all) < maxEffects:
 			all = append(all, show(s.Call, &e))
 		default:
 			more++
@@ -57,12 +57,12 @@ func (s *sight) effectsOf(changed []iam.Changed) (all []v1.Effect, more int) {
 	}
 	for i := range changed {
 		add(s.showCredential(&changed[i], before, after))
-		add(s.fieldsOf(&changed[i], changed))
+		add(s.diffFields(&changed[i], changed))
 	}
 	if len(all) == 0 { // an empty list would mean that nothing changes
 		for i := range changed {
-			if r := &changed[i]; r.Was.Delete != nil || r.Is.Delete != nil || !unchanged(r.Was, r.Is) {
-				add([]v1.Effect{{Of: placeName(r), Change: "changed"}})
+			if r := &changed[i]; r.Was.Delete != nil || r.Is.Delete != nil || !isUnchanged(r.Was, r.Is) {
+				add([]v1.Effect{{Of: recordName(r), Change: "changed"}})
 			}
 		}
 	}
@@ -71,7 +71,7 @@ func (s *sight) effectsOf(changed []iam.Changed) (all []v1.Effect, more int) {
 
 // redact returns a record as its account sees it: a policy does not reveal renames or deletions of other accounts' principals.
 // A bucket's policy has no statement for its public access block. A role or bucket is a copy.
-func shown(c iam.Change) iam.Change {
+func redact(c iam.Change) iam.Change {
 	switch {
 	case c.Role != nil:
 		r := *c.Role
@@ -88,17 +88,17 @@ func shown(c iam.Change) iam.Change {
 // isShown reports whether an effect is listed by [show]. The records themselves are compared for all others.
 func isShown(e *effect.Effect) bool {
 	switch {
-	case e.What == effect.Exists:
+	case e.Aspect == effect.Exists:
 		return true
-	case e.What == effect.Works && (e.Born || e.Gone): // the status of a created or deleted entity is not listed
+	case e.Aspect == effect.Enabled && (e.Created || e.Deleted): // the status of a created or deleted entity is not listed
 		return false
 	}
-	return things[e.What] != "" && e.Who.Kind != iam.KindProvider && e.Who.Kind != iam.KindProfile
+	return aspectNames[e.Aspect] != "" && e.Subject.Kind != iam.KindProvider && e.Subject.Kind != iam.KindProfile
 }
 
 // showCredential compares the access key of a user, service account or link. The key of a service account repeats its status
 // and expiration. Before and after hold the records of the same change.
-func (s *sight) showCredential(r *iam.Changed, before, after *state.View) (all []v1.Effect) {
+func (s *viewer) showCredential(r *iam.Changed, before, after *state.View) (all []v1.Effect) {
 	was, is := r.Was.AccessKey, r.Is.AccessKey
 	key := cmp.Or(is, was)
 	if key == nil {
@@ -149,45 +149,45 @@ func expiration(at iam.Time) string {
 }
 
 // aspectNames are the display names of the aspects of an entity.
-var things = map[effect.What]string{
-	effect.Place: "name", effect.Works: "status", effect.Origin: "origin", effect.Attached: "policy", effect.Inline: "inline policy",
+var aspectNames = map[effect.Aspect]string{
+	effect.ARN: "name", effect.Enabled: "status", effect.Origin: "origin", effect.Attached: "policy", effect.Inline: "inline policy",
 	effect.Member: "group", effect.Boundary: "permissions boundary", effect.Role: "role", effect.Trust: "trust policy", effect.Document: "default version",
 	effect.Version: "version", effect.Tag: "tag",
-	effect.Request: "approvers", effect.Pushed: "identity provider's data", effect.Token: "SCIM token",
+	effect.Request: "approvers", effect.SCIMAttributes: "identity provider's data", effect.SCIMToken: "SCIM token",
 }
 
 // documentKinds maps the aspects that are policy documents to their kinds.
-var documents = map[effect.What]policy.Kind{
+var documentKinds = map[effect.Aspect]policy.Kind{
 	effect.Inline: policy.Identity, effect.Document: policy.Identity, effect.Version: policy.Identity, effect.Trust: policy.Trust,
 }
 
 func show(c *call.Call, e *effect.Effect) v1.Effect {
-	x := v1.Effect{Of: nameOf(e.Who), What: things[e.What], Name: e.Name, Change: "changed"}
+	x := v1.Effect{Of: nameOf(e.Subject), What: aspectNames[e.Aspect], Name: e.Name, Change: "changed"}
 	switch {
-	case e.Was == 0:
+	case e.OldExpiry == 0:
 		x.Change = "added"
-	case e.Is == 0:
+	case e.NewExpiry == 0:
 		x.Change = "removed"
 	}
-	if e.Is != 0 && e.Is != effect.Forever {
-		x.Until = e.Is.ISO()
+	if e.NewExpiry != 0 && e.NewExpiry != effect.NoExpiry {
+		x.Until = e.NewExpiry.ISO()
 	}
-	switch e.What {
-	case effect.Works:
-		x.Change, x.Before, x.After = "changed", word(e.Was), word(e.Is)
-	case effect.Place, effect.Origin, effect.Boundary, effect.Role, effect.Tag: // the values of all others are secrets or documents
-		x.Before, x.After = e.Old, e.New
+	switch e.Aspect {
+	case effect.Enabled:
+		x.Change, x.Before, x.After = "changed", statusName(e.OldExpiry), statusName(e.NewExpiry)
+	case effect.ARN, effect.Origin, effect.Boundary, effect.Role, effect.Tag: // the values of all others are secrets or documents
+		x.Before, x.After = e.OldValue, e.NewValue
 	}
-	if kind, is := documents[e.What]; is {
-		if e.Who.Kind == iam.KindBucket {
+	if kind, is := documentKinds[e.Aspect]; is {
+		if e.Subject.Kind == iam.KindBucket {
 			x.What, kind = "bucket policy", policy.Resource
 		}
-		x.Policy = differ(c, kind, e.Old, e.New)
+		x.Policy = diffPolicies(c, kind, e.OldValue, e.NewValue)
 	}
 	return x
 }
 
-func word(works iam.Time) string {
+func statusName(works iam.Time) string {
 	if works == 0 {
 		return "Inactive"
 	}
@@ -203,7 +203,7 @@ func nameOf(who iam.Ref) string {
 }
 
 // diffPolicies compares two documents, of which one may be empty.
-func differ(c *call.Call, kind policy.Kind, old, new string) *v1.PolicyDiff {
+func diffPolicies(c *call.Call, kind policy.Kind, old, new string) *v1.PolicyDiff {
 	d := &v1.PolicyDiff{}
 	before, after := statements(c, kind, old), statements(c, kind, new)
 	lacks := func(list []string) func(string) bool { return func(s string) bool { return slices.Contains(list, s) } }
@@ -230,14 +230,14 @@ func statements(c *call.Call, kind policy.Kind, document string) (all []string) 
 }
 
 // detailFields are the fields that no effect covers, by table.
-var details = map[iam.Table][]string{
+var detailFields = map[iam.Table][]string{
 	iam.TableUsers: {"POSIX", "DN"}, iam.TableGroups: {"DN"}, iam.TableRoles: {"Description", "MaxSession"}, iam.TableServiceAccounts: {"Description", "Label", "Policy"},
 	iam.TableProviders: {"ClientIDs", "Thumbprints", "Pending", "Tags"}, iam.TableProfiles: {"Role", "Tags"},
 	iam.TableAccounts: {"Name", "Email", "Alias", "Quotas", "ServiceControl"},
 }
 
 // diffFields compares the fields of a record before and after a change.
-func (s *sight) fieldsOf(r *iam.Changed, others []iam.Changed) (all []v1.Effect) {
+func (s *viewer) diffFields(r *iam.Changed, others []iam.Changed) (all []v1.Effect) {
 	note := func(of, field, before, after string) {
 		if before != after {
 			all = append(all, v1.Effect{Of: of, Change: "changed", What: field, Before: before, After: after})
@@ -249,21 +249,21 @@ func (s *sight) fieldsOf(r *iam.Changed, others []iam.Changed) (all []v1.Effect)
 		before, after := reflect.ValueOf(entity.DescribeSettings(*was.Settings).Settings), reflect.ValueOf(entity.DescribeSettings(*is.Settings).Settings)
 		for i := range before.NumField() {
 			field, _, _ := strings.Cut(before.Type().Field(i).Tag.Get("json"), ",")
-			note("settings", field, text(before.Field(i)), text(after.Field(i)))
+			note("settings", field, formatValue(before.Field(i)), formatValue(after.Field(i)))
 		}
 	case table == iam.TableLimits:
-		if who, limits := s.limited(r, others); limits {
+		if who, limits := s.limitsOwner(r, others); limits {
 			note(nameOf(who), "limits", limitsOf(was.Limited), limitsOf(is.Limited))
 		}
 	case table == iam.TableBuckets:
 		if was.Bucket != nil && is.Bucket != nil {
-			note(placeName(r), "account", s.ownerName(was.Bucket), s.ownerName(is.Bucket))
+			note(recordName(r), "account", s.ownerName(was.Bucket), s.ownerName(is.Bucket))
 		}
-		note(placeName(r), "public access block", blockOf(was.Bucket), blockOf(is.Bucket))
+		note(recordName(r), "public access block", blockOf(was.Bucket), blockOf(is.Bucket))
 	case was.Delete == nil && is.Delete == nil:
 		before, after := recordIn(was), recordIn(is)
-		for _, field := range details[table] {
-			note(placeName(r), snake(field), text(before.FieldByName(field)), text(after.FieldByName(field)))
+		for _, field := range detailFields[table] {
+			note(recordName(r), snakeCase(field), formatValue(before.FieldByName(field)), formatValue(after.FieldByName(field)))
 		}
 	}
 	return all
@@ -287,7 +287,7 @@ func recordIn(c *iam.Change) reflect.Value {
 	return reflect.Value{}
 }
 
-func text(v reflect.Value) string {
+func formatValue(v reflect.Value) string {
 	if v.Kind() == reflect.String {
 		return v.String()
 	}
@@ -302,7 +302,7 @@ func text(v reflect.Value) string {
 }
 
 // snakeCase converts a field name to the form used in JSON and settings.
-func snake(name string) string {
+func snakeCase(name string) string {
 	var b strings.Builder
 	for i, r := range name {
 		if i > 0 && unicode.IsUpper(r) && !unicode.IsUpper(rune(name[i-1])) {

@@ -19,16 +19,16 @@ import (
 
 // Undo undoes changes, or reports the effects in a dry run.
 func Undo(c *call.Call, in *v1.ChangesToUndo) (*v1.Undone, error) {
-	s, err := see(c)
+	s, err := newViewer(c)
 	if err != nil {
 		return nil, err
 	}
-	if err := mayTakeBack(c); err != nil {
+	if err := checkUndoSupported(c); err != nil {
 		return nil, err
 	}
-	u := undoingIn(s)
+	u := newUndoer(s)
 	u.enableSecrets = in.EnableSecrets
-	if err := u.choose(in.Changes); err != nil {
+	if err := u.planUndo(in.Changes); err != nil {
 		return nil, err
 	}
 	answer := &v1.Undone{Changes: []v1.PastChange{}, Effects: []v1.Effect{}}
@@ -37,11 +37,11 @@ func Undo(c *call.Call, in *v1.ChangesToUndo) (*v1.Undone, error) {
 		x.Effects = []v1.Effect{}
 		answer.Changes = append(answer.Changes, x)
 	}
-	return u.carryOut(answer, in.DryRun)
+	return u.execute(answer, in.DryRun)
 }
 
 // checkUndoSupported rejects an undo or restore until all nodes of the store support it.
-func mayTakeBack(c *call.Call) error {
+func checkUndoSupported(c *call.Call) error {
 	if level := wire.LevelOf(iam.Restore{}); c.View.Level() < level {
 		return iam.Errorf(iam.ServiceUnavailable, "Changes can be undone once all nodes of the store have been upgraded: it is at cluster version %d, and needs %d.", c.View.Level(), level)
 	}
@@ -49,19 +49,19 @@ func mayTakeBack(c *call.Call) error {
 }
 
 // execute writes the planned records, or reports the effects in a dry run.
-func (u *undoing) carryOut(answer *v1.Undone, dryRun bool) (*v1.Undone, error) {
+func (u *undoer) execute(answer *v1.Undone, dryRun bool) (*v1.Undone, error) {
 	c := u.Call
-	cmd, err := u.command()
+	cmd, err := u.buildCommand()
 	if err != nil {
 		return nil, err
 	}
-	answer.Stays, answer.InTheWay, answer.Disabled = u.stays, u.inTheWay, u.disabled
+	answer.Stays, answer.InTheWay, answer.Disabled = u.notes, u.conflicts, u.disabled
 	if len(cmd.Records) == 0 {
-		return answer, u.blocked(dryRun)
+		return answer, u.conflictError(dryRun)
 	}
-	answer.Effects, answer.More = u.effectsOf(u.withUnrecordedBuckets(u.effects(cmd), true, false))
-	if len(u.inTheWay) > 0 {
-		return answer, u.blocked(dryRun)
+	answer.Effects, answer.More = u.effectsOf(u.withUnrecordedBuckets(u.plannedChanges(cmd), true, false))
+	if len(u.conflicts) > 0 {
+		return answer, u.conflictError(dryRun)
 	}
 	plan, before := c.NewPlan(), c.View.Index()
 	if rejected := plan.Add(cmd); rejected != nil {
@@ -82,15 +82,15 @@ func (u *undoing) carryOut(answer *v1.Undone, dryRun bool) (*v1.Undone, error) {
 
 // recordedAfter returns the ids of the call's own changes after an index, oldest first. They are committed, so a history that
 // lags or cannot be read is no error: the ids are then missing.
-func (u *undoing) recordedAfter(index iam.Index) (ids []string) {
-	if u.current() != nil {
+func (u *undoer) recordedAfter(index iam.Index) (ids []string) {
+	if u.waitForHistory() != nil {
 		return nil
 	}
 	for e, err := range u.Node.History.Backward(u.Index + 1) {
 		if err != nil || e.Index <= index {
 			break
 		}
-		if request := describe(&e).Request; e.Actor == u.Caller.ARN && e.Time == u.Now && (request == "" || request == u.ID) && len(u.of(&e)) > 0 {
+		if request := describe(&e).Request; e.Actor == u.Caller.ARN && e.Time == u.Now && (request == "" || request == u.ID) && len(u.visibleRecords(&e)) > 0 {
 			ids = append(ids, idOf(&e))
 		}
 	}
@@ -99,50 +99,50 @@ func (u *undoing) recordedAfter(index iam.Index) (ids []string) {
 }
 
 // conflictError returns an error if there are conflicts, except in a dry run.
-func (u *undoing) blocked(dryRun bool) error {
-	if dryRun || len(u.inTheWay) == 0 {
+func (u *undoer) conflictError(dryRun bool) error {
+	if dryRun || len(u.conflicts) == 0 {
 		return nil
 	}
-	return iam.Errorf(iam.DeleteConflict, "Nothing was changed. %s", strings.Join(u.inTheWay, " "))
+	return iam.Errorf(iam.DeleteConflict, "Nothing was changed. %s", strings.Join(u.conflicts, " "))
 }
 
 // recordKey identifies a record as package state does.
-type place struct {
+type recordKey struct {
 	table   iam.Table
 	account iam.AccountID
 	name    string
 }
 
-func placeOf(c iam.Change) place {
+func recordKeyOf(c iam.Change) recordKey {
 	table, account, name := state.KeyOf(c)
-	return place{table, account, name}
+	return recordKey{table, account, name}
 }
 
 // deletion returns the change that deletes the record.
-func (at place) deletion() iam.Change {
+func (at recordKey) deletion() iam.Change {
 	return iam.Change{Delete: &iam.Deletion{Table: at.table, Account: at.account, Name: at.name}}
 }
 
 // undoer plans the records that an undo writes.
-type undoing struct {
-	sight
+type undoer struct {
+	viewer
 	enableSecrets bool
 
 	chosen    []iam.HistoryEntry       // newest first
-	later     map[place][]string       // for each record, the later changes that are not chosen
-	holders   map[place]holder         // of the names that changed hands, before the oldest change that was read
+	later     map[recordKey][]string   // for each record, the later changes that are not chosen
+	holders   map[recordKey]holder     // of the names that changed hands, before the oldest change that was read
 	forgotten map[iam.Forgotten]string // the changes that erased users and accounts from the history
 	deleted   map[ownerDeletion]bool   // by the chosen changes
-	targets   map[place]*target
-	order     []place
+	targets   map[recordKey]*target
+	order     []recordKey
 
-	stays, inTheWay, disabled []string
+	notes, conflicts, disabled []string
 }
 
-func undoingIn(s sight) *undoing {
-	return &undoing{
-		sight: s, later: map[place][]string{}, holders: map[place]holder{}, forgotten: map[iam.Forgotten]string{},
-		deleted: map[ownerDeletion]bool{}, targets: map[place]*target{},
+func newUndoer(s viewer) *undoer {
+	return &undoer{
+		viewer: s, later: map[recordKey][]string{}, holders: map[recordKey]holder{}, forgotten: map[iam.Forgotten]string{},
+		deleted: map[ownerDeletion]bool{}, targets: map[recordKey]*target{},
 	}
 }
 
@@ -154,7 +154,7 @@ type target struct {
 	derived       bool // only derived changes were undone in it, which the state machine repeats by itself
 	retiredSecret bool // it gets a secret back that was replaced, or deleted without its owner
 	createdBucket bool // the creation of its bucket is undone
-	meant         map[effect.Reference]meaning
+	referents     map[effect.Reference]referent
 }
 
 // differs reports whether the record has to be written, once [undoer.settleSecrets] has run.
@@ -162,11 +162,11 @@ func (t *target) differs() bool {
 	if t.to.Delete != nil || t.now.Delete != nil {
 		return t.to.Delete == nil || t.now.Delete == nil
 	}
-	return !unchanged(t.to, t.now) || t.to.AccessKey != nil && !bytes.Equal(t.to.AccessKey.Secret, t.now.AccessKey.Secret)
+	return !isUnchanged(t.to, t.now) || t.to.AccessKey != nil && !bytes.Equal(t.to.AccessKey.Secret, t.now.AccessKey.Secret)
 }
 
 // targetAt returns the target of a record, initialized to the record's current value.
-func (u *undoing) targetAt(at place) *target {
+func (u *undoer) targetAt(at recordKey) *target {
 	t := u.targets[at]
 	if t == nil {
 		now := u.View.Inverse(at.deletion())
@@ -177,26 +177,26 @@ func (u *undoing) targetAt(at place) *target {
 }
 
 // planned returns the planned value of a record.
-func (u *undoing) planned(at place) iam.Change {
+func (u *undoer) planned(at recordKey) iam.Change {
 	if t := u.targets[at]; t != nil {
 		return t.to
 	}
 	return u.View.Inverse(at.deletion())
 }
 
-func (u *undoing) block(format string, args ...any) {
-	u.inTheWay = append(u.inTheWay, fmt.Sprintf(format, args...))
+func (u *undoer) block(format string, args ...any) {
+	u.conflicts = append(u.conflicts, fmt.Sprintf(format, args...))
 }
 
 // maxCallDuration is the maximum time between the changes of one call.
-const callTime = time.Minute
+const maxCallDuration = time.Minute
 
 // planUndo reads the history backward and plans the undo of each change with one of the IDs.
-func (u *undoing) choose(ids []string) error {
+func (u *undoer) planUndo(ids []string) error {
 	if len(ids) == 0 {
 		return iam.Errorf(iam.ValidationError, "No changes are specified. GET /v1/history lists changes with their IDs.")
 	}
-	if err := u.current(); err != nil {
+	if err := u.waitForHistory(); err != nil {
 		return err
 	}
 	found, until := make(map[string]string, len(ids)), iam.Time(0)
@@ -211,30 +211,30 @@ func (u *undoing) choose(ids []string) error {
 			break
 		}
 		u.noteHolders(&e)
-		n := slices.IndexFunc(ids, func(id string) bool { return named(&e, id) })
+		n := slices.IndexFunc(ids, func(id string) bool { return matchesID(&e, id) })
 		if n < 0 {
-			u.note(&e)
+			u.noteLaterChange(&e)
 			continue
 		}
 		if _, _, notIndex := parseID(ids[n]); notIndex == nil && found[ids[n]] != "" {
 			return iam.Errorf(iam.ValidationError, "%s matches several changes: specify %s, %s.0 or another ID that the history lists.", ids[n], found[ids[n]], ids[n])
 		}
-		found[ids[n]], until = idOf(&e), e.Time.Add(-callTime)
-		if request, err := u.reopen(&e); err != nil {
+		found[ids[n]], until = idOf(&e), e.Time.Add(-maxCallDuration)
+		if request, err := u.enterDeletedAccount(&e); err != nil {
 			return err
 		} else if request != "" && !slices.Contains(ids, request) {
 			ids = append(ids, request)
 			found[request] = idOf(&e)
 		}
-		if seen := len(u.of(&e)); seen == 0 || seen != len(withoutDerived(&e)) {
-			return u.outOfSight(&e, ids[n])
+		if seen := len(u.visibleRecords(&e)); seen == 0 || seen != len(withoutDerived(&e)) {
+			return u.hiddenChangeError(&e, ids[n])
 		}
 		u.chosen = append(u.chosen, e)
-		u.takeBack(&e)
+		u.undoEntry(&e)
 	}
 	for _, id := range ids {
 		if found[id] == "" {
-			return missing(id)
+			return missingChangeError(id)
 		}
 	}
 	return nil
@@ -242,7 +242,7 @@ func (u *undoing) choose(ids []string) error {
 
 // enterDeletedAccount continues the call in the account that a change deleted. It returns the request ID of the deletion, which
 // may have taken several changes, including one that disabled the account first.
-func (u *undoing) reopen(e *iam.HistoryEntry) (request string, err error) {
+func (u *undoer) enterDeletedAccount(e *iam.HistoryEntry) (request string, err error) {
 	for i := range e.Changed {
 		a := e.Changed[i].Was.Account
 		if a == nil || e.Changed[i].Is.Delete == nil || !u.store || u.Caller.Account == a.ID {
@@ -260,21 +260,21 @@ func (u *undoing) reopen(e *iam.HistoryEntry) (request string, err error) {
 }
 
 // hiddenChangeError returns the error for a change that has records that the caller cannot see.
-func (u *undoing) outOfSight(e *iam.HistoryEntry, id string) error {
+func (u *undoer) hiddenChangeError(e *iam.HistoryEntry, id string) error {
 	for i := range e.Changed {
 		if a := e.Changed[i].Is.Account; a != nil && e.Changed[i].Was.Delete != nil && u.store {
 			return iam.Errorf(iam.DeleteConflict, "Nothing was changed. The creation of account %s cannot be undone. Delete the account instead.", a.Name)
 		}
 	}
-	return missing(id)
+	return missingChangeError(id)
 }
 
-func missing(id string) error {
+func missingChangeError(id string) error {
 	return iam.Errorf(iam.NoSuchEntity, "The history has no change %s that you are allowed to undo. The change may be older than the history, or may also affect other accounts.", id)
 }
 
 // waitForHistory waits until the history has caught up with the call's view.
-func (u *undoing) current() error {
+func (u *undoer) waitForHistory() error {
 	for range 20 {
 		if _, to := u.Node.History.Reach(); to >= u.View.Index() {
 			return nil
@@ -289,30 +289,30 @@ func (u *undoing) current() error {
 }
 
 // noteLaterChange records a change that is not being undone.
-func (u *undoing) note(e *iam.HistoryEntry) {
+func (u *undoer) noteLaterChange(e *iam.HistoryEntry) {
 	for i := range e.Changed {
-		at := placeOf(e.Changed[i].Is)
+		at := recordKeyOf(e.Changed[i].Is)
 		u.later[at] = append(u.later[at], idOf(e))
 	}
 }
 
 // undoEntry plans the undo of one change, on top of the later changes.
-func (u *undoing) takeBack(e *iam.HistoryEntry) {
+func (u *undoer) undoEntry(e *iam.HistoryEntry) {
 	isDerived, credentials := derivedIn(e), u.credentialsIn(e)
 	for i := range e.Changed {
 		r := &e.Changed[i]
 		if isDerived(r) {
-			u.followBack(r)
+			u.undoDerived(r)
 			continue
 		}
-		t := u.targetAt(placeOf(r.Is))
+		t := u.targetAt(recordKeyOf(r.Is))
 		t.derived, t.owner = false, cmp.Or(r.Owner, t.owner)
-		if reason := credentials.keep(r, t); reason != "" {
-			u.stays = append(u.stays, reason)
+		if reason := credentials.skipReason(r, t); reason != "" {
+			u.notes = append(u.notes, reason)
 			continue
 		}
 		before := t.to
-		u.back(e, r, t)
+		u.undoRecord(e, r, t)
 		u.noteReferences(e, r, before, t)
 		t.retiredSecret = t.retiredSecret || credentials.retiresSecret(r)
 		t.createdBucket = t.createdBucket || u.createsBucket(e, r)
@@ -321,11 +321,11 @@ func (u *undoing) takeBack(e *iam.HistoryEntry) {
 
 // undoDerived undoes a derived change of a trust policy or bucket policy, in case another chosen change restores or
 // edits that policy.
-func (u *undoing) followBack(r *iam.Changed) {
+func (u *undoer) undoDerived(r *iam.Changed) {
 	if r.Is.Role == nil && r.Is.Bucket == nil {
 		return
 	}
-	if t := u.targetAt(placeOf(r.Is)); t.to.Delete == nil {
+	if t := u.targetAt(recordKeyOf(r.Is)); t.to.Delete == nil {
 		if to, conflicts := merge(r.Was, r.Is, t.to); len(conflicts) == 0 {
 			t.to = to
 		}
@@ -333,16 +333,16 @@ func (u *undoing) followBack(r *iam.Changed) {
 }
 
 // undoRecord sets the planned value of a record, or records a conflict.
-func (u *undoing) back(e *iam.HistoryEntry, r *iam.Changed, t *target) {
-	name, later := placeName(r), ""
-	if who, limits := u.limited(r, e.Changed); limits {
+func (u *undoer) undoRecord(e *iam.HistoryEntry, r *iam.Changed, t *target) {
+	name, later := recordName(r), ""
+	if who, limits := u.limitsOwner(r, e.Changed); limits {
 		name = "A limit of " + nameOf(who)
 	}
-	if ids := u.later[placeOf(r.Is)]; len(ids) > 0 {
-		later = ": see " + changes(ids)
+	if ids := u.later[recordKeyOf(r.Is)]; len(ids) > 0 {
+		later = ": see " + formatChanges(ids)
 	}
 	block := func(format string, args ...any) {
-		u.inTheWay = append(u.inTheWay, fmt.Sprintf(format, args...)+later+".")
+		u.conflicts = append(u.conflicts, fmt.Sprintf(format, args...)+later+".")
 	}
 	is := t.to.Delete == nil
 	switch {
@@ -352,7 +352,7 @@ func (u *undoing) back(e *iam.HistoryEntry, r *iam.Changed, t *target) {
 			as := *a
 			as.Status, was.Account = t.to.Account.Status, &as
 		}
-		if !unchanged(was, t.to) {
+		if !isUnchanged(was, t.to) {
 			block("%s exists again", name)
 		}
 	case r.Is.Delete != nil && later != "":
@@ -360,7 +360,7 @@ func (u *undoing) back(e *iam.HistoryEntry, r *iam.Changed, t *target) {
 	case r.Is.Delete != nil:
 		t.to = r.Was
 	case r.Was.Delete != nil && !is:
-	case r.Was.Delete != nil && !unchanged(r.Is, t.to):
+	case r.Was.Delete != nil && !isUnchanged(r.Is, t.to):
 		block("%s was changed later", name)
 	case r.Was.Delete != nil:
 		t.to = r.Was
@@ -378,14 +378,14 @@ func (u *undoing) back(e *iam.HistoryEntry, r *iam.Changed, t *target) {
 }
 
 // maxListedChanges is the maximum number of changes that a message lists.
-const mostNamed = 5
+const maxListedChanges = 5
 
 // formatChanges lists change IDs for a message, oldest first.
-func changes(ids []string) string {
+func formatChanges(ids []string) string {
 	ids = slices.Clone(ids)
 	slices.Reverse(ids)
-	if len(ids) > mostNamed {
-		ids = append(ids[:mostNamed], "others")
+	if len(ids) > maxListedChanges {
+		ids = append(ids[:maxListedChanges], "others")
 	}
 	if len(ids) == 1 {
 		return "change " + ids[0]
@@ -394,8 +394,8 @@ func changes(ids []string) string {
 }
 
 // buildCommand returns the command that writes the records whose planned value differs from the current value.
-func (u *undoing) command() (cmd iam.Restore, err error) {
-	u.stays = slices.DeleteFunc(u.stays, func(reason string) bool { return reason == silent })
+func (u *undoer) buildCommand() (cmd iam.Restore, err error) {
+	u.notes = slices.DeleteFunc(u.notes, func(reason string) bool { return reason == noMessage })
 	u.settleSecrets()
 	for _, at := range u.order {
 		t := u.targets[at]
@@ -408,7 +408,7 @@ func (u *undoing) command() (cmd iam.Restore, err error) {
 			u.block("The creation of bucket %s cannot be undone while the S3 server has the bucket. Delete the bucket with an S3 client instead.", t.now.Bucket.Name)
 			continue
 		case t.to.Bucket != nil:
-			if t.to, err = u.bucket(t); err != nil {
+			if t.to, err = u.planBucket(t); err != nil {
 				return cmd, err
 			}
 		case t.to.Provider != nil && !u.Operator(): // the operator must allow the provider again
@@ -416,19 +416,19 @@ func (u *undoing) command() (cmd iam.Restore, err error) {
 			p.Pending = p.Pending || t.now.Provider == nil || t.now.Provider.Pending
 			t.to.Provider = &p
 		case t.to.Account != nil && t.now.Delete != nil && t.to.Account.Status != iam.Active:
-			u.stays = append(u.stays, fmt.Sprintf("Account %s is restored as disabled, which was its previous status.", t.to.Account.Name))
+			u.notes = append(u.notes, fmt.Sprintf("Account %s is restored as disabled, which was its previous status.", t.to.Account.Name))
 		}
 		cmd.Records = append(cmd.Records, iam.Restored{Change: t.to, Owner: t.owner})
 	}
 	slices.SortStableFunc(cmd.Records, func(a, b iam.Restored) int {
-		return cmp.Or(cmp.Compare(turn(a.Change), turn(b.Change)), cmp.Compare(placeOf(a.Change).name, placeOf(b.Change).name))
+		return cmp.Or(cmp.Compare(dependencyOrder(a.Change), dependencyOrder(b.Change)), cmp.Compare(recordKeyOf(a.Change).name, recordKeyOf(b.Change).name))
 	})
 	return cmd, nil
 }
 
 // dependencyOrder orders records so that none depends on a later one, in case they need several commands: a referenced record is
 // created first and deleted last. A service account and its key, which have the same name, stay adjacent.
-func turn(c iam.Change) int {
+func dependencyOrder(c iam.Change) int {
 	n := slices.Index([]iam.Table{
 		iam.TableAccounts, iam.TableLimits, iam.TablePolicies, iam.TableGroups, iam.TableRoles, iam.TableUsers, iam.TableAccessKeys, iam.TableProfiles, iam.TableBuckets,
 	}, c.Table())
@@ -445,7 +445,7 @@ func turn(c iam.Change) int {
 }
 
 // plannedChanges returns the current and planned value of each record of cmd.
-func (u *undoing) effects(cmd iam.Restore) (all []iam.Changed) {
+func (u *undoer) plannedChanges(cmd iam.Restore) (all []iam.Changed) {
 	for _, r := range cmd.Records {
 		all = append(all, iam.Changed{Was: u.View.Inverse(r.Change), Is: r.Change})
 	}

@@ -93,7 +93,7 @@ func checkNamed(c iam.Change) error {
 }
 
 // checkVersionNumbers rejects invalid or duplicate version numbers, and makes the next number unused. With a duplicate, the older version would apply.
-func countVersions(p *iam.Policy) error {
+func checkVersionNumbers(p *iam.Policy) error {
 	seen := map[uint32]bool{}
 	for _, v := range p.Versions {
 		if seen[v.Number] || v.Number == 0 || v.Number > math.MaxInt32 {

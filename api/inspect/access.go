@@ -21,15 +21,15 @@ func ListAccess(c *call.Call) (*v1.Access, error) {
 	if err != nil {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w.", err)
 	}
-	bucket := entity.KnownBucket(c, resource)
+	bucket := entity.VisibleBucket(c, resource)
 	question, err := access.New(resource, bucket)
 	if err != nil {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w; name a bucket, such as s3://photos or s3://photos/2026/.", err)
 	}
 	from := func(after string) iter.Seq[*accessor] {
 		return func(yield func(*accessor) bool) {
-			for ref := range principals(c, after) {
-				if !yield(accessorOf(c, ref)) {
+			for ref := range listPrincipals(c, after) {
+				if !yield(newAccessor(c, ref)) {
 					return
 				}
 			}
@@ -37,14 +37,14 @@ func ListAccess(c *call.Call) (*v1.Access, error) {
 	}
 	hidden := entity.Hidden(c, "iam:SimulatePrincipalPolicy")
 	keep := func(a *accessor) bool {
-		return (c.Form["kind"] == "" || c.Form["kind"] == a.Kind) && c.Matches(cmp.Or(a.Name, a.Kind), a.User) && reaches(c, question, a) && !hidden(a.ref)
+		return (c.Form["kind"] == "" || c.Form["kind"] == a.Kind) && c.Matches(cmp.Or(a.Name, a.Kind), a.User) && evaluateAccess(c, question, a) && !hidden(a.ref)
 	}
-	shown, end, err := call.Searched(c, from, (*accessor).mark, keep)
+	shown, end, err := call.Searched(c, from, (*accessor).marker, keep)
 	answer := &v1.Access{Resource: resource, Principals: []v1.Accessor{}, Page: v1.Page{Marker: end.Marker}}
 	if c.Form["Marker"] == "" {
 		warnHidden(c, bucket)
 		if c.Form["kind"] == "" {
-			answer.Principals = outsiders(c, question, bucket)
+			answer.Principals = listExternalAccess(c, question, bucket)
 		}
 	}
 	if err != nil {
@@ -58,8 +58,8 @@ func ListAccess(c *call.Call) (*v1.Access, error) {
 		if err := c.HTTP.Context().Err(); err != nil {
 			return nil, err // the client has disconnected
 		}
-		if who := identityOf(c, a.ref); who != nil {
-			a.Sources = source.of(a.ref, who)
+		if who := resolveIdentity(c, a.ref); who != nil {
+			a.Sources = source.list(a.ref, who)
 		}
 		answer.Principals = append(answer.Principals, a.Accessor)
 	}
@@ -67,10 +67,10 @@ func ListAccess(c *call.Call) (*v1.Access, error) {
 }
 
 // resolveIdentity returns the identity of a principal, or nil if it has none.
-func identityOf(c *call.Call, ref iam.Ref) *authz.Identity {
+func resolveIdentity(c *call.Call, ref iam.Ref) *authz.Identity {
 	if ref.Kind == iam.KindGroup {
 		g, _ := c.View.Group(ref.Account, ref.Name)
-		return asGroup(c, entity.OfGroup(g))
+		return groupIdentity(c, entity.OfGroup(g))
 	}
 	if who, ok := authz.ResolveRef(c.View, ref); ok && ref.Kind != 0 {
 		return who.At(c.Now)
@@ -84,7 +84,7 @@ type accessor struct {
 }
 
 // marker returns the pagination marker at which listPrincipals resumes after a. Service accounts are sorted by their user.
-func (a *accessor) mark() string {
+func (a *accessor) marker() string {
 	ref := a.ref
 	if ref.Kind == iam.KindServiceAccount {
 		ref.Name = a.User + " " + ref.Name
@@ -92,7 +92,7 @@ func (a *accessor) mark() string {
 	return entity.PrincipalMark(ref)
 }
 
-func accessorOf(c *call.Call, ref iam.Ref) *accessor {
+func newAccessor(c *call.Call, ref iam.Ref) *accessor {
 	a := &accessor{v1.Accessor{Kind: ref.Kind.String(), Name: ref.Name}, ref}
 	if ref.Kind == 0 {
 		a.Kind = "everyone"
@@ -110,7 +110,7 @@ func accessorOf(c *call.Call, ref iam.Ref) *accessor {
 }
 
 // evaluateAccess fills in a.Access, and reports whether any statement allows the principal any access.
-func reaches(c *call.Call, question *access.Question, a *accessor) bool {
+func evaluateAccess(c *call.Call, question *access.Question, a *accessor) bool {
 	var answers [access.Kinds]access.Answer
 	switch ref := a.ref; ref.Kind {
 	case 0:
@@ -125,12 +125,12 @@ func reaches(c *call.Call, question *access.Question, a *accessor) bool {
 		}
 		answers = question.Of(who.At(c.Now))
 	}
-	a.Access = reachesJSON(answers)
+	a.Access = describeAccess(answers)
 	return len(a.Access) > 0
 }
 
 // describeAccess returns the kinds of access that a statement allows.
-func reachesJSON(answers [access.Kinds]access.Answer) map[string]v1.Reach {
+func describeAccess(answers [access.Kinds]access.Answer) map[string]v1.Reach {
 	reaches := map[string]v1.Reach{}
 	for kind, x := range answers {
 		if x.Action != "" {
@@ -151,12 +151,12 @@ func groupPolicies(c *call.Call, e entity.Holder) authz.Policies {
 
 // listPrincipals yields the account's principals after a marker: anonymous callers as the zero
 // reference, then the root user, users, groups, roles and service accounts.
-func principals(c *call.Call, after string) iter.Seq[iam.Ref] {
+func listPrincipals(c *call.Call, after string) iter.Seq[iam.Ref] {
 	account := c.Caller.Account
 	section, name, _ := strings.Cut(after, " ")
 	all := map[iam.Kind]func(after string) iter.Seq[iam.Ref]{
-		0:             func(string) iter.Seq[iam.Ref] { return sole(iam.Ref{}) },
-		iam.KindRoot:  func(string) iter.Seq[iam.Ref] { return sole(iam.Ref{Account: account, Kind: iam.KindRoot}) },
+		0:             func(string) iter.Seq[iam.Ref] { return singleRef(iam.Ref{}) },
+		iam.KindRoot:  func(string) iter.Seq[iam.Ref] { return singleRef(iam.Ref{Account: account, Kind: iam.KindRoot}) },
 		iam.KindUser:  func(after string) iter.Seq[iam.Ref] { return refs(c.View.Users(account, after)) },
 		iam.KindGroup: func(after string) iter.Seq[iam.Ref] { return refs(c.View.Groups(account, after)) },
 		iam.KindRole:  func(after string) iter.Seq[iam.Ref] { return refs(c.View.Roles(account, after)) },
@@ -186,7 +186,7 @@ func principals(c *call.Call, after string) iter.Seq[iam.Ref] {
 	}
 }
 
-func sole(ref iam.Ref) iter.Seq[iam.Ref] { return func(yield func(iam.Ref) bool) { yield(ref) } }
+func singleRef(ref iam.Ref) iter.Seq[iam.Ref] { return func(yield func(iam.Ref) bool) { yield(ref) } }
 
 func refs[R interface{ Ref() iam.Ref }](records iter.Seq[R]) iter.Seq[iam.Ref] {
 	return func(yield func(iam.Ref) bool) {

@@ -25,7 +25,7 @@ var (
 )
 
 // serviceNames maps the services that Doorward authorizes to their display names.
-var servicesHere = map[string]string{
+var serviceNames = map[string]string{
 	"doorward": "Doorward", "iam": "AWS Identity and Access Management", "s3": "Amazon S3", "sts": "AWS Security Token Service",
 }
 
@@ -33,22 +33,22 @@ var servicesHere = map[string]string{
 type job struct {
 	arn     iam.ARN
 	actions bool // also report each action
-	begun   iam.Time
+	started iam.Time
 }
 
 // jobTTL is how long a job ID is valid.
-const keepJob = 24 * time.Hour
+const jobTTL = 24 * time.Hour
 
 // encodeJobID returns a job's ID. It is encrypted like a session token, because it authorizes its bearer to read the report.
-func idOf(c *call.Call, j job) string {
-	number := iam.Index(j.begun) << 1
+func encodeJobID(c *call.Call, j job) string {
+	number := iam.Index(j.started) << 1
 	if j.actions {
 		number++
 	}
-	return c.Node.Tokens.SealToken(iam.AccessKeyID(j.arn), number, j.begun.Add(keepJob))
+	return c.Node.Tokens.SealToken(iam.AccessKeyID(j.arn), number, j.started.Add(jobTTL))
 }
 
-func jobOf(c *call.Call, id string) (job, error) {
+func decodeJobID(c *call.Call, id string) (job, error) {
 	opened, err := c.Node.Tokens.OpenToken(id)
 	if err != nil || !strings.HasPrefix(string(opened.Key), "arn:") || opened.Expires <= c.Now {
 		return job{}, iam.Errorf(iam.NoSuchEntity, "The report does not exist or is more than a day old. Send the JobId that GenerateServiceLastAccessedDetails returned, unchanged.")
@@ -57,7 +57,9 @@ func jobOf(c *call.Call, id string) (job, error) {
 }
 
 // ReportTargets returns the entity or policy that a report is about.
-func Reported(c *call.Call) []call.Target { return call.On(reportedTarget(c, iam.ARN(c.Form["Arn"]))) }
+func ReportTargets(c *call.Call) []call.Target {
+	return call.On(reportedTarget(c, iam.ARN(c.Form["Arn"])))
+}
 
 func reportedTarget(c *call.Call, arn iam.ARN) call.Target {
 	if e, err := entityAt(c, arn); err == nil {
@@ -72,12 +74,12 @@ func reportedTarget(c *call.Call, arn iam.ARN) call.Target {
 
 func GenerateServiceLastAccessedDetails(c *call.Call) (any, error) {
 	j := job{iam.ARN(c.Form["Arn"]), c.Form["Granularity"] == "ACTION_LEVEL", c.Now}
-	if _, err := reachOf(c, j.arn); err != nil {
+	if _, err := loadReportScope(c, j.arn); err != nil {
 		return nil, err
 	}
 	return struct {
 		JobID string `xml:"JobId"`
-	}{idOf(c, j)}, nil
+	}{encodeJobID(c, j)}, nil
 }
 
 type serviceAccessedXML struct {
@@ -98,15 +100,15 @@ type actionAccessedXML struct {
 }
 
 func GetServiceLastAccessedDetails(c *call.Call) (any, error) {
-	j, err := jobOf(c, c.Form["JobId"])
+	j, err := decodeJobID(c, c.Form["JobId"])
 	if err != nil {
 		return nil, err
 	}
-	a, err := reachOf(c, j.arn)
+	a, err := loadReportScope(c, j.arn)
 	if err != nil {
 		return nil, err
 	}
-	services := slices.DeleteFunc(slices.Sorted(maps.Keys(servicesHere)), func(service string) bool { return !a.allows(service) })
+	services := slices.DeleteFunc(slices.Sorted(maps.Keys(serviceNames)), func(service string) bool { return !a.allows(service) })
 	shown, end, err := call.PagedSlice(c, services, func(service string) string { return service }, call.Every)
 	return struct {
 		JobStatus            string
@@ -116,28 +118,28 @@ func GetServiceLastAccessedDetails(c *call.Call) (any, error) {
 		ServicesLastAccessed form.ListOf[serviceAccessedXML]
 		form.Page
 	}{
-		"COMPLETED", map[bool]string{false: "SERVICE_LEVEL", true: "ACTION_LEVEL"}[j.actions], form.Stamp(j.begun), form.Stamp(j.begun),
-		form.Listing(shown, func(service string) serviceAccessedXML { return accessed(c, a, service, j.actions) }), end,
+		"COMPLETED", map[bool]string{false: "SERVICE_LEVEL", true: "ACTION_LEVEL"}[j.actions], form.Stamp(j.started), form.Stamp(j.started),
+		form.Listing(shown, func(service string) serviceAccessedXML { return describeServiceAccess(c, a, service, j.actions) }), end,
 	}, err
 }
 
 // reportScope is the subject of a report: policies, and the users and roles that have them.
-type reach struct {
+type reportScope struct {
 	policies []*policy.Document
 	holders  iter.Seq[iam.Ref]
 	created  iam.Time
 	origin   string
 }
 
-func reachOf(c *call.Call, arn iam.ARN) (reach, error) {
+func loadReportScope(c *call.Call, arn iam.ARN) (reportScope, error) {
 	if p, ok := c.View.Policy(arn); ok && (p.Account == c.Caller.Account || p.Builtin) {
-		return reach{[]*policy.Document{c.Node.Document(policy.Identity, p.DefaultDocument())}, grantees(c, c.View.AttachedTo(arn, c.Caller.Account)), p.Created, p.Origin}, nil
+		return reportScope{[]*policy.Document{c.Node.Document(policy.Identity, p.DefaultDocument())}, grantees(c, c.View.AttachedTo(arn, c.Caller.Account)), p.Created, p.Origin}, nil
 	}
 	e, err := entityAt(c, arn)
 	if err != nil {
-		return reach{}, err
+		return reportScope{}, err
 	}
-	a := reach{holders: grantees(c, sole(e.Ref))}
+	a := reportScope{holders: grantees(c, singleRef(e.Ref))}
 	policies, _ := entity.PoliciesOf(c, e)
 	for _, p := range policies.Identity {
 		a.policies = append(a.policies, c.Node.Document(policy.Identity, p.Document))
@@ -157,16 +159,16 @@ func reachOf(c *call.Call, arn iam.ARN) (reach, error) {
 }
 
 // allows reports whether the policies allow some action of a service.
-func (a *reach) allows(service string) bool {
+func (a *reportScope) allows(service string) bool {
 	return slices.ContainsFunc(policy.Actions(), func(action string) bool {
 		return strings.HasPrefix(action, service+":") && slices.ContainsFunc(a.policies, func(d *policy.Document) bool { return d.MayAllow(action) })
 	})
 }
 
 // describeServiceAccess returns the report's entry for one service.
-func accessed(c *call.Call, a reach, service string, byAction bool) serviceAccessedXML {
+func describeServiceAccess(c *call.Call, a reportScope, service string, byAction bool) serviceAccessedXML {
 	known := c.Node.LastUses(c.Context, c.Caller.Account)
-	x := serviceAccessedXML{ServiceName: servicesHere[service], ServiceNamespace: service}
+	x := serviceAccessedXML{ServiceName: serviceNames[service], ServiceNamespace: service}
 	var last iam.Day
 	actions, seen := map[string]actionAccessedXML{}, map[iam.Ref]bool{}
 	for ref := range a.holders {

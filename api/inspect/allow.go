@@ -13,12 +13,12 @@ import (
 
 // suggestPolicy returns a policy that would allow a denied request if its user or role had it. It returns nil if the request would
 // still be denied, for example by a permissions boundary. If the credentials no longer exist, the policy is returned unchecked.
-func prepared(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) json.RawMessage {
+func suggestPolicy(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) json.RawMessage {
 	resource := x.Resource
 	if resource != "*" { // "*" is the resource of account-level actions
 		resource = policy.Quote(resource)
 	}
-	document := allowing(x.Action, resource)
+	document := newAllowPolicy(x.Action, resource)
 	who, found := authz.Resolve(c.View, r.AccessKey)
 	if !found {
 		return document

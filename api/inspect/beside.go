@@ -12,16 +12,16 @@ import (
 )
 
 // maxOthers is the maximum number of principals that OthersWithAccess returns.
-const mostBeside = 100
+const maxOthers = 100
 
 // UserAccess returns a user's access to a bucket or folder. It checks no permission, because approvers need this information.
-func ReachOf(c *call.Call, user iam.Ref, resource string) (map[string]v1.Reach, error) {
-	question, err := questionOn(c, resource)
+func UserAccess(c *call.Call, user iam.Ref, resource string) (map[string]v1.Reach, error) {
+	question, err := newAccessQuestion(c, resource)
 	if err != nil {
 		return nil, err
 	}
-	a := accessorOf(c, user)
-	if !reaches(c, question, a) {
+	a := newAccessor(c, user)
+	if !evaluateAccess(c, question, a) {
 		return map[string]v1.Reach{}, nil
 	}
 	return a.Access, nil
@@ -29,35 +29,35 @@ func ReachOf(c *call.Call, user iam.Ref, resource string) (map[string]v1.Reach, 
 
 // OthersWithAccess returns the users, groups and roles, except user, that have all the given kinds of access to a whole bucket
 // or folder. Like UserAccess, it checks no permission.
-func Beside(c *call.Call, user iam.Ref, resource string, kinds []string) (others []string, err error) {
-	question, err := questionOn(c, resource)
+func OthersWithAccess(c *call.Call, user iam.Ref, resource string, kinds []string) (others []string, err error) {
+	question, err := newAccessQuestion(c, resource)
 	if err != nil {
 		return nil, err
 	}
-	for ref := range principals(c, "") {
+	for ref := range listPrincipals(c, "") {
 		if ref.Kind == 0 || ref.Kind == iam.KindRoot || call.SameOwner(ref, user) {
 			continue
 		}
-		if ref.Kind == iam.KindServiceAccount || len(others) == mostBeside {
+		if ref.Kind == iam.KindServiceAccount || len(others) == maxOthers {
 			break
 		}
 		if err := c.HTTP.Context().Err(); err != nil {
 			return nil, err // the client has disconnected
 		}
-		a := accessorOf(c, ref)
-		if reaches(c, question, a) && !slices.ContainsFunc(kinds, func(kind string) bool { return a.Access[kind].Reach != access.All.String() }) {
+		a := newAccessor(c, ref)
+		if evaluateAccess(c, question, a) && !slices.ContainsFunc(kinds, func(kind string) bool { return a.Access[kind].Reach != access.All.String() }) {
 			others = append(others, a.Kind+" "+a.Name)
 		}
 	}
 	return others, nil
 }
 
-func questionOn(c *call.Call, resource string) (*access.Question, error) {
+func newAccessQuestion(c *call.Call, resource string) (*access.Question, error) {
 	named, err := policy.ResourceNamed(resource)
 	if err != nil {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w.", err)
 	}
-	question, err := access.New(named, entity.KnownBucket(c, named))
+	question, err := access.New(named, entity.VisibleBucket(c, named))
 	if err != nil {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w.", err)
 	}

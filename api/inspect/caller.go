@@ -18,7 +18,7 @@ import (
 // the actions that would be denied.
 func GetCaller(c *call.Call) (*v1.Caller, error) {
 	answer := &v1.Caller{
-		ARN: c.Caller.ARN, Account: c.Caller.Account, AccountName: c.OwnAccount().Name, Operator: c.Operator(), Kind: kindOf(c.Caller.Identity).String(),
+		ARN: c.Caller.ARN, Account: c.Caller.Account, AccountName: c.OwnAccount().Name, Operator: c.Operator(), Kind: credentialKind(c.Caller.Identity).String(),
 		Permissions: []string{}, Endpoints: c.Node.Endpoints, S3: c.Node.S3,
 	}
 	switch {
@@ -31,11 +31,11 @@ func GetCaller(c *call.Call) (*v1.Caller, error) {
 		answer.Kind = "directory user"
 	}
 	own := authz.NewReader().Read(c.Caller.Policies)
-	answer.Manages = entity.Self(c) != nil && c.Lets(own, "doorward:CreateServiceAccount")
+	answer.Manages = entity.Self(c) != nil && c.HasNoDeny(own, "doorward:CreateServiceAccount")
 	for _, action := range policy.Actions() {
 		switch {
-		case strings.HasPrefix(action, "s3:"), c.Reserved(action) != nil:
-		case c.Allows(own, action, "*"), c.KeepsSettings(action):
+		case strings.HasPrefix(action, "s3:"), c.CheckReserved(action) != nil:
+		case c.Allows(own, action, "*"), c.IsExemptForSettings(action):
 			answer.Permissions = append(answer.Permissions, action)
 		case allowsSome(c, own, action):
 			answer.Partial = append(answer.Partial, action)
@@ -45,7 +45,7 @@ func GetCaller(c *call.Call) (*v1.Caller, error) {
 }
 
 // credentialKind returns the kind of principal that signed the request, even for an operator who acts in another account.
-func kindOf(who *authz.Identity) iam.Kind {
+func credentialKind(who *authz.Identity) iam.Kind {
 	if who.Session != nil {
 		return who.Session.Parent.Kind
 	}
@@ -61,7 +61,7 @@ func allowsSome(c *call.Call, own authz.Bundle, action string) bool {
 
 // ListCallerBuckets lists the caller's access to buckets.
 func ListCallerBuckets(c *call.Call) (*v1.OwnBuckets, error) {
-	return bucketsOf(c, iam.Ref{}, c.Caller.Identity)
+	return listBucketAccess(c, iam.Ref{}, c.Caller.Identity)
 }
 
 // ListBucketsOf lists the bucket access of a user, group or role, with the sources of that access.
@@ -71,29 +71,29 @@ func ListBucketsOf(k iam.Kind) func(*call.Call) (*v1.OwnBuckets, error) {
 		if err != nil {
 			return nil, err
 		}
-		who := identityOf(c, e.Ref)
+		who := resolveIdentity(c, e.Ref)
 		if who == nil {
 			return nil, entity.NoSuch(k, e.Ref.Name)
 		}
-		return bucketsOf(c, e.Ref, who)
+		return listBucketAccess(c, e.Ref, who)
 	}
 }
 
 // BucketLister returns a function that lists the bucket names and patterns that a user can access. The function returns nothing
 // unless the request has reach=true and the caller is allowed to simulate the policies of all principals.
-func Reach(c *call.Call) func(*iam.User) []string {
+func BucketLister(c *call.Call) func(*iam.User) []string {
 	const permission = "iam:SimulatePrincipalPolicy"
 	if c.Form["reach"] != "true" || !c.DecideUse(permission, call.Target{ARN: "*"}, nil).Allowed() {
 		return func(*iam.User) []string { return nil }
 	}
 	reader, hidden := authz.NewReader(), entity.Hidden(c, permission)
 	return func(u *iam.User) (names []string) {
-		who := identityOf(c, u.Ref())
+		who := resolveIdentity(c, u.Ref())
 		if who == nil || u.Status != iam.Active || hidden(u.Ref()) {
 			return nil
 		}
 		for _, name := range namedBuckets(c, who) {
-			if reaches, err := reachIn(c, reader, name, u.Ref(), who); err == nil && opens(reaches) {
+			if reaches, err := evaluateBucket(c, reader, name, u.Ref(), who); err == nil && hasAnyAccess(reaches) {
 				names = append(names, name)
 			}
 		}
@@ -102,27 +102,27 @@ func Reach(c *call.Call) func(*iam.User) []string {
 }
 
 // evaluateBucket returns a principal's access to the buckets that match a name or pattern.
-func reachIn(c *call.Call, reader *authz.Reader, name string, ref iam.Ref, who *authz.Identity) (answers [access.Kinds]access.Answer, err error) {
-	question, err := access.With(reader, patternARN(name), recordOf(c, name))
+func evaluateBucket(c *call.Call, reader *authz.Reader, name string, ref iam.Ref, who *authz.Identity) (answers [access.Kinds]access.Answer, err error) {
+	question, err := access.With(reader, patternARN(name), findBucketRecord(c, name))
 	if err != nil {
 		return answers, err
 	}
-	return ask(question, ref, who), nil
+	return evaluateQuestion(question, ref, who), nil
 }
 
 // patternARN returns the ARN for a bucket name or pattern. A bucket named like the pattern represents the buckets that no other
 // pattern matches.
 func patternARN(name string) string { return "arn:aws:s3:::" + strings.Replace(name, "*", "**", 1) }
 
-func recordOf(c *call.Call, name string) *iam.Bucket {
+func findBucketRecord(c *call.Call, name string) *iam.Bucket {
 	if strings.ContainsAny(name, "*?") {
 		return nil
 	}
-	return entity.KnownBucket(c, "arn:aws:s3:::"+name)
+	return entity.VisibleBucket(c, "arn:aws:s3:::"+name)
 }
 
 // listBucketAccess returns a principal's access to the buckets of namedBuckets. Unless ref is zero, it includes the sources.
-func bucketsOf(c *call.Call, ref iam.Ref, who *authz.Identity) (*v1.OwnBuckets, error) {
+func listBucketAccess(c *call.Call, ref iam.Ref, who *authz.Identity) (*v1.OwnBuckets, error) {
 	answer := &v1.OwnBuckets{Buckets: []v1.BucketAccess{}}
 	reader := authz.NewReader()
 	who = who.At(c.Now)
@@ -130,21 +130,21 @@ func bucketsOf(c *call.Call, ref iam.Ref, who *authz.Identity) (*v1.OwnBuckets, 
 		if err := c.HTTP.Context().Err(); err != nil {
 			return nil, err // the client has disconnected
 		}
-		answers, err := reachIn(c, reader, name, ref, who)
+		answers, err := evaluateBucket(c, reader, name, ref, who)
 		if err != nil {
 			return nil, err
 		}
-		reaches := reachesJSON(answers)
+		reaches := describeAccess(answers)
 		if len(reaches) == 0 {
 			continue
 		}
 		one := v1.BucketAccess{Bucket: name, Access: reaches}
 		if ref.Kind != 0 {
-			source, err := newSources(c, patternARN(name), recordOf(c, name))
+			source, err := newSources(c, patternARN(name), findBucketRecord(c, name))
 			if err != nil {
 				return nil, err
 			}
-			one.Sources = source.of(ref, who)
+			one.Sources = source.list(ref, who)
 		}
 		answer.Buckets = append(answer.Buckets, one)
 	}

@@ -27,7 +27,7 @@ func CheckPolicy(c *call.Call, in *v1.Draft) (*v1.Remarks, error) {
 	case policy.Trust:
 		answer.MaxSize, err = entity.MaxTrust, entity.CheckTrust(c, in.Document)
 	case policy.ServiceControl: // policy_size does not apply
-		err = entity.Malformed(kind, in.Document)
+		err = entity.CheckSyntax(kind, in.Document)
 	default:
 		answer.MaxSize, err = entity.PolicySize(c), entity.CheckDocument(c, kind, in.Document)
 	}

@@ -49,14 +49,14 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 
 // shown reports whether the caller sees the policy of a service account.
 func shown(c *call.Call, s *iam.ServiceAccount) bool {
-	return entity.Owns(c, s) || entity.ToldOf(c, s) && c.Allows(authz.NewReader().Read(c.Caller.Policies), "doorward:GetServiceAccount", entity.UserTarget(c, s.Parent).ARN)
+	return entity.Owns(c, s) || entity.CanSeeDetails(c, s) && c.Allows(authz.NewReader().Read(c.Caller.Policies), "doorward:GetServiceAccount", entity.UserTarget(c, s.Parent).ARN)
 }
 
 // answerTo explains how a request of somebody is decided.
 func answerTo(c *call.Call, who *authz.Identity, in *v1.Inquiry) *v1.Explanation {
 	r := &authz.Request{Principal: who.Principal, Action: in.Action, Resource: in.Resource, Context: &authz.Context{}}
 	policies, hidden := who.Policies, false
-	if record := entity.KnownBucket(c, in.Resource); record != nil {
+	if record := entity.VisibleBucket(c, in.Resource); record != nil {
 		r.ResourceAccount = record.Account
 		hidden = !entity.SeesBucket(c, record)
 		if record.Account != c.Caller.Account {
@@ -79,13 +79,13 @@ func answerTo(c *call.Call, who *authz.Identity, in *v1.Inquiry) *v1.Explanation
 	if why := who.Refused(c.Now); why != authz.NoFault {
 		fault = why.String()
 	}
-	return &v1.Explanation{Explanation: explained(c, policies, r, hidden), Fault: fault, Index: c.Told()}
+	return &v1.Explanation{Explanation: explainRequest(c, policies, r, hidden), Fault: fault, Index: c.ResponseIndex()}
 }
 
 // supposed sets the condition keys of a request that is not said to be another: it is made now, and the
 // bucket's owner is known.
 func supposed(c *call.Call, r *authz.Request) {
-	c.Common(r.Context)
+	c.DescribeCommon(r.Context)
 	if r.ResourceAccount != "" && entity.BucketOf(r.Resource) != "" {
 		r.Context.SetOwner(r.ResourceAccount)
 	}
@@ -102,7 +102,7 @@ func warnAction(c *call.Call, action string) {
 // mayExplain asks for the permission to have somebody's policies explained.
 func mayExplain(c *call.Call, who *authz.Identity, at call.Target) error {
 	if who != nil && who.ServiceAccount != nil && entity.Owns(c, who.ServiceAccount) {
-		return c.Forbidden("doorward:GetServiceAccount", c.Caller.ARN)
+		return c.CheckNoDeny("doorward:GetServiceAccount", c.Caller.ARN)
 	}
 	return c.Need("iam:SimulatePrincipalPolicy", at)
 }

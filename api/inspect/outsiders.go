@@ -15,7 +15,7 @@ import (
 
 // listExternalAccess lists the principals of other accounts that a bucket policy of the caller's account allows.
 // Their identity policies are not visible to the caller, and are assumed to allow everything.
-func outsiders(c *call.Call, question *access.Question, b *iam.Bucket) []v1.Accessor {
+func listExternalAccess(c *call.Call, question *access.Question, b *iam.Bucket) []v1.Accessor {
 	found := []v1.Accessor{}
 	if b == nil || b.Policy == "" || b.Account != c.Caller.Account {
 		return found
@@ -28,13 +28,13 @@ func outsiders(c *call.Call, question *access.Question, b *iam.Bucket) []v1.Acce
 	for i, st := range policy.ParseStored([]byte(b.Policy), policy.Resource).Statements {
 		for _, p := range st.Principals.List {
 			name := string(cmp.Or(written[p.Value], iam.ARN(p.Value)))
-			who := outsider(p, iam.ARN(name))
+			who := externalIdentity(p, iam.ARN(name))
 			if st.Effect == policy.Deny || st.Principals.Not || who == nil || who.Principal.Account == b.Account || seen[name] || !c.Matches(name) {
 				continue
 			}
 			seen[name] = true
 			by := &authz.StatementName{Policy: "policy of bucket " + b.Name, Index: i, Sid: st.Sid.Value, Effect: "Allow", Line: st.Pos.Line}
-			reaches := reachesJSON(question.Of(who))
+			reaches := describeAccess(question.Of(who))
 			for way, x := range reaches {
 				x.AllowedBy = by
 				if reaches[way] = x; x.Reach == "no" { // only the assumed identity policy allows it
@@ -51,7 +51,7 @@ func outsiders(c *call.Call, question *access.Question, b *iam.Bucket) []v1.Acce
 
 // externalIdentity returns a bucket policy's principal as an identity whose own policies allow everything.
 // It returns nil if the principal names no account.
-func outsider(p policy.Principal, name iam.ARN) *authz.Identity {
+func externalIdentity(p policy.Principal, name iam.ARN) *authz.Identity {
 	who := authz.Principal{Type: authz.User, Account: name.Account(), ARN: iam.ARN(p.Value)}
 	if id := iam.AccountID(p.Value); id.Valid() {
 		who.Account, who.ARN = id, id.Root()
@@ -65,11 +65,11 @@ func outsider(p policy.Principal, name iam.ARN) *authz.Identity {
 	case entity.IsIdentity(name, "role/"):
 		who.Type, who.RoleARN = authz.AssumedRole, who.ARN
 	}
-	everything := authz.Policy{Name: "policies of account " + string(who.Account), Document: anything}
+	everything := authz.Policy{Name: "policies of account " + string(who.Account), Document: allowAllPolicy}
 	return &authz.Identity{Principal: who, Policies: authz.Policies{Identity: authz.PolicySet{everything}}}
 }
 
-const anything = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}`
+const allowAllPolicy = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}`
 
 // warnHidden warns that part of the access to another account's bucket is not visible. A bucket that does not
 // exist gets the same warning.
@@ -86,12 +86,12 @@ func warnHidden(c *call.Call, b *iam.Bucket) {
 
 // explainRequest explains a request. If the result depends on a hidden bucket policy, the effect is NEED
 // instead of DENY.
-func explained(c *call.Call, policies authz.Policies, r *authz.Request, hidden bool) authz.Explanation {
+func explainRequest(c *call.Call, policies authz.Policies, r *authz.Request, hidden bool) authz.Explanation {
 	x := authz.Explain(policies, r)
 	if !hidden || x.Explicit || x.Effect != "DENY" {
 		return x
 	}
-	policies.Resource = &authz.Policy{Name: "policy of the bucket", Document: letsAnybodyIn}
+	policies.Resource = &authz.Policy{Name: "policy of the bucket", Document: publicBucketPolicy}
 	if authz.Explain(policies, r).Effect == "DENY" { // denied under any bucket policy
 		return x
 	}
@@ -99,4 +99,4 @@ func explained(c *call.Call, policies authz.Policies, r *authz.Request, hidden b
 	return x
 }
 
-const letsAnybodyIn = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"*","Resource":"*"}]}`
+const publicBucketPolicy = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":"*","Resource":"*"}]}`

@@ -21,17 +21,17 @@ func GetCallerAccess(c *call.Call) (*v1.CallerAccess, error) {
 	if err != nil {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w.", err)
 	}
-	reader, bucket := authz.NewReader(), entity.KnownBucket(c, resource)
-	reaches, err := within(c, reader, resource, bucket)
+	reader, bucket := authz.NewReader(), entity.VisibleBucket(c, resource)
+	reaches, err := evaluateCallerAccess(c, reader, resource, bucket)
 	if err != nil {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w; name a bucket, such as s3://photos or s3://photos/2026/.", err)
 	}
-	answer := &v1.CallerAccess{Resource: resource, Access: reachesJSON(reaches), Named: []string{}}
-	for _, name := range namedIn(c, reader, strings.TrimPrefix(resource, "arn:aws:s3:::")) {
+	answer := &v1.CallerAccess{Resource: resource, Access: describeAccess(reaches), Named: []string{}}
+	for _, name := range listNamedPaths(c, reader, strings.TrimPrefix(resource, "arn:aws:s3:::")) {
 		if err := c.HTTP.Context().Err(); err != nil {
 			return nil, err // the client has disconnected
 		}
-		if part, err := access.With(reader, "arn:aws:s3:::"+name, bucket); err == nil && opens(part.Of(c.Caller.Identity)) {
+		if part, err := access.With(reader, "arn:aws:s3:::"+name, bucket); err == nil && hasAnyAccess(part.Of(c.Caller.Identity)) {
 			answer.Named = append(answer.Named, name)
 		}
 	}
@@ -43,7 +43,7 @@ const unnamed = "an object that no policy names"
 
 // evaluateCallerAccess returns the caller's access to a resource. For a folder, this is the access to an
 // arbitrary object in it, ignoring statements about specific objects.
-func within(c *call.Call, reader *authz.Reader, resource string, bucket *iam.Bucket) (answers [access.Kinds]access.Answer, err error) {
+func evaluateCallerAccess(c *call.Call, reader *authz.Reader, resource string, bucket *iam.Bucket) (answers [access.Kinds]access.Answer, err error) {
 	question, err := access.With(reader, resource, bucket)
 	if err != nil {
 		return answers, err
@@ -64,7 +64,7 @@ func within(c *call.Call, reader *authz.Reader, resource string, bucket *iam.Buc
 	return answers, nil
 }
 
-func opens(answers [access.Kinds]access.Answer) bool {
+func hasAnyAccess(answers [access.Kinds]access.Answer) bool {
 	return slices.ContainsFunc(answers[:], func(a access.Answer) bool { return a.Reach != access.No })
 }
 
@@ -72,7 +72,7 @@ func opens(answers [access.Kinds]access.Answer) bool {
 var objectActions = []string{"s3:GetObject", "s3:PutObject", "s3:DeleteObject", "s3:GetObjectVersion"}
 
 // listNamedPaths returns the folders and objects that the caller's policies name directly below a bucket or folder.
-func namedIn(c *call.Call, reader *authz.Reader, folder string) []string {
+func listNamedPaths(c *call.Call, reader *authz.Reader, folder string) []string {
 	if !strings.Contains(folder, "/") {
 		folder += "/"
 	}
@@ -81,7 +81,7 @@ func namedIn(c *call.Call, reader *authz.Reader, folder string) []string {
 	own := reader.Read(c.Caller.Policies)
 	for _, action := range objectActions {
 		for _, path := range own.Paths(&authz.Request{Principal: c.Caller.Principal, Action: action, Context: context}) {
-			text, whole := entity.Beginning(path)
+			text, whole := entity.LiteralPrefix(path)
 			rest, inside := strings.CutPrefix(text, folder)
 			name, _, deeper := strings.Cut(rest, "/")
 			switch {

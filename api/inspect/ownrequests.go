@@ -20,7 +20,7 @@ func ExplainCaller(c *call.Call, in *v1.Inquiry) (*v1.Explanation, error) {
 		return nil, err
 	}
 	for name := range in.Context {
-		if !aboutRequest(name) {
+		if !isRequestKey(name) {
 			return nil, iam.Errorf(iam.InvalidInput, "The condition key %q does not describe the request. Specify only request keys, such as aws:SourceIp or s3:prefix; the other keys come from the caller's identity.", name)
 		}
 	}
@@ -34,7 +34,7 @@ func ExplainCaller(c *call.Call, in *v1.Inquiry) (*v1.Explanation, error) {
 }
 
 // isRequestKey reports whether a condition key describes the request rather than the caller.
-func aboutRequest(name string) bool {
+func isRequestKey(name string) bool {
 	key, known := policy.KeyOf(name)
 	return known && (key < policy.UserID || strings.HasPrefix(key.Info().Name, "s3:"))
 }
@@ -42,7 +42,7 @@ func aboutRequest(name string) bool {
 // ListCallerRefused lists the caller's most recent denied requests from all sidecars.
 func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 	limit := v1.Limit.In(c.Form, call.DefaultItems)
-	all, mine := c.Node.Refusals(c.Context, c.Caller.Account), ownRefusals(c)
+	all, mine := c.Node.RecentDenials(c.Context, c.Caller.Account), ownDenialFilter(c)
 	answer := &v1.OwnRefused{Requests: []v1.RefusedRequest{}, Complete: len(all.SilentNodes)+len(all.Silent) == 0}
 	alike := map[backend.Refusal]uint64{}
 	for _, r := range all.Requests {
@@ -55,14 +55,14 @@ func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 		r.Number, r.Sidecar = 0, "" // these would reveal the cluster's layout and other callers' activity
 		alike[r]++
 		r.Number = alike[r]
-		answer.Requests = append(answer.Requests, ownRefusal(c, &r))
+		answer.Requests = append(answer.Requests, describeOwnDenial(c, &r))
 	}
 	return answer, nil
 }
 
 // ownDenialFilter returns a predicate for the caller's denied requests. For a user, it matches all keys, sessions and service
 // accounts. For other callers it matches only the current credentials, because the caller of AssumeRole chooses the session name.
-func ownRefusals(c *call.Call) func(r *backend.Refusal) bool {
+func ownDenialFilter(c *call.Call) func(r *backend.Refusal) bool {
 	u := c.Caller.User
 	if u == nil || c.Caller.ServiceAccount != nil {
 		return func(r *backend.Refusal) bool { return r.AccessKey == c.Caller.KeyID && r.Principal == c.Caller.ARN }
@@ -73,8 +73,8 @@ func ownRefusals(c *call.Call) func(r *backend.Refusal) bool {
 	}
 }
 
-func ownRefusal(c *call.Call, r *backend.Refusal) v1.RefusedRequest {
-	x := refusedJSON(c, r)
+func describeOwnDenial(c *call.Call, r *backend.Refusal) v1.RefusedRequest {
+	x := describeDenial(c, r)
 	x.Allow = nil
 	if x.Explain == nil {
 		return x

@@ -23,37 +23,37 @@ const (
 // to see their own.
 func ListPermissions(k iam.Kind) func(*call.Call) (*v1.Permissions, error) {
 	return func(c *call.Call) (*v1.Permissions, error) {
-		if err := mayListPermissions(c, k); err != nil {
+		if err := authorizeListPermissions(c, k); err != nil {
 			return nil, err
 		}
 		e, err := entity.Named(c, k)
 		if err != nil {
 			return nil, err
 		}
-		return &v1.Permissions{Permissions: permissions(c, e)}, nil
+		return &v1.Permissions{Permissions: collectPermissions(c, e)}, nil
 	}
 }
 
-func mayListPermissions(c *call.Call, k iam.Kind) error {
+func authorizeListPermissions(c *call.Call, k iam.Kind) error {
 	if k == iam.KindRole {
 		return c.Need("iam:ListAttachedRolePolicies", entity.TheRole(c)[0])
 	}
 	if c.Caller.Is(c.Form["UserName"]) {
-		return c.Forbidden("iam:ListAttachedUserPolicies", c.Caller.ARN)
+		return c.CheckNoDeny("iam:ListAttachedUserPolicies", c.Caller.ARN)
 	}
 	return c.Need("iam:ListAttachedUserPolicies", entity.TheUser(c)[0])
 }
 
-func permissions(c *call.Call, e entity.Holder) []v1.Permission {
-	all := held(e, direct, inline, "")
+func collectPermissions(c *call.Call, e entity.Holder) []v1.Permission {
+	all := listOwnPolicies(e, direct, inline, "")
 	if u, ok := c.View.User(e.Ref.Account, e.Ref.Name); ok && e.Ref.Kind == iam.KindUser {
 		for _, name := range u.MemberOf() {
 			if g, ok := c.View.Group(e.Ref.Account, name); ok {
-				all = append(all, ofMember(held(entity.OfGroup(g), byGroup, byGroup, g.Name), iam.ExpiresOf(u.GroupsUntil, name))...)
+				all = append(all, capExpiration(listOwnPolicies(entity.OfGroup(g), byGroup, byGroup, g.Name), iam.ExpiresOf(u.GroupsUntil, name))...)
 			}
 		}
 		if role, ok := entity.SignInRole(c, u); ok {
-			for _, p := range held(entity.OfRole(role), byRole, byRole, "") {
+			for _, p := range listOwnPolicies(entity.OfRole(role), byRole, byRole, "") {
 				p.Role = role.Name
 				all = append(all, p)
 			}
@@ -77,7 +77,7 @@ func permissions(c *call.Call, e entity.Holder) []v1.Permission {
 }
 
 // capExpiration makes the policies of a group expire no later than the membership. Zero means no expiration.
-func ofMember(all []v1.Permission, expires iam.Time) []v1.Permission {
+func capExpiration(all []v1.Permission, expires iam.Time) []v1.Permission {
 	for i := range all {
 		if p := &all[i]; expires != 0 && (p.Expires == "" || p.Expires > expires.ISO()) {
 			p.Expires = expires.ISO()
@@ -87,7 +87,7 @@ func ofMember(all []v1.Permission, expires iam.Time) []v1.Permission {
 }
 
 // listOwnPolicies returns the managed and inline policies of a user, group or role itself.
-func held(e entity.Holder, managed, own, group string) []v1.Permission {
+func listOwnPolicies(e entity.Holder, managed, own, group string) []v1.Permission {
 	all := []v1.Permission{}
 	for _, arn := range e.Attached {
 		p := v1.Permission{Source: managed, Group: group, Policy: entity.LastSegment(arn), ARN: arn}

@@ -17,19 +17,19 @@ import (
 )
 
 // maxDenialsScanned is the number of denied requests that are searched for matches.
-const allRefusals = 100_000
+const maxDenialsScanned = 100_000
 
 // ListRefused lists the most recent denied requests from all sidecars.
 func ListRefused(c *call.Call) (*v1.Refused, error) {
 	limit := v1.Limit.In(c.Form, call.DefaultItems)
 	ctx, cancel := context.WithTimeout(c.Context, c.Node.Timeout)
 	defer cancel()
-	all := c.Node.Sidecars.Refusals(ctx, c.Caller.Account, allRefusals)
-	answer := &v1.Refused{Requests: []v1.RefusedRequest{}, SilentNodes: all.SilentNodes, SilentSidecars: validAll(all.Silent), Hours: map[string]int{}}
+	all := c.Node.Sidecars.Refusals(ctx, c.Caller.Account, maxDenialsScanned)
+	answer := &v1.Refused{Requests: []v1.RefusedRequest{}, SilentNodes: all.SilentNodes, SilentSidecars: allToValidUTF8(all.Silent), Hours: map[string]int{}}
 	known := len(all.SilentNodes)+len(all.Silent) == 0 && 0 < all.Since && all.Since <= c.Now
 	alike, allowed := map[backend.Refusal]uint64{}, allowedNow(c)
 	for _, r := range all.Requests {
-		sees := seesRefusal(c, &r)
+		sees := isDenialListed(c, &r)
 		if sees && r.Time.Hour()+24 > c.Now.Hour() {
 			answer.Hours[r.Time.Hour().Time().ISO()]++
 		}
@@ -39,7 +39,7 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 			r.Number = 0 // it would reveal how many requests of other accounts were denied
 			alike[r]++
 			r.Number = alike[r]
-			x := refusedJSON(c, &r)
+			x := describeDenial(c, &r)
 			x.AllowedNow = allowed(x.Explain)
 			answer.Requests = append(answer.Requests, x)
 		case r.Account == c.Caller.Account: // requests of other accounts must not affect the time
@@ -84,7 +84,7 @@ func allowedNow(c *call.Call) func(*v1.Question) bool {
 // isDenialListed reports whether a denied request is visible to the caller and matches the filters. An account
 // sees the requests of its principals and the requests to its buckets. The first account also sees
 // requests that belong to no account.
-func seesRefusal(c *call.Call, r *backend.Refusal) bool {
+func isDenialListed(c *call.Call, r *backend.Refusal) bool {
 	bucket := entity.BucketOf(r.Resource)
 	if user := c.Form["user"]; user != "" && entity.UserOf(r.Principal) != user && entity.UserOf(r.Parent) != user {
 		return false
@@ -101,25 +101,25 @@ func seesRefusal(c *call.Call, r *backend.Refusal) bool {
 
 func utc(t iam.Time) string { return t.Go().UTC().Format("2006-01-02T15:04:05.000Z") }
 
-func refusedJSON(c *call.Call, r *backend.Refusal) v1.RefusedRequest {
+func describeDenial(c *call.Call, r *backend.Refusal) v1.RefusedRequest {
 	x := v1.RefusedRequest{
 		ID:   fmt.Sprintf("%016x", xxhash.Sum64String(fmt.Sprintf("%#v", *r))),
-		Time: utc(r.Time), Sidecar: valid(r.Sidecar),
-		Principal: r.Principal, AccessKey: valid(r.AccessKey), Action: valid(r.Action), Resource: valid(r.Resource),
-		Client: valid(r.Client), RequestID: valid(r.RequestID), Code: r.Code, Reason: valid(r.Reason), Policy: valid(r.Policy), Statement: valid(r.Statement),
+		Time: utc(r.Time), Sidecar: toValidUTF8(r.Sidecar),
+		Principal: r.Principal, AccessKey: toValidUTF8(r.AccessKey), Action: toValidUTF8(r.Action), Resource: toValidUTF8(r.Resource),
+		Client: toValidUTF8(r.Client), RequestID: toValidUTF8(r.RequestID), Code: r.Code, Reason: toValidUTF8(r.Reason), Policy: toValidUTF8(r.Policy), Statement: toValidUTF8(r.Statement),
 	}
 	if r.Action == "" || r.Principal == "" || r.Account != c.Caller.Account {
 		return x
 	}
-	x.Explain = questionAbout(c, r, &x)
+	x.Explain = explainQuery(c, r, &x)
 	if r.NoAllow {
-		x.Allow = prepared(c, r, &x)
+		x.Allow = suggestPolicy(c, r, &x)
 	}
 	return x
 }
 
 // newAllowPolicy returns a policy with one Allow statement.
-func allowing(action, resource string) json.RawMessage {
+func newAllowPolicy(action, resource string) json.RawMessage {
 	type statement struct{ Effect, Action, Resource string }
 	document, err := json.Marshal(struct {
 		Version   string
@@ -133,7 +133,7 @@ func allowing(action, resource string) json.RawMessage {
 
 // explainQuery returns the query that explains a denied request. It names the access key if the key has its own policy or
 // belongs to no user or role. For a service account with its own policy, it returns nil unless the caller owns that account.
-func questionAbout(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) *v1.Question {
+func explainQuery(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) *v1.Question {
 	q := &v1.Question{User: entity.UserOf(r.Principal), Action: x.Action, Resource: x.Resource}
 	if q.User == "" {
 		q.Role = entity.RoleOf(r.Parent)
@@ -153,11 +153,11 @@ func questionAbout(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) *v1.Q
 }
 
 // toValidUTF8 makes a string from a client safe for JSON.
-func valid[S ~string](s S) S { return S(strings.ToValidUTF8(string(s), "\uFFFD")) }
+func toValidUTF8[S ~string](s S) S { return S(strings.ToValidUTF8(string(s), "\uFFFD")) }
 
-func validAll(texts []string) []string {
+func allToValidUTF8(texts []string) []string {
 	for i := range texts {
-		texts[i] = valid(texts[i])
+		texts[i] = toValidUTF8(texts[i])
 	}
 	return texts
 }

@@ -20,7 +20,7 @@ type reviewRow struct {
 	holder    iam.Ref
 	expires   iam.Time
 	documents []string
-	gift      string // see [call.Gift]
+	grantKey  string // see [call.Gift]
 }
 
 // ReviewAccess lists the policies and memberships of one page of users, groups and roles. With the parameter days, it
@@ -32,7 +32,7 @@ func ReviewAccess(c *call.Call) (*v1.Review, error) {
 	}
 	holders := func(after string) iter.Seq[iam.Ref] {
 		return func(yield func(iam.Ref) bool) {
-			for ref := range principals(c, after) {
+			for ref := range listPrincipals(c, after) {
 				if ref.Kind == iam.KindServiceAccount || ref.Kind >= iam.KindUser && !yield(ref) {
 					return
 				}
@@ -41,7 +41,7 @@ func ReviewAccess(c *call.Call) (*v1.Review, error) {
 	}
 	rows := []reviewRow{}
 	keep := func(ref iam.Ref) bool {
-		found := slices.DeleteFunc(reviewed(c, ref), func(r reviewRow) bool { return most != 0 && (r.expires == 0 || r.expires > most) })
+		found := slices.DeleteFunc(listReviewRows(c, ref), func(r reviewRow) bool { return most != 0 && (r.expires == 0 || r.expires > most) })
 		rows = append(rows, found...)
 		return len(found) > 0
 	}
@@ -52,9 +52,9 @@ func ReviewAccess(c *call.Call) (*v1.Review, error) {
 	rows = slices.DeleteFunc(rows, func(r reviewRow) bool { return !slices.Contains(shown, r.holder) }) // Searched reads one holder beyond the page
 	known := c.Node.Activity.Known(c.Context)
 	for i := range rows {
-		rows[i].used(c, &known)
+		rows[i].fillLastUsed(c, &known)
 	}
-	given(c, rows)
+	fillGrantors(c, rows)
 	answer := &v1.Review{Access: make([]v1.Held, len(rows)), Page: v1.Page{Marker: end.Marker}}
 	for i := range rows {
 		answer.Access[i] = rows[i].Held
@@ -63,13 +63,13 @@ func ReviewAccess(c *call.Call) (*v1.Review, error) {
 }
 
 // listReviewRows returns the policies and memberships of a user, group or role.
-func reviewed(c *call.Call, ref iam.Ref) (rows []reviewRow) {
+func listReviewRows(c *call.Call, ref iam.Ref) (rows []reviewRow) {
 	e, err := entity.Lookup(c, ref.Kind, ref.Name)
 	if err != nil {
 		return nil
 	}
 	add := func(has, what string, arn iam.ARN, expires iam.Time, gift string, documents ...string) {
-		r := reviewRow{Held: v1.Held{Kind: ref.Kind.String(), Name: e.Ref.Name, Has: has, What: what, ARN: arn}, holder: ref, expires: expires, documents: documents, gift: gift}
+		r := reviewRow{Held: v1.Held{Kind: ref.Kind.String(), Name: e.Ref.Name, Has: has, What: what, ARN: arn}, holder: ref, expires: expires, documents: documents, grantKey: gift}
 		if expires != 0 {
 			r.Expires = expires.ISO()
 		}
@@ -77,12 +77,12 @@ func reviewed(c *call.Call, ref iam.Ref) (rows []reviewRow) {
 	}
 	for _, arn := range e.Attached {
 		if p, ok := c.View.Policy(arn); ok {
-			add("policy", entity.LastSegment(arn), arn, iam.ExpiresOf(e.Until, arn), call.Gift(e.ID(), effect.Attached, string(arn)), p.DefaultDocument())
+			add("policy", entity.LastSegment(arn), arn, iam.ExpiresOf(e.Until, arn), call.GrantKey(e.ID(), effect.Attached, string(arn)), p.DefaultDocument())
 		}
 	}
 	for _, p := range e.Inline {
 		expires, _ := entity.ParseExpires(policy.Ends(p.Document))
-		add("inline policy", p.Name, "", expires, call.Gift(e.ID(), effect.Inline, p.Name), p.Document)
+		add("inline policy", p.Name, "", expires, call.GrantKey(e.ID(), effect.Inline, p.Name), p.Document)
 	}
 	u, ok := c.View.User(ref.Account, ref.Name)
 	if !ok || ref.Kind != iam.KindUser {
@@ -94,7 +94,7 @@ func reviewed(c *call.Call, ref iam.Ref) (rows []reviewRow) {
 			for _, p := range entity.PoliciesOfGroup(c, entity.OfGroup(g)) {
 				documents = append(documents, p.Document)
 			}
-			add("group", g.Name, "", iam.ExpiresOf(u.GroupsUntil, name), call.Gift(u.ID, effect.Member, string(g.ID)), documents...)
+			add("group", g.Name, "", iam.ExpiresOf(u.GroupsUntil, name), call.GrantKey(u.ID, effect.Member, string(g.ID)), documents...)
 		}
 	}
 	for i := range rows {
@@ -104,9 +104,9 @@ func reviewed(c *call.Call, ref iam.Ref) (rows []reviewRow) {
 }
 
 // fillLastUsed sets the last day on which an action that the row allows was used.
-func (r *reviewRow) used(c *call.Call, known *backend.LastUses) {
+func (r *reviewRow) fillLastUsed(c *call.Call, known *backend.LastUses) {
 	last := iam.Day(0)
-	for by := range grantees(c, sole(r.holder)) {
+	for by := range grantees(c, singleRef(r.holder)) {
 		for action, day := range known.Of(by) {
 			if day > last && slices.ContainsFunc(r.documents, func(d string) bool { return c.Node.Document(policy.Identity, d).MayAllow(action) }) {
 				last = day
@@ -114,18 +114,18 @@ func (r *reviewRow) used(c *call.Call, known *backend.LastUses) {
 		}
 	}
 	if last != 0 {
-		r.LastUsed = dayOf(last)
+		r.LastUsed = formatDay(last)
 	}
 }
 
 // fillGrantors looks up in the audit log when and by whom each row was granted.
-func given(c *call.Call, rows []reviewRow) {
+func fillGrantors(c *call.Call, rows []reviewRow) {
 	if c.Node.Audit == nil {
 		return
 	}
 	gifts := make([]string, len(rows))
 	for i := range rows {
-		gifts[i] = rows[i].gift
+		gifts[i] = rows[i].grantKey
 	}
 	known, err := c.Node.Given(gifts)
 	if err != nil {

@@ -28,21 +28,21 @@ const AnyBucket = "*"
 // SeenBuckets returns the account's buckets that ListBuckets shows to the caller, each with the subset of actions that is allowed
 // on it. The first entry is [AnyBucket], with the actions that need no existing bucket. A caller who cannot list buckets gets nil.
 func SeenBuckets(c *call.Call, actions []string) ([]SeenBucket, error) {
-	s, on := newSight(c), usesOf(actions)
-	s.lookAt(&iam.Bucket{Name: AnyBucket, Account: c.Caller.Account})
+	s, on := newBucketEvaluator(c), actionUses(actions)
+	s.setBucket(&iam.Bucket{Name: AnyBucket, Account: c.Caller.Account})
 	if s.decide(access.Shows[0].Action, "*") == authz.Deny {
 		return nil, nil
 	}
-	all := []SeenBucket{{Name: AnyBucket, Actions: s.taken([]access.Use{access.Shows[0], {Action: "s3:CreateBucket"}})}}
+	all := []SeenBucket{{Name: AnyBucket, Actions: s.allowedActions([]access.Use{access.Shows[0], {Action: "s3:CreateBucket"}})}}
 	for b, created := range ownBuckets(c) {
 		if err := c.HTTP.Context().Err(); err != nil {
 			return nil, err // the client has disconnected
 		}
-		s.lookAt(b)
-		if len(s.taken(access.Shows[:1])) == 0 || len(s.taken(access.Shows[1:])) == 0 {
+		s.setBucket(b)
+		if len(s.allowedActions(access.Shows[:1])) == 0 || len(s.allowedActions(access.Shows[1:])) == 0 {
 			continue
 		}
-		seen := SeenBucket{Name: b.Name, Created: created, Actions: s.taken(on)}
+		seen := SeenBucket{Name: b.Name, Created: created, Actions: s.allowedActions(on)}
 		if m, known := c.Node.Stored(b.Name); known && m.Account == b.Account && s.decide("s3:ListBucket", "arn:aws:s3:::"+b.Name) == authz.Allow {
 			seen.Stored = m
 		}
@@ -78,7 +78,7 @@ func ownBuckets(c *call.Call) iter.Seq2[*iam.Bucket, string] {
 }
 
 // actionUses pairs each S3 action with its resource: the bucket or its objects.
-func usesOf(actions []string) (all []access.Use) {
+func actionUses(actions []string) (all []access.Use) {
 	for _, a := range policy.S3Actions {
 		if slices.Contains(actions, a.Name) {
 			all = append(all, access.Use{Action: a.Name, On: map[policy.Level]string{policy.OnObject: "/*"}[a.Level]})
@@ -88,7 +88,7 @@ func usesOf(actions []string) (all []access.Use) {
 }
 
 // bucketEvaluator evaluates S3 requests that the caller could make now, from its current connection.
-type sight struct {
+type bucketEvaluator struct {
 	*call.Call
 	reader  *authz.Reader
 	context *authz.Context
@@ -98,17 +98,17 @@ type sight struct {
 	action string // the action being evaluated
 }
 
-func newSight(c *call.Call) *sight {
-	s := &sight{Call: c, reader: authz.NewReader(), context: c.Connection()}
+func newBucketEvaluator(c *call.Call) *bucketEvaluator {
+	s := &bucketEvaluator{Call: c, reader: authz.NewReader(), context: c.Connection()}
 	c.Caller.Describe(s.context)
-	s.reader.Open = s.open
+	s.reader.Open = s.isUnresolved
 	return s
 }
 
 // isUnresolved reports whether the value of a condition key is known only in an actual request.
-func (s *sight) open(key string) bool {
+func (s *bucketEvaluator) isUnresolved(key string) bool {
 	name := strings.ToLower(key)
-	if !slices.ContainsFunc(ofRequests, func(begin string) bool { return strings.HasPrefix(name, begin) }) || !s3.Carries(s.action, key) {
+	if !slices.ContainsFunc(requestKeyPrefixes, func(begin string) bool { return strings.HasPrefix(name, begin) }) || !s3.Carries(s.action, key) {
 		return false
 	}
 	value, _ := s.context.Lookup(key)
@@ -116,9 +116,9 @@ func (s *sight) open(key string) bool {
 }
 
 // requestKeyPrefixes are the prefixes of condition keys that describe a request or its resource, not the caller.
-var ofRequests = []string{"s3:", "aws:resourcetag/", "aws:requesttag/", "aws:tagkeys"}
+var requestKeyPrefixes = []string{"s3:", "aws:resourcetag/", "aws:requesttag/", "aws:tagkeys"}
 
-func (s *sight) lookAt(b *iam.Bucket) {
+func (s *bucketEvaluator) setBucket(b *iam.Bucket) {
 	policies := s.Caller.Policies
 	if b.Policy != "" {
 		policies.Resource = &authz.Policy{Name: "policy of bucket " + b.Name, Document: b.Policy}
@@ -128,7 +128,7 @@ func (s *sight) lookAt(b *iam.Bucket) {
 }
 
 // allowedActions returns the actions that are allowed for at least some requests.
-func (s *sight) taken(uses []access.Use) (actions []string) {
+func (s *bucketEvaluator) allowedActions(uses []access.Use) (actions []string) {
 	for _, use := range uses {
 		if s.decide(use.Action, "arn:aws:s3:::"+s.bucket.Name+use.On) != authz.Deny {
 			actions = append(actions, use.Action)
@@ -137,9 +137,9 @@ func (s *sight) taken(uses []access.Use) (actions []string) {
 	return actions
 }
 
-func (s *sight) decide(action, resource string) authz.Effect {
+func (s *bucketEvaluator) decide(action, resource string) authz.Effect {
 	s.action = action
 	return s.own.Weigh(&authz.Request{
-		Principal: s.Caller.Principal, Action: action, Resource: resource, ResourceAccount: s.Judged(s.bucket.Account), Context: s.context,
+		Principal: s.Caller.Principal, Action: action, Resource: resource, ResourceAccount: s.EvaluatedOwner(s.bucket.Account), Context: s.context,
 	}).Effect
 }

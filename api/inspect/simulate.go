@@ -183,19 +183,19 @@ func simulatedResources(c *call.Call) ([]string, error) {
 // simulatedPolicies adds the policies that the call brings along.
 func simulatedPolicies(c *call.Call, policies *authz.Policies) error {
 	for i, text := range c.Form.List("PolicyInputList") {
-		if err := entity.Malformed(policy.Identity, text); err != nil {
+		if err := entity.CheckSyntax(policy.Identity, text); err != nil {
 			return err
 		}
 		policies.Identity = append(slices.Clip(policies.Identity), authz.Policy{Name: "PolicyInputList." + strconv.Itoa(i+1), Document: text})
 	}
 	for i, text := range c.Form.List("PermissionsBoundaryPolicyInputList") {
-		if err := entity.Malformed(policy.Boundary, text); err != nil {
+		if err := entity.CheckSyntax(policy.Boundary, text); err != nil {
 			return err
 		}
 		policies.Boundary = &authz.Policy{Name: "PermissionsBoundaryPolicyInputList." + strconv.Itoa(i+1), Document: text}
 	}
 	if text := c.Form["ResourcePolicy"]; text != "" {
-		if err := entity.Malformed(policy.Resource, text); err != nil {
+		if err := entity.CheckSyntax(policy.Resource, text); err != nil {
 			return err
 		}
 		policies.Resource = &authz.Policy{Name: "ResourcePolicy", Document: text}

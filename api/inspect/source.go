@@ -31,7 +31,7 @@ func newSources(c *call.Call, resource string, bucket *iam.Bucket) (*sources, er
 }
 
 // list returns the sources of access of a user, group, role or service account. For a group, who has only the group's policies.
-func (s *sources) of(ref iam.Ref, who *authz.Identity) []v1.Source {
+func (s *sources) list(ref iam.Ref, who *authz.Identity) []v1.Source {
 	found := []v1.Source{}
 	if account, ok := s.View.ServiceAccount(iam.AccessKeyID(ref.Name)); ok && ref.Kind == iam.KindServiceAccount {
 		return append(found, v1.Source{Has: "user", What: account.Parent})
@@ -39,14 +39,14 @@ func (s *sources) of(ref iam.Ref, who *authz.Identity) []v1.Source {
 	if ref.Kind < iam.KindUser {
 		return found
 	}
-	for _, r := range s.has(ref) {
+	for _, r := range s.listGrants(ref) {
 		x := v1.Source{Has: r.Has, What: r.What, ARN: r.ARN, Expires: r.Expires}
 		one := *who
 		one.Policies.Identity = nil
 		for _, document := range r.documents {
 			one.Policies.Identity = append(one.Policies.Identity, authz.Policy{Name: r.What, Document: document})
 		}
-		if x.Access = waysOf(ask(s.own, ref, &one)); len(x.Access) == 0 || r.expires != 0 && r.expires <= s.Now {
+		if x.Access = accessKinds(evaluateQuestion(s.own, ref, &one)); len(x.Access) == 0 || r.expires != 0 && r.expires <= s.Now {
 			continue
 		}
 		for n, document := range r.documents {
@@ -64,7 +64,7 @@ func (s *sources) of(ref iam.Ref, who *authz.Identity) []v1.Source {
 	if s.whole != nil {
 		one := *who
 		one.Policies.Identity = nil
-		if ways := waysOf(ask(s.whole, ref, &one)); len(ways) > 0 {
+		if ways := accessKinds(evaluateQuestion(s.whole, ref, &one)); len(ways) > 0 {
 			found = append(found, v1.Source{Has: "bucket policy", Access: ways})
 		}
 	}
@@ -72,8 +72,8 @@ func (s *sources) of(ref iam.Ref, who *authz.Identity) []v1.Source {
 }
 
 // listGrants returns the policies and memberships of a user, group or role, and the sign-in role of an SSO user.
-func (s *sources) has(ref iam.Ref) []reviewRow {
-	rows := reviewed(s.Call, ref)
+func (s *sources) listGrants(ref iam.Ref) []reviewRow {
+	rows := listReviewRows(s.Call, ref)
 	u, ok := s.View.User(ref.Account, ref.Name)
 	if !ok || ref.Kind != iam.KindUser {
 		return rows
@@ -90,7 +90,7 @@ func (s *sources) has(ref iam.Ref) []reviewRow {
 }
 
 // evaluateQuestion evaluates q for a principal.
-func ask(q *access.Question, ref iam.Ref, who *authz.Identity) [access.Kinds]access.Answer {
+func evaluateQuestion(q *access.Question, ref iam.Ref, who *authz.Identity) [access.Kinds]access.Answer {
 	if ref.Kind == iam.KindGroup {
 		return q.OfGroup(ref.Account, who.Policies)
 	}
@@ -98,7 +98,7 @@ func ask(q *access.Question, ref iam.Ref, who *authz.Identity) [access.Kinds]acc
 }
 
 // accessKinds returns the kinds of access that are at least partly allowed.
-func waysOf(answers [access.Kinds]access.Answer) (ways []string) {
+func accessKinds(answers [access.Kinds]access.Answer) (ways []string) {
 	for kind, a := range answers {
 		if a.Reach != access.No {
 			ways = append(ways, access.Kind(kind).String())
@@ -108,6 +108,6 @@ func waysOf(answers [access.Kinds]access.Answer) (ways []string) {
 }
 
 // groupIdentity returns an identity that represents a group's members and has only the group's policies.
-func asGroup(c *call.Call, e entity.Holder) *authz.Identity {
+func groupIdentity(c *call.Call, e entity.Holder) *authz.Identity {
 	return &authz.Identity{Principal: authz.Principal{Type: authz.User, Account: e.Ref.Account, ARN: e.ARN}, Policies: groupPolicies(c, e)}
 }

@@ -17,7 +17,7 @@ const (
 	unusedDays = 90
 
 	// maxPoliciesPerPage limits the policies that one page reads, because each is compared with all activity of its holders.
-	mostJudged = 500
+	maxPoliciesPerPage = 500
 )
 
 // ListUnused lists the policies that have holders and contain permissions that were not used in a period.
@@ -34,16 +34,16 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 		one := c.Form["policy"]
 		return c.Matches(p.name) && (one == "" || iam.Fold(one) == iam.Fold(p.name) || one == string(p.arn))
 	}
-	found, people := []v1.UnusedPolicy{}, policiesOfPeople(c)
+	found, people := []v1.UnusedPolicy{}, directoryPolicies(c)
 	blind := known.People == 0 || known.People > from
 	keep := func(p grant) bool {
 		if !wanted(&p) || people[p.arn] && blind && c.Form["policy"] == "" {
 			return false
 		}
 		if people[p.arn] {
-			p.people = iam.PeopleWith(c.Caller.Account, p.arn)
+			p.ldapUsers = iam.PeopleWith(c.Caller.Account, p.arn)
 		}
-		x, some := unusedOf(&p, &known, from)
+		x, some := findUnused(&p, &known, from)
 		if people[p.arn] && blind {
 			x, some = v1.UnusedPolicy{Policy: p.name, ARN: p.arn, Actions: []v1.UnusedEntry{}, People: true}, true
 		}
@@ -52,15 +52,15 @@ func ListUnused(c *call.Call) (*v1.Unused, error) {
 		}
 		return some
 	}
-	shown, end, err := call.PageWithin(c, func(after string) iter.Seq[grant] { return grants(c, after) }, grant.mark, keep, mostJudged)
+	shown, end, err := call.PageWithin(c, func(after string) iter.Seq[grant] { return listPolicyGrants(c, after) }, grant.marker, keep, maxPoliciesPerPage)
 	return &v1.Unused{
-		Since: dayOf(known.Since), Complete: known.Since <= from && !known.Full && len(known.Nodes)+len(known.Silent) == 0,
-		Policies: found[:len(shown)], Page: v1.Page{Marker: end.Marker}, SilentNodes: known.Nodes, SilentSidecars: validAll(known.Silent),
+		Since: formatDay(known.Since), Complete: known.Since <= from && !known.Full && len(known.Nodes)+len(known.Silent) == 0,
+		Policies: found[:len(shown)], Page: v1.Page{Marker: end.Marker}, SilentNodes: known.Nodes, SilentSidecars: allToValidUTF8(known.Silent),
 	}, err
 }
 
 // directoryPolicies returns the policies that are mapped to users of the LDAP directory.
-func policiesOfPeople(c *call.Call) map[iam.ARN]bool {
+func directoryPolicies(c *call.Call) map[iam.ARN]bool {
 	held := map[iam.ARN]bool{}
 	if directory := c.Node.Directory(c.Caller.Account); directory != nil {
 		for _, m := range entity.Mapping(c, directory) {
@@ -70,20 +70,20 @@ func policiesOfPeople(c *call.Call) map[iam.ARN]bool {
 	return held
 }
 
-func dayOf(d iam.Day) string { return d.Time().ISO()[:len("2026-12-20")] }
+func formatDay(d iam.Day) string { return d.Time().ISO()[:len("2026-12-20")] }
 
 // grant is a policy and the principals that have it, possibly with duplicates.
 type grant struct {
-	name     string
-	arn      iam.ARN // of a managed policy
-	on       iam.Ref // of an inline one
-	document string
-	to       iter.Seq[iam.Ref]
-	people   iam.Ref // the LDAP users who have it; zero if none
+	name      string
+	arn       iam.ARN // of a managed policy
+	on        iam.Ref // of an inline one
+	document  string
+	to        iter.Seq[iam.Ref]
+	ldapUsers iam.Ref // the LDAP users who have it; zero if none
 }
 
 // listPolicyGrants yields the account's managed policies and then its inline policies, starting after a marker.
-func grants(c *call.Call, after string) iter.Seq[grant] {
+func listPolicyGrants(c *call.Call, after string) iter.Seq[grant] {
 	last, inline := strings.CutPrefix(after, inlineMark)
 	return func(yield func(grant) bool) {
 		if !inline {
@@ -101,7 +101,7 @@ func grants(c *call.Call, after string) iter.Seq[grant] {
 // inlineMark is the prefix of the markers of inline policies. No policy name contains it.
 const inlineMark = ":"
 
-func (g grant) mark() string {
+func (g grant) marker() string {
 	if g.arn != "" {
 		return g.name
 	}
@@ -117,8 +117,8 @@ func inlineGrants(c *call.Call, after string, yield func(grant) bool) {
 			return true // deleted between two pages
 		}
 		for _, p := range e.Inline {
-			g := grant{name: p.Name, on: ref, document: p.Document, to: grantees(c, sole(ref))}
-			if (entity.PrincipalMark(ref) != holder || g.mark() > inlineMark+after) && !yield(g) {
+			g := grant{name: p.Name, on: ref, document: p.Document, to: grantees(c, singleRef(ref))}
+			if (entity.PrincipalMark(ref) != holder || g.marker() > inlineMark+after) && !yield(g) {
 				return false
 			}
 		}
@@ -128,7 +128,7 @@ func inlineGrants(c *call.Call, after string, yield func(grant) bool) {
 	if number, err := strconv.ParseUint(kind, 10, 8); err == nil && !of(iam.Ref{Account: c.Caller.Account, Kind: iam.Kind(number), Name: name}) {
 		return
 	}
-	for ref := range principals(c, holder) {
+	for ref := range listPrincipals(c, holder) {
 		if ref.Kind == iam.KindServiceAccount || ref.Kind >= iam.KindUser && !of(ref) {
 			return
 		}
@@ -136,7 +136,7 @@ func inlineGrants(c *call.Call, after string, yield func(grant) bool) {
 }
 
 // findUnused returns a policy's unused permissions. It reports false if the policy has no holders or was fully used.
-func unusedOf(p *grant, known *backend.LastUses, from iam.Day) (x v1.UnusedPolicy, some bool) {
+func findUnused(p *grant, known *backend.LastUses, from iam.Day) (x v1.UnusedPolicy, some bool) {
 	document, err := policy.Parse([]byte(p.document), policy.Identity)
 	if err != nil {
 		return x, false
@@ -163,11 +163,11 @@ func unusedOf(p *grant, known *backend.LastUses, from iam.Day) (x v1.UnusedPolic
 			used(ref)
 		}
 	}
-	if x.Holders = len(seen); x.Holders == 0 && p.people == (iam.Ref{}) {
+	if x.Holders = len(seen); x.Holders == 0 && p.ldapUsers == (iam.Ref{}) {
 		return x, false
 	}
-	if p.people != (iam.Ref{}) {
-		used(p.people)
+	if p.ldapUsers != (iam.Ref{}) {
+		used(p.ldapUsers)
 	}
 	unused, narrow := policy.WithoutUnused(document, func(action string) bool { return last[action] >= from })
 	for _, entry := range unused {
@@ -175,7 +175,7 @@ func unusedOf(p *grant, known *backend.LastUses, from iam.Day) (x v1.UnusedPolic
 		day := iam.Day(0)
 		for action, used := range last {
 			if used > day && entry.Matches(action) {
-				day, row.LastUsed = used, dayOf(used)
+				day, row.LastUsed = used, formatDay(used)
 			}
 		}
 		x.Actions = append(x.Actions, row)

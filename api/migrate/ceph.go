@@ -166,7 +166,7 @@ func cephName(id string) string {
 func (c *fromCeph) user(in cephItem) {
 	u := portable.User{Name: cephName(in.UserID), Disabled: isSet(in.Suspended), Inline: c.owned(in)}
 	for _, has := range []portable.Tag{{Key: "email", Value: in.Email}, {Key: "display_name", Value: in.DisplayName}} {
-		switch tag, err := tagOf(has.Key, has.Value); {
+		switch tag, err := newTag(has.Key, has.Value); {
 		case err != nil:
 			c.note("user", u.Name, "its %s is not imported: %v", has.Key, err)
 		case tag.Value != "":
@@ -277,7 +277,7 @@ func (c *fromCeph) owned(in cephItem) (policies []portable.Inline) {
 		policies = append(policies, portable.Inline{Name: fmt.Sprintf("ceph-buckets-%d", len(policies)+1), Document: allowed(actions, resources)})
 	}
 	if len(policies) > 0 && (slices.Contains(actions, "s3:*") || slices.Contains(actions, "s3:List*")) {
-		policies, c.lists = append(policies, listsBuckets), true
+		policies, c.lists = append(policies, listBucketsPolicy), true
 	}
 	return policies
 }

@@ -459,7 +459,7 @@ func (l *list) state(r sheet.Row, text string, yes bool) bool {
 
 func (l *list) tagsOf(r sheet.Row) (tags []portable.Tag) {
 	add := func(i int, key, value string) {
-		tag, wrong := tagOf(key, value)
+		tag, wrong := newTag(key, value)
 		if wrong != nil {
 			l.refuse(r, "the column %s: %v", strings.TrimSpace(l.titles[i]), wrong)
 		}

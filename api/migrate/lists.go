@@ -9,23 +9,23 @@ import (
 
 // listBucketsPolicy allows ListBuckets. MinIO and Ceph list a user's accessible buckets without that permission, and most
 // clients call ListBuckets first.
-var listsBuckets = portable.Inline{Name: "list-buckets", Document: allowed([]string{listing}, []string{"*"})}
+var listBucketsPolicy = portable.Inline{Name: "list-buckets", Document: allowed([]string{listBucketsAction}, []string{"*"})}
 
-const listing = "s3:ListAllMyBuckets"
+const listBucketsAction = "s3:ListAllMyBuckets"
 
 // noteLists reports which users can list buckets, and on which servers the list shows more than before.
 func (r *Result) noteLists(who string) {
-	r.note("user", "all", "%s can still list buckets, through the inline policy %s. The gateway lists only each user's own buckets. versitygw and servers behind a proxy list all bucket names: delete the policy if you do not want that", who, listsBuckets.Name)
+	r.note("user", "all", "%s can still list buckets, through the inline policy %s. The gateway lists only each user's own buckets. versitygw and servers behind a proxy list all bucket names: delete the policy if you do not want that", who, listBucketsPolicy.Name)
 }
 
 // addListBuckets adds ListBuckets to a service account's policy, which would otherwise exclude this permission of its user.
-func withLists(document string) string {
+func addListBuckets(document string) string {
 	var in struct {
 		Version   string
 		Statement []json.RawMessage
 	}
-	statement, err := json.Marshal(map[string]any{"Effect": "Allow", "Action": []string{listing}, "Resource": []string{"*"}})
-	if err != nil || json.Unmarshal([]byte(document), &in) != nil || strings.Contains(document, listing) {
+	statement, err := json.Marshal(map[string]any{"Effect": "Allow", "Action": []string{listBucketsAction}, "Resource": []string{"*"}})
+	if err != nil || json.Unmarshal([]byte(document), &in) != nil || strings.Contains(document, listBucketsAction) {
 		return document
 	}
 	in.Statement = append(in.Statement, statement)

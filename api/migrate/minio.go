@@ -325,7 +325,7 @@ func (c *conversion) convertUsers() {
 			continue
 		}
 		if len(u.Policies)+len(u.Groups) > 0 {
-			u.Inline, lists = []portable.Inline{listsBuckets}, true
+			u.Inline, lists = []portable.Inline{listBucketsPolicy}, true
 		}
 		c.user[name] = true
 		c.Document.Users = append(c.Document.Users, u)
@@ -379,7 +379,7 @@ func (c *conversion) convertAccounts() {
 			for _, n := range notes {
 				c.note("service account", id, "%s", n)
 			}
-			out.Policy = portable.Text(withLists(document))
+			out.Policy = portable.Text(addListBuckets(document))
 		}
 		c.Document.ServiceAccounts = append(c.Document.ServiceAccounts, out)
 	}

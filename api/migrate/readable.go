@@ -69,6 +69,6 @@ func s3Resources(all oneOrMany) (kept oneOrMany) {
 }
 
 // CheckMinIOKeys rejects a policy with condition keys or variables that only MinIO sets: a Deny that uses them would not apply.
-func OwnWords(document string) error {
+func CheckMinIOKeys(document string) error {
 	return ownWords(statement{Condition: json.RawMessage(document)})
 }

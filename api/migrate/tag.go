@@ -15,7 +15,7 @@ const maxTagValue = 256
 
 // newTag validates a value and returns the tag. It normalizes the value to NFC, because macOS writes ö as
 // two code points.
-func tagOf(key, value string) (portable.Tag, error) {
+func newTag(key, value string) (portable.Tag, error) {
 	value = norm.NFC.String(value)
 	length := 0
 	for _, r := range value {

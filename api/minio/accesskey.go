@@ -11,10 +11,10 @@ import (
 )
 
 // hasImpliedPolicy reports whether a session has all permissions of its user.
-func impliedSession(s *v1.IssuedSession) bool { return len(s.Policies)+len(s.PolicyARNs) == 0 }
+func hasImpliedPolicy(s *v1.IssuedSession) bool { return len(s.Policies)+len(s.PolicyARNs) == 0 }
 
 // sessionUser returns the name of a session's user, or "" for a session of a role or the root user.
-func userOf(s *v1.IssuedSession) string {
+func sessionUser(s *v1.IssuedSession) string {
 	kind, path, _ := strings.Cut(s.Parent.Resource(), "/")
 	if kind != "user" {
 		return ""
@@ -22,9 +22,9 @@ func userOf(s *v1.IssuedSession) string {
 	return path[strings.LastIndexByte(path, '/')+1:]
 }
 
-func (r *Request) sessions(of Parameters) ([]v1.IssuedSession, error) {
+func (r *Request) listSessions(of Parameters) ([]v1.IssuedSession, error) {
 	var answer v1.Sessions
-	of["MaxItems"] = everything
+	of["MaxItems"] = unlimitedPage
 	err := r.V1("GET /v1/sessions", of, nil, &answer)
 	return answer.Sessions, err
 }
@@ -36,7 +36,7 @@ func sessionInfo(r *Request) (any, error) {
 	if s, ok := r.View().Session(iam.AccessKeyID(key)); ok && s.Parent.Kind == iam.KindUser && s.Parent.Account == account {
 		of["user"] = s.Parent.Name
 	}
-	all, err := r.sessions(of)
+	all, err := r.listSessions(of)
 	if err != nil {
 		return nil, err
 	}
@@ -49,7 +49,7 @@ func sessionInfo(r *Request) (any, error) {
 	if len(s.Policies) > 0 {
 		policy = s.Policies[0]
 	}
-	return keyInfo{Parent: userOf(&s), Status: "on", Implied: impliedSession(&s), Policy: policy, Expires: s.Expires}, nil
+	return keyInfo{Parent: sessionUser(&s), Status: "on", Implied: hasImpliedPolicy(&s), Policy: policy, Expires: s.Expires}, nil
 }
 
 // accessKeyInfo describes a service account or a temporary credential.
@@ -122,32 +122,32 @@ func (r *Request) addKeys(all map[string]*userKeys, kind string, of Parameters) 
 		}
 		return nil
 	}
-	accounts, err := r.accounts(of)
+	accounts, err := r.listAccounts(of)
 	if everybody && errors.Is(err, &iam.Error{Code: iam.AccessDenied}) {
 		return errAllDenied
 	}
 	if err != nil {
-		return r.orNoUser(user, err)
+		return r.translateNoUser(user, err)
 	}
 	if user != "" {
 		keysOf(user)
 	}
 	for _, a := range accounts {
 		if keys := keysOf(a.Parent); kind == "all" || kind == "svcacc-only" {
-			keys.ServiceAccounts = append(keys.ServiceAccounts, r.listed(&a))
+			keys.ServiceAccounts = append(keys.ServiceAccounts, r.describeKey(&a))
 		}
 	}
 	if kind != "all" && kind != "sts-only" || user == "" && !everybody {
 		return nil
 	}
-	sessions, err := r.sessions(Parameters{"user": user})
+	sessions, err := r.listSessions(Parameters{"user": user})
 	if kind == "all" && errors.Is(err, &iam.Error{Code: iam.AccessDenied}) {
 		return nil // the caller can see only service accounts
 	}
 	for _, s := range sessions {
-		if name := userOf(&s); name != "" {
+		if name := sessionUser(&s); name != "" {
 			keys := keysOf(name)
-			keys.Sessions = append(keys.Sessions, keyJSON{ID: s.ID, Expires: s.Expires, Parent: name, Status: "on", Implied: impliedSession(&s)})
+			keys.Sessions = append(keys.Sessions, keyJSON{ID: s.ID, Expires: s.Expires, Parent: name, Status: "on", Implied: hasImpliedPolicy(&s)})
 		}
 	}
 	return err
@@ -162,5 +162,5 @@ func revokeSessions(r *Request) (any, error) {
 		return nil, iam.Errorf(notImplemented, "Doorward does not support token revocation types. Revoke all sessions of a user with --all, or a single session with `doorward session revoke`.")
 	}
 	user := r.Query.Get("user")
-	return nil, r.orNoUser(user, r.V1("POST /v1/sessions/revoke", nil, map[string]string{"user": user}, nil))
+	return nil, r.translateNoUser(user, r.V1("POST /v1/sessions/revoke", nil, map[string]string{"user": user}, nil))
 }

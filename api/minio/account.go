@@ -25,7 +25,7 @@ var consoleActions = strings.Fields(`s3:AbortMultipartUpload s3:BypassGovernance
 
 // adminActions maps MinIO's identity administration actions, which its consoles check to choose their pages, to the
 // permissions that each needs in Doorward.
-var administration = []struct{ action, needs string }{
+var adminActions = []struct{ action, needs string }{
 	{"admin:ListUsers", "iam:GetAccountAuthorizationDetails"},
 	{"admin:GetUser", "iam:GetUser iam:ListGroupsForUser iam:ListAttachedUserPolicies"},
 	{"admin:CreateUser", "iam:CreateUser iam:CreateAccessKey"},
@@ -82,7 +82,7 @@ func accountInfo(r *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	administers, err := r.administers()
+	administers, err := r.allowedAdminActions()
 	if err != nil {
 		return nil, err
 	}
@@ -102,13 +102,13 @@ func accountInfo(r *Request) (any, error) {
 }
 
 // allowedAdminActions returns the adminActions that the caller is allowed on all users, groups and policies.
-func (r *Request) administers() (actions []string, err error) {
+func (r *Request) allowedAdminActions() (actions []string, err error) {
 	var caller struct{ Permissions []string }
 	if err := r.V1("GET /v1/caller", nil, nil, &caller); err != nil {
 		return nil, err
 	}
 	lacks := func(permission string) bool { return !slices.Contains(caller.Permissions, permission) }
-	for _, row := range administration {
+	for _, row := range adminActions {
 		if !slices.ContainsFunc(strings.Fields(row.needs), lacks) {
 			actions = append(actions, row.action)
 		}

@@ -14,7 +14,7 @@ type holder struct {
 }
 
 // findHolder looks up a user or group. The permission check must come first.
-func (r *Request) holder(kind, name string) (holder, error) {
+func (r *Request) findHolder(kind, name string) (holder, error) {
 	if kind == "Group" {
 		g, err := r.group(name)
 		if err != nil {
@@ -30,7 +30,7 @@ func (r *Request) holder(kind, name string) (holder, error) {
 }
 
 // policiesNamed returns the attached policies with a name. An account's policy and a built-in policy can have the same name.
-func (h *holder) named(name string) (all []iam.ARN) {
+func (h *holder) policiesNamed(name string) (all []iam.ARN) {
 	for _, arn := range h.attached {
 		if nameOf(arn) == name {
 			all = append(all, arn)
@@ -40,7 +40,7 @@ func (h *holder) named(name string) (all []iam.ARN) {
 }
 
 func attach(r *Request) (any, error) {
-	changed, err := r.change("Attach")
+	changed, err := r.changeAttachments("Attach")
 	return struct {
 		Attached []string `json:"policiesAttached"`
 		Updated  string   `json:"updatedAt"`
@@ -48,7 +48,7 @@ func attach(r *Request) (any, error) {
 }
 
 func detach(r *Request) (any, error) {
-	changed, err := r.change("Detach")
+	changed, err := r.changeAttachments("Detach")
 	return struct {
 		Detached []string `json:"policiesDetached"`
 		Updated  string   `json:"updatedAt"`
@@ -57,7 +57,7 @@ func detach(r *Request) (any, error) {
 
 // changeAttachments attaches or detaches the policies of a request, and returns those that changed.
 // It rejects a request that changes nothing.
-func (r *Request) change(verb string) (changed []string, err error) {
+func (r *Request) changeAttachments(verb string) (changed []string, err error) {
 	var in struct {
 		Policies []string `json:"policies"`
 		User     string   `json:"user"`
@@ -73,7 +73,7 @@ func (r *Request) change(verb string) (changed []string, err error) {
 	if in.User != "" && in.Group != "" || name == "" || len(in.Policies) == 0 {
 		return nil, iam.Errorf(iam.InvalidInput, "Specify at least one policy, and either a user or a group.")
 	}
-	if changed, err = r.apply(verb, kind, name, in.Policies); err == nil && len(changed) == 0 {
+	if changed, err = r.applyAttachments(verb, kind, name, in.Policies); err == nil && len(changed) == 0 {
 		err = iam.Errorf(alreadyApplied, "The policies are already attached or detached.")
 	}
 	return changed, err
@@ -82,7 +82,7 @@ func (r *Request) change(verb string) (changed []string, err error) {
 // applyAttachments attaches or detaches policies by name and returns those that changed. Clients send the
 // attached policies together with the new ones, so an expired attachment is renewed only if the request
 // names no new policy.
-func (r *Request) apply(verb, kind, name string, policies []string) (changed []string, err error) {
+func (r *Request) applyAttachments(verb, kind, name string, policies []string) (changed []string, err error) {
 	action := verb + kind + "Policy"
 	with := func(arn iam.ARN) Parameters { return Parameters{kind + "Name": name, "PolicyArn": string(arn)} }
 	for _, p := range policies {
@@ -90,16 +90,16 @@ func (r *Request) apply(verb, kind, name string, policies []string) (changed []s
 			return nil, err
 		}
 	}
-	h, err := r.holder(kind, name)
+	h, err := r.findHolder(kind, name)
 	if err != nil {
 		return nil, err
 	}
-	again := !slices.ContainsFunc(policies, func(p string) bool { return len(h.named(p)) == 0 })
+	again := !slices.ContainsFunc(policies, func(p string) bool { return len(h.policiesNamed(p)) == 0 })
 	for _, p := range policies {
 		if _, err := r.policy(p); err != nil {
 			return nil, err
 		}
-		on := h.named(p)
+		on := h.policiesNamed(p)
 		switch {
 		case slices.Contains(changed, p):
 			continue
@@ -127,19 +127,19 @@ func replacePolicies(r *Request) (any, error) {
 	if r.Query.Get("isGroup") == "true" {
 		kind = "Group"
 	}
-	wanted := names(r.Query.Get("policyName"))
+	wanted := splitNames(r.Query.Get("policyName"))
 	if err := r.May("ListAttached"+kind+"Policies", Parameters{kind + "Name": name}); err != nil {
 		return nil, err
 	}
-	h, err := r.holder(kind, name)
+	h, err := r.findHolder(kind, name)
 	if err != nil {
 		return nil, err
 	}
 	attached := r.policyNames(h.attached)
-	if _, err := r.apply("Detach", kind, name, without(attached, wanted)); err != nil {
+	if _, err := r.applyAttachments("Detach", kind, name, without(attached, wanted)); err != nil {
 		return nil, err
 	}
-	_, err = r.apply("Attach", kind, name, wanted) // also renews expired attachments, unless a policy is new
+	_, err = r.applyAttachments("Attach", kind, name, wanted) // also renews expired attachments, unless a policy is new
 	return nil, err
 }
 

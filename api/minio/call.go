@@ -63,7 +63,7 @@ type Request struct {
 // Run executes the call and returns the response.
 func (c *Call) Run(r *Request) (any, error) {
 	answer, err := c.run(r)
-	return answer, translated(err)
+	return answer, translateError(err)
 }
 
 // The prefixes of the two API versions, which have the same calls. Clients of v4 fall back to v3
@@ -78,10 +78,10 @@ func Find(method, path string) *Call {
 			if c := byName[method+" "+name]; c != nil {
 				return c
 			}
-			return absent(name)
+			return unsupportedCall(name)
 		}
 	}
-	return absent("")
+	return unsupportedCall("")
 }
 
 var byName = func() map[string]*Call {
@@ -140,7 +140,7 @@ func (r *Request) decode(into any) error {
 }
 
 // parseStatus parses MinIO's name for a status.
-func status(word string) (iam.Status, error) {
+func parseStatus(word string) (iam.Status, error) {
 	switch word {
 	case "enabled", "on":
 		return iam.Active, nil
@@ -151,7 +151,7 @@ func status(word string) (iam.Status, error) {
 }
 
 // formatStatus returns MinIO's name for the status of a user or group.
-func shownStatus(active bool) string {
+func formatStatus(active bool) string {
 	if active {
 		return "enabled"
 	}

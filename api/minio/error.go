@@ -33,7 +33,7 @@ var codes = map[iam.Code]iam.Code{
 }
 
 // translateError gives an error the code that MinIO's clients expect.
-func translated(err error) error {
+func translateError(err error) error {
 	var refused *iam.Error
 	if errors.As(err, &refused) && codes[refused.Code] != "" {
 		return &iam.Error{Code: codes[refused.Code], Message: refused.Message, Cause: refused}

@@ -20,15 +20,15 @@ type Gate struct {
 // The maximum number of requests in progress with encrypted bodies: in total, and per access key,
 // so that one caller cannot fill the queue.
 const (
-	room       = 64
-	roomForOne = 32
+	maxQueued       = 64
+	maxQueuedPerKey = 32
 )
 
 // Enter reserves a place in the queue, and leave releases it.
 func (g *Gate) Enter(key iam.AccessKeyID) (leave func(), err error) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	if g.all >= room || g.waiting[key] >= roomForOne {
+	if g.all >= maxQueued || g.waiting[key] >= maxQueuedPerKey {
 		return nil, ErrBusy
 	}
 	if g.waiting == nil {

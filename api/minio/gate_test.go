@@ -16,7 +16,7 @@ func TestOneBodyAtATime(t *testing.T) {
 	var working, most, done int // while it is one's turn
 	var all sync.WaitGroup
 	refused := 0
-	for range 10 * room {
+	for range 10 * maxQueued {
 		leave, err := g.Enter("AKIAFLOOD")
 		if err != nil {
 			refused++
@@ -37,8 +37,8 @@ func TestOneBodyAtATime(t *testing.T) {
 		})
 	}
 	all.Wait()
-	if most != 1 || done+refused != 10*room {
-		t.Errorf("%d bodies at once; %d done and %d refused of %d", most, done, refused, 10*room)
+	if most != 1 || done+refused != 10*maxQueued {
+		t.Errorf("%d bodies at once; %d done and %d refused of %d", most, done, refused, 10*maxQueued)
 	}
 }
 
@@ -55,7 +55,7 @@ func TestOneCallerLeavesRoomForOthers(t *testing.T) {
 		}
 		return err == nil
 	}
-	for range roomForOne {
+	for range maxQueuedPerKey {
 		if !enter("AKIAFLOOD") {
 			t.Fatal("refused too early")
 		}

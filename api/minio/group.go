@@ -119,7 +119,7 @@ func groupInfo(r *Request) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	x := groupJSON{g.Name, shownStatus(!r.isDisabled(g)), []string{}, strings.Join(r.policyNames(iam.NamesUntil(g.Attached, g.AttachedUntil)), ","), g.Created.ISO()}
+	x := groupJSON{g.Name, formatStatus(!r.isDisabled(g)), []string{}, strings.Join(r.policyNames(iam.NamesUntil(g.Attached, g.AttachedUntil)), ","), g.Created.ISO()}
 	for u := range r.View().MembersOf(g.Account, g.Name) {
 		x.Members = append(x.Members, u.Name)
 	}
@@ -139,11 +139,11 @@ func listGroups(r *Request) (any, error) {
 }
 
 func (r *Request) isDisabled(g *iam.Group) bool {
-	return slices.ContainsFunc(iam.NamesUntil(g.Attached, g.AttachedUntil), r.disables) // its Deny applies even after the attachment expires
+	return slices.ContainsFunc(iam.NamesUntil(g.Attached, g.AttachedUntil), r.isDisablingPolicy) // its Deny applies even after the attachment expires
 }
 
 // isDisablingPolicy reports whether a policy marks a disabled group. It compares the document, because another policy can have the name.
-func (r *Request) disables(arn iam.ARN) bool {
+func (r *Request) isDisablingPolicy(arn iam.ARN) bool {
 	p, ok := r.View().Policy(arn)
 	return ok && p.Name == migrate.DisabledGroup.Name && p.DefaultDocument() == string(migrate.DisabledGroup.Document)
 }
@@ -152,7 +152,7 @@ func (r *Request) disables(arn iam.ARN) bool {
 // policy that denies everything.
 func setGroupStatus(r *Request) (any, error) {
 	name := r.Query.Get("group")
-	wanted, err := status(r.Query.Get("status"))
+	wanted, err := parseStatus(r.Query.Get("status"))
 	if err != nil {
 		return nil, err
 	}
@@ -175,7 +175,7 @@ func setGroupStatus(r *Request) (any, error) {
 		if err := r.IAM("CreatePolicy", Parameters{"PolicyName": deny.Name, "PolicyDocument": string(deny.Document), "Description": deny.Description}); err != nil {
 			return nil, err
 		}
-	case !r.disables(there.ARN()):
+	case !r.isDisablingPolicy(there.ARN()):
 		return nil, iam.Errorf(iam.InvalidInput, "The policy %s, which disables groups, does not have the expected document. Delete the policy and try again; Doorward then recreates it.", deny.Name)
 	}
 	return nil, r.IAM(action, p)

@@ -19,7 +19,7 @@ func nameOf(arn iam.ARN) string { return string(arn[strings.LastIndexByte(string
 // policyNames returns the names of attached policies, except the policy that disables a group.
 func (r *Request) policyNames(attached []iam.ARN) (names []string) {
 	for _, arn := range attached {
-		if !r.disables(arn) {
+		if !r.isDisablingPolicy(arn) {
 			names = append(names, nameOf(arn))
 		}
 	}
@@ -66,7 +66,7 @@ func addPolicy(r *Request) (any, error) {
 	if strings.Contains(name, ",") {
 		return nil, iam.Errorf(badPolicyName, "The policy name %q has a comma, which separates names in this API.", name)
 	}
-	if err := cmp.Or(onlyStorage(text), ownWords(text)); err != nil {
+	if err := cmp.Or(checkOnlyStorage(text), checkMinIOKeys(text)); err != nil {
 		return nil, err
 	}
 	_, account := r.Caller()
@@ -77,7 +77,7 @@ func addPolicy(r *Request) (any, error) {
 }
 
 // maxVersions is the maximum number of versions of a policy.
-const versions = 5
+const maxVersions = 5
 
 func (r *Request) newVersion(old *iam.Policy, text string) error {
 	of := Parameters{"PolicyArn": string(old.ARN()), "PolicyDocument": text, "SetAsDefault": "true"}
@@ -88,7 +88,7 @@ func (r *Request) newVersion(old *iam.Policy, text string) error {
 	if old.DefaultDocument() == text {
 		return nil
 	}
-	if len(old.Versions) >= versions {
+	if len(old.Versions) >= maxVersions {
 		oldest := slices.IndexFunc(old.Versions, func(v iam.PolicyVersion) bool { return v.Number != old.Default })
 		if err := r.removeVersion(old, old.Versions[oldest]); err != nil {
 			return err
@@ -104,13 +104,13 @@ func (r *Request) removeVersion(p *iam.Policy, v iam.PolicyVersion) error {
 // checkOnlyStorage rejects a policy that allows the actions of every service. In MinIO these are
 // only S3 actions, but in Doorward they include the administration of identities. Rewriting the
 // document instead would make Terraform report a permanent difference.
-func onlyStorage(text string) error {
+func checkOnlyStorage(text string) error {
 	d, err := policy.Parse([]byte(text), policy.Identity)
 	if err != nil {
 		return nil // the IAM API reports the error
 	}
 	for i, st := range d.Statements {
-		if st.Effect == policy.Allow && (st.Actions.Not || slices.ContainsFunc(st.Actions.List, everyService)) && !objectsOnly(st.Resources) {
+		if st.Effect == policy.Allow && (st.Actions.Not || slices.ContainsFunc(st.Actions.List, isEveryService)) && !hasOnlyS3Resources(st.Resources) {
 			return iam.Errorf(badPolicy, "Statement %d allows actions of every service, which in Doorward includes the administration of identities. "+
 				`Write "s3:*" instead of "*", or name the buckets in Resource.`, i+1)
 		}
@@ -119,17 +119,17 @@ func onlyStorage(text string) error {
 }
 
 // checkMinIOKeys rejects a policy with MinIO-specific condition keys or variables, as the import does.
-func ownWords(text string) error {
-	if err := migrate.OwnWords(text); err != nil {
+func checkMinIOKeys(text string) error {
+	if err := migrate.CheckMinIOKeys(text); err != nil {
 		return iam.Errorf(badPolicy, "The policy would not work as written in Doorward: %w. Use a supported condition key, such as aws:username or aws:PrincipalTag.", err)
 	}
 	return nil
 }
 
 // isEveryService reports whether an action matches all services. A service prefix cannot contain wildcards.
-func everyService(action policy.Text) bool { return !strings.Contains(action.Value, ":") }
+func isEveryService(action policy.Text) bool { return !strings.Contains(action.Value, ":") }
 
-func objectsOnly(resources policy.Entries) bool {
+func hasOnlyS3Resources(resources policy.Entries) bool {
 	return !resources.Not && len(resources.List) > 0 &&
 		!slices.ContainsFunc(resources.List, func(t policy.Text) bool { return !strings.HasPrefix(t.Value, "arn:aws:s3:::") })
 }
@@ -198,6 +198,6 @@ func removePolicy(r *Request) (any, error) {
 }
 
 // splitNames splits a list of policy names.
-func names(list string) []string {
+func splitNames(list string) []string {
 	return strings.FieldsFunc(list, func(c rune) bool { return c == ',' || unicode.IsSpace(c) })
 }

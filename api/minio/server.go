@@ -25,7 +25,7 @@ func info(r *Request) (any, error) {
 }
 
 // alternatives maps the name prefixes of unsupported calls to a remedy.
-var instead = []struct{ prefix, remedy string }{
+var alternatives = []struct{ prefix, remedy string }{
 	{"export-iam", "Use `doorward export`, whose output contains no secrets."},
 	{"import-iam", "Use `doorward import minio FILE`."},
 	{"idp/ldap/", "Use `doorward ldap` for the policies of groups. Users of a directory sign in with AssumeRoleWithLDAPIdentity: see the page on temporary credentials."},
@@ -35,9 +35,9 @@ var instead = []struct{ prefix, remedy string }{
 }
 
 // unsupportedCall returns a call that fails with NotImplemented and a remedy.
-func absent(name string) *Call {
+func unsupportedCall(name string) *Call {
 	return &Call{Name: "unknown", run: func(*Request) (any, error) {
-		for _, row := range instead {
+		for _, row := range alternatives {
 			if strings.HasPrefix(name, row.prefix) {
 				return nil, iam.Errorf(notImplemented, "Doorward does not support the MinIO call %s. %s", name, row.remedy)
 			}

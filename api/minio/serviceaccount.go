@@ -21,9 +21,9 @@ func onOrOff(a *v1.ServiceAccount) string {
 
 // policyField is a policy in a request body. For no policy, clients send one without version and statements.
 // A policy with a version but no statements would allow nothing, and is rejected.
-type written struct{ json.RawMessage }
+type policyField struct{ json.RawMessage }
 
-func (w written) document() string {
+func (w policyField) document() string {
 	var in struct {
 		Version   string
 		Statement json.RawMessage
@@ -35,12 +35,12 @@ func (w written) document() string {
 }
 
 // isRemoval reports whether an update removes the service account's own policy. If the field is absent, the policy is unchanged.
-func (w written) takesAway() bool {
+func (w policyField) isRemoval() bool {
 	return len(w.RawMessage) > 0 && !bytes.Equal(w.RawMessage, []byte("null")) && w.document() == ""
 }
 
 // parseExpiration converts an expiration from a request body; nil means no expiration.
-func ends(at string) *string {
+func parseExpiration(at string) *string {
 	if at == "" || at == never {
 		return nil
 	}
@@ -49,13 +49,13 @@ func ends(at string) *string {
 
 func addServiceAccount(r *Request) (any, error) {
 	var in struct {
-		User        string  `json:"targetUser"`
-		ID          string  `json:"accessKey"`
-		Secret      string  `json:"secretKey"`
-		Name        string  `json:"name"`
-		Description string  `json:"description"`
-		Expires     string  `json:"expiration"`
-		Policy      written `json:"policy"`
+		User        string      `json:"targetUser"`
+		ID          string      `json:"accessKey"`
+		Secret      string      `json:"secretKey"`
+		Name        string      `json:"name"`
+		Description string      `json:"description"`
+		Expires     string      `json:"expiration"`
+		Policy      policyField `json:"policy"`
 	}
 	if err := r.decode(&in); err != nil {
 		return nil, err
@@ -64,16 +64,16 @@ func addServiceAccount(r *Request) (any, error) {
 	if in.User == "" && caller == of.Root() {
 		return nil, iam.Errorf(iam.InvalidInput, "The root user has no service accounts. Specify a user: mc admin accesskey create ALIAS USER.")
 	}
-	if err := ownWords(in.Policy.document()); err != nil {
+	if err := checkMinIOKeys(in.Policy.document()); err != nil {
 		return nil, err
 	}
 	body := map[string]any{"user": in.User, "access_key_id": in.ID, "secret_access_key": in.Secret, "name": in.Name, "description": in.Description, "policy": in.Policy.document()}
-	if at := ends(in.Expires); at != nil {
+	if at := parseExpiration(in.Expires); at != nil {
 		body["expires"] = at
 	}
 	var made v1.ServiceAccount
 	if err := r.V1("POST /v1/service-accounts", nil, body, &made); err != nil {
-		return nil, r.orNoUser(in.User, err)
+		return nil, r.translateNoUser(in.User, err)
 	}
 	return map[string]any{"credentials": map[string]any{
 		"accessKey": made.ID, "secretKey": made.Secret, "expiration": cmp.Or(made.Expires, never),
@@ -81,7 +81,7 @@ func addServiceAccount(r *Request) (any, error) {
 }
 
 // translateNoUser converts NoSuchEntity for a missing user into the error that clients expect.
-func (r *Request) orNoUser(name string, err error) error {
+func (r *Request) translateNoUser(name string, err error) error {
 	if name == "" || !errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) {
 		return err
 	}
@@ -90,7 +90,7 @@ func (r *Request) orNoUser(name string, err error) error {
 }
 
 // callForKey calls a route for the service account that the request names.
-func (r *Request) ofKey(route string, in, out any) error {
+func (r *Request) callForKey(route string, in, out any) error {
 	key := r.Query.Get("accessKey")
 	err := r.V1(route, Parameters{"AccessKeyId": key}, in, out)
 	if errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) {
@@ -101,17 +101,17 @@ func (r *Request) ofKey(route string, in, out any) error {
 
 func updateServiceAccount(r *Request) (any, error) {
 	var in struct {
-		Secret      string  `json:"newSecretKey"`
-		Status      string  `json:"newStatus"`
-		Name        string  `json:"newName"`
-		Description string  `json:"newDescription"`
-		Expires     string  `json:"newExpiration"`
-		Policy      written `json:"newPolicy"`
+		Secret      string      `json:"newSecretKey"`
+		Status      string      `json:"newStatus"`
+		Name        string      `json:"newName"`
+		Description string      `json:"newDescription"`
+		Expires     string      `json:"newExpiration"`
+		Policy      policyField `json:"newPolicy"`
 	}
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	if err := ownWords(in.Policy.document()); err != nil {
+	if err := checkMinIOKeys(in.Policy.document()); err != nil {
 		return nil, err
 	}
 	change := map[string]any{}
@@ -122,24 +122,24 @@ func updateServiceAccount(r *Request) (any, error) {
 			change[name] = value
 		}
 	}
-	if in.Policy.takesAway() {
+	if in.Policy.isRemoval() {
 		change["policy"] = ""
 	}
 	if in.Expires != "" {
-		change["expires"] = ends(in.Expires)
+		change["expires"] = parseExpiration(in.Expires)
 	}
 	if in.Status != "" {
-		wanted, err := status(in.Status)
+		wanted, err := parseStatus(in.Status)
 		if err != nil {
 			return nil, err
 		}
 		change["status"] = wanted.String()
 	}
-	return nil, r.ofKey("PATCH /v1/service-accounts/{key}", change, nil)
+	return nil, r.callForKey("PATCH /v1/service-accounts/{key}", change, nil)
 }
 
 func deleteServiceAccount(r *Request) (any, error) {
-	return nil, r.ofKey("DELETE /v1/service-accounts/{key}", nil, nil)
+	return nil, r.callForKey("DELETE /v1/service-accounts/{key}", nil, nil)
 }
 
 // keyInfo is the response of the calls about one access key.
@@ -158,15 +158,15 @@ const noPolicy = `{"Version":"2012-10-17","Statement":[]}`
 
 func serviceAccountInfo(r *Request) (any, error) {
 	var a v1.ServiceAccount
-	if err := r.ofKey("GET /v1/service-accounts/{key}", nil, &a); err != nil {
+	if err := r.callForKey("GET /v1/service-accounts/{key}", nil, &a); err != nil {
 		return nil, err
 	}
-	return keyInfo{a.Parent, onOrOff(&a), r.implied(&a), cmp.Or(a.Policy, noPolicy), a.Name, a.Description, a.Expires}, nil
+	return keyInfo{a.Parent, onOrOff(&a), r.isPolicyImplied(&a), cmp.Or(a.Policy, noPolicy), a.Name, a.Description, a.Expires}, nil
 }
 
 // isPolicyImplied reports whether a service account has no policy of its own. It reads the view, because the JSON API omits
 // a policy that the caller is not allowed to see.
-func (r *Request) implied(a *v1.ServiceAccount) bool {
+func (r *Request) isPolicyImplied(a *v1.ServiceAccount) bool {
 	s, ok := r.View().ServiceAccount(a.ID)
 	return ok && s.Policy == ""
 }
@@ -182,31 +182,31 @@ type keyJSON struct {
 	Description string          `json:"description"`
 }
 
-func (r *Request) listed(a *v1.ServiceAccount) keyJSON {
-	return keyJSON{a.ID, cmp.Or(a.Expires, never), a.Parent, onOrOff(a), r.implied(a), a.Name, a.Description}
+func (r *Request) describeKey(a *v1.ServiceAccount) keyJSON {
+	return keyJSON{a.ID, cmp.Or(a.Expires, never), a.Parent, onOrOff(a), r.isPolicyImplied(a), a.Name, a.Description}
 }
 
 func listServiceAccounts(r *Request) (any, error) {
 	user := r.Query.Get("user")
-	accounts, err := r.accounts(Parameters{"user": user})
+	accounts, err := r.listAccounts(Parameters{"user": user})
 	if err != nil {
-		return nil, r.orNoUser(user, err)
+		return nil, r.translateNoUser(user, err)
 	}
 	keys := []keyJSON{}
 	for _, a := range accounts {
-		keys = append(keys, r.listed(&a))
+		keys = append(keys, r.describeKey(&a))
 	}
 	return map[string]any{"accounts": keys}, nil
 }
 
 // listAccounts lists the service accounts of a user, of all users, or by default of the caller.
-func (r *Request) accounts(of Parameters) ([]v1.ServiceAccount, error) {
+func (r *Request) listAccounts(of Parameters) ([]v1.ServiceAccount, error) {
 	var answer v1.ServiceAccounts
-	of["MaxItems"] = everything
+	of["MaxItems"] = unlimitedPage
 	err := r.V1("GET /v1/service-accounts", of, nil, &answer)
 	slices.SortFunc(answer.ServiceAccounts, func(a, b v1.ServiceAccount) int { return cmp.Compare(a.Parent, b.Parent) })
 	return answer.ServiceAccounts, err
 }
 
 // unlimitedPage is a page size that is large enough for any list.
-const everything = "1000000000"
+const unlimitedPage = "1000000000"

@@ -8,7 +8,7 @@ import (
 )
 
 // Minimum lengths. A user's name is also its access key ID.
-const shortestName, shortestSecret = 3, 8
+const minNameLength, minSecretLength = 3, 8
 
 func (r *Request) user(name string) (*iam.User, error) {
 	_, account := r.Caller()
@@ -28,11 +28,11 @@ func addUser(r *Request) (any, error) {
 	if err := r.decode(&in); err != nil {
 		return nil, err
 	}
-	if utf8.RuneCountInString(name) < shortestName {
-		return nil, iam.Errorf(badUserName, "The user name %q has fewer than %d characters.", name, shortestName)
+	if utf8.RuneCountInString(name) < minNameLength {
+		return nil, iam.Errorf(badUserName, "The user name %q has fewer than %d characters.", name, minNameLength)
 	}
-	if utf8.RuneCountInString(in.Secret) < shortestSecret {
-		return nil, iam.Errorf(badSecret, "The secret key has fewer than %d characters.", shortestSecret)
+	if utf8.RuneCountInString(in.Secret) < minSecretLength {
+		return nil, iam.Errorf(badSecret, "The secret key has fewer than %d characters.", minSecretLength)
 	}
 	// Checked in both cases, so that the error does not reveal whether the user exists.
 	of := Parameters{"UserName": name}
@@ -68,7 +68,7 @@ func setUserStatus(r *Request) (any, error) {
 }
 
 func (r *Request) setStatus(name, word string) error {
-	wanted, err := status(word)
+	wanted, err := parseStatus(word)
 	if err != nil {
 		return err
 	}
@@ -99,7 +99,7 @@ type userJSON struct {
 }
 
 func (r *Request) describeUser(u *iam.User) userJSON {
-	return userJSON{shownStatus(u.Status == iam.Active), strings.Join(r.policyNames(iam.NamesUntil(u.Attached, u.AttachedUntil)), ","), u.MemberOf(), u.Created.ISO()}
+	return userJSON{formatStatus(u.Status == iam.Active), strings.Join(r.policyNames(iam.NamesUntil(u.Attached, u.AttachedUntil)), ","), u.MemberOf(), u.Created.ISO()}
 }
 
 func listUsers(r *Request) (any, error) {

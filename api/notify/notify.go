@@ -16,11 +16,11 @@ import (
 )
 
 const (
-	waiting  = 100 // notices
-	attempts = 4
-	pause    = time.Second // after the first failure; each further delay is four times as long
-	oneTry   = 10 * time.Second
-	maxDelay = 15 * time.Minute // total delay of one notice by Retry-After
+	queueSize      = 100 // notices
+	attempts       = 4
+	pause          = time.Second // after the first failure; each further delay is four times as long
+	attemptTimeout = 10 * time.Second
+	maxDelay       = 15 * time.Minute // total delay of one notice by Retry-After
 )
 
 // Notice is a notification. Chat services display its Text.
@@ -48,8 +48,8 @@ type Webhook struct {
 
 // New returns a webhook. It sends notices only while Run is running.
 func New(file string, log *slog.Logger) *Webhook {
-	client := &http.Client{Timeout: oneTry, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
-	return &Webhook{file: file, log: log, client: client, queue: make(chan Notice, waiting), pause: pause, after: time.After}
+	client := &http.Client{Timeout: attemptTimeout, CheckRedirect: func(*http.Request, []*http.Request) error { return http.ErrUseLastResponse }}
+	return &Webhook{file: file, log: log, client: client, queue: make(chan Notice, queueSize), pause: pause, after: time.After}
 }
 
 // Check returns an error if the file does not contain a valid webhook URL.

@@ -66,10 +66,10 @@ func TestTheURLIsNotLogged(t *testing.T) {
 
 func TestNoticesDoNotWait(t *testing.T) {
 	w := New("none", slog.New(slog.DiscardHandler))
-	for range 2 * waiting {
+	for range 2 * queueSize {
 		w.Notify(Notice{})
 	}
-	if len(w.queue) != waiting {
+	if len(w.queue) != queueSize {
 		t.Errorf("%d notices wait", len(w.queue))
 	}
 }

@@ -16,27 +16,29 @@ import (
 )
 
 // podCredentialsDir is where Kubernetes mounts the cluster's CA certificate (ca.crt) and a token for its API server.
-const inPod = "/var/run/secrets/kubernetes.io/serviceaccount"
+const podCredentialsDir = "/var/run/secrets/kubernetes.io/serviceaccount"
 
 // apiServer is a name that is in the certificate of every API server, and in no other certificate of a cluster.
 const apiServer = "kubernetes.default.svc"
 
 // podFile returns the path of a file in [podCredentialsDir]. These files change while a pod runs, and do not exist outside a pod.
-func (v *Verifier) ofCluster(name string) string { return filepath.Join(cmp.Or(v.Pod, inPod), name) }
+func (v *Verifier) podFile(name string) string {
+	return filepath.Join(cmp.Or(v.Pod, podCredentialsDir), name)
+}
 
 // verifyAPIServer verifies the certificate of an API server of the cluster in which this process runs.
 func (v *Verifier) verifyAPIServer(chain []*x509.Certificate, host string) error {
-	roots, err := pemfile.Pool(v.ofCluster("ca.crt"))
+	roots, err := pemfile.Pool(v.podFile("ca.crt"))
 	if err != nil {
 		return errors.New("this process is not in a pod that has the CA certificate of its cluster")
 	}
-	if err := verified(chain, host, roots); err != nil {
+	if err := verifyWithRoots(chain, host, roots); err != nil {
 		return err
 	}
 	return chain[0].VerifyHostname(apiServer)
 }
 
-func verified(chain []*x509.Certificate, host string, roots *x509.CertPool) error {
+func verifyWithRoots(chain []*x509.Certificate, host string, roots *x509.CertPool) error {
 	options := x509.VerifyOptions{DNSName: host, Roots: roots, Intermediates: x509.NewCertPool()}
 	for _, c := range chain[1:] {
 		options.Intermediates.AddCert(c)
@@ -48,23 +50,23 @@ func verified(chain []*x509.Certificate, host string, roots *x509.CertPool) erro
 // podTransport retries a request with the pod's token if an API server rejects anonymous requests (--anonymous-auth=false). The
 // retry is sent only to a server that the cluster's CA certifies as an API server, and only for the discovery document and the
 // key set, so that the token cannot leak.
-type asPod struct {
+type podTransport struct {
 	http.RoundTripper
 	verifier *Verifier
 }
 
-func (p asPod) RoundTrip(r *http.Request) (*http.Response, error) {
+func (p podTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	resp, err := p.RoundTripper.RoundTrip(r)
 	public := strings.HasSuffix(r.URL.Path, "/.well-known/openid-configuration") || r.URL.Path == "/openid/v1/jwks"
 	if err != nil || r.Method != http.MethodGet || !public || resp.StatusCode != http.StatusUnauthorized && resp.StatusCode != http.StatusForbidden {
 		return resp, err
 	}
-	token, err := textfile.ReadToken(p.verifier.ofCluster("token"), 64<<10)
+	token, err := textfile.ReadToken(p.verifier.podFile("token"), 64<<10)
 	if err != nil || token == "" {
 		return resp, nil
 	}
 	own := &http.Transport{DisableKeepAlives: true, DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-		return p.verifier.secure(ctx, network, address, p.verifier.verifyAPIServer)
+		return p.verifier.dialTLS(ctx, network, address, p.verifier.verifyAPIServer)
 	}}
 	known := r.Clone(r.Context())
 	known.Header.Set("Authorization", "Bearer "+token)
@@ -77,7 +79,7 @@ func (p asPod) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // dialTLS connects and verifies the server's certificate.
-func (v *Verifier) secure(ctx context.Context, network, address string, verify func(chain []*x509.Certificate, host string) error) (net.Conn, error) {
+func (v *Verifier) dialTLS(ctx context.Context, network, address string, verify func(chain []*x509.Certificate, host string) error) (net.Conn, error) {
 	host, _, err := net.SplitHostPort(address)
 	if err != nil {
 		return nil, err

@@ -53,17 +53,17 @@ func (t *Token) Session() (s Session, err error) {
 		}
 	}
 	for _, key := range slices.Sorted(maps.Keys(tags)) {
-		value, ok := single(tags[key])
+		value, ok := singleString(tags[key])
 		if !ok {
 			return s, fmt.Errorf("the session tag %s of the token does not have a single string as its value", key)
 		}
 		s.Tags = append(s.Tags, Tag{key, value})
 	}
-	if s.Transitive, err = texts(transitive); err != nil {
+	if s.Transitive, err = stringList(transitive); err != nil {
 		return s, fmt.Errorf("the transitive tag keys of the token are not a list of strings")
 	}
 	if identity, ok := t.Claims[identityClaim]; ok {
-		if s.SourceIdentity, ok = single(identity); !ok || s.SourceIdentity == "" {
+		if s.SourceIdentity, ok = singleString(identity); !ok || s.SourceIdentity == "" {
 			return s, errors.New("the claim " + identityClaim + " is not a single string")
 		}
 	}
@@ -71,7 +71,7 @@ func (t *Token) Session() (s Session, err error) {
 }
 
 // singleString returns value if it is a string, or its element if it is a list of one string.
-func single(value any) (string, bool) {
+func singleString(value any) (string, bool) {
 	if list, isList := value.([]any); isList && len(list) == 1 {
 		value = list[0]
 	}
@@ -79,7 +79,7 @@ func single(value any) (string, bool) {
 	return text, ok
 }
 
-func texts(value any) (all []string, err error) {
+func stringList(value any) (all []string, err error) {
 	list, isList := value.([]any)
 	if !isList && value != nil {
 		list = []any{value}

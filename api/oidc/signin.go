@@ -20,7 +20,7 @@ type Endpoints struct {
 	Authorization string   `json:"authorization_endpoint"`
 	Token         string   `json:"token_endpoint"`
 	Modes         []string `json:"response_modes_supported"`
-	ClientProofs  []string `json:"token_endpoint_auth_methods_supported"`
+	AuthMethods   []string `json:"token_endpoint_auth_methods_supported"`
 }
 
 // Discover returns the endpoints of an issuer. They are fetched and cached together with its keys.
@@ -74,10 +74,10 @@ type Code struct {
 }
 
 // RejectedCodeError is the response of an issuer that issues no token.
-type RefusedCodeError struct{ Code, Description string }
+type RejectedCodeError struct{ Code, Description string }
 
 // Error returns the issuer's error code and description.
-func (e *RefusedCodeError) Error() string {
+func (e *RejectedCodeError) Error() string {
 	return strings.TrimSuffix(strings.TrimSpace(e.Code+": "+e.Description), ":")
 }
 
@@ -111,7 +111,7 @@ func (c Code) request(ctx context.Context, e Endpoints) (*http.Request, error) {
 		return nil, errors.New("discovery: token_endpoint is not an https URL")
 	}
 	form := url.Values{"grant_type": {"authorization_code"}, "code": {c.Code}, "code_verifier": {c.Verifier}, "redirect_uri": {c.Redirect}}
-	inHeader := c.Secret != "" && (len(e.ClientProofs) == 0 || slices.Contains(e.ClientProofs, "client_secret_basic"))
+	inHeader := c.Secret != "" && (len(e.AuthMethods) == 0 || slices.Contains(e.AuthMethods, "client_secret_basic"))
 	if !inHeader {
 		form.Set("client_id", c.Client)
 		if c.Secret != "" {
@@ -143,11 +143,11 @@ func readTokens(resp *http.Response) (string, error) {
 	err = json.Unmarshal(text, &answer)
 	switch {
 	case answer.Error != "":
-		return "", &RefusedCodeError{answer.Error, answer.Description}
+		return "", &RejectedCodeError{answer.Error, answer.Description}
 	case resp.StatusCode != http.StatusOK || err != nil:
 		return "", fmt.Errorf("%w: the token endpoint returned %s without a token", ErrUnreachable, resp.Status)
 	case answer.IDToken == "":
-		return "", &RefusedCodeError{"no id_token", "the client must request the scope openid"}
+		return "", &RejectedCodeError{"no id_token", "the client must request the scope openid"}
 	}
 	return answer.IDToken, nil
 }

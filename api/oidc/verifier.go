@@ -189,8 +189,8 @@ func fetch(ctx context.Context, client *http.Client, from string) ([]byte, error
 func (v *Verifier) client(issuer Issuer) *http.Client {
 	return &http.Client{
 		CheckRedirect: func(*http.Request, []*http.Request) error { return errors.New("redirects are not followed") },
-		Transport: asPod{&http.Transport{DialContext: v.dialer(), DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
-			return v.secure(ctx, network, address, func(chain []*x509.Certificate, host string) error {
+		Transport: podTransport{&http.Transport{DialContext: v.dialer(), DialTLSContext: func(ctx context.Context, network, address string) (net.Conn, error) {
+			return v.dialTLS(ctx, network, address, func(chain []*x509.Certificate, host string) error {
 				return v.verifyChain(chain, host, issuer.Thumbprints)
 			})
 		}}, v},
@@ -222,7 +222,7 @@ func refuseLocal(address string) error {
 // verifyChain verifies an issuer's certificate against the certificate authorities, of the public and of the cluster, or, if
 // none vouches for it, against the thumbprints.
 func (v *Verifier) verifyChain(chain []*x509.Certificate, host string, thumbprints []string) error {
-	err := verified(chain, host, v.Roots)
+	err := verifyWithRoots(chain, host, v.Roots)
 	if err == nil || v.verifyAPIServer(chain, host) == nil {
 		return nil
 	}
@@ -230,7 +230,7 @@ func (v *Verifier) verifyChain(chain []*x509.Certificate, host string, thumbprin
 		if slices.Contains(thumbprints, thumbprint(c)) {
 			pinned := x509.NewCertPool()
 			pinned.AddCert(c)
-			return verified(chain, host, pinned)
+			return verifyWithRoots(chain, host, pinned)
 		}
 	}
 	return err

@@ -23,7 +23,7 @@ import (
 const accountLevel = 7
 
 // withLimits adds the requested limits to the command that creates or updates an account.
-func limited(in *v1.AccountChange, id iam.AccountID, cmd iam.Command) iam.Command {
+func withLimits(in *v1.AccountChange, id iam.AccountID, cmd iam.Command) iam.Command {
 	if in.Limits == nil {
 		return cmd
 	}
@@ -39,9 +39,9 @@ func describeAccount(v *state.View, a *iam.Account) v1.Account {
 	}
 }
 
-func accountAnswer(c *call.Call, a *iam.Account) v1.Account {
+func accountResponse(c *call.Call, a *iam.Account) v1.Account {
 	x := describeAccount(c.View, a)
-	x.First, x.InUse = a.ID == c.View.Store().Account, inUse(c, a.ID)
+	x.First, x.InUse = a.ID == c.View.Store().Account, quotaUsage(c, a.ID)
 	return x
 }
 
@@ -53,7 +53,7 @@ func TheAccount(c *call.Call) []call.Target {
 }
 
 // applyAccountChange returns the account with the requested changes, and validates them.
-func changed(c *call.Call, a iam.Account, in *v1.AccountChange) (iam.Account, error) {
+func applyAccountChange(c *call.Call, a iam.Account, in *v1.AccountChange) (iam.Account, error) {
 	if in.Name != nil {
 		a.Name = *in.Name
 	}
@@ -72,7 +72,7 @@ func changed(c *call.Call, a iam.Account, in *v1.AccountChange) (iam.Account, er
 	if in.ServiceControl != nil {
 		a.ServiceControl = *in.ServiceControl
 		for _, document := range a.ServiceControl {
-			if err := entity.Malformed(policy.ServiceControl, document); err != nil {
+			if err := entity.CheckSyntax(policy.ServiceControl, document); err != nil {
 				return a, err
 			}
 			c.Lint(policy.ServiceControl, document)
@@ -101,7 +101,7 @@ func AddAccount(c *call.Call, in *v1.AccountChange) (*v1.NewAccount, error) {
 	if in.ID != "" && !in.ID.Valid() {
 		return nil, iam.Errorf(iam.ValidationError, "The account ID is %q; it must be a number of twelve digits.", in.ID)
 	}
-	a, err := changed(c, iam.Account{ID: cmp.Or(in.ID, newAccountID(c)), Created: c.Now, Status: iam.Active}, in)
+	a, err := applyAccountChange(c, iam.Account{ID: cmp.Or(in.ID, newAccountID(c)), Created: c.Now, Status: iam.Active}, in)
 	if err != nil {
 		return nil, err
 	}
@@ -109,7 +109,7 @@ func AddAccount(c *call.Call, in *v1.AccountChange) (*v1.NewAccount, error) {
 	if err != nil {
 		return nil, err
 	}
-	if err := c.ProposeSecret(limited(in, a.ID, iam.CreateAccount{Account: a, RootKey: key})); err != nil {
+	if err := c.ProposeSecret(withLimits(in, a.ID, iam.CreateAccount{Account: a, RootKey: key})); err != nil {
 		return nil, err
 	}
 	return &v1.NewAccount{Account: describeAccount(c.View, &a), Key: key.ID, Secret: secret}, nil
@@ -139,35 +139,35 @@ func ListAccounts(c *call.Call) (*v1.Accounts, error) {
 	}
 	name := func(a *iam.Account) string { return string(a.ID) }
 	shown, end, err := call.Searched(c, from, name, func(a *iam.Account) bool {
-		return c.Matches(a.Name, string(a.ID)) && (c.Form["show"] == "" || nearlyFull(c, a))
+		return c.Matches(a.Name, string(a.ID)) && (c.Form["show"] == "" || isNearlyFull(c, a))
 	})
 	answer := &v1.Accounts{Accounts: []v1.Account{}, Page: v1.Page{Marker: end.Marker}}
 	for _, a := range shown {
-		answer.Accounts = append(answer.Accounts, accountAnswer(c, a))
+		answer.Accounts = append(answer.Accounts, accountResponse(c, a))
 	}
 	return answer, err
 }
 
 // maxListedResources is the maximum number of names listed per kind of resource.
-const shownBelongings = 100
+const maxListedResources = 100
 
 // listResources lists an account's resources by kind. They are deleted with the account.
-func belongings(c *call.Call, id iam.AccountID) []v1.Belonging {
+func listResources(c *call.Call, id iam.AccountID) []v1.Belonging {
 	return slices.DeleteFunc([]v1.Belonging{
-		belonging("user", c.View.Users(id, ""), func(u *iam.User) string { return u.Name }),
-		belonging("group", c.View.Groups(id, ""), func(g *iam.Group) string { return g.Name }),
-		belonging("role", c.View.Roles(id, ""), func(r *iam.Role) string { return r.Name }),
-		belonging("policy", c.View.Policies(id, ""), func(p *iam.Policy) string { return p.Name }),
-		belonging("provider", c.View.Providers(id, ""), func(p *iam.Provider) string { return p.URL }),
-		belonging("instance profile", c.View.Profiles(id, ""), func(p *iam.InstanceProfile) string { return p.Name }),
-		belonging("bucket", c.View.BucketsWithin(id, ""), func(b *iam.Bucket) string { return b.Name }),
+		countResources("user", c.View.Users(id, ""), func(u *iam.User) string { return u.Name }),
+		countResources("group", c.View.Groups(id, ""), func(g *iam.Group) string { return g.Name }),
+		countResources("role", c.View.Roles(id, ""), func(r *iam.Role) string { return r.Name }),
+		countResources("policy", c.View.Policies(id, ""), func(p *iam.Policy) string { return p.Name }),
+		countResources("provider", c.View.Providers(id, ""), func(p *iam.Provider) string { return p.URL }),
+		countResources("instance profile", c.View.Profiles(id, ""), func(p *iam.InstanceProfile) string { return p.Name }),
+		countResources("bucket", c.View.BucketsWithin(id, ""), func(b *iam.Bucket) string { return b.Name }),
 	}, func(b v1.Belonging) bool { return b.Count == 0 })
 }
 
-func belonging[R any](kind string, records iter.Seq[*R], name func(*R) string) v1.Belonging {
+func countResources[R any](kind string, records iter.Seq[*R], name func(*R) string) v1.Belonging {
 	b := v1.Belonging{Kind: kind}
 	for r := range records {
-		if b.Count++; b.Count <= shownBelongings {
+		if b.Count++; b.Count <= maxListedResources {
 			b.Names = append(b.Names, name(r))
 		}
 	}
@@ -179,23 +179,23 @@ func GetAccount(c *call.Call) (*v1.WholeAccount, error) {
 	if err != nil {
 		return nil, err
 	}
-	return wholeAccount(c, a), about(c, a)
+	return wholeAccount(c, a), trackAccount(c, a)
 }
 
 // GetOwnAccount describes the caller's account.
 func GetOwnAccount(c *call.Call) (*v1.Account, error) {
 	a := c.OwnAccount()
 	x := describeAccount(c.View, a)
-	x.InUse = inUse(c, a.ID)
+	x.InUse = quotaUsage(c, a.ID)
 	return &x, nil
 }
 
 func wholeAccount(c *call.Call, a *iam.Account) *v1.WholeAccount {
-	return &v1.WholeAccount{Account: accountAnswer(c, a), Has: belongings(c, a.ID)}
+	return &v1.WholeAccount{Account: accountResponse(c, a), Has: listResources(c, a.ID)}
 }
 
 // findTenant returns the account that the call names, which must not be the first account.
-func tenant(c *call.Call) (*iam.Account, error) {
+func findTenant(c *call.Call) (*iam.Account, error) {
 	a, err := c.AccountNamed(c.Form["Account"])
 	if err == nil && a.ID == c.View.Store().Account {
 		return nil, iam.Errorf(iam.UnmodifiableEntity, "The first account is the operator's account. It has no quotas and cannot be renamed, disabled or deleted.")
@@ -204,14 +204,14 @@ func tenant(c *call.Call) (*iam.Account, error) {
 }
 
 // trackAccount derives the ETag and the If-Match check from the account and its limits; see [call.Request.About].
-func about(c *call.Call, a *iam.Account) error {
+func trackAccount(c *call.Call, a *iam.Account) error {
 	return c.About(authz.Record{Table: iam.TableAccounts, Name: string(a.ID)}, entity.LimitsRecord(iam.LimitsOfAccount(a.ID)))
 }
 
 func ChangeAccount(c *call.Call, in *v1.AccountChange) (*v1.WholeAccount, error) {
-	old, err := tenant(c)
+	old, err := findTenant(c)
 	if err == nil {
-		err = about(c, old)
+		err = trackAccount(c, old)
 	}
 	if err != nil {
 		return nil, err
@@ -219,11 +219,11 @@ func ChangeAccount(c *call.Call, in *v1.AccountChange) (*v1.WholeAccount, error)
 	if in.ID != "" && in.ID != old.ID {
 		return nil, iam.Errorf(iam.ValidationError, "The ID of an account cannot be changed.")
 	}
-	a, err := changed(c, *old, in)
+	a, err := applyAccountChange(c, *old, in)
 	if err != nil {
 		return nil, err
 	}
-	if err := c.Propose(limited(in, a.ID, iam.UpdateAccount{Account: a})); err != nil {
+	if err := c.Propose(withLimits(in, a.ID, iam.UpdateAccount{Account: a})); err != nil {
 		return nil, err
 	}
 	return wholeAccount(c, &a), nil
@@ -231,13 +231,13 @@ func ChangeAccount(c *call.Call, in *v1.AccountChange) (*v1.WholeAccount, error)
 
 // RemoveAccount deletes an account, in several commands if needed, and returns the deleted resources.
 func RemoveAccount(c *call.Call) (*v1.DeletedAccount, error) {
-	a, err := tenant(c)
+	a, err := findTenant(c)
 	if err != nil {
 		return nil, err
 	}
-	had, cascade := belongings(c, a.ID), c.Form["cascade"] == "true"
+	had, cascade := listResources(c, a.ID), c.Form["cascade"] == "true"
 	if len(had) > 0 && !cascade {
-		return nil, iam.Errorf(iam.DeleteConflict, "Account %s is not empty: it has %s. Delete these first, or delete everything with cascade=true.", a.Name, summary(had))
+		return nil, iam.Errorf(iam.DeleteConflict, "Account %s is not empty: it has %s. Delete these first, or delete everything with cascade=true.", a.Name, summarizeResources(had))
 	}
 	c.Token = "" // deletion can take several commands, and a retry deletes the rest
 	if cascade {
@@ -255,7 +255,7 @@ func RemoveAccount(c *call.Call) (*v1.DeletedAccount, error) {
 	return &v1.DeletedAccount{Deleted: had}, nil
 }
 
-func summary(had []v1.Belonging) string {
+func summarizeResources(had []v1.Belonging) string {
 	var parts []string
 	for _, b := range had {
 		parts = append(parts, fmt.Sprintf("%d %s", b.Count, plural(b.Kind, b.Count)))

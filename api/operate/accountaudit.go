@@ -21,14 +21,14 @@ func ListAccountAudit(c *call.Call) (*v1.AccountAudit, error) {
 	}
 	end := sequence + 1
 	if marker := c.Form["Marker"]; marker != "" {
-		if end, err = openPlace(c, marker); err != nil {
+		if end, err = openMarker(c, marker); err != nil {
 			return nil, err
 		}
 	}
 	search := searchAudit(c, v1.MaxItems.In(c.Form, call.DefaultItems))
-	search.own, search.narrow, search.most = true, true, mostAudited
-	search.hide = func(r *audit.Record) { hideStore(r, c.Caller.Account) }
-	found, next, err := search.before(min(end, sequence+1))
+	search.own, search.narrow, search.maxScan = true, true, maxAuditScan
+	search.hide = func(r *audit.Record) { redactRecord(r, c.Caller.Account) }
+	found, next, err := search.readBefore(min(end, sequence+1))
 	if err != nil {
 		return nil, err
 	}
@@ -38,20 +38,20 @@ func ListAccountAudit(c *call.Call) (*v1.AccountAudit, error) {
 		if err := json.Unmarshal(e.Record, &r); err != nil {
 			return nil, fmt.Errorf("audit record: %w", err)
 		}
-		hideStore(&r, c.Caller.Account)
+		redactRecord(&r, c.Caller.Account)
 		answer.Records = append(answer.Records, v1.AccountRecord{
 			Time: r.Time, Request: r.Request, Caller: r.Caller, AccessKey: r.AccessKey, Source: r.Source, Agent: r.Agent,
 			Action: r.Action, Parameters: r.Parameters, Outcome: r.Outcome,
 		})
 	}
 	if next > 0 {
-		answer.Marker = sealPlace(c, next)
+		answer.Marker = sealMarker(c, next)
 	}
 	return answer, nil
 }
 
 // redactRecord removes the fields that the account is not allowed to see.
-func hideStore(r *audit.Record, account iam.AccountID) {
+func redactRecord(r *audit.Record, account iam.AccountID) {
 	r.Node = ""
 	if r.Caller.Account() != account {
 		r.AccessKey, r.Source, r.Agent = "", "", ""
@@ -63,17 +63,17 @@ func hideStore(r *audit.Record, account iam.AccountID) {
 
 // A sequence number counts the calls of all accounts, so markers are encrypted.
 
-const keepPlace = 24 * time.Hour
+const markerTTL = 24 * time.Hour
 
-func placeKey(c *call.Call) iam.AccessKeyID { return iam.AccessKeyID("audit:" + c.Caller.Account) }
+func markerKey(c *call.Call) iam.AccessKeyID { return iam.AccessKeyID("audit:" + c.Caller.Account) }
 
-func sealPlace(c *call.Call, sequence uint64) string {
-	return c.Node.Tokens.SealToken(placeKey(c), iam.Index(sequence), c.Now.Add(keepPlace))
+func sealMarker(c *call.Call, sequence uint64) string {
+	return c.Node.Tokens.SealToken(markerKey(c), iam.Index(sequence), c.Now.Add(markerTTL))
 }
 
-func openPlace(c *call.Call, marker string) (uint64, error) {
+func openMarker(c *call.Call, marker string) (uint64, error) {
 	opened, err := c.Node.Tokens.OpenToken(marker)
-	if err != nil || opened.Key != placeKey(c) || opened.Expires <= c.Now {
+	if err != nil || opened.Key != markerKey(c) || opened.Expires <= c.Now {
 		return 0, iam.Errorf(iam.ValidationError, "Invalid Marker. Send the Marker of the previous response, unchanged, within a day.")
 	}
 	return uint64(opened.Index), nil

@@ -8,11 +8,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-var AccountAlias = form.Param{Name: "AccountAlias", Presence: form.NotNull, Min: 3, Max: 63, Chars: aliasChars, Wrong: form.WrongAlias}
+var AccountAlias = form.Param{Name: "AccountAlias", Presence: form.NotNull, Min: 3, Max: 63, Chars: isValidAlias, Wrong: form.WrongAlias}
 
 // isValidAlias reports whether s consists of lower-case letters, digits and single inner
 // hyphens, and is not twelve digits, which would be an account ID.
-func aliasChars(s string) bool {
+func isValidAlias(s string) bool {
 	if iam.AccountID(s).Valid() || strings.Contains(s, "--") || strings.HasPrefix(s, "-") || strings.HasSuffix(s, "-") {
 		return false
 	}

@@ -25,7 +25,7 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 			return nil, iam.Errorf(iam.InvalidInput, "Specify after or before, not both: after reads forward from a record, and before reads backward.")
 		}
 		if first, err = strconv.ParseUint(text, 10, 64); err == nil {
-			entries, next, err = search.behind(first)
+			entries, next, err = search.readAfter(first)
 		}
 	} else {
 		end := sequence + 1
@@ -33,7 +33,7 @@ func ReadAudit(c *call.Call) (*v1.AuditLog, error) {
 			end, err = strconv.ParseUint(text, 10, 64)
 		}
 		if err == nil {
-			entries, next, err = search.before(min(end, sequence+1))
+			entries, next, err = search.readBefore(min(end, sequence+1))
 		}
 		first = max(next, 1) - 1
 	}

@@ -99,14 +99,14 @@ func ListCephUsage(c *call.Call) (any, error) {
 	if q.To, err = cephHour(c, "end", c.Now.Hour()+1); err != nil {
 		return nil, err
 	}
-	q.Account, err = payer(c, c.Form["uid"])
+	q.Account, err = usageAccount(c, c.Form["uid"])
 	if errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) { // Ceph returns empty lists for an unknown or deleted user
 		q.To, err = q.From, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	rows, err := wholeUsage(c, kept(c, q))
+	rows, err := queryCompleteUsage(c, clampToRetention(c, q))
 	if err != nil {
 		return nil, err
 	}
@@ -121,7 +121,7 @@ func ListCephUsage(c *call.Call) (any, error) {
 }
 
 // queryCompleteUsage queries all nodes and fails unless all respond. Ceph's format cannot mark missing data, and it is used for billing.
-func wholeUsage(c *call.Call, q iam.UsageOf) ([]iam.Usage, error) {
+func queryCompleteUsage(c *call.Call, q iam.UsageOf) ([]iam.Usage, error) {
 	if c.Node.Usage == nil {
 		return nil, errNoUsage
 	}

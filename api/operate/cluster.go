@@ -18,11 +18,11 @@ func DescribeCluster(c *call.Call) (*v1.ClusterStatus, error) {
 }
 
 // defaultTokenTTL is the default lifetime of a join token.
-const tokenTime = time.Hour
+const defaultTokenTTL = time.Hour
 
 var members = map[string]iam.Member{"node": iam.MemberNode, "sidecar": iam.MemberSidecar}
 
-func joinTokenAnswer(c *call.Call, e *iam.Enrolment) *v1.JoinToken {
+func describeJoinToken(c *call.Call, e *iam.Enrolment) *v1.JoinToken {
 	x := &v1.JoinToken{
 		ID: e.ID, Kind: e.Kind.String(), Name: e.Name, Created: e.Created.ISO(), Expires: e.Expires.ISO(), By: e.By, State: "waiting",
 	}
@@ -49,7 +49,7 @@ func CreateJoinToken(c *call.Call, in *v1.NewJoinToken) (*v1.JoinToken, error) {
 			return nil, err
 		}
 	}
-	ttl := iam.Or(in.TTL, uint32(tokenTime/time.Second))
+	ttl := iam.Or(in.TTL, uint32(defaultTokenTTL/time.Second))
 	id, text, hash, err := c.Node.Cluster.NewJoinToken()
 	if err != nil {
 		return nil, err
@@ -63,7 +63,7 @@ func CreateJoinToken(c *call.Call, in *v1.NewJoinToken) (*v1.JoinToken, error) {
 	if !ok {
 		return nil, iam.Errorf(iam.NoSuchEntity, "The token was deleted by another administrator at the same moment.")
 	}
-	answer := joinTokenAnswer(c, made)
+	answer := describeJoinToken(c, made)
 	answer.Token = text
 	return answer, nil
 }
@@ -72,7 +72,7 @@ func ListJoinTokens(c *call.Call) (*v1.JoinTokens, error) {
 	tokens := []v1.JoinToken{}
 	for e := range c.View.Enrolments() {
 		if len(e.Hash) > 0 { // members that joined without a token have no hash
-			tokens = append(tokens, *joinTokenAnswer(c, e))
+			tokens = append(tokens, *describeJoinToken(c, e))
 		}
 	}
 	return &v1.JoinTokens{Tokens: tokens}, nil

@@ -9,15 +9,15 @@ import (
 )
 
 // quotaUsage returns an account's current use of the resources that quotas limit.
-func inUse(c *call.Call, account iam.AccountID) *v1.InUse {
+func quotaUsage(c *call.Call, account iam.AccountID) *v1.InUse {
 	held := c.View.Held(account)
 	now := &v1.InUse{Users: held.Users, TotalKeys: held.Keys, TotalServiceAccounts: held.ServiceAccounts}
-	now.Stored, now.Buckets = storedBy(c, account)
+	now.Stored, now.Buckets = sumStorage(c, account)
 	return now
 }
 
 // sumStorage returns the total storage and the number of an account's buckets. The total is nil if no bucket was measured.
-func storedBy(c *call.Call, account iam.AccountID) (*v1.Stored, int) {
+func sumStorage(c *call.Call, account iam.AccountID) (*v1.Stored, int) {
 	var sum v1.Stored
 	oldest, measured, buckets := c.Now, false, 0
 	add := func(m iam.Stored) {
@@ -54,8 +54,8 @@ func limitsOf(c *call.Call, account iam.AccountID) iam.Limits {
 }
 
 // isNearlyFull reports whether an account uses 80% or more of any quota.
-func nearlyFull(c *call.Call, a *iam.Account) bool {
-	most, now := limitsOf(c, a.ID), inUse(c, a.ID)
+func isNearlyFull(c *call.Call, a *iam.Account) bool {
+	most, now := limitsOf(c, a.ID), quotaUsage(c, a.ID)
 	stored := cmp.Or(now.Stored, &v1.Stored{})
 	for _, of := range [...]struct{ has, most uint64 }{
 		{uint64(now.Users), uint64(a.Quotas.Users)}, {uint64(now.TotalKeys), uint64(a.Quotas.TotalKeys)},

@@ -17,24 +17,24 @@ import (
 // auditChunk is the number of records that a search reads at once, and maxAuditScan the number that it reads per
 // response. At that limit, the response contains the matches so far and the position at which to continue.
 const (
-	auditChunk  = 1000
-	mostAudited = 50 * auditChunk
+	auditChunk   = 1000
+	maxAuditScan = 50 * auditChunk
 )
 
 // auditSearch reads the audit log for a call.
 type auditSearch struct {
 	*call.Call
-	limit  int // maximum number of matches
-	most   int // maximum number of records to read
-	narrow bool
-	own    bool                  // only records about the caller's account
-	hide   func(r *audit.Record) // removes fields that the caller must not see or search
+	limit   int // maximum number of matches
+	maxScan int // maximum number of records to read
+	narrow  bool
+	own     bool                  // only records about the caller's account
+	hide    func(r *audit.Record) // removes fields that the caller must not see or search
 }
 
 func searchAudit(c *call.Call, limit int) *auditSearch {
-	s := &auditSearch{Call: c, limit: limit, most: math.MaxInt, narrow: c.Caller.Inside || auditFilter(c) != "", own: c.Caller.Inside, hide: func(*audit.Record) {}}
+	s := &auditSearch{Call: c, limit: limit, maxScan: math.MaxInt, narrow: c.Caller.Inside || auditFilter(c) != "", own: c.Caller.Inside, hide: func(*audit.Record) {}}
 	if c.Form[v1.Before.Name] != "" || auditFilter(c) != "" {
-		s.most = mostAudited // other searches read until the page is full
+		s.maxScan = maxAuditScan // other searches read until the page is full
 	}
 	return s
 }
@@ -50,7 +50,7 @@ func auditFilter(c *call.Call) (text string) {
 }
 
 // isMatch reports whether a record matches the filters. A tenant sees only the records of its account.
-func (s *auditSearch) wants(r *audit.Record) bool {
+func (s *auditSearch) isMatch(r *audit.Record) bool {
 	by, user := s.Form["caller"], s.Form["user"]
 	switch show := s.Form["show"]; {
 	case s.own && r.Account != s.AccountInLog() && !slices.Contains(r.Accounts, s.Caller.Account),
@@ -66,8 +66,8 @@ func (s *auditSearch) wants(r *audit.Record) bool {
 
 // readBefore returns the newest matches before a sequence number, oldest first, and the number before which to
 // continue. next is zero if there are no more records.
-func (s *auditSearch) before(end uint64) (found []audit.Entry, next uint64, err error) {
-	for read := 0; end > 1 && len(found) < s.limit && read < s.most; read += auditChunk {
+func (s *auditSearch) readBefore(end uint64) (found []audit.Entry, next uint64, err error) {
+	for read := 0; end > 1 && len(found) < s.limit && read < s.maxScan; read += auditChunk {
 		from := end - 1 - min(end-1, s.chunk())
 		entries, records, err := s.read(from)
 		if err != nil {
@@ -76,7 +76,7 @@ func (s *auditSearch) before(end uint64) (found []audit.Entry, next uint64, err 
 		var part []audit.Entry
 		first := from + 1
 		for n := len(records) - 1; n >= 0 && len(part)+len(found) < s.limit; n-- {
-			if r := &records[n]; r.Sequence < end && s.wants(r) {
+			if r := &records[n]; r.Sequence < end && s.isMatch(r) {
 				part = append(part, entries[n])
 				if len(part)+len(found) == s.limit {
 					first = r.Sequence
@@ -97,15 +97,15 @@ func (s *auditSearch) before(end uint64) (found []audit.Entry, next uint64, err 
 }
 
 // readAfter returns the first matches after a sequence number, and the number after which to continue.
-func (s *auditSearch) behind(after uint64) (found []audit.Entry, next uint64, err error) {
-	for read := 0; len(found) < s.limit && read < s.most; read += auditChunk {
+func (s *auditSearch) readAfter(after uint64) (found []audit.Entry, next uint64, err error) {
+	for read := 0; len(found) < s.limit && read < s.maxScan; read += auditChunk {
 		entries, records, err := s.read(after)
 		if err != nil || len(records) == 0 {
 			return found, after, err
 		}
 		for n := range records {
 			after = records[n].Sequence
-			if s.wants(&records[n]) {
+			if s.isMatch(&records[n]) {
 				found = append(found, entries[n])
 			}
 			if len(found) == s.limit {

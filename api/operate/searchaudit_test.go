@@ -29,7 +29,7 @@ func (l *longLog) Read(after uint64, limit int) (all []audit.Entry, err error) {
 }
 
 func TestAnAnswerReadsABoundedPartOfTheLog(t *testing.T) {
-	log := &longLog{length: 2*mostAudited + 10}
+	log := &longLog{length: 2*maxAuditScan + 10}
 	c := new(call.Call)
 	c.Context, c.Form = t.Context(), form.Values{"show": "changes"}
 	c.Node = new(call.Node)
@@ -37,8 +37,8 @@ func TestAnAnswerReadsABoundedPartOfTheLog(t *testing.T) {
 	answers := 0
 	for before := log.length + 1; before > 0; answers++ {
 		log.read = 0
-		found, next, err := searchAudit(c, 50).before(before)
-		if err != nil || log.read > mostAudited || next >= before || (len(found) == 1) != (next == 0) {
+		found, next, err := searchAudit(c, 50).readBefore(before)
+		if err != nil || log.read > maxAuditScan || next >= before || (len(found) == 1) != (next == 0) {
 			t.Fatalf("before %d: %d found, go on at %d, %v, after %d records", before, len(found), next, err, log.read)
 		}
 		before = next

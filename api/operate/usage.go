@@ -15,7 +15,7 @@ var errNoUsage = iam.Errorf(iam.ServiceUnavailable, "This node does not record u
 
 // ListUsage returns the usage of all accounts to the operator, and of their own account to other callers.
 func ListUsage(c *call.Call) (*v1.UsageList, error) {
-	q, err := usageAsked(c)
+	q, err := parseUsageQuery(c)
 	if err != nil {
 		return nil, err
 	}
@@ -44,7 +44,7 @@ func ListUsage(c *call.Call) (*v1.UsageList, error) {
 	return answer, nil
 }
 
-func usageAsked(c *call.Call) (q iam.UsageOf, err error) {
+func parseUsageQuery(c *call.Call) (q iam.UsageOf, err error) {
 	today := c.Now.Day().Time()
 	from, to := today, today
 	for name, day := range map[string]*iam.Time{"from": &from, "to": &to} {
@@ -60,20 +60,20 @@ func usageAsked(c *call.Call) (q iam.UsageOf, err error) {
 		return q, iam.Errorf(iam.ValidationError, "The first day is after the last one, or before 1970.")
 	}
 	to = min(to, today)
-	q = kept(c, iam.UsageOf{From: from.Hour(), To: to.Hour() + 24, Per: cmp.Or(iam.UsagePer(c.Form["per"]), iam.PerTotal)})
-	q.Account, err = payer(c, c.Form["account"])
+	q = clampToRetention(c, iam.UsageOf{From: from.Hour(), To: to.Hour() + 24, Per: cmp.Or(iam.UsagePer(c.Form["per"]), iam.PerTotal)})
+	q.Account, err = usageAccount(c, c.Form["account"])
 	return q, err
 }
 
 // clampToRetention removes from a query the period that no node retains.
-func kept(c *call.Call, q iam.UsageOf) iam.UsageOf {
+func clampToRetention(c *call.Call, q iam.UsageOf) iam.UsageOf {
 	const most = 500 * 24
 	q.From = max(q.From, c.Now.Hour()-min(c.Now.Hour(), most))
 	return q
 }
 
 // usageAccount returns the account whose usage is requested, or "" for all. Only the operator can learn which other accounts exist.
-func payer(c *call.Call, name string) (iam.AccountID, error) {
+func usageAccount(c *call.Call, name string) (iam.AccountID, error) {
 	own := c.OwnAccount()
 	switch {
 	case entity.SeesAllBuckets(c) && name == "":

@@ -25,7 +25,7 @@ func Export(c *call.Call) (*portable.Document, error) {
 	d := &portable.Document{Format: portable.Format, Source: exportSource(c)}
 	origin, one := c.Form["origin"]
 	wanted := func(o string) bool { return !one || o == origin }
-	out := leftOut{Call: c}
+	out := omissions{Call: c}
 	for p := range c.View.Policies(c.Caller.Account, "") {
 		if !p.Builtin && wanted(p.Origin) {
 			d.Policies = append(d.Policies, portable.Policy{
@@ -34,7 +34,7 @@ func Export(c *call.Call) (*portable.Document, error) {
 		}
 	}
 	for g := range c.View.Groups(c.Caller.Account, "") {
-		if wanted(g.Origin) && out.group(g) {
+		if wanted(g.Origin) && out.checkGroup(g) {
 			d.Groups = append(d.Groups, portable.Group{
 				Name: g.Name, Path: g.Path, Policies: namesOf(c, g.Attached, g.AttachedUntil), Inline: portableInline(g.Inline),
 			})
@@ -49,13 +49,13 @@ func Export(c *call.Call) (*portable.Document, error) {
 		}
 	}
 	for u := range c.View.Users(c.Caller.Account, "") {
-		if wanted(u.Origin) && out.user(u) {
+		if wanted(u.Origin) && out.checkUser(u) {
 			d.Users = append(d.Users, portableUser(c, u))
 		}
 	}
 	out.warn()
 	if !one {
-		withoutApprovers(c)
+		warnApprovers(c)
 	}
 	return d, nil
 }

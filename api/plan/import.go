@@ -55,8 +55,8 @@ func importDocument(c *call.Call, may func(*call.Call, string) error) (*portable
 	if err := i.sound(); err != nil {
 		return nil, err
 	}
-	if i.move(&i.Document); i.Given != nil {
-		i.move(i.Given)
+	if i.rewriteAccount(&i.Document); i.Given != nil {
+		i.rewriteAccount(i.Given)
 	}
 	limits, err := i.limits()
 	if err != nil {
@@ -71,7 +71,7 @@ func importDocument(c *call.Call, may func(*call.Call, string) error) (*portable
 	if err := c.AboutPlan(i.text(), i.changed(), i.DryRun); err != nil {
 		return nil, err
 	}
-	plan := &portable.Plan{Items: i.items, Limits: limits, Index: uint64(c.Told())}
+	plan := &portable.Plan{Items: i.items, Limits: limits, Index: uint64(c.ResponseIndex())}
 	if i.DryRun || i.refused == nil && len(i.commands) == 0 {
 		return plan, nil
 	}
@@ -81,7 +81,7 @@ func importDocument(c *call.Call, may func(*call.Call, string) error) (*portable
 	if err := i.commit(); err != nil {
 		return nil, err
 	}
-	plan.Applied, plan.Index = true, uint64(c.Told())
+	plan.Applied, plan.Index = true, uint64(c.ResponseIndex())
 	return plan, nil
 }
 
@@ -196,7 +196,7 @@ func (i *importing) plan(kind, name string, work func(*plannedItem)) {
 		w.err = iam.Errorf(iam.EntityAlreadyExists, "It conflicts with the %s in the same document: names must differ by more than case, and an access key can have only one owner.", with)
 	} else {
 		work(w)
-		i.Heed(w.Call)
+		i.InheritExpiry(w.Call)
 	}
 	if w.err != nil {
 		i.rehearsal.Rewind(settled)

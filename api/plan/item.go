@@ -73,7 +73,7 @@ func (w *plannedItem) change(detail string, c iam.Command) {
 
 // add has a command take effect, and says what it is for if that is not plain.
 func (w *plannedItem) add(detail string, c iam.Command) {
-	if w.spare(detail, c); w.try(c) {
+	if w.checkAdditive(detail, c); w.try(c) {
 		w.commands = append(w.commands, c)
 		w.note(detail)
 	}

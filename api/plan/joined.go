@@ -15,11 +15,11 @@ import (
 
 // isForeign reports whether a set of files changes an identity that it has neither created nor adopted.
 // The set can add to such an identity, but cannot remove anything from it.
-func (w *plannedItem) joined() bool { return w.i.Files() && w.whole == nil && !w.owned() }
+func (w *plannedItem) isForeign() bool { return w.i.Files() && w.whole == nil && !w.owned() }
 
 // checkAdditive rejects a change that would remove anything from a foreign identity.
-func (w *plannedItem) spare(detail string, c iam.Command) {
-	if w.err != nil || !w.joined() {
+func (w *plannedItem) checkAdditive(detail string, c iam.Command) {
+	if w.err != nil || !w.isForeign() {
 		return
 	}
 	before := w.trial.View()
@@ -27,7 +27,7 @@ func (w *plannedItem) spare(detail string, c iam.Command) {
 	if side.Do(c) != nil {
 		return // the item is rejected with that error later
 	}
-	if slices.ContainsFunc(effect.Of(before, side.View(), side.Changes()), func(e effect.Effect) bool { return !w.gives(&e, side.View()) }) {
+	if slices.ContainsFunc(effect.Diff(before, side.View(), side.Changes()), func(e effect.Effect) bool { return !w.isAdditive(&e, side.View()) }) {
 		kind, name := w.item.Kind, w.item.Name
 		w.err = iam.Errorf(iam.EntityAlreadyExists,
 			"The %s %s was not created by %s, which can only add to it and cannot make this change: %s. To let the files change it, adopt it: --adopt '%s/%s'.",
@@ -36,35 +36,35 @@ func (w *plannedItem) spare(detail string, c iam.Command) {
 }
 
 // isAdditive reports whether an effect is certain to remove nothing. after is the view with the effect applied.
-func (w *plannedItem) gives(e *effect.Effect, after *state.View) bool {
-	if e.Shorter() {
+func (w *plannedItem) isAdditive(e *effect.Effect, after *state.View) bool {
+	if e.Shortens() {
 		return false
 	}
-	switch e.What {
-	case effect.Works, effect.Version:
+	switch e.Aspect {
+	case effect.Enabled, effect.Version:
 		return true
 	case effect.Key, effect.ServiceAccount:
-		return e.Old == ""
+		return e.OldValue == ""
 	case effect.Tag:
-		return e.Was == 0
+		return e.OldExpiry == 0
 	case effect.Attached:
 		p, ok := after.Policy(iam.ARN(e.Name))
-		return ok && !denies(p.DefaultDocument())
+		return ok && !hasDeny(p.DefaultDocument())
 	case effect.Member:
 		g, err := entity.Lookup(w.Call, iam.KindGroup, e.Name)
-		return err == nil && !slices.ContainsFunc(entity.PoliciesOfGroup(w.Call, g), func(p authz.Policy) bool { return denies(p.Document) })
+		return err == nil && !slices.ContainsFunc(entity.PoliciesOfGroup(w.Call, g), func(p authz.Policy) bool { return hasDeny(p.Document) })
 	case effect.Inline, effect.Document:
-		return e.Old == "" && !denies(e.New) || e.Old != "" && allowsAllOf(policy.Identity, e.Old, e.New)
+		return e.OldValue == "" && !hasDeny(e.NewValue) || e.OldValue != "" && allowsAllOf(policy.Identity, e.OldValue, e.NewValue)
 	case effect.Trust:
-		return allowsAllOf(policy.Trust, e.Old, e.New)
+		return allowsAllOf(policy.Trust, e.OldValue, e.NewValue)
 	case effect.Details:
-		return keepsDetails(e.Who, w.trial.View(), after)
+		return preservesDetails(e.Subject, w.trial.View(), after)
 	}
 	return false
 }
 
 // preservesDetails reports whether a user had no POSIX IDs before, or a role's maximum session duration did not decrease.
-func keepsDetails(who iam.Ref, before, after *state.View) bool {
+func preservesDetails(who iam.Ref, before, after *state.View) bool {
 	if who.Kind == iam.KindUser {
 		u, ok := before.User(who.Account, who.Name)
 		return ok && u.POSIX == nil
@@ -75,7 +75,7 @@ func keepsDetails(who iam.Ref, before, after *state.View) bool {
 }
 
 // hasDeny reports whether a policy can reduce the permissions of its holder.
-func denies(document string) bool {
+func hasDeny(document string) bool {
 	return policy.ParseStored([]byte(document), policy.Identity).Denies()
 }
 

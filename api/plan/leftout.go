@@ -11,7 +11,7 @@ import (
 
 // omissions collects the users and groups that an export omits because an LDAP directory or identity provider recreates them.
 // Their policies and memberships that administrators added are not recreated, so warnings list them.
-type leftOut struct {
+type omissions struct {
 	*call.Call
 	users, groups int
 	holders       []string // omitted identities, with their policies
@@ -19,17 +19,17 @@ type leftOut struct {
 }
 
 // checkGroup reports whether a group is exported, and records it otherwise.
-func (l *leftOut) group(g *iam.Group) (exported bool) {
+func (l *omissions) checkGroup(g *iam.Group) (exported bool) {
 	if !comesBack(g) {
 		return true
 	}
 	l.groups++
-	l.holds("group "+g.Name, namesOf(l.Call, g.Attached, g.AttachedUntil), g.Inline)
+	l.recordPolicies("group "+g.Name, namesOf(l.Call, g.Attached, g.AttachedUntil), g.Inline)
 	return false
 }
 
 // checkUser reports whether a user is exported, and records the omitted policies and memberships.
-func (l *leftOut) user(u *iam.User) (exported bool) {
+func (l *omissions) checkUser(u *iam.User) (exported bool) {
 	if u.SCIM != nil && u.SCIM.Token != nil { // this user is created with the SCIM token
 		return false
 	}
@@ -40,7 +40,7 @@ func (l *leftOut) user(u *iam.User) (exported bool) {
 		if u.Boundary != "" {
 			policies = append(policies, "boundary "+nameOf(l.Call, u.Boundary))
 		}
-		l.holds("user "+u.Name, policies, u.Inline)
+		l.recordPolicies("user "+u.Name, policies, u.Inline)
 	}
 	for _, name := range u.MemberOf() {
 		if g, ok := l.View.Group(u.Account, name); ok && own == comesBack(g) {
@@ -50,7 +50,7 @@ func (l *leftOut) user(u *iam.User) (exported bool) {
 	return own
 }
 
-func (l *leftOut) holds(who string, policies []string, inline []iam.InlinePolicy) {
+func (l *omissions) recordPolicies(who string, policies []string, inline []iam.InlinePolicy) {
 	for _, p := range inline {
 		policies = append(policies, p.Name)
 	}
@@ -60,33 +60,33 @@ func (l *leftOut) holds(who string, policies []string, inline []iam.InlinePolicy
 }
 
 // warn adds the omissions to the call's warnings.
-func (l *leftOut) warn() {
+func (l *omissions) warn() {
 	if l.users+l.groups > 0 {
 		l.Warnings = append(l.Warnings, fmt.Sprintf("Users and groups of directories and identity providers are not in the export: %d users and %d groups.", l.users, l.groups))
 	}
 	if len(l.holders) > 0 {
-		l.Warnings = append(l.Warnings, "After the import, grant these identities their policies again: "+first(l.holders)+".")
+		l.Warnings = append(l.Warnings, "After the import, grant these identities their policies again: "+joinTruncated(l.holders)+".")
 	}
 	if len(l.members) > 0 {
-		l.Warnings = append(l.Warnings, "After the import, add these users to their groups again: "+first(l.members)+".")
+		l.Warnings = append(l.Warnings, "After the import, add these users to their groups again: "+joinTruncated(l.members)+".")
 	}
 }
 
 // warnApprovers warns about the buckets and folders whose approvers are not exported.
-func withoutApprovers(c *call.Call) {
+func warnApprovers(c *call.Call) {
 	var places []string
 	for a := range c.View.ApproversIn(c.Caller.Account, "") {
 		places = append(places, "s3://"+policy.Grant{Bucket: a.Bucket, Prefix: a.Prefix}.Path())
 	}
 	if len(places) > 0 {
-		c.Warnings = append(c.Warnings, "Approvers of access requests are not in the export. After the import, set them again for "+first(places)+". The command doorward bucket approvers lists them.")
+		c.Warnings = append(c.Warnings, "Approvers of access requests are not in the export. After the import, set them again for "+joinTruncated(places)+". The command doorward bucket approvers lists them.")
 	}
 }
 
 // maxNamed bounds a list in a warning, in bytes.
 const maxNamed = 700
 
-func first(names []string) string {
+func joinTruncated(names []string) string {
 	size := 0
 	for n, name := range names {
 		if size += len(name); size > maxNamed && n > 0 {

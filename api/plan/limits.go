@@ -36,7 +36,7 @@ func (i *importing) limits() (low []portable.Limit, err error) {
 	if len(low) == 0 || !i.RaiseLimits {
 		return low, nil
 	}
-	if err := i.Reserved("doorward:UpdateSettings"); err != nil {
+	if err := i.CheckReserved("doorward:UpdateSettings"); err != nil {
 		return nil, err
 	}
 	if err := i.Need("doorward:UpdateSettings", call.Target{ARN: "*"}); err != nil {

@@ -22,7 +22,7 @@ func exportedFrom(c *call.Call, source string) iam.AccountID {
 
 // rewriteAccount replaces the exporting account's ID with the caller's in a document. Otherwise its trust policies and
 // Deny statements would still refer to the old account.
-func (i *importing) move(d *portable.Document) {
+func (i *importing) rewriteAccount(d *portable.Document) {
 	old := exportedFrom(i.Call, d.Source)
 	if !old.Valid() || old == i.Caller.Account {
 		return

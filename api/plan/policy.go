@@ -161,8 +161,8 @@ func (w *plannedItem) holding(ref iam.Ref, policies []string, inline []portable.
 		w.ask("Attach"+word(ref.Kind)+"Policy", form.Values{entity.ParameterOf[ref.Kind]: ref.Name, "PolicyArn": string(arn)})
 		w.policyMeant(name, arn)
 		if e, err := entity.Lookup(w.Call, ref.Kind, ref.Name); w.check(err) {
-			if set, changed := w.ends(slices.Contains(e.Attached, arn), iam.ExpiresOf(e.Until, arn), name, end); changed {
-				w.change("attach "+portable.Until(string(arn), instant(end.at)), iam.AttachPolicy{To: ref, Policy: arn, SetExpires: set, Expires: end.at})
+			if set, changed := w.compareExpiration(slices.Contains(e.Attached, arn), iam.ExpiresOf(e.Until, arn), name, end); changed {
+				w.change("attach "+portable.Until(string(arn), formatExpiration(end.at)), iam.AttachPolicy{To: ref, Policy: arn, SetExpires: set, Expires: end.at})
 			}
 		}
 	}

@@ -120,7 +120,7 @@ func (w *plannedItem) deleteUser(u *iam.User) {
 }
 
 func (w *plannedItem) deleteServiceAccount(s *iam.ServiceAccount) {
-	if w.ask("DeleteAccessKey", form.Values{"UserName": s.Parent, "AccessKeyId": string(s.Key)}) && w.check(w.ForbiddenOn("doorward:DeleteServiceAccount", entity.UserTarget(w.Call, s.Parent))) {
+	if w.ask("DeleteAccessKey", form.Values{"UserName": s.Parent, "AccessKeyId": string(s.Key)}) && w.check(w.CheckNoDenyOn("doorward:DeleteServiceAccount", entity.UserTarget(w.Call, s.Parent))) {
 		w.item.Action = portable.Delete
 		w.add("of user "+s.Parent, iam.DeleteServiceAccount{ServiceAccount: s.Ref()})
 	}

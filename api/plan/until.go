@@ -15,9 +15,9 @@ func nameIn(text string) string {
 
 // cutUntil splits a group or policy entry into its name and expiration. An entry with only a name, or with "until never",
 // has no expiration. An expired entry is imported as it is, and allows nothing.
-func (w *plannedItem) cutUntil(text string) (name string, end ending) {
+func (w *plannedItem) cutUntil(text string) (name string, end expiration) {
 	name, at := portable.CutUntil(text)
-	if end.said = at != ""; end.said && at != "never" {
+	if end.specified = at != ""; end.specified && at != "never" {
 		var err error
 		end.at, err = entity.ParseExpires(at)
 		w.check(err)
@@ -26,15 +26,15 @@ func (w *plannedItem) cutUntil(text string) (name string, end ending) {
 }
 
 // expiration is an expiration time (zero for none), and whether the document specifies it.
-type ending struct {
-	at   iam.Time
-	said bool
+type expiration struct {
+	at        iam.Time
+	specified bool
 }
 
 // compareExpiration reports whether a command must set the expiration of a membership or attachment, and whether a command
 // is needed at all. A document that specifies no expiration preserves the current one, which was set manually.
-func (w *plannedItem) ends(has bool, is iam.Time, name string, wanted ending) (set, changed bool) {
-	if has && !wanted.said {
+func (w *plannedItem) compareExpiration(has bool, is iam.Time, name string, wanted expiration) (set, changed bool) {
+	if has && !wanted.specified {
 		if is != 0 && w.err == nil {
 			w.note(fmt.Sprintf("%s ends here at %s, which stays so; `%s until never` lifts the end", name, is.ISO(), name))
 		}
@@ -43,7 +43,7 @@ func (w *plannedItem) ends(has bool, is iam.Time, name string, wanted ending) (s
 	return is != 0 || wanted.at != 0, !has || is != wanted.at
 }
 
-func instant(t iam.Time) string {
+func formatExpiration(t iam.Time) string {
 	if t == 0 {
 		return ""
 	}

@@ -112,8 +112,8 @@ func (w *plannedItem) join(ref iam.Ref, groups []string) {
 		}
 		w.meant(iam.KindGroup, name, existing{g.Name, g.Origin})
 		if u, _ := w.View.User(ref.Account, ref.Name); u != nil {
-			if set, changed := w.ends(slices.Contains(u.MemberOf(), g.Name), iam.ExpiresOf(u.GroupsUntil, g.Name), name, end); changed {
-				w.change("into group "+portable.Until(name, instant(end.at)), iam.AddUserToGroup{User: ref, Group: g.Ref(), SetExpires: set, Expires: end.at})
+			if set, changed := w.compareExpiration(slices.Contains(u.MemberOf(), g.Name), iam.ExpiresOf(u.GroupsUntil, g.Name), name, end); changed {
+				w.change("into group "+portable.Until(name, formatExpiration(end.at)), iam.AddUserToGroup{User: ref, Group: g.Ref(), SetExpires: set, Expires: end.at})
 			}
 		}
 	}

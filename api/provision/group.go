@@ -15,7 +15,7 @@ import (
 )
 
 // provisionedGroups yields the account's provisioned groups.
-func groups(c *call.Call) iter.Seq[*iam.Group] {
+func provisionedGroups(c *call.Call) iter.Seq[*iam.Group] {
 	return func(yield func(*iam.Group) bool) {
 		for g := range c.View.Groups(c.Caller.Account, "") {
 			if g.SCIM.Pushed() && !yield(g) {
@@ -25,112 +25,112 @@ func groups(c *call.Call) iter.Seq[*iam.Group] {
 	}
 }
 
-func groupWith(r *request) (*iam.Group, error) {
-	for g := range groups(r.Call) {
+func findGroup(r *request) (*iam.Group, error) {
+	for g := range provisionedGroups(r.Call) {
 		if string(g.ID) == r.id {
-			return g, r.may(entity.TargetOf(entity.OfGroup(g)))
+			return g, r.authorize(entity.TargetOf(entity.OfGroup(g)))
 		}
 	}
 	return nil, &scim.Error{Status: http.StatusNotFound, Detail: "There is no group " + r.id + "."}
 }
 
-func groupNamed(c *call.Call, name string) bool {
-	g, ok := c.View.Group(c.Caller.Account, nameFor(name, longestGroup))
+func hasGroupNamed(c *call.Call, name string) bool {
+	g, ok := c.View.Group(c.Caller.Account, iamName(name, maxGroupName))
 	return ok && g.SCIM.Pushed() && sameName(g.SCIM.Name, name)
 }
 
 // groupResource returns a group's SCIM resource. Its provisioned members are optional, because there can be many.
-func ofGroup(r *request, g *iam.Group, withMembers bool) scim.Resource {
-	x := attributes(g.SCIM)
+func groupResource(r *request, g *iam.Group, withMembers bool) scim.Resource {
+	x := decodeAttributes(g.SCIM)
 	x["schemas"], x["id"], x["displayName"] = schemasOf(scim.GroupSchema, x), string(g.ID), g.SCIM.Name
-	x["meta"] = map[string]any{"resourceType": "Group", "created": g.Created.ISO(), "location": groupAt(g)}
+	x["meta"] = map[string]any{"resourceType": "Group", "created": g.Created.ISO(), "location": groupLocation(g)}
 	if !withMembers {
 		return x
 	}
 	members := []any{}
 	for u := range r.View.MembersOf(g.Account, g.Name) {
 		if isMember(r, u, g) {
-			members = append(members, map[string]any{"value": string(u.ID), "display": u.SCIM.Name, "$ref": userAt(u)})
+			members = append(members, map[string]any{"value": string(u.ID), "display": u.SCIM.Name, "$ref": userLocation(u)})
 		}
 	}
 	x["members"] = members
 	return x
 }
 
-func groupAt(g *iam.Group) string { return prefix + "/Groups/" + string(g.ID) }
+func groupLocation(g *iam.Group) string { return prefix + "/Groups/" + string(g.ID) }
 
-func listGroups(r *request) (answer, error) {
-	l, filter, err := r.list()
+func listGroups(r *request) (response, error) {
+	l, filter, err := r.startList()
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	wanted := r.shows.Wants("members")
-	for g := range groups(r.Call) {
-		if filter == nil || filter.Holds(ofGroup(r, g, filter.About("members"))) {
-			l.Add(func() scim.Resource { return r.shows.Of(ofGroup(r, g, wanted)) })
+	wanted := r.selection.Includes("members")
+	for g := range provisionedGroups(r.Call) {
+		if filter == nil || filter.Matches(groupResource(r, g, filter.HasAttribute("members"))) {
+			l.Add(func() scim.Resource { return r.selection.Apply(groupResource(r, g, wanted)) })
 		}
 	}
-	return answer{status: http.StatusOK, body: l.Message()}, nil
+	return response{status: http.StatusOK, body: l.Message()}, nil
 }
 
-func getGroup(r *request) (answer, error) {
-	g, err := groupWith(r)
+func getGroup(r *request) (response, error) {
+	g, err := findGroup(r)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	return answer{status: http.StatusOK, body: ofGroup(r, g, r.shows.Wants("members"))}, nil
+	return response{status: http.StatusOK, body: groupResource(r, g, r.selection.Includes("members"))}, nil
 }
 
-func createGroup(r *request) (answer, error) {
+func createGroup(r *request) (response, error) {
 	x, err := scim.Parse(r.Body)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	ids, err := scim.MemberIDs(x.Get("members"))
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	s, err := recordOf(x, "displayName")
+	s, err := newRecord(x, "displayName")
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	if groupNamed(r.Call, s.Name) {
-		return answer{}, taken("group", s.Name)
+	if hasGroupNamed(r.Call, s.Name) {
+		return response{}, alreadyExistsError("group", s.Name)
 	}
-	g := iam.Group{Account: r.Caller.Account, Name: nameFor(s.Name, longestGroup), Path: entity.PusherPath, ID: r.NewUniqueID("AGPA"), Created: r.Now, SCIM: s}
-	if err := r.may(call.Target{ARN: g.ARN()}); err != nil {
-		return answer{}, err
+	g := iam.Group{Account: r.Caller.Account, Name: iamName(s.Name, maxGroupName), Path: entity.SCIMPath, ID: r.NewUniqueID("AGPA"), Created: r.Now, SCIM: s}
+	if err := r.authorize(call.Target{ARN: g.ARN()}); err != nil {
+		return response{}, err
 	}
 	if other, exists := r.View.Group(g.Account, g.Name); exists {
-		return answer{}, madeHere("group", other.Name)
+		return response{}, notProvisionedError("group", other.Name)
 	}
 	wanted := map[string]bool{}
 	for _, id := range ids {
 		wanted[id] = true
 	}
-	m, err := memberships(r, &g, nil, wanted)
+	m, err := planMemberships(r, &g, nil, wanted)
 	if err == nil {
-		err = m.refusal("The group was not created.")
+		err = m.rejectionError("The group was not created.")
 	}
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	if err := r.inParts(append([]iam.Command{iam.CreateGroup{Group: g}}, m.join...)); err != nil {
-		return answer{}, err
+	if err := r.commitInBatches(append([]iam.Command{iam.CreateGroup{Group: g}}, m.join...)); err != nil {
+		return response{}, err
 	}
-	return answer{http.StatusCreated, ofGroup(r, &g, r.shows.Wants("members")), groupAt(&g)}, nil
+	return response{http.StatusCreated, groupResource(r, &g, r.selection.Includes("members")), groupLocation(&g)}, nil
 }
 
 // memberChanges are the commands that give a group the requested members.
-type changed struct {
+type memberChanges struct {
 	leave, join []iam.Command
-	out         []string // one sentence for each user who cannot be added
+	rejected    []string // one sentence for each user who cannot be added
 }
 
 // rejectionError returns an error that names the users who cannot be added, or nil if there are none.
-func (m *changed) refusal(then string) error {
+func (m *memberChanges) rejectionError(then string) error {
 	const most = 10
-	out := m.out
+	out := m.rejected
 	if len(out) == 0 {
 		return nil
 	}
@@ -142,12 +142,12 @@ func (m *changed) refusal(then string) error {
 
 // planMemberships returns the commands that give a group the wanted members, by ID. Only provisioned users are added or
 // removed. If adding members is denied, it returns the error together with the removals.
-func memberships(r *request, g *iam.Group, has, wanted map[string]bool) (m changed, err error) {
+func planMemberships(r *request, g *iam.Group, has, wanted map[string]bool) (m memberChanges, err error) {
 	if maps.Equal(has, wanted) {
 		return m, nil
 	}
 	known := map[string]*iam.User{}
-	for u := range users(r.Call) {
+	for u := range provisionedUsers(r.Call) {
 		known[string(u.ID)] = u
 	}
 	for _, id := range slices.Sorted(maps.Keys(has)) {
@@ -156,8 +156,8 @@ func memberships(r *request, g *iam.Group, has, wanted map[string]bool) (m chang
 		}
 	}
 	if len(m.leave) > 0 {
-		if err := r.Forbidden("iam:RemoveUserFromGroup", g.ARN()); err != nil {
-			return changed{}, err
+		if err := r.CheckNoDeny("iam:RemoveUserFromGroup", g.ARN()); err != nil {
+			return memberChanges{}, err
 		}
 	}
 	most := int(entity.DescribeSettings(r.View.SettingsOf(g.Account)).GroupsPerUser)
@@ -165,15 +165,15 @@ func memberships(r *request, g *iam.Group, has, wanted map[string]bool) (m chang
 		switch u := known[id]; {
 		case has[id]:
 		case u == nil:
-			m.out = append(m.out, "There is no provisioned user "+id+". Provision the user first.")
+			m.rejected = append(m.rejected, "There is no provisioned user "+id+". Provision the user first.")
 		case len(u.MemberOf()) >= most && !slices.Contains(u.MemberOf(), g.Name):
-			m.out = append(m.out, fmt.Sprintf("User %s is in %d groups, which is the limit. Raise the setting groups_per_user, or remove the user from another group.", u.SCIM.Name, most))
+			m.rejected = append(m.rejected, fmt.Sprintf("User %s is in %d groups, which is the limit. Raise the setting groups_per_user, or remove the user from another group.", u.SCIM.Name, most))
 		default:
 			m.join = append(m.join, iam.AddUserToGroup{User: u.Ref(), Group: g.Ref()})
 		}
 	}
 	if len(m.join) > 0 {
-		if err := r.Forbidden("iam:AddUserToGroup", g.ARN()); err != nil {
+		if err := r.CheckNoDeny("iam:AddUserToGroup", g.ARN()); err != nil {
 			m.join = nil
 			return m, err
 		}
@@ -189,7 +189,7 @@ func isMember(r *request, u *iam.User, g *iam.Group) bool {
 }
 
 // memberIDs returns the IDs of a group's provisioned members.
-func membersOf(r *request, g *iam.Group) map[string]bool {
+func memberIDs(r *request, g *iam.Group) map[string]bool {
 	ids := map[string]bool{}
 	for u := range r.View.MembersOf(g.Account, g.Name) {
 		if isMember(r, u, g) {
@@ -199,62 +199,62 @@ func membersOf(r *request, g *iam.Group) map[string]bool {
 	return ids
 }
 
-func replaceGroup(r *request) (answer, error) {
-	g, err := groupWith(r)
+func replaceGroup(r *request) (response, error) {
+	g, err := findGroup(r)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	x, err := scim.Parse(r.Body)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	ids, err := scim.MemberIDs(x.Get("members"))
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	wanted := map[string]bool{}
 	for _, id := range ids {
 		wanted[id] = true
 	}
 	if err := changeGroup(r, g, x, wanted); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	return getGroup(r)
 }
 
-func patchGroup(r *request) (answer, error) {
-	g, err := groupWith(r)
+func patchGroup(r *request) (response, error) {
+	g, err := findGroup(r)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	operations, err := scim.ParsePatch(r.Body)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	x := attributes(g.SCIM)
+	x := decodeAttributes(g.SCIM)
 	x["displayName"] = g.SCIM.Name
-	wanted := membersOf(r, g)
+	wanted := memberIDs(r, g)
 	for i := range operations {
 		only, err := operations[i].Members(wanted)
 		if err == nil && !only {
 			err = x.Apply(operations[i])
 		}
 		if err != nil {
-			return answer{}, err
+			return response{}, err
 		}
 	}
-	return answer{status: http.StatusNoContent}, changeGroup(r, g, x, wanted)
+	return response{status: http.StatusNoContent}, changeGroup(r, g, x, wanted)
 }
 
 // changeGroup updates a group to match a resource. A user who cannot be added does not block the other changes;
 // the error names that user.
 func changeGroup(r *request, g *iam.Group, x scim.Resource, wanted map[string]bool) error {
-	s, err := recordOf(x, "displayName")
+	s, err := newRecord(x, "displayName")
 	if err != nil {
 		return err
 	}
-	m, err := memberships(r, g, membersOf(r, g), wanted)
-	if failed := r.asSeenGroup(g, m.leave); failed != nil {
+	m, err := planMemberships(r, g, memberIDs(r, g), wanted)
+	if failed := r.commitGroupIfUnchanged(g, m.leave); failed != nil {
 		return failed
 	}
 	if err != nil {
@@ -265,30 +265,30 @@ func changeGroup(r *request, g *iam.Group, x scim.Resource, wanted map[string]bo
 		commands = append(commands, iam.Provision{On: g.Ref(), SCIM: s})
 	}
 	if !sameName(s.Name, g.SCIM.Name) {
-		if groupNamed(r.Call, s.Name) {
-			return taken("group", s.Name)
+		if hasGroupNamed(r.Call, s.Name) {
+			return alreadyExistsError("group", s.Name)
 		}
-		name := nameFor(s.Name, longestGroup)
+		name := iamName(s.Name, maxGroupName)
 		if other, exists := r.View.Group(g.Account, name); exists && other.ID != g.ID {
-			return madeHere("group", other.Name)
+			return notProvisionedError("group", other.Name)
 		}
 		commands = append(commands, iam.UpdateGroup{Group: g.Ref(), NewName: name})
 	}
-	if err := r.asSeenGroup(g, commands); err != nil {
+	if err := r.commitGroupIfUnchanged(g, commands); err != nil {
 		return err
 	}
-	return m.refusal("All other changes were applied.")
+	return m.rejectionError("All other changes were applied.")
 }
 
 // commitGroupIfUnchanged is like commitInBatches, but fails if the group or its members have changed since the call read
 // them. This optimistic concurrency control prevents lost updates.
-func (r *request) asSeenGroup(g *iam.Group, commands []iam.Command) error {
+func (r *request) commitGroupIfUnchanged(g *iam.Group, commands []iam.Command) error {
 	same := iam.Provision{On: g.Ref(), SCIM: g.SCIM} // a no-op that makes [call.Call.Seen] include the group
-	for part := range slices.Chunk(commands, mostTogether) {
+	for part := range slices.Chunk(commands, maxBatch) {
 		if now, ok := r.View.Group(g.Account, g.Name); !ok || now.ID != g.ID || !now.SCIM.Equal(g.SCIM) {
-			return errOthers
+			return errGroupChanged
 		}
-		if err := r.together(append([]iam.Command{same}, part...)); err != nil {
+		if err := r.commitAtomically(append([]iam.Command{same}, part...)); err != nil {
 			return err
 		}
 	}
@@ -296,16 +296,16 @@ func (r *request) asSeenGroup(g *iam.Group, commands []iam.Command) error {
 }
 
 // errGroupChanged makes retryOnConflict repeat the call.
-var errOthers = iam.Errorf(iam.ConcurrentModification, "Another request changed the group at the same time. Try again.")
+var errGroupChanged = iam.Errorf(iam.ConcurrentModification, "Another request changed the group at the same time. Try again.")
 
 // deleteGroup also removes the policies that administrators added, so a later group with the same name has none.
-func deleteGroup(r *request) (answer, error) {
-	g, err := groupWith(r)
+func deleteGroup(r *request) (response, error) {
+	g, err := findGroup(r)
 	if err == nil {
 		err = entity.DeniedWithGroup(r.Call, g)
 	}
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	commands := []iam.Command{iam.EmptyGroup{Group: g.Ref()}}
 	for _, arn := range iam.NamesUntil(g.Attached, g.AttachedUntil) {
@@ -314,17 +314,17 @@ func deleteGroup(r *request) (answer, error) {
 	for _, p := range g.Inline {
 		commands = append(commands, iam.DeleteInlinePolicy{On: g.Ref(), Name: p.Name})
 	}
-	return answer{status: http.StatusNoContent}, r.together(append(commands, iam.DeleteGroup{Group: g.Ref()}))
+	return response{status: http.StatusNoContent}, r.commitAtomically(append(commands, iam.DeleteGroup{Group: g.Ref()}))
 }
 
 // maxBatch is the number of membership changes that fit into one log entry.
-const mostTogether = 1000
+const maxBatch = 1000
 
 // commitInBatches commits commands in as many log entries as needed. If it fails midway, the client's retry applies
 // the rest. A newly created group then already exists, and gets its remaining members through an update.
-func (r *request) inParts(commands []iam.Command) error {
-	for part := range slices.Chunk(commands, mostTogether) {
-		if err := r.together(part); err != nil {
+func (r *request) commitInBatches(commands []iam.Command) error {
+	for part := range slices.Chunk(commands, maxBatch) {
+		if err := r.commitAtomically(part); err != nil {
 			return err
 		}
 	}

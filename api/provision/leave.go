@@ -7,4 +7,4 @@ import (
 
 // revokeAccess revokes the access of a user whom the provider has disabled. Committing the status change does so too; this
 // call also covers a user whom an administrator had already disabled, and a repeated request.
-func (r *request) expel(u *iam.User) error { return r.FollowUp(settle.Departure(u.Ref())) }
+func (r *request) revokeAccess(u *iam.User) error { return r.FollowUp(settle.Departure(u.Ref())) }

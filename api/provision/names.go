@@ -8,7 +8,7 @@ import (
 
 // iamName returns the IAM name for a provider's user or group name. Characters that IAM does not allow, such as
 // spaces and umlauts, become dashes, and a hash suffix then keeps the names distinct.
-func nameFor(name string, longest int) string {
+func iamName(name string, longest int) string {
 	plain := strings.Map(func(r rune) rune {
 		if 'a' <= r|0x20 && r|0x20 <= 'z' && r < 128 || '0' <= r && r <= '9' || strings.ContainsRune("+=,.@_-", r) {
 			return r
@@ -23,8 +23,8 @@ func nameFor(name string, longest int) string {
 }
 
 const (
-	longestUser  = 64
-	longestGroup = 128
+	maxUserName  = 64
+	maxGroupName = 128
 )
 
 func sameName(a, b string) bool { return strings.EqualFold(a, b) }

@@ -30,7 +30,7 @@ type Server struct {
 }
 
 // response is the result of a call.
-type answer struct {
+type response struct {
 	status   int
 	body     any // nil for no body
 	location string
@@ -41,7 +41,7 @@ type route struct {
 	pattern    string
 	permission string
 	writes     bool
-	do         func(*request) (answer, error)
+	do         func(*request) (response, error)
 }
 
 // request is a call with the parameters from its URL.
@@ -49,12 +49,12 @@ type request struct {
 	*call.Call
 	id         string // of a user or group
 	query      url.Values
-	shows      scim.Selection
+	selection  scim.Selection
 	permission string
 }
 
 // authorize checks the route's permission on a user or group against the policies of the SCIM user.
-func (r *request) may(t call.Target) error { return r.Need(r.permission, t) }
+func (r *request) authorize(t call.Target) error { return r.Need(r.permission, t) }
 
 var routes = []route{
 	{"GET /ServiceProviderConfig", "", false, fixed(scim.Config())},
@@ -76,18 +76,18 @@ var routes = []route{
 	{"DELETE /Groups/{id}", "iam:DeleteGroup", true, deleteGroup},
 }
 
-func fixed(body any) func(*request) (answer, error) {
-	return func(*request) (answer, error) { return answer{status: http.StatusOK, body: body}, nil }
+func fixed(body any) func(*request) (response, error) {
+	return func(*request) (response, error) { return response{status: http.StatusOK, body: body}, nil }
 }
 
-func oneOf(all []scim.Resource) func(*request) (answer, error) {
-	return func(r *request) (answer, error) {
+func oneOf(all []scim.Resource) func(*request) (response, error) {
+	return func(r *request) (response, error) {
 		for _, x := range all {
 			if strings.EqualFold(x.Text("id"), r.id) {
-				return answer{status: http.StatusOK, body: x}, nil
+				return response{status: http.StatusOK, body: x}, nil
 			}
 		}
-		return answer{}, &scim.Error{Status: http.StatusNotFound, Detail: "The resource " + r.id + " does not exist."}
+		return response{}, &scim.Error{Status: http.StatusNotFound, Detail: "The resource " + r.id + " does not exist."}
 	}
 }
 
@@ -121,57 +121,57 @@ func (s *Server) serve(w http.ResponseWriter, r *http.Request, to *route) {
 	label := "SCIM " + to.pattern
 	c.Label(label, to.writes)
 	c.Basis = guard.SCIM
-	a, err := to.answer(c)
+	a, err := to.handle(c)
 	if err != nil {
-		told := c.Refuse(label, err)
+		told := c.Fail(label, err)
 		told.Announce(w.Header())
-		scim.WriteError(w, refusal(err, told))
+		scim.WriteError(w, toSCIMError(err, told))
 		return
 	}
-	c.Answered(w.Header(), label)
+	c.RecordSuccess(w.Header(), label)
 	if a.location != "" {
 		w.Header().Set("Location", a.location)
 	}
 	scim.Write(w, a.status, a.body)
 }
 
-func (to *route) answer(c *call.Call) (a answer, err error) {
+func (to *route) handle(c *call.Call) (a response, err error) {
 	if err := c.Throttled(); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	body, err := call.ReadBody(c.HTTP, call.MaxBody)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if err := c.Pin(true); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if err := authenticate(c); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	c.Body = body
 	query := c.HTTP.URL.Query()
 	r := &request{c, c.HTTP.PathValue("id"), query, scim.ParseSelection(query.Get("attributes"), query.Get("excludedAttributes")), to.permission}
-	err = r.again(func() (err error) {
+	err = r.retryOnConflict(func() (err error) {
 		a, err = to.do(r)
 		return err
 	})
 	if x, ok := a.body.(scim.Resource); ok {
-		a.body = r.shows.Of(x)
+		a.body = r.selection.Apply(x)
 	}
 	return a, err
 }
 
 // maxAttempts limits the retries after concurrent changes. Providers send many changes to one group at once,
 // and of the changes evaluated on the same state only one is committed.
-const attempts = 50
+const maxAttempts = 50
 
 // retryOnConflict runs decide, and repeats it on the newest view while it fails because of a concurrent change.
-func (r *request) again(decide func() error) error {
+func (r *request) retryOnConflict(decide func() error) error {
 	for attempt := 1; ; attempt++ {
 		err := decide()
 		outdated := errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) || errors.Is(err, &iam.Error{Code: iam.ConcurrentModification})
-		if !outdated || attempt == attempts || r.Context.Err() != nil {
+		if !outdated || attempt == maxAttempts || r.Context.Err() != nil {
 			return err
 		}
 		r.View = r.Node.Store.View()
@@ -179,7 +179,7 @@ func (r *request) again(decide func() error) error {
 }
 
 // toSCIMError converts an error to SCIM's format.
-func refusal(err error, told form.Refusal) *scim.Error {
+func toSCIMError(err error, told form.Refusal) *scim.Error {
 	if own, ok := errors.AsType[*scim.Error](err); ok {
 		return own
 	}

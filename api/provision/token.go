@@ -15,7 +15,7 @@ import (
 
 // scimUserPolicy is the policy of the SCIM user, in whose name an identity provider makes changes. That user has no
 // access key: its record stores the token's hash, and its policy and status limit what the token can do.
-const pushing = `{
+const scimUserPolicy = `{
   "Version": "2012-10-17",
   "Statement": [{
     "Effect": "Allow",
@@ -34,7 +34,7 @@ var errToken = iam.Errorf(iam.InvalidClientTokenID, "The bearer token is not val
 func authenticate(c *call.Call) error {
 	scheme, token, _ := strings.Cut(c.HTTP.Header.Get("Authorization"), " ")
 	account, _, _ := strings.Cut(strings.TrimPrefix(token, tokenPrefix), "-")
-	u, ok := c.View.User(iam.AccountID(account), entity.Pusher)
+	u, ok := c.View.User(iam.AccountID(account), entity.SCIMUser)
 	if !ok || !strings.EqualFold(scheme, "Bearer") || !isToken(u, token) {
 		return errToken
 	}
@@ -56,15 +56,15 @@ func CreateToken(c *call.Call) (*v1.SCIM, error) {
 	token := tokenPrefix + string(c.Caller.Account) + "-" + base64.RawURLEncoding.EncodeToString(c.Random(32))
 	hash := sha256.Sum256([]byte(token))
 	scim := &iam.SCIM{Token: hash[:]}
-	ref := iam.Ref{Account: c.Caller.Account, Kind: iam.KindUser, Name: entity.Pusher}
+	ref := iam.Ref{Account: c.Caller.Account, Kind: iam.KindUser, Name: entity.SCIMUser}
 	var cmd iam.Command = iam.Provision{On: ref, SCIM: scim}
 	switch u, exists := c.View.User(ref.Account, ref.Name); {
 	case !exists:
 		cmd = iam.CreateUser{User: iam.User{
-			Account: ref.Account, Name: entity.Pusher, Path: entity.PusherPath, ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active, SCIM: scim,
-			Inline: []iam.InlinePolicy{{Name: entity.Pusher, Document: pushing}},
+			Account: ref.Account, Name: entity.SCIMUser, Path: entity.SCIMPath, ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active, SCIM: scim,
+			Inline: []iam.InlinePolicy{{Name: entity.SCIMUser, Document: scimUserPolicy}},
 		}}
-	case u.Path != entity.PusherPath || u.SCIM != nil && len(u.SCIM.Token) == 0:
+	case u.Path != entity.SCIMPath || u.SCIM != nil && len(u.SCIM.Token) == 0:
 		return nil, iam.Errorf(iam.EntityAlreadyExists, "The account already has an unrelated user %s. Rename that user: the identity provider makes its changes under this name.", u.Name)
 	}
 	if err := c.ProposeSecret(cmd); err != nil {
@@ -80,13 +80,13 @@ func Get(c *call.Call) (*v1.SCIM, error) { return describeToken(c), nil }
 
 func describeToken(c *call.Call) *v1.SCIM {
 	x := &v1.SCIM{URL: prefix}
-	if u, ok := c.View.User(c.Caller.Account, entity.Pusher); ok {
+	if u, ok := c.View.User(c.Caller.Account, entity.SCIMUser); ok {
 		x.Enabled = u.SCIM != nil && len(u.SCIM.Token) > 0 && u.Status == iam.Active
 	}
-	for range users(c) {
+	for range provisionedUsers(c) {
 		x.Users++
 	}
-	for range groups(c) {
+	for range provisionedGroups(c) {
 		x.Groups++
 	}
 	return x
@@ -94,7 +94,7 @@ func describeToken(c *call.Call) *v1.SCIM {
 
 // DeleteToken revokes the token. Provisioned users and groups remain.
 func DeleteToken(c *call.Call) (*v1.Done, error) {
-	u, ok := c.View.User(c.Caller.Account, entity.Pusher)
+	u, ok := c.View.User(c.Caller.Account, entity.SCIMUser)
 	if !ok || u.SCIM == nil || len(u.SCIM.Token) == 0 {
 		return nil, iam.Errorf(iam.NoSuchEntity, "The account has no SCIM token.")
 	}

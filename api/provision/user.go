@@ -16,7 +16,7 @@ import (
 )
 
 // provisionedUsers yields the account's provisioned users.
-func users(c *call.Call) iter.Seq[*iam.User] {
+func provisionedUsers(c *call.Call) iter.Seq[*iam.User] {
 	return func(yield func(*iam.User) bool) {
 		for u := range c.View.Users(c.Caller.Account, "") {
 			if u.SCIM.Pushed() && !yield(u) {
@@ -27,26 +27,26 @@ func users(c *call.Call) iter.Seq[*iam.User] {
 }
 
 // findUser finds the provisioned user with the request's ID, and authorizes the call on that user.
-func userWith(r *request) (*iam.User, error) {
-	for u := range users(r.Call) {
+func findUser(r *request) (*iam.User, error) {
+	for u := range provisionedUsers(r.Call) {
 		if string(u.ID) == r.id {
-			return u, r.may(entity.TargetOf(entity.OfUser(u)))
+			return u, r.authorize(entity.TargetOf(entity.OfUser(u)))
 		}
 	}
 	return nil, &scim.Error{Status: http.StatusNotFound, Detail: "There is no user " + r.id + "."}
 }
 
 // findUserByName finds a provisioned user by userName. Only the provider can rename such a user.
-func userNamed(c *call.Call, name string) (*iam.User, bool) {
-	if u, ok := c.View.User(c.Caller.Account, nameFor(name, longestUser)); ok && u.SCIM.Pushed() && sameName(u.SCIM.Name, name) {
+func findUserByName(c *call.Call, name string) (*iam.User, bool) {
+	if u, ok := c.View.User(c.Caller.Account, iamName(name, maxUserName)); ok && u.SCIM.Pushed() && sameName(u.SCIM.Name, name) {
 		return u, true
 	}
 	return nil, false
 }
 
 // userResource returns a user's SCIM resource: the attributes that the provider sent, and those that Doorward adds.
-func resourceOf(r *request, u *iam.User) scim.Resource {
-	x := attributes(u.SCIM)
+func userResource(r *request, u *iam.User) scim.Resource {
+	x := decodeAttributes(u.SCIM)
 	x["schemas"], x["id"], x["userName"] = schemasOf(scim.UserSchema, x), string(u.ID), u.SCIM.Name
 	x.Take("active")
 	x["active"] = u.Status == iam.Active
@@ -57,11 +57,11 @@ func resourceOf(r *request, u *iam.User) scim.Resource {
 		}
 	}
 	x["groups"] = joined
-	x["meta"] = map[string]any{"resourceType": "User", "created": u.Created.ISO(), "location": userAt(u)}
+	x["meta"] = map[string]any{"resourceType": "User", "created": u.Created.ISO(), "location": userLocation(u)}
 	return x
 }
 
-func userAt(u *iam.User) string { return prefix + "/Users/" + string(u.ID) }
+func userLocation(u *iam.User) string { return prefix + "/Users/" + string(u.ID) }
 
 func schemasOf(own string, x scim.Resource) []string {
 	all := []string{own}
@@ -75,7 +75,7 @@ func schemasOf(own string, x scim.Resource) []string {
 }
 
 // decodeAttributes returns a copy of the attributes that the provider sent, except the name.
-func attributes(s *iam.SCIM) scim.Resource {
+func decodeAttributes(s *iam.SCIM) scim.Resource {
 	x := scim.Resource{}
 	if s.Attributes != "" {
 		_ = json.Unmarshal([]byte(s.Attributes), &x) // written by newRecord
@@ -87,7 +87,7 @@ func attributes(s *iam.SCIM) scim.Resource {
 }
 
 // newRecord returns the stored form of a resource. Passwords are dropped, because provisioned users do not sign in with them.
-func recordOf(x scim.Resource, name string) (*iam.SCIM, error) {
+func newRecord(x scim.Resource, name string) (*iam.SCIM, error) {
 	s := &iam.SCIM{ExternalID: x.Text("externalId"), Name: x.Text(name)}
 	for _, known := range []string{"schemas", "id", "meta", "groups", "members", "password", "externalId", name} {
 		x.Take(known)
@@ -100,30 +100,30 @@ func recordOf(x scim.Resource, name string) (*iam.SCIM, error) {
 	return s, err
 }
 
-func listUsers(r *request) (answer, error) {
-	l, filter, err := r.list()
+func listUsers(r *request) (response, error) {
+	l, filter, err := r.startList()
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if name, only := filter.Only("userName"); only { // providers send this query before they provision each user
-		if u, ok := userNamed(r.Call, name); ok {
-			l.Add(func() scim.Resource { return r.shows.Of(resourceOf(r, u)) })
+		if u, ok := findUserByName(r.Call, name); ok {
+			l.Add(func() scim.Resource { return r.selection.Apply(userResource(r, u)) })
 		}
-		return answer{status: http.StatusOK, body: l.Message()}, nil
+		return response{status: http.StatusOK, body: l.Message()}, nil
 	}
-	for u := range users(r.Call) {
+	for u := range provisionedUsers(r.Call) {
 		if filter == nil {
-			l.Add(func() scim.Resource { return r.shows.Of(resourceOf(r, u)) })
-		} else if x := resourceOf(r, u); filter.Holds(x) {
-			l.Add(func() scim.Resource { return r.shows.Of(x) })
+			l.Add(func() scim.Resource { return r.selection.Apply(userResource(r, u)) })
+		} else if x := userResource(r, u); filter.Matches(x) {
+			l.Add(func() scim.Resource { return r.selection.Apply(x) })
 		}
 	}
-	return answer{status: http.StatusOK, body: l.Message()}, nil
+	return response{status: http.StatusOK, body: l.Message()}, nil
 }
 
 // startList authorizes a search and parses its page and filter.
-func (r *request) list() (*scim.List, scim.Filter, error) {
-	if err := r.may(call.Target{ARN: "*"}); err != nil {
+func (r *request) startList() (*scim.List, scim.Filter, error) {
+	if err := r.authorize(call.Target{ARN: "*"}); err != nil {
 		return nil, nil, err
 	}
 	page, err := scim.ParsePage(r.query.Get("startIndex"), r.query.Get("count"))
@@ -134,17 +134,17 @@ func (r *request) list() (*scim.List, scim.Filter, error) {
 	return scim.NewList(page), filter, err
 }
 
-func getUser(r *request) (answer, error) {
-	u, err := userWith(r)
+func getUser(r *request) (response, error) {
+	u, err := findUser(r)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	return answer{status: http.StatusOK, body: resourceOf(r, u)}, nil
+	return response{status: http.StatusOK, body: userResource(r, u)}, nil
 }
 
 // parseActive reads the optional attribute active. A value that is not a boolean is an error, because it may have
 // been meant to disable the user.
-func activeOf(x scim.Resource) (active, said bool, err error) {
+func parseActive(x scim.Resource) (active, said bool, err error) {
 	value := x.Get("active")
 	if active, said = scim.Bool(value); value != nil && !said {
 		err = &scim.Error{Status: http.StatusBadRequest, Type: "invalidValue", Detail: "The attribute active must be true or false."}
@@ -152,96 +152,96 @@ func activeOf(x scim.Resource) (active, said bool, err error) {
 	return active, said, err
 }
 
-func createUser(r *request) (answer, error) {
+func createUser(r *request) (response, error) {
 	x, err := scim.Parse(r.Body)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	active, said, err := activeOf(x)
+	active, said, err := parseActive(x)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	s, err := recordOf(x, "userName")
+	s, err := newRecord(x, "userName")
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	if _, exists := userNamed(r.Call, s.Name); exists {
-		return answer{}, taken("user", s.Name)
+	if _, exists := findUserByName(r.Call, s.Name); exists {
+		return response{}, alreadyExistsError("user", s.Name)
 	}
-	u := iam.User{Account: r.Caller.Account, Name: nameFor(s.Name, longestUser), Path: entity.PusherPath, ID: r.NewUniqueID("AIDA"), Created: r.Now, Status: iam.Active, SCIM: s}
+	u := iam.User{Account: r.Caller.Account, Name: iamName(s.Name, maxUserName), Path: entity.SCIMPath, ID: r.NewUniqueID("AIDA"), Created: r.Now, Status: iam.Active, SCIM: s}
 	if said && !active {
 		u.Status, s.Disabled = iam.Inactive, true
 	}
-	if err := r.may(call.Target{ARN: u.ARN()}); err != nil {
-		return answer{}, err
+	if err := r.authorize(call.Target{ARN: u.ARN()}); err != nil {
+		return response{}, err
 	}
 	if other, exists := r.View.User(u.Account, u.Name); exists {
-		return answer{}, madeHere("user", other.Name)
+		return response{}, notProvisionedError("user", other.Name)
 	}
-	err = r.together([]iam.Command{iam.CreateUser{User: u}})
+	err = r.commitAtomically([]iam.Command{iam.CreateUser{User: u}})
 	if err == nil && s.Disabled {
-		err = r.expel(&u)
+		err = r.revokeAccess(&u)
 	}
-	return answer{http.StatusCreated, resourceOf(r, &u), userAt(&u)}, err
+	return response{http.StatusCreated, userResource(r, &u), userLocation(&u)}, err
 }
 
-func taken(kind, name string) error {
+func alreadyExistsError(kind, name string) error {
 	return &scim.Error{Status: http.StatusConflict, Type: "uniqueness", Detail: "The " + kind + " " + name + " already exists."}
 }
 
 // notProvisionedError rejects the takeover of a user or group that an administrator created.
-func madeHere(kind, name string) error {
+func notProvisionedError(kind, name string) error {
 	return &scim.Error{Status: http.StatusConflict, Type: "uniqueness", Detail: "Doorward already has a " + kind + " " + name + " that was not provisioned by SCIM, and SCIM cannot change it. Rename or delete one of the two."}
 }
 
-func replaceUser(r *request) (answer, error) {
-	u, err := userWith(r)
+func replaceUser(r *request) (response, error) {
+	u, err := findUser(r)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	x, err := scim.Parse(r.Body)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	return changeUser(r, u, x)
 }
 
-func patchUser(r *request) (answer, error) {
-	u, err := userWith(r)
+func patchUser(r *request) (response, error) {
+	u, err := findUser(r)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	operations, err := scim.ParsePatch(r.Body)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	x := resourceOf(r, u)
+	x := userResource(r, u)
 	x.Take("active")
 	for _, op := range operations {
 		if err := x.Apply(op); err != nil {
-			return answer{}, err
+			return response{}, err
 		}
 	}
 	return changeUser(r, u, x)
 }
 
 // changeUser updates a user to match a resource. If the attribute active is absent, the status is unchanged.
-func changeUser(r *request, u *iam.User, x scim.Resource) (answer, error) {
-	active, said, err := activeOf(x)
+func changeUser(r *request, u *iam.User, x scim.Resource) (response, error) {
+	active, said, err := parseActive(x)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if !said {
-		x["active"] = attributes(u.SCIM).Get("active")
+		x["active"] = decodeAttributes(u.SCIM).Get("active")
 	}
-	s, err := recordOf(x, "userName")
+	s, err := newRecord(x, "userName")
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	s.Disabled, s.Subject = u.SCIM.Disabled, u.SCIM.Subject
 	change := iam.UpdateUser{User: u.Ref()}
 	if change.NewName, err = newName(r, u, s.Name); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	leaves := said && !active
 	switch {
@@ -254,23 +254,23 @@ func changeUser(r *request, u *iam.User, x scim.Resource) (answer, error) {
 	now := u.Ref()
 	if change.NewName != "" || change.Status != 0 {
 		if commands, err = entity.ChangedUser(r.Call, u, change); err != nil {
-			return answer{}, err
+			return response{}, err
 		}
 		now.Name = cmp.Or(change.NewName, u.Name)
 	}
 	if !s.Equal(u.SCIM) {
 		commands = append(commands, iam.Provision{On: now, SCIM: s})
 	}
-	if err := r.asSeen(u.Ref(), commands); err != nil {
-		return answer{}, err
+	if err := r.commitUserIfUnchanged(u.Ref(), commands); err != nil {
+		return response{}, err
 	}
 	if changed, ok := r.View.User(u.Account, now.Name); ok {
 		u = changed
 	}
 	if leaves {
-		err = r.expel(u)
+		err = r.revokeAccess(u)
 	}
-	return answer{status: http.StatusOK, body: resourceOf(r, u)}, err
+	return response{status: http.StatusOK, body: userResource(r, u)}, err
 }
 
 // newName returns the new IAM name of a user whom the provider has renamed, or "" if the name is unchanged.
@@ -278,53 +278,53 @@ func newName(r *request, u *iam.User, userName string) (string, error) {
 	if sameName(userName, u.SCIM.Name) {
 		return "", nil
 	}
-	if _, exists := userNamed(r.Call, userName); exists {
-		return "", taken("user", userName)
+	if _, exists := findUserByName(r.Call, userName); exists {
+		return "", alreadyExistsError("user", userName)
 	}
-	name := nameFor(userName, longestUser)
+	name := iamName(userName, maxUserName)
 	if other, exists := r.View.User(u.Account, name); exists && other.ID != u.ID {
-		return "", madeHere("user", other.Name)
+		return "", notProvisionedError("user", other.Name)
 	}
 	return name, nil
 }
 
 // deleteUser disables the user first, so that no new credentials are issued while the existing ones are revoked.
-func deleteUser(r *request) (answer, error) {
-	u, err := userWith(r)
+func deleteUser(r *request) (response, error) {
+	u, err := findUser(r)
 	if err != nil {
-		return answer{}, err
+		return response{}, err
 	}
-	x := resourceOf(r, u)
+	x := userResource(r, u)
 	x["active"] = false
 	if _, err := changeUser(r, u, x); err != nil {
-		return answer{}, err
+		return response{}, err
 	}
 	if err := entity.DeniedWithUser(r.Call, u); err != nil { // on error the user remains, but disabled
-		return answer{}, err
+		return response{}, err
 	}
-	return answer{status: http.StatusNoContent}, r.together([]iam.Command{iam.DeleteUser{User: u.Ref(), Cascade: true}})
+	return response{status: http.StatusNoContent}, r.commitAtomically([]iam.Command{iam.DeleteUser{User: u.Ref(), Cascade: true}})
 }
 
 // commitAtomically commits commands in one log entry.
-func (r *request) together(commands []iam.Command) error {
+func (r *request) commitAtomically(commands []iam.Command) error {
 	if len(commands) == 0 {
 		return nil
 	}
-	return r.ProposeSecret(asOne(commands))
+	return r.ProposeSecret(batchCommands(commands))
 }
 
 // commitUserIfUnchanged is like commitAtomically, but fails if the user's record has changed since the call read it.
-func (r *request) asSeen(user iam.Ref, commands []iam.Command) error {
+func (r *request) commitUserIfUnchanged(user iam.Ref, commands []iam.Command) error {
 	if len(commands) == 0 {
 		return nil
 	}
 	record := authz.Record{Table: iam.TableUsers, Account: user.Account, Name: iam.Fold(user.Name)}
-	cmd := asOne(commands)
+	cmd := batchCommands(commands)
 	guarded := iam.Guarded{Command: cmd, Seen: r.Seen(cmd, record)}
 	return r.ProposeAsSeen(func() (iam.Command, error) { return guarded, nil }, true)
 }
 
-func asOne(commands []iam.Command) iam.Command {
+func batchCommands(commands []iam.Command) iam.Command {
 	if len(commands) == 1 {
 		return commands[0]
 	}

@@ -9,7 +9,7 @@ import (
 
 // restrictingKeys are the condition keys that make an Allow for all principals non-public if they are compared with fixed values (S3
 // user guide, "Blocking public access", The meaning of "public").
-var fixing = []string{
+var restrictingKeys = []string{
 	"aws:PrincipalArn", "aws:PrincipalAccount", "aws:PrincipalOrgID", "aws:SourceArn", "aws:SourceVpc", "aws:SourceVpce", "aws:SourceAccount", "aws:SourceIp",
 	"aws:userid", "s3:x-amz-server-side-encryption-aws-kms-key-id", "s3:DataAccessPointArn", "s3:DataAccessPointAccount",
 }
@@ -18,14 +18,14 @@ var fixing = []string{
 // source to fixed values.
 func IsPublic(document *policy.Document) bool {
 	for _, st := range document.Statements {
-		if st.Effect == policy.Allow && forEverybody(st.Principals) && !fixed(st.Conditions) {
+		if st.Effect == policy.Allow && isForAllPrincipals(st.Principals) && !hasFixedCondition(st.Conditions) {
 			return true
 		}
 	}
 	return false
 }
 
-func forEverybody(p policy.Principals) bool {
+func isForAllPrincipals(p policy.Principals) bool {
 	for _, one := range p.List {
 		if one.Type == policy.Everyone {
 			return !p.Not
@@ -34,13 +34,13 @@ func forEverybody(p policy.Principals) bool {
 	return p.Not
 }
 
-func fixed(conditions []policy.Condition) bool {
+func hasFixedCondition(conditions []policy.Condition) bool {
 	for _, c := range conditions {
 		if c.Operator.IfExists || c.Operator.Comparison.Negated() || c.Operator.Quantifier == policy.ForAllValues || c.Operator.Comparison == policy.Null {
 			continue
 		}
-		for _, key := range fixing {
-			if strings.EqualFold(c.Key.Value, key) && !varies(key, c.Values) {
+		for _, key := range restrictingKeys {
+			if strings.EqualFold(c.Key.Value, key) && !hasVariableValue(key, c.Values) {
 				return true
 			}
 		}
@@ -49,20 +49,20 @@ func fixed(conditions []policy.Condition) bool {
 }
 
 // hasVariableValue reports whether one of the values matches many callers.
-func varies(key string, values []policy.Text) bool {
+func hasVariableValue(key string, values []policy.Text) bool {
 	return slices.ContainsFunc(values, func(v policy.Text) bool {
 		switch {
 		case strings.ContainsAny(v.Value, "*?$"):
 			return true
 		case key == "aws:SourceIp":
-			return broad(v.Value)
+			return isBroadRange(v.Value)
 		}
 		return key == "aws:userid" && strings.EqualFold(v.Value, "anonymous") // matches all unsigned requests
 	})
 }
 
 // isBroadRange reports whether a range is larger than AWS accepts as a fixed value: an IPv4 /8 or an IPv6 /32.
-func broad(text string) bool {
+func isBroadRange(text string) bool {
 	addresses, ok := policy.ParseCIDR(text)
 	return !ok || addresses.Bits() < 8 || addresses.Addr().Is6() && addresses.Bits() < 32
 }

@@ -9,7 +9,7 @@ func (op *Operation) Members(has map[string]bool) (only bool, err error) {
 	switch {
 	case op.Path == "":
 		values, _ := op.Value.(map[string]any)
-		name := key(values, "members")
+		name := findKey(values, "members")
 		if _, about := values[name]; !about {
 			return false, nil
 		}
@@ -33,7 +33,7 @@ func (op *Operation) Members(has map[string]bool) (only bool, err error) {
 		clear(has)
 	}
 	for id := range has {
-		if op.Op == "remove" && filter != nil && filter.holds(map[string]any{"value": id}) {
+		if op.Op == "remove" && filter != nil && filter.matchesObject(map[string]any{"value": id}) {
 			delete(has, id)
 		}
 	}
@@ -53,7 +53,7 @@ func MemberIDs(value any) (ids []string, err error) {
 	for _, item := range asList(value) {
 		id, ok := item.(string)
 		if o := asObject(item); o != nil {
-			id, ok = o[key(o, "value")].(string)
+			id, ok = o[findKey(o, "value")].(string)
 		}
 		if !ok || id == "" {
 			return nil, &Error{400, "invalidValue", "Each member must have the attribute value, which is the ID of a user."}

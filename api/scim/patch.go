@@ -37,7 +37,7 @@ func ParsePatch(body []byte) ([]Operation, error) {
 		if isCore(op.Path) && isSchema(op.Path) {
 			op.Path = "" // all attributes of the resource itself
 		}
-		unfold(asObject(op.Value))
+		flattenCore(asObject(op.Value))
 	}
 	return message.Operations, nil
 }
@@ -51,15 +51,15 @@ func (r Resource) Apply(op Operation) error {
 	if err != nil {
 		return err
 	}
-	if path.Name == "" || asObject(r[key(r, op.Path)]) != nil && isURN(op.Path) {
-		return r.extend(op.Path, op)
+	if path.Name == "" || asObject(r[findKey(r, op.Path)]) != nil && isURN(op.Path) {
+		return r.applyToExtension(op.Path, op)
 	}
 	return r.change(path, op)
 }
 
 // applyToExtension applies an operation to a whole schema extension.
-func (r Resource) extend(schema string, op Operation) error {
-	schema = key(r, schema)
+func (r Resource) applyToExtension(schema string, op Operation) error {
+	schema = findKey(r, schema)
 	more := asObject(op.Value)
 	switch {
 	case op.Op == "remove":
@@ -67,7 +67,7 @@ func (r Resource) extend(schema string, op Operation) error {
 	case more == nil:
 		return &Error{400, "invalidValue", "The path " + schema + " is a schema. Its value must be an object of attributes."}
 	default:
-		r[schema] = merged(asObject(r[schema]), more)
+		r[schema] = mergeObjects(asObject(r[schema]), more)
 	}
 	return nil
 }
@@ -80,7 +80,7 @@ func (r Resource) merge(op Operation) error {
 	}
 	for _, name := range slices.Sorted(maps.Keys(values)) {
 		if asObject(values[name]) != nil && isURN(name) && !isSchema(name[:strings.LastIndexByte(name, ':')]) {
-			if err := r.extend(name, Operation{op.Op, name, values[name]}); err != nil {
+			if err := r.applyToExtension(name, Operation{op.Op, name, values[name]}); err != nil {
 				return err
 			}
 			continue
@@ -96,13 +96,13 @@ func (r Resource) merge(op Operation) error {
 	return nil
 }
 
-func merged(old, more map[string]any) map[string]any {
+func mergeObjects(old, more map[string]any) map[string]any {
 	all := maps.Clone(old)
 	if all == nil {
 		all = map[string]any{}
 	}
 	for name, value := range more {
-		all[key(all, name)] = value
+		all[findKey(all, name)] = value
 	}
 	return all
 }
@@ -110,17 +110,17 @@ func merged(old, more map[string]any) map[string]any {
 func (r Resource) change(path Path, op Operation) error {
 	o := map[string]any(r)
 	if path.Schema != "" && !isCore(path.Schema) {
-		name := key(o, path.Schema)
-		o = merged(asObject(o[name]), nil)
+		name := findKey(o, path.Schema)
+		o = mergeObjects(asObject(o[name]), nil)
 		r[name] = o
 	}
-	name := key(o, path.Name)
+	name := findKey(o, path.Name)
 	switch old := o[name]; {
 	case path.Filter != nil:
-		return changeSome(o, name, path, op)
+		return changeMatching(o, name, path, op)
 	case path.Sub != "":
-		inner := merged(asObject(old), nil)
-		if set(inner, key(inner, path.Sub), op); len(inner) == 0 {
+		inner := mergeObjects(asObject(old), nil)
+		if set(inner, findKey(inner, path.Sub), op); len(inner) == 0 {
 			delete(o, name)
 			return nil
 		}
@@ -145,19 +145,19 @@ func set(o map[string]any, name string, op Operation) {
 
 // changeMatching changes the list values that match a path's filter. If none matches an add or replace, it appends a
 // value with the attributes from the filter.
-func changeSome(o map[string]any, name string, path Path, op Operation) error {
+func changeMatching(o map[string]any, name string, path Path, op Operation) error {
 	var all []any
 	found := false
 	for _, item := range asList(o[name]) {
 		value, ok := item.(map[string]any)
-		if !ok || !path.Filter.holds(value) {
+		if !ok || !path.Filter.matchesObject(value) {
 			all = append(all, item)
 			continue
 		}
 		if found = true; path.Sub == "" && op.Op == "remove" {
 			continue
 		}
-		all = append(all, changed(value, path, op))
+		all = append(all, changeValue(value, path, op))
 	}
 	if !found && op.Op != "remove" {
 		value := map[string]any{}
@@ -169,7 +169,7 @@ func changeSome(o map[string]any, name string, path Path, op Operation) error {
 				value[c.Path.Name] = yes // Entra ID writes "True"
 			}
 		}
-		all = append(all, changed(value, path, op))
+		all = append(all, changeValue(value, path, op))
 	}
 	if len(all) == 0 {
 		delete(o, name)
@@ -179,12 +179,12 @@ func changeSome(o map[string]any, name string, path Path, op Operation) error {
 	return nil
 }
 
-func changed(value map[string]any, path Path, op Operation) map[string]any {
+func changeValue(value map[string]any, path Path, op Operation) map[string]any {
 	if path.Sub == "" {
-		return merged(value, asObject(op.Value))
+		return mergeObjects(value, asObject(op.Value))
 	}
-	value = merged(value, nil)
-	set(value, key(value, path.Sub), op)
+	value = mergeObjects(value, nil)
+	set(value, findKey(value, path.Sub), op)
 	return value
 }
 
@@ -204,17 +204,17 @@ func asList(v any) []any {
 }
 
 // isSameValue compares two list values, by the attribute value if they have it.
-func same(a, b any) bool {
+func isSameValue(a, b any) bool {
 	x, y := asObject(a), asObject(b)
-	if x != nil && y != nil && x[key(x, "value")] != nil {
-		return equal(x[key(x, "value")], y[key(y, "value")])
+	if x != nil && y != nil && x[findKey(x, "value")] != nil {
+		return equal(x[findKey(x, "value")], y[findKey(y, "value")])
 	}
 	return reflect.DeepEqual(a, b)
 }
 
 func without(list, gone []any) []any {
 	return slices.DeleteFunc(slices.Clone(list), func(v any) bool {
-		return slices.ContainsFunc(gone, func(g any) bool { return same(v, g) })
+		return slices.ContainsFunc(gone, func(g any) bool { return isSameValue(v, g) })
 	})
 }
 

@@ -31,7 +31,7 @@ func ParseFilter(text string) (Filter, error) {
 	p := parser{left: text}
 	f, err := p.filter(true)
 	if err == nil && p.left != "" {
-		err = p.wrong("the word and or the end of the filter")
+		err = p.syntaxError("the word and or the end of the filter")
 	}
 	if err != nil {
 		return nil, &Error{400, "invalidFilter", err.Error()}
@@ -44,7 +44,7 @@ func ParsePath(text string) (Path, error) {
 	p := parser{left: text}
 	path, err := p.path(true)
 	if err == nil && p.left != "" {
-		err = p.wrong("the end of the path")
+		err = p.syntaxError("the end of the path")
 	}
 	if err != nil {
 		return Path{}, &Error{400, "invalidPath", err.Error()}
@@ -55,7 +55,7 @@ func ParsePath(text string) (Path, error) {
 // parser is a recursive descent parser; left is the remaining input. A filter inside a path cannot contain another filter.
 type parser struct{ left string }
 
-func (p *parser) wrong(want string) error {
+func (p *parser) syntaxError(want string) error {
 	got := p.left
 	if len(got) > 40 {
 		got = strings.ToValidUTF8(got[:40], "") + "…"
@@ -73,7 +73,7 @@ func (p *parser) filter(nested bool) (f Filter, err error) {
 			return nil, err
 		}
 		f = append(f, c)
-		if !p.word("and") {
+		if !p.acceptWord("and") {
 			return f, nil
 		}
 	}
@@ -84,31 +84,31 @@ func (p *parser) comparison(nested bool) (c Comparison, err error) {
 		return c, err
 	}
 	if c.Path.Name == "" {
-		return c, p.wrong("an attribute after the schema")
+		return c, p.syntaxError("an attribute after the schema")
 	}
-	if !p.word("eq") {
-		return c, p.wrong("eq")
+	if !p.acceptWord("eq") {
+		return c, p.syntaxError("eq")
 	}
-	p.blanks()
+	p.skipSpaces()
 	d := json.NewDecoder(strings.NewReader(p.left))
 	if err := d.Decode(&c.Value); err != nil {
-		return c, p.wrong("a value in quotation marks")
+		return c, p.syntaxError("a value in quotation marks")
 	}
 	switch c.Value.(type) {
 	case string, bool, float64:
 	default:
-		return c, p.wrong("a value in quotation marks")
+		return c, p.syntaxError("a value in quotation marks")
 	}
 	p.left = p.left[d.InputOffset():]
-	p.blanks()
+	p.skipSpaces()
 	return c, nil
 }
 
-func (p *parser) blanks() { p.left = strings.TrimLeft(p.left, " ") }
+func (p *parser) skipSpaces() { p.left = strings.TrimLeft(p.left, " ") }
 
 // acceptWord consumes a word that is followed by a space, ignoring case.
-func (p *parser) word(want string) bool {
-	p.blanks()
+func (p *parser) acceptWord(want string) bool {
+	p.skipSpaces()
 	rest := p.left
 	if len(rest) <= len(want) || !strings.EqualFold(rest[:len(want)], want) || rest[len(want)] != ' ' {
 		return false
@@ -118,7 +118,7 @@ func (p *parser) word(want string) bool {
 }
 
 func (p *parser) path(nested bool) (path Path, err error) {
-	p.blanks()
+	p.skipSpaces()
 	if len(p.left) > maxFilter {
 		return path, fmt.Errorf("the path has %d bytes; the maximum is %d", len(p.left), maxFilter)
 	}
@@ -135,26 +135,26 @@ func (p *parser) path(nested bool) (path Path, err error) {
 		at := strings.LastIndexByte(name, ':')
 		path.Schema, name = name[:at], name[at+1:]
 		if dot := strings.LastIndexByte(path.Schema, ':'); dot < 4 {
-			return path, p.wrong("a schema and an attribute")
+			return path, p.syntaxError("a schema and an attribute")
 		}
 	}
 	path.Name, path.Sub, _ = strings.Cut(name, ".")
 	if !isName(path.Name) || path.Sub != "" && !isName(path.Sub) || strings.HasSuffix(name, ".") {
-		return path, p.wrong("an attribute")
+		return path, p.syntaxError("an attribute")
 	}
 	p.left = p.left[end:]
 	if !strings.HasPrefix(p.left, "[") {
 		return path, nil
 	}
 	if !nested || path.Sub != "" {
-		return path, p.wrong("an attribute without a filter")
+		return path, p.syntaxError("an attribute without a filter")
 	}
 	p.left = p.left[1:]
 	if path.Filter, err = p.filter(false); err != nil {
 		return path, err
 	}
 	if !strings.HasPrefix(p.left, "]") {
-		return path, p.wrong("]")
+		return path, p.syntaxError("]")
 	}
 	if p.left = p.left[1:]; !strings.HasPrefix(p.left, ".") {
 		return path, nil
@@ -164,7 +164,7 @@ func (p *parser) path(nested bool) (path Path, err error) {
 		end = len(p.left)
 	}
 	if path.Sub = p.left[:end]; !isName(path.Sub) {
-		return path, p.wrong("an attribute")
+		return path, p.syntaxError("an attribute")
 	}
 	p.left = p.left[end:]
 	return path, nil

@@ -13,7 +13,7 @@ import (
 type Resource map[string]any
 
 // findKey returns the key of an attribute in o, ignoring case, or name itself if o has no such attribute.
-func key(o map[string]any, name string) string {
+func findKey(o map[string]any, name string) string {
 	if _, ok := o[name]; ok {
 		return name
 	}
@@ -26,7 +26,7 @@ func key(o map[string]any, name string) string {
 }
 
 // Get returns an attribute, nil if there is none.
-func (r Resource) Get(name string) any { return r[key(r, name)] }
+func (r Resource) Get(name string) any { return r[findKey(r, name)] }
 
 // Text returns a string attribute.
 func (r Resource) Text(name string) string {
@@ -36,7 +36,7 @@ func (r Resource) Text(name string) string {
 
 // Take returns an attribute and removes it.
 func (r Resource) Take(name string) any {
-	name = key(r, name)
+	name = findKey(r, name)
 	value := r[name]
 	delete(r, name)
 	return value
@@ -48,17 +48,17 @@ func Parse(body []byte) (Resource, error) {
 	if err := json.Unmarshal(body, &r); err != nil || r == nil {
 		return nil, &Error{400, "invalidSyntax", "The body is not a JSON object."}
 	}
-	unfold(r)
+	flattenCore(r)
 	return r, nil
 }
 
 // flattenCore moves attributes to the top level if a client nested them under the URN of the core schema.
-func unfold(o map[string]any) {
+func flattenCore(o map[string]any) {
 	for _, name := range slices.Sorted(maps.Keys(o)) {
 		if inner := asObject(o[name]); inner != nil && isCore(name) && isSchema(name) {
 			delete(o, name)
 			for _, attribute := range slices.Sorted(maps.Keys(inner)) {
-				o[key(o, attribute)] = inner[attribute]
+				o[findKey(o, attribute)] = inner[attribute]
 			}
 		}
 	}
@@ -77,33 +77,33 @@ func Bool(value any) (b, ok bool) {
 }
 
 // matchesObject reports whether a resource or a list value matches the filter.
-func (f Filter) holds(o map[string]any) bool {
-	return !slices.ContainsFunc(f, func(c Comparison) bool { return !c.holds(o) })
+func (f Filter) matchesObject(o map[string]any) bool {
+	return !slices.ContainsFunc(f, func(c Comparison) bool { return !c.matchesObject(o) })
 }
 
 // Matches reports whether a resource matches the filter. Strings are compared ignoring case, except IDs.
-func (f Filter) Holds(r Resource) bool { return f.holds(r) }
+func (f Filter) Matches(r Resource) bool { return f.matchesObject(r) }
 
-func (c Comparison) holds(o map[string]any) bool {
+func (c Comparison) matchesObject(o map[string]any) bool {
 	if c.Path.Schema != "" {
-		if inner := asObject(o[key(o, c.Path.Schema)]); inner != nil || !isCore(c.Path.Schema) {
+		if inner := asObject(o[findKey(o, c.Path.Schema)]); inner != nil || !isCore(c.Path.Schema) {
 			o = inner
 		}
 	}
 	exact := strings.EqualFold(c.Path.Name, "id") || strings.EqualFold(c.Path.Name, "externalId") // RFC 7643, section 3.1
-	values, isList := o[key(o, c.Path.Name)].([]any)
+	values, isList := o[findKey(o, c.Path.Name)].([]any)
 	if !isList {
-		values = []any{o[key(o, c.Path.Name)]}
+		values = []any{o[findKey(o, c.Path.Name)]}
 	}
 	return slices.ContainsFunc(values, func(v any) bool {
 		object, isObject := v.(map[string]any)
 		switch {
-		case isObject && !c.Path.Filter.holds(object):
+		case isObject && !c.Path.Filter.matchesObject(object):
 			return false
 		case isObject && c.Path.Sub != "":
-			v = object[key(object, c.Path.Sub)]
+			v = object[findKey(object, c.Path.Sub)]
 		case isObject:
-			v = object[key(object, "value")]
+			v = object[findKey(object, "value")]
 		}
 		if exact {
 			return v == c.Value

@@ -34,8 +34,8 @@ func TestFilters(t *testing.T) {
 		EnterpriseSchema + `:userName eq "ann@example.org"`:                        false,
 	} {
 		f, err := ParseFilter(text)
-		if err != nil || f.Holds(ann) != want {
-			t.Errorf("%s: %v, %v; want %v", text, err == nil && f.Holds(ann), err, want)
+		if err != nil || f.Matches(ann) != want {
+			t.Errorf("%s: %v, %v; want %v", text, err == nil && f.Matches(ann), err, want)
 		}
 	}
 	for _, wrong := range []string{``, `userName`, `userName eq`, `userName eq ann`, `userName co "a"`, `userName eq "a" or userName eq "b"`, `not (userName eq "a")`,

@@ -12,14 +12,14 @@ import (
 )
 
 var (
-	LDAPName     = form.Param{Name: "LDAPUsername", Presence: form.Needed, Min: 1, Max: 64, Chars: directoryName, Wrong: "The specified value for %s is invalid. It must contain only letters and digits of any language, spaces, and these: _+=,.@-"}
+	LDAPName     = form.Param{Name: "LDAPUsername", Presence: form.Needed, Min: 1, Max: 64, Chars: isLDAPName, Wrong: "The specified value for %s is invalid. It must contain only letters and digits of any language, spaces, and these: _+=,.@-"}
 	LDAPPassword = form.Param{Name: "LDAPPassword", Presence: form.Needed, Min: 1, Max: 1024}
 	LDAPConfig   = form.Param{Name: "ConfigName", Max: 128}
 )
 
 // isLDAPName reports whether s is a valid LDAP user name. Any script is allowed, but no character that is
 // special in an ARN or an HTTP header.
-func directoryName(s string) bool {
+func isLDAPName(s string) bool {
 	for _, r := range s {
 		if !unicode.In(r, unicode.L, unicode.M, unicode.Nd) && !strings.ContainsRune("_+=,.@- ", r) {
 			return false
@@ -62,7 +62,7 @@ func AssumeRoleWithLDAPIdentity(c *call.Call) (any, error) {
 	}
 	person, err := directory.Authenticate(c.Context, c.Form["LDAPUsername"], c.Form["LDAPPassword"])
 	if err != nil {
-		return nil, entity.Unproved(c, err)
+		return nil, entity.ReportLDAPError(c, err)
 	}
 	arns, err := entity.MappedPolicies(c.Node, c.View, account, person)
 	if err != nil {

@@ -23,16 +23,16 @@ func ListIdentityProviders(c *call.Call) (*v1.IdentityProviders, error) {
 			x.Page = signInPage(c, p)
 		}
 		shown = append(shown, x)
-		if connects(c, p) {
-			asking.Go(func() { ask(c, p, x) })
+		if canProbe(c, p) {
+			asking.Go(func() { probeProvider(c, p, x) })
 		} else {
-			tell(c, p, x)
+			fillProviderStatus(c, p, x)
 		}
 	}
 	if directory := c.Node.Directory(c.Caller.Account); directory != nil {
 		answer.Directory = &v1.Directory{Mapping: entity.Mapping(c, directory)}
 		asking.Go(func() {
-			missing, err := directory.Check(c.Context, entity.MappedHere(c.View, c.Caller.Account)...)
+			missing, err := directory.Check(c.Context, entity.MappedDNs(c.View, c.Caller.Account)...)
 			if answer.Directory.Missing = missing; err != nil {
 				answer.Directory.Problem = err.Error()
 			}
@@ -63,19 +63,19 @@ func AllowProvider(c *call.Call) (*v1.Done, error) {
 // canProbe reports whether the caller is allowed to make the store connect to a provider and to see the result.
 // This prevents server-side request forgery (SSRF) into the operator's network. A tenant is allowed once the
 // operator has enabled sign-in with the provider.
-func connects(c *call.Call, p *iam.Provider) bool {
+func canProbe(c *call.Call, p *iam.Provider) bool {
 	return !p.Pending && (c.Operator() || p.SignIn != nil)
 }
 
-func ask(c *call.Call, p *iam.Provider, x *v1.Provider) {
+func probeProvider(c *call.Call, p *iam.Provider, x *v1.Provider) {
 	_ = c.Node.Identity.Try(c.Context, issuerOf(p), c.Now.Go()) // the error is recorded in the provider's state
-	tell(c, p, x)
+	fillProviderStatus(c, p, x)
 }
 
 // fillProviderStatus fills in the result of the last attempt to fetch the provider's keys.
-func tell(c *call.Call, p *iam.Provider, x *v1.Provider) {
+func fillProviderStatus(c *call.Call, p *iam.Provider, x *v1.Provider) {
 	state := c.Node.Identity.State(issuerOf(p))
-	if x.Problem = state.Error; x.Problem != "" && !connects(c, p) {
+	if x.Problem = state.Error; x.Problem != "" && !canProbe(c, p) {
 		x.Problem = "The provider's keys could not be fetched. The operator of the store can see the reason."
 	}
 	if !state.Fetched.IsZero() {

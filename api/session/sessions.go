@@ -14,7 +14,7 @@ var sessionKinds = map[iam.SessionKind]string{
 	iam.SessionSelf: "self", iam.SessionRole: "role", iam.SessionToken: "token", iam.SessionFederated: "federated",
 }
 
-func sessionAnswer(c *call.Call, s *iam.Session) *v1.IssuedSession {
+func describeSession(c *call.Call, s *iam.Session) *v1.IssuedSession {
 	x := &v1.IssuedSession{
 		ID: s.Key, Kind: sessionKinds[s.Kind], Parent: entity.RefTarget(c, s.Parent).ARN, Name: s.Name, Policies: s.Policies,
 		PolicyARNs: s.PolicyARNs, SourceIdentity: s.SourceIdentity, Issuer: s.Issuer, Issued: s.Issued.ISO(), Expires: s.Expires.ISO(),
@@ -72,14 +72,14 @@ func List(c *call.Call) (*v1.Sessions, error) {
 	}
 	from := entity.Owned(c, c.View.SessionsWithin, func(parent iam.Ref, key iam.AccessKeyID) *iam.Session { return &iam.Session{Parent: parent, Key: key} })
 	if ref, ok := sessionsOf(c); ok {
-		from = func(after string) iter.Seq[*iam.Session] { return sessionsBehind(c, parentsOf(c, ref), after) }
+		from = func(after string) iter.Seq[*iam.Session] { return sessionsAfter(c, parentsOf(c, ref), after) }
 		mark = func(s *iam.Session) string { return serviceAccountOf(s.Parent) + " " + string(s.Key) }
 		fits = func(s *iam.Session) bool { return c.Matches(string(s.Key), s.Name) }
 	}
 	shown, end, err := call.Searched(c, from, mark, func(s *iam.Session) bool { return s.Expires > c.Now && fits(s) })
 	answer := &v1.Sessions{Sessions: []v1.IssuedSession{}, Page: v1.Page{Marker: end.Marker}}
 	for _, s := range shown {
-		answer.Sessions = append(answer.Sessions, *sessionAnswer(c, s))
+		answer.Sessions = append(answer.Sessions, *describeSession(c, s))
 	}
 	return answer, err
 }
@@ -94,7 +94,7 @@ func parentName(c *call.Call, s *iam.Session) string {
 
 // sessionsAfter yields the sessions of a user or role, then those of its service accounts, starting after a
 // pagination marker. The marker consists of the service account, if any, and the session's access key.
-func sessionsBehind(c *call.Call, parents []iam.Ref, mark string) iter.Seq[*iam.Session] {
+func sessionsAfter(c *call.Call, parents []iam.Ref, mark string) iter.Seq[*iam.Session] {
 	last, key, _ := strings.Cut(mark, " ")
 	return func(yield func(*iam.Session) bool) {
 		for _, parent := range parents {
@@ -156,7 +156,7 @@ func RevokeAll(c *call.Call, in *v1.SessionsToRevoke) (*v1.Done, error) {
 	}
 	c.Token = "" // no idempotency token: this may take several commands, and a retry revokes the rest
 	for _, parent := range parents {
-		for first := parent == ref; first || issued(c, parent, before); first = false {
+		for first := parent == ref; first || hasSessionsBefore(c, parent, before); first = false {
 			if err := c.Propose(iam.RevokeSessions{Parent: parent, IssuedBefore: before}); err != nil {
 				return nil, err
 			}
@@ -166,7 +166,7 @@ func RevokeAll(c *call.Call, in *v1.SessionsToRevoke) (*v1.Done, error) {
 }
 
 // hasSessionsBefore reports whether a parent has sessions that were issued before a time.
-func issued(c *call.Call, parent iam.Ref, before iam.Time) bool {
+func hasSessionsBefore(c *call.Call, parent iam.Ref, before iam.Time) bool {
 	for s := range c.View.SessionsOf(parent) {
 		if s.Issued < before {
 			return true

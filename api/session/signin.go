@@ -71,14 +71,14 @@ func StartSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignInAddress, error) 
 	}
 	endpoints, err := c.Node.Identity.Discover(c.Context, issuerOf(p), c.Now.Go())
 	if err != nil {
-		return nil, noSignIn(c, p, err)
+		return nil, reportSignInError(c, p, err)
 	}
 	location, err := endpoints.AuthorizationURL(url.Values{
 		"client_id": {p.SignIn.Client}, "redirect_uri": {in.Redirect}, "scope": {p.SignIn.Scopes}, "state": {in.State}, "nonce": {in.Nonce},
 		"code_challenge": {in.Challenge}, "code_challenge_method": {"S256"},
 	})
 	if err != nil {
-		return nil, noSignIn(c, p, err)
+		return nil, reportSignInError(c, p, err)
 	}
 	return &v1.SignInAddress{Location: location}, nil
 }
@@ -100,13 +100,13 @@ func FinishSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignedIn, error) {
 	}
 	text, err := c.Node.Identity.Redeem(c.Context, issuerOf(p), code, c.Now.Go())
 	if err != nil {
-		return nil, noSignIn(c, p, err)
+		return nil, reportSignInError(c, p, err)
 	}
-	id, err := signedIn(c, text, in.Nonce, p)
+	id, err := verifySignIn(c, text, in.Nonce, p)
 	if err != nil {
 		return nil, err
 	}
-	answer := &v1.SignedIn{Token: text, Name: personName(id.token), Roles: rolesFor(c, p, id)}
+	answer := &v1.SignedIn{Token: text, Name: displayName(id.token), Roles: rolesFor(c, p, id)}
 	if len(answer.Roles) == 0 {
 		return nil, iam.Errorf(iam.AccessDenied, "%s authenticated you, but you are not allowed to assume any role in this store. Ask an administrator for a role that trusts you or one of your groups.", p.SignIn.Name)
 	}
@@ -115,10 +115,10 @@ func FinishSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignedIn, error) {
 
 // verifySignIn verifies an ID token and that it was issued for this attempt. A replayed token has a different nonce
 // (OpenID Connect Core 1.0, section 3.1.3.7).
-func signedIn(c *call.Call, text, nonce string, p *iam.Provider) (id webIdentity, err error) {
+func verifySignIn(c *call.Call, text, nonce string, p *iam.Provider) (id webIdentity, err error) {
 	token, err := oidc.Parse(text)
 	if err != nil {
-		return id, noSignIn(c, p, err)
+		return id, reportSignInError(c, p, err)
 	}
 	if id, err = readIdentity(c, token); err != nil {
 		return id, err
@@ -133,9 +133,9 @@ func signedIn(c *call.Call, text, nonce string, p *iam.Provider) (id webIdentity
 }
 
 // reportSignInError logs why a provider issued no token, and returns an error with the cause and remedy.
-func noSignIn(c *call.Call, p *iam.Provider, err error) error {
+func reportSignInError(c *call.Call, p *iam.Provider, err error) error {
 	c.Node.Log.Warn("sign-in with an identity provider failed", "provider", p.URL, "error", err)
-	refused, ok := errors.AsType[*oidc.RefusedCodeError](err)
+	refused, ok := errors.AsType[*oidc.RejectedCodeError](err)
 	switch {
 	case ok && refused.Code == "invalid_grant":
 		return iam.Errorf(iam.AccessDenied, "%s does not accept this sign-in: it has expired or was already used. Start again on the sign-in page.", p.SignIn.Name)
@@ -170,7 +170,7 @@ func rolesFor(c *call.Call, p *iam.Provider, id webIdentity) (roles []iam.ARN) {
 }
 
 // displayName returns the user's display name, restricted to the characters and length of a session name.
-func personName(token *oidc.Token) string {
+func displayName(token *oidc.Token) string {
 	for _, claim := range []string{"preferred_username", "email", "sub"} {
 		name := strings.Map(func(r rune) rune {
 			if r < 128 && form.NameChars(string(r)) {

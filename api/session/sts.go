@@ -253,7 +253,7 @@ func assumeSelf(c *call.Call) (any, error) {
 	if c.View.Settings().NoSelfAssume || len(c.Form.Tags()) > 0 || c.Form["SourceIdentity"] != "" {
 		return nil, iam.Errorf(iam.AccessDenied, "%s", refused)
 	}
-	if err := c.Forbidden("sts:AssumeRole", self); err != nil {
+	if err := c.CheckNoDeny("sts:AssumeRole", self); err != nil {
 		return nil, err
 	}
 	lasts, err := duration(c, call.DefaultSession, entity.MaxSelfSession)
@@ -283,7 +283,7 @@ func GetSessionToken(c *call.Call) (any, error) {
 	if !c.Caller.Own() && !(c.Caller.Root() && c.Caller.LongTerm()) {
 		return nil, iam.Errorf(iam.AccessDenied, "Cannot call GetSessionToken with session credentials")
 	}
-	if err := c.Forbidden("sts:GetSessionToken", "*"); err != nil {
+	if err := c.CheckNoDeny("sts:GetSessionToken", "*"); err != nil {
 		return nil, err
 	}
 	lasts, err := tokenDuration(c)
@@ -377,7 +377,7 @@ func newSession(c *call.Call, kind iam.SessionKind, parent iam.Ref, parentID iam
 		s.Expires = min(s.Expires, ends)
 	}
 	if text := c.Form["Policy"]; text != "" {
-		if err := entity.Malformed(policy.Session, text); err != nil {
+		if err := entity.CheckSyntax(policy.Session, text); err != nil {
 			return s, err
 		}
 		c.Lint(policy.Session, text)
@@ -477,7 +477,7 @@ func inherit(c *call.Call, s *iam.Session) error {
 	if provider := c.Caller.FederatedProvider(); provider != "" {
 		s.Tags = append(s.Tags, iam.Tag{Key: iam.ProviderTag, Value: provider})
 	}
-	if limits := c.LimitsBehind(); limits != "" {
+	if limits := c.OriginalCallerLimits(); limits != "" {
 		s.Tags = append(s.Tags, iam.Tag{Key: iam.LimitsTag, Value: limits})
 	}
 	before := c.Caller.SourceIdentity()

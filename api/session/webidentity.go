@@ -49,7 +49,7 @@ func AssumeRoleWithWebIdentity(c *call.Call) (any, error) {
 		return nil, iam.Errorf(iam.InvalidInput, "ProviderId is not supported by this implementation.")
 	}
 	if text := c.Form["Policy"]; text != "" {
-		if err := entity.Malformed(policy.Session, text); err != nil {
+		if err := entity.CheckSyntax(policy.Session, text); err != nil {
 			return nil, err
 		}
 	}
@@ -231,9 +231,9 @@ func trustsAnyProvider(c *call.Call, role *iam.Role) bool {
 func claimed(c *call.Call, role *iam.Role, id webIdentity, provider *iam.Provider) *authz.Context {
 	ctx := c.Connection()
 	ctx.Set(policy.FederatedProvider, string(provider.ARN()))
-	c.Concerned(ctx, entity.TargetOf(entity.OfRole(role)))
-	c.Requested(ctx)
-	c.RequestedSession(ctx)
+	c.DescribeTarget(ctx, entity.TargetOf(entity.OfRole(role)))
+	c.DescribeParameters(ctx)
+	c.DescribeSession(ctx)
 	for claim := range id.token.Claims {
 		switch claim {
 		case "iss", "aud", "azp", "sub", "exp", "iat", "nbf":
@@ -309,7 +309,7 @@ func webSession(c *call.Call, role *iam.Role, lasts uint32, id webIdentity, prov
 	default:
 		s.Person.Subject = subject
 	}
-	given, err := begin(c, s, append(entity.Renewal(c.View, role, &s), entity.Recognise(person, subject)...)...)
+	given, err := begin(c, s, append(entity.Renewal(c.View, role, &s), entity.RecordSubject(person, subject)...)...)
 	if err == nil {
 		_, err = pushedAs(c, role.Account, id.token) // who left meanwhile is not told the secret
 	}
@@ -331,14 +331,14 @@ func webSession(c *call.Call, role *iam.Role, lasts uint32, id webIdentity, prov
 // refuses who is disabled, and tokens from before the user was deleted.
 func pushedAs(c *call.Call, account iam.AccountID, token *oidc.Token) (*iam.User, error) {
 	subject, object := token.Text("sub"), token.Text("oid")
-	person := entity.PushedFor(c.View, account, subject, object)
+	person := entity.FindProvisioned(c.View, account, subject, object)
 	switch {
 	case person != nil && person.Status != iam.Active:
 		return nil, iam.Errorf(iam.AccessDenied, "Not authorized to perform sts:AssumeRoleWithWebIdentity: your identity provider has disabled the user %s", person.Name)
 	case person != nil:
 		return person, nil
 	}
-	if left := entity.Departed(c.View, account, subject, object); left > 0 && !token.Issued().After(left.Go().Add(oidc.Leeway)) {
+	if left := entity.DeprovisionedAt(c.View, account, subject, object); left > 0 && !token.Issued().After(left.Go().Add(oidc.Leeway)) {
 		return nil, iam.Errorf(iam.AccessDenied, "Not authorized to perform sts:AssumeRoleWithWebIdentity: your identity provider has deleted the user that this token was issued to")
 	}
 	return nil, nil

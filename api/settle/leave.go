@@ -9,21 +9,21 @@ import (
 )
 
 // maxBatch is how many commands fit into one log entry.
-const mostTogether = 1000
+const maxBatch = 1000
 
 // batch returns the first commands as one, or nil if there are none.
 func batch(commands []iam.Command) iam.Command {
 	if len(commands) == 0 {
 		return nil
 	}
-	return iam.Batch{Commands: commands[:min(len(commands), mostTogether)]}
+	return iam.Batch{Commands: commands[:min(len(commands), maxBatch)]}
 }
 
 // findSessions returns the unexpired sessions that departing users started, directly or through other sessions, in any account. A role
 // session outlives the user who started it, and records only the requesting key or session and that user's unique id. keys are the
 // users' access keys, and first selects further sessions that start a chain. A chain's last session comes first, so that revoking some
 // sessions leaves the others discoverable.
-func sessionsBegun(v *state.View, now iam.Time, keys map[iam.AccessKeyID]bool, first func(*iam.Session) bool) (all []*iam.Session) {
+func findSessions(v *state.View, now iam.Time, keys map[iam.AccessKeyID]bool, first func(*iam.Session) bool) (all []*iam.Session) {
 	for more := true; more; {
 		more = false
 		for s := range v.Expiring(math.MaxInt64) {
@@ -60,7 +60,7 @@ func disabledAccounts(ids ...iam.AccountID) Step {
 			return nil
 		}
 		var commands []iam.Command
-		for _, s := range sessionsBegun(v, now, keys, func(s *iam.Session) bool { return disabled[s.Parent.Account] || users[s.Person.Subject] }) {
+		for _, s := range findSessions(v, now, keys, func(s *iam.Session) bool { return disabled[s.Parent.Account] || users[s.Person.Subject] }) {
 			if !disabled[s.Parent.Account] { // the others are unusable while their account is disabled
 				commands = append(commands, iam.RevokeSessions{Key: s.Key})
 			}
@@ -116,7 +116,7 @@ func Departure(users ...iam.Ref) Step {
 			return nil
 		}
 		d.addSignedIn()
-		for _, s := range sessionsBegun(v, now, d.keys, d.hasBegun) {
+		for _, s := range findSessions(v, now, d.keys, d.hasBegun) {
 			d.commands = append(d.commands, iam.RevokeSessions{Key: s.Key})
 		}
 		return batch(d.commands)

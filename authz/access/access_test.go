@@ -189,7 +189,7 @@ func TestAnswersAgreeWithDecisions(t *testing.T) {
 		}
 		q.Of(other) // whose answer serves for who only if they are alike
 		for kind, a := range q.Of(who) {
-			if kind := Kind(kind); kind.onObjects() {
+			if kind := Kind(kind); kind.isOnObjects() {
 				seen[a.Reach]++
 				agree(t, g, who, bucket, kind, prefix, a)
 			}

@@ -49,20 +49,20 @@ type Answer struct {
 func (q *Question) Of(who *authz.Identity) [Kinds]Answer {
 	q.differs = nil
 	if who.Role != nil {
-		q.differs = ofSession
+		q.differs = sessionKeys
 	}
 	q.context.Reset()
 	who.Describe(&q.context)
-	return q.of(who.Principal, who.Policies)
+	return q.answerFor(who.Principal, who.Policies)
 }
 
 // OfGroup returns the access that the policies of a group grant to each member.
 func (q *Question) OfGroup(account iam.AccountID, p authz.Policies) [Kinds]Answer {
-	q.differs = ofMember
+	q.differs = memberKeys
 	q.context.Reset()
 	q.context.Set(policy.PrincipalTypeKey, "User")
 	q.context.Set(policy.PrincipalAccount, string(account))
-	return q.of(authz.Principal{Type: authz.User, Account: account}, p)
+	return q.answerFor(authz.Principal{Type: authz.User, Account: account}, p)
 }
 
 // OfEveryone returns the access of anonymous requests.
@@ -71,15 +71,15 @@ func (q *Question) OfEveryone() [Kinds]Answer {
 	q.context.Reset()
 	q.context.Set(policy.PrincipalTypeKey, "Anonymous")
 	q.context.Set(policy.UserID, "anonymous")
-	return q.of(authz.Principal{}, authz.Policies{})
+	return q.answerFor(authz.Principal{}, authz.Policies{})
 }
 
-func (q *Question) of(who authz.Principal, policies authz.Policies) [Kinds]Answer {
+func (q *Question) answerFor(who authz.Principal, policies authz.Policies) [Kinds]Answer {
 	q.context.SetOwner(cmp.Or(q.owner, who.Account))
 	q.context.Set(policy.S3Prefix, q.key)
 	policies.Resource = q.policy
 	own := q.reader.Read(policies).On(q.bucket)
-	return q.share(who, own, func() [Kinds]Answer {
+	return q.answerShared(who, own, func() [Kinds]Answer {
 		return q.decide(own, &authz.Request{Principal: who, ResourceAccount: q.owner, Context: &q.context})
 	})
 }
@@ -100,7 +100,7 @@ func (q *Question) decide(own authz.Bundle, request *authz.Request) (answers [Ki
 }
 
 // actionAnswer caches the answer for one action. It is reused for all actions that are decided the same way.
-type decided struct {
+type actionAnswer struct {
 	action    string
 	onObjects bool
 	Answer
@@ -108,7 +108,7 @@ type decided struct {
 
 func (q *Question) answerOnce(kind Kind, action string, own authz.Bundle, r *authz.Request) Answer {
 	for _, d := range q.decided {
-		if d.onObjects == kind.onObjects() && q.alike(own, d.action, action) {
+		if d.onObjects == kind.isOnObjects() && q.isAlike(own, d.action, action) {
 			if d.Action != "" {
 				d.Action = action
 			}
@@ -116,20 +116,20 @@ func (q *Question) answerOnce(kind Kind, action string, own authz.Bundle, r *aut
 		}
 	}
 	a := q.answer(kind, action, own, r)
-	q.decided = append(q.decided, decided{action, kind.onObjects(), a})
+	q.decided = append(q.decided, actionAnswer{action, kind.isOnObjects(), a})
 	return a
 }
 
 // isAlike reports whether two actions have the same answer for the caller.
-func (q *Question) alike(own authz.Bundle, a, b string) bool {
-	return own.Alike(a, b) && !slices.ContainsFunc(q.asked, func(key string) bool { return q.opens(a, key) != q.opens(b, key) })
+func (q *Question) isAlike(own authz.Bundle, a, b string) bool {
+	return own.Alike(a, b) && !slices.ContainsFunc(q.asked, func(key string) bool { return q.isOpenFor(a, key) != q.isOpenFor(b, key) })
 }
 
 // answer evaluates one action.
 func (q *Question) answer(kind Kind, action string, own authz.Bundle, r *authz.Request) (a Answer) {
 	q.action, r.Action = action, action
 	on := samples{[]string{q.bucket}, true}
-	if kind.onObjects() {
+	if kind.isOnObjects() {
 		on = q.samplesFor(own, r)
 	}
 	refused := 0

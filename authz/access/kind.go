@@ -31,11 +31,11 @@ var actions = [Kinds][]string{
 	Write:      {"s3:PutObject"},
 	Delete:     {"s3:DeleteObject", "s3:DeleteObjectVersion"},
 	List:       {"s3:ListBucket", "s3:ListBucketVersions"},
-	Administer: administration(),
+	Administer: listAdminActions(),
 }
 
 // listAdminActions returns every action that changes a bucket itself, s3:PutBucketPolicy first.
-func administration() []string {
+func listAdminActions() []string {
 	list := []string{"s3:PutBucketPolicy"}
 	for _, a := range policy.S3Actions {
 		name := strings.TrimPrefix(a.Name, "s3:")
@@ -48,4 +48,4 @@ func administration() []string {
 }
 
 // isOnObjects reports whether a kind of access applies to objects, not to the bucket.
-func (k Kind) onObjects() bool { return k <= Delete }
+func (k Kind) isOnObjects() bool { return k <= Delete }

@@ -20,6 +20,6 @@ func (q *Question) Objects(who *authz.Identity, action string) (resources []stri
 		resources = append(resources, bucketARN+path)
 	}
 	// A request can supply any value for a variable in a resource name.
-	variable := slices.ContainsFunc(q.asked, func(key string) bool { return q.opens(action, key) })
+	variable := slices.ContainsFunc(q.asked, func(key string) bool { return q.isOpenFor(action, key) })
 	return resources, found.complete && !variable
 }

@@ -24,19 +24,19 @@ type Question struct {
 	named       map[iam.ARN]bool // by that policy
 	reader      *authz.Reader
 	sampled     map[string]samples
-	shared      map[alike]*shared
+	shared      map[callerGroup]*shared
 	context     authz.Context // of the caller
 
 	// State of the current evaluation.
 	action  string
 	differs []policy.Key // keys whose values are unknown for the caller, see sessionKeys and memberKeys
-	open    map[opening]bool
+	open    map[openKey]bool
 	asked   []string // the condition keys that were looked up
-	decided []decided
+	decided []actionAnswer
 }
 
 // openKey is the cache key for whether a condition key is open for an action.
-type opening struct {
+type openKey struct {
 	action, key string
 	differs     int
 }
@@ -58,14 +58,14 @@ func With(reader *authz.Reader, resource string, record *iam.Bucket) (*Question,
 	if !inS3 || path == "*" {
 		return nil, fmt.Errorf("%q is not a bucket", resource)
 	}
-	q := &Question{reader: reader, sampled: map[string]samples{}, open: map[opening]bool{}, shared: map[alike]*shared{}}
+	q := &Question{reader: reader, sampled: map[string]samples{}, open: map[openKey]bool{}, shared: map[callerGroup]*shared{}}
 	q.bucket, q.key, _ = strings.Cut(path, "/")
 	q.reader.Open = q.isOpen
 	if record != nil {
 		q.owner = record.Account
 		if record.Policy != "" {
 			q.policy = &authz.Policy{Name: "policy of bucket " + record.Name, Document: record.Policy}
-			q.named = namedBy(record.Policy)
+			q.named = listPrincipals(record.Policy)
 		}
 	}
 	return q, nil
@@ -75,16 +75,16 @@ func With(reader *authz.Reader, resource string, record *iam.Bucket) (*Question,
 func (q *Question) Documents() int { return q.reader.Documents() }
 
 // sessionKeys are the condition keys that differ between the sessions of a role.
-var ofSession = []policy.Key{
+var sessionKeys = []policy.Key{
 	policy.UserID, policy.TokenIssueTime, policy.MultiFactorAuthPresent, policy.MultiFactorAuthAge, policy.FederatedProvider,
 	policy.SourceIdentity, policy.RoleSessionName,
 }
 
 // memberKeys are the condition keys, other than tags, that differ between the members of a group.
-var ofMember = []policy.Key{policy.Username, policy.UserID, policy.PrincipalARN}
+var memberKeys = []policy.Key{policy.Username, policy.UserID, policy.PrincipalARN}
 
 // callerKeys are the condition keys that the caller and the bucket determine, as present or missing.
-var ofCaller = []policy.Key{
+var callerKeys = []policy.Key{
 	policy.Username, policy.UserID, policy.TokenIssueTime, policy.MultiFactorAuthPresent, policy.MultiFactorAuthAge, policy.FederatedProvider,
 	policy.SourceIdentity, policy.RoleSessionName, policy.PrincipalTypeKey, policy.PrincipalARN, policy.PrincipalAccount, policy.PrincipalOrgID, policy.PrincipalOrgPaths,
 	policy.PrincipalIsAWSService, policy.PrincipalServiceName, policy.PrincipalServiceNamesList, policy.ResourceAccount, policy.S3ResourceAccount,
@@ -95,28 +95,28 @@ func (q *Question) isOpen(key string) bool {
 	if !slices.Contains(q.asked, key) {
 		q.asked = append(q.asked, key)
 	}
-	return q.opens(q.action, key)
+	return q.isOpenFor(q.action, key)
 }
 
-func (q *Question) opens(action, key string) bool {
-	at := opening{action, key, len(q.differs)}
+func (q *Question) isOpenFor(action, key string) bool {
+	at := openKey{action, key, len(q.differs)}
 	open, ok := q.open[at]
 	if !ok {
-		open = q.carries(action, key)
+		open = q.isCarried(action, key)
 		q.open[at] = open
 	}
 	return open
 }
 
-func (q *Question) carries(action, key string) bool {
+func (q *Question) isCarried(action, key string) bool {
 	k, known := policy.KeyOf(key)
 	family, _, isTag := policy.TagOf(key)
 	switch {
 	case known && slices.Contains(q.differs, k):
 		return true
 	case isTag && family == policy.PrincipalTag:
-		return slices.Equal(q.differs, ofMember)
-	case known && (slices.Contains(ofCaller, k) || k == policy.S3Prefix && q.key != ""):
+		return slices.Equal(q.differs, memberKeys)
+	case known && (slices.Contains(callerKeys, k) || k == policy.S3Prefix && q.key != ""):
 		return false
 	}
 	return s3.Carries(action, key)
@@ -134,14 +134,14 @@ func (q *Question) samplesFor(own authz.Bundle, r *authz.Request) samples {
 	}
 	var telling []policy.Pattern
 	for _, pattern := range own.Paths(r) {
-		if pattern = joined(pattern); tells(pattern, path) {
+		if pattern = joinLiterals(pattern); isDistinguishing(pattern, path) {
 			telling = append(telling, pattern)
 		}
 	}
-	name := textOf(telling)
+	name := encodePatterns(telling)
 	found, ok := q.sampled[name]
 	if !ok {
-		if found.paths, found.complete = beginnings(path, telling); !found.complete {
+		if found.paths, found.complete = samplePrefixes(path, telling); !found.complete {
 			found.paths, found.complete = compare.Samples(shape, telling)
 		}
 		q.sampled[name] = found
@@ -150,7 +150,7 @@ func (q *Question) samplesFor(own authz.Bundle, r *authz.Request) samples {
 }
 
 // joinLiterals merges adjacent literal parts, which variable substitution produces.
-func joined(pattern policy.Pattern) (out policy.Pattern) {
+func joinLiterals(pattern policy.Pattern) (out policy.Pattern) {
 	for _, part := range pattern {
 		if last := len(out) - 1; last >= 0 && part.Kind == policy.Literal && out[last].Kind == policy.Literal {
 			out[last].Text += part.Text
@@ -163,7 +163,7 @@ func joined(pattern policy.Pattern) (out policy.Pattern) {
 
 // samplePrefixes is a faster [compare.Samples] for patterns that each consist of a literal and "*". The literal is the
 // shortest match, and the path with one unused character appended matches no pattern. It returns false for other patterns.
-func beginnings(path string, patterns []policy.Pattern) (texts []string, ok bool) {
+func samplePrefixes(path string, patterns []policy.Pattern) (texts []string, ok bool) {
 	for _, p := range patterns {
 		if len(p) != 2 || p[0].Kind != policy.Literal || p[1].Kind != policy.Any {
 			return nil, false
@@ -180,7 +180,7 @@ func beginnings(path string, patterns []policy.Pattern) (texts []string, ok bool
 }
 
 // encodePatterns returns a string that is unique to the patterns.
-func textOf(patterns []policy.Pattern) string {
+func encodePatterns(patterns []policy.Pattern) string {
 	var text []byte
 	for _, pattern := range patterns {
 		for _, part := range pattern {
@@ -193,7 +193,7 @@ func textOf(patterns []policy.Pattern) string {
 }
 
 // isDistinguishing reports whether a pattern may match some, but not all, strings that begin with path.
-func tells(pattern policy.Pattern, path string) bool {
+func isDistinguishing(pattern policy.Pattern, path string) bool {
 	begin := ""
 	if len(pattern) > 0 && pattern[0].Kind == policy.Literal {
 		begin, pattern = pattern[0].Text, pattern[1:]

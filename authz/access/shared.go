@@ -14,7 +14,7 @@ import (
 // looked up.
 
 // callerGroup identifies callers whose answers differ only by condition keys.
-type alike struct {
+type callerGroup struct {
 	set     int             // of policies
 	differs int             // see Question.differs
 	who     authz.Principal // without ARNs that the bucket's policy does not name
@@ -27,25 +27,25 @@ type shared struct {
 }
 
 // answerShared returns a memoized answer, or computes and stores one.
-func (q *Question) share(who authz.Principal, own authz.Bundle, find func() [Kinds]Answer) [Kinds]Answer {
-	group := alike{own.Set(), len(q.differs), q.toldApart(who)}
+func (q *Question) answerShared(who authz.Principal, own authz.Bundle, find func() [Kinds]Answer) [Kinds]Answer {
+	group := callerGroup{own.Set(), len(q.differs), q.reducePrincipal(who)}
 	s := q.shared[group]
 	if s == nil {
 		s = &shared{answers: map[string][Kinds]Answer{}}
 		q.shared[group] = s
 	}
-	if found, ok := s.answers[q.values(s.keys)]; ok {
+	if found, ok := s.answers[q.encodeValues(s.keys)]; ok {
 		return found
 	}
 	q.asked = slices.Clone(s.keys)
 	answers := find()
 	s.keys = q.asked // a superset; answers that were stored under fewer keys no longer match
-	s.answers[q.values(s.keys)] = answers
+	s.answers[q.encodeValues(s.keys)] = answers
 	return answers
 }
 
 // encodeValues returns a string that is unique to the caller's values for keys.
-func (q *Question) values(keys []string) string {
+func (q *Question) encodeValues(keys []string) string {
 	text := strconv.AppendInt(nil, int64(len(keys)), 10)
 	for _, key := range keys {
 		value, _ := q.context.Lookup(key)
@@ -58,7 +58,7 @@ func (q *Question) values(keys []string) string {
 }
 
 // reducePrincipal clears the ARNs of a caller that the bucket policy does not name.
-func (q *Question) toldApart(who authz.Principal) authz.Principal {
+func (q *Question) reducePrincipal(who authz.Principal) authz.Principal {
 	if !q.named[who.ARN] && !q.named[who.RoleARN] && !q.named[who.UserARN] {
 		who.ARN, who.RoleARN, who.UserARN = "", "", ""
 	}
@@ -66,7 +66,7 @@ func (q *Question) toldApart(who authz.Principal) authz.Principal {
 }
 
 // listPrincipals returns the principals that a bucket policy names.
-func namedBy(document string) map[iam.ARN]bool {
+func listPrincipals(document string) map[iam.ARN]bool {
 	named := map[iam.ARN]bool{}
 	for _, statement := range policy.ParseStored([]byte(document), policy.Resource).Statements {
 		for _, entry := range statement.Principals.List {

@@ -41,7 +41,7 @@ func (w *Witness) Example() *Example {
 	x := &Example{
 		Principal: w.Principal.ARN, Role: w.Principal.RoleARN, CanonicalUser: w.Principal.Canonical,
 		Anonymous: w.Principal.Type == authz.Anonymous, Setting: w.Setting, ResourceAccount: w.ResourceAccount,
-		Action: w.Action, Resource: w.Resource, Context: map[string][]string{}, Old: words(w.Old), New: words(w.New),
+		Action: w.Action, Resource: w.Resource, Context: map[string][]string{}, Old: formatDecision(w.Old), New: formatDecision(w.New),
 	}
 	for _, f := range w.Context {
 		x.Context[f.Key] = append([]string{}, f.Values...)
@@ -49,7 +49,7 @@ func (w *Witness) Example() *Example {
 	return x
 }
 
-func words(d authz.Decision) string {
+func formatDecision(d authz.Decision) string {
 	switch {
 	case d.Allowed():
 		return "allowed"

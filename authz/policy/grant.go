@@ -99,7 +99,7 @@ func (g Grant) Inline() (policies []InlinePolicy) {
 }
 
 // plainPrefix matches the prefixes that can appear in an inline policy's name once their slashes are replaced.
-var named = regexp.MustCompile(`^[A-Za-z0-9_./-]*$`)
+var plainPrefix = regexp.MustCompile(`^[A-Za-z0-9_./-]*$`)
 
 // maxName is the maximum length of an inline policy's name.
 const maxName = 128
@@ -112,7 +112,7 @@ func (g Grant) name(access string) string {
 	if g.Prefix != "" {
 		whole += "+" + strings.ReplaceAll(g.Prefix, "/", "+")
 	}
-	if named.MatchString(g.Prefix) && len(whole) <= maxName {
+	if plainPrefix.MatchString(g.Prefix) && len(whole) <= maxName {
 		return whole
 	}
 	sum := sha256.Sum256([]byte(g.Bucket + "/" + g.Prefix))

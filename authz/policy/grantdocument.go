@@ -14,30 +14,30 @@ type permissions struct {
 
 // locateActions includes s3:ListAllMyBuckets on the bucket's own ARN. The gateway then shows this bucket in ListBuckets.
 // Other S3 servers authorize ListBuckets on "*" and would show every bucket's name, so there it allows nothing.
-var locating = []string{"s3:GetBucketLocation", "s3:ListAllMyBuckets"}
+var locateActions = []string{"s3:GetBucketLocation", "s3:ListAllMyBuckets"}
 
 // grantPermissions cover what common tools need. A write grant cannot change the tags of an existing object, because other
 // policies may deny or allow access by those tags.
 var grantPermissions = map[string]permissions{
 	"read": {
-		locate: locating, settings: []string{"s3:GetBucketObjectLockConfiguration", "s3:GetBucketVersioning"},
+		locate: locateActions, settings: []string{"s3:GetBucketObjectLockConfiguration", "s3:GetBucketVersioning"},
 		list: []string{"s3:ListBucket"}, listBucket: []string{"s3:ListBucketMultipartUploads"},
 		objects: []string{"s3:GetObject", "s3:GetObjectTagging"},
 	},
 	"write": {
-		locate: locating, objects: []string{"s3:AbortMultipartUpload", "s3:ListMultipartUploadParts", "s3:PutObject"},
+		locate: locateActions, objects: []string{"s3:AbortMultipartUpload", "s3:ListMultipartUploadParts", "s3:PutObject"},
 		uploads: []string{"s3:PutObjectTagging"},
 	},
-	"delete":   {locate: locating, objects: []string{"s3:DeleteObject"}},
-	"versions": {locate: locating, list: []string{"s3:ListBucketVersions"}, objects: []string{"s3:GetObjectVersion", "s3:GetObjectVersionTagging"}},
+	"delete":   {locate: locateActions, objects: []string{"s3:DeleteObject"}},
+	"versions": {locate: locateActions, list: []string{"s3:ListBucketVersions"}, objects: []string{"s3:GetObjectVersion", "s3:GetObjectVersionTagging"}},
 }
 
 // legacyPermissions are those of the grants that earlier releases stored, and of folder links. They never change.
 var legacyPermissions = map[string]permissions{
-	"read":     {locate: locating[:1], list: []string{"s3:ListBucket"}, objects: []string{"s3:GetObject"}},
-	"write":    {locate: locating[:1], objects: []string{"s3:AbortMultipartUpload", "s3:ListMultipartUploadParts", "s3:PutObject"}},
-	"delete":   {locate: locating[:1], objects: []string{"s3:DeleteObject"}},
-	"versions": {locate: locating[:1], list: []string{"s3:ListBucketVersions"}, objects: []string{"s3:GetObjectVersion"}},
+	"read":     {locate: locateActions[:1], list: []string{"s3:ListBucket"}, objects: []string{"s3:GetObject"}},
+	"write":    {locate: locateActions[:1], objects: []string{"s3:AbortMultipartUpload", "s3:ListMultipartUploadParts", "s3:PutObject"}},
+	"delete":   {locate: locateActions[:1], objects: []string{"s3:DeleteObject"}},
+	"versions": {locate: locateActions[:1], list: []string{"s3:ListBucketVersions"}, objects: []string{"s3:GetObjectVersion"}},
 }
 
 // locateSid names the first statement of a grant.
@@ -61,23 +61,23 @@ func normalize(stored string) string { return string(Print(ParseStored([]byte(st
 func (g Grant) render(table map[string]permissions) string {
 	all := g.collect(table)
 	bucket, prefix := bucketARN+Quote(g.Bucket), Quote(g.Prefix)+"*"
-	statements := []Statement{allowing(locateSid, bucket, slices.Concat(all.locate, all.settings)...)}
+	statements := []Statement{newAllow(locateSid, bucket, slices.Concat(all.locate, all.settings)...)}
 	if len(all.list) > 0 {
-		list := allowing("List", bucket, all.list...)
+		list := newAllow("List", bucket, all.list...)
 		if g.Prefix != "" {
-			list.Conditions = []Condition{{Operator: Operator{Comparison: StringLike}, Key: Text{Value: S3Prefix.String()}, Values: written(prefix)}}
+			list.Conditions = []Condition{{Operator: Operator{Comparison: StringLike}, Key: Text{Value: S3Prefix.String()}, Values: newTexts(prefix)}}
 		}
 		statements = append(statements, list)
 	}
-	statements = append(statements, allowing("Use", bucket+"/"+prefix, all.objects...))
+	statements = append(statements, newAllow("Use", bucket+"/"+prefix, all.objects...))
 	if len(all.uploads) > 0 {
-		tag := allowing("TagUploads", bucket+"/"+prefix, all.uploads...)
-		tag.Conditions = []Condition{{Operator: Operator{Comparison: Null}, Key: Text{Value: S3ObjectCreationOperation.String()}, Values: written("false")}}
+		tag := newAllow("TagUploads", bucket+"/"+prefix, all.uploads...)
+		tag.Conditions = []Condition{{Operator: Operator{Comparison: Null}, Key: Text{Value: S3ObjectCreationOperation.String()}, Values: newTexts("false")}}
 		statements = append(statements, tag)
 	}
 	if g.Expires != "" {
 		for i := range statements {
-			statements[i].Conditions = append(statements[i].Conditions, before(g.Expires))
+			statements[i].Conditions = append(statements[i].Conditions, newExpiryCondition(g.Expires))
 		}
 	}
 	return string(Print(&Document{Version: Text{Value: Version2012}, Statements: statements}))
@@ -100,12 +100,12 @@ func (g Grant) collect(table map[string]permissions) (all permissions) {
 	return all
 }
 
-func allowing(sid, resource string, actions ...string) Statement {
+func newAllow(sid, resource string, actions ...string) Statement {
 	at := Position{1, 1} // only elements with a position are printed
-	return Statement{Sid: Text{Value: sid}, Actions: Entries{Pos: at, List: written(actions...)}, Resources: Entries{Pos: at, List: written(resource)}}
+	return Statement{Sid: Text{Value: sid}, Actions: Entries{Pos: at, List: newTexts(actions...)}, Resources: Entries{Pos: at, List: newTexts(resource)}}
 }
 
-func written(values ...string) (list []Text) {
+func newTexts(values ...string) (list []Text) {
 	for _, value := range values {
 		list = append(list, Text{Value: value})
 	}

@@ -107,7 +107,7 @@ func (l *linter) statement() {
 	for i := range l.st.Conditions {
 		l.condition(&l.st.Conditions[i])
 	}
-	l.characters()
+	l.findOddCharacters()
 	l.contradictions()
 	l.breadth()
 	l.everyone()
@@ -325,7 +325,7 @@ func (l *linter) levels() {
 
 // isGrantLocate reports whether an action is one of a grant's first statement, which names a bucket for s3:ListAllMyBuckets on purpose.
 func (l *linter) isGrantLocate(action Text) bool {
-	return l.st.Sid.Value == locateSid && l.st.Effect == Allow && action.Value == locating[1]
+	return l.st.Sid.Value == locateSid && l.st.Effect == Allow && action.Value == locateActions[1]
 }
 
 // levelOf returns the level of S3 actions that are all of the same.

@@ -8,7 +8,7 @@ import (
 
 // isInvisible reports whether c is an invisible character that copy and paste can leave in text. Joiners are excluded,
 // because some scripts and emoji need them.
-func invisible(c rune) bool {
+func isInvisible(c rune) bool {
 	return c == 0xAD || c == 0x200B || c == 0x200E || c == 0x200F || c == 0xFEFF || 0x202A <= c && c <= 0x202E || 0x2060 <= c && c <= 0x2069
 }
 
@@ -19,9 +19,9 @@ var typographic = map[rune]string{
 
 // describeOddCharacter describes a character that is probably unintended, and the remedy. Both are empty for other
 // characters.
-func oddCharacter(c rune) (what, right string) {
+func describeOddCharacter(c rune) (what, right string) {
 	switch plain := typographic[c]; {
-	case invisible(c):
+	case isInvisible(c):
 		return fmt.Sprintf("an invisible character (%U)", c), "remove it"
 	case c > 0x7F && unicode.IsSpace(c):
 		return fmt.Sprintf("a special space (%U)", c), "remove it, or write a plain space"
@@ -33,16 +33,16 @@ func oddCharacter(c rune) (what, right string) {
 
 // findOddCharacters finds hard-to-see characters that copy and paste adds to an action, an ARN or a value. Object keys can
 // contain almost any character, so in a key only invisible characters and trailing spaces are reported.
-func (l *linter) characters() {
+func (l *linter) findOddCharacters() {
 	for _, t := range l.st.Actions.List {
-		l.character(element("Action", l.st.Actions.Not), t, len(t.Value))
+		l.checkText(element("Action", l.st.Actions.Not), t, len(t.Value))
 	}
 	for _, t := range l.st.Resources.List {
 		name := len(t.Value)
 		if slash := strings.IndexByte(t.Value, '/'); slash >= 0 && strings.HasPrefix(t.Value, "arn:aws:s3:") {
 			name = slash
 		}
-		l.character(element("Resource", l.st.Resources.Not), t, name)
+		l.checkText(element("Resource", l.st.Resources.Not), t, name)
 	}
 	for _, c := range l.st.Conditions {
 		for _, t := range c.Values {
@@ -50,16 +50,16 @@ func (l *linter) characters() {
 			if strings.HasPrefix(strings.TrimSpace(t.Value), "arn:") {
 				name = len(t.Value)
 			}
-			l.character("Condition."+c.Operator.String(), t, name)
+			l.checkText("Condition."+c.Operator.String(), t, name)
 		}
 	}
 }
 
 // checkText checks one value. Its first name bytes are a name, in which every odd character is reported.
-func (l *linter) character(element string, t Text, name int) {
+func (l *linter) checkText(element string, t Text, name int) {
 	for i, c := range t.Value {
-		if what, right := oddCharacter(c); what != "" && (i < name || invisible(c)) {
-			l.warn("character", element, t.Pos, right, "%+q has %s, %s", t.Value, what, l.hardlyEver())
+		if what, right := describeOddCharacter(c); what != "" && (i < name || isInvisible(c)) {
+			l.warn("character", element, t.Pos, right, "%+q has %s, %s", t.Value, what, l.describeRareMatch())
 			return
 		}
 	}
@@ -70,10 +70,10 @@ func (l *linter) character(element string, t Text, name int) {
 	if strings.TrimRightFunc(t.Value, unicode.IsSpace) == t.Value {
 		where = "begins"
 	}
-	l.warn("character", element, t.Pos, "remove it", "%+q %s with a space, %s", t.Value, where, l.hardlyEver())
+	l.warn("character", element, t.Pos, "remove it", "%+q %s with a space, %s", t.Value, where, l.describeRareMatch())
 }
 
 // describeRareMatch returns the end of a warning about a character that requests must contain for the statement to apply.
-func (l *linter) hardlyEver() string {
+func (l *linter) describeRareMatch() string {
 	return "which requests almost never contain, so the " + l.st.Effect.String() + " almost never applies"
 }

@@ -8,7 +8,7 @@ func LinkDocument(path string) string {
 	if bucket, prefix, _ := strings.Cut(path, "/"); strings.HasSuffix(path, "/") {
 		return Grant{Bucket: bucket, Prefix: prefix, Access: []string{"read"}}.render(legacyPermissions)
 	}
-	statement := allowing("Link", bucketARN+Quote(path), "s3:GetObject")
+	statement := newAllow("Link", bucketARN+Quote(path), "s3:GetObject")
 	return string(Print(&Document{Version: Text{Value: Version2012}, Statements: []Statement{statement}}))
 }
 

@@ -38,7 +38,7 @@ func ParseStored(src []byte, kind Kind) *Document {
 	instant, document := CutUntil(string(src))
 	d := read(document, kind).doc
 	if instant != "" {
-		d.end(instant)
+		d.setExpiry(instant)
 	}
 	return d
 }
@@ -108,7 +108,7 @@ func (r *reader) checkCharacters(src string) {
 	pos := Position{1, 1}
 	for _, c := range src {
 		if c > 0xff || c < ' ' && c != '\t' && c != '\n' && c != '\r' {
-			what, right := oddCharacter(c)
+			what, right := describeOddCharacter(c)
 			if what == "" {
 				what, right = "the character "+strconv.QuoteRuneToASCII(c), `write characters above U+00FF as \uXXXX`
 			}

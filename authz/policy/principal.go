@@ -13,9 +13,9 @@ func RenamePrincipals(document string, rename func(string) string) string {
 		return document
 	}
 	var found []node
-	for _, statement := range listed(root.under("Statement")) {
-		for _, principal := range append(statement.under("Principal"), statement.under("NotPrincipal")...) {
-			found = append(found, listed(principal.under("AWS"))...)
+	for _, statement := range flattenLists(root.findMembers("Statement")) {
+		for _, principal := range append(statement.findMembers("Principal"), statement.findMembers("NotPrincipal")...) {
+			found = append(found, flattenLists(principal.findMembers("AWS"))...)
 		}
 	}
 	slices.SortFunc(found, func(a, b node) int { return b.from - a.from })
@@ -31,7 +31,7 @@ func RenamePrincipals(document string, rename func(string) string) string {
 var escaper = strings.NewReplacer(`"`, `\"`, `\`, `\\`)
 
 // findMembers returns the members of an object that have the given name.
-func (n node) under(name string) (found []node) {
+func (n node) findMembers(name string) (found []node) {
 	for i := range n.names {
 		if n.names[i].Value == name {
 			found = append(found, n.items[i])
@@ -41,7 +41,7 @@ func (n node) under(name string) (found []node) {
 }
 
 // flattenLists replaces each list by its items. Other nodes are unchanged.
-func listed(nodes []node) (items []node) {
+func flattenLists(nodes []node) (items []node) {
 	for _, n := range nodes {
 		if n.kind == array {
 			items = append(items, n.items...)

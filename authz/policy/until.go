@@ -31,19 +31,19 @@ func CutUntil(source string) (instant, document string) {
 }
 
 // newExpiryCondition returns the condition that the current time is before an instant.
-func before(instant string) Condition {
-	return Condition{Operator: Operator{Comparison: DateLessThan}, Key: Text{Value: CurrentTime.String()}, Values: written(instant)}
+func newExpiryCondition(instant string) Condition {
+	return Condition{Operator: Operator{Comparison: DateLessThan}, Key: Text{Value: CurrentTime.String()}, Values: newTexts(instant)}
 }
 
 // setExpiry adds the condition of [Until] to every Allow.
-func (d *Document) end(instant string) {
+func (d *Document) setExpiry(instant string) {
 	for i := range d.Statements {
 		switch s := &d.Statements[i]; {
 		case s.Effect == Deny:
 		case instant == Ended:
 			s.Unknown = &Error{Statement: i, Sid: s.Sid.Value, Pos: s.Pos, Wrong: "it has expired"}
 		default:
-			s.Conditions = append(s.Conditions, before(instant))
+			s.Conditions = append(s.Conditions, newExpiryCondition(instant))
 		}
 	}
 }

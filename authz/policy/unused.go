@@ -22,7 +22,7 @@ func WithoutUnused(d *Document, used func(action string) bool) (unused []EntryUs
 		if s.Effect == Allow && !s.Actions.Not {
 			var left []Text
 			for _, entry := range s.Actions.List {
-				use, all := useOf(entry.Value, used)
+				use, all := findUse(entry.Value, used)
 				if all {
 					left = append(left, entry)
 					continue
@@ -47,7 +47,7 @@ func WithoutUnused(d *Document, used func(action string) bool) (unused []EntryUs
 
 // findUse returns the used actions of an entry. The result all is true if every action was used, or if the service is
 // unknown.
-func useOf(entry string, used func(action string) bool) (use EntryUse, all bool) {
+func findUse(entry string, used func(action string) bool) (use EntryUse, all bool) {
 	use.Entry = entry
 	service, _, _ := strings.Cut(strings.ToLower(entry), ":")
 	if _, known := knownActions[service]; !known && entry != "*" {

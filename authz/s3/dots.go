@@ -12,7 +12,7 @@ import (
 // path traversal to another folder or bucket: a policy for ann/* also matches ann/../bob. Some of these servers treat a
 // backslash as a slash.
 func Dotted(key string) bool {
-	for segment := range strings.FieldsFuncSeq(key, separates) {
+	for segment := range strings.FieldsFuncSeq(key, isSeparator) {
 		if segment == "." || segment == ".." {
 			return true
 		}
@@ -20,19 +20,19 @@ func Dotted(key string) bool {
 	return false
 }
 
-func separates(r rune) bool { return r == '/' || r == '\\' }
+func isSeparator(r rune) bool { return r == '/' || r == '\\' }
 
 // NeedFiles is for callers whose server may store objects as files. Such a server treats a//b, and perhaps a\b, as a/b, so a
 // request also needs the permissions for the normalized key. A key of only slashes is rejected, because it is the bucket's
 // directory.
 func (r *Result) NeedFiles() error {
-	if !slices.ContainsFunc(r.Needs, func(n Need) bool { return n.Key != fileOf(n.Key) }) {
+	if !slices.ContainsFunc(r.Needs, func(n Need) bool { return n.Key != normalizeKey(n.Key) }) {
 		return nil
 	}
 	needs := make([]Need, 0, 2*len(r.Needs))
 	for _, n := range r.Needs {
 		needs = append(needs, n)
-		if file := fileOf(n.Key); file != n.Key {
+		if file := normalizeKey(n.Key); file != n.Key {
 			if file == "" {
 				return iam.Errorf(InvalidArgument, "the key %q consists only of slashes, which the S3 server could interpret as the bucket", n.Key)
 			}
@@ -50,12 +50,12 @@ func (r *Result) NeedFiles() error {
 }
 
 // normalizeKey returns the key as a file-based server interprets it.
-func fileOf(key string) string {
+func normalizeKey(key string) string {
 	if !strings.Contains(key, "//") && !strings.HasPrefix(key, "/") && !strings.Contains(key, `\`) {
 		return key // the common case
 	}
-	file := strings.Join(strings.FieldsFunc(key, separates), "/")
-	if file != "" && separates(rune(key[len(key)-1])) {
+	file := strings.Join(strings.FieldsFunc(key, isSeparator), "/")
+	if file != "" && isSeparator(rune(key[len(key)-1])) {
 		file += "/"
 	}
 	return file

@@ -11,16 +11,16 @@ import (
 
 // indirectWriteActions are the actions whose documents name buckets to which the server then writes with its own
 // permissions: logs, replicas, inventories, and the results of a query on an archive.
-var elsewhere = map[string]bool{
+var indirectWriteActions = map[string]bool{
 	"s3:PutBucketLogging": true, "s3:PutReplicationConfiguration": true, "s3:PutInventoryConfiguration": true, "s3:PutAnalyticsConfiguration": true,
 	"s3:RestoreObject": true,
 }
 
 // WritesElsewhere reports whether an action can make the server write to buckets that the request body names.
-func WritesElsewhere(action string) bool { return elsewhere[action] }
+func WritesElsewhere(action string) bool { return indirectWriteActions[action] }
 
 // allObjects is every object of every bucket.
-var everywhere = Place{Resource: arnPrefix + "*/*", Bucket: "*", Key: "*"}
+var allObjects = Place{Resource: arnPrefix + "*/*", Bucket: "*", Key: "*"}
 
 // NeedEverywhere is for callers that forward a body without inspecting it. If the body can make the server write to other
 // buckets, and is not known to name none, NeedEverywhere adds the requirement that the caller can write to every bucket.
@@ -34,11 +34,11 @@ func (r *Result) NeedEverywhere() {
 			return
 		}
 	}
-	r.Needs = append(r.Needs, Need{Action: PutObject, Place: &everywhere})
+	r.Needs = append(r.Needs, Need{Action: PutObject, Place: &allObjects})
 }
 
 // bucketElements are the XML elements that contain a bucket name.
-var naming = map[string]bool{"TargetBucket": true, "Bucket": true, "BucketName": true}
+var bucketElements = map[string]bool{"TargetBucket": true, "Bucket": true, "BucketName": true}
 
 // Targets returns the buckets that the document of such an action names. MinIO's own target ARNs are skipped, because only
 // its administrator can define them.
@@ -60,7 +60,7 @@ func Targets(document []byte) (names []string, err error) {
 		case xml.EndElement:
 			name := string(bytes.TrimSpace(open[last]))
 			open = open[:last]
-			if name != "" && naming[t.Name.Local] && !strings.HasPrefix(name, "arn:minio:") {
+			if name != "" && bucketElements[t.Name.Local] && !strings.HasPrefix(name, "arn:minio:") {
 				names = append(names, name[strings.LastIndexByte(name, ':')+1:])
 			}
 		}

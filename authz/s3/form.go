@@ -33,8 +33,8 @@ func (r *Result) readForm(posted *form.Form) error {
 }
 
 func (r *Result) readFormHeader(name, value string) error {
-	if unpacks(name) {
-		return errUnpacks(name)
+	if isAutoExtract(name) {
+		return errAutoExtract(name)
 	}
 	f, exact := headerField(head.Of(name))
 	if f == 0 || name[0] != 'x' {

@@ -139,8 +139,8 @@ func (r *Result) readHeaders(x *head.Index) error {
 // checkOthers refuses what the headers that have no name ask for.
 func checkOthers(x *head.Index) error {
 	for i, f := range x.Fields {
-		if f == 0 && unpacks(x.Headers[i].Name) {
-			return errUnpacks(x.Headers[i].Name)
+		if f == 0 && isAutoExtract(x.Headers[i].Name) {
+			return errAutoExtract(x.Headers[i].Name)
 		}
 	}
 	return nil

@@ -43,8 +43,8 @@ func (r *Result) readOther(name, raw string) error {
 			return r.readMovedHeader(f, exact, name, raw)
 		}
 		if len(name) > 6 && equalFold(name[:6], "x-amz-") {
-			if unpacks(name) {
-				return errUnpacks(name)
+			if isAutoExtract(name) {
+				return errAutoExtract(name)
 			}
 			return nil // of the signature, or a header that is not read
 		}

@@ -21,7 +21,7 @@ func (r *Result) OtherReadings() (mappers []*Mapper) {
 		return nil
 	}
 	for at, c := range []byte(host) {
-		if c == '.' && at >= minBucket && !publicSuffix(host[at+1:]) {
+		if c == '.' && at >= minBucket && !isPublicSuffix(host[at+1:]) {
 			mappers = append(mappers, &Mapper{endpoints: []string{strings.ToLower(host[at+1:])}})
 		}
 	}
@@ -41,7 +41,7 @@ func (r *Result) authority() string {
 }
 
 // isPublicSuffix reports whether name is a public suffix, such as org, which cannot be the domain of an S3 server.
-func publicSuffix(name string) bool {
+func isPublicSuffix(name string) bool {
 	suffix, managed := publicsuffix.PublicSuffix(strings.ToLower(name))
 	return managed && len(suffix) == len(name)
 }

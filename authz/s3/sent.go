@@ -54,7 +54,7 @@ const metadata = "X-Amz-Meta-"
 // could make a server do something that was not authorized. The name is in the canonical form of net/http. A copy source is
 // forwarded only as [Place.CopySource].
 func SendsHeader(name string) bool {
-	return sentHeaders[name] || strings.HasPrefix(name, metadata) && !unpacks(name)
+	return sentHeaders[name] || strings.HasPrefix(name, metadata) && !isAutoExtract(name)
 }
 
 // SendsParameter is like SendsHeader for a query parameter, by its decoded name. Parameters that begin with x-amz- are
@@ -97,7 +97,7 @@ func NamesNewer(target string) bool {
 
 // isAutoExtract reports whether a metadata field makes servers extract an archive into keys that were not authorized, as the
 // fields of AWS Snowball do.
-func unpacks(name string) bool {
+func isAutoExtract(name string) bool {
 	const order = "snowball"
 	for i := 0; i+len(order) <= len(name); i++ {
 		if equalFold(name[i:i+len(order)], order) {
@@ -107,6 +107,6 @@ func unpacks(name string) bool {
 	return false
 }
 
-func errUnpacks(name string) error {
+func errAutoExtract(name string) error {
 	return iam.Errorf(InvalidArgument, "%s makes the server unpack an archive into other objects, which cannot be authorized: upload them one by one", name)
 }

@@ -22,19 +22,19 @@ import (
 const maxUses = 1 << 20
 
 // retentionDays is the retention period of a use, in days.
-const keepDays = 400
+const retentionDays = 400
 
 // Table holds the last use of each action by each user and role. Its methods are safe for concurrent use.
 type Table struct {
-	mu       sync.Mutex
-	since    iam.Day
-	people   iam.Day // first day on which uses by LDAP users were recorded
-	by       map[iam.Ref][]use
-	count    int                    // total number of uses
-	counts   map[iam.AccountID]int  // number of uses per account
-	full     map[iam.AccountID]bool // accounts that lost entries because the table was full
-	sequence uint64
-	actions  map[string]string // interned action names
+	mu        sync.Mutex
+	since     iam.Day
+	ldapSince iam.Day // first day on which uses by LDAP users were recorded
+	by        map[iam.Ref][]use
+	count     int                    // total number of uses
+	counts    map[iam.AccountID]int  // number of uses per account
+	full      map[iam.AccountID]bool // accounts that lost entries because the table was full
+	sequence  uint64
+	actions   map[string]string // interned action names
 }
 
 type use struct {
@@ -46,7 +46,7 @@ type use struct {
 // New returns an empty table whose coverage starts today.
 func New(today iam.Day) *Table {
 	return &Table{
-		since: today, people: today, by: make(map[iam.Ref][]use), actions: make(map[string]string),
+		since: today, ldapSince: today, by: make(map[iam.Ref][]use), actions: make(map[string]string),
 		counts: make(map[iam.AccountID]int), full: make(map[iam.AccountID]bool),
 	}
 }
@@ -136,10 +136,10 @@ func (t *Table) Full(account iam.AccountID) bool {
 }
 
 // LDAPSince returns the first day on which uses by LDAP users were recorded.
-func (t *Table) PeopleSince() iam.Day {
+func (t *Table) LDAPSince() iam.Day {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.people
+	return t.ldapSince
 }
 
 // Sequence returns the sequence number of the table's latest update.
@@ -151,7 +151,7 @@ func (t *Table) Sequence() uint64 {
 
 // UpdatedAfter returns the uses that were updated after a sequence number, oldest first and limited to most, and the
 // sequence number from which to continue.
-func (t *Table) Learned(after uint64, most int) (uses []iam.ActionUse, to uint64) {
+func (t *Table) UpdatedAfter(after uint64, most int) (uses []iam.ActionUse, to uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	type learned struct {
@@ -175,21 +175,21 @@ func (t *Table) Learned(after uint64, most int) (uses []iam.ActionUse, to uint64
 
 // ExtendCoverage extends the table's coverage back to the first days of another table. The value of people is zero for a
 // table from a build that does not record uses by LDAP users.
-func (t *Table) Begin(day, people iam.Day) {
+func (t *Table) ExtendCoverage(day, people iam.Day) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	t.since = min(t.since, day)
 	if people != 0 {
-		t.people = min(t.people, people)
+		t.ldapSince = min(t.ldapSince, people)
 	}
 }
 
 // Encode serializes the table as feed frames, omitting uses older than retentionDays.
 func (t *Table) Encode(today iam.Day) ([]byte, error) {
-	uses, _ := t.Learned(0, maxUses)
-	uses = slices.DeleteFunc(uses, func(u iam.ActionUse) bool { return u.Day+keepDays < today })
+	uses, _ := t.UpdatedAfter(0, maxUses)
+	uses = slices.DeleteFunc(uses, func(u iam.ActionUse) bool { return u.Day+retentionDays < today })
 	since := t.Since()
-	out, err := wire.AppendFrame(nil, wire.ActionsUsed{Since: since, People: t.PeopleSince()})
+	out, err := wire.AppendFrame(nil, wire.ActionsUsed{Since: since, People: t.LDAPSince()})
 	for part := range slices.Chunk(uses, wire.MaxUses) {
 		if err == nil {
 			out, err = wire.AppendFrame(out, wire.ActionsUsed{Since: since, Uses: part})
@@ -201,7 +201,7 @@ func (t *Table) Encode(today iam.Day) ([]byte, error) {
 // Decode parses the output of Encode.
 func Decode(b []byte, today iam.Day) (*Table, error) {
 	t := New(today)
-	t.people = today + 1 // the first full day after an upgrade, unless the file has an earlier day
+	t.ldapSince = today + 1 // the first full day after an upgrade, unless the file has an earlier day
 	in := wire.NewFrameReader(bytes.NewReader(b))
 	for {
 		frame, err := in.Read()
@@ -215,7 +215,7 @@ func Decode(b []byte, today iam.Day) (*Table, error) {
 		if !ok {
 			return nil, fmt.Errorf("activity: unexpected frame %T; expected used actions", frame)
 		}
-		t.Begin(part.Since, part.People)
+		t.ExtendCoverage(part.Since, part.People)
 		t.Add(part.Uses, today)
 	}
 }

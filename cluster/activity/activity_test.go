@@ -26,31 +26,31 @@ func TestTheLastDayCounts(t *testing.T) {
 	// another node gets what is new to it, in parts
 	other, after := New(today), uint64(0)
 	for range 2 {
-		uses, to := table.Learned(after, 1)
+		uses, to := table.UpdatedAfter(after, 1)
 		if len(uses) != 1 {
 			t.Fatalf("%d uses behind %d, want 1", len(uses), after)
 		}
 		other.Add(uses, today)
 		after = to
 	}
-	if uses, to := table.Learned(after, 1); len(uses) != 0 || to != after || !maps.Equal(other.Of(of), want) {
+	if uses, to := table.UpdatedAfter(after, 1); len(uses) != 0 || to != after || !maps.Equal(other.Of(of), want) {
 		t.Errorf("behind the last: %v; the other has %v", uses, other.Of(of))
 	}
 
 	// a file keeps it, and forgets what was long ago
-	table.Begin(90, 0)
+	table.ExtendCoverage(90, 0)
 	table.Add([]iam.ActionUse{alice("s3:DeleteObject", 1)}, today)
-	content, err := table.Encode(today + keepDays)
+	content, err := table.Encode(today + retentionDays)
 	if err != nil {
 		t.Fatal(err)
 	}
-	read, err := Decode(content, today+keepDays)
+	read, err := Decode(content, today+retentionDays)
 	if err != nil {
 		t.Fatal(err)
 	}
 	delete(want, "s3:GetObject")
-	if read.PeopleSince() != today {
-		t.Errorf("uses by people of directories are known since %d, want %d", read.PeopleSince(), today)
+	if read.LDAPSince() != today {
+		t.Errorf("uses by people of directories are known since %d, want %d", read.LDAPSince(), today)
 	}
 	if since := read.Since(); since != 90 || !maps.Equal(read.Of(of), want) {
 		t.Errorf("since %d, %v; want 90, %v", since, read.Of(of), want)
@@ -65,14 +65,14 @@ func TestAFileOfAnOlderBuildSaysNothingOfPeople(t *testing.T) {
 		t.Fatal(err)
 	}
 	table, err := Decode(content, 100)
-	if err != nil || table.PeopleSince() != 101 {
-		t.Fatalf("since %d, %v", table.PeopleSince(), err)
+	if err != nil || table.LDAPSince() != 101 {
+		t.Fatalf("since %d, %v", table.LDAPSince(), err)
 	}
-	if table.Begin(80, 0); table.PeopleSince() != 101 {
-		t.Errorf("a node of that build moved the day to %d", table.PeopleSince())
+	if table.ExtendCoverage(80, 0); table.LDAPSince() != 101 {
+		t.Errorf("a node of that build moved the day to %d", table.LDAPSince())
 	}
-	if table.Begin(80, 95); table.PeopleSince() != 95 {
-		t.Errorf("since %d, but another node knows since 95", table.PeopleSince())
+	if table.ExtendCoverage(80, 95); table.LDAPSince() != 95 {
+		t.Errorf("since %d, but another node knows since 95", table.LDAPSince())
 	}
 }
 

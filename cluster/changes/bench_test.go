@@ -12,7 +12,7 @@ import (
 
 // BenchmarkRemember measures what the history adds to a write: a policy is attached to a user, by a call with a usual audit record.
 func BenchmarkRemember(b *testing.B) {
-	l := New(b.TempDir(), Keep{})
+	l := New(b.TempDir(), Retention{})
 	if err := l.Open(); err != nil {
 		b.Fatal(err)
 	}
@@ -29,13 +29,13 @@ func BenchmarkRemember(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		e.Index++
-		w.Remember([]fsm.Applied{{Prev: e.Index - 1, Index: e.Index, History: []iam.HistoryEntry{e}}})
+		w.Record([]fsm.Applied{{Prev: e.Index - 1, Index: e.Index, History: []iam.HistoryEntry{e}}})
 	}
 	size := int64(0)
-	for _, f := range l.files {
+	for _, f := range l.segments {
 		size += f.size
 	}
-	if w.fails || size == 0 {
+	if w.lastWriteFailed || size == 0 {
 		b.Fatal("nothing was written")
 	}
 	b.ReportMetric(float64(size)/float64(b.N), "disk-B/op")

@@ -15,7 +15,7 @@ import (
 // A request names an account and the digest of a string that its caller may have chosen: a user name can look like an account
 // ID. A digest therefore matches only users, credentials and callers of that account. Account records match only a request for the
 // whole account, and limits match only through the record of their user.
-type wishes struct {
+type erasures struct {
 	before map[iam.Forgotten]iam.Index
 	limits map[string]iam.Index // likewise, by the folded names of limits
 
@@ -30,22 +30,22 @@ type createdKey struct {
 }
 
 // isErasure reports whether an entry contains an erasure request.
-func isWish(e iam.HistoryEntry) bool {
+func isErasure(e iam.HistoryEntry) bool {
 	return slices.ContainsFunc(e.Changed, func(c iam.Changed) bool { _, is := c.Forgets(); return is })
 }
 
 // Forget applies the erasure requests in the log; see [iam.Forget]. It does nothing if none has arrived since the last call.
 func (l *Log) Forget() error {
-	if !l.wished.Swap(false) {
+	if !l.erasurePending.Swap(false) {
 		return nil
 	}
-	all := wishes{
+	all := erasures{
 		before: map[iam.Forgotten]iam.Index{}, limits: map[string]iam.Index{},
 		unclear: map[iam.Ref][]createdKey{}, namesakes: map[createdKey]bool{},
 	}
 	for e, err := range l.Backward(^iam.Index(0)) {
 		if err != nil {
-			l.wished.Store(true)
+			l.erasurePending.Store(true)
 			return fmt.Errorf("forget: %w", err)
 		}
 		all.collect(&e)
@@ -53,21 +53,21 @@ func (l *Log) Forget() error {
 	if len(all.before) == 0 {
 		return nil
 	}
-	if err := l.Rewrite(all.fulfil); err != nil {
-		l.wished.Store(true)
+	if err := l.Rewrite(all.applyTo); err != nil {
+		l.erasurePending.Store(true)
 		return err
 	}
 	return nil
 }
 
 // collect records an entry's erasure requests, and the owners that it reveals for newer requests. Entries are passed newest first.
-func (w wishes) collect(e *iam.HistoryEntry) {
+func (w erasures) collect(e *iam.HistoryEntry) {
 	for i := range e.Changed {
 		r := &e.Changed[i]
 		if g, is := r.Forgets(); is && w.before[g] == 0 { // the newest counts
 			w.before[g] = e.Index
 		}
-		if k := r.Is.AccessKey; k != nil && r.Was.Delete != nil && k.Owner.Kind == iam.KindUser && w.have(k.Owner.Account, string(k.ID), e.Index) {
+		if k := r.Is.AccessKey; k != nil && r.Was.Delete != nil && k.Owner.Kind == iam.KindUser && w.matchesText(k.Owner.Account, string(k.ID), e.Index) {
 			owner := iam.Ref{Account: k.Owner.Account, Name: iam.Fold(k.Owner.Name)}
 			w.unclear[owner] = append(w.unclear[owner], createdKey{e.Index, k.ID})
 		}
@@ -78,7 +78,7 @@ func (w wishes) collect(e *iam.HistoryEntry) {
 		if u == nil {
 			continue
 		}
-		until, owner := w.until(u.Account, string(u.ID)), iam.Ref{Account: u.Account, Name: iam.Fold(u.Name)}
+		until, owner := w.erasedBefore(u.Account, string(u.ID)), iam.Ref{Account: u.Account, Name: iam.Fold(u.Name)}
 		if name := iam.Fold(u.LimitsName()); e.Index < until {
 			w.limits[name] = max(w.limits[name], until)
 		} else if r.Is.User != nil {
@@ -91,7 +91,7 @@ func (w wishes) collect(e *iam.HistoryEntry) {
 }
 
 // applyTo removes erased records and names from an entry. It also removes the call's details, which may name the erased subject.
-func (w wishes) fulfil(e *iam.HistoryEntry) (changed bool) {
+func (w erasures) applyTo(e *iam.HistoryEntry) (changed bool) {
 	var left []iam.Changed
 	for _, r := range e.Changed {
 		if _, is := r.Forgets(); is {
@@ -99,7 +99,7 @@ func (w wishes) fulfil(e *iam.HistoryEntry) (changed bool) {
 			continue
 		}
 		// A bucket that moved between accounts stays in the history of the account that is not erased.
-		was, is := w.haveRecord(&r.Was, r.Owner, e.Index), w.haveRecord(&r.Is, r.Owner, e.Index)
+		was, is := w.matchesRecord(&r.Was, r.Owner, e.Index), w.matchesRecord(&r.Is, r.Owner, e.Index)
 		moved := r.Was.Bucket != nil && r.Is.Bucket != nil && was != is
 		switch {
 		case moved && was:
@@ -114,42 +114,42 @@ func (w wishes) fulfil(e *iam.HistoryEntry) (changed bool) {
 	if changed {
 		e.Changed, e.Call = left, nil
 	}
-	if e.Actor != iam.Somebody && w.have(e.Actor.Account(), string(e.Actor), e.Index) {
+	if e.Actor != iam.Somebody && w.matchesText(e.Actor.Account(), string(e.Actor), e.Index) {
 		e.Actor, e.Call, changed = iam.Somebody, nil, true
 	}
 	return changed
 }
 
 // matchesRecord reports whether one side of a changed record must be erased. The owner comes from [iam.Changed].
-func (w wishes) haveRecord(r *iam.Change, owner iam.UniqueID, at iam.Index) bool {
+func (w erasures) matchesRecord(r *iam.Change, owner iam.UniqueID, at iam.Index) bool {
 	table, _, name := state.KeyOf(*r)
 	account := state.AccountOf(r)
 	switch {
 	case table == iam.TableAccounts, table == iam.TableControls:
-		return w.have(iam.AccountID(name), "", at)
+		return w.matchesText(iam.AccountID(name), "", at)
 	case table == iam.TableLimits:
 		id, ofAccount := strings.CutPrefix(name, iam.LimitsOfAccount(""))
-		return at < w.limits[name] || ofAccount && w.have(iam.AccountID(id), "", at)
+		return at < w.limits[name] || ofAccount && w.matchesText(iam.AccountID(id), "", at)
 	case account == "":
 		return false
 	case r.User != nil:
-		return w.have(account, string(r.User.ID), at)
+		return w.matchesText(account, string(r.User.ID), at)
 	case r.AccessKey == nil && r.ServiceAccount == nil:
 	case owner == "":
-		return w.have(account, name, at) && !w.namesakes[createdKey{at, iam.AccessKeyID(name)}]
-	case strings.Contains(string(owner), ":") && w.have(account, name, at): // the id of an SSO user changes with a sign-in
+		return w.matchesText(account, name, at) && !w.namesakes[createdKey{at, iam.AccessKeyID(name)}]
+	case strings.Contains(string(owner), ":") && w.matchesText(account, name, at): // the id of an SSO user changes with a sign-in
 		return true
 	}
-	return w.have(account, string(owner), at)
+	return w.matchesText(account, string(owner), at)
 }
 
 // matchesText reports whether an account's string must be erased from an entry. An empty string matches only the whole account.
-func (w wishes) have(account iam.AccountID, text string, at iam.Index) bool {
-	return at < w.until(account, text)
+func (w erasures) matchesText(account iam.AccountID, text string, at iam.Index) bool {
+	return at < w.erasedBefore(account, text)
 }
 
 // erasedBefore returns the index before which an account's string must be erased.
-func (w wishes) until(account iam.AccountID, text string) iam.Index {
+func (w erasures) erasedBefore(account iam.AccountID, text string) iam.Index {
 	whole := w.before[iam.Forgotten{Account: account}]
 	if text == "" || len(w.before) == 0 {
 		return whole

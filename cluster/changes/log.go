@@ -22,54 +22,54 @@ import (
 )
 
 // Retention limits the age of entries and the total size of all files, in bytes. A zero field means no limit.
-type Keep struct {
+type Retention struct {
 	Age  time.Duration
 	Size int64
 }
 
 const (
 	// maxSegmentSize is the size in bytes at which a new segment starts. Reading one entry reads its whole segment.
-	fileSize = 1 << 20
+	maxSegmentSize = 1 << 20
 	// maxSegmentAge is how long entries are appended to one segment, so that old entries can expire.
-	fileTime = 24 * time.Hour
+	maxSegmentAge = 24 * time.Hour
 )
 
 // Log is the history of a node. Its methods are safe for concurrent use.
 type Log struct {
-	dir  string
-	keep Keep
-	now  func() time.Time
+	dir       string
+	retention Retention
+	now       func() time.Time
 
-	mu    sync.Mutex
-	files []file // oldest first
-	place iam.Index
-	out   *os.File // the newest segment; nil if there is none or it is not open yet
-	dirty bool     // data was written since the last Sync
-	spare []byte   // buffer reused by Append
-	added usage    // also reused by Append
-	edits int      // number of times that stored entries were replaced or truncated
+	mu        sync.Mutex
+	segments  []segment // oldest first
+	lastIndex iam.Index
+	out       *os.File // the newest segment; nil if there is none or it is not open yet
+	dirty     bool     // data was written since the last Sync
+	buf       []byte   // buffer reused by Append
+	added     usage    // also reused by Append
+	edits     int      // number of times that stored entries were replaced or truncated
 
 	trimmed map[iam.AccountID]Trim // replaced, never modified
 
-	wished atomic.Bool // the log may contain an erasure request that has not been applied
+	erasurePending atomic.Bool // the log may contain an erasure request that has not been applied
 }
 
 // segment is a file with the entries after prevIndex, up to the next segment's prevIndex. The newest segment may end with a
 // checkpoint: an entry without records that holds the log's last index. The next entry overwrites the checkpoint.
-type file struct {
-	behind iam.Index
-	size   int64     // of the entries
-	first  time.Time // when the first and the last entry were proposed
-	last   time.Time
-	usage  usage // nil: not measured yet
+type segment struct {
+	prevIndex iam.Index
+	size      int64     // of the entries
+	first     time.Time // when the first and the last entry were proposed
+	last      time.Time
+	usage     usage // nil: not measured yet
 }
 
 // New returns a log for a directory. Call [Log.Open] before using it.
-func New(dir string, keep Keep) *Log {
-	return &Log{dir: dir, keep: keep, now: time.Now, added: usage{}}
+func New(dir string, keep Retention) *Log {
+	return &Log{dir: dir, retention: keep, now: time.Now, added: usage{}}
 }
 
-func (l *Log) name(behind iam.Index) string {
+func (l *Log) segmentPath(behind iam.Index) string {
 	return filepath.Join(l.dir, fmt.Sprintf("changes-%016d", behind))
 }
 
@@ -85,34 +85,34 @@ func (l *Log) Open() error {
 		return fmt.Errorf("history: %w", err)
 	}
 	slices.Sort(names)
-	l.files, l.place = nil, 0
-	l.wished.Store(len(names) > 0)
+	l.segments, l.lastIndex = nil, 0
+	l.erasurePending.Store(len(names) > 0)
 	for _, name := range names {
-		var f file
+		var f segment
 		info, err := os.Stat(name)
 		if err != nil {
 			return fmt.Errorf("history: %w", err)
 		}
-		if _, err := fmt.Sscanf(filepath.Base(name), "changes-%d", &f.behind); err != nil || name != l.name(f.behind) {
+		if _, err := fmt.Sscanf(filepath.Base(name), "changes-%d", &f.prevIndex); err != nil || name != l.segmentPath(f.prevIndex) {
 			continue
 		}
 		f.size, f.first, f.last = info.Size(), info.ModTime(), info.ModTime()
-		l.files = append(l.files, f)
+		l.segments = append(l.segments, f)
 	}
-	return errors.Join(l.mend(), l.loadTrimmed())
+	return errors.Join(l.recoverTail(), l.loadTrimmed())
 }
 
 // recoverTail finds the last complete entry of the newest segment.
-func (l *Log) mend() error {
-	if len(l.files) == 0 {
+func (l *Log) recoverTail() error {
+	if len(l.segments) == 0 {
 		return nil
 	}
-	f := &l.files[len(l.files)-1]
-	b, err := os.ReadFile(l.name(f.behind))
+	f := &l.segments[len(l.segments)-1]
+	b, err := os.ReadFile(l.segmentPath(f.prevIndex))
 	if err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
-	l.place, f.size = f.behind, 0
+	l.lastIndex, f.size = f.prevIndex, 0
 	for rest := b; len(rest) > 0; {
 		e, next, err := wire.DecodeHistory(rest)
 		if err != nil {
@@ -121,7 +121,7 @@ func (l *Log) mend() error {
 		if f.size == 0 {
 			f.first = e.Time.Go()
 		}
-		if l.place = e.Index; len(e.Changed) > 0 {
+		if l.lastIndex = e.Index; len(e.Changed) > 0 {
 			f.size, f.last = int64(len(b)-len(next)), e.Time.Go()
 		}
 		rest = next
@@ -133,30 +133,30 @@ func (l *Log) mend() error {
 func (l *Log) Reach() (behind, to iam.Index) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.reach()
+	return l.rangeLocked()
 }
 
-func (l *Log) reach() (behind, to iam.Index) {
-	if len(l.files) == 0 { // nothing was changed so far
-		return 0, l.place
+func (l *Log) rangeLocked() (behind, to iam.Index) {
+	if len(l.segments) == 0 { // nothing was changed so far
+		return 0, l.lastIndex
 	}
-	return l.files[0].behind, l.place
+	return l.segments[0].prevIndex, l.lastIndex
 }
 
 // Append adds the changes after the index behind, up to the index to. It skips entries that the log already has, and all entries
 // if they would follow a gap. After an error the entries are missing, which leaves a gap.
-func (l *Log) Put(behind, to iam.Index, entries []iam.HistoryEntry) error {
+func (l *Log) Append(behind, to iam.Index, entries []iam.HistoryEntry) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if behind > l.place || to <= l.place {
+	if behind > l.lastIndex || to <= l.lastIndex {
 		return nil
 	}
-	b := l.spare[:0]
+	b := l.buf[:0]
 	var err error
 	var first, last iam.Time
 	clear(l.added)
 	for _, e := range entries {
-		if e.Index <= l.place || len(e.Changed) == 0 {
+		if e.Index <= l.lastIndex || len(e.Changed) == 0 {
 			continue
 		}
 		if b, err = l.added.appendEntry(b, &e); err != nil {
@@ -166,30 +166,30 @@ func (l *Log) Put(behind, to iam.Index, entries []iam.HistoryEntry) error {
 			first = e.Time
 		}
 	}
-	if cap(b) <= fileSize {
-		l.spare = b
+	if cap(b) <= maxSegmentSize {
+		l.buf = b
 	}
 	if len(b) > 0 {
 		if err := l.write(b, first.Go(), last.Go()); err != nil {
 			return err
 		}
-		l.files[len(l.files)-1].usage.add(l.added)
+		l.segments[len(l.segments)-1].usage.add(l.added)
 	}
-	l.place = to
-	if slices.ContainsFunc(entries, isWish) {
-		l.wished.Store(true)
+	l.lastIndex = to
+	if slices.ContainsFunc(entries, isErasure) {
+		l.erasurePending.Store(true)
 	}
 	return nil
 }
 
 // write appends complete entries to the newest segment, or to a new one.
 func (l *Log) write(b []byte, first, last time.Time) error {
-	if n := len(l.files); n == 0 || l.files[n-1].size >= fileSize || first.Sub(l.files[n-1].first) > fileTime && l.files[n-1].size > 0 {
-		if err := l.begin(); err != nil {
+	if n := len(l.segments); n == 0 || l.segments[n-1].size >= maxSegmentSize || first.Sub(l.segments[n-1].first) > maxSegmentAge && l.segments[n-1].size > 0 {
+		if err := l.rotate(); err != nil {
 			return err
 		}
 	}
-	f := &l.files[len(l.files)-1]
+	f := &l.segments[len(l.segments)-1]
 	if err := l.reopen(f); err != nil {
 		return err
 	}
@@ -204,9 +204,9 @@ func (l *Log) write(b []byte, first, last time.Time) error {
 }
 
 // reopen opens the newest segment for writing, if necessary.
-func (l *Log) reopen(newest *file) (err error) {
+func (l *Log) reopen(newest *segment) (err error) {
 	if l.out == nil {
-		if l.out, err = os.OpenFile(l.name(newest.behind), os.O_WRONLY, 0o600); err != nil {
+		if l.out, err = os.OpenFile(l.segmentPath(newest.prevIndex), os.O_WRONLY, 0o600); err != nil {
 			return fmt.Errorf("history: %w", err)
 		}
 	}
@@ -214,22 +214,22 @@ func (l *Log) reopen(newest *file) (err error) {
 }
 
 // rotate starts a segment after the last entry. The first segment of a log starts at index zero.
-func (l *Log) begin() error {
-	if len(l.files) == 0 {
-		return l.beginAt(0)
+func (l *Log) rotate() error {
+	if len(l.segments) == 0 {
+		return l.rotateAt(0)
 	}
-	return l.beginAt(l.place)
+	return l.rotateAt(l.lastIndex)
 }
 
-func (l *Log) beginAt(behind iam.Index) error {
+func (l *Log) rotateAt(behind iam.Index) error {
 	if err := l.close(); err != nil {
 		return err
 	}
-	out, err := os.OpenFile(l.name(behind), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
+	out, err := os.OpenFile(l.segmentPath(behind), os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
 	if err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
-	l.out, l.files = out, append(l.files, file{behind: behind, first: l.now(), last: l.now(), usage: usage{}})
+	l.out, l.segments = out, append(l.segments, segment{prevIndex: behind, first: l.now(), last: l.now(), usage: usage{}})
 	return l.prune()
 }
 
@@ -238,8 +238,8 @@ func (l *Log) close() error {
 	if l.out == nil {
 		return nil
 	}
-	f := l.files[len(l.files)-1]
-	err := errors.Join(l.out.Sync(), l.out.Close(), os.Chtimes(l.name(f.behind), f.last, f.last))
+	f := l.segments[len(l.segments)-1]
+	err := errors.Join(l.out.Sync(), l.out.Close(), os.Chtimes(l.segmentPath(f.prevIndex), f.last, f.last))
 	if l.out = nil; err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
@@ -249,9 +249,9 @@ func (l *Log) close() error {
 // prune removes the oldest files while they have expired, or hold only entries that exceed the shares of their accounts. The
 // newest file stays.
 func (l *Log) prune() error {
-	for len(l.files) > 1 {
-		f := l.files[0]
-		if expired := l.keep.Age > 0 && l.now().Sub(f.last) > l.keep.Age; !expired && !l.excess().covers(f.usage) {
+	for len(l.segments) > 1 {
+		f := l.segments[0]
+		if expired := l.retention.Age > 0 && l.now().Sub(f.last) > l.retention.Age; !expired && !l.excess().covers(f.usage) {
 			return nil
 		}
 		if err := l.remove(0); err != nil {
@@ -269,8 +269,8 @@ func (l *Log) Sync() error {
 func (l *Log) flush() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if n := len(l.files); n > 0 && l.keep.Age > 0 && l.files[n-1].size > 0 && l.now().Sub(l.files[n-1].last) > l.keep.Age {
-		if err := l.begin(); err != nil {
+	if n := len(l.segments); n > 0 && l.retention.Age > 0 && l.segments[n-1].size > 0 && l.now().Sub(l.segments[n-1].last) > l.retention.Age {
+		if err := l.rotate(); err != nil {
 			return err
 		}
 	}
@@ -284,32 +284,32 @@ func (l *Log) flush() error {
 }
 
 // Checkpoint persists the log's last index. It is called before the Raft log is compacted.
-func (l *Log) Mark() error {
+func (l *Log) Checkpoint() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.mark()
+	return l.checkpointLocked()
 }
 
 // checkpointEntry encodes an entry without records that holds the log's last index.
-func (l *Log) end() ([]byte, error) {
-	mark, err := wire.AppendHistory(nil, iam.HistoryEntry{Index: l.place, Time: iam.At(l.now())})
+func (l *Log) checkpointEntry() ([]byte, error) {
+	mark, err := wire.AppendHistory(nil, iam.HistoryEntry{Index: l.lastIndex, Time: iam.At(l.now())})
 	if err != nil {
 		return nil, fmt.Errorf("history: %w", err)
 	}
 	return mark, nil
 }
 
-func (l *Log) mark() error {
-	mark, err := l.end()
+func (l *Log) checkpointLocked() error {
+	mark, err := l.checkpointEntry()
 	if err != nil {
 		return err
 	}
-	if len(l.files) == 0 {
-		if err := l.begin(); err != nil {
+	if len(l.segments) == 0 {
+		if err := l.rotate(); err != nil {
 			return err
 		}
 	}
-	f := &l.files[len(l.files)-1]
+	f := &l.segments[len(l.segments)-1]
 	if err := l.reopen(f); err != nil {
 		return err
 	}
@@ -330,31 +330,31 @@ func (l *Log) Close() error {
 	if l.out == nil {
 		return nil
 	}
-	return errors.Join(l.mark(), l.close())
+	return errors.Join(l.checkpointLocked(), l.close())
 }
 
 // TruncateAfter removes the entries after an index, because the Raft log is about to replay them or has lost them.
-func (l *Log) Rewind(to iam.Index) error {
+func (l *Log) TruncateAfter(to iam.Index) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if l.place <= to {
+	if l.lastIndex <= to {
 		return nil
 	}
 	l.edits++
 	if err := errors.Join(l.close(), l.rewindTrimmed(to)); err != nil {
 		return err
 	}
-	for n := len(l.files) - 1; n >= 0 && l.files[n].behind >= to; n-- {
+	for n := len(l.segments) - 1; n >= 0 && l.segments[n].prevIndex >= to; n-- {
 		if err := l.remove(n); err != nil {
 			return err
 		}
 	}
-	l.place = to
-	if len(l.files) == 0 {
-		return l.beginAt(to)
+	l.lastIndex = to
+	if len(l.segments) == 0 {
+		return l.rotateAt(to)
 	}
-	f := &l.files[len(l.files)-1]
-	b, err := os.ReadFile(l.name(f.behind))
+	f := &l.segments[len(l.segments)-1]
+	b, err := os.ReadFile(l.segmentPath(f.prevIndex))
 	if err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
@@ -369,37 +369,37 @@ func (l *Log) Rewind(to iam.Index) error {
 		}
 		rest = next
 	}
-	if f.size, f.usage = size, nil; os.Truncate(l.name(f.behind), size) != nil {
-		return fmt.Errorf("history: cannot truncate %s", l.name(f.behind))
+	if f.size, f.usage = size, nil; os.Truncate(l.segmentPath(f.prevIndex), size) != nil {
+		return fmt.Errorf("history: cannot truncate %s", l.segmentPath(f.prevIndex))
 	}
 	return nil
 }
 
 func (l *Log) remove(n int) error {
-	if err := os.Remove(l.name(l.files[n].behind)); err != nil && !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Remove(l.segmentPath(l.segments[n].prevIndex)); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return fmt.Errorf("history: %w", err)
 	}
-	l.files = slices.Delete(l.files, n, n+1)
+	l.segments = slices.Delete(l.segments, n, n+1)
 	return nil
 }
 
 // Reset discards all entries and restarts the log after an index. It is used when no node has the entries in between.
-func (l *Log) Begin(behind iam.Index) error {
+func (l *Log) Reset(behind iam.Index) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	return l.beginBehind(behind)
+	return l.resetLocked(behind)
 }
 
-func (l *Log) beginBehind(index iam.Index) error {
+func (l *Log) resetLocked(index iam.Index) error {
 	l.edits++
 	if err := errors.Join(l.close(), l.saveTrimmed(nil)); err != nil {
 		return err
 	}
-	for len(l.files) > 0 {
+	for len(l.segments) > 0 {
 		if err := l.remove(0); err != nil {
 			return err
 		}
 	}
-	l.place = index
-	return l.beginAt(index)
+	l.lastIndex = index
+	return l.rotateAt(index)
 }

@@ -18,7 +18,7 @@ const day = 24 * time.Hour
 // clock is the time of a test.
 type clock struct{ now time.Time }
 
-func open(t *testing.T, dir string, keep Keep, c *clock) *Log {
+func open(t *testing.T, dir string, keep Retention, c *clock) *Log {
 	t.Helper()
 	l := New(dir, keep)
 	l.now = func() time.Time { return c.now }
@@ -39,7 +39,7 @@ func entry(index iam.Index, at time.Time, size int) iam.HistoryEntry {
 func put(t *testing.T, l *Log, from, to iam.Index, at time.Time) {
 	t.Helper()
 	for i := from; i <= to; i++ {
-		if err := l.Put(i-1, i, []iam.HistoryEntry{entry(i, at, 100)}); err != nil {
+		if err := l.Append(i-1, i, []iam.HistoryEntry{entry(i, at, 100)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -67,12 +67,12 @@ func wantIndexes(t *testing.T, l *Log, from, to iam.Index) {
 
 func TestTheLogGoesOnAfterACrash(t *testing.T) {
 	dir, c := t.TempDir(), &clock{time.Now()}
-	l := open(t, dir, Keep{}, c)
+	l := open(t, dir, Retention{}, c)
 	put(t, l, 1, 5, c.now)
-	if err := l.Put(5, 9, nil); err != nil { // nothing that the history keeps
+	if err := l.Append(5, 9, nil); err != nil { // nothing that the history keeps
 		t.Fatal(err)
 	}
-	if err := l.Mark(); err != nil {
+	if err := l.Checkpoint(); err != nil {
 		t.Fatal(err)
 	}
 	names, _ := filepath.Glob(filepath.Join(dir, "changes-*"))
@@ -82,7 +82,7 @@ func TestTheLogGoesOnAfterACrash(t *testing.T) {
 	}
 	f.WriteString("half an ent")
 	f.Close()
-	l = open(t, dir, Keep{}, c)
+	l = open(t, dir, Retention{}, c)
 	if _, to := l.Reach(); to != 9 {
 		t.Errorf("the log reaches to %d, not 9", to)
 	}
@@ -90,7 +90,7 @@ func TestTheLogGoesOnAfterACrash(t *testing.T) {
 	if got := indexes(t, l); !slices.Equal(got, []iam.Index{1, 2, 3, 4, 5, 10, 11, 12}) {
 		t.Errorf("the log has %v", got)
 	}
-	if err := l.Rewind(4); err != nil {
+	if err := l.TruncateAfter(4); err != nil {
 		t.Fatal(err)
 	}
 	wantIndexes(t, l, 1, 4)
@@ -98,12 +98,12 @@ func TestTheLogGoesOnAfterACrash(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	wantIndexes(t, open(t, dir, Keep{}, c), 1, 6)
+	wantIndexes(t, open(t, dir, Retention{}, c), 1, 6)
 }
 
 func TestOldChangesGo(t *testing.T) {
 	c := &clock{time.Now()}
-	l := open(t, t.TempDir(), Keep{Age: 30 * day}, c)
+	l := open(t, t.TempDir(), Retention{Age: 30 * day}, c)
 	for i := range iam.Index(60) {
 		put(t, l, i+1, i+1, c.now)
 		c.now = c.now.Add(day)
@@ -128,9 +128,9 @@ func TestOldChangesGo(t *testing.T) {
 
 func TestTheLogHasABound(t *testing.T) {
 	c := &clock{time.Now()}
-	l := open(t, t.TempDir(), Keep{Size: 4 << 20}, c)
+	l := open(t, t.TempDir(), Retention{Size: 4 << 20}, c)
 	for i := range iam.Index(100) {
-		if err := l.Put(i, i+1, []iam.HistoryEntry{entry(i+1, c.now, 100<<10)}); err != nil {
+		if err := l.Append(i, i+1, []iam.HistoryEntry{entry(i+1, c.now, 100<<10)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -151,9 +151,9 @@ func TestTheLogHasABound(t *testing.T) {
 // TestANodeTakesWhatOthersHave copies a log to nodes that have nothing, a part, and a part before a gap.
 func TestANodeTakesWhatOthersHave(t *testing.T) {
 	c := &clock{time.Now()}
-	whole, late := open(t, t.TempDir(), Keep{}, c), open(t, t.TempDir(), Keep{}, c)
+	whole, late := open(t, t.TempDir(), Retention{}, c), open(t, t.TempDir(), Retention{}, c)
 	for i := range iam.Index(40) {
-		if err := whole.Put(i, i+1, []iam.HistoryEntry{entry(i+1, c.now, 100<<10)}); err != nil {
+		if err := whole.Append(i, i+1, []iam.HistoryEntry{entry(i+1, c.now, 100<<10)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -168,38 +168,38 @@ func TestANodeTakesWhatOthersHave(t *testing.T) {
 			if part.To <= has {
 				return
 			}
-			if err := to.Take(part); err != nil {
+			if err := to.Ingest(part); err != nil {
 				t.Fatal(err)
 			}
 		}
 	}
-	empty, some := open(t, t.TempDir(), Keep{}, c), open(t, t.TempDir(), Keep{}, c)
+	empty, some := open(t, t.TempDir(), Retention{}, c), open(t, t.TempDir(), Retention{}, c)
 	put(t, some, 1, 7, c.now)
-	if err := some.Put(20, 21, []iam.HistoryEntry{entry(21, c.now, 1)}); err != nil { // behind a gap
+	if err := some.Append(20, 21, []iam.HistoryEntry{entry(21, c.now, 1)}); err != nil { // behind a gap
 		t.Fatal(err)
 	}
 	copyTo(whole, empty)
 	copyTo(whole, some)
 	wantIndexes(t, empty, 1, 40)
 	wantIndexes(t, some, 1, 40)
-	if err := late.Begin(30); err != nil {
+	if err := late.Reset(30); err != nil {
 		t.Fatal(err)
 	}
 	put(t, late, 31, 35, c.now)
-	few := open(t, t.TempDir(), Keep{}, c)
+	few := open(t, t.TempDir(), Retention{}, c)
 	put(t, few, 1, 7, c.now)
 	copyTo(late, few)
 	wantIndexes(t, few, 31, 35)
-	if err := few.Take(Part{Behind: 35, To: 36, Entries: []byte("no entry")}); err == nil {
+	if err := few.Ingest(Part{Behind: 35, To: 36, Entries: []byte("no entry")}); err == nil {
 		t.Error("damaged bytes of another node are taken")
 	}
 }
 
 func TestEntriesAreEditedWhileTheLogGoesOn(t *testing.T) {
 	dir, c := t.TempDir(), &clock{time.Now()}
-	l := open(t, dir, Keep{}, c)
+	l := open(t, dir, Retention{}, c)
 	for i := range iam.Index(30) {
-		if err := l.Put(i, i+1, []iam.HistoryEntry{entry(i+1, c.now, 100<<10)}); err != nil {
+		if err := l.Append(i, i+1, []iam.HistoryEntry{entry(i+1, c.now, 100<<10)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -213,7 +213,7 @@ func TestEntriesAreEditedWhileTheLogGoesOn(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	l = open(t, dir, Keep{}, c)
+	l = open(t, dir, Retention{}, c)
 	wantIndexes(t, l, 1, 33)
 	for e := range l.Backward(31) {
 		if e.Changed[0].Is.Bucket.Policy != "short" {
@@ -224,7 +224,7 @@ func TestEntriesAreEditedWhileTheLogGoesOn(t *testing.T) {
 
 // BenchmarkPut writes what one call has changed of a user: its time, and the bytes that it takes on the disk.
 func BenchmarkPut(b *testing.B) {
-	l := New(b.TempDir(), Keep{})
+	l := New(b.TempDir(), Retention{})
 	if err := l.Open(); err != nil {
 		b.Fatal(err)
 	}
@@ -238,12 +238,12 @@ func BenchmarkPut(b *testing.B) {
 	}
 	for b.Loop() {
 		e.Index++
-		if err := l.Put(e.Index-1, e.Index, []iam.HistoryEntry{e}); err != nil {
+		if err := l.Append(e.Index-1, e.Index, []iam.HistoryEntry{e}); err != nil {
 			b.Fatal(err)
 		}
 	}
 	size := int64(0)
-	for _, f := range l.files {
+	for _, f := range l.segments {
 		size += f.size
 	}
 	b.ReportMetric(float64(size)/float64(e.Index), "disk-B/op")
@@ -252,7 +252,7 @@ func BenchmarkPut(b *testing.B) {
 // TestWhoIsForgottenLeaves has entries about and by two users, of whom one is to be forgotten.
 func TestWhoIsForgottenLeaves(t *testing.T) {
 	c, dir := &clock{time.Now()}, t.TempDir()
-	l := open(t, dir, Keep{}, c)
+	l := open(t, dir, Retention{}, c)
 	const account = iam.FirstAccount
 	made := func(index iam.Index, by iam.ARN, is iam.Change, owner iam.UniqueID) iam.HistoryEntry {
 		table, in, name := state.KeyOf(is)
@@ -283,7 +283,7 @@ func TestWhoIsForgottenLeaves(t *testing.T) {
 	}
 	again := made(8, alice.ARN(), iam.Change{User: user("AIDA3", "alice")}, "") // a namesake, later
 	for i, e := range append(entries, wish, again) {
-		if err := l.Put(iam.Index(i), e.Index, []iam.HistoryEntry{e}); err != nil {
+		if err := l.Append(iam.Index(i), e.Index, []iam.HistoryEntry{e}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -305,7 +305,7 @@ func TestWhoIsForgottenLeaves(t *testing.T) {
 	if err := l.Close(); err != nil {
 		t.Fatal(err)
 	}
-	want(open(t, dir, Keep{}, c))
+	want(open(t, dir, Retention{}, c))
 	names, _ := filepath.Glob(filepath.Join(dir, "*"))
 	for _, name := range names {
 		if b, _ := os.ReadFile(name); strings.Contains(string(b), "AIDA1") || strings.Contains(string(b), "AKIA1") {
@@ -317,15 +317,15 @@ func TestWhoIsForgottenLeaves(t *testing.T) {
 // TestADeletedAccountIsForgotten also has the log know how far it has come.
 func TestADeletedAccountIsForgotten(t *testing.T) {
 	c, dir := &clock{time.Now()}, t.TempDir()
-	l := open(t, dir, Keep{}, c)
+	l := open(t, dir, Retention{}, c)
 	put(t, l, 1, 5, c.now)
 	gone := iam.Forgotten{Account: "111122223333"}.Changed()
 	b := &iam.Bucket{Name: "photos", Account: "111122223333"}
 	of := iam.HistoryEntry{Index: 6, Time: iam.At(c.now), Actor: "arn:aws:iam::111122223333:user/bob", Changed: []iam.Changed{{Was: iam.Change{Bucket: b}, Is: iam.Change{Delete: &iam.Deletion{Table: iam.TableBuckets, Name: b.Name}}}}}
-	if err := l.Put(5, 7, []iam.HistoryEntry{of, {Index: 7, Time: iam.At(c.now), Actor: "a", Changed: []iam.Changed{gone}}}); err != nil {
+	if err := l.Append(5, 7, []iam.HistoryEntry{of, {Index: 7, Time: iam.At(c.now), Actor: "a", Changed: []iam.Changed{gone}}}); err != nil {
 		t.Fatal(err)
 	}
-	if err := l.Put(7, 9, nil); err != nil {
+	if err := l.Append(7, 9, nil); err != nil {
 		t.Fatal(err)
 	}
 	if err := l.Forget(); err != nil {
@@ -334,15 +334,15 @@ func TestADeletedAccountIsForgotten(t *testing.T) {
 	if got := indexes(t, l); !slices.Equal(got, []iam.Index{1, 2, 3, 4, 5, 7}) {
 		t.Errorf("the log has %v", got)
 	}
-	if _, to := open(t, dir, Keep{}, c).Reach(); to != 9 { // as after a crash
+	if _, to := open(t, dir, Retention{}, c).Reach(); to != 9 { // as after a crash
 		t.Errorf("the log reaches to %d, not 9", to)
 	}
 }
 
 func TestANewLogLacksNothing(t *testing.T) {
 	c := &clock{time.Now()}
-	l := open(t, t.TempDir(), Keep{}, c)
-	if err := l.Put(0, 5, nil); err != nil { // a store begins with what the history does not keep
+	l := open(t, t.TempDir(), Retention{}, c)
+	if err := l.Append(0, 5, nil); err != nil { // a store begins with what the history does not keep
 		t.Fatal(err)
 	}
 	if part, err := l.Since(0); err != nil || part.Behind != 0 || part.To != 5 {

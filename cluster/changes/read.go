@@ -39,16 +39,16 @@ func (l *Log) Backward(before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
 func (l *Log) listFiles() []iam.Index {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	all := make([]iam.Index, len(l.files))
-	for i := range l.files {
-		all[i] = l.files[i].behind
+	all := make([]iam.Index, len(l.segments))
+	for i := range l.segments {
+		all[i] = l.segments[i].prevIndex
 	}
 	return all
 }
 
 // findLocked returns the position of a file in l.segments, if the file still exists.
 func (l *Log) findLocked(behind iam.Index) (n int, exists bool) {
-	return slices.BinarySearchFunc(l.files, behind, func(f file, behind iam.Index) int { return cmp.Compare(f.behind, behind) })
+	return slices.BinarySearchFunc(l.segments, behind, func(f segment, behind iam.Index) int { return cmp.Compare(f.prevIndex, behind) })
 }
 
 // read returns the entries of a file, and none if the file was removed.
@@ -75,8 +75,8 @@ type snapshot struct {
 }
 
 func (l *Log) snapshotLocked(n int) snapshot {
-	in, err := os.Open(l.name(l.files[n].behind))
-	return snapshot{in, err, l.files[n].size, l.trimmed}
+	in, err := os.Open(l.segmentPath(l.segments[n].prevIndex))
+	return snapshot{in, err, l.segments[n].size, l.trimmed}
 }
 
 // bytes returns nothing for a file that was deleted from the folder.
@@ -121,18 +121,18 @@ type Part struct {
 // Since returns a part that starts after an index, or at the start of the log if that is later.
 func (l *Log) Since(after iam.Index) (Part, error) {
 	l.mu.Lock()
-	begin, to := l.reach()
+	begin, to := l.rangeLocked()
 	after = max(after, begin)
-	n := len(l.files) - 1
-	for n > 0 && l.files[n].behind > after {
+	n := len(l.segments) - 1
+	for n > 0 && l.segments[n].prevIndex > after {
 		n--
 	}
 	if n < 0 || after >= to {
 		l.mu.Unlock()
 		return Part{Behind: after, To: max(after, to)}, nil
 	}
-	if n+1 < len(l.files) {
-		to = l.files[n+1].behind
+	if n+1 < len(l.segments) {
+		to = l.segments[n+1].prevIndex
 	}
 	s := l.snapshotLocked(n)
 	l.mu.Unlock()
@@ -149,18 +149,18 @@ func (l *Log) Since(after iam.Index) (Part, error) {
 }
 
 // Ingest adds a part from another node. If the part follows a gap, the log discards all earlier entries.
-func (l *Log) Take(p Part) error {
+func (l *Log) Ingest(p Part) error {
 	all, _, err := wire.ReadHistory(p.Entries)
 	if err != nil {
 		return fmt.Errorf("history of another node: %w", err)
 	}
 	if _, to := l.Reach(); p.Behind > to {
-		if err := l.Begin(p.Behind); err != nil {
+		if err := l.Reset(p.Behind); err != nil {
 			return err
 		}
 	}
 	if err := l.adoptTrimmed(p.Trimmed); err != nil {
 		return err
 	}
-	return l.Put(p.Behind, p.To, all)
+	return l.Append(p.Behind, p.To, all)
 }

@@ -20,7 +20,7 @@ type secretAt struct {
 }
 
 // secretsAfter returns the secrets of all readable entries after an index.
-func (l *Log) secretsBehind(index iam.Index) resealed {
+func (l *Log) secretsAfter(index iam.Index) resealed {
 	all := resealed{}
 	for e, err := range l.Backward(^iam.Index(0)) {
 		if err != nil || e.Index <= index {
@@ -36,7 +36,7 @@ func (l *Log) secretsBehind(index iam.Index) resealed {
 }
 
 // restoreSecrets puts the saved secrets back into a replayed entry. Each secret is used once.
-func (all resealed) giveTo(e *iam.HistoryEntry) {
+func (all resealed) restoreSecrets(e *iam.HistoryEntry) {
 	if len(all) == 0 {
 		return
 	}

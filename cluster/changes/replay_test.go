@@ -15,10 +15,10 @@ func TestAReplayLeavesSecretsUnderTheNewerKey(t *testing.T) {
 	gone := iam.Change{Delete: &iam.Deletion{Table: iam.TableAccessKeys, Name: "AKIA1"}}
 	// start has a node apply a log in which the key is deleted at some time, and returns the secret that its history has then.
 	start := func(at time.Time) (*Log, string) {
-		l := open(t, dir, Keep{}, c)
+		l := open(t, dir, Retention{}, c)
 		w := &Writer{History: l, Logger: slog.New(slog.DiscardHandler)}
-		w.Remember([]fsm.Applied{{Index: 1}})
-		w.Remember([]fsm.Applied{{Prev: 1, Index: 2, History: []iam.HistoryEntry{{Index: 2, Time: iam.At(at), Changed: []iam.Changed{{Was: iam.Change{AccessKey: key}, Is: gone}}}}}})
+		w.Record([]fsm.Applied{{Index: 1}})
+		w.Record([]fsm.Applied{{Prev: 1, Index: 2, History: []iam.HistoryEntry{{Index: 2, Time: iam.At(at), Changed: []iam.Changed{{Was: iam.Change{AccessKey: key}, Is: gone}}}}}})
 		for e, err := range l.Backward(3) {
 			if err != nil {
 				t.Fatal(err)

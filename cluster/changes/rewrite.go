@@ -31,7 +31,7 @@ func (l *Log) rewriteFile(behind iam.Index, edit func(*iam.HistoryEntry) bool) e
 		if !exists {
 			return nil
 		}
-		s, edits, newest := l.snapshotLocked(n), l.edits, n == len(l.files)-1
+		s, edits, newest := l.snapshotLocked(n), l.edits, n == len(l.segments)-1
 		if !newest { // nothing is appended to it
 			l.mu.Unlock()
 		}
@@ -45,7 +45,7 @@ func (l *Log) rewriteFile(behind iam.Index, edit func(*iam.HistoryEntry) bool) e
 		if err == nil && changed {
 			return l.replaceLocked(n, b, used)
 		}
-		l.files[n].usage = used
+		l.segments[n].usage = used
 		return err
 	}
 }
@@ -70,28 +70,28 @@ func (s snapshot) edit(edit func(*iam.HistoryEntry) bool) (b []byte, used usage,
 
 // replaceLocked gives a file new content. An empty file between two others is removed: the file before it then covers its indexes.
 func (l *Log) replaceLocked(n int, b []byte, used usage) error {
-	f, newest := &l.files[n], n == len(l.files)-1
+	f, newest := &l.segments[n], n == len(l.segments)-1
 	l.edits++
 	if len(b) == 0 && n > 0 && !newest {
 		return l.remove(n)
 	}
 	whole := b
 	if newest {
-		end, err := l.end()
+		end, err := l.checkpointEntry()
 		if err = errors.Join(err, l.close()); err != nil {
 			return err
 		}
 		whole = slices.Concat(b, end) // the last entry may be gone
 	}
-	if err := durable.Write(l.name(f.behind), whole); err != nil {
+	if err := durable.Write(l.segmentPath(f.prevIndex), whole); err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
 	f.size, f.usage = int64(len(b)), used
-	if err := os.Chtimes(l.name(f.behind), f.last, f.last); err != nil {
+	if err := os.Chtimes(l.segmentPath(f.prevIndex), f.last, f.last); err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
 	if newest {
-		return l.mark()
+		return l.checkpointLocked()
 	}
 	return nil
 }

@@ -15,7 +15,7 @@ import (
 func fill(t *testing.T, l *Log, from, to iam.Index) {
 	t.Helper()
 	for i := from; i <= to; i++ {
-		if err := l.Put(i-1, i, []iam.HistoryEntry{entry(i, l.now(), 100<<10)}); err != nil {
+		if err := l.Append(i-1, i, []iam.HistoryEntry{entry(i, l.now(), 100<<10)}); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -30,7 +30,7 @@ func TestRewriteKeepsConcurrentEntries(t *testing.T) {
 	for name, last := range map[string]iam.Index{"the newest file grows": 17, "a new file begins": 26} {
 		t.Run(name, func(t *testing.T) {
 			dir, c := t.TempDir(), &clock{time.Now()}
-			l := open(t, dir, Keep{}, c)
+			l := open(t, dir, Retention{}, c)
 			fill(t, l, 1, 14)
 			if err := l.Rewrite(func(e *iam.HistoryEntry) bool {
 				if e.Index == 1 {
@@ -41,18 +41,18 @@ func TestRewriteKeepsConcurrentEntries(t *testing.T) {
 				t.Fatal(err)
 			}
 			wantIndexes(t, l, 1, last)
-			wantIndexes(t, open(t, dir, Keep{}, c), 1, last)
+			wantIndexes(t, open(t, dir, Retention{}, c), 1, last)
 		})
 	}
 }
 
 func TestRewriteDoesNotRestoreRewoundEntries(t *testing.T) {
-	l := open(t, t.TempDir(), Keep{}, &clock{time.Now()})
+	l := open(t, t.TempDir(), Retention{}, &clock{time.Now()})
 	fill(t, l, 1, 14)
 	rewound := false
 	if err := l.Rewrite(func(e *iam.HistoryEntry) bool {
 		if !rewound {
-			if rewound = true; l.Rewind(5) != nil {
+			if rewound = true; l.TruncateAfter(5) != nil {
 				t.Error("the log cannot be rewound")
 			}
 		}
@@ -64,7 +64,7 @@ func TestRewriteDoesNotRestoreRewoundEntries(t *testing.T) {
 }
 
 func TestAReaderSeesWholeEntriesDuringARewrite(t *testing.T) {
-	l := open(t, t.TempDir(), Keep{}, &clock{time.Now()})
+	l := open(t, t.TempDir(), Retention{}, &clock{time.Now()})
 	fill(t, l, 1, 14)
 	read := 0
 	for e, err := range l.Backward(^iam.Index(0)) {
@@ -127,12 +127,12 @@ func TestForgettingMatchesByAccountAndKind(t *testing.T) {
 		ofUser = append(ofUser, iam.Forgotten{Account: acme, Digest: iam.DigestOf(text)}.Changed())
 	}
 	for whole, wish := range map[bool][]iam.Changed{false: ofUser, true: {iam.Forgotten{Account: acme}.Changed()}} {
-		l := open(t, t.TempDir(), Keep{}, &clock{time.Now()})
+		l := open(t, t.TempDir(), Retention{}, &clock{time.Now()})
 		var entries []iam.HistoryEntry
 		for i, r := range records {
 			entries = append(entries, iam.HistoryEntry{Index: iam.Index(i + 1), Time: iam.At(l.now()), Changed: []iam.Changed{r.record}})
 		}
-		if err := l.Put(0, 99, append(entries, iam.HistoryEntry{Index: 99, Time: iam.At(l.now()), Changed: wish})); err != nil {
+		if err := l.Append(0, 99, append(entries, iam.HistoryEntry{Index: 99, Time: iam.At(l.now()), Changed: wish})); err != nil {
 			t.Fatal(err)
 		}
 		if err := l.Forget(); err != nil {
@@ -169,7 +169,7 @@ func TestReleasedFilesOpen(t *testing.T) {
 		}
 		return all
 	}
-	l := open(t, dir, Keep{}, c)
+	l := open(t, dir, Retention{}, c)
 	before := indexes(t, l)
 	if got := strings.Join(users(l), " "); got != "bob alice" {
 		t.Fatalf("the history has the users %q", got)
@@ -179,7 +179,7 @@ func TestReleasedFilesOpen(t *testing.T) {
 	if err := l.Rewrite(func(*iam.HistoryEntry) bool { return true }); err != nil {
 		t.Fatal(err)
 	}
-	if got := indexes(t, open(t, dir, Keep{}, c)); !slices.Equal(got, append(before, to+1)) {
+	if got := indexes(t, open(t, dir, Retention{}, c)); !slices.Equal(got, append(before, to+1)) {
 		t.Errorf("the log had %v, and has %v", before, got)
 	}
 }

@@ -82,10 +82,10 @@ func (u usage) overlaps(other usage) bool {
 
 func (l *Log) isFullLocked() bool {
 	size := int64(0)
-	for i := range l.files {
-		size += l.files[i].size
+	for i := range l.segments {
+		size += l.segments[i].size
 	}
-	return l.keep.Size > 0 && size > l.keep.Size
+	return l.retention.Size > 0 && size > l.retention.Size
 }
 
 // excess returns by how much each account exceeds its share. It is nil unless the log is full and all files are measured.
@@ -95,13 +95,13 @@ func (l *Log) excess() usage {
 		return nil
 	}
 	used := usage{}
-	for i := range l.files {
-		if l.files[i].usage == nil {
+	for i := range l.segments {
+		if l.segments[i].usage == nil {
 			return nil
 		}
-		used.add(l.files[i].usage)
+		used.add(l.segments[i].usage)
 	}
-	free := l.keep.Size - l.keep.Size/headroom
+	free := l.retention.Size - l.retention.Size/headroom
 	accounts := slices.SortedFunc(maps.Keys(used), func(a, b iam.AccountID) int { return cmp.Compare(used[a], used[b]) })
 	for i, account := range accounts {
 		share := min(used[account], free/int64(len(accounts)-i))
@@ -148,9 +148,9 @@ func (l *Log) listUnmeasured() (all []iam.Index) {
 	if !l.isFullLocked() {
 		return nil
 	}
-	for i := range l.files {
-		if l.files[i].usage == nil {
-			all = append(all, l.files[i].behind)
+	for i := range l.segments {
+		if l.segments[i].usage == nil {
+			all = append(all, l.segments[i].prevIndex)
 		}
 	}
 	return all
@@ -165,8 +165,8 @@ func (l *Log) chooseTrims() (files []iam.Index, err error) {
 	if excess == nil {
 		return nil, nil
 	}
-	for _, f := range slices.Clone(l.files[:len(l.files)-1]) {
-		n, exists := l.findLocked(f.behind)
+	for _, f := range slices.Clone(l.segments[:len(l.segments)-1]) {
+		n, exists := l.findLocked(f.prevIndex)
 		if !exists || !excess.overlaps(f.usage) {
 			continue
 		}
@@ -174,7 +174,7 @@ func (l *Log) chooseTrims() (files []iam.Index, err error) {
 		l.mu.Unlock()
 		failed := s.chooseTrims(excess, trims)
 		l.mu.Lock()
-		files, err = append(files, f.behind), errors.Join(err, failed)
+		files, err = append(files, f.prevIndex), errors.Join(err, failed)
 	}
 	if l.edits != edits { // the indexes may be those of other entries now
 		return nil, err
@@ -201,7 +201,7 @@ func (l *Log) adoptTrimmed(trims map[iam.AccountID]Trim) error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	trims = maps.Clone(trims)
-	maps.DeleteFunc(trims, func(_ iam.AccountID, t Trim) bool { return t.Index <= l.place })
+	maps.DeleteFunc(trims, func(_ iam.AccountID, t Trim) bool { return t.Index <= l.lastIndex })
 	return l.raiseTrimmed(trims)
 }
 
@@ -209,7 +209,7 @@ func (l *Log) adoptTrimmed(trims map[iam.AccountID]Trim) error {
 // holds the lock.
 func (l *Log) raiseTrimmed(trims map[iam.AccountID]Trim) error {
 	all := map[iam.AccountID]Trim{}
-	begin, _ := l.reach()
+	begin, _ := l.rangeLocked()
 	for _, from := range []map[iam.AccountID]Trim{l.trimmed, trims} {
 		for account, t := range from {
 			if t.Index > max(all[account].Index, begin) {

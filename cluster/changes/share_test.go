@@ -19,7 +19,7 @@ func putFor(t *testing.T, l *Log, account iam.AccountID, size int) iam.Index {
 	_, to := l.Reach()
 	e := entry(to+1, l.now(), size)
 	e.Changed[0].Is.Bucket.Account = account
-	if err := l.Put(to, to+1, []iam.HistoryEntry{e}); err != nil {
+	if err := l.Append(to, to+1, []iam.HistoryEntry{e}); err != nil {
 		t.Fatal(err)
 	}
 	return to + 1
@@ -60,7 +60,7 @@ func sizeOnDisk(t *testing.T, l *Log) (size int64) {
 // TestAnAccountDisplacesOnlyItsOwnEntries has one account write several times the size of the log, with a restart in between.
 func TestAnAccountDisplacesOnlyItsOwnEntries(t *testing.T) {
 	dir, c, random := t.TempDir(), &clock{time.Now()}, rand.New(rand.NewPCG(1, 2))
-	l := open(t, dir, Keep{Size: sharedSize}, c)
+	l := open(t, dir, Retention{Size: sharedSize}, c)
 	written := map[iam.AccountID][]iam.Index{}
 	for i := range 200 {
 		account, size := acme, 100<<10
@@ -72,7 +72,7 @@ func TestAnAccountDisplacesOnlyItsOwnEntries(t *testing.T) {
 			if err := l.Close(); err != nil {
 				t.Fatal(err)
 			}
-			l = open(t, dir, Keep{Size: sharedSize}, c)
+			l = open(t, dir, Retention{Size: sharedSize}, c)
 		}
 		if i%25 == 24 {
 			if syncLog(t, l); sizeOnDisk(t, l) > sharedSize {
@@ -80,7 +80,7 @@ func TestAnAccountDisplacesOnlyItsOwnEntries(t *testing.T) {
 			}
 		}
 	}
-	for _, l := range []*Log{l, open(t, dir, Keep{Size: sharedSize}, c)} {
+	for _, l := range []*Log{l, open(t, dir, Retention{Size: sharedSize}, c)} {
 		left := indexesByAccount(t, l)
 		if trimmed, _ := l.Trimmed(beta); !slices.Equal(left[beta], written[beta]) || trimmed != 0 {
 			t.Errorf("the quiet account wrote %v and has %v, trimmed up to %d", written[beta], left[beta], trimmed)
@@ -93,7 +93,7 @@ func TestAnAccountDisplacesOnlyItsOwnEntries(t *testing.T) {
 }
 
 func TestBusyAccountsGetEqualShares(t *testing.T) {
-	l := open(t, t.TempDir(), Keep{Size: sharedSize}, &clock{time.Now()})
+	l := open(t, t.TempDir(), Retention{Size: sharedSize}, &clock{time.Now()})
 	for _, account := range []iam.AccountID{beta, acme, acme} {
 		for range 70 {
 			putFor(t, l, account, 50<<10)
@@ -108,7 +108,7 @@ func TestBusyAccountsGetEqualShares(t *testing.T) {
 // TestANodeThatCatchesUpHasNoGap has a node with old entries of an account copy a log that has lost the entries after them.
 func TestANodeThatCatchesUpHasNoGap(t *testing.T) {
 	c := &clock{time.Now()}
-	whole, late := open(t, t.TempDir(), Keep{Size: sharedSize}, c), open(t, t.TempDir(), Keep{}, c)
+	whole, late := open(t, t.TempDir(), Retention{Size: sharedSize}, c), open(t, t.TempDir(), Retention{}, c)
 	for _, l := range []*Log{whole, late} {
 		putFor(t, l, beta, 10)
 		putFor(t, l, acme, 10)
@@ -120,7 +120,7 @@ func TestANodeThatCatchesUpHasNoGap(t *testing.T) {
 	for _, has := late.Reach(); has < 52; _, has = late.Reach() {
 		part, err := whole.Since(has)
 		if err == nil {
-			err = late.Take(part)
+			err = late.Ingest(part)
 		}
 		if err != nil {
 			t.Fatal(err)
@@ -133,10 +133,10 @@ func TestANodeThatCatchesUpHasNoGap(t *testing.T) {
 
 func TestTrimsDoNotHideEntriesOfANewLog(t *testing.T) {
 	for name, restart := range map[string]func(*Log) error{
-		"rewound":    func(l *Log) error { return l.Rewind(1) },
-		"begun anew": func(l *Log) error { return l.Begin(1) },
+		"rewound":    func(l *Log) error { return l.TruncateAfter(1) },
+		"begun anew": func(l *Log) error { return l.Reset(1) },
 	} {
-		l := open(t, t.TempDir(), Keep{Size: sharedSize}, &clock{time.Now()})
+		l := open(t, t.TempDir(), Retention{Size: sharedSize}, &clock{time.Now()})
 		putFor(t, l, beta, 10)
 		for range 40 {
 			putFor(t, l, acme, 100<<10)

@@ -15,14 +15,14 @@ type Writer struct {
 	Logger  *slog.Logger
 	Lost    atomic.Bool // no node has the entries between the history and the state
 
-	began bool // an entry has been applied since startup
-	fails bool // the last write failed
+	writeAttempted  bool // an entry has been applied since startup
+	lastWriteFailed bool // the last write failed
 
 	resealed resealed
 }
 
 // Record appends the changes of applied entries. Changes that cannot be written now are fetched from other nodes later.
-func (w *Writer) Remember(applied []fsm.Applied) {
+func (w *Writer) Record(applied []fsm.Applied) {
 	if w.History == nil || len(applied) == 0 {
 		return
 	}
@@ -32,20 +32,20 @@ func (w *Writer) Remember(applied []fsm.Applied) {
 	}
 	behind := applied[0].Prev
 	var err error
-	if !w.began {
-		w.resealed = w.History.secretsBehind(behind)
-		err, w.began = w.History.Rewind(behind), true
+	if !w.writeAttempted {
+		w.resealed = w.History.secretsAfter(behind)
+		err, w.writeAttempted = w.History.TruncateAfter(behind), true
 	}
 	for i := range entries {
-		w.resealed.giveTo(&entries[i])
+		w.resealed.restoreSecrets(&entries[i])
 	}
 	if w.Lost.Swap(false) {
 		w.Logger.Warn("starting a new change history: no node has the earlier changes", "index", behind)
-		err = errors.Join(err, w.History.Begin(behind))
+		err = errors.Join(err, w.History.Reset(behind))
 	}
-	err = errors.Join(err, w.History.Put(behind, applied[len(applied)-1].Index, entries))
-	if err != nil && !w.fails {
+	err = errors.Join(err, w.History.Append(behind, applied[len(applied)-1].Index, entries))
+	if err != nil && !w.lastWriteFailed {
 		w.Logger.Error("the change history cannot be written", "error", err)
 	}
-	w.fails = err != nil
+	w.lastWriteFailed = err != nil
 }

@@ -12,7 +12,7 @@ import (
 )
 
 // maxListedOperations is the maximum number of operations listed for a violation. The last operations are the conflicting ones.
-const shown = 30
+const maxListedOperations = 30
 
 // Contradiction returns "" if the history is linearizable: all responses could have come from a single copy of
 // the data, with each operation taking effect between its call and its return. Otherwise it lists the operations
@@ -50,7 +50,7 @@ func until(all []porcupine.Operation, last int) []porcupine.Operation {
 func list(all []porcupine.Operation) string {
 	slices.SortFunc(all, func(a, b porcupine.Operation) int { return cmp.Compare(a.Call, b.Call) })
 	text := new(strings.Builder)
-	for _, o := range all[max(0, len(all)-shown):] {
+	for _, o := range all[max(0, len(all)-maxListedOperations):] {
 		in, out, ended := o.Input.(Input), o.Output.(Output), "never ended"
 		if o.Return != never {
 			ended = fmt.Sprint("ended ", time.Duration(o.Return-all[0].Call))

@@ -20,7 +20,7 @@ func (f *Feed) BucketChanged(ctx context.Context, bucket string, by iam.AccessKe
 }
 
 // handleBucketReport handles a follower's report asynchronously, so that the follower's other requests are not blocked.
-func (f *Feed) takeReport(ctx context.Context, q wire.BucketChanged, out *network) {
+func (f *Feed) handleBucketReport(ctx context.Context, q wire.BucketChanged, out *network) {
 	select {
 	case f.reports <- struct{}{}:
 	default:

@@ -187,7 +187,7 @@ func (f *Feed) Reset(v *state.View) {
 // first. It returns when ctx is done, with [ErrBehind], or with sink's error.
 // Frames are shared with other followers and must not be changed.
 func (f *Feed) Follow(ctx context.Context, from wire.Position, sink func(wire.Frame) error) error {
-	member := f.followers.join(Follower{Name: f.cfg.Node + " (in process)", Instance: rand.Uint64(), TellsActions: true, Witnesses: true, Serves: from.Index > 0, had: f.had(from)})
+	member := f.followers.join(Follower{Name: f.cfg.Node + " (in process)", Instance: rand.Uint64(), TellsActions: true, Witnesses: true, Serves: from.Index > 0, had: f.startIndex(from)})
 	defer f.followers.leave(member)
 	return f.follow(ctx, from, inProcess{f, member, sink})
 }
@@ -401,7 +401,7 @@ func (f *Feed) snapshot(ctx context.Context, v *state.View, out outlet) error {
 		return err
 	}
 	out.placed(v.Index())
-	return f.bringKeys(ctx, v, out)
+	return f.prewarmKeys(ctx, v, out)
 }
 
 // takeTurn waits until a snapshot may be sent. The sender gives the turn back.

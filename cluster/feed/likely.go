@@ -12,12 +12,12 @@ import (
 )
 
 // recentUsePeriod is the period after its last use or creation during which a credential is considered likely to be used again.
-const lately = iam.Time(7 * 24 * time.Hour / time.Millisecond)
+const recentUsePeriod = iam.Time(7 * 24 * time.Hour / time.Millisecond)
 
 // prewarmKeys prewarms the key cache of a follower that has just received a snapshot. It sends today's signing
 // keys (near midnight UTC, also tomorrow's), so that the follower can authenticate new callers while no node is
 // reachable. It stops at about the default cache size.
-func (f *Feed) bringKeys(ctx context.Context, v *state.View, out outlet) error {
+func (f *Feed) prewarmKeys(ctx context.Context, v *state.View, out outlet) error {
 	now := f.cfg.Now().UTC()
 	days := []time.Time{now}
 	if soon := now.Add(rolloverBefore); soon.Day() != now.Day() {
@@ -25,7 +25,7 @@ func (f *Feed) bringKeys(ctx context.Context, v *state.View, out outlet) error {
 	}
 	var batch []wire.SigningKey
 	sent := 0
-	for s := range likely(v, iam.At(now)) {
+	for s := range likelyCredentials(v, iam.At(now)) {
 		batch = append(batch, f.derived(s, days...)...)
 		if len(batch) < rolloverBatch {
 			continue
@@ -46,11 +46,11 @@ func (f *Feed) bringKeys(ctx context.Context, v *state.View, out outlet) error {
 
 // likelyCredentials yields the usable credentials of a view: recent access keys, then sessions, then other access keys. Root keys are
 // fetched only on demand: they are not for daily use, and are the most valuable to a thief of a sidecar's disk.
-func likely(v *state.View, now iam.Time) iter.Seq[secret] {
+func likelyCredentials(v *state.View, now iam.Time) iter.Seq[secret] {
 	return func(yield func(secret) bool) {
 		keys := func(likely bool) bool {
 			for k := range v.AccessKeys("") {
-				if k.Status == iam.Active && k.Owner.Kind != iam.KindRoot && (max(k.LastUsed, k.Created) >= now-lately) == likely && !yield(secret{k.ID, k.Secret}) {
+				if k.Status == iam.Active && k.Owner.Kind != iam.KindRoot && (max(k.LastUsed, k.Created) >= now-recentUsePeriod) == likely && !yield(secret{k.ID, k.Secret}) {
 					return false
 				}
 			}

@@ -32,9 +32,9 @@ type Refusals struct {
 const NotKnown = iam.Time(math.MaxInt64)
 
 const (
-	refusalsTime = 2 * time.Second
+	denialsTimeout = 2 * time.Second
 	// maxDenials is the approximate limit on the requests returned by all followers together.
-	maxRefusals = 100_000
+	maxDenials = 100_000
 )
 
 // Add merges other into r and retains the newest requests, limited to most.
@@ -57,33 +57,33 @@ func (r *Refusals) Sort() {
 }
 
 // denialQuery is a scatter-gather query for the denied requests of all currently connected followers.
-type inquiry struct {
-	most    int
-	done    chan struct{} // closed when all followers have responded
-	mu      sync.Mutex
-	waiting map[*network]struct{}
-	got     Refusals
+type denialQuery struct {
+	maxRequests int
+	done        chan struct{} // closed when all followers have responded
+	mu          sync.Mutex
+	waiting     map[*network]struct{}
+	got         Refusals
 }
 
 // inquiries tracks the queries in progress and the followers that can be queried.
 type inquiries struct {
 	mu     sync.Mutex
 	nonce  uint64
-	open   map[uint64]*inquiry
+	open   map[uint64]*denialQuery
 	served map[*network]struct{}
-	inside map[string]tellRefusals // by name
+	inside map[string]denialSource // by name
 }
 
 func newInquiries() inquiries {
-	return inquiries{open: make(map[uint64]*inquiry), served: make(map[*network]struct{}), inside: make(map[string]tellRefusals)}
+	return inquiries{open: make(map[uint64]*denialQuery), served: make(map[*network]struct{}), inside: make(map[string]denialSource)}
 }
 
 // denialSource returns the newest denied requests that an account can read, limited to most, and the time from
 // which the account's own requests are complete.
-type tellRefusals = func(account iam.AccountID, most int) (all []iam.RefusedRequest, since iam.Time)
+type denialSource = func(account iam.AccountID, most int) (all []iam.RefusedRequest, since iam.Time)
 
 // Inside registers an in-process authorizer as a source of denied requests.
-func (f *Feed) Inside(name string, refusals tellRefusals) {
+func (f *Feed) Inside(name string, refusals denialSource) {
 	f.inquiries.mu.Lock()
 	defer f.inquiries.mu.Unlock()
 	f.inquiries.inside[name] = refusals
@@ -92,7 +92,7 @@ func (f *Feed) Inside(name string, refusals tellRefusals) {
 // Refusals returns the newest requests that this feed's followers denied and that account can read, newest first
 // and limited to most.
 func (f *Feed) Refusals(ctx context.Context, account iam.AccountID, most int) Refusals {
-	ctx, cancel := context.WithTimeout(ctx, refusalsTime)
+	ctx, cancel := context.WithTimeout(ctx, denialsTimeout)
 	defer cancel()
 	q, nonce := f.inquiries.begin(account, most)
 	defer f.inquiries.end(nonce)
@@ -111,17 +111,17 @@ func (f *Feed) Refusals(ctx context.Context, account iam.AccountID, most int) Re
 	return q.got
 }
 
-func (l *inquiries) begin(account iam.AccountID, most int) (*inquiry, uint64) {
+func (l *inquiries) begin(account iam.AccountID, most int) (*denialQuery, uint64) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	q := &inquiry{most: most, done: make(chan struct{}), waiting: make(map[*network]struct{}, len(l.served))}
+	q := &denialQuery{maxRequests: most, done: make(chan struct{}), waiting: make(map[*network]struct{}, len(l.served))}
 	for name, refusals := range l.inside {
 		all, since := refusals(account, most)
 		q.add(name, all, since)
 	}
 	l.nonce++
 	l.open[l.nonce] = q
-	each := min(most, max(1, maxRefusals/max(1, len(l.served))))
+	each := min(most, max(1, maxDenials/max(1, len(l.served))))
 	for n := range l.served {
 		q.waiting[n] = struct{}{}
 		n.answer(wire.AskRefusals{Nonce: l.nonce, Most: uint32(each), Account: account})
@@ -151,7 +151,7 @@ func (l *inquiries) leave(n *network) {
 }
 
 // recordResponse records a follower's response if the follower was queried and the query is still open.
-func (l *inquiries) answered(n *network, a wire.Refusals) {
+func (l *inquiries) recordResponse(n *network, a wire.Refusals) {
 	l.mu.Lock()
 	q := l.open[a.Nonce]
 	l.mu.Unlock()
@@ -170,13 +170,13 @@ func (l *inquiries) answered(n *network, a wire.Refusals) {
 	}
 }
 
-func (q *inquiry) add(follower string, requests []iam.RefusedRequest, since iam.Time) {
+func (q *denialQuery) add(follower string, requests []iam.RefusedRequest, since iam.Time) {
 	if since == 0 {
 		since = NotKnown
 	}
 	told := make([]Refusal, 0, len(requests))
-	for _, r := range requests[:min(len(requests), q.most)] {
+	for _, r := range requests[:min(len(requests), q.maxRequests)] {
 		told = append(told, Refusal{follower, r})
 	}
-	q.got.Add(Refusals{Requests: told, Since: since}, q.most)
+	q.got.Add(Refusals{Requests: told, Since: since}, q.maxRequests)
 }

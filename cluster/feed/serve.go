@@ -48,7 +48,7 @@ func (f *Feed) Serve(ctx context.Context, conn net.Conn, peer Peer) error {
 	ctx, cancel := context.WithCancelCause(ctx)
 	member := f.followers.join(Follower{
 		Name: hello.Name, Instance: hello.Instance, Version: hello.Version, Address: conn.RemoteAddr().String(), Serves: hello.Serves,
-		Signer: peer.Signer, Enrolment: peer.Enrolment, had: f.had(hello.From),
+		Signer: peer.Signer, Enrolment: peer.Enrolment, had: f.startIndex(hello.From),
 	})
 	defer f.followers.leave(member)
 	out := &network{
@@ -144,11 +144,11 @@ func (f *Feed) listen(ctx context.Context, conn net.Conn, in *wire.FrameReader, 
 				}
 			}
 		case wire.Refusals:
-			f.inquiries.answered(out, q)
+			f.inquiries.recordResponse(out, q)
 		case wire.Confirm:
 			f.confirms.ask(f.cfg.Confirm, func(index iam.Index, err error) { out.confirmed(q.Nonce, index, err) })
 		case wire.BucketChanged:
-			f.takeReport(ctx, q, out)
+			f.handleBucketReport(ctx, q, out)
 		case wire.AskKey:
 			if q.Scope.Service == wire.Witness {
 				f.followers.witnesses(out.member)

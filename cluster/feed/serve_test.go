@@ -329,7 +329,7 @@ func TestWhoIsCutOffServesByTheSettingsThatItHas(t *testing.T) {
 		w.followers.leave(m)
 	}
 	// One that is lost before it says how far it is has what it came with.
-	w.followers.leave(w.followers.join(Follower{Name: "lost", Serves: true, had: w.had(wire.PositionOf(w.view.Load()))}))
+	w.followers.leave(w.followers.join(Follower{Name: "lost", Serves: true, had: w.startIndex(wire.PositionOf(w.view.Load()))}))
 	for _, row := range []struct {
 		after time.Duration
 		want  map[iam.Index]time.Duration

@@ -24,7 +24,7 @@ func (f *Feed) limitOf(who Follower) time.Duration {
 }
 
 // startIndex returns the index that a follower starts from, or zero if its position belongs to another cluster or epoch.
-func (f *Feed) had(from wire.Position) iam.Index {
+func (f *Feed) startIndex(from wire.Position) iam.Index {
 	if s := f.cfg.View().Store(); from.Cluster != s.ClusterID || from.Epoch != s.Epoch {
 		return 0
 	}
@@ -38,8 +38,8 @@ type limits struct {
 }
 
 type limit struct {
-	from  iam.Index
-	lasts time.Duration
+	from      iam.Index
+	staleness time.Duration
 }
 
 // maxLimits caps that history. The oldest values are dropped, assuming that their followers have stopped serving.
@@ -49,7 +49,7 @@ func (l *limits) add(from iam.Index, s *iam.Settings) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	lasts, n := maxStaleness(s), len(l.all)
-	if n > 0 && l.all[n-1].lasts == lasts {
+	if n > 0 && l.all[n-1].staleness == lasts {
 		return
 	}
 	if n == maxLimits {
@@ -63,7 +63,7 @@ func (l *limits) since(index iam.Index) (most time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := len(l.all) - 1; i >= 0; i-- {
-		if most = max(most, l.all[i].lasts); l.all[i].from <= index {
+		if most = max(most, l.all[i].staleness); l.all[i].from <= index {
 			break
 		}
 	}

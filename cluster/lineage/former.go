@@ -14,29 +14,29 @@ import (
 // It then counts as the later one: sidecars switch to it, and the nodes of the other cluster reject changes.
 
 // recordSuccessor records that another cluster has superseded this one.
-func (h *History) succeeded(by peer.Successor) {
+func (h *History) recordSuccessor(by peer.Successor) {
 	has := h.has.Load()
-	if !replaces(by, has) {
+	if !isNewerSuccessor(by, has) {
 		return
 	}
 	if has.Successor == nil || has.Successor.Began < by.Began {
 		h.log.Error("changes are rejected: another store has replaced this one", "reason", by.Reason)
 	}
 	h.change(func(has *Place) {
-		if replaces(by, has) {
+		if isNewerSuccessor(by, has) {
 			has.Successor = &by
 		}
 	})
 }
 
 // isNewerSuccessor reports whether by should replace the recorded successor. A new node of the successor may not know the fork point yet.
-func replaces(by peer.Successor, has *Place) bool {
+func isNewerSuccessor(by peer.Successor, has *Place) bool {
 	known := has.Successor
 	return by.Began > has.Began && (known == nil || known.Began < by.Began || known.Began == by.Began && known.Fork == mesh.Fork{} && by.Fork != mesh.Fork{})
 }
 
 // KeepCluster makes this cluster the later one, if it has been superseded.
-func (h *History) Stays(now time.Time) error {
+func (h *History) KeepCluster(now time.Time) error {
 	return h.write(func(has *Place) {
 		if has.Successor != nil {
 			has.Began, has.Fork, has.Successor = max(iam.At(now), has.Successor.Began+1), has.Successor.Fork, nil
@@ -46,7 +46,7 @@ func (h *History) Stays(now time.Time) error {
 }
 
 // MergeLineage merges the lineage that another node of the same epoch reports.
-func (h *History) Heed(told *peer.Health) {
+func (h *History) MergeLineage(told *peer.Health) {
 	has := h.has.Load()
 	if told.Epoch == 0 || told.Epoch != has.Epoch {
 		return
@@ -63,7 +63,7 @@ func (h *History) Heed(told *peer.Health) {
 		})
 	}
 	if told.Successor.Began != 0 {
-		h.succeeded(told.Successor)
+		h.recordSuccessor(told.Successor)
 	}
 }
 
@@ -82,7 +82,7 @@ func (h *History) Former() string {
 }
 
 // SuccessorAddresses returns the known node addresses of the cluster that superseded this one.
-func (h *History) Later() (addresses []string) {
+func (h *History) SuccessorAddresses() (addresses []string) {
 	has := h.has.Load()
 	if has.Successor != nil && has.Successor.Address != "" {
 		addresses = append(addresses, has.Successor.Address)

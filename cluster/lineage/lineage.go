@@ -29,10 +29,10 @@ type History struct {
 	has  atomic.Pointer[Place]
 	file sync.Mutex // serializes updates of has and the file
 
-	mu    sync.Mutex
-	ahead map[string]Ahead   // by sidecar or node
-	nodes map[string]another // by node
-	were  positions
+	mu           sync.Mutex
+	ahead        map[string]Ahead         // by sidecar or node
+	nodes        map[string]divergentNode // by node
+	logPositions positions
 }
 
 // Place is this node's history and its position in that history.
@@ -57,7 +57,7 @@ type Ahead struct {
 }
 
 // divergentNode describes a node with a divergent history.
-type another struct {
+type divergentNode struct {
 	reason, address string
 	began           iam.Time
 	at              time.Time
@@ -67,9 +67,9 @@ type another struct {
 const File = "history.json"
 
 const (
-	aheadFor   = 7 * 24 * time.Hour // how long the status reports lost changes
-	anotherFor = time.Minute        // how long it reports a divergent node after the last contact
-	maxHeard   = 1024               // maximum number of sidecars or nodes tracked
+	lostChangesRetention   = 7 * 24 * time.Hour // how long the status reports lost changes
+	divergentNodeRetention = time.Minute        // how long it reports a divergent node after the last contact
+	maxTracked             = 1024               // maximum number of sidecars or nodes tracked
 )
 
 // Open loads the lineage file from a data directory. If the file is missing or unreadable, the history is
@@ -81,7 +81,7 @@ func Open(dir string, now func() time.Time, log *slog.Logger) *History {
 		has = Place{}
 	}
 	h.has.Store(&has)
-	h.were.learn(has.Nodes)
+	h.logPositions.merge(has.Nodes)
 	h.ahead = has.Ahead
 	return h
 }
@@ -98,7 +98,7 @@ func (h *History) Follow(s iam.Store) {
 		return
 	}
 	if h.Get().Epoch != 0 {
-		h.were.forget() // the positions refer to another log
+		h.logPositions.reset() // the positions refer to another log
 	}
 	if err := h.Save(s, mesh.Fork{}); err != nil {
 		h.log.Warn("cannot save the history of the store", "error", err)
@@ -128,21 +128,21 @@ func (h *History) write(change func(*Place)) error {
 }
 
 // RecordDivergence records a node with a divergent history.
-func (h *History) Contradicted(id, address string, theirs mesh.History, reason string) {
-	h.succeeded(peer.Successor{Began: theirs.Began, Reason: reason, Fork: theirs.Fork, Address: address})
+func (h *History) RecordDivergence(id, address string, theirs mesh.History, reason string) {
+	h.recordSuccessor(peer.Successor{Began: theirs.Began, Reason: reason, Fork: theirs.Fork, Address: address})
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.nodes == nil {
-		h.nodes = make(map[string]another)
+		h.nodes = make(map[string]divergentNode)
 	}
 	was, known := h.nodes[id]
-	if !known && len(h.nodes) == maxHeard {
+	if !known && len(h.nodes) == maxTracked {
 		return
 	}
-	if !known || h.now().Sub(was.at) > anotherFor {
+	if !known || h.now().Sub(was.at) > divergentNodeRetention {
 		h.log.Error("a node has another history of this store", "node", id, "reason", reason)
 	}
-	h.nodes[id] = another{reason, address, theirs.Began, h.now()}
+	h.nodes[id] = divergentNode{reason, address, theirs.Began, h.now()}
 }
 
 // Reconciled removes a node that has abandoned its divergent history.
@@ -156,7 +156,7 @@ func (h *History) Reconciled(id string) {
 func (h *History) Others() (reasons []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	maps.DeleteFunc(h.nodes, func(_ string, a another) bool { return h.now().Sub(a.at) > anotherFor })
+	maps.DeleteFunc(h.nodes, func(_ string, a divergentNode) bool { return h.now().Sub(a.at) > divergentNodeRetention })
 	for _, id := range slices.Sorted(maps.Keys(h.nodes)) {
 		reasons = append(reasons, h.nodes[id].reason)
 	}
@@ -164,13 +164,13 @@ func (h *History) Others() (reasons []string) {
 }
 
 // RecordLostChanges records a sidecar or node that has seen changes that this cluster lacks.
-func (h *History) Outrun(member string, has, index iam.Index) {
+func (h *History) RecordLostChanges(member string, has, index iam.Index) {
 	h.log.Error("changes are lost: a member had seen more than the store has", "member", member, "seen_up_to", uint64(has), "store_at", uint64(index))
 	h.mu.Lock()
 	if h.ahead == nil {
 		h.ahead = make(map[string]Ahead)
 	}
-	if was, known := h.ahead[member]; (known || len(h.ahead) < maxHeard) && was.Has <= has {
+	if was, known := h.ahead[member]; (known || len(h.ahead) < maxTracked) && was.Has <= has {
 		h.ahead[member] = Ahead{Has: has, Store: index, At: h.now()}
 	}
 	h.mu.Unlock()
@@ -183,7 +183,7 @@ func (h *History) Outrun(member string, has, index iam.Index) {
 func (h *History) Lost() (most Ahead) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	maps.DeleteFunc(h.ahead, func(_ string, a Ahead) bool { return h.now().Sub(a.At) > aheadFor })
+	maps.DeleteFunc(h.ahead, func(_ string, a Ahead) bool { return h.now().Sub(a.At) > lostChangesRetention })
 	for _, a := range h.ahead {
 		if a.Has > most.Has {
 			most = a
@@ -193,7 +193,7 @@ func (h *History) Lost() (most Ahead) {
 }
 
 // Warnings returns warnings about divergent nodes and lost changes.
-func (h *History) Contradictions() []string {
+func (h *History) Warnings() []string {
 	all := h.Others()
 	if lost := h.Lost(); lost.Has > 0 {
 		all = append(all, fmt.Sprintf("changes are lost: on %s the store was at index %d, and a sidecar or node had seen other changes up to %d; node disks were rolled back to an older state. "+

@@ -14,14 +14,14 @@ type positions struct {
 	all map[string]raft.Position
 }
 
-func (p *positions) learn(of map[string]raft.Position) {
+func (p *positions) merge(of map[string]raft.Position) {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	if p.all == nil {
 		p.all = make(map[string]raft.Position)
 	}
 	for id, at := range of {
-		if _, known := p.all[id]; known || len(p.all) < maxHeard {
+		if _, known := p.all[id]; known || len(p.all) < maxTracked {
 			p.all[id] = p.all[id].Furthest(at)
 		}
 	}
@@ -40,23 +40,23 @@ func (p *positions) of(members []raft.Member) map[string]raft.Position {
 	return some
 }
 
-func (p *positions) forget() {
+func (p *positions) reset() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
 	clear(p.all)
 }
 
 // MergePositions merges log positions, by node ID, retaining the furthest for each node.
-func (h *History) Learn(of map[string]raft.Position) { h.were.learn(of) }
+func (h *History) MergePositions(of map[string]raft.Position) { h.logPositions.merge(of) }
 
 // Positions returns the known log positions of members, by node ID.
 func (h *History) Positions(members []raft.Member) map[string]raft.Position {
-	return h.were.of(members)
+	return h.logPositions.of(members)
 }
 
 // SaveProgress persists the positions of this node and the other members. Sum is the checksum of the state at index.
-func (h *History) NoteProgress(index iam.Index, sum string, members []raft.Member) {
-	has, nodes := h.has.Load(), h.were.of(members)
+func (h *History) SaveProgress(index iam.Index, sum string, members []raft.Member) {
+	has, nodes := h.has.Load(), h.logPositions.of(members)
 	if has.Epoch == 0 || has.Index == index && maps.Equal(has.Nodes, nodes) {
 		return
 	}

@@ -19,7 +19,7 @@ type Book struct {
 // be wrong, so after a failure the other address is tried.
 type entry struct {
 	address, configured string
-	doubted             bool
+	unreachable         bool
 }
 
 // Learn records a member's reported address and its configured address.
@@ -40,7 +40,7 @@ func (b *Book) Lookup(id, configured string) string {
 	defer b.mu.Unlock()
 	e, ok := b.known[id]
 	switch {
-	case ok && e.configured == configured && !e.doubted:
+	case ok && e.configured == configured && !e.unreachable:
 		return e.address
 	case ok && e.configured != configured && e.address != configured:
 		delete(b.known, id)
@@ -68,7 +68,7 @@ func (b *Book) Missed(id, address string) {
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	if e, ok := b.known[id]; ok {
-		e.doubted = e.address == address
+		e.unreachable = e.address == address
 		b.known[id] = e
 	}
 }

@@ -72,16 +72,16 @@ type Agent struct {
 	Config
 	Begun *Order // the order executed when the node was opened, or nil
 
-	rejoining atomic.Pointer[Order]
-	given     chan peer.Order // capacity 1
-	reopen    chan struct{}
+	rejoining     atomic.Pointer[Order]
+	pendingOrders chan peer.Order // capacity 1
+	reopen        chan struct{}
 }
 
 var errNoMember = errors.New("this node is not a member of a store")
 
 // New returns an agent. Begun is the order that [ExecuteOrder] returned.
 func New(cfg Config, begun *Order) *Agent {
-	n := &Agent{Config: cfg, Begun: begun, given: make(chan peer.Order, 1), reopen: make(chan struct{})}
+	n := &Agent{Config: cfg, Begun: begun, pendingOrders: make(chan peer.Order, 1), reopen: make(chan struct{})}
 	if begun != nil && begun.Recover {
 		n.Past.Drop(begun.Dropped)
 	} else {

@@ -24,11 +24,11 @@ const (
 	orderFile = "order.json"
 
 	// successorTimeout is how long a node waits for the cluster that it was ordered to join before it drops the order.
-	successorTime = 5 * time.Minute
+	successorTimeout = 5 * time.Minute
 	// identifyTimeout is the timeout for a node to identify itself.
-	askTime = time.Second
+	identifyTimeout = time.Second
 	// retryDelay is the delay between attempts to find that cluster.
-	orderPause = 200 * time.Millisecond
+	retryDelay = 200 * time.Millisecond
 )
 
 // Order is the on-disk form of a [peer.Order].
@@ -59,9 +59,9 @@ func (n *Agent) Obey(o peer.Order) error {
 	}
 	for { // a new order replaces a pending one
 		select {
-		case n.given <- o:
+		case n.pendingOrders <- o:
 			return nil
-		case <-n.given:
+		case <-n.pendingOrders:
 		}
 	}
 }
@@ -76,10 +76,10 @@ func (n *Agent) Run(ctx context.Context) error {
 	for {
 		var again <-chan time.Time
 		if len(waiting.Join) > 0 {
-			again = time.After(orderPause)
+			again = time.After(retryDelay)
 		}
 		select {
-		case waiting = <-n.given:
+		case waiting = <-n.pendingOrders:
 			since = time.Now()
 		case <-again:
 		case <-ctx.Done():
@@ -87,12 +87,12 @@ func (n *Agent) Run(ctx context.Context) error {
 		}
 		var err error
 		switch {
-		case waiting.Recover || n.succeeded(ctx, waiting.Join):
+		case waiting.Recover || n.isSuperseded(ctx, waiting.Join):
 			if err = n.writeOrder(waiting); err == nil {
 				close(n.reopen)
 				return nil
 			}
-		case time.Since(since) < successorTime:
+		case time.Since(since) < successorTimeout:
 			continue
 		default:
 			err = fmt.Errorf("no store at %s has replaced this one", strings.Join(waiting.Join, ", "))
@@ -103,16 +103,16 @@ func (n *Agent) Run(ctx context.Context) error {
 }
 
 // isSuperseded reports whether another cluster has superseded this one. The handshake with a node of that cluster reveals it.
-func (n *Agent) succeeded(ctx context.Context, addresses []string) bool {
+func (n *Agent) isSuperseded(ctx context.Context, addresses []string) bool {
 	if n.Past.Former() == "" {
-		n.meetAll(ctx, addresses)
+		n.contactAll(ctx, addresses)
 	}
 	return n.Past.Former() != ""
 }
 
 // contactAll contacts the other nodes at addresses concurrently, and returns the cards of those that respond, by address.
-func (n *Agent) meetAll(ctx context.Context, addresses []string) map[string]peer.Card {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
+func (n *Agent) contactAll(ctx context.Context, addresses []string) map[string]peer.Card {
+	ctx, cancel := context.WithTimeout(ctx, identifyTimeout)
 	defer cancel()
 	cards := make(map[string]peer.Card)
 	var mu sync.Mutex
@@ -140,7 +140,7 @@ func (n *Agent) writeOrder(o peer.Order) error {
 		written.Dropped = slices.DeleteFunc(n.knownAddresses(), func(address string) bool { return address == n.Address })
 		written.Until, err = n.Node.Newest()
 	} else {
-		written.Join = slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.Join, n.Past.Later()))))
+		written.Join = slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.Join, n.Past.SuccessorAddresses()))))
 		written.Began, written.Aside = n.Past.Get().Began, "former-"+n.Now().UTC().Format("20060102-150405")
 		err = n.Node.PrepareJoin()
 	}
@@ -159,7 +159,7 @@ func (n *Agent) writeOrder(o peer.Order) error {
 
 // ExecuteOrder executes the local steps of the order in a data directory and returns the order, or nil if there is none. For a
 // join, the folders named in records are moved aside with the log. For a recovery, begin makes the node the only member.
-func CarryOut(dir string, records []string, begin func() error) (*Order, error) {
+func ExecuteOrder(dir string, records []string, begin func() error) (*Order, error) {
 	path := filepath.Join(dir, orderFile)
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
@@ -194,13 +194,13 @@ func (n *Agent) finishJoin(ctx context.Context) error {
 	}
 	n.Logger.Info("joining the store that has taken over", "addresses", o.Join, "former_data", filepath.Join(n.Dir, o.Aside))
 	for told := ""; len(n.Log.Status().Members) == 0; {
-		if err := n.joinLater(ctx, o); err != nil && ctx.Err() == nil && err.Error() != told {
+		if err := n.joinSuccessor(ctx, o); err != nil && ctx.Err() == nil && err.Error() != told {
 			told = err.Error()
 			n.Node.SetJoining(told)
 			n.Logger.Warn("cannot join yet, trying again", "addresses", o.Join, "reason", told)
 		}
 		select {
-		case <-time.After(orderPause):
+		case <-time.After(retryDelay):
 		case <-ctx.Done():
 			return ctx.Err()
 		}
@@ -213,8 +213,8 @@ func (n *Agent) finishJoin(ctx context.Context) error {
 }
 
 // joinSuccessor joins through a node with a later history. Nodes of the superseded cluster may still be running at some of the addresses.
-func (n *Agent) joinLater(ctx context.Context, o *Order) error {
-	for address, card := range n.meetAll(ctx, slices.Concat(o.Join, n.Peers)) {
+func (n *Agent) joinSuccessor(ctx context.Context, o *Order) error {
+	for address, card := range n.contactAll(ctx, slices.Concat(o.Join, n.Peers)) {
 		if card.Began > o.Began {
 			ctx, cancel := context.WithTimeout(ctx, n.Timeout)
 			defer cancel()

@@ -57,13 +57,13 @@ func (n *Agent) rejoin(ctx context.Context) (Rejoin, error) {
 		return Rejoin{}, errNoMember
 	}
 	if n.Pool != nil {
-		n.meetAll(ctx, n.knownAddresses())
+		n.contactAll(ctx, n.knownAddresses())
 	}
 	by := n.Past.Place().Successor
 	if by == nil {
 		return Rejoin{}, ErrNotFormer
 	}
-	left, _ := byAnswer(members)
+	left, _ := splitByReachability(members)
 	for _, m := range left {
 		if m.Level < fsm.SiteLevel {
 			return Rejoin{}, fmt.Errorf("node %s (%s) runs %s, which cannot take part: upgrade it, or stop it", m.ID, m.Address, m.Version)
@@ -74,7 +74,7 @@ func (n *Agent) rejoin(ctx context.Context) (Rejoin, error) {
 
 // knownAddresses returns the addresses at which the other cluster may have nodes.
 func (n *Agent) knownAddresses() []string {
-	all := slices.Concat(n.Past.Later(), n.Peers)
+	all := slices.Concat(n.Past.SuccessorAddresses(), n.Peers)
 	for _, m := range n.Log.Status().Members {
 		all = append(all, m.Address)
 	}

@@ -17,8 +17,8 @@ const (
 	// watchEvery is the interval at which a node checks whether its cluster has been superseded or kept.
 	watchEvery = time.Second
 	// After a takeover, the first node contacts the members that it dropped every contactInterval, for a period of contactPeriod.
-	greetEvery = 10 * time.Second
-	greetFor   = 30 * 24 * time.Hour
+	contactInterval = 10 * time.Second
+	contactPeriod   = 30 * 24 * time.Hour
 )
 
 // Watch disconnects sidecars if superseded, renews the certificate if kept, and contacts dropped members, until ctx is done.
@@ -46,21 +46,21 @@ func (n *Agent) Watch(ctx context.Context) error {
 			failed = err != nil
 		}
 		// Dropped members that ran their own takeover would never contact this node.
-		if len(has.Dropped) > 0 && time.Since(greeted) >= greetEvery && n.Now().Sub(has.Began.Go()) < greetFor {
+		if len(has.Dropped) > 0 && time.Since(greeted) >= contactInterval && n.Now().Sub(has.Began.Go()) < contactPeriod {
 			greeted = time.Now()
-			n.meetAll(ctx, has.Dropped)
+			n.contactAll(ctx, has.Dropped)
 		}
 	}
 }
 
 // RedirectSidecar redirects a sidecar to the successor if this cluster is superseded, and reports whether it is.
-func (n *Agent) SendAway(sidecar net.Conn) (sent bool) {
+func (n *Agent) RedirectSidecar(sidecar net.Conn) (sent bool) {
 	if n.Past.Former() == "" {
 		return false
 	}
-	time.Sleep(orderPause) // a sidecar that reaches no other node reconnects immediately
+	time.Sleep(retryDelay) // a sidecar that reaches no other node reconnects immediately
 	frame, err := wire.AppendFrame(nil, wire.GoAway{Reason: "another store has replaced the store of this node", Peers: n.knownAddresses()})
-	if err = errors.Join(err, sidecar.SetDeadline(time.Now().Add(askTime))); err == nil {
+	if err = errors.Join(err, sidecar.SetDeadline(time.Now().Add(identifyTimeout))); err == nil {
 		_, err = sidecar.Write(frame)
 	}
 	if err == nil {
@@ -77,14 +77,14 @@ func (n *Agent) Keep(ctx context.Context) error {
 	if n.Past.Former() == "" {
 		return ErrNothingToKeep
 	}
-	if err := n.Past.Stays(n.Now()); err != nil {
+	if err := n.Past.KeepCluster(n.Now()); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.Timeout)
 	defer cancel()
 	for slices.ContainsFunc(n.Node.Members(ctx), func(m Member) bool { return m.Former }) {
 		select {
-		case <-time.After(orderPause):
+		case <-time.After(retryDelay):
 		case <-ctx.Done():
 			return nil
 		}

@@ -29,8 +29,8 @@ func (n *Agent) PlanTakeover(ctx context.Context) (Plan, error) {
 		return Plan{}, errors.New(reason)
 	}
 	var t Plan
-	left, lost := byAnswer(members)
-	if err := mayTakeOver(left, lost); err != nil {
+	left, lost := splitByReachability(members)
+	if err := checkTakeover(left, lost); err != nil {
 		return t, err
 	}
 	first := 0
@@ -51,7 +51,7 @@ func (n *Agent) PlanTakeover(ctx context.Context) (Plan, error) {
 }
 
 // splitByReachability partitions members into those that respond and those that do not.
-func byAnswer(members []Member) (left, lost []Member) {
+func splitByReachability(members []Member) (left, lost []Member) {
 	for _, m := range members {
 		if m.Answers {
 			left = append(left, m)
@@ -63,7 +63,7 @@ func byAnswer(members []Member) (left, lost []Member) {
 }
 
 // checkTakeover rejects a takeover if the cluster has a leader or a quorum (split brain), or if a surviving node is too old.
-func mayTakeOver(left, lost []Member) error {
+func checkTakeover(left, lost []Member) error {
 	for _, m := range left {
 		switch {
 		case m.Leader != "":
@@ -72,13 +72,13 @@ func mayTakeOver(left, lost []Member) error {
 			return fmt.Errorf("node %s (%s) runs %s, which cannot take part: see doorward cluster recover --help", m.ID, m.Address, m.Version)
 		}
 	}
-	if there, gone := votes(left), votes(lost); there > gone {
+	if there, gone := countVoters(left), countVoters(lost); there > gone {
 		return fmt.Errorf("%d of %d voting nodes respond, which is enough to elect a leader: see doorward cluster status", there, there+gone)
 	}
 	return nil
 }
 
-func votes(members []Member) (n int) {
+func countVoters(members []Member) (n int) {
 	for _, m := range members {
 		if m.Voter {
 			n++

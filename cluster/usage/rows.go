@@ -34,9 +34,9 @@ func (a accounts) list(account iam.AccountID) []iam.Usage {
 
 // rows maps dimensions to counters. Its strings are interned, so it uses a third of the memory of the same
 // number of [iam.Usage] values.
-type rows map[counted]counts
+type rows map[rowKey]counts
 
-type counted struct {
+type rowKey struct {
 	hour      iam.Hour
 	account   unique.Handle[iam.AccountID]
 	bucket    unique.Handle[string]
@@ -46,17 +46,17 @@ type counted struct {
 
 type counts struct{ requests, successes, received, sent uint64 }
 
-func countedBy(one *iam.Usage) counted {
-	return counted{one.Hour, unique.Make(one.Account), unique.Make(one.Bucket), unique.Make(one.Principal), unique.Make(one.Kind)}
+func rowKeyOf(one *iam.Usage) rowKey {
+	return rowKey{one.Hour, unique.Make(one.Account), unique.Make(one.Bucket), unique.Make(one.Principal), unique.Make(one.Kind)}
 }
 
 func (r rows) has(one *iam.Usage) bool {
-	_, is := r[countedBy(one)]
+	_, is := r[rowKeyOf(one)]
 	return is
 }
 
 func (r rows) add(one *iam.Usage) {
-	of := countedBy(one)
+	of := rowKeyOf(one)
 	sum := r[of]
 	r[of] = counts{sum.requests + one.Requests, sum.successes + one.Successes, sum.received + one.Received, sum.sent + one.Sent}
 }

@@ -16,7 +16,7 @@ import (
 const (
 	storedFile = "stored"
 	// sizeRetentionDays is the retention of a measurement, in days. Buckets with quotas are measured at least daily.
-	keepStored = 3
+	sizeRetentionDays = 3
 	// maxStored is the maximum number of buckets tracked.
 	maxStored = 1 << 20
 )
@@ -26,18 +26,18 @@ type Buckets struct {
 	file string
 
 	mu      sync.Mutex
-	of      map[string]learned
+	of      map[string]measurement
 	changed bool
 }
 
-type learned struct {
+type measurement struct {
 	iam.Stored
 	at iam.Time // when this node received the measurement
 }
 
 // OpenBuckets loads the sizes from an existing directory. After an error, the result is usable but may be incomplete.
 func OpenBuckets(dir string, now iam.Time) (*Buckets, error) {
-	b := &Buckets{file: filepath.Join(dir, storedFile), of: make(map[string]learned)}
+	b := &Buckets{file: filepath.Join(dir, storedFile), of: make(map[string]measurement)}
 	content, err := os.ReadFile(b.file)
 	if errors.Is(err, fs.ErrNotExist) {
 		return b, nil
@@ -58,7 +58,7 @@ func (b *Buckets) Add(all []iam.Stored, now iam.Time) {
 		if m.At == 0 || known && has.At >= m.At || !known && len(b.of) >= maxStored {
 			continue
 		}
-		b.of[m.Bucket] = learned{m, now}
+		b.of[m.Bucket] = measurement{m, now}
 		b.changed = true
 	}
 }
@@ -87,7 +87,7 @@ func (b *Buckets) Since(at iam.Time) (all []iam.Stored) {
 func (b *Buckets) Save(now iam.Time) error {
 	b.mu.Lock()
 	for name, m := range b.of {
-		if m.At.Day()+keepStored < now.Day() {
+		if m.At.Day()+sizeRetentionDays < now.Day() {
 			delete(b.of, name)
 			b.changed = true
 		}

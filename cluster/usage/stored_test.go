@@ -42,11 +42,11 @@ func TestTheNewestMeasurementCounts(t *testing.T) {
 	if got, _ := again.Of("photos"); got != size(5, noon+2) {
 		t.Errorf("after a restart: %+v", got)
 	}
-	for _, after := range []iam.Time{keepStored, keepStored + 1} {
+	for _, after := range []iam.Time{sizeRetentionDays, sizeRetentionDays + 1} {
 		if err := again.Save(noon + after*dayLength); err != nil {
 			t.Fatal(err)
 		}
-		if _, known := open(noon + after*dayLength).Of("photos"); known != (after == keepStored) {
+		if _, known := open(noon + after*dayLength).Of("photos"); known != (after == sizeRetentionDays) {
 			t.Errorf("after %d days it is known: %v", after, known)
 		}
 	}

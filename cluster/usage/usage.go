@@ -25,17 +25,17 @@ import (
 
 const (
 	// hourlyRetentionDays is the retention of hourly rows and dailyRetentionDays that of daily rows, both in days.
-	keepHours, keepDays = 35, 400
+	hourlyRetentionDays, dailyRetentionDays = 35, 400
 	// firstRows and eachRows cap the rows per day of the cluster's first account and of each other account, so that
 	// no account can crowd out another. Usage beyond the cap is aggregated for the account without bucket and
 	// principal. With 5,000 accounts at their caps, a day uses 410 MiB of memory.
 	firstRows, eachRows = 1 << 17, 768
 	// maxResponseRows is the maximum number of rows in a response.
-	maxAnswer = 2 * firstRows
+	maxResponseRows = 2 * firstRows
 )
 
 // ErrTooManyRows rejects a query whose response would have too many rows.
-var ErrTooMuch = iam.Errorf(iam.LimitExceeded, "The result has more than %d rows. Request a shorter period, a single account, or days instead of hours.", maxAnswer)
+var ErrTooManyRows = iam.Errorf(iam.LimitExceeded, "The result has more than %d rows. Request a shorter period, a single account, or days instead of hours.", maxResponseRows)
 
 // Table holds the usage that one node has recorded. Its methods are safe for concurrent use.
 type Table struct {
@@ -111,7 +111,7 @@ func (t *Table) Save(now iam.Time) error {
 			t.mu.Unlock()
 		}
 	}
-	return errors.Join(failed, t.thin(now))
+	return errors.Join(failed, t.applyRetention(now))
 }
 
 // unsaved returns the rows of the changed days, and evicts from memory the saved days that can no longer change.
@@ -142,7 +142,7 @@ func (t *Table) write(d iam.Day, all []iam.Usage) error {
 }
 
 // applyRetention rolls up the days older than hourlyRetentionDays and deletes the files older than dailyRetentionDays.
-func (t *Table) thin(now iam.Time) error {
+func (t *Table) applyRetention(now iam.Time) error {
 	files, err := os.ReadDir(t.dir)
 	if err != nil {
 		return err
@@ -153,17 +153,17 @@ func (t *Table) thin(now iam.Time) error {
 			continue
 		}
 		switch d := iam.At(at).Day(); {
-		case d+keepDays < now.Day():
+		case d+dailyRetentionDays < now.Day():
 			err = errors.Join(err, os.Remove(filepath.Join(t.dir, f.Name())))
-		case d+keepHours < now.Day():
-			err = errors.Join(err, t.addUp(d))
+		case d+hourlyRetentionDays < now.Day():
+			err = errors.Join(err, t.rollUp(d))
 		}
 	}
 	return err
 }
 
 // rollUp rolls up a day's hourly rows into daily rows. It is idempotent.
-func (t *Table) addUp(d iam.Day) error {
+func (t *Table) rollUp(d iam.Day) error {
 	known, err := t.read(d, "")
 	if err != nil {
 		return err
@@ -238,8 +238,8 @@ func (t *Table) Of(q iam.UsageOf) ([]iam.Usage, error) {
 				continue
 			}
 			one.Hour = q.Floor(one.Hour)
-			if sum.add(&one); len(sum) > maxAnswer {
-				return nil, ErrTooMuch
+			if sum.add(&one); len(sum) > maxResponseRows {
+				return nil, ErrTooManyRows
 			}
 		}
 	}
@@ -263,8 +263,8 @@ func Sum(answers ...[]iam.Usage) ([]iam.Usage, error) {
 	sum := rows{}
 	for _, all := range answers {
 		for i := range all {
-			if sum.add(&all[i]); len(sum) > maxAnswer {
-				return nil, ErrTooMuch
+			if sum.add(&all[i]); len(sum) > maxResponseRows {
+				return nil, ErrTooManyRows
 			}
 		}
 	}

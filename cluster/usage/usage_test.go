@@ -80,7 +80,7 @@ func TestOldUsageIsThinnedOut(t *testing.T) {
 	q := iam.UsageOf{From: hour - 24, To: hour + 24, Per: iam.PerHour}
 	for _, step := range []struct {
 		after, requests, rows int
-	}{{0, 3, 2}, {keepHours, 3, 2}, {keepHours + 1, 3, 1}, {keepDays, 3, 1}, {keepDays + 1, 0, 0}} {
+	}{{0, 3, 2}, {hourlyRetentionDays, 3, 2}, {hourlyRetentionDays + 1, 3, 1}, {dailyRetentionDays, 3, 1}, {dailyRetentionDays + 1, 0, 0}} {
 		if err := table.Save(noon + iam.Time(step.after)*dayLength); err != nil {
 			t.Fatal(err)
 		}
@@ -116,14 +116,14 @@ func TestAFloodOfNamesIsBounded(t *testing.T) {
 }
 
 func TestAnAnswerIsBounded(t *testing.T) {
-	all := make([]iam.Usage, maxAnswer+1)
+	all := make([]iam.Usage, maxResponseRows+1)
 	for i := range all {
 		all[i] = row(iam.Hour(i), "1", 1)
 	}
-	if sum, err := Sum(all[1:]); len(sum) != maxAnswer || err != nil {
+	if sum, err := Sum(all[1:]); len(sum) != maxResponseRows || err != nil {
 		t.Errorf("%d rows, %v", len(sum), err)
 	}
-	if _, err := Sum(all[1:], all[:1]); !errors.Is(err, ErrTooMuch) {
+	if _, err := Sum(all[1:], all[:1]); !errors.Is(err, ErrTooManyRows) {
 		t.Errorf("an answer beyond the limit: %v", err)
 	}
 }

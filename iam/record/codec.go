@@ -253,7 +253,7 @@ func (c *Codec) Fixed(b []byte) {
 		c.Buf = append(c.Buf, b...)
 	case unpacking:
 		if len(c.packed) < len(b) {
-			c.damaged()
+			c.failDamaged()
 		} else {
 			c.packed = c.packed[copy(b, c.packed):]
 		}
@@ -350,7 +350,7 @@ func List[T any](c *Codec, items *[]T, item func(*T)) {
 		}
 	case unpacking:
 		if n := c.unpackNumber(); n > uint64(len(c.packed)) { // an item has at least one byte
-			c.damaged()
+			c.failDamaged()
 		} else if n > 0 {
 			*items = make([]T, n)
 			for i := range *items {
@@ -392,7 +392,7 @@ func Optional[T any](c *Codec, p **T, body func(*T)) {
 			body(*p)
 		}
 	case reading:
-		if !c.absent() {
+		if !c.skipAbsent() {
 			*p = &room[T](c, 1)[0]
 			body(*p)
 		}
@@ -416,7 +416,7 @@ func Optional[T any](c *Codec, p **T, body func(*T)) {
 }
 
 // skipAbsent reports whether the next value is missing or nil, and consumes a nil.
-func (c *Codec) absent() bool {
+func (c *Codec) skipAbsent() bool {
 	if c.err != nil || c.left == 0 {
 		return true
 	}

@@ -17,10 +17,10 @@ import (
 //
 // Reflection binds the fields once, in a scratch T through which all values are copied. A small command then takes no longer
 // than with a hand-written function, and half as long as with reflection on each value.
-type Declared[T any] struct{ spare atomic.Pointer[place[T]] }
+type Declared[T any] struct{ spare atomic.Pointer[scratch[T]] }
 
 // scratch is a T with the function that writes or reads it.
-type place[T any] struct {
+type scratch[T any] struct {
 	value T
 	code  func(*Codec)
 }
@@ -28,12 +28,12 @@ type place[T any] struct {
 // Declare returns the encoding of type T.
 func Declare[T any]() *Declared[T] {
 	d := &Declared[T]{}
-	d.spare.Store(newPlace[T]())
+	d.spare.Store(newScratch[T]())
 	return d
 }
 
-func newPlace[T any]() *place[T] {
-	p := &place[T]{}
+func newScratch[T any]() *scratch[T] {
+	p := &scratch[T]{}
 	p.code = bind(reflect.ValueOf(&p.value).Elem())
 	return p
 }
@@ -42,7 +42,7 @@ func newPlace[T any]() *place[T] {
 func (d *Declared[T]) Code(c *Codec, v *T) {
 	p := d.spare.Swap(nil)
 	if p == nil { // the spare is in use
-		p = newPlace[T]()
+		p = newScratch[T]()
 	}
 	if c.form == reading {
 		p.code(c)
@@ -59,7 +59,7 @@ func (d *Declared[T]) Code(c *Codec, v *T) {
 // registered through their [Fields]. Each function is bound to one field of one scratch value.
 var binders = map[reflect.Type]func(reflect.Value) func(*Codec){}
 
-func as[T any](code func(*Codec, *T)) {
+func registerBinder[T any](code func(*Codec, *T)) {
 	binders[reflect.TypeFor[T]()] = func(v reflect.Value) func(*Codec) {
 		p := v.Addr().Interface().(*T)
 		return func(c *Codec) { code(c, p) }
@@ -67,12 +67,12 @@ func as[T any](code func(*Codec, *T)) {
 }
 
 func init() {
-	as((*Codec).Time)
-	as((*Codec).Bytes)
-	as((*Codec).Secret)
-	as((*Codec).Ref)
-	as((*Codec).tags)
-	as(Texts[string])
+	registerBinder((*Codec).Time)
+	registerBinder((*Codec).Bytes)
+	registerBinder((*Codec).Secret)
+	registerBinder((*Codec).Ref)
+	registerBinder((*Codec).tags)
+	registerBinder(Texts[string])
 }
 
 func bind(v reflect.Value) func(*Codec) {
@@ -248,7 +248,7 @@ func bindPointer(v reflect.Value) func(*Codec) {
 			target.Set(v.Elem())
 			code(c)
 		case c.form == reading:
-			if !c.absent() {
+			if !c.skipAbsent() {
 				code(c)
 				v.Set(reflect.New(target.Type()))
 				v.Elem().Set(target)

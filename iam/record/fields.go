@@ -44,12 +44,12 @@ func Untold[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
 			panic(fmt.Sprintf("record: fields of level %d are declared after fields of level %d", later[i].level, later[i-1].level))
 		}
 	}
-	as(f.Code)
+	registerBinder(f.Code)
 	return f
 }
 
 // encodedAs describes records that are written and summed as another record type, and never read.
-func standing[R, S any](as *Fields[S], form func(*R) *S) *Fields[R] {
+func encodedAs[R, S any](as *Fields[S], form func(*R) *S) *Fields[R] {
 	return &Fields[R]{count: as.count, told: as.told, first: func(c *Codec, r *R) {
 		if c.form == reading || c.form == unpacking {
 			c.Fail("a %T is never stored as itself", r)
@@ -83,7 +83,7 @@ func countOf[R any](code func(*Codec, *R)) int {
 }
 
 // withSecret declares which of the first fields is the sealed secret.
-func (f *Fields[R]) sealing(secret func(*R) *iam.Sealed) *Fields[R] {
+func (f *Fields[R]) withSecret(secret func(*R) *iam.Sealed) *Fields[R] {
 	f.secret = secret
 	return f
 }

@@ -22,7 +22,7 @@ func appendFlag(b []byte, set bool) []byte {
 
 var errDamaged = errors.New("record: the data is truncated or invalid")
 
-func (c *Codec) damaged() { c.packed, c.err = "", errDamaged }
+func (c *Codec) failDamaged() { c.packed, c.err = "", errDamaged }
 
 func (c *Codec) unpackNumber() (n uint64) {
 	for i, shift := 0, 0; i < len(c.packed) && shift < 64; i, shift = i+1, shift+7 {
@@ -33,14 +33,14 @@ func (c *Codec) unpackNumber() (n uint64) {
 			return n
 		}
 	}
-	c.damaged()
+	c.failDamaged()
 	return 0
 }
 
 func (c *Codec) unpackText() string {
 	n := c.unpackNumber()
 	if n > uint64(len(c.packed)) {
-		c.damaged()
+		c.failDamaged()
 		return ""
 	}
 	s := c.packed[:n]

@@ -98,7 +98,7 @@ var AccessKey = Told(func(c *Codec, k *iam.AccessKey) {
 	c.Flag(&k.Password)
 }, Since(6, func(c *Codec, k *iam.AccessKey) {
 	Common(c, &k.LastAPI)
-})).sealing(func(k *iam.AccessKey) *iam.Sealed { return &k.Secret })
+})).withSecret(func(k *iam.AccessKey) *iam.Sealed { return &k.Secret })
 
 var ServiceAccount = Told(func(c *Codec, s *iam.ServiceAccount) {
 	Common(c, &s.Account)
@@ -133,7 +133,7 @@ var Session = Told(func(c *Codec, s *iam.Session) {
 	c.Time(&s.Expires)
 }, Since(9, func(c *Codec, s *iam.Session) {
 	c.person(&s.Person)
-})).sealing(func(s *iam.Session) *iam.Sealed { return &s.Secret })
+})).withSecret(func(s *iam.Session) *iam.Sealed { return &s.Secret })
 
 var Bucket = Told(func(c *Codec, b *iam.Bucket) {
 	Text(c, &b.Name)
@@ -246,7 +246,7 @@ var Authority = Told(func(c *Codec, a *iam.Authority) {
 	Text(c, &a.Certificate)
 	c.Secret(&a.Key)
 	c.Time(&a.Signing)
-}).sealing(func(a *iam.Authority) *iam.Sealed { return &a.Key })
+}).withSecret(func(a *iam.Authority) *iam.Sealed { return &a.Key })
 
 var Level = Told(func(c *Codec, l *iam.Level) {
 	Number(c, &l.Number)
@@ -289,10 +289,10 @@ var quotas = Untold(func(c *Codec, q *iam.Quotas) {
 
 // Controls and the next three are written and summed as other record types, see package released.
 var (
-	Controls    = standing(Policy, released.Controls)
-	Limited     = standing(Policy, released.Limited)
-	Flag        = standing(Policy, released.Flag)
-	DeletedUser = standing(InstanceProfile, released.DeletedUser)
+	Controls    = encodedAs(Policy, released.Controls)
+	Limited     = encodedAs(Policy, released.Limited)
+	Flag        = encodedAs(Policy, released.Flag)
+	DeletedUser = encodedAs(InstanceProfile, released.DeletedUser)
 )
 
 // A use is not a stored record, but a part of commands and frames. Followers see only S3 servers, so their uses have no API.

@@ -91,7 +91,7 @@ func (b *Builder) own(tree uint64) bool {
 
 func (b *Builder) apply(c *iam.Change) {
 	c = released.Read(c) // programs written for released builds may still make that form
-	if t, account, name := placeOf(c); known(t) {
+	if t, account, name := placeOf(c); isKnownTable(t) {
 		tables[t].apply(b, account, name, c)
 	}
 }

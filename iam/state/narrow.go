@@ -184,7 +184,7 @@ func (v *View) Unpacked() iter.Seq[iam.Change] {
 // compares the sum of the whole.
 func (b *Builder) AddPacked(record []byte, split int) error {
 	key := record[:split]
-	if b.view.narrow && split > 0 && known(iam.Table(key[0])) {
+	if b.view.narrow && split > 0 && isKnownTable(iam.Table(key[0])) {
 		t := tables[key[0]]
 		if t.own(b); t.packed(b.view) != nil {
 			b.repack(t.packed(b.view), key, record[split:])

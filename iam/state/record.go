@@ -13,7 +13,7 @@ func (v *View) RecordSum(t iam.Table, account iam.AccountID, name string) (Sum, 
 	if t == iam.TableMembers {
 		return v.sumOfMembers(account, name), true
 	}
-	if !known(t) || !tables[t].depends() {
+	if !isKnownTable(t) || !tables[t].depends() {
 		return Sum{}, false
 	}
 	return tables[t].sum(v, account, name), true

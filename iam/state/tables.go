@@ -392,7 +392,7 @@ func KeyOf(c iam.Change) (iam.Table, iam.AccountID, string) { return placeOf(rel
 
 func placeOf(c *iam.Change) (iam.Table, iam.AccountID, string) {
 	t := c.Table()
-	if !known(t) {
+	if !isKnownTable(t) {
 		return t, "", ""
 	}
 	account, name := tables[t].place(c)
@@ -421,26 +421,26 @@ func AccountOf(c *iam.Change) iam.AccountID {
 // deletion if the record does not exist.
 func (v *View) Inverse(c iam.Change) iam.Change {
 	t := c.Table()
-	if !known(t) {
+	if !isKnownTable(t) {
 		return iam.Change{}
 	}
 	return tables[t].inverse(v, &c)
 }
 
 // isKnownTable is false for the tables of later builds.
-func known(t iam.Table) bool { return t >= iam.TableUsers && t <= iam.LastTable }
+func isKnownTable(t iam.Table) bool { return t >= iam.TableUsers && t <= iam.LastTable }
 
 // Told reports whether the records of a table are replicated to sidecars.
-func Told(t iam.Table) bool { return known(t) && tables[t].told() }
+func Told(t iam.Table) bool { return isKnownTable(t) && tables[t].told() }
 
 // HasHistory reports whether changes to a table are stored in the history. Sessions must not be restored, access requests
 // record their own status, and the records of the cluster's nodes are internal.
-func HasHistory(t iam.Table) bool { return known(t) && tables[t].hasHistory() }
+func HasHistory(t iam.Table) bool { return isKnownTable(t) && tables[t].hasHistory() }
 
 // Code writes or reads the record of a change to a table. A reader sets one pointer in the change: the table's, or the
 // pointer for the record type that it encodes (package released).
 func Code(c *record.Codec, t iam.Table, change *iam.Change) {
-	if !known(t) {
+	if !isKnownTable(t) {
 		c.Fail("table %d is not known", t)
 		return
 	}

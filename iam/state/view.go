@@ -508,7 +508,7 @@ func (v *View) Records() (n int) {
 
 // Len returns the number of records in a table.
 func (v *View) Len(t iam.Table) int {
-	if !known(t) {
+	if !isKnownTable(t) {
 		return 0
 	}
 	return tables[t].len(v)
@@ -535,7 +535,7 @@ func (v *View) All() iter.Seq[iam.Change] {
 
 // Table yields the records of one table as [View.All] does.
 func (v *View) Table(t iam.Table) iter.Seq[iam.Change] {
-	if !known(t) {
+	if !isKnownTable(t) {
 		return func(func(iam.Change) bool) {}
 	}
 	return tables[t].all(v)

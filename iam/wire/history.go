@@ -40,14 +40,14 @@ func historyEntry(c *record.Codec, e *iam.HistoryEntry) {
 
 func changed(c *record.Codec, r *iam.Changed) {
 	c.Record(3, func() {
-		whole(c, &r.Was)
-		whole(c, &r.Is)
+		codeChange(c, &r.Was)
+		codeChange(c, &r.Is)
 		record.Text(c, &r.Owner)
 	})
 }
 
 // codeChange codes a change that must have a record.
-func whole(c *record.Codec, v *iam.Change) {
+func codeChange(c *record.Codec, v *iam.Change) {
 	if !c.Writes() {
 		change(c, v)
 	}
@@ -64,7 +64,7 @@ func restore(c *record.Codec, v *iam.Restore) {
 	c.Record(1, func() {
 		record.List(c, &v.Records, func(r *iam.Restored) {
 			c.Record(2, func() {
-				whole(c, &r.Change)
+				codeChange(c, &r.Change)
 				record.Text(c, &r.Owner)
 			})
 		})
@@ -90,7 +90,7 @@ func RestoreParts(all iam.Restore) (parts []iam.Restore) {
 		return []iam.Restore{all}
 	}
 	size, last := 0, ""
-	for _, together := range withCredentials(all.Records) {
+	for _, together := range groupCredentials(all.Records) {
 		for i, r := range together {
 			needed := sizeOf(r)
 			if i == 0 {
@@ -109,7 +109,7 @@ func RestoreParts(all iam.Restore) (parts []iam.Restore) {
 
 // groupCredentials groups each user with the keys and service accounts that follow it. Every other record is a group of its
 // own.
-func withCredentials(records []iam.Restored) (groups [][]iam.Restored) {
+func groupCredentials(records []iam.Restored) (groups [][]iam.Restored) {
 	users := map[iam.UniqueID]int{}
 	for _, r := range records {
 		if i, known := users[r.Owner]; known && (r.Change.AccessKey != nil || r.Change.ServiceAccount != nil) {
@@ -130,7 +130,7 @@ func AppendHistory(b []byte, e iam.HistoryEntry) ([]byte, error) {
 	for first := true; first || len(all) > 0; first = false {
 		n := len(all)
 		if n > historyFew {
-			n = partOf(c, all)
+			n = countPart(c, all)
 		}
 		e.Changed, all = all[:n], all[n:]
 		c.Reset(c.Buf[:0])
@@ -153,7 +153,7 @@ func AppendHistory(b []byte, e iam.HistoryEntry) ([]byte, error) {
 }
 
 // countPart returns the number of records that fit into one part.
-func partOf(c *record.Codec, all []iam.Changed) (n int) {
+func countPart(c *record.Codec, all []iam.Changed) (n int) {
 	for size := 0; n < len(all) && size < historyPart; n++ {
 		c.Reset(c.Buf[:0])
 		changed(c, &all[n])

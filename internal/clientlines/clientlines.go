@@ -33,7 +33,7 @@ type Values struct {
 	Endpoint, Path string
 }
 
-var place = regexp.MustCompile(`\{(\w+)(['"]?)\}`)
+var placeholder = regexp.MustCompile(`\{(\w+)(['"]?)\}`)
 
 // Fill returns the programs with their placeholders replaced.
 func Fill(v Values) (filled []Program) {
@@ -46,8 +46,8 @@ func Fill(v Values) (filled []Program) {
 		if p.Bucket && v.Path == "" {
 			continue
 		}
-		p.Text = place.ReplaceAllStringFunc(p.Text, func(text string) string {
-			found := place.FindStringSubmatch(text)
+		p.Text = placeholder.ReplaceAllStringFunc(p.Text, func(text string) string {
+			found := placeholder.FindStringSubmatch(text)
 			return quote(values[found[1]], found[2])
 		})
 		filled = append(filled, p)

@@ -15,11 +15,11 @@ func WritableFile(path string) error {
 	info, err := os.Stat(path)
 	switch {
 	case err != nil:
-		return permitted(filepath.Dir(path))
+		return checkWritable(filepath.Dir(path))
 	case info.IsDir():
 		return fmt.Errorf("%s is a directory", path)
 	}
-	return permitted(path)
+	return checkWritable(path)
 }
 
 // WritableDirectory returns an error if a directory is not writable or, if it is missing, cannot be created with its
@@ -35,10 +35,10 @@ func WritableDirectory(path string) error {
 	case !info.IsDir():
 		return fmt.Errorf("%s is not a directory", path)
 	}
-	return permitted(path)
+	return checkWritable(path)
 }
 
-func permitted(path string) error {
+func checkWritable(path string) error {
 	if err := unix.Access(path, unix.W_OK); err != nil {
 		return fmt.Errorf("%s cannot be written: %w", path, err)
 	}

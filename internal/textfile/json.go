@@ -48,7 +48,7 @@ func StrictJSON(text []byte, into any, at func(offset int) Position) error {
 	decoder.DisallowUnknownFields()
 	err := decoder.Decode(into)
 	if err == nil {
-		if twice := findTwice(text, into); twice != nil {
+		if twice := findDuplicate(text, into); twice != nil {
 			return &SyntaxError{at(twice.at), twice.cause(at(twice.first))}
 		}
 		return nil
@@ -203,7 +203,7 @@ func (v Value) Read(into any) error {
 	if err := json.Unmarshal(v.RawMessage, into); err != nil {
 		return misfitted(err, v.position)
 	}
-	if twice := findTwice(v.RawMessage, into); twice != nil {
+	if twice := findDuplicate(v.RawMessage, into); twice != nil {
 		return &SyntaxError{v.position(twice.at), twice.cause(v.position(twice.first))}
 	}
 	return nil

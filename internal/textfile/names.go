@@ -18,7 +18,7 @@ import (
 // Struct field names are compared ignoring case, as in package json, and names that into does not have are not checked. All
 // other names are compared exactly.
 func CheckNames(text []byte, into any) error {
-	if twice := findTwice(text, into); twice != nil {
+	if twice := findDuplicate(text, into); twice != nil {
 		return &SyntaxError{PositionOf(text, twice.at), twice.cause(PositionOf(text, twice.first))}
 	}
 	return nil
@@ -30,14 +30,14 @@ func Twice(name string, first Position) string {
 }
 
 // duplicate is a name that occurs twice in an object, with both offsets.
-type twice struct {
+type duplicate struct {
 	name      string
 	first, at int
 }
 
-func (t *twice) cause(first Position) string { return Twice(t.name, first) }
+func (t *duplicate) cause(first Position) string { return Twice(t.name, first) }
 
-func findTwice(text []byte, into any) *twice {
+func findDuplicate(text []byte, into any) *duplicate {
 	s := nameScanner{text: text}
 	s.value(reflect.TypeOf(into))
 	return s.found
@@ -47,7 +47,7 @@ func findTwice(text []byte, into any) *twice {
 type nameScanner struct {
 	text  []byte
 	at    int
-	found *twice
+	found *duplicate
 }
 
 // next returns the byte after white space, 0 at the end.
@@ -62,7 +62,7 @@ func (s *nameScanner) next() byte {
 
 // value skips a value that is decoded into type t; nil means any type.
 func (s *nameScanner) value(t reflect.Type) {
-	t = structure(t)
+	t = derefType(t)
 	switch s.next() {
 	case '{':
 		s.object(t)
@@ -114,13 +114,13 @@ func (s *nameScanner) object(t reflect.Type) {
 		at := s.at
 		name, of := s.string(), of
 		if fields != nil {
-			name = folded(name)
+			name = foldName(name)
 			of = fields[name]
 		}
 		if fields == nil || of != nil {
 			if first, again := seen.add(name, at); again {
 				s.at = at
-				s.found = &twice{s.string(), first, at}
+				s.found = &duplicate{s.string(), first, at}
 				return
 			}
 		}
@@ -154,11 +154,11 @@ func (s *nameScanner) string() string {
 
 // names holds the names of one object, with their offsets. Most objects have few names.
 type names struct {
-	few  []placed
+	few  []namePosition
 	many map[string]int
 }
 
-type placed struct {
+type namePosition struct {
 	name string
 	at   int
 }
@@ -178,7 +178,7 @@ func (n *names) add(name string, at int) (first int, again bool) {
 			return p.at, true
 		}
 	}
-	if n.few = append(n.few, placed{name, at}); len(n.few) > fewNames {
+	if n.few = append(n.few, namePosition{name, at}); len(n.few) > fewNames {
 		n.many = make(map[string]int, 2*len(n.few))
 		for _, p := range n.few {
 			n.many[p.name] = p.at
@@ -193,7 +193,7 @@ var (
 )
 
 // derefType returns a type without pointers, or nil for an interface or a type with a custom unmarshaler.
-func structure(t reflect.Type) reflect.Type {
+func derefType(t reflect.Type) reflect.Type {
 	for t != nil && t.Kind() == reflect.Pointer {
 		if t.Implements(unmarshaler) {
 			return nil
@@ -217,19 +217,19 @@ func fieldsOf(t reflect.Type) map[string]reflect.Type {
 	for _, f := range reflect.VisibleFields(t) {
 		name, _, _ := strings.Cut(f.Tag.Get("json"), ",")
 		switch {
-		case !f.IsExported(), f.Tag.Get("json") == "-", f.Anonymous && name == "" && structure(f.Type) != nil && structure(f.Type).Kind() == reflect.Struct:
+		case !f.IsExported(), f.Tag.Get("json") == "-", f.Anonymous && name == "" && derefType(f.Type) != nil && derefType(f.Type).Kind() == reflect.Struct:
 			continue // ignored, or an embedded struct whose fields are decoded
 		case name == "":
 			name = f.Name
 		}
-		fields[folded(name)] = f.Type
+		fields[foldName(name)] = f.Type
 	}
 	fieldsByType.Store(t, fields)
 	return fields
 }
 
 // foldName returns a name as package json compares it: K, k and the Kelvin sign are equal.
-func folded(name string) string {
+func foldName(name string) string {
 	for i := 0; i < len(name); i++ {
 		if c := name[i]; c < 'a' && c != '_' && (c < '0' || c > '9') || c > 'z' {
 			return strings.Map(func(r rune) rune { return unicode.ToLower(unicode.ToUpper(r)) }, name)

@@ -13,7 +13,7 @@ var (
 	// thousands matches a number whose separator marks thousands in some locales and decimals in others.
 	thousands = regexp.MustCompile(`^[+-]?[0-9]{1,3}([., '’\x{a0}\x{202f}][0-9]{3})+$`)
 	// goLiteral matches Go's other integer literals, such as 0x1F and 1_000.
-	ofPrograms = regexp.MustCompile(`^[+-]?(0[xX][0-9a-fA-F_]+|0[oO][0-7_]+|0[bB][01_]+|[1-9][0-9_]*)$`)
+	goLiteral = regexp.MustCompile(`^[+-]?(0[xX][0-9a-fA-F_]+|0[oO][0-7_]+|0[bB][01_]+|[1-9][0-9_]*)$`)
 )
 
 // Decimal normalizes a typed whole number, so that package strconv parses it the same way in base 0 and base 10: 01001 and
@@ -29,7 +29,7 @@ func Decimal(text string) (string, error) {
 		number = number[:strings.IndexAny(number, ".,")]
 	case thousands.MatchString(text):
 		return "", fmt.Errorf("%q may be a fraction or have a thousands separator: write a whole number in digits only, without points, commas or spaces", text)
-	case ofPrograms.MatchString(text):
+	case goLiteral.MatchString(text):
 		return text, nil
 	case !digits.MatchString(text):
 		return "", fmt.Errorf("%q is not a whole number: write it in digits only", text)

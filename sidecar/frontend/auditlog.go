@@ -52,7 +52,7 @@ type auditEntry struct {
 }
 
 // isForced reports whether the client may have used force-create, which succeeds even if the bucket already exists.
-func (e *auditEntry) forced() bool {
+func (e *auditEntry) isForced() bool {
 	for name := range e.Header {
 		if strings.EqualFold(name, "X-Minio-Force-Create") {
 			return true
@@ -73,7 +73,7 @@ func readMinIOLog(body []byte) (events []bucketEvent, err error) {
 		if entry.Parent != "" {
 			by = strings.TrimPrefix(entry.Parent, "custom:")
 		}
-		if e, ok := eventOf(entry.API.Name, entry.API.Bucket, by, entry.API.Status); ok && (e.gone || !entry.forced()) {
+		if e, ok := eventOf(entry.API.Name, entry.API.Bucket, by, entry.API.Status); ok && (e.gone || !entry.isForced()) {
 			events = append(events, e)
 		}
 	}

@@ -13,7 +13,7 @@ var errBusy = &sigv4.Error{
 
 // throttleBusy throttles a request and closes its connection, so that only as many requests are
 // rejected as there are excess connections.
-func (d *doors) refuseBusy(w http.ResponseWriter) {
+func (d *doors) throttleBusy(w http.ResponseWriter) {
 	d.told.Do(func() { d.config.Logger.Warn("too many connections, throttling requests") })
 	w.Header().Set("Connection", "close")
 	(&Proxy{}).refuse(w, errBusy, "")

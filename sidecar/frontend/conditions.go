@@ -66,7 +66,7 @@ func (c webhookConditions) signature() (form, version string) {
 }
 
 // isAbsenceKnown reports whether a condition key's absence from pairs means that the request has no value for it.
-func (c webhookConditions) told(key string) bool {
+func (c webhookConditions) isAbsenceKnown(key string) bool {
 	for _, known := range serverConditions {
 		if key == known {
 			return key != "aws:SourceIp" && key != "aws:SecureTransport"

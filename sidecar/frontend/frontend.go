@@ -89,7 +89,7 @@ func (d *doors) serve(w http.ResponseWriter, r *http.Request) {
 	case r.URL.Path == "/livez", r.URL.Path == "/readyz", r.URL.Path == "/metrics":
 		d.health.ServeHTTP(w, r)
 	case d.config.Busy():
-		d.refuseBusy(w)
+		d.throttleBusy(w)
 	case proxy != nil && (hasForeign(r.Header) || s3.NamesNewer(r.Header.Get(proxy.Target))):
 		proxy.refuse(w, errForeign, "")
 	case proxy != nil:

@@ -76,7 +76,7 @@ func (d *doors) keystoneSigner(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	var who sidecar.Decision
-	err = d.authorizer.SignerFor(r.Context(), askerOf(r), claim, &who)
+	err = d.authorizer.SignerFor(r.Context(), remoteAddrOf(r), claim, &who)
 	refused, isRefused := errors.AsType[*sigv4.Error](err)
 	switch {
 	case err == nil:
@@ -91,7 +91,7 @@ func (d *doors) keystoneSigner(w http.ResponseWriter, r *http.Request) {
 }
 
 // remoteAddrOf returns the remote address of r, or the loopback address for a Unix socket.
-func askerOf(r *http.Request) netip.Addr {
+func remoteAddrOf(r *http.Request) netip.Addr {
 	if from, err := netip.ParseAddrPort(r.RemoteAddr); err == nil {
 		return from.Addr().Unmap()
 	}

@@ -64,7 +64,7 @@ func (d *doors) minio(w http.ResponseWriter, r *http.Request, read func([]byte, 
 
 func (d *doors) readMinIO(body []byte, q *webhook) error {
 	err := json.Unmarshal(body, q)
-	q.distrust(d.config.MinIOBehindProxy)
+	q.dropSpoofable(d.config.MinIOBehindProxy)
 	return err
 }
 
@@ -84,7 +84,7 @@ func (d *doors) decideMinIO(r *http.Request, body []byte, read func([]byte, *web
 	}
 	var decision sidecar.Decision
 	inspection, err := d.authorizer.Inspect(r.Context(), &sidecar.Question{
-		AccessKey: iam.AccessKeyID(id), Conditions: in.Conditions.pairs(), Told: in.Conditions.told,
+		AccessKey: iam.AccessKeyID(id), Conditions: in.Conditions.pairs(), Told: in.Conditions.isAbsenceKnown,
 	}, &decision)
 	if err != nil {
 		return false, decision.Status()

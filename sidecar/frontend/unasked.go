@@ -45,11 +45,11 @@ func (q *webhook) needs() []need {
 			also(bucket, s3.ListBucketVersions)
 		}
 	case "s3:CreateBucket":
-		if q.keepsACLs && c.shares() {
+		if q.keepsACLs && c.grantsAccess() {
 			also(bucket, s3.PutBucketAcl)
 		}
 	case "s3:PutObject":
-		if q.keepsACLs && c.shares() {
+		if q.keepsACLs && c.grantsAccess() {
 			also(resource, s3.PutObjectAcl)
 		}
 		if len(c["RequestObjectTagKeys"]) > 0 {
@@ -57,7 +57,7 @@ func (q *webhook) needs() []need {
 		} else {
 			carries(s3.PutObjectTagging)
 		}
-		if c.replicates() || c.first("versionId") != "" { // a write with a version ID replaces that version
+		if c.isReplication() || c.first("versionId") != "" { // a write with a version ID replaces that version
 			also(resource, s3.ReplicateObject)
 		}
 	case "s3:PutObjectFanOut": // writes many objects, whose keys are in the body
@@ -66,7 +66,7 @@ func (q *webhook) needs() []need {
 		if c.has("delete") { // in DeleteObjects, a version is checked in addition to the object, not instead of it
 			also(resource, s3.DeleteObject)
 		}
-		if c.replicates() {
+		if c.isReplication() {
 			also(resource, s3.ReplicateDelete)
 		}
 		if c.has("X-Minio-Force-Delete") || c.has("X-Rustfs-Force-Delete") { // deletes all versions, and all objects under the prefix
@@ -81,7 +81,7 @@ func (q *webhook) needs() []need {
 }
 
 // grantsAccess reports whether the request has a grant header or a canned ACL other than private.
-func (c webhookConditions) shares() bool {
+func (c webhookConditions) grantsAccess() bool {
 	for name, values := range c {
 		name = strings.ToLower(name)
 		if strings.HasPrefix(name, "x-amz-grant-") || name == "x-amz-acl" && slices.ContainsFunc(values, func(acl string) bool { return acl != "private" }) {
@@ -93,7 +93,7 @@ func (c webhookConditions) shares() bool {
 
 // isReplication reports whether the request has server-to-server replication headers, which set versions, times and states
 // that S3 clients cannot choose. An archive that the server extracts (snowball) can set the same values.
-func (c webhookConditions) replicates() bool {
+func (c webhookConditions) isReplication() bool {
 	for name := range c {
 		name = strings.ToLower(name)
 		vendor, order, _ := strings.Cut(strings.TrimPrefix(name, "x-"), "-")
@@ -105,13 +105,13 @@ func (c webhookConditions) replicates() bool {
 }
 
 // clientAddressHeaders lists the headers from which MinIO takes the client's address.
-var believed = []string{"X-Forwarded-For", "X-Real-Ip", "Forwarded"}
+var clientAddressHeaders = []string{"X-Forwarded-For", "X-Real-Ip", "Forwarded"}
 
 // dropSpoofable removes values that MinIO presents as its own but that the client can spoof: a source address from a header,
 // unless a proxy sets it, and the version ID of a DeleteObjects request, whose body has a version for each object.
-func (q *webhook) distrust(behindProxy bool) {
+func (q *webhook) dropSpoofable(behindProxy bool) {
 	c := q.Input.Conditions
-	if !behindProxy && slices.ContainsFunc(believed, c.has) {
+	if !behindProxy && slices.ContainsFunc(clientAddressHeaders, c.has) {
 		delete(c, "SourceIp")
 	}
 	if q.Input.Action == s3.DeleteObjectVersion.Name() && c.has("delete") {

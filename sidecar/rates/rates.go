@@ -39,14 +39,14 @@ const (
 const (
 	// maxDebt caps the cost of one request, in seconds of the limit, so that a large transfer or a list of 1,000
 	// objects locks no client out. A client that sends its requests sequentially therefore always gets a turn.
-	longestDebt = 20
+	maxDebt = 20
 	// maxWait is the maximum wait of a request, in seconds. SDKs time out after 30 to 60 seconds.
-	longestWait = 25
+	maxWait = 25
 	// maxQueueLength is the maximum queue length of one limit. It bounds memory use during a flood.
-	mostWaiting = 256
+	maxQueueLength = 256
 	// minShare is the minimum fraction of a limit that each host gets, so that a host whose clients
 	// return can serve them before the shares are recomputed.
-	leastShare = 0.1
+	minShare = 0.1
 	// idle is how long an unused meter is retained, in milliseconds. It is longer than any debt lasts.
 	idle iam.Time = 2 * 60 * 1000
 )
@@ -59,12 +59,12 @@ type Table struct {
 
 // meter holds the token buckets of one [Limit]. Its arrays are indexed by [Kind].
 type meter struct {
-	left  [3]float64
-	share [3]float64 // this host's fraction of the limit
-	tried [3]uint64  // demand since the last report
-	told  [3]uint64  // demand in the last report
-	at    iam.Time   // when left was last refilled
-	due   []iam.Time // when each queued request may proceed
+	left     [3]float64
+	share    [3]float64 // this host's fraction of the limit
+	demand   [3]uint64  // demand since the last report
+	reported [3]uint64  // demand in the last report
+	at       iam.Time   // when left was last refilled
+	due      []iam.Time // when each queued request may proceed
 }
 
 // New returns an empty table.
@@ -83,7 +83,7 @@ func (t *Table) Take(now iam.Time, from []Limit, use Use) (refused int, kind Kin
 	for n := range from {
 		m := t.meterLocked(now, &from[n])
 		for k, wanted := range fields(use) {
-			m.tried[k] += wanted
+			m.demand[k] += wanted
 			if wanted > 0 && from[n].fields()[k] > 0 && m.left[k] <= 0 && refused < 0 {
 				refused, kind = n, Kind(k)
 			}
@@ -102,7 +102,7 @@ func (t *Table) Queue(now iam.Time, at Limit, use Use) (wait iam.Time, full Kind
 	defer t.mu.Unlock()
 	m, limits := t.meterLocked(now, &at), at.fields()
 	for k, wanted := range fields(use) {
-		m.tried[k] += wanted
+		m.demand[k] += wanted
 		if wanted > 0 && limits[k] > 0 && m.left[k] <= 0 {
 			if until := m.until(k, limits[k]); until > wait {
 				wait, full = until, Kind(k)
@@ -114,7 +114,7 @@ func (t *Table) Queue(now iam.Time, at Limit, use Use) (wait iam.Time, full Kind
 		return 0, None
 	}
 	m.due = slices.DeleteFunc(m.due, func(due iam.Time) bool { return due <= now })
-	if wait > longestWait*1000 || len(m.due) >= mostWaiting {
+	if wait > maxWait*1000 || len(m.due) >= maxQueueLength {
 		return 0, full
 	}
 	m.due = append(m.due, now+wait)
@@ -155,7 +155,7 @@ func (t *Table) Flow(now iam.Time, from []Limit, use Use) (rest iam.Time) {
 			}
 		}
 	}
-	return min(rest, longestWait*1000)
+	return min(rest, maxWait*1000)
 }
 
 // Spent reports whether any limit in from has no request tokens left. It charges nothing.
@@ -177,7 +177,7 @@ func (t *Table) Spend(now iam.Time, from []Limit, use Use) {
 	for n := range from {
 		m := t.meterLocked(now, &from[n])
 		for k, used := range fields(use) {
-			m.tried[k] += used
+			m.demand[k] += used
 		}
 	}
 	t.spendLocked(from, use)
@@ -187,7 +187,7 @@ func (t *Table) spendLocked(from []Limit, use Use) {
 	for n := range from {
 		m, limits := t.meters[from[n].Of], from[n].fields()
 		for k, used := range fields(use) {
-			lowest := -(longestDebt + longestWait) * float64(limits[k]) * m.share[k]
+			lowest := -(maxDebt + maxWait) * float64(limits[k]) * m.share[k]
 			m.left[k] = max(m.left[k]-m.cost(used, limits[k], k), min(lowest, m.left[k]))
 		}
 	}
@@ -195,7 +195,7 @@ func (t *Table) spendLocked(from []Limit, use Use) {
 
 // cost returns the tokens that one request is charged for used, capped by [maxDebt].
 func (m *meter) cost(used, limit uint64, k int) float64 {
-	return min(float64(used), longestDebt*float64(limit)*m.share[k])
+	return min(float64(used), maxDebt*float64(limit)*m.share[k])
 }
 
 // meterLocked returns the meter of a limit, created if necessary and refilled up to now.
@@ -220,13 +220,13 @@ func (t *Table) Report(now iam.Time) (all []iam.Tried) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for of, m := range t.meters {
-		m.told = m.tried
-		if m.tried == [3]uint64{} && now-m.at > idle {
+		m.reported = m.demand
+		if m.demand == [3]uint64{} && now-m.at > idle {
 			delete(t.meters, of)
 			continue
 		}
-		all = append(all, iam.Tried{Of: of, Requests: m.tried[0], Upload: m.tried[1], Download: m.tried[2]})
-		m.tried = [3]uint64{}
+		all = append(all, iam.Tried{Of: of, Requests: m.demand[0], Upload: m.demand[1], Download: m.demand[2]})
+		m.demand = [3]uint64{}
 	}
 	return all
 }
@@ -242,8 +242,8 @@ func (t *Table) Share(all []iam.Tried) {
 		}
 		for k, total := range [3]uint64{one.Requests, one.Upload, one.Download} {
 			m.share[k] = 1
-			if total > m.told[k] {
-				m.share[k] = max(float64(m.told[k])/float64(total), leastShare)
+			if total > m.reported[k] {
+				m.share[k] = max(float64(m.reported[k])/float64(total), minShare)
 			}
 		}
 	}

@@ -74,7 +74,7 @@ func TestWhatIsKnownLaterIsADebt(t *testing.T) {
 		t.Error("refused although the debt is paid")
 	}
 	table.Spend(now, limits, Use{Download: 1 << 60})
-	if now += longestDebt*1000 + 10; !read() {
+	if now += maxDebt*1000 + 10; !read() {
 		t.Error("shut out for longer than the longest debt")
 	}
 }
@@ -181,12 +181,12 @@ func TestRequestsTakeTurns(t *testing.T) {
 		if full != None {
 			continue
 		}
-		if passed++; wait < last || wait > longestWait*1000 {
+		if passed++; wait < last || wait > maxWait*1000 {
 			t.Fatalf("number %d waits %d ms, the one before %d", passed, wait, last)
 		}
 		last = wait
 	}
-	if rate := float64(passed-50) / float64(last) * 1000; passed != 50+mostWaiting || rate < 45 || rate > 55 {
+	if rate := float64(passed-50) / float64(last) * 1000; passed != 50+maxQueueLength || rate < 45 || rate > 55 {
 		t.Errorf("%d pass, %.1f a second", passed, rate)
 	}
 	if wait, full := table.Queue(now+last, alice, Use{Requests: 1}); full != None || wait > 40 {

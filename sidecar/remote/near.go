@@ -11,7 +11,7 @@ const nearEvery = 15 * time.Second
 
 // switchToLocalSite switches to a node at the sidecar's own site as soon as one can serve it. It starts looking once the session is serving,
 // and returns after one attempt to switch or when ctx is done.
-func (c *session) keepNear(ctx context.Context) {
+func (c *session) switchToLocalSite(ctx context.Context) {
 	near := c.source.config.Near
 	if near == nil || near(c.conn) {
 		return

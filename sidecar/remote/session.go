@@ -102,7 +102,7 @@ func (c *session) follow(ctx context.Context, sink func(wire.Frame) error) error
 	speaking.Go(c.speak)
 	speaking.Go(c.acknowledge)
 	listening, listened := context.WithCancel(ctx)
-	speaking.Go(func() { c.keepNear(listening) })
+	speaking.Go(func() { c.switchToLocalSite(listening) })
 	stop := context.AfterFunc(ctx, c.leave)
 	err := c.listen(sink)
 	stop()

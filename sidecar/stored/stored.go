@@ -49,7 +49,7 @@ type Table struct {
 	buckets  map[string]*bucket
 	accounts map[iam.AccountID]Size
 	// unreported holds measurements not yet reported to the store. An entry without a time is a query for the store's last measurement.
-	untold map[string]iam.Stored
+	unreported map[string]iam.Stored
 }
 
 type bucket struct {
@@ -64,7 +64,7 @@ type bucket struct {
 
 // New returns an empty table.
 func New() *Table {
-	return &Table{buckets: make(map[string]*bucket), accounts: make(map[iam.AccountID]Size), untold: make(map[string]iam.Stored)}
+	return &Table{buckets: make(map[string]*bucket), accounts: make(map[iam.AccountID]Size), unreported: make(map[string]iam.Stored)}
 }
 
 // Watch records that a gateway measures buckets from now on.
@@ -84,7 +84,7 @@ func (t *Table) Measured(m iam.Stored) {
 	b.measured, b.fresh, b.at = true, 0, m.At
 	t.growLocked(b, Size{m.Bytes, m.Objects, 1})
 	m.Account = b.owner
-	t.untold[m.Bucket] = m
+	t.unreported[m.Bucket] = m
 }
 
 // Found records that the S3 server has a bucket with a quota. A bucket whose owner has changed is treated as new. Until the
@@ -102,7 +102,7 @@ func (t *Table) Found(name string, owner iam.AccountID) {
 	}
 	if !b.measured && !b.recalled {
 		name = strings.Clone(name)
-		t.untold[name] = iam.Stored{Bucket: name}
+		t.unreported[name] = iam.Stored{Bucket: name}
 	}
 }
 
@@ -123,15 +123,15 @@ func (t *Table) Recall(all []iam.Stored) {
 func (t *Table) Untold(most int) (all []iam.Stored) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	for name, m := range t.untold {
+	for name, m := range t.unreported {
 		if len(all) == most {
 			break
 		}
 		all = append(all, m)
-		delete(t.untold, name)
+		delete(t.unreported, name)
 	}
-	if len(t.untold) == 0 {
-		t.untold = make(map[string]iam.Stored) // maps do not shrink
+	if len(t.unreported) == 0 {
+		t.unreported = make(map[string]iam.Stored) // maps do not shrink
 	}
 	return all
 }
@@ -164,7 +164,7 @@ func (t *Table) Tell(m iam.Stored) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	m.Bucket, m.Account = strings.Clone(m.Bucket), iam.AccountID(strings.Clone(string(m.Account)))
-	t.untold[m.Bucket] = m
+	t.unreported[m.Bucket] = m
 }
 
 func (t *Table) dropLocked(name string) {

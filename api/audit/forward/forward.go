@@ -13,16 +13,16 @@ import (
 
 const (
 	// maxBatchRecords is the maximum number of records in a batch.
-	most = 1000
+	maxBatchRecords = 1000
 	// maxBatchBytes is the approximate maximum size of a batch, in bytes. A single record may exceed it.
-	largest = 768 << 10
+	maxBatchBytes = 768 << 10
 	// maxConsecutiveRejected is the maximum number of consecutive rejected records that can be skipped.
-	refusedInARow = 10
+	maxConsecutiveRejected = 10
 	// pollInterval is the pause between polls. After errors, it backs off exponentially up to maxBackoff.
-	idle    = time.Second
-	longest = 30 * time.Second
+	pollInterval = time.Second
+	maxBackoff   = 30 * time.Second
 	// sendTimeout is the timeout for one attempt.
-	sendTime = 30 * time.Second
+	sendTimeout = 30 * time.Second
 )
 
 // Log is the audit log. [audit.Store] implements it.
@@ -35,7 +35,7 @@ type Forwarder struct {
 	Log      Log
 	Receiver Receiver
 	// IsLeader reports whether this node is the leader.
-	Leads func() bool
+	IsLeader func() bool
 	// Position returns the sequence number of the last record that any node forwarded. Advance replicates a new
 	// position to all nodes.
 	Position func() uint64
@@ -46,25 +46,25 @@ type Forwarder struct {
 }
 
 // Failing reports whether this node is the leader and its latest attempt to forward failed.
-func (f *Forwarder) Failing() bool { return f.failing.Load() && f.Leads() }
+func (f *Forwarder) Failing() bool { return f.failing.Load() && f.IsLeader() }
 
 // Run forwards until ctx is done.
 func (f *Forwarder) Run(ctx context.Context) error {
 	defer f.Receiver.Close()
-	pause := idle
+	pause := pollInterval
 	for {
-		more, err := f.step(ctx)
+		more, err := f.forwardBatch(ctx)
 		switch {
 		case ctx.Err() != nil:
 			return nil
 		case err != nil && !f.failing.Swap(true):
 			f.Logger.Warn("audit records cannot be forwarded", "error", err)
-			pause = idle
+			pause = pollInterval
 		case err != nil:
-			pause = min(2*pause, longest)
+			pause = min(2*pause, maxBackoff)
 		case f.failing.Swap(false):
 			f.Logger.Info("audit record forwarding has resumed")
-			pause = idle
+			pause = pollInterval
 		}
 		if more {
 			continue
@@ -78,38 +78,38 @@ func (f *Forwarder) Run(ctx context.Context) error {
 }
 
 // forwardBatch sends the next records, and reports whether there may be more.
-func (f *Forwarder) step(ctx context.Context) (more bool, err error) {
-	if !f.Leads() {
+func (f *Forwarder) forwardBatch(ctx context.Context) (more bool, err error) {
+	if !f.IsLeader() {
 		return false, nil
 	}
 	position := f.Position()
-	entries, err := f.Log.Read(position, most)
+	entries, err := f.Log.Read(position, maxBatchRecords)
 	if err != nil || len(entries) == 0 {
 		return false, err
 	}
-	first, last, err := ends(entries)
+	first, last, err := sequenceRange(entries)
 	if err != nil {
 		return false, err
 	}
 	if first > position+1 {
 		f.Logger.Warn("audit records were removed before they were forwarded", "from", position+1, "to", first-1)
 	}
-	done, err := f.send(ctx, fitting(entries))
+	done, err := f.send(ctx, limitBatch(entries))
 	if err != nil {
 		return false, err
 	}
 	if done < len(entries) {
-		_, last, err = ends(entries[:done])
+		_, last, err = sequenceRange(entries[:done])
 	}
-	return done < len(entries) || len(entries) == most, errors.Join(err, f.Advance(ctx, last))
+	return done < len(entries) || len(entries) == maxBatchRecords, errors.Join(err, f.Advance(ctx, last))
 }
 
 // limitBatch returns the longest prefix of entries that fits into one batch. By default, nginx rejects request
 // bodies larger than 1 MiB.
-func fitting(entries []audit.Entry) []audit.Entry {
+func limitBatch(entries []audit.Entry) []audit.Entry {
 	size := 0
 	for i, e := range entries {
-		if size += len(e.Hash) + len(e.Record) + len(`{"hash":"","record":}`) + 1; size > largest && i > 0 {
+		if size += len(e.Hash) + len(e.Record) + len(`{"hash":"","record":}`) + 1; size > maxBatchBytes && i > 0 {
 			return entries[:i]
 		}
 	}
@@ -121,20 +121,20 @@ func fitting(entries []audit.Entry) []audit.Entry {
 // receiver that rejects everything is misconfigured.
 func (f *Forwarder) send(ctx context.Context, entries []audit.Entry) (done int, err error) {
 	for n := len(entries); ; n = (n + 1) / 2 {
-		if err = f.sendOnce(ctx, entries[:n]); !errors.Is(err, errRefused) {
+		if err = f.sendOnce(ctx, entries[:n]); !errors.Is(err, errRejected) {
 			return n, err
 		}
 		if n == 1 {
 			break
 		}
 	}
-	for i := 1; i < min(len(entries), refusedInARow+1); i++ {
+	for i := 1; i < min(len(entries), maxConsecutiveRejected+1); i++ {
 		switch later := f.sendOnce(ctx, entries[i:i+1]); {
 		case later == nil:
-			first, last, _ := ends(entries[:i])
+			first, last, _ := sequenceRange(entries[:i])
 			f.Logger.Warn("audit records were rejected by the receiver and are not forwarded", "from", first, "to", last, "error", err)
 			return i + 1, nil
-		case !errors.Is(later, errRefused):
+		case !errors.Is(later, errRejected):
 			return 0, later
 		}
 	}
@@ -142,12 +142,12 @@ func (f *Forwarder) send(ctx context.Context, entries []audit.Entry) (done int, 
 }
 
 func (f *Forwarder) sendOnce(ctx context.Context, entries []audit.Entry) error {
-	ctx, cancel := context.WithTimeout(ctx, sendTime)
+	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
 	return f.Receiver.Send(ctx, entries)
 }
 
-func ends(entries []audit.Entry) (first, last uint64, err error) {
+func sequenceRange(entries []audit.Entry) (first, last uint64, err error) {
 	for i, sequence := range []*uint64{&first, &last} {
 		var r audit.Record
 		if err := json.Unmarshal(entries[i*(len(entries)-1)].Record, &r); err != nil {

@@ -227,7 +227,7 @@ func TestRefusedRecordsStopNothing(t *testing.T) {
 	m := &memory{log: log}
 	ctx, cancel := context.WithCancel(t.Context())
 	m.done = cancel
-	f := &Forwarder{Log: m, Receiver: receiver(t, Config{URL: server.URL}), Leads: func() bool { return true }, Position: func() uint64 { return m.position }, Advance: m.advance, Logger: slog.New(slog.DiscardHandler)}
+	f := &Forwarder{Log: m, Receiver: receiver(t, Config{URL: server.URL}), IsLeader: func() bool { return true }, Position: func() uint64 { return m.position }, Advance: m.advance, Logger: slog.New(slog.DiscardHandler)}
 	if err := f.Run(ctx); err != nil || took != 2499 {
 		t.Errorf("%d records arrived, want all but one; %v", took, err)
 	}
@@ -237,7 +237,7 @@ func TestRefusedRecordsStopNothing(t *testing.T) {
 	refuses := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusBadRequest) }))
 	defer refuses.Close()
 	f.Receiver = receiver(t, Config{URL: refuses.URL})
-	if _, err := f.step(t.Context()); err == nil || m.position != 0 {
+	if _, err := f.forwardBatch(t.Context()); err == nil || m.position != 0 {
 		t.Errorf("at %d after a receiver that refuses everything: %v", m.position, err)
 	}
 }
@@ -277,9 +277,9 @@ func (m *memory) advance(_ context.Context, sequence uint64) error {
 func TestTheNextLeaderGoesOnWhereTheLastOneWas(t *testing.T) {
 	m := &memory{log: entriesTo(2500), away: 1, position: 300}
 	forwarder := func(leads bool) *Forwarder {
-		return &Forwarder{Log: m, Receiver: m, Leads: func() bool { return leads }, Position: func() uint64 { return m.position }, Advance: m.advance, Logger: slog.New(slog.DiscardHandler)}
+		return &Forwarder{Log: m, Receiver: m, IsLeader: func() bool { return leads }, Position: func() uint64 { return m.position }, Advance: m.advance, Logger: slog.New(slog.DiscardHandler)}
 	}
-	if _, err := forwarder(false).step(t.Context()); err != nil || len(m.got) > 0 {
+	if _, err := forwarder(false).forwardBatch(t.Context()); err != nil || len(m.got) > 0 {
 		t.Fatal("a node that does not lead forwards", err)
 	}
 	ctx, cancel := context.WithCancel(t.Context())
@@ -287,7 +287,7 @@ func TestTheNextLeaderGoesOnWhereTheLastOneWas(t *testing.T) {
 	if err := forwarder(true).Run(ctx); err != nil {
 		t.Fatal(err)
 	}
-	first, last, err := ends(m.got)
+	first, last, err := sequenceRange(m.got)
 	if err != nil || first != 301 || last != 2500 || len(m.got) != 2200 {
 		t.Errorf("%d records, %d to %d, %v", len(m.got), first, last, err)
 	}
@@ -307,7 +307,7 @@ func (r *retried) Send(ctx context.Context, entries []audit.Entry) error {
 
 func TestAForwarderSaysThatItsReceiverIsAway(t *testing.T) {
 	r := &retried{memory: &memory{log: entriesTo(3), away: 1}}
-	r.by = &Forwarder{Log: r, Receiver: r, Leads: func() bool { return true }, Position: func() uint64 { return r.position }, Advance: r.advance, Logger: slog.New(slog.DiscardHandler)}
+	r.by = &Forwarder{Log: r, Receiver: r, IsLeader: func() bool { return true }, Position: func() uint64 { return r.position }, Advance: r.advance, Logger: slog.New(slog.DiscardHandler)}
 	if r.by.Failing() {
 		t.Error("failing before the first attempt")
 	}

@@ -26,7 +26,7 @@ type Receiver interface {
 }
 
 // errRejected means that the receiver rejects these records permanently, so a retry does not help.
-var errRefused = errors.New("the receiver rejected the records")
+var errRejected = errors.New("the receiver rejected the records")
 
 // Config describes the destination of the records.
 type Config struct {
@@ -55,13 +55,13 @@ func (c Config) Receiver() (Receiver, error) {
 	case webhook && to.Host != "":
 		transport := http.DefaultTransport.(*http.Transport).Clone()
 		transport.TLSClientConfig = secure
-		return &webhookReceiver{url: c.URL, token: c.TokenFile, client: &http.Client{Transport: transport, CheckRedirect: withRecords}}, nil
+		return &webhookReceiver{url: c.URL, token: c.TokenFile, client: &http.Client{Transport: transport, CheckRedirect: checkRedirect}}, nil
 	case to.Scheme == "file" && to.Host == "" && strings.HasPrefix(to.Path, "/"):
 		return &fileReceiver{path: to.Path}, nil
 	case to.Scheme == "syslog+unix" && to.Host == "" && strings.HasPrefix(to.Path, "/"):
 		return &syslogReceiver{network: "unixgram", address: to.Path}, nil
-	case to.Host != "" && to.Path == "" && syslogs[to.Scheme] != (transport{}):
-		return syslogTo(to, secure), nil
+	case to.Host != "" && to.Path == "" && syslogTransports[to.Scheme] != (transport{}):
+		return newSyslogReceiver(to, secure), nil
 	}
 	return nil, fmt.Errorf("audit.forward.url is %s: want https://HOST/PATH, syslog://HOST, syslog+udp://HOST, syslog+tls://HOST, syslog+unix:///PATH or file:///PATH", to.Redacted())
 }
@@ -79,7 +79,7 @@ func (c Config) tls() (*tls.Config, error) {
 }
 
 // encodeLines encodes entries as newline-delimited JSON, the format of the audit log files.
-func lines(entries []audit.Entry) ([]byte, error) {
+func encodeLines(entries []audit.Entry) ([]byte, error) {
 	var text bytes.Buffer
 	to := json.NewEncoder(&text)
 	to.SetEscapeHTML(false)
@@ -99,7 +99,7 @@ type webhookReceiver struct {
 }
 
 func (w *webhookReceiver) Send(ctx context.Context, entries []audit.Entry) error {
-	body, err := lines(entries)
+	body, err := encodeLines(entries)
 	if err != nil {
 		return err
 	}
@@ -123,7 +123,7 @@ func (w *webhookReceiver) Send(ctx context.Context, entries []audit.Entry) error
 	_, _ = io.CopyN(io.Discard, answer.Body, 64<<10) // so that the connection can be used again
 	switch answer.StatusCode {
 	case http.StatusBadRequest, http.StatusRequestEntityTooLarge, http.StatusUnprocessableEntity:
-		return fmt.Errorf("%w: the webhook returned %s", errRefused, answer.Status)
+		return fmt.Errorf("%w: the webhook returned %s", errRejected, answer.Status)
 	}
 	if answer.StatusCode/100 != 2 {
 		return fmt.Errorf("the webhook returned %s", answer.Status)
@@ -132,7 +132,7 @@ func (w *webhookReceiver) Send(ctx context.Context, entries []audit.Entry) error
 }
 
 // checkRedirect follows a redirect only if it preserves the POST and its body. Most redirects change the method to GET.
-func withRecords(next *http.Request, before []*http.Request) error {
+func checkRedirect(next *http.Request, before []*http.Request) error {
 	if next.Method != http.MethodPost || len(before) >= 10 {
 		return http.ErrUseLastResponse
 	}
@@ -148,7 +148,7 @@ type fileReceiver struct {
 }
 
 func (f *fileReceiver) Send(_ context.Context, entries []audit.Entry) error {
-	text, err := lines(entries)
+	text, err := encodeLines(entries)
 	if err != nil {
 		return err
 	}

@@ -18,7 +18,7 @@ import (
 type transport struct{ network, port string }
 
 // syslogTransports maps URL schemes to syslog transports. Sources: RFC 5426 (UDP), RFC 6587 (TCP), RFC 5425 (TLS).
-var syslogs = map[string]transport{
+var syslogTransports = map[string]transport{
 	"syslog": {"tcp", "514"}, "syslog+udp": {"udp", "514"}, "syslog+tls": {"tcp", "6514"},
 }
 
@@ -26,7 +26,7 @@ const (
 	// priority is facility 13, log audit, with severity 6, informational.
 	priority = 13*8 + 6
 	// maxDatagram is the size, in bytes, to which longer datagrams are truncated.
-	longestDatagram = 60_000
+	maxDatagram = 60_000
 	// localTime is the timestamp format that local daemons expect, in the local time zone.
 	localTime = time.Stamp
 	// syslogTime is the timestamp format of RFC 5424, which allows up to six fractional digits.
@@ -41,8 +41,8 @@ type syslogReceiver struct {
 	conn             net.Conn
 }
 
-func syslogTo(to *url.URL, secure *tls.Config) *syslogReceiver {
-	by := syslogs[to.Scheme]
+func newSyslogReceiver(to *url.URL, secure *tls.Config) *syslogReceiver {
+	by := syslogTransports[to.Scheme]
 	port := to.Port()
 	if port == "" {
 		port = by.port
@@ -64,17 +64,17 @@ func (s *syslogReceiver) Send(ctx context.Context, entries []audit.Entry) error 
 	}
 	for i := 0; i < len(entries) && err == nil; i++ {
 		var text []byte
-		form := message
+		form := formatRFC5424
 		if s.network == "unixgram" {
-			form = localMessage
+			form = formatLocal
 		}
 		if text, err = form(entries[i]); err != nil {
 			return err
 		}
 		if s.network == "tcp" {
 			text = fmt.Appendf(nil, "%d %s", len(text), text)
-		} else if len(text) > longestDatagram {
-			text = []byte(strings.ToValidUTF8(string(text[:longestDatagram]), ""))
+		} else if len(text) > maxDatagram {
+			text = []byte(strings.ToValidUTF8(string(text[:maxDatagram]), ""))
 		}
 		_, err = s.conn.Write(text)
 	}
@@ -115,7 +115,7 @@ func (s *syslogReceiver) Close() {
 
 // formatLocal formats a record as syslog(3) does for /dev/log, the only format that journald and rsyslog parse
 // on that socket.
-func localMessage(e audit.Entry) ([]byte, error) {
+func formatLocal(e audit.Entry) ([]byte, error) {
 	var r audit.Record
 	if err := json.Unmarshal(e.Record, &r); err != nil {
 		return nil, err
@@ -124,12 +124,12 @@ func localMessage(e audit.Entry) ([]byte, error) {
 	if err != nil {
 		at = time.Now()
 	}
-	text, err := lines([]audit.Entry{e})
+	text, err := encodeLines([]audit.Entry{e})
 	return fmt.Appendf(nil, "<%d>%s doorward: %s", priority, at.Local().Format(localTime), strings.TrimSuffix(string(text), "\n")), err
 }
 
 // formatRFC5424 formats a record according to RFC 5424. The hostname field is the node that served the call.
-func message(e audit.Entry) ([]byte, error) {
+func formatRFC5424(e audit.Entry) ([]byte, error) {
 	var r audit.Record
 	if err := json.Unmarshal(e.Record, &r); err != nil {
 		return nil, err
@@ -142,6 +142,6 @@ func message(e audit.Entry) ([]byte, error) {
 	if node == "" {
 		node = "-"
 	}
-	text, err := lines([]audit.Entry{e})
+	text, err := encodeLines([]audit.Entry{e})
 	return fmt.Appendf(nil, "<%d>1 %s %s doorward - audit - %s", priority, at, node, strings.TrimSuffix(string(text), "\n")), err
 }

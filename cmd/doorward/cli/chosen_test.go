@@ -26,7 +26,7 @@ func TestCommandsInMessagesAskTheSameStore(t *testing.T) {
 			if err := root.ParseFlags(words(row.flags)); err != nil {
 				t.Fatal(err)
 			}
-			a.noteChosen(root.Flags())
+			a.recordTargetFlags(root.Flags())
 			if a.say("%s", row.message); strings.TrimSpace(said.String()) != row.want {
 				t.Errorf("got %s\nwant %s", &said, row.want)
 			}

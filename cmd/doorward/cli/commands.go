@@ -17,7 +17,7 @@ func addCommands(a *app, root *cobra.Command) {
 	}
 	group("Identities", newUser(a), newGroup(a), newRole(a), newAccessKey(a), newServiceAccount(a), newAccount(a))
 	group("Permissions", newPolicy(a), newBucket(a), newRequest(a), newLink(a), newReview(a))
-	group("Troubleshoot access", newAccess(a), newRefused(a), newExplain(a), newSimulate(a), newWhoami(a))
+	group("Troubleshoot access", newAccess(a), newDenied(a), newExplain(a), newSimulate(a), newWhoami(a))
 	group("SSO and directories", newOIDC(a), newLDAP(a), newSCIM(a))
 	group("Credentials", newSTS(a), newSession(a), newCreds(a), newEnv(a), newExec(a), newContext(a))
 	group("Audit and history", newAudit(a), newHistory(a), newUndo(a), newUsage(a))

@@ -30,11 +30,11 @@ too, if one of these sources contains it.`,
   doorward env key.json --plain >key.env        # an env file, for docker and kubectl`,
 		Args: atMostOne("FILE"),
 		RunE: func(cmd *cobra.Command, args []string) error {
-			key, err := a.shown(cmd, args)
+			key, err := a.loadAccessKey(cmd, args)
 			if err != nil {
 				return err
 			}
-			return a.text(a.variables(key, plain))
+			return a.text(a.formatVariables(key, plain))
 		},
 	}
 	cmd.Flags().BoolVar(&plain, "plain", false, "print NAME=VALUE lines, for files that are not read by a shell")
@@ -43,15 +43,15 @@ too, if one of these sources contains it.`,
 
 // loadAccessKey returns the access key from the file in args or, without a file, the key that commands sign
 // with. It also sets the app's endpoint, if the key's source has one and --endpoint is not set.
-func (a *app) shown(cmd *cobra.Command, args []string) (client.Credentials, error) {
+func (a *app) loadAccessKey(cmd *cobra.Command, args []string) (client.Credentials, error) {
 	if len(args) == 0 {
 		return a.credentials(cmd.Context())
 	}
-	key, endpoint, err := keyFile(args[0])
+	key, endpoint, err := readKeyFile(args[0])
 	if err != nil {
 		return key, fmt.Errorf("read access key: %s: %w", args[0], err)
 	}
-	a.warnOpen(args[0])
+	a.warnWorldReadable(args[0])
 	if a.endpoint = cmp.Or(a.endpoint, endpoint); a.endpoint != "" {
 		a.endpointFrom = args[0]
 	}
@@ -60,7 +60,7 @@ func (a *app) shown(cmd *cobra.Command, args []string) (client.Credentials, erro
 
 // readKeyFile reads an access key, and the store's address if present, from JSON that doorward wrote:
 // root.json, a --ready-file, or the output of --output json.
-func keyFile(name string) (key client.Credentials, endpoint string, err error) {
+func readKeyFile(name string) (key client.Credentials, endpoint string, err error) {
 	text, err := textfile.Read(name, 1<<20)
 	if err != nil {
 		return key, "", err
@@ -87,7 +87,7 @@ func keyFile(name string) (key client.Credentials, endpoint string, err error) {
 }
 
 // formatVariables returns the environment variable assignments for a key and its store.
-func (a *app) variables(key client.Credentials, plain bool) (lines string) {
+func (a *app) formatVariables(key client.Credentials, plain bool) (lines string) {
 	add := func(name, value string) {
 		switch {
 		case value == "":

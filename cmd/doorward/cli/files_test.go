@@ -33,7 +33,7 @@ func TestFilesInEveryFormAreRead(t *testing.T) {
 			return got.Document.Users[0].Tags[0].Value, nil
 		}, "Köln"},
 		{"an access key", "{\"access_key_id\": \"AKIA1\",\n \"secret_access_key\": \"pässwörd\"}\n", func(file string) (string, error) {
-			key, _, err := keyFile(file)
+			key, _, err := readKeyFile(file)
 			return key.SecretAccessKey, err
 		}, "pässwörd"},
 		{"an identity of age", "# Köln\n" + identity.String() + "\n", func(file string) (string, error) {

@@ -34,7 +34,7 @@ func (a *app) forget(ctx context.Context, c *client.Client, of string, check, ye
 	if err != nil {
 		return err
 	}
-	if check || !yes && a.atTerminal() {
+	if check || !yes && a.isTerminal() {
 		a.say("%d changes were made by %s or to it.", plan.Changes, of)
 	}
 	if !check {

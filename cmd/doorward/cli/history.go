@@ -159,19 +159,19 @@ disabled unless you pass --enable-secrets.`,
 }
 
 func (a *app) undo(ctx context.Context, c *client.Client, changes v1.ChangesToUndo, check, yes bool) error {
-	return a.putBack(ctx, func(dryRun bool) (v1.Undone, client.Meta, error) {
+	return a.revertRecords(ctx, func(dryRun bool) (v1.Undone, client.Meta, error) {
 		changes.DryRun = dryRun
 		return client.Do(ctx, c, v1.Undo, changes)
 	}, check, yes, undoWords)
 }
 
 // revertWords holds the messages of a command that restores records to an earlier state.
-type putBackWords struct{ question, done, hint string }
+type revertWords struct{ question, done, hint string }
 
-var undoWords = putBackWords{"Undo? [y/N] ", "undone", "Undo the later changes in the same command, or make the remaining changes manually."}
+var undoWords = revertWords{"Undo? [y/N] ", "undone", "Undo the later changes in the same command, or make the remaining changes manually."}
 
 // revertRecords runs a call as a dry run, shows the plan, prompts for confirmation, and then runs the call.
-func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (v1.Undone, client.Meta, error), check, yes bool, words putBackWords) error {
+func (a *app) revertRecords(ctx context.Context, ask func(dryRun bool) (v1.Undone, client.Meta, error), check, yes bool, words revertWords) error {
 	plan, _, err := ask(true)
 	if err != nil {
 		return err
@@ -225,7 +225,7 @@ func (a *app) putBack(ctx context.Context, ask func(dryRun bool) (v1.Undone, cli
 }
 
 // printUndoHint prints one command that undoes all requests of a multi-step operation.
-func (a *app) saySteps(requests []string) {
+func (a *app) printUndoHint(requests []string) {
 	if len(requests) > 1 {
 		a.say("To undo all %d steps: doorward undo %s", len(requests), strings.Join(requests, " "))
 	}

@@ -254,10 +254,10 @@ func (a *app) sayGenerated(done, plan []portable.Item) {
 }
 
 func (a *app) confirmImport(ctx context.Context, todo int) error {
-	if !a.atTerminal() {
+	if !a.isTerminal() {
 		return withHint(errors.New("the import was not confirmed; nothing was changed"), "Add --yes to confirm, or --dry-run to show only the plan.")
 	}
-	return a.agree(ctx, fmt.Sprintf("Import %d items? [y/N] ", todo), "nothing was imported")
+	return a.promptYesNo(ctx, fmt.Sprintf("Import %d items? [y/N] ", todo), "nothing was imported")
 }
 
 // A step of an import is one entry of the log. These bounds keep it well below the
@@ -273,7 +273,7 @@ func (a *app) apply(ctx context.Context, c *client.Client, in portable.Import, p
 	steps := d.Steps(stepItems, stepBytes)
 	bar := a.progress("importing", int64(d.Len()), count)
 	var requests []string
-	defer func() { bar.end(); a.saySteps(requests) }()
+	defer func() { bar.end(); a.printUndoHint(requests) }()
 	for n, step := range steps {
 		in.Document = step
 		part, meta, err := client.Do(ctx, c, v1.Import, in)

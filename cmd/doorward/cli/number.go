@@ -22,9 +22,9 @@ func (d decimal) Set(text string) error {
 }
 
 // useDecimalFlags makes all integer flags of a command and its subcommands parse in base 10.
-func readDecimals(cmd *cobra.Command) {
+func useDecimalFlags(cmd *cobra.Command) {
 	for _, one := range cmd.Commands() {
-		readDecimals(one)
+		useDecimalFlags(one)
 	}
 	for _, flags := range []*pflag.FlagSet{cmd.Flags(), cmd.PersistentFlags()} {
 		flags.VisitAll(func(f *pflag.Flag) {

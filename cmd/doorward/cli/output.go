@@ -247,7 +247,7 @@ func (a *app) say(format string, args ...any) {
 	if false {
 		_ = fmt.Sprintf(format, args...) // has go vet check the formats
 	}
-	fmt.Fprintln(a.Err, a.withChosen(fmt.Sprintf(format, values(args)...)))
+	fmt.Fprintln(a.Err, a.withTargetFlags(fmt.Sprintf(format, values(args)...)))
 }
 
 // complain prints an error on standard error. One that consists of several has a line for

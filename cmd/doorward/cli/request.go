@@ -31,12 +31,12 @@ administrators and to the bucket's approvers (doorward bucket approvers).
 			if len(access) == 0 {
 				return withHint(errors.New("--access is missing"), "For example --access read, or --access read,write.")
 			}
-			end, err := endAt(expires)
+			end, err := parseExpiry(expires)
 			if err != nil {
 				return err
 			}
 			r, meta, err := client.Do(ctx, c, v1.RequestAccess, v1.NewAccessRequest{Resource: args[0], Access: access, Expires: v1.TimeOf(end), Reason: because})
-			return a.requested(r, meta, err, "requested %s access to %s. To check the status: doorward request show %s", strings.Join(r.Access, ", "), r.Resource, r.ID)
+			return a.reportRequest(r, meta, err, "requested %s access to %s. To check the status: doorward request show %s", strings.Join(r.Access, ", "), r.Resource, r.ID)
 		}),
 	}
 	flags := cmd.Flags()
@@ -48,7 +48,7 @@ administrators and to the bucket's approvers (doorward bucket approvers).
 }
 
 // parseExpiry converts the value of --expires to an RFC 3339 time. It returns "" for no expiration.
-func endAt(expires string) (string, error) {
+func parseExpiry(expires string) (string, error) {
 	if expires == "" || expires == "never" {
 		return "", nil
 	}
@@ -56,7 +56,7 @@ func endAt(expires string) (string, error) {
 }
 
 // reportRequest reports the result of a call that creates or changes an access request.
-func (a *app) requested(r v1.AccessRequest, meta client.Meta, err error, format string, args ...any) error {
+func (a *app) reportRequest(r v1.AccessRequest, meta client.Meta, err error, format string, args ...any) error {
 	if err == nil && a.output == outputJSON {
 		return a.json(r)
 	}
@@ -78,7 +78,7 @@ func newRequestList(a *app) *cobra.Command {
 			}
 			all, err := client.Get(ctx, c, v1.ListAccessRequests, v1.ShowRequests.Is(show))
 			return rows(a, all.Requests, err, []string{"ID", "USER", "ACCESS", "RESOURCE", "UNTIL", "STATUS", "REASON"}, func(r v1.AccessRequest) []string {
-				return []string{r.ID, r.User, strings.Join(r.Access, ","), r.Resource, cmp.Or(ends(r), orNever(r.Expires)), r.Status, r.Reason}
+				return []string{r.ID, r.User, strings.Join(r.Access, ","), r.Resource, cmp.Or(accessExpiry(r), orNever(r.Expires)), r.Status, r.Reason}
 			})
 		}),
 	}
@@ -99,12 +99,12 @@ func newRequestShow(a *app) *cobra.Command {
 			}
 			fields := []field{
 				{"User", r.User}, {"Access", strings.Join(r.Access, ", ")}, {"Resource", r.Resource}, {"Until", orNever(r.Expires)}, {"Reason", r.Reason},
-				{"Status", r.Status}, {"By", string(r.By)}, {"Answer", r.Answer}, {"Ends", ends(r)},
+				{"Status", r.Status}, {"By", string(r.By)}, {"Answer", r.Answer}, {"Ends", accessExpiry(r)},
 			}
 			if r.Decidable {
-				fields = append(fields, field{"Can already", orNone(reached(r, r.Today))})
+				fields = append(fields, field{"Can already", orNone(reachableAccess(r, r.Today))})
 				if r.After != nil {
-					fields = append(fields, field{"Could then", orNone(reached(r, r.After))})
+					fields = append(fields, field{"Could then", orNone(reachableAccess(r, r.After))})
 				}
 				fields = append(fields, field{"So can", orNone(r.Others)})
 			}
@@ -115,7 +115,7 @@ func newRequestShow(a *app) *cobra.Command {
 
 // accessExpiry returns the expiration of the access that a request granted, or "" if its status is not
 // approved.
-func ends(r v1.AccessRequest) string {
+func accessExpiry(r v1.AccessRequest) string {
 	if r.Status != "approved" {
 		return ""
 	}
@@ -123,7 +123,7 @@ func ends(r v1.AccessRequest) string {
 }
 
 // reachableAccess returns the requested kinds of access that can allows, each with its extent.
-func reached(r v1.AccessRequest, can map[string]v1.Reach) (words []string) {
+func reachableAccess(r v1.AccessRequest, can map[string]v1.Reach) (words []string) {
 	for _, word := range r.Access {
 		if reach := can[word].Reach; reach != "" && reach != "no" {
 			words = append(words, word+" ("+reach+")")
@@ -143,12 +143,12 @@ your own permission to approve it.`,
 		Example: `  doorward request approve k3v9q2mzpa
   doorward request approve k3v9q2mzpa --expires 1d`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
-			end, err := endAt(expires)
+			end, err := parseExpiry(expires)
 			if err != nil {
 				return err
 			}
 			r, meta, err := client.Do(ctx, c, v1.ApproveAccess, v1.Approval{Expires: v1.TimeOf(end), Answer: answer}, v1.ID.Is(args[0]))
-			return a.requested(r, meta, err, "%s now has %s access to %s, until %s", r.User, strings.Join(r.Access, ", "), r.Resource, cmp.Or(r.Ends, "it is revoked"))
+			return a.reportRequest(r, meta, err, "%s now has %s access to %s, until %s", r.User, strings.Join(r.Access, ", "), r.Resource, cmp.Or(r.Ends, "it is revoked"))
 		}),
 	}
 	cmd.Flags().StringVar(&expires, "expires", "", "`WHEN` the access expires: a duration such as 1d, or a time (default: as requested)")
@@ -164,7 +164,7 @@ func newRequestDeny(a *app) *cobra.Command {
 		Example: `  doorward request deny k3v9q2mzpa --because "ask for the folder 2026/ alone"`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			r, meta, err := client.Do(ctx, c, v1.DenyAccess, v1.Denial{Answer: answer}, v1.ID.Is(args[0]))
-			return a.requested(r, meta, err, "the access request of %s is denied", r.User)
+			return a.reportRequest(r, meta, err, "the access request of %s is denied", r.User)
 		}),
 	}
 	cmd.Flags().StringVar(&answer, "because", "", "comment `TEXT` for the requester")
@@ -178,7 +178,7 @@ func newRequestEnd(a *app) *cobra.Command {
 		Example: `  doorward request end k3v9q2mzpa`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			r, meta, err := client.Do(ctx, c, v1.EndAccessRequest, v1.None{}, v1.ID.Is(args[0]))
-			return a.requested(r, meta, err, "the access request of %s for %s is %s", r.User, r.Resource, r.Status)
+			return a.reportRequest(r, meta, err, "the access request of %s for %s is %s", r.User, r.Resource, r.Status)
 		}),
 	}
 }

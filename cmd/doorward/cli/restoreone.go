@@ -33,7 +33,7 @@ func (r *restoreOne) add(cmd *cobra.Command) {
 	f.BoolVar(&r.allowUnauthenticated, "allow-unauthenticated", false, "with --only: accept a backup that has no MAC, or whose encryption key the store no longer has")
 }
 
-var restoreWords = putBackWords{"Restore it? [y/N] ", "restored", "Restore or delete the conflicting records first."}
+var restoreWords = revertWords{"Restore it? [y/N] ", "restored", "Restore or delete the conflicting records first."}
 
 func (r *restoreOne) run(ctx context.Context, a *app, keys *backupKeys, path string) error {
 	if kind, name, _ := strings.Cut(r.name, "/"); name == "" || !slices.Contains(backupitem.Kinds, kind) {
@@ -61,7 +61,7 @@ func (r *restoreOne) run(ctx context.Context, a *app, keys *backupKeys, path str
 		return err
 	}
 	a.say("The backup contains the state as of %s.", s.Header.Time.ISO())
-	return a.putBack(ctx, func(dryRun bool) (v1.Undone, client.Meta, error) {
+	return a.revertRecords(ctx, func(dryRun bool) (v1.Undone, client.Meta, error) {
 		request.DryRun = dryRun
 		return client.Do(ctx, c, v1.Restore, request)
 	}, r.check, r.yes, restoreWords)

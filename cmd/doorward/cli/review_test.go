@@ -61,10 +61,10 @@ func TestTheWrongOneKeepsItsAccess(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := mistaken(ends, []v1.Held{{Kind: "user", Name: "007", Has: "group", What: "ops"}}); err == nil || !strings.Contains(err.Error(), "line 2: user 7 is ambiguous") {
+	if err := checkAmbiguousNames(ends, []v1.Held{{Kind: "user", Name: "007", Has: "group", What: "ops"}}); err == nil || !strings.Contains(err.Error(), "line 2: user 7 is ambiguous") {
 		t.Errorf("007 is 7: %v", err)
 	}
-	if err := mistaken(ends, []v1.Held{{Kind: "user", Name: "7", Has: "group", What: "ops"}, {Kind: "group", Name: "07"}}); err != nil {
+	if err := checkAmbiguousNames(ends, []v1.Held{{Kind: "user", Name: "7", Has: "group", What: "ops"}, {Kind: "group", Name: "07"}}); err != nil {
 		t.Errorf("7 is 7: %v", err)
 	}
 }

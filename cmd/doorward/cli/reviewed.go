@@ -12,7 +12,7 @@ import (
 
 // requiredColumns are the [reviewColumns] that a decision needs. The reviewer may have moved or removed the
 // other columns, or added new ones.
-var decidedColumns = reviewColumns[:5]
+var requiredColumns = reviewColumns[:5]
 
 // decision is a row of a reviewed list that is marked "end".
 type decision struct {
@@ -23,12 +23,12 @@ type decision struct {
 // readDecisions returns the rows to revoke and the number of rows to keep. It rejects duplicate rows: a
 // spreadsheet turns 007 into 7, so the wrong principal could lose access.
 func readDecisions(text []byte) (ends []decision, kept int, err error) {
-	header, rows, err := sheet.Read(text, reviewed)
+	header, rows, err := sheet.Read(text, countReviewColumns)
 	if err != nil {
 		return nil, 0, err
 	}
-	at := make([]int, len(decidedColumns))
-	for i, column := range decidedColumns {
+	at := make([]int, len(requiredColumns))
+	for i, column := range requiredColumns {
 		if at[i] = slices.IndexFunc(header.Cells, func(cell string) bool { return sheet.Name(cell) == sheet.Name(column) }); at[i] < 0 {
 			return nil, 0, fmt.Errorf("the header has no column %s: the list must start with the header line that `doorward review --output csv` writes", column)
 		}
@@ -50,7 +50,7 @@ func readDecisions(text []byte) (ends []decision, kept int, err error) {
 			}
 		}
 		if empty := slices.Index(cells[1:], ""); empty >= 0 {
-			return nil, 0, fmt.Errorf("line %d: the column %s is empty: copy the row from the output of `doorward review`", row.Line, decidedColumns[empty+1])
+			return nil, 0, fmt.Errorf("line %d: the column %s is empty: copy the row from the output of `doorward review`", row.Line, requiredColumns[empty+1])
 		}
 		h := v1.Held{Kind: cells[1], Name: cells[2], Has: cells[3], What: cells[4]}
 		what := iam.Fold(strings.Join(cells[1:4], "\n")) + "\n" + h.What // names of inline policies may differ only in case
@@ -74,7 +74,7 @@ func isDecision(cell string) bool { return sheet.Name(cell) == "keep" || sheet.N
 
 // countReviewColumns counts the review column names in a row. It returns 0 for a row with only one, which is
 // a title or data.
-func reviewed(row sheet.Row) (n int) {
+func countReviewColumns(row sheet.Row) (n int) {
 	for _, cell := range row.Cells {
 		if slices.ContainsFunc(reviewColumns, func(column string) bool { return sheet.Name(column) == sheet.Name(cell) }) {
 			n++
@@ -88,10 +88,10 @@ func reviewed(row sheet.Row) (n int) {
 
 // checkAmbiguousNames returns an error if a name in the list could be another name whose leading zeros a
 // spreadsheet removed. all is the current access review.
-func mistaken(ends []decision, all []v1.Held) error {
+func checkAmbiguousNames(ends []decision, all []v1.Held) error {
 	for _, e := range ends {
 		for _, h := range all {
-			if h.Kind == e.Kind && (cutNumber(h.Name, e.Name) || h.Name == e.Name && h.Has == e.Has && cutNumber(h.What, e.What)) {
+			if h.Kind == e.Kind && (isTrimmedNumber(h.Name, e.Name) || h.Name == e.Name && h.Has == e.Has && isTrimmedNumber(h.What, e.What)) {
 				return fmt.Errorf("line %d: %s %s is ambiguous, because a name with leading zeros also exists and the spreadsheet may have removed the zeros: format the column as text, or revoke the access manually, such as with `doorward user detach`", e.line, e.Kind, e.Name)
 			}
 		}
@@ -100,7 +100,7 @@ func mistaken(ends []decision, all []v1.Held) error {
 }
 
 // isTrimmedNumber reports whether a spreadsheet would turn name into as by removing leading zeros.
-func cutNumber(name, as string) bool {
+func isTrimmedNumber(name, as string) bool {
 	return name != as && isNumeral(as) && isNumeral(name) && strings.TrimLeft(name, "0") == as
 }
 

@@ -61,7 +61,7 @@ func (s *secretFlags) read(ctx context.Context, a *app, prompt string, confirm b
 			return "", withHint(fmt.Errorf("%s: %w", secretVariable, textfile.ErrQuoted), "If the quotation marks are part of the secret, pass it with --secret-key - or --secret-key-file.")
 		}
 		return a.Getenv(secretVariable), nil
-	case a.atTerminal():
+	case a.isTerminal():
 		return a.ask(ctx, prompt, confirm)
 	case piped:
 		secret, err := secretFrom(a.In, "standard input")

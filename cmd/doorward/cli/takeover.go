@@ -44,16 +44,16 @@ func (s *siteCommand) add(a *app, cmd *cobra.Command, run func(ctx context.Conte
 
 // confirmAndRun prompts for confirmation and calls do. Takeover and rejoin cannot be undone, so a script must
 // pass --yes.
-func (s *siteCommand) carryOut(ctx context.Context, a *app, question string, do func(context.Context) error) error {
+func (s *siteCommand) confirmAndRun(ctx context.Context, a *app, question string, do func(context.Context) error) error {
 	const refusal = "nothing was changed"
 	switch {
 	case s.check:
 		return nil
 	case s.yes:
-	case !a.atTerminal():
+	case !a.isTerminal():
 		return withHint(errors.New(refusal), "Run the command in a terminal, or add --yes.")
 	default:
-		if err := a.agree(ctx, question+" [y/N] ", refusal); err != nil {
+		if err := a.promptYesNo(ctx, question+" [y/N] ", refusal); err != nil {
 			return err
 		}
 	}
@@ -83,7 +83,7 @@ a second store (split brain). When they return, add them with doorward cluster r
 		}
 		a.say("Unreachable: %s\nSurviving:   %s", nodeList(t.Lost), nodeList(t.Nodes))
 		a.say("The surviving nodes have the changes up to %s. Later changes that only the unreachable nodes acknowledged are missing.", t.Until)
-		err = s.carryOut(ctx, a, "Are the unreachable nodes down? Take over?", func(ctx context.Context) (err error) {
+		err = s.confirmAndRun(ctx, a, "Are the unreachable nodes down? Take over?", func(ctx context.Context) (err error) {
 			if t, err = server.TakeOver(ctx, data); err != nil {
 				return err
 			}
@@ -123,7 +123,7 @@ folder former-DATE of its data directory until you delete the folder.`,
 		if err := a.showLost(r); err != nil {
 			return err
 		}
-		return s.carryOut(ctx, a, "Abandon this store and join the other store?", func(ctx context.Context) error {
+		return s.confirmAndRun(ctx, a, "Abandon this store and join the other store?", func(ctx context.Context) error {
 			joined, err := server.JoinAgain(ctx, data)
 			if err == nil {
 				a.say("Rejoined: %s. Nodes that can vote become voters within a minute.", nodeList(joined.Nodes))
@@ -150,7 +150,7 @@ func (a *app) showLost(r server.Rejoin) error {
 		if err := json.Unmarshal(e.Record, &call); err != nil {
 			return fmt.Errorf("audit record: %w", err)
 		}
-		if err := a.print("%s  %s: %s", call.Time, call.Caller, strings.Join(wordsOfCall(&call), " ")); err != nil {
+		if err := a.print("%s  %s: %s", call.Time, call.Caller, strings.Join(callWords(&call), " ")); err != nil {
 			return err
 		}
 	}
@@ -162,7 +162,7 @@ func (a *app) showLost(r server.Rejoin) error {
 
 // callWords returns a call's action, parameters and account from its audit record, so that the user can
 // repeat the call.
-func wordsOfCall(call *audit.Record) []string {
+func callWords(call *audit.Record) []string {
 	words := []string{call.Action}
 	for _, name := range slices.Sorted(maps.Keys(call.Parameters)) {
 		words = append(words, name+"="+word(call.Parameters[name]))

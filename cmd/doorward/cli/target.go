@@ -12,7 +12,7 @@ import (
 // resolveTarget determines the endpoint, profile, account and CA bundle. If --endpoint or DOORWARD_ENDPOINT
 // sets the endpoint, the whole context is ignored, including its profile, unless --use-context selects the
 // context.
-func (a *app) settle() error {
+func (a *app) resolveTarget() error {
 	if a.settled {
 		return nil
 	}
@@ -23,7 +23,7 @@ func (a *app) settle() error {
 		a.endpoint, a.endpointFrom = a.Getenv("DOORWARD_ENDPOINT"), "DOORWARD_ENDPOINT"
 	}
 	if a.endpoint == "" || a.useContext != "" {
-		if err := a.enterContext(); err != nil {
+		if err := a.applyContext(); err != nil {
 			return err
 		}
 	}
@@ -42,7 +42,7 @@ func (a *app) settle() error {
 }
 
 // applyContext fills in the settings that are still unset from the selected context.
-func (a *app) enterContext() error {
+func (a *app) applyContext() error {
 	saved, err := a.readContexts()
 	if err != nil {
 		return err
@@ -53,7 +53,7 @@ func (a *app) enterContext() error {
 	}
 	c, ok := saved.Contexts[name]
 	if !ok {
-		return noContext(name)
+		return unknownContextError(name)
 	}
 	if a.endpoint == "" {
 		a.endpoint, a.endpointFrom = c.Endpoint, "the context "+name
@@ -64,7 +64,7 @@ func (a *app) enterContext() error {
 
 // credentials returns the credentials to sign with. For a profile with a role_arn, it assumes that role.
 func (a *app) credentials(ctx context.Context) (client.Credentials, error) {
-	if err := a.settle(); err != nil {
+	if err := a.resolveTarget(); err != nil {
 		return client.Credentials{}, err
 	}
 	role, by, err := client.FindRole(ctx, a.Getenv, a.profile)
@@ -73,10 +73,10 @@ func (a *app) credentials(ctx context.Context) (client.Credentials, error) {
 	}
 	if role.Role == "" {
 		creds, err := client.LookupOrRun(ctx, a.Getenv, a.profile)
-		a.warnOpen(creds.File)
+		a.warnWorldReadable(creds.File)
 		return creds, err
 	}
-	a.warnOpen(by.File)
+	a.warnWorldReadable(by.File)
 	c, err := a.clientFor(by)
 	if err != nil {
 		return client.Credentials{}, err
@@ -86,7 +86,7 @@ func (a *app) credentials(ctx context.Context) (client.Credentials, error) {
 }
 
 // warnWorldReadable warns if a file with a secret is accessible to every user on this machine.
-func (a *app) warnOpen(file string) {
+func (a *app) warnWorldReadable(file string) {
 	if info, err := os.Stat(file); err == nil && info.Mode().Perm()&0o007 != 0 {
 		a.say("Every user on this machine can use the secret in %s. Run: chmod 600 %s", file, printable.ShellWord(file))
 	}

@@ -28,7 +28,7 @@ func TestACommandNamesAMisspeltVariable(t *testing.T) {
 	environ := []string{"DOORWARD_ACOUNT=tenant", "DOORWARD_SECRET=of a script", "DOORWARD_LISTN=:1"}
 	var told bytes.Buffer
 	a := &app{Process: Process{Err: &told, Getenv: func(string) string { return "" }, Environ: environ}}
-	if err := a.settle(); err != nil {
+	if err := a.resolveTarget(); err != nil {
 		t.Fatal(err)
 	}
 	if lines := slices.Collect(strings.Lines(told.String())); len(lines) != 1 || !strings.Contains(lines[0], "DOORWARD_ACOUNT has no effect. Did you mean DOORWARD_ACCOUNT?") {

@@ -49,7 +49,7 @@ func (l *LDAP) AccountFiles() (paths []string, err error) {
 	}
 	files, err := os.ReadDir(l.Accounts)
 	for _, file := range files {
-		if settingsOfAccount(file.Name()) {
+		if isAccountFile(file.Name()) {
 			paths = append(paths, filepath.Join(l.Accounts, file.Name()))
 		}
 	}
@@ -58,7 +58,7 @@ func (l *LDAP) AccountFiles() (paths []string, err error) {
 
 // isAccountFile reports whether a file is meant to contain settings. Passwords, policy mappings and backups may be in
 // the same directory. Some editors append .txt to file names.
-func settingsOfAccount(name string) bool {
+func isAccountFile(name string) bool {
 	kind := filepath.Ext(strings.TrimSuffix(strings.ToLower(name), ".txt"))
 	return name[0] != '.' && (kind == ".yaml" || kind == ".yml")
 }

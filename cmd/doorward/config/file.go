@@ -204,9 +204,9 @@ func scalarsIn(list *yaml.Node) ([]string, error) {
 // yamlNumber is [parseWholeNumber] that also accepts an exponent, as in 1e3, which Helm writes for large numbers.
 func yamlNumber(text string) (int, error) {
 	if n, err := strconv.ParseFloat(text, 64); err == nil && strings.ContainsAny(text, "eE") && n == math.Trunc(n) && math.Abs(n) < 1<<53 {
-		return wholeNumber(strconv.FormatFloat(n, 'f', 0, 64))
+		return parseWholeNumber(strconv.FormatFloat(n, 'f', 0, 64))
 	}
-	return wholeNumber(text)
+	return parseWholeNumber(text)
 }
 
 func resolveAlias(node *yaml.Node) *yaml.Node {

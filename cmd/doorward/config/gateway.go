@@ -149,7 +149,7 @@ func (g *Gateway) Validate() error {
 	switch {
 	case g.Backend == "":
 		return errors.New("backend is empty: set it to the URL of the S3 server, such as http://127.0.0.1:9000")
-	case !origin(g.Backend):
+	case !isOriginURL(g.Backend):
 		return fmt.Errorf("backend is %q: want the URL of an S3 server without a path, such as http://127.0.0.1:9000", g.Backend)
 	case g.BackendKey == "":
 		return errors.New("backend_key_file is empty: set it to a file with the S3 server's ACCESSKEY:SECRET")
@@ -180,7 +180,7 @@ func (g *Gateway) Validate() error {
 		return err
 	}
 	for _, console := range g.Console {
-		if !origin(console) {
+		if !isOriginURL(console) {
 			return fmt.Errorf("console has %q: want the URL of the store's API without a path, as browsers reach it, such as https://store.example.org", console)
 		}
 	}
@@ -202,7 +202,7 @@ func (g *Gateway) StoreURLs() ([]*url.URL, error) {
 			continue
 		}
 		u, err := url.Parse(text)
-		if err != nil || !origin(text) {
+		if err != nil || !isOriginURL(text) {
 			return nil, fmt.Errorf("store is %q: want the URL of the store's API without a path, such as https://store-1:8470", text)
 		}
 		if all = append(all, u); u.Scheme != all[0].Scheme {
@@ -223,7 +223,7 @@ func (g *Gateway) Follower() Sidecar {
 }
 
 // isOriginURL reports whether text is the URL of a server without a path.
-func origin(text string) bool {
+func isOriginURL(text string) bool {
 	u, err := url.Parse(text)
 	return err == nil && (u.Scheme == "http" || u.Scheme == "https") && u.Host != "" && u.User == nil && (u.Path == "" || u.Path == "/") && u.RawQuery == ""
 }

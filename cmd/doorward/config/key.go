@@ -18,7 +18,7 @@ func ReadKey(setting, file string) (sigv4.Credentials, error) {
 		return sigv4.Credentials{}, fmt.Errorf("%s: %w", setting, err)
 	}
 	if strings.HasPrefix(strings.TrimSpace(string(text)), "[") {
-		return profile(setting, file)
+		return readProfileKey(setting, file)
 	}
 	if key, found, err := parseDownloadedKey(text); found {
 		if err != nil {
@@ -38,7 +38,7 @@ func ReadKey(setting, file string) (sigv4.Credentials, error) {
 	return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(id), Secret: secret}, nil
 }
 
-func profile(setting, file string) (sigv4.Credentials, error) {
+func readProfileKey(setting, file string) (sigv4.Credentials, error) {
 	found, err := client.Lookup(func(name string) string {
 		if name == "AWS_SHARED_CREDENTIALS_FILE" || name == "AWS_CONFIG_FILE" {
 			return file

@@ -140,7 +140,7 @@ func (s Setting[C]) set(in *C, text string) error {
 		}
 		*v = &set
 	case *int:
-		number, err := wholeNumber(text)
+		number, err := parseWholeNumber(text)
 		if err != nil {
 			return err
 		}

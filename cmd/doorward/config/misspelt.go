@@ -22,10 +22,10 @@ func FindMisspelt[C any](settings []Setting[C], in *C, environ, others []string)
 	for _, s := range settings {
 		meant = append(meant, s.Variable())
 	}
-	known := slices.Concat(meant, variables(Settings), variables(SidecarSettings), variables(GatewaySettings), namedBy(settings, in))
+	known := slices.Concat(meant, variables(Settings), variables(SidecarSettings), variables(GatewaySettings), referencedVariables(settings, in))
 	for _, v := range environ {
 		name, value, _ := strings.Cut(v, "=")
-		if strings.HasPrefix(name, prefix) && value != "" && !slices.Contains(known, name) && !ofService(name, environ) {
+		if strings.HasPrefix(name, prefix) && value != "" && !slices.Contains(known, name) && !isServiceVariable(name, environ) {
 			found = append(found, Misspelt{name, nearestVariable(name, meant)})
 		}
 	}
@@ -45,7 +45,7 @@ func variables[C any](settings []Setting[C]) (all []string) {
 }
 
 // referencedVariables returns the variables that settings name, such as encryption_key.env.
-func namedBy[C any](settings []Setting[C], in *C) (all []string) {
+func referencedVariables[C any](settings []Setting[C], in *C) (all []string) {
 	for _, s := range settings {
 		if strings.HasSuffix(s.Flag(), "-env") {
 			all = append(all, s.Value(in))
@@ -56,7 +56,7 @@ func namedBy[C any](settings []Setting[C], in *C) (all []string) {
 
 // isServiceVariable reports whether Kubernetes sets the variable in every pod because of a Service, such
 // as DOORWARD_PORT_8470_TCP for one named doorward.
-func ofService(name string, environ []string) bool {
+func isServiceVariable(name string, environ []string) bool {
 	for _, v := range environ {
 		host, _, _ := strings.Cut(v, "=")
 		service, is := strings.CutSuffix(host, "_SERVICE_HOST")

@@ -266,7 +266,7 @@ func (s *Server) Validate() error {
 	if err := validateHosts("endpoints", s.Endpoints); err != nil {
 		return err
 	}
-	if s.S3 != "" && !origin(s.S3) {
+	if s.S3 != "" && !isOriginURL(s.S3) {
 		return fmt.Errorf("s3_url is %q: want the URL of the gateway or S3 server without a path, as its users reach it, such as https://s3.example.org", s.S3)
 	}
 	return validateLog(s.LogLevel, s.LogFormat)

@@ -12,7 +12,7 @@ import (
 )
 
 // parseWholeNumber parses the value of a numeric setting; see [textfile.Decimal].
-func wholeNumber(text string) (int, error) {
+func parseWholeNumber(text string) (int, error) {
 	plain, err := textfile.Decimal(text)
 	if err != nil {
 		return 0, err
@@ -25,7 +25,7 @@ func wholeNumber(text string) (int, error) {
 }
 
 // pathUsage matches the usage text of settings that name a file or directory.
-var ofPath = regexp.MustCompile("^[^`]*`(DIR|FILE|PATH)`")
+var pathUsage = regexp.MustCompile("^[^`]*`(DIR|FILE|PATH)`")
 
 // check rejects values that are valid but certainly unintended: `docker run --env-file` preserves quotation marks, and
 // only a shell expands ~ and $HOME.
@@ -40,18 +40,18 @@ func (s Setting[C]) check(in *C) error {
 	for _, value := range values {
 		switch {
 		case textfile.Quoted(value):
-			return fmt.Errorf("the value %s has quotation marks, which would become part of the value: remove them%s", value, filesIn(s, value))
-		case ofPath.MatchString(s.Usage) && value != "" && strings.ContainsRune("~$\"'“”„«", []rune(value)[0]):
-			return fmt.Errorf("%s is not a path: only a shell interprets its first character: write the full path%s", value, filesIn(s, value))
+			return fmt.Errorf("the value %s has quotation marks, which would become part of the value: remove them%s", value, existingDataHint(s, value))
+		case pathUsage.MatchString(s.Usage) && value != "" && strings.ContainsRune("~$\"'“”„«", []rune(value)[0]):
+			return fmt.Errorf("%s is not a path: only a shell interprets its first character: write the full path%s", value, existingDataHint(s, value))
 		}
 	}
 	return nil
 }
 
 // existingDataHint returns a hint with the location of files that an earlier run wrote to such a path, or "".
-func filesIn[C any](s Setting[C], value string) string {
+func existingDataHint[C any](s Setting[C], value string) string {
 	where, err := filepath.Abs(value)
-	if err != nil || !ofPath.MatchString(s.Usage) {
+	if err != nil || !pathUsage.MatchString(s.Usage) {
 		return ""
 	}
 	if _, err := os.Stat(where); err != nil {

@@ -97,7 +97,7 @@ func (p *parts) takeAddresses() (err error) {
 		return err
 	}
 	free(p.sockets.Close)
-	if p.clients, err = takeGateway(&p.Config); err != nil || p.clients == nil {
+	if p.clients, err = listenForGateway(&p.Config); err != nil || p.clients == nil {
 		return err
 	}
 	free(p.clients.Close)
@@ -169,7 +169,7 @@ func (p *parts) startGateway() error {
 	if p.clients == nil {
 		return nil
 	}
-	behind, err := p.behind(p.running, p.objects)
+	behind, err := p.backendConfig(p.running, p.objects)
 	if err != nil {
 		return err
 	}
@@ -188,7 +188,7 @@ func (p *parts) furnish() error {
 	if !p.S3 {
 		return nil
 	}
-	admin, err := p.Config.furnish(p.running, p.node, p.authorizer, p.ready.Endpoint, p.ready.Gateway)
+	admin, err := p.Config.ensureSetup(p.running, p.node, p.authorizer, p.ready.Endpoint, p.ready.Gateway)
 	p.ready.AccessKeyID, p.ready.SecretAccessKey = admin.AccessKeyID, admin.SecretAccessKey
 	return err
 }

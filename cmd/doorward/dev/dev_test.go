@@ -138,14 +138,14 @@ func TestTheWelcomeNamesTheNextSteps(t *testing.T) {
 }
 
 func TestOnlyGeneratedSecretsAreShown(t *testing.T) {
-	if secret := generateSecret(); !generated.MatchString(secret) {
+	if secret := generateSecret(); !generatedSecret.MatchString(secret) {
 		t.Errorf("%s is not taken for a generated one", secret)
 	}
 	for _, chosen := range []string{
 		"", "Chosen-by-a-person-1", "correct horse battery staple", "wJalrXUtnFEMIK7MDENGbPxRfiCYEXAMPLEKEYab",
 		"ABCDEFGHIJKLMNOPQRSTUVWXYZ234567", generateSecret() + "\n", generateSecret() + "x",
 	} {
-		if generated.MatchString(chosen) {
+		if generatedSecret.MatchString(chosen) {
 			t.Errorf("%q would be shown", chosen)
 		}
 	}

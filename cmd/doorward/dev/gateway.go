@@ -33,7 +33,7 @@ func (c *Config) completeGateway() error {
 }
 
 // listenForGateway opens the listener for S3 clients. It returns nil if there is no gateway.
-func takeGateway(config *Config) (net.Listener, error) {
+func listenForGateway(config *Config) (net.Listener, error) {
 	if config.Gateway == "" {
 		return nil, nil
 	}
@@ -50,9 +50,9 @@ func addressOf(clients net.Listener) string {
 
 // backendConfig returns the gateway's configuration for the S3 server. If dev mode started the server, it waits until
 // the server accepts connections.
-func (c *Config) behind(ctx context.Context, started *s3Server) (gateway.Config, error) {
+func (c *Config) backendConfig(ctx context.Context, started *s3Server) (gateway.Config, error) {
 	if started != nil {
-		return started.behind(), started.wait(ctx)
+		return started.backendConfig(), started.wait(ctx)
 	}
 	settings := serverconfig.DefaultGateway()
 	settings.Backend, settings.BackendKey, settings.Supports = c.Backend, c.BackendKey, c.BackendSupports

@@ -27,7 +27,7 @@ func openNode(config Config) (*cluster.Node, error) {
 			return nil, fmt.Errorf("encryption key: %w", err)
 		}
 		if config.S3 {
-			if err := os.WriteFile(config.unfinished(), nil, 0o600); err != nil {
+			if err := os.WriteFile(config.unfinishedMarker(), nil, 0o600); err != nil {
 				return nil, err
 			}
 		}
@@ -41,7 +41,7 @@ func openNode(config Config) (*cluster.Node, error) {
 	settings.Dir, settings.Root, settings.Version = dir, seal.Source{File: rootKey}, config.Version
 	settings.Logger = config.Log.With("part", "node")
 	settings.Audit = audit.NewStore(filepath.Join(config.Dir, "audit"), audit.Keep{})
-	settings.History = changes.New(filepath.Join(config.Dir, "history"), changes.Keep{})
+	settings.History = changes.New(filepath.Join(config.Dir, "history"), changes.Retention{})
 	node, err := cluster.Open(settings)
 	if err != nil {
 		return nil, fmt.Errorf("open store: %w", err)

@@ -111,7 +111,7 @@ func (s *s3Server) dial(ctx context.Context) (net.Conn, error) {
 }
 
 // backendConfig returns the gateway's configuration for this server.
-func (s *s3Server) behind() gateway.Config {
+func (s *s3Server) backendConfig() gateway.Config {
 	transport := gateway.NewTransport()
 	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.dial(ctx) }
 	return gateway.Config{

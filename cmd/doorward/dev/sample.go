@@ -53,7 +53,7 @@ func (s *sample) fill(ctx context.Context) error {
 			return err
 		}
 	}
-	if err := makeUser(ctx, s.store, sampleUser); err != nil {
+	if err := ensureUser(ctx, s.store, sampleUser); err != nil {
 		return err
 	}
 	access, err := policy.NewGrant(sampleBucket, "", []string{"read"})
@@ -70,7 +70,7 @@ func (s *sample) fill(ctx context.Context) error {
 
 // put creates the bucket or an object through the gateway. It fails unless the response has a status in want.
 func (s *sample) put(ctx context.Context, key string, body []byte, want ...int) error {
-	request, err := signed(ctx, s.root, http.MethodPut, s.s3, key, body)
+	request, err := newSignedRequest(ctx, s.root, http.MethodPut, s.s3, key, body)
 	if err != nil {
 		return err
 	}
@@ -88,7 +88,7 @@ func (s *sample) put(ctx context.Context, key string, body []byte, want ...int) 
 
 // recordSampleDenial records a denied DeleteObject request by the sample user, unless a denial is already recorded.
 // Only the authorizer gets the request, so the object survives if the user has since been allowed to delete it.
-func refuse(ctx context.Context, node *cluster.Node, authorizer *sidecar.Authorizer, s3 string) error {
+func recordSampleDenial(ctx context.Context, node *cluster.Node, authorizer *sidecar.Authorizer, s3 string) error {
 	if len(authorizer.Refusals(1)) > 0 {
 		return nil
 	}
@@ -96,7 +96,7 @@ func refuse(ctx context.Context, node *cluster.Node, authorizer *sidecar.Authori
 	if _, found := node.View().Bucket(sampleBucket); err != nil || !found || reader.AccessKeyID == "" {
 		return err
 	}
-	request, err := signed(ctx, reader, http.MethodDelete, s3, samplePhoto, nil)
+	request, err := newSignedRequest(ctx, reader, http.MethodDelete, s3, samplePhoto, nil)
 	if err != nil {
 		return err
 	}
@@ -108,7 +108,7 @@ func refuse(ctx context.Context, node *cluster.Node, authorizer *sidecar.Authori
 }
 
 // newSignedRequest returns a request for the bucket, or for an object in it.
-func signed(ctx context.Context, as client.Credentials, method, s3, key string, body []byte) (*http.Request, error) {
+func newSignedRequest(ctx context.Context, as client.Credentials, method, s3, key string, body []byte) (*http.Request, error) {
 	request, err := http.NewRequestWithContext(ctx, method, s3+"/"+sampleBucket+"/"+key, bytes.NewReader(body))
 	if err != nil {
 		return nil, err

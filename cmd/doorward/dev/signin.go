@@ -25,19 +25,19 @@ const administrator = "admin"
 
 // unfinishedMarker returns the path of the file that marks the setup of such a store as incomplete. After an
 // interruption, the next start resumes the setup.
-func (c *Config) unfinished() string { return filepath.Join(c.Dir, "unfinished") }
+func (c *Config) unfinishedMarker() string { return filepath.Join(c.Dir, "unfinished") }
 
 // ensureSetup creates the administrator and the sample data of a new store. It returns the sign-in name and generated
 // secret, or empty credentials if they are no longer valid.
-func (c *Config) furnish(ctx context.Context, node *cluster.Node, authorizer *sidecar.Authorizer, api, s3 string) (client.Credentials, error) {
-	_, err := os.Stat(c.unfinished())
+func (c *Config) ensureSetup(ctx context.Context, node *cluster.Node, authorizer *sidecar.Authorizer, api, s3 string) (client.Credentials, error) {
+	_, err := os.Stat(c.unfinishedMarker())
 	if err == nil {
-		err = c.begin(ctx, node, api, s3)
+		err = c.runSetup(ctx, node, api, s3)
 	} else if errors.Is(err, fs.ErrNotExist) {
 		err = nil
 	}
 	if err == nil && c.Sample {
-		err = refuse(ctx, node, authorizer, s3)
+		err = recordSampleDenial(ctx, node, authorizer, s3)
 	}
 	if err != nil {
 		return client.Credentials{}, err
@@ -46,8 +46,8 @@ func (c *Config) furnish(ctx context.Context, node *cluster.Node, authorizer *si
 }
 
 // runSetup sets up a new store, or resumes an interrupted setup.
-func (c *Config) begin(ctx context.Context, node *cluster.Node, api, s3 string) error {
-	root, err := keyOf(node, iam.KindRoot, "")
+func (c *Config) runSetup(ctx context.Context, node *cluster.Node, api, s3 string) error {
+	root, err := findActiveKey(node, iam.KindRoot, "")
 	if err != nil {
 		return err
 	}
@@ -60,17 +60,17 @@ func (c *Config) begin(ctx context.Context, node *cluster.Node, api, s3 string) 
 			return fmt.Errorf("add sample data to the new store: %w", err)
 		}
 	}
-	if err := makeUser(ctx, store, administrator); err != nil {
+	if err := ensureUser(ctx, store, administrator); err != nil {
 		return err
 	}
 	if _, err := store.AttachPolicy(ctx, client.UserNamed(administrator), "arn:aws:iam::aws:policy/administrator"); err != nil {
 		return err
 	}
-	return os.Remove(c.unfinished())
+	return os.Remove(c.unfinishedMarker())
 }
 
 // ensureUser creates a user with a generated secret key, unless the user exists.
-func makeUser(ctx context.Context, store *client.Client, name string) error {
+func ensureUser(ctx context.Context, store *client.Client, name string) error {
 	_, _, err := client.Do(ctx, store, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: name, SecretKey: generateSecret()}})
 	if errors.Is(err, &client.Error{Code: iam.EntityAlreadyExists}) {
 		return nil
@@ -84,20 +84,20 @@ func generateSecret() string { return rand.Text()[:16] + "0" + strings.ToLower(r
 
 // generatedSecret matches those secrets. No other part of Doorward generates this format, and users are unlikely to
 // choose it.
-var generated = regexp.MustCompile(`^[A-Z2-7]{16}0[a-z2-7]{16}$`)
+var generatedSecret = regexp.MustCompile(`^[A-Z2-7]{16}0[a-z2-7]{16}$`)
 
 // generatedKey returns the name and secret key that ensureUser generated, or empty credentials if they are no longer
 // valid. A secret that a user has set must not be printed.
 func generatedKey(node *cluster.Node, name string) (client.Credentials, error) {
-	key, err := keyOf(node, iam.KindUser, name)
-	if err != nil || !generated.MatchString(key.SecretAccessKey) {
+	key, err := findActiveKey(node, iam.KindUser, name)
+	if err != nil || !generatedSecret.MatchString(key.SecretAccessKey) {
 		return client.Credentials{}, err
 	}
 	return key, nil
 }
 
 // findActiveKey returns a valid access key of the root user, or the name and secret key of a user.
-func keyOf(node *cluster.Node, kind iam.Kind, name string) (client.Credentials, error) {
+func findActiveKey(node *cluster.Node, kind iam.Kind, name string) (client.Credentials, error) {
 	now := iam.At(time.Now())
 	for key := range node.View().KeysOf(iam.Ref{Account: node.View().Store().Account, Kind: kind, Name: name}) {
 		if key.Status != iam.Active || key.Expires != 0 && key.Expires <= now || key.Password != (kind == iam.KindUser) {

@@ -28,12 +28,12 @@ type decider struct {
 
 func newDecider(ctx context.Context, s *config.Gateway, p follow.Process) (*decider, error) {
 	if len(s.Nodes) == 0 {
-		return overSocket(s, p.Log)
+		return newSocketDecider(s, p.Log)
 	}
-	return inside(ctx, s, p)
+	return newEmbeddedDecider(ctx, s, p)
 }
 
-func overSocket(s *config.Gateway, log *slog.Logger) (*decider, error) {
+func newSocketDecider(s *config.Gateway, log *slog.Logger) (*decider, error) {
 	asker, err := client.New(client.Config{Socket: s.Socket, Name: "doorward gateway"})
 	if err != nil {
 		return nil, err
@@ -49,9 +49,9 @@ func overSocket(s *config.Gateway, log *slog.Logger) (*decider, error) {
 }
 
 // firstViewTimeout is the maximum time that startup waits for the first state from the store.
-const firstView = time.Second
+const firstViewTimeout = time.Second
 
-func inside(ctx context.Context, s *config.Gateway, p follow.Process) (*decider, error) {
+func newEmbeddedDecider(ctx context.Context, s *config.Gateway, p follow.Process) (*decider, error) {
 	counters := metrics.New(nil)
 	follower := s.Follower()
 	host, err := embed.Open(ctx, follow.Embedding(&follower, p, counters, nil))
@@ -61,7 +61,7 @@ func inside(ctx context.Context, s *config.Gateway, p follow.Process) (*decider,
 	counters.Of(host.Authorizer())
 	counters.Certified = host.Certified
 	part := service.Start("sidecar", host.Run)
-	first, cancel := context.WithTimeout(ctx, firstView)
+	first, cancel := context.WithTimeout(ctx, firstViewTimeout)
 	defer cancel()
 	if err := host.Authorizer().Wait(first, 0); err != nil && !errors.Is(err, context.DeadlineExceeded) {
 		return nil, errors.Join(err, part.Stop())

@@ -66,11 +66,11 @@ func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 		for {
 			select {
 			case <-told:
-				err := renewal.Check(ctx, follow.CheckFlag, sockets.own())
+				err := renewal.Check(ctx, follow.CheckFlag, sockets.ownAddresses())
 				if err == nil {
 					p.Log.Info("waiting for long transfers to finish before the reload")
 					err = requests.settle(working, told, func() error {
-						return renewal.Check(ctx, follow.CheckFlag, sockets.own()) // the program or settings may have changed
+						return renewal.Check(ctx, follow.CheckFlag, sockets.ownAddresses()) // the program or settings may have changed
 					})
 				}
 				if working.Err() != nil {
@@ -148,8 +148,8 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	beside := service.Start("gateway", handler.Run) // reports the traffic of the last requests when it stops
 	defer closing(beside.Stop)
 	requests := new(inFlight)
-	requests.server = newServer(requests.counting(handler), p.Log)
-	part := service.Serve("gateway", requests.server, requests.admitting(clients), drainTime)
+	requests.server = newServer(requests.countRequests(handler), p.Log)
+	part := service.Serve("gateway", requests.server, requests.gateListener(clients), drainTime)
 	defer closing(part.Stop)
 	ctx, cancelServing := part.While(ctx)
 	defer cancelServing()
@@ -210,12 +210,12 @@ func Settings(ctx context.Context, s *config.Gateway, log *slog.Logger) (c gatew
 		return c, err
 	}
 	c.Store, c.MoreStores = stores[0], stores[1:]
-	c.StoreTransport, err = trusting(s.Authorities)
+	c.StoreTransport, err = newStoreTransport(s.Authorities)
 	return c, err
 }
 
 // newStoreTransport returns a transport for the store's API that trusts the certificates in the given file, if any.
-func trusting(authorities string) (*http.Transport, error) {
+func newStoreTransport(authorities string) (*http.Transport, error) {
 	transport := gateway.NewTransport()
 	if authorities == "" {
 		return transport, nil
@@ -265,7 +265,7 @@ func (o *sockets) close() {
 }
 
 // ownAddresses returns the address of each open socket, or "" for a socket that systemd opened.
-func (o *sockets) own() map[string]string {
+func (o *sockets) ownAddresses() map[string]string {
 	own := map[string]string{clientSocket: o.addresses[clientSocket]}
 	if o.health != nil {
 		own[healthSocket] = o.addresses[healthSocket]
@@ -288,7 +288,7 @@ func (o *sockets) hold(r *service.Renewal) error {
 		if err != nil {
 			return fmt.Errorf("hold socket %s: %w", name, err)
 		}
-		r.Hold(name, file, o.own()[name])
+		r.Hold(name, file, o.ownAddresses()[name])
 	}
 	return nil
 }

@@ -34,7 +34,7 @@ func TestAReloadWaitsForLongTransfers(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
 				requests := inFlight{server: new(http.Server)}
 				for i, takes := range row.transfers {
-					handler := requests.counting(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(takes) }))
+					handler := requests.countRequests(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { time.Sleep(takes) }))
 					time.AfterFunc(time.Duration(i)*row.apart, func() { handler.ServeHTTP(httptest.NewRecorder(), nil) })
 				}
 				synctest.Wait()
@@ -46,7 +46,7 @@ func TestAReloadWaitsForLongTransfers(t *testing.T) {
 				if err := requests.settle(t.Context(), told, func() error { return nil }); err != nil {
 					t.Error(err)
 				}
-				if took := time.Since(began); took < row.want || took > row.want+goodbye+3*settlePause {
+				if took := time.Since(began); took < row.want || took > row.want+reconnectGrace+3*settlePause {
 					t.Errorf("the reload began after %v, want %v", took, row.want)
 				}
 				time.Sleep(200 * time.Hour) // of virtual time: all have ended
@@ -61,7 +61,7 @@ func TestNothingBeginsBeforeAReload(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		requests := inFlight{server: new(http.Server)}
 		begun := 0
-		handler := requests.counting(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { begun++ }))
+		handler := requests.countRequests(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { begun++ }))
 		ask := func() (refused any) {
 			defer func() { refused = recover() }()
 			handler.ServeHTTP(httptest.NewRecorder(), nil)
@@ -84,7 +84,7 @@ func TestNothingBeginsBeforeAReload(t *testing.T) {
 // program.
 func TestIdleConnectionsEndBeforeAReload(t *testing.T) {
 	var requests inFlight
-	server := httptest.NewUnstartedServer(requests.counting(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})))
+	server := httptest.NewUnstartedServer(requests.countRequests(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {})))
 	requests.server = server.Config
 	server.Start()
 	defer server.Close()

@@ -52,10 +52,10 @@ type Rejoin struct {
 }
 
 // maxLostChanges is the maximum number of lost changes that are listed.
-const mostLost = 10_000
+const maxLostChanges = 10_000
 
 // nodeStatus is a node's view of its store.
-type standing struct {
+type nodeStatus struct {
 	Began   iam.Time // when the store's history started
 	Leader  bool
 	Healthy []string // addresses of members
@@ -73,7 +73,7 @@ func serveControl(node *cluster.Node, data string, log *slog.Logger) (stop func(
 	route(routes, "POST /takeover", func(ctx context.Context) (Takeover, error) { return takeoverOf(node.Takeover.TakeOver(ctx)) })
 	route(routes, "GET /rejoin", func(ctx context.Context) (Rejoin, error) { return planRejoin(ctx, node) })
 	route(routes, "POST /rejoin", func(ctx context.Context) (Rejoin, error) { return rejoinOf(node.Takeover.Rejoin(ctx)) })
-	route(routes, "GET /standing", func(ctx context.Context) (standing, error) { return standingOf(node.Survey(ctx)), nil })
+	route(routes, "GET /standing", func(ctx context.Context) (nodeStatus, error) { return newNodeStatus(node.Survey(ctx)), nil })
 	server := &http.Server{ReadHeaderTimeout: initTime, Handler: routes}
 	part := service.Start("control", func(context.Context) error { return server.Serve(listener) })
 	return func() error {
@@ -118,7 +118,7 @@ func planRejoin(ctx context.Context, node *cluster.Node) (Rejoin, error) {
 		var call audit.Record
 		switch {
 		case json.Unmarshal(record.Text, &call) != nil || !call.Changes() && !changesCluster(&call):
-		case len(lost) == mostLost:
+		case len(lost) == maxLostChanges:
 			more++
 		default:
 			lost = append(lost, audit.Entry{Hash: audit.Hash(record.Hash).String(), Record: record.Text})
@@ -133,7 +133,7 @@ func changesCluster(call *audit.Record) bool {
 	return call.Outcome == "ok" && strings.HasPrefix(call.Action, "POST /v1/cluster/")
 }
 
-func standingOf(s cluster.Survey) (is standing) {
+func newNodeStatus(s cluster.Survey) (is nodeStatus) {
 	is.Leader = s.Leader != ""
 	for _, m := range s.Members {
 		if m.Member.ID == s.Node {
@@ -150,7 +150,7 @@ func standingOf(s cluster.Survey) (is standing) {
 var ErrNotRunning = errors.New("no node is responding")
 
 // callControl calls the control socket of the node that uses a data directory.
-func ask[T any](ctx context.Context, data, method, path string) (result T, err error) {
+func callControl[T any](ctx context.Context, data, method, path string) (result T, err error) {
 	client := socketClient(filepath.Join(data, controlSocket))
 	defer client.CloseIdleConnections()
 	request, err := http.NewRequestWithContext(ctx, method, "http://node"+path, nil)
@@ -167,7 +167,7 @@ func ask[T any](ctx context.Context, data, method, path string) (result T, err e
 	defer answer.Body.Close()
 	if answer.StatusCode != http.StatusOK {
 		text, _ := io.ReadAll(answer.Body)
-		return result, errors.New(said(text))
+		return result, errors.New(trimBody(text))
 	}
 	return result, json.NewDecoder(answer.Body).Decode(&result)
 }

@@ -83,7 +83,7 @@ func initHere(ctx context.Context, node *cluster.Node, settings *config.Server, 
 }
 
 // requestInit has the node that uses a data directory create a store. running is false if there is no such node.
-func askToInit(ctx context.Context, data string) (key cluster.RootKey, running bool, err error) {
+func requestInit(ctx context.Context, data string) (key cluster.RootKey, running bool, err error) {
 	client := socketClient(filepath.Join(data, initSocket))
 	defer client.CloseIdleConnections()
 	request, err := http.NewRequestWithContext(ctx, http.MethodPost, "http://node/", nil)
@@ -101,13 +101,13 @@ func askToInit(ctx context.Context, data string) (key cluster.RootKey, running b
 	case err != nil:
 		return key, true, err
 	case answer.StatusCode == http.StatusConflict:
-		return key, true, fmt.Errorf("%w%s", cluster.ErrInitialized, strings.TrimPrefix(said(text), cluster.ErrInitialized.Error()))
+		return key, true, fmt.Errorf("%w%s", cluster.ErrInitialized, strings.TrimPrefix(trimBody(text), cluster.ErrInitialized.Error()))
 	case answer.StatusCode != http.StatusOK:
-		return key, true, errors.New(said(text))
+		return key, true, errors.New(trimBody(text))
 	}
 	var pair RootPair
 	err = json.Unmarshal(text, &pair)
 	return cluster.RootKey{ID: iam.AccessKeyID(pair.ID), Secret: seal.NewSecret([]byte(pair.Secret))}, true, err
 }
 
-func said(text []byte) string { return strings.TrimSpace(string(text)) }
+func trimBody(text []byte) string { return strings.TrimSpace(string(text)) }

@@ -38,7 +38,7 @@ func found(ctx context.Context, node *cluster.Node, settings *config.Server, log
 		if node.Status().Cluster != "" {
 			return nil
 		}
-		if err := mayBegin(memory(os.Getenv), settings.Data); err != nil {
+		if err := checkNoPreviousStore(storeFilePath(os.Getenv), settings.Data); err != nil {
 			return err
 		}
 		if _, err := os.Lstat(settings.Init); !errors.Is(err, fs.ErrNotExist) {

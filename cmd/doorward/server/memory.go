@@ -16,7 +16,7 @@ import (
 const storeFile = "store"
 
 // storeFilePath returns the path of that file, or "" if there is no such directory.
-func memory(getenv func(string) string) string {
+func storeFilePath(getenv func(string) string) string {
 	_, second, _ := strings.Cut(getenv("STATE_DIRECTORY"), ":")
 	if second == "" {
 		return ""
@@ -25,7 +25,7 @@ func memory(getenv func(string) string) string {
 }
 
 // recordStore records the store that a node belongs to.
-func remember(path, cluster string) error {
+func recordStore(path, cluster string) error {
 	if path == "" || cluster == "" {
 		return nil
 	}
@@ -37,7 +37,7 @@ func remember(path, cluster string) error {
 
 // checkNoPreviousStore prevents the creation of a store on a host that previously ran a node, whose disk may be
 // missing.
-func mayBegin(path, data string) error {
+func checkNoPreviousStore(path, data string) error {
 	if path == "" {
 		return nil
 	}

@@ -9,7 +9,7 @@ import (
 
 // restoreOwner transfers root's files in a data directory to the directory's owner. Otherwise the service, which runs
 // as that user, could not open them.
-func keepOwner(dir string) error {
+func restoreOwner(dir string) error {
 	if os.Getuid() != 0 {
 		return nil
 	}

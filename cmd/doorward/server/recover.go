@@ -18,7 +18,7 @@ func Restore(settings *config.Server, log *slog.Logger, backup io.Reader) (wire.
 		return wire.Header{}, err
 	}
 	header, err := cluster.Restore(c, backup)
-	return header, errors.Join(err, keepOwner(c.Dir))
+	return header, errors.Join(err, restoreOwner(c.Dir))
 }
 
 // Recover makes this node the only member of its store. With look, it changes
@@ -32,5 +32,5 @@ func Recover(settings *config.Server, log *slog.Logger, look bool) (index, term 
 		return cluster.Progress(c)
 	}
 	index, term, err = cluster.Recover(c)
-	return index, term, errors.Join(err, keepOwner(c.Dir))
+	return index, term, errors.Join(err, restoreOwner(c.Dir))
 }

@@ -76,7 +76,7 @@ func clusterConfig(settings *config.Server, version string, log *slog.Logger) (c
 	}
 	kept := records(settings)
 	c.Audit = audit.NewStore(kept.Dir, kept.Keep)
-	c.History = changes.New(filepath.Join(settings.Data, historyDir), changes.Keep{
+	c.History = changes.New(filepath.Join(settings.Data, historyDir), changes.Retention{
 		Age: time.Duration(settings.History.KeepDays) * 24 * time.Hour, Size: int64(settings.History.KeepMiB) << 20,
 	})
 	c.Records = []string{auditDir, historyDir}
@@ -169,10 +169,10 @@ func serve(ctx context.Context, settings *config.Server, version string, log *sl
 	if err := joinPatiently(working, node, settings, log, token); err != nil && working.Err() == nil {
 		return err
 	}
-	if err := remember(memory(os.Getenv), node.Status().Cluster); err != nil {
+	if err := recordStore(storeFilePath(os.Getenv), node.Status().Cluster); err != nil {
 		log.Warn("cannot record which store this host belongs to", "error", err)
 	}
-	noteTakeover(working, node)
+	auditTakeover(working, node)
 	<-working.Done()
 	if ctx.Err() != nil {
 		log.Info("stopping")
@@ -231,7 +231,7 @@ const (
 // that does not run runs meanwhile.
 func Init(ctx context.Context, settings *config.Server, version string, log *slog.Logger) (key cluster.RootKey, running bool, err error) {
 	for tries := 0; ; tries++ {
-		if key, running, err = askToInit(ctx, settings.Data); running {
+		if key, running, err = requestInit(ctx, settings.Data); running {
 			return key, true, err
 		}
 		err = briefly(ctx, settings, version, log, func(ctx context.Context, node *cluster.Node) error {
@@ -358,5 +358,5 @@ func briefly(ctx context.Context, settings *config.Server, version string, log *
 	defer cancel()
 	ctx, cancelWait := context.WithTimeout(ctx, initTime)
 	defer cancelWait()
-	return errors.Join(do(ctx, node), running.Stop(), keepOwner(settings.Data))
+	return errors.Join(do(ctx, node), running.Stop(), restoreOwner(settings.Data))
 }

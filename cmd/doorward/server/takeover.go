@@ -17,31 +17,31 @@ import (
 
 // PlanTakeover is a dry run of [TakeOver].
 func PlanTakeover(ctx context.Context, data string) (Takeover, error) {
-	return ask[Takeover](ctx, data, http.MethodGet, "/takeover")
+	return callControl[Takeover](ctx, data, http.MethodGet, "/takeover")
 }
 
 // TakeOver makes the node that uses a data directory, and the nodes that it can reach, continue without the others. It
 // returns when they form one store.
 func TakeOver(ctx context.Context, data string) (Takeover, error) {
-	return change(ctx, data, "/takeover", func(t Takeover) []Member { return t.Nodes })
+	return switchStore(ctx, data, "/takeover", func(t Takeover) []Member { return t.Nodes })
 }
 
 // PlanRejoin is a dry run of [JoinAgain].
 func PlanRejoin(ctx context.Context, data string) (Rejoin, error) {
-	return ask[Rejoin](ctx, data, http.MethodGet, "/rejoin")
+	return callControl[Rejoin](ctx, data, http.MethodGet, "/rejoin")
 }
 
 // JoinAgain makes the node that uses a data directory, and the nodes of its store that it can reach, join the store
 // that replaced theirs. It returns when they are members.
 func JoinAgain(ctx context.Context, data string) (Rejoin, error) {
-	return change(ctx, data, "/rejoin", func(r Rejoin) []Member { return r.Nodes })
+	return switchStore(ctx, data, "/rejoin", func(r Rejoin) []Member { return r.Nodes })
 }
 
 // switchStore moves nodes to a newer store, and waits until they are healthy there.
-func change[T any](ctx context.Context, data, path string, nodes func(T) []Member) (result T, err error) {
-	before, err := ask[standing](ctx, data, http.MethodGet, "/standing")
+func switchStore[T any](ctx context.Context, data, path string, nodes func(T) []Member) (result T, err error) {
+	before, err := callControl[nodeStatus](ctx, data, http.MethodGet, "/standing")
 	if err == nil {
-		result, err = ask[T](ctx, data, http.MethodPost, path)
+		result, err = callControl[T](ctx, data, http.MethodPost, path)
 	}
 	if err != nil {
 		return result, err
@@ -53,8 +53,8 @@ func change[T any](ctx context.Context, data, path string, nodes func(T) []Membe
 		case <-ctx.Done():
 			return result, fmt.Errorf("the operation has started and continues, but %w: see the logs of the nodes, and doorward cluster status", missing)
 		}
-		if now, err := ask[standing](ctx, data, http.MethodGet, "/standing"); err == nil { // errors are expected while the node restarts
-			if missing = now.lacks(before.Began, nodes(result)); missing == nil {
+		if now, err := callControl[nodeStatus](ctx, data, http.MethodGet, "/standing"); err == nil { // errors are expected while the node restarts
+			if missing = now.checkMembers(before.Began, nodes(result)); missing == nil {
 				return result, nil
 			}
 		}
@@ -62,7 +62,7 @@ func change[T any](ctx context.Context, data, path string, nodes func(T) []Membe
 }
 
 // checkMembers returns an error unless all nodes are healthy members of a store that started after the given time.
-func (s standing) lacks(after iam.Time, nodes []Member) error {
+func (s nodeStatus) checkMembers(after iam.Time, nodes []Member) error {
 	if s.Began <= after || !s.Leader {
 		return errors.New("this node is not running in the new store yet")
 	}
@@ -80,7 +80,7 @@ func (s standing) lacks(after iam.Time, nodes []Member) error {
 
 // auditTakeover writes an audit record if the node has taken over or rejoined a store, because either can lose
 // changes. It returns when the store has accepted the record, or ctx is done.
-func noteTakeover(ctx context.Context, node *cluster.Node) {
+func auditTakeover(ctx context.Context, node *cluster.Node) {
 	o := node.Takeover.Begun
 	if o == nil {
 		return

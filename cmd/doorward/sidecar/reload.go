@@ -13,7 +13,7 @@ import (
 type reload struct {
 	Process
 	settings *config.Sidecar
-	told     <-chan os.Signal
+	signals  <-chan os.Signal
 	renewal  *service.Renewal
 	held     service.Inherited
 }
@@ -22,7 +22,7 @@ type reload struct {
 func (r *reload) wait(ctx context.Context, sockets daemon.Sockets, follower, open, decisions <-chan struct{}) bool {
 	for {
 		select {
-		case <-r.told:
+		case <-r.signals:
 			if err := r.prepare(ctx, sockets); err != nil {
 				r.Log.Error("reload rejected, keeping the running program", "error", err)
 				continue

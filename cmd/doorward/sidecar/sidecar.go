@@ -48,7 +48,7 @@ func Run(ctx context.Context, settings *config.Sidecar, p Process) error {
 	if err != nil {
 		return err
 	}
-	r := &reload{Process: p, settings: settings, told: told, renewal: renewal, held: held}
+	r := &reload{Process: p, settings: settings, signals: told, renewal: renewal, held: held}
 	renewing, err := serve(ctx, settings, p, r)
 	signal.Ignore(syscall.SIGUSR2)
 	if !renewing || ctx.Err() != nil {

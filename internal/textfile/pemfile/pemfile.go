@@ -34,7 +34,7 @@ func Read(name string) ([]byte, error) {
 	if len(raw) > maxFile {
 		return nil, fmt.Errorf("%s has more than %d bytes, too many for certificates or a key: check the path", name, maxFile)
 	}
-	if err := binary(name, raw); err != nil {
+	if err := checkBinaryFormat(name, raw); err != nil {
 		return nil, err
 	}
 	text, skipped, err := decode(raw)
@@ -74,17 +74,17 @@ func Pair(certificate, key string) (tls.Certificate, error) {
 	if err == nil {
 		return pair, nil
 	}
-	if locked(private) {
+	if isEncrypted(private) {
 		return pair, fmt.Errorf("the private key in %s has a password, which cannot be entered at startup; decrypt the key: openssl pkey -in %[1]s -out plain.key", key)
 	}
-	if at := fitting(chain, private); at > 0 {
+	if at := findMatchingCertificate(chain, private); at > 0 {
 		return pair, fmt.Errorf("the private key belongs to certificate %d in %s: put that certificate first, followed by its issuers in order", at+1, certificate)
 	}
 	return pair, fmt.Errorf("%s and %s: %w", certificate, key, err)
 }
 
 // isEncrypted reports whether a private key is encrypted.
-func locked(key []byte) bool {
+func isEncrypted(key []byte) bool {
 	for block, rest := pem.Decode(key); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type == "ENCRYPTED PRIVATE KEY" || strings.Contains(block.Headers["Proc-Type"], "ENCRYPTED") {
 			return true
@@ -94,7 +94,7 @@ func locked(key []byte) bool {
 }
 
 // findMatchingCertificate returns the position of the certificate in a chain that matches a private key, or -1.
-func fitting(chain, key []byte) int {
+func findMatchingCertificate(chain, key []byte) int {
 	n := 0
 	for block, rest := pem.Decode(chain); block != nil; block, rest = pem.Decode(rest) {
 		if block.Type != "CERTIFICATE" {
@@ -110,7 +110,7 @@ func fitting(chain, key []byte) int {
 
 // checkBinaryFormat returns an error that names the format if raw is a binary certificate or key file, as Windows and Java
 // save them.
-func binary(name string, raw []byte) error {
+func checkBinaryFormat(name string, raw []byte) error {
 	if !bytes.HasPrefix(raw, []byte{0x30}) || !bytes.ContainsFunc(raw, func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\r\n", r) }) {
 		return nil
 	}

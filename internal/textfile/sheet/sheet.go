@@ -16,7 +16,7 @@ import (
 )
 
 // maxHeaderRow is the number of rows that are searched for the header. A title can precede the header.
-const highestHeader = 30
+const maxHeaderRow = 30
 
 // Row is a non-empty line of a table.
 type Row struct {
@@ -53,13 +53,13 @@ func Read(text []byte, names func(Row) int) (header Header, rows []Row, err erro
 	var first [2]Row // the topmost possible header, and the row below it
 	for _, separator := range separators {
 		all, wrong := split(text, separator, false)
-		for i, r := range all[:min(len(all), highestHeader)] {
+		for i, r := range all[:min(len(all), maxHeaderRow)] {
 			n := names(r)
 			if n > 0 && i+1 < len(all) && (first[0].Line == 0 || r.Line < first[0].Line) {
 				first = [2]Row(all[i:])
 			}
 			if n > most {
-				if blankAfterSeparators(r) {
+				if hasSpaceAfterSeparators(r) {
 					all, wrong = split(text, separator, true)
 				}
 				if at := slices.IndexFunc(all, func(x Row) bool { return x.Line == r.Line }); at >= 0 {
@@ -145,7 +145,7 @@ func Name(cell string) string {
 }
 
 // hasSpaceAfterSeparators reports whether a header is written as "name, groups". Then the spaces are not part of the cells.
-func blankAfterSeparators(header Row) bool {
+func hasSpaceAfterSeparators(header Row) bool {
 	return len(header.Cells) > 1 && !slices.ContainsFunc(header.Cells[1:], func(cell string) bool { return !strings.HasPrefix(cell, " ") })
 }
 

@@ -22,18 +22,18 @@ func Sheets(table [][]string) map[string]string {
 		spaced = append(spaced, row, empty)
 	}
 	return map[string]string{
-		"with commas":                          written(table, ','),
-		"with semicolons":                      written(table, ';'),
-		"with tabs":                            written(table, '\t'),
-		"with Excel's first line":              "sep=;\n" + written(table, ';'),
-		"with a title, and empty rows between": written(spaced, ','),
-		"with the columns in another order":    written(edited(func(row []string) []string { slices.Reverse(row); return row }), ','),
-		"with an empty column":                 written(edited(func(row []string) []string { return append(row, "") }), ';'),
-		"with every cell in quotation marks":   quoted(table),
+		"with commas":                          writeCSV(table, ','),
+		"with semicolons":                      writeCSV(table, ';'),
+		"with tabs":                            writeCSV(table, '\t'),
+		"with Excel's first line":              "sep=;\n" + writeCSV(table, ';'),
+		"with a title, and empty rows between": writeCSV(spaced, ','),
+		"with the columns in another order":    writeCSV(edited(func(row []string) []string { slices.Reverse(row); return row }), ','),
+		"with an empty column":                 writeCSV(edited(func(row []string) []string { return append(row, "") }), ';'),
+		"with every cell in quotation marks":   writeQuotedCSV(table),
 	}
 }
 
-func written(table [][]string, separator rune) string {
+func writeCSV(table [][]string, separator rune) string {
 	var out strings.Builder
 	w := csv.NewWriter(&out)
 	w.Comma = separator
@@ -43,7 +43,7 @@ func written(table [][]string, separator rune) string {
 	return out.String()
 }
 
-func quoted(table [][]string) string {
+func writeQuotedCSV(table [][]string) string {
 	var out strings.Builder
 	for _, row := range table {
 		for i, cell := range row {

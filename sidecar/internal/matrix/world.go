@@ -64,8 +64,8 @@ func New(ctx context.Context, seed uint64, keys ...string) (*World, error) {
 	}
 	for _, account := range accounts {
 		w.key(iam.Ref{Account: account, Kind: iam.KindRoot}, "AKIAROOT"+string(account))
-		w.Store.Write(iam.Change{Policy: former(account)})
-		w.Store.Write(iam.Change{Group: &iam.Group{Account: account, Name: "former", Path: "/", ID: iam.UniqueID("AGPA" + string(account)), Attached: []iam.ARN{former(account).ARN()}}})
+		w.Store.Write(iam.Change{Policy: expiredPolicy(account)})
+		w.Store.Write(iam.Change{Group: &iam.Group{Account: account, Name: "former", Path: "/", ID: iam.UniqueID("AGPA" + string(account)), Attached: []iam.ARN{expiredPolicy(account).ARN()}}})
 		for n := range 4 {
 			w.user(account, n)
 		}
@@ -110,7 +110,7 @@ func (w *World) user(account iam.AccountID, n int) {
 	u := &iam.User{
 		Account: account, Name: fmt.Sprint("user", n), Path: "/", ID: iam.UniqueID("AIDA" + id), Status: iam.Active,
 		Tags:          []iam.Tag{{Key: "team", Value: pick(w, "blue", "red")}},
-		AttachedUntil: []iam.Until[iam.ARN]{{Name: former(account).ARN(), Expires: iam.At(Now)}},
+		AttachedUntil: []iam.Until[iam.ARN]{{Name: expiredPolicy(account).ARN(), Expires: iam.At(Now)}},
 		GroupsUntil:   []iam.Until[string]{{Name: "former", Expires: iam.At(Now.Add(-time.Hour))}},
 	}
 	for p := range 1 + w.random.IntN(2) {
@@ -133,7 +133,7 @@ func (w *World) user(account iam.AccountID, n int) {
 }
 
 // expiredPolicy allows everything. For every user, its attachment expires at Now, and a group that has it expired an hour earlier.
-func former(account iam.AccountID) *iam.Policy {
+func expiredPolicy(account iam.AccountID) *iam.Policy {
 	everything := `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"*","Resource":"*"}}`
 	return &iam.Policy{Account: account, Name: "former", Path: "/", ID: iam.UniqueID("ANPA" + string(account)), Versions: []iam.PolicyVersion{{Number: 1, Document: everything}}, Default: 1, Next: 2}
 }
