@@ -24,9 +24,8 @@ type usedActions struct {
 	table    *activity.Table
 	instance uint64 // random; identifies this run of the node
 
-	mu      sync.Mutex
-	cursors map[string]peer.ActionsAfter // by node ID: how much of that node's table is merged into this one
-	saved   uint64                       // table sequence last written to the file; owned by actionsLoop
+	cursors sync.Map // peer.ActionsAfter by node ID: how much of that node's table is merged into this one
+	saved   uint64   // table sequence last written to the file; owned by actionsLoop
 }
 
 const (
@@ -45,7 +44,6 @@ func (n *usedActions) today() iam.Day { return iam.At(n.cfg.Now()).Day() }
 // of the data.
 func (n *usedActions) open() {
 	n.instance = rand.Uint64()
-	n.cursors = make(map[string]peer.ActionsAfter)
 	n.table = activity.New(n.today())
 	content, err := os.ReadFile(filepath.Join(n.cfg.Dir, actionsFile))
 	if errors.Is(err, fs.ErrNotExist) {
@@ -67,31 +65,24 @@ func (n *usedActions) RecordActions(uses []iam.ActionUse) { n.table.Add(uses, n.
 // ActionsUsed pulls updates from the other nodes, then returns the merged table and the IDs of the nodes that
 // did not respond.
 func (n *usedActions) ActionsUsed(ctx context.Context) (table *activity.Table, silent []string) {
-	n.mu.Lock()
-	defer n.mu.Unlock()
-	if n.pool == nil {
-		return n.table, nil
-	}
-	for _, m := range n.raft.Status().Members {
-		if m.ID != n.ID() && n.pullActions(ctx, m) != nil {
-			silent = append(silent, m.ID)
-		}
-	}
-	return n.table, silent
+	return n.table, peer.QueryAll(ctx, n.others(), actionsPollTimeout, n.pullActions).Failed()
 }
 
-func (n *usedActions) pullActions(ctx context.Context, m raft.Member) error {
-	ctx, cancel := context.WithTimeout(ctx, actionsPollTimeout)
-	defer cancel()
+// pullActions merges a member's new uses and returns the new cursor. Concurrent calls may merge a use twice, which
+// has no effect.
+func (n *usedActions) pullActions(ctx context.Context, m raft.Member) (peer.ActionsAfter, error) {
+	stored, _ := n.cursors.Load(m.ID)
+	cursor, _ := stored.(peer.ActionsAfter)
 	for {
-		told, err := n.pool.ActionsUsed(ctx, m.ID, m.Address, n.cursors[m.ID])
+		told, err := n.pool.ActionsUsed(ctx, m.ID, m.Address, cursor)
 		if err != nil {
-			return err
+			return cursor, err
 		}
 		n.table.ExtendCoverage(told.Since, told.People)
 		n.table.Add(told.Uses, n.today())
-		if n.cursors[m.ID] = told.To; len(told.Uses) < maxActionsPerResponse {
-			return nil
+		cursor = told.To
+		if n.cursors.Store(m.ID, cursor); len(told.Uses) < maxActionsPerResponse {
+			return cursor, nil
 		}
 	}
 }

@@ -3,14 +3,13 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
 	"io"
 	"log/slog"
-	"slices"
 	"sync/atomic"
 	"time"
 
 	"github.com/doorward/doorward/cluster/mesh"
+	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
@@ -130,49 +129,38 @@ func (n *upkeep) fetchRecords(ctx context.Context) error {
 	if latest == nil {
 		return nil
 	}
-	for ctx.Err() == nil {
-		place := n.cfg.Audit.Place()
-		if place.Sequence >= latest.Audit().Head.Sequence || n.replica.recordsLost.Load() {
-			return nil
-		}
-		records, err := n.requestRecords(ctx, place.Sequence)
-		if err != nil {
-			return err
-		}
-		if len(records) == 0 {
-			n.replica.recordsLost.Store(true)
-			return nil
-		}
-		if err := n.cfg.Audit.Put(records); err != nil {
-			return err
-		}
-	}
-	return ctx.Err()
+	return catchUp(ctx, n.store, latest.Audit().Head.Sequence, &n.replica.recordsLost, peer.DerivedLog[[]iam.AuditRecord]{
+		End:    func() uint64 { return n.cfg.Audit.Place().Sequence },
+		Range:  recordRange,
+		Append: n.cfg.Audit.Put,
+		Fetch: func(ctx context.Context, m raft.Member, after uint64) ([]iam.AuditRecord, error) {
+			return n.pool.Records(ctx, m.ID, m.Address, after)
+		},
+	})
 }
 
-// requestRecords requests the records after a sequence number from the other nodes. It returns no records and no error only if
-// all nodes responded and none has any. A joining node gets an error, because it does not know all members yet.
-func (n *upkeep) requestRecords(ctx context.Context, after uint64) ([]iam.AuditRecord, error) {
-	silent := errors.New("this node is not a member yet")
-	members := n.raft.Status().Members
-	if slices.ContainsFunc(members, func(m raft.Member) bool { return m.ID == n.ID() }) {
-		silent = nil
+// recordRange returns the sequence numbers that records cover, (from, to].
+func recordRange(records []iam.AuditRecord) (from, to uint64) {
+	if len(records) == 0 {
+		return 0, 0
 	}
-	for _, m := range members {
-		if m.ID == n.ID() {
-			continue
-		}
-		asking, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
-		records, err := n.pool.Records(asking, m.ID, m.Address, after)
-		cancel()
-		if len(records) > 0 {
-			return records, nil
-		}
-		if err != nil {
-			silent = errors.Join(silent, fmt.Errorf("records after %d: node %s: %w", after, m.ID, err))
-		}
+	if from = records[0].Sequence; len(records[0].Text) > 0 {
+		from--
 	}
-	return nil, silent
+	return from, records[len(records)-1].Sequence
+}
+
+// catchUp copies the entries of a log up to goal from other nodes. It sets lost if no node has them.
+func catchUp[P any](ctx context.Context, n *store, goal uint64, lost *atomic.Bool, log peer.DerivedLog[P]) error {
+	if lost.Load() {
+		return nil
+	}
+	err := log.CatchUp(ctx, goal, n.ID(), n.raft.Status().Members, n.cfg.Timeout)
+	if errors.Is(err, peer.ErrNoSource) {
+		lost.Store(true)
+		return nil
+	}
+	return err
 }
 
 // backupRecords is the approximate size, in bytes, of the newest audit records included in a backup.

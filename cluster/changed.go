@@ -3,11 +3,10 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
-	"slices"
 	"time"
 
 	"github.com/doorward/doorward/cluster/changes"
+	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/raft"
 )
@@ -49,25 +48,14 @@ func (n *upkeep) fetchHistory(ctx context.Context) error {
 	if latest == nil {
 		return nil
 	}
-	for ctx.Err() == nil {
-		_, to := n.cfg.History.Reach()
-		if to >= latest.View().Index() || n.replica.Lost.Load() {
-			return nil
-		}
-		part, err := n.requestHistory(ctx, to)
-		if err != nil {
-			return err
-		}
-		if part.To <= to {
-			n.replica.Lost.Store(true)
-			return nil
-		}
-		if err := n.cfg.History.Ingest(part); err != nil {
-			return err
-		}
-		n.sealedWith = ""
-	}
-	return ctx.Err()
+	return catchUp(ctx, n.store, uint64(latest.View().Index()), &n.replica.Lost, peer.DerivedLog[changes.Part]{
+		End:    func() uint64 { _, to := n.cfg.History.Reach(); return uint64(to) },
+		Range:  func(p changes.Part) (from, to uint64) { return uint64(p.Behind), uint64(p.To) },
+		Append: func(p changes.Part) error { n.sealedWith = ""; return n.cfg.History.Ingest(p) },
+		Fetch: func(ctx context.Context, m raft.Member, after uint64) (changes.Part, error) {
+			return n.pool.Changes(ctx, m.ID, m.Address, iam.Index(after))
+		},
+	})
 }
 
 // resealHistory re-encrypts the secrets in the history with the current encryption key: after startup, a key rotation, or
@@ -111,33 +99,4 @@ func (k *keys) reseal(c *iam.Change) bool {
 		c.Provider.SignIn.Secret = renew(c.Provider.SecretID())
 	}
 	return true
-}
-
-// requestHistory requests the changes after an index from the other nodes. It prefers a node that has all of them to
-// one whose history starts later. It returns an empty part and no error if all nodes responded and none has any.
-func (n *upkeep) requestHistory(ctx context.Context, after iam.Index) (best changes.Part, err error) {
-	members := n.raft.Status().Members
-	if !slices.ContainsFunc(members, func(m raft.Member) bool { return m.ID == n.ID() }) {
-		return best, errors.New("this node is not a member yet")
-	}
-	for _, m := range members {
-		if m.ID == n.ID() {
-			continue
-		}
-		asking, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
-		part, failed := n.pool.Changes(asking, m.ID, m.Address, after)
-		cancel()
-		switch {
-		case failed != nil:
-			err = errors.Join(err, fmt.Errorf("changes after %d: node %s: %w", after, m.ID, failed))
-		case part.To > after && part.Behind <= after:
-			return part, nil
-		case part.To > after && (best.To == 0 || part.Behind < best.Behind):
-			best = part
-		}
-	}
-	if best.To > after {
-		return best, nil
-	}
-	return best, err
 }

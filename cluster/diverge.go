@@ -4,8 +4,10 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 	"time"
+
+	"github.com/doorward/doorward/cluster/peer"
+	"github.com/doorward/doorward/raft"
 )
 
 // compareLoop compares this node's state with the others'. Replicas that have applied
@@ -38,24 +40,14 @@ func (n *selfCheck) compare(ctx context.Context) {
 	index, sum := n.feed.Head()
 	mine := sum.String()
 	leader, _ := n.raft.Leader()
-	var mu sync.Mutex
 	holders := map[string][]string{mine: {n.ID()}}
-	var asked sync.WaitGroup
-	for _, m := range n.raft.Status().Members {
-		if m.ID == n.ID() {
-			continue
+	for _, r := range peer.QueryAll(ctx, n.others(), n.cfg.Timeout, func(ctx context.Context, m raft.Member) (string, error) {
+		return n.pool.SumAt(ctx, m.ID, m.Address, uint64(index))
+	}) {
+		if r.Value != "" {
+			holders[r.Value] = append(holders[r.Value], r.Member.ID)
 		}
-		asked.Go(func() { // ends with ctx
-			theirs, err := n.pool.SumAt(ctx, m.ID, m.Address, uint64(index))
-			if err != nil || theirs == "" {
-				return
-			}
-			mu.Lock()
-			defer mu.Unlock()
-			holders[theirs] = append(holders[theirs], m.ID)
-		})
 	}
-	asked.Wait()
 	for theirs, ids := range holders {
 		more := len(ids) > len(holders[mine])
 		if theirs != mine && (more || len(ids) == len(holders[mine]) && slices.Contains(ids, leader)) {

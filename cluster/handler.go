@@ -112,7 +112,7 @@ func (h handler) ActionsUsed(after peer.ActionsAfter) peer.ActionsUsed {
 }
 
 // Tried returns what those who have limits tried to use at the sidecars of this node.
-func (h handler) Tried() []iam.Tried { return h.node.tried.localDemand() }
+func (h handler) Tried() []iam.Tried { return h.node.demand.Local() }
 
 // Usage returns what the sidecars of this node have told.
 func (h handler) Usage(q iam.UsageOf) ([]iam.Usage, error) { return h.node.usageTable.Of(q) }

@@ -104,27 +104,14 @@ const askTime = time.Second
 
 // askAll asks every other member how it is, all at the same time.
 func (n *membership) askAll(ctx context.Context, members []raft.Member) {
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
-	var mu sync.Mutex
 	all := make(map[string]MemberHealth)
 	ahead := []time.Duration{0}
-	var asked sync.WaitGroup
-	for _, m := range members {
-		if m.ID == n.ID() {
-			continue
+	for _, r := range peer.QueryAll(ctx, n.others(), askTime, func(ctx context.Context, m raft.Member) (MemberHealth, error) { return n.ask(ctx, m), nil }) {
+		h := r.Value
+		if all[r.Member.ID] = h; h.silentSince.IsZero() && !h.Clock.IsZero() {
+			ahead = append(ahead, h.Clock.Sub(h.Seen))
 		}
-		asked.Go(func() {
-			h := n.ask(ctx, m)
-			mu.Lock()
-			defer mu.Unlock()
-			all[m.ID] = h
-			if h.silentSince.IsZero() && !h.Clock.IsZero() {
-				ahead = append(ahead, h.Clock.Sub(h.Seen))
-			}
-		})
 	}
-	asked.Wait()
 	n.health.replace(all, majorityTime(n.cfg.Now(), ahead, len(members)))
 }
 

@@ -6,6 +6,7 @@ import (
 	"sync"
 
 	"github.com/doorward/doorward/cluster/changes"
+	"github.com/doorward/doorward/cluster/demand"
 	"github.com/doorward/doorward/cluster/enrol"
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/cluster/mesh"
@@ -29,7 +30,7 @@ type Node struct {
 	*selfCheck
 	*upkeep
 	*usages
-	tried *tried
+	demand *demand.Table
 
 	// Takeover has the node go on when its store has lost its majority, or another has taken its place.
 	Takeover *takeover.Agent
@@ -97,7 +98,7 @@ func Open(cfg Config) (*Node, error) {
 		Now: cfg.Now, Regions: cfg.Regions, Confirm: n.confirmReadIndex, Nodes: n.feedNodes,
 		Used: func(reported []iam.Use) { n.uses.add(n.store, reported) }, Acted: n.RecordActions, Ahead: n.past.RecordLostChanges,
 		Began: func() iam.Time { return n.past.Get().Began },
-		Tried: n.tried.mergeReport, Usage: n.RecordUsage, Stored: n.RecordStored,
+		Tried: n.demand.MergeReport, Usage: n.RecordUsage, Stored: n.RecordStored,
 	})
 	n.replica.feed, n.Takeover = n.feed, takeoverNode{n}.agent(begun)
 	n.sendAway = n.Takeover.RedirectSidecar
@@ -112,7 +113,7 @@ func assemble(s *store) *Node {
 	n.feedServer = &feedServer{store: s}
 	n.usedActions = &usedActions{store: s}
 	n.usages = &usages{store: s}
-	n.tried = newTried(s)
+	n.demand = demand.New(s.cfg.Now)
 	n.certificates = &certificates{store: s, members: n.membership, sidecars: n.feedServer}
 	n.selfCheck = &selfCheck{store: s, members: n.membership, sidecars: n.feedServer, certificates: n.certificates}
 	n.upkeep = &upkeep{store: s, members: n.membership, certificates: n.certificates, gossip: n.gossiper}
@@ -172,7 +173,7 @@ func (n *Node) portLoops() []func(context.Context) error {
 
 // workLoops are what a node does by itself.
 func (n *Node) workLoops() []func(context.Context) error {
-	loops := []func(context.Context) error{n.feed.Run, n.expireLoop, n.useLoop, n.actionsLoop, n.tried.loop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.informLoop, n.dataLossLoop}
+	loops := []func(context.Context) error{n.feed.Run, n.expireLoop, n.useLoop, n.actionsLoop, n.demandLoop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.informLoop, n.dataLossLoop}
 	if n.mesh != nil {
 		loops = append(loops, n.meetLoop, n.reconcileLoop, n.compareLoop, n.Takeover.Run, n.Takeover.Watch)
 	}

@@ -5,7 +5,6 @@ package cluster
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/doorward/doorward/cluster/lineage"
@@ -41,42 +40,34 @@ func (n *store) previousPosition(ctx context.Context) (was raft.Position) {
 	if n.pool == nil {
 		return was
 	}
-	ctx, cancel := context.WithTimeout(ctx, n.cfg.Raft.Heartbeat/2)
-	defer cancel()
-	var mu sync.Mutex
 	var others raft.Position
 	var led uint64
-	var asked sync.WaitGroup
-	for _, m := range n.raft.Status().Members {
-		if m.ID == n.ID() {
-			continue
+	for _, r := range peer.QueryAll(ctx, n.others(), n.cfg.Raft.Heartbeat/2, n.waitForHealth) {
+		h, id := r.Value, r.Member.ID // h is empty if the member did not respond
+		was, others = was.Furthest(h.Nodes[n.ID()]), others.Furthest(h.Nodes[id])
+		if epoch := n.past.Get().Epoch; epoch == 0 || epoch == h.Epoch { // a recovered cluster's terms are not comparable
+			led = max(led, h.Nodes[id].LogTerm)
 		}
-		asked.Go(func() { // ends with ctx
-			for {
-				h, err := n.pool.Health(ctx, m.ID, m.Address)
-				if err == nil && h.Term > 0 { // the node is running
-					mu.Lock()
-					defer mu.Unlock()
-					was, others = was.Furthest(h.Nodes[n.ID()]), others.Furthest(h.Nodes[m.ID])
-					if epoch := n.past.Get().Epoch; epoch == 0 || epoch == h.Epoch { // a recovered cluster's terms are not comparable
-						led = max(led, h.Nodes[m.ID].LogTerm)
-					}
-					return
-				}
-				select {
-				case <-time.After(n.cfg.Raft.Heartbeat / 20):
-				case <-ctx.Done():
-					return
-				}
-			}
-		})
 	}
-	asked.Wait()
 	if !is.Forgot(was) {
 		return raft.Position{Term: led}
 	}
 	n.log.Error("the disk of this node was rolled back to an older copy", "node", n.ID(), "is_at", is.Last, "was_at", was.Last, "is_in_term", is.Term, "was_in_term", was.Term)
 	return was.Furthest(others)
+}
+
+// waitForHealth queries a member until it is running.
+func (n *store) waitForHealth(ctx context.Context, m raft.Member) (peer.Health, error) {
+	for {
+		if h, err := n.pool.Health(ctx, m.ID, m.Address); err == nil && h.Term > 0 {
+			return h, nil
+		}
+		select {
+		case <-time.After(n.cfg.Raft.Heartbeat / 20):
+		case <-ctx.Done():
+			return peer.Health{}, ctx.Err()
+		}
+	}
 }
 
 // dataLossLoop reports data loss if the cluster lacks changes that this node applied before its restart: other nodes may

@@ -2,11 +2,12 @@ package cluster
 
 import (
 	"context"
-	"sync"
 	"time"
 
 	"github.com/doorward/doorward/cluster/feed"
+	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/raft"
 )
 
 // maxDenials is the maximum number of denied requests that another node can query.
@@ -20,22 +21,15 @@ const denialsTimeout = 4 * time.Second
 func (n *feedServer) Refusals(ctx context.Context, account iam.AccountID, most int) (all feed.Refusals, silent []string) {
 	ctx, cancel := context.WithTimeout(ctx, denialsTimeout)
 	defer cancel()
-	var mu sync.Mutex
-	var asked sync.WaitGroup
-	for _, m := range n.others() {
-		asked.Go(func() {
-			told, err := n.pool.Refusals(ctx, m.ID, m.Address, account, most)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				silent = append(silent, m.ID)
-			}
-			all.Add(told, most)
+	var responses peer.Responses[feed.Refusals]
+	SideBySide(func() { all.Add(n.feed.Refusals(ctx, account, most), most) }, func() {
+		responses = peer.QueryAll(ctx, n.others(), denialsTimeout, func(ctx context.Context, m raft.Member) (feed.Refusals, error) {
+			return n.pool.Refusals(ctx, m.ID, m.Address, account, most)
 		})
+	})
+	for _, theirs := range responses.Values() {
+		all.Add(theirs, most)
 	}
-	own := n.feed.Refusals(ctx, account, most)
-	asked.Wait()
-	all.Add(own, most)
 	all.Sort()
-	return all, silent
+	return all, responses.Failed()
 }

@@ -4,11 +4,13 @@ import (
 	"context"
 	"errors"
 	"net"
+	"slices"
 	"sync"
 	"time"
 
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/cluster/mesh"
+	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/raft"
 )
@@ -84,23 +86,14 @@ func (n *feedServer) Sidecars(ctx context.Context) Sidecars { return n.Fence(ctx
 // stop to serve when their Proved is older than the store's max staleness. Those whose build does not know what was
 // changed at index count as having applied what was before, and are Outdated.
 func (n *feedServer) Fence(ctx context.Context, index iam.Index, limit time.Duration) Sidecars {
-	var all Sidecars
-	var mu sync.Mutex
-	var asked sync.WaitGroup
-	for _, m := range n.others() {
-		asked.Go(func() {
-			followers, err := n.fenceAt(ctx, m, index, limit)
-			mu.Lock()
-			defer mu.Unlock()
-			if err != nil {
-				all.Silent = append(all.Silent, m.ID)
-			}
-			all.Followers = append(all.Followers, followers...)
+	var own []feed.Follower
+	var responses peer.Responses[[]feed.Follower]
+	SideBySide(func() { own = n.fenceHere(ctx, index, limit) }, func() {
+		responses = peer.QueryAll(ctx, n.others(), limit+fenceAnswer, func(ctx context.Context, m raft.Member) ([]feed.Follower, error) {
+			return n.pool.Fence(ctx, m.ID, m.Address, index, limit)
 		})
-	}
-	own := n.fenceHere(ctx, index, limit)
-	asked.Wait()
-	all.Followers = feed.Latest(append(all.Followers, own...))
+	})
+	all := Sidecars{Followers: feed.Latest(slices.Concat(append(responses.Values(), own)...)), Silent: responses.Failed()}
 	if index == 0 {
 		return all
 	}
@@ -119,28 +112,27 @@ func (n *feedServer) MaxStaleness() time.Duration { return n.feed.MaxStaleness()
 // fenceAnswer is how much longer than the limit the answer of another node may take.
 const fenceAnswer = time.Second
 
-func (n *feedServer) fenceAt(ctx context.Context, m raft.Member, index iam.Index, limit time.Duration) ([]feed.Follower, error) {
-	ctx, cancel := context.WithTimeout(ctx, limit+fenceAnswer)
-	defer cancel()
-	return n.pool.Fence(ctx, m.ID, m.Address, index, limit)
-}
-
 func (n *feedServer) fenceHere(ctx context.Context, index iam.Index, limit time.Duration) []feed.Follower {
 	ctx, cancel := context.WithTimeout(ctx, limit)
 	defer cancel()
 	return n.feed.Fence(ctx, index)
 }
 
-func (n *feedServer) others() (others []raft.Member) {
+// others returns the members that this node can query with [peer.QueryAll].
+func (n *store) others() []raft.Member {
 	if n.pool == nil {
 		return nil
 	}
-	for _, m := range n.raft.Status().Members {
-		if m.ID != n.ID() {
-			others = append(others, m)
-		}
-	}
-	return others
+	return slices.DeleteFunc(slices.Clone(n.raft.Status().Members), func(m raft.Member) bool { return m.ID == n.ID() })
+}
+
+// demandLoop exchanges the demand of rate-limited subjects with the other nodes.
+func (n *Node) demandLoop(ctx context.Context) error {
+	return n.demand.Run(ctx, func(ctx context.Context) peer.Responses[[]iam.Tried] {
+		return peer.QueryAll(ctx, n.others(), askTime, func(ctx context.Context, m raft.Member) ([]iam.Tried, error) {
+			return n.pool.Tried(ctx, m.ID, m.Address)
+		})
+	})
 }
 
 // maxUses bounds the access keys whose use waits to be recorded; what is beyond it

@@ -4,7 +4,6 @@ import (
 	"context"
 	"fmt"
 	"slices"
-	"sync"
 
 	"github.com/doorward/doorward/cluster/gossip"
 	"github.com/doorward/doorward/cluster/peer"
@@ -50,14 +49,12 @@ func (n *membership) Survey(ctx context.Context) Survey {
 	if k := n.keys.Load(); k != nil {
 		s.SealKey = k.seal.ID()
 	}
-	ctx, cancel := context.WithTimeout(ctx, askTime)
-	defer cancel()
-	var asked sync.WaitGroup
-	for i, m := range status.Members {
-		s.Members[i].Member, s.Members[i].Record = m, v.Node(m.ID)
-		asked.Go(func() { n.survey(ctx, &s.Members[i]) }) // ends after askTime
+	for i, r := range peer.QueryAll(ctx, status.Members, askTime, n.queryHealth) {
+		s.Members[i] = MemberState{Member: r.Member, Health: r.Value, Record: v.Node(r.Member.ID)}
+		if r.Err != nil {
+			s.Members[i].Gone = r.Err.Error()
+		}
 	}
-	asked.Wait()
 	s.Warnings = slices.Concat(n.warnings(status.Members), replaced(s.Members), siteWarnings(&s))
 	furthest := uint64(0)
 	for i := range s.Members {
@@ -76,15 +73,11 @@ func (n *membership) Survey(ctx context.Context) Survey {
 	return s
 }
 
-func (n *membership) survey(ctx context.Context, m *MemberState) {
-	if m.Member.ID == n.ID() {
-		m.Health = n.self()
-		return
+func (n *membership) queryHealth(ctx context.Context, m raft.Member) (peer.Health, error) {
+	if m.ID == n.ID() {
+		return n.self(), nil
 	}
-	answer, err := n.pool.Health(ctx, m.Member.ID, m.Address)
-	if m.Health = answer; err != nil {
-		m.Gone = err.Error()
-	}
+	return n.pool.Health(ctx, m.ID, m.Address)
 }
 
 // warnings says what is wrong with the store rather than with a node.

@@ -6,8 +6,10 @@ import (
 	"path/filepath"
 	"time"
 
+	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/raft"
 )
 
 // usages stores the usage that this node's sidecars report.
@@ -65,19 +67,13 @@ func (n *usages) AllStored() []iam.Stored { return n.buckets.Since(0) }
 
 // pullBucketSizes pulls bucket sizes from the other nodes. The map asked holds the cursor for each node.
 func (n *usages) pullBucketSizes(ctx context.Context, asked map[string]iam.Time) {
-	if n.pool == nil {
-		return
-	}
-	for _, m := range n.raft.Status().Members {
-		if m.ID == n.ID() {
-			continue
+	for _, r := range peer.QueryAll(ctx, n.others(), usageQueryTimeout, func(ctx context.Context, m raft.Member) (peer.Stored, error) {
+		return n.pool.Stored(ctx, m.ID, m.Address, asked[m.ID])
+	}) {
+		if r.Err == nil { // on failure, the next poll retries
+			n.RecordStored(r.Value.All)
+			asked[r.Member.ID] = r.Value.To
 		}
-		asking, cancel := context.WithTimeout(ctx, usageQueryTimeout)
-		if told, err := n.pool.Stored(asking, m.ID, m.Address, asked[m.ID]); err == nil { // on failure, the next poll retries
-			n.RecordStored(told.All)
-			asked[m.ID] = told.To
-		}
-		cancel()
 	}
 }
 
@@ -87,20 +83,11 @@ func (n *usages) Usage(ctx context.Context, q iam.UsageOf) (all []iam.Usage, sil
 	if err != nil || n.pool == nil {
 		return own, nil, err
 	}
-	answers := [][]iam.Usage{own}
-	for _, m := range n.raft.Status().Members {
-		if m.ID == n.ID() {
-			continue
-		}
-		asking, cancel := context.WithTimeout(ctx, usageQueryTimeout)
-		told, err := n.pool.Usage(asking, m.ID, m.Address, q)
-		if cancel(); err != nil {
-			silent = append(silent, m.ID)
-		}
-		answers = append(answers, told)
-	}
-	all, err = usage.Sum(answers...)
-	return all, silent, err
+	responses := peer.QueryAll(ctx, n.others(), usageQueryTimeout, func(ctx context.Context, m raft.Member) ([]iam.Usage, error) {
+		return n.pool.Usage(ctx, m.ID, m.Address, q)
+	})
+	all, err = usage.Sum(append(responses.Values(), own)...)
+	return all, responses.Failed(), err
 }
 
 // loop polls for bucket sizes, and saves the usage periodically and at shutdown.

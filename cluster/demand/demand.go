@@ -1,19 +1,21 @@
-package cluster
+// Package demand aggregates the demand of rate-limited subjects across all sidecars, so that each sidecar can compute
+// its share of a limit.
+package demand
 
 import (
 	"context"
 	"sync"
 	"time"
 
+	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
 )
 
-// tried aggregates the demand of rate-limited subjects across all sidecars, so that each sidecar can compute its
-// share of a limit. It covers the last few seconds and is held only in memory.
-type tried struct {
-	*store
-	mu sync.Mutex
-	by map[string]map[any]demandReport // by subject, then by sidecar (uint64) or other node (string)
+// Table holds the reports of the last few seconds, in memory only.
+type Table struct {
+	now func() time.Time
+	mu  sync.Mutex
+	by  map[string]map[any]demandReport // by subject, then by sidecar (uint64) or other node (string)
 }
 
 type demandReport struct {
@@ -30,10 +32,13 @@ const (
 	maxDemandSubjects = 1 << 17
 )
 
-func newTried(s *store) *tried { return &tried{store: s, by: make(map[string]map[any]demandReport)} }
+// New returns an empty table.
+func New(now func() time.Time) *Table {
+	return &Table{now: now, by: make(map[string]map[any]demandReport)}
+}
 
-// mergeReport records a sidecar's report and returns the cluster-wide demand of the same subjects.
-func (t *tried) mergeReport(sidecar uint64, all []iam.Tried) []iam.Tried {
+// MergeReport records a sidecar's report and returns the cluster-wide demand of the same subjects.
+func (t *Table) MergeReport(sidecar uint64, all []iam.Tried) []iam.Tried {
 	t.storeReport(sidecar, all)
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -46,7 +51,7 @@ func (t *tried) mergeReport(sidecar uint64, all []iam.Tried) []iam.Tried {
 	return sums
 }
 
-func (t *tried) storeReport(from any, all []iam.Tried) {
+func (t *Table) storeReport(from any, all []iam.Tried) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, one := range all {
@@ -58,15 +63,15 @@ func (t *tried) storeReport(from any, all []iam.Tried) {
 			reports = make(map[any]demandReport)
 			t.by[one.Of] = reports
 		}
-		reports[from] = demandReport{one, t.cfg.Now()}
+		reports[from] = demandReport{one, t.now()}
 	}
 }
 
 // sumLocked sums the unexpired reports for one subject. It includes those of other nodes if others is true.
-func (t *tried) sumLocked(of string, reports map[any]demandReport, others bool) iam.Tried {
+func (t *Table) sumLocked(of string, reports map[any]demandReport, others bool) iam.Tried {
 	sum := iam.Tried{Of: of}
 	for from, r := range reports {
-		if _, here := from.(uint64); (here || others) && t.cfg.Now().Sub(r.at) < demandReportTTL {
+		if _, here := from.(uint64); (here || others) && t.now().Sub(r.at) < demandReportTTL {
 			sum.Requests += r.Requests
 			sum.Upload += r.Upload
 			sum.Download += r.Download
@@ -75,8 +80,8 @@ func (t *tried) sumLocked(of string, reports map[any]demandReport, others bool) 
 	return sum
 }
 
-// localDemand returns the demand at this node's own sidecars.
-func (t *tried) localDemand() (all []iam.Tried) {
+// Local returns the demand at this node's own sidecars.
+func (t *Table) Local() (all []iam.Tried) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for of, reports := range t.by {
@@ -88,12 +93,12 @@ func (t *tried) localDemand() (all []iam.Tried) {
 }
 
 // expireReports removes expired reports and reports whether any remain.
-func (t *tried) expireReports() bool {
+func (t *Table) expireReports() bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for of, reports := range t.by {
 		for from, r := range reports {
-			if t.cfg.Now().Sub(r.at) >= demandReportTTL {
+			if t.now().Sub(r.at) >= demandReportTTL {
 				delete(reports, from)
 			}
 		}
@@ -104,8 +109,9 @@ func (t *tried) expireReports() bool {
 	return len(t.by) > 0
 }
 
-// loop polls the other nodes as long as this node has unexpired reports.
-func (t *tried) loop(ctx context.Context) error {
+// Run calls poll for the [Table.Local] demand of the other nodes, as long as this node has unexpired reports. The
+// demand at a node that does not respond is left out of the shares.
+func (t *Table) Run(ctx context.Context, poll func(context.Context) peer.Responses[[]iam.Tried]) error {
 	tick := time.NewTicker(demandPollInterval)
 	defer tick.Stop()
 	for {
@@ -114,18 +120,11 @@ func (t *tried) loop(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if !t.expireReports() || t.pool == nil {
+		if !t.expireReports() {
 			continue
 		}
-		for _, m := range t.raft.Status().Members {
-			if m.ID == t.ID() {
-				continue
-			}
-			asking, cancel := context.WithTimeout(ctx, time.Second)
-			if all, err := t.pool.Tried(asking, m.ID, m.Address); err == nil { // on failure, that node's demand is left out of the shares
-				t.storeReport(m.ID, all)
-			}
-			cancel()
+		for _, r := range poll(ctx) {
+			t.storeReport(r.Member.ID, r.Value)
 		}
 	}
 }
