@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/notify"
+	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/console"
 	"github.com/doorward/doorward/iam"
@@ -46,6 +47,8 @@ type Clients struct {
 	Webhook        string       // file with the URL that is notified of access requests; empty: none
 	Console        string       // URL of the console, for links in notifications; empty: no links
 	Metrics        net.Listener // serves the metrics instead of the API; if nil, the API serves [openMetrics]
+
+	LoopbackProviders bool // allows identity providers on this host; for development only
 }
 
 // Serve serves a node's API on listener until it is stopped, and writes its calls to the audit
@@ -75,9 +78,9 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 		history = log
 	}
 	handler, err := api.New(call.Config{
-		History: history,
-		Notify:  tell,
-		Store:   node, Secrets: node, Tokens: node, Log: log, Sidecars: sidecarSource{node}, Cluster: members{node}, Audit: calls, AuditChangesOnly: records.ChangesOnly, Limits: clients.Limits, Directories: clients.Directories,
+		History: history, Identity: &oidc.Verifier{Loopback: clients.LoopbackProviders},
+		Notify: tell,
+		Store:  node, Secrets: node, Tokens: node, Log: log, Sidecars: sidecarSource{node}, Cluster: members{node}, Audit: calls, AuditChangesOnly: records.ChangesOnly, Limits: clients.Limits, Directories: clients.Directories,
 		Endpoints: clients.Endpoints, S3: clients.S3, TrustedProxies: clients.TrustedProxies,
 		Observe: counted.observe, Used: node.RecordUses, Activity: activity{node}, Usage: node.Usage, Stored: node.Stored, AllStored: node.AllStored, Metrics: metrics, Console: console.Handler(clients.S3),
 		Ready: func() error { return checkReady(node) }, Informed: node.Informed, Writes: func() error { return errors.Join(checkWritable(node), calls.Err()) },

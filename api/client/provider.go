@@ -32,7 +32,7 @@ func setMembers(parameters url.Values, name string, values []string) {
 func (c *Client) GetProvider(ctx context.Context, name string) (v1.Provider, error) {
 	all, err := Get(ctx, c, v1.ListIdentityProviders)
 	for _, p := range all.Providers {
-		if string(p.ARN) == name || p.URL == "https://"+strings.TrimPrefix(name, "https://") {
+		if string(p.ARN) == name || p.URL == name || p.URL == "https://"+strings.TrimPrefix(name, "https://") {
 			return p, nil
 		}
 	}

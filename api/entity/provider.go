@@ -41,8 +41,18 @@ func TheProvider(c *call.Call) []call.Target {
 }
 
 func NewProvider(c *call.Call) []call.Target {
-	name := strings.TrimPrefix(c.Form["Url"], "https://")
+	address, _ := providerAddress(c)
+	name := strings.TrimPrefix(address, "https://")
 	return call.On(call.Target{ARN: (&iam.Provider{Account: c.Caller.Account, URL: name}).ARN()})
+}
+
+// providerAddress returns the call's Url, and whether that is an http URL that this node allows. Such a URL is returned with https,
+// because providers are stored without their scheme.
+func providerAddress(c *call.Call) (address string, plain bool) {
+	if address = c.Form["Url"]; c.Node.Identity.AllowsPlain(address) {
+		return "https://" + strings.TrimPrefix(address, "http://"), true
+	}
+	return address, false
 }
 
 // ProviderOf is the URL in a provider's ARN, without its scheme.
@@ -119,7 +129,8 @@ func checkThumbprints(list []string) ([]string, error) {
 }
 
 func CreateProvider(c *call.Call) (any, error) {
-	name, err := checkProviderURL(c.Form["Url"])
+	address, plain := providerAddress(c)
+	name, err := checkProviderURL(address)
 	if err != nil {
 		return nil, err
 	}
@@ -136,7 +147,10 @@ func CreateProvider(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	if _, exists := c.View.Provider(c.Caller.Account, name); !exists && len(thumbprints) == 0 && c.Operator() { // see [session.connects]
+	if plain && len(thumbprints) > 0 {
+		return nil, iam.Errorf(iam.InvalidInput, "A provider without TLS has no certificate. Omit the thumbprint, or use its https URL.")
+	}
+	if _, exists := c.View.Provider(c.Caller.Account, name); !exists && !plain && len(thumbprints) == 0 && c.Operator() { // see [session.connects]
 		fetched, err := c.Node.Identity.Thumbprint(c.Context, name)
 		if err != nil {
 			_, why, _ := strings.Cut(err.Error(), name+": ")

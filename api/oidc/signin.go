@@ -34,15 +34,15 @@ func (v *Verifier) Discover(ctx context.Context, issuer Issuer, now time.Time) (
 	return kept.endpoints, nil
 }
 
-func discover(ctx context.Context, client *http.Client, issuer Issuer) (e Endpoints, err error) {
-	text, err := fetch(ctx, client, "https://"+strings.TrimSuffix(issuer.URL, "/")+"/.well-known/openid-configuration")
+func discover(ctx context.Context, client *http.Client, issuer string) (e Endpoints, err error) {
+	text, err := fetch(ctx, client, strings.TrimSuffix(issuer, "/")+"/.well-known/openid-configuration")
 	if err != nil {
 		return e, err
 	}
 	if err := json.Unmarshal(text, &e); err != nil {
 		return e, fmt.Errorf("discovery: %w", err)
 	}
-	if e.Issuer != "https://"+issuer.URL {
+	if e.Issuer != issuer {
 		return e, fmt.Errorf("discovery: the provider's issuer is %q: register exactly this address", e.Issuer)
 	}
 	return e, nil
@@ -52,7 +52,7 @@ func discover(ctx context.Context, client *http.Client, issuer Issuer) (e Endpoi
 // if the issuer supports that, because fragments are not sent to servers and so are not logged.
 func (e Endpoints) AuthorizationURL(parameters url.Values) (string, error) {
 	at, err := url.Parse(e.Authorization)
-	if err != nil || at.Scheme != "https" || at.Host == "" {
+	if err != nil || !e.allows(e.Authorization) {
 		return "", fmt.Errorf("%w: discovery: authorization_endpoint is not an https URL", ErrUnreachable)
 	}
 	query := at.Query()
@@ -98,7 +98,7 @@ func (v *Verifier) Redeem(ctx context.Context, issuer Issuer, code Code, now tim
 	defer client.CloseIdleConnections()
 	resp, err := client.Do(req)
 	if err != nil {
-		return "", fmt.Errorf("%w: https://%s: %w", ErrUnreachable, issuer.URL, err)
+		return "", fmt.Errorf("%w: %s: %w", ErrUnreachable, e.Issuer, err)
 	}
 	defer resp.Body.Close()
 	return readTokens(resp)
@@ -107,7 +107,7 @@ func (v *Verifier) Redeem(ctx context.Context, issuer Issuer, code Code, now tim
 // request builds the token request. It authenticates the client in the header or, if the issuer does not support that, in the form
 // (RFC 6749, section 2.3.1).
 func (c Code) request(ctx context.Context, e Endpoints) (*http.Request, error) {
-	if at, err := url.Parse(e.Token); err != nil || at.Scheme != "https" || at.Host == "" {
+	if !e.allows(e.Token) {
 		return nil, errors.New("discovery: token_endpoint is not an https URL")
 	}
 	form := url.Values{"grant_type": {"authorization_code"}, "code": {c.Code}, "code_verifier": {c.Verifier}, "redirect_uri": {c.Redirect}}

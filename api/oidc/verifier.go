@@ -42,7 +42,7 @@ const (
 
 // Issuer is an identity provider that the store trusts.
 type Issuer struct {
-	// URL without its scheme, which is always https, as in the ARN of the provider.
+	// URL without its scheme, as in the ARN of the provider. See [Verifier.Address].
 	URL string
 	// Thumbprints are the SHA-1 of certificates, in lower-case hexadecimal: one of
 	// them may stand at the top of the issuer's chain where no certificate
@@ -56,6 +56,8 @@ type Verifier struct {
 	// Dial opens connections; nil dials any address but loopback and link-local
 	// ones, where the metadata services of hosts live.
 	Dial func(ctx context.Context, network, address string) (net.Conn, error)
+	// Loopback allows issuers on loopback, also without TLS. It is for development only.
+	Loopback bool
 	// Roots are the certificate authorities to trust; nil means the system's.
 	Roots *x509.CertPool
 	// Pod is the folder in which Kubernetes tells a pod of its cluster; empty means the usual one.
@@ -83,7 +85,7 @@ type issuerKeys struct {
 
 // Verify proves that issuer signed the token and that it is within its life.
 func (v *Verifier) Verify(ctx context.Context, t *Token, issuer Issuer, now time.Time) error {
-	if t.Text("iss") != "https://"+issuer.URL {
+	if t.Text("iss") != v.Address(issuer) {
 		return fmt.Errorf("%w: the issuer does not match", ErrRefused)
 	}
 	keys, err := v.keysOf(ctx, issuer, now, false)
@@ -120,7 +122,7 @@ func (v *Verifier) keysOf(ctx context.Context, issuer Issuer, now time.Time, fre
 		}
 	}
 	if !kept.within(keysGrace, now) {
-		return nil, fmt.Errorf("%w: https://%s: %w", ErrUnreachable, issuer.URL, reason)
+		return nil, fmt.Errorf("%w: %s: %w", ErrUnreachable, v.Address(issuer), reason)
 	}
 	return kept.keys, nil
 }
@@ -151,10 +153,10 @@ func (v *Verifier) fetchKeys(ctx context.Context, issuer Issuer) (e Endpoints, k
 	defer cancel()
 	client := v.client(issuer)
 	defer client.CloseIdleConnections()
-	if e, err = discover(ctx, client, issuer); err != nil {
+	if e, err = discover(ctx, client, v.Address(issuer)); err != nil {
 		return e, nil, err
 	}
-	if at, err := url.Parse(e.Keys); err != nil || at.Scheme != "https" {
+	if !e.allows(e.Keys) {
 		return e, nil, errors.New("discovery: jwks_uri is not an https URL")
 	}
 	text, err := fetch(ctx, client, e.Keys)
@@ -201,7 +203,12 @@ func (v *Verifier) dialer() func(ctx context.Context, network, address string) (
 	if v.Dial != nil {
 		return v.Dial
 	}
-	d := &net.Dialer{Timeout: fetchTimeout, Control: func(_, address string, _ syscall.RawConn) error { return refuseLocal(address) }}
+	d := &net.Dialer{Timeout: fetchTimeout, Control: func(_, address string, _ syscall.RawConn) error {
+		if at, err := netip.ParseAddrPort(address); err == nil && v.Loopback && at.Addr().IsLoopback() {
+			return nil
+		}
+		return refuseLocal(address)
+	}}
 	return d.DialContext
 }
 

@@ -17,7 +17,7 @@ func ListIdentityProviders(c *call.Call) (*v1.IdentityProviders, error) {
 	answer, shown := &v1.IdentityProviders{Providers: []v1.Provider{}}, []*v1.Provider(nil)
 	var asking sync.WaitGroup
 	for p := range c.View.Providers(c.Caller.Account, "") {
-		x := &v1.Provider{ARN: p.ARN(), URL: "https://" + p.URL, Clients: p.ClientIDs, Pending: p.Pending}
+		x := &v1.Provider{ARN: p.ARN(), URL: c.Node.Identity.Address(issuerOf(p)), Clients: p.ClientIDs, Pending: p.Pending}
 		if p.SignIn != nil {
 			x.SignIn = &v1.SignIn{Name: p.SignIn.Name, ClientID: p.SignIn.Client, HasSecret: len(p.SignIn.Secret) > 0, Scopes: p.SignIn.Scopes, Addresses: p.SignIn.Addresses}
 			x.Page = signInPage(c, p)

@@ -131,10 +131,12 @@ func readIdentity(c *call.Call, token *oidc.Token) (webIdentity, error) {
 	return id, pass(c, token)
 }
 
+// trimScheme returns the name under which an issuer is registered. The verifier checks the scheme.
 func trimScheme(issuer string) string {
-	const scheme = "https://"
-	if len(issuer) > len(scheme) && issuer[:len(scheme)] == scheme {
-		return issuer[len(scheme):]
+	for _, scheme := range []string{"https://", "http://"} {
+		if name, ok := strings.CutPrefix(issuer, scheme); ok && name != "" {
+			return name
+		}
 	}
 	return issuer
 }
