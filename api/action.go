@@ -296,13 +296,13 @@ var accountActions = []action{
 
 var stsActions = []action{
 	asks("GetCallerIdentity", session.GetCallerIdentity),
-	begins("AssumeRole", session.ForMinIO(session.AssumeRole), session.RoleARN, form.SessionName, form.SessionPolicy, form.PolicyARNs, form.DurationSeconds, form.SessionTags, form.TransitiveKeys, form.ExternalID, form.SourceIdentity, session.SelfAssume),
+	begins("AssumeRole", session.WithFitDuration(session.ForMinIO(session.AssumeRole)), session.RoleARN, form.SessionName, form.SessionPolicy, form.PolicyARNs, form.DurationSeconds, form.SessionTags, form.TransitiveKeys, form.ExternalID, form.SourceIdentity, session.SelfAssume, session.FitDuration),
 	begins("GetSessionToken", session.GetSessionToken, form.DurationSeconds),
 	begins("GetFederationToken", session.GetFederationToken, session.FederatedName, form.SessionPolicy, form.PolicyARNs, form.DurationSeconds, form.SessionTags),
-	withToken(begins("AssumeRoleWithWebIdentity", session.AssumeRoleWithWebIdentity,
-		session.RoleARN.Required(), form.SessionName.Required(), session.WebToken, session.ProviderID, form.SessionPolicy, form.PolicyARNs, form.DurationSeconds)),
+	withToken(begins("AssumeRoleWithWebIdentity", session.WithFitDuration(session.AssumeRoleWithWebIdentity),
+		session.RoleARN.Required(), form.SessionName.Required(), session.WebToken, session.ProviderID, form.SessionPolicy, form.PolicyARNs, form.DurationSeconds, session.FitDuration)),
 	withToken(begins("AssumeRoleWithSAML", session.AssumeRoleWithSAML,
 		session.RoleARN.Required(), session.SAMLProvider, session.SAMLAssertion, form.SessionPolicy, form.PolicyARNs, form.DurationSeconds)),
-	withToken(begins("AssumeRoleWithLDAPIdentity", session.ForMinIO(session.AssumeRoleWithLDAPIdentity), session.LDAPName, session.LDAPPassword, session.LDAPConfig, form.DurationSeconds)),
+	withToken(begins("AssumeRoleWithLDAPIdentity", session.WithFitDuration(session.ForMinIO(session.AssumeRoleWithLDAPIdentity)), session.LDAPName, session.LDAPPassword, session.LDAPConfig, form.DurationSeconds, session.FitDuration)),
 	asks("GetAccessKeyInfo", session.GetAccessKeyInfo, form.AccessKeyID.Required()),
 }

@@ -254,6 +254,7 @@ var userPlays = []play{
 	func(e *escalation) []string {
 		return []string{"DELETE", "/v1/sessions/" + e.pickOf(iam.TableSessions, func(c iam.Change) string { return string(c.Session.Key) }), ""}
 	},
+	func(*escalation) []string { return []string{"DELETE", "/v1/caller/session", ""} },
 	func(e *escalation) []string {
 		return []string{"POST", "/v1/sessions/revoke", fmt.Sprintf(`{"user":%q}`, e.user())}
 	},

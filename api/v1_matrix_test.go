@@ -105,6 +105,7 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"POST /v1/identity-providers/{provider}/allow":     {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/allow", "", targetProvider},
 	"PUT /v1/identity-providers/{provider}/sign-in":    {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/sign-in", `{"client_id":"app","addresses":["https://store.example.com/console/"]}`, targetProvider},
 	"DELETE /v1/identity-providers/{provider}/sign-in": {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/sign-in", "", targetProvider},
+	"POST /v1/identity-providers/{provider}/test":      {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/test", `{}`, targetProvider},
 	"POST /v1/identity-providers/ldap/attach":          {"/v1/identity-providers/ldap/attach", `{"dn":"cn=staff","policy":"arn:aws:iam::000000000000:policy/div/target"}`, "arn:aws:iam::000000000000:group/ldap/cn=staff"},
 	"POST /v1/identity-providers/ldap/detach":          {"/v1/identity-providers/ldap/detach", `{"dn":"cn=staff","policy":"arn:aws:iam::000000000000:policy/div/target"}`, "arn:aws:iam::000000000000:group/ldap/cn=staff"},
 })
@@ -137,6 +138,7 @@ var v1Open = []string{
 	"POST /v1/access-requests/{id}/approve", "POST /v1/access-requests/{id}/deny",
 	"GET /v1/search", // see TestSearchFindsWhatListsShow
 	"GET /v1/caller", "GET /v1/caller/buckets", "GET /v1/caller/access", "GET /v1/caller/refused-requests", "POST /v1/caller/explain",
+	"DELETE /v1/caller/session", // see TestASessionRevokesItselfAndNoOther
 	"GET /v1/sign-in", "POST /v1/sign-in/start", "POST /v1/sign-in/finish",
 	"GET /v1/history", "POST /v1/undo", // see TestWhoTakesAChangeBackCouldHaveMadeIt
 }

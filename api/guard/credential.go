@@ -150,6 +150,8 @@ func (g *guard) session(e *effect.Effect) error {
 		return allowIf(g.Basis.has(STS))
 	case e.Deleted, e.Created: // the state machine revokes the sessions of a parent that is deleted or restored
 		return nil
+	case e.Name == string(g.Caller.KeyID): // no policy can prevent a logout
+		return nil
 	case e.Subject.Account != g.Caller.Account:
 		return errNoRule
 	}

@@ -86,23 +86,7 @@ func StartSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignInAddress, error) 
 // FinishSignIn redeems the authorization code, verifies the ID token, and returns the token with the roles that
 // it can assume.
 func FinishSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignedIn, error) {
-	p, err := providerFor(c, in, in.Code, in.Verifier, in.Nonce)
-	if err != nil {
-		return nil, err
-	}
-	code := oidc.Code{Code: in.Code, Verifier: in.Verifier, Redirect: in.Redirect, Client: p.SignIn.Client}
-	if len(p.SignIn.Secret) > 0 {
-		secret, err := c.Node.Secrets.OpenSecret(p.SecretID(), p.SignIn.Secret)
-		if err != nil {
-			return nil, err
-		}
-		code.Secret = string(secret)
-	}
-	text, err := c.Node.Identity.Redeem(c.Context, issuerOf(p), code, c.Now.Go())
-	if err != nil {
-		return nil, reportSignInError(c, p, err)
-	}
-	id, err := verifySignIn(c, text, in.Nonce, p)
+	p, text, id, err := redeemCode(c, in)
 	if err != nil {
 		return nil, err
 	}
@@ -111,6 +95,26 @@ func FinishSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignedIn, error) {
 		return nil, iam.Errorf(iam.AccessDenied, "%s authenticated you, but you are not allowed to assume any role in this store. Ask an administrator for a role that trusts you or one of your groups.", p.SignIn.Name)
 	}
 	return answer, nil
+}
+
+// redeemCode exchanges the attempt's authorization code for an ID token, and verifies the token.
+func redeemCode(c *call.Call, in *v1.SignInAttempt) (p *iam.Provider, token string, id webIdentity, err error) {
+	if p, err = providerFor(c, in, in.Code, in.Verifier, in.Nonce); err != nil {
+		return nil, "", id, err
+	}
+	code := oidc.Code{Code: in.Code, Verifier: in.Verifier, Redirect: in.Redirect, Client: p.SignIn.Client}
+	if len(p.SignIn.Secret) > 0 {
+		secret, err := c.Node.Secrets.OpenSecret(p.SecretID(), p.SignIn.Secret)
+		if err != nil {
+			return nil, "", id, err
+		}
+		code.Secret = string(secret)
+	}
+	if token, err = c.Node.Identity.Redeem(c.Context, issuerOf(p), code, c.Now.Go()); err != nil {
+		return nil, "", id, reportSignInError(c, p, err)
+	}
+	id, err = verifySignIn(c, token, in.Nonce, p)
+	return p, token, id, err
 }
 
 // verifySignIn verifies an ID token and that it was issued for this attempt. A replayed token has a different nonce

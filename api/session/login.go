@@ -1,0 +1,56 @@
+package session
+
+import (
+	"context"
+	"strconv"
+
+	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/settle"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+)
+
+// This file has what the commands login and logout need beyond STS.
+
+// FitDuration is not a parameter of AWS. With true, a DurationSeconds outside the allowed range is moved into that range instead of
+// rejected. A user who is signing in cannot look up the range.
+var FitDuration = form.Param{Name: "FitDuration", Enum: []string{"true", "false"}}
+
+// WithFitDuration applies [FitDuration] before an STS handler runs, so that trust policies see the resulting duration.
+func WithFitDuration(issue func(*call.Call) (any, error)) func(*call.Call) (any, error) {
+	return func(c *call.Call) (any, error) {
+		if c.Form["FitDuration"] != "true" {
+			return issue(c)
+		}
+		settings := c.View.Settings()
+		seconds := min(c.Seconds("DurationSeconds", call.DefaultSession), iam.Or(settings.MaxSession, entity.MaxSelfSession))
+		if role, ok := roleAt(c, iam.ARN(c.Form["RoleArn"])); ok {
+			seconds = min(seconds, iam.Or(role.MaxSession, entity.DefaultMaxSession), maxRoleSession)
+			if chains(c) {
+				seconds = min(seconds, maxChained)
+			}
+		}
+		seconds = max(seconds, iam.Or(settings.MinSession, entity.MinSession))
+		c.Form["DurationSeconds"] = strconv.FormatUint(uint64(seconds), 10)
+		return issue(c)
+	}
+}
+
+// RevokeOwn revokes the session that signed the call, and the sessions that it started. Those would otherwise lose the link to
+// their user, by which deprovisioning and the expiration of a permission reach them.
+func RevokeOwn(c *call.Call) (*v1.Done, error) {
+	if c.Caller.LongTerm() {
+		return nil, iam.Errorf(iam.InvalidInput, "The request is signed with a long-term access key, not with a session. To stop using the key, disable or delete it.")
+	}
+	// A caller that disconnects must not stop the call between its two commits.
+	defer func(original context.Context) { c.Context = original }(c.Context)
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), c.Node.Timeout)
+	defer cancel()
+	c.Context = ctx
+	if err := c.Propose(iam.RevokeSessions{Key: c.Caller.KeyID}); err != nil {
+		return nil, err
+	}
+	return nil, c.FollowUp(settle.DerivedSessions(c.Caller.KeyID))
+}
