@@ -131,7 +131,7 @@ func TestAConflictNamesWhoseLimitItIs(t *testing.T) {
 	w.mustJSON(w.root, "PUT", "/v1/users/bob/limits", `{"requests_per_second":5}`)
 	set := w.newest()
 	w.mustJSON(w.root, "PUT", "/v1/users/bob/limits", `{"requests_per_second":7}`)
-	if a := w.undo(w.root, set); !strings.Contains(a.body, "A limit of user/bob has a later change of") {
+	if a := w.undo(w.root, set); !strings.Contains(a.body, "A limit of user/bob was changed later") {
 		t.Errorf("%d %s", a.status, a.body)
 	}
 }

@@ -99,7 +99,7 @@ func TestWhoPaysForRequests(t *testing.T) {
 				t.Error("a long list of the account's own user costs it nothing")
 			}
 			queueUp(t, member.AccessKeyID, "")
-			ask("the next request beyond those that wait", member, "GET", "/"+bucket+"/k", "", 503, "the limit of your account is 1 requests a second")
+			ask("the next request beyond those that wait", member, "GET", "/"+bucket+"/k", "", 503, "the limit of your account is 1 requests per second")
 			ask("the same of another account", neighbour, "GET", "/"+bucket+"/k", "", 403, "AccessDenied")
 			if n := shared.refusals() - before; n != 1 {
 				t.Errorf("%d refused requests are remembered, want the other account's", n)

@@ -166,7 +166,7 @@ func TestRefusals(t *testing.T) {
 		{"another cluster", member(t, "x", "c2", files(t, a, pki.Node, "x")), server, "", RPC, "this is cluster c1"},
 		{"the log without a cluster", member(t, "x", "", files(t, a, pki.Node, "x")), server, "server", Raft, "one cluster"},
 		{"the log to a node that belongs to none", member(t, "x", "c1", files(t, a, pki.Node, "x")), fresh, "fresh", Raft, "one cluster"},
-		{"a cloned data directory", member(t, "server", "c1", files(t, a, pki.Node, "x")), server, "", RPC, "cannot be"},
+		{"a cloned data directory", member(t, "server", "c1", files(t, a, pki.Node, "x")), server, "", RPC, `ID "server" is invalid`},
 		{"a sidecar that wants the log", member(t, "x", "c1", files(t, a, pki.Sidecar, "x")), server, "server", Raft, "a sidecar may not"},
 		{"a sidecar that wants to call", member(t, "x", "c1", files(t, a, pki.Sidecar, "x")), server, "", RPC, "a sidecar may not"},
 		{"a certificate of a strange authority", member(t, "x", "c1", files(t, stranger, pki.Node, "x")), server, "", RPC, "certificate"},

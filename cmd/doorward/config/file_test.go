@@ -67,7 +67,7 @@ func TestAmbiguousSettingsAreRejectedAndSuggestionsStayInTheirGroup(t *testing.T
 		"changes.keep_days: 90":                                      "unknown field \"changes.keep_days\"\n",
 		"plain_http: maybe":                                          "[1:13] want true or false\n    1 | plain_http: maybe\n                    ^",
 		"listen: [a]":                                                "want a string",
-		"regions: [a: b]":                                            "item 1 is none",
+		"regions: [a: b]":                                            "item 1 is not a string",
 		"history: {keep_days: 1e-1}":                                 "not a whole number",
 		"site: a\ndata: b\ntls:\n  key: c\n certificate: d\ninit: e": "line 5: did not find expected key",
 		"listen: [::1]:8470":                                         "line 1: did not find",
