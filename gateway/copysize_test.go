@@ -52,6 +52,7 @@ func TestCopiesCountWithTheirSize(t *testing.T) {
 			}}
 			var gateway *Gateway
 			front := front(t, behind, withStore(t), change, func(c *Config) {
+				c.MeasureQuotasOnly = true
 				g, err := New(*c)
 				if err != nil {
 					t.Fatal(err)
@@ -59,13 +60,12 @@ func TestCopiesCountWithTheirSize(t *testing.T) {
 				g.detected.Store(&dialect{})
 				gateway = g
 			})
-			known := newScanState(false)
-			known.newOnly = true
+			measureAfter := measuring(t, gateway)
 			measure := func(want int64) {
 				t.Helper()
 				settle(t)
-				if err := gateway.measureAll(t.Context(), known); err != nil || lists.Load() != want {
-					t.Fatalf("the bucket was listed %d times, want %d; %v", lists.Load(), want, err)
+				if measureAfter(0); lists.Load() != want {
+					t.Fatalf("the bucket was listed %d times, want %d", lists.Load(), want)
 				}
 			}
 			try := func(step, target, source string, status int, want string, fields ...string) {

@@ -66,6 +66,8 @@ type Config struct {
 	Supports []string
 	// AES256 is what happens to writes that request SSE-S3 from a server that ignores it.
 	AES256 AES256Mode
+	// MeasureQuotasOnly limits the measuring of storage usage to buckets that count toward a quota.
+	MeasureQuotasOnly bool
 	// Hashes declares whether the server compares a body with its signed SHA-256. Otherwise the gateway does. If nil, it
 	// depends on the detected server.
 	Hashes *bool

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/measure"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/linkpath"
 )
@@ -257,19 +258,10 @@ func (l *link) list(from string) (*listing, error) {
 		return nil, err
 	}
 	for i := range list.CommonPrefixes {
-		list.CommonPrefixes[i].Prefix = decodeKey(list.CommonPrefixes[i].Prefix, list.EncodingType)
+		list.CommonPrefixes[i].Prefix = measure.DecodeKey(list.CommonPrefixes[i].Prefix, list.EncodingType)
 	}
 	for i := range list.Contents {
-		list.Contents[i].Key = decodeKey(list.Contents[i].Key, list.EncodingType)
+		list.Contents[i].Key = measure.DecodeKey(list.Contents[i].Key, list.EncodingType)
 	}
 	return list, nil
-}
-
-// decodeKey decodes a key from a listing. The gateway requests URL encoding because XML cannot represent some
-// characters.
-func decodeKey(key, encoding string) string {
-	if text, err := url.QueryUnescape(key); err == nil && encoding == "url" {
-		return text
-	}
-	return key
 }

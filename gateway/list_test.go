@@ -73,10 +73,8 @@ func TestBucketsOfLaterPagesAreKnown(t *testing.T) {
 	if got, err := g.bucketsForStore(t.Context()); got != "a=,b=,c=,d=,e=,f=,g=" {
 		t.Errorf("the store hears %q, %v", got, err)
 	}
-	known := newScanState(true)
-	g.detected.Store(&dialect{})
-	if err := g.measureAll(t.Context(), known); err != nil || len(known.buckets) != 7 || !known.buckets["g"] {
-		t.Errorf("measured: %v, %v", known.buckets, err)
+	if names, err := (measuredServer{g}).Buckets(t.Context()); err != nil || len(names) != 7 || names[6] != "g" {
+		t.Errorf("measured: %v, %v", names, err)
 	}
 }
 

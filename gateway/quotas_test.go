@@ -6,6 +6,7 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/api/portable"
@@ -14,6 +15,20 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
+
+// measuring returns a function that advances the clock of a scheduler, and measures the buckets that are then due.
+func measuring(t *testing.T, g *Gateway) func(time.Duration) {
+	now := time.Now()
+	scheduler := g.newScheduler(func() time.Time { return now })
+	return func(pause time.Duration) {
+		t.Helper()
+		now = now.Add(pause)
+		if err := scheduler.Poll(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		scheduler.Wait()
+	}
+}
 
 // TestQuotasHold has an S3 server that says how much there is, and an account that may store 1000 bytes in two
 // buckets.
@@ -47,6 +62,7 @@ func TestQuotasHold(t *testing.T) {
 			}}
 			var gateway *Gateway
 			front := front(t, behind, withStore(t), change, func(c *Config) {
+				c.MeasureQuotasOnly = true
 				g, err := New(*c)
 				if err != nil {
 					t.Fatal(err)
@@ -54,13 +70,11 @@ func TestQuotasHold(t *testing.T) {
 				g.detected.Store(&dialect{})
 				gateway = g
 			})
-			known := newScanState(false)
+			measureAfter, pause := measuring(t, gateway), 48*time.Hour
 			measure := func() {
 				t.Helper()
 				settle(t)
-				if err := gateway.measureAll(t.Context(), known); err != nil {
-					t.Fatal(err)
-				}
+				measureAfter(pause)
 			}
 			ask := func(step string, who sigv4.Credentials, method, path string, size, status int, want string) {
 				t.Helper()
@@ -117,7 +131,7 @@ func TestQuotasHold(t *testing.T) {
 			restart()
 			ask("most of a quota after a restart", member, "PUT", "/"+bucket+"/a", 900, 200, "")
 			ask("the rest before the bucket is measured", member, "PUT", "/"+bucket+"/a", 101, 403, "QuotaExceeded")
-			known.newOnly = true
+			pause = 0
 			measure()
 			ask("what fits once it is", member, "PUT", "/"+bucket+"/a", 800, 200, "")
 			ask("a byte too many again", member, "PUT", "/"+bucket+"/a", 1, 403, "QuotaExceeded")
@@ -151,12 +165,10 @@ func TestBucketsWithoutAQuotaAreMeasured(t *testing.T) {
 				g.detected.Store(&dialect{})
 				gateway = g
 			})
-			known := newScanState(true)
+			measureAfter := measuring(t, gateway)
 			told := func(step string, want iam.Stored) {
 				t.Helper()
-				if err := gateway.measureAll(t.Context(), known); err != nil {
-					t.Fatal(err)
-				}
+				measureAfter(48 * time.Hour)
 				for _, got := range shared.authorizer.Measured(1000) {
 					if want.At = got.At; got == want && got.At != 0 {
 						return

@@ -13,6 +13,8 @@ backend_key_file: /etc/doorward/backend.key
 #backend_supports: []
 # Writes that request AES256 from an S3 server that ignores it: warn, disks_encrypted or reject.
 #aes256_requests: warn
+# Measure only the buckets that count toward a quota. Cloud providers bill each listing.
+#measure_quotas_only: false
 
 # The address for S3 clients. It uses TLS if a certificate is set.
 #listen: :8080

@@ -31,6 +31,8 @@ type Gateway struct {
 	Supports []string `yaml:"backend_supports"`
 	// AES256 is what happens to writes that request SSE-S3 from an S3 server that ignores it.
 	AES256 string `yaml:"aes256_requests"`
+	// MeasureQuotasOnly limits the measuring of storage usage to buckets that count toward a quota.
+	MeasureQuotasOnly bool `yaml:"measure_quotas_only"`
 	// Listen is the address for S3 clients, with TLS if there is a certificate.
 	Listen string      `yaml:"listen"`
 	TLS    Certificate `yaml:"tls"`
@@ -84,6 +86,7 @@ var GatewaySettings = []Setting[Gateway]{
 	{"payload_verification", "`BOOL`: the S3 server rejects a body that does not match its signed SHA-256, so the gateway need not hash uploads. If the server does not, `true` allows modified bodies to be stored. Default: depends on the detected S3 server", func(g *Gateway) any { return &g.Hashes }},
 	{"backend_supports", "`NAMES` of S3 operations, such as PutBucketWebsite, and of groups, such as versioning, that the S3 server supports in addition to those known for it; all others get 501", func(g *Gateway) any { return &g.Supports }},
 	{"aes256_requests", "`MODE` for writes that request AES256 encryption from an S3 server that ignores it: warn (store them, with a warning in /readyz), disks_encrypted (store them) or reject (501)", func(g *Gateway) any { return &g.AES256 }},
+	{"measure_quotas_only", "`BOOL`: measure only the buckets that count toward a quota, because cloud providers bill each listing; other buckets then show no current size", func(g *Gateway) any { return &g.MeasureQuotasOnly }},
 	{"listen", "`ADDRESS` for S3 clients", func(g *Gateway) any { return &g.Listen }},
 	{"tls.certificate", "`FILE` of the certificate for clients, PEM", func(g *Gateway) any { return &g.TLS.Certificate }},
 	{"tls.key", "`FILE` of its private key, PEM", func(g *Gateway) any { return &g.TLS.Key }},

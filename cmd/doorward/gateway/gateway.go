@@ -188,6 +188,7 @@ func newServer(handler http.Handler, log *slog.Logger) *http.Server {
 func Settings(ctx context.Context, s *config.Gateway, log *slog.Logger) (c gateway.Config, err error) {
 	c = gateway.Config{Region: s.Region, ExactKeys: s.ExactKeys, Trailers: s.Trailers, Conditions: s.Conditions, Hashes: s.Hashes, Logger: log}
 	c.Supports, c.AES256 = s.Supports, gateway.AES256Mode(s.AES256)
+	c.MeasureQuotasOnly = s.MeasureQuotasOnly
 	if c.Backend, err = url.Parse(s.Backend); err != nil {
 		return c, fmt.Errorf("backend: %w", err)
 	}
