@@ -90,3 +90,32 @@ func TestForgettingANamesakeOfAUniqueIDSparesItsUser(t *testing.T) {
 		t.Error("alice is to be forgotten")
 	}
 }
+
+// TestAGrantorIsForgotten also after the history has dropped the user.
+func TestAGrantorIsForgotten(t *testing.T) {
+	for name, historyExpired := range map[string]bool{"in the history": false, "no longer in the history": true} {
+		t.Run(name, func(t *testing.T) {
+			w := changing(t)
+			w.must(w.root, "CreateUser", "UserName", "ann")
+			for _, name := range []string{"boss", "chief"} {
+				w.must(w.user(name, allow("*", "*")), "PutUserPolicy", "UserName", "ann", "PolicyName", "of-"+name, "PolicyDocument", allow("s3:GetObject", "*"))
+			}
+			w.mustJSON(w.root, "DELETE", "/v1/users/boss?cascade=true", "")
+			if historyExpired {
+				w.store.past = nil
+			}
+			if got := w.givers(1); got["ann of-boss"] != "user/boss" || w.store.View().Len(iam.TableGrantors) != len(got) {
+				t.Errorf("after the deletion: granted by %v, with %d records", got, w.store.View().Len(iam.TableGrantors))
+			}
+			if a := w.forgetOf(w.root, "user/chief"); a.status == 200 {
+				t.Errorf("an existing user is forgotten: %s", a.body)
+			}
+			if a := w.forgetOf(w.root, "user/BOSS"); a.status != 200 {
+				t.Fatalf("%d %s", a.status, a.body)
+			}
+			if got := w.givers(1); got["ann of-boss"] != string(iam.Somebody) || got["ann of-chief"] != "user/chief" {
+				t.Errorf("granted by %v", got)
+			}
+		})
+	}
+}

@@ -3,6 +3,7 @@ package api
 import (
 	"encoding/json"
 	"fmt"
+	"maps"
 	"net/url"
 	"strings"
 	"testing"
@@ -117,4 +118,48 @@ func TestAReviewTellsWhoGaveSomethingByMinIOsTools(t *testing.T) {
 			t.Errorf("%s is given by %q in %v", row, given[row], given)
 		}
 	}
+}
+
+// TestGrantorsLastAsLongAsTheirGrants reads no audit record, so the length of the audit log cannot matter.
+func TestGrantorsLastAsLongAsTheirGrants(t *testing.T) {
+	w, _ := auditedAt(t, wire.FeatureLevel)
+	counted := &countedAudit{Auditor: w.server.node.Audit}
+	w.server.node.Audit = counted
+	expect := func(step string, want map[string]string) {
+		t.Helper()
+		if got := w.givers(1); !maps.Equal(got, want) {
+			t.Errorf("%s: granted by %v, want %v", step, got, want)
+		}
+		if n := w.store.View().Len(iam.TableGrantors); n != len(want) || counted.read > 0 {
+			t.Errorf("%s: %d records for %d grants, and %d audit records were read", step, n, len(want), counted.read)
+		}
+	}
+	w.must(w.root, "CreateUser", "UserName", "ann")
+	w.must(w.root, "CreateGroup", "GroupName", "devs")
+	w.must(w.root, "CreateRole", "RoleName", "job", "AssumeRolePolicyDocument", trustRoot)
+	w.must(w.root, "CreatePolicy", "PolicyName", "read", "PolicyDocument", allow("s3:GetObject", "*"))
+	boss := w.user("boss", allow("*", "*"))
+	want := w.givers(1)
+	w.must(boss, "AttachUserPolicy", "UserName", "ann", "PolicyArn", home+"policy/read")
+	w.must(boss, "AddUserToGroup", "UserName", "ann", "GroupName", "devs")
+	w.must(boss, "PutGroupPolicy", "GroupName", "devs", "PolicyName", "own", "PolicyDocument", allow("s3:GetObject", "*"))
+	w.must(boss, "AttachRolePolicy", "RoleName", "job", "PolicyArn", home+"policy/read")
+	for _, row := range []string{"ann read", "ann devs", "devs own", "job read"} {
+		want[row] = "user/boss"
+	}
+	expect("new grants", want)
+
+	w.must(w.root, "AttachUserPolicy", "UserName", "ann", "PolicyArn", home+"policy/read")
+	w.must(w.root, "UpdateUser", "UserName", "ann", "NewUserName", "anna")
+	w.must(w.root, "UpdateGroup", "GroupName", "devs", "NewGroupName", "ops")
+	maps.DeleteFunc(want, func(row, by string) bool { return by == "user/boss" && row != "job read" })
+	want["anna read"], want["anna ops"], want["ops own"] = "user/boss", "user/boss", "user/boss"
+	expect("renames and a repeated grant", want)
+
+	w.must(w.root, "DetachRolePolicy", "RoleName", "job", "PolicyArn", home+"policy/read")
+	w.must(w.root, "RemoveUserFromGroup", "UserName", "anna", "GroupName", "ops")
+	w.must(w.root, "AddUserToGroup", "UserName", "anna", "GroupName", "ops")
+	delete(want, "job read")
+	want["anna ops"] = "root"
+	expect("a revoked grant and a new one", want)
 }

@@ -25,6 +25,9 @@ func TestADeletedAccountLeavesNoRecord(t *testing.T) {
 		if c.Controls != nil { // which stay, to say that it was deleted
 			continue
 		}
+		if c.Grantor != nil { // not part of a dry run; see TestGrantorsAreDeletedWithTheirAccount
+			continue
+		}
 		for _, field := range record.Elem().Fields() {
 			switch field.Interface().(type) {
 			case iam.AccountID:

@@ -8,10 +8,15 @@ import (
 )
 
 // listChanged returns the records that the command changes, each once. It must be called before the changes are applied.
-func (s *step) listChanged(c iam.Command) (all []iam.Changed) {
+func (s *step) listChanged(c iam.Command) []iam.Changed {
 	if s.isRoutine(c) {
 		return nil
 	}
+	return s.diffRecords()
+}
+
+// diffRecords is [step.listChanged] for any command.
+func (s *step) diffRecords() (all []iam.Changed) {
 	type place struct {
 		table   iam.Table
 		account iam.AccountID
@@ -42,11 +47,7 @@ func (s *step) listChanged(c iam.Command) (all []iam.Changed) {
 // isRoutine reports whether a command changes nothing that needs undo: it records a use, re-encrypts secrets, manages
 // sessions, or is internal to the store.
 func (s *step) isRoutine(c iam.Command) bool {
-	switch c := c.(type) {
-	case iam.Recorded:
-		return s.isRoutine(c.Command)
-	case iam.Guarded:
-		return s.isRoutine(c.Command)
+	switch c := unwrap(c).(type) {
 	case iam.KeepPerson: // an SSO user has signed in
 		_, exists := s.view.User(c.User.Account, c.User.Name)
 		return exists && len(s.changes) == 1
@@ -54,6 +55,17 @@ func (s *step) isRoutine(c iam.Command) bool {
 		return true
 	}
 	return false
+}
+
+// unwrap returns a command without its audit record and preconditions.
+func unwrap(c iam.Command) iam.Command {
+	switch c := c.(type) {
+	case iam.Recorded:
+		return unwrap(c.Command)
+	case iam.Guarded:
+		return unwrap(c.Command)
+	}
+	return c
 }
 
 // owner returns the unique id of the user that a record describes, or that owns the key or service account. It returns ""

@@ -152,7 +152,7 @@ func (m *Machine) command(next *state.Builder, a *Applied, n int, bytes []byte, 
 		*result = earlier
 		return true, nil
 	}
-	done, alarm := attempt(next, m.time, envelope.Time, envelope.Command, result)
+	done, alarm := attempt(next, m.time, &envelope, result)
 	if alarm != nil {
 		a.Alarms = append(a.Alarms, fmt.Errorf("log entry %d, command %d: %w", a.Index, n, alarm))
 	}
@@ -171,7 +171,8 @@ func (m *Machine) command(next *state.Builder, a *Applied, n int, bytes []byte, 
 // handler panics changes nothing: every replica refuses it with InternalFailure,
 // so that it can neither stop nor divide them. The alarm then is the panic, for
 // people.
-func attempt(next *state.Builder, now, proposed iam.Time, c iam.Command, r *iam.Result) (done step, alarm error) {
+func attempt(next *state.Builder, now iam.Time, e *iam.Envelope, r *iam.Result) (done step, alarm error) {
+	c := e.Command
 	defer func() {
 		if p := recover(); p != nil {
 			done = step{}
@@ -179,12 +180,12 @@ func attempt(next *state.Builder, now, proposed iam.Time, c iam.Command, r *iam.
 			alarm = fmt.Errorf("%T panicked: %v\n%s", c, p, debug.Stack())
 		}
 	}()
-	s := step{view: next.Peek(), now: now, proposed: proposed}
+	s := step{view: next.Peek(), now: now, proposed: e.Time}
 	if r.Err = s.do(c); r.Err != nil {
 		return step{}, nil
 	}
 	s.changed = append(s.listChanged(c), s.forgotten...)
-	next.Add(s.changes)
+	s.commit(next, e)
 	r.Count = s.count
 	return s, nil
 }

@@ -127,7 +127,7 @@ func TestPanicsAreRefusedAlike(t *testing.T) {
 	s := newSession(t)
 	next, sum := s.machine.View().Edit(), s.machine.View().Sum()
 	result := iam.Result{Count: 1}
-	done, alarm := attempt(next, 1, 1, unheardOf{iam.CreateUser{}}, &result)
+	done, alarm := attempt(next, 1, &iam.Envelope{Command: unheardOf{iam.CreateUser{}}, Time: 1}, &result)
 	if next.Peek().Sum() != sum || done.changes != nil || alarm == nil || !strings.Contains(alarm.Error(), "unheardOf") {
 		t.Errorf("changes %v, alarm %v, sum changed: %v", done.changes, alarm, next.Peek().Sum() != sum)
 	}

@@ -30,6 +30,7 @@ type Change struct {
 	Limited         *Limited
 	Flag            *Flag
 	DeletedUser     *DeletedUser
+	Grantor         *Grantor
 	Delete          *Deletion
 }
 
@@ -82,6 +83,8 @@ func (c *Change) Table() Table {
 		return TableFlags
 	case c.DeletedUser != nil:
 		return TableDeletedUsers
+	case c.Grantor != nil:
+		return TableGrantors
 	case c.Delete != nil:
 		return c.Delete.Table
 	}
@@ -116,10 +119,11 @@ const (
 	TableLimits          Table = 21
 	TableFlags           Table = 22
 	TableDeletedUsers    Table = 23 // sidecars are not told
+	TableGrantors        Table = 24 // not replicated to sidecars
 )
 
 // LastTable is the table with the greatest number.
-const LastTable = TableDeletedUsers
+const LastTable = TableGrantors
 
 var tableNames = [LastTable + 1]string{
 	TableUsers: "user", TableGroups: "group", TableRoles: "role", TablePolicies: "policy", TableAccessKeys: "access key",
@@ -127,6 +131,7 @@ var tableNames = [LastTable + 1]string{
 	TableStore: "store", TableProviders: "provider", TableEnrolments: "enrolment", TableAuthorities: "authority", TableLevels: "level",
 	TableProfiles: "instance profile", TableAccounts: "account", TableAccessRequests: "access request", TableApprovers: "approvers",
 	TableNodes: "node", TableControls: "controls", TableLimits: "limits", TableFlags: "flag", TableDeletedUsers: "deleted user",
+	TableGrantors: "grantor",
 }
 
 // Noun returns what messages call a record of the table.

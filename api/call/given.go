@@ -14,10 +14,16 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// GrantKey identifies a policy or membership of a user, group or role in the audit log. It uses unique ids, because names can be
-// reused. For a membership, name is the group's unique id.
+// GrantKey identifies a policy or membership of a user, group or role, in the audit log and in [iam.Grantor]. For a membership,
+// name is the group's unique id.
 func GrantKey(holder iam.UniqueID, what effect.Aspect, name string) string {
-	return string(holder) + " " + map[effect.Aspect]string{effect.Attached: "policy ", effect.Inline: "inline policy ", effect.Member: "group "}[what] + name
+	switch what {
+	case effect.Attached:
+		return iam.PolicyGrant(holder, iam.ARN(name))
+	case effect.Inline:
+		return iam.InlineGrant(holder, name)
+	}
+	return iam.GroupGrant(holder, iam.UniqueID(name))
 }
 
 // maxGrantsPerRecord is the maximum number of grants in one audit record.

@@ -113,6 +113,7 @@ var fields = map[reflect.Type]map[string]field{
 		"Used": isFixed, "Key": isFixed, "Node": isFixed,
 	},
 	reflect.TypeFor[iam.Authority](): {"Fingerprint": isFixed, "Certificate": isFixed, "Key": isFixed, "Signing": isFixed},
+	reflect.TypeFor[iam.Grantor]():   {"Account": isFixed, "Grant": isFixed, "Since": isFixed, "By": isFixed},
 	reflect.TypeFor[iam.Level]():     {"Number": isFixed},
 	reflect.TypeFor[iam.Node]():      {"ID": isFixed, "Site": isFixed, "NeverVotes": isFixed},
 }

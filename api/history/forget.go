@@ -13,7 +13,7 @@ import (
 )
 
 // Forget erases a deleted user or account from the history on all nodes. It also erases a user's name from the changes that the
-// user made to other records.
+// user made to other records, and from the grants that the user made.
 func Forget(c *call.Call, in *v1.ToForget) (*v1.Forgotten, error) {
 	if err := cmp.Or(checkHistoryEnabled(c), checkUndoSupported(c)); err != nil {
 		return nil, err
@@ -48,6 +48,7 @@ type eraser struct {
 	texts   map[string]bool       // the identifiers to erase
 	gone    []iam.Forgotten
 	changes int
+	grants  int      // that name the user as their grantor
 	last    iam.Time // of the newest affected change
 	other   bool     // another user has the name now
 }
@@ -119,6 +120,7 @@ func (f *eraser) planUser(name string) error {
 	if err := f.forEachEntry(func(e *iam.HistoryEntry) { f.collect(e, taken) }); err != nil {
 		return err
 	}
+	f.collectGrantors(name)
 	for text := range f.texts {
 		f.gone = append(f.gone, iam.Forgotten{Account: f.Caller.Account, Digest: iam.DigestOf(text)})
 	}
@@ -176,7 +178,7 @@ func (f *eraser) existsError() error {
 }
 
 func (f *eraser) checkFound(err error) error {
-	if err == nil && f.changes == 0 {
+	if err == nil && f.changes+f.grants == 0 {
 		return iam.Errorf(iam.NoSuchEntity, "The history has no changes of %s.", f.of)
 	}
 	return err
@@ -191,7 +193,7 @@ func (f *eraser) describeRemains() []string {
 		"The history still contains the name in policies that refer to it.",
 	}
 	if f.other {
-		all = append(all, "Changes that were made under a name that now belongs to another user retain that name.")
+		all = append(all, "Changes and grants that were made under a name that now belongs to another user retain that name.")
 	}
 	return all
 }

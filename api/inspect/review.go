@@ -20,7 +20,7 @@ type reviewRow struct {
 	holder    iam.Ref
 	expires   iam.Time
 	documents []string
-	grantKey  string // see [call.Gift]
+	grantKey  string // see [call.GrantKey]
 }
 
 // ReviewAccess lists the policies and memberships of one page of users, groups and roles. With the parameter days, it
@@ -118,20 +118,27 @@ func (r *reviewRow) fillLastUsed(c *call.Call, known *backend.LastUses) {
 	}
 }
 
-// fillGrantors looks up in the audit log when and by whom each row was granted.
+// fillGrantors sets when and by whom each row was granted. For a grant that is older than the store's records of grantors, it
+// searches the newest audit records.
 func fillGrantors(c *call.Call, rows []reviewRow) {
-	if c.Node.Audit == nil {
+	var older []*reviewRow
+	var keys []string
+	for i := range rows {
+		r := &rows[i]
+		if g, known := c.View.Grantor(r.holder.Account, r.grantKey); known {
+			r.Since, r.By = g.Since.Go().UTC().Format(time.RFC3339Nano), g.By
+		} else {
+			older, keys = append(older, r), append(keys, r.grantKey)
+		}
+	}
+	if len(older) == 0 || c.Node.Audit == nil {
 		return
 	}
-	gifts := make([]string, len(rows))
-	for i := range rows {
-		gifts[i] = rows[i].grantKey
-	}
-	known, err := c.Node.Given(gifts)
+	known, err := c.Node.Given(keys)
 	if err != nil {
 		c.Node.Log.Warn("an access review omits when access was granted", "error", err)
 	}
 	for i, g := range known {
-		rows[i].Since, rows[i].By = g.Since, g.By
+		older[i].Since, older[i].By = g.Since, g.By
 	}
 }

@@ -183,7 +183,7 @@ type Held struct {
 	Has      string  `json:"has"`              // policy, inline policy or group
 	What     string  `json:"what"`             // its name
 	ARN      iam.ARN `json:"arn,omitempty"`    // of a managed policy
-	Since    string  `json:"since,omitempty"`  // when and by whom it was granted, if the audit log has a record
+	Since    string  `json:"since,omitempty"`  // when and by whom it was granted, if known
 	By       iam.ARN `json:"by,omitempty"`
 	Expires  string  `json:"expires,omitempty"`
 	LastUsed string  `json:"last_used,omitempty"` // the day on which the holder, or a member of the group, used an action that this allows

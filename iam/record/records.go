@@ -170,6 +170,13 @@ var Approvers = Untold(func(c *Codec, a *iam.Approvers) {
 	Texts(c, &a.Who)
 })
 
+var Grantor = Untold(func(c *Codec, g *iam.Grantor) {
+	Common(c, &g.Account)
+	Text(c, &g.Grant)
+	c.Time(&g.Since)
+	Common(c, &g.By)
+})
+
 var Settings = Told(func(c *Codec, s *iam.Settings) {
 	Number(c, &s.PolicySize)
 	Number(c, &s.KeysPerUser)

@@ -204,6 +204,13 @@ var tables = [iam.LastTable + 1]schema{
 		records: func(v *View) *records[iam.DeletedUser] { return &v.deletedUsers },
 		key:     func(u *iam.DeletedUser) (iam.AccountID, string) { return u.Account, u.Digest },
 	},
+	iam.TableGrantors: &schemaOf[iam.Grantor]{
+		fields:  record.Grantor,
+		names:   exactNames,
+		change:  func(c *iam.Change) **iam.Grantor { return &c.Grantor },
+		records: func(v *View) *records[iam.Grantor] { return &v.grantors },
+		key:     func(g *iam.Grantor) (iam.AccountID, string) { return g.Account, g.Grant },
+	},
 }
 
 func init() {

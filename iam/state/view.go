@@ -42,6 +42,7 @@ type View struct {
 	limits          records[iam.Limited]
 	flags           records[iam.Flag]
 	deletedUsers    records[iam.DeletedUser]
+	grantors        records[iam.Grantor]
 
 	// What follows leads back from an entity to those who have to do with it. Narrow
 	// views are without.
@@ -243,6 +244,11 @@ func (v *View) Approvers(account iam.AccountID, place string) (*iam.Approvers, b
 // ApproversIn yields those of an account whose places come after one.
 func (v *View) ApproversIn(account iam.AccountID, after string) iter.Seq[*iam.Approvers] {
 	return v.approvers.in(account, after)
+}
+
+// Grantor returns when and by whom a grant was made. Grants from before feature level 12 have no record.
+func (v *View) Grantor(account iam.AccountID, grant string) (*iam.Grantor, bool) {
+	return v.grantors.get(account, grant)
 }
 
 // SettingsOf returns the settings as they hold for an account: its quotas stand in the place of

@@ -43,6 +43,7 @@ package wire
 //	   Changes are taken back, with the command 73, and forgotten, with the command 74.
 //	   The sites of nodes, and nodes that never vote, with the command 78.
 //	12 2026-12: the fields and commands that name level 12.
+//	   The grantor and time of each new grant, in the table 24.
 //
 // What a reader may rely on:
 //
