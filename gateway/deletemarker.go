@@ -51,11 +51,14 @@ func (x *exchange) checkCopySourceExists() error {
 
 // checkNotDeleted interprets the status of a HEAD request for an object in a bucket.
 func (x *exchange) checkNotDeleted(bucket string, status int) error {
-	if status >= http.StatusInternalServerError {
-		return newS3Error("ServiceUnavailable", http.StatusServiceUnavailable, "The S3 server does not report whether the object exists. Please try again.")
-	}
-	if status != http.StatusNotFound {
+	switch status {
+	case http.StatusOK:
 		return nil
+	case http.StatusNotFound:
+	case http.StatusBadRequest:
+		return newS3Error(s3.InvalidRequest, http.StatusBadRequest, "The S3 server rejects the object's key or version id.")
+	default:
+		return newS3Error("ServiceUnavailable", http.StatusServiceUnavailable, "The S3 server does not report whether the object exists. Please try again.")
 	}
 	if _, err := x.gateway.read(x.in.Context(), http.MethodGet, bucket, "", url.Values{"location": {""}}, nil); errors.Is(err, statusError(http.StatusNotFound)) {
 		return nil // the server reports the missing bucket

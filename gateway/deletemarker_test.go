@@ -20,6 +20,8 @@ func TestVersitygwGetsNoWriteThatUsesADeleteMarker(t *testing.T) {
 		{"a copy of the marker's version", part, "X-Amz-Copy-Source", "bucket/deleted?versionId=marker", 400},
 		{"a copy of an older version", part, "X-Amz-Copy-Source", "bucket/deleted?versionId=old", 200},
 		{"a copy while the server fails", part, "X-Amz-Copy-Source", "bucket/failing", 503},
+		{"a copy whose check is denied", part, "X-Amz-Copy-Source", "bucket/denied", 503},
+		{"a copy of an invalid version", part, "X-Amz-Copy-Source", "bucket/live?versionId=invalid", 400},
 		{"a copy from a missing bucket, which the server reports", part, "X-Amz-Copy-Source", "missing/deleted", 200},
 		{"If-Match on an object", "/bucket/live", "If-Match", `"etag"`, 200},
 		{"If-Match on a deleted object", "/bucket/deleted", "If-Match", `"etag"`, 404},
@@ -30,6 +32,10 @@ func TestVersitygwGetsNoWriteThatUsesADeleteMarker(t *testing.T) {
 			case r.Method == http.MethodPut || version == "old":
 			case version == "marker":
 				w.WriteHeader(http.StatusMethodNotAllowed)
+			case version == "invalid":
+				w.WriteHeader(http.StatusBadRequest)
+			case strings.HasSuffix(r.URL.Path, "/denied"):
+				w.WriteHeader(http.StatusForbidden)
 			case strings.HasSuffix(r.URL.Path, "/failing"):
 				w.WriteHeader(http.StatusInternalServerError)
 			case strings.HasSuffix(r.URL.Path, "/deleted") || r.URL.Path == "/missing":
