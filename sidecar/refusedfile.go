@@ -97,7 +97,7 @@ func (l *refusals) save(to *KeepConfig, ended bool) error {
 		return err
 	}
 	err = writeDenials(file, to.Key, about, all)
-	if err = errors.Join(err, file.Close()); err != nil {
+	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
 		return errors.Join(err, os.Remove(file.Name()))
 	}
 	return os.Rename(file.Name(), to.Path)
