@@ -64,6 +64,8 @@ type UsageOf struct {
 	Account  AccountID // empty: all accounts
 	From, To Hour      // From is inclusive, To exclusive
 	Per      UsagePer
+	Bucket   string // empty: all buckets
+	By       UsageBy
 }
 
 // UsagePer is the period over which usage is added up.
@@ -85,4 +87,32 @@ func (q *UsageOf) Floor(h Hour) Hour {
 		return h - h%24
 	}
 	return q.From
+}
+
+// UsageBy selects the dimensions, other than time, that the rows of a response have. The zero value retains all.
+type UsageBy string
+
+// The groupings. Neither has principals or kinds of request.
+const (
+	ByBucket  UsageBy = "bucket"
+	ByAccount UsageBy = "account"
+)
+
+// SomeBucket replaces bucket names in rows that are grouped [ByAccount]. Requests without a bucket stay in a separate row,
+// because only those can have been denied.
+const SomeBucket = "*"
+
+// Fold reports whether a row is in the query's bucket, and clears the dimensions that the query adds up. It is idempotent, so it
+// can be applied to the response of any node, including an older one that ignores Bucket and By.
+func (q *UsageOf) Fold(u *Usage) bool {
+	if q.Bucket != "" && u.Bucket != q.Bucket {
+		return false
+	}
+	if q.By != "" {
+		u.Principal, u.Kind = "", ""
+	}
+	if q.By == ByAccount && q.Bucket == "" && u.Bucket != "" {
+		u.Bucket = SomeBucket
+	}
+	return true
 }

@@ -7,6 +7,7 @@ package usage
 
 import (
 	"bytes"
+	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +15,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"time"
 
@@ -44,6 +44,8 @@ type Table struct {
 
 	mu   sync.Mutex
 	days map[iam.Day]*day // the days that may still change
+
+	indexed iam.Hour // when Save last maintained the indexes
 }
 
 type day struct {
@@ -111,7 +113,15 @@ func (t *Table) Save(now iam.Time) error {
 			t.mu.Unlock()
 		}
 	}
-	return errors.Join(failed, t.applyRetention(now))
+	failed = errors.Join(failed, t.applyRetention(now))
+	t.mu.Lock()
+	due := t.indexed != now.Hour()
+	t.indexed = now.Hour()
+	t.mu.Unlock()
+	if due {
+		t.maintainIndexes(now)
+	}
+	return failed
 }
 
 // unsaved returns the rows of the changed days, and evicts from memory the saved days that can no longer change.
@@ -133,10 +143,15 @@ func (t *Table) unsaved(now iam.Time) map[iam.Day][]iam.Usage {
 func (t *Table) write(d iam.Day, all []iam.Usage) error {
 	var content []byte
 	var err error
-	for part := range slices.Chunk(all, wire.MaxUses) {
-		if content, err = wire.AppendFrame(content, wire.Usage{Rows: part}); err != nil {
+	for len(all) > 0 { // each frame has the rows of one account, so that a query for an account reads no others
+		n := 1
+		for n < min(len(all), wire.MaxUses) && all[n].Account == all[0].Account {
+			n++
+		}
+		if content, err = wire.AppendFrame(content, wire.Usage{Rows: all[:n]}); err != nil {
 			return err
 		}
+		all = all[n:]
 	}
 	return durable.Write(t.file(d), content)
 }
@@ -225,38 +240,8 @@ func eachFrame(content []byte, take func(wire.Usage)) error {
 	}
 }
 
-// Of returns the rows that match a query.
-func (t *Table) Of(q iam.UsageOf) ([]iam.Usage, error) {
-	sum := rows{}
-	for d := iam.Day(q.From / 24); d.Time() < q.To.Time(); d++ {
-		known, err := t.of(d, q.Account)
-		if err != nil {
-			return nil, err
-		}
-		for _, one := range known {
-			if one.Hour < q.From || one.Hour >= q.To {
-				continue
-			}
-			one.Hour = q.Floor(one.Hour)
-			if sum.add(&one); len(sum) > maxResponseRows {
-				return nil, ErrTooManyRows
-			}
-		}
-	}
-	return sum.appendTo(nil), nil
-}
-
-// of returns a day's rows for one account, or for all if account is empty. It reads files without holding the lock.
-func (t *Table) of(d iam.Day, account iam.AccountID) ([]iam.Usage, error) {
-	t.mu.Lock()
-	if known := t.days[d]; known != nil {
-		defer t.mu.Unlock()
-		return known.accounts.list(account), nil
-	}
-	t.mu.Unlock()
-	known, err := t.read(d, account)
-	return known.list(account), err
-}
+// Of is [Table.Query] without a context.
+func (t *Table) Of(q iam.UsageOf) ([]iam.Usage, error) { return t.Query(context.Background(), q) }
 
 // Sum merges the responses of several nodes by adding their counters.
 func Sum(answers ...[]iam.Usage) ([]iam.Usage, error) {

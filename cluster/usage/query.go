@@ -1,0 +1,62 @@
+package usage
+
+import (
+	"context"
+	"unique"
+
+	"github.com/doorward/doorward/iam"
+)
+
+// Query returns the rows that match a query. It stops early if ctx is done.
+func (t *Table) Query(ctx context.Context, q iam.UsageOf) ([]iam.Usage, error) {
+	sum := rows{}
+	for d := iam.Day(q.From / 24); d.Time() < q.To.Time(); d++ {
+		if err := ctx.Err(); err != nil {
+			return nil, err
+		}
+		if !t.addOpenDay(sum, d, &q) {
+			if err := addDayFile(sum, t.file(d), d, &q); err != nil {
+				return nil, err
+			}
+		}
+		if len(sum) > maxResponseRows {
+			return nil, ErrTooManyRows
+		}
+	}
+	return sum.appendTo(nil), nil
+}
+
+// addOpenDay adds the matching rows of a day to sum, and reports whether the day is in memory.
+func (t *Table) addOpenDay(sum rows, d iam.Day, q *iam.UsageOf) bool {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	known := t.days[d]
+	if known == nil {
+		return false
+	}
+	for account, of := range known.accounts {
+		if q.Account == "" || q.Account == account {
+			sum.addMatching(of, q)
+		}
+	}
+	return true
+}
+
+// addMatching adds the rows of from that match a query. It is [iam.UsageOf.Fold] on interned strings.
+func (r rows) addMatching(from rows, q *iam.UsageOf) {
+	wanted, some := unique.Make(q.Bucket), unique.Make(iam.SomeBucket)
+	none := rowKeyOf(&iam.Usage{})
+	for key, n := range from {
+		if key.hour < q.From || key.hour >= q.To || q.Bucket != "" && key.bucket != wanted {
+			continue
+		}
+		if key.hour = q.Floor(key.hour); q.By != "" {
+			key.principal, key.kind = none.principal, none.kind
+		}
+		if q.By == iam.ByAccount && q.Bucket == "" && key.bucket != none.bucket {
+			key.bucket = some
+		}
+		sum := r[key]
+		r[key] = counts{sum.requests + n.requests, sum.successes + n.successes, sum.received + n.received, sum.sent + n.sent}
+	}
+}

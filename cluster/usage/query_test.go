@@ -1,0 +1,126 @@
+package usage
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"maps"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/doorward/doorward/iam"
+)
+
+// fillDays records rows on each of the days up to noon. All but the last two days are then only in files.
+func fillDays(t *testing.T, dir string, days int, rowsOf func(first iam.Hour) []iam.Usage) (table *Table, all []iam.Usage) {
+	table = open(t, dir, noon-iam.Time(days)*dayLength)
+	for ago := days - 1; ago >= 0; ago-- {
+		end := (noon.Day() - iam.Day(ago) + 1).Time() - 1
+		day := rowsOf(end.Day().Time().Hour())
+		table.Add(day, end, "1")
+		if all = append(all, day...); table.Save(end) != nil {
+			t.Fatal("cannot save")
+		}
+	}
+	return table, all
+}
+
+func TestQueriesAgreeWithAddingUpEveryRow(t *testing.T) {
+	t.Parallel()
+	random, dir := rand.New(rand.NewPCG(1, 2)), t.TempDir()
+	pick := func(from ...string) string { return from[random.IntN(len(from))] }
+	table, all := fillDays(t, dir, 5, func(first iam.Hour) (day []iam.Usage) {
+		for range 60 {
+			day = append(day, iam.Usage{
+				Hour: first + iam.Hour(random.IntN(24)), Account: iam.AccountID(pick("1", "2", "3")), Bucket: pick("", "a", "b"),
+				Principal: iam.ARN(pick("", "x", "y")), Kind: iam.UsageKind(pick("read", "write")), Requests: 3, Successes: 2, Received: 5, Sent: 7,
+			})
+		}
+		return day
+	})
+	index := indexPath(table.file(noon.Day() - 3))
+	saved, err := os.ReadFile(index)
+	if err != nil {
+		t.Fatalf("Save built no index: %v", err)
+	}
+	for round := range 400 {
+		if round%20 == 0 { // a truncated index is rebuilt
+			os.WriteFile(index, saved[:random.IntN(len(saved))], 0o600)
+		}
+		step := []int{1, 24}[random.IntN(2)]
+		q := iam.UsageOf{
+			Account: iam.AccountID(pick("", "1", "2", "4")), From: (noon.Day() - 5).Time().Hour() + iam.Hour(step*random.IntN(72/step)),
+			Per: iam.UsagePer(pick("hour", "day", "total")), Bucket: pick("", "", "a"), By: iam.UsageBy(pick("", "bucket", "account")),
+		}
+		q.To = q.From + iam.Hour(step*random.IntN(120/step))
+		want, got := rows{}, rows{}
+		for _, one := range all {
+			if (q.Account == "" || one.Account == q.Account) && one.Hour >= q.From && one.Hour < q.To && q.Fold(&one) {
+				one.Hour = q.Floor(one.Hour)
+				want.add(&one)
+			}
+		}
+		found, err := table.Query(t.Context(), q)
+		for i := range found {
+			got.add(&found[i])
+		}
+		if err != nil || len(found) != len(want) || !maps.Equal(got, want) {
+			t.Fatalf("%+v: %d rows, want %d, or other counts; error %v", q, len(found), len(want), err)
+		}
+	}
+
+	later := noon + (dailyRetentionDays+1)*dayLength
+	if err := errors.Join(table.Save(later), table.Save(later+dayLength)); err != nil {
+		t.Fatal(err)
+	}
+	if left, _ := filepath.Glob(filepath.Join(dir, indexDir, "*")); len(left) > 0 {
+		t.Errorf("indexes outlive their days: %v", left)
+	}
+}
+
+func TestAQueryCostsWhatItReturns(t *testing.T) {
+	work := func(others int, q iam.UsageOf) float64 {
+		table, _ := fillDays(t, t.TempDir(), 4, func(first iam.Hour) []iam.Usage {
+			day := []iam.Usage{row(first, "2", 1)}
+			for n := range others {
+				day = append(day, iam.Usage{Hour: first, Account: "1", Bucket: "large", Principal: iam.ARN(fmt.Sprint("user-", n)), Requests: 1})
+			}
+			return day
+		})
+		q.From, q.To = (noon.Day() - 3).Time().Hour(), (noon.Day() + 1).Time().Hour()
+		return testing.AllocsPerRun(1, func() { total(t, table, q) })
+	}
+	for name, q := range map[string]iam.UsageOf{
+		"all rows of a small account": {Account: "2", Per: iam.PerHour},
+		"the sums of the buckets":     {By: iam.ByBucket, Per: iam.PerTotal},
+		"the sums of the accounts":    {By: iam.ByAccount, Per: iam.PerDay},
+	} {
+		if few, many := work(1, q), work(2000, q); many > few+100 {
+			t.Errorf("%s: %.0f allocations, but %.0f beside a large account", name, few, many)
+		}
+	}
+}
+
+func TestAQueryStopsWithItsContext(t *testing.T) {
+	ctx, cancel := context.WithCancel(t.Context())
+	cancel()
+	if _, err := open(t, t.TempDir(), noon).Query(ctx, iam.UsageOf{To: noon.Hour()}); !errors.Is(err, context.Canceled) {
+		t.Errorf("got %v", err)
+	}
+}
+
+func FuzzIndex(f *testing.F) {
+	f.Add([]byte{}, 0)
+	f.Add([]byte{0xff, 0xff, 0xff, 0xff}, 8*entryCount)
+	f.Add([]byte{0xff, 0xff, 0xff, 0xff}, 8*(headerValues+4))
+	f.Fuzz(func(t *testing.T, damage []byte, at int) {
+		table, _ := fillDays(t, t.TempDir(), 3, func(first iam.Hour) []iam.Usage { return []iam.Usage{row(first, "1", 1)} })
+		path := indexPath(table.file(noon.Day() - 2))
+		content, _ := os.ReadFile(path)
+		copy(content[uint(at)%uint(len(content)):], damage)
+		os.WriteFile(path, content, 0o600)
+		_, _ = table.Query(t.Context(), iam.UsageOf{From: (noon.Day() - 2).Time().Hour(), To: noon.Hour(), By: iam.ByBucket})
+	})
+}
