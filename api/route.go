@@ -163,6 +163,7 @@ func (s *Server) serveV1(w http.ResponseWriter, r *http.Request, id string) {
 func (s *Server) serveRoute(w http.ResponseWriter, r *http.Request, to *route) {
 	ctx, cancel := context.WithTimeout(r.Context(), s.node.Timeout)
 	defer cancel()
+	to.extendDeadline(w)
 	id := w.Header().Get("X-Amzn-RequestId")
 	c := s.node.NewCall(ctx, r, id)
 	answer, err := to.answer(c)
@@ -243,5 +244,8 @@ func (r *route) run(c *call.Call) (any, error) {
 	}
 	c.Label(r.Pattern, r.Changes)
 	c.Basis = r.basis
+	if r.isAmong(expensiveCalls) {
+		return c.WithinShare(r.do)
+	}
 	return r.do(c)
 }

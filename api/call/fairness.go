@@ -1,6 +1,7 @@
 package call
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"slices"
@@ -42,36 +43,36 @@ func (r *sessionRates) Allow(account iam.AccountID, v *state.View, now iam.Time)
 	return iam.Errorf(form.Throttling, "Rate exceeded: the account is limited to %d new sessions per second.", a.Quotas.SessionRate)
 }
 
-// accountSerializer runs the expensive calls of an account one at a time, so that an account uses the CPU and memory of only one such
-// call. The zero value is ready to use.
-type accountSerializer struct {
+// limitedQueues limits the concurrent calls of each account or principal. The zero value is ready to use.
+type limitedQueues[K comparable] struct {
 	mu   sync.Mutex
-	each map[iam.AccountID]*accountQueue
+	each map[K]*limitedQueue
 }
 
-// accountQueue holds the calls of an account: one is running, and the others wait.
-type accountQueue struct {
-	turn  chan struct{} // capacity 1; full while a call is running
+// limitedQueue holds the running and waiting calls of one key.
+type limitedQueue struct {
+	turn  chan struct{} // has one element for each running call
 	calls int
 }
 
-// maxInLine is the maximum number of running and waiting calls per account.
+// maxInLine is the maximum number of an account's running and waiting calls in [OneAtATime].
 const maxInLine = 8
 
-// enter waits until no other call of the account is running, or fails if the queue is full. On success, the caller must call leave.
-func (o *accountSerializer) enter(ctx context.Context, account iam.AccountID) (leave func(), err error) {
+// enter waits until the key has fewer than running calls, or fails if it has most running and waiting calls. On success, the caller
+// must call leave.
+func (o *limitedQueues[K]) enter(ctx context.Context, key K, running, most int) (leave func(), err error) {
 	o.mu.Lock()
-	l := o.each[account]
+	l := o.each[key]
 	switch {
 	case l == nil:
 		if o.each == nil {
-			o.each = map[iam.AccountID]*accountQueue{}
+			o.each = map[K]*limitedQueue{}
 		}
-		l = &accountQueue{turn: make(chan struct{}, 1)}
-		o.each[account] = l
-	case l.calls == maxInLine:
+		l = &limitedQueue{turn: make(chan struct{}, running)}
+		o.each[key] = l
+	case l.calls == most:
 		o.mu.Unlock()
-		return nil, iam.Errorf(form.Throttling, "Rate exceeded: the account already has %d calls of this kind in progress.", maxInLine)
+		return nil, iam.Errorf(form.Throttling, "Rate exceeded: %d calls of this kind are already in progress.", most)
 	}
 	l.calls++
 	o.mu.Unlock()
@@ -79,7 +80,7 @@ func (o *accountSerializer) enter(ctx context.Context, account iam.AccountID) (l
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		if l.calls--; l.calls == 0 {
-			delete(o.each, account)
+			delete(o.each, key)
 		}
 	}
 	select {
@@ -94,9 +95,9 @@ func (o *accountSerializer) enter(ctx context.Context, account iam.AccountID) (l
 // OneAtATime wraps an expensive handler so that each account runs only one such call at a time.
 func OneAtATime[Answer any](answer func(*Call) (Answer, error)) func(*Call) (Answer, error) {
 	return func(c *Call) (none Answer, err error) {
-		leave, err := c.Node.heavy.enter(c.HTTP.Context(), c.Caller.Account)
+		leave, err := c.Node.heavy.enter(c.HTTP.Context(), c.Caller.Account, 1, maxInLine)
 		if err != nil {
-			return none, err
+			return none, cmp.Or(c.Abandoned(), err)
 		}
 		defer leave()
 		return answer(c)

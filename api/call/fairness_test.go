@@ -121,8 +121,8 @@ func (t *fairQueue) asked() (n int) {
 // TestAnAccountHasOneHeavyCallUnderWay holds an account to one import in memory at a time, and to a bound of
 // those that wait, while another account is not kept waiting.
 func TestAnAccountHasOneHeavyCallUnderWay(t *testing.T) {
-	var all accountSerializer
-	leave, err := all.enter(t.Context(), "greedy")
+	var all limitedQueues[iam.AccountID]
+	leave, err := all.enter(t.Context(), "greedy", 1, maxInLine)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -130,7 +130,7 @@ func TestAnAccountHasOneHeavyCallUnderWay(t *testing.T) {
 	waited := make(chan error)
 	for range maxInLine - 1 {
 		go func() {
-			_, err := all.enter(ctx, "greedy")
+			_, err := all.enter(ctx, "greedy", 1, maxInLine)
 			waited <- err
 		}()
 	}
@@ -145,10 +145,10 @@ func TestAnAccountHasOneHeavyCallUnderWay(t *testing.T) {
 	for in() < maxInLine {
 		runtime.Gosched()
 	}
-	if _, err := all.enter(t.Context(), "greedy"); !errors.Is(err, &iam.Error{Code: form.Throttling}) {
+	if _, err := all.enter(t.Context(), "greedy", 1, maxInLine); !errors.Is(err, &iam.Error{Code: form.Throttling}) {
 		t.Errorf("one too many: %v", err)
 	}
-	other, err := all.enter(t.Context(), "modest")
+	other, err := all.enter(t.Context(), "modest", 1, maxInLine)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -160,7 +160,7 @@ func TestAnAccountHasOneHeavyCallUnderWay(t *testing.T) {
 		}
 	}
 	leave()
-	if again, err := all.enter(t.Context(), "greedy"); err != nil || in() != 1 {
+	if again, err := all.enter(t.Context(), "greedy", 1, maxInLine); err != nil || in() != 1 {
 		t.Errorf("after all have gone: %v", err)
 	} else {
 		again()

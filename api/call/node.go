@@ -23,7 +23,8 @@ type Node struct {
 	followers followers
 	Sessions  sessionRates
 	turns     fairQueue
-	heavy     accountSerializer
+	heavy     limitedQueues[iam.AccountID]
+	shares    shares
 
 	rules map[sigv4.Service]*sigv4.Rules
 

@@ -35,7 +35,17 @@ func Searched[R any](c *Call, from func(after string) iter.Seq[R], name func(R) 
 
 // PageWithin is Paged, but ends the page after it has read most records.
 func PageWithin[R any](c *Call, from func(after string) iter.Seq[R], name func(R) string, keep func(R) bool, most int) ([]R, form.Page, error) {
-	limit := DefaultItems
+	return readPage(c, from, name, keep, DefaultItems, most)
+}
+
+// PagedOnRequest is Paged for a list that is returned whole unless the client sets MaxItems.
+func PagedOnRequest[R any](c *Call, from func(after string) iter.Seq[R], name func(R) string, keep func(R) bool) ([]R, form.Page, error) {
+	return readPage(c, from, name, keep, math.MaxInt, math.MaxInt)
+}
+
+// readPage reads a page of limit records, unless the client sets another size. If the client requests only a count, the page has no
+// records and no size.
+func readPage[R any](c *Call, from func(after string) iter.Seq[R], name func(R) string, keep func(R) bool, limit, most int) ([]R, form.Page, error) {
 	if text := c.Form["MaxItems"]; text != "" {
 		limit, _ = strconv.Atoi(text)
 	}
@@ -46,21 +56,36 @@ func PageWithin[R any](c *Call, from func(after string) iter.Seq[R], name func(R
 	}
 	var records []R
 	var last R
+	var end form.Page
+	var count *int
+	if c.Form["count"] == "true" {
+		count = new(int)
+	}
 	read := 0
 	for r := range all {
+		if c.Abandoned() != nil {
+			break
+		}
 		if read == most {
-			return records, pageAfter(name(last)), nil
+			end = pageAfter(name(last))
+			break
 		}
 		read, last = read+1, r
-		if !keep(r) {
-			continue
-		}
-		if len(records) == limit {
+		switch {
+		case !keep(r):
+		case count != nil:
+			*count++
+		case len(records) == limit:
 			return records, pageAfter(name(records[limit-1])), nil
+		default:
+			records = append(records, r)
 		}
-		records = append(records, r)
 	}
-	return records, form.Page{}, nil
+	if err := c.Abandoned(); err != nil {
+		return nil, form.Page{}, err
+	}
+	end.Count = count
+	return records, end, nil
 }
 
 func pageAfter(name string) form.Page {

@@ -1,6 +1,7 @@
 package call
 
 import (
+	"context"
 	"slices"
 
 	"github.com/doorward/doorward/api/audit"
@@ -137,11 +138,17 @@ func (p *Plan) commitInParts(c *Call, whole iam.Restore, parts []iam.Restore) er
 		c.authorized[keyOfEffect(&checked.effects[i])] = true
 	}
 	for _, part := range parts {
-		if err := c.Propose(part); err != nil {
+		if err := c.proposePart(part); err != nil {
 			return err
 		}
 	}
 	return nil
+}
+
+// proposePart commits one log entry of a plan, with a timeout of its own. A client that disconnects does not leave the plan half done.
+func (c *Call) proposePart(part iam.Restore) error {
+	defer c.renewTimeout(context.WithoutCancel(c.Context))()
+	return c.Propose(part)
 }
 
 // splitRestore splits a command that is too large for one log entry, or that both sets and removes limits. A command does not see its

@@ -12,8 +12,8 @@ import (
 
 // Usage returns the usage between two dates, such as 2026-12-31, summed per hour, per day or in total. It also returns the
 // nodes that did not report their usage.
-func (c *Client) Usage(ctx context.Context, from, to, per string) (all []v1.Usage, silent []string, err error) {
-	when := []v1.Value{v1.From.Is(from), v1.To.Is(to), v1.Per.Is(per)}
+func (c *Client) Usage(ctx context.Context, from, to, per string, filters ...v1.Value) (all []v1.Usage, silent []string, err error) {
+	when := append([]v1.Value{v1.From.Is(from), v1.To.Is(to), v1.Per.Is(per)}, filters...)
 	answer, err := Get(ctx, c, v1.ListUsage, when...)
 	if c.config.Account != "" && errors.Is(err, &Error{Code: iam.NoSuchEntity}) { // a deleted account accepts no calls, but still needs a final bill
 		operator := *c

@@ -105,6 +105,9 @@ func VisibleBucket(c *call.Call, resource string) *iam.Bucket {
 }
 
 func ListBuckets(c *call.Call) (*v1.Buckets, error) {
+	if c.Form["show"] == "largest" {
+		return listLargestBuckets(c)
+	}
 	name := func(b *iam.Bucket) string { return b.Name }
 	list, end, err := call.Searched(c, func(after string) iter.Seq[*iam.Bucket] { return visibleBuckets(c, after) }, name, func(b *iam.Bucket) bool {
 		switch {
@@ -115,7 +118,7 @@ func ListBuckets(c *call.Call) (*v1.Buckets, error) {
 		}
 		return c.Form["show"] != "nearly-full" || isNearlyFull(c, b)
 	})
-	answer := &v1.Buckets{Buckets: []v1.Bucket{}, Page: v1.Page{Marker: end.Marker}}
+	answer := &v1.Buckets{Buckets: []v1.Bucket{}, Page: v1.Page{Marker: end.Marker, Count: end.Count}}
 	for _, b := range list {
 		answer.Buckets = append(answer.Buckets, *describeBucket(c, b))
 	}

@@ -15,7 +15,7 @@ func ListAllKeys(c *call.Call) (*v1.AllAccessKeys, error) {
 	hidden := Hidden(c, "iam:ListAccessKeys")
 	keep := func(k *iam.AccessKey) bool { return matchesKeyFilters(c, k) && !hidden(k.Owner) }
 	shown, end, err := call.Searched(c, from, func(k *iam.AccessKey) string { return OwnedMark(k.Owner, k.ID) }, keep)
-	answer := &v1.AllAccessKeys{Keys: []v1.OwnedKey{}, Page: v1.Page{Marker: end.Marker}}
+	answer := &v1.AllAccessKeys{Keys: []v1.OwnedKey{}, Page: v1.Page{Marker: end.Marker, Count: end.Count}}
 	for _, k := range shown {
 		x := v1.OwnedKey{Kind: kindOfKey(c, k), AccessKey: *keyAnswer(c, k)}
 		x.User = keyUser(c, k)

@@ -28,7 +28,7 @@ func SummarizePolicies(c *call.Call) (*v1.Policies, error) {
 		return true
 	}
 	shown, end, err := call.Searched(c, func(after string) iter.Seq[*iam.Policy] { return Policies(c, after) }, func(p *iam.Policy) string { return PolicyMark(c, p) }, keep)
-	answer := &v1.Policies{Policies: []v1.Policy{}, Page: v1.Page{Marker: end.Marker}}
+	answer := &v1.Policies{Policies: []v1.Policy{}, Page: v1.Page{Marker: end.Marker, Count: end.Count}}
 	for _, p := range shown {
 		attached, bounds := c.View.Uses(p.ARN(), c.Caller.Account)
 		answer.Policies = append(answer.Policies, v1.Policy{

@@ -1,6 +1,7 @@
 package entity
 
 import (
+	"cmp"
 	"iter"
 	"strings"
 
@@ -46,8 +47,11 @@ func summarizeUsers(c *call.Call, reach func(*iam.User) []string) (*v1.Users, er
 		return true
 	}
 	shown, end, err := call.Searched(c, from, func(u *iam.User) string { return u.Name }, keep)
-	answer := &v1.Users{Users: []v1.UserSummary{}, Page: v1.Page{Marker: end.Marker}}
+	answer := &v1.Users{Users: []v1.UserSummary{}, Page: v1.Page{Marker: end.Marker, Count: end.Count}}
 	for _, u := range shown {
+		if c.Abandoned() != nil {
+			break
+		}
 		x := v1.UserSummary{Entity: v1.Entity{Name: u.Name, ARN: u.ARN(), ID: u.ID, Path: u.Path, Created: u.Created.ISO()}, Kind: kindOfUser(u)}
 		if full(u) {
 			summarize(c, &x, u)
@@ -55,7 +59,7 @@ func summarizeUsers(c *call.Call, reach func(*iam.User) []string) (*v1.Users, er
 		}
 		answer.Users = append(answer.Users, x)
 	}
-	return answer, err
+	return answer, cmp.Or(err, c.Abandoned())
 }
 
 // policiesFor counts the policies in effect for a user: its own and those of its groups or, for an SSO user,

@@ -57,6 +57,7 @@ func (s Stamp) MarshalText() ([]byte, error) { return []byte(iam.Time(s).ISO()),
 type Page struct {
 	IsTruncated bool
 	Marker      string `xml:",omitempty"`
+	Count       *int   `xml:"-"` // of the matching records, if a client of /v1 requested it instead of the records
 }
 
 // EncodeDocument writes a policy document as the Get actions answer it:

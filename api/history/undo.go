@@ -71,10 +71,15 @@ func (u *undoer) execute(answer *v1.Undone, dryRun bool) (*v1.Undone, error) {
 		}
 		return nil, rejected
 	}
+	if err := c.Abandoned(); err != nil {
+		return nil, err
+	}
+	defer c.RenewTimeout()() // a large plan may have taken longer than the timeout
 	if err := plan.Commit(c, call.Options{DryRun: dryRun}); err != nil {
 		return nil, err
 	}
 	if !dryRun {
+		defer c.RenewTimeout()()
 		answer.RecordedAs = u.recordedAfter(before)
 	}
 	return answer, nil
@@ -192,47 +197,51 @@ func (u *undoer) block(format string, args ...any) {
 const maxCallDuration = time.Minute
 
 // planUndo reads the history backward and plans the undo of each change with one of the IDs.
-func (u *undoer) planUndo(ids []string) error {
-	if len(ids) == 0 {
-		return iam.Errorf(iam.ValidationError, "No changes are specified. GET /v1/history lists changes with their IDs.")
+func (u *undoer) planUndo(given []string) error {
+	ids, err := newIDSet(given)
+	if err != nil {
+		return err
 	}
 	if err := u.waitForHistory(); err != nil {
 		return err
 	}
-	found, until := make(map[string]string, len(ids)), iam.Time(0)
+	found, until := make(map[string]string, len(ids.all)), iam.Time(0)
 	for e, err := range u.Node.History.Backward(^iam.Index(0)) {
 		if err != nil {
 			return fmt.Errorf("read the history: %w", err)
 		}
-		if err := u.Context.Err(); err != nil {
-			return call.Unavailable(err)
+		if err := u.Abandoned(); err != nil {
+			return err
 		}
-		if len(found) == len(ids) && e.Time < until {
+		if len(found) == len(ids.all) && e.Time < until {
 			break
 		}
 		u.noteHolders(&e)
-		n := slices.IndexFunc(ids, func(id string) bool { return matchesID(&e, id) })
-		if n < 0 {
+		matched := ids.match(&e)
+		if len(matched) == 0 {
 			u.noteLaterChange(&e)
 			continue
 		}
-		if _, _, notIndex := parseID(ids[n]); notIndex == nil && found[ids[n]] != "" {
-			return iam.Errorf(iam.ValidationError, "%s matches several changes: specify %s, %s.0 or another ID that the history lists.", ids[n], found[ids[n]], ids[n])
+		for _, id := range matched {
+			if isNumber(id) && found[id] != "" {
+				return iam.Errorf(iam.ValidationError, "%s matches several changes: specify %s, %s.0 or another ID that the history lists.", id, found[id], id)
+			}
+			found[id] = idOf(&e)
 		}
-		found[ids[n]], until = idOf(&e), e.Time.Add(-maxCallDuration)
+		until = e.Time.Add(-maxCallDuration)
 		if request, err := u.enterDeletedAccount(&e); err != nil {
 			return err
-		} else if request != "" && !slices.Contains(ids, request) {
-			ids = append(ids, request)
+		} else if request != "" && !ids.has[request] {
+			ids.add(request)
 			found[request] = idOf(&e)
 		}
 		if seen := len(u.visibleRecords(&e)); seen == 0 || seen != len(withoutDerived(&e)) {
-			return u.hiddenChangeError(&e, ids[n])
+			return u.hiddenChangeError(&e, matched[0])
 		}
 		u.chosen = append(u.chosen, e)
 		u.undoEntry(&e)
 	}
-	for _, id := range ids {
+	for _, id := range ids.all {
 		if found[id] == "" {
 			return missingChangeError(id)
 		}

@@ -17,53 +17,77 @@ import (
 
 // ListAccess lists the principals that can access a bucket or a prefix in it.
 func ListAccess(c *call.Call) (*v1.Access, error) {
-	resource, err := policy.ResourceNamed(c.Form["resource"])
-	if err != nil {
-		return nil, iam.Errorf(iam.InvalidInput, "The resource %w.", err)
-	}
-	bucket := entity.VisibleBucket(c, resource)
-	question, err := access.New(resource, bucket)
-	if err != nil {
-		return nil, iam.Errorf(iam.InvalidInput, "The resource %w; name a bucket, such as s3://photos or s3://photos/2026/.", err)
-	}
-	from := func(after string) iter.Seq[*accessor] {
-		return func(yield func(*accessor) bool) {
-			for ref := range listPrincipals(c, after) {
-				if !yield(newAccessor(c, ref)) {
-					return
-				}
-			}
-		}
-	}
-	hidden := entity.Hidden(c, "iam:SimulatePrincipalPolicy")
-	keep := func(a *accessor) bool {
-		return (c.Form["kind"] == "" || c.Form["kind"] == a.Kind) && c.Matches(cmp.Or(a.Name, a.Kind), a.User) && evaluateAccess(c, question, a) && !hidden(a.ref)
-	}
-	shown, end, err := call.Searched(c, from, (*accessor).marker, keep)
-	answer := &v1.Access{Resource: resource, Principals: []v1.Accessor{}, Page: v1.Page{Marker: end.Marker}}
-	if c.Form["Marker"] == "" {
-		warnHidden(c, bucket)
-		if c.Form["kind"] == "" {
-			answer.Principals = listExternalAccess(c, question, bucket)
-		}
-	}
-	if err != nil {
-		return answer, err
-	}
-	source, err := newSources(c, resource, bucket)
+	a, err := newAudience(c, c.Form["resource"])
 	if err != nil {
 		return nil, err
 	}
-	for _, a := range shown {
-		if err := c.HTTP.Context().Err(); err != nil {
-			return nil, err // the client has disconnected
+	shown, end, err := call.Searched(c, a.listAccessors, (*accessor).marker, func(x *accessor) bool { return x.listed })
+	if err != nil {
+		return nil, err
+	}
+	answer := &v1.Access{Resource: a.resource, Principals: []v1.Accessor{}, Page: v1.Page{Marker: end.Marker}}
+	if c.Form["Marker"] == "" {
+		warnHidden(c, a.record)
+		if c.Form["kind"] == "" {
+			answer.Principals = listExternalAccess(c, a.question, a.record)
 		}
-		if who := resolveIdentity(c, a.ref); who != nil {
-			a.Sources = source.list(a.ref, who)
+	}
+	source, err := newSources(c, authz.NewReader(), a.scopes, a.resource, a.record)
+	if err != nil {
+		return nil, err
+	}
+	for _, x := range shown {
+		if err := c.Abandoned(); err != nil {
+			return nil, err
 		}
-		answer.Principals = append(answer.Principals, a.Accessor)
+		if x.evaluation.sources == nil {
+			if who := resolveIdentity(c, x.ref); who != nil {
+				x.evaluation.sources = source.list(x.ref, who)
+			}
+		}
+		x.Sources = x.evaluation.sources
+		answer.Principals = append(answer.Principals, x.Accessor)
 	}
 	return answer, nil
+}
+
+// listAccessors yields the principals after a marker that the request lists. It also yields the others whose policies had to be
+// evaluated, because they count toward the work that one page may take.
+func (a *audience) listAccessors(after string) iter.Seq[*accessor] {
+	kind, onlyDirect, public := a.Form["kind"], a.Form["show"] == "direct", a.question.OfEveryone()
+	return func(yield func(*accessor) bool) {
+		for ref := range listPrincipals(a.Call, after) {
+			if a.Abandoned() != nil {
+				return
+			}
+			x := newAccessor(a.Call, ref)
+			if kind != "" && kind != x.Kind || !a.Matches(cmp.Or(x.Name, x.Kind), x.User) {
+				continue
+			}
+			r := a.relate(&x)
+			if onlyDirect && r.member && !r.direct {
+				continue
+			}
+			evaluated := a.evaluate(&x, r)
+			x.listed = len(x.Access) > 0 && (!onlyDirect || ref.Kind == 0 || x.Resource != "" || exceeds(&x.evaluation.answers, &public)) && !a.hidden(ref)
+			if !x.listed && !evaluated {
+				continue
+			}
+			if yielded := x; !yield(&yielded) { // the copy keeps skipped principals off the heap
+				return
+			}
+		}
+	}
+}
+
+// exceeds reports whether a has a greater reach than b for some kind of access.
+func exceeds(a, b *[access.Kinds]access.Answer) bool {
+	for kind := range a {
+		if a[kind].Reach > b[kind].Reach {
+			return true
+		}
+	}
+	return false
 }
 
 // resolveIdentity returns the identity of a principal, or nil if it has none.
@@ -80,7 +104,11 @@ func resolveIdentity(c *call.Call, ref iam.Ref) *authz.Identity {
 
 type accessor struct {
 	v1.Accessor
-	ref iam.Ref
+	ref            iam.Ref
+	user           *iam.User           // nil unless ref is a user
+	serviceAccount *iam.ServiceAccount // likewise
+	evaluation     *evaluation         // nil if no policy connects the principal with the bucket
+	listed         bool
 }
 
 // marker returns the pagination marker at which listPrincipals resumes after a. Service accounts are sorted by their user.
@@ -92,41 +120,28 @@ func (a *accessor) marker() string {
 	return entity.PrincipalMark(ref)
 }
 
-func newAccessor(c *call.Call, ref iam.Ref) *accessor {
-	a := &accessor{v1.Accessor{Kind: ref.Kind.String(), Name: ref.Name}, ref}
-	if ref.Kind == 0 {
+func newAccessor(c *call.Call, ref iam.Ref) accessor {
+	a := accessor{Accessor: v1.Accessor{Kind: ref.Kind.String(), Name: ref.Name}, ref: ref}
+	switch ref.Kind {
+	case 0:
 		a.Kind = "everyone"
-	}
-	if u, ok := c.View.User(ref.Account, ref.Name); ok && ref.Kind == iam.KindUser {
-		a.Application = strings.HasPrefix(u.Path, entity.ApplicationPath)
-	}
-	if s, ok := c.View.ServiceAccount(iam.AccessKeyID(ref.Name)); ok && ref.Kind == iam.KindServiceAccount {
-		a.User = s.Parent
-		if path, leads := policy.LinkedBy(s.Policy); leads && s.IsLink() {
+	case iam.KindUser:
+		if u, ok := c.View.User(ref.Account, ref.Name); ok {
+			a.user, a.Application = u, strings.HasPrefix(u.Path, entity.ApplicationPath)
+		}
+	case iam.KindServiceAccount:
+		s, ok := c.View.ServiceAccount(iam.AccessKeyID(ref.Name))
+		if !ok {
+			break
+		}
+		if a.serviceAccount, a.User = s, s.Parent; !s.IsLink() {
+			break
+		}
+		if path, leads := policy.LinkedBy(s.Policy); leads {
 			a.Kind, a.Resource = "link", "s3://"+path
 		}
 	}
 	return a
-}
-
-// evaluateAccess fills in a.Access, and reports whether any statement allows the principal any access.
-func evaluateAccess(c *call.Call, question *access.Question, a *accessor) bool {
-	var answers [access.Kinds]access.Answer
-	switch ref := a.ref; ref.Kind {
-	case 0:
-		answers = question.OfEveryone()
-	case iam.KindGroup:
-		g, _ := c.View.Group(ref.Account, ref.Name)
-		answers = question.OfGroup(ref.Account, groupPolicies(c, entity.OfGroup(g)))
-	default:
-		who, ok := authz.ResolveRef(c.View, ref)
-		if !ok || who.Refused(c.Now) != authz.NoFault {
-			return false
-		}
-		answers = question.Of(who.At(c.Now))
-	}
-	a.Access = describeAccess(answers)
-	return len(a.Access) > 0
 }
 
 // describeAccess returns the kinds of access that a statement allows.

@@ -1,6 +1,9 @@
 package inspect
 
 import (
+	"slices"
+	"strings"
+
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -14,19 +17,21 @@ import (
 type sources struct {
 	*call.Call
 	bucket     string
+	scopes     scopes
 	own, whole *access.Question // without and with the bucket policy; whole is nil if there is none
 }
 
-func newSources(c *call.Call, resource string, bucket *iam.Bucket) (*sources, error) {
-	s := &sources{Call: c, bucket: entity.BucketOf(resource)}
+func newSources(c *call.Call, reader *authz.Reader, known scopes, resource string, bucket *iam.Bucket) (*sources, error) {
+	s := &sources{Call: c, scopes: known}
+	s.bucket, _, _ = strings.Cut(strings.TrimPrefix(resource, bucketARN), "/")
 	var err error
 	if bucket != nil && bucket.Policy != "" {
-		if s.whole, err = access.New(resource, bucket); err != nil {
+		if s.whole, err = access.With(reader, resource, bucket); err != nil {
 			return nil, err
 		}
 		bucket = &iam.Bucket{Name: bucket.Name, Account: bucket.Account}
 	}
-	s.own, err = access.New(resource, bucket)
+	s.own, err = access.With(reader, resource, bucket)
 	return s, err
 }
 
@@ -40,6 +45,9 @@ func (s *sources) list(ref iam.Ref, who *authz.Identity) []v1.Source {
 		return found
 	}
 	for _, r := range s.listGrants(ref) {
+		if !slices.ContainsFunc(r.documents, func(document string) bool { return s.scopes.of(document).Allows(s.bucket) }) {
+			continue
+		}
 		x := v1.Source{Has: r.Has, What: r.What, ARN: r.ARN, Expires: r.Expires}
 		one := *who
 		one.Policies.Identity = nil

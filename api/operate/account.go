@@ -141,7 +141,7 @@ func ListAccounts(c *call.Call) (*v1.Accounts, error) {
 	shown, end, err := call.Searched(c, from, name, func(a *iam.Account) bool {
 		return c.Matches(a.Name, string(a.ID)) && (c.Form["show"] == "" || isNearlyFull(c, a))
 	})
-	answer := &v1.Accounts{Accounts: []v1.Account{}, Page: v1.Page{Marker: end.Marker}}
+	answer := &v1.Accounts{Accounts: []v1.Account{}, Page: v1.Page{Marker: end.Marker, Count: end.Count}}
 	for _, a := range shown {
 		answer.Accounts = append(answer.Accounts, accountResponse(c, a))
 	}

@@ -2,7 +2,10 @@ package operate
 
 import (
 	"cmp"
+	"encoding/binary"
+	"iter"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/doorward/doorward/api/call"
@@ -23,25 +26,71 @@ func ListUsage(c *call.Call) (*v1.UsageList, error) {
 		return nil, errNoUsage
 	}
 	rows, silent, err := c.Node.Usage(c.Context, q)
-	if err != nil {
+	if err = cmp.Or(c.Abandoned(), err); err != nil {
 		return nil, err
 	}
-	answer := &v1.UsageList{Usage: make([]v1.Usage, 0, len(rows)), SilentNodes: silent}
+	sorted := sortUsage(groupUsage(c, &q, rows), q.By)
+	from := func(after string) iter.Seq[*usageRow] {
+		at, _ := slices.BinarySearchFunc(sorted, after+"\x00", func(r *usageRow, key string) int { return strings.Compare(r.key, key) })
+		return slices.Values(sorted[at:])
+	}
+	shown, end, err := call.PagedOnRequest(c, from, func(r *usageRow) string { return r.key }, func(r *usageRow) bool { return c.Matches(r.Bucket) })
+	answer := &v1.UsageList{Usage: make([]v1.Usage, len(shown)), SilentNodes: silent, Page: v1.Page{Marker: end.Marker}}
+	for i, r := range shown {
+		answer.Usage[i] = r.Usage
+	}
+	return answer, err
+}
+
+// usageRow is a row of the response, with the key by which rows are sorted.
+type usageRow struct {
+	v1.Usage
+	key string
+}
+
+// groupUsage selects and adds up rows as the query requests. Older nodes return all rows, ungrouped.
+func groupUsage(c *call.Call, q *iam.UsageOf, rows []iam.Usage) []*usageRow {
+	var all []*usageRow
+	groups, times, seesAll := map[iam.Usage]*usageRow{}, map[iam.Hour]string{}, entity.SeesAllBuckets(c)
 	for _, u := range rows {
-		if own := u.Principal.Account(); !entity.SeesAllBuckets(c) && own != q.Account && own != "" {
+		if !q.Fold(&u) {
+			continue
+		}
+		if own := u.Principal.Account(); !seesAll && own != q.Account && own != "" {
 			u.Principal = own.Root() // principals of other accounts are not revealed
 		}
-		row := v1.Usage{Time: u.Hour.Time().ISO(), Account: u.Account, Bucket: u.Bucket, Principal: u.Principal, Kind: string(u.Kind), Requests: u.Requests, Successes: u.Successes, Received: u.Received, Sent: u.Sent}
+		var refused uint64
 		if u.Bucket == "" {
-			row.Refused = u.Requests - min(u.Successes, u.Requests)
+			refused = u.Requests - min(u.Successes, u.Requests)
 		}
-		answer.Usage = append(answer.Usage, row)
+		if u.Bucket == iam.SomeBucket && q.By == iam.ByAccount {
+			u.Bucket = ""
+		}
+		row := groups[u.Row()]
+		if row == nil {
+			if times[u.Hour] == "" {
+				times[u.Hour] = u.Hour.Time().ISO()
+			}
+			row = &usageRow{Usage: v1.Usage{Time: times[u.Hour], Account: u.Account, Bucket: u.Bucket, Principal: u.Principal, Kind: string(u.Kind)}}
+			groups[u.Row()], all = row, append(all, row)
+		}
+		row.Requests, row.Successes, row.Refused = row.Requests+u.Requests, row.Successes+u.Successes, row.Refused+refused
+		row.Received, row.Sent = row.Received+u.Received, row.Sent+u.Sent
 	}
-	slices.SortFunc(answer.Usage, func(a, b v1.Usage) int {
-		return cmp.Or(cmp.Compare(a.Time, b.Time), cmp.Compare(a.Account, b.Account), cmp.Compare(a.Bucket, b.Bucket),
-			cmp.Compare(a.Principal, b.Principal), cmp.Compare(a.Kind, b.Kind))
-	})
-	return answer, nil
+	return all
+}
+
+// sortUsage sorts rows by time, account, bucket, principal and kind. Within a period, the sums of buckets with more bytes are first.
+func sortUsage(all []*usageRow, by iam.UsageBy) []*usageRow {
+	for _, r := range all {
+		var rank []byte
+		if by == iam.ByBucket {
+			rank = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(nil, ^(r.Received+r.Sent)), ^r.Requests)
+		}
+		r.key = strings.Join([]string{r.Time, string(rank), string(r.Account), r.Bucket, string(r.Principal), r.Kind}, "\x00")
+	}
+	slices.SortFunc(all, func(a, b *usageRow) int { return strings.Compare(a.key, b.key) })
+	return all
 }
 
 func parseUsageQuery(c *call.Call) (q iam.UsageOf, err error) {
@@ -61,6 +110,7 @@ func parseUsageQuery(c *call.Call) (q iam.UsageOf, err error) {
 	}
 	to = min(to, today)
 	q = clampToRetention(c, iam.UsageOf{From: from.Hour(), To: to.Hour() + 24, Per: cmp.Or(iam.UsagePer(c.Form["per"]), iam.PerTotal)})
+	q.Bucket, q.By = c.Form["bucket"], iam.UsageBy(c.Form["by"])
 	q.Account, err = usageAccount(c, c.Form["account"])
 	return q, err
 }

@@ -49,6 +49,9 @@ func Export(c *call.Call) (*portable.Document, error) {
 		}
 	}
 	for u := range c.View.Users(c.Caller.Account, "") {
+		if err := c.Abandoned(); err != nil {
+			return nil, err
+		}
 		if wanted(u.Origin) && out.checkUser(u) {
 			d.Users = append(d.Users, portableUser(c, u))
 		}

@@ -67,6 +67,9 @@ func importDocument(c *call.Call, may func(*call.Call, string) error) (*portable
 		i.items, i.commands, i.secrets, i.refused = nil, nil, nil, nil
 	}
 	i.document(&i.Document)
+	if err := c.Abandoned(); err != nil {
+		return nil, err
+	}
 	i.prune()
 	if err := c.AboutPlan(i.text(), i.changed(), i.DryRun); err != nil {
 		return nil, err
@@ -184,6 +187,9 @@ func (i *importing) document(d *portable.Document) {
 // plan works one item out on a trial, which what follows goes on from unless the item
 // is refused.
 func (i *importing) plan(kind, name string, work func(*plannedItem)) {
+	if i.Abandoned() != nil {
+		return
+	}
 	c := *i.Call
 	w := &plannedItem{Call: &c, i: i, trial: i.rehearsal, item: portable.Item{Kind: kind, Name: name, Action: portable.Same}}
 	// New users are most of a large import, and nothing compares them with what was before. So they need no copy of the view.

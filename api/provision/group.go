@@ -65,7 +65,14 @@ func listGroups(r *request) (response, error) {
 		return response{}, err
 	}
 	wanted := r.selection.Includes("members")
+	mayMatch := newPrefilter(filter, "displayName")
 	for g := range provisionedGroups(r.Call) {
+		if !mayMatch(g.ID, g.SCIM) {
+			continue
+		}
+		if err := r.Abandoned(); err != nil {
+			return response{}, err
+		}
 		if filter == nil || filter.Matches(groupResource(r, g, filter.HasAttribute("members"))) {
 			l.Add(func() scim.Resource { return r.selection.Apply(groupResource(r, g, wanted)) })
 		}

@@ -111,7 +111,14 @@ func listUsers(r *request) (response, error) {
 		}
 		return response{status: http.StatusOK, body: l.Message()}, nil
 	}
+	mayMatch := newPrefilter(filter, "userName")
 	for u := range provisionedUsers(r.Call) {
+		if !mayMatch(u.ID, u.SCIM) {
+			continue
+		}
+		if err := r.Abandoned(); err != nil {
+			return response{}, err
+		}
 		if filter == nil {
 			l.Add(func() scim.Resource { return r.selection.Apply(userResource(r, u)) })
 		} else if x := userResource(r, u); filter.Matches(x) {
@@ -119,6 +126,22 @@ func listUsers(r *request) (response, error) {
 		}
 	}
 	return response{status: http.StatusOK, body: l.Message()}, nil
+}
+
+// newPrefilter returns a test that rules out users or groups by the attributes that their records store as fields, so that a
+// search need not build their resources. nameAttribute is userName or displayName.
+func newPrefilter(filter scim.Filter, nameAttribute string) func(iam.UniqueID, *iam.SCIM) bool {
+	var id, externalID, name *string
+	for i := range filter {
+		for attribute, want := range map[string]**string{"id": &id, "externalId": &externalID, nameAttribute: &name} {
+			if text, is := filter[i : i+1].Only(attribute); is {
+				*want = &text
+			}
+		}
+	}
+	return func(own iam.UniqueID, s *iam.SCIM) bool {
+		return (id == nil || *id == string(own)) && (externalID == nil || *externalID == s.ExternalID) && (name == nil || strings.EqualFold(*name, s.Name))
+	}
 }
 
 // startList authorizes a search and parses its page and filter.

@@ -7,7 +7,7 @@ import (
 
 var (
 	ListBuckets = Call[None, Buckets]{list("GET /v1/buckets", "doorward:ListBuckets",
-		"list the buckets with account, policy, anonymous access (`public`), `limits`, and usage (`stored`): `storage_bytes`, `objects` and when they were `measured`; accepts `search`, `show=public` for public buckets, and `show=nearly-full` for buckets that have reached 80% of a quota", ShowBuckets)}
+		"list the buckets with account, policy, anonymous access (`public`), `limits`, and usage (`stored`): `storage_bytes`, `objects` and when they were `measured`; accepts `search`, `show=public` for public buckets, and `show=nearly-full` for buckets that have reached 80% of a quota. `show=largest` returns one page: the largest buckets of the caller's own account, and the `total` of all its buckets", ShowBuckets, CountOnly)}
 	GetBucket = Call[None, Bucket]{route("GET /v1/buckets/{name}", "doorward:GetBucket",
 		"show a bucket", BucketName)}
 	GiveAccess = Call[NewGrant, Granted]{route("POST /v1/grants", "iam:PutUserPolicy",
@@ -21,7 +21,7 @@ var (
 	EndSharedBuckets = Call[None, Done]{route("DELETE /v1/shared-buckets", "doorward:AssignBucket",
 		"after an upgrade, restrict unowned buckets to the operator; see [accounts](upgrades.md#buckets-without-an-owner)")}
 	ListUsage = Call[None, UsageList]{route("GET /v1/usage", "doorward:ListUsage",
-		"list requests and bytes by account, bucket, principal and kind of request, `from` one day `to` another, `per` `hour`, `day` or `total`; the operator may name one `account`; `refused` counts the unsuccessful requests of a row; see [usage](../accounts.md#usage-and-bills)", OfAccount, From, To, Per)}
+		"list requests and bytes by account, bucket, principal and kind of request, `from` one day `to` another, `per` `hour`, `day` or `total`; the operator may name one `account`; `bucket` selects one bucket; `by=bucket` adds up principals and kinds, and lists the most bytes first; `by=account` also adds up buckets; `search` matches the bucket; without `MaxItems`, the list has one page; `refused` counts the unsuccessful requests of a row; see [usage](../accounts.md#usage-and-bills)", OfAccount, From, To, Per, OfBucket, By, Search, Marker, MaxItems)}
 )
 
 // Bucket is the store's record of a bucket.
@@ -76,8 +76,17 @@ type Taken struct {
 
 // Buckets is a page of buckets.
 type Buckets struct {
-	Buckets []Bucket `json:"buckets"`
+	Buckets []Bucket      `json:"buckets"`
+	Total   *BucketTotals `json:"total,omitempty"` // with show=largest
 	Page
+}
+
+// BucketTotals sums the buckets of an account.
+type BucketTotals struct {
+	Buckets  int    `json:"buckets"`
+	Measured int    `json:"measured"` // the number of buckets whose size is known
+	Storage  uint64 `json:"storage_bytes"`
+	Objects  uint64 `json:"objects"`
 }
 
 func (p Buckets) Items() []Bucket { return p.Buckets }
@@ -93,7 +102,7 @@ type Usage struct {
 	Account   iam.AccountID `json:"account"` // the billed account
 	Bucket    string        `json:"bucket,omitempty"`
 	Principal iam.ARN       `json:"principal,omitempty"` // empty for anonymous requests
-	Kind      string        `json:"kind"`                // read, write, list, delete or other
+	Kind      string        `json:"kind"`                // read, write, list, delete or other; empty if the kinds are added up
 	Requests  uint64        `json:"requests"`
 	Successes uint64        `json:"successes"`
 	Refused   uint64        `json:"refused,omitempty"` // unsuccessful requests, in rows without a bucket
@@ -105,4 +114,5 @@ type Usage struct {
 type UsageList struct {
 	Usage       []Usage  `json:"usage"`
 	SilentNodes []string `json:"silent_nodes,omitempty"` // nodes whose data is missing
+	Page
 }

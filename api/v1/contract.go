@@ -44,6 +44,8 @@ type Stream func(w io.Writer) error
 // has an Items method, the client can read all pages in one call.
 type Page struct {
 	Marker string `json:"marker,omitempty"`
+	// Count is the number of matching records of this page, if the request has count=true. The page then has no records.
+	Count *int `json:"count,omitempty"`
 }
 
 // Next returns the marker of the next page.

@@ -17,13 +17,13 @@ var (
 	DeleteRole = Call[None, Done]{route("DELETE /v1/roles/{name}", "iam:DeleteRole",
 		"delete a role with its sessions; `?cascade=true` also deletes its policies, which needs `iam:DetachRolePolicy` and `iam:DeleteRolePolicy` too", RoleName, Cascade)}
 	ListRolePermissions = Call[None, Permissions]{route("GET /v1/roles/{name}/permissions", "iam:ListAttachedRolePolicies",
-		"list a role's access to buckets, as for a user", RoleName)}
+		"list a role's access to buckets, as for a user", RoleName, Marker, MaxItems)}
 	ListRoleBuckets = Call[None, OwnBuckets]{route("GET /v1/roles/{name}/buckets", "iam:SimulatePrincipalPolicy",
 		"list a role's access to buckets, as for a user", RoleName)}
 	ListGroupBuckets = Call[None, OwnBuckets]{route("GET /v1/groups/{name}/buckets", "iam:SimulatePrincipalPolicy",
-		"list the access to buckets that a group grants its members, as for a user", GroupName)}
+		"list the access to buckets that a group grants its members, as for a user", GroupName, Marker, MaxItems)}
 	ListPolicies = Call[None, Policies]{list("GET /v1/policies", "iam:ListPolicies",
-		"list managed policies with attachment count, size, versions and warnings; `idle` is true if none of a policy's statements can apply; `show=custom` lists only policies that are not built in, `warnings` those with warnings, and `idle` those that never apply to any principal; accepts `search`", ShowPolicies)}
+		"list managed policies with attachment count, size, versions and warnings; `idle` is true if none of a policy's statements can apply; `show=custom` lists only policies that are not built in, `warnings` those with warnings, and `idle` those that never apply to any principal; accepts `search`", ShowPolicies, CountOnly)}
 	DeletePolicy = Call[None, Done]{route("DELETE /v1/policies/{name}", "iam:DeletePolicy",
 		"delete a managed policy; `?cascade=true` also deletes its versions and first detaches it from all users, groups and roles, which needs `iam:DetachUserPolicy`, `iam:DetachGroupPolicy` or `iam:DetachRolePolicy` on each", PolicyName, Cascade)}
 	DetachFromAll = Call[PolicyToDetach, Detached]{route("POST /v1/policies/detach", "iam:ListEntitiesForPolicy",

@@ -92,6 +92,7 @@ var (
 	Marker    = Text{Name: "Marker", Min: 1, Audited: true}
 	MaxItems  = Number{Name: "MaxItems", Min: 1, Max: 1000, Audited: true}
 	Search    = Text{Name: "search", Audited: true}
+	CountOnly = Flag{Name: "count", Audited: true}   // see [Page]
 	Cascade   = Flag{Name: "cascade", Audited: true} // also delete the contents
 	Limit     = Number{Name: "limit", Min: 1, Max: 1000, Audited: true}
 	Resource  = Text{Name: "resource", Required: true, Audited: true}
@@ -110,11 +111,13 @@ var (
 	ShowUsers    = Text{Name: "show", OneOf: []string{"no-permissions", "inactive"}, Audited: true}
 	KindOfUser   = Text{Name: "kind", OneOf: []string{"person", "application"}, Audited: true}
 	WithReach    = Flag{Name: "reach", Audited: true}
+	MaxBuckets   = Number{Name: "max_buckets", Min: 1, Max: 1000, Audited: true}
+	ShowHolders  = Text{Name: "show", OneOf: []string{"direct"}, Audited: true}
 	ShowPolicies = Text{Name: "show", OneOf: []string{"custom", "warnings", "idle"}, Audited: true}
 	ShowKeys     = Text{Name: "show", OneOf: []string{"old", "unused", "expiring", "inactive"}, Audited: true}
 	KindOfKey    = Text{Name: "kind", OneOf: []string{"user", "service account", "link", "root"}, Audited: true}
 	KindOfHolder = Text{Name: "kind", OneOf: []string{"everyone", "root", "user", "group", "role", "service account", "link"}, Audited: true}
-	ShowBuckets  = Text{Name: "show", OneOf: []string{"public", "nearly-full"}, Audited: true}
+	ShowBuckets  = Text{Name: "show", OneOf: []string{"public", "nearly-full", "largest"}, Audited: true}
 	ShowAccounts = Text{Name: "show", OneOf: []string{"nearly-full"}, Audited: true}
 	EndsWithin   = Number{Name: "days", Min: 1, Max: 3650, Audited: true}
 	UnusedFor    = Number{Name: "days", Min: 1, Max: 365, Audited: true}
@@ -128,6 +131,7 @@ var (
 
 	From = Text{Name: "from", Audited: true} // day, such as 2026-12-31
 	To   = Text{Name: "to", Audited: true}
+	By   = Text{Name: "by", OneOf: []string{"bucket", "account"}, Audited: true}
 	Per  = Text{Name: "per", OneOf: []string{"hour", "day", "total"}, Audited: true}
 
 	After       = Number{Name: "after", Max: math.MaxInt, Audited: true}

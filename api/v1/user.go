@@ -9,7 +9,7 @@ import (
 
 var (
 	ListUsers = Call[None, Users]{list("GET /v1/users", "iam:ListUsers",
-		"list users; `kind` is `application` for those with a path under `/applications/`, and `person` for the others; with `iam:GetUser` on `*` also their `status`, `groups`, `role` (for SSO users), number of `policies`, `oldest_key` and `last_used`, and with `reach=true` and `iam:SimulatePrincipalPolicy` the `buckets` that they can access; `show=` `no-permissions` or `inactive` and `kind=` filter the list; accepts `search`", ShowUsers, KindOfUser, WithReach)}
+		"list users; `kind` is `application` for those with a path under `/applications/`, and `person` for the others; with `iam:GetUser` on `*` also their `status`, `groups`, `role` (for SSO users), number of `policies`, `oldest_key` and `last_used`, and with `reach=true` and `iam:SimulatePrincipalPolicy` the `buckets` that they can access, at most `max_buckets` each; `show=` `no-permissions` or `inactive` and `kind=` filter the list; accepts `search`", ShowUsers, KindOfUser, WithReach, MaxBuckets, CountOnly)}
 	CreateUser = Call[NewUserWith, WholeUser]{route("POST /v1/users", "iam:CreateUser",
 		"create a user: `name`, and optionally `path`, `secret_key` (needs `iam:CreateAccessKey` too), `posix`, `tags` (needs `iam:TagUser` too), `permissions_boundary`, and in the same step `groups` (`iam:AddUserToGroup`), `policies` by ARN (`iam:AttachUserPolicy`) and `grants` (`iam:PutUserPolicy`), a list of `POST /v1/grants` bodies. `access_key_id` in the response is the access key id for `secret_key`")}
 	GetUser = Call[None, WholeUser]{route("GET /v1/users/{name}", "iam:GetUser",
@@ -21,7 +21,7 @@ var (
 	ListUserPermissions = Call[None, Permissions]{route("GET /v1/users/{name}/permissions", "iam:ListAttachedUserPolicies",
 		"list every policy that applies to the user, with its source: `direct`, `inline`, `group`, `role`, `boundary` or `service-control`, which includes its `document`. Users can list their own without the permission", UserName)}
 	ListUserBuckets = Call[None, OwnBuckets]{route("GET /v1/users/{name}/buckets", "iam:SimulatePrincipalPolicy",
-		"list the user's access to the buckets that the user's policies name: `read`, `write`, `delete`, `list` and `administer` for each bucket, with `sources` in the format of `GET /v1/access`", UserName)}
+		"list the user's access to the buckets that the user's policies name or whose policy concerns the user: `read`, `write`, `delete`, `list` and `administer` for each bucket, with `sources` in the format of `GET /v1/access`. Without `MaxItems`, the list has one page", UserName, Marker, MaxItems)}
 	LimitUser = Call[portable.Limits, Done]{route("PUT /v1/users/{name}/limits", "doorward:SetLimits",
 		"replace a user's S3 rate limits, as for a bucket", UserName)}
 	SetSecretKey = Call[SecretKey, SecretKeyID]{route("PUT /v1/users/{name}/secret-key", "iam:CreateAccessKey",
@@ -35,7 +35,7 @@ var (
 	UpdateAccessKey = Call[AccessKeyChange, AccessKey]{route("PATCH /v1/users/{name}/access-keys/{key}", "iam:UpdateAccessKey",
 		"change `status` and `expires` (null: never)", UserName, AccessKeyID)}
 	ListAccessKeys = Call[None, AllAccessKeys]{list("GET /v1/access-keys", "doorward:ListAccessKeys",
-		"list the access keys of all users, service accounts, links and the root user, with owner, age, expiration and last use; `kind=` lists only the keys of a `user`, `service account`, `link` or `root`; `show=old` lists active keys older than 90 days, `unused` active keys not used for 90 days, and `expiring` active keys that expire within 14 days and whose owner has no newer key; these three exclude links; `inactive` lists the keys that are not active; accepts `search`, which also matches the owner", ShowKeys, KindOfKey)}
+		"list the access keys of all users, service accounts, links and the root user, with owner, age, expiration and last use; `kind=` lists only the keys of a `user`, `service account`, `link` or `root`; `show=old` lists active keys older than 90 days, `unused` active keys not used for 90 days, and `expiring` active keys that expire within 14 days and whose owner has no newer key; these three exclude links; `inactive` lists the keys that are not active; accepts `search`, which also matches the owner", ShowKeys, KindOfKey, CountOnly)}
 	Find = Call[None, Found]{route("GET /v1/search", "",
 		"with `search=TEXT`, find `users`, `groups`, `roles`, `policies`, `buckets`, `accounts` and `access_keys` in one call: the first 8 of each list that the caller may read, or `MaxItems`. `markers` continue the incomplete lists", MaxItems, SearchAll)}
 )

@@ -75,6 +75,7 @@ func (q *Question) OfEveryone() [Kinds]Answer {
 }
 
 func (q *Question) answerFor(who authz.Principal, policies authz.Policies) [Kinds]Answer {
+	q.reader.Open = q.isOpen
 	q.context.SetOwner(cmp.Or(q.owner, who.Account))
 	q.context.Set(policy.S3Prefix, q.key)
 	policies.Resource = q.policy

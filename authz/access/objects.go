@@ -10,6 +10,7 @@ import (
 // bucket distinguish for an action. It returns false if there may be more classes.
 func (q *Question) Objects(who *authz.Identity, action string) (resources []string, complete bool) {
 	q.differs, q.action, q.asked = nil, action, nil
+	q.reader.Open = q.isOpen
 	q.context.Reset()
 	who.Describe(&q.context)
 	policies := who.Policies

@@ -52,7 +52,7 @@ func New(resource string, record *iam.Bucket) (*Question, error) {
 	return With(authz.NewReader(), resource, record)
 }
 
-// With is like New, but reuses a reader and its cached policies. Earlier questions of that reader must no longer be used.
+// With is like New, but reuses a reader and its cached policies. The questions of a reader must not be used concurrently.
 func With(reader *authz.Reader, resource string, record *iam.Bucket) (*Question, error) {
 	path, inS3 := strings.CutPrefix(resource, bucketARN)
 	if !inS3 || path == "*" {
@@ -60,7 +60,6 @@ func With(reader *authz.Reader, resource string, record *iam.Bucket) (*Question,
 	}
 	q := &Question{reader: reader, sampled: map[string]samples{}, open: map[openKey]bool{}, shared: map[callerGroup]*shared{}}
 	q.bucket, q.key, _ = strings.Cut(path, "/")
-	q.reader.Open = q.isOpen
 	if record != nil {
 		q.owner = record.Account
 		if record.Policy != "" {

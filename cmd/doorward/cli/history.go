@@ -147,7 +147,8 @@ disabled unless you pass --enable-secrets.`,
 		Example: `  doorward undo 4711
   doorward undo 4711 4713 --check
   doorward undo 4712 --enable-secrets`,
-		Args: atLeastOne("CHANGE"),
+		Args:   atLeastOne("CHANGE"),
+		PreRun: a.allowLongCall,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			return a.undo(ctx, c, v1.ChangesToUndo{Changes: args, EnableSecrets: enableSecrets}, check, yes)
 		}),
@@ -161,6 +162,11 @@ disabled unless you pass --enable-secrets.`,
 func (a *app) undo(ctx context.Context, c *client.Client, changes v1.ChangesToUndo, check, yes bool) error {
 	return a.revertRecords(ctx, func(dryRun bool) (v1.Undone, client.Meta, error) {
 		changes.DryRun = dryRun
+		verb := "undoing"
+		if dryRun {
+			verb = "planning the undo"
+		}
+		defer a.showElapsed(verb)()
 		return client.Do(ctx, c, v1.Undo, changes)
 	}, check, yes, undoWords)
 }

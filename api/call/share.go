@@ -1,0 +1,74 @@
+package call
+
+import (
+	"cmp"
+	"context"
+	"runtime"
+	"time"
+
+	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/iam"
+)
+
+// Abandoned returns an error if the client has disconnected. Loops over many records check it.
+func (c *Request) Abandoned() error {
+	if c.HTTP == nil || c.HTTP.Context().Err() == nil {
+		return nil
+	}
+	return iam.Errorf(form.InvalidRequest, "The client disconnected: %w.", c.HTTP.Context().Err())
+}
+
+// RenewTimeout restarts the node's timeout for the store, so that the timeout applies to each step of a long call. The call must
+// invoke stop when the step is done.
+func (c *Request) RenewTimeout() (stop func()) { return c.renewTimeout(c.HTTP.Context()) }
+
+func (c *Request) renewTimeout(parent context.Context) (stop func()) {
+	outer := c.Context
+	ctx, cancel := context.WithTimeout(parent, c.Node.Timeout)
+	c.Context = ctx
+	return func() { cancel(); c.Context = outer }
+}
+
+// LongCall is the maximum duration of a call whose work grows with an account, such as an export or the undo of an import.
+const LongCall = 10 * time.Minute
+
+// shares bounds the expensive reads that run concurrently for each account. A principal has few places in its account's queue, so
+// it cannot lock out the account's other principals. The zero value is ready to use.
+type shares struct {
+	principals limitedQueues[iam.ARN]
+	accounts   limitedQueues[iam.AccountID]
+}
+
+const (
+	// minShare lets a read proceed while another one waits for a node that is down.
+	minShare = 2
+	// maxPrincipalReads and maxAccountReads are the maximum numbers of running and waiting reads.
+	maxPrincipalReads, maxAccountReads = 64, 1024
+)
+
+// enter waits for a turn. On success, the caller must call leave.
+func (s *shares) enter(ctx context.Context, account iam.AccountID, principal iam.ARN) (leave func(), err error) {
+	running := max(minShare, runtime.GOMAXPROCS(0)/4)
+	leavePrincipal, err := s.principals.enter(ctx, principal, running, maxPrincipalReads)
+	if err != nil {
+		return nil, err
+	}
+	leaveAccount, err := s.accounts.enter(ctx, account, running, maxAccountReads)
+	if err != nil {
+		leavePrincipal()
+		return nil, err
+	}
+	return func() { leaveAccount(); leavePrincipal() }, nil
+}
+
+// WithinShare runs an expensive call within the share of the node that the caller's account has.
+func (c *Call) WithinShare(do func(*Call) (any, error)) (any, error) {
+	who := c.Caller.Principal
+	leave, err := c.Node.shares.enter(c.HTTP.Context(), who.Account, cmp.Or(who.RoleARN, who.ARN))
+	if err != nil {
+		return nil, cmp.Or(c.Abandoned(), err)
+	}
+	defer leave()
+	defer c.RenewTimeout()() // the wait for a turn does not count
+	return do(c)
+}
