@@ -51,6 +51,10 @@ type Identity struct {
 	issued   iam.Time // when the session began, or the key was made that counts as one; zero: neither
 	provider string   // aws:FederatedProvider; empty: none
 	source   string   // aws:SourceIdentity; empty: none
+
+	posix   *iam.POSIX // from the LDAP directory or the token; nil: none
+	mfa     bool       // aws:MultiFactorAuthPresent
+	grantee string     // the user whose approved access requests an SSO or LDAP session has; empty: none
 }
 
 // Record names a record of a view as state.KeyOf does.
@@ -150,6 +154,8 @@ func (i *Identity) Tags() []Tag { return i.tags }
 // S3 server's anonymous ids.
 func (i *Identity) POSIX() *iam.POSIX {
 	switch {
+	case i.posix != nil:
+		return i.posix
 	case i.Role != nil:
 		return i.Role.POSIX
 	case i.User != nil:
@@ -159,8 +165,15 @@ func (i *Identity) POSIX() *iam.POSIX {
 }
 
 // Holders are those whose policies allow what the identity does: its user or role, or [iam.PeopleWith] each policy of
-// somebody of an LDAP directory. The root user has no policies.
+// somebody of an LDAP directory. An SSO or LDAP user with approved access requests is a holder too. The root user has no policies.
 func (i *Identity) Holders() []iam.Ref {
+	if i.grantee == "" {
+		return i.mainHolders()
+	}
+	return append(i.mainHolders(), iam.Ref{Account: i.Principal.Account, Kind: iam.KindUser, Name: i.grantee})
+}
+
+func (i *Identity) mainHolders() []iam.Ref {
 	switch {
 	case i.Role != nil:
 		return []iam.Ref{i.Role.Ref()}
@@ -207,7 +220,7 @@ func (i *Identity) Describe(ctx *Context) {
 		return
 	}
 	ctx.Set(policy.TokenIssueTime, i.issued.ISO())
-	ctx.Set(policy.MultiFactorAuthPresent, "false")
+	ctx.Set(policy.MultiFactorAuthPresent, strconv.FormatBool(i.mfa))
 }
 
 // principalARN is aws:PrincipalArn: of a role session it is the role's ARN with
@@ -347,10 +360,14 @@ func (r *resolver) user(account iam.AccountID, name string) iam.UniqueID {
 		r.tags = tagsOf(u.Tags)
 		r.cutProof()
 		r.person(role, id, session)
+		if hasApprovedAccess(u) {
+			r.Policies.Identity, r.grantee = append(r.Policies.Identity, approvedPolicies(u)...), u.Name
+		}
 		return u.ID
 	}
 	r.Principal = Principal{Type: User, Account: account, ARN: u.ARN()}
 	r.userID, r.tags = string(u.ID), tagsOf(u.Tags)
+	r.cutProof()
 	r.Policies.Identity = r.policies(u.Attached, u.AttachedUntil, u.Inline)
 	for _, g := range u.Groups {
 		r.Policies.Identity = append(r.Policies.Identity, r.group(account, g)...)
@@ -461,9 +478,12 @@ func (r *resolver) temporary(s *iam.Session) {
 		}
 	case iam.SessionFederated:
 		r.federated(s)
+		r.cutProof()
 	default:
 		r.refuse(KindUnknown)
 	}
+	r.mfa = s.Tag(iam.MFATag) == "true"
+	r.addApprovedAccess(s)
 	if r.Principal.Type == Root && r.Policies.Session != nil {
 		// No policy cuts the root user, but a session of its own asking is cut: it
 		// goes on as a user of that ARN who is allowed everything.
@@ -480,7 +500,9 @@ func (r *resolver) cutProof() {
 			r.provider = t.Value
 		case iam.SourceIdentityTag:
 			r.source = t.Value
-		case iam.LimitsTag:
+		case iam.POSIXTag:
+			r.posix = iam.POSIXOfTag(t.Value)
+		case iam.LimitsTag, iam.MFATag, iam.UserTag, iam.EntryTag:
 		default:
 			return false
 		}
@@ -570,6 +592,10 @@ func (i *Identity) At(now iam.Time) *Identity {
 	if i.Policies.Parent != nil {
 		parent := i.Policies.Parent.At(now)
 		at.Policies.Parent = &parent
+	}
+	if i.grantee != "" && i.OfDirectory() && i.Policies.Session != nil {
+		session := i.Policies.Session.At(now)
+		at.Policies.Session = &session
 	}
 	return &at
 }

@@ -38,7 +38,7 @@ func (s *step) newAccessRequest(r *iam.AccessRequest) *iam.Error {
 	switch {
 	case err != nil:
 		return err
-	case u.ID != r.UserID || r.Status != iam.RequestPending:
+	case u.RequesterID() != r.UserID || r.Status != iam.RequestPending:
 		return iam.Errorf(iam.ValidationError, "A request begins as pending, and belongs to the user who asks.")
 	}
 	if _, wrong := policy.NewGrant(r.Bucket, r.Prefix, r.Access); wrong != nil {
@@ -88,7 +88,7 @@ func (s *step) requestsOf(account iam.AccountID, user iam.UniqueID) func(yield f
 
 // renameRequests updates the user name in the requests of a user.
 func (s *step) renameRequests(u *iam.User, name string) {
-	for r := range s.requestsOf(u.Account, u.ID) {
+	for r := range s.requestsOf(u.Account, u.RequesterID()) {
 		renamed := *r
 		renamed.User = name
 		s.put(iam.Change{AccessRequest: &renamed})
@@ -96,7 +96,7 @@ func (s *step) renameRequests(u *iam.User, name string) {
 }
 
 func (s *step) dropRequests(u *iam.User) {
-	for r := range s.requestsOf(u.Account, u.ID) {
+	for r := range s.requestsOf(u.Account, u.RequesterID()) {
 		s.delete(iam.TableAccessRequests, r.Account, r.Key())
 	}
 }

@@ -28,7 +28,7 @@ func (s *step) createAccount(c iam.CreateAccount) *iam.Error {
 	if was, _ := s.view.Controls(a.ID); was.Deleted {
 		return iam.Errorf(iam.EntityAlreadyExists, "%s was the number of an account that has been deleted. Policies may still name it, so no other account gets it: choose another number, or none.", a.ID)
 	}
-	if err := first(checkNumber(a.ID), s.checkAccountRecord(a), s.checkAccessKey(k), s.keyIDFree(k.ID, a.ID)); err != nil {
+	if err := first(checkNumber(a.ID), s.checkAccountRecord(a), s.checkAccountRange(nil, a), s.checkAccessKey(k), s.keyIDFree(k.ID, a.ID)); err != nil {
 		return err
 	}
 	s.put(iam.Change{Account: a}, iam.Change{Controls: a.Controls()}, iam.Change{AccessKey: k})
@@ -42,7 +42,7 @@ func (s *step) updateAccount(c iam.UpdateAccount) *iam.Error {
 	}
 	a := clone(&c.Account)
 	a.Status, a.Created, a.Alias = orActive(a.Status), old.Created, old.Alias
-	if err := s.checkAccountRecord(a); err != nil {
+	if err := first(s.checkAccountRecord(a), s.checkAccountRange(old, a)); err != nil {
 		return err
 	}
 	s.put(iam.Change{Account: a}, iam.Change{Controls: a.Controls()})

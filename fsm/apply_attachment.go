@@ -138,7 +138,7 @@ func (s *step) putInlinePolicy(c iam.PutInlinePolicy) *iam.Error {
 	}
 	others := without(*h.inline, func(p iam.InlinePolicy) bool { return p.Name == c.Policy.Name })
 	*h.inline = sortedInline(append(others, c.Policy))
-	if err := first(ownPolicies(h.change.User), s.checkInline(c.On.Account, *h.inline)); err != nil {
+	if err := first(s.checkInlineHolder(h.change.User, c.Policy), s.checkInline(c.On.Account, *h.inline)); err != nil {
 		return err
 	}
 	s.put(h.change)

@@ -14,6 +14,9 @@ const (
 	maxProviderURL = 255
 )
 
+// maxMFAMethods bounds the values of the claim amr that count as multi-factor authentication.
+const maxMFAMethods = 20
+
 func (s *step) createProvider(c iam.CreateProvider) *iam.Error {
 	p := clone(&c.Provider)
 	p.Created = s.now
@@ -55,7 +58,15 @@ func (s *step) checkProvider(p *iam.Provider) *iam.Error {
 			return err
 		}
 	}
-	return first(s.checkTagsBy(exactly, p.Tags), checkSignIn(p))
+	if len(p.MFA) > maxMFAMethods {
+		return tooMany("MFAMethodsPerOpenIdConnectProvider", maxMFAMethods)
+	}
+	for _, method := range p.MFA {
+		if err := checkLength("The MFA method", method, 1, maxProviderURL); err != nil {
+			return err
+		}
+	}
+	return first(s.checkTagsBy(exactly, p.Tags), checkSignIn(p), checkPOSIXSource(p.POSIX))
 }
 
 // maxAddresses bounds the addresses of the console at one provider.
@@ -109,13 +120,19 @@ func (s *step) updateProvider(c iam.UpdateProvider) *iam.Error {
 	if c.SetSignIn {
 		p.SignIn = c.SignIn
 	}
+	if c.SetPOSIX {
+		p.POSIX = c.POSIX
+	}
+	if c.SetMFA {
+		p.MFA = c.MFA
+	}
 	if c.Allow {
 		p.Pending = false
 	}
 	if err := s.checkProvider(p); err != nil {
 		return err
 	}
-	if slices.Equal(p.ClientIDs, old.ClientIDs) && slices.Equal(p.Thumbprints, old.Thumbprints) && !c.SetSignIn && p.Pending == old.Pending {
+	if slices.Equal(p.ClientIDs, old.ClientIDs) && slices.Equal(p.Thumbprints, old.Thumbprints) && !c.SetSignIn && !c.SetPOSIX && !c.SetMFA && p.Pending == old.Pending {
 		return nil
 	}
 	s.put(iam.Change{Provider: p})

@@ -76,6 +76,11 @@ func (s *step) checkRestored(c *iam.Change, after *step) *iam.Error {
 				return err
 			}
 		}
+		if old, exists := s.view.User(u.Account, u.Name); !exists || old.Tag(iam.POSIXTag) != u.Tag(iam.POSIXTag) {
+			if err := after.checkPOSIX(u, iam.POSIXOfTag(u.Tag(iam.POSIXTag))); err != nil {
+				return err
+			}
+		}
 		return after.checkUser(u)
 	case c.Group != nil:
 		g := clone(c.Group)
@@ -110,7 +115,8 @@ func (s *step) checkRestored(c *iam.Change, after *step) *iam.Error {
 		}
 		return first(after.checkEntity(p.Account, p.Name, maxName, p.Path, p.ID), after.checkTags(p.Tags))
 	case c.Account != nil:
-		return after.checkAccountRecord(c.Account)
+		old, _ := s.view.Account(c.Account.ID)
+		return first(after.checkAccountRecord(c.Account), after.checkAccountRange(old, c.Account))
 	case c.Approvers != nil:
 		return after.checkAccount(c.Approvers.Account)
 	case c.Delete != nil:

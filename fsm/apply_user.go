@@ -36,9 +36,11 @@ func (s *step) keepPerson(c iam.KeepPerson) *iam.Error {
 		}
 		u = clone(old)
 		u.ID, u.Role, u.Boundary, u.SignedIn = c.User.ID, c.User.Role, c.User.Boundary, c.User.SignedIn
-	case exists && u.DN != "" && old.DN == u.DN:
+		u.Tags = syncSignInTags(u.Tags, &c.User)
+	case exists && old.IsOfEntry(u.DN, u.Tag(iam.EntryTag)):
 		u = clone(old)
 		u.Attached, u.AttachedUntil = c.User.Attached, nil
+		u.Tags = syncSignInTags(u.Tags, &c.User)
 	case exists && u.DN != "" && old.DN != "":
 		s.dropUser(old)
 	case exists || u.DN == "" && u.Person == (iam.Person{}):
@@ -76,6 +78,7 @@ func (s *step) checkUser(u *iam.User) *iam.Error {
 		s.checkInline(u.Account, u.Inline),
 		s.checkAttached(u.Attached, u.AttachedUntil),
 		s.checkLimit(u),
+		s.checkPOSIX(u, u.POSIX),
 		s.checkGroupCount(len(u.MemberOf())),
 	)
 }
@@ -101,6 +104,17 @@ func ownPolicies(u *iam.User) *iam.Error {
 	}
 	role, _, _ := u.SignInRole()
 	return iam.Errorf(iam.UnmodifiableEntity, "User %s signs in with an identity provider and has the permissions of role %s, and no others. Change that role, or the role that lets this person in.", u.Name, role.Name)
+}
+
+// federatedRequestLevel is the level from which SSO users can have the policies of access requests.
+const federatedRequestLevel = 12
+
+// checkInlineHolder is ownPolicies for an inline policy.
+func (s *step) checkInlineHolder(u *iam.User, p iam.InlinePolicy) *iam.Error {
+	if _, owned := p.RequestID(); owned && s.view.Level() >= federatedRequestLevel {
+		return nil
+	}
+	return ownPolicies(u)
 }
 
 // spell sorts the groups of a user, and spells them as the groups themselves are.
@@ -158,7 +172,7 @@ func (s *step) updateUser(c iam.UpdateUser) *iam.Error {
 	if c.SetPOSIX {
 		u.POSIX = c.POSIX
 	}
-	if err := first(s.checkEntity(u.Account, u.Name, maxUserName, u.Path, u.ID), checkStatus(u.Status)); err != nil {
+	if err := first(s.checkEntity(u.Account, u.Name, maxUserName, u.Path, u.ID), checkStatus(u.Status), s.checkPOSIX(u, u.POSIX)); err != nil {
 		return err
 	}
 	if u.Name != old.Name && old.DN != "" {

@@ -4,7 +4,7 @@ package iam
 // that an approver grants exactly what was shown.
 type AccessRequest struct {
 	Account AccountID
-	UserID  UniqueID // of the requester; a later user with the same name gets no access
+	UserID  UniqueID // see [User.RequesterID]; a later user with the same name gets no access
 	ID      string   // unique in the account
 	User    string   // the name of the requester
 	Bucket  string

@@ -13,6 +13,7 @@ type Account struct {
 	// ServiceControl has the account's service control policies. They permit what any one of them allows. An empty list
 	// restricts nothing.
 	ServiceControl []string
+	POSIX          *POSIXRange // the POSIX ids that its users can have; nil: any
 }
 
 // Quotas limit an account. A zero field means the value in the [Settings], or no limit if there is no such setting.

@@ -66,7 +66,8 @@ type DeleteUser struct {
 // KeepPerson makes or updates the user that stands for an entry of the LDAP directory or for
 // somebody of an identity provider: it has the policies, or the role and the last sign-in, of the
 // command, and is inactive while it has left. A user of that name for another entry goes first, with
-// all its keys. One that stands for nobody, or for another person, is somebody else.
+// all its keys. One that stands for nobody, or for another person, is somebody else. The user also gets
+// the command's [POSIXTag], and its [EntryTag] if it has one.
 type KeepPerson struct{ User User }
 
 // CreateGroup adds a group.
@@ -279,6 +280,11 @@ type UpdateProvider struct {
 	SetSignIn      bool    `since:"8"` // SignIn counts, nil ends it
 	SignIn         *SignIn `since:"8"`
 	Allow          bool    `since:"10"` // the store may connect to it
+
+	SetPOSIX bool         `since:"12"`
+	POSIX    *POSIXSource `since:"12"` // applies if SetPOSIX is true; nil disables POSIX ids
+	SetMFA   bool         `since:"12"`
+	MFA      []string     `since:"12"` // applies if SetMFA is true
 }
 
 // DeleteProvider removes an identity provider. Trust policies that name it stay,

@@ -84,7 +84,13 @@ const (
 )
 
 // Proves reports whether t is one of the tags that only the store sets.
-func (t Tag) Proves() bool { return t.Key == ProviderTag || t.Key == SourceIdentityTag }
+func (t Tag) Proves() bool {
+	switch t.Key {
+	case ProviderTag, SourceIdentityTag, POSIXTag, MFATag, UserTag, EntryTag:
+		return true
+	}
+	return false
+}
 
 // POSIX is the owner of the files behind a user's objects.
 type POSIX struct{ UID, GID uint32 }
@@ -121,7 +127,8 @@ type User struct {
 	SCIM *SCIM // what an identity provider has pushed of the user; nil: it was not pushed. Sidecars are not told
 
 	// Role is the role as which somebody of an identity provider signs in; empty for all other users. The keys of such a
-	// user may do what the role may. It has no policies, groups or permissions boundary of its own.
+	// user may do what the role may. It has no groups or permissions boundary of its own, and no policies except those of
+	// its approved access requests.
 	Role ARN
 }
 
@@ -432,6 +439,9 @@ type Provider struct {
 	Tags        []Tag    // keys are unique byte by byte
 	SignIn      *SignIn  // to the web console; nil: not allowed. Sidecars are not told
 	Pending     bool     // the store does not connect to it until its operator allows that. Sidecars are not told
+
+	POSIX *POSIXSource // the claims with the POSIX ids of its users; nil: they get none. Not replicated to sidecars
+	MFA   []string     // the values of the claim amr that count as multi-factor authentication. Not replicated to sidecars
 }
 
 // SignIn is how people sign in to the web console with an identity provider.

@@ -22,8 +22,23 @@ func (c *Call) Lint(kind policy.Kind, document string) {
 		return
 	}
 	for _, w := range policy.Lint(parsed, s3.Carries) {
-		c.Warnings = append(c.Warnings, w.String())
+		if c.IsRelevant(w) {
+			c.Warnings = append(c.Warnings, w.String())
+		}
 	}
+}
+
+// IsRelevant reports whether a lint warning applies in the caller's account. Conditions on MFA work once a provider is trusted for it.
+func (c *Request) IsRelevant(w policy.Warning) bool {
+	if w.Check != "mfa" {
+		return true
+	}
+	for p := range c.View.Providers(c.Caller.Account, "") {
+		if len(p.MFA) > 0 {
+			return false
+		}
+	}
+	return true
 }
 
 // warn sends the warnings in a header, because IAM API responses have no field for them. The value is a JSON array of strings, in

@@ -46,6 +46,8 @@ const (
 	Thumbprints // of an identity provider
 	SignIn      // the console's sign-in with an identity provider
 	Connects    // whether the store connects to an identity provider
+	POSIXClaims // the claims and the range from which the users of an identity provider get POSIX ids
+	MFA         // whether an identity provider is trusted for multi-factor authentication
 	Alias       // of an account
 	Undeclared  // a field that is fixed or has no class, as TYPE.FIELD; no rule allows it
 )

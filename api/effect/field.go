@@ -80,6 +80,7 @@ var fields = map[reflect.Type]map[string]field{
 	reflect.TypeFor[iam.Provider](): {
 		"Account": isFixed, "URL": isFixed, "Created": isFixed,
 		"ClientIDs": isCompared, "Thumbprints": isCompared, "Tags": isCompared, "SignIn": isCompared, "Pending": isCompared,
+		"POSIX": isCompared, "MFA": isCompared,
 	},
 	reflect.TypeFor[iam.InstanceProfile](): {
 		"Account": isFixed, "Name": isFixed, "Path": isFixed, "ID": isFixed, "Created": isFixed, "Tags": isCompared, "Role": refersTo(iam.TableRoles),
@@ -87,6 +88,7 @@ var fields = map[reflect.Type]map[string]field{
 	reflect.TypeFor[iam.Account](): {
 		"ID": isFixed, "Created": isFixed,
 		"Name": isCompared, "Email": isCompared, "Status": isCompared, "Alias": isCompared, "Quotas": isCompared, "ServiceControl": isCompared,
+		"POSIX": isCompared,
 	},
 	reflect.TypeFor[iam.Controls](): {"Account": isFixed, "Disabled": isCompared, "Deleted": isCompared, "ServiceControl": isCompared},
 	reflect.TypeFor[iam.AccessRequest](): {

@@ -35,6 +35,8 @@ func (d *differ) provider(was, is *iam.Provider) {
 	if !same(old.SignIn, new.SignIn) {
 		d.add(SignIn, "", expiryIf(old.SignIn != nil), expiryIf(new.SignIn != nil), "", "changed")
 	}
+	d.addOpaque(POSIXClaims, "", !same(old.POSIX, new.POSIX))
+	d.addOpaque(MFA, "", !slices.Equal(old.MFA, new.MFA))
 	d.add(Connects, "", expiryIf(was != nil && !was.Pending), expiryIf(!is.Pending), "", "")
 }
 
@@ -66,7 +68,8 @@ func (d *differ) account(was, is *iam.Account) {
 	d.add(Enabled, "", expiryIf(old.Status == iam.Active), expiryIf(new.Status == iam.Active), "", "")
 	if is != nil {
 		d.addValue(Alias, old.Alias, new.Alias)
-		d.addOpaque(Details, "", old.Name != new.Name || old.Email != new.Email || old.Quotas != new.Quotas || !slices.Equal(old.ServiceControl, new.ServiceControl))
+		d.addOpaque(Details, "", old.Name != new.Name || old.Email != new.Email || old.Quotas != new.Quotas || !same(old.POSIX, new.POSIX) ||
+			!slices.Equal(old.ServiceControl, new.ServiceControl))
 	}
 }
 

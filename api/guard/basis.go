@@ -47,7 +47,8 @@ func isSignIn(e *effect.Effect) bool {
 	case e.Aspect == effect.SCIMAttributes:
 		return was.SCIM.Pushed()
 	}
-	return was.Person != (iam.Person{}) && was.Person == is.Person && slices.Contains(signInAspects, e.Aspect)
+	setsPOSIX := e.Aspect == effect.Tag && e.Name == iam.POSIXTag
+	return was.Person != (iam.Person{}) && was.Person == is.Person && (setsPOSIX || slices.Contains(signInAspects, e.Aspect))
 }
 
 // signInAspects are the aspects of an SSO user that a sign-in can change. directoryAspects are those that a directory can change.

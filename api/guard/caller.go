@@ -77,6 +77,21 @@ func (c *Caller) isNarrowed() bool {
 	return c.Session != nil && len(c.Session.Policies)+len(c.Session.PolicyARNs) > 0 && !c.Person()
 }
 
+// CanRequestAccess reports whether the caller's credentials can request access. A grant outlasts a session and applies beyond a service
+// account, so neither a service account nor a session with a session policy can. SSO and LDAP users request access when signed in.
+func (c *Caller) CanRequestAccess() bool {
+	if c.Inside || c.isNarrowed() {
+		return false
+	}
+	return c.SignedIn() || c.Person() || c.User != nil && c.Is(c.User.Name) && c.User.DN == ""
+}
+
+// IsRequester reports whether the caller made an access request, and has credentials that no policy restricts.
+func (c *Caller) IsRequester(r *iam.AccessRequest, v *state.View) bool {
+	u, ok := v.User(r.Account, r.User)
+	return ok && u.RequesterID() == r.UserID && c.isUser(r.Of(), v) && !c.isNarrowed()
+}
+
 // isUser reports whether a user in a view is the caller, or represents the caller.
 func (c *Caller) isUser(user iam.Ref, v *state.View) bool {
 	u, ok := v.User(user.Account, user.Name)
@@ -84,7 +99,7 @@ func (c *Caller) isUser(user iam.Ref, v *state.View) bool {
 	case !ok || user.Kind != iam.KindUser || c.Inside || user.Account != c.Account:
 		return false
 	case c.Person():
-		return u.DN != "" && (u.DN == s.Entry() || s.Entry() == "" && iam.Fold(u.Name) == iam.Fold(s.Name))
+		return u.IsOfEntry(s.Entry(), s.Tag(iam.EntryTag)) || u.DN != "" && s.Entry() == "" && iam.Fold(u.Name) == iam.Fold(s.Name)
 	case c.SignedIn():
 		return u.Person == s.Person
 	}

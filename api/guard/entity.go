@@ -188,6 +188,8 @@ func (g *guard) user(e *effect.Effect) error {
 		return g.need(query{permission: "iam:UpdateAssumeRolePolicy", on: g.signInRole(is)})
 	case e.Aspect == effect.Inline && g.belongsToRequest(e):
 		return nil
+	case e.Aspect == effect.Inline && is.Role != "" && e.NewExpiry != 0 && !e.Created && !g.restoresApproved(e):
+		return iam.Errorf(iam.UnmodifiableEntity, "User %s signs in with an identity provider, and has only the permissions of a role and of approved access requests.", is.Name)
 	case e.Aspect == effect.ARN && was.Name != is.Name && was.SCIM.Pushed() && is.SCIM.Pushed() && was.SCIM.Name == is.SCIM.Name:
 		return cmp.Or(g.entity(e), error(iam.Errorf(iam.UnmodifiableEntity, "The name of user %s is managed by the identity provider that provisions the user.", was.Name)))
 	}

@@ -10,7 +10,7 @@ import (
 // concern the whole store, or more than one account.
 var ForOperator = map[string]bool{
 	"doorward:GetSettings": true, "doorward:UpdateSettings": true, "doorward:ReadAudit": true, "doorward:ListSidecars": true,
-	"doorward:AssignBucket":  true,
+	"doorward:AssignBucket": true, "doorward:SetProviderPOSIX": true,
 	"doorward:CreateAccount": true, "doorward:ListAccounts": true, "doorward:GetAccount": true, "doorward:UpdateAccount": true,
 	"doorward:DeleteAccount": true, "doorward:EnterAccount": true,
 	"doorward:DescribeCluster": true, "doorward:CreateJoinToken": true, "doorward:ListJoinTokens": true, "doorward:DeleteJoinToken": true,

@@ -87,6 +87,8 @@ var permissions = map[iam.Kind]map[effect.Aspect]effectPermissions{
 		effect.Client:      pair("iam:AddClientIDToOpenIDConnectProvider", "iam:RemoveClientIDFromOpenIDConnectProvider"),
 		effect.SignIn:      pair("iam:AddClientIDToOpenIDConnectProvider", "iam:RemoveClientIDFromOpenIDConnectProvider"),
 		effect.Thumbprints: always("iam:UpdateOpenIDConnectProviderThumbprint"),
+		effect.POSIXClaims: always("doorward:SetProviderPOSIX"),
+		effect.MFA:         always("doorward:SetProviderMFA"),
 		effect.Connects:    always("iam:CreateOpenIDConnectProvider"),
 		effect.Tag:         pair("iam:TagOpenIDConnectProvider", "iam:UntagOpenIDConnectProvider"),
 	},

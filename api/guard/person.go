@@ -2,6 +2,7 @@ package guard
 
 import (
 	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
@@ -51,6 +52,23 @@ func (p person) user() iam.Ref {
 		return iam.Ref{Account: p.from.Principal.Account, Kind: iam.KindRoot}
 	}
 	return iam.Ref{}
+}
+
+// signsInAs reports whether a user represents the original caller's SSO or LDAP identity, in whatever role.
+func (p person) signsInAs(user iam.Ref, v *state.View) bool {
+	u, ok := v.User(user.Account, user.Name)
+	switch s := p.from.Session; {
+	case !ok:
+		return false
+	case u.DN != "":
+		return s != nil && s.Entry() == u.DN || p.from.User != nil && p.from.User.DN == u.DN
+	case u.Person == iam.Person{}:
+		return false
+	case p.from.User != nil:
+		return p.from.User.Person == u.Person
+	}
+	_, issuer, _ := strings.Cut(iam.ARN(p.from.FederatedProvider()).Resource(), "/")
+	return issuer == u.Person.Provider && (p.from.Session.Person.Subject == u.Person.Subject || p.from.SourceIdentity() == issuer+":"+u.Person.Subject)
 }
 
 // keyExpiry returns the explicit expiration of the original caller's long-term key, or zero if it has none. An explicit expiration is
@@ -130,7 +148,7 @@ func (c *Request) mightAssume(who *authz.Identity, action string, role *iam.Role
 // IsOriginalCaller reports whether user started the caller's chain of sessions and roles. It returns true if that is unknown.
 func (c *Request) IsOriginalCaller(user iam.Ref) bool {
 	p := c.originalCaller()
-	return p.gone || SameOwner(p.user(), user) || c.Caller.isUser(user, c.View)
+	return p.gone || SameOwner(p.user(), user) || c.Caller.isUser(user, c.View) || p.signsInAs(user, c.View)
 }
 
 func (c *Request) mightAllow(who *authz.Identity, policies authz.Policies, action string, on iam.ARN) bool {
@@ -178,7 +196,7 @@ func (c *Request) reach(p person, v *state.View, at iam.Time) *reach {
 func (r *reach) has(who iam.Ref) bool {
 	switch who.Kind {
 	case iam.KindUser:
-		return SameOwner(who, r.user()) || r.Caller.isUser(who, r.view)
+		return SameOwner(who, r.user()) || r.Caller.isUser(who, r.view) || r.signsInAs(who, r.view)
 	case iam.KindGroup:
 		if g, ok := r.view.Group(who.Account, who.Name); ok && g.DN != "" && r.from.OfDirectory() {
 			return true

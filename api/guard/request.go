@@ -20,8 +20,8 @@ func (g *guard) accessRequest(e *effect.Effect) error {
 	switch {
 	case is == nil: // deleted with its user, or to make room for a new request
 		return allowIf(e.Deleted || own && was.Status != iam.RequestPending && !was.Gives(g.Now))
-	case was == nil && own && is.Status == iam.RequestPending:
-		return g.needNoDeny(query{permission: "doorward:RequestAccess", on: Target{ARN: targetIn(g.View, e.Subject).ARN}})
+	case was == nil && is.Status == iam.RequestPending && g.Caller.isUser(e.Subject, g.After) && !g.Caller.isNarrowed(): // the user may be new
+		return g.needNoDeny(query{permission: "doorward:RequestAccess", on: Target{ARN: targetIn(g.After, e.Subject).ARN}})
 	case was == nil || !is.Status.Follows(was.Status):
 		return errNoRule
 	case is.Status == iam.RequestWithdrawn:
@@ -56,7 +56,7 @@ func (g *guard) belongsToRequest(e *effect.Effect) bool {
 		}
 	}
 	p := iam.InlinePolicy{Name: e.Name, Document: cmp.Or(e.NewValue, e.OldValue)}
-	return g.revokesAgain(e, p) || slices.ContainsFunc(g.decided[e.SubjectID], func(r *effect.Record) bool {
+	return g.revokesAgain(e, p) || slices.ContainsFunc(g.decided[e.Record.After.User.RequesterID()], func(r *effect.Record) bool {
 		switch status := r.After.AccessRequest.Status; {
 		case status == iam.RequestApproved && e.OldExpiry == 0:
 			return slices.Contains(grant.Policies(r.After.AccessRequest), p)
@@ -73,11 +73,10 @@ func (g *guard) belongsToRequest(e *effect.Effect) bool {
 // revokesAgain reports whether an effect deletes a policy of a revoked access request, which undo or a restore has written again, and
 // the caller is allowed to revoke that request. The request's record does not change.
 func (g *guard) revokesAgain(e *effect.Effect, p iam.InlinePolicy) bool {
-	id, owned := grant.RequestID(p.Name)
-	if !owned || e.NewExpiry != 0 || e.Record.Before.User == nil {
+	if e.NewExpiry != 0 || e.Record.Before.User == nil {
 		return false
 	}
-	r, ok := g.View.AccessRequest(e.Subject.Account, (&iam.AccessRequest{UserID: e.SubjectID, ID: id}).Key())
+	r, ok := g.findOwningRequest(e.Record.Before.User, p)
 	if !ok || r.Status != iam.RequestEnded {
 		return false
 	}
@@ -90,6 +89,26 @@ func (g *guard) revokesAgain(e *effect.Effect, p iam.InlinePolicy) bool {
 		}
 	}
 	return g.needNoDeny(query{permission: "iam:DeleteUserPolicy", on: targetIn(g.View, e.Subject)}) == nil
+}
+
+// restoresApproved reports whether an effect writes a policy exactly as the approval of an access request wrote it, as undo does.
+func (g *guard) restoresApproved(e *effect.Effect) bool {
+	u, p := e.Record.After.User, iam.InlinePolicy{Name: e.Name, Document: e.NewValue}
+	r, ok := g.findOwningRequest(u, p)
+	if !ok || r.Status != iam.RequestApproved && r.Status != iam.RequestEnded {
+		return false
+	}
+	unedited, _ := grant.Held(u, r)
+	return slices.Contains(unedited, p)
+}
+
+// findOwningRequest returns the user's access request whose id is in the name of a policy.
+func (g *guard) findOwningRequest(u *iam.User, p iam.InlinePolicy) (*iam.AccessRequest, bool) {
+	id, owned := p.RequestID()
+	if !owned {
+		return nil, false
+	}
+	return g.View.AccessRequest(u.Account, (&iam.AccessRequest{UserID: u.RequesterID(), ID: id}).Key())
 }
 
 // MayDecide returns until when the caller may approve an access request (zero: no expiration), or why the caller may not.

@@ -161,7 +161,7 @@ func (l *linter) unknownVariable(element string, pos Position, v Part) bool {
 
 // namedKeys are the condition keys, in lower case, that calls of IAM and STS carry beside those of
 // the table. A slash stands before the name of a tag.
-var namedKeys = []string{"iam:policyarn", "iam:permissionsboundary", "iam:resourcetag/", "sts:sourceidentity", "sts:durationseconds"}
+var namedKeys = []string{"iam:policyarn", "iam:permissionsboundary", "iam:resourcetag/", "sts:sourceidentity", "sts:durationseconds", "sts:roleauthorizedbyidp"}
 
 // carried reports whether a request can carry a condition key. Keys of other services count in a
 // statement about those services alone, and the claims of a token go with assuming a role.

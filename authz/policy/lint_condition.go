@@ -32,11 +32,12 @@ func (l *linter) condition(c *Condition) {
 		l.secondsForDates(c, path)
 	}
 	if inTable && key == MultiFactorAuthPresent {
-		l.warn("mfa", path, c.Pos, "remove the condition, and require a second factor at the identity provider", "multi-factor authentication is not supported here%s", l.withoutMFA(c))
+		l.warn("mfa", path, c.Pos, "remove the condition, or trust an identity provider for MFA with `doorward oidc mfa`", "no caller has multi-factor authentication unless an identity provider is trusted for it%s", l.withoutMFA(c))
 	}
 }
 
-// withoutMFA says what becomes of a condition on aws:MultiFactorAuthPresent, which is false for sessions and missing for long-term keys.
+// withoutMFA says what becomes of a condition on aws:MultiFactorAuthPresent, which is false for sessions without MFA and
+// missing for long-term keys.
 func (l *linter) withoutMFA(c *Condition) string {
 	switch sessions, keys := c.holdsForFalse(), c.HoldsWithoutKey(); {
 	case sessions && keys:

@@ -226,6 +226,9 @@ var Provider = Told(func(c *Codec, p *iam.Provider) {
 	Optional(c, &p.SignIn, c.signIn)
 }), Since(10, func(c *Codec, p *iam.Provider) {
 	c.Flag(&p.Pending)
+}), Since(12, func(c *Codec, p *iam.Provider) {
+	Optional(c, &p.POSIX, c.posixSource)
+	Texts(c, &p.MFA)
 }))
 
 var Enrolment = Told(func(c *Codec, e *iam.Enrolment) {
@@ -281,7 +284,9 @@ var Account = Untold(func(c *Codec, a *iam.Account) {
 	if late := &quotas.later[0]; c.form == summing && late.isSet(c, &a.Quotas) { // released builds sum these after all other fields
 		late.code(c, &a.Quotas)
 	}
-})
+}, Since(12, func(c *Codec, a *iam.Account) {
+	Optional(c, &a.POSIX, c.posixRange)
+}))
 
 var quotas = Untold(func(c *Codec, q *iam.Quotas) {
 	Number(c, &q.Users)
@@ -332,6 +337,23 @@ func (c *Codec) posix(p *iam.POSIX) {
 	c.Record(2, func() {
 		Number(c, &p.UID)
 		Number(c, &p.GID)
+	})
+}
+
+func (c *Codec) posixRange(r *iam.POSIXRange) {
+	c.Record(4, func() {
+		Number(c, &r.UIDs.Min)
+		Number(c, &r.UIDs.Max)
+		Number(c, &r.GIDs.Min)
+		Number(c, &r.GIDs.Max)
+	})
+}
+
+func (c *Codec) posixSource(s *iam.POSIXSource) {
+	c.Record(3, func() {
+		Text(c, &s.UID)
+		Text(c, &s.GID)
+		c.posixRange(&s.Range)
 	})
 }
 

@@ -44,6 +44,8 @@ package wire
 //	   The sites of nodes, and nodes that never vote, with the command 78.
 //	12 2026-12: the fields and commands that name level 12.
 //	   The grantor and time of each new grant, in the table 24.
+//	   POSIX ids and MFA of identity providers, and the POSIX range of an account. Access requests of SSO and LDAP users.
+//	   The tags of the store that carry these to sidecars.
 //
 // What a reader may rely on:
 //

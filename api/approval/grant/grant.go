@@ -36,8 +36,7 @@ func ChangedBy(r *iam.AccessRequest) iam.ARN {
 
 // RequestID returns the id of the request that owns the policy with a name.
 func RequestID(name string) (id string, owned bool) {
-	_, id, owned = strings.Cut(name, separator)
-	return id, owned && strings.HasPrefix(name, prefix)
+	return iam.InlinePolicy{Name: name}.RequestID()
 }
 
 // Of returns the access that a request asks for, with an expiration; zero means none.
@@ -80,7 +79,7 @@ func IsApprovedAs(name, plain string) bool {
 // Releases before requests owned their policies approved under the name of an administrator's grant. Such a policy belongs to a
 // request that one of those releases approved, if it has exactly the text that they wrote.
 func Held(u *iam.User, r *iam.AccessRequest) (unedited, edited []iam.InlinePolicy) {
-	if u.ID != r.UserID {
+	if u.RequesterID() != r.UserID {
 		return nil, nil
 	}
 	var shared []iam.InlinePolicy

@@ -1,0 +1,69 @@
+package authz
+
+import (
+	"slices"
+
+	"github.com/doorward/doorward/iam"
+)
+
+// The sessions of SSO and LDAP users belong to a role or to the account. Their approved access requests are inline policies of the
+// user that represents them. Only fields that sidecars receive can connect the two.
+
+// addApprovedAccess adds the policies of approved access requests to the session of an SSO or LDAP user.
+func (r *resolver) addApprovedAccess(s *iam.Session) {
+	u := r.findRepresentative(s)
+	if u == nil || u.Status != iam.Active {
+		return
+	}
+	approved := approvedPolicies(u)
+	if len(approved) == 0 {
+		return
+	}
+	r.grantee = u.Name
+	if r.Role != nil {
+		r.Policies.Identity = append(r.Policies.Identity, approved...)
+		return
+	}
+	*r.Policies.Session = append(*r.Policies.Session, approved...) // where an LDAP session has its permissions
+	r.boundary(u.Boundary)                                         // a user's policies never apply without the user's boundary
+}
+
+// findRepresentative returns the user that represents the owner of a session, or nil. The name only finds a candidate: its
+// provider, subject and role, or its LDAP entry, must be those of the session.
+func (r *resolver) findRepresentative(s *iam.Session) *iam.User {
+	name, entry := s.Tag(iam.UserTag), s.Tag(iam.EntryTag)
+	if entry != "" {
+		name = s.Name
+	}
+	if name == "" || s.Issuer != "" {
+		return nil
+	}
+	r.read(iam.TableUsers, s.Parent.Account, iam.Fold(name))
+	u, ok := r.view.User(s.Parent.Account, name)
+	if !ok {
+		return nil
+	}
+	_, roleID, _ := u.SignInRole()
+	switch {
+	case r.OfDirectory() && entry != "" && u.Tag(iam.EntryTag) == entry:
+	case r.Role != nil && roleID == r.Role.ID && r.source != "" && u.Tag(iam.ProviderTag) == r.provider && u.Tag(iam.SourceIdentityTag) == r.source:
+	default:
+		return nil
+	}
+	return u
+}
+
+// approvedPolicies returns the inline policies of a user that access requests own.
+func approvedPolicies(u *iam.User) (set PolicySet) {
+	for _, p := range u.Inline {
+		if _, owned := p.RequestID(); owned {
+			set = append(set, Policy{Name: p.Name, Document: p.Document})
+		}
+	}
+	return set
+}
+
+// hasApprovedAccess reports whether a user has any policy that an access request owns.
+func hasApprovedAccess(u *iam.User) bool {
+	return slices.ContainsFunc(u.Inline, func(p iam.InlinePolicy) bool { _, owned := p.RequestID(); return owned })
+}
