@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
@@ -17,9 +18,9 @@ var requestable = []string{"read", "write", "delete"}
 // Ask creates an access request for the caller. An identical pending request is not duplicated. A request with a different expiration
 // or reason replaces the pending one.
 func Ask(c *call.Call, in *v1.NewAccessRequest) (*v1.AccessRequest, error) {
-	u, err := requester(c)
-	if err != nil {
-		return nil, err
+	if !c.Caller.CanRequestAccess() {
+		return nil, iam.Errorf(iam.AccessDenied, "Only users can request access: with their own access key, or signed in with SSO or LDAP. "+
+			"Service accounts, assumed roles and sessions with a session policy cannot, nor can SSO users whose token has session tags or a source identity. Send the request as the user, or contact an administrator.")
 	}
 	wanted, err := parseGrant(in)
 	if err != nil {
@@ -28,32 +29,48 @@ func Ask(c *call.Call, in *v1.NewAccessRequest) (*v1.AccessRequest, error) {
 	if in.Expires.At != 0 && in.Expires.At <= c.Now {
 		return nil, iam.Errorf(iam.ValidationError, "The expiration %s is in the past.", in.Expires.At.ISO())
 	}
-	if err := c.CheckNoDeny("doorward:RequestAccess", u.ARN()); err != nil {
-		return nil, err
-	}
-	r := iam.AccessRequest{
-		Account: u.Account, UserID: u.ID, ID: c.NewName(), User: u.Name, Bucket: wanted.Bucket, Prefix: wanted.Prefix, Access: wanted.Access,
+	r := &iam.AccessRequest{
+		Account: c.Caller.Account, ID: c.NewName(), Bucket: wanted.Bucket, Prefix: wanted.Prefix, Access: wanted.Access,
 		Until: in.Expires.At, Reason: in.Reason, Created: c.Now, Status: iam.RequestPending,
 	}
-	before := findPending(c, &r)
-	if before != nil && before.Until == r.Until && before.Reason == r.Reason {
-		return answerOf(c, before), nil
-	}
-	err = c.Atomically(func() error {
-		if before != nil {
-			replaced := *before
-			replaced.Status, replaced.By, replaced.Changed = iam.RequestWithdrawn, c.Caller.ARN, c.Now
-			if err := c.Propose(iam.PutAccessRequest{Request: replaced}); err != nil {
-				return err
-			}
-		}
-		return c.Propose(iam.PutAccessRequest{Request: r})
+	var pending *iam.AccessRequest
+	err = c.Atomically(func() (err error) {
+		pending, err = putPending(c, r)
+		return err
 	})
 	if err != nil {
 		return nil, err
 	}
-	sendNotice(c, &r)
-	return answerOf(c, &r), nil
+	if pending == r {
+		sendNotice(c, r)
+	}
+	return answerOf(c, pending), nil
+}
+
+// putPending makes the caller the requester of r, and stores r. If the caller has an identical pending request, it returns that one
+// instead of r.
+func putPending(c *call.Call, r *iam.AccessRequest) (pending *iam.AccessRequest, err error) {
+	u := c.Caller.User
+	if u == nil {
+		if u, err = entity.EnsureRequester(c); err != nil {
+			return nil, err
+		}
+	}
+	if err := c.CheckNoDeny("doorward:RequestAccess", u.ARN()); err != nil {
+		return nil, err
+	}
+	r.UserID, r.User = u.RequesterID(), u.Name
+	if before := findPending(c, r); before != nil {
+		if before.Until == r.Until && before.Reason == r.Reason {
+			return before, nil
+		}
+		replaced := *before
+		replaced.Status, replaced.By, replaced.Changed = iam.RequestWithdrawn, c.Caller.ARN, c.Now
+		if err := c.Propose(iam.PutAccessRequest{Request: replaced}); err != nil {
+			return nil, err
+		}
+	}
+	return r, c.Propose(iam.PutAccessRequest{Request: *r})
 }
 
 // findPending returns the user's pending request for the same access, or nil.
@@ -75,25 +92,6 @@ func requestsOf(c *call.Call, r *iam.AccessRequest) iter.Seq[*iam.AccessRequest]
 			}
 		}
 	}
-}
-
-// requester returns the user who requests access. A grant outlasts a session and applies beyond a service account, so neither a
-// service account nor a session with a session policy can request access.
-func requester(c *call.Call) (*iam.User, error) {
-	u := c.Caller.User
-	switch {
-	case u == nil || c.Caller.Inside || !c.Caller.Is(u.Name) || isNarrowed(c):
-		return nil, iam.Errorf(iam.AccessDenied, "Only users can request access, with their own name and secret key or in the console. Send the request as the user, or contact an administrator.")
-	case u.Person != iam.Person{} || u.DN != "":
-		return nil, iam.Errorf(iam.AccessDenied, "Your access comes from the identity provider or directory that you sign in with. Ask an administrator.")
-	}
-	return u, nil
-}
-
-// isNarrowed reports whether the caller's session has a session policy.
-func isNarrowed(c *call.Call) bool {
-	s := c.Caller.Session
-	return s != nil && len(s.Policies)+len(s.PolicyARNs) > 0
 }
 
 func parseGrant(in *v1.NewAccessRequest) (policy.Grant, error) {

@@ -19,7 +19,7 @@ func Approve(c *call.Call, in *v1.Approval) (*v1.AccessRequest, error) {
 		return nil, err
 	}
 	u, _ := c.View.User(r.Account, r.User)
-	if u == nil || u.ID != r.UserID || u.Status != iam.Active {
+	if u == nil || u.RequesterID() != r.UserID || u.Status != iam.Active {
 		return nil, iam.Errorf(iam.UnmodifiableEntity, "%s is no longer an active user.", r.User)
 	}
 	ends, err := chooseExpiry(c, r, in.Expires.At, until)
@@ -134,7 +134,7 @@ func End(c *call.Call) (*v1.AccessRequest, error) {
 		return nil, err
 	}
 	unanswered := iam.RequestWithdrawn
-	if !isOwn(c, r) {
+	if !c.Caller.IsRequester(r, c.View) {
 		if _, err := c.MayDecide(r); err != nil {
 			return nil, err
 		}

@@ -6,6 +6,7 @@ import (
 
 	"github.com/doorward/doorward/api/approval/grant"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -74,7 +75,10 @@ func simulateApproval(c *call.Call, r *iam.AccessRequest) *call.Call {
 func answerOf(c *call.Call, r *iam.AccessRequest) *v1.AccessRequest {
 	x := &v1.AccessRequest{
 		ID: r.ID, User: r.User, Resource: "s3://" + grant.Of(r, 0).Path(), Access: r.Access, Expires: textOf(r.Until), Reason: r.Reason, Created: r.Created.ISO(),
-		Status: r.Status.String(), By: grant.ChangedBy(r), Changed: textOf(r.Changed), Answer: r.Answer, Ends: textOf(r.Ends), Own: isOwn(c, r),
+		Status: r.Status.String(), By: grant.ChangedBy(r), Changed: textOf(r.Changed), Answer: r.Answer, Ends: textOf(r.Ends), Own: c.Caller.IsRequester(r, c.View),
+	}
+	if u, ok := c.View.User(r.Account, r.User); ok {
+		x.SignIn, x.DN = entity.DescribeSignIn(c.View, u), u.DN
 	}
 	if r.Gives(c.Now) && !hasPolicies(c, r) { // the access was revoked in another way
 		x.Status, x.By, x.Changed = iam.RequestEnded.String(), "", ""
@@ -103,10 +107,4 @@ func textOf(t iam.Time) string {
 		return ""
 	}
 	return t.ISO()
-}
-
-// isOwn reports whether the caller is the requester, with credentials that no policy restricts.
-func isOwn(c *call.Call, r *iam.AccessRequest) bool {
-	u := c.Caller.User
-	return u != nil && u.ID == r.UserID && c.Caller.Is(u.Name) && !c.Caller.Inside && !isNarrowed(c)
 }

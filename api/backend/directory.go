@@ -4,6 +4,7 @@ import (
 	"context"
 
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/iam"
 )
 
 // Directory authenticates users against an LDAP directory; *ldap.Directory implements it.
@@ -14,4 +15,5 @@ type Directory interface {
 	Check(ctx context.Context, more ...string) (missing []string, err error)
 	Entry(ctx context.Context, dn string) (string, error)
 	Mapping() map[string][]string
+	POSIXSource() *iam.POSIXSource
 }

@@ -15,7 +15,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// LDAP users have no record in the store until they create a service account, which needs a user as its owner.
+// LDAP users have no record in the store until they create a service account or request access, which needs a user.
 // They then get a shadow user with their mapped policies. The store keeps synchronizing that user with the
 // directory, so that the service accounts lose access when their owner does.
 
@@ -28,7 +28,8 @@ const EntryLevel = 10
 
 // isEntry reports whether the caller is the LDAP entry that a shadow user represents.
 func isEntry(c *call.Call, u *iam.User) bool {
-	return u.DN != "" && (c.Caller.Session.Person.Subject == u.DN || c.View.Level() < EntryLevel)
+	s := c.Caller.Session
+	return u.IsOfEntry(s.Person.Subject, s.Tag(iam.EntryTag)) || u.DN != "" && c.View.Level() < EntryLevel
 }
 
 // Self returns the user whose service accounts the caller manages as its own, or nil if there is none. That is
@@ -59,7 +60,7 @@ func ensureShadowUser(c *call.Call) (u *iam.User, err error) {
 	if c.Caller.SignedIn() {
 		u, err = ensureSSOUser(c)
 	} else {
-		u, err = ensureLDAPUser(c)
+		u, err = ensureLDAPUser(c, false)
 	}
 	if err == nil && u.Status != iam.Active {
 		return nil, iam.Errorf(iam.AccessDenied, "User %s is disabled, and so are your service accounts. An administrator can enable the user.", u.Name)
@@ -67,8 +68,31 @@ func ensureShadowUser(c *call.Call) (u *iam.User, err error) {
 	return u, err
 }
 
-// ensureLDAPUser creates or updates the caller's shadow user from the current LDAP entry.
-func ensureLDAPUser(c *call.Call) (*iam.User, error) {
+// EnsureRequester returns the shadow user that will hold the access that an SSO or LDAP user requests, and creates that user if
+// necessary.
+func EnsureRequester(c *call.Call) (u *iam.User, err error) {
+	if err := CheckFederationLevel(c, "Access requests of SSO and LDAP users"); err != nil {
+		return nil, err
+	}
+	if c.Caller.SignedIn() {
+		u, err = ensureSSOUser(c)
+	} else {
+		u, err = ensureLDAPUser(c, true)
+	}
+	switch s := c.Caller.Session; {
+	case err != nil:
+		return nil, err
+	case u.Status != iam.Active:
+		return nil, iam.Errorf(iam.AccessDenied, "User %s is disabled, and cannot request access. An administrator can enable the user.", u.Name)
+	case s.Tag(iam.UserTag) != u.Name && s.Tag(iam.EntryTag) == "": // it began before the upgrade, or before a session with another name created the user
+		return nil, iam.Errorf(iam.AccessDenied, "This session cannot use approved access, because it began too early. Sign in again, and then request access.")
+	}
+	return u, nil
+}
+
+// ensureLDAPUser creates or updates the caller's shadow user from the current LDAP entry. If bind is true, the user gets the entry's
+// [iam.EntryTag], which connects the entry's sessions to the user.
+func ensureLDAPUser(c *call.Call, bind bool) (*iam.User, error) {
 	directory := c.Node.Directory(c.Caller.Account)
 	if directory == nil {
 		return nil, ErrDirectory
@@ -77,19 +101,25 @@ func ensureLDAPUser(c *call.Call) (*iam.User, error) {
 	if err != nil {
 		return nil, ReportLDAPError(c, err)
 	}
-	if !isEntry(c, &iam.User{DN: person.DN}) {
+	entry := iam.Tag{Key: iam.EntryTag, Value: person.Digest()}
+	if !isEntry(c, &iam.User{DN: person.DN, Tags: []iam.Tag{entry}}) {
 		return nil, iam.Errorf(iam.AccessDenied, "Your session was not issued to %s, the LDAP entry that now has the name %s. Sign in again.", person.DN, person.Name)
 	}
 	arns, err := MappedPolicies(c.Node, c.View, c.Caller.Account, person)
 	if err != nil || len(arns) == 0 || person.Name != c.Caller.Session.Name {
 		return nil, ErrDirectory
 	}
-	if u, exists := c.View.User(c.Caller.Account, person.Name); exists && u.DN == "" {
+	old, exists := c.View.User(c.Caller.Account, person.Name)
+	if exists && old.DN == "" {
 		return nil, iam.Errorf(iam.EntityAlreadyExists,
 			"The store has a local user %s, who may be a different person. Use that user's access keys, or ask an administrator to rename the user.", person.Name)
 	}
+	tags := filterPOSIX(c.View, c.Caller.Account, person.POSIX).Tags()
+	if bind || exists && old.Tag(iam.EntryTag) != "" { // so that the user of an earlier entry with this DN is replaced
+		tags = append(tags, entry)
+	}
 	err = c.Propose(iam.KeepPerson{User: iam.User{
-		Account: c.Caller.Account, Name: person.Name, Path: ldapUserPath, ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active, Attached: arns, DN: person.DN,
+		Account: c.Caller.Account, Name: person.Name, Path: ldapUserPath, ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active, Attached: arns, DN: person.DN, Tags: tags,
 	}})
 	if err != nil {
 		return nil, err
@@ -114,7 +144,7 @@ func SyncLDAPUsers(ctx context.Context, n *call.Node, account iam.AccountID, lat
 		if err != nil {
 			return err
 		}
-		if now.Left == u.Left && slices.Equal(now.Attached, u.Attached) {
+		if now.Left == u.Left && slices.Equal(now.Attached, u.Attached) && now.Tag(iam.POSIXTag) == u.Tag(iam.POSIXTag) {
 			continue
 		}
 		n.Log.Info("a user was updated from the LDAP directory", slog.String("user", u.Name), slog.Bool("left", now.Left))
@@ -126,7 +156,7 @@ func SyncLDAPUsers(ctx context.Context, n *call.Node, account iam.AccountID, lat
 }
 
 // reviewSessions revokes the sessions of LDAP users who have lost access, including role sessions that they
-// started, and the sessions that have more permissions than their user has now.
+// started, and the sessions that have more permissions than their user has now, or other POSIX ids.
 func reviewSessions(ctx context.Context, n *call.Node, v *state.View, directory backend.Directory, account iam.AccountID, late bool) error {
 	people := map[[2]string]iam.User{} // cache by name and DN, since most users have several sessions
 	for s := range v.SessionsOf(iam.Ref{Account: account, Kind: iam.KindRoot}) {
@@ -151,6 +181,8 @@ func reviewSessions(ctx context.Context, n *call.Node, v *state.View, directory 
 			n.Log.Info("revoking a session because its LDAP user has lost access", slog.String("dn", s.Entry()))
 		case asked && s.Parent.Kind != iam.KindRole && mayAllowMore(n, v, s.PolicyARNs, now.Attached):
 			n.Log.Info("revoking a session because its LDAP user has lost a policy or gained a policy with a Deny", slog.String("dn", s.Entry()))
+		case asked && s.Tag(iam.POSIXTag) != "" && s.Tag(iam.POSIXTag) != now.Tag(iam.POSIXTag):
+			n.Log.Info("revoking a session because its LDAP user no longer has its POSIX ids", slog.String("dn", s.Entry()))
 		default:
 			continue
 		}
@@ -200,7 +232,7 @@ func proposeAsStore(ctx context.Context, n *call.Node, v *state.View, c iam.Comm
 }
 
 // refreshLDAPUser returns a shadow user updated from the directory. If the name now belongs to an entry with
-// another DN, that is a different user, and this one loses access.
+// another DN or unique id, that is a different user, and this one loses access.
 func refreshLDAPUser(ctx context.Context, n *call.Node, v *state.View, directory backend.Directory, u *iam.User, late bool) (iam.User, error) {
 	now := *u
 	person, err := directory.Find(ctx, u.Name)
@@ -208,9 +240,11 @@ func refreshLDAPUser(ctx context.Context, n *call.Node, v *state.View, directory
 		return now, err
 	}
 	arns, missing := MappedPolicies(n, v, u.Account, person)
-	left := err != nil || missing != nil || len(arns) == 0 || person.DN != u.DN
+	left := err != nil || missing != nil || len(arns) == 0 || !u.IsOfEntry(person.DN, person.Digest())
 	if !left {
 		now.Attached = arns
+		others := slices.DeleteFunc(slices.Clone(u.Tags), func(t iam.Tag) bool { return t.Key == iam.POSIXTag })
+		now.Tags = append(others, filterPOSIX(v, u.Account, person.POSIX).Tags()...)
 	}
 	now.Left = left && (u.Left || u.Status == iam.Active) // otherwise an administrator had already disabled the user
 	return now, nil

@@ -16,7 +16,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// SSO users of the console have a role session. To own service accounts, they get one shadow user per role. Its
+// SSO users of the console have a role session. To own service accounts and access requests, they get one shadow user per role. Its
 // keys have the role's permissions and expire some time after the last sign-in. The provider cannot be queried
 // about users who are not signing in, so this expiration is what cuts off users who have left.
 
@@ -43,12 +43,18 @@ func shadowUserFor(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 		}
 	}
 	if v.Level() >= providerTagLevel {
-		u.Tags = providerTags(&u)
+		u.Tags = append(providerTags(&u), filterPOSIX(v, u.Account, iam.POSIXOfTag(s.Tag(iam.POSIXTag))).Tags()...)
 	}
 	if known != nil {
 		u.Name, u.Created, u.ID = known.Name, known.Created, iam.UniqueID(string(role.ID)+":"+s.Name)
 	}
 	return u
+}
+
+// ShadowUserName returns the name of an SSO user's shadow user in a role. If there is none, it returns the name with which a
+// session of the given name would create that user.
+func ShadowUserName(v *state.View, role *iam.Role, session string, person iam.Person) string {
+	return shadowUserFor(v, role, &iam.Session{Name: session, Person: person}).Name
 }
 
 // providerTagLevel is the first feature level at which shadow users, like SSO sessions, record the provider that authenticated them.
@@ -85,7 +91,7 @@ func ensureSSOUser(c *call.Call) (*iam.User, error) {
 }
 
 // ReviewSignIns disables the shadow users of SSO users who have not signed in for too long, or who no longer can
-// because their provider or their role's trust in it has been removed.
+// because their provider or their role's trust in it has been removed. It also withdraws POSIX ids that are no longer allowed.
 func ReviewSignIns(ctx context.Context, n *call.Node) error {
 	v := n.Store.View()
 	accounts := []iam.AccountID{v.Store().Account}
@@ -94,6 +100,9 @@ func ReviewSignIns(ctx context.Context, n *call.Node) error {
 	}
 	slices.Sort(accounts)
 	for _, account := range slices.Compact(accounts) {
+		if err := reviewPOSIXSessions(ctx, n, v, account); err != nil {
+			return err
+		}
 		for role := range v.Roles(account, "") {
 			for was := range v.PeopleOf(role) {
 				v := n.Store.View() // a fresh view, so that the review's own changes do not cause conflicts
@@ -124,6 +133,9 @@ func reviewSSOUser(n *call.Node, v *state.View, role *iam.Role, u *iam.User) iam
 		gone.Left = true
 		return iam.KeepPerson{User: gone}
 	}
+	if isPOSIXWithdrawn(v, u.Account, u.Person.Provider, u.Tag(iam.POSIXTag)) {
+		return iam.SetTags{On: u.Ref(), Remove: []string{iam.POSIXTag}}
+	}
 	proof := providerTags(u)
 	if v.Level() < providerTagLevel || !slices.ContainsFunc(proof, func(t iam.Tag) bool { return !slices.Contains(u.Tags, t) }) {
 		return nil
@@ -151,8 +163,8 @@ func signInExpiry(v *state.View, u *iam.User) iam.Time {
 	return u.SignedIn + 1000*iam.Time(iam.Or(v.Settings().MaxSignInAge, defaultSignInAge))
 }
 
-// describeSignIn returns the sign-in details of the shadow user of an SSO user, or nil for any other user.
-func describeSignIn(v *state.View, u *iam.User) *v1.UserSignIn {
+// DescribeSignIn returns the sign-in details of the shadow user of an SSO user, or nil for any other user.
+func DescribeSignIn(v *state.View, u *iam.User) *v1.UserSignIn {
 	if u.Person == (iam.Person{}) {
 		return nil
 	}
@@ -179,5 +191,5 @@ func signInOf(c *call.Call, all []*iam.ServiceAccount) *v1.UserSignIn {
 	if !ok {
 		return nil
 	}
-	return describeSignIn(c.View, u)
+	return DescribeSignIn(c.View, u)
 }

@@ -40,7 +40,7 @@ func userAnswer(c *call.Call, u *iam.User) *v1.WholeUser {
 	x := &v1.WholeUser{
 		User: v1.User{
 			Name: u.Name, ARN: u.ARN(), ID: string(u.ID), Path: u.Path, Created: u.Created.ISO(), Status: u.Status.String(),
-			POSIX: (*v1.POSIX)(u.POSIX), SignIn: describeSignIn(c.View, u), Limits: LimitsOf(c.View, u.LimitsName()),
+			POSIX: (*v1.POSIX)(effectivePOSIX(u)), SignIn: DescribeSignIn(c.View, u), Limits: LimitsOf(c.View, u.LimitsName()),
 		},
 		Kind: kindOfUser(u), Groups: u.MemberOf(), Boundary: u.Boundary,
 	}
@@ -184,6 +184,9 @@ func ChangeUser(c *call.Call, in *v1.UserChange) (*v1.WholeUser, error) {
 	posix, err := POSIXOf(in.POSIX.Value)
 	if err != nil {
 		return nil, err
+	}
+	if in.POSIX.Given && u.Tag(iam.POSIXTag) != "" {
+		c.Warnings = append(c.Warnings, "User "+u.Name+" keeps the POSIX IDs from the directory or identity provider, which take precedence.")
 	}
 	change := iam.UpdateUser{User: u.Ref(), NewName: in.NewName, NewPath: in.NewPath, SetPOSIX: in.POSIX.Given, POSIX: posix}
 	if in.Status != "" {

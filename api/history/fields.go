@@ -29,8 +29,10 @@ func overlayBackup(was, now iam.Change) iam.Change {
 		}
 	}
 	switch {
-	case to.User != nil && to.User.Role != "":
-		to.User.Boundary = ""
+	case to.User != nil && (to.User.Role != "" || to.User.DN != ""):
+		if to.User.Role != "" {
+			to.User.Boundary = ""
+		}
 		if proof := identityTags(now.User.Tags); !slices.Equal(proof, identityTags(to.User.Tags)) {
 			to.User.Tags = append(proof, slices.DeleteFunc(slices.Clone(to.User.Tags), iam.Tag.Proves)...)
 		}
@@ -55,7 +57,7 @@ func ownPolicy(b *iam.Bucket) string {
 	return own
 }
 
-// identityTags returns the tags that record an SSO user's provider and source identity.
+// identityTags returns the tags that record the identity and the POSIX ids of an SSO or LDAP user.
 func identityTags(tags []iam.Tag) []iam.Tag {
 	return slices.DeleteFunc(slices.Clone(tags), func(t iam.Tag) bool { return !t.Proves() })
 }

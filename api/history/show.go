@@ -232,8 +232,8 @@ func statements(c *call.Call, kind policy.Kind, document string) (all []string) 
 // detailFields are the fields that no effect covers, by table.
 var detailFields = map[iam.Table][]string{
 	iam.TableUsers: {"POSIX", "DN"}, iam.TableGroups: {"DN"}, iam.TableRoles: {"Description", "MaxSession"}, iam.TableServiceAccounts: {"Description", "Label", "Policy"},
-	iam.TableProviders: {"ClientIDs", "Thumbprints", "Pending", "Tags"}, iam.TableProfiles: {"Role", "Tags"},
-	iam.TableAccounts: {"Name", "Email", "Alias", "Quotas", "ServiceControl"},
+	iam.TableProviders: {"ClientIDs", "Thumbprints", "Pending", "Tags", "POSIX", "MFA"}, iam.TableProfiles: {"Role", "Tags"},
+	iam.TableAccounts: {"Name", "Email", "Alias", "Quotas", "ServiceControl", "POSIX"},
 }
 
 // diffFields compares the fields of a record before and after a change.

@@ -51,12 +51,12 @@ func isID(text, prefix string) bool {
 	return strings.HasPrefix(text, prefix) && strings.Trim(text, "ABCDEFGHIJKLMNOPQRSTUVWXYZ0123456789") == ""
 }
 
-// checkTags rejects the tags that only the store sets. SSO users have some of them: see [overlayBackup] and
+// checkTags rejects the tags that only the store sets. SSO and LDAP users have some of them: see [overlayBackup] and
 // [restorer.checkSignInRole].
 func checkTags(was, now iam.Change) error {
 	var tags []iam.Tag
 	switch {
-	case was.User != nil && cmp.Or(now.User, was.User).Role != "":
+	case was.User != nil && (cmp.Or(now.User, was.User).Role != "" || cmp.Or(now.User, was.User).DN != ""):
 		tags = slices.DeleteFunc(slices.Clone(was.User.Tags), iam.Tag.Proves)
 	case was.User != nil:
 		tags = was.User.Tags

@@ -43,7 +43,9 @@ func CheckPolicy(c *call.Call, in *v1.Draft) (*v1.Remarks, error) {
 		return nil, err
 	}
 	for _, w := range policy.Lint(document, s3.Carries) {
-		answer.Warnings = append(answer.Warnings, v1.Remark{Line: w.Pos.Line, Column: w.Pos.Column, Text: w.String()})
+		if c.IsRelevant(w) {
+			answer.Warnings = append(answer.Warnings, v1.Remark{Line: w.Pos.Line, Column: w.Pos.Column, Text: w.String()})
+		}
 	}
 	if in.Replaces != "" {
 		change := compare.Compare(policy.ParseStored([]byte(in.Replaces), kind), document).Report()

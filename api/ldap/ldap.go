@@ -5,17 +5,21 @@ package ldap
 
 import (
 	"cmp"
+	"crypto/sha256"
 	"crypto/tls"
+	"encoding/hex"
 	"errors"
 	"fmt"
 	"net"
 	"net/url"
+	"strconv"
 	"strings"
 	"sync"
 	"time"
 
 	"github.com/go-ldap/ldap/v3"
 
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/textfile"
 	"github.com/doorward/doorward/internal/textfile/pemfile"
 )
@@ -44,6 +48,8 @@ type Config struct {
 	GroupBase, GroupFilter string
 	// Policies are names of managed policies by DN of a user or group.
 	Policies map[string][]string
+	// POSIX names the attributes with the POSIX ids of users. Nil: users get none.
+	POSIX *iam.POSIXSource
 	// Timeout bounds one authentication. Default 10 s.
 	Timeout time.Duration
 }
@@ -66,7 +72,20 @@ type Person struct {
 	Name     string
 	Groups   []string // DNs
 	Policies []string // names of managed policies, each once; empty: nobody gave the user any
+	UUID     string   // entryUUID, or the bytes of objectGUID; empty if the directory returns neither
+
+	POSIX        *iam.POSIX // nil: none
+	POSIXProblem error      // why the user's attributes yield no POSIX ids; nil if they do, or if there are none
 }
+
+// Digest identifies the entry. An entry that is deleted and created again has the same DN, but another digest.
+func (p Person) Digest() string {
+	sum := sha256.Sum256([]byte(strconv.Quote(p.DN) + p.UUID))
+	return hex.EncodeToString(sum[:16])
+}
+
+// POSIXSource returns [Config.POSIX].
+func (d *Directory) POSIXSource() *iam.POSIXSource { return d.config.POSIX }
 
 // maxGroups bounds the groups of a user that are read.
 const maxGroups = 1000

@@ -1,6 +1,7 @@
 package ldap
 
 import (
+	"cmp"
 	"context"
 	"encoding/binary"
 	"fmt"
@@ -87,10 +88,20 @@ const (
 	securityID   = "objectSid"
 )
 
+// The attributes with the unique id of an entry: in RFC 4530, and in Active Directory.
+const (
+	entryUUID  = "entryUUID"
+	objectGUID = "objectGUID"
+)
+
 // person looks the user up. Groups are read before anything is proved: the lookup account may
 // see them, and not every user.
 func (d *Directory) person(conn *ldap.Conn, name string) (Person, error) {
-	users, err := d.search(conn, d.config.UserBase, filled(d.config.UserFilter, name, ""), 2, d.config.NameAttribute, primaryGroup, securityID)
+	attributes := []string{d.config.NameAttribute, primaryGroup, securityID, entryUUID, objectGUID}
+	if source := d.config.POSIX; source != nil {
+		attributes = append(attributes, source.UID, source.GID)
+	}
+	users, err := d.search(conn, d.config.UserBase, filled(d.config.UserFilter, name, ""), 2, attributes...)
 	switch {
 	case ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded):
 		return Person{}, fmt.Errorf("%w: more than one user has this name", ErrRefused)
@@ -101,7 +112,10 @@ func (d *Directory) person(conn *ldap.Conn, name string) (Person, error) {
 	case len(users) != 1:
 		return Person{}, fmt.Errorf("%w: %d users have this name", ErrRefused, len(users))
 	}
-	p := Person{DN: users[0].DN}
+	p := Person{DN: users[0].DN, UUID: cmp.Or(users[0].GetEqualFoldAttributeValue(entryUUID), users[0].GetEqualFoldAttributeValue(objectGUID))}
+	if source := d.config.POSIX; source != nil {
+		p.POSIX, p.POSIXProblem = source.Read(users[0].GetEqualFoldAttributeValues)
+	}
 	if p.Name, err = nameOf(users[0].GetEqualFoldAttributeValues(d.config.NameAttribute), name); err != nil || p.DN == "" {
 		return Person{}, fmt.Errorf("%w: attribute %s of %s: %w", ErrRefused, d.config.NameAttribute, p.DN, err)
 	}

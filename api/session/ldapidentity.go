@@ -82,6 +82,9 @@ func AssumeRoleWithLDAPIdentity(c *call.Call) (any, error) {
 	if c.View.Level() >= entity.EntryLevel {
 		s.Person.Subject = person.DN
 	}
+	if c.View.Level() >= entity.FederationLevel {
+		s.Tags = append(entity.SignInPOSIX(c, person.DN, person.POSIX, person.POSIXProblem).Tags(), iam.Tag{Key: iam.EntryTag, Value: person.Digest()})
+	}
 	given, err := begin(c, s)
 	answer := assumedXML{Credentials: given}
 	answer.AssumedRoleUser.ARN = c.Caller.ARN

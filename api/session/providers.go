@@ -18,6 +18,7 @@ func ListIdentityProviders(c *call.Call) (*v1.IdentityProviders, error) {
 	var asking sync.WaitGroup
 	for p := range c.View.Providers(c.Caller.Account, "") {
 		x := &v1.Provider{ARN: p.ARN(), URL: c.Node.Identity.Address(issuerOf(p)), Clients: p.ClientIDs, Pending: p.Pending}
+		x.MFA, x.POSIX = append([]string{}, p.MFA...), entity.DescribePOSIXSource(p.POSIX)
 		if p.SignIn != nil {
 			x.SignIn = &v1.SignIn{Name: p.SignIn.Name, ClientID: p.SignIn.Client, HasSecret: len(p.SignIn.Secret) > 0, Scopes: p.SignIn.Scopes, Addresses: p.SignIn.Addresses}
 			x.Page = signInPage(c, p)
@@ -30,7 +31,7 @@ func ListIdentityProviders(c *call.Call) (*v1.IdentityProviders, error) {
 		}
 	}
 	if directory := c.Node.Directory(c.Caller.Account); directory != nil {
-		answer.Directory = &v1.Directory{Mapping: entity.Mapping(c, directory)}
+		answer.Directory = &v1.Directory{Mapping: entity.Mapping(c, directory), POSIX: entity.DescribePOSIXSource(directory.POSIXSource())}
 		asking.Go(func() {
 			missing, err := directory.Check(c.Context, entity.MappedDNs(c.View, c.Caller.Account)...)
 			if answer.Directory.Missing = missing; err != nil {

@@ -175,7 +175,7 @@ func rolesFor(c *call.Call, p *iam.Provider, id webIdentity) (roles []iam.ARN) {
 
 // displayName returns the user's display name, restricted to the characters and length of a session name.
 func displayName(token *oidc.Token) string {
-	for _, claim := range []string{"preferred_username", "email", "sub"} {
+	for _, claim := range []string{oidc.SessionNameClaim, "preferred_username", "email", "sub"} {
 		name := strings.Map(func(r rune) rune {
 			if r < 128 && form.NameChars(string(r)) {
 				return r

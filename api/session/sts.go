@@ -465,7 +465,8 @@ func passedTags(tags []iam.Tag, transitive []string) form.Values {
 }
 
 // inherit gives a role session the tags and the source identity that the call passes, or the source
-// identity that passes down a chain, which cannot be overridden. So does the identity provider that proved the first one.
+// identity that passes down a chain, which cannot be overridden. So do the identity provider that authenticated the first session, and
+// its multi-factor authentication.
 func inherit(c *call.Call, s *iam.Session) error {
 	s.Tags, s.TransitiveTags, s.SourceIdentity = c.Form.Tags(), c.Form.List("TransitiveTagKeys"), c.Form["SourceIdentity"]
 	s.Chained = chains(c)
@@ -476,6 +477,9 @@ func inherit(c *call.Call, s *iam.Session) error {
 	}
 	if provider := c.Caller.FederatedProvider(); provider != "" {
 		s.Tags = append(s.Tags, iam.Tag{Key: iam.ProviderTag, Value: provider})
+	}
+	if c.Caller.Session.Tag(iam.MFATag) != "" {
+		s.Tags = append(s.Tags, mfaTag)
 	}
 	if limits := c.OriginalCallerLimits(); limits != "" {
 		s.Tags = append(s.Tags, iam.Tag{Key: iam.LimitsTag, Value: limits})

@@ -27,6 +27,7 @@ func TrySignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignInTrial, error) {
 		return nil, err
 	}
 	trial := &v1.SignInTrial{Name: displayName(id.token), Claims: id.token.Claims, Omitted: id.token.LeftOut(), Roles: []v1.RoleTrial{}}
+	warnUnknownClaims(c, id)
 	_, deprovisioned := pushedAs(c, p.Account, id.token)
 	granted := rolesFor(c, p, id)
 	for role := range c.View.Roles(p.Account, "") {
@@ -59,7 +60,7 @@ func explainTrust(c *call.Call, role *iam.Role, id webIdentity, p *iam.Provider,
 		return fmt.Sprintf("The token meets all conditions of statement %d of the trust policy.", x.By.Index+1)
 	case x.Explicit && x.By != nil:
 		return fmt.Sprintf("Statement %d of the trust policy explicitly denies this token.", x.By.Index+1)
-	case x.Decision.Allowed() || leftOut(role, id) != "":
+	case x.Decision.Allowed() || leftOut(role, id) != "" || !id.limits.AllowsRole(string(role.ARN())):
 		_, err := trusted(c, role, id)
 		return messageOf(err)
 	}

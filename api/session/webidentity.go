@@ -38,6 +38,7 @@ type webIdentity struct {
 	issuer   string // without its scheme
 	audience string // the client that the token was issued to
 	original []string
+	limits   oidc.Limits
 }
 
 // AssumeRoleWithWebIdentity gives a session of a role to whoever brings a token of
@@ -60,6 +61,9 @@ func AssumeRoleWithWebIdentity(c *call.Call) (any, error) {
 	identity, err := readIdentity(c, token)
 	if err != nil {
 		return nil, err
+	}
+	if !identity.limits.AllowsRole(c.Form["RoleArn"]) { // before the lookup, so that the error does not reveal whether the role exists
+		return nil, errRoleNotClaimed
 	}
 	role, ok := roleAt(c, iam.ARN(c.Form["RoleArn"]))
 	if !ok {
@@ -128,6 +132,10 @@ func readIdentity(c *call.Call, token *oidc.Token) (webIdentity, error) {
 	default:
 		id.audience = audiences[0]
 	}
+	var err error
+	if id.limits, err = applyLimits(c, token); err != nil {
+		return id, err
+	}
 	return id, pass(c, token)
 }
 
@@ -146,6 +154,8 @@ func trimScheme(issuer string) string {
 func trusted(c *call.Call, role *iam.Role, id webIdentity) (*iam.Provider, error) {
 	provider, known := c.View.Provider(role.Account, id.issuer)
 	switch {
+	case !id.limits.AllowsRole(string(role.ARN())):
+		return nil, errRoleNotClaimed
 	case !trustsAnyProvider(c, role):
 		return nil, errWebIdentity
 	case !known:
@@ -248,6 +258,7 @@ func claimed(c *call.Call, role *iam.Role, id webIdentity, provider *iam.Provide
 	if subject := id.token.Text("sub"); subject != "" {
 		setClaim(ctx, id.issuer+":sub", []string{subject})
 	}
+	describeClaims(ctx, role, id, provider)
 	return ctx
 }
 
@@ -311,6 +322,8 @@ func webSession(c *call.Call, role *iam.Role, lasts uint32, id webIdentity, prov
 	default:
 		s.Person.Subject = subject
 	}
+	addClaimTags(c, &s, role, id, provider)
+	warnUnknownClaims(c, id)
 	given, err := begin(c, s, append(entity.Renewal(c.View, role, &s), entity.RecordSubject(person, subject)...)...)
 	if err == nil {
 		_, err = pushedAs(c, role.Account, id.token) // who left meanwhile is not told the secret

@@ -44,6 +44,9 @@ type Caller struct {
 	Endpoints   []string        `json:"s3_endpoints,omitempty"`  // host names of the S3 servers, if configured
 	S3          string          `json:"s3_url,omitempty"`        // the URL at which users reach the S3 servers, if configured
 	Manages     bool            `json:"service_accounts"`        // the caller can manage its own service accounts with these credentials
+
+	CanRequest bool   `json:"access_requests,omitempty"` // the caller can request access with these credentials
+	POSIX      *POSIX `json:"posix,omitempty"`           // the owner of the files that the caller writes
 }
 
 // Accessor is a principal that a policy allows, or would allow, to access a bucket.

@@ -35,6 +35,9 @@ type Provider struct {
 	Keys    string   `json:"keys_fetched,omitempty"`
 	SignIn  *SignIn  `json:"sign_in,omitempty"`
 	Page    string   `json:"sign_in_page,omitempty"` // where users sign in with it
+
+	MFA   []string     `json:"mfa_methods"`     // the values of the claim amr that count as multi-factor authentication
+	POSIX *POSIXSource `json:"posix,omitempty"` // nil if its users get no POSIX ids
 }
 
 // SignIn configures single sign-on (SSO) to the web console with a provider.
@@ -66,6 +69,7 @@ type Directory struct {
 	Problem string        `json:"problem,omitempty"`
 	Missing []string      `json:"missing,omitempty"` // DNs that have policies mapped to them but are not in the directory
 	Mapping []EntryPolicy `json:"mapping"`
+	POSIX   *POSIXSource  `json:"posix,omitempty"` // nil if its users get no POSIX ids
 }
 
 // IdentityProviders lists the identity providers of the account.

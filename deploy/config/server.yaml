@@ -125,6 +125,10 @@ peer:
 #  group_base: ""
 #  group_filter: ""
 #  policies: ""
+#  posix_uids: ""           # such as 10000-59999: users get POSIX IDs from the directory
+#  posix_gids: ""
+#  posix_uid_attribute: ""
+#  posix_gid_attribute: ""
 #  accounts: ""             # such as /etc/doorward/ldap.d: LDAP settings of other accounts
 
 # Log level (debug, info, warn or error) and log format (text or json).

@@ -14,7 +14,7 @@ import (
 )
 
 // The directory that [Start] fills: two users below ou=people, whose passwords are
-// their names and "-secret", a lookup account, and a group of alice.
+// their names and "-secret", a lookup account, and a group of alice. Alice has the POSIX ids 10001:100, and bob 0:0.
 const (
 	Base           = "dc=example,dc=org"
 	LookupDN       = "cn=lookup," + Base
@@ -34,6 +34,7 @@ const (
 const configuration = `include /etc/ldap/schema/core.schema
 include /etc/ldap/schema/cosine.schema
 include /etc/ldap/schema/inetorgperson.schema
+include /etc/ldap/schema/nis.schema
 attributetype ( 1.2.840.113556.1.4.146 NAME 'objectSid' EQUALITY octetStringMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.40 SINGLE-VALUE )
 attributetype ( 1.2.840.113556.1.4.98 NAME 'primaryGroupID' EQUALITY integerMatch SYNTAX 1.3.6.1.4.1.1466.115.121.1.27 SINGLE-VALUE )
 objectclass ( 1.2.840.113556.1.5.6 NAME 'securityPrincipal' SUP top AUXILIARY MAY ( objectSid $ primaryGroupID ) )
@@ -65,7 +66,11 @@ ou: groups
 
 dn: ` + AliceDN + `
 objectClass: inetOrgPerson
+objectClass: posixAccount
 uid: alice
+uidNumber: 10001
+gidNumber: 100
+homeDirectory: /home/alice
 cn: Alice
 sn: A
 mail: same@example.org
@@ -73,7 +78,11 @@ userPassword: alice-secret
 
 dn: ` + BobDN + `
 objectClass: inetOrgPerson
+objectClass: posixAccount
 uid: bob
+uidNumber: 0
+gidNumber: 0
+homeDirectory: /root
 cn: Bob
 sn: B
 mail: same@example.org

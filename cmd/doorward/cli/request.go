@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"context"
 	"errors"
+	"fmt"
 	"slices"
 	"strings"
 	"time"
@@ -63,6 +64,14 @@ func (a *app) reportRequest(r v1.AccessRequest, meta client.Meta, err error, for
 	return a.done(meta, err, r.Status, r.ID, format, args...)
 }
 
+// formatRequester identifies an SSO or LDAP user. It returns "" for a local user.
+func formatRequester(r v1.AccessRequest) string {
+	if r.SignIn == nil {
+		return r.DN
+	}
+	return fmt.Sprintf("subject %q of %s, as %s", r.SignIn.Subject, r.SignIn.Provider, r.SignIn.Role)
+}
+
 func newRequestList(a *app) *cobra.Command {
 	var pending bool
 	cmd := &cobra.Command{
@@ -98,7 +107,7 @@ func newRequestShow(a *app) *cobra.Command {
 				return err
 			}
 			fields := []field{
-				{"User", r.User}, {"Access", strings.Join(r.Access, ", ")}, {"Resource", r.Resource}, {"Until", orNever(r.Expires)}, {"Reason", r.Reason},
+				{"User", r.User}, {"Identity", formatRequester(r)}, {"Access", strings.Join(r.Access, ", ")}, {"Resource", r.Resource}, {"Until", orNever(r.Expires)}, {"Reason", r.Reason},
 				{"Status", r.Status}, {"By", string(r.By)}, {"Answer", r.Answer}, {"Ends", accessExpiry(r)},
 			}
 			if r.Decidable {

@@ -84,3 +84,18 @@ func readDirectory(path string) (LDAP, error) {
 	}
 	return in.LDAP, nil
 }
+
+// POSIXSource returns the attributes from which the directory's users get POSIX ids, or nil if they get none.
+func (l *LDAP) POSIXSource() (*iam.POSIXSource, error) {
+	if l.POSIXUIDs == "" {
+		if l.POSIXGIDs+l.UIDAttribute+l.GIDAttribute != "" {
+			return nil, errors.New("ldap.posix_uids is empty, but other ldap.posix_… settings are set: set it, such as 10000-59999, or remove them")
+		}
+		return nil, nil
+	}
+	allowed, err := iam.ParsePOSIXRange(l.POSIXUIDs, l.POSIXGIDs)
+	if err != nil {
+		return nil, fmt.Errorf("ldap.posix_uids or ldap.posix_gids: %w", err)
+	}
+	return &iam.POSIXSource{UID: cmp.Or(l.UIDAttribute, iam.DefaultUIDName), GID: cmp.Or(l.GIDAttribute, iam.DefaultGIDName), Range: allowed}, nil
+}

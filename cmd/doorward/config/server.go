@@ -136,6 +136,10 @@ type LDAP struct {
 	GroupBase     string `yaml:"group_base"`
 	GroupFilter   string `yaml:"group_filter"`
 	Policies      string `yaml:"policies"`
+	POSIXUIDs     string `yaml:"posix_uids"`
+	POSIXGIDs     string `yaml:"posix_gids"`
+	UIDAttribute  string `yaml:"posix_uid_attribute"`
+	GIDAttribute  string `yaml:"posix_gid_attribute"`
 	Accounts      string `yaml:"accounts"` // see [LDAP.OfAccounts]
 }
 
@@ -147,7 +151,8 @@ func (l *LDAP) validate() error {
 	case count(l.PasswordFile, l.PasswordEnv) != 1:
 		return errors.New("set one of ldap.lookup_password_file and ldap.lookup_password_env")
 	}
-	return nil
+	_, err := l.POSIXSource()
+	return err
 }
 
 // Certificate is a pair of PEM files.

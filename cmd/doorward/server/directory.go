@@ -139,10 +139,14 @@ func directory(s *config.LDAP) (*ldap.Directory, error) {
 			return nil, fmt.Errorf("ldap.policies: %w", err)
 		}
 	}
+	posix, err := s.POSIXSource()
+	if err != nil {
+		return nil, err
+	}
 	return ldap.New(ldap.Config{
 		URL: s.URL, StartTLS: s.StartTLS, Authorities: s.Authorities, LookupDN: s.LookupDN, LookupPassword: password,
 		UserBase: s.UserBase, UserFilter: s.UserFilter, NameAttribute: s.NameAttribute,
-		GroupBase: s.GroupBase, GroupFilter: s.GroupFilter, Policies: policies,
+		GroupBase: s.GroupBase, GroupFilter: s.GroupFilter, Policies: policies, POSIX: posix,
 	})
 }
 

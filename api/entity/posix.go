@@ -1,0 +1,117 @@
+package entity
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"log/slog"
+
+	"github.com/doorward/doorward/api/call"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
+)
+
+// POSIX ids from an LDAP directory or a token are stored in [iam.POSIXTag], apart from the ids that are set by hand. They must be
+// within the range of their source and within that of the account.
+
+// FederationLevel is the first feature level at which SSO and LDAP users have POSIX ids, MFA and access requests.
+const FederationLevel = 12
+
+// CheckFederationLevel rejects the use of a feature of [FederationLevel] until all nodes support it.
+func CheckFederationLevel(c *call.Call, features string) error {
+	if level := c.View.Level(); level < FederationLevel {
+		return iam.Errorf(iam.ServiceUnavailable, "%s need cluster version %d, but the cluster is at %d: upgrade every node first (doorward cluster status).", features, FederationLevel, level)
+	}
+	return nil
+}
+
+// ParsePOSIXRange validates the range in a request. It returns nil for nil.
+func ParsePOSIXRange(in *v1.POSIXRange) (*iam.POSIXRange, error) {
+	if in == nil {
+		return nil, nil
+	}
+	r, err := iam.ParsePOSIXRange(in.UIDs, in.GIDs)
+	if err != nil {
+		return nil, iam.Errorf(iam.ValidationError, "%w.", err)
+	}
+	return &r, nil
+}
+
+// ParsePOSIXSource validates the claims and the range in a request.
+func ParsePOSIXSource(in *v1.POSIXSource) (*iam.POSIXSource, error) {
+	r, err := ParsePOSIXRange(&v1.POSIXRange{UIDs: in.UIDs, GIDs: in.GIDs})
+	if err != nil {
+		return nil, err
+	}
+	return &iam.POSIXSource{UID: cmp.Or(in.UIDClaim, iam.DefaultUIDName), GID: cmp.Or(in.GIDClaim, iam.DefaultGIDName), Range: *r}, nil
+}
+
+// DescribePOSIXRange returns a range for a response, or nil for nil.
+func DescribePOSIXRange(r *iam.POSIXRange) *v1.POSIXRange {
+	if r == nil {
+		return nil
+	}
+	return &v1.POSIXRange{UIDs: r.UIDs.String(), GIDs: r.GIDs.String()}
+}
+
+// DescribePOSIXSource returns a source for a response, or nil for nil.
+func DescribePOSIXSource(s *iam.POSIXSource) *v1.POSIXSource {
+	if s == nil {
+		return nil
+	}
+	return &v1.POSIXSource{UIDClaim: s.UID, GIDClaim: s.GID, UIDs: s.Range.UIDs.String(), GIDs: s.Range.GIDs.String()}
+}
+
+// SignInPOSIX returns the ids for a user who is signing in to the caller's account. ids and problem are the results of
+// [iam.POSIXSource.Read]. A user with invalid ids signs in without ids: policies decide about access, and these ids do not.
+func SignInPOSIX(c *call.Call, user string, ids *iam.POSIX, problem error) *iam.POSIX {
+	allowed := filterPOSIX(c.View, c.Caller.Account, ids)
+	if ids != nil && allowed == nil {
+		problem = fmt.Errorf("uid %d or gid %d is outside the range of the account", ids.UID, ids.GID)
+	}
+	if problem != nil {
+		c.Warnings = append(c.Warnings, "This session has no POSIX IDs: "+problem.Error()+". Contact an administrator.")
+		c.Node.Log.Warn("a user signed in without POSIX ids", slog.String("user", user), slog.Any("reason", problem))
+	}
+	return allowed
+}
+
+// filterPOSIX returns ids from a directory or token if they can be used in an account, and otherwise nil.
+func filterPOSIX(v *state.View, account iam.AccountID, ids *iam.POSIX) *iam.POSIX {
+	if a, ok := v.Account(account); v.Level() < FederationLevel || ok && !a.POSIX.Allows(ids) {
+		return nil
+	}
+	return ids
+}
+
+// isPOSIXWithdrawn reports whether a [iam.POSIXTag] has ids that its provider can no longer assign.
+func isPOSIXWithdrawn(v *state.View, account iam.AccountID, provider, tag string) bool {
+	ids := iam.POSIXOfTag(tag)
+	if ids == nil {
+		return false
+	}
+	p, ok := v.Provider(account, provider)
+	return !ok || p.POSIX == nil || !p.POSIX.Range.Allows(ids) || filterPOSIX(v, account, ids) == nil
+}
+
+// reviewPOSIXSessions revokes the sessions of an account whose ids came from a token and are no longer allowed.
+func reviewPOSIXSessions(ctx context.Context, n *call.Node, v *state.View, account iam.AccountID) error {
+	for s := range v.SessionsWithin(account, nil) {
+		provider := s.Tag(iam.ProviderTag)
+		if provider == "" || s.Expires <= iam.At(n.Now()) || !isPOSIXWithdrawn(v, account, ProviderOf(iam.ARN(provider)), s.Tag(iam.POSIXTag)) {
+			continue
+		}
+		n.Log.Info("revoking a session because its POSIX ids are no longer allowed", slog.String("source_identity", s.SourceIdentity))
+		if err := proposeAsStore(ctx, n, v, iam.RevokeSessions{Key: s.Key}); err != nil && !errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) {
+			return err
+		}
+	}
+	return nil
+}
+
+// effectivePOSIX returns the ids of a user's keys and service accounts. Those from the directory or token take precedence.
+func effectivePOSIX(u *iam.User) *iam.POSIX {
+	return cmp.Or(iam.POSIXOfTag(u.Tag(iam.POSIXTag)), u.POSIX)
+}

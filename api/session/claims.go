@@ -1,0 +1,119 @@
+package session
+
+import (
+	"fmt"
+	"slices"
+	"strconv"
+
+	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/oidc"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/iam"
+)
+
+// This file applies the claims that limit a session, show multi-factor authentication or hold POSIX ids, and configures a provider
+// for the last two.
+
+var errRoleNotClaimed = iam.Errorf(form.InvalidIdentity, "The target role ARN is not present in the roles claim of the identity token (%s).", oidc.RolesClaim)
+
+// applyLimits reads the token's limits, and continues as if the call had passed the resulting session name and duration. Trust
+// policies then see the values that the session gets.
+func applyLimits(c *call.Call, token *oidc.Token) (oidc.Limits, error) {
+	limits, err := token.Limits()
+	if err != nil {
+		return limits, iam.Errorf(form.InvalidIdentity, "The token is invalid: %w. Correct the claim at the identity provider, or remove it.", err)
+	}
+	if name := limits.SessionName; name != "" {
+		if form.Check(form.SessionName, name) != nil {
+			return limits, iam.Errorf(form.InvalidIdentity, "The token is invalid: the claim %s must have 2 to 64 letters, digits and _+=,.@-. Correct the claim at the identity provider, or remove it.", oidc.SessionNameClaim)
+		}
+		c.Form["RoleSessionName"] = name
+	}
+	if limits.MaxDuration != 0 && c.Seconds("DurationSeconds", call.DefaultSession) > limits.MaxDuration {
+		c.Form["DurationSeconds"] = strconv.FormatUint(uint64(limits.MaxDuration), 10)
+	}
+	return limits, nil
+}
+
+// describeClaims sets the condition keys of a trust policy that are derived from claims.
+func describeClaims(ctx *authz.Context, role *iam.Role, id webIdentity, provider *iam.Provider) {
+	ctx.SetNamed("sts:RoleAuthorizedByIdp", strconv.FormatBool(id.limits.HasRoles && id.limits.AllowsRole(string(role.ARN()))))
+	if len(provider.MFA) > 0 {
+		ctx.Set(policy.MultiFactorAuthPresent, strconv.FormatBool(hasMFA(id.token, provider)))
+	}
+}
+
+// hasMFA reports whether the token's claim amr (RFC 8176) has a method that counts as multi-factor authentication at its provider.
+func hasMFA(token *oidc.Token, provider *iam.Provider) bool {
+	return slices.ContainsFunc(token.Texts("amr"), func(method string) bool { return slices.Contains(provider.MFA, method) })
+}
+
+var mfaTag = iam.Tag{Key: iam.MFATag, Value: "true"}
+
+// addClaimTags records in a session what its verified token shows about the user. The session has its source identity.
+func addClaimTags(c *call.Call, s *iam.Session, role *iam.Role, id webIdentity, provider *iam.Provider) {
+	if c.View.Level() < entity.FederationLevel {
+		return
+	}
+	subject := id.token.Text("sub")
+	if hasMFA(id.token, provider) {
+		s.Tags = append(s.Tags, mfaTag)
+	}
+	if provider.POSIX != nil {
+		ids, problem := provider.POSIX.Read(id.token.Texts)
+		s.Tags = append(s.Tags, entity.SignInPOSIX(c, provider.URL+":"+subject, ids, problem).Tags()...)
+	}
+	if provider.SignIn != nil && id.audience == provider.SignIn.Client && isSubject(s.SourceIdentity) {
+		name := entity.ShadowUserName(c.View, role, s.Name, iam.Person{Provider: provider.URL, Subject: subject})
+		s.Tags = append(s.Tags, iam.Tag{Key: iam.UserTag, Value: name})
+	}
+}
+
+// maxUnknownClaims is the maximum number of claims that a warning names.
+const maxUnknownClaims = 5
+
+// warnUnknownClaims reports the claims of a verified token that are addressed to AWS and are ignored here.
+func warnUnknownClaims(c *call.Call, id webIdentity) {
+	unknown := id.token.UnknownClaims()
+	if len(unknown) == 0 {
+		return
+	}
+	names := fmt.Sprintf("%.100q", unknown[:min(len(unknown), maxUnknownClaims)])
+	c.Warnings = append(c.Warnings, "The token has claims for AWS that Doorward ignores: "+names+". A restriction in them does not apply to this session.")
+	c.Node.Log.Warn("a token has unknown claims for AWS, which are ignored", "provider", id.issuer, "claims", names)
+}
+
+// SetProviderMFA sets the values of the claim amr that count as multi-factor authentication.
+func SetProviderMFA(c *call.Call, in *v1.ProviderMFA) (*v1.Done, error) {
+	return updateClaims(c, iam.UpdateProvider{SetMFA: true, MFA: slices.Compact(slices.Sorted(slices.Values(in.Methods)))})
+}
+
+// SetProviderPOSIX makes a provider's tokens supply POSIX ids.
+func SetProviderPOSIX(c *call.Call, in *v1.POSIXSource) (*v1.Done, error) {
+	source, err := entity.ParsePOSIXSource(in)
+	if err != nil {
+		return nil, err
+	}
+	return updateClaims(c, iam.UpdateProvider{SetPOSIX: true, POSIX: source})
+}
+
+// DeleteProviderPOSIX stops a provider's tokens from supplying POSIX ids.
+func DeleteProviderPOSIX(c *call.Call) (*v1.Done, error) {
+	return updateClaims(c, iam.UpdateProvider{SetPOSIX: true})
+}
+
+func updateClaims(c *call.Call, change iam.UpdateProvider) (*v1.Done, error) {
+	p, err := entity.Provider(c, entity.NoProvider)
+	if err != nil {
+		return nil, err
+	}
+	if err := entity.CheckFederationLevel(c, "MFA and POSIX claims"); err != nil {
+		return nil, err
+	}
+	change.Provider = p.Ref()
+	return nil, c.Propose(change)
+}
