@@ -84,6 +84,10 @@ func newStore(config *Config, transport http.RoundTripper, reached func(ctx cont
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			config.Logger.Warn("the store is not responding", "store", config.Store.Host, "reason", err)
+			if errors.Is(err, failover.ErrUnconfirmed) {
+				writeQueryError(w, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store did not respond, and may have applied the request."))
+				return
+			}
 			w.Header().Set("Retry-After", "1")
 			writeQueryError(w, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again."))
 		},

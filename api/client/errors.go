@@ -17,6 +17,7 @@ type Error struct {
 	Code      iam.Code
 	Message   string
 	RequestID string
+	Fence     *Fence // set if the call failed after a revocation, or may be the retry of one
 }
 
 // Error returns "Code: message".
@@ -59,7 +60,7 @@ const HTTPSRequired iam.Code = "HTTPSRequired"
 // refusal reads the error document of an answer, in XML from the Query APIs and for calls of
 // S3, and in JSON from /v1. Answers of the 5xx class and throttling are Unavailable.
 func (c *Client) refusal(answer *http.Response, body []byte) error {
-	refused := &Error{Status: answer.StatusCode, RequestID: answer.Header.Get(requestID)}
+	refused := &Error{Status: answer.StatusCode, RequestID: answer.Header.Get(requestID), Fence: fenceOf(answer.Header)}
 	s3 := refused.RequestID == "" && answer.Header.Get("X-Amz-Request-Id") != "" // IAM and STS spell it otherwise
 	if s3 || !refused.readXML(body) && !refused.readJSON(body) {
 		refused.Code = iam.Code(fmt.Sprintf("HTTP%d", answer.StatusCode))

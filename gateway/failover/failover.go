@@ -113,6 +113,9 @@ func (n *Transport) candidates(ctx context.Context) iter.Seq[endpoint] {
 	}
 }
 
+// ErrUnconfirmed is part of the error for a request that a node may have received.
+var ErrUnconfirmed = errors.New("the node may have applied the request")
+
 // RoundTrip sends r to the first node that accepts a connection. It never sends a request to a
 // second node if the first may have received it.
 func (n *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -125,7 +128,10 @@ func (n *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 			}
 			return response, nil
 		}
-		if failures = append(failures, err); sent || r.Context().Err() != nil {
+		if failures = append(failures, err); sent {
+			return nil, errors.Join(append(failures, ErrUnconfirmed)...)
+		}
+		if r.Context().Err() != nil {
 			break
 		}
 	}

@@ -121,7 +121,7 @@ func TestCallsFailOverToANodeThatIsUp(t *testing.T) {
 func TestAWriteThatANodeReceivedIsNotRepeated(t *testing.T) {
 	crashing, other := newFakeNode(t, "crashing", false), newFakeNode(t, "other", false)
 	got := callStore(t, New(storeConfig(nil, other.address(), crashing.URL)))
-	if !strings.HasPrefix(got, "error:") || crashing.calls.Load() != 1 || other.calls.Load() != 0 {
+	if !strings.HasSuffix(got, ErrUnconfirmed.Error()) || crashing.calls.Load() != 1 || other.calls.Load() != 0 {
 		t.Errorf("got %q after %d and %d calls, want an error after 1 and 0", got, crashing.calls.Load(), other.calls.Load())
 	}
 }

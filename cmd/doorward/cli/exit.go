@@ -35,6 +35,9 @@ const (
 	exitDrift       = 4 // the store is not as the files say that were checked
 )
 
+// errOutage is the error of `doorward status` if requests fail.
+var errOutage = errors.New("the service has an outage")
+
 // hintedError is an error with what to do about it.
 type hintedError struct {
 	error
@@ -66,6 +69,9 @@ func (a *app) report(cmd *cobra.Command, err error) int {
 	if hint := a.hintFor(cmd, err); hint != "" {
 		a.say("  %s", hint)
 	}
+	if failed, ok := errors.AsType[*client.Error](err); ok && failed != nil {
+		a.warnBehind(failed.Fence)
+	}
 	return exitCode(err)
 }
 
@@ -78,6 +84,9 @@ func (e lateError) Is(target error) bool { return target == context.DeadlineExce
 
 func exitCode(err error) int {
 	if unavailable, ok := errors.AsType[*client.Unavailable](err); ok && unavailable != nil {
+		return exitUnavailable
+	}
+	if errors.Is(err, errOutage) {
 		return exitUnavailable
 	}
 	if errors.Is(err, errDrift) {

@@ -238,7 +238,7 @@ func (a *app) warnBehind(f *client.Fence) {
 		a.say("  sidecar %s has not confirmed the change and may use the previous state until %s", s.Name, s.Until)
 	}
 	for _, node := range f.Silent {
-		a.say("  node %s did not respond: its sidecars are not listed", node)
+		a.say("  node %s did not respond: of its sidecars, only those that joined with a token are listed", node)
 	}
 }
 
