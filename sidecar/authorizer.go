@@ -30,6 +30,7 @@ type Authorizer struct {
 	actions     actions
 	rates       *rates.Table
 	usage       usage
+	gateways    gateways
 	stored      *stored.Table
 	keeper      *keeper // of the program that holds the authorizer
 

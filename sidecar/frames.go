@@ -162,6 +162,9 @@ func (w *frameWork) next(ctx context.Context) (more, done bool, err error) {
 			w.answerTurn()
 		}
 		return more, true, err
+	case protocol.TypeGatewayStatus:
+		more, err = w.recordGateway()
+		return more, true, err
 	case protocol.TypeStoreAPI:
 		if more, err = w.left.NextStoreAPI(new(protocol.StoreAPI)); more && err == nil {
 			w.answerStoreAPI(ctx)

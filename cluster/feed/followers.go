@@ -57,6 +57,9 @@ type Follower struct {
 	Trusts []string
 	// Enrolment is that by which it became a member, empty if its certificate was issued by hand or it has shown none.
 	Enrolment string
+
+	// Status is its last report on its certificate and gateways. Older builds send none.
+	Status iam.SidecarStatus
 }
 
 // follower is a Follower that the feed keeps up to date.
@@ -311,7 +314,11 @@ func (f *Feed) Fence(ctx context.Context, index iam.Index) []Follower {
 		all, changed := f.followers.list()
 		behind := slices.ContainsFunc(all, func(m Follower) bool { return m.Serves && m.Left.IsZero() && m.Index < index })
 		if !behind || ctx.Err() != nil {
-			return f.Followers()
+			all = f.Followers()
+			for i := 0; index != 0 && i < len(all); i++ {
+				all[i].Status = iam.SidecarStatus{} // every revocation would transfer it between the nodes
+			}
+			return all
 		}
 		select {
 		case <-changed:

@@ -36,6 +36,8 @@ const (
 	TypeTurn       Type = 0x0a
 	TypeStoreAPI   Type = 0x0b
 
+	TypeGatewayStatus Type = 0x0e
+
 	TypeWelcome        Type = 0x81
 	TypeCheckAnswer    Type = 0x82
 	TypeVerifyAnswer   Type = 0x83

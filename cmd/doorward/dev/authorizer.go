@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/sidecar"
@@ -101,6 +102,7 @@ func reportUses(ctx context.Context, a *sidecar.Authorizer, node *cluster.Node) 
 		node.RecordUses(a.Used(wire.MaxUses))
 		node.RecordActions(a.ActionsUsed(wire.MaxUses))
 		node.RecordUsage(a.Usage(wire.MaxUses))
+		node.Feed().RecordInsideStatus(iam.SidecarStatus{Gateways: a.Gateways()})
 		a.Recall(node.RecordStored(a.Measured(wire.MaxUses)))
 		if ctx.Err() != nil {
 			return ctx.Err()

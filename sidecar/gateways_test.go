@@ -1,0 +1,27 @@
+package sidecar
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/doorward/doorward/iam"
+)
+
+func TestGatewayReportsAreBoundedAndAge(t *testing.T) {
+	now := time.Now()
+	a := &Authorizer{config: Config{Now: func() time.Time { return now }}}
+	for i := range 2 * iam.MaxGateways {
+		a.RecordGateway(iam.GatewayStatus{Address: fmt.Sprint(":", 100+i), Problem: strings.Repeat("x", 5000)})
+	}
+	now = now.Add(time.Minute)
+	a.RecordGateway(iam.GatewayStatus{Address: ":116"})
+	all := a.Gateways()
+	if len(all) != iam.MaxGateways || all[0] != (iam.GatewayStatus{Address: ":116"}) || all[1].Age != 60 || len(all[1].Problem) != iam.MaxStatusText {
+		t.Fatalf("%d reports: %.200v", len(all), all)
+	}
+	if now = now.Add(gatewayRetention - time.Second); len(a.Gateways()) != 1 {
+		t.Errorf("%d reports remain, want the newest", len(a.Gateways()))
+	}
+}

@@ -1,0 +1,33 @@
+package protocol
+
+import "github.com/doorward/doorward/iam"
+
+// GatewayStatus is a gateway's periodic report on itself and its S3 server, which the sidecar forwards to the store. Age
+// is not sent. The response has no items. Older sidecars reject the message with ReasonUnknownType.
+type GatewayStatus iam.GatewayStatus
+
+// Append appends s as one item.
+func (s *GatewayStatus) Append(b []byte) ([]byte, error) {
+	w := writer{b: b}
+	item := w.begin()
+	w.text(s.Address)
+	w.text(s.Backend)
+	w.text(s.Problem)
+	w.text(s.Warning)
+	w.u32(s.Requests)
+	w.u32(s.Failed)
+	w.u64(uint64(s.CertificateExpires))
+	w.end(item)
+	return w.done(len(b), "gateway status")
+}
+
+func (s *GatewayStatus) read(r reader) error {
+	*s = GatewayStatus{
+		Address: r.text(), Backend: r.text(), Problem: r.text(), Warning: r.text(),
+		Requests: r.u32(), Failed: r.u32(), CertificateExpires: iam.Time(r.u64()),
+	}
+	return r.err("gateway status")
+}
+
+// NextGatewayStatus reads the next item of a frame of TypeGatewayStatus.
+func (it *Items) NextGatewayStatus(s *GatewayStatus) (bool, error) { return it.next(s) }
