@@ -45,7 +45,9 @@ func ListAccess(c *call.Call) (*v1.Access, error) {
 				x.evaluation.sources = source.list(x.ref, who)
 			}
 		}
-		x.Sources = x.evaluation.sources
+		if x.Sources = x.evaluation.sources; x.ref.Kind == iam.KindGroup && c.Form["show"] == "direct" {
+			x.Members, x.MemberCount = a.listMembers(x.Name)
+		}
 		answer.Principals = append(answer.Principals, x.Accessor)
 	}
 	return answer, nil

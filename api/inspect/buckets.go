@@ -65,14 +65,14 @@ func BucketLister(c *call.Call) func(*iam.User) []string {
 func listBucketAccess(c *call.Call, ref iam.Ref, who *authz.Identity) (*v1.OwnBuckets, error) {
 	finder, found := newBucketFinder(c), map[string]map[string]v1.Reach{}
 	from := func(after string) iter.Seq[string] { return finder.listCandidates(who, after) }
-	shown, _, err := call.PagedOnRequest(c, from, func(name string) string { return name }, func(name string) bool {
+	shown, end, err := call.PagedOnRequest(c, from, func(name string) string { return name }, func(name string) bool {
 		found[name] = describeAccess(finder.evaluate(name, ref, who))
 		return len(found[name]) > 0
 	})
 	if err != nil {
 		return nil, err
 	}
-	answer := &v1.OwnBuckets{Buckets: []v1.BucketAccess{}}
+	answer := &v1.OwnBuckets{Buckets: []v1.BucketAccess{}, Page: v1.Page{Marker: end.Marker}}
 	for _, name := range shown {
 		if err := c.Abandoned(); err != nil {
 			return nil, err

@@ -11,7 +11,7 @@ var (
 	GetCaller = Call[None, Caller]{route("GET /v1/caller", "",
 		"show the caller: who signed the request, the administrative actions that the caller may perform on every resource (`permissions`) or on some (`partial`), whether the caller is the store's `operator`, whether these credentials can manage the caller's own `service_accounts`, the access key id of a user's secret key (`secret_key_id`), the `account_name`, and the node's configured `s3_endpoints` and `s3_url`")}
 	ListCallerBuckets = Call[None, OwnBuckets]{route("GET /v1/caller/buckets", "",
-		"list the caller's access to buckets, in the format of `GET /v1/users/{name}/buckets`")}
+		"list the caller's access to buckets, in the format of `GET /v1/users/{name}/buckets`", Marker, MaxItems)}
 	GetCallerAccess = Call[None, CallerAccess]{route("GET /v1/caller/access", "",
 		"show the caller's access to the bucket or folder `resource`, such as `s3://photos/2026/`, and to any object in it; `named` lists the folders and objects in it that the caller's policies name and allow", Resource)}
 	ListCallerRefused = Call[None, OwnRefused]{route("GET /v1/caller/refused-requests", "",
@@ -21,7 +21,7 @@ var (
 	Explain = Call[Question, Explanation]{question("POST /v1/explain", "iam:SimulatePrincipalPolicy",
 		"explain the decision for a request: `user`, `role` or `access_key_id`, and `action`, `resource`, `context`")}
 	ListAccess = Call[None, Access]{list("GET /v1/access", "iam:SimulatePrincipalPolicy",
-		"list who can read, write, delete, list and administer `resource`: `s3://BUCKET`, `s3://BUCKET/PREFIX/` or one object. Each entry has `reach` (`all`, `part`, `conditional`, `no`), `allowed_by`, `denied_by` or `limited_by`, and the deciding condition keys. `sources` lists everything that grants the access: the items of an access review, and the bucket policy, each with its own `access` and `places`; `grant` marks the sources that `DELETE /v1/grants` revokes. Links have the `kind` `link` and lead to `resource`; `kind=` lists only one kind; accepts `search`, which also matches the user of a service account", Resource, KindOfHolder)}
+		"list who can read, write, delete, list and administer `resource`: `s3://BUCKET`, `s3://BUCKET/PREFIX/` or one object. Each entry has `reach` (`all`, `part`, `conditional`, `no`), `allowed_by`, `denied_by` or `limited_by`, and the deciding condition keys. `sources` lists everything that grants the access: the items of an access review, and the bucket policy, each with its own `access` and `places`; `grant` marks the sources that `DELETE /v1/grants` revokes. Links have the `kind` `link` and lead to `resource`; `kind=` lists only one kind. `show=direct` omits the users who have access only through groups, with their service accounts, and the principals that have only public access; groups then have their first `members` and a `member_count`; accepts `search`, which also matches the user of a service account", Resource, KindOfHolder, ShowHolders)}
 	ReviewAccess = Call[None, Review]{route("GET /v1/access-review", "iam:GetAccountAuthorizationDetails",
 		"list the policies and groups of each identity, with grant date, grantor, expiration and last use; `days` lists only access that expires within that many days", Marker, MaxItems, EndsWithin)}
 	ListUnusedAccess = Call[None, Unused]{list("GET /v1/unused-access", "doorward:ListUnusedAccess",
@@ -60,6 +60,10 @@ type Accessor struct {
 	Resource    string           `json:"resource,omitempty"`    // the object that a link opens, or the folder with a trailing slash
 	Access      map[string]Reach `json:"access"`                // by read, write, delete, list and administer, if a statement allows it
 	Sources     []Source         `json:"sources,omitempty"`     // all sources of the access, not only the deciding one
+
+	// With show=direct, a group has its first [MembersShown] active members and their number.
+	Members     []string `json:"members,omitempty"`
+	MemberCount int      `json:"member_count,omitempty"`
 }
 
 // Source is a policy, membership or identity that grants access to a bucket.
@@ -104,6 +108,7 @@ type BucketAccess struct {
 // OwnBuckets lists a principal's access by bucket.
 type OwnBuckets struct {
 	Buckets []BucketAccess `json:"buckets"`
+	Page
 }
 
 // CallerAccess is the caller's access to a bucket or folder.
