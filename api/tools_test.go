@@ -374,7 +374,8 @@ func TestALastUseNamesItsService(t *testing.T) {
 	w.must(forSTS, "GetCallerIdentity")
 	used = append(used, iam.Use{Key: iam.AccessKeyID(forS3.id), Time: iam.At(w.now())}) // as a sidecar says it
 	w.propose(iam.RecordLastUsed{Uses: used})
-	now := w.now().UTC().Format(time.RFC3339)
+	today := w.now().UTC().Format(time.DateOnly)
+	now := today + "T23:59:59Z"
 	for _, row := range []struct {
 		name                  string
 		key                   credentials
@@ -391,10 +392,10 @@ func TestALastUseNamesItsService(t *testing.T) {
 		}
 	}
 	w.pass(72 * time.Hour)
-	if got := w.must(w.root, "GetAccessKeyLastUsed", "AccessKeyId", forIAM.id).text("LastUsedDate"); got != now[:len("2026-11-24")]+"T23:59:59Z" {
+	if got := w.must(w.root, "GetAccessKeyLastUsed", "AccessKeyId", forIAM.id).text("LastUsedDate"); got != now {
 		t.Errorf("three days after a use at %s, the last use is %s", now, got)
 	}
-	if a := w.json(w.root, "GET", "/v1/users/alice/access-keys", ""); strings.Count(a.body, `"last_used":"`+now[:len("2026-11-24")]+`T23:59:59Z"`) != 2 {
+	if a := w.json(w.root, "GET", "/v1/users/alice/access-keys", ""); strings.Count(a.body, `"last_used":"`+today+`"`) != 2 {
 		t.Errorf("after a use at %s, the keys are %s", now, a.body)
 	}
 }

@@ -6,11 +6,12 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// LatestOn returns the last instant of day, or now if that is earlier. Scripts revoke credentials that have been unused
-// for some time, so a last-used time that is known only to the day must never be reported as earlier than the use.
-func LatestOn(day iam.Day, now iam.Time) iam.Time { return min((day+1).Time()-1, now) }
+// EndOf returns the last instant of a day. It represents the day of a last use where AWS requires a timestamp. Scripts
+// revoke credentials that have been unused for some time, so the value must never be earlier than the use; and it must
+// not change without a use, so it is the end of the day even for today.
+func EndOf(day iam.Day) iam.Time { return (day+1).Time() - 1 }
 
-// LastUse returns the latest possible time of last use, given the day of the last recorded use (zero if none). An imported
+// LastUse returns the end of the latest possible day of last use, given the day of the last recorded use (zero if none). An imported
 // entity (origin is set) may have been used before the import. A zero result means that the entity was certainly never used.
 func (u *LastUses) LastUse(day iam.Day, created iam.Time, origin string, now iam.Time) iam.Time {
 	blind := u.blindUntil(now.Day())
@@ -22,7 +23,7 @@ func (u *LastUses) LastUse(day iam.Day, created iam.Time, origin string, now iam
 	case day == 0:
 		return 0
 	}
-	return max(LatestOn(day, now), created)
+	return EndOf(max(day, created.Day()))
 }
 
 // blindUntil returns the last day on which a use may have gone unrecorded.

@@ -163,16 +163,17 @@ func DescribeUse(c *call.Call, key *iam.AccessKey) lastUsedXML {
 	return lastUsedXML{form.Stamp(used), cmp.Or(key.LastAPI, string(sigv4.S3)), c.Node.Region}
 }
 
-// KeyUsed is when a key was last used at the latest, zero if surely never. One that an import brought may have been used before.
+// KeyUsed returns the end of the day on which a key was last used, or zero if it was never used. An imported key may have been used
+// until the import.
 func KeyUsed(c *call.Call, key *iam.AccessKey) iam.Time {
 	if key.LastUsed != 0 {
-		return max(backend.LatestOn(key.LastUsed.Day(), c.Now), key.Created)
+		return backend.EndOf(max(key.LastUsed, key.Created).Day())
 	}
 	if u, ok := c.View.User(key.Owner.Account, key.Owner.Name); ok && key.Owner.Kind == iam.KindUser && u.Origin != "" {
-		return key.Created
+		return backend.EndOf(key.Created.Day())
 	}
 	if s, ok := c.View.ServiceAccount(key.ID); ok && s.Origin != "" {
-		return key.Created
+		return backend.EndOf(key.Created.Day())
 	}
 	return 0
 }

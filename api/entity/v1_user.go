@@ -314,7 +314,7 @@ func keyAnswer(c *call.Call, k *iam.AccessKey) *v1.AccessKey {
 		x.Expires = ends.ISO()
 	}
 	if k.LastUsed != 0 {
-		x.LastUsed = KeyUsed(c, k).ISO()
+		x.LastUsed = KeyUsed(c, k).ISO()[:len("2026-12-20")]
 	}
 	return x
 }

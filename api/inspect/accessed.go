@@ -7,6 +7,7 @@ import (
 	"strings"
 	"time"
 
+	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
@@ -186,7 +187,7 @@ func describeServiceAccess(c *call.Call, a reportScope, service string, byAction
 			if day > last {
 				last, x.LastAuthenticatedEntity = day, arnOf(c, ref)
 			}
-			if form.Stamp(day.Time()) > actions[name].LastAccessedTime {
+			if form.Stamp(backend.EndOf(day)) > actions[name].LastAccessedTime {
 				actions[name] = actionAccessedXML{name, arnOf(c, ref), form.Stamp(day.Time()), c.Node.Region}
 			}
 		}

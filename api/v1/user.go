@@ -122,7 +122,7 @@ type AccessKey struct {
 	Status  string          `xml:"Status" json:"status"`
 	Created string          `xml:"CreateDate" json:"created"`
 	Expires string          `xml:"-" json:"expires,omitempty"`
-	// LastUsed is the latest possible time of the last use, because only the day is recorded. It is empty if no use is known.
+	// LastUsed is the day of the last use, in UTC. It is empty if no use is known.
 	LastUsed string `xml:"-" json:"last_used,omitempty"`
 }
 
