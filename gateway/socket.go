@@ -108,7 +108,7 @@ var errOldSidecar = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavail
 func decisionOf(a *protocol.Answer) sidecar.Decision {
 	d := sidecar.Decision{
 		Principal: iam.ARN(a.Principal), Account: iam.AccountID(a.Account), Name: a.User, AccessKey: iam.AccessKeyID(a.AccessKey),
-		Action: a.Action, Resource: a.Resource, Each: a.Each, Index: iam.Index(a.Index), Limited: a.Limited,
+		Action: a.Action, Resource: a.Resource, Session: a.Session, Each: a.Each, Index: iam.Index(a.Index), Limited: a.Limited,
 	}
 	switch {
 	case a.Object == nil:
@@ -126,7 +126,7 @@ func decisionOf(a *protocol.Answer) sidecar.Decision {
 	}
 	d.Bucket, d.Key, d.CopySource = a.Object.Bucket, a.Object.Key, a.Object.CopySource
 	d.BucketAccount, d.SourceAccount = iam.AccountID(a.Object.Account), iam.AccountID(a.Object.SourceAccount)
-	d.KeyExpires = iam.Time(a.Object.KeyExpires)
+	d.KeyExpires, d.Parent = iam.Time(a.Object.KeyExpires), iam.ARN(a.Object.Parent)
 	return d
 }
 

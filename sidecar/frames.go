@@ -344,7 +344,7 @@ func (w *frameWork) append(d *Decision) {
 		a.HasPOSIX, a.UID, a.GID = true, d.POSIX.UID, d.POSIX.GID
 	}
 	if w.forwards {
-		a.Object = &protocol.Object{Bucket: d.Bucket, Key: d.Key, CopySource: d.CopySource, Account: string(d.BucketAccount), SourceAccount: string(d.SourceAccount), Witness: w.witness, KeyExpires: uint64(d.KeyExpires)}
+		a.Object = &protocol.Object{Bucket: d.Bucket, Key: d.Key, CopySource: d.CopySource, Account: string(d.BucketAccount), SourceAccount: string(d.SourceAccount), Witness: w.witness, KeyExpires: uint64(d.KeyExpires), Parent: string(d.Parent)}
 	}
 	if !w.brief {
 		a.Message, a.Principal, a.Account = clip(d.Message()), string(d.Principal), string(d.Account)

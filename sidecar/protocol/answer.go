@@ -70,6 +70,9 @@ type Object struct {
 	// KeyExpires is the expiration of a service account's key, such as that of a link, in milliseconds
 	// since 1970. It is zero for other keys, and from older sidecars.
 	KeyExpires uint64
+	// Parent is the ARN of the role of a role session, or of the user who created a federated session. It is
+	// empty for other callers, and from older sidecars.
+	Parent string
 }
 
 const (
@@ -104,15 +107,19 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			w.text(o.Bucket)
 			w.text(o.Key)
 			w.text(o.CopySource)
-			if o.Account+o.Witness != "" || o.KeyExpires != 0 {
+			later := o.KeyExpires != 0 || o.Parent != ""
+			if o.Account != "" || o.Witness != "" || later {
 				w.text(o.Account)
 				w.text(o.SourceAccount)
 			}
-			if o.Witness != "" || o.KeyExpires != 0 {
+			if o.Witness != "" || later {
 				w.text(o.Witness)
 			}
-			if o.KeyExpires != 0 {
+			if later {
 				w.u64(o.KeyExpires)
+			}
+			if o.Parent != "" {
+				w.text(o.Parent)
 			}
 		}
 	}
@@ -145,6 +152,9 @@ func (a *Answer) read(r reader) error {
 		}
 		if r.rest != "" {
 			a.Object.KeyExpires = r.u64()
+		}
+		if r.rest != "" {
+			a.Object.Parent = r.text()
 		}
 	}
 	return r.err("answer")
