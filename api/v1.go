@@ -84,6 +84,7 @@ var v1Routes = []route{
 	serveWithBody(v1.LimitBucket, entity.LimitBucket).about(entity.TheBucket),
 	serve(v1.EndSharedBuckets, entity.EndSharedBuckets),
 	serve(v1.ListUsage, operate.ListUsage),
+	serve(v1.SearchAccessLog, operate.AuthorizeLogSearch),
 	serveWithBody(v1.CreateAccount, operate.AddAccount),
 	serve(v1.ListAccounts, operate.ListAccounts),
 	serve(v1.GetAccount, operate.GetAccount).about(operate.TheAccount),

@@ -34,8 +34,9 @@ type exchange struct {
 	unframed       *sigv4.Body      // the decoded body, if it arrived aws-chunked
 	server         *dialect         // the S3 server's dialect; set once the request is allowed
 	response       *http.Response
-	console        bool   // the request comes from the console's origin
-	witness        string // authenticates this gateway to the store
+	backendHeader  http.Header // of the S3 server's last response, before any rewriting
+	console        bool        // the request comes from the console's origin
+	witness        string      // authenticates this gateway to the store
 	record         Record
 	quotaCharged   bool   // the write was counted toward quotas
 	copied         uint64 // bytes counted for a copy, in addition to the first

@@ -76,6 +76,7 @@ func (x *exchange) send(out *http.Request) (err error) {
 	if err != nil {
 		return x.mapBackendError(err)
 	}
+	x.backendHeader = x.response.Header
 	return nil
 }
 

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/time/rate"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/accesslog"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/failover"
 	"github.com/doorward/doorward/internal/forwarded"
@@ -84,6 +85,8 @@ type Config struct {
 	TrustedProxies []netip.Prefix
 	// Transport connects to the S3 server. The default is [NewTransport].
 	Transport http.RoundTripper
+	// AccessLog configures the access log and the request log.
+	AccessLog accesslog.Config
 	// Observe, if set, is called after each request.
 	Observe func(*Record)
 	// Logger, if set, receives the problems that an operator can fix.
@@ -97,6 +100,7 @@ type Gateway struct {
 	proxies   *forwarded.Proxies
 	nodes     *failover.Transport
 	store     http.Handler
+	accessLog *accesslog.Log
 	minIndex  atomic.Uint64 // index of the latest change made through this gateway
 	detected  atomic.Pointer[dialect]
 	detecting chan struct{} // a semaphore, held while one request detects the dialect
@@ -130,7 +134,8 @@ func New(config Config) (*Gateway, error) {
 	}
 	g := &Gateway{config: config, signer: newBackendSigner(config.Key, config.Region), detecting: make(chan struct{}, 1), drainLimiter: newDrainLimiter()}
 	g.proxies, g.nodes = forwarded.New(config.TrustedProxies, config.Logger), config.storeNodes()
-	g.store = newStore(&config, accountInfoTransport{g.nodes, g}, g.raiseMinIndex)
+	g.accessLog = g.newAccessLog()
+	g.store = newStore(&config, accountInfoTransport{g.accessLog.Intercept(g.nodes, config.Console), g}, g.raiseMinIndex)
 	declared, unknown := compat.Declare(config.Supports, g.declaresConditions())
 	if err := errors.Join(unknown, config.AES256.Validate()); err != nil {
 		return nil, fmt.Errorf("gateway: %w", err)
@@ -144,10 +149,10 @@ func New(config Config) (*Gateway, error) {
 }
 
 // Run runs the background tasks until ctx is done: it detects the S3 server, reports traffic to the sidecar, measures
-// buckets, renews the credentials and probes the store's nodes.
+// buckets, renews the credentials, probes the store's nodes and stores the access log.
 func (g *Gateway) Run(ctx context.Context) error {
 	var parts sync.WaitGroup
-	for _, part := range []func(context.Context){g.Inspect, g.Report, g.Measure, g.maintainKey, g.nodes.Watch} {
+	for _, part := range []func(context.Context){g.Inspect, g.Report, g.Measure, g.maintainKey, g.nodes.Watch, g.accessLog.Run} {
 		parts.Go(func() { part(ctx) })
 	}
 	parts.Wait()
@@ -192,6 +197,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	err := x.authorize() // is the caller allowed to do this?
+	x.out = g.accessLog.Watch(w, r.Method, &x.decision)
 	if err == nil {
 		err = x.checkAmbiguousKeys() // would the server do exactly what was authorized?
 	}

@@ -331,7 +331,6 @@ func TestNobodyReadsLinksInLogs(t *testing.T) {
 	owner := user(t, "archivist", everything)
 	path, id := linkOf(t, owner, "s3://photos/2026/")
 	var log, requests linkLog
-	lines := slog.NewJSONHandler(&requests, nil)
 	var fails atomic.Bool
 	objects := library{"2026/a": "", "2026/b": "", "2026/c": "", "2026/d": ""}
 	front := front(t, &server{answer: func(w http.ResponseWriter, r *http.Request) {
@@ -339,7 +338,9 @@ func TestNobodyReadsLinksInLogs(t *testing.T) {
 			panic(http.ErrAbortHandler)
 		}
 		objects.answer(w, r)
-	}}, func(c *Config) { c.Logger, c.Observe = slog.New(slog.NewJSONHandler(&log, nil)), LogTo(lines) })
+	}}, func(c *Config) {
+		c.Logger, c.AccessLog.RequestLog = slog.New(slog.NewJSONHandler(&log, nil)), &requests
+	})
 	follow(t, "GET", front, path)
 	follow(t, "GET", front, path+"a")
 	follow(t, "GET", front, strings.Replace(path, "/photos/", "/other/", 1))

@@ -30,7 +30,7 @@ func (g *Gateway) Measure(ctx context.Context) { g.newScheduler(time.Now).Run(ct
 func (g *Gateway) newScheduler(now func() time.Time) *measure.Scheduler {
 	return measure.New(measure.Config{
 		Server: measuredServer{g}, Sidecar: g.config.Sidecar, QuotasOnly: g.config.MeasureQuotasOnly,
-		Backend: g.config.Backend.Host, Logger: g.config.Logger, Now: now,
+		Skip: g.accessLog.IsOwnBucket, Backend: g.config.Backend.Host, Logger: g.config.Logger, Now: now,
 	})
 }
 

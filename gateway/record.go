@@ -1,8 +1,6 @@
 package gateway
 
 import (
-	"context"
-	"log/slog"
 	"time"
 
 	"github.com/doorward/doorward/iam"
@@ -41,7 +39,7 @@ func (r *Record) setDecision(d *sidecar.Decision) {
 	}
 }
 
-// finish completes the request's record, adds it to the traffic counters and passes it to [Config.Observe].
+// finish completes the request's record, adds it to the traffic counters and the logs, and passes it to [Config.Observe].
 func (x *exchange) finish() {
 	r := &x.record
 	r.Time, r.Took, r.Method = x.began, time.Since(x.began), x.in.Method
@@ -58,25 +56,6 @@ func (x *exchange) finish() {
 	if x.gateway.traffic.add(r) {
 		x.gateway.report()
 	}
+	x.recordEvents()
 	x.gateway.config.Observe(r)
-}
-
-// LogTo returns an observer that writes an access log. Entries never contain a signature, a token
-// or a query string.
-func LogTo(log slog.Handler) func(*Record) {
-	return func(r *Record) {
-		line := slog.NewRecord(r.Time, slog.LevelInfo, "request", 0)
-		line.AddAttrs(
-			slog.String("principal", string(r.Principal)), slog.String("access_key", string(r.AccessKey)), slog.String("remote", r.Remote),
-			slog.String("method", r.Method), slog.String("action", r.Action), slog.String("bucket", r.Bucket), slog.String("key", r.Key),
-			slog.Int("status", r.Status), slog.String("id", r.ID), slog.Int64("received", r.Received), slog.Int64("sent", r.Sent), slog.Duration("took_ns", r.Took),
-		)
-		if r.Code != "" {
-			line.AddAttrs(slog.String("code", string(r.Code)))
-		}
-		if r.Broken {
-			line.AddAttrs(slog.Bool("broken", true))
-		}
-		_ = log.Handle(context.Background(), line) // a full disk must not stop requests
-	}
 }

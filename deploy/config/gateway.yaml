@@ -61,6 +61,13 @@ backend_key_file: /etc/doorward/backend.key
 # /readyz returns 503 while the S3 server is not responding, for load balancers that can fail over.
 #ready_needs_backend: false
 
+# The access log, which `doorward activity enable` turns on. Reads are logged only for the listed buckets.
+#access_log:
+#  bucket: doorward-access-log
+#  reads: []
+#  keep_days: 30
+#  flush_seconds: 300
+
 # Log level (debug, info, warn or error) and log format (text or json).
 #log_level: info
 #log_format: text

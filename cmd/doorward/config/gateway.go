@@ -70,6 +70,8 @@ type Gateway struct {
 	HTTP string `yaml:"http"`
 	// ReadyNeedsBackend makes /readyz fail while the S3 server is not responding.
 	ReadyNeedsBackend bool `yaml:"ready_needs_backend"`
+	// AccessLog configures the access log, which is on while its bucket belongs to a dedicated account.
+	AccessLog AccessLog `yaml:"access_log"`
 	// Requests is a file that requests are appended to, - for standard output.
 	Requests  string `yaml:"request_log"`
 	LogLevel  string `yaml:"log_level"`
@@ -112,6 +114,10 @@ var GatewaySettings = []Setting[Gateway]{
 	{"any_region", "`BOOL`: accept signatures for every region, except an empty one", func(g *Gateway) any { return &g.AnyRegion }},
 	{"http", "`ADDRESS` of health and metrics", func(g *Gateway) any { return &g.HTTP }},
 	{"ready_needs_backend", "`BOOL`: /readyz returns 503 while the S3 server is not responding, for load balancers that can fail over to another server", func(g *Gateway) any { return &g.ReadyNeedsBackend }},
+	{"access_log.bucket", "`NAME` of the access log's bucket, as in the command that enables the log; none: this gateway writes no access log", func(g *Gateway) any { return &g.AccessLog.Bucket }},
+	{"access_log.reads", "`BUCKETS` whose reads and listings are also logged; * is every bucket", func(g *Gateway) any { return &g.AccessLog.Reads }},
+	{"access_log.keep_days", "`DAYS` to retain the access log; 0: no limit", func(g *Gateway) any { return &g.AccessLog.KeepDays }},
+	{"access_log.flush_seconds", "`SECONDS` between writes of the access log; a crash loses the events since the last write", func(g *Gateway) any { return &g.AccessLog.FlushSeconds }},
 	{"request_log", "`FILE` that requests are appended to, JSON lines; - is standard output", func(g *Gateway) any { return &g.Requests }},
 	{"log_level", "log `LEVEL`: debug, info, warn or error", func(g *Gateway) any { return &g.LogLevel }},
 	{"log_format", "`FORM` of the log: text or json", func(g *Gateway) any { return &g.LogFormat }},
@@ -121,7 +127,7 @@ var GatewaySettings = []Setting[Gateway]{
 func DefaultGateway() Gateway {
 	return Gateway{
 		Listen: ":8080", Socket: DefaultSidecar().Socket, State: "/var/lib/doorward-gateway", Region: "us-east-1",
-		AES256: string(gateway.AES256Warn), HTTP: "127.0.0.1:8476", LogLevel: "info", LogFormat: "text",
+		AES256: string(gateway.AES256Warn), HTTP: "127.0.0.1:8476", AccessLog: defaultAccessLog(), LogLevel: "info", LogFormat: "text",
 	}
 }
 
@@ -166,6 +172,9 @@ func (g *Gateway) Validate() error {
 	}
 	if err := gateway.AES256Mode(g.AES256).Validate(); err != nil {
 		return fmt.Errorf("aes256_requests: %w", err)
+	}
+	if err := g.AccessLog.validate(); err != nil {
+		return err
 	}
 	if _, err := g.StoreURLs(); err != nil {
 		return err

@@ -34,7 +34,7 @@ func Run(ctx context.Context, config Config) (err error) {
 	p := &parts{Config: config, running: ctx}
 	defer func() { err = errors.Join(err, p.stop()) }()
 	// They stop in the opposite order.
-	for _, start := range []func() error{p.takeAddresses, p.startS3, p.startNode, p.startAuthorizer, p.startAPI, p.startGateway, p.furnish} {
+	for _, start := range []func() error{p.takeAddresses, p.startS3, p.startNode, p.startAuthorizer, p.startAPI, p.enableAccessLog, p.startGateway, p.furnish} {
 		if err := start(); err != nil {
 			return err
 		}
@@ -173,6 +173,7 @@ func (p *parts) startGateway() error {
 	if err != nil {
 		return err
 	}
+	behind.AccessLog = accessLogConfig
 	front, inspection, err := openGateway(p.Config, behind, p.clients, p.authorizer, p.ready.Endpoint)
 	if err != nil {
 		return err

@@ -122,14 +122,14 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 		return false, err
 	}
 	defer closing(decider.stop)
-	log, err := openLog(s.Requests, p.Out)
+	log, closeLog, err := openLog(s.Requests, p.Out)
 	if err != nil {
 		return false, err
 	}
-	defer closing(log.close)
+	defer closing(closeLog)
 	counters := gateway.NewMetrics()
 	settings.Sidecar = decider
-	settings.Observe = func(r *gateway.Record) { counters.Observe(r); log.observe(r) }
+	settings.Observe, settings.AccessLog.RequestLog = counters.Observe, log
 	handler, err := gateway.New(settings)
 	if err != nil {
 		return false, err
@@ -189,6 +189,7 @@ func Settings(ctx context.Context, s *config.Gateway, log *slog.Logger) (c gatew
 	c = gateway.Config{Region: s.Region, ExactKeys: s.ExactKeys, Trailers: s.Trailers, Conditions: s.Conditions, Hashes: s.Hashes, Logger: log}
 	c.Supports, c.AES256 = s.Supports, gateway.AES256Mode(s.AES256)
 	c.MeasureQuotasOnly = s.MeasureQuotasOnly
+	c.AccessLog = s.AccessLogConfig()
 	if c.Backend, err = url.Parse(s.Backend); err != nil {
 		return c, fmt.Errorf("backend: %w", err)
 	}

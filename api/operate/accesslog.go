@@ -1,0 +1,74 @@
+package operate
+
+import (
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/doorward/doorward/api/call"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+)
+
+// defaultSearchPeriod is how far back a search of the access log goes without the parameter since.
+const defaultSearchPeriod = 7 * 24 * time.Hour
+
+// AuthorizeLogSearch returns the query that a gateway runs for the caller. The query is always about the account of the call.
+func AuthorizeLogSearch(c *call.Call) (*v1.AccessLogPage, error) {
+	q := v1.AccessLogQuery{
+		Account: c.Caller.Account, Operator: c.Operator(), Bucket: c.Form[v1.OfBucket.Name], Key: c.Form[v1.OfKey.Name], Prefix: c.Form[v1.Prefix.Name],
+		Role: c.Form[v1.OfRole.Name], AccessKey: iam.AccessKeyID(c.Form[v1.OfAccessKey.Name]), Types: v1.AllEventTypes,
+		Limit: v1.MaxItems.In(c.Form, v1.MaxItems.Max), Marker: c.Form[v1.Marker.Name],
+	}
+	if q.Bucket == "" && q.Key+q.Prefix != "" {
+		return nil, iam.Errorf(iam.ValidationError, "The parameters key and prefix need the parameter bucket.")
+	}
+	q.User, q.Principal = resolveLogUser(c, c.Form[v1.OfUser.Name])
+	if list := c.Form[v1.EventTypes.Name]; list != "" {
+		q.Types = slices.Compact(slices.Sorted(strings.SplitSeq(list, ",")))
+	}
+	for _, kind := range q.Types {
+		if !slices.Contains(v1.AllEventTypes, kind) {
+			return nil, iam.Errorf(iam.ValidationError, "The event type is %q; it must be one of %s.", kind, strings.Join(v1.AllEventTypes, ", "))
+		}
+	}
+	until, err := parseLogTime(c, v1.UntilTime, c.Now.Go())
+	if err != nil {
+		return nil, err
+	}
+	since, err := parseLogTime(c, v1.SinceTime, until.Add(-defaultSearchPeriod))
+	if err != nil {
+		return nil, err
+	}
+	if q.Since = since.UTC().Format(time.RFC3339Nano); c.Form[v1.UntilTime.Name] != "" {
+		if q.Until = until.UTC().Format(time.RFC3339Nano); !since.Before(until) {
+			return nil, iam.Errorf(iam.ValidationError, "The period is empty: since (%s) must be before until (%s).", q.Since, q.Until)
+		}
+	}
+	return &v1.AccessLogPage{Query: q}, nil
+}
+
+// resolveLogUser returns the name and the ARN under which a user appears in events. The user may have been deleted.
+func resolveLogUser(c *call.Call, user string) (name string, principal iam.ARN) {
+	if strings.HasPrefix(user, "arn:") {
+		return "", iam.ARN(user)
+	}
+	if u, exists := c.View.User(c.Caller.Account, user); exists {
+		if role, _, session := u.SignInRole(); role.Name != "" {
+			principal = iam.ARN("arn:aws:sts::" + string(role.Account) + ":assumed-role/" + role.Name + "/" + session)
+		}
+	}
+	return user, principal
+}
+
+func parseLogTime(c *call.Call, p v1.Text, byDefault time.Time) (time.Time, error) {
+	text := c.Form[p.Name]
+	if text == "" {
+		return byDefault, nil
+	}
+	at, err := time.Parse(time.RFC3339, text)
+	if year := at.UTC().Year(); err != nil || year < 1000 || year > 9999 {
+		return at, iam.Errorf(iam.ValidationError, "The parameter %s is %q; it must be a time such as 2026-12-31T14:00:00Z.", p.Name, text)
+	}
+	return at, nil
+}

@@ -1,0 +1,292 @@
+package cli
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/spf13/cobra"
+
+	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/gateway/accesslog"
+	"github.com/doorward/doorward/iam"
+)
+
+// outputAmazonLog is an output format that only the command activity has.
+const outputAmazonLog = "s3-access-log"
+
+// activitySearch holds the flags of the command activity.
+type activitySearch struct {
+	user, role, accessKey, types, since, until, gateway string
+	limit                                               int
+}
+
+// activityResult is the JSON output of a search.
+type activityResult struct {
+	Events    []v1.AccessEvent  `json:"events"`
+	Gaps      []v1.AccessLogGap `json:"gaps"`
+	Begins    string            `json:"begins"`
+	Reads     bool              `json:"reads_logged"`
+	Truncated bool              `json:"truncated"` // the search stopped at --limit
+
+	query v1.AccessLogQuery
+}
+
+func newActivity(a *app) *cobra.Command {
+	var s activitySearch
+	cmd := &cobra.Command{
+		Use:   "activity [s3://BUCKET/KEY]",
+		Short: "Show who wrote, deleted or read objects",
+		Long: `Search the access log of your account, newest first. The argument is a bucket, an object, or a
+folder that ends with a slash. Periods in which events may be missing are reported as gaps on
+standard error. Times are in UTC.
+
+Beside table, json and csv, --output accepts s3-access-log, the format of Amazon S3's server
+access log.`,
+		Example: `  doorward activity s3://photos/a.jpg
+  doorward activity s3://photos/2026/ --type delete --since 30d
+  doorward activity --user alice --since 2026-12-01 --until 2026-12-07 --limit 0 --output csv`,
+		Args: atMostOne("s3://BUCKET/KEY"),
+		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
+			return a.searchActivity(ctx, c, &s, optional(args))
+		}),
+	}
+	flags := cmd.Flags()
+	flags.StringVar(&s.user, "user", "", "show only the requests of a `USER`, with its service accounts, links and sessions: a name or an ARN")
+	flags.StringVar(&s.role, "role", "", "show only the requests of the sessions of a `ROLE`")
+	flags.StringVar(&s.accessKey, "access-key", "", "show only the requests that were signed with this access key `ID`")
+	flags.StringVar(&s.types, "type", "", "show only these `TYPES` of events, separated by commas: "+strings.Join(v1.AllEventTypes, ", "))
+	flags.StringVar(&s.since, "since", "", "start of the period: a duration such as 30d, a day or a `TIME` (default 7 days before its end)")
+	flags.StringVar(&s.until, "until", "", "end of the period: a duration, the last day or a `TIME` (default now)")
+	flags.IntVarP(&s.limit, "limit", "n", 1000, "show at most `N` events; 0 shows all")
+	flags.StringVar(&s.gateway, "gateway", "", "`URL` of a gateway (default the s3_url of the store)")
+	cmd.RegisterFlagCompletionFunc("type", cobra.FixedCompletions(v1.AllEventTypes, cobra.ShellCompDirectiveNoFileComp))
+	cmd.AddCommand(newActivityEnable(a))
+	return cmd
+}
+
+func newActivityEnable(a *app) *cobra.Command {
+	var bucket string
+	cmd := &cobra.Command{
+		Use:   "enable",
+		Short: "Turn the access log on",
+		Long: `Create the account access-log, and assign the log's bucket to it. Every gateway then starts to
+log within 5 seconds, without a restart. Only the operator can run this command.`,
+		Example: `  doorward activity enable`,
+		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
+			meta, err := c.EnableAccessLog(ctx, bucket)
+			if errors.Is(err, client.ErrBucketInUse) {
+				return withHint(err, "Choose another name with --bucket and in the gateways' setting access_log.bucket. If you trust its content, run `doorward bucket assign %s %s`.", bucket, client.AccessLogAccount)
+			}
+			if err := a.done(meta, err, "enabled", bucket, "access log enabled in the bucket %s", bucket); err != nil {
+				return err
+			}
+			if bucket != v1.AccessLogBucket {
+				a.say("Set access_log.bucket to %s on every gateway.", bucket)
+			}
+			return nil
+		}),
+	}
+	cmd.Flags().StringVar(&bucket, "bucket", v1.AccessLogBucket, "`NAME` of the bucket, as in the gateways' setting access_log.bucket")
+	return cmd
+}
+
+// parameters returns the query of a search without its paging.
+func (s *activitySearch) parameters(resource string, now time.Time) ([]v1.Value, error) {
+	path, isS3 := strings.CutPrefix(resource, "s3://")
+	bucket, key, _ := strings.Cut(path, "/")
+	if resource != "" && (!isS3 || bucket == "") {
+		return nil, withHint(fmt.Errorf("%q is not an S3 address", resource), "Use s3://BUCKET, s3://BUCKET/FOLDER/ or s3://BUCKET/KEY. To turn the log on, run `doorward activity enable`.")
+	}
+	if s.limit < 0 {
+		return nil, withHint(fmt.Errorf("cannot show %d events", s.limit), "Set --limit to a positive number, or to 0 for all events.")
+	}
+	object := v1.OfKey.Is(key)
+	if strings.HasSuffix(key, "/") {
+		object = v1.Prefix.Is(key)
+	}
+	since, errSince := parsePastTime(s.since, now, 0)
+	until, errUntil := parsePastTime(s.until, now, day)
+	return []v1.Value{
+		v1.OfBucket.Is(bucket), object, v1.OfUser.Is(s.user), v1.OfRole.Is(s.role), v1.OfAccessKey.Is(s.accessKey), v1.EventTypes.Is(s.types),
+		v1.SinceTime.Is(since), v1.UntilTime.Is(until),
+	}, cmp.Or(errSince, errUntil)
+}
+
+// parsePastTime converts a time, a day or a duration before now to RFC 3339. It adds intoDay to a day.
+func parsePastTime(text string, now time.Time, intoDay time.Duration) (string, error) {
+	if _, err := time.Parse(time.RFC3339, text); err == nil || text == "" {
+		return text, nil
+	}
+	if at, err := time.Parse(time.DateOnly, text); err == nil {
+		return at.Add(intoDay).Format(time.RFC3339), nil
+	}
+	if ago, err := parseLifetime(text); err == nil && ago > 0 && strings.Trim(text, "0123456789") != "" {
+		return now.Add(-ago).UTC().Format(time.RFC3339), nil
+	}
+	return "", withHint(fmt.Errorf("%q is not a time", text), "Use a duration such as 12h or 30d, a day such as 2026-12-31, or a time such as 2026-12-31T14:00:00Z.")
+}
+
+func (a *app) searchActivity(ctx context.Context, store *client.Client, s *activitySearch, resource string) error {
+	query, err := s.parameters(resource, time.Now())
+	if err != nil {
+		return err
+	}
+	gateway, err := store.Gateway(ctx, s.gateway)
+	if err != nil {
+		return err
+	}
+	result := &activityResult{Events: []v1.AccessEvent{}, Gaps: []v1.AccessLogGap{}}
+	for marker, found := "", 0; ; {
+		wanted := v1.MaxItems.Max
+		if s.limit > 0 {
+			wanted = min(wanted, s.limit-found)
+		}
+		page, err := gateway.SearchAccessLog(ctx, append(query, v1.MaxItems.Is(wanted), v1.Marker.Is(marker))...)
+		if errors.Is(err, client.ErrNoGateway) {
+			return withHint(err, "Set the nodes' s3_url to the address of your gateways, or pass --gateway.")
+		} else if err != nil {
+			return err
+		}
+		if marker == "" {
+			result.query, result.Begins, result.Reads = page.Query, page.Begins, page.Reads
+			query = append(query, v1.SinceTime.Is(page.Query.Since)) // the default must not move from page to page
+		}
+		if err := a.printActivityPage(result, &page, marker == ""); err != nil {
+			return err
+		}
+		found, marker = found+len(page.Events), page.Marker
+		if result.Truncated = marker != ""; marker == "" || found == s.limit && s.limit > 0 {
+			return a.finishActivity(result)
+		}
+	}
+}
+
+// printActivityPage prints the events of a page in the formats that can be streamed, and retains them for the others.
+func (a *app) printActivityPage(result *activityResult, page *v1.AccessLogPage, isFirst bool) error {
+	result.Gaps = append(result.Gaps, page.Gaps...)
+	switch a.output {
+	case outputAmazonLog:
+		for i := range page.Events {
+			if _, err := fmt.Fprintln(a.Out, accesslog.FormatAmazon(&page.Events[i])); err != nil { // the line is printable ASCII
+				return err
+			}
+		}
+	case outputCSV:
+		var rows [][]string
+		if isFirst {
+			rows = append(rows, []string{"TIME", "TYPE", "PRINCIPAL", "PARENT", "ACCESS KEY", "SOURCE", "OPERATION", "BUCKET", "KEY", "VERSION",
+				"COPY SOURCE", "STATUS", "ERROR", "RESULT", "RECEIVED BYTES", "SENT BYTES", "TLS", "USER AGENT", "REQUEST ID"})
+		}
+		for _, e := range page.Events {
+			rows = append(rows, []string{e.Time, e.Type, string(e.Principal), string(e.Parent), string(e.AccessKey), accesslog.ClientAddress(&e), e.Operation,
+				e.Bucket, e.Key, e.Version, e.CopySource, strconv.Itoa(e.Status), string(e.Code), eventResult(&e), fmt.Sprint(e.Received), fmt.Sprint(e.Sent),
+				e.TLS, e.UserAgent, e.ID})
+		}
+		return a.csv(rows...)
+	default:
+		result.Events = append(result.Events, page.Events...)
+	}
+	return nil
+}
+
+func (a *app) finishActivity(result *activityResult) (err error) {
+	if a.output == outputTable || a.output == outputJSON {
+		t := &table{header: []string{"TIME", "TYPE", "PRINCIPAL", "ACCESS KEY", "SOURCE", "OPERATION", "OBJECT", "RESULT"}}
+		for _, e := range result.Events {
+			object := e.Bucket
+			if e.Key != "" {
+				object += "/" + e.Key
+			}
+			t.add(toSecond(e.Time), e.Type, eventPrincipal(&e, result.query.Account), orDash(string(e.AccessKey)), accesslog.ClientAddress(&e),
+				orDash(e.Operation), orDash(object), eventResult(&e))
+		}
+		err = a.list(result, t)
+	}
+	a.reportCoverage(result)
+	return err
+}
+
+// eventPrincipal shortens the ARN of a principal of the searched account.
+func eventPrincipal(e *v1.AccessEvent, account iam.AccountID) string {
+	switch {
+	case e.Principal == "":
+		return "anonymous"
+	case e.Principal.Account() != account:
+		return string(e.Principal)
+	case strings.HasPrefix(e.Principal.Resource(), "federated-user/") && e.Parent != "": // its creator chose the name
+		return e.Principal.Resource() + " (" + e.Parent.Resource() + ")"
+	}
+	return e.Principal.Resource()
+}
+
+func eventResult(e *v1.AccessEvent) string {
+	switch {
+	case e.Code != "":
+		return string(e.Code)
+	case e.Broken || e.Status == 0:
+		return "interrupted"
+	case e.Status >= 400:
+		return "HTTP " + strconv.Itoa(e.Status)
+	}
+	return "ok"
+}
+
+func toSecond(text string) string {
+	at, err := time.Parse(time.RFC3339, text)
+	if err != nil {
+		return text
+	}
+	return at.UTC().Format(time.RFC3339)
+}
+
+// reportCoverage prints every reason why a search may have missed events.
+func (a *app) reportCoverage(result *activityResult) {
+	if result.Truncated {
+		a.say("Older events may match too. Raise --limit, or set it to 0.")
+	}
+	if toSecond(result.Begins) > toSecond(result.query.Since) {
+		a.say("The log begins at %s.", toSecond(result.Begins))
+	}
+	if !result.Reads && slices.Contains(result.query.Types, v1.EventRead) {
+		a.say("Reads are logged only for the buckets in the gateways' setting access_log.reads.")
+	}
+	var pending *v1.AccessLogGap
+	for _, gap := range result.Gaps {
+		if gap.Reason != v1.GapPending {
+			a.say("Gap: %s.", describeGap(&gap))
+		} else if pending == nil || gap.From < pending.From {
+			pending = &gap
+		}
+	}
+	if pending != nil {
+		a.say("Gap: other gateways have not yet stored their events since %s.", toSecond(pending.From))
+	}
+}
+
+func describeGap(gap *v1.AccessLogGap) string {
+	gateway, period := "a gateway", "since "+toSecond(gap.From)
+	if gap.Gateway != "" {
+		gateway = "gateway " + gap.Gateway
+	}
+	if gap.To != "" {
+		period = "between " + toSecond(gap.From) + " and " + toSecond(gap.To)
+	}
+	switch gap.Reason {
+	case v1.GapDropped:
+		return fmt.Sprintf("%s dropped %d %s events %s, because its buffer was full", gateway, gap.Events, gap.Type, period)
+	case v1.GapDenialLimit:
+		return fmt.Sprintf("%s counted but did not log %d further denials %s", gateway, gap.Events, period)
+	case v1.GapCrashed:
+		return fmt.Sprintf("%s stopped without storing its events %s", gateway, period)
+	case v1.GapSilent:
+		return fmt.Sprintf("%s has stored no events %s; it has crashed or cannot write the log", gateway, period)
+	}
+	return fmt.Sprintf("events %s are missing (%s)", period, gap.Reason)
+}

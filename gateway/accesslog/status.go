@@ -1,0 +1,133 @@
+package accesslog
+
+import (
+	"context"
+	"encoding/json"
+	"errors"
+	"sync"
+	"time"
+
+	v1 "github.com/doorward/doorward/api/v1"
+)
+
+// status is the status object of a process.
+type status struct {
+	Gateway  string    `json:"gateway"`
+	Address  string    `json:"address"`
+	StoredTo time.Time `json:"stored_to"`         // all events of requests that ended before are stored
+	Due      time.Time `json:"due"`               // when the next update is overdue
+	Replaced time.Time `json:"replaced,omitzero"` // when a successor started
+}
+
+// began is the content of [beganKey].
+type began struct {
+	Time time.Time `json:"time"`
+}
+
+// flushGrace is the time that a flush may take before its gateway counts as overdue.
+const flushGrace = time.Minute
+
+func statusKey(instance string) string { return statusPrefix + instance + ".json" }
+
+func (l *Log) putStatus(ctx context.Context) error {
+	return l.putJSON(ctx, statusKey(l.instance), status{
+		Gateway: l.config.Gateway, Address: l.config.Address, StoredTo: l.storedTo.UTC(), Due: l.config.Now().Add(l.config.Flush + flushGrace).UTC(),
+	})
+}
+
+func (l *Log) putJSON(ctx context.Context, key string, value any) error {
+	text, err := json.Marshal(value)
+	if err != nil {
+		return err
+	}
+	return l.objects.Put(ctx, key, append(text, '\n'))
+}
+
+// register creates the bucket if necessary, writes this process's status object, and ends the gaps of its crashed predecessors.
+func (l *Log) register(ctx context.Context) error {
+	_, err := l.objects.Get(ctx, beganKey)
+	if errors.Is(err, ErrNotFound) {
+		// The bucket may exist, and the key may lack the permission to create buckets.
+		notCreated := l.objects.CreateBucket(ctx)
+		if err = l.putJSON(ctx, beganKey, began{l.storedTo.UTC()}); err != nil && notCreated != nil {
+			err = notCreated
+		}
+	}
+	if err == nil {
+		err = l.putStatus(ctx)
+	}
+	if err != nil {
+		return err
+	}
+	others, err := l.readStatuses(ctx)
+	for key, s := range others {
+		if err == nil && s != nil && s.Gateway == l.config.Gateway && s.Address == l.config.Address && s.Replaced.IsZero() && s.StoredTo.Before(l.started) {
+			s.Replaced = l.started.UTC() // a namesake that is still running overwrites this with its next flush
+			err = l.putJSON(ctx, key, s)
+		}
+	}
+	return err
+}
+
+// readStatuses returns the status objects of other processes by key. A corrupt object is nil.
+func (l *Log) readStatuses(ctx context.Context) (map[string]*status, error) {
+	keys, err := l.objects.List(ctx, statusPrefix, false)
+	if err != nil {
+		return nil, err
+	}
+	var mu sync.Mutex
+	all := map[string]*status{}
+	return all, inParallel(ctx, parallelReads, keys, func(ctx context.Context, key string) error {
+		if key == statusKey(l.instance) {
+			return nil
+		}
+		text, err := l.objects.Get(ctx, key)
+		if err != nil {
+			return ignoreNotFound(err) // the process has stopped cleanly
+		}
+		s := new(status)
+		if json.Unmarshal(text, s) != nil {
+			s = nil
+		}
+		mu.Lock()
+		defer mu.Unlock()
+		all[key] = s
+		return nil
+	})
+}
+
+func ignoreNotFound(err error) error {
+	if errors.Is(err, ErrNotFound) {
+		return nil
+	}
+	return err
+}
+
+// gap returns the period in which the events of another process are not in the bucket. Without a successor the period has no end: a
+// process that cannot write may still be serving.
+func (s *status) gap(now time.Time) v1.AccessLogGap {
+	gap := v1.AccessLogGap{Reason: v1.GapPending, From: formatTime(s.StoredTo), Gateway: s.Gateway}
+	switch {
+	case !s.Replaced.IsZero():
+		gap.Reason, gap.To = v1.GapCrashed, formatTime(s.Replaced)
+	case now.After(s.Due):
+		gap.Reason = v1.GapSilent
+	}
+	return gap
+}
+
+// readBeginning returns the time from which the log has events.
+func (l *Log) readBeginning(ctx context.Context) (time.Time, error) {
+	text, err := l.objects.Get(ctx, beganKey)
+	if err != nil {
+		return time.Time{}, err
+	}
+	var b began
+	if err := json.Unmarshal(text, &b); err != nil {
+		return time.Time{}, err
+	}
+	if cutoff := l.retentionCutoff(); cutoff.After(b.Time) {
+		return cutoff, nil
+	}
+	return b.Time, nil
+}
