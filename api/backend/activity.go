@@ -9,7 +9,7 @@ import (
 // EndOf returns the last instant of a day. It represents the day of a last use where AWS requires a timestamp. Scripts
 // revoke credentials that have been unused for some time, so the value must never be earlier than the use; and it must
 // not change without a use, so it is the end of the day even for today.
-func EndOf(day iam.Day) iam.Time { return (day+1).Time() - 1 }
+func EndOf(day iam.Day) iam.Time { return (day + 1).Time() - 1 }
 
 // LastUse returns the end of the latest possible day of last use, given the day of the last recorded use (zero if none). An imported
 // entity (origin is set) may have been used before the import. A zero result means that the entity was certainly never used.
