@@ -18,6 +18,7 @@ var raw = []string{"os.ReadFile", "os.Open"}
 // called with what was opened.
 var ownFiles = map[string]string{
 	"api/audit":                      "the files of the audit log",
+	"api/client/profileedit.go":      "edited, so every other byte must be preserved",
 	"api/fileset/read.go":            "opened for textfile.ReadFrom",
 	"bench":                          "results of measurements",
 	"cluster/activity.go":            "written by the node",

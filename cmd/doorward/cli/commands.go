@@ -19,7 +19,7 @@ func addCommands(a *app, root *cobra.Command) {
 	group("Permissions", newPolicy(a), newBucket(a), newRequest(a), newLink(a), newReview(a))
 	group("Troubleshoot access", newAccess(a), newDenied(a), newExplain(a), newSimulate(a), newWhoami(a))
 	group("SSO and directories", newOIDC(a), newLDAP(a), newSCIM(a))
-	group("Credentials", newSTS(a), newSession(a), newCreds(a), newEnv(a), newExec(a), newContext(a))
+	group("Credentials", newLogin(a), newLogout(a), newSTS(a), newSession(a), newCreds(a), newEnv(a), newExec(a), newContext(a))
 	group("Audit and history", newAudit(a), newHistory(a), newUndo(a), newUsage(a))
 	group("Import and export", newImport(a), newExport(a), newApply(a))
 	group("Run servers", newDev(a), newServer(a), newSidecar(a), newGateway(a), newInit(a), newJoin(a), newTLS(a), newConfig(a))
