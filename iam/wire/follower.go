@@ -97,6 +97,10 @@ type Usage struct {
 	Stored []iam.Stored `since:"10"`
 }
 
+// AccessSummary reports the principals whose rows have changed since the previous report on the connection. A sidecar that records
+// the summary sends an empty one after Subscribe. Nodes below feature level 12 skip it. Nodes also store the summary in this form.
+type AccessSummary iam.AccessSummary
+
 func (Subscribe) frame()   {}
 func (Progress) frame()    {}
 func (Trust) frame()       {}
@@ -111,6 +115,7 @@ func (ActionsUsed) frame() {}
 func (BucketChanged) frame() {}
 func (Tried) frame()         {}
 func (Usage) frame()         {}
+func (AccessSummary) frame() {}
 
 // MaxFollowerFrame is the size of the largest frame that a node reads from a
 // follower, in bytes, and MaxUses the most uses in a Progress.

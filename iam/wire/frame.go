@@ -52,7 +52,8 @@ const (
 	typeBucketChanged = 21
 	typeTried         = 22
 	typeUsage         = 23
-	lastType          = typeUsage
+	typeAccessSummary = 24
+	lastType          = typeAccessSummary
 )
 
 // AppendFrame appends f to b. The error wraps [ErrTooLarge] if f is larger than
@@ -202,6 +203,7 @@ var frames = [lastType + 1]frameKind{
 	typeBucketChanged: frameOf(record.Declare[BucketChanged]().Code),
 	typeTried:         frameOf(record.Declare[Tried]().Code),
 	typeUsage:         frameOf(record.Declare[Usage]().Code),
+	typeAccessSummary: frameOf(record.Declare[AccessSummary]().Code),
 }
 
 func frameOf[T Frame](code func(*record.Codec, *T)) frameKind {
