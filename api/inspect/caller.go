@@ -30,6 +30,7 @@ func GetCaller(c *call.Call) (*v1.Caller, error) {
 	}
 	own := authz.NewReader().Read(c.Caller.Policies)
 	answer.Manages = entity.Self(c) != nil && c.HasNoDeny(own, "doorward:CreateServiceAccount")
+	answer.CanRequest, answer.POSIX = c.Caller.CanRequestAccess() && c.HasNoDeny(own, "doorward:RequestAccess"), (*v1.POSIX)(c.Caller.POSIX())
 	for _, action := range policy.Actions() {
 		switch {
 		case strings.HasPrefix(action, "s3:"), c.CheckReserved(action) != nil:

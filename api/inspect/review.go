@@ -80,12 +80,16 @@ func listReviewRows(c *call.Call, ref iam.Ref) (rows []reviewRow) {
 			add("policy", entity.LastSegment(arn), arn, iam.ExpiresOf(e.Until, arn), call.GrantKey(e.ID(), effect.Attached, string(arn)), p.DefaultDocument())
 		}
 	}
+	u, isUser := c.View.User(ref.Account, ref.Name)
+	id := e.ID()
+	if isUser = isUser && ref.Kind == iam.KindUser; isUser {
+		id = u.RequesterID()
+	}
 	for _, p := range e.Inline {
 		expires, _ := entity.ParseExpires(policy.Ends(p.Document))
-		add("inline policy", p.Name, "", expires, call.GrantKey(e.ID(), effect.Inline, p.Name), p.Document)
+		add("inline policy", p.Name, "", expires, call.GrantKey(id, effect.Inline, p.Name), p.Document)
 	}
-	u, ok := c.View.User(ref.Account, ref.Name)
-	if !ok || ref.Kind != iam.KindUser {
+	if !isUser {
 		return rows
 	}
 	for _, name := range u.MemberOf() {

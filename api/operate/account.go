@@ -35,7 +35,7 @@ func describeAccount(v *state.View, a *iam.Account) v1.Account {
 	return v1.Account{
 		ID: a.ID, Name: a.Name, Email: a.Email, Alias: a.Alias, Status: a.Status.String(), Created: a.Created.ISO(),
 		Quotas: v1.Quotas(a.Quotas), ServiceControl: append([]string{}, a.ServiceControl...),
-		Limits: entity.LimitsOf(v, iam.LimitsOfAccount(a.ID)),
+		Limits: entity.LimitsOf(v, iam.LimitsOfAccount(a.ID)), POSIX: entity.DescribePOSIXRange(a.POSIX),
 	}
 }
 
@@ -68,6 +68,16 @@ func applyAccountChange(c *call.Call, a iam.Account, in *v1.AccountChange) (iam.
 			return a, err
 		}
 		a.Status = entity.ParseStatus(in.Status)
+	}
+	if in.POSIX.Given {
+		allowed, err := entity.ParsePOSIXRange(in.POSIX.Value)
+		if allowed != nil {
+			err = entity.CheckFederationLevel(c, "POSIX ranges")
+		}
+		if err != nil {
+			return a, err
+		}
+		a.POSIX = allowed
 	}
 	if in.ServiceControl != nil {
 		a.ServiceControl = *in.ServiceControl

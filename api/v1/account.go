@@ -7,13 +7,13 @@ import (
 
 var (
 	CreateAccount = Call[AccountChange, NewAccount]{route("POST /v1/accounts", "doorward:CreateAccount",
-		"create an [account](../accounts.md): `name`, `email`, `id`, `quotas`, `limits`, `service_control_policies`. The response contains the access key of its root user, which is shown only once")}
+		"create an [account](../accounts.md): `name`, `email`, `id`, `quotas`, `limits`, `service_control_policies`, `posix_range`. The response contains the access key of its root user, which is shown only once")}
 	ListAccounts = Call[None, Accounts]{list("GET /v1/accounts", "doorward:ListAccounts",
 		"list the accounts, starting with the store's first account, with their quota usage (`in_use`); accepts `search`, which also matches the account number, and `show=nearly-full` for accounts that use 80% or more of a quota", ShowAccounts, CountOnly)}
 	GetAccount = Call[None, WholeAccount]{route("GET /v1/accounts/{account}", "doorward:GetAccount",
 		"show an account, by name or number, with its contents and quota usage (`in_use`); bytes and objects are as last `measured`, and exclude `unmeasured` buckets", AccountName)}
 	UpdateAccount = Call[AccountChange, WholeAccount]{route("PATCH /v1/accounts/{account}", "doorward:UpdateAccount",
-		"change `name`, `email`, `status`, `quotas`, `limits`, `service_control_policies`", AccountName)}
+		"change `name`, `email`, `status`, `quotas`, `limits`, `service_control_policies`, `posix_range` (`uids` and `gids`; null removes)", AccountName)}
 	DeleteAccount = Call[None, DeletedAccount]{route("DELETE /v1/accounts/{account}", "doorward:DeleteAccount",
 		"delete an empty account; `?cascade=true` also deletes its contents, which the response lists", AccountName, Cascade)}
 	GetOwnAccount = Call[None, Account]{route("GET /v1/account", "iam:GetAccountSummary",
@@ -34,8 +34,9 @@ type Account struct {
 	Quotas         Quotas        `json:"quotas"`
 	ServiceControl []string      `json:"service_control_policies"`
 
-	Limits *portable.Limits `json:"limits,omitempty"` // on the S3 servers; nil if none
-	InUse  *InUse           `json:"in_use,omitempty"` // nil if not requested
+	POSIX  *POSIXRange      `json:"posix_range,omitempty"` // the ids that its users can have; nil: any
+	Limits *portable.Limits `json:"limits,omitempty"`      // on the S3 servers; nil if none
+	InUse  *InUse           `json:"in_use,omitempty"`      // nil if not requested
 }
 
 // InUse is an account's usage of its quotas.
@@ -76,7 +77,8 @@ type AccountChange struct {
 	Quotas         *Quotas       `json:"quotas,omitempty" audit:"all"`
 	ServiceControl *[]string     `json:"service_control_policies,omitempty" audit:"kept"`
 
-	Limits *portable.Limits `json:"limits,omitempty" audit:"all"` // on the S3 servers
+	POSIX  Nullable[POSIXRange] `json:"posix_range,omitzero" audit:"all"` // null removes it
+	Limits *portable.Limits     `json:"limits,omitempty" audit:"all"`     // on the S3 servers
 }
 
 // NewAccount is an account with the access key of its root user, which is returned only once.

@@ -9,8 +9,8 @@ import { findBucket, findFolder } from "./pickers.js";
 
 const deleting = ["delete", "Delete only", "No listing or download"]; // for who was refused just that
 
-/** mayAsk reports whether requests of the caller can exist: what is given belongs to a user. */
-export const mayAsk = () => who.kind === "user" && !!who.user && !who.session.account;
+/** mayAsk reports whether the caller can request access: as a local user, or signed in with SSO or LDAP. */
+export const mayAsk = () => !!who.access_requests || who.kind === "user" && !!who.user && !who.session.account;
 
 /**
  * ask has the caller ask for access to a bucket or folder, beginning with what is known of it.

@@ -67,13 +67,22 @@ async function show(id, again, heading) {
       return change({ quotas: of(quotas), limits: of(uses) }, seen);
     },
   });
+  const range = account.posix_range;
+  const setRange = () => dialog({
+    title: `POSIX IDs of ${name}`, verb: "Save", again, done: "Saved. It applies now.",
+    text: "Limits the IDs that administrators of the account set, and those from its directory or identity provider. Leave both fields empty to allow any ID, including 0.",
+    fields: [{ name: "uids", label: "User IDs", placeholder: "10000-19999", value: range?.uids }, { name: "gids", label: "Group IDs", placeholder: "The same as the user IDs", value: range?.gids }],
+    run: async ({ uids, gids }) => change({ posix_range: uids || gids ? { uids, gids } : null }, await asSeen(range, () => v1("GET", path(id)), (one) => one.posix_range)),
+  });
   heading(account, !account.first && may("doorward:EnterAccount") && button("Switch to this account", async () => { await enter(id); go(""); refresh(); }), menu("More", may("doorward:ListUsage") && button("Usage", () => go("usage", "now", id)),
+    !account.first && may("doorward:UpdateAccount") && button("Limit POSIX IDs", setRange),
     !account.first && may("doorward:UpdateAccount") && toggle(name, account.status, (status) => change({ status }), again),
     !account.first && may("doorward:DeleteAccount") && risky("Delete", name, contents(account.has), () => v1("DELETE", path(id), { parameters: { cascade: true } }), () => go("accounts"), account.has.length > 0 && name)));
   return [
     now.storage_bytes >= 0 && [element("div", { class: "sum" }, element("strong", {}, size(now.storage_bytes)), most ? `of ${size(most)} used, ` : "used, ", many(now.objects || 0, "file"), " in ", many(now.buckets || 0, "bucket"), now.measured && [". Measured ", since(now.measured), "."]), most && meter(now.storage_bytes, most, `${size(now.storage_bytes)} of ${size(most)}`)],
     quotaTable(account, [...new Set([...often, ...limited(account)])].filter((quota) => quota !== "storage_bytes" || !(now.storage_bytes >= 0))),
     owned.length > 0 && !account.first && facts({ Buckets: owned.map((name, i) => [i > 0 && ", ", link(name, "buckets", name, "policy")]) }),
+    range && facts({ "POSIX user IDs": range.uids, "POSIX group IDs": range.gids }),
     element("div", { class: "buttons" }, !account.first && may("doorward:UpdateAccount") && button("Edit quotas", set)),
   ];
 }

@@ -16,12 +16,15 @@ const wish = (r) => [`${listed(r.access.map((word) => verbs[word]))} `, element(
 
 const on = (r, ...verb) => ["access-requests", r.id, ...verb];
 
+// identity identifies an SSO or LDAP user. An SSO user can choose the first part of the user name.
+const identity = ({ sign_in: by, dn }) => by ? `SSO user with the subject ${by.subject} at ${by.provider}, in the role ${by.role.split("/").pop()}.` : dn && `LDAP user ${dn}.`;
+
 // agree shows what would change before it does.
 async function agree(r, again) {
   const { today = {}, after = {}, others = [] } = await v1("GET", on(r)), ends = r.until, refused = r.access.filter((word) => !reaches(after, word)), choices = [["", ends ? `As requested, until ${new Date(ends).toLocaleDateString()}` : "No expiration"], ["1", "1 day"], ["7", "1 week"]];
   return dialog({
     title: `Approve the access request from ${r.user}?`, verb: "Approve", again, done: `${r.user} now has access.`,
-    text: [element("p", {}, element("strong", {}, r.user), " will be able to ", wish(r), untilWhen(ends)), r.reason && element("p", {}, `“${r.reason}”`),
+    text: [element("p", {}, element("strong", {}, r.user), " will be able to ", wish(r), untilWhen(ends)), identity(r) && note(identity(r)), r.reason && element("p", {}, `“${r.reason}”`),
       refused.length > 0 && element("p", { class: "warning" }, `Approval is not enough: another policy denies ${r.user} this access (${listed(refused)}).`),
       note(said(today) === "nothing" ? `Currently, ${r.user} has no access there.` : `Currently, ${r.user} can ${said(today)} there${Object.values(today).some(({ reach }) => ["part", "conditional"].includes(reach)) ? ", but only in part or temporarily" : ""}.`), note(others.length ? `Others with the same access: ${listed(others, 5)}.` : "No other user has the same access.")].filter(Boolean),
     fields: [{ name: "days", label: "Duration", tiles: choices.filter(([days]) => !days || !ends || Date.now() + days * 864e5 < Date.parse(ends)) }, { name: "answer", label: `Comment for ${r.user}`, max: 1000 }],
