@@ -43,7 +43,7 @@ func (s *Server) serveCeph(w http.ResponseWriter, r *http.Request, id string) {
 		if told.Code == s3.MethodNotAllowed {
 			told.Status = http.StatusMethodNotAllowed
 		}
-		c.RecordFailure(cephRoute.Pattern, err, told)
+		c.RecordFailure(cephRoute.Pattern, err, &told)
 		told.Announce(w.Header())
 		status, answer = told.Status, cephError{Code: told.Code, Message: told.Message, RequestID: id}
 	} else {

@@ -103,3 +103,29 @@ func TestWhoTakesAwayAgainWaitsLikeTheFirst(t *testing.T) {
 		t.Errorf("who only reads: %d %s, waited %v", a.status, a.code, follows.asked)
 	}
 }
+
+// TestARetriedRevocationNamesTheSidecars covers the three responses to a retry: the first result, success without a change, and 404.
+func TestARetriedRevocationNamesTheSidecars(t *testing.T) {
+	w := newWorldAs(t, call.Config{Sidecars: &watched{behind: true}})
+	for _, name := range []string{"alice", "bob"} {
+		w.must(w.root, "CreateUser", "UserName", name)
+	}
+	w.must(w.root, "CreateGroup", "GroupName", "staff")
+	w.members("staff", 1)
+	for name, row := range map[string]struct {
+		revoke func() answer
+		token  string
+		status int
+	}{
+		"the first result": {func() answer { return w.call(w.root, "DeleteUser", "UserName", "alice") }, "same", 200},
+		"no change":        {func() answer { return w.json(w.root, "DELETE", "/v1/groups/staff/members", "") }, "", 200},
+		"not found":        {func() answer { return w.json(w.root, "DELETE", "/v1/users/bob", "") }, "", 404},
+	} {
+		w.sent = http.Header{"X-Doorward-Request": {row.token}}
+		for _, status := range []int{200, row.status} {
+			if a := row.revoke(); a.status != status || !strings.HasPrefix(a.header.Get("X-Doorward-Applied"), "1/2") || a.header.Get("X-Doorward-Behind") == "" {
+				t.Errorf("%s: %d %v", name, a.status, a.header)
+			}
+		}
+	}
+}

@@ -278,7 +278,7 @@ func failMinIO(c *call.Call, label string, err error) form.Refusal {
 	if status, own := minio.Status(told.Code); own {
 		told.Status, told.Usual = status, true
 	}
-	c.RecordFailure(label, err, told)
+	c.RecordFailure(label, err, &told)
 	return told
 }
 

@@ -116,6 +116,7 @@ var v1Routes = []route{
 	serve(v1.ListUnusedAccess, inspect.ListUnused),
 	serve(v1.ListRefused, inspect.ListRefused),
 	serve(v1.ListSidecars, operate.ListSidecars),
+	serve(v1.GetHealth, operate.GetHealthWith(approval.List)).clustered(),
 	serve(v1.DescribeCluster, operate.DescribeCluster).clustered(),
 	serveWithBody(v1.CreateJoinToken, operate.CreateJoinToken).clustered(),
 	serve(v1.ListJoinTokens, operate.ListJoinTokens),
@@ -142,6 +143,7 @@ func (r route) clustered() route {
 		if c.Node.Cluster == nil {
 			return nil, iam.Errorf(form.NotFound, "This store is not a cluster.")
 		}
+		c.RevokesNothing = true
 		return do(c)
 	}
 	return r

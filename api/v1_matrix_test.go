@@ -76,6 +76,7 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"GET /v1/refused-requests":                 {"/v1/refused-requests", "", "*"},
 	"GET /v1/access-log":                       {"/v1/access-log", "", "*"},
 	"GET /v1/usage":                            {"/v1/usage", "", "*"},
+	"GET /v1/health":                           {"/v1/health", "", "*"},
 	"GET /v1/cluster":                          {"/v1/cluster", "", "*"},
 	"POST /v1/cluster/tokens":                  {"/v1/cluster/tokens", `{"kind":"sidecar"}`, "*"},
 	"GET /v1/cluster/tokens":                   {"/v1/cluster/tokens", "", "*"},

@@ -21,6 +21,9 @@ type selfCheck struct {
 	late         atomic.Pointer[lateness] // what it has not followed
 	ahead        atomic.Int64             // nanoseconds by which the clock of this node is wrong
 	last         atomic.Bool              // no other member is healthy, as of when this one last was not
+
+	confirmed atomic.Pointer[time.Time] // when the state was last known to be current; nil until the node is informed
+	roster    roster
 }
 
 // kind is one of the things that can be wrong with a node.

@@ -89,22 +89,22 @@ func (n *selfCheck) Informed() bool {
 	return n.upToDate(ctx)
 }
 
-// informLoop ends when the node is informed. It waits apart from followLoop, which has to
+// informLoop keeps confirming that the node's state is current. It waits apart from followLoop, which has to
 // notice meanwhile if the leader is lost.
 func (n *selfCheck) informLoop(ctx context.Context) error {
 	tick := time.NewTicker(n.cfg.ReconcileEvery)
 	defer tick.Stop()
-	for !n.secrets.read.Load() {
+	for {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if leader, _ := n.raft.Leader(); leader != "" {
+		n.roster.update(n.raft.Status().Members, n.cfg.Now())
+		if leader, _ := n.raft.Leader(); leader != "" && (!n.secrets.read.Load() || n.staleness() >= confirmEvery) {
 			n.upToDate(ctx)
 		}
 	}
-	return nil
 }
 
 // upToDate waits until all that is committed now is in effect here. It reports false if
@@ -112,9 +112,13 @@ func (n *selfCheck) informLoop(ctx context.Context) error {
 func (n *selfCheck) upToDate(ctx context.Context) bool {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
 	defer cancel()
+	began := n.cfg.Now()
 	index, err := n.readIndex(ctx)
 	if err == nil {
 		_, err = n.WaitFor(ctx, index)
+	}
+	if err == nil && (n.Former() == "" || n.confirmed.Load() == nil) { // a superseded store lacks its successor's revocations
+		n.confirmed.Store(&began)
 	}
 	if err == nil && !n.secrets.read.Load() {
 		if l := n.look(); l != nil && !l.some && n.reread(l.key) {

@@ -77,13 +77,19 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 	if log := node.History(); log != nil {
 		history = log
 	}
+	var certificateExpires func() time.Time
+	if secured, ok := listener.(interface{ Expiry() time.Time }); ok {
+		certificateExpires = secured.Expiry
+	}
 	handler, err := api.New(call.Config{
+		CertificateExpires: certificateExpires,
+
 		History: history, Identity: &oidc.Verifier{Loopback: clients.LoopbackProviders},
 		Notify: tell,
 		Store:  node, Secrets: node, Tokens: node, Log: log, Sidecars: sidecarSource{node}, Cluster: members{node}, Audit: calls, AuditChangesOnly: records.ChangesOnly, Limits: clients.Limits, Directories: clients.Directories,
 		Endpoints: clients.Endpoints, S3: clients.S3, TrustedProxies: clients.TrustedProxies,
 		Observe: counted.observe, Used: node.RecordUses, Activity: activity{node}, Usage: node.Usage, Stored: node.Stored, AllStored: node.AllStored, Metrics: metrics, Console: console.Handler(clients.S3),
-		Ready: func() error { return checkReady(node) }, Informed: node.Informed, Writes: func() error { return errors.Join(checkWritable(node), calls.Err()) },
+		Ready: func() error { return checkReady(node) }, Informed: node.Informed, Stale: node.Stale, Writes: func() error { return errors.Join(checkWritable(node), calls.Err()) },
 		Trouble: func() string { return cmp.Or(node.Trouble(), sharedBucketsWarning(node.View())) },
 	})
 	if err != nil {
@@ -143,26 +149,6 @@ func newForwarder(node *cluster.Node, records *audit.Store, to forward.Receiver,
 	return &forward.Forwarder{Log: records, Receiver: to, IsLeader: node.Leads, Position: node.Forwarded, Advance: node.PutForwarded, Logger: log}
 }
 
-// sidecarSource reports a node's sidecars to the API.
-type sidecarSource struct{ node *cluster.Node }
-
-func (f sidecarSource) Sidecars(ctx context.Context) backend.Sidecars {
-	return f.convertSidecars(f.node.Sidecars(ctx))
-}
-
-func (f sidecarSource) Fence(ctx context.Context, index iam.Index, limit time.Duration) backend.Sidecars {
-	return f.convertSidecars(f.node.Fence(ctx, index, limit))
-}
-
-func (f sidecarSource) Refusals(ctx context.Context, account iam.AccountID, most int) backend.Refusals {
-	told, silent := f.node.Refusals(ctx, account, most)
-	all := backend.Refusals{SilentNodes: silent, Silent: told.Silent, Since: told.Since}
-	for _, r := range told.Requests {
-		all.Requests = append(all.Requests, backend.Refusal{Sidecar: r.Follower, RefusedRequest: r.RefusedRequest})
-	}
-	return all
-}
-
 // activity reports used actions to the API.
 type activity struct{ node *cluster.Node }
 
@@ -184,25 +170,6 @@ func (a activity) Known(ctx context.Context) backend.LastUses {
 	return known
 }
 
-func (f sidecarSource) convertSidecars(all cluster.Sidecars) backend.Sidecars {
-	told := backend.Sidecars{Silent: all.Silent}
-	limit := f.node.MaxStaleness()
-	for _, s := range all.Followers {
-		until := s.Proved.Add(cmp.Or(s.Limit, limit))
-		if !s.Left.IsZero() && len(all.Silent) > 0 { // it may have switched to a node that does not respond
-			until = time.Now().Add(cmp.Or(s.Limit, limit))
-		}
-		if s.Outdated {
-			until = backend.Never
-		}
-		told.Sidecars = append(told.Sidecars, backend.Sidecar{
-			Name: s.Name, Version: s.Version, Address: s.Address, Index: s.Index, Staleness: s.Staleness, Rate: s.Rate,
-			Connected: s.Left.IsZero(), Serves: s.Serves, Until: until, Witnesses: s.Witnesses, Level: s.Level(), Enrolment: s.Enrolment,
-		})
-	}
-	return told
-}
-
 // checkReady returns the reason why a node cannot serve, or nil if it can.
 func checkReady(node *cluster.Node) error {
 	if node.View().Store().ClusterID == "" {
@@ -215,7 +182,7 @@ func checkReady(node *cluster.Node) error {
 	if !informed {
 		return waitingError(node)
 	}
-	return nil
+	return node.Stale()
 }
 
 // waitingError describes what a node without the store's current state is waiting for.

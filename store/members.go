@@ -9,6 +9,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/call"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/peer"
@@ -33,7 +34,15 @@ func refused(err error) error {
 	if refusal, ok := errors.AsType[*iam.Error](err); ok {
 		return refusal
 	}
-	return iam.Errorf(iam.ServiceUnavailable, "The cluster did not change: %w. Try again.", err)
+	if errors.Is(err, iam.ErrUnchanged) {
+		return iam.Errorf(iam.ServiceUnavailable, "The cluster did not change: %w. Try again.", err)
+	}
+	return iam.Errorf(iam.ServiceUnavailable, "The change was not confirmed, and may have been applied: %w. Check `doorward cluster status`, and try again.", err)
+}
+
+// partial is [refused] for a call of several steps that has done some. It does not wrap err, which applies to the last step only.
+func partial(done string, err error) error {
+	return &iam.Error{Code: iam.ServiceUnavailable, Message: call.PartialMessage(done, reason(err))}
 }
 
 // reason is an error's text without the names of packages.
@@ -130,12 +139,19 @@ func (m members) NoteBackup(whole bool) { m.node.NoteBackup(whole) }
 // Reseal seals secrets anew.
 func (m members) Reseal(ctx context.Context, limit int) (v1.Rotation, error) {
 	r, err := m.node.Reseal(ctx, limit)
+	if err != nil && r.Resealed > 0 {
+		return v1.Rotation{}, partial(strconv.Itoa(r.Resealed)+" secrets re-encrypted", err)
+	}
 	return v1.Rotation{SealKey: r.SealKey, Resealed: r.Resealed, Stale: r.Stale}, refused(err)
 }
 
 // RotateGossip replaces the key of the nodes' gossip.
 func (m members) RotateGossip(ctx context.Context) (v1.GossipRotation, error) {
+	before := m.node.View().Store().Gossip
 	r, err := m.node.RotateGossip(ctx)
+	if err != nil && m.node.View().Store().Gossip != before {
+		return v1.GossipRotation{}, partial("the new key was added, and the old key is still accepted", err)
+	}
 	return v1.GossipRotation{Key: r.Key, Absent: append([]string{}, r.Absent...)}, refused(err)
 }
 

@@ -57,7 +57,7 @@ func (s *Server) Serve(w http.ResponseWriter, r *http.Request, id string) {
 	}
 	if err != nil {
 		told := s3Refusal(err)
-		c.RecordFailure(label, err, told)
+		c.RecordFailure(label, err, &told)
 		writeS3(w, r, told, err, id)
 		return
 	}

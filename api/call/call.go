@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"context"
 	"errors"
-	"fmt"
 	"log/slog"
 	"net/http"
 	"time"
@@ -33,6 +32,8 @@ type Call struct {
 	term      uint64 // the term of the leader's local view that the call uses, until a commit confirms the view; otherwise zero
 	plan      *Plan  // if set, collects the commands of the call
 	conflicts int    // how often a concurrent change has made the call fail
+
+	progress progress // of the committed commands
 
 	authorized map[effectKey]bool // the effects of a plan that is being committed in several log entries
 
@@ -63,6 +64,9 @@ func (c *Call) Pin(consistent bool) error {
 	if c.wait, err = fenceLimit(c.HTTP); err != nil {
 		return err
 	}
+	if err := c.checkStale(); err != nil {
+		return err
+	}
 	if !consistent && c.HTTP.Header.Get("X-Doorward-Consistent") != "true" && c.Node.Informed() {
 		c.View = c.Node.Store.View()
 		return c.enter()
@@ -83,10 +87,7 @@ func (c *Call) Pin(consistent bool) error {
 func (c *Call) RecordSuccess(header http.Header, label string) {
 	c.record(label, "")
 	c.Node.Observe(backend.Outcome{Action: label, Caller: c.Caller.ARN, Took: c.Node.Now().Sub(c.Now.Go()), Index: c.Index})
-	if c.Index != 0 {
-		c.fence(header)
-		header.Set("X-Doorward-Index", fmt.Sprint(c.ResponseIndex()))
-	}
+	c.reportChange(header)
 	c.warn(header)
 	if ends, soon := c.keyExpiresSoon(); soon {
 		header.Set("X-Doorward-Key-Expires", ends.ISO())
@@ -102,13 +103,20 @@ func (c *Call) ResponseIndex() iam.Index {
 // Fail is RecordFailure for the Query APIs and /v1. It returns the error response.
 func (c *Call) Fail(label string, err error) form.Refusal {
 	told := form.RefusalOf(err)
-	c.RecordFailure(label, err, told)
+	c.RecordFailure(label, err, &told)
 	return told
 }
 
-// RecordFailure audits a failed call, reports it to the observer, and logs unexpected server errors.
-func (c *Call) RecordFailure(label string, err error, told form.Refusal) {
-	c.fenceNotFound(err)
+// RecordFailure audits a failed call, reports it to the observer, and logs unexpected server errors. If the call has committed
+// some of its steps, it amends the response to report them.
+func (c *Call) RecordFailure(label string, err error, told *form.Refusal) {
+	if c.Index != 0 {
+		told.Message, told.Again = c.progress.describeFailure(told.Message), false
+	}
+	if c.Index != 0 || told.Status == http.StatusNotFound || told.Code == alreadyApplied {
+		told.Header = http.Header{}
+		c.reportChange(told.Header)
+	}
 	if !errors.Is(err, errQueueFull) { // an overloaded node skips the extra work
 		c.record(label, told.Code)
 		if told.Status >= http.StatusInternalServerError && !told.Usual {
@@ -118,11 +126,5 @@ func (c *Call) RecordFailure(label string, err error, told form.Refusal) {
 	c.Node.Observe(backend.Outcome{Action: label, Caller: c.Caller.ARN, Code: told.Code, Took: c.Node.Now().Sub(c.Now.Go())})
 }
 
-// fenceNotFound waits for the sidecars before a write returns NoSuchEntity. The client may be retrying a revocation whose response was
-// lost, and will take this error as confirmation that the access is revoked everywhere.
-func (c *Call) fenceNotFound(err error) {
-	if refusal, is := errors.AsType[*iam.Error](err); !is || refusal.Code != iam.NoSuchEntity || !c.writes || c.View == nil || c.wait == 0 {
-		return
-	}
-	c.Node.Sidecars.Fence(c.HTTP.Context(), c.View.Index(), c.wait)
-}
+// alreadyApplied is the error of MinIO's admin API for a repeated detachment. Other repeated revocations get status 404.
+const alreadyApplied iam.Code = "XMinioAdminPolicyChangeAlreadyApplied"

@@ -28,7 +28,7 @@ func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (checkResult,
 	if tried == nil {
 		tried = fsm.Rehearse(c.View, c.Now)
 		if refused := tried.Do(cmd); refused != nil {
-			return checkResult{rejection: refused}, nil
+			return checkResult{rejection: refused, needsFence: true}, nil // it succeeds only as a retry, of what may be a revocation
 		}
 	}
 	in := guard.Input{Request: *c.connectedForGuard(), After: tried.View(), Basis: c.Basis, Expires: c.until, Tags: c.Form.Tags(), S3Keys: c.S3Keys}

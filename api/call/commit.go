@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/doorward/doorward/api/guard"
 	"github.com/doorward/doorward/api/settle"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
@@ -65,7 +66,9 @@ func (c *Call) propose(look func() (iam.Command, error), tried *fsm.Rehearsal) e
 	if err != nil {
 		return err
 	}
-	return c.FollowUp(settle.After(c.View, written)...)
+	err = c.FollowUp(settle.After(c.View, written)...)
+	c.progress.followUpFailed = err != nil
+	return err
 }
 
 // proposeInTurn waits in the fair queue, commits one command, and returns the changes of its dry run.
@@ -86,7 +89,9 @@ func (c *Call) proposeInTurn(look func() (iam.Command, error), tried *fsm.Rehear
 		return nil, result.Err
 	}
 	c.Index, c.needsFence, c.Touched = result.Index, c.needsFence || checked.needsFence, c.Touched+result.Count
-	c.View = c.Node.Store.View()
+	if c.View = c.Node.Store.View(); c.Basis != guard.FollowUp { // follow-up steps can affect other accounts
+		c.progress.add(checked.effects)
+	}
 	if c.recordCommitted = c.recordAttached; c.recordCommitted {
 		return checked.changes, nil
 	}

@@ -38,12 +38,17 @@ type Config struct {
 	// Informed reports whether the store's view has held all that was committed before this node was
 	// started. Until then callers are looked up in a consistent view. The default is that it has.
 	Informed func() bool
+	// Stale returns an error if the store's view has been unconfirmed for max_staleness. The node then serves only
+	// status and recovery calls. The default is that it never has.
+	Stale func() error
 	// Writes says why changes fail though the node answers reads, for /readyz; nil: they
 	// work. The default is that.
 	Writes func() error
 	// Trouble says what is wrong with this node though it serves, for /readyz; empty:
 	// nothing. The default is that.
 	Trouble func() string
+	// CertificateExpires returns the expiration of the API's certificate; nil without TLS.
+	CertificateExpires func() time.Time
 	// Region is the value of aws:RequestedRegion and what clients without a region
 	// sign for. Default us-east-1; requests signed for any region are accepted,
 	// unless StrictRegion is set.
@@ -155,6 +160,9 @@ func (c *Config) complete() error {
 	}
 	if c.Writes == nil {
 		c.Writes = func() error { return nil }
+	}
+	if c.Stale == nil {
+		c.Stale = func() error { return nil }
 	}
 	if c.Informed == nil {
 		c.Informed = func() bool { return true }

@@ -33,19 +33,38 @@ func fenceLimit(r *http.Request) (time.Duration, error) {
 	return limit, nil
 }
 
-// fence waits until no connected sidecar serves from before the call's last command,
+// mayRepeatRevocation reports whether a call that committed nothing may be the retry of a revocation whose response was
+// lost. The client takes its response as confirmation that the access is revoked everywhere.
+func (c *Call) mayRepeatRevocation() bool {
+	return c.writes && !c.RevokesNothing && c.Caller.ARN != "" && c.View != nil
+}
+
+// reportChange sets the response headers of a call that changed something, or found that there was nothing left to change.
+func (c *Call) reportChange(header http.Header) {
+	switch {
+	case c.Index != 0:
+		if c.needsFence {
+			c.fence(header, c.Index)
+		}
+		header.Set("X-Doorward-Index", fmt.Sprint(c.ResponseIndex()))
+	case c.mayRepeatRevocation():
+		c.fence(header, c.Node.Store.View().Index())
+	}
+}
+
+// fence waits until no connected sidecar serves from before an index,
 // and tells in header fields how many have followed, how long it took, and who has
 // not and until when it may serve:
 //
 //	X-Doorward-Applied: 40/41; ms=5003
 //	X-Doorward-Behind: s3-7; until=2026-11-24T10:00:00Z
 //	X-Doorward-Silent: node-3
-func (c *Call) fence(header http.Header) {
-	if !c.needsFence || c.wait == 0 {
+func (c *Call) fence(header http.Header, index iam.Index) {
+	if c.wait == 0 {
 		return
 	}
 	began := time.Now()
-	all := c.Node.Sidecars.Fence(c.HTTP.Context(), c.Index, c.wait)
+	all := c.Node.Sidecars.Fence(c.HTTP.Context(), index, c.wait)
 	took := time.Since(began)
 	applied, serving := 0, 0
 	for _, s := range all.Sidecars {
@@ -53,7 +72,7 @@ func (c *Call) fence(header http.Header) {
 			continue
 		}
 		serving++
-		if s.Index >= c.Index {
+		if s.Index >= index {
 			applied++
 			continue
 		}

@@ -29,7 +29,7 @@ func (c *Request) About(records ...authz.Record) error {
 func (c *Request) AboutPlan(plan []byte, records []authz.Record, shown bool) error {
 	tag := state.SumOf(append(plan, c.etagOf(records)...)).String()
 	if shown {
-		c.etag = tag
+		c.etag, c.RevokesNothing = tag, true
 		return nil
 	}
 	c.matched = append([]authz.Record{}, records...) // never nil, which marks If-Match as supported

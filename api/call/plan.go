@@ -101,6 +101,7 @@ func (p *Plan) Commit(c *Call, o Options) error {
 	c.Token = "" // a plan may contain new secrets, and a retry generates different ones
 	c.calls, c.until, c.Basis = p.calls, guard.Earlier(c.until, p.until), c.Basis|p.basis
 	if o.DryRun {
+		c.RevokesNothing = true
 		_, err := c.checkCommand(cmd, p.trial)
 		return err
 	}

@@ -36,6 +36,8 @@ type Request struct {
 	Proof   s3.Signature // of an S3 request
 	View    *state.View
 
+	RevokesNothing bool // the call is a dry run or changes only the cluster, so it is no retry of a revocation
+
 	action string // the call's name in the audit log
 	writes bool   // the call may change something
 

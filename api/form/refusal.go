@@ -6,6 +6,7 @@ import (
 	"encoding/xml"
 	"errors"
 	"fmt"
+	"maps"
 	"net/http"
 	"strconv"
 	"sync"
@@ -63,6 +64,8 @@ type Refusal struct {
 	Message string
 	Again   bool // nothing happened, and the same may be asked after retryAfter
 	Usual   bool // clients know the code, though its status says that the server failed
+
+	Header http.Header // further response headers; nil if none
 }
 
 // retryAfter is how many seconds a client should wait before it asks again.
@@ -119,8 +122,9 @@ func (r Refusal) blame() string {
 	return "Sender"
 }
 
-// Announce says in the header when the client may ask again.
+// Announce sets the response headers, including when the client may retry.
 func (r Refusal) Announce(header http.Header) {
+	maps.Copy(header, r.Header)
 	if r.Again {
 		header.Set("Retry-After", retryAfter)
 	}

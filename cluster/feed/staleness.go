@@ -23,6 +23,24 @@ func (f *Feed) limitOf(who Follower) time.Duration {
 	return max(f.MaxStaleness(), f.limits.since(max(who.Index, who.had)))
 }
 
+// ServesUntil returns until when an unknown follower can serve if its state was last confirmed at contact. Such a
+// follower may have missed changes of the setting.
+func (f *Feed) ServesUntil(contact time.Time) time.Time {
+	until := contact.Add(f.MaxStaleness())
+	f.limits.mu.Lock()
+	defer f.limits.mu.Unlock()
+	for i := 1; i < len(f.limits.all); i++ {
+		confirmed := f.limits.all[i].applied // a follower that was confirmed later has this newer setting
+		if contact.Before(confirmed) {
+			confirmed = contact
+		}
+		if end := confirmed.Add(f.limits.all[i-1].staleness); end.After(until) {
+			until = end
+		}
+	}
+	return until
+}
+
 // startIndex returns the index that a follower starts from, or zero if its position belongs to another cluster or epoch.
 func (f *Feed) startIndex(from wire.Position) iam.Index {
 	if s := f.cfg.View().Store(); from.Cluster != s.ClusterID || from.Epoch != s.Epoch {
@@ -40,6 +58,7 @@ type limits struct {
 type limit struct {
 	from      iam.Index
 	staleness time.Duration
+	applied   time.Time
 }
 
 // maxLimits caps that history. The oldest values are dropped, assuming that their followers have stopped serving.
@@ -55,7 +74,7 @@ func (l *limits) add(from iam.Index, s *iam.Settings) {
 	if n == maxLimits {
 		l.all = l.all[1:]
 	}
-	l.all = append(l.all, limit{from, lasts})
+	l.all = append(l.all, limit{from, lasts, time.Now()})
 }
 
 // since returns the largest limit that was in effect at index or later.

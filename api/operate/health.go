@@ -1,0 +1,322 @@
+package operate
+
+import (
+	"cmp"
+	"crypto/x509"
+	"encoding/pem"
+	"fmt"
+	"slices"
+	"strings"
+	"time"
+
+	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/call"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+)
+
+// The thresholds of the checks. Those that the Prometheus alerts have too are equal to theirs.
+const (
+	maxBackupAge       = 48 * time.Hour
+	certificateNotice  = 14 * 24 * time.Hour
+	maxSidecarLag      = time.Minute
+	maxGatewaySilence  = 30 * time.Second
+	warningErrorRate   = 0.05
+	outageErrorRate    = 0.5
+	minRequestsForRate = 20
+)
+
+// serviceFacts is the input of [checkService].
+type serviceFacts struct {
+	now, created    time.Time
+	cluster         v1.ClusterStatus
+	writes, stale   error // why this node rejects changes, and reads too
+	maxStaleness    time.Duration
+	sidecars        *backend.Sidecars // nil if the caller is not allowed to list them
+	enrolled        []*iam.Enrolment  // of sidecars
+	apiExpires      time.Time         // zero without TLS
+	caExpires       time.Time         // zero if certificates are issued manually
+	pendingRequests int
+}
+
+// GetHealthWith returns the handler that reports the status of the service.
+func GetHealthWith(listRequests func(*call.Call) (*v1.AccessRequests, error)) func(*call.Call) (*v1.Health, error) {
+	return func(c *call.Call) (*v1.Health, error) {
+		c.Form["show"] = "pending"
+		requests, err := listRequests(c)
+		if delete(c.Form, "show"); err != nil {
+			return nil, err
+		}
+		f := serviceFacts{
+			now: c.Now.Go(), created: c.View.Store().Created.Go(), cluster: c.Node.Cluster.Describe(c.Context),
+			writes: c.Node.Writes(), stale: c.Node.Stale(), pendingRequests: requests.Pending,
+			maxStaleness: time.Duration(iam.Or(c.View.Settings().MaxStaleness, iam.DefaultMaxStaleness)) * time.Second,
+		}
+		if c.Need(v1.ListSidecars.Permission, call.Target{ARN: "*"}) == nil {
+			f.sidecars = new(c.Node.Sidecars.Sidecars(c.Context))
+		}
+		for e := range c.View.Enrolments() {
+			if e.Kind == iam.MemberSidecar && e.Used != 0 {
+				f.enrolled = append(f.enrolled, e)
+			}
+		}
+		if c.Node.CertificateExpires != nil {
+			f.apiExpires = c.Node.CertificateExpires()
+		}
+		if ca := c.View.Authority(); ca != nil {
+			f.caExpires = parseExpiry(ca.Certificate)
+		}
+		return checkService(&f), nil
+	}
+}
+
+// parseExpiry returns the expiration of a PEM certificate, or zero if the text has none.
+func parseExpiry(text string) time.Time {
+	if block, _ := pem.Decode([]byte(text)); block != nil {
+		if certificate, err := x509.ParseCertificate(block.Bytes); err == nil {
+			return certificate.NotAfter
+		}
+	}
+	return time.Time{}
+}
+
+// checkService defines the status of the service.
+func checkService(f *serviceFacts) *v1.Health {
+	c := &checker{serviceFacts: f}
+	c.checkCluster()
+	c.checkNodes()
+	c.checkSidecars()
+	c.checkGateways()
+	c.checkBackup()
+	c.checkCertificates()
+	c.checkAccessRequests()
+	order := []string{v1.StateOutage, v1.StateWarning}
+	rank := func(x v1.Check) uint { return uint(slices.Index(order, x.State)) } // all other states come last
+	slices.SortStableFunc(c.checks, func(a, b v1.Check) int { return cmp.Compare(rank(a), rank(b)) })
+	if worst := c.checks[0].State; slices.Contains(order, worst) {
+		return &v1.Health{State: worst, Checks: c.checks}
+	}
+	return &v1.Health{State: v1.StateOK, Checks: c.checks}
+}
+
+type checker struct {
+	*serviceFacts
+	checks []v1.Check
+}
+
+func (c *checker) add(component, name, state, format string, args ...any) {
+	c.checks = append(c.checks, v1.Check{Component: component, Name: name, State: state, Detail: fmt.Sprintf(format, args...)})
+}
+
+func (c *checker) checkCluster() {
+	s := &c.cluster
+	switch {
+	case c.stale != nil:
+		c.add("cluster", "", v1.StateOutage, "this node serves only status and recovery calls: %v", c.stale)
+	case c.writes != nil:
+		c.add("cluster", "", v1.StateOutage, "changes fail: %v", c.writes)
+	case s.Leader == "":
+		c.add("cluster", "", v1.StateOutage, "changes fail: there is no leader")
+	case s.Voters > 1:
+		c.add("cluster", "", v1.StateOK, "%d of %d nodes vote", s.Voters, len(s.Members))
+	case slices.ContainsFunc(s.Members, func(m v1.ClusterMember) bool { return isPeerAddress(m.Address) }):
+		c.add("cluster", "", v1.StateWarning, "a single node votes, so its failure stops the store: run three voting nodes (doorward cluster token create --kind node)")
+	default:
+		c.add("cluster", "", v1.StateOK, "a single node votes; it is standalone, without a port for other nodes")
+	}
+	for _, text := range s.Warnings {
+		if c.writes == nil || !strings.HasPrefix(text, "writes fail: ") { // reported above
+			c.add("cluster", "", v1.StateWarning, "%s", text)
+		}
+	}
+}
+
+func isPeerAddress(address string) bool { return strings.Contains(address, ":") }
+
+func nameOfNode(m *v1.ClusterMember) string {
+	if isPeerAddress(m.Address) {
+		return m.Address
+	}
+	return m.ID[:min(len(m.ID), 8)]
+}
+
+func (c *checker) checkNodes() {
+	for _, m := range c.cluster.Members {
+		if m.Healthy {
+			c.add("node", nameOfNode(&m), v1.StateOK, "%s", m.Role)
+		} else {
+			c.add("node", nameOfNode(&m), v1.StateWarning, "%s", m.Reason)
+		}
+	}
+}
+
+// checkSidecars lists the sidecars that have a problem, and counts the others.
+func (c *checker) checkSidecars() {
+	if c.sidecars == nil {
+		c.add("sidecar", "", v1.StateUnknown, "sidecars, gateways and S3 servers require the permission %s", v1.ListSidecars.Permission)
+		return
+	}
+	listed, connected, mayServe := map[string]bool{}, 0, false
+	for _, s := range c.sidecars.Sidecars {
+		if listed[s.Name] = true; s.Connected {
+			connected++
+		}
+		switch {
+		case !s.Connected && s.Until.After(c.now):
+			mayServe = true
+			c.add("sidecar", s.Name, v1.StateWarning, "not connected; if it is running, it serves its last state until %s at most", iam.At(s.Until).ISO())
+		case !s.Connected:
+			c.add("sidecar", s.Name, v1.StateWarning, "not connected, and no longer serves requests")
+		case !s.Serves:
+			c.add("sidecar", s.Name, v1.StateWarning, "loading the state; it does not serve requests yet")
+		case s.Staleness > c.maxStaleness:
+			c.add("sidecar", s.Name, v1.StateOutage, "its state is %v old, which exceeds max_staleness, so its requests fail", s.Staleness.Round(time.Second))
+		case s.Staleness > maxSidecarLag:
+			c.add("sidecar", s.Name, v1.StateWarning, "its state is %v old", s.Staleness.Round(time.Second))
+		}
+	}
+	known := len(c.sidecars.Sidecars)
+	for _, e := range c.enrolled {
+		if !listed[e.Name] {
+			listed[e.Name], known = true, known+1
+			c.add("sidecar", e.Name, v1.StateWarning, "not connected, and no longer serves requests: start it, or remove it (doorward cluster token delete %s)", e.ID)
+		}
+	}
+	if known > 0 && connected == 0 && !(mayServe && len(c.sidecars.Silent) > 0) { // unless they follow the nodes that did not respond
+		c.add("sidecar", "", v1.StateOutage, "0 of %d connected", known)
+	} else {
+		c.add("sidecar", "", v1.StateOK, "%d of %d connected", connected, known)
+	}
+}
+
+// connectedSidecars returns the sidecars whose reports are current.
+func (c *checker) connectedSidecars() []backend.Sidecar {
+	if c.sidecars == nil {
+		return nil
+	}
+	return slices.DeleteFunc(slices.Clone(c.sidecars.Sidecars), func(s backend.Sidecar) bool { return !s.Connected })
+}
+
+func silenceOf(g iam.GatewayStatus) time.Duration { return time.Duration(g.Age) * time.Second }
+
+func nameOfGateway(s *backend.Sidecar, g *iam.GatewayStatus) string {
+	if s.Address == "" { // in the node's process
+		return g.Address
+	}
+	return s.Name + " " + g.Address
+}
+
+func (c *checker) checkGateways() {
+	sidecars, stopped := c.connectedSidecars(), v1.StateOutage
+	for _, s := range sidecars {
+		if slices.ContainsFunc(s.Status.Gateways, func(g iam.GatewayStatus) bool { return silenceOf(g) <= maxGatewaySilence }) {
+			stopped = v1.StateWarning // clients can use another gateway
+		}
+	}
+	before := len(c.checks)
+	for _, s := range sidecars {
+		for _, g := range s.Status.Gateways {
+			name := nameOfGateway(&s, &g)
+			switch {
+			case silenceOf(g) > maxGatewaySilence:
+				c.add("gateway", name, stopped, "no report for %v: start it, or restart its sidecar if it was removed", silenceOf(g))
+				continue
+			case g.Warning != "":
+				c.add("gateway", name, v1.StateWarning, "%s", g.Warning)
+			default:
+				c.add("gateway", name, v1.StateOK, "running")
+			}
+			c.checkS3Server(name, &g)
+		}
+	}
+	if c.sidecars != nil && len(c.checks) == before {
+		c.add("S3 server", "", v1.StateUnknown, "no gateway has reported; only gateways check their S3 servers")
+	}
+}
+
+// checkS3Server checks an S3 server as one gateway sees it.
+func (c *checker) checkS3Server(gateway string, g *iam.GatewayStatus) {
+	state, found := v1.StateOK, "reachable"
+	switch rate := float64(g.Failed) / float64(max(g.Requests, 1)); {
+	case g.Problem != "":
+		state, found = v1.StateOutage, g.Problem
+	case g.Requests < minRequestsForRate:
+	case rate >= outageErrorRate:
+		state = v1.StateOutage
+	case rate > warningErrorRate:
+		state = v1.StateWarning
+	}
+	c.add("S3 server", g.Backend, state, "%s; %d of %d requests failed in the last minute at gateway %s", found, g.Failed, g.Requests, gateway)
+}
+
+func (c *checker) checkBackup() {
+	const remedy = "take one (doorward backup save)"
+	last, err := time.Parse(time.RFC3339, c.cluster.LastBackup)
+	switch age := c.now.Sub(last); {
+	case err == nil && age > maxBackupAge:
+		c.add("backup", "", v1.StateWarning, "the last backup is %s old: %s", formatAge(age), remedy)
+	case err == nil:
+		c.add("backup", "", v1.StateOK, "the last backup is %s old", formatAge(age))
+	case c.now.Sub(c.created) > maxBackupAge:
+		c.add("backup", "", v1.StateWarning, "no backup is known: %s", remedy)
+	default:
+		c.add("backup", "", v1.StateOK, "no backup yet; the store is %s old", formatAge(c.now.Sub(c.created)))
+	}
+}
+
+func formatAge(d time.Duration) string {
+	n, unit := max(int(d/time.Minute), 0), "minute"
+	if d >= 48*time.Hour {
+		n, unit = int(d/(24*time.Hour)), "day"
+	} else if d >= 2*time.Hour {
+		n, unit = int(d/time.Hour), "hour"
+	}
+	return fmt.Sprintf("%d %s", n, plural(unit, n))
+}
+
+// checkCertificates lists the certificates that expire soon, or else the next expiration.
+func (c *checker) checkCertificates() {
+	var next time.Time
+	before := len(c.checks)
+	check := func(name string, expires time.Time) {
+		switch left := expires.Sub(c.now); {
+		case expires.IsZero():
+		case left <= 0:
+			c.add("certificate", name, v1.StateOutage, "expired at %s, so new connections fail: replace it", iam.At(expires).ISO())
+		case left < certificateNotice:
+			c.add("certificate", name, v1.StateWarning, "expires in %s, at %s", formatAge(left), iam.At(expires).ISO())
+		case next.IsZero() || expires.Before(next):
+			next = expires
+		}
+	}
+	checkReported := func(name string, expires iam.Time) {
+		if expires != 0 {
+			check(name, expires.Go())
+		}
+	}
+	check("API", c.apiExpires)
+	check("certificate authority", c.caExpires)
+	for _, m := range c.cluster.Members {
+		expires, _ := time.Parse(time.RFC3339, m.CertExpires) // zero if it has none
+		check("node "+nameOfNode(&m), expires)
+	}
+	for _, s := range c.connectedSidecars() {
+		checkReported("sidecar "+s.Name, s.Status.CertificateExpires)
+		for _, g := range s.Status.Gateways {
+			if silenceOf(g) <= maxGatewaySilence {
+				checkReported("gateway "+nameOfGateway(&s, &g), g.CertificateExpires)
+			}
+		}
+	}
+	if len(c.checks) == before && !next.IsZero() {
+		c.add("certificate", "", v1.StateOK, "the next one expires in %s", formatAge(next.Sub(c.now)))
+	}
+}
+
+func (c *checker) checkAccessRequests() {
+	if c.pendingRequests == 0 {
+		c.add("access requests", "", v1.StateOK, "none waiting for your decision")
+		return
+	}
+	c.add("access requests", "", v1.StateWarning, "%d waiting for your decision", c.pendingRequests)
+}

@@ -1,0 +1,27 @@
+package v1
+
+// GetHealth is the source of `doorward status` and of the console's pages Home and System.
+var GetHealth = Call[None, Health]{route("GET /v1/health", "doorward:DescribeCluster",
+	"show the [status of the service](status.md): nodes, sidecars, gateways, S3 servers, backups, certificates and access requests")}
+
+// Health is the status of the whole service.
+type Health struct {
+	State  string  `json:"state"`  // the worst of the checks: ok, warning or outage
+	Checks []Check `json:"checks"` // the worst first
+}
+
+// Check is the status of one part of the service.
+type Check struct {
+	Component string `json:"component"`      // cluster, node, sidecar, gateway, S3 server, backup, certificate or access requests
+	Name      string `json:"name,omitempty"` // identifies one of several
+	State     string `json:"state"`          // ok, unknown, warning or outage
+	Detail    string `json:"detail"`
+}
+
+// The states of a [Check].
+const (
+	StateOK      = "ok"
+	StateUnknown = "unknown" // it cannot be checked
+	StateWarning = "warning" // it needs attention, but no requests are known to fail
+	StateOutage  = "outage"  // requests fail now
+)
