@@ -10,6 +10,8 @@ import (
 	serverconfig "github.com/doorward/doorward/cmd/doorward/config"
 	front "github.com/doorward/doorward/cmd/doorward/gateway"
 	"github.com/doorward/doorward/gateway"
+	"github.com/doorward/doorward/gateway/monitor"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -71,9 +73,14 @@ func openGateway(config Config, c gateway.Config, listener net.Listener, authori
 	c.Store, c.Console = store, []string{gateway.Origin(store), "http://localhost:" + store.Port()}
 	c.Logger = config.Log.With("part", "gateway")
 	c.Sidecar = gateway.Inside{Authorizer: authorizer}
+	status := &monitor.Monitor{Clients: listener, Backend: c.Backend.Host, Report: func(_ context.Context, s iam.GatewayStatus) { authorizer.RecordGateway(s) }}
+	c.Observe = status.Observe
 	handler, err := gateway.New(c)
 	if err != nil {
 		return nil, nil, err
 	}
-	return front.Serve(handler, listener, c.Logger), service.Start("gateway", handler.Run), nil
+	return front.Serve(handler, listener, c.Logger), service.Start("gateway", func(ctx context.Context) error {
+		monitoring := status.Start(handler)
+		return errors.Join(handler.Run(ctx), monitoring.Stop())
+	}), nil
 }

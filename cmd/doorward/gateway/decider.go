@@ -12,15 +12,18 @@ import (
 	follow "github.com/doorward/doorward/cmd/doorward/sidecar"
 	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/gateway"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/metrics"
+	"github.com/doorward/doorward/sidecar/protocol"
 )
 
 // decider authorizes requests, with the sidecar on this host or with one embedded in this process.
 type decider struct {
 	gateway.Sidecar
 	ready    func() error
+	report   func(context.Context, iam.GatewayStatus)
 	counters []prometheus.Collector
 	while    func(context.Context) (context.Context, context.CancelFunc) // derives a context that is canceled when the decider stops
 	stop     func() error
@@ -40,6 +43,9 @@ func newSocketDecider(s *config.Gateway, log *slog.Logger) (*decider, error) {
 	}
 	return &decider{
 		Sidecar: gateway.Socket{Client: asker, Logger: log}, while: context.WithCancel, stop: asker.Close,
+		report: func(ctx context.Context, s iam.GatewayStatus) {
+			_ = asker.ReportGateway(ctx, (*protocol.GatewayStatus)(&s)) // fails if the sidecar is older, or down, which the status shows too
+		},
 		ready: func() error {
 			ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 			defer cancel()
@@ -68,6 +74,7 @@ func newEmbeddedDecider(ctx context.Context, s *config.Gateway, p follow.Process
 	}
 	return &decider{
 		Sidecar: gateway.Inside{Authorizer: host.Authorizer()}, ready: host.Ready,
+		report:   func(_ context.Context, s iam.GatewayStatus) { host.Authorizer().RecordGateway(s) },
 		counters: []prometheus.Collector{counters}, while: part.While, stop: part.Stop,
 	}, nil
 }

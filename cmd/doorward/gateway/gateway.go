@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/cmd/doorward/server"
 	follow "github.com/doorward/doorward/cmd/doorward/sidecar"
 	"github.com/doorward/doorward/gateway"
+	"github.com/doorward/doorward/gateway/monitor"
 	"github.com/doorward/doorward/internal/forwarded"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/internal/textfile/pemfile"
@@ -129,7 +130,8 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	defer closing(closeLog)
 	counters := gateway.NewMetrics()
 	settings.Sidecar = decider
-	settings.Observe, settings.AccessLog.RequestLog = counters.Observe, log
+	status := &monitor.Monitor{Backend: settings.Backend.Host, Report: decider.report}
+	settings.Observe, settings.AccessLog.RequestLog = func(r *gateway.Record) { counters.Observe(r); status.Observe(r) }, log
 	handler, err := gateway.New(settings)
 	if err != nil {
 		return false, err
@@ -147,6 +149,8 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	}
 	beside := service.Start("gateway", handler.Run) // reports the traffic of the last requests when it stops
 	defer closing(beside.Stop)
+	status.Clients = clients
+	defer closing(status.Start(handler).Stop)
 	requests := new(inFlight)
 	requests.server = newServer(requests.countRequests(handler), p.Log)
 	part := service.Serve("gateway", requests.server, requests.gateListener(clients), drainTime)

@@ -1,0 +1,37 @@
+package cli
+
+import (
+	"context"
+
+	"github.com/spf13/cobra"
+
+	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
+)
+
+func newStatus(a *app) *cobra.Command {
+	return &cobra.Command{
+		Use:   "status",
+		Short: "Show the status of the service, from nodes to S3 servers",
+		Long: `Show nodes, sidecars, gateways, S3 servers, the last backup, certificates and waiting access
+requests, the worst first. An outage means that requests fail now, and a warning that
+something needs attention. The exit code is 3 if there is an outage or the store does not
+respond. Warnings do not affect it.`,
+		Example: `  doorward status
+  doorward status --output json`,
+		RunE: a.call(func(ctx context.Context, c *client.Client, _ []string) error {
+			health, err := client.Get(ctx, c, v1.GetHealth)
+			if err != nil {
+				return hintOn("NotFound", err, "This node runs an older version. Use `doorward cluster status` and `doorward sidecars`.")
+			}
+			t := &table{header: []string{"STATE", "COMPONENT", "NAME", "DETAIL"}}
+			for _, check := range health.Checks {
+				t.add(check.State, check.Component, check.Name, check.Detail)
+			}
+			if err := a.list(health, t); err != nil || health.State != v1.StateOutage {
+				return err
+			}
+			return errOutage
+		}),
+	}
+}
