@@ -549,10 +549,10 @@ func (m *handwork) provider(was, is *iam.Provider) {
 	case was == nil:
 		m.call("CreateOpenIDConnectProvider", "Url", "https://"+is.URL, "ClientIDList.member.1", "console").creates = true
 		bare := *is
-		bare.Tags, bare.SignIn = nil, nil
+		bare.Tags, bare.SignIn, bare.POSIX, bare.MFA = nil, nil, nil, nil
 		was = &bare
 	}
-	changed := changedFields(m, was, is, "ClientIDs Thumbprints Tags SignIn Pending")
+	changed := changedFields(m, was, is, "ClientIDs Thumbprints Tags SignIn Pending POSIX MFA")
 	signIn := []string{"PUT", path + "/sign-in", `{"client_id":"console","addresses":["` + redirect + `"]}`}
 	extendedOrShortened(expirations(was.ClientIDs, nil), expirations(is.ClientIDs, nil),
 		func(id, _ string) { m.call("AddClientIDToOpenIDConnectProvider", parameter, arn, "ClientID", id) },
@@ -564,6 +564,12 @@ func (m *handwork) provider(was, is *iam.Provider) {
 		m.call("DELETE", path+"/sign-in", "")
 	} else if changed("SignIn") {
 		m.add(signIn)
+	}
+	if changed("POSIX") {
+		m.call("PUT", path+"/posix", `{"uids":"10000-59999"}`)
+	}
+	if changed("MFA") {
+		m.call("PUT", path+"/mfa", `{"methods":["mfa"]}`)
 	}
 	if changed("Pending") && !is.Pending {
 		m.add([]string{"POST", path + "/allow", ""}, signIn)

@@ -333,6 +333,16 @@ var providerPlays = []play{
 		return []string{"PUT", path, `{"name":"Other","client_id":"console","addresses":["` + redirect + `"]}`}
 	},
 	func(e *escalation) []string {
+		return []string{"PUT", "/v1/identity-providers/" + url.PathEscape(idpARN) + "/mfa", `{"methods":[` + e.pick("methods", `"mfa"`, "") + `]}`}
+	},
+	func(e *escalation) []string {
+		path := "/v1/identity-providers/" + url.PathEscape(idpARN) + "/posix"
+		if e.pick("change", "set", "delete") == "delete" {
+			return []string{"DELETE", path, ""}
+		}
+		return []string{"PUT", path, `{"uids":"10000-59999"}`}
+	},
+	func(e *escalation) []string {
 		return []string{"POST", "/v1/identity-providers/ldap/" + e.pick("change", "attach", "detach"), fmt.Sprintf(`{"dn":"cn=staff","policy":%q}`, e.pick("policy", ownPolicyARN, home+"policy/readwrite"))}
 	},
 	func(*escalation) []string {

@@ -108,6 +108,9 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"PUT /v1/identity-providers/{provider}/sign-in":    {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/sign-in", `{"client_id":"app","addresses":["https://store.example.com/console/"]}`, targetProvider},
 	"DELETE /v1/identity-providers/{provider}/sign-in": {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/sign-in", "", targetProvider},
 	"POST /v1/identity-providers/{provider}/test":      {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/test", `{}`, targetProvider},
+	"PUT /v1/identity-providers/{provider}/mfa":        {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/mfa", `{"methods":["mfa"]}`, targetProvider},
+	"PUT /v1/identity-providers/{provider}/posix":      {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/posix", `{"uids":"1-9"}`, targetProvider},
+	"DELETE /v1/identity-providers/{provider}/posix":   {"/v1/identity-providers/" + url.PathEscape(targetProvider) + "/posix", "", targetProvider},
 	"POST /v1/identity-providers/ldap/attach":          {"/v1/identity-providers/ldap/attach", `{"dn":"cn=staff","policy":"arn:aws:iam::000000000000:policy/div/target"}`, "arn:aws:iam::000000000000:group/ldap/cn=staff"},
 	"POST /v1/identity-providers/ldap/detach":          {"/v1/identity-providers/ldap/detach", `{"dn":"cn=staff","policy":"arn:aws:iam::000000000000:policy/div/target"}`, "arn:aws:iam::000000000000:group/ldap/cn=staff"},
 })
