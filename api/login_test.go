@@ -2,13 +2,19 @@ package api
 
 import (
 	"encoding/json"
+	"errors"
 	"fmt"
 	"net/url"
 	"strings"
 	"testing"
 	"time"
 
+	goldap "github.com/go-ldap/ldap/v3"
+
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/ldap/slapdtest"
 	"github.com/doorward/doorward/api/oidc"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
@@ -67,6 +73,36 @@ func TestASessionRevokesItselfAndNoOther(t *testing.T) {
 	for _, c := range []credentials{alice, other, nephew} {
 		w.must(c, "GetCallerIdentity")
 	}
+}
+
+func TestALoginEndsWhenItsLDAPUserIsDeleted(t *testing.T) {
+	t.Parallel()
+	address := slapdtest.Start(t)
+	directory, err := ldap.New(ldap.Config{
+		URL: address, LookupDN: slapdtest.LookupDN, LookupPassword: slapdtest.LookupPassword,
+		UserBase: "ou=people," + slapdtest.Base, GroupBase: "ou=groups," + slapdtest.Base, Policies: map[string][]string{slapdtest.StaffDN: {"readonly"}},
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
+	w.propose(iam.RaiseLevel{Level: entity.EntryLevel})
+	alice := sessionOf(w.must(credentials{}, "AssumeRoleWithLDAPIdentity", append([]string{"LDAPUsername", "alice", "LDAPPassword", "alice-secret"}, workingDay...)...))
+	w.pass(4 * time.Hour)
+	if err := w.server.ReviewPeople(t.Context(), account, false); err != nil {
+		t.Fatal(err)
+	}
+	w.must(alice, "GetCallerIdentity")
+	admin, err := goldap.DialURL(address)
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer admin.Close()
+	err = errors.Join(admin.Bind(slapdtest.LookupDN, slapdtest.LookupPassword), admin.Del(goldap.NewDelRequest(slapdtest.AliceDN, nil)), w.server.ReviewPeople(t.Context(), account, false))
+	if err != nil {
+		t.Fatal(err)
+	}
+	w.want(w.call(alice, "GetCallerIdentity"), 403, "InvalidClientTokenId")
 }
 
 func (s *signInWorld) trial(as credentials) (trial v1.SignInTrial, a answer) {

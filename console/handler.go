@@ -45,11 +45,12 @@ func file(name string) ([]byte, error) {
 }
 
 // contentPolicy lets a page have what this server has for it, objects of the S3 server as data and
-// pictures, and nothing inline. Text cannot become HTML either, except where api.js reads an answer as XML.
+// pictures, and nothing inline. Text cannot become HTML either, except where api.js reads an answer as XML. The only form that
+// leaves a page goes to the loopback port of `doorward login`.
 func contentPolicy(s3 string) string {
 	from := strings.TrimSpace("'self' " + s3)
 	return "default-src 'none'; script-src 'self'; style-src 'self'; connect-src " + from + "; img-src " + from + "; " +
-		"base-uri 'none'; form-action 'none'; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types answer"
+		"base-uri 'none'; form-action http://127.0.0.1:*; frame-ancestors 'none'; require-trusted-types-for 'script'; trusted-types answer"
 }
 
 // Handler serves the console below /console/, and sends there whoever asks for anything above. S3 is

@@ -215,6 +215,7 @@ export async function all(records, most = Infinity) {
 }
 
 // ways are those to sign in beside access keys.
+/** @type {{account?: string, directory?: boolean, providers?: {arn: string, name: string}[]}} */
 export let ways = {};
 export async function learn() {
   const account = new URLSearchParams(location.search).get("account") || undefined;
@@ -234,29 +235,34 @@ const isKey = (id) => /^A[KS]IA[A-Z0-9]{12,}$/.test(id);
 
 // signIn exchanges a secret key, or with the way "directory" a password, for temporary credentials, which are all
 // that is kept. Whoever renews a session is asked by the directory of the same account. The secret key of an access key is
-// never sent, whatever the way.
-export async function signIn(id, secret, way) {
+// never sent, whatever the way. start replaces assume for a session that is not for this tab.
+export async function signIn(id, secret, way, start = assume) {
   if (way === "directory" && isKey(id)) throw new Refusal("AccessDenied", `${id} is an access key. Choose "Doorward user or access key".`);
-  if (way === "directory") return assume("LDAPIdentity", { LDAPUsername: id, LDAPPassword: secret, ConfigName: who ? who.arn.split(":")[4] : ways.account }, { name: id, way });
+  if (way === "directory") return start("LDAPIdentity", { LDAPUsername: id, LDAPPassword: secret, ConfigName: who ? who.arn.split(":")[4] : ways.account }, { name: id, way });
   const own = await credentials(id, secret);
   try {
-    await assume("", { RoleSessionName: "console" }, { name: id }, own);
+    await start("", { RoleSessionName: "console" }, { name: id }, own);
   } catch (error) {
     if (["SignatureDoesNotMatch", "InvalidClientTokenId"].includes(error.code) && !closed(error.message)) {
       const other = ways.directory ? " To use your LDAP password, choose that sign-in method." : "";
       const key = isKey(id) ? "" : " If you received an access key with your secret key, enter the access key instead of your user name.";
       throw new Refusal(error.code, "The access key or the secret key is wrong, or the key is disabled." + key + other);
     }
-    if (error.code !== "AccessDenied") throw error;
+    if (error.code !== "AccessDenied" || start !== assume) throw error;
     // The store gives this key no sessions. It signs by itself then, until the page is left.
     await become({ name: id }, own);
   }
 }
 
-// assume gets temporary credentials from a call of STS, and goes on with them.
-export async function assume(proof, parameters, about, by = nobody) {
+// requestSession gets temporary credentials from a call of STS.
+export async function requestSession(proof, parameters, by = nobody) {
   await ready();
-  const { Credentials: given } = await query("AssumeRole" + (proof && "With" + proof), parameters, by);
+  return (await query("AssumeRole" + (proof && "With" + proof), parameters, by)).Credentials;
+}
+
+// assume gets temporary credentials, and goes on with them.
+export async function assume(proof, parameters, about, by = nobody) {
+  const given = await requestSession(proof, parameters, by);
   await begin({ ...about, id: given.AccessKeyId, secret: given.SecretAccessKey, token: given.SessionToken, skew });
 }
 

@@ -16,6 +16,7 @@ import { group, groups } from "./pages/groups.js";
 import { past } from "./pages/history.js";
 import { home } from "./pages/home.js";
 import { keys } from "./pages/keys.js";
+import { isLoginAddress, login } from "./pages/login.js";
 import { myRequests } from "./pages/myrequests.js";
 import { applications, people, person } from "./pages/people.js";
 import { policies, policy } from "./pages/policies.js";
@@ -70,6 +71,10 @@ function show(title, ...content) {
 }
 
 function route() {
+  if (isLoginAddress()) {
+    document.getElementById("top").hidden = true;
+    return show("Log in to the command line", login());
+  }
   if (!who) {
     frame();
     return show("Sign in", welcome(route));

@@ -1,9 +1,9 @@
 // The page on which people sign in, and the question that renews a session.
 
-import { signIn, ways, who } from "./api.js";
+import { assume, signIn, ways, who } from "./api.js";
 import { dialog, form } from "./form.js";
 import { helpLink } from "./help.js";
-import { comeBack, leaveFor } from "./oidc.js";
+import { leaveFor, redeem, takeResponse } from "./oidc.js";
 import { button, code, element, note } from "./view.js";
 
 const secretKey = { name: "secret", label: "Secret key", type: "password", autocomplete: "current-password", required: true };
@@ -21,30 +21,36 @@ export const welcome = (go) => element("div", { class: "welcome" },
 
 let problem = "";
 
+export const chooseRole = (roles) => dialog({
+  title: "Choose a role", text: "Each role has its own permissions.", verb: "Continue", run: ({ role }) => ({ role }),
+  fields: [{ name: "role", label: "Role", options: roles.map((arn) => [arn, arn.split("/").pop()]) }],
+}).then((chosen) => chosen?.role);
+
 // arrive signs in whoever comes back from an identity provider.
 export async function arrive() {
   try {
-    await comeBack((roles) => dialog({
-      title: "Choose a role", text: "Each role has its own permissions.", verb: "Continue", run: ({ role }) => ({ role }),
-      fields: [{ name: "role", label: "Role", options: roles.map((arn) => [arn, arn.split("/").pop()]) }],
-    }).then((chosen) => chosen?.role));
+    const response = takeResponse("console"), parameters = response && await redeem(response, chooseRole);
+    if (parameters) await assume("WebIdentity", parameters, { name: parameters.RoleSessionName, way: response.provider, account: response.account });
   } catch (error) {
     problem = error.message;
   }
 }
 
-const enter = (go) => [
-  form({ fields: ways.directory ? people : [name, secretKey], verb: "Sign in", run: async ({ id, secret, way }) => {
-    await signIn(id.trim(), secret, way);
-    problem = "";
-    go();
-  } }),
-  (ways.providers || []).map(({ arn, name }) => button(`Sign in with ${name}`, () => leaveFor(arn))),
+const enter = (go) => signInMethods(async (id, secret, way) => {
+  await signIn(id, secret, way);
+  problem = "";
+  go();
+}, "console");
+
+// signInMethods are the form for a name and secret, which calls submit, and a button for each identity provider.
+export const signInMethods = (submit, purpose) => [
+  form({ fields: ways.directory ? people : [name, secretKey], verb: "Sign in", run: ({ id, secret, way }) => submit(id.trim(), secret, way) }),
+  (ways.providers || []).map(({ arn, name }) => button(`Sign in with ${name}`, () => leaveFor(arn, purpose))),
   note("The secret key stays in this browser. It signs one request for temporary credentials and is not saved."),
   ways.directory && note("An LDAP password is sent to Doorward, which verifies it with the directory. The password is not saved."),
 ];
 
-const insecure = () => [
+export const insecure = () => [
   element("p", { class: "problem" }, "Browsers cannot sign requests on a page that was loaded over plain HTTP from another machine."),
   note("Open it over HTTPS, or through an SSH tunnel: ",
     code(`ssh -L 8470:127.0.0.1:${location.port || 80} ${location.hostname}`), ", then open ", code("http://localhost:8470/"), "."),

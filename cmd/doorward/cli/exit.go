@@ -117,6 +117,9 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 	if hinted, ok := errors.AsType[*hintedError](err); ok {
 		return hinted.hint
 	}
+	if hint, ok := a.loginHint(err); ok {
+		return hint
+	}
 	if failed, ok := errors.AsType[*client.Unavailable](err); ok && failed.Unconfirmed {
 		return "Run the command again only if the change was not applied: see `doorward history`."
 	}

@@ -32,7 +32,7 @@ export const account = () => {
     (who.kind === "user" && who.user || who.kind !== "user" && who.service_accounts) && serviceAccounts(),
     who.kind === "user" && who.user && permitted("doorward:ListSessions", () => sessions({ user: who.user })),
     may("iam:GetAccountSummary") && quotas(),
-    element("section", {}, element("h2", {}, "Programmatic access"), facts({ "Access key": who.secret_key_id && code(who.secret_key_id), ARN: code(who.arn) }), clients(who.secret_key_id || who.name, "YOUR SECRET KEY")),
+    element("section", {}, element("h2", {}, "Programmatic access"), facts({ "Access key": who.secret_key_id && code(who.secret_key_id), ARN: code(who.arn), "Without an access key": !who.session.account && code(`doorward login ${location.origin}${who.account_name ? " --account " + who.account : ""}`) }), clients(who.secret_key_id || who.name, "YOUR SECRET KEY")),
     who.kind === "user" && who.user && asPolicies(() => effective("User", who.user)),
   ];
 };

@@ -7,10 +7,13 @@ import { face } from "../icons.js";
 import { home } from "../oidc.js";
 import { table } from "../table.js";
 import { badge, button, code, element, facts, go, head, link, named, note, section, title, when } from "../view.js";
+import { addProvider, redirectURI } from "../components/addprovider.js";
+import { hostOf, mappedRoles } from "../components/groupmapping.js";
 import { policiesField } from "../components/permissions.js";
-import { add } from "../components/rolechanges.js";
+import { presetOf } from "../components/presets.js";
+import { describePOSIX, trustedClaims } from "../components/providerclaims.js";
+import { finishTest, signInTest } from "../components/signintest.js";
 
-const hostOf = (arn) => arn.split(":oidc-provider/")[1];
 const remove = (OpenIDConnectProviderArn) => query("DeleteOpenIDConnectProvider", { OpenIDConnectProviderArn });
 const loss = "Its tokens can no longer assume roles.";
 const health = ({ pending, problem }) => (pending ? badge("Awaiting operator approval", "warn") : problem ? badge("Not reachable", "bad") : badge("Reachable", "good"));
@@ -20,7 +23,7 @@ async function* records() {
 }
 
 export const providers = () => [
-  title("Users and apps", might("iam:CreateOpenIDConnectProvider") && button("Add a provider", create, "main", "plus")),
+  title("Users and apps", might("iam:CreateOpenIDConnectProvider") && button("Add a provider", addProvider, "main", "plus")),
   note("Users and workloads with a token from an OpenID Connect (OIDC) provider can assume a role that trusts the provider. You can also allow single sign-on (SSO) to this console."),
   finder({
     titles: ["Provider", "State", "Console sign-in (SSO)"], records, name: (p) => hostOf(p.arn),
@@ -32,7 +35,7 @@ export const providers = () => [
     const { directory } = await v1("GET", ["identity-providers"]);
     if (!directory) return note("No LDAP directory. The operator can configure one with the ldap.* settings of the nodes.");
     return [
-      facts({ State: health(directory), "Last error": directory.problem }),
+      facts({ State: health(directory), "Last error": directory.problem, "POSIX IDs": directory.posix && describePOSIX(directory.posix) }),
       directory.missing?.length > 0 && [note("Policies are mapped to entries that do not exist in the directory:"), directory.missing.map((dn) => element("p", {}, code(dn)))],
       directory.mapping.length > 0 ? table(["Group or user", "Policy", ""], directory.mapping, (row) => mapped(row, again)) : note("No group has policies yet, so no LDAP user can sign in."),
       element("div", { class: "buttons" }, might("iam:AttachGroupPolicy") && button("Attach policies", () => attach(again)), button("Test sign-in", tryLogin)),
@@ -70,52 +73,63 @@ const tryLogin = () => dialog({
   },
 });
 
-const create = () => dialog({
-  title: "Add a provider", verb: "Add", done: "Added. Map a group to a role, or create a role that trusts the provider.", again: (made) => go("providers", made.OpenIDConnectProviderArn),
-  fields: [
-    { name: "url", label: "Issuer URL", required: true, placeholder: "https://login.example.com", hint: "The issuer (iss) of the tokens." },
-    { name: "clientId", label: "Client ID", required: true, hint: "The audience (aud) of the tokens." },
-  ],
-  run: ({ url, clientId }) => query("CreateOpenIDConnectProvider", { Url: url, "ClientIDList.member.1": clientId }),
-});
-
 const all = () => v1("GET", ["identity-providers"]);
 const find = ({ providers }, arn) => providers.find((p) => p.arn === arn);
 
-export const provider = (arn) => [head(["providers", "Identity providers"], face("", "key"), hostOf(arn), "OpenID Connect"), section("About", async (again) => {
-  const given = find(await all(), arn);
-  if (!given) return note("This provider does not exist.");
+// provider has a section for each step of the setup. They share one request.
+export function provider(arn) {
+  let loading;
+  const load = () => loading ||= all().then((known) => find(known, arn)).finally(() => { loading = undefined; });
+  const part = (heading, content) => section(heading, (again) => load().then((given) => given && content(given, again), () => undefined));
+  const tested = finishTest(arn);
+  const test = part("Test sign-in", async (given, again) => might("iam:GetOpenIDConnectProvider") && (given.sign_in ? signInTest(given, await tested, again) : note("Available when console sign-in is allowed.")));
+  tested.then((result) => result && setTimeout(() => test.scrollIntoView({ block: "center" })));
   return [
-    facts({ "Issuer URL": given.url, ARN: code(arn), State: health(given), "Last error": given.problem, "Keys fetched": when(given.keys_fetched) }),
-    element("h2", {}, "Console sign-in (SSO)"), signIn(given, again),
-    element("h2", {}, "Client IDs"),
-    table(["Client ID", ""], given.client_ids || [], (ClientID) => [code(ClientID), might("iam:RemoveClientIDFromOpenIDConnectProvider") && risky("Remove", ClientID, "Tokens for this client ID are rejected immediately.",
-      () => query("RemoveClientIDFromOpenIDConnectProvider", { OpenIDConnectProviderArn: arn, ClientID }), again)]),
-    element("div", { class: "buttons" }, given.pending && who.operator && might("iam:CreateOpenIDConnectProvider") && risky("Allow", given.url,
-      "The nodes will connect to this URL and to the URLs that the provider returns. These URLs may be in the internal network of the nodes.", () => v1("POST", ["identity-providers", arn, "allow"]), again),
-    might("iam:AddClientIDToOpenIDConnectProvider") && button("Add a client ID", () => dialog({
-      title: "Add a client ID", verb: "Add", again, done: "Added.", fields: [{ name: "clientID", label: "Client ID", required: true }],
-      run: ({ clientID }) => query("AddClientIDToOpenIDConnectProvider", { OpenIDConnectProviderArn: arn, ClientID: clientID }),
-    })), might("iam:DeleteOpenIDConnectProvider") && risky("Delete", hostOf(arn), loss, () => remove(arn), () => go("providers"))),
+    head(["providers", "Identity providers"], face("", "key"), hostOf(arn), "OpenID Connect",
+      might("iam:DeleteOpenIDConnectProvider") && risky("Delete", hostOf(arn), loss, () => remove(arn), () => go("providers"))),
+    section("Connection", (again) => load().then((given) => (given ? connection(given, again) : note("This provider does not exist.")))),
+    part("Console sign-in (SSO)", signIn), part("Groups and permissions", mappedRoles), test, part("Trusted claims", trustedClaims), part("Client IDs", clientIDs),
   ];
-})];
+}
+
+const connection = (given, again) => [
+  facts({ State: health(given), "Last error": given.problem, "Issuer URL": given.url, ARN: code(given.arn), "Keys fetched": when(given.keys_fetched) }),
+  element("div", { class: "buttons" }, given.pending && who.operator && might("iam:CreateOpenIDConnectProvider") && risky("Allow", given.url,
+    "The nodes will connect to this URL and to the URLs that the provider returns. These URLs may be in the internal network of the nodes.", () => v1("POST", ["identity-providers", given.arn, "allow"]), again)),
+];
+
+const clientIDs = ({ arn, client_ids }, again) => [
+  table(["Client ID", ""], client_ids || [], (ClientID) => [code(ClientID), might("iam:RemoveClientIDFromOpenIDConnectProvider") && risky("Remove", ClientID, "Tokens for this client ID are rejected immediately.",
+    () => query("RemoveClientIDFromOpenIDConnectProvider", { OpenIDConnectProviderArn: arn, ClientID }), again)]),
+  element("div", { class: "buttons" }, might("iam:AddClientIDToOpenIDConnectProvider") && button("Add a client ID", () => dialog({
+    title: "Add a client ID", verb: "Add", again, done: "Added.", fields: [{ name: "clientID", label: "Client ID", required: true }],
+    run: ({ clientID }) => query("AddClientIDToOpenIDConnectProvider", { OpenIDConnectProviderArn: arn, ClientID: clientID }),
+  }))),
+];
+
+// loginCommand is the command for a sign-in URL. It uses --account, because a question mark would need quoting in a shell.
+const loginCommand = (page) => {
+  const { origin, searchParams } = new URL(page);
+  return `doorward login ${origin}${searchParams.has("account") ? " --account " + searchParams.get("account") : ""}`;
+};
 
 const path = (arn) => ["identity-providers", arn, "sign-in"];
 
 // signIn shows whether people can sign in to the console with a provider, and changes that.
-const signIn = ({ arn, client_ids, sign_in: now, sign_in_page: page }, again) => [
-  now ? facts({ Name: now.name, "Client ID": code(now.client_id), "Client secret": now.has_client_secret ? "Saved" : "None: a public client", Scopes: now.scopes, "Sign-in URL": copied(page), Addresses: now.addresses.map((at) => element("p", {}, code(at))) })
+const signIn = ({ arn, url, client_ids, sign_in: now, sign_in_page: page }, again) => [
+  now ? facts({ Name: now.name, "Client ID": code(now.client_id), "Client secret": now.has_client_secret ? "Saved" : "None: a public client", Scopes: now.scopes,
+    "Redirect URI": now.addresses.map((at) => element("p", {}, copied(at))), "Sign-in URL": page && copied(page), "Command line": page && copied(loginCommand(page)) })
     : note(who.operator ? "Not allowed." : "Not allowed. The operator can allow it."),
   element("div", { class: "buttons" },
     who.operator && might("iam:AddClientIDToOpenIDConnectProvider") && button(now ? "Edit" : "Allow sign-in", () => dialog({
-      title: "Allow sign-in to the console", verb: "Allow", again, done: "Allowed. Users also need a role: map a group to a role.",
-      text: ["Register this address with the provider as the redirect URI of a confidential web client:", element("p", {}, copied(home))],
+      title: "Allow sign-in to the console", verb: now ? "Save" : "Allow", again, done: now ? "Saved." : "Allowed. Users also need a role: map a group to permissions.",
+      text: ["Register this address with the provider as the redirect URI of a confidential web client:", redirectURI()],
       fields: [
         { name: "name", label: "Name", value: now?.name, hint: "For the button on the sign-in page. Example: Example Inc." },
         { name: "client_id", label: "Client ID", required: true, value: now?.client_id || client_ids?.[0] },
         { name: "client_secret", label: "Client secret", type: "password", hint: now?.has_client_secret ? "Leave empty to keep the saved secret." : "Stored encrypted. Leave it empty for a public client." },
-        { name: "scopes", label: "Scopes", value: now?.scopes || "openid profile email", hint: "Some providers send groups only if the scope groups is requested." },
-        { name: "addresses", label: "Addresses of this console", lines: 2, required: true, value: (now?.addresses || [home]).join("\n"), hint: "One per line, as registered with the provider." },
+        { name: "scopes", label: "Scopes", value: now?.scopes || presetOf(url).scopes || "openid profile email", hint: "Some providers send groups only if the scope groups is requested." },
+        { name: "addresses", label: "Redirect URIs", lines: 2, required: true, value: (now?.addresses || [home]).join("\n"), hint: "One for each address of this console, one per line, as registered with the provider." },
       ],
       run: async ({ addresses, ...given }) => {
         const { etag: seen } = await query("GetOpenIDConnectProvider", { OpenIDConnectProviderArn: arn }); // before what it is about is compared
@@ -123,33 +137,5 @@ const signIn = ({ arn, client_ids, sign_in: now, sign_in_page: page }, again) =>
         return v1("PUT", path(arn), { seen, body: { ...given, addresses: addresses.split(/\s+/).filter(Boolean) } });
       },
     })),
-    now && might("iam:CreateRole") && button("Map a group to a role", () => letIn(arn, now)),
-    now && element("a", { href: page, target: "_blank", rel: "noopener" }, "Test in a new tab"),
     now && might("iam:RemoveClientIDFromOpenIDConnectProvider") && risky("Disable sign-in", now.name, "Users can no longer sign in to the console with this provider.", () => v1("DELETE", path(arn)), again)),
 ];
-
-// letIn makes a role for the people whose tokens have a claim.
-function letIn(arn, { client_id }) {
-  const host = hostOf(arn);
-  return dialog({
-    title: "Map a group to a role", verb: "Create the role", done: "Created. Members of the group can sign in now.", again: ({ name }) => go("roles", name),
-    text: "Members of the group get a role with the policies that you choose.",
-    fields: [
-      { name: "group", label: "Group", required: true, hint: "The group as it appears in the provider's tokens. Entra ID uses the object ID." },
-      { name: "claim", label: "Claim", value: "groups", required: true },
-      { name: "name", label: "Role name", required: true },
-      policiesField,
-    ],
-    run: async ({ group, claim, name, policies }) => {
-      const trust = {
-        Version: "2012-10-17",
-        Statement: [{
-          Effect: "Allow", Principal: { Federated: arn }, Action: "sts:AssumeRoleWithWebIdentity",
-          Condition: { StringEquals: { [`${host}:aud`]: client_id }, "ForAnyValue:StringEquals": { [`${host}:${claim}`]: group } },
-        }],
-      };
-      await add({ RoleName: name, AssumeRolePolicyDocument: JSON.stringify(trust), Description: `Members of ${group} at ${host}` }, policies);
-      return { name };
-    },
-  });
-}
