@@ -20,17 +20,6 @@ export function byDay(month, rows) {
   return [...sums].map(([day, sum]) => ({ day, ...sum }));
 }
 
-// byBucket has the sums of each bucket that an account pays for, those with most bytes first.
-export function byBucket(rows) {
-  const sums = new Map(), bytes = (sum) => sum.received_bytes + sum.sent_bytes;
-  for (const row of rows) {
-    const { account, bucket = "" } = row, key = `${account}/${bucket}`;
-    if (!sums.has(key)) sums.set(key, { account, bucket, ...none() });
-    add(sums.get(key), row);
-  }
-  return [...sums.values()].sort((a, b) => bytes(b) - bytes(a) || b.requests - a.requests);
-}
-
 // lines are the rows as doorward usage --output csv has them.
 export const titles = ["TIME", "ACCOUNT", "BUCKET", "PRINCIPAL", "KIND", "REQUESTS", "SUCCESSES", "RECEIVED BYTES", "SENT BYTES"];
 export const lines = (rows) => rows.map((row) => [row.time, row.account, row.bucket || "", row.principal || "", row.kind, ...counts.map((name) => row[name])]);

@@ -34,31 +34,15 @@ func TestAccessIsCompleteBehindALargeGroup(t *testing.T) {
 	}
 
 	b.visit(tab)
-	shown("Export", "user-0003 and 2,097 more", "zoe", "Service account of zoe", "Also show 2,100 users", "not: incomplete")
+	shown("Export", "user-0003 and 2,097 more", "zoe", "Service account of zoe", "Also show users", "not: incomplete")
+	if size := b.run(`return performance.getEntriesByType("resource").filter(({ name }) => name.includes("/v1/access?")).reduce((sum, r) => sum + r.decodedBodySize, 0)`); size.(float64) > 20_000 {
+		t.Errorf("the tab reads %v bytes to show one group", size)
+	}
 	if lines := strings.Count(b.exported(), "\r\n"); lines != 2105 { // with titles, group, service account and root user
 		t.Errorf("the file has %d lines", lines)
 	}
-	b.check("Also show 2,100 users with access only through a group")
-	shown("1,000 of 2,104 are shown", "zoe", "Service account of zoe", "not: user-1500")
+	b.check("Also show users with access only through a group")
+	shown("The list is incomplete", "user-0100", "staff", "zoe", "Service account of zoe", "not: user-0300")
 	b.press("Show more")
-	shown("user-1500")
-
-	// Until all is read, the page says so, and offers neither totals nor a file.
-	partial := []string{"The list is incomplete", "staff", "user-0003, …", "not: Also show", "not: Export"}
-	b.visit("#/roles")
-	b.intercept("/v1/access")
-	b.run(`location.hash = %s`, tab)
-	shown(partial...)
-	b.run(`window.release(true)`)
-	shown(append([]string{"The server is not responding"}, partial...)...)
-
-	// Nothing more is read for a page that was left.
-	b.visit("#/roles")
-	b.intercept("/v1/access")
-	b.run(`location.hash = %s; await patiently("request", () => window.held); await visit("#/roles")`, tab)
-	if pages := b.run(`performance.clearResourceTimings(); window.release();
-		await patiently("answer", () => performance.getEntriesByType("resource").some(({ name }) => name.includes("/v1/access?")));
-		await new Promise((resolve) => setTimeout(resolve, 200)); return window.held`); pages != 1.0 {
-		t.Errorf("%v further pages are read", pages)
-	}
+	shown("user-0300", "The list is incomplete")
 }

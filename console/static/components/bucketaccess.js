@@ -8,6 +8,7 @@ import { button, element, empty, link, named, note, section } from "../view.js";
 import { give } from "./give.js";
 
 const noun = { user: "User", group: "Group", role: "Role" };
+const pageSize = 100;
 
 /**
  * buckets are those of a user, a group or a role, or without a kind those of the caller.
@@ -16,12 +17,24 @@ const noun = { user: "User", group: "Group", role: "Role" };
  * @param {string} [name]
  */
 export const buckets = (title, kind, name) => section(title, async (again) => {
-  const [{ buckets: all }, { status }] = await Promise.all([
-    v1("GET", kind ? [kind + "s", name, "buckets"] : ["caller", "buckets"]),
+  const path = kind ? [kind + "s", name, "buckets"] : ["caller", "buckets"];
+  /** @type {string | undefined} */
+  let Marker;
+  // read returns the next buckets to which there is some access.
+  const read = async () => {
+    const found = [];
+    do {
+      const page = await v1("GET", path, { parameters: { MaxItems: pageSize, Marker } });
+      found.push(...page.buckets.filter(({ access }) => Object.keys(ways).some((way) => reaches(access, way))));
+      Marker = page.marker;
+    } while (Marker && !found.length);
+    return found;
+  };
+  const [shown, { status }] = await Promise.all([
+    read(),
     kind === "user" && might("iam:GetUser") ? v1("GET", ["users", name]) : { status: "" },
   ]);
   if (status === "Inactive") return note("No access while the user is disabled.");
-  const shown = all.filter(({ access }) => Object.keys(ways).some((way) => reaches(access, way)));
   const gives = kind && might(`iam:Put${noun[kind]}Policy`);
   const takes = kind && might(`iam:Delete${noun[kind]}Policy`);
   if (!shown.length) {
@@ -35,7 +48,7 @@ export const buckets = (title, kind, name) => section(title, async (again) => {
       : note("No access yet. An administrator can grant access.");
   }
   const called = (bucket) => (bucket === "*" ? (shown.length > 1 ? "All other buckets" : "All buckets") : bucket);
-  return table(
+  const rows = table(
     ["Bucket", ...Object.values(ways), ...(kind ? ["Source", " "] : [])],
     shown,
     ({ bucket, access, sources = [] }) => {
@@ -53,4 +66,9 @@ export const buckets = (title, kind, name) => section(title, async (again) => {
       ];
     },
   );
+  const more = element("div", {}, button("Show more", async () => {
+    for (const record of await read()) rows.add(record);
+    if (!Marker) more.remove();
+  }));
+  return [rows, Marker && more];
 });

@@ -14,7 +14,8 @@ import { findFolder } from "./pickers.js";
 
 const order = ["everyone", "link", "other account", "group", "user", "service account", "role", "root"];
 const pages = { user: "users", group: "groups", role: "roles" };
-const most = 1000; // principals that are read, or drawn, at once
+const pageSize = 200; // principals that are read at once
+const mostNamed = 4; // members of a group
 
 /**
  * keyOf is the folder or file that a link leads to, within its bucket.
@@ -23,39 +24,40 @@ const most = 1000; // principals that are read, or drawn, at once
 const keyOf = ({ resource = "" }) => resource.slice("s3://".length).replace(/^[^/]+\/?/, "");
 
 /**
- * membersOf are the names of the users who have access through a group, by the group's name.
- * @param {Record<string, any>[]} principals
+ * pager reads a list of principals in parts.
+ * @param {object} parameters
  */
-function membersOf(principals) {
-  const groups = new Map();
-  for (const { name, sources = [] } of principals.filter(({ kind }) => kind === "user")) {
-    for (const { what } of sources.filter(({ has }) => has === "group")) {
-      (groups.get(what) || groups.set(what, []).get(what)).push(name);
+function pager(parameters) {
+  /** @type {string | undefined} */
+  let Marker;
+  const read = { found: /** @type {Record<string, any>[]} */ ([]), done: false, next: async () => {
+    for (const wanted = read.found.length + pageSize; !read.done && read.found.length < wanted;) {
+      const page = await v1("GET", ["access"], { parameters: { ...parameters, MaxItems: pageSize, Marker } });
+      read.found.push(...page.principals);
+      [Marker, read.done] = [page.marker, !page.marker];
     }
-  }
-  return groups;
+  } };
+  return read;
 }
 
 /**
- * some is a table of records that says so if it shows only the first ones: a page of many thousand rows is slow.
- * @param {string[]} titles
- * @param {object[]} records
- * @param {Function} row
+ * distinct returns each principal once, as the first list that contains it has it, sorted by kind.
+ * @param {Record<string, any>[][]} lists
  */
-function some(titles, records, row) {
-  const rows = table(titles, [], row);
-  const count = element("p", { class: "warning" });
-  const next = element("div", {}, button("Show more", () => grow()));
-  let shown = 0;
-  const grow = () => {
-    for (const record of records.slice(shown, shown += most)) rows.add(record);
-    count.textContent = `${number(shown)} of ${number(records.length)} are shown. The export contains all rows.`;
-    if (shown >= records.length) count.remove(), next.remove();
-  };
-  const made = element("div", { class: "stack" }, count, rows, next);
-  grow();
-  return made;
+function distinct(...lists) {
+  const known = new Map();
+  for (const p of lists.flat()) if (!known.has(`${p.kind} ${p.name}`)) known.set(`${p.kind} ${p.name}`, p);
+  return [...known.values()].sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
 }
+
+/**
+ * describeMembers names the first members of a group.
+ * @param {{members?: string[], member_count?: number}} group
+ */
+const describeMembers = ({ members = [], member_count: count = 0 }) =>
+  count > mostNamed
+    ? `${members.slice(0, mostNamed).join(", ")} and ${number(count - mostNamed)} more`
+    : listed(members);
 
 /**
  * holders are all who have access to a bucket, or to a folder in it that somebody chooses. Who has no more than
@@ -65,28 +67,19 @@ function some(titles, records, row) {
  * @param {Function} [address]
  */
 export function holders(bucket, folder = "", address = undefined) {
-  let at = folder, turn = 0;
+  let at = folder;
   const file = at && !at.endsWith("/"), where = pick({
     "aria-label": "Folder", placeholder: "The whole bucket", value: at, find: findFolder(() => bucket),
     onchange: ({ target }) => { at = target.value.trim(); if (address) keep(...address(at)); made.again(); },
   });
-  // shown is what was found. Unless that is complete, it has no totals and cannot be exported.
-  const shown = (found, complete, again) => {
+  const titles = ["Principal", ...Object.values(ways), "Source", " "];
+  const headers = ["Who", ...Object.values(ways), "From", " "]; // of the CSV file, which scripts may read
+  // tableOf has a row for each principal with more than public access, and one for all links.
+  const tableOf = (found, again) => {
     const open = found.find((p) => p.kind === "everyone")?.access || {};
     const linked = found.filter(({ kind }) => kind === "link");
     const more = ({ kind, access }) =>
       kind === "everyone" || Object.keys(ways).some((way) => reaches(access, way) && !reaches(open, way));
-    const people = found.filter((p) => more(p) && (p.kind !== "link" || p === linked[0]))
-      .sort((a, b) => order.indexOf(a.kind) - order.indexOf(b.kind));
-    const member = ({ kind, sources = [] }) =>
-      kind === "user" && sources.some(({ has }) => has === "group")
-        && sources.every(({ has }) => ["group", "bucket policy"].includes(has));
-    const members = people.filter(member);
-    const main = people.filter((p) => !member(p));
-    const rows = element("div");
-    const groups = membersOf(found);
-    const titles = ["Principal", ...Object.values(ways), "Source", " "];
-    const headers = ["Who", ...Object.values(ways), "From", " "]; // of the CSV file, which scripts may read
     const row = (p) => {
       const { kind, name, access, sources = [] } = p, whole = bucket + (at ? "/" + at : "");
       const cells = (who, from, whose, tool) => [who, ...marks(access, whole, whose, sources), from, tool || ""];
@@ -127,14 +120,13 @@ export function holders(bucket, folder = "", address = undefined) {
           origin(sources),
         );
       }
-      const inside = kind === "group" && (groups.get(name) || []);
-      const about = inside
-        && (complete ? listed(inside, 4) : inside.length > 0 && [...inside.slice(0, 4), "…"].join(", "));
       return cells(
         named(
           face(name, p.application ? "app" : kind),
           link(name, pages[kind], name),
-          inside ? about || "Group" : p.application ? "Application" : kind === "role" && "Role",
+          kind === "group"
+            ? describeMembers(p) || "Group"
+            : p.application ? "Application" : kind === "role" && "Role",
         ),
         origin(sources),
         kind === "group" ? undefined : { [kind]: name },
@@ -142,66 +134,58 @@ export function holders(bucket, folder = "", address = undefined) {
           && button("Revoke", () => takeAway(kind, name, bucket, sources, again)),
       );
     };
-    const draw = (every) => rows.replaceChildren(some(titles, every ? [...main, ...members] : main, row));
-    if (!complete) return [table(titles, main.slice(0, most), row)];
-    draw(false);
-    const lone = people.every(({ kind }) => kind === "root");
-    return [
-      lone
-        ? empty(
-          "people",
-          "No access granted yet",
-          "Grant a user, group or application permission to read, upload or delete files.",
-          might("iam:PutUserPolicy")
-            && button("Grant access", () => give({ bucket, folder: file ? "" : at }, again), "main", "plus"),
-        )
-        : rows,
-      members.length > 0 && element("label", { class: "choice note" },
-        element("input", { type: "checkbox", onchange: ({ target }) => draw(target.checked) }),
-        `Also show ${many(members.length, "user")} with access only through a `
-          + "group"),
-      Object.keys(open).length > 0 && note("Users who have only the public permissions are not listed."),
-      !lone && element("div", { class: "buttons" },
-        button("Export", () => save(`access-${bucket}.csv`, csv(headers, table(titles, people, row))))),
-    ];
+    return table(titles, found.filter((p) => more(p) && (p.kind !== "link" || p === linked[0])), row);
   };
-  // The store lists every member of a group, by name, so anybody can be on the last page. A long list is shown in part
-  // until all is read.
+  // Groups stand for their members, which are read only on request.
   const made = section("Principals with access", async (again) => {
-    const mine = ++turn, asked = { resource: `s3://${bucket}${at ? "/" + at : ""}`, MaxItems: most }, found = [];
-    let Marker;
-    const read = async () => {
-      const page = await v1("GET", ["access"], { parameters: { ...asked, Marker } });
-      found.push(...page.principals);
-      Marker = page.marker;
-    };
-    do await read(); while (Marker && found.length < most);
-    if (!Marker) return shown(found, true, again);
-
-    // which stand behind all users
-    const groups = await all(list(["access"], "principals", { ...asked, kind: "group" }), most);
-    const progress = element("span");
-    const warning = element("p", { class: "warning" },
-      "The list is incomplete: other principals may also have access. ",
-      progress);
-    const body = element("div", { "aria-busy": "true" },
-      shown([...found.filter(({ kind }) => kind !== "group"), ...groups], false, again));
-    const whole = element("div", { class: "stack" }, warning, body);
-    const finish = async () => {
-      while (Marker) {
-        if (mine !== turn || !made.isConnected) return;
-        progress.textContent = `Loading, ${number(found.length)} found so far…`;
-        await read();
-      }
-      if (whole.contains(document.activeElement)) made.focus();
-      whole.replaceChildren(...shown(found, true, again).filter(Boolean));
-    };
-    finish().catch((error) => {
-      progress.replaceWith("Reload the page, or use the command doorward access.");
-      warning.after(problem(error));
-      body.removeAttribute("aria-busy");
+    const resource = `s3://${bucket}${at ? "/" + at : ""}`;
+    const direct = pager({ resource, show: "direct" }), groups = pager({ resource, show: "direct", kind: "group" });
+    const everyone = pager({ resource });
+    await direct.next();
+    if (!direct.done) await groups.next(); // the store lists them after all users
+    const first = distinct(direct.found, groups.found), rows = tableOf(first, again);
+    if (direct.done && rows.tBodies[0].rows.length === first.filter(({ kind }) => kind === "root").length) {
+      return empty(
+        "people",
+        "No access granted yet",
+        "Grant a user, group or application permission to read, upload or delete files.",
+        might("iam:PutUserPolicy")
+          && button("Grant access", () => give({ bucket, folder: file ? "" : at }, again), "main", "plus"),
+      );
+    }
+    const shown = element("div", {}, rows), withMembers = element("input", { type: "checkbox" });
+    const unread = () => [direct, ...(withMembers.checked ? [everyone] : [])].find(({ done }) => !done);
+    let reading = Promise.resolve();
+    const update = (source) => reading = reading.catch(() => {}).then(async () => {
+      shown.setAttribute("aria-busy", "true");
+      await source?.next().finally(() => shown.removeAttribute("aria-busy"));
+      const members = withMembers.checked ? everyone.found : [];
+      shown.replaceChildren(tableOf(distinct(direct.found, groups.found, members), again));
+      shown.removeAttribute("aria-busy");
+      rest.hidden = warning.hidden = !unread();
     });
-    return whole;
+    const warning = element("p", { class: "warning", hidden: direct.done },
+      "The list is incomplete: other principals may also have access. The export contains all rows.");
+    const rest = element("div", { hidden: direct.done }, button("Show more", () => update(unread())));
+    withMembers.addEventListener("change", () =>
+      update(withMembers.checked && !everyone.found.length ? everyone : undefined).catch((error) => {
+        withMembers.checked = false;
+        shown.append(problem(error));
+      }));
+    const download = async () => {
+      const found = await all(list(["access"], "principals", { resource }));
+      const known = new Map([...groups.found, ...direct.found].map((p) => [p.kind === "group" && p.name, p]));
+      const described = found.map((p) => (p.kind === "group" ? { ...known.get(p.name), ...p } : p));
+      save(`access-${bucket}.csv`, csv(headers, tableOf(distinct(described), again)));
+    };
+    return [
+      warning, shown, rest,
+      (!direct.done || first.some((p) => p.member_count))
+        && element("label", { class: "choice note" }, withMembers, "Also show users with access only through a group"),
+      first.some(({ kind }) => kind === "everyone")
+        && note("Users who have only the public permissions are not listed."),
+      element("div", { class: "buttons" }, button("Export", download)),
+    ];
   }, () => where);
   return made;
 }

@@ -14,22 +14,24 @@ import { give, mayAdd } from "../components/give.js";
 import { warnings } from "../components/quotas.js";
 import { oldest } from "../components/userkeys.js";
 
-const mostCounted = 1000;
-
-// among counts those of a list that its page shows for a word. It asks for no others.
-const among = async (page, path, name, show, [noun, one, more], mood = "warn") => {
-  const found = await all(list([path], name, { show, MaxItems: 1000 }), mostCounted + 1), n = Math.min(found.length, mostCounted);
-  return n > 0 && [mood, [found.length > mostCounted && "More than ", many(n, noun), ` ${n === 1 ? one : more}`], `${page}?show=${show}`];
+// among counts the records of a list that match a filter of its page.
+const among = async (page, path, show, [noun, one, more], mood = "warn") => {
+  let n = 0, Marker;
+  do {
+    const { count, marker } = await v1("GET", [path], { parameters: { show, count: true, Marker } });
+    [n, Marker] = [n + count, marker];
+  } while (Marker);
+  return n > 0 && [mood, [many(n, noun), ` ${n === 1 ? one : more}`], `${page}?show=${show}`];
 };
-const keys = (show, text) => among("keys", "access-keys", "access_keys", show, ["access key", ...text]);
+const keys = (show, text) => among("keys", "access-keys", show, ["access key", ...text]);
 
 const toBucket = (name, tab) => `buckets/${encodeURIComponent(name)}/${tab}`;
 const mostNamed = 5; // buckets of which each has a line of its own
 
 // named has a line for each of a few buckets, or one for many.
 const named = async (show, line, [text, verb]) => {
-  const found = await all(list(["buckets"], "buckets", { show }), mostNamed + 1);
-  return found.length > mostNamed ? [await among("buckets", "buckets", "buckets", show, ["bucket", ...text], verb)] : found.map(line);
+  const found = await all(list(["buckets"], "buckets", { show, MaxItems: mostNamed + 1 }), mostNamed + 1);
+  return found.length > mostNamed ? [await among("buckets", "buckets", show, ["bucket", ...text], verb)] : found.map(line);
 };
 
 // checks find what needs attention, each with the permission that it needs: how bad it is, what it is, and where to look.
@@ -49,11 +51,11 @@ const checks = [
   ["doorward:ListAccessKeys", () => Promise.all([
     keys("old", [`is older than ${oldest} days`, `are older than ${oldest} days`]), keys("unused", [`was not used for ${oldest} days`, `were not used for ${oldest} days`]), keys("expiring", ["expires within 14 days", "expire within 14 days"]),
   ])],
-  ["doorward:ListAccounts", async () => [await among("accounts", "accounts", "accounts", "nearly-full", ["account", "is near a quota", "are near a quota"])]],
+  ["doorward:ListAccounts", async () => [await among("accounts", "accounts", "nearly-full", ["account", "is near a quota", "are near a quota"])]],
   ["iam:GetAccountSummary", async () => warnings(await v1("GET", ["account"])).map((text) => ["warn", text, "account"])],
-  ["iam:ListPolicies", async () => [await among("policies", "policies", "policies", "idle", ["policy", "never applies", "never apply"])]],
+  ["iam:ListPolicies", async () => [await among("policies", "policies", "idle", ["policy", "never applies", "never apply"])]],
   ["doorward:ListBuckets", () => named("public", ({ name }) => ["info", [link(name, "buckets", name), " is public: anyone can access it without signing in"], toBucket(name, "access"), "View access"], [["is public", "are public"], "info"])],
-  ["iam:GetUser", async () => (may("iam:ListUsers") ? [await among("users", "users", "users", "no-permissions", ["user", "has no access yet", "have no access yet"], "info")] : [])],
+  ["iam:GetUser", async () => (may("iam:ListUsers") ? [await among("users", "users", "no-permissions", ["user", "has no access yet", "have no access yet"], "info")] : [])],
 ];
 
 export const home = () => {
@@ -102,12 +104,11 @@ function attention(checks) {
 const most = 5;
 
 const storage = () => section("Storage by bucket", async () => {
-  const own = (await all(list(["buckets"], "buckets", { MaxItems: 1000 }))).filter(({ account }) => account === who.account), known = own.filter(({ stored }) => stored);
-  if (!own.length) return undefined;
-  if (!known.length) return note("No bucket has been measured yet. The gateway measures buckets automatically.");
-  const sum = (what) => known.reduce((total, { stored }) => total + stored[what], 0);
-  return [element("div", { class: "keys" }, element("div", {}, element("strong", {}, size(sum("storage_bytes"))), element("span", {}, `in ${many(known.length, "bucket")}`)), element("div", {}, element("strong", {}, number(sum("objects"))), element("span", {}, sum("objects") === 1 ? "file" : "files"))),
-    shares(known.sort((a, b) => b.stored.storage_bytes - a.stored.storage_bytes).slice(0, most).map(({ name, stored }) => ({ name, bytes: stored.storage_bytes, href: "#/buckets/" + encodeURIComponent(name) })))];
+  const { buckets: largest, total } = await v1("GET", ["buckets"], { parameters: { show: "largest", MaxItems: most } });
+  if (!total.buckets) return undefined;
+  if (!total.measured) return note("No bucket has been measured yet. The gateway measures buckets automatically.");
+  return [element("div", { class: "keys" }, element("div", {}, element("strong", {}, size(total.storage_bytes)), element("span", {}, `in ${many(total.measured, "bucket")}`)), element("div", {}, element("strong", {}, number(total.objects)), element("span", {}, total.objects === 1 ? "file" : "files"))),
+    shares(largest.map(({ name, stored }) => ({ name, bytes: stored.storage_bytes, href: "#/buckets/" + encodeURIComponent(name) })))];
 }, () => link("All buckets", "buckets"));
 
 // changes are the newest ones of people, access and settings. The same again is told once.

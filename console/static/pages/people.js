@@ -20,17 +20,20 @@ import { bulk, join, more, notItsName, remove, setStatus } from "../components/u
 
 const kinds = { all: ["All"], "no-permissions": ["Without access"], inactive: ["Disabled"] };
 
+const mostBuckets = 10; // that are counted for each user
+
 // reachOf says what somebody can open, in a few words.
 const reachOf = (u) => {
   if (u.status === "Inactive") return badge("Disabled", "bad");
   if (u.policies === 0) return badge("No access yet", "warn");
   const names = (u.buckets || []).map((name) => (name === "*" ? "All buckets" : name));
+  if (names.length > mostBuckets && !names.includes("All buckets")) return `${names.slice(0, 3).join(", ")} and more`;
   return names.length ? listed(names.includes("All buckets") ? ["All buckets"] : names, 3) : u.policies > 0 ? "No bucket" : "";
 };
 
 const those = (kind, adding) => finder({
   titles: ["Name", "Bucket access", "Last used"], headers: ["Name", "Can open", "Last used"], stored: true, name: (u) => u.name, kinds, actions: bulk(), file: kind === "person" ? "people" : "applications",
-  records: (asked) => list(["users"], "users", { kind, reach: may("iam:SimulatePrincipalPolicy") || undefined, ...asked }),
+  records: (asked) => list(["users"], "users", { kind, reach: may("iam:SimulatePrincipalPolicy") || undefined, max_buckets: mostBuckets + 1, ...asked }),
   cells: (u) => [named(face(u.name, kind === "person" ? "user" : "app"), link(u.name, "users", u.name), u.role ? `Role ${u.role}` : listed(u.groups || [], 3)), reachOf(u), u.last_used || u.oldest_key ? lastUse(u.last_used) : ""],
   empty: kind === "person" ? empty("people", "No users yet", "Each user gets a name and a secret key, and has only the access that you grant.", adding)
     : empty("app", "No applications yet", "Give each backup job, website or script its own access key, so that you can audit and revoke its access separately.", adding),

@@ -3,9 +3,9 @@
 import { all, list, may, now, v1, who } from "../api.js";
 import { bars } from "../chart.js";
 import { finder } from "../finder.js";
-import { byBucket, byDay, days, lines, months, titles } from "../sums.js";
+import { byDay, days, lines, months, titles } from "../sums.js";
 import { csvOf, save } from "../table.js";
-import { button, code, element, keep, link, note, number, section, size, title } from "../view.js";
+import { button, code, element, keep, link, note, number, section, size, tell, title } from "../view.js";
 import { limited, quotaTable, warnings } from "../components/quotas.js";
 
 const inUTC = (time, style) => new Date(time).toLocaleDateString(undefined, { timeZone: "UTC", ...style });
@@ -47,19 +47,31 @@ export function usage(month, account = "") {
 }
 
 async function used({ month, account }, names) {
-  const all = days(month), { usage: rows, silent_nodes: silent = [] } = await v1("GET", ["usage"], { parameters: { from: all[0], to: all.at(-1), per: "day", account } });
+  const all = days(month), period = { from: all[0], to: all.at(-1), account };
+  const { usage: rows, silent_nodes: silent = [] } = await v1("GET", ["usage"], { parameters: { ...period, per: "day", by: "account" } });
   const sums = byDay(month, rows), chart = (name, count, say) => bars(name, sums.map((sum) => [sum.day, sum[count]]), say, date);
   return [
     silent.length > 0 && element("p", { class: "warning" }, `These nodes did not respond, so their data is missing: ${silent.join(", ")}.`),
     element("div", { class: "charts" }, chart("Requests", "requests", number), chart("Uploaded", "received_bytes", size), chart("Downloaded", "sent_bytes", size)),
     note("Days are in UTC. Requests through the gateway are counted for the account that owns the bucket."),
-    rows.length > 0 && [element("div", { class: "buttons" }, button("Download as CSV", () => save(`usage-${month}.csv`, csvOf(titles, lines(rows))))), buckets(rows, names)],
+    rows.length > 0 && [element("div", { class: "buttons" }, button("Download as CSV", () => download(month, account, rows))), buckets(period, names)],
   ];
 }
 
-const buckets = (rows, names) => finder({
+// download saves all rows of a month. It reads one day at a time, because a response has a maximum number of rows.
+async function download(month, account, sums) {
+  const parts = [];
+  for (const day of new Set(sums.map(({ time }) => time.slice(0, 10)))) {
+    const { usage: rows, silent_nodes: silent = [] } = await v1("GET", ["usage"], { parameters: { from: day, to: day, per: "day", account } });
+    if (silent.length > 0) tell(`These nodes did not respond, so their data is missing from the file: ${silent.join(", ")}.`);
+    parts.push(lines(rows));
+  }
+  save(`usage-${month}.csv`, csvOf(titles, parts.flat()));
+}
+
+const buckets = (period, names) => finder({
   titles: ["Bucket", ...(everywhere() ? ["Account"] : []), "Requests", "Successful", "Uploaded", "Downloaded"], name: (b) => b.bucket, empty: "None.",
-  async *records() { yield* byBucket(rows); },
+  stored: true, records: ({ search }) => list(["usage"], "usage", { ...period, by: "bucket", search }),
   cells: (b) => [
     b.bucket ? may("doorward:GetBucket") ? link(b.bucket, "buckets", b.bucket) : code(b.bucket) : "No bucket, or denied",
     ...(everywhere() ? [may("doorward:GetAccount") ? link(names.get(b.account) || b.account, "accounts", b.account) : b.account] : []),
