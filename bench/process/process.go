@@ -125,6 +125,7 @@ func (p *Process) ID() int { return p.cmd.Process.Pid }
 type Usage struct {
 	Resident  uint64        // bytes of memory
 	Processor time.Duration // since it started
+	Peak      uint64        // the maximum of Resident so far
 }
 
 // Usage asks the kernel, which has to be Linux; the error says that it is not, or that
@@ -155,5 +156,11 @@ func (p *Process) Usage() (u Usage, err error) {
 			return u, err
 		}
 	}
-	return Usage{pages * uint64(os.Getpagesize()), time.Duration(ticks[0]+ticks[1]) * 10 * time.Millisecond}, nil
+	u = Usage{Resident: pages * uint64(os.Getpagesize()), Processor: time.Duration(ticks[0]+ticks[1]) * 10 * time.Millisecond}
+	status, err := os.ReadFile(dir + "status")
+	if _, peak, has := strings.Cut(string(status), "VmHWM:"); has {
+		_, err = fmt.Sscan(peak, &u.Peak)
+		u.Peak <<= 10
+	}
+	return u, err
 }

@@ -48,7 +48,18 @@ func (b *Browser) Close() error {
 
 // Visit opens a URL as a new visitor, with an empty cache, and runs the body of an async function there once
 // the document has begun. What that returns is decoded into result.
-func (b *Browser) Visit(url, script string, result any) (err error) {
+func (b *Browser) Visit(url, script string, result any) error {
+	return b.InTab(url, func(tab Tab) error { return tab.Run(script, result) })
+}
+
+// Tab is an open page.
+type Tab struct {
+	browser *Browser
+	session string
+}
+
+// InTab opens a URL as a new visitor, with an empty cache, and closes it when use returns.
+func (b *Browser) InTab(url string, use func(Tab) error) (err error) {
 	var made struct{ BrowserContextID, TargetID, SessionID string }
 	if err := b.ask("", "Target.createBrowserContext", nil, &made); err != nil {
 		return err
@@ -64,11 +75,16 @@ func (b *Browser) Visit(url, script string, result any) (err error) {
 	if err := b.ask(made.SessionID, "Page.navigate", map[string]any{"url": url}, &made); err != nil {
 		return err
 	}
+	return use(Tab{b, made.SessionID})
+}
+
+// Run runs the body of an async function in the tab, and decodes what it returns into result.
+func (t Tab) Run(script string, result any) error {
 	var ran struct {
 		Result           struct{ Value json.RawMessage }
 		ExceptionDetails *struct{ Exception struct{ Description string } }
 	}
-	err = b.ask(made.SessionID, "Runtime.evaluate", map[string]any{"expression": "(async () => {" + script + "})()", "awaitPromise": true, "returnByValue": true}, &ran)
+	err := t.browser.ask(t.session, "Runtime.evaluate", map[string]any{"expression": "(async () => {" + script + "})()", "awaitPromise": true, "returnByValue": true}, &ran)
 	if err != nil {
 		return err
 	}
