@@ -112,14 +112,18 @@ func TestARetriedRevocationNamesTheSidecars(t *testing.T) {
 	}
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
 	w.members("staff", 1)
+	w.must(w.root, "CreateGroup", "GroupName", "admins")
+	w.must(w.root, "AddUserToGroup", "GroupName", "admins", "UserName", "alice")
 	for name, row := range map[string]struct {
 		revoke func() answer
 		token  string
 		status int
 	}{
-		"the first result": {func() answer { return w.call(w.root, "DeleteUser", "UserName", "alice") }, "same", 200},
-		"no change":        {func() answer { return w.json(w.root, "DELETE", "/v1/groups/staff/members", "") }, "", 200},
-		"not found":        {func() answer { return w.json(w.root, "DELETE", "/v1/users/bob", "") }, "", 404},
+		"the first result": {func() answer {
+			return w.call(w.root, "RemoveUserFromGroup", "GroupName", "admins", "UserName", "alice")
+		}, "same", 200},
+		"no change": {func() answer { return w.json(w.root, "DELETE", "/v1/groups/staff/members", "") }, "", 200},
+		"not found": {func() answer { return w.json(w.root, "DELETE", "/v1/users/bob", "") }, "", 404},
 	} {
 		w.sent = http.Header{"X-Doorward-Request": {row.token}}
 		for _, status := range []int{200, row.status} {

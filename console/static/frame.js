@@ -71,9 +71,9 @@ async function look() {
   look.of = who;
   v1("GET", ["access-requests"], { parameters: { show: "pending" } }).then(({ pending }) => count(pending), () => count(0));
   if (!may("doorward:DescribeCluster")) return;
-  const cluster = await v1("GET", ["cluster"]).catch(() => undefined);
-  const well = cluster?.healthy;
-  health.replaceChildren(element("span", { class: "dot " + (well ? "" : "bad") }), well ? "All nodes are healthy" : cluster ? "A node needs attention" : "The cluster is not responding");
+  const { state } = await v1("GET", ["health"]).catch(() => ({}));
+  const text = { ok: "The service is healthy", warning: "The service has warnings", outage: "The service has an outage" }[state] || "The cluster is not responding";
+  health.replaceChildren(element("span", { class: "dot " + ({ ok: "", warning: "warn" }[state] ?? "bad") }), text);
 }
 look.last = 0;
 

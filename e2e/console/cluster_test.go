@@ -45,6 +45,7 @@ func TestAClusterIsRun(t *testing.T) {
 	b.signIn(f.AccessKey, f.SecretKey)
 	b.see("Needs attention")
 	b.find("Cluster")
+	b.see("no backup yet")
 
 	b.choose("Add a node or sidecar")
 	b.ask("Accessibility.enable", nil)

@@ -4,11 +4,12 @@ import { download, may, v1 } from "../api.js";
 import { copied, dialog, risky } from "../form.js";
 import { save, table } from "../table.js";
 import { badge, button, code, element, facts, many, note, number, renew, section, title, when } from "../view.js";
+import { labelOf, stateBadge } from "../components/health.js";
 
 export const cluster = () => {
   const signers = authorities();
   return [title("System", may("doorward:SaveSnapshot") && button("Download a backup", backup)),
-    nodes(), may("doorward:ListSidecars") && sidecars(), may("doorward:ListJoinTokens") && tokens(signers), certificates(signers), store()];
+    status(), nodes(), may("doorward:ListSidecars") && sidecars(), may("doorward:ListJoinTokens") && tokens(signers), certificates(signers), store()];
 };
 
 // authorities are those that sign the members' certificates. There are none if these are issued by hand, or in dev mode, and then nobody can join by a token.
@@ -17,13 +18,15 @@ const authorities = async () => (await v1("GET", ["cluster"])).authority && (awa
 // addressed has a node's address and the beginning of its id, which commands accept.
 const addressed = (m) => [m.address || m.id, element("p", { class: "note", title: m.id }, m.id.slice(0, 8))];
 
+const status = () => section("Status", async () =>
+  table(["Component", "State", "Details"], (await v1("GET", ["health"])).checks, (c) => [labelOf(c.component, c.name), stateBadge(c.state), c.detail]));
+
 const nodes = () => section("Nodes", async (again) => {
   const cluster = await v1("GET", ["cluster"]);
   const change = (id, step) => v1("POST", ["cluster", "members", id, step], { body: {} });
   return [
     element("p", {}, cluster.healthy ? badge("Healthy", "good") : badge("Needs attention", "bad"),
       ` ${cluster.voters} of ${many(cluster.members.length, "node")} ${cluster.voters === 1 ? "votes" : "vote"}.`),
-    (cluster.warnings || []).map((text) => element("p", { class: "warning" }, text)),
     table(["Node", "Role", "Health", "Lag", "Disk", "Version", "Certificate expires", ""], cluster.members, (m) => [
       [addressed(m), m.id === cluster.node && badge("this node")], m.role,
       m.healthy ? badge("Healthy", "good") : [badge("Unhealthy", "bad"), " ", m.reason], number(m.lag),

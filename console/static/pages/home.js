@@ -11,6 +11,7 @@ import { caller, told } from "../components/auditlog.js";
 import { buckets, create } from "../components/bucketlist.js";
 import { refusals } from "../components/denied.js";
 import { give, mayAdd } from "../components/give.js";
+import { labelOf } from "../components/health.js";
 import { warnings } from "../components/quotas.js";
 import { oldest } from "../components/userkeys.js";
 
@@ -27,6 +28,7 @@ const keys = (show, text) => among("keys", "access-keys", show, ["access key", .
 
 const toBucket = (name, tab) => `buckets/${encodeURIComponent(name)}/${tab}`;
 const mostNamed = 5; // buckets of which each has a line of its own
+const mostProblems = 10; // of the service; System shows all
 
 // named has a line for each of a few buckets, or one for many.
 const named = async (show, line, [text, verb]) => {
@@ -37,12 +39,9 @@ const named = async (show, line, [text, verb]) => {
 // checks find what needs attention, each with the permission that it needs: how bad it is, what it is, and where to look.
 const checks = [
   ["doorward:DescribeCluster", async () => {
-    const { members, warnings = [] } = await v1("GET", ["cluster"]);
-    return [...members.filter((m) => !m.healthy).map((m) => ["bad", `Node ${m.address || m.id}: ${m.reason}`, "cluster"]), ...warnings.map((text) => ["warn", text, "cluster"])];
-  }],
-  ["doorward:ListSidecars", async () => {
-    const { sidecars, silent_nodes: silent = [] } = await v1("GET", ["sidecars"]), late = sidecars.filter((s) => !s.connected || s.staleness_seconds > 60);
-    return [late.length > 0 && ["bad", `${many(late.length, "sidecar")} ${late.length === 1 ? "lags" : "lag"} behind the cluster`, "cluster"], silent.length > 0 && ["bad", `These nodes did not respond: ${silent.join(", ")}`, "cluster"]];
+    const problems = (await v1("GET", ["health"])).checks.filter(({ state }) => state === "outage" || state === "warning"), more = problems.length - mostProblems;
+    return [...problems.slice(0, mostProblems).map(({ component, name, state, detail }) => [state === "outage" ? "bad" : "warn", `${labelOf(component, name)}: ${detail}`, component === "access requests" ? "requests" : "cluster"]),
+      more > 0 && ["warn", many(more, "more problem"), "cluster"]];
   }],
   ["doorward:ListBuckets", () => named("nearly-full", ({ name, stored, limits }) => {
     const part = Math.max(stored.storage_bytes / (limits.storage_bytes || Infinity), stored.objects / (limits.objects || Infinity));

@@ -1,9 +1,10 @@
 {{- if .Values.podMonitor.enabled }}
 {{- $monitor := .Values.podMonitor }}
 {{- $name := include "doorward.name" . }}
-{{- $apps := list }}
-{{- if .Values.s3.enabled }}{{ $apps = append $apps (include "doorward.s3" .) }}{{ end }}
-{{- if .Values.gateway.enabled }}{{ $apps = append $apps (printf "%s-gateway" $name) }}{{ end }}
+{{- /* The job label of each app is the one that deploy/prometheus/alerts.yml and the dashboard expect. */}}
+{{- $jobs := dict }}
+{{- if .Values.s3.enabled }}{{ $_ := set $jobs (include "doorward.s3" .) "doorward-sidecar" }}{{ end }}
+{{- if .Values.gateway.enabled }}{{ $_ := set $jobs (printf "%s-gateway" $name) "doorward-gateway" }}{{ end }}
 {{- if .Values.store.enabled }}
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
@@ -14,18 +15,18 @@ spec:
   selector: {matchLabels: {app: {{ $name }}}}
   podMetricsEndpoints:
     # Prometheus asks for the address of a pod, which the certificate does not have.
-    - {port: api, path: /metrics, scheme: https, interval: {{ $monitor.interval }}, tlsConfig: {serverName: {{ $name }}, ca: {secret: {name: {{ .Values.store.existingSecret | default (printf "%s-node-tls" $name) }}, key: ca.crt}}}}
+    - {port: api, path: /metrics, scheme: https, interval: {{ $monitor.interval }}, relabelings: [{action: replace, targetLabel: job, replacement: doorward}], tlsConfig: {serverName: {{ $name }}, ca: {secret: {name: {{ .Values.store.existingSecret | default (printf "%s-node-tls" $name) }}, key: ca.crt}}}}
 {{- end }}
-{{- range $apps }}
+{{- range $app, $job := $jobs }}
 ---
 apiVersion: monitoring.coreos.com/v1
 kind: PodMonitor
 metadata:
-  name: {{ . }}
+  name: {{ $app }}
   labels: {{ toJson $monitor.labels }}
 spec:
-  selector: {matchLabels: {app: {{ . }}}}
+  selector: {matchLabels: {app: {{ $app }}}}
   podMetricsEndpoints:
-    - {port: metrics, path: /metrics, interval: {{ $monitor.interval }}}
+    - {port: metrics, path: /metrics, interval: {{ $monitor.interval }}, relabelings: [{action: replace, targetLabel: job, replacement: {{ $job }}}]}
 {{- end }}
 {{- end }}
