@@ -1,6 +1,7 @@
 package cluster
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"io"
@@ -10,6 +11,7 @@ import (
 
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/peer"
+	"github.com/doorward/doorward/cluster/recovery"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
@@ -182,13 +184,19 @@ func (n *store) recordsFor(s *fsm.Snapshot) ([]iam.AuditRecord, error) {
 // in the backup or in the existing audit files.
 type seed struct {
 	*Node
-	backup *wire.Snapshot
+	backup   *wire.Snapshot
+	attached recovery.Attachment
+	first    iam.Index // at which the cluster continues
 }
 
 // WriteTo is called after the directory has been verified to be empty.
 func (s seed) WriteTo(w io.Writer) (int64, error) {
 	s.machine.Load(s.backup)
 	s.machine.BeginEpoch(newEpoch(), iam.At(s.cfg.Now()))
+	s.machine.SkipTo(s.first)
+	if err := s.restoreUsage(&s.attached, s.backup.View.Store().Created); err != nil {
+		return 0, err
+	}
 	head := s.machine.Audit().Head
 	if log := s.cfg.Audit; log != nil {
 		if err := log.Open(); err != nil {
@@ -202,8 +210,8 @@ func (s seed) WriteTo(w io.Writer) (int64, error) {
 	}
 	// The snapshot is the commit point, so it is written last: a restore interrupted earlier can be repeated, and a
 	// node that has the state also has the record of which cluster it belongs to.
-	store := s.machine.View().Store()
-	if err := errors.Join(s.past.Save(store, mesh.Fork{Last: head, Committed: head}), s.writeRecord(s.recordOf(s.keys.Load()))); err != nil {
+	store, forked := s.machine.View().Store(), mesh.Earliest(s.attached.Forked, cmp.Or(s.attached.Current, s.backup.Header.Time))
+	if err := errors.Join(s.past.Save(store, mesh.Fork{Last: head, Committed: head}, forked), s.writeRecord(s.recordOf(s.keys.Load()))); err != nil {
 		return 0, err
 	}
 	return snapshot{s.machine.Snapshot(), nil, nil}.WriteTo(w)

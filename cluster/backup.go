@@ -2,13 +2,19 @@ package cluster
 
 import (
 	"context"
+	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"log/slog"
+	"os"
 	"time"
 
 	"github.com/doorward/doorward/cluster/changes"
+	"github.com/doorward/doorward/cluster/lineage"
 	"github.com/doorward/doorward/cluster/mesh"
+	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/cluster/recovery"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
@@ -22,10 +28,19 @@ import (
 // later; writers are not held up. With stale, what this node has will do, for a
 // cluster without a leader. Secrets in it are sealed, and MACs authenticate it. It counts as a backup when [Node.NoteBackup] says so.
 func (n *Node) WriteSnapshot(ctx context.Context, w io.Writer, stale bool) error {
+	attached := recovery.Attachment{Forked: n.past.Place().Forked, Members: recovery.MembersOf(n.raft.Status().Members)}
+	n.usages.save(ctx, false)
 	if !stale {
+		n.syncTotals(ctx, askTime)
+		attached.Current = iam.At(n.cfg.Now())
 		if _, err := n.Consistent(ctx); err != nil {
 			return err
 		}
+	}
+	attached.Usage = n.totals.Export()
+	attachment, err := json.Marshal(attached)
+	if err != nil {
+		return err
 	}
 	s := n.replica.latest.Load()
 	if s == nil {
@@ -39,7 +54,7 @@ func (n *Node) WriteSnapshot(ctx context.Context, w io.Writer, stale bool) error
 	if k == nil {
 		return ErrNotInitialized
 	}
-	return s.WriteBackup(w, n.raft.Status().Term, k.forBackups().Signer(s.View(), s.Time()), records...)
+	return s.WriteBackup(w, n.raft.Status().Term, k.forBackups().Signer(s.View(), s.Time()), attachment, records...)
 }
 
 func (k *keys) forBackups() backupmac.Keys { return backupmac.Keys{Ring: k.seal, Cluster: k.cluster} }
@@ -71,8 +86,8 @@ func (k *keys) verifyBackup(s *wire.Snapshot) error {
 
 // Restore makes a store out of a backup, in an empty data directory, whose node then
 // is its only member. The encryption key has to be that of the backup. A new epoch begins:
-// sidecars that have heard more than the backup knows begin anew, too. Nodes of the
-// store as it was must not run any more. The error is raft.ErrNotEmpty if the
+// sidecars that have heard more than the backup knows begin anew, too. The error is
+// [recovery.ErrQuorum] if the store is still running, and raft.ErrNotEmpty if the
 // directory holds a store. A backup with a wrong MAC is rejected. One without a MAC, as earlier
 // releases wrote, is accepted: the caller should warn unless the header [wire.Header.HasMAC].
 func Restore(cfg Config, backup io.Reader) (wire.Header, error) {
@@ -103,19 +118,52 @@ func Restore(cfg Config, backup io.Reader) (wire.Header, error) {
 	case was.Cluster != "" && was.Cluster != cluster:
 		return wire.Header{}, fmt.Errorf("%w: %s belongs to cluster %s", raft.ErrNotEmpty, cfg.Dir, was.Cluster)
 	}
-	term := max(s.Header.Term, 1)
-	if err := raft.Seed(cfg.Raft, &recovering{machine: fsm.New()}, cfg.reachable(), uint64(s.Header.Index), term, seed{n, s}); err != nil {
+	attached, err := recovery.ParseAttachment(s.Attachment)
+	if err == nil {
+		err = n.checkNoQuorum(cluster, attached.Members, s.View)
+	}
+	if err != nil {
+		return wire.Header{}, err
+	}
+	first, term := recovery.FirstIndex(s.Header.Index, iam.At(cfg.Now())), max(s.Header.Term, 1)
+	if err := raft.Seed(cfg.Raft, &recovering{machine: fsm.New()}, cfg.reachable(), uint64(first), term, seed{n, s, attached, first}); err != nil {
 		return wire.Header{}, err
 	}
 	return s.Header, nil
+}
+
+// checkNoQuorum queries the known nodes of a cluster, unless this node is a drill. A node that is being restored has no
+// certificate yet, so the authority in the backup's state issues a temporary one; backup is nil for any other node.
+func (n *Node) checkNoQuorum(cluster string, members []recovery.Member, backup *state.View) error {
+	c := &n.cfg
+	probe := recovery.Probe{Cluster: cluster, Address: c.reachable(), Members: members, Peers: c.Peers, TLS: c.TLS, Carrier: c.Carrier, Timeout: c.Timeout}
+	if c.Listen == "" || probe.IsDrill() {
+		return nil
+	}
+	if backup != nil && c.OwnTLS && backup.Authority() != nil {
+		dir, err := os.MkdirTemp("", "doorward-restore-")
+		if err != nil {
+			return err
+		}
+		defer os.RemoveAll(dir)
+		probe.TLS = pki.FilesIn(dir)
+		temporary := certificates{store: &store{cfg: Config{TLS: probe.TLS, Now: c.Now}, log: slog.New(slog.DiscardHandler)}}
+		temporary.keys.Store(n.keys.Load())
+		if err := temporary.certify(backup, pki.Identity{Role: pki.Node, Name: "restore"}, authoritiesOf(backup)); err != nil {
+			return err
+		}
+	}
+	return probe.CheckNoQuorum(context.Background())
 }
 
 // Recover makes the node of a data directory the only member of its store, when a
 // majority of the nodes is lost for good. It keeps all that this node has heard of,
 // and begins a new epoch. It returns the index and term that the node had come to:
 // of several survivors, the one with the highest term, and then the highest index,
-// is the one to recover. The others have to join again, with empty directories.
-func Recover(cfg Config) (index, term uint64, err error) {
+// is the one to recover. The others have to join again, with empty directories. The error is
+// [recovery.ErrQuorum] if the store is still running.
+func Recover(given Config) (index, term uint64, err error) {
+	cfg := given
 	n, err := offline(&cfg)
 	if err != nil {
 		return 0, 0, err
@@ -127,14 +175,27 @@ func Recover(cfg Config) (index, term uint64, err error) {
 	if record.Cluster == "" {
 		return 0, 0, ErrNotInitialized
 	}
+	members, err := raft.StoredMembers(cfg.Raft)
+	if err == nil {
+		err = n.checkNoQuorum(record.Cluster, recovery.MembersOf(members), nil)
+	}
+	if err != nil {
+		return 0, 0, err
+	}
+	return recoverLog(given)
+}
+
+// recoverLog is [Recover] without its checks.
+func recoverLog(cfg Config) (index, term uint64, err error) {
+	n, err := offline(&cfg)
+	if err != nil {
+		return 0, 0, err
+	}
 	r := &recovering{
-		machine: fsm.New(), now: cfg.Now, committed: n.past.Place().Index,
+		machine: fsm.New(), now: cfg.Now, past: n.past, committed: n.past.Place().Index,
 		recorder: recorder{audit: cfg.Audit, log: cfg.Logger}, Writer: changes.Writer{History: cfg.History, Logger: cfg.Logger},
 	}
 	index, term, err = raft.Recover(cfg.Raft, r, cfg.reachable())
-	if err == nil {
-		err = n.past.Save(r.machine.View().Store(), r.fork)
-	}
 	if r.opened {
 		err = errors.Join(err, n.closeAudit())
 	}
@@ -195,6 +256,7 @@ func (n *store) checkRoot(cluster string, v *state.View) error {
 type recovering struct {
 	machine *fsm.Machine
 	now     func() time.Time
+	past    *lineage.History
 	recorder
 	changes.Writer
 	opened bool // the audit log and the history are
@@ -203,7 +265,7 @@ type recovering struct {
 	fork      mesh.Fork
 }
 
-var _ raft.StateMachine = (*recovering)(nil)
+var _ raft.Recovering = (*recovering)(nil)
 
 // Apply puts entries into effect.
 func (r *recovering) Apply(entries []raft.Entry) ([][]any, error) {
@@ -213,8 +275,8 @@ func (r *recovering) Apply(entries []raft.Entry) ([][]any, error) {
 	}
 	behind := r.machine.Audit().Head
 	applied, err := r.machine.Apply(batch)
-	if err == nil && !r.opened {
-		err, r.opened = r.open(), true
+	if err == nil {
+		err = r.open()
 	}
 	if err != nil {
 		return nil, err
@@ -229,7 +291,10 @@ func (r *recovering) Apply(entries []raft.Entry) ([][]any, error) {
 
 // open is called once the data directory belongs to this process.
 func (r *recovering) open() (err error) {
-	if r.audit != nil {
+	if r.opened {
+		return nil
+	}
+	if r.opened = true; r.audit != nil {
 		err = r.audit.Open()
 	}
 	if r.History != nil && err == nil {
@@ -242,6 +307,17 @@ func (r *recovering) open() (err error) {
 func (r *recovering) Snapshot() (raft.Snapshot, error) {
 	r.machine.BeginEpoch(newEpoch(), iam.At(r.now()))
 	return snapshot{r.machine.Snapshot(), nil, nil}, nil
+}
+
+// Skip records the new history, and moves the state and the change history above the indexes of the lost nodes.
+func (r *recovering) Skip(last uint64) (uint64, io.WriterTo, error) {
+	s, first := r.machine.Snapshot(), recovery.FirstIndex(iam.Index(last), iam.At(r.now()))
+	err := errors.Join(r.open(), r.past.Save(s.View().Store(), r.fork, mesh.Earliest(r.past.Place().Forked, s.Time())))
+	if r.History != nil && err == nil {
+		err = r.History.Append(s.View().Index(), first, nil)
+	}
+	r.machine.SkipTo(first)
+	return uint64(first), snapshot{r.machine.Snapshot(), nil, r.History}, err
 }
 
 // Restore begins with a snapshot.

@@ -103,7 +103,7 @@ func TestARestoreThatIsCutShortLeavesNoStrayState(t *testing.T) {
 		t.Fatal(err)
 	}
 	looked := 0
-	if _, err := (seed{n, saved}).WriteTo(lookingOn(func() {
+	if _, err := (seed{Node: n, backup: saved, first: saved.Header.Index + 1}).WriteTo(lookingOn(func() {
 		looked++
 		if record, err := readCluster(c.Dir); err != nil || record.Cluster != s.clusterID() {
 			t.Errorf("while the state is written, the directory belongs to %q, %v", record.Cluster, err)

@@ -35,7 +35,7 @@ func TestRestoreVerifiesTheMACOfABackup(t *testing.T) {
 			signer = &wire.Signer{ItemCount: len(saved.MACs.Items), Items: slices.Values(saved.MACs.Items), FileMAC: func([]byte) []byte { return mac }}
 		}
 		var b bytes.Buffer
-		if err := wire.WriteBackup(&b, saved.Header, v, len(saved.Requests), slices.Values(saved.Requests), signer, saved.Records...); err != nil {
+		if err := wire.WriteBackup(&b, saved.Header, v, len(saved.Requests), slices.Values(saved.Requests), signer, saved.Attachment, saved.Records...); err != nil {
 			t.Fatal(err)
 		}
 		return &b

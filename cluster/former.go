@@ -4,6 +4,7 @@ import (
 	"context"
 	"fmt"
 
+	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -26,4 +27,12 @@ func (n *store) confirmReadIndex(ctx context.Context) (iam.Index, error) {
 		return 0, err
 	}
 	return n.readIndex(ctx)
+}
+
+// currentHistory returns the history for a handshake. The other node's generation may have begun since the leader was last observed.
+func (n *store) currentHistory() mesh.History {
+	if leader, _ := n.raft.Leader(); leader != "" {
+		n.past.ObserveLeader()
+	}
+	return n.past.Get()
 }

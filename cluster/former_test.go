@@ -23,10 +23,18 @@ func TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept(t *testing.T) {
 	c.Listen = lost.Address()
 	lost.stop(t)
 	w.without(lost)
+	for _, s := range w.nodes {
+		s.stop(t)
+	}
 	if _, _, err := Recover(c); err != nil {
 		t.Fatal(err)
 	}
 	recovered := start(t, c)
+	for i, s := range w.nodes {
+		again := s.cfg
+		again.Listen = s.Address()
+		w.nodes[i] = start(t, again)
+	}
 	write := func(s *started, name string) error {
 		_, err := s.Propose(t.Context(), iam.Envelope{Command: createUser(name), Request: newRequest(), Actor: iam.FirstAccount.Root(), Time: iam.At(time.Now())})
 		return err

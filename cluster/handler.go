@@ -8,6 +8,7 @@ import (
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -85,7 +86,7 @@ func (h handler) Health() peer.Health {
 		successor = *place.Successor
 	}
 	return peer.Health{
-		Epoch: place.Epoch, Began: place.Began, Fork: place.Fork, Successor: successor,
+		Epoch: place.Epoch, Began: place.Began, Fork: place.Fork, Successor: successor, Forked: place.Forked, Led: h.node.past.Get().Led, Rival: h.node.past.Rival(),
 		Leader: s.Leader, Site: h.node.cfg.Site, NeverVotes: h.node.cfg.NeverVotes, Preferred: h.node.cfg.isPreferredLeader(),
 		SealKey: sealKey, Trust: trust, ByHand: !h.node.cfg.OwnTLS, Gossip: h.node.gossipKeys(),
 		ID: s.ID, Applied: s.Applied, Last: s.Last, Term: s.Term,
@@ -116,6 +117,12 @@ func (h handler) Tried() []iam.Tried { return h.node.demand.Local() }
 
 // Usage returns what the sidecars of this node have told.
 func (h handler) Usage(q iam.UsageOf) ([]iam.Usage, error) { return h.node.usageTable.Of(q) }
+
+// ExchangeUsage synchronizes the daily usage totals with another node.
+func (h handler) ExchangeUsage(request usage.Exchange) usage.Exchange {
+	response, _ := h.node.totals.Respond(request, iam.At(h.node.cfg.Now())) // the next save logs a disk that fails
+	return response
+}
 
 // Stored returns how much is in buckets, as this node has learned since an instant.
 func (h handler) Stored(since iam.Time) peer.Stored {

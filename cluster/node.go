@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/cluster/takeover"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -44,7 +45,7 @@ func Open(cfg Config) (*Node, error) {
 		return nil, err
 	}
 	begun, err := takeover.ExecuteOrder(cfg.Dir, cfg.Records, func() error {
-		_, _, err := Recover(cfg)
+		_, _, err := recoverLog(cfg) // the takeover has checked that there is no quorum
 		return err
 	})
 	if err != nil {
@@ -97,8 +98,9 @@ func Open(cfg Config) (*Node, error) {
 		Node: n.raft.ID(), View: n.machine.View, TokenKeys: n.tokenKeys, OpenSecret: n.OpenSecret, Witness: n.Witness, BucketChanged: n.BucketChanged,
 		Now: cfg.Now, Regions: cfg.Regions, Confirm: n.confirmReadIndex, Nodes: n.feedNodes,
 		Used: func(reported []iam.Use) { n.uses.add(n.store, reported) }, Acted: n.RecordActions, Ahead: n.past.RecordLostChanges,
-		Began: func() iam.Time { return n.past.Get().Began },
-		Tried: n.demand.MergeReport, Usage: n.RecordUsage, Stored: n.RecordStored,
+		Began: func() iam.Time { return n.past.Get().Began }, Forked: func() iam.Time { return n.past.Place().Forked },
+		Reject: func(from wire.Position) string { return n.Takeover.RejectSidecar(from) },
+		Tried:  n.demand.MergeReport, Usage: n.RecordUsage, Stored: n.RecordStored,
 	})
 	n.replica.feed, n.Takeover = n.feed, takeoverNode{n}.agent(begun)
 	n.sendAway = n.Takeover.RedirectSidecar

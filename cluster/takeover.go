@@ -28,7 +28,7 @@ func (n takeoverNode) Members(ctx context.Context) (all []takeover.Member) {
 	for _, m := range n.Survey(ctx).Members {
 		all = append(all, takeover.Member{
 			Member: m.Member, Site: cmp.Or(m.Site, m.Record.Site), NeverVotes: m.NeverVotes || m.Record.NeverVotes,
-			Answers: m.Gone == "", Leader: m.Leader, Former: m.Successor.Began != 0, Version: m.Version, Level: m.Level, Position: m.Nodes[m.Member.ID],
+			Answers: m.Gone == "", Leader: m.Leader, Former: m.Successor.Began != 0, Rival: m.Rival.Address, Version: m.Version, Level: m.Level, Position: m.Nodes[m.Member.ID],
 		})
 	}
 	return all

@@ -36,13 +36,13 @@ func (s *Snapshot) Audit() wire.Audit { return s.audit }
 // Write writes the snapshot. Term is that of the entry at the view's index, for
 // those who inspect the file; zero if it is not known.
 func (s *Snapshot) Write(w io.Writer, term uint64, records ...iam.AuditRecord) error {
-	return s.WriteBackup(w, term, nil, records...)
+	return s.WriteBackup(w, term, nil, nil, records...)
 }
 
-// WriteBackup is [Snapshot.Write] followed by the MACs of signer, if it is not nil.
-func (s *Snapshot) WriteBackup(w io.Writer, term uint64, signer *wire.Signer, records ...iam.AuditRecord) error {
+// WriteBackup is [Snapshot.Write] followed by an attachment, which may be empty, and the MACs of signer, if it is not nil.
+func (s *Snapshot) WriteBackup(w io.Writer, term uint64, signer *wire.Signer, attachment []byte, records ...iam.AuditRecord) error {
 	h := wire.Header{Term: term, FeatureLevel: s.view.Level(), Time: s.time, RequestSum: s.sum, Audit: s.audit}
-	return wire.WriteBackup(w, h, s.view, s.requests.count(), s.requests.all(), signer, records...)
+	return wire.WriteBackup(w, h, s.view, s.requests.count(), s.requests.all(), signer, attachment, records...)
 }
 
 // Restore makes the machine what a snapshot says, or leaves it as it is: the
@@ -82,3 +82,6 @@ func (m *Machine) BeginEpoch(epoch uint64, now iam.Time) {
 	}
 	m.view.Store(v.Apply(v.Index(), []iam.Change{{Store: &store}}))
 }
+
+// SkipTo moves the machine to a later index without changing its records. It has the same rules as [Machine.BeginEpoch].
+func (m *Machine) SkipTo(index iam.Index) { m.view.Store(m.View().Apply(index, nil)) }

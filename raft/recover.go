@@ -11,12 +11,19 @@ import (
 // ErrNotEmpty: a state was to be put into a data directory that has one.
 var ErrNotEmpty = errors.New("raft: the data directory is not empty")
 
+// Recovering is a state machine that can continue at a later index than its log ends at.
+type Recovering interface {
+	StateMachine
+	// Skip is called after Snapshot, with the log's last index. It returns the index to continue at, and the state there.
+	Skip(last uint64) (uint64, io.WriterTo, error)
+}
+
 // Recover makes the node of a data directory the only member of its cluster, reached
 // at address, when the others are lost. All that is in its log takes effect,
 // acknowledged or not. The node must not be running, and the state machine must not
-// be used afterwards; its Snapshot becomes the state that the node starts with. It
+// be used afterwards; its Skip gives the state that the node starts with. It
 // returns the index and term that the log had come to.
-func Recover(cfg Config, to StateMachine, address string) (index, term uint64, err error) {
+func Recover(cfg Config, to Recovering, address string) (index, term uint64, err error) {
 	cfg.Network = nil
 	n, err := Open(cfg, to)
 	if err != nil {
@@ -34,6 +41,14 @@ func Recover(cfg Config, to StateMachine, address string) (index, term uint64, e
 	if err != nil || len(list) == 0 {
 		return 0, 0, fmt.Errorf("raft: recover: no snapshot was written: %w", err)
 	}
+	// The index skips only now that the log is empty: after a crash, the log would otherwise have a hole.
+	first, state, err := to.Skip(list[0].Index)
+	if err == nil {
+		err = n.writeFirstSnapshot(address, first, list[0].Term, state, func() error { return nil })
+	}
+	if err != nil {
+		return 0, 0, fmt.Errorf("raft: recover: %w", err)
+	}
 	return list[0].Index, list[0].Term, nil
 }
 
@@ -50,19 +65,46 @@ func Seed(cfg Config, to StateMachine, address string, index, term uint64, state
 	if has, err := n.hasState(); err != nil || has {
 		return errors.Join(err, fmt.Errorf("%w: %s", ErrNotEmpty, cfg.Dir))
 	}
+	// The snapshot is what makes the directory count, so it goes last.
+	if err := n.writeFirstSnapshot(address, index, term, state, func() error { return n.stable.SetUint64([]byte(keyTerm), term) }); err != nil {
+		return fmt.Errorf("raft: seed: %w", err)
+	}
+	return nil
+}
+
+// writeFirstSnapshot writes the snapshot of a cluster whose only member is this node. It calls prepare before the snapshot becomes valid.
+func (n *Node) writeFirstSnapshot(address string, index, term uint64, state io.WriterTo, prepare func() error) error {
 	_, transport := hraft.NewInmemTransport(joinAddress(n.id, "local"))
 	sink, err := n.snaps.Create(hraft.SnapshotVersionMax, index, term, n.alone(address), 1, transport)
 	if err != nil {
-		return fmt.Errorf("raft: seed: %w", err)
+		return err
 	}
-	if _, err := state.WriteTo(sink); err != nil {
-		return fmt.Errorf("raft: seed: %w", errors.Join(err, sink.Cancel()))
+	if _, err = state.WriteTo(sink); err == nil {
+		err = prepare()
 	}
-	// The snapshot is what makes the directory count, so it goes last.
-	if err := n.stable.SetUint64([]byte(keyTerm), term); err != nil {
-		return fmt.Errorf("raft: seed: %w", errors.Join(err, sink.Cancel()))
+	if err != nil {
+		return errors.Join(err, sink.Cancel())
 	}
 	return sink.Close()
+}
+
+// StoredMembers returns the members in the newest configuration of a data directory, committed or not. Its node must not be running.
+func StoredMembers(cfg Config) (members []Member, err error) {
+	cfg.Network, cfg.LogStore = nil, "" // nothing is converted
+	n, err := Open(cfg, nil)
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, n.Close()) }()
+	index, err := n.logs.LastIndex()
+	for ; err == nil && index > n.snaps.last.Load(); index-- {
+		var entry hraft.Log
+		if err = n.logs.GetLog(index, &entry); err == nil && entry.Type == hraft.LogConfiguration {
+			return n.membersOf(hraft.DecodeConfiguration(entry.Data).Servers), nil
+		}
+	}
+	members, _ = n.Configuration()
+	return members, err
 }
 
 // Replay shows a state machine all that the disk of this node has, committed or not: the

@@ -2,7 +2,12 @@ package changes
 
 import (
 	"cmp"
+	"errors"
 	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 
@@ -34,30 +39,67 @@ func isErasure(e iam.HistoryEntry) bool {
 	return slices.ContainsFunc(e.Changed, func(c iam.Changed) bool { _, is := c.Forgets(); return is })
 }
 
-// Forget applies the erasure requests in the log; see [iam.Forget]. It does nothing if none has arrived since the last call.
+// AsidePrefix starts the names of the folders in a data directory to which a rejoin moves the files of the former cluster.
+const AsidePrefix = "former-"
+
+// Forget applies the erasure requests in the log to the log and to the histories of former clusters; see [iam.Forget]. It does
+// nothing if none has arrived since the last call.
 func (l *Log) Forget() error {
 	if !l.erasurePending.Swap(false) {
 		return nil
 	}
+	requests, err := l.erase(nil)
+	if err == nil && len(requests) > 0 {
+		err = l.eraseFormer(requests)
+	}
+	if err != nil {
+		l.erasurePending.Store(true)
+		return fmt.Errorf("forget: %w", err)
+	}
+	return nil
+}
+
+// erase applies the log's own erasure requests, and those of another log to all entries. It returns all requests.
+func (l *Log) erase(foreign []iam.Forgotten) ([]iam.Forgotten, error) {
 	all := erasures{
 		before: map[iam.Forgotten]iam.Index{}, limits: map[string]iam.Index{},
 		unclear: map[iam.Ref][]createdKey{}, namesakes: map[createdKey]bool{},
 	}
+	for _, request := range foreign {
+		all.before[request] = ^iam.Index(0)
+	}
 	for e, err := range l.Backward(^iam.Index(0)) {
 		if err != nil {
-			l.erasurePending.Store(true)
-			return fmt.Errorf("forget: %w", err)
+			return nil, err
 		}
 		all.collect(&e)
 	}
 	if len(all.before) == 0 {
-		return nil
+		return nil, nil
 	}
-	if err := l.Rewrite(all.applyTo); err != nil {
-		l.erasurePending.Store(true)
-		return err
+	return slices.Collect(maps.Keys(all.before)), l.Rewrite(all.applyTo)
+}
+
+// eraseFormer applies erasure requests to the histories that were set aside. Their indexes are those of other Raft logs.
+func (l *Log) eraseFormer(requests []iam.Forgotten) error {
+	data, name := filepath.Split(filepath.Clean(l.dir))
+	folders, err := os.ReadDir(filepath.Clean(data))
+	for _, f := range folders {
+		dir := filepath.Join(data, f.Name(), name)
+		if !strings.HasPrefix(f.Name(), AsidePrefix) || !f.IsDir() {
+			continue
+		}
+		if _, missing := os.Stat(dir); errors.Is(missing, fs.ErrNotExist) {
+			continue
+		}
+		former := New(dir, Retention{})
+		failed := former.Open()
+		if failed == nil {
+			_, failed = former.erase(requests)
+		}
+		err = errors.Join(err, failed, former.Close())
 	}
-	return nil
+	return err
 }
 
 // collect records an entry's erasure requests, and the owners that it reveals for newer requests. Entries are passed newest first.

@@ -148,7 +148,9 @@ func (c *copies) recover(n *Node) {
 	c.StopLoad()
 	c.consistent()
 	n.Stop()
+	c.Isolate(n) // or the recovery would find the quorum
 	n.Recover()
+	c.Heal()
 	n.start()
 	time.Sleep(noticed)
 	for _, n := range c.nodes {

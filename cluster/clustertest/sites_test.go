@@ -431,7 +431,7 @@ func TestNodesKeepAllUntilTheFirstHasTakenOver(t *testing.T) {
 	})
 }
 
-// TestSidecarsLeaveAStoreThatAnotherHasReplaced has a sidecar that came back with its site, and has never heard of the later store.
+// TestSidecarsLeaveAStoreThatAnotherHasReplaced has a sidecar that comes back with its site, and has never heard of the later store.
 // What is revoked there would work here for as long as its node confirmed that nothing has changed.
 func TestSidecarsLeaveAStoreThatAnotherHasReplaced(t *testing.T) {
 	within(t, 3, nil, func(t *testing.T, w *World) {
@@ -440,6 +440,9 @@ func TestSidecarsLeaveAStoreThatAnotherHasReplaced(t *testing.T) {
 		h.caughtUp(old)
 		w.Isolate(left)
 		w.net.Set("s3", left.host, true)
+		for _, n := range w.Others(left) {
+			n.Stop()
+		}
 		time.Sleep(5 * time.Second)
 		if _, err := left.Takeover.TakeOver(t.Context()); err != nil {
 			t.Fatal(err)
@@ -448,6 +451,11 @@ func TestSidecarsLeaveAStoreThatAnotherHasReplaced(t *testing.T) {
 		for i := range 20 {
 			left.MustCreate(fmt.Sprint("later", i))
 		}
+		for _, n := range w.Others(left) {
+			n.Restart()
+		}
+		old.MustCreate("unaware")
+		h.caughtUp(old)
 		w.Heal()
 		h.caughtUp(left)
 		if got := h.source.Node(); got != left.host {
@@ -456,7 +464,7 @@ func TestSidecarsLeaveAStoreThatAnotherHasReplaced(t *testing.T) {
 	})
 }
 
-// TestAMistakenTakeoverIsTakenBack has west take over while east is only cut off, and the sidecar of east go over to west. West has
+// TestAMistakenTakeoverIsTakenBack has west take over while east is only cut off, and the sidecar of east stay there. West has
 // revoked the certificates of east by then, and knows its nodes only as those that call.
 func TestAMistakenTakeoverIsTakenBack(t *testing.T) {
 	atSites(t, threeAndTwo, func(t *testing.T, s *sites) {
@@ -481,13 +489,15 @@ func TestAMistakenTakeoverIsTakenBack(t *testing.T) {
 			t.Errorf("kept before it knew of the other: %v", err)
 		}
 		s.Heal()
-		s.Await("east knows", time.Minute, func() bool { return east[0].Former() != "" && east[1].Former() != "" })
-		follows("the sidecar has gone over", west[0], 4*time.Second)
+		s.Await("east raises an alarm", time.Minute, func() bool { return strings.Contains(warningsOf(east[1]), "split brain") })
+		time.Sleep(time.Minute)
+		east[0].MustCreate("still-at-east")
+		follows("the sidecar has stayed", east[0], time.Second)
 		if err := east[1].Takeover.Keep(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		east[1].MustCreate("at-once")
-		follows("the sidecar is back", east[0], time.Minute)
+		follows("the sidecar follows east", east[0], time.Minute)
 		s.Await("west knows", time.Minute, func() bool { return west[1].Former() != "" })
 		if _, err := west[1].Takeover.Rejoin(t.Context()); err != nil {
 			t.Fatal(err)
@@ -517,7 +527,7 @@ func TestSitesThatHaveBothTakenOverFindEachOther(t *testing.T) {
 			site[0].MustCreate(site[0].cfg.Site)
 		}
 		s.Heal()
-		s.Await("the earlier one knows", time.Minute, func() bool { return east[0].Former() != "" && east[1].Former() != "" })
+		s.Await("the earlier one knows", time.Minute, func() bool { return strings.Contains(warningsOf(east[1]), "split brain") })
 		if _, err := east[1].Takeover.Rejoin(t.Context()); err != nil {
 			t.Fatal(err)
 		}

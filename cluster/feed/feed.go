@@ -62,6 +62,10 @@ type Config struct {
 	// Began returns since when the store counts, which is later than it says itself if an operator has kept it and not the one
 	// that had taken its place; nil: as it says.
 	Began func() iam.Time
+	// Forked returns [wire.History.Forked]; nil: zero.
+	Forked func() iam.Time
+	// Reject returns why a remote follower with the given state is not admitted, or "" if it is; nil admits all.
+	Reject func(from wire.Position) string
 	// RingSteps and RingBytes bound what is kept for followers that come back;
 	// 262,144 and 64 MiB.
 	RingSteps, RingBytes int
@@ -261,6 +265,9 @@ func (f *Feed) begin(ctx context.Context, from wire.Position, out outlet) (at, e
 	history := wire.History{Epoch: here.Epoch, Began: v.Store().Began}
 	if f.cfg.Began != nil {
 		history.Began = max(history.Began, f.cfg.Began())
+	}
+	if f.cfg.Forked != nil {
+		history.Forked = f.cfg.Forked()
 	}
 	if from.Cluster == here.Cluster && from.Epoch == here.Epoch {
 		at, era, history.Continues = f.ring.place(from.Index, from.Sum)

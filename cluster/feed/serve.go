@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"io"
 	"net"
 	"sync"
 	"time"
@@ -45,6 +46,11 @@ func (f *Feed) Serve(ctx context.Context, conn net.Conn, peer Peer) error {
 	if err != nil {
 		return err
 	}
+	if f.cfg.Reject != nil {
+		if reason := f.cfg.Reject(hello.From); reason != "" {
+			return sendAway(conn, reason)
+		}
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	member := f.followers.join(Follower{
 		Name: hello.Name, Instance: hello.Instance, Version: hello.Version, Address: conn.RemoteAddr().String(), Serves: hello.Serves,
@@ -73,6 +79,18 @@ func (f *Feed) Serve(ctx context.Context, conn net.Conn, peer Peer) error {
 	}
 	conn.SetDeadline(time.Unix(1, 0))
 	return err
+}
+
+// sendAway asks a follower to try another node, and returns the reason as an error.
+func sendAway(conn net.Conn, reason string) error {
+	frame, err := wire.AppendFrame(nil, wire.GoAway{Reason: reason, Retry: goAwayRetry})
+	if err = errors.Join(err, conn.SetDeadline(time.Now().Add(subscribeTime))); err == nil {
+		_, err = conn.Write(frame)
+	}
+	if err == nil {
+		_, _ = io.Copy(io.Discard, conn) // closing with unread bytes could reset the connection and lose the frame
+	}
+	return errors.New("feed: " + reason)
 }
 
 // subscription reads the first frame.

@@ -11,12 +11,13 @@ import (
 // Split brain: two clusters can share one origin, namely a recovered or restored cluster and the nodes that were presumed lost. The
 // later cluster supersedes the former one, whose changes would be lost when its nodes rejoin the later one. The nodes of the former
 // cluster therefore reject changes, even after losing contact with the successor, until an operator chooses to keep their cluster.
-// It then counts as the later one: sidecars switch to it, and the nodes of the other cluster reject changes.
+// It then counts as the later one: sidecars switch to it, and the nodes of the other cluster reject changes. A cluster that had a
+// leader when the later one began is the exception: see rival.go.
 
 // recordSuccessor records that another cluster has superseded this one.
 func (h *History) recordSuccessor(by peer.Successor) {
 	has := h.has.Load()
-	if !isNewerSuccessor(by, has) {
+	if !isNewerSuccessor(by, has) || h.Get().Contests(mesh.History{Began: by.Began, Chosen: by.Chosen}) {
 		return
 	}
 	if has.Successor == nil || has.Successor.Began < by.Began {
@@ -35,13 +36,18 @@ func isNewerSuccessor(by peer.Successor, has *Place) bool {
 	return by.Began > has.Began && (known == nil || known.Began < by.Began || known.Began == by.Began && known.Fork == mesh.Fork{} && by.Fork != mesh.Fork{})
 }
 
-// KeepCluster makes this cluster the later one, if it has been superseded.
+// KeepCluster makes this cluster supersede its successor or rival.
 func (h *History) KeepCluster(now time.Time) error {
+	other := h.Rival()
 	return h.write(func(has *Place) {
 		if has.Successor != nil {
-			has.Began, has.Fork, has.Successor = max(iam.At(now), has.Successor.Began+1), has.Successor.Fork, nil
-			has.Kept = true
+			other = *has.Successor
 		}
+		if other.Began > max(has.Began, 1) { // buckets that were created through the later cluster have no records here
+			has.Fork, has.Forked = other.Fork, mesh.Earliest(has.Forked, other.Forked)
+		}
+		has.Began, has.Successor = max(iam.At(now), other.Began+1, has.Began+1), nil
+		has.Kept, has.Chosen = true, true
 	})
 }
 
@@ -54,7 +60,8 @@ func (h *History) MergeLineage(told *peer.Health) {
 	if told.Began > has.Began || told.Began == has.Began && has.Fork == (mesh.Fork{}) && told.Fork != has.Fork {
 		h.change(func(has *Place) {
 			if has.Epoch == told.Epoch && has.Began <= told.Began {
-				has.Kept = has.Kept || has.Began < told.Began
+				kept := has.Began < told.Began
+				has.Kept, has.Chosen = has.Kept || kept, has.Chosen || kept
 				has.Began, has.Fork = told.Began, told.Fork
 				if has.Successor != nil && has.Successor.Began < told.Began {
 					has.Successor = nil
@@ -62,8 +69,27 @@ func (h *History) MergeLineage(told *peer.Health) {
 			}
 		})
 	}
+	if mesh.Earliest(has.Forked, told.Forked) != has.Forked {
+		h.change(func(has *Place) { has.Forked = mesh.Earliest(has.Forked, told.Forked) })
+	}
+	h.mergeLeaderPeriods(told.Led)
 	if told.Successor.Began != 0 {
 		h.recordSuccessor(told.Successor)
+	}
+}
+
+// mergeLeaderPeriods adds the periods that another node reports. If this node was down when a successor began, they may
+// show that the cluster is not superseded after all.
+func (h *History) mergeLeaderPeriods(told mesh.Spans) {
+	h.mu.Lock()
+	h.led = h.led.Merge(told...)
+	h.mu.Unlock()
+	if by := h.has.Load().Successor; by != nil && !by.Chosen && told.Covers(by.Began) {
+		h.change(func(has *Place) {
+			if has.Successor == by {
+				has.Successor = nil
+			}
+		})
 	}
 }
 
@@ -90,7 +116,7 @@ func (h *History) SuccessorAddresses() (addresses []string) {
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	for _, node := range h.nodes {
-		if node.began > has.Began {
+		if node.history.Began > has.Began {
 			addresses = append(addresses, node.address)
 		}
 	}

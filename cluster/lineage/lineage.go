@@ -8,7 +8,6 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
-	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -33,6 +32,8 @@ type History struct {
 	ahead        map[string]Ahead         // by sidecar or node
 	nodes        map[string]divergentNode // by node
 	logPositions positions
+	led          mesh.Spans // newer than the periods in has
+	lastLed      iam.Time   // when this process last saw a leader
 }
 
 // Place is this node's history and its position in that history.
@@ -59,7 +60,7 @@ type Ahead struct {
 // divergentNode describes a node with a divergent history.
 type divergentNode struct {
 	reason, address string
-	began           iam.Time
+	history         mesh.History
 	at              time.Time
 }
 
@@ -82,32 +83,47 @@ func Open(dir string, now func() time.Time, log *slog.Logger) *History {
 	}
 	h.has.Store(&has)
 	h.logPositions.merge(has.Nodes)
-	h.ahead = has.Ahead
+	h.ahead, h.led = has.Ahead, has.Led
 	return h
 }
 
 // Get returns the history that the node has.
-func (h *History) Get() mesh.History { return h.has.Load().History }
+func (h *History) Get() mesh.History {
+	has := h.has.Load()
+	history := has.History
+	h.mu.Lock()
+	defer h.mu.Unlock()
+	if history.Led = h.led; has.Successor != nil {
+		history.Led = nil
+	}
+	return history
+}
 
 // Place returns the full lineage record. The caller must not modify it.
 func (h *History) Place() *Place { return h.has.Load() }
 
 // Follow switches to the history of the applied state if its epoch differs.
 func (h *History) Follow(s iam.Store) {
-	if s.Epoch == h.Get().Epoch {
+	epoch := h.has.Load().Epoch
+	if s.Epoch == epoch {
 		return
 	}
-	if h.Get().Epoch != 0 {
+	if epoch != 0 {
 		h.logPositions.reset() // the positions refer to another log
 	}
-	if err := h.Save(s, mesh.Fork{}); err != nil {
+	if err := h.Save(s, mesh.Fork{}, 0); err != nil {
 		h.log.Warn("cannot save the history of the store", "error", err)
 	}
 }
 
 // Save starts a new lineage record for a state and persists it.
-func (h *History) Save(s iam.Store, fork mesh.Fork) error {
-	return h.write(func(has *Place) { *has = Place{History: mesh.History{Epoch: s.Epoch, Began: s.Began, Fork: fork}} })
+func (h *History) Save(s iam.Store, fork mesh.Fork, forked iam.Time) error {
+	h.mu.Lock()
+	h.led, h.lastLed = nil, 0
+	h.mu.Unlock()
+	return h.write(func(has *Place) {
+		*has = Place{History: mesh.History{Epoch: s.Epoch, Began: s.Began, Fork: fork, Forked: forked}}
+	})
 }
 
 // write applies change to a copy of the lineage record, publishes the copy and persists it.
@@ -117,7 +133,7 @@ func (h *History) write(change func(*Place)) error {
 	has := *h.has.Load()
 	change(&has)
 	h.mu.Lock()
-	has.Ahead = maps.Clone(h.ahead)
+	has.Ahead, has.Led = maps.Clone(h.ahead), h.led
 	h.mu.Unlock()
 	h.has.Store(&has)
 	text, err := json.Marshal(has)
@@ -129,7 +145,8 @@ func (h *History) write(change func(*Place)) error {
 
 // RecordDivergence records a node with a divergent history.
 func (h *History) RecordDivergence(id, address string, theirs mesh.History, reason string) {
-	h.recordSuccessor(peer.Successor{Began: theirs.Began, Reason: reason, Fork: theirs.Fork, Address: address})
+	node := divergentNode{reason, address, theirs, h.now()}
+	h.recordSuccessor(node.successor())
 	h.mu.Lock()
 	defer h.mu.Unlock()
 	if h.nodes == nil {
@@ -142,7 +159,7 @@ func (h *History) RecordDivergence(id, address string, theirs mesh.History, reas
 	if !known || h.now().Sub(was.at) > divergentNodeRetention {
 		h.log.Error("a node has another history of this store", "node", id, "reason", reason)
 	}
-	h.nodes[id] = divergentNode{reason, address, theirs.Began, h.now()}
+	h.nodes[id] = node
 }
 
 // Reconciled removes a node that has abandoned its divergent history.
@@ -154,11 +171,8 @@ func (h *History) Reconciled(id string) {
 
 // Others returns a description of each recently seen node with a divergent history.
 func (h *History) Others() (reasons []string) {
-	h.mu.Lock()
-	defer h.mu.Unlock()
-	maps.DeleteFunc(h.nodes, func(_ string, a divergentNode) bool { return h.now().Sub(a.at) > divergentNodeRetention })
-	for _, id := range slices.Sorted(maps.Keys(h.nodes)) {
-		reasons = append(reasons, h.nodes[id].reason)
+	for _, node := range h.recentNodes() {
+		reasons = append(reasons, node.reason)
 	}
 	return reasons
 }

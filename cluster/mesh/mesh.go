@@ -389,8 +389,10 @@ func (m *Mesh) welcome(c *Conn) (Protocol, error) {
 		answer.Site, answer.API = m.cfg.Site(), m.cfg.API
 	}
 	reason := m.check(h, role, c.Peer.Name, negotiated)
-	if reason == nil && role == pki.Node { // a sidecar could have a store refuse changes
-		reason = m.cfg.compare(h.History, h.From, cmp.Or(h.Address, c.RemoteAddr().String()))
+	// A restored node learns of the former cluster from calls that are meant for its predecessor at this address.
+	misdirected := h.To != "" && h.From != "" && h.Cluster != "" && h.Cluster == answer.Cluster
+	if role == pki.Node && (reason == nil || misdirected) { // a sidecar must not be able to make a cluster reject changes
+		reason = cmp.Or(reason, m.cfg.compare(h.History, h.From, cmp.Or(h.Address, c.RemoteAddr().String())))
 	}
 	if reason == nil {
 		reason = m.cfg.admit(c.Peer.Identity)

@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/raft"
 )
@@ -37,6 +38,8 @@ type Handler interface {
 	Tried() []iam.Tried
 	// Usage returns what the node's sidecars have told of usage.
 	Usage(iam.UsageOf) ([]iam.Usage, error)
+	// ExchangeUsage stores another node's copies of daily usage totals, and returns those that it lacks.
+	ExchangeUsage(usage.Exchange) usage.Exchange
 	// Stored returns how much is in buckets, as far as the node has learned since an instant of its own clock.
 	Stored(since iam.Time) Stored
 	// SumAt returns the sum of the view at an index, empty if it is not known.
@@ -109,6 +112,8 @@ type Successor struct {
 
 	Address string    `json:"address,omitempty"` // of one of its nodes
 	Fork    mesh.Fork `json:"fork,omitzero"`
+	Forked  iam.Time  `json:"forked,omitempty"` // see mesh.History
+	Chosen  bool      `json:"chosen,omitempty"` // likewise
 }
 
 // Health is how a node is doing.
@@ -148,6 +153,11 @@ type Health struct {
 	Began     iam.Time
 	Fork      mesh.Fork
 	Successor Successor
+	Forked    iam.Time   // see mesh.History
+	Led       mesh.Spans // likewise
+
+	// Rival is another store that is running beside this one while neither is superseded (split brain); zero: none is.
+	Rival Successor
 
 	Nodes map[string]raft.Position // how far it is, and knows that others were, by id
 }

@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/cluster/feed"
+	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -275,6 +276,15 @@ func (p *Pool) Usage(ctx context.Context, id, address string, q iam.UsageOf) ([]
 	reply := new([]iam.Usage)
 	if err := p.call(ctx, nil, id, address, "Usage", q, reply); err != nil {
 		return nil, err
+	}
+	return *reply, nil
+}
+
+// ExchangeUsage sends daily usage totals to a node, and returns those that this node lacks.
+func (p *Pool) ExchangeUsage(ctx context.Context, id, address string, request usage.Exchange) (usage.Exchange, error) {
+	reply := new(usage.Exchange)
+	if err := p.call(ctx, nil, id, address, "ExchangeUsage", request, reply); err != nil {
+		return usage.Exchange{}, err
 	}
 	return *reply, nil
 }

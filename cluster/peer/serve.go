@@ -7,6 +7,7 @@ import (
 
 	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/cluster/feed"
+	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -153,6 +154,12 @@ func (s *service) Tried(_ struct{}, reply *[]iam.Tried) error {
 func (s *service) Usage(q iam.UsageOf, reply *[]iam.Usage) (err error) {
 	*reply, err = s.h.Usage(q)
 	return err
+}
+
+// ExchangeUsage answers Handler.ExchangeUsage. Builds before feature level 12 do not have it.
+func (s *service) ExchangeUsage(request usage.Exchange, reply *usage.Exchange) error {
+	*reply = s.h.ExchangeUsage(request)
+	return nil
 }
 
 // Stored answers Handler.Stored. Builds before feature level 10 do not have it.

@@ -48,6 +48,7 @@ type Member struct {
 	Answers  bool   // the node responded; if false, the fields below are unknown
 	Leader   string // the leader that the node follows
 	Former   bool   // the node knows that its cluster is superseded
+	Rival    string // the address of a node of a rival cluster that the node has seen
 	Version  string
 	Level    uint16
 	Position raft.Position

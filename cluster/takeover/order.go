@@ -13,6 +13,7 @@ import (
 	"sync"
 	"time"
 
+	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/cluster/lineage"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
@@ -44,7 +45,7 @@ type Order struct {
 	Aside string   `json:"aside,omitempty"` // folder in the data directory that the old files are moved to
 }
 
-// Obey accepts an order, unless this node's cluster has a leader and is not superseded. A superseded node can only join.
+// Obey accepts an order, unless this node's cluster has a leader and no replacement. A superseded node can only join.
 func (n *Agent) Obey(o peer.Order) error {
 	leader, _ := n.Log.Leader()
 	switch {
@@ -54,7 +55,7 @@ func (n *Agent) Obey(o peer.Order) error {
 		return fmt.Errorf("node %s is not a member of a store", n.Log.ID())
 	case o.Recover && n.Past.Former() != "":
 		return errors.New(n.Past.Former())
-	case leader != "" && n.Past.Former() == "":
+	case leader != "" && (o.Recover || !n.hasReplacement(context.Background(), o.Join)):
 		return fmt.Errorf("node %s follows the leader %s", n.Log.ID(), leader)
 	}
 	for { // a new order replaces a pending one
@@ -87,7 +88,7 @@ func (n *Agent) Run(ctx context.Context) error {
 		}
 		var err error
 		switch {
-		case waiting.Recover || n.isSuperseded(ctx, waiting.Join):
+		case waiting.Recover || n.hasReplacement(ctx, waiting.Join):
 			if err = n.writeOrder(waiting); err == nil {
 				close(n.reopen)
 				return nil
@@ -102,12 +103,12 @@ func (n *Agent) Run(ctx context.Context) error {
 	}
 }
 
-// isSuperseded reports whether another cluster has superseded this one. The handshake with a node of that cluster reveals it.
-func (n *Agent) isSuperseded(ctx context.Context, addresses []string) bool {
-	if n.Past.Former() == "" {
+// hasReplacement reports whether this cluster has a successor or a later rival. The handshake with a node of that cluster reveals it.
+func (n *Agent) hasReplacement(ctx context.Context, addresses []string) bool {
+	if n.Past.Replacement() == nil {
 		n.contactAll(ctx, addresses)
 	}
-	return n.Past.Former() != ""
+	return n.Past.Replacement() != nil
 }
 
 // contactAll contacts the other nodes at addresses concurrently, and returns the cards of those that respond, by address.
@@ -141,7 +142,7 @@ func (n *Agent) writeOrder(o peer.Order) error {
 		written.Until, err = n.Node.Newest()
 	} else {
 		written.Join = slices.Compact(slices.Sorted(slices.Values(slices.Concat(o.Join, n.Past.SuccessorAddresses()))))
-		written.Began, written.Aside = n.Past.Get().Began, "former-"+n.Now().UTC().Format("20060102-150405")
+		written.Began, written.Aside = n.Past.Get().Began, changes.AsidePrefix+n.Now().UTC().Format("20060102-150405")
 		err = n.Node.PrepareJoin()
 	}
 	if err == nil { // recovering a cluster revokes the certificates of all other nodes

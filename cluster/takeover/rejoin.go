@@ -36,7 +36,7 @@ func (n *Agent) PlanRejoin(ctx context.Context, lost func(iam.AuditRecord)) (Rej
 		}
 	}
 	var after uint64
-	if after, r.Compared, err = n.lastCommon(ctx, r.Nodes, n.Past.Place().Successor); err != nil || !r.Compared {
+	if after, r.Compared, err = n.lastCommon(ctx, r.Nodes, n.Past.Replacement()); err != nil || !r.Compared {
 		return r, err
 	}
 	for {
@@ -56,10 +56,11 @@ func (n *Agent) rejoin(ctx context.Context) (Rejoin, error) {
 	if len(members) == 0 {
 		return Rejoin{}, errNoMember
 	}
-	if n.Pool != nil {
-		n.contactAll(ctx, n.knownAddresses())
+	n.findOtherCluster(ctx, members)
+	by := n.Past.Replacement()
+	if by == nil && n.Past.IsContested() {
+		return Rejoin{}, errors.New("this is the later of two running stores: to give it up, first run `doorward cluster keep` on the other store")
 	}
-	by := n.Past.Place().Successor
 	if by == nil {
 		return Rejoin{}, ErrNotFormer
 	}
@@ -70,6 +71,19 @@ func (n *Agent) rejoin(ctx context.Context) (Rejoin, error) {
 		}
 	}
 	return Rejoin{Nodes: left, Since: by.Began}, nil
+}
+
+// findOtherCluster contacts all addresses at which another cluster may have nodes, including those that only other members have seen.
+func (n *Agent) findOtherCluster(ctx context.Context, members []Member) {
+	addresses := n.knownAddresses()
+	for _, m := range members {
+		if m.Rival != "" && !slices.Contains(addresses, m.Rival) {
+			addresses = append(addresses, m.Rival)
+		}
+	}
+	if n.Pool != nil {
+		n.contactAll(ctx, addresses)
+	}
 }
 
 // knownAddresses returns the addresses at which the other cluster may have nodes.

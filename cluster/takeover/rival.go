@@ -19,23 +19,35 @@ const (
 	// After a takeover, the first node contacts the members that it dropped every contactInterval, for a period of contactPeriod.
 	contactInterval = 10 * time.Second
 	contactPeriod   = 30 * 24 * time.Hour
+	// leaderSaveInterval is the interval for persisting that the cluster still has a leader. Any change persists it sooner.
+	leaderSaveInterval = 10 * time.Minute
 )
 
 // Watch disconnects sidecars if superseded, renews the certificate if kept, and contacts dropped members, until ctx is done.
 func (n *Agent) Watch(ctx context.Context) error {
 	tick := time.NewTicker(watchEvery)
 	defer tick.Stop()
+	defer n.Past.SaveLeaderPeriods()
 	var greeted time.Time
+	saved, forked := time.Now(), n.Past.Place().Forked
 	for failed := false; ; {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		if n.Past.Former() != "" {
-			n.Node.SendOff()
+		if leader, _ := n.Log.Leader(); leader != "" {
+			n.Past.ObserveLeader()
+		}
+		if time.Since(saved) >= leaderSaveInterval {
+			saved = time.Now()
+			n.Past.SaveLeaderPeriods()
 		}
 		has := n.Past.Place()
+		if has.Successor != nil || has.Forked != forked { // sidecars receive Forked when they connect
+			forked = has.Forked
+			n.Node.SendOff()
+		}
 		if has.Kept { // the other cluster revoked this node's certificate, and its sidecars have the revocation
 			err := n.Node.Certify()
 			if err == nil {
@@ -45,12 +57,33 @@ func (n *Agent) Watch(ctx context.Context) error {
 			}
 			failed = err != nil
 		}
-		// Dropped members that ran their own takeover would never contact this node.
-		if len(has.Dropped) > 0 && time.Since(greeted) >= contactInterval && n.Now().Sub(has.Began.Go()) < contactPeriod {
+		if time.Since(greeted) >= contactInterval {
 			greeted = time.Now()
-			n.contactAll(ctx, has.Dropped)
+			n.contactAll(ctx, n.watchedAddresses())
 		}
 	}
+}
+
+// watchedAddresses returns where another cluster may be running. Dropped members that ran their own takeover would never contact
+// this node, and the alarm about a rival lasts only while the two are in contact.
+func (n *Agent) watchedAddresses() (addresses []string) {
+	if has := n.Past.Place(); n.Now().Sub(has.Began.Go()) < contactPeriod {
+		addresses = has.Dropped
+	}
+	if n.Past.Rival().Began != 0 {
+		addresses = slices.Concat(addresses, n.Past.DivergentAddresses())
+	}
+	return slices.Compact(slices.Sorted(slices.Values(addresses)))
+}
+
+// RejectSidecar returns why a sidecar with the given state must not follow this node, or "" if it may. While a live quorum contests
+// this cluster, only sidecars that already follow this cluster are admitted: any other would lose the quorum's revocations.
+func (n *Agent) RejectSidecar(from wire.Position) string {
+	if from.Epoch == n.Past.Place().Epoch || !n.Past.IsContested() {
+		return ""
+	}
+	time.Sleep(retryDelay) // a sidecar that reaches no other node reconnects immediately
+	return "this node was restored or recovered while its store had a leader elsewhere: see doorward cluster status"
 }
 
 // RedirectSidecar redirects a sidecar to the successor if this cluster is superseded, and reports whether it is.
@@ -72,9 +105,10 @@ func (n *Agent) RedirectSidecar(sidecar net.Conn) (sent bool) {
 // ErrNothingToKeep rejects Keep when no successor is known. An undiscovered successor would still supersede this cluster.
 var ErrNothingToKeep = errors.New("no store is known to have replaced this one, so nothing was changed. If one has and is unreachable, run this command again when the network is restored")
 
-// Keep makes this node's superseded cluster authoritative again. It waits up to Timeout for the other nodes to receive the decision.
+// Keep makes this node's cluster supersede its successor or rival. It waits up to Timeout for the other nodes to receive the decision.
 func (n *Agent) Keep(ctx context.Context) error {
-	if n.Past.Former() == "" {
+	n.findOtherCluster(ctx, n.Node.Members(ctx))
+	if n.Past.Former() == "" && n.Past.Rival().Began == 0 {
 		return ErrNothingToKeep
 	}
 	if err := n.Past.KeepCluster(n.Now()); err != nil {
@@ -82,6 +116,9 @@ func (n *Agent) Keep(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.Timeout)
 	defer cancel()
+	if n.Pool != nil { // the other cluster receives the decision in the handshake
+		n.contactAll(ctx, n.Past.DivergentAddresses())
+	}
 	for slices.ContainsFunc(n.Node.Members(ctx), func(m Member) bool { return m.Former }) {
 		select {
 		case <-time.After(retryDelay):

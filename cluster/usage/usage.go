@@ -3,6 +3,9 @@
 // Each node stores the reports of its own sidecars in files outside the Raft log, which would otherwise grow
 // with every request. A query sums the responses of all nodes. There is one file per day. After 35 days its
 // hourly rows are rolled up into daily rows, and after 400 days it is deleted.
+//
+// Daily totals of those files are copied to every other node and into backups; see [Totals]. They take the place of a
+// node that does not respond or is lost, and a report names the periods that they may lack.
 package usage
 
 import (

@@ -33,6 +33,9 @@ type History struct {
 	Epoch     uint64
 	Began     iam.Time // the epoch, see iam.Store
 	Continues bool     // the follower goes on from where it is; else a snapshot comes
+	// Forked is the time of the oldest state from which the store was restored or recovered. Buckets created since then may have
+	// lost their records. It is zero if there was none, and from older nodes.
+	Forked iam.Time
 }
 
 // Hello opens a feed.

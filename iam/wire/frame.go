@@ -199,12 +199,18 @@ var frames = [lastType + 1]frameKind{
 	typeAskRefusals:   frameOf(record.Declare[AskRefusals]().Code),
 	typeRefusals:      frameOf(record.Declare[Refusals]().Code),
 	typeActionsUsed:   frameOf(record.Declare[ActionsUsed]().Code),
-	typeHistory:       frameOf(record.Declare[History]().Code),
+	typeHistory:       frameOf(historyFrame.Code),
 	typeBucketChanged: frameOf(record.Declare[BucketChanged]().Code),
 	typeTried:         frameOf(record.Declare[Tried]().Code),
 	typeUsage:         frameOf(record.Declare[Usage]().Code),
 	typeAccessSummary: frameOf(record.Declare[AccessSummary]().Code),
 }
+
+var historyFrame = record.Told(func(c *record.Codec, h *History) {
+	record.Number(c, &h.Epoch)
+	c.Time(&h.Began)
+	c.Flag(&h.Continues)
+}, record.Since(12, func(c *record.Codec, h *History) { c.Time(&h.Forked) }).Told())
 
 func frameOf[T Frame](code func(*record.Codec, *T)) frameKind {
 	return frameKind{reflect.TypeFor[T](), func(c *record.Codec, f *Frame) {

@@ -91,6 +91,8 @@ type Snapshot struct {
 	Requests []Request         // oldest first
 	Records  []iam.AuditRecord // of a backup: the newest, oldest first
 	MACs     MACs              // of a backup whose header [Header.HasMAC]
+
+	Attachment []byte // of a backup: data of the node that is not in the replicated state
 }
 
 // Request is a remembered request and what came of it.
@@ -124,15 +126,18 @@ var ErrUnknownSection = errors.New("wire: snapshot has a required section that t
 // first, and, for a backup, of audit records. It reads the view as it goes and holds no more
 // than a frame in memory. The header's position, sums and sections are filled in from the view.
 func WriteSnapshot(out io.Writer, h Header, v *state.View, requests int, each iter.Seq[Request], records ...iam.AuditRecord) error {
-	return WriteBackup(out, h, v, requests, each, nil, records...)
+	return WriteBackup(out, h, v, requests, each, nil, nil, records...)
 }
 
-// WriteBackup is [WriteSnapshot] followed by the MACs of signer, if it is not nil.
-func WriteBackup(out io.Writer, h Header, v *state.View, requests int, each iter.Seq[Request], signer *Signer, records ...iam.AuditRecord) error {
+// WriteBackup is [WriteSnapshot] followed by an attachment, which may be empty, and the MACs of signer, if it is not nil.
+func WriteBackup(out io.Writer, h Header, v *state.View, requests int, each iter.Seq[Request], signer *Signer, attachment []byte, records ...iam.AuditRecord) error {
 	h.Position, h.SecretSum = PositionOf(v), v.SecretSum()
 	h.Sections = sectionsOf(v, requests)
 	if len(records) > 0 {
 		h.Sections = append(h.Sections, Section{sectionRecords, true, uint64(len(records))})
+	}
+	if len(attachment) > 0 {
+		h.Sections = append(h.Sections, attachmentSection(attachment))
 	}
 	w := &snapshotWriter{out: out, c: record.NewWriter()}
 	if signer != nil {
@@ -158,6 +163,7 @@ func WriteBackup(out io.Writer, h Header, v *state.View, requests int, each iter
 		w.record(sectionRecords, func() { auditRecord(w.c, &records[i]) })
 	}
 	w.flush(sectionRecords)
+	w.writeAttachment(attachment)
 	if signer != nil {
 		w.writeMACs(signer)
 	}
@@ -328,6 +334,8 @@ type snapshotReader struct {
 	records  []iam.AuditRecord
 	counts   []uint64 // records decoded, by place in header.Sections
 	section  int      // the place being decoded
+
+	attachment []byte
 }
 
 type snapshotFrame struct {
@@ -421,7 +429,7 @@ func (r *snapshotReader) checkSections() error {
 
 func knownSection(id uint16) bool {
 	t := iam.Table(id)
-	return id >= uint16(iam.TableUsers) && id <= uint16(iam.LastTable) && released.Table(t) == t || id >= sectionRequests && id <= sectionFileMAC
+	return id >= uint16(iam.TableUsers) && id <= uint16(iam.LastTable) && released.Table(t) == t || id >= sectionRequests && id <= sectionAttachment
 }
 
 // read reads the next frame and checks its checksum, or, while the trailer is decoded, that
@@ -520,6 +528,10 @@ func (r *snapshotReader) readRecord(id uint16) {
 		}
 		return
 	}
+	if id == sectionAttachment {
+		r.readAttachment()
+		return
+	}
 	if id == sectionItemMACs || id == sectionFileMAC {
 		r.readMAC(id)
 		return
@@ -565,7 +577,7 @@ func (r *snapshotReader) verified() (*Snapshot, error) {
 	if requests != r.header.RequestSum {
 		return nil, fmt.Errorf("%w: its requests have sum %v, the header declares %v", ErrCorrupt, requests, r.header.RequestSum)
 	}
-	return &Snapshot{Header: r.header, View: v, Requests: r.requests, Records: r.records, MACs: r.macs}, nil
+	return &Snapshot{Header: r.header, View: v, Requests: r.requests, Records: r.records, MACs: r.macs, Attachment: r.attachment}, nil
 }
 
 var header = record.Told(func(c *record.Codec, h *Header) {

@@ -43,7 +43,7 @@ var sealedForTest = []byte("SEALED SECRET OF THE TEST")
 // from the others, which so keep the values that the golden files have.
 var late = map[string]uint16{"Origin": 5, "UnknownRoleDenied": 5, "ManageServiceAccounts": 5, "InstanceProfile": 5, "Change.Account": 7, "CreateRequest": 6, "LastAPI": 6, "API": 6, "Label": 6,
 	"TotalKeys": 8, "TotalServiceAccounts": 8, "DN": 8, "Left": 8, "SignIn": 8, "SetSignIn": 8, "Person": 9, "SignedIn": 9, "MaxSignInAge": 9, "Named": 10, "Store.Began": 10, "NoPublicAccess": 10, "Provider.Pending": 10, "UpdateProvider.Allow": 10, "ActionsUsed.People": 10,
-	"SCIM": 10, "GroupsUntil": 10, "AttachedUntil": 10, "AddUserToGroup.SetExpires": 10, "AddUserToGroup.Expires": 10, "AttachPolicy.SetExpires": 10, "AttachPolicy.Expires": 10, "AskRefusals.Account": 10, "Refusals.Since": 10, "Usage.Stored": 10, "Guarded.Seen": apart, "Guarded.By": apart,
+	"SCIM": 10, "GroupsUntil": 10, "AttachedUntil": 10, "AddUserToGroup.SetExpires": 10, "AddUserToGroup.Expires": 10, "AttachPolicy.SetExpires": 10, "AttachPolicy.Expires": 10, "AskRefusals.Account": 10, "Refusals.Since": 10, "Usage.Stored": 10, "History.Forked": 12, "Guarded.Seen": apart, "Guarded.By": apart,
 	"Enrolment.Node": 10, "DeleteEnrolment.Node": 10, "Change.AccessRequest": 11, "Change.Approvers": 11, "Change.Node": 11, "Change.Grantor": 12,
 	"Provider.POSIX": 12, "Account.POSIX": 12, "UpdateProvider.SetPOSIX": 12, "UpdateProvider.POSIX": 12, "SetMFA": 12, "MFA": 12,
 	"User.Role": apart, "Change.Controls": apart, "Change.Limited": apart, "Change.Flag": apart, "Change.DeletedUser": apart}

@@ -97,6 +97,9 @@ func (k *keeper) took(f wire.Frame) {
 	}
 }
 
+// rewrite makes the next write start a new file with the whole view.
+func (k *keeper) rewrite() { k.took(wire.SnapshotEnd{}) }
+
 // key records a signing key that was asked for.
 func (k *keeper) key(key wire.SigningKey) { k.took(wire.SigningKeys{Keys: []wire.SigningKey{key}}) }
 
@@ -294,7 +297,7 @@ func (k *keeper) everything() error {
 		}
 		return k.append(b)
 	}
-	history := wire.History{Epoch: at.Epoch, Began: v.Began}
+	history := wire.History{Epoch: at.Epoch, Began: v.Began, Forked: v.Forked}
 	if err := errors.Join(frame(history), frame(hello), frame(wire.SnapshotBegin{Position: at, Records: uint64(v.Records())})); err != nil {
 		return err
 	}

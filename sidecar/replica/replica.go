@@ -1,6 +1,7 @@
 package replica
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"fmt"
@@ -22,6 +23,7 @@ type View struct {
 	Prepared Prepared
 	Tokens   *token.Keyring // nil before the first hello
 	Began    iam.Time       // of the store's epoch; zero: unknown, or its first
+	Forked   iam.Time       // see [wire.History]
 
 	// What follows is in the records, and at hand here: every decision asks for it.
 	Account iam.AccountID // the store's first
@@ -56,6 +58,7 @@ type Replica struct {
 	// What follows is the follower's own.
 	told     bool // the source has sent History: it is not of an older build
 	began    iam.Time
+	forked   iam.Time
 	epoch    uint64
 	cluster  string
 	tokens   *token.Keyring
@@ -326,7 +329,16 @@ func (r *Replica) history(f wire.History) error {
 	if v != nil && f.Epoch != v.Store().Epoch && f.Began < v.Began {
 		return fmt.Errorf("%w, on %s", errFormer, v.Began.Go().UTC().Format(time.DateTime+" UTC"))
 	}
-	r.told, r.began = true, f.Began
+	r.told, r.began, r.forked = true, f.Began, f.Forked
+	if v != nil && f.Epoch == v.Store().Epoch {
+		r.forked = cmp.Or(f.Forked, v.Forked) // older nodes send none, and neither does one that has just joined
+		if r.forked != v.Forked {
+			next := *v
+			next.Forked = r.forked
+			r.publish(&next)
+			r.keeper.rewrite()
+		}
+	}
 	r.placed.Store(f.Continues)
 	if !f.Continues {
 		r.mu.Lock()
@@ -399,7 +411,7 @@ func (r *Replica) restore(f wire.SnapshotEnd) error {
 		return errDiverged
 	}
 	r.keys.clear()
-	r.begin(&View{View: v, Prepared: r.config.Prepare(v.Index()), Tokens: r.tokens, Began: r.began})
+	r.begin(&View{View: v, Prepared: r.config.Prepare(v.Index()), Tokens: r.tokens, Began: r.began, Forked: r.forked})
 	if r.config.Events.Restored != nil {
 		r.config.Events.Restored(v.Index(), b.count)
 	}

@@ -36,7 +36,7 @@ func plainBackup(t *testing.T, v, signed *iamstate.View) []byte {
 		signer = backupitem.Keys{Ring: ring}.Signer(signed, 0)
 	}
 	var b bytes.Buffer
-	if err := wire.WriteBackup(&b, wire.Header{}, v, 0, slices.Values([]wire.Request{}), signer); err != nil {
+	if err := wire.WriteBackup(&b, wire.Header{}, v, 0, slices.Values([]wire.Request{}), signer, nil); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()

@@ -62,7 +62,7 @@ func sampleView() *state.View {
 func write(t testing.TB, v *state.View, at iam.Time, signer *wire.Signer) []byte {
 	t.Helper()
 	var b bytes.Buffer
-	if err := wire.WriteBackup(&b, wire.Header{Time: at}, v, 0, slices.Values([]wire.Request{}), signer); err != nil {
+	if err := wire.WriteBackup(&b, wire.Header{Time: at}, v, 0, slices.Values([]wire.Request{}), signer, nil); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()
@@ -181,7 +181,7 @@ func BenchmarkWrite(b *testing.B) {
 	for name, signer := range map[string]*wire.Signer{"plain": nil, "authenticated": testKeys(b).Signer(v, savedAt)} {
 		b.Run(name, func(b *testing.B) {
 			for b.Loop() {
-				if err := wire.WriteBackup(io.Discard, wire.Header{}, v, 0, slices.Values([]wire.Request{}), signer); err != nil {
+				if err := wire.WriteBackup(io.Discard, wire.Header{}, v, 0, slices.Values([]wire.Request{}), signer, nil); err != nil {
 					b.Fatal(err)
 				}
 			}
