@@ -146,6 +146,9 @@ func (h *Host) open() (err error) {
 		Refusals: func(account iam.AccountID, most int) ([]iam.RefusedRequest, iam.Time) {
 			return h.authorizer.RefusalsOf(account, most)
 		},
+		AccessSummary: func(after uint64) (iam.AccessSummary, uint64) {
+			return h.authorizer.AccessSummary(after)
+		},
 		ActionsUsed: func(most int) []iam.ActionUse { return h.authorizer.ActionsUsed(most) },
 		Usage:       func(most int) []iam.Usage { return h.authorizer.Usage(most) },
 		Unsent:      func(rows []iam.Usage) { h.authorizer.UsageUnsent(rows) },

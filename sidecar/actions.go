@@ -6,8 +6,11 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// actions collects each caller's first use of an action on each day.
-type actions struct{ reports[iam.ActionUse] }
+// actions collects each caller's first use of an action on each day, and the paths on which it was used.
+type actions struct {
+	reports[iam.ActionUse]
+	summary accessSummary
+}
 
 // dailyActions lists the actions that a caller used on one day. It is immutable.
 type dailyActions struct {

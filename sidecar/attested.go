@@ -111,7 +111,8 @@ func (i *inquiry) evaluateContext(q *Attested, c *protocol.Context) error {
 
 func (i *inquiry) weighContext(q *Attested, c *protocol.Context) {
 	name, key := bucketAndKey(c.Resource)
-	i.authorizer.keeperOf(q.client).observeRequest(q.BucketAccount, q.BucketPolicy, q.Buckets)
+	keeper := i.authorizer.keeperOf(q.client)
+	keeper.observeRequest(q.BucketAccount, q.BucketPolicy, q.Buckets)
 	b := i.bucketOf(name, q.BucketAccount, q.BucketPolicy, q.Buckets)
 	if first, _ := bucketAndKey(q.Contexts[0].Resource); name != first {
 		b = i.otherBucket(name, q.client, q.Buckets)
@@ -123,7 +124,9 @@ func (i *inquiry) weighContext(q *Attested, c *protocol.Context) {
 	i.decision.Bucket, i.decision.Key = name, key
 	var answer authz.Decision
 	i.ask(&answer, c.Action, authz.PlaceOf(c.Action), c.Resource, b.owner, b.policy)
-	b.doubt(&answer, s3.Certain)
+	if b.doubt(&answer, s3.Certain); answer.Effect == authz.Allow && !i.listing {
+		i.recordAccess(c.Action, c.Resource, b.owner, keeper.known.Load(), &statement{q.Conditions, c.Conditions})
+	}
 	i.decision.conclude(&answer, c.Action, c.Resource)
 	if b.open && answer.Effect == authz.Need {
 		i.decision.lack("bucket:" + name)

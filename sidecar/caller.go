@@ -7,6 +7,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/authz/summary"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -27,6 +28,7 @@ type caller struct {
 	retiredAt atomic.Uint64                       // index of the first view that it does not hold for; zero: it holds
 	ready     [4]atomic.Pointer[sigv4.SigningKey] // recently used; see Authorizer.signingKey
 	acted     atomic.Pointer[dailyActions]        // nil: nothing yet
+	summary   atomic.Pointer[summary.Set]         // the principal's rows of the access summary; nil: nothing yet
 	policies  policies
 	name      string     // of the user or role, for answers
 	posix     *iam.POSIX // nil: none

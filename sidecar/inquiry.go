@@ -58,6 +58,7 @@ type inquiry struct {
 	tags     []authz.Tag
 	age, ip  []byte
 	listed   deniedObjects
+	samples  samplePaths // of an Inspection
 }
 
 var inquiries = sync.Pool{New: func() any { return newInquiry() }}
@@ -220,7 +221,8 @@ func (i *inquiry) weigh() {
 // unless another takes its place.
 func (i *inquiry) weighAll(needs []s3.Need) {
 	q, d := i.request, i.decision
-	i.authorizer.keeperOf(q.client).observeRequest(q.BucketAccount, q.BucketPolicy, q.Buckets)
+	keeper := i.authorizer.keeperOf(q.client)
+	keeper.observeRequest(q.BucketAccount, q.BucketPolicy, q.Buckets)
 	b := i.bucketOf(i.result.Bucket, q.BucketAccount, q.BucketPolicy, q.Buckets)
 	if needs[0].Action == s3.CreateBucket {
 		b = i.newBucket(i.result.Bucket, q.BucketAccount, q.BucketPolicy)
@@ -238,7 +240,9 @@ func (i *inquiry) weighAll(needs []s3.Need) {
 		if n.Action == s3.ListAllMyBuckets {
 			i.askNamedBuckets(answer, b.owner)
 		}
-		b.doubt(answer, n.If)
+		if b.doubt(answer, n.If); answer.Effect == authz.Allow {
+			i.recordAccess(action.name, n.Resource, b.owner, keeper.known.Load(), &statement{shared: q.Facts})
+		}
 		if at == 0 || answer.Effect != authz.Allow {
 			d.conclude(answer, action.name, n.Resource)
 			if b.open && answer.Effect != authz.Deny {

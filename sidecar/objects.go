@@ -27,7 +27,11 @@ func (n Inspection) ObjectsBelow(action, resource string) (resources []string, c
 	if err != nil {
 		return nil, false
 	}
-	return q.Objects(&n.i.who.identity, action)
+	resources, complete = q.Objects(&n.i.who.identity, action)
+	if _, key := bucketAndKey(resource); key == "" || strings.HasSuffix(key, "/") {
+		n.i.samples = samplePaths{resource, resources}
+	}
+	return resources, complete
 }
 
 func isObjectAction(action string) bool {

@@ -20,7 +20,7 @@ type policies struct {
 }
 
 // noPolicies are those of an anonymous caller: only a bucket policy can allow.
-var noPolicies *authz.CompiledPolicies
+var noPolicies = new(authz.CompiledPolicies)
 
 // compiler compiles policies; equal ones give one object.
 type compiler struct {

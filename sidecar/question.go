@@ -102,6 +102,9 @@ func (n Inspection) Ask(action, resource string) Verdict {
 	i.ask(&v.Whole, action, authz.PlaceOf(action), resource, b.owner, b.policy)
 	v.Own, v.Limit, v.Limited = i.askHalves()
 	v.Foreign = b.owner != i.who.identity.Principal.Account
+	if v.Whole.Allowed() || v.Own.Allowed() && !v.Whole.Explicit { // the S3 server's own bucket policy may allow the rest
+		i.recordAccess(action, resource, b.owner, true, &statement{shared: i.stated})
+	}
 	i.decision.conclude(&v.Whole, action, resource)
 	i.tell()
 	return v
@@ -111,7 +114,10 @@ func (n Inspection) Ask(action, resource string) Verdict {
 func (n Inspection) Principal() iam.ARN { return n.i.who.identity.Principal.ARN }
 
 // Close ends the inspection.
-func (n Inspection) Close() { n.i.release() }
+func (n Inspection) Close() {
+	n.i.samples = samplePaths{}
+	n.i.release()
+}
 
 // HeldKey is a signing key for an S3 server that verifies signatures itself.
 type HeldKey struct {

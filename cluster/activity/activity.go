@@ -30,10 +30,11 @@ type Table struct {
 	since     iam.Day
 	ldapSince iam.Day // first day on which uses by LDAP users were recorded
 	by        map[iam.Ref][]use
-	count     int                    // total number of uses
-	counts    map[iam.AccountID]int  // number of uses per account
-	full      map[iam.AccountID]bool // accounts that lost entries because the table was full
+	count     int                       // total number of uses
+	counts    map[iam.AccountID]int     // number of uses per account
+	full      map[iam.AccountID]iam.Day // the last day on which an account lost entries because the table was full
 	sequence  uint64
+	updates   []update          // by sequence; an entry is obsolete once its use is updated again or evicted
 	actions   map[string]string // interned action names
 }
 
@@ -43,11 +44,16 @@ type use struct {
 	changed uint64 // table sequence number of the last update
 }
 
+type update struct {
+	sequence uint64
+	by       iam.Ref
+}
+
 // New returns an empty table whose coverage starts today.
 func New(today iam.Day) *Table {
 	return &Table{
 		since: today, ldapSince: today, by: make(map[iam.Ref][]use), actions: make(map[string]string),
-		counts: make(map[iam.AccountID]int), full: make(map[iam.AccountID]bool),
+		counts: make(map[iam.AccountID]int), full: make(map[iam.AccountID]iam.Day),
 	}
 }
 
@@ -56,11 +62,23 @@ func (t *Table) Add(uses []iam.ActionUse, today iam.Day) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	for _, u := range uses {
-		t.addLocked(u, min(u.Day, today))
+		t.addLocked(u, min(u.Day, today), today)
+	}
+	if len(t.updates) > t.count+t.count/2 {
+		t.updates = slices.DeleteFunc(t.updates, func(u update) bool { return t.findLocked(u) == nil })
 	}
 }
 
-func (t *Table) addLocked(u iam.ActionUse, day iam.Day) {
+// findLocked returns the use that an update has written, or nil if the update is obsolete.
+func (t *Table) findLocked(u update) *use {
+	all := t.by[u.by]
+	if at := slices.IndexFunc(all, func(known use) bool { return known.changed == u.sequence }); at >= 0 {
+		return &all[at]
+	}
+	return nil
+}
+
+func (t *Table) addLocked(u iam.ActionUse, day, today iam.Day) {
 	u.By.Name = iam.Fold(u.By.Name)
 	all := t.by[u.By]
 	at := slices.IndexFunc(all, func(known use) bool { return known.action == u.Action })
@@ -68,12 +86,13 @@ func (t *Table) addLocked(u iam.ActionUse, day iam.Day) {
 		return
 	}
 	t.sequence++
+	t.updates = append(t.updates, update{t.sequence, u.By})
 	if at >= 0 {
 		all[at].day, all[at].changed = day, t.sequence
 		return
 	}
-	if t.count >= maxUses && !t.makeRoomLocked(u.By.Account) {
-		t.full[u.By.Account] = true
+	if t.count >= maxUses && !t.makeRoomLocked(u.By.Account, today) {
+		t.full[u.By.Account] = today
 		return
 	}
 	name, known := t.actions[u.Action]
@@ -87,7 +106,7 @@ func (t *Table) addLocked(u iam.ActionUse, day iam.Day) {
 }
 
 // makeRoomLocked evicts at least half the entries of the largest account. It returns false instead if that is the given account.
-func (t *Table) makeRoomLocked(account iam.AccountID) bool {
+func (t *Table) makeRoomLocked(account iam.AccountID, today iam.Day) bool {
 	most := account
 	for other, count := range t.counts {
 		if count > t.counts[most] {
@@ -97,7 +116,7 @@ func (t *Table) makeRoomLocked(account iam.AccountID) bool {
 	if most == account {
 		return false
 	}
-	t.full[most] = true
+	t.full[most] = today
 	half := t.counts[most] / 2
 	for by, list := range t.by {
 		if by.Account == most && t.counts[most] > half {
@@ -132,7 +151,7 @@ func (t *Table) Since() iam.Day {
 func (t *Table) Full(account iam.AccountID) bool {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	return t.full[account]
+	return t.full[account] != 0
 }
 
 // LDAPSince returns the first day on which uses by LDAP users were recorded.
@@ -154,21 +173,14 @@ func (t *Table) Sequence() uint64 {
 func (t *Table) UpdatedAfter(after uint64, most int) (uses []iam.ActionUse, to uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
-	type learned struct {
-		iam.ActionUse
-		changed uint64
-	}
-	var all []learned
-	for by, list := range t.by {
-		for _, u := range list {
-			if u.changed > after {
-				all = append(all, learned{iam.ActionUse{By: by, Action: u.action, Day: u.day}, u.changed})
-			}
+	at, _ := slices.BinarySearchFunc(t.updates, after+1, func(u update, sequence uint64) int { return cmp.Compare(u.sequence, sequence) })
+	for _, u := range t.updates[at:] {
+		if len(uses) == most {
+			break
 		}
-	}
-	slices.SortFunc(all, func(a, b learned) int { return cmp.Compare(a.changed, b.changed) })
-	for _, u := range all[:min(len(all), most)] {
-		uses, after = append(uses, u.ActionUse), u.changed
+		if known := t.findLocked(u); known != nil {
+			uses, after = append(uses, iam.ActionUse{By: u.by, Action: known.action, Day: known.day}), u.sequence
+		}
 	}
 	return uses, after
 }
@@ -190,12 +202,27 @@ func (t *Table) Encode(today iam.Day) ([]byte, error) {
 	uses = slices.DeleteFunc(uses, func(u iam.ActionUse) bool { return u.Day+retentionDays < today })
 	since := t.Since()
 	out, err := wire.AppendFrame(nil, wire.ActionsUsed{Since: since, People: t.LDAPSince()})
+	if losses := t.listLosses(today); err == nil && len(losses) > 0 { // earlier releases skip this frame
+		out, err = wire.AppendFrame(out, wire.AccessSummary{Principals: losses})
+	}
 	for part := range slices.Chunk(uses, wire.MaxUses) {
 		if err == nil {
 			out, err = wire.AppendFrame(out, wire.ActionsUsed{Since: since, Uses: part})
 		}
 	}
 	return out, err
+}
+
+// listLosses returns the accounts that lost entries within retentionDays.
+func (t *Table) listLosses(today iam.Day) (losses []iam.PrincipalAccess) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	for account, day := range t.full {
+		if day+retentionDays >= today {
+			losses = append(losses, iam.PrincipalAccess{Principal: iam.AccessPrincipal{Ref: iam.Ref{Account: account}, Traits: iam.TraitAll}, Dropped: day})
+		}
+	}
+	return losses
 }
 
 // Decode parses the output of Encode.
@@ -211,11 +238,16 @@ func Decode(b []byte, today iam.Day) (*Table, error) {
 		if err != nil {
 			return nil, fmt.Errorf("activity: %w", err)
 		}
-		part, ok := frame.(wire.ActionsUsed)
-		if !ok {
+		switch part := frame.(type) {
+		case wire.ActionsUsed:
+			t.ExtendCoverage(part.Since, part.People)
+			t.Add(part.Uses, today)
+		case wire.AccessSummary:
+			for _, loss := range part.Principals {
+				t.full[loss.Principal.Ref.Account] = loss.Dropped
+			}
+		default:
 			return nil, fmt.Errorf("activity: unexpected frame %T; expected used actions", frame)
 		}
-		t.ExtendCoverage(part.Since, part.People)
-		t.Add(part.Uses, today)
 	}
 }

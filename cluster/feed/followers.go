@@ -43,6 +43,9 @@ type Follower struct {
 	// TellsActions says that it reports which actions it has allowed.
 	TellsActions bool
 
+	// Summarizes is set if it reports the access summary.
+	Summarizes bool
+
 	// Witnesses says that it proves to the store's API which requests a gateway passed on.
 	Witnesses bool
 

@@ -7,6 +7,7 @@ import (
 	"net"
 	"slices"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/doorward/doorward/iam"
@@ -28,6 +29,8 @@ type session struct {
 	told    bool            // the node says whether it continues what the sidecar has; builds below feature level 10 do not
 	trusts  []string        // that the node was told of; of acknowledge, once there is one
 	next    *session        // takes this one's place; guarded by source.mu
+
+	summarized atomic.Uint64 // the cursor up to which the access summary was sent on this connection
 
 	mu      sync.Mutex
 	waiting map[uint64]chan wire.Frame // by nonce
@@ -58,6 +61,11 @@ func (c *session) subscribe(from wire.Position) error {
 	}
 	if trust, changed := c.trust(); changed {
 		if err := c.write(trust); err != nil {
+			return err
+		}
+	}
+	if s.config.AccessSummary != nil {
+		if err := c.write(wire.AccessSummary{}); err != nil { // announces that the summary will be reported
 			return err
 		}
 	}
@@ -130,6 +138,7 @@ func (c *session) leave() {
 			break
 		}
 	}
+	c.reportSummary(func(f wire.Frame) bool { return c.write(f) == nil })
 	c.conn.Close()
 }
 
@@ -167,7 +176,7 @@ func (c *session) listen(sink func(wire.Frame) error) error {
 			if c.source.config.Recall != nil {
 				c.source.config.Recall(f.Stored)
 			}
-		case wire.Subscribe, wire.Progress, wire.Trust, wire.Confirm, wire.AskKey, wire.Refusals, wire.ActionsUsed, wire.BucketChanged:
+		case wire.Subscribe, wire.Progress, wire.Trust, wire.Confirm, wire.AskKey, wire.Refusals, wire.ActionsUsed, wire.BucketChanged, wire.AccessSummary:
 			return fmt.Errorf("%T from a node", f)
 		default:
 			if err := c.take(f, sink); err != nil {
@@ -246,7 +255,7 @@ func (c *session) acknowledge() {
 			}
 			p.Index = index
 		case <-tick.C:
-			if !c.tellActions() || !c.tellTried() || !c.tellUsage() {
+			if !c.tellActions() || !c.tellTried() || !c.tellUsage() || !c.reportSummary(c.say) {
 				return
 			}
 			if trust, changed := c.trust(); changed && !c.say(trust) {
@@ -333,6 +342,21 @@ func (c *session) tellActions() bool {
 			return false
 		}
 	}
+}
+
+// reportSummary sends the changes of the access summary. It returns false if send does.
+func (c *session) reportSummary(send func(wire.Frame) bool) bool {
+	for c.source.config.AccessSummary != nil {
+		part, next := c.source.config.AccessSummary(c.summarized.Load())
+		if len(part.Principals) == 0 {
+			break
+		}
+		if !send(wire.AccessSummary(part)) {
+			return false
+		}
+		c.summarized.Store(next)
+	}
+	return true
 }
 
 // tellTried reports what those who have limits tried to use. It returns false if the session has ended.

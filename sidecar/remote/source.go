@@ -38,6 +38,9 @@ type Config struct {
 	// ActionsUsed returns up to most uses of actions that it has not returned before; nil: none are
 	// told.
 	ActionsUsed func(most int) []iam.ActionUse
+	// AccessSummary returns the next part of the access summary that changed after a cursor, and the new cursor; nil: none is
+	// reported.
+	AccessSummary func(after uint64) (iam.AccessSummary, uint64)
 	// Tried returns what those who have limits tried to use since it was asked last, and Share takes what they
 	// tried at all sidecars; nil: a sidecar keeps to limits alone.
 	Tried func() []iam.Tried
