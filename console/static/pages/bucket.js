@@ -7,6 +7,7 @@ import { face } from "../icons.js";
 import { s3 } from "../s3.js";
 import { traffic } from "../traffic.js";
 import { button, element, facts, go, head, listed, many, menu, note, number, refresh, section, since, size, tabs } from "../view.js";
+import { accessLog, maySearchLog } from "../components/accesslog.js";
 import { approvers } from "../components/approvers.js";
 import { openTo } from "../components/bucketlist.js";
 import { bucketRecord } from "../components/bucketpolicy.js";
@@ -38,6 +39,7 @@ export function bucket(name, tab = "files", key = "") {
   const page = [head(["buckets", "Buckets"], face("", "bucket"), name, about, might("iam:PutUserPolicy") && button("Grant access", () => give({ bucket: name, folder: key.endsWith("/") ? key : "" }, refresh), tab === "files" ? "" : "main", "plus"), tools), tabs(["buckets", name], {
     Files: () => fileBrowser(name, key),
     ...(maySee() && { Access: () => [holders(name, key, (at) => ["buckets", name, "access", at]), may("doorward:ListRefusedRequests") && refusals({ bucket: name }, "Recent denied requests"), approvers(name)] }),
+    ...(maySearchLog() && { Activity: () => accessLog({ bucket: name, key }) }),
     Links: () => links(undefined, name),
     ...(settings && { Settings: () => bucketSettings(name, settings) }),
     ...(may("doorward:GetBucket") && { "Storage and limits": () => [limits(name), may("doorward:ListUsage") && traffic(name)], Policy: () => bucketRecord(name) }),

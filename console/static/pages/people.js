@@ -5,6 +5,7 @@ import { finder } from "../finder.js";
 import { dialog, risky } from "../form.js";
 import { face } from "../icons.js";
 import { badge, button, code, element, empty, facts, go, head, lastUse, link, listed, many, menu, named, note, renew, section, state, tabs, tell, title, when } from "../view.js";
+import { accessLog, maySearchLog } from "../components/accesslog.js";
 import { activity, mayRead } from "../components/auditlog.js";
 import { buckets } from "../components/bucketaccess.js";
 import { pastOf } from "../components/changes.js";
@@ -69,7 +70,7 @@ export function person(name, tab) {
     Access: () => [may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "user", name), memberships(name, own), may("doorward:ListRefusedRequests") && refusals({ user: name }, "Recent denied requests"), policies(name, own)],
     ...(might("iam:ListAccessKeys") && { Keys: () => [userKeys(name), may("doorward:ListServiceAccounts") && accountsOf(name)] }),
     "Sign-in": () => [signIn(name, known), may("doorward:ListSessions") && sessions({ user: name })],
-    ...(mayRead.some(may) && { Activity: () => activity(name) }),
+    ...((mayRead.some(may) || maySearchLog()) && { Activity: () => [mayRead.some(may) && activity(name), maySearchLog() && accessLog({ user: name })] }),
     ...pastOf("user/" + name),
   }, { permissions: "access", sessions: "sign-in" }[tab] || tab)];
 }

@@ -1,5 +1,6 @@
 // The view of one file: its preview, actions, tags, metadata, links and versions.
 
+import { maySearchLog } from "../components/accesslog.js";
 import { maySee } from "../components/holders.js";
 import { links, mayShare, share } from "../components/links.js";
 import { dialog } from "../form.js";
@@ -15,6 +16,12 @@ import { metadataSection, tagsSection } from "./properties.js";
 import { moveOrCopy, rename } from "./transferdialog.js";
 import { deleteWarning } from "./versioning.js";
 import { versionsSection } from "./versions.js";
+
+/**
+ * @param {string} bucket
+ * @param {string} key
+ */
+const activityButton = (bucket, key) => button("View activity", () => go("buckets", bucket, "activity", key));
 
 /**
  * @param {string} bucket
@@ -43,6 +50,7 @@ function fileActions(bucket, entry, type, access) {
       can(access, "delete") && button("Move", () => moveOrCopy("Move", bucket, [entry]).then(follow)),
       button("Copy", () => moveOrCopy("Copy", bucket, [entry])),
       maySee() && button("View access", () => go("buckets", bucket, "access", key)),
+      maySearchLog() && activityButton(bucket, key),
       can(access, "delete") && button("Delete", remove, "danger")),
   ].filter(Boolean);
 }
@@ -62,7 +70,7 @@ export function fileView(bucket, key) {
     }
     const head = await headObject(object);
     if (!head) {
-      tools.replaceChildren();
+      tools.replaceChildren(...(maySearchLog() ? [activityButton(bucket, key)] : []));
       return note("This file does not exist. It may have been deleted, moved or renamed.");
     }
     const { "content-type": type = "", "last-modified": modified } = head.headers;

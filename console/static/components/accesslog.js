@@ -1,0 +1,132 @@
+// The access log: what was done to objects, and by whom. A gateway runs the search, after the store has authorized it.
+
+import { may, now, own, Refusal, renewed, who } from "../api.js";
+import { finder } from "../finder.js";
+import { encode, sign } from "../sign.js";
+import { badge, code, element, facts, link, many, note, when } from "../view.js";
+import { caller } from "./auditlog.js";
+
+export const maySearchLog = () => !!who.s3_url && may("doorward:SearchAccessLog");
+
+/**
+ * Returns one page of a search.
+ * @param {Record<string, any>} parameters
+ * @returns {Promise<any>}
+ */
+async function fetchPage(parameters) {
+  const { origin, host } = new URL(who.s3_url), path = "/v1/access-log", query = encode(parameters);
+  const request = { service: "iam", method: "GET", host, path, query, headers: {} };
+  const headers = await sign(who.session, request, now());
+  const page = await fetch(`${origin}${path}?${query}`, { headers, credentials: "omit", cache: "no-store" })
+    .then((response) => response.json()).catch(() => ({}));
+  if (page.searched) return page;
+  const error = page.error ? new Refusal(page.error.code, page.error.message) : new Refusal("Unreachable",
+    `The access log needs a current Doorward gateway at ${origin}, with "console: [${location.origin}]" in its settings.`);
+  if (await renewed(error)) return fetchPage(parameters);
+  throw Object.assign(error, { status: error.code === "AccessLogDisabled" ? 501 : undefined }); // shown as a warning
+}
+
+/** @param {any} gap */
+function describeGap({ reason, from, to, events, type, gateway }) {
+  const name = gateway ? `Gateway ${gateway}` : "A gateway";
+  const period = to ? ["between ", when(from, "medium"), " and ", when(to, "medium")] : ["since ", when(from, "medium")];
+  const text = {
+    dropped: [`${name} dropped ${many(events || 0, type + " event")} `, period, ", because its buffer was full."],
+    "denial-limit": [`${name} counted but did not log ${many(events || 0, "further denial")} `, period, "."],
+    crashed: [`${name} stopped without storing its events `, period, "."],
+    silent: [`${name} has stored no events `, period, ". It has crashed, or cannot write the log."],
+  }[reason];
+  return element("p", { class: "warning" }, "Gap: ", text || ["Events ", period, ` are missing (${reason}).`]);
+}
+
+/**
+ * Lists the reasons why a search may miss events.
+ * @param {any} page
+ */
+function describeCoverage({ gaps = [], begins, reads_logged: hasReads, query }) {
+  const [pending] = gaps.filter((gap) => gap.reason === "pending").map((gap) => gap.from).sort();
+  const remarks = [
+    Date.parse(begins) > Date.parse(query.since) && ["The log begins on ", when(begins), ". "],
+    pending && ["Other gateways have not yet stored their events since ", when(pending, "medium"), ". "],
+    begins && !hasReads && query.types.includes("read") &&
+      (query.bucket ? "Reads of this bucket are not logged." : "Reads are logged only for selected buckets."),
+  ].filter(Boolean);
+  return [...gaps.filter((gap) => gap.reason !== "pending").map(describeGap), ...(remarks.length ? [note(remarks)] : [])];
+}
+
+/** @param {any} event */
+function describeResult({ code: error, status, broken }) {
+  if (error || status >= 400) return badge(error || `HTTP ${status}`, "bad");
+  return broken || !status ? badge("Interrupted", "warn") : badge("Success", "good");
+}
+
+/** @param {any} event */
+function describeCaller({ principal, parent }) {
+  const account = principal.split(":")[4];
+  const creator = parent && principal.includes(":federated-user/") && ` by ${caller(parent)}`;
+  return [caller(principal), creator, account && account !== who.account && ` of ${account}`];
+}
+
+/** @param {any} event */
+const cellsOf = (event) => [
+  when(event.time, "medium"),
+  describeCaller(event),
+  element("details", {}, element("summary", {}, event.operation || event.method, isCopySource(event) && " (source)"), facts({
+    Principal: event.principal, "Access key": event.access_key, Address: event.remote, TLS: event.tls || "None",
+    [event.delete_marker ? "Delete marker" : "Version"]: event.version, "Copied from": event.copy_source,
+    Client: event.user_agent, Request: event.id && code(event.id),
+  })),
+  event.bucket && link([event.bucket, event.key].filter(Boolean).join("/"), "buckets", event.bucket, "activity", event.key),
+  describeResult(event),
+];
+
+/** @param {any} event */
+const isCopySource = (event) => event.operation?.includes("Copy") && !event.copy_source;
+
+/**
+ * @param {string} label
+ * @param {string[][]} options values and their texts
+ */
+const choice = (label, options) => /** @type {HTMLSelectElement} */ (
+  element("select", { "aria-label": label }, options.map(([value, text]) => element("option", { value }, text))));
+
+/**
+ * Shows the events of a user, or of a bucket, folder or file.
+ * @param {{bucket?: string, key?: string, user?: string}} subject
+ */
+export function accessLog({ bucket, key = "", user }) {
+  const type = choice("Event type", [
+    ["", "All events"], ["delete", "Deletions"], ["write", "Writes"], ["read", "Reads"], ["denied", "Denied requests"],
+  ]);
+  const days = choice("Period", [["7", "Last 7 days"], ["30", "Last 30 days"], ["365", "Last 365 days"]]);
+  const isFile = key !== "" && !key.endsWith("/"), coverage = element("div");
+  let latest = 0;
+
+  /** @param {{search: string}} asked */
+  async function* records({ search }) {
+    const mine = ++latest, since = new Date(now().getTime() - Number(days.value) * 864e5).toISOString();
+    let filter = /** @type {object} */ ({ bucket, prefix: key + search });
+    if (user || isFile) filter = user ? { user, bucket: search } : { bucket, key, user: search };
+    const parameters = { ...filter, type: type.value, since };
+    coverage.replaceChildren();
+    for (let Marker, MaxItems = 100; ; MaxItems = 1000) {
+      const page = await own(() => fetchPage({ ...parameters, Marker, MaxItems }));
+      if (mine !== latest) return;
+      coverage.append(...describeCoverage(page));
+      yield* page.events || [];
+      Marker = page.marker;
+      if (!Marker || !coverage.isConnected) return;
+    }
+  }
+
+  const list = finder({
+    key: "log", label: user ? "Bucket name" : isFile ? "User name" : "File name begins with", stored: true, records,
+    titles: ["Time", "Caller", "Operation", "Object", "Outcome"], cells: cellsOf, file: "activity", empty: "No events in this period.",
+  });
+  const bar = list.querySelector(".search");
+  bar.querySelector("input").after(type, days);
+  bar.after(coverage);
+  for (const select of [type, days]) select.addEventListener("change", list.again);
+  if (user || key) list.prepend(element("header", {}, element("h2", {}, user ? "S3 requests" : `Activity of ${key}`)));
+  return list;
+}
