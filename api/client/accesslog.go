@@ -28,16 +28,14 @@ func (c *Client) EnableAccessLog(ctx context.Context, bucket string) (Meta, erro
 	if err != nil {
 		return Meta{}, err
 	}
-	return c.AsSeen(func(c *Client) (Meta, error) {
-		b, meta, err := Do(ctx, c, v1.GetBucket, v1.None{}, v1.BucketName.Is(bucket))
-		switch {
-		case errors.Is(err, &Error{Code: iam.NoSuchEntity}):
-			return Change(ctx, c, v1.AssignBucket, v1.Owner{Account: account}, v1.BucketName.Is(bucket))
-		case err == nil && !v1.IsAccessLogAccount(b.Account):
-			err = fmt.Errorf("cannot store the access log in %s: %w (%s)", bucket, ErrBucketInUse, b.Account)
-		}
-		return meta, err
-	})
+	b, meta, err := Do(ctx, c, v1.GetBucket, v1.None{}, v1.BucketName.Is(bucket))
+	switch {
+	case errors.Is(err, &Error{Code: iam.NoSuchEntity}):
+		return Change(ctx, c, v1.AssignBucket, v1.Owner{Account: account}, v1.BucketName.Is(bucket))
+	case err == nil && !v1.IsAccessLogAccount(b.Account):
+		err = fmt.Errorf("cannot store the access log in %s: %w (%s)", bucket, ErrBucketInUse, b.Account)
+	}
+	return meta, err
 }
 
 // ensureAccessLogAccount returns the access log's account. It discards the root user's access key of a new account.

@@ -116,6 +116,9 @@ func (r *Request) describe() v1.AccessEvent {
 		Owner: cmp.Or(d.BucketAccount, d.Account), Parent: d.Parent, Session: d.Session, CopySource: d.CopySource,
 		UserAgent: clip(first(r.In.Header["User-Agent"]), maxUserAgent), Code: r.Code, Broken: r.Broken,
 	}
+	if d.CopySource != "" && strings.HasPrefix(d.Action, "s3:Get") { // the decision names the read of the source
+		e.Action = "s3:PutObject"
+	}
 	if r.Question.Secure {
 		e.TLS = cmp.Or(r.Question.TLSVersion, "unknown")
 	}
@@ -163,12 +166,12 @@ func (r *Request) describeSource(e *v1.AccessEvent) bool {
 	d := r.Decision
 	path, query, _ := strings.Cut(d.CopySource, "?")
 	path, _ = url.PathUnescape(path) // the sidecar escaped it
-	if e.Type == v1.EventDenied && (d.Allowed() || d.Resource != "arn:aws:s3:::"+path) {
+	if e.Type == v1.EventDenied && (d.Code() != iam.AccessDenied || d.Resource != "arn:aws:s3:::"+path) {
 		return false
 	}
 	e.Bucket, e.Key, _ = strings.Cut(path, "/")
 	e.Owner, e.CopySource, e.Received, e.Sent = cmp.Or(d.SourceAccount, d.Account), "", 0, 0
-	e.Version, e.DeleteMarker = findVersion(query), false
+	e.Action, e.Version, e.DeleteMarker = d.Action, findVersion(query), false
 	if e.Type != v1.EventDenied {
 		e.Type, e.Action = v1.EventRead, versionedAction("s3:GetObject", e.Version)
 		e.Version = cmp.Or(e.Version, first(r.Response["X-Amz-Copy-Source-Version-Id"]))
