@@ -43,7 +43,7 @@ func times(name string) int {
 		return 20_000
 	case name == "buckets": // which takes as long as a thousand others
 		return 50
-	case strings.HasPrefix(name, "gateway/"), strings.HasPrefix(name, "limited/"), strings.HasPrefix(name, gatewayFloor):
+	case strings.HasPrefix(name, "gateway/"), strings.HasPrefix(name, "logged/"), strings.HasPrefix(name, "limited/"), strings.HasPrefix(name, gatewayFloor):
 		return 2_000
 	}
 	return 5_000

@@ -8,12 +8,14 @@ import (
 	"net/url"
 	"strings"
 
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench"
 	"github.com/doorward/doorward/bench/measure"
 	"github.com/doorward/doorward/bench/workload"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/sidecar"
 )
 
 // methods are places in [sent].
@@ -27,7 +29,8 @@ var plenty = iam.Limits{Requests: 1 << 50, Upload: 1 << 50, Download: 1 << 50, S
 
 // forwarded passes a GET or PUT through a gateway to a server that answers at once, for a caller whose account has
 // limits or none, or does the cryptography in that: one signature is verified, and another made. It has no connections.
-func forwarded(method string, limited, cryptography bool) (work measure.Work, end func() error, err error) {
+// With logged, the gateway also compresses and stores its access log.
+func forwarded(method string, limited, logged, cryptography bool) (work measure.Work, end func() error, err error) {
 	config := workload.Config{Seed: 1, Keys: 1, Statements: []int{10}}
 	if limited {
 		config.Limits = plenty
@@ -37,10 +40,14 @@ func forwarded(method string, limited, cryptography bool) (work measure.Work, en
 		return work, nil, err
 	}
 	behind := &answering{}
-	g, err := gateway.New(gateway.Config{
+	settings := gateway.Config{
 		Sidecar: gateway.Inside{Authorizer: host.Authorizer}, Backend: &url.URL{Scheme: "http", Host: "127.0.0.1:9000"}, Transport: behind,
 		Key: sigv4.Credentials{AccessKeyID: "backend", Secret: bench.Secret}, Region: workload.Region,
-	})
+	}
+	if logged {
+		settings.Sidecar, settings.AccessLog.Bucket = loggingSidecar{settings.Sidecar}, v1.AccessLogBucket
+	}
+	g, err := gateway.New(settings)
 	if err != nil {
 		return work, host.Close, err
 	}
@@ -68,6 +75,12 @@ func forwarded(method string, limited, cryptography bool) (work measure.Work, en
 				panic(err) // it has just answered the same
 			}
 		}
+		if !logged {
+			return
+		}
+		if err := g.AccessLog().Flush(context.Background()); err != nil || !g.AccessLog().IsOwnBucket(v1.AccessLogBucket) {
+			panic(fmt.Sprint("the access log is not written: ", err))
+		}
 	}
 	if cryptography {
 		sent := behind.last
@@ -78,11 +91,22 @@ func forwarded(method string, limited, cryptography bool) (work measure.Work, en
 	return work, host.Close, nil
 }
 
+// loggingSidecar reports that the access log is enabled.
+type loggingSidecar struct{ gateway.Sidecar }
+
+func (s loggingSidecar) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
+	if s.Sidecar.AuthorizeObjects(ctx, q, d, each); q.Method == http.MethodOptions {
+		d.BucketAccount = v1.AccessLogAccounts + "0"
+	}
+}
+
 // answering is an S3 server that answers as soon as it has read.
 type answering struct{ last *http.Request }
 
 func (a *answering) RoundTrip(r *http.Request) (*http.Response, error) {
-	a.last = r
+	if a.last = r; strings.HasPrefix(r.URL.RawQuery, "list-type=") {
+		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader("<ListBucketResult/>"))}, nil
+	}
 	if r.Body != nil {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
 			return nil, err

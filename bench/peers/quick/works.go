@@ -16,7 +16,7 @@ import (
 
 // names are the works, in the order of the table.
 var names = []string{"verify", "chain/1000", "answer/1", "answer/1000", "clients", "buckets", "decide/1", "decide/100", "decide/1000",
-	"gateway/GET", "gateway/PUT", "limited/GET", "limited/PUT"}
+	"gateway/GET", "gateway/PUT", "logged/PUT", "limited/GET", "limited/PUT"}
 
 // floor is the cryptography in a verification by a key that has verified others of the same second,
 // clientsFloor that in the answers to clients, bucketsFloor that in a list of buckets, and gatewayFloor that
@@ -72,8 +72,8 @@ func prepare(name string) (work measure.Work, end func() error, err error) {
 	}
 	kind, number, ok := strings.Cut(name, "/")
 	switch kind {
-	case "gateway", "limited", gatewayFloor:
-		return forwarded(number, kind == "limited", kind == gatewayFloor)
+	case "gateway", "logged", "limited", gatewayFloor:
+		return forwarded(number, kind == "limited", kind == "logged", kind == gatewayFloor)
 	}
 	if !ok {
 		statements = 1
