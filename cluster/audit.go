@@ -194,7 +194,8 @@ func (s seed) WriteTo(w io.Writer) (int64, error) {
 	s.machine.Load(s.backup)
 	s.machine.BeginEpoch(newEpoch(), iam.At(s.cfg.Now()))
 	s.machine.SkipTo(s.first)
-	if err := s.restoreUsage(&s.attached, s.backup.View.Store().Created); err != nil {
+	s.usages.open()
+	if err := s.RestoreUsage(&s.attached, s.backup.View.Store().Created); err != nil {
 		return 0, err
 	}
 	head := s.machine.Audit().Head

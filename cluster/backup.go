@@ -29,15 +29,13 @@ import (
 // cluster without a leader. Secrets in it are sealed, and MACs authenticate it. It counts as a backup when [Node.NoteBackup] says so.
 func (n *Node) WriteSnapshot(ctx context.Context, w io.Writer, stale bool) error {
 	attached := recovery.Attachment{Forked: n.past.Place().Forked, Members: recovery.MembersOf(n.raft.Status().Members)}
-	n.usages.save(ctx, false)
+	attached.Usage = n.ExportUsage(ctx, stale)
 	if !stale {
-		n.syncTotals(ctx, askTime)
 		attached.Current = iam.At(n.cfg.Now())
 		if _, err := n.Consistent(ctx); err != nil {
 			return err
 		}
 	}
-	attached.Usage = n.totals.Export()
 	attachment, err := json.Marshal(attached)
 	if err != nil {
 		return err

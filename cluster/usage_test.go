@@ -45,7 +45,7 @@ func TestAnyNodeTellsHowMuchIsInABucket(t *testing.T) {
 	}
 
 	asked := map[string]iam.Time{}
-	there.pullBucketSizes(t.Context(), asked)
+	there.PullBucketSizes(t.Context(), asked)
 	if got, _ := there.Stored("photos"); got != measured {
 		t.Errorf("the other node knows %+v", got)
 	}

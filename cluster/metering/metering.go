@@ -1,0 +1,221 @@
+// Package metering records the usage and bucket sizes that a node's sidecars report, and shares them with the other nodes.
+package metering
+
+import (
+	"context"
+	"errors"
+	"log/slog"
+	"slices"
+	"time"
+
+	"github.com/doorward/doorward/cluster/peer"
+	"github.com/doorward/doorward/cluster/recovery"
+	"github.com/doorward/doorward/cluster/usage"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/raft"
+)
+
+// Config describes the node of a [Meter].
+type Config struct {
+	Dir     string
+	ID      func() string
+	View    func() *state.View
+	Members func() []raft.Member
+	Others  func() []raft.Member // the members that Pool reaches
+	Pool    *peer.Pool
+	Now     func() time.Time
+	Logger  *slog.Logger
+}
+
+// Meter stores the usage of a node's sidecars, and copies of the daily totals of all other nodes. It is safe for concurrent use.
+type Meter struct {
+	node    Config
+	table   *usage.Table
+	totals  *usage.Totals
+	buckets *usage.Buckets
+}
+
+const (
+	// A node that crashes loses the usage recorded since the last save. The save interval is 100 times the duration
+	// of the last save, clamped to these bounds.
+	minUsageSaveInterval, maxUsageSaveInterval = 5 * time.Second, time.Minute
+	// usageQueryTimeout is the timeout for a query to another node.
+	usageQueryTimeout = 5 * time.Second
+	// sizePollInterval is the interval for polling other nodes for bucket sizes.
+	sizePollInterval = 10 * time.Second
+	// totalsLevel is the feature level from which nodes copy their daily totals to each other.
+	totalsLevel = 12
+	// idleSyncInterval is the interval for synchronizing the totals while this node records no usage.
+	idleSyncInterval = time.Minute
+	// briefSyncTimeout is the timeout for synchronizing the totals before a backup or shutdown.
+	briefSyncTimeout = 500 * time.Millisecond
+)
+
+// Open loads a node's usage. Files that cannot be read are logged and skipped.
+func Open(node Config) *Meter {
+	n, now := &Meter{node: node}, iam.At(node.Now())
+	var failed [3]error
+	n.table, failed[0] = usage.Open(node.Dir, now)
+	n.totals, failed[1] = usage.OpenTotals(n.table, now)
+	n.buckets, failed[2] = usage.OpenBuckets(node.Dir, now)
+	if err := errors.Join(failed[:]...); err != nil {
+		node.Logger.Warn("some usage data cannot be read", "error", err)
+	}
+	return n
+}
+
+// Tables returns the data from which the node responds to other nodes.
+func (n *Meter) Tables() (*usage.Table, *usage.Totals, *usage.Buckets) {
+	return n.table, n.totals, n.buckets
+}
+
+// RecordUsage records the usage of requests.
+func (n *Meter) RecordUsage(told []iam.Usage) {
+	n.table.Add(told, iam.At(n.node.Now()), n.node.View().Store().Account)
+}
+
+// RecordStored records bucket sizes. An entry without a time is a query: the last known size of its bucket is returned.
+func (n *Meter) RecordStored(told []iam.Stored) (known []iam.Stored) {
+	n.buckets.Add(told, iam.At(n.node.Now()))
+	for _, m := range told {
+		if m.At != 0 {
+			continue
+		}
+		if last, is := n.buckets.Of(m.Bucket); is {
+			known = append(known, last)
+		}
+	}
+	return known
+}
+
+// Stored returns the last measured size of a bucket.
+func (n *Meter) Stored(bucket string) (iam.Stored, bool) { return n.buckets.Of(bucket) }
+
+// AllStored returns the last measured size of every bucket that has been measured.
+func (n *Meter) AllStored() []iam.Stored { return n.buckets.Since(0) }
+
+// PullBucketSizes pulls bucket sizes from the other nodes. The map asked holds the cursor for each node.
+func (n *Meter) PullBucketSizes(ctx context.Context, asked map[string]iam.Time) {
+	for _, r := range peer.QueryAll(ctx, n.node.Others(), usageQueryTimeout, func(ctx context.Context, m raft.Member) (peer.Stored, error) {
+		return n.node.Pool.Stored(ctx, m.ID, m.Address, asked[m.ID])
+	}) {
+		if r.Err == nil { // on failure, the next poll retries
+			n.RecordStored(r.Value.All)
+			asked[r.Member.ID] = r.Value.To
+		}
+	}
+}
+
+// Usage sums the usage from all nodes, and returns the IDs of the members that did not respond. Daily totals take the place
+// of those members, and of nodes that were removed or lost.
+func (n *Meter) Usage(ctx context.Context, q iam.UsageOf) (all []iam.Usage, silent []string, err error) {
+	type response struct {
+		source string
+		rows   []iam.Usage
+	}
+	own, err := n.table.Query(ctx, q)
+	if err != nil {
+		return nil, nil, err
+	}
+	responses := peer.QueryAll(ctx, n.node.Others(), usageQueryTimeout, func(ctx context.Context, m raft.Member) (r response, err error) {
+		if r.source, err = n.syncTotalsWith(ctx, m); err == nil {
+			r.rows, err = n.node.Pool.Usage(ctx, m.ID, m.Address, q)
+		}
+		return r, err
+	})
+	parts, live := [][]iam.Usage{own}, []string{}
+	for _, r := range responses.Values() {
+		parts, live = append(parts, r.rows), append(live, r.source)
+	}
+	copied, err := n.totals.Query(ctx, q, live)
+	if err == nil {
+		all, err = usage.Sum(append(parts, copied)...)
+	}
+	return all, responses.Failed(), err
+}
+
+// UsageGaps returns the periods of a query of which usage may be missing, as pairs of start and end. Silent comes from [Meter.Usage].
+func (n *Meter) UsageGaps(q iam.UsageOf, silent []string) (periods [][2]iam.Time) {
+	responding := slices.DeleteFunc(idsOf(n.node.Others()), func(id string) bool { return slices.Contains(silent, id) })
+	for _, gap := range n.totals.Gaps(q, responding, silent, iam.At(n.node.Now())) {
+		periods = append(periods, [2]iam.Time{gap.From, gap.To})
+	}
+	return periods
+}
+
+func idsOf(members []raft.Member) (ids []string) {
+	for _, m := range members {
+		ids = append(ids, m.ID)
+	}
+	return ids
+}
+
+// syncTotals synchronizes the daily totals with all members that respond in time.
+func (n *Meter) syncTotals(ctx context.Context, timeout time.Duration) {
+	peer.QueryAll(ctx, n.node.Others(), timeout, n.syncTotalsWith) // on failure, the next call retries
+}
+
+// syncTotalsWith returns the ID of the member's own source of usage, or "" while nodes do not copy their totals.
+func (n *Meter) syncTotalsWith(ctx context.Context, m raft.Member) (source string, err error) {
+	if n.node.View().Level() < totalsLevel {
+		return "", nil
+	}
+	return n.totals.Sync(iam.At(n.node.Now()), func(request usage.Exchange) (usage.Exchange, error) {
+		return n.node.Pool.ExchangeUsage(ctx, m.ID, m.Address, request)
+	})
+}
+
+// ExportUsage returns the daily totals of all nodes for a backup. If local is set, it does not query other nodes first.
+func (n *Meter) ExportUsage(ctx context.Context, local bool) []usage.Update {
+	if n.save(ctx, false); !local {
+		n.syncTotals(ctx, briefSyncTimeout)
+	}
+	return n.totals.Export()
+}
+
+// RestoreUsage stores the totals of a backup. If the backup lacks the usage of a node, all time since created is a gap.
+func (n *Meter) RestoreUsage(from *recovery.Attachment, created iam.Time) error {
+	now, updates := iam.At(n.node.Now()), from.Usage
+	if !from.HasAllUsage() {
+		updates = append(updates, usage.Missing(usage.Gap{From: created, To: now}))
+	}
+	return n.totals.Merge(updates, now)
+}
+
+// RunMeter polls for bucket sizes, and saves and copies the usage periodically and at shutdown.
+func (n *Meter) RunMeter(ctx context.Context) error {
+	due, ask := time.NewTimer(0), time.NewTicker(sizePollInterval)
+	defer due.Stop()
+	defer ask.Stop()
+	asked := make(map[string]iam.Time)
+	for synced := time.Now(); ; {
+		select {
+		case <-ask.C:
+			n.PullBucketSizes(ctx, asked)
+			continue
+		case <-due.C:
+		case <-ctx.Done():
+			n.save(ctx, true)
+			n.syncTotals(context.WithoutCancel(ctx), briefSyncTimeout)
+			return ctx.Err()
+		}
+		began := time.Now()
+		changed := n.save(ctx, false)
+		due.Reset(min(max(100*time.Since(began), minUsageSaveInterval), maxUsageSaveInterval))
+		if changed || time.Since(synced) >= idleSyncInterval {
+			n.syncTotals(ctx, usageQueryTimeout)
+			synced = time.Now()
+		}
+	}
+}
+
+// save writes the usage to disk, and reports whether this node's totals have changed.
+func (n *Meter) save(ctx context.Context, stopping bool) (changed bool) {
+	now := iam.At(n.node.Now())
+	changed, err := n.totals.Save(ctx, n.node.ID(), now, stopping)
+	if err := errors.Join(err, n.totals.Retire(idsOf(n.node.Members()), now), n.buckets.Save(now)); err != nil {
+		n.node.Logger.Warn("cannot save usage data", "error", err)
+	}
+	return changed
+}
