@@ -83,6 +83,8 @@ type Config struct {
 	// Usage adds up what requests to the S3 servers have used, and names the nodes that did not tell. Default:
 	// nothing is known.
 	Usage func(context.Context, iam.UsageOf) (all []iam.Usage, silent []string, err error)
+	// UsageGaps returns the start and end of each period of which the result of Usage may lack data. Default: there is none.
+	UsageGaps func(q iam.UsageOf, silent []string) [][2]iam.Time
 	// Stored tells how much was in a bucket when that was measured last. Default: nothing is known.
 	Stored func(bucket string) (iam.Stored, bool)
 	// AllStored tells the same of every bucket that was measured. Default: nothing is known.

@@ -10,9 +10,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Usage returns the usage between two dates, such as 2026-12-31, summed per hour, per day or in total. It also returns the
-// nodes that did not report their usage.
-func (c *Client) Usage(ctx context.Context, from, to, per string, filters ...v1.Value) (all []v1.Usage, silent []string, err error) {
+// Usage returns the usage between two dates, such as 2026-12-31, summed per hour, per day or in total.
+func (c *Client) Usage(ctx context.Context, from, to, per string, filters ...v1.Value) (v1.UsageList, error) {
 	when := append([]v1.Value{v1.From.Is(from), v1.To.Is(to), v1.Per.Is(per)}, filters...)
 	answer, err := Get(ctx, c, v1.ListUsage, when...)
 	if c.config.Account != "" && errors.Is(err, &Error{Code: iam.NoSuchEntity}) { // a deleted account accepts no calls, but still needs a final bill
@@ -20,7 +19,7 @@ func (c *Client) Usage(ctx context.Context, from, to, per string, filters ...v1.
 		operator.config.Account = ""
 		answer, err = Get(ctx, &operator, v1.ListUsage, append(when, v1.OfAccount.Is(c.config.Account))...)
 	}
-	return answer.Usage, answer.SilentNodes, err
+	return answer, err
 }
 
 // GetBucketPolicy returns a bucket's policy, byte for byte.

@@ -19,8 +19,9 @@ func TheBucket(c *call.Call) []call.Target {
 
 func describeBucket(c *call.Call, b *iam.Bucket) *v1.Bucket {
 	own, _ := OwnPolicy(b.Policy)
+	_, recorded := c.View.Bucket(b.Name)
 	return &v1.Bucket{
-		Name: b.Name, Account: b.Account, Policy: ShownPolicy(own, b.Named, b.Account), Public: publicTo(b),
+		Name: b.Name, Account: b.Account, Unrecorded: !recorded, Policy: ShownPolicy(own, b.Named, b.Account), Public: publicTo(b),
 		Limits: LimitsOf(c.View, iam.LimitsOfBucket(b.Name)), Stored: bucketUsage(c, b),
 	}
 }

@@ -190,6 +190,7 @@ func (f *eraser) describeRemains() []string {
 		fmt.Sprintf("Backups from before %s still contain %s. Delete them and their copies.", f.last.ISO(), f.of),
 		fmt.Sprintf("The audit log still contains the calls by and about %s, for the retention period audit.keep_days. So does every destination that the log is forwarded to.", f.of),
 		"The Raft log of each node still contains the commands of recent changes, until the node compacts the log automatically.",
+		"After a rejoin, the former-DATE folders of nodes still contain a Raft log and an audit log. The history in them is erased too; delete the folders to remove the rest.",
 		"The history still contains the name in policies that refer to it.",
 	}
 	if f.other {

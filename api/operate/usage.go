@@ -35,7 +35,7 @@ func ListUsage(c *call.Call) (*v1.UsageList, error) {
 		return slices.Values(sorted[at:])
 	}
 	shown, end, err := call.PagedOnRequest(c, from, func(r *usageRow) string { return r.key }, func(r *usageRow) bool { return c.Matches(r.Bucket) })
-	answer := &v1.UsageList{Usage: make([]v1.Usage, len(shown)), SilentNodes: silent, Page: v1.Page{Marker: end.Marker}}
+	answer := &v1.UsageList{Usage: make([]v1.Usage, len(shown)), SilentNodes: silent, Incomplete: incompletePeriods(c, q, silent), Page: v1.Page{Marker: end.Marker}}
 	for i, r := range shown {
 		answer.Usage[i] = r.Usage
 	}
@@ -91,6 +91,17 @@ func sortUsage(all []*usageRow, by iam.UsageBy) []*usageRow {
 	}
 	slices.SortFunc(all, func(a, b *usageRow) int { return strings.Compare(a.key, b.key) })
 	return all
+}
+
+// incompletePeriods returns the periods of a query of which usage may be missing.
+func incompletePeriods(c *call.Call, q iam.UsageOf, silent []string) (periods []v1.Period) {
+	if c.Node.UsageGaps == nil {
+		return nil
+	}
+	for _, gap := range c.Node.UsageGaps(q, silent) {
+		periods = append(periods, v1.Period{From: gap[0].ISO(), To: gap[1].ISO()})
+	}
+	return periods
 }
 
 func parseUsageQuery(c *call.Call) (q iam.UsageOf, err error) {

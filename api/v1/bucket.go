@@ -28,8 +28,10 @@ var (
 type Bucket struct {
 	Name    string        `json:"name"`
 	Account iam.AccountID `json:"account"` // the owner
-	Policy  string        `json:"policy,omitempty"`
-	Public  []string      `json:"public,omitempty"` // the kinds of anonymous access
+	// Unrecorded marks a bucket that a gateway has found on its S3 server. It belongs to the operator only by default.
+	Unrecorded bool     `json:"unrecorded,omitempty"`
+	Policy     string   `json:"policy,omitempty"`
+	Public     []string `json:"public,omitempty"` // the kinds of anonymous access
 
 	Limits *portable.Limits `json:"limits,omitempty"` // on the S3 servers; nil if none
 	Stored *Stored          `json:"stored,omitempty"` // nil if unknown
@@ -101,7 +103,7 @@ type Usage struct {
 	Time      string        `json:"time"`    // the start of the period
 	Account   iam.AccountID `json:"account"` // the billed account
 	Bucket    string        `json:"bucket,omitempty"`
-	Principal iam.ARN       `json:"principal,omitempty"` // empty for anonymous requests
+	Principal iam.ARN       `json:"principal,omitempty"` // empty for anonymous requests; "unknown" in the totals of a lost node
 	Kind      string        `json:"kind"`                // read, write, list, delete or other; empty if the kinds are added up
 	Requests  uint64        `json:"requests"`
 	Successes uint64        `json:"successes"`
@@ -110,9 +112,16 @@ type Usage struct {
 	Sent      uint64        `json:"sent_bytes"`
 }
 
+// Period is a period of time.
+type Period struct {
+	From string `json:"from"`
+	To   string `json:"to"`
+}
+
 // UsageList is the usage in a period.
 type UsageList struct {
 	Usage       []Usage  `json:"usage"`
-	SilentNodes []string `json:"silent_nodes,omitempty"` // nodes whose data is missing
+	SilentNodes []string `json:"silent_nodes,omitempty"` // nodes whose newest data is missing
+	Incomplete  []Period `json:"incomplete,omitempty"`   // periods of which usage may be missing, oldest first
 	Page
 }

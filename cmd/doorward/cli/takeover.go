@@ -87,10 +87,11 @@ a second store (split brain). When they return, add them with doorward cluster r
 			if t, err = server.TakeOver(ctx, data); err != nil {
 				return err
 			}
-			a.say("The store accepts changes again, at %s. Repeat all revocations that were made after %s.", nodeList(t.Nodes), t.Until)
+			a.say("The store accepts changes again, at %s.", nodeList(t.Nodes))
 			if len(slices.DeleteFunc(slices.Clone(t.Nodes), func(m server.Member) bool { return m.NeverVotes })) < 3 {
 				a.say("Warning: fewer than three nodes can vote, so writes stop if one fails. Recover the other site, add nodes, or remove peer.vote from the nodes' settings.")
 			}
+			a.showChecklist("that were made after " + t.Until)
 			return nil
 		})
 		if err != nil || a.output != outputJSON {
@@ -127,6 +128,7 @@ folder former-DATE of its data directory until you delete the folder.`,
 			joined, err := server.JoinAgain(ctx, data)
 			if err == nil {
 				a.say("Rejoined: %s. Nodes that can vote become voters within a minute.", nodeList(joined.Nodes))
+				a.showChecklist("that only these nodes had, as listed above")
 			}
 			return err
 		})

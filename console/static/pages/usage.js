@@ -48,10 +48,11 @@ export function usage(month, account = "") {
 
 async function used({ month, account }, names) {
   const all = days(month), period = { from: all[0], to: all.at(-1), account };
-  const { usage: rows, silent_nodes: silent = [] } = await v1("GET", ["usage"], { parameters: { ...period, per: "day", by: "account" } });
+  const { usage: rows, silent_nodes: silent = [], incomplete = [] } = await v1("GET", ["usage"], { parameters: { ...period, per: "day", by: "account" } });
   const sums = byDay(month, rows), chart = (name, count, say) => bars(name, sums.map((sum) => [sum.day, sum[count]]), say, date);
   return [
     silent.length > 0 && element("p", { class: "warning" }, `These nodes did not respond, so their data is missing: ${silent.join(", ")}.`),
+    incomplete.length > 0 && element("p", { class: "warning" }, `Usage may be incomplete ${incomplete.map((/** @type {{from: string, to: string}} */ p) => `from ${p.from} to ${p.to}`).join(", ")}.`),
     element("div", { class: "charts" }, chart("Requests", "requests", number), chart("Uploaded", "received_bytes", size), chart("Downloaded", "sent_bytes", size)),
     note("Days are in UTC. Requests through the gateway are counted for the account that owns the bucket."),
     rows.length > 0 && [element("div", { class: "buttons" }, button("Download as CSV", () => download(month, account, rows))), buckets(period, names)],

@@ -1,0 +1,23 @@
+package cli
+
+import (
+	"errors"
+
+	"github.com/doorward/doorward/cluster/recovery"
+)
+
+// showChecklist ends every command that can lose changes. Revocations describes those that the remaining store lacks.
+func (a *app) showChecklist(revocations string) {
+	a.say(`Once the store is running, complete this checklist:
+  1. Assign the buckets without an owner:  aws s3 ls --endpoint-url S3_SERVER | doorward bucket unowned
+  2. Check for missing usage before you bill:  doorward usage --month MONTH
+  3. Repeat all revocations %s.`, revocations)
+}
+
+// withQuorumHint adds the remedy to the error of a restore or recovery that found the store running.
+func withQuorumHint(err error) error {
+	if !errors.Is(err, recovery.ErrQuorum) {
+		return err
+	}
+	return withHint(err, "To replace a lost node, remove it and join a new one. To roll the whole store back, stop all of its nodes first. For a drill, use another peer address and no peer.known.")
+}
