@@ -3,6 +3,7 @@ package gateway
 import (
 	"net/http"
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/doorward/doorward/authz"
@@ -84,7 +85,10 @@ func (x *exchange) authorize() error {
 		x.decision.Key = "" // it was the key of the last object
 	}
 	x.record.setDecision(&x.decision)
-	if x.decision.Allowed() || len(x.listed) > 0 {
+	if allowed {
+		return x.checkUnrecorded()
+	}
+	if len(x.listed) > 0 {
 		return nil
 	}
 	if err := x.checkNotFound(); err != nil {
@@ -121,6 +125,11 @@ func (x *exchange) requestDecision() {
 	q.Counts, q.TakesTurns, q.FiltersBuckets = x.in.Method != http.MethodOptions, true, true
 	x.signedRequest = sigv4.Request{Method: q.Method, Target: q.Target, Headers: q.Headers}
 	x.decide()
+	if refusal := x.decision.Refusal; refusal != nil && q.MinIndex != 0 && strings.Contains(refusal.Message, sidecar.ErrBehind.Error()) &&
+		x.gateway.lowerMinIndex(x.in.Context(), q.MinIndex) {
+		q.MinIndex, x.listed = iam.Index(x.gateway.minIndex.Load()), nil
+		x.decide()
+	}
 }
 
 func (x *exchange) decide() {

@@ -105,6 +105,8 @@ type Gateway struct {
 	detected  atomic.Pointer[dialect]
 	detecting chan struct{} // a semaphore, held while one request detects the dialect
 
+	creationTimes creationTimes
+
 	traffic      traffic
 	drainLimiter *rate.Limiter // limits the draining of uploads after their response
 	waiting      atomic.Int64  // the number of queued requests
@@ -134,6 +136,7 @@ func New(config Config) (*Gateway, error) {
 	}
 	g := &Gateway{config: config, signer: newBackendSigner(config.Key, config.Region), detecting: make(chan struct{}, 1), drainLimiter: newDrainLimiter()}
 	g.proxies, g.nodes = forwarded.New(config.TrustedProxies, config.Logger), config.storeNodes()
+	g.creationTimes.listing = make(chan struct{}, 1)
 	g.accessLog = g.newAccessLog()
 	g.store = newStore(&config, accountInfoTransport{g.accessLog.Intercept(g.nodes, config.Console), g}, g.raiseMinIndex)
 	declared, unknown := compat.Declare(config.Supports, g.declaresConditions())

@@ -126,6 +126,7 @@ func decisionOf(a *protocol.Answer) sidecar.Decision {
 	}
 	d.Bucket, d.Key, d.CopySource = a.Object.Bucket, a.Object.Key, a.Object.CopySource
 	d.BucketAccount, d.SourceAccount = iam.AccountID(a.Object.Account), iam.AccountID(a.Object.SourceAccount)
+	d.BucketCutoff, d.SourceCutoff = iam.Time(a.Object.Cutoff), iam.Time(a.Object.SourceCutoff)
 	d.KeyExpires, d.Parent = iam.Time(a.Object.KeyExpires), iam.ARN(a.Object.Parent)
 	return d
 }

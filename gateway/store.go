@@ -171,11 +171,7 @@ func (g *Gateway) raiseMinIndex(ctx context.Context, index string) {
 		return
 	}
 	if released.ReadIndex(iam.Index(at)).Newest {
-		q := sidecar.FromHTTP(&http.Request{Method: http.MethodOptions, Host: "any", RequestURI: "/any/any"}) // a preflight does not count as a client request
-		q.SourceRewritten, q.MinIndex = true, iam.Index(at)
-		var d sidecar.Decision
-		g.config.Sidecar.AuthorizeObjects(ctx, &q, &d, func(*sidecar.Decision) {})
-		at = uint64(d.Index)
+		at = uint64(g.fetchNewestIndex(ctx))
 	}
 	for {
 		least := g.minIndex.Load()
@@ -183,6 +179,26 @@ func (g *Gateway) raiseMinIndex(ctx context.Context, index string) {
 			return
 		}
 	}
+}
+
+// lowerMinIndex drops an index that the store has not reached, and reports whether it did. Such an index comes from a store that
+// was abandoned after a split brain, or whose disks were rolled back, and the sidecar would never catch up with it.
+func (g *Gateway) lowerMinIndex(ctx context.Context, awaited iam.Index) bool {
+	newest := g.fetchNewestIndex(ctx)
+	if newest == 0 || newest >= awaited {
+		return false
+	}
+	g.minIndex.CompareAndSwap(uint64(awaited), uint64(newest))
+	return true
+}
+
+// fetchNewestIndex has the sidecar catch up with the store, and returns its index. It returns zero if the sidecar cannot catch up.
+func (g *Gateway) fetchNewestIndex(ctx context.Context) iam.Index {
+	q := sidecar.FromHTTP(&http.Request{Method: http.MethodOptions, Host: "any", RequestURI: "/any/any"}) // a preflight does not count as a client request
+	q.SourceRewritten, q.MinIndex = true, released.Index(iam.Freshness{Newest: true})
+	var d sidecar.Decision
+	g.config.Sidecar.AuthorizeObjects(ctx, &q, &d, func(*sidecar.Decision) {})
+	return d.Index
 }
 
 // bucketCalls are the operations that read or change the store's record of a bucket, by their required action.

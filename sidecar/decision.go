@@ -52,6 +52,9 @@ type Decision struct {
 	// BucketAccount and SourceAccount own the bucket and that of the copy's source; only if the
 	// question has SourceRewritten.
 	BucketAccount, SourceAccount iam.AccountID
+	// BucketCutoff and SourceCutoff are set, likewise, for a bucket without a record in a store with tenants that was restored or
+	// recovered. If the bucket was created at or after that time, it may be a tenant's, and a proxy must deny the request.
+	BucketCutoff, SourceCutoff iam.Time
 	// Limited says that the request, and its bodies, count against limits: see Request.TakesTurns.
 	Limited bool
 	unknown []string // the condition keys that the decision came to and that nobody here knows

@@ -345,6 +345,7 @@ func (w *frameWork) append(d *Decision) {
 	}
 	if w.forwards {
 		a.Object = &protocol.Object{Bucket: d.Bucket, Key: d.Key, CopySource: d.CopySource, Account: string(d.BucketAccount), SourceAccount: string(d.SourceAccount), Witness: w.witness, KeyExpires: uint64(d.KeyExpires), Parent: string(d.Parent)}
+		a.Object.Cutoff, a.Object.SourceCutoff = uint64(d.BucketCutoff), uint64(d.SourceCutoff)
 	}
 	if !w.brief {
 		a.Message, a.Principal, a.Account = clip(d.Message()), string(d.Principal), string(d.Account)

@@ -73,6 +73,9 @@ type Object struct {
 	// Parent is the ARN of the role of a role session, or of the user who created a federated session. It is
 	// empty for other callers, and from older sidecars.
 	Parent string
+	// Cutoff and SourceCutoff, in milliseconds since 1970, are set for a bucket and a copy's source bucket that may have lost its
+	// record in a restore. A proxy must deny the request if that bucket was created at or after the time.
+	Cutoff, SourceCutoff uint64
 }
 
 const (
@@ -107,7 +110,8 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			w.text(o.Bucket)
 			w.text(o.Key)
 			w.text(o.CopySource)
-			later := o.KeyExpires != 0 || o.Parent != ""
+			cutoffs := o.Cutoff != 0 || o.SourceCutoff != 0
+			later := o.KeyExpires != 0 || o.Parent != "" || cutoffs
 			if o.Account != "" || o.Witness != "" || later {
 				w.text(o.Account)
 				w.text(o.SourceAccount)
@@ -118,8 +122,12 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			if later {
 				w.u64(o.KeyExpires)
 			}
-			if o.Parent != "" {
+			if o.Parent != "" || cutoffs {
 				w.text(o.Parent)
+			}
+			if cutoffs {
+				w.u64(o.Cutoff)
+				w.u64(o.SourceCutoff)
 			}
 		}
 	}
@@ -155,6 +163,9 @@ func (a *Answer) read(r reader) error {
 		}
 		if r.rest != "" {
 			a.Object.Parent = r.text()
+		}
+		if r.rest != "" {
+			a.Object.Cutoff, a.Object.SourceCutoff = r.u64(), r.u64()
 		}
 	}
 	return r.err("answer")

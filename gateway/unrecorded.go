@@ -1,0 +1,96 @@
+package gateway
+
+import (
+	"context"
+	"fmt"
+	"net/http"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"time"
+
+	"github.com/doorward/doorward/iam"
+)
+
+// creationTimes caches when the S3 server's buckets were created.
+type creationTimes struct {
+	listing chan struct{} // a semaphore, held while one request lists the buckets
+	last    atomic.Pointer[creationList]
+}
+
+type creationList struct {
+	began   time.Time           // of the listing
+	created map[string]iam.Time // zero if the server reports no valid time
+}
+
+// checkUnrecorded denies access to a bucket that may have lost its record in a restore or recovery. Without a record it would
+// belong to the operator's account, although a tenant may have created it.
+func (x *exchange) checkUnrecorded() error {
+	d := &x.decision
+	if d.BucketCutoff != 0 && d.Action != "s3:CreateBucket" { // which fails if the bucket exists
+		if err := x.checkCreatedBefore(d.Bucket, d.BucketCutoff); err != nil {
+			return err
+		}
+	}
+	if d.SourceCutoff == 0 {
+		return nil
+	}
+	escaped, _, _ := strings.Cut(strings.TrimPrefix(d.CopySource, "/"), "/")
+	source, err := url.PathUnescape(escaped)
+	if err != nil {
+		return newS3Error(iam.AccessDenied, http.StatusForbidden, "The source bucket of the copy is invalid.")
+	}
+	return x.checkCreatedBefore(source, d.SourceCutoff)
+}
+
+func (x *exchange) checkCreatedBefore(bucket string, cutoff iam.Time) error {
+	created, exists, err := x.gateway.findCreationTime(x.in.Context(), bucket, x.began)
+	switch {
+	case err != nil:
+		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report when the bucket was created. Please try again.")
+	case !exists || created != 0 && created/1000 < cutoff/1000: // some servers report whole seconds
+		return nil
+	}
+	return newS3Error(iam.AccessDenied, http.StatusForbidden, fmt.Sprintf(
+		"The bucket %s has no owner, because it is newer than the state from which the store was restored. The operator must run: doorward bucket assign %[1]s ACCOUNT", bucket))
+}
+
+// findCreationTime returns when a bucket was created. A bucket counts as absent only if a listing that began after since lacks it.
+func (g *Gateway) findCreationTime(ctx context.Context, bucket string, since time.Time) (created iam.Time, exists bool, err error) {
+	c := &g.creationTimes
+	if last := c.last.Load(); last != nil {
+		if created, exists = last.created[bucket]; exists {
+			return created, true, nil
+		}
+	}
+	select {
+	case c.listing <- struct{}{}:
+		defer func() { <-c.listing }()
+	case <-ctx.Done():
+		return 0, false, ctx.Err()
+	}
+	last := c.last.Load()
+	if last == nil || !last.began.After(since) {
+		if last, err = g.listCreationTimes(ctx, last); err != nil {
+			return 0, false, err
+		}
+		c.last.Store(last)
+	}
+	created, exists = last.created[bucket]
+	return created, exists, nil
+}
+
+// listCreationTimes lists the buckets. Known times are retained, because versitygw reports the last change of a bucket's directory.
+func (g *Gateway) listCreationTimes(ctx context.Context, previous *creationList) (*creationList, error) {
+	list := &creationList{began: time.Now(), created: map[string]iam.Time{}}
+	all, err := g.allBuckets(ctx)
+	for _, b := range all {
+		list.created[b.Name] = 0
+		if previous != nil && previous.created[b.Name] != 0 {
+			list.created[b.Name] = previous.created[b.Name]
+		} else if at, invalid := time.Parse(time.RFC3339, b.CreationDate); invalid == nil {
+			list.created[b.Name] = iam.At(at)
+		}
+	}
+	return list, err
+}

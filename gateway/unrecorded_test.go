@@ -1,0 +1,105 @@
+package gateway
+
+import (
+	"context"
+	"net/http"
+	"net/http/httptest"
+	"net/url"
+	"strings"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/sidecar"
+)
+
+// restoredAt plays a sidecar whose store was restored, and has no record of one bucket.
+type restoredAt struct {
+	Sidecar
+	cutoff iam.Time
+}
+
+func (r restoredAt) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
+	r.Sidecar.AuthorizeObjects(ctx, q, d, each)
+	if d.Bucket != "recorded" {
+		d.BucketCutoff = r.cutoff
+	}
+	if d.CopySource != "" {
+		d.SourceCutoff = r.cutoff
+	}
+}
+
+func TestUnrecordedBucketsAreClosedIfNewerThanTheRestoredState(t *testing.T) {
+	operator := user(t, "after-a-restore", `"Effect":"Allow","Action":"s3:*","Resource":"*"`)
+	created := iam.At(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)) // as a shelf reports
+	for _, c := range []struct {
+		name, method, path, source string
+		cutoff                     iam.Time
+		want                       int
+	}{
+		{"a newer bucket is closed", "GET", "/unrecorded", "", created - 1000, 403},
+		{"so is one of the same second", "GET", "/unrecorded", "", created + 999, 403},
+		{"it cannot be deleted", "DELETE", "/unrecorded", "", created, 403},
+		{"it cannot be copied from", "PUT", "/recorded/copy", "/unrecorded/key", created, 403},
+		{"an older bucket is open", "GET", "/unrecorded", "", created + 1000, 200},
+		{"an absent bucket is reported as such", "GET", "/absent", "", created, 404},
+	} {
+		s := &shelf{buckets: map[string]bool{"unrecorded": true, "recorded": true}}
+		front := front(t, &server{answer: s.answer}, func(config *Config) { config.Sidecar = restoredAt{config.Sidecar, c.cutoff} })
+		r, err := http.NewRequestWithContext(t.Context(), c.method, front+c.path, nil)
+		if err != nil {
+			t.Fatal(err)
+		}
+		if c.source != "" {
+			r.Header.Set("X-Amz-Copy-Source", c.source)
+		}
+		if err := sigv4.Presign(r, operator, "us-east-1", sigv4.S3, 60, now()); err != nil {
+			t.Fatal(err)
+		}
+		if status, text := send(t, r); status != c.want || (status == 403) != strings.Contains(text, "doorward bucket assign unrecorded") {
+			t.Errorf("%s: %d %s", c.name, status, text)
+		}
+	}
+}
+
+// behind plays a sidecar that times out at once on an index that its store lacks.
+type behind struct {
+	Sidecar
+	timeouts *atomic.Int32
+}
+
+func (b behind) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
+	if q.MinIndex <= shared.node.View().Index() {
+		b.Sidecar.AuthorizeObjects(ctx, q, d, each)
+		return
+	}
+	b.timeouts.Add(1)
+	*d = sidecar.Decision{Refusal: newS3Error(sigv4.SlowDown, http.StatusServiceUnavailable, sidecar.ErrBehind.Error())}
+	each(d)
+}
+
+func TestTheIndexOfAnAbandonedStoreIsDropped(t *testing.T) {
+	reader := user(t, "after-a-keep", `"Effect":"Allow","Action":"s3:*","Resource":"*"`)
+	var timeouts atomic.Int32
+	abandoned := front(t, &server{}, func(c *Config) { c.Sidecar = behind{c.Sidecar, &timeouts} }, withIndexOf(t, "180000000000000"))
+	if status, text := send(t, request(t, reader, "POST", abandoned, "/?Action=CreateUser", sigv4.UnsignedPayload, nil)); status != 200 {
+		t.Fatal(status, text)
+	}
+	for range 2 {
+		if status, text := send(t, request(t, reader, "GET", abandoned, "/photos/key", sigv4.UnsignedPayload, nil)); status != 200 {
+			t.Errorf("%d %s", status, text)
+		}
+	}
+	if timeouts.Load() != 1 {
+		t.Errorf("%d requests waited for the index, want 1", timeouts.Load())
+	}
+}
+
+// withIndexOf gives a gateway a store that reports an index for every call.
+func withIndexOf(t *testing.T, index string) func(*Config) {
+	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.Header().Set("X-Doorward-Index", index) }))
+	t.Cleanup(store.Close)
+	return func(c *Config) { c.Store = &url.URL{Scheme: "http", Host: store.Listener.Addr().String()} }
+}
