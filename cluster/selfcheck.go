@@ -23,7 +23,7 @@ type selfCheck struct {
 	last         atomic.Bool              // no other member is healthy, as of when this one last was not
 
 	confirmed atomic.Pointer[time.Time] // when the state was last known to be current; nil until the node is informed
-	roster    roster
+	roster    peer.Roster
 }
 
 // kind is one of the things that can be wrong with a node.

@@ -4,11 +4,7 @@ import (
 	"cmp"
 	"context"
 	"fmt"
-	"slices"
-	"sync"
 	"time"
-
-	"github.com/doorward/doorward/raft"
 )
 
 // confirmEvery is how often a node confirms with a quorum that its state is current.
@@ -41,48 +37,19 @@ func (n *selfCheck) Stale() error {
 		clock(*n.confirmed.Load()), n.feed.MaxStaleness(), cmp.Or(n.Unwritable(), n.Trouble(), "it cannot catch up with a leader"))
 }
 
-// roster detects the removal of members.
-type roster struct {
-	mu      sync.Mutex
-	members []raft.Member
-	shrunk  time.Time
-}
-
-// update records the current members, and returns when a removal was last detected.
-func (r *roster) update(members []raft.Member, now time.Time) time.Time {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if slices.ContainsFunc(r.members, func(was raft.Member) bool { _, is := member(members, was.ID); return !is }) {
-		r.shrunk = now
-	}
-	r.members = members
-	return r.shrunk
-}
-
 // LastUnseenContact returns the latest time at which a node that cannot be queried may have confirmed the state of a
 // sidecar: one of the silent nodes, or a node that was removed. It is zero if there is no such node.
 func (n *selfCheck) LastUnseenContact(ctx context.Context, silent []string) time.Time {
-	last := n.roster.update(n.raft.Status().Members, n.cfg.Now())
+	last := n.roster.Update(n.raft.Status().Members, n.cfg.Now())
 	if len(silent) == 0 {
 		return last
 	}
-	silentFor := unreached(n.raft.Status().Members)
+	leader, _ := n.askLeader(ctx)
 	for _, id := range silent {
 		// A node confirms nothing without the leader. The margin covers the time that it takes to notice the loss.
-		if at := n.cfg.Now().Add(-max(silentFor[id]-n.cfg.Timeout, 0)); at.After(last) {
+		if at := n.cfg.Now().Add(-max(leader.Unreached[id]-n.cfg.Timeout, 0)); at.After(last) {
 			last = at
 		}
 	}
 	return last
-}
-
-// unreached returns for how long this node, as the leader, has failed to reach members.
-func unreached(members []raft.Member) map[string]time.Duration {
-	all := make(map[string]time.Duration)
-	for _, m := range members {
-		if m.Silent > 0 {
-			all[m.ID] = m.Silent
-		}
-	}
-	return all
 }

@@ -100,7 +100,7 @@ func (n *selfCheck) informLoop(ctx context.Context) error {
 		case <-ctx.Done():
 			return ctx.Err()
 		}
-		n.roster.update(n.raft.Status().Members, n.cfg.Now())
+		n.roster.Update(n.raft.Status().Members, n.cfg.Now())
 		if leader, _ := n.raft.Leader(); leader != "" && (!n.secrets.read.Load() || n.staleness() >= confirmEvery) {
 			n.upToDate(ctx)
 		}

@@ -138,6 +138,7 @@ func (f *Feed) listen(ctx context.Context, conn net.Conn, in *wire.FrameReader, 
 		switch q := frame.(type) {
 		case wire.Progress:
 			f.followers.progress(out.member, q)
+			f.followers.recordStatus(out.member, q.Status)
 			if f.cfg.Used != nil && len(q.Used) > 0 {
 				f.cfg.Used(q.Used)
 			}

@@ -159,6 +159,8 @@ type Health struct {
 	// Rival is another store that is running beside this one while neither is superseded (split brain); zero: none is.
 	Rival Successor
 
+	Unreached map[string]time.Duration // by id: how long the node, as the leader, has failed to reach a member
+
 	Nodes map[string]raft.Position // how far it is, and knows that others were, by id
 }
 

@@ -21,6 +21,8 @@ type Progress struct {
 	Staleness uint32    // milliseconds since that view was last known to be current
 	Rate      uint32    // decisions a second
 	Used      []iam.Use // at most MaxUses, of the keys in use since the last report
+
+	Status *iam.SidecarStatus `since:"12"` // nil: no news
 }
 
 // Trust says whose certificates a follower accepts: it comes after Subscribe, and

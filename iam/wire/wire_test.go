@@ -46,7 +46,8 @@ var late = map[string]uint16{"Origin": 5, "UnknownRoleDenied": 5, "ManageService
 	"SCIM": 10, "GroupsUntil": 10, "AttachedUntil": 10, "AddUserToGroup.SetExpires": 10, "AddUserToGroup.Expires": 10, "AttachPolicy.SetExpires": 10, "AttachPolicy.Expires": 10, "AskRefusals.Account": 10, "Refusals.Since": 10, "Usage.Stored": 10, "History.Forked": 12, "Guarded.Seen": apart, "Guarded.By": apart,
 	"Enrolment.Node": 10, "DeleteEnrolment.Node": 10, "Change.AccessRequest": 11, "Change.Approvers": 11, "Change.Node": 11, "Change.Grantor": 12,
 	"Provider.POSIX": 12, "Account.POSIX": 12, "UpdateProvider.SetPOSIX": 12, "UpdateProvider.POSIX": 12, "SetMFA": 12, "MFA": 12,
-	"User.Role": apart, "Change.Controls": apart, "Change.Limited": apart, "Change.Flag": apart, "Change.DeletedUser": apart}
+	"Progress.Status": 12,
+	"User.Role":       apart, "Change.Controls": apart, "Change.Limited": apart, "Change.Flag": apart, "Change.DeletedUser": apart}
 
 // apart is the level of fields whose golden file is one of their own.
 const apart = math.MaxUint16
