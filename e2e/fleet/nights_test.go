@@ -23,13 +23,16 @@ type nights struct {
 	*stage.Fleet
 	t   *testing.T
 	dir string
+
+	tenant tenant
 }
 
-// TestNights plays old copies of disks, a recovery, a restore and an outage with the commands of
-// docs/operate.md. What the status and the alerts say is held against what users can do.
+// TestNights plays old copies of disks, a recovery, a restore, a takeover and an outage with the commands of
+// docs/operate.md. What the status and the alerts say is held against what users can do, with a
+// gateway in front and a tenant at work.
 func TestNights(t *testing.T) {
 	f, dir := open(t)
-	n := &nights{f, t, dir}
+	n := &nights{Fleet: f, t: t, dir: dir}
 	secret := filepath.Join(dir, "secret")
 	n.must(os.WriteFile(secret, []byte("Correct-Horse-1"), 0o600))
 	for _, name := range []string{"alice", "bob"} {
@@ -38,11 +41,16 @@ func TestNights(t *testing.T) {
 	_, err := client(f, "alice", "Correct-Horse-1").CreateBucket(t.Context(), &s3.CreateBucketInput{Bucket: aws.String("pics")})
 	n.must(err)
 
-	n.storeAwayAfterTheSidecarLoadedItsState()
-	n.oneDiskPutBack()
-	n.allDisksPutBack()
-	n.recoveredBesideTheOthers()
-	n.restoredBesideTheOthers(secret)
+	n.startTenant()
+
+	for _, night := range []func(){
+		n.storeAwayAfterTheSidecarLoadedItsState, n.oneDiskPutBack, n.allDisksPutBack, n.recoveredBesideTheOthers,
+		func() { n.restoredBesideTheOthers(secret) }, n.takenOver,
+	} {
+		n.tenantWorks()
+		night()
+	}
+	n.tenantWorks()
 }
 
 func (n *nights) must(err error) {
@@ -204,9 +212,12 @@ func (n *nights) recoveredBesideTheOthers() {
 		n.t.Error("an alert tells of two stores, and there is one")
 	}
 	n.stop(2)
-	_, err := n.Offline(n.t.Context(), 2, "cluster", "recover")
-	n.must(err)
-	n.start(2)
+	if out, err := n.Offline(n.t.Context(), 2, "cluster", "recover"); err == nil || !strings.Contains(out, "a quorum responds") {
+		n.t.Fatalf("a node was recovered beside a quorum: %s", out)
+	}
+	n.stop(0, 1)
+	n.offline(2, "cluster", "recover")
+	n.start(2, 0, 1)
 	for node := range 3 {
 		n.warns(node, "restored or recovered", "DoorwardTwoStores")
 	}
@@ -224,16 +235,23 @@ func (n *nights) recoveredBesideTheOthers() {
 func (n *nights) restoredBesideTheOthers(passphrase string) {
 	n.t.Helper()
 	backup := filepath.Join(n.dir, "store.age")
+	until(n.t, func() error {
+		if billed, _ := n.isBilled(2); !billed {
+			return errors.New("the tenant's usage is not recorded")
+		}
+		return nil
+	})
 	n.doorward(2, "cluster", "snapshot", "save", backup, "--passphrase-file", passphrase)
 	if out := n.doorward(2, "cluster", "status"); !strings.Contains(out, "Last backup: 2") {
 		n.t.Errorf("the status does not tell of the backup:\n%s", out)
 	}
 	n.doorward(2, "user", "create", "later")
+	lost := n.tenantWorks()
 	n.stop(2)
 	n.must(os.Rename(n.data(2), n.data(2)+".old"))
-	_, err := n.Offline(n.t.Context(), 2, "cluster", "snapshot", "restore", backup, "--passphrase-file", passphrase)
-	n.must(err)
+	n.offline(2, "cluster", "snapshot", "restore", backup, "--passphrase-file", passphrase)
 	n.start(2)
+	n.completeChecklist(2, lost)
 	n.warns(0, "restored or recovered", "DoorwardTwoStores")
 
 	// What the status asks for ends it.
@@ -245,5 +263,31 @@ func (n *nights) restoredBesideTheOthers(passphrase string) {
 	if _, err := n.Doorward(n.t.Context(), 0, "user", "show", "later"); err == nil {
 		n.t.Error("a user is there who was created after the backup")
 	}
+	n.revokes(0)
+}
+
+// offline runs a recovery command with a node's settings, and checks that it ends with the checklist.
+func (n *nights) offline(node int, args ...string) {
+	n.t.Helper()
+	var out string
+	until(n.t, func() (err error) { // a takeover or rejoin is rejected until the node has noticed the situation
+		out, err = n.Offline(n.t.Context(), node, args...)
+		return err
+	})
+	if !strings.Contains(out, "doorward bucket unowned") {
+		n.t.Errorf("%s shows no checklist:\n%s", args, out)
+	}
+}
+
+func (n *nights) takenOver() {
+	n.t.Helper()
+	n.stop(0, 1)
+	n.offline(2, "cluster", "takeover", "--yes")
+	n.tenantWorks()
+	if billed, _ := n.isBilled(2); !billed {
+		n.t.Error("the takeover has lost the tenant's usage")
+	}
+	n.start(0, 1)
+	n.offline(0, "cluster", "rejoin", "--yes")
 	n.revokes(0)
 }

@@ -1,0 +1,109 @@
+package fleet
+
+import (
+	"encoding/json"
+	"fmt"
+	"net/http"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/freeport"
+)
+
+// tenant is an account that works through a gateway while its store goes through the nights. The gateway is never restarted.
+type tenant struct {
+	*s3.Client
+	gateway string // URL
+	buckets int    // how many names it has used
+}
+
+// startTenant starts a gateway with an S3 server of its own, and creates the account physics with the bucket lab.
+func (n *nights) startTenant() {
+	n.t.Helper()
+	free, err := freeport.Addresses(3)
+	n.must(err)
+	in := func(name string) string { return filepath.Join(n.dir, name) }
+	run := func(name, ready string, env []string, program string, args ...string) {
+		p, err := process.Start(n.t.Context(), in(name+".log"), env, binary(n.t, program), args...)
+		n.must(err)
+		n.t.Cleanup(func() { _ = p.Stop() })
+		until(n.t, func() error {
+			response, err := http.Get(ready)
+			if err == nil {
+				if response.Body.Close(); response.StatusCode != http.StatusOK {
+					err = fmt.Errorf("%s: %s", ready, response.Status)
+				}
+			}
+			return err
+		})
+	}
+	n.must(os.Mkdir(in("backend"), 0o700))
+	n.must(os.Mkdir(in("backend-metadata"), 0o700))
+	n.must(os.WriteFile(in("backend.key"), []byte("server:server-secret-1"), 0o600))
+	run("backend", "http://"+free[0]+"/healthz", []string{"ROOT_ACCESS_KEY=server", "ROOT_SECRET_KEY=server-secret-1"},
+		"versitygw", "--quiet", "--health", "/healthz", "--port", free[0], "posix", "--sidecar", in("backend-metadata"), in("backend"))
+	run("gateway", "http://"+free[2]+"/readyz", nil, "doorward", "gateway", "--backend", "http://"+free[0], "--backend-key-file", in("backend.key"),
+		"--listen", free[1], "--http", free[2], "--store", n.API(2), "--sidecar-socket", in("sidecar.sock"))
+
+	created := n.doorward(0, "account", "create", "physics", "--output", "json")
+	var key struct {
+		ID     string `json:"access_key_id"`
+		Secret string `json:"secret_access_key"`
+	}
+	n.must(json.NewDecoder(strings.NewReader(created[strings.LastIndex(created[:strings.Index(created, `"access_key_id"`)], "{"):])).Decode(&key))
+	n.tenant = tenant{gateway: "http://" + free[1]}
+	n.tenant.Client = clientOf(n.tenant.gateway, key.ID, key.Secret)
+	_, err = n.tenant.CreateBucket(n.t.Context(), &s3.CreateBucketInput{Bucket: aws.String("lab")})
+	n.must(err)
+}
+
+func (n *nights) upload(c *s3.Client, bucket string) error {
+	_, err := c.PutObject(n.t.Context(), &s3.PutObjectInput{Bucket: aws.String(bucket), Key: aws.String("result"), Body: strings.NewReader("42")})
+	return err
+}
+
+// tenantWorks waits until the tenant can write to its first bucket and to a new one, whose name it returns. The gateway then
+// waits for the index of that change.
+func (n *nights) tenantWorks() (bucket string) {
+	n.t.Helper()
+	until(n.t, func() error {
+		if err := n.upload(n.tenant.Client, "lab"); err != nil {
+			return err
+		}
+		n.tenant.buckets++
+		bucket = fmt.Sprint("experiment-", n.tenant.buckets)
+		if _, err := n.tenant.CreateBucket(n.t.Context(), &s3.CreateBucketInput{Bucket: aws.String(bucket)}); err != nil {
+			return err
+		}
+		return n.upload(n.tenant.Client, bucket)
+	})
+	return bucket
+}
+
+// isBilled reports whether a node's usage has the tenant's first bucket, and whether it warns of incomplete usage.
+func (n *nights) isBilled(node int) (billed, warns bool) {
+	n.t.Helper()
+	report := n.doorward(node, "usage", "--from", "2020-01-01")
+	return strings.Contains(report, " lab "), strings.Contains(report, "may be incomplete")
+}
+
+// completeChecklist checks what the checklist of a restore is about. Lost is a bucket that the tenant created after the backup.
+func (n *nights) completeChecklist(node int, lost string) {
+	n.t.Helper()
+	n.tenantWorks()
+	for who, c := range map[string]*s3.Client{"operator": clientOf(n.tenant.gateway, n.AccessKey, n.SecretKey), "tenant": n.tenant.Client} {
+		if got := code(n.upload(c, lost)); got != "AccessDenied" {
+			n.t.Errorf("the %s writes to a bucket that has lost its record: %q", who, got)
+		}
+	}
+	n.doorward(node, "bucket", "assign", lost, "physics")
+	until(n.t, func() error { return n.upload(n.tenant.Client, lost) })
+	if billed, warns := n.isBilled(node); !billed || !warns {
+		n.t.Errorf("the usage from before the backup is billed: %v; the report warns of the rest: %v", billed, warns)
+	}
+}
