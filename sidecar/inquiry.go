@@ -184,9 +184,11 @@ func (i *inquiry) dotted() bool {
 func (i *inquiry) describeForwarded() {
 	q, d := i.request, i.decision
 	d.BucketAccount = i.bucketOf(i.result.Bucket, q.BucketAccount, "", q.Buckets).owner
+	d.BucketCutoff = i.cutoffOf(i.result.Bucket)
 	if source := i.result.Source(); source != nil {
 		d.CopySource = source.CopySource()
 		d.SourceAccount = i.bucketOf(source.Bucket, "", "", q.Buckets).owner
+		d.SourceCutoff = i.cutoffOf(source.Bucket)
 	}
 }
 
