@@ -55,6 +55,9 @@ type Config struct {
 	SnapshotThreshold, TrailingLogs uint64
 	SnapshotInterval                time.Duration
 	SnapshotsKept                   int
+	// SnapshotBytes is the minimum size of the entries that trigger a snapshot before SnapshotThreshold; 1 MiB. After such a
+	// snapshot fewer than TrailingLogs entries may stay: see snapshotsize.go.
+	SnapshotBytes uint64
 
 	// LogStore is what the log is kept in: LogWAL or LogBolt. If the data directory has
 	// the other, [Open] converts it. Empty: what it has; LogWAL in a new one. LogSegment is
@@ -104,7 +107,7 @@ func DefaultConfig() Config {
 		BatchCommands:  256, BatchBytes: 512 << 10, MaxCommand: 512 << 10,
 		MaxInFlight: 4096, MaxInFlightBytes: 32 << 20,
 		SnapshotThreshold: 65_536, TrailingLogs: 262_144,
-		SnapshotInterval: 60 * time.Second, SnapshotsKept: 3,
+		SnapshotInterval: 60 * time.Second, SnapshotsKept: 3, SnapshotBytes: 1 << 20,
 		LogSegment:  16 << 20,
 		LeaderStall: 2 * time.Second, FollowerStall: 5 * time.Second, StallWarning: 500 * time.Millisecond,
 		MinFree: 64 << 20,
@@ -132,8 +135,8 @@ func (c *Config) Validate() error {
 		return fmt.Errorf("raft config: MaxCommand %d is not between 1 and BatchBytes %d", c.MaxCommand, c.BatchBytes)
 	case c.MaxInFlight < 1 || c.MaxInFlightBytes < c.MaxCommand:
 		return errors.New("raft config: MaxInFlight has to be at least 1, MaxInFlightBytes at least MaxCommand")
-	case c.SnapshotThreshold < 1 || c.SnapshotInterval < 5*time.Millisecond || c.SnapshotsKept < 1:
-		return errors.New("raft config: SnapshotThreshold and SnapshotsKept have to be at least 1, SnapshotInterval 5ms")
+	case c.SnapshotThreshold < 1 || c.SnapshotBytes < 1 || c.SnapshotInterval < 5*time.Millisecond || c.SnapshotsKept < 1:
+		return errors.New("raft config: SnapshotThreshold, SnapshotBytes and SnapshotsKept have to be at least 1, SnapshotInterval 5ms")
 	case c.LogStore != "" && c.LogStore != LogWAL && c.LogStore != LogBolt:
 		return fmt.Errorf("raft config: LogStore is %q, neither %s nor %s", c.LogStore, LogWAL, LogBolt)
 	case c.LogSegment < 4096:

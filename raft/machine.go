@@ -58,6 +58,7 @@ type machine struct {
 	unread   error                    // why the newest snapshot could not be restored; for the start, which waits for it
 
 	configurations configurations
+	size           logSize
 
 	// term is that of the last command in effect, zero if it came with a snapshot. It is
 	// set before applied advances.
@@ -109,6 +110,7 @@ func (m *machine) ApplyBatch(logs []*hraft.Log) []any {
 		responses[at[i]] = r
 	}
 	last := entries[len(entries)-1]
+	m.size.add(logs)
 	m.term.Store(last.Term)
 	m.applied.advance(last.Index)
 	return responses
@@ -134,7 +136,7 @@ func (m *machine) Snapshot() (hraft.FSMSnapshot, error) {
 	if err != nil {
 		return nil, err
 	}
-	return persister{s}, nil
+	return persister{s, &m.size, m.size.applied()}, nil
 }
 
 // Restore replaces the state.
@@ -143,21 +145,29 @@ func (m *machine) Restore(r io.ReadCloser) error {
 	if m.poisoned.Load() {
 		return errPoisoned
 	}
-	index, err := m.to.Restore(r)
+	counted := &countingReader{Reader: r}
+	index, err := m.to.Restore(counted)
 	if m.unread = err; err != nil {
 		return err
 	}
+	m.size.recordSnapshot(m.size.applied(), counted.n)
 	m.term.Store(0)
 	m.applied.advance(index)
 	return nil
 }
 
-type persister struct{ s Snapshot }
+type persister struct {
+	s       Snapshot
+	log     *logSize
+	covered uint64 // the bytes of the log that s includes
+}
 
 func (p persister) Persist(sink hraft.SnapshotSink) error {
-	if _, err := p.s.WriteTo(sink); err != nil {
+	size, err := p.s.WriteTo(sink)
+	if err != nil {
 		return errors.Join(err, sink.Cancel())
 	}
+	p.log.recordSnapshot(p.covered, size)
 	return nil
 }
 

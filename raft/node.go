@@ -44,6 +44,8 @@ type Node struct {
 	ran       sync.Once
 	closed    sync.Once
 
+	reloading sync.Mutex // see reloadConfig
+
 	failOnce sync.Once
 	failure  error         // set before failed is closed
 	failed   chan struct{} // closed when the node cannot go on
@@ -183,7 +185,7 @@ func (n *Node) run(ctx context.Context) error {
 
 	var loops, watching sync.WaitGroup
 	background, stop := context.WithCancel(context.Background())
-	for _, loop := range []func(context.Context){n.proposeLoop, n.completeLoop, n.readLoop, n.observe, n.succeed, n.queryPreviousPosition} {
+	for _, loop := range []func(context.Context){n.proposeLoop, n.completeLoop, n.readLoop, n.observe, n.succeed, n.queryPreviousPosition, n.snapshotLoop} {
 		loops.Go(func() { loop(background) }) // stopped below, all by background
 	}
 	watched, unwatch := context.WithCancel(context.Background())

@@ -38,7 +38,7 @@ func (n *Node) succeed(ctx context.Context) {
 		changed := n.changes.wait()
 		next, look := n.patience(began)
 		if next != timeout {
-			if err := n.raft.ReloadConfig(n.waiting(next)); err != nil {
+			if err := n.setHeartbeatTimeout(next); err != nil {
 				n.log.Error("cannot change the election timeout", "error", err)
 			}
 			timeout = next
@@ -98,10 +98,9 @@ func (n *Node) turn() time.Duration {
 	return n.cfg.Heartbeat + time.Duration(place)*n.cfg.Heartbeat/4
 }
 
-// waiting is the library's configuration with another heartbeat time-out. It demands that
-// a candidate waits for no less.
-func (n *Node) waiting(timeout time.Duration) hraft.ReloadableConfig {
-	c := n.raft.ReloadableConfig()
-	c.HeartbeatTimeout, c.ElectionTimeout = timeout, max(timeout, n.cfg.Election)
-	return c
+// setHeartbeatTimeout changes the library's heartbeat timeout. The library requires an election timeout of at least that.
+func (n *Node) setHeartbeatTimeout(timeout time.Duration) error {
+	return n.reloadConfig(func(c *hraft.ReloadableConfig) {
+		c.HeartbeatTimeout, c.ElectionTimeout = timeout, max(timeout, n.cfg.Election)
+	})
 }
