@@ -182,4 +182,17 @@ func (t *callers) Retire(index iam.Index, c *iam.Change) {
 		u.caller.retiredAt.Store(uint64(index))
 		t.dropLocked(u.caller)
 	}
+	if c.Delete != nil && (table == iam.TableSessions || table == iam.TableAccessKeys) {
+		t.releaseLocked(iam.AccessKeyID(name))
+	}
+}
+
+// releaseLocked frees the retired caller of a deleted key. Its ID is not used again, so only a collision would overwrite it.
+func (t *callers) releaseLocked(id iam.AccessKeyID) {
+	set, _ := t.set(id)
+	for i := range set {
+		if c := set[i].Load(); c != nil && c.id == id && c.retiredAt.Load() != 0 {
+			set[i].Store(nil)
+		}
+	}
 }

@@ -2,8 +2,10 @@ package sidecar
 
 import (
 	"fmt"
+	"runtime"
 	"strings"
 	"testing"
+	"weak"
 
 	"pgregory.net/rapid"
 
@@ -94,4 +96,42 @@ func checkUses(t *rapid.T, table *callers) {
 	if want != 0 {
 		t.Fatalf("%d uses are missing", want)
 	}
+}
+
+// TestTheCallerOfADeletedSessionIsReleased also if another change has retired the caller before.
+func TestTheCallerOfADeletedSessionIsReleased(t *testing.T) {
+	const sessions = 100
+	user := iam.Change{User: &iam.User{Account: iam.FirstAccount, Name: "ann", Path: "/", ID: "AIDAANN", Status: iam.Active}}
+	v := state.NewNarrowBuilder().View(0).Apply(1, []iam.Change{user})
+	table := newCallers(v.Index(), 1024*waysPerSet)
+	apply := func(c iam.Change) {
+		v = v.Apply(v.Index()+1, []iam.Change{c})
+		table.Retire(v.Index(), &c)
+	}
+	var used []weak.Pointer[caller]
+	countLive := func() (n int) {
+		runtime.GC()
+		for _, p := range used {
+			if p.Value() != nil {
+				n++
+			}
+		}
+		return n
+	}
+	for i := range sessions {
+		key := iam.AccessKeyID(fmt.Sprint("ASIA", i))
+		apply(iam.Change{Session: &iam.Session{Key: key, Kind: iam.SessionToken, Parent: user.User.Ref(), ParentID: user.User.ID, Expires: 1}})
+		used = append(used, weak.Make(table.find(v, key)))
+		if i == sessions/2 {
+			apply(user)
+		}
+	}
+	before := countLive()
+	for i := range sessions - 1 {
+		apply(iam.Change{Delete: &iam.Deletion{Table: iam.TableSessions, Name: fmt.Sprint("ASIA", i)}})
+	}
+	if after := countLive(); before < sessions/2 || after != 1 {
+		t.Errorf("%d callers in memory before all sessions but one were deleted, and %d after", before, after)
+	}
+	runtime.KeepAlive(table)
 }
