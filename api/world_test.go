@@ -25,6 +25,7 @@ import (
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/iam/state/topic"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/internal/token"
@@ -149,6 +150,24 @@ func (m *memory) Backward(before iam.Index) iter.Seq2[iam.HistoryEntry, error] {
 			}
 		}
 	}
+}
+
+// Select yields nothing but what the query selects, so every test of the history fails if a query omits a visible change.
+func (m *memory) Select(ctx context.Context, before iam.Index, q topic.Query) iter.Seq2[iam.HistoryEntry, error] {
+	return func(yield func(iam.HistoryEntry, error) bool) {
+		for e := range m.Backward(before) {
+			if q.Matches(topic.Append(nil, &e)) && !yield(e, ctx.Err()) {
+				return
+			}
+		}
+	}
+}
+
+func (m *memory) Oldest() (at iam.Time) {
+	for e := range m.Backward(^iam.Index(0)) {
+		at = e.Time
+	}
+	return at
 }
 
 func (m *memory) SealSecret(id iam.AccessKeyID, secret []byte) (iam.Sealed, error) {

@@ -44,6 +44,8 @@ type Recorder struct {
 	lost    uint64 // dropped since startup
 
 	sending sync.Mutex // held while records are proposed, to preserve their order
+
+	index index // of the local log
 }
 
 // Encode serializes a record for the Raft entry of its change. It returns nil if the record must instead be

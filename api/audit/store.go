@@ -34,6 +34,8 @@ type Store struct {
 
 	syncing sync.Mutex // held by Sync and Close
 	closed  bool
+
+	index index
 }
 
 // NewStore returns the cluster's audit log within the directory of a node's local log. [Store.Open] opens it.
@@ -58,6 +60,7 @@ func (s *Store) Open() error {
 		return err
 	}
 	s.closed = false
+	s.index.reset()
 	return writeStoreMark(filepath.Dir(s.dir))
 }
 
@@ -136,6 +139,7 @@ func (s *Store) restartAfter(place iam.AuditHead) error {
 	if last >= place.Sequence {
 		return nil
 	}
+	defer s.index.reset()
 	return s.log.reopen(func() error {
 		if last > 0 {
 			if err := os.Rename(s.dir, fmt.Sprintf("%s-until-%d", s.dir, last)); err != nil {
@@ -154,6 +158,7 @@ func (s *Store) Rewind(to uint64) error {
 	if s.Place().Sequence <= to {
 		return nil
 	}
+	defer s.index.reset()
 	return s.log.reopen(func() error { return truncateAfter(s.dir, to) })
 }
 

@@ -1,9 +1,11 @@
 package backend
 
 import (
+	"context"
 	"iter"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state/topic"
 )
 
 // History is this node's record of the changes to the store.
@@ -15,4 +17,9 @@ type History interface {
 	Trimmed(account iam.AccountID) (iam.Index, iam.Time)
 	// Backward yields the changes of the commands before an index, newest first.
 	Backward(before iam.Index) iter.Seq2[iam.HistoryEntry, error]
+	// Select is Backward for the changes that a query selects, and possibly others. It takes time only for these, and ends with an
+	// error when ctx is done.
+	Select(ctx context.Context, before iam.Index, q topic.Query) iter.Seq2[iam.HistoryEntry, error]
+	// Oldest returns the time of the oldest change, or zero if there is none.
+	Oldest() iam.Time
 }

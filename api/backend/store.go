@@ -2,6 +2,7 @@ package backend
 
 import (
 	"context"
+	"iter"
 	"time"
 
 	"github.com/doorward/doorward/api/audit"
@@ -60,6 +61,8 @@ type Auditor interface {
 	Flush(ctx context.Context) error
 	Head() (uint64, audit.Hash, error)
 	Read(after uint64, limit int) ([]audit.Entry, error)
+	// Backward is [audit.Recorder.Backward].
+	Backward(ctx context.Context, before uint64, accounts []iam.AccountID) iter.Seq2[audit.Line, error]
 }
 
 // Outcome is the result of one call.

@@ -2,6 +2,7 @@ package history
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/json"
 	"fmt"
 	"slices"
@@ -16,6 +17,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/iam/state/topic"
 )
 
 // maxScanned is the maximum number of changes scanned for one response. At that limit, the response has the matches so far and a marker.
@@ -159,9 +161,15 @@ func List(c *call.Call) (*v1.History, error) {
 		return nil, err
 	}
 	answer := &v1.History{Changes: []v1.PastChange{}}
-	limit, read, oldest := v1.MaxItems.In(c.Form, call.DefaultItems), 0, c.Now
-	for e, err := range c.Node.History.Backward(before) {
-		switch oldest = e.Time; {
+	limit, read := v1.MaxItems.In(c.Form, call.DefaultItems), 0
+	only, _, notAnID := parseID(c.Form["change"])
+	for e, err := range c.Node.History.Select(c.Context, before, s.buildQuery(about)) {
+		if err == nil && notAnID == nil && e.Index < only {
+			break
+		}
+		switch {
+		case err != nil && c.Context.Err() != nil:
+			return nil, call.Unavailable(c.Context.Err())
 		case err != nil:
 			return nil, fmt.Errorf("read the history: %w", err)
 		case e.Time < from:
@@ -183,9 +191,33 @@ func List(c *call.Call) (*v1.History, error) {
 	if index, at := c.Node.History.Trimmed(c.Caller.Account); index > behind {
 		answer.Since = at.ISO()
 	} else if behind > 0 {
-		answer.Since = oldest.ISO()
+		if oldest := cmp.Or(c.Node.History.Oldest(), c.Now); oldest >= from {
+			answer.Since = oldest.ISO()
+		}
 	}
 	return answer, nil
+}
+
+// buildQuery returns a query for at least the changes that pass [viewer.visibleRecords] and the filter about.
+func (s *viewer) buildQuery(about string) topic.Query {
+	own := s.Caller.Account
+	q := topic.Query{{topic.Account(own), topic.LimitsBy(own), topic.LimitsBy(s.View.Store().Account)}}
+	switch {
+	case !s.account:
+		q[0] = []topic.Key{topic.ServiceAccountsOf(s.own)}
+	case s.store:
+		q[0] = append(q[0], topic.Store)
+	}
+	switch kind, name, _ := strings.Cut(about, "/"); kind {
+	case "":
+		return q
+	case "account":
+		return append(q, []topic.Key{topic.Account(iam.AccountID(name)), topic.Limits})
+	case "user", "bucket":
+		return append(q, []topic.Key{topic.Item(kind, name), topic.Limits})
+	default:
+		return append(q, []topic.Key{topic.Item(kind, name)})
+	}
 }
 
 // parseSubject returns the record to filter by, as KIND/NAME, or "" for all records. An account can be specified by name.

@@ -26,7 +26,7 @@ func ListAccountAudit(c *call.Call) (*v1.AccountAudit, error) {
 		}
 	}
 	search := searchAudit(c, v1.MaxItems.In(c.Form, call.DefaultItems))
-	search.own, search.narrow, search.maxScan = true, true, maxAuditScan
+	search.own, search.maxScan = true, maxAuditScan
 	search.hide = func(r *audit.Record) { redactRecord(r, c.Caller.Account) }
 	found, next, err := search.readBefore(min(end, sequence+1))
 	if err != nil {

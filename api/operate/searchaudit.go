@@ -1,10 +1,12 @@
 package operate
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"maps"
 	"math"
+	"regexp"
 	"slices"
 	"strings"
 
@@ -12,6 +14,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
 )
 
 // auditChunk is the number of records that a search reads at once, and maxAuditScan the number that it reads per
@@ -67,33 +70,46 @@ func (s *auditSearch) isMatch(r *audit.Record) bool {
 // readBefore returns the newest matches before a sequence number, oldest first, and the number before which to
 // continue. next is zero if there are no more records.
 func (s *auditSearch) readBefore(end uint64) (found []audit.Entry, next uint64, err error) {
-	for read := 0; end > 1 && len(found) < s.limit && read < s.maxScan; read += auditChunk {
-		from := end - 1 - min(end-1, s.chunk())
-		entries, records, err := s.read(from)
-		if err != nil {
-			return nil, 0, err
+	var accounts []iam.AccountID
+	if s.own {
+		accounts = []iam.AccountID{s.AccountInLog(), s.Caller.Account}
+	}
+	read, needed := 0, s.listNeededTexts()
+	for line, err := range s.Node.Audit.Backward(s.Context, end, accounts) {
+		if err != nil && s.Context.Err() != nil {
+			return nil, 0, call.Unavailable(s.Context.Err())
+		} else if err != nil {
+			return nil, 0, fmt.Errorf("read the audit log: %w", err)
 		}
-		var part []audit.Entry
-		first := from + 1
-		for n := len(records) - 1; n >= 0 && len(part)+len(found) < s.limit; n-- {
-			if r := &records[n]; r.Sequence < end && s.isMatch(r) {
-				part = append(part, entries[n])
-				if len(part)+len(found) == s.limit {
-					first = r.Sequence
-				}
+		if !slices.ContainsFunc(needed, func(text []byte) bool { return !bytes.Contains(line.Text, text) }) {
+			e, r, err := line.Decode()
+			if err != nil {
+				return nil, 0, fmt.Errorf("read the audit log: %w", err)
+			}
+			if s.hide(&r); s.isMatch(&r) {
+				found = append(found, e)
 			}
 		}
-		slices.Reverse(part)
-		found = append(part, found...)
-		if len(records) == 0 || records[0].Sequence >= end { // older records are no longer retained
-			return found, 0, nil
+		if read++; line.Sequence > 1 && (len(found) >= s.limit || read == s.maxScan) {
+			next = line.Sequence
+			break
 		}
-		end = first
 	}
-	if end <= 1 {
-		end = 0
+	slices.Reverse(found)
+	return found, next, nil
+}
+
+// unescaped matches texts that JSON encodes as they are.
+var unescaped = regexp.MustCompile(`^[\w+=,.@:/-]+$`)
+
+// listNeededTexts returns texts that every match contains, so that other records need not be decoded.
+func (s *auditSearch) listNeededTexts() (all [][]byte) {
+	for _, text := range []string{s.Form["caller"], s.Form["user"]} {
+		if unescaped.MatchString(text) {
+			all = append(all, []byte(text))
+		}
 	}
-	return found, end, nil
+	return all
 }
 
 // readAfter returns the first matches after a sequence number, and the number after which to continue.

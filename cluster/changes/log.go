@@ -51,7 +51,8 @@ type Log struct {
 
 	trimmed map[iam.AccountID]Trim // replaced, never modified
 
-	erasurePending atomic.Bool // the log may contain an erasure request that has not been applied
+	erasurePending atomic.Bool  // the log may contain an erasure request that has not been applied
+	bytesRead      atomic.Int64 // by and for the index; for tests
 }
 
 // segment is a file with the entries after prevIndex, up to the next segment's prevIndex. The newest segment may end with a
@@ -62,6 +63,9 @@ type segment struct {
 	first     time.Time // when the first and the last entry were proposed
 	last      time.Time
 	usage     usage // nil: not measured yet
+
+	index      index
+	indexTried bool // by [Log.buildIndexes]
 }
 
 // New returns a log for a directory. Call [Log.Open] before using it.
@@ -155,13 +159,16 @@ func (l *Log) Append(behind, to iam.Index, entries []iam.HistoryEntry) error {
 	var err error
 	var first, last iam.Time
 	clear(l.added)
-	for _, e := range entries {
+	sizes := make([]int, len(entries)) // zero: skipped
+	for i, e := range entries {
 		if e.Index <= l.lastIndex || len(e.Changed) == 0 {
 			continue
 		}
+		start := len(b)
 		if b, err = l.added.appendEntry(b, &e); err != nil {
 			return err
 		}
+		sizes[i] = len(b) - start
 		if last = e.Time; first == 0 {
 			first = e.Time
 		}
@@ -173,7 +180,9 @@ func (l *Log) Append(behind, to iam.Index, entries []iam.HistoryEntry) error {
 		if err := l.write(b, first.Go(), last.Go()); err != nil {
 			return err
 		}
-		l.segments[len(l.segments)-1].usage.add(l.added)
+		f := &l.segments[len(l.segments)-1]
+		f.usage.add(l.added)
+		f.extendIndex(entries, sizes, len(b))
 	}
 	l.lastIndex = to
 	if slices.ContainsFunc(entries, isErasure) {
@@ -261,8 +270,9 @@ func (l *Log) prune() error {
 	return nil
 }
 
-// Sync makes all entries durable, and removes the entries that exceed the retention limits.
+// Sync makes all entries durable, removes the entries that exceed the retention limits, and indexes older files.
 func (l *Log) Sync() error {
+	defer l.buildIndexes()
 	return errors.Join(l.flush(), l.trim())
 }
 
@@ -369,6 +379,7 @@ func (l *Log) TruncateAfter(to iam.Index) error {
 		}
 		rest = next
 	}
+	f.dropIndex()
 	if f.size, f.usage = size, nil; os.Truncate(l.segmentPath(f.prevIndex), size) != nil {
 		return fmt.Errorf("history: cannot truncate %s", l.segmentPath(f.prevIndex))
 	}

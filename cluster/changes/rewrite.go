@@ -87,6 +87,7 @@ func (l *Log) replaceLocked(n int, b []byte, used usage) error {
 		return fmt.Errorf("history: %w", err)
 	}
 	f.size, f.usage = int64(len(b)), used
+	f.dropIndex()
 	if err := os.Chtimes(l.segmentPath(f.prevIndex), f.last, f.last); err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
