@@ -240,7 +240,7 @@ func TestAnLDAPUsersGrantBelongsToThatEntryAlone(t *testing.T) {
 	}
 	d.check(d.admin.Add(entry))
 	successor := sessionOf(d.login("alice"))
-	d.want(d.json(successor, "GET", path, ""), 404, "NoSuchEntity")
+	d.want(d.json(successor, "GET", path, ""), 403, "AccessDenied")
 	d.want(d.json(successor, "POST", "/v1/service-accounts/"+hers["her service account"].id+"/rotate", ""), 404, "NoSuchEntity")
 	d.review()
 	d.wantReaders(false, hers)

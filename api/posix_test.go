@@ -145,6 +145,11 @@ func TestAnAccountsRangeBoundsEveryWayToSetPOSIXIDs(t *testing.T) {
 	entry := w.neverThere(iam.Change{User: &iam.User{
 		Account: "111111111111", Name: "eve", Path: "/ldap/", ID: "AIDAAAAAAAAAAAAAAAAAA", Status: iam.Active, DN: "uid=eve", Tags: (&iam.POSIX{UID: 5, GID: 5}).Tags(),
 	}})
+	restore := func(from v1.BackupRecords) answer { // only the operator restores
+		w.sent = http.Header{call.AccountHeader: {"other"}}
+		defer func() { w.sent = nil }()
+		return w.restore(w.root, from)
+	}
 	_, imported := w.imported(mia, false, portable.Document{Source: "test", Users: []portable.User{{Name: "cid", POSIX: portable.IDs(5, 5)}}})
 	for way, a := range map[string]answer{
 		"creating":                    w.json(mia, "POST", "/v1/users", `{"name":"dan","posix":{"uid":2000,"gid":1000}}`),
@@ -153,8 +158,8 @@ func TestAnAccountsRangeBoundsEveryWayToSetPOSIXIDs(t *testing.T) {
 		"importing":                   imported,
 		"undoing a change":            w.undo(mia, changed),
 		"undoing a deletion":          w.undo(mia, deleted),
-		"restoring":                   w.restore(mia, backup),
-		"restoring an LDAP user's id": w.restore(mia, entry),
+		"restoring":                   restore(backup),
+		"restoring an LDAP user's id": restore(entry),
 	} {
 		if !strings.Contains(a.body, "the account is limited to uid 1000-1999") {
 			t.Errorf("%s: %d %s", way, a.status, a.body)
