@@ -1,0 +1,43 @@
+package console
+
+import (
+	"os"
+	"testing"
+)
+
+func TestActivityShowsWhoDeletedAFile(t *testing.T) {
+	dir, err := os.MkdirTemp("", "s3") // t.TempDir is too long for the path of a socket
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	s := start(t, "--s3", "--sample", "--data", dir, "--gateway", "127.0.0.1:0") // as make run does
+	s.doorward(t, "user", "create", "bob", "--secret-key", "Correct-Horse-7", "--policy", "readwrite")
+	bob := s
+	bob.AccessKeyID, bob.SecretAccessKey = "bob", "Correct-Horse-7"
+	bob.send(t, "PUT", "photos/<b>a b.txt", "", "x")
+	bob.send(t, "DELETE", "photos/mountains.jpg", "", "")
+	store{Gateway: s.Gateway}.send(t, "GET", "photos/private.jpg", "", "")
+
+	b := open(t, s.Endpoint)
+	b.signIn(s.AccessKeyID, s.SecretAccessKey)
+	b.see("Buckets")
+	b.visit("#/buckets/photos/files/mountains.jpg")
+	b.press("View activity")
+	b.see("Activity of mountains.jpg")
+	b.see("DeleteObject")
+	b.see("PutObject")
+	b.see("The log begins on")
+
+	b.visit("#/buckets/photos/activity")
+	b.see("photos/<b>a b.txt")
+	b.see("Anonymous")
+	b.see("AccessDenied")
+	b.photograph("activity")
+	b.fill("File name begins with", "<b>a b")
+	b.run(`await patiently("single event", () => loaded() && document.querySelectorAll("tbody tr").length === 1)`)
+
+	b.visit("#/users/bob/activity")
+	b.see("S3 requests")
+	b.see("photos/mountains.jpg")
+}
