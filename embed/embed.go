@@ -236,6 +236,10 @@ func (h *Host) Ready() error {
 // report is what the node is told now and then.
 func (h *Host) report() wire.Progress {
 	p := wire.Progress{Staleness: uint32(h.authorizer.Status().Staleness.Milliseconds()), Used: h.authorizer.Used(wire.MaxUses)}
+	p.Status = &iam.SidecarStatus{Gateways: h.authorizer.Gateways()}
+	if expires := h.Certified(); !expires.IsZero() {
+		p.Status.CertificateExpires = iam.At(expires)
+	}
 	if h.config.Decided != nil {
 		now, decided := time.Now().UnixNano(), h.config.Decided()
 		seconds := float64(now-h.at.Swap(now)) / float64(time.Second)

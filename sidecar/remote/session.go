@@ -271,7 +271,7 @@ func (c *session) acknowledge() {
 		if !c.say(p) {
 			return
 		}
-		p.Used = nil // each is told once
+		p.Used, p.Status = nil, nil // each is told once
 	}
 }
 
