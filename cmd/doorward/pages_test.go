@@ -23,6 +23,7 @@ import (
 var elsewhere = [][3]string{
 	{"README.md", "", "needs an S3 server; e2e/install plays the first screen"},
 	{"docs/accounts.md", "doorward oidc ", "needs an identity provider; TestScripts/account has one in name"},
+	{"docs/activity.md", "", "needs an S3 server and rclone; e2e/activity"},
 	{"docs/applications.md", "# the key has to allow", "needs restic and an S3 server; e2e/clients"},
 	{"docs/integrations.md", "vault ", "needs Vault; e2e/matrix makes its calls"},
 	{"docs/integrations.md", "helm ", "needs Kubernetes and a registry of AWS"},
