@@ -312,6 +312,9 @@ func TestLoginWithLDAPAndWithASecretKey(t *testing.T) {
 	s = serve(t, "DOORWARD_LDAP_URL="+slapdtest.Start(t), "DOORWARD_LDAP_LOOKUP_DN="+slapdtest.LookupDN, "DOORWARD_LDAP_LOOKUP_PASSWORD_FILE="+s.file(t, slapdtest.LookupPassword),
 		"DOORWARD_LDAP_USER_BASE=ou=people,"+slapdtest.Base, "DOORWARD_LDAP_GROUP_BASE=ou=groups,"+slapdtest.Base)
 	s.doorward(t, "ldap", "attach", slapdtest.StaffDN, "readonly")
+	if out, _ := s.try("oidc", "create", strings.Replace(s.Endpoint, "http", "https", 1), "--client-id", "app"); !strings.Contains(out, "is an address of this host") {
+		t.Errorf("a server, unlike doorward dev, must not connect to a provider on loopback: %s", out)
+	}
 
 	// The browser reaches the console over HTTPS, so the form goes from a secure site to plain HTTP on loopback.
 	api, _ := url.Parse(s.Endpoint)
