@@ -153,5 +153,8 @@ func TestOnlyDevelopmentStoresAcceptPlainLoopbackProviders(t *testing.T) {
 	server.want(server.call(server.root, "CreateOpenIDConnectProvider", "Url", "http://127.0.0.1:1/realms/a"), 400, "InvalidInput")
 	dev := newWorldAs(t, call.Config{Identity: &oidc.Verifier{Loopback: true}})
 	dev.must(dev.root, "CreateOpenIDConnectProvider", "Url", "http://127.0.0.1:1/realms/a")
+	if p, ok := dev.store.View().Provider(account, "127.0.0.1:1/realms/a"); !ok || len(p.Thumbprints) != 1 || p.Thumbprints[0] != oidc.NoCertificate {
+		t.Errorf("the provider is stored as %v", p)
+	}
 	dev.want(dev.call(dev.root, "CreateOpenIDConnectProvider", "Url", "http://127.0.0.1:1/realms/b", "ThumbprintList.member.1", strings.Repeat("a", 40)), 400, "InvalidInput")
 }

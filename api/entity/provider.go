@@ -11,6 +11,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 )
@@ -150,7 +151,10 @@ func CreateProvider(c *call.Call) (any, error) {
 	if plain && len(thumbprints) > 0 {
 		return nil, iam.Errorf(iam.InvalidInput, "A provider without TLS has no certificate. Omit the thumbprint, or use its https URL.")
 	}
-	if _, exists := c.View.Provider(c.Caller.Account, name); !exists && !plain && len(thumbprints) == 0 && c.Operator() { // see [session.connects]
+	if plain {
+		thumbprints = []string{oidc.NoCertificate}
+	}
+	if _, exists := c.View.Provider(c.Caller.Account, name); !exists && len(thumbprints) == 0 && c.Operator() { // see [session.connects]
 		fetched, err := c.Node.Identity.Thumbprint(c.Context, name)
 		if err != nil {
 			_, why, _ := strings.Cut(err.Error(), name+": ")

@@ -3,13 +3,17 @@ package oidc
 import (
 	"net/netip"
 	"net/url"
+	"slices"
 	"strings"
 )
 
+// NoCertificate is the thumbprint of an issuer that was registered with an http URL. Issuers are stored without their scheme.
+const NoCertificate = "0000000000000000000000000000000000000000"
+
 // Address returns the issuer's URL with its scheme. The scheme is https, except where [Verifier.Loopback] is set and an issuer on
-// loopback has no thumbprint: providers in development mode have no certificate.
+// loopback has the thumbprint [NoCertificate].
 func (v *Verifier) Address(issuer Issuer) string {
-	if plain := "http://" + issuer.URL; len(issuer.Thumbprints) == 0 && v.AllowsPlain(plain) {
+	if plain := "http://" + issuer.URL; slices.Contains(issuer.Thumbprints, NoCertificate) && v.AllowsPlain(plain) {
 		return plain
 	}
 	return "https://" + issuer.URL

@@ -65,8 +65,8 @@ func list(pattern, permission, purpose string, params ...parameter) Route {
 }
 
 // question returns the route of a POST that changes nothing.
-func question(pattern, permission, purpose string) Route {
-	r := route(pattern, permission, purpose)
+func question(pattern, permission, purpose string, params ...parameter) Route {
+	r := route(pattern, permission, purpose, params...)
 	r.Changes = false
 	return r
 }

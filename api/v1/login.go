@@ -7,10 +7,8 @@ import (
 var (
 	RevokeOwnSession = Call[None, Done]{route("DELETE /v1/caller/session", "",
 		"revoke the session that signs the call, and the sessions that it started")}
-	TrySignIn = Call[SignInAttempt, SignInTrial]{Route{
-		Pattern: "POST /v1/identity-providers/{provider}/test", Permission: "iam:GetOpenIDConnectProvider", Params: []Param{ProviderARN.param()},
-		Purpose: "finish a sign-in as a test, with the fields of `/v1/sign-in/finish`. The response contains the token's claims and why each role is or is not granted, but no token",
-	}}
+	TrySignIn = Call[SignInAttempt, SignInTrial]{question("POST /v1/identity-providers/{provider}/test", "iam:GetOpenIDConnectProvider",
+		"finish a sign-in as a test, with the fields of `/v1/sign-in/finish`. The response contains the token's claims and why each role is or is not granted, but no token", ProviderARN)}
 )
 
 // SignInTrial is the result of a test sign-in with an identity provider.
