@@ -121,6 +121,8 @@ func moved(how, way string) place { return place{"front/large", how + ", " + way
 var targets = []target{
 	{"console, first page, 5,000 users and 2,000 buckets", "≤ 1 s", waited(time.Second, firstPage)},
 	{"`doorward` commands there, the slowest", "≤ 1 s", slowestCommand(time.Second)},
+	{"console in a store that is in use, the costliest page", "≤ 200 ms of the node's CPU, 500 kB", costliestPage(usualCPU, 200*time.Millisecond, usualBytes, 500e3)},
+	{"the same at ten times the size", "≤ 1 s of the node's CPU, 1 MB", costliestPage(tenfoldCPU, time.Second, tenfoldBytes, 1e6)},
 	{"`aws s3 sync` of 10,000 small files through the gateway", "≤ 1.1× the time without it", slower(1.1, place{"waits", syncRow + "gateway", "median"}, place{"waits", syncRow + "direct", "median"})},
 	{"start of a node", "≤ 1 s", waited(time.Second, nodeStart)},
 	{"start of a sidecar", "≤ 1 s", waited(time.Second, sidecarStart)},

@@ -1,0 +1,153 @@
+package used
+
+import (
+	"context"
+	"errors"
+	"fmt"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"os/exec"
+	"path/filepath"
+	"strings"
+	"time"
+
+	"github.com/doorward/doorward/api/client"
+	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/bench/stores"
+	"github.com/doorward/doorward/iam"
+)
+
+// Result holds the measurements of one store.
+type Result struct {
+	Pages, Commands []Cost
+	Restart         time.Duration // until the node is ready
+	// Building is the node's memory before its restart; its peak is that of the import and the undo. Node and Sidecar are
+	// measured after traffic, pages and commands.
+	Building, Node, Sidecar process.Usage
+	Disk                    int64 // bytes in the node's directory
+}
+
+// run is a measurement in progress.
+type run struct {
+	Result
+	ctx          context.Context
+	size         Size
+	program, dir string
+	store        *stores.Store
+	meter        *meter
+	root         *client.Client
+	http         *http.Client
+
+	keys               map[visitor]client.Credentials
+	tenants            []iam.AccountID
+	changes            int // made so far, apart from the imports
+	request, scimToken string
+}
+
+// Measure builds a store of one node with the program doorward, and measures it. say reports progress. A page or command that fails
+// is missing from the result and named in the error.
+func Measure(ctx context.Context, doorward string, size Size, say func(format string, args ...any)) (_ *Result, err error) {
+	r := &run{ctx: ctx, size: size, program: doorward, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+	if r.dir, err = os.MkdirTemp("", "doorward-used-"); err != nil {
+		return nil, err
+	}
+	defer os.RemoveAll(r.dir)
+	if r.store, err = stores.Start(ctx, stores.Config{Program: doorward, Dir: r.dir, Nodes: 1}); err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, r.store.Close()) }()
+	if r.meter, err = startMeter(r.store.Nodes[0].API); err != nil {
+		return nil, err
+	}
+	defer r.meter.Close()
+	r.keys = map[visitor]client.Credentials{
+		operator: {AccessKeyID: r.store.AccessKey, SecretAccessKey: r.store.Secret}, member: {AccessKeyID: keyID(7), SecretAccessKey: secret},
+	}
+	if r.root, err = client.New(client.Config{Endpoint: r.store.Nodes[0].API, Credentials: r.keys[operator], Timeout: time.Minute, NoWait: true}); err != nil {
+		return nil, err
+	}
+	step := func(name string, do func() error) error {
+		began := time.Now()
+		if err := do(); err != nil {
+			return fmt.Errorf("%d users, %s: %w", size.Users, name, err)
+		}
+		say("%d users, %s: %v", size.Users, name, time.Since(began).Round(100*time.Millisecond))
+		return nil
+	}
+	for _, build := range []struct {
+		name string
+		do   func() error
+	}{
+		{"identities", r.importIdentities}, {"tenants", r.addTenants}, {"buckets", r.addBuckets}, {"SCIM", r.provisionUsers},
+		{"access requests", r.addRequests}, {"history", r.fillHistory}, {"usage and restart", r.restart}, {"traffic", r.sendTraffic},
+	} {
+		if err := step(build.name, build.do); err != nil {
+			return nil, err
+		}
+	}
+	return &r.Result, errors.Join(step("pages", r.openPages), step("commands", r.runCommands), r.measureFootprint())
+}
+
+// restart stops the node, adds its usage, and measures its start.
+func (r *run) restart() (err error) {
+	if r.Building, err = r.store.Usage(0); err != nil {
+		return err
+	}
+	if err := errors.Join(r.store.StopNode(0), r.addUsage()); err != nil {
+		return err
+	}
+	began := time.Now()
+	if err := r.store.StartNode(r.ctx, 0); err != nil {
+		return err
+	}
+	err = r.store.AwaitReady(r.ctx, 0)
+	r.Restart = time.Since(began)
+	return err
+}
+
+func (r *run) runCommands() (failed error) {
+	for _, line := range commands {
+		_, err := r.measureCommand("`doorward "+line+"`", strings.Fields(strings.Replace(line, "REQUEST", r.request, 1))...)
+		failed = errors.Join(failed, err)
+	}
+	cost, err := r.measure("SCIM filter by `externalId`", func() error {
+		return r.callSCIM(r.ctx, r.meter.URL, http.MethodGet, "/Users?filter="+url.QueryEscape(`externalId eq "external-1"`), "")
+	})
+	r.Commands = append(r.Commands, cost)
+	return errors.Join(failed, err)
+}
+
+// measureCommand runs a command as the operator, and returns its standard error.
+func (r *run) measureCommand(name string, args ...string) (string, error) {
+	var said strings.Builder
+	cmd := exec.CommandContext(r.ctx, r.program, args...)
+	cmd.Stderr, cmd.Env = &said, []string{
+		"HOME=" + r.dir, "DOORWARD_ENDPOINT=" + r.meter.URL, "AWS_ACCESS_KEY_ID=" + r.store.AccessKey, "AWS_SECRET_ACCESS_KEY=" + r.store.Secret,
+	}
+	cost, err := r.measure(name, cmd.Run)
+	if err != nil {
+		return "", fmt.Errorf("%s: %w: %s", name, err, said.String()[max(0, said.Len()-500):])
+	}
+	r.Commands = append(r.Commands, cost)
+	return said.String(), nil
+}
+
+func (r *run) measureFootprint() (err error) {
+	if r.Node, err = r.store.Usage(0); err != nil {
+		return err
+	}
+	if r.Sidecar, err = r.store.SidecarUsage(); err != nil {
+		return err
+	}
+	return filepath.WalkDir(r.store.DataDir(0), func(_ string, entry fs.DirEntry, err error) error {
+		if err != nil || entry.IsDir() {
+			return nil // the running node may remove files
+		}
+		if info, err := entry.Info(); err == nil {
+			r.Disk += info.Size()
+		}
+		return nil
+	})
+}
