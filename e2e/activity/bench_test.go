@@ -59,7 +59,7 @@ func BenchmarkSearchSevenDays(b *testing.B) {
 	const gateways, flushes, perObject = 3, 7 * 288, 100_000_000 / 50 / (3 * 30 * 288)
 	s, address := newSite(b, "doorward"), must(freeport.Address())
 	s.doorward("activity", "enable")
-	s.startGateway("searcher", address)
+	searcher := s.startGateway("searcher", address)
 	s.search(address)
 	began, n := time.Now().Add(-7*24*time.Hour+time.Minute), 0
 	for g := range gateways {
@@ -82,11 +82,14 @@ func BenchmarkSearchSevenDays(b *testing.B) {
 			}
 		}
 	}
+	spent := func() time.Duration { return must(searcher.Usage()).Processor + must(s.server.Usage()).Processor }
+	before := spent()
 	for b.Loop() {
 		if found := s.search(address, "s3://photos/2026/900/900.jpg", "--type", "delete"); len(found.Events) != 1 {
 			b.Fatalf("found %+v", found)
 		}
 	}
+	b.ReportMetric((spent()-before).Seconds()/float64(b.N), "cpu-s/op") // of the gateway and the S3 server
 	b.ReportMetric(float64(n), "events")
 	b.ReportMetric(gateways*flushes, "objects")
 }

@@ -19,6 +19,7 @@ type site struct {
 	testing.TB
 	dir, api, backend string
 	root              clients.Credential
+	server            *process.Process
 }
 
 func must[T any](value T, err error) T {
@@ -39,7 +40,7 @@ func newSite(t testing.TB, store string) *site {
 	}
 	at := must(freeport.Addresses(3))
 	s.api, s.backend = "http://"+at[0], "http://"+at[2]
-	s.start(s.backend+"/healthz", []string{"ROOT_ACCESS_KEY=backend", "ROOT_SECRET_KEY=backend-secret"}, "versitygw",
+	s.server = s.start(s.backend+"/healthz", []string{"ROOT_ACCESS_KEY=backend", "ROOT_SECRET_KEY=backend-secret"}, "versitygw",
 		"--quiet", "--health", "/healthz", "--port", at[2], "posix", "--sidecar", s.path("metadata"), s.path("objects"))
 	p := s.start(s.api+"/readyz", nil, store, "dev", "--data", s.path("store"), "--listen", at[0], "--http", at[1], "--ready-file", s.path("ready"))
 	var ready struct{ AccessKeyID, SecretAccessKey string }
