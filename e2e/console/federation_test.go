@@ -1,6 +1,7 @@
 package console
 
 import (
+	"encoding/json"
 	"encoding/xml"
 	"net/http"
 	"net/url"
@@ -69,8 +70,11 @@ func TestLDAPUsersRequestAccessAndHavePOSIXIDs(t *testing.T) {
 	s.has(t, `"uid": 10001`, "user", "show", "alice")
 
 	bob := s.asDirectoryUser(t, "bob")
-	requested := strings.Fields(bob("request", "s3://videos", "--access", "read"))
-	id := requested[len(requested)-1]
+	var request struct{ ID string }
+	if err := json.NewDecoder(strings.NewReader(bob("request", "s3://videos", "--access", "read", "--output", "json"))).Decode(&request); err != nil {
+		t.Fatal(err)
+	}
+	id := request.ID
 	if shown := s.doorward(t, "request", "show", id); !strings.Contains(shown, slapdtest.BobDN) {
 		t.Errorf("the approver sees %s", shown)
 	}
