@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/api/plan"
 	"github.com/doorward/doorward/api/provision"
 	"github.com/doorward/doorward/api/session"
+	"github.com/doorward/doorward/api/traffic"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -117,6 +118,9 @@ var v1Routes = []route{
 	serveRawBody(v1.UpdateSettings, entity.UpdateSettings),
 	serve(v1.GetStatus, entity.GetStatus),
 	serve(v1.ListUnusedAccess, inspect.ListUnused),
+	serve(v1.SuggestUserPolicy, call.Analyzing(traffic.Suggest(iam.KindUser))).about(entity.TheUser),
+	serve(v1.SuggestRolePolicy, call.Analyzing(traffic.Suggest(iam.KindRole))).about(entity.TheRole),
+	serveRawBody(v1.Replay, call.Analyzing(replayChanges)),
 	serve(v1.ListRefused, inspect.ListRefused),
 	serve(v1.ListSidecars, operate.ListSidecars),
 	serve(v1.GetHealth, operate.GetHealthWith(approval.List)).clustered(),

@@ -109,7 +109,7 @@ func (h handler) Refusals(account iam.AccountID, most int) feed.Refusals {
 
 // ActionsUsed returns what this node knows of used actions.
 func (h handler) ActionsUsed(after peer.ActionsAfter) peer.ActionsUsed {
-	return h.node.actionsSince(after)
+	return h.node.ActionsAfter(after)
 }
 
 // Tried returns what those who have limits tried to use at the sidecars of this node.

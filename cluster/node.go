@@ -91,13 +91,13 @@ func Open(cfg Config) (*Node, error) {
 			return nil, errors.Join(err, n.Close())
 		}
 	}
-	n.usedActions.open()
+	n.usedActions = n.openActivity()
 	n.usages.open()
 	n.noteCertificate() // one that is about to join has had it from another node
 	n.feed = feed.New(feed.Config{
 		Node: n.raft.ID(), View: n.machine.View, TokenKeys: n.tokenKeys, OpenSecret: n.OpenSecret, Witness: n.Witness, BucketChanged: n.BucketChanged,
 		Now: cfg.Now, Regions: cfg.Regions, Confirm: n.confirmReadIndex, Nodes: n.feedNodes,
-		Used: func(reported []iam.Use) { n.uses.add(n.store, reported) }, Acted: n.RecordActions, Ahead: n.past.RecordLostChanges,
+		Used: func(reported []iam.Use) { n.uses.add(n.store, reported) }, Acted: n.RecordActions, Accessed: n.RecordAccess, Unrecorded: n.RecordMissingAccess, Ahead: n.past.RecordLostChanges,
 		Began: func() iam.Time { return n.past.Get().Began }, Forked: func() iam.Time { return n.past.Place().Forked },
 		Reject: func(from wire.Position) string { return n.Takeover.RejectSidecar(from) },
 		Tried:  n.demand.MergeReport, Usage: n.RecordUsage, Stored: n.RecordStored,
@@ -113,7 +113,6 @@ func assemble(s *store) *Node {
 	n.gossiper = &gossiper{store: s}
 	n.membership = &membership{store: s, gossip: n.gossiper, changing: make(chan struct{}, 1), self: func() peer.Health { return handler{n}.Health() }}
 	n.feedServer = &feedServer{store: s}
-	n.usedActions = &usedActions{store: s}
 	n.usages = &usages{store: s}
 	n.demand = demand.New(s.cfg.Now)
 	n.certificates = &certificates{store: s, members: n.membership, sidecars: n.feedServer}
@@ -175,7 +174,7 @@ func (n *Node) portLoops() []func(context.Context) error {
 
 // workLoops are what a node does by itself.
 func (n *Node) workLoops() []func(context.Context) error {
-	loops := []func(context.Context) error{n.feed.Run, n.expireLoop, n.useLoop, n.actionsLoop, n.demandLoop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.informLoop, n.dataLossLoop}
+	loops := []func(context.Context) error{n.feed.Run, n.expireLoop, n.useLoop, n.usedActions.Run, n.demandLoop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.informLoop, n.dataLossLoop}
 	if n.mesh != nil {
 		loops = append(loops, n.meetLoop, n.reconcileLoop, n.compareLoop, n.Takeover.Run, n.Takeover.Watch)
 	}

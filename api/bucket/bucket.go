@@ -61,6 +61,7 @@ func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer 
 		if err := authorizeCall(c, asked, b); err != nil {
 			return nil, err
 		}
+		recordAccess(c, asked, b)
 		if err := entity.AboutBucket(c, b.Name); err != nil {
 			return nil, err
 		}

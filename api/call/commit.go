@@ -73,6 +73,9 @@ func (c *Call) propose(look func() (iam.Command, error), tried *fsm.Rehearsal) e
 
 // proposeInTurn waits in the fair queue, commits one command, and returns the changes of its dry run.
 func (c *Call) proposeInTurn(look func() (iam.Command, error), tried *fsm.Rehearsal) ([]iam.Change, error) {
+	if c.isDryRun {
+		return nil, errDryRun
+	}
 	if err := c.checkAuditLog(); err != nil {
 		return nil, err
 	}

@@ -80,6 +80,8 @@ type Config struct {
 	Used func([]iam.Use)
 	// Activity knows which actions were used. Default: nothing is known.
 	Activity backend.Activity
+	// AccessSummary is the record of allowed S3 requests; nil if this node has none.
+	AccessSummary backend.AccessSummary
 	// Usage adds up what requests to the S3 servers have used, and names the nodes that did not tell. Default:
 	// nothing is known.
 	Usage func(context.Context, iam.UsageOf) (all []iam.Usage, silent []string, err error)

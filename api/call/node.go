@@ -24,6 +24,7 @@ type Node struct {
 	Sessions  sessionRates
 	turns     fairQueue
 	heavy     limitedQueues[iam.AccountID]
+	analyses  limitedQueues[iam.AccountID] // see Analyzing
 	shares    shares
 
 	rules map[sigv4.Service]*sigv4.Rules

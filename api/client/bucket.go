@@ -48,6 +48,10 @@ func (c *Client) DeleteBucket(ctx context.Context, name string) (Meta, error) {
 
 // s3 sends an S3 request for a bucket.
 func (c *Client) s3(ctx context.Context, method, bucket, query, body string) (string, Meta, error) {
+	if c.config.Replay != nil && query == "?policy" && method != http.MethodGet {
+		meta, err := c.replayBucketPolicy(ctx, method, bucket, body)
+		return "", meta, err
+	}
 	answer, content, err := c.send(ctx, message{
 		service: "s3", method: method, path: "/" + url.PathEscape(bucket) + query, contentType: "application/json", body: []byte(body), changes: method != http.MethodGet,
 	})

@@ -40,6 +40,8 @@ type Config struct {
 	NoWait      bool          // changes are answered before the sidecars have followed
 	Account     string        // name or number of another account that an operator acts in; empty: the caller's own
 	UserAgent   string
+	// Replay, if set, receives every change instead of the store.
+	Replay *Replay
 	// KeyEnds is told when the long-term key that signs ends, by each answer of a store
 	// that finds that near; nil: nobody is.
 	KeyEnds func(at string)
@@ -169,6 +171,9 @@ func (c *Client) query(ctx context.Context, s service, action string, form url.V
 	maps.Copy(values, form)
 	m := message{service: s.name, method: http.MethodPost, path: "/", contentType: "application/x-www-form-urlencoded; charset=utf-8", body: []byte(values.Encode())}
 	m.changes = s == iamService && !m.isReadOnly() && !strings.HasPrefix(action, "Simulate")
+	if m.changes && c.config.Replay != nil {
+		return c.replayQuery(ctx, action, form)
+	}
 	answer, body, err := c.send(ctx, m)
 	if err != nil {
 		return Meta{}, err
@@ -208,6 +213,9 @@ func (c *Client) JSON(ctx context.Context, method, path string, in, out any) (Me
 }
 
 func (c *Client) json(ctx context.Context, to v1.Route, in, out any, at ...v1.Value) (Meta, error) {
+	if to.Changes && c.config.Replay != nil {
+		return c.replayRoute(ctx, to, in, at)
+	}
 	m := message{service: iamService.name, contentType: "application/json", changes: to.Changes}
 	m.method, m.path = to.Request(at...)
 	if in != nil {
@@ -273,6 +281,9 @@ const longestPause = 5 * time.Second
 // send sends a request, and once more if the store says that nothing happened and when
 // to ask again. An answer other than 2xx is an error.
 func (c *Client) send(ctx context.Context, m message) (*http.Response, []byte, error) {
+	if m.changes && c.config.Replay != nil {
+		return nil, nil, errNotReplayed
+	}
 	answer, content, err := c.sendOnce(ctx, m)
 	if err != nil {
 		return nil, nil, err
@@ -338,7 +349,7 @@ func (c *Client) sendTo(ctx context.Context, node *url.URL, m message) (*http.Re
 		request.Header.Set("X-Amz-Doorward-Account", url.PathEscape(c.config.Account))
 	}
 	reading := m.isReadOnly()
-	if c.seen != nil && reading {
+	if c.seen != nil && reading || c.config.Replay != nil {
 		request.Header.Set("X-Doorward-Consistent", "true")
 	} else if c.seen != nil && *c.seen != "" {
 		request.Header.Set("If-Match", *c.seen)

@@ -76,7 +76,7 @@ SetContext SetSourceIdentity TagSession`
 // doorwardActions are those of what AWS has no call for.
 const doorwardActions = `
 ApproveAccess AssignBucket ChangeMembers CreateAccount CreateJoinToken CreateSCIMToken CreateServiceAccount DeleteAccount DeleteJoinToken DeleteSCIMToken DeleteServiceAccount DescribeCluster
-EnterAccount Export ForgetHistory GetAccount GetApprovers GetBucket GetSCIM GetServiceAccount GetSettings Import ListAccessKeys ListAccounts ListBuckets ListJoinTokens ListRefusedRequests
+EnterAccount Export ForgetHistory GetAccessSummary GetAccount GetApprovers GetBucket GetSCIM GetServiceAccount GetSettings Import ListAccessKeys ListAccounts ListBuckets ListJoinTokens ListRefusedRequests
 ListServiceAccounts ListSessions ListSidecars ListUnusedAccess ListUsage ReadAccountAudit ReadAudit ReplaceAuthority RequestAccess RestoreSnapshot RestoreUnauthenticatedSnapshot RevokeSessions RotateGossipKey RotateRootKey SaveSnapshot SearchAccessLog SetApprovers SetLimits SetProviderMFA SetProviderPOSIX UpdateAccount UpdateServiceAccount
 UpdateSettings`
 

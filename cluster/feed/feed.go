@@ -42,6 +42,10 @@ type Config struct {
 	Used func([]iam.Use)
 	// Acted takes which actions followers have allowed; nil: nobody does. It must not wait.
 	Acted func([]iam.ActionUse)
+	// Accessed receives the followers' reports of the access summary. Unrecorded is called whenever a follower that is too old for
+	// such reports is serving. Both may be nil.
+	Accessed   func(iam.AccessSummary)
+	Unrecorded func()
 	// Tried takes what a follower says that those who have limits tried to use there, and returns what they tried
 	// everywhere; nil: nobody does. It must not wait.
 	Tried func(follower uint64, all []iam.Tried) []iam.Tried
@@ -191,7 +195,7 @@ func (f *Feed) Reset(v *state.View) {
 // first. It returns when ctx is done, with [ErrBehind], or with sink's error.
 // Frames are shared with other followers and must not be changed.
 func (f *Feed) Follow(ctx context.Context, from wire.Position, sink func(wire.Frame) error) error {
-	member := f.followers.join(Follower{Name: f.cfg.Node + " (in process)", Instance: rand.Uint64(), TellsActions: true, Witnesses: true, Serves: from.Index > 0, had: f.startIndex(from)})
+	member := f.followers.join(Follower{Name: f.cfg.Node + " (in process)", Instance: rand.Uint64(), TellsActions: true, Summarizes: true, Witnesses: true, Serves: from.Index > 0, had: f.startIndex(from)})
 	defer f.followers.leave(member)
 	return f.follow(ctx, from, inProcess{f, member, sink})
 }

@@ -165,6 +165,12 @@ func (g *followers) tellsActions(m *follower) {
 	m.TellsActions = true
 }
 
+func (g *followers) summarizes(m *follower) {
+	g.mu.Lock()
+	defer g.mu.Unlock()
+	m.Summarizes = true
+}
+
 func (g *followers) witnesses(m *follower) {
 	g.mu.Lock()
 	defer g.mu.Unlock()

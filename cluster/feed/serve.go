@@ -139,6 +139,9 @@ func (f *Feed) listen(ctx context.Context, conn net.Conn, in *wire.FrameReader, 
 		case wire.Progress:
 			f.followers.progress(out.member, q)
 			f.followers.recordStatus(out.member, q.Status)
+			if !out.member.Summarizes && f.cfg.Unrecorded != nil { // only this goroutine writes the field
+				f.cfg.Unrecorded()
+			}
 			if f.cfg.Used != nil && len(q.Used) > 0 {
 				f.cfg.Used(q.Used)
 			}
@@ -148,6 +151,10 @@ func (f *Feed) listen(ctx context.Context, conn net.Conn, in *wire.FrameReader, 
 			f.followers.tellsActions(out.member)
 			if f.cfg.Acted != nil && len(q.Uses) > 0 {
 				f.cfg.Acted(q.Uses)
+			}
+		case wire.AccessSummary:
+			if f.followers.summarizes(out.member); f.cfg.Accessed != nil {
+				f.cfg.Accessed(iam.AccessSummary(q))
 			}
 		case wire.Tried:
 			if f.cfg.Tried != nil {

@@ -34,6 +34,8 @@ type Handler interface {
 	Refusals(account iam.AccountID, most int) feed.Refusals
 	// ActionsUsed returns a part of the actions that the node knows to be used, behind a point.
 	ActionsUsed(after ActionsAfter) ActionsUsed
+	// AccessSummary returns the next part of the node's access summary after a cursor.
+	AccessSummary(after ActionsAfter) SummaryPart
 	// Tried returns what those who have limits tried to use lately at the node's sidecars.
 	Tried() []iam.Tried
 	// Usage returns what the node's sidecars have told of usage.

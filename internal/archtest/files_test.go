@@ -21,7 +21,7 @@ var ownFiles = map[string]string{
 	"api/client/profileedit.go":      "edited, so every other byte must be preserved",
 	"api/fileset/read.go":            "opened for textfile.ReadFrom",
 	"bench":                          "results of measurements",
-	"cluster/activity.go":            "written by the node",
+	"cluster/activity":               "written by the node",
 	"cluster/backedup.go":            "written by the node",
 	"cluster/changes":                "written by the node",
 	"cluster/certificate.go":         "the authorities that the node has kept, to compare them",

@@ -94,10 +94,15 @@ const reportEvery = 5 * time.Second
 func reportUses(ctx context.Context, a *sidecar.Authorizer, node *cluster.Node) error {
 	tick := time.NewTicker(reportEvery)
 	defer tick.Stop()
+	var cursor uint64 // of the access summary
 	for {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
+		}
+		for part, next := a.AccessSummary(cursor); len(part.Principals) > 0; part, next = a.AccessSummary(cursor) {
+			node.RecordAccess(part)
+			cursor = next
 		}
 		node.RecordUses(a.Used(wire.MaxUses))
 		node.RecordActions(a.ActionsUsed(wire.MaxUses))

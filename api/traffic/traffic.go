@@ -1,0 +1,85 @@
+// Package traffic serves policy suggestions and replay from the access summary. Neither changes anything.
+package traffic
+
+import (
+	"cmp"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/call"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+)
+
+const defaultDays = 30
+
+// observation is the summary of a period, and what is known to be missing from it.
+type observation struct {
+	v1.Observation
+	from    iam.Day
+	summary []iam.PrincipalAccess
+}
+
+// observe collects the rows of the last days, of the principals that wanted accepts.
+func observe(c *call.Call, days int, wanted func(*iam.AccessPrincipal) bool) *observation {
+	o, t := &observation{from: c.Now.Day() + 1 - iam.Day(days)}, backend.Traffic{AccessSummary: iam.AccessSummary{Since: c.Now}}
+	if c.Node.AccessSummary != nil {
+		t = c.Node.AccessSummary.Select(c.Context, o.from, wanted)
+	}
+	began := max(o.from.Time(), c.View.Store().Created)
+	o.summary, o.Since, o.Gaps = t.Principals, max(began, t.Since).ISO(), []string{}
+	if t.Since > began {
+		o.addGap("Requests before %s were not recorded.", t.Since.ISO())
+	}
+	for _, access := range t.Principals {
+		switch p := &access.Principal; {
+		case p.Traits&iam.TraitAll == 0:
+		case p.Ref.Account == "":
+			o.addGap("Requests may be missing up to %s, because a sidecar or node was too old to record them.", formatDay(access.Dropped))
+		case p.Ref.Account == c.Caller.Account:
+			o.addGap("Requests of this account are missing up to %s, because the access summary was full.", formatDay(access.Dropped))
+		}
+	}
+	o.SilentNodes = o.addMembers("These nodes did not respond, or the cluster is not fully upgraded: %s.", t.SilentNodes)
+	o.SilentSidecars = append(o.addMembers("These sidecars are too old to report requests; upgrade them: %s.", t.OldSidecars),
+		o.addMembers("These sidecars are disconnected, and may have requests that they have not reported: %s.", t.DisconnectedSidecars)...)
+	return o
+}
+
+func (o *observation) addGap(format string, args ...any) {
+	o.Gaps = append(o.Gaps, fmt.Sprintf(format, args...))
+}
+
+// addMembers adds a gap that names members, if there are any, and returns their sorted names.
+func (o *observation) addMembers(format string, names []string) []string {
+	const maxNamed = 20
+	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) > maxNamed {
+		o.addGap(format, fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed))
+	} else if len(names) > 0 {
+		o.addGap(format, strings.Join(names, ", "))
+	}
+	return names
+}
+
+func formatDay(d iam.Day) string { return d.Time().ISO()[:len("2026-12-31")] }
+
+func describeRow(row *iam.AccessRow) v1.ObservedAccess {
+	access := v1.ObservedAccess{Action: row.Action, Resource: row.Bucket, IsPrefix: row.IsPrefix, LastUsed: formatDay(row.Last)}
+	if row.Target == iam.TargetObject || row.Target == iam.TargetListing {
+		access.Resource += "/" + row.Path
+	}
+	if row.First != 0 {
+		access.FirstUsed = formatDay(row.First)
+	}
+	return access
+}
+
+// periodOf returns the length of a requested period in days.
+func periodOf(days int) (int, error) {
+	if days < 0 || days > v1.ObservedDays.Max {
+		return 0, iam.Errorf(iam.ValidationError, "The period is %d days; it must be between 1 and %d.", days, v1.ObservedDays.Max)
+	}
+	return cmp.Or(days, defaultDays), nil
+}

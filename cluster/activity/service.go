@@ -1,0 +1,230 @@
+package activity
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"log/slog"
+	"math/rand/v2"
+	"os"
+	"path/filepath"
+	"sync"
+	"time"
+
+	"github.com/doorward/doorward/authz/summary"
+	"github.com/doorward/doorward/cluster/peer"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/raft"
+)
+
+const (
+	actionsFile, summaryFile = "actions-used", "access-summary"
+	// The intervals for polling the other nodes and writing the files.
+	saveActionsEvery, saveSummaryEvery = time.Hour, 5 * time.Minute
+	// pollTimeout is the timeout for polling the other nodes.
+	pollTimeout = 2 * time.Second
+	// maxActionsPerResponse is the maximum number of uses in one response.
+	maxActionsPerResponse = 1 << 15
+	// summaryLevel is the feature level from which all nodes have an access summary.
+	summaryLevel = 12
+)
+
+// Config connects a [Service] to its node.
+type Config struct {
+	Dir    string
+	Now    func() time.Time
+	Log    *slog.Logger
+	Pool   func() *peer.Pool
+	Others func() []raft.Member
+	Level  func() uint16 // the cluster's feature level
+}
+
+// Service maintains a node's used actions and access summary. It receives the reports of the node's own sidecars, and pulls the
+// rest from the other nodes.
+type Service struct {
+	cfg      Config
+	table    *Table
+	summary  *summary.Table
+	instance uint64 // random; identifies this run of the node
+
+	// peer.ActionsAfter by node ID: how much of that node's data is merged into this node's
+	actionCursors, summaryCursors sync.Map
+	// what was last written to the files; owned by Run
+	savedActions, savedSummary uint64
+	hasSavedSummary            bool
+}
+
+// Open loads the files. A corrupt file is ignored: later use records the data again, and other nodes have most of it.
+func Open(cfg Config) *Service {
+	now := iam.At(cfg.Now())
+	s := &Service{cfg: cfg, instance: rand.Uint64(), table: New(now.Day()), summary: summary.NewTable(now)}
+	if err := load(filepath.Join(cfg.Dir, actionsFile), &s.table, func(b []byte) (*Table, error) { return Decode(b, now.Day()) }); err != nil {
+		cfg.Log.Warn("cannot load the record of used actions; starting an empty one", "error", err)
+	}
+	if err := load(filepath.Join(cfg.Dir, summaryFile), &s.summary, func(b []byte) (*summary.Table, error) { return DecodeSummary(b, now) }); err != nil {
+		cfg.Log.Warn("cannot load the access summary; starting an empty one", "error", err)
+	}
+	return s
+}
+
+// load sets *into if the file exists and can be decoded.
+func load[T any](path string, into *T, decode func([]byte) (T, error)) error {
+	content, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	decoded, err := decode(content)
+	if err == nil {
+		*into = decoded
+	}
+	return err
+}
+
+func (s *Service) today() iam.Day { return iam.At(s.cfg.Now()).Day() }
+
+// RecordActions records actions that users and roles were allowed to perform.
+func (s *Service) RecordActions(uses []iam.ActionUse) { s.table.Add(uses, s.today()) }
+
+// RecordAccess merges a sidecar's report into the access summary.
+func (s *Service) RecordAccess(part iam.AccessSummary) {
+	s.summary.Merge(iam.AccessSummary{Principals: part.Principals}, s.today())
+}
+
+// RecordMissingAccess records that a sidecar is serving requests today without reporting them.
+func (s *Service) RecordMissingAccess() { s.summary.MarkDropped(s.today()) }
+
+// ActionsUsed pulls updates from the other nodes, then returns the merged table and the IDs of the nodes that did not respond.
+func (s *Service) ActionsUsed(ctx context.Context) (table *Table, silent []string) {
+	return s.table, peer.QueryAll(ctx, s.cfg.Others(), pollTimeout, s.pullActions).Failed()
+}
+
+// AccessSummary is like ActionsUsed for the access summary. During a rolling upgrade it queries no node: an unknown query would close
+// the connection that also carries changes.
+func (s *Service) AccessSummary(ctx context.Context) (table *summary.Table, silent []string) {
+	others := s.cfg.Others()
+	if s.cfg.Level() >= summaryLevel {
+		return s.summary, peer.QueryAll(ctx, others, pollTimeout, s.pullSummary).Failed()
+	}
+	for _, m := range others {
+		silent = append(silent, m.ID)
+		s.RecordMissingAccess()
+	}
+	return s.summary, silent
+}
+
+// pullActions merges a member's new uses and returns the new cursor. Concurrent calls may merge a use twice, which has no effect.
+func (s *Service) pullActions(ctx context.Context, m raft.Member) (peer.ActionsAfter, error) {
+	stored, _ := s.actionCursors.Load(m.ID)
+	cursor, _ := stored.(peer.ActionsAfter)
+	for {
+		part, err := s.cfg.Pool().ActionsUsed(ctx, m.ID, m.Address, cursor)
+		if err != nil {
+			return cursor, err
+		}
+		s.table.ExtendCoverage(part.Since, part.People)
+		s.table.Add(part.Uses, s.today())
+		cursor = part.To
+		if s.actionCursors.Store(m.ID, cursor); len(part.Uses) < maxActionsPerResponse {
+			return cursor, nil
+		}
+	}
+}
+
+var errUnfinished = errors.New("the access summary is not fully copied yet")
+
+// pullSummary is like pullActions. It stops well before the timeout, which would close the connection; the next call continues.
+func (s *Service) pullSummary(ctx context.Context, m raft.Member) (peer.ActionsAfter, error) {
+	stored, _ := s.summaryCursors.Load(m.ID)
+	cursor, _ := stored.(peer.ActionsAfter)
+	for began := time.Now(); time.Since(began) < pollTimeout*3/4; {
+		part, err := s.cfg.Pool().AccessSummary(ctx, m.ID, m.Address, cursor)
+		if err != nil {
+			return cursor, err
+		}
+		s.summary.Merge(part.Summary, s.today())
+		cursor = part.To
+		if s.summaryCursors.Store(m.ID, cursor); len(part.Summary.Principals) == 0 {
+			return cursor, nil
+		}
+	}
+	return cursor, errUnfinished
+}
+
+// resume returns a cursor of this run of the node. A restart resets the sequence numbers.
+func (s *Service) resume(after peer.ActionsAfter) peer.ActionsAfter {
+	if after.Instance != s.instance {
+		return peer.ActionsAfter{Instance: s.instance}
+	}
+	return after
+}
+
+// ActionsAfter returns the uses that were updated after a cursor, in response to another node's request.
+func (s *Service) ActionsAfter(after peer.ActionsAfter) peer.ActionsUsed {
+	part := peer.ActionsUsed{Since: s.table.Since(), People: s.table.LDAPSince(), To: s.resume(after)}
+	part.Uses, part.To.Sequence = s.table.UpdatedAfter(part.To.Sequence, maxActionsPerResponse)
+	return part
+}
+
+// SummaryAfter is like ActionsAfter for the access summary.
+func (s *Service) SummaryAfter(after peer.ActionsAfter) peer.SummaryPart {
+	part := peer.SummaryPart{To: s.resume(after)}
+	part.Summary, part.To.Sequence = s.summary.ChangedAfter(part.To.Sequence)
+	return part
+}
+
+// Run polls the other nodes and saves the files periodically. It also saves at shutdown.
+func (s *Service) Run(ctx context.Context) error {
+	actions, access := time.NewTicker(saveActionsEvery), time.NewTicker(saveSummaryEvery)
+	defer actions.Stop()
+	defer access.Stop()
+	for {
+		select {
+		case <-actions.C:
+			s.ActionsUsed(ctx)
+			s.saveActions()
+			s.summary.Expire(s.today())
+		case <-access.C:
+			s.AccessSummary(ctx)
+			s.saveSummary()
+		case <-ctx.Done():
+			s.saveActions()
+			s.saveSummary()
+			return ctx.Err()
+		}
+	}
+}
+
+func (s *Service) saveActions() {
+	to := s.table.Sequence()
+	if to == s.savedActions {
+		return
+	}
+	content, err := s.table.Encode(s.today())
+	if err == nil {
+		err = durable.Write(filepath.Join(s.cfg.Dir, actionsFile), content)
+	}
+	if err != nil {
+		s.cfg.Log.Warn("cannot save the record of used actions", "error", err)
+		return
+	}
+	s.savedActions = to
+}
+
+// saveSummary also writes an empty summary once, because it records since when no request was made.
+func (s *Service) saveSummary() {
+	if part, _ := s.summary.ChangedAfter(s.savedSummary); len(part.Principals) == 0 && s.hasSavedSummary {
+		return
+	}
+	content, to, err := EncodeSummary(s.summary)
+	if err == nil {
+		err = durable.Write(filepath.Join(s.cfg.Dir, summaryFile), content)
+	}
+	if err != nil {
+		s.cfg.Log.Warn("cannot save the access summary", "error", err)
+		return
+	}
+	s.savedSummary, s.hasSavedSummary = to, true
+}
