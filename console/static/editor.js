@@ -2,24 +2,36 @@
 // types what the store will say.
 
 import { might, v1 } from "./api.js";
+import { replayReport } from "./components/replay.js";
 import { code, element, note, number } from "./view.js";
 
 // editor makes a text area. Kind is that of the document; "identity" is what users, groups and roles have. What it
-// replaces is compared with it, and templates are documents to begin with, by their names.
-export function editor(kind, text, { replaces, templates, ...attributes }) {
+// replaces is compared with it, and templates are documents to begin with, by their names. replay returns the change
+// that saving a document makes; the editor then reports which recent requests that would deny.
+export function editor(kind, text, { replaces, templates, replay, ...attributes }) {
   const lines = element("pre", { class: "lines", "aria-hidden": "true" });
   const area = element("textarea", { rows: 16, ...attributes, wrap: "off", class: "code" }, text);
   const remarks = element("div", { class: "remarks", "aria-live": "polite" });
+  const verdicts = element("div", { class: "remarks replay", "aria-live": "polite" });
+  const review = async (document) => {
+    const said = await check(kind, document, replaces);
+    if (document !== area.value) return;
+    remarks.replaceChildren(...said);
+    if (!replay || document === text && replaces || remarks.querySelector(".problem")) return;
+    const report = await replayReport(replay(document));
+    if (document === area.value) verdicts.replaceChildren(...report);
+  };
   const changed = () => {
+    verdicts.replaceChildren(); // they were about another document
     lines.textContent = area.value.split("\n").map((_, i) => i + 1).join("\n");
     clearTimeout(changed.timer);
-    changed.timer = setTimeout(() => check(kind, area.value, replaces).then((said) => remarks.replaceChildren(...said)), 400);
+    changed.timer = setTimeout(() => review(area.value), 400);
   };
   area.addEventListener("input", changed);
   area.addEventListener("scroll", () => { lines.scrollTop = area.scrollTop; });
   changed();
   return [templates && choice(templates, (document) => { area.value = document; changed(); }),
-    element("div", { class: "editor" }, lines, area, completion(area), remarks)];
+    element("div", { class: "editor" }, lines, area, completion(area), remarks), replay && verdicts];
 }
 
 const choice = (templates, use) => element("select", { "aria-label": "Template", onchange: (event) => event.target.value && use(event.target.value) },
@@ -36,11 +48,11 @@ async function check(kind, document, replaces) {
   ];
 }
 
-const verdicts = { equal: "The permissions are unchanged.", unknown: "The check could not determine whether the policy allows more than before." };
+const comparisons = { equal: "The permissions are unchanged.", unknown: "The check could not determine whether the policy allows more than before." };
 
 // difference tells what becomes wider or narrower, with an example of each.
 const difference = ({ verdict, wider, narrower }) => [
-  verdicts[verdict] && note(verdicts[verdict]),
+  comparisons[verdict] && note(comparisons[verdict]),
   wider && example("The policy allows more", wider), narrower && example("The policy allows less", narrower),
 ].filter(Boolean);
 

@@ -48,6 +48,7 @@ export const bucketRecord = (name) => [
           {
             name: "policyDocument", label: "Policy", kind: "bucket", value: text || forReading(name), replaces: text,
             required: true,
+            replay: (Policy) => ({ action: "PutBucketPolicy", parameters: { Bucket: name, Policy } }),
           },
         ],
         run: async ({ policyDocument }) => {

@@ -194,7 +194,13 @@ const inline = (kind, name, whose, own) => {
     verb: "Save",
     again,
     done: "The policy is saved and applies now.",
-    fields: [...(PolicyName ? [] : [{ name: "policyName", label: "Name", required: true }]), documentField(text, text)],
+    fields: [...(PolicyName ? [] : [{ name: "policyName", label: "Name", required: true }]), {
+      ...documentField(text, text),
+      replay: (PolicyDocument) => ({
+        action: `Put${kind}Policy`,
+        parameters: { ...whose, PolicyName: PolicyName || `draft-${Date.now()}`, PolicyDocument },
+      }),
+    }],
     run: ({ policyName, policyDocument }) => putInline(kind, name, PolicyName || policyName, policyDocument, text),
   });
   const edit = async (again, PolicyName) => save(again, PolicyName, await inlineText(kind, { ...whose, PolicyName }));

@@ -16,6 +16,7 @@ import { asPolicies, permissions } from "../components/permissions.js";
 import { groupsField } from "../components/pickers.js";
 import { accountsOf } from "../components/serviceaccounts.js";
 import { sessions } from "../components/sessions.js";
+import { suggestButton } from "../components/suggestion.js";
 import { userKeys } from "../components/userkeys.js";
 import { bulk, join, more, notItsName, remove, setStatus } from "../components/users.js";
 
@@ -58,7 +59,7 @@ export function person(name, tab) {
     if (gives) gives.className = active ? "main" : "";
     about.replaceChildren(...[app ? "Application" : "User", u.groups?.length && [" in ", u.groups.map((g, i) => [i > 0 && ", ", link(g, "groups", g)])], !active && [" ", badge("Disabled", "bad")]].flat(Infinity).filter(Boolean));
     const held = tools.contains(document.activeElement); // on what is about to go
-    tools.replaceChildren(...[!active && might("iam:UpdateUser") && button("Enable", () => back(name), "main"), menu("More", more(u, renew), may("iam:SimulatePrincipalPolicy") && button("Check a request", () => go("access", "one-request", "user", name)),
+    tools.replaceChildren(...[!active && might("iam:UpdateUser") && button("Enable", () => back(name), "main"), menu("More", more(u, renew), active && !u.sign_in && suggestButton("user", name), may("iam:SimulatePrincipalPolicy") && button("Check a request", () => go("access", "one-request", "user", name)),
       active && might("iam:UpdateUser") && button(app ? "Disable application" : "Disable user", () => left(u), "danger"),
       might("iam:DeleteUser") && risky("Delete", name, "All access keys, service accounts, links, sessions and inline policies are also deleted. You can undo this under System, History.", () => remove(name), () => go(app ? "applications" : "users")))].filter(Boolean));
     if (held) document.getElementById("main").focus({ preventScroll: true });

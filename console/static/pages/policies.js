@@ -46,8 +46,9 @@ const create = () => [title("Create a policy"), element("section", { class: "wid
 const edit = (PolicyArn) => [title(`Edit ${nameOf(PolicyArn)}`), section("Document", async () => {
   const { Policy } = await query("GetPolicy", { PolicyArn }), document = await textOf(PolicyArn, Policy.DefaultVersionId);
   const affected = Number(Policy.AttachmentCount) + Number(Policy.PermissionsBoundaryUsageCount || 0);
+  const replay = (PolicyDocument) => ({ action: "CreatePolicyVersion", parameters: { PolicyArn, PolicyDocument, SetAsDefault: "true" } });
   return [note("The new version applies immediately to ", link(many(affected, "holder"), "policies", PolicyArn, "holders"), "."), form({
-    fields: [documentField(document, document)], verb: "Save", tools: button("Cancel", () => go("policies", PolicyArn)),
+    fields: [{ ...documentField(document, document), replay }], verb: "Save", tools: button("Cancel", () => go("policies", PolicyArn)),
     run: async ({ policyDocument }) => {
       const seen = await asSeen(Policy.DefaultVersionId, () => query("GetPolicy", { PolicyArn }), (now) => now.Policy.DefaultVersionId);
       await query("CreatePolicyVersion", { PolicyArn, PolicyDocument: policyDocument, SetAsDefault: true }, undefined, seen);

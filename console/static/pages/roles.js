@@ -12,6 +12,7 @@ import { give } from "../components/give.js";
 import { asPolicies, laidOut, permissions, policiesField } from "../components/permissions.js";
 import { add, remove } from "../components/rolechanges.js";
 import { sessions } from "../components/sessions.js";
+import { suggestButton } from "../components/suggestion.js";
 
 const trust = (Principal, Action = "sts:AssumeRole", Condition = undefined) =>
   JSON.stringify({ Version: "2012-10-17", Statement: [{ Effect: "Allow", Principal, Action, Condition }] }, null, 2);
@@ -60,7 +61,7 @@ export function role(RoleName, tab) {
   const describe = async () => {
     const { Role } = await read();
     about.replaceChildren(Role.Description || "Role");
-    tools.replaceChildren(menu("More", might("iam:UpdateRole") && button("Edit description", () => describing(Role, read)), might("iam:DeleteRole") && risky("Delete", RoleName, loss, () => remove(RoleName), () => go("roles"))));
+    tools.replaceChildren(menu("More", suggestButton("role", RoleName), might("iam:UpdateRole") && button("Edit description", () => describing(Role, read)), might("iam:DeleteRole") && risky("Delete", RoleName, loss, () => remove(RoleName), () => go("roles"))));
     return Role;
   };
   return [head(["roles", "Roles"], face(RoleName, "role"), RoleName, about, might("iam:PutRolePolicy") && button("Grant access", () => give({ kind: "role", name: RoleName }), "main", "plus"), tools), identity(RoleName, describe, read), tabs(["roles", RoleName], {
