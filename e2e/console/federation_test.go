@@ -85,7 +85,6 @@ func TestLDAPUsersRequestAccessAndHavePOSIXIDs(t *testing.T) {
 
 	s.doorward(t, "account", "create", "physics", "--id", "111111111111")
 	b.visit("#/accounts/111111111111")
-	b.press("More")
 	b.press("Limit POSIX IDs")
 	b.fill("User IDs", "10000-19999")
 	b.photograph("account-posix")
