@@ -21,7 +21,8 @@ async function fetchPage(parameters) {
     .then((response) => response.json()).catch(() => ({}));
   if (page.searched) return page;
   const error = page.error ? new Refusal(page.error.code, page.error.message) : new Refusal("Unreachable",
-    `The access log needs a current Doorward gateway at ${origin}, with "console: [${location.origin}]" in its settings.`);
+    `The access log needs a current Doorward gateway at ${origin}, ` +
+    `with "console: [${location.origin}]" in its settings.`);
   if (await renewed(error)) return fetchPage(parameters);
   throw Object.assign(error, { status: error.code === "AccessLogDisabled" ? 501 : undefined }); // shown as a warning
 }
@@ -29,7 +30,7 @@ async function fetchPage(parameters) {
 /** @param {any} gap */
 function describeGap({ reason, from, to, events, type, gateway }) {
   const name = gateway ? `Gateway ${gateway}` : "A gateway";
-  const period = to ? ["between ", when(from, "medium"), " and ", when(to, "medium")] : ["since ", when(from, "medium")];
+  const period = [to ? "between " : "since ", when(from, "medium"), to && [" and ", when(to, "medium")]];
   const text = {
     dropped: [`${name} dropped ${many(events || 0, type + " event")} `, period, ", because its buffer was full."],
     "denial-limit": [`${name} counted but did not log ${many(events || 0, "further denial")} `, period, "."],
@@ -51,7 +52,8 @@ function describeCoverage({ gaps = [], begins, reads_logged: hasReads, query }) 
     begins && !hasReads && query.types.includes("read") &&
       (query.bucket ? "Reads of this bucket are not logged." : "Reads are logged only for selected buckets."),
   ].filter(Boolean);
-  return [...gaps.filter((gap) => gap.reason !== "pending").map(describeGap), ...(remarks.length ? [note(remarks)] : [])];
+  const warnings = gaps.filter((gap) => gap.reason !== "pending").map(describeGap);
+  return [...warnings, ...(remarks.length ? [note(remarks)] : [])];
 }
 
 /** @param {any} event */
@@ -71,17 +73,19 @@ function describeCaller({ principal, parent }) {
 const cellsOf = (event) => [
   when(event.time, "medium"),
   describeCaller(event),
-  element("details", {}, element("summary", {}, event.operation || event.method, isCopySource(event) && " (source)"), facts({
+  element("details", {}, element("summary", {}, nameOperation(event)), facts({
     Principal: event.principal, "Access key": event.access_key, Address: event.remote, TLS: event.tls || "None",
     [event.delete_marker ? "Delete marker" : "Version"]: event.version, "Copied from": event.copy_source,
     Client: event.user_agent, Request: event.id && code(event.id),
   })),
-  event.bucket && link([event.bucket, event.key].filter(Boolean).join("/"), "buckets", event.bucket, "activity", event.key),
+  event.bucket &&
+    link([event.bucket, event.key].filter(Boolean).join("/"), "buckets", event.bucket, "activity", event.key),
   describeResult(event),
 ];
 
 /** @param {any} event */
-const isCopySource = (event) => event.operation?.includes("Copy") && !event.copy_source;
+const nameOperation = ({ method, operation = method, copy_source: source }) =>
+  operation + (operation.includes("Copy") && !source ? " (source)" : "");
 
 /**
  * @param {string} label
@@ -121,7 +125,8 @@ export function accessLog({ bucket, key = "", user }) {
 
   const list = finder({
     key: "log", label: user ? "Bucket name" : isFile ? "User name" : "File name begins with", stored: true, records,
-    titles: ["Time", "Caller", "Operation", "Object", "Outcome"], cells: cellsOf, file: "activity", empty: "No events in this period.",
+    titles: ["Time", "Caller", "Operation", "Object", "Outcome"], cells: cellsOf, file: "activity",
+    empty: "No events in this period.",
   });
   const bar = list.querySelector(".search");
   bar.querySelector("input").after(type, days);
