@@ -32,7 +32,7 @@ func (n *nights) startTenant() {
 		p, err := process.Start(n.t.Context(), in(name+".log"), env, binary(n.t, program), args...)
 		n.must(err)
 		n.t.Cleanup(func() { _ = p.Stop() })
-		until(n.t, func() error {
+		n.must(p.Until(n.t.Context(), func() error {
 			response, err := http.Get(ready)
 			if err == nil {
 				if response.Body.Close(); response.StatusCode != http.StatusOK {
@@ -40,13 +40,13 @@ func (n *nights) startTenant() {
 				}
 			}
 			return err
-		})
+		}))
 	}
 	n.must(os.Mkdir(in("backend"), 0o700))
-	n.must(os.Mkdir(in("backend-metadata"), 0o700))
+	n.must(os.Mkdir(in("attributes"), 0o700))
 	n.must(os.WriteFile(in("backend.key"), []byte("server:server-secret-1"), 0o600))
 	run("backend", "http://"+free[0]+"/healthz", []string{"ROOT_ACCESS_KEY=server", "ROOT_SECRET_KEY=server-secret-1"},
-		"versitygw", "--quiet", "--health", "/healthz", "--port", free[0], "posix", "--sidecar", in("backend-metadata"), in("backend"))
+		"versitygw", "--quiet", "--health", "/healthz", "--port", free[0], "posix", "--sidecar", in("attributes"), in("backend"))
 	run("gateway", "http://"+free[2]+"/readyz", nil, "doorward", "gateway", "--backend", "http://"+free[0], "--backend-key-file", in("backend.key"),
 		"--listen", free[1], "--http", free[2], "--store", n.API(2), "--sidecar-socket", in("sidecar.sock"))
 
