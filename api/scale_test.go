@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/portable"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/access"
@@ -292,4 +293,30 @@ func TestUndoSearchesAllIDsAtOnce(t *testing.T) {
 		t.Errorf("%.0f allocations for each entry of the history", each)
 	}
 	w.want(undo(10_001), 409, "LimitExceeded")
+}
+
+func TestABriefHistoryAbridgesAnImport(t *testing.T) {
+	w := newWorld(t)
+	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
+	var d portable.Document
+	for n := range 100 {
+		d.Users = append(d.Users, portable.User{Name: fmt.Sprint("user-", n)})
+	}
+	w.imported(w.root, false, d)
+	for query, want := range map[string][2]int{"": {100, 0}, "brief=true": {5, 95}, "brief=true&about=user/user-77": {1, 99}} {
+		x := getAs[v1.History](w, "/v1/history?"+query).Changes[0]
+		if [2]int{len(x.Effects), x.More} != want || want[0] == 1 && x.Effects[0].Of != "user/user-77" {
+			t.Errorf("%s: %d effects and %d more, want %v", query, len(x.Effects), x.More, want)
+		}
+	}
+}
+
+func TestTheBucketsOfEveryKindOfPrincipalArePaged(t *testing.T) {
+	w := newWorld(t)
+	w.putUser("ann", nil)
+	w.putGroup("staff")
+	w.must(w.root, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument", trustRoot)
+	for _, of := range []string{"users/ann", "groups/staff", "roles/backup", "caller"} {
+		getAs[v1.OwnBuckets](w, "/v1/"+of+"/buckets?MaxItems=1")
+	}
 }

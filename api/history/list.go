@@ -183,7 +183,9 @@ func List(c *call.Call) (*v1.History, error) {
 		read++
 		if seen := s.visibleRecords(&e); len(seen) > 0 && s.matchesFilters(&e, seen, about) {
 			x := s.describe(&e)
-			x.Effects, x.More = s.effectsOf(s.withUnrecordedBuckets(seen, x.Action == "Undo", !s.createsAnyBucket(&e)))
+			listed := s.abridge(seen, about)
+			x.Effects, x.More = s.effectsOf(s.withUnrecordedBuckets(listed, x.Action == "Undo", !s.createsAnyBucket(&e)))
+			x.More += len(seen) - len(listed)
 			answer.Changes = append(answer.Changes, x)
 		}
 	}

@@ -19,7 +19,7 @@ var (
 	ListRolePermissions = Call[None, Permissions]{route("GET /v1/roles/{name}/permissions", "iam:ListAttachedRolePolicies",
 		"list a role's access to buckets, as for a user", RoleName, Marker, MaxItems)}
 	ListRoleBuckets = Call[None, OwnBuckets]{route("GET /v1/roles/{name}/buckets", "iam:SimulatePrincipalPolicy",
-		"list a role's access to buckets, as for a user", RoleName)}
+		"list a role's access to buckets, as for a user", RoleName, Marker, MaxItems)}
 	ListGroupBuckets = Call[None, OwnBuckets]{route("GET /v1/groups/{name}/buckets", "iam:SimulatePrincipalPolicy",
 		"list the access to buckets that a group grants its members, as for a user", GroupName, Marker, MaxItems)}
 	ListPolicies = Call[None, Policies]{list("GET /v1/policies", "iam:ListPolicies",

@@ -4,7 +4,7 @@ import "github.com/doorward/doorward/iam"
 
 var (
 	ListHistory = Call[None, History]{list("GET /v1/history", "",
-		"list the changes in the account, newest first, for callers with `doorward:ReadAccountAudit`. Filters: `about` a record, such as `user/alice` or `bucket/photos`; one `change`; or `from` and `to` a day or time. Other users see their own changes to their own service accounts", About, OneChange, From, To)}
+		"list the changes in the account, newest first, for callers with `doorward:ReadAccountAudit`. Filters: `about` a record, such as `user/alice` or `bucket/photos`; one `change`; or `from` and `to` a day or time. Other users see their own changes to their own service accounts. With `brief=true`, a change of more than 50 records lists the effects on five of them, and `more` counts each other record once", About, OneChange, From, To, Brief)}
 	Undo = Call[ChangesToUndo, Undone]{route("POST /v1/undo", "",
 		"undo `changes`, by their history ids or request ids. Requires the same permissions as making the changes manually. With `dry_run`, nothing is changed, and the response lists the planned changes, the conflicts (`in_the_way`), and what remains unchanged (`stays`). A secret that was replaced, or deleted without its user, is restored as disabled unless `enable_secrets` is set. `recorded_as` has the ids of the new changes")}
 	Forget = Call[ToForget, Forgotten]{route("POST /v1/history/forget", "doorward:ForgetHistory",
@@ -16,6 +16,7 @@ var (
 // Parameters of the history.
 var (
 	About     = Text{Name: "about", Max: 2048, Audited: true}
+	Brief     = Flag{Name: "brief", Audited: true}
 	OneChange = Text{Name: "change", Max: 128, Audited: true}
 )
 

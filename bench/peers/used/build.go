@@ -192,7 +192,7 @@ func (r *run) addUsage() error {
 	return sizes.Save(now)
 }
 
-// sendTraffic has a sidecar authorize a request of every user. A tenth of the requests are denied.
+// sendTraffic has a sidecar authorize a request of every user. A quarter of the requests are denied.
 func (r *run) sendTraffic() error {
 	socket, err := r.store.StartSidecar(r.ctx)
 	if err != nil {
@@ -205,7 +205,7 @@ func (r *run) sendTraffic() error {
 	defer c.Close()
 	return r.inParallel(r.size.Users, func(ctx context.Context, n int) error {
 		method, want := http.MethodGet, protocol.Allow
-		if n%10 == 7 {
+		if n%4 == 3 {
 			method, want = http.MethodPut, protocol.Deny
 		}
 		request, err := http.NewRequest(method, "https://s3.example.com/"+sharedBucket+"/file", nil) // signed, never sent

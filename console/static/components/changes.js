@@ -95,7 +95,7 @@ export function changes(about) {
   );
   async function* records(asked) {
     for (let Marker, page; !page || (Marker = page.marker);) {
-      page = await v1("GET", ["history"], { parameters: { MaxItems: 100, ...asked, about, Marker } });
+      page = await v1("GET", ["history"], { parameters: { MaxItems: 50, brief: true, ...asked, about, Marker } });
       begins.replaceChildren(
         ...(page.since ? ["The history begins on ", when(page.since), ". Older changes are not retained."] : []),
       );
