@@ -1,11 +1,11 @@
 package fleet
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
 	"path/filepath"
+	"regexp"
 	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -51,13 +51,15 @@ func (n *nights) startTenant() {
 		"--listen", free[1], "--http", free[2], "--store", n.API(2), "--sidecar-socket", in("sidecar.sock"))
 
 	created := n.doorward(0, "account", "create", "physics", "--output", "json")
-	var key struct {
-		ID     string `json:"access_key_id"`
-		Secret string `json:"secret_access_key"`
+	field := func(name string) string {
+		found := regexp.MustCompile(`"` + name + `": "(.+)"`).FindStringSubmatch(created)
+		if found == nil {
+			n.t.Fatalf("the new account has no %s", name)
+		}
+		return found[1]
 	}
-	n.must(json.NewDecoder(strings.NewReader(created[strings.LastIndex(created[:strings.Index(created, `"access_key_id"`)], "{"):])).Decode(&key))
 	n.tenant = tenant{gateway: "http://" + free[1]}
-	n.tenant.Client = clientOf(n.tenant.gateway, key.ID, key.Secret)
+	n.tenant.Client = clientOf(n.tenant.gateway, field("access_key_id"), field("secret_access_key"))
 	_, err = n.tenant.CreateBucket(n.t.Context(), &s3.CreateBucketInput{Bucket: aws.String("lab")})
 	n.must(err)
 }
