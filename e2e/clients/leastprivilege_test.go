@@ -35,7 +35,8 @@ func TestRealWorkloadsRunUnderTheirSuggestedPolicy(t *testing.T) {
 		t.Helper()
 		out := clients.Doorward(ctx, site, root, append(args, "-o", "json")...)
 		must(t, out)
-		if err := json.NewDecoder(strings.NewReader(out.Output)).Decode(into); err != nil {
+		_, object, _ := strings.Cut(out.Output, "{") // messages may precede and follow it
+		if err := json.NewDecoder(strings.NewReader("{" + object)).Decode(into); err != nil {
 			t.Fatalf("%v: %s", err, out.Output)
 		}
 	}

@@ -9,7 +9,6 @@ import (
 
 // TestSuggestAndReplay: the console shows a suggestion as a diff and attaches nothing; the editors report what a draft would deny.
 func TestSuggestAndReplay(t *testing.T) {
-	t.Parallel()
 	s := start(t)
 	draft := func(effect, principal, resource string) string {
 		return `{"Version":"2012-10-17","Statement":[{"Effect":"` + effect + `",` + principal + `"Action":"s3:*Object","Resource":"arn:aws:s3:::` + resource + `"}]}`
@@ -52,7 +51,7 @@ func TestSuggestAndReplay(t *testing.T) {
 	b.see("v2")
 
 	s.doorward(t, "bucket", "policy", "put", "backups", s.file(t, draft("Deny", `"Principal":"*",`, "backups/other/*")))
-	b.visit("#/buckets/backups/settings")
+	b.visit("#/buckets/backups/policy")
 	b.press("Edit")
 	b.fill("Policy", draft("Deny", `"Principal":"*",`, "backups/host1/*"))
 	b.see("denied by the bucket policy")
