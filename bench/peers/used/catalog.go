@@ -32,11 +32,14 @@ var unopenedPages = map[string]string{
 // commands are the list commands, and other commands that read many records. REQUEST stands for the ID of an access request.
 var commands = []string{
 	"user list", "group list", "role list", "policy list", "bucket list", "account list", "access-key list --all", "service-account list --all",
-	"session list", "link list --all", "oidc list", "request list", "request show REQUEST", "cluster token list", "sidecars", "denied",
+	"session list", "link list", "oidc list", "request list", "request show REQUEST", "cluster token list", "sidecars", "denied",
 	"access " + sharedBucket, "access " + teamBucket, "access --user " + storageAdmin, "review", "policy unused",
 	"policy holders " + everybody, "policy versions " + everybody, "group show " + everybody,
 	"usage", "usage --from 2020-01-01 --by account", "history", "history --about user/" + ordinaryUser, "audit tail", "export",
 }
+
+// userCommands are the commands that an ordinary user runs, because the root user cannot.
+var userCommands = []string{"link"}
 
 // unrunCommands are the list commands that are not run, with the reason.
 var unrunCommands = map[string]string{

@@ -10,6 +10,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"time"
 
@@ -119,12 +120,16 @@ func (r *run) runCommands() (failed error) {
 	return errors.Join(failed, err)
 }
 
-// measureCommand runs a command as the operator, and returns its standard error.
+// measureCommand runs a command, and returns its standard error.
 func (r *run) measureCommand(name string, args ...string) (string, error) {
 	var said strings.Builder
+	key := r.keys[operator]
+	if slices.Contains(userCommands, args[0]) {
+		key = r.keys[member]
+	}
 	cmd := exec.CommandContext(r.ctx, r.program, args...)
 	cmd.Stderr, cmd.Env = &said, []string{
-		"HOME=" + r.dir, "DOORWARD_ENDPOINT=" + r.meter.URL, "AWS_ACCESS_KEY_ID=" + r.store.AccessKey, "AWS_SECRET_ACCESS_KEY=" + r.store.Secret,
+		"HOME=" + r.dir, "DOORWARD_ENDPOINT=" + r.meter.URL, "AWS_ACCESS_KEY_ID=" + key.AccessKeyID, "AWS_SECRET_ACCESS_KEY=" + key.SecretAccessKey,
 	}
 	cost, err := r.measure(name, cmd.Run)
 	if err != nil {
