@@ -320,3 +320,14 @@ func TestTheBucketsOfEveryKindOfPrincipalArePaged(t *testing.T) {
 		getAs[v1.OwnBuckets](w, "/v1/"+of+"/buckets?MaxItems=1")
 	}
 }
+
+func TestHomeDoesNotParseEveryPolicyAgain(t *testing.T) {
+	w := newWorld(t)
+	const policies = 600
+	for n := range policies {
+		w.putBucket(fmt.Sprint("b", n), withElement(allow("s3:GetObject", fmt.Sprintf("arn:aws:s3:::b%d/*", n)), `"Principal":"*"`))
+	}
+	if each := w.allocationsOf("/v1/buckets?show=public&count=true") / policies; each > 10 {
+		t.Errorf("%.0f allocations for each bucket policy", each)
+	}
+}

@@ -69,7 +69,10 @@ func withUnrecorded(c *call.Call, after string, recorded iter.Seq[*iam.Bucket]) 
 	return func(yield func(*iam.Bucket) bool) {
 		var others []string
 		for _, m := range c.Node.AllStored() {
-			if _, is := c.View.Bucket(m.Bucket); !is && m.Account == first && m.Bucket > after {
+			if m.Account != first || m.Bucket <= after {
+				continue
+			}
+			if _, is := c.View.Bucket(m.Bucket); !is {
 				others = append(others, m.Bucket)
 			}
 		}

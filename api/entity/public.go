@@ -1,36 +1,34 @@
 package entity
 
 import (
-	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/authz/access"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
 
 // publicUses caches the results of publicTo by bucket name and policy.
-var publicUses = call.NewHashCache[[2]string, []string]()
+var publicUses digestCache[[]string]
 
 // publicTo returns the kinds of anonymous access that a bucket allows: read, write, delete, list or administer.
 func publicTo(b *iam.Bucket) []string {
 	if b.Policy == "" {
 		return nil
 	}
-	uses, _ := publicUses.Get([2]string{b.Name, b.Policy}, func() ([]string, error) { return findPublic(b) })
-	return uses
+	return publicUses.get(b.Name+" "+b.Policy, func() []string { return findPublic(b) })
 }
 
-func findPublic(b *iam.Bucket) (uses []string, err error) {
+func findPublic(b *iam.Bucket) (uses []string) {
 	if !IsPublic(policy.ParseStored([]byte(b.Policy), policy.Resource)) {
-		return nil, nil
+		return nil
 	}
 	question, err := access.New("arn:aws:s3:::"+b.Name, b)
 	if err != nil {
-		return nil, err
+		return nil
 	}
 	for kind, x := range question.OfEveryone() {
 		if x.Reach != access.No {
 			uses = append(uses, access.Kind(kind).String())
 		}
 	}
-	return uses, nil
+	return uses
 }

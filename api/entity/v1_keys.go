@@ -27,15 +27,22 @@ func ListAllKeys(c *call.Call) (*v1.AllAccessKeys, error) {
 const linkKey = "link"
 
 func kindOfKey(c *call.Call, k *iam.AccessKey) string {
-	if s, ok := c.View.ServiceAccount(k.ID); ok && s.IsLink() {
+	if s, ok := serviceAccountOf(c, k); ok && s.IsLink() {
 		return linkKey
 	}
 	return k.Owner.Kind.String()
 }
 
+func serviceAccountOf(c *call.Call, k *iam.AccessKey) (*iam.ServiceAccount, bool) {
+	if k.Owner.Kind != iam.KindServiceAccount {
+		return nil, false
+	}
+	return c.View.ServiceAccount(k.ID)
+}
+
 // keyUser returns the name of the user that owns a key, directly or through a service account.
 func keyUser(c *call.Call, k *iam.AccessKey) string {
-	if s, ok := c.View.ServiceAccount(k.ID); ok {
+	if s, ok := serviceAccountOf(c, k); ok {
 		return s.Parent
 	}
 	return k.Owner.Name

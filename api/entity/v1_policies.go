@@ -40,11 +40,10 @@ func SummarizePolicies(c *call.Call) (*v1.Policies, error) {
 }
 
 // lintCache caches lint results by policy document.
-var lintCache = call.NewHashCache[string, v1.Verdict]()
+var lintCache digestCache[v1.Verdict]
 
 func lintResult(p *iam.Policy) v1.Verdict {
-	said, _ := lintCache.Get(p.DefaultDocument(), func() (v1.Verdict, error) { return lintDocument(p.DefaultDocument()), nil })
-	return said
+	return lintCache.get(p.DefaultDocument(), func() v1.Verdict { return lintDocument(p.DefaultDocument()) })
 }
 
 func lintDocument(document string) v1.Verdict {

@@ -3,6 +3,7 @@ package entity
 import (
 	"cmp"
 	"iter"
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
@@ -34,13 +35,23 @@ func summarizeUsers(c *call.Call, reach func(*iam.User) []string) (*v1.Users, er
 	from := func(after string) iter.Seq[*iam.User] { return c.View.Users(c.Caller.Account, after) }
 	all, hidden := c.DecideUse("iam:GetUser", call.Target{ARN: "*"}, nil).Allowed(), Hidden(c, "iam:GetUser")
 	full := func(u *iam.User) bool { return all && !hidden(u.Ref()) }
+	groups := map[string]bool{}
+	hasPolicies := func(name string) bool { // rules out most users without reading their groups again
+		has, known := groups[name]
+		if !known {
+			g, ok := c.View.Group(c.Caller.Account, name)
+			has = ok && len(g.Attached)+len(g.Inline) > 0
+			groups[name] = has
+		}
+		return has
+	}
 	keep := func(u *iam.User) bool {
 		if !c.Matches(u.Name) || c.Form["kind"] != "" && c.Form["kind"] != kindOfUser(u) {
 			return false
 		}
 		switch c.Form["show"] {
 		case "no-permissions":
-			return policiesFor(c, u) == 0 && full(u)
+			return !slices.ContainsFunc(u.Groups, hasPolicies) && policiesFor(c, u) == 0 && full(u)
 		case "inactive":
 			return u.Status == iam.Inactive && full(u)
 		}

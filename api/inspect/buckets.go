@@ -6,6 +6,7 @@ import (
 	"math"
 	"slices"
 	"strings"
+	"sync"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
@@ -43,12 +44,14 @@ func BucketLister(c *call.Call) func(*iam.User) []string {
 	if !v1.WithReach.In(c.Form) || !c.DecideUse(permission, call.Target{ARN: "*"}, nil).Allowed() {
 		return func(*iam.User) []string { return nil }
 	}
-	finder, hidden, most := newBucketFinder(c), entity.Hidden(c, permission), v1.MaxBuckets.In(c.Form, math.MaxInt)
+	findOnce := sync.OnceValue(func() *bucketFinder { return newBucketFinder(c) }) // a page of a search often has no users
+	hidden, most := entity.Hidden(c, permission), v1.MaxBuckets.In(c.Form, math.MaxInt)
 	return func(u *iam.User) (names []string) {
 		who := resolveIdentity(c, u.Ref())
 		if who == nil || u.Status != iam.Active || hidden(u.Ref()) {
 			return nil
 		}
+		finder := findOnce()
 		for name := range finder.listCandidates(who, "") {
 			if len(names) == most || c.Abandoned() != nil {
 				break

@@ -17,7 +17,7 @@ var (
 	DeleteRole = Call[None, Done]{route("DELETE /v1/roles/{name}", "iam:DeleteRole",
 		"delete a role with its sessions; `?cascade=true` also deletes its policies, which needs `iam:DetachRolePolicy` and `iam:DeleteRolePolicy` too", RoleName, Cascade)}
 	ListRolePermissions = Call[None, Permissions]{route("GET /v1/roles/{name}/permissions", "iam:ListAttachedRolePolicies",
-		"list a role's access to buckets, as for a user", RoleName, Marker, MaxItems)}
+		"list a role's policies with their sources, as for a user", RoleName)}
 	ListRoleBuckets = Call[None, OwnBuckets]{route("GET /v1/roles/{name}/buckets", "iam:SimulatePrincipalPolicy",
 		"list a role's access to buckets, as for a user", RoleName, Marker, MaxItems)}
 	ListGroupBuckets = Call[None, OwnBuckets]{route("GET /v1/groups/{name}/buckets", "iam:SimulatePrincipalPolicy",

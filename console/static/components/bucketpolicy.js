@@ -72,8 +72,6 @@ export const bucketRecord = (name) => [
  * @param {string} name
  */
 async function administers(name) {
-  const { buckets } = await v1("GET", ["caller", "buckets"]);
-  const covers = (pattern) =>
-    new RegExp(`^${pattern.replace(/[.\\]/g, "\\$&").replaceAll("*", ".*").replaceAll("?", ".")}$`).test(name);
-  return buckets.some(({ bucket, access }) => covers(bucket) && access.administer && access.administer.reach !== "no");
+  const { access } = await v1("GET", ["caller", "access"], { parameters: { resource: `s3://${name}` } });
+  return !!access.administer && access.administer.reach !== "no";
 }

@@ -1,0 +1,30 @@
+package entity
+
+import (
+	"crypto/sha256"
+	"encoding/binary"
+	"sync/atomic"
+)
+
+// digestCache caches small results about policy documents. It has room for the documents of a large store, which one list may all
+// read, and retains only their digests. The zero value is ready to use, and it is safe for concurrent use.
+type digestCache[V any] struct {
+	slots [1 << 16]atomic.Pointer[digestEntry[V]]
+}
+
+type digestEntry[V any] struct {
+	digest [sha256.Size]byte
+	value  V
+}
+
+// get returns the cached value for a text, or computes it.
+func (c *digestCache[V]) get(text string, compute func() V) V {
+	digest := sha256.Sum256([]byte(text))
+	slot := &c.slots[binary.BigEndian.Uint16(digest[:])]
+	if known := slot.Load(); known != nil && known.digest == digest {
+		return known.value
+	}
+	value := compute()
+	slot.Store(&digestEntry[V]{digest, value})
+	return value
+}
