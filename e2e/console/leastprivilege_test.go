@@ -21,7 +21,6 @@ func TestSuggestAndReplay(t *testing.T) {
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
 	wait.Until(t, "the request is reported", func() bool { _, err := s.try("policy", "suggest", "--user", "backup"); return err == nil })
 
-	b.press("More")
 	b.press("Suggest a policy")
 	b.see("Suggested policy for backup")
 	lines := func(tag string) string {

@@ -15,7 +15,7 @@ var rooms = [][]string{
 	{"api/guard", "api/settle"},
 	{"api/call"},
 	{"api/entity"},
-	{"api/session", "api/plan", "api/inspect", "api/operate", "api/history", "api/bucket", "api/provision", "api/approval"},
+	{"api/session", "api/plan", "api/inspect", "api/operate", "api/history", "api/bucket", "api/provision", "api/approval", "api/traffic"},
 	{"api"},
 }
 
