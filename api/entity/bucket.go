@@ -37,9 +37,13 @@ func bucketUsage(c *call.Call, b *iam.Bucket) *v1.Stored {
 
 // isNearlyFull reports whether a bucket has reached 80% of its storage or object quota.
 func isNearlyFull(c *call.Call, b *iam.Bucket) bool {
-	most, now := LimitsOf(c.View, iam.LimitsOfBucket(b.Name)), bucketUsage(c, b)
+	most := LimitsOf(c.View, iam.LimitsOfBucket(b.Name))
+	if most == nil {
+		return false
+	}
+	now := bucketUsage(c, b)
 	full := func(has, most uint64) bool { return most > 0 && float64(has) >= 0.8*float64(most) }
-	return most != nil && now != nil && (full(now.Storage, most.Storage) || full(now.Objects, most.Objects))
+	return now != nil && (full(now.Storage, most.Storage) || full(now.Objects, most.Objects))
 }
 
 // SeesBucket reports whether a bucket record is visible to the caller. An account sees its own records. The
@@ -63,7 +67,7 @@ func visibleBuckets(c *call.Call, after string) iter.Seq[*iam.Bucket] {
 // belong to the store's first account and are visible only to it.
 func withUnrecorded(c *call.Call, after string, recorded iter.Seq[*iam.Bucket]) iter.Seq[*iam.Bucket] {
 	first := c.View.Store().Account
-	if c.Caller.Account != first {
+	if c.Caller.Account != first || c.Form["show"] == "public" { // a bucket without a record has no policy
 		return recorded
 	}
 	return func(yield func(*iam.Bucket) bool) {

@@ -12,6 +12,7 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
+	"unique"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -93,17 +94,28 @@ func addDayFile(sum rows, path string, d iam.Day, q *iam.UsageOf) error {
 		if section != detailSection {
 			from, base = x.content, uint64(8*(headerValues+len(x.entries)))
 		}
-		at := x.find(q.Account, section)
+		at, key := x.find(q.Account, section), rowKeyOf(&iam.Usage{})
 		return scanFrames(io.NewSectionReader(from, int64(base+at.from), int64(at.to-at.from)), func(all []iam.Usage, _ span) {
 			for i := range all {
 				one := &all[i]
 				if (q.Account == "" || one.Account == q.Account) && one.Hour >= q.From && one.Hour < q.To && q.Fold(one) {
-					one.Hour = q.Floor(one.Hour)
-					sum.add(one)
+					key = rowKey{
+						q.Floor(one.Hour), reuse(key.account, one.Account), reuse(key.bucket, one.Bucket),
+						reuse(key.principal, one.Principal), reuse(key.kind, one.Kind),
+					}
+					sum.addCounts(key, counts{one.Requests, one.Successes, one.Received, one.Sent})
 				}
 			}
 		})
 	})
+}
+
+// reuse interns a value. Consecutive rows share most of their values, and a comparison is much cheaper than [unique.Make].
+func reuse[T comparable](last unique.Handle[T], value T) unique.Handle[T] {
+	if last.Value() == value {
+		return last
+	}
+	return unique.Make(value)
 }
 
 // scanFrames calls take with the rows and the position of each frame.

@@ -56,7 +56,11 @@ func (r rows) addMatching(from rows, q *iam.UsageOf) {
 		if q.By == iam.ByAccount && q.Bucket == "" && key.bucket != none.bucket {
 			key.bucket = some
 		}
-		sum := r[key]
-		r[key] = counts{sum.requests + n.requests, sum.successes + n.successes, sum.received + n.received, sum.sent + n.sent}
+		r.addCounts(key, n)
 	}
+}
+
+func (r rows) addCounts(key rowKey, n counts) {
+	sum := r[key]
+	r[key] = counts{sum.requests + n.requests, sum.successes + n.successes, sum.received + n.received, sum.sent + n.sent}
 }
