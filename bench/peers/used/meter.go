@@ -1,6 +1,7 @@
 package used
 
 import (
+	"bytes"
 	"errors"
 	"io"
 	"net/http"
@@ -41,7 +42,16 @@ func startMeter(node string) (*meter, error) {
 		}
 		return nil
 	}
-	m.Server = httptest.NewServer(proxy)
+	m.Server = httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		// The server closes the request body once the response begins. A transport that is still reading it would drop the connection.
+		body, err := io.ReadAll(r.Body)
+		if err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+		r.Body = io.NopCloser(bytes.NewReader(body))
+		proxy.ServeHTTP(w, r)
+	}))
 	return m, nil
 }
 
