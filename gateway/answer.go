@@ -13,6 +13,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
@@ -73,20 +74,30 @@ func (x *exchange) relayResponse() error {
 	if x.in.Method == http.MethodHead || response.ContentLength == 0 {
 		return nil
 	}
-	out := io.Writer(x.out)
-	if response.ContentLength < 0 { // the server may send whitespace as a keepalive for minutes
-		out = flushWriter{x.out}
-	}
-	length := response.ContentLength
-	if x.downloadFlow != nil {
-		out, length = throttledWriter{out, x.downloadFlow}, smallBuffer
-	}
-	n, err := stream(out, response.Body, length)
+	n, err := x.relayBody()
 	if x.record.Sent = n; err != nil {
 		x.record.Broken = true
 		abortResponse(x.out, x.in)
 	}
 	return nil
+}
+
+// relayBody sends the body of the server's response in the cheapest way that suits it.
+func (x *exchange) relayBody() (int64, error) {
+	out, length, limit := io.Writer(x.out), x.response.ContentLength, x.downloadFlow
+	if body, is := x.response.Body.(*directBody); is && body.unread >= transfer.LargeBuffer && x.in.TLS == nil && limit == nil {
+		return body.splice(out)
+	}
+	switch {
+	case length < 0: // the server may send whitespace as a keepalive for minutes
+		out = flushWriter{x.out}
+	case length > transfer.SmallBuffer && x.in.TLS != nil:
+		out = transfer.ConnFrom(x.in.Context()).Batch(out)
+	}
+	if limit != nil {
+		out = throttledWriter{out, limit}
+	}
+	return transfer.Copy(out, x.response.Body, func() bool { return length > transfer.SmallBuffer && limit.isFast() })
 }
 
 const bucketRegion = "X-Amz-Bucket-Region"
@@ -113,7 +124,7 @@ func closeWithReset(conn net.Conn) {
 	if secure, is := conn.(*tls.Conn); is {
 		conn = secure.NetConn()
 	}
-	if tcp, is := conn.(*net.TCPConn); is {
+	if tcp, is := conn.(interface{ SetLinger(int) error }); is {
 		_ = tcp.SetLinger(0) // the connection is closed even if this fails
 	}
 	conn.Close()

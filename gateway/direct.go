@@ -14,6 +14,8 @@ import (
 	"sync"
 	"syscall"
 	"time"
+
+	"github.com/doorward/doorward/gateway/transfer"
 )
 
 // direct is a transport that sends a GET or HEAD and reads the response in the calling goroutine. [http.Transport] hands
@@ -86,7 +88,7 @@ func (d *direct) dial(ctx context.Context) (*directConn, error) {
 		conn = w.Conn
 	}
 	c := &directConn{Conn: conn, pool: d, limit: io.LimitedReader{R: conn}, out: bufio.NewWriter(conn)}
-	c.in = bufio.NewReaderSize(&c.limit, smallBuffer)
+	c.in = bufio.NewReaderSize(&c.limit, transfer.SmallBuffer)
 	c.expiry = time.AfterFunc(math.MaxInt64, func() { d.expire(c) })
 	return c, nil
 }
@@ -173,7 +175,7 @@ func (c *directConn) roundTrip(r *http.Request) (*http.Response, error) {
 		body.Close()
 		return nil, cmp.Or(r.Context().Err(), err)
 	}
-	body.from, body.last = answer.Body, answer.Close
+	body.from, body.last, body.unread = answer.Body, answer.Close, answer.ContentLength
 	if answer.Body == http.NoBody {
 		body.releaseConn(true)
 	} else {
@@ -216,9 +218,24 @@ type directBody struct {
 	ctx       context.Context
 	claimConn func() bool // returns true at most once, and not after cancellation; the caller must then pool or close the connection
 	last      bool        // the connection must not be reused
+	unread    int64       // the Content-Length until the first Read; otherwise -1
+}
+
+// splice sends a body of known length, of which nothing was read, from socket to socket.
+func (b *directBody) splice(to io.Writer) (int64, error) {
+	buffered, _ := b.conn.in.Peek(int(min(int64(b.conn.in.Buffered()), b.unread))) // cannot fail
+	first, err := to.Write(buffered)
+	_, _ = b.conn.in.Discard(first)
+	var rest int64
+	if err == nil {
+		rest, err = transfer.Splice(to, b.conn.Conn, b.unread-int64(first))
+	}
+	b.releaseConn(err == nil)
+	return int64(first) + rest, err
 }
 
 func (b *directBody) Read(p []byte) (int, error) {
+	b.unread = -1
 	n, err := b.from.Read(p)
 	if err != nil {
 		b.releaseConn(err == io.EOF)

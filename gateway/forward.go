@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -61,7 +62,10 @@ func (x *exchange) send(out *http.Request) (err error) {
 	}
 	var body *stoppableBody
 	if out.Body != nil && out.Body != http.NoBody {
-		body = &stoppableBody{ReadCloser: out.Body, ctx: x.in.Context(), left: out.ContentLength, slow: x.downloadFlow != nil}
+		body = &stoppableBody{ReadCloser: out.Body, ctx: x.in.Context(), left: out.ContentLength}
+		if x.body != nil {
+			body.flow = x.body.flow
+		}
 		out.Body = body
 	}
 	x.response, err = x.gateway.config.Transport.RoundTrip(out)
@@ -87,14 +91,14 @@ type stoppableBody struct {
 	io.ReadCloser
 	ctx      context.Context // the context of the client's request
 	left     int64           // bytes remaining; negative if unknown
-	slow     bool            // the body is throttled
+	flow     *flow           // the bandwidth limit; nil if unlimited
 	answered atomic.Bool
 }
 
 func (u *stoppableBody) Read(p []byte) (n int, err error) {
 	ended := u.left == 0
 	if ended || !u.answered.Load() {
-		n, err = u.ReadCloser.Read(p)
+		n, err = transfer.ConnFrom(u.ctx).Gather(u.ReadCloser, p, u.flow.isFast)
 		u.left -= int64(n)
 	}
 	if !ended && u.answered.Load() { // the response may have arrived during the read

@@ -5,8 +5,9 @@ import (
 	"io"
 	"net"
 	"net/http"
-	"sync"
 	"time"
+
+	"github.com/doorward/doorward/gateway/transfer"
 )
 
 // NewTransport returns a transport for backend servers, with a large pool of idle connections.
@@ -26,34 +27,9 @@ func NewTransport() *http.Transport {
 		ExpectContinueTimeout: 2 * time.Second,
 		ResponseHeaderTimeout: 5 * time.Minute, // a large copy or upload takes long to complete
 		DisableCompression:    true,
-		WriteBufferSize:       smallBuffer,
-		ReadBufferSize:        smallBuffer,
+		WriteBufferSize:       transfer.SmallBuffer,
+		ReadBufferSize:        transfer.SmallBuffer,
 	}
-}
-
-// Large objects are copied through a buffer of largeBuffer bytes. The 32 KiB of [io.Copy] cost 50% more CPU time,
-// mostly in system calls. Copying in the kernel (splice) would save a sixth, but net/http reads and counts bodies
-// itself.
-const (
-	smallBuffer = 16 << 10
-	largeBuffer = 512 << 10
-)
-
-var small, large = buffers(smallBuffer), buffers(largeBuffer)
-
-func buffers(size int) *sync.Pool {
-	return &sync.Pool{New: func() any { b := make([]byte, size); return &b }}
-}
-
-// stream copies a body of the given length, which is -1 if unknown.
-func stream(to io.Writer, from io.Reader, length int64) (int64, error) {
-	pool := small
-	if length > smallBuffer {
-		pool = large
-	}
-	buffer := pool.Get().(*[]byte)
-	defer pool.Put(buffer)
-	return io.CopyBuffer(struct{ io.Writer }{to}, from, *buffer)
 }
 
 // bulkConn is a connection that writes large bodies in large blocks. [http.Transport] passes it whatever does not fit
@@ -99,13 +75,13 @@ func (c *bulkConn) Write(b []byte) (int, error) {
 
 // ReadFrom implements [io.ReaderFrom].
 func (c *bulkConn) ReadFrom(from io.Reader) (int64, error) {
-	length := int64(largeBuffer)
+	var limit *flow
 	if body, is := from.(*io.LimitedReader); is { // the transport wraps request bodies in one
-		if body, is := body.R.(*stoppableBody); is && body.slow { // thousands of uploads may share a limit
-			length = smallBuffer
+		if body, is := body.R.(*stoppableBody); is {
+			limit = body.flow
 		}
 	}
-	return stream(c, from, length)
+	return transfer.Copy(c, from, limit.isFast)
 }
 
 // Close implements [net.Conn].

@@ -52,6 +52,7 @@ type flow struct {
 	x        *exchange
 	download bool
 	moved    atomic.Uint64 // bytes charged so far
+	fast     atomic.Bool   // piece is at its maximum
 
 	mu            sync.Mutex
 	unpaid, piece uint64
@@ -92,8 +93,12 @@ func (f *flow) pass(n int) error {
 		f.piece = min(f.piece*2, maxPiece)
 	}
 	f.lastCharge = began
+	f.fast.Store(f.piece == maxPiece)
 	return nil
 }
+
+// isFast reports whether the limits have so much headroom that a large buffer pays. A nil flow is unlimited.
+func (f *flow) isFast() bool { return f == nil || f.fast.Load() }
 
 // chargeRemainder charges the remaining bytes of both directions in one call to the sidecar, without waiting for a turn.
 func (x *exchange) chargeRemainder() {

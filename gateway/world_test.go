@@ -20,6 +20,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/internal/service"
@@ -162,6 +163,14 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 // front starts a gateway in front of a server, and returns its URL.
 func front(t testing.TB, behind http.Handler, change ...func(*Config)) string {
 	t.Helper()
+	f := newFront(t, behind, change...)
+	f.Start()
+	return f.URL
+}
+
+// newFront returns a gateway in front of a server, with the listener that the gateway command uses. The caller starts it.
+func newFront(t testing.TB, behind http.Handler, change ...func(*Config)) *httptest.Server {
+	t.Helper()
 	server := httptest.NewServer(behind)
 	t.Cleanup(server.Close)
 	backend, err := url.Parse(server.URL)
@@ -183,9 +192,10 @@ func front(t testing.TB, behind http.Handler, change ...func(*Config)) string {
 		exact: config.ExactKeys == nil || *config.ExactKeys, checksums: config.Trailers != nil && *config.Trailers, verifiesPayload: true,
 		capabilities: g.declared.With(compat.AmazonS3, 0),
 	})
-	f := httptest.NewServer(g)
+	f := httptest.NewUnstartedServer(g)
+	f.Listener, f.Config.ConnContext = transfer.Listen(f.Listener), transfer.ConnContext
 	t.Cleanup(f.Close)
-	return f.URL
+	return f
 }
 
 // overSocket asks the sidecar as one in another process.

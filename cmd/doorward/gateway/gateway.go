@@ -19,6 +19,7 @@ import (
 	follow "github.com/doorward/doorward/cmd/doorward/sidecar"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/gateway/monitor"
+	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/internal/forwarded"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/internal/textfile/pemfile"
@@ -143,7 +144,7 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 		part := Serve(about, sockets.health, p.Log)
 		defer closing(part.Stop)
 	}
-	clients, err := server.Secure(sockets.clients, s.TLS)
+	clients, err := server.Secure(transfer.Listen(sockets.clients), s.TLS)
 	if err != nil {
 		return false, err
 	}
@@ -178,13 +179,13 @@ const (
 
 // Serve serves HTTP on a listener until the returned part is stopped.
 func Serve(handler http.Handler, listener net.Listener, log *slog.Logger) *service.Part {
-	return service.Serve("gateway", newServer(handler, log), listener, drainTime)
+	return service.Serve("gateway", newServer(handler, log), transfer.Listen(listener), drainTime)
 }
 
 func newServer(handler http.Handler, log *slog.Logger) *http.Server {
 	return &http.Server{
 		Handler: handler, ReadHeaderTimeout: headerTime, IdleTimeout: idleTime, MaxHeaderBytes: 64 << 10,
-		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelInfo),
+		ErrorLog: slog.NewLogLogger(log.Handler(), slog.LevelInfo), ConnContext: transfer.ConnContext,
 	}
 }
 
