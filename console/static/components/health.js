@@ -10,7 +10,12 @@ import { badge } from "../view.js";
 export const labelOf = (component, name) => component[0].toUpperCase() + component.slice(1) + (name ? " " + name : "");
 
 /** @type {Record<string, [text: string, mood: string]>} */
-const states = { ok: ["OK", "good"], unknown: ["Unknown", ""], warning: ["Warning", "warn"], outage: ["Outage", "bad"] };
+const states = {
+  ok: ["OK", "good"],
+  unknown: ["Unknown", ""],
+  warning: ["Warning", "warn"],
+  outage: ["Outage", "bad"],
+};
 
 /**
  * stateBadge shows the state of a check.
