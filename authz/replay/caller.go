@@ -20,8 +20,8 @@ type caller struct {
 	traits    iam.AccessTraits
 	identity  *authz.Identity // nil for anonymous requests
 	isForeign bool
-	// variants are the policies that the caller may have had, the most permissive first. There are two if a session had an inline
-	// policy beside managed ones: the inline policy allows the request, or it does not.
+	// variants are the policies that the caller may have had, the most likely first. There are two if a session had an inline
+	// policy beside managed ones: the inline policy allows the request, or it does not. See also addApprovedVariants.
 	variants  []variant
 	isChanged bool
 }
@@ -50,6 +50,7 @@ func (r *run) resolveCaller(p *iam.AccessPrincipal) (*caller, bool) {
 	if p.Traits&(iam.TraitFederated|iam.TraitInlinePolicy) != 0 || p.SessionPolicies != "" {
 		r.applySessionPolicies(c, arns, hasInline)
 	}
+	r.addApprovedVariants(c, p)
 	c.isChanged = slices.ContainsFunc(c.variants, variant.isChanged)
 	return c, true
 }

@@ -71,6 +71,7 @@ type run struct {
 	reader         *authz.Reader
 	documents      map[documentKey]*policy.Document
 	changedBuckets map[string]bool
+	approvals      approvals
 	changesLDAP    bool                     // the policies of an LDAP entry change
 	names          map[iam.UniqueID]iam.Ref // of the users and roles of the accounts in indexed
 	indexed        map[iam.AccountID]bool
@@ -86,6 +87,7 @@ func Run(in Input) Report {
 		names: map[iam.UniqueID]iam.Ref{}, indexed: map[iam.AccountID]bool{},
 	}
 	r.readChanges()
+	r.approvals = findApprovals(in.Before, in.After, in.Account)
 	for i := range in.Summary {
 		r.replayPrincipal(&in.Summary[i])
 	}
@@ -216,6 +218,9 @@ func (r *run) replayOtherActions(ref iam.Ref, id iam.UniqueID) {
 }
 
 // variant is the policies of a caller before and after the change.
-type variant struct{ before, after authz.Policies }
+type variant struct {
+	before, after authz.Policies
+	assumption    string // what is not recorded about this variant, unless that is an inline session policy
+}
 
 func (v variant) isChanged() bool { return !reflect.DeepEqual(v.before, v.after) }

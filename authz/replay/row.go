@@ -48,7 +48,7 @@ func (r *run) evaluateRow(c *caller, row *iam.AccessRow) Finding {
 				isAlwaysDenied = isAlwaysDenied && e.isDenial(after)
 				if one, why := e.compare(pair, before, after); one > verdict {
 					if verdict, reason = one, why; i > 0 && one == CannotTell {
-						reason = "the inline session policy is not recorded"
+						reason = cmp.Or(v.assumption, "the inline session policy is not recorded")
 					}
 				}
 			}
