@@ -79,7 +79,7 @@ func (a *app) describeSuggestion(s *v1.Suggestion) {
 	for _, l := range lines {
 		a.say("%s: %s%s", l.resource, strings.Join(actions[l], ", "), l.note)
 	}
-	a.say("Observed since %s. Jobs that did not run in this period are not covered.", s.Since)
+	a.say("Observed since %s. Jobs that did not run in this period are not covered, and the last 5 seconds may be missing.", s.Since)
 	for _, gap := range s.Gaps {
 		a.say("Warning: %s", gap)
 	}
