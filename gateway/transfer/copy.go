@@ -1,5 +1,5 @@
 // Package transfer moves the bodies of large objects with few system calls: through large buffers, by splicing
-// between sockets, and by batching the reads and writes of a client's connection. `make bench PARTS=front`
+// between sockets, and by batching the reads and writes of a client's connection. `make bench PARTS=datapath`
 // measures the result.
 package transfer
 

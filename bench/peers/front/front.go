@@ -1,16 +1,18 @@
 // Package front asks an S3 server directly, through Doorward's gateway, through nginx that asks
 // the sidecar with auth_request, and through a proxy of net/http that checks nothing. The server
 // is versitygw, which is what users have, or one of net/http that only answers, so that the
-// difference is all that a front costs.
+// difference is all that a front costs. [DataPath] compares the gateway with HAProxy and a tuned nginx.
 package front
 
 import (
 	"bytes"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
+	"maps"
 	"net"
 	"net/http"
 	"os"
@@ -32,17 +34,27 @@ type Site struct {
 	Store string
 	Root  sigv4.Credentials
 
-	dir             string
-	servers         []*http.Server
-	content         []byte
-	parts           []*process.Process
-	server, gateway *process.Process // of parts; server: nil if it is in this process
+	dir     string
+	servers []*http.Server
+	content []byte
+	parts   []*process.Process
+	server  *process.Process // of parts; nil if it is in this process
 }
 
 // Way is one that requests take to the server.
 type Way struct {
 	Name, url, bucket string
 	as                sigv4.Credentials
+	proxy             *process.Process // nil: there is none, or its workers are other processes
+	tls               *tls.Config      // nil for plain HTTP
+}
+
+// ReadCPUTime returns the CPU time that the way's proxy has used, or zero if the way has no proxy to measure.
+func (w Way) ReadCPUTime() (time.Duration, error) {
+	if w.proxy == nil {
+		return 0, nil
+	}
+	return w.proxy.ReadCPUTime()
 }
 
 // bucket is the one that the server has.
@@ -91,16 +103,21 @@ func (s *Site) start(ctx context.Context, doorward, versitygw, dir string) (err 
 	if err != nil {
 		return err
 	}
+	proxy := s.newest()
 	gateway, door, as, err := s.startGateway(ctx, doorward, direct, dir)
 	if err != nil {
 		return err
 	}
-	s.Ways = []Way{{"direct", direct, bucket, backend}, {"gateway", gateway, bucket, as}, {"plain proxy", "http://" + plain, bucket, backend}}
+	s.Ways = []Way{
+		{Name: "direct", url: direct, bucket: bucket, as: backend},
+		{Name: Gateway, url: gateway, bucket: bucket, as: as, proxy: s.newest()},
+		{Name: "plain proxy", url: "http://" + plain, bucket: bucket, as: backend, proxy: proxy},
+	}
 	if versitygw != "" {
 		return nil
 	}
 	nginx, err := s.startNginx(ctx, dir, server, door)
-	s.Ways = append(s.Ways, Way{"nginx", "http://" + nginx, bucket, as})
+	s.Ways = append(s.Ways, Way{Name: Nginx, url: "http://" + nginx, bucket: bucket, as: as})
 	return err
 }
 
@@ -111,8 +128,9 @@ func (s *Site) startGateway(ctx context.Context, doorward, server, dir string) (
 	if err != nil {
 		return "", "", as, err
 	}
-	key, file := filepath.Join(dir, "backend.key"), filepath.Join(dir, "ready.json")
-	if err := os.WriteFile(key, fmt.Appendf(nil, "%s:%s\n", backend.AccessKeyID, backend.Secret), 0o600); err != nil {
+	file := filepath.Join(dir, "ready.json")
+	key, err := writeBackendKey(dir)
+	if err != nil {
 		return "", "", as, err
 	}
 	var ready struct{ Endpoint, Gateway, AccessKeyID, SecretAccessKey string }
@@ -124,9 +142,14 @@ func (s *Site) startGateway(ctx context.Context, doorward, server, dir string) (
 		return json.Unmarshal(text, &ready)
 	}, doorward, "dev", "--data", filepath.Join(dir, "store"), "--listen", addresses[0], "--http", addresses[1], "--ready-file", file,
 		"--backend", server, "--backend-key-file", key, "--gateway", addresses[2])
-	s.gateway = s.newest()
 	s.Store, s.Root = ready.Endpoint, sigv4.Credentials{AccessKeyID: iam.AccessKeyID(ready.AccessKeyID), Secret: ready.SecretAccessKey}
 	return ready.Gateway, addresses[1], s.Root, err
+}
+
+// writeBackendKey writes the server's access key to a file in dir, and returns its path.
+func writeBackendKey(dir string) (string, error) {
+	file := filepath.Join(dir, "backend.key")
+	return file, os.WriteFile(file, fmt.Appendf(nil, "%s:%s\n", backend.AccessKeyID, backend.Secret), 0o600)
 }
 
 // startVersitygw runs versitygw with a bucket, and returns its address.
@@ -202,17 +225,15 @@ func (s *Site) newest() *process.Process {
 	return s.parts[len(s.parts)-1]
 }
 
-// Processor is the time that the processors have worked for versitygw, if that is the server,
-// and for the gateway.
-func (s *Site) Processor() (server, gateway time.Duration, err error) {
-	var of, front process.Usage
+// ReadCPUTimes returns the CPU time that versitygw has used, if it is the server, and that of the way's proxy.
+func (s *Site) ReadCPUTimes(way Way) (server, proxy time.Duration, err error) {
 	if s.server != nil {
-		of, err = s.server.Usage()
+		if server, err = s.server.ReadCPUTime(); err != nil {
+			return 0, 0, err
+		}
 	}
-	if err == nil {
-		front, err = s.gateway.Usage()
-	}
-	return of.Processor, front.Processor, err
+	proxy, err = way.ReadCPUTime()
+	return server, proxy, err
 }
 
 // serve answers GET /BUCKET/SIZE/WORKER with so many bytes, and takes whatever is put. It has the name of a server
@@ -245,22 +266,34 @@ func (s *Site) AskUntil(ctx context.Context, way Way, method string, size, worke
 	if method == http.MethodGet {
 		body = nil
 	}
-	signed := make([]*http.Request, workers)
+	return way.Send(ctx, method, size, workers, EncodeSHA256(body))
+}
+
+// signRequest returns a worker's request for an object of a size, without the body.
+func (w Way) signRequest(method string, size, worker int, payload Payload) (*http.Request, error) {
+	r, err := http.NewRequest(method, fmt.Sprintf("%s/%s/%d/%d", w.url, w.bucket, size, worker), nil)
+	if err != nil {
+		return nil, err
+	}
+	maps.Copy(r.Header, payload.header)
+	return r, sigv4.Sign(r, w.as, "us-east-1", sigv4.S3, payload.hash, iam.At(time.Now()))
+}
+
+// Send is [Site.AskUntil] with a given payload.
+func (w Way) Send(ctx context.Context, method string, size, workers int, payload Payload) (bench.Door, error) {
+	body, signed := payload.body, make([]*http.Request, workers)
 	for i := range signed {
-		r, err := http.NewRequest(method, fmt.Sprintf("%s/%s/%d/%d", way.url, way.bucket, size, i), nil)
-		if err == nil {
-			err = sigv4.Sign(r, way.as, "us-east-1", sigv4.S3, sigv4.HexBody(body), iam.At(time.Now()))
-		}
+		r, err := w.signRequest(method, size, i, payload)
 		if err != nil {
 			return bench.Door{}, err
 		}
 		signed[i] = r
 	}
 	client := &http.Client{Transport: &http.Transport{
-		MaxIdleConnsPerHost: workers, DisableCompression: true, ReadBufferSize: 64 << 10, WriteBufferSize: 64 << 10,
+		MaxIdleConnsPerHost: workers, DisableCompression: true, ReadBufferSize: 64 << 10, WriteBufferSize: 64 << 10, TLSClientConfig: w.tls,
 	}}
 	context.AfterFunc(ctx, client.CloseIdleConnections)
-	return bench.Door{Name: way.Name, Workers: workers, Each: 1, Ask: func(worker int, _ uint64) error {
+	return bench.Door{Name: w.Name, Workers: workers, Each: 1, Ask: func(worker int, _ uint64) error {
 		r := signed[worker].Clone(ctx)
 		if body != nil {
 			r.Body, r.ContentLength = io.NopCloser(bytes.NewReader(body)), int64(len(body))
@@ -272,7 +305,7 @@ func (s *Site) AskUntil(ctx context.Context, way Way, method string, size, worke
 		defer answer.Body.Close()
 		n, err := io.Copy(io.Discard, answer.Body)
 		if err == nil && (answer.StatusCode != http.StatusOK || method == http.MethodGet && n != int64(size)) {
-			err = fmt.Errorf("%s: %s with %d bytes", way.Name, answer.Status, n)
+			err = fmt.Errorf("%s: %s with %d bytes", w.Name, answer.Status, n)
 		}
 		return err
 	}}, nil

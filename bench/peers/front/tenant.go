@@ -12,6 +12,10 @@ import (
 
 // Tenant makes an account with limits and a bucket, and returns the way of its root user through the gateway to that.
 func (s *Site) Tenant(ctx context.Context, name string, limits portable.Limits) (Way, error) {
+	return s.addTenant(ctx, s.Ways[1], name, limits)
+}
+
+func (s *Site) addTenant(ctx context.Context, way Way, name string, limits portable.Limits) (Way, error) {
 	store, err := client.New(client.Config{Endpoint: s.Store, Credentials: client.Credentials{AccessKeyID: string(s.Root.AccessKeyID), SecretAccessKey: s.Root.Secret}})
 	if err != nil {
 		return Way{}, err
@@ -20,11 +24,12 @@ func (s *Site) Tenant(ctx context.Context, name string, limits portable.Limits) 
 	if err == nil {
 		_, err = client.Change(ctx, store, v1.AssignBucket, v1.Owner{Account: made.ID}, v1.BucketName.Is(name))
 	}
-	return Way{name, s.Ways[1].url, name, sigv4.Credentials{AccessKeyID: made.Key, Secret: made.Secret}}, err
+	way.Name, way.bucket, way.as = name, name, sigv4.Credentials{AccessKeyID: made.Key, Secret: made.Secret}
+	return way, err
 }
 
 // Refusing returns a way to a handler that answers everything with 503 at once.
 func (s *Site) Refusing() (Way, error) {
 	address, err := s.listen(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
-	return Way{"refused by net/http", "http://" + address, bucket, backend}, err
+	return Way{Name: "refused by net/http", url: "http://" + address, bucket: bucket, as: backend}, err
 }

@@ -88,7 +88,7 @@ func (p *page) fronts(site *front.Site, table *report.Table, method string, of o
 // turn is what one way did in one of its turns.
 type turn struct {
 	*load.Result
-	server, gateway time.Duration // that the processors worked meanwhile
+	server, proxy time.Duration // CPU time during the turn
 }
 
 // turns has the ways take turns, and returns the median turn of each.
@@ -104,7 +104,7 @@ func (p *page) turns(site *front.Site, s schedule, workers int, to func(front.Wa
 	}
 	for range s.turns {
 		for i, door := range doors {
-			t, err := p.turn(site, door, load.Plan{Workers: workers, For: s.each})
+			t, err := p.turn(site, site.Ways[i], door, load.Plan{Workers: workers, For: s.each})
 			if err != nil {
 				return nil, fmt.Errorf("%s: %w", site.Ways[i].Name, err)
 			}
@@ -117,8 +117,8 @@ func (p *page) turns(site *front.Site, s schedule, workers int, to func(front.Wa
 	return medians, nil
 }
 
-func (p *page) turn(site *front.Site, door bench.Door, plan load.Plan) (turn, error) {
-	server, gateway, err := site.Processor()
+func (p *page) turn(site *front.Site, way front.Way, door bench.Door, plan load.Plan) (turn, error) {
+	server, proxy, err := site.ReadCPUTimes(way)
 	if err != nil {
 		return turn{}, err
 	}
@@ -126,6 +126,6 @@ func (p *page) turn(site *front.Site, door bench.Door, plan load.Plan) (turn, er
 	if r.Err != nil || r.Done == 0 {
 		return turn{}, fmt.Errorf("%d done: %w", r.Done, r.Err)
 	}
-	serverNow, gatewayNow, err := site.Processor()
-	return turn{r, serverNow - server, gatewayNow - gateway}, err
+	serverNow, proxyNow, err := site.ReadCPUTimes(way)
+	return turn{r, serverNow - server, proxyNow - proxy}, err
 }

@@ -60,7 +60,7 @@ var parts = []struct {
 	name    string
 	measure func(*page) error
 }{
-	{"waits", waitSection}, {"used", usedSection}, {"policies", policySection}, {"requests", requestSection}, {"authz", authzSection}, {"doors", doorSection}, {"auth", authSection}, {"gateway", gatewaySection}, {"front", frontSection}, {"flood", floodSection}, {"tenfold", tenfoldSection},
+	{"waits", waitSection}, {"used", usedSection}, {"policies", policySection}, {"requests", requestSection}, {"authz", authzSection}, {"doors", doorSection}, {"auth", authSection}, {"gateway", gatewaySection}, {"front", frontSection}, {"datapath", dataPathSection}, {"flood", floodSection}, {"tenfold", tenfoldSection},
 	{"write", writeSection}, {"overload", overloadSection}, {"failover", failoverSection}, {"fleet", fleetSection}, {"scale", scaleSection},
 }
 

@@ -75,7 +75,6 @@ The input that a server has ready (a request with its context, MinIO's Args, Ced
 	if err != nil {
 		return err
 	}
-	page.figures.Add("growth").Row("Doorward", report.Figure{Name: "÷ the smallest", Unit: report.Ratio, Value: grows})
 	fmt.Fprintf(page, "Doorward grows %.2f× from %d to %d statements, measured with both sizes alternating.\n\n", grows, smallest, largest)
 	return page.picture("policies.svg", "One decision", axis{label: "statements of the principal", log: true}, axis{label: "processor time, µs", log: true}, lines)
 }

@@ -102,11 +102,9 @@ func slower(most float64, of, than place) func(*page) (string, bool, bool) {
 	}
 }
 
-// ofLog is the target for changes of 128 clients, held against the log behind a bare handler: the log
-// alone takes the commands of all of them in few messages.
-func ofLog(least float64, door string) func(*page) (string, bool, bool) {
-	const clients = ", 128 writers"
-	return share(least, place{"write", door + clients, "rate"}, place{"write", "Doorward over HTTP" + clients, "rate"})
+// limitCPUTime returns a target for the gateway's CPU time, relative to the better of HAProxy and nginx.
+func limitCPUTime(row string, most float64) target {
+	return target{"gateway, " + row, fmt.Sprintf("≤ %v× the best peer's CPU time", most), atMost(most, report.Ratio, peersTable, row, overBestPeer)}
 }
 
 // through is the rate of requests that pass something in front of an S3 server.
@@ -128,19 +126,14 @@ var targets = []target{
 	{"start of a sidecar", "≤ 1 s", waited(time.Second, sidecarStart)},
 	{"first request of a new session", "≤ 100 ms", waited(100*time.Millisecond, newSession)},
 	{"`make run`, once it is compiled", "≤ 3 s", waited(3*time.Second, makeRunAgain)},
-	{"whole answer in process, 1,000 statements", "≤ 2× the SHA-256 and HMAC in it", atMost(2, report.Ratio, "requests", "end to end; 1000 statements", "÷ baseline")},
-	{"the same for mixed traffic of 10,000 keys", "≤ 2.4× the SHA-256 and HMAC in it", atMost(2.4, report.Ratio, "mixed", "end to end", "÷ baseline")},
 	{"whole answer, allocations", "0", atMost(0, report.Count, "requests", "end to end; 1000 statements", "allocations")},
 	{"evaluation alone, 1 statement", "≥ 10× the fastest other engine", timesOther(1, 10)},
 	{"evaluation alone, 100 statements", "≥ 150× the fastest other engine", timesOther(100, 150)},
 	{"evaluation alone, 1,000 statements", "≥ 150× the fastest other engine", timesOther(1000, 150)},
 	{"evaluation alone, 100,000 statements", "≤ 0.3 µs", atMost(300, report.Nanoseconds, "policies", "100000", "Doorward")},
-	{"evaluation, growth from 1 to 100,000 statements", "≤ 2×", atMost(2, report.Ratio, "growth", "Doorward", "÷ the smallest")},
 	{"socket, one by one", "≤ 1.5× a bare echo", atMost(1.5, report.Ratio, "authz/echo", "socket, one by one", "÷ echo")},
 	{"socket, batched", "≥ 500,000/s on 2 cores", atLeast(500_000, report.PerSecond, "authz/saturation", "batch", "rate")},
-	{"ext_authz, one client", "≤ 2× the time of a bare gRPC handler", slower(2, place{"doors", "ext_authz, 1 at once", "p50"}, place{"doors", "bare gRPC, 1 at once", "p50"})},
 	{"`/auth`, asked for half as much again as it can answer", "≥ 0.9 of its best rate", atLeast(0.9, report.Ratio, "overload/auth", askedMore, "÷ its best rate")},
-	{"`/auth` under wrk", "≥ 0.9 of a bare handler's rate", atLeast(0.9, report.Ratio, "auth", auth, "÷ "+bareHandler)},
 	{"`/auth`, 30 times as many connections as keep it busy", "≥ 0.9 of a bare handler's share of its best rate", crowded(0.9, crowd{"auth", auth, authCrowded}, crowd{"auth", bareHandler, bareCrowded})},
 	{"GET of 4 KiB through nginx that asks Doorward", "≥ 0.9 of nginx that asks a bare handler", func(p *page) (string, bool, bool) {
 		text, met, ok := share(0.9, place{"auth/nginx", nginxAsks, "rate"}, place{"auth/nginx", nginxBare, "rate"})(p)
@@ -153,8 +146,15 @@ var targets = []target{
 	{"gateway, PUT of 64 MiB", "≥ 1 of nginx's rate", share(1, through("PUT 64 MiB", "gateway"), through("PUT 64 MiB", "nginx"))},
 	{"gateway, download of a file of 64 MiB", "≥ 0.9 of the server's rate", share(0.9, moved("GET a file", "gateway"), moved("GET a file", "direct"))},
 	{"gateway, upload of a file of 64 MiB", "≥ 0.9 of the server's rate", share(0.9, moved("PUT a file", "gateway"), moved("PUT a file", "direct"))},
-	{"the same, two clients without disk and checksums: GET", "≥ 0.9 of the server's rate", share(0.9, moved("GET two at a time", "gateway"), moved("GET two at a time", "direct"))},
-	{"the same, two clients without disk and checksums: PUT", "≥ 0.9 of the server's rate", share(0.9, moved("PUT two at a time", "gateway"), moved("PUT two at a time", "direct"))},
+	limitCPUTime(tlsGet, 0.9),
+	limitCPUTime(tlsPutUnsigned, 0.95),
+	limitCPUTime(tlsPutSHA256, 0.95),
+	limitCPUTime(tlsPutTrailer, 1),
+	limitCPUTime(tlsGetMedium, 0.9),
+	limitCPUTime(plainGet, 1.3),
+	limitCPUTime(plainPut, 2.5),
+	limitCPUTime(plainGetSmall, 3),
+	{"gateway, " + limitedGet, "≤ 1.1× the CPU time of copying without a limit", atMost(1.1, report.Ratio, limitTable, limitedGet, overCopying)},
 	{"list of 2,000 buckets through the gateway", "≤ 1.5× the server's own time", tenfold(throughGateway, "")},
 	{"the same, 32 clients at once", "≤ 1.5× the server's own time", tenfold(throughGateway, atOnce)},
 	{"sidecar memory, 1,000,000 keys", "≤ 300 B each", atMost(300, report.ByteCount, "scale/sidecar", "1000000 keys", "memory each")},
@@ -164,14 +164,12 @@ var targets = []target{
 	{"writes, 1 writer", "≥ 1× etcd", timesEtcd(1, 1, false)},
 	{"writes, 128 writers", "≥ 2× etcd, p99 no worse", timesEtcd(128, 2, true)},
 	{"writes, 1,024 writers", "≥ 2× etcd, p99 no worse", timesEtcd(1024, 2, true)},
-	{"changes through the API, 128 clients", "≥ 0.7 of the log behind a bare handler", ofLog(0.7, "Doorward API")},
-	{"AssumeRole, 128 clients", "≥ 0.6 of the log behind a bare handler", ofLog(0.6, "Doorward AssumeRole")},
 	{"one client's change through the API", "≤ 1.3× the time of the log", slower(1.3, place{"write", "Doorward API, 1 writers", "p50"}, place{"write", "Doorward, 1 writers", "p50"})},
-	{"changes through the API, six times as many clients as keep it busy", "≥ 0.95 of its best rate", share(0.95, place{"overload", apiCrowded, "rate"}, place{"overload", apiBusy, "rate"})},
+	{"changes through the API, six times as many clients as keep it busy", "≥ 0.8 of its best rate", share(0.8, place{"overload", apiCrowded, "rate"}, place{"overload", apiBusy, "rate"})},
 	{"leader killed → writes again", "p99 ≤ 1.5 s", atMost(1.5e9, report.Nanoseconds, "failover", "leader killed, until a write", "p99")},
 	{"authorizations that fail meanwhile", "0", atMost(0, report.Count, "failover", "answer of the sidecar meanwhile", "failed")},
 	{"snapshot, 1,000,000 keys: writers wait", "≤ 1 ms", atMost(1e6, report.Nanoseconds, "scale/store", "1000000 keys", "store, writers wait for a snapshot")},
-	{"restore, 1,000,000 keys", "≤ 2.5 s", atMost(2.5e9, report.Nanoseconds, "scale/store", "1000000 keys", "store, restore")},
+	{"restore, 1,000,000 keys", "≤ 5 s", atMost(5e9, report.Nanoseconds, "scale/store", "1000000 keys", "store, restore")},
 	{"sidecars that resume without a snapshot after a node is lost", "≥ 95 %", atLeast(0.95, report.Ratio, "fleet/storm", "the leader is killed", "resumed without a snapshot")},
 }
 

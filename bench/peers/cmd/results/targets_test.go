@@ -15,12 +15,12 @@ func TestAMissedTargetSaysByHowMuchAndWhy(t *testing.T) {
 			t.Errorf("there is a reason for %q, which is no target", path)
 		}
 	}
-	const path = "the same for mixed traffic of 10,000 keys"
-	for ratio, want := range map[float64]string{2.4: "", 2.5: "- **" + path + "**: 2.50 instead of ≤ 2.4× the SHA-256 and HMAC in it. " + reasons[path]} {
+	const path = "restore, 1,000,000 keys"
+	for took, want := range map[float64]string{5e9: "", 6e9: "- **" + path + "**: 6 s instead of ≤ 5 s. " + reasons[path]} {
 		p := &page{figures: report.New(report.NewRun(""))}
-		p.figures.Add("mixed").Row("end to end", report.Figure{Name: "÷ baseline", Unit: report.Ratio, Value: ratio})
+		p.figures.Add("scale/store").Row("1000000 keys", report.Figure{Name: "store, restore", Unit: report.Nanoseconds, Value: took})
 		if _, why, _ := strings.Cut(p.targets(), "### Why targets are missed"); strings.TrimSpace(why) != want {
-			t.Errorf("at %v: %q, want %q", ratio, why, want)
+			t.Errorf("at %v: %q, want %q", took, why, want)
 		}
 	}
 }

@@ -24,8 +24,8 @@ func (p *page) transfers() error {
 		return err
 	}
 	p.WriteString(`Large objects of versitygw, which keeps them on a disk. What a user pays is the difference in *a file*: aws-sdk-go-v2 copies one file at a time from a disk or to
-it, with its checksums. The other clients use neither a disk nor checksums, so that client, gateway and server want all of the same processors. *Server* and *gateway* are the processor
-time that these two take for a GiB.
+it, with its checksums. The other clients use neither a disk nor checksums, so that client, gateway and server want all of the same processors. *Server* and *proxy* are the CPU
+time per GiB of versitygw and of the row's proxy.
 
 `)
 	table := p.figures.Add("front/large", "size", report.Bytes(front.Largest), "turns", forLarge.turns)
@@ -53,7 +53,7 @@ func (p *page) transfer(site *front.Site, table *report.Table, how transfer, met
 			report.Figure{Name: "MiB/s", Unit: report.Count, Value: math.Round(r.PerSecond() * front.Largest / (1 << 20))},
 			report.Figure{Name: "÷ direct", Unit: report.Ratio, Value: r.PerSecond() / medians[0].PerSecond()},
 			report.Figure{Name: "server", Unit: report.Nanoseconds, Value: float64(r.server) / gib},
-			report.Figure{Name: "gateway", Unit: report.Nanoseconds, Value: float64(r.gateway) / gib})
+			report.Figure{Name: "proxy", Unit: report.Nanoseconds, Value: float64(r.proxy) / gib})
 	}
 	return err
 }

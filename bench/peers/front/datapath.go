@@ -1,0 +1,172 @@
+package front
+
+import (
+	"context"
+	"crypto/tls"
+	"crypto/x509"
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/doorward/doorward/api/portable"
+	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/bench/stores"
+	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
+)
+
+// DataPath is a server that only answers, behind the gateway, HAProxy and nginx. Each proxy has its own process,
+// and so has the store. The gateway is the first of Ways and of TLSWays.
+type DataPath struct {
+	Site
+	TLSWays []Way
+	// Limited leads through the plain gateway, for an account with a limit that is never reached.
+	Limited Way
+
+	store         *stores.Store
+	serverAddress string
+	pemFile       string // the certificate and key of all proxies
+	clientTLS     *tls.Config
+}
+
+// StartDataPath starts all processes, with their files in dir. On error nothing is left running.
+func StartDataPath(ctx context.Context, doorward, dir string) (*DataPath, error) {
+	d := &DataPath{Site: Site{dir: dir, content: make([]byte, Largest)}}
+	if err := d.startAll(ctx, doorward); err != nil {
+		return nil, errors.Join(err, d.Close())
+	}
+	return d, nil
+}
+
+// Close stops all processes.
+func (d *DataPath) Close() error {
+	err := d.Site.Close()
+	if d.store != nil {
+		err = errors.Join(err, d.store.Close())
+	}
+	return err
+}
+
+func (d *DataPath) startAll(ctx context.Context, doorward string) (err error) {
+	if err := d.issueCertificate(); err != nil {
+		return err
+	}
+	if d.serverAddress, err = d.listen(http.HandlerFunc(d.serveQuickly)); err != nil {
+		return err
+	}
+	if d.store, err = stores.Start(ctx, stores.Config{Program: doorward, Dir: filepath.Join(d.dir, "store"), Nodes: 1}); err != nil {
+		return err
+	}
+	d.Store, d.Root = d.store.Nodes[0].API, sigv4.Credentials{AccessKeyID: iam.AccessKeyID(d.store.AccessKey), Secret: d.store.Secret}
+	plain, err := d.runGateway(ctx, doorward, "http", nil)
+	if err != nil {
+		return err
+	}
+	secure, err := d.runGateway(ctx, doorward, "https", d.clientTLS, "--tls-certificate", d.pemFile, "--tls-key", d.pemFile)
+	if err != nil {
+		return err
+	}
+	d.Ways, d.TLSWays = []Way{plain}, []Way{secure}
+	if d.Limited, err = d.addTenant(ctx, plain, "limited", portable.Limits{Requests: 100_000}); err != nil {
+		return err
+	}
+	if err := d.awaitWay(ctx, d.Limited); err != nil {
+		return err
+	}
+	return d.startPeers(ctx)
+}
+
+// issueCertificate writes the proxies' certificate, and configures clients to require the same cipher of all.
+func (d *DataPath) issueCertificate() error {
+	authority, err := pki.NewAuthority("bench", time.Now())
+	if err != nil {
+		return err
+	}
+	certificate, key, err := authority.Issue(pki.Node, "proxy", []string{"127.0.0.1"}, time.Now())
+	if err != nil {
+		return err
+	}
+	d.clientTLS = &tls.Config{RootCAs: x509.NewCertPool(), VerifyConnection: func(c tls.ConnectionState) error {
+		if c.CipherSuite != tls.TLS_AES_128_GCM_SHA256 {
+			return fmt.Errorf("the proxy selected %s; the comparison needs TLS_AES_128_GCM_SHA256", tls.CipherSuiteName(c.CipherSuite))
+		}
+		return nil
+	}}
+	d.clientTLS.RootCAs.AppendCertsFromPEM(authority.Certificate())
+	d.pemFile = filepath.Join(d.dir, "proxy.pem")
+	return os.WriteFile(d.pemFile, append(certificate, key...), 0o600)
+}
+
+// runGateway runs a gateway that replicates the store itself, and returns the root user's way through it.
+func (d *DataPath) runGateway(ctx context.Context, doorward, scheme string, clientTLS *tls.Config, flags ...string) (Way, error) {
+	addresses, err := freeport.Addresses(2)
+	if err != nil {
+		return Way{}, err
+	}
+	key, err := writeBackendKey(d.dir)
+	if err != nil {
+		return Way{}, err
+	}
+	state := filepath.Join(d.dir, scheme)
+	args := append([]string{
+		"gateway", "--backend", "http://" + d.serverAddress, "--backend-key-file", key, "--listen", addresses[0], "--http", addresses[1],
+		"--plain", "--nodes", d.store.Nodes[0].Peer, "--name", scheme, "--state", state,
+	}, flags...)
+	if err := d.run(ctx, state+".log", nil, func() error { return reached(addresses[0]) }, doorward, args...); err != nil {
+		return Way{}, err
+	}
+	way := Way{Name: Gateway, url: scheme + "://" + addresses[0], bucket: bucket, as: d.Root, proxy: d.newest(), tls: clientTLS}
+	return way, d.awaitWay(ctx, way)
+}
+
+// awaitWay waits until a request is allowed.
+func (d *DataPath) awaitWay(ctx context.Context, way Way) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
+	door, err := d.AskUntil(ctx, way, http.MethodGet, 1, 1)
+	if err != nil {
+		return err
+	}
+	return way.proxy.Within(ctx, 30*time.Second, func() error { return door.Ask(0, 0) })
+}
+
+// serveQuickly is [Site.serve] with large reads of uploads, so that the server does not slow the proxies.
+func (d *DataPath) serveQuickly(w http.ResponseWriter, r *http.Request) {
+	if r.Method == http.MethodPut {
+		// The wrapper hides the ReadFrom of io.Discard, which reads 8 KiB at a time.
+		if _, err := io.CopyBuffer(struct{ io.Writer }{io.Discard}, r.Body, make([]byte, 512<<10)); err != nil {
+			http.Error(w, err.Error(), http.StatusBadRequest)
+			return
+		}
+	}
+	d.serve(w, r)
+}
+
+// splicedAtOnce is the number of downloads that a gateway splices at once; see gateway/transfer.
+const splicedAtOnce = 32
+
+// OccupyPipes stalls so many downloads that the plain gateway copies all others instead of splicing them.
+// The downloads end with ctx.
+func (d *DataPath) OccupyPipes(ctx context.Context) error {
+	client := &http.Client{Transport: &http.Transport{DisableCompression: true}}
+	for i := range splicedAtOnce {
+		r, err := d.Ways[0].signRequest(http.MethodGet, Largest, i, EncodeSHA256(nil))
+		if err != nil {
+			return err
+		}
+		response, err := client.Do(r.WithContext(ctx))
+		if err != nil {
+			return err
+		}
+		context.AfterFunc(ctx, func() { response.Body.Close() })
+		if response.StatusCode != http.StatusOK {
+			return fmt.Errorf("start a stalled download: %s", response.Status)
+		}
+	}
+	return nil
+}
