@@ -11,8 +11,8 @@ import (
 )
 
 const (
-	// setSize is the memory that a set takes without its rows and texts.
-	setSize = 384
+	// setSize is the memory that a set takes without its rows and texts, including its slots in maps that do not shrink.
+	setSize = 576
 	// partSize is the size at which a part of the summary ends. With one more set of a sidecar, it still fits into a frame.
 	partSize = 512 << 10
 	// maxMarkedAccounts limits the accounts with a record of dropped rows. Further losses are recorded for all accounts.
