@@ -1,13 +1,16 @@
 package operate
 
 import (
+	"context"
 	"fmt"
+	"iter"
 	"testing"
 
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/iam"
 )
 
 // longLog has as many records, and counts those that are read. Only the first is a change.
@@ -16,16 +19,20 @@ type longLog struct {
 	length, read uint64
 }
 
-func (l *longLog) Read(after uint64, limit int) (all []audit.Entry, err error) {
-	for n := after + 1; n <= l.length && len(all) < limit; n++ {
-		index := 0
-		if n == 1 {
-			index = 1
+func (l *longLog) Backward(_ context.Context, before uint64, _ []iam.AccountID) iter.Seq2[audit.Line, error] {
+	return func(yield func(audit.Line, error) bool) {
+		for n := min(before-1, l.length); n > 0; n-- {
+			index := 0
+			if n == 1 {
+				index = 1
+			}
+			l.read++
+			record := fmt.Appendf(nil, `{"record":{"sequence":%d,"index":%d}}`, n, index)
+			if !yield(audit.Line{Sequence: n, Text: record}, nil) {
+				return
+			}
 		}
-		all = append(all, audit.Entry{Record: fmt.Appendf(nil, `{"sequence":%d,"index":%d}`, n, index)})
 	}
-	l.read += uint64(len(all))
-	return all, nil
 }
 
 func TestAnAnswerReadsABoundedPartOfTheLog(t *testing.T) {
