@@ -30,7 +30,7 @@ var (
 	otherProgram  = regexp.MustCompile("`[^`]*`|\\b(?:aws|radosgw-admin) .*")
 	namedFlag     = regexp.MustCompile(`(?:^|[ (/])--([a-z][a-z-]+)`)
 	namedVariable = regexp.MustCompile(`\bDOORWARD_[A-Z_]+[A-Z]\b`)
-	namedSetting  = regexp.MustCompile(`\bsetting ([a-z]+(?:_[a-z]+)+)`)
+	namedSetting  = regexp.MustCompile(`\bsetting ([a-z]+(?:_[a-z]+)+(?:\.[a-z_]+)?)`)
 	namedPage     = regexp.MustCompile(`\bdocs/[\w/.-]+\.md\b`)
 	verb          = regexp.MustCompile(`%(?:\[\d\])?[a-z]`)
 )

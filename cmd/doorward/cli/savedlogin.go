@@ -78,8 +78,11 @@ func (a *app) loginHint(err error) (hint string, ok bool) {
 	if errors.Is(err, client.ErrNoCredentials) && strings.Contains(err.Error(), runLogin) {
 		return "", true
 	}
+	if !isSessionInvalid(err) {
+		return "", false
+	}
 	dir, noDir := a.loginDir()
-	if noDir != nil || !isSessionInvalid(err) {
+	if noDir != nil {
 		return "", false
 	}
 	name := a.currentLogin(dir)
