@@ -100,8 +100,9 @@ tested:
 check-format:
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); test -z "$$unformatted" || { echo "gofmt these: $$unformatted"; exit 1; }
 
+# The CLI scripts mostly wait, so more of them run at once than there are cores.
 test-core: tested ### run the tests of the root module, except those in .ci/slow-tests
-	$(TEST) $(TESTFLAGS) -timeout 15m -skip '$(SLOW)' $$($(GO) list ./... | grep -v /cluster/clustertest)
+	$(TEST) $(TESTFLAGS) -timeout 15m -parallel 4 -skip '$(SLOW)' $$($(GO) list ./... | grep -v /cluster/clustertest)
 	TMPDIR=$(MEMORY) $(TEST) $(TESTFLAGS) -timeout 15m -skip '$(SLOW)' ./cluster/clustertest
 
 test-slow: tested ### run the tests in .ci/slow-tests

@@ -17,6 +17,7 @@ const oneYear = 366 * 24 * time.Hour
 // TestStoreAndSidecarThatWereOffForAYearComeBack lets all certificates expire while nothing
 // runs. The store then starts as it was, or from a backup of that time.
 func TestStoreAndSidecarThatWereOffForAYearComeBack(t *testing.T) {
+	t.Parallel()
 	for name, restored := range map[string]bool{"as they were": false, "from a backup": true} {
 		t.Run(name, func(t *testing.T) {
 			synctest.Test(t, func(t *testing.T) {
@@ -57,6 +58,7 @@ func TestStoreAndSidecarThatWereOffForAYearComeBack(t *testing.T) {
 // TestFirstNodeWhoseClockWasAheadLetsOthersJoin makes a store by a clock that is hours ahead
 // and then set right.
 func TestFirstNodeWhoseClockWasAheadLetsOthersJoin(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var ahead atomic.Int64
 		ahead.Store(int64(70 * time.Hour))

@@ -15,6 +15,7 @@ import (
 // is not on the leader's disk yet, which then loses it. The two nodes that do not have it
 // go on without.
 func TestNothingFollowsFromAWriteThatTheLeaderCanStillLose(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := New(t, 3, func(c *cluster.Config) { c.Raft.LeaderStall, c.Raft.FollowerStall = time.Minute, time.Minute })
 		leader := w.Leader()

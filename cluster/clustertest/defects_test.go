@@ -16,6 +16,7 @@ import (
 // is deposed while it tries for the second time to hand leadership over takes that for a
 // transfer that goes on, when it leads again.
 func TestAnInterruptedTransferRefusesNoWritesForGood(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		for round := range 3 {
 			old, heir := w.Leader(), w.Follower()
@@ -45,6 +46,7 @@ func TestAnInterruptedTransferRefusesNoWritesForGood(t *testing.T) {
 // TestMembersWithoutAVoteProveNoLeader: the library counts them towards the majority
 // that confirms a leader.
 func TestMembersWithoutAVoteProveNoLeader(t *testing.T) {
+	t.Parallel()
 	in(t, 3, func(c *cluster.Config) { c.Stable, c.Timeout = 20*time.Second, 3*time.Second }, func(t *testing.T, w *World) {
 		leader := w.Leader()
 		voters := w.Others(leader)
@@ -71,6 +73,7 @@ func TestMembersWithoutAVoteProveNoLeader(t *testing.T) {
 // TestAFollowerThatRefusesEntriesForAWhileIsReplicatedToAgain is hashicorp/raft#612: a
 // pipeline to a follower that refuses may wedge, and only heartbeats arrive from then on.
 func TestAFollowerThatRefusesEntriesForAWhileIsReplicatedToAgain(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		leader, full := w.Leader(), w.Follower()
 		for round := range 2 {

@@ -22,6 +22,7 @@ import (
 // TestNodeThatCrashesAtAPersistenceStepLosesNothing crashes a leader right before a step, and
 // right after it, when it comes back from being cut off.
 func TestNodeThatCrashesAtAPersistenceStepLosesNothing(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct {
 		name  string
 		tune  func(*cluster.Config)
@@ -72,6 +73,7 @@ func crashAt(w *World, step raft.DiskOp, done bool) {
 // TestNodeWithAFlippedBitDoesNotStartAndIsReplaced damages what a follower has of a user,
 // in its log and in its snapshot.
 func TestNodeWithAFlippedBitDoesNotStartAndIsReplaced(t *testing.T) {
+	t.Parallel()
 	for _, where := range []string{"log", "snapshot"} {
 		t.Run(where, func(t *testing.T) {
 			tune := shortLogs
@@ -132,6 +134,7 @@ func flip(t *testing.T, dir, text string, snapshots bool) (files int) {
 // TestRestoredBackupIsTheStoreOfThatTimeForEverybody restores a backup that is older than
 // what nodes and sidecars have seen.
 func TestRestoredBackupIsTheStoreOfThatTimeForEverybody(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := New(t, 3, nil)
 		s := newStorm(w, 1)

@@ -30,6 +30,7 @@ func (w *World) awaitGossip() {
 }
 
 func TestGossipTellsWhoIsAliveWhoHasLeftAndWhoIsDead(t *testing.T) {
+	t.Parallel()
 	in(t, 3, Gossiping, func(t *testing.T, w *World) {
 		w.awaitGossip()
 		stopped, killed, watching := w.Node(1), w.Node(2), w.Node(0)
@@ -46,6 +47,7 @@ func TestGossipTellsWhoIsAliveWhoHasLeftAndWhoIsDead(t *testing.T) {
 }
 
 func TestNodesWorkFullyWhileGossipIsMute(t *testing.T) {
+	t.Parallel()
 	in(t, 3, Gossiping, func(t *testing.T, w *World) {
 		w.MuteGossip(true)
 		leader := w.Leader()
@@ -66,6 +68,7 @@ func TestNodesWorkFullyWhileGossipIsMute(t *testing.T) {
 }
 
 func TestGossipKeyIsReplacedThoughANodeIsDown(t *testing.T) {
+	t.Parallel()
 	in(t, 3, Gossiping, func(t *testing.T, w *World) {
 		w.awaitGossip()
 		away := w.Follower()
@@ -87,6 +90,7 @@ func TestGossipKeyIsReplacedThoughANodeIsDown(t *testing.T) {
 }
 
 func TestGossipLosesNobodyWhileItsKeyIsReplaced(t *testing.T) {
+	t.Parallel()
 	in(t, 3, Gossiping, func(t *testing.T, w *World) {
 		w.awaitGossip()
 		w.settle()
@@ -112,6 +116,7 @@ func TestGossipLosesNobodyWhileItsKeyIsReplaced(t *testing.T) {
 // asking the nodes how far they are. Nobody asks the leader at all: what it has of the
 // log is its own doing.
 func TestGossipKeysComeFromTheLogThoughNobodyAsks(t *testing.T) {
+	t.Parallel()
 	in(t, 3, Gossiping, func(t *testing.T, w *World) {
 		w.awaitGossip()
 		w.settle()
@@ -140,6 +145,7 @@ func TestGossipKeysComeFromTheLogThoughNobodyAsks(t *testing.T) {
 // TestStrangersWithoutTheKeyAreNotHeard lets somebody without the key say to be a
 // member who has moved.
 func TestStrangersWithoutTheKeyAreNotHeard(t *testing.T) {
+	t.Parallel()
 	in(t, 3, Gossiping, func(t *testing.T, w *World) {
 		w.awaitGossip()
 		stranger, err := gossip.Start(t.Context(), gossip.Config{

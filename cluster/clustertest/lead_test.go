@@ -13,6 +13,7 @@ import (
 // TestWhatALeaderDecidedInAnEarlierTermIsRefused has a node lead again after another one has
 // made a change that the decision does not know of.
 func TestWhatALeaderDecidedInAnEarlierTermIsRefused(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		first := w.Leader()
 		first.MustCreate("anna")
@@ -37,6 +38,7 @@ func TestWhatALeaderDecidedInAnEarlierTermIsRefused(t *testing.T) {
 // TestAnswersOfBeforeAnElectionProveNothing holds back what the others answer a leader until
 // there is another one, as a leader meets it whose process was paused.
 func TestAnswersOfBeforeAnElectionProveNothing(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		unaware := 0
 		for round := range 30 {

@@ -46,6 +46,7 @@ func (w *World) join() *Node {
 }
 
 func TestDeadVoterGivesItsPlaceToOneThatStandsBy(t *testing.T) {
+	t.Parallel()
 	in(t, 3, reaping, func(t *testing.T, w *World) {
 		spare := w.join()
 		w.awaitGossip()
@@ -70,6 +71,7 @@ func TestDeadVoterGivesItsPlaceToOneThatStandsBy(t *testing.T) {
 }
 
 func TestDeadVoterOfThreeStaysWhileNobodyStandsBy(t *testing.T) {
+	t.Parallel()
 	in(t, 3, reaping, func(t *testing.T, w *World) {
 		w.awaitGossip()
 		dead := w.Follower()
@@ -84,6 +86,7 @@ func TestDeadVoterOfThreeStaysWhileNobodyStandsBy(t *testing.T) {
 }
 
 func TestDeadVotersOfFiveGoOneByOneAndLeaveThree(t *testing.T) {
+	t.Parallel()
 	in(t, 5, reaping, func(t *testing.T, w *World) {
 		w.awaitGossip()
 		w.settle()
@@ -113,6 +116,7 @@ func TestDeadVotersOfFiveGoOneByOneAndLeaveThree(t *testing.T) {
 }
 
 func TestNobodyIsRemovedWithoutAMajority(t *testing.T) {
+	t.Parallel()
 	in(t, 5, reaping, func(t *testing.T, w *World) {
 		w.awaitGossip()
 		w.settle()
@@ -133,6 +137,7 @@ func TestNobodyIsRemovedWithoutAMajority(t *testing.T) {
 }
 
 func TestAVoterThatTheLeaderAloneDoesNotReachStays(t *testing.T) {
+	t.Parallel()
 	in(t, 3, reaping, func(t *testing.T, w *World) {
 		w.join()
 		w.awaitGossip()
@@ -147,6 +152,7 @@ func TestAVoterThatTheLeaderAloneDoesNotReachStays(t *testing.T) {
 }
 
 func TestNobodyIsRemovedByALeaderWhoseGossipIsMute(t *testing.T) {
+	t.Parallel()
 	in(t, 3, reaping, func(t *testing.T, w *World) {
 		w.join()
 		w.awaitGossip()
@@ -163,6 +169,7 @@ func TestNobodyIsRemovedByALeaderWhoseGossipIsMute(t *testing.T) {
 }
 
 func TestNobodyIsRemovedWhenRemovalIsOff(t *testing.T) {
+	t.Parallel()
 	in(t, 3, func(c *cluster.Config) { reaping(c); c.RemoveDeadAfter = 0 }, func(t *testing.T, w *World) {
 		w.join()
 		w.awaitGossip()

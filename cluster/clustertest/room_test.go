@@ -13,6 +13,7 @@ import (
 const fewBytes = 1 << 20
 
 func TestLeaderWithAFullDiskHandsOverAtOnceAndTakesPartAgain(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		full := w.Leader()
 		full.FillDisk(fewBytes)
@@ -71,6 +72,7 @@ func TestSidecarsMoveToANodeThatFollows(t *testing.T) {
 
 // TestFullDisksRefuseWritesKeepReadsAndSayWhere fills one disk after another.
 func TestFullDisksRefuseWritesKeepReadsAndSayWhere(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		leader := w.Leader()
 		for _, n := range w.Others(leader) {

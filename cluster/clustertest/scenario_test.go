@@ -43,6 +43,7 @@ func writesAgain(t *testing.T, n *Node, name string) time.Duration {
 // TestKilledLeaderIsReplacedWithinASecond kills so fast that one of the others may not have
 // the last entries yet, and so cannot win.
 func TestKilledLeaderIsReplacedWithinASecond(t *testing.T) {
+	t.Parallel()
 	for _, nodes := range []int{3, 5} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
 			in(t, nodes, nil, func(t *testing.T, w *World) {
@@ -66,6 +67,7 @@ func TestKilledLeaderIsReplacedWithinASecond(t *testing.T) {
 // TestTheFirstWhoMissesTheLeaderIsElected: nobody has to miss it by himself first. Of five,
 // the third to do so would come 750 ms after the leader at the earliest.
 func TestTheFirstWhoMissesTheLeaderIsElected(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := New(t, 5, nil)
 		for i := range 10 {
@@ -83,6 +85,7 @@ func TestTheFirstWhoMissesTheLeaderIsElected(t *testing.T) {
 }
 
 func TestALoneNodeThatStartsWaitsForNobody(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := New(t, 1, nil)
 		n := w.Node(0)
@@ -98,6 +101,7 @@ func TestALoneNodeThatStartsWaitsForNobody(t *testing.T) {
 // TestALoneWriteIsInEffectEverywhereAtOnce has a leader that says what is committed once a
 // second at most, by itself.
 func TestALoneWriteIsInEffectEverywhereAtOnce(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := New(t, 3, func(c *cluster.Config) { c.Raft.CommitInterval = time.Second })
 		w.Leader()
@@ -121,6 +125,7 @@ func TestALoneWriteIsInEffectEverywhereAtOnce(t *testing.T) {
 }
 
 func TestLeaderWithoutMajorityAcknowledgesNothingAndServesNoConsistentRead(t *testing.T) {
+	t.Parallel()
 	in(t, 3, func(c *cluster.Config) { c.Timeout = 3 * time.Second }, func(t *testing.T, w *World) {
 		old := w.Leader()
 		w.Isolate(old)
@@ -139,6 +144,7 @@ func TestLeaderWithoutMajorityAcknowledgesNothingAndServesNoConsistentRead(t *te
 }
 
 func TestLeaderThatHearsNobodyStepsDown(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		old := w.Leader()
 		for _, n := range w.Others(old) {
@@ -150,6 +156,7 @@ func TestLeaderThatHearsNobodyStepsDown(t *testing.T) {
 }
 
 func TestOneLinkBetweenTwoNodesIsNotMissed(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		w.Cut(w.Node(0), w.Node(1))
 		w.Await("writes at all nodes", time.Minute, func() bool { return w.Leader() != nil })
@@ -163,6 +170,7 @@ func TestOneLinkBetweenTwoNodesIsNotMissed(t *testing.T) {
 }
 
 func TestFlappingLinkDoesNotTurnLeadersOver(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		shaky, before := w.Follower(), w.Leader().Status().Log.Term
 		for range 100 {
@@ -178,6 +186,7 @@ func TestFlappingLinkDoesNotTurnLeadersOver(t *testing.T) {
 }
 
 func TestFollowerThatWasCutOffDoesNotDisturbTheLeader(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		leader, away := w.Leader(), w.Follower()
 		term := leader.Status().Log.Term
@@ -192,6 +201,7 @@ func TestFollowerThatWasCutOffDoesNotDisturbTheLeader(t *testing.T) {
 }
 
 func TestLeaderWithAHungDiskIsReplacedWithin3500ms(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		time.Sleep(200 * time.Millisecond) // the load runs before the disk hangs
 		hung := w.Leader()
@@ -208,6 +218,7 @@ func TestLeaderWithAHungDiskIsReplacedWithin3500ms(t *testing.T) {
 }
 
 func TestLeaderThatIsStoppedWhileItsDiskHangsEndsAndIsReplaced(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		hung := w.Leader()
 		time.Sleep(10 * time.Second)
@@ -224,6 +235,7 @@ func TestLeaderThatIsStoppedWhileItsDiskHangsEndsAndIsReplaced(t *testing.T) {
 }
 
 func TestLeaderThatIsStoppedWhileASnapshotHangsEnds(t *testing.T) {
+	t.Parallel()
 	in(t, 3, shortLogs, func(t *testing.T, w *World) {
 		hung := w.Leader()
 		defer hung.HangDisk(raft.OpSnapshotWrite)()
@@ -237,6 +249,7 @@ func TestLeaderThatIsStoppedWhileASnapshotHangsEnds(t *testing.T) {
 }
 
 func TestLeaderThatIsStoppedWhileNothingCanBeCommittedEnds(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		time.Sleep(10 * time.Second)
 		leader := w.Leader()
@@ -252,6 +265,7 @@ func TestLeaderThatIsStoppedWhileNothingCanBeCommittedEnds(t *testing.T) {
 }
 
 func TestFollowerWithAHungDiskDelaysNobodyAndCatchesUp(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		leader, slow := w.Leader(), w.Follower()
 		release := slow.HangDisk()
@@ -268,6 +282,7 @@ func TestFollowerWithAHungDiskDelaysNobodyAndCatchesUp(t *testing.T) {
 }
 
 func TestNodeWhoseDiskFailsOnceStopsItself(t *testing.T) {
+	t.Parallel()
 	for _, role := range []string{"leader", "follower"} {
 		t.Run(role, func(t *testing.T) {
 			in(t, 3, nil, func(t *testing.T, w *World) {
@@ -295,6 +310,7 @@ func TestNodeWhoseDiskFailsOnceStopsItself(t *testing.T) {
 // TestWriteThatIsRetriedAcrossTheLossOfItsLeaderTakesEffectOnce cuts a leader off while
 // it commits, at a different moment in each round, and asks others with the same token.
 func TestWriteThatIsRetriedAcrossTheLossOfItsLeaderTakesEffectOnce(t *testing.T) {
+	t.Parallel()
 	in(t, 3, func(c *cluster.Config) { c.Timeout = 2 * time.Second }, func(t *testing.T, w *World) {
 		repeated := 0
 		for round := range 20 {
@@ -339,6 +355,7 @@ func TestWriteThatIsRetriedAcrossTheLossOfItsLeaderTakesEffectOnce(t *testing.T)
 }
 
 func TestSlowDisksDoNotTurnLeadersOver(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		before := w.Leader().Status().Log.Term
 		for i := range 3 {
@@ -354,6 +371,7 @@ func TestSlowDisksDoNotTurnLeadersOver(t *testing.T) {
 // TestALeaderWhoseClockIsWrongHandsOver, since it would end sessions that are valid. Smaller
 // differences do not matter.
 func TestALeaderWhoseClockIsWrongHandsOver(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		for _, jump := range []time.Duration{time.Hour, -time.Hour} {
 			wrong := w.Leader()
@@ -380,6 +398,7 @@ func TestALeaderWhoseClockIsWrongHandsOver(t *testing.T) {
 }
 
 func TestRollingRestartIsSmooth(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		for i := range 3 {
 			w.Node(i).Stop()
@@ -393,6 +412,7 @@ func TestRollingRestartIsSmooth(t *testing.T) {
 }
 
 func TestWipedVoterIsAnotherNodeAndCannotVote(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		wiped, id := w.Follower(), w.Follower().ID()
 		wiped.Crash()
@@ -431,6 +451,7 @@ func shortLogs(c *cluster.Config) {
 }
 
 func TestNodeThatWasAwayForLongIsSentASnapshot(t *testing.T) {
+	t.Parallel()
 	in(t, 3, shortLogs, func(t *testing.T, w *World) {
 		away := w.Follower()
 		w.Isolate(away)
@@ -444,6 +465,7 @@ func TestNodeThatWasAwayForLongIsSentASnapshot(t *testing.T) {
 
 // TestOldLeaderWithATailOfItsOwnIsSentASnapshotOnce is hashicorp/raft#697.
 func TestOldLeaderWithATailOfItsOwnIsSentASnapshotOnce(t *testing.T) {
+	t.Parallel()
 	in(t, 3, shortLogs, func(t *testing.T, w *World) {
 		old := w.Leader()
 		w.Isolate(old)
@@ -474,6 +496,7 @@ func TestOldLeaderWithATailOfItsOwnIsSentASnapshotOnce(t *testing.T) {
 // entries behind a snapshot. The leader sends them again, after an entry that the
 // follower has only in its snapshot.
 func TestEntriesSentTwiceRightBehindASnapshotAreTakenOnce(t *testing.T) {
+	t.Parallel()
 	in(t, 3, shortLogs, func(t *testing.T, w *World) {
 		leader, away := w.Leader(), w.Follower()
 		w.Isolate(away)
@@ -505,6 +528,7 @@ func TestEntriesSentTwiceRightBehindASnapshotAreTakenOnce(t *testing.T) {
 // TestFollowerWithoutRoomBehindASnapshotCatchesUpOnceItHasSome lets a follower refuse
 // entries until the leader has gone back to before the follower's snapshot.
 func TestFollowerWithoutRoomBehindASnapshotCatchesUpOnceItHasSome(t *testing.T) {
+	t.Parallel()
 	in(t, 3, shortLogs, func(t *testing.T, w *World) {
 		away := w.Follower()
 		for range 3 {
@@ -532,6 +556,7 @@ func TestFollowerWithoutRoomBehindASnapshotCatchesUpOnceItHasSome(t *testing.T) 
 }
 
 func TestSnapshotThatIsCutOffAgainAndAgainArrivesInTheEnd(t *testing.T) {
+	t.Parallel()
 	in(t, 3, shortLogs, func(t *testing.T, w *World) {
 		away := w.Follower()
 		w.Isolate(away)
@@ -560,6 +585,7 @@ func TestSnapshotThatIsCutOffAgainAndAgainArrivesInTheEnd(t *testing.T) {
 }
 
 func TestTwoStoresNeverBecomeOne(t *testing.T) {
+	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		time.Sleep(5 * time.Second)
 		w.StopLoad() // its clients would ask the other store too
@@ -579,6 +605,7 @@ func TestTwoStoresNeverBecomeOne(t *testing.T) {
 // many, DOORWARD_SEED where to begin: a seed that failed is run again by naming it, with
 // one schedule.
 func TestRandomFaults(t *testing.T) {
+	t.Parallel()
 	count := uint64(25)
 	if testing.Short() {
 		count = 3
@@ -702,6 +729,7 @@ func flap(w *World, a, b *Node) (undo func()) {
 }
 
 func TestCommandsBeyondTheLimitAreRefusedAndNeverLost(t *testing.T) {
+	t.Parallel()
 	in(t, 3, func(c *cluster.Config) { c.Raft.MaxInFlight = 8 }, func(t *testing.T, w *World) {
 		for _, n := range []*Node{w.Leader(), w.Follower()} {
 			w.Leader().SlowDisk(20 * time.Millisecond)
@@ -734,6 +762,7 @@ func TestCommandsBeyondTheLimitAreRefusedAndNeverLost(t *testing.T) {
 // TestRemovalsAtTheSameTimeLeaveAStoreThatWrites removes three of five voters, one of which
 // is down, at once: each is judged by what the others have left.
 func TestRemovalsAtTheSameTimeLeaveAStoreThatWrites(t *testing.T) {
+	t.Parallel()
 	in(t, 5, nil, func(t *testing.T, w *World) {
 		leader := w.Leader()
 		others := w.Others(leader)
