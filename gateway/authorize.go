@@ -33,7 +33,7 @@ type exchange struct {
 	form           *sigv4.Form      // set for a browser POST upload
 	verifier       *verifyingReader // set if the gateway verifies the body
 	unframed       *sigv4.Body      // the decoded body, if it arrived aws-chunked
-	server         *dialect         // the S3 server's dialect; set once the request is allowed
+	server         *dialect         // the S3 server's dialect; set by checkAmbiguousKeys
 	response       *http.Response
 	backendHeader  http.Header // of the S3 server's last response, before any rewriting
 	console        bool        // the request comes from the console's origin

@@ -98,7 +98,7 @@ func (x *exchange) checkUndeclaredFraming() error {
 	return nil
 }
 
-// streaming parses the credentials of requests that the sidecar has already allowed.
+// streaming parses the credentials of requests, including denied ones. It does not verify their signatures.
 var streaming = &sigv4.Rules{Services: []sigv4.Service{sigv4.S3}, AnyRegion: true, SymmetricOnly: true}
 
 // verifyingReader is a reader that withholds the last byte of a body until the whole body is verified. The S3 server does not

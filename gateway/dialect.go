@@ -14,7 +14,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// dialect describes how an S3 server handles forwarded requests. The zero value is safe for every server.
+// dialect describes how an S3 server handles forwarded requests. With the name [compat.Unknown], the zero values of the other fields are safe for every server.
 type dialect struct {
 	name compat.Product
 	// exact: the server treats a//b and x/../b as different keys from a/b and b.

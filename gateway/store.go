@@ -237,7 +237,7 @@ func (x *exchange) proxyToStore() (err error) {
 }
 
 // createBucket creates the record before the server's bucket, which reserves the name, and rolls the record back if
-// the server does not create the bucket; see package api, "Buckets".
+// the server does not create the bucket; see package api/bucket.
 func (x *exchange) createBucket() (err error) {
 	if _, err = x.readDocument(); err != nil {
 		return err

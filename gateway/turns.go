@@ -66,7 +66,7 @@ const (
 	shortRest, longRest            = 10 * time.Millisecond, time.Second
 )
 
-// throttleBodies applies the payer's bandwidth limits to both bodies of an allowed exchange.
+// throttleBodies applies the caller's and the bucket's bandwidth limits to both bodies of an allowed exchange.
 func (x *exchange) throttleBodies() {
 	x.downloadFlow = &flow{x: x, download: true, piece: firstPiece}
 	if x.body != nil {

@@ -217,7 +217,7 @@ func KeysOf(tags []iam.Tag) []string {
 	return keys
 }
 
-// peerOf returns the IP address in remote, which is the connection's address and never a header value.
+// peerOf returns the IP address in remote, which is the connection's address or the client address that a trusted proxy reported.
 func peerOf(remote string) (string, bool) {
 	host, _, err := net.SplitHostPort(remote)
 	if err != nil {

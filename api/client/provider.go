@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// CreateProvider registers a provider. Without thumbprints, the store fetches the thumbprint of the provider's certificate.
+// CreateProvider registers a provider. If the operator specifies no thumbprints, the store fetches the thumbprint of the provider's certificate.
 func (c *Client) CreateProvider(ctx context.Context, address string, clients, thumbprints []string) (iam.ARN, Meta, error) {
 	parameters := url.Values{"Url": {address}}
 	setMembers(parameters, "ClientIDList", clients)

@@ -15,7 +15,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// defaultPolicySize is the default maximum size of a policy document in bytes, excluding
+// defaultPolicySize is the default maximum size of a policy document in characters, excluding
 // white space.
 const defaultPolicySize = 2048
 
@@ -43,7 +43,7 @@ func checkSize(c *call.Call, document string) error {
 	return nil
 }
 
-// PolicySize returns the maximum size of a document in bytes, excluding white space.
+// PolicySize returns the maximum size of a document in characters, excluding white space.
 func PolicySize(c *call.Call) int {
 	return int(iam.Or(c.View.SettingsOf(c.Caller.Account).PolicySize, defaultPolicySize))
 }

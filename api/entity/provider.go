@@ -154,7 +154,7 @@ func CreateProvider(c *call.Call) (any, error) {
 	if plain {
 		thumbprints = []string{oidc.NoCertificate}
 	}
-	if _, exists := c.View.Provider(c.Caller.Account, name); !exists && len(thumbprints) == 0 && c.Operator() { // see [session.connects]
+	if _, exists := c.View.Provider(c.Caller.Account, name); !exists && len(thumbprints) == 0 && c.Operator() { // see canProbe in package session
 		fetched, err := c.Node.Identity.Thumbprint(c.Context, name)
 		if err != nil {
 			_, why, _ := strings.Cut(err.Error(), name+": ")

@@ -170,7 +170,7 @@ func cephCategoryOf(u *iam.Usage) string {
 	return cmp.Or(map[iam.UsageKind]string{iam.UsageRead: "get_obj", iam.UsageWrite: "put_obj", iam.UsageDelete: "delete_obj"}[u.Kind], "other")
 }
 
-// cephUser returns an account's name, or its ID if the account was deleted.
+// cephUser returns an account's name, or its ID for the first account and for a deleted account.
 func cephUser(c *call.Call, id iam.AccountID) string {
 	if a, there := c.View.Account(id); there && a.Name != "" {
 		return a.Name

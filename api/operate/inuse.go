@@ -53,7 +53,7 @@ func limitsOf(c *call.Call, account iam.AccountID) iam.Limits {
 	return most
 }
 
-// isNearlyFull reports whether an account uses 80% or more of any quota.
+// isNearlyFull reports whether an account uses 80% or more of a quota on one of its totals.
 func isNearlyFull(c *call.Call, a *iam.Account) bool {
 	most, now := limitsOf(c, a.ID), quotaUsage(c, a.ID)
 	stored := cmp.Or(now.Stored, &v1.Stored{})
