@@ -15,6 +15,9 @@ import (
 
 const defaultDays = 30
 
+// reportInterval is the time between two reports of a sidecar, in milliseconds.
+const reportInterval iam.Time = 5000
+
 // observation is the summary of a period, and what is known to be missing from it.
 type observation struct {
 	v1.Observation
@@ -30,6 +33,7 @@ func observe(c *call.Call, days int, wanted func(*iam.AccessPrincipal) bool) *ob
 	}
 	began := max(o.from.Time(), c.View.Store().Created)
 	o.summary, o.Since, o.Gaps = t.Principals, max(began, t.Since).ISO(), []string{}
+	o.Until = max(began, t.Since, c.Now-reportInterval).ISO()
 	if t.Since > began {
 		o.addGap("Requests before %s were not recorded.", t.Since.ISO())
 	}

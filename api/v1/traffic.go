@@ -24,6 +24,8 @@ func (v Value) Text() (name, text string) { return v.of.Name, v.text }
 // Observation describes the part of the access summary that a response is based on.
 type Observation struct {
 	Since string `json:"since"` // the start of the period that was observed
+	// Until is the end of that period. Sidecars may not have reported later requests yet.
+	Until string `json:"until"`
 	// Gaps are sentences about requests of the period that may be missing.
 	Gaps           []string `json:"gaps"`
 	SilentNodes    []string `json:"silent_nodes,omitempty"`

@@ -57,7 +57,31 @@ func (r *run) evaluateRow(c *caller, row *iam.AccessRow) Finding {
 	if verdict == CannotTell && isAlwaysDenied {
 		verdict, reason = Denied, "no request under the prefix would be allowed"
 	}
+	if verdict == AlreadyDenied && c.traits&iam.TraitSession != 0 && e.isInChangedStatement(paths) {
+		verdict, reason = CannotTell, "the request appears to be denied already, but not every attribute of the session is recorded"
+	}
 	return c.newFinding(verdict, *row, reason)
+}
+
+// isInChangedStatement reports whether a removed Allow or an added Deny covers the row's action on one of the paths, regardless of
+// its principals and conditions.
+func (e *evaluation) isInChangedStatement(paths []string) bool {
+	for _, v := range e.variants {
+		x := e.findRestrictions(v, e.row.Action)
+		for _, list := range [][]policy.Statement{x.removedAllows, x.addedDenies} {
+			for i := range list {
+				list[i].Conditions = nil
+			}
+		}
+		removed, added := x.asPolicies()
+		p := &pair{restrictions: &x, removed: e.read(removed), added: e.read(added)}
+		for _, path := range paths {
+			if e.describe(path, iam.AccessSource{}, false); e.mayBeRestricted(p) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func (r *run) newEvaluation(c *caller, row *iam.AccessRow) *evaluation {

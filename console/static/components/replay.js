@@ -17,6 +17,12 @@ const maxFindings = 20; // that are shown
  */
 export const resourceOf = ({ resource, prefix }) => (resource ? code(resource + (prefix ? "*" : "")) : "");
 
+/**
+ * Returns the note about the end of the observed period.
+ * @param {string} until
+ */
+export const untilNote = (until) => note("Requests after ", when(until, "medium"), " may not be recorded yet.");
+
 /** @param {Finding} f */
 const findingLine = (f) => element("li", {},
   f.verdict === "denied" ? badge("Denied", "bad") : badge("Cannot tell", "warn"), " ",
@@ -38,7 +44,7 @@ export async function replayReport(change) {
   } catch (error) {
     return [element("p", { class: "warning" }, `Cannot tell which recent requests this would deny. ${error.message}`)];
   }
-  const { verdict, findings, gaps, since } = report;
+  const { verdict, findings, gaps, since, until } = report;
   const heading = {
     denied: element("p", { class: "problem" }, "Saving would deny requests that were made since ", when(since), "."),
     unaffected: note(badge("Unaffected", "good"), " Saving would deny no request recorded since ", when(since), "."),
@@ -48,5 +54,6 @@ export async function replayReport(change) {
     findings.length > 0 && element("ul", { class: "findings" }, findings.slice(0, maxFindings).map(findingLine)),
     findings.length > maxFindings && note(`${many(findings.length - maxFindings, "more finding")} not shown.`),
     ...gaps.map((/** @type {string} */ gap) => note(gap)),
+    untilNote(until),
   ].filter(Boolean);
 }
