@@ -174,7 +174,7 @@ func (a *app) printActivityPage(result *activityResult, page *v1.AccessLogPage, 
 	switch a.output {
 	case outputAmazonLog:
 		for i := range page.Events {
-			if _, err := fmt.Fprintln(a.Out, accesslog.FormatAmazon(&page.Events[i])); err != nil { // the line is printable ASCII
+			if err := a.print("%s", accesslog.FormatAmazon(&page.Events[i])); err != nil {
 				return err
 			}
 		}

@@ -75,6 +75,14 @@ func (a *app) print(format string, args ...any) error {
 	return err
 }
 
+// runSilently discards everything that run prints.
+func (a *app) runSilently(run func() error) error {
+	out, messages := a.Out, a.Err
+	a.Out, a.Err = io.Discard, io.Discard
+	defer func() { a.Out, a.Err = out, messages }()
+	return run()
+}
+
 // text writes a text of several lines on standard output: a document, or an explanation.
 func (a *app) text(text string) error {
 	_, err := fmt.Fprintln(a.Out, printable.Lines(strings.TrimSuffix(text, "\n")))

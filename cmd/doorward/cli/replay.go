@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
-	"io"
 	"strings"
 	"time"
 
@@ -61,10 +60,7 @@ func (a *app) runReplay(days int, run func() error) error {
 		return err
 	}
 	a.replay = &client.Replay{Days: days}
-	out, messages := a.Out, a.Err
-	a.Out, a.Err = io.Discard, io.Discard // the command would report that it has made the change
-	err := run()
-	if a.Out, a.Err = out, messages; err != nil {
+	if err := a.runSilently(run); err != nil { // the command would report that it has made the change
 		a.say("Nothing was changed.")
 		return hintOnOldNode(err)
 	}
