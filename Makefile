@@ -83,7 +83,9 @@ test: forget check-format test-core test-s3 ## run the tests that need only Go, 
 
 test-all: test test-rest ## also run slow tests, real clients, the browser, packages, upgrades, compose and the race detector
 
-test-rest: test-slow test-peers test-e2e bench-quick test-race compose-test ### run what test-all adds to test
+# bench-quick uses one core, and its counts do not depend on the load, so it runs beside the last two targets.
+test-rest: test-slow test-peers test-e2e ### run what test-all adds to test
+	$(MAKE) bench-quick & quick=$$!; $(MAKE) test-race compose-test; others=$$?; wait $$quick && exit $$others
 	$(SUMMARY)
 
 ci: ### install the Debian packages of the tests and the .deb, then lint and run test-all (needs root or sudo)
