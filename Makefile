@@ -75,7 +75,7 @@ define SUMMARY
 endef
 
 # The tests of the root module that `make test` leaves to test-slow, and their packages.
-SLOW          := ^($(shell awk '/^\./ {printf "%s%s", bar, $$2; bar = "|"}' .ci/slow-tests))$$
+SLOW          := $(shell awk '/^\./ {sub("/", "$$/^", $$2); printf "%s^%s$$", bar, $$2; bar = "|"}' .ci/slow-tests)
 SLOW_PACKAGES := $(sort $(shell awk '/^\./ {print $$1}' .ci/slow-tests))
 
 test: forget check-format test-core test-s3 ## run the tests that need only Go, make and git

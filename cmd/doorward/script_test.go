@@ -50,6 +50,7 @@ func TestScripts(t *testing.T) {
 			env.Setenv("HOME", filepath.Join(env.WorkDir, "home"))
 			env.Setenv("DEPLOY", deploy)
 			env.Setenv("RELEASED", released)
+			env.Setenv("GOGC", "400") // most commands then exit before their first garbage collection
 			return nil
 		},
 		Cmds: map[string]func(*testscript.TestScript, bool, []string){
