@@ -22,6 +22,7 @@ import (
 
 	"github.com/doorward/doorward/e2e/clients"
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar"
 )
 
@@ -102,17 +103,11 @@ func startMinIO(t *testing.T, key clients.Credential) string {
 	run(t, os.Getenv("DOORWARD_MINIO"), []string{"server", "--quiet", "--address", address, filepath.Join(dir, "objects")}, dir, address,
 		"MINIO_ROOT_USER="+key.AccessKey, "MINIO_ROOT_PASSWORD="+key.Secret, "MINIO_CI_CD=1", "MINIO_UPDATE=off", "MINIO_BROWSER=off")
 	url := "http://" + address
-	for range 3000 { // it answers 503 at first
-		if response, err := http.Get(url + "/minio/health/ready"); err == nil {
-			response.Body.Close()
-			if response.StatusCode == http.StatusOK {
-				return url
-			}
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-	t.Fatal("MinIO is not ready")
-	return ""
+	wait.Until(t, "MinIO is ready", func() bool { // it returns 503 at first
+		response, err := http.Get(url + "/minio/health/ready")
+		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
+	})
+	return url
 }
 
 func startRadosgw(t *testing.T, key clients.Credential) string {

@@ -8,13 +8,13 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/doorward/doorward/e2e/clients"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // startDevGateway starts Doorward in dev mode in front of an S3 server.
@@ -29,12 +29,13 @@ func startDevGateway(t *testing.T) (site clients.Site, root clients.Credential) 
 	run(t, inside.Doorward, []string{"dev", "--data", filepath.Join(dir, "data"), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-file", ready,
 		"--backend", startVersitygw(t, key), "--backend-key-file", keyFile, "--gateway", address}, dir, address)
 	var told struct{ Endpoint, Gateway, AccessKeyID, SecretAccessKey string }
-	for text, err := os.ReadFile(ready); json.Unmarshal(text, &told) != nil; text, err = os.ReadFile(ready) {
-		if err != nil && !os.IsNotExist(err) || t.Context().Err() != nil {
-			t.Fatal(err)
+	wait.For(t, func() error {
+		text, err := os.ReadFile(ready)
+		if err != nil {
+			return err
 		}
-		time.Sleep(20 * time.Millisecond)
-	}
+		return json.Unmarshal(text, &told)
+	})
 	site = clients.Site{S3: told.Gateway, IAM: told.Endpoint, Dir: dir, Doorward: inside.Doorward}
 	return site, clients.Credential{AccessKey: told.AccessKeyID, Secret: told.SecretAccessKey}
 }

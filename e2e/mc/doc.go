@@ -3,5 +3,6 @@
 //
 // It is a module of its own because both are under the AGPL: nothing ships, imports or links
 // what is here, and nothing here imports Doorward. Doorward and mc are programs, which
-// `make mc-test` builds and runs.
+// `make mc-test` builds and runs. The files in internal are symbolic links to test helpers of the
+// root module: requiring that module would change the versions of mc's dependencies.
 package mc

@@ -13,6 +13,9 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/e2e/mc/internal/freeport"
+	"github.com/doorward/doorward/e2e/mc/internal/wait"
 )
 
 // The programs that `make mc-test` has built.
@@ -34,7 +37,7 @@ func startDoorward(t *testing.T, backend ...string) (s store) {
 	dir := t.TempDir()
 	file := filepath.Join(dir, "ready.json")
 	start(t, nil, doorwardProgram, append([]string{"dev", "--data", filepath.Join(dir, "store"), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-file", file}, backend...)...)
-	await(t, "doorward dev", func() bool {
+	wait.Until(t, "doorward dev is ready", func() bool {
 		text, err := os.ReadFile(file)
 		return err == nil && json.Unmarshal(text, &s) == nil
 	})
@@ -54,7 +57,7 @@ func startS3(t *testing.T) []string {
 		t.Fatal(err)
 	}
 	start(t, []string{"ROOT_ACCESS_KEY=backend", "ROOT_SECRET_KEY=backend-secret"}, versitygwProgram, "--quiet", "--port", address, "posix", objects)
-	await(t, "versitygw", func() bool {
+	wait.Until(t, "versitygw is ready", func() bool {
 		conn, err := net.Dial("tcp", address)
 		return err == nil && conn.Close() == nil
 	})
@@ -63,12 +66,11 @@ func startS3(t *testing.T) []string {
 
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().String()
+	return address
 }
 
 // start runs a server until the test ends.
@@ -87,21 +89,6 @@ func start(t *testing.T, env []string, program string, args ...string) {
 			t.Logf("%s printed:\n%s", filepath.Base(program), out.String())
 		}
 	})
-}
-
-func await(t *testing.T, what string, ready func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), limit)
-	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for !ready() {
-		select {
-		case <-ctx.Done():
-			t.Fatalf("%s is not ready", what)
-		case <-tick.C:
-		}
-	}
 }
 
 // run runs a program and returns what it printed, and whether it ended well.

@@ -2,12 +2,10 @@ package minio
 
 import (
 	"bytes"
-	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"encoding/json"
 	"io"
-	"net"
 	"net/http"
 	"os"
 	"os/exec"
@@ -19,6 +17,9 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"github.com/doorward/doorward/e2e/minio/internal/freeport"
+	"github.com/doorward/doorward/e2e/minio/internal/wait"
 )
 
 // The programs that `make minio-test` has built.
@@ -36,9 +37,6 @@ type server struct {
 	root credential
 	dir  string
 }
-
-// patience is how long a program may take to answer after its start.
-const patience = 2 * time.Minute
 
 // start runs a program until the test ends. What it prints is shown if the test fails.
 func start(t *testing.T, env []string, program string, args ...string) {
@@ -62,31 +60,13 @@ func start(t *testing.T, env []string, program string, args ...string) {
 	})
 }
 
-// eventually asks until the answer is true.
-func eventually(t *testing.T, what string, ask func() bool) {
-	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), patience)
-	defer cancel()
-	tick := time.NewTicker(50 * time.Millisecond)
-	defer tick.Stop()
-	for !ask() {
-		select {
-		case <-ctx.Done():
-			t.Fatalf("after %v: %s", patience, what)
-		case <-tick.C:
-		}
-	}
-}
-
-// freeAddress finds a loopback address that nobody listens on.
 func freeAddress(t *testing.T) string {
 	t.Helper()
-	l, err := net.Listen("tcp", "127.0.0.1:0")
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	defer l.Close()
-	return l.Addr().String()
+	return address
 }
 
 // startMinIO starts a server with one folder for its data.
@@ -97,7 +77,7 @@ func startMinIO(t *testing.T, root credential, env ...string) *server {
 	env = append(env, "MINIO_ROOT_USER="+s.root.id, "MINIO_ROOT_PASSWORD="+s.root.secret,
 		"MINIO_CI_CD=1", "MINIO_UPDATE=off", "MINIO_BROWSER=off")
 	start(t, env, minioProgram, "server", filepath.Join(s.dir, "data"), "--address", address)
-	eventually(t, "MinIO does not answer", func() bool { return answers(s.url + "/minio/health/ready") })
+	wait.Until(t, "MinIO is ready", func() bool { return answers(s.url + "/minio/health/ready") })
 	return s
 }
 
@@ -108,7 +88,7 @@ func startDoorward(t *testing.T) *server {
 	file := filepath.Join(s.dir, "ready.json")
 	start(t, nil, doorwardProgram, "dev", "--data", filepath.Join(s.dir, "store"), "--listen", "127.0.0.1:0", "--http", freeAddress(t), "--ready-file", file)
 	var ready struct{ Endpoint, AccessKeyID, SecretAccessKey string }
-	eventually(t, "doorward dev is not ready", func() bool {
+	wait.Until(t, "doorward dev is ready", func() bool {
 		text, err := os.ReadFile(file)
 		return err == nil && json.Unmarshal(text, &ready) == nil
 	})

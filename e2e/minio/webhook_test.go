@@ -17,6 +17,8 @@ import (
 
 	"github.com/minio/madmin-go/v3"
 	"github.com/minio/minio-go/v7/pkg/credentials"
+
+	"github.com/doorward/doorward/e2e/minio/internal/wait"
 )
 
 // host is a MinIO that asks the sidecar beside it, and the store that the sidecar
@@ -38,7 +40,7 @@ func startHost(t *testing.T) *host {
 	}
 	h := &host{store: &server{url: "http://" + api, root: keyPair(t, made), dir: dir}}
 	start(t, nil, doorwardProgram, append([]string{"server"}, flags...)...)
-	eventually(t, "the store does not answer", func() bool { return answers(h.store.url + "/readyz") })
+	wait.Until(t, "the store is ready", func() bool { return answers(h.store.url + "/readyz") })
 
 	token := "Bearer " + rand.Text()
 	if err := os.WriteFile(filepath.Join(dir, "token"), []byte(token), 0o600); err != nil {
@@ -46,7 +48,7 @@ func startHost(t *testing.T) *host {
 	}
 	start(t, nil, doorwardProgram, "sidecar", "--nodes", peer, "--plain", "--state", filepath.Join(dir, "sidecar"),
 		"--socket", filepath.Join(dir, "sidecar.sock"), "--versitygw-socket", "", "--http", door, "--minio-token-file", filepath.Join(dir, "token"))
-	eventually(t, "the sidecar is not ready", func() bool { return answers("http://" + door + "/readyz") })
+	wait.Until(t, "the sidecar is ready", func() bool { return answers("http://" + door + "/readyz") })
 
 	root := h.user(t, "minio-root", `{"Effect":"Allow","Action":["s3:*","admin:*"],"Resource":"*"}`)
 	h.minio = startMinIO(t, root,
@@ -178,7 +180,7 @@ var refusal = regexp.MustCompile(`403|Forbidden|Access ?Denied|SignatureDoesNotM
 // policies and asks Doorward.
 func TestMinIODoesWhatDoorwardAllows(t *testing.T) {
 	h := startHost(t)
-	eventually(t, "MinIO makes no bucket", func() bool { // it answers 503 until its identities are loaded
+	wait.Until(t, "MinIO creates a bucket", func() bool { // it answers 503 until its identities are loaded
 		status, _ := h.minio.ask(t, h.minio.root, "s3", http.MethodPut, "/reports", nil, nil)
 		return status == http.StatusOK
 	})
