@@ -26,9 +26,10 @@ func syncFederatedUsers(ctx context.Context, node *cluster.Node, server *api.Ser
 	for ctx.Err() == nil {
 		if status := node.Status().Log; status.Leader != status.ID || status.ID == "" {
 			clear(heard)
-		} else if err := server.ReviewSignIns(ctx); err != nil && ctx.Err() == nil {
-			log.Warn("cannot disable users who no longer sign in", "error", err)
 		} else {
+			if err := server.ReviewSignIns(ctx); err != nil && ctx.Err() == nil {
+				log.Warn("cannot disable users who no longer sign in", "error", err)
+			}
 			reviewDirectories(ctx, server, heard, log)
 		}
 		select {

@@ -1,6 +1,7 @@
 package entity
 
 import (
+	"cmp"
 	"context"
 	"crypto/sha256"
 	"errors"
@@ -92,7 +93,8 @@ func ensureSSOUser(c *call.Call) (*iam.User, error) {
 
 // ReviewSignIns disables the shadow users of SSO users who have not signed in for too long, or who no longer can
 // because their provider or their role's trust in it has been removed. It also withdraws POSIX ids that are no longer allowed.
-func ReviewSignIns(ctx context.Context, n *call.Node) error {
+// A change that fails does not stop the review of other users; the first error is returned.
+func ReviewSignIns(ctx context.Context, n *call.Node) (first error) {
 	v := n.Store.View()
 	accounts := []iam.AccountID{v.Store().Account}
 	for a := range v.Accounts("") {
@@ -100,9 +102,7 @@ func ReviewSignIns(ctx context.Context, n *call.Node) error {
 	}
 	slices.Sort(accounts)
 	for _, account := range slices.Compact(accounts) {
-		if err := reviewPOSIXSessions(ctx, n, v, account); err != nil {
-			return err
-		}
+		first = cmp.Or(first, reviewPOSIXSessions(ctx, n, v, account))
 		for role := range v.Roles(account, "") {
 			for was := range v.PeopleOf(role) {
 				v := n.Store.View() // a fresh view, so that the review's own changes do not cause conflicts
@@ -117,12 +117,12 @@ func ReviewSignIns(ctx context.Context, n *call.Node) error {
 				seen := call.Parts(v, []authz.Record{{Table: iam.TableUsers, Account: u.Account, Name: u.Name}})
 				err := proposeAsStore(ctx, n, v, iam.Guarded{Parts: seen, Command: change})
 				if err != nil && !errors.Is(err, &iam.Error{Code: iam.ConcurrentModification}) { // the next review handles a conflict
-					return err
+					first = cmp.Or(first, err)
 				}
 			}
 		}
 	}
-	return nil
+	return first
 }
 
 // reviewSSOUser returns the command that a review requires for a shadow user, or nil if there is none.
