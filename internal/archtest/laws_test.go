@@ -19,13 +19,13 @@ const module = "github.com/doorward/doorward"
 // line's subtree (see sameRoom), and of lines below. Rooms on one line are
 // neighbours: they never import one another.
 var floors = [][]string{
-	{"iam", "internal/durable", "internal/forwarded", "internal/freeport", "internal/printable", "internal/textfile"},
+	{"iam", "internal/durable", "internal/forwarded", "internal/freeport", "internal/printable", "internal/textfile", "internal/turn"},
 	{"internal/seal", "internal/token", "internal/lockout", "internal/manual", "internal/clientlines", "internal/linkpath", "internal/service", "authz/form", "authz/head"},
 	{"iam/state", "iam/wire", "authz/policy", "authz/sigv4", "authz/s3", "sidecar/protocol"},
 	{"authz", "fsm", "raft", "sidecar/client"},
 	{"api", "cluster", "sidecar", "console"},
 	{"embed", "store", "gateway"},
-	{"bench"},
+	{"bench", "internal/tenanttest"},
 	{"cmd", "examples"},
 }
 
