@@ -121,7 +121,7 @@ func TestATestSignInExplainsEachRole(t *testing.T) {
 	s := newSignInWorld(t)
 	for claims, want := range map[string]string{
 		`,"groups":["staff"]`:          "true The token meets all conditions of statement 1",
-		`,"groups":["/staff","other"]`: `false Statement 1 requires for the claim groups: ForAnyValue:StringEquals "staff". The token has "/staff", "other".`,
+		`,"groups":["/staff","other"]`: `false Statement 1 has a condition on the claim groups: ForAnyValue:StringEquals "staff". The token has "/staff", "other".`,
 		``:                             `"staff". The token has no such value.`,
 		`,"hasgroups":true`:            "has left that claim out of the token",
 		`,"groups":["staff"],"https://aws.amazon.com/source_identity":"ann"`: "false Not authorized to perform sts:SetSourceIdentity",

@@ -62,7 +62,7 @@ func (s *step) passwordID(proposed iam.AccessKeyID, u *iam.User) iam.AccessKeyID
 func (s *step) noPassword(u *iam.User) *iam.Error {
 	for k := range s.view.KeysOf(u.Ref()) {
 		if k.Password {
-			return iam.Errorf(iam.EntityAlreadyExists, "User %s already has a password. Change it instead.", u.Name)
+			return iam.Errorf(iam.EntityAlreadyExists, "User %s already has a secret key. Change it instead.", u.Name)
 		}
 	}
 	return nil

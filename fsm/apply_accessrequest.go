@@ -22,11 +22,11 @@ func (s *step) putAccessRequest(c iam.PutAccessRequest) *iam.Error {
 		return s.newAccessRequest(&r)
 	}
 	if !r.Status.Follows(before.Status) {
-		return iam.Errorf(iam.UnmodifiableEntity, "The request %s is %s, and cannot become %s.", r.ID, before.Status, r.Status)
+		return iam.Errorf(iam.UnmodifiableEntity, "The access request %s is %s, and cannot be changed to %s.", r.ID, before.Status, r.Status)
 	}
 	after := *before // the requested access never changes
 	after.Status, after.By, after.Changed, after.Answer, after.Ends = r.Status, r.By, r.Changed, r.Answer, r.Ends
-	if err := s.checkText("The answer", after.Answer, 0, maxReason); err != nil {
+	if err := s.checkText("The comment", after.Answer, 0, maxReason); err != nil {
 		return err
 	}
 	s.put(iam.Change{AccessRequest: &after})
@@ -39,12 +39,12 @@ func (s *step) newAccessRequest(r *iam.AccessRequest) *iam.Error {
 	case err != nil:
 		return err
 	case u.RequesterID() != r.UserID || r.Status != iam.RequestPending:
-		return iam.Errorf(iam.ValidationError, "A request begins as pending, and belongs to the user who asks.")
+		return iam.Errorf(iam.ValidationError, "A new access request must be pending, and must belong to the requester.")
 	}
 	if _, wrong := policy.NewGrant(r.Bucket, r.Prefix, r.Access); wrong != nil {
 		return iam.Errorf(iam.ValidationError, "The %w.", wrong)
 	}
-	if err := first(checkLength("The id of a request", r.ID, 1, maxName), s.checkText("The reason", r.Reason, 0, maxReason)); err != nil {
+	if err := first(checkLength("The access request ID", r.ID, 1, maxName), s.checkText("The reason", r.Reason, 0, maxReason)); err != nil {
 		return err
 	}
 	return s.makeRoomFor(r)
@@ -66,9 +66,9 @@ func (s *step) makeRoomFor(r *iam.AccessRequest) *iam.Error {
 	}
 	switch {
 	case unanswered >= maxPendingRequests:
-		return iam.Errorf(iam.LimitExceeded, "%d requests of %s have no answer, or were withdrawn in the last day. That is the most: wait for an answer.", unanswered, r.User)
+		return iam.Errorf(iam.LimitExceeded, "%d access requests of %s are pending or were withdrawn in the last 24 hours, which is the limit. Wait for an approver's decision.", unanswered, r.User)
 	case all >= maxAccessRequests && oldest == nil:
-		return iam.Errorf(iam.LimitExceeded, "%s has access by %d requests. That is the most: end one, or ask for a whole bucket.", r.User, all)
+		return iam.Errorf(iam.LimitExceeded, "%s has %d pending or approved access requests, which is the limit. Withdraw or revoke one, or request access to a whole bucket.", r.User, all)
 	case all >= maxAccessRequests:
 		s.delete(iam.TableAccessRequests, oldest.Account, oldest.Key())
 	}

@@ -23,10 +23,10 @@ func (s *step) createAccount(c iam.CreateAccount) *iam.Error {
 	a.Status = orActive(a.Status)
 	k.Owner, k.Status, k.Password = iam.Ref{Account: a.ID, Kind: iam.KindRoot}, iam.Active, false
 	if _, exists := s.view.Account(a.ID); exists || a.ID == s.view.Store().Account {
-		return iam.Errorf(iam.EntityAlreadyExists, "The account %s exists already.", a.ID)
+		return iam.Errorf(iam.EntityAlreadyExists, "The account %s already exists.", a.ID)
 	}
 	if was, _ := s.view.Controls(a.ID); was.Deleted {
-		return iam.Errorf(iam.EntityAlreadyExists, "%s was the number of an account that has been deleted. Policies may still name it, so no other account gets it: choose another number, or none.", a.ID)
+		return iam.Errorf(iam.EntityAlreadyExists, "%s is the number of a deleted account. It cannot be reused, because policies may still refer to it. Choose another number, or omit the number.", a.ID)
 	}
 	if err := first(checkNumber(a.ID), s.checkAccountRecord(a), s.checkAccountRange(nil, a), s.checkAccessKey(k), s.keyIDFree(k.ID, a.ID)); err != nil {
 		return err
@@ -85,7 +85,7 @@ func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 	}
 	for table, name := range s.listOwnedRecords(a.ID) {
 		if !c.Cascade {
-			return conflict("delete what the account has")
+			return conflict("delete the contents of the account")
 		}
 		if len(s.changes) >= maxChanges {
 			disabled := clone(a)

@@ -58,7 +58,7 @@ func (s *step) attachPolicy(c iam.AttachPolicy) *iam.Error {
 		return nil
 	}
 	if g := h.change.Group; g != nil && g.DN != "" && len(after.until) > 0 {
-		return iam.Errorf(iam.UnmodifiableEntity, "Group %s stands for an entry of the LDAP directory, whose people have lasting policies only. Attach the policy without an end.", g.Name)
+		return iam.Errorf(iam.UnmodifiableEntity, "Group %s represents an LDAP entry, and policies of LDAP entries cannot expire. Attach the policy without an expiration.", g.Name)
 	}
 	*h.attached, *h.until = after.lasting, after.until
 	if err := first(ownPolicies(h.change.User), s.notMapped(h.change.User), s.checkAttached(after.lasting, after.until)); err != nil {
@@ -89,7 +89,7 @@ func (s *step) notMapped(u *iam.User) *iam.Error {
 	if u == nil || u.DN == "" || s.view.Level() < mappedLevel {
 		return nil
 	}
-	return iam.Errorf(iam.UnmodifiableEntity, "User %s has the policies of %s, its entry of the LDAP directory, and of the groups there. Change those with `doorward ldap`, or give the user an inline policy.", u.Name, u.DN)
+	return iam.Errorf(iam.UnmodifiableEntity, "User %s gets managed policies from the LDAP entry %s and from LDAP groups. Change those policies with `doorward ldap`, or give the user an inline policy.", u.Name, u.DN)
 }
 
 func (s *step) detach(h holder, c iam.DetachPolicy) *iam.Error {
@@ -108,7 +108,7 @@ func (s *step) detachFromAll(c iam.DetachFromAll) *iam.Error {
 		return err
 	}
 	if c.Holders != [2]uint64{} && s.view.HoldersSum(c.Policy, c.Account) != c.Holders {
-		return iam.Errorf(iam.ConcurrentModification, "Somebody got policy %s, or lost it, at the same moment. Try again.", c.Policy)
+		return iam.Errorf(iam.ConcurrentModification, "Another request attached or detached policy %s at the same time. Try again.", c.Policy)
 	}
 	holders, _ := s.view.Uses(c.Policy, c.Account)
 	s.changes = slices.Grow(s.changes, min(holders, s.most()))
@@ -134,7 +134,7 @@ func (s *step) putInlinePolicy(c iam.PutInlinePolicy) *iam.Error {
 		return err
 	}
 	if g := h.change.Group; g != nil && g.DN != "" {
-		return iam.Errorf(iam.UnmodifiableEntity, "Group %s stands for an entry of the LDAP directory, whose people have managed policies only. Attach one.", g.Name)
+		return iam.Errorf(iam.UnmodifiableEntity, "Group %s represents an LDAP entry, and LDAP entries cannot have inline policies. Attach a managed policy.", g.Name)
 	}
 	others := without(*h.inline, func(p iam.InlinePolicy) bool { return p.Name == c.Policy.Name })
 	*h.inline = sortedInline(append(others, c.Policy))

@@ -15,7 +15,7 @@ func (s *step) batch(c iam.Batch) *iam.Error {
 	for i, command := range c.Commands {
 		switch command.(type) {
 		case iam.Batch, iam.Initialize, iam.Recorded, iam.PutRecords, iam.PutForwarded:
-			return iam.Errorf(iam.InvalidInput, "A batch cannot hold the command %T.", command)
+			return iam.Errorf(iam.InvalidInput, "A batch cannot contain the command %T.", command)
 		}
 		inner := &step{view: next.Peek(), now: s.now}
 		if err := inner.do(command); err != nil {
@@ -39,12 +39,12 @@ func (s *step) batch(c iam.Batch) *iam.Error {
 func (s *step) guarded(c iam.Guarded) *iam.Error {
 	switch c.Command.(type) {
 	case nil, iam.Guarded, iam.Initialize, iam.Recorded, iam.PutRecords, iam.PutForwarded:
-		return iam.Errorf(iam.InvalidInput, "A guarded command cannot hold the command %T.", c.Command)
+		return iam.Errorf(iam.InvalidInput, "A guarded command cannot contain the command %T.", c.Command)
 	}
 	for _, r := range c.Seen {
 		switch sum, known := s.view.RecordSum(r.Table, r.Account, r.Name); {
 		case !known:
-			return iam.Errorf(iam.InvalidInput, "A command cannot be made from a record of table %d.", r.Table)
+			return iam.Errorf(iam.InvalidInput, "A command cannot depend on a record of table %d.", r.Table)
 		case sum != r.Sum:
 			return iam.Errorf(iam.EntityTemporarilyUnmodifiable, changedMeanwhile)
 		}
@@ -66,7 +66,7 @@ func (s *step) guarded(c iam.Guarded) *iam.Error {
 	return s.do(c.Command)
 }
 
-const changedMeanwhile = "What the request depends on was changed at the same moment. Try again."
+const changedMeanwhile = "Another request changed the records that this request depends on. Try again."
 
 // Rehearsal works commands out on a view as the replicas would, and changes nothing
 // but its own copy. It has one user.

@@ -58,7 +58,7 @@ func (s *step) renameGroup(old, g *iam.Group) *iam.Error {
 	}
 	for u := range s.view.MembersOf(old.Account, old.Name) {
 		if len(s.changes) >= s.most() {
-			return iam.Errorf(iam.LimitExceeded, "Group %s has too many members to be renamed at once. Create a group of the new name and move them.", old.Name)
+			return iam.Errorf(iam.LimitExceeded, "Group %s has too many members to be renamed at once. Create a group with the new name, and move the members to it.", old.Name)
 		}
 		moved, groups := clone(u), groupsOf(u)
 		setGroups(moved, groups.without(old.Name).with(g.Name, iam.ExpiresOf(groups.until, old.Name)))

@@ -41,7 +41,7 @@ func (s *step) newAuthority(a *iam.Authority) *iam.Error {
 		return err
 	}
 	if s.authority(a.Fingerprint) != nil {
-		return iam.Errorf(iam.EntityAlreadyExists, "The store has the authority %s already.", a.Fingerprint)
+		return iam.Errorf(iam.EntityAlreadyExists, "The store already has the certificate authority %s.", a.Fingerprint)
 	}
 	if s.view.Len(iam.TableAuthorities) >= maxAuthorities {
 		return tooMany("Authorities", maxAuthorities)
@@ -73,10 +73,10 @@ func (s *step) stageAuthority(c iam.StageAuthority) *iam.Error {
 	}
 	switch n := s.view.Len(iam.TableAuthorities); {
 	case s.view.Authority() == nil:
-		return iam.Errorf(iam.NoSuchEntity, "The store has no authority that another could replace.")
+		return iam.Errorf(iam.NoSuchEntity, "The store has no certificate authority to rotate.")
 	case n > 1:
 		return iam.Errorf(iam.EntityTemporarilyUnmodifiable,
-			"The store has %d authorities, and one is replaced at a time. Drop those that do not sign first.", n)
+			"The store has %d certificate authorities, and only one rotation can run at a time. First remove the authorities that do not sign.", n)
 	}
 	a := clone(&c.Authority)
 	a.Signing = 0
@@ -88,7 +88,7 @@ func (s *step) useAuthority(c iam.UseAuthority) *iam.Error {
 	a := s.authority(c.Fingerprint)
 	switch {
 	case a == nil:
-		return iam.Errorf(iam.NoSuchEntity, "The store has no authority %s.", c.Fingerprint)
+		return iam.Errorf(iam.NoSuchEntity, "The store has no certificate authority %s.", c.Fingerprint)
 	case a == s.view.Authority():
 		return nil
 	}
@@ -102,9 +102,9 @@ func (s *step) deleteAuthority(c iam.DeleteAuthority) *iam.Error {
 	a := s.authority(c.Fingerprint)
 	switch {
 	case a == nil:
-		return iam.Errorf(iam.NoSuchEntity, "The store has no authority %s.", c.Fingerprint)
+		return iam.Errorf(iam.NoSuchEntity, "The store has no certificate authority %s.", c.Fingerprint)
 	case a == s.view.Authority():
-		return iam.Errorf(iam.DeleteConflict, "The authority %s signs the certificates of the cluster. Put a newer one in its place first.", c.Fingerprint)
+		return iam.Errorf(iam.DeleteConflict, "The certificate authority %s signs the certificates of the cluster. Activate a newer authority first.", c.Fingerprint)
 	}
 	s.delete(iam.TableAuthorities, "", c.Fingerprint)
 	return nil
@@ -113,21 +113,21 @@ func (s *step) deleteAuthority(c iam.DeleteAuthority) *iam.Error {
 func (s *step) createEnrolment(c iam.CreateEnrolment) *iam.Error {
 	e := clone(&c.Enrolment)
 	if err := first(
-		checkLength("The id of the enrolment", e.ID, 1, maxName),
+		checkLength("The join token ID", e.ID, 1, maxName),
 		checkMemberName(e.Name),
 		checkHash("The hash of the token", e.Hash),
 	); err != nil {
 		return err
 	}
 	if e.Kind != iam.MemberNode && e.Kind != iam.MemberSidecar {
-		return iam.Errorf(iam.ValidationError, "A member is a node or a sidecar.")
+		return iam.Errorf(iam.ValidationError, "A member must be a node or a sidecar.")
 	}
 	now := s.tokenTime()
 	if e.Expires <= now || e.Expires > now+maxTokenTime {
-		return iam.Errorf(iam.ValidationError, "The token would expire at %s; it has to expire within 7 days from now.", e.Expires.ISO())
+		return iam.Errorf(iam.ValidationError, "The token would expire at %s; it must expire within 7 days.", e.Expires.ISO())
 	}
 	if _, exists := s.view.Enrolment(e.ID); exists {
-		return iam.Errorf(iam.EntityAlreadyExists, "The enrolment %s exists already.", e.ID)
+		return iam.Errorf(iam.EntityAlreadyExists, "The join token %s already exists.", e.ID)
 	}
 	s.tidyEnrolments()
 	if s.view.Len(iam.TableEnrolments)-len(s.changes) >= maxEnrolments {
@@ -166,7 +166,7 @@ func (s *step) tidyEnrolments() {
 func (s *step) takeEnrolment(c iam.TakeEnrolment) *iam.Error {
 	old, ok := s.view.Enrolment(c.ID)
 	if !ok || subtle.ConstantTimeCompare(old.Hash, c.Hash) != 1 {
-		return iam.Errorf(iam.AccessDenied, "The token is not known. It may have been deleted; ask an administrator for a new one.")
+		return iam.Errorf(iam.AccessDenied, "The join token is not known. It may have been deleted; ask an administrator for a new one.")
 	}
 	if err := first(checkMemberName(c.Name), checkHash("The hash of the public key", c.Key)); err != nil {
 		return err
@@ -176,20 +176,20 @@ func (s *step) takeEnrolment(c iam.TakeEnrolment) *iam.Error {
 		return nil
 	}
 	if old.Used != 0 {
-		return iam.Errorf(iam.AccessDenied, "The token was used already, by %s at %s. A token lets one member in; ask an administrator for a new one.", old.Name, old.Used.ISO())
+		return iam.Errorf(iam.AccessDenied, "The join token was used already, by %s at %s. A token is valid for one member; ask an administrator for a new one.", old.Name, old.Used.ISO())
 	}
 	if old.Created > now+maxTokenSkew && s.view.Level() >= TokenClockLevel {
-		return iam.Errorf(iam.AccessDenied, "The token was made at %s, by a clock that was ahead. Ask an administrator for a new one.", old.Created.ISO())
+		return iam.Errorf(iam.AccessDenied, "The join token was created at %s, on a node whose clock was ahead. Ask an administrator for a new one.", old.Created.ISO())
 	}
 	if now >= old.Expires {
-		return iam.Errorf(iam.AccessDenied, "The token was good until %s. Ask an administrator for a new one.", old.Expires.ISO())
+		return iam.Errorf(iam.AccessDenied, "The join token expired at %s. Ask an administrator for a new one.", old.Expires.ISO())
 	}
 	e := clone(old)
 	if e.Name == "" {
 		e.Name = c.Name
 	}
 	if e.Name == "" {
-		return iam.Errorf(iam.ValidationError, "Neither the token nor the member says what the member is called.")
+		return iam.Errorf(iam.ValidationError, "The member has no name. Specify a name in the join token or on the member.")
 	}
 	e.Used, e.Key = now, c.Key
 	s.put(iam.Change{Enrolment: e})
@@ -199,7 +199,7 @@ func (s *step) takeEnrolment(c iam.TakeEnrolment) *iam.Error {
 func (s *step) renewEnrolment(c iam.RenewEnrolment) *iam.Error {
 	old, ok := s.view.Enrolment(c.ID)
 	if !ok || old.Used == 0 {
-		return iam.Errorf(iam.NoSuchEntity, "There is no member with the enrolment %s.", c.ID)
+		return iam.Errorf(iam.NoSuchEntity, "No member has joined with the token %s.", c.ID)
 	}
 	if err := checkHash("The hash of the public key", c.Key); err != nil {
 		return err
@@ -212,7 +212,7 @@ func (s *step) renewEnrolment(c iam.RenewEnrolment) *iam.Error {
 
 func (s *step) deleteEnrolment(c iam.DeleteEnrolment) *iam.Error {
 	if _, ok := s.view.Enrolment(c.ID); !ok {
-		return iam.Errorf(iam.NoSuchEntity, "There is no enrolment %s.", c.ID)
+		return iam.Errorf(iam.NoSuchEntity, "There is no join token %s.", c.ID)
 	}
 	s.delete(iam.TableEnrolments, "", c.ID)
 	return nil
@@ -244,7 +244,7 @@ func (s *step) raiseLevel(c iam.RaiseLevel) *iam.Error {
 
 func (s *step) endSharedBuckets(iam.EndSharedBuckets) *iam.Error {
 	if !s.view.Has(iam.FlagSharedBuckets) {
-		return iam.Errorf(iam.NoSuchEntity, "The accounts of this store share no buckets.")
+		return iam.Errorf(iam.NoSuchEntity, "This store has no shared buckets.")
 	}
 	s.delete(iam.TableFlags, "", string(iam.FlagSharedBuckets))
 	return nil
@@ -312,7 +312,7 @@ func checkMemberName(name string) *iam.Error {
 	for _, c := range []byte(name) {
 		letter := 'a' <= c && c <= 'z' || 'A' <= c && c <= 'Z' || '0' <= c && c <= '9'
 		if !letter && c != '.' && c != '-' && c != '_' {
-			return iam.Errorf(iam.ValidationError, "The name %q of the member has other characters than letters, digits, dots, dashes and underscores.", name)
+			return iam.Errorf(iam.ValidationError, "The member name %q can contain only letters, digits, dots, dashes and underscores.", name)
 		}
 	}
 	return nil

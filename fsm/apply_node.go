@@ -15,7 +15,7 @@ const SiteLevel = 11
 
 func (s *step) putNode(c iam.PutNode) *iam.Error {
 	n := c.Node
-	if err := first(checkLength("The id of the node", n.ID, 1, maxName), checkMemberName(n.Site)); err != nil {
+	if err := first(checkLength("The node ID", n.ID, 1, maxName), checkMemberName(n.Site)); err != nil {
 		return err
 	}
 	switch n {
@@ -29,14 +29,14 @@ func (s *step) putNode(c iam.PutNode) *iam.Error {
 }
 
 func (s *step) enrolNode(c iam.EnrolNode) *iam.Error {
-	if err := first(checkLength("The id of the enrolment", c.ID, 1, maxName), checkLength("The id of the node", c.Node, 1, maxName)); err != nil {
+	if err := first(checkLength("The join token ID", c.ID, 1, maxName), checkLength("The node ID", c.Node, 1, maxName)); err != nil {
 		return err
 	}
 	e := &iam.Enrolment{ID: c.ID, Kind: iam.MemberNode, Name: c.Node, Created: s.tokenTime()}
 	if old, ok := s.view.Enrolment(c.ID); ok {
 		switch {
 		case old.Kind != iam.MemberNode || old.Node != "" && old.Node != c.Node:
-			return iam.Errorf(iam.AccessDenied, "The enrolment %s is that of another member.", c.ID)
+			return iam.Errorf(iam.AccessDenied, "The join token %s belongs to another member.", c.ID)
 		case old.Node == c.Node:
 			return nil
 		}
@@ -57,9 +57,9 @@ func (s *step) revokeEnrolment(c iam.DeleteEnrolment) *iam.Error {
 	case e.Kind == iam.MemberRemoved && e.Node == c.Node:
 		return nil
 	case e.Kind == iam.MemberRemoved:
-		return iam.Errorf(iam.DeleteConflict, "The enrolment %s is that of a node that was removed. It stays, so that the certificate of the node is refused.", c.ID)
+		return iam.Errorf(iam.DeleteConflict, "The join token %s belongs to a removed node. It is retained so that the node's certificate is rejected.", c.ID)
 	case e.Node != c.Node:
-		return iam.Errorf(iam.DeleteConflict, "The enrolment %s is that of the node %s. Remove the node instead (doorward cluster remove %s).", c.ID, e.Node, e.Node)
+		return iam.Errorf(iam.DeleteConflict, "The join token %s belongs to the node %s. Remove the node instead (doorward cluster remove %s).", c.ID, e.Node, e.Node)
 	}
 	e = clone(e)
 	e.Kind = iam.MemberRemoved

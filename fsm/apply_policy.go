@@ -10,10 +10,10 @@ import (
 func (s *step) createPolicy(c iam.CreatePolicy) *iam.Error {
 	p := clone(&c.Policy)
 	if _, exists := s.view.PolicyNamed(p.Account, p.Name); exists {
-		return iam.Errorf(iam.EntityAlreadyExists, "A policy called %s already exists. Duplicate names are not allowed, whatever the path and case.", p.Name)
+		return iam.Errorf(iam.EntityAlreadyExists, "A policy called %s already exists. Duplicate names are not allowed, even with a different path or case.", p.Name)
 	}
 	if p.Builtin || len(p.Versions) != 1 {
-		return iam.Errorf(iam.InvalidInput, "A new policy has one version and is not built in; this one has %d.", len(p.Versions))
+		return iam.Errorf(iam.InvalidInput, "A new policy must have one version and cannot be built in; this policy has %d versions.", len(p.Versions))
 	}
 	if err := first(s.checkPolicy(p), s.checkDocument(p.Account, p.Versions[0].Document)); err != nil {
 		return err
@@ -60,7 +60,7 @@ func (s *step) createPolicyVersion(c iam.CreatePolicyVersion) *iam.Error {
 		return err
 	}
 	if len(old.Versions) >= maxVersions {
-		return iam.Errorf(iam.LimitExceeded, "Policy %s has %d versions, the most that there may be. Delete one that is not the default first.", c.Policy, maxVersions)
+		return iam.Errorf(iam.LimitExceeded, "Policy %s has %d versions, which is the limit. First delete a version that is not the default.", c.Policy, maxVersions)
 	}
 	if err := s.checkDocument(old.Account, c.Document); err != nil {
 		return err
@@ -82,7 +82,7 @@ func (s *step) deletePolicyVersion(c iam.DeletePolicyVersion) *iam.Error {
 		return err
 	}
 	if c.Number == old.Default {
-		return iam.Errorf(iam.DeleteConflict, "Cannot delete version v%d of policy %s: it is the default version. Set another as default first.", c.Number, c.Policy)
+		return iam.Errorf(iam.DeleteConflict, "Cannot delete version v%d of policy %s: it is the default version. Set another version as the default first.", c.Number, c.Policy)
 	}
 	p := clone(old)
 	p.Versions = without(old.Versions, func(v iam.PolicyVersion) bool { return v.Number == c.Number })

@@ -77,10 +77,10 @@ func checkSignIn(p *iam.Provider) *iam.Error {
 		return nil
 	}
 	if !slices.Contains(p.ClientIDs, p.SignIn.Client) {
-		return iam.Errorf(iam.InvalidInput, "The console signs in with the client id %q, which the provider has to have. End the sign-in to the console first.", p.SignIn.Client)
+		return iam.Errorf(iam.InvalidInput, "Console sign-in uses the client ID %q, so the provider must have this client ID. Disable console sign-in first.", p.SignIn.Client)
 	}
 	if n := len(p.SignIn.Addresses); n == 0 || n > maxAddresses {
-		return iam.Errorf(iam.InvalidInput, "There are %d addresses of the console; 1 to %d are allowed.", n, maxAddresses)
+		return iam.Errorf(iam.InvalidInput, "%d console addresses are specified; 1 to %d are allowed.", n, maxAddresses)
 	}
 	for _, address := range p.SignIn.Addresses {
 		if err := checkLength("The address of the console", address, 1, maxPath); err != nil {

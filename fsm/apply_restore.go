@@ -39,7 +39,7 @@ func (s *step) restoreRecord(r *iam.Restored) *iam.Error {
 	switch c := r.Change; {
 	case table == iam.TableControls, table == iam.TableFlags && name == string(iam.FlagLimits):
 	case table == iam.TableFlags, !state.HasHistory(table):
-		return iam.Errorf(iam.UnmodifiableEntity, "The %s %s cannot be put back.", table.Noun(), name)
+		return iam.Errorf(iam.UnmodifiableEntity, "The %s %s cannot be restored.", table.Noun(), name)
 	case c.Limited != nil:
 		s.putLimits(c.Limited)
 	case table == iam.TableLimits:
@@ -133,7 +133,7 @@ func (s *step) checkRestoredPolicy(p *iam.Policy, after *step) *iam.Error {
 	case exists && old.ID != p.ID:
 		return taken(iam.KindPolicy, p.Name)
 	case len(p.Versions) > maxVersions || p.DefaultDocument() == "":
-		return iam.Errorf(iam.InvalidInput, "Policy %s has %d versions; it needs a default one and may have %d.", p.Name, len(p.Versions), maxVersions)
+		return iam.Errorf(iam.InvalidInput, "Policy %s has %d versions; it must have a default version and at most %d versions.", p.Name, len(p.Versions), maxVersions)
 	}
 	for _, v := range p.Versions {
 		if err := after.checkDocument(p.Account, v.Document); err != nil {
@@ -152,7 +152,7 @@ func (s *step) checkRestoredKey(k *iam.AccessKey, after *step) *iam.Error {
 	}
 	if k.Owner.Kind == iam.KindRoot {
 		if _, stays := s.view.Account(k.Owner.Account); stays || k.Owner.Account == s.view.Store().Account {
-			return iam.Errorf(iam.UnmodifiableEntity, "The access key %s of the root user cannot be put back. Create another.", k.ID)
+			return iam.Errorf(iam.UnmodifiableEntity, "The access key %s of the root user cannot be restored. Create a new access key.", k.ID)
 		}
 	}
 	if err := first(after.checkAccessKey(k), after.checkAccount(k.Owner.Account)); err != nil || exists {
@@ -178,7 +178,7 @@ func (s *step) checkKeyQuotas(k *iam.AccessKey) *iam.Error {
 	limit := iam.Or(s.view.SettingsOf(account).KeysPerUser, defaultKeysPerUser)
 	switch {
 	case passwords > 1:
-		return iam.Errorf(iam.EntityAlreadyExists, "User %s already has a password. Delete it first.", k.Owner.Name)
+		return iam.Errorf(iam.EntityAlreadyExists, "User %s already has a secret key. Remove it first.", k.Owner.Name)
 	case !k.Password && generated > int(limit):
 		return tooMany("AccessKeysPerUser", limit)
 	case k.Password:
@@ -197,7 +197,7 @@ func (s *step) checkRestoredServiceAccount(sa *iam.ServiceAccount, after *step) 
 	}
 	if _, exists := s.view.ServiceAccount(sa.Key); !exists {
 		if sa.IsLink() {
-			return iam.Errorf(iam.UnmodifiableEntity, "The link with access key %s has ended. Make another.", sa.Key)
+			return iam.Errorf(iam.UnmodifiableEntity, "The link with access key %s has expired or was revoked. Create a new link.", sa.Key)
 		}
 		count := uint32(0)
 		for other := range after.view.ServiceAccountsOf(sa.Account, parent.Name) {
@@ -258,7 +258,7 @@ func (s *step) checkDeletion(d *iam.Deletion, after *step) *iam.Error {
 		}
 	case iam.TableAccounts:
 		for range after.listOwnedRecords(iam.AccountID(d.Name)) {
-			return conflict("delete what the account has")
+			return conflict("delete the contents of the account")
 		}
 	}
 	return nil
@@ -278,7 +278,7 @@ func (s *step) checkOwner(r *iam.Restored) *iam.Error {
 		} else {
 			id, name = sa.Key, sa.Parent
 		}
-		return iam.Errorf(iam.NoSuchEntity, "The user who had the access key %s is gone, or has another name than %s now.", id, name)
+		return iam.Errorf(iam.NoSuchEntity, "The user of the access key %s was deleted, or is no longer named %s.", id, name)
 	}
 	return nil
 }

@@ -61,7 +61,7 @@ func (s *step) updateServiceAccount(c iam.UpdateServiceAccount) *iam.Error {
 		return err
 	}
 	if oldAccount.IsLink() && (c.SetPolicy || c.Label != "") && s.view.Level() >= linkLevel {
-		return iam.Errorf(iam.UnmodifiableEntity, "The access key %s is that of a link, and whoever has the link has the key: it gets what the link is for, and nothing else. Make a service account, or another link.", oldAccount.Key)
+		return iam.Errorf(iam.UnmodifiableEntity, "The access key %s belongs to a link. Anyone with the link can use the key, so its access cannot be changed. Create a service account or a new link.", oldAccount.Key)
 	}
 	sa, k := clone(oldAccount), clone(oldKey)
 	if c.SetDescription {

@@ -55,7 +55,7 @@ func (s *step) checkIssuer(issuer iam.AccessKeyID) *iam.Error {
 }
 
 func revoked(signer iam.AccessKeyID) *iam.Error {
-	return iam.Errorf(iam.InvalidClientTokenID, "The access key %s, which signed the request, was revoked at the same moment.", signer)
+	return iam.Errorf(iam.InvalidClientTokenID, "The access key %s, which signed the request, was revoked during the request.", signer)
 }
 
 // active reports whether the sessions of a parent may be used.
@@ -144,7 +144,7 @@ func (s *step) bindParent(n *iam.Session) *iam.Error {
 		return wantKind(n.Parent, iam.KindUser, iam.KindRole, iam.KindServiceAccount, iam.KindRoot)
 	}
 	if n.ParentID != id {
-		return iam.Errorf(iam.NoSuchEntity, "The %s %s with unique id %s is gone. Authenticate again.", n.Parent.Kind, n.Parent.Name, n.ParentID)
+		return iam.Errorf(iam.NoSuchEntity, "The %s %s with unique ID %s no longer exists. Authenticate again.", n.Parent.Kind, n.Parent.Name, n.ParentID)
 	}
 	return nil
 }
@@ -170,7 +170,7 @@ func (s *step) checkSessionPolicies(n *iam.Session) *iam.Error {
 		total += len(document)
 	}
 	if total > maxDocuments || len(n.PolicyARNs) > maxSessionPolicies {
-		return iam.Errorf(iam.PackedPolicyTooLarge, "The session has %d managed policies and %d bytes of inline policies; %d and %d are the most.", len(n.PolicyARNs), total, maxSessionPolicies, maxDocuments)
+		return iam.Errorf(iam.PackedPolicyTooLarge, "The session has %d managed policies and %d bytes of inline policies; the limits are %d policies and %d bytes.", len(n.PolicyARNs), total, maxSessionPolicies, maxDocuments)
 	}
 	for _, arn := range n.PolicyARNs {
 		if err := s.attachable(arn); err != nil {

@@ -10,7 +10,7 @@ const maxBucketPolicy = 20 << 10
 // make one history.
 func (s *step) initialize(c iam.Initialize) *iam.Error {
 	if id := s.view.Store().ClusterID; id != "" {
-		return iam.Errorf(iam.EntityAlreadyExists, "The store is initialised already, as cluster %s.", id)
+		return iam.Errorf(iam.EntityAlreadyExists, "The store is already initialised, as cluster %s.", id)
 	}
 	k := clone(&c.RootKey)
 	k.Owner, k.Status = iam.Ref{Account: c.Account, Kind: iam.KindRoot}, orActive(k.Status)
@@ -118,7 +118,7 @@ func checkSettings(c *iam.Settings) *iam.Error {
 		{"max_session", c.MaxSession, mostSession},
 	} {
 		if r.value > r.most {
-			return iam.Errorf(iam.ValidationError, "Setting %s is %d; %d is the most.", r.name, r.value, r.most)
+			return iam.Errorf(iam.ValidationError, "Setting %s is %d; the maximum is %d.", r.name, r.value, r.most)
 		}
 	}
 	if least, most := iam.Or(c.MinSession, 900), iam.Or(c.MaxSession, mostSession); least > most {
@@ -138,7 +138,7 @@ func checkGuardRails(levels [][]string) *iam.Error {
 		}
 	}
 	if total > maxDocuments {
-		return iam.Errorf(iam.LimitExceeded, "The service control policies have %d bytes together; the limit is %d.", total, maxDocuments)
+		return iam.Errorf(iam.LimitExceeded, "The service control policies have %d bytes in total; the limit is %d.", total, maxDocuments)
 	}
 	return nil
 }
@@ -147,10 +147,10 @@ func checkGuardRails(levels [][]string) *iam.Error {
 func (s *step) putGossip(c iam.PutGossip) *iam.Error {
 	was, now := s.view.Store().Gossip, c.Now
 	if was != c.Was {
-		return iam.Errorf(iam.ConcurrentModification, "The keys of the gossip were changed at the same moment. Try again.")
+		return iam.Errorf(iam.ConcurrentModification, "Another request changed the gossip keys at the same time. Try again.")
 	}
 	if now != was.Next() {
-		return iam.Errorf(iam.InvalidInput, "From %+v to %+v is no step of a rotation of the gossip's keys.", was, now)
+		return iam.Errorf(iam.InvalidInput, "The change from %+v to %+v is not a valid step of a gossip key rotation.", was, now)
 	}
 	store := s.view.Store()
 	store.Gossip = now

@@ -103,7 +103,7 @@ func ownPolicies(u *iam.User) *iam.Error {
 		return nil
 	}
 	role, _, _ := u.SignInRole()
-	return iam.Errorf(iam.UnmodifiableEntity, "User %s signs in with an identity provider and has the permissions of role %s, and no others. Change that role, or the role that lets this person in.", u.Name, role.Name)
+	return iam.Errorf(iam.UnmodifiableEntity, "User %s signs in with an identity provider and has only the permissions of role %s. Change that role's policies, or let the user sign in with another role.", u.Name, role.Name)
 }
 
 // federatedRequestLevel is the level from which SSO users can have the policies of access requests.
@@ -176,10 +176,10 @@ func (s *step) updateUser(c iam.UpdateUser) *iam.Error {
 		return err
 	}
 	if u.Name != old.Name && old.DN != "" {
-		return iam.Errorf(iam.UnmodifiableEntity, "User %s has its name from the LDAP directory.", old.Name)
+		return iam.Errorf(iam.UnmodifiableEntity, "The name of user %s is managed by the LDAP directory.", old.Name)
 	}
 	if u.Name != old.Name && old.Person != (iam.Person{}) {
-		return iam.Errorf(iam.UnmodifiableEntity, "User %s has its name from an identity provider.", old.Name)
+		return iam.Errorf(iam.UnmodifiableEntity, "The name of user %s is managed by an identity provider.", old.Name)
 	}
 	if u.Name != old.Name {
 		if err := s.renameUser(old, u, c.Password); err != nil {
@@ -238,7 +238,7 @@ func (s *step) renameKeys(old, u *iam.User, password iam.Sealed) *iam.Error {
 		s.put(iam.Change{AccessKey: moved})
 	}
 	if renamed != (len(password) > 0) {
-		return iam.Errorf(iam.ConcurrentModification, "The password of user %s was set or removed while the user was being renamed. Try again.", old.Name)
+		return iam.Errorf(iam.ConcurrentModification, "The secret key of user %s was set or removed while the user was being renamed. Try again.", old.Name)
 	}
 	return nil
 }

@@ -101,7 +101,7 @@ func first(errs ...*iam.Error) *iam.Error {
 
 func checkNumber(a iam.AccountID) *iam.Error {
 	if !a.Valid() {
-		return iam.Errorf(iam.ValidationError, "Account %q is not twelve digits.", string(a))
+		return iam.Errorf(iam.ValidationError, "The account ID %q must have twelve digits.", string(a))
 	}
 	return nil
 }
@@ -140,7 +140,7 @@ func (s *step) checkTagsBy(form func(key string) string, tags []iam.Tag) *iam.Er
 			return err
 		}
 		if seen[form(t.Key)] {
-			return iam.Errorf(iam.InvalidInput, "Tag key %s is given twice.", t.Key)
+			return iam.Errorf(iam.InvalidInput, "Tag key %s is specified twice.", t.Key)
 		}
 		seen[form(t.Key)] = true
 	}
@@ -159,10 +159,10 @@ func checkDocumentSize(document string, limit int) *iam.Error {
 		return iam.Errorf(iam.MalformedPolicyDocument, "The policy document is empty.")
 	}
 	if len(document) > maxDocument {
-		return iam.Errorf(iam.LimitExceeded, "The policy document has %d bytes with its white space; %d are the most.", len(document), maxDocument)
+		return iam.Errorf(iam.LimitExceeded, "The policy document has %d bytes including white space; the maximum is %d.", len(document), maxDocument)
 	}
 	if n := policy.Size([]byte(document)); n > limit {
-		return iam.Errorf(iam.LimitExceeded, "Cannot exceed quota for PolicySize: %d. The policy document has %d characters, white space aside.", limit, n)
+		return iam.Errorf(iam.LimitExceeded, "Cannot exceed quota for PolicySize: %d. The policy document has %d characters without white space.", limit, n)
 	}
 	return nil
 }
@@ -174,12 +174,12 @@ func (s *step) checkInline(account iam.AccountID, policies []iam.InlinePolicy) *
 			return err
 		}
 		if i > 0 && policies[i-1].Name >= p.Name {
-			return iam.Errorf(iam.InvalidInput, "Inline policy %s is given twice.", p.Name)
+			return iam.Errorf(iam.InvalidInput, "Inline policy %s is specified twice.", p.Name)
 		}
 		total += len(p.Name) + len(p.Document)
 	}
 	if total > maxDocuments {
-		return iam.Errorf(iam.LimitExceeded, "The inline policies have %d bytes together; %d are the most.", total, maxDocuments)
+		return iam.Errorf(iam.LimitExceeded, "The inline policies have %d bytes in total; the maximum is %d.", total, maxDocuments)
 	}
 	return nil
 }
@@ -198,7 +198,7 @@ func (s *step) checkAttached(lasting []iam.ARN, until []iam.Until[iam.ARN]) *iam
 		}
 		for _, other := range arns[:i] {
 			if other == arn {
-				return iam.Errorf(iam.InvalidInput, "Policy %s is given twice.", arn)
+				return iam.Errorf(iam.InvalidInput, "Policy %s is specified twice.", arn)
 			}
 		}
 	}
@@ -229,7 +229,7 @@ func orActive(s iam.Status) iam.Status {
 
 func checkStatus(s iam.Status) *iam.Error {
 	if s > iam.Inactive {
-		return iam.Errorf(iam.ValidationError, "Status %d is not known; Active and Inactive are.", s)
+		return iam.Errorf(iam.ValidationError, "Status %d is not valid; it must be Active or Inactive.", s)
 	}
 	return nil
 }

@@ -95,7 +95,7 @@ func (s *step) updatePrincipals() *iam.Error {
 		return nil
 	}
 	if len(naming) > s.most() {
-		return iam.Errorf(iam.LimitExceeded, "%d trust policies and bucket policies name %s. Take the name out of some first.", len(naming), moved[0].was)
+		return iam.Errorf(iam.LimitExceeded, "%d trust policies and bucket policies refer to %s, which is too many to update at once. First remove the principal from some of them.", len(naming), moved[0].was)
 	}
 	now := make(map[iam.ARN]iam.ARN, len(moved))
 	for _, m := range moved {

@@ -21,7 +21,7 @@ type record struct {
 func (s *step) recorded(c iam.Recorded) *iam.Error {
 	switch c.Command.(type) {
 	case nil, iam.Recorded, iam.Initialize, iam.PutRecords:
-		return iam.Errorf(iam.InvalidInput, "A recorded command cannot hold the command %T.", c.Command)
+		return iam.Errorf(iam.InvalidInput, "A recorded command cannot contain the command %T.", c.Command)
 	}
 	if err := s.do(c.Command); err != nil {
 		return err
@@ -40,7 +40,7 @@ func (s *step) putRecords(c iam.PutRecords) *iam.Error {
 
 func (s *step) addRecord(text []byte, change bool) *iam.Error {
 	if !json.Valid(text) || len(text) < len(`{"a":0}`) || text[0] != '{' || text[len(text)-1] != '}' || bytes.ContainsAny(text, "\r\n") {
-		return iam.Errorf(iam.InvalidInput, "An audit record has to be a JSON object in one line.")
+		return iam.Errorf(iam.InvalidInput, "An audit record must be a JSON object on one line.")
 	}
 	s.records = append(s.records, record{text, change})
 	return nil

@@ -72,7 +72,7 @@ func (r *requests) find(actor iam.ARN, id [16]byte, level uint16) (iam.Result, b
 }
 
 var errOtherRequest = iam.Errorf(iam.IdempotentParameterMismatch,
-	"Nothing was done: another request was made under the same request id. Repeat a request only as it was, and give each new one an id of its own.")
+	"Nothing was changed: a different request already used this request ID. Reuse an ID only to retry the same request.")
 
 // add remembers the result of a request.
 func (r *requests) add(e iam.Envelope, now iam.Time, result iam.Result) {

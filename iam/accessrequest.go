@@ -35,7 +35,10 @@ const (
 
 // String returns the name of the status.
 func (s RequestStatus) String() string {
-	return [...]string{"unknown", "pending", "approved", "denied", "withdrawn", "ended"}[min(s, RequestEnded)]
+	if s > RequestEnded {
+		return "unknown"
+	}
+	return [...]string{"unknown", "pending", "approved", "denied", "withdrawn", "ended"}[s]
 }
 
 // Follows reports whether a request can change from the state before to s.

@@ -108,11 +108,11 @@ func (r *Request) addKeys(all map[string]*userKeys, kind string, of Parameters) 
 		}
 		return all[user]
 	}
-	user, everybody := of["user"], of["all"] == "true"
-	if caller, account := r.Caller(); user == "" && !everybody && caller == account.Root() {
+	user, allUsers := of["user"], of["all"] == "true"
+	if caller, account := r.Caller(); user == "" && !allUsers && caller == account.Root() {
 		return nil // the root user has none
 	}
-	if kind == "users-only" && everybody {
+	if kind == "users-only" && allUsers {
 		users, err := listUsers(r)
 		if err != nil {
 			return errAllDenied
@@ -123,7 +123,7 @@ func (r *Request) addKeys(all map[string]*userKeys, kind string, of Parameters) 
 		return nil
 	}
 	accounts, err := r.listAccounts(of)
-	if everybody && errors.Is(err, &iam.Error{Code: iam.AccessDenied}) {
+	if allUsers && errors.Is(err, &iam.Error{Code: iam.AccessDenied}) {
 		return errAllDenied
 	}
 	if err != nil {
@@ -137,7 +137,7 @@ func (r *Request) addKeys(all map[string]*userKeys, kind string, of Parameters) 
 			keys.ServiceAccounts = append(keys.ServiceAccounts, r.describeKey(&a))
 		}
 	}
-	if kind != "all" && kind != "sts-only" || user == "" && !everybody {
+	if kind != "all" && kind != "sts-only" || user == "" && !allUsers {
 		return nil
 	}
 	sessions, err := r.listSessions(Parameters{"user": user})

@@ -248,7 +248,7 @@ func assumeSelf(c *call.Call) (any, error) {
 	self := c.Caller.ARN
 	refused := fmt.Sprintf("User: %s is not authorized to perform: sts:AssumeRole on resource: %s", self, cmp.Or(c.Form["RoleArn"], string(self)))
 	if !c.Caller.LongTerm() {
-		return nil, iam.Errorf(iam.AccessDenied, "%s because only long-term access keys get sessions of their own identity", refused)
+		return nil, iam.Errorf(iam.AccessDenied, "%s because only callers with a long-term access key can get a session without a role", refused)
 	}
 	if c.View.Settings().NoSelfAssume || len(c.Form.Tags()) > 0 || c.Form["SourceIdentity"] != "" {
 		return nil, iam.Errorf(iam.AccessDenied, "%s", refused)

@@ -88,7 +88,7 @@ func describeMiss(m *authz.Miss, issuer string) string {
 	if m.Got != nil {
 		actual = quoteAll(m.Got)
 	}
-	return fmt.Sprintf("Statement %d requires for %s: %s %s. The %s has %s.", m.Statement.Index+1, subject, m.Element, quoteAll(m.Expected), source, actual)
+	return fmt.Sprintf("Statement %d has a condition on %s: %s %s. The %s has %s.", m.Statement.Index+1, subject, m.Element, quoteAll(m.Expected), source, actual)
 }
 
 // maxQuoted is the maximum number of values in a reason. A token can list hundreds of groups.

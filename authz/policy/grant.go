@@ -47,7 +47,7 @@ func NewGrant(bucket, prefix string, access []string) (Grant, error) {
 	case strings.HasPrefix(prefix, "/"):
 		return g, fmt.Errorf("prefix %q begins with a slash: write it as in 2026/photos/, or leave it out for the whole bucket", prefix)
 	case len(prefix) > 1000 || !utf8.ValidString(prefix) || strings.ContainsFunc(prefix, func(r rune) bool { return r < ' ' || r == 0x7f }):
-		return g, fmt.Errorf("prefix %.40q cannot be that of a key: it has at most 1000 bytes of UTF-8, without control characters", prefix)
+		return g, fmt.Errorf("prefix %.40q is not a valid key prefix: it can have at most 1000 bytes of UTF-8, without control characters", prefix)
 	case prefix != "" && !strings.HasSuffix(prefix, "/"):
 		g.Prefix += "/"
 	}
@@ -58,11 +58,11 @@ func NewGrant(bucket, prefix string, access []string) (Grant, error) {
 	}
 	for _, name := range access {
 		if !slices.Contains(g.Access, name) {
-			return g, fmt.Errorf("access %q is not known: it is one or more of %s", name, strings.Join(accessNames(), ", "))
+			return g, fmt.Errorf("access %q is not known: use one or more of %s", name, strings.Join(accessNames(), ", "))
 		}
 	}
 	if len(g.Access) == 0 {
-		return g, errors.New("no access is given: it is one or more of " + strings.Join(accessNames(), ", "))
+		return g, errors.New("no access is specified: use one or more of " + strings.Join(accessNames(), ", "))
 	}
 	return g, nil
 }

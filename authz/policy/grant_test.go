@@ -33,8 +33,8 @@ func TestWhatIsNoGrant(t *testing.T) {
 		"a line break":              {"photos", "a\nb", "read", "control characters"},
 		"what is no text":           {"photos", "a\xff", "read", "UTF-8"},
 		"a prefix that is too long": {"photos", strings.Repeat("a", 1001), "read", "at most 1000 bytes"},
-		"no access":                 {"photos", "", "", "no access is given"},
-		"another word":              {"photos", "", "read,admin", `"admin" is not known: it is one or more of read, write, delete, versions`},
+		"no access":                 {"photos", "", "", "no access is specified"},
+		"another word":              {"photos", "", "read,admin", `"admin" is not known: use one or more of read, write, delete, versions`},
 	} {
 		var access []string
 		if row.access != "" {

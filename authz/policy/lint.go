@@ -238,7 +238,7 @@ func (l *linter) actions() {
 		l.warn("unknown-action", element("Action", l.st.Actions.Not), t.Pos, meant(t.Value), "the action %q matches nothing", t.Value)
 	}
 	if dead > 0 && dead == len(l.st.Actions.List) && !l.st.Actions.Not {
-		l.warn("never-applies", "Action", l.st.Actions.Pos, "name an action that exists", "no action here matches anything, %s", l.never())
+		l.warn("never-applies", "Action", l.st.Actions.Pos, "name an action that exists", "no action of this statement matches anything, %s", l.never())
 	}
 	if l.st.Actions.Not && slices.ContainsFunc(l.st.Actions.List, func(t Text) bool { return t.Value == "*" }) {
 		l.warn("never-applies", "NotAction", l.st.Actions.Pos, "use Action, or list only the actions to exclude", "NotAction excludes every action, %s", l.never())
@@ -315,7 +315,7 @@ func (l *linter) levels() {
 		}
 		if one && level != OnOther && !all[level] && len(names) > 0 && !l.isGrantLocate(t) {
 			found = true
-			l.warn("action-resource", "Action", t.Pos, "add "+levelExamples[level], "%q acts on %s, and no resource here is one", t.Value, levelNouns[level])
+			l.warn("action-resource", "Action", t.Pos, "add "+levelExamples[level], "%q acts on %s, but no resource of this statement is of that type", t.Value, levelNouns[level])
 		}
 	}
 	if sure && !found {
@@ -354,7 +354,7 @@ func (l *linter) unused(acted reach) {
 		if r[OnObject] {
 			noun = levelNouns[OnObject]
 		}
-		l.warn("resource", "Resource", t.Pos, "remove it, or add the intended action", "%q is %s, and no action here acts on one", t.Value, noun)
+		l.warn("resource", "Resource", t.Pos, "remove it, or add the intended action", "%q is %s, but no action of this statement acts on that type", t.Value, noun)
 	}
 }
 

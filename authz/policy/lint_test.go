@@ -72,7 +72,7 @@ func TestLint(t *testing.T) {
 			`unknown-action: statement 1, Action, line 1, column 66: the action "s3:HeadObject" matches nothing; s3:GetObject is the action that the operation HeadObject needs`,
 		}},
 		{"a statement whose actions all match nothing never applies", policy.Identity, in(deny(`"s3:DeleteObjekt"`, objects)), []string{
-			`never-applies: statement 1, Action, line 1, column 55: no action here matches anything, so the Deny never applies`,
+			`never-applies: statement 1, Action, line 1, column 55: no action of this statement matches anything, so the Deny never applies`,
 			`unknown-action: statement 1, Action, line 1, column 64: the action "s3:DeleteObjekt" matches nothing`,
 		}},
 		{"IAM and STS have known actions too", policy.Identity, in(allow(`["iam:CreateUsr","sts:AssumeRoles","iam:Get*"]`, `"*"`)), []string{
@@ -83,22 +83,22 @@ func TestLint(t *testing.T) {
 			`never-applies: statement 1, NotAction, line 1, column 55: NotAction excludes every action, so the Deny never applies`,
 		}},
 		{"an object action on a bucket matches nothing", policy.Identity, in(allow(`"s3:GetObject"`, bucket)), []string{
-			`action-resource: statement 1, Action, line 1, column 65: "s3:GetObject" acts on an object, and no resource here is one; add objects such as "arn:aws:s3:::reports/*"`,
+			`action-resource: statement 1, Action, line 1, column 65: "s3:GetObject" acts on an object, but no resource of this statement is of that type; add objects such as "arn:aws:s3:::reports/*"`,
 		}},
 		{"a bucket action on objects matches nothing", policy.Identity, in(deny(`["s3:ListBucket","s3:*"]`, objects)), []string{
-			`"s3:ListBucket" acts on a bucket, and no resource here is one; add a bucket such as "arn:aws:s3:::reports"`,
+			`"s3:ListBucket" acts on a bucket, but no resource of this statement is of that type; add a bucket such as "arn:aws:s3:::reports"`,
 			`redundant: statement 1, Action, line 1, column 65: "s3:ListBucket" is covered by "s3:*"`,
 		}},
 		{"a family of object actions on a bucket matches nothing", policy.Identity, in(allow(`"s3:GetObject*"`, bucket)), []string{`"s3:GetObject*" acts on an object`}},
 		{"bucket and objects serve both kinds of action", policy.Identity, in(allow(`["s3:GetObject","s3:ListBucket"]`, `[`+bucket+`,`+objects+`]`)), nil},
 		{"one pattern can name a bucket and its objects", policy.Identity, in(allow(`["s3:GetObject","s3:ListBucket"]`, `"arn:aws:s3:::reports*"`)), nil},
 		{"a variable can hold a slash", policy.Identity, in(allow(`"s3:GetObject"`, `"arn:aws:s3:::${aws:username}"`)), nil},
-		{"listing all buckets asks for every resource", policy.Identity, in(allow(`"s3:ListAllMyBuckets"`, bucket)), []string{`"s3:ListAllMyBuckets" acts on the account, and no resource here is one; add "*"`}},
+		{"listing all buckets asks for every resource", policy.Identity, in(allow(`"s3:ListAllMyBuckets"`, bucket)), []string{`"s3:ListAllMyBuckets" acts on the account, but no resource of this statement is of that type; add "*"`}},
 		{"listing all buckets may be written with an ARN", policy.Identity, in(allow(`"s3:ListAllMyBuckets"`, `"arn:aws:s3:::*"`)), nil},
 		{"a bucket that no action acts on is left over", policy.Identity, in(allow(`"s3:GetObject"`, `[`+bucket+`,`+objects+`]`)), []string{
-			`resource: statement 1, Resource, line 1, column 92: "arn:aws:s3:::reports" is a bucket, and no action here acts on one`,
+			`resource: statement 1, Resource, line 1, column 92: "arn:aws:s3:::reports" is a bucket, but no action of this statement acts on that type`,
 		}},
-		{"objects that no action acts on are left over", policy.Identity, in(allow(`"s3:ListBucket"`, `[`+bucket+`,`+objects+`]`)), []string{`"arn:aws:s3:::reports/*" is an object, and no action here acts on one`}},
+		{"objects that no action acts on are left over", policy.Identity, in(allow(`"s3:ListBucket"`, `[`+bucket+`,`+objects+`]`)), []string{`"arn:aws:s3:::reports/*" is an object, but no action of this statement acts on that type`}},
 		{"resources of other services are not left over", policy.Identity, in(allow(`["s3:GetObject","kms:Decrypt"]`, `[`+objects+`,"arn:aws:kms:eu-west-1:111122223333:key/1"]`)), nil},
 		{"an object has a key", policy.Identity, in(allow(`"s3:GetObject"`, `"arn:aws:s3:::reports/"`)), []string{`resource: statement 1, Resource, line 1, column 91: no object has an empty key, so "arn:aws:s3:::reports/" matches nothing; "arn:aws:s3:::reports/*"`}},
 		{"a key is in a bucket", policy.Identity, in(allow(`"s3:GetObject"`, `"arn:aws:s3:::/reports"`)), []string{`"arn:aws:s3:::/reports" names no bucket`}},

@@ -17,7 +17,7 @@ func CheckBucket(name string) error {
 	if bucketName.MatchString(name) && len(name) >= 3 && len(name) <= 255 {
 		return nil
 	}
-	return fmt.Errorf("%q cannot be the name of a bucket: it has 3 to 255 letters, digits, dots, hyphens and underscores, and begins with a letter or digit", name)
+	return fmt.Errorf("%q cannot be the name of a bucket: it must have 3 to 255 letters, digits, dots, hyphens and underscores, and begin with a letter or digit", name)
 }
 
 // Quote returns the pattern that matches exactly text.

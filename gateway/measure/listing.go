@@ -126,8 +126,8 @@ func (l *listing) readUploads(ctx context.Context, s Server) error {
 	return nil
 }
 
-// readParts ignores only an upload that has ended since it was listed. To ignore other errors would report too little, and so free
-// a part of the quota that is in use.
+// readParts ignores only an upload that was completed or aborted since it was listed. Ignoring other errors would underreport
+// usage, and so free quota that is in use.
 func (l *listing) readParts(ctx context.Context, s Server) error {
 	query := url.Values{"uploadId": {l.uploads[0].ID}, "max-parts": {"1000"}}
 	if l.partMarker > 0 {

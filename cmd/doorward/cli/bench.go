@@ -96,7 +96,7 @@ func (a *app) show(r *report.Report) error {
 
 // addSeconds adds the flag for the time of a step. Benchmarks are bounded in time.
 func (f *benchFlags) addSeconds(cmd *cobra.Command, byDefault time.Duration) {
-	cmd.Flags().Float64Var(&f.seconds, "seconds", byDefault.Seconds(), "how `LONG` each step takes, up to 600")
+	cmd.Flags().Float64Var(&f.seconds, "seconds", byDefault.Seconds(), "`SECONDS` that each step takes, up to 600")
 }
 
 func (f *benchFlags) step() (time.Duration, error) {

@@ -91,8 +91,9 @@ func (a *app) text(text string) error {
 
 // table is a list for people: a header and a row for each item.
 type table struct {
-	header []string
-	rows   [][]string
+	header    []string
+	csvHeader []string // the released CSV column names, if they differ from header
+	rows      [][]string
 }
 
 func (t *table) add(cells ...string) { t.rows = append(t.rows, cells) }
@@ -103,7 +104,11 @@ func (a *app) list(items any, t *table) error {
 		return a.json(items)
 	}
 	if a.output == outputCSV {
-		return a.csv(append([][]string{t.header}, t.rows...)...)
+		header := t.header
+		if t.csvHeader != nil {
+			header = t.csvHeader
+		}
+		return a.csv(append([][]string{header}, t.rows...)...)
 	}
 	var aligned bytes.Buffer
 	w := tabwriter.NewWriter(&aligned, 0, 8, 2, ' ', 0)

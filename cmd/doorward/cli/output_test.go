@@ -19,16 +19,20 @@ func TestWhatSomebodyTypedStaysOneValue(t *testing.T) {
 		print func(a *app)
 		want  string
 	}{
-		"table": {func(a *app) { a.list(nil, &table{[]string{"NAME", "KIND"}, [][]string{{forged, "user"}}}) },
+		"table": {func(a *app) {
+			a.list(nil, &table{header: []string{"NAME", "KIND"}, rows: [][]string{{forged, "user"}}})
+		},
 			"NAME" + strings.Repeat(" ", len(shown)-2) + "KIND\n" + shown + "  user\n"},
-		"record":             {func(a *app) { a.record(nil, field{"Name", forged}) }, "Name  " + shown + "\n"},
-		"line":               {func(a *app) { a.print("%d %s %v", 7, forged, errors.New(forged)) }, "7 " + shown + " " + shown + "\n"},
-		"message":            {func(a *app) { a.say("user %-3s of %d", forged, 7) }, "user " + shown + " of 7\n"},
-		"error":              {func(a *app) { a.complain(errors.New(forged)) }, "doorward: x\\u001b[2J\\u009b2J\n    999  root  DeleteUser\talice\n"},
-		"JSON":               {func(a *app) { a.json(map[string]string{"name": forged}) }, "{\n  \"name\": \"" + shown + "\"\n}\n"},
-		"a document":         {func(a *app) { a.text("{\n  \"a\": \"\u009b\"\n}") }, "{\n  \"a\": \"\\u009b\"\n}\n"},
-		"an empty last cell": {func(a *app) { a.list(nil, &table{[]string{"A", "B", "C"}, [][]string{{"1", "long", ""}}}) }, "A  B     C\n1  long\n"},
-		"several rows":       {func(a *app) { a.list(nil, &table{[]string{"A"}, [][]string{{"1"}, {"2\n3"}}}) }, "A\n1\n2\\n3\n"},
+		"record":     {func(a *app) { a.record(nil, field{"Name", forged}) }, "Name  " + shown + "\n"},
+		"line":       {func(a *app) { a.print("%d %s %v", 7, forged, errors.New(forged)) }, "7 " + shown + " " + shown + "\n"},
+		"message":    {func(a *app) { a.say("user %-3s of %d", forged, 7) }, "user " + shown + " of 7\n"},
+		"error":      {func(a *app) { a.complain(errors.New(forged)) }, "doorward: x\\u001b[2J\\u009b2J\n    999  root  DeleteUser\talice\n"},
+		"JSON":       {func(a *app) { a.json(map[string]string{"name": forged}) }, "{\n  \"name\": \"" + shown + "\"\n}\n"},
+		"a document": {func(a *app) { a.text("{\n  \"a\": \"\u009b\"\n}") }, "{\n  \"a\": \"\\u009b\"\n}\n"},
+		"an empty last cell": {func(a *app) {
+			a.list(nil, &table{header: []string{"A", "B", "C"}, rows: [][]string{{"1", "long", ""}}})
+		}, "A  B     C\n1  long\n"},
+		"several rows": {func(a *app) { a.list(nil, &table{header: []string{"A"}, rows: [][]string{{"1"}, {"2\n3"}}}) }, "A\n1\n2\\n3\n"},
 	} {
 		t.Run(name, func(t *testing.T) {
 			var out bytes.Buffer

@@ -25,7 +25,7 @@ func newRequest(a *app) *cobra.Command {
 		Long: `Request access to a bucket or to a folder in it. The access request is visible to
 administrators and to the bucket's approvers (doorward bucket approvers).
 ` + "`doorward request list`" + ` shows its status.`,
-		Example: `  doorward request s3://photos/2026/ --access read --expires 3d --because "the yearbook"
+		Example: `  doorward request s3://photos/2026/ --access read --expires 3d --reason "the yearbook"
   doorward request list
   doorward request approve k3v9q2mzpa --expires 1d`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) (err error) {
@@ -41,9 +41,10 @@ administrators and to the bucket's approvers (doorward bucket approvers).
 		}),
 	}
 	flags := cmd.Flags()
-	flags.StringSliceVar(&access, "access", nil, "`WORDS`, separated by commas: read, write, delete")
-	flags.StringVar(&because, "because", "", "reason `TEXT` for the approvers")
-	flags.StringVar(&expires, "expires", "", "`WHEN` the access expires: a duration such as 3d, or a time (default: never)")
+	flags.StringSliceVar(&access, "access", nil, "`PERMISSIONS`, separated by commas: read, write, delete")
+	flags.StringVar(&because, "reason", "", "reason `TEXT` for the approvers")
+	formerFlag(cmd, "reason", "because")
+	flags.StringVar(&expires, "expires", "", "expiration `TIME`: a duration such as 3d, or a time (default: never)")
 	cmd.AddCommand(newRequestList(a), newRequestShow(a), newRequestApprove(a), newRequestDeny(a), newRequestEnd(a))
 	return cmd
 }
@@ -107,15 +108,15 @@ func newRequestShow(a *app) *cobra.Command {
 				return err
 			}
 			fields := []field{
-				{"User", r.User}, {"Identity", formatRequester(r)}, {"Access", strings.Join(r.Access, ", ")}, {"Resource", r.Resource}, {"Until", orNever(r.Expires)}, {"Reason", r.Reason},
-				{"Status", r.Status}, {"By", string(r.By)}, {"Answer", r.Answer}, {"Ends", accessExpiry(r)},
+				{"User", r.User}, {"Identity", formatRequester(r)}, {"Access", strings.Join(r.Access, ", ")}, {"Resource", r.Resource}, {"Requested expiration", orNever(r.Expires)}, {"Reason", r.Reason},
+				{"Status", r.Status}, {"Status changed by", string(r.By)}, {"Comment", r.Answer}, {"Expires", accessExpiry(r)},
 			}
 			if r.Decidable {
-				fields = append(fields, field{"Can already", orNone(reachableAccess(r, r.Today))})
+				fields = append(fields, field{"Current access", orNone(reachableAccess(r, r.Today))})
 				if r.After != nil {
-					fields = append(fields, field{"Could then", orNone(reachableAccess(r, r.After))})
+					fields = append(fields, field{"Access after approval", orNone(reachableAccess(r, r.After))})
 				}
-				fields = append(fields, field{"So can", orNone(r.Others)})
+				fields = append(fields, field{"Others with this access", orNone(r.Others)})
 			}
 			return a.record(r, fields...)
 		}),
@@ -160,8 +161,9 @@ your own permission to approve it.`,
 			return a.reportRequest(r, meta, err, "%s now has %s access to %s, until %s", r.User, strings.Join(r.Access, ", "), r.Resource, cmp.Or(r.Ends, "it is revoked"))
 		}),
 	}
-	cmd.Flags().StringVar(&expires, "expires", "", "`WHEN` the access expires: a duration such as 1d, or a time (default: as requested)")
-	cmd.Flags().StringVar(&answer, "because", "", "comment `TEXT` for the requester")
+	cmd.Flags().StringVar(&expires, "expires", "", "expiration `TIME`: a duration such as 1d, or a time (default: as requested)")
+	cmd.Flags().StringVar(&answer, "comment", "", "comment `TEXT` for the requester")
+	formerFlag(cmd, "comment", "because")
 	return cmd
 }
 
@@ -170,21 +172,23 @@ func newRequestDeny(a *app) *cobra.Command {
 	cmd := &cobra.Command{
 		Use:     "deny ID",
 		Short:   "Deny an access request",
-		Example: `  doorward request deny k3v9q2mzpa --because "ask for the folder 2026/ alone"`,
+		Example: `  doorward request deny k3v9q2mzpa --comment "request only the folder 2026/"`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			r, meta, err := client.Do(ctx, c, v1.DenyAccess, v1.Denial{Answer: answer}, v1.ID.Is(args[0]))
 			return a.reportRequest(r, meta, err, "the access request of %s is denied", r.User)
 		}),
 	}
-	cmd.Flags().StringVar(&answer, "because", "", "comment `TEXT` for the requester")
+	cmd.Flags().StringVar(&answer, "comment", "", "comment `TEXT` for the requester")
+	formerFlag(cmd, "comment", "because")
 	return cmd
 }
 
 func newRequestEnd(a *app) *cobra.Command {
 	return &cobra.Command{
-		Use:     "end ID",
+		Use:     "revoke ID",
+		Aliases: []string{"withdraw", "end"},
 		Short:   "Withdraw an access request, or revoke the access that it granted",
-		Example: `  doorward request end k3v9q2mzpa`,
+		Example: `  doorward request revoke k3v9q2mzpa`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			r, meta, err := client.Do(ctx, c, v1.EndAccessRequest, v1.None{}, v1.ID.Is(args[0]))
 			return a.reportRequest(r, meta, err, "the access request of %s for %s is %s", r.User, r.Resource, r.Status)
@@ -205,7 +209,7 @@ always approve.`,
 		Example: `  doorward bucket approvers
   doorward bucket approvers s3://photos
   doorward bucket approvers s3://photos/2026/ --user ann --group editors
-  doorward bucket approvers s3://photos/2026/ --nobody`,
+  doorward bucket approvers s3://photos/2026/ --clear`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			if len(args) > 0 {
 				named.Bucket, named.Prefix, _ = strings.Cut(strings.TrimPrefix(args[0], "s3://"), "/")
@@ -229,8 +233,10 @@ always approve.`,
 	flags.StringSliceVar(&named.Users, "user", nil, "`USERS` who can approve, separated by commas")
 	flags.StringSliceVar(&named.Groups, "group", nil, "`GROUPS` whose members can approve")
 	flags.StringSliceVar(&named.Roles, "role", nil, "`ROLES` that can approve")
-	flags.BoolVar(&nobody, "nobody", false, "remove all approvers, so that only administrators can approve")
+	flags.BoolVar(&nobody, "clear", false, "remove all approvers, so that only administrators can approve")
+	formerFlag(cmd, "clear", "nobody")
 	for _, kind := range []string{"user", "group", "role"} {
+		cmd.MarkFlagsMutuallyExclusive("clear", kind)
 		cmd.MarkFlagsMutuallyExclusive("nobody", kind)
 	}
 	return cmd

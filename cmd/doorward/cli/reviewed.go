@@ -14,7 +14,7 @@ import (
 // other columns, or added new ones.
 var requiredColumns = reviewColumns[:5]
 
-// decision is a row of a reviewed list that is marked "end".
+// decision is a row of a reviewed list that is marked "revoke", or "end" as in earlier releases.
 type decision struct {
 	v1.Held
 	line int
@@ -61,16 +61,18 @@ func readDecisions(text []byte) (ends []decision, kept int, err error) {
 		switch strings.ToLower(cells[0]) {
 		case "keep":
 			kept++
-		case "end":
+		case "revoke", "end":
 			ends = append(ends, decision{h, row.Line})
 		default:
-			return nil, 0, fmt.Errorf("line %d: the decision is %q; it must be keep or end", row.Line, cells[0])
+			return nil, 0, fmt.Errorf("line %d: the decision is %q; it must be keep or revoke", row.Line, cells[0])
 		}
 	}
 	return ends, kept, nil
 }
 
-func isDecision(cell string) bool { return sheet.Name(cell) == "keep" || sheet.Name(cell) == "end" }
+func isDecision(cell string) bool {
+	return slices.Contains([]string{"keep", "revoke", "end"}, sheet.Name(cell))
+}
 
 // countReviewColumns counts the review column names in a row. It returns 0 for a row with only one, which is
 // a title or data.

@@ -120,7 +120,7 @@ var GatewaySettings = []Setting[Gateway]{
 	{"access_log.flush_seconds", "`SECONDS` between writes of the access log; a crash loses the events since the last write", func(g *Gateway) any { return &g.AccessLog.FlushSeconds }},
 	{"request_log", "`FILE` that requests are appended to, JSON lines; - is standard output", func(g *Gateway) any { return &g.Requests }},
 	{"log_level", "log `LEVEL`: debug, info, warn or error", func(g *Gateway) any { return &g.LogLevel }},
-	{"log_format", "`FORM` of the log: text or json", func(g *Gateway) any { return &g.LogFormat }},
+	{"log_format", "log `FORMAT`: text or json", func(g *Gateway) any { return &g.LogFormat }},
 }
 
 // DefaultGateway returns the default settings.

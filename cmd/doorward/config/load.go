@@ -45,7 +45,7 @@ var Settings = []Setting[Server]{
 	{"peer.known", "fallback `ADDRESSES` of other nodes, used if no node is reachable at its last known address", func(s *Server) any { return &s.Peer.Known }},
 	{"peer.gossip", "`ADDRESS` for gossip about which nodes are reachable, UDP and TCP; empty: the port after that of peer.listen; off: no gossip", func(s *Server) any { return &s.Peer.Gossip }},
 	{"peer.remove_dead_hours", "`HOURS` without contact after which the leader removes a node; 0: never", func(s *Server) any { return &s.Peer.RemoveDeadHours }},
-	{"peer.vote", "`WHETHER` this node votes: auto, or never for a node that serves reads and sidecars at another site", func(s *Server) any { return &s.Peer.Vote }},
+	{"peer.vote", "voting `MODE` of this node: auto, or never for a node that serves reads and sidecars at another site", func(s *Server) any { return &s.Peer.Vote }},
 	{"peer.leader_site", "`NAME` of the preferred site for the leader, the same on every node; empty: any node can lead", func(s *Server) any { return &s.Peer.LeaderSite }},
 	{"peer.plain", "`BOOL`: no TLS between nodes, on loopback only", func(s *Server) any { return &s.Peer.Plain }},
 	{"regions", "`REGIONS` of the S3 servers", func(s *Server) any { return &s.Regions }},

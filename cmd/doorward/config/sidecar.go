@@ -128,7 +128,7 @@ var SidecarSettings = []Setting[Sidecar]{
 	{"decision_log", "`FILE` that decisions are appended to; - is standard output", func(s *Sidecar) any { return &s.DecisionLog }},
 	{"decision_log_allows", "log one in every `NUMBER` allowed requests", func(s *Sidecar) any { return &s.Allows }},
 	{"log_level", "log `LEVEL`: debug, info, warn or error", func(s *Sidecar) any { return &s.LogLevel }},
-	{"log_format", "`FORM` of the log: text or json", func(s *Sidecar) any { return &s.LogFormat }},
+	{"log_format", "log `FORMAT`: text or json", func(s *Sidecar) any { return &s.LogFormat }},
 }
 
 // DefaultSidecar returns the values named at the fields of [Sidecar].
