@@ -118,7 +118,7 @@ func (c *checker) checkCluster() {
 	case s.Leader == "":
 		c.add("cluster", "", v1.StateOutage, "changes fail: there is no leader")
 	case s.Voters > 1:
-		c.add("cluster", "", v1.StateOK, "%d of %d nodes vote", s.Voters, len(s.Members))
+		c.checkVoters()
 	case slices.ContainsFunc(s.Members, func(m v1.ClusterMember) bool { return isPeerAddress(m.Address) }):
 		c.add("cluster", "", v1.StateWarning, "a single node votes, so its failure stops the store: run three voting nodes (doorward cluster token create --kind node)")
 	default:
@@ -129,6 +129,19 @@ func (c *checker) checkCluster() {
 			c.add("cluster", "", v1.StateWarning, "%s", text)
 		}
 	}
+}
+
+func (c *checker) checkVoters() {
+	healthy, state := 0, v1.StateOK
+	for _, m := range c.cluster.Members {
+		if m.Healthy && m.Role != "follower" {
+			healthy++
+		}
+	}
+	if healthy < c.cluster.Voters {
+		state = v1.StateWarning
+	}
+	c.add("cluster", "", state, "%d of %d voting nodes are healthy; a quorum is %d", healthy, c.cluster.Voters, c.cluster.Voters/2+1)
 }
 
 func isPeerAddress(address string) bool { return strings.Contains(address, ":") }
@@ -142,10 +155,13 @@ func nameOfNode(m *v1.ClusterMember) string {
 
 func (c *checker) checkNodes() {
 	for _, m := range c.cluster.Members {
-		if m.Healthy {
-			c.add("node", nameOfNode(&m), v1.StateOK, "%s", m.Role)
-		} else {
+		switch {
+		case !m.Healthy:
 			c.add("node", nameOfNode(&m), v1.StateWarning, "%s", m.Reason)
+		case c.stale != nil && m.ID == c.cluster.Node:
+			c.add("node", nameOfNode(&m), v1.StateWarning, "%s; its state is stale", m.Role)
+		default:
+			c.add("node", nameOfNode(&m), v1.StateOK, "%s", m.Role)
 		}
 	}
 }
@@ -156,10 +172,13 @@ func (c *checker) checkSidecars() {
 		c.add("sidecar", "", v1.StateUnknown, "sidecars, gateways and S3 servers require the permission %s", v1.ListSidecars.Permission)
 		return
 	}
-	listed, connected, mayServe := map[string]bool{}, 0, false
+	listed, connected, serving, mayServe := map[string]bool{}, 0, 0, false
 	for _, s := range c.sidecars.Sidecars {
 		if listed[s.Name] = true; s.Connected {
 			connected++
+		}
+		if c.isServing(&s) {
+			serving++
 		}
 		switch {
 		case !s.Connected && s.Until.After(c.now):
@@ -182,11 +201,30 @@ func (c *checker) checkSidecars() {
 			c.add("sidecar", e.Name, v1.StateWarning, "not connected, and no longer serves requests: start it, or remove it (doorward cluster token delete %s)", e.ID)
 		}
 	}
-	if known > 0 && connected == 0 && !(mayServe && len(c.sidecars.Silent) > 0) { // unless they follow the nodes that did not respond
-		c.add("sidecar", "", v1.StateOutage, "0 of %d connected", known)
-	} else {
-		c.add("sidecar", "", v1.StateOK, "%d of %d connected", connected, known)
+	state, reason := c.rateSidecars(known, connected, serving, mayServe)
+	c.add("sidecar", "", state, "%d of %d connected%s", connected, known, reason)
+}
+
+// rateSidecars returns the state of all sidecars together. MayServe is set if a disconnected sidecar may still serve requests.
+func (c *checker) rateSidecars(known, connected, serving int, mayServe bool) (state, reason string) {
+	switch silent := len(c.sidecars.Silent) > 0; {
+	case serving == 0 && silent && (mayServe || known == 0):
+		return v1.StateUnknown, "; others may be connected to the nodes that do not respond"
+	case connected == 0 && known > 0:
+		return v1.StateOutage, ""
+	case serving == 0 && known > 0:
+		return v1.StateOutage, ", and none of them serves requests"
+	case c.stale != nil:
+		return v1.StateUnknown, "; " + unknownWhileStale
 	}
+	return v1.StateOK, ""
+}
+
+// unknownWhileStale is the reason why a stale node reports a check as unknown.
+const unknownWhileStale = "this node is stale, so the current status is unknown"
+
+func (c *checker) isServing(s *backend.Sidecar) bool {
+	return s.Connected && s.Serves && s.Staleness <= c.maxStaleness
 }
 
 // connectedSidecars returns the sidecars whose reports are current.
@@ -209,7 +247,7 @@ func nameOfGateway(s *backend.Sidecar, g *iam.GatewayStatus) string {
 func (c *checker) checkGateways() {
 	sidecars, stopped := c.connectedSidecars(), v1.StateOutage
 	for _, s := range sidecars {
-		if slices.ContainsFunc(s.Status.Gateways, func(g iam.GatewayStatus) bool { return silenceOf(g) <= maxGatewaySilence }) {
+		if c.isServing(&s) && slices.ContainsFunc(s.Status.Gateways, func(g iam.GatewayStatus) bool { return silenceOf(g) <= maxGatewaySilence }) {
 			stopped = v1.StateWarning // clients can use another gateway
 		}
 	}
@@ -221,8 +259,12 @@ func (c *checker) checkGateways() {
 			case silenceOf(g) > maxGatewaySilence:
 				c.add("gateway", name, stopped, "no report for %v: start it, or restart its sidecar if it was removed", silenceOf(g))
 				continue
+			case !c.isServing(&s):
+				c.add("gateway", name, stopped, "its sidecar does not serve requests, so they fail")
 			case g.Warning != "":
 				c.add("gateway", name, v1.StateWarning, "%s", g.Warning)
+			case c.stale != nil:
+				c.add("gateway", name, v1.StateUnknown, "running; %s", unknownWhileStale)
 			default:
 				c.add("gateway", name, v1.StateOK, "running")
 			}
@@ -308,15 +350,22 @@ func (c *checker) checkCertificates() {
 			}
 		}
 	}
-	if len(c.checks) == before && !next.IsZero() {
+	switch {
+	case len(c.checks) > before || next.IsZero():
+	case slices.ContainsFunc(c.cluster.Members, func(m v1.ClusterMember) bool { return !m.Healthy && m.CertExpires == "" }):
+		c.add("certificate", "", v1.StateUnknown, "not all nodes report theirs; of the others, the next one expires in %s", formatAge(next.Sub(c.now)))
+	default:
 		c.add("certificate", "", v1.StateOK, "the next one expires in %s", formatAge(next.Sub(c.now)))
 	}
 }
 
 func (c *checker) checkAccessRequests() {
-	if c.pendingRequests == 0 {
+	switch {
+	case c.pendingRequests > 0:
+		c.add("access requests", "", v1.StateWarning, "%d waiting for your decision", c.pendingRequests)
+	case c.stale != nil:
+		c.add("access requests", "", v1.StateUnknown, "%s", unknownWhileStale)
+	default:
 		c.add("access requests", "", v1.StateOK, "none waiting for your decision")
-		return
 	}
-	c.add("access requests", "", v1.StateWarning, "%d waiting for your decision", c.pendingRequests)
 }

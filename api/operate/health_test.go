@@ -17,10 +17,10 @@ func healthyService() *serviceFacts {
 	now := time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
 	f := &serviceFacts{
 		now: now, created: now.AddDate(-1, 0, 0), maxStaleness: 15 * time.Minute, sidecars: &backend.Sidecars{}, apiExpires: now.AddDate(0, 1, 0),
-		cluster: v1.ClusterStatus{Leader: "n1", Voters: 3, LastBackup: iam.At(now.Add(-25 * time.Hour)).ISO()},
+		cluster: v1.ClusterStatus{Node: "n1", Leader: "n1", Voters: 3, LastBackup: iam.At(now.Add(-25 * time.Hour)).ISO()},
 	}
 	for i := range 3 {
-		f.cluster.Members = append(f.cluster.Members, v1.ClusterMember{Address: fmt.Sprintf("n%d:8471", i+1), Healthy: true})
+		f.cluster.Members = append(f.cluster.Members, v1.ClusterMember{ID: fmt.Sprint("n", i+1), Address: fmt.Sprintf("n%d:8471", i+1), Healthy: true})
 	}
 	for _, name := range []string{"s1", "s2"} {
 		f.enrolled = append(f.enrolled, &iam.Enrolment{Name: name})
@@ -42,21 +42,32 @@ func TestOnlyFailingRequestsAreAnOutage(t *testing.T) {
 		want   []string // the checks that are not ok
 	}{
 		"all is well":    {func(facts) {}, nil},
-		"a node is down": {func(f facts) { f.cluster.Members[2].Healthy = false }, []string{"warning node n3:8471"}},
-		"no leader":      {func(f facts) { f.cluster.Leader = "" }, []string{"outage cluster "}},
+		"a node is down": {func(f facts) { f.cluster.Members[2].Healthy = false }, []string{"warning cluster ", "warning node n3:8471", "unknown certificate "}},
+		"a nonvoter is down": {func(f facts) {
+			f.cluster.Members = append(f.cluster.Members, v1.ClusterMember{Address: "n4:8471", Role: "follower"})
+		}, []string{"warning node n4:8471", "unknown certificate "}},
+		"a nonvoter does not replace a voter": {func(f facts) {
+			f.cluster.Members[2].Healthy = false
+			f.cluster.Members = append(f.cluster.Members, v1.ClusterMember{Role: "follower", Healthy: true})
+		}, []string{"warning cluster ", "warning node n3:8471", "unknown certificate "}},
+		"no leader": {func(f facts) { f.cluster.Leader = "" }, []string{"outage cluster "}},
 		"writes fail": {func(f facts) {
 			f.writes, f.cluster.Warnings = errors.New("disk full"), []string{"writes fail: disk full"}
 		}, []string{"outage cluster "}},
-		"this node is stale":       {func(f facts) { f.stale = errors.New("partitioned") }, []string{"outage cluster "}},
-		"a competing store":        {func(f facts) { f.cluster.Warnings = []string{"a newer store exists"} }, []string{"warning cluster "}},
-		"a single voter":           {func(f facts) { f.cluster.Voters = 1 }, []string{"warning cluster "}},
-		"a standalone node":        {func(f facts) { f.cluster.Voters, f.cluster.Members = 1, []v1.ClusterMember{{Healthy: true}} }, nil},
-		"a sidecar has left":       {func(f facts) { sidecar(f, 1).Connected = false }, []string{"warning sidecar s2"}},
-		"a sidecar left long ago":  {func(f facts) { f.sidecars.Sidecars = f.sidecars.Sidecars[:1] }, []string{"warning sidecar s2"}},
-		"a sidecar lags":           {func(f facts) { sidecar(f, 0).Staleness = 2 * time.Minute }, []string{"warning sidecar s1"}},
-		"a sidecar is stale":       {func(f facts) { sidecar(f, 0).Staleness = time.Hour }, []string{"outage sidecar s1"}},
+		"this node is stale":      {func(f facts) { f.stale = errors.New("partitioned") }, []string{"outage cluster ", "warning node n1:8471", "unknown sidecar ", "unknown gateway s1 :9000", "unknown gateway s2 :9000", "unknown access requests "}},
+		"a competing store":       {func(f facts) { f.cluster.Warnings = []string{"a newer store exists"} }, []string{"warning cluster "}},
+		"a single voter":          {func(f facts) { f.cluster.Voters = 1 }, []string{"warning cluster "}},
+		"a standalone node":       {func(f facts) { f.cluster.Voters, f.cluster.Members = 1, []v1.ClusterMember{{Healthy: true}} }, nil},
+		"a sidecar has left":      {func(f facts) { sidecar(f, 1).Connected = false }, []string{"warning sidecar s2"}},
+		"a sidecar left long ago": {func(f facts) { f.sidecars.Sidecars = f.sidecars.Sidecars[:1] }, []string{"warning sidecar s2"}},
+		"a sidecar lags":          {func(f facts) { sidecar(f, 0).Staleness = 2 * time.Minute }, []string{"warning sidecar s1"}},
+		"a sidecar is stale":      {func(f facts) { sidecar(f, 0).Staleness = time.Hour }, []string{"outage sidecar s1", "warning gateway s1 :9000"}},
+		"all sidecars are stale": {func(f facts) { sidecar(f, 0).Staleness, sidecar(f, 1).Staleness = time.Hour, time.Hour },
+			[]string{"outage sidecar s1", "outage sidecar s2", "outage sidecar ", "outage gateway s1 :9000", "outage gateway s2 :9000"}},
+		"no sidecar is known, and a node is silent": {func(f facts) { f.enrolled, f.sidecars = nil, &backend.Sidecars{Silent: []string{"n3"}} },
+			[]string{"unknown sidecar ", "unknown S3 server "}},
 		"all sidecars have left":   {disconnect, []string{"outage sidecar ", "warning sidecar s1", "warning sidecar s2", "unknown S3 server "}},
-		"their node is silent":     {func(f facts) { disconnect(f); f.sidecars.Silent = []string{"n3"} }, []string{"warning sidecar s1", "warning sidecar s2", "unknown S3 server "}},
+		"their node is silent":     {func(f facts) { disconnect(f); f.sidecars.Silent = []string{"n3"} }, []string{"warning sidecar s1", "warning sidecar s2", "unknown sidecar ", "unknown S3 server "}},
 		"no permission":            {func(f facts) { f.sidecars = nil }, []string{"unknown sidecar "}},
 		"a gateway has stopped":    {func(f facts) { gateway(f, 0).Age = 31 }, []string{"warning gateway s1 :9000"}},
 		"all gateways are stopped": {func(f facts) { gateway(f, 0).Age, gateway(f, 1).Age = 31, 31 }, []string{"outage gateway s1 :9000", "outage gateway s2 :9000"}},
