@@ -100,3 +100,20 @@ func TestBillingScriptsOfCephWork(t *testing.T) {
 		t.Errorf("without a node: %d %s", a.status, a.body)
 	}
 }
+
+func TestCephUsageNamesIncompletePeriods(t *testing.T) {
+	w := newWorldAs(t, call.Config{
+		Usage: func(context.Context, iam.UsageOf) ([]iam.Usage, []string, error) { return nil, nil, nil },
+		UsageGaps: func(q iam.UsageOf, _ []string) [][2]iam.Time {
+			return [][2]iam.Time{{q.From.Time(), (q.From + 1).Time()}}
+		},
+	})
+	for format, want := range map[string]string{
+		"json": `{"entries":[],"summary":[],"incomplete":[{"from":"2026-05-10T00:00:00Z","to":"2026-05-10T01:00:00Z"}]}`,
+		"xml":  `</summary><incomplete><period><from>2026-05-10T00:00:00Z</from><to>2026-05-10T01:00:00Z</to></period></incomplete></usage>`,
+	} {
+		if a := w.send(w.root, sigv4.S3, "GET", "/admin/usage?start=2026-05-10&format="+format, "", nil); a.status != 200 || !strings.Contains(a.body, want) {
+			t.Errorf("%d %s, want %s", a.status, a.body, want)
+		}
+	}
+}

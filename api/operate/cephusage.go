@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -18,6 +19,14 @@ type CephUsage struct {
 	XMLName xml.Name               `json:"-" xml:"usage"`
 	Entries *cephList[cephEntries] `json:"entries,omitempty" xml:"entries,omitempty"`
 	Summary *cephList[cephSummary] `json:"summary,omitempty" xml:"summary,omitempty"`
+	// Incomplete extends Ceph's format, so it is omitted unless usage may be missing.
+	Incomplete *cephList[cephPeriod] `json:"incomplete,omitempty" xml:"incomplete,omitempty"`
+}
+
+type cephPeriod struct {
+	XMLName xml.Name `json:"-" xml:"period"`
+	From    string   `json:"from" xml:"from"`
+	To      string   `json:"to" xml:"to"`
 }
 
 type cephEntries struct {
@@ -106,11 +115,12 @@ func ListCephUsage(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	rows, err := queryCompleteUsage(c, clampToRetention(c, q))
+	q = clampToRetention(c, q)
+	rows, err := queryCompleteUsage(c, q)
 	if err != nil {
 		return nil, err
 	}
-	var answer CephUsage
+	answer := CephUsage{Incomplete: cephPeriodsOf(incompletePeriods(c, q, nil))}
 	if entries {
 		answer.Entries = new(cephEntriesOf(c, rows))
 	}
@@ -120,7 +130,19 @@ func ListCephUsage(c *call.Call) (any, error) {
 	return answer, nil
 }
 
-// queryCompleteUsage queries all nodes and fails unless all respond. Ceph's format cannot mark missing data, and it is used for billing.
+// cephPeriodsOf returns nil if there are no periods.
+func cephPeriodsOf(periods []v1.Period) *cephList[cephPeriod] {
+	if len(periods) == 0 {
+		return nil
+	}
+	var list cephList[cephPeriod]
+	for _, p := range periods {
+		list = append(list, cephPeriod{From: p.From, To: p.To})
+	}
+	return &list
+}
+
+// queryCompleteUsage queries all nodes and fails unless all respond, because billing scripts for Ceph ignore [CephUsage.Incomplete].
 func queryCompleteUsage(c *call.Call, q iam.UsageOf) ([]iam.Usage, error) {
 	if c.Node.Usage == nil {
 		return nil, errNoUsage

@@ -23,3 +23,10 @@ export function byDay(month, rows) {
 // lines are the rows as doorward usage --output csv has them.
 export const titles = ["TIME", "ACCOUNT", "BUCKET", "PRINCIPAL", "KIND", "REQUESTS", "SUCCESSES", "RECEIVED BYTES", "SENT BYTES"];
 export const lines = (rows) => rows.map((row) => [row.time, row.account, row.bucket || "", row.principal || "", row.kind, ...counts.map((name) => row[name])]);
+
+/**
+ * Returns the warning about periods of which usage may be missing, or "" if there are none.
+ * @param {{from: string, to: string}[]} periods
+ */
+export const describeGaps = (periods) => (periods.length === 0 ? ""
+  : `Usage may be incomplete ${periods.map(({ from, to }) => `from ${from} to ${to}`).join(", ")}.`);

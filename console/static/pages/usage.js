@@ -3,7 +3,7 @@
 import { all, list, may, now, v1, who } from "../api.js";
 import { bars } from "../chart.js";
 import { finder } from "../finder.js";
-import { byDay, days, lines, months, titles } from "../sums.js";
+import { byDay, days, describeGaps, lines, months, titles } from "../sums.js";
 import { csvOf, save } from "../table.js";
 import { button, code, element, keep, link, note, number, section, size, tell, title } from "../view.js";
 import { limited, quotaTable, warnings } from "../components/quotas.js";
@@ -52,15 +52,15 @@ async function used({ month, account }, names) {
   const sums = byDay(month, rows), chart = (name, count, say) => bars(name, sums.map((sum) => [sum.day, sum[count]]), say, date);
   return [
     silent.length > 0 && element("p", { class: "warning" }, `These nodes did not respond, so their data is missing: ${silent.join(", ")}.`),
-    incomplete.length > 0 && element("p", { class: "warning" }, `Usage may be incomplete ${incomplete.map((/** @type {{from: string, to: string}} */ p) => `from ${p.from} to ${p.to}`).join(", ")}.`),
+    incomplete.length > 0 && element("p", { class: "warning" }, describeGaps(incomplete)),
     element("div", { class: "charts" }, chart("Requests", "requests", number), chart("Uploaded", "received_bytes", size), chart("Downloaded", "sent_bytes", size)),
     note("Days are in UTC. Requests through the gateway are counted for the account that owns the bucket."),
-    rows.length > 0 && [element("div", { class: "buttons" }, button("Download as CSV", () => download(month, account, rows))), buckets(period, names)],
+    rows.length > 0 && [element("div", { class: "buttons" }, button("Download as CSV", () => download(month, account, rows, incomplete))), buckets(period, names)],
   ];
 }
 
 // download saves all rows of a month. It reads one day at a time, because a response has a maximum number of rows.
-async function download(month, account, sums) {
+async function download(month, account, sums, incomplete) {
   const parts = [];
   for (const day of new Set(sums.map(({ time }) => time.slice(0, 10)))) {
     const { usage: rows, silent_nodes: silent = [] } = await v1("GET", ["usage"], { parameters: { from: day, to: day, per: "day", account } });
@@ -68,6 +68,7 @@ async function download(month, account, sums) {
     parts.push(lines(rows));
   }
   save(`usage-${month}.csv`, csvOf(titles, parts.flat()));
+  if (incomplete.length > 0) tell(describeGaps(incomplete));
 }
 
 const buckets = (period, names) => finder({

@@ -1,0 +1,18 @@
+package console
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestTheChartOfRequestsNamesItsIncompletePeriods(t *testing.T) {
+	out := inNode(t, "sums.js traffic.js", `
+		const now = () => new Date("2026-05-10T12:30:00Z"), who = {}, may = () => false;
+		const section = (_, load) => load(), element = (_, __, text) => text, empty = () => "empty";
+		const v1 = async () => ({ usage: [], incomplete: [
+			{ from: "2026-05-09T01:00:00Z", to: "2026-05-09T02:00:00Z" }, { from: "2026-05-10T01:00:00Z", to: "2026-05-10T02:00:00Z" }] });
+		console.log((await traffic()).join("|"));`)
+	if got, want := strings.TrimSpace(string(out)), "Usage may be incomplete from 2026-05-10T01:00:00Z to 2026-05-10T02:00:00Z.|empty"; got != want {
+		t.Errorf("got %q, want %q", got, want)
+	}
+}
