@@ -217,16 +217,7 @@ func TestALargeGroupIsCompletedByTheNextCall(t *testing.T) {
 	p := newPushed(t)
 	old := p.push("old", "0")
 	group := p.must("POST", "/Groups", `{"displayName":"all","members":[{"value":"`+old+`"}]}`, 201)["id"].(string)
-	var members []string
-	for part := range 5 {
-		var made iam.Batch
-		for n := range many / 5 {
-			id := fmt.Sprintf("AIDA%d", part*many/5+n)
-			made.Commands = append(made.Commands, iam.CreateUser{User: iam.User{Account: account, Name: id, Path: "/scim/", ID: iam.UniqueID(id), Created: 1, SCIM: &iam.SCIM{Name: id}}})
-			members = append(members, `{"value":"`+id+`"}`)
-		}
-		p.propose(made)
-	}
+	members := p.pushMany(many)
 	has := func() int { return len(p.must("GET", "/Groups/"+group, "", 200)["members"].([]any)) }
 	body := `{"displayName":"all","members":[` + strings.Join(members, ",") + `]}`
 	for _, want := range []int{0, 1000, 2000} { // one part more each time, the first of which is the one who leaves
@@ -246,4 +237,45 @@ func TestALargeGroupIsCompletedByTheNextCall(t *testing.T) {
 	if got := has(); got != many {
 		t.Errorf("the group has %d members, want %d", got, many)
 	}
+}
+
+// pushMany provisions users, a multiple of five, and returns them as members of a group.
+func (p *pushed) pushMany(many int) (members []string) {
+	for part := range 5 {
+		var made iam.Batch
+		for n := range many / 5 {
+			id := fmt.Sprintf("AIDA%d", part*many/5+n)
+			made.Commands = append(made.Commands, iam.CreateUser{User: iam.User{Account: account, Name: id, Path: "/scim/", ID: iam.UniqueID(id), Created: 1, SCIM: &iam.SCIM{Name: id}}})
+			members = append(members, `{"value":"`+id+`"}`)
+		}
+		p.propose(made)
+	}
+	return members
+}
+
+func TestAnInterruptedGroupCreationIsFinishedByItsRepetition(t *testing.T) {
+	p := newPushed(t)
+	members := p.pushMany(2500)
+	group := func(externalID string, members []string) string {
+		return `{"displayName":"all","externalId":"` + externalID + `","members":[` + strings.Join(members, ",") + `]}`
+	}
+	for range 2 { // the repetition is interrupted too
+		p.failSecondCommand()
+		if failed := p.must("POST", "/Groups", group("g1", members), 503); !strings.Contains(fmt.Sprint(failed["detail"]), "Repeat the request") {
+			t.Errorf("the error is %v", failed)
+		}
+		p.store.busy = nil
+		for name, other := range map[string]string{"another external ID": group("g2", members), "other members": group("g1", members[1:])} {
+			if status, _ := p.scim("POST", "/Groups", other); status != 409 {
+				t.Errorf("a namesake with %s: %d, want 409", name, status)
+			}
+		}
+	}
+	if got := len(p.must("POST", "/Groups", group("g1", members), 201)["members"].([]any)); got != len(members) {
+		t.Errorf("the group has %d members, want %d", got, len(members))
+	}
+	p.must("POST", "/Groups", group("g1", members), 409)
+
+	p.must("POST", "/Groups", `{"displayName":"admins","members":[`+members[0]+`]}`, 201)
+	p.must("POST", "/Groups", `{"displayName":"admins","members":[`+strings.Join(members, ",")+`]}`, 409)
 }

@@ -101,8 +101,12 @@ func createGroup(r *request) (response, error) {
 	if err != nil {
 		return response{}, err
 	}
+	wanted := map[string]bool{}
+	for _, id := range ids {
+		wanted[id] = true
+	}
 	if hasGroupNamed(r.Call, s.Name) {
-		return response{}, alreadyExistsError("group", s.Name)
+		return resumeCreation(r, s, wanted)
 	}
 	g := iam.Group{Account: r.Caller.Account, Name: iamName(s.Name, maxGroupName), Path: entity.SCIMPath, ID: r.NewUniqueID("AGPA"), Created: r.Now, SCIM: s}
 	if err := r.authorize(call.Target{ARN: g.ARN()}); err != nil {
@@ -110,10 +114,6 @@ func createGroup(r *request) (response, error) {
 	}
 	if other, exists := r.View.Group(g.Account, g.Name); exists {
 		return response{}, notProvisionedError("group", other.Name)
-	}
-	wanted := map[string]bool{}
-	for _, id := range ids {
-		wanted[id] = true
 	}
 	m, err := planMemberships(r, &g, nil, wanted)
 	if err == nil {
@@ -125,7 +125,44 @@ func createGroup(r *request) (response, error) {
 	if err := r.commitInBatches(append([]iam.Command{iam.CreateGroup{Group: g}}, m.join...)); err != nil {
 		return response{}, err
 	}
-	return response{http.StatusCreated, groupResource(r, &g, r.selection.Includes("members")), groupLocation(&g)}, nil
+	return createdResponse(r, &g), nil
+}
+
+func createdResponse(r *request, g *iam.Group) response {
+	return response{http.StatusCreated, groupResource(r, g, r.selection.Includes("members")), groupLocation(g)}
+}
+
+// resumeCreation adds the remaining members to a group whose creation by the same request was interrupted. Any other group with
+// the name is a conflict: its policies must not reach the members of a namesake.
+func resumeCreation(r *request, s *iam.SCIM, wanted map[string]bool) (response, error) {
+	g, _ := r.View.Group(r.Caller.Account, iamName(s.Name, maxGroupName))
+	has := memberIDs(r, g)
+	if !s.Equal(g.SCIM) || !isInterruptedCreation(has, wanted) {
+		return response{}, alreadyExistsError("group", s.Name)
+	}
+	if err := r.authorize(entity.TargetOf(entity.OfGroup(g))); err != nil {
+		return response{}, err
+	}
+	m, err := planMemberships(r, g, has, wanted)
+	if err == nil {
+		err = r.commitGroupIfUnchanged(g, m.join)
+	}
+	if err == nil {
+		err = m.rejectionError("The group was created with all other members.")
+	}
+	if err != nil {
+		return response{}, err
+	}
+	return createdResponse(r, g), nil
+}
+
+// isInterruptedCreation reports whether a group has exactly the members that some, but not all, log entries of its creation add.
+// Members are added in the order of their IDs, and the group itself takes one place in the first entry.
+func isInterruptedCreation(has, wanted map[string]bool) bool {
+	if len(has) >= len(wanted) || (len(has)+1)%maxBatch != 0 {
+		return false
+	}
+	return slices.Equal(slices.Sorted(maps.Keys(has)), slices.Sorted(maps.Keys(wanted))[:len(has)])
 }
 
 // memberChanges are the commands that give a group the requested members.
@@ -328,7 +365,7 @@ func deleteGroup(r *request) (response, error) {
 const maxBatch = 1000
 
 // commitInBatches commits commands in as many log entries as needed. If it fails midway, the client's retry applies
-// the rest. A newly created group then already exists, and gets its remaining members through an update.
+// the rest; see resumeCreation.
 func (r *request) commitInBatches(commands []iam.Command) error {
 	for part := range slices.Chunk(commands, maxBatch) {
 		if err := r.commitAtomically(part); err != nil {
