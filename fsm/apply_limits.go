@@ -6,7 +6,7 @@ func (s *step) setLimits(c iam.SetLimits) *iam.Error {
 	name, err := s.findLimitsName(c.Of)
 	switch {
 	case err == nil && (c.Of.Kind == iam.KindUser && c.Limits.Quota() || c.Of.Kind == iam.KindBucket && c.Limits.Buckets > 0):
-		return iam.Errorf(iam.ValidationError, "A %s cannot have such a quota: users own no objects, and buckets no buckets.", c.Of.Kind)
+		return iam.Errorf(iam.ValidationError, "A %s cannot have this quota. Storage quotas apply to buckets and accounts, and bucket quotas only to accounts.", c.Of.Kind)
 	case err != nil:
 		return err
 	case c.Limits == iam.Limits{}:
@@ -42,6 +42,10 @@ func (s *step) findLimitsName(of iam.Ref) (string, *iam.Error) {
 	return "", wantKind(of, iam.KindRoot, iam.KindUser, iam.KindBucket)
 }
 
+// foldedLimitsLevel is the feature level from which dropLimits ignores the case of names. Below it, the flag outlasts a last
+// record that is named in another case, as it does on nodes of earlier releases.
+const foldedLimitsLevel = 12
+
 // dropLimits removes a limits record, if it exists. With the last record it also removes [iam.FlagLimits].
 func (s *step) dropLimits(name string) {
 	if _, limited := s.view.Limits(name); !limited {
@@ -49,7 +53,7 @@ func (s *step) dropLimits(name string) {
 	}
 	s.delete(iam.TableLimits, "", name)
 	for other := range s.view.Limited() {
-		if other.Name != name {
+		if other.Name != name && (s.view.Level() < foldedLimitsLevel || iam.Fold(other.Name) != iam.Fold(name)) {
 			return
 		}
 	}
