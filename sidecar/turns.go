@@ -31,6 +31,9 @@ func (a *Authorizer) Turn(t *protocol.Turn) (answer protocol.TurnAnswer) {
 	switch {
 	case t.Left:
 		a.rates.Return(i.now, limits[:from], use)
+		if from > 0 { // it has already left the queues of the earlier limits
+			a.rates.Dequeue(limits[from-1])
+		}
 		return answer
 	case t.Requests == 0:
 		answer.Wait = uint32(a.rates.Flow(i.now, limits, use))

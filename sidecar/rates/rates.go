@@ -127,7 +127,7 @@ func (m *meter) until(k int, limit uint64) iam.Time {
 	return 1 + iam.Time(-m.left[k]*1000/(float64(limit)*m.share[k]))
 }
 
-// Return refunds the reservation of a request that stopped waiting.
+// Return refunds the tokens of a request that will not be served.
 func (t *Table) Return(now iam.Time, from []Limit, use Use) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
@@ -136,9 +136,16 @@ func (t *Table) Return(now iam.Time, from []Limit, use Use) {
 		for k, used := range fields(use) {
 			m.left[k] += m.cost(used, limits[k], k)
 		}
-		if len(m.due) > 0 {
-			m.due = m.due[:len(m.due)-1]
-		}
+	}
+}
+
+// Dequeue frees a place in the queue of the limit at which a request was waiting when it stopped. Places are anonymous, and
+// the last one is freed, because [Table.Return] makes its time available again.
+func (t *Table) Dequeue(at Limit) {
+	t.mu.Lock()
+	defer t.mu.Unlock()
+	if m := t.meters[at.Of]; m != nil && len(m.due) > 0 {
+		m.due = m.due[:len(m.due)-1]
 	}
 }
 

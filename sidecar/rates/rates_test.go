@@ -246,6 +246,24 @@ func TestWhoLeavesGivesBack(t *testing.T) {
 		}
 		if wait > 0 {
 			table.Return(now, alice, Use{Requests: 1})
+			table.Dequeue(alice[0])
 		}
+	}
+}
+
+// A request that passed one limit and is rejected at the next has no place in the queue of the first.
+func TestARefundFreesNoPlaceOfAnotherRequest(t *testing.T) {
+	table, now := New(), iam.Time(1e12)
+	alice, one := physics(iam.Limits{Requests: 100}), Use{Requests: 1}
+	for full := None; full == None; {
+		_, full = table.Queue(now, alice[0], one)
+	}
+	table.Return(now, alice, one)
+	if _, full := table.Queue(now, alice[0], one); full == None {
+		t.Errorf("more than %d requests are queued", maxQueueLength)
+	}
+	table.Dequeue(alice[0])
+	if _, full := table.Queue(now, alice[0], one); full != None {
+		t.Error("the place of a request that has left is not free")
 	}
 }
