@@ -296,6 +296,10 @@ func (x *exchange) bucketExists() (bool, error) {
 	return true, nil
 }
 
+// errRecordRemains has status 500, which clients retry too, because the Retry-After of a 503 means that nothing was changed.
+var errRecordRemains = newS3Error(sigv4.InternalError, http.StatusInternalServerError,
+	"The request was applied in part (the bucket was deleted). The store did not confirm the deletion of its owner and policy. Repeat the request to finish it.")
+
 // deleteBucket deletes the server's bucket, and then the record. It obtains the witness first, so that a failure to
 // obtain it deletes nothing.
 func (x *exchange) deleteBucket() error {
@@ -314,6 +318,12 @@ func (x *exchange) deleteBucket() error {
 		return x.relayResponse()
 	}
 	told, err := x.sendToStore("")
+	if deleted.StatusCode < 300 && (err != nil || told.StatusCode >= 500) {
+		if err == nil {
+			told.Body.Close()
+		}
+		err = errRecordRemains
+	}
 	if err != nil {
 		deleted.Body.Close()
 		return err
