@@ -1,6 +1,7 @@
 package console
 
 import (
+	"cmp"
 	"encoding/json"
 	"net/url"
 	"os/exec"
@@ -44,12 +45,12 @@ func TestFormsGetThePolicyOfAGrant(t *testing.T) {
 // The lines for programs are filled here as on the command line, and a shell reads them as they were meant.
 func TestLinesAreFilledAlike(t *testing.T) {
 	for _, v := range []clientlines.Values{
-		{ID: "AKIA1", Secret: "a+b/c=", Endpoint: "https://s3.example.org", Path: "photos/2026/"},
+		{ID: "AKIA1", Secret: "a+b/c=", Endpoint: "https://s3.example.org", Path: "photos/2026/", Region: "eu-central-1"},
 		{ID: "anna", Secret: `it's "$HOME" <\>`, Endpoint: "http://127.0.0.1:8080", Path: "photos/Ann & Co/ü/"},
 		{ID: "anna", Secret: "x", Endpoint: "https://s3.example.org"},
 	} {
 		want := clientlines.Fill(v)
-		values, _ := json.Marshal(map[string]string{"id": v.ID, "secret": v.Secret, "endpoint": v.Endpoint, "path": v.Path})
+		values, _ := json.Marshal(map[string]string{"id": v.ID, "secret": v.Secret, "endpoint": v.Endpoint, "path": v.Path, "region": cmp.Or(v.Region, "us-east-1")})
 		var got []clientlines.Program
 		out := inNode(t, "programs.js", "console.log(JSON.stringify(fill("+string(clientlines.JSON)+","+string(values)+")));")
 		if err := json.Unmarshal(out, &got); err != nil || len(got) != len(want) {
@@ -58,6 +59,9 @@ func TestLinesAreFilledAlike(t *testing.T) {
 		for i := range want {
 			if got[i] != want[i] {
 				t.Errorf("%+v, want %+v", got[i], want[i])
+			}
+			if v.Region != "" && strings.Contains(want[i].Text, "us-east-1") {
+				t.Errorf("%s ignores the region %s: %s", want[i].Name, v.Region, want[i].Text)
 			}
 			if want[i].Name != "aws" {
 				continue

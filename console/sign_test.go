@@ -4,6 +4,8 @@ import (
 	"encoding/json"
 	"net/http"
 	"net/http/httptest"
+	"regexp"
+	"strings"
 	"testing"
 	"time"
 
@@ -83,5 +85,18 @@ func TestTheAPIAcceptsWhatTheBrowserSigns(t *testing.T) {
 		if verify(s) == nil {
 			t.Errorf("%s %s: another body passes too", s.Method, s.Path)
 		}
+	}
+}
+
+func TestRequestsToS3AreSignedForItsRegion(t *testing.T) {
+	out := inNode(t, "sign.js s3.js", `
+		const now = () => new Date(), who = { s3_url: "https://s3.example.org", session: await credentials("alice", "secret") };
+		console.log(await address("photos", "a.jpg"));
+		who.s3_region = "eu-central-1";
+		console.log(await address("photos", "a.jpg"));
+		globalThis.fetch = (url, { headers }) => { console.log(headers.authorization); process.exit(); };
+		await s3("HEAD", "photos", "a.jpg");`)
+	if got := regexp.MustCompile(`(us|eu)-\w+-1`).FindAllString(string(out), -1); strings.Join(got, " ") != "us-east-1 eu-central-1 eu-central-1" {
+		t.Errorf("signed for %q: %s", got, out)
 	}
 }

@@ -60,6 +60,10 @@ type Config struct {
 	Endpoints []string
 	// S3 is the URL under which people reach them, empty if the node was not told.
 	S3 string
+	// S3Region is the region for which clients of the S3 servers sign. Default: Region.
+	S3Region string
+	// Forked returns the time of the oldest state from which the store was restored or recovered, or zero. Default: zero.
+	Forked func() iam.Time
 	// StrictRegion refuses signatures for other regions, as AWS's endpoints do.
 	StrictRegion bool
 	// Now is the clock; default time.Now.
@@ -116,6 +120,9 @@ func (c *Config) complete() error {
 	c.Limits.complete()
 	if c.Region == "" {
 		c.Region = "us-east-1"
+	}
+	if c.S3Region == "" {
+		c.S3Region = c.Region
 	}
 	if c.Now == nil {
 		c.Now = time.Now

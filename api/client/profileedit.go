@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -21,6 +22,7 @@ type ProcessProfile struct {
 	// Program and Arguments form the credential_process. An existing profile is changed only if it has the same arguments.
 	Program, Arguments string
 	Endpoint           string
+	Region             string // of a new profile; default us-east-1
 	// KeepEndpoint leaves the endpoint_url of an existing profile as it is.
 	KeepEndpoint bool
 }
@@ -34,7 +36,7 @@ func (p ProcessProfile) String() string {
 	if p.Name == "default" {
 		header = "[default]"
 	}
-	return fmt.Sprintf("%s\ncredential_process = %s %s\nregion = %s\nendpoint_url = %s\n", header, p.Program, p.Arguments, region, p.Endpoint)
+	return fmt.Sprintf("%s\ncredential_process = %s %s\nregion = %s\nendpoint_url = %s\n", header, p.Program, p.Arguments, cmp.Or(p.Region, region), p.Endpoint)
 }
 
 // Check returns the error that Save would return because of the files' contents.
@@ -77,7 +79,7 @@ func (p ProcessProfile) prepare(getenv func(string) string) (before, after strin
 
 // applyTo returns the text of a config file with the profile.
 func (p ProcessProfile) applyTo(text string) (string, error) {
-	if values := p.Name + p.Program + p.Arguments + p.Endpoint; !utf8.ValidString(values) || strings.ContainsFunc(values, unicode.IsControl) {
+	if values := p.Name + p.Program + p.Arguments + p.Endpoint + p.Region; !utf8.ValidString(values) || strings.ContainsFunc(values, unicode.IsControl) {
 		return "", errors.New("a value contains a line break or another control character")
 	}
 	if strings.Contains(text, "\x00") {

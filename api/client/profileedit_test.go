@@ -109,3 +109,15 @@ func FuzzProfileEdit(f *testing.F) {
 	f.Add("[default]\r\ns3 =\r\n  a = b")
 	f.Fuzz(checkProfileEdit)
 }
+
+func TestANewProfileHasTheRegionOfTheS3Server(t *testing.T) {
+	p := workProfile
+	p.Region = "eu-central-1"
+	if text, err := p.applyTo(""); err != nil || text != strings.Replace(workSection, "us-east-1", p.Region, 1) {
+		t.Errorf("%q, %v", text, err)
+	}
+	p.Region = "eu\ncredential_process = other"
+	if text, err := p.applyTo(""); err == nil {
+		t.Errorf("a region with a line break is written: %q", text)
+	}
+}

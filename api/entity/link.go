@@ -192,7 +192,7 @@ func presignGet(c *call.Call, path string, by sigv4.Credentials, seconds int64, 
 	if err != nil {
 		return "", err
 	}
-	err = sigv4.Presign(r, by, c.Node.Region, sigv4.S3, seconds, c.Now)
+	err = sigv4.Presign(r, by, c.Node.S3Region, sigv4.S3, seconds, c.Now)
 	return r.URL.String(), err
 }
 

@@ -17,7 +17,7 @@ import (
 func GetCaller(c *call.Call) (*v1.Caller, error) {
 	answer := &v1.Caller{
 		ARN: c.Caller.ARN, Account: c.Caller.Account, AccountName: c.OwnAccount().Name, Operator: c.Operator(), Kind: credentialKind(c.Caller.Identity).String(),
-		Permissions: []string{}, Endpoints: c.Node.Endpoints, S3: c.Node.S3,
+		Permissions: []string{}, Endpoints: c.Node.Endpoints, S3: c.Node.S3, S3Region: c.Node.S3Region,
 	}
 	switch {
 	case c.Caller.User != nil:

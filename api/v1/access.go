@@ -43,6 +43,7 @@ type Caller struct {
 	Partial     []string        `json:"partial,omitempty"`       // on some resources
 	Endpoints   []string        `json:"s3_endpoints,omitempty"`  // host names of the S3 servers, if configured
 	S3          string          `json:"s3_url,omitempty"`        // the URL at which users reach the S3 servers, if configured
+	S3Region    string          `json:"s3_region,omitempty"`     // the region for which clients of the S3 servers sign
 	Manages     bool            `json:"service_accounts"`        // the caller can manage its own service accounts with these credentials
 
 	CanRequest bool   `json:"access_requests,omitempty"` // the caller can request access with these credentials

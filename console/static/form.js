@@ -276,7 +276,8 @@ export const given = (label, text) => element("div", { class: "beside" }, elemen
 // clients are lines that are ready for programs that use S3.
 export function clients(id, secret, path = "") {
   const endpoint = who.s3_url || "https://" + (who.s3_endpoints?.[0] || "s3.example.com"), lines = element("div", { class: "lines-of" });
-  fetch("programs.json").then((answer) => answer.json()).then((programs) => lines.replaceChildren(...fill(programs, { id, secret, endpoint, path })
+  const region = who.s3_region || "us-east-1";
+  fetch("programs.json").then((answer) => answer.json()).then((programs) => lines.replaceChildren(...fill(programs, { id, secret, endpoint, path, region })
     .flatMap(({ name, text }) => [element("header", {}, element("h3", {}, name), copier(text)), element("pre", { tabindex: 0, "aria-label": `Configuration for ${name}` }, text)])), (error) => lines.append(problem(error)));
   return element("details", {}, element("summary", {}, "Client configuration (aws, rclone, restic and others)"),
     !who.s3_url && !who.s3_endpoints && note("Replace ", code(endpoint), " with the address of your S3 server."), lines);

@@ -9,6 +9,9 @@ export const pathOf = (bucket, key = "") => {
   return "/" + [bucket, ...(key && key.split("/"))].map(escape).join("/");
 };
 
+/** Returns credentials that sign for the region of the S3 server. */
+const inRegion = (/** @type {any} */ by) => ({ ...by, region: who.s3_region });
+
 const silent = () => new Refusal("Unreachable", `The S3 server at ${who.s3_url} is not responding to this page. Check that it is reachable, and that the gateway has "console: [${location.origin}]" in its settings.`);
 
 // send is a request whose progress can be followed, and which can be stopped.
@@ -44,7 +47,7 @@ const uncached = (method, url, headers) => fetch(url, { method, headers, cache: 
  */
 export async function s3(method, bucket, key, { parameters = {}, headers = {}, body, isRetry, ...how } = {}) {
   const { origin, host } = new URL(who.s3_url), path = bucket ? pathOf(bucket, key) : "/", query = encode(parameters);
-  const proof = await signS3(who.session, { method, host, path, query, headers }, now());
+  const proof = await signS3(inRegion(who.session), { method, host, path, query, headers }, now());
   const url = origin + path + (query && "?" + query);
   const answer = await (method === "HEAD" || "range" in headers ? uncached(method, url, proof) : send(method, url, proof, body, how));
   if (method === "HEAD" && answer.status === 404) return answer;
@@ -124,7 +127,7 @@ export async function* versionsOf(bucket, prefix) {
  */
 export async function address(bucket, key, { seconds = 3600, by = who.session, ...parameters } = {}) {
   const { origin, host } = new URL(who.s3_url), path = pathOf(bucket, key);
-  return `${origin}${path}?${await presign(by, { host, path, parameters }, seconds, now())}`;
+  return `${origin}${path}?${await presign(inRegion(by), { host, path, parameters }, seconds, now())}`;
 }
 
 // attached has browsers save what an address gets.

@@ -25,8 +25,8 @@ export async function credentials(id, secret, token) {
 const unsigned = "UNSIGNED-PAYLOAD";
 
 // proof is the credential, the time and the signature of a canonical request, whose lines get the credential and the time.
-async function proof({ id, key }, service, now, canonical) {
-  const time = now.toISOString().replace(/[-:]|\.\d+/g, ""), scope = [time.slice(0, 8), "us-east-1", service, "aws4_request"];
+async function proof({ id, key, region = "us-east-1" }, service, now, canonical) {
+  const time = now.toISOString().replace(/[-:]|\.\d+/g, ""), scope = [time.slice(0, 8), region, service, "aws4_request"];
   const credential = [id, ...scope].join("/"), lines = await canonical(time, credential);
   let signature;
   for (const part of [...scope, ["AWS4-HMAC-SHA256", time, scope.join("/"), await digest(lines.join("\n"))].join("\n")]) {

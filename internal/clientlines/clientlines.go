@@ -3,6 +3,7 @@
 package clientlines
 
 import (
+	"cmp"
 	_ "embed"
 	"encoding/json"
 	"regexp"
@@ -21,8 +22,8 @@ type Program struct {
 	Name string `json:"name"`
 	// Bucket is true if the configuration requires a bucket.
 	Bucket bool `json:"bucket"`
-	// Text has the placeholders {id}, {secret}, {endpoint} and {path}. A quotation mark in the braces selects the quoting:
-	// {path'} for a shell, {path"} for Python.
+	// Text has the placeholders {id}, {secret}, {endpoint}, {region} and {path}. A quotation mark in the braces selects the
+	// quoting: {path'} for a shell, {path"} for Python.
 	Text string `json:"text"`
 }
 
@@ -31,6 +32,8 @@ type Values struct {
 	ID, Secret string
 	// Endpoint is the URL of the S3 server. Path is the bucket and folder, and may be empty.
 	Endpoint, Path string
+	// Region is the region of the S3 server. Default: us-east-1.
+	Region string
 }
 
 var placeholder = regexp.MustCompile(`\{(\w+)(['"]?)\}`)
@@ -41,7 +44,7 @@ func Fill(v Values) (filled []Program) {
 	if err := json.Unmarshal(JSON, &programs); err != nil {
 		panic(err) // the JSON is embedded
 	}
-	values := map[string]string{"id": v.ID, "secret": v.Secret, "endpoint": v.Endpoint, "path": v.Path}
+	values := map[string]string{"id": v.ID, "secret": v.Secret, "endpoint": v.Endpoint, "path": v.Path, "region": cmp.Or(v.Region, "us-east-1")}
 	for _, p := range programs {
 		if p.Bucket && v.Path == "" {
 			continue

@@ -242,7 +242,7 @@ func (l *pendingLogin) save(ctx context.Context, session login.Session) error {
 		if err := l.dir.Write(l.name, saved); err != nil {
 			return err
 		}
-		return l.writeConfiguration(&saved, saved.Endpoint == previous.Endpoint && saved.S3 == previous.S3 && l.s3 == "")
+		return l.writeConfiguration(&saved, caller.S3Region, saved.Endpoint == previous.Endpoint && saved.S3 == previous.S3 && l.s3 == "")
 	})
 	if err != nil {
 		return err
@@ -267,7 +267,7 @@ func (l *pendingLogin) s3URL(caller *v1.Caller, previous *login.Saved) (address 
 
 // writeConfiguration writes the context and the profile. Without an S3 server, the profile gets the store's address, because the
 // AWS tools would otherwise send their requests to AWS.
-func (l *pendingLogin) writeConfiguration(saved *login.Saved, keepEndpoint bool) error {
+func (l *pendingLogin) writeConfiguration(saved *login.Saved, region string, keepEndpoint bool) error {
 	err := l.changeContexts("in use", l.name, func(contexts *savedContexts) error {
 		contexts.Contexts[l.name], contexts.Current = savedContext{Endpoint: saved.Endpoint, Profile: l.name, CABundle: saved.CABundle}, l.name
 		return nil
@@ -276,7 +276,7 @@ func (l *pendingLogin) writeConfiguration(saved *login.Saved, keepEndpoint bool)
 		return err
 	}
 	profile := l.awsProfile()
-	profile.Endpoint, profile.KeepEndpoint = cmp.Or(saved.S3, saved.Endpoint), keepEndpoint
+	profile.Endpoint, profile.Region, profile.KeepEndpoint = cmp.Or(saved.S3, saved.Endpoint), region, keepEndpoint
 	if err := profile.Save(l.Getenv); err != nil {
 		return fmt.Errorf("%w\nThe session is saved. To use it, add this profile to the file:\n%s", err, strings.TrimSpace(profile.String()))
 	}

@@ -149,7 +149,7 @@ func serve(ctx context.Context, settings *config.Server, version string, log *sl
 		}
 		defer metrics.Close()
 	}
-	clients := store.Clients{Metrics: metrics, Limits: limits(settings.Limits), Directories: people.get, Endpoints: settings.Endpoints, S3: strings.TrimSuffix(settings.S3, "/"), TrustedProxies: proxies, Webhook: settings.Webhook, Console: settings.ConsoleURL()}
+	clients := store.Clients{Metrics: metrics, Limits: limits(settings.Limits), Directories: people.get, Endpoints: settings.Endpoints, S3: strings.TrimSuffix(settings.S3, "/"), S3Region: settings.Regions[0], TrustedProxies: proxies, Webhook: settings.Webhook, Console: settings.ConsoleURL()}
 	server, err := store.Serve(node, listener, kept, clients, log.With("part", "api"))
 	if err != nil {
 		return err
