@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
@@ -56,6 +57,20 @@ func TestAccountInfoTellsWhatEachCallerMayDo(t *testing.T) {
 	w.sent = http.Header{call.AccountHeader: {"physics"}}
 	if got := w.bucketsInfo(w.root); got != "lab rw 0" {
 		t.Errorf("the operator in another account sees %q", got)
+	}
+}
+
+func TestAccountInfoOmitsBucketsThatMayHaveLostTheirRecords(t *testing.T) {
+	w := newWorldAs(t, call.Config{Forked: func() iam.Time { return iam.At(time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)) }})
+	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
+	w.mustJSON(w.root, "PUT", "/v1/buckets/recorded", `{"account":"`+string(account)+`"}`)
+	w.sent = http.Header{"X-Doorward-Buckets": {"older=2026-01-31T00:00:00Z,newer=2026-02-01T00:00:00Z,undated=,recorded=2026-03-01T00:00:00Z"}}
+	if got, want := w.bucketsInfo(w.root), "newer rw 0, older rw 0, recorded rw 0, undated rw 0"; got != want {
+		t.Errorf("without tenants: %q, want %q", got, want)
+	}
+	w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
+	if got, want := w.bucketsInfo(w.root), "older rw 0, recorded rw 0"; got != want {
+		t.Errorf("with tenants: %q, want %q", got, want)
 	}
 }
 

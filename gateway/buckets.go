@@ -14,6 +14,7 @@ import (
 
 // SeesBuckets implements [Sidecar].
 func (s Socket) SeesBuckets(ctx context.Context, q *sidecar.Attested, names []string, d *sidecar.Decision) []bool {
+	*d = sidecar.Decision{}
 	seen := make([]bool, 0, len(names))
 	for part := range slices.Chunk(names, protocol.MaxNames) {
 		answer, err := s.list(ctx, q, part)
@@ -24,6 +25,12 @@ func (s Socket) SeesBuckets(ctx context.Context, q *sidecar.Attested, names []st
 		case answer.Status != http.StatusOK:
 			*d = sidecar.Decision{Refusal: newS3Error(iam.Code(answer.Code), int(answer.Status), answer.Message)}
 			return nil
+		}
+		if answer.Cutoff != 0 {
+			if d.BucketCutoff = iam.Time(answer.Cutoff); d.Unrecorded == nil {
+				d.Unrecorded = make([]bool, len(names))
+			}
+			copy(d.Unrecorded[min(len(seen), len(names)):], answer.Unrecorded)
 		}
 		seen = append(seen, answer.Seen...)
 	}

@@ -124,10 +124,9 @@ func (x *exchange) filterVisible(all []listedBucket) (seen []listedBucket, err e
 	for n, b := range all {
 		names[n] = b.Name
 	}
-	var d sidecar.Decision
-	sees := x.gateway.config.Sidecar.SeesBuckets(x.in.Context(), &q, names, &d)
-	if len(sees) != len(all) {
-		return nil, newDenialError(&d)
+	sees, err := x.authorizeBuckets(&q, names)
+	if err != nil {
+		return nil, err
 	}
 	for n, b := range all {
 		if sees[n] {

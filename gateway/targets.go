@@ -30,14 +30,13 @@ func (x *exchange) checkTargetBuckets() error {
 	if err != nil {
 		return err
 	}
-	var d sidecar.Decision
 	q := sidecar.Attested{
 		Claim: claim.Attest(sigv4.MaxExpires), Contexts: targetChecks,
 		Remote: x.authzRequest.Remote, Secure: x.authzRequest.Secure, TLSVersion: x.authzRequest.TLSVersion,
 	}
-	may := x.gateway.config.Sidecar.SeesBuckets(x.in.Context(), &q, names, &d)
-	if len(may) != len(names) {
-		return newDenialError(&d)
+	may, err := x.authorizeBuckets(&q, names)
+	if err != nil {
+		return err
 	}
 	for n, name := range names {
 		if !may[n] {

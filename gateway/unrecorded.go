@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/sidecar"
 )
 
 // creationTimes caches when the S3 server's buckets were created.
@@ -27,7 +28,10 @@ type creationList struct {
 // belong to the operator's account, although a tenant may have created it.
 func (x *exchange) checkUnrecorded() error {
 	d := &x.decision
-	if d.BucketCutoff != 0 && d.Action != "s3:CreateBucket" { // which fails if the bucket exists
+	if d.BucketCutoff != 0 {
+		if d.Action == "s3:CreateBucket" {
+			return x.checkNameAvailable(d.Bucket, d.BucketCutoff)
+		}
 		if err := x.checkCreatedBefore(d.Bucket, d.BucketCutoff); err != nil {
 			return err
 		}
@@ -43,16 +47,55 @@ func (x *exchange) checkUnrecorded() error {
 	return x.checkCreatedBefore(source, d.SourceCutoff)
 }
 
-func (x *exchange) checkCreatedBefore(bucket string, cutoff iam.Time) error {
-	created, exists, err := x.gateway.findCreationTime(x.in.Context(), bucket, x.began)
-	switch {
-	case err != nil:
-		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report when the bucket was created. Please try again.")
-	case !exists || created != 0 && created/1000 < cutoff/1000: // some servers report whole seconds
-		return nil
+// checkNameAvailable rejects the creation of a closed bucket, which the operator's account would be reported to own already.
+func (x *exchange) checkNameAvailable(bucket string, cutoff iam.Time) error {
+	if exists, err := x.bucketExists(); err != nil || !exists { // the cache may still have a bucket that was deleted
+		return err
 	}
-	return newS3Error(iam.AccessDenied, http.StatusForbidden, fmt.Sprintf(
-		"The bucket %s has no owner, because it is newer than the state from which the store was restored. The operator must run: doorward bucket assign %[1]s ACCOUNT", bucket))
+	if closed, err := x.isClosed(bucket, cutoff); err != nil || !closed {
+		return err
+	}
+	return newS3Error("BucketAlreadyExists", http.StatusConflict, describeClosed(bucket))
+}
+
+func (x *exchange) checkCreatedBefore(bucket string, cutoff iam.Time) error {
+	if closed, err := x.isClosed(bucket, cutoff); err != nil || !closed {
+		return err
+	}
+	return newS3Error(iam.AccessDenied, http.StatusForbidden, describeClosed(bucket))
+}
+
+func describeClosed(bucket string) string {
+	return fmt.Sprintf("The bucket %s has no owner, because it is newer than the state from which the store was restored. The operator must run: doorward bucket assign %[1]s ACCOUNT", bucket)
+}
+
+// authorizeBuckets reports for each bucket whether it passes the checks of q and is not closed.
+func (x *exchange) authorizeBuckets(q *sidecar.Attested, names []string) ([]bool, error) {
+	var d sidecar.Decision
+	passes := x.gateway.config.Sidecar.SeesBuckets(x.in.Context(), q, names, &d)
+	if len(passes) != len(names) {
+		return nil, newDenialError(&d)
+	}
+	for n, unrecorded := range d.Unrecorded {
+		if !unrecorded {
+			continue
+		}
+		closed, err := x.isClosed(names[n], d.BucketCutoff)
+		if err != nil {
+			return nil, err
+		}
+		passes[n] = passes[n] && !closed
+	}
+	return passes, nil
+}
+
+// isClosed reports whether a bucket without a record exists and may have been created at or after cutoff.
+func (x *exchange) isClosed(bucket string, cutoff iam.Time) (bool, error) {
+	created, exists, err := x.gateway.findCreationTime(x.in.Context(), bucket, x.began)
+	if err != nil {
+		return true, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report when the bucket was created. Please try again.")
+	}
+	return exists && (created == 0 || created/1000 >= cutoff/1000), nil // some servers report whole seconds
 }
 
 // findCreationTime returns when a bucket was created. A bucket counts as absent only if a listing that began after since lacks it.

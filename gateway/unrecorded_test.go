@@ -31,6 +31,39 @@ func (r restoredAt) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d 
 	}
 }
 
+func (r restoredAt) SeesBuckets(ctx context.Context, q *sidecar.Attested, names []string, d *sidecar.Decision) []bool {
+	seen := r.Sidecar.SeesBuckets(ctx, q, names, d)
+	for _, name := range names {
+		d.Unrecorded, d.BucketCutoff = append(d.Unrecorded, name != "recorded"), r.cutoff
+	}
+	return seen
+}
+
+func TestAClosedBucketIsNotListedCreatedOrMadeATarget(t *testing.T) {
+	operator := user(t, "lists-after-a-restore", everything)
+	created := iam.At(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)) // as a shelf reports
+	const logging = `<BucketLoggingStatus><LoggingEnabled><TargetBucket>unrecorded</TargetBucket></LoggingEnabled></BucketLoggingStatus>`
+	for cutoff, closed := range map[iam.Time]bool{created: true, created + 1000: false} {
+		s := &shelf{buckets: map[string]bool{"unrecorded": true, "recorded": true}}
+		front := front(t, &server{answer: s.answer}, func(config *Config) { config.Sidecar = restoredAt{config.Sidecar, cutoff} })
+		call := func(method, path, body string) (int, string) {
+			return send(t, request(t, operator, method, front, path, sigv4.HexBody([]byte(body)), strings.NewReader(body)))
+		}
+		if _, list := call("GET", "/", ""); !strings.Contains(list, ">recorded<") || strings.Contains(list, ">unrecorded<") == closed {
+			t.Errorf("closed: %v; the list is %s", closed, list)
+		}
+		if status, text := call("PUT", "/unrecorded", ""); closed && !strings.Contains(text, ">BucketAlreadyExists<") || (status == 200) == closed {
+			t.Errorf("closed: %v; CreateBucket: %d %s", closed, status, text)
+		}
+		if status, text := call("PUT", "/recorded?logging", logging); (status == 200) == closed {
+			t.Errorf("closed: %v; as the target of logs: %d %s", closed, status, text)
+		}
+		if status, text := call("PUT", "/new-name", ""); status != 200 {
+			t.Errorf("CreateBucket of a new name: %d %s", status, text)
+		}
+	}
+}
+
 func TestUnrecordedBucketsAreClosedIfNewerThanTheRestoredState(t *testing.T) {
 	operator := user(t, "after-a-restore", `"Effect":"Allow","Action":"s3:*","Resource":"*"`)
 	created := iam.At(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)) // as a shelf reports

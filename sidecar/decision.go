@@ -55,6 +55,9 @@ type Decision struct {
 	// BucketCutoff and SourceCutoff are set, likewise, for a bucket without a record in a store with tenants that was restored or
 	// recovered. If the bucket was created at or after that time, it may be a tenant's, and a proxy must deny the request.
 	BucketCutoff, SourceCutoff iam.Time
+	// Unrecorded is set by [Authorizer.SeesBuckets]: for each name, whether the bucket is visible only if it was created before
+	// BucketCutoff. It is nil if that applies to none.
+	Unrecorded []bool
 	// Limited says that the request, and its bodies, count against limits: see Request.TakesTurns.
 	Limited bool
 	unknown []string // the condition keys that the decision came to and that nobody here knows

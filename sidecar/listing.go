@@ -36,7 +36,21 @@ func (a *Authorizer) SeesBuckets(ctx context.Context, q *Attested, names []strin
 		i.settle(err)
 		return nil
 	}
+	i.markUnrecorded(names, seen)
 	return seen
+}
+
+// markUnrecorded notes in the decision which of the visible buckets may have lost their records.
+func (i *inquiry) markUnrecorded(names []string, seen []bool) {
+	d := i.decision
+	for n, name := range names {
+		if cutoff := i.cutoffOf(name); cutoff != 0 && seen[n] {
+			if d.Unrecorded == nil {
+				d.Unrecorded = make([]bool, len(names))
+			}
+			d.Unrecorded[n], d.BucketCutoff = true, cutoff
+		}
+	}
 }
 
 // isBucketVisible evaluates the contexts for one bucket, and stops as soon as the result is known.
@@ -68,6 +82,7 @@ func (w *frameWork) answerListing(ctx context.Context) bool {
 	if answer.Seen = w.authorizer.SeesBuckets(ctx, &w.attested, w.listing.Names, &w.decision); answer.Seen == nil {
 		answer = protocol.ListingAnswer{Status: uint16(w.decision.Status()), Code: string(w.decision.Code()), Message: clip(w.decision.Message())}
 	}
+	answer.Unrecorded, answer.Cutoff = w.decision.Unrecorded, uint64(w.decision.BucketCutoff)
 	w.out, w.err = answer.Append(w.out)
 	w.items++
 	return true

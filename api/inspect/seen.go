@@ -4,6 +4,7 @@ import (
 	"iter"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
@@ -70,11 +71,21 @@ func ownBuckets(c *call.Call) iter.Seq2[*iam.Bucket, string] {
 		}
 		for entry := range strings.SplitSeq(strings.Join(told, ","), ",") {
 			name, created, _ := strings.Cut(entry, "=")
-			if b := entity.BucketNamed(c, name); name != "" && b.Account == c.Caller.Account && !yield(&b.Bucket, created) {
+			if b := entity.BucketNamed(c, name); name != "" && b.Account == c.Caller.Account && !isClosed(c, &b, created) && !yield(&b.Bucket, created) {
 				return
 			}
 		}
 	}
+}
+
+// isClosed reports whether gateways deny access to a bucket, because it may be a tenant's and have lost its record in a restore.
+func isClosed(c *call.Call, b *entity.Bucket, created string) bool {
+	if b.Recorded || c.Node.Forked == nil || c.View.Len(iam.TableControls) == 0 {
+		return false
+	}
+	at, err := time.Parse(time.RFC3339, created)
+	forked := c.Node.Forked()
+	return forked != 0 && (err != nil || at.Unix() >= forked.Go().Unix())
 }
 
 // actionUses pairs each S3 action with its resource: the bucket or its objects.

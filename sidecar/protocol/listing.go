@@ -59,6 +59,10 @@ type ListingAnswer struct {
 	Code    string
 	Message string
 	Seen    []bool // one entry per name, in the same order
+	// Unrecorded has one entry per name if Cutoff is not zero. It marks the visible buckets to which Cutoff applies; see
+	// [Object.Cutoff]. Older sidecars send neither.
+	Unrecorded []bool
+	Cutoff     uint64
 }
 
 // Append appends l as the item of a response frame.
@@ -73,19 +77,37 @@ func (l *ListingAnswer) Append(b []byte) ([]byte, error) {
 	for _, seen := range l.Seen {
 		w.u8(bit(seen, 1))
 	}
+	if l.Cutoff != 0 {
+		w.u64(l.Cutoff)
+		for _, unrecorded := range l.Unrecorded {
+			w.u8(bit(unrecorded, 1))
+		}
+	}
 	w.end(item)
 	return w.done(len(b), "listing answer")
 }
 
 func (l *ListingAnswer) read(r reader) error {
 	*l = ListingAnswer{Status: r.u16(), Code: r.text(), Message: r.text()}
-	if seen := r.take(int(r.u16())); seen != "" {
-		l.Seen = make([]bool, len(seen))
-		for i := range l.Seen {
-			l.Seen[i] = seen[i]&1 != 0
+	l.Seen = parseBools(r.take(int(r.u16())))
+	if r.rest != "" {
+		if l.Cutoff = r.u64(); l.Cutoff != 0 {
+			l.Unrecorded = parseBools(r.take(len(l.Seen)))
 		}
 	}
 	return r.err("listing answer")
+}
+
+// parseBools returns the lowest bit of each byte, or nil for no bytes.
+func parseBools(bytes string) []bool {
+	if bytes == "" {
+		return nil
+	}
+	all := make([]bool, len(bytes))
+	for i := range all {
+		all[i] = bytes[i]&1 != 0
+	}
+	return all
 }
 
 // NextListing reads the item of a listing frame.

@@ -26,6 +26,7 @@ type Store struct {
 	moved   chan struct{}
 	held    iam.Index // followers see nothing beyond it; zero: everything
 	down    bool
+	forked  iam.Time
 	lost    chan struct{} // closed to end all feeds
 
 	confirms, fetches int
@@ -78,6 +79,13 @@ func (s *Store) Token(id iam.AccessKeyID, index iam.Index, expires iam.Time) str
 
 // TokenKeys are the keys that open session tokens.
 func (s *Store) TokenKeys() [][]byte { return s.tokens.Export() }
+
+// SetForked makes new feeds report that the store was restored from its state at a time.
+func (s *Store) SetForked(at iam.Time) {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	s.forked = at
+}
 
 // Hold keeps followers from seeing anything written from now on, until Release.
 func (s *Store) Hold() {
@@ -132,10 +140,15 @@ func (s *Store) moveLocked() {
 // Follow implements sidecar.Source.
 func (s *Store) Follow(ctx context.Context, from wire.Position, sink func(wire.Frame) error) error {
 	s.mu.Lock()
-	view, lost, down := s.view, s.lost, s.down
+	view, lost, down, forked := s.view, s.lost, s.down, s.forked
 	s.mu.Unlock()
 	if down {
 		return ErrDown
+	}
+	if forked != 0 {
+		if err := sink(wire.History{Epoch: 1, Forked: forked, Continues: from.Index != 0}); err != nil {
+			return err
+		}
 	}
 	hello := wire.Hello{Cluster: "test", Epoch: 1, Node: "memory", Applied: view.Index(), TokenKeys: s.tokens.Export()}
 	if err := sink(hello); err != nil {
