@@ -51,8 +51,7 @@ const miss = (m, name) => grantOf(m.statement.policy)
     m.note && ` ${m.note}.`);
 
 /**
- * explained tells a decision in a sentence, what comes closest to allowing it, and the policies for those who want
- * them.
+ * explained renders a decision: a summary sentence, the closest matching statements, and the policy details.
  * @param {Record<string, any>} x
  * @param {string} [name]
  */
