@@ -15,7 +15,6 @@ import (
 	"fmt"
 	"io"
 	"io/fs"
-	"maps"
 	"os"
 	"path/filepath"
 	"sync"
@@ -157,44 +156,6 @@ func (t *Table) write(d iam.Day, all []iam.Usage) error {
 		all = all[n:]
 	}
 	return durable.Write(t.file(d), content)
-}
-
-// applyRetention rolls up the days older than hourlyRetentionDays and deletes the files older than dailyRetentionDays.
-func (t *Table) applyRetention(now iam.Time) error {
-	files, err := os.ReadDir(t.dir)
-	if err != nil {
-		return err
-	}
-	for _, f := range files {
-		at, wrong := time.Parse(time.DateOnly, f.Name())
-		if wrong != nil {
-			continue
-		}
-		switch d := iam.At(at).Day(); {
-		case d+dailyRetentionDays < now.Day():
-			err = errors.Join(err, os.Remove(filepath.Join(t.dir, f.Name())))
-		case d+hourlyRetentionDays < now.Day():
-			err = errors.Join(err, t.rollUp(d))
-		}
-	}
-	return err
-}
-
-// rollUp rolls up a day's hourly rows into daily rows. It is idempotent.
-func (t *Table) rollUp(d iam.Day) error {
-	known, err := t.read(d, "")
-	if err != nil {
-		return err
-	}
-	whole := accounts{}
-	for _, one := range known.list("") {
-		one.Hour -= one.Hour % 24
-		whole.add(&one)
-	}
-	if maps.EqualFunc(known, whole, maps.Equal[rows, rows]) {
-		return nil
-	}
-	return t.write(d, whole.list(""))
 }
 
 // read returns an account's rows from a day's file, or the rows of all accounts if account is empty.
