@@ -10,13 +10,23 @@ import (
 )
 
 // expensiveCalls are the calls that may read or evaluate many records for a small request. They run within their account's share
-// of the node; see [call.Call.WithinShare]. Imports, the history and the audit log have a queue of their own, [call.OneAtATime].
+// of the node; see [call.Call.WithinShare].
 var expensiveCalls = []*v1.Route{
 	&v1.ListUsers.Route, &v1.ListAccessKeys.Route, &v1.ListPolicies.Route, &v1.ListBuckets.Route, &v1.Find.Route,
 	&v1.ListUserBuckets.Route, &v1.ListGroupBuckets.Route, &v1.ListRoleBuckets.Route, &v1.ListCallerBuckets.Route, &v1.GetCallerAccess.Route,
 	&v1.ListAccess.Route, &v1.GetAccessRequest.Route, &v1.ListAccessRequests.Route, &v1.ReviewAccess.Route, &v1.ListUnusedAccess.Route,
-	&v1.ListUsage.Route, &v1.Export.Route, &v1.Undo.Route,
+	&v1.ListGroups.Route, &v1.ListRoles.Route, &v1.ListAccounts.Route, &v1.ListHistory.Route, &v1.ListAccountAudit.Route,
+	&v1.ListUsage.Route, &v1.Export.Route, {Pattern: "GET " + cephUsage},
 }
+
+// expensiveActions are the expensive calls of the Query API: reports, simulations, and lists that grow with the account.
+var expensiveActions = []string{
+	"GetAccountSummary", "GetAccountAuthorizationDetails", "GetCredentialReport", "GenerateServiceLastAccessedDetails", "GetServiceLastAccessedDetails",
+	"SimulatePrincipalPolicy", "SimulateCustomPolicy", "ListUsers", "ListGroups", "ListRoles", "ListPolicies", "ListEntitiesForPolicy", "GetGroup",
+}
+
+// bulkChanges have a queue of their own, [call.OneAtATime], so that an account's lists do not wait for minutes.
+var bulkChanges = []*v1.Route{&v1.Import.Route, &v1.Undo.Route}
 
 // longCalls are the calls whose work has no bound but the size of an account.
 var longCalls = []*v1.Route{&v1.Export.Route, &v1.Undo.Route}

@@ -106,7 +106,16 @@ func (s *Server) runMinIO(c *call.Call, to *minio.Call, query url.Values, body [
 		return nil, err
 	}
 	t := c.NewPlan()
-	answer, err := to.Run(&minio.Request{Doorward: innerCaller{c, t}, Query: query, Body: body, Host: c.HTTP.Host})
+	run := func(c *call.Call) (any, error) {
+		return to.Run(&minio.Request{Doorward: innerCaller{c, t}, Query: query, Body: body, Host: c.HTTP.Host})
+	}
+	var answer any
+	var err error
+	if c.HTTP.Method == http.MethodGet { // most reads list a whole account
+		answer, err = c.WithinShare(run)
+	} else {
+		answer, err = run(c)
+	}
 	if err != nil {
 		return nil, err
 	}

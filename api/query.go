@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"net/http"
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
@@ -87,6 +88,9 @@ func perform(c *call.Call, a *action) (any, error) {
 	c.Basis = a.basis
 	if a.name == "GetCallerIdentity" { // it needs no permission, so authorization has not recorded the use
 		c.NoteUse(a.permission())
+	}
+	if slices.Contains(expensiveActions, a.name) {
+		return c.WithinShare(a.run)
 	}
 	return a.run(c)
 }

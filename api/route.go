@@ -244,8 +244,11 @@ func (r *route) run(c *call.Call) (any, error) {
 	}
 	c.Label(r.Pattern, r.Changes)
 	c.Basis = r.basis
-	if r.isAmong(expensiveCalls) {
+	switch {
+	case r.isAmong(expensiveCalls):
 		return c.WithinShare(r.do)
+	case r.isAmong(bulkChanges):
+		return call.OneAtATime(r.do)(c)
 	}
 	return r.do(c)
 }

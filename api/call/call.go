@@ -32,6 +32,7 @@ type Call struct {
 	term      uint64 // the term of the leader's local view that the call uses, until a commit confirms the view; otherwise zero
 	plan      *Plan  // if set, collects the commands of the call
 	isDryRun  bool   // see Analyzing
+	isInShare bool   // see WithinShare
 	conflicts int    // how often a concurrent change has made the call fail
 
 	progress progress // of the committed commands

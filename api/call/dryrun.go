@@ -9,7 +9,7 @@ import (
 var errDryRun = errors.New("a call that only analyzes a change tried to commit it")
 
 // Analyzing wraps an expensive handler that must not change anything: every commit of the call and its inner calls fails. Each account
-// runs one such call at a time, in a queue that no change waits in.
+// runs one such call at a time, in a queue that no change waits in, and within its share of the node.
 func Analyzing[Answer any](answer func(*Call) (Answer, error)) func(*Call) (Answer, error) {
 	return func(c *Call) (none Answer, err error) {
 		leave, err := c.Node.analyses.enter(c.Context, c.Caller.Account, 1, maxInLine)
@@ -21,7 +21,12 @@ func Analyzing[Answer any](answer func(*Call) (Answer, error)) func(*Call) (Answ
 		}
 		defer leave()
 		c.isDryRun = true
-		return answer(c)
+		var result Answer
+		_, err = c.WithinShare(func(c *Call) (_ any, err error) {
+			result, err = answer(c)
+			return nil, err
+		})
+		return result, err
 	}
 }
 

@@ -92,7 +92,7 @@ func (o *limitedQueues[K]) enter(ctx context.Context, key K, running, most int) 
 	}
 }
 
-// OneAtATime wraps an expensive handler so that each account runs only one such call at a time.
+// OneAtATime wraps the handler of a bulk change so that each account runs only one such call at a time.
 func OneAtATime[Answer any](answer func(*Call) (Answer, error)) func(*Call) (Answer, error) {
 	return func(c *Call) (none Answer, err error) {
 		leave, err := c.Node.heavy.enter(c.HTTP.Context(), c.Caller.Account, 1, maxInLine)
@@ -100,6 +100,7 @@ func OneAtATime[Answer any](answer func(*Call) (Answer, error)) func(*Call) (Ans
 			return none, cmp.Or(c.Abandoned(), err)
 		}
 		defer leave()
+		defer c.RenewTimeout()() // the wait does not count
 		return answer(c)
 	}
 }

@@ -8,6 +8,7 @@ import (
 
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/turn"
 )
 
 // Abandoned returns an error if the client has disconnected. Loops over many records check it.
@@ -32,11 +33,12 @@ func (c *Request) renewTimeout(parent context.Context) (stop func()) {
 // LongCall is the maximum duration of a call whose work grows with an account, such as an export or the undo of an import.
 const LongCall = 10 * time.Minute
 
-// shares bounds the expensive reads that run concurrently for each account. A principal has few places in its account's queue, so
-// it cannot lock out the account's other principals. The zero value is ready to use.
+// shares bounds the expensive reads that are in progress for each account, and the processors that they use. A principal has few
+// places in its account's queue, so it cannot lock out the account's other principals. The zero value is ready to use.
 type shares struct {
 	principals limitedQueues[iam.ARN]
 	accounts   limitedQueues[iam.AccountID]
+	processors limitedQueues[iam.AccountID] // a read leaves this queue while it waits for other nodes; see package turn
 }
 
 const (
@@ -46,9 +48,12 @@ const (
 	maxPrincipalReads, maxAccountReads = 64, 1024
 )
 
+// processorShare returns how many of a node's processors the reads of one account can use: a quarter, but at least one.
+func processorShare(processors int) int { return max(1, processors/4) }
+
 // enter waits for a turn. On success, the caller must call leave.
 func (s *shares) enter(ctx context.Context, account iam.AccountID, principal iam.ARN) (leave func(), err error) {
-	running := max(minShare, runtime.GOMAXPROCS(0)/4)
+	running := max(minShare, processorShare(runtime.GOMAXPROCS(0)))
 	leavePrincipal, err := s.principals.enter(ctx, principal, running, maxPrincipalReads)
 	if err != nil {
 		return nil, err
@@ -61,14 +66,26 @@ func (s *shares) enter(ctx context.Context, account iam.AccountID, principal iam
 	return func() { leaveAccount(); leavePrincipal() }, nil
 }
 
-// WithinShare runs an expensive call within the share of the node that the caller's account has.
+// WithinShare runs an expensive call within the share of the node that the caller's account has. Its inner calls do not wait again.
 func (c *Call) WithinShare(do func(*Call) (any, error)) (any, error) {
-	who := c.Caller.Principal
-	leave, err := c.Node.shares.enter(c.HTTP.Context(), who.Account, cmp.Or(who.RoleARN, who.ARN))
+	if c.isInShare {
+		return do(c)
+	}
+	who, shares, client := c.Caller.Principal, &c.Node.shares, c.HTTP.Context()
+	leave, err := shares.enter(client, who.Account, cmp.Or(who.RoleARN, who.ARN))
 	if err != nil {
 		return nil, cmp.Or(c.Abandoned(), err)
 	}
 	defer leave()
-	defer c.RenewTimeout()() // the wait for a turn does not count
+	withTurn, end, err := turn.Take(client, func() (func(), error) {
+		return shares.processors.enter(client, who.Account, processorShare(runtime.GOMAXPROCS(0)), maxAccountReads)
+	})
+	if err != nil {
+		return nil, cmp.Or(c.Abandoned(), err)
+	}
+	defer end()
+	defer c.renewTimeout(withTurn)() // the wait for a turn does not count
+	c.isInShare = true
+	defer func() { c.isInShare = false }()
 	return do(c)
 }

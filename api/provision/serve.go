@@ -62,18 +62,29 @@ var routes = []route{
 	{"GET /ResourceTypes/{id}", "", false, oneOf(scim.Types())},
 	{"GET /Schemas", "", false, fixed(scim.All(scim.Schemas()))},
 	{"GET /Schemas/{id}", "", false, oneOf(scim.Schemas())},
-	{"GET /Users", "iam:GetUser", false, listUsers},
+	{"GET /Users", "iam:GetUser", false, withinShare(listUsers)},
 	{"POST /Users", "iam:CreateUser", true, createUser},
 	{"GET /Users/{id}", "iam:GetUser", false, getUser},
 	{"PUT /Users/{id}", "iam:UpdateUser", true, replaceUser},
 	{"PATCH /Users/{id}", "iam:UpdateUser", true, patchUser},
 	{"DELETE /Users/{id}", "iam:DeleteUser", true, deleteUser},
-	{"GET /Groups", "iam:GetGroup", false, listGroups},
+	{"GET /Groups", "iam:GetGroup", false, withinShare(listGroups)},
 	{"POST /Groups", "iam:CreateGroup", true, createGroup},
-	{"GET /Groups/{id}", "iam:GetGroup", false, getGroup},
+	{"GET /Groups/{id}", "iam:GetGroup", false, withinShare(getGroup)},
 	{"PUT /Groups/{id}", "iam:UpdateGroup", true, replaceGroup},
 	{"PATCH /Groups/{id}", "iam:UpdateGroup", true, patchGroup},
 	{"DELETE /Groups/{id}", "iam:DeleteGroup", true, deleteGroup},
+}
+
+// withinShare wraps a read whose cost grows with the account; see [call.Call.WithinShare].
+func withinShare(read func(*request) (response, error)) func(*request) (response, error) {
+	return func(r *request) (a response, err error) {
+		_, err = r.WithinShare(func(*call.Call) (_ any, err error) {
+			a, err = read(r)
+			return nil, err
+		})
+		return a, err
+	}
 }
 
 func fixed(body any) func(*request) (response, error) {

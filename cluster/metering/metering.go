@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/cluster/recovery"
 	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/turn"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/raft"
 )
@@ -118,12 +119,14 @@ func (n *Meter) Usage(ctx context.Context, q iam.UsageOf) (all []iam.Usage, sile
 	if err != nil {
 		return nil, nil, err
 	}
+	resume := turn.Pause(ctx)
 	responses := peer.QueryAll(ctx, n.node.Others(), usageQueryTimeout, func(ctx context.Context, m raft.Member) (r response, err error) {
 		if r.source, err = n.syncTotalsWith(ctx, m); err == nil {
 			r.rows, err = n.node.Pool.Usage(ctx, m.ID, m.Address, q)
 		}
 		return r, err
 	})
+	resume()
 	parts, live := [][]iam.Usage{own}, []string{}
 	for _, r := range responses.Values() {
 		parts, live = append(parts, r.rows), append(live, r.source)
