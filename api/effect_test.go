@@ -127,7 +127,7 @@ func TestAnImportTrustsThisAccount(t *testing.T) {
 	document, _, _ := strings.Cut(exported.body, `,"index":`)
 	plan := w.json(operator, "POST", "/v1/import", document+"}")
 	w.want(plan, 200, "")
-	if !strings.Contains(plan.body, "ARNs of account 111111111111 are imported as ones of 000000000000") {
+	if !strings.Contains(plan.body, "ARNs of account 111111111111 are imported as ARNs of 000000000000") {
 		t.Errorf("the plan does not say so: %s", plan.body)
 	}
 	for _, role := range []string{"backup", "short"} {

@@ -185,7 +185,7 @@ func TestOldVersionsMakeRoom(t *testing.T) {
 		document := portable.Text(allow("s3:GetObject", fmt.Sprintf("arn:aws:s3:::b%d/*", n)))
 		if plan, a := w.imports(from("minio:eu", portable.Document{Policies: []portable.Policy{{Name: "p", Document: document}}})); !plan.Applied {
 			t.Fatalf("import %d: %s", n, a.body)
-		} else if n > 4 && !strings.Contains(a.body, "makes room") {
+		} else if n > 4 && !strings.Contains(a.body, "delete the oldest version") {
 			t.Errorf("import %d does not say so: %s", n, a.body)
 		}
 		if p, _ := w.store.View().PolicyNamed(account, "p"); p.DefaultDocument() != string(document) {

@@ -429,10 +429,25 @@ func (u *undoer) buildCommand() (cmd iam.Restore, err error) {
 		}
 		cmd.Records = append(cmd.Records, iam.Restored{Change: t.to, Owner: t.owner})
 	}
-	slices.SortStableFunc(cmd.Records, func(a, b iam.Restored) int {
-		return cmp.Or(cmp.Compare(dependencyOrder(a.Change), dependencyOrder(b.Change)), cmp.Compare(recordKeyOf(a.Change).name, recordKeyOf(b.Change).name))
-	})
+	cmd.Records = sortRecords(cmd.Records)
 	return cmd, nil
+}
+
+// sortRecords returns records in a stable order by dependency and name. It sorts their keys, which are small and computed once.
+func sortRecords(records []iam.Restored) []iam.Restored {
+	type key struct {
+		order, position int
+		name            string
+	}
+	keys, sorted := make([]key, len(records)), make([]iam.Restored, len(records))
+	for i := range records {
+		keys[i] = key{dependencyOrder(records[i].Change), i, recordKeyOf(records[i].Change).name}
+	}
+	slices.SortFunc(keys, func(a, b key) int { return cmp.Or(a.order-b.order, strings.Compare(a.name, b.name), a.position-b.position) })
+	for i, k := range keys {
+		sorted[i] = records[k.position]
+	}
+	return sorted
 }
 
 // dependencyOrder orders records so that none depends on a later one, in case they need several commands: a referenced record is
@@ -454,9 +469,10 @@ func dependencyOrder(c iam.Change) int {
 }
 
 // plannedChanges returns the current and planned value of each record of cmd.
-func (u *undoer) plannedChanges(cmd iam.Restore) (all []iam.Changed) {
-	for _, r := range cmd.Records {
-		all = append(all, iam.Changed{Was: u.View.Inverse(r.Change), Is: r.Change})
+func (u *undoer) plannedChanges(cmd iam.Restore) []iam.Changed {
+	all := make([]iam.Changed, len(cmd.Records))
+	for i, r := range cmd.Records {
+		all[i] = iam.Changed{Was: u.View.Inverse(r.Change), Is: r.Change}
 	}
 	return all
 }

@@ -22,11 +22,14 @@ var delegation = []string{
 // administration says that an identity would administer others by this import. Those of
 // another system need leave for it.
 func (w *plannedItem) administration(ref iam.Ref) {
-	same := w.whole == nil && len(w.commands) == 0
+	same, isForbidden := w.whole == nil && len(w.commands) == 0, w.i.Foreign() && !w.i.AllowAdministrators
+	if w.i.isGiven && !isForbidden {
+		return
+	}
 	if w.err != nil || same || !w.i.administers(w.trial.View(), ref) || w.whole == nil && w.i.administers(w.i.rehearsal.View(), ref) {
 		return
 	}
-	if w.i.Foreign() && !w.i.AllowAdministrators {
+	if isForbidden {
 		w.err = iam.Errorf(iam.AccessDenied, "It would be able to administer identities. Allow that with --allow-administrators, or remove its iam: permissions first.")
 		return
 	}

@@ -31,7 +31,7 @@ func (w *plannedItem) holdOnly(ref iam.Ref, policies []string, inline []portable
 	for _, p := range e.Inline {
 		if !slices.ContainsFunc(inline, func(q portable.Inline) bool { return q.Name == p.Name }) &&
 			w.ask("Delete"+word(ref.Kind)+"Policy", form.Values{entity.ParameterOf[ref.Kind]: ref.Name, "PolicyName": p.Name}) {
-			w.change("without inline policy "+p.Name, iam.DeleteInlinePolicy{On: ref, Name: p.Name})
+			w.change("delete inline policy "+p.Name, iam.DeleteInlinePolicy{On: ref, Name: p.Name})
 		}
 	}
 }
@@ -56,7 +56,7 @@ func (w *plannedItem) tagOnly(ref iam.Ref, has []iam.Tag, f form.Values) {
 		untag[form.ListName("TagKeys", n, "")] = key
 	}
 	if w.ask("Untag"+word(ref.Kind), untag) {
-		w.change("without some tags", iam.SetTags{On: ref, Remove: drop})
+		w.change("remove tags", iam.SetTags{On: ref, Remove: drop})
 	}
 }
 
@@ -64,7 +64,7 @@ func (w *plannedItem) tagOnly(ref iam.Ref, has []iam.Tag, f form.Values) {
 func (w *plannedItem) boundNot(ref iam.Ref) {
 	if e, err := entity.Lookup(w.Call, ref.Kind, ref.Name); w.takes() && w.check(err) && e.Boundary != "" &&
 		w.ask("Delete"+word(ref.Kind)+"PermissionsBoundary", form.Values{entity.ParameterOf[ref.Kind]: ref.Name}) {
-		w.change("without permissions boundary", iam.SetBoundary{On: ref})
+		w.change("remove permissions boundary", iam.SetBoundary{On: ref})
 	}
 }
 
@@ -76,7 +76,7 @@ func (w *plannedItem) joinOnly(ref iam.Ref, groups []string) {
 	}
 	for _, name := range u.MemberOf() {
 		if !slices.ContainsFunc(groups, func(text string) bool { return iam.Fold(nameIn(text)) == iam.Fold(name) }) && w.ask("RemoveUserFromGroup", form.Values{"GroupName": name, "UserName": ref.Name}) {
-			w.change("out of group "+name, iam.RemoveUserFromGroup{User: ref, Group: iam.Ref{Account: ref.Account, Kind: iam.KindGroup, Name: name}})
+			w.change("remove from group "+name, iam.RemoveUserFromGroup{User: ref, Group: iam.Ref{Account: ref.Account, Kind: iam.KindGroup, Name: name}})
 		}
 	}
 }

@@ -63,7 +63,9 @@ func importDocument(c *call.Call, may func(*call.Call, string) error) (*portable
 		return nil, err
 	}
 	if i.Given != nil && i.DryRun { // an import finds what is done in the store
+		i.isGiven = true
 		i.document(i.Given)
+		i.isGiven = false
 		i.items, i.commands, i.secrets, i.refused = nil, nil, nil, nil
 	}
 	i.document(&i.Document)
@@ -132,6 +134,7 @@ type importing struct {
 	secrets   []authz.Record // access keys that get another secret
 	items     []portable.Item
 	refused   error // the first refusal
+	isGiven   bool  // the items are those of earlier steps, which have reported their notes
 }
 
 // sound refuses what is no document of this version, or asks for what cannot be.
@@ -213,9 +216,11 @@ func (i *importing) plan(kind, name string, work func(*plannedItem)) {
 		}
 	} else if len(w.commands) > 0 {
 		if old := i.moved[[2]string{kind, name}]; old != "" {
-			w.note(fmt.Sprintf("ARNs of account %s are imported as ones of %s", old, i.Caller.Account))
+			w.note(fmt.Sprintf("ARNs of account %s are imported as ARNs of %s", old, i.Caller.Account))
 		}
-		w.lint()
+		if !i.isGiven {
+			w.lint()
+		}
 		i.rehearsal = w.trial
 		if !i.DryRun {
 			i.commands = append(i.commands, w.commands...)

@@ -44,7 +44,7 @@ func (w *plannedItem) secrets(owner iam.Ref, u portable.User) {
 // weighed says that a secret is weaker than what may be chosen here.
 func (w *plannedItem) weighed(name, secret string) {
 	if entity.CheckPassword(name, secret) != nil {
-		w.note("its secret is weaker than what may be chosen here: change it soon")
+		w.note("its secret is weaker than the rules for new secrets require: change it soon")
 	}
 }
 
@@ -57,7 +57,7 @@ func (w *plannedItem) mentioned(owner iam.Ref, k portable.Key) {
 	old, exists := entity.AccessKey(w.Call, k.ID)
 	listed := exists && call.SameOwner(old.Owner, owner) && w.allowed(request{"ListAccessKeys", form.Values{"UserName": owner.Name}}) == nil
 	if !listed {
-		w.note("access key " + k.ID + " has no secret here and is left out")
+		w.note("access key " + k.ID + " has no secret in the source and is not imported")
 	}
 }
 
@@ -80,7 +80,7 @@ func (w *plannedItem) key(key iam.AccessKey, secret string) {
 		return
 	case !entity.HasSecret(w.Call, old, secret):
 		w.i.secrets = append(w.i.secrets, authz.Record{Table: iam.TableAccessKeys, Name: string(old.ID)})
-		w.add("another secret of access key "+string(key.ID), iam.UpdateAccessKey{Owner: old.Owner, Key: old.ID, Secret: key.Secret})
+		w.add("new secret for access key "+string(key.ID), iam.UpdateAccessKey{Owner: old.Owner, Key: old.ID, Secret: key.Secret})
 	default:
 		w.item.Known = true
 	}

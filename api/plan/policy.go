@@ -83,7 +83,7 @@ func (w *plannedItem) newVersion(old *iam.Policy, document string) {
 		if oldest.Number == old.Default {
 			oldest = old.Versions[1]
 		}
-		w.add("version "+entity.VersionName(oldest.Number)+" makes room", iam.DeletePolicyVersion{Policy: old.ARN(), Number: oldest.Number})
+		w.add("delete the oldest version, "+entity.VersionName(oldest.Number), iam.DeletePolicyVersion{Policy: old.ARN(), Number: oldest.Number})
 	}
 	w.add("a new default version", iam.CreatePolicyVersion{Policy: old.ARN(), Document: document, MakeDefault: true, Created: w.Now})
 }

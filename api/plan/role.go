@@ -78,7 +78,7 @@ func (w *plannedItem) changeRole(old *iam.Role, r portable.Role) {
 		return
 	}
 	if r.MaxSession != 0 && r.MaxSession != old.MaxSession || r.Description != "" && r.Description != old.Description {
-		w.change("description and longest session", iam.UpdateRole{
+		w.change("description and maximum session duration", iam.UpdateRole{
 			Role: old.Ref(), SetDescription: r.Description != "", Description: r.Description, MaxSession: r.MaxSession,
 		})
 	}

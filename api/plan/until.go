@@ -36,7 +36,7 @@ type expiration struct {
 func (w *plannedItem) compareExpiration(has bool, is iam.Time, name string, wanted expiration) (set, changed bool) {
 	if has && !wanted.specified {
 		if is != 0 && w.err == nil {
-			w.note(fmt.Sprintf("%s ends here at %s, which stays so; `%s until never` lifts the end", name, is.ISO(), name))
+			w.note(fmt.Sprintf("%s keeps its current expiration, %s; write `%s until never` to remove it", name, is.ISO(), name))
 		}
 		return false, false
 	}

@@ -50,7 +50,7 @@ func (w *plannedItem) user(u portable.User) {
 func (w *plannedItem) changeUser(old *iam.User, u portable.User, posix *iam.POSIX) {
 	exact := w.exact()
 	if !u.Disabled && old.Status == iam.Inactive && !exact && w.allowed(request{"GetUser", form.Values{"UserName": u.Name}}) == nil {
-		w.note("it is disabled here and stays so")
+		w.note("it is disabled in the store and stays disabled")
 	}
 	if !u.Disabled && posix == nil && !exact || !w.ask("UpdateUser", form.Values{"UserName": u.Name}) {
 		return
@@ -113,7 +113,7 @@ func (w *plannedItem) join(ref iam.Ref, groups []string) {
 		w.meant(iam.KindGroup, name, existing{g.Name, g.Origin})
 		if u, _ := w.View.User(ref.Account, ref.Name); u != nil {
 			if set, changed := w.compareExpiration(slices.Contains(u.MemberOf(), g.Name), iam.ExpiresOf(u.GroupsUntil, g.Name), name, end); changed {
-				w.change("into group "+portable.Until(name, formatExpiration(end.at)), iam.AddUserToGroup{User: ref, Group: g.Ref(), SetExpires: set, Expires: end.at})
+				w.change("add to group "+portable.Until(name, formatExpiration(end.at)), iam.AddUserToGroup{User: ref, Group: g.Ref(), SetExpires: set, Expires: end.at})
 			}
 		}
 	}

@@ -61,7 +61,7 @@ func (a *app) listChanges(changes []v1.PastChange) error {
 	for _, x := range changes {
 		call := x.Action
 		if call == "" {
-			call = "by itself"
+			call = "automatic"
 		}
 		if a.output == outputTable {
 			if err := a.print("%s  %s  %s: %s", x.ID, x.Time, x.Caller, call); err != nil {
