@@ -32,6 +32,7 @@ type Config struct {
 	Program string // doorward
 	Dir     string // that holds all files
 	Nodes   int
+	Env     []string // more settings of the nodes
 }
 
 // Store is a running store.
@@ -142,7 +143,7 @@ func (s *Store) init(ctx context.Context) error {
 // StartNode starts the i-th node and waits until its port answers.
 func (s *Store) StartNode(ctx context.Context, i int) (err error) {
 	n := &s.Nodes[i]
-	n.run, err = process.Start(ctx, s.path(fmt.Sprintf("node%d.log", i)), nil, s.config.Program, append([]string{"server"}, s.flags(i)...)...)
+	n.run, err = process.Start(ctx, s.path(fmt.Sprintf("node%d.log", i)), s.config.Env, s.config.Program, append([]string{"server"}, s.flags(i)...)...)
 	if err != nil {
 		return err
 	}

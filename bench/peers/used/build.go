@@ -51,7 +51,7 @@ func (r *run) importIdentities() error {
 	if err != nil {
 		return err
 	}
-	said, err := r.measureCommand("import", "import", "doorward", file, "--yes", "--raise-limits")
+	said, err := r.measureCommand(Import, "import", "doorward", file, "--yes", "--raise-limits")
 	if err != nil {
 		return err
 	}
@@ -59,7 +59,7 @@ func (r *run) importIdentities() error {
 	if hint == nil {
 		return fmt.Errorf("the import printed no command that undoes it: %s", said)
 	}
-	if _, err := r.measureCommand("undo of that import", append(strings.Fields(hint[1]), "--yes")...); err != nil {
+	if _, err := r.measureCommand(Undo, append(strings.Fields(hint[1]), "--yes")...); err != nil {
 		return err
 	}
 	return importSteps(r.ctx, r.root, d)
@@ -143,6 +143,12 @@ func (r *run) callSCIM(ctx context.Context, endpoint, method, path, body string)
 	return err
 }
 
+// addProvider registers an identity provider, with which no user signs in. Its URL is on this host, where nodes do not connect.
+func (r *run) addProvider() (err error) {
+	r.provider, _, err = r.root.CreateProvider(r.ctx, "https://"+r.meter.Listener.Addr().String(), []string{"bench"}, []string{strings.Repeat("a", 40)})
+	return err
+}
+
 // addRequests has some users request access and start sessions.
 func (r *run) addRequests() error {
 	return r.inParallel(r.size.Users/100, func(ctx context.Context, n int) error {
@@ -159,12 +165,13 @@ func (r *run) addRequests() error {
 }
 
 // fillHistory changes users until the store has had its number of changes.
-func (r *run) fillHistory() error {
-	return r.inParallel(r.size.Changes-r.changes, func(ctx context.Context, n int) error {
-		change := v1.UserChange{POSIX: v1.Nullable[portable.POSIX]{Given: true, Value: portable.IDs(uint32(1000+n), 1000)}}
-		_, err := client.Change(ctx, r.root, v1.UpdateUser, change, v1.UserName.Is(userName(n%r.size.Users)))
-		return err
-	})
+func (r *run) fillHistory() error { return r.inParallel(r.size.Changes-r.changes, r.changeUser) }
+
+// changeUser makes a change that differs for each n.
+func (r *run) changeUser(ctx context.Context, n int) error {
+	change := v1.UserChange{POSIX: v1.Nullable[portable.POSIX]{Given: true, Value: portable.IDs(uint32(1000+n), 1000)}}
+	_, err := client.Change(ctx, r.root, v1.UpdateUser, change, v1.UserName.Is(userName(n%r.size.Users)))
+	return err
 }
 
 // addUsage writes past usage and bucket sizes into the directory of the stopped node, because a node accepts only recent usage.
@@ -175,10 +182,14 @@ func (r *run) addUsage() error {
 	if err != nil {
 		return err
 	}
+	totals, err := usage.OpenTotals(table, first.Time())
+	if err != nil {
+		return err
+	}
 	for day := first; day <= now.Day(); day++ {
 		at := min((day+1).Time()-1, now)
 		table.Add(r.size.usageOf(day, at.Hour(), r.tenants), at, iam.FirstAccount)
-		if err := table.Save(at); err != nil {
+		if _, err := totals.Save(r.ctx, "", at, true); err != nil {
 			return err
 		}
 	}
@@ -192,9 +203,12 @@ func (r *run) addUsage() error {
 	return sizes.Save(now)
 }
 
-// sendTraffic has a sidecar authorize a request of every user. A quarter of the requests are denied.
+// sendTraffic starts a sidecar and its gateway, and has the sidecar authorize a request of every user. A quarter of the requests are denied.
 func (r *run) sendTraffic() error {
 	socket, err := r.store.StartSidecar(r.ctx)
+	if err == nil {
+		err = r.startGateway(socket)
+	}
 	if err != nil {
 		return err
 	}

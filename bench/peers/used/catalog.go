@@ -9,7 +9,8 @@ const (
 	member   visitor = "user"
 )
 
-// pages are the console addresses that each visitor opens. The tabs of a page about one record are found in the browser.
+// pages are the console addresses that each visitor opens. The tabs of a page about one record, and the filters of a
+// list, are found in the browser. PROVIDER stands for the ARN of an identity provider.
 var pages = map[visitor][]string{
 	operator: {
 		"", "buckets", "users", "applications", "groups", "keys", "roles", "providers", "refused", "my-requests", "requests", "access", "review",
@@ -17,33 +18,36 @@ var pages = map[visitor][]string{
 		"buckets/" + sharedBucket, "buckets/" + publicBucket, "buckets/" + teamBucket, "users/" + ordinaryUser, "users/" + storageAdmin,
 		"groups/" + everybody, "roles/role-0", "policies/arn:aws:iam::000000000000:policy%2F" + everybody, "accounts/" + smallTenant,
 		"access/who-can-access/" + sharedBucket, "access/one-request/user/" + ordinaryUser + "/s3:GetObject/" + sharedBucket + "%2Ffile",
-		"users?search=nobody", "users?show=no-permissions", "keys?show=unused", "buckets?show=public", "policies?show=warnings",
+		"applications/" + ordinaryUser, "providers/PROVIDER", "users?search=nobody",
 	},
 	tenant: {"", "buckets", "users", "usage", "audit", "history", "review"},
 	member: {"", "buckets", "my-requests", "requests", "account"},
 }
 
-// unopenedPages are the pages about one record that are not opened, with the reason.
-var unopenedPages = map[string]string{
-	"applications/": "it is the page of a user",
-	"providers/":    "it shows one record, and needs an identity provider",
-}
+// conditionalTabs exist only in a console that has a gateway. The benchmark fails if it does not find them.
+var conditionalTabs = []string{"buckets/" + sharedBucket + "/activity", "buckets/" + sharedBucket + "/settings", "users/" + ordinaryUser + "/activity"}
 
-// commands are the list commands, and other commands that read many records. REQUEST stands for the ID of an access request.
+// commands are those that list or show records. REQUEST stands for the ID of an access request.
 var commands = []string{
 	"user list", "group list", "role list", "policy list", "bucket list", "account list", "access-key list --all", "service-account list --all",
 	"session list", "link list", "oidc list", "request list", "request show REQUEST", "cluster token list", "sidecars", "denied",
 	"access " + sharedBucket, "access " + teamBucket, "access --user " + storageAdmin, "review", "policy unused",
-	"policy holders " + everybody, "policy versions " + everybody, "group show " + everybody,
+	"policy holders " + everybody, "policy versions " + everybody, "group show " + everybody, "bucket unowned",
 	"usage", "usage --from 2020-01-01 --by account", "history", "history --about user/" + ordinaryUser, "audit tail", "export",
+	"activity", "status", "cluster status", "whoami", "settings show", "scim show", "oidc show PROVIDER",
+	"user show " + ordinaryUser, "role show role-0", "policy show " + everybody, "service-account show service000000", "account show " + smallTenant,
+	"bucket show " + teamBucket, "bucket policy get " + teamBucket, "request approvers s3://" + sharedBucket,
 }
 
 // userCommands are the commands that an ordinary user runs, because the root user cannot.
 var userCommands = []string{"link"}
 
-// unrunCommands are the list commands that are not run, with the reason.
+// unrunCommands are the commands that list or show something and are not run, with the reason.
 var unrunCommands = map[string]string{
-	"context list":   "it reads a local file",
-	"ldap list":      "it needs a directory",
-	"bucket unowned": "it lists an S3 server; its calls to the store are those of bucket list",
+	"context list":             "it calls no node",
+	"version":                  "it calls no node",
+	"server config show":       "it calls no node",
+	"bench report":             "it calls no node",
+	"cluster authority status": "it needs nodes with certificates, and reads no identity",
+	"ldap list":                "it needs a directory; its one call is that of oidc list",
 }

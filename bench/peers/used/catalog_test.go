@@ -30,11 +30,13 @@ func TestEveryConsolePageIsOpened(t *testing.T) {
 			t.Errorf("the benchmark does not open #/%s: add it to pages in catalog.go", name)
 		}
 		opened := slices.ContainsFunc(pages[operator], func(address string) bool { return strings.HasPrefix(address, name+"/") })
-		if one != "" && one != "undefined" && one != list && !opened && unopenedPages[name+"/"] == "" {
+		if one != "" && one != "undefined" && one != list && !opened {
 			t.Errorf("the benchmark does not open #/%s/NAME: add it to pages in catalog.go", name)
 		}
 	}
 }
+
+var describesList = regexp.MustCompile(`^(List|Show|Search) `).MatchString
 
 func TestEveryListCommandIsRun(t *testing.T) {
 	root, run := cli.Command(), map[*cobra.Command]bool{}
@@ -51,7 +53,7 @@ func TestEveryListCommandIsRun(t *testing.T) {
 	var visit func(*cobra.Command)
 	visit = func(cmd *cobra.Command) {
 		name := strings.TrimPrefix(cmd.CommandPath(), "doorward ")
-		lists := cmd.Name() == "list" || strings.HasPrefix(cmd.Short, "List ") && !cmd.HasSubCommands()
+		lists := cmd.Name() == "list" || describesList(cmd.Short) && (!cmd.HasSubCommands() || strings.Contains(cmd.Use, "["))
 		if lists && !cmd.Hidden && !run[cmd] && unrunCommands[name] == "" {
 			t.Errorf("the benchmark does not run doorward %s: add it to commands in catalog.go", name)
 		}

@@ -16,7 +16,7 @@ import (
 // Cost is what a page or command costs.
 type Cost struct {
 	Name      string
-	Processor time.Duration // of the node, to 10 ms
+	Processor time.Duration // of the node
 	Elapsed   time.Duration
 	Bytes     int64 // of the API's responses, uncompressed
 	Calls     int64
@@ -68,13 +68,13 @@ func (b countedBody) Read(p []byte) (int, error) {
 
 // measure returns the cost of do, whose calls must go through the meter.
 func (r *run) measure(name string, do func() error) (Cost, error) {
-	before, err := r.store.Usage(0)
+	before, err := r.store.ReadCPUTime(0)
 	if err != nil {
 		return Cost{}, err
 	}
 	r.meter.bytes.Store(0)
 	r.meter.calls.Store(0)
 	began, failed := time.Now(), do()
-	after, err := r.store.Usage(0)
-	return Cost{name, after.Processor - before.Processor, time.Since(began), r.meter.bytes.Load(), r.meter.calls.Load()}, errors.Join(failed, err)
+	after, err := r.store.ReadCPUTime(0)
+	return Cost{name, after - before, time.Since(began), r.meter.bytes.Load(), r.meter.calls.Load()}, errors.Join(failed, err)
 }

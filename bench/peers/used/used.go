@@ -18,47 +18,69 @@ import (
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/bench/stores"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
+)
+
+// The names of the commands whose cost must grow linearly.
+const (
+	Import = "import"
+	Undo   = "undo of that import"
+	Export = "`doorward export`"
 )
 
 // Result holds the measurements of one store.
 type Result struct {
 	Pages, Commands []Cost
-	Restart         time.Duration // until the node is ready
-	// Building is the node's memory before its restart; its peak is that of the import and the undo. Node and Sidecar are
+	FirstHome       Cost // the sign-in and Home, with the empty caches of a node that has restarted
+	// Loading and Restart are the times until the node is ready: just after a snapshot, and just before that snapshot.
+	Loading, Restart time.Duration
+	// Building is the node's memory before its first restart; its peak is that of the import and the undo. Node and Sidecar are
 	// measured after traffic, pages and commands.
 	Building, Node, Sidecar process.Usage
 	Disk                    int64 // bytes in the node's directory
 }
 
+// Programs are the paths of the programs that a measurement starts.
+type Programs struct{ Doorward, Versitygw string }
+
 // run is a measurement in progress.
 type run struct {
 	Result
-	ctx          context.Context
-	size         Size
-	program, dir string
-	store        *stores.Store
-	meter        *meter
-	root         *client.Client
-	http         *http.Client
+	Programs
+	ctx     context.Context
+	size    Size
+	dir     string
+	store   *stores.Store
+	gateway string // its address
+	meter   *meter
+	root    *client.Client
+	http    *http.Client
+	stops   []func() error // of everything but the store
 
-	keys               map[visitor]client.Credentials
-	tenants            []iam.AccountID
-	changes            int // made so far, apart from the imports
-	request, scimToken string
+	keys      map[visitor]client.Credentials
+	tenants   []iam.AccountID
+	changes   int // made so far, apart from the imports
+	request   string
+	provider  iam.ARN
+	scimToken string
 }
 
-// Measure builds a store of one node with the program doorward, and measures it. say reports progress. A page or command that fails
-// is missing from the result and named in the error.
-func Measure(ctx context.Context, doorward string, size Size, say func(format string, args ...any)) (_ *Result, err error) {
-	r := &run{ctx: ctx, size: size, program: doorward, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
+// Measure builds a store of one node, and measures it. say reports progress. A page or command that fails is missing from the result
+// and named in the error.
+func Measure(ctx context.Context, programs Programs, size Size, say func(format string, args ...any)) (_ *Result, err error) {
+	r := &run{ctx: ctx, size: size, Programs: programs, http: &http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: 64}}}
 	if r.dir, err = os.MkdirTemp("", "doorward-used-"); err != nil {
 		return nil, err
 	}
 	defer os.RemoveAll(r.dir)
-	if r.store, err = stores.Start(ctx, stores.Config{Program: doorward, Dir: r.dir, Nodes: 1}); err != nil {
+	if r.gateway, err = freeport.Address(); err != nil {
 		return nil, err
 	}
-	defer func() { err = errors.Join(err, r.store.Close()) }()
+	r.store, err = stores.Start(ctx, stores.Config{Program: r.Doorward, Dir: r.dir, Nodes: 1, Env: []string{"DOORWARD_S3_URL=http://" + r.gateway}})
+	if err != nil {
+		return nil, err
+	}
+	defer func() { err = errors.Join(err, r.stopOthers(), r.store.Close()) }()
 	if r.meter, err = startMeter(r.store.Nodes[0].API); err != nil {
 		return nil, err
 	}
@@ -82,35 +104,28 @@ func Measure(ctx context.Context, doorward string, size Size, say func(format st
 		do   func() error
 	}{
 		{"identities", r.importIdentities}, {"tenants", r.addTenants}, {"buckets", r.addBuckets}, {"SCIM", r.provisionUsers},
-		{"access requests", r.addRequests}, {"history", r.fillHistory}, {"usage and restart", r.restart}, {"traffic", r.sendTraffic},
+		{"provider", r.addProvider}, {"access requests", r.addRequests}, {"history", r.fillHistory}, {"usage", r.restartWithUsage},
+		{"traffic", r.sendTraffic},
 	} {
 		if err := step(build.name, build.do); err != nil {
 			return nil, err
 		}
 	}
-	return &r.Result, errors.Join(step("pages", r.openPages), step("commands", r.runCommands), r.measureFootprint())
+	return &r.Result, errors.Join(step("pages", r.openPages), step("commands", r.runCommands), r.measureFootprint(), step("restarts", r.measureRestarts))
 }
 
-// restart stops the node, adds its usage, and measures its start.
-func (r *run) restart() (err error) {
-	if r.Building, err = r.store.Usage(0); err != nil {
-		return err
+func (r *run) stopOthers() (err error) {
+	for _, stop := range slices.Backward(r.stops) {
+		err = errors.Join(err, stop())
 	}
-	if err := errors.Join(r.store.StopNode(0), r.addUsage()); err != nil {
-		return err
-	}
-	began := time.Now()
-	if err := r.store.StartNode(r.ctx, 0); err != nil {
-		return err
-	}
-	err = r.store.AwaitReady(r.ctx, 0)
-	r.Restart = time.Since(began)
+	r.stops = nil
 	return err
 }
 
 func (r *run) runCommands() (failed error) {
+	placeholders := strings.NewReplacer("REQUEST", r.request, "PROVIDER", string(r.provider))
 	for _, line := range commands {
-		_, err := r.measureCommand("`doorward "+line+"`", strings.Fields(strings.Replace(line, "REQUEST", r.request, 1))...)
+		_, err := r.measureCommand("`doorward "+line+"`", strings.Fields(placeholders.Replace(line))...)
 		failed = errors.Join(failed, err)
 	}
 	cost, err := r.measure("SCIM filter by `externalId`", func() error {
@@ -127,7 +142,8 @@ func (r *run) measureCommand(name string, args ...string) (string, error) {
 	if slices.Contains(userCommands, args[0]) {
 		key = r.keys[member]
 	}
-	cmd := exec.CommandContext(r.ctx, r.program, args...)
+	cmd := exec.CommandContext(r.ctx, r.Doorward, args...)
+	cmd.Stdin = strings.NewReader(sharedBucket) // the list that bucket unowned reads
 	cmd.Stderr, cmd.Env = &said, []string{
 		"HOME=" + r.dir, "DOORWARD_ENDPOINT=" + r.meter.URL, "AWS_ACCESS_KEY_ID=" + key.AccessKeyID, "AWS_SECRET_ACCESS_KEY=" + key.SecretAccessKey,
 	}

@@ -17,50 +17,90 @@ const (
 	tenfoldCPU, tenfoldBytes = "tenfold: node CPU", "tenfold: bytes"
 )
 
+// The rows of the table used/summary. docs/figures_test.go copies slowestPage, and the table used/sizing, into the manual.
+const (
+	slowestPage  = "slowest console page, node CPU time"
+	firstHome    = "sign-in and Home after a restart, node CPU time"
+	loadingState = "restart just after a snapshot"
+	worstRestart = "restart just before a snapshot"
+)
+
 // costliestRows is the number of pages and of commands that are shown for each column.
 const costliestRows = 5
 
+var usedTargets = []target{
+	{"console in a store that is in use, the costliest page", "≤ 200 ms of the node's CPU, 500 kB", costliestPage(usualCPU, 200*time.Millisecond, usualBytes, 500e3)},
+	{"the same at ten times the size", "≤ 1 s of the node's CPU, 1 MB", costliestPage(tenfoldCPU, time.Second, tenfoldBytes, 1e6)},
+	{"restart of that store just before a snapshot, at both sizes", "≤ 2× a restart that only loads the state", limitRestart(2)},
+}
+
 // usedSection measures every console page and list command in a store that is in use, at two sizes.
 func usedSection(p *page) error {
-	p.WriteString(`## A store that is in use
-
-The usual size has 5,000 users with an access key and three groups each, 500 groups, 2,000 buckets (a quarter with a policy, a tenth with a quota), 50 accounts,
-26 days of usage and 100,000 changes. The tenfold size has ten times the identities and buckets. Chromium opens every console page and tab three times, and each
-list command runs once and reads its whole list. CPU times are the node's, to 10 ms; bytes are the API's responses. The tables show the costliest rows.
-
-`)
+	versitygw, failed := p.versitygw()
+	if failed != nil {
+		return failed
+	}
 	sizes := [2]used.Size{used.Usual, used.Tenfold}
 	if p.short {
 		sizes = [2]used.Size{used.Tiny, used.Tiny}
 	}
 	var results [2]*used.Result
-	var failed error
 	for i, size := range sizes {
-		result, err := used.Measure(p.ctx, p.doorward, size, p.say)
+		result, err := used.Measure(p.ctx, used.Programs{Doorward: p.doorward, Versitygw: versitygw}, size, p.say)
 		if failed = errors.Join(failed, err); result == nil {
 			return failed
 		}
 		results[i] = result
 	}
-	usual, large := results[0], results[1]
-	p.costTable("used/pages", usual.Pages, large.Pages)
-	p.costTable("used/commands", usual.Commands, large.Commands)
-	sizing := p.figures.Add("used/sizing")
-	row := func(name string, unit report.Unit, of func(*used.Result) uint64) {
-		sizing.Row(name, report.Figure{Name: "usual", Unit: unit, Value: float64(of(usual))}, report.Figure{Name: "tenfold", Unit: unit, Value: float64(of(large))})
-	}
-	row("node memory, after traffic, pages and commands", report.ByteCount, func(r *used.Result) uint64 { return r.Node.Resident })
-	row("node memory, peak since its restart", report.ByteCount, func(r *used.Result) uint64 { return r.Node.Peak })
-	row("node memory, peak of the import, its undo and the changes", report.ByteCount, func(r *used.Result) uint64 { return r.Building.Peak })
-	row("node disk", report.ByteCount, func(r *used.Result) uint64 { return uint64(r.Disk) })
-	row("node restart", report.Nanoseconds, func(r *used.Result) uint64 { return uint64(r.Restart) })
-	row("sidecar memory, peak after a request of every user", report.ByteCount, func(r *used.Result) uint64 { return r.Sidecar.Peak })
-	p.table("used/sizing")
+	p.addUsedTables(results[0], results[1])
 	return failed
 }
 
-// costTable writes the rows that are among the costliest in any column.
-func (p *page) costTable(name string, usual, large []used.Cost) {
+func (p *page) addUsedTables(usual, large *used.Result) {
+	table := p.figures.Add("used/summary")
+	add := func(name string, unit report.Unit, usual, large float64) {
+		table.Row(name, report.Figure{Name: "usual", Unit: unit, Value: usual}, report.Figure{Name: "tenfold", Unit: unit, Value: large})
+	}
+	addTime := func(name string, of func(*used.Result) time.Duration) {
+		if of(usual) > 0 && of(large) > 0 { // otherwise it failed, which the section reports
+			add(name, report.Nanoseconds, float64(of(usual)), float64(of(large)))
+		}
+	}
+	addBytes := func(name string, of func(*used.Result) uint64) {
+		add(name, report.ByteCount, float64(of(usual)), float64(of(large)))
+	}
+
+	addTime(slowestPage, func(r *used.Result) time.Duration { return highestCPUTime(r.Pages, "") })
+	addTime(firstHome, func(r *used.Result) time.Duration { return r.FirstHome.Processor })
+	for _, name := range []string{used.Export, used.Import, used.Undo} {
+		addTime(name+", node CPU time", func(r *used.Result) time.Duration { return highestCPUTime(r.Commands, name) })
+	}
+	addTime(loadingState, func(r *used.Result) time.Duration { return r.Loading })
+	addTime(worstRestart, func(r *used.Result) time.Duration { return r.Restart })
+
+	table = p.figures.Add("used/sizing")
+	addBytes("node memory", func(r *used.Result) uint64 { return r.Node.Resident })
+	addBytes("node memory, peak while serving", func(r *used.Result) uint64 { return r.Node.Peak })
+	addBytes("node memory, peak during import and undo", func(r *used.Result) uint64 { return r.Building.Peak })
+	addBytes("sidecar memory, peak", func(r *used.Result) uint64 { return r.Sidecar.Peak })
+	addBytes("node disk", func(r *used.Result) uint64 { return uint64(r.Disk) })
+
+	p.addCostTable("used/pages", usual.Pages, large.Pages)
+	p.addCostTable("used/commands", usual.Commands, large.Commands)
+}
+
+// highestCPUTime returns the CPU time of the named cost, or the highest of all if name is empty.
+func highestCPUTime(costs []used.Cost, name string) (highest time.Duration) {
+	for _, c := range costs {
+		if name == "" || c.Name == name {
+			highest = max(highest, c.Processor)
+		}
+	}
+	return highest
+}
+
+// addCostTable adds the rows that are among the costliest in any column.
+func (p *page) addCostTable(name string, usual, large []used.Cost) {
 	var rows []report.Row
 	for _, a := range usual {
 		at := slices.IndexFunc(large, func(b used.Cost) bool { return b.Name == a.Name })
@@ -80,7 +120,6 @@ func (p *page) costTable(name string, usual, large []used.Cost) {
 		}
 	}
 	table.Rows = slices.DeleteFunc(rows, func(row report.Row) bool { return !shown[row.Name] })
-	p.table(name)
 }
 
 // costliestPage is a target for the CPU time and the bytes of every page at one size.
@@ -96,5 +135,17 @@ func costliestPage(cpu string, maxCPU time.Duration, bytes string, maxBytes floa
 		slowest, largest := most(cpu), most(bytes)
 		text := fmt.Sprintf("%s (%s); %s", report.Duration(slowest.Get(cpu)), slowest.Name, report.Bytes(largest.Get(bytes)))
 		return text, slowest.Get(cpu) <= float64(maxCPU) && largest.Get(bytes) <= maxBytes, true
+	}
+}
+
+// limitRestart is a target for the slowest restart, relative to loading the state.
+func limitRestart(most float64) func(*page) (string, bool, bool) {
+	return func(p *page) (string, bool, bool) {
+		at := func(size string) (string, bool, bool) {
+			return slower(most, place{"used/summary", worstRestart, size}, place{"used/summary", loadingState, size})(p)
+		}
+		usual, usualMet, measured := at("usual")
+		large, largeMet, _ := at("tenfold")
+		return usual + "; " + large, usualMet && largeMet, measured
 	}
 }
