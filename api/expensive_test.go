@@ -154,12 +154,12 @@ func (r *deadlineRecorder) SetWriteDeadline(at time.Time) error { r.deadline = a
 // TestALongUndoDoesNotTimeOut runs on a fake clock. The plan takes longer than the node's timeout, and so do the commits together.
 func TestALongUndoDoesNotTimeOut(t *testing.T) {
 	t.Parallel()
-	for name, deletions := range map[string]int{"one log entry": 1, "several log entries": 300} {
+	for name, deletions := range map[string]int{"one log entry": 1, "several log entries": 400} {
 		w := changing(t)
 		var changes []string
 		for n := range deletions {
 			policy := fmt.Sprint("policy", n)
-			w.must(w.root, "CreatePolicy", "PolicyName", policy, "PolicyDocument", allow("s3:GetObject", "arn:aws:s3:::"+strings.Repeat("x", 4000)))
+			w.must(w.root, "CreatePolicy", "PolicyName", policy, "PolicyDocument", allow("s3:GetObject", "arn:aws:s3:::"+strings.Repeat("x", 1900)))
 			w.must(w.root, "DeletePolicy", "PolicyArn", home+"policy/"+policy)
 			changes = append(changes, `"`+w.newest()+`"`)
 		}

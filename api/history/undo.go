@@ -443,7 +443,9 @@ func sortRecords(records []iam.Restored) []iam.Restored {
 	for i := range records {
 		keys[i] = key{dependencyOrder(records[i].Change), i, recordKeyOf(records[i].Change).name}
 	}
-	slices.SortFunc(keys, func(a, b key) int { return cmp.Or(a.order-b.order, strings.Compare(a.name, b.name), a.position-b.position) })
+	slices.SortFunc(keys, func(a, b key) int {
+		return cmp.Or(a.order-b.order, strings.Compare(a.name, b.name), a.position-b.position)
+	})
 	for i, k := range keys {
 		sorted[i] = records[k.position]
 	}

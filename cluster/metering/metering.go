@@ -12,8 +12,8 @@ import (
 	"github.com/doorward/doorward/cluster/recovery"
 	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/internal/turn"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/turn"
 	"github.com/doorward/doorward/raft"
 )
 
