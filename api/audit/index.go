@@ -64,7 +64,7 @@ func (x *index) reset() {
 }
 
 // backward yields the lines of a directory before a sequence number, newest first. If accounts is not empty, it reads only the
-// records that have one of them in Account or Accounts. An error is the last item.
+// records that have one of them in Account or Accounts. An error is the last item. A line's text is valid until the next line.
 func (x *index) backward(ctx context.Context, dir string, before uint64, accounts []iam.AccountID) iter.Seq2[Line, error] {
 	return func(yield func(Line, error) bool) {
 		names, err := segments(dir)
@@ -95,6 +95,7 @@ func (x *index) readFile(ctx context.Context, name string, before uint64, accoun
 	if err != nil {
 		return err
 	}
+	var text []byte
 	for _, b := range slices.Backward(blocks) {
 		if b.sequence >= before {
 			continue
@@ -102,7 +103,7 @@ func (x *index) readFile(ctx context.Context, name string, before uint64, accoun
 		if err := ctx.Err(); err != nil {
 			return err
 		}
-		text := make([]byte, b.size)
+		text = slices.Grow(text[:0], int(b.size))[:b.size]
 		if _, err := f.ReadAt(text, b.offset); err != nil {
 			return err
 		}

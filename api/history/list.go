@@ -69,20 +69,23 @@ func (s *viewer) visibleRecords(e *iam.HistoryEntry) (seen []iam.Changed) {
 		return nil
 	}
 	var limits []iam.Changed // of users; these records belong to no account
-	for _, r := range withoutDerived(e) {
+	all := withoutDerived(e)
+	seen = all[:0] // a step of an import has a thousand records
+	for i := range all {
+		r := &all[i]
 		account := state.AccountOf(&r.Was)
 		if account == "" {
 			account = state.AccountOf(&r.Is)
 		}
 		switch {
 		case !s.account:
-			if r.Owner == s.own && s.isServiceAccount(&r) {
-				seen = append(seen, r)
+			if r.Owner == s.own && s.isServiceAccount(r) {
+				seen = append(seen, *r)
 			}
-		case account == s.Caller.Account, state.AccountOf(&r.Is) == s.Caller.Account, account == "" && (s.store || s.isOwnLimits(e, &r) || s.isOwnAlias(&r)):
-			seen = append(seen, r)
-		case isUserLimits(&r):
-			limits = append(limits, r)
+		case account == s.Caller.Account, state.AccountOf(&r.Is) == s.Caller.Account, account == "" && (s.store || s.isOwnLimits(e, r) || s.isOwnAlias(r)):
+			seen = append(seen, *r)
+		case isUserLimits(r):
+			limits = append(limits, *r)
 		}
 	}
 	if len(seen) > 0 {

@@ -74,14 +74,14 @@ func (s *auditSearch) readBefore(end uint64) (found []audit.Entry, next uint64, 
 	if s.own {
 		accounts = []iam.AccountID{s.AccountInLog(), s.Caller.Account}
 	}
-	read, needed := 0, s.listNeededTexts()
+	read, mayMatch := 0, s.newPrefilter()
 	for line, err := range s.Node.Audit.Backward(s.Context, end, accounts) {
 		if err != nil && s.Context.Err() != nil {
 			return nil, 0, call.Unavailable(s.Context.Err())
 		} else if err != nil {
 			return nil, 0, fmt.Errorf("read the audit log: %w", err)
 		}
-		if !slices.ContainsFunc(needed, func(text []byte) bool { return !bytes.Contains(line.Text, text) }) {
+		if mayMatch(line.Text) {
 			e, r, err := line.Decode()
 			if err != nil {
 				return nil, 0, fmt.Errorf("read the audit log: %w", err)
@@ -102,14 +102,26 @@ func (s *auditSearch) readBefore(end uint64) (found []audit.Entry, next uint64, 
 // unescaped matches texts that JSON encodes as they are.
 var unescaped = regexp.MustCompile(`^[\w+=,.@:/-]+$`)
 
-// listNeededTexts returns texts that every match contains, so that other records need not be decoded.
-func (s *auditSearch) listNeededTexts() (all [][]byte) {
+// newPrefilter returns a test that rules out lines by their text, so that they need not be decoded.
+func (s *auditSearch) newPrefilter() (mayMatch func(line []byte) bool) {
+	var needed [][]byte
 	for _, text := range []string{s.Form["caller"], s.Form["user"]} {
 		if unescaped.MatchString(text) {
-			all = append(all, []byte(text))
+			needed = append(needed, []byte(text))
 		}
 	}
-	return all
+	onlyDenied := s.Form["show"] == "refused"
+	return func(line []byte) bool {
+		return !(onlyDenied && isSuccess(line)) && !slices.ContainsFunc(needed, func(text []byte) bool { return !bytes.Contains(line, text) })
+	}
+}
+
+// isSuccess reports whether a line certainly records a successful call. A parameter can also have the name outcome, so the line must
+// have that name only once.
+func isSuccess(line []byte) bool {
+	name := []byte(`outcome":"`)
+	_, value, found := bytes.Cut(line, name)
+	return found && bytes.HasPrefix(value, []byte(`ok"`)) && !bytes.Contains(value, name)
 }
 
 // readAfter returns the first matches after a sequence number, and the number after which to continue.
