@@ -12,7 +12,6 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"unique"
 
 	"github.com/cespare/xxhash/v2"
 
@@ -87,35 +86,45 @@ func chooseSection(d iam.Day, q *iam.UsageOf) int {
 }
 
 // addDayFile adds the matching rows of a day's file to sum. The file need not exist.
-func addDayFile(sum rows, path string, d iam.Day, q *iam.UsageOf) error {
+func addDayFile(sum fileSums, path string, d iam.Day, q *iam.UsageOf) error {
 	section := chooseSection(d, q)
 	return withIndex(path, func(source *os.File, x *dayIndex) error {
 		from, base := io.ReaderAt(source), uint64(0)
 		if section != detailSection {
 			from, base = x.content, uint64(8*(headerValues+len(x.entries)))
 		}
-		at, key := x.find(q.Account, section), rowKeyOf(&iam.Usage{})
+		at := x.find(q.Account, section)
 		return scanFrames(io.NewSectionReader(from, int64(base+at.from), int64(at.to-at.from)), func(all []iam.Usage, _ span) {
 			for i := range all {
 				one := &all[i]
 				if (q.Account == "" || one.Account == q.Account) && one.Hour >= q.From && one.Hour < q.To && q.Fold(one) {
-					key = rowKey{
-						q.Floor(one.Hour), reuse(key.account, one.Account), reuse(key.bucket, one.Bucket),
-						reuse(key.principal, one.Principal), reuse(key.kind, one.Kind),
-					}
-					sum.addCounts(key, counts{one.Requests, one.Successes, one.Received, one.Sent})
+					sum.add(q.Floor(one.Hour), one)
 				}
 			}
 		})
 	})
 }
 
-// reuse interns a value. Consecutive rows share most of their values, and a comparison is much cheaper than [unique.Make].
-func reuse[T comparable](last unique.Handle[T], value T) unique.Handle[T] {
-	if last.Value() == value {
-		return last
+// fileSums adds up the rows of files. Unlike [rows] it interns nothing, which would cost more than decoding a row.
+type fileSums map[fileKey]*iam.Usage
+
+type fileKey struct {
+	hour      iam.Hour
+	account   iam.AccountID
+	bucket    string
+	principal iam.ARN
+	kind      iam.UsageKind
+}
+
+func (s fileSums) add(hour iam.Hour, one *iam.Usage) {
+	key := fileKey{hour, one.Account, one.Bucket, one.Principal, one.Kind}
+	sum := s[key]
+	if sum == nil {
+		sum = &iam.Usage{Hour: hour, Account: one.Account, Bucket: one.Bucket, Principal: one.Principal, Kind: one.Kind}
+		s[key] = sum
 	}
-	return unique.Make(value)
+	sum.Requests, sum.Successes = sum.Requests+one.Requests, sum.Successes+one.Successes
+	sum.Received, sum.Sent = sum.Received+one.Received, sum.Sent+one.Sent
 }
 
 // scanFrames calls take with the rows and the position of each frame.

@@ -9,19 +9,25 @@ import (
 
 // Query returns the rows that match a query. It stops early if ctx is done.
 func (t *Table) Query(ctx context.Context, q iam.UsageOf) ([]iam.Usage, error) {
-	sum := rows{}
+	sum, ofFiles := rows{}, fileSums{}
 	for d := iam.Day(q.From / 24); d.Time() < q.To.Time(); d++ {
 		if err := ctx.Err(); err != nil {
 			return nil, err
 		}
 		if !t.addOpenDay(sum, d, &q) {
-			if err := addDayFile(sum, t.file(d), d, &q); err != nil {
+			if err := addDayFile(ofFiles, t.file(d), d, &q); err != nil {
 				return nil, err
 			}
 		}
-		if len(sum) > maxResponseRows {
+		if max(len(sum), len(ofFiles)) > maxResponseRows {
 			return nil, ErrTooManyRows
 		}
+	}
+	for _, one := range ofFiles {
+		sum.add(one)
+	}
+	if len(sum) > maxResponseRows {
+		return nil, ErrTooManyRows
 	}
 	return sum.appendTo(nil), nil
 }
