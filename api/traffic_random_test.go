@@ -106,6 +106,9 @@ func newRandomTraffic(t *testing.T, seed uint64) *randomTraffic {
 	if w.IntN(4) == 0 {
 		w.must(w.root, "PutUserPermissionsBoundary", "UserName", "alice", "PermissionsBoundary", policyARNs+"limit")
 	}
+	if seed%3 == 2 {
+		w.serverPolicy = policyWith(`{"Effect":"Allow","Principal":"*","Action":["s3:GetObject","s3:ListBucket"],"Resource":"*"}`)
+	}
 	for range 150 {
 		if q := w.newRequest(); w.serve(q) {
 			w.recorded = append(w.recorded, q)

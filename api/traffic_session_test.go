@@ -68,7 +68,7 @@ func TestReplayAndSuggestionsStateTheEndOfThePeriod(t *testing.T) {
 		t.Errorf("a new store has observed from %s until %s", s.Since, s.Until)
 	}
 	w.pass(time.Minute)
-	want := iam.At(w.now().Add(-5 * time.Second)).ISO()
+	want := iam.At(w.now()).ISO()
 	r := w.replay(w.root, proposedChange("DeleteUserPolicy", "UserName", "backup", "PolicyName", "p0"))
 	if s := w.suggest(w.root, "users/backup"); r.Until != want || s.Until != want {
 		t.Errorf("got %s and %s, want %s", r.Until, s.Until, want)

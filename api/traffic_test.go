@@ -28,6 +28,8 @@ type trafficWorld struct {
 	table    *summary.Table
 	missing  backend.Traffic // the members that do not report
 	selected func()          // if set, called during each query of the summary
+	// serverPolicy, if set, is the policy of the bucket "two", which only its S3 server has.
+	serverPolicy string
 }
 
 func newTrafficWorld(t *testing.T) *trafficWorld {
@@ -80,6 +82,9 @@ func (w *trafficWorld) decide(q s3Request, edit func(*authz.Policies)) (who *aut
 			policies.Resource = &authz.Policy{Document: b.Policy}
 		}
 	}
+	if w.hasServerPolicy(q) {
+		policies.Resource = &authz.Policy{Document: w.serverPolicy}
+	}
 	ctx.SetMoment(iam.At(w.now()))
 	ctx.Set(policy.SourceIP, q.address)
 	ctx.Set(policy.SecureTransport, fmt.Sprint(q.isSecure))
@@ -97,6 +102,10 @@ func (w *trafficWorld) decide(q s3Request, edit func(*authz.Policies)) (who *aut
 	return who, request.ResourceAccount, authz.ReferenceBy(w.server.node.Document, policies, &request).Allowed()
 }
 
+func (w *trafficWorld) hasServerPolicy(q s3Request) bool {
+	return q.bucket == "two" && w.serverPolicy != ""
+}
+
 func (w *trafficWorld) isAllowed(q s3Request) bool { _, _, allowed := w.decide(q, nil); return allowed }
 
 // serve decides a request, and records and reports it if it is allowed.
@@ -108,6 +117,11 @@ func (w *trafficWorld) serve(q s3Request) bool {
 	principal, row := iam.AccessPrincipal{Ref: iam.Ref{Account: owner}}, q.row()
 	if who != nil {
 		principal = summary.PrincipalOf(who)
+	}
+	if row.ServerPolicy = w.hasServerPolicy(q); row.ServerPolicy {
+		if _, _, allowed := w.decide(q, func(p *authz.Policies) { p.Resource = nil }); !allowed {
+			principal.Traits |= iam.TraitDeferred
+		}
 	}
 	row.Owner, row.Last = owner, w.today()
 	w.recorder.Record(principal, &row, summary.SourceOf(netip.MustParseAddr(q.address), q.isSecure))
@@ -262,6 +276,14 @@ func TestReplayVerdicts(t *testing.T) {
 	if r := w.wantReplay(w.root, harmless, "cannot tell"); len(r.Gaps) != 2 || !strings.Contains(r.Gaps[1], "old-host") || !slices.Equal(w.suggest(w.root, "users/backup").SilentSidecars, []string{"old-host"}) {
 		t.Errorf("gaps: %q", r.Gaps)
 	}
+	now := iam.At(w.now())
+	w.pass(time.Minute)
+	crashed := iam.AccessReporter{Kind: iam.ReporterSidecar, Name: "s3-2", Reported: now + 1000, Limit: now + 9000}
+	w.missing = backend.Traffic{Unreported: []iam.AccessReporter{crashed, {Name: "before-the-period", Limit: now - 1}}}
+	gaps := []string{"The sidecar s3-2 crashed or was disconnected, and has not reported its requests between " + crashed.Reported.ISO() + " and " + crashed.Limit.ISO() + "."}
+	if r, s := w.wantReplay(w.root, harmless, "cannot tell"), w.suggest(w.root, "users/backup"); !slices.Equal(r.Gaps, gaps) || !slices.Equal(s.Gaps, gaps) {
+		t.Errorf("gaps: %q and %q", r.Gaps, s.Gaps)
+	}
 	w.missing = backend.Traffic{}
 	w.table.MarkDropped(w.today())
 	w.wantReplay(w.root, harmless, "cannot tell")
@@ -270,10 +292,28 @@ func TestReplayVerdicts(t *testing.T) {
 	w.wantReplay(w.root, harmless, "cannot tell")
 }
 
+func TestADenyMayOverrideABucketPolicyInTheS3Server(t *testing.T) {
+	t.Parallel()
+	w := newTrafficWorld(t)
+	w.serverPolicy = policyWith(`{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"*"}`)
+	w.mustServe(w.user("guest", allow("s3:PutObject", "*")), "s3:GetObject", "two", "a")
+	put := func(document string) v1.ProposedChange {
+		return proposedChange("PutUserPolicy", "UserName", "guest", "PolicyName", "p0", "PolicyDocument", document)
+	}
+	w.wantReplay(w.root, put(deny("s3:Put*", "*")), "unaffected")
+	w.wantReplay(w.root, put(deny("s3:Get*", "*")), "cannot tell", "cannot tell: user guest s3:GetObject two/a: a bucket policy in the S3 server may have allowed the request")
+	w.must(w.root, "PutUserPolicy", "UserName", "guest", "PolicyName", "p0", "PolicyDocument", allow("s3:*", "*"))
+	if s := w.suggest(w.root, "users/guest"); len(s.Documents) > 0 {
+		t.Errorf("a request that may have been denied is suggested: %q", s.Documents)
+	}
+}
+
 func TestIAMAndSTSActionsAreCoveredWithoutResources(t *testing.T) {
 	t.Parallel()
 	w := newTrafficWorld(t)
 	w.user("ci", allow("sts:* iam:ListUsers", "arn:aws:iam::000000000000:role/deploy"))
+	w.server.node.LastUses(t.Context(), account) // fills the cache
+	w.server.node.Activity = &lately{uses: map[string]map[string]iam.Day{}}
 	w.server.node.Activity.(*lately).uses["ci"] = map[string]iam.Day{"sts:AssumeRole": w.today(), "sts:GetCallerIdentity": w.today()}
 	w.wantReplay(w.root, proposedChange("DeleteUserPolicy", "UserName", "ci", "PolicyName", "p0"), "cannot tell",
 		"cannot tell: user ci sts:AssumeRole : the resources of IAM and STS calls are not recorded")
@@ -287,7 +327,7 @@ func TestReplayNeedsThePermissionsOfTheChangeAndAcceptsOnlyListedActions(t *test
 	t.Parallel()
 	w := newTrafficWorld(t)
 	w.user("backup", allow("s3:*", "*"))
-	reader := w.user("reader", allow("doorward:GetAccessSummary", "*"))
+	reader := w.user("reader", allow("doorward:AnalyzeTraffic", "*"))
 	for _, change := range []v1.ProposedChange{
 		proposedChange("DeleteUserPolicy", "UserName", "backup", "PolicyName", "p0"),
 		proposedChange("DeleteUserPolicy", "UserName", "nosuch", "PolicyName", "p0"),

@@ -1,6 +1,9 @@
 package cluster
 
 import (
+	"context"
+	"time"
+
 	"github.com/doorward/doorward/cluster/activity"
 	"github.com/doorward/doorward/cluster/peer"
 )
@@ -10,8 +13,10 @@ type usedActions = activity.Service
 
 func (s *store) openActivity() *activity.Service {
 	return activity.Open(activity.Config{
-		Dir: s.cfg.Dir, Now: s.cfg.Now, Log: s.log, Others: s.others,
+		Node: s.raft.ID(), Dir: s.cfg.Dir, Now: s.cfg.Now, Log: s.log, Others: s.others,
 		Pool: func() *peer.Pool { return s.pool }, Level: func() uint16 { return s.machine.View().Level() },
+		FlushSidecars: func(ctx context.Context) []uint64 { return s.feed.FlushSummary(ctx) },
+		MaxStaleness:  func() time.Duration { return s.feed.MaxStaleness() },
 	})
 }
 
@@ -19,3 +24,6 @@ func (s *store) openActivity() *activity.Service {
 func (h handler) AccessSummary(after peer.ActionsAfter) peer.SummaryPart {
 	return h.node.SummaryAfter(after)
 }
+
+// FlushSummary implements [peer.SummaryFlusher].
+func (h handler) FlushSummary() []uint64 { return h.node.FlushHere(context.Background()) }

@@ -97,7 +97,7 @@ func Open(cfg Config) (*Node, error) {
 	n.feed = feed.New(feed.Config{
 		Node: n.raft.ID(), View: n.machine.View, TokenKeys: n.tokenKeys, OpenSecret: n.OpenSecret, Witness: n.Witness, BucketChanged: n.BucketChanged,
 		Now: cfg.Now, Regions: cfg.Regions, Confirm: n.confirmReadIndex, Nodes: n.feedNodes,
-		Used: func(reported []iam.Use) { n.uses.add(n.store, reported) }, Acted: n.RecordActions, Accessed: n.RecordAccess, Unrecorded: n.RecordMissingAccess, Ahead: n.past.RecordLostChanges,
+		Used: func(reported []iam.Use) { n.uses.add(n.store, reported) }, Acted: n.RecordActions, Accessed: n.RecordAccess, Ahead: n.past.RecordLostChanges,
 		Began: func() iam.Time { return n.past.Get().Began }, Forked: func() iam.Time { return n.past.Place().Forked },
 		Reject: func(from wire.Position) string { return n.Takeover.RejectSidecar(from) },
 		Tried:  n.demand.MergeReport, Usage: n.RecordUsage, Stored: n.RecordStored,

@@ -157,7 +157,11 @@ func (h *Host) open() (err error) {
 		Tried:       func() []iam.Tried { return h.authorizer.Tried() },
 		Share:       func(all []iam.Tried) { h.authorizer.Share(all) },
 		Settle:      h.settle, Trust: h.trusted,
-		Connected: func(node, address string) { c.Logger.Info("following", "node", node, "address", address) },
+		Unreported: h.markUnreported(),
+		Connected: func(node, address string) {
+			h.markReported()
+			c.Logger.Info("following", "node", node, "address", address)
+		},
 	})
 	if err != nil {
 		return err

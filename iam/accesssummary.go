@@ -5,7 +5,33 @@ package iam
 type AccessSummary struct {
 	Since      Time // when a node began to record; zero in a sidecar's report
 	Principals []PrincipalAccess
+	// Reporters are only in the last part from a node, which has no principals: they are true only together with all rows.
+	Reporters []AccessReporter
+	// Unreported, in a sidecar's first report, is the start of an earlier process on its host that never reached a node.
+	Unreported Time
 }
+
+// AccessReporter records up to when a node has the requests of one process. All times are those of nodes.
+type AccessReporter struct {
+	Kind          ReporterKind
+	Name          string
+	Host          string // a sidecar's address, without the port
+	Instance      uint64 // random for each process
+	Started, Seen Time   // the first and the last contact
+	Limit         Time   // without further contact, it stops serving by then
+	Reported      Time   // all earlier requests are recorded; zero if it has never reported
+	Ended         Time   // when it stopped with a last report; void if Seen is later
+}
+
+// ReporterKind is the kind of process of an [AccessReporter].
+type ReporterKind uint8
+
+// The kinds. The values are part of the wire format.
+const (
+	ReporterNode ReporterKind = iota + 1
+	ReporterSidecar
+	ReporterOldSidecar // too old to report
+)
 
 // PrincipalAccess holds the rows of one principal.
 type PrincipalAccess struct {
@@ -41,6 +67,9 @@ const (
 	// TraitAll marks an entry without rows whose Dropped applies to all principals of its account or, without an account, of
 	// all accounts.
 	TraitAll
+	// TraitDeferred marks requests that no policy in the store allowed or denied, so that a bucket policy in the S3 server decided.
+	// Whether that policy allowed them is unknown.
+	TraitDeferred
 )
 
 // AccessRow stands for the allowed requests of a principal for one action on one path.

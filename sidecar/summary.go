@@ -54,6 +54,20 @@ func (i *inquiry) recordAccess(action, resource string, owner iam.AccountID, ser
 	}
 }
 
+// RecordDeferred adds a request to the access summary that no policy in the store allows or denies, and that the S3 server then decides
+// by its own bucket policy. A Deny that is added later would override that policy.
+func (n Inspection) RecordDeferred(action, resource string) {
+	i, stated := n.i, &statement{shared: n.i.stated}
+	request := iam.AccessRow{Action: action, Owner: i.statedResource(action, resource).owner, ServerPolicy: true, Last: i.now.Day()}
+	if i.setTarget(&request, resource, stated); request.Bucket == "" {
+		return
+	}
+	source, principal := summary.SourceOf(i.connection.remote, i.connection.secure), summary.PrincipalOf(&i.who.identity)
+	i.applyStatedSource(&source, stated)
+	principal.Traits |= iam.TraitDeferred // with rows of their own, so that denied requests cannot displace allowed ones
+	i.authorizer.actions.summary.Record(principal, &request, source)
+}
+
 // setTarget sets the target, the bucket and the path of a request.
 func (i *inquiry) setTarget(request *iam.AccessRow, resource string, stated *statement) {
 	path, inS3 := strings.CutPrefix(resource, "arn:aws:s3:::")

@@ -16,8 +16,8 @@ func (a accessSummary) Record(part iam.AccessSummary) { a.node.RecordAccess(part
 func (a accessSummary) Select(ctx context.Context, from iam.Day, wanted func(*iam.AccessPrincipal) bool) backend.Traffic {
 	sidecars := make(chan cluster.Sidecars, 1)
 	go func() { sidecars <- a.node.Sidecars(ctx) }() // ends with ctx
-	table, silent := a.node.AccessSummary(ctx)
-	traffic := backend.Traffic{AccessSummary: table.Select(from, wanted), SilentNodes: silent}
+	table, unreported, silent := a.node.CurrentSummary(ctx)
+	traffic := backend.Traffic{AccessSummary: table.Select(from, wanted), Unreported: unreported, SilentNodes: silent}
 	for _, s := range (<-sidecars).Followers {
 		if !s.Left.IsZero() {
 			traffic.DisconnectedSidecars = append(traffic.DisconnectedSidecars, s.Name)

@@ -22,20 +22,23 @@ const readOnlyControl = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow",
 var ErrBucketInUse = errors.New("the bucket belongs to another account")
 
 // EnableAccessLog assigns a bucket to the access log's account, which it creates if necessary. Gateways then create the bucket and write
-// to it. The call is idempotent. It never takes a bucket from another account, whose users could have written to it.
+// to it. The call is idempotent. It never takes a bucket from another account, whose users could have written to it, even if
+// that account obtains the bucket during the call.
 func (c *Client) EnableAccessLog(ctx context.Context, bucket string) (Meta, error) {
 	account, err := c.ensureAccessLogAccount(ctx)
 	if err != nil {
 		return Meta{}, err
 	}
-	b, meta, err := Do(ctx, c, v1.GetBucket, v1.None{}, v1.BucketName.Is(bucket))
-	switch {
-	case errors.Is(err, &Error{Code: iam.NoSuchEntity}):
-		return Change(ctx, c, v1.AssignBucket, v1.Owner{Account: account}, v1.BucketName.Is(bucket))
-	case err == nil && !v1.IsAccessLogAccount(b.Account):
-		err = fmt.Errorf("cannot store the access log in %s: %w (%s)", bucket, ErrBucketInUse, b.Account)
-	}
-	return meta, err
+	return c.AsSeen(func(c *Client) (Meta, error) {
+		b, meta, err := Do(ctx, c, v1.GetBucket, v1.None{}, v1.BucketName.Is(bucket))
+		switch {
+		case errors.Is(err, &Error{Code: iam.NoSuchEntity}):
+			return Change(ctx, c, v1.AssignBucket, v1.Owner{Account: account}, v1.BucketName.Is(bucket))
+		case err == nil && !v1.IsAccessLogAccount(b.Account):
+			err = fmt.Errorf("cannot store the access log in %s: %w (%s)", bucket, ErrBucketInUse, b.Account)
+		}
+		return meta, err
+	})
 }
 
 // ensureAccessLogAccount returns the access log's account. It discards the root user's access key of a new account.

@@ -158,6 +158,9 @@ func AssignBucket(c *call.Call, in *v1.Owner) (*v1.Done, error) {
 	if err := policy.CheckBucket(c.Form["Bucket"]); err != nil {
 		return nil, iam.Errorf(iam.ValidationError, "%w.", err)
 	}
+	if err := AboutBucket(c, c.Form["Bucket"]); err != nil {
+		return nil, err
+	}
 	switch a, err := c.AccountNamed(string(in.Account)); {
 	case err == nil:
 		in.Account = a.ID

@@ -20,7 +20,7 @@ func Replay(c *call.Call, plan *call.Plan, days int) (*v1.ReplayReport, error) {
 	o := observe(c, days, func(p *iam.AccessPrincipal) bool { return changesBuckets || p.Ref.Account == account })
 	report := replay.Run(replay.Input{
 		Account: account, Before: c.View, After: plan.View(), Changes: changes, Now: c.Now, From: o.from, Summary: o.summary,
-		UsedActions: c.Node.LastUses(c.Context, account).Of, IsCanceled: func() bool { return c.Context.Err() != nil },
+		UsedActions: o.uses.Of, IsCanceled: func() bool { return c.Context.Err() != nil },
 	})
 	o.Gaps = append(o.Gaps, report.Gaps...)
 	answer := &v1.ReplayReport{

@@ -22,13 +22,13 @@ func Suggest(kind iam.Kind) func(*call.Call) (*v1.Suggestion, error) {
 		}
 		own := summary.PrincipalOf(who)
 		o := observe(c, v1.ObservedDays.In(c.Form, defaultDays), func(p *iam.AccessPrincipal) bool { return p.ID == own.ID && p.Ref.Account == own.Ref.Account })
-		in := suggest.Input{Identity: who, OtherActions: maps.Clone(c.Node.LastUses(c.Context, c.Caller.Account).Of(own.Ref)), MaxSize: entity.PolicySize(c), Now: c.Now}
+		in := suggest.Input{Identity: who, OtherActions: maps.Clone(o.uses.Of(own.Ref)), MaxSize: entity.PolicySize(c), Now: c.Now}
 		maps.DeleteFunc(in.OtherActions, func(action string, day iam.Day) bool {
 			return day < o.from || strings.HasPrefix(action, "s3:") || action == "sts:GetCallerIdentity"
 		})
 		dropped := iam.Day(0)
 		for _, access := range o.summary {
-			if access.Principal.Traits&iam.TraitAll == 0 {
+			if access.Principal.Traits&(iam.TraitAll|iam.TraitDeferred) == 0 { // deferred requests need no policy in the store
 				in.Summary, dropped = append(in.Summary, access), max(dropped, access.Dropped)
 			}
 		}

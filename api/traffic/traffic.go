@@ -15,14 +15,15 @@ import (
 
 const defaultDays = 30
 
-// reportInterval is the time between two reports of a sidecar, in milliseconds.
-const reportInterval iam.Time = 5000
+// maxNamed is the maximum number of sidecars and nodes that are named for one kind of gap.
+const maxNamed = 20
 
 // observation is the summary of a period, and what is known to be missing from it.
 type observation struct {
 	v1.Observation
 	from    iam.Day
 	summary []iam.PrincipalAccess
+	uses    backend.LastUses // for the actions of IAM and STS
 }
 
 // observe collects the rows of the last days, of the principals that wanted accepts.
@@ -33,7 +34,7 @@ func observe(c *call.Call, days int, wanted func(*iam.AccessPrincipal) bool) *ob
 	}
 	began := max(o.from.Time(), c.View.Store().Created)
 	o.summary, o.Since, o.Gaps = t.Principals, max(began, t.Since).ISO(), []string{}
-	o.Until = max(began, t.Since, c.Now-reportInterval).ISO()
+	o.Until = max(began, t.Since, c.Now).ISO()
 	if t.Since > began {
 		o.addGap("Requests before %s were not recorded.", t.Since.ISO())
 	}
@@ -46,10 +47,48 @@ func observe(c *call.Call, days int, wanted func(*iam.AccessPrincipal) bool) *ob
 			o.addGap("Requests of this account are missing up to %s, because the access summary was full.", formatDay(access.Dropped))
 		}
 	}
-	o.SilentNodes = o.addMembers("These nodes did not respond, or the cluster is not fully upgraded: %s.", t.SilentNodes)
-	o.SilentSidecars = append(o.addMembers("These sidecars are too old to report requests; upgrade them: %s.", t.OldSidecars),
-		o.addMembers("These sidecars are disconnected, and may have requests that they have not reported: %s.", t.DisconnectedSidecars)...)
+	o.uses = c.Node.Activity.Known(c.Context) // not the node's cache, which lacks the last minute
+	if o.uses.Since > max(began, t.Since).Day() || o.uses.NoRoom != nil && o.uses.NoRoom(c.Caller.Account) {
+		o.addGap("Some IAM and STS calls of the period were not recorded.")
+	}
+	o.SilentNodes = o.addMembers("These nodes did not respond, or the cluster is not fully upgraded: %s.", slices.Concat(t.SilentNodes, o.uses.Nodes))
+	o.SilentSidecars = slices.Compact(slices.Sorted(slices.Values(slices.Concat(
+		o.addMembers("These sidecars are too old to report requests; upgrade them: %s.", t.OldSidecars),
+		o.addMembers("These sidecars are disconnected, and may have requests that they have not reported: %s.", t.DisconnectedSidecars),
+		o.addUnreported(t.Unreported, began, c.Now),
+	))))
 	return o
+}
+
+// addUnreported adds a gap for each process that may have served in the period without reporting, the latest first. It returns the names
+// of the sidecars among them.
+func (o *observation) addUnreported(all []iam.AccessReporter, began, now iam.Time) (sidecars []string) {
+	all = slices.DeleteFunc(slices.Clone(all), func(r iam.AccessReporter) bool { return r.Limit < began })
+	slices.SortStableFunc(all, func(a, b iam.AccessReporter) int { return cmp.Compare(b.Limit, a.Limit) })
+	for i, r := range all {
+		if r.Kind != iam.ReporterNode {
+			sidecars = append(sidecars, r.Name)
+		}
+		if i < maxNamed {
+			o.Gaps = append(o.Gaps, describeUnreported(r, began, now))
+		}
+	}
+	if len(all) > maxNamed {
+		o.addGap("%d more sidecars or nodes have not reported all their requests.", len(all)-maxNamed)
+	}
+	return sidecars
+}
+
+func describeUnreported(r iam.AccessReporter, began, now iam.Time) string {
+	until := min(r.Limit, now)
+	period := fmt.Sprintf("between %s and %s", min(max(r.Reported, began), until).ISO(), until.ISO())
+	switch r.Kind {
+	case iam.ReporterNode:
+		return fmt.Sprintf("The node %s crashed or is unreachable. Requests that it recorded %s may be missing.", r.Name, period)
+	case iam.ReporterOldSidecar:
+		return fmt.Sprintf("The sidecar %s was too old to report its requests %s.", r.Name, period)
+	}
+	return fmt.Sprintf("The sidecar %s crashed or was disconnected, and has not reported its requests %s.", r.Name, period)
 }
 
 func (o *observation) addGap(format string, args ...any) {
@@ -58,7 +97,6 @@ func (o *observation) addGap(format string, args ...any) {
 
 // addMembers adds a gap that names members, if there are any, and returns their sorted names.
 func (o *observation) addMembers(format string, names []string) []string {
-	const maxNamed = 20
 	if names = slices.Compact(slices.Sorted(slices.Values(names))); len(names) > maxNamed {
 		o.addGap(format, fmt.Sprintf("%s and %d more", strings.Join(names[:maxNamed], ", "), len(names)-maxNamed))
 	} else if len(names) > 0 {

@@ -7,11 +7,11 @@ import (
 )
 
 var (
-	SuggestUserPolicy = Call[None, Suggestion]{route("GET /v1/users/{name}/suggested-policy", "doorward:GetAccessSummary",
+	SuggestUserPolicy = Call[None, Suggestion]{route("GET /v1/users/{name}/suggested-policy", "doorward:AnalyzeTraffic",
 		"suggest a least-privilege policy from the user's requests in the last `days` (default 30): the `documents`, the `current` policies as one document, the `access` that was observed `since`, and the `gaps` in that record. Nothing is attached", UserName, ObservedDays)}
-	SuggestRolePolicy = Call[None, Suggestion]{route("GET /v1/roles/{name}/suggested-policy", "doorward:GetAccessSummary",
+	SuggestRolePolicy = Call[None, Suggestion]{route("GET /v1/roles/{name}/suggested-policy", "doorward:AnalyzeTraffic",
 		"the same for a role", RoleName, ObservedDays)}
-	Replay = Call[ProposedChanges, ReplayReport]{question("POST /v1/replay", "doorward:GetAccessSummary",
+	Replay = Call[ProposedChanges, ReplayReport]{question("POST /v1/replay", "doorward:AnalyzeTraffic",
 		"report which requests of the last `days` (default 30) would be denied after `changes`, without saving them. Each change has an `action` and its `parameters`, and needs its own permissions; see [access summary](access-summary.md#replay)")}
 )
 
@@ -24,12 +24,12 @@ func (v Value) Text() (name, text string) { return v.of.Name, v.text }
 // Observation describes the part of the access summary that a response is based on.
 type Observation struct {
 	Since string `json:"since"` // the start of the period that was observed
-	// Until is the end of that period. Sidecars may not have reported later requests yet.
+	// Until is the end of that period: the moment at which the call began.
 	Until string `json:"until"`
 	// Gaps are sentences about requests of the period that may be missing.
 	Gaps           []string `json:"gaps"`
 	SilentNodes    []string `json:"silent_nodes,omitempty"`
-	SilentSidecars []string `json:"silent_sidecars,omitempty"` // too old to report, or disconnected
+	SilentSidecars []string `json:"silent_sidecars,omitempty"` // too old to report, disconnected or crashed
 }
 
 // ObservedAccess is an action on a bucket, an object or a prefix.

@@ -165,6 +165,9 @@ func (r *run) replayPrincipal(access *iam.PrincipalAccess) {
 			if losesLDAP && finding.Verdict < CannotTell {
 				finding = c.newFinding(CannotTell, row, "the policies of an LDAP entry change, and the entries of LDAP users are not recorded")
 			}
+			if p.Traits&iam.TraitDeferred != 0 && finding.Verdict >= CannotTell {
+				finding = c.newFinding(CannotTell, row, "a bucket policy in the S3 server may have allowed the request")
+			}
 			r.add(finding)
 		}
 	}

@@ -14,14 +14,19 @@ const (
 	// retainPastMidnight is how long a sidecar retains the rows of the previous day, in milliseconds. By then its node has saved
 	// them.
 	retainPastMidnight = 10 * 60 * 1000
+	// deliveryTime is how long a connection must outlast a report before the report counts as delivered, in milliseconds. A sidecar
+	// detects a dead connection within seconds.
+	deliveryTime = 60 * 1000
 )
 
 // Recorder records the requests that a sidecar allows. Each day starts empty. The zero value is ready to use, and its methods
 // are safe for concurrent use.
 type Recorder struct {
 	store
-	reported uint64  // the highest sequence number that was returned for a report
-	swept    iam.Day // the sets of earlier days are removed
+	delivered uint64   // the highest sequence number that a node has received
+	sent      uint64   // the next value of delivered
+	sentAt    iam.Time // when sent was returned for a report
+	swept     iam.Day  // the sets of earlier days are removed
 }
 
 // Has reports whether recording a request would add nothing. The request is a row of one day, without samples. Has takes no lock
@@ -105,10 +110,25 @@ func (r *Recorder) Report(after uint64, now iam.Time) (iam.AccessSummary, uint64
 	r.mu.Lock()
 	defer r.mu.Unlock()
 	part, next := r.changedAfterLocked(after)
-	if r.reported = max(r.reported, next); len(part) == 0 {
-		r.sweepLocked((now - retainPastMidnight).Day())
+	if after < r.sent { // a new connection
+		r.sent, r.sentAt = next, now
+	} else if now-r.sentAt >= deliveryTime {
+		r.delivered, r.sent, r.sentAt = max(r.delivered, r.sent), next, now
+	}
+	if today := (now - retainPastMidnight).Day(); len(part) == 0 && r.swept != today && r.isDeliveredLocked(today) {
+		r.sweepLocked(today)
 	}
 	return iam.AccessSummary{Principals: part}, next
+}
+
+// isDeliveredLocked reports whether a node has the sets of the days before today.
+func (r *Recorder) isDeliveredLocked(today iam.Day) bool {
+	for _, set := range r.sets {
+		if set.day != 0 && set.day < today && set.changed > r.delivered {
+			return false
+		}
+	}
+	return true
 }
 
 // sweepLocked removes the sets of the days before today.
@@ -120,7 +140,7 @@ func (r *Recorder) sweepLocked(today iam.Day) {
 	for _, set := range r.sets {
 		switch {
 		case set.day == 0 || set.day >= today:
-		case set.changed > r.reported:
+		case set.changed > r.delivered:
 			r.dropLocked(set)
 		default:
 			r.removeLocked(set)

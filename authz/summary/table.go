@@ -1,6 +1,7 @@
 package summary
 
 import (
+	"maps"
 	"slices"
 
 	"github.com/doorward/doorward/iam"
@@ -18,12 +19,13 @@ const (
 // Table is the summary of a node: the merged reports of its sidecars and of the other nodes. Its methods are safe for concurrent use.
 type Table struct {
 	store
-	since iam.Time
+	since     iam.Time
+	reporters map[reporterKey]iam.AccessReporter
 }
 
 // NewTable returns an empty table that starts recording now.
 func NewTable(now iam.Time) *Table {
-	t := &Table{since: now}
+	t := &Table{since: now, reporters: map[reporterKey]iam.AccessReporter{}}
 	t.init(tableLimit)
 	return t
 }
@@ -37,6 +39,9 @@ func (t *Table) Merge(part iam.AccessSummary, today iam.Day) {
 	defer t.mu.Unlock()
 	if part.Since > 0 {
 		t.since = min(t.since, part.Since)
+	}
+	for _, r := range part.Reporters {
+		t.mergeReporterLocked(r)
 	}
 }
 
@@ -108,11 +113,14 @@ func (t *Table) MarkDropped(day iam.Day) {
 }
 
 // ChangedAfter returns the next principals whose rows changed after a sequence number, and the number from which to continue.
-// Callers must not modify the samples.
+// The last part has the reporters instead. Callers must not modify the samples.
 func (t *Table) ChangedAfter(after uint64) (iam.AccessSummary, uint64) {
 	t.mu.Lock()
 	defer t.mu.Unlock()
 	part, next := t.changedAfterLocked(after)
+	if len(part) == 0 {
+		return iam.AccessSummary{Since: t.since, Reporters: slices.Collect(maps.Values(t.reporters))}, next
+	}
 	return iam.AccessSummary{Since: t.since, Principals: part}, next
 }
 
@@ -132,11 +140,12 @@ func (t *Table) Select(from iam.Day, wanted func(*iam.AccessPrincipal) bool) iam
 	return selected
 }
 
-// Expire removes the rows that were last used more than [RetentionDays] ago.
+// Expire removes the rows and reporters that were last active more than [RetentionDays] ago.
 func (t *Table) Expire(today iam.Day) {
 	isExpired := func(row *iam.AccessRow) bool { return row.Last+RetentionDays < today }
 	t.mu.Lock()
 	defer t.mu.Unlock()
+	maps.DeleteFunc(t.reporters, func(_ reporterKey, r iam.AccessReporter) bool { return r.Limit.Day()+RetentionDays < today })
 	for _, set := range t.sets {
 		next := *set.content.Load()
 		hasExpired := slices.ContainsFunc(next.rows, isExpired)

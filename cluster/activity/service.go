@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"os"
 	"path/filepath"
+	"slices"
 	"sync"
 	"time"
 
@@ -24,6 +25,8 @@ const (
 	saveActionsEvery, saveSummaryEvery = time.Hour, 5 * time.Minute
 	// pollTimeout is the timeout for polling the other nodes.
 	pollTimeout = 2 * time.Second
+	// flushTimeout is how long a node waits for its sidecars' reports.
+	flushTimeout = 3 * time.Second
 	// maxActionsPerResponse is the maximum number of uses in one response.
 	maxActionsPerResponse = 1 << 15
 	// summaryLevel is the feature level from which all nodes have an access summary.
@@ -32,12 +35,16 @@ const (
 
 // Config connects a [Service] to its node.
 type Config struct {
+	Node   string // its ID
 	Dir    string
 	Now    func() time.Time
 	Log    *slog.Logger
 	Pool   func() *peer.Pool
 	Others func() []raft.Member
 	Level  func() uint16 // the cluster's feature level
+	// FlushSidecars requests reports from the node's sidecars, and returns the instances that have reported when ctx is done.
+	FlushSidecars func(context.Context) []uint64
+	MaxStaleness  func() time.Duration
 }
 
 // Service maintains a node's used actions and access summary. It receives the reports of the node's own sidecars, and pulls the
@@ -51,8 +58,7 @@ type Service struct {
 	// peer.ActionsAfter by node ID: how much of that node's data is merged into this node's
 	actionCursors, summaryCursors sync.Map
 	// what was last written to the files; owned by Run
-	savedActions, savedSummary uint64
-	hasSavedSummary            bool
+	savedActions uint64
 }
 
 // Open loads the files. A corrupt file is ignored: later use records the data again, and other nodes have most of it.
@@ -88,13 +94,10 @@ func (s *Service) today() iam.Day { return iam.At(s.cfg.Now()).Day() }
 // RecordActions records actions that users and roles were allowed to perform.
 func (s *Service) RecordActions(uses []iam.ActionUse) { s.table.Add(uses, s.today()) }
 
-// RecordAccess merges a sidecar's report into the access summary.
+// RecordAccess merges a sidecar's report, or the record of a sidecar, into the access summary.
 func (s *Service) RecordAccess(part iam.AccessSummary) {
-	s.summary.Merge(iam.AccessSummary{Principals: part.Principals}, s.today())
+	s.summary.Merge(iam.AccessSummary{Principals: part.Principals, Reporters: part.Reporters}, s.today())
 }
-
-// RecordMissingAccess records that a sidecar is serving requests today without reporting them.
-func (s *Service) RecordMissingAccess() { s.summary.MarkDropped(s.today()) }
 
 // ActionsUsed pulls updates from the other nodes, then returns the merged table and the IDs of the nodes that did not respond.
 func (s *Service) ActionsUsed(ctx context.Context) (table *Table, silent []string) {
@@ -110,9 +113,39 @@ func (s *Service) AccessSummary(ctx context.Context) (table *summary.Table, sile
 	}
 	for _, m := range others {
 		silent = append(silent, m.ID)
-		s.RecordMissingAccess()
+		s.summary.MarkDropped(s.today())
 	}
 	return s.summary, silent
+}
+
+// CurrentSummary is like AccessSummary, but first has all sidecars report. The table has every request that was allowed before the
+// call, except those of the unreported processes and of the silent nodes' sidecars.
+func (s *Service) CurrentSummary(ctx context.Context) (table *summary.Table, unreported []iam.AccessReporter, silent []string) {
+	own := make(chan []uint64, 1)
+	go func() { own <- s.FlushHere(ctx) }() // ends within flushTimeout
+	var responses peer.Responses[[]uint64]
+	if s.cfg.Level() < summaryLevel {
+		_, silent = s.AccessSummary(ctx)
+	} else {
+		responses = peer.QueryAll(ctx, s.cfg.Others(), flushTimeout+pollTimeout, s.flushAndPull)
+		silent = responses.Failed()
+	}
+	return s.summary, s.summary.Unreported(slices.Concat(append(responses.Values(), <-own)...)), silent
+}
+
+// FlushHere has this node's sidecars report. It returns the instances of those that did, and of the node.
+func (s *Service) FlushHere(ctx context.Context) []uint64 {
+	ctx, cancel := context.WithTimeout(ctx, flushTimeout)
+	defer cancel()
+	return append(s.cfg.FlushSidecars(ctx), s.instance)
+}
+
+func (s *Service) flushAndPull(ctx context.Context, m raft.Member) ([]uint64, error) {
+	current, err := s.cfg.Pool().FlushSummary(ctx, m.ID, m.Address)
+	if err == nil {
+		_, err = s.pullSummary(ctx, m)
+	}
+	return current, err
 }
 
 // pullActions merges a member's new uses and returns the new cursor. Concurrent calls may merge a use twice, which has no effect.
@@ -175,32 +208,43 @@ func (s *Service) SummaryAfter(after peer.ActionsAfter) peer.SummaryPart {
 	return part
 }
 
-// Run polls the other nodes and saves the files periodically. It also saves at shutdown.
+// Run polls the other nodes and saves the files periodically. It also saves at the start and at shutdown, so that the file shows
+// whether the node has crashed.
 func (s *Service) Run(ctx context.Context) error {
 	actions, access := time.NewTicker(saveActionsEvery), time.NewTicker(saveSummaryEvery)
 	defer actions.Stop()
 	defer access.Stop()
+	now := func() iam.Time { return iam.At(s.cfg.Now()) }
+	self := iam.AccessReporter{Kind: iam.ReporterNode, Name: s.cfg.Node, Instance: s.instance, Started: now(), Reported: now()}
 	for {
+		self.Seen = now()
+		self.Limit = iam.At(self.Seen.Go().Add(saveSummaryEvery + s.cfg.MaxStaleness()))
+		s.summary.MergeReporter(self)
+		s.saveSummary()
 		select {
 		case <-actions.C:
 			s.ActionsUsed(ctx)
-			s.saveActions()
+			if began := now(); s.saveActions() {
+				self.Reported = began
+			}
 			s.summary.Expire(s.today())
 		case <-access.C:
 			s.AccessSummary(ctx)
-			s.saveSummary()
 		case <-ctx.Done():
-			s.saveActions()
+			if s.saveActions() {
+				self.Ended = max(self.Seen, now())
+				s.summary.MergeReporter(self)
+			}
 			s.saveSummary()
 			return ctx.Err()
 		}
 	}
 }
 
-func (s *Service) saveActions() {
+func (s *Service) saveActions() (isSaved bool) {
 	to := s.table.Sequence()
 	if to == s.savedActions {
-		return
+		return true
 	}
 	content, err := s.table.Encode(s.today())
 	if err == nil {
@@ -208,23 +252,18 @@ func (s *Service) saveActions() {
 	}
 	if err != nil {
 		s.cfg.Log.Warn("cannot save the record of used actions", "error", err)
-		return
+		return false
 	}
 	s.savedActions = to
+	return true
 }
 
-// saveSummary also writes an empty summary once, because it records since when no request was made.
 func (s *Service) saveSummary() {
-	if part, _ := s.summary.ChangedAfter(s.savedSummary); len(part.Principals) == 0 && s.hasSavedSummary {
-		return
-	}
-	content, to, err := EncodeSummary(s.summary)
+	content, err := EncodeSummary(s.summary)
 	if err == nil {
 		err = durable.Write(filepath.Join(s.cfg.Dir, summaryFile), content)
 	}
 	if err != nil {
 		s.cfg.Log.Warn("cannot save the access summary", "error", err)
-		return
 	}
-	s.savedSummary, s.hasSavedSummary = to, true
 }

@@ -11,15 +11,16 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// EncodeSummary serializes an access summary as feed frames. It also returns the cursor of the last change that they contain.
-func EncodeSummary(t *summary.Table) (out []byte, cursor uint64, err error) {
+// EncodeSummary serializes an access summary as feed frames.
+func EncodeSummary(t *summary.Table) (out []byte, err error) {
+	var cursor uint64
 	for isLast := false; !isLast && err == nil; {
 		var part iam.AccessSummary
 		part, cursor = t.ChangedAfter(cursor)
 		out, err = wire.AppendFrame(out, wire.AccessSummary(part))
 		isLast = len(part.Principals) == 0
 	}
-	return out, cursor, err
+	return out, err
 }
 
 // DecodeSummary parses the output of EncodeSummary, which ends with an empty part.

@@ -28,7 +28,7 @@ func selectAll(t *summary.Table) iam.AccessSummary {
 
 func TestTheSummarySurvivesARestart(t *testing.T) {
 	table := sampleSummary(2000) // several parts
-	content, _, err := EncodeSummary(table)
+	content, err := EncodeSummary(table)
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -62,7 +62,7 @@ func TestLostUsesAreRememberedAfterARestart(t *testing.T) {
 
 // FuzzDecodeSummary: a damaged file gives an error or a summary, which can be written and read again.
 func FuzzDecodeSummary(f *testing.F) {
-	content, _, err := EncodeSummary(sampleSummary(2))
+	content, err := EncodeSummary(sampleSummary(2))
 	if err != nil {
 		f.Fatal(err)
 	}
@@ -73,7 +73,7 @@ func FuzzDecodeSummary(f *testing.F) {
 		if err != nil {
 			return
 		}
-		again, _, err := EncodeSummary(read)
+		again, err := EncodeSummary(read)
 		if err == nil {
 			_, err = DecodeSummary(again, summaryDay.Time())
 		}

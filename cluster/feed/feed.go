@@ -42,10 +42,8 @@ type Config struct {
 	Used func([]iam.Use)
 	// Acted takes which actions followers have allowed; nil: nobody does. It must not wait.
 	Acted func([]iam.ActionUse)
-	// Accessed receives the followers' reports of the access summary. Unrecorded is called whenever a follower that is too old for
-	// such reports is serving. Both may be nil.
-	Accessed   func(iam.AccessSummary)
-	Unrecorded func()
+	// Accessed receives the followers' reports of the access summary, and up to when each follower has reported. It may be nil.
+	Accessed func(iam.AccessSummary)
 	// Tried takes what a follower says that those who have limits tried to use there, and returns what they tried
 	// everywhere; nil: nobody does. It must not wait.
 	Tried func(follower uint64, all []iam.Tried) []iam.Tried
@@ -94,6 +92,7 @@ type Feed struct {
 	recent    *recent
 	confirms  confirms
 	inquiries inquiries
+	flushes   flushes
 	snapshots chan struct{} // holds a token for each snapshot that may be sent at once
 	reports   chan struct{} // the same for each report of a bucket
 	limits    limits

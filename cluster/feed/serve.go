@@ -63,6 +63,7 @@ func (f *Feed) Serve(ctx context.Context, conn net.Conn, peer Peer) error {
 	}
 	f.inquiries.join(out)
 	defer f.inquiries.leave(out)
+	defer f.flushes.leave(out)
 	var reading sync.WaitGroup
 	// Ends with the connection's read deadline, which is over when ctx is.
 	reading.Go(func() { cancel(f.listen(ctx, conn, in, out)) })
@@ -139,8 +140,8 @@ func (f *Feed) listen(ctx context.Context, conn net.Conn, in *wire.FrameReader, 
 		case wire.Progress:
 			f.followers.progress(out.member, q)
 			f.followers.recordStatus(out.member, q.Status)
-			if !out.member.Summarizes && f.cfg.Unrecorded != nil { // only this goroutine writes the field
-				f.cfg.Unrecorded()
+			if !out.member.Summarizes { // only this goroutine writes the field
+				f.recordReporter(f.describeReporter(out.member))
 			}
 			if f.cfg.Used != nil && len(q.Used) > 0 {
 				f.cfg.Used(q.Used)
@@ -153,9 +154,9 @@ func (f *Feed) listen(ctx context.Context, conn net.Conn, in *wire.FrameReader, 
 				f.cfg.Acted(q.Uses)
 			}
 		case wire.AccessSummary:
-			if f.followers.summarizes(out.member); f.cfg.Accessed != nil {
-				f.cfg.Accessed(iam.AccessSummary(q))
-			}
+			f.receiveSummary(out, q)
+		case wire.AccessReported:
+			f.receiveEndOfReport(out, q)
 		case wire.Tried:
 			if f.cfg.Tried != nil {
 				out.answer(wire.Tried{All: f.cfg.Tried(out.member.Instance, q.All)})

@@ -2,6 +2,7 @@
 
 import { all, list, may, might, query, v1 } from "./api.js";
 import { tellWhy } from "./components/explanation.js";
+import { replayOf } from "./components/replay.js";
 import { dialog } from "./form.js";
 import { icon } from "./icons.js";
 import { button, element, link, listed, tell, when } from "./view.js";
@@ -75,10 +76,16 @@ export function takeAway(kind, name, bucket, sources, again) {
   const grants = sources.filter(({ grant }) => grant), rest = sources.filter(({ grant }) => !grant), groups = might("iam:RemoveUserFromGroup") ? rest.filter(({ has }) => has === "group") : [];
   const stays = names(rest.flatMap(({ access = [] }) => access)), own = (PolicyName) => ({ [noun[kind] + "Name"]: name, PolicyName });
   const left = rest.length ? `${name} can still ${stays || "list files"} through ${through(rest)}.` : "";
+  const changes = (box) => [
+    ...grants.map(({ what }) => ({ action: `Delete${noun[kind]}Policy`, parameters: own(what) })),
+    ...[...box.querySelectorAll("[name=groups]:checked")]
+      .map(({ value }) => ({ action: "RemoveUserFromGroup", parameters: { GroupName: value, UserName: name } })),
+  ];
   return dialog({
     title: `Revoke access to ${bucket} from ${name}?`, danger: true, verb: "Revoke", again,
     text: [left ? `${grants.length ? "Direct grants are revoked. " : ""}${left}` : `${name} loses access to the bucket immediately. This also applies to the service accounts and links of ${name}.`,
-      rest.some(({ has }) => has === "policy") && element("p", {}, "To change or detach a policy, open the page ", link("of " + name, kind + "s", name), ", then Policy details.")].filter(Boolean),
+      rest.some(({ has }) => has === "policy") && element("p", {}, "To change or detach a policy, open the page ", link("of " + name, kind + "s", name), ", then Policy details."),
+      replayOf(changes)].filter(Boolean),
     fields: groups.length ? [{ name: "groups", label: "Group memberships", required: !grants.length, checked: !grants.length && groups.length === 1, boxes: groups.map(({ what }) => [what, `Remove ${name} from the group ${what}, which revokes all permissions of that group`]) }] : [],
     run: async ({ groups: out = [] }) => {
       if (!grants.length && !out.length) throw new Error(`${name} has no direct grant. ${left}`);

@@ -1,5 +1,6 @@
 // Does something to many records of a list at once.
 
+import { replayOf } from "./components/replay.js";
 import { dialog } from "./form.js";
 import { button, element, number, tell } from "./view.js";
 
@@ -42,11 +43,12 @@ export function selection(name, actions, everything, again, save) {
 
 // many asks once and then does an action to each record, a few at a time, until the dialog is closed. An action of many steps asks between
 // them whether to go on. What failed is told by name.
-const many = ({ verb, text, fields, danger, final, run, spares = () => false, reason }, selected, name, again, save) => {
+const many = ({ verb, text, fields, danger, final, run, spares = () => false, reason, change }, selected, name, again, save) => {
   const records = selected.filter((record) => !spares(record)), spared = selected.filter(spares), total = number(records.length);
   return dialog({
     title: `${verb}: ${total} selected`, fields, verb, danger, again, done: "Done.", typed: final && records.length >= fewest && total,
     text: [some(records.map(name)), text, spared.length > 0 && `${number(spared.length)} more skipped, because ${reason}: ${some(spared.map(name))}.`,
+      change && replayOf(records.map(change)),
       final && save && element("div", { class: "buttons" }, button("Export the selection first", () => save(records)))].filter(Boolean),
     run: async (given, progress) => {
       const waiting = [...records], failed = [];

@@ -94,10 +94,11 @@ func BenchmarkSearchSevenDays(b *testing.B) {
 	b.ReportMetric(gateways*flushes, "objects")
 }
 
-// BenchmarkSmallUploads compares the processor time of gateways with and without the log, which bounds their request rates. Each
-// iteration sends the same uploads of 4 KiB to both, in turn. The S3 server responds at once.
+// BenchmarkSmallUploads compares the request rates of gateways with and without the log, for uploads of 4 KiB to an S3 server that
+// responds at once. It runs rounds for about 30 seconds, and reports their median. A round has the turns off, on, on, off, so that a
+// drift of the machine cancels out. It is long enough to fill a batch of the log, whose compression the median would otherwise hide.
 func BenchmarkSmallUploads(b *testing.B) {
-	const uploads, connections = 8000, 16
+	const uploads, connections, duration = 5000, 20, 30 * time.Second // uploads per turn
 	s := newSite(b, "doorward")
 	s.doorward("activity", "enable")
 	var logged atomic.Int64
@@ -115,32 +116,52 @@ func BenchmarkSmallUploads(b *testing.B) {
 	at := must(freeport.Addresses(2))
 	gateways := []*process.Process{s.startGateway("off", at[0], "--access-log-bucket", "none"), s.startGateway("on", at[1])}
 	client, body := http.Client{Transport: &http.Transport{MaxIdleConnsPerHost: connections}}, strings.Repeat("x", 4<<10)
-	var spent [2]time.Duration
-	for order := []int{0, 1}; b.Loop(); slices.Reverse(order) {
-		for _, g := range order {
-			before := must(gateways[g].Usage()).Processor
-			var senders sync.WaitGroup
-			for range connections {
-				senders.Go(func() {
-					for range uploads / connections {
-						r := must(http.NewRequest("PUT", "http://"+at[g]+"/photos/2026/"+rand.Text()+".jpg", strings.NewReader(body)))
-						r.Header.Set("User-Agent", userAgent)
-						key := sigv4.Credentials{AccessKeyID: iam.AccessKeyID(s.root.AccessKey), Secret: s.root.Secret}
-						response := must(client.Do(must(r, sigv4.Sign(r, key, "us-east-1", sigv4.S3, sigv4.UnsignedPayload, iam.At(time.Now())))))
-						if response.Body.Close(); response.StatusCode != http.StatusOK {
-							b.Error(response.Status)
-						}
+	turn := func(g int) (elapsed, processor time.Duration) {
+		began, before := time.Now(), must(gateways[g].Usage()).Processor
+		var senders sync.WaitGroup
+		for range connections {
+			senders.Go(func() {
+				for range uploads / connections {
+					r := must(http.NewRequest("PUT", "http://"+at[g]+"/photos/2026/"+rand.Text()+".jpg", strings.NewReader(body)))
+					r.Header.Set("User-Agent", userAgent)
+					key := sigv4.Credentials{AccessKeyID: iam.AccessKeyID(s.root.AccessKey), Secret: s.root.Secret}
+					response := must(client.Do(must(r, sigv4.Sign(r, key, "us-east-1", sigv4.S3, sigv4.UnsignedPayload, iam.At(time.Now())))))
+					if response.Body.Close(); response.StatusCode != http.StatusOK {
+						b.Error(response.Status)
 					}
-				})
+				}
+			})
+		}
+		senders.Wait()
+		return time.Since(began), must(gateways[g].Usage()).Processor - before
+	}
+	turn(0) // opens the connections
+	turn(1)
+	var ratios, rates []float64
+	var spent [2]time.Duration
+	for b.Loop() {
+		for began := time.Now(); time.Since(began) < duration; {
+			var elapsed [2]time.Duration
+			for _, g := range []int{0, 1, 1, 0} {
+				took, processor := turn(g)
+				elapsed[g], spent[g] = elapsed[g]+took, spent[g]+processor
 			}
-			senders.Wait()
-			spent[g] += must(gateways[g].Usage()).Processor - before
+			ratios, rates = append(ratios, elapsed[0].Seconds()/elapsed[1].Seconds()), append(rates, 2*uploads/elapsed[0].Seconds())
 		}
 	}
 	if gateways[1].Stop(); logged.Load() == 0 {
 		b.Fatal("nothing was logged")
 	}
-	b.ReportMetric(float64(spent[0].Microseconds())/float64(b.N*uploads), "µs/upload-off")
-	b.ReportMetric(float64(spent[1].Microseconds())/float64(b.N*uploads), "µs/upload-on")
-	b.ReportMetric(float64(logged.Load())/float64(b.N*uploads), "B/event")
+	sent := float64(len(ratios) * 2 * uploads) // to each gateway
+	b.Logf("rate on/off in each round: %.3f", ratios)
+	b.ReportMetric(median(ratios), "rate-on/off")
+	b.ReportMetric(median(rates), "uploads/s-off")
+	b.ReportMetric(float64(spent[0].Microseconds())/sent, "cpu-µs/upload-off")
+	b.ReportMetric(float64(spent[1].Microseconds())/sent, "cpu-µs/upload-on")
+	b.ReportMetric(float64(logged.Load())/(sent+uploads), "B/event")
+}
+
+func median(values []float64) float64 {
+	sorted := slices.Sorted(slices.Values(values))
+	return (sorted[(len(sorted)-1)/2] + sorted[len(sorted)/2]) / 2
 }

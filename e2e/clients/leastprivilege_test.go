@@ -11,7 +11,6 @@ import (
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/e2e/clients"
-	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestRealWorkloadsRunUnderTheirSuggestedPolicy runs awscli, rclone and restic with full access, and then again with other files under
@@ -63,10 +62,10 @@ func TestRealWorkloadsRunUnderTheirSuggestedPolicy(t *testing.T) {
 	must(t, clients.Rclone(ctx, site, job, "lsf", "remote:work/last"))
 
 	var s v1.Suggestion
-	wait.Until(t, "the last request is reported", func() bool {
-		doorward(&s, "policy", "suggest", "--user", "job")
-		return slices.ContainsFunc(s.Access, func(a v1.SuggestedAccess) bool { return strings.HasPrefix(a.Resource, "work/last/") })
-	})
+	doorward(&s, "policy", "suggest", "--user", "job")
+	if !slices.ContainsFunc(s.Access, func(a v1.SuggestedAccess) bool { return strings.HasPrefix(a.Resource, "work/last/") }) {
+		t.Errorf("the last request is missing: %+v", s.Access)
+	}
 	if len(s.Documents) != 1 || len(s.Gaps) > 0 {
 		t.Fatalf("%+v", s)
 	}

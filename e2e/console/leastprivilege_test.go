@@ -3,11 +3,10 @@ package console
 import (
 	"strings"
 	"testing"
-
-	"github.com/doorward/doorward/internal/wait"
 )
 
-// TestSuggestAndReplay: the console shows a suggestion as a diff and attaches nothing; the editors report what a draft would deny.
+// TestSuggestAndReplay: the console shows a suggestion as a diff and attaches nothing; editors and dialogs report what a change
+// would deny.
 func TestSuggestAndReplay(t *testing.T) {
 	s := start(t)
 	draft := func(effect, principal, resource string) string {
@@ -19,7 +18,6 @@ func TestSuggestAndReplay(t *testing.T) {
 	s.allowed(t, "backup", password, "/backups/host1/20261226.tar")
 	b := open(t, s.Endpoint+"/console/#/users/backup")
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
-	wait.Until(t, "the request is reported", func() bool { _, err := s.try("policy", "suggest", "--user", "backup"); return err == nil })
 
 	b.press("Suggest a policy")
 	b.see("Suggested policy for backup")
@@ -54,4 +52,39 @@ func TestSuggestAndReplay(t *testing.T) {
 	b.press("Edit")
 	b.fill("Policy", draft("Deny", `"Principal":"*",`, "backups/host1/*"))
 	b.see("denied by the bucket policy")
+	b.fill("Policy", draft("Deny", `"Principal":"*",`, "backups/third/*"))
+	b.press("Save")
+	b.gone("Saving would")
+
+	s.doorward(t, "group", "create", "readers")
+	s.doorward(t, "group", "add", "readers", "backup")
+	s.doorward(t, "group", "grant", "readers", "--bucket", "logs", "--access", "read")
+	s.doorward(t, "user", "grant", "backup", "--bucket", "reports", "--access", "read")
+	s.allowed(t, "backup", password, "/logs/a")
+	s.allowed(t, "backup", password, "/reports/b")
+	cancelAfter := func(text string) {
+		t.Helper()
+		b.see(text)
+		b.press("Cancel")
+		b.gone(text)
+	}
+	b.visit("#/policies/arn%3Aaws%3Aiam%3A%3A000000000000%3Apolicy%2Fwide/holders")
+	b.press("Detach all")
+	cancelAfter("backup: GetObject in backups/host1/*")
+	b.visit("#/groups/readers")
+	b.run(`(await patiently("the member", () => document.querySelector("tbody input[type=checkbox]"))).click()`)
+	b.press("Remove")
+	cancelAfter("backup: GetObject in logs/a")
+	b.visit("#/users/backup")
+	b.inRow("other", "Revoke")
+	cancelAfter("Saving would deny no request")
+	b.inRow("reports", "Revoke")
+	cancelAfter("backup: GetObject in reports/b")
+	b.inRow("Group readers", "Revoke") // the membership is selected
+	cancelAfter("backup: GetObject in logs/a")
+	b.press("Policy details")
+	b.press("Detach")
+	b.see("backup: GetObject in backups/host1/*")
+	b.press("Detach")
+	b.see("No policy is attached")
 }

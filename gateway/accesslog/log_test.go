@@ -426,6 +426,10 @@ func TestACorruptObjectIsAGap(t *testing.T) {
 	if _, gaps := searchAll(t, l, everything(physics, 10)); len(gaps) != 1 || gaps[0].Reason != v1.GapUnreadable {
 		t.Errorf("gaps: %+v", gaps)
 	}
+	w.objects[statusKey("other")] = []byte("{")
+	if _, gaps := searchAll(t, l, everything(physics, 10)); len(gaps) != 1 || gaps[0].To != "" {
+		t.Errorf("with a corrupt status object, the gap must have no end: %+v", gaps)
+	}
 }
 
 func TestOldDaysExpire(t *testing.T) {

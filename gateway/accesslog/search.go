@@ -191,7 +191,9 @@ func (s *search) addLoss(gap v1.AccessLogGap) {
 	defer s.mu.Unlock()
 	for i := range s.gaps {
 		if g := &s.gaps[i]; g.Reason == gap.Reason && g.Type == gap.Type && g.Gateway == gap.Gateway {
-			g.From, g.To, g.Events = min(g.From, gap.From), max(g.To, gap.To), g.Events+gap.Events
+			if g.From, g.Events = min(g.From, gap.From), g.Events+gap.Events; g.To != "" { // a gap without an end retains none
+				g.To = max(g.To, gap.To)
+			}
 			return
 		}
 	}

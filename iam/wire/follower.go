@@ -103,6 +103,16 @@ type Usage struct {
 // the summary sends an empty one after Subscribe. Nodes below feature level 12 skip it. Nodes also store the summary in this form.
 type AccessSummary iam.AccessSummary
 
+// AskAccessSummary requests the changes of the access summary at once, followed by an AccessReported. Nonces increase.
+type AskAccessSummary struct{ Nonce uint64 }
+
+// AccessReported ends a report: the AccessSummary frames before it contain every request that the sidecar allowed before the report
+// began.
+type AccessReported struct {
+	Nonce  uint64 // of the newest AskAccessSummary that the report responds to; zero for a periodic report
+	IsLast bool   // the sidecar has stopped serving
+}
+
 func (Subscribe) frame()   {}
 func (Progress) frame()    {}
 func (Trust) frame()       {}
@@ -118,6 +128,9 @@ func (BucketChanged) frame() {}
 func (Tried) frame()         {}
 func (Usage) frame()         {}
 func (AccessSummary) frame() {}
+
+func (AskAccessSummary) frame() {}
+func (AccessReported) frame()   {}
 
 // MaxFollowerFrame is the size of the largest frame that a node reads from a
 // follower, in bytes, and MaxUses the most uses in a Progress.

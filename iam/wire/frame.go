@@ -53,7 +53,10 @@ const (
 	typeTried         = 22
 	typeUsage         = 23
 	typeAccessSummary = 24
-	lastType          = typeAccessSummary
+
+	typeAskAccessSummary = 25
+	typeAccessReported   = 26
+	lastType             = typeAccessReported
 )
 
 // AppendFrame appends f to b. The error wraps [ErrTooLarge] if f is larger than
@@ -204,6 +207,9 @@ var frames = [lastType + 1]frameKind{
 	typeTried:         frameOf(record.Declare[Tried]().Code),
 	typeUsage:         frameOf(record.Declare[Usage]().Code),
 	typeAccessSummary: frameOf(record.Declare[AccessSummary]().Code),
+
+	typeAskAccessSummary: frameOf(record.Declare[AskAccessSummary]().Code),
+	typeAccessReported:   frameOf(record.Declare[AccessReported]().Code),
 }
 
 var historyFrame = record.Told(func(c *record.Codec, h *History) {

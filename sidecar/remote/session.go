@@ -7,7 +7,6 @@ import (
 	"net"
 	"slices"
 	"sync"
-	"sync/atomic"
 	"time"
 
 	"github.com/doorward/doorward/iam"
@@ -30,7 +29,9 @@ type session struct {
 	trusts  []string        // that the node was told of; of acknowledge, once there is one
 	next    *session        // takes this one's place; guarded by source.mu
 
-	summarized atomic.Uint64 // the cursor up to which the access summary was sent on this connection
+	flushes  chan uint64   // capacity 1: the nonce of the newest request for a report of the access summary
+	stopping chan struct{} // closed when the last report is due
+	spoken   chan struct{} // closed when speak sends nothing more
 
 	mu      sync.Mutex
 	waiting map[uint64]chan wire.Frame // by nonce
@@ -44,6 +45,7 @@ func newSession(s *Source, conn net.Conn, address string) *session {
 	return &session{
 		source: s, conn: conn, address: address,
 		out: make(chan wire.Frame, questionsWaiting), applied: make(chan iam.Index, 1), serving: make(chan struct{}, 1), done: make(chan struct{}),
+		flushes: make(chan uint64, 1), stopping: make(chan struct{}), spoken: make(chan struct{}),
 		waiting: make(map[uint64]chan wire.Frame),
 	}
 }
@@ -65,7 +67,7 @@ func (c *session) subscribe(from wire.Position) error {
 		}
 	}
 	if s.config.AccessSummary != nil {
-		if err := c.write(wire.AccessSummary{}); err != nil { // announces that the summary will be reported
+		if err := c.write(wire.AccessSummary{Unreported: s.config.Unreported}); err != nil { // announces that the summary will be reported
 			return err
 		}
 	}
@@ -106,14 +108,18 @@ func (c *session) write(f wire.Frame) error {
 // follow takes frames until the connection or the sink fails, or ctx is done.
 func (c *session) follow(ctx context.Context, sink func(wire.Frame) error) error {
 	var speaking sync.WaitGroup
-	// Both end when done is closed, which is before follow returns.
+	// They end when done is closed, which is before follow returns.
 	speaking.Go(c.speak)
 	speaking.Go(c.acknowledge)
+	speaking.Go(c.reportSummaries)
 	listening, listened := context.WithCancel(ctx)
 	speaking.Go(func() { c.switchToLocalSite(listening) })
-	stop := context.AfterFunc(ctx, c.leave)
+	left := make(chan struct{})
+	stop := context.AfterFunc(ctx, func() { c.leave(); close(left) })
 	err := c.listen(sink)
-	stop()
+	if !stop() {
+		<-left
+	}
 	listened()
 	c.end()
 	speaking.Wait()
@@ -138,7 +144,9 @@ func (c *session) leave() {
 			break
 		}
 	}
-	c.reportSummary(func(f wire.Frame) bool { return c.write(f) == nil })
+	if close(c.stopping); c.source.config.AccessSummary != nil {
+		<-c.spoken
+	}
 	c.conn.Close()
 }
 
@@ -168,6 +176,8 @@ func (c *session) listen(sink func(wire.Frame) error) error {
 			c.answer(f.Nonce, f)
 		case wire.AskRefusals:
 			c.tellRefusals(f)
+		case wire.AskAccessSummary:
+			c.requestReport(f.Nonce)
 		case wire.Tried:
 			if c.source.config.Share != nil {
 				c.source.config.Share(f.All)
@@ -176,7 +186,7 @@ func (c *session) listen(sink func(wire.Frame) error) error {
 			if c.source.config.Recall != nil {
 				c.source.config.Recall(f.Stored)
 			}
-		case wire.Subscribe, wire.Progress, wire.Trust, wire.Confirm, wire.AskKey, wire.Refusals, wire.ActionsUsed, wire.BucketChanged, wire.AccessSummary:
+		case wire.Subscribe, wire.Progress, wire.Trust, wire.Confirm, wire.AskKey, wire.Refusals, wire.ActionsUsed, wire.BucketChanged, wire.AccessSummary, wire.AccessReported:
 			return fmt.Errorf("%T from a node", f)
 		default:
 			if err := c.take(f, sink); err != nil {
@@ -255,7 +265,7 @@ func (c *session) acknowledge() {
 			}
 			p.Index = index
 		case <-tick.C:
-			if !c.tellActions() || !c.tellTried() || !c.tellUsage() || !c.reportSummary(c.say) {
+			if !c.tellActions() || !c.tellTried() || !c.tellUsage() {
 				return
 			}
 			if trust, changed := c.trust(); changed && !c.say(trust) {
@@ -296,6 +306,7 @@ func (c *session) unsent(f wire.Frame) {
 
 // speak sends questions and reports.
 func (c *session) speak() {
+	defer close(c.spoken)
 	for {
 		var frame wire.Frame
 		select {
@@ -306,7 +317,9 @@ func (c *session) speak() {
 		if err := c.write(frame); err != nil {
 			c.unsent(frame) // its end is missing
 			c.conn.Close()  // which ends listen
-			<-c.done
+			return
+		}
+		if end, ok := frame.(wire.AccessReported); ok && end.IsLast {
 			return
 		}
 	}
@@ -342,21 +355,6 @@ func (c *session) tellActions() bool {
 			return false
 		}
 	}
-}
-
-// reportSummary sends the changes of the access summary. It returns false if send does.
-func (c *session) reportSummary(send func(wire.Frame) bool) bool {
-	for c.source.config.AccessSummary != nil {
-		part, next := c.source.config.AccessSummary(c.summarized.Load())
-		if len(part.Principals) == 0 {
-			break
-		}
-		if !send(wire.AccessSummary(part)) {
-			return false
-		}
-		c.summarized.Store(next)
-	}
-	return true
 }
 
 // tellTried reports what those who have limits tried to use. It returns false if the session has ended.

@@ -41,6 +41,8 @@ type Config struct {
 	// AccessSummary returns the next part of the access summary that changed after a cursor, and the new cursor; nil: none is
 	// reported.
 	AccessSummary func(after uint64) (iam.AccessSummary, uint64)
+	// Unreported is the start of an earlier process that may have served requests without ever reaching a node; zero if none did.
+	Unreported iam.Time
 	// Tried returns what those who have limits tried to use since it was asked last, and Share takes what they
 	// tried at all sidecars; nil: a sidecar keeps to limits alone.
 	Tried func() []iam.Tried

@@ -402,3 +402,20 @@ func TestACopyOfAVersionIsDecidedAboutTheObject(t *testing.T) {
 		}
 	}
 }
+
+func TestRequestsThatTheGatewaysBucketPolicyDecidesAreInTheSummary(t *testing.T) {
+	w := newWorld(t, Config{})
+	for _, key := range []string{"AKIAALICE", "AKIABOB", "AKIACARL"} { // allow, no_match, deny
+		w.ask("/private/evaluate-policy", `{"accessKeyId":"`+key+`","actions":["s3:GetObject"],"resources":["arn:aws:s3:::bucket/a"]}`)
+	}
+	part, _ := w.auth.AccessSummary(0)
+	got := map[string]iam.AccessTraits{}
+	for _, access := range part.Principals {
+		if got[access.Principal.Ref.Name] = access.Principal.Traits; len(access.Rows) != 1 || !access.Rows[0].ServerPolicy || access.Rows[0].Path != "a" {
+			t.Errorf("%+v", access)
+		}
+	}
+	if want := map[string]iam.AccessTraits{"alice": 0, "bob": iam.TraitDeferred}; !cmp.Equal(got, want) {
+		t.Errorf("got %v, want %v", got, want)
+	}
+}

@@ -113,6 +113,9 @@ func (q *policyQuestion) decide(inspection sidecar.Inspection, action, resource 
 	ask := func(action, resource string) {
 		v := inspection.Ask(action, resource)
 		ownWord, limitWord := words(&v)
+		if ownWord == noMatch && !v.Foreign {
+			inspection.RecordDeferred(action, resource)
+		}
 		own, limit, limited = stricter(own, ownWord), stricter(limit, limitWord), v.Limited
 	}
 	objects, complete := inspection.Objects(action, resource)

@@ -79,7 +79,7 @@ func (a *app) describeSuggestion(s *v1.Suggestion) {
 	for _, l := range lines {
 		a.say("%s: %s%s", l.resource, strings.Join(actions[l], ", "), l.note)
 	}
-	a.say("Observed since %s. Jobs that did not run in this period are not covered, and the last 5 seconds may be missing.", s.Since)
+	a.say("Observed since %s. Jobs that did not run in this period are not covered.", s.Since)
 	for _, gap := range s.Gaps {
 		a.say("Warning: %s", gap)
 	}
@@ -88,7 +88,7 @@ func (a *app) describeSuggestion(s *v1.Suggestion) {
 func (a *app) printSuggestion(s *v1.Suggestion, name string, part int) error {
 	switch n := len(s.Documents); {
 	case len(s.Access) == 0:
-		return withHint(fmt.Errorf("no request of %s is recorded in this period", name), "Run the workload and wait 5 seconds, or choose a longer period with --days.")
+		return withHint(fmt.Errorf("no request of %s is recorded in this period", name), "Run the workload, or choose a longer period with --days.")
 	case n == 0:
 		return withHint(fmt.Errorf("the policies of %s allow none of its recorded requests", name), "A bucket policy allows them, or the permissions were revoked: see `doorward access --help`.")
 	case part < 0 || part > n:

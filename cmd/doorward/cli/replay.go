@@ -86,7 +86,7 @@ func (a *app) sayVerdict(report *v1.ReplayReport) {
 	case v1.VerdictDenied:
 		a.say("The change would deny requests that were made since %s.", report.Since)
 	case v1.VerdictUnaffected:
-		a.say("Unaffected: the change would deny no request that was recorded since %s. The last 5 seconds may not be recorded yet.", report.Since)
+		a.say("Unaffected: the change would deny no request that was recorded since %s.", report.Since)
 	default:
 		a.say("Cannot tell whether the change would deny requests of the period.")
 	}

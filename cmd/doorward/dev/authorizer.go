@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"net"
 	"path/filepath"
+	"sync"
 	"syscall"
 	"time"
 
@@ -36,6 +37,7 @@ func newAuthorizer(dir string, node *cluster.Node, log *sidecar.DecisionLog, cou
 	if err == nil {
 		counters.Of(a)
 		node.Feed().Inside(node.ID(), a.RefusalsOf)
+		node.Feed().SetInsideFlush(newSummaryReporter(a, node))
 	}
 	return a, err
 }
@@ -94,16 +96,12 @@ const reportEvery = 5 * time.Second
 func reportUses(ctx context.Context, a *sidecar.Authorizer, node *cluster.Node) error {
 	tick := time.NewTicker(reportEvery)
 	defer tick.Stop()
-	var cursor uint64 // of the access summary
 	for {
 		select {
 		case <-tick.C:
 		case <-ctx.Done():
 		}
-		for part, next := a.AccessSummary(cursor); len(part.Principals) > 0; part, next = a.AccessSummary(cursor) {
-			node.RecordAccess(part)
-			cursor = next
-		}
+		node.FlushHere(ctx)
 		node.RecordUses(a.Used(wire.MaxUses))
 		node.RecordActions(a.ActionsUsed(wire.MaxUses))
 		node.RecordUsage(a.Usage(wire.MaxUses))
@@ -111,6 +109,20 @@ func reportUses(ctx context.Context, a *sidecar.Authorizer, node *cluster.Node) 
 		a.Recall(node.RecordStored(a.Measured(wire.MaxUses)))
 		if ctx.Err() != nil {
 			return ctx.Err()
+		}
+	}
+}
+
+// newSummaryReporter returns a function that passes the changes of the access summary to the node. It is safe for concurrent use.
+func newSummaryReporter(a *sidecar.Authorizer, node *cluster.Node) func() {
+	var mu sync.Mutex
+	var cursor uint64
+	return func() {
+		mu.Lock()
+		defer mu.Unlock()
+		for part, next := a.AccessSummary(cursor); len(part.Principals) > 0; part, next = a.AccessSummary(cursor) {
+			node.RecordAccess(part)
+			cursor = next
 		}
 	}
 }

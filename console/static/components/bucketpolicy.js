@@ -1,11 +1,12 @@
 // Buckets: whose they are, and their policies, which allow people of other accounts or everybody.
 
 import { bucketPolicy, v1, who } from "../api.js";
-import { asSeen, dialog, risky } from "../form.js";
+import { asSeen, dialog } from "../form.js";
 import { button, element, facts, note, section } from "../view.js";
 import { accountNames } from "./accountnames.js";
 import { openTo } from "./bucketlist.js";
 import { laidOut } from "./permissions.js";
+import { revoking } from "./revocation.js";
 
 /** @param {string} bucket */
 const forReading = (bucket) => JSON.stringify({
@@ -56,7 +57,8 @@ export const bucketRecord = (name) => [
           return bucketPolicy("PUT", name, policyDocument, seen);
         },
       })),
-      text && risky(
+      text && revoking(
+        { action: "DeleteBucketPolicy", parameters: { Bucket: name } },
         "Delete",
         `the policy of ${name}`,
         "Access that only this policy grants is revoked immediately. This cannot be undone.",

@@ -2,10 +2,11 @@
 // Role.
 
 import { all, each, list, might, query, v1, who } from "../api.js";
-import { asSeen, dialog, risky } from "../form.js";
+import { asSeen, dialog } from "../form.js";
 import { table } from "../table.js";
 import { button, element, link, note, section, when } from "../view.js";
 import { already, ending, ends } from "./expiration.js";
+import { revoking } from "./revocation.js";
 
 const example = JSON.stringify({
   Version: "2012-10-17",
@@ -87,7 +88,7 @@ export const effective = (kind, name) => section("Permissions", async () => {
       ])];
 });
 
-/** hidden stands in place of what would be refused. */
+/** hidden is the placeholder for content that the user is not allowed to see. */
 const hidden = () => note("You are not allowed to see this.");
 
 const loss = "Permissions that only this policy grants are revoked immediately.";
@@ -106,8 +107,14 @@ const attached = (kind, name, whose, own) => section("Attached policies", async 
   return table(["Policy", "Expires", ""], policies, ({ PolicyName, PolicyArn, Expires }) => [
     link(PolicyName, "policies", PolicyArn),
     when(Expires) || "Never",
-    might(`iam:Detach${kind}Policy`)
-      && risky("Detach", PolicyName, loss, () => query(`Detach${kind}Policy`, { ...whose, PolicyArn }), again),
+    might(`iam:Detach${kind}Policy`) && revoking(
+      { action: `Detach${kind}Policy`, parameters: { ...whose, PolicyArn } },
+      "Detach",
+      PolicyName,
+      loss,
+      () => query(`Detach${kind}Policy`, { ...whose, PolicyArn }),
+      again,
+    ),
   ]);
 }, (again) => might(`iam:Attach${kind}Policy`) && button("Attach policies", () => {
   const { confirmed } = ends();
@@ -214,7 +221,8 @@ const inline = (kind, name, whose, own) => {
     return table(["Policy", ""], names, (PolicyName) => [
       PolicyName,
       [might(`iam:Put${kind}Policy`) && button("Edit", () => edit(again, PolicyName)),
-        might(`iam:Delete${kind}Policy`) && risky(
+        might(`iam:Delete${kind}Policy`) && revoking(
+          { action: `Delete${kind}Policy`, parameters: { ...whose, PolicyName } },
           "Delete",
           PolicyName,
           loss + " This cannot be undone.",

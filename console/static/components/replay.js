@@ -1,10 +1,10 @@
-// Replay in the policy editor: which recent requests a document would deny once it is saved.
+// Replay in editors and dialogs: which recent requests a change would deny once it is saved.
 
 import { may, v1 } from "../api.js";
 import { ago, badge, code, element, many, note, when } from "../view.js";
 
 /**
- * @typedef {{action: string, parameters: Record<string, string>}} Change
+ * @typedef {{action: string, parameters?: Record<string, string>, body?: object}} Change
  * @typedef {{action?: string, resource?: string, prefix?: boolean, last_used: string}} Access
  * @typedef {Access & {verdict: string, kind: string, name?: string, account?: string, reason: string}} Finding
  */
@@ -17,12 +17,6 @@ const maxFindings = 20; // that are shown
  */
 export const resourceOf = ({ resource, prefix }) => (resource ? code(resource + (prefix ? "*" : "")) : "");
 
-/**
- * Returns the note about the end of the observed period.
- * @param {string} until
- */
-export const untilNote = (until) => note("Requests after ", when(until, "medium"), " may not be recorded yet.");
-
 /** @param {Finding} f */
 const findingLine = (f) => element("li", {},
   f.verdict === "denied" ? badge("Denied", "bad") : badge("Cannot tell", "warn"), " ",
@@ -32,19 +26,19 @@ const findingLine = (f) => element("li", {},
   note(f.reason));
 
 /**
- * Replays a change and returns the elements that report the result. Nothing is saved.
- * @param {Change} change
+ * Replays changes and returns the elements that report the result. Nothing is saved.
+ * @param {...Change} changes
  * @returns {Promise<any[]>}
  */
-export async function replayReport(change) {
-  if (!may("doorward:GetAccessSummary")) return [];
+export async function replayReport(...changes) {
+  if (!may("doorward:AnalyzeTraffic")) return [];
   let report;
   try {
-    report = await v1("POST", ["replay"], { body: { changes: [change] } });
+    report = await v1("POST", ["replay"], { body: { changes } });
   } catch (error) {
     return [element("p", { class: "warning" }, `Cannot tell which recent requests this would deny. ${error.message}`)];
   }
-  const { verdict, findings, gaps, since, until } = report;
+  const { verdict, findings, gaps, since } = report;
   const heading = {
     denied: element("p", { class: "problem" }, "Saving would deny requests that were made since ", when(since), "."),
     unaffected: note(badge("Unaffected", "good"), " Saving would deny no request recorded since ", when(since), "."),
@@ -54,6 +48,30 @@ export async function replayReport(change) {
     findings.length > 0 && element("ul", { class: "findings" }, findings.slice(0, maxFindings).map(findingLine)),
     findings.length > maxFindings && note(`${many(findings.length - maxFindings, "more finding")} not shown.`),
     ...gaps.map((/** @type {string} */ gap) => note(gap)),
-    untilNote(until),
   ].filter(Boolean);
+}
+
+/**
+ * Returns the part of a dialog that reports the replay of its changes. The dialog can be confirmed before the report
+ * arrives.
+ * @param {Change[] | ((dialog: HTMLElement) => Change[])} changes a function is called again after each input
+ */
+export function replayOf(changes) {
+  const verdicts = element("div", { class: "remarks replay", "aria-live": "polite" });
+  if (!may("doorward:AnalyzeTraffic")) return verdicts;
+  let latest = "";
+  const update = async (/** @type {HTMLElement} */ dialog) => {
+    const all = Array.isArray(changes) ? changes : changes(dialog), key = JSON.stringify(all);
+    if (key === latest) return;
+    latest = key;
+    verdicts.replaceChildren(all.length ? note("Checking recent requests…") : "");
+    const report = all.length ? await replayReport(...all) : [];
+    if (key === latest) verdicts.replaceChildren(...report);
+  };
+  queueMicrotask(() => { // by then it is in its dialog
+    const dialog = verdicts.closest("dialog");
+    dialog?.addEventListener("input", () => update(dialog));
+    if (dialog) update(dialog);
+  });
+  return verdicts;
 }

@@ -4,7 +4,7 @@ import { might, query, v1 } from "../api.js";
 import { copier, dialog } from "../form.js";
 import { table } from "../table.js";
 import { ago, button, element, go, note, when } from "../view.js";
-import { resourceOf, untilNote } from "./replay.js";
+import { resourceOf } from "./replay.js";
 
 const maxCompared = 4e6; // pairs of lines
 
@@ -73,7 +73,7 @@ async function createPolicies(name, documents) {
  * @param {string} name
  */
 async function showSuggestion(kind, name) {
-  const { documents, current = "", access, since, until, gaps } =
+  const { documents, current = "", access, since, gaps } =
     await v1("GET", [kind + "s", name, "suggested-policy"]);
   const creates = documents.length > 0 && might("iam:CreatePolicy");
   const text = [
@@ -82,7 +82,6 @@ async function showSuggestion(kind, name) {
       : [access.length > 0 ? "The principal's own policies allow none of its requests" : "No request is recorded",
         " since ", when(since), "."]),
     ...gaps.map((/** @type {string} */ gap) => element("p", { class: "warning" }, gap)),
-    untilNote(until),
     documents.length > 1 && note(`It is split into ${documents.length} policies, which must be attached together.`),
     documents.length > 0 && diff(current, documents.join("")),
     documents.length > 0 && element("div", { class: "buttons" }, documents.map(
@@ -109,4 +108,4 @@ async function showSuggestion(kind, name) {
  * @param {string} name
  */
 export const suggestButton = (kind, name) =>
-  might("doorward:GetAccessSummary") && button("Suggest a policy", () => showSuggestion(kind, name));
+  might("doorward:AnalyzeTraffic") && button("Suggest a policy", () => showSuggestion(kind, name));

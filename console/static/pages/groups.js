@@ -2,13 +2,14 @@
 
 import { all, each, list, may, might, query, v1 } from "../api.js";
 import { finder } from "../finder.js";
-import { dialog, risky } from "../form.js";
+import { dialog } from "../form.js";
 import { face } from "../icons.js";
 import { button, go, head, link, listed, menu, named, section, since, tabs, title, when } from "../view.js";
 import { buckets } from "../components/bucketaccess.js";
 import { pastOf } from "../components/changes.js";
 import { give } from "../components/give.js";
 import { asPolicies, attach, permissions, policiesField, whole } from "../components/permissions.js";
+import { revoking } from "../components/revocation.js";
 
 // usersField chooses users who can be in groups. Whoever may not list them names them.
 const usersField = () => (may("iam:ListUsers") ? {
@@ -17,6 +18,7 @@ const usersField = () => (may("iam:ListUsers") ? {
 } : { name: "users", label: "Users", required: true, hint: "Separate names with spaces." });
 
 const remove = (name) => v1("DELETE", ["groups", name], { parameters: { cascade: true } });
+const removal = (GroupName) => ({ action: "DELETE /v1/groups/{name}", parameters: { GroupName, cascade: "true" } });
 const loss = "The members immediately lose the permissions that only this group grants. You can undo this under System, History.";
 
 export const groups = () => [
@@ -24,7 +26,7 @@ export const groups = () => [
   finder({
     titles: ["Name", "Members", "Created"], records: (asked) => list(["groups"], "groups", asked), stored: true, name: (g) => g.name, file: "groups",
     cells: (g) => [named(face(g.name, "group"), link(g.name, "groups", g.name)), may("iam:GetGroup") && membersOf(g), since(g.created)],
-    actions: [{ verb: "Delete", needs: "iam:DeleteGroup", text: loss, danger: true, final: true, run: (g) => remove(g.name) }],
+    actions: [{ verb: "Delete", needs: "iam:DeleteGroup", text: loss, danger: true, final: true, change: (g) => removal(g.name), run: (g) => remove(g.name) }],
     empty: "No groups yet. Create one to give the same policies to many users.",
   }),
 ];
@@ -48,7 +50,7 @@ const rename = (GroupName) => dialog({
 
 export const group = (GroupName, tab) => [
   head(["groups", "Groups"], face(GroupName, "group"), GroupName, "Members inherit the permissions of the group", might("iam:PutGroupPolicy") && button("Grant access", () => give({ kind: "group", name: GroupName }), "main", "plus"),
-    menu("More", might("iam:UpdateGroup") && button("Rename", () => rename(GroupName)), might("iam:DeleteGroup") && risky("Delete", GroupName, loss, () => remove(GroupName), () => go("groups")))),
+    menu("More", might("iam:UpdateGroup") && button("Rename", () => rename(GroupName)), might("iam:DeleteGroup") && revoking(removal(GroupName), "Delete", GroupName, loss, () => remove(GroupName), () => go("groups")))),
   tabs(["groups", GroupName], { ...(might("iam:GetGroup") && { Members: () => members(GroupName) }), Access: () => [may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "group", GroupName), asPolicies(() => permissions("Group", GroupName))], ...pastOf("group/" + GroupName) }, { policies: "access" }[tab] || tab),
 ];
 
@@ -57,6 +59,7 @@ const members = (GroupName) => section("Members", async () => finder({
   cells: (u) => [named(face(u.UserName, u.Path.startsWith("/applications/") ? "app" : "user"), link(u.UserName, "users", u.UserName)), when(u.Expires) || ""],
   actions: [{
     verb: "Remove", needs: "iam:RemoveUserFromGroup", text: "They immediately lose the permissions that only this group grants.", danger: true, final: true,
+    change: ({ UserName }) => ({ action: "RemoveUserFromGroup", parameters: { GroupName, UserName } }),
     run: ({ UserName }) => query("RemoveUserFromGroup", { GroupName, UserName }),
   }],
   empty: "No members yet.",
@@ -66,5 +69,7 @@ const members = (GroupName) => section("Members", async () => finder({
   run: async ({ users }) => {
     for (const UserName of Array.isArray(users) ? users : users.trim().split(/\s+/)) await query("AddUserToGroup", { GroupName, UserName });
   },
-})), (again) => might("iam:RemoveUserFromGroup") && risky("Remove all", `members of ${GroupName}`, "They immediately lose the permissions that only this group grants. The group and its policies stay.",
+})), (again) => might("iam:RemoveUserFromGroup") && revoking(
+  { action: "DELETE /v1/groups/{name}/members", parameters: { GroupName } },
+  "Remove all", `members of ${GroupName}`, "They immediately lose the permissions that only this group grants. The group and its policies stay.",
   () => v1("DELETE", ["groups", GroupName, "members"]), again, GroupName));

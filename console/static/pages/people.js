@@ -14,6 +14,7 @@ import { already, ending, ends } from "../components/expiration.js";
 import { give, mayAdd } from "../components/give.js";
 import { asPolicies, permissions } from "../components/permissions.js";
 import { groupsField } from "../components/pickers.js";
+import { replayOf } from "../components/replay.js";
 import { accountsOf } from "../components/serviceaccounts.js";
 import { sessions } from "../components/sessions.js";
 import { suggestButton } from "../components/suggestion.js";
@@ -106,7 +107,12 @@ const memberships = (name, own) => section("Groups", async (again) => {
   const groups = might("iam:ListGroupsForUser") ? await all(each("ListGroupsForUser", "Groups", { UserName: name })) : [];
   if (!groups.length) return note("No groups. Members inherit the permissions of their groups.");
   const out = ({ GroupName, Expires }) => dialog({
-    title: `Remove ${name} from ${GroupName}?`, verb: "Remove", danger: true, again, text: "Permissions that only this group grants are revoked immediately.", done: `${name} is no longer in ${GroupName}.`, run: () => query("RemoveUserFromGroup", { GroupName, UserName: name }),
+    title: `Remove ${name} from ${GroupName}?`, verb: "Remove", danger: true, again,
+    text: [
+      "Permissions that only this group grants are revoked immediately.",
+      replayOf([{ action: "RemoveUserFromGroup", parameters: { GroupName, UserName: name } }]),
+    ],
+    done: `${name} is no longer in ${GroupName}.`, run: () => query("RemoveUserFromGroup", { GroupName, UserName: name }),
     undo: async () => { await query("AddUserToGroup", { GroupName, UserName: name, Expires }); tell(`${name} is in ${GroupName} again.`); again(); },
   });
   return element("ul", { class: "lines-with" }, groups.map((group) => element("li", {}, face(group.GroupName, "group"), element("div", {}, link(group.GroupName, "groups", group.GroupName), group.Expires && [" until ", when(group.Expires)]),

@@ -8,9 +8,11 @@ import { table } from "../table.js";
 import { badge, button, code, element, facts, go, head, link, many, menu, named, note, number, renew, section, tabs, title, when } from "../view.js";
 import { pastOf } from "../components/changes.js";
 import { documentField, laidOut } from "../components/permissions.js";
+import { revoking } from "../components/revocation.js";
 
 const builtin = (p) => p.Arn.includes("::aws:") || ["readonly", "writeonly", "readwrite"].includes(p.PolicyName);
 const remove = (name) => v1("DELETE", ["policies", name], { parameters: { cascade: true } });
+const removal = (PolicyName) => ({ action: "DELETE /v1/policies/{name}", parameters: { PolicyName, cascade: "true" } });
 const loss = "The policy is detached from all users, groups and roles. They immediately lose the permissions that only this policy grants. Its versions are deleted too. You can undo this under System, History.";
 
 const kinds = { all: ["All"], custom: ["Custom"], warnings: ["With warnings"], idle: ["Never applicable"] };
@@ -21,7 +23,7 @@ export const policies = () => [
     titles: ["Name", "Attached to", "Warnings", "Size", "Versions", "Changed"], records: (asked) => list(["policies"], "policies", asked), stored: true, name: (p) => p.policy, kinds, file: "policies",
     cells: (p) => [named(face("", "access"), link(p.policy, "policies", p.arn), p.builtin && "Built in"), p.holders || "None",
       p.idle ? badge("never applies", "bad") : p.warnings > 0 && badge(many(p.warnings, "warning"), "warn"), number(p.size), p.versions, when(p.updated)],
-    actions: [{ verb: "Delete", needs: "iam:DeletePolicy", text: loss, danger: true, final: true, run: (p) => remove(p.policy) }], fixed: (p) => p.builtin,
+    actions: [{ verb: "Delete", needs: "iam:DeletePolicy", text: loss, danger: true, final: true, change: (p) => removal(p.policy), run: (p) => remove(p.policy) }], fixed: (p) => p.builtin,
     empty: "No policies yet. Create one and attach it to users or groups.",
   }),
 ];
@@ -67,7 +69,7 @@ const identity = (PolicyArn) => {
   return [head(["policies", "Policies"], face("", "access"), name, about, tools), section("About", async () => {
     const { Policy } = await query("GetPolicy", { PolicyArn });
     about.replaceChildren(Policy.Description || "Policy");
-    tools.replaceChildren(...(builtin(Policy) ? [] : [might("iam:CreatePolicyVersion") && button("Edit", () => go("policies", PolicyArn, "edit"), "main"), might("iam:DeletePolicy") && menu("More", risky("Delete", Policy.PolicyName, loss, () => remove(Policy.PolicyName), () => go("policies")))].filter(Boolean)));
+    tools.replaceChildren(...(builtin(Policy) ? [] : [might("iam:CreatePolicyVersion") && button("Edit", () => go("policies", PolicyArn, "edit"), "main"), might("iam:DeletePolicy") && menu("More", revoking(removal(Policy.PolicyName), "Delete", Policy.PolicyName, loss, () => remove(Policy.PolicyName), () => go("policies")))].filter(Boolean)));
     return facts({ "Attached to": many(Number(Policy.AttachmentCount), "holder"), "Default version": Policy.DefaultVersionId, Changed: when(Policy.UpdateDate), ARN: code(PolicyArn) });
   })];
 };
@@ -105,8 +107,11 @@ const holders = (PolicyArn) => section("Attached to", async () => finder({
   cells: ({ kind, name }) => [link(name, kind.toLowerCase() + "s", name), kind],
   actions: [{
     verb: "Detach", needs: "iam:DetachUserPolicy", text: "They immediately lose the permissions that only this policy grants.", danger: true, final: true,
+    change: ({ kind, name }) => ({ action: `Detach${kind}Policy`, parameters: { [kind + "Name"]: name, PolicyArn } }),
     run: ({ kind, name }) => query(`Detach${kind}Policy`, { [kind + "Name"]: name, PolicyArn }),
   }],
   empty: "Not attached yet. Attach the policy on the page of a user, group or role.",
-}), (again) => ["User", "Group", "Role"].every((kind) => might(`iam:Detach${kind}Policy`)) && risky("Detach all", `holders of ${nameOf(PolicyArn)}`,
+}), (again) => ["User", "Group", "Role"].every((kind) => might(`iam:Detach${kind}Policy`)) && revoking(
+  { action: "POST /v1/policies/detach", body: { policy: PolicyArn } },
+  "Detach all", `holders of ${nameOf(PolicyArn)}`,
   "All users, groups and roles immediately lose the permissions that only this policy grants. The policy stays.", () => v1("POST", ["policies", "detach"], { body: { policy: PolicyArn } }), again, nameOf(PolicyArn)));

@@ -8,10 +8,16 @@ import { what } from "../components/grantlabel.js";
 
 const pages = { user: "users", group: "groups", role: "roles" }, Kinds = { user: "User", group: "Group", role: "Role" };
 
-const end = (r) => {
+const change = (r) => {
   const whose = { [Kinds[r.kind] + "Name"]: r.name };
-  if (r.has === "group") return query("RemoveUserFromGroup", { GroupName: r.what, UserName: r.name });
-  return r.arn ? query(`Detach${Kinds[r.kind]}Policy`, { ...whose, PolicyArn: r.arn }) : query(`Delete${Kinds[r.kind]}Policy`, { ...whose, PolicyName: r.what });
+  if (r.has === "group") return { action: "RemoveUserFromGroup", parameters: { GroupName: r.what, UserName: r.name } };
+  if (r.arn) return { action: `Detach${Kinds[r.kind]}Policy`, parameters: { ...whose, PolicyArn: r.arn } };
+  return { action: `Delete${Kinds[r.kind]}Policy`, parameters: { ...whose, PolicyName: r.what } };
+};
+
+const end = (r) => {
+  const { action, parameters } = change(r);
+  return query(action, parameters);
 };
 
 const kinds = { all: ["All"], ending: ["With expiration", (r) => r.expires], idle: ["Not used", (r) => !r.last_used] };
@@ -20,5 +26,5 @@ export const review = () => [title("Access"), note("All permissions of users, ap
   titles: ["Principal", "Permission", "Granted", "Last used", "Expires"], headers: ["Who", "Has", "Since", "Last used", "Ends"], name: (r) => `${r.name}: ${r.what}`, kinds, file: "access-review", empty: "No permissions granted yet.",
   records: () => list(["access-review"], "access"),
   cells: (r) => [named(face(r.name, r.kind), link(r.name, pages[r.kind] || "users", r.name)), what(r), r.since ? since(r.since) : "", r.has === "group" || r.kind !== "group" ? lastUse(r.last_used) : "", r.expires ? when(r.expires) : "Never"],
-  actions: [{ verb: "Revoke", needs: "iam:DeleteUserPolicy", danger: true, text: "The selected permissions are revoked immediately. Access from other sources is not affected.", run: end }],
+  actions: [{ verb: "Revoke", needs: "iam:DeleteUserPolicy", danger: true, text: "The selected permissions are revoked immediately. Access from other sources is not affected.", change, run: end }],
 })];
