@@ -102,7 +102,7 @@ func (h *History) change(change func(*Place)) {
 // Former returns the reason why changes to this cluster would be lost, or "" if it has not been superseded.
 func (h *History) Former() string {
 	if by := h.has.Load().Successor; by != nil {
-		return by.Reason + ". To keep this store instead, run `doorward cluster keep` here"
+		return by.Reason
 	}
 	return ""
 }

@@ -38,24 +38,45 @@ type Fork struct {
 	Committed iam.AuditHead `json:"committed"` // the last inherited record known to have been committed
 }
 
-// Contradicts returns the cause and remedy if this history conflicts with another node's history, and "" if the
-// two are compatible or either is unknown.
+// choices names the command that keeps each of two stores. Only the operator knows which store is right, so the command that
+// takes effect at any endpoint has a placeholder, and cannot be pasted as it is.
+const choices = "To keep the later store, run `doorward cluster rejoin` on a node of the earlier store; it first lists the changes that would be lost. " +
+	"To keep the earlier store and undo the later store's changes, including revocations, run `doorward cluster keep --endpoint EARLIER_STORE_URL`"
+
+// Contradicts returns the facts about both stores and the operator's choices if this history conflicts with another node's
+// history, and "" if the two are compatible or either is unknown.
 func (h History) Contradicts(other History, id, address string) string {
-	const keep = "to keep the later store, run `doorward cluster rejoin` on a node of the former one"
-	const decide = "both keep serving until you run `doorward cluster keep` on the store that is to remain, and then `doorward cluster rejoin` on a node of the other"
-	switch {
-	case h.Epoch == 0 || other.Epoch == 0 || h.Epoch == other.Epoch:
+	if h.Epoch == 0 || other.Epoch == 0 || h.Epoch == other.Epoch {
 		return ""
-	case h.Contests(other):
-		return fmt.Sprintf("split brain: another store was restored or recovered on %s at node %s (%s), while this store had a leader; %s", date(other.Began), id, address, decide)
-	case other.Contests(h):
-		return fmt.Sprintf("split brain: this store was restored or recovered on %s, while the store of node %s (%s) had a leader; %s", date(h.Began), id, address, decide)
-	case h.Began > other.Began:
-		return fmt.Sprintf("this store was restored or recovered on %s, and node %s (%s) still has the former store; %s", date(h.Began), id, address, keep)
-	case h.Began < other.Began:
-		return fmt.Sprintf("the store was restored or recovered on %s at node %s (%s), and this node still has the former store; %s", date(other.Began), id, address, keep)
 	}
-	return fmt.Sprintf("the store was restored or recovered, and node %s (%s) has another history than this one; %s", id, address, keep)
+	earlier, later := h, other
+	earlierName, laterName := "this store", fmt.Sprintf("the store of node %s (%s)", id, address)
+	switch {
+	case h.Began == other.Began: // builds below feature level 10 do not record the time
+		return fmt.Sprintf("the store was restored or recovered, and %s has another history than this store. "+
+			"Stop the nodes that are not to remain, and join them to the other store with empty data directories", laterName)
+	case h.Began > other.Began:
+		earlier, later, earlierName, laterName = later, earlier, laterName, earlierName
+	}
+	situation, state := "a later store has replaced an earlier one", "rejects changes"
+	if earlier.Contests(later) {
+		situation, state = "split brain: two stores accept changes, and each lacks the other's", "had a leader when the later store began"
+	}
+	return fmt.Sprintf("%s. Earlier: %s, which %s, and %s. Later: %s, which %s. %s",
+		situation, earlierName, earlier.describeOrigin(), state, laterName, later.describeOrigin(), choices)
+}
+
+// describeOrigin returns how and when the history began, as a predicate.
+func (h History) describeOrigin() string {
+	switch {
+	case h.Chosen:
+		return "was kept by an operator on " + date(h.Began)
+	case h.Began == 0:
+		return "is the original"
+	case h.Forked == 0:
+		return "was restored or recovered on " + date(h.Began)
+	}
+	return fmt.Sprintf("was restored or recovered on %s and may lack changes made after %s", date(h.Began), date(h.Forked))
 }
 
 func date(t iam.Time) string { return t.Go().UTC().Format(time.DateTime + " UTC") }

@@ -59,7 +59,7 @@ func (n *Agent) rejoin(ctx context.Context) (Rejoin, error) {
 	n.findOtherCluster(ctx, members)
 	by := n.Past.Replacement()
 	if by == nil && n.Past.IsContested() {
-		return Rejoin{}, errors.New("this is the later of two running stores: to give it up, first run `doorward cluster keep` on the other store")
+		return Rejoin{}, errors.New("this is the later of two running stores: to give it up, first run `doorward cluster keep --endpoint EARLIER_STORE_URL`")
 	}
 	if by == nil {
 		return Rejoin{}, ErrNotFormer

@@ -10,7 +10,7 @@ groups:
       - alert: DoorwardTwoStores
         expr: max(doorward_node_other_histories) > 0
         annotations:
-          summary: "Split brain. Some nodes are running with the state from before a restore or recovery. See `doorward cluster status`, and add those nodes with `doorward cluster rejoin`."
+          summary: "Split brain. Some nodes are running with the state from before a restore or recovery. `doorward cluster status` describes both stores, and the command that keeps each."
       - alert: DoorwardNodeDown
         expr: up{job="doorward"} == 0
         for: 1m

@@ -2,7 +2,6 @@ package cli
 
 import (
 	"regexp"
-	"slices"
 	"strings"
 
 	"github.com/spf13/pflag"
@@ -10,11 +9,48 @@ import (
 	"github.com/doorward/doorward/internal/printable"
 )
 
-// Top-level commands that work within an account, and other top-level commands that call a store.
-var (
-	accountCommands = strings.Fields("user group role policy access-key service-account session oidc ldap explain simulate access refused export import apply history")
-	storeCommands   = strings.Fields("account bucket settings cluster sidecars audit whoami")
+// commandTarget is what a suggested command inherits from the command line that suggests it.
+type commandTarget int
+
+const (
+	noTarget      commandTarget = iota + 1 // nothing
+	storeTarget                            // the store and the profile
+	accountTarget                          // the account too
 )
+
+// commandsByTarget classifies every top-level command and every command of `cluster`. A longer name overrides a shorter one.
+var commandsByTarget = map[commandTarget][]string{
+	accountTarget: {
+		"user", "group", "role", "policy", "access-key", "service-account", "session", "oidc", "ldap", "scim", "explain", "simulate",
+		"access", "denied", "refused", "request", "link", "review", "export", "import", "apply", "history", "undo", "activity", "usage",
+	},
+	storeTarget: {
+		"account", "bucket", "settings", "sidecars", "audit", "whoami", "status", "health", "sts", "login", "activity enable",
+		"backup save", "cluster snapshot save", "cluster status", "cluster wait", "cluster token", "cluster promote",
+		"cluster transfer", "cluster remove", "cluster gossip", "cluster authority",
+	},
+	noTarget: {
+		// The endpoint of these commands decides which store or node remains, so the operator must choose it.
+		"cluster keep", "cluster leave",
+		// These commands work on the local host, or choose their own store.
+		"cluster rejoin", "cluster takeover", "cluster recover", "cluster snapshot", "backup", "policy lint", "operator", "logout",
+		"creds", "env", "exec", "context", "dev", "server", "sidecar", "gateway", "init", "join", "tls", "config", "bench",
+		"version", "completion",
+	},
+}
+
+// targetOf returns the target of a command line without the program's name, or zero if the command is not classified.
+func targetOf(words string) (target commandTarget) {
+	longest := 0
+	for class, names := range commandsByTarget {
+		for _, name := range names {
+			if len(name) > longest && strings.HasPrefix(words+" ", name+" ") {
+				target, longest = class, len(name)
+			}
+		}
+	}
+	return target
+}
 
 // recordTargetFlags records the flags that select the store, the profile and the account.
 func (a *app) recordTargetFlags(flags *pflag.FlagSet) {
@@ -38,14 +74,13 @@ func (a *app) withTargetFlags(message string) string {
 	}
 	return suggestedCommand.ReplaceAllStringFunc(message, func(command string) string {
 		_, words, _ := strings.Cut(command, "doorward ")
-		first, _, _ := strings.Cut(words, " ")
-		inAccount := slices.Contains(accountCommands, first)
-		if !inAccount && !slices.Contains(storeCommands, first) || strings.HasPrefix(words, "policy lint") || strings.Contains(words, "--help") {
+		target := targetOf(words)
+		if target != storeTarget && target != accountTarget || strings.Contains(words, "--help") {
 			return command
 		}
 		for _, flag := range a.chosen {
 			name, _, _ := strings.Cut(flag, " ")
-			if (inAccount || name != "--account") && !strings.Contains(command, name) {
+			if (target == accountTarget || name != "--account") && !strings.Contains(command, name) {
 				command += " " + flag
 			}
 		}

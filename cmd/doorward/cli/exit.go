@@ -192,7 +192,7 @@ func (a *app) clocksDiffer(refusal string) string {
 	if by < 0 {
 		which, by = "behind", -by
 	}
-	return fmt.Sprintf("The node's clock is %v %s this machine's clock. Correct the wrong clock (timedatectl). To check whether the node's clock is wrong, run `doorward cluster status` against another node.", by, which)
+	return fmt.Sprintf("The node's clock is %v %s this machine's clock. Correct the wrong clock (timedatectl). To check whether the node's clock is wrong, run `doorward cluster status --endpoint OTHER_NODE_URL`.", by, which)
 }
 
 // ownership says to whom a file has to belong that a service may not use, as after a copy by root.
