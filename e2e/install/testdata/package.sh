@@ -146,7 +146,7 @@ until_ logged
 # A device is written to, never replaced.
 mknod ready c 1 3
 doorward dev --data dev --listen 127.0.0.1:0 --ready-file ready >dev.log 2>&1 &
-until_ grep serves dev.log
+until_ grep Ctrl-C dev.log
 kill $!
 test -c ready
 
