@@ -180,7 +180,11 @@ func Recover(given Config) (index, term uint64, err error) {
 	if err != nil {
 		return 0, 0, err
 	}
-	return recoverLog(given)
+	if index, term, err = recoverLog(given); err != nil {
+		return 0, 0, err
+	}
+	// An abandoned restore or takeover has revoked this node's certificate, and its sidecars have the revocation.
+	return index, term, lineage.Open(cfg.Dir, cfg.Now, cfg.Logger).RequireCertificate()
 }
 
 // recoverLog is [Recover] without its checks.
@@ -303,13 +307,13 @@ func (r *recovering) open() (err error) {
 
 // Snapshot captures the end of the log.
 func (r *recovering) Snapshot() (raft.Snapshot, error) {
-	r.machine.BeginEpoch(newEpoch(), iam.At(r.now()))
+	r.machine.BeginEpoch(newEpoch(), max(iam.At(r.now()), r.past.Place().Began+1)) // the state does not record when it was kept
 	return snapshot{r.machine.Snapshot(), nil, nil}, nil
 }
 
 // Skip records the new history, and moves the state and the change history above the indexes of the lost nodes.
 func (r *recovering) Skip(last uint64) (uint64, io.WriterTo, error) {
-	s, first := r.machine.Snapshot(), recovery.FirstIndex(iam.Index(last), iam.At(r.now()))
+	s, first := r.machine.Snapshot(), recovery.FirstIndex(iam.Index(last)+r.machine.Skipped(), iam.At(r.now()))
 	err := errors.Join(r.open(), r.past.Save(s.View().Store(), r.fork, mesh.Earliest(r.past.Place().Forked, s.Time())))
 	if r.History != nil && err == nil {
 		err = r.History.Append(s.View().Index(), first, nil)
@@ -322,5 +326,5 @@ func (r *recovering) Skip(last uint64) (uint64, io.WriterTo, error) {
 func (r *recovering) Restore(in io.Reader) (uint64, error) {
 	err := r.machine.Restore(in, SideBySide)
 	r.fork = mesh.Fork{Last: r.machine.Audit().Head, Committed: r.machine.Audit().Head}
-	return uint64(r.machine.View().Index()), err
+	return uint64(r.machine.View().Index() - r.machine.Skipped()), err
 }

@@ -27,7 +27,7 @@ func (h handler) Propose(commands [][]byte) []peer.Proposed {
 	ctx, cancel := h.bounded()
 	defer cancel()
 	results := make([]peer.Proposed, len(commands))
-	if err := h.node.checkNotSuperseded(); err != nil { // the other node is of an earlier version, or does not know yet
+	if err := h.node.checkNotSuperseded(); err != nil && !onlySkipIndexes(commands) { // the other node is of an earlier version, or does not know yet
 		for i := range results {
 			results[i].Err = err
 		}
@@ -45,7 +45,7 @@ func (h handler) Propose(commands [][]byte) []peer.Proposed {
 func (h handler) ReadIndex() (uint64, error) {
 	ctx, cancel := h.bounded()
 	defer cancel()
-	return h.node.raft.ReadIndex(ctx)
+	return h.node.leaderReadIndex(ctx)
 }
 
 // Meet says which cluster this is.

@@ -88,7 +88,7 @@ func (n *store) attempt(ctx context.Context, command []byte) (iam.Result, error)
 	if err != nil {
 		return iam.Result{}, err
 	}
-	if err := n.raft.WaitApplied(ctx, uint64(result.Index)); err != nil {
+	if err := n.waitApplied(ctx, result.Index); err != nil {
 		return iam.Result{}, fmt.Errorf("%w: the command is committed, but not applied on this node yet: %w", raft.ErrUnknownOutcome, err)
 	}
 	return result, nil
@@ -146,7 +146,7 @@ func (n *store) readIndex(ctx context.Context) (iam.Index, error) {
 func (n *store) readIndexOnce(ctx context.Context) (uint64, error) {
 	id, address := n.raft.Leader()
 	if n.raft.IsLeader() || id == "" || id == n.ID() || n.pool == nil {
-		return n.raft.ReadIndex(ctx)
+		return n.leaderReadIndex(ctx)
 	}
 	leads, stop := n.whileLeads(ctx, id)
 	defer stop()
@@ -194,9 +194,11 @@ func (n *store) mayPropose(c iam.Command, level uint16) error {
 	switch c.(type) {
 	case iam.RaiseLevel, iam.Initialize: // a new store has no other nodes
 		return nil
-	}
-	if err := n.checkNotSuperseded(); err != nil {
-		return err
+	case iam.SkipIndexes: // precedes the decision to keep a superseded store
+	default:
+		if err := n.checkNotSuperseded(); err != nil {
+			return err
+		}
 	}
 	if level <= n.View().Level() {
 		return nil

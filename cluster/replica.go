@@ -22,6 +22,7 @@ type replica struct {
 	secrets *secrets                     // of the node
 	keys    *atomic.Pointer[keys]        // of the node
 	latest  atomic.Pointer[fsm.Snapshot] // of the machine as View shows it
+	skipped atomic.Uint64                // fsm.Machine.Skipped, set after the feed has the entry
 	past    *lineage.History
 	recorder
 	changes.Writer
@@ -59,6 +60,7 @@ func (r *replica) Apply(entries []raft.Entry) ([][]any, error) {
 	r.latest.Store(r.machine.Snapshot())
 	r.past.Follow(r.machine.View().Store())
 	r.feed.Publish(steps)
+	r.skipped.Store(uint64(r.machine.Skipped()))
 	return results, nil
 }
 
@@ -84,7 +86,8 @@ func (r *replica) Restore(in io.Reader) (uint64, error) {
 	r.latest.Store(r.machine.Snapshot())
 	r.past.Follow(v.Store())
 	r.feed.Reset(v)
-	return uint64(v.Index()), nil
+	r.skipped.Store(uint64(r.machine.Skipped()))
+	return uint64(v.Index() - r.machine.Skipped()), nil
 }
 
 // SideBySide runs tasks at once, each on a processor that is free, and returns when all

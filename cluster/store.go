@@ -90,7 +90,7 @@ func (n *store) Consistent(ctx context.Context) (*state.View, error) {
 func (n *store) WaitFor(ctx context.Context, index iam.Index) (*state.View, error) {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
 	defer cancel()
-	if err := n.raft.WaitApplied(ctx, uint64(index)); err != nil {
+	if err := n.waitApplied(ctx, index); err != nil {
 		return nil, n.explained(clusterError(err))
 	}
 	return n.View(), nil

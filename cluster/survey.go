@@ -31,6 +31,7 @@ type MemberState struct {
 	raft.Member
 	peer.Health
 	Record  iam.Node     // as the node that was asked has it
+	Index   uint64       // of its state
 	Lag     uint64       // commands that the furthest member has put into effect and this one has not
 	Whisper gossip.State // what the gossip of the node that was asked has about it; empty: nothing
 	Gone    string       // why it did not answer; empty: it did
@@ -68,6 +69,9 @@ func (n *membership) Survey(ctx context.Context) Survey {
 	heard := n.gossip.Heard()
 	for i := range s.Members {
 		s.Members[i].Lag = furthest - s.Members[i].Applied
+		if applied := s.Members[i].Applied; applied > 0 {
+			s.Members[i].Index = n.stateIndex(applied)
+		}
 		s.Members[i].Whisper = heard[s.Members[i].Member.ID]
 	}
 	return s

@@ -108,6 +108,7 @@ func init() {
 	on((*step).revokeEnrolment)
 	on((*step).enrolNode)
 	on((*step).putNode)
+	on((*step).skipIndexes)
 	on((*step).raiseLevel)
 	on((*step).reseal)
 	on((*step).putGossip)

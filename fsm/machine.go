@@ -20,6 +20,7 @@ type Machine struct {
 	time     iam.Time // of the newest command; never goes back
 	requests requests
 	audit    wire.Audit
+	skipped  iam.Index // see skip.go
 }
 
 // New returns a machine before the first entry of a log.
@@ -99,7 +100,7 @@ func (m *Machine) Apply(entries []Entry) ([]Applied, error) {
 	applied := make([]Applied, len(entries))
 	for i, e := range entries {
 		a := &applied[i]
-		a.Index, a.Prev, index = e.Index, index, e.Index
+		a.Index, a.Prev = e.Index+m.skipped, index
 		a.Results = make([]iam.Result, len(e.Commands))
 		var records []record
 		for n, bytes := range e.Commands {
@@ -113,7 +114,7 @@ func (m *Machine) Apply(entries []Entry) ([]Applied, error) {
 		}
 		a.Sum = next.Peek().Sum()
 		m.appendAudit(a, records, sum)
-		sum = a.Sum
+		index, sum = a.Index, a.Sum
 	}
 	m.view.Store(next.View(index))
 	return applied, nil
@@ -155,6 +156,9 @@ func (m *Machine) command(next *state.Builder, a *Applied, n int, bytes []byte, 
 	done, alarm := attempt(next, m.time, &envelope, result)
 	if alarm != nil {
 		a.Alarms = append(a.Alarms, fmt.Errorf("log entry %d, command %d: %w", a.Index, n, alarm))
+	}
+	if skip, ok := envelope.Command.(iam.SkipIndexes); ok && result.Err == nil {
+		m.raiseIndex(a, skip.To)
 	}
 	if a.Changes == nil {
 		a.Changes = make([]iam.Change, 0, max(len(done.changes), len(a.Results))) // most commands make one

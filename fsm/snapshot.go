@@ -17,11 +17,12 @@ type Snapshot struct {
 	requests captured
 	sum      state.Sum // of the requests
 	audit    wire.Audit
+	skipped  iam.Index
 }
 
 // Snapshot captures the machine. Only the owner calls it.
 func (m *Machine) Snapshot() *Snapshot {
-	return &Snapshot{m.View(), m.time, m.requests.capture(), m.requests.sum, m.audit}
+	return &Snapshot{m.View(), m.time, m.requests.capture(), m.requests.sum, m.audit, m.skipped}
 }
 
 // View returns the view that the snapshot is of.
@@ -41,7 +42,7 @@ func (s *Snapshot) Write(w io.Writer, term uint64, records ...iam.AuditRecord) e
 
 // WriteBackup is [Snapshot.Write] followed by an attachment, which may be empty, and the MACs of signer, if it is not nil.
 func (s *Snapshot) WriteBackup(w io.Writer, term uint64, signer *wire.Signer, attachment []byte, records ...iam.AuditRecord) error {
-	h := wire.Header{Term: term, FeatureLevel: s.view.Level(), Time: s.time, RequestSum: s.sum, Audit: s.audit}
+	h := wire.Header{Term: term, FeatureLevel: s.view.Level(), Time: s.time, RequestSum: s.sum, Audit: s.audit, Skipped: s.skipped}
 	return wire.WriteBackup(w, h, s.view, s.requests.count(), s.requests.all(), signer, attachment, records...)
 }
 
@@ -62,7 +63,7 @@ func (m *Machine) Load(s *wire.Snapshot) {
 	for _, q := range s.Requests {
 		m.requests.push(q)
 	}
-	m.time, m.audit = s.Header.Time, s.Header.Audit
+	m.time, m.audit, m.skipped = s.Header.Time, s.Header.Audit, s.Header.Skipped
 	m.view.Store(s.View)
 }
 
@@ -83,5 +84,9 @@ func (m *Machine) BeginEpoch(epoch uint64, now iam.Time) {
 	m.view.Store(v.Apply(v.Index(), []iam.Change{{Store: &store}}))
 }
 
-// SkipTo moves the machine to a later index without changing its records. It has the same rules as [Machine.BeginEpoch].
-func (m *Machine) SkipTo(index iam.Index) { m.view.Store(m.View().Apply(index, nil)) }
+// SkipTo moves the machine to a later index, at which a new log starts, without changing its records. It has the same rules as
+// [Machine.BeginEpoch].
+func (m *Machine) SkipTo(index iam.Index) {
+	m.view.Store(m.View().Apply(index, nil))
+	m.skipped = 0
+}

@@ -418,6 +418,7 @@ func commands() []reflect.Type {
 var elsewhere = []reflect.Type{
 	reflect.TypeFor[iam.Batch](), reflect.TypeFor[iam.Guarded](), reflect.TypeFor[iam.Recorded](),
 	reflect.TypeFor[iam.PutRecords](), reflect.TypeFor[iam.PutForwarded](), reflect.TypeFor[iam.PutBuiltins](), reflect.TypeFor[iam.Restore](), reflect.TypeFor[iam.Forget](),
+	reflect.TypeFor[iam.SkipIndexes](),
 }
 
 // TestEveryCommandIsInATranscript keeps the transcripts complete.

@@ -12,3 +12,8 @@ type Node struct {
 type PutNode struct{ Node Node }
 
 func (PutNode) command() {}
+
+// SkipIndexes raises the store's index to at least To, and changes no record. Later entries continue from there.
+type SkipIndexes struct{ To Index }
+
+func (SkipIndexes) command() {}

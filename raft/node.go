@@ -349,9 +349,14 @@ func (n *Node) Stopping() <-chan struct{} { return n.stopping }
 
 // WaitApplied waits until the state machine holds the entry at index.
 func (n *Node) WaitApplied(ctx context.Context, index uint64) error {
+	return n.WaitUntil(ctx, func(applied uint64) bool { return applied >= index })
+}
+
+// WaitUntil waits until reached accepts the index of the last applied entry.
+func (n *Node) WaitUntil(ctx context.Context, reached func(applied uint64) bool) error {
 	for {
 		applied, next := n.machine.applied.get()
-		if applied >= index {
+		if reached(applied) {
 			return nil
 		}
 		select {

@@ -108,7 +108,7 @@ func describe(m *cluster.MemberState, leader string) v1.ClusterMember {
 	return v1.ClusterMember{
 		ID: m.Member.ID, Address: m.Address, Role: role, Site: m.Record.Site, NeverVotes: m.Record.NeverVotes,
 		Version: m.Version, FeatureLevel: m.Health.Level, Term: m.Term,
-		Index: m.Applied, Lag: m.Lag, DiskMillis: float64(m.Disk.Round(10*time.Microsecond)) / float64(time.Millisecond),
+		Index: m.Index, Lag: m.Lag, DiskMillis: float64(m.Disk.Round(10*time.Microsecond)) / float64(time.Millisecond),
 		FreeBytes: m.Free, Healthy: m.Well(), Reason: why, Gossip: string(m.Whisper), CertExpires: expires,
 	}
 }

@@ -123,7 +123,10 @@ func (h *History) SuccessorAddresses() (addresses []string) {
 	return addresses
 }
 
-// Certified records that the node has obtained a new certificate since its cluster was kept.
+// RequireCertificate makes the node issue itself a new certificate when it runs, as after [History.KeepCluster].
+func (h *History) RequireCertificate() error { return h.write(func(has *Place) { has.Kept = true }) }
+
+// Certified records that the node has obtained a new certificate since its cluster was kept or recovered.
 func (h *History) Certified() { h.change(func(has *Place) { has.Kept = false }) }
 
 // Drop records the addresses of the members that this node dropped in a takeover.

@@ -46,7 +46,7 @@ type Place struct {
 	Ahead map[string]Ahead         `json:"ahead,omitempty"` // by sidecar or node
 
 	Successor *peer.Successor `json:"successor,omitempty"` // the cluster that superseded this one
-	Kept      bool            `json:"kept,omitempty"`      // this cluster was kept instead, and the node has no new certificate yet
+	Kept      bool            `json:"kept,omitempty"`      // this cluster was kept or recovered, and the node has no new certificate yet
 	Dropped   []string        `json:"dropped,omitempty"`   // addresses of the members that this node dropped in a takeover
 }
 

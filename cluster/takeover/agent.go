@@ -35,6 +35,8 @@ type Node interface {
 	SetJoining(reason string)
 	// Certify issues the node a certificate that no cluster has revoked.
 	Certify() error
+	// SkipIndexes raises the index of the store to at least to.
+	SkipIndexes(ctx context.Context, to iam.Index) error
 	// SendOff closes the connections of the node's sidecars.
 	SendOff()
 }

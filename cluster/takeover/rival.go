@@ -10,6 +10,8 @@ import (
 	"slices"
 	"time"
 
+	"github.com/doorward/doorward/cluster/recovery"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
 
@@ -56,6 +58,9 @@ func (n *Agent) Watch(ctx context.Context) error {
 				n.Logger.Warn("routine task failed", "error", err)
 			}
 			failed = err != nil
+		}
+		if has.Chosen && has.Successor == nil && n.Log.IsLeader() { // Keep may have run without a leader, or beside older nodes
+			_ = n.Node.SkipIndexes(ctx, recovery.FirstIndex(0, has.Began)) // the next tick retries, and the status reports why writes fail
 		}
 		if time.Since(greeted) >= contactInterval {
 			greeted = time.Now()
@@ -108,10 +113,21 @@ var ErrNothingToKeep = errors.New("no store is known to have replaced this one, 
 // Keep makes this node's cluster supersede its successor or rival. It waits up to Timeout for the other nodes to receive the decision.
 func (n *Agent) Keep(ctx context.Context) error {
 	n.findOtherCluster(ctx, n.Node.Members(ctx))
-	if n.Past.Former() == "" && n.Past.Rival().Began == 0 {
+	other := n.Past.Rival()
+	if successor := n.Past.Place().Successor; successor != nil {
+		other = *successor
+	}
+	if other.Began == 0 {
 		return ErrNothingToKeep
 	}
-	if err := n.Past.KeepCluster(n.Now()); err != nil {
+	// The indexes are skipped first, so that sidecars never switch to a lower index.
+	now := n.Now()
+	if leader, _ := n.Log.Leader(); leader != "" {
+		if err := n.Node.SkipIndexes(ctx, recovery.FirstIndex(recovery.FirstIndex(0, other.Began), iam.At(now))); err != nil {
+			return err
+		}
+	}
+	if err := n.Past.KeepCluster(now); err != nil {
 		return err
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.Timeout)

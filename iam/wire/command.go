@@ -117,6 +117,7 @@ func init() {
 	is[iam.PutAccessRequest](76, 11)
 	is[iam.PutApprovers](77, 11)
 	is[iam.PutNode](78, 11)
+	is[iam.SkipIndexes](79, 12)
 }
 
 // is adds a command that is written as package iam declares it.

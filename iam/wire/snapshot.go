@@ -68,6 +68,7 @@ type Header struct {
 	RequestSum   state.Sum // of the remembered requests
 	Sections     []Section
 	Audit        Audit
+	Skipped      iam.Index // by how much Position.Index exceeds the index of its Raft entry
 }
 
 // Audit is how far the audit log of the store has come.
@@ -594,6 +595,8 @@ var header = record.Told(func(c *record.Codec, h *Header) {
 		c.Fixed(h.Audit.Head.Hash[:])
 		record.Number(c, &h.Audit.Forwarded)
 	})
+}), record.Since(12, func(c *record.Codec, h *Header) {
+	record.Number(c, &h.Skipped)
 }))
 
 var (

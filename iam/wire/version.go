@@ -47,6 +47,7 @@ package wire
 //	   POSIX ids and MFA of identity providers, and the POSIX range of an account. Access requests of SSO and LDAP users.
 //	   The tags of the store that carry these to sidecars.
 //	   Sidecars send AccessSummary, and nodes exchange it.
+//	   Indexes are skipped, with the command 79, and a snapshot records how many.
 //
 // What a reader may rely on:
 //
