@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/audit"
+	"github.com/doorward/doorward/internal/tenanttest"
 )
 
 // recording gives a node an audit log.
@@ -135,6 +136,7 @@ func TestABackupHasTheNewestRecords(t *testing.T) {
 	dir := t.TempDir()
 	c := recording(fast(t, dir))
 	s, _ := newStore(t, c)
+	tenant := tenanttest.Start(t, s.forTenant())
 	s.records(t, 9)
 	var backup bytes.Buffer
 	if err := s.WriteSnapshot(t.Context(), &backup, false); err != nil {
@@ -154,6 +156,7 @@ func TestABackupHasTheNewestRecords(t *testing.T) {
 			t.Fatal(err)
 		}
 		restored := start(t, recording(other))
+		tenant.Check(restored.forTenant())
 		restored.records(t, 1)
 		if got := restored.whole(t); got != known+1 {
 			t.Errorf("%d records, want %d", got, known+1)

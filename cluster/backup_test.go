@@ -14,6 +14,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tenanttest"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -30,6 +31,7 @@ func backup(t *testing.T, n *Node) []byte {
 func TestABackupBecomesTheSameStoreInANewEpoch(t *testing.T) {
 	w := newTown(t)
 	old, root := newStore(t, w.ownTLS(0))
+	tenant := tenanttest.Start(t, old.forTenant())
 	old.do(t, createUser("alice"))
 	saved := backup(t, old.Node)
 	old.NoteBackup(true)
@@ -68,6 +70,7 @@ func TestABackupBecomesTheSameStoreInANewEpoch(t *testing.T) {
 		t.Errorf("the root user's access key is not what it was: %v", err)
 	}
 	s.do(t, createUser("carol"))
+	tenant.Check(s.forTenant())
 
 	// It grows as any other, and the members that it had can come back.
 	for i := 2; i < 4; i++ {
@@ -171,6 +174,7 @@ func TestOneSurvivorOfThreeIsRecovered(t *testing.T) {
 		w.nodes = append(w.nodes, w.newcomer(i, first))
 	}
 	w.until("all vote", func() bool { return w.voters() == 3 })
+	tenant := tenanttest.Start(t, first.forTenant())
 	first.do(t, createUser("alice"))
 	w.agree()
 	before := first.View().Store()
@@ -202,6 +206,7 @@ func TestOneSurvivorOfThreeIsRecovered(t *testing.T) {
 	if members := alone.Status().Log.Members; len(members) != 1 {
 		t.Errorf("members %+v", members)
 	}
+	tenant.Check(alone.forTenant())
 	w.nodes = append(w.nodes, w.newcomer(3, alone), w.newcomer(4, alone))
 	w.until("all vote", func() bool { return w.voters() == 3 })
 	w.agree()

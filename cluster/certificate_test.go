@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tenanttest"
 )
 
 // ownTLS is the configuration of a node that keeps its certificate itself.
@@ -79,6 +80,7 @@ func TestANodeKnowsItsCertificateFromTheStart(t *testing.T) {
 func TestARestoredNodeMakesNoTokenBeforeItsCertificate(t *testing.T) {
 	w := newTown(t)
 	old, _ := newStore(t, w.ownTLS(0))
+	tenant := tenanttest.Start(t, old.forTenant())
 	saved := backup(t, old.Node)
 	old.stop(t)
 	config := w.ownTLS(1)
@@ -100,6 +102,7 @@ func TestARestoredNodeMakesNoTokenBeforeItsCertificate(t *testing.T) {
 	}
 	w.until("it makes tokens", func() bool { _, _, _, err := restored.NewJoinToken(); return err == nil })
 	w.enroll(w.ownTLS(2), restored)
+	tenant.Check(restored.forTenant())
 }
 
 // host wants to become a member at a node.

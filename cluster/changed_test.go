@@ -8,6 +8,7 @@ import (
 	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/seal"
+	"github.com/doorward/doorward/internal/tenanttest"
 )
 
 // remembering gives a node a history.
@@ -186,6 +187,7 @@ func TestDeletedSecretsAreEncryptedAnew(t *testing.T) {
 func TestARecoveryKeepsTheHistory(t *testing.T) {
 	w := newTown(t)
 	first, _ := newStore(t, remembering(w.config(0)))
+	tenant := tenanttest.Start(t, first.forTenant())
 	first.makes(t, 0, 3)
 	applied := first.View().Index()
 	first.makes(t, 3, 5)
@@ -199,6 +201,7 @@ func TestARecoveryKeepsTheHistory(t *testing.T) {
 	}
 	first = start(t, c)
 	first.makes(t, 5, 6)
+	tenant.Check(first.forTenant())
 	if got := first.remembers(t); got != 6 {
 		t.Errorf("the history has %d of 6 changes", got)
 	}

@@ -10,6 +10,7 @@ import (
 	"github.com/doorward/doorward/cluster/takeover"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tenanttest"
 )
 
 // TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept recovers one node while the other two are away, which then come back
@@ -19,6 +20,8 @@ func TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept(t *testing.T) {
 	w.cluster(3)
 	w.until("the store is at the newest level", func() bool { return w.nodes[0].View().Level() == wire.FeatureLevel })
 	lost := w.follower()
+	tenant := tenanttest.Start(t, lost.forTenant())
+	w.agree()
 	c := w.config(slices.Index(w.nodes, lost))
 	c.Listen = lost.Address()
 	lost.stop(t)
@@ -52,6 +55,7 @@ func TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept(t *testing.T) {
 	if err := write(recovered, "later"); err != nil || recovered.Former() != "" {
 		t.Errorf("the recovered store takes no changes: %v %s", err, recovered.Former())
 	}
+	tenant.Check(recovered.forTenant())
 	if err := recovered.Takeover.Keep(t.Context()); !errors.Is(err, takeover.ErrNothingToKeep) || recovered.Former() != "" || !former(w.nodes...)() {
 		t.Errorf("to keep the store that counts changes something: %v", err)
 	}
@@ -66,6 +70,7 @@ func TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept(t *testing.T) {
 			t.Errorf("a node that is kept takes no changes: %v", err)
 		}
 	}
+	tenant.Check(w.nodes[0].forTenant())
 	if err := write(recovered, "lost"); !errors.Is(err, ErrFormer) {
 		t.Errorf("the recovered store, which was given up, takes a change: %v", err)
 	}

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/seal"
+	"github.com/doorward/doorward/internal/tenanttest"
 )
 
 const (
@@ -26,17 +27,18 @@ func passphraseIn(t *testing.T, path, text string) seal.Source {
 
 // firstRelease makes a store as the first releases did from a file of Notepad: its byte-order mark is a part of
 // the passphrase, and the data directory does not say which key it has.
-func firstRelease(t *testing.T, dir string) (Config, []byte) {
+func firstRelease(t *testing.T, dir string) (Config, []byte, *tenanttest.Tenant) {
 	t.Helper()
 	c := fast(t, dir)
 	c.Root = passphraseIn(t, filepath.Join(t.TempDir(), "first"), mark+mark+phrase+"\r\n")
 	s, _ := newStore(t, c)
+	tenant := tenanttest.Start(t, s.forTenant())
 	saved := backup(t, s.Node)
 	s.stop(t)
 	if err := (&store{cfg: c}).writeRecord(clusterRecord{Cluster: s.clusterID()}); err != nil {
 		t.Fatal(err)
 	}
-	return c, saved
+	return c, saved, tenant
 }
 
 // opens starts a node and reports whether it reads the store's secrets.
@@ -76,7 +78,7 @@ func TestAPassphraseIsTheSameInEveryForm(t *testing.T) {
 // TestAStoreOfTheFirstReleasesGoesOn with the file that it was made with, and with the passphrase typed again.
 func TestAStoreOfTheFirstReleasesGoesOn(t *testing.T) {
 	dir := t.TempDir()
-	c, saved := firstRelease(t, dir)
+	c, saved, tenant := firstRelease(t, dir)
 	for _, text := range []string{mark + phrase + "\r\n", phrase + "\n"} {
 		c.Root = passphraseIn(t, filepath.Join(t.TempDir(), "again"), text)
 		for range 2 {
@@ -92,18 +94,19 @@ func TestAStoreOfTheFirstReleasesGoesOn(t *testing.T) {
 		t.Fatalf("a backup, with the passphrase typed again: %v", err)
 	}
 	opens(t, other)
+	tenant.Check(start(t, other).forTenant())
 }
 
 // TestATypedPassphraseIsFoundOutFromTheSecrets where the directory does not say which key it has.
 func TestATypedPassphraseIsFoundOutFromTheSecrets(t *testing.T) {
-	c, _ := firstRelease(t, t.TempDir())
+	c, _, _ := firstRelease(t, t.TempDir())
 	c.Root = passphraseIn(t, filepath.Join(t.TempDir(), "typed"), phrase+"\n")
 	opens(t, c)
 }
 
 // TestTheKeyOfTheFirstReleasesCanBeReplaced by that of the same passphrase, typed again.
 func TestTheKeyOfTheFirstReleasesCanBeReplaced(t *testing.T) {
-	c, _ := firstRelease(t, t.TempDir())
+	c, _, _ := firstRelease(t, t.TempDir())
 	old := passphraseIn(t, filepath.Join(t.TempDir(), "old"), mark+phrase+"\r\n")
 	c.Root, c.Former = passphraseIn(t, filepath.Join(t.TempDir(), "new"), phrase+"\n"), []seal.Source{old}
 	s := start(t, c)

@@ -25,6 +25,8 @@ func TestStoreAndSidecarThatWereOffForAYearComeBack(t *testing.T) {
 				m := w.member("s1", w.Node(0))
 				m.caughtUp(w.Leader())
 				m.stop()
+				tenant := w.Leader().startTenant()
+				tenant.Stop()
 				var backup bytes.Buffer
 				if err := w.Leader().WriteSnapshot(t.Context(), &backup, false); err != nil {
 					t.Fatal(err)
@@ -48,6 +50,7 @@ func TestStoreAndSidecarThatWereOffForAYearComeBack(t *testing.T) {
 					}
 				}
 				w.Leader().MustCreate("a year later")
+				tenant.Check(w.Leader().forTenant())
 				m.start(w)
 				m.caughtUp(w.Leader())
 			})

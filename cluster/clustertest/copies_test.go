@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tenanttest"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -22,6 +23,7 @@ type copies struct {
 	random *rand.Rand
 	disks  map[*Node]string // an older copy of a node's disk
 	backup []byte
+	tenant *tenanttest.Tenant
 	keys   []sigv4.Credentials
 	told   bool // a status has said that changes are lost
 }
@@ -41,6 +43,7 @@ func TestRandomFaultsWithOldCopies(t *testing.T) {
 			within(t, 3, nil, func(t *testing.T, w *World) {
 				c := &copies{storm: newStorm(w, 1), random: rand.New(rand.NewPCG(seed, 1)), disks: make(map[*Node]string)}
 				h := c.hosts(1)[0]
+				c.tenant = w.Leader().startTenant()
 				w.Load(clients, seed)
 				for range 6 {
 					c.key()
@@ -192,6 +195,7 @@ func (c *copies) begin(first *Node) {
 		}
 	}
 	c.AwaitVoters(3)
+	c.tenant.Check(first.forTenant())
 	clear(c.disks)
 	c.told = false
 	c.load.history.begin(func(name string) bool {

@@ -140,6 +140,7 @@ func TestRestoredBackupIsTheStoreOfThatTimeForEverybody(t *testing.T) {
 		s := newStorm(w, 1)
 		h := s.sidecar("s1", w.Node(0))
 		before := s.credential(w.Leader(), 0)
+		tenant := w.Leader().startTenant()
 		var backup bytes.Buffer
 		if err := w.Leader().WriteSnapshot(t.Context(), &backup, false); err != nil {
 			t.Fatal(err)
@@ -169,6 +170,7 @@ func TestRestoredBackupIsTheStoreOfThatTimeForEverybody(t *testing.T) {
 			}
 		}
 		w.AwaitVoters(3)
+		tenant.Check(first.forTenant())
 		w.Load(4, 1)
 		time.Sleep(5 * time.Second)
 		if d := s.ask(h, before); !d.Allowed() {

@@ -112,12 +112,14 @@ func TestRecoveredStoreAndTheOneBeforeRefuseEachOther(t *testing.T) {
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		recovered := w.Follower()
 		old := w.Others(recovered)
+		tenant := recovered.startTenant()
 		w.Isolate(recovered)
 		old[0].MustCreate("acknowledged")
 		recovered.Stop()
 		recovered.Recover()
 		recovered.start()
 		recovered.MustCreate("elsewhere")
+		tenant.Check(recovered.forTenant())
 		w.Heal()
 		for restarts := range 2 {
 			time.Sleep(20 * time.Second)
@@ -150,6 +152,7 @@ func TestRecoveredStoreAndTheOneBeforeRefuseEachOther(t *testing.T) {
 // does not go back.
 func TestSidecarsStayWithTheRecoveredStore(t *testing.T) {
 	within(t, 3, nil, func(t *testing.T, w *World) {
+		tenant := w.Node(0).startTenant()
 		h := w.sidecar("s1", w.Node(1))
 		h.caughtUp(w.Leader())
 		for _, n := range w.nodes {
@@ -172,6 +175,7 @@ func TestSidecarsStayWithTheRecoveredStore(t *testing.T) {
 		}
 		w.Node(0).start()
 		w.Node(0).MustCreate("latest")
+		tenant.Check(w.Node(0).forTenant())
 		h.caughtUp(w.Node(0))
 	})
 }

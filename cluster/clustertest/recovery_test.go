@@ -46,6 +46,7 @@ func (n *Node) mustRestore(backup []byte) {
 func TestIndexesOfANewGenerationAreAboveAllEarlierOnes(t *testing.T) {
 	within(t, 1, nil, func(t *testing.T, w *World) {
 		n := w.Node(0)
+		tenant := n.startTenant()
 		backup := n.backup()
 		for round, begin := range []func(){
 			func() { n.mustRestore(backup) },
@@ -62,6 +63,7 @@ func TestIndexesOfANewGenerationAreAboveAllEarlierOnes(t *testing.T) {
 			if first := n.View().Index(); first <= last || first >= 1<<53 {
 				t.Errorf("generation %d starts at %d, and its predecessor ended at %d", round+2, first, last)
 			}
+			tenant.Check(n.forTenant())
 		}
 		n.MustCreate("latest")
 	})
@@ -70,6 +72,7 @@ func TestIndexesOfANewGenerationAreAboveAllEarlierOnes(t *testing.T) {
 func TestRestoreAndRecoverStopIfAQuorumResponds(t *testing.T) {
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		n := w.Follower()
+		tenant := n.startTenant()
 		backup := n.backup()
 		n.Stop()
 		if _, _, err := cluster.Recover(n.cfg); !errors.Is(err, recovery.ErrQuorum) {
@@ -90,11 +93,14 @@ func TestRestoreAndRecoverStopIfAQuorumResponds(t *testing.T) {
 		if warnings := warningsOf(w.Leader()); strings.Contains(warnings, "restored") {
 			t.Errorf("the queries raised an alarm: %s", warnings)
 		}
+		tenant.Check(w.Leader().forTenant())
 		w.Follower().Stop()
 		time.Sleep(5 * time.Second)
 		if err := n.restore(backup); err != nil {
 			t.Errorf("with one of three nodes running: %v", err)
 		}
+		n.start()
+		tenant.Check(n.forTenant())
 	})
 }
 
@@ -106,6 +112,7 @@ func TestALiveQuorumWins(t *testing.T) {
 				restored := w.Follower()
 				quorum := w.Others(restored)
 				h := w.sidecar("s3", quorum[0])
+				tenant := restored.startTenant()
 				backup := restored.backup()
 				quorum[0].MustCreate("after-the-backup")
 				w.Isolate(restored)
@@ -137,6 +144,7 @@ func TestALiveQuorumWins(t *testing.T) {
 				w.Heal()
 				quorum[1].MustCreate("beside-the-other")
 				h.caughtUp(quorum[1])
+				tenant.Check(quorum[1].forTenant())
 				for _, n := range w.nodes {
 					if warnings := warningsOf(n); n.Former() != "" || !strings.Contains(warnings, "split brain") {
 						t.Errorf("%s is superseded (%q), and warns of %q", n.host, n.Former(), warnings)
@@ -154,13 +162,83 @@ func TestALiveQuorumWins(t *testing.T) {
 					return !slices.ContainsFunc(losers, func(n *Node) bool { return n.Former() == "" })
 				})
 				winner.MustCreate("decided")
+				tenant.Check(winner.forTenant())
 				w.Await("the sidecar follows the kept store", time.Minute, func() bool { return h.Status().Index == winner.View().Index() })
 				if _, err := losers[0].Takeover.Rejoin(t.Context()); err != nil {
 					t.Fatal(err)
 				}
 				(&sites{World: w}).reopen(losers...)
+				tenant.Check(losers[0].forTenant())
 				if has := knows(t, losers[0], "after-the-backup"); has != (kept == "quorum") {
 					t.Errorf("the rejoined node has the quorum's user: %v", has)
+				}
+			})
+		})
+	}
+}
+
+// TestAKeptStoreContinuesAboveTheAbandonedOne keeps the earlier store after the tenant's gateway has followed the later one.
+func TestAKeptStoreContinuesAboveTheAbandonedOne(t *testing.T) {
+	for name, skew := range map[string]time.Duration{"the clocks agree": 0, "the abandoned store's clock was ahead": 5 * time.Minute} {
+		t.Run(name, func(t *testing.T) {
+			within(t, 3, nil, func(t *testing.T, w *World) {
+				abandoned := w.Follower()
+				kept := w.Others(abandoned)
+				tenant := abandoned.startTenant()
+				for _, n := range w.nodes {
+					n.Stop()
+				}
+				abandoned.SetClock(skew)
+				abandoned.Recover()
+				abandoned.SetClock(0)
+				abandoned.start()
+				tenant.Check(abandoned.forTenant())
+				for _, n := range kept {
+					n.Restart()
+				}
+				w.Await("the earlier store is superseded", time.Minute, func() bool {
+					return !slices.ContainsFunc(kept, func(n *Node) bool { return n.Former() == "" || n.Status().Log.Leader == "" })
+				})
+				follower := kept[slices.IndexFunc(kept, func(n *Node) bool { return n.Status().Log.Role != "Leader" })]
+				if err := follower.Takeover.Keep(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				highest := abandoned.View().Index()
+				grows := func(when string, n *Node) {
+					t.Helper()
+					v, err := n.Consistent(t.Context())
+					if err != nil || v.Index() <= highest {
+						t.Fatalf("%s, %s is at %d, and clients have seen %d: %v", when, n.host, n.View().Index(), highest, err)
+					}
+					highest = v.Index()
+					tenant.Check(n.forTenant())
+					if confirmed, err := n.Feed().Confirm(t.Context()); err != nil || confirmed <= highest {
+						t.Errorf("%s, %s confirms index %d, after changes beyond %d: %v", when, n.host, confirmed, highest, err)
+					}
+				}
+				grows("after keep", follower)
+
+				if _, err := abandoned.Takeover.Rejoin(t.Context()); err != nil {
+					t.Fatal(err)
+				}
+				(&sites{World: w}).reopen(abandoned)
+				grows("after the rejoin", abandoned)
+				for _, n := range w.nodes {
+					n.Stop()
+					n.Restart()
+				}
+				grows("after a restart", follower)
+
+				backup := follower.backup()
+				for _, n := range w.nodes {
+					n.Stop()
+				}
+				follower.Recover()
+				follower.start()
+				grows("after a recovery", follower)
+				if follower.Stop(); skew == 0 { // a restore relies on the clock
+					follower.mustRestore(backup)
+					grows("after a restore", follower)
 				}
 			})
 		})
@@ -193,6 +271,7 @@ func (n *Node) wantUsage(when string, want uint64) [][2]iam.Time {
 func TestUsageSurvivesTheLossOfNodesAndIsInBackups(t *testing.T) {
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		first, lost, retired := w.Node(0), w.Node(1), w.Node(2)
+		tenant := first.startTenant()
 		first.use(1)
 		lost.use(10)
 		retired.use(100)
@@ -224,6 +303,7 @@ func TestUsageSurvivesTheLossOfNodesAndIsInBackups(t *testing.T) {
 			t.Fatal(err)
 		}
 		(&sites{World: w}).reopen(first)
+		tenant.Check(first.forTenant())
 		time.Sleep(10 * time.Second)
 		if gaps := first.wantUsage("after a takeover", 211); !covers(gaps) || gaps[0][1] >= iam.At(time.Now()) {
 			t.Errorf("after a takeover, the report lacks %v", gaps)
@@ -234,6 +314,7 @@ func TestUsageSurvivesTheLossOfNodesAndIsInBackups(t *testing.T) {
 			t.Fatal(err)
 		}
 		(&sites{World: w}).reopen(lost)
+		tenant.Check(lost.forTenant())
 		time.Sleep(10 * time.Second)
 		for _, n := range []*Node{first, lost} { // the node has a new ID, and its usage counts once
 			if gaps := n.wantUsage("after a rejoin", 1211); len(gaps) > 0 {
@@ -249,6 +330,7 @@ func TestUsageSurvivesTheLossOfNodesAndIsInBackups(t *testing.T) {
 			t.Fatal(err)
 		}
 		knows(t, lost, "any")
+		tenant.Check(first.forTenant())
 		for _, n := range []*Node{lost, first} {
 			if gaps := n.wantUsage("after a restore", 211); !covers(gaps) {
 				t.Errorf("after a restore, the report of %s lacks %v", n.host, gaps)

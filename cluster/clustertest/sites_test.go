@@ -314,6 +314,7 @@ func TestASiteTakesOverAndTheOtherComesBack(t *testing.T) {
 			atSites(t, l, func(t *testing.T, s *sites) {
 				east, behind, furthest := s.at["east"], s.at["west"][0], s.at["west"][1]
 				s.awaitLeaderAt("east")
+				tenant := furthest.startTenant()
 				s.Isolate(behind)
 				east[0].MustCreate("before")
 				until := iam.At(time.Now())
@@ -337,6 +338,7 @@ func TestASiteTakesOverAndTheOtherComesBack(t *testing.T) {
 				s.reopen(furthest, behind)
 				behind.MustCreate("after")
 				t.Logf("changes are taken again %v after the command", time.Since(began).Round(100*time.Millisecond))
+				tenant.Check(behind.forTenant())
 				if !knows(t, behind, "before") || knows(t, behind, "only-east") {
 					t.Error("the store does not have what the longest log had")
 				}
@@ -356,6 +358,7 @@ func TestASiteTakesOverAndTheOtherComesBack(t *testing.T) {
 					t.Fatal(err)
 				}
 				s.reopen(east...)
+				tenant.Check(east[0].forTenant())
 				s.AwaitVoters(map[string]int{"3+2": 5, "3+readers": 3}[name])
 				s.awaitLeaderAt("east")
 				time.Sleep(time.Minute)
@@ -381,6 +384,7 @@ func TestNobodyTakesOverFromAStoreThatWorks(t *testing.T) {
 			}
 		}
 		west := s.at["west"]
+		tenant := s.at["east"][0].startTenant()
 		refused(west[0], "the store works")
 		for _, n := range s.at["east"] {
 			s.Cut(west[0], n)
@@ -394,6 +398,7 @@ func TestNobodyTakesOverFromAStoreThatWorks(t *testing.T) {
 		if _, err := s.at["east"][0].Takeover.Rejoin(t.Context()); !errors.Is(err, takeover.ErrNotFormer) {
 			t.Errorf("the only store is given up: %v", err)
 		}
+		tenant.Check(s.at["east"][0].forTenant())
 	})
 }
 
@@ -401,6 +406,7 @@ func TestNobodyTakesOverFromAStoreThatWorks(t *testing.T) {
 func TestNodesKeepAllUntilTheFirstHasTakenOver(t *testing.T) {
 	atSites(t, threeAndTwo, func(t *testing.T, s *sites) {
 		first, other := s.at["west"][0], s.at["west"][1]
+		tenant := first.startTenant()
 		first.MustCreate("alice")
 		time.Sleep(time.Second)
 		s.lose("east")
@@ -428,6 +434,7 @@ func TestNodesKeepAllUntilTheFirstHasTakenOver(t *testing.T) {
 		if !knows(t, other, "alice") || other.View().Store().Epoch != epoch || len(other.Status().Log.Members) != 2 {
 			t.Errorf("after a restart the store is another: %+v", other.Status().Log)
 		}
+		tenant.Check(other.forTenant())
 	})
 }
 
@@ -436,6 +443,7 @@ func TestNodesKeepAllUntilTheFirstHasTakenOver(t *testing.T) {
 func TestSidecarsLeaveAStoreThatAnotherHasReplaced(t *testing.T) {
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		left, old := w.Node(0), w.Node(1)
+		tenant := left.startTenant()
 		h := w.sidecar("s3", old)
 		h.caughtUp(old)
 		w.Isolate(left)
@@ -448,6 +456,7 @@ func TestSidecarsLeaveAStoreThatAnotherHasReplaced(t *testing.T) {
 			t.Fatal(err)
 		}
 		(&sites{World: w}).reopen(left)
+		tenant.Check(left.forTenant())
 		for i := range 20 {
 			left.MustCreate(fmt.Sprint("later", i))
 		}
@@ -469,12 +478,13 @@ func TestSidecarsLeaveAStoreThatAnotherHasReplaced(t *testing.T) {
 func TestAMistakenTakeoverIsTakenBack(t *testing.T) {
 	atSites(t, threeAndTwo, func(t *testing.T, s *sites) {
 		east, west := s.at["east"], s.at["west"]
+		tenant := east[0].startTenant()
 		s.member("s3", east[0]).caughtUp(east[0])
 		time.Sleep(time.Second) // until west knows the sidecar too
 		follows := func(what string, n *Node, limit time.Duration) {
 			t.Helper()
 			s.Await(what, limit, func() bool {
-				return slices.ContainsFunc(n.Sidecars(t.Context()).Followers, func(f feed.Follower) bool { return f.Left.IsZero() && f.Index > 0 })
+				return slices.ContainsFunc(n.Sidecars(t.Context()).Followers, func(f feed.Follower) bool { return f.Name == "s3" && f.Left.IsZero() && f.Index > 0 })
 			})
 		}
 		s.cutOff("west")
@@ -484,6 +494,7 @@ func TestAMistakenTakeoverIsTakenBack(t *testing.T) {
 		}
 		s.reopen(west...)
 		west[0].MustCreate("at-west")
+		tenant.Check(west[0].forTenant())
 		east[0].MustCreate("at-east")
 		if err := east[0].Takeover.Keep(t.Context()); !errors.Is(err, takeover.ErrNothingToKeep) {
 			t.Errorf("kept before it knew of the other: %v", err)
@@ -497,12 +508,14 @@ func TestAMistakenTakeoverIsTakenBack(t *testing.T) {
 			t.Fatal(err)
 		}
 		east[1].MustCreate("at-once")
+		tenant.Check(east[1].forTenant())
 		follows("the sidecar follows east", east[0], time.Minute)
 		s.Await("west knows", time.Minute, func() bool { return west[1].Former() != "" })
 		if _, err := west[1].Takeover.Rejoin(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		s.reopen(west...)
+		tenant.Check(west[0].forTenant())
 		if !knows(t, west[0], "at-east") || knows(t, west[0], "at-west") {
 			t.Error("west has not come to the store that was kept")
 		}
@@ -516,6 +529,8 @@ func TestAMistakenTakeoverIsTakenBack(t *testing.T) {
 func TestSitesThatHaveBothTakenOverFindEachOther(t *testing.T) {
 	atSites(t, twoTwoOne, func(t *testing.T, s *sites) {
 		east, west := s.at["east"], s.at["west"]
+		tenant := west[0].startTenant()
+		time.Sleep(time.Second) // until all nodes have the tenant
 		s.lose("north")
 		s.cutOff("west")
 		time.Sleep(5 * time.Second)
@@ -525,6 +540,7 @@ func TestSitesThatHaveBothTakenOverFindEachOther(t *testing.T) {
 			}
 			s.reopen(site...)
 			site[0].MustCreate(site[0].cfg.Site)
+			tenant.Check(site[0].forTenant())
 		}
 		s.Heal()
 		s.Await("the earlier one knows", time.Minute, func() bool { return strings.Contains(warningsOf(east[1]), "split brain") })
@@ -532,6 +548,7 @@ func TestSitesThatHaveBothTakenOverFindEachOther(t *testing.T) {
 			t.Fatal(err)
 		}
 		s.reopen(east...)
+		tenant.Check(east[0].forTenant())
 		if !knows(t, east[0], "west") {
 			t.Error("east has not come to the later store")
 		}

@@ -16,7 +16,9 @@ import (
 // ports.
 func TestOperatePageIsRun(t *testing.T) {
 	t.Parallel()
-	script := "set -eu\n" + commandsOf(t, "docs/operate.md", read(t, "../../docs/operate.md"), map[[3]string]bool{})
+	script := "set -eu\n" + tenantFunction + commandsOf(t, "docs/operate.md", read(t, "../../docs/operate.md"), map[[3]string]bool{})
+	const created, recovered = "doorward user create alice --policy readonly\n", "doorward user show alice\n"
+	script = strings.NewReplacer(created, created+"tenant start 127.0.0.1:8411 127.0.0.1:8441\n", recovered, recovered+"tenant check\n").Replace(script)
 	script = strings.ReplaceAll(script, "127.0.0.1:84", "127.0.0.1:"+freeHundred(t))
 	dir := t.TempDir()
 	if err := os.WriteFile(filepath.Join(dir, "page.sh"), []byte(script), 0o600); err != nil {
@@ -30,9 +32,13 @@ func TestOperatePageIsRun(t *testing.T) {
 			syscall.Kill(-run.Process.Pid, syscall.SIGKILL)
 		}
 	})
-	if out, err := run.CombinedOutput(); err != nil {
+	out, commands, err := runWithTenant(t, run)
+	if err != nil {
 		logs, _ := exec.Command("bash", "-c", "tail -n 5 "+dir+"/n*.log").CombinedOutput()
 		t.Fatalf("%v\n%s\n%s", err, out, logs)
+	}
+	if commands < 3 {
+		t.Errorf("%d tenant commands ran, want a start, and checks after the restore and the recovery", commands)
 	}
 }
 

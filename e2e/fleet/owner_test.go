@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tenanttest"
 )
 
 // TestAStoreThatRootRestoresIsTheServices restores a backup as administrators do, as root, into
@@ -23,6 +24,12 @@ func TestAStoreThatRootRestoresIsTheServices(t *testing.T) {
 	f, dir := open(t)
 	ctx := t.Context()
 	in := func(name string) string { return filepath.Join(dir, name) }
+	free, err := freeport.Addresses(2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	api, peer := free[0], free[1]
+	tenant := tenanttest.StartRemote(t, tenanttest.API{Endpoint: f.API(0), AccessKeyID: f.AccessKey, Secret: f.SecretKey}, append(f.Peers(), peer)...)
 	if err := os.WriteFile(in("pass"), []byte("Correct-Horse-1 battery"), 0o600); err != nil {
 		t.Fatal(err)
 	}
@@ -37,11 +44,12 @@ func TestAStoreThatRootRestoresIsTheServices(t *testing.T) {
 	if out, err := run.CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
 	}
-	api, err := freeport.Address()
-	if err != nil {
-		t.Fatal(err)
+	for node := range 3 {
+		if err := f.StopNode(node); err != nil {
+			t.Fatal(err)
+		}
 	}
-	flags := []string{"--data", in("restored"), "--encryption-key-file", in("service.key"), "--listen", api, "--peer-listen", ""}
+	flags := []string{"--data", in("restored"), "--encryption-key-file", in("service.key"), "--listen", api, "--peer-listen", peer}
 	restore := append([]string{"cluster", "snapshot", "restore", in("store.age"), "--passphrase-file", in("pass")}, flags...)
 	if out, err := exec.CommandContext(ctx, in("doorward"), restore...).CombinedOutput(); err != nil {
 		t.Fatalf("%v: %s", err, out)
@@ -54,9 +62,13 @@ func TestAStoreThatRootRestoresIsTheServices(t *testing.T) {
 	if err := server.Start(); err != nil {
 		t.Fatal(err)
 	}
+	t.Cleanup(func() { _ = server.Process.Kill() }) // if the tenant fails
 	out, err := f.Doorward(ctx, 0, "health", "--endpoint", "http://"+api, "--wait", "20s")
 	if err == nil {
 		out, err = f.Doorward(ctx, 0, "user", "list", "--endpoint", "http://"+api)
+	}
+	if err == nil {
+		tenant.Check(tenanttest.API{Endpoint: "http://" + api, AccessKeyID: f.AccessKey, Secret: f.SecretKey})
 	}
 	_ = server.Process.Kill()
 	_ = server.Wait()
