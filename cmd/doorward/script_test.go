@@ -50,6 +50,7 @@ func TestScripts(t *testing.T) {
 			env.Setenv("HOME", filepath.Join(env.WorkDir, "home"))
 			env.Setenv("DEPLOY", deploy)
 			env.Setenv("RELEASED", released)
+			setUpTenant(env)
 			env.Setenv("GOGC", "400") // most commands then exit before their first garbage collection
 			return nil
 		},
@@ -64,6 +65,7 @@ func TestScripts(t *testing.T) {
 			"httpget":   httpGet,
 			"webhook":   askWebhook,
 			"s3get":     s3Get,
+			"tenant":    tenantCommand,
 
 			"interrupted": interrupted,
 		},
