@@ -36,7 +36,7 @@ var commands = []string{
 	"usage", "usage --from 2020-01-01 --by account", "history", "history --about user/" + ordinaryUser, "audit tail", "export",
 	"activity", "status", "cluster status", "whoami", "settings show", "scim show", "oidc show PROVIDER",
 	"user show " + ordinaryUser, "role show role-0", "policy show " + everybody, "service-account show service000000", "account show " + smallTenant,
-	"bucket show " + teamBucket, "bucket policy get " + teamBucket, "request approvers s3://" + sharedBucket,
+	"bucket show " + teamBucket, "bucket policy get " + teamBucket, "bucket approvers s3://" + sharedBucket,
 }
 
 // userCommands are the commands that an ordinary user runs, because the root user cannot.
