@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"bytes"
+	"cmp"
 	"encoding/base64"
 	"encoding/binary"
 	"fmt"
@@ -12,6 +13,7 @@ import (
 	"net/http/httptest"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"testing"
 
 	"github.com/doorward/doorward/api/client"
@@ -28,10 +30,11 @@ type dataPath struct {
 	limited bool
 	turns   *asking
 	records chan Record
+	spliced atomic.Int64
 }
 
 // onEveryDataPath runs a test with and without TLS, and with and without a limit that is never reached.
-func onEveryDataPath(t *testing.T, behind http.HandlerFunc, test func(*testing.T, *dataPath)) {
+func onEveryDataPath(t *testing.T, behind http.HandlerFunc, test func(*testing.T, *dataPath), change ...func(*Config)) {
 	free, limited := user(t, t.Name()+"-free", everything), user(t, t.Name(), everything)
 	if _, err := client.Change(t.Context(), operator(t), v1.LimitUser, portable.Limits{Upload: 1e12, Download: 1e12}, v1.UserName.Is(t.Name())); err != nil {
 		t.Fatal(err)
@@ -43,7 +46,12 @@ func onEveryDataPath(t *testing.T, behind http.HandlerFunc, test func(*testing.T
 			t.Run(fmt.Sprintf("TLS %t, limit %t", secure, p.limited), func(t *testing.T) {
 				p.Server = newFront(t, behind, func(c *Config) {
 					c.Sidecar, c.Observe = p.turns, func(r *Record) { p.records <- *r }
+					for _, apply := range change {
+						apply(c)
+					}
 				})
+				gateway := p.Config.Handler
+				p.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) { gateway.ServeHTTP(spliceCounter{w, &p.spliced}, r) })
 				if secure {
 					p.StartTLS()
 				} else {
@@ -65,14 +73,22 @@ func (p *dataPath) do(t *testing.T, method, target, payload string, body io.Read
 	return response
 }
 
-// takeCharged returns the bytes that were charged to the limits since the last call.
-func (p *dataPath) takeCharged() (total int) {
+// takeCharged returns the bytes that were charged to the limits since the last call. It checks that the limits could
+// have stopped the body early, and then at short intervals.
+func (p *dataPath) takeCharged(t *testing.T) (total int) {
+	t.Helper()
 	p.turns.mu.Lock()
 	defer p.turns.mu.Unlock()
+	most := firstPiece + chunkSize
 	for _, turn := range p.turns.turns {
-		if turn.Requests == 0 {
-			total += int(turn.Upload + turn.Download)
+		if turn.Requests > 0 {
+			continue
 		}
+		piece := int(turn.Upload + turn.Download)
+		if piece > most {
+			t.Errorf("after %d bytes, %d more passed before the limits were checked; want at most %d", total, piece, most)
+		}
+		total, most = total+piece, maxPiece+transfer.LargeBuffer
 	}
 	p.turns.turns = nil
 	return total
@@ -118,7 +134,7 @@ func TestDownloadsAreExactAndCounted(t *testing.T) {
 				got, err = io.ReadAll(response.Body)
 				response.Body.Close()
 			}
-			record, charged, want := <-p.records, p.takeCharged(), min(length, sent)
+			record, charged, want := <-p.records, p.takeCharged(t), min(length, sent)
 			if truncated := sent < length; (err != nil) != truncated || record.Broken != truncated || !truncated && !bytes.Equal(got, bulkContent[:length]) {
 				t.Errorf("%d of %d bytes: received %d, %v; recorded as broken: %t", sent, length, len(got), err, record.Broken)
 			}
@@ -138,15 +154,8 @@ func closeIf(fails bool) string {
 }
 
 func TestUploadsAreVerifiedAndCounted(t *testing.T) {
-	stored := make(chan []byte, 1) // nil: the body was incomplete
-	behind := func(w http.ResponseWriter, r *http.Request) {
-		body, err := io.ReadAll(r.Body)
-		if err != nil {
-			body = nil
-		}
-		stored <- body
-	}
-	onEveryDataPath(t, behind, func(t *testing.T, p *dataPath) {
+	stored := make(chan []byte, 1)
+	onEveryDataPath(t, storeInto(stored), func(t *testing.T, p *dataPath) {
 		for _, size := range bulkSizes {
 			content := bulkContent[:size]
 			sum := crc32.ChecksumIEEE(content)
@@ -157,12 +166,11 @@ func TestUploadsAreVerifiedAndCounted(t *testing.T) {
 			}{{"plain", content, 200}, {"trailer", frameWithCRC32(content, sum), 200}, {"wrong trailer", frameWithCRC32(content, sum+1), 400}} {
 				payload, fields := sigv4.UnsignedPayload, []string(nil)
 				if row.name != "plain" {
-					payload = unsignedTrailer
-					fields = []string{"X-Amz-Decoded-Content-Length", strconv.Itoa(size), "Content-Encoding", "aws-chunked", "X-Amz-Trailer", "x-amz-checksum-crc32"}
+					payload, fields = unsignedTrailer, trailerFields(size)
 				}
 				response := p.do(t, "PUT", "/b/k", payload, bytes.NewReader(row.body), fields...)
 				_, _ = io.Copy(io.Discard, response.Body)
-				got, record, charged := <-stored, <-p.records, p.takeCharged()
+				got, record, charged := <-stored, <-p.records, p.takeCharged(t)
 				if response.StatusCode != row.want || bytes.Equal(got, content) != (row.want == 200) || row.want != 200 && got != nil {
 					t.Errorf("%s, %d bytes: status %d, and the server stored %d", row.name, size, response.StatusCode, len(got))
 				}
@@ -170,6 +178,119 @@ func TestUploadsAreVerifiedAndCounted(t *testing.T) {
 					t.Errorf("%s, %d bytes in a body of %d: recorded %d and charged %d", row.name, size, len(row.body), record.Received, charged)
 				}
 			}
+		}
+	})
+}
+
+// trailerFields are the headers of an upload of size bytes with a CRC32 trailer.
+func trailerFields(size int) []string {
+	return []string{"X-Amz-Decoded-Content-Length", strconv.Itoa(size), "Content-Encoding", "aws-chunked", "X-Amz-Trailer", "x-amz-checksum-crc32"}
+}
+
+// storeInto is a server that sends each body to stored, or nil if the body is incomplete.
+func storeInto(stored chan<- []byte) http.HandlerFunc {
+	return func(_ http.ResponseWriter, r *http.Request) {
+		body, err := io.ReadAll(r.Body)
+		if err != nil {
+			body = nil
+		}
+		stored <- body
+	}
+}
+
+// TestTrailersAreVerifiedBeforeTheyAreForwarded has a server that accepts trailers, so the gateway frames the body again.
+func TestTrailersAreVerifiedBeforeTheyAreForwarded(t *testing.T) {
+	stored := make(chan []byte, 1)
+	onEveryDataPath(t, storeInto(stored), func(t *testing.T, p *dataPath) {
+		for _, size := range bulkSizes {
+			sum := crc32.ChecksumIEEE(bulkContent[:size])
+			for declared, want := range map[uint32]int{sum: 200, sum + 1: 400} {
+				body := frameWithCRC32(bulkContent[:size], declared)
+				response := p.do(t, "PUT", "/b/k", unsignedTrailer, bytes.NewReader(body), trailerFields(size)...)
+				_, _ = io.Copy(io.Discard, response.Body)
+				if want != 200 {
+					body = nil
+				}
+				if got, record := <-stored, <-p.records; record.Status != want || !bytes.Equal(got, body) {
+					t.Errorf("%d bytes: status %d, and the server stored %d bytes; want %d and %d", size, record.Status, len(got), want, len(body))
+				}
+			}
+		}
+	}, func(c *Config) { c.Trailers = new(true) })
+}
+
+// TestAStalledUploadIsForwardedButNotStored has a client that stalls in a body and then leaves.
+func TestAStalledUploadIsForwardedButNotStored(t *testing.T) {
+	const sent, framing = 5 << 20, 2 * chunkSize // the client's transport and the framing hold back less than this
+	progress := make(chan error)
+	behind := func(_ http.ResponseWriter, r *http.Request) {
+		_, err := io.CopyN(io.Discard, r.Body, sent-framing)
+		progress <- err
+		_, err = io.Copy(io.Discard, r.Body)
+		progress <- err
+	}
+	framed := frameWithCRC32(bulkContent, crc32.ChecksumIEEE(bulkContent))
+	onEveryDataPath(t, behind, func(t *testing.T, p *dataPath) {
+		for payload, body := range map[string][]byte{sigv4.UnsignedPayload: bulkContent, unsignedTrailer: framed} {
+			var fields []string
+			if payload == unsignedTrailer {
+				fields = trailerFields(len(bulkContent))
+			}
+			stalled, leave := io.Pipe()
+			r := request(t, p.as, "PUT", p.URL, "/b/k", payload, io.MultiReader(bytes.NewReader(body[:sent]), stalled), fields...)
+			r.ContentLength = int64(len(body))
+			go p.Client().Do(r) // fails when the client leaves
+			if err := <-progress; err != nil {
+				t.Errorf("%s: the server did not receive the start of the body: %v", payload, err)
+			}
+			leave.Close()
+			if err, record := <-progress, <-p.records; err == nil || record.Status == 200 || record.Received < sent-framing || record.Received > sent {
+				t.Errorf("%s: the server's read ended with %v; recorded status %d and %d of %d bytes", payload, err, record.Status, record.Received, sent)
+			}
+		}
+	})
+}
+
+// TestADownloadSurvivesAReload closes the idle connections during a download, as a reload does.
+func TestADownloadSurvivesAReload(t *testing.T) {
+	reloaded := make(chan struct{})
+	behind := func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("Content-Length", strconv.Itoa(len(bulkContent)))
+		_, _ = w.Write(bulkContent[:1<<20])
+		<-reloaded
+		_, _ = w.Write(bulkContent[1<<20:])
+	}
+	onEveryDataPath(t, behind, func(t *testing.T, p *dataPath) {
+		response, start := p.do(t, "GET", "/b/k", sigv4.UnsignedPayload, nil), make([]byte, 1<<20-transfer.SmallBuffer)
+		_, early := io.ReadFull(response.Body, start) // no batch waits for the stalled server
+		p.Config.SetKeepAlivesEnabled(false)
+		reloaded <- struct{}{}
+		rest, err := io.ReadAll(response.Body)
+		if record := <-p.records; cmp.Or(early, err) != nil || record.Broken || !bytes.Equal(append(start, rest...), bulkContent) {
+			t.Errorf("received %d bytes after the reload, %v; broken: %t", len(rest), cmp.Or(early, err), record.Broken)
+		}
+	})
+}
+
+// spliceCounter counts the calls of ReadFrom, through which net/http splices.
+type spliceCounter struct {
+	http.ResponseWriter
+	calls *atomic.Int64
+}
+
+func (w spliceCounter) Unwrap() http.ResponseWriter { return w.ResponseWriter }
+
+func (w spliceCounter) ReadFrom(from io.Reader) (int64, error) {
+	w.calls.Add(1)
+	return w.ResponseWriter.(io.ReaderFrom).ReadFrom(from)
+}
+
+func TestOnlyPlainDownloadsWithoutLimitsAreSpliced(t *testing.T) {
+	onEveryDataPath(t, serveBulk, func(t *testing.T, p *dataPath) {
+		response := p.do(t, "GET", fmt.Sprintf("/b/%d/%[1]d", transfer.LargeBuffer), sigv4.UnsignedPayload, nil)
+		_, _ = io.Copy(io.Discard, response.Body)
+		if got, want := p.spliced.Load() > 0, p.TLS == nil && !p.limited; got != want {
+			t.Errorf("spliced: %t, want %t", got, want)
 		}
 	})
 }
