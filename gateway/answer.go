@@ -203,7 +203,7 @@ func (x *exchange) writeError(err error) {
 		}
 	}
 	switch {
-	case e.Status == http.StatusServiceUnavailable:
+	case e.Status == http.StatusServiceUnavailable && (!x.outcomeUnknown || x.in.Method == http.MethodGet || x.in.Method == http.MethodHead):
 		header.Set("Retry-After", "1")
 	case e.Status < 500:
 		x.addCORSHeaders()
