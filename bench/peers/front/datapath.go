@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench/stores"
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
 )
@@ -147,14 +148,11 @@ func (d *DataPath) serveQuickly(w http.ResponseWriter, r *http.Request) {
 	d.serve(w, r)
 }
 
-// splicedAtOnce is the number of downloads that a gateway splices at once; see gateway/transfer.
-const splicedAtOnce = 32
-
 // OccupyPipes stalls so many downloads that the plain gateway copies all others instead of splicing them.
 // The downloads end with ctx.
 func (d *DataPath) OccupyPipes(ctx context.Context) error {
 	client := &http.Client{Transport: &http.Transport{DisableCompression: true}}
-	for i := range splicedAtOnce {
+	for i := range transfer.MaxSplices {
 		r, err := d.Ways[0].signRequest(http.MethodGet, Largest, i, EncodeSHA256(nil))
 		if err != nil {
 			return err
