@@ -37,7 +37,7 @@ func NewHTTP(server *url.URL, workers int) *HTTP {
 	h := &HTTP{address: server.Host, dialer: &net.Dialer{Timeout: answerTime}, idle: make(chan *connection, workers)}
 	port := "80"
 	if server.Scheme == "https" {
-		h.dialer, port = &tls.Dialer{}, "443"
+		h.dialer, port = &tls.Dialer{NetDialer: &net.Dialer{Timeout: answerTime}}, "443"
 	}
 	if server.Port() == "" {
 		h.address = net.JoinHostPort(server.Hostname(), port)
