@@ -30,6 +30,9 @@ type Cluster struct {
 	Version string
 	runs    []*process.Process
 	clients []*clientv3.Client // to the leader
+
+	addresses [nodes]string // for clients
+	starts    [nodes]func() (*process.Process, error)
 }
 
 // Start makes a cluster of a program in a directory, and connects so many times to its leader.
@@ -54,15 +57,19 @@ func Start(ctx context.Context, program, dir string, connections int) (_ *Cluste
 	}
 	for i := range nodes {
 		name := fmt.Sprint("n", i)
-		run, err := process.Start(ctx, filepath.Join(dir, name+".log"), nil, program, "--name", name, "--data-dir", filepath.Join(dir, name),
-			"--listen-client-urls", "http://"+clients[i], "--advertise-client-urls", "http://"+clients[i],
-			"--listen-peer-urls", "http://"+peers[i], "--initial-advertise-peer-urls", "http://"+peers[i],
-			"--initial-cluster", members[1:], "--initial-cluster-state", "new", "--logger", "zap", "--log-level", "error")
+		c.starts[i] = func() (*process.Process, error) {
+			return process.Start(ctx, filepath.Join(dir, name+".log"), nil, program, "--name", name, "--data-dir", filepath.Join(dir, name),
+				"--listen-client-urls", "http://"+clients[i], "--advertise-client-urls", "http://"+clients[i],
+				"--listen-peer-urls", "http://"+peers[i], "--initial-advertise-peer-urls", "http://"+peers[i],
+				"--initial-cluster", members[1:], "--initial-cluster-state", "new", "--logger", "zap", "--log-level", "error")
+		}
+		run, err := c.starts[i]()
 		if err != nil {
 			return nil, err
 		}
 		c.runs = append(c.runs, run)
 	}
+	c.addresses = clients
 	leader, err := c.leader(ctx, clients[:])
 	if err != nil {
 		return nil, err

@@ -30,4 +30,14 @@ func TestAWriteIsAcknowledged(t *testing.T) {
 	if c.Version == "" {
 		t.Error("no version")
 	}
+	before, err := c.leader(t.Context(), c.addresses[:])
+	if err != nil {
+		t.Fatal(err)
+	}
+	if _, err := c.KillLeader(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	if after, err := c.leader(t.Context(), c.addresses[:]); err != nil || after == before {
+		t.Errorf("the leader was %s, and after its kill is %s: %v", before, after, err)
+	}
 }

@@ -15,8 +15,8 @@ import (
 	"github.com/doorward/doorward/bench/workload"
 )
 
-// authTurns is how often servers take turns, each for a second.
-const authTurns = 9
+// authTurns is the number of rounds. Each server gets one second per round.
+const authTurns = 5
 
 // The rows of the section.
 const (
@@ -26,8 +26,8 @@ const (
 	authCrowded = "`/auth`, 1,000 connections"
 
 	nginxAlone = "nginx alone"
-	nginxBare  = "nginx that asks the bare handler"
-	nginxAsks  = "nginx that asks Doorward"
+	nginxBare  = "nginx with the bare handler"
+	nginxAsks  = "nginx with Doorward"
 )
 
 // asked is a request that wrk sends over so many connections.
@@ -40,11 +40,6 @@ type asked struct {
 // authSection holds /auth against the least that an answer over HTTP costs, and nginx that asks it
 // against nginx that asks nobody.
 func authSection(p *page) error {
-	p.WriteString("## `/auth` beside a bare handler\n\n" + `A signed GET that is allowed, asked as nginx asks, by the program wrk. *Bare handler* is one of net/http that answers at once, with the same header. They take turns; rate and
-processor time of this process, which serves, are medians, and the ratio of the rates is the median of those of each turn, with quartiles. With 32 connections the processors are
-busy; with 1,000, requests arrive faster than they are answered, and wrk and the kernel take more of the processors for each.
-
-`)
 	c, traffic := workload.DefaultConfig(), workload.DefaultTraffic()
 	c.Keys, traffic.Requests, traffic.Denied, traffic.Forged = 100, 100, 0, 0
 	population, host, err := bench.Inhabit(p.ctx, c)
@@ -69,9 +64,6 @@ busy; with 1,000, requests arrive faster than they are answered, and wrk and the
 	}); err != nil {
 		return err
 	}
-	p.WriteString(`Reading 4 KiB through nginx, which asks about each request with auth_request, from a server of net/http. What nginx loses to the bare handler is the price of asking at all:
-
-`)
 	return p.behindNginx(host.HTTP, bare, requests)
 }
 
@@ -178,15 +170,14 @@ func (p *page) wrk(name string, requests []asked) error {
 			processor[i].Rounds = append(processor[i].Rounds, seen.Processor)
 		}
 	}
-	table := p.figures.Add(name, "turns", turns)
+	table := p.figures.Add(name, "rounds", turns)
 	for i, a := range requests {
 		ratio := times[0].Over(times[i])
 		table.Row(a.name, report.Figure{Name: "rate", Unit: report.PerSecond, Value: 1e9 / measure.Median(times[i].Rounds)},
-			report.Figure{Name: "processor time", Unit: report.Nanoseconds, Value: measure.Median(processor[i].Rounds)},
+			report.Figure{Name: cpuTime, Unit: report.Nanoseconds, Value: measure.Median(processor[i].Rounds)},
 			report.Figure{Name: "÷ " + requests[0].name, Unit: report.Ratio, Value: ratio.Median},
 			report.Figure{Name: "lower quartile", Unit: report.Ratio, Value: ratio.Low},
 			report.Figure{Name: "upper quartile", Unit: report.Ratio, Value: ratio.High})
 	}
-	p.table(name)
 	return nil
 }

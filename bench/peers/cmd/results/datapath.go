@@ -54,14 +54,6 @@ var traffics = []traffic{
 
 // dataPathSection compares the gateway's CPU time with that of HAProxy and nginx.
 func dataPathSection(p *page) (err error) {
-	p.WriteString(`## The gateway beside HAProxy and nginx
-
-CPU time of each proxy's own process, on loopback, in front of a server that only answers and counts as one that verifies SHA-256. The gateway verifies, authorizes and signs
-each request; the peers only forward it, in one thread. HAProxy splices in both directions, and the better of 16 and 64 KiB buffers counts. nginx has buffering off and buffers of 512 KiB.
-TLS is 1.3 with AES-128-GCM, towards the client. Uploads with a trailer have chunks of 64 KiB. There are 2 clients for 64 MiB, 4 for 1 MiB and 16 for 4 KiB.
-The proxies alternate. Times are medians; ratios are the median and quartiles of the ratios within each round.
-
-`)
 	dir, err := os.MkdirTemp("", "doorward-bench-")
 	if err != nil {
 		return err
@@ -88,13 +80,11 @@ The proxies alternate. Times are medians; ratios are the median and quartiles of
 		}
 		table.Row(t.name, compareWithPeers(ways, costs)...)
 	}
-	p.table(peersTable)
 	return p.measureLimit(path, s)
 }
 
 // measureLimit compares a limited download, which is never spliced, with an unlimited one that is copied too.
 func (p *page) measureLimit(path *front.DataPath, s schedule) error {
-	p.WriteString("A download with a limit is copied, not spliced. For the comparison, stalled downloads occupy all of the gateway's pipes, so that it also copies downloads without a limit.\n\n")
 	ctx, cancel := context.WithCancel(p.ctx)
 	defer cancel()
 	if err := path.OccupyPipes(ctx); err != nil {
@@ -106,7 +96,6 @@ func (p *page) measureLimit(path *front.DataPath, s schedule) error {
 	}
 	figures := []report.Figure{formatCost(front.Gateway, costs[0]), formatCost("copying without a limit", costs[1])}
 	p.figures.Add(limitTable, "rounds", s.turns).Row(limitedGet, append(figures, formatRatio(overCopying, costs[0].Over(costs[1]))...)...)
-	p.table(limitTable)
 	return nil
 }
 

@@ -20,7 +20,7 @@ import (
 // A flood is floodRate requests a second, while others send calmRate.
 const (
 	floodRate, calmRate = 1000, 200
-	floodTurns          = 5
+	floodTurns          = 3
 	floodTime           = 2 * time.Second
 )
 
@@ -36,25 +36,16 @@ type neighbour struct {
 // refusals that cost nothing would be noticed: net/http tells that part.
 var neighbours = []neighbour{
 	{name: "alone"},
-	{"beside 16 clients that are slowed to 50 requests/s", portable.Limits{Requests: 50, Download: 20e6}, 16, 4 << 10, 0},
-	{"beside 16 clients that are slowed to 20 MB/s", portable.Limits{Requests: 50, Download: 20e6}, 16, 8 << 20, 0},
-	{"beside a flood that net/http refuses", portable.Limits{}, 320, 4 << 10, floodRate},
+	{"beside 16 clients throttled to 50 requests/s", portable.Limits{Requests: 50, Download: 20e6}, 16, 4 << 10, 0},
+	{"beside 16 clients throttled to 20 MB/s", portable.Limits{Requests: 50, Download: 20e6}, 16, 8 << 20, 0},
+	{"beside a flood that a bare handler rejects", portable.Limits{}, 320, 4 << 10, floodRate},
 	{"beside a flood at a limit of 10 requests/s", portable.Limits{Requests: 10}, 320, 4 << 10, floodRate},
 }
 
 // floodSection has accounts send more than their limits, and measures what others notice.
 func floodSection(p *page) error {
-	p.WriteString(`## Beside a flood
-
-How long others wait for an object of 4 KiB behind the gateway while an account reads more than its [limits](../docs/accounts.md#limits-and-quotas) allow, in turns; medians. Clients that wait
-for their answers are slowed down, and none is refused. Of a flood, some requests wait and the others are refused; the same flood also goes to a handler of net/http that only answers 503.
-Each turn of two seconds includes the beginning, when the neighbour connects and may use a second of its limits at once.
-
-`)
-	table := p.figures.Add("flood", "flood a second", floodRate, "others a second", calmRate, "turns", floodTurns)
-	err := p.site("", func(site *front.Site) error { return p.flood(site, table) })
-	p.table("flood")
-	return err
+	table := p.figures.Add("flood", "flood requests per second", floodRate, "other requests per second", calmRate, "rounds", floodTurns)
+	return p.site("", func(site *front.Site) error { return p.flood(site, table) })
 }
 
 func (p *page) flood(site *front.Site, table *report.Table) error {
@@ -83,7 +74,7 @@ func (p *page) flood(site *front.Site, table *report.Table) error {
 		table.Row(neighbours[i].name,
 			report.Figure{Name: "p50", Unit: report.Nanoseconds, Value: half}, report.Figure{Name: "÷ alone", Unit: report.Ratio, Value: half / measure.Median(seen[0].half)},
 			report.Figure{Name: "p99", Unit: report.Nanoseconds, Value: most}, report.Figure{Name: "p99 ÷ alone", Unit: report.Ratio, Value: most / measure.Median(seen[0].most)},
-			report.Figure{Name: "neighbour refused", Unit: report.PerSecond, Value: measure.Median(s.refused)})
+			report.Figure{Name: "flood rejected", Unit: report.PerSecond, Value: measure.Median(s.refused)})
 	}
 	return nil
 }
@@ -122,7 +113,7 @@ func (n neighbour) beside(ctx context.Context, site *front.Site, account string,
 	r = others.Run(ctx, calm.Ask)
 	leave()
 	if err = errors.Join(r.Err, <-left); err == nil && n.rate > 0 && refusals.Load() == 0 {
-		err = errors.New("the flood is not refused")
+		err = errors.New("no request of the flood was rejected")
 	}
 	return r, refusals.Load(), err
 }

@@ -28,15 +28,7 @@ var (
 // frontSection reads and writes objects in every way to a server that only answers, and to
 // versitygw.
 func frontSection(p *page) error {
-	p.WriteString(`## In front of an S3 server
-
-Objects read and written directly, through Doorward's gateway, which signs again, through nginx with auth_request, which does not, and through a proxy of
-net/http that decides nothing: the same server and requests, in turns; the median turn counts. Each front has a process of its own, and all share the processors. This server only
-answers, so that all that a front costs is seen. 32 ask at once for small objects, 2 for large ones. The gateway recognises it as one that compares
-bodies with their hashes; [for other servers](../docs/reference/gateway.md#s3-servers) it hashes uploads itself.
-
-`)
-	table := p.figures.Add("front", "turns for small objects", forSmall.turns, "for large ones", forLarge.turns)
+	table := p.figures.Add("front", "rounds for 4 KiB", forSmall.turns, "rounds for 64 MiB", forLarge.turns)
 	err := p.site("", func(site *front.Site) error {
 		for _, of := range []objects{{"4 KiB", 4 << 10, 32, forSmall}, {"64 MiB", front.Largest, 2, forLarge}} {
 			for _, method := range []string{http.MethodPut, http.MethodGet} {
@@ -47,11 +39,7 @@ bodies with their hashes; [for other servers](../docs/reference/gateway.md#s3-se
 		}
 		return nil
 	})
-	if err != nil {
-		return err
-	}
-	p.table("front")
-	return p.transfers()
+	return errors.Join(err, p.transfers())
 }
 
 // objects are of one size, and so many are asked for at once.
@@ -123,8 +111,8 @@ func (p *page) turn(site *front.Site, way front.Way, door bench.Door, plan load.
 		return turn{}, err
 	}
 	r := plan.Run(p.ctx, door.Ask)
-	if r.Err != nil || r.Done == 0 {
-		return turn{}, fmt.Errorf("%d done: %w", r.Done, r.Err)
+	if err := checkLoad(r); err != nil {
+		return turn{}, err
 	}
 	serverNow, proxyNow, err := site.ReadCPUTimes(way)
 	return turn{r, serverNow - server, proxyNow - proxy}, err

@@ -18,28 +18,16 @@ const gatewayWorkers = 16
 
 // gatewaySection asks what versitygw asks about a request.
 func gatewaySection(p *page) error {
-	p.WriteString(`## Behind versitygw
-
-What a stock versitygw asks about each request, for the signing key and for the decision, over its private protocol on a unix socket: asked of a Doorward sidecar,
-and of versitygw's own standalone IAM service with a file, which it reads
-for each question. The users are the same, each with ten statements, and take turns; 16 ask at once.
-
-`)
 	program, err := p.versitygw()
 	if err != nil {
 		return err
 	}
-	sizes := []int{10, 1_000, 10_000}
-	if p.short {
-		sizes = sizes[:2]
-	}
-	table := p.figures.Add("gateway", "statements each", gateway.Statements, "workers", gatewayWorkers)
-	for _, users := range sizes {
+	table := p.figures.Add("gateway", "statements per user", gateway.Statements, "workers", gatewayWorkers)
+	for _, users := range []int{10, 1_000} {
 		if err := p.gateways(table, program, users); err != nil {
 			return err
 		}
 	}
-	p.table("gateway")
 	return nil
 }
 
@@ -76,11 +64,11 @@ func (p *page) gateways(table *report.Table, program string, users int) (err err
 		step = 300 * time.Millisecond
 	}
 	for _, door := range []bench.Door{
-		gateway.Ask("Doorward", host.Gateway, population, gatewayWorkers), gateway.Ask("versitygw's own", socket, population, gatewayWorkers),
+		gateway.Ask("Doorward", host.Gateway, population, gatewayWorkers), gateway.Ask("versitygw's IAM service", socket, population, gatewayWorkers),
 	} {
 		r := load.Plan{Workers: door.Workers, For: step}.Run(p.ctx, door.Ask)
-		if r.Err != nil || r.Done == 0 {
-			return fmt.Errorf("%s: %d done: %w", door.Name, r.Done, r.Err)
+		if err := checkLoad(r); err != nil {
+			return fmt.Errorf("%s: %w", door.Name, err)
 		}
 		table.Row(fmt.Sprintf("%s, %d users", door.Name, users), append([]report.Figure{{Name: "requests", Unit: report.PerSecond, Value: r.PerSecond()}},
 			report.Percentiles(r.Latency)...)...)

@@ -24,8 +24,8 @@ const overloadTurns = 3
 
 // The rows of /auth past saturation, and of changes.
 const (
-	askedAgain = "asked again after each answer"
-	askedMore  = "asked at 1.5 times that rate"
+	askedAgain = "closed loop"
+	askedMore  = "offered 1.5 times that rate"
 
 	apiBusy    = "1,024 clients"
 	apiCrowded = "6,144 clients"
@@ -35,11 +35,6 @@ const (
 
 // overloadSection asks for more than can be answered.
 func overloadSection(p *page) error {
-	fmt.Fprintf(p, `## Past saturation
-
-The requests of *Under load* at %s, by clients that ask again as soon as they are answered, and at 1.5 times the rate that they reach, in turns; medians.
-
-`, "`/auth`")
 	return errors.Join(p.authPastSaturation(), p.apiPastSaturation())
 }
 
@@ -68,22 +63,17 @@ func (p *page) authPastSaturation() error {
 		}
 		best, more, ratio = append(best, r.PerSecond()), append(more, over.PerSecond()), append(ratio, over.PerSecond()/r.PerSecond())
 	}
-	table := p.figures.Add("overload/auth", "clients", door.Workers, "turns", authTurns)
+	table := p.figures.Add("overload/auth", "clients", door.Workers, "rounds", authTurns)
 	row := func(name string, rates []float64, share float64) {
 		table.Row(name, report.Figure{Name: "rate", Unit: report.PerSecond, Value: measure.Median(rates)}, report.Figure{Name: "÷ its best rate", Unit: report.Ratio, Value: share})
 	}
 	row(askedAgain, best, 1)
 	row(askedMore, more, measure.Median(ratio))
-	p.table("overload/auth")
 	return nil
 }
 
 // apiPastSaturation has more clients make changes through the API than can be answered.
 func (p *page) apiPastSaturation() (err error) {
-	fmt.Fprintf(p, `Changes through the API by as many clients as keep it busy, and by six times as many, in turns; medians. Those that are refused come back after the second that %s says.
-More clients take more of the processors whoever answers: *over HTTP* is the log behind a handler that checks nothing.
-
-`, "`Retry-After`")
 	b := bench.DefaultWrite()
 	b.Program, b.Writers = p.doorward, []int{overloading}
 	if b.For = 3 * time.Second; p.short {
@@ -122,16 +112,14 @@ More clients take more of the processors whoever answers: *over HTTP* is the log
 			}
 		}
 	}
-	table := p.figures.Add("overload", "nodes", b.Nodes, "seconds", b.For.Seconds(), "turns", overloadTurns)
+	table := p.figures.Add("overload", "nodes", b.Nodes, "seconds", b.For.Seconds(), "rounds", overloadTurns, repeatedRounds, leader.Elections)
 	for i := range rows {
 		o := &rows[i].seen
 		table.Row(rows[i].name,
 			report.Figure{Name: "rate", Unit: report.PerSecond, Value: measure.Median(o.done)},
-			report.Figure{Name: "refused", Unit: report.PerSecond, Value: measure.Median(o.refused)},
-			report.Figure{Name: "refused within, p50", Unit: report.Nanoseconds, Value: measure.Median(o.took)})
+			report.Figure{Name: "throttled", Unit: report.PerSecond, Value: measure.Median(o.refused)},
+			report.Figure{Name: "time to throttle, p50", Unit: report.Nanoseconds, Value: measure.Median(o.took)})
 	}
-	p.table("overload")
-	p.elections(leader)
 	return nil
 }
 
@@ -159,7 +147,9 @@ func (o *overload) turn(ctx context.Context, clients int, long time.Duration, do
 		time.Sleep(min(time.Second, time.Until(end)))
 		return nil
 	})
-	refusals = append(slices.DeleteFunc(refusals, func(took float64) bool { return took == 0 }), 0)
+	if refusals = slices.DeleteFunc(refusals, func(took float64) bool { return took == 0 }); len(refusals) == 0 {
+		refusals = []float64{0}
+	}
 	o.done = append(o.done, float64(r.Done-refused.Load())/r.Took.Seconds())
 	o.refused = append(o.refused, float64(refused.Load())/r.Took.Seconds())
 	o.took = append(o.took, measure.Median(refusals))

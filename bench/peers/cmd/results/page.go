@@ -1,93 +1,153 @@
 package main
 
 import (
-	"bytes"
 	"context"
-	"encoding/json"
+	"embed"
+	"errors"
 	"fmt"
 	"os"
-	"os/exec"
-	"path/filepath"
+	"regexp"
+	"slices"
 	"strings"
+	"text/template"
+	"time"
 
 	"github.com/doorward/doorward/bench/report"
 )
 
-// page is what is written, and all figures that it is made of: those of one run.
+// page holds the figures of one part while it is measured, or of all parts while the page is written.
 type page struct {
-	strings.Builder
+	figures *report.Report
+	rounds  int
+
+	// While measuring:
 	ctx      context.Context
-	rounds   int
-	short    bool // a rehearsal
+	short    bool // a dry run
 	doorward string
-	pictures string // folder
-	figures  *report.Report
-	failed   []string // parts that could not be measured
+
+	// While writing:
+	pictures string            // the folder for plots
+	took     time.Duration     // all parts together
+	failed   map[string]string // errors by part
+	repeated []string          // the parts that were measured again after the run
 }
 
-// say says on standard error what goes on.
-func (*page) say(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
+//go:embed text/*.md
+var texts embed.FS
 
-// run runs a benchmark of the binary that is shipped, as anybody would, in a process of
-// its own, and takes its figures into the run.
-func (p *page) run(args ...string) error {
-	args = append(append([]string{"bench"}, args...), "--output", "json", "--run", p.figures.Run.ID)
-	p.say("doorward %s", strings.Join(args, " "))
-	var out bytes.Buffer
-	cmd := exec.CommandContext(p.ctx, p.doorward, args...)
-	cmd.Stdout, cmd.Stderr = &out, os.Stderr
-	if err := cmd.Run(); err != nil {
-		return fmt.Errorf("doorward %s: %w", strings.Join(args, " "), err)
-	}
-	part := &report.Report{}
-	if err := json.Unmarshal(out.Bytes(), part); err != nil {
-		return err
-	}
-	all, err := report.Join(p.figures, part)
+// render returns the page with the named parts from their saved files in dir, and writes its plots. If parts have
+// failed, it returns both the page and an error.
+func render(dir, pictures string, names []string) (string, error) {
+	p, err := loadPage(dir, names)
 	if err != nil {
-		return err
+		return "", err
 	}
-	p.figures = all
-	return nil
+	p.pictures = pictures
+	templates, err := template.New("").Funcs(template.FuncMap{
+		"table": p.table, "picture": p.picture, "summary": p.summary, "targets": p.targets, "overheads": p.overheads, "run": p.describeRun,
+		"rounds": func() int { return p.rounds },
+	}).ParseFS(texts, "text/*.md")
+	if err != nil {
+		return "", err
+	}
+	var text strings.Builder
+	for _, name := range append([]string{"head"}, names...) {
+		err = errors.Join(err, templates.ExecuteTemplate(&text, name+".md", nil))
+		if reason := p.failed[name]; reason != "" {
+			fmt.Fprintf(&text, "\n**This part is incomplete:** %s\n", firstLine(reason))
+			err = errors.Join(err, fmt.Errorf("part %s failed: %s", name, reason))
+		}
+		text.WriteString("\n")
+	}
+	return strings.TrimSpace(blankLines.ReplaceAllString(text.String(), "\n\n")) + "\n", err
 }
 
-// table writes a table of the run.
-func (p *page) table(name string) {
+var blankLines = regexp.MustCompile(`\n{3,}`)
+
+func firstLine(text string) string {
+	line, _, _ := strings.Cut(text, "\n")
+	return line
+}
+
+// loadPage joins the saved parts. The oldest part defines the run.
+func loadPage(dir string, names []string) (*page, error) {
+	p, runs := &page{figures: new(report.Report), failed: map[string]string{}}, map[string]report.Run{}
+	for _, name := range names {
+		s, err := readSaved(dir, name)
+		if errors.Is(err, os.ErrNotExist) {
+			p.failed[name] = "it was not measured"
+			continue
+		} else if err != nil {
+			return nil, err
+		}
+		all := p.figures
+		if runs[name] = s.Report.Run; all.Run.ID == "" || s.Report.Run.Started.Before(all.Run.Started) {
+			all.Run, p.rounds = s.Report.Run, s.Rounds
+		}
+		all.Tables, all.Curves = append(all.Tables, s.Report.Tables...), append(all.Curves, s.Report.Curves...)
+		p.took, p.failed[name] = p.took+s.Took, s.Error
+	}
+	if len(runs) == 0 {
+		return nil, fmt.Errorf("%s has no saved measurements: run make bench first", dir)
+	}
+	for _, name := range names {
+		if run, ok := runs[name]; ok && run.ID != p.figures.Run.ID {
+			p.repeated = append(p.repeated, fmt.Sprintf("`%s` (commit %s)", name, run.Commit))
+		}
+	}
+	return p, nil
+}
+
+func (p *page) describeRun() string {
+	text := fmt.Sprintf("Measured by `make bench` in %v on %s.", p.took.Round(time.Second), p.figures.Run)
+	if len(p.repeated) > 0 {
+		text += " These parts were measured again after that run: " + strings.Join(p.repeated, ", ") + "."
+	}
+	return text
+}
+
+// table returns a table as Markdown, or nothing if it was not measured. heading is that of the first column.
+func (p *page) table(name string, heading ...string) string {
 	t := p.figures.Find(name)
 	if t == nil || len(t.Rows) == 0 {
-		return
+		return ""
 	}
+	var b strings.Builder
 	if len(t.Settings) > 0 {
 		var settings []string
 		for _, s := range t.Settings {
-			settings = append(settings, s.Name+" "+s.Value)
+			settings = append(settings, label(s.Name)+" "+s.Value)
 		}
-		fmt.Fprintf(p, "`%s`: %s.\n\n", name, strings.Join(settings, ", "))
+		fmt.Fprintf(&b, "`%s`: %s.\n\n", name, strings.Join(settings, ", "))
 	}
-	p.WriteString("| |")
-	for _, f := range t.Rows[0].Figures {
-		fmt.Fprintf(p, " %s |", f.Name)
+	columns := t.Rows[0].Figures
+	b.WriteString(strings.Join(slices.Concat([]string{"|"}, heading, []string{"|"}), " "))
+	for _, f := range columns {
+		fmt.Fprintf(&b, " %s |", label(f.Name))
 	}
-	p.WriteString("\n|---|" + strings.Repeat("--:|", len(t.Rows[0].Figures)) + "\n")
+	b.WriteString("\n|---|" + strings.Repeat("--:|", len(columns)) + "\n")
 	for _, row := range t.Rows {
-		fmt.Fprintf(p, "| %s |", row.Name)
-		for _, f := range row.Figures {
-			fmt.Fprintf(p, " %s |", f)
+		fmt.Fprintf(&b, "| %s |", label(row.Name))
+		for i := range columns {
+			if i < len(row.Figures) && row.Figures[i].Unit != "" {
+				fmt.Fprintf(&b, " %s", row.Figures[i])
+			}
+			b.WriteString(" |")
 		}
-		p.WriteString("\n")
+		b.WriteString("\n")
 	}
-	p.WriteString("\n")
+	return b.String()
 }
 
-// place is where a figure stands in the run.
+// place is the position of a figure in the run.
 type place struct{ table, row, figure string }
 
-// find returns a figure of the run, and whether it was made.
+// find returns a figure of the run, and whether it was measured.
 func (p *page) find(at place) (report.Figure, bool) {
 	if t := p.figures.Find(at.table); t != nil {
 		for _, row := range t.Rows {
 			for _, f := range row.Figures {
-				if row.Name == at.row && f.Name == at.figure {
+				if row.Name == at.row && f.Name == at.figure && f.Unit != "" {
 					return f, true
 				}
 			}
@@ -99,28 +159,4 @@ func (p *page) find(at place) (report.Figure, bool) {
 func (p *page) figure(table, row, name string) (float64, bool) {
 	f, ok := p.find(place{table, row, name})
 	return f.Value, ok
-}
-
-// curves returns the lines of a plot.
-func (p *page) curves(plot string) (lines []line) {
-	for _, c := range p.figures.Curves {
-		if c.Plot != plot {
-			continue
-		}
-		l := line{name: c.Name}
-		for _, at := range c.Points {
-			l.add(at[0], at[1])
-		}
-		lines = append(lines, l)
-	}
-	return lines
-}
-
-// picture draws a plot and shows it.
-func (p *page) picture(file, title string, x, y axis, lines []line) error {
-	if len(lines) == 0 {
-		return nil
-	}
-	fmt.Fprintf(p, "![%s](%s)\n\n", title, file)
-	return plotLines(filepath.Join(p.pictures, file), title, x, y, lines)
 }

@@ -143,7 +143,7 @@ type nines struct{}
 
 func (nines) Ticks(least, most float64) (ticks []plot.Tick) {
 	for n := math.Ceil(least); n <= most; n++ {
-		label := "all"
+		var label string
 		switch {
 		case n == 0:
 			label = "0 %"

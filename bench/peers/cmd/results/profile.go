@@ -3,7 +3,6 @@ package main
 import (
 	"bytes"
 	"cmp"
-	"fmt"
 	"runtime/pprof"
 	"slices"
 	"strings"
@@ -12,6 +11,7 @@ import (
 	"github.com/google/pprof/profile"
 
 	"github.com/doorward/doorward/bench/measure"
+	"github.com/doorward/doorward/bench/report"
 )
 
 // The length of a profile, and how many of its functions are shown.
@@ -20,8 +20,8 @@ const (
 	profileLines = 12
 )
 
-// profile shows where a work spends its time.
-func (p *page) profile(of string, work measure.Work) error {
+// profile adds the functions in which a work spends the most time.
+func (p *page) profile(work measure.Work) error {
 	var raw bytes.Buffer
 	if err := pprof.StartCPUProfile(&raw); err != nil {
 		return err
@@ -48,10 +48,10 @@ func (p *page) profile(of string, work measure.Work) error {
 		functions = append(functions, name)
 	}
 	slices.SortFunc(functions, func(a, b string) int { return cmp.Or(cmp.Compare(flat[b], flat[a]), strings.Compare(a, b)) })
-	fmt.Fprintf(p, "Where %s spends its time (processor profile of %v):\n\n| function | share |\n|---|--:|\n", of, profileTime)
+	table := p.figures.Add("requests/profile", "seconds", profileTime.Seconds())
 	for _, name := range functions[:min(profileLines, len(functions))] {
-		fmt.Fprintf(p, "| `%s` | %.1f %% |\n", strings.TrimPrefix(name, "github.com/doorward/doorward/"), 100*float64(flat[name])/float64(max(total, 1)))
+		table.Row("`"+strings.TrimPrefix(name, "github.com/doorward/doorward/")+"`",
+			report.Figure{Name: "% of CPU time", Unit: report.Count, Value: 100 * float64(flat[name]) / float64(max(total, 1))})
 	}
-	p.WriteString("\n")
 	return nil
 }

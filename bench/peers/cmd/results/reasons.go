@@ -1,15 +1,50 @@
 package main
 
-// reasons say why a target is missed, by its path. Each was measured. The page has those that its run needs.
+// reasons explain missed targets, by the target's name. The page shows those that its run needs. The shares are
+// from profiles of the gateway's process (perf, kernel included) in the datapath part.
 var reasons = map[string]string{
-	"gateway, GET of 4 KiB": "The gateway verifies one signature, decides and makes another, which takes 7 % of its processor time in a profile. " +
-		"The plain proxy does none of that.",
-	"gateway, " + tlsPutTrailer: "The gateway decodes the chunks, which the peers forward as they are. The row of unsigned uploads shows its cost without them.",
-	"gateway, " + plainPut:      "HAProxy splices the upload without reading it. The gateway copies it in and out, and decodes its chunks.",
-	"gateway, " + plainGetSmall: "The profile of small requests is flat, and authorization takes 4 % of it. Matching the peers would require replacing net/http.",
-	"changes through the API, six times as many clients as keep it busy": "Waiting calls cost more than refusals. With 5,000 clients, of which none is refused, the rate is 0.91 " +
-		"of the best already, and a change takes the leader 151 µs instead of 135: while a crowd arrives, its profile has three times the page faults, and stacks grow. " +
-		"Refusals take the rest, since a call is read, verified and authorized before it is refused.",
-	"restore, 1,000,000 keys": "The state needs 0.8 GiB of new memory, which are 212,000 page faults, and these are slow on this virtual machine. " +
-		"In a process that has the memory already, the same restore takes 1.4 to 1.7 s.",
+	"gateway, " + tlsGet: "Encryption and the copies between kernel and process take most of the time in all three proxies. " +
+		"The gateway's lead comes from sending many TLS records in one system call, which saves 17%.",
+	"gateway, " + tlsPutUnsigned: tlsUploadReason,
+	"gateway, " + tlsPutSHA256:   tlsUploadReason,
+	"gateway, " + tlsPutTrailer: "The peers forward the chunks unchanged. The gateway decodes them, verifies the checksum and encodes them again. " +
+		"In a profile, CRC32 takes 4% of its CPU time and copies in memory take 9%. Removing one of these copies saved nothing measurable.",
+	"gateway, " + tlsGetMedium: "At 1 MiB, the work per request offsets the gain from batching TLS records. In a profile, authorization and signing, which the peers omit, take 6% " +
+		"of the gateway's CPU time, parsing and writing headers 7%, and Go's scheduler and monitor thread 15%.",
+	"gateway, " + plainGet: "Both the gateway and HAProxy splice. In a profile, splice(2) takes 68% of the gateway's CPU time; Go's scheduler and monitor thread, " +
+		"which HAProxy does not have, take 16%. That explains a ratio of about 1.2; the rest has not been isolated. TCP_CORK and Nagle's algorithm both cost more.",
+	"gateway, " + plainPut: "HAProxy splices the upload without reading it. The gateway must read it to verify the checksum. In a profile, read(2) and write(2) take 50% of " +
+		"its CPU time, copies in memory 11% and CRC32 8%. Removing one of these copies saved only 7%.",
+	"gateway, " + plainGetSmall: "The profile is flat. System calls take 38% of the gateway's CPU time, and the request passes through net/http as a server and as a client. " +
+		"Authorization takes 7%, signing 5%, and Go's scheduler and monitor thread 16%. One write per response, fewer checks of idle connections and less frequent garbage " +
+		"collection each saved 5% or less. Matching the peers would require replacing net/http.",
+	"gateway, " + limitedGet: "With a limit, a download starts with 16 KiB buffers until the limit has shown headroom, and the gateway then calls the sidecar once per MiB.",
+
+	"gateway, GET of 4 KiB":                             signingReason + " The plain proxy does neither.",
+	"gateway, GET of 4 KiB, beside nginx with Doorward": signingReason + " With nginx, requests are authorized but not signed again.",
+	"gateway, PUT of 4 KiB":                             "An upload passes through the goroutines of net/http's transport, and the gateway signs it again; nginx does not.",
+	"gateway, PUT of 64 MiB": "Both proxies copy every byte into the process and out again, and compete with the clients and the server for the CPUs. " +
+		"Their rates are therefore close, and the target leaves no margin for the variation between rounds.",
+	"gateway, download of a file of 64 MiB": sharedCPUReason,
+	"gateway, upload of a file of 64 MiB":   sharedCPUReason,
+	"`aws s3 sync` of 10,000 small files through the gateway": "Each sync runs once, so a disturbance of the machine changes the ratio directly. " +
+		"The AWS CLI needs milliseconds per file; the gateway adds about 0.1 ms of CPU time.",
+	"ListBuckets through the gateway, 2,000 buckets":             listingReason,
+	"ListBuckets through the gateway, 2,000 buckets, 32 clients": listingReason + " With 32 clients, that work competes with versitygw for the CPUs.",
+
+	"socket, batched":              "Client and sidecar need both CPUs, so any other load on the machine lowers this absolute rate.",
+	"policy decision, 1 statement": "With one statement, an index has nothing to skip, so the lead comes only from compiling the policy in advance.",
+	"API change, 1 client":         "An API call adds an HTTP round trip, signature verification, authorization and an audit record to the write. The faster the disk syncs, the larger their share.",
+	"API under overload, 6,144 clients": "Queued calls cost more than throttled ones. With 5,000 clients and no throttling, the rate was already 0.91 of the best, and a change took " +
+		"the leader 151 µs instead of 135, with three times the page faults and growing stacks. Throttling costs the rest, because a call is read, verified and authorized before it is throttled.",
+	"restore, 1,000,000 keys": "The state needs 0.8 GiB of new memory, and its 212,000 page faults are slow on a virtual machine. " +
+		"In a process that already has the memory, the same restore took 1.4 to 1.7 s.",
 }
+
+const (
+	tlsUploadReason = "Decryption and the copies between kernel and process take most of the time in all three proxies. " +
+		"The gateway's lead comes from reading many TLS records in one system call, which saves 26%."
+	signingReason   = "The gateway authorizes each request and signs it again, which takes 12% of its CPU time in a profile."
+	sharedCPUReason = "The gateway shares the CPUs with the client and versitygw. The table `front/large` has the CPU time of the gateway and the server, and the rate of a plain proxy."
+	listingReason   = "The gateway reads the server's complete list, checks which buckets the caller is allowed to see, and writes the list again."
+)

@@ -92,7 +92,7 @@ func (w waits) sessions(user *api.Client, socket string) error {
 		return err
 	}
 	const turns = 101
-	return errors.Join(w.time(newSession, turns, issue, ask), w.time("its next request", turns, nil, ask))
+	return errors.Join(w.time(newSession, turns, issue, ask), w.time("later requests of that session", turns, nil, ask))
 }
 
 // readAs is the question about a GET of a session.
@@ -129,7 +129,7 @@ func (w waits) makeRun() error {
 			return err
 		}
 		return running.Within(w.ctx, compileTime, func() error {
-			if text, err := os.ReadFile(log); err != nil || !bytes.Contains(text, []byte("Doorward serves.")) {
+			if text, err := os.ReadFile(log); err != nil || !bytes.Contains(text, []byte("Ctrl-C stops it.")) {
 				return errors.Join(errors.New("it does not serve"), err)
 			}
 			return nil

@@ -3,72 +3,118 @@ package main
 import (
 	"fmt"
 	"strings"
+
+	"github.com/doorward/doorward/bench/peers/front"
+	"github.com/doorward/doorward/bench/peers/policies"
+	"github.com/doorward/doorward/bench/report"
 )
 
-// comparison is a row of the table that a reader sees first.
+// comparison is a row of the first table.
 type comparison struct {
-	what    string
-	ours    place
-	against string
-	theirs  place
-	least   bool // the lesser figure is the better one
+	name  string
+	ours  place
+	peers []peer
 }
 
-// summary has what Doorward is better at and what it is worse at. The first ten lines of the
-// page hold it, so it has six rows.
+// peer is the figure of another product.
+type peer struct {
+	name string
+	place
+}
+
+// summary has wins and losses, and fits on one screen.
 var summary = []comparison{
-	{"policy decision, 1,000 statements", place{"policies", "1000", "Doorward"}, "OPA", place{"policies", "1000", "OPA"}, true},
-	{"signed request, verified and decided, 1,000 statements", place{"requests", "end to end; 1000 statements", "processor time"},
-		"MinIO's signer and policies", place{"requests", "minio-go signer, then minio/pkg policy; 1000 statements", "processor time"}, true},
-	{"authorizations for versitygw, 1,000 users", place{"gateway", "Doorward, 1000 users", "requests"}, "its own IAM service", place{"gateway", "versitygw's own, 1000 users", "requests"}, false},
-	{"writes of 128 clients into the log", place{"write", "Doorward, 128 writers", "rate"}, "etcd", place{"write", "etcd, 128 writers", "rate"}, false},
-	{"changes of 128 clients through the IAM API", place{"write", "Doorward API, 128 writers", "rate"}, "bare writes into etcd", place{"write", "etcd, 128 writers", "rate"}, false},
-	{"GET of 4 KiB through nginx, which asks Doorward", place{"auth/nginx", nginxAsks, "rate"}, "nginx alone", place{"auth/nginx", nginxAlone, "rate"}, false},
+	{"policy decision, 1,000 statements", place{"policies", "1000", "Doorward"}, otherEngines("1000")},
+	{"signed request, verified and authorized", place{"requests", "end to end; 1000 statements", cpuTime},
+		[]peer{{"MinIO's signer and policy engine", place{"requests", "minio-go signer, then minio/pkg policy; 1000 statements", cpuTime}}}},
+	compareProxies("gateway CPU time per GiB, TLS download", tlsGet),
+	compareProxies("gateway CPU time per GiB, TLS upload with a CRC32 trailer", tlsPutTrailer),
+	compareProxies("gateway CPU time per GiB, download without TLS", plainGet),
+	compareProxies("gateway CPU time per GET of 4 KiB, without TLS", plainGetSmall),
+	{"console, first page, 5,000 users and 2,000 buckets", place{"waits", firstPage, "median"}, nil},
+	{"console, node CPU time of the slowest page in a store in use", place{"used/summary", slowestPage, "usual"}, nil},
+	{"failover, median time until the next write", place{"failover", leaderKilled, "p50"}, []peer{{"etcd", place{etcdFailover, etcdKilled, "p50"}}}},
+	{"IAM API changes, 128 clients", place{"write", "Doorward API, 128 writers", "rate"}, []peer{{"etcd, unauthenticated puts", place{"write", "etcd, 128 writers", "rate"}}}},
 }
 
-// summary is the table at the top.
+// cpuTime is the column that bench.Costs returns.
+const cpuTime = "processor time"
+
+func otherEngines(statements string) (peers []peer) {
+	for _, e := range policies.Engines[1:] {
+		peers = append(peers, peer{e.Name, place{"policies", statements, e.Name}})
+	}
+	return peers
+}
+
+func compareProxies(name, row string) comparison {
+	return comparison{name, place{peersTable, row, front.Gateway}, []peer{
+		{front.HAProxy, place{peersTable, row, front.HAProxy}}, {front.Nginx, place{peersTable, row, front.Nginx}},
+	}}
+}
+
+// summary returns the first table.
 func (p *page) summary() string {
 	var b strings.Builder
-	b.WriteString("| | Doorward | held against | | |\n|---|--:|---|--:|---|\n")
+	b.WriteString("| | Doorward | best peer | | Doorward is |\n|---|--:|---|--:|---|\n")
 	for _, c := range summary {
-		fmt.Fprintf(&b, "| %s |%s |\n", c.what, c.cells(p))
+		fmt.Fprintf(&b, "| %s | %s |\n", c.name, c.cells(p))
 	}
 	return b.String()
 }
 
 func (c comparison) cells(p *page) string {
 	ours, measured := p.find(c.ours)
-	theirs, there := p.find(c.theirs)
-	if !measured || !there || ours.Value == 0 || theirs.Value == 0 {
-		return fmt.Sprintf(" | %s | | not measured%s", c.against, p.cause(c.ours.table))
+	if !measured || ours.Value == 0 {
+		return "| | | not measured" + p.cause(c.ours.table)
 	}
-	times := ours.Value / theirs.Value
-	if c.least {
-		times = 1 / times
+	if len(c.peers) == 0 {
+		return fmt.Sprintf("%s | none: no other console is run | |", ours)
 	}
-	word := "better"
-	if times < 1 {
-		word = "**worse**"
+	name, theirs, found := p.findBest(c.peers)
+	if !found {
+		return fmt.Sprintf("%s | | | not compared%s", ours, p.cause(c.peers[0].table))
 	}
-	return fmt.Sprintf(" %s | %s | %s | %s %s", ours, c.against, theirs, factor(times), word)
+	verdict := "level"
+	if times := advantage(ours, theirs); times >= 1.05 {
+		verdict = factor(times) + " better"
+	} else if 1/times >= 1.05 {
+		verdict = "**" + factor(1/times) + " worse**"
+	}
+	return fmt.Sprintf("%s | %s | %s | %s", ours, name, theirs, verdict)
 }
 
-// cause says why the part of a table could not be measured, if it was tried.
-func (p *page) cause(table string) string {
-	part, _, _ := strings.Cut(table, "/")
-	for _, failed := range p.failed {
-		if why, ok := strings.CutPrefix(failed, part+": "); ok {
-			line, _, _ := strings.Cut(why, "\n")
-			return ": " + line
+// advantage returns how many times a is better than b. A higher rate is better, and a lower time.
+func advantage(a, b report.Figure) float64 {
+	if a.Unit == report.PerSecond {
+		return a.Value / b.Value
+	}
+	return b.Value / a.Value
+}
+
+// findBest returns the best of the peers that were measured.
+func (p *page) findBest(peers []peer) (name string, best report.Figure, found bool) {
+	for _, peer := range peers {
+		if f, ok := p.find(peer.place); ok && f.Value > 0 && (!found || advantage(f, best) > 1) {
+			name, best, found = peer.name, f, true
 		}
 	}
-	return ""
+	return name, best, found
 }
 
-// factor writes how many times something is more, with two digits that say something.
+// cause returns the error of a table's part after a colon, if the part failed.
+func (p *page) cause(table string) string {
+	part, _, _ := strings.Cut(table, "/")
+	if p.failed[part] == "" {
+		return ""
+	}
+	return ": " + strings.ReplaceAll(firstLine(p.failed[part]), "|", `\|`)
+}
+
+// factor formats a ratio of at least 1.
 func factor(times float64) string {
 	if times >= 10 {
 		return fmt.Sprintf("%.0f×", times)
 	}
-	return fmt.Sprintf("%.2g×", times)
+	return fmt.Sprintf("%.1f×", times)
 }

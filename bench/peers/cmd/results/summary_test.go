@@ -7,25 +7,33 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// TestTheFirstTenLinesSayWhatIsBetterAndWhatIsWorse has one figure that beats its peer, one that
-// does not, and none of the others.
-func TestTheFirstTenLinesSayWhatIsBetterAndWhatIsWorse(t *testing.T) {
-	p := &page{figures: report.New(report.NewRun("")), failed: []string{"auth: nginx is not installed\nand more"}}
-	p.figures.Add("policies").Row("1000", report.Figure{Name: "Doorward", Unit: report.Nanoseconds, Value: 120}, report.Figure{Name: "OPA", Unit: report.Nanoseconds, Value: 30_000})
+// TestTheFirstScreenShowsWinsAndLosses compares with the best peer, and shows what is missing.
+func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
+	p := &page{figures: report.New(report.NewRun("")), failed: map[string]string{"datapath": "nginx is not installed\nand more", "failover": "no etcd"}}
+	ns := func(name string, value float64) report.Figure {
+		return report.Figure{Name: name, Unit: report.Nanoseconds, Value: value}
+	}
+	p.figures.Add("policies").Row("1000", ns("Doorward", 120), ns("MinIO", 90_000), ns("OPA", 30_000), report.Figure{Name: "Casbin"})
+	p.figures.Add(peersTable).Row(tlsGet, ns("gateway", 102), ns("HAProxy", 100), ns("nginx", 200))
+	p.figures.Add("waits").Row(firstPage, ns("median", 250e6))
+	p.figures.Add("failover").Row(leaderKilled, ns("p50", 600e6))
 	write := p.figures.Add("write")
 	write.Row("Doorward API, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 2000})
 	write.Row("etcd, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 4000})
-	lines := strings.Split("# Results\n\n"+p.summary(), "\n")
-	if len(lines) != 11 || lines[10] != "" {
-		t.Fatalf("the table ends in line %d, want 10", len(lines)-1)
+	table := p.summary()
+	if lines := strings.Count(table, "\n"); lines != 12 {
+		t.Errorf("the table has %d lines, want 12", lines)
 	}
-	for row, want := range map[int]string{
-		4: "| policy decision, 1,000 statements | 120 ns | OPA | 30 µs | 250× better |",
-		8: "| changes of 128 clients through the IAM API | 2,000/s | bare writes into etcd | 4,000/s | 0.5× **worse** |",
-		9: "| GET of 4 KiB through nginx, which asks Doorward | | nginx alone | | not measured: nginx is not installed |",
+	for _, want := range []string{
+		"| policy decision, 1,000 statements | 120 ns | OPA | 30 µs | 250× better |",
+		"TLS download | 102 ns | HAProxy | 100 ns | level |",
+		"download without TLS | | | | not measured: nginx is not installed |",
+		"2,000 buckets | 250 ms | none: no other console is run | | |",
+		"until the next write | 600 ms | | | not compared: no etcd |",
+		"| IAM API changes, 128 clients | 2,000/s | etcd, unauthenticated puts | 4,000/s | **2.0× worse** |",
 	} {
-		if lines[row] != want {
-			t.Errorf("line %d:\n%s\nwant\n%s", row+1, lines[row], want)
+		if !strings.Contains(table, want+"\n") {
+			t.Errorf("no row ends with %q in\n%s", want, table)
 		}
 	}
 }

@@ -62,43 +62,33 @@ func timesEtcd(writers int, factor float64, tail bool) func(*page) (string, bool
 // other engine.
 func timesOther(statements int, factor float64) func(*page) (string, bool, bool) {
 	return func(p *page) (string, bool, bool) {
-		t := p.figures.Find("policies")
-		if t == nil {
-			return "", false, false
-		}
-		for _, row := range t.Rows {
-			if row.Name != fmt.Sprint(statements) || len(row.Figures) < 2 {
-				continue
-			}
-			best := slices.MinFunc(row.Figures[1:], func(a, b report.Figure) int { return cmp.Compare(a.Value, b.Value) })
-			times := best.Value / row.Figures[0].Value
-			return fmt.Sprintf("%.0f× %s", times, best.Name), times >= factor, true
-		}
-		return "", false, false
+		ours, ok := p.find(place{"policies", fmt.Sprint(statements), "Doorward"})
+		name, theirs, found := p.findBest(otherEngines(fmt.Sprint(statements)))
+		times := advantage(ours, theirs)
+		return fmt.Sprintf("%.0f× (%s)", times, name), times >= factor, ok && found
 	}
 }
 
-// share is a target for a rate, held against another of the same run.
+// ratio divides one figure of the run by another, and reports whether both were measured.
+func (p *page) ratio(of, to place) (float64, bool) {
+	a, ok := p.find(of)
+	b, found := p.find(to)
+	return a.Value / b.Value, ok && found && b.Value != 0
+}
+
+// share is a target for a rate, relative to another rate of the run.
 func share(least float64, of, whole place) func(*page) (string, bool, bool) {
 	return func(p *page) (string, bool, bool) {
-		part, ok := p.find(of)
-		all, there := p.find(whole)
-		if !ok || !there || all.Value == 0 {
-			return "", false, false
-		}
-		return fmt.Sprintf("%.2f", part.Value/all.Value), part.Value >= least*all.Value, true
+		ratio, ok := p.ratio(of, whole)
+		return fmt.Sprintf("%.2f", ratio), ratio >= least, ok
 	}
 }
 
-// slower is a target for a time, held against another of the same run.
+// slower is a target for a time, relative to another time of the run.
 func slower(most float64, of, than place) func(*page) (string, bool, bool) {
 	return func(p *page) (string, bool, bool) {
-		ours, ok := p.find(of)
-		theirs, there := p.find(than)
-		if !ok || !there || theirs.Value == 0 {
-			return "", false, false
-		}
-		return fmt.Sprintf("%.2f×", ours.Value/theirs.Value), ours.Value <= most*theirs.Value, true
+		ratio, ok := p.ratio(of, than)
+		return fmt.Sprintf("%.2f×", ratio), ratio <= most, ok
 	}
 }
 
@@ -116,32 +106,31 @@ func through(requests, front string) place {
 func moved(how, way string) place { return place{"front/large", how + ", " + way, "MiB/s"} }
 
 // targets are in the order of the sections that measure them.
-var targets = []target{
+var targets = slices.Concat([]target{
 	{"console, first page, 5,000 users and 2,000 buckets", "≤ 1 s", waited(time.Second, firstPage)},
-	{"`doorward` commands there, the slowest", "≤ 1 s", slowestCommand(time.Second)},
-	{"console in a store that is in use, the costliest page", "≤ 200 ms of the node's CPU, 500 kB", costliestPage(usualCPU, 200*time.Millisecond, usualBytes, 500e3)},
-	{"the same at ten times the size", "≤ 1 s of the node's CPU, 1 MB", costliestPage(tenfoldCPU, time.Second, tenfoldBytes, 1e6)},
-	{"`aws s3 sync` of 10,000 small files through the gateway", "≤ 1.1× the time without it", slower(1.1, place{"waits", syncRow + "gateway", "median"}, place{"waits", syncRow + "direct", "median"})},
+	{"slowest `doorward` command at that size", "≤ 1 s", slowestCommand(time.Second)},
+	{"`aws s3 sync` of 10,000 small files through the gateway", "≤ 1.1× the direct time", slower(1.1, place{"waits", syncRow + "gateway", "median"}, place{"waits", syncRow + "direct", "median"})},
 	{"start of a node", "≤ 1 s", waited(time.Second, nodeStart)},
 	{"start of a sidecar", "≤ 1 s", waited(time.Second, sidecarStart)},
 	{"first request of a new session", "≤ 100 ms", waited(100*time.Millisecond, newSession)},
-	{"`make run`, once it is compiled", "≤ 3 s", waited(3*time.Second, makeRunAgain)},
-	{"whole answer, allocations", "0", atMost(0, report.Count, "requests", "end to end; 1000 statements", "allocations")},
-	{"evaluation alone, 1 statement", "≥ 10× the fastest other engine", timesOther(1, 10)},
-	{"evaluation alone, 100 statements", "≥ 150× the fastest other engine", timesOther(100, 150)},
-	{"evaluation alone, 1,000 statements", "≥ 150× the fastest other engine", timesOther(1000, 150)},
-	{"evaluation alone, 100,000 statements", "≤ 0.3 µs", atMost(300, report.Nanoseconds, "policies", "100000", "Doorward")},
-	{"socket, one by one", "≤ 1.5× a bare echo", atMost(1.5, report.Ratio, "authz/echo", "socket, one by one", "÷ echo")},
+	{"`make run`, already built", "≤ 3 s", waited(3*time.Second, makeRunAgain)},
+}, usedTargets, []target{
+	{"allocations per signed request", "0", atMost(0, report.Count, "requests", "end to end; 1000 statements", "allocations")},
+	{"policy decision, 1 statement", "≥ 10× as fast as the best peer", timesOther(1, 10)},
+	{"policy decision, 100 statements", "≥ 150× as fast as the best peer", timesOther(100, 150)},
+	{"policy decision, 1,000 statements", "≥ 150× as fast as the best peer", timesOther(1000, 150)},
+	{"policy decision, 100,000 statements", "≤ 0.3 µs", atMost(300, report.Nanoseconds, "policies", "100000", "Doorward")},
+	{"socket, one request at a time", "≤ 1.5× the latency of a bare echo", atMost(1.5, report.Ratio, "authz/echo", "socket, one by one", "÷ echo")},
 	{"socket, batched", "≥ 500,000/s on 2 cores", atLeast(500_000, report.PerSecond, "authz/saturation", "batch", "rate")},
-	{"`/auth`, asked for half as much again as it can answer", "≥ 0.9 of its best rate", atLeast(0.9, report.Ratio, "overload/auth", askedMore, "÷ its best rate")},
-	{"`/auth`, 30 times as many connections as keep it busy", "≥ 0.9 of a bare handler's share of its best rate", crowded(0.9, crowd{"auth", auth, authCrowded}, crowd{"auth", bareHandler, bareCrowded})},
-	{"GET of 4 KiB through nginx that asks Doorward", "≥ 0.9 of nginx that asks a bare handler", func(p *page) (string, bool, bool) {
+	{"`/auth`, offered 1.5 times its capacity", "≥ 0.9 of its best rate", atLeast(0.9, report.Ratio, "overload/auth", askedMore, "÷ its best rate")},
+	{"`/auth`, 1,000 connections instead of 32", "keeps ≥ 0.9 of the share that a bare handler keeps", crowded(0.9, crowd{"auth", auth, authCrowded}, crowd{"auth", bareHandler, bareCrowded})},
+	{"GET of 4 KiB through nginx with Doorward", "≥ 0.9 of its rate with a bare handler", func(p *page) (string, bool, bool) {
 		text, met, ok := share(0.9, place{"auth/nginx", nginxAsks, "rate"}, place{"auth/nginx", nginxBare, "rate"})(p)
 		alone, _ := p.figure("auth/nginx", nginxAsks, "÷ "+nginxAlone)
-		return fmt.Sprintf("%s; of nginx alone %.2f", text, alone), met, ok
+		return fmt.Sprintf("%s; %.2f of nginx alone", text, alone), met, ok
 	}},
 	{"gateway, GET of 4 KiB", "≥ 0.95 of a plain proxy's rate", share(0.95, through("GET 4 KiB", "gateway"), through("GET 4 KiB", "plain proxy"))},
-	{"the same, beside nginx that asks Doorward", "≥ 1.1 of nginx's rate", share(1.1, through("GET 4 KiB", "gateway"), through("GET 4 KiB", "nginx"))},
+	{"gateway, GET of 4 KiB, beside nginx with Doorward", "≥ 1.1 of nginx's rate", share(1.1, through("GET 4 KiB", "gateway"), through("GET 4 KiB", "nginx"))},
 	{"gateway, PUT of 4 KiB", "≥ 0.6 of nginx's rate", share(0.6, through("PUT 4 KiB", "gateway"), through("PUT 4 KiB", "nginx"))},
 	{"gateway, PUT of 64 MiB", "≥ 1 of nginx's rate", share(1, through("PUT 64 MiB", "gateway"), through("PUT 64 MiB", "nginx"))},
 	{"gateway, download of a file of 64 MiB", "≥ 0.9 of the server's rate", share(0.9, moved("GET a file", "gateway"), moved("GET a file", "direct"))},
@@ -155,28 +144,28 @@ var targets = []target{
 	limitCPUTime(plainPut, 2.5),
 	limitCPUTime(plainGetSmall, 3),
 	{"gateway, " + limitedGet, "≤ 1.1× the CPU time of copying without a limit", atMost(1.1, report.Ratio, limitTable, limitedGet, overCopying)},
-	{"list of 2,000 buckets through the gateway", "≤ 1.5× the server's own time", tenfold(throughGateway, "")},
-	{"the same, 32 clients at once", "≤ 1.5× the server's own time", tenfold(throughGateway, atOnce)},
-	{"sidecar memory, 1,000,000 keys", "≤ 300 B each", atMost(300, report.ByteCount, "scale/sidecar", "1000000 keys", "memory each")},
+	{"ListBuckets through the gateway, 2,000 buckets", "≤ 1.5× the server's own time", tenfold(throughGateway, "")},
+	{"ListBuckets through the gateway, 2,000 buckets, 32 clients", "≤ 1.5× the server's own time", tenfold(throughGateway, atOnce)},
+	{"sidecar memory, 1,000,000 keys", "≤ 300 B per key", atMost(300, report.ByteCount, "scale/sidecar", "1000000 keys", "memory each")},
 	{"sidecar start from its file, 1,000,000 keys", "≤ 3 s", atMost(3e9, report.Nanoseconds, "scale/sidecar", "1000000 keys", "sidecar, start from its file")},
 	{"sidecar start from a node, 1,000,000 keys", "≤ 10 s", atMost(10e9, report.Nanoseconds, "scale/sidecar", "1000000 keys", "sidecar, start from a node")},
-	{"committed change → every sidecar, 1,000 of them", "p99 ≤ 100 ms", atMost(100e6, report.Nanoseconds, "fleet/propagation", "1000 sidecars", "each, p99")},
+	{"propagation of a change to 1,000 sidecars", "p99 ≤ 100 ms", atMost(100e6, report.Nanoseconds, "fleet/propagation", "1000 sidecars", "each, p99")},
 	{"writes, 1 writer", "≥ 1× etcd", timesEtcd(1, 1, false)},
 	{"writes, 128 writers", "≥ 2× etcd, p99 no worse", timesEtcd(128, 2, true)},
 	{"writes, 1,024 writers", "≥ 2× etcd, p99 no worse", timesEtcd(1024, 2, true)},
-	{"one client's change through the API", "≤ 1.3× the time of the log", slower(1.3, place{"write", "Doorward API, 1 writers", "p50"}, place{"write", "Doorward, 1 writers", "p50"})},
-	{"changes through the API, six times as many clients as keep it busy", "≥ 0.8 of its best rate", share(0.8, place{"overload", apiCrowded, "rate"}, place{"overload", apiBusy, "rate"})},
-	{"leader killed → writes again", "p99 ≤ 1.5 s", atMost(1.5e9, report.Nanoseconds, "failover", "leader killed, until a write", "p99")},
-	{"authorizations that fail meanwhile", "0", atMost(0, report.Count, "failover", "answer of the sidecar meanwhile", "failed")},
-	{"snapshot, 1,000,000 keys: writers wait", "≤ 1 ms", atMost(1e6, report.Nanoseconds, "scale/store", "1000000 keys", "store, writers wait for a snapshot")},
+	{"API change, 1 client", "≤ 1.3× the latency of the log", slower(1.3, place{"write", "Doorward API, 1 writers", "p50"}, place{"write", "Doorward, 1 writers", "p50"})},
+	{"API under overload, 6,144 clients", "≥ 0.8 of its best rate", share(0.8, place{"overload", apiCrowded, "rate"}, place{"overload", apiBusy, "rate"})},
+	{"failover, until the next write", "p99 ≤ 1.5 s", atMost(1.5e9, report.Nanoseconds, "failover", leaderKilled, "p99")},
+	{"failed authorizations during failovers", "0", atMost(0, report.Count, "failover", "answer of the sidecar meanwhile", "failed")},
+	{"write pause for a snapshot, 1,000,000 keys", "≤ 1 ms", atMost(1e6, report.Nanoseconds, "scale/store", "1000000 keys", "store, writers wait for a snapshot")},
 	{"restore, 1,000,000 keys", "≤ 5 s", atMost(5e9, report.Nanoseconds, "scale/store", "1000000 keys", "store, restore")},
-	{"sidecars that resume without a snapshot after a node is lost", "≥ 95 %", atLeast(0.95, report.Ratio, "fleet/storm", "the leader is killed", "resumed without a snapshot")},
-}
+	{"sidecars that resume without a snapshot after a node is lost", "≥ 0.95", atLeast(0.95, report.Ratio, "fleet/storm", "the leader is killed", "resumed without a snapshot")},
+})
 
 // targets is the table of what the design asks for and what was achieved, with the reasons for what was missed.
 func (p *page) targets() string {
 	var table, why strings.Builder
-	table.WriteString("## Targets\n\n| | target | achieved | |\n|---|---|--:|---|\n")
+	table.WriteString("| | target | achieved | |\n|---|---|--:|---|\n")
 	for _, t := range targets {
 		text, met, ok := t.got(p)
 		word := "met"
@@ -185,12 +174,12 @@ func (p *page) targets() string {
 			text, word = "", "not measured"
 		case !met:
 			word = "**missed**"
-			fmt.Fprintf(&why, "- **%s**: %s instead of %s. %s\n", t.path, text, t.want, cmp.Or(reasons[t.path], "The cause is not known."))
+			fmt.Fprintf(&why, "- **%s**: %s instead of %s. %s\n", t.path, text, t.want, cmp.Or(reasons[t.path], "The cause has not been analyzed."))
 		}
 		fmt.Fprintf(&table, "| %s | %s | %s | %s |\n", t.path, t.want, text, word)
 	}
 	if why.Len() > 0 {
 		fmt.Fprintf(&table, "\n### Why targets are missed\n\n%s", &why)
 	}
-	return table.String() + "\n"
+	return table.String()
 }

@@ -26,9 +26,9 @@ const (
 
 // The rows that targets speak of.
 const (
-	directly       = "list of buckets at versitygw"
-	throughGateway = "list of buckets through the gateway"
-	atOnce         = ", 32 clients at once"
+	directly       = "ListBuckets at versitygw"
+	throughGateway = "ListBuckets through the gateway"
+	atOnce         = ", 32 clients"
 )
 
 // sized is a site of one size.
@@ -55,7 +55,7 @@ var tenfoldWorks = []work{
 	{throughGateway + atOnce, func(s *sized) error {
 		return s.together(func() error { return s.buckets(1, front.Reader, usualBuckets*s.times) })
 	}},
-	{"list of ten own buckets among them", func(s *sized) error { return s.buckets(1, front.Owner, front.OwnBuckets) }},
+	{"ListBuckets for the owner of ten buckets", func(s *sized) error { return s.buckets(1, front.Owner, front.OwnBuckets) }},
 	{"page of 100 users", func(s *sized) error {
 		var page struct{ Users []v1.UserSummary }
 		_, err := s.store.JSON(s.ctx, http.MethodGet, "/v1/users?MaxItems=100", nil, &page)
@@ -73,8 +73,8 @@ var tenfoldWorks = []work{
 		d, err := client.Get(s.ctx, s.store, v1.Export)
 		return atLeastCounted(len(d.Users), usualUsers*s.times, err)
 	}},
-	{"import of 200 and 2,000 users, planned", func(s *sized) error { return s.imports(true) }},
-	{"the same, done", func(s *sized) error { return s.imports(false) }},
+	{"import of 200 and 2,000 users, dry run", func(s *sized) error { return s.imports(true) }},
+	{"import of 200 and 2,000 users", func(s *sized) error { return s.imports(false) }},
 }
 
 func counted(got, want int, err error) error {
@@ -112,12 +112,6 @@ func (s *sized) imports(dryRun bool) error {
 
 // tenfoldSection does the same at the usual size and at ten times that.
 func tenfoldSection(p *page) error {
-	fmt.Fprintf(p, `## Ten times the usual size
-
-Lists and imports in a storage with %d buckets and, at first, %d users, and in one with ten times as many of both, in turns: medians of the time until the whole answer
-has come. Store, gateway, versitygw and clients share the processors. A search reads all names, and versitygw lists all buckets for a user of few; a page stays as fast.
-
-`, usualBuckets, usualUsers)
 	versitygw, err := p.versitygw()
 	if err != nil {
 		return err
@@ -152,17 +146,16 @@ func (p *page) tenfold(sites ...*sized) (err error) {
 			took[w.name] = times
 		}
 	}
-	table := p.figures.Add("tenfold", "buckets", usualBuckets, "users", usualUsers, "turns", tenfoldTurns)
+	table := p.figures.Add("tenfold", "buckets", usualBuckets, "users", usualUsers, "rounds", tenfoldTurns)
 	for _, w := range tenfoldWorks {
 		usual, large := measure.Median(took[w.name][0]), measure.Median(took[w.name][1])
 		table.Row(w.name, report.Figure{Name: "usual size", Unit: report.Nanoseconds, Value: usual},
-			report.Figure{Name: "ten times", Unit: report.Nanoseconds, Value: large}, report.Figure{Name: "growth", Unit: report.Ratio, Value: large / usual})
+			report.Figure{Name: "tenfold size", Unit: report.Nanoseconds, Value: large}, report.Figure{Name: "growth", Unit: report.Ratio, Value: large / usual})
 	}
-	p.table("tenfold")
 	return nil
 }
 
 // tenfold is the target for a list of many buckets, held against the server's own time.
 func tenfold(list, clients string) func(*page) (string, bool, bool) {
-	return slower(1.5, place{"tenfold", list + clients, "ten times"}, place{"tenfold", directly + clients, "ten times"})
+	return slower(1.5, place{"tenfold", list + clients, "tenfold size"}, place{"tenfold", directly + clients, "tenfold size"})
 }

@@ -23,14 +23,9 @@ func (p *page) transfers() error {
 	if err != nil {
 		return err
 	}
-	p.WriteString(`Large objects of versitygw, which keeps them on a disk. What a user pays is the difference in *a file*: aws-sdk-go-v2 copies one file at a time from a disk or to
-it, with its checksums. The other clients use neither a disk nor checksums, so that client, gateway and server want all of the same processors. *Server* and *proxy* are the CPU
-time per GiB of versitygw and of the row's proxy.
-
-`)
-	table := p.figures.Add("front/large", "size", report.Bytes(front.Largest), "turns", forLarge.turns)
-	err = p.site(versitygw, func(site *front.Site) error {
-		for _, how := range []transfer{{"a file", 1, (*front.Site).Copy}, {"one at a time", 1, (*front.Site).Ask}, {"two at a time", 2, (*front.Site).Ask}} {
+	table := p.figures.Add("front/large", "size", report.Bytes(front.Largest), "rounds", forLarge.turns)
+	return p.site(versitygw, func(site *front.Site) error {
+		for _, how := range []transfer{{"a file", 1, (*front.Site).Copy}, {"two streams", 2, (*front.Site).Ask}} {
 			for _, method := range []string{http.MethodPut, http.MethodGet} { // what is read has been written
 				if err := p.transfer(site, table, how, method); err != nil {
 					return err
@@ -39,8 +34,6 @@ time per GiB of versitygw and of the row's proxy.
 		}
 		return nil
 	})
-	p.table("front/large")
-	return err
 }
 
 func (p *page) transfer(site *front.Site, table *report.Table, how transfer, method string) error {
@@ -52,8 +45,8 @@ func (p *page) transfer(site *front.Site, table *report.Table, how transfer, met
 		table.Row(fmt.Sprintf("%s %s, %s", method, how.name, site.Ways[i].Name),
 			report.Figure{Name: "MiB/s", Unit: report.Count, Value: math.Round(r.PerSecond() * front.Largest / (1 << 20))},
 			report.Figure{Name: "÷ direct", Unit: report.Ratio, Value: r.PerSecond() / medians[0].PerSecond()},
-			report.Figure{Name: "server", Unit: report.Nanoseconds, Value: float64(r.server) / gib},
-			report.Figure{Name: "proxy", Unit: report.Nanoseconds, Value: float64(r.proxy) / gib})
+			report.Figure{Name: "server CPU per GiB", Unit: report.Nanoseconds, Value: float64(r.server) / gib},
+			report.Figure{Name: "proxy CPU per GiB", Unit: report.Nanoseconds, Value: float64(r.proxy) / gib})
 	}
 	return err
 }

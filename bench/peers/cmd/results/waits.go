@@ -31,28 +31,22 @@ const (
 
 // The rows that targets speak of.
 const (
-	signInPage   = "console: the page to sign in, with an empty cache"
-	firstPage    = "console: from signing in until all of the first page is there"
+	signInPage   = "console: sign-in page, with an empty cache"
+	firstPage    = "console: from sign-in until the first page has loaded"
 	syncRow      = "`aws s3 sync` of 10,000 files of 1 KiB, "
 	newSession   = "first request of a new session at a sidecar"
 	nodeStart    = "start of a node, until it is ready"
 	sidecarStart = "start of a new sidecar, until it is ready"
-	makeRunAgain = "`make run`, the next time"
+	makeRunAgain = "`make run`, already built"
 )
 
 // waitSection measures what people wait for.
 func waitSection(p *page) error {
-	p.WriteString(`## What people wait for
-
-In a storage with 5,000 users and 2,000 buckets at versitygw, from the beginning to the end as a person sees them. The console runs in Chromium, on the same processors. Each
-sync is made once. The node is the only one of its store; starts are timed to 10 ms. ` + "`make run`" + ` finds its packages in Go's build cache: the first compilation on a machine takes minutes.
-
-`)
 	versitygw, err := p.versitygw()
 	if err != nil {
 		return err
 	}
-	w := waits{p, p.figures.Add("waits", "users", waitUsers, "buckets", waitBuckets, "turns", waitTurns)}
+	w := waits{p, p.figures.Add("waits", "users", waitUsers, "buckets", waitBuckets, "rounds", waitTurns)}
 	err = p.site(versitygw, func(site *front.Site) error {
 		store, err := site.Fill(p.ctx, waitBuckets, waitUsers)
 		if err == nil {
@@ -63,9 +57,7 @@ sync is made once. The node is the only one of its store; starts are timed to 10
 		}
 		return errors.Join(w.console(site), w.commands(site), w.sync(site))
 	})
-	err = errors.Join(err, w.store(), w.makeRun())
-	p.table("waits")
-	return err
+	return errors.Join(err, w.store(), w.makeRun())
 }
 
 // waits fills the table.
@@ -75,7 +67,7 @@ type waits struct {
 }
 
 func (w waits) row(name string, took []float64) {
-	w.rows.Row(name, report.Figure{Name: "median", Unit: report.Nanoseconds, Value: measure.Median(took)}, report.Figure{Name: "longest", Unit: report.Nanoseconds, Value: slices.Max(took)})
+	w.rows.Row(name, report.Figure{Name: "median", Unit: report.Nanoseconds, Value: measure.Median(took)}, report.Figure{Name: "max", Unit: report.Nanoseconds, Value: slices.Max(took)})
 }
 
 // time adds the row of something that is done so many times. What prepares each turn does not count; nil is nothing.
@@ -201,7 +193,7 @@ func (w waits) sync(site *front.Site) error {
 	if err != nil {
 		return err
 	}
-	for _, row := range []string{syncRow, "the same when nothing has changed, "} {
+	for _, row := range []string{syncRow, "`aws s3 sync` without changes, "} {
 		for _, way := range site.Ways[:2] {
 			if err := w.time(row+way.Name, 1, nil, func() error { return site.Sync(w.ctx, way, folder) }); err != nil {
 				return err

@@ -1,0 +1,118 @@
+package main
+
+import (
+	"bytes"
+	"context"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"os"
+	"os/exec"
+	"runtime/debug"
+	"strings"
+	"syscall"
+	"time"
+
+	"github.com/doorward/doorward/bench/load"
+	"github.com/doorward/doorward/bench/report"
+)
+
+// A part is canceled after partTimeout, and killed if it has not stopped its servers after stopTimeout.
+const partTimeout, stopTimeout = 8 * time.Minute, 30 * time.Second
+
+// measureParts runs program once for each part. Afterwards each part has a saved file, with its error if it failed.
+func (o options) measureParts(ctx context.Context, program string, run report.Run, names []string) error {
+	for _, name := range names {
+		if err := os.Remove(savedFile(o.figures, name)); err != nil && !errors.Is(err, os.ErrNotExist) {
+			return err
+		}
+		began := time.Now()
+		crash := o.runPart(ctx, program, run.ID, name)
+		s, err := readSaved(o.figures, name)
+		if err != nil {
+			s = saved{Report: report.New(run), Error: fmt.Sprint("its process saved nothing: ", crash)}
+		}
+		s.Took, s.Rounds = time.Since(began), o.rounds
+		if err := s.write(o.figures, name); err != nil {
+			return err
+		}
+		fmt.Fprintf(os.Stderr, "%s took %v\n", name, s.Took.Round(time.Second))
+		if s.Error != "" {
+			fmt.Fprintf(os.Stderr, "%s FAILED: %s\n", name, s.Error)
+		}
+		if ctx.Err() != nil {
+			return ctx.Err()
+		}
+	}
+	return nil
+}
+
+func (o options) runPart(ctx context.Context, program, runID, name string) error {
+	ctx, cancel := context.WithTimeout(ctx, partTimeout)
+	defer cancel()
+	cmd := exec.CommandContext(ctx, program, "-only", name, "-part-of", runID, "-figures", o.figures, "-doorward", o.doorward,
+		fmt.Sprint("-rounds=", o.rounds), fmt.Sprint("-short=", o.short))
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = os.Stderr, os.Stderr, stopTimeout
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) }
+	return cmd.Run()
+}
+
+// measureHere measures a part in this process. It saves the figures that the part has added, even if the part fails.
+func (o options) measureHere(ctx context.Context, part part) (err error) {
+	p := &page{ctx: ctx, rounds: o.rounds, short: o.short, doorward: o.doorward, figures: report.New(report.NewRun(o.runID))}
+	var failure error
+	defer func() {
+		if reason := recover(); reason != nil {
+			failure = fmt.Errorf("panic: %v\n%s", reason, debug.Stack())
+		}
+		s := saved{Report: p.figures}
+		if failure = errors.Join(failure, dropNonFinite(p.figures)); failure != nil {
+			s.Error = failure.Error()
+		}
+		err = s.write(o.figures, part.name)
+	}()
+	failure = part.measure(p)
+	return nil
+}
+
+// say reports progress on standard error.
+func (*page) say(format string, args ...any) { fmt.Fprintf(os.Stderr, format+"\n", args...) }
+
+// run runs a benchmark of the shipped binary, and adds its figures.
+func (p *page) run(args ...string) error {
+	args = append(append([]string{"bench"}, args...), "--output", "json", "--run", p.figures.Run.ID)
+	p.say("doorward %s", strings.Join(args, " "))
+	var out bytes.Buffer
+	cmd := exec.CommandContext(p.ctx, p.doorward, args...)
+	cmd.Stdout, cmd.Stderr, cmd.WaitDelay = &out, os.Stderr, stopTimeout/2
+	cmd.Cancel = func() error { return cmd.Process.Signal(syscall.SIGTERM) } // so that it stops its nodes
+	if err := cmd.Run(); err != nil {
+		return fmt.Errorf("doorward %s: %w", strings.Join(args, " "), err)
+	}
+	part := &report.Report{}
+	if err := json.Unmarshal(out.Bytes(), part); err != nil {
+		return err
+	}
+	all, err := report.Join(p.figures, part)
+	if err != nil {
+		return err
+	}
+	p.figures = all
+	return nil
+}
+
+// checkLoad returns an error if a call of a load failed, or if none was made.
+func checkLoad(r *load.Result) error {
+	if r.Done == 0 {
+		return fmt.Errorf("no request was made in %v", r.Took)
+	}
+	return r.Err
+}
+
+// addCurves adds the lines of a plot.
+func (p *page) addCurves(plot string, curves []report.Curve) {
+	for _, c := range curves {
+		c.Plot = plot
+		p.figures.Curves = append(p.figures.Curves, c)
+	}
+}
