@@ -102,11 +102,14 @@ func ListCephUsage(c *call.Call) (any, error) {
 	if entries {
 		q.Per = iam.PerHour
 	}
-	if q.From, err = cephHour(c, "start", 0); err != nil {
+	if q.From, err = cephHour(c, "start", retentionStart(c.Now)); err != nil {
 		return nil, err
 	}
 	if q.To, err = cephHour(c, "end", c.Now.Hour()+1); err != nil {
 		return nil, err
+	}
+	if c.Form["start"] == "" && q.To <= q.From { // the whole period has expired
+		q.From = 0
 	}
 	q.Account, err = usageAccount(c, c.Form["uid"])
 	if errors.Is(err, &iam.Error{Code: iam.NoSuchEntity}) { // Ceph returns empty lists for an unknown or deleted user
@@ -115,12 +118,12 @@ func ListCephUsage(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	q = clampToRetention(c, q)
+	q, expired := clampToRetention(c.Now, q)
 	rows, err := queryCompleteUsage(c, q)
 	if err != nil {
 		return nil, err
 	}
-	answer := CephUsage{Incomplete: cephPeriodsOf(incompletePeriods(c, q, nil))}
+	answer := CephUsage{Incomplete: cephPeriodsOf(append(expired, incompletePeriods(c, q, nil)...))}
 	if entries {
 		answer.Entries = new(cephEntriesOf(c, rows))
 	}

@@ -22,6 +22,7 @@ func ListUsage(c *call.Call) (*v1.UsageList, error) {
 	if err != nil {
 		return nil, err
 	}
+	q, expired := clampToRetention(c.Now, q)
 	if c.Node.Usage == nil {
 		return nil, errNoUsage
 	}
@@ -35,7 +36,7 @@ func ListUsage(c *call.Call) (*v1.UsageList, error) {
 		return slices.Values(sorted[at:])
 	}
 	shown, end, err := call.PagedOnRequest(c, from, func(r *usageRow) string { return r.key }, func(r *usageRow) bool { return c.Matches(r.Bucket) })
-	answer := &v1.UsageList{Usage: make([]v1.Usage, len(shown)), SilentNodes: silent, Incomplete: incompletePeriods(c, q, silent), Page: v1.Page{Marker: end.Marker}}
+	answer := &v1.UsageList{Usage: make([]v1.Usage, len(shown)), SilentNodes: silent, Incomplete: append(expired, incompletePeriods(c, q, silent)...), Page: v1.Page{Marker: end.Marker}}
 	for i, r := range shown {
 		answer.Usage[i] = r.Usage
 	}
@@ -120,17 +121,25 @@ func parseUsageQuery(c *call.Call) (q iam.UsageOf, err error) {
 		return q, iam.Errorf(iam.ValidationError, "The first day is after the last one, or before 1970.")
 	}
 	to = min(to, today)
-	q = clampToRetention(c, iam.UsageOf{From: from.Hour(), To: to.Hour() + 24, Per: cmp.Or(iam.UsagePer(c.Form["per"]), iam.PerTotal)})
+	q = iam.UsageOf{From: from.Hour(), To: to.Hour() + 24, Per: cmp.Or(iam.UsagePer(c.Form["per"]), iam.PerTotal)}
 	q.Bucket, q.By = c.Form["bucket"], iam.UsageBy(c.Form["by"])
 	q.Account, err = usageAccount(c, c.Form["account"])
 	return q, err
 }
 
-// clampToRetention removes from a query the period that no node retains.
-func clampToRetention(c *call.Call, q iam.UsageOf) iam.UsageOf {
-	const most = 500 * 24
-	q.From = max(q.From, c.Now.Hour()-min(c.Now.Hour(), most))
-	return q
+// retentionStart returns the first hour of which nodes retain usage.
+func retentionStart(now iam.Time) iam.Hour {
+	const days = 400
+	return (now.Day() - min(now.Day(), days)).Time().Hour()
+}
+
+// clampToRetention removes from a query the period that no node retains, and returns that period if there is one.
+func clampToRetention(now iam.Time, q iam.UsageOf) (_ iam.UsageOf, expired []v1.Period) {
+	if end := min(q.To, retentionStart(now)); q.From < end {
+		expired = []v1.Period{{From: q.From.Time().ISO(), To: end.Time().ISO()}}
+		q.From = end
+	}
+	return q, expired
 }
 
 // usageAccount returns the account whose usage is requested, or "" for all. Only the operator can learn which other accounts exist.
