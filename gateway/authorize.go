@@ -41,7 +41,7 @@ type exchange struct {
 	record         Record
 	quotaCharged   bool   // the write was counted toward quotas
 	copied         uint64 // bytes counted for a copy, in addition to the first
-	outcomeUnknown bool   // the server did not respond, but may have executed the request
+	outcomeUnknown bool   // the request failed, but the server or the store may have applied it, or a part of it
 }
 
 // object is the decision for one object of a DeleteObjects request.

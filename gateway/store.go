@@ -85,7 +85,7 @@ func newStore(config *Config, transport http.RoundTripper, reached func(ctx cont
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
 			config.Logger.Warn("the store is not responding", "store", config.Store.Host, "reason", err)
 			if errors.Is(err, failover.ErrUnconfirmed) {
-				writeQueryError(w, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store did not respond, and may have applied the request."))
+				writeQueryError(w, errStoreUnconfirmed)
 				return
 			}
 			w.Header().Set("Retry-After", "1")
@@ -93,6 +93,8 @@ func newStore(config *Config, transport http.RoundTripper, reached func(ctx cont
 		},
 	}
 }
+
+var errStoreUnconfirmed = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store did not respond, and may have applied the request.")
 
 // writeQueryError sends an error in the format of IAM and STS, which differs from that of S3.
 func writeQueryError(w http.ResponseWriter, e *sigv4.Error) {
@@ -156,6 +158,10 @@ func (x *exchange) sendToStore(state string) (*http.Response, error) {
 	response, err := g.nodes.RoundTrip(out)
 	if err != nil {
 		g.config.Logger.Warn("the store is not responding", "store", g.config.Store.Host, "reason", err)
+		if errors.Is(err, failover.ErrUnconfirmed) {
+			x.outcomeUnknown = true
+			return nil, errStoreUnconfirmed
+		}
 		return nil, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
 	}
 	g.raiseMinIndex(x.in.Context(), response.Header.Get("X-Doorward-Index"))
@@ -266,16 +272,32 @@ func (x *exchange) createBucket() (err error) {
 	if err == nil && x.response.StatusCode < 300 {
 		return x.relayResponse()
 	}
-	refused := x.response
-	if exists, unknown := x.bucketExists(); unknown == nil && !exists {
-		if taken, failed := x.sendToStore("refused"); failed == nil {
-			taken.Body.Close()
-		}
+	refused, unknown := x.response, x.outcomeUnknown
+	undone := x.rollBackRecord()
+	x.response, x.outcomeUnknown = refused, unknown || !undone
+	if e, is := errors.AsType[*sigv4.Error](err); is && e.Status >= 500 && !undone {
+		return newS3Error(e.Code, e.Status, "The request was applied in part (the bucket's name is reserved). "+e.Message)
 	}
-	if x.response = refused; err != nil {
+	if err != nil {
 		return err
 	}
+	if !undone {
+		refused.Header.Del("Retry-After")
+	}
 	return x.relayResponse()
+}
+
+// rollBackRecord deletes the record of a bucket that the server has not created, and reports whether the store confirmed that.
+func (x *exchange) rollBackRecord() bool {
+	if exists, err := x.bucketExists(); err != nil || exists {
+		return false
+	}
+	response, err := x.sendToStore("refused")
+	if err != nil {
+		return false
+	}
+	response.Body.Close()
+	return response.StatusCode < 300
 }
 
 // bucketExists reports whether the server has the bucket.
