@@ -46,8 +46,8 @@ var userCommands = []string{"link"}
 var unrunCommands = map[string]string{
 	"context list":             "it calls no node",
 	"version":                  "it calls no node",
-	"server config show":       "it calls no node",
-	"bench report":             "it calls no node",
+	"config print":             "it calls no node",
+	"bench show":               "it calls no node",
 	"cluster authority status": "it needs nodes with certificates, and reads no identity",
 	"ldap list":                "it needs a directory; its one call is that of oidc list",
 }
