@@ -12,9 +12,9 @@ import (
 	"github.com/doorward/doorward/bench/load"
 )
 
-// OverHTTP is a door of the log behind a handler of net/http that checks nothing: what a change
-// costs that comes as a request of its own, without a signature, a permission or a record. The log
-// itself takes the commands of all callers in few messages. End ends the handler.
+// OverHTTP puts the log's Door behind a net/http handler that checks nothing. It shows the cost of a change that arrives as a
+// separate HTTP request, without signature verification, authorization or an audit record. The log itself batches the commands of
+// all callers into few messages. Calling end stops the handler.
 func (d Door) OverHTTP(ctx context.Context, workers int) (over Door, end func(), err error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -22,13 +22,13 @@ func (d Door) OverHTTP(ctx context.Context, workers int) (over Door, end func(),
 	}
 	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if _, err := io.Copy(io.Discard, r.Body); err != nil {
-			return // the caller is gone
+			return // the client has disconnected
 		}
 		if err := d.Ask(0, 0); err != nil {
 			http.Error(w, err.Error(), http.StatusInternalServerError)
 		}
 	})}
-	go server.Serve(listener) // ends with Close
+	go server.Serve(listener) // returns on Close
 	to := &url.URL{Scheme: "http", Host: listener.Addr().String(), Path: "/"}
 	caller := load.NewHTTP(to, workers)
 	request := []byte("POST / HTTP/1.1\r\nHost: " + to.Host + "\r\nContent-Length: 36\r\n\r\nAction=CreateUser&Version=2010-05-08")

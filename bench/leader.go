@@ -11,26 +11,26 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Leader has the doors of the node that leads a store, and moves them when another one does. At a
-// former leader, every call is forwarded, and its rate is another.
+// Leader holds the endpoints of a store's leader, and reopens them when the leader changes. A former leader forwards every call,
+// which changes the rate.
 type Leader struct {
-	// Log is for those who write as another node does, and Bare the same behind a handler: see [Door.OverHTTP].
+	// Log writes to the log as another node does. Bare does the same behind an HTTP handler; see [Door.OverHTTP].
 	Log, Bare Door
-	// Users makes users over the IAM API, and Roles has a user assume its own identity.
+	// Users creates users through the IAM API, and Roles calls AssumeRole for a user's own identity.
 	Users, Roles Door
-	// Elections is how many measurements were made again, because there was one meanwhile.
+	// Elections is the number of measurements that were repeated because an election interrupted them.
 	Elections int
 
 	find func(context.Context) (stores.Term, error)
-	open func(stores.Term) (end func(), err error) // sets the doors
+	open func(stores.Term) (end func(), err error) // sets Log, Bare, Users and Roles
 	term stores.Term
 	end  func()
 }
 
-// mostAttempts is how often one measurement is tried.
+// mostAttempts is the maximum number of attempts for one measurement.
 const mostAttempts = 5
 
-// Leader opens the doors for the most writers of b. They end with ctx, or Close.
+// Leader opens the leader's endpoints for the largest number of writers in b. They work until ctx is done or Close is called.
 func (b Write) Leader(ctx context.Context, store *stores.Store) (*Leader, error) {
 	l := &Leader{find: store.AwaitTerm, end: func() {}}
 	root, writers := rootOf(store), maxWriters(b.Writers)
@@ -61,10 +61,10 @@ func rootOf(store *stores.Store) sigv4.Credentials {
 	return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(store.AccessKey), Secret: store.Secret}
 }
 
-// Close ends the connections.
+// Close closes the connections.
 func (l *Leader) Close() { l.end() }
 
-// follow moves the doors if there has been an election, and reports whether there has.
+// follow reopens the endpoints if there has been an election, and reports whether there has been one.
 func (l *Leader) follow(ctx context.Context) (elected bool, err error) {
 	term, err := l.find(ctx)
 	if err != nil || term == l.term {
@@ -79,7 +79,8 @@ func (l *Leader) follow(ctx context.Context) (elected bool, err error) {
 	return true, nil
 }
 
-// Measure calls measure, which takes its doors from l each time, until there was no election meanwhile.
+// Measure repeats measure until an attempt completes without an election, at most [mostAttempts] times. The function must read
+// its endpoints from l in each attempt.
 func (l *Leader) Measure(ctx context.Context, measure func() error) error {
 	for range mostAttempts {
 		failed := measure()
@@ -92,7 +93,7 @@ func (l *Leader) Measure(ctx context.Context, measure func() error) error {
 	return fmt.Errorf("the store elected a leader during each of %d attempts: the machine is too busy to measure writes", mostAttempts)
 }
 
-// Drive is [Write.Drive] at a door that may be one of l, under one leader.
+// Drive runs [Write.Drive] under a single leader. door may point to a field of l.
 func (l *Leader) Drive(ctx context.Context, b Write, door *Door, writers int) (r *load.Result, err error) {
 	err = l.Measure(ctx, func() (err error) {
 		r, err = b.Drive(ctx, *door, writers)

@@ -16,19 +16,18 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// MixedTraffic are requests of a company whose answers can be measured again and again: those
-// that are allowed. One in ten is a presigned URL.
+// MixedTraffic returns a company's traffic with only allowed requests, whose authorization can be measured repeatedly. One
+// request in ten is a presigned URL.
 func MixedTraffic() workload.Traffic {
 	t := workload.DefaultTraffic()
 	t.Denied, t.Forged, t.Presigned = 0, 0, 0.1
 	return t
 }
 
-// Mixed are three works about requests of many keys. Unlike in [Verify.Works], two requests in a
-// row rarely have a key in common, so that neither the processor nor Doorward has seen much of the
-// next one before. But it is not the answer that waits for the text of a request, which a server has
-// just received: to look at that is the first work. The others do it too, and then the cryptography,
-// and the whole answer.
+// Mixed returns three operations on requests from many access keys. Unlike in [Verify.Works], consecutive requests rarely share a
+// key, so the caches of the CPU and of Doorward hold little about the next request. The text of a request is different: a server
+// has just received it, so loading it must not count as authorization. The first operation only reads that text. The second reads
+// it and does the cryptography; the third reads it and does the whole authorization.
 func Mixed(ctx context.Context, c workload.Config, t workload.Traffic) (works []measure.Work, close func() error, err error) {
 	p, host, err := Inhabit(ctx, c)
 	if err != nil {
@@ -59,14 +58,13 @@ func Mixed(ctx context.Context, c workload.Config, t workload.Traffic) (works []
 	}, host.Close, nil
 }
 
-// inbox holds requests that a server has just received, some at once.
+// inbox holds a small batch of requests that a server has just received.
 type inbox struct {
 	requests [8]sidecar.Request
-	text     int // a sum, so that all of it was looked at
+	text     int // a checksum, so that the reads are not optimized away
 }
 
-// receive puts the next requests where those before them were, and reads something of each line of
-// the processor's cache that their text is in.
+// receive overwrites the previous requests with the next ones, and touches each CPU cache line of their text.
 func (b *inbox) receive(next []workload.Request) {
 	for i := range min(len(b.requests), len(next)) {
 		q := &b.requests[i]
@@ -91,7 +89,7 @@ func (b *inbox) look(text string) {
 	}
 }
 
-// inTurns does something about one request after another, soon after it was received.
+// inTurns returns an operation that calls do for each request in turn, shortly after the request was received.
 func inTurns(name string, requests []workload.Request, do func(i int, q *sidecar.Request)) measure.Work {
 	next, b := 0, new(inbox)
 	return measure.Work{Name: name, Do: func(n int) {
@@ -106,10 +104,10 @@ func inTurns(name string, requests []workload.Request, do func(i int, q *sidecar
 	}}
 }
 
-// floor is [Floor] for one request of many.
+// floor is [Floor] for one of many requests.
 type floor struct {
 	key               hash.Hash
-	canonical, toSign int // the length of each: what it says costs no time
+	canonical, toSign int // lengths in bytes; the content does not affect the time
 }
 
 func floorOf(q *sidecar.Request, key hash.Hash) (floor, error) {
@@ -124,7 +122,7 @@ func floorOf(q *sidecar.Request, key hash.Hash) (floor, error) {
 	return floor{key, len(request), len(toSign)}, nil
 }
 
-// hashed has room for every canonical request, and for what comes of it.
+// hashed is large enough for any canonical request and for its hashes.
 var hashed [1 << 14]byte
 
 func (f *floor) do() {

@@ -7,7 +7,8 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// listChanged returns the records that the command changes, each once. It must be called before the changes are applied.
+// listChanged returns the records that the command changes, each once, or none for a routine command. It must be called before
+// the changes are applied.
 func (s *step) listChanged(c iam.Command) []iam.Changed {
 	if s.isRoutine(c) {
 		return nil

@@ -58,7 +58,7 @@ func checkPOSIXSource(p *iam.POSIXSource) *iam.Error {
 	return first(checkLength("The claim for the uid", p.UID, 1, maxProviderURL), checkLength("The claim for the gid", p.GID, 1, maxProviderURL), checkPOSIXRange(p.Range))
 }
 
-// syncSignInTags returns the tags of a stored user with the POSIX ids of the latest sign-in, and with its LDAP entry if that has one.
+// syncSignInTags returns the tags of a stored user with the POSIX ids of the latest sign-in, and with the sign-in's LDAP entry, if any.
 func syncSignInTags(stored []iam.Tag, latest *iam.User) []iam.Tag {
 	for _, key := range []string{iam.POSIXTag, iam.EntryTag} {
 		t, hasKey := iam.Tag{Key: key, Value: latest.Tag(key)}, func(t iam.Tag) bool { return t.Key == key }

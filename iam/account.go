@@ -21,7 +21,7 @@ type Quotas struct {
 	Users           uint32 // in the account
 	KeysPerUser     uint32 // generated access keys of a user
 	ServiceAccounts uint32 // of a user
-	PolicySize      uint32 // bytes of a policy document, excluding white space
+	PolicySize      uint32 // characters of a policy document, excluding white space
 	SessionRate     uint32 // new sessions per second on each node
 
 	TotalKeys            uint32 // generated access keys of all users

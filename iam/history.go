@@ -35,8 +35,9 @@ type Restored struct {
 	Owner  UniqueID // see [Changed]
 }
 
-// Forget erases a deleted user, or a whole account, from the history of every node. It changes no state. The command itself
-// stays in the history until all earlier entries have been removed, so it also reaches nodes that are offline now.
+// Forget erases a deleted user, or a whole account, from the history of every node. Its only change to the state is to
+// replace the erased ARNs in [Grantor] records with [Somebody]. The command itself stays in the history until all earlier
+// entries have been removed, so it also reaches nodes that are offline now.
 type Forget struct{ Gone []Forgotten }
 
 // Forgotten is one identifier to erase: a unique id, an access key id, the name of a record, or the ARN of the actor of a

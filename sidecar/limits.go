@@ -21,7 +21,7 @@ import (
 // outsiderPrefix is the name prefix of the second budget.
 const outsiderPrefix = "others-"
 
-// enforceLimits rejects a request that exceeds a rate limit of its caller or bucket, or a storage quota.
+// enforceLimits throttles a request that exceeds a rate limit of its caller or bucket, and rejects one that exceeds a storage quota.
 // A request is counted once, when its decision is final.
 func (i *inquiry) enforceLimits() error {
 	if !i.view.Limited || !i.request.Counts {

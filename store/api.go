@@ -33,7 +33,7 @@ const headerTime = 10 * time.Second
 type Records struct {
 	Dir         string
 	Keep        audit.Keep
-	ChangesOnly bool             // record only changes and denied or rejected calls
+	ChangesOnly bool             // record only changes and calls that failed
 	Forward     forward.Receiver // receives all records while the node is the leader; nil disables forwarding
 }
 
@@ -47,7 +47,7 @@ type Clients struct {
 	TrustedProxies []netip.Prefix
 	Webhook        string       // file with the URL that is notified of access requests; empty: none
 	Console        string       // URL of the console, for links in notifications; empty: no links
-	Metrics        net.Listener // serves the metrics instead of the API; if nil, the API serves [openMetrics]
+	Metrics        net.Listener // a separate listener for all metrics; if nil, the API serves [openMetrics]
 
 	LoopbackProviders bool // allows identity providers on this host; for development only
 }

@@ -28,7 +28,7 @@ func (f sidecarSource) Fence(ctx context.Context, index iam.Index, limit time.Du
 	return backend.Sidecars{Sidecars: sidecars, Silent: all.Silent}
 }
 
-// convertSidecars converts the followers of the nodes that responded. A sidecar at another node serves until unseenUntil at most.
+// convertSidecars converts the followers of the nodes that responded. A sidecar at any other node serves until unseenUntil at most.
 func convertSidecars(all cluster.Sidecars, maxStaleness time.Duration, unseenUntil time.Time) (sidecars []backend.Sidecar) {
 	for _, s := range all.Followers {
 		until := s.Proved.Add(cmp.Or(s.Limit, maxStaleness))

@@ -9,7 +9,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// listLargestBuckets returns the largest measured buckets of the caller's own account, and the totals of all its buckets.
+// listLargestBuckets returns the largest measured buckets of the caller's own account that match the search, and the totals of
+// all matching buckets.
 func listLargestBuckets(c *call.Call) (*v1.Buckets, error) {
 	type measured struct {
 		*iam.Bucket

@@ -98,8 +98,8 @@ func (a *audience) groupRelevance(name string) relevance {
 
 // relation is how a principal is connected with the bucket.
 type relation struct {
-	direct   bool // by its own policy, its role, or a bucket policy that names it
-	member   bool // by a group that the caller can see
+	direct   bool // by its own policy, its role, a bucket policy that names it, or a group that the caller cannot see
+	member   bool // by a group
 	hasClass bool // [audience.key] identifies the class
 }
 
@@ -127,7 +127,8 @@ func (a *audience) relateUser(u *iam.User) (r relation) {
 	return r
 }
 
-// relate returns a principal's relation. A service account has that of its user, unless it is a link.
+// relate returns a principal's relation. A service account has that of its user. It is also direct if its own policy allows
+// access, and it is a link or its user has no access through a group.
 func (a *audience) relate(x *accessor) relation {
 	switch {
 	case x.user != nil:

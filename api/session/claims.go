@@ -54,7 +54,8 @@ func hasMFA(token *oidc.Token, provider *iam.Provider) bool {
 
 var mfaTag = iam.Tag{Key: iam.MFATag, Value: "true"}
 
-// addClaimTags records in a session what its verified token shows about the user. The session has its source identity.
+// addClaimTags records in a session what its verified token shows about the user. The session's source identity must already be
+// set.
 func addClaimTags(c *call.Call, s *iam.Session, role *iam.Role, id webIdentity, provider *iam.Provider) {
 	if c.View.Level() < entity.FederationLevel {
 		return

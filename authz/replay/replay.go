@@ -1,9 +1,10 @@
 // Package replay evaluates the access summary against the states before and after a change, and reports which recorded requests the
 // change would deny.
 //
-// A row of the summary stands for many requests, of which only samples are known. It is denied if a sample is. It is unaffected only
-// if that holds for every key under its prefix, every recorded source and every value of the condition keys that are not recorded.
-// Any other row is reported as [CannotTell]. Start with [Run], then row.go.
+// A row of the summary stands for many requests, of which only samples are known. It is denied if a sample is, or if no request
+// under its prefix would be allowed. It is unaffected only if the change denies nothing for any key under its prefix, any recorded
+// source and any value of the condition keys that are not recorded.
+// Any other row that is not [AlreadyDenied] is reported as [CannotTell]. Start with [Run], then row.go.
 package replay
 
 import (

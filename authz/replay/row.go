@@ -24,7 +24,7 @@ type evaluation struct {
 	context      authz.Context
 	request      authz.Request
 	source       iam.AccessSource
-	isNow        bool // it is made now, and not at any time
+	isNow        bool // its time is now; otherwise the time is undetermined
 	isPrefixOpen bool // its s3:prefix may be anything
 }
 

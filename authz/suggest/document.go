@@ -128,7 +128,7 @@ func newTexts(values []string) (list []policy.Text) {
 }
 
 // packDocuments distributes the statements over documents of a maximum size. Each document repeats the Denies, so that it is safe by
-// itself, unless they take more than half of it. It returns no documents without an Allow.
+// itself, unless they take more than half of it. If there is no Allow at all, it returns no documents.
 func packDocuments(groups []group, denies []policy.Statement, maxSize int) (documents []string) {
 	if len(groups) == 0 {
 		return nil

@@ -70,7 +70,7 @@ func (x *intersector) intersectAll(allows []policy.Statement, n *Need) (pieces [
 	return pieces
 }
 
-// intersectResources returns the resources of a statement that a need lies in.
+// intersectResources narrows the resources of a statement to a need. If isNot is true, the result is a NotResource element.
 func (x *intersector) intersectResources(e policy.Entries, n *Need) (resources []string, isNot bool) {
 	var entries []string
 	for _, entry := range e.List {

@@ -12,7 +12,7 @@ import (
 const (
 	// maxSamples is the maximum number of samples, and so of sources, in a row.
 	maxSamples = 4
-	// foldSiblings rows in one folder are replaced by the folder. At the root of a bucket, it takes foldAtRoot.
+	// foldSiblings rows in one folder are replaced by the folder. At the root of a bucket, the threshold is foldAtRoot.
 	foldSiblings, foldAtRoot = 4, 17
 )
 

@@ -6,8 +6,7 @@ import (
 	"runtime/pprof"
 )
 
-// Profile does something, and writes a file that says where it spends processor time, to be read
-// by go tool pprof.
+// Profile runs do, and writes a CPU profile for go tool pprof to the named file.
 func Profile(name string, do func() error) error {
 	file, err := os.Create(name)
 	if err != nil {

@@ -28,7 +28,7 @@ type Retention struct {
 }
 
 const (
-	// maxSegmentSize is the size in bytes at which a new segment starts. Reading one entry reads its whole segment.
+	// maxSegmentSize is the size in bytes at which a new segment starts. [Log.Backward] reads whole segments.
 	maxSegmentSize = 1 << 20
 	// maxSegmentAge is how long entries are appended to one segment, so that old entries can expire.
 	maxSegmentAge = 24 * time.Hour
@@ -52,7 +52,7 @@ type Log struct {
 	trimmed map[iam.AccountID]Trim // replaced, never modified
 
 	erasurePending atomic.Bool  // the log may contain an erasure request that has not been applied
-	bytesRead      atomic.Int64 // by and for the index; for tests
+	bytesRead      atomic.Int64 // bytes read to build indexes and by [Log.Select]; for tests
 }
 
 // segment is a file with the entries after prevIndex, up to the next segment's prevIndex. The newest segment may end with a

@@ -45,7 +45,8 @@ type Order struct {
 	Aside string   `json:"aside,omitempty"` // folder in the data directory that the old files are moved to
 }
 
-// Obey accepts an order, unless this node's cluster has a leader and no replacement. A superseded node can only join.
+// Obey accepts an order. A node that has a leader or is superseded accepts no recovery, and a node that has a leader accepts a
+// join only if its cluster has a replacement.
 func (n *Agent) Obey(o peer.Order) error {
 	leader, _ := n.Log.Leader()
 	switch {

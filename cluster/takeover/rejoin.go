@@ -21,7 +21,7 @@ type Rejoin struct {
 	Compared bool
 }
 
-// ErrNotFormer rejects a rejoin when no successor of this cluster is known.
+// ErrNotFormer rejects a rejoin when no successor or later rival of this cluster is known.
 var ErrNotFormer = errors.New("no store is known to have replaced this one; if one has, this node cannot reach it yet: add one of its nodes to peer.known")
 
 // PlanRejoin is a dry run of [Agent.Rejoin]. It calls lost for each audit record that only this cluster has, oldest first.

@@ -21,7 +21,7 @@ const (
 	// After a takeover, the first node contacts the members that it dropped every contactInterval, for a period of contactPeriod.
 	contactInterval = 10 * time.Second
 	contactPeriod   = 30 * 24 * time.Hour
-	// leaderSaveInterval is the interval for persisting that the cluster still has a leader. Any change persists it sooner.
+	// leaderSaveInterval is the interval for persisting that the cluster still has a leader. Any other write of the lineage record persists it too.
 	leaderSaveInterval = 10 * time.Minute
 )
 
@@ -107,7 +107,7 @@ func (n *Agent) RedirectSidecar(sidecar net.Conn) (sent bool) {
 	return true
 }
 
-// ErrNothingToKeep rejects Keep when no successor is known. An undiscovered successor would still supersede this cluster.
+// ErrNothingToKeep rejects Keep when no successor or rival is known. An undiscovered successor would still supersede this cluster.
 var ErrNothingToKeep = errors.New("no store is known to have replaced this one, so nothing was changed. If one has and is unreachable, run this command again when the network is restored")
 
 // Keep makes this node's cluster supersede its successor or rival. It waits up to Timeout for the other nodes to receive the decision.

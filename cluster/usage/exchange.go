@@ -58,7 +58,7 @@ func (t *Totals) Sync(now iam.Time, send func(Exchange) (Exchange, error)) (sour
 	return source, nil
 }
 
-// Respond handles a request of another node's [Totals.Sync]. The response is valid even if its updates cannot be stored.
+// Respond handles a request of another node's [Totals.Sync]. The response is valid even if the request's updates cannot be stored.
 func (t *Totals) Respond(request Exchange, now iam.Time) (Exchange, error) {
 	err := t.Merge(request.Updates, now)
 	return t.exchangeFor(request.Have), err

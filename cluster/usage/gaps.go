@@ -9,7 +9,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// Gap is a period of which some usage may be missing.
+// Gap is a period for which some usage may be missing.
 type Gap struct {
 	From iam.Time `json:"from"`
 	To   iam.Time `json:"to"`
@@ -57,7 +57,7 @@ func (t *Totals) Retire(members []string, now iam.Time) (err error) {
 	return err
 }
 
-// Gaps returns the periods within a query of which usage may be missing, oldest first. Responding and silent are the IDs of the
+// Gaps returns the periods within a query for which usage may be missing, oldest first. Responding and silent are the IDs of the
 // other members that did and did not respond to the query.
 func (t *Totals) Gaps(q iam.UsageOf, responding, silent []string, now iam.Time) []Gap {
 	t.mu.Lock()

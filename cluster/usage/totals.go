@@ -47,8 +47,8 @@ type Source struct {
 	Version uint64   `json:"version,omitempty"` // increases with each save
 	Until   iam.Time `json:"until,omitempty"`   // the totals include the usage recorded up to this time
 	Stopped bool     `json:"stopped,omitempty"` // the node shut down at Until
-	Left    iam.Time `json:"left,omitempty"`    // when the node was found to be no member
-	Gaps    []Gap    `json:"gaps,omitempty"`    // periods of which usage was lost
+	Left    iam.Time `json:"left,omitempty"`    // when the node was found not to be a member
+	Gaps    []Gap    `json:"gaps,omitempty"`    // periods for which usage was lost
 }
 
 // index is the content of a source's index file.
@@ -149,7 +149,7 @@ func (t *Totals) writeDayLocked(s *index, day DayTotals) error {
 	return nil
 }
 
-// saveIndexLocked writes an index that has changed. Progress without usage is written only now and then.
+// saveIndexLocked writes an index that has changed. Progress without usage is written once per idleSaveInterval.
 func (t *Totals) saveIndexLocked(s *index) error {
 	if s.saved != 0 && s.Until.Go().Sub(s.saved.Go()) < idleSaveInterval {
 		return nil
@@ -311,7 +311,7 @@ func (t *Totals) expireLocked(now iam.Time) (err error) {
 	return err
 }
 
-// Query returns the rows that match a query from all sources except this node's and the live ones, whose tables respond themselves.
+// Query returns the rows that match a query from all sources except this node's and those in live, whose tables are queried directly.
 func (t *Totals) Query(ctx context.Context, q iam.UsageOf, live []string) ([]iam.Usage, error) {
 	sum := rows{}
 	for _, path := range t.filesOf(q, live) {

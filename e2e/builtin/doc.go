@@ -1,2 +1,2 @@
-// Package builtin tests what `make run` starts, with nothing but Go installed.
+// Package builtin tests the services that `make run` starts, with only Go installed.
 package builtin

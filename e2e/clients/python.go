@@ -17,7 +17,7 @@ import (
 //go:embed fork.py
 var fork string
 
-// Forks of a process that has imported awscli, and of one that has boto3: each changes what the other needs.
+// Separate fork servers for awscli and boto3, because importing one changes state that the other needs.
 var (
 	awscliForks = sync.OnceValues(func() (forks, error) {
 		return startForks("import awscli.clidriver; awscli.clidriver.create_clidriver()")
@@ -25,7 +25,7 @@ var (
 	boto3Forks = sync.OnceValues(func() (forks, error) { return startForks("import boto3; boto3.client('s3')") })
 )
 
-// forks is a running fork.py, which ends when its input does: with this process.
+// forks is a running fork.py. It exits when its standard input closes, which happens when this process exits.
 type forks struct {
 	socket string
 	input  io.Closer
@@ -52,8 +52,8 @@ func startForks(first string) (f forks, err error) {
 	return f, err
 }
 
-// runPython runs a program in Python as exec.Cmd does, but does not wait for it to import boto3
-// or awscli, which takes longer than what the clients do then.
+// runPython runs a Python program like exec.Cmd, but in a fork of a process that has already imported boto3 or awscli. The import
+// takes longer than the clients' own work.
 func runPython(ctx context.Context, dir string, env []string, args ...string) Outcome {
 	said, err := askFork(ctx, dir, env, args)
 	if err != nil {

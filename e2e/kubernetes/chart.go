@@ -12,8 +12,8 @@ import (
 	"sigs.k8s.io/yaml"
 )
 
-// Render does what `helm template` does, and returns the text of each template by its path. The
-// cluster has the APIs that are named, beside those of Kubernetes itself.
+// Render is the equivalent of `helm template`. It returns the text of each template by its path. The cluster has the given APIs
+// in addition to the built-in ones.
 func Render(chart, release, namespace string, values map[string]any, apis ...string) (map[string]string, error) {
 	c, err := loader.Load(chart)
 	if err != nil {
@@ -36,7 +36,7 @@ func Render(chart, release, namespace string, values map[string]any, apis ...str
 	return texts, err
 }
 
-// Objects reads what templates say, as Kubernetes does; notes are none.
+// Objects parses rendered templates as Kubernetes does. It skips NOTES.txt.
 func Objects(texts map[string]string) (*Manifests, error) {
 	m := &Manifests{}
 	for name, text := range texts {

@@ -16,7 +16,7 @@ import (
 	core "k8s.io/api/core/v1"
 )
 
-// Apply makes what a kustomization describes, and changes what differs, one pod after the other.
+// Apply creates the objects of a kustomization, and replaces the pods that have changed, one at a time.
 func (c *Cluster) Apply(dir string) error {
 	m, err := Build(dir)
 	if err != nil {
@@ -25,7 +25,7 @@ func (c *Cluster) Apply(dir string) error {
 	return c.apply(m)
 }
 
-// Install makes what the Helm chart in a folder describes with the default values and some others.
+// Install creates the objects of the Helm chart in a directory. The given values override the chart's defaults.
 func (c *Cluster) Install(release, chart, namespace string, values map[string]any) error {
 	texts, err := Render(chart, release, namespace, values)
 	if err != nil {
@@ -48,7 +48,7 @@ func (c *Cluster) Install(release, chart, namespace string, values map[string]an
 	return c.apply(m)
 }
 
-// apply starts Deployments first, because pods of StatefulSets wait for the Secrets that those make.
+// apply starts Deployments first, because the pods of StatefulSets wait for Secrets that the Deployments create.
 func (c *Cluster) apply(m *Manifests) error {
 	for _, one := range m.ConfigMaps {
 		if err := c.keep(one.Namespace, "ConfigMap", one.Name, texts(one.Data)); err != nil {
@@ -101,7 +101,7 @@ func texts(data map[string]string) map[string][]byte {
 	return files
 }
 
-// keep writes the files of an object, in place: containers see them change.
+// keep writes the files of an object in place, so that running containers see the change.
 func (c *Cluster) keep(namespace, kind, name string, files map[string][]byte) error {
 	folder := filepath.Join(c.Dir, namespace, kind, name)
 	if err := os.MkdirAll(folder, 0o755); err != nil {
@@ -115,8 +115,8 @@ func (c *Cluster) keep(namespace, kind, name string, files map[string][]byte) er
 	return nil
 }
 
-// roll starts new pods together, and replaces those that run from the last to the first, each
-// when the one before is ready.
+// roll starts new pods without waiting for readiness. It replaces running pods from the last to the first, each after the
+// previous one is ready.
 func (c *Cluster) roll(namespace, name string, pods []*Pod) error {
 	before, _ := c.pods(namespace, name)
 	text, err := json.Marshal(pods)
@@ -164,7 +164,7 @@ func (c *Cluster) Restart(namespace, name string) error {
 	return err
 }
 
-// RunJob runs the pod of a CronJob to its end.
+// RunJob runs the pod of a CronJob to completion.
 func (c *Cluster) RunJob(namespace, cron, name string) error {
 	text, err := os.ReadFile(filepath.Join(c.Dir, namespace, "CronJob", cron, "spec"))
 	if err != nil {
@@ -192,7 +192,7 @@ func (c *Cluster) Container(namespace, pod string) string {
 	return c.container(p, main.Name)
 }
 
-// Dial connects to a port of a service: to any pod that is ready and does not end.
+// Dial connects to a port of a service, on any pod that is ready and not terminating.
 func (c *Cluster) Dial(namespace, service, port string) (net.Conn, error) {
 	pods, err := c.pods(namespace, service)
 	rand.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
@@ -206,13 +206,13 @@ func (c *Cluster) Dial(namespace, service, port string) (net.Conn, error) {
 			return conn, nil
 		}
 		if err = refused; err == nil {
-			err = conn.Close() // this was too slow, and the service has forgotten the pod meanwhile
+			err = conn.Close() // the pod was removed from the service during the dial
 		}
 	}
 	return nil, fmt.Errorf("no pod of %s is ready: %w", service, err)
 }
 
-// open returns the address of a pod to which services send connections.
+// open returns the address of a pod, or an error if the pod is terminating or not ready.
 func (c *Cluster) open(p *Pod) (address string, err error) {
 	if c.ends(p) {
 		return "", errors.New("it ends")
@@ -228,7 +228,7 @@ func (c *Cluster) open(p *Pod) (address string, err error) {
 	return address, err
 }
 
-// Address returns that of a pod.
+// Address returns the IP address of a pod.
 func (c *Cluster) Address(namespace, pod string) (string, error) {
 	p, _ := c.find(namespace, pod)
 	return c.address(p)

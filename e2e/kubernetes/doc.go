@@ -1,3 +1,3 @@
-// Package kubernetes holds deploy/kubernetes and docs/kubernetes.md: it reads the manifests as
-// Kubernetes does, and plays a cluster with Docker on which the pages are followed.
+// Package kubernetes tests deploy/kubernetes and docs/kubernetes.md. It parses the manifests as Kubernetes does, and runs the
+// guide's commands on a cluster that is simulated with Docker.
 package kubernetes

@@ -26,10 +26,10 @@ import (
 	"github.com/doorward/doorward/kubernetes/apitest"
 )
 
-// issuerHost is that of the tokens of a cluster as kubeadm sets it up.
+// issuerHost is the host of the token issuer in a cluster that kubeadm has set up.
 const issuerHost = "kubernetes.default.svc.cluster.local"
 
-// key is the one that signs the tokens of service accounts, made at its first use.
+// key returns the key that signs service account tokens. It generates the key on first use.
 func (c *Cluster) key() (*ecdsa.PrivateKey, error) {
 	path := filepath.Join(c.Dir, "sa.key")
 	text, err := os.ReadFile(path)
@@ -51,7 +51,7 @@ func (c *Cluster) key() (*ecdsa.PrivateKey, error) {
 	return x509.ParseECPrivateKey(block.Bytes)
 }
 
-// tokens writes the tokens of a pod's service account, with the claims that Kubernetes gives them.
+// tokens writes the tokens of a pod's service account, with the claims that Kubernetes sets.
 func (c *Cluster) tokens(p *Pod, folder string, volume *core.ProjectedVolumeSource) error {
 	key, err := c.key()
 	if err == nil {
@@ -93,7 +93,7 @@ func sign(key *ecdsa.PrivateKey, claims map[string]any) (string, error) {
 	return text + "." + encode(append(r.FillBytes(make([]byte, 32)), s.FillBytes(make([]byte, 32))...)), nil
 }
 
-// accountFolder has what Kubernetes puts into pods that use its API.
+// accountFolder holds the files that Kubernetes mounts into pods that use its API.
 const accountFolder = "serviceaccount"
 
 func (c *Cluster) keepAccount(certificate []byte) error {
@@ -107,7 +107,8 @@ func (c *Cluster) keepAccount(certificate []byte) error {
 	return os.WriteFile(filepath.Join(folder, "ca.crt"), pem.EncodeToMemory(&pem.Block{Type: "CERTIFICATE", Bytes: certificate}), 0o644)
 }
 
-// keepSecret writes the entries of a Secret that was made with the API, all at once: pods wait for it.
+// keepSecret writes the entries of a Secret that was stored through the API. A new Secret appears atomically, because pods wait
+// for it.
 func (c *Cluster) keepSecret(namespace, name string, o apitest.Object) error {
 	files := map[string][]byte{}
 	data, _ := o["data"].(map[string]any)
@@ -133,14 +134,14 @@ func (c *Cluster) keepSecret(namespace, name string, o apitest.Object) error {
 
 func encode(b []byte) string { return base64.RawURLEncoding.EncodeToString(b) }
 
-// ServeAPI answers for the issuer as the API server of a cluster does, with a certificate that
-// only the cluster's own authority has signed.
+// ServeAPI simulates the cluster's API server: it serves the token issuer's endpoints and the core API. Its certificate is
+// self-signed, and serves as the cluster's certificate authority.
 func (c *Cluster) ServeAPI() error {
 	key, err := c.key()
 	if err != nil {
 		return err
 	}
-	public, err := key.PublicKey.Bytes() // 4, x and y
+	public, err := key.PublicKey.Bytes() // the byte 4, then x and y
 	if err != nil {
 		return err
 	}

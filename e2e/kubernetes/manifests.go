@@ -33,10 +33,11 @@ type Manifests struct {
 	Bindings     []*rbac.RoleBinding
 	Ingresses    []*networking.Ingress
 	Policies     []*networking.NetworkPolicy
-	Custom       []*unstructured.Unstructured // of kinds that Kubernetes itself does not have
+	Custom       []*unstructured.Unstructured // custom resources, and kinds that have no field above
 }
 
-// Build does what `kubectl apply -k` does first, and refuses fields that Kubernetes does not know.
+// Build renders a kustomization, like the first step of `kubectl apply -k`. It rejects unknown fields, except in
+// [Manifests.Custom].
 func Build(dir string) (*Manifests, error) {
 	built, err := krusty.MakeKustomizer(krusty.MakeDefaultOptions()).Run(filesys.MakeFsOnDisk(), dir)
 	if err != nil {

@@ -21,24 +21,24 @@ import (
 	"k8s.io/apimachinery/pkg/util/intstr"
 )
 
-// Cluster plays Kubernetes with Docker: each container of a pod is one of Docker's, on a network
-// whose names are those of the services.
+// Cluster simulates Kubernetes with Docker. Each container of a pod is a Docker container, on a network that resolves the names
+// of the services.
 type Cluster struct {
-	Dir    string            // of volumes and what else is kept
-	Name   string            // of the network, and before that of each container
-	Images map[string]string // of Docker, by the last part of those in manifests
+	Dir    string            // holds volumes and other state
+	Name   string            // the network's name, and the prefix of container names
+	Images map[string]string // Docker images, by the last path element of the image in a manifest
 }
 
-// Pod is one to run.
+// Pod is a pod to run.
 type Pod struct {
 	Namespace, Name string
 	Annotations     map[string]string
 	Spec            core.PodSpec
-	Aliases         []string          // names in the network
-	Claims          map[string]string // folders, by the name of the volume
+	Aliases         []string          // host names in the network
+	Claims          map[string]string // directories, by volume name
 }
 
-// containers are all of a pod: those that accompany it first.
+// containers returns all containers of a pod, the init (sidecar) containers first.
 func (p *Pod) containers() []core.Container {
 	return append(append([]core.Container(nil), p.Spec.InitContainers...), p.Spec.Containers...)
 }
@@ -55,8 +55,8 @@ func (c *Cluster) container(p *Pod, name string) string {
 	return c.Name + "." + p.Namespace + "." + p.Name + "." + name
 }
 
-// Start runs the containers of a pod: those that accompany it first, each once the one before
-// has started. A pod that runs already with the same specification goes on.
+// Start runs the containers of a pod, the init (sidecar) containers first, each after the previous one has started. It does
+// nothing if the pod is already running with the same specification.
 func (c *Cluster) Start(p *Pod) error {
 	spec, err := json.Marshal(core.PodTemplateSpec{ObjectMeta: meta.ObjectMeta{Annotations: p.Annotations}, Spec: p.Spec})
 	if err != nil {
@@ -97,8 +97,8 @@ func (c *Cluster) Start(p *Pod) error {
 	return nil
 }
 
-// Stop ends a pod as Kubernetes does: each container after its preStop hook, and those that accompany it
-// last. Services go on sending connections to the pod for the first half of the hook.
+// Stop terminates a pod as Kubernetes does: each container after its preStop hook, and the sidecar containers last. Services
+// continue to send connections to the pod during the first half of the hook.
 func (c *Cluster) Stop(p *Pod) error {
 	all := slices.Clone(p.containers())
 	slices.Reverse(all)
@@ -122,7 +122,7 @@ func (c *Cluster) Stop(p *Pod) error {
 	return c.leave(p, false)
 }
 
-// leave says whether services are to send no connections to a pod. It concerns other processes too.
+// leave sets whether a pod is excluded from its services. The mark is on disk, so that other processes see it too.
 func (c *Cluster) leave(p *Pod, out bool) error {
 	if !out {
 		return os.RemoveAll(c.leaving(p))
@@ -130,7 +130,7 @@ func (c *Cluster) leave(p *Pod, out bool) error {
 	return os.MkdirAll(c.leaving(p), 0o755)
 }
 
-// ends reports whether services send no connections to a pod any more.
+// ends reports whether a pod is terminating, so that services no longer send connections to it.
 func (c *Cluster) ends(p *Pod) bool {
 	_, err := os.Stat(c.leaving(p))
 	return err == nil
@@ -150,7 +150,7 @@ func (c *Cluster) Ready(p *Pod) error {
 	return nil
 }
 
-// patience bounds every wait.
+// patience is the timeout of every wait.
 const patience = 2 * time.Minute
 
 func (c *Cluster) await(p *Pod, name string, probe *core.Probe, ports []core.ContainerPort) error {
@@ -177,12 +177,12 @@ func (c *Cluster) await(p *Pod, name string, probe *core.Probe, ports []core.Con
 	}
 }
 
-// address is that of the pod in the network.
+// address returns the pod's IP address in the network.
 func (c *Cluster) address(p *Pod) (string, error) {
 	return docker("inspect", "-f", "{{range .NetworkSettings.Networks}}{{.IPAddress}}{{end}}", c.container(p, p.containers()[0].Name))
 }
 
-// ask is one probe of a kubelet.
+// ask runs a probe once, as a kubelet does.
 func ask(ctx context.Context, address string, probe *core.Probe, ports []core.ContainerPort) error {
 	if probe.TCPSocket != nil {
 		conn, err := net.DialTimeout("tcp", net.JoinHostPort(address, Port(probe.TCPSocket.Port, ports)), time.Second)
@@ -212,7 +212,7 @@ func ask(ctx context.Context, address string, probe *core.Probe, ports []core.Co
 	return nil
 }
 
-// Port returns the number of a port that may be named; empty if no port has the name.
+// Port returns the number of a port, which may be given by name. It returns "" if no port has that name.
 func Port(port intstr.IntOrString, ports []core.ContainerPort) string {
 	if port.Type == intstr.Int {
 		return port.String()
@@ -225,7 +225,8 @@ func Port(port intstr.IntOrString, ports []core.ContainerPort) string {
 	return ""
 }
 
-// arguments are those of `docker run` for a container, from its image on.
+// arguments returns the arguments of `docker run` for a container: its user, security options, environment, volumes, image and
+// command line.
 func (c *Cluster) arguments(p *Pod, one *core.Container) ([]string, error) {
 	var args []string
 	if s := p.Spec.SecurityContext; s != nil && s.RunAsUser != nil {
@@ -292,7 +293,7 @@ func (c *Cluster) environment(p *Pod, one *core.Container) (map[string]string, e
 	return environment, nil
 }
 
-// expand replaces $(NAME), as Kubernetes does, by variables that stand before.
+// expand replaces $(NAME) with the value of a previously defined variable, as Kubernetes does.
 func expand(text string, environment map[string]string) string {
 	for name, value := range environment {
 		text = strings.ReplaceAll(text, "$("+name+")", value)
@@ -300,7 +301,7 @@ func expand(text string, environment map[string]string) string {
 	return text
 }
 
-// volume returns the folder of a volume, which belongs to the group of the pod.
+// volume returns the directory of a volume. Except for ConfigMaps and service account tokens, it belongs to the pod's group.
 func (c *Cluster) volume(p *Pod, name string) (string, error) {
 	own := filepath.Join(c.Dir, p.Namespace, "pods", p.Name, name)
 	if folder := p.Claims[name]; folder != "" {
@@ -331,7 +332,7 @@ func (c *Cluster) volume(p *Pod, name string) (string, error) {
 	return "", fmt.Errorf("pod %s has no volume %s", p.Name, name)
 }
 
-// project copies entries of Secrets into a volume, as soon as these are there.
+// project waits until the Secrets exist, and copies their entries into a volume.
 func (c *Cluster) project(p *Pod, folder string, sources []core.VolumeProjection) error {
 	ctx, cancel := context.WithTimeout(context.Background(), patience)
 	defer cancel()
@@ -370,7 +371,8 @@ func (c *Cluster) project(p *Pod, folder string, sources []core.VolumeProjection
 	return nil
 }
 
-// give makes a folder if need be, and lets the group of the pod (fsGroup) at it and its files.
+// give creates a directory if necessary, and grants the pod's group (fsGroup) access. A mode with the execute bit applies to the
+// directory, and any other mode to its files.
 func (c *Cluster) give(folder string, p *Pod, mode os.FileMode) error {
 	if err := os.MkdirAll(folder, 0o770); err != nil {
 		return err

@@ -1,5 +1,5 @@
-// Command rclone is rclone with its local files alone, newer than Debian's, which does not know
-// `rclone serve s3` yet.
+// Command rclone is rclone with only the local backend. It is newer than Debian's rclone, which does not have `rclone serve s3`
+// yet.
 package main
 
 import (

@@ -44,5 +44,5 @@ func StartBuiltIn(ctx context.Context, config Config, flags ...string) (*BuiltIn
 	return b, nil
 }
 
-// Close stops all three.
+// Close stops the identity store, the gateway and the S3 server.
 func (b *BuiltIn) Close() error { return b.process.Stop() }

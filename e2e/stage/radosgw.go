@@ -26,7 +26,7 @@ type Ceph struct {
 	parts []*process.Process
 }
 
-// CephPrograms are what [StartCeph] runs.
+// CephPrograms are the main programs that [StartCeph] and [Ceph.AddKey] run.
 var CephPrograms = []string{"ceph", "ceph-mon", "ceph-osd", "radosgw", "radosgw-admin"}
 
 const cephConfig = `[global]
@@ -56,7 +56,7 @@ rgw thread pool size = 16
 %[5]s
 `
 
-// StartCeph starts all of it below dir; settings are further ones of the radosgw. On error
+// StartCeph starts the cluster with its files in dir. settings are additional configuration lines for the radosgw. On error
 // nothing is left running.
 func StartCeph(ctx context.Context, dir, settings string) (*Ceph, error) {
 	c := &Ceph{dir: dir}
@@ -66,7 +66,7 @@ func StartCeph(ctx context.Context, dir, settings string) (*Ceph, error) {
 	return c, nil
 }
 
-// Close stops the programs, last first. They keep nothing, so that they need no good order.
+// Close kills the processes in reverse order. They store nothing permanently, so they need no graceful shutdown.
 func (c *Ceph) Close() (err error) {
 	for i := len(c.parts) - 1; i >= 0; i-- {
 		err = errors.Join(err, c.parts[i].Kill())
@@ -74,8 +74,7 @@ func (c *Ceph) Close() (err error) {
 	return err
 }
 
-// AddKey makes a user of the radosgw who signs with this access key; more are further flags of
-// radosgw-admin.
+// AddKey creates a radosgw user with an access key. more holds additional flags for radosgw-admin.
 func (c *Ceph) AddKey(ctx context.Context, user, key, secret string, more ...string) error {
 	return c.run(ctx, "radosgw-admin", append([]string{"-n", "client.rgw", "user", "create", "--uid", user, "--display-name", user, "--access-key", key, "--secret", secret}, more...)...)
 }
@@ -134,7 +133,7 @@ func (c *Ceph) path(name string) string { return filepath.Join(c.dir, name) }
 
 func (c *Ceph) environment() []string { return []string{"CEPH_CONF=" + c.path("ceph.conf")} }
 
-// run runs a program to its end.
+// run runs a program to completion.
 func (c *Ceph) run(ctx context.Context, program string, args ...string) error {
 	cmd := exec.CommandContext(ctx, program, args...)
 	cmd.Env = append(os.Environ(), c.environment()...)
@@ -144,7 +143,7 @@ func (c *Ceph) run(ctx context.Context, program string, args ...string) error {
 	return nil
 }
 
-// serve starts a program and waits until it answers.
+// serve starts a program, and waits until answers returns nil.
 func (c *Ceph) serve(ctx context.Context, answers func() error, program string, args ...string) error {
 	p, err := process.Start(ctx, c.path("out-"+strconv.Itoa(len(c.parts))), c.environment(), program, args...)
 	if err != nil {

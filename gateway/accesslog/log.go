@@ -101,7 +101,7 @@ func (l *Log) wakeWriter() {
 	}
 }
 
-// IsOwnBucket reports whether the log is stored in a bucket.
+// IsOwnBucket reports whether the log is stored in the named bucket.
 func (l *Log) IsOwnBucket(name string) bool { return l.opened.Load() && name == l.config.Bucket }
 
 // Warning returns why events cannot be stored, or "".

@@ -32,7 +32,7 @@ type Request struct {
 	Status         int
 	Code           iam.Code // of an error that the gateway generated
 	Received, Sent int64
-	Denied         bool // by a limit or quota, after the decision
+	Denied         bool // by the decision, or afterwards by a limit or quota
 	Broken         bool
 }
 
@@ -160,8 +160,8 @@ func (r *Request) identify() s3.Operation {
 	}
 }
 
-// describeSource turns the event of a copy into the read of its source, which does not name the target. It reports false for a copy that
-// was denied because of its target.
+// describeSource turns the event of a copy into the read of its source, which does not name the target. It reports false for a
+// copy that was denied for any reason other than access to its source.
 func (r *Request) describeSource(e *v1.AccessEvent) bool {
 	d := r.Decision
 	path, query, _ := strings.Cut(d.CopySource, "?")
@@ -293,8 +293,8 @@ func (c *capture) Write(p []byte) (int, error) {
 // Unwrap supports [http.ResponseController].
 func (c *capture) Unwrap() http.ResponseWriter { return c.ResponseWriter }
 
-// Watch returns the writer for the response to a request. It retains the responses to DeleteObjects, copies and CompleteMultipartUpload,
-// which can report a failure with status 200.
+// Watch returns the writer for the response to a request. It retains the responses to copies and to POST requests such as
+// DeleteObjects and CompleteMultipartUpload, which can report a failure with status 200.
 func (l *Log) Watch(w http.ResponseWriter, method string, d *sidecar.Decision) http.ResponseWriter {
 	mayFailLate := d.CopySource != "" || method == http.MethodPost && d.Action != "s3:GetObject" // SelectObjectContent returns content
 	if mayFailLate && (!l.off.Load() || l.config.RequestLog != nil) {

@@ -307,7 +307,7 @@ var (
 	DeletedUser = encodedAs(InstanceProfile, released.DeletedUser)
 )
 
-// A use is not a stored record, but a part of commands and frames. Followers see only S3 servers, so their uses have no API.
+// A use is not a stored record, but a part of commands and frames. Sidecars see only S3 requests, so their uses have no API.
 var _ = Told(func(c *Codec, u *iam.Use) {
 	Text(c, &u.Key)
 	c.Time(&u.Time)

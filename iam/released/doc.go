@@ -4,14 +4,14 @@
 // checksums always use that form, so that nodes and sidecars of all builds work together:
 //
 //	in memory                  in bytes and sums
-//	iam.Controls               a policy of the account "organizations": its path says disabled or deleted
+//	iam.Controls               a policy of the account "organizations": its path marks it disabled or deleted
 //	iam.Limited                the tags of such a policy
 //	iam.Flag                   such a policy, "shared-buckets" or "limits-"
 //	iam.EndSharedBuckets       the command that deletes the first of these
 //	iam.DeletedUser            an instance profile of the account "left-ID"
 //	iam.User.Role              the permissions boundary of the user
 //	iam.Until                  the suffix " until MILLISECONDS" of a name
-//	iam.Freshness.Newest       the index 2, in answers and requests
+//	iam.Freshness.Newest       the index 2, in responses and requests
 //
 // In each case, a build that does not support the feature grants no access because of it. The list is closed: a new feature
 // gets its own table, field or command, also in the encoding.

@@ -424,8 +424,8 @@ func AccountOf(c *iam.Change) iam.AccountID {
 	return account
 }
 
-// Inverse returns the change that undoes c, which must not be applied to the view yet. That is the current record, or a
-// deletion if the record does not exist.
+// Inverse returns the change that undoes c, which must not have been applied to the view. The result is the current
+// record, or a deletion if the record does not exist.
 func (v *View) Inverse(c iam.Change) iam.Change {
 	t := c.Table()
 	if !isKnownTable(t) {

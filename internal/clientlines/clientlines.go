@@ -38,7 +38,7 @@ type Values struct {
 
 var placeholder = regexp.MustCompile(`\{(\w+)(['"]?)\}`)
 
-// Fill returns the programs with their placeholders replaced.
+// Fill returns the programs with their placeholders replaced. If Path is empty, it omits the programs that require a bucket.
 func Fill(v Values) (filled []Program) {
 	var programs []Program
 	if err := json.Unmarshal(JSON, &programs); err != nil {

@@ -37,8 +37,8 @@ func (s *accessKeySpec) grant() (policy.Grant, error) {
 	return policy.NewGrant(s.Bucket, s.Prefix, s.Access)
 }
 
-// The id of an access key identifies its resource: KUBE_NAMESPACE_RESOURCE_RANDOM, with the first two parts hashed. The uid
-// distinguishes a resource from an earlier one of the same name.
+// The id of an access key identifies its resource: KUBE_NAMESPACE_RESOURCE_RANDOM, with hashes of the namespace's name
+// and the resource's uid. The uid distinguishes a resource from an earlier one of the same name.
 func (n *Namespace) prefix() string { return "KUBE_" + hash(n.Name)[:8] + "_" }
 
 func (n *Namespace) prefixOf(o *unstructured.Unstructured) string {
@@ -130,8 +130,8 @@ func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects 
 	return next
 }
 
-// keepKey creates a key if the Secret has no key that exists in the store, or if rotation is due. Former keys are deleted
-// after the overlap.
+// keepKey creates a key if the Secret has no key that exists in the store, if rotation is due, or if the key expires and
+// the resource no longer does. Former keys are deleted after the overlap.
 func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []v1.OwnedKey, refused verdicts, now time.Time) (next time.Time, err error) {
 	spec, err := specOf[accessKeySpec](o)
 	if err != nil {

@@ -1,6 +1,6 @@
-// Command tested runs `go test` with its arguments and prints what that prints, and appends the tests
-// that did not run, with their reasons, to the file that its first argument names. `go test` itself is
-// silent about them, and a tester who has not all programs should know what was left out.
+// Command tested runs `go test` with its remaining arguments and prints the output. It appends the tests
+// that did not run, with their reasons, to the file that its first argument names. `go test` does not
+// report them, and a tester who lacks some of the required programs needs to see what was skipped.
 package main
 
 import (
@@ -35,7 +35,7 @@ func run(file string, arguments []string) (status int, err error) {
 		program = chosen
 	}
 	at := 0
-	if arguments[0] == "-C" { // which has to come first
+	if arguments[0] == "-C" { // -C must be the first flag
 		at = 2
 	}
 	test := exec.Command(program, append([]string{"test"}, slices.Insert(arguments, at, "-json")...)...)
@@ -73,7 +73,7 @@ type event struct{ Action, Package, Test, Output string }
 
 // report prints what `go test` prints without -json, and returns a line for each test that did not run.
 func report(events io.Reader, to io.Writer) (left []string, err error) {
-	said := map[[2]string][]byte{} // by package and test, until it has passed
+	said := map[[2]string][]byte{} // output by package and top-level test, until the test finishes
 	lines := bufio.NewReader(events)
 	for {
 		line, err := lines.ReadBytes('\n')
@@ -98,7 +98,7 @@ func report(events io.Reader, to io.Writer) (left []string, err error) {
 			if reason, found := notTested(e.Output); found {
 				left = append(left, fmt.Sprintf("%s %s: %s\n", strings.TrimPrefix(e.Package, "github.com/doorward/doorward/"), e.Test, reason))
 			}
-		case e.Action == "fail" && e.Test == "": // with what was under way when it ended
+		case e.Action == "fail" && e.Test == "": // print the output of the tests that were still running
 			for of, text := range said {
 				if of[0] == e.Package {
 					fmt.Fprintf(to, "%s", text)
@@ -114,12 +114,12 @@ func report(events io.Reader, to io.Writer) (left []string, err error) {
 	}
 }
 
-// leaves is how tests say that they leave something out. Others are skipped because they run elsewhere.
+// leaves matches the messages of tests that omit a check. Other skipped tests run elsewhere.
 var leaves = regexp.MustCompile(`NOT TESTED|SKIPPED|is not installed|^needs `)
 
-// notTested returns the reason that a test gives for leaving something out.
+// notTested returns the reason that a test logs for omitting a check.
 func notTested(line string) (reason string, found bool) {
-	_, reason, _ = strings.Cut(strings.TrimSpace(line), ": ") // behind file and line
+	_, reason, _ = strings.Cut(strings.TrimSpace(line), ": ") // after the file name and line number
 	if !leaves.MatchString(reason) {
 		return "", false
 	}

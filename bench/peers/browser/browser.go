@@ -1,4 +1,4 @@
-// Package browser opens pages in a Chromium without a window, and runs scripts in them. Start with [Open].
+// Package browser opens pages in headless Chromium, and runs scripts in them. Start with [Open].
 package browser
 
 import (
@@ -11,15 +11,15 @@ import (
 	"os/exec"
 )
 
-// Browser is spoken to through a pipe, in the DevTools protocol.
+// Browser is a Chromium process that is controlled through a pipe, with the DevTools protocol.
 type Browser struct {
 	cmd      *exec.Cmd
 	to, from *os.File
 	answers  *bufio.Reader
-	last     int // id of a command
+	last     int // ID of the last command
 }
 
-// Open starts a browser with its files in dir. It ends with ctx, or Close.
+// Open starts a browser with its files in dir. It runs until ctx is done or Close is called.
 func Open(ctx context.Context, dir string) (*Browser, error) {
 	theirIn, to, err := os.Pipe()
 	if err != nil {
@@ -31,7 +31,7 @@ func Open(ctx context.Context, dir string) (*Browser, error) {
 		return nil, errors.Join(err, to.Close())
 	}
 	defer theirOut.Close()
-	// The sandbox needs privileges that a container does not have. No host but this one is reached.
+	// The sandbox needs privileges that a container does not have. The resolver rules block every host but 127.0.0.1.
 	cmd := exec.CommandContext(ctx, "chromium", "--headless=new", "--no-sandbox", "--disable-gpu", "--disable-dev-shm-usage", "--no-first-run",
 		"--host-resolver-rules=MAP * ~NOTFOUND, EXCLUDE 127.0.0.1", "--remote-debugging-pipe", "--user-data-dir="+dir, "about:blank")
 	cmd.ExtraFiles = []*os.File{theirIn, theirOut} // 3 and 4
@@ -41,13 +41,13 @@ func Open(ctx context.Context, dir string) (*Browser, error) {
 	return &Browser{cmd: cmd, to: to, from: from, answers: bufio.NewReader(from)}, nil
 }
 
-// Close ends the browser, which does so with its pipe.
+// Close closes the pipe, which makes the browser exit, and waits for the process.
 func (b *Browser) Close() error {
 	return errors.Join(b.to.Close(), b.cmd.Wait(), b.from.Close())
 }
 
-// Visit opens a URL as a new visitor, with an empty cache, and runs the body of an async function there once
-// the document has begun. What that returns is decoded into result.
+// Visit opens a URL in a new browser context with an empty cache. Once the document has started to load, it runs script as the
+// body of an async function, and decodes the return value into result.
 func (b *Browser) Visit(url, script string, result any) error {
 	return b.InTab(url, func(tab Tab) error { return tab.Run(script, result) })
 }
@@ -58,7 +58,7 @@ type Tab struct {
 	session string
 }
 
-// InTab opens a URL as a new visitor, with an empty cache, and closes it when use returns.
+// InTab opens a URL in a new browser context with an empty cache, and closes the context when use returns.
 func (b *Browser) InTab(url string, use func(Tab) error) (err error) {
 	var made struct{ BrowserContextID, TargetID, SessionID string }
 	if err := b.ask("", "Target.createBrowserContext", nil, &made); err != nil {
@@ -94,7 +94,7 @@ func (t Tab) Run(script string, result any) error {
 	return json.Unmarshal(ran.Result.Value, result)
 }
 
-// ask sends a command to a page, or without a session to the browser, and decodes its answer.
+// ask sends a command to a page, or to the browser if session is empty, and decodes the response.
 func (b *Browser) ask(session, method string, params map[string]any, into any) error {
 	b.last++
 	text, err := json.Marshal(struct {

@@ -6,8 +6,7 @@ import (
 	"time"
 )
 
-// Bare serves a handler that decides nothing and answers as the sidecar does about an allowed
-// request, until end is called.
+// Bare serves a handler that checks nothing and returns the sidecar's response to an allowed request, until end is called.
 func Bare() (address string, end func() error, err error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -20,6 +19,6 @@ func Bare() (address string, end func() error, err error) {
 		header.Set("X-Auth-Account", "000000000000")
 		header.Set("X-Auth-User", "user-00000")
 	})}
-	go server.Serve(listener) // ends with Close
+	go server.Serve(listener) // returns on Close
 	return listener.Addr().String(), server.Close, nil
 }

@@ -11,8 +11,8 @@ import (
 	"github.com/doorward/doorward/internal/freeport"
 )
 
-// Nginx runs nginx in front of a server, with the configuration that ships, at other addresses. It
-// asks at the address door, or nobody if that is empty. Its files are in dir.
+// Nginx runs nginx in front of a server, with the shipped configuration but different addresses. It sends auth_request
+// subrequests to the address door, or none if door is empty. Its files are in dir.
 func Nginx(ctx context.Context, dir, server, door string) (address string, end func() error, err error) {
 	if address, err = freeport.Address(); err != nil {
 		return "", nil, err

@@ -11,13 +11,13 @@ import (
 	"github.com/doorward/doorward/bench/measure"
 )
 
-// Answers are what the program wrk saw of a server in this process.
+// Answers is the result of running the program wrk against a server in this process.
 type Answers struct {
 	PerSecond float64
-	Processor float64 // time of this process for each, in nanoseconds
+	Processor float64 // CPU time of this process per request, in nanoseconds
 }
 
-// Wrk has wrk send a request again and again for a second, over so many connections.
+// Wrk runs wrk, which repeats a request for one second over the given number of connections.
 func Wrk(ctx context.Context, r *http.Request, connections int) (Answers, error) {
 	args := []string{"--duration", "1s", "--threads", "2", "--connections", strconv.Itoa(connections), "--header", "Host: " + r.Host}
 	for name, values := range r.Header {
@@ -32,7 +32,7 @@ func Wrk(ctx context.Context, r *http.Request, connections int) (Answers, error)
 	return readWrk(string(out), spent)
 }
 
-// readWrk reads what wrk says at its end.
+// readWrk parses wrk's final report.
 func readWrk(said string, spent float64) (a Answers, err error) {
 	if strings.Contains(said, "Non-2xx") || strings.Contains(said, "Socket errors") {
 		return a, fmt.Errorf("wrk: not every request was allowed: %s", said)

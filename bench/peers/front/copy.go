@@ -14,8 +14,8 @@ import (
 	"github.com/doorward/doorward/bench"
 )
 
-// Copy returns a door at which each worker copies a file to the server or from there, as users
-// do: with aws-sdk-go-v2, which signs and checks a checksum of all that it transfers.
+// Copy returns a [bench.Door] whose workers each upload or download a file as users do: with aws-sdk-go-v2, which signs requests
+// and checksums all the data that it transfers.
 func (s *Site) Copy(way Way, method string, size, workers int) (bench.Door, error) {
 	client := s3.New(s3.Options{
 		Region: "us-east-1", BaseEndpoint: &way.url, UsePathStyle: true,

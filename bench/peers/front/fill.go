@@ -17,10 +17,10 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// OwnBuckets is how many buckets the user [Owner] sees of all.
+// OwnBuckets is the number of buckets that the user [Owner] can see.
 const OwnBuckets = 10
 
-// Users who list buckets: one sees all, the other few.
+// The users who list buckets. Reader sees all buckets, and Owner sees [OwnBuckets].
 const (
 	Reader = "reader"
 	Owner  = "owner"
@@ -29,10 +29,10 @@ const (
 const few = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:ListAllMyBuckets","Resource":"*"},` +
 	`{"Effect":"Allow","Action":"s3:ListBucket","Resource":"arn:aws:s3:::bucket-00000?"}]}`
 
-// Fill makes buckets of versitygw until there are so many, [Reader], [Owner], and as many users as that, and
-// returns a client of the store.
+// Fill creates buckets on versitygw up to the given total. It also creates [Reader], [Owner] and the given number of other users,
+// and returns a client of the store.
 func (s *Site) Fill(ctx context.Context, buckets, users int) (*client.Client, error) {
-	for n := range buckets - 1 { // versitygw has one
+	for n := range buckets - 1 { // versitygw already has one
 		if err := os.Mkdir(filepath.Join(s.dir, "data", Bucket(n)), 0o700); err != nil {
 			return nil, err
 		}
@@ -50,10 +50,10 @@ func (s *Site) Fill(ctx context.Context, buckets, users int) (*client.Client, er
 	return store, Import(ctx, store, append(listing, Users("user", users)...))
 }
 
-// Bucket is the name of the n-th one.
+// Bucket returns the name of the n-th bucket.
 func Bucket(n int) string { return fmt.Sprintf("bucket-%06d", n) }
 
-// Import makes users in a store.
+// Import creates users in a store.
 func Import(ctx context.Context, store *client.Client, users []portable.User) error {
 	d := portable.Document{Format: portable.Format, Users: users}
 	for _, step := range d.Steps(1000, 100<<10) {
@@ -64,7 +64,7 @@ func Import(ctx context.Context, store *client.Client, users []portable.User) er
 	return nil
 }
 
-// Users are users without permissions.
+// Users returns users without permissions.
 func Users(prefix string, count int) []portable.User {
 	list := make([]portable.User, count)
 	for n := range list {
@@ -73,8 +73,8 @@ func Users(prefix string, count int) []portable.User {
 	return list
 }
 
-// ListBuckets has a user list the buckets in one of the ways, and returns how many came. Directly it is always
-// the server's own user who asks.
+// ListBuckets lists the buckets as a user through a route, and returns their number. A route that bypasses Doorward always uses
+// the S3 server's own key.
 func (s *Site) ListBuckets(ctx context.Context, way Way, user string) (int, error) {
 	as := way.as
 	if as == s.Root {

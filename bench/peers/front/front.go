@@ -1,7 +1,6 @@
-// Package front asks an S3 server directly, through Doorward's gateway, through nginx that asks
-// the sidecar with auth_request, and through a proxy of net/http that checks nothing. The server
-// is versitygw, which is what users have, or one of net/http that only answers, so that the
-// difference is all that a front costs. [DataPath] compares the gateway with HAProxy and a tuned nginx.
+// Package front sends requests to an S3 server directly, through Doorward's gateway, through nginx that calls the sidecar with
+// auth_request, and through a net/http proxy that checks nothing. The server is either versitygw, as in real installations, or a
+// net/http stub, which exposes the full cost of each proxy. [DataPath] compares the gateway with HAProxy and a tuned nginx.
 package front
 
 import (
@@ -27,10 +26,10 @@ import (
 	"github.com/doorward/doorward/internal/freeport"
 )
 
-// Site is a server and what stands in front of it.
+// Site is an S3 server and the proxies in front of it.
 type Site struct {
 	Ways []Way
-	// Store is the URL of the API of Doorward's store, and Root who may do everything there.
+	// Store is the URL of the identity store's API, and Root is the access key of its root user.
 	Store string
 	Root  sigv4.Credentials
 
@@ -38,18 +37,18 @@ type Site struct {
 	servers []*http.Server
 	content []byte
 	parts   []*process.Process
-	server  *process.Process // of parts; nil if it is in this process
+	server  *process.Process // one of parts; nil if the server runs in this process
 }
 
-// Way is one that requests take to the server.
+// Way is a route that requests take to the server.
 type Way struct {
 	Name, url, bucket string
 	as                sigv4.Credentials
-	proxy             *process.Process // nil: there is none, or its workers are other processes
+	proxy             *process.Process // nil if there is no proxy, or if its workers are separate processes
 	tls               *tls.Config      // nil for plain HTTP
 }
 
-// ReadCPUTime returns the CPU time that the way's proxy has used, or zero if the way has no proxy to measure.
+// ReadCPUTime returns the CPU time that the route's proxy has used, or zero if the route has no proxy to measure.
 func (w Way) ReadCPUTime() (time.Duration, error) {
 	if w.proxy == nil {
 		return 0, nil
@@ -57,7 +56,7 @@ func (w Way) ReadCPUTime() (time.Duration, error) {
 	return w.proxy.ReadCPUTime()
 }
 
-// bucket is the one that the server has.
+// bucket is the name of the server's bucket.
 const bucket = "bucket"
 
 // Largest is the size of the largest object, in bytes.
@@ -66,9 +65,8 @@ const Largest = 64 << 20
 // backend is the server's own access key.
 var backend = sigv4.Credentials{AccessKeyID: "backend", Secret: "backend-secret"}
 
-// Start starts all of it below dir. With the program of versitygw that is the server; nginx has
-// no place in front of it, because it passes on signatures that versitygw does not know. On error
-// nothing is left running.
+// Start starts the server and the proxies, with their files in dir. If versitygw is not empty, that program is the server, and
+// nginx is omitted because it forwards signatures that versitygw cannot verify. On error nothing is left running.
 func Start(ctx context.Context, doorward, versitygw, dir string) (*Site, error) {
 	s := &Site{dir: dir, content: make([]byte, Largest)}
 	if err := s.start(ctx, doorward, versitygw, dir); err != nil {
@@ -77,7 +75,7 @@ func Start(ctx context.Context, doorward, versitygw, dir string) (*Site, error) 
 	return s, nil
 }
 
-// Close stops all of it.
+// Close stops the server and the proxies.
 func (s *Site) Close() (err error) {
 	for _, p := range s.parts {
 		err = errors.Join(err, p.Stop())
@@ -121,8 +119,8 @@ func (s *Site) start(ctx context.Context, doorward, versitygw, dir string) (err 
 	return err
 }
 
-// startGateway runs Doorward with a gateway, and returns the gateway's URL, the sidecar's
-// address for proxies, and who may do everything.
+// startGateway runs Doorward with a gateway. It returns the gateway's URL, the sidecar's address for proxies, and the root user's
+// access key.
 func (s *Site) startGateway(ctx context.Context, doorward, server, dir string) (gateway, door string, as sigv4.Credentials, err error) {
 	addresses, err := freeport.Addresses(3)
 	if err != nil {
@@ -184,11 +182,11 @@ func (s *Site) listen(handler http.Handler) (string, error) {
 	}
 	server := &http.Server{Handler: handler, ReadHeaderTimeout: time.Minute}
 	s.servers = append(s.servers, server)
-	go server.Serve(listener) // ends with Close
+	go server.Serve(listener) // returns on Close
 	return listener.Addr().String(), nil
 }
 
-// startNginx runs nginx with the configuration that ships, at other addresses, and returns its own.
+// startNginx runs nginx with the shipped configuration but different addresses, and returns the address that it listens on.
 func (s *Site) startNginx(ctx context.Context, dir, server, door string) (string, error) {
 	address, err := freeport.Address()
 	if err != nil {
@@ -217,7 +215,7 @@ func (s *Site) run(ctx context.Context, log string, env []string, up func() erro
 	return p.Until(ctx, up)
 }
 
-// newest is the program that was started last, nil if it could not be.
+// newest returns the last process that was started successfully, or nil if there is none.
 func (s *Site) newest() *process.Process {
 	if len(s.parts) == 0 {
 		return nil
@@ -225,7 +223,7 @@ func (s *Site) newest() *process.Process {
 	return s.parts[len(s.parts)-1]
 }
 
-// ReadCPUTimes returns the CPU time that versitygw has used, if it is the server, and that of the way's proxy.
+// ReadCPUTimes returns the CPU time that versitygw has used, if it is the server, and that of the route's proxy.
 func (s *Site) ReadCPUTimes(way Way) (server, proxy time.Duration, err error) {
 	if s.server != nil {
 		if server, err = s.server.ReadCPUTime(); err != nil {
@@ -236,12 +234,12 @@ func (s *Site) ReadCPUTimes(way Way) (server, proxy time.Duration, err error) {
 	return server, proxy, err
 }
 
-// serve answers GET /BUCKET/SIZE/WORKER with so many bytes, and takes whatever is put. It has the name of a server
-// that compares bodies with their hashes, so that the gateway leaves that to it, as all other fronts do.
+// serve responds to GET /BUCKET/SIZE/WORKER with SIZE bytes, and accepts any PUT. Its Server header names a server that verifies
+// payload hashes, so that the gateway leaves the verification to the server, as all other proxies do.
 func (s *Site) serve(w http.ResponseWriter, r *http.Request) {
 	w.Header().Set("Server", "AmazonS3")
 	if r.Method == http.MethodPut {
-		_, _ = io.Copy(io.Discard, r.Body) // one that ends early is the client's to report
+		_, _ = io.Copy(io.Discard, r.Body) // the client reports a truncated upload
 		return
 	}
 	var size int
@@ -251,16 +249,16 @@ func (s *Site) serve(w http.ResponseWriter, r *http.Request) {
 		return
 	}
 	w.Header().Set("Content-Length", fmt.Sprint(size))
-	_, _ = w.Write(s.content[:size]) // the same
+	_, _ = w.Write(s.content[:size]) // the client reports a truncated download
 }
 
-// Ask returns a door at which each worker reads or writes an object of a size. Its request is
-// signed once: a signature is good for longer than a benchmark takes.
+// Ask returns a [bench.Door] whose workers each read or write an object of the given size. Each worker's request is signed once,
+// because a signature is valid for longer than a benchmark takes.
 func (s *Site) Ask(way Way, method string, size, workers int) (bench.Door, error) {
 	return s.AskUntil(context.Background(), way, method, size, workers)
 }
 
-// AskUntil is [Site.Ask] for clients that leave when ctx is done, and take their connections along.
+// AskUntil is [Site.Ask] for clients that stop and close their connections when ctx is done.
 func (s *Site) AskUntil(ctx context.Context, way Way, method string, size, workers int) (bench.Door, error) {
 	body := s.content[:size]
 	if method == http.MethodGet {

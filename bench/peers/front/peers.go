@@ -92,7 +92,7 @@ func (d *DataPath) startPeers(ctx context.Context) error {
 		d.startPeer(ctx, Nginx, nginxConfig, d.dir, "/usr/sbin/nginx", "-c"))
 }
 
-// startPeer runs a proxy, whose last argument is its configuration file, and adds the ways through it.
+// startPeer runs a proxy, whose last argument is its configuration file, and adds the routes through it.
 func (d *DataPath) startPeer(ctx context.Context, name, config string, own any, program string, args ...string) error {
 	addresses, err := freeport.Addresses(2)
 	if err != nil {

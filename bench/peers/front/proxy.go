@@ -13,15 +13,15 @@ import (
 	"github.com/doorward/doorward/internal/freeport"
 )
 
-// ProxyCommand is the first argument with which [Start] runs its own program. That has to call [Proxy] with the
-// other two. So the plain proxy has a process of its own, like the gateway and nginx.
+// ProxyCommand is the first argument with which [Start] re-executes the current program. The program must then call [Proxy] with
+// the other two arguments. This gives the plain proxy its own process, like the gateway and nginx.
 const ProxyCommand = "plain-proxy"
 
-// Proxy passes all requests to an address on to a server, and checks nothing. It returns only if it fails.
+// Proxy listens on address and forwards all requests to server, without checking them. It returns only if it fails.
 func Proxy(address, server string) error {
 	proxy := httputil.NewSingleHostReverseProxy(&url.URL{Scheme: "http", Host: server})
 	proxy.Transport = &http.Transport{MaxIdleConnsPerHost: 64, DisableCompression: true}
-	proxy.BufferPool = new(buffers) // without it, each answer would leave 32 KiB of garbage
+	proxy.BufferPool = new(buffers) // without it, each response would leave 32 KiB of garbage
 	return (&http.Server{Addr: address, Handler: proxy, ReadHeaderTimeout: time.Minute}).ListenAndServe()
 }
 

@@ -8,7 +8,7 @@ import (
 	"path/filepath"
 )
 
-// Files makes a folder with so many files of 1 KiB, a hundred in each of its folders.
+// Files creates a directory with count files of 1 KiB, 100 per subdirectory.
 func (s *Site) Files(count int) (string, error) {
 	top := filepath.Join(s.dir, "files")
 	for n := range count {
@@ -23,7 +23,7 @@ func (s *Site) Files(count int) (string, error) {
 	return top, nil
 }
 
-// Sync has the program aws copy what is new in a folder to versitygw, below the name of the way.
+// Sync runs `aws s3 sync` from a directory to versitygw, with the route's name as the key prefix.
 func (s *Site) Sync(ctx context.Context, way Way, folder string) error {
 	cmd := exec.CommandContext(ctx, "aws", "--endpoint-url", way.url, "s3", "sync", "--only-show-errors", folder, "s3://bucket/"+way.Name)
 	cmd.Env = s.Environment(way)
@@ -33,13 +33,13 @@ func (s *Site) Sync(ctx context.Context, way Way, folder string) error {
 	return nil
 }
 
-// Synced is how many of [Site.Files] have arrived in a way.
+// Synced returns the number of [Site.Files] that have arrived through a route.
 func (s *Site) Synced(way Way) (int, error) {
 	found, err := filepath.Glob(filepath.Join(s.dir, "data", "bucket", way.Name, "*", "*"))
 	return len(found), err
 }
 
-// Environment is that of a program that signs as a way does, and knows none of the user's own settings.
+// Environment returns the environment for a program that uses a route's credentials and none of the user's own settings.
 func (s *Site) Environment(way Way) []string {
 	return []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "DOORWARD_ENDPOINT=" + s.Store, "AWS_DEFAULT_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true",

@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 )
 
-// Tenant makes an account with limits and a bucket, and returns the way of its root user through the gateway to that.
+// Tenant creates an account with limits and a bucket, and returns its root user's route through the gateway to that bucket.
 func (s *Site) Tenant(ctx context.Context, name string, limits portable.Limits) (Way, error) {
 	return s.addTenant(ctx, s.Ways[1], name, limits)
 }
@@ -28,7 +28,7 @@ func (s *Site) addTenant(ctx context.Context, way Way, name string, limits porta
 	return way, err
 }
 
-// Refusing returns a way to a handler that answers everything with 503 at once.
+// Refusing returns a route to a handler that immediately responds to every request with 503.
 func (s *Site) Refusing() (Way, error) {
 	address, err := s.listen(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
 	return Way{Name: "refused by net/http", url: "http://" + address, bucket: bucket, as: backend}, err

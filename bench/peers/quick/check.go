@@ -8,8 +8,7 @@ import (
 	"github.com/doorward/doorward/bench/measure"
 )
 
-// Checked is how many times one work costs what another does: by instructions, and by package
-// measure.
+// Checked is the cost ratio of two operations, by instruction count and as timed by package measure.
 type Checked struct {
 	Name         string
 	Instructions float64
@@ -19,8 +18,8 @@ type Checked struct {
 //go:embed recorded.json
 var recorded []byte
 
-// Check holds the method of package measure against counts of instructions. The works are
-// decisions, which the processor does without the help for cryptography that is not counted.
+// Check validates the method of package measure against instruction counts. It uses policy decisions, because they do not use the
+// CPU's cryptographic acceleration, which the counts do not reflect.
 func Check(rounds int) ([]Checked, error) {
 	var r Recorded
 	if err := json.Unmarshal(recorded, &r); err != nil {

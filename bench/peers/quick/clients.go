@@ -17,9 +17,8 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// sent are requests as clients send them, one after the other from different ones: method,
-// target, and the header fields behind Host as they are spelled. Those without a value are the
-// signature's.
+// sent lists requests as real clients send them, with consecutive requests from different clients: the method, the target, and
+// the header fields after Host in their original spelling. Signing supplies the fields without a value.
 var sent = [...]struct{ client, method, target, fields string }{
 	{"AWS SDK for Go", "GET", object + "?x-id=GetObject", goSDK},
 	{"boto3", "GET", object, "Accept-Encoding: identity\nx-amz-checksum-mode: ENABLED\n" + botocore},
@@ -46,7 +45,7 @@ const (
 		"X-Amz-Date\nX-Amz-Content-SHA256\nAuthorization\n" + attempt
 )
 
-// clients returns the answers to what is sent, or the cryptography in them.
+// clients returns an operation that authorizes the requests in [sent] in turn, or does only their cryptography.
 func clients(cryptography bool) (measure.Work, func() error, error) {
 	p, host, err := bench.Inhabit(context.Background(), workload.Config{Seed: 1, Keys: len(sent), Statements: []int{10}})
 	if err != nil {
@@ -75,7 +74,7 @@ func clients(cryptography bool) (measure.Work, func() error, error) {
 	}}, host.Close, nil
 }
 
-// send signs the i-th request, and returns what an S3 server asks about it as well.
+// send signs the i-th request, and also returns the authorization request that an S3 server would send for it.
 func send(i int, as sigv4.Credentials) (*http.Request, *sidecar.Request, error) {
 	c := sent[i]
 	r, err := http.NewRequest(c.method, "https://s3.example.com"+c.target, nil)

@@ -18,18 +18,18 @@ import (
 	"github.com/doorward/doorward/sidecar"
 )
 
-// methods are places in [sent].
+// methods maps an HTTP method to an index in [sent].
 var methods = map[string]int{http.MethodGet: 0, http.MethodPut: 3}
 
-// content is that of the object.
+// content is the body of the object.
 const content = "hello"
 
-// plenty are limits that nobody reaches.
+// plenty holds limits that are never reached.
 var plenty = iam.Limits{Requests: 1 << 50, Upload: 1 << 50, Download: 1 << 50, Storage: 1 << 50}
 
-// forwarded passes a GET or PUT through a gateway to a server that answers at once, for a caller whose account has
-// limits or none, or does the cryptography in that: one signature is verified, and another made. It has no connections.
-// With logged, the gateway also compresses and stores its access log.
+// forwarded returns an operation that passes a GET or PUT through a gateway to a stub server, without network connections. With
+// limited, the caller's account has limits. With logged, the gateway also compresses and stores its access log. With
+// cryptography, the operation only verifies one signature and creates another.
 func forwarded(method string, limited, logged, cryptography bool) (work measure.Work, end func() error, err error) {
 	config := workload.Config{Seed: 1, Keys: 1, Statements: []int{10}}
 	if limited {
@@ -72,7 +72,7 @@ func forwarded(method string, limited, logged, cryptography bool) (work measure.
 	work.Do = func(n int) {
 		for range n {
 			if err := ask(); err != nil {
-				panic(err) // it has just answered the same
+				panic(err) // the same request has just succeeded
 			}
 		}
 		if !logged {
@@ -84,7 +84,7 @@ func forwarded(method string, limited, logged, cryptography bool) (work measure.
 	}
 	if cryptography {
 		sent := behind.last
-		sent.URL.Path = sent.URL.Opaque // where all others have it
+		sent.URL.Path = sent.URL.Opaque // other requests have their path in Path
 		verified, made := bench.Floor(signed), bench.Floor(sent)
 		work.Do = func(n int) { verified.Do(n); made.Do(n) }
 	}
@@ -100,7 +100,7 @@ func (s loggingSidecar) AuthorizeObjects(ctx context.Context, q *sidecar.Request
 	}
 }
 
-// answering is an S3 server that answers as soon as it has read.
+// answering is a stub S3 server that responds as soon as it has read the request.
 type answering struct{ last *http.Request }
 
 func (a *answering) RoundTrip(r *http.Request) (*http.Response, error) {
@@ -117,7 +117,7 @@ func (a *answering) RoundTrip(r *http.Request) (*http.Response, error) {
 	}, nil
 }
 
-// silent is a client that only looks at the status.
+// silent is a ResponseWriter that retains only the status, and the body of an error.
 type silent struct {
 	header http.Header
 	status int

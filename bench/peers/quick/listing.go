@@ -17,16 +17,16 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// listed is the number of buckets in the list of which a caller sees a part.
+// listed is the number of buckets in the list, of which the caller can see only some.
 const listed = 1000
 
-// using are questions about each bucket of a list, of which the workload's policies allow some. The
-// gateway asks others of the same form.
+// using lists the actions that are checked for each bucket of a list. The workload's policies allow some of them. The gateway
+// checks other actions in the same form.
 var using = []protocol.Context{
 	{Action: "s3:PutObject", Resource: "/team/report.csv"}, {Action: "s3:ListBucket"}, {Action: "s3:GetObject", Resource: "/team/report.csv"},
 }
 
-// buckets finds the buckets of a list that a caller sees, or does the cryptography in that.
+// buckets returns an operation that finds the buckets of a list that a caller can see, or does only its cryptography.
 func buckets(cryptography bool) (measure.Work, func() error, error) {
 	p, host, err := bench.Inhabit(context.Background(), workload.Config{Seed: 1, Keys: 1, Statements: []int{listed}})
 	if err != nil {

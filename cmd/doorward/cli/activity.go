@@ -119,7 +119,7 @@ func (s *activitySearch) parameters(resource string, now time.Time) ([]v1.Value,
 	}, cmp.Or(errSince, errUntil)
 }
 
-// parsePastTime converts a time, a day or a duration before now to RFC 3339. It adds intoDay to a day.
+// parsePastTime converts a time, a day or a duration before now to RFC 3339. A day means its start in UTC plus intoDay.
 func parsePastTime(text string, now time.Time, intoDay time.Duration) (string, error) {
 	if _, err := time.Parse(time.RFC3339, text); err == nil || text == "" {
 		return text, nil

@@ -6,7 +6,8 @@ import (
 	"github.com/doorward/doorward/cluster/recovery"
 )
 
-// showChecklist ends every command that can lose changes. Revocations describes those that the remaining store lacks.
+// showChecklist prints the steps to take after a command that can lose changes. The argument completes the sentence
+// "Repeat all revocations".
 func (a *app) showChecklist(revocations string) {
 	a.say(`Once the store is running, complete this checklist:
   1. Assign the buckets without an owner:  aws s3 ls --endpoint-url S3_SERVER | doorward bucket unowned

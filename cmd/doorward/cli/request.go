@@ -132,7 +132,7 @@ func accessExpiry(r v1.AccessRequest) string {
 	return orNever(r.Ends)
 }
 
-// reachableAccess returns the requested kinds of access that can allows, each with its extent.
+// reachableAccess returns the requested kinds of access that have any reach in the given map, each with its reach.
 func reachableAccess(r v1.AccessRequest, can map[string]v1.Reach) (words []string) {
 	for _, word := range r.Access {
 		if reach := can[word].Reach; reach != "" && reach != "no" {

@@ -117,7 +117,7 @@ func nearestPath(paths []string, misspelt string) (found string) {
 	return found
 }
 
-// nearestLastName returns the path whose last name differs from key in less than half of its letters, or continues
+// nearestLastName returns the path whose last name differs from key in less than half of its letters, or begins with
 // key. It prefers the given group. If several other groups have exactly that name, it returns them all.
 func nearestLastName(paths []string, group, key string) (found string) {
 	least, exact := (len(key)+1)/2, []string{}

@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// accessLogConfig is that of dev mode's gateway. It also logs reads, and stores events soon.
+// accessLogConfig configures the access log of dev mode's gateway. Unlike the default, it logs reads and flushes more often.
 var accessLogConfig = accesslog.Config{
 	Bucket: v1.AccessLogBucket, Reads: []string{"*"}, KeepDays: accesslog.DefaultKeepDays, Flush: 30 * time.Second, Gateway: "dev",
 }

@@ -1,4 +1,4 @@
-// Command uploader is an application that knows of Doorward only what the variables of the AWS SDKs say.
+// Command uploader is an application that is configured for Doorward only through the environment variables of the AWS SDKs.
 package main
 
 import (

@@ -1,5 +1,5 @@
-// Command kubectl does what docs/kubernetes.md asks of kubectl and helm, on a cluster that Docker plays.
-// PLAY is the cluster as JSON.
+// Command kubectl implements the kubectl and helm commands that docs/kubernetes.md uses, on a cluster that is simulated with
+// Docker. The environment variable PLAY describes the cluster in JSON.
 package main
 
 import (
@@ -22,7 +22,7 @@ import (
 
 func main() {
 	log.SetFlags(0)
-	syscall.Umask(0) // that of the shell is for keys, and these files are for other users
+	syscall.Umask(0) // the shell's umask protects keys, but other users must read these files
 	cluster := &kubernetes.Cluster{}
 	if err := json.Unmarshal([]byte(os.Getenv("PLAY")), cluster); err != nil {
 		log.Fatal(err)
@@ -58,7 +58,7 @@ func run(c *kubernetes.Cluster, namespace string, args []string) error {
 	case strings.HasPrefix(command, "rollout restart "):
 		return c.Restart(namespace, name(last))
 	case strings.HasPrefix(command, "create clusterrolebinding issuer-discovery "):
-		return nil // the API server that is played shows its keys to everybody
+		return nil // the simulated API server serves its public keys to any caller
 	case strings.HasPrefix(command, "create job "):
 		return c.RunJob(namespace, name(strings.TrimPrefix(args[2], "--from=")), last)
 	case strings.HasPrefix(command, "get secret ") && strings.HasPrefix(last, "go-template={{.data.credentials "):
@@ -83,7 +83,8 @@ func run(c *kubernetes.Cluster, namespace string, args []string) error {
 	return fmt.Errorf("%q is not played", command)
 }
 
-// helm plays `helm install RELEASE CHART --namespace NAMESPACE` with `--set NAME=VALUE`.
+// helm simulates `helm install RELEASE CHART --namespace NAMESPACE` with `--set NAME=VALUE`, and `helm upgrade` with the same
+// arguments.
 func helm(c *kubernetes.Cluster, args []string) error {
 	flags := flag.NewFlagSet("helm", flag.ContinueOnError)
 	namespace := flags.String("namespace", "default", "")
@@ -104,8 +105,8 @@ func name(object string) string {
 	return name
 }
 
-// forward carries connections to a port of this host, LOCAL:REMOTE, to a service. The real one stays
-// with one pod.
+// forward forwards connections from a local port to a service; ports is LOCAL:REMOTE. It selects a pod for each connection,
+// whereas the real kubectl stays with one pod.
 func forward(c *kubernetes.Cluster, namespace, service, ports string) error {
 	local, remote, _ := strings.Cut(ports, ":")
 	listener, err := net.Listen("tcp", "127.0.0.1:"+local)
@@ -117,7 +118,7 @@ func forward(c *kubernetes.Cluster, namespace, service, ports string) error {
 		if err != nil {
 			return err
 		}
-		go func() { // ends with either side
+		go func() { // returns when either side closes
 			defer conn.Close()
 			far, err := c.Dial(namespace, service, remote)
 			if err != nil {

@@ -8,8 +8,8 @@ import (
 	"github.com/google/pprof/profile"
 )
 
-// merge makes one profile of several, without the paths of the machine that they come from. The
-// baselines of the benchmarks are in it: they are built as well as what is held against them.
+// merge combines several profiles, and removes the paths of the binaries that they came from. The result includes the benchmarks'
+// baselines, so that they are optimized as well as the code that is compared with them.
 func merge(to io.Writer, files []string) error {
 	var all []*profile.Profile
 	for _, name := range files {
