@@ -99,7 +99,8 @@ function followed(headers) {
   const [, applied, all] = /^(\d+)\/(\d+)/.exec(headers.get("X-Doorward-Applied")) || [];
   if (!(all > 0)) return "";
   const behind = (headers.get("X-Doorward-Behind") || "").matchAll(/([^\s,;]+); until=([^\s,]+)/g);
-  const late = Array.from(behind, ([, name, until]) => `${decodeURIComponent(name)} may not apply it until ${new Date(until).toLocaleTimeString()}.`);
+  const late = Array.from(behind, ([, name, until]) =>
+    `${decodeURIComponent(name)} might not apply the change until ${new Date(until).toLocaleTimeString()}.`);
   return applied === all && !late.length ? "" : [`${applied} of ${all} S3 servers have applied the change.`, ...late].join(" ");
 }
 

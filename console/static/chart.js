@@ -36,7 +36,10 @@ export function day(hours, href) {
   const totals = element("div", { class: "keys" },
     element("div", {}, element("strong", {}, number(sum("all"))), element("i"), sum("all") === 1 ? "request" : "requests"), element(sum("refused") ? "a" : "div", { class: "is-bad", href: sum("refused") && href }, element("strong", {}, number(sum("refused"))), element("i"), "denied"));
   const busy = hours.filter((h) => h.all);
-  if (busy.length === 1) return element("div", { class: "stack" }, totals, note(`All in the hour from ${hour(busy[0].time)}. A chart appears when there are requests in more than one hour.`));
+  if (busy.length === 1) {
+    return element("div", { class: "stack" }, totals, note(`All in the hour starting at ${hour(busy[0].time)}. `
+      + "A chart appears when there are requests in more than one hour."));
+  }
   return element("figure", { class: "day" }, totals,
     element("div", { class: "scale" }, element("span", {}, many(most, "request"), " per hour")),
     draw("svg", { viewBox: `0 0 ${hours.length} 100`, preserveAspectRatio: "none", role: "img", "aria-label": `${many(sum("all"), "request")} in the last day, ${number(sum("refused"))} of them denied.` }, grid, hours.map(column)),

@@ -236,7 +236,7 @@ func TestFromANewProviderToTheCommandLine(t *testing.T) {
 	b.press("Continue")
 	b.see(bob.code)
 	b.see("shorter than 12 hours")
-	b.see("Anyone to whom you give the text becomes bob")
+	b.see("Anyone who has that text can act as bob")
 	b.inspect("confirmation with pasting")
 	b.photograph("login-paste")
 	b.press("Approve")

@@ -76,7 +76,7 @@ export function mapGroup({ arn, url, sign_in: { client_id } }, again, group = ""
       },
       {
         name: "claim", label: "Claim", value: preset.claim || "groups", required: true, under: "Another claim",
-        hint: "The claim email counts only if the provider has verified the address.",
+        hint: "The email claim is used only if the provider has verified the address.",
       },
     ],
     run: ({ policies, seconds, ...texts }) => {

@@ -183,7 +183,7 @@ export function holders(bucket, folder = "", address = undefined) {
       (!direct.done || first.some((p) => p.member_count))
         && element("label", { class: "choice note" }, withMembers, "Also show users with access only through a group"),
       first.some(({ kind }) => kind === "everyone")
-        && note("Users who have only the public permissions are not listed."),
+        && note("Users whose only access is public access are not listed."),
       element("div", { class: "buttons" }, button("Export", download)),
     ];
   }, () => where);

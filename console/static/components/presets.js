@@ -83,7 +83,7 @@ export const presets = [
     steps: ["Register a confidential web client with the authorization code flow and the redirect URI below."],
     input: issuerInput("https://login.example.com", "The issuer (iss) of the tokens, with its trailing slash if any."),
     issuer: issuerOf,
-    group: "The group as it appears in the provider's tokens. A test sign-in shows them.",
+    group: "The group as it appears in the provider's tokens. Test sign-in shows a token's groups.",
   },
   {
     id: "workloads", name: "Workloads only",

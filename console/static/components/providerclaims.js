@@ -41,7 +41,7 @@ const editPOSIX = (arn, posix, again) => dialog({
   verb: "Save",
   done: "Saved. It applies from the next sign-in.",
   again,
-  text: "The provider chooses the owner of the files that its users write, within these ranges.",
+  text: "Token claims set the POSIX owner of the files that SSO users write. The IDs must be in these ranges.",
   fields: [
     {
       name: "uids", label: "Allowed user IDs", value: posix?.uids, placeholder: "10000-59999",

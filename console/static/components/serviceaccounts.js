@@ -41,8 +41,8 @@ export const closed = (heading, text, prove, show) => {
  */
 const unlock = (heading, prove) => dialog({
   title: "Your secret key", verb: "Open",
-  text: `${heading} are managed with the key ${who.name} itself, not with a session. The secret key is not saved, `
-    + "and is discarded when you leave this page.",
+  text: `${heading} can be managed only with the access key ${who.name}, not with a console session. `
+    + "The secret key is not saved, and is discarded when you leave this page.",
   fields: [{ name: "secret", label: "Secret key", type: "password", autocomplete: "current-password", required: true }],
   run: async ({ secret }) => {
     const by = await credentials(who.name, secret);

@@ -78,7 +78,8 @@ async function showSuggestion(kind, name) {
   const creates = documents.length > 0 && might("iam:CreatePolicy");
   const text = [
     element("p", {}, documents.length > 0
-      ? ["This policy covers the requests of ", name, " since ", when(since), ". Rarer jobs are not covered."]
+      ? ["This policy covers the requests of ", name, " since ", when(since),
+        ". Jobs that did not run in this period are not covered."]
       : [access.length > 0 ? "The principal's own policies allow none of its requests" : "No request is recorded",
         " since ", when(since), "."]),
     ...gaps.map((/** @type {string} */ gap) => element("p", { class: "warning" }, gap)),

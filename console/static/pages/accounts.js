@@ -70,7 +70,8 @@ async function show(id, again, heading) {
   const range = account.posix_range;
   const setRange = () => dialog({
     title: `POSIX IDs of ${name}`, verb: "Save", again, done: "Saved. It applies now.",
-    text: "Limits the IDs that administrators of the account set, and those from its directory or identity provider. Leave both fields empty to allow any ID, including 0.",
+    text: "Limits the POSIX IDs that the account's administrators, LDAP directory or identity provider can assign. "
+      + "Leave both fields empty to allow any ID, including 0.",
     fields: [{ name: "uids", label: "User IDs", placeholder: "10000-19999", value: range?.uids }, { name: "gids", label: "Group IDs", placeholder: "The same as the user IDs", value: range?.gids }],
     run: async ({ uids, gids }) => change({ posix_range: uids || gids ? { uids, gids } : null }, await asSeen(range, () => v1("GET", path(id)), (one) => one.posix_range)),
   });

@@ -71,7 +71,8 @@ async function showConfirmation(show, handoff, { AccessKeyId, SecretAccessKey, S
   const name = caller.arn.split(/[:/]/).pop(), role = /:assumed-role\/([^/]+)/.exec(caller.arn)?.[1];
   const isShortened = Date.parse(Expiration) - now().getTime() < (workingDay - 60) * 1000;
   const warning = !handoff.port && element("p", { class: "warning" },
-    `This login is completed by pasting a text. Anyone to whom you give the text becomes ${name}, with all your permissions. Paste it only into a terminal in which you ran doorward login yourself.`);
+    `You finish this login by pasting text into your terminal. Anyone who has that text can act as ${name}, `
+    + "with all your permissions. Paste it only into a terminal in which you ran doorward login yourself.");
 
   const approve = async () => {
     const session = await encrypt(handoff, {

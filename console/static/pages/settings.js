@@ -20,7 +20,8 @@ const known = {
     keys_per_user: ["Maximum access keys per user", "Counts generated keys only, not the secret key that belongs to the user name.", count],
     service_accounts: ["Maximum service accounts per user", "A service account is an access key for one application.", count],
     max_sign_in_age: ["Maximum time since the last sign-in", "Service accounts of SSO users expire this long after the user's last sign-in. A user who was removed at the identity provider can use them until then.", seconds],
-    manage_service_accounts: ["Service account management by administrators", "With No, administrators can view the service accounts of other users, but only the owner can change them."],
+    manage_service_accounts: ["Service account management by administrators",
+      "If set to No, administrators can view other users' service accounts, but only the owner can change them."],
   },
   "Policies and groups": {
     policy_size: ["Maximum policy size", "In characters, not counting white space.", count],

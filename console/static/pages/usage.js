@@ -75,7 +75,8 @@ const buckets = (period, names) => finder({
   titles: ["Bucket", ...(everywhere() ? ["Account"] : []), "Requests", "Successful", "Uploaded", "Downloaded"], name: (b) => b.bucket, empty: "None.",
   stored: true, records: ({ search }) => list(["usage"], "usage", { ...period, by: "bucket", search }),
   cells: (b) => [
-    b.bucket ? may("doorward:GetBucket") ? link(b.bucket, "buckets", b.bucket) : code(b.bucket) : "No bucket, or denied",
+    b.bucket ? may("doorward:GetBucket") ? link(b.bucket, "buckets", b.bucket) : code(b.bucket)
+      : "Denied or non-bucket requests",
     ...(everywhere() ? [may("doorward:GetAccount") ? link(names.get(b.account) || b.account, "accounts", b.account) : b.account] : []),
     number(b.requests), number(b.successes), size(b.received_bytes), size(b.sent_bytes),
   ],

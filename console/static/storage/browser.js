@@ -14,7 +14,8 @@ import { isFolder } from "./paths.js";
 export function fileBrowser(bucket, key = "") {
   if (!who.s3_url) return connectionHelp();
   if (who.session.account) {
-    return element("section", {}, note("Files are shown with your own permissions. Leave the account first."));
+    return element("section", {}, note("You cannot browse files while acting as operator in this account. "
+      + "Choose Leave to browse with your own permissions."));
   }
   return isFolder(key) ? folderView(bucket, key) : fileView(bucket, key);
 }

@@ -63,7 +63,7 @@ async function expand(bucket, selected, proceed) {
   const files = lists.flat(), bytes = files.reduce((sum, file) => sum + (file.size || 0), 0);
   if (bytes > maxArchiveBytes || files.length > maxZipEntries) {
     throw new Error(`The selection has ${size(bytes)} in ${many(files.length, "file")}. An archive is limited to `
-      + `${size(maxArchiveBytes)} and ${many(maxZipEntries, "file")}. Select less, or use an S3 client such as `
+      + `${size(maxArchiveBytes)} and ${many(maxZipEntries, "file")}. Select fewer files, or use an S3 client such as `
       + "rclone.");
   }
   return files;

@@ -78,7 +78,7 @@ export function fileView(bucket, key) {
     return [
       facts({ Size: size(head.size), Type: type, Modified: modified && when(new Date(modified).toISOString()) }),
       // A browser cannot decode a range of a compressed file, for example.
-      await preview(bucket, key, type, head.size).catch(() => note("No preview: the file cannot be read in part.")),
+      await preview(bucket, key, type, head.size).catch(() => note("No preview: the partial download failed.")),
       missing,
     ];
   }, () => tools);
