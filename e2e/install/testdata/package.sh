@@ -75,15 +75,26 @@ done
 page() { awk -v command="$1" 'BEGIN { RS = "```" } index($0, "\n" command) { sub(/^sh\n/, ""); print }' operate.md; }
 page 'systemctl enable --now doorward-backup.timer' >backup.sh
 page 'mv /var/lib/doorward /var/lib/doorward.old' >restore.sh
+# A tenant works through the gateway before and after the restore.
+systemctl start doorward-gateway
+doorward account create physics >/dev/null
+doorward user create ada --secret-key Tenant-Secret-1 --policy readwrite --account physics --output json >ada.json
+ada=$(python3 -c 'import json; print(json.load(open("ada.json"))["access_key_id"])')
+tenant() { AWS_ACCESS_KEY_ID=$ada AWS_SECRET_ACCESS_KEY=Tenant-Secret-1 aws --endpoint-url http://127.0.0.1:8080 s3 "$@"; }
+until_ tenant mb s3://experiments
 (. ./backup.sh)
 doorward cluster status 2>&1 | grep 'Last backup: 20'
 refused env AWS_ACCESS_KEY_ID=backup "AWS_SECRET_ACCESS_KEY=$(cat /etc/doorward/backup.key)" doorward user list
 doorward user create later
+tenant cp /etc/os-release s3://experiments/a
 . ./restore.sh
 doorward health --wait 30s
 doorward user show backup
 refused doorward user show later
 until_ s3 ls s3://photos
+until_ tenant cp s3://experiments/a s3://experiments/b
+refused tenant ls s3://photos
+systemctl stop doorward-gateway
 
 # An upgrade names a unit that was made by hand and hides that of the package.
 sed s,/usr/bin,/usr/local/bin, /usr/lib/systemd/system/doorward-gateway.service >/etc/systemd/system/doorward-gateway.service
