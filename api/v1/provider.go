@@ -8,7 +8,7 @@ var (
 	ListIdentityProviders = Call[None, IdentityProviders]{route("GET /v1/identity-providers", "iam:ListOpenIDConnectProviders",
 		"list the OpenID Connect providers and the LDAP directory with their state")}
 	AllowProvider = Call[None, Done]{route("POST /v1/identity-providers/{provider}/allow", "iam:CreateOpenIDConnectProvider",
-		"allow the store to connect to a provider that [another account](../accounts.md#let-its-people-sign-in) has registered; only the store's operator can call this", ProviderARN)}
+		"allow the store to connect to a provider that [another account](../accounts.md#sso-and-ldap-for-a-tenant) has registered; only the store's operator can call this", ProviderARN)}
 	AllowSignIn = Call[SignIn, Done]{route("PUT /v1/identity-providers/{provider}/sign-in", "iam:AddClientIDToOpenIDConnectProvider",
 		"enable single sign-on (SSO) to the console with a provider, by its ARN: `client_id`, `client_secret`, `addresses`, `name`, `scopes`", ProviderARN)}
 	EndSignIn = Call[None, Done]{route("DELETE /v1/identity-providers/{provider}/sign-in", "iam:RemoveClientIDFromOpenIDConnectProvider",

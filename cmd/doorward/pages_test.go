@@ -38,7 +38,7 @@ var elsewhere = [][3]string{
 	{"docs/kubernetes.md", "", "needs Kubernetes; e2e/kubernetes follows the page"},
 	{"docs/operate.md", "umask 077\nhead ", "needs the package, and root; e2e/install"},
 	{"docs/operate.md", "systemctl stop ", "the same"},
-	{"docs/policies.md", "doorward refused --explain ID", "needs a refused request; TestScripts/refused"},
+	{"docs/policies.md", "doorward denied --explain ID", "needs a refused request; TestScripts/refused"},
 	{"docs/s3-servers.md", "doorward cluster token ", "needs nodes on other hosts; TestScripts/gateway"},
 	{"docs/s3-servers.md", "umask ", "needs nodes on other hosts; TestClusterPageIsRun"},
 	{"docs/s3-servers.md", "versitygw ", "needs versitygw; e2e/clients"},

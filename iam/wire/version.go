@@ -46,7 +46,7 @@ package wire
 //	   The grantor and time of each new grant, in the table 24.
 //	   POSIX ids and MFA of identity providers, and the POSIX range of an account. Access requests of SSO and LDAP users.
 //	   The tags of the store that carry these to sidecars.
-//	   Sidecars send AccessSummary, and nodes exchange it.
+//	   Sidecars send AccessSummary and AccessReported, also on AskAccessSummary, and nodes exchange the summary.
 //	   Indexes are skipped, with the command 79, and a snapshot records how many.
 //
 // What a reader may rely on:

@@ -78,7 +78,7 @@ func (c *Config) welcome(r Ready) error {
 		return c.welcomeS3(r)
 	}
 	var b strings.Builder
-	fmt.Fprintf(&b, `Doorward serves.
+	fmt.Fprintf(&b, `Doorward is running.
 
   IAM, STS and /v1   %[1]s
   web console        %[1]s/console/
@@ -139,7 +139,7 @@ func newRootKey(doorward, data string) string {
 func (c *Config) welcomeS3(r Ready) error {
 	var b strings.Builder
 	doorward, _ := programs()
-	fmt.Fprintf(&b, "\nDoorward serves. Its web console is at\n\n  %s/console/\n\n", r.Endpoint)
+	fmt.Fprintf(&b, "\nDoorward is running. Its web console is at\n\n  %s/console/\n\n", r.Endpoint)
 	if r.AccessKeyID == "" {
 		fmt.Fprintf(&b, "The secret key of %s has changed since the first start, and is not shown. If it is lost, stop\nDoorward and create an access key for the root user:\n\n  %s\n",
 			administrator, newRootKey(doorward, r.Data))
