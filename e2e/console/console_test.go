@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // store is a Doorward in dev mode, and its root user's access key.
@@ -512,11 +513,7 @@ func (s store) ask(t *testing.T, method, id, secret, path string) (status int) {
 // allowed waits until somebody may read an object: S3 servers apply a new policy a moment after the store has it.
 func (s store) allowed(t *testing.T, id, secret, path string) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); s.get(t, id, secret, path) != http.StatusOK; time.Sleep(20 * time.Millisecond) {
-		if time.Now().After(end) {
-			t.Fatalf("%s may not read %s", id, path)
-		}
-	}
+	wait.Until(t, id+" can read "+path, func() bool { return s.get(t, id, secret, path) == http.StatusOK })
 }
 
 // TestARefusedRequestIsAllowed: what somebody was refused again and again is one entry, and allowed at once.

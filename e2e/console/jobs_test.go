@@ -5,7 +5,8 @@ import (
 	"net/http"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestTheJobsThatPeopleComeFor plays ten of them as somebody does who has not seen the console, on a laptop and on a phone, and holds each
@@ -19,14 +20,9 @@ func TestTheJobsThatPeopleComeFor(t *testing.T) {
 // answers waits until a request of somebody is answered so: S3 servers apply a change a moment after the store has it.
 func (s store) answers(t *testing.T, want int, who store, method, path string) {
 	t.Helper()
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		if got := s.ask(t, method, who.AccessKeyID, who.SecretAccessKey, path); got == want {
-			return
-		} else if time.Now().After(end) {
-			t.Errorf("%s %s of %s: status %d, want %d", method, path, who.AccessKeyID, got, want)
-			return
-		}
-	}
+	wait.Until(t, method+" "+path+" of "+who.AccessKeyID+" returns "+http.StatusText(want), func() bool {
+		return s.ask(t, method, who.AccessKeyID, who.SecretAccessKey, path) == want
+	})
 }
 
 // inRow presses a button in the row that has a text.

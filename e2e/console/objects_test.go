@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // before starts a Doorward with a gateway before an S3 server that has one key.
@@ -221,13 +222,10 @@ func useFolders(t *testing.T, s store) {
 		t.Errorf("alice is disabled, and her link gets %d %s", status, text)
 	}
 	s.doorward(t, "user", "update", "alice", "--enable")
-	for end := time.Now().Add(time.Minute); ; time.Sleep(20 * time.Millisecond) {
-		if status, _ := get(); status == 200 { // the gateway hears of it a moment after the store
-			break
-		} else if time.Now().After(end) {
-			t.Fatalf("alice may read the object again, and her link gets %d", status)
-		}
-	}
+	wait.Until(t, "alice's link works again", func() bool {
+		status, _ := get()
+		return status == 200
+	})
 	b.press("Revoke")
 	b.press("Revoke")
 	b.see("No links to this file.")

@@ -21,6 +21,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // Stores ask no identity provider at an address of their own host's loopback. So the test has a network of its own,
@@ -214,14 +216,10 @@ func (b *browser) leave(text string) {
 // arrive waits until the page has an address that begins so.
 func (b *browser) arrive(address string) {
 	b.Helper()
-	for range 3000 {
+	wait.Until(b.T, "the browser goes to "+address, func() bool {
 		page := b.ask("Target.getTargetInfo", nil)["targetInfo"].(map[string]any)
-		if strings.HasPrefix(page["url"].(string), address) {
-			return
-		}
-		time.Sleep(20 * time.Millisecond)
-	}
-	b.Fatalf("the browser does not go to %s", address)
+		return strings.HasPrefix(page["url"].(string), address)
+	})
 }
 
 // provider is a small identity provider with one client.

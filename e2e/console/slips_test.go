@@ -10,6 +10,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestNobodyGetsMoreThanTheFormSays: what somebody did not ask for is not given, also to those who are quick.
@@ -132,11 +134,7 @@ func TestNobodyGetsMoreThanTheFormSays(t *testing.T) {
 		b.see("Acting as operator")
 		b.press("Sign out")
 		b.see("Sign in to Doorward")
-		for end := time.Now().Add(time.Minute); strings.Contains(s.doorward(t, "session", "list"), "root"); time.Sleep(100 * time.Millisecond) {
-			if time.Now().After(end) {
-				t.Fatal("the session of the root user still holds")
-			}
-		}
+		wait.Until(t, "the root user's session is revoked", func() bool { return !strings.Contains(s.doorward(t, "session", "list"), "root") })
 	})
 }
 
