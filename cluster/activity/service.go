@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/turn"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -121,6 +122,7 @@ func (s *Service) AccessSummary(ctx context.Context) (table *summary.Table, sile
 // CurrentSummary is like AccessSummary, but first has all sidecars report. The table has every request that was allowed before the
 // call, except those of the unreported processes and of the silent nodes' sidecars.
 func (s *Service) CurrentSummary(ctx context.Context) (table *summary.Table, unreported []iam.AccessReporter, silent []string) {
+	defer turn.Pause(ctx)()
 	own := make(chan []uint64, 1)
 	go func() { own <- s.FlushHere(ctx) }() // ends within flushTimeout
 	var responses peer.Responses[[]uint64]
