@@ -11,10 +11,10 @@ import (
 	"time"
 )
 
-// HTTP asks one server over connections that it keeps. It is safe for concurrent use.
+// HTTP is a client for one server that reuses its connections. It is safe for concurrent use.
 //
-// An http.Transport runs two goroutines for each connection. On processors that the server
-// shares, they took twice the time that this does, and so the rate was that of the caller.
+// An http.Transport runs two goroutines for each connection. On CPUs shared with the server, they took twice as much time as this
+// client, so the client limited the measured rate.
 type HTTP struct {
 	address string
 	dialer  interface {
@@ -29,10 +29,10 @@ type connection struct {
 	out *bufio.Writer
 }
 
-// answerTime bounds the wait for one answer.
+// answerTime is the timeout for one request and its response.
 const answerTime = 10 * time.Second
 
-// NewHTTP returns a caller of the server of a URL for so many workers.
+// NewHTTP returns a client for the server at a URL. It retains one idle connection per worker.
 func NewHTTP(server *url.URL, workers int) *HTTP {
 	h := &HTTP{address: server.Host, dialer: &net.Dialer{Timeout: answerTime}, idle: make(chan *connection, workers)}
 	port := "80"
@@ -45,7 +45,7 @@ func NewHTTP(server *url.URL, workers int) *HTTP {
 	return h
 }
 
-// Do sends what write writes, a request, and returns the answer and its body.
+// Do sends the request that write produces, and returns the response and its body.
 func (h *HTTP) Do(ctx context.Context, write func(io.Writer) error) (*http.Response, []byte, error) {
 	c, err := h.connect(ctx)
 	if err != nil {
@@ -95,7 +95,7 @@ func (c *connection) ask(write func(io.Writer) error) (*http.Response, []byte, e
 	return answer, body, err
 }
 
-// Close ends the connections that wait for a request.
+// Close closes the idle connections.
 func (h *HTTP) Close() {
 	for {
 		select {

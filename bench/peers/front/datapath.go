@@ -21,12 +21,12 @@ import (
 	"github.com/doorward/doorward/internal/freeport"
 )
 
-// DataPath is a server that only answers, behind the gateway, HAProxy and nginx. Each proxy has its own process,
-// and so has the store. The gateway is the first of Ways and of TLSWays.
+// DataPath is a stub server behind the gateway, HAProxy and nginx. Each proxy has its own process, and so does the store. The
+// gateway is the first of Ways and of TLSWays.
 type DataPath struct {
 	Site
 	TLSWays []Way
-	// Limited leads through the plain gateway, for an account with a limit that is never reached.
+	// Limited is the route through the plain HTTP gateway for an account with a limit that is never reached.
 	Limited Way
 
 	store         *stores.Store
@@ -82,7 +82,7 @@ func (d *DataPath) startAll(ctx context.Context, doorward string) (err error) {
 	return d.startPeers(ctx)
 }
 
-// issueCertificate writes the proxies' certificate, and configures clients to require the same cipher of all.
+// issueCertificate writes the proxies' certificate, and configures clients to require the same cipher from every proxy.
 func (d *DataPath) issueCertificate() error {
 	authority, err := pki.NewAuthority("bench", time.Now())
 	if err != nil {
@@ -103,7 +103,7 @@ func (d *DataPath) issueCertificate() error {
 	return os.WriteFile(d.pemFile, append(certificate, key...), 0o600)
 }
 
-// runGateway runs a gateway that replicates the store itself, and returns the root user's way through it.
+// runGateway runs a gateway that replicates the store itself, and returns the root user's route through it.
 func (d *DataPath) runGateway(ctx context.Context, doorward, scheme string, clientTLS *tls.Config, flags ...string) (Way, error) {
 	addresses, err := freeport.Addresses(2)
 	if err != nil {
@@ -148,8 +148,8 @@ func (d *DataPath) serveQuickly(w http.ResponseWriter, r *http.Request) {
 	d.serve(w, r)
 }
 
-// OccupyPipes stalls so many downloads that the plain gateway copies all others instead of splicing them.
-// The downloads end with ctx.
+// OccupyPipes stalls enough downloads that the plain gateway copies all others instead of splicing them. The downloads are closed
+// when ctx is done.
 func (d *DataPath) OccupyPipes(ctx context.Context) error {
 	client := &http.Client{Transport: &http.Transport{DisableCompression: true}}
 	for i := range transfer.MaxSplices {

@@ -30,15 +30,14 @@ const (
 	nginxAsks  = "nginx with Doorward"
 )
 
-// asked is a request that wrk sends over so many connections.
+// asked is a request that wrk sends, and the number of connections that it uses.
 type asked struct {
 	name        string
 	request     *http.Request
 	connections int
 }
 
-// authSection holds /auth against the least that an answer over HTTP costs, and nginx that asks it
-// against nginx that asks nobody.
+// authSection compares /auth with the minimum cost of an HTTP response, and nginx with auth_request with nginx alone.
 func authSection(p *page) error {
 	c, traffic := workload.DefaultConfig(), workload.DefaultTraffic()
 	c.Keys, traffic.Requests, traffic.Denied, traffic.Forged = 100, 100, 0, 0
@@ -67,7 +66,7 @@ func authSection(p *page) error {
 	return p.behindNginx(host.HTTP, bare, requests)
 }
 
-// behindNginx asks a server through nginx that asks at both doors, and that asks nobody.
+// behindNginx measures a server behind nginx three times: without auth_request, with the bare handler, and with Doorward.
 func (p *page) behindNginx(door, bare string, requests []workload.Request) (err error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
@@ -75,9 +74,9 @@ func (p *page) behindNginx(door, bare string, requests []workload.Request) (err 
 	}
 	object := make([]byte, 4<<10)
 	server := &http.Server{ReadHeaderTimeout: time.Minute, Handler: http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		_, _ = w.Write(object) // nginx that is gone needs none
+		_, _ = w.Write(object) // fails only if nginx has disconnected
 	})}
-	go server.Serve(listener) // ends with Close
+	go server.Serve(listener) // returns on Close
 	defer server.Close()
 	ways := []asked{{name: nginxAlone}, {name: nginxBare}, {name: nginxAsks}}
 	for i, at := range []string{"", bare, door} {
@@ -101,11 +100,11 @@ func (p *page) behindNginx(door, bare string, requests []workload.Request) (err 
 	return p.wrk("auth/nginx", ways)
 }
 
-// crowd is two rows of a table: a server with as many clients as keep it busy, and with far more.
+// crowd names two rows of a table: a server with just enough clients to saturate it, and with far more.
 type crowd struct{ table, best, many string }
 
-// crowded is the target for many clients. They take more of the processors for each request whoever
-// answers, so that the rate of a bare handler falls, too: ours is held against that.
+// crowded is the target for many clients. They use more CPU per request with any server, so the rate of a bare handler also
+// drops. Doorward's drop is compared with that one.
 func crowded(least float64, ours, bare crowd) func(*page) (text string, met, ok bool) {
 	return func(p *page) (text string, met, ok bool) {
 		ours, measured := p.keeps(ours)
@@ -114,15 +113,14 @@ func crowded(least float64, ours, bare crowd) func(*page) (text string, met, ok 
 	}
 }
 
-// keeps is the rate of a server with many clients, as a share of its best.
+// keeps returns the rate of a server with many clients, as a fraction of its best rate.
 func (p *page) keeps(c crowd) (share float64, ok bool) {
 	part, measured := p.figure(c.table, c.many, "rate")
 	whole, there := p.figure(c.table, c.best, "rate")
 	return part / whole, measured && there
 }
 
-// allowed returns the first request to read that passes. Some policies look at the client's address,
-// which is this host's here.
+// allowed returns the first GET request that succeeds. Some policies check the client's address, which here is that of this host.
 func allowed(address string, requests []workload.Request) (*http.Request, error) {
 	err := errors.New("no request to read")
 	for i := range requests {
@@ -153,13 +151,13 @@ func allowed(address string, requests []workload.Request) (*http.Request, error)
 	return nil, err
 }
 
-// wrk has wrk send requests in turns, and holds each against the first.
+// wrk runs the program wrk for the requests in alternating rounds, and compares each request with the first.
 func (p *page) wrk(name string, requests []asked) error {
 	turns := authTurns
 	if p.short {
 		turns = 1
 	}
-	times, processor := make([]measure.Cost, len(requests)), make([]measure.Cost, len(requests)) // of each request
+	times, processor := make([]measure.Cost, len(requests)), make([]measure.Cost, len(requests)) // per request
 	for range turns {
 		for i, a := range requests {
 			seen, err := doors.Wrk(p.ctx, a.request, a.connections)

@@ -99,7 +99,7 @@ func (p *page) measureLimit(path *front.DataPath, s schedule) error {
 	return nil
 }
 
-// compareWithPeers returns the figures of a row. Of several ways with one name, the cheapest counts.
+// compareWithPeers returns the figures of a row. Of several routes with the same name, the cheapest counts.
 func compareWithPeers(ways []front.Way, costs []measure.Cost) []report.Figure {
 	cheapest := map[string]measure.Cost{}
 	for i, way := range ways {
@@ -128,7 +128,7 @@ func formatRatio(name string, r measure.Ratio) []report.Figure {
 	}
 }
 
-// measureCosts sends the traffic through the ways in alternating rounds, and returns the CPU time of each way's proxy.
+// measureCosts sends the traffic through the routes in alternating rounds, and returns the CPU time of each route's proxy.
 func (t traffic) measureCosts(ctx context.Context, path *front.DataPath, s schedule, ways []front.Way) (_ []measure.Cost, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes the clients' connections

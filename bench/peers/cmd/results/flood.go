@@ -17,23 +17,23 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// A flood is floodRate requests a second, while others send calmRate.
+// A flood sends floodRate requests per second, while the other clients send calmRate.
 const (
 	floodRate, calmRate = 1000, 200
 	floodTurns          = 3
 	floodTime           = 2 * time.Second
 )
 
-// neighbour is an account that reads more than its limits allow.
+// neighbour is an account that tries to read more than its limits allow.
 type neighbour struct {
 	name          string
-	limits        portable.Limits // none: it asks a handler of net/http that refuses everything
+	limits        portable.Limits // zero: it calls a net/http handler that rejects every request
 	workers, size int
-	rate          float64 // of a flood, of which some must be refused; zero: it waits for its answers, and none may be
+	rate          float64 // requests per second of a flood, some of which must be rejected; zero: it waits for each response, and none may be rejected
 }
 
-// A flood has more connections than may wait for one limit. It shares the processors with server and clients, so that even
-// refusals that cost nothing would be noticed: net/http tells that part.
+// A flood has more connections than can queue for one limit. It shares the CPUs with the server and the other clients, so even
+// rejections that cost nothing would affect them. The row with net/http shows that part of the effect.
 var neighbours = []neighbour{
 	{name: "alone"},
 	{"beside 16 clients throttled to 50 requests/s", portable.Limits{Requests: 50, Download: 20e6}, 16, 4 << 10, 0},
@@ -42,7 +42,7 @@ var neighbours = []neighbour{
 	{"beside a flood at a limit of 10 requests/s", portable.Limits{Requests: 10}, 320, 4 << 10, floodRate},
 }
 
-// floodSection has accounts send more than their limits, and measures what others notice.
+// floodSection makes accounts exceed their limits, and measures the latency of other clients.
 func floodSection(p *page) error {
 	table := p.figures.Add("flood", "flood requests per second", floodRate, "other requests per second", calmRate, "rounds", floodTurns)
 	return p.site("", func(site *front.Site) error { return p.flood(site, table) })
@@ -79,7 +79,8 @@ func (p *page) flood(site *front.Site, table *report.Table) error {
 	return nil
 }
 
-// beside measures the calm clients while the neighbour reads, as a new account that has used nothing yet.
+// beside measures the well-behaved clients while the neighbour reads. The neighbour is a new account that has used none of its
+// limits yet.
 func (n neighbour) beside(ctx context.Context, site *front.Site, account string, calm bench.Door) (r *load.Result, refused uint64, err error) {
 	others := load.Plan{Workers: calm.Workers, For: floodTime, Rate: calmRate}
 	if n.workers == 0 {

@@ -13,20 +13,19 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// schedule says how often the ways to a server take turns, and for how long each.
+// schedule is the number of rounds, and the time that each route to a server gets per round.
 type schedule struct {
 	turns int
 	each  time.Duration
 }
 
-// A turn has to hold many requests, so those for large objects are fewer and longer.
+// A round must contain many requests, so the rounds for large objects are fewer and longer.
 var (
 	forSmall = schedule{11, 300 * time.Millisecond}
 	forLarge = schedule{3, time.Second}
 )
 
-// frontSection reads and writes objects in every way to a server that only answers, and to
-// versitygw.
+// frontSection reads and writes objects through every route, first with a stub server and then with versitygw.
 func frontSection(p *page) error {
 	table := p.figures.Add("front", "rounds for 4 KiB", forSmall.turns, "rounds for 64 MiB", forLarge.turns)
 	err := p.site("", func(site *front.Site) error {
@@ -42,14 +41,14 @@ func frontSection(p *page) error {
 	return errors.Join(err, p.transfers())
 }
 
-// objects are of one size, and so many are asked for at once.
+// objects is an object size, and the number of concurrent clients for it.
 type objects struct {
 	name          string
 	size, workers int
 	schedule
 }
 
-// site starts a server with all ways to it, and stops it after use: see [front.Start].
+// site starts a server with all routes to it, calls use, and stops them; see [front.Start].
 func (p *page) site(versitygw string, use func(*front.Site) error) (err error) {
 	dir, err := os.MkdirTemp("", "doorward-bench-")
 	if err != nil {
@@ -73,13 +72,13 @@ func (p *page) fronts(site *front.Site, table *report.Table, method string, of o
 	return err
 }
 
-// turn is what one way did in one of its turns.
+// turn is the result of one route in one round.
 type turn struct {
 	*load.Result
 	server, proxy time.Duration // CPU time during the turn
 }
 
-// turns has the ways take turns, and returns the median turn of each.
+// turns measures the routes in alternating rounds, and returns the median round of each.
 func (p *page) turns(site *front.Site, s schedule, workers int, to func(front.Way) (bench.Door, error)) (medians []turn, err error) {
 	if p.short {
 		s = schedule{3, 300 * time.Millisecond}

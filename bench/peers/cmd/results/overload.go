@@ -16,10 +16,10 @@ import (
 	"github.com/doorward/doorward/bench/workload"
 )
 
-// busy clients keep the API busy, and overloading ones are more than it lets wait.
+// busy is the number of clients that saturates the API. overloading is more clients than the API queues.
 const busy, overloading = 1024, 6144
 
-// overloadTurns is how often they take turns.
+// overloadTurns is the number of rounds.
 const overloadTurns = 3
 
 // The rows of /auth past saturation, and of changes.
@@ -33,12 +33,12 @@ const (
 	logCrowded = "over HTTP, 6,144 clients"
 )
 
-// overloadSection asks for more than can be answered.
+// overloadSection sends more requests than the servers can handle.
 func overloadSection(p *page) error {
 	return errors.Join(p.authPastSaturation(), p.apiPastSaturation())
 }
 
-// authPastSaturation asks at a rate that follows from the best one of the same turn.
+// authPastSaturation sends requests at 1.5 times the best rate of the same round.
 func (p *page) authPastSaturation() error {
 	population, host, err := bench.Inhabit(p.ctx, workload.DefaultConfig())
 	if err != nil {
@@ -72,7 +72,7 @@ func (p *page) authPastSaturation() error {
 	return nil
 }
 
-// apiPastSaturation has more clients make changes through the API than can be answered.
+// apiPastSaturation makes changes through the API with more clients than it can serve.
 func (p *page) apiPastSaturation() (err error) {
 	b := bench.DefaultWrite()
 	b.Program, b.Writers = p.doorward, []int{overloading}
@@ -104,7 +104,7 @@ func (p *page) apiPastSaturation() (err error) {
 		for i := range rows {
 			r, before := &rows[i], rows[i].seen
 			err := leader.Measure(p.ctx, func() error {
-				r.seen = before // without an attempt that an election has spoilt
+				r.seen = before // discards an attempt that an election interrupted
 				return r.seen.turn(p.ctx, r.clients, b.For, *r.door)
 			})
 			if err != nil {
@@ -123,8 +123,7 @@ func (p *page) apiPastSaturation() (err error) {
 	return nil
 }
 
-// overload is what clients saw: changes and refusals a second, and how long a refusal took, in each
-// turn.
+// overload holds, for each round, the changes and the rejections per second, and the median latency of a rejection.
 type overload struct{ done, refused, took []float64 }
 
 func (o *overload) turn(ctx context.Context, clients int, long time.Duration, door bench.Door) error {
@@ -133,7 +132,7 @@ func (o *overload) turn(ctx context.Context, clients int, long time.Duration, do
 			return err
 		}
 	}
-	refusals := make([]float64, clients) // how long the last one of each client took, in nanoseconds
+	refusals := make([]float64, clients) // the latency of each client's last rejection, in nanoseconds
 	var refused atomic.Uint64
 	end := time.Now().Add(long)
 	r := load.Plan{Workers: clients, For: long}.Run(ctx, func(client int, n uint64) error {

@@ -24,7 +24,8 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// store times the starts of a node, of a sidecar in another process, and of sessions there.
+// store measures the startup of a node, the startup of a sidecar in another process, and the first request of a new session at
+// that sidecar.
 func (w waits) store() (err error) {
 	store, done, err := bench.Write{Program: w.doorward, Nodes: 1}.Store(w.ctx)
 	if err != nil {
@@ -55,7 +56,7 @@ func (w waits) store() (err error) {
 	return w.sessions(user, socket)
 }
 
-// inhabit fills a store, and returns the client of a user who may read.
+// inhabit populates a store, and returns the client of a user with read permission.
 func inhabit(ctx context.Context, store *stores.Store) (*api.Client, error) {
 	root, err := store.Client(0)
 	if err != nil {
@@ -69,7 +70,7 @@ func inhabit(ctx context.Context, store *stores.Store) (*api.Client, error) {
 	return api.New(api.Config{Endpoint: store.Nodes[0].API, Credentials: api.Credentials{AccessKeyID: name, SecretAccessKey: bench.Secret}})
 }
 
-// sessions asks a sidecar about a request as soon as its credentials have been issued.
+// sessions has a sidecar authorize a request immediately after the request's credentials were issued.
 func (w waits) sessions(user *api.Client, socket string) error {
 	sidecar, err := client.New(client.Config{Socket: socket, Name: "bench"})
 	if err != nil {
@@ -95,7 +96,7 @@ func (w waits) sessions(user *api.Client, socket string) error {
 	return errors.Join(w.time(newSession, turns, issue, ask), w.time("later requests of that session", turns, nil, ask))
 }
 
-// readAs is the question about a GET of a session.
+// readAs returns the authorization request for a GET that a session has signed.
 func readAs(session api.Session) (protocol.Check, error) {
 	r, err := http.NewRequest(http.MethodGet, "https://s3.example.com/"+front.Bucket(1)+"/object", nil)
 	if err != nil {
@@ -107,10 +108,10 @@ func readAs(session api.Session) (protocol.Check, error) {
 	return protocol.Check{Method: q.Method, Target: q.Target, Remote: q.Remote.String(), Headers: q.Headers}, err
 }
 
-// compileTime bounds the first compilation on a machine.
+// compileTime is the timeout for the first compilation on a machine.
 const compileTime = 30 * time.Minute
 
-// makeRun times `make run` in a copy of this clone, whose programs and data stay as they are.
+// makeRun times `make run` in a copy of this clone, so that the clone's binaries and data are not changed.
 func (w waits) makeRun() error {
 	dir, err := os.MkdirTemp("", "doorward-bench-")
 	if err != nil {

@@ -15,7 +15,7 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// The usual size is that of a storage with so many buckets and users.
+// The usual size of an installation, in buckets and users.
 const (
 	usualBuckets = 200
 	usualUsers   = 2_000
@@ -24,7 +24,7 @@ const (
 	manyClients  = 32
 )
 
-// The rows that targets speak of.
+// The rows that targets refer to.
 const (
 	directly       = "ListBuckets at versitygw"
 	throughGateway = "ListBuckets through the gateway"
@@ -40,7 +40,7 @@ type sized struct {
 	turn  int
 }
 
-// work is something that a storage of any size has to do.
+// work is an operation that is measured at each size.
 type work struct {
 	name string
 	do   func(*sized) error
@@ -91,7 +91,7 @@ func (s *sized) buckets(way int, user string, want int) error {
 	return counted(got, want, err)
 }
 
-// together has many clients do something, and returns when all have.
+// together calls do from [manyClients] goroutines, and waits for all of them.
 func (s *sized) together(do func() error) error {
 	done := make(chan error)
 	for range manyClients {
@@ -110,7 +110,7 @@ func (s *sized) imports(dryRun bool) error {
 	return counted(plan.Count(portable.Create), len(d.Users), err)
 }
 
-// tenfoldSection does the same at the usual size and at ten times that.
+// tenfoldSection runs the same operations at the usual size and at ten times that size.
 func tenfoldSection(p *page) error {
 	versitygw, err := p.versitygw()
 	if err != nil {
@@ -155,7 +155,7 @@ func (p *page) tenfold(sites ...*sized) (err error) {
 	return nil
 }
 
-// tenfold is the target for a list of many buckets, held against the server's own time.
+// tenfold is the target for listing many buckets, relative to the S3 server's own time.
 func tenfold(list, clients string) func(*page) (string, bool, bool) {
 	return slower(1.5, place{"tenfold", list + clients, "tenfold size"}, place{"tenfold", directly + clients, "tenfold size"})
 }

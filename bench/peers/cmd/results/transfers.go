@@ -10,14 +10,14 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// transfer is how large objects are read and written.
+// transfer is a method of reading and writing large objects.
 type transfer struct {
 	name    string
 	workers int
 	door    func(site *front.Site, way front.Way, method string, size, workers int) (bench.Door, error)
 }
 
-// transfers measures large objects of versitygw in every way to it.
+// transfers measures large objects on versitygw, through every route.
 func (p *page) transfers() error {
 	versitygw, err := p.versitygw()
 	if err != nil {
@@ -26,7 +26,7 @@ func (p *page) transfers() error {
 	table := p.figures.Add("front/large", "size", report.Bytes(front.Largest), "rounds", forLarge.turns)
 	return p.site(versitygw, func(site *front.Site) error {
 		for _, how := range []transfer{{"a file", 1, (*front.Site).Copy}, {"two streams", 2, (*front.Site).Ask}} {
-			for _, method := range []string{http.MethodPut, http.MethodGet} { // what is read has been written
+			for _, method := range []string{http.MethodPut, http.MethodGet} { // PUT first, so that GET finds the objects
 				if err := p.transfer(site, table, how, method); err != nil {
 					return err
 				}

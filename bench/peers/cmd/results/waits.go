@@ -21,7 +21,7 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// People wait in a storage of this size.
+// The size of the installation in which waiting times are measured.
 const (
 	waitUsers   = 5_000
 	waitBuckets = 2_000
@@ -29,7 +29,7 @@ const (
 	waitTurns   = 5
 )
 
-// The rows that targets speak of.
+// The rows that targets refer to.
 const (
 	signInPage   = "console: sign-in page, with an empty cache"
 	firstPage    = "console: from sign-in until the first page has loaded"
@@ -40,7 +40,7 @@ const (
 	makeRunAgain = "`make run`, already built"
 )
 
-// waitSection measures what people wait for.
+// waitSection measures the waiting times that users see.
 func waitSection(p *page) error {
 	versitygw, err := p.versitygw()
 	if err != nil {
@@ -60,7 +60,7 @@ func waitSection(p *page) error {
 	return errors.Join(err, w.store(), w.makeRun())
 }
 
-// waits fills the table.
+// waits fills the table of waiting times.
 type waits struct {
 	*page
 	rows *report.Table
@@ -70,7 +70,8 @@ func (w waits) row(name string, took []float64) {
 	w.rows.Row(name, report.Figure{Name: "median", Unit: report.Nanoseconds, Value: measure.Median(took)}, report.Figure{Name: "max", Unit: report.Nanoseconds, Value: slices.Max(took)})
 }
 
-// time adds the row of something that is done so many times. What prepares each turn does not count; nil is nothing.
+// time runs do the given number of times, and adds a row with its durations. prepare, if not nil, runs before each call and is
+// not timed.
 func (w waits) time(name string, turns int, prepare, do func() error) error {
 	took := make([]float64, turns)
 	for turn := range took {
@@ -89,7 +90,8 @@ func (w waits) time(name string, turns int, prepare, do func() error) error {
 	return nil
 }
 
-// ownBuckets gives the store a record of each bucket that [front.Site.Fill] has made, as if they had come through the gateway.
+// ownBuckets creates a record in the store for each bucket that [front.Site.Fill] created, as if the buckets had been created
+// through the gateway.
 func ownBuckets(ctx context.Context, store *client.Client) error {
 	var all errgroup.Group
 	all.SetLimit(manyClients)
@@ -141,12 +143,12 @@ func (w waits) console(site *front.Site) (err error) {
 		}
 		form, first = append(form, took[0]*1e6), append(first, took[1]*1e6)
 	}
-	w.row(signInPage, form[1:]) // during the first, the browser still starts
+	w.row(signInPage, form[1:]) // the browser is still starting during the first visit
 	w.row(firstPage, first[1:])
 	return nil
 }
 
-// commands are those that are timed. NAME is a new one each time.
+// commands are the commands that are timed. NAME is replaced with a new name in each run.
 var commands = []string{"version", "whoami", "user create NAME", "user show reader", "user list", "bucket list", "access bucket-000001", "cluster status"}
 
 func commandRow(command string) string { return "`doorward " + command + "`" }
@@ -167,7 +169,7 @@ func (w waits) commands(site *front.Site) (err error) {
 	return err
 }
 
-// slowestCommand is the target for all of them.
+// slowestCommand is the target that every command must meet.
 func slowestCommand(limit time.Duration) func(*page) (string, bool, bool) {
 	return func(p *page) (text string, met, ok bool) {
 		var most float64
