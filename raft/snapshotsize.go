@@ -9,8 +9,8 @@ import (
 	hraft "github.com/hashicorp/raft"
 )
 
-// The library counts entries, whatever their size. A restart takes time for bytes: it reads the whole log, and applies the part after
-// the newest snapshot. So this file limits both by the size of that snapshot.
+// The library counts entries, whatever their size. The time of a restart depends on bytes: it reads the whole log, and applies
+// the part after the newest snapshot. So this file limits both by the size of that snapshot.
 
 const (
 	// replayCost is how many bytes of a snapshot are loaded in the time that one byte of the log takes to apply.

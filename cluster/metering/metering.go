@@ -138,7 +138,7 @@ func (n *Meter) Usage(ctx context.Context, q iam.UsageOf) (all []iam.Usage, sile
 	return all, responses.Failed(), err
 }
 
-// UsageGaps returns the periods of a query of which usage may be missing, as pairs of start and end. Silent comes from [Meter.Usage].
+// UsageGaps returns the periods of a query for which usage may be missing, as pairs of start and end. Silent comes from [Meter.Usage].
 func (n *Meter) UsageGaps(q iam.UsageOf, silent []string) (periods [][2]iam.Time) {
 	responding := slices.DeleteFunc(idsOf(n.node.Others()), func(id string) bool { return slices.Contains(silent, id) })
 	for _, gap := range n.totals.Gaps(q, responding, silent, iam.At(n.node.Now())) {

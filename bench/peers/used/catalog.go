@@ -1,6 +1,6 @@
 package used
 
-// visitor is who signs in to the console.
+// visitor is a kind of user who signs in to the console.
 type visitor string
 
 const (
