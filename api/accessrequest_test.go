@@ -33,6 +33,7 @@ func (w *world) ask(c credentials, body string) string {
 }
 
 func TestAccessIsAskedForAndGiven(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	id := w.ask(zoe, someReads)
 	if again := w.ask(zoe, someReads); again != id {
@@ -66,6 +67,7 @@ func TestAccessIsAskedForAndGiven(t *testing.T) {
 
 // TestNobodyGainsByAsking has a row for each who could get more by a request than others meant to give.
 func TestNobodyGainsByAsking(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	const denied = "AccessDenied"
 	narrow := sessionOf(w.must(zoe, "AssumeRole", "RoleArn", "arn:xxx:xxx:xxx:xxxx", "RoleSessionName", "s1", "Policy", allow("s3:*", "*")))
@@ -128,6 +130,7 @@ func TestNobodyGainsByAsking(t *testing.T) {
 // TestNoUserApprovesTheirOwnRequest has a user who is an approver in every way. Other approvers decide the request, whatever
 // permissions its user has.
 func TestNoUserApprovesTheirOwnRequest(t *testing.T) {
+	t.Parallel()
 	w, _, ann := askingWorld(t)
 	clerk := w.user("clerk", allow("*", "*"))
 	w.roleFor("keepers", home+"root", "", allow("*", "*"))
@@ -154,6 +157,7 @@ func TestNoUserApprovesTheirOwnRequest(t *testing.T) {
 
 // TestAnAdministratorForAnHourAgreesForAnHour, and for good where somebody has named him for good; but he names nobody who is himself.
 func TestAnAdministratorForAnHourAgreesForAnHour(t *testing.T) {
+	t.Parallel()
 	w, zoe, _ := askingWorld(t)
 	end := w.now().Add(time.Hour).UTC().Truncate(time.Second).Format(time.RFC3339)
 	adam := w.user("adam")
@@ -178,6 +182,7 @@ func TestAnAdministratorForAnHourAgreesForAnHour(t *testing.T) {
 
 // TestNobodyAgreesForLongerThanTheOwnRight: what is given ends with the membership by which somebody may agree.
 func TestNobodyAgreesForLongerThanTheOwnRight(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	end := w.now().Add(time.Hour).UTC().Truncate(time.Second).Format(time.RFC3339)
 	w.must(w.root, "CreateGroup", "GroupName", "editors")
@@ -192,6 +197,7 @@ func TestNobodyAgreesForLongerThanTheOwnRight(t *testing.T) {
 
 // TestAThousandRequestsOfOnePerson are refused after the first few, and what is over makes room.
 func TestAThousandRequestsOfOnePerson(t *testing.T) {
+	t.Parallel()
 	w, zoe, _ := askingWorld(t)
 	made := 0
 	for i := range 1000 {
@@ -223,6 +229,7 @@ func TestAThousandRequestsOfOnePerson(t *testing.T) {
 
 // TestAskingAgainReplacesTheQuestion: who decides sees it once, as it is meant.
 func TestAskingAgainReplacesTheQuestion(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	first := w.ask(zoe, someReads)
 	second := w.ask(zoe, strings.Replace(someReads, "2999", "2998", 1))
@@ -237,6 +244,7 @@ func TestAskingAgainReplacesTheQuestion(t *testing.T) {
 
 // TestAskedAccessEndsAlone: an end takes nothing that was given otherwise.
 func TestAskedAccessEndsAlone(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	approved := func(body string) string {
 		id := w.ask(zoe, body)
@@ -270,6 +278,7 @@ func TestAskedAccessEndsAlone(t *testing.T) {
 
 // TestAskedAccessLeavesWhatWasEdited: an administrator may have narrowed a policy that has the name of a grant.
 func TestAskedAccessLeavesWhatWasEdited(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	edited := deny("s3:*", "arn:aws:s3:::photos/2026/secret/*")
 	w.must(w.root, "PutUserPolicy", "UserName", "zoe", "PolicyName", "grant-read@photos+2026+", "PolicyDocument", edited)
@@ -291,6 +300,7 @@ func (u *usedActions) Note(_ iam.Ref, action string) { u.all = append(u.all, act
 
 // TestLookingAtRequestsIsNoUse: reviews tell administrators which permissions nobody uses.
 func TestLookingAtRequestsIsNoUse(t *testing.T) {
+	t.Parallel()
 	used := &usedActions{}
 	w := newWorldAs(t, call.Config{Activity: used})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
@@ -306,6 +316,7 @@ func TestLookingAtRequestsIsNoUse(t *testing.T) {
 
 // TestWhoAgreesSeesWhatAskingChanges, also if something else denies it.
 func TestWhoAgreesSeesWhatAskingChanges(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	id := w.ask(zoe, `{"resource":"s3://photos/2026/","access":["read","write"]}`)
 	w.must(w.root, "PutUserPolicy", "UserName", "zoe", "PolicyName", "no", "PolicyDocument", deny("s3:PutObject", "*"))
@@ -324,6 +335,7 @@ func TestWhoAgreesSeesWhatAskingChanges(t *testing.T) {
 }
 
 func TestPeopleHearOfRequests(t *testing.T) {
+	t.Parallel()
 	var heard []notify.Notice
 	w := newWorldAs(t, call.Config{Notify: func(n notify.Notice) { heard = append(heard, n) }})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
@@ -343,6 +355,7 @@ func TestPeopleHearOfRequests(t *testing.T) {
 }
 
 func TestWhoAsksForAnHourSeesHowFarThatReaches(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	id := w.ask(zoe, `{"resource":"s3://photos/2026/","access":["read"],"expires":"2999-01-01T00:00:00Z"}`)
 	if text := w.json(ann, "GET", "/v1/access-requests/"+id, "").body; !strings.Contains(text, `"read":{"reach":"all"`) {

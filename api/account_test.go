@@ -9,6 +9,7 @@ import (
 )
 
 func TestCredentialReportIsATableWhateverNamesHold(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for _, name := range []string{"a,b=c@d", "=1+1", "+49-170", "-5", "@SUM"} {
 		w.user(name)

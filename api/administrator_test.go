@@ -14,6 +14,7 @@ import (
 const administrator = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}`
 
 func TestTheLastAdministratorCannotRemoveOrDemoteItself(t *testing.T) {
+	t.Parallel()
 	type attempt struct {
 		name string
 		make func(w *world, alice credentials) answer
@@ -64,6 +65,7 @@ func TestTheLastAdministratorCannotRemoveOrDemoteItself(t *testing.T) {
 }
 
 func TestOthersMayBeDemotedAndTheRootMayDoAnything(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice, bob := w.user("alice", administrator), w.user("bob", administrator)
 	w.must(alice, "DeleteUserPolicy", "UserName", "bob", "PolicyName", "p0")
@@ -82,6 +84,7 @@ func TestOthersMayBeDemotedAndTheRootMayDoAnything(t *testing.T) {
 // TestAdministratorsWhoDemoteThemselvesAtTheSameMomentLeaveOne holds both commands
 // back until both calls have looked at the store and found that the other stays.
 func TestAdministratorsWhoDemoteThemselvesAtTheSameMomentLeaveOne(t *testing.T) {
+	t.Parallel()
 	demotions := map[string]func(*world, credentials, string) answer{
 		"by policy": func(w *world, c credentials, name string) answer {
 			return w.call(c, "DeleteUserPolicy", "UserName", name, "PolicyName", "p0")
@@ -160,6 +163,7 @@ func (tokens) TokenClock() iam.Time { return 0 }
 // TestAnOperatorIsNoAdministrator: doorward:* reads like the right to run the store, and
 // must not be enough to become somebody who manages its users.
 func TestAnOperatorIsNoAdministrator(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Cluster: tokens{}})
 	w.user("boss", allow("*", "*"))
 	operator := w.user("operator", allow("doorward:*", "*"))

@@ -32,6 +32,7 @@ func (w *world) wantInline(user, want string) {
 }
 
 func TestEndingARequestRestoresNoRevokedAccess(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	revoked := w.approved(zoe, ann, readsOf2026)
 	w.must(w.root, "DeleteUserPolicy", "UserName", "zoe", "PolicyName", grantOf2026)
@@ -44,6 +45,7 @@ func TestEndingARequestRestoresNoRevokedAccess(t *testing.T) {
 }
 
 func TestEndingARequestKeepsAnAdministratorsGrant(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	w.mustJSON(w.root, "POST", "/v1/grants", `{"user":"zoe","bucket":"photos","prefix":"2026/","access":["read"]}`)
 	id := w.approved(zoe, ann, `{"resource":"s3://photos/2026/","access":["read","write"]}`)
@@ -60,6 +62,7 @@ func TestEndingARequestKeepsAnAdministratorsGrant(t *testing.T) {
 
 // TestRevokingAGrantRevokesApprovedAccess uses every call that revokes by the grant's name. Released clients send DeleteUserPolicy.
 func TestRevokingAGrantRevokesApprovedAccess(t *testing.T) {
+	t.Parallel()
 	for _, folder := range []string{"2026/", "2026/" + strings.Repeat("x", 100) + "/", "2026/a=b/"} {
 		w, zoe, ann := askingWorld(t)
 		body := fmt.Sprintf(`{"resource":"s3://photos/%s","access":["read"]}`, folder)
@@ -96,6 +99,7 @@ func TestRevokingAGrantRevokesApprovedAccess(t *testing.T) {
 
 // TestARequestDeletesNoEditedPolicy: the user could otherwise remove a Deny that an administrator added.
 func TestARequestDeletesNoEditedPolicy(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	id := w.ask(zoe, readsOf2026)
 	name := grantOf2026 + "=" + id
@@ -112,6 +116,7 @@ func TestARequestDeletesNoEditedPolicy(t *testing.T) {
 }
 
 func TestAnApprovalDeletesExpiredPoliciesOfRequests(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	hour := w.now().Add(time.Hour).UTC().Format(time.RFC3339)
 	w.approved(zoe, ann, strings.Replace(someReads, "2999-01-31T12:00:00Z", hour, 1))
@@ -126,6 +131,7 @@ func TestAnApprovalDeletesExpiredPoliciesOfRequests(t *testing.T) {
 
 // TestApprovalsOfTheLastReleaseKeepWorking stores an approval as 1bbb8c3f did: under the name of an administrator's grant.
 func TestApprovalsOfTheLastReleaseKeepWorking(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	stored := func() string {
 		id := w.ask(zoe, readsOf2026)
@@ -151,6 +157,7 @@ func TestApprovalsOfTheLastReleaseKeepWorking(t *testing.T) {
 }
 
 func TestAnAccountIsDeletedWithItsRequestsAndApprovers(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	tia := w.tenant("tia", allow("*", "*"))
 	w.mustJSON(tia, "PUT", "/v1/approvers", `{"bucket":"photos","users":["tia"]}`)
@@ -163,6 +170,7 @@ func TestAnAccountIsDeletedWithItsRequestsAndApprovers(t *testing.T) {
 
 // TestANewApprovalNeverClaimsAnOlderGrant, also after its own policy is gone.
 func TestANewApprovalNeverClaimsAnOlderGrant(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	w.must(w.root, "PutUserPolicy", "UserName", "zoe", "PolicyName", grantOf2026, "PolicyDocument", releasedGrant)
 	id := w.approved(zoe, ann, readsOf2026)

@@ -3,6 +3,7 @@ package api
 import "testing"
 
 func TestARequestIsEndedAgainAfterUndo(t *testing.T) {
+	t.Parallel()
 	w, zoe, ann := askingWorld(t)
 	bob := w.user("bob", allow("doorward:Read*", "*"))
 	path := "/v1/access-requests/" + w.approved(zoe, ann, readsOf2026)

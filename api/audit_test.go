@@ -74,6 +74,7 @@ func (w *world) recorded(dir string) (all []audit.Record) {
 
 // TestUntilAllNodesKnowTheStoresLogEachKeepsItsOwn upgrades a store.
 func TestUntilAllNodesKnowTheStoresLogEachKeepsItsOwn(t *testing.T) {
+	t.Parallel()
 	w, dir := auditedAt(t, 5)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	w.must(w.root, "GetUser", "UserName", "alice")
@@ -92,6 +93,7 @@ func TestUntilAllNodesKnowTheStoresLogEachKeepsItsOwn(t *testing.T) {
 
 // TestLongParametersHideNoOthers adds what fills a record to calls of MinIO's admin API.
 func TestLongParametersHideNoOthers(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	w.user("alice")
 	long, query, body := strings.Repeat("x", 3000), url.Values{}, object{}
@@ -123,6 +125,7 @@ func TestLongParametersHideNoOthers(t *testing.T) {
 
 // TestReadingTheLogOfEachAccountIsRecorded has an auditor go on with another account.
 func TestReadingTheLogOfEachAccountIsRecorded(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	w.tenant("mia", allow("*", "*"))
@@ -144,6 +147,7 @@ func TestReadingTheLogOfEachAccountIsRecorded(t *testing.T) {
 }
 
 func TestEveryCallOfSomebodyKnownIsRecorded(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	w.must(w.root, "CreateUser", "UserName", "alice", "Path", "/eng/")
 	bob := w.user("bob")
@@ -187,6 +191,7 @@ func TestEveryCallOfSomebodyKnownIsRecorded(t *testing.T) {
 
 // A recognisable secret goes through every call that takes one.
 func TestSecretsAreNotRecorded(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	const secret = "Zq9-Planted-Secret"
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"alice","secret_key":"`+secret+`","tags":[{"key":"a","value":"b"}]}`)
@@ -224,6 +229,7 @@ func TestSecretsAreNotRecorded(t *testing.T) {
 
 // TestACallKeepsOnlyWhatItSays adds a call whose field has a name that many others keep, and says nothing of it.
 func TestACallKeepsOnlyWhatItSays(t *testing.T) {
+	t.Parallel()
 	type login struct {
 		User string `json:"user" audit:"kept"`
 		Name string `json:"name"`
@@ -250,6 +256,7 @@ func TestACallKeepsOnlyWhatItSays(t *testing.T) {
 }
 
 func TestWhatACallAsksForIsRecorded(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	document := `{"Version":"2012-10-17","Statement":[]}`
 	w.json(w.root, "POST", "/v1/import", `{"format":"doorward/1","policies":[{"name":"p","document":`+document+`}]}`)
@@ -281,6 +288,7 @@ func (brokenLog) Append(context.Context, audit.Record, bool) error { return erro
 func (brokenLog) Err() error                                       { return errors.New("no space") }
 
 func TestNothingIsChangedWithoutARecord(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Audit: brokenLog{}})
 	w.want(w.call(w.root, "CreateUser", "UserName", "alice"), 503, "ServiceUnavailable")
 	if _, ok := w.store.View().User(account, "alice"); ok {
@@ -290,6 +298,7 @@ func TestNothingIsChangedWithoutARecord(t *testing.T) {
 }
 
 func TestTheLogIsReadByWhoMay(t *testing.T) {
+	t.Parallel()
 	w, _ := audited(t)
 	for _, name := range []string{"a", "b", "c"} {
 		w.must(w.root, "CreateUser", "UserName", name)
@@ -312,6 +321,7 @@ func TestTheLogIsReadByWhoMay(t *testing.T) {
 
 // TestFollowingTheLogIsOneCall asks again and again for what is new.
 func TestFollowingTheLogIsOneCall(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	reads := func() (n int) {
 		for _, r := range w.recorded(dir) {
@@ -355,6 +365,7 @@ func TestFollowingTheLogIsOneCall(t *testing.T) {
 
 // TestACallThatFindsItsWorkDoneIsRecorded has somebody else remove the policy first.
 func TestACallThatFindsItsWorkDoneIsRecorded(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	bucket := iam.Bucket{Name: "photos", Account: account}
 	w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "photos", Account: account, Policy: publicRead}})
@@ -370,6 +381,7 @@ func TestACallThatFindsItsWorkDoneIsRecorded(t *testing.T) {
 
 // TestTenantsReadTheLogOfTheirAccount, and learn nothing of other accounts, of the nodes or of where the operator is.
 func TestTenantsReadTheLogOfTheirAccount(t *testing.T) {
+	t.Parallel()
 	w, _ := audited(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	mia := w.tenant("mia", allow("*", "*"))

@@ -7,6 +7,7 @@ import "testing"
 
 // TestVaultMakesAndRevokesAUser is hashicorp/vault and openbao, the AWS secrets engine with credential type iam_user.
 func TestVaultMakesAndRevokesAUser(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const name, all = "vault-token-terraform-backup-1766361600-Tk3ah6dTHxS2d0ZMQ0aT", "1000"
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "readers", "PolicyDocument", allow("s3:GetObject", "*")).text("Arn")
@@ -30,6 +31,7 @@ func TestVaultMakesAndRevokesAUser(t *testing.T) {
 
 // TestVaultRotatesItsOwnKey is its call config/rotate-root, which names no user.
 func TestVaultRotatesItsOwnKey(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	vault := w.user("vault", allow("iam:*", "*"))
 	name := w.play(t, vault, do("GetUser"))[0].text("UserName")
@@ -41,6 +43,7 @@ func TestVaultRotatesItsOwnKey(t *testing.T) {
 
 // TestVaultAssumesARole is credential type assumed_role; its sessions are named like its users.
 func TestVaultAssumesARole(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	vault := w.user("vault", allow("sts:AssumeRole", "*"))
 	arn := w.roleFor("backup", arnOf+"vault", "", allow("s3:*", "*"))
@@ -51,6 +54,7 @@ func TestVaultAssumesARole(t *testing.T) {
 // TestAKubernetesControllerKeepsAPolicy is aws-controllers-k8s/iam-controller: it looks for a resource before it makes it, and makes
 // room for a new version by the dates of the others.
 func TestAKubernetesControllerKeepsAPolicy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const arn = "arn:aws:iam::000000000000:policy/reports"
 	w.play(t, w.root, step{"GetPolicy", []string{"PolicyArn", arn}, "NoSuchEntity"}, do("CreatePolicy", "PolicyName", "reports", "PolicyDocument", allow("s3:GetObject", "*"), "Path", "/"))
@@ -71,6 +75,7 @@ func TestAKubernetesControllerKeepsAPolicy(t *testing.T) {
 }
 
 func TestAKubernetesControllerKeepsAUser(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const name, readOnly = "reporter", "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"
 	find := []step{do("GetUser", "UserName", name), do("ListAttachedUserPolicies", "UserName", name), do("ListUserPolicies", "UserName", name), do("ListUserTags", "UserName", name)}
@@ -85,6 +90,7 @@ func TestAKubernetesControllerKeepsAUser(t *testing.T) {
 
 // TestACOSIDriverGrantsABucket is scality/cosi-driver: a user for each grant, with a policy named like the bucket.
 func TestACOSIDriverGrantsABucket(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const name, bucket = "ba-6f0b3c2e-4d8a-4f0e-9f43-0a6b7c1d2e3f", "reports-bc-1"
 	driver := w.user("cosi", allow("iam:*", "*"))
@@ -97,6 +103,7 @@ func TestACOSIDriverGrantsABucket(t *testing.T) {
 // TestPolicyAutopilotMendsADenial is awslabs/iam-policy-autopilot, fix-access-denied: it adds an inline policy of its own, statement by
 // statement. What it reads from the S3 server's message is tested in package sidecar.
 func TestPolicyAutopilotMendsADenial(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("ann")
 	const name = "IamPolicyAutopilotUserann"

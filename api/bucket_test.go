@@ -68,6 +68,7 @@ var bucketMatrix = map[string]struct{ Method, Path, Body, Permission string }{
 // one, with its own on another bucket, and with exactly its own, by the caller's policies and
 // by the bucket's.
 func TestEachCallOnABucketNeedsExactlyItsPermission(t *testing.T) {
+	t.Parallel()
 	for name := range bucket.Operations {
 		if bucketMatrix[name].Method == "" {
 			t.Errorf("%s is not in the matrix", name)
@@ -107,6 +108,7 @@ func TestEachCallOnABucketNeedsExactlyItsPermission(t *testing.T) {
 
 // TestBucketsBelongToTheAccountThatMadeThem plays the calls of a gateway.
 func TestBucketsBelongToTheAccountThatMadeThem(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	alice, bob := w.user("alice", allow("s3:*", "*")), w.tenant("bob", allow("s3:*", "*"))
 	const home, foreign = string(account), "111111111111"
@@ -151,6 +153,7 @@ func TestBucketsBelongToTheAccountThatMadeThem(t *testing.T) {
 
 // TestOnlyTheRequestThatMadeARecordTakesItBack has the S3 server refuse a bucket.
 func TestOnlyTheRequestThatMadeARecordTakesItBack(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	alice := w.user("alice", allow("s3:*", "*"))
 	create := func(state string) {
@@ -193,6 +196,7 @@ func TestOnlyTheRequestThatMadeARecordTakesItBack(t *testing.T) {
 }
 
 func TestBucketPolicies(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	alice, bob := w.user("alice", allow("s3:*", "*")), w.tenant("bob", allow("s3:*", "*"))
 	w.want(w.s3(alice, "GET", "/photos?policy", ""), 404, "NoSuchBucketPolicy")
@@ -223,6 +227,7 @@ func TestBucketPolicies(t *testing.T) {
 }
 
 func TestABucketPolicyIsOfItsBucket(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	for name, document := range map[string]string{
 		"no JSON":            `{`,
@@ -239,6 +244,7 @@ func TestABucketPolicyIsOfItsBucket(t *testing.T) {
 
 // TestABucketInTheHostName sends a call as a gateway does: with the client's Host.
 func TestABucketInTheHostName(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	for host, want := range map[string]string{"photos.s3.example.org": "photos", "s3.example.org": "path", "elsewhere.example.org": "path"} {
 		path := "/"
@@ -249,7 +255,7 @@ func TestABucketInTheHostName(t *testing.T) {
 		if err := sigv4.Sign(req, sigv4.Credentials{AccessKeyID: iam.AccessKeyID(w.root.id), Secret: w.root.secret}, "eu-west-1", sigv4.S3, sigv4.UnsignedPayload, iam.At(w.now())); err != nil {
 			t.Fatal(err)
 		}
-		answer, err := http.DefaultClient.Do(req)
+		answer, err := w.http.Client().Do(req)
 		if err != nil {
 			t.Fatal(err)
 		}
@@ -274,6 +280,7 @@ func httpRequest(t *testing.T, method, url, host string) *http.Request {
 // TestWhatSomebodyElseChangesMeanwhileCounts has a bucket change hands between the look at its
 // record and the change.
 func TestWhatSomebodyElseChangesMeanwhileCounts(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "photos", Account: account}})
 	w.store.gate = func() {
@@ -287,6 +294,7 @@ func TestWhatSomebodyElseChangesMeanwhileCounts(t *testing.T) {
 }
 
 func TestWhichPoliciesArePublic(t *testing.T) {
+	t.Parallel()
 	const condition = `"Condition":{%s},`
 	for _, row := range []struct {
 		name, principal, condition string

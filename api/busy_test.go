@@ -11,6 +11,7 @@ import (
 // TestABusyStoreSaysWhenToAskAgain holds, in every form, that a client learns when to
 // repeat what had no effect, and is not told so about what may have had one.
 func TestABusyStoreSaysWhenToAskAgain(t *testing.T) {
+	t.Parallel()
 	calls := map[string]func(*world, credentials) answer{
 		"IAM": func(w *world, _ credentials) answer { return w.call(w.root, "CreateUser", "UserName", "alice") },
 		"STS": func(w *world, bob credentials) answer {

@@ -24,6 +24,7 @@ var notCarried = map[string]string{
 // TestAnExportCarriesEveryField imports what another store exports, and compares all fields of the identities. A new
 // field goes into packages portable and plan, or into notCarried.
 func TestAnExportCarriesEveryField(t *testing.T) {
+	t.Parallel()
 	var (
 		tags     = []iam.Tag{{Key: "team", Value: "red"}}
 		inline   = []iam.InlinePolicy{{Name: "own", Document: allow("s3:GetObject", "arn:aws:s3:::photos/*")}}
@@ -95,6 +96,7 @@ func sameFields[R any](t *testing.T, was, is *R) {
 
 // TestAChangeOfOneSettingKeepsTheOthers: the answer shows all settings, and a change is made of what it shows.
 func TestAChangeOfOneSettingKeepsTheOthers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	was := iam.Settings{
 		PolicySize: 3000, KeysPerUser: 3, ServiceAccounts: 4, AttachedPolicies: 5, GroupsPerUser: 6, MaxStaleness: 700, NoSelfAssume: true, KeyMaxAge: 800,

@@ -14,6 +14,7 @@ import (
 
 // TestBillingScriptsOfCephWork has answers of the form that a radosgw gives: Ceph 16 was asked the same.
 func TestBillingScriptsOfCephWork(t *testing.T) {
+	t.Parallel()
 	const tenant iam.AccountID = "111111111111"
 	var asked iam.UsageOf
 	var silent []string
@@ -102,6 +103,7 @@ func TestBillingScriptsOfCephWork(t *testing.T) {
 }
 
 func TestCephUsageNamesIncompletePeriods(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{
 		Usage: func(context.Context, iam.UsageOf) ([]iam.Usage, []string, error) { return nil, nil, nil },
 		UsageGaps: func(q iam.UsageOf, _ []string) [][2]iam.Time {

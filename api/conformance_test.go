@@ -117,6 +117,7 @@ var unordered = []string{"IAMListUsers_", "IAMListRoles_", "IAMListAccessKeys_"}
 // by DOORWARD_VERSITYGW, against the API. Source: https://github.com/versity/versitygw,
 // "versitygw test iam".
 func TestConformance(t *testing.T) {
+	t.Parallel()
 	client := os.Getenv("DOORWARD_VERSITYGW")
 	if client == "" {
 		t.Skip("DOORWARD_VERSITYGW does not name a versitygw binary")

@@ -10,6 +10,7 @@ import (
 )
 
 func TestTheConsoleTakesNothingFromTheAPIs(t *testing.T) {
+	t.Parallel()
 	console := http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "console") })
 	w := newWorldAs(t, call.Config{Console: console})
 	const ask = "/?Action=GetCallerIdentity&Version=2011-06-15"

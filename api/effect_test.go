@@ -14,6 +14,7 @@ import (
 
 // TestGivingTakesNothingAway has somebody who may attach policies and add to groups, and is denied the contrary, set ends.
 func TestGivingTakesNothingAway(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	hans := w.user("hans", allow("iam:AttachUserPolicy iam:AddUserToGroup iam:UpdateAccessKey doorward:Import", "*"), deny("iam:Detach* iam:RemoveUserFromGroup", "*"))
 	w.user("boss")
@@ -39,6 +40,7 @@ func TestGivingTakesNothingAway(t *testing.T) {
 
 // TestTheLastAdministratorsKeyGetsNoEarlierEnd: an account would have none the day after. One that has an end is protected, too.
 func TestTheLastAdministratorsKeyGetsNoEarlierEnd(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	boss := w.user("boss", allow("*", "*"))
 	ends := fmt.Sprintf(`{"expires":%q}`, at(1))
@@ -52,6 +54,7 @@ func TestTheLastAdministratorsKeyGetsNoEarlierEnd(t *testing.T) {
 
 // TestNobodyStaysByARole has somebody who may be an administrator for two hours, by a role, try to stay one.
 func TestNobodyStaysByARole(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	tom := w.user("tom", allow("s3:GetObject", "*"))
 	w.roleFor("admins", home+"root", "", allow("*", "*"))
@@ -92,6 +95,7 @@ func TestNobodyStaysByARole(t *testing.T) {
 
 // TestAKeyThatEndsGivesNothingByARole: as without the role.
 func TestAKeyThatEndsGivesNothingByARole(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	w.must(w.root, "CreateUser", "UserName", "ann")
 	w.must(w.root, "PutUserPolicy", "UserName", "ann", "PolicyName", "p", "PolicyDocument", allow("*", "*"))
@@ -116,6 +120,7 @@ func TestAKeyThatEndsGivesNothingByARole(t *testing.T) {
 // TestAnImportTrustsThisAccount takes over what another account has exported: who was trusted there is not here, and who was
 // denied something has the number of this account.
 func TestAnImportTrustsThisAccount(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	operator := w.root
@@ -141,6 +146,7 @@ func TestAnImportTrustsThisAccount(t *testing.T) {
 
 // TestAnExportSaysWhatItLeavesOut: a provider brings a group back, and not what an administrator gave it.
 func TestAnExportSaysWhatItLeavesOut(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	p.must("POST", "/Groups", `{"displayName":"staff"}`, 201)
 	p.must("POST", "/Groups", `{"displayName":"guests"}`, 201)
@@ -172,6 +178,7 @@ func TestAnExportSaysWhatItLeavesOut(t *testing.T) {
 
 // TestReviewsNameWhoGaveIt and not a call that changed nothing, or one about somebody who had the name before.
 func TestReviewsNameWhoGaveIt(t *testing.T) {
+	t.Parallel()
 	w, _ := audited(t)
 	job := w.user("job", allow("*", "*"))
 	for range 2 {
@@ -192,6 +199,7 @@ func TestReviewsNameWhoGaveIt(t *testing.T) {
 
 // TestTenantsSeeWhoEnters: their audit log has what concerns their account, whoever did it, and nothing else.
 func TestTenantsSeeWhoEnters(t *testing.T) {
+	t.Parallel()
 	w, _ := audited(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	tia, eve := w.tenant("tia", allow("*", "*")), w.user("eve", allow("sts:*", "*"))
@@ -212,6 +220,7 @@ func TestTenantsSeeWhoEnters(t *testing.T) {
 
 // TestANarrowSessionsLinksAreItsOwn: they end with it, and those of its user are not its affair.
 func TestANarrowSessionsLinksAreItsOwn(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	uma := w.user("uma", allow("s3:* sts:*", "*"))
 	lasting := w.mustJSON(uma, "POST", "/v1/links", `{"resource":"s3://photos/a.jpg","seconds":31536000}`)["access_key_id"].(string)

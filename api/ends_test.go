@@ -11,6 +11,7 @@ import (
 // TestNobodyOutlastsAPolicysOwnEnd has an administrator whose policy says until when it holds try to stay one, and to
 // begin a session of a role that lasts longer.
 func TestNobodyOutlastsAPolicysOwnEnd(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	w.must(w.root, "CreateRole", "RoleName", "deploy", "AssumeRolePolicyDocument", trustRoot)
 	end := w.now().Add(2 * time.Hour)
@@ -49,6 +50,7 @@ func TestNobodyOutlastsAPolicysOwnEnd(t *testing.T) {
 
 // TestATimeThatChangesNothingEndsNothing: another policy allows the same for good.
 func TestATimeThatChangesNothingEndsNothing(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	ann := w.user("ann", administrator, strings.Replace(allow("*", "*"), `"Effect"`, fmt.Sprintf(`"Condition":{"DateLessThan":{"aws:CurrentTime":%q}},"Effect"`, at(1)), 1))
 	w.must(ann, "AttachUserPolicy", "UserName", "ann", "PolicyArn", home+"policy/readwrite")
@@ -56,6 +58,7 @@ func TestATimeThatChangesNothingEndsNothing(t *testing.T) {
 
 // TestManyTimesEndWithTheFirst: a policy cannot make a call take for ever.
 func TestManyTimesEndWithTheFirst(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	var times []string
 	for i := range 60 {

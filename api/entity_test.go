@@ -5,6 +5,7 @@ import "testing"
 // TestWhatWasCreatedIsAnsweredThoughItIsGone has somebody delete what was created before its
 // creator is answered. An error would say that nothing was created.
 func TestWhatWasCreatedIsAnsweredThoughItIsGone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	document := allow("s3:*", "*")
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "versions", "PolicyDocument", document).text("Arn")

@@ -441,6 +441,7 @@ func (e *escalation) hold() {
 // within its own limit try everything else, in any order, with every credential that
 // it gets hold of. Run it again with -rapid.seed as it says.
 func TestNobodyEndsWithMoreThanTheirMakerMayGrant(t *testing.T) {
+	t.Parallel()
 	checks(t, "60")
 	done := 0
 	rapid.Check(t, func(rt *rapid.T) {

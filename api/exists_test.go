@@ -10,6 +10,7 @@ import (
 // TestRefusalsDoNotTellWhatExists makes every call without a right to it, in a store that has
 // what the call is about and in one that does not.
 func TestRefusalsDoNotTellWhatExists(t *testing.T) {
+	t.Parallel()
 	full, empty := newWorld(t), newWorld(t)
 	makeTargets(full)
 	with, without := full.user("ann", allow("s3:*", "*")), empty.user("ann", allow("s3:*", "*"))

@@ -12,6 +12,7 @@ import (
 // TestATenantExportsAndImportsItsOwn has the root user of a tenant export its account beside two
 // others of the same names, and import into it.
 func TestATenantExportsAndImportsItsOwn(t *testing.T) {
+	t.Parallel()
 	n := newNeighbourhood(t, 4, true)
 	others, tenant := n.ofOthers(), n.callers[0]
 	exported := n.json(tenant, "GET", "/v1/export", "")

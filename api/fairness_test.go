@@ -3,6 +3,7 @@ package api
 import "testing"
 
 func TestSessionsOfAnAccountAreHeldToItsRate(t *testing.T) {
+	t.Parallel()
 	n := newNeighbourhood(t, 1, true)
 	n.mustJSON(n.root, "PATCH", "/v1/accounts/"+ownAccount, `{"quotas":{"sessions_per_second":1}}`)
 	for i, want := range []int{200, 200, 429} {

@@ -34,6 +34,7 @@ func (w *watched) Fence(_ context.Context, index iam.Index, limit time.Duration)
 }
 
 func TestWhatTakesAuthorityAwayWaitsForSidecars(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct {
 		name         string
 		method, path string
@@ -84,6 +85,7 @@ func (w *world) fenced(t *testing.T, method, path, body, wait string) http.Heade
 // TestWhoTakesAwayAgainWaitsLikeTheFirst plays a client whose first answer was lost: it is told that nothing is left when that is
 // true at the S3 servers, too.
 func TestWhoTakesAwayAgainWaitsLikeTheFirst(t *testing.T) {
+	t.Parallel()
 	follows := &watched{}
 	w := newWorldAs(t, call.Config{Sidecars: follows})
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"alice"}`)
@@ -106,6 +108,7 @@ func TestWhoTakesAwayAgainWaitsLikeTheFirst(t *testing.T) {
 
 // TestARetriedRevocationNamesTheSidecars covers the three responses to a retry: the first result, success without a change, and 404.
 func TestARetriedRevocationNamesTheSidecars(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Sidecars: &watched{behind: true}})
 	for _, name := range []string{"alice", "bob"} {
 		w.must(w.root, "CreateUser", "UserName", name)

@@ -67,6 +67,7 @@ func forgeEach(t *testing.T, v reflect.Value, name string, try func(field string
 
 // TestAForgedBackupChangesNoField has a caller who may restore, and may do nothing by hand. New fields are tried too.
 func TestAForgedBackupChangesNoField(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.alice()
 	const names = `"Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"}`
@@ -100,6 +101,7 @@ func TestAForgedBackupChangesNoField(t *testing.T) {
 
 // TestABackupGivesNoAccessByTheDirectory brings records that are gone back with the DN of a directory entry.
 func TestABackupGivesNoAccessByTheDirectory(t *testing.T) {
+	t.Parallel()
 	const dn = "cn=admins,dc=example,dc=org"
 	for _, c := range []struct {
 		of, needs string
@@ -126,6 +128,7 @@ func TestABackupGivesNoAccessByTheDirectory(t *testing.T) {
 }
 
 func TestABackupGivesARoleNoPOSIXIDs(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.must(w.root, "CreateRole", "RoleName", "admin", "AssumeRolePolicyDocument", `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"000000000000"}}}`)
 	from := w.backup("role/admin")
@@ -155,6 +158,7 @@ func (w *world) neverThere(c iam.Change) v1.BackupRecords {
 
 // TestABackupHasNamesAndIDsAsCallsGiveThem tries those by which policies, approvers and limits would take a user for somebody else.
 func TestABackupHasNamesAndIDsAsCallsGiveThem(t *testing.T) {
+	t.Parallel()
 	const unused = "AIDAAAAAAAAAAAAAAAAAA"
 	w := changing(t)
 	w.alice()
@@ -186,6 +190,7 @@ func TestABackupHasNamesAndIDsAsCallsGiveThem(t *testing.T) {
 
 // TestABackupMovesNobodyOutOfReach asks for the permission on both paths, as UpdateUser and UpdateGroup do.
 func TestABackupMovesNobodyOutOfReach(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.must(w.root, "CreateUser", "UserName", "ann", "Path", "/admins/")
 	w.must(w.root, "CreateGroup", "GroupName", "team", "Path", "/admins/")
@@ -203,6 +208,7 @@ func TestABackupMovesNobodyOutOfReach(t *testing.T) {
 
 // TestABackupSetsNoTagsOfTheStore tries the tags that say who has signed in, and where.
 func TestABackupSetsNoTagsOfTheStore(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.user("ann")
 	w.roleFor("admin", "000000000000", "")
@@ -219,6 +225,7 @@ func TestABackupSetsNoTagsOfTheStore(t *testing.T) {
 
 // TestABackupTakesNoVersionNumberAhead adds a default version with the number that the next one would get.
 func TestABackupTakesNoVersionNumberAhead(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "drafts", "PolicyDocument", allow("s3:*", "*")).text("Arn")
 	from := w.forged(w.backup("policy/drafts"), func(r []iam.Changed) {
@@ -236,6 +243,7 @@ func TestABackupTakesNoVersionNumberAhead(t *testing.T) {
 
 // TestABackupHidesNoPrincipal has policies shown with other names than those that count.
 func TestABackupHidesNoPrincipal(t *testing.T) {
+	t.Parallel()
 	const vendor = "arn:aws:iam::111111111111:user/vendor"
 	w := changing(t)
 	w.user("ann")
@@ -261,6 +269,7 @@ func TestABackupHidesNoPrincipal(t *testing.T) {
 
 // TestAKeyOfABackupSignsForNobodyElse has the key of a service account name another one as its owner.
 func TestAKeyOfABackupSignsForNobodyElse(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	_, alices := w.alice()
 	ann := w.user("ann")

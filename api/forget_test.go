@@ -25,6 +25,7 @@ func (w *world) forgotten() map[iam.Forgotten]bool {
 }
 
 func TestADeletedUserIsForgotten(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key, service := w.alice()
 	u, _ := w.store.View().User(account, "alice")
@@ -52,6 +53,7 @@ func TestADeletedUserIsForgotten(t *testing.T) {
 
 // TestNobodyHidesWhatOthersDo has somebody forget a user whose name another one has now, one of another account, and the account itself.
 func TestNobodyHidesWhatOthersDo(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	w.must(w.root, "DeleteUser", "UserName", "alice")
@@ -81,6 +83,7 @@ func TestNobodyHidesWhatOthersDo(t *testing.T) {
 
 // TestForgettingANamesakeOfAUniqueIDSparesItsUser forgets a user whose password has another user's unique id as its access key id.
 func TestForgettingANamesakeOfAUniqueIDSparesItsUser(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	id := w.must(w.root, "CreateUser", "UserName", "alice").text("UserId")
 	w.must(w.root, "CreateUser", "UserName", id)
@@ -93,6 +96,7 @@ func TestForgettingANamesakeOfAUniqueIDSparesItsUser(t *testing.T) {
 
 // TestAGrantorIsForgotten also after the history has dropped the user.
 func TestAGrantorIsForgotten(t *testing.T) {
+	t.Parallel()
 	for name, historyExpired := range map[string]bool{"in the history": false, "no longer in the history": true} {
 		t.Run(name, func(t *testing.T) {
 			w := changing(t)

@@ -10,6 +10,7 @@ import (
 
 // TestNobodyGetsTheNumberOfADeletedAccount: bucket policies may still let it in.
 func TestNobodyGetsTheNumberOfADeletedAccount(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.tenant("mia", allow("*", "*"))

@@ -11,6 +11,7 @@ import (
 
 // TestOnlyTrustedProxiesTellTheClientsAddress has a policy that allows calls from one network.
 func TestOnlyTrustedProxiesTellTheClientsAddress(t *testing.T) {
+	t.Parallel()
 	office := strings.Replace(allow("s3:CreateBucket iam:GetUser", "*"), `"Effect"`,
 		`"Condition":{"IpAddress":{"aws:SourceIp":"192.0.2.0/24"},"Bool":{"aws:SecureTransport":"true"}},"Effect"`, 1)
 	for _, row := range []struct {
@@ -38,6 +39,7 @@ func TestOnlyTrustedProxiesTellTheClientsAddress(t *testing.T) {
 
 // TestTheAddressOfAProxyIsNotItsClients has a policy that allows calls from the network in which the proxy is.
 func TestTheAddressOfAProxyIsNotItsClients(t *testing.T) {
+	t.Parallel()
 	inside := strings.Replace(allow("iam:GetUser", "*"), `"Effect"`, `"Condition":{"IpAddress":{"aws:SourceIp":"127.0.0.0/8"}},"Effect"`, 1)
 	w := newWorldAs(t, call.Config{TrustedProxies: []netip.Prefix{netip.MustParsePrefix("127.0.0.0/8")}})
 	alice := w.user("alice", inside)

@@ -20,6 +20,7 @@ func (w *world) inlineOf(user string) string {
 }
 
 func TestAccessIsGivenAndTakenInOneStep(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("alice", allow("s3:GetObject", "arn:aws:s3:::*"))
 	given := w.mustJSON(w.root, "POST", "/v1/grants", `{"user":"alice","bucket":"photos","prefix":"2026","access":["read","write"],"expires":"2999-01-31T12:00:00Z"}`)
@@ -55,6 +56,7 @@ func TestAccessIsGivenAndTakenInOneStep(t *testing.T) {
 
 // TestNobodyGainsByGrants: they give and take what the IAM API does, to whom that allows it, and nothing by halves.
 func TestNobodyGainsByGrants(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("alice")
 	w.user("carol")
@@ -138,6 +140,7 @@ func sprint(v any) string {
 
 // TestAllThatGivesAccessIsNamed, also what does not decide: it stays when the rest is taken away.
 func TestAllThatGivesAccessIsNamed(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	alice := w.user("alice")
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
@@ -176,6 +179,7 @@ func TestAllThatGivesAccessIsNamed(t *testing.T) {
 
 // TestAdministratorsEndLinks of others in their account, whatever the setting says that keeps service accounts from them.
 func TestAdministratorsEndLinks(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	alice, bob := w.user("alice", allow("s3:*", "*")), w.user("bob", allow("s3:*", "*"))
 	id := w.mustJSON(alice, "POST", "/v1/links", `{"resource":"s3://photos/2026/","seconds":3600}`)["access_key_id"].(string)
@@ -203,6 +207,7 @@ func TestAdministratorsEndLinks(t *testing.T) {
 
 // TestBucketsTellWhatTheyStore to their account: those with a record, and for the store's first account those that the S3 server had before.
 func TestBucketsTellWhatTheyStore(t *testing.T) {
+	t.Parallel()
 	var all []iam.Stored
 	w := newWorldAs(t, call.Config{AllStored: func() []iam.Stored { return all }, Stored: func(name string) (iam.Stored, bool) {
 		for _, m := range all {

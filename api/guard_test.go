@@ -14,6 +14,7 @@ func credentialsIn(made map[string]any) credentials {
 }
 
 func TestABucketPolicyDeniesItsOwnUndo(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	hans, ida := w.user("hans", allow("s3:* doorward:ReadAccountAudit", "*")), w.user("ida", allow("s3:* doorward:ReadAccountAudit", "*"))
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
@@ -24,6 +25,7 @@ func TestABucketPolicyDeniesItsOwnUndo(t *testing.T) {
 }
 
 func TestUndoingASettingBlocksPublicBuckets(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	bob := w.tenant("bob", allow("*", "*"))
 	w.want(w.s3(bob, "PUT", "/photos", ""), 200, "")
@@ -38,6 +40,7 @@ func TestUndoingASettingBlocksPublicBuckets(t *testing.T) {
 }
 
 func TestOnlyTheOwnersKeyUndoesChangesToServiceAccounts(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	una := w.user("una", allow("s3:* doorward:ReadAccountAudit", "*"))
 	narrow := sessionOf(w.must(una, "AssumeRole", "RoleArn", home+"role/none", "RoleSessionName", "s1", "Policy", allow("s3:ListBucket doorward:ReadAccountAudit", "*")))
@@ -56,6 +59,7 @@ func TestOnlyTheOwnersKeyUndoesChangesToServiceAccounts(t *testing.T) {
 }
 
 func TestADenyOfIAMLeavesServiceAccountsAndLinksToTheirOwner(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	una := w.user("una", allow("s3:*", "*"), deny("iam:*", "*"))
 	service := credentialsIn(w.mustJSON(una, "POST", "/v1/service-accounts", `{}`))
@@ -65,6 +69,7 @@ func TestADenyOfIAMLeavesServiceAccountsAndLinksToTheirOwner(t *testing.T) {
 }
 
 func TestUndoKeepsTheRootUsersKeys(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	first := w.withAccount("acme")
 	made := w.must(first, "CreateAccessKey")
@@ -77,6 +82,7 @@ func TestUndoKeepsTheRootUsersKeys(t *testing.T) {
 }
 
 func TestDeletingAnAccountCoversAllThatItHas(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	closer := w.user("closer", allow("doorward:DeleteAccount", "*"))
 	w.root = w.withAccount("acme")
@@ -91,6 +97,7 @@ func TestDeletingAnAccountCoversAllThatItHas(t *testing.T) {
 
 // TestConditionsHoldAsForTheSingleCalls has a delegated administrator, whom AWS's documented policies confine by a boundary and by tags.
 func TestConditionsHoldAsForTheSingleCalls(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	statement := func(actions, condition string) string {
 		return `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":[` + actions + `],"Resource":"*","Condition":` + condition + `}]}`
@@ -110,6 +117,7 @@ func TestConditionsHoldAsForTheSingleCalls(t *testing.T) {
 
 // TestSettleFinishesWhatACrashHasLeft commits changes without their follow-up steps.
 func TestSettleFinishesWhatACrashHasLeft(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	p.push("ann", "1")
 	ann := p.key("ann")
@@ -149,6 +157,7 @@ func TestSettleFinishesWhatACrashHasLeft(t *testing.T) {
 }
 
 func TestUndoThatDisablesAnAccountRevokesItsSessionsElsewhere(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	bob := w.tenant("bob", allow("*", "*"))
 	w.must(w.root, "CreateRole", "RoleName", "guest", "AssumeRolePolicyDocument", trustIn("arn:aws:iam::111111111111:root"))
@@ -161,6 +170,7 @@ func TestUndoThatDisablesAnAccountRevokesItsSessionsElsewhere(t *testing.T) {
 }
 
 func TestPoliciesOfOtherAccountsFollowAMovedUserWithoutPermission(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.user("ann")
 	tia := w.tenant("tia", allow("*", "*"))
@@ -172,6 +182,7 @@ func TestPoliciesOfOtherAccountsFollowAMovedUserWithoutPermission(t *testing.T) 
 }
 
 func TestSettingTheDefaultVersionRestoresNoDeletedVersion(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	setter := w.user("setter", allow("iam:SetDefaultPolicyVersion doorward:ReadAccountAudit", "*"))
 	w.must(w.root, "CreatePolicy", "PolicyName", "p", "PolicyDocument", allow("*", "*"))
@@ -186,6 +197,7 @@ func TestSettingTheDefaultVersionRestoresNoDeletedVersion(t *testing.T) {
 }
 
 func TestRemovingTheLimitsOfADisabledAccountIsNoDeletion(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.withAccount("acme")
 	w.mustJSON(w.root, "PATCH", "/v1/accounts/acme", `{"status":"Inactive","limits":{"requests_per_second":5}}`)
@@ -193,6 +205,7 @@ func TestRemovingTheLimitsOfADisabledAccountIsNoDeletion(t *testing.T) {
 }
 
 func TestCreatingAPolicyCoversOnlyItsDefaultVersion(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	creator := w.user("creator", allow("iam:CreatePolicy doorward:ReadAccountAudit", "*"))
 	w.must(w.root, "CreatePolicy", "PolicyName", "p", "PolicyDocument", allow("s3:GetObject", "*"))

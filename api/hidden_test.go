@@ -7,6 +7,7 @@ import (
 
 // TestAnExplicitDenyHidesInLists: whom nobody may ask about by name is in no list about everybody either.
 func TestAnExplicitDenyHidesInLists(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	ceo := w.user("ceo", allow("s3:* sts:*", "*"))
 	w.mustJSON(ceo, "POST", "/v1/service-accounts", `{"access_key_id":"CEOSOWN","secret_access_key":"Battery-Staple"}`)

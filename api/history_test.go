@@ -21,6 +21,7 @@ func (w *world) withAccount(name string) (root credentials) {
 }
 
 func TestTheHistoryHasAStatementInALine(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.user("alice", allow("s3:GetObject", "*"))
 	w.tells(w.root, "about=user/alice", `"added":["{\"Effect\":\"Allow\",\"Action\":\"s3:GetObject\",\"Resource\":\"*\"}"]`)
@@ -28,6 +29,7 @@ func TestTheHistoryHasAStatementInALine(t *testing.T) {
 }
 
 func TestWhoReadsTheAuditLogReadsTheHistory(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	observer := w.user("observer", allow("doorward:ReadAudit", "*"))
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
@@ -36,6 +38,7 @@ func TestWhoReadsTheAuditLogReadsTheHistory(t *testing.T) {
 }
 
 func TestLimitsAreInTheHistoryOfWhoHasThem(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	physics, chemistry := w.withAccount("physics"), w.withAccount("chemistry")
 	w.mustJSON(w.root, "PUT", "/v1/buckets/photos/limits", `{"storage_bytes":1000}`)
@@ -63,6 +66,7 @@ func TestLimitsAreInTheHistoryOfWhoHasThem(t *testing.T) {
 }
 
 func TestNobodyLiftsALimitByTakingItBack(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.withAccount("physics")
 	clerk := w.user("clerk", allow("doorward:ReadAudit doorward:ReadAccountAudit doorward:SetLimits", "*"))
@@ -86,6 +90,7 @@ func TestNobodyLiftsALimitByTakingItBack(t *testing.T) {
 }
 
 func TestALimitIsTakenBackBesideALaterOne(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.user("bob")
 	set := func(limits string) { w.mustJSON(w.root, "PUT", "/v1/users/bob/limits", limits) }
@@ -101,6 +106,7 @@ func TestALimitIsTakenBackBesideALaterOne(t *testing.T) {
 }
 
 func TestATenantTakesBackWhatRemovedTheLastLimits(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	physics := w.withAccount("physics")
 	w.must(physics, "CreateUser", "UserName", "alice")
@@ -113,6 +119,7 @@ func TestATenantTakesBackWhatRemovedTheLastLimits(t *testing.T) {
 }
 
 func TestReleasedSidecarsKeepLookingForLimits(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.mustJSON(w.root, "PUT", "/v1/buckets/bbb/limits", `{"requests_per_second":5}`)
 	w.mustJSON(w.root, "PUT", "/v1/buckets/bbb/limits", `{}`)
@@ -126,6 +133,7 @@ func TestReleasedSidecarsKeepLookingForLimits(t *testing.T) {
 }
 
 func TestAConflictNamesWhoseLimitItIs(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.user("bob")
 	w.mustJSON(w.root, "PUT", "/v1/users/bob/limits", `{"requests_per_second":5}`)
@@ -137,6 +145,7 @@ func TestAConflictNamesWhoseLimitItIs(t *testing.T) {
 }
 
 func TestOnlyTheOperatorTakesBackWhatLimitsAnAccount(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	physics := w.withAccount("physics")
 	clerk := w.user("clerk", allow("doorward:ReadAudit doorward:ReadAccountAudit", "*"))

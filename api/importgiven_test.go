@@ -6,10 +6,14 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/portable"
+	"github.com/doorward/doorward/internal/subprocess"
 )
 
 // TestAStepSpendsLittleOnWhatEarlierStepsPlanned, because the steps of a large import share their groups and policies.
 func TestAStepSpendsLittleOnWhatEarlierStepsPlanned(t *testing.T) {
+	if subprocess.Delegate(t) {
+		return
+	}
 	w, teams := newWorld(t), portable.Document{Format: portable.Format}
 	for n := range 100 {
 		name := fmt.Sprint("team-", n)

@@ -12,6 +12,7 @@ import (
 // TestADenyHoldsAtEveryInterface deletes a user and a group with all that they have, and a service account, by each interface
 // that can, in the name of somebody who may do everything but a part of that.
 func TestADenyHoldsAtEveryInterface(t *testing.T) {
+	t.Parallel()
 	const set, unrelated = "apply:team", "s3:GetObject"
 	prune := func(d portable.Document) func(*pushed, credentials, string) int {
 		return func(p *pushed, by credentials, _ string) int {

@@ -225,6 +225,7 @@ var unlike = regexp.MustCompile(`"timestamp":"[^"]*"|<SessionToken>[^<]*`)
 // there is a second tenant. Every answer has to be the same, so no call reads, counts or
 // mentions anything of it, and what the tenant and the operator have has to stay as it is.
 func TestNoAccountLearnsOfAnother(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(3) {
 		with, without := newNeighbourhood(t, seed, true), newNeighbourhood(t, seed, false)
 		with.share()
@@ -269,6 +270,7 @@ func fields(a answer) string {
 // TestTenantsAreToldNoIndex makes every call as the root user of a tenant: the log's index, which grows with what
 // others change, stands in no answer. The operator learns it.
 func TestTenantsAreToldNoIndex(t *testing.T) {
+	t.Parallel()
 	n, told := newNeighbourhood(t, 1, true), 0
 	check := func(text string, a answer, operator bool) {
 		t.Helper()
@@ -359,6 +361,7 @@ func holderOf(c iam.Change) iam.AccountID {
 // TestTheStoreIsTheOperators has the root user of a tenant make every call that is about the
 // store or about several accounts.
 func TestTheStoreIsTheOperators(t *testing.T) {
+	t.Parallel()
 	for _, r := range v1Routes {
 		if strings.Contains(r.Pattern, " /v1/cluster") && !call.ForOperator[r.Permission] {
 			t.Errorf("%s: tenants may be given %s; api/guard/operator.go has to name it", r.Pattern, r.Permission)
@@ -377,6 +380,7 @@ func TestTheStoreIsTheOperators(t *testing.T) {
 
 // TestAccountsWaitForTheLastNode asks a store that has a node of an earlier release.
 func TestAccountsWaitForTheLastNode(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel - 1})
 	a := w.json(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
@@ -388,6 +392,7 @@ func TestAccountsWaitForTheLastNode(t *testing.T) {
 // TestTheOperatorIsNotTheRootOfAnAccount has somebody who manages keys of their own, and the operator's root user, ask
 // for their own keys in another account. Nobody has that name there.
 func TestTheOperatorIsNotTheRootOfAnAccount(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	w.tenant("mia", allow("*", "*"))

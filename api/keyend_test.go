@@ -10,6 +10,7 @@ import (
 // TestAKeyGivesNothingThatOutlastsIt has somebody with the policy self-service use a key that an
 // administrator gave for two hours, and a session of it.
 func TestAKeyGivesNothingThatOutlastsIt(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "ann")
 	w.must(w.root, "AttachUserPolicy", "UserName", "ann", "PolicyArn", "arn:aws:iam::aws:policy/self-service")
@@ -39,6 +40,7 @@ func TestAKeyGivesNothingThatOutlastsIt(t *testing.T) {
 
 // TestSelfServiceKnowsPaths: of the caller alone, whose name may be the path of others.
 func TestSelfServiceKnowsPaths(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for user, path := range map[string]string{"ci": "/ci/", "bob": "/ci/", "bot": "/ci/bots/"} {
 		w.must(w.root, "CreateUser", "UserName", user, "Path", path)

@@ -22,6 +22,7 @@ func (t *told) Known(context.Context) backend.LastUses { return t.LastUses }
 // TestAnEmptyLastUseMeansUnused holds what clean-up scripts rely on: they delete roles whose RoleLastUsed is empty or long ago
 // (IAM API reference, RoleLastUsed: null if the role has not been used within the tracking period).
 func TestAnEmptyLastUseMeansUnused(t *testing.T) {
+	t.Parallel()
 	const never = ""
 	for name, test := range map[string]struct {
 		used     int // days ago; -1: never
@@ -75,6 +76,7 @@ func TestAnEmptyLastUseMeansUnused(t *testing.T) {
 
 // TestGetCallerIdentityIsAUse holds that a call which needs no permission counts.
 func TestGetCallerIdentityIsAUse(t *testing.T) {
+	t.Parallel()
 	noted := &notes{}
 	w := newWorldAs(t, call.Config{Activity: noted})
 	w.must(w.user("ann"), "GetCallerIdentity")
@@ -91,6 +93,7 @@ type notes struct {
 func (n *notes) Note(by iam.Ref, action string) { n.all = append(n.all, by.Name+" "+action) }
 
 func TestServiceLastAccessed(t *testing.T) {
+	t.Parallel()
 	activity := &told{}
 	w := newWorldAs(t, call.Config{Activity: activity})
 	today := iam.At(w.now()).Day()
@@ -130,6 +133,7 @@ func TestServiceLastAccessed(t *testing.T) {
 
 // TestAnImportedKeyIsNotUnused holds that scripts which delete unused keys leave those that another system knew.
 func TestAnImportedKeyIsNotUnused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: 5})
 	for name, origin := range map[string]string{"here": "", "elsewhere": "minio:eu"} {

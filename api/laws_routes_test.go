@@ -126,6 +126,7 @@ func (w *world) routeOfCall(asked []string) string {
 // TestTheRandomTestsPlayEveryChangingRoute fails for a new route until one of the plays changes something through it. It checks the
 // properties of undo for each such call, because a quick run of the random sequences misses some routes.
 func TestTheRandomTestsPlayEveryChangingRoute(t *testing.T) {
+	t.Parallel()
 	e := newFullWorld(t, nil, newIdentityProvider(t), true)
 	played, last := map[string]bool{}, map[string]string{}
 	rollBack, before := e.checkpoint(), e.store.View()

@@ -12,6 +12,7 @@ import (
 
 // TestADirectoryGivesIdentitiesInItsAccountAlone has two directories that both know an alice, in groups with one DN.
 func TestADirectoryGivesIdentitiesInItsAccountAlone(t *testing.T) {
+	t.Parallel()
 	const staff = "cn=staff"
 	person := func(name string) ldap.Person {
 		return ldap.Person{DN: "uid=" + name, Name: name, Groups: []string{staff}, Policies: []string{"staff"}}

@@ -14,6 +14,7 @@ import (
 
 // MinIO CVE-2026-33419: refusals told whether the name or the password was wrong.
 func TestAssumeRoleWithLDAPIdentity(t *testing.T) {
+	t.Parallel()
 	directory, err := ldap.New(ldap.Config{
 		URL: slapdtest.Start(t), LookupDN: slapdtest.LookupDN, LookupPassword: slapdtest.LookupPassword,
 		UserBase: "ou=people," + slapdtest.Base, GroupBase: "ou=groups," + slapdtest.Base,
@@ -66,6 +67,7 @@ func TestAssumeRoleWithLDAPIdentity(t *testing.T) {
 }
 
 func TestAStoreWithoutADirectorySaysSo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.want(w.call(credentials{}, "AssumeRoleWithLDAPIdentity", "LDAPUsername", "alice", "LDAPPassword", "alice-secret"), 400, "InvalidAction")
 }
@@ -73,6 +75,7 @@ func TestAStoreWithoutADirectorySaysSo(t *testing.T) {
 // TestPeopleOfTheDirectoryMayDoWhatTheirPoliciesAllow: and they are neither the root user, who
 // begins their sessions, nor a user of the same name.
 func TestPeopleOfTheDirectoryMayDoWhatTheirPoliciesAllow(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Directories: inFirst(people{"alice": {Name: "alice", Policies: []string{"managers"}}, "carol": {Name: "carol", Policies: []string{"auditor"}}})})
 	w.must(w.root, "CreatePolicy", "PolicyName", "managers", "PolicyDocument", allow("iam:* sts:*", "*"))
 	w.user("alice")
@@ -140,6 +143,7 @@ func (anybody) Authenticate(_ context.Context, name, _ string) (ldap.Person, err
 }
 
 func TestNamesOfTheDirectoryAreInAnyLanguage(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Directories: inFirst(anybody{})})
 	login := func(name string) answer {
 		return w.call(credentials{}, "AssumeRoleWithLDAPIdentity", "LDAPUsername", name, "LDAPPassword", "secret")

@@ -5,6 +5,7 @@ import "testing"
 // TestACallIsDecidedAnewAfterAnElection takes rights away through another leader while a
 // command waits that the former one has allowed.
 func TestACallIsDecidedAnewAfterAnElection(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	bob := w.user("bob", administrator)
 	w.store.elect = func() {
@@ -20,6 +21,7 @@ func TestACallIsDecidedAnewAfterAnElection(t *testing.T) {
 // TestALeaderRefusesOnWhatIsConfirmed has a former leader be asked for what its successor has
 // made and it has not heard of.
 func TestALeaderRefusesOnWhatIsConfirmed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.store.former = w.store.machine.View()
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"alice"}`)
@@ -29,6 +31,7 @@ func TestALeaderRefusesOnWhatIsConfirmed(t *testing.T) {
 // TestANodeThatLagsKnowsWhoMayWriteNow takes rights and keys away without telling the node that
 // is asked, which finds them when it decides.
 func TestANodeThatLagsKnowsWhoMayWriteNow(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		change func(w *world, bob credentials)
 		code   string

@@ -9,6 +9,7 @@ import (
 )
 
 func TestAKeyIsLockedForWhoGuessesItsSecret(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Limits: call.Limits{Lockout: lockout.Config{Attempts: 3, Lock: time.Minute}}})
 	alice := w.user("alice")
 	guess := credentials{alice.id, "guess", ""}
@@ -33,6 +34,7 @@ func TestAKeyIsLockedForWhoGuessesItsSecret(t *testing.T) {
 }
 
 func TestASourceThatAsksTooOftenIsToldToWait(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Limits: call.Limits{Requests: 1, Burst: 5}})
 	for range 5 {
 		w.must(w.root, "ListUsers")

@@ -17,6 +17,7 @@ import (
 // TestOfTwoWhoEditTheSameNoneUndoesTheOther: a change that names the ETag of what was read is refused if somebody else has
 // changed it since, also in the moment in which it takes effect.
 func TestOfTwoWhoEditTheSameNoneUndoesTheOther(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	const reader = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"}]}`
@@ -111,6 +112,7 @@ func TestOfTwoWhoEditTheSameNoneUndoesTheOther(t *testing.T) {
 
 // TestWhoJoinsAGroupDisturbsNobodyWhoEditsItsPolicies has a user join between the look at a policy and its change.
 func TestWhoJoinsAGroupDisturbsNobodyWhoEditsItsPolicies(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.user("ann")
@@ -123,6 +125,7 @@ func TestWhoJoinsAGroupDisturbsNobodyWhoEditsItsPolicies(t *testing.T) {
 
 // TestNothingIsAppliedThatThePlanDidNotShow has somebody else change a user between a plan and its import.
 func TestNothingIsAppliedThatThePlanDidNotShow(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	set := from(portable.SetSource("prod"), portable.Document{Users: []portable.User{{Name: "ann"}, {Name: "bob"}}})
 	set.Exact, set.Prune = true, true
@@ -151,6 +154,7 @@ func TestNothingIsAppliedThatThePlanDidNotShow(t *testing.T) {
 // TestAnImportReplacesOnlyWhatThePlanWasMadeFrom has somebody else edit what a plan replaces, before the import and in the
 // moment in which it takes effect.
 func TestAnImportReplacesOnlyWhatThePlanWasMadeFrom(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		document portable.Document
 		edit     func(w *world, n int) answer

@@ -153,6 +153,7 @@ var withoutPermission = []string{"GetCallerIdentity", "AssumeRole", "AssumeRoleW
 const onTheCaller = "ChangePassword"
 
 func TestTheMatrixIsComplete(t *testing.T) {
+	t.Parallel()
 	for name := range actions {
 		if name == onTheCaller {
 			continue
@@ -210,6 +211,7 @@ var holders = []holder{
 // permission but its own, with its own on another resource, with its own in another
 // account, and with exactly its own, through every way to hold permissions.
 func TestEachCallNeedsExactlyItsAction(t *testing.T) {
+	t.Parallel()
 	// GetFederationToken works with a user's own key alone.
 	ownKeyOnly := map[string]bool{"GetFederationToken": true}
 	for _, h := range holders {
@@ -277,6 +279,7 @@ func makeTargets(w *world) {
 // TestTheCallsWithoutPermissionGiveNobodyMore makes the calls that need no permission
 // with nothing but s3, and with a Deny of everything.
 func TestTheCallsWithoutPermissionGiveNobodyMore(t *testing.T) {
+	t.Parallel()
 	for _, h := range holders {
 		t.Run(h.name, func(t *testing.T) {
 			w := newWorld(t)

@@ -16,6 +16,7 @@ import (
 // TestAccountInfoTellsWhatEachCallerMayDo asks the call by which MinIO's consoles begin. A bucket is written with r if its
 // objects may be read or listed, w if they may be written, and its size.
 func TestAccountInfoTellsWhatEachCallerMayDo(t *testing.T) {
+	t.Parallel()
 	measured := map[string]iam.Stored{"photos": {Account: account, Bytes: 5000, Objects: 3}, "diary": {Account: "999999999999", Bytes: 7}}
 	w := newWorldAs(t, call.Config{Stored: func(bucket string) (iam.Stored, bool) { m, known := measured[bucket]; return m, known }})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
@@ -61,6 +62,7 @@ func TestAccountInfoTellsWhatEachCallerMayDo(t *testing.T) {
 }
 
 func TestAccountInfoOmitsBucketsThatMayHaveLostTheirRecords(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Forked: func() iam.Time { return iam.At(time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)) }})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.mustJSON(w.root, "PUT", "/v1/buckets/recorded", `{"account":"`+string(account)+`"}`)
@@ -93,6 +95,7 @@ func (w *world) bucketsInfo(c credentials) string {
 
 // TestAccountInfoNamesTheAdministration that a caller may do, by which MinIO's consoles choose their pages. Nothing counts as used by that.
 func TestAccountInfoNamesTheAdministration(t *testing.T) {
+	t.Parallel()
 	noted := &notes{}
 	w := newWorldAs(t, call.Config{Activity: noted})
 	const list = "iam:GetAccountAuthorizationDetails"

@@ -87,6 +87,7 @@ func (r *minioRow) statements(effect string) (all []string) {
 // TestMinIOsCallsKeepIAMsLaws makes each call of MinIO's admin API as those who may not make the IAM call that does the
 // same, who look at the same name from another account, or whose credentials have ended; and then with just its permissions.
 func TestMinIOsCallsKeepIAMsLaws(t *testing.T) {
+	t.Parallel()
 	w, _ := auditedAt(t, wire.FeatureLevel)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)
 	alice, chief, gone := w.user("alice"), w.user("chief", allow("*", "*")), w.user("gone", allow("*", "*"))

@@ -17,6 +17,7 @@ import (
 // TestMinIOTellsNothingOfSessionsElsewhere asks for sessions of two users of another account, as somebody who may ask
 // about a namesake of one of them.
 func TestMinIOTellsNothingOfSessionsElsewhere(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	session := func(of credentials) string {
@@ -34,6 +35,7 @@ func TestMinIOTellsNothingOfSessionsElsewhere(t *testing.T) {
 
 // TestASessionWithPoliciesByARNMayNotDoWhatItsUserMay, and MinIO's tools say so.
 func TestASessionWithPoliciesByARNMayNotDoWhatItsUserMay(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	ada := w.user("ada")
 	for name, of := range map[string][]string{
@@ -48,6 +50,7 @@ func TestASessionWithPoliciesByARNMayNotDoWhatItsUserMay(t *testing.T) {
 
 // TestAServiceAccountWithAPolicyMayNotDoWhatItsUserMay, and MinIO's tools say so also to whom they do not show the policy.
 func TestAServiceAccountWithAPolicyMayNotDoWhatItsUserMay(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	ada := w.user("ada")
 	for policy, implied := range map[string]bool{"": true, allow("s3:GetObject", "*"): false} {
@@ -63,6 +66,7 @@ func TestAServiceAccountWithAPolicyMayNotDoWhatItsUserMay(t *testing.T) {
 // TestTokensThatMinIOsConsolesRead are JSON Web Tokens, for sessions that are asked for in MinIO's way. Nodes and sidecars of older
 // builds do not open them, so nobody gets any as long as there are such.
 func TestTokensThatMinIOsConsolesRead(t *testing.T) {
+	t.Parallel()
 	newer, older := backend.Sidecar{Connected: true, Witnesses: true}, backend.Sidecar{Connected: true}
 	for _, row := range []struct {
 		name   string
@@ -103,6 +107,7 @@ func (c counted) Sidecars(ctx context.Context) backend.Sidecars {
 
 // TestSignInsDoNotWaitForAllNodes each time: one that is down would delay them all.
 func TestSignInsDoNotWaitForAllNodes(t *testing.T) {
+	t.Parallel()
 	times := 0
 	w := newWorldAs(t, call.Config{Sidecars: counted{fleet{{Connected: true, Witnesses: true}}, &times}})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
@@ -123,6 +128,7 @@ func TestSignInsDoNotWaitForAllNodes(t *testing.T) {
 // TestAPolicyWithoutStatementsAllowsNothing: programs write one when they have found nothing to allow. The service account
 // must not do what its user may.
 func TestAPolicyWithoutStatementsAllowsNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	ada := w.user("ada", allow("s3:*", "*"))
 	for policy, taken := range map[string]bool{
@@ -137,6 +143,7 @@ func TestAPolicyWithoutStatementsAllowsNothing(t *testing.T) {
 
 // TestPeopleOfADirectoryInMinIOsConsoles get a token that these read, and manage service accounts with it: they have no other keys.
 func TestPeopleOfADirectoryInMinIOsConsoles(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Directories: inFirst(people{"ann": {DN: "uid=ann", Name: "ann", Policies: []string{"auditor"}}})})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	ann := w.signIn("ann")

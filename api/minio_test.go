@@ -95,6 +95,7 @@ const logsPolicy = `{
 // TestTerraformForMinIO plays the calls of the provider aminueza/minio: create, read, a plan
 // without differences, update and destroy.
 func TestTerraformForMinIO(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)
 	root := w.root
@@ -166,6 +167,7 @@ func TestTerraformForMinIO(t *testing.T) {
 
 // TestReplacedPoliciesDoNotCount replaces as many policies as a user may have.
 func TestReplacedPoliciesDoNotCount(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("alice")
 	for i := range 10 {
@@ -182,6 +184,7 @@ func TestReplacedPoliciesDoNotCount(t *testing.T) {
 // TestWhatHasEndedStaysSo when MinIO's tools give a user another policy: Terraform and consoles then name all that there were.
 // Whoever asks for the one alone gets it anew.
 func TestWhatHasEndedStaysSo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	for _, row := range []struct {
@@ -209,6 +212,7 @@ func TestWhatHasEndedStaysSo(t *testing.T) {
 
 // TestPoliciesOfOneNameGoTogether: MinIO's tools have only the name, which one of the account may share with one of the store.
 func TestPoliciesOfOneNameGoTogether(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	own := w.must(w.root, "CreatePolicy", "PolicyName", "auditor", "PolicyDocument", logsPolicy).text("Arn")
 	for call, body := range map[string]any{
@@ -230,6 +234,7 @@ func TestPoliciesOfOneNameGoTogether(t *testing.T) {
 
 // TestQuotasOfMinIOsTools are limits of a bucket, whose others stay.
 func TestQuotasOfMinIOsTools(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	read := func() any { return w.admins(w.root, "GET", "get-bucket-quota?bucket=photos", nil)["size"] }
 	if size := read(); size != 0.0 {
@@ -261,6 +266,7 @@ func TestQuotasOfMinIOsTools(t *testing.T) {
 
 // TestMinIOsFormsOfPoliciesAreTaken has policies as MinIO's tools write them.
 func TestMinIOsFormsOfPoliciesAreTaken(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for name, text := range map[string]string{
 		"empty": `{"ID":"","Version":"2012-10-17","Statement":[{"Sid":"","Effect":"Allow","Action":["s3:*"],"NotAction":[],"Resource":["arn:aws:s3:::*"]}]}`,
@@ -274,6 +280,7 @@ func TestMinIOsFormsOfPoliciesAreTaken(t *testing.T) {
 
 // TestNobodyAdministersByMinIOsPolicies writes what allows everything in MinIO, in every form.
 func TestNobodyAdministersByMinIOsPolicies(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	statement := func(text string) string {
 		return `{"Version":"2012-10-17","Statement":[{"Effect":"Allow",` + text + `}]}`
@@ -299,6 +306,7 @@ func TestNobodyAdministersByMinIOsPolicies(t *testing.T) {
 
 // TestWhatOnlyMinIOKnowsDeniesNobody here, so no policy that asks for it is taken.
 func TestWhatOnlyMinIOKnowsDeniesNobody(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	ada := w.user("ada", allow("s3:*", "*"))
 	key := w.admins(ada, "PUT", "add-service-account", object{})["credentials"].(object)["accessKey"].(string)
@@ -318,6 +326,7 @@ func TestWhatOnlyMinIOKnowsDeniesNobody(t *testing.T) {
 
 // TestRefusalsOfMinIOsCalls holds the codes by which clients decide what to do.
 func TestRefusalsOfMinIOsCalls(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice")
 	w.must(w.root, "CreateGroup", "GroupName", "devs")
@@ -382,6 +391,7 @@ func TestRefusalsOfMinIOsCalls(t *testing.T) {
 }
 
 func TestWhatHasNoCounterpartNamesWhatHelps(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for call, remedy := range map[string]string{
 		"GET export-iam": "`doorward export`", "PUT import-iam-v2": "`doorward import minio FILE`", "GET idp-config/ldap": "ldap.url",
@@ -396,6 +406,7 @@ func TestWhatHasNoCounterpartNamesWhatHelps(t *testing.T) {
 
 // TestSignaturesOfMinIOsClients holds who gets in with a region that is empty.
 func TestSignaturesOfMinIOsClients(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.want(w.admin(credentials{w.root.id, "another secret", ""}, "GET", "groups", nil), 403, "SignatureDoesNotMatch")
 	w.want(w.admin(credentials{"AKIANOBODYNOBODYNOBO", "secret", ""}, "GET", "groups", nil), 403, "InvalidAccessKeyId")
@@ -456,7 +467,7 @@ func TestSignaturesOfMinIOsClients(t *testing.T) {
 	w.admin(session, "GET", "groups", nil)
 	w.admins(session, "GET", "info", nil)
 	for path, status := range map[string]int{"live": 200, "ready": 200, "cluster": 200, "other": 404} {
-		if resp, err := http.Get(w.http.URL + "/minio/health/" + path + "?" + url.Values{}.Encode()); err != nil || resp.StatusCode != status {
+		if resp, err := w.http.Client().Get(w.http.URL + "/minio/health/" + path + "?" + url.Values{}.Encode()); err != nil || resp.StatusCode != status {
 			t.Errorf("health %s: %v, %v", path, resp, err)
 		} else {
 			resp.Body.Close()
@@ -467,6 +478,7 @@ func TestSignaturesOfMinIOsClients(t *testing.T) {
 // TestMinIOsCallsAreInTheAuditLog looks for the caller, the target and what was asked of it,
 // and for no secret.
 func TestMinIOsCallsAreInTheAuditLog(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	bob := w.user("bob")
 	const secret = "Planted-secret-1"
@@ -504,6 +516,7 @@ func TestMinIOsCallsAreInTheAuditLog(t *testing.T) {
 // TestAFloodOfEncryptedBodiesHoldsNothingUp keeps the only turn to open a body taken, sends
 // more requests than may wait, and counts the other calls that are answered meanwhile.
 func TestAFloodOfEncryptedBodiesHoldsNothingUp(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	bob := w.user("bob", allow("iam:GetUser", "*"))
 	taken, release := make(chan struct{}), make(chan struct{})
@@ -547,6 +560,7 @@ func TestAFloodOfEncryptedBodiesHoldsNothingUp(t *testing.T) {
 // TestAGroupIsDisabledByTheRightPolicy: whoever may make policies alone could make one that has the name of the one by
 // which groups are disabled, and allows everything.
 func TestAGroupIsDisabledByTheRightPolicy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateGroup", "GroupName", "devs")
 	w.must(w.root, "CreatePolicy", "PolicyName", "minio-disabled-group", "PolicyDocument", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}`)
@@ -562,6 +576,7 @@ func TestAGroupIsDisabledByTheRightPolicy(t *testing.T) {
 // TestAPolicyIsTakenAwayAsTerraformDoes sends the document without version and statements, which stands for none. Without the
 // field, the policy stays, and nobody gains by it.
 func TestAPolicyIsTakenAwayAsTerraformDoes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)
 	alice := w.user("alice", allow("*", "*"))

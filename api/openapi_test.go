@@ -21,6 +21,7 @@ import (
 // TestReferenceOpenAPI writes the OpenAPI document of /v1. Package e2e/openapi validates it, and
 // the responses of a running store against it.
 func TestReferenceOpenAPI(t *testing.T) {
+	t.Parallel()
 	g := &openAPIGenerator{t: t, schemas: jsonObject{"Error": errorSchema}, names: callNames(t)}
 	paths := map[string]jsonObject{}
 	for i := range v1Routes {

@@ -69,6 +69,7 @@ func TestAPageCostsWhatItShows(t *testing.T) {
 
 // TestEachAccountListsItsOwn has two accounts with equal names page through what belongs to them, two at a time.
 func TestEachAccountListsItsOwn(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	operator, other := w.root, w.tenant("ann", allow("*", "*"))

@@ -8,6 +8,7 @@ import (
 )
 
 func TestParametersAreRefusedInTheWordsOfAWS(t *testing.T) {
+	t.Parallel()
 	long := strings.Repeat("a", 2000)
 	for _, row := range []struct {
 		name, action string
@@ -75,6 +76,7 @@ func errorText(err error) string {
 }
 
 func TestADescriptionIsTextInAnyLanguage(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const text = "Für 10 € – 日本語"
 	w.must(w.root, "CreatePolicy", "PolicyName", "p", "PolicyDocument", allow("s3:*", "*"), "Description", text)

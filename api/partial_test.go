@@ -16,6 +16,7 @@ func (w *world) failSecondCommand() {
 }
 
 func TestAnInterruptedCallReportsItsProgressAndCanBeRepeated(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		prepare func(*world) (call func() answer, finished func() bool)
 		done    string

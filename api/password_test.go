@@ -37,6 +37,7 @@ func (w *world) signsAs(id, user string) {
 // TestASecondUserOfANameGetsAGeneratedID follows the access key ids of users of one name in two
 // accounts, through every call that sets a secret key or a name.
 func TestASecondUserOfANameGetsAGeneratedID(t *testing.T) {
+	t.Parallel()
 	w := newSharedTown(t)
 	create := func(c credentials, name string) string {
 		t.Helper()
@@ -87,6 +88,7 @@ func TestASecondUserOfANameGetsAGeneratedID(t *testing.T) {
 
 // TestAnImportGivesGeneratedIDs imports a user with a secret whose name signs elsewhere, twice.
 func TestAnImportGivesGeneratedIDs(t *testing.T) {
+	t.Parallel()
 	w := newSharedTown(t)
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"alice","secret_key":"`+anySecret+`"}`)
 	w.sent = map[string][]string{call.AccountHeader: {url.PathEscape("physics")}}
@@ -109,6 +111,7 @@ func TestAnImportGivesGeneratedIDs(t *testing.T) {
 
 // TestChosenIDsDoNotTellOfOtherAccounts asks about access key ids that another account has.
 func TestChosenIDsDoNotTellOfOtherAccounts(t *testing.T) {
+	t.Parallel()
 	w := newSharedTown(t)
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"alice","secret_key":"`+anySecret+`"}`)
 	w.must(w.tenant, "CreateUser", "UserName", "alice")

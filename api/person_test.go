@@ -15,6 +15,7 @@ import (
 
 // TestServiceAccountsOfPeopleFollowTheDirectory: they can do what their owner can, and end with the owner's rights.
 func TestServiceAccountsOfPeopleFollowTheDirectory(t *testing.T) {
+	t.Parallel()
 	alice := ldap.Person{DN: "uid=alice", Name: "alice", Policies: []string{"auditor"}}
 	directory := people{"alice": alice, "bob": {DN: "uid=bob", Name: "bob", Policies: []string{"auditor"}}, "carol": {DN: "uid=carol", Name: "carol", Policies: []string{"auditor"}}}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
@@ -77,6 +78,7 @@ func TestServiceAccountsOfPeopleFollowTheDirectory(t *testing.T) {
 
 // TestWhatIsAttachedToPeopleOfTheDirectoryStays: what the store could not keep is refused, and an inline policy is kept.
 func TestWhatIsAttachedToPeopleOfTheDirectoryStays(t *testing.T) {
+	t.Parallel()
 	directory := people{"alice": {DN: "uid=alice", Name: "alice", Policies: []string{"auditor"}}}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
@@ -107,6 +109,7 @@ func TestWhatIsAttachedToPeopleOfTheDirectoryStays(t *testing.T) {
 
 // TestANameOfTheDirectoryIsNoPerson gives the name of somebody who has left to somebody else.
 func TestANameOfTheDirectoryIsNoPerson(t *testing.T) {
+	t.Parallel()
 	directory := people{"ann": {DN: "uid=ann,ou=left", Name: "ann", Policies: []string{"readwrite"}}}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
@@ -156,6 +159,7 @@ func TestANameOfTheDirectoryIsNoPerson(t *testing.T) {
 
 // TestSessionsOfRolesEndWithTheEntry has somebody of the directory begin sessions of roles, one by another, and leave.
 func TestSessionsOfRolesEndWithTheEntry(t *testing.T) {
+	t.Parallel()
 	directory := people{"ann": {DN: "uid=ann", Name: "ann", Policies: []string{"administrator"}}, "bob": {DN: "uid=bob", Name: "bob", Policies: []string{"administrator"}}}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
@@ -185,6 +189,7 @@ func TestSessionsOfRolesEndWithTheEntry(t *testing.T) {
 
 // TestSessionsEndWithAPolicyOfTheirPerson: a session has the policies of its sign-in.
 func TestSessionsEndWithAPolicyOfTheirPerson(t *testing.T) {
+	t.Parallel()
 	directory := people{"ann": {DN: "uid=ann", Name: "ann", Policies: []string{"auditor", "readonly"}}}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})

@@ -12,6 +12,7 @@ import (
 
 // TestABucketPolicyNamesSomebody: a Deny of a name that nobody has would be saved and forbid nothing.
 func TestABucketPolicyNamesSomebody(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
 	w.user("ann")
@@ -68,6 +69,7 @@ func TestABucketPolicyNamesSomebody(t *testing.T) {
 
 // TestAUniqueIDIsWhoHasIt saves policies that name a user by its unique id.
 func TestAUniqueIDIsWhoHasIt(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
 	ann, bob := w.user("ann", allow("*", "*")), w.user("bob", allow("*", "*"))
@@ -95,6 +97,7 @@ func TestAUniqueIDIsWhoHasIt(t *testing.T) {
 // TestAPrincipalIsRememberedByItsID plays what AWS documents of principals that are renamed, deleted and
 // made again.
 func TestAPrincipalIsRememberedByItsID(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	w.propose(iam.RaiseLevel{Level: namedLevel})
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
@@ -130,6 +133,7 @@ func TestAPrincipalIsRememberedByItsID(t *testing.T) {
 // TestWhoIsDeletedMeanwhileLeavesNoNameBehind has a user deleted in the moment in which a policy that names the user takes
 // effect: the next one of that name would be meant.
 func TestWhoIsDeletedMeanwhileLeavesNoNameBehind(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	w.propose(iam.RaiseLevel{Level: namedLevel})
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
@@ -159,6 +163,7 @@ func TestWhoIsDeletedMeanwhileLeavesNoNameBehind(t *testing.T) {
 
 // TestAnImportRemembersUsersThatItMakes: a document has roles before the users whom they trust.
 func TestAnImportRemembersUsersThatItMakes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: namedLevel})
 	_, a := w.imported(w.root, false, portable.Document{Format: portable.Format,
@@ -174,6 +179,7 @@ func TestAnImportRemembersUsersThatItMakes(t *testing.T) {
 
 // TestNobodyLearnsWhatBecameOfOthersUsers: the policy stays as it was written for the account that has it.
 func TestNobodyLearnsWhatBecameOfOthersUsers(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	w.propose(iam.RaiseLevel{Level: namedLevel})
 	operator := w.root

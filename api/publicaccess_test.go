@@ -18,6 +18,7 @@ func blocking(names ...string) string {
 }
 
 func TestPublicAccessIsBlocked(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	alice, bob := w.user("alice", allow("s3:*", "*")), w.tenant("bob", allow("s3:*", "*"))
 	all := blocking("BlockPublicAcls", "IgnorePublicAcls", "BlockPublicPolicy", "RestrictPublicBuckets")
@@ -69,6 +70,7 @@ func TestPublicAccessIsBlocked(t *testing.T) {
 
 // TestTheOperatorBlocksAWholeAccount: its administrators cannot lift that.
 func TestTheOperatorBlocksAWholeAccount(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	alice, bob := w.user("alice", allow("*", "*")), w.tenant("bob", allow("*", "*"))
 	theirs := strings.ReplaceAll(publicRead, "photos", "theirs")

@@ -14,6 +14,7 @@ import (
 )
 
 func TestAUsersLife(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	made := w.must(w.root, "CreateUser", "UserName", "Alice", "Path", "/eng/", "Tags.member.1.Key", "team", "Tags.member.1.Value", "red")
 	if arn := made.text("Arn"); arn != "arn:aws:iam::000000000000:user/eng/Alice" {
@@ -43,6 +44,7 @@ func TestAUsersLife(t *testing.T) {
 }
 
 func TestASecretIsShownOnceAndSealed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice")
 	if len(alice.id) != 20 || len(alice.secret) != 40 {
@@ -63,6 +65,7 @@ func TestASecretIsShownOnceAndSealed(t *testing.T) {
 }
 
 func TestCredentialsThatAreRefused(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("iam:*", "*"))
 	session := sessionOf(w.must(alice, "AssumeRole", "DurationSeconds", "900"))
@@ -97,6 +100,7 @@ func TestCredentialsThatAreRefused(t *testing.T) {
 }
 
 func TestANodeThatIsBehindAsksBeforeItRefuses(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	before := w.store.View()
 	alice := w.user("alice")
@@ -112,6 +116,7 @@ func TestANodeThatIsBehindAsksBeforeItRefuses(t *testing.T) {
 // TestANodeThatReadsItsLogKnowsNobodyByIt: a node starts with a snapshot, in which keys and rights may be that
 // were taken away since.
 func TestANodeThatReadsItsLogKnowsNobodyByIt(t *testing.T) {
+	t.Parallel()
 	var informed atomic.Bool
 	w := newWorldAs(t, call.Config{Informed: informed.Load})
 	alice, bob := w.user("alice", allow("iam:*", "*")), w.user("bob", allow("iam:*", "*"))
@@ -128,6 +133,7 @@ func TestANodeThatReadsItsLogKnowsNobodyByIt(t *testing.T) {
 }
 
 func TestAnUncertainWriteIsUnavailableAndSafeToRepeat(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.sent = http.Header{"Amz-Sdk-Invocation-Id": {"7d8f"}}
 	w.store.lost = errors.New("leader lost")
@@ -148,6 +154,7 @@ func TestAnUncertainWriteIsUnavailableAndSafeToRepeat(t *testing.T) {
 }
 
 func TestRequestsThatAreNoCalls(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.want(w.call(w.root, "UploadServerCertificate", "ServerCertificateName", "x"), 400, "InvalidAction")
 	w.want(w.call(w.root, "GetUser", "Version", "2011-06-15"), 400, "InvalidAction")
@@ -162,6 +169,7 @@ func TestRequestsThatAreNoCalls(t *testing.T) {
 }
 
 func TestManagedPolicies(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "p", "Path", "/eng/", "PolicyDocument", allow("s3:GetObject", "*")).text("Arn")
@@ -194,6 +202,7 @@ func TestManagedPolicies(t *testing.T) {
 }
 
 func TestMalformedPoliciesSayWhereAndWhat(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	const wrong = `{"Version":"2012-10-17","Statement":[{"Sid":"One","Effect":"Allow","Action":"s3:GetObject","Resource":"*"},{"Sid":"Two","Effect":"Maybe","Action":"s3:*","Resource":"*"}]}`
@@ -214,6 +223,7 @@ func TestMalformedPoliciesSayWhereAndWhat(t *testing.T) {
 }
 
 func TestPoliciesAreListedByTheirUse(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "ann")
 	w.must(w.root, "PutUserPermissionsBoundary", "UserName", "ann", "PermissionsBoundary", "arn:aws:iam::aws:policy/AmazonS3FullAccess")
@@ -228,6 +238,7 @@ func TestPoliciesAreListedByTheirUse(t *testing.T) {
 }
 
 func TestPagesJoinToTheWhole(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	var want []string
 	for _, name := range []string{"ant", "Bee", "cat", "dog", "Elk", "fox", "gnu"} {
@@ -272,6 +283,7 @@ func (w *world) pages(list, element string, pairs ...string) (all []string) {
 const trustRoot = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:root"},"Action":"sts:AssumeRole"}]}`
 
 func TestADelegatedAdministratorStaysWithinTheBoundary(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	boundary := w.must(w.root, "CreatePolicy", "PolicyName", "boundary", "PolicyDocument", allow("s3:* iam:List*", "*")).text("Arn")
 	condition := `"Condition":{"StringEquals":{"iam:PermissionsBoundary":"` + boundary + `"}},"Resource"`

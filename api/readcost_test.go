@@ -43,6 +43,7 @@ func (c *countedHistory) Select(ctx context.Context, before iam.Index, q topic.Q
 }
 
 func TestAListReadsOnlyWhatItCanShow(t *testing.T) {
+	t.Parallel()
 	const others = 100
 	w, _ := auditedAt(t, wire.FeatureLevel)
 	tenant := w.tenant("ann", allow("*", "*"))

@@ -8,6 +8,7 @@ import (
 // TestASigningKeyEndsWithItsSecret signs with a key whose secret is changed between two calls,
 // and with one that is deactivated.
 func TestASigningKeyEndsWithItsSecret(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	secretOf := func(secret string) credentials {
 		w.mustJSON(w.root, "PUT", "/v1/users/alice/secret-key", secretFields("secret_key", secret))
@@ -30,6 +31,7 @@ func TestASigningKeyEndsWithItsSecret(t *testing.T) {
 // TestManyCallersAreDecidedAtOnce has users with the same policies and with others ask at the
 // same time, so that calls share what is kept of documents and keys.
 func TestManyCallersAreDecidedAtOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	var callers sync.WaitGroup
 	for i, name := range []string{"alice", "bob", "carol", "dave"} {

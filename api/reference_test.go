@@ -18,6 +18,7 @@ import (
 
 // TestReferenceListsTheCalls writes the tables of docs/reference/api.md.
 func TestReferenceListsTheCalls(t *testing.T) {
+	t.Parallel()
 	const page = "../docs/reference/api.md"
 	manual.Part(t, page, "iam", actionRows(userActions, groupActions, roleActions, policyActions, providerActions, profileActions, absentActions, accountActions))
 	manual.Part(t, page, "sts", actionRows(stsActions))
@@ -77,6 +78,7 @@ func rowsOf(t *testing.T, page string) map[string]string {
 // TestReferenceHasTheBoundsOfSettings sets each numeric setting to the bounds that
 // docs/reference/settings.md names, and just beyond them.
 func TestReferenceHasTheBoundsOfSettings(t *testing.T) {
+	t.Parallel()
 	var defaults map[string]any
 	text, err := json.Marshal(entity.DescribeSettings(iam.Settings{}))
 	if err == nil {
@@ -110,6 +112,7 @@ func TestReferenceHasTheBoundsOfSettings(t *testing.T) {
 
 // TestReferenceHasEveryError asks for a row with the status of each code that the API answers with.
 func TestReferenceHasEveryError(t *testing.T) {
+	t.Parallel()
 	rows := rowsOf(t, "errors.md")
 	codes := regexp.MustCompile(`(?m)^\t\w+ +(?:iam\.)?Code += "(\w+)"`)
 	asked := 0

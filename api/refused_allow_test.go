@@ -10,6 +10,7 @@ import (
 
 // TestAPreparedPolicyHelps holds that a policy is prepared for a refused request only if the request passes by it.
 func TestAPreparedPolicyHelps(t *testing.T) {
+	t.Parallel()
 	follows := new(refusing)
 	w := newWorldAs(t, call.Config{Sidecars: follows})
 	ann, bob := w.user("ann", allow("s3:GetObject", "*")), w.user("bob", allow("s3:PutObject", "*"))

@@ -8,6 +8,7 @@ import (
 )
 
 func TestLinksAndClientsUseTheRegionOfTheS3Servers(t *testing.T) {
+	t.Parallel()
 	for setting, want := range map[string]string{"": "us-east-1", "eu-central-1": "eu-central-1"} {
 		w := newWorldAs(t, call.Config{S3: "https://s3.example.org", S3Region: setting})
 		alice := w.user("alice", allow("s3:GetObject", "*"))

@@ -68,6 +68,7 @@ func (w *world) encryptWith(key *seal.Root, former ...*seal.Root) *seal.Root {
 func (w *world) forget() { w.store.past = nil }
 
 func TestAUserComesBackFromABackup(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	former := w.encryptWith(seal.NewRoot())
 	key, service := w.alice()
@@ -102,6 +103,7 @@ func TestAUserComesBackFromABackup(t *testing.T) {
 
 // TestKeysOfAUserWhoIsThereStayAsTheyAre restores what a user may do, and not what has ended.
 func TestKeysOfAUserWhoIsThereStayAsTheyAre(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key, service := w.alice()
 	kept := w.backup("user/alice")
@@ -126,6 +128,7 @@ func TestKeysOfAUserWhoIsThereStayAsTheyAre(t *testing.T) {
 
 // TestWhatABackupMeansIsStillThere has names of the backup mean something else, or nothing, by now.
 func TestWhatABackupMeansIsStillThere(t *testing.T) {
+	t.Parallel()
 	trust := `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"},"Action":"sts:AssumeRole"}]}`
 	for name, test := range map[string]struct {
 		of, why string
@@ -177,6 +180,7 @@ func TestWhatABackupMeansIsStillThere(t *testing.T) {
 
 // TestNobodyGainsByABackup has callers with a part of the permissions, and records that no backup has.
 func TestNobodyGainsByABackup(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.alice()
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
@@ -233,6 +237,7 @@ func readRecords(t testing.TB, from v1.BackupRecords) []iam.Changed {
 
 // TestPoliciesAndBucketsComeBackFromABackup restores what was changed, and what is gone.
 func TestPoliciesAndBucketsComeBackFromABackup(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "reports", "PolicyDocument", allow("s3:GetObject", "arn:aws:s3:::reports/*")).text("Arn")
 	document := `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:root"},"Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}]}`
@@ -262,6 +267,7 @@ func TestPoliciesAndBucketsComeBackFromABackup(t *testing.T) {
 
 // TestABackupLetsNobodyIntoARole has a clerk of users bring records of somebody who signs in as a role.
 func TestABackupLetsNobodyIntoARole(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	const trust = `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"000000000000"}}}`
 	physics := w.withAccount("physics")
@@ -288,6 +294,7 @@ func TestABackupLetsNobodyIntoARole(t *testing.T) {
 
 // TestWhatWasChangedComesBackFromABackup compares whole records.
 func TestWhatWasChangedComesBackFromABackup(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.alice()
 	w.user("ann")

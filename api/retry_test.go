@@ -10,6 +10,7 @@ import (
 // TestOnlyTheSameRequestIsARetry sends a request, then another one under the same id. Each
 // pair differs in one thing.
 func TestOnlyTheSameRequestIsARetry(t *testing.T) {
+	t.Parallel()
 	type request struct{ method, path, body string }
 	key := "/v1/users/alice/access-keys/"
 	for _, row := range []struct {
@@ -56,6 +57,7 @@ func TestOnlyTheSameRequestIsARetry(t *testing.T) {
 // TestARetryIsTheSameRequestInOtherBytes: some clients write the members of an object in
 // another order each time, and all sign anew.
 func TestARetryIsTheSameRequestInOtherBytes(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("alice")
 	w.propose(iam.RaiseLevel{Level: refusingLevel})
@@ -67,6 +69,7 @@ func TestARetryIsTheSameRequestInOtherBytes(t *testing.T) {
 
 // TestAStoreThatIsBeingUpgradedDoesAnotherRequest: nodes of older builds cannot refuse it.
 func TestAStoreThatIsBeingUpgradedDoesAnotherRequest(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("alice")
 	w.sent = http.Header{"X-Doorward-Request": {"job-42"}}

@@ -11,6 +11,7 @@ import (
 // TestAnS3ClientLearnsWhatThisPortIs: `aws s3 ls` and `mc alias set` with the address of the
 // store. Clients tell wrong credentials from missing rights by the code.
 func TestAnS3ClientLearnsWhatThisPortIs(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	wrong, unknown := w.root, w.root
 	wrong.secret, unknown.id = "wrong", "AKIANOBODY"

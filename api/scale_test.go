@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/authz/access"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/subprocess"
 )
 
 // The tests in this file guard the cost of pages in a large store. They count allocations, which follow the work.
@@ -67,6 +68,9 @@ func (w *world) putBucket(name, document string) {
 }
 
 func TestAPageOfUsersReadsEachBucketPolicyOnce(t *testing.T) {
+	if subprocess.Delegate(t) {
+		return
+	}
 	w := newWorld(t)
 	for n := range 50 {
 		w.putUser(fmt.Sprint("user-", n), nil, allow("s3:GetObject", "arn:aws:s3:::photos/*"))
@@ -90,6 +94,9 @@ func TestAPageOfUsersReadsEachBucketPolicyOnce(t *testing.T) {
 }
 
 func TestUsersWithTheSameGroupsAreEvaluatedOnce(t *testing.T) {
+	if subprocess.Delegate(t) {
+		return
+	}
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.putGroup("staff", allow("s3:GetObject", "arn:aws:s3:::photos/public/*"))
@@ -177,6 +184,7 @@ func TestSkippingChangesNoAccess(t *testing.T) {
 }
 
 func TestMembersThatTheCallerCannotSeeAreNotCounted(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.putGroup("staff", allow("s3:GetObject", "*"))
 	w.putGroup("board", allow("s3:PutObject", "*"))
@@ -192,6 +200,7 @@ func TestMembersThatTheCallerCannotSeeAreNotCounted(t *testing.T) {
 }
 
 func TestListsAreCountedAndSummedAtTheServer(t *testing.T) {
+	t.Parallel()
 	sizes := map[string]uint64{"small": 1, "large": 100, "medium": 10, "foreign": 1000}
 	w := newWorldAs(t, call.Config{Stored: func(name string) (iam.Stored, bool) {
 		return iam.Stored{Bucket: name, Account: account, Bytes: sizes[name], Objects: 1}, sizes[name] > 0
@@ -217,6 +226,7 @@ func TestListsAreCountedAndSummedAtTheServer(t *testing.T) {
 
 // TestUsageIsGroupedAndPaged has a node that ignores the grouping, as older nodes do.
 func TestUsageIsGroupedAndPaged(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{Usage: func(_ context.Context, q iam.UsageOf) ([]iam.Usage, []string, error) {
 		return []iam.Usage{
 			{Hour: q.From, Account: account, Bucket: "a", Principal: "x", Kind: iam.UsageRead, Requests: 2, Successes: 1, Sent: 5},
@@ -250,6 +260,9 @@ func TestUsageIsGroupedAndPaged(t *testing.T) {
 }
 
 func TestASCIMFilterBuildsOnlyTheUsersThatMatch(t *testing.T) {
+	if subprocess.Delegate(t) {
+		return
+	}
 	p := newPushed(t)
 	id := p.push("ann", "first")
 	work := func(filter string) float64 {
@@ -274,6 +287,9 @@ func TestASCIMFilterBuildsOnlyTheUsersThatMatch(t *testing.T) {
 }
 
 func TestUndoSearchesAllIDsAtOnce(t *testing.T) {
+	if subprocess.Delegate(t) {
+		return
+	}
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	undo := func(ids int) answer {
@@ -296,6 +312,7 @@ func TestUndoSearchesAllIDsAtOnce(t *testing.T) {
 }
 
 func TestABriefHistoryAbridgesAnImport(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	var d portable.Document
@@ -312,6 +329,7 @@ func TestABriefHistoryAbridgesAnImport(t *testing.T) {
 }
 
 func TestTheBucketsOfEveryKindOfPrincipalArePaged(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.putUser("ann", nil)
 	w.putGroup("staff")
@@ -322,6 +340,9 @@ func TestTheBucketsOfEveryKindOfPrincipalArePaged(t *testing.T) {
 }
 
 func TestHomeDoesNotParseEveryPolicyAgain(t *testing.T) {
+	if subprocess.Delegate(t) {
+		return
+	}
 	w := newWorld(t)
 	const policies = 600
 	for n := range policies {

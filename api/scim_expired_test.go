@@ -7,6 +7,7 @@ import (
 
 // TestAProviderAddsAnExpiredMemberAgain also when the user has the maximum number of groups.
 func TestAProviderAddsAnExpiredMemberAgain(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	p.mustJSON(p.root, "PATCH", "/v1/settings", `{"groups_per_user":1}`)
 	eva, sam := p.push("eva", "1"), p.push("sam", "2")

@@ -18,6 +18,7 @@ func (p *pushed) setActive(id string, active bool) object {
 
 // TestSessionsEndWhoseBeginningIsForgotten disables somebody whose role session has lasted longer than what began it.
 func TestSessionsEndWhoseBeginningIsForgotten(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	p.world.must(p.root, "CreateRole", "RoleName", "deploy", "MaxSessionDuration", "43200", "AssumeRolePolicyDocument", trustRoot)
 	p.world.must(p.root, "PutRolePolicy", "RoleName", "deploy", "PolicyName", "p", "PolicyDocument", allow("*", "*"))
@@ -56,6 +57,7 @@ func TestSessionsEndWhoseBeginningIsForgotten(t *testing.T) {
 
 // TestWhoIsDisabledStaysOutWithoutAToken deletes the user in whose name the provider has pushed.
 func TestWhoIsDisabledStaysOutWithoutAToken(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
@@ -68,6 +70,7 @@ func TestWhoIsDisabledStaysOutWithoutAToken(t *testing.T) {
 
 // TestWhoBothHaveDisabledStaysSo: the provider first, and then an administrator.
 func TestWhoBothHaveDisabledStaysSo(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	id := p.push("ann", "1")
 	p.setActive(id, false)
@@ -86,6 +89,7 @@ func TestWhoBothHaveDisabledStaysSo(t *testing.T) {
 
 // TestOthersChangeWhomAProviderChanges at the same moment: nothing of it is lost.
 func TestOthersChangeWhomAProviderChanges(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	id := p.push("ann", "1")
 	amid := func(other func()) { p.store.gate = func() { p.store.gate = nil; other() } }
@@ -113,6 +117,7 @@ func TestOthersChangeWhomAProviderChanges(t *testing.T) {
 
 // TestPushedUsersAreRenamed also with a secret key, whose id is the name.
 func TestPushedUsersAreRenamed(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	id := p.push("ann", "1")
 	p.mustJSON(p.root, "PUT", "/v1/users/ann/secret-key", `{"secret_key":"Correct-Horse-7"}`)
@@ -132,6 +137,7 @@ func TestPushedUsersAreRenamed(t *testing.T) {
 
 // TestPoliciesLimitWhatATokenReaches denies the user in whose name the provider pushes some groups and users.
 func TestPoliciesLimitWhatATokenReaches(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	ann, boss := p.push("ann", "1"), p.push("boss", "2")
 	admins := p.must("POST", "/Groups", `{"displayName":"admins"}`, 201)["id"].(string)
@@ -151,6 +157,7 @@ func TestPoliciesLimitWhatATokenReaches(t *testing.T) {
 
 // TestWhoLeavesAGroupDoesNotWaitForOthers: somebody who cannot join kept everybody in who was to leave.
 func TestWhoLeavesAGroupDoesNotWaitForOthers(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	ann, bob := p.push("ann", "1"), p.push("bob", "2")
 	group := p.must("POST", "/Groups", `{"displayName":"staff"}`, 201)["id"].(string)
@@ -175,6 +182,7 @@ func TestWhoLeavesAGroupDoesNotWaitForOthers(t *testing.T) {
 
 // TestWhoMayNotAddMembersStillRemovesThem: a Deny that keeps a provider from making administrators must not keep them in.
 func TestWhoMayNotAddMembersStillRemovesThem(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	ann, bob := p.push("ann", "1"), p.push("bob", "2")
 	for name, call := range map[string]struct {
@@ -197,6 +205,7 @@ func TestWhoMayNotAddMembersStillRemovesThem(t *testing.T) {
 
 // TestWhoCannotChangeAGroupNowIsToldToRepeatIt: providers take 409 for an answer that stays.
 func TestWhoCannotChangeAGroupNowIsToldToRepeatIt(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	group := p.must("POST", "/Groups", `{"displayName":"staff"}`, 201)["id"].(string)
 	changes := 0
@@ -213,6 +222,7 @@ func TestWhoCannotChangeAGroupNowIsToldToRepeatIt(t *testing.T) {
 
 // TestALargeGroupIsCompletedByTheNextCall has the store fail behind each part of a change of more members than fit into one.
 func TestALargeGroupIsCompletedByTheNextCall(t *testing.T) {
+	t.Parallel()
 	const many = 2500
 	p := newPushed(t)
 	old := p.push("old", "0")
@@ -254,6 +264,7 @@ func (p *pushed) pushMany(many int) (members []string) {
 }
 
 func TestAnInterruptedGroupCreationIsFinishedByItsRepetition(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	members := p.pushMany(2500)
 	group := func(externalID string, members []string) string {

@@ -23,6 +23,7 @@ func listed(ids []string) string {
 // TestWhoCannotJoinKeepsNobodyOut pushes members together with one who is in as many groups as the store allows, and with
 // one who is not there.
 func TestWhoCannotJoinKeepsNobodyOut(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	busy, ann, bob := p.push("busy@example.org", "1"), p.push("ann", "2"), p.push("bob", "3")
 	for n := range 10 {
@@ -57,6 +58,7 @@ func TestWhoCannotJoinKeepsNobodyOut(t *testing.T) {
 
 // TestActiveIsWhetherTheUserMaySignIn has the provider and an administrator disable somebody, in every way that the provider has to say it.
 func TestActiveIsWhetherTheUserMaySignIn(t *testing.T) {
+	t.Parallel()
 	const core, enterprise = "urn:ietf:params:scim:schemas:core:2.0:User", "urn:ietf:params:scim:schemas:extension:enterprise:2.0:User"
 	p := newPushed(t)
 	id := p.push("ann", "1")
@@ -111,6 +113,7 @@ func TestActiveIsWhetherTheUserMaySignIn(t *testing.T) {
 
 // TestSearchesOfProviders has what providers ask, and what they must not get: somebody else.
 func TestSearchesOfProviders(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	ann, bob := p.push("ann", "AbC"), p.push("bob", "aBc")
 	group := p.pushGroup("staff", ann)
@@ -149,6 +152,7 @@ func TestSearchesOfProviders(t *testing.T) {
 
 // TestSchemasOfSCIM asks for each of the lists' entries by its id, and without a token.
 func TestSchemasOfSCIM(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	for _, list := range []string{"/Schemas", "/ResourceTypes"} {
 		for _, x := range p.must("GET", list, "", 200)["Resources"].([]any) {
@@ -159,7 +163,7 @@ func TestSchemasOfSCIM(t *testing.T) {
 		}
 		p.must("GET", list+"/none", "", 404)
 	}
-	resp, err := http.Get(p.http.URL + "/scim/v2/Users")
+	resp, err := p.http.Client().Get(p.http.URL + "/scim/v2/Users")
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -75,6 +75,7 @@ func found(answer object) int { return int(answer["totalResults"].(float64)) }
 
 // TestEntraPushes makes the calls of Microsoft Entra ID in their order.
 func TestEntraPushes(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	if found(p.must("GET", `/Users?filter=userName+eq+%22non-existent%22`, "", 200)) != 0 {
 		t.Error("the test of the connection finds somebody")
@@ -125,6 +126,7 @@ func (w *world) status(user string) string {
 
 // TestOktaPushes makes the calls of Okta in their order.
 func TestOktaPushes(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	p.must("GET", "/ServiceProviderConfig", "", 200)
 	if got := p.must("GET", "/Users?startIndex=1&count=2", "", 200); found(got) != 0 || got["Resources"] == nil {
@@ -158,6 +160,7 @@ func TestOktaPushes(t *testing.T) {
 
 // TestAuthentikPushes makes the calls of Authentik in their order: users by PUT, members one by one.
 func TestAuthentikPushes(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	ann, bob := p.push("ann", "uid-ann"), p.push("bob", "uid-bob")
 	if status, _ := p.scim("POST", "/Users", `{"userName":"ann","externalId":"uid-ann"}`); status != 409 {
@@ -180,6 +183,7 @@ func TestAuthentikPushes(t *testing.T) {
 
 // TestPushesTouchNothingElse holds what a token must not reach: what administrators made, and other accounts.
 func TestPushesTouchNothingElse(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	boss := p.user("boss", allow("*", "*"))
 	p.world.must(p.root, "CreateGroup", "GroupName", "admins")
@@ -241,6 +245,7 @@ func TestPushesTouchNothingElse(t *testing.T) {
 
 // TestATokenIsOfOneAccount has a tenant's provider ask for the operator's users, and the operator's for a tenant's.
 func TestATokenIsOfOneAccount(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	p.push("ann", "1")
 	tenant := &pushed{p.world, p.mustJSON(p.tenant("chief", allow("*", "*")), "POST", "/v1/scim/token", "")["token"].(string)}
@@ -259,6 +264,7 @@ func TestATokenIsOfOneAccount(t *testing.T) {
 
 // TestWhoLeavesLosesEverything has somebody with every kind of credentials be disabled, and come back.
 func TestWhoLeavesLosesEverything(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	id := p.push("ann", "1")
 	p.world.must(p.root, "PutUserPolicy", "UserName", "ann", "PolicyName", "p", "PolicyDocument", allow("*", "*"))
@@ -299,6 +305,7 @@ func TestWhoLeavesLosesEverything(t *testing.T) {
 // TestPeopleWhoLeaveCannotSignIn matches whom the provider pushes with who signs in with its tokens: by the
 // subject, or by the object id of Entra ID.
 func TestPeopleWhoLeaveCannotSignIn(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
@@ -333,6 +340,7 @@ func TestPeopleWhoLeaveCannotSignIn(t *testing.T) {
 // TestTokensOfDeletedPeopleAreRefused has a provider delete somebody without disabling them first. What it issued
 // before works no more, and neither do the sessions that were made with it.
 func TestTokensOfDeletedPeopleAreRefused(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	s.world.must(s.root, "CreateRole", "RoleName", "named", "AssumeRolePolicyDocument",
@@ -380,6 +388,7 @@ func TestTokensOfDeletedPeopleAreRefused(t *testing.T) {
 
 // TestWhoLeavesWhileSigningInGetsNothing has a sign-in and the provider's call happen at the same moment, in either order.
 func TestWhoLeavesWhileSigningInGetsNothing(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
@@ -421,6 +430,7 @@ func TestWhoLeavesWhileSigningInGetsNothing(t *testing.T) {
 // TestTenThousandUsersAtOnce pushes them from several connections, each after a search, as providers do, and
 // then makes all of them members of a group and empties it.
 func TestTenThousandUsersAtOnce(t *testing.T) {
+	t.Parallel()
 	const users, connections, part = 10_000, 16, 1000
 	p := newPushed(t)
 	var all sync.WaitGroup
@@ -431,7 +441,7 @@ func TestTenThousandUsersAtOnce(t *testing.T) {
 			return err
 		}
 		req.Header.Set("Authorization", "Bearer "+p.token)
-		resp, err := http.DefaultClient.Do(req)
+		resp, err := p.http.Client().Do(req)
 		if err != nil {
 			return err
 		}

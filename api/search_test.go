@@ -14,6 +14,7 @@ import (
 // TestSearchFindsWhatListsShow searches with each permission alone: the answer has that list's records and no others,
 // not even as empty lists, which would say that nothing has such a name.
 func TestSearchFindsWhatListsShow(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	makeTargets(w)
 	w.json(w.root, "PUT", "/v1/buckets/target-photos", `{"account":"000000000000"}`)
@@ -46,6 +47,7 @@ func TestSearchFindsWhatListsShow(t *testing.T) {
 // TestASearchSaysWhereItStopped: a call reads a bounded part of each list. Its marker continues in the list itself, and
 // goes only to callers who may read that list.
 func TestASearchSaysWhereItStopped(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
@@ -85,6 +87,7 @@ func TestASearchSaysWhereItStopped(t *testing.T) {
 
 // TestEachListOfASearchHasItsMarker asks for one record where each list has two.
 func TestEachListOfASearchHasItsMarker(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	for _, name := range []string{"twin-a", "twin-b"} {

@@ -14,6 +14,7 @@ import (
 
 // TestTheLogIsSearchedFromItsEnd pages back through each search, and compares with a look at every record.
 func TestTheLogIsSearchedFromItsEnd(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	mia := w.tenant("mia", allow("*", "*"))

@@ -13,6 +13,7 @@ import (
 // TestOneRuleForSecrets gives the same secrets on every way that takes one: user create and
 // the console (POST and PUT of /v1), the AWS tools, imports and apply.
 func TestOneRuleForSecrets(t *testing.T) {
+	t.Parallel()
 	ways := map[string]func(w *world, name, secret string) (answer, credentials){
 		"user create": func(w *world, name, secret string) (answer, credentials) {
 			return w.json(w.root, "POST", "/v1/users", secretFields("name", name, "secret_key", secret)), credentials{name, secret, ""}
@@ -72,6 +73,7 @@ func secretFields(pairs ...string) string {
 
 // TestWhiteSpaceOfSessionPoliciesDoesNotCount has one at the limit, written over many lines.
 func TestWhiteSpaceOfSessionPoliciesDoesNotCount(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	bob := w.user("bob")
 	role := w.roleFor("deploy", arnOf+"bob", "")

@@ -11,6 +11,7 @@ import (
 // TestServiceAccountsOfOthers holds what administrators see and do without and with the
 // setting manage_service_accounts.
 func TestServiceAccountsOfOthers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice")
 	of := func(actions, user string) string { return allow(actions, "arn:aws:iam::*:user/"+user) }
@@ -75,6 +76,7 @@ func TestServiceAccountsOfOthers(t *testing.T) {
 // TestServiceAccountsOfOthersAreWorthAnAccessKey has somebody turn the setting on who may do all
 // that is Doorward's own, and not make access keys of others.
 func TestServiceAccountsOfOthersAreWorthAnAccessKey(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	chief, staff := w.user("chief", allow("iam:* sts:*", "*")), w.user("staff", allow("doorward:*", "*"))
 	made := w.mustJSON(chief, "POST", "/v1/service-accounts", `{}`)
@@ -105,6 +107,7 @@ func TestServiceAccountsOfOthersAreWorthAnAccessKey(t *testing.T) {
 // TestEveryLevelAllowsWhatNeedsNoPermission limits an account to S3, by its own policy or by one of
 // the store.
 func TestEveryLevelAllowsWhatNeedsNoPermission(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
@@ -137,6 +140,7 @@ func TestEveryLevelAllowsWhatNeedsNoPermission(t *testing.T) {
 // TestSelfServiceIsForOneself holds the built-in policy to the service accounts of its holder
 // while administrators may manage those of others.
 func TestSelfServiceIsForOneself(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)
 	w.user("alice")
@@ -150,6 +154,7 @@ func TestSelfServiceIsForOneself(t *testing.T) {
 // TestServiceAccountsFromElsewhere takes over ids and secrets, and the same again after a
 // lost answer.
 func TestServiceAccountsFromElsewhere(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice, bob := w.user("alice"), w.user("bob")
 	const body = `{"access_key_id":"FROMELSEWHERE1","secret_access_key":"from-elsewhere"}`

@@ -10,6 +10,7 @@ import (
 
 // TestOnlyTheOperatorEndsSharedBuckets: it is the operator's word that all buckets of tenants are assigned.
 func TestOnlyTheOperatorEndsSharedBuckets(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	tenant := w.tenant("ada", allow("*", "*"))
@@ -27,6 +28,7 @@ func TestOnlyTheOperatorEndsSharedBuckets(t *testing.T) {
 
 // TestAssignedBucketsKeepTheirPolicy, which may go on to let the former owner in: the operator is told.
 func TestAssignedBucketsKeepTheirPolicy(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	w.tenant("ada", allow("*", "*"))
 	w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "photos", Account: account, Policy: publicRead}})

@@ -66,6 +66,7 @@ func (s *signInWorld) review() {
 
 // TestServiceAccountsOfPeopleHaveTheirRole: at every request, as it is then.
 func TestServiceAccountsOfPeopleHaveTheirRole(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	ann := s.signInAs(example, "1", "ann", "staff")
 	if s.mustJSON(ann, "GET", "/v1/caller", "")["service_accounts"] != true {
@@ -102,6 +103,7 @@ func TestServiceAccountsOfPeopleHaveTheirRole(t *testing.T) {
 
 // TestServiceAccountsOfARemovedPersonEnd: a person whom the provider refuses cannot sign in.
 func TestServiceAccountsOfARemovedPersonEnd(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	program := s.program(s.signInAs(example, "1", "ann", "staff"))
 	s.pass(29 * 24 * time.Hour)
@@ -132,6 +134,7 @@ func TestServiceAccountsOfARemovedPersonEnd(t *testing.T) {
 
 // TestOneReviewEndsAllWhoHaveLeft: it does not take its own changes for those of others.
 func TestOneReviewEndsAllWhoHaveLeft(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	role, _ := s.store.View().Role(account, "staff")
 	var all iam.Batch
@@ -153,6 +156,7 @@ func TestOneReviewEndsAllWhoHaveLeft(t *testing.T) {
 
 // TestServiceAccountsEndWithTheSettingAndTheProvider that let their owner in.
 func TestServiceAccountsEndWithTheSettingAndTheProvider(t *testing.T) {
+	t.Parallel()
 	for name, end := range map[string]func(s *signInWorld){
 		"a shorter time": func(s *signInWorld) {
 			s.mustJSON(s.root, "PATCH", "/v1/settings", `{"max_sign_in_age":3600}`)
@@ -183,6 +187,7 @@ func TestServiceAccountsEndWithTheSettingAndTheProvider(t *testing.T) {
 
 // TestAReplacedRoleGivesKeysNothing: one that has the name of a role which was deleted is another role.
 func TestAReplacedRoleGivesKeysNothing(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	program := s.program(s.signInAs(example, "1", "ann", "staff"))
 	trust, err := url.QueryUnescape(s.must(s.root, "GetRole", "RoleName", "staff").text("AssumeRolePolicyDocument"))
@@ -202,6 +207,7 @@ func TestAReplacedRoleGivesKeysNothing(t *testing.T) {
 
 // TestOnlyTheSameSubjectOfTheSameIssuerOwnsKeys, whatever name people have.
 func TestOnlyTheSameSubjectOfTheSameIssuerOwnsKeys(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	const other = "https://other.example.com"
 	arn := s.must(s.root, "CreateOpenIDConnectProvider", "Url", other, "ClientIDList.member.1", "console").text("OpenIDConnectProviderArn")
@@ -230,6 +236,7 @@ func TestOnlyTheSameSubjectOfTheSameIssuerOwnsKeys(t *testing.T) {
 
 // TestANarrowSessionMakesNoKeys: they would have all permissions of the role.
 func TestANarrowSessionMakesNoKeys(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	for situation, session := range map[string]credentials{
 		"a session policy":  s.signInAs(example, "1", "ann", "staff", "Policy", allow("iam:*", "*")),
@@ -261,6 +268,7 @@ func (s *signInWorld) workload() credentials {
 
 // TestAdministratorsSeePeopleOfProviders with who they are and what they may do, and give them nothing else.
 func TestAdministratorsSeePeopleOfProviders(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	program := s.program(s.signInAs(example, "1", "ann", "staff"))
 	u := s.owner()
@@ -306,6 +314,7 @@ func TestAdministratorsSeePeopleOfProviders(t *testing.T) {
 // TestADenyAboutAPersonHoldsForServiceAccounts, also for those that were made in a store of a lower cluster version, and
 // for the roles that they assume.
 func TestADenyAboutAPersonHoldsForServiceAccounts(t *testing.T) {
+	t.Parallel()
 	for _, who := range []string{`"aws:SourceIdentity":"idp.example.com:1"`, `"aws:FederatedProvider":"arn:aws:iam::000000000000:oidc-provider/idp.example.com"`} {
 		s := newPeopleWorld(t)
 		s.must(s.root, "PutRolePolicy", "RoleName", "staff", "PolicyName", "photos", "PolicyDocument",
@@ -338,6 +347,7 @@ func TestADenyAboutAPersonHoldsForServiceAccounts(t *testing.T) {
 
 // TestAPersonKeepsItsLimits under whatever name it signs in: people choose the names of their sessions.
 func TestAPersonKeepsItsLimits(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	s.program(s.signInAs(example, "1", "ann", "staff"))
@@ -351,6 +361,7 @@ func TestAPersonKeepsItsLimits(t *testing.T) {
 
 // TestPeopleOfAnotherAccountSignIn with a provider of that account, once the operator of the store allows it.
 func TestPeopleOfAnotherAccountSignIn(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	made := s.mustJSON(s.root, "POST", "/v1/accounts", `{"id":"111111111111","name":"physics","quotas":{"users":1}}`)
 	tenant := credentials{id: made["access_key_id"].(string), secret: made["secret_access_key"].(string)}

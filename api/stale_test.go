@@ -13,6 +13,7 @@ import (
 
 // TestAStaleNodeServesOnlyStatusAndRecovery calls every route as an administrator whom the cluster may have deleted since.
 func TestAStaleNodeServesOnlyStatusAndRecovery(t *testing.T) {
+	t.Parallel()
 	var stale atomic.Bool
 	w := newWorldAs(t, call.Config{Stale: func() error {
 		if stale.Load() {

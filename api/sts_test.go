@@ -27,6 +27,7 @@ func (w *world) roleFor(name, principal, condition string, documents ...string) 
 const arnOf = "arn:aws:iam::000000000000:user/"
 
 func TestASessionOfOnesOwnIdentity(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("iam:GetUser iam:ListUsers", "*"))
 
@@ -71,6 +72,7 @@ func TestASessionOfOnesOwnIdentity(t *testing.T) {
 }
 
 func TestARoleARNThatNamesNoRole(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("*", "*"))
 	ask := func(arn string) answer {
@@ -108,6 +110,7 @@ func TestARoleARNThatNamesNoRole(t *testing.T) {
 // TestRefusalsDoNotTellWhichRolesExist asks for a role that exists and for one that does not,
 // without any right to either.
 func TestRefusalsDoNotTellWhichRolesExist(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"unknown_role_is_self":false}`)
 	ann := w.user("ann")
@@ -146,6 +149,7 @@ func TestRefusalsDoNotTellWhichRolesExist(t *testing.T) {
 }
 
 func TestASessionEndsWithItsParent(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice")
 	session := sessionOf(w.must(alice, "AssumeRole"))
@@ -157,6 +161,7 @@ func TestASessionEndsWithItsParent(t *testing.T) {
 }
 
 func TestAssumeRoleAsksTheTrustPolicyAndTheCaller(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	named, other := w.user("named"), w.user("other")
 	granted := w.user("granted", allow("sts:AssumeRole", "*"))
@@ -203,6 +208,7 @@ func TestAssumeRoleAsksTheTrustPolicyAndTheCaller(t *testing.T) {
 }
 
 func TestRoleChains(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("sts:AssumeRole", "*"))
 	first := w.roleFor("first", arnOf+"alice", "", allow("sts:*", "*"))
@@ -232,6 +238,7 @@ func TestRoleChains(t *testing.T) {
 // TestTagsThatPassOnNeedPermission has a session with a transitive tag, which stands before the role's own, assume
 // roles that let nobody pass tags, or only some.
 func TestTagsThatPassOnNeedPermission(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("sts:*", "*"))
 	first := w.roleFor("first", arnOf+"alice", "", allow("sts:*", "*"))
@@ -270,6 +277,7 @@ func TestTagsThatPassOnNeedPermission(t *testing.T) {
 // TestSourceIdentityThatPassesOnNeedsPermission has a session with a source identity assume roles: their trust policies
 // and the permissions of the session's role have to let it set one.
 func TestSourceIdentityThatPassesOnNeedsPermission(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("sts:*", "*"))
 	may := w.roleFor("may", arnOf+"alice", "", allow("sts:*", "*"))
@@ -309,6 +317,7 @@ func TestSourceIdentityThatPassesOnNeedsPermission(t *testing.T) {
 }
 
 func TestTokensAndFederation(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("iam:ListUsers s3:* sts:GetFederationToken", "*"))
 	token := sessionOf(w.must(alice, "GetSessionToken"))
@@ -331,6 +340,7 @@ func TestTokensAndFederation(t *testing.T) {
 }
 
 func TestARootSessionIsCutByItsPolicy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	session := sessionOf(w.must(w.root, "AssumeRole", "Policy", allow("iam:ListUsers", "*")))
 	w.must(session, "ListUsers")
@@ -339,6 +349,7 @@ func TestARootSessionIsCutByItsPolicy(t *testing.T) {
 }
 
 func TestSessionPolicies(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("iam:*", "*"))
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "lists", "PolicyDocument", allow("iam:ListUsers", "*")).text("Arn")
@@ -356,6 +367,7 @@ func TestSessionPolicies(t *testing.T) {
 }
 
 func TestSessionsOfServiceAccountsAreTheirUsers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	app, other := w.user("app"), w.user("other")
 	account := w.mustJSON(app, "POST", "/v1/service-accounts", `{}`)
@@ -378,6 +390,7 @@ func TestSessionsOfServiceAccountsAreTheirUsers(t *testing.T) {
 // TestNoSessionOutlivesItsKey begins sessions with a key that expires, and sessions with
 // these.
 func TestNoSessionOutlivesItsKey(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("sts:*", "*"))
 	role := w.roleFor("role", home+"root", "", allow("sts:*", "*"))
@@ -410,6 +423,7 @@ func TestNoSessionOutlivesItsKey(t *testing.T) {
 }
 
 func TestSessionsAreListedAndRevoked(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice")
 	role := w.roleFor("role", arnOf+"alice", "")
@@ -451,6 +465,7 @@ func TestSessionsAreListedAndRevoked(t *testing.T) {
 
 // TestAssumeRoleWithoutARegion signs as minio-go, minio-py and minio-java do when they are told no region.
 func TestAssumeRoleWithoutARegion(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	ann := w.user("ann")
 	for service, want := range map[sigv4.Service]int{sigv4.STS: 200, sigv4.IAM: 403} {

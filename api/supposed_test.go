@@ -8,6 +8,7 @@ import (
 // TestAnswersSupposeARequestOfNow: S3 servers know the time of each request and whose the bucket is, so that nobody who
 // asks what they would decide has to say it.
 func TestAnswersSupposeARequestOfNow(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const resource = "arn:aws:s3:::photos/x"
 	for name, condition := range map[string]string{

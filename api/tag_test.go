@@ -10,6 +10,7 @@ import (
 // TestWhoMayNotTagCreatesNothingWithTags: whoever may create something, but not tag it, would otherwise give it the tags
 // by which policies allow.
 func TestWhoMayNotTagCreatesNothingWithTags(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	creates := w.user("creates", allow("iam:* doorward:Import", "*"), deny("iam:Tag*", "*"))
 	red := strings.Replace(allow("iam:Tag*", "*"), `"Resource"`, `"Condition":{"StringEquals":{"aws:RequestTag/team":"red"},"ForAllValues:StringEquals":{"aws:TagKeys":"team"}},"Resource"`, 1)

@@ -9,6 +9,7 @@ import (
 // TestAdministrativeThreats asks for what administrative calls of other servers once gave,
 // as the public advisories tell. Ann is a user who may use S3 and nothing else.
 func TestAdministrativeThreats(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	ann, bob := w.user("ann", allow("s3:*", "*")), w.user("bob")
 	denied := w.user("denied", deny("s3:DeleteObject", "*"))
@@ -47,6 +48,7 @@ func TestAdministrativeThreats(t *testing.T) {
 // SeaweedFS CVE-2026-77298: a token of an identity provider was taken for a signature, past
 // the trust policy of every role.
 func TestSeaweedFS_CVE_2026_77298_ATokenIsNoSignature(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.sent = http.Header{"Authorization": {"Bearer eyJhbGciOiJub25lIn0.eyJzdWIiOiJtZSJ9."}}
 	if a := w.call(credentials{}, "ListUsers"); a.code == "" {
@@ -57,6 +59,7 @@ func TestSeaweedFS_CVE_2026_77298_ATokenIsNoSignature(t *testing.T) {
 // RustFS CVE-2026-46685: any origin was let in, so that every page that a user visits could
 // call with the user's credentials.
 func TestRustFS_CVE_2026_46685_NoOtherOriginIsLetIn(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.sent = http.Header{"Origin": {"https://evil.example.com"}}
 	for name := range w.must(w.root, "GetCallerIdentity").header {

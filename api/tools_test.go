@@ -45,6 +45,7 @@ func (w *world) play(t *testing.T, c credentials, steps ...step) (answers []answ
 // The calls below are those of Terraform's AWS provider, in its order.
 
 func TestTerraformAUser(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const name = "deployer"
 	read := do("GetUser", "UserName", name)
@@ -72,6 +73,7 @@ func TestTerraformAUser(t *testing.T) {
 }
 
 func TestTerraformARole(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const name = "reports"
 	made := w.play(t, w.root,
@@ -104,6 +106,7 @@ func TestTerraformARole(t *testing.T) {
 }
 
 func TestTerraformAPolicy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	arn := w.play(t, w.root, do("CreatePolicy", "PolicyName", "reports", "Path", "/", "PolicyDocument", allow("s3:GetObject", "*")))[0].text("Arn")
 	w.play(t, w.root, do("GetPolicy", "PolicyArn", arn), do("GetPolicyVersion", "PolicyArn", arn, "VersionId", "v1"))
@@ -127,6 +130,7 @@ func TestTerraformAPolicy(t *testing.T) {
 }
 
 func TestTerraformAnIdentityProvider(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	thumbprint := strings.Repeat("ab", 20)
 	arn := w.play(t, w.root, do("CreateOpenIDConnectProvider", "Url", "https://idp.example.com:8443/realms/a", "ClientIDList.member.1", "app", "ThumbprintList.member.1", thumbprint))[0].text("OpenIDConnectProviderArn")
@@ -145,6 +149,7 @@ func TestTerraformAnIdentityProvider(t *testing.T) {
 }
 
 func TestAnInstanceProfileHasOneRole(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.roleFor("one", home+"root", "")
 	w.roleFor("two", home+"root", "")
@@ -166,6 +171,7 @@ func TestAnInstanceProfileHasOneRole(t *testing.T) {
 }
 
 func TestAWSManagedPolicies(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	arn := func(name string) string { return "arn:aws:iam::aws:policy/" + name }
 	for _, b := range policy.Managed {
@@ -232,6 +238,7 @@ func TestAWSManagedPolicies(t *testing.T) {
 }
 
 func TestKeysUnderTheNameOfTheirUser(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"bob","secret_key":"Correct-horse-9"}`)
 	w.play(t, w.root, do("UpdateAccessKey", "UserName", "bob", "AccessKeyId", "bob", "Status", "Inactive"), do("UpdateAccessKey", "UserName", "bob", "AccessKeyId", "bob", "Status", "Active"),
@@ -249,6 +256,7 @@ func TestKeysUnderTheNameOfTheirUser(t *testing.T) {
 }
 
 func TestTheRootsOwnKeys(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	if got := w.must(w.root, "ListAccessKeys").texts("AccessKeyId"); !slices.Equal(got, []string{w.root.id}) {
 		t.Errorf("the root's keys are %q", got)
@@ -272,6 +280,7 @@ func TestTheRootsOwnKeys(t *testing.T) {
 }
 
 func TestAnswersInJSON(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.sent = http.Header{"Accept": {"application/json"}}
 	var identity struct {
@@ -306,6 +315,7 @@ func TestAnswersInJSON(t *testing.T) {
 }
 
 func TestTheSimulatorsPagesHaveEveryQuestion(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	ask := []string{"PolicyInputList.member.1", allow("s3:*", "*"), "MaxItems", "1",
 		"ActionNames.member.1", "s3:PutObject", "ActionNames.member.2", "s3:GetObject", "ActionNames.member.3", "s3:PutObject"}
@@ -321,6 +331,7 @@ func TestTheSimulatorsPagesHaveEveryQuestion(t *testing.T) {
 }
 
 func TestTheSimulatorSaysWhereAndWhy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	document := "{\"Version\":\"2012-10-17\",\n \"Statement\":[{\"Effect\":\"Allow\",\"Action\":\"s3:GetObject\",\n  \"Resource\":\"arn:aws:s3:::a/}*\"}]}"
 	ask := func(pairs ...string) answer {
@@ -363,6 +374,7 @@ func TestTheSimulatorSaysWhereAndWhy(t *testing.T) {
 // TestALastUseNamesItsService has keys that signed for each kind of server. Scripts end keys by the time, of which the store keeps
 // the day: no time is before the use, or before the key was made.
 func TestALastUseNamesItsService(t *testing.T) {
+	t.Parallel()
 	var used []iam.Use
 	w := newWorldAs(t, call.Config{Used: func(u []iam.Use) { used = append(used, u...) }})
 	w.must(w.root, "CreateUser", "UserName", "alice")
@@ -402,6 +414,7 @@ func TestALastUseNamesItsService(t *testing.T) {
 
 // TestTheAccountSummary has every key of AWS's SummaryMap (API reference, GetAccountSummary).
 func TestTheAccountSummary(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	w.must(w.root, "CreateUser", "UserName", "bob")
@@ -433,6 +446,7 @@ func TestTheAccountSummary(t *testing.T) {
 }
 
 func TestTheCredentialReport(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"bob","secret_key":"Correct-horse-9"}`)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"keys_per_user":3}`)
@@ -464,6 +478,7 @@ func TestTheCredentialReport(t *testing.T) {
 }
 
 func TestTagsAsAWSTakesThem(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: 5})
 	long := strings.Repeat("é", 256)
@@ -479,6 +494,7 @@ func TestTagsAsAWSTakesThem(t *testing.T) {
 }
 
 func TestTheBoundaryIsAConditionOfItsActionsAlone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	bound := w.must(w.root, "CreatePolicy", "PolicyName", "bound", "PolicyDocument", allow("s3:*", "*")).text("Arn")
 	w.must(w.root, "CreateUser", "UserName", "bounded", "PermissionsBoundary", bound)
@@ -490,6 +506,7 @@ func TestTheBoundaryIsAConditionOfItsActionsAlone(t *testing.T) {
 }
 
 func TestUsesAtIAMAndSTSAreTold(t *testing.T) {
+	t.Parallel()
 	var used []iam.Use
 	w := newWorldAs(t, call.Config{Used: func(u []iam.Use) { used = append(used, u...) }})
 	alice := w.user("alice")
@@ -507,6 +524,7 @@ func TestUsesAtIAMAndSTSAreTold(t *testing.T) {
 // TestListsHaveTheOrderOfAWS holds what scripts rely on: they delete the last version of a policy (AWS CLI reference, the example of
 // list-policy-versions), and the first access key.
 func TestListsHaveTheOrderOfAWS(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "reports", "PolicyDocument", allow("s3:GetObject", "*")).text("Arn")
 	for range 2 {
@@ -529,6 +547,7 @@ func TestListsHaveTheOrderOfAWS(t *testing.T) {
 // TestDefaultsThatSDKsLeaveOut has calls without a parameter for which AWS documents what holds then (API references of IAM, UpdateRole,
 // and of STS, GetFederationToken).
 func TestDefaultsThatSDKsLeaveOut(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"*"},"Action":"sts:AssumeRole"}]}`, "MaxSessionDuration", "7200")
 	w.must(w.root, "UpdateRole", "RoleName", "backup", "Description", "nightly")
@@ -546,6 +565,7 @@ func TestDefaultsThatSDKsLeaveOut(t *testing.T) {
 // TestTheSimulatorNamesOrganizations has an account whose service control policy allows S3 alone (IAM API reference,
 // OrganizationsDecisionDetail).
 func TestTheSimulatorNamesOrganizations(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	mia := w.tenant("mia", allow("*", "*"))

@@ -18,6 +18,7 @@ func (w *world) amid(others func()) { w.store.gate = func() { w.store.gate = nil
 
 // TestARecordKeepsWhatOthersChange at the same moment.
 func TestARecordKeepsWhatOthersChange(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 
@@ -47,6 +48,7 @@ func TestARecordKeepsWhatOthersChange(t *testing.T) {
 // TestACommandThatIsGuardedAgainKeepsWhatOthersChange has a change come between two attempts: the first is refused
 // because the caller's own record has changed, which says who stays an administrator.
 func TestACommandThatIsGuardedAgainKeepsWhatOthersChange(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	ann := w.user("ann", administrator)
@@ -63,6 +65,7 @@ func TestACommandThatIsGuardedAgainKeepsWhatOthersChange(t *testing.T) {
 
 // TestASignInKeepsWhatTheProviderChanges disables somebody in the moment of the first sign-in.
 func TestASignInKeepsWhatTheProviderChanges(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
@@ -88,6 +91,7 @@ func TestASignInKeepsWhatTheProviderChanges(t *testing.T) {
 
 // TestAProviderKeepsHowSomebodySignsIn changes somebody in the moment of the first sign-in.
 func TestAProviderKeepsHowSomebodySignsIn(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
@@ -104,6 +108,7 @@ func TestAProviderKeepsHowSomebodySignsIn(t *testing.T) {
 
 // TestAProviderLosesNoChangeOfAGroup has it send two changes of one group at the same moment.
 func TestAProviderLosesNoChangeOfAGroup(t *testing.T) {
+	t.Parallel()
 	p := newPushed(t)
 	ann, bob, cid := p.push("ann", "1"), p.push("bob", "2"), p.push("cid", "3")
 	member := func(id string) string { return `{"value":"` + id + `"}` }
@@ -133,6 +138,7 @@ func TestAProviderLosesNoChangeOfAGroup(t *testing.T) {
 
 // TestManyJoinAGroupAtOnce over several connections, each with a call of its own.
 func TestManyJoinAGroupAtOnce(t *testing.T) {
+	t.Parallel()
 	const users = 16
 	p := newPushed(t)
 	group := p.must("POST", "/Groups", `{"displayName":"team"}`, 201)["id"].(string)
@@ -153,6 +159,7 @@ func TestManyJoinAGroupAtOnce(t *testing.T) {
 
 // TestMinIOsToolsLoseNoChange has somebody else change the same before a call of theirs takes effect.
 func TestMinIOsToolsLoseNoChange(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("ann")
 	w.user("bob")
@@ -185,6 +192,7 @@ func TestMinIOsToolsLoseNoChange(t *testing.T) {
 
 // TestACallThatOthersOvertakeEnds: it is not decided for ever.
 func TestACallThatOthersOvertakeEnds(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	others := 0
 	w.store.gate = func() {
@@ -203,6 +211,7 @@ func TestACallThatOthersOvertakeEnds(t *testing.T) {
 
 // TestWhoWasDeletedDoesNotComeBackFromTheDirectory with a review that finds other groups.
 func TestWhoWasDeletedDoesNotComeBackFromTheDirectory(t *testing.T) {
+	t.Parallel()
 	directory := people{"alice": {DN: "uid=alice", Name: "alice", Policies: []string{"auditor"}}}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
 	w.mustJSON(w.signIn("alice"), "POST", "/v1/service-accounts", `{}`)
@@ -218,6 +227,7 @@ func TestWhoWasDeletedDoesNotComeBackFromTheDirectory(t *testing.T) {
 
 // TestWhoWasDeletedDoesNotComeBack with a review of those who do not sign in any more.
 func TestWhoWasDeletedDoesNotComeBack(t *testing.T) {
+	t.Parallel()
 	s := newPeopleWorld(t)
 	s.program(s.signInAs(example, "1", "ann", "staff"))
 	name := s.owner()["name"].(string)
@@ -232,6 +242,7 @@ func TestWhoWasDeletedDoesNotComeBack(t *testing.T) {
 // TestWhoIsRevokedAtTheSameMomentChangesNothing: whoever revokes an access key that somebody else has looks for what was done
 // with it until then, and not for what comes after.
 func TestWhoIsRevokedAtTheSameMomentChangesNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	n := 0

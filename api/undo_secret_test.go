@@ -52,6 +52,7 @@ func (w *world) noting(steps func()) (ids []string) {
 }
 
 func TestUndoRestoresARetiredSecretAsDisabled(t *testing.T) {
+	t.Parallel()
 	// Each case returns who undoes which changes, and the secret that these retired.
 	for name, retire := range map[string]func(w *world, key, service credentials) (by credentials, changes []string, secret credentials){
 		"a deleted access key": func(w *world, key, _ credentials) (credentials, []string, credentials) {
@@ -120,6 +121,7 @@ func TestUndoRestoresARetiredSecretAsDisabled(t *testing.T) {
 }
 
 func TestUndoOfARenameKeepsThePasswordWorking(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key, service := w.alice()
 	password := w.setPassword("alice", "Battery-Staple-1")
@@ -134,6 +136,7 @@ func TestUndoOfARenameKeepsThePasswordWorking(t *testing.T) {
 
 // TestAReencryptedSecretIsNotAReplacedOne undoes a change of a key after the history was encrypted again, as for a new encryption key.
 func TestAReencryptedSecretIsNotAReplacedOne(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key := w.user("alice")
 	w.must(w.root, "UpdateAccessKey", "UserName", "alice", "AccessKeyId", key.id, "Status", "Inactive")
@@ -151,6 +154,7 @@ func TestAReencryptedSecretIsNotAReplacedOne(t *testing.T) {
 }
 
 func TestAnAuditorCannotRestoreARotatedSecret(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)
 	_, service := w.alice()
@@ -166,6 +170,7 @@ func TestAnAuditorCannotRestoreARotatedSecret(t *testing.T) {
 }
 
 func TestUndoRestoresARetiredSCIMTokenAsDisabled(t *testing.T) {
+	t.Parallel()
 	for _, method := range []string{"POST", "DELETE"} {
 		for _, enable := range []bool{false, true} {
 			w := changing(t)
@@ -181,6 +186,7 @@ func TestUndoRestoresARetiredSCIMTokenAsDisabled(t *testing.T) {
 }
 
 func TestUndoRevivesNoLink(t *testing.T) {
+	t.Parallel()
 	for name, revoke := range map[string]func(w *world, link iam.Ref) iam.Command{
 		"deleted": func(_ *world, link iam.Ref) iam.Command { return iam.DeleteServiceAccount{ServiceAccount: link} },
 		"disabled": func(_ *world, link iam.Ref) iam.Command {
@@ -213,6 +219,7 @@ func TestUndoRevivesNoLink(t *testing.T) {
 }
 
 func TestTheHistoryDescribesChangesOfCredentials(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key, service := w.alice()
 	wantNewest := func(want string) {

@@ -64,6 +64,7 @@ func (w *world) alice() (key, service credentials) {
 func (w *world) arnOf(c credentials) string { return w.call(c, "GetCallerIdentity").text("Arn") }
 
 func TestADeletedUserComesBackWithAllThatItHad(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key, service := w.alice()
 	w.must(w.root, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument",
@@ -105,6 +106,7 @@ func cutRequest(body string) string {
 
 // TestWhoTakesAChangeBackCouldHaveMadeIt has users undo who have a part of the permissions.
 func TestWhoTakesAChangeBackCouldHaveMadeIt(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.alice()
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
@@ -129,6 +131,7 @@ func TestWhoTakesAChangeBackCouldHaveMadeIt(t *testing.T) {
 }
 
 func TestADelegateTakesNothingBackBeyondTheBoundary(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.user("alice")
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
@@ -145,6 +148,7 @@ func TestADelegateTakesNothingBackBeyondTheBoundary(t *testing.T) {
 }
 
 func TestTakingAMoveBackNeedsThePermissionOnBothARNs(t *testing.T) {
+	t.Parallel()
 	for _, move := range []struct{ parameter, value, arn string }{{"NewPath", "/guests/", "user/guests/ann"}, {"NewUserName", "anna", "user/admins/anna"}} {
 		w := changing(t)
 		reads, on := allow("doorward:ReadAccountAudit", "*"), func(arn string) string { return allow("iam:UpdateUser", "arn:aws:iam::*:"+arn) }
@@ -160,6 +164,7 @@ func TestTakingAMoveBackNeedsThePermissionOnBothARNs(t *testing.T) {
 
 // TestAKeyThatEndedForItselfStaysEnded deletes a key between the deletion of its user and another try to take that back.
 func TestAKeyThatEndedForItselfStaysEnded(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key, service := w.alice()
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
@@ -175,6 +180,7 @@ func TestAKeyThatEndedForItselfStaysEnded(t *testing.T) {
 }
 
 func TestAServiceAccountThatItsUserEndedIsTheUsersAffair(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key, service := w.alice()
 	w.mustJSON(key, "DELETE", "/v1/service-accounts/"+service.id, "")
@@ -189,6 +195,7 @@ func TestAServiceAccountThatItsUserEndedIsTheUsersAffair(t *testing.T) {
 }
 
 func TestALinkThatEndedStaysEnded(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	key, _ := w.alice()
@@ -206,6 +213,7 @@ func TestALinkThatEndedStaysEnded(t *testing.T) {
 
 // TestANamesakeGetsNoKey has another user take the name of the one whose key was deleted.
 func TestANamesakeGetsNoKey(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	old := w.user("alice")
 	w.must(w.root, "DeleteAccessKey", "UserName", "alice", "AccessKeyId", old.id)
@@ -219,6 +227,7 @@ func TestANamesakeGetsNoKey(t *testing.T) {
 }
 
 func TestWhatHasChangedSinceStaysOrIsInTheWay(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.alice()
 	w.must(w.root, "CreateGroup", "GroupName", "guests")
@@ -246,6 +255,7 @@ func TestWhatHasChangedSinceStaysOrIsInTheWay(t *testing.T) {
 
 // TestTheHistoryTellsNoSecret reads all that is told of changes with secrets.
 func TestTheHistoryTellsNoSecret(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key, service := w.alice()
 	w.mustJSON(w.root, "PUT", "/v1/users/alice/secret-key", `{"secret_key":"Battery-Staple"}`)
@@ -268,6 +278,7 @@ func TestTheHistoryTellsNoSecret(t *testing.T) {
 
 // TestAccountsSeeTheirOwnChanges has a tenant look for those of the operator.
 func TestAccountsSeeTheirOwnChanges(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
@@ -285,6 +296,7 @@ func TestAccountsSeeTheirOwnChanges(t *testing.T) {
 }
 
 func TestSettingsAndPoliciesComeBack(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"groups_per_user":1}`)
 	low := w.newest()
@@ -312,6 +324,7 @@ func TestSettingsAndPoliciesComeBack(t *testing.T) {
 }
 
 func TestAChangeNeedsAllNodesToBeTakenBack(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.LevelOf(iam.Restore{}) - 1})
 	w.must(w.root, "CreateUser", "UserName", "alice")
@@ -320,6 +333,7 @@ func TestAChangeNeedsAllNodesToBeTakenBack(t *testing.T) {
 
 // TestTheHistoryIsReadInPages follows the markers, also between changes of one moment.
 func TestTheHistoryIsReadInPages(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	for i := range 5 {
 		w.must(w.root, "CreateGroup", "GroupName", fmt.Sprint("g", i))
@@ -351,6 +365,7 @@ func TestTheHistoryIsReadInPages(t *testing.T) {
 
 // TestManyUsersComeBackInParts takes back more than one entry of the log holds.
 func TestManyUsersComeBackInParts(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
 	w.members("staff", 700)
@@ -374,6 +389,7 @@ func TestManyUsersComeBackInParts(t *testing.T) {
 }
 
 func TestASecretThatNoKeyOpensStaysAway(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	key, service := w.alice()
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
@@ -392,6 +408,7 @@ func TestASecretThatNoKeyOpensStaysAway(t *testing.T) {
 
 // TestARoleThatComesBackTrustsNoNamesake has somebody else take the name of whom a deleted role trusted.
 func TestARoleThatComesBackTrustsNoNamesake(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	w.must(w.root, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument",
@@ -405,6 +422,7 @@ func TestARoleThatComesBackTrustsNoNamesake(t *testing.T) {
 
 // TestNobodyKeepsMoreThanAnEndAllows has an administrator for an hour take back that he was put out of a group.
 func TestNobodyKeepsMoreThanAnEndAllows(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	w.must(w.root, "CreateGroup", "GroupName", "admins")
 	w.must(w.root, "PutGroupPolicy", "GroupName", "admins", "PolicyName", "all", "PolicyDocument", allow("*", "*"))
@@ -421,6 +439,7 @@ func TestNobodyKeepsMoreThanAnEndAllows(t *testing.T) {
 
 // TestWhatTheOperatorHasClosedStaysClosed has a tenant take back a provider and a public bucket.
 func TestWhatTheOperatorHasClosedStaysClosed(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant, of := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}, iam.AccountID(made["id"].(string))
@@ -441,6 +460,7 @@ func TestWhatTheOperatorHasClosedStaysClosed(t *testing.T) {
 
 // TestTheOperatorHelpsATenant has the operator take back in an account what its administrator has done.
 func TestTheOperatorHelpsATenant(t *testing.T) {
+	t.Parallel()
 	w := changing(t)
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
@@ -459,6 +479,7 @@ func TestTheOperatorHelpsATenant(t *testing.T) {
 
 // TestADeletedAccountComesBack deletes an account with all that one can have, and compares the whole state.
 func TestADeletedAccountComesBack(t *testing.T) {
+	t.Parallel()
 	w, _ := auditedAt(t, wire.FeatureLevel)
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant, id := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}, made["id"].(string)

@@ -24,6 +24,7 @@ func newTemporary(t *testing.T) (w *world, at func(hours int) string) {
 // TestNobodyOutlastsAPermissionThatEnds has an administrator until in two hours, by a group or by an
 // attached policy, try to stay one, at every interface.
 func TestNobodyOutlastsAPermissionThatEnds(t *testing.T) {
+	t.Parallel()
 	for _, by := range []string{"group", "policy"} {
 		t.Run(by, func(t *testing.T) {
 			w, at := newTemporary(t)
@@ -78,6 +79,7 @@ func TestNobodyOutlastsAPermissionThatEnds(t *testing.T) {
 // TestNobodyWidensTheOwnBoundaryForLonger has an administrator for two hours change the text of the permissions boundary
 // that limits lasting rights.
 func TestNobodyWidensTheOwnBoundaryForLonger(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	limit := w.must(w.root, "CreatePolicy", "PolicyName", "limit", "PolicyDocument", allow("iam:* s3:GetObject", "*")).text("Arn")
 	w.must(w.root, "CreatePolicyVersion", "PolicyArn", limit, "PolicyDocument", allow("*", "*"))
@@ -99,6 +101,7 @@ func TestNobodyWidensTheOwnBoundaryForLonger(t *testing.T) {
 
 // TestNobodyLosesADenyForLonger has an administrator for two hours take from herself what denies.
 func TestNobodyLosesADenyForLonger(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	frozen := w.must(w.root, "CreatePolicy", "PolicyName", "frozen", "PolicyDocument", deny("s3:Put*", "*")).text("Arn")
 	w.must(w.root, "CreateGroup", "GroupName", "guests")
@@ -132,6 +135,7 @@ func TestNobodyLosesADenyForLonger(t *testing.T) {
 // TestABoundaryKeepsLastingAdministratorsFromBeingMade: who manages users for a time can make another administrator who
 // stays one, unless the policy is for users with a boundary alone.
 func TestABoundaryKeepsLastingAdministratorsFromBeingMade(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	limit := w.must(w.root, "CreatePolicy", "PolicyName", "limit", "PolicyDocument", allow("s3:*", "*")).text("Arn")
 	delegate := w.must(w.root, "CreatePolicy", "PolicyName", "delegate", "PolicyDocument", `{"Version":"2012-10-17","Statement":[
@@ -169,6 +173,7 @@ func TestABoundaryKeepsLastingAdministratorsFromBeingMade(t *testing.T) {
 
 // TestToolsLiftNoEnd repeats what clients repeat that know of no ends.
 func TestToolsLiftNoEnd(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	w.user("ann")
 	w.must(w.root, "CreateGroup", "GroupName", "ops")
@@ -202,6 +207,7 @@ func TestToolsLiftNoEnd(t *testing.T) {
 
 // TestImportsLiftNoEnd takes users over again from systems that know of no ends.
 func TestImportsLiftNoEnd(t *testing.T) {
+	t.Parallel()
 	for _, source := range []string{"minio:site", "aws:000000000000", "csv:users"} {
 		w, at := newTemporary(t)
 		d := portable.Document{Source: source, Groups: []portable.Group{{Name: "ops"}}, Users: []portable.User{{Name: "ann", Groups: []string{"ops"}, Policies: []string{"p"}}},
@@ -225,6 +231,7 @@ func TestImportsLiftNoEnd(t *testing.T) {
 
 // TestMinIOKnowsWhatHasEnded attaches a policy that has ended, enables a group and removes it as clients of MinIO do.
 func TestMinIOKnowsWhatHasEnded(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	ann := w.user("ann")
 	attach := func() answer {
@@ -256,6 +263,7 @@ func TestMinIOKnowsWhatHasEnded(t *testing.T) {
 
 // TestEndsTravel exports what ends and imports it into another store, and again, which changes nothing.
 func TestEndsTravel(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	w.user("ann")
 	w.must(w.root, "CreateGroup", "GroupName", "ops")
@@ -291,6 +299,7 @@ func TestEndsTravel(t *testing.T) {
 
 // TestADocumentLiftsNoEndUnlessItSaysSo applies one again after an end was set by hand, before and after that end.
 func TestADocumentLiftsNoEndUnlessItSaysSo(t *testing.T) {
+	t.Parallel()
 	for _, source := range []string{"", portable.SetSource("identities")} {
 		w, at := newTemporary(t)
 		w.must(w.root, "CreateGroup", "GroupName", "ops")
@@ -323,6 +332,7 @@ func TestADocumentLiftsNoEndUnlessItSaysSo(t *testing.T) {
 
 // TestAccessShowsWhoHasItNow asks who can access a bucket before and after an end.
 func TestAccessShowsWhoHasItNow(t *testing.T) {
+	t.Parallel()
 	w, at := newTemporary(t)
 	w.user("ann")
 	w.must(w.root, "AttachUserPolicy", "UserName", "ann", "PolicyArn", home+"policy/readonly", "Expires", at(1))

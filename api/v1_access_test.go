@@ -47,6 +47,7 @@ func ways(access any) string {
 }
 
 func TestWhoCanAccessABucket(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("alice", allow("s3:GetObject", "arn:aws:s3:::photos/2026/*"))
 	w.user("bob")
@@ -98,6 +99,7 @@ func TestWhoCanAccessABucket(t *testing.T) {
 
 // TestWhoOfOtherAccountsCanAccessABucket: a policy that shares a bucket says with whom, and what is hidden is called so.
 func TestWhoOfOtherAccountsCanAccessABucket(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
 	tenant := w.tenant("bob", allow("doorward:* iam:*", "*"))
@@ -117,6 +119,7 @@ func TestWhoOfOtherAccountsCanAccessABucket(t *testing.T) {
 
 // TestExplainingAHiddenBucket: whether the policy of another account's bucket lets somebody in is not to be called a no.
 func TestExplainingAHiddenBucket(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
 	tenant := w.tenant("bob", allow("s3:GetObject iam:*", "*"))
@@ -133,6 +136,7 @@ func TestExplainingAHiddenBucket(t *testing.T) {
 
 // TestAnExplicitDenyHidesWhoCanAccess: of a user, and of the user's service accounts.
 func TestAnExplicitDenyHidesWhoCanAccess(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.user("ceo", allow("s3:*", "*")), "POST", "/v1/service-accounts", `{"access_key_id":"CEOSOWN","secret_access_key":"Battery-Staple"}`)
 	w.user("dan", allow("s3:*", "*"))

@@ -6,6 +6,7 @@ import (
 )
 
 func TestCallersFindWhatTheirPoliciesName(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	prefix := `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:ListBucket","Resource":"arn:aws:s3:::photos","Condition":{"StringLike":{"s3:prefix":"2026/may/*"}}}]}`
 	alice := w.user("alice", prefix, allow("s3:GetObject", "arn:aws:s3:::photos/2026/may/*"), allow("s3:PutObject", "arn:aws:s3:::photos/in-*"), allow("s3:GetObject", "arn:aws:s3:::photos/a.jpg"),

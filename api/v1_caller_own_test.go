@@ -13,6 +13,7 @@ import (
 
 // TestUsersSeeTheirOwnRefusedRequests, with the reason, and nobody else's.
 func TestUsersSeeTheirOwnRefusedRequests(t *testing.T) {
+	t.Parallel()
 	follows := &refusing{}
 	w := newWorldAs(t, call.Config{Sidecars: follows})
 	alice, bob := w.user("alice"), w.user("bob")
@@ -76,6 +77,7 @@ func TestUsersSeeTheirOwnRefusedRequests(t *testing.T) {
 
 // TestCallersAskAboutThemselvesAlone: an answer says nothing of whom else a bucket policy names.
 func TestCallersAskAboutThemselvesAlone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("s3:GetObject", "arn:aws:s3:::photos/*"), deny("iam:*", "*"))
 	w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "salaries", Account: account,
@@ -99,6 +101,7 @@ func TestCallersAskAboutThemselvesAlone(t *testing.T) {
 
 // TestADisabledAccountIsSaidToItsOwn: whoever does not hold one of its keys learns nothing.
 func TestADisabledAccountIsSaidToItsOwn(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	mia := w.tenant("mia", allow("*", "*"))

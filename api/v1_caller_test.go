@@ -10,6 +10,7 @@ import (
 )
 
 func TestCallersAreToldWhoTheyAreAndWhatTheyMayAdminister(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	permitted := func(c credentials) (map[string]any, []string) {
 		answer := w.mustJSON(c, "GET", "/v1/caller", "")
@@ -43,6 +44,7 @@ func TestCallersAreToldWhoTheyAreAndWhatTheyMayAdminister(t *testing.T) {
 }
 
 func TestCallersAreToldWhatTheyMayDoWithBuckets(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "shared", Account: account, Policy: `{"Statement":[{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::shared/*"}]}`}})
 	alice := w.user("alice", allow("s3:GetObject", "arn:aws:s3:::photos/2026/*"), allow("s3:*", "arn:aws:s3:::alice-*"),

@@ -12,6 +12,7 @@ import (
 )
 
 func TestAGroupGoesWithItsMembersAndPolicies(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
 	w.must(w.root, "PutGroupPolicy", "GroupName", "staff", "PolicyName", "p", "PolicyDocument", allow("s3:*", "*"))
@@ -25,6 +26,7 @@ func TestAGroupGoesWithItsMembersAndPolicies(t *testing.T) {
 }
 
 func TestARoleGoesWithItsPoliciesOrNotAtAll(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument", trustRoot)
 	w.must(w.root, "PutRolePolicy", "RoleName", "backup", "PolicyName", "p", "PolicyDocument", allow("s3:*", "*"))
@@ -45,6 +47,7 @@ func TestARoleGoesWithItsPoliciesOrNotAtAll(t *testing.T) {
 
 // TestAUserGoesUnlessAPartOfItIsDenied: the permission to delete users is enough for all that they have.
 func TestAUserGoesUnlessAPartOfItIsDenied(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
 	w.members("staff", 1)
@@ -93,6 +96,7 @@ const readonly = iam.ARN("arn:aws:iam::000000000000:policy/readonly")
 
 // TestManyAreChangedAtOnce: what the groups and policies of large sites need is one change in the log.
 func TestManyAreChangedAtOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.must(w.root, "CreateGroup", "GroupName", "people")
@@ -116,6 +120,7 @@ func TestManyAreChangedAtOnce(t *testing.T) {
 }
 
 func TestAPolicyIsDetachedFromEverybody(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const reports = "arn:aws:iam::000000000000:policy/ci/reports"
 	w.must(w.root, "CreatePolicy", "PolicyName", "reports", "Path", "/ci/", "PolicyDocument", allow("s3:GetObject", "*"))
@@ -137,6 +142,7 @@ func TestAPolicyIsDetachedFromEverybody(t *testing.T) {
 // TestAPolicyIsDetachedFromThoseAloneWhoWereAskedAbout has somebody get the policy just before it is detached
 // from everybody, by a caller who may not take it from them.
 func TestAPolicyIsDetachedFromThoseAloneWhoWereAskedAbout(t *testing.T) {
+	t.Parallel()
 	for _, level := range []uint16{manyLevel - 1, manyLevel} {
 		w := newWorld(t)
 		w.propose(iam.RaiseLevel{Level: level})

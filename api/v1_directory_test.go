@@ -13,6 +13,7 @@ import (
 
 // TestPoliciesOfTheDirectorysGroups: what is attached here adds to the nodes' file.
 func TestPoliciesOfTheDirectorysGroups(t *testing.T) {
+	t.Parallel()
 	directory, err := ldap.New(ldap.Config{
 		URL: slapdtest.Start(t), LookupDN: slapdtest.LookupDN, LookupPassword: slapdtest.LookupPassword,
 		UserBase: "ou=people," + slapdtest.Base, GroupBase: "ou=groups," + slapdtest.Base,

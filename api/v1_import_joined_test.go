@@ -12,6 +12,7 @@ import (
 // TestFilesTakeNothingFromWhatTheyOnlyJoin has a set of files about identities that a person made
 // ask for each thing that takes something from them, and for its counterpart that gives.
 func TestFilesTakeNothingFromWhatTheyOnlyJoin(t *testing.T) {
+	t.Parallel()
 	some, all := allow("s3:GetObject", "arn:aws:s3:::photos/*"), allow("s3:Get* s3:PutObject", "arn:aws:s3:::photos/*")
 	both := strings.Replace(some, `}]`, `},{"Effect":"Deny","Action":"s3:PutObject","Resource":"*"}]`, 1)
 	text := func(s string) portable.Text { return portable.Text(s) }
@@ -93,6 +94,7 @@ func TestFilesTakeNothingFromWhatTheyOnlyJoin(t *testing.T) {
 
 // TestToAdoptIsWorthToCreateAndDelete puts identities of others into a set that somebody else prunes.
 func TestToAdoptIsWorthToCreateAndDelete(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "victim", "Path", "/team/")
 	w.must(w.root, "CreateGroup", "GroupName", "victims")

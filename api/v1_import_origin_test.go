@@ -44,6 +44,7 @@ func site() portable.Document {
 // TestAnImportJoinsOnlyItsOwn holds that an identity of another origin is left alone, also
 // by what is only attached to it, until the operator adopts it.
 func TestAnImportJoinsOnlyItsOwn(t *testing.T) {
+	t.Parallel()
 	for name, make := range map[string]func(*world){
 		"the user": func(w *world) { w.user("admin", allow("*", "*")) },
 		"the policy": func(w *world) {
@@ -90,6 +91,7 @@ func TestAnImportJoinsOnlyItsOwn(t *testing.T) {
 // TestARoleTrustsWhoItNames has a role of another account trust its user bob, who is
 // somebody else here.
 func TestARoleTrustsWhoItNames(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("bob")
 	role := portable.Role{Name: "deploy", Trust: portable.Text(trustIn(home + "user/bob"))}
@@ -104,6 +106,7 @@ func TestARoleTrustsWhoItNames(t *testing.T) {
 // TestAListMayNameBuiltInPolicies as every other call may. In another system the same name is
 // another policy.
 func TestAListMayNameBuiltInPolicies(t *testing.T) {
+	t.Parallel()
 	for source, want := range map[string]bool{"": true, "csv:": true, "apply:infra": true, "minio:eu": false, "aws:123456789012": false} {
 		w := newWorld(t)
 		plan, a := w.imports(from(source, portable.Document{Users: []portable.User{{Name: "ann", Policies: []string{"administrator", "readonly"}}}}))
@@ -120,6 +123,7 @@ func TestAListMayNameBuiltInPolicies(t *testing.T) {
 }
 
 func TestWhatIsOneHereIsNotImported(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	in := from("minio:eu", portable.Document{
 		Policies: []portable.Policy{{Name: "Reports", Document: portable.Text(allow("s3:*", "*"))}, {Name: "reports", Document: portable.Text(allow("s3:GetObject", "*"))}},
@@ -138,6 +142,7 @@ func TestWhatIsOneHereIsNotImported(t *testing.T) {
 // TestAdministratorsOfAnotherSystemNeedLeave imports users with different ways to more
 // rights.
 func TestAdministratorsOfAnotherSystemNeedLeave(t *testing.T) {
+	t.Parallel()
 	const self = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"iam:*AccessKey*","Resource":"arn:aws:iam::*:user/${aws:username}"}]}`
 	conditional := strings.Replace(allow("iam:*", "*"), `"Resource"`, `"Condition":{"Bool":{"aws:MultiFactorAuthPresent":"true"}},"Resource"`, 1)
 	for name, c := range map[string]struct {
@@ -180,6 +185,7 @@ func TestAdministratorsOfAnotherSystemNeedLeave(t *testing.T) {
 }
 
 func TestOldVersionsMakeRoom(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for n := range 8 {
 		document := portable.Text(allow("s3:GetObject", fmt.Sprintf("arn:aws:s3:::b%d/*", n)))
@@ -195,6 +201,7 @@ func TestOldVersionsMakeRoom(t *testing.T) {
 }
 
 func TestWhatWasDisabledHereStaysSo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	in := from("minio:eu", portable.Document{Users: []portable.User{{Name: "u", Secret: "Secret-One"}}})
 	w.imports(in)
@@ -211,6 +218,7 @@ func TestWhatWasDisabledHereStaysSo(t *testing.T) {
 
 // TestLimitsAreRaisedInTheSameStep imports what goes beyond several settings.
 func TestLimitsAreRaisedInTheSameStep(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	long := portable.Text(allow(strings.Repeat("s3:GetObject ", 400), "*"))
 	d := portable.Document{Policies: []portable.Policy{{Name: "long", Document: long}}, Users: []portable.User{{Name: "u", Policies: []string{"long"}}}}
@@ -232,6 +240,7 @@ func TestLimitsAreRaisedInTheSameStep(t *testing.T) {
 
 // TestAnExactImportTakesAway brings a user to what the document says, and nothing more.
 func TestAnExactImportTakesAway(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	d := clone(everything)
 	d.Users[0].Keys[0].Secret, d.ServiceAccounts[0].Secret = "importedsecret", "servicesecret"
@@ -257,6 +266,7 @@ func TestAnExactImportTakesAway(t *testing.T) {
 }
 
 func TestAnExportOfOneOrigin(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("own")
 	w.imports(from("apply:infra", site()))

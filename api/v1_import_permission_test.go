@@ -17,6 +17,7 @@ import (
 // TestAnImportTellsStrangersNothing has somebody who may only import ask about what is
 // stored. Right or wrong, there or not: the answer is the same.
 func TestAnImportTellsStrangersNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	d := clone(everything)
 	d.Users[0].Keys[0].Secret, d.ServiceAccounts[0].Secret = "importedsecret", "servicesecret"
@@ -114,6 +115,7 @@ func randomRights(t *rapid.T) string {
 // TestAnImportAsksWhatTheCallsAsk compares an import with the calls that do the same, for
 // random callers: one is refused if and only if the other is.
 func TestAnImportAsksWhatTheCallsAsk(t *testing.T) {
+	t.Parallel()
 	checks(t, "400")
 	outcomes := map[bool]int{}
 	rapid.Check(t, func(rt *rapid.T) {
@@ -197,6 +199,7 @@ func TestAnImportAsksWhatTheCallsAsk(t *testing.T) {
 
 // TestImportsGetNoPolicyOfOtherAccounts, and do not tell whether there is one.
 func TestImportsGetNoPolicyOfOtherAccounts(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.must(w.root, "CreatePolicy", "PolicyName", "secret", "PolicyDocument", allow("s3:*", "*"))
@@ -224,6 +227,7 @@ func TestImportsGetNoPolicyOfOtherAccounts(t *testing.T) {
 // TestAnImportTakesNothingForDoneThatIsNot has somebody who may attach policies only within a
 // boundary say that a user has it.
 func TestAnImportTakesNothingForDoneThatIsNot(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreatePolicy", "PolicyName", "limit", "PolicyDocument", allow("s3:*", "*"))
 	w.must(w.root, "CreateUser", "UserName", "free")

@@ -25,6 +25,7 @@ func applied(keep bool) portable.Import {
 // TestPruningDeletesWhatTheSetHasMadeAlone makes identities by hand, by a set and by another
 // set, and takes all but one of the set's files away.
 func TestPruningDeletesWhatTheSetHasMadeAlone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("byhand", allow("s3:GetObject", "*"))
 	other := from(portable.SetSource("lab"), portable.Document{Users: []portable.User{{Name: "other"}}})
@@ -55,6 +56,7 @@ func TestPruningDeletesWhatTheSetHasMadeAlone(t *testing.T) {
 
 // TestWhatSomethingElseNeedsIsNotDeleted holds that then nothing of the set is changed.
 func TestWhatSomethingElseNeedsIsNotDeleted(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.imports(applied(true))
 	w.user("byhand", allow("s3:GetObject", "*"))
@@ -70,6 +72,7 @@ func TestWhatSomethingElseNeedsIsNotDeleted(t *testing.T) {
 // TestOtherFilesOfTheSameNameDeleteNothing holds that a set is not emptied by a directory
 // that has nothing of it.
 func TestOtherFilesOfTheSameNameDeleteNothing(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.imports(applied(true))
 	in := from(portable.SetSource("prod"), portable.Document{Users: []portable.User{{Name: "somebody"}}})
@@ -88,6 +91,7 @@ func TestOtherFilesOfTheSameNameDeleteNothing(t *testing.T) {
 // TestFilesJoinWhatWasMadeByHand holds that files add to what a person has made and take
 // nothing from it, until it is adopted.
 func TestFilesJoinWhatWasMadeByHand(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("bob", allow("s3:GetObject", "*"))
 	in := from(portable.SetSource("prod"), portable.Document{Users: []portable.User{{Name: "bob", Policies: []string{"readonly"}}}})

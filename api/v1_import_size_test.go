@@ -6,6 +6,7 @@ import (
 )
 
 func TestAnImportHasABoundInMemory(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for name, row := range map[string]struct{ item, more string }{
 		"identities":           {`{"name":"a"}`, ""},

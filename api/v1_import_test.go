@@ -55,6 +55,7 @@ func clone(d portable.Document) portable.Document {
 }
 
 func TestAnImportIsPlannedAndThenDoneOnce(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	d := clone(everything)
 	d.Users[0].Keys[0].Secret, d.ServiceAccounts[0].Secret = "importedsecret", "servicesecret"
@@ -88,6 +89,7 @@ func TestAnImportIsPlannedAndThenDoneOnce(t *testing.T) {
 }
 
 func TestAnImportThatCannotBeDoneWholeIsNotDone(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("bob")
 	other := w.user("other")
@@ -128,6 +130,7 @@ func TestAnImportThatCannotBeDoneWholeIsNotDone(t *testing.T) {
 // TestAServiceAccountThatExistsIsItsUsers holds that an import does not manage what
 // only its user may.
 func TestAServiceAccountThatExistsIsItsUsers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice")
 	made := w.mustJSON(alice, "POST", "/v1/service-accounts", `{"description":"mine"}`)
@@ -145,6 +148,7 @@ func TestAServiceAccountThatExistsIsItsUsers(t *testing.T) {
 // TestAnImportNeedsThePermissionOfEachThing takes one permission after the other
 // away.
 func TestAnImportNeedsThePermissionOfEachThing(t *testing.T) {
+	t.Parallel()
 	d := clone(everything)
 	d.Users[0].Keys[0].Secret, d.ServiceAccounts[0].Secret = "importedsecret", "servicesecret"
 	needed := strings.Fields("doorward:Import iam:CreatePolicy iam:CreateGroup iam:AttachGroupPolicy iam:CreateRole iam:AttachRolePolicy " +
@@ -173,6 +177,7 @@ func TestAnImportNeedsThePermissionOfEachThing(t *testing.T) {
 }
 
 func TestAnExportIsAnImport(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	d := clone(everything)
 	d.Users[0].Keys[0].Secret, d.ServiceAccounts[0].Secret = "importedsecret", "servicesecret"
@@ -205,6 +210,7 @@ func TestAnExportIsAnImport(t *testing.T) {
 // TestAnExportOfAnEarlierReleaseOpensWhole: that release accepted a policy which Doorward refuses today, because it
 // matches nothing. A policy without a clear meaning is refused all the same.
 func TestAnExportOfAnEarlierReleaseOpensWhole(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct {
 		name, source, resource, outcome string
 	}{
@@ -223,6 +229,7 @@ func TestAnExportOfAnEarlierReleaseOpensWhole(t *testing.T) {
 }
 
 func TestAnImportIsBounded(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	var d portable.Document
 	for i := range 20_000 {

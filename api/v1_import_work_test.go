@@ -5,11 +5,15 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/portable"
+	"github.com/doorward/doorward/internal/subprocess"
 )
 
 // A large import comes in steps, and the users of each step may be in all teams of the site. So what a step
 // spends on a policy is spent again by every other step.
 func TestAnImportSpendsLittleOnThePoliciesOfItsUsers(t *testing.T) {
+	if subprocess.Delegate(t) {
+		return
+	}
 	const users = 100
 	// work counts the allocations of a plan for users who are in so many teams, each team with a policy of its own.
 	work := func(teams int, exist bool) float64 {

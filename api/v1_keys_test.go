@@ -10,6 +10,7 @@ import (
 )
 
 func TestTheKeysOfEverybodyAreListedWithoutSecrets(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice")
 	w.mustJSON(alice, "POST", "/v1/service-accounts", `{"access_key_id":"nightly","secret_access_key":"Battery-Staple"}`)
@@ -34,6 +35,7 @@ func TestTheKeysOfEverybodyAreListedWithoutSecrets(t *testing.T) {
 }
 
 func TestTheKeysThatNeedAttentionAreListed(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"old","secret_key":"Battery-Staple"}`)
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"off","secret_key":"Battery-Staple"}`)

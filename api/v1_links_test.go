@@ -20,6 +20,7 @@ func (w *world) link(c credentials, resource string, seconds int) answer {
 }
 
 func TestALinkIsAKeyForOneObject(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	alice, bob := w.user("alice", allow("s3:GetObject", "arn:aws:s3:::photos/*")), w.user("bob", allow("s3:*", "*"))
 	made := w.mustJSON(alice, "POST", "/v1/links", `{"resource":"s3://photos/2026/a b*+ü.jpg","seconds":604800,"download":true}`)
@@ -48,6 +49,7 @@ func TestALinkIsAKeyForOneObject(t *testing.T) {
 
 // TestALinkStaysOne: a key that others can read from an address gets no other rights later.
 func TestALinkStaysOne(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	alice := w.user("alice", allow("s3:*", "*"))
@@ -62,6 +64,7 @@ func TestALinkStaysOne(t *testing.T) {
 // TestNobodyGainsByALink: whoever cannot read an object now, or only with a session that a policy
 // narrows, cannot let others read it.
 func TestNobodyGainsByALink(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	alice := w.user("alice", allow("s3:GetObject", "arn:aws:s3:::photos/*"), allow("sts:AssumeRole", "*"))
 	bob := w.user("bob", folderPolicy, allow("sts:AssumeRole", "*"))
@@ -102,6 +105,7 @@ func TestNobodyGainsByALink(t *testing.T) {
 
 // TestNoLinkIsMadeThatNeverWorks: what every sidecar refuses, whoever asks, is refused to whoever makes the link.
 func TestNoLinkIsMadeThatNeverWorks(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	alice := w.user("alice", allow("s3:*", "*"))
 	long := strings.Repeat("x", 1024)
@@ -130,6 +134,7 @@ func TestNoLinkIsMadeThatNeverWorks(t *testing.T) {
 var folderPolicy = policy.LinkDocument("photos/2026/")
 
 func TestALinkToAFolderIsAKeyForThatFolder(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	bob := w.user("bob", folderPolicy)
 	for _, row := range []struct{ resource, url string }{
@@ -160,6 +165,7 @@ func TestALinkToAFolderIsAKeyForThatFolder(t *testing.T) {
 
 // TestALinkEndsWithTheKeyThatMadeIt: whoever gave a user a key for two hours did not give a link for a day.
 func TestALinkEndsWithTheKeyThatMadeIt(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	w.user("bob", folderPolicy, allow("sts:AssumeRole", "*"))
 	made := w.mustJSON(w.root, "POST", "/v1/users/bob/access-keys", fmt.Sprintf(`{"expires":%q}`, w.now().Add(2*time.Hour).Format(time.RFC3339)))
@@ -177,6 +183,7 @@ func TestALinkEndsWithTheKeyThatMadeIt(t *testing.T) {
 
 // TestLinksSayWhenTheyEnd, which the greatest age of keys may do before.
 func TestLinksSayWhenTheyEnd(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	bob := w.user("bob", folderPolicy)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"key_max_age":864000}`)
@@ -187,6 +194,7 @@ func TestLinksSayWhenTheyEnd(t *testing.T) {
 }
 
 func TestLinksThatHaveEndedMakeRoom(t *testing.T) {
+	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
 	alice := w.user("alice", allow("s3:GetObject", "*"))
 	w.want(w.link(alice, "s3://photos/a.jpg", 60), 200, "")

@@ -152,6 +152,7 @@ var v1Open = []string{
 }
 
 func TestTheMatrixOfV1IsComplete(t *testing.T) {
+	t.Parallel()
 	open := map[string]bool{}
 	for _, pattern := range v1Open {
 		open[pattern] = true
@@ -165,6 +166,7 @@ func TestTheMatrixOfV1IsComplete(t *testing.T) {
 
 // TestEveryPermissionIsKnownToPolicies: lint warns of an action that matches nothing.
 func TestEveryPermissionIsKnownToPolicies(t *testing.T) {
+	t.Parallel()
 	for pattern, row := range v1Matrix {
 		document, err := policy.Parse([]byte(allow(row.permission, "*")), policy.Identity)
 		if err != nil {
@@ -180,6 +182,7 @@ func TestEveryPermissionIsKnownToPolicies(t *testing.T) {
 // one, with its own on another resource and in another account, and with exactly its
 // own, through every way to hold permissions.
 func TestEachCallOfV1NeedsExactlyItsPermission(t *testing.T) {
+	t.Parallel()
 	for _, h := range holders {
 		t.Run(h.name, func(t *testing.T) {
 			w, callers := newWorld(t), 0

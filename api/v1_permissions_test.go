@@ -7,6 +7,7 @@ import (
 )
 
 func TestPermissionsComeWithTheirSource(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("s3:GetObject", "*"))
 	w.must(w.root, "CreateGroup", "GroupName", "analysts")

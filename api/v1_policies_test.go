@@ -7,6 +7,7 @@ import (
 )
 
 func TestPoliciesAreListedWithWhatIsWrong(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("alice")
 	for name, document := range map[string]string{

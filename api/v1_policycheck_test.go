@@ -6,6 +6,7 @@ import (
 )
 
 func TestAPolicyIsCheckedBeforeItIsSaved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const reads = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}]}`
 	for name, row := range map[string]struct {

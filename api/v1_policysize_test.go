@@ -7,6 +7,7 @@ import (
 )
 
 func TestPolicyCheckReportsTheLimitOfItsKind(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	bucketPolicy := func(size int) string {
 		return fmt.Sprintf(`{"Version":"2012-10-17","Statement":{"Sid":"%s","Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}}`, strings.Repeat("a", size))

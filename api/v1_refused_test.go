@@ -38,6 +38,7 @@ func refusalTo(principal, resource string, change func(*iam.RefusedRequest)) bac
 }
 
 func TestRefusedRequests(t *testing.T) {
+	t.Parallel()
 	const alice = "arn:aws:iam::000000000000:user/team/alice"
 	follows := &refusing{all: backend.Refusals{SilentNodes: []string{"node-3"}, Silent: []string{"s3-7"}, Requests: []backend.Refusal{
 		refusalTo(alice, "arn:aws:s3:::photos/a*\xff", nil),
@@ -99,6 +100,7 @@ func TestRefusedRequests(t *testing.T) {
 
 // TestTheListOfRefusedRequestsSaysSinceWhenItIsComplete for the account's own users, whatever others are refused.
 func TestTheListOfRefusedRequestsSaysSinceWhenItIsComplete(t *testing.T) {
+	t.Parallel()
 	const alice, stranger = "arn:aws:iam::000000000000:user/alice", "arn:aws:iam::111111111111:user/eve"
 	own := func(at iam.Time) backend.Refusal {
 		return refusalTo(alice, "arn:aws:s3:::photos/a", func(r *iam.RefusedRequest) { r.Time = at })

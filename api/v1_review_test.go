@@ -56,6 +56,7 @@ func (w *world) givers(pages int) map[string]string {
 
 // TestAReviewReadsTheAuditLogOnce has many pages, and rows of which the log says nothing.
 func TestAReviewReadsTheAuditLogOnce(t *testing.T) {
+	t.Parallel()
 	w, dir := audited(t)
 	boss := w.user("boss", allow("*", "*"))
 	w.must(w.root, "CreatePolicy", "PolicyName", "read", "PolicyDocument", allow("s3:GetObject", "*"))
@@ -83,6 +84,7 @@ func TestAReviewReadsTheAuditLogOnce(t *testing.T) {
 
 // TestAReviewBelievesTheLogThatCounts: a node takes up the log of the store when all nodes know it.
 func TestAReviewBelievesTheLogThatCounts(t *testing.T) {
+	t.Parallel()
 	level := wire.LevelOf(iam.PutRecords{})
 	w, _ := auditedAt(t, level-1)
 	boss := w.user("boss", allow("*", "*"))
@@ -104,6 +106,7 @@ func TestAReviewBelievesTheLogThatCounts(t *testing.T) {
 
 // TestAReviewTellsWhoGaveSomethingByMinIOsTools looks for it in the audit log.
 func TestAReviewTellsWhoGaveSomethingByMinIOsTools(t *testing.T) {
+	t.Parallel()
 	w, _ := audited(t)
 	boss := w.user("boss", allow("*", "*"))
 	w.user("alice")
@@ -122,6 +125,7 @@ func TestAReviewTellsWhoGaveSomethingByMinIOsTools(t *testing.T) {
 
 // TestGrantorsLastAsLongAsTheirGrants reads no audit record, so the length of the audit log cannot matter.
 func TestGrantorsLastAsLongAsTheirGrants(t *testing.T) {
+	t.Parallel()
 	w, _ := auditedAt(t, wire.FeatureLevel)
 	counted := &countedAudit{Auditor: w.server.node.Audit}
 	w.server.node.Audit = counted

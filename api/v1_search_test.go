@@ -12,6 +12,7 @@ import (
 
 // TestListsAreSearched asks each list for a text that is in the names of one record, also when case differs. Nothing in it is a pattern.
 func TestListsAreSearched(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	w.user("Anna.Lee", allow("s3:*", "*"))
@@ -44,6 +45,7 @@ func TestListsAreSearched(t *testing.T) {
 // TestServiceAccountsAndSessionsAreSearched also by their users and roles, where the list is not of one alone. What a
 // service account is for finds it only for those who are told.
 func TestServiceAccountsAndSessionsAreSearched(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	anna, bob := w.user("Anna.Lee"), w.user("bob-8", allow("sts:AssumeRole", "*"))
 	backup := w.mustJSON(anna, "POST", "/v1/service-accounts", `{"name":"site-2","description":"Nightly backup"}`)["access_key_id"].(string)
@@ -77,6 +79,7 @@ func TestServiceAccountsAndSessionsAreSearched(t *testing.T) {
 // TestASearchReadsSoManyRecordsAPage looks for the last of many users. Pages that end before have a marker, and the one after
 // the last has none.
 func TestASearchReadsSoManyRecordsAPage(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
 	w.members("staff", 2*mostRead+5)
@@ -96,6 +99,7 @@ func TestASearchReadsSoManyRecordsAPage(t *testing.T) {
 
 // TestASearchTellsATenantNothingOfOthers: the marker of a page is the name of a record.
 func TestASearchTellsATenantNothingOfOthers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: accountLevel})
 	tenant := w.tenant("mia", allow("*", "*"))

@@ -105,6 +105,7 @@ func (s *signInWorld) finish(change ...string) answer {
 
 // TestPeopleSignInWithAnIdentityProvider: with the token, the browser assumes a role as every application does.
 func TestPeopleSignInWithAnIdentityProvider(t *testing.T) {
+	t.Parallel()
 	s := newSignInWorld(t)
 	if ways := s.json(credentials{}, "GET", "/v1/sign-in", "").body; !strings.Contains(ways, `"name":"Example"`) || strings.Contains(ways, "s3cr3t") {
 		t.Errorf("the sign-in page is told %s", ways)
@@ -140,6 +141,7 @@ func TestPeopleSignInWithAnIdentityProvider(t *testing.T) {
 }
 
 func TestSignInWithAReplayedCodeIsRefused(t *testing.T) {
+	t.Parallel()
 	s := newSignInWorld(t)
 	s.begin(redirect)
 	s.want(s.finish(), 200, "")
@@ -150,6 +152,7 @@ func TestSignInWithAReplayedCodeIsRefused(t *testing.T) {
 
 // TestSignInWithAStolenCodeIsRefused: whoever has the code and not the verifier gets nothing for it.
 func TestSignInWithAStolenCodeIsRefused(t *testing.T) {
+	t.Parallel()
 	s := newSignInWorld(t)
 	s.begin(redirect)
 	s.want(s.finish("code_verifier", "guessed"), 403, "AccessDenied")
@@ -157,6 +160,7 @@ func TestSignInWithAStolenCodeIsRefused(t *testing.T) {
 
 // TestSignInWithAWrongNonceIsRefused: the token was made for another sign-in.
 func TestSignInWithAWrongNonceIsRefused(t *testing.T) {
+	t.Parallel()
 	s := newSignInWorld(t)
 	s.begin(redirect)
 	s.nonce = "nonce-2"
@@ -169,6 +173,7 @@ func TestSignInWithAWrongNonceIsRefused(t *testing.T) {
 
 // TestSignInAtAForeignAddressIsRefused before anybody is sent anywhere.
 func TestSignInAtAForeignAddressIsRefused(t *testing.T) {
+	t.Parallel()
 	s := newSignInWorld(t)
 	for _, foreign := range []string{"https://evil.example.com/console/", redirect + "x", "https://store.example.com/", ""} {
 		s.want(s.begin(foreign), 403, "AccessDenied")
@@ -181,6 +186,7 @@ func TestSignInAtAForeignAddressIsRefused(t *testing.T) {
 }
 
 func TestSignInWhileTheProviderIsDownSaysSo(t *testing.T) {
+	t.Parallel()
 	s := newSignInWorld(t)
 	s.down = true
 	if a := s.begin(redirect); a.status != 503 || !strings.Contains(a.message, "Example cannot be reached") {
@@ -193,6 +199,7 @@ func TestSignInWhileTheProviderIsDownSaysSo(t *testing.T) {
 
 // TestSignInOfSomebodyWithoutARoleIsRefused with what to do.
 func TestSignInOfSomebodyWithoutARoleIsRefused(t *testing.T) {
+	t.Parallel()
 	s := newSignInWorld(t)
 	s.claims = `,"groups":["guests"]`
 	s.begin(redirect)
@@ -203,6 +210,7 @@ func TestSignInOfSomebodyWithoutARoleIsRefused(t *testing.T) {
 
 // TestSignInThatWasForbiddenIsRefused, also where it had begun.
 func TestSignInThatWasForbiddenIsRefused(t *testing.T) {
+	t.Parallel()
 	s := newSignInWorld(t)
 	s.begin(redirect)
 	s.mustJSON(s.root, "DELETE", "/v1/identity-providers/"+url.PathEscape(s.arn)+"/sign-in", "")

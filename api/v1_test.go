@@ -12,6 +12,7 @@ import (
 )
 
 func TestTheNameAndPasswordForm(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for secret, why := range map[string]string{
 		"Short1!": "seven characters", "alllowercase1": "no upper-case letter", "ALLUPPERCASE1": "no lower-case letter",
@@ -49,6 +50,7 @@ func TestTheNameAndPasswordForm(t *testing.T) {
 
 // TestEveryNameCanSign: whatever a user may be called, name and secret are a key pair.
 func TestEveryNameCanSign(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for _, name := range []string{"smith,john", "a=b", "x+y", "user@example.com", ",=,", "Credential=x", "a_b-c.d"} {
 		body, err := json.Marshal(map[string]string{"name": name, "secret_key": "Battery, Staple=1"})
@@ -64,6 +66,7 @@ func TestEveryNameCanSign(t *testing.T) {
 }
 
 func TestAUserCannotTakeTheKeyOfAnother(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.want(w.json(w.root, "POST", "/v1/users", `{"name":"`+w.root.id+`","secret_key":"Correct-Horse"}`), 409, "EntityAlreadyExists")
 	w.must(w.root, "GetCallerIdentity")
@@ -83,6 +86,7 @@ func TestAUserCannotTakeTheKeyOfAnother(t *testing.T) {
 }
 
 func TestNamesThatMeanFoldersInURLs(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	for n, name := range []string{".", ".."} {
@@ -104,6 +108,7 @@ func TestNamesThatMeanFoldersInURLs(t *testing.T) {
 }
 
 func TestPOSIXAndStatus(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	for _, half := range []string{`{"posix":{"uid":5}}`, `{"posix":{"gid":6}}`, `{"posix":{}}`} {
@@ -127,6 +132,7 @@ func TestPOSIXAndStatus(t *testing.T) {
 }
 
 func TestImportedAndExpiringKeys(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	a := w.json(w.root, "POST", "/v1/users/alice/access-keys", `{"access_key_id":"minio_admin","secret_access_key":"minio-secret","expires":"2026-11-24T13:00:00Z"}`)
@@ -150,6 +156,7 @@ func TestImportedAndExpiringKeys(t *testing.T) {
 }
 
 func TestWhoSignsWithAKeyThatEndsSoonIsTold(t *testing.T) {
+	t.Parallel()
 	const header = "X-Doorward-Key-Expires"
 	w := newWorld(t)
 	alice := w.user("alice", allow("iam:ListUsers", "*"))
@@ -185,6 +192,7 @@ func TestWhoSignsWithAKeyThatEndsSoonIsTold(t *testing.T) {
 }
 
 func TestANewSecretBeginsItsAgeAnew(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel}) // as nodes do once all know it
 	alice := w.user("alice")
@@ -201,6 +209,7 @@ func TestANewSecretBeginsItsAgeAnew(t *testing.T) {
 }
 
 func TestServiceAccountsBelongToTheirUser(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("iam:ListUsers iam:ListGroups", "*"))
 	admin := w.user("admin", allow("*", "*"))
@@ -257,6 +266,7 @@ func TestServiceAccountsBelongToTheirUser(t *testing.T) {
 func quote(text string) string { return `"` + strings.ReplaceAll(text, `"`, `\"`) + `"` }
 
 func TestAtMostAsManyServiceAccountsAsTheSettingSays(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"service_accounts":2}`)
 	alice := w.user("alice")
@@ -267,6 +277,7 @@ func TestAtMostAsManyServiceAccountsAsTheSettingSays(t *testing.T) {
 }
 
 func TestSettings(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	got := w.mustJSON(w.root, "PATCH", "/v1/settings", `{"policy_size":4096}`)
 	if got["policy_size"] != 4096.0 || got["keys_per_user"] != 2.0 || got["self_assume"] != true {
@@ -299,6 +310,7 @@ func TestSettings(t *testing.T) {
 }
 
 func TestExplanationsOfWhatTheStoreHolds(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const read = `{"Version":"2012-10-17","Statement":[{"Sid":"Read","Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::home/${aws:username}/*","Condition":{"IpAddress":{"aws:SourceIp":"10.0.0.0/8"}}}]}`
 	alice := w.user("alice", read)

@@ -45,6 +45,7 @@ func (n *noted) Known(context.Context) backend.LastUses {
 // TestWhatPeopleOfTheDirectoryUseIsNotTakenAway: a policy that they have too keeps what any holder uses, and as long as
 // their uses are not known nothing is said of it.
 func TestWhatPeopleOfTheDirectoryUseIsNotTakenAway(t *testing.T) {
+	t.Parallel()
 	directory := people{"carol": {DN: "uid=carol", Name: "carol", Groups: []string{"cn=staff"}}}
 	used := &noted{uses: map[iam.Ref]map[string]iam.Day{}}
 	w := newWorldAs(t, call.Config{Activity: used, Directories: inFirst(directory)})
@@ -71,6 +72,7 @@ func TestWhatPeopleOfTheDirectoryUseIsNotTakenAway(t *testing.T) {
 }
 
 func TestUnusedAccess(t *testing.T) {
+	t.Parallel()
 	activity := &lately{uses: map[string]map[string]iam.Day{}}
 	w := newWorldAs(t, call.Config{Activity: activity})
 	today := iam.At(w.now()).Day()

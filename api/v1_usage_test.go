@@ -12,6 +12,7 @@ import (
 
 // TestTenantsSeeTheirOwnUsage, and of strangers in their buckets only the account.
 func TestTenantsSeeTheirOwnUsage(t *testing.T) {
+	t.Parallel()
 	const tenant iam.AccountID = "111111111111"
 	var asked iam.UsageOf
 	w := newWorldAs(t, call.Config{Usage: func(_ context.Context, q iam.UsageOf) ([]iam.Usage, []string, error) {
@@ -75,6 +76,7 @@ func TestTenantsSeeTheirOwnUsage(t *testing.T) {
 
 // TestAccountsAreListedWhoseQuotasAreNearlyFull counts what the quotas limit.
 func TestAccountsAreListedWhoseQuotasAreNearlyFull(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics","id":"111111111111","quotas":{"users":1},"limits":{"buckets":5}}`)
@@ -106,6 +108,7 @@ func TestAccountsAreListedWhoseQuotasAreNearlyFull(t *testing.T) {
 
 // TestAccountsAreToldWhatTheyStore, the operator too, and nobody what is of others.
 func TestAccountsAreToldWhatTheyStore(t *testing.T) {
+	t.Parallel()
 	const tenant, former iam.AccountID = "111111111111", "222222222222"
 	measured := map[string]iam.Stored{
 		"raw": {Account: tenant, Bytes: 700, Objects: 3, At: 5000}, "plots": {Account: tenant, Bytes: 90, Objects: 4, At: 2000},

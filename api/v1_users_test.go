@@ -7,6 +7,7 @@ import (
 )
 
 func TestUsersAreListedWithWhatNeedsAttention(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("alice", allow("s3:*", "*"))
 	w.must(w.root, "CreateUser", "UserName", "bob")

@@ -25,6 +25,7 @@ func warningsOf(t *testing.T, a answer) (warnings []string) {
 }
 
 func TestWarningsComeWithTheAnswerWhenAPolicyIsSaved(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
@@ -58,6 +59,7 @@ func TestWarningsComeWithTheAnswerWhenAPolicyIsSaved(t *testing.T) {
 
 // TestWarningsComeWithEveryWayToSaveAPolicy has the ways that are no calls of the IAM API.
 func TestWarningsComeWithEveryWayToSaveAPolicy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	misspelt, alice := allow("s3:GetObjects", "*"), w.user("alice")
 	w.s3(w.root, "PUT", "/photos", "")
@@ -79,6 +81,7 @@ func TestWarningsComeWithEveryWayToSaveAPolicy(t *testing.T) {
 
 // TestATrustPolicyNamesSomebody: whoever gets the name later would get the role.
 func TestATrustPolicyNamesSomebody(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.user("ann")
 	trust := func(user string) string {
@@ -111,6 +114,7 @@ func TestATrustPolicyNamesSomebody(t *testing.T) {
 
 // TestEveryPartOfAnImportKnowsWhomItTrusts: a large document is planned and imported in parts, here of one identity.
 func TestEveryPartOfAnImportKnowsWhomItTrusts(t *testing.T) {
+	t.Parallel()
 	role := func(name, trusts string) portable.Role {
 		return portable.Role{Name: name, Trust: portable.Text(trustIn(trusts))}
 	}
@@ -143,6 +147,7 @@ func TestEveryPartOfAnImportKnowsWhomItTrusts(t *testing.T) {
 }
 
 func TestWarningsFitAHeader(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	var buckets []string

@@ -71,6 +71,7 @@ func (p *identityProvider) token(claims string) string {
 // TestATenantsProviderIsNotAskedForTheTenant registers addresses that may be of the operator's network:
 // the store neither connects there for the tenant nor tells what it found, until the operator allows it.
 func TestATenantsProviderIsNotAskedForTheTenant(t *testing.T) {
+	t.Parallel()
 	dialled := 0
 	refuses := &oidc.Verifier{Dial: func(_ context.Context, _, address string) (net.Conn, error) {
 		dialled++
@@ -104,6 +105,7 @@ func TestATenantsProviderIsNotAskedForTheTenant(t *testing.T) {
 // TestATenantsProviderWaitsForTheOperator: whoever brings a token or lists providers, the store connects to the
 // provider of a tenant only once the operator has allowed it. Those from before an upgrade go on working.
 func TestATenantsProviderWaitsForTheOperator(t *testing.T) {
+	t.Parallel()
 	idp, dialled := newIdentityProvider(t), 0
 	verifier := idp.verifier()
 	dial := verifier.Dial
@@ -160,6 +162,7 @@ func TestATenantsProviderWaitsForTheOperator(t *testing.T) {
 }
 
 func TestSAMLIsRefusedByName(t *testing.T) {
+	t.Parallel()
 	a := newWorld(t).call(credentials{}, "AssumeRoleWithSAML", "RoleArn", "arn:aws:iam::000000000000:role/r",
 		"PrincipalArn", "arn:aws:iam::000000000000:saml-provider/adfs", "SAMLAssertion", "PHNhbWw+")
 	if a.status != 400 || a.code != "InvalidAction" || !strings.Contains(a.message, "AssumeRoleWithWebIdentity") {
@@ -168,6 +171,7 @@ func TestSAMLIsRefusedByName(t *testing.T) {
 }
 
 func TestAssumeRoleWithWebIdentity(t *testing.T) {
+	t.Parallel()
 	idp := newIdentityProvider(t)
 	w := newWorldAs(t, call.Config{Identity: idp.verifier()})
 	provider := w.must(w.root, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "app").text("OpenIDConnectProviderArn")
@@ -239,6 +243,7 @@ func TestAssumeRoleWithWebIdentity(t *testing.T) {
 
 // TestATrustPolicysEndEndsSessionsOfTokens: as it ends those that users begin.
 func TestATrustPolicysEndEndsSessionsOfTokens(t *testing.T) {
+	t.Parallel()
 	idp := newIdentityProvider(t)
 	w := newWorldAs(t, call.Config{Identity: idp.verifier()})
 	provider := w.must(w.root, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "app").text("OpenIDConnectProviderArn")
@@ -259,6 +264,7 @@ func TestATrustPolicysEndEndsSessionsOfTokens(t *testing.T) {
 // TestTwoPeopleWithOneSessionNameAreToldApart: by a condition key, in the session and in those that it begins, and
 // in the audit log.
 func TestTwoPeopleWithOneSessionNameAreToldApart(t *testing.T) {
+	t.Parallel()
 	idp := newIdentityProvider(t)
 	w, dir := audited(t)
 	w.server.node.Identity = idp.verifier()
@@ -295,6 +301,7 @@ func TestTwoPeopleWithOneSessionNameAreToldApart(t *testing.T) {
 // TestPoliciesKnowTheIdentityProvider that proved who has a session: in the trust policy, in the session and in those
 // that it begins.
 func TestPoliciesKnowTheIdentityProvider(t *testing.T) {
+	t.Parallel()
 	idp := newIdentityProvider(t)
 	w := newWorldAs(t, call.Config{Identity: idp.verifier()})
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
@@ -330,6 +337,7 @@ func TestPoliciesKnowTheIdentityProvider(t *testing.T) {
 
 // TestSessionTagsOfTokens: what a provider says of somebody holds for the whole session.
 func TestSessionTagsOfTokens(t *testing.T) {
+	t.Parallel()
 	idp := newIdentityProvider(t)
 	w := newWorldAs(t, call.Config{Identity: idp.verifier()})
 	provider := w.must(w.root, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "app").text("OpenIDConnectProviderArn")

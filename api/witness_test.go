@@ -38,6 +38,7 @@ func (w *world) direct(c credentials, method, path, state, proof string) answer 
 // TestWhatOnlyTheS3ServerKnowsCountsFromAGateway has callers send the store what a gateway passes on: for a
 // bucket that the S3 server had before the store, and one that is full.
 func TestWhatOnlyTheS3ServerKnowsCountsFromAGateway(t *testing.T) {
+	t.Parallel()
 	w := newBucketWorld(t)
 	bob := w.tenant("bob", allow("*", "*"))
 	alice, admin := w.user("alice", allow("s3:*", "*")), w.user("admin", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["doorward:AssignBucket","s3:*"],"Resource":"*"}]}`)
@@ -70,6 +71,7 @@ func TestWhatOnlyTheS3ServerKnowsCountsFromAGateway(t *testing.T) {
 
 // TestGatewaysOfOlderBuildsWorkDuringAnUpgrade: they have no proof, and are believed as long as there are any.
 func TestGatewaysOfOlderBuildsWorkDuringAnUpgrade(t *testing.T) {
+	t.Parallel()
 	newer, older, gone := backend.Sidecar{Connected: true, Witnesses: true}, backend.Sidecar{Connected: true}, backend.Sidecar{}
 	for _, row := range []struct {
 		name   string

@@ -346,7 +346,7 @@ func (w *world) send(c credentials, service sigv4.Service, method, path, content
 
 func (w *world) do(req *http.Request) answer {
 	w.t.Helper()
-	resp, err := http.DefaultClient.Do(req)
+	resp, err := w.http.Client().Do(req)
 	if err != nil {
 		w.t.Fatal(err)
 	}

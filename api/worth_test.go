@@ -12,6 +12,7 @@ import (
 
 // TestTheManualSaysWhatEachPermissionIsWorth: each that a call here asks for.
 func TestTheManualSaysWhatEachPermissionIsWorth(t *testing.T) {
+	t.Parallel()
 	page, err := os.ReadFile("../docs/reference/permissions.md")
 	if err != nil {
 		t.Fatal(err)
