@@ -19,12 +19,12 @@ func TestReferenceFigures(t *testing.T) {
 		t.Fatal("README.md has no table of figures")
 	}
 	sources := map[string]string{
-		"first page of the console, 5,000 users and 2,000 buckets":  `\| console: from signing in until all of the first page is there \| ([^|]+) \|`,
-		"policy decision, 1,000 statements":                         `\| 1000 \| ([^|]+) \| 0 \|`,
-		"whole request: signature, operation, decision":             `\| end to end; 1000 statements \| ([^|]+) \|`,
-		"decisions over the socket, two processors":                 `\| batch \| 4 \| ([^|]+) \|`,
-		"sidecar memory for each of a million access keys":          `\| 1000000 keys \| [^|]+ s \| ([^|]+ B) \|`,
-		"writes again after the leader was killed, 99th percentile": `\| leader killed, until a write \|(?: [^|]+ \|){3} ([^|]+) \|`,
+		"first page of the console, 5,000 users and 2,000 buckets":   `\| console: from signing in until all of the first page is there \| ([^|]+) \|`,
+		"policy decision, 1,000 statements":                          `\| 1000 \| ([^|]+) \| 0 \|`,
+		"whole request: signature, operation, decision":              `\| end to end; 1000 statements \| ([^|]+) \|`,
+		"decisions over the socket, two processors":                  `\| batch \| 4 \| ([^|]+) \|`,
+		"sidecar memory for each of a million access keys":           `\| 1000000 keys \| [^|]+ s \| ([^|]+ B) \|`,
+		"write downtime after the leader is killed, 99th percentile": `\| leader killed, until a write \|(?: [^|]+ \|){3} ([^|]+) \|`,
 	}
 	figures := regexp.MustCompile(`(?m)^\| (.+) \| (.+) \|$`).FindAllStringSubmatch(rows, -1)
 	if len(figures) != len(sources) {
