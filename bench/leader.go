@@ -28,7 +28,7 @@ type Leader struct {
 }
 
 // mostAttempts is the maximum number of attempts for one measurement.
-const mostAttempts = 5
+const maxAttempts = 5
 
 // Leader opens the leader's endpoints for the largest number of writers in b. They work until ctx is done or Close is called.
 func (b Write) Leader(ctx context.Context, store *stores.Store) (*Leader, error) {
@@ -53,7 +53,7 @@ func (b Write) Leader(ctx context.Context, store *stores.Store) (*Leader, error)
 		l.Bare, end, err = l.Log.OverHTTP(ctx, writers)
 		return func() { admin.Close(); user.Close(); end() }, err
 	}
-	_, err = l.follow(ctx)
+	_, err = l.followLeader(ctx)
 	return l, err
 }
 
@@ -65,7 +65,7 @@ func rootOf(store *stores.Store) sigv4.Credentials {
 func (l *Leader) Close() { l.end() }
 
 // follow reopens the endpoints if there has been an election, and reports whether there has been one.
-func (l *Leader) follow(ctx context.Context) (elected bool, err error) {
+func (l *Leader) followLeader(ctx context.Context) (elected bool, err error) {
 	term, err := l.find(ctx)
 	if err != nil || term == l.term {
 		return false, err
@@ -82,15 +82,15 @@ func (l *Leader) follow(ctx context.Context) (elected bool, err error) {
 // Measure repeats measure until an attempt completes without an election, at most [mostAttempts] times. The function must read
 // its endpoints from l in each attempt.
 func (l *Leader) Measure(ctx context.Context, measure func() error) error {
-	for range mostAttempts {
+	for range maxAttempts {
 		failed := measure()
-		elected, err := l.follow(ctx)
+		elected, err := l.followLeader(ctx)
 		if !elected {
 			return errors.Join(failed, err)
 		}
 		l.Elections++
 	}
-	return fmt.Errorf("the store elected a leader during each of %d attempts: the machine is too busy to measure writes", mostAttempts)
+	return fmt.Errorf("the store elected a leader during each of %d attempts: the machine is too busy to measure writes", maxAttempts)
 }
 
 // Drive runs [Write.Drive] under a single leader. door may point to a field of l.

@@ -32,7 +32,7 @@ func TestWhatWasMeasuredDuringAnElectionIsMeasuredAgain(t *testing.T) {
 			l.Log.Name = fmt.Sprint(term.Number)
 			return func() { at = append(at, fmt.Sprint("end-", term.Number)) }, nil
 		}
-		if _, err := l.follow(t.Context()); err != nil {
+		if _, err := l.followLeader(t.Context()); err != nil {
 			t.Fatal(err)
 		}
 		err := l.Measure(t.Context(), func() error {

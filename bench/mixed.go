@@ -37,7 +37,7 @@ func Mixed(ctx context.Context, c workload.Config, t workload.Traffic) (works []
 	if err != nil {
 		return nil, host.Close, err
 	}
-	floors, keys := make([]floor, len(requests)), map[iam.AccessKeyID]hash.Hash{}
+	floors, keys := make([]cryptoBaseline, len(requests)), map[iam.AccessKeyID]hash.Hash{}
 	var d sidecar.Decision
 	for i := range requests {
 		q := &requests[i].Sidecar
@@ -47,14 +47,14 @@ func Mixed(ctx context.Context, c workload.Config, t workload.Traffic) (works []
 		if keys[d.AccessKey] == nil {
 			keys[d.AccessKey] = hmac.New(sha256.New, []byte(d.AccessKey))
 		}
-		if floors[i], err = floorOf(q, keys[d.AccessKey]); err != nil {
+		if floors[i], err = newCryptoBaseline(q, keys[d.AccessKey]); err != nil {
 			return nil, host.Close, err
 		}
 	}
 	return []measure.Work{
-		inTurns("", requests, func(int, *sidecar.Request) {}),
-		inTurns("bare SHA-256 and HMAC", requests, func(i int, _ *sidecar.Request) { floors[i].do() }),
-		inTurns("end to end", requests, func(_ int, q *sidecar.Request) { host.Authorizer.Authorize(ctx, q, &d) }),
+		newRoundRobinWork("", requests, func(int, *sidecar.Request) {}),
+		newRoundRobinWork("bare SHA-256 and HMAC", requests, func(i int, _ *sidecar.Request) { floors[i].do() }),
+		newRoundRobinWork("end to end", requests, func(_ int, q *sidecar.Request) { host.Authorizer.Authorize(ctx, q, &d) }),
 	}, host.Close, nil
 }
 
@@ -71,15 +71,15 @@ func (b *inbox) receive(next []workload.Request) {
 		fields := append(q.Headers[:0], next[i].Sidecar.Headers...)
 		*q = next[i].Sidecar
 		q.Headers = fields
-		b.look(q.Target)
+		b.touchCacheLines(q.Target)
 		for _, f := range fields {
-			b.look(f.Name)
-			b.look(f.Value)
+			b.touchCacheLines(f.Name)
+			b.touchCacheLines(f.Value)
 		}
 	}
 }
 
-func (b *inbox) look(text string) {
+func (b *inbox) touchCacheLines(text string) {
 	const line = 64
 	for ; len(text) > line; text = text[line:] {
 		b.text += int(text[0])
@@ -90,7 +90,7 @@ func (b *inbox) look(text string) {
 }
 
 // inTurns returns an operation that calls do for each request in turn, shortly after the request was received.
-func inTurns(name string, requests []workload.Request, do func(i int, q *sidecar.Request)) measure.Work {
+func newRoundRobinWork(name string, requests []workload.Request, do func(i int, q *sidecar.Request)) measure.Work {
 	next, b := 0, new(inbox)
 	return measure.Work{Name: name, Do: func(n int) {
 		for range n {
@@ -105,27 +105,27 @@ func inTurns(name string, requests []workload.Request, do func(i int, q *sidecar
 }
 
 // floor is [Floor] for one of many requests.
-type floor struct {
+type cryptoBaseline struct {
 	key               hash.Hash
 	canonical, toSign int // lengths in bytes; the content does not affect the time
 }
 
-func floorOf(q *sidecar.Request, key hash.Hash) (floor, error) {
+func newCryptoBaseline(q *sidecar.Request, key hash.Hash) (cryptoBaseline, error) {
 	r, err := http.NewRequest(q.Method, "https://s3.example.com"+q.Target, nil)
 	if err != nil {
-		return floor{}, err
+		return cryptoBaseline{}, err
 	}
 	for _, field := range q.Headers {
 		r.Header.Set(field.Name, field.Value)
 	}
 	request, toSign := canonical(r)
-	return floor{key, len(request), len(toSign)}, nil
+	return cryptoBaseline{key, len(request), len(toSign)}, nil
 }
 
 // hashed is large enough for any canonical request and for its hashes.
 var hashed [1 << 14]byte
 
-func (f *floor) do() {
+func (f *cryptoBaseline) do() {
 	*(*[sha256.Size]byte)(hashed[:]) = sha256.Sum256(hashed[:f.canonical])
 	f.key.Reset()
 	f.key.Write(hashed[:f.toSign])

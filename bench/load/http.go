@@ -30,14 +30,14 @@ type connection struct {
 }
 
 // answerTime is the timeout for one request and its response.
-const answerTime = 10 * time.Second
+const responseTimeout = 10 * time.Second
 
 // NewHTTP returns a client for the server at a URL. It retains one idle connection per worker.
 func NewHTTP(server *url.URL, workers int) *HTTP {
-	h := &HTTP{address: server.Host, dialer: &net.Dialer{Timeout: answerTime}, idle: make(chan *connection, workers)}
+	h := &HTTP{address: server.Host, dialer: &net.Dialer{Timeout: responseTimeout}, idle: make(chan *connection, workers)}
 	port := "80"
 	if server.Scheme == "https" {
-		h.dialer, port = &tls.Dialer{NetDialer: &net.Dialer{Timeout: answerTime}}, "443"
+		h.dialer, port = &tls.Dialer{NetDialer: &net.Dialer{Timeout: responseTimeout}}, "443"
 	}
 	if server.Port() == "" {
 		h.address = net.JoinHostPort(server.Hostname(), port)
@@ -51,7 +51,7 @@ func (h *HTTP) Do(ctx context.Context, write func(io.Writer) error) (*http.Respo
 	if err != nil {
 		return nil, nil, err
 	}
-	answer, body, err := c.ask(write)
+	answer, body, err := c.roundTrip(write)
 	if err != nil || answer.Close {
 		c.Close()
 		return answer, body, err
@@ -77,8 +77,8 @@ func (h *HTTP) connect(ctx context.Context) (*connection, error) {
 	return &connection{to, bufio.NewReader(to), bufio.NewWriter(to)}, nil
 }
 
-func (c *connection) ask(write func(io.Writer) error) (*http.Response, []byte, error) {
-	if err := c.SetDeadline(time.Now().Add(answerTime)); err != nil {
+func (c *connection) roundTrip(write func(io.Writer) error) (*http.Response, []byte, error) {
+	if err := c.SetDeadline(time.Now().Add(responseTimeout)); err != nil {
 		return nil, nil, err
 	}
 	if err := write(c.out); err != nil {

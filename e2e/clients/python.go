@@ -19,19 +19,19 @@ var fork string
 
 // Separate fork servers for awscli and boto3, because importing one changes state that the other needs.
 var (
-	awscliForks = sync.OnceValues(func() (forks, error) {
-		return startForks("import awscli.clidriver; awscli.clidriver.create_clidriver()")
+	awscliForks = sync.OnceValues(func() (forkServer, error) {
+		return startForkServer("import awscli.clidriver; awscli.clidriver.create_clidriver()")
 	})
-	boto3Forks = sync.OnceValues(func() (forks, error) { return startForks("import boto3; boto3.client('s3')") })
+	boto3Forks = sync.OnceValues(func() (forkServer, error) { return startForkServer("import boto3; boto3.client('s3')") })
 )
 
 // forks is a running fork.py. It exits when its standard input closes, which happens when this process exits.
-type forks struct {
+type forkServer struct {
 	socket string
 	input  io.Closer
 }
 
-func startForks(first string) (f forks, err error) {
+func startForkServer(first string) (f forkServer, err error) {
 	dir, err := os.MkdirTemp("", "doorward-python-")
 	if err != nil {
 		return f, err
@@ -55,7 +55,7 @@ func startForks(first string) (f forks, err error) {
 // runPython runs a Python program like exec.Cmd, but in a fork of a process that has already imported boto3 or awscli. The import
 // takes longer than the clients' own work.
 func runPython(ctx context.Context, dir string, env []string, args ...string) Outcome {
-	said, err := askFork(ctx, dir, env, args)
+	said, err := runInFork(ctx, dir, env, args)
 	if err != nil {
 		return Outcome{Output: err.Error()}
 	}
@@ -66,7 +66,7 @@ func runPython(ctx context.Context, dir string, env []string, args ...string) Ou
 	return Outcome{OK: said[end+1] == 0, Output: string(said[:end])}
 }
 
-func askFork(ctx context.Context, dir string, env, args []string) ([]byte, error) {
+func runInFork(ctx context.Context, dir string, env, args []string) ([]byte, error) {
 	start := boto3Forks
 	if args[0] == "/usr/bin/aws" {
 		start = awscliForks

@@ -51,19 +51,19 @@ func (c *Cluster) Install(release, chart, namespace string, values map[string]an
 // apply starts Deployments first, because the pods of StatefulSets wait for Secrets that the Deployments create.
 func (c *Cluster) apply(m *Manifests) error {
 	for _, one := range m.ConfigMaps {
-		if err := c.keep(one.Namespace, "ConfigMap", one.Name, texts(one.Data)); err != nil {
+		if err := c.writeObject(one.Namespace, "ConfigMap", one.Name, toFileContents(one.Data)); err != nil {
 			return err
 		}
 	}
 	for _, one := range m.Secrets {
-		if err := c.keep(one.Namespace, "Secret", one.Name, one.Data); err != nil {
+		if err := c.writeObject(one.Namespace, "Secret", one.Name, one.Data); err != nil {
 			return err
 		}
 	}
 	for _, one := range m.CronJobs {
 		spec, err := json.Marshal(one.Spec.JobTemplate.Spec.Template.Spec)
 		if err == nil {
-			err = c.keep(one.Namespace, "CronJob", one.Name, map[string][]byte{"spec": spec})
+			err = c.writeObject(one.Namespace, "CronJob", one.Name, map[string][]byte{"spec": spec})
 		}
 		if err != nil {
 			return err
@@ -71,7 +71,7 @@ func (c *Cluster) apply(m *Manifests) error {
 	}
 	for _, one := range m.Deployments {
 		p := &Pod{Namespace: one.Namespace, Name: one.Name + "-0", Annotations: one.Spec.Template.Annotations, Spec: one.Spec.Template.Spec}
-		if err := c.roll(one.Namespace, one.Name, []*Pod{p}); err != nil {
+		if err := c.rollOut(one.Namespace, one.Name, []*Pod{p}); err != nil {
 			return err
 		}
 	}
@@ -86,14 +86,14 @@ func (c *Cluster) apply(m *Manifests) error {
 			p.Aliases = []string{p.Name + "." + service, service, set.Name + "." + p.Namespace + ".svc", set.Name}
 			pods = append(pods, p)
 		}
-		if err := c.roll(set.Namespace, set.Name, pods); err != nil {
+		if err := c.rollOut(set.Namespace, set.Name, pods); err != nil {
 			return err
 		}
 	}
 	return nil
 }
 
-func texts(data map[string]string) map[string][]byte {
+func toFileContents(data map[string]string) map[string][]byte {
 	files := make(map[string][]byte)
 	for name, text := range data {
 		files[name] = []byte(text)
@@ -102,7 +102,7 @@ func texts(data map[string]string) map[string][]byte {
 }
 
 // keep writes the files of an object in place, so that running containers see the change.
-func (c *Cluster) keep(namespace, kind, name string, files map[string][]byte) error {
+func (c *Cluster) writeObject(namespace, kind, name string, files map[string][]byte) error {
 	folder := filepath.Join(c.Dir, namespace, kind, name)
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return err
@@ -117,11 +117,11 @@ func (c *Cluster) keep(namespace, kind, name string, files map[string][]byte) er
 
 // roll starts new pods without waiting for readiness. It replaces running pods from the last to the first, each after the
 // previous one is ready.
-func (c *Cluster) roll(namespace, name string, pods []*Pod) error {
+func (c *Cluster) rollOut(namespace, name string, pods []*Pod) error {
 	before, _ := c.pods(namespace, name)
 	text, err := json.Marshal(pods)
 	if err == nil {
-		err = c.keep(namespace, "pods", name, map[string][]byte{"pods.json": text})
+		err = c.writeObject(namespace, "pods", name, map[string][]byte{"pods.json": text})
 	}
 	for i := len(pods) - 1; i >= 0 && err == nil; i-- {
 		if err = c.Start(pods[i]); err == nil && before != nil {
@@ -198,11 +198,11 @@ func (c *Cluster) Dial(namespace, service, port string) (net.Conn, error) {
 	rand.Shuffle(len(pods), func(i, j int) { pods[i], pods[j] = pods[j], pods[i] })
 	for _, p := range pods {
 		var address string
-		if address, err = c.open(p); err != nil {
+		if address, err = c.readyAddress(p); err != nil {
 			continue
 		}
 		conn, refused := net.Dial("tcp", net.JoinHostPort(address, port))
-		if refused == nil && !c.ends(p) {
+		if refused == nil && !c.isTerminating(p) {
 			return conn, nil
 		}
 		if err = refused; err == nil {
@@ -213,8 +213,8 @@ func (c *Cluster) Dial(namespace, service, port string) (net.Conn, error) {
 }
 
 // open returns the address of a pod, or an error if the pod is terminating or not ready.
-func (c *Cluster) open(p *Pod) (address string, err error) {
-	if c.ends(p) {
+func (c *Cluster) readyAddress(p *Pod) (address string, err error) {
+	if c.isTerminating(p) {
 		return "", errors.New("it ends")
 	}
 	if address, err = c.address(p); err != nil {
@@ -222,7 +222,7 @@ func (c *Cluster) open(p *Pod) (address string, err error) {
 	}
 	for _, one := range p.containers() {
 		if one.ReadinessProbe != nil && err == nil {
-			err = ask(context.Background(), address, one.ReadinessProbe, one.Ports)
+			err = runProbe(context.Background(), address, one.ReadinessProbe, one.Ports)
 		}
 	}
 	return address, err

@@ -52,7 +52,7 @@ func (c *Cluster) key() (*ecdsa.PrivateKey, error) {
 }
 
 // tokens writes the tokens of a pod's service account, with the claims that Kubernetes sets.
-func (c *Cluster) tokens(p *Pod, folder string, volume *core.ProjectedVolumeSource) error {
+func (c *Cluster) writeTokens(p *Pod, folder string, volume *core.ProjectedVolumeSource) error {
 	key, err := c.key()
 	if err == nil {
 		err = os.MkdirAll(folder, 0o755)
@@ -96,7 +96,7 @@ func sign(key *ecdsa.PrivateKey, claims map[string]any) (string, error) {
 // accountFolder holds the files that Kubernetes mounts into pods that use its API.
 const accountFolder = "serviceaccount"
 
-func (c *Cluster) keepAccount(certificate []byte) error {
+func (c *Cluster) writeServiceAccount(certificate []byte) error {
 	folder := filepath.Join(c.Dir, accountFolder)
 	if err := os.MkdirAll(folder, 0o755); err != nil {
 		return err
@@ -109,7 +109,7 @@ func (c *Cluster) keepAccount(certificate []byte) error {
 
 // keepSecret writes the entries of a Secret that was stored through the API. A new Secret appears atomically, because pods wait
 // for it.
-func (c *Cluster) keepSecret(namespace, name string, o apitest.Object) error {
+func (c *Cluster) writeSecret(namespace, name string, o apitest.Object) error {
 	files := map[string][]byte{}
 	data, _ := o["data"].(map[string]any)
 	for entry, value := range data {
@@ -119,12 +119,12 @@ func (c *Cluster) keepSecret(namespace, name string, o apitest.Object) error {
 		}
 		files[entry] = text
 	}
-	if err := c.keep(namespace, "fresh", name, files); err != nil {
+	if err := c.writeObject(namespace, "fresh", name, files); err != nil {
 		return err
 	}
 	folder := filepath.Join(c.Dir, namespace, "Secret", name)
 	if _, err := os.Stat(folder); err == nil {
-		return c.keep(namespace, "Secret", name, files)
+		return c.writeObject(namespace, "Secret", name, files)
 	}
 	if err := os.MkdirAll(filepath.Dir(folder), 0o755); err != nil {
 		return err
@@ -159,12 +159,12 @@ func (c *Cluster) ServeAPI() error {
 	if err != nil {
 		return err
 	}
-	if err := c.keepAccount(der); err != nil {
+	if err := c.writeServiceAccount(der); err != nil {
 		return err
 	}
 	http.Handle("/api/", &apitest.Server{Changed: func(resource, namespace, name string, o apitest.Object) {
 		if resource == "secrets" {
-			if err := c.keepSecret(namespace, name, o); err != nil {
+			if err := c.writeSecret(namespace, name, o); err != nil {
 				log.Print(err)
 			}
 		}

@@ -106,7 +106,7 @@ func (c *Cluster) Stop(p *Pod) error {
 		if one.Lifecycle != nil && one.Lifecycle.PreStop != nil && one.Lifecycle.PreStop.Sleep != nil {
 			half := time.Duration(one.Lifecycle.PreStop.Sleep.Seconds) * time.Second / 2
 			time.Sleep(half)
-			if err := c.leave(p, true); err != nil {
+			if err := c.setTerminating(p, true); err != nil {
 				return err
 			}
 			time.Sleep(half)
@@ -119,24 +119,26 @@ func (c *Cluster) Stop(p *Pod) error {
 			return err
 		}
 	}
-	return c.leave(p, false)
+	return c.setTerminating(p, false)
 }
 
 // leave sets whether a pod is excluded from its services. The mark is on disk, so that other processes see it too.
-func (c *Cluster) leave(p *Pod, out bool) error {
+func (c *Cluster) setTerminating(p *Pod, out bool) error {
 	if !out {
-		return os.RemoveAll(c.leaving(p))
+		return os.RemoveAll(c.terminatingPath(p))
 	}
-	return os.MkdirAll(c.leaving(p), 0o755)
+	return os.MkdirAll(c.terminatingPath(p), 0o755)
 }
 
 // ends reports whether a pod is terminating, so that services no longer send connections to it.
-func (c *Cluster) ends(p *Pod) bool {
-	_, err := os.Stat(c.leaving(p))
+func (c *Cluster) isTerminating(p *Pod) bool {
+	_, err := os.Stat(c.terminatingPath(p))
 	return err == nil
 }
 
-func (c *Cluster) leaving(p *Pod) string { return filepath.Join(c.Dir, p.Namespace, "leaving", p.Name) }
+func (c *Cluster) terminatingPath(p *Pod) string {
+	return filepath.Join(c.Dir, p.Namespace, "leaving", p.Name)
+}
 
 // Ready waits until every container that has a readiness probe passes it.
 func (c *Cluster) Ready(p *Pod) error {
@@ -151,17 +153,17 @@ func (c *Cluster) Ready(p *Pod) error {
 }
 
 // patience is the timeout of every wait.
-const patience = 2 * time.Minute
+const waitTimeout = 2 * time.Minute
 
 func (c *Cluster) await(p *Pod, name string, probe *core.Probe, ports []core.ContainerPort) error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	address, err := c.address(p)
 	if err != nil {
 		return err
 	}
 	for {
-		if err = ask(ctx, address, probe, ports); err == nil {
+		if err = runProbe(ctx, address, probe, ports); err == nil {
 			return nil
 		}
 		state, _ := docker("inspect", "-f", "{{.State.Status}}", c.container(p, name))
@@ -183,7 +185,7 @@ func (c *Cluster) address(p *Pod) (string, error) {
 }
 
 // ask runs a probe once, as a kubelet does.
-func ask(ctx context.Context, address string, probe *core.Probe, ports []core.ContainerPort) error {
+func runProbe(ctx context.Context, address string, probe *core.Probe, ports []core.ContainerPort) error {
 	if probe.TCPSocket != nil {
 		conn, err := net.DialTimeout("tcp", net.JoinHostPort(address, Port(probe.TCPSocket.Port, ports)), time.Second)
 		if err != nil {
@@ -305,7 +307,7 @@ func expand(text string, environment map[string]string) string {
 func (c *Cluster) volume(p *Pod, name string) (string, error) {
 	own := filepath.Join(c.Dir, p.Namespace, "pods", p.Name, name)
 	if folder := p.Claims[name]; folder != "" {
-		return folder, c.give(folder, p, 0o770)
+		return folder, c.grantGroupAccess(folder, p, 0o770)
 	}
 	for _, v := range p.Spec.Volumes {
 		switch {
@@ -314,19 +316,19 @@ func (c *Cluster) volume(p *Pod, name string) (string, error) {
 			return filepath.Join(c.Dir, p.Namespace, "ConfigMap", v.ConfigMap.Name), nil
 		case v.Secret != nil:
 			folder := filepath.Join(c.Dir, p.Namespace, "Secret", v.Secret.SecretName)
-			return folder, c.give(folder, p, 0o440)
+			return folder, c.grantGroupAccess(folder, p, 0o440)
 		case v.PersistentVolumeClaim != nil:
 			folder := filepath.Join(c.Dir, p.Namespace, "claims", v.PersistentVolumeClaim.ClaimName)
-			return folder, c.give(folder, p, 0o770)
+			return folder, c.grantGroupAccess(folder, p, 0o770)
 		case v.Projected != nil && v.Projected.Sources[0].Secret != nil:
 			if err := c.project(p, own, v.Projected.Sources); err != nil {
 				return "", err
 			}
-			return own, c.give(own, p, 0o440)
+			return own, c.grantGroupAccess(own, p, 0o440)
 		case v.Projected != nil:
-			return own, c.tokens(p, own, v.Projected)
+			return own, c.writeTokens(p, own, v.Projected)
 		case v.EmptyDir != nil:
-			return own, c.give(own, p, 0o770)
+			return own, c.grantGroupAccess(own, p, 0o770)
 		}
 	}
 	return "", fmt.Errorf("pod %s has no volume %s", p.Name, name)
@@ -334,7 +336,7 @@ func (c *Cluster) volume(p *Pod, name string) (string, error) {
 
 // project waits until the Secrets exist, and copies their entries into a volume.
 func (c *Cluster) project(p *Pod, folder string, sources []core.VolumeProjection) error {
-	ctx, cancel := context.WithTimeout(context.Background(), patience)
+	ctx, cancel := context.WithTimeout(context.Background(), waitTimeout)
 	defer cancel()
 	if err := os.MkdirAll(folder, 0o770); err != nil {
 		return err
@@ -373,7 +375,7 @@ func (c *Cluster) project(p *Pod, folder string, sources []core.VolumeProjection
 
 // give creates a directory if necessary, and grants the pod's group (fsGroup) access. A mode with the execute bit applies to the
 // directory, and any other mode to its files.
-func (c *Cluster) give(folder string, p *Pod, mode os.FileMode) error {
+func (c *Cluster) grantGroupAccess(folder string, p *Pod, mode os.FileMode) error {
 	if err := os.MkdirAll(folder, 0o770); err != nil {
 		return err
 	}

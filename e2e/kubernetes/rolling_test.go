@@ -47,7 +47,7 @@ func TestARollingUpgradeLosesNoRequest(t *testing.T) {
 	}
 	install(`{store: {replicas: 1}}`, "doorward", "doorward-s3")
 	// The gateway signs with versitygw's own root key.
-	if err := c.keep("doorward", "Secret", "backend", map[string][]byte{"credentials": []byte("nobody:" + file("doorward-s3-root", "root-secret"))}); err != nil {
+	if err := c.writeObject("doorward", "Secret", "backend", map[string][]byte{"credentials": []byte("nobody:" + file("doorward-s3-root", "root-secret"))}); err != nil {
 		t.Fatal(err)
 	}
 	const (

@@ -61,18 +61,18 @@ type Tab struct {
 // InTab opens a URL in a new browser context with an empty cache, and closes the context when use returns.
 func (b *Browser) InTab(url string, use func(Tab) error) (err error) {
 	var made struct{ BrowserContextID, TargetID, SessionID string }
-	if err := b.ask("", "Target.createBrowserContext", nil, &made); err != nil {
+	if err := b.sendCommand("", "Target.createBrowserContext", nil, &made); err != nil {
 		return err
 	}
 	visitor := map[string]any{"browserContextId": made.BrowserContextID}
-	defer func() { err = errors.Join(err, b.ask("", "Target.disposeBrowserContext", visitor, &made)) }()
-	if err := b.ask("", "Target.createTarget", map[string]any{"url": "about:blank", "browserContextId": made.BrowserContextID}, &made); err != nil {
+	defer func() { err = errors.Join(err, b.sendCommand("", "Target.disposeBrowserContext", visitor, &made)) }()
+	if err := b.sendCommand("", "Target.createTarget", map[string]any{"url": "about:blank", "browserContextId": made.BrowserContextID}, &made); err != nil {
 		return err
 	}
-	if err := b.ask("", "Target.attachToTarget", map[string]any{"targetId": made.TargetID, "flatten": true}, &made); err != nil {
+	if err := b.sendCommand("", "Target.attachToTarget", map[string]any{"targetId": made.TargetID, "flatten": true}, &made); err != nil {
 		return err
 	}
-	if err := b.ask(made.SessionID, "Page.navigate", map[string]any{"url": url}, &made); err != nil {
+	if err := b.sendCommand(made.SessionID, "Page.navigate", map[string]any{"url": url}, &made); err != nil {
 		return err
 	}
 	return use(Tab{b, made.SessionID})
@@ -84,7 +84,7 @@ func (t Tab) Run(script string, result any) error {
 		Result           struct{ Value json.RawMessage }
 		ExceptionDetails *struct{ Exception struct{ Description string } }
 	}
-	err := t.browser.ask(t.session, "Runtime.evaluate", map[string]any{"expression": "(async () => {" + script + "})()", "awaitPromise": true, "returnByValue": true}, &ran)
+	err := t.browser.sendCommand(t.session, "Runtime.evaluate", map[string]any{"expression": "(async () => {" + script + "})()", "awaitPromise": true, "returnByValue": true}, &ran)
 	if err != nil {
 		return err
 	}
@@ -95,7 +95,7 @@ func (t Tab) Run(script string, result any) error {
 }
 
 // ask sends a command to a page, or to the browser if session is empty, and decodes the response.
-func (b *Browser) ask(session, method string, params map[string]any, into any) error {
+func (b *Browser) sendCommand(session, method string, params map[string]any, into any) error {
 	b.last++
 	text, err := json.Marshal(struct {
 		ID      int            `json:"id"`

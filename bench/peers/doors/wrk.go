@@ -12,13 +12,13 @@ import (
 )
 
 // Answers is the result of running the program wrk against a server in this process.
-type Answers struct {
+type WrkResult struct {
 	PerSecond float64
 	Processor float64 // CPU time of this process per request, in nanoseconds
 }
 
 // Wrk runs wrk, which repeats a request for one second over the given number of connections.
-func Wrk(ctx context.Context, r *http.Request, connections int) (Answers, error) {
+func Wrk(ctx context.Context, r *http.Request, connections int) (WrkResult, error) {
 	args := []string{"--duration", "1s", "--threads", "2", "--connections", strconv.Itoa(connections), "--header", "Host: " + r.Host}
 	for name, values := range r.Header {
 		args = append(args, "--header", name+": "+values[0])
@@ -27,13 +27,13 @@ func Wrk(ctx context.Context, r *http.Request, connections int) (Answers, error)
 	out, err := exec.CommandContext(ctx, "wrk", append(args, r.URL.String())...).CombinedOutput()
 	spent := float64(measure.ProcessorTime() - before)
 	if err != nil {
-		return Answers{}, fmt.Errorf("wrk: %w: %s", err, out)
+		return WrkResult{}, fmt.Errorf("wrk: %w: %s", err, out)
 	}
-	return readWrk(string(out), spent)
+	return parseWrkReport(string(out), spent)
 }
 
 // readWrk parses wrk's final report.
-func readWrk(said string, spent float64) (a Answers, err error) {
+func parseWrkReport(said string, spent float64) (a WrkResult, err error) {
 	if strings.Contains(said, "Non-2xx") || strings.Contains(said, "Socket errors") {
 		return a, fmt.Errorf("wrk: not every request was allowed: %s", said)
 	}

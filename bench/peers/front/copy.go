@@ -16,7 +16,7 @@ import (
 
 // Copy returns a [bench.Door] whose workers each upload or download a file as users do: with aws-sdk-go-v2, which signs requests
 // and checksums all the data that it transfers.
-func (s *Site) Copy(way Way, method string, size, workers int) (bench.Door, error) {
+func (s *Site) Copy(way Route, method string, size, workers int) (bench.Door, error) {
 	client := s3.New(s3.Options{
 		Region: "us-east-1", BaseEndpoint: &way.url, UsePathStyle: true,
 		Credentials: aws.CredentialsProviderFunc(func(context.Context) (aws.Credentials, error) {

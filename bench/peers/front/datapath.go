@@ -25,9 +25,9 @@ import (
 // gateway is the first of Ways and of TLSWays.
 type DataPath struct {
 	Site
-	TLSWays []Way
+	TLSRoutes []Route
 	// Limited is the route through the plain HTTP gateway for an account with a limit that is never reached.
-	Limited Way
+	Limited Route
 
 	store         *stores.Store
 	serverAddress string
@@ -72,11 +72,11 @@ func (d *DataPath) startAll(ctx context.Context, doorward string) (err error) {
 	if err != nil {
 		return err
 	}
-	d.Ways, d.TLSWays = []Way{plain}, []Way{secure}
+	d.Routes, d.TLSRoutes = []Route{plain}, []Route{secure}
 	if d.Limited, err = d.addTenant(ctx, plain, "limited", portable.Limits{Requests: 100_000}); err != nil {
 		return err
 	}
-	if err := d.awaitWay(ctx, d.Limited); err != nil {
+	if err := d.awaitRoute(ctx, d.Limited); err != nil {
 		return err
 	}
 	return d.startPeers(ctx)
@@ -104,32 +104,32 @@ func (d *DataPath) issueCertificate() error {
 }
 
 // runGateway runs a gateway that replicates the store itself, and returns the root user's route through it.
-func (d *DataPath) runGateway(ctx context.Context, doorward, scheme string, clientTLS *tls.Config, flags ...string) (Way, error) {
+func (d *DataPath) runGateway(ctx context.Context, doorward, scheme string, clientTLS *tls.Config, flags ...string) (Route, error) {
 	addresses, err := freeport.Addresses(2)
 	if err != nil {
-		return Way{}, err
+		return Route{}, err
 	}
 	key, err := writeBackendKey(d.dir)
 	if err != nil {
-		return Way{}, err
+		return Route{}, err
 	}
 	state := filepath.Join(d.dir, scheme)
 	args := append([]string{
 		"gateway", "--backend", "http://" + d.serverAddress, "--backend-key-file", key, "--listen", addresses[0], "--http", addresses[1],
 		"--plain", "--nodes", d.store.Nodes[0].Peer, "--name", scheme, "--state", state,
 	}, flags...)
-	if err := d.run(ctx, state+".log", nil, func() error { return reached(addresses[0]) }, doorward, args...); err != nil {
-		return Way{}, err
+	if err := d.run(ctx, state+".log", nil, func() error { return checkListening(addresses[0]) }, doorward, args...); err != nil {
+		return Route{}, err
 	}
-	way := Way{Name: Gateway, url: scheme + "://" + addresses[0], bucket: bucket, as: d.Root, proxy: d.newest(), tls: clientTLS}
-	return way, d.awaitWay(ctx, way)
+	way := Route{Name: Gateway, url: scheme + "://" + addresses[0], bucket: bucket, as: d.Root, proxy: d.lastProcess(), tls: clientTLS}
+	return way, d.awaitRoute(ctx, way)
 }
 
 // awaitWay waits until a request is allowed.
-func (d *DataPath) awaitWay(ctx context.Context, way Way) error {
+func (d *DataPath) awaitRoute(ctx context.Context, way Route) error {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel()
-	door, err := d.AskUntil(ctx, way, http.MethodGet, 1, 1)
+	door, err := d.NewClientContext(ctx, way, http.MethodGet, 1, 1)
 	if err != nil {
 		return err
 	}
@@ -153,7 +153,7 @@ func (d *DataPath) serveQuickly(w http.ResponseWriter, r *http.Request) {
 func (d *DataPath) OccupyPipes(ctx context.Context) error {
 	client := &http.Client{Transport: &http.Transport{DisableCompression: true}}
 	for i := range transfer.MaxSplices {
-		r, err := d.Ways[0].signRequest(http.MethodGet, Largest, i, EncodeSHA256(nil))
+		r, err := d.Routes[0].signRequest(http.MethodGet, Largest, i, EncodeSHA256(nil))
 		if err != nil {
 			return err
 		}

@@ -75,7 +75,7 @@ func Users(prefix string, count int) []portable.User {
 
 // ListBuckets lists the buckets as a user through a route, and returns their number. A route that bypasses Doorward always uses
 // the S3 server's own key.
-func (s *Site) ListBuckets(ctx context.Context, way Way, user string) (int, error) {
+func (s *Site) ListBuckets(ctx context.Context, way Route, user string) (int, error) {
 	as := way.as
 	if as == s.Root {
 		as = sigv4.Credentials{AccessKeyID: iam.AccessKeyID(user), Secret: backend.Secret + "-1A"}

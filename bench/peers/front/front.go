@@ -28,7 +28,7 @@ import (
 
 // Site is an S3 server and the proxies in front of it.
 type Site struct {
-	Ways []Way
+	Routes []Route
 	// Store is the URL of the identity store's API, and Root is the access key of its root user.
 	Store string
 	Root  sigv4.Credentials
@@ -41,7 +41,7 @@ type Site struct {
 }
 
 // Way is a route that requests take to the server.
-type Way struct {
+type Route struct {
 	Name, url, bucket string
 	as                sigv4.Credentials
 	proxy             *process.Process // nil if there is no proxy, or if its workers are separate processes
@@ -49,7 +49,7 @@ type Way struct {
 }
 
 // ReadCPUTime returns the CPU time that the route's proxy has used, or zero if the route has no proxy to measure.
-func (w Way) ReadCPUTime() (time.Duration, error) {
+func (w Route) ReadCPUTime() (time.Duration, error) {
 	if w.proxy == nil {
 		return 0, nil
 	}
@@ -101,21 +101,21 @@ func (s *Site) start(ctx context.Context, doorward, versitygw, dir string) (err 
 	if err != nil {
 		return err
 	}
-	proxy := s.newest()
+	proxy := s.lastProcess()
 	gateway, door, as, err := s.startGateway(ctx, doorward, direct, dir)
 	if err != nil {
 		return err
 	}
-	s.Ways = []Way{
+	s.Routes = []Route{
 		{Name: "direct", url: direct, bucket: bucket, as: backend},
-		{Name: Gateway, url: gateway, bucket: bucket, as: as, proxy: s.newest()},
+		{Name: Gateway, url: gateway, bucket: bucket, as: as, proxy: s.lastProcess()},
 		{Name: "plain proxy", url: "http://" + plain, bucket: bucket, as: backend, proxy: proxy},
 	}
 	if versitygw != "" {
 		return nil
 	}
 	nginx, err := s.startNginx(ctx, dir, server, door)
-	s.Ways = append(s.Ways, Way{Name: Nginx, url: "http://" + nginx, bucket: bucket, as: as})
+	s.Routes = append(s.Routes, Route{Name: Nginx, url: "http://" + nginx, bucket: bucket, as: as})
 	return err
 }
 
@@ -161,12 +161,12 @@ func (s *Site) startVersitygw(ctx context.Context, program, dir string) (string,
 		return "", err
 	}
 	env := []string{"ROOT_ACCESS_KEY=" + string(backend.AccessKeyID), "ROOT_SECRET_KEY=" + backend.Secret}
-	err = s.run(ctx, filepath.Join(dir, "versitygw.log"), env, func() error { return reached(address) }, program, "--port", address, "posix", data)
-	s.server = s.newest()
+	err = s.run(ctx, filepath.Join(dir, "versitygw.log"), env, func() error { return checkListening(address) }, program, "--port", address, "posix", data)
+	s.server = s.lastProcess()
 	return address, err
 }
 
-func reached(address string) error {
+func checkListening(address string) error {
 	conn, err := net.Dial("tcp", address)
 	if err != nil {
 		return err
@@ -202,7 +202,7 @@ func (s *Site) startNginx(ctx context.Context, dir, server, door string) (string
 	if err := os.WriteFile(file, []byte(changed), 0o600); err != nil {
 		return "", err
 	}
-	return address, s.run(ctx, filepath.Join(dir, "nginx.log"), nil, func() error { return reached(address) },
+	return address, s.run(ctx, filepath.Join(dir, "nginx.log"), nil, func() error { return checkListening(address) },
 		"/usr/sbin/nginx", "-g", "daemon off;", "-c", file)
 }
 
@@ -216,7 +216,7 @@ func (s *Site) run(ctx context.Context, log string, env []string, up func() erro
 }
 
 // newest returns the last process that was started successfully, or nil if there is none.
-func (s *Site) newest() *process.Process {
+func (s *Site) lastProcess() *process.Process {
 	if len(s.parts) == 0 {
 		return nil
 	}
@@ -224,7 +224,7 @@ func (s *Site) newest() *process.Process {
 }
 
 // ReadCPUTimes returns the CPU time that versitygw has used, if it is the server, and that of the route's proxy.
-func (s *Site) ReadCPUTimes(way Way) (server, proxy time.Duration, err error) {
+func (s *Site) ReadCPUTimes(way Route) (server, proxy time.Duration, err error) {
 	if s.server != nil {
 		if server, err = s.server.ReadCPUTime(); err != nil {
 			return 0, 0, err
@@ -254,12 +254,12 @@ func (s *Site) serve(w http.ResponseWriter, r *http.Request) {
 
 // Ask returns a [bench.Door] whose workers each read or write an object of the given size. Each worker's request is signed once,
 // because a signature is valid for longer than a benchmark takes.
-func (s *Site) Ask(way Way, method string, size, workers int) (bench.Door, error) {
-	return s.AskUntil(context.Background(), way, method, size, workers)
+func (s *Site) NewClient(way Route, method string, size, workers int) (bench.Door, error) {
+	return s.NewClientContext(context.Background(), way, method, size, workers)
 }
 
 // AskUntil is [Site.Ask] for clients that stop and close their connections when ctx is done.
-func (s *Site) AskUntil(ctx context.Context, way Way, method string, size, workers int) (bench.Door, error) {
+func (s *Site) NewClientContext(ctx context.Context, way Route, method string, size, workers int) (bench.Door, error) {
 	body := s.content[:size]
 	if method == http.MethodGet {
 		body = nil
@@ -268,7 +268,7 @@ func (s *Site) AskUntil(ctx context.Context, way Way, method string, size, worke
 }
 
 // signRequest returns a worker's request for an object of a size, without the body.
-func (w Way) signRequest(method string, size, worker int, payload Payload) (*http.Request, error) {
+func (w Route) signRequest(method string, size, worker int, payload Payload) (*http.Request, error) {
 	r, err := http.NewRequest(method, fmt.Sprintf("%s/%s/%d/%d", w.url, w.bucket, size, worker), nil)
 	if err != nil {
 		return nil, err
@@ -278,7 +278,7 @@ func (w Way) signRequest(method string, size, worker int, payload Payload) (*htt
 }
 
 // Send is [Site.AskUntil] with a given payload.
-func (w Way) Send(ctx context.Context, method string, size, workers int, payload Payload) (bench.Door, error) {
+func (w Route) Send(ctx context.Context, method string, size, workers int, payload Payload) (bench.Door, error) {
 	body, signed := payload.body, make([]*http.Request, workers)
 	for i := range signed {
 		r, err := w.signRequest(method, size, i, payload)

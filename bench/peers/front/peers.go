@@ -98,14 +98,14 @@ func (d *DataPath) startPeer(ctx context.Context, name, config string, own any, 
 	if err != nil {
 		return err
 	}
-	file := filepath.Join(d.dir, fmt.Sprintf("%s-%d.conf", name, len(d.Ways)))
+	file := filepath.Join(d.dir, fmt.Sprintf("%s-%d.conf", name, len(d.Routes)))
 	if err := os.WriteFile(file, fmt.Appendf(nil, config, addresses[0], addresses[1], d.serverAddress, d.pemFile, own), 0o600); err != nil {
 		return err
 	}
-	if err := d.run(ctx, file+".log", nil, func() error { return reached(addresses[1]) }, program, append(args, file)...); err != nil {
+	if err := d.run(ctx, file+".log", nil, func() error { return checkListening(addresses[1]) }, program, append(args, file)...); err != nil {
 		return fmt.Errorf("start %s: %w", name, err)
 	}
-	d.Ways = append(d.Ways, Way{Name: name, url: "http://" + addresses[0], bucket: bucket, as: backend, proxy: d.newest()})
-	d.TLSWays = append(d.TLSWays, Way{Name: name, url: "https://" + addresses[1], bucket: bucket, as: backend, proxy: d.newest(), tls: d.clientTLS})
+	d.Routes = append(d.Routes, Route{Name: name, url: "http://" + addresses[0], bucket: bucket, as: backend, proxy: d.lastProcess()})
+	d.TLSRoutes = append(d.TLSRoutes, Route{Name: name, url: "https://" + addresses[1], bucket: bucket, as: backend, proxy: d.lastProcess(), tls: d.clientTLS})
 	return nil
 }

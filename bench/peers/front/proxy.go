@@ -49,5 +49,5 @@ func (s *Site) startProxy(ctx context.Context, dir, server string) (string, erro
 	if err != nil {
 		return "", err
 	}
-	return address, s.run(ctx, filepath.Join(dir, "proxy.log"), nil, func() error { return reached(address) }, self, ProxyCommand, address, server)
+	return address, s.run(ctx, filepath.Join(dir, "proxy.log"), nil, func() error { return checkListening(address) }, self, ProxyCommand, address, server)
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Files creates a directory with count files of 1 KiB, 100 per subdirectory.
-func (s *Site) Files(count int) (string, error) {
+func (s *Site) CreateFiles(count int) (string, error) {
 	top := filepath.Join(s.dir, "files")
 	for n := range count {
 		folder := filepath.Join(top, fmt.Sprint(n/100))
@@ -24,7 +24,7 @@ func (s *Site) Files(count int) (string, error) {
 }
 
 // Sync runs `aws s3 sync` from a directory to versitygw, with the route's name as the key prefix.
-func (s *Site) Sync(ctx context.Context, way Way, folder string) error {
+func (s *Site) Sync(ctx context.Context, way Route, folder string) error {
 	cmd := exec.CommandContext(ctx, "aws", "--endpoint-url", way.url, "s3", "sync", "--only-show-errors", folder, "s3://bucket/"+way.Name)
 	cmd.Env = s.Environment(way)
 	if out, err := cmd.CombinedOutput(); err != nil {
@@ -34,13 +34,13 @@ func (s *Site) Sync(ctx context.Context, way Way, folder string) error {
 }
 
 // Synced returns the number of [Site.Files] that have arrived through a route.
-func (s *Site) Synced(way Way) (int, error) {
+func (s *Site) CountSynced(way Route) (int, error) {
 	found, err := filepath.Glob(filepath.Join(s.dir, "data", "bucket", way.Name, "*", "*"))
 	return len(found), err
 }
 
 // Environment returns the environment for a program that uses a route's credentials and none of the user's own settings.
-func (s *Site) Environment(way Way) []string {
+func (s *Site) Environment(way Route) []string {
 	return []string{
 		"PATH=" + os.Getenv("PATH"), "HOME=" + s.dir, "DOORWARD_ENDPOINT=" + s.Store, "AWS_DEFAULT_REGION=us-east-1", "AWS_EC2_METADATA_DISABLED=true",
 		"AWS_ACCESS_KEY_ID=" + string(way.as.AccessKeyID), "AWS_SECRET_ACCESS_KEY=" + way.as.Secret,

@@ -11,14 +11,14 @@ import (
 )
 
 // Tenant creates an account with limits and a bucket, and returns its root user's route through the gateway to that bucket.
-func (s *Site) Tenant(ctx context.Context, name string, limits portable.Limits) (Way, error) {
-	return s.addTenant(ctx, s.Ways[1], name, limits)
+func (s *Site) CreateTenant(ctx context.Context, name string, limits portable.Limits) (Route, error) {
+	return s.addTenant(ctx, s.Routes[1], name, limits)
 }
 
-func (s *Site) addTenant(ctx context.Context, way Way, name string, limits portable.Limits) (Way, error) {
+func (s *Site) addTenant(ctx context.Context, way Route, name string, limits portable.Limits) (Route, error) {
 	store, err := client.New(client.Config{Endpoint: s.Store, Credentials: client.Credentials{AccessKeyID: string(s.Root.AccessKeyID), SecretAccessKey: s.Root.Secret}})
 	if err != nil {
-		return Way{}, err
+		return Route{}, err
 	}
 	made, _, err := client.Do(ctx, store, v1.CreateAccount, v1.AccountChange{Name: &name, Limits: &limits})
 	if err == nil {
@@ -29,7 +29,7 @@ func (s *Site) addTenant(ctx context.Context, way Way, name string, limits porta
 }
 
 // Refusing returns a route to a handler that immediately responds to every request with 503.
-func (s *Site) Refusing() (Way, error) {
+func (s *Site) StartRejectingServer() (Route, error) {
 	address, err := s.listen(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusServiceUnavailable) }))
-	return Way{Name: "refused by net/http", url: "http://" + address, bucket: bucket, as: backend}, err
+	return Route{Name: "refused by net/http", url: "http://" + address, bucket: bucket, as: backend}, err
 }

@@ -9,7 +9,7 @@ import (
 )
 
 // Checked is the cost ratio of two operations, by instruction count and as timed by package measure.
-type Checked struct {
+type RatioCheck struct {
 	Name         string
 	Instructions float64
 	Measured     measure.Ratio
@@ -20,7 +20,7 @@ var recorded []byte
 
 // Check validates the method of package measure against instruction counts. It uses policy decisions, because they do not use the
 // CPU's cryptographic acceleration, which the counts do not reflect.
-func Check(rounds int) ([]Checked, error) {
+func Check(rounds int) ([]RatioCheck, error) {
 	var r Recorded
 	if err := json.Unmarshal(recorded, &r); err != nil {
 		return nil, err
@@ -31,7 +31,7 @@ func Check(rounds int) ([]Checked, error) {
 	}
 	defer end()
 	works := []measure.Work{once, {Do: func(n int) { once.Do(2 * n) }}}
-	checked := []Checked{{Name: "a decision made twice ÷ once", Instructions: 2}}
+	checked := []RatioCheck{{Name: "a decision made twice ÷ once", Instructions: 2}}
 	counts := r[runtime.GOARCH].Works
 	for _, name := range []string{"decide/100", "decide/1000"} {
 		if counts[name].Instructions == 0 {
@@ -43,7 +43,7 @@ func Check(rounds int) ([]Checked, error) {
 		}
 		defer end()
 		works = append(works, work)
-		checked = append(checked, Checked{Name: name + " ÷ decide/1", Instructions: counts[name].Instructions / counts["decide/1"].Instructions})
+		checked = append(checked, RatioCheck{Name: name + " ÷ decide/1", Instructions: counts[name].Instructions / counts["decide/1"].Instructions})
 	}
 	costs := measure.Compare(rounds, works...)
 	for i := range checked {

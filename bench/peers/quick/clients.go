@@ -46,14 +46,14 @@ const (
 )
 
 // clients returns an operation that authorizes the requests in [sent] in turn, or does only their cryptography.
-func clients(cryptography bool) (measure.Work, func() error, error) {
+func newClientsWork(cryptography bool) (measure.Work, func() error, error) {
 	p, host, err := bench.Inhabit(context.Background(), workload.Config{Seed: 1, Keys: len(sent), Statements: []int{10}})
 	if err != nil {
 		return measure.Work{}, nil, err
 	}
 	works := make([]measure.Work, len(sent))
 	for i := range sent {
-		r, q, err := send(i, sigv4.Credentials{AccessKeyID: p.Key(i), Secret: p.Secret(p.Key(i))})
+		r, q, err := signClientRequest(i, sigv4.Credentials{AccessKeyID: p.Key(i), Secret: p.Secret(p.Key(i))})
 		if err != nil {
 			return measure.Work{}, host.Close, err
 		}
@@ -75,7 +75,7 @@ func clients(cryptography bool) (measure.Work, func() error, error) {
 }
 
 // send signs the i-th request, and also returns the authorization request that an S3 server would send for it.
-func send(i int, as sigv4.Credentials) (*http.Request, *sidecar.Request, error) {
+func signClientRequest(i int, as sigv4.Credentials) (*http.Request, *sidecar.Request, error) {
 	c := sent[i]
 	r, err := http.NewRequest(c.method, "https://s3.example.com"+c.target, nil)
 	if err != nil {

@@ -30,7 +30,7 @@ var plenty = iam.Limits{Requests: 1 << 50, Upload: 1 << 50, Download: 1 << 50, S
 // forwarded returns an operation that passes a GET or PUT through a gateway to a stub server, without network connections. With
 // limited, the caller's account has limits. With logged, the gateway also compresses and stores its access log. With
 // cryptography, the operation only verifies one signature and creates another.
-func forwarded(method string, limited, logged, cryptography bool) (work measure.Work, end func() error, err error) {
+func newGatewayWork(method string, limited, logged, cryptography bool) (work measure.Work, end func() error, err error) {
 	config := workload.Config{Seed: 1, Keys: 1, Statements: []int{10}}
 	if limited {
 		config.Limits = plenty
@@ -39,7 +39,7 @@ func forwarded(method string, limited, logged, cryptography bool) (work measure.
 	if err != nil {
 		return work, nil, err
 	}
-	behind := &answering{}
+	behind := &stubBackend{}
 	settings := gateway.Config{
 		Sidecar: gateway.Inside{Authorizer: host.Authorizer}, Backend: &url.URL{Scheme: "http", Host: "127.0.0.1:9000"}, Transport: behind,
 		Key: sigv4.Credentials{AccessKeyID: "backend", Secret: bench.Secret}, Region: workload.Region,
@@ -51,13 +51,13 @@ func forwarded(method string, limited, logged, cryptography bool) (work measure.
 	if err != nil {
 		return work, host.Close, err
 	}
-	signed, _, err := send(methods[method], sigv4.Credentials{AccessKeyID: p.Key(0), Secret: p.Secret(p.Key(0))})
+	signed, _, err := signClientRequest(methods[method], sigv4.Credentials{AccessKeyID: p.Key(0), Secret: p.Secret(p.Key(0))})
 	if err != nil {
 		return work, host.Close, err
 	}
 	signed.RequestURI, signed.RemoteAddr, signed.Body = signed.URL.RequestURI(), "10.20.30.40:5000", http.NoBody
 	ask := func() error {
-		in, out := *signed, silent{header: http.Header{}}
+		in, out := *signed, statusRecorder{header: http.Header{}}
 		if method == http.MethodPut {
 			in.Body, in.ContentLength = io.NopCloser(strings.NewReader(content)), int64(len(content))
 		}
@@ -101,9 +101,9 @@ func (s loggingSidecar) AuthorizeObjects(ctx context.Context, q *sidecar.Request
 }
 
 // answering is a stub S3 server that responds as soon as it has read the request.
-type answering struct{ last *http.Request }
+type stubBackend struct{ last *http.Request }
 
-func (a *answering) RoundTrip(r *http.Request) (*http.Response, error) {
+func (a *stubBackend) RoundTrip(r *http.Request) (*http.Response, error) {
 	if a.last = r; strings.HasPrefix(r.URL.RawQuery, "list-type=") {
 		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader("<ListBucketResult/>"))}, nil
 	}
@@ -118,15 +118,15 @@ func (a *answering) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 // silent is a ResponseWriter that retains only the status, and the body of an error.
-type silent struct {
+type statusRecorder struct {
 	header http.Header
 	status int
 	text   []byte // of an error
 }
 
-func (s *silent) Header() http.Header    { return s.header }
-func (s *silent) WriteHeader(status int) { s.status = status }
-func (s *silent) Write(b []byte) (int, error) {
+func (s *statusRecorder) Header() http.Header    { return s.header }
+func (s *statusRecorder) WriteHeader(status int) { s.status = status }
+func (s *statusRecorder) Write(b []byte) (int, error) {
 	if s.status != http.StatusOK {
 		s.text = append(s.text, b...)
 	}

@@ -27,16 +27,16 @@ var using = []protocol.Context{
 }
 
 // buckets returns an operation that finds the buckets of a list that a caller can see, or does only its cryptography.
-func buckets(cryptography bool) (measure.Work, func() error, error) {
+func newBucketListWork(cryptography bool) (measure.Work, func() error, error) {
 	p, host, err := bench.Inhabit(context.Background(), workload.Config{Seed: 1, Keys: 1, Statements: []int{listed}})
 	if err != nil {
 		return measure.Work{}, nil, err
 	}
-	work, err := list(host.Authorizer, sigv4.Credentials{AccessKeyID: p.Key(0), Secret: p.Secret(p.Key(0))}, cryptography)
+	work, err := newVisibilityWork(host.Authorizer, sigv4.Credentials{AccessKeyID: p.Key(0), Secret: p.Secret(p.Key(0))}, cryptography)
 	return work, host.Close, err
 }
 
-func list(a *sidecar.Authorizer, as sigv4.Credentials, cryptography bool) (measure.Work, error) {
+func newVisibilityWork(a *sidecar.Authorizer, as sigv4.Credentials, cryptography bool) (measure.Work, error) {
 	r, err := http.NewRequest(http.MethodGet, "https://s3.example.com/", nil)
 	if err != nil {
 		return measure.Work{}, err

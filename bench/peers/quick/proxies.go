@@ -24,7 +24,7 @@ func prepareAuth() (work measure.Work, end func() error, err error) {
 	}
 	q := bench.Question(signed)
 	in := bench.AsNginx("127.0.0.1", &workload.Request{Check: protocol.Check{Method: q.Method, Target: q.Target, Remote: q.Remote.String(), Headers: q.Headers}})
-	handler, out := frontend.New(frontend.Config{Proxy: &frontend.Nginx}, host.Authorizer), &silent{header: http.Header{}}
+	handler, out := frontend.New(frontend.Config{Proxy: &frontend.Nginx}, host.Authorizer), &statusRecorder{header: http.Header{}}
 	work.Do = func(n int) {
 		for range n {
 			clear(out.header)

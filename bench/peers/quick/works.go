@@ -60,11 +60,11 @@ func prepare(name string) (work measure.Work, end func() error, err error) {
 	}
 	switch name {
 	case "clients", clientsFloor:
-		return clients(name == clientsFloor)
+		return newClientsWork(name == clientsFloor)
 	case "auth":
 		return prepareAuth()
 	case "buckets", bucketsFloor:
-		return buckets(name == bucketsFloor)
+		return newBucketListWork(name == bucketsFloor)
 	case floor:
 		r, err := bench.Get("AKIAIOSFODNN7EXAMPLE", bench.Secret, "project-00000", "team/2026/11/report.csv")
 		if err != nil {
@@ -75,7 +75,7 @@ func prepare(name string) (work measure.Work, end func() error, err error) {
 	kind, number, ok := strings.Cut(name, "/")
 	switch kind {
 	case "gateway", "logged", "limited", gatewayFloor:
-		return forwarded(number, kind == "limited", kind == "logged", kind == gatewayFloor)
+		return newGatewayWork(number, kind == "limited", kind == "logged", kind == gatewayFloor)
 	}
 	if !ok {
 		statements = 1

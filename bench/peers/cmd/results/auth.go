@@ -31,7 +31,7 @@ const (
 )
 
 // asked is a request that wrk sends, and the number of connections that it uses.
-type asked struct {
+type wrkCase struct {
 	name        string
 	request     *http.Request
 	connections int
@@ -55,7 +55,7 @@ func authSection(p *page) error {
 		return err
 	}
 	defer end()
-	if err := p.wrk("auth", []asked{
+	if err := p.wrk("auth", []wrkCase{
 		{bareHandler, bench.AsNginx(bare, &requests[0]), 32},
 		{auth, bench.AsNginx(host.HTTP, &requests[0]), 32},
 		{bareCrowded, bench.AsNginx(bare, &requests[0]), 1000},
@@ -63,11 +63,11 @@ func authSection(p *page) error {
 	}); err != nil {
 		return err
 	}
-	return p.behindNginx(host.HTTP, bare, requests)
+	return p.measureBehindNginx(host.HTTP, bare, requests)
 }
 
 // behindNginx measures a server behind nginx three times: without auth_request, with the bare handler, and with Doorward.
-func (p *page) behindNginx(door, bare string, requests []workload.Request) (err error) {
+func (p *page) measureBehindNginx(door, bare string, requests []workload.Request) (err error) {
 	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
 		return err
@@ -78,7 +78,7 @@ func (p *page) behindNginx(door, bare string, requests []workload.Request) (err 
 	})}
 	go server.Serve(listener) // returns on Close
 	defer server.Close()
-	ways := []asked{{name: nginxAlone}, {name: nginxBare}, {name: nginxAsks}}
+	ways := []wrkCase{{name: nginxAlone}, {name: nginxBare}, {name: nginxAsks}}
 	for i, at := range []string{"", bare, door} {
 		dir, err := os.MkdirTemp("", "doorward-bench-")
 		if err != nil {
@@ -92,7 +92,7 @@ func (p *page) behindNginx(door, bare string, requests []workload.Request) (err 
 		if err != nil {
 			return err
 		}
-		if ways[i].request, err = allowed(address, requests); err != nil {
+		if ways[i].request, err = findAllowedRequest(address, requests); err != nil {
 			return err
 		}
 		ways[i].connections = 32
@@ -101,27 +101,27 @@ func (p *page) behindNginx(door, bare string, requests []workload.Request) (err 
 }
 
 // crowd names two rows of a table: a server with just enough clients to saturate it, and with far more.
-type crowd struct{ table, best, many string }
+type concurrencyRows struct{ table, best, many string }
 
 // crowded is the target for many clients. They use more CPU per request with any server, so the rate of a bare handler also
 // drops. Doorward's drop is compared with that one.
-func crowded(least float64, ours, bare crowd) func(*page) (text string, met, ok bool) {
+func concurrencyTarget(least float64, ours, bare concurrencyRows) func(*page) (text string, met, ok bool) {
 	return func(p *page) (text string, met, ok bool) {
-		ours, measured := p.keeps(ours)
-		bare, there := p.keeps(bare)
+		ours, measured := p.retainedRate(ours)
+		bare, there := p.retainedRate(bare)
 		return fmt.Sprintf("%.2f of its best rate; the bare handler %.2f", ours, bare), ours >= least*bare, measured && there
 	}
 }
 
 // keeps returns the rate of a server with many clients, as a fraction of its best rate.
-func (p *page) keeps(c crowd) (share float64, ok bool) {
+func (p *page) retainedRate(c concurrencyRows) (share float64, ok bool) {
 	part, measured := p.figure(c.table, c.many, "rate")
 	whole, there := p.figure(c.table, c.best, "rate")
 	return part / whole, measured && there
 }
 
 // allowed returns the first GET request that succeeds. Some policies check the client's address, which here is that of this host.
-func allowed(address string, requests []workload.Request) (*http.Request, error) {
+func findAllowedRequest(address string, requests []workload.Request) (*http.Request, error) {
 	err := errors.New("no request to read")
 	for i := range requests {
 		q := &requests[i].Check
@@ -152,7 +152,7 @@ func allowed(address string, requests []workload.Request) (*http.Request, error)
 }
 
 // wrk runs the program wrk for the requests in alternating rounds, and compares each request with the first.
-func (p *page) wrk(name string, requests []asked) error {
+func (p *page) wrk(name string, requests []wrkCase) error {
 	turns := authTurns
 	if p.short {
 		turns = 1

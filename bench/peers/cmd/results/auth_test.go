@@ -8,7 +8,7 @@ import (
 
 // TestManyConnectionsAreHeldAgainstABareHandler has both lose a part of their best rate.
 func TestManyConnectionsAreHeldAgainstABareHandler(t *testing.T) {
-	target := crowded(0.9, crowd{"auth", auth, authCrowded}, crowd{"auth", bareHandler, bareCrowded})
+	target := concurrencyTarget(0.9, concurrencyRows{"auth", auth, authCrowded}, concurrencyRows{"auth", bareHandler, bareCrowded})
 	for name, row := range map[string]struct {
 		bare, ours float64 // with 1,000 connections, of 100 with 32
 		text       string

@@ -70,9 +70,9 @@ func dataPathSection(p *page) (err error) {
 	}
 	table := p.figures.Add(peersTable, "rounds", s.turns)
 	for _, t := range traffics {
-		ways := path.Ways
+		ways := path.Routes
 		if t.tls {
-			ways = path.TLSWays
+			ways = path.TLSRoutes
 		}
 		costs, err := t.measureCosts(p.ctx, path, s, ways)
 		if err != nil {
@@ -90,7 +90,7 @@ func (p *page) measureLimit(path *front.DataPath, s schedule) error {
 	if err := path.OccupyPipes(ctx); err != nil {
 		return err
 	}
-	costs, err := traffic{limitedGet, false, nil, front.Largest, 2}.measureCosts(ctx, path, s, []front.Way{path.Limited, path.Ways[0]})
+	costs, err := traffic{limitedGet, false, nil, front.Largest, 2}.measureCosts(ctx, path, s, []front.Route{path.Limited, path.Routes[0]})
 	if err != nil {
 		return err
 	}
@@ -100,7 +100,7 @@ func (p *page) measureLimit(path *front.DataPath, s schedule) error {
 }
 
 // compareWithPeers returns the figures of a row. Of several routes with the same name, the cheapest counts.
-func compareWithPeers(ways []front.Way, costs []measure.Cost) []report.Figure {
+func compareWithPeers(ways []front.Route, costs []measure.Cost) []report.Figure {
 	cheapest := map[string]measure.Cost{}
 	for i, way := range ways {
 		if other, seen := cheapest[way.Name]; !seen || costs[i].Nanoseconds < other.Nanoseconds {
@@ -129,7 +129,7 @@ func formatRatio(name string, r measure.Ratio) []report.Figure {
 }
 
 // measureCosts sends the traffic through the routes in alternating rounds, and returns the CPU time of each route's proxy.
-func (t traffic) measureCosts(ctx context.Context, path *front.DataPath, s schedule, ways []front.Way) (_ []measure.Cost, err error) {
+func (t traffic) measureCosts(ctx context.Context, path *front.DataPath, s schedule, ways []front.Route) (_ []measure.Cost, err error) {
 	ctx, cancel := context.WithCancel(ctx)
 	defer cancel() // closes the clients' connections
 	method, payload := http.MethodGet, front.EncodeSHA256(nil)
@@ -164,7 +164,7 @@ func (t traffic) measureCosts(ctx context.Context, path *front.DataPath, s sched
 }
 
 // measureTurn returns the proxy's CPU time in nanoseconds: per GiB for the largest objects, otherwise per request.
-func (t traffic) measureTurn(ctx context.Context, way front.Way, door bench.Door, duration time.Duration) (float64, error) {
+func (t traffic) measureTurn(ctx context.Context, way front.Route, door bench.Door, duration time.Duration) (float64, error) {
 	before, err := way.ReadCPUTime()
 	if err != nil {
 		return 0, err

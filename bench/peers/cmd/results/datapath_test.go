@@ -10,7 +10,7 @@ import (
 )
 
 func TestGatewayIsComparedWithTheCheapestPeer(t *testing.T) {
-	ways := []front.Way{{Name: front.Gateway}, {Name: front.HAProxy}, {Name: front.HAProxy}, {Name: front.Nginx}}
+	ways := []front.Route{{Name: front.Gateway}, {Name: front.HAProxy}, {Name: front.HAProxy}, {Name: front.Nginx}}
 	for want, times := range map[string][]float64{
 		"1.20 | met":        {120, 100, 200, 300},
 		"1.50 | **missed**": {120, 200, 80, 300},

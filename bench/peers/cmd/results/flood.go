@@ -45,11 +45,11 @@ var neighbours = []neighbour{
 // floodSection makes accounts exceed their limits, and measures the latency of other clients.
 func floodSection(p *page) error {
 	table := p.figures.Add("flood", "flood requests per second", floodRate, "other requests per second", calmRate, "rounds", floodTurns)
-	return p.site("", func(site *front.Site) error { return p.flood(site, table) })
+	return p.withSite("", func(site *front.Site) error { return p.flood(site, table) })
 }
 
 func (p *page) flood(site *front.Site, table *report.Table) error {
-	calm, err := site.Ask(site.Ways[1], http.MethodGet, 4<<10, 16)
+	calm, err := site.NewClient(site.Routes[1], http.MethodGet, 4<<10, 16)
 	if err != nil {
 		return err
 	}
@@ -60,7 +60,7 @@ func (p *page) flood(site *front.Site, table *report.Table) error {
 	seen := make([]struct{ half, most, refused []float64 }, len(neighbours))
 	for turn := range turns {
 		for i, n := range neighbours {
-			r, refused, err := n.beside(p.ctx, site, fmt.Sprintf("neighbour-%d-%d", i, turn), calm)
+			r, refused, err := n.measureOtherClients(p.ctx, site, fmt.Sprintf("neighbour-%d-%d", i, turn), calm)
 			if err != nil {
 				return fmt.Errorf("%s: %w", n.name, err)
 			}
@@ -81,19 +81,19 @@ func (p *page) flood(site *front.Site, table *report.Table) error {
 
 // beside measures the well-behaved clients while the neighbour reads. The neighbour is a new account that has used none of its
 // limits yet.
-func (n neighbour) beside(ctx context.Context, site *front.Site, account string, calm bench.Door) (r *load.Result, refused uint64, err error) {
+func (n neighbour) measureOtherClients(ctx context.Context, site *front.Site, account string, calm bench.Door) (r *load.Result, refused uint64, err error) {
 	others := load.Plan{Workers: calm.Workers, For: floodTime, Rate: calmRate}
 	if n.workers == 0 {
 		r = others.Run(ctx, calm.Ask)
 		return r, 0, r.Err
 	}
-	way, err := n.way(ctx, site, account)
+	way, err := n.newRoute(ctx, site, account)
 	if err != nil {
 		return nil, 0, err
 	}
 	reading, leave := context.WithCancel(ctx)
 	defer leave()
-	door, err := site.AskUntil(reading, way, http.MethodGet, n.size, n.workers)
+	door, err := site.NewClientContext(reading, way, http.MethodGet, n.size, n.workers)
 	if err != nil {
 		return nil, 0, err
 	}
@@ -119,9 +119,9 @@ func (n neighbour) beside(ctx context.Context, site *front.Site, account string,
 	return r, refusals.Load(), err
 }
 
-func (n neighbour) way(ctx context.Context, site *front.Site, account string) (front.Way, error) {
+func (n neighbour) newRoute(ctx context.Context, site *front.Site, account string) (front.Route, error) {
 	if n.limits == (portable.Limits{}) {
-		return site.Refusing()
+		return site.StartRejectingServer()
 	}
-	return site.Tenant(ctx, account, n.limits)
+	return site.CreateTenant(ctx, account, n.limits)
 }

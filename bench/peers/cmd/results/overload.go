@@ -105,7 +105,7 @@ func (p *page) apiPastSaturation() (err error) {
 			r, before := &rows[i], rows[i].seen
 			err := leader.Measure(p.ctx, func() error {
 				r.seen = before // discards an attempt that an election interrupted
-				return r.seen.turn(p.ctx, r.clients, b.For, *r.door)
+				return r.seen.measureRound(p.ctx, r.clients, b.For, *r.door)
 			})
 			if err != nil {
 				return fmt.Errorf("%s: %w", r.name, err)
@@ -126,7 +126,7 @@ func (p *page) apiPastSaturation() (err error) {
 // overload holds, for each round, the changes and the rejections per second, and the median latency of a rejection.
 type overload struct{ done, refused, took []float64 }
 
-func (o *overload) turn(ctx context.Context, clients int, long time.Duration, door bench.Door) error {
+func (o *overload) measureRound(ctx context.Context, clients int, long time.Duration, door bench.Door) error {
 	if door.Ready != nil {
 		if err := door.Ready(); err != nil {
 			return err

@@ -32,7 +32,7 @@ func (w waits) store() (err error) {
 		return err
 	}
 	defer func() { err = errors.Join(err, done()) }()
-	user, err := inhabit(w.ctx, store)
+	user, err := populateStore(w.ctx, store)
 	if err != nil {
 		return err
 	}
@@ -57,14 +57,14 @@ func (w waits) store() (err error) {
 }
 
 // inhabit populates a store, and returns the client of a user with read permission.
-func inhabit(ctx context.Context, store *stores.Store) (*api.Client, error) {
+func populateStore(ctx context.Context, store *stores.Store) (*api.Client, error) {
 	root, err := store.Client(0)
 	if err != nil {
 		return nil, err
 	}
 	const name, allow = "assumer", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:GetObject","sts:AssumeRole"],"Resource":"*"}]}`
 	users := append(front.Users("user", waitUsers), portable.User{Name: name, Secret: bench.Secret, Inline: []portable.Inline{{Name: "read", Document: allow}}})
-	if err := errors.Join(front.Import(ctx, root, users), ownBuckets(ctx, root)); err != nil {
+	if err := errors.Join(front.Import(ctx, root, users), assignBuckets(ctx, root)); err != nil {
 		return nil, err
 	}
 	return api.New(api.Config{Endpoint: store.Nodes[0].API, Credentials: api.Credentials{AccessKeyID: name, SecretAccessKey: bench.Secret}})
@@ -81,7 +81,7 @@ func (w waits) sessions(user *api.Client, socket string) error {
 	issue := func() error {
 		session, _, err := user.AssumeRole(w.ctx, api.AssumeRole{Name: "bench"})
 		if err == nil {
-			check, err = readAs(session)
+			check, err = newReadCheck(session)
 		}
 		return err
 	}
@@ -97,7 +97,7 @@ func (w waits) sessions(user *api.Client, socket string) error {
 }
 
 // readAs returns the authorization request for a GET that a session has signed.
-func readAs(session api.Session) (protocol.Check, error) {
+func newReadCheck(session api.Session) (protocol.Check, error) {
 	r, err := http.NewRequest(http.MethodGet, "https://s3.example.com/"+front.Bucket(1)+"/object", nil)
 	if err != nil {
 		return protocol.Check{}, err

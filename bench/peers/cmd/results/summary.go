@@ -66,20 +66,20 @@ func (p *page) summary() string {
 func (c comparison) cells(p *page) string {
 	ours, measured := p.find(c.ours)
 	if !measured || ours.Value == 0 {
-		return "| | | not measured" + p.cause(c.ours.table)
+		return "| | | not measured" + p.describeFailure(c.ours.table)
 	}
 	if len(c.peers) == 0 {
 		return fmt.Sprintf("%s | none: no other console is run | |", ours)
 	}
 	name, theirs, found := p.findBest(c.peers)
 	if !found {
-		return fmt.Sprintf("%s | | | not compared%s", ours, p.cause(c.peers[0].table))
+		return fmt.Sprintf("%s | | | not compared%s", ours, p.describeFailure(c.peers[0].table))
 	}
 	verdict := "level"
 	if times := advantage(ours, theirs); times >= 1.05 {
-		verdict = factor(times) + " better"
+		verdict = formatFactor(times) + " better"
 	} else if 1/times >= 1.05 {
-		verdict = "**" + factor(1/times) + " worse**"
+		verdict = "**" + formatFactor(1/times) + " worse**"
 	}
 	return fmt.Sprintf("%s | %s | %s | %s", ours, name, theirs, verdict)
 }
@@ -103,7 +103,7 @@ func (p *page) findBest(peers []peer) (name string, best report.Figure, found bo
 }
 
 // cause returns the error of a table's part after a colon, if the part failed.
-func (p *page) cause(table string) string {
+func (p *page) describeFailure(table string) string {
 	part, _, _ := strings.Cut(table, "/")
 	if p.failed[part] == "" {
 		return ""
@@ -112,7 +112,7 @@ func (p *page) cause(table string) string {
 }
 
 // factor formats a ratio of at least 1.
-func factor(times float64) string {
+func formatFactor(times float64) string {
 	if times >= 10 {
 		return fmt.Sprintf("%.0f×", times)
 	}

@@ -123,7 +123,7 @@ var targets = slices.Concat([]target{
 	{"socket, one request at a time", "≤ 1.5× the latency of a bare echo", atMost(1.5, report.Ratio, "authz/echo", "socket, one by one", "÷ echo")},
 	{"socket, batched", "≥ 500,000/s on 2 cores", atLeast(500_000, report.PerSecond, "authz/saturation", "batch", "rate")},
 	{"`/auth`, offered 1.5 times its capacity", "≥ 0.9 of its best rate", atLeast(0.9, report.Ratio, "overload/auth", askedMore, "÷ its best rate")},
-	{"`/auth`, 1,000 connections instead of 32", "keeps ≥ 0.9 of the share that a bare handler keeps", crowded(0.9, crowd{"auth", auth, authCrowded}, crowd{"auth", bareHandler, bareCrowded})},
+	{"`/auth`, 1,000 connections instead of 32", "keeps ≥ 0.9 of the share that a bare handler keeps", concurrencyTarget(0.9, concurrencyRows{"auth", auth, authCrowded}, concurrencyRows{"auth", bareHandler, bareCrowded})},
 	{"GET of 4 KiB through nginx with Doorward", "≥ 0.9 of its rate with a bare handler", func(p *page) (string, bool, bool) {
 		text, met, ok := share(0.9, place{"auth/nginx", nginxAsks, "rate"}, place{"auth/nginx", nginxBare, "rate"})(p)
 		alone, _ := p.figure("auth/nginx", nginxAsks, "÷ "+nginxAlone)

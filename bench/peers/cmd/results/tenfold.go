@@ -32,7 +32,7 @@ const (
 )
 
 // sized is a site of one size.
-type sized struct {
+type sizedSite struct {
 	*front.Site
 	ctx   context.Context
 	store *client.Client
@@ -41,58 +41,58 @@ type sized struct {
 }
 
 // work is an operation that is measured at each size.
-type work struct {
+type sizedOperation struct {
 	name string
-	do   func(*sized) error
+	do   func(*sizedSite) error
 }
 
-var tenfoldWorks = []work{
-	{directly, func(s *sized) error { return s.buckets(0, front.Reader, usualBuckets*s.times) }},
-	{throughGateway, func(s *sized) error { return s.buckets(1, front.Reader, usualBuckets*s.times) }},
-	{directly + atOnce, func(s *sized) error {
-		return s.together(func() error { return s.buckets(0, front.Reader, usualBuckets*s.times) })
+var tenfoldWorks = []sizedOperation{
+	{directly, func(s *sizedSite) error { return s.listBuckets(0, front.Reader, usualBuckets*s.times) }},
+	{throughGateway, func(s *sizedSite) error { return s.listBuckets(1, front.Reader, usualBuckets*s.times) }},
+	{directly + atOnce, func(s *sizedSite) error {
+		return s.runConcurrently(func() error { return s.listBuckets(0, front.Reader, usualBuckets*s.times) })
 	}},
-	{throughGateway + atOnce, func(s *sized) error {
-		return s.together(func() error { return s.buckets(1, front.Reader, usualBuckets*s.times) })
+	{throughGateway + atOnce, func(s *sizedSite) error {
+		return s.runConcurrently(func() error { return s.listBuckets(1, front.Reader, usualBuckets*s.times) })
 	}},
-	{"ListBuckets for the owner of ten buckets", func(s *sized) error { return s.buckets(1, front.Owner, front.OwnBuckets) }},
-	{"page of 100 users", func(s *sized) error {
+	{"ListBuckets for the owner of ten buckets", func(s *sizedSite) error { return s.listBuckets(1, front.Owner, front.OwnBuckets) }},
+	{"page of 100 users", func(s *sizedSite) error {
 		var page struct{ Users []v1.UserSummary }
 		_, err := s.store.JSON(s.ctx, http.MethodGet, "/v1/users?MaxItems=100", nil, &page)
-		return counted(len(page.Users), 100, err)
+		return checkCount(len(page.Users), 100, err)
 	}},
-	{"search for a user", func(s *sized) error {
+	{"search for a user", func(s *sizedSite) error {
 		found, err := s.store.FindUsers(s.ctx, "user-000042")
-		return counted(len(found), 1, err)
+		return checkCount(len(found), 1, err)
 	}},
-	{"list of all users", func(s *sized) error {
+	{"list of all users", func(s *sizedSite) error {
 		users, err := s.store.ListUsers(s.ctx, "")
-		return atLeastCounted(len(users), usualUsers*s.times, err)
+		return checkMinCount(len(users), usualUsers*s.times, err)
 	}},
-	{"export", func(s *sized) error {
+	{"export", func(s *sizedSite) error {
 		d, err := client.Get(s.ctx, s.store, v1.Export)
-		return atLeastCounted(len(d.Users), usualUsers*s.times, err)
+		return checkMinCount(len(d.Users), usualUsers*s.times, err)
 	}},
-	{"import of 200 and 2,000 users, dry run", func(s *sized) error { return s.imports(true) }},
-	{"import of 200 and 2,000 users", func(s *sized) error { return s.imports(false) }},
+	{"import of 200 and 2,000 users, dry run", func(s *sizedSite) error { return s.importUsers(true) }},
+	{"import of 200 and 2,000 users", func(s *sizedSite) error { return s.importUsers(false) }},
 }
 
-func counted(got, want int, err error) error {
+func checkCount(got, want int, err error) error {
 	if err == nil && got != want {
 		err = fmt.Errorf("%d came, want %d", got, want)
 	}
 	return err
 }
 
-func atLeastCounted(got, want int, err error) error { return counted(min(got, want), want, err) }
+func checkMinCount(got, want int, err error) error { return checkCount(min(got, want), want, err) }
 
-func (s *sized) buckets(way int, user string, want int) error {
-	got, err := s.ListBuckets(s.ctx, s.Ways[way], user)
-	return counted(got, want, err)
+func (s *sizedSite) listBuckets(way int, user string, want int) error {
+	got, err := s.ListBuckets(s.ctx, s.Routes[way], user)
+	return checkCount(got, want, err)
 }
 
 // together calls do from [manyClients] goroutines, and waits for all of them.
-func (s *sized) together(do func() error) error {
+func (s *sizedSite) runConcurrently(do func() error) error {
 	done := make(chan error)
 	for range manyClients {
 		go func() { done <- do() }() // awaited below
@@ -104,10 +104,10 @@ func (s *sized) together(do func() error) error {
 	return err
 }
 
-func (s *sized) imports(dryRun bool) error {
+func (s *sizedSite) importUsers(dryRun bool) error {
 	d := portable.Document{Format: portable.Format, Users: front.Users(fmt.Sprintf("import-%d", s.turn), usualImport*s.times)}
 	plan, _, err := client.Do(s.ctx, s.store, v1.Import, portable.Import{DryRun: dryRun, Document: d})
-	return counted(plan.Count(portable.Create), len(d.Users), err)
+	return checkCount(plan.Count(portable.Create), len(d.Users), err)
 }
 
 // tenfoldSection runs the same operations at the usual size and at ten times that size.
@@ -116,14 +116,14 @@ func tenfoldSection(p *page) error {
 	if err != nil {
 		return err
 	}
-	return p.site(versitygw, func(usual *front.Site) error {
-		return p.site(versitygw, func(large *front.Site) error {
-			return p.tenfold(&sized{Site: usual, ctx: p.ctx, times: 1}, &sized{Site: large, ctx: p.ctx, times: 10})
+	return p.withSite(versitygw, func(usual *front.Site) error {
+		return p.withSite(versitygw, func(large *front.Site) error {
+			return p.tenfold(&sizedSite{Site: usual, ctx: p.ctx, times: 1}, &sizedSite{Site: large, ctx: p.ctx, times: 10})
 		})
 	})
 }
 
-func (p *page) tenfold(sites ...*sized) (err error) {
+func (p *page) tenfold(sites ...*sizedSite) (err error) {
 	for _, s := range sites {
 		if s.store, err = s.Fill(p.ctx, usualBuckets*s.times, usualUsers*s.times); err != nil {
 			return err

@@ -14,7 +14,7 @@ import (
 type transfer struct {
 	name    string
 	workers int
-	door    func(site *front.Site, way front.Way, method string, size, workers int) (bench.Door, error)
+	door    func(site *front.Site, way front.Route, method string, size, workers int) (bench.Door, error)
 }
 
 // transfers measures large objects on versitygw, through every route.
@@ -24,8 +24,8 @@ func (p *page) transfers() error {
 		return err
 	}
 	table := p.figures.Add("front/large", "size", report.Bytes(front.Largest), "rounds", forLarge.turns)
-	return p.site(versitygw, func(site *front.Site) error {
-		for _, how := range []transfer{{"a file", 1, (*front.Site).Copy}, {"two streams", 2, (*front.Site).Ask}} {
+	return p.withSite(versitygw, func(site *front.Site) error {
+		for _, how := range []transfer{{"a file", 1, (*front.Site).Copy}, {"two streams", 2, (*front.Site).NewClient}} {
 			for _, method := range []string{http.MethodPut, http.MethodGet} { // PUT first, so that GET finds the objects
 				if err := p.transfer(site, table, how, method); err != nil {
 					return err
@@ -37,12 +37,12 @@ func (p *page) transfers() error {
 }
 
 func (p *page) transfer(site *front.Site, table *report.Table, how transfer, method string) error {
-	medians, err := p.turns(site, forLarge, how.workers, func(way front.Way) (bench.Door, error) {
+	medians, err := p.measureRounds(site, forLarge, how.workers, func(way front.Route) (bench.Door, error) {
 		return how.door(site, way, method, front.Largest, how.workers)
 	})
 	for i, r := range medians {
 		gib := float64(r.Done) * front.Largest / (1 << 30)
-		table.Row(fmt.Sprintf("%s %s, %s", method, how.name, site.Ways[i].Name),
+		table.Row(fmt.Sprintf("%s %s, %s", method, how.name, site.Routes[i].Name),
 			report.Figure{Name: "MiB/s", Unit: report.Count, Value: math.Round(r.PerSecond() * front.Largest / (1 << 20))},
 			report.Figure{Name: "÷ direct", Unit: report.Ratio, Value: r.PerSecond() / medians[0].PerSecond()},
 			report.Figure{Name: "server CPU per GiB", Unit: report.Nanoseconds, Value: float64(r.server) / gib},

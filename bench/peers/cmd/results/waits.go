@@ -47,10 +47,10 @@ func waitSection(p *page) error {
 		return err
 	}
 	w := waits{p, p.figures.Add("waits", "users", waitUsers, "buckets", waitBuckets, "rounds", waitTurns)}
-	err = p.site(versitygw, func(site *front.Site) error {
+	err = p.withSite(versitygw, func(site *front.Site) error {
 		store, err := site.Fill(p.ctx, waitBuckets, waitUsers)
 		if err == nil {
-			err = ownBuckets(p.ctx, store)
+			err = assignBuckets(p.ctx, store)
 		}
 		if err != nil {
 			return err
@@ -92,7 +92,7 @@ func (w waits) time(name string, turns int, prepare, do func() error) error {
 
 // ownBuckets creates a record in the store for each bucket that [front.Site.Fill] created, as if the buckets had been created
 // through the gateway.
-func ownBuckets(ctx context.Context, store *client.Client) error {
+func assignBuckets(ctx context.Context, store *client.Client) error {
 	var all errgroup.Group
 	all.SetLimit(manyClients)
 	for n := range waitBuckets {
@@ -159,7 +159,7 @@ func (w waits) commands(site *front.Site) (err error) {
 		err = errors.Join(err, w.time(commandRow(command), waitTurns, nil, func() error {
 			turn++
 			cmd := exec.CommandContext(w.ctx, w.doorward, strings.Fields(strings.Replace(command, "NAME", fmt.Sprint("new-", turn), 1))...)
-			cmd.Env = site.Environment(site.Ways[1])
+			cmd.Env = site.Environment(site.Routes[1])
 			if out, err := cmd.CombinedOutput(); err != nil {
 				return fmt.Errorf("%w: %.500s", err, out)
 			}
@@ -191,17 +191,17 @@ func (w waits) sync(site *front.Site) error {
 	if w.short {
 		files = 100
 	}
-	folder, err := site.Files(files)
+	folder, err := site.CreateFiles(files)
 	if err != nil {
 		return err
 	}
 	for _, row := range []string{syncRow, "`aws s3 sync` without changes, "} {
-		for _, way := range site.Ways[:2] {
+		for _, way := range site.Routes[:2] {
 			if err := w.time(row+way.Name, 1, nil, func() error { return site.Sync(w.ctx, way, folder) }); err != nil {
 				return err
 			}
-			arrived, err := site.Synced(way)
-			if err := counted(arrived, files, err); err != nil {
+			arrived, err := site.CountSynced(way)
+			if err := checkCount(arrived, files, err); err != nil {
 				return fmt.Errorf("files, %s: %w", way.Name, err)
 			}
 		}
