@@ -22,7 +22,7 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// part is a section of the page. Its template is text/NAME.md.
+// part is a section of the page. Its template is text/NAME.tmpl.
 type part struct {
 	name    string
 	measure func(*page) error

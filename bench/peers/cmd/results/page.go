@@ -32,7 +32,7 @@ type page struct {
 	repeated []string          // the parts that were measured again after the run
 }
 
-//go:embed text/*.md
+//go:embed text/*.tmpl
 var texts embed.FS
 
 // render returns the page with the named parts from their saved files in dir, and writes its plots. If parts have
@@ -46,13 +46,13 @@ func render(dir, pictures string, names []string) (string, error) {
 	templates, err := template.New("").Funcs(template.FuncMap{
 		"table": p.table, "picture": p.picture, "summary": p.summary, "targets": p.targets, "overheads": p.overheads, "run": p.describeRun,
 		"rounds": func() int { return p.rounds },
-	}).ParseFS(texts, "text/*.md")
+	}).ParseFS(texts, "text/*.tmpl")
 	if err != nil {
 		return "", err
 	}
 	var text strings.Builder
 	for _, name := range append([]string{"head"}, names...) {
-		err = errors.Join(err, templates.ExecuteTemplate(&text, name+".md", nil))
+		err = errors.Join(err, templates.ExecuteTemplate(&text, name+".tmpl", nil))
 		if reason := p.failed[name]; reason != "" {
 			fmt.Fprintf(&text, "\n**This part is incomplete:** %s\n", firstLine(reason))
 			err = errors.Join(err, fmt.Errorf("part %s failed: %s", name, reason))
