@@ -88,8 +88,7 @@ func report(events io.Reader, to io.Writer) (left []string, err error) {
 			_, _ = to.Write(line)
 			continue
 		}
-		top, _, _ := strings.Cut(e.Test, "/")
-		test := [2]string{e.Package, top}
+		test := [2]string{e.Package, e.Test}
 		switch {
 		case e.Action == "build-output" || e.Action == "output" && e.Test == "" && e.Output != "PASS\n":
 			fmt.Fprint(to, e.Output)
@@ -105,10 +104,10 @@ func report(events io.Reader, to io.Writer) (left []string, err error) {
 					delete(said, of)
 				}
 			}
-		case e.Action == "fail" && e.Test == top:
+		case e.Action == "fail":
 			fmt.Fprintf(to, "%s", said[test])
 			delete(said, test)
-		case (e.Action == "pass" || e.Action == "skip") && e.Test == top:
+		case e.Action == "pass" || e.Action == "skip":
 			delete(said, test)
 		}
 	}

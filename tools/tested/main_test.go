@@ -13,6 +13,8 @@ func TestWhatDidNotRunIsListedAndTheRestIsAsGoTestPrintsIt(t *testing.T) {
 {"Action":"output","Package":"p","Test":"TestA/curl","Output":"    --- SKIP: TestA/curl (0.00s)\n"}
 {"Action":"skip","Package":"p","Test":"TestA/curl"}
 {"Action":"pass","Package":"p","Test":"TestA"}
+{"Action":"output","Package":"p","Test":"TestB/good","Output":"the log of a subtest that passes\n"}
+{"Action":"pass","Package":"p","Test":"TestB/good"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"    b_test.go:1: got 1, want 2\n"}
 {"Action":"output","Package":"p","Test":"TestB","Output":"--- FAIL: TestB (0.00s)\n"}
 {"Action":"fail","Package":"p","Test":"TestB"}
