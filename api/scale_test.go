@@ -320,7 +320,7 @@ func TestABriefHistoryAbridgesAnImport(t *testing.T) {
 		d.Users = append(d.Users, portable.User{Name: fmt.Sprint("user-", n)})
 	}
 	w.imported(w.root, false, d)
-	for query, want := range map[string][2]int{"": {100, 0}, "brief=true": {5, 95}, "brief=true&about=user/user-77": {1, 99}} {
+	for query, want := range map[string][2]int{"": {100, 0}, "brief=true": {5, 95}, "brief=true&about=user/user-77": {1, 99}, "about=user/user-77": {1, 99}} {
 		x := getAs[v1.History](w, "/v1/history?"+query).Changes[0]
 		if [2]int{len(x.Effects), x.More} != want || want[0] == 1 && x.Effects[0].Of != "user/user-77" {
 			t.Errorf("%s: %d effects and %d more, want %v", query, len(x.Effects), x.More, want)
