@@ -116,7 +116,7 @@ func (c *checker) checkCluster() {
 	case c.writes != nil:
 		c.add("cluster", "", v1.StateOutage, "changes fail: %v", c.writes)
 	case s.Leader == "":
-		c.add("cluster", "", v1.StateOutage, "changes fail: there is no leader")
+		c.add("cluster", "", v1.StateOutage, "changes fail: there is no leader. Start the stopped nodes; without a quorum, S3 requests also fail after max_staleness")
 	case s.Voters > 1:
 		c.checkVoters()
 	case slices.ContainsFunc(s.Members, func(m v1.ClusterMember) bool { return isPeerAddress(m.Address) }):
