@@ -1,6 +1,7 @@
 package tenanttest
 
 import (
+	"fmt"
 	"testing"
 	"time"
 
@@ -9,6 +10,8 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // API is the endpoint of a node in another process, and an access key of the operator.
@@ -61,6 +64,13 @@ func (a apiAdmin) mustChange(_ client.Meta, err error) {
 
 func (a apiAdmin) createTenant() {
 	ctx, operator, tenant := a.t.Context(), a.client(""), a.client(account)
+	wait.For(a.t, func() error { // a store that was restored from an old backup first raises its version
+		status, _, err := client.Do(ctx, operator, v1.DescribeCluster, v1.None{})
+		if err == nil && status.FeatureLevel < wire.FeatureLevel {
+			return fmt.Errorf("the cluster version is %d", status.FeatureLevel)
+		}
+		return err
+	})
 	a.mustChange(client.Change(ctx, operator, v1.CreateAccount, v1.AccountChange{ID: account, Name: new(accountName)}))
 	a.mustChange(client.Change(ctx, operator, v1.AssignBucket, v1.Owner{Account: account}, v1.BucketName.Is(bucketName)))
 	a.mustChange(client.Change(ctx, tenant, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: userName}}))

@@ -30,6 +30,7 @@ func TestUsageIsSelectedByTheStoreAndPrintedAsCSV(t *testing.T) {
 			if got := r.URL.Query().Encode(); r.URL.Path != "/v1/usage" || got != row.query {
 				t.Errorf("%s: the request is %s?%s, want the query %s", row.flags, r.URL.Path, got, row.query)
 			}
+			w.Header().Set("X-Amzn-Requestid", "r")
 			json.NewEncoder(w).Encode(v1.UsageList{Usage: []v1.Usage{row.row}})
 		}))
 		var out, said strings.Builder

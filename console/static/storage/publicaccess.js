@@ -38,7 +38,8 @@ const allowsAnyone = ({ Effect, Principal, NotPrincipal }) =>
 
 /** @param {Statement[]} statements */
 const describe = (statements) => element("ul", {}, statements.map(({ Action, Resource, Condition }) => element("li", {},
-  listed([Action || "All actions, with exceptions,"].flat()), " on ", code([Resource || "*"].flat().map(placeOf).join(", ")),
+  listed([Action || "All actions, with exceptions,"].flat()), " on ",
+  code([Resource || "*"].flat().map(placeOf).join(", ")),
   Condition && ", under conditions")));
 
 /**
