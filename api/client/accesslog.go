@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
 	"strconv"
 
 	v1 "github.com/doorward/doorward/api/v1"
@@ -23,13 +24,13 @@ var ErrBucketInUse = errors.New("the bucket belongs to another account")
 
 // EnableAccessLog assigns a bucket to the access log's account, which it creates if necessary. Gateways then create the bucket and write
 // to it. The call is idempotent. It never takes a bucket from another account, whose users could have written to it, even if
-// that account obtains the bucket during the call.
+// that account obtains the bucket during the call. Only nodes of release 1bbb8c3f or earlier cannot detect the latter.
 func (c *Client) EnableAccessLog(ctx context.Context, bucket string) (Meta, error) {
 	account, err := c.ensureAccessLogAccount(ctx)
 	if err != nil {
 		return Meta{}, err
 	}
-	return c.AsSeen(func(c *Client) (Meta, error) {
+	assign := func(c *Client) (Meta, error) {
 		b, meta, err := Do(ctx, c, v1.GetBucket, v1.None{}, v1.BucketName.Is(bucket))
 		switch {
 		case errors.Is(err, &Error{Code: iam.NoSuchEntity}):
@@ -38,7 +39,12 @@ func (c *Client) EnableAccessLog(ctx context.Context, bucket string) (Meta, erro
 			err = fmt.Errorf("cannot store the access log in %s: %w (%s)", bucket, ErrBucketInUse, b.Account)
 		}
 		return meta, err
-	})
+	}
+	meta, err := c.AsSeen(assign)
+	if e, ok := errors.AsType[*Error](err); ok && e.Code == iam.InvalidInput && strings.Contains(e.Message, "If-Match") {
+		return assign(c) // a released node, which rejects the precondition
+	}
+	return meta, err
 }
 
 // ensureAccessLogAccount returns the access log's account. It discards the root user's access key of a new account.
