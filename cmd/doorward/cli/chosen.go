@@ -25,7 +25,7 @@ var commandsByTarget = map[commandTarget][]string{
 		"access", "denied", "refused", "request", "link", "review", "export", "import", "apply", "history", "undo", "activity", "usage",
 	},
 	storeTarget: {
-		"account", "bucket", "settings", "sidecars", "audit", "whoami", "status", "health", "sts", "login", "activity enable",
+		"account", "bucket", "settings", "sidecars", "audit", "whoami", "status", "health", "sts", "activity enable",
 		"backup save", "cluster snapshot save", "cluster status", "cluster wait", "cluster token", "cluster promote",
 		"cluster transfer", "cluster remove", "cluster gossip", "cluster authority",
 	},
@@ -33,7 +33,7 @@ var commandsByTarget = map[commandTarget][]string{
 		// The endpoint of these commands decides which store or node remains, so the operator must choose it.
 		"cluster keep", "cluster leave",
 		// These commands work on the local host, or choose their own store.
-		"cluster rejoin", "cluster takeover", "cluster recover", "cluster snapshot", "backup", "policy lint", "operator", "logout",
+		"cluster rejoin", "cluster takeover", "cluster recover", "cluster snapshot", "backup", "policy lint", "operator", "login", "logout",
 		"creds", "env", "exec", "context", "dev", "server", "sidecar", "gateway", "init", "join", "tls", "config", "bench",
 		"version", "completion",
 	},
