@@ -5,8 +5,8 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"strings"
 	"strconv"
+	"strings"
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
