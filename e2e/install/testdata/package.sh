@@ -76,6 +76,10 @@ page() { awk -v command="$1" 'BEGIN { RS = "```" } index($0, "\n" command) { sub
 page 'systemctl enable --now doorward-backup.timer' >backup.sh
 page 'mv /var/lib/doorward /var/lib/doorward.old' >restore.sh
 # A tenant works through the gateway before and after the restore.
+sed -i 's,^#store: .*,store: http://127.0.0.1:8470,' /etc/doorward/gateway.yaml
+sed -i 's,^#trusted_proxies: .*,trusted_proxies: [127.0.0.1],' /etc/doorward/server.yaml
+systemctl restart doorward
+doorward health --wait 30s
 systemctl start doorward-gateway
 doorward account create physics >/dev/null
 doorward user create ada --secret-key Tenant-Secret-1 --policy readwrite --account physics --output json >ada.json
