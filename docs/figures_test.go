@@ -19,7 +19,7 @@ func TestReferenceFigures(t *testing.T) {
 		t.Fatal("README.md has no table of figures")
 	}
 	sources := map[string]string{
-		"first page of the console, 5,000 users and 2,000 buckets":   `\| console: from signing in until all of the first page is there \| ([^|]+) \|`,
+		"slowest console page with 5,000 users, node CPU time":       `\| slowest console page, node CPU time \| ([^|]+) \|`,
 		"policy decision, 1,000 statements":                          `\| 1000 \| ([^|]+) \| 0 \|`,
 		"whole request: signature, operation, decision":              `\| end to end; 1000 statements \| ([^|]+) \|`,
 		"decisions over the socket, two processors":                  `\| batch \| 4 \| ([^|]+) \|`,
@@ -39,6 +39,23 @@ func TestReferenceFigures(t *testing.T) {
 		right = strings.Replace(right, figure[0], "| "+figure[1]+" | "+measured[1]+" |", 1)
 	}
 	manual.Page(t, "../README.md", strings.Replace(readme, rows, right, 1))
+}
+
+// TestReferenceFiguresOfSizing copies the sizing table from the results.
+func TestReferenceFiguresOfSizing(t *testing.T) {
+	_, section, _ := strings.Cut(text(t, "../bench/RESULTS.md"), "## A store that is in use")
+	table := "| | 5,000 users, 2,000 buckets | ten times the identities and buckets |\n|---|--:|--:|\n"
+	for _, name := range []string{
+		"node memory", "node memory, peak while serving", "node memory, peak during import and undo", "sidecar memory, peak", "node disk",
+		"restart just before a snapshot",
+	} {
+		row := regexp.MustCompile(`(?m)^\| ` + name + ` \| [^|]+ \| [^|]+ \|\n`).FindString(section)
+		if row == "" {
+			t.Fatalf("bench/RESULTS.md has no figures for %s", name)
+		}
+		table += row
+	}
+	manual.Part(t, "guarantees.md", "sizing", table)
 }
 
 func text(t *testing.T, name string) string {
