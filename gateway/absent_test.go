@@ -12,6 +12,7 @@ import (
 // TestLinksTakeParametersOfOthers, which do not reach the server, and what is not there is
 // not found, as at AWS. Neither lets anybody see what a policy hides.
 func TestLinksTakeParametersOfOthers(t *testing.T) {
+	t.Parallel()
 	as, nobody := user(t, "publisher", everything), user(t, "nobody", `"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::elsewhere/*"`)
 	s := &shelf{buckets: map[string]bool{}}
 	behind := &server{answer: func(w http.ResponseWriter, r *http.Request) {

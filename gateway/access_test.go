@@ -96,12 +96,13 @@ func (w ways) areRefused(t *testing.T, when string) {
 
 // TestNothingOutlastsAGrant has the policy of a user and of a role end.
 func TestNothingOutlastsAGrant(t *testing.T) {
+	t.Parallel()
 	user(t, "temporary", everything)
 	all := waysOf(t, "temporary")
 	all.work(t, "before the end")
 	past := now().Add(-time.Second) // which the API does not take
 	for _, kind := range []iam.Kind{iam.KindUser, iam.KindRole} {
-		result, err := shared.node.Propose(t.Context(), iam.Envelope{Time: now(), Command: iam.AttachPolicy{
+		result, err := worldOf(t).node.Propose(t.Context(), iam.Envelope{Time: now(), Command: iam.AttachPolicy{
 			To: iam.Ref{Account: iam.FirstAccount, Kind: kind, Name: "temporary"}, Policy: policyOf("temporary"), SetExpires: true, Expires: past,
 		}})
 		if err != nil || result.Err != nil {
@@ -115,6 +116,7 @@ func TestNothingOutlastsAGrant(t *testing.T) {
 // TestWhoLeavesIsRefusedAtSidecars has an identity provider disable or delete somebody. A sidecar refuses all that
 // the person had once it has the index of the answer.
 func TestWhoLeavesIsRefusedAtSidecars(t *testing.T) {
+	t.Parallel()
 	made, _, err := operator(t).CreateSCIMToken(t.Context())
 	if err != nil {
 		t.Fatal(err)
@@ -161,7 +163,7 @@ func TestWhoLeavesIsRefusedAtSidecars(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if err := shared.authorizer.Wait(t.Context(), iam.Index(index)); err != nil {
+		if err := worldOf(t).authorizer.Wait(t.Context(), iam.Index(index)); err != nil {
 			t.Fatal(err)
 		}
 		all.areRefused(t, name)

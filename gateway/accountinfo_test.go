@@ -17,6 +17,7 @@ import (
 // TestConsolesLearnOfBucketsThatWereThereBefore asks the call by which MinIO's consoles begin. The S3 server is not asked for
 // whom the store does not know.
 func TestConsolesLearnOfBucketsThatWereThereBefore(t *testing.T) {
+	t.Parallel()
 	lists := 0
 	s := &shelf{buckets: map[string]bool{"before-photos": true, "before-diary": true}}
 	front := front(t, &server{answer: func(w http.ResponseWriter, r *http.Request) {
@@ -31,7 +32,7 @@ func TestConsolesLearnOfBucketsThatWereThereBefore(t *testing.T) {
 		as   sigv4.Credentials
 		want []string
 	}{
-		"the root user": {shared.root, []string{"before-diary", "before-photos"}}, "a user": {reader, []string{"before-photos"}}, "nobody": {stranger, nil},
+		"the root user": {worldOf(t).root, []string{"before-diary", "before-photos"}}, "a user": {reader, []string{"before-photos"}}, "nobody": {stranger, nil},
 	} {
 		lists = 0
 		response := accountInfo(t, front, row.as)
@@ -74,6 +75,7 @@ func accountInfo(t *testing.T, front string, as sigv4.Credentials) *http.Respons
 
 // TestConsolesGetWhatTheStoreKnows if it cannot learn of the other buckets.
 func TestConsolesGetWhatTheStoreKnows(t *testing.T) {
+	t.Parallel()
 	many := &shelf{buckets: map[string]bool{}}
 	for n := range 20_000 {
 		many.buckets[fmt.Sprintf("before-%030d", n)] = true
@@ -82,7 +84,7 @@ func TestConsolesGetWhatTheStoreKnows(t *testing.T) {
 		"more buckets than a request can name": many.answer,
 		"an S3 server that lists none":         func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) },
 	} {
-		response := accountInfo(t, front(t, &server{answer: answer}, withStore(t)), shared.root)
+		response := accountInfo(t, front(t, &server{answer: answer}, withStore(t)), worldOf(t).root)
 		text, err := io.ReadAll(response.Body)
 		response.Body.Close()
 		if err != nil || response.StatusCode != 200 || !strings.Contains(string(text), `"AccountName"`) {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestPrivateAndEmptyACLsNeedOnlyTheUploadPermission(t *testing.T) {
+	t.Parallel()
 	as := user(t, "registry", `"Effect":"Allow","Action":["s3:PutObject","s3:GetObject"],"Resource":"*"`)
 	for _, row := range []struct {
 		name, method, target string

@@ -47,6 +47,7 @@ func (s *server) ofClients() (n int) {
 // TestTheAdministrationOfTheServerStaysClosed, whatever form its address has, and however much the
 // caller may do with buckets. Where the same name is one of a bucket, it stays one.
 func TestTheAdministrationOfTheServerStaysClosed(t *testing.T) {
+	t.Parallel()
 	as := user(t, "curious", everything)
 	for _, row := range []struct {
 		server string
@@ -81,6 +82,7 @@ func TestTheAdministrationOfTheServerStaysClosed(t *testing.T) {
 
 // TestAServerThatDoesNotSayWhatItHasIsNotAsked further, until it says so.
 func TestAServerThatDoesNotSayWhatItHasIsNotAsked(t *testing.T) {
+	t.Parallel()
 	as, behind, busy := user(t, "waiting", everything), administered(), true
 	plain := behind.answer
 	behind.answer = func(w http.ResponseWriter, r *http.Request) {
@@ -101,6 +103,7 @@ func TestAServerThatDoesNotSayWhatItHasIsNotAsked(t *testing.T) {
 
 // TestAKeyThatMayDoTooMuchIsNamedInTheLog when the gateway starts.
 func TestAKeyThatMayDoTooMuchIsNamedInTheLog(t *testing.T) {
+	t.Parallel()
 	refusing := &server{answer: func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusForbidden) }}
 	for _, row := range []struct {
 		behind *server
@@ -116,7 +119,7 @@ func TestAKeyThatMayDoTooMuchIsNamedInTheLog(t *testing.T) {
 			t.Fatal(err)
 		}
 		var log bytes.Buffer
-		g, err := New(Config{Sidecar: Inside{shared.authorizer}, Backend: backend, Region: "us-east-1", Logger: slog.New(slog.NewTextHandler(&log, nil)),
+		g, err := New(Config{Sidecar: Inside{worldOf(t).authorizer}, Backend: backend, Region: "us-east-1", Logger: slog.New(slog.NewTextHandler(&log, nil)),
 			Key: sigv4.Credentials{AccessKeyID: backendKey, Secret: backendSecret}})
 		if err != nil {
 			t.Fatal(err)
@@ -143,6 +146,7 @@ func (l *late) RoundTrip(r *http.Request) (*http.Response, error) {
 
 // TestAServerThatStartsLaterIsInspectedThen, as on a host that starts both.
 func TestAServerThatStartsLaterIsInspectedThen(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var log bytes.Buffer
 		g, err := New(Config{Sidecar: lenient{}, Backend: &url.URL{Scheme: "http", Host: "server:9000"}, Region: "us-east-1", Transport: &late{5, &wire{}},

@@ -12,6 +12,7 @@ import (
 
 // TestEveryAnswerHasAnID, which the request log has too: the server's where it gives one.
 func TestEveryAnswerHasAnID(t *testing.T) {
+	t.Parallel()
 	as := user(t, "finder", everything)
 	answer := func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Path == "/bucket/named" {

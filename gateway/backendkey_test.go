@@ -45,7 +45,7 @@ func sessionGateway(t *testing.T, status int, code string) (*Gateway, *fakeKeySo
 	t.Cleanup(backend.Close)
 	source := &fakeKeySource{key: sigv4.Credentials{AccessKeyID: "ASIA", Secret: "secret", Token: "old"}}
 	address, _ := url.Parse(backend.URL)
-	g, err := New(Config{Sidecar: Inside{shared.authorizer}, Backend: address, Region: "us-east-1", Key: source.key, KeySource: source})
+	g, err := New(Config{Sidecar: Inside{worldOf(t).authorizer}, Backend: address, Region: "us-east-1", Key: source.key, KeySource: source})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -56,7 +56,7 @@ func serveAsRoot(t *testing.T, g *Gateway, method, target string) int {
 	t.Helper()
 	server := httptest.NewServer(g)
 	defer server.Close()
-	status, _ := send(t, request(t, shared.root, method, server.URL, target, sigv4.UnsignedPayload, nil))
+	status, _ := send(t, request(t, worldOf(t).root, method, server.URL, target, sigv4.UnsignedPayload, nil))
 	return status
 }
 
@@ -67,6 +67,7 @@ func readyz(g *Gateway, needsBackend bool) (int, string) {
 }
 
 func TestARejectedSessionIs503UntilItIsRenewed(t *testing.T) {
+	t.Parallel()
 	for code, status := range map[string]int{"ExpiredToken": 400, "InvalidToken": 400, "TokenRefreshRequired": 400, "InvalidTokenId": 403, "InvalidAccessKeyId": 403} {
 		g, source, _ := sessionGateway(t, status, code)
 		for _, method := range []string{"GET", "HEAD"} {
@@ -90,6 +91,7 @@ func TestARejectedSessionIs503UntilItIsRenewed(t *testing.T) {
 }
 
 func TestAccessDeniedIsTheGatewaysFaultOnlyAfterItsSessionExpired(t *testing.T) {
+	t.Parallel()
 	g, source, _ := sessionGateway(t, 403, "AccessDenied")
 	if got := serveAsRoot(t, g, "GET", "/bucket/k"); got != 403 {
 		t.Errorf("before the expiration: %d, want 403", got)
@@ -102,6 +104,7 @@ func TestAccessDeniedIsTheGatewaysFaultOnlyAfterItsSessionExpired(t *testing.T) 
 }
 
 func TestAFailedRenewalKeepsTheCredentials(t *testing.T) {
+	t.Parallel()
 	g, source, signed := sessionGateway(t, 403, "SignatureDoesNotMatch")
 	source.key.Token = "new"
 	g.renewKey(t.Context())
@@ -117,6 +120,7 @@ func TestAFailedRenewalKeepsTheCredentials(t *testing.T) {
 }
 
 func TestAClientCannotTakeTheGatewayOutOfService(t *testing.T) {
+	t.Parallel()
 	g, source, _ := sessionGateway(t, 403, "SignatureDoesNotMatch")
 	source.key.Token = "new"
 	g.renewKey(t.Context())

@@ -15,7 +15,7 @@ import (
 // BenchmarkGateway is what the gateway adds to a request, without the connections.
 func BenchmarkGateway(b *testing.B) {
 	as := user(b, "bench-"+strings.ToLower(b.Name()), everything)
-	g, err := New(Config{Sidecar: Inside{shared.authorizer}, Backend: request(b, as, "GET", "http://server:9000", "/", "", nil).URL,
+	g, err := New(Config{Sidecar: Inside{worldOf(b).authorizer}, Backend: request(b, as, "GET", "http://server:9000", "/", "", nil).URL,
 		Key: sigv4.Credentials{AccessKeyID: backendKey, Secret: backendSecret}, Region: "us-east-1", Transport: still{}})
 	if err != nil {
 		b.Fatal(err)

@@ -14,6 +14,7 @@ import (
 // A list of buckets has the same ones from a sidecar that answers it as one question and from an
 // older one, also with ten times as many as a usual storage has.
 func TestLongListsHaveTheSameBucketsFromEverySidecar(t *testing.T) {
+	t.Parallel()
 	who := user(t, "collector", `"Effect":"Allow","Action":"s3:ListAllMyBuckets","Resource":"*"},{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::long-*7/*"`)
 	settle(t)
 	r := request(t, who, "GET", "http://s3.example", "/", sigv4.HexBody(nil), nil)
@@ -30,7 +31,7 @@ func TestLongListsHaveTheSameBucketsFromEverySidecar(t *testing.T) {
 	q := sidecar.Attested{Claim: claim.Attest(0), Contexts: visibilityChecks}
 	socket := overSocket(t).(Socket)
 	for name, sees := range map[string]func() []bool{
-		"inside": func() []bool { return shared.authorizer.SeesBuckets(t.Context(), &q, names, new(sidecar.Decision)) },
+		"inside": func() []bool { return worldOf(t).authorizer.SeesBuckets(t.Context(), &q, names, new(sidecar.Decision)) },
 		"socket": func() []bool { return socket.SeesBuckets(t.Context(), &q, names, new(sidecar.Decision)) },
 		"an older sidecar": func() []bool {
 			listing, err := listingOf(&q, names)
@@ -52,6 +53,7 @@ func TestLongListsHaveTheSameBucketsFromEverySidecar(t *testing.T) {
 
 // S3 lets a list name 1,000 keys of 1,024 bytes.
 func TestTheLongestListOfDeletionsPassesASidecarElsewhere(t *testing.T) {
+	t.Parallel()
 	deleter := user(t, "deleter", `"Effect":"Allow","Action":"s3:DeleteObject","Resource":"*"`)
 	settle(t)
 	s := &server{answer: func(w http.ResponseWriter, _ *http.Request) { fmt.Fprint(w, "<DeleteResult></DeleteResult>") }}

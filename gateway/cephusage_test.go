@@ -8,6 +8,7 @@ import (
 
 // TestABucketMayBeCalledAdmin: what S3 clients send for it stays with the S3 server.
 func TestABucketMayBeCalledAdmin(t *testing.T) {
+	t.Parallel()
 	for request, want := range map[string]bool{
 		"GET /admin/usage?format=json":                                    true,
 		"GET /admin/usage?uid=physics&start=2026-12-01":                   true,

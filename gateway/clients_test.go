@@ -32,6 +32,7 @@ func sendAs(t *testing.T, version string, r *http.Request) *bufio.Reader {
 
 // TestAnEmptyUploadIsToldToContinue: botocore otherwise takes its answer for that of the next upload too, and waits for a minute.
 func TestAnEmptyUploadIsToldToContinue(t *testing.T) {
+	t.Parallel()
 	as, front := user(t, "expecter", everything), front(t, new(server))
 	for _, row := range []struct {
 		name, version string
@@ -53,6 +54,7 @@ func TestAnEmptyUploadIsToldToContinue(t *testing.T) {
 
 // TestAnAnswerThatBreaksOffIsNotWholeInAnyVersion: in HTTP/1.0, which nginx speaks by default, an orderly close ends a body.
 func TestAnAnswerThatBreaksOffIsNotWholeInAnyVersion(t *testing.T) {
+	t.Parallel()
 	as := user(t, "old-fashioned", everything)
 	front := front(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		io.WriteString(w, "half")

@@ -14,6 +14,7 @@ import (
 
 // TestACompletedUploadIsWhereTheClientFindsIt, and the client hears from a server that takes long to complete it.
 func TestACompletedUploadIsWhereTheClientFindsIt(t *testing.T) {
+	t.Parallel()
 	as, heard := user(t, "completer", everything), make(chan struct{})
 	behind := &server{answer: func(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, "<?xml version=\"1.0\"?>\n ")
@@ -46,6 +47,7 @@ func TestACompletedUploadIsWhereTheClientFindsIt(t *testing.T) {
 }
 
 func TestOnlyTheAddressOfACompletedUploadChanges(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{
 		"": "", " ": " ", "<": "<", "text": "text", "<Error><Code>InternalError</Code></Error>": "<Error><Code>InternalError</Code></Error>",
 		"<?xml?> <A><Location>x</Location><Key>&lt;Location&gt;</Key></A>": "<?xml?> <A><Location>http://s3/?a&amp;b</Location><Key>&lt;Location&gt;</Key></A>",

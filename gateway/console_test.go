@@ -10,6 +10,7 @@ import (
 )
 
 func TestOriginsAreWrittenAsBrowsersDo(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{
 		"https://Store.example.org:443/": "https://store.example.org", "http://127.0.0.1:8470": "http://127.0.0.1:8470",
 		"http://store:80": "http://store", "https://store:80": "https://store:80", "http://[::1]:8470/": "http://[::1]:8470",
@@ -23,6 +24,7 @@ func TestOriginsAreWrittenAsBrowsersDo(t *testing.T) {
 // TestOnlyTheConsoleIsLetIn: any other page gets what the S3 server says of it, here nothing, and the
 // console gets the gateway's word, whatever the server says.
 func TestOnlyTheConsoleIsLetIn(t *testing.T) {
+	t.Parallel()
 	as := user(t, "browsing", `"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::bucket/*"`)
 	const console = "https://store.example.org"
 	behind := &server{answer: func(w http.ResponseWriter, r *http.Request) {

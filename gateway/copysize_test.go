@@ -15,6 +15,8 @@ import (
 
 // TestCopiesCountWithTheirSize has a bucket that may store 1000 bytes, and a source of 400.
 func TestCopiesCountWithTheirSize(t *testing.T) {
+	t.Parallel()
+	worldOf(t) // the subtests share it
 	for way, change := range map[string]func(*Config){
 		"inside": func(*Config) {}, "socket": func(c *Config) { c.Sidecar = overSocket(t) },
 	} {

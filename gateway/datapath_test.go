@@ -42,7 +42,7 @@ func onEveryDataPath(t *testing.T, behind http.HandlerFunc, test func(*testing.T
 	settle(t)
 	for _, secure := range []bool{false, true} {
 		for _, as := range []sigv4.Credentials{free, limited} {
-			p := &dataPath{as: as, limited: as == limited, turns: &asking{Sidecar: Inside{shared.authorizer}}, records: make(chan Record, 1)}
+			p := &dataPath{as: as, limited: as == limited, turns: &asking{Sidecar: Inside{worldOf(t).authorizer}}, records: make(chan Record, 1)}
 			t.Run(fmt.Sprintf("TLS %t, limit %t", secure, p.limited), func(t *testing.T) {
 				p.Server = newFront(t, behind, func(c *Config) {
 					c.Sidecar, c.Observe = p.turns, func(r *Record) { p.records <- *r }
@@ -121,6 +121,7 @@ func serveBulk(w http.ResponseWriter, r *http.Request) {
 }
 
 func TestDownloadsAreExactAndCounted(t *testing.T) {
+	t.Parallel()
 	onEveryDataPath(t, serveBulk, func(t *testing.T, p *dataPath) {
 		rows := [][2]int{{3 << 20, 3<<20 - 1}, {3 << 20, 100}, {3 << 20, 3<<20 + 100}} // truncated twice, and too long
 		for _, size := range bulkSizes {
@@ -154,6 +155,7 @@ func closeIf(fails bool) string {
 }
 
 func TestUploadsAreVerifiedAndCounted(t *testing.T) {
+	t.Parallel()
 	stored := make(chan []byte, 1)
 	onEveryDataPath(t, storeInto(stored), func(t *testing.T, p *dataPath) {
 		for _, size := range bulkSizes {
@@ -200,6 +202,7 @@ func storeInto(stored chan<- []byte) http.HandlerFunc {
 
 // TestTrailersAreVerifiedBeforeTheyAreForwarded has a server that accepts trailers, so the gateway frames the body again.
 func TestTrailersAreVerifiedBeforeTheyAreForwarded(t *testing.T) {
+	t.Parallel()
 	stored := make(chan []byte, 1)
 	onEveryDataPath(t, storeInto(stored), func(t *testing.T, p *dataPath) {
 		for _, size := range bulkSizes {
@@ -221,6 +224,7 @@ func TestTrailersAreVerifiedBeforeTheyAreForwarded(t *testing.T) {
 
 // TestAStalledUploadIsForwardedButNotStored has a client that stalls in a body and then leaves.
 func TestAStalledUploadIsForwardedButNotStored(t *testing.T) {
+	t.Parallel()
 	const sent, framing = 5 << 20, 2 * chunkSize // the client's transport and the framing hold back less than this
 	progress := make(chan error)
 	behind := func(_ http.ResponseWriter, r *http.Request) {
@@ -253,6 +257,7 @@ func TestAStalledUploadIsForwardedButNotStored(t *testing.T) {
 
 // TestADownloadSurvivesAReload closes the idle connections during a download, as a reload does.
 func TestADownloadSurvivesAReload(t *testing.T) {
+	t.Parallel()
 	reloaded := make(chan struct{})
 	behind := func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("Content-Length", strconv.Itoa(len(bulkContent)))
@@ -286,6 +291,7 @@ func (w spliceCounter) ReadFrom(from io.Reader) (int64, error) {
 }
 
 func TestOnlyPlainDownloadsWithoutLimitsAreSpliced(t *testing.T) {
+	t.Parallel()
 	onEveryDataPath(t, serveBulk, func(t *testing.T, p *dataPath) {
 		response := p.do(t, "GET", fmt.Sprintf("/b/%d/%[1]d", transfer.LargeBuffer), sigv4.UnsignedPayload, nil)
 		_, _ = io.Copy(io.Discard, response.Body)
@@ -303,6 +309,7 @@ func frameWithCRC32(content []byte, sum uint32) (body []byte) {
 }
 
 func TestAStalledDownloadEndsWithItsConnection(t *testing.T) {
+	t.Parallel()
 	const size = 1 << 30
 	released := make(chan error, 1)
 	behind := func(w http.ResponseWriter, r *http.Request) {

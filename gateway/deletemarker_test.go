@@ -9,6 +9,7 @@ import (
 )
 
 func TestVersitygwGetsNoWriteThatUsesADeleteMarker(t *testing.T) {
+	t.Parallel()
 	const part = "/bucket/k?partNumber=1&uploadId=u"
 	for _, row := range []struct {
 		name, target, header, value string
@@ -43,7 +44,7 @@ func TestVersitygwGetsNoWriteThatUsesADeleteMarker(t *testing.T) {
 			}
 		}}
 		address, _ := at(t, "own", behind)
-		status, body := send(t, request(t, shared.root, "PUT", address, row.target, sigv4.UnsignedPayload, nil, row.header, row.value))
+		status, body := send(t, request(t, worldOf(t).root, "PUT", address, row.target, sigv4.UnsignedPayload, nil, row.header, row.value))
 		if status != row.want || (behind.forwarded() == 1) != (row.want == 200) {
 			t.Errorf("%s: %d %s, forwarded %d times; want %d", row.name, status, body, behind.forwarded(), row.want)
 		}

@@ -27,7 +27,7 @@ func at(t *testing.T, host string, behind http.Handler, change ...func(*Config))
 	}}
 	t.Cleanup(transport.CloseIdleConnections)
 	log = new(bytes.Buffer)
-	config := Config{Sidecar: Inside{shared.authorizer}, Backend: backend(host), Region: "us-east-1", Transport: transport,
+	config := Config{Sidecar: Inside{worldOf(t).authorizer}, Backend: backend(host), Region: "us-east-1", Transport: transport,
 		Key: sigv4.Credentials{AccessKeyID: backendKey, Secret: backendSecret}, Logger: slog.New(slog.NewTextHandler(log, nil))}
 	for _, c := range change {
 		c(&config)
@@ -70,6 +70,7 @@ var families = []struct {
 
 // TestTheGatewayFindsOutWhichServerItHas, says so, and treats it accordingly; settings override that.
 func TestTheGatewayFindsOutWhichServerItHas(t *testing.T) {
+	t.Parallel()
 	as := user(t, "explorer", everything)
 	for _, f := range families {
 		for _, override := range []bool{false, true} {
@@ -122,6 +123,7 @@ func TestTheGatewayFindsOutWhichServerItHas(t *testing.T) {
 // TestWhatAServerDoesNotProveIsProvenHere: whatever server it is, a wrong body leaves no object, and
 // a right one arrives with sums that the server takes.
 func TestWhatAServerDoesNotProveIsProvenHere(t *testing.T) {
+	t.Parallel()
 	as := user(t, "prover", everything)
 	const text, sum = "hello world", "DUoRhQ=="
 	hash := sigv4.HexBody([]byte(text))
@@ -166,6 +168,7 @@ func TestWhatAServerDoesNotProveIsProvenHere(t *testing.T) {
 // TestABrokenUploadLeavesNoObjectAtVersitygw, which takes whatever came before the connection broke for a whole body,
 // unless framing or a sum tells it more.
 func TestABrokenUploadLeavesNoObjectAtVersitygw(t *testing.T) {
+	t.Parallel()
 	as := user(t, "breaker", everything)
 	text := strings.Repeat("x", 50_000)
 	crc32 := sigv4.NewChecksum("x-amz-checksum-crc32")
@@ -228,6 +231,7 @@ func TestABrokenUploadLeavesNoObjectAtVersitygw(t *testing.T) {
 
 // TestEveryServersRefusalOfTheGatewaysOwnKeyIsNamed in the log, and not shown to clients as theirs.
 func TestEveryServersRefusalOfTheGatewaysOwnKeyIsNamed(t *testing.T) {
+	t.Parallel()
 	as := user(t, "blameless", everything)
 	for _, row := range []struct{ name, code, message, check string }{
 		{"a wrong key", "InvalidAccessKeyId", "The AWS Access Key Id you provided does not exist in our records.", "backend_key_file"},
@@ -256,6 +260,7 @@ func TestEveryServersRefusalOfTheGatewaysOwnKeyIsNamed(t *testing.T) {
 
 // TestAPartIsCopiedFromTheObjectThatWasAuthorised: Ceph 16 reads "secret" where a part is to come from "%73ecret".
 func TestAPartIsCopiedFromTheObjectThatWasAuthorised(t *testing.T) {
+	t.Parallel()
 	as := user(t, "copier-of-parts", everything)
 	for _, f := range families {
 		behind := &server{answer: func(w http.ResponseWriter, r *http.Request) { w.Header().Set(f.field, f.value) }}

@@ -122,6 +122,7 @@ func (s *scripted) idle() played {
 
 // TestAConnectionIsUsedAgainOnlyAfterAWholeAnswer, and after nothing else: the next request is another client's.
 func TestAConnectionIsUsedAgainOnlyAfterAWholeAnswer(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct {
 		name, method, answer, want string
 		again                      bool
@@ -157,6 +158,7 @@ func TestAConnectionIsUsedAgainOnlyAfterAWholeAnswer(t *testing.T) {
 
 // TestWhatAServerSendsUnaskedIsNobodysAnswer, also if it comes while the connection is idle.
 func TestWhatAServerSendsUnaskedIsNobodysAnswer(t *testing.T) {
+	t.Parallel()
 	s := script(t)
 	_, _ = io.WriteString(s.idle(), "HTTP/1.1 408 Request Timeout\r\nContent-Length: 0\r\n\r\n")
 	raw, err := s.transport.idle[0].Conn.(*net.TCPConn).SyscallConn()
@@ -185,6 +187,7 @@ func arrived(fd uintptr) bool {
 
 // TestARequestThatMeetsTheEndOfAnIdleConnectionIsSentOnceMore, and not if its answer has begun.
 func TestARequestThatMeetsTheEndOfAnIdleConnectionIsSentOnceMore(t *testing.T) {
+	t.Parallel()
 	s := script(t)
 	s.idle().Close()
 	conn := s.idle()
@@ -214,6 +217,7 @@ func TestARequestThatMeetsTheEndOfAnIdleConnectionIsSentOnceMore(t *testing.T) {
 
 // TestASlowServerIsNotAskedTwice: it would keep the client waiting twice as long.
 func TestASlowServerIsNotAskedTwice(t *testing.T) {
+	t.Parallel()
 	s := script(t)
 	conn := s.idle()
 	s.transport.next.ResponseHeaderTimeout = 50 * time.Millisecond
@@ -228,6 +232,7 @@ func TestASlowServerIsNotAskedTwice(t *testing.T) {
 
 // TestABodyMayTakeAsLongAsItLikes: the timeout is for the head of an answer.
 func TestABodyMayTakeAsLongAsItLikes(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		near, far := net.Pipe()
 		next := NewTransport()
@@ -244,6 +249,7 @@ func TestABodyMayTakeAsLongAsItLikes(t *testing.T) {
 
 // TestAClientThatLeavesEndsItsConnection, before the answer and within it, which is not read to its end.
 func TestAClientThatLeavesEndsItsConnection(t *testing.T) {
+	t.Parallel()
 	const endless = "HTTP/1.1 200 OK\r\nContent-Length: 1000000000000\r\n\r\nbegins"
 	s := script(t)
 	for _, sent := range []string{"", endless, "HTTP/1.1 200 OK\r\n\r\nends with the connection"} {
@@ -271,6 +277,7 @@ func TestAClientThatLeavesEndsItsConnection(t *testing.T) {
 
 // TestTheEndOfARequestLeavesItsConnectionToTheNext: net/http cancels each when it has been answered.
 func TestTheEndOfARequestLeavesItsConnectionToTheNext(t *testing.T) {
+	t.Parallel()
 	s := script(t)
 	conn := s.idle()
 	for range 3 {
@@ -284,6 +291,7 @@ func TestTheEndOfARequestLeavesItsConnectionToTheNext(t *testing.T) {
 
 // TestIdleConnectionsAreBoundedInNumberAndTime as those of the transport are.
 func TestIdleConnectionsAreBoundedInNumberAndTime(t *testing.T) {
+	t.Parallel()
 	s := script(t)
 	s.transport.next.MaxIdleConnsPerHost = 0
 	s.idle().awaitClose()
@@ -298,6 +306,7 @@ func TestIdleConnectionsAreBoundedInNumberAndTime(t *testing.T) {
 
 // TestARefusalArrivesAlthoughTheRequestWasNotRead to its end.
 func TestARefusalArrivesAlthoughTheRequestWasNotRead(t *testing.T) {
+	t.Parallel()
 	s := script(t)
 	got := s.ask(t.Context(), "GET", "X-Amz-Meta-Large", strings.Repeat("x", 32<<20)) // more than buffers on the way hold
 	conn := s.accept()
@@ -309,6 +318,7 @@ func TestARefusalArrivesAlthoughTheRequestWasNotRead(t *testing.T) {
 
 // TestAllElseIsLeftToNetHTTP, which sends no write twice, hears refusals while it sends a body, and speaks TLS.
 func TestAllElseIsLeftToNetHTTP(t *testing.T) {
+	t.Parallel()
 	s := script(t)
 	for name, change := range map[string]func(*http.Request){
 		"a write":          func(r *http.Request) { r.Method = "DELETE" },
@@ -337,6 +347,7 @@ func TestAllElseIsLeftToNetHTTP(t *testing.T) {
 
 // TestAServerWithoutAPortIsAtThatOfHTTP, and a gateway reads from it directly.
 func TestAServerWithoutAPortIsAtThatOfHTTP(t *testing.T) {
+	t.Parallel()
 	for host, want := range map[string]string{"s3": "s3:80", "[::1]": "[::1]:80", "s3:9000": "s3:9000"} {
 		g, err := New(Config{Sidecar: Inside{}, Backend: backend(host), Key: sigv4.Credentials{AccessKeyID: backendKey}})
 		if err != nil {

@@ -13,6 +13,7 @@ import (
 )
 
 func TestAES256AtABackendThatIgnoresIt(t *testing.T) {
+	t.Parallel()
 	as := user(t, "may-encrypt", everything)
 	for _, row := range []struct {
 		name, server string
@@ -31,7 +32,7 @@ func TestAES256AtABackendThatIgnoresIt(t *testing.T) {
 		t.Cleanup(behind.Close)
 		address, _ := url.Parse(behind.URL)
 		var log bytes.Buffer
-		g, err := New(Config{Sidecar: Inside{shared.authorizer}, Backend: address, Region: "us-east-1", AES256: row.mode, Supports: row.supports,
+		g, err := New(Config{Sidecar: Inside{worldOf(t).authorizer}, Backend: address, Region: "us-east-1", AES256: row.mode, Supports: row.supports,
 			Key: sigv4.Credentials{AccessKeyID: backendKey, Secret: backendSecret}, Logger: slog.New(slog.NewTextHandler(&log, nil))})
 		if err != nil {
 			t.Fatal(err)

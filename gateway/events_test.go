@@ -21,6 +21,7 @@ import (
 )
 
 func TestRequestsBecomeEvents(t *testing.T) {
+	t.Parallel()
 	writer := user(t, "chronicler", everything+`},{"Effect":"Deny","Action":"s3:*","Resource":"arn:aws:s3:::*/secret"`)
 	const list = `<Delete><Object><Key>a</Key></Object><Object><Key>secret</Key></Object><Object><Key>locked</Key><VersionId>v1</VersionId></Object></Delete>`
 	for _, row := range []struct {
@@ -45,7 +46,7 @@ func TestRequestsBecomeEvents(t *testing.T) {
 		{name: "a failure with status 200", method: "POST", target: "/bucket/a?uploadId=1", body: "<CompleteMultipartUpload/>", response: "  <Error><Code>InternalError</Code></Error>",
 			want: []string{"write CompleteMultipartUpload s3:PutObject bucket/a new 200 InternalError"}},
 	} {
-		for name, decider := range map[string]Sidecar{"inside": Inside{shared.authorizer}, "socket": overSocket(t)} {
+		for name, decider := range map[string]Sidecar{"inside": Inside{worldOf(t).authorizer}, "socket": overSocket(t)} {
 			var log linkLog
 			front := front(t, &server{answer: func(w http.ResponseWriter, _ *http.Request) {
 				w.Header().Set("X-Amz-Version-Id", "new")
@@ -93,7 +94,7 @@ func serveEmptyLog(w http.ResponseWriter, r *http.Request) {
 // federate returns a federated session that is limited to S3.
 func federate(t *testing.T, by sigv4.Credentials, name string) sigv4.Credentials {
 	query := url.Values{"Action": {"GetFederationToken"}, "Version": {"2011-06-15"}, "Name": {name}, "Policy": {`{"Version":"2012-10-17","Statement":[{` + everything + `}]}`}}
-	r := request(t, sigv4.Credentials{}, "GET", shared.iam, "/?"+encodeQuery(query), "", nil)
+	r := request(t, sigv4.Credentials{}, "GET", worldOf(t).iam, "/?"+encodeQuery(query), "", nil)
 	if err := sigv4.Sign(r, by, "us-east-1", sigv4.STS, sigv4.HexBody(nil), now()); err != nil {
 		t.Fatal(err)
 	}
@@ -108,6 +109,7 @@ func federate(t *testing.T, by sigv4.Credentials, name string) sigv4.Credentials
 }
 
 func TestWhoCanSearchTheAccessLog(t *testing.T) {
+	t.Parallel()
 	libraryRoot, librarian, library := tenant(t, "scriptorium")
 	curator, _, museum := tenant(t, "gallery-of-logs")
 	storageOnly, ctx := user(t, "storage-only", everything), t.Context()
@@ -159,7 +161,7 @@ func TestWhoCanSearchTheAccessLog(t *testing.T) {
 	send(t, request(t, visitor, "DELETE", front, "/scrolls/a%20b+c", sigv4.UnsignedPayload, nil))
 	send(t, request(t, librarian, "GET", front, "/scrolls/unlogged", sigv4.UnsignedPayload, nil))
 	send(t, request(t, curator, "PUT", front, "/scrolls/forged", sigv4.UnsignedPayload, nil))
-	for _, who := range []sigv4.Credentials{shared.root, storageOnly, librarian} {
+	for _, who := range []sigv4.Credentials{worldOf(t).root, storageOnly, librarian} {
 		for _, method := range []string{"GET", "PUT", "DELETE"} {
 			if status, _ := send(t, request(t, who, method, front, "/the-log/began.json", sigv4.UnsignedPayload, nil)); status != http.StatusForbidden {
 				t.Errorf("%s in the log's bucket by %s: %d", method, who.AccessKeyID, status)
@@ -176,8 +178,8 @@ func TestWhoCanSearchTheAccessLog(t *testing.T) {
 		{"a tenant that names another account", search(curator, string(library)), denied},
 		{"a type that names another folder", search(curator, "", v1.EventTypes.Is("../account="+string(library)+"/type=delete")), string(iam.ValidationError)},
 		{"a marker of its own making", search(curator, "", v1.Marker.Is("../x")), string(iam.ValidationError)},
-		{"the operator in its own account", search(shared.root, "", v1.OfBucket.Is("scrolls")), "[] <nil>"},
-		{"the operator in the tenant's account", search(shared.root, "scriptorium"), both},
+		{"the operator in its own account", search(worldOf(t).root, "", v1.OfBucket.Is("scrolls")), "[] <nil>"},
+		{"the operator in the tenant's account", search(worldOf(t).root, "scriptorium"), both},
 		{"a user with s3:*", search(storageOnly, ""), denied},
 		{"a narrowed session", search(visitor, ""), denied},
 	} {

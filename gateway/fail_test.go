@@ -7,7 +7,6 @@ import (
 	"log/slog"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"net/url"
 	"path/filepath"
 	"slices"
@@ -23,6 +22,7 @@ import (
 
 // TestASilentSidecarIsLogged with what mends it, and nothing gets by.
 func TestASilentSidecarIsLogged(t *testing.T) {
+	t.Parallel()
 	var log bytes.Buffer
 	asker, err := asks.New(asks.Config{Socket: filepath.Join(t.TempDir(), "none")})
 	if err != nil {
@@ -39,6 +39,7 @@ func TestASilentSidecarIsLogged(t *testing.T) {
 
 // TestAServerThatFailsIsToldInS3sWords, once, so that clients try again.
 func TestAServerThatFailsIsToldInS3sWords(t *testing.T) {
+	t.Parallel()
 	as := user(t, "patient", everything)
 	hangUp := func(w http.ResponseWriter, _ *http.Request) {
 		conn, _, _ := w.(http.Hijacker).Hijack()
@@ -73,9 +74,7 @@ func TestAServerThatFailsIsToldInS3sWords(t *testing.T) {
 				transport := NewTransport()
 				transport.ResponseHeaderTimeout = 200 * time.Millisecond
 				if c.Transport = transport; row.server == nil {
-					gone := httptest.NewServer(nil)
-					gone.Close()
-					c.Backend = &url.URL{Scheme: "http", Host: gone.Listener.Addr().String()}
+					c.Backend = unusedURL(t)
 				}
 			})
 			response, err := http.DefaultClient.Do(request(t, as, method, front, "/bucket/k", sigv4.UnsignedPayload, strings.NewReader("x")))
@@ -164,6 +163,7 @@ func (f *firstRead) Read(p []byte) (int, error) { f.first(); return f.ReadCloser
 // TestWhatTheServerHasNotReadIsNoRequest: the rest of a refused upload must not become the
 // beginning of somebody else's request.
 func TestWhatTheServerHasNotReadIsNoRequest(t *testing.T) {
+	t.Parallel()
 	as := user(t, "refused", everything)
 	behind, methods := hasty(t)
 	backend, err := url.Parse(behind)
@@ -196,6 +196,7 @@ func TestWhatTheServerHasNotReadIsNoRequest(t *testing.T) {
 // TestAGatewayWithTheWrongKeySaysSo: the client's own key was accepted, so it must not hear that
 // its signature is wrong, or that a new bucket is its own already.
 func TestAGatewayWithTheWrongKeySaysSo(t *testing.T) {
+	t.Parallel()
 	as := user(t, "innocent", everything)
 	for code, check := range map[string]string{
 		"InvalidAccessKeyId": "backend_key_file", "SignatureDoesNotMatch": "backend_key_file",
@@ -223,6 +224,7 @@ func TestAGatewayWithTheWrongKeySaysSo(t *testing.T) {
 
 // TestWhatIsNoHTTPIsNotLogged: it may be the rest of an object.
 func TestWhatIsNoHTTPIsNotLogged(t *testing.T) {
+	t.Parallel()
 	as := user(t, "garbled", everything)
 	for _, answer := range []string{"private\r\n", "private words\r\n", "HTTP/1.1 200 OK\r\nprivate\r\n\r\n"} {
 		var log bytes.Buffer

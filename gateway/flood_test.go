@@ -24,6 +24,7 @@ import (
 // TestAFloodTakesNothingFromOthers: requests beyond a limit reach neither the S3 server nor the store, and however
 // many buckets they name, one row tells of all.
 func TestAFloodTakesNothingFromOthers(t *testing.T) {
+	t.Parallel()
 	_, flooding, _ := tenant(t, "flooding")
 	_, calm, _ := tenant(t, "calm")
 	var reached atomic.Int64
@@ -84,6 +85,7 @@ func (s *hearing) Traffic(all []protocol.Traffic) error {
 
 // TestTheLastSecondIsToldAtTheEnd of a gateway.
 func TestTheLastSecondIsToldAtTheEnd(t *testing.T) {
+	t.Parallel()
 	hears := new(hearing)
 	g := &Gateway{config: Config{Sidecar: hears}}
 	g.traffic.add(&Record{AccessKey: "A", Action: "s3:GetObject", Bucket: "b", Status: 200, Sent: 5})

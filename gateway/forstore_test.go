@@ -8,6 +8,7 @@ import (
 
 // TestWhatIsForTheStoreAndWhatIsForABucket: an upload that the store answers with 200 is lost.
 func TestWhatIsForTheStoreAndWhatIsForABucket(t *testing.T) {
+	t.Parallel()
 	const form, s3 = "application/x-www-form-urlencoded; charset=utf-8", "AWS4-HMAC-SHA256 Credential=A/20260101/us-east-1/s3/aws4_request, "
 	for _, row := range []struct {
 		request, media, signed string

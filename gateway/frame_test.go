@@ -11,6 +11,7 @@ import (
 
 // TestTrailersGoOnWithBodiesOfEverySize: the server proves framing, length and checksum.
 func TestTrailersGoOnWithBodiesOfEverySize(t *testing.T) {
+	t.Parallel()
 	as := user(t, "framer", everything)
 	for _, size := range []int{0, 1, chunkSize - 1, chunkSize, chunkSize + 1, 5*chunkSize + 7} {
 		text := strings.Repeat("x", size)

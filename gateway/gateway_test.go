@@ -59,6 +59,7 @@ func send(t testing.TB, r *http.Request) (status int, body string) {
 const everything = `"Effect":"Allow","Action":"s3:*","Resource":"*"`
 
 func TestTheServerIsAskedForWhatWasAuthorised(t *testing.T) {
+	t.Parallel()
 	as := user(t, "asker", everything)
 	for _, row := range []struct{ name, target, want string }{
 		{"a bucket", "/bucket", "/bucket"},
@@ -80,6 +81,7 @@ func TestTheServerIsAskedForWhatWasAuthorised(t *testing.T) {
 
 // TestOnlyTheGatewaySaysWhoAsks, and the server hears nothing that only its own kin may say.
 func TestOnlyTheGatewaySaysWhoAsks(t *testing.T) {
+	t.Parallel()
 	as := user(t, "honest", everything)
 	behind := &server{}
 	var fields []string
@@ -108,6 +110,7 @@ func TestOnlyTheGatewaySaysWhoAsks(t *testing.T) {
 }
 
 func TestNothingButAnAllowPasses(t *testing.T) {
+	t.Parallel()
 	reader := user(t, "reader", `"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::bucket/open/*"`)
 	wrong := sigv4.Credentials{AccessKeyID: reader.AccessKeyID, Secret: "wrong"}
 	for _, row := range []struct {
@@ -165,6 +168,7 @@ func chunked(r *http.Request, as sigv4.Credentials, trailer string, chunks ...st
 // TestAWrongBodyLeavesNoObject: the hash of a plain body is for the server to prove, and what
 // chunks and trailers say is proven before the server has the last byte.
 func TestAWrongBodyLeavesNoObject(t *testing.T) {
+	t.Parallel()
 	as := user(t, "writer", everything)
 	const text, sum = "hello world", "x-amz-checksum-crc32:DUoRhQ=="
 	hash := sigv4.HexBody([]byte(text))
@@ -227,6 +231,7 @@ func TestAWrongBodyLeavesNoObject(t *testing.T) {
 
 // TestEveryKeyReachesTheServerAsItWasDecided sends keys in every spelling.
 func TestEveryKeyReachesTheServerAsItWasDecided(t *testing.T) {
+	t.Parallel()
 	as := user(t, "speller", everything)
 	var told Record
 	behind := &server{}
@@ -257,6 +262,7 @@ func TestEveryKeyReachesTheServerAsItWasDecided(t *testing.T) {
 
 // TestKeysThatFilesCannotTellApartAreRefused unless the server can.
 func TestKeysThatFilesCannotTellApartAreRefused(t *testing.T) {
+	t.Parallel()
 	as := user(t, "walker", everything)
 	behind := &server{}
 	url := front(t, behind, func(c *Config) { c.ExactKeys = new(false) })
@@ -279,6 +285,7 @@ func TestKeysThatFilesCannotTellApartAreRefused(t *testing.T) {
 
 // TestListsDoNotLeaveTheirFolder, whose names a policy may let somebody list: the server could follow the dots.
 func TestListsDoNotLeaveTheirFolder(t *testing.T) {
+	t.Parallel()
 	as := user(t, "reader-of-lists", everything)
 	behind := &server{}
 	url := front(t, behind, func(c *Config) { c.ExactKeys = new(false) })
@@ -296,6 +303,7 @@ func TestListsDoNotLeaveTheirFolder(t *testing.T) {
 }
 
 func TestAListOfDeletionsIsDecidedKeyByKey(t *testing.T) {
+	t.Parallel()
 	as := user(t, "cleaner", `"Effect":"Allow","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::bucket/tmp/*"`)
 	list := func(keys ...string) (text string) {
 		for _, key := range keys {
@@ -345,6 +353,7 @@ func TestAListOfDeletionsIsDecidedKeyByKey(t *testing.T) {
 
 // TestBrowserFormsBecomeObjects, if their policy allows what they hold.
 func TestBrowserFormsBecomeObjects(t *testing.T) {
+	t.Parallel()
 	as := user(t, "visitor", everything)
 	for _, row := range []struct {
 		name, key, file, status string

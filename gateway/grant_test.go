@@ -23,6 +23,7 @@ func grantStatements(prefix, expires string, access ...string) string {
 }
 
 func TestListBucketsShowsOnlyTheGrantedBucket(t *testing.T) {
+	t.Parallel()
 	const denied = "AccessDenied"
 	backend := paging("granted", "granted-too", "other")
 	fronts := map[string]string{"inside": front(t, backend), "socket": front(t, backend, func(c *Config) { c.Sidecar = overSocket(t) })}
@@ -50,13 +51,14 @@ func TestListBucketsShowsOnlyTheGrantedBucket(t *testing.T) {
 
 		// An S3 server that does not filter the list would show every name.
 		q, d := sidecar.FromHTTP(request(t, as, "GET", "http://s3.example", "/", sigv4.UnsignedPayload, nil)), sidecar.Decision{}
-		if shared.authorizer.Authorize(t.Context(), &q, &d); d.Effect != authz.Deny || d.Action != "s3:ListAllMyBuckets" {
+		if worldOf(t).authorizer.Authorize(t.Context(), &q, &d); d.Effect != authz.Deny || d.Action != "s3:ListAllMyBuckets" {
 			t.Errorf("%s, without a gateway: %v for %s", name, d.Effect, d.Action)
 		}
 	}
 }
 
 func TestGrantsCoverCommonRequestsAndNothingOutside(t *testing.T) {
+	t.Parallel()
 	bucket := user(t, "grantee-of-bucket", grantStatements("", "", "read", "write", "delete", "versions"))
 	folder := user(t, "grantee-of-folder", grantStatements("2026/", "", "read", "write", "delete", "versions"))
 	settle(t)

@@ -17,6 +17,7 @@ import (
 // TestTheSettingSaysWhoComparesABodyWithItsHash. This server compares nothing, so a wrong body
 // arrives whole exactly where the gateway leaves that to it, and then with the client's hash.
 func TestTheSettingSaysWhoComparesABodyWithItsHash(t *testing.T) {
+	t.Parallel()
 	as := user(t, "hasher", everything)
 	signed := sigv4.HexBody([]byte("other"))
 	for _, row := range []struct {
@@ -48,6 +49,7 @@ func TestTheSettingSaysWhoComparesABodyWithItsHash(t *testing.T) {
 
 // TestADocumentIsComparedWithItsHash: the gateway signs the hash of what it has read, so no server could.
 func TestADocumentIsComparedWithItsHash(t *testing.T) {
+	t.Parallel()
 	as := user(t, "describer", everything)
 	for call, body := range map[string]string{
 		"PUT /bucket/k?tagging":   "<Tagging/>",
@@ -73,6 +75,7 @@ func TestADocumentIsComparedWithItsHash(t *testing.T) {
 
 // TestAnEmptyUploadIsComparedWithItsHash: versitygw does not, if the key ends with a slash.
 func TestAnEmptyUploadIsComparedWithItsHash(t *testing.T) {
+	t.Parallel()
 	front := front(t, http.NotFoundHandler())
 	status, text := send(t, request(t, user(t, "emptier", everything), "PUT", front, "/bucket/folder/", sigv4.HexBody([]byte("other")), nil))
 	if !strings.Contains(text, "XAmzContentSHA256Mismatch") {
@@ -82,6 +85,7 @@ func TestAnEmptyUploadIsComparedWithItsHash(t *testing.T) {
 
 // TestAURLThatIsPresignedForOneBodyTakesNoOther, although its hash is in the query, which the server does not get.
 func TestAURLThatIsPresignedForOneBodyTakesNoOther(t *testing.T) {
+	t.Parallel()
 	as, date, signed := user(t, "particular", everything), time.Now().UTC().Format("20060102T150405Z"), sigv4.HexBody([]byte("<Tagging/>"))
 	scope := date[:8] + "/us-east-1/s3/aws4_request"
 	for _, operation := range []string{"", "&tagging="} {

@@ -9,6 +9,7 @@ import (
 )
 
 func TestResponsesHaveNoGuessedTypeAndNoHopByHopHeaders(t *testing.T) {
+	t.Parallel()
 	as := user(t, "hopper", everything)
 	for _, stored := range [][]string{nil, {"image/png"}} {
 		behind := &server{answer: func(w http.ResponseWriter, _ *http.Request) {
@@ -32,6 +33,7 @@ func TestResponsesHaveNoGuessedTypeAndNoHopByHopHeaders(t *testing.T) {
 }
 
 func TestHopByHopRequestHeadersAreNeitherForwardedNorAuthorized(t *testing.T) {
+	t.Parallel()
 	as := user(t, "no-overwriter", `"Effect":"Allow","Action":"s3:PutObject","Resource":"*","Condition":{"Null":{"s3:if-none-match":"false"}}`)
 	for option, want := range map[string]int{"cache-control": http.StatusOK, "if-none-match": http.StatusForbidden} {
 		behind := &server{}

@@ -22,7 +22,7 @@ var manyObjects = "<Delete>" + strings.Repeat("<Object><Key>k</Key></Object>", 3
 func queueUp(t *testing.T, key iam.AccessKeyID, bucket string) {
 	t.Helper()
 	for range 1000 {
-		if shared.authorizer.Turn(&protocol.Turn{AccessKey: string(key), Bucket: bucket, Requests: 1000}).Refusal != "" {
+		if worldOf(t).authorizer.Turn(&protocol.Turn{AccessKey: string(key), Bucket: bucket, Requests: 1000}).Refusal != "" {
 			return
 		}
 	}
@@ -31,20 +31,22 @@ func queueUp(t *testing.T, key iam.AccessKeyID, bucket string) {
 
 // waits reports whether the next request of a caller, or to a bucket, would have to wait for what a large one has used. It
 // takes nothing.
-func waits(key iam.AccessKeyID, bucket string) bool {
+func waits(t *testing.T, key iam.AccessKeyID, bucket string) bool {
 	q := protocol.Turn{AccessKey: string(key), Bucket: bucket, Requests: 1, Upload: 1, Download: 1}
-	answer := shared.authorizer.Turn(&q)
+	answer := worldOf(t).authorizer.Turn(&q)
 	if q.Left, q.From = true, answer.From; answer.Refusal == "" {
 		if !answer.More {
 			q.From = 9
 		}
-		shared.authorizer.Turn(&q)
+		worldOf(t).authorizer.Turn(&q)
 	}
 	return answer.Wait > 5000 || answer.Refusal != ""
 }
 
 // TestWhoPaysForRequests has an account that may make one request a second. After 300 at once, the next has to wait.
 func TestWhoPaysForRequests(t *testing.T) {
+	t.Parallel()
+	worldOf(t) // the subtests share it
 	for way, change := range map[string]func(*Config){
 		"inside": func(*Config) {}, "socket": func(c *Config) { c.Sidecar = overSocket(t) },
 	} {
@@ -82,7 +84,7 @@ func TestWhoPaysForRequests(t *testing.T) {
 			}
 			settle(t)
 			ask("a list that everybody may delete", nobody, "POST", many, manyObjects, 200, "")
-			if !waits("", bucket) || waits(member.AccessKeyID, "") {
+			if !waits(t, "", bucket) || waits(t, member.AccessKeyID, "") {
 				t.Error("a list that everybody may delete costs the bucket's owner nothing, or the owner's users something")
 			}
 			queueUp(t, "", bucket)
@@ -93,15 +95,15 @@ func TestWhoPaysForRequests(t *testing.T) {
 				t.Errorf("the account is told %+v, %v", limits.Limits, err)
 			}
 
-			before := shared.refusals()
+			before := worldOf(t).refusals()
 			ask("a long list of the account's own user", member, "POST", many, manyObjects, 200, "")
-			if !waits(member.AccessKeyID, "") {
+			if !waits(t, member.AccessKeyID, "") {
 				t.Error("a long list of the account's own user costs it nothing")
 			}
 			queueUp(t, member.AccessKeyID, "")
 			ask("the next request beyond those that wait", member, "GET", "/"+bucket+"/k", "", 503, "the limit of your account is 1 requests per second")
 			ask("the same of another account", neighbour, "GET", "/"+bucket+"/k", "", 403, "AccessDenied")
-			if n := shared.refusals() - before; n != 1 {
+			if n := worldOf(t).refusals() - before; n != 1 {
 				t.Errorf("%d refused requests are remembered, want the other account's", n)
 			}
 			none := portable.Limits{}
@@ -117,6 +119,7 @@ func TestWhoPaysForRequests(t *testing.T) {
 // TestBytesAreLimited: what was read from a bucket is a debt of its reader and of the bucket, and uploads have
 // a limit of their own.
 func TestBytesAreLimited(t *testing.T) {
+	t.Parallel()
 	reader, writer := user(t, "avid-reader", everything), user(t, "avid-writer", everything)
 	behind := &server{answer: func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodGet {
@@ -147,14 +150,14 @@ func TestBytesAreLimited(t *testing.T) {
 	}
 	ask("a download", reader, "GET", "/wide/k", "", 200)
 	gateway.report()
-	if !waits(reader.AccessKeyID, "") {
+	if !waits(t, reader.AccessKeyID, "") {
 		t.Error("a download costs nothing")
 	}
 	ask("an upload of the same user", reader, "PUT", "/wide/k", "body", 200)
 	ask("a download of somebody else", writer, "GET", "/wide/k", "", 200)
 
 	ask("an upload", writer, "PUT", "/narrow/k", strings.Repeat("x", 1000), 200)
-	if !waits("", "narrow") {
+	if !waits(t, "", "narrow") {
 		t.Error("an upload costs nothing")
 	}
 	ask("a download from there", writer, "GET", "/narrow/k", "", 200)
@@ -162,6 +165,7 @@ func TestBytesAreLimited(t *testing.T) {
 
 // TestTrafficIsBounded: alike requests make one row, and a flood of different ones is reported before the second is over.
 func TestTrafficIsBounded(t *testing.T) {
+	t.Parallel()
 	var all traffic
 	var rows []protocol.Traffic
 	all.add(&Record{Status: 403}) // of nobody

@@ -16,6 +16,7 @@ import (
 
 // TestWhoSendsAllBeforeReadingHearsWhyNot: an upload may be refused as soon as it begins.
 func TestWhoSendsAllBeforeReadingHearsWhyNot(t *testing.T) {
+	t.Parallel()
 	behind, _ := hasty(t)
 	backend, err := url.Parse(behind)
 	if err != nil {
@@ -75,6 +76,7 @@ func TestWhoSendsAllBeforeReadingHearsWhyNot(t *testing.T) {
 
 // TestRefusedUploadsAreReadNoFasterThanAllTogetherMay, or a flood of them would keep the processors from others.
 func TestRefusedUploadsAreReadNoFasterThanAllTogetherMay(t *testing.T) {
+	t.Parallel()
 	g := &Gateway{drainLimiter: rate.NewLimiter(0, 3*lingerPart)} // three parts, and then none
 	discarded := func(size int64) int64 {
 		body := &io.LimitedReader{R: zeros{}, N: size}

@@ -101,6 +101,7 @@ func follow(t *testing.T, method, front, path string, fields ...string) (*http.R
 }
 
 func TestALinkOpensItsFolderAndNothingElse(t *testing.T) {
+	t.Parallel()
 	owner := user(t, "librarian", everything)
 	path, _ := linkOf(t, owner, "s3://photos/2026/")
 	token := strings.TrimSuffix(path, "/photos/2026/")
@@ -175,6 +176,7 @@ func asksForLittle(t *testing.T, s *server) {
 
 // TestALinkIsWorthWhatItsOwnerIs at the moment of use, in the same place.
 func TestALinkIsWorthWhatItsOwnerIs(t *testing.T) {
+	t.Parallel()
 	owner := user(t, "lender", `"Effect":"Allow","Action":["s3:GetObject","s3:ListBucket"],"Resource":"*"`)
 	admin, lender := operator(t), client.UserNamed("lender")
 	front := front(t, &server{answer: library{"2026/b.txt": "text/plain"}.answer})
@@ -228,6 +230,7 @@ func TestALinkIsWorthWhatItsOwnerIs(t *testing.T) {
 
 // TestALinkIsNoneToTheBucketOfAnother: who makes a bucket of the same name gives nothing to the former owner's guests.
 func TestALinkIsNoneToTheBucketOfAnother(t *testing.T) {
+	t.Parallel()
 	_, before, _ := tenant(t, "before")
 	_, after, _ := tenant(t, "after")
 	objects := library{"2026/b.txt": "text/plain"}
@@ -262,6 +265,7 @@ func TestALinkIsNoneToTheBucketOfAnother(t *testing.T) {
 
 // TestObjectsRunNothing: who writes into a folder must not learn the address by which others read it.
 func TestObjectsRunNothing(t *testing.T) {
+	t.Parallel()
 	owner := user(t, "host", everything)
 	objects := library{"2026/<script>alert(1)</script>\"'.txt": "text/plain", "2026/javascript:alert(1)": "text/plain", "2026/../": "", "2026//x": "text/plain"}
 	types := map[string]string{
@@ -328,6 +332,7 @@ func (l *linkLog) String() string {
 
 // TestNobodyReadsLinksInLogs, whatever becomes of a request.
 func TestNobodyReadsLinksInLogs(t *testing.T) {
+	t.Parallel()
 	owner := user(t, "archivist", everything)
 	path, id := linkOf(t, owner, "s3://photos/2026/")
 	var log, requests linkLog
@@ -361,6 +366,7 @@ func TestNobodyReadsLinksInLogs(t *testing.T) {
 }
 
 func TestTheGatewaySaysThatItServesLinks(t *testing.T) {
+	t.Parallel()
 	console := "https://store.example.org"
 	front := front(t, &server{}, func(c *Config) { c.Console = []string{console} })
 	if response, _ := follow(t, "GET", front, linksPath, "Origin", console); response.StatusCode != 204 || response.Header.Get("Access-Control-Allow-Origin") != console {

@@ -25,6 +25,7 @@ func wantErrorPage(t *testing.T, name, front, path string) {
 }
 
 func TestShortFileLinkOpensOneFileUntilRevoked(t *testing.T) {
+	t.Parallel()
 	owner := as(t, user(t, "short-links", everything))
 	front := front(t, &server{answer: library{"2026/b.txt": "text/plain", "2026/b.txt2": "text/plain"}.answer})
 	link, _, err := client.Do(t.Context(), owner, v1.CreateLink, v1.NewLink{Resource: "s3://photos/2026/b.txt", Seconds: 3600, Gateway: true})
@@ -47,6 +48,7 @@ func TestShortFileLinkOpensOneFileUntilRevoked(t *testing.T) {
 }
 
 func TestFolderPageEscapesBidiControls(t *testing.T) {
+	t.Parallel()
 	path, _ := linkOf(t, user(t, "bidi-links", everything), "s3://photos/2026/")
 	_, page := follow(t, "GET", front(t, &server{answer: library{"2026/\u202etxt.exe": ""}.answer}), path)
 	if strings.Contains(page, "\u202e") || !strings.Contains(page, `<a href="./%E2%80%AEtxt.exe"><bdi>\u202etxt.exe</bdi>`) {
@@ -55,13 +57,14 @@ func TestFolderPageEscapesBidiControls(t *testing.T) {
 }
 
 func TestFolderPageShowsExpiration(t *testing.T) {
+	t.Parallel()
 	owner := as(t, user(t, "expiring-links", everything))
 	link, _, err := client.Do(t.Context(), owner, v1.CreateLink, v1.NewLink{Resource: "s3://photos/2026/", Seconds: 3600})
 	if err != nil {
 		t.Fatal(err)
 	}
 	settle(t)
-	for name, sidecar := range map[string]Sidecar{"in process": Inside{shared.authorizer}, "over a socket": overSocket(t)} {
+	for name, sidecar := range map[string]Sidecar{"in process": Inside{worldOf(t).authorizer}, "over a socket": overSocket(t)} {
 		front := front(t, &server{answer: library{"2026/05/b.txt": ""}.answer}, func(c *Config) { c.Sidecar = sidecar })
 		_, page := follow(t, "GET", front, strings.TrimPrefix(link.URL, linkedTo)+"05/")
 		if !strings.Contains(page, `This link expires on <time datetime="`+link.Expires+`">`) {
@@ -72,6 +75,7 @@ func TestFolderPageShowsExpiration(t *testing.T) {
 
 // Released versions made file links as presigned URLs.
 func TestPresignedLinkShowsErrorPageOnlyToBrowsers(t *testing.T) {
+	t.Parallel()
 	owner := user(t, "presigned-links", everything)
 	front := front(t, &server{answer: library{"b.txt": "text/plain"}.answer})
 	presign := func(by sigv4.Credentials, at time.Time) string {
@@ -101,9 +105,10 @@ func TestPresignedLinkShowsErrorPageOnlyToBrowsers(t *testing.T) {
 }
 
 func TestFaviconIsNotADeniedRequest(t *testing.T) {
+	t.Parallel()
 	front := front(t, &server{})
 	isRecorded := func() bool {
-		for _, r := range shared.authorizer.Refusals(100) {
+		for _, r := range worldOf(t).authorizer.Refusals(100) {
 			if strings.Contains(r.Resource, "favicon.ico") {
 				return true
 			}

@@ -34,6 +34,7 @@ func paging(names ...string) *server {
 }
 
 func TestPagesOfBucketsNameNoneThatTheCallerMayNotSee(t *testing.T) {
+	t.Parallel()
 	as := user(t, "pager", `"Effect":"Allow","Action":"s3:ListAllMyBuckets","Resource":"*"},{"Effect":"Allow","Action":"s3:ListBucket","Resource":"arn:aws:s3:::*-own"`)
 	settle(t)
 	front := front(t, paging("a-hidden", "b-own", "c-hidden", "d-hidden", "e-hidden", "f-hidden", "g-own", "h-own", "i-hidden"))
@@ -64,6 +65,7 @@ func TestPagesOfBucketsNameNoneThatTheCallerMayNotSee(t *testing.T) {
 
 // TestBucketsOfLaterPagesAreKnown to what measures them for quotas, and to the store.
 func TestBucketsOfLaterPagesAreKnown(t *testing.T) {
+	t.Parallel()
 	var config Config
 	front(t, paging("a", "b", "c", "d", "e", "f", "g"), func(c *Config) { config = *c })
 	g, err := New(config)
@@ -79,6 +81,7 @@ func TestBucketsOfLaterPagesAreKnown(t *testing.T) {
 }
 
 func TestAListOfBucketsThatNeverEndsIsAnError(t *testing.T) {
+	t.Parallel()
 	as := user(t, "circler", everything)
 	front := front(t, &server{answer: func(w http.ResponseWriter, _ *http.Request) {
 		fmt.Fprint(w, "<ListAllMyBucketsResult><ContinuationToken>same</ContinuationToken></ListAllMyBucketsResult>")

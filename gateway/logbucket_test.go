@@ -18,6 +18,7 @@ import (
 )
 
 func TestTheLogsBucketIsNotMeasured(t *testing.T) {
+	t.Parallel()
 	const log, other = "unmeasured-log", "beside-the-log"
 	if _, err := operator(t).EnableAccessLog(t.Context(), log); err != nil {
 		t.Fatal(err)
@@ -59,9 +60,10 @@ func TestTheLogsBucketIsNotMeasured(t *testing.T) {
 }
 
 func TestEnablingTheLogTakesNoBucketThatIsAssignedMeanwhile(t *testing.T) {
+	t.Parallel()
 	const bucket = "contested-log"
 	_, _, rival := tenant(t, "quick-tenant")
-	store, _ := url.Parse(shared.iam)
+	store, _ := url.Parse(worldOf(t).iam)
 	forward := httputil.NewSingleHostReverseProxy(store)
 	proxy := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if r.Method == http.MethodPut && strings.HasSuffix(r.URL.Path, bucket) {
@@ -72,7 +74,7 @@ func TestEnablingTheLogTakesNoBucketThatIsAssignedMeanwhile(t *testing.T) {
 		forward.ServeHTTP(w, r)
 	}))
 	defer proxy.Close()
-	c, err := client.New(client.Config{Endpoint: proxy.URL, Credentials: client.Credentials{AccessKeyID: string(shared.root.AccessKeyID), SecretAccessKey: shared.root.Secret}})
+	c, err := client.New(client.Config{Endpoint: proxy.URL, Credentials: client.Credentials{AccessKeyID: string(worldOf(t).root.AccessKeyID), SecretAccessKey: worldOf(t).root.Secret}})
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -12,6 +12,7 @@ import (
 
 // TestABucketThatAServerMadeHasAnOwner has two tenants at a server that tells its sidecar what it did.
 func TestABucketThatAServerMadeHasAnOwner(t *testing.T) {
+	t.Parallel()
 	ours, _, us := tenant(t, "bucket makers")
 	theirs, _, _ := tenant(t, "bucket takers")
 	if _, err := client.Change(t.Context(), operator(t), v1.AssignBucket, v1.Owner{Account: "000000000000"}, v1.BucketName.Is("foreign-made")); err != nil {
@@ -35,9 +36,9 @@ func TestABucketThatAServerMadeHasAnOwner(t *testing.T) {
 		{"what is no bucket", "a/b", ours, false, iam.ValidationError, ""},
 	} {
 		settle(t)
-		err := shared.authorizer.BucketChanged(t.Context(), step.bucket, step.by.AccessKeyID, step.gone)
+		err := worldOf(t).authorizer.BucketChanged(t.Context(), step.bucket, step.by.AccessKeyID, step.gone)
 		var owner iam.AccountID
-		if b, ok := shared.node.View().Bucket(step.bucket); ok {
+		if b, ok := worldOf(t).node.View().Bucket(step.bucket); ok {
 			owner = b.Account
 		}
 		if (err != nil) != (step.code != "") || err != nil && !errors.Is(err, &iam.Error{Code: step.code}) || owner != step.owner {

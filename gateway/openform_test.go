@@ -13,6 +13,7 @@ import (
 // TestAFormOfNobodyIsStoredAsItWasDecided: what stands beside its fields counts for the policy of the bucket, and so it
 // has to reach the S3 server.
 func TestAFormOfNobodyIsStoredAsItWasDecided(t *testing.T) {
+	t.Parallel()
 	as := user(t, "postman", everything)
 	s := &shelf{buckets: map[string]bool{}}
 	behind := &server{answer: s.answer}

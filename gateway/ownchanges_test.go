@@ -25,8 +25,9 @@ func (n *noting) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *si
 // TestTenantsReadTheirOwnChanges has a tenant, who is told no index, change a policy through the gateway: requests
 // that follow are decided with it, and only the request that made the change asks the store.
 func TestTenantsReadTheirOwnChanges(t *testing.T) {
+	t.Parallel()
 	_, member, _ := tenant(t, "readers")
-	for name, over := range map[string]Sidecar{"inside": Inside{shared.authorizer}, "socket": overSocket(t)} {
+	for name, over := range map[string]Sidecar{"inside": Inside{worldOf(t).authorizer}, "socket": overSocket(t)} {
 		asked := &noting{Sidecar: over}
 		s := &shelf{buckets: map[string]bool{}}
 		front := front(t, &server{answer: s.answer}, withStore(t), func(c *Config) { c.Sidecar = asked })
@@ -38,14 +39,14 @@ func TestTenantsReadTheirOwnChanges(t *testing.T) {
 		}
 		bucket := "readers-" + name
 		ask("PUT", "/"+bucket, "")
-		refused := shared.refusals()
+		refused := worldOf(t).refusals()
 		ask("PUT", "/"+bucket+"?policy", fmt.Sprintf(publicRead, bucket))
-		changed := shared.node.View().Index()
+		changed := worldOf(t).node.View().Index()
 		if ask("GET", "/"+bucket+"?policy", ""); asked.least != changed {
 			t.Errorf("%s: the next request is decided at %d or later, want %d", name, asked.least, changed)
 		}
-		if shared.refusals() != refused {
-			t.Errorf("%s: what the gateway asks itself counts as a refused request: %+v", name, shared.authorizer.Refusals(1))
+		if worldOf(t).refusals() != refused {
+			t.Errorf("%s: what the gateway asks itself counts as a refused request: %+v", name, worldOf(t).authorizer.Refusals(1))
 		}
 	}
 }

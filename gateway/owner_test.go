@@ -14,6 +14,7 @@ import (
 // TestABucketHasTheOwnerThatTheClientExpects has a bucket of a tenant, who shares it, and one
 // without a record, which is the operator's.
 func TestABucketHasTheOwnerThatTheClientExpects(t *testing.T) {
+	t.Parallel()
 	_, librarian, library := tenant(t, "library")
 	operator, outsider := user(t, "expectant", everything), user(t, "bystander", `"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::elsewhere/*"`)
 	const first, other = "000000000000", "999999999999"
@@ -84,8 +85,9 @@ func (s old) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sideca
 }
 
 func TestAnOwnerThatCannotBeComparedIsRefused(t *testing.T) {
+	t.Parallel()
 	as, behind := user(t, "prudent", everything), &server{}
-	front := front(t, behind, func(c *Config) { c.Sidecar = old{Inside{shared.authorizer}} })
+	front := front(t, behind, func(c *Config) { c.Sidecar = old{Inside{worldOf(t).authorizer}} })
 	if status, text := send(t, request(t, as, "GET", front, "/bucket/k", sigv4.UnsignedPayload, nil)); status != http.StatusOK {
 		t.Error("without the field:", status, text)
 	}

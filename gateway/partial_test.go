@@ -16,6 +16,7 @@ import (
 )
 
 func TestAnInterruptedBucketDeletionReportsItsProgressAndCanBeRepeated(t *testing.T) {
+	t.Parallel()
 	as := user(t, "interrupted", everything)
 	s := &shelf{buckets: map[string]bool{}}
 	leaderless := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -33,7 +34,7 @@ func TestAnInterruptedBucketDeletionReportsItsProgressAndCanBeRepeated(t *testin
 		t.Errorf("%d %s", status, text)
 	}
 	send(t, request(t, as, "DELETE", healthy, "/interrupted", sigv4.HexBody(nil), nil))
-	if _, remains := shared.node.View().Bucket("interrupted"); remains {
+	if _, remains := worldOf(t).node.View().Bucket("interrupted"); remains {
 		t.Error("the repetition does not delete the record")
 	}
 }
@@ -51,6 +52,7 @@ func (f faultyTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 }
 
 func TestRetryAfterIsSentOnlyIfNothingWasChanged(t *testing.T) {
+	t.Parallel()
 	as := user(t, "retrier", everything)
 	unreachable := &net.OpError{Op: "dial", Err: errors.New("connection refused")}
 	failServer := func(method string, err error, staysDown bool) func(*Config) {

@@ -27,6 +27,7 @@ func series(t *testing.T, of prometheus.Collector) map[[2]string]float64 {
 
 // TestMetricsByAccountAreBounded: neither many buckets of one account nor many accounts make series without end.
 func TestMetricsByAccountAreBounded(t *testing.T) {
+	t.Parallel()
 	p := newPayers()
 	p.observe(&Record{Bucket: "b", Status: 403}) // nobody pays
 	for n := range maxPayers + 5 {

@@ -13,6 +13,7 @@ import (
 // TestPreflightsAreTheServersToAnswer, without a signature and without anything else that a
 // client could say.
 func TestPreflightsAreTheServersToAnswer(t *testing.T) {
+	t.Parallel()
 	const presigned = "?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=a%2F20260101%2Fus-east-1%2Fs3%2Faws4_request&X-Amz-Date=20260101T000000Z&X-Amz-Expires=60&X-Amz-SignedHeaders=host&X-Amz-Signature=00"
 	for _, row := range []struct {
 		name, target string
@@ -27,7 +28,7 @@ func TestPreflightsAreTheServersToAnswer(t *testing.T) {
 	} {
 		for _, over := range []string{"inside", "socket"} {
 			var got *http.Request
-			refused := shared.refusals()
+			refused := worldOf(t).refusals()
 			front := front(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 				got = r
 				w.Header().Set("Access-Control-Allow-Origin", "https://app.example")
@@ -44,7 +45,7 @@ func TestPreflightsAreTheServersToAnswer(t *testing.T) {
 			}
 			body, err := io.ReadAll(response.Body)
 			response.Body.Close()
-			if logged := shared.refusals() != refused; logged != (row.target == "/") {
+			if logged := worldOf(t).refusals() != refused; logged != (row.target == "/") {
 				t.Errorf("%s, %s: the sidecar remembers a refusal: %v", row.name, over, logged)
 			}
 			if row.want == "" {

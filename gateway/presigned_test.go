@@ -9,6 +9,7 @@ import (
 )
 
 func TestStandardHeadersInTheQueryOfAnUploadBecomeHeaders(t *testing.T) {
+	t.Parallel()
 	as := user(t, "javascript", `"Effect":"Allow","Action":["s3:PutObject","s3:GetObject"],"Resource":"*"`)
 	for _, row := range []struct {
 		name, method, query, sent string
@@ -47,6 +48,7 @@ func TestStandardHeadersInTheQueryOfAnUploadBecomeHeaders(t *testing.T) {
 }
 
 func TestListsAreServedWithoutMinIOsMetadata(t *testing.T) {
+	t.Parallel()
 	as := user(t, "mirror", `"Effect":"Allow","Action":["s3:ListBucket","s3:ListBucketVersions"],"Resource":"*"`)
 	for target, want := range map[string]string{
 		"/bucket?list-type=2&metadata=true": "/bucket?list-type=2",

@@ -24,8 +24,9 @@ func viaProxy(r *http.Request, client, scheme string) *http.Request {
 }
 
 func TestPoliciesSeeTheClientOfATrustedProxy(t *testing.T) {
+	t.Parallel()
 	as := user(t, "office-only", everything+`,"Condition":{"IpAddress":{"aws:SourceIp":["10.0.0.0/8","127.0.0.0/8"]},"Bool":{"aws:SecureTransport":"true"}}`)
-	for kind, decider := range map[string]Sidecar{"embedded": Inside{shared.authorizer}, "socket": overSocket(t)} {
+	for kind, decider := range map[string]Sidecar{"embedded": Inside{worldOf(t).authorizer}, "socket": overSocket(t)} {
 		use := func(c *Config) { c.Sidecar = decider }
 		trusting, wary := front(t, &server{}, use, trustLoopback), front(t, &server{}, use)
 		for _, row := range []struct {
@@ -48,6 +49,7 @@ func TestPoliciesSeeTheClientOfATrustedProxy(t *testing.T) {
 }
 
 func TestOneClientOfAProxyCannotLockOutAnother(t *testing.T) {
+	t.Parallel()
 	as := user(t, "behind-a-balancer", everything)
 	wrong := sigv4.Credentials{AccessKeyID: as.AccessKeyID, Secret: "wrong"}
 	address := front(t, &server{}, trustLoopback)
@@ -64,6 +66,7 @@ func TestOneClientOfAProxyCannotLockOutAnother(t *testing.T) {
 }
 
 func TestTheLogTheServerAndTheStoreGetTheClientOfAProxy(t *testing.T) {
+	t.Parallel()
 	const client = "2001:db8::7"
 	as := user(t, "logged-client", everything)
 	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

@@ -11,6 +11,7 @@ import (
 // TestABlockOfPublicAccessHolds for strangers, whoever asks about them: a gateway with a sidecar of
 // its own, or one that asks as proxies do.
 func TestABlockOfPublicAccessHolds(t *testing.T) {
+	t.Parallel()
 	as, nobody := user(t, "blocker", everything), sigv4.Credentials{}
 	behind := &server{}
 	s := &shelf{buckets: map[string]bool{"fair": true, "fair/a": true}}

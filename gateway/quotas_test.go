@@ -33,6 +33,8 @@ func measuring(t *testing.T, g *Gateway) func(time.Duration) {
 // TestQuotasHold has an S3 server that says how much there is, and an account that may store 1000 bytes in two
 // buckets.
 func TestQuotasHold(t *testing.T) {
+	t.Parallel()
+	worldOf(t) // the subtests share it
 	for way, change := range map[string]func(*Config){
 		"inside": func(*Config) {}, "socket": func(c *Config) { c.Sidecar = overSocket(t) },
 	} {
@@ -125,7 +127,7 @@ func TestQuotasHold(t *testing.T) {
 
 			restart := func() { // of the sidecar, which forgets what was measured
 				for _, name := range []string{bucket, "second-" + way} {
-					shared.authorizer.Stored(&protocol.Stored{Bucket: name, Gone: true})
+					worldOf(t).authorizer.Stored(&protocol.Stored{Bucket: name, Gone: true})
 				}
 			}
 			restart()
@@ -141,6 +143,8 @@ func TestQuotasHold(t *testing.T) {
 
 // TestBucketsWithoutAQuotaAreMeasured too, for people to see, and what is gone is not shown.
 func TestBucketsWithoutAQuotaAreMeasured(t *testing.T) {
+	t.Parallel()
+	worldOf(t) // the subtests share it
 	for way, change := range map[string]func(*Config){"inside": func(*Config) {}, "socket": func(c *Config) { c.Sidecar = overSocket(t) }} {
 		t.Run(way, func(t *testing.T) {
 			var gone atomic.Bool
@@ -169,7 +173,7 @@ func TestBucketsWithoutAQuotaAreMeasured(t *testing.T) {
 			told := func(step string, want iam.Stored) {
 				t.Helper()
 				measureAfter(48 * time.Hour)
-				for _, got := range shared.authorizer.Measured(1000) {
+				for _, got := range worldOf(t).authorizer.Measured(1000) {
 					if want.At = got.At; got == want && got.At != 0 {
 						return
 					}

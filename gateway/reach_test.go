@@ -12,6 +12,7 @@ import (
 
 // TestReadyzNamesAnS3ServerThatDoesNotAnswer, and fails only where it is asked to.
 func TestReadyzNamesAnS3ServerThatDoesNotAnswer(t *testing.T) {
+	t.Parallel()
 	status := http.StatusForbidden
 	s3 := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(status) }))
 	defer s3.Close()
@@ -32,7 +33,7 @@ func TestReadyzNamesAnS3ServerThatDoesNotAnswer(t *testing.T) {
 	want("while it runs", true, 200, false)
 	status = http.StatusBadGateway
 	want("while its proxy finds it dead", true, 503, true)
-	s3.Close()
+	backend.Host = unusedURL(t).Host
 	want("when it is dead", false, 200, true)
 	want("when it is dead", true, 503, true)
 }

@@ -13,6 +13,7 @@ import (
 )
 
 func TestClientsCanDiscoverTheRegion(t *testing.T) {
+	t.Parallel()
 	const region, lookup = "eu-central-1", "us-east-1"
 	allowed := user(t, "locator", everything)
 	denied := user(t, "not-locator", `"Effect":"Allow","Action":"s3:GetObject","Resource":"*"`)
@@ -20,13 +21,13 @@ func TestClientsCanDiscoverTheRegion(t *testing.T) {
 	start := func(anyRegion bool) string {
 		config := sidecar.DefaultConfig()
 		config.Region, config.AnyRegion = region, anyRegion
-		authorizer, err := sidecar.New(config, shared.node.Feed())
+		authorizer, err := sidecar.New(config, worldOf(t).node.Feed())
 		if err != nil {
 			t.Fatal(err)
 		}
 		running := service.Start("sidecar", authorizer.Run)
 		t.Cleanup(func() { running.Stop() })
-		if err := authorizer.Wait(t.Context(), shared.node.View().Index()); err != nil {
+		if err := authorizer.Wait(t.Context(), worldOf(t).node.View().Index()); err != nil {
 			t.Fatal(err)
 		}
 		return front(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {

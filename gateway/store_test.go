@@ -50,7 +50,7 @@ func (s *shelf) answer(w http.ResponseWriter, r *http.Request) {
 func withStore(t *testing.T) func(*Config) {
 	return func(c *Config) {
 		var err error
-		if c.Store, err = url.Parse(shared.iam); err != nil {
+		if c.Store, err = url.Parse(worldOf(t).iam); err != nil {
 			t.Fatal(err)
 		}
 	}
@@ -60,6 +60,7 @@ const publicRead = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Prin
 
 // TestBucketsHaveARecordIfTheServerHasThem plays the life of a bucket.
 func TestBucketsHaveARecordIfTheServerHasThem(t *testing.T) {
+	t.Parallel()
 	as := user(t, "owner", everything)
 	s := &shelf{buckets: map[string]bool{}}
 	behind := &server{answer: s.answer}
@@ -93,7 +94,7 @@ func TestBucketsHaveARecordIfTheServerHasThem(t *testing.T) {
 	} {
 		s.refuses = step.refuses
 		status, body := send(t, request(t, step.who, step.method, front, step.path, sigv4.HexBody([]byte(step.body)), strings.NewReader(step.body)))
-		_, record := shared.node.View().Bucket("photos")
+		_, record := worldOf(t).node.View().Bucket("photos")
 		if status != step.status || !strings.Contains(body, step.want) || s.buckets["photos"] != step.server || record != step.record {
 			t.Errorf("%s: %d %s; the server has it: %v, the store: %v", step.name, status, body, s.buckets["photos"], record)
 		}
@@ -101,6 +102,7 @@ func TestBucketsHaveARecordIfTheServerHasThem(t *testing.T) {
 }
 
 func TestBucketsAreListedForThoseWhoUseThem(t *testing.T) {
+	t.Parallel()
 	behind := &server{answer: (&shelf{buckets: map[string]bool{"one": true, "two": true, "three": true}}).answer}
 	for _, row := range []struct {
 		name, statement string
@@ -112,7 +114,7 @@ func TestBucketsAreListedForThoseWhoUseThem(t *testing.T) {
 		{"lister-of-nothing", `"Effect":"Allow","Action":"s3:ListAllMyBuckets","Resource":"*"`, nil},
 	} {
 		as := user(t, row.name, row.statement)
-		for name, sidecar := range map[string]Sidecar{"inside": Inside{shared.authorizer}, "socket": overSocket(t)} {
+		for name, sidecar := range map[string]Sidecar{"inside": Inside{worldOf(t).authorizer}, "socket": overSocket(t)} {
 			status, body := send(t, request(t, as, "GET", front(t, behind, func(c *Config) { c.Sidecar = sidecar }), "/", sigv4.UnsignedPayload, nil))
 			var list buckets
 			if err := xml.Unmarshal([]byte(body), &list); err != nil || status != 200 {
@@ -131,16 +133,18 @@ func TestBucketsAreListedForThoseWhoUseThem(t *testing.T) {
 
 // TestANameThatTheServerRefusesIsNobodysBucket: scripts take BucketAlreadyOwnedByYou for success.
 func TestANameThatTheServerRefusesIsNobodysBucket(t *testing.T) {
+	t.Parallel()
 	as := user(t, "underliner", everything)
 	front := front(t, &server{answer: (&shelf{}).answer}, withStore(t))
 	status, body := send(t, request(t, as, "PUT", front, "/my_photos", sigv4.UnsignedPayload, nil))
-	if _, record := shared.node.View().Bucket("my_photos"); status != 400 || !strings.Contains(body, "InvalidBucketName") || record {
+	if _, record := worldOf(t).node.View().Bucket("my_photos"); status != 400 || !strings.Contains(body, "InvalidBucketName") || record {
 		t.Errorf("%d %s; the store has it: %v", status, body, record)
 	}
 }
 
 // TestTagsOfStoredObjectsAreFetchedWhereAPolicyTurnsOnThem in both ways to ask.
 func TestTagsOfStoredObjectsAreFetchedWhereAPolicyTurnsOnThem(t *testing.T) {
+	t.Parallel()
 	as := user(t, "tagged", `"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"s3:ExistingObjectTag/class":"open"}}`)
 	behind := &server{answer: func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("tagging") && r.URL.Path == "/bucket/open" {
@@ -149,7 +153,7 @@ func TestTagsOfStoredObjectsAreFetchedWhereAPolicyTurnsOnThem(t *testing.T) {
 			w.WriteHeader(http.StatusNotFound)
 		}
 	}}
-	for _, sidecar := range []Sidecar{Inside{shared.authorizer}, overSocket(t)} {
+	for _, sidecar := range []Sidecar{Inside{worldOf(t).authorizer}, overSocket(t)} {
 		front := front(t, behind, func(c *Config) { c.Sidecar = sidecar })
 		for key, want := range map[string]int{"open": 200, "other": 403} {
 			if status, body := send(t, request(t, as, "GET", front, "/bucket/"+key, sigv4.UnsignedPayload, nil)); status != want {
@@ -161,6 +165,7 @@ func TestTagsOfStoredObjectsAreFetchedWhereAPolicyTurnsOnThem(t *testing.T) {
 
 // TestACopyOfAnObjectWithoutTagsNeedsNoPermissionForTags, as in AWS.
 func TestACopyOfAnObjectWithoutTagsNeedsNoPermissionForTags(t *testing.T) {
+	t.Parallel()
 	as := user(t, "copier", `"Effect":"Allow","Action":["s3:GetObject","s3:GetObjectVersion","s3:PutObject"],"Resource":"*"`)
 	behind := &server{answer: func(w http.ResponseWriter, r *http.Request) {
 		if q := r.URL.Query(); !q.Has("tagging") {
@@ -171,7 +176,7 @@ func TestACopyOfAnObjectWithoutTagsNeedsNoPermissionForTags(t *testing.T) {
 			fmt.Fprint(w, "<Tagging><TagSet/></Tagging>")
 		}
 	}}
-	for _, sidecar := range []Sidecar{Inside{shared.authorizer}, overSocket(t)} {
+	for _, sidecar := range []Sidecar{Inside{worldOf(t).authorizer}, overSocket(t)} {
 		front := front(t, behind, func(c *Config) { c.Sidecar = sidecar })
 		for source, want := range map[string]int{"bucket/a b+c": 200, "bucket/tagged": 403, "bucket/tagged?versionId=v1": 200, "bucket/tagged?versionId=v2": 403} {
 			if status, body := send(t, request(t, as, "PUT", front, "/bucket/copy", sigv4.UnsignedPayload, nil, "X-Amz-Copy-Source", source)); status != want {
@@ -183,6 +188,7 @@ func TestACopyOfAnObjectWithoutTagsNeedsNoPermissionForTags(t *testing.T) {
 
 // TestAnACLThatGrantsSomethingIsRefused, since policies alone decide.
 func TestAnACLThatGrantsSomethingIsRefused(t *testing.T) {
+	t.Parallel()
 	as := user(t, "granter", everything)
 	acl := func(grantee string) string {
 		return "<AccessControlPolicy><Owner><ID>o</ID></Owner><AccessControlList><Grant><Grantee>" + grantee + "</Grantee><Permission>READ</Permission></Grant></AccessControlList></AccessControlPolicy>"
@@ -217,6 +223,7 @@ func TestAnACLThatGrantsSomethingIsRefused(t *testing.T) {
 
 // TestWhoMayNotSetACLsHearsThatNobodyMay, and not of a permission that would change nothing.
 func TestWhoMayNotSetACLsHearsThatNobodyMay(t *testing.T) {
+	t.Parallel()
 	as := user(t, "uploader", `"Effect":"Allow","Action":"s3:PutObject","Resource":"*"`)
 	for _, row := range []struct{ name, path, acl, want string }{
 		{"a public object", "/bucket/k", "public-read", "AccessControlListNotSupported"},
@@ -235,6 +242,7 @@ func TestWhoMayNotSetACLsHearsThatNobodyMay(t *testing.T) {
 // TestOneAddressServesIAMAndSTSToo: the store proves the signature, so that it has to get the
 // request as it was.
 func TestOneAddressServesIAMAndSTSToo(t *testing.T) {
+	t.Parallel()
 	var got []string
 	store := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		got = append(got, r.Method+" "+r.Host+" "+r.RequestURI+" "+r.Header.Get("X-Forwarded-For"))
@@ -258,7 +266,7 @@ func TestOneAddressServesIAMAndSTSToo(t *testing.T) {
 	}
 	real := front(t, behind, withStore(t))
 	r := request(t, sigv4.Credentials{}, "POST", real, "/", "", strings.NewReader("Action=GetCallerIdentity&Version=2011-06-15"), "Content-Type", "application/x-www-form-urlencoded")
-	if err := sigv4.Sign(r, shared.root, "us-east-1", sigv4.STS, sigv4.HexBody([]byte("Action=GetCallerIdentity&Version=2011-06-15")), now()); err != nil {
+	if err := sigv4.Sign(r, worldOf(t).root, "us-east-1", sigv4.STS, sigv4.HexBody([]byte("Action=GetCallerIdentity&Version=2011-06-15")), now()); err != nil {
 		t.Fatal(err)
 	}
 	if status, body := send(t, r); status != 200 || !strings.Contains(body, ":root</Arn>") {

@@ -36,6 +36,7 @@ const (
 )
 
 func TestOnlyListedOperationsAndFeaturesReachTheBackend(t *testing.T) {
+	t.Parallel()
 	as := user(t, "listed", everything)
 	const ssec, kms, source = encryptionHeader + "-Customer-Algorithm", "aws:kms", "X-Amz-Copy-Source"
 	const tagged = "<CreateBucketConfiguration><Tags><Tag><Key>a</Key><Value>b</Value></Tag></Tags></CreateBucketConfiguration>"
@@ -111,6 +112,7 @@ func TestOnlyListedOperationsAndFeaturesReachTheBackend(t *testing.T) {
 }
 
 func TestFormFieldsDemandFeaturesLikeHeaders(t *testing.T) {
+	t.Parallel()
 	as := user(t, "form-owner", everything)
 	s := &shelf{buckets: map[string]bool{}}
 	behind := &server{answer: s.answer}
@@ -145,6 +147,7 @@ func TestFormFieldsDemandFeaturesLikeHeaders(t *testing.T) {
 }
 
 func TestUnknownNamesInTheConfigurationAreErrors(t *testing.T) {
+	t.Parallel()
 	for _, config := range []Config{{Supports: []string{"wrong"}}, {AES256: "wrong"}} {
 		config.Sidecar, config.Backend, config.Key = Inside{}, backend("own"), sigv4.Credentials{AccessKeyID: "k"}
 		if _, err := New(config); err == nil || !strings.Contains(err.Error(), `"wrong" is unknown: want`) {
@@ -155,6 +158,7 @@ func TestUnknownNamesInTheConfigurationAreErrors(t *testing.T) {
 
 // A backend that ignores ?tagging returns the object, which its writer can make look like a set of tags.
 func TestObjectContentIsNotTakenForTags(t *testing.T) {
+	t.Parallel()
 	as := user(t, "tag-reader", `"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"s3:ExistingObjectTag/class":"open"}}`)
 	for etag, want := range map[string]int{"": http.StatusOK, `"e"`: http.StatusForbidden} {
 		front, _ := at(t, "own", &server{answer: func(w http.ResponseWriter, _ *http.Request) {
@@ -168,6 +172,7 @@ func TestObjectContentIsNotTakenForTags(t *testing.T) {
 }
 
 func TestACopyNeedsNoTagPermissionsWhereObjectsHaveNoTags(t *testing.T) {
+	t.Parallel()
 	as := user(t, "plain-copier", `"Effect":"Allow","Action":["s3:GetObject","s3:PutObject"],"Resource":"*"`)
 	front, _ := at(t, "0123.r2.cloudflarestorage.com", &server{answer: func(w http.ResponseWriter, r *http.Request) {
 		if r.URL.Query().Has("tagging") {
@@ -180,6 +185,7 @@ func TestACopyNeedsNoTagPermissionsWhereObjectsHaveNoTags(t *testing.T) {
 }
 
 func TestACopyNeedsPutObjectTaggingOnlyIfItCarriesTags(t *testing.T) {
+	t.Parallel()
 	as := user(t, "tag-blind-copier", `"Effect":"Allow","Action":["s3:GetObject","s3:GetObjectTagging","s3:PutObject"],"Resource":"*"`)
 	front := front(t, &server{answer: func(w http.ResponseWriter, r *http.Request) {
 		if fmt.Fprint(w, "<Tagging><TagSet>"); r.URL.Path == "/bucket/tagged" {

@@ -13,6 +13,7 @@ import (
 
 // TestFieldsThatS3DoesNotHaveStayHere: servers obey them if their own key signs them.
 func TestFieldsThatS3DoesNotHaveStayHere(t *testing.T) {
+	t.Parallel()
 	as := user(t, "sly", everything)
 	for _, row := range []struct{ name, value, refused string }{
 		{"X-Amz-Meta-Snowball-Auto-Extract", "true", "InvalidArgument"}, // MinIO unpacks a tar into any key
@@ -67,6 +68,7 @@ print(json.dumps(found))`
 
 // TestTheTableHasWhatS3Has, and nothing else.
 func TestTheTableHasWhatS3Has(t *testing.T) {
+	t.Parallel()
 	text, err := exec.Command("python3", "-c", model).Output()
 	if err != nil {
 		t.Skip("needs botocore, which comes with the AWS command line: ", err)

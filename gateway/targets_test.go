@@ -14,6 +14,7 @@ import (
 // TestTheServerWritesWhereTheCallerMay has tenants set up logs and replication into buckets of others: the server would
 // write there with the gateway's key.
 func TestTheServerWritesWhereTheCallerMay(t *testing.T) {
+	t.Parallel()
 	_, spy, _ := tenant(t, "spying")
 	_, victim, _ := tenant(t, "spied-on")
 	s := &shelf{buckets: map[string]bool{"spy/archived": true}}
@@ -64,6 +65,7 @@ func TestTheServerWritesWhereTheCallerMay(t *testing.T) {
 
 // TestAnUploadHasToTellItsLength, by which quotas and limits hold before it is stored.
 func TestAnUploadHasToTellItsLength(t *testing.T) {
+	t.Parallel()
 	as := user(t, "chunker", everything)
 	behind := &server{}
 	front := front(t, behind)
@@ -75,6 +77,7 @@ func TestAnUploadHasToTellItsLength(t *testing.T) {
 
 // TestWhoDidNotSignChangesNoAnswer: a link to a public file must not turn it into a page.
 func TestWhoDidNotSignChangesNoAnswer(t *testing.T) {
+	t.Parallel()
 	root, member, _ := tenant(t, "publisher")
 	s := &shelf{buckets: map[string]bool{"published/open": true}}
 	front := front(t, &server{answer: s.answer}, withStore(t))
@@ -101,6 +104,7 @@ func TestWhoDidNotSignChangesNoAnswer(t *testing.T) {
 
 // TestWhatTheServerDoesNotKnowIsDecidedAsWell: one that knows no annotations deletes the object.
 func TestWhatTheServerDoesNotKnowIsDecidedAsWell(t *testing.T) {
+	t.Parallel()
 	as := user(t, "annotator", `"Effect":"Allow","Action":"s3:*","Resource":"*"},{"Effect":"Deny","Action":"s3:DeleteObject","Resource":"*"`)
 	behind := &server{}
 	front := front(t, behind)

@@ -13,11 +13,11 @@ import (
 )
 
 // operator calls the store's API as the root user of its first account.
-func operator(t testing.TB) *client.Client { return as(t, shared.root) }
+func operator(t testing.TB) *client.Client { return as(t, worldOf(t).root) }
 
 func as(t testing.TB, who sigv4.Credentials) *client.Client {
 	t.Helper()
-	c, err := client.New(client.Config{Endpoint: shared.iam, Credentials: client.Credentials{
+	c, err := client.New(client.Config{Endpoint: worldOf(t).iam, Credentials: client.Credentials{
 		AccessKeyID: string(who.AccessKeyID), SecretAccessKey: who.Secret, SessionToken: who.Token}})
 	if err != nil {
 		t.Fatal(err)
@@ -50,6 +50,7 @@ func tenant(t testing.TB, name string) (root, member sigv4.Credentials, id iam.A
 
 // TestBucketsBelongToTheAccountThatMadeThem has two tenants behind a server with one key.
 func TestBucketsBelongToTheAccountThatMadeThem(t *testing.T) {
+	t.Parallel()
 	_, physicist, physics := tenant(t, "physics")
 	_, chemist, chemistry := tenant(t, "chemistry")
 	s := &shelf{buckets: map[string]bool{"old": true}}
@@ -106,7 +107,7 @@ func TestBucketsBelongToTheAccountThatMadeThem(t *testing.T) {
 // settle waits until the sidecar has all that the store has.
 func settle(t testing.TB) {
 	t.Helper()
-	if err := shared.authorizer.Wait(t.Context(), shared.node.View().Index()); err != nil {
+	if err := worldOf(t).authorizer.Wait(t.Context(), worldOf(t).node.View().Index()); err != nil {
 		t.Fatal(err)
 	}
 }
@@ -114,6 +115,7 @@ func settle(t testing.TB) {
 // TestRolesAreAssumedAcrossAccounts needs the trust of the role, with its external id, and the
 // caller's own policies.
 func TestRolesAreAssumedAcrossAccounts(t *testing.T) {
+	t.Parallel()
 	root, _, id := tenant(t, "hospital")
 	_, auditor, auditors := tenant(t, "auditors")
 	trust := fmt.Sprintf(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::%s:root"},"Action":"sts:AssumeRole","Condition":{"StringEquals":{"sts:ExternalId":"contract-7"}}}]}`, auditors)

@@ -16,6 +16,7 @@ func (resetConn) Write([]byte) (int, error) { return 0, syscall.EPIPE }
 
 // TestAFailedWriteReturnsThoughNobodyCloses: TLS writes an alert before it closes a connection, in the goroutine that reads.
 func TestAFailedWriteReturnsThoughNobodyCloses(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		if _, err := newBulkConn(resetConn{}).Write([]byte("alert")); err != syscall.EPIPE {
 			t.Error(err)

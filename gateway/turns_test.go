@@ -37,9 +37,10 @@ func (s *asking) Turn(ctx context.Context, t *protocol.Turn) (protocol.TurnAnswe
 
 // TestWhoIsLimitedGetsSlowerAndNoError has a user who may make 200 requests and move 10 MB in a second do a little more.
 func TestWhoIsLimitedGetsSlowerAndNoError(t *testing.T) {
+	t.Parallel()
 	who, free := user(t, "steady", everything), user(t, "free", everything)
 	const size = 1 << 20
-	for way, inner := range map[string]func() Sidecar{"inside": func() Sidecar { return Inside{shared.authorizer} }, "socket": func() Sidecar { return overSocket(t) }} {
+	for way, inner := range map[string]func() Sidecar{"inside": func() Sidecar { return Inside{worldOf(t).authorizer} }, "socket": func() Sidecar { return overSocket(t) }} {
 		t.Run(way, func(t *testing.T) {
 			hears := &asking{Sidecar: inner()}
 			front := front(t, http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -89,14 +90,15 @@ func TestWhoIsLimitedGetsSlowerAndNoError(t *testing.T) {
 
 // TestWhoLeavesTheQueueTakesNothing: what a client waited for is there for others once it is gone.
 func TestWhoLeavesTheQueueTakesNothing(t *testing.T) {
+	t.Parallel()
 	who := user(t, "impatient", everything)
-	hears := &asking{Sidecar: Inside{shared.authorizer}, each: make(chan protocol.Turn, 99)}
+	hears := &asking{Sidecar: Inside{worldOf(t).authorizer}, each: make(chan protocol.Turn, 99)}
 	front := front(t, new(server), func(c *Config) { c.Sidecar = hears })
 	if _, err := client.Change(t.Context(), operator(t), v1.LimitUser, portable.Limits{Requests: 1}, v1.UserName.Is("impatient")); err != nil {
 		t.Fatal(err)
 	}
 	settle(t)
-	shared.authorizer.Turn(&protocol.Turn{AccessKey: string(who.AccessKeyID), Requests: 15}) // seconds' worth
+	worldOf(t).authorizer.Turn(&protocol.Turn{AccessKey: string(who.AccessKeyID), Requests: 15}) // seconds' worth
 	ctx, leave := context.WithCancel(t.Context())
 	left := make(chan struct{})
 	go func() {
@@ -118,6 +120,7 @@ func TestWhoLeavesTheQueueTakesNothing(t *testing.T) {
 
 // TestAPersonIsLimitedThroughARoleToo, whether the session was begun with a key, a session or another role.
 func TestAPersonIsLimitedThroughARoleToo(t *testing.T) {
+	t.Parallel()
 	who := user(t, "actor", everything+`},{"Effect":"Allow","Action":"sts:*","Resource":"*"`)
 	first := assumed(t, who, "stage")
 	second := assumed(t, first, "backstage")
@@ -126,16 +129,16 @@ func TestAPersonIsLimitedThroughARoleToo(t *testing.T) {
 	}
 	settle(t)
 	for _, through := range []sigv4.Credentials{first, second} {
-		if waits(through.AccessKeyID, "") {
+		if waits(t, through.AccessKeyID, "") {
 			t.Error("somebody waits before there was anything")
 		}
-		shared.authorizer.Turn(&protocol.Turn{AccessKey: string(through.AccessKeyID), Requests: 15})
+		worldOf(t).authorizer.Turn(&protocol.Turn{AccessKey: string(through.AccessKeyID), Requests: 15})
 		for _, same := range []sigv4.Credentials{who, first, second} {
-			if !waits(same.AccessKeyID, "") {
+			if !waits(t, same.AccessKeyID, "") {
 				t.Error("the same person does not wait")
 			}
 		}
-		shared.authorizer.Turn(&protocol.Turn{AccessKey: string(through.AccessKeyID), Requests: 15, Left: true, From: 1})
+		worldOf(t).authorizer.Turn(&protocol.Turn{AccessKey: string(through.AccessKeyID), Requests: 15, Left: true, From: 1})
 	}
 	key, _, err := operator(t).CreateAccessKey(t.Context(), "actor")
 	if err != nil {
@@ -146,8 +149,8 @@ func TestAPersonIsLimitedThroughARoleToo(t *testing.T) {
 		t.Fatal(err)
 	}
 	settle(t)
-	shared.authorizer.Turn(&protocol.Turn{AccessKey: string(orphan.AccessKeyID), Requests: 15})
-	if !waits(who.AccessKeyID, "") {
+	worldOf(t).authorizer.Turn(&protocol.Turn{AccessKey: string(orphan.AccessKeyID), Requests: 15})
+	if !waits(t, who.AccessKeyID, "") {
 		t.Error("a user who deletes the key that began a session has no limit there")
 	}
 }

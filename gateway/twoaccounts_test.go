@@ -69,6 +69,7 @@ const mayRead, mayNot = 404, 403
 // TestAccessAcrossAccountsNeedsBothSides gives the two permissions in both orders, under every
 // name that a bucket policy has for somebody of another account. Root users have their side.
 func TestAccessAcrossAccountsNeedsBothSides(t *testing.T) {
+	t.Parallel()
 	for name, principal := range map[string]string{"user": "arn:aws:iam::%s:user/guest", "account": "arn:aws:iam::%s:root", "number": "%s"} {
 		t.Run(name, func(t *testing.T) {
 			p := newPair(t)
@@ -95,6 +96,7 @@ func TestAccessAcrossAccountsNeedsBothSides(t *testing.T) {
 // TestGrantsToOtherAccountsAreRefused names them as access control lists do. The server behind
 // knows none of them.
 func TestGrantsToOtherAccountsAreRefused(t *testing.T) {
+	t.Parallel()
 	p := newPair(t)
 	for _, grantee := range []string{"id=" + string(p.abroad), "id=guest", "emailAddress=guest@example.com"} {
 		p.ask(grantee, p.owner, "PUT", "/"+p.bucket+"?acl", "", 400, "X-Amz-Grant-Read", grantee)
@@ -105,6 +107,7 @@ func TestGrantsToOtherAccountsAreRefused(t *testing.T) {
 // TestARoleOfAnotherAccountWorksThere has somebody assume a role of another account, who is then
 // of that account: in its buckets, elsewhere, for new buckets and in the IAM API.
 func TestARoleOfAnotherAccountWorksThere(t *testing.T) {
+	t.Parallel()
 	p := newPair(t)
 	trust := fmt.Sprintf(`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::%s:user/guest"},"Action":"sts:AssumeRole"}]}`, p.abroad)
 	home := as(t, p.owner)

@@ -40,6 +40,7 @@ func (r restoredAt) SeesBuckets(ctx context.Context, q *sidecar.Attested, names 
 }
 
 func TestAClosedBucketIsNotListedCreatedOrMadeATarget(t *testing.T) {
+	t.Parallel()
 	operator := user(t, "lists-after-a-restore", everything)
 	created := iam.At(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)) // as a shelf reports
 	const logging = `<BucketLoggingStatus><LoggingEnabled><TargetBucket>unrecorded</TargetBucket></LoggingEnabled></BucketLoggingStatus>`
@@ -65,6 +66,7 @@ func TestAClosedBucketIsNotListedCreatedOrMadeATarget(t *testing.T) {
 }
 
 func TestUnrecordedBucketsAreClosedIfNewerThanTheRestoredState(t *testing.T) {
+	t.Parallel()
 	operator := user(t, "after-a-restore", `"Effect":"Allow","Action":"s3:*","Resource":"*"`)
 	created := iam.At(time.Date(2026, 1, 2, 3, 4, 5, 0, time.UTC)) // as a shelf reports
 	for _, c := range []struct {
@@ -100,11 +102,12 @@ func TestUnrecordedBucketsAreClosedIfNewerThanTheRestoredState(t *testing.T) {
 // behind plays a sidecar that times out at once on an index that its store lacks.
 type behind struct {
 	Sidecar
+	world    *world
 	timeouts *atomic.Int32
 }
 
 func (b behind) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
-	if q.MinIndex <= shared.node.View().Index() {
+	if q.MinIndex <= b.world.node.View().Index() {
 		b.Sidecar.AuthorizeObjects(ctx, q, d, each)
 		return
 	}
@@ -114,9 +117,10 @@ func (b behind) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sid
 }
 
 func TestTheIndexOfAnAbandonedStoreIsDropped(t *testing.T) {
+	t.Parallel()
 	reader := user(t, "after-a-keep", `"Effect":"Allow","Action":"s3:*","Resource":"*"`)
 	var timeouts atomic.Int32
-	abandoned := front(t, &server{}, func(c *Config) { c.Sidecar = behind{c.Sidecar, &timeouts} }, withIndexOf(t, "180000000000000"))
+	abandoned := front(t, &server{}, func(c *Config) { c.Sidecar = behind{c.Sidecar, worldOf(t), &timeouts} }, withIndexOf(t, "180000000000000"))
 	if status, text := send(t, request(t, reader, "POST", abandoned, "/?Action=CreateUser", sigv4.UnsignedPayload, nil)); status != 200 {
 		t.Fatal(status, text)
 	}

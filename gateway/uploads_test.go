@@ -50,6 +50,7 @@ func (c *hastyConn) Close() error { c.close(); return nil }
 // TestTheServersOwnRefusalArrives: versitygw answers an upload that it refuses before it has read it, and closes the
 // connection while the rest still comes.
 func TestTheServersOwnRefusalArrives(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		conn := &hastyConn{answer: strings.NewReader("HTTP/1.1 412 Precondition Failed\r\nContent-Length: 0\r\nConnection: close\r\n\r\n")}
 		conn.failed, conn.fail = context.WithCancel(t.Context())
@@ -72,6 +73,7 @@ func TestTheServersOwnRefusalArrives(t *testing.T) {
 
 // TestFramingThatNobodySignedIsNotStored: SDKs that are told to leave the payload unsigned send it all the same.
 func TestFramingThatNobodySignedIsNotStored(t *testing.T) {
+	t.Parallel()
 	as := user(t, "unsigned-framer", everything)
 	const body = "5\r\nhello\r\n0\r\nx-amz-checksum-crc32:NhCmhg==\r\n\r\n"
 	for _, target := range []string{"/b/k", "/b/k?partNumber=1&uploadId=u"} {
@@ -87,6 +89,7 @@ func TestFramingThatNobodySignedIsNotStored(t *testing.T) {
 
 // TestPresignedChecksumsOfNothingAreLeftOut: SDKs put that of the empty body into the URL before there is one.
 func TestPresignedChecksumsOfNothingAreLeftOut(t *testing.T) {
+	t.Parallel()
 	as := user(t, "presigner", everything)
 	for _, trailers := range []bool{false, true} {
 		behind := new(server)
@@ -100,6 +103,7 @@ func TestPresignedChecksumsOfNothingAreLeftOut(t *testing.T) {
 
 // TestConditionsThatAServerIgnoresAreRefused: it would overwrite or delete what was to stay.
 func TestConditionsThatAServerIgnoresAreRefused(t *testing.T) {
+	t.Parallel()
 	as := user(t, "careful", everything)
 	const copies, deletes = "PUT /b/k copy", "DELETE /b/k"
 	for _, row := range []struct{ server, request, field, value, want string }{
@@ -181,6 +185,8 @@ func TestConditionsThatAServerIgnoresAreRefused(t *testing.T) {
 
 // TestWhatWasNotStoredDoesNotCount: neither for the quota, nor on a bill beyond the bytes that came.
 func TestWhatWasNotStoredDoesNotCount(t *testing.T) {
+	t.Parallel()
+	worldOf(t) // the subtests share it
 	for way, change := range map[string]func(*Config){"inside": func(*Config) {}, "socket": func(c *Config) { c.Sidecar = overSocket(t) }} {
 		t.Run(way, func(t *testing.T) {
 			as, bucket := user(t, "clumsy-"+way, everything), "clumsy-"+way
@@ -195,7 +201,7 @@ func TestWhatWasNotStoredDoesNotCount(t *testing.T) {
 				t.Fatal(err)
 			}
 			settle(t)
-			shared.authorizer.Stored(new(protocol.Stored)) // a gateway measures
+			worldOf(t).authorizer.Stored(new(protocol.Stored)) // a gateway measures
 			body := strings.Repeat("x", 600)
 			put := func(want int) {
 				t.Helper()

@@ -15,6 +15,7 @@ import (
 
 // TestTheOwnerPaysForWhoeverIsLetIn, and whoever is refused for that.
 func TestTheOwnerPaysForWhoeverIsLetIn(t *testing.T) {
+	t.Parallel()
 	root, member, owner := tenant(t, "payer")
 	_, visitor, visiting := tenant(t, "visiting")
 	s := &shelf{buckets: map[string]bool{}}
@@ -63,10 +64,7 @@ func TestTheOwnerPaysForWhoeverIsLetIn(t *testing.T) {
 		requests, successes, received, sent uint64
 	}
 	got := map[row]bool{}
-	for _, u := range shared.authorizer.Usage(1 << 20) {
-		if u.Account != owner && u.Account != visiting {
-			continue // of another test
-		}
+	for _, u := range worldOf(t).authorizer.Usage(1 << 20) {
 		r := row{u.Account, u.Bucket, u.Principal.Resource(), u.Kind, u.Requests, u.Successes, u.Received, u.Sent}
 		if r.successes < r.requests {
 			r.sent = 0 // the length of an error

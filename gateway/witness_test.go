@@ -11,7 +11,8 @@ import (
 // TestOnlyTheGatewayTellsTheStoreWhatTheServerHas has a tenant send its calls to the store itself, and tell the
 // gateway what a gateway tells the store.
 func TestOnlyTheGatewayTellsTheStoreWhatTheServerHas(t *testing.T) {
-	for name, sidecar := range map[string]Sidecar{"inside": Inside{shared.authorizer}, "socket": overSocket(t)} {
+	t.Parallel()
+	for name, sidecar := range map[string]Sidecar{"inside": Inside{worldOf(t).authorizer}, "socket": overSocket(t)} {
 		t.Run(name, func(t *testing.T) {
 			root, _, id := tenant(t, "witness "+name)
 			s, own := &shelf{buckets: map[string]bool{"old-photos": true}}, "/own-"+name
@@ -25,16 +26,16 @@ func TestOnlyTheGatewayTellsTheStoreWhatTheServerHas(t *testing.T) {
 			}
 			recorded := func(path string, want bool) {
 				t.Helper()
-				if b, ok := shared.node.View().Bucket(strings.Trim(path, "/")); ok != want || ok && b.Account != id {
+				if b, ok := worldOf(t).node.View().Bucket(strings.Trim(path, "/")); ok != want || ok && b.Account != id {
 					t.Errorf("the record of %s is %+v, want one: %v", path, b, want)
 				}
 			}
-			ask("an old bucket at the store", "PUT", shared.iam, "/old-photos", 403)
+			ask("an old bucket at the store", "PUT", worldOf(t).iam, "/old-photos", 403)
 			ask("an old bucket at the gateway", "PUT", front, "/old-photos", 409, "X-Doorward-Bucket", "refused")
 			recorded("/old-photos", false)
 			ask("a new bucket", "PUT", front, own, 200, "X-Doorward-Witness", "00")
 			recorded(own, true)
-			ask("its end at the store", "DELETE", shared.iam, own, 403)
+			ask("its end at the store", "DELETE", worldOf(t).iam, own, 403)
 			recorded(own, true)
 			ask("its end at the gateway", "DELETE", front, own, 204)
 			recorded(own, false)

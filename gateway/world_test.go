@@ -1,14 +1,15 @@
 package gateway
 
 import (
-	"context"
 	"io"
 	"log/slog"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
 	"os"
+	"path"
 	"path/filepath"
+	"strings"
 	"sync"
 	"testing"
 	"time"
@@ -22,6 +23,7 @@ import (
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar"
@@ -38,28 +40,38 @@ type world struct {
 	root       sigv4.Credentials
 }
 
-// shared is the world of all tests: they need different users, not different stores.
-var shared world
+// worlds holds the world of each running test, by the name of the test.
+var worlds sync.Map
 
-func TestMain(m *testing.M) {
-	dir, err := os.MkdirTemp("", "doorward-gateway-")
-	if err != nil {
-		panic(err)
-	}
-	stop := shared.start(dir)
-	code := m.Run()
-	stop()
-	os.RemoveAll(dir)
-	os.Exit(code)
-}
-
-func (w *world) start(dir string) (stop func()) {
-	must := func(err error) {
-		if err != nil {
-			panic(err)
+// worldOf returns the world of t or of its nearest parent that has one. Otherwise it starts one, which ends with t.
+func worldOf(t testing.TB) *world {
+	t.Helper()
+	for name := t.Name(); name != "."; name = path.Dir(name) {
+		if w, found := worlds.Load(name); found {
+			return w.(*world)
 		}
 	}
-	silent := slog.New(slog.DiscardHandler)
+	for name := range worlds.Range {
+		if strings.HasPrefix(name.(string), t.Name()+"/") {
+			t.Errorf("%s has a world of its own: call worldOf before the subtests, so that they share one", name)
+		}
+	}
+	w := new(world)
+	w.start(t)
+	worlds.Store(t.Name(), w)
+	t.Cleanup(func() { worlds.Delete(t.Name()) })
+	return w
+}
+
+func (w *world) start(t testing.TB) {
+	t.Helper()
+	must := func(err error) {
+		t.Helper()
+		if err != nil {
+			t.Fatal(err)
+		}
+	}
+	dir, silent := t.TempDir(), slog.New(slog.DiscardHandler)
 	rootKey := filepath.Join(dir, "root.key")
 	_, err := seal.CreateRootFile(rootKey)
 	must(err)
@@ -69,18 +81,20 @@ func (w *world) start(dir string) (stop func()) {
 	w.node, err = cluster.Open(config)
 	must(err)
 	running := service.Start("store", w.node.Run)
-	key, err := w.node.Init(context.Background(), store.Bootstrap(time.Now()))
+	t.Cleanup(func() { running.Stop() })
+	key, err := w.node.Init(t.Context(), store.Bootstrap(time.Now()))
 	must(err)
 	w.root = sigv4.Credentials{AccessKeyID: key.ID, Secret: string(key.Secret.Reveal())}
 	w.authorizer, err = sidecar.New(sidecar.DefaultConfig(), w.node.Feed())
 	must(err)
 	follower := service.Start("sidecar", w.authorizer.Run)
-	must(w.authorizer.Wait(context.Background(), w.node.View().Index()))
+	t.Cleanup(func() { follower.Stop() })
+	must(w.authorizer.Wait(t.Context(), w.node.View().Index()))
 	handler, err := api.New(call.Config{Store: w.node, Secrets: w.node, Tokens: w.node, S3: linkedTo, Log: silent})
 	must(err)
 	server := httptest.NewServer(handler)
+	t.Cleanup(server.Close)
 	w.iam = server.URL
-	return func() { server.Close(); follower.Stop(); running.Stop() }
 }
 
 // refusals is the number of the newest refused request that the sidecar remembers.
@@ -94,8 +108,8 @@ func (w *world) refusals() uint64 {
 // user makes a user with a policy of one statement's elements, and returns an access key.
 func user(t testing.TB, name, statement string) sigv4.Credentials {
 	t.Helper()
-	c, err := client.New(client.Config{Endpoint: shared.iam, Credentials: client.Credentials{
-		AccessKeyID: string(shared.root.AccessKeyID), SecretAccessKey: shared.root.Secret}})
+	c, err := client.New(client.Config{Endpoint: worldOf(t).iam, Credentials: client.Credentials{
+		AccessKeyID: string(worldOf(t).root.AccessKeyID), SecretAccessKey: worldOf(t).root.Secret}})
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -178,7 +192,7 @@ func newFront(t testing.TB, behind http.Handler, change ...func(*Config)) *httpt
 		t.Fatal(err)
 	}
 	config := Config{
-		Sidecar: Inside{shared.authorizer}, Backend: backend, Region: "us-east-1",
+		Sidecar: Inside{worldOf(t).authorizer}, Backend: backend, Region: "us-east-1",
 		Key: sigv4.Credentials{AccessKeyID: backendKey, Secret: backendSecret},
 	}
 	for _, c := range change {
@@ -198,16 +212,26 @@ func newFront(t testing.TB, behind http.Handler, change ...func(*Config)) *httpt
 	return f
 }
 
-// overSocket asks the sidecar as one in another process.
-func overSocket(t testing.TB) Sidecar {
+// unusedURL returns a URL at which no server listens.
+func unusedURL(t testing.TB) *url.URL {
 	t.Helper()
-	path := filepath.Join(t.TempDir(), "s")
-	listener, err := sidecar.Socket{Path: path, Group: -1}.Listen()
+	address, err := freeport.Address()
 	if err != nil {
 		t.Fatal(err)
 	}
-	part := daemon.Sockets{Frames: listener, Server: sidecar.DefaultServerConfig(), Log: slog.New(slog.DiscardHandler)}.Open(shared.authorizer)
-	asker, err := asks.New(asks.Config{Socket: path})
+	return &url.URL{Scheme: "http", Host: address}
+}
+
+// overSocket asks the sidecar as one in another process.
+func overSocket(t testing.TB) Sidecar {
+	t.Helper()
+	socket := filepath.Join(t.TempDir(), "s")
+	listener, err := sidecar.Socket{Path: socket, Group: -1}.Listen()
+	if err != nil {
+		t.Fatal(err)
+	}
+	part := daemon.Sockets{Frames: listener, Server: sidecar.DefaultServerConfig(), Log: slog.New(slog.DiscardHandler)}.Open(worldOf(t).authorizer)
+	asker, err := asks.New(asks.Config{Socket: socket})
 	if err != nil {
 		t.Fatal(err)
 	}

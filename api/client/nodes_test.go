@@ -7,12 +7,23 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+
+	"github.com/doorward/doorward/internal/freeport"
 )
+
+// unusedURL returns a URL at which no server listens.
+func unusedURL(t *testing.T) string {
+	t.Helper()
+	address, err := freeport.Address()
+	if err != nil {
+		t.Fatal(err)
+	}
+	return "http://" + address
+}
 
 // TestAnotherNodeIsAskedOnlyIfThatIsSafe calls a store of two nodes, of which the first cannot answer.
 func TestAnotherNodeIsAskedOnlyIfThatIsSafe(t *testing.T) {
-	gone := httptest.NewServer(nil)
-	gone.Close()
+	gone := unusedURL(t)
 	for _, row := range []struct {
 		name          string
 		first         http.HandlerFunc // nil: nobody listens
@@ -25,8 +36,9 @@ func TestAnotherNodeIsAskedOnlyIfThatIsSafe(t *testing.T) {
 		t.Run(row.name, func(t *testing.T) {
 			first := gone
 			if row.first != nil {
-				first = httptest.NewServer(row.first)
-				defer first.Close()
+				server := httptest.NewServer(row.first)
+				defer server.Close()
+				first = server.URL
 			}
 			var asked atomic.Int32
 			second := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
@@ -45,7 +57,7 @@ func TestAnotherNodeIsAskedOnlyIfThatIsSafe(t *testing.T) {
 				{"a change", func(c *Client) error { _, err := c.DeleteGroup(t.Context(), "staff", false); return err }, row.changed},
 				{"a change under /v1", func(c *Client) error { _, err := c.DeleteGroup(t.Context(), "staff", true); return err }, row.changed},
 			} {
-				c, err := New(Config{Endpoint: first.URL + ", " + second.URL, Credentials: someone})
+				c, err := New(Config{Endpoint: first + ", " + second.URL, Credentials: someone})
 				if err != nil {
 					t.Fatal(err)
 				}
@@ -63,15 +75,13 @@ func TestAnotherNodeIsAskedOnlyIfThatIsSafe(t *testing.T) {
 }
 
 func TestEachNodeThatIsDownIsNamed(t *testing.T) {
-	a, b := httptest.NewServer(nil), httptest.NewServer(nil)
-	a.Close()
-	b.Close()
-	c, err := New(Config{Endpoint: a.URL + "," + b.URL})
+	a, b := unusedURL(t), unusedURL(t)
+	c, err := New(Config{Endpoint: a + "," + b})
 	if err != nil {
 		t.Fatal(err)
 	}
 	_, err = c.Ready(t.Context())
-	if _, ok := errors.AsType[*Unavailable](err); !ok || !strings.Contains(err.Error(), a.URL) || !strings.Contains(err.Error(), b.URL) {
+	if _, ok := errors.AsType[*Unavailable](err); !ok || !strings.Contains(err.Error(), a) || !strings.Contains(err.Error(), b) {
 		t.Errorf("got %v", err)
 	}
 	if err := c.LeaveCluster(t.Context(), false); err == nil || !strings.Contains(err.Error(), "specify only the node") {
