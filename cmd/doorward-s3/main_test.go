@@ -9,7 +9,8 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/wait"
 )
 
 // TestOnlyItsOwnerCanAskIt: the folder's mode is the widest that there may be, and the socket and all
@@ -36,14 +37,10 @@ func TestOnlyItsOwnerCanAskIt(t *testing.T) {
 	}}}
 	defer client.CloseIdleConnections()
 	var answer *http.Response
-	for began := time.Now(); ; time.Sleep(10 * time.Millisecond) {
-		if answer, err = client.Get("http://s3/"); err == nil {
-			break
-		}
-		if time.Since(began) > time.Minute {
-			t.Fatal(err)
-		}
-	}
+	wait.For(t, func() (err error) {
+		answer, err = client.Get("http://s3/")
+		return err
+	})
 	answer.Body.Close()
 	if answer.StatusCode != http.StatusForbidden {
 		t.Errorf("without a signature: %s, want 403", answer.Status)

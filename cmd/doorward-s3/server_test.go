@@ -13,7 +13,6 @@ import (
 	"strings"
 	"sync"
 	"testing"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/credentials"
@@ -21,6 +20,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/aws/smithy-go"
 	"github.com/versity/versitygw/backend/meta"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/wait"
 )
 
 // The two ways to store attributes.
@@ -84,17 +85,16 @@ func startServer(t *testing.T, dirs layout) *server {
 	_, err = io.WriteString(parent, "key:secret\n")
 	must(t, err)
 	dial := func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) }
-	for {
-		if conn, err := dial(t.Context(), "", ""); err == nil {
-			conn.Close()
-			break
+	wait.For(t, func() error {
+		if len(ended) > 0 {
+			t.Fatalf("the server did not start: %v", <-ended)
 		}
-		select {
-		case err := <-ended:
-			t.Fatalf("the server did not start: %v", err)
-		case <-time.After(5 * time.Millisecond):
+		conn, err := dial(t.Context(), "", "")
+		if err != nil {
+			return err
 		}
-	}
+		return conn.Close()
+	})
 	transport := &http.Transport{DialContext: dial}
 	s := &server{t: t, ctx: t.Context(), bucket: aws.String("bucket"), Client: s3.New(s3.Options{
 		BaseEndpoint: aws.String("http://s3"), UsePathStyle: true, Region: "us-east-1", RetryMaxAttempts: 1,

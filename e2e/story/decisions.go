@@ -39,10 +39,13 @@ func openDecisions(name string) (*decisions, error) {
 // settle is how long the log may take to reach the file after an answer.
 const settle = 300 * time.Millisecond
 
-// next returns the decisions that were logged since the last call, as sentences.
-func (d *decisions) next() ([]string, error) {
+// timeout is how long a busy machine may take to log a decision that is expected.
+const timeout = 30 * time.Second
+
+// next returns the decisions that were logged since the last call, as sentences. If expected, it waits for the first.
+func (d *decisions) next(expected bool) ([]string, error) {
 	var lines []string
-	for deadline := time.Now().Add(settle); time.Now().Before(deadline); {
+	for began := time.Now(); time.Since(began) < settle || expected && len(lines) == 0 && time.Since(began) < timeout; {
 		raw, err := d.reader.ReadBytes('\n')
 		d.part = append(d.part, raw...)
 		if errors.Is(err, io.EOF) {

@@ -82,7 +82,7 @@ func Play(ctx context.Context, s *stage.Stage, out io.Writer) error {
 		if !step.S3 && err != nil {
 			fmt.Fprintf(out, "      %s\n", messageOf(err))
 		}
-		lines, err := decisions.next()
+		lines, err := decisions.next(step.S3)
 		if err != nil {
 			return err
 		}

@@ -27,6 +27,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cmd/doorward/dev"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/kubernetes"
 	"github.com/doorward/doorward/kubernetes/apitest"
 )
@@ -76,17 +77,18 @@ func newWorld(t *testing.T) *world {
 	}()
 	t.Cleanup(func() { stop(); <-ended })
 	var ready dev.Ready
-	for text, err := os.ReadFile(file); ; text, err = os.ReadFile(file) {
-		if err == nil && json.Unmarshal(text, &ready) == nil {
-			break
-		}
-		select {
-		case err := <-ended:
-			ended <- err
+	wait.For(t, func() error {
+		if len(ended) > 0 {
+			err := <-ended
+			ended <- err // for the cleanup
 			t.Fatal(err)
-		case <-time.After(20 * time.Millisecond):
 		}
-	}
+		text, err := os.ReadFile(file)
+		if err != nil {
+			return err
+		}
+		return json.Unmarshal(text, &ready)
+	})
 	w.store = client.Config{Endpoint: ready.Endpoint, Timeout: time.Minute}
 	w.root = w.as(ready.AccessKeyID, ready.SecretAccessKey)
 	w.key = client.Credentials{AccessKeyID: ready.AccessKeyID, SecretAccessKey: ready.SecretAccessKey}
@@ -745,13 +747,12 @@ func TestAChangeIsSeen(t *testing.T) {
 	go func() { ended <- w.namespace("photos").Run(ctx) }()
 	for _, name := range []string{"ann", "bob"} {
 		w.add("photos", "users "+name+" {}")
-		for !strings.HasPrefix(w.ready("photos", "users", name), "True") {
-			select {
-			case <-time.After(10 * time.Millisecond):
-			case err := <-ended:
-				t.Fatal(err)
+		wait.Until(t, name+" is ready", func() bool {
+			if len(ended) > 0 {
+				t.Fatal(<-ended)
 			}
-		}
+			return strings.HasPrefix(w.ready("photos", "users", name), "True")
+		})
 	}
 	stop()
 	if err := <-ended; !errors.Is(err, context.Canceled) {

@@ -8,9 +8,9 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
-	"time"
 
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // The directory that [Start] fills: two users below ou=people, whose passwords are
@@ -158,16 +158,14 @@ func Start(t testing.TB) string {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { run.Process.Kill(); run.Wait() })
-	for range 200 {
+	wait.For(t, func() error {
 		conn, err := net.Dial("tcp", address)
-		if err == nil {
-			conn.Close()
-			return "ldap://" + address
+		if err != nil {
+			return err
 		}
-		time.Sleep(25 * time.Millisecond)
-	}
-	t.Fatal("slapd does not listen")
-	return ""
+		return conn.Close()
+	})
+	return "ldap://" + address
 }
 
 func freeAddress(t testing.TB) string {

@@ -8,11 +8,11 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
-	"time"
 
 	"github.com/doorward/doorward/cmd/doorward/config"
 	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/internal/seal"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestANodeThatReachesNobodySaysWhom, and does not advise to begin a second store.
@@ -34,22 +34,21 @@ func TestANodeThatReachesNobodySaysWhom(t *testing.T) {
 	go func() {
 		ended <- Run(ctx, &s, "test", slog.New(slog.DiscardHandler), func() (string, error) { return "", nil })
 	}()
-	for said := ""; !strings.Contains(said, "no node has admitted it at "+s.Join[0]); {
-		select {
-		case err := <-ended:
-			t.Fatalf("the node ended: %v", err)
-		case <-time.After(10 * time.Millisecond):
+	wait.Until(t, "the node names the address that it tries to join", func() bool {
+		if len(ended) > 0 {
+			t.Fatalf("the node ended: %v", <-ended)
 		}
 		answer, err := http.Get("http://" + s.Listen + "/readyz")
 		if err != nil {
-			continue // it does not listen yet
+			return false // it does not listen yet
 		}
 		text, err := io.ReadAll(answer.Body)
 		answer.Body.Close()
-		if said = string(text); err != nil || answer.StatusCode == http.StatusOK || strings.Contains(said, "doorward init") {
-			t.Fatalf("the node says %s %q, %v", answer.Status, said, err)
+		if err != nil || answer.StatusCode == http.StatusOK || strings.Contains(string(text), "doorward init") {
+			t.Fatalf("the node says %s %q, %v", answer.Status, text, err)
 		}
-	}
+		return strings.Contains(string(text), "no node has admitted it at "+s.Join[0])
+	})
 	cancel()
 	if err := <-ended; err != nil {
 		t.Error(err)
