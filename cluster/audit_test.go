@@ -43,6 +43,7 @@ func (s *started) whole(t *testing.T) uint64 {
 // TestANodeThatGetsASnapshotFetchesTheAuditLog has a node join that is sent no log entries
 // with records, while others are made.
 func TestANodeThatGetsASnapshotFetchesTheAuditLog(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	c := recording(w.config(0))
 	c.Raft.TrailingLogs = 1
@@ -73,6 +74,7 @@ func TestANodeThatGetsASnapshotFetchesTheAuditLog(t *testing.T) {
 
 // TestTheAuditLogGoesOnBehindWhatNobodyHas loses the files of a store's only node.
 func TestTheAuditLogGoesOnBehindWhatNobodyHas(t *testing.T) {
+	t.Parallel()
 	c := recording(fast(t, t.TempDir()))
 	c.Raft.TrailingLogs, c.ReconcileEvery = 1, c.RecordUsesEvery/6000
 	s, _ := newStore(t, c)
@@ -108,6 +110,7 @@ func (d *smallDisk) Sync() error {
 
 // TestALeaderThatCannotWriteTheAuditLogHandsOver, though the log of the store has space, and says why.
 func TestALeaderThatCannotWriteTheAuditLogHandsOver(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	c := recording(w.config(0))
 	disk := &smallDisk{AuditLog: c.Audit}
@@ -133,6 +136,7 @@ func TestALeaderThatCannotWriteTheAuditLogHandsOver(t *testing.T) {
 // TestABackupHasTheNewestRecords restores one twice: into an empty directory, and into one
 // with the files of the lost node, which have more.
 func TestABackupHasTheNewestRecords(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	c := recording(fast(t, dir))
 	s, _ := newStore(t, c)
@@ -166,6 +170,7 @@ func TestABackupHasTheNewestRecords(t *testing.T) {
 
 // TestTheAuditLogBeginsWhenAllNodesKnowIt upgrades a store node by node.
 func TestTheAuditLogBeginsWhenAllNodesKnowIt(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	var configs [3]Config
 	for i := range configs {

@@ -14,6 +14,7 @@ import (
 // TestANodeBelievesItsFilesMoreThanAnOldSnapshot restarts a node, alone, whose snapshot is
 // from before the authority was replaced. What it knows then would cut it off for good.
 func TestANodeBelievesItsFilesMoreThanAnOldSnapshot(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	c := w.ownTLS(0)
 	c.Raft.SnapshotThreshold, c.Raft.SnapshotInterval = 30, 10*time.Millisecond

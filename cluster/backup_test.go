@@ -29,6 +29,7 @@ func backup(t *testing.T, n *Node) []byte {
 }
 
 func TestABackupBecomesTheSameStoreInANewEpoch(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	old, root := newStore(t, w.ownTLS(0))
 	tenant := tenanttest.Start(t, old.forTenant())
@@ -88,6 +89,7 @@ func (look lookingOn) Write(b []byte) (int, error) { look(); return len(b), nil 
 
 // TestARestoreThatIsCutShortLeavesNoStrayState: a state that nobody says whose it is could neither serve nor be replaced.
 func TestARestoreThatIsCutShortLeavesNoStrayState(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	s, _ := newStore(t, w.ownTLS(0))
 	saved, err := wire.ReadSnapshot(bytes.NewReader(backup(t, s.Node)), SideBySide)
@@ -129,6 +131,7 @@ func (w *town) newcomer(i int, at *started) *started {
 }
 
 func TestBackupsThatCannotBeRestored(t *testing.T) {
+	t.Parallel()
 	w, stranger := newTown(t), newTown(t)
 	s, _ := newStore(t, w.ownTLS(0))
 	saved := backup(t, s.Node)
@@ -167,6 +170,7 @@ func TestBackupsThatCannotBeRestored(t *testing.T) {
 }
 
 func TestOneSurvivorOfThreeIsRecovered(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, w.ownTLS(0))
 	w.nodes = []*started{first}
@@ -217,6 +221,7 @@ func TestOneSurvivorOfThreeIsRecovered(t *testing.T) {
 
 // TestSecretsAreSealedWhereverBytesComeToRest plants a secret that is easy to find.
 func TestSecretsAreSealedWhereverBytesComeToRest(t *testing.T) {
+	t.Parallel()
 	const planted = "planted-secret-that-nobody-may-find-0123"
 	w := newTown(t)
 	c := w.ownTLS(0)
@@ -268,6 +273,7 @@ func bufferLogger(b *bytes.Buffer) *slog.Logger {
 // TestAllNodesKnowWhenTheLastWholeBackupWas, also when the node has gone that it came from. One that was only sent may lie on
 // a disk that was full.
 func TestAllNodesKnowWhenTheLastWholeBackupWas(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	taken := w.follower()

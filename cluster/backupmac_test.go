@@ -15,6 +15,7 @@ import (
 )
 
 func TestRestoreVerifiesTheMACOfABackup(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	s, _ := newStore(t, w.ownTLS(0))
 	s.do(t, createUser("alice"))

@@ -62,6 +62,7 @@ func (w *town) enroll(c Config, at *started) {
 // TestANodeKnowsItsCertificateFromTheStart: what it looks at from time to time comes too late for who
 // asks for the health of a node that has just joined.
 func TestANodeKnowsItsCertificateFromTheStart(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, w.ownTLS(0))
 	config := w.ownTLS(1)
@@ -78,6 +79,7 @@ func TestANodeKnowsItsCertificateFromTheStart(t *testing.T) {
 
 // TestARestoredNodeMakesNoTokenBeforeItsCertificate: a script that joins with it at once would fail.
 func TestARestoredNodeMakesNoTokenBeforeItsCertificate(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	old, _ := newStore(t, w.ownTLS(0))
 	tenant := tenanttest.Start(t, old.forTenant())
@@ -111,6 +113,7 @@ func host(t *testing.T, name string, at *started) enrol.Config {
 }
 
 func TestNodesJoinWithTokensAndNothingElse(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, w.ownTLS(0))
 	w.nodes = []*started{first}
@@ -139,6 +142,7 @@ func TestNodesJoinWithTokensAndNothingElse(t *testing.T) {
 }
 
 func TestOneTokenLetsOneMemberIn(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	node, _ := newStore(t, w.ownTLS(0))
 	secret := joinToken(t, node.Node, iam.MemberSidecar, "")
@@ -195,6 +199,7 @@ func grep(t *testing.T, dir string, needle []byte) (found string) {
 }
 
 func TestAHostBelievesNoOtherCluster(t *testing.T) {
+	t.Parallel()
 	w, v := newTown(t), newTown(t)
 	here, _ := newStore(t, w.ownTLS(0))
 	there, _ := newStore(t, v.ownTLS(0))
@@ -205,6 +210,7 @@ func TestAHostBelievesNoOtherCluster(t *testing.T) {
 }
 
 func TestMembersRenewUntilTheyAreTakenOut(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	node, _ := newStore(t, w.ownTLS(0))
 	one := host(t, "s3-1", node)
@@ -251,6 +257,7 @@ func TestMembersRenewUntilTheyAreTakenOut(t *testing.T) {
 
 // TestTheCertificateOfANodeBringsNoOther: whoever has it and not the encryption key is shut out with the authority.
 func TestTheCertificateOfANodeBringsNoOther(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	node, _ := newStore(t, w.ownTLS(0))
 	one := host(t, "store-2", node)
@@ -263,6 +270,7 @@ func TestTheCertificateOfANodeBringsNoOther(t *testing.T) {
 }
 
 func TestATokenOfTheOtherKindIsNotUsedUp(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	node, _ := newStore(t, w.ownTLS(0))
 	for name, row := range map[string]struct {
@@ -301,6 +309,7 @@ func TestATokenOfTheOtherKindIsNotUsedUp(t *testing.T) {
 }
 
 func TestStoresWithHandMadeCertificatesMakeNoTokens(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	node, _ := newStore(t, w.config(0))
 	if _, _, _, err := node.NewJoinToken(); !errors.Is(err, ErrNoAuthority) {
@@ -311,6 +320,7 @@ func TestStoresWithHandMadeCertificatesMakeNoTokens(t *testing.T) {
 // TestNewCommandsWaitForTheLastNode plays a cluster of which one node runs a build
 // of the level before.
 func TestNewCommandsWaitForTheLastNode(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	c := w.config(0)
 	c.Level = 1
@@ -336,6 +346,7 @@ func TestNewCommandsWaitForTheLastNode(t *testing.T) {
 
 // TestTheLevelIsThatOfTheOldestNode holds that one old build keeps the others back.
 func TestTheLevelIsThatOfTheOldestNode(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	first := w.config(0)
 	first.Level = 1

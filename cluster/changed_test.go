@@ -42,6 +42,7 @@ func (s *started) remembers(t *testing.T) (count int) {
 
 // TestANodeThatGetsASnapshotFetchesTheHistory has a node join that is sent no log entries with changes, and restarts it.
 func TestANodeThatGetsASnapshotFetchesTheHistory(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	c := remembering(w.config(0))
 	c.Raft.TrailingLogs = 1
@@ -70,6 +71,7 @@ func TestANodeThatGetsASnapshotFetchesTheHistory(t *testing.T) {
 
 // TestANodeThatWasOffForgetsToo has one of two nodes miss that a deleted user is to be forgotten, and the log that says so.
 func TestANodeThatWasOffForgetsToo(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	c := remembering(w.config(0))
 	c.Raft.TrailingLogs = 1
@@ -115,6 +117,7 @@ func TestANodeThatWasOffForgetsToo(t *testing.T) {
 
 // TestAStoreFromBeforeBeginsItsHistory starts a node with data that has no history.
 func TestAStoreFromBeforeBeginsItsHistory(t *testing.T) {
+	t.Parallel()
 	c := fast(t, t.TempDir())
 	c.Raft.TrailingLogs, c.ReconcileEvery = 1, c.RecordUsesEvery/6000
 	s, _ := newStore(t, c)
@@ -135,6 +138,7 @@ func TestAStoreFromBeforeBeginsItsHistory(t *testing.T) {
 
 // TestDeletedSecretsAreEncryptedAnew deletes an access key, and gives the node another encryption key.
 func TestDeletedSecretsAreEncryptedAnew(t *testing.T) {
+	t.Parallel()
 	c := remembering(fast(t, t.TempDir()))
 	c.ReconcileEvery = c.RecordUsesEvery / 6000
 	s, _ := newStore(t, c)
@@ -185,6 +189,7 @@ func TestDeletedSecretsAreEncryptedAnew(t *testing.T) {
 // TestARecoveryKeepsTheHistory recovers a node whose log has changes that its history lacks, as when it never heard that they were
 // committed. No other node could tell it of them.
 func TestARecoveryKeepsTheHistory(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, remembering(w.config(0)))
 	tenant := tenanttest.Start(t, first.forTenant())

@@ -33,6 +33,7 @@ func haunted(t *testing.T, cfg Config) *started {
 }
 
 func TestANodeThatDiffersFromTheOthersLeavesService(t *testing.T) {
+	t.Parallel()
 	for name, leads := range map[string]bool{"a node that follows": false, "a node that leads": true} {
 		t.Run(name, func(t *testing.T) {
 			w := newTown(t)

@@ -16,6 +16,7 @@ import (
 // TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept recovers one node while the other two are away, which then come back
 // with their majority.
 func TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	w.until("the store is at the newest level", func() bool { return w.nodes[0].View().Level() == wire.FeatureLevel })

@@ -13,6 +13,7 @@ import (
 // TestNodesOneStepApartReadOneAnother takes two nodes through rotations of the
 // gossip's key, one of them a step ahead, and through the replacement of the encryption key.
 func TestNodesOneStepApartReadOneAnother(t *testing.T) {
+	t.Parallel()
 	old, fresh := seal.NewRoot(), seal.NewRoot()
 	reads := func(a, b gossip.Keys) bool {
 		return slices.ContainsFunc(a.Accept, func(k []byte) bool { return bytes.Equal(k, b.Use) })

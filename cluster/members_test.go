@@ -144,6 +144,7 @@ func (w *town) follower() *started {
 }
 
 func TestWritesAndReadsAreTheSameAtAnyNode(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	for i := range 30 {
@@ -171,6 +172,7 @@ func TestWritesAndReadsAreTheSameAtAnyNode(t *testing.T) {
 }
 
 func TestLeaderLossIsSurvived(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	gone := w.leader()
@@ -181,6 +183,7 @@ func TestLeaderLossIsSurvived(t *testing.T) {
 }
 
 func TestLeadershipIsHandedOver(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	heir := w.follower()
@@ -200,6 +203,7 @@ func TestLeadershipIsHandedOver(t *testing.T) {
 }
 
 func TestMemberLeavesAndAnotherTakesItsVote(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	spare := start(t, w.config(3))
@@ -226,6 +230,7 @@ func TestMemberLeavesAndAnotherTakesItsVote(t *testing.T) {
 }
 
 func TestMemberThatWasRemovedWhileAwayNoticesWhenItComesBack(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	away := w.follower()
@@ -244,6 +249,7 @@ func TestMemberThatWasRemovedWhileAwayNoticesWhenItComesBack(t *testing.T) {
 
 // TestANodeThatMovesIsNotRemovedBecauseItsLeaderIsBusy: it would never use its data directory again.
 func TestANodeThatMovesIsNotRemovedBecauseItsLeaderIsBusy(t *testing.T) {
+	t.Parallel()
 	for refusal, removed := range map[error]bool{
 		noMember("n1"): true,
 		noMember("n2"): false,
@@ -258,6 +264,7 @@ func TestANodeThatMovesIsNotRemovedBecauseItsLeaderIsBusy(t *testing.T) {
 }
 
 func TestRemovalThatWouldStopTheClusterIsRefused(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	down := w.follower()
@@ -275,6 +282,7 @@ func TestRemovalThatWouldStopTheClusterIsRefused(t *testing.T) {
 }
 
 func TestMemberComesBackAtANewAddress(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	mover := w.follower()
@@ -294,6 +302,7 @@ func TestMemberComesBackAtANewAddress(t *testing.T) {
 }
 
 func TestWholeClusterMovesAtOnce(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	w.nodes[0].do(t, createUser("before"))
@@ -315,6 +324,7 @@ func TestWholeClusterMovesAtOnce(t *testing.T) {
 }
 
 func TestJoinRefusals(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(1)
 	other := w.config(1)
@@ -344,6 +354,7 @@ func TestJoinRefusals(t *testing.T) {
 // TestInitAndJoinAtOnceMakeAMemberOrAnotherStore has people start a node in both ways, twice
 // each, at the same moment.
 func TestInitAndJoinAtOnceMakeAMemberOrAnotherStore(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(1)
 	store := w.nodes[0].clusterID()
@@ -370,6 +381,7 @@ func TestInitAndJoinAtOnceMakeAMemberOrAnotherStore(t *testing.T) {
 }
 
 func TestNodeThatWasOnItsWayIntoAStoreDoesNotBeginAnotherOfTheSameID(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(1)
 	c := w.config(1)
@@ -392,6 +404,7 @@ func TestNodeThatWasOnItsWayIntoAStoreDoesNotBeginAnotherOfTheSameID(t *testing.
 }
 
 func TestSingleNodeBecomesAMemberOfMany(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	c := w.config(0)
 	c.Listen = ""
@@ -437,6 +450,7 @@ func TestANodeJoinsWithARootKeyThatIsReadOnce(t *testing.T) {
 }
 
 func TestTheFormerMemberAtAnAddressIsNamed(t *testing.T) {
+	t.Parallel()
 	member := func(id, address, gone string) MemberState {
 		return MemberState{Member: raft.Member{ID: id, Address: address}, Gone: gone}
 	}
@@ -448,6 +462,7 @@ func TestTheFormerMemberAtAnAddressIsNamed(t *testing.T) {
 
 // TestANodeThatStartsAloneDoesNotTakeItsSnapshotForTheState: what the others confirmed later is not in it.
 func TestANodeThatStartsAloneDoesNotTakeItsSnapshotForTheState(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	var configs []Config

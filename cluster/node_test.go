@@ -60,6 +60,7 @@ func start(t testing.TB, cfg Config) *started {
 // TestWhoAsksBeforeTheNodeRunsWaitsForIt asks in the moment in which a process answers
 // already, and its log is still being opened.
 func TestWhoAsksBeforeTheNodeRunsWaitsForIt(t *testing.T) {
+	t.Parallel()
 	cfg := fast(t, t.TempDir())
 	s, _ := newStore(t, cfg)
 	s.stop(t)
@@ -125,6 +126,7 @@ func createUser(name string) iam.CreateUser {
 }
 
 func TestStoreIsBornOnceWithARootKeyPair(t *testing.T) {
+	t.Parallel()
 	cfg := fast(t, t.TempDir())
 	s := start(t, cfg)
 	if _, err := s.SealSecret("AKIA", []byte("x")); !errors.Is(err, ErrNotInitialized) {
@@ -155,6 +157,7 @@ func TestStoreIsBornOnceWithARootKeyPair(t *testing.T) {
 }
 
 func TestWritesAreInEffectWhenAcknowledgedAndSurviveARestart(t *testing.T) {
+	t.Parallel()
 	cfg := fast(t, t.TempDir())
 	s, root := newStore(t, cfg)
 	for i := range 10 {
@@ -193,6 +196,7 @@ func TestWritesAreInEffectWhenAcknowledgedAndSurviveARestart(t *testing.T) {
 }
 
 func TestRepeatedRequestTakesEffectOnce(t *testing.T) {
+	t.Parallel()
 	s, _ := newStore(t, fast(t, t.TempDir()))
 	e := iam.Envelope{Command: createUser("once"), Request: newRequest(), Actor: iam.FirstAccount.Root(), Time: iam.At(time.Now())}
 	first, err := s.Propose(t.Context(), e)
@@ -206,6 +210,7 @@ func TestRepeatedRequestTakesEffectOnce(t *testing.T) {
 }
 
 func TestSnapshotRestoresEverything(t *testing.T) {
+	t.Parallel()
 	cfg := fast(t, t.TempDir())
 	cfg.Raft.TrailingLogs = 1
 	s, root := newStore(t, cfg)
@@ -227,6 +232,7 @@ func TestSnapshotRestoresEverything(t *testing.T) {
 }
 
 func TestExpiredSessionsAreRemoved(t *testing.T) {
+	t.Parallel()
 	cfg := fast(t, t.TempDir())
 	cfg.ExpireEvery, cfg.ExpireBatch = 10*time.Millisecond, 2
 	s, _ := newStore(t, cfg)
@@ -261,6 +267,7 @@ func TestExpiredSessionsAreRemoved(t *testing.T) {
 // TestNothingReadableIsOnTheDisk plants a secret that can be recognised and looks
 // for it in every file.
 func TestNothingReadableIsOnTheDisk(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	cfg := fast(t, dir)
 	s, root := newStore(t, cfg)
@@ -298,6 +305,7 @@ func TestNothingReadableIsOnTheDisk(t *testing.T) {
 }
 
 func TestSidecarFollowsTheNode(t *testing.T) {
+	t.Parallel()
 	s, root := newStore(t, fast(t, t.TempDir()))
 	source := s.Feed()
 	index, err := source.Confirm(t.Context())
@@ -347,6 +355,7 @@ func TestSidecarFollowsTheNode(t *testing.T) {
 }
 
 func TestOpenRefusals(t *testing.T) {
+	t.Parallel()
 	cfg := fast(t, t.TempDir())
 	s, _ := newStore(t, cfg)
 	if _, err := Open(cfg); err == nil || !strings.Contains(err.Error(), "in use") {
@@ -368,6 +377,7 @@ func TestOpenRefusals(t *testing.T) {
 
 // TestLastUsesNameTheAPI has a store below the feature level that knows it, too.
 func TestLastUsesNameTheAPI(t *testing.T) {
+	t.Parallel()
 	for level, want := range map[uint16]string{apiLevel - 1: "", apiLevel: "sts"} {
 		cfg := fast(t, t.TempDir())
 		cfg.Level, cfg.RecordUsesEvery = level, time.Millisecond

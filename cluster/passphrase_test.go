@@ -63,6 +63,7 @@ const dependsOn = "the encryption key depends on how the passphrase was saved"
 
 // TestAPassphraseIsTheSameInEveryForm for a new store, and without a warning.
 func TestAPassphraseIsTheSameInEveryForm(t *testing.T) {
+	t.Parallel()
 	c := fast(t, t.TempDir())
 	c.Root = passphraseIn(t, filepath.Join(t.TempDir(), "notepad"), mark+phrase+"\r\n")
 	s, _ := newStore(t, c)
@@ -77,6 +78,7 @@ func TestAPassphraseIsTheSameInEveryForm(t *testing.T) {
 
 // TestAStoreOfTheFirstReleasesGoesOn with the file that it was made with, and with the passphrase typed again.
 func TestAStoreOfTheFirstReleasesGoesOn(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	c, saved, tenant := firstRelease(t, dir)
 	for _, text := range []string{mark + phrase + "\r\n", phrase + "\n"} {
@@ -99,6 +101,7 @@ func TestAStoreOfTheFirstReleasesGoesOn(t *testing.T) {
 
 // TestATypedPassphraseIsFoundOutFromTheSecrets where the directory does not say which key it has.
 func TestATypedPassphraseIsFoundOutFromTheSecrets(t *testing.T) {
+	t.Parallel()
 	c, _, _ := firstRelease(t, t.TempDir())
 	c.Root = passphraseIn(t, filepath.Join(t.TempDir(), "typed"), phrase+"\n")
 	opens(t, c)
@@ -106,6 +109,7 @@ func TestATypedPassphraseIsFoundOutFromTheSecrets(t *testing.T) {
 
 // TestTheKeyOfTheFirstReleasesCanBeReplaced by that of the same passphrase, typed again.
 func TestTheKeyOfTheFirstReleasesCanBeReplaced(t *testing.T) {
+	t.Parallel()
 	c, _, _ := firstRelease(t, t.TempDir())
 	old := passphraseIn(t, filepath.Join(t.TempDir(), "old"), mark+phrase+"\r\n")
 	c.Root, c.Former = passphraseIn(t, filepath.Join(t.TempDir(), "new"), phrase+"\n"), []seal.Source{old}

@@ -57,6 +57,7 @@ func (w *town) remove(gone *started) {
 // TestTheCertificateOfARemovedNodeOpensNothing removes the first node, which made its certificate itself, and one
 // that joined with a token.
 func TestTheCertificateOfARemovedNodeOpensNothing(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, w.ownTLS(0))
 	w.nodes = []*started{first}
@@ -111,6 +112,7 @@ func TestTheCertificateOfARemovedNodeOpensNothing(t *testing.T) {
 
 // TestNobodyConnectsToARemovedNode: whoever has its certificate and its address is told nothing.
 func TestNobodyConnectsToARemovedNode(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, w.ownTLS(0))
 	w.nodes = []*started{first, w.newcomer(1, first)}
@@ -136,6 +138,7 @@ func TestNobodyConnectsToARemovedNode(t *testing.T) {
 // TestARemovedNodeJoinsAgainWithANewCertificateOnly empties its data directory, and in the first attempt keeps the
 // certificate.
 func TestARemovedNodeJoinsAgainWithANewCertificateOnly(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, w.ownTLS(0))
 	w.nodes = []*started{first, w.newcomer(1, first)}
@@ -153,6 +156,7 @@ func TestARemovedNodeJoinsAgainWithANewCertificateOnly(t *testing.T) {
 
 // TestNodesThatShareACertificateGetTheirOwn: the removal of one would shut the other out.
 func TestNodesThatShareACertificateGetTheirOwn(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, w.ownTLS(0))
 	second := w.newcomer(1, first)

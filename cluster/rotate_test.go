@@ -11,6 +11,7 @@ import (
 )
 
 func TestAFormerRootKeyIsNeededNoLongerOnceAllIsSealedAnew(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	old, fresh := seal.Source{File: filepath.Join(w.dir, "root.key")}, seal.Source{File: filepath.Join(w.dir, "new.key")}
 	if _, err := seal.CreateRootFile(fresh.File); err != nil {

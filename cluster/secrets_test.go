@@ -93,6 +93,7 @@ func (w *town) follow(s *started) (net.Conn, error) {
 // TestANodeWithoutTheNewestRootKeyLeavesServiceToTheOthers replaces the encryption key in the
 // wrong order: one node has not got the new key when another begins to seal with it.
 func TestANodeWithoutTheNewestRootKeyLeavesServiceToTheOthers(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	var log lines
 	t.Cleanup(func() {
@@ -171,6 +172,7 @@ func TestANodeWithoutTheNewestRootKeyLeavesServiceToTheOthers(t *testing.T) {
 }
 
 func TestTheLastNodeServesThoughItLacksARootKey(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	c := fast(t, dir)
 	s, _ := newStore(t, c)
@@ -196,6 +198,7 @@ func TestTheLastNodeServesThoughItLacksARootKey(t *testing.T) {
 }
 
 func TestAWrongRootKeyIsLoggedOnceWithItsFile(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	c := fast(t, dir)
 	s, _ := newStore(t, c)
@@ -221,6 +224,7 @@ func TestAWrongRootKeyIsLoggedOnceWithItsFile(t *testing.T) {
 // TestANodeAsksForARootKeyOnceItHasReadItsLog: before that, what comes later may replace what the key
 // has encrypted.
 func TestANodeAsksForARootKeyOnceItHasReadItsLog(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	c := fast(t, dir)
 	s, _ := newStore(t, c)
@@ -236,6 +240,7 @@ func TestANodeAsksForARootKeyOnceItHasReadItsLog(t *testing.T) {
 }
 
 func TestNoChangeHidesAMissingKey(t *testing.T) {
+	t.Parallel()
 	sealed := iam.Sealed("sealed")
 	for name, change := range map[string]iam.Change{
 		"access key": {AccessKey: &iam.AccessKey{Secret: sealed}},
@@ -251,6 +256,7 @@ func TestNoChangeHidesAMissingKey(t *testing.T) {
 
 // TestAWrongKeyIsFoundOutWithoutARootUsersKey: many stores delete it.
 func TestAWrongKeyIsFoundOutWithoutARootUsersKey(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	c := w.ownTLS(0)
 	s, root := newStore(t, c)
@@ -281,6 +287,7 @@ func TestAWrongKeyIsFoundOutWithoutARootUsersKey(t *testing.T) {
 
 // TestAnOldRootKeyLeavesNoOther: whoever has it can make another while it is being replaced.
 func TestAnOldRootKeyLeavesNoOther(t *testing.T) {
+	t.Parallel()
 	s, key := newStore(t, fast(t, t.TempDir()))
 	root := iam.Ref{Account: iam.FirstAccount, Kind: iam.KindRoot}
 	sealed, err := s.SealSecret("AKIAMEANWHILE", []byte("secret"))

@@ -9,6 +9,7 @@ import (
 
 // TestAMemberThatIsSilentForAMomentStaysStable asks a stable member once more.
 func TestAMemberThatIsSilentForAMomentStaysStable(t *testing.T) {
+	t.Parallel()
 	now := time.Now()
 	for name, row := range map[string]struct {
 		caughtUp bool
@@ -31,6 +32,7 @@ func TestAMemberThatIsSilentForAMomentStaysStable(t *testing.T) {
 }
 
 func TestAFeatureLevelWaitsForWhoIsSilent(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		member MemberHealth
 		knows  bool

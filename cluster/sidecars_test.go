@@ -13,6 +13,7 @@ import (
 // TestAHostThatCannotKnowAChangeHasNotAppliedIt: a Deny for a day means nothing to a sidecar of a version that does not
 // know policies which end. It takes the change, says so, and lets people go on writing.
 func TestAHostThatCannotKnowAChangeHasNotAppliedIt(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	s, _ := newStore(t, w.config(0))
 	w.until("the store is at the newest level", func() bool { return s.View().Level() == wire.FeatureLevel })

@@ -10,6 +10,7 @@ import (
 
 // TestAnyNodeTellsHowMuchIsInABucket, whichever of them the host follows that has measured it.
 func TestAnyNodeTellsHowMuchIsInABucket(t *testing.T) {
+	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
 	here, there := w.nodes[0], w.nodes[1]

@@ -5,6 +5,7 @@ import "testing"
 // TestOnlyWhatIsCommittedIsAnnounced asks about entries that this node may have proposed
 // before another one led: in their place there are others.
 func TestOnlyWhatIsCommittedIsAnnounced(t *testing.T) {
+	t.Parallel()
 	s := alone(t, t.TempDir(), newLedger())
 	before := s.propose(t, "before").Index
 	last, term := s.propose(t, "last").Index, s.Status().Term

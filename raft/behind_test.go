@@ -54,6 +54,7 @@ func (l *slowLog) waits(f func()) bool {
 }
 
 func TestWhoWaitsForTheDisk(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		leads bool
@@ -81,6 +82,7 @@ func TestWhoWaitsForTheDisk(t *testing.T) {
 
 // TestWhatWaitsForALogThatIsOnItsWay has entry 1 on the disk and 2 and 3 on their way.
 func TestWhatWaitsForALogThatIsOnItsWay(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name string
 		do   func(*slowLog)
@@ -131,6 +133,7 @@ func TestWhatWaitsForALogThatIsOnItsWay(t *testing.T) {
 }
 
 func TestALogThatCouldNotBeWrittenNeverCounts(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		l := newSlowLog(true)
 		l.StoreLogs(entries(hraft.LogCommand, 1))

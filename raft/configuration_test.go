@@ -8,6 +8,7 @@ import (
 // TestAChangeAppliesOnlyToTheConfigurationThatItsCallerSaw goes through a restart with what
 // was changed in the log, and one with all of it in a snapshot.
 func TestAChangeAppliesOnlyToTheConfigurationThatItsCallerSaw(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n := alone(t, dir, newLedger())
 	n.propose(t, "x")

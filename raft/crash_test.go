@@ -190,6 +190,7 @@ func crashRounds() int {
 }
 
 func TestKilledAnywhereNothingAcknowledgedIsLost(t *testing.T) {
+	t.Parallel()
 	eachLog(t, killedAnywhere)
 }
 
@@ -216,6 +217,7 @@ func killedAnywhere(t *testing.T, kind string) {
 }
 
 func TestKilledAtEachPersistenceStepNothingAcknowledgedIsLost(t *testing.T) {
+	t.Parallel()
 	eachLog(t, killedAtEachStep)
 }
 
@@ -259,6 +261,7 @@ func filled(t *testing.T, kind string) string {
 }
 
 func TestDamagedFilesAreRefusedByName(t *testing.T) {
+	t.Parallel()
 	const segment, next = "log/0000000000000001.log", "log/0000000000000002.log"
 	dirs := map[string]string{LogWAL: filled(t, LogWAL), LogBolt: filled(t, LogBolt)}
 	gone := func([]byte) []byte { return nil }
@@ -348,6 +351,7 @@ func flipIn(text string) func([]byte) []byte {
 // TestAnyBitFlipIsRefusedOrHarmless flips one bit after the other in all files: a
 // node that starts nevertheless has the whole state.
 func TestAnyBitFlipIsRefusedOrHarmless(t *testing.T) {
+	t.Parallel()
 	eachLog(t, anyBitFlip)
 }
 

@@ -13,6 +13,7 @@ import (
 // TestQuestionsAreAbandonedWithALibraryThatHasLostItsMainGoroutine ends that goroutine,
 // as a disk does that cannot store a term, while a reader's question waits for it.
 func TestQuestionsAreAbandonedWithALibraryThatHasLostItsMainGoroutine(t *testing.T) {
+	t.Parallel()
 	// The goroutine reads what waits for it in any order, so the question may be early.
 	for range 10 {
 		synctest.Test(t, func(t *testing.T) {
@@ -53,6 +54,7 @@ func TestQuestionsAreAbandonedWithALibraryThatHasLostItsMainGoroutine(t *testing
 }
 
 func TestFuturesOfTheLibraryCanBeAbandoned(t *testing.T) {
+	t.Parallel()
 	n := alone(t, t.TempDir(), newLedger())
 	for name, f := range map[string]hraft.Future{
 		"barrier":  n.raft.Barrier(0),

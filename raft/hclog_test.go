@@ -13,6 +13,7 @@ import (
 // TestAMemberThatIsDownIsComplainedAboutOnceAMinute lets the library complain as it
 // does, ten times a second about each of two members, for five minutes.
 func TestAMemberThatIsDownIsComplainedAboutOnceAMinute(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		var out bytes.Buffer
 		log := newSlogger(slog.New(slog.NewTextHandler(&out, nil)))
@@ -34,6 +35,7 @@ func TestAMemberThatIsDownIsComplainedAboutOnceAMinute(t *testing.T) {
 }
 
 func TestComplaintsAreForgottenWhenThereAreTooMany(t *testing.T) {
+	t.Parallel()
 	var r repeats
 	now := time.Now()
 	for i := range 10 * maxRepeats {

@@ -9,6 +9,7 @@ import (
 // TestAnEntryIsWrittenInItsTermAlone writes entries as the library does that proposes them in one
 // term and may write them in a later one.
 func TestAnEntryIsWrittenInItsTermAlone(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		written  uint64
 		commands int

@@ -36,6 +36,7 @@ func copied(t *testing.T, dir string) string {
 }
 
 func TestALogStaysAsItIsUnlessAnotherKindIsAskedFor(t *testing.T) {
+	t.Parallel()
 	eachLog(t, func(t *testing.T, has string) {
 		dir := filled(t, has)
 		want := replay(t, dir).hash()
@@ -58,6 +59,7 @@ func TestALogStaysAsItIsUnlessAnotherKindIsAskedFor(t *testing.T) {
 // TestAConversionThatIsCutShortHasNotHappened puts together what the steps of a conversion
 // leave.
 func TestAConversionThatIsCutShortHasNotHappened(t *testing.T) {
+	t.Parallel()
 	eachLog(t, func(t *testing.T, has string) {
 		other := map[string]string{LogWAL: LogBolt, LogBolt: LogWAL}[has]
 		dir := filled(t, has)
@@ -103,6 +105,7 @@ func TestAConversionThatIsCutShortHasNotHappened(t *testing.T) {
 // TestSegmentsThatWereBegunAreGoneOnWith ends a process between the first segment and the
 // note of it in the bolt file.
 func TestSegmentsThatWereBegunAreGoneOnWith(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	n, err := Open(fast(dir), newLedger())
 	if err != nil {

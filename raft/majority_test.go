@@ -18,6 +18,7 @@ func voters(ids ...hraft.ServerID) (all []hraft.Server) {
 // TestAnAnswerToAnOlderQuestionProvesNothing has a follower's answer arrive late, as at a leader
 // whose process was paused: meanwhile the follower has elected another.
 func TestAnAnswerToAnOlderQuestionProvesNothing(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		late := make(chan struct{})
 		questions := 0
@@ -46,6 +47,7 @@ func TestAnAnswerToAnOlderQuestionProvesNothing(t *testing.T) {
 }
 
 func TestAMajorityOfVotersProvesLeadership(t *testing.T) {
+	t.Parallel()
 	learners := voters("learner", "other learner")
 	for i := range learners {
 		learners[i].Suffrage = hraft.Nonvoter
@@ -73,6 +75,7 @@ func TestAMajorityOfVotersProvesLeadership(t *testing.T) {
 
 // TestASilentFollowerIsAskedOnce reads for as long as a follower does not answer.
 func TestASilentFollowerIsAskedOnce(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		silent, asked := make(chan struct{}), 0
 		f := followers{next: make(map[hraft.ServerID]leaderProbe), sendProbe: func(of hraft.Server, _ uint64) bool {

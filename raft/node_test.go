@@ -12,6 +12,8 @@ import (
 	"sync"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // ledger is a state machine that keeps every command it was given, in order.
@@ -165,23 +167,17 @@ func (s *started) stop(t testing.TB) {
 // lead waits until the node leads and can be read from.
 func (s *started) lead(t testing.TB) *started {
 	t.Helper()
-	ctx, cancel := context.WithTimeout(t.Context(), 20*time.Second)
-	defer cancel()
-	for {
-		changed := s.Changed()
-		if index, err := s.ReadIndex(ctx); err == nil {
-			if err := s.WaitApplied(ctx, index); err != nil {
-				t.Fatal(err)
-			}
-			return s
+	wait.For(t, func() error {
+		index, err := s.ReadIndex(t.Context())
+		if err != nil {
+			return err
 		}
-		select {
-		case <-changed:
-		case <-time.After(20 * time.Millisecond):
-		case <-ctx.Done():
-			t.Fatal("no leader")
+		if err := s.WaitApplied(t.Context(), index); err != nil {
+			t.Fatal(err)
 		}
-	}
+		return nil
+	})
+	return s
 }
 
 // alone is a single node that leads.
@@ -206,6 +202,7 @@ func (s *started) propose(t testing.TB, command string) Outcome {
 }
 
 func TestCommandsSurviveARestart(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := alone(t, dir, newLedger())
 	for i := range 20 {
@@ -231,6 +228,7 @@ func TestCommandsSurviveARestart(t *testing.T) {
 }
 
 func TestSnapshotThenRestartThenMore(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	cfg := fast(dir)
 	cfg.TrailingLogs = 2
@@ -267,6 +265,7 @@ func TestSnapshotThenRestartThenMore(t *testing.T) {
 }
 
 func TestConcurrentProposalsShareEntries(t *testing.T) {
+	t.Parallel()
 	s := alone(t, t.TempDir(), newLedger())
 	const writers, each = 64, 20
 	var wg sync.WaitGroup
@@ -302,6 +301,7 @@ func TestConcurrentProposalsShareEntries(t *testing.T) {
 }
 
 func TestLimitsRefuseBeforeAnythingHappens(t *testing.T) {
+	t.Parallel()
 	cfg := fast(t.TempDir())
 	cfg.MaxInFlight = 4
 	block, armed, blocked := make(chan struct{}), make(chan struct{}), make(chan struct{}, 100)
@@ -371,6 +371,7 @@ func TestLimitsRefuseBeforeAnythingHappens(t *testing.T) {
 }
 
 func TestCommandsOfOneCallAreDecidedOneByOne(t *testing.T) {
+	t.Parallel()
 	cfg := fast(t.TempDir())
 	cfg.MaxCommand, cfg.BatchCommands, cfg.MaxInFlight = 100, 2, 5
 	block, armed, blocked := make(chan struct{}), make(chan struct{}), make(chan struct{}, 100)
@@ -439,6 +440,7 @@ func TestCommandsOfOneCallAreDecidedOneByOne(t *testing.T) {
 }
 
 func TestStoppedNodeAnswersAtOnce(t *testing.T) {
+	t.Parallel()
 	s := alone(t, t.TempDir(), newLedger())
 	s.stop(t)
 	if _, err := s.Propose(t.Context(), []byte("x")); !errors.Is(err, ErrStopped) {
@@ -456,6 +458,7 @@ func TestStoppedNodeAnswersAtOnce(t *testing.T) {
 }
 
 func TestSecondProcessIsRefused(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	alone(t, dir, newLedger())
 	if _, err := Open(fast(dir), newLedger()); !errors.Is(err, ErrInUse) {
@@ -464,6 +467,7 @@ func TestSecondProcessIsRefused(t *testing.T) {
 }
 
 func TestFailedMachineStopsTheNode(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := alone(t, dir, newLedger())
 	s.propose(t, "good")
@@ -487,6 +491,7 @@ var errNewer = errors.New("the snapshot is of a newer build")
 func (newer) Restore(io.Reader) (uint64, error) { return 0, errNewer }
 
 func TestANodeThatCannotRestoreItsSnapshotSaysWhy(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	s := alone(t, dir, newLedger())
 	s.propose(t, "a")
@@ -504,6 +509,7 @@ func TestANodeThatCannotRestoreItsSnapshotSaysWhy(t *testing.T) {
 }
 
 func TestConfigRefusals(t *testing.T) {
+	t.Parallel()
 	for name, change := range map[string]func(*Config){
 		"no directory":               func(c *Config) { c.Dir = "" },
 		"election below heartbeat":   func(c *Config) { c.Election = c.Heartbeat / 2 },

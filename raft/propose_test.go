@@ -5,6 +5,7 @@ import "testing"
 // TestAnEntryFillsWhileAnotherIsInFlight proposes commands one by one while an entry is on
 // its way, and then more than fit into one.
 func TestAnEntryFillsWhileAnotherIsInFlight(t *testing.T) {
+	t.Parallel()
 	cfg := DefaultConfig()
 	cfg.BatchCommands = 4
 	q := newQueue(cfg)

@@ -7,6 +7,7 @@ import (
 )
 
 func TestADiskThatWasPutBackLacksEntriesOrAVote(t *testing.T) {
+	t.Parallel()
 	was := Position{Term: 5, LogTerm: 4, Last: 100}
 	for name, row := range map[string]struct {
 		is     Position
@@ -27,6 +28,7 @@ func TestADiskThatWasPutBackLacksEntriesOrAVote(t *testing.T) {
 // TestACandidateHasOneVoteInATerm: the library would give it another, also if it has forgotten the first. What it
 // refuses by itself is left to it, because its answer says which term it is.
 func TestACandidateHasOneVoteInATerm(t *testing.T) {
+	t.Parallel()
 	n := &Node{stable: &stableStore{store: hraft.NewInmemStore(), disk: newDisk(nil, &room{}, func(error) {}), log: new(logStore)}}
 	if err := n.voted(1, []byte("a")); err != nil {
 		t.Errorf("before the first vote: %v", err)

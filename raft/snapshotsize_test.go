@@ -61,6 +61,7 @@ func TestTheLogBehindASnapshotIsLimitedByBytes(t *testing.T) {
 }
 
 func TestALargeStateHasFewerSnapshotsAndALongerLog(t *testing.T) {
+	t.Parallel()
 	const entry, snapshot = 10_000, 800 * 10_000
 	var s logSize
 	s.recordSnapshot(0, snapshot)

@@ -10,6 +10,7 @@ import (
 // library writes for a vote. It would take the candidate of the one before for that of
 // the new term, and vote for it again without a look at its log.
 func TestAVoteThatIsCutShortIsTheVoteBefore(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name  string
 		guard func(hraft.StableStore) hraft.StableStore

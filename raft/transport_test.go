@@ -37,6 +37,7 @@ func (everybody) voted(uint64, []byte) error         { return nil }
 // TestTheOrdinaryEndOfAConnectionIsNoError ends connections on which requests have come,
 // from either side.
 func TestTheOrdinaryEndOfAConnectionIsNoError(t *testing.T) {
+	t.Parallel()
 	for name, row := range map[string]struct {
 		end    func(ours, theirs net.Conn)
 		logged bool
@@ -104,6 +105,7 @@ func (w *watched) Close() error {
 // TestHeartbeatsGoToTheMainGoroutine is hashicorp/raft#695: the library handles them on
 // the goroutine of their connection, beside the one that owns the term.
 func TestHeartbeatsGoToTheMainGoroutine(t *testing.T) {
+	t.Parallel()
 	for _, c := range []struct {
 		name     string
 		register func(*serialTransport, func(hraft.RPC))
@@ -155,6 +157,7 @@ func TestHeartbeatsGoToTheMainGoroutine(t *testing.T) {
 }
 
 func TestEntriesBehindASnapshotBeginALog(t *testing.T) {
+	t.Parallel()
 	const last = 10 // the snapshot ends with
 	for _, c := range []struct {
 		name                string
@@ -194,6 +197,7 @@ func TestEntriesBehindASnapshotBeginALog(t *testing.T) {
 // TestAVoteIsNotLostToConnectionsOfBeforeARestart fills the pool of a node with connections
 // to another one, which then ends and begins anew at the same address.
 func TestAVoteIsNotLostToConnectionsOfBeforeARestart(t *testing.T) {
+	t.Parallel()
 	start := func(id, at string) *serialTransport {
 		l, err := net.Listen("tcp", at)
 		if err != nil {

@@ -19,6 +19,7 @@ import (
 )
 
 func TestDecisions(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll, noSecret))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -54,6 +55,7 @@ func TestDecisions(t *testing.T) {
 }
 
 func TestDecisionsSayWhy(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll), document(noSecret))
 	index := w.key(alice.Ref(), "AKIAALICE")
@@ -82,6 +84,7 @@ func TestDecisionsSayWhy(t *testing.T) {
 }
 
 func TestSessions(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll))
 	all := w.session(alice, "ASIAALL")
@@ -123,6 +126,7 @@ func TestSessions(t *testing.T) {
 
 // TestKeysOfPeopleOfIdentityProvidersFollowTheirRole: they are a session of the role that the last sign-in gave.
 func TestKeysOfPeopleOfIdentityProvidersFollowTheirRole(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	role := func(id iam.UniqueID, statements ...string) iam.Change {
 		return iam.Change{Role: &iam.Role{Account: iam.FirstAccount, Name: "staff", Path: "/", ID: id, Inline: []iam.InlinePolicy{{Name: "p", Document: document(statements...)}}}}
@@ -148,6 +152,7 @@ func TestKeysOfPeopleOfIdentityProvidersFollowTheirRole(t *testing.T) {
 }
 
 func TestWhatTakesAuthorityAwayEndsAtItsIndex(t *testing.T) {
+	t.Parallel()
 	inactive := func(u iam.User) *iam.User { u.Status = iam.Inactive; return &u }
 	tests := []struct {
 		name   string
@@ -206,6 +211,7 @@ func managed(name, doc string) *iam.Policy {
 }
 
 func TestAnUnknownKeyWaitsForTheIndexThatTheStoreConfirms(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.caughtUp(w.auth)
 	w.store.Hold()
@@ -224,6 +230,7 @@ func TestAnUnknownKeyWaitsForTheIndexThatTheStoreConfirms(t *testing.T) {
 }
 
 func TestASessionTokenSaysHowFarToWait(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll))
 	w.caughtUp(w.auth)
@@ -236,6 +243,7 @@ func TestASessionTokenSaysHowFarToWait(t *testing.T) {
 }
 
 func TestANewSecretWorksAtOnceAndTheOldOneNot(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -254,6 +262,7 @@ func TestANewSecretWorksAtOnceAndTheOldOneNot(t *testing.T) {
 }
 
 func TestADenialOfANewKeyIsLookedAtAgain(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice")
 	k := keyOf(alice.Ref(), "AKIAYOUNG")
@@ -270,6 +279,7 @@ func TestADenialOfANewKeyIsLookedAtAgain(t *testing.T) {
 }
 
 func TestMinIndexIsWaitedForAndNeverAnswered403(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *Config) { c.Patience = 20 * time.Millisecond })
 	alice := w.user("alice", document(readAll))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -289,6 +299,7 @@ func TestMinIndexIsWaitedForAndNeverAnswered403(t *testing.T) {
 // TestTenantsReadTheirOwnWrites gives what tenants are told in the place of an index: the request waits for all that
 // the store had when it came.
 func TestTenantsReadTheirOwnWrites(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *Config) { c.Patience = 20 * time.Millisecond })
 	alice := w.user("alice")
 	w.key(alice.Ref(), "AKIAALICE")
@@ -311,6 +322,7 @@ func TestTenantsReadTheirOwnWrites(t *testing.T) {
 }
 
 func TestACutOffSidecarServesUntilMaxStaleness(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *Config) { c.Patience = 50 * time.Millisecond })
 	alice := w.user("alice", document(readAll))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -339,6 +351,7 @@ func TestACutOffSidecarServesUntilMaxStaleness(t *testing.T) {
 }
 
 func TestBeforeTheFirstViewEverythingIsUnavailable(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	config := DefaultConfig()
 	config.Now = w.now
@@ -351,6 +364,7 @@ func TestBeforeTheFirstViewEverythingIsUnavailable(t *testing.T) {
 }
 
 func TestAFloodOfUnknownKeysCostsTheStoreABoundedRate(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *Config) { c.ConfirmGap = 20 * time.Millisecond; c.Prove = time.Hour })
 	before := w.store.Confirms()
 	began := time.Now()
@@ -375,6 +389,7 @@ func TestAFloodOfUnknownKeysCostsTheStoreABoundedRate(t *testing.T) {
 }
 
 func TestFactsThatOnlyTheServerKnows(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(`{"Effect":"Allow","Action":"s3:GetObject","Resource":"*",
 		"Condition":{"StringEquals":{"s3:ExistingObjectTag/class":"public"}}}`))
@@ -398,6 +413,7 @@ func TestFactsThatOnlyTheServerKnows(t *testing.T) {
 }
 
 func TestTheServerCannotSpeakForTheCaller(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(`{"Effect":"Allow","Action":"s3:GetObject","Resource":"*",
 		"Condition":{"StringEquals":{"aws:PrincipalTag/team":"blue"}}}`))
@@ -411,6 +427,7 @@ func TestTheServerCannotSpeakForTheCaller(t *testing.T) {
 }
 
 func TestBucketPolicies(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	bob := w.user("bob")
 	w.key(bob.Ref(), "AKIABOB")
@@ -429,6 +446,7 @@ func TestBucketPolicies(t *testing.T) {
 }
 
 func TestDeleteObjectsNeedsItsBody(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(`{"Effect":"Allow","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::bucket/mine/*"}`))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -448,6 +466,7 @@ func TestDeleteObjectsNeedsItsBody(t *testing.T) {
 }
 
 func TestAMultiDeleteIsDecidedKeyByKey(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(
 		`{"Effect":"Allow","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::bucket/mine/*"}`,
@@ -501,6 +520,7 @@ func TestAMultiDeleteIsDecidedKeyByKey(t *testing.T) {
 
 // A key that is revoked while a list is decided does not make the rest anonymous.
 func TestAKeyThatIsRevokedWithinAListIsRefusedForTheRest(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	public := document(`{"Effect":"Allow","Principal":"*","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::bucket/public/*"}`)
 	bob := w.user("bob")
@@ -526,6 +546,7 @@ func TestAKeyThatIsRevokedWithinAListIsRefusedForTheRest(t *testing.T) {
 }
 
 func TestABrowserFormIsDecidedByItsFields(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(`{"Effect":"Allow","Action":"s3:PutObject","Resource":"arn:aws:s3:::bucket/user/*","Condition":{"StringEquals":{"s3:authType":"POST"}}}`))
 	w.key(alice.Ref(), "AKIAALICE")

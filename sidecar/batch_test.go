@@ -101,6 +101,7 @@ func FuzzBatch(f *testing.F) {
 }
 
 func TestWrongSignaturesInAFrameAreCountedOnceAndInOrder(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *Config) { c.Lockout = lockout.Config{Attempts: 3, Lock: time.Minute} })
 	alice := w.user("alice", document(readAll))
 	w.key(alice.Ref(), "AKIAALICE")

@@ -30,6 +30,7 @@ const (
 )
 
 func TestEachBucketsPolicyDecidesAboutItsOwnObjects(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	writer := w.user("writer", document(writeAll))
 	w.key(writer.Ref(), "AKIAWRITER")
@@ -73,6 +74,7 @@ func TestEachBucketsPolicyDecidesAboutItsOwnObjects(t *testing.T) {
 }
 
 func TestADenialDecidesWhateverElseIsOpen(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	reader := w.user("reader", document(readAll, noSecret))
 	w.key(reader.Ref(), "AKIAREADER")
@@ -86,6 +88,7 @@ func TestADenialDecidesWhateverElseIsOpen(t *testing.T) {
 }
 
 func TestACopySourceWithAPlusSign(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll, writeAll, `{"Effect":"Deny","Action":"s3:GetObject","Resource":"arn:aws:s3:::b/annual plan.pdf"}`))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -113,6 +116,7 @@ func TestACopySourceWithAPlusSign(t *testing.T) {
 
 // TestContextsOfSeveralBuckets is the same for servers that name the contexts themselves.
 func TestContextsOfSeveralBuckets(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.key(s.user("both", document(writeAll, readAll)).Ref(), "AKIABOTH")
 	s.caughtUp(s.auth)
@@ -136,6 +140,7 @@ func TestContextsOfSeveralBuckets(t *testing.T) {
 }
 
 func TestTheRightRegionIsToldOverTheSocket(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	a := s.sidecar(func(c *Config) { c.AnyRegion = false })
 	q := s.question(cred("AKIAALICE"), "GET", "/bucket/x")
@@ -154,6 +159,7 @@ func TestTheRightRegionIsToldOverTheSocket(t *testing.T) {
 }
 
 func TestACopyWhoseTagsAreNotKnownSaysWhatToDo(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.key(w.user("both", document(writeAll, readAll)).Ref(), "AKIABOTH")
 	w.caughtUp(w.auth)
@@ -166,6 +172,7 @@ func TestACopyWhoseTagsAreNotKnownSaysWhatToDo(t *testing.T) {
 // TestAClientThatKeepsPoliciesHasToDescribeTheSource has a client of before the buckets of a
 // question: it describes the bucket of the target alone, and only if that has a policy.
 func TestAClientThatKeepsPoliciesHasToDescribeTheSource(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.key(s.user("both", document(writeAll, readAll)).Ref(), "AKIABOTH")
 	s.caughtUp(s.auth)
@@ -193,6 +200,7 @@ func TestAClientThatKeepsPoliciesHasToDescribeTheSource(t *testing.T) {
 
 // TestACopyIsTheFirstQuestionAfterARestart has the same client, and one that keeps no policies.
 func TestACopyIsTheFirstQuestionAfterARestart(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.key(w.user("both", document(writeAll, readAll)).Ref(), "AKIABOTH")
 	w.caughtUp(w.auth)
@@ -231,6 +239,7 @@ func TestACopyIsTheFirstQuestionAfterARestart(t *testing.T) {
 
 // TestTheStoresRecordSaysWhoseABucketIs has two accounts behind an S3 server that knows neither.
 func TestTheStoresRecordSaysWhoseABucketIs(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const all = `{"Effect":"Allow","Action":"s3:*","Resource":"*"}`
 	w.key(w.user("alice", document(all)).Ref(), "AKIAALICE")
@@ -268,6 +277,7 @@ func TestTheStoresRecordSaysWhoseABucketIs(t *testing.T) {
 // TestACopyNeedsNoMoreForTagsThatItsSourceDoesNotHave has the server state the tags of the source, or
 // of the object that is overwritten, which say nothing about the copy.
 func TestACopyNeedsNoMoreForTagsThatItsSourceDoesNotHave(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	versions := `{"Effect":"Allow","Action":["s3:GetObject","s3:GetObjectVersion"],"Resource":"*"}`
 	tagging := `{"Effect":"Allow","Action":["s3:GetObjectTagging","s3:PutObjectTagging"],"Resource":"*"}`

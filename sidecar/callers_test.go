@@ -19,6 +19,7 @@ import (
 // found is what the view says, and that the lists by record hold exactly the callers that
 // are in the table and not retired.
 func TestCallersAreRetiredByEveryRecordTheyWereMadeFrom(t *testing.T) {
+	t.Parallel()
 	const people = 12
 	account := iam.FirstAccount
 	name := func(i int) string { return fmt.Sprint("user", i) }
@@ -100,6 +101,7 @@ func checkUses(t *rapid.T, table *callers) {
 
 // TestTheCallerOfADeletedSessionIsReleased also if another change has retired the caller before.
 func TestTheCallerOfADeletedSessionIsReleased(t *testing.T) {
+	t.Parallel()
 	const sessions = 100
 	user := iam.Change{User: &iam.User{Account: iam.FirstAccount, Name: "ann", Path: "/", ID: "AIDAANN", Status: iam.Active}}
 	v := state.NewNarrowBuilder().View(0).Apply(1, []iam.Change{user})

@@ -11,6 +11,7 @@ import (
 // TestClientsInOtherLanguages runs the clients of folder clients against a sidecar,
 // those whose tools are installed.
 func TestClientsInOtherLanguages(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	q := s.question(cred("AKIAALICE"), "GET", "/bucket/x")
 	headers := make([][2]string, len(q.Headers))

@@ -19,6 +19,7 @@ import (
 // A key that nobody knows yet must be left open, or a Deny that turns on it would
 // not bite.
 func TestEveryKeyThatAMissingBodyLeavesUnknownIsLeftOpen(t *testing.T) {
+	t.Parallel()
 	mapper, err := s3.New(s3.Config{Endpoints: []string{"s3.example.net"}})
 	if err != nil {
 		t.Fatal(err)
@@ -60,6 +61,7 @@ func TestEveryKeyThatAMissingBodyLeavesUnknownIsLeftOpen(t *testing.T) {
 // Values are supplied when a decision asks; whatever it asks for, it has to be told
 // what the request, its caller and its time are, and nothing else.
 func TestADecisionIsToldEveryConditionKeyThatItAsksFor(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := *w.user("alice")
 	alice.Tags = []iam.Tag{{Key: "team", Value: "blue"}}
@@ -134,6 +136,7 @@ func TestADecisionIsToldEveryConditionKeyThatItAsksFor(t *testing.T) {
 // A policy may write the source of a copy with or without a slash in front, and a
 // client may send it so, or encoded; or an S3 server may state it.
 func TestACopySourceMatchesHoweverItIsWritten(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	for _, p := range []struct{ name, effect, operator, pattern string }{
 		{"allowed", "Allow", "StringLike", "src/public/*"}, {"allowed2", "Allow", "StringLike", "/src/public/*"},
@@ -183,6 +186,7 @@ func (w *world) stated(c sigv4.Credentials, action, resource string, conditions 
 
 // A client chooses the region that it signs for. Policies are about the one that it gets an answer from.
 func TestTheRegionOfARequestIsTheServers(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *Config) { c.Region, c.AnyRegion = "eu-west-1", true })
 	for _, region := range []string{"us-east-1", "eu-west-1"} {
 		w.key(w.user(region, document(`{"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"aws:RequestedRegion":"`+region+`"}}}`)).Ref(), "AKIA"+region)

@@ -14,6 +14,7 @@ import (
 )
 
 func TestDecisionLog(t *testing.T) {
+	t.Parallel()
 	log := NewDecisionLog(DecisionLogConfig{})
 	w := newWorld(t, func(c *Config) { c.Events.Decided = log.Record })
 	alice := w.user("alice", document(readAll, noSecret))
@@ -64,6 +65,7 @@ func TestDecisionLog(t *testing.T) {
 }
 
 func TestDecisionLinesSayWhy(t *testing.T) {
+	t.Parallel()
 	allowed := Decision{Effect: authz.Allow, Action: "s3:GetObject", Reason: authz.Decision{Effect: authz.Allow, Layer: authz.IdentityLayer, Policy: "p", Statement: 0}}
 	forbidden := Decision{Action: "s3:GetObject", Reason: authz.Decision{Explicit: true, Layer: authz.IdentityLayer, Policy: "p", Statement: 2, Sid: "Never"}}
 	nothing := Decision{Action: "s3:GetObject", Reason: authz.Decision{Statement: -1}}
@@ -91,6 +93,7 @@ func TestDecisionLinesSayWhy(t *testing.T) {
 }
 
 func TestDecisionLogDropsAndCountsWhatDoesNotFit(t *testing.T) {
+	t.Parallel()
 	log := NewDecisionLog(DecisionLogConfig{Queue: 2})
 	for range 5 {
 		log.Record(&Decision{})
@@ -101,6 +104,7 @@ func TestDecisionLogDropsAndCountsWhatDoesNotFit(t *testing.T) {
 }
 
 func TestDecisionLogSamplesAllowsOnly(t *testing.T) {
+	t.Parallel()
 	log := NewDecisionLog(DecisionLogConfig{Allows: 10})
 	for range 100 {
 		log.Record(&Decision{Effect: authz.Allow})
@@ -136,6 +140,7 @@ func (d *disk) Write(b []byte) (int, error) {
 
 // TestDecisionLogGoesOnAfterAFullDisk fills a disk at each byte of a line.
 func TestDecisionLogGoesOnAfterAFullDisk(t *testing.T) {
+	t.Parallel()
 	whole := len(appendDecision(nil, &Decision{}, time.Unix(0, 0)))
 	for room := range 2*whole + 1 {
 		log := NewDecisionLog(DecisionLogConfig{Now: func() time.Time { return time.Unix(0, 0) }})

@@ -11,6 +11,7 @@ import (
 
 // TestAKeyThatHasExpiredIsToldSince, also when it is the setting key_max_age that ends it.
 func TestAKeyThatHasExpiredIsToldSince(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll))
 	w.key(alice.Ref(), "AKIAALICE")

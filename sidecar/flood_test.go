@@ -15,6 +15,7 @@ import (
 // TestFloodOfUnknownKeysCostsTheStoreLittleAndGoodRequestsNothing asks with 100,000
 // different keys that do not exist, in 10 seconds, and with a good one meanwhile.
 func TestFloodOfUnknownKeysCostsTheStoreLittleAndGoodRequestsNothing(t *testing.T) {
+	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := &world{t: t, store: memstore.New(), time: noon}
 		w.auth = w.sidecar(func(c *Config) { *c = DefaultConfig(); c.Now = w.now; c.Callers = 1 << 10 })

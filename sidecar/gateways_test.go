@@ -10,6 +10,7 @@ import (
 )
 
 func TestGatewayReportsAreBoundedAndAge(t *testing.T) {
+	t.Parallel()
 	now := time.Now()
 	a := &Authorizer{config: Config{Now: func() time.Time { return now }}}
 	for i := range 2 * iam.MaxGateways {

@@ -16,6 +16,7 @@ import (
 // another, whose policies name nobody outside. Every answer is the one for a bucket that there is
 // none of.
 func TestBucketsOfOtherAccountsPassForNone(t *testing.T) {
+	t.Parallel()
 	const own, other = iam.AccountID("111111111111"), iam.AccountID("222222222222")
 	w, random := newWorld(t), rand.New(rand.NewPCG(1, 2))
 	statements := []string{
@@ -63,6 +64,7 @@ func TestBucketsOfOtherAccountsPassForNone(t *testing.T) {
 
 // TestAListOfAllBucketsIsForTheFirstAccount asks as proxies do, and as versitygw does.
 func TestAListOfAllBucketsIsForTheFirstAccount(t *testing.T) {
+	t.Parallel()
 	const tenant = iam.AccountID("111111111111")
 	w := newWorld(t)
 	w.key(iam.Ref{Account: tenant, Kind: iam.KindRoot}, "AKIATENANT")

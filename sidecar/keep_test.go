@@ -92,6 +92,7 @@ func (k *kept) copy() []byte {
 }
 
 func TestSidecarStartsFromWhatItKeptWithTheStoreDown(t *testing.T) {
+	t.Parallel()
 	k := newKept(t)
 	a, stop := k.start()
 	k.caughtUp(a)
@@ -117,6 +118,7 @@ func TestSidecarStartsFromWhatItKeptWithTheStoreDown(t *testing.T) {
 }
 
 func TestWhatIsKeptHasTheStepsThatCameLater(t *testing.T) {
+	t.Parallel()
 	k := newKept(t)
 	a, stop := k.start()
 	k.caughtUp(a)
@@ -146,6 +148,7 @@ func TestWhatIsKeptHasTheStepsThatCameLater(t *testing.T) {
 }
 
 func TestSettlingWithoutAFileThatCanFollowLeavesNone(t *testing.T) {
+	t.Parallel()
 	k := newKept(t)
 	if err := os.WriteFile(k.path, []byte("older"), 0o600); err != nil {
 		t.Fatal(err)
@@ -165,6 +168,7 @@ func TestSettlingWithoutAFileThatCanFollowLeavesNone(t *testing.T) {
 }
 
 func TestWhatProvesNothingIsNotUsed(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct {
 		name   string
 		damage func(k *kept)
@@ -210,6 +214,7 @@ func TestWhatProvesNothingIsNotUsed(t *testing.T) {
 }
 
 func TestKeyOfAFormerSecretDoesNotComeBack(t *testing.T) {
+	t.Parallel()
 	k := newKept(t)
 	a, stop := k.start()
 	k.caughtUp(a)
@@ -232,6 +237,7 @@ func TestKeyOfAFormerSecretDoesNotComeBack(t *testing.T) {
 }
 
 func TestDiskThatCannotBeWrittenIsSaidAndStopsNothing(t *testing.T) {
+	t.Parallel()
 	k := newKept(t)
 	failed := make(chan error, 8)
 	k.path = filepath.Join(t.TempDir(), "nowhere", "kept")

@@ -13,6 +13,7 @@ import (
 
 // A listing answers what single questions about each context of each bucket would.
 func TestAListingAnswersAsSingleQuestionsDo(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	const others iam.AccountID = "111111111111"
 	random := rand.New(rand.NewPCG(38, 38))
@@ -82,6 +83,7 @@ func TestAListingAnswersAsSingleQuestionsDo(t *testing.T) {
 }
 
 func TestAListingIsForThoseWhoMayVerify(t *testing.T) {
+	t.Parallel()
 	s := serve(t, func(c *ServerConfig) { c.Users = map[protocol.Type][]int{protocol.TypeVerify: {1 << 20}} })
 	_, err := s.connect(t, client.Config{}).Listing(t.Context(), &protocol.Listing{Names: []string{"b"}})
 	if err == nil || err.Error() != "sidecar rejected the request (100): this user is not allowed to send this type of request; see users and the related lists in the sidecar's settings" {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestAKeyIsLockedForWhoGuessesItsSecretAndForNobodyElse(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *Config) { c.Lockout = lockout.Config{Attempts: 3, Lock: time.Minute} })
 	alice := w.user("alice", document(readAll))
 	w.key(alice.Ref(), "AKIAALICE")

@@ -10,6 +10,7 @@ import (
 // TestADenyByIdentityProviderHolds for the sessions of a role that the provider has begun, and for the service accounts
 // of whoever signed in with it.
 func TestADenyByIdentityProviderHolds(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const idp = "arn:aws:iam::000000000000:oidc-provider/idp.example.com"
 	staff := &iam.Role{Account: iam.FirstAccount, Name: "staff", Path: "/", ID: "AROASTAFF", Inline: []iam.InlinePolicy{{Name: "p", Document: document(readAll,

@@ -8,6 +8,7 @@ import (
 // TestAKeptHostIsAllowedInEveryReading asks about requests that go on to an S3 server with the
 // client's Host, which may take the bucket from it.
 func TestAKeptHostIsAllowedInEveryReading(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	mine := w.user("mine", document(`{"Effect":"Allow","Action":"s3:*","Resource":["arn:aws:s3:::mine","arn:aws:s3:::mine/*"]}`))
 	all := w.user("all", document(`{"Effect":"Allow","Action":"s3:*","Resource":"*"}`))
@@ -61,6 +62,7 @@ func TestAKeptHostIsAllowedInEveryReading(t *testing.T) {
 
 // TestAListBelowAKeptHostIsAnsweredAsAWhole, since the S3 server may delete in another bucket.
 func TestAListBelowAKeptHostIsAnsweredAsAWhole(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.key(w.user("mine", document(`{"Effect":"Allow","Action":"s3:*","Resource":["arn:aws:s3:::mine","arn:aws:s3:::mine/*"]}`)).Ref(), "AKIAMINE")
 	w.caughtUp(w.auth)

@@ -17,6 +17,7 @@ import (
 )
 
 func TestRefusedRequestsAreRemembered(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll, noSecret))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -62,6 +63,7 @@ func TestRefusedRequestsAreRemembered(t *testing.T) {
 
 // TestARefusalNamesThePolicyThatRefuses: what a service account's own policy does not allow, no policy of its user lets pass.
 func TestARefusalNamesThePolicyThatRefuses(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(`{"Effect":"Allow","Action":["s3:GetObject","s3:PutObject"],"Resource":"*"}`))
 	program := &iam.ServiceAccount{Account: iam.FirstAccount, Parent: alice.Name, Key: "AKIAPROGRAM", Status: iam.Active,
@@ -86,6 +88,7 @@ func TestARefusalNamesThePolicyThatRefuses(t *testing.T) {
 }
 
 func TestTheNewestRefusalsAreKept(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	const asked = firstShare / maxDenialText
 	for i := range asked {
@@ -108,6 +111,7 @@ func TestTheNewestRefusalsAreKept(t *testing.T) {
 // TestWhatAnAccountReadsOfRefusalsIsItsOwn: whoever is refused often neither pushes out what others look for nor lets them
 // see how often, and 5,000 accounts do not fill the memory.
 func TestWhatAnAccountReadsOfRefusalsIsItsOwn(t *testing.T) {
+	t.Parallel()
 	const quiet, busy = iam.AccountID("111111111111"), iam.AccountID("222222222222")
 	read := func(flood int) string {
 		w := newWorld(t)
@@ -142,6 +146,7 @@ func TestWhatAnAccountReadsOfRefusalsIsItsOwn(t *testing.T) {
 
 // TestOthersDoNotPushOutWhatAnAccountWasRefused with requests for its buckets.
 func TestOthersDoNotPushOutWhatAnAccountWasRefused(t *testing.T) {
+	t.Parallel()
 	var l refusals
 	l.add(iam.RefusedRequest{Resource: "own"}, share{"111111111111", false})
 	for range 1000 {
@@ -159,6 +164,7 @@ func TestOthersDoNotPushOutWhatAnAccountWasRefused(t *testing.T) {
 // TestWhatAListShowsIsNoRefusedRequest: the gateway asks about every bucket of its server when somebody
 // lists buckets. The names of those that are not shown are not the client's to learn.
 func TestWhatAListShowsIsNoRefusedRequest(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -190,6 +196,7 @@ func TestWhatAListShowsIsNoRefusedRequest(t *testing.T) {
 // TestAnAccountIsToldSinceWhenNoneOfItsRefusalsIsMissing: since the start, since its newest row was dropped, or since the
 // end of a list that is cut. What others are refused, also in its buckets, does not change that.
 func TestAnAccountIsToldSinceWhenNoneOfItsRefusalsIsMissing(t *testing.T) {
+	t.Parallel()
 	const account = iam.AccountID("111111111111")
 	w := newWorld(t)
 	at := w.auth.refusals.began
@@ -223,6 +230,7 @@ func TestAnAccountIsToldSinceWhenNoneOfItsRefusalsIsMissing(t *testing.T) {
 
 // TestRefusedRequestsOutlastARestart, and a sidecar that ended without warning says that some may be missing.
 func TestRefusedRequestsOutlastARestart(t *testing.T) {
+	t.Parallel()
 	k := newKept(t)
 	where := func(c *Config) { c.Refused = &KeepConfig{Path: k.path + "-refused", Key: fixedKey("key")} }
 	a, stop := k.start(where)

@@ -9,6 +9,7 @@ import (
 
 // TestAListOfObjectsIsOneRefusal deletes many objects at once, which must not push out what else was refused.
 func TestAListOfObjectsIsOneRefusal(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll))
 	w.key(alice.Ref(), "AKIAALICE")

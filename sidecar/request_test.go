@@ -15,6 +15,7 @@ import (
 // TestARequestIsDescribedAlike holds the two functions against each other that describe a request of
 // net/http: for a server with the authorizer inside, and for one that asks on the socket.
 func TestARequestIsDescribedAlike(t *testing.T) {
+	t.Parallel()
 	for _, remote := range []string{"192.0.2.1:80", "[::ffff:192.0.2.1]:80", "[2001:db8::1]:80", "192.0.2.1", "@"} {
 		for _, version := range []uint16{0, tls.VersionTLS12, tls.VersionTLS13} {
 			r := httptest.NewRequest(http.MethodPut, "/b/a%20b?x-id=PutObject", strings.NewReader("body"))

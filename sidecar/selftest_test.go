@@ -6,12 +6,14 @@ import (
 )
 
 func TestSelfTestPasses(t *testing.T) {
+	t.Parallel()
 	if err := SelfTest(t.Context()); err != nil {
 		t.Fatal(err)
 	}
 }
 
 func TestUseOfAKeyIsReportedOnceADay(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -33,6 +35,7 @@ func TestUseOfAKeyIsReportedOnceADay(t *testing.T) {
 }
 
 func TestWrongSignatureIsNoUse(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	w.key(w.user("alice", document(readAll)).Ref(), "AKIAALICE")
 	w.caughtUp(w.auth)

@@ -16,6 +16,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
@@ -73,6 +74,7 @@ func (s *served) question(c sigv4.Credentials, method, target string) protocol.C
 }
 
 func TestChecksOverTheSocket(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	ctx := t.Context()
 	q := s.question(cred("AKIAALICE"), "GET", "/bucket/x")
@@ -104,6 +106,7 @@ func TestChecksOverTheSocket(t *testing.T) {
 }
 
 func TestAMultiDeleteIsAnsweredKeyByKeyOverTheSocket(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	bob := s.user("bob", document(`{"Effect":"Allow","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::bucket/mine/*"}`))
 	s.key(bob.Ref(), "AKIABOB")
@@ -142,6 +145,7 @@ func TestAMultiDeleteIsAnsweredKeyByKeyOverTheSocket(t *testing.T) {
 }
 
 func TestWhoWaitsDoesNotHoldUpOthers(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	one := s.connect(t, client.Config{Connections: 1})
 	s.store.Hold()
@@ -174,6 +178,7 @@ func TestWhoWaitsDoesNotHoldUpOthers(t *testing.T) {
 }
 
 func TestABatchThatWaitsKeepsItsOrder(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	s.store.Hold()
 	bob := s.user("bob", document(readAll))
@@ -205,6 +210,7 @@ func (s *served) attested(c sigv4.Credentials, contexts ...protocol.Context) pro
 }
 
 func TestVerifyOverTheSocket(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	contexts := []protocol.Context{
 		{Action: "s3:GetObject", Resource: "arn:aws:s3:::bucket/a"},
@@ -233,6 +239,7 @@ func TestVerifyOverTheSocket(t *testing.T) {
 }
 
 func TestSigningKeysAreForThoseWhoMay(t *testing.T) {
+	t.Parallel()
 	q := protocol.KeyRequest{AccessKey: "AKIAALICE", Scope: protocol.Scope{Date: "20260102", Region: "us-east-1", Service: "s3"}}
 	s := serve(t)
 	a, err := s.client.SigningKey(t.Context(), &q)
@@ -249,6 +256,7 @@ func TestSigningKeysAreForThoseWhoMay(t *testing.T) {
 
 // TestEachOperationIsForThoseWhoMay has the kernel's word for who asks: this process.
 func TestEachOperationIsForThoseWhoMay(t *testing.T) {
+	t.Parallel()
 	operations := map[protocol.Type]func(*served) error{
 		protocol.TypeCheck: func(s *served) error {
 			q := s.question(cred("AKIAALICE"), "GET", "/bucket/x")
@@ -288,6 +296,7 @@ func TestEachOperationIsForThoseWhoMay(t *testing.T) {
 }
 
 func TestChunksOverTheSocket(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	day := sigv4.DeriveDayKey("akiaalice", sigv4.Scope{Date: "20260102", Region: "us-east-1", Service: sigv4.S3})
 	c := protocol.Chunk{
@@ -310,6 +319,7 @@ func TestChunksOverTheSocket(t *testing.T) {
 }
 
 func TestManyCallersShareAConnection(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	one := s.connect(t, client.Config{Connections: 1})
 	var all sync.WaitGroup
@@ -330,6 +340,7 @@ func TestManyCallersShareAConnection(t *testing.T) {
 }
 
 func TestTheClientReconnects(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	q := s.question(cred("AKIAALICE"), "GET", "/bucket/x")
 	if _, err := s.client.Check(t.Context(), &q); err != nil {
@@ -355,6 +366,7 @@ func TestTheClientReconnects(t *testing.T) {
 }
 
 func TestACancelledCallLeavesTheConnectionToOthers(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	one := s.connect(t, client.Config{Connections: 1})
 	s.store.Hold()
@@ -376,6 +388,7 @@ func TestACancelledCallLeavesTheConnectionToOthers(t *testing.T) {
 // TestWhoeverReadsIsReplacedWhenItIsCancelled has two callers wait on one connection,
 // one of whom reads for both.
 func TestWhoeverReadsIsReplacedWhenItIsCancelled(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	one := s.connect(t, client.Config{Connections: 1})
 	bob := s.user("bob", document(readAll))
@@ -414,6 +427,7 @@ func TestWhoeverReadsIsReplacedWhenItIsCancelled(t *testing.T) {
 }
 
 func TestACallEndsAtTheTimeoutAndLeavesTheConnection(t *testing.T) {
+	t.Parallel()
 	s := serve(t, func(c *ServerConfig) { c.MaxConnections = 1 })
 	one := s.connect(t, client.Config{Connections: 1, Timeout: 50 * time.Millisecond})
 	bob := s.user("bob", document(readAll))
@@ -438,22 +452,23 @@ func (s *served) welcomed(t *testing.T) *net.UnixConn {
 	if err := errors.Join(err, protocol.FinishFrame(hello, 0, protocol.MaxRequest)); err != nil {
 		t.Fatal(err)
 	}
-	for began := time.Now(); time.Since(began) < 10*time.Second; {
-		conn, err := net.DialUnix("unix", nil, &net.UnixAddr{Name: s.socket, Net: "unix"})
-		if err != nil {
+	var conn *net.UnixConn
+	wait.Until(t, "the server accepts a connection after all others have closed", func() bool {
+		if conn, err = net.DialUnix("unix", nil, &net.UnixAddr{Name: s.socket, Net: "unix"}); err != nil {
 			t.Fatal(err)
 		}
 		_, _ = conn.Write(hello) // fails, as reading does, if there is no room
-		if n, _ := conn.Read(make([]byte, 1024)); n > 0 {
-			return conn
+		n, _ := conn.Read(make([]byte, 1024))
+		if n == 0 {
+			_ = conn.Close()
 		}
-		_ = conn.Close()
-	}
-	t.Fatal("there is no room, although all others have gone")
-	return nil
+		return n > 0
+	})
+	return conn
 }
 
 func TestWhoStopsSendingGetsAllAnswersAndTheEnd(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	var pings []byte
 	for id := range uint32(10) {
@@ -473,6 +488,7 @@ func TestWhoStopsSendingGetsAllAnswersAndTheEnd(t *testing.T) {
 }
 
 func TestWhoGoesMakesRoomForOthers(t *testing.T) {
+	t.Parallel()
 	s := serve(t, func(c *ServerConfig) { c.MaxConnections = 1 })
 	ping := protocol.AppendHeader(nil, protocol.TypePing, 0, 0, 1)
 	for name, last := range map[string][]byte{"without a word": nil, "within a frame": ping[:5], "before the answer": ping} {
@@ -490,6 +506,7 @@ func TestWhoGoesMakesRoomForOthers(t *testing.T) {
 }
 
 func TestStrangersAreShownTheDoor(t *testing.T) {
+	t.Parallel()
 	s := serve(t)
 	check, err := (&protocol.Check{Method: "GET"}).Append(protocol.AppendHeader(nil, protocol.TypeCheck, 0, 1, 7))
 	if err != nil {
@@ -534,6 +551,7 @@ func TestStrangersAreShownTheDoor(t *testing.T) {
 }
 
 func TestTheSocketHasOneOwnerAndModes(t *testing.T) {
+	t.Parallel()
 	dir := filepath.Join(t.TempDir(), "run")
 	s := Socket{Path: filepath.Join(dir, "s"), Group: -1}
 	l, err := s.Listen()
@@ -560,6 +578,7 @@ func TestTheSocketHasOneOwnerAndModes(t *testing.T) {
 }
 
 func TestUsersOutsideOfTheListAreNotTalkedTo(t *testing.T) {
+	t.Parallel()
 	refused := make(chan Peer, 2)
 	s := Socket{Path: filepath.Join(t.TempDir(), "s"), Group: -1, Users: []int{os.Getuid() + 1}, Refused: func(p Peer) { refused <- p }}
 	l, err := s.Listen()

@@ -23,6 +23,7 @@ func (w *world) who(name string, statements ...string) string {
 }
 
 func TestAQuestionAboutABucketCountsWhoseItIs(t *testing.T) {
+	t.Parallel()
 	const tenant, other = iam.AccountID("111111111111"), iam.AccountID("222222222222")
 	w := newWorld(t)
 	w.key(iam.Ref{Account: other, Kind: iam.KindRoot}, "AKIAROOT")
@@ -53,6 +54,7 @@ func TestAQuestionAboutABucketCountsWhoseItIs(t *testing.T) {
 }
 
 func TestAnIPv4AddressIsOneAddressHoweverItIsWritten(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	network, text := w.who("network", readAll, deny("IpAddress", "aws:SourceIp", "10.0.0.0/8")), w.who("text", readAll, deny("StringLike", "aws:SourceIp", "10.*"))
 	w.caughtUp(w.auth)
@@ -67,6 +69,7 @@ func TestAnIPv4AddressIsOneAddressHoweverItIsWritten(t *testing.T) {
 }
 
 func TestAllValuesOfAFactCount(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	denied, allowed := w.who("denied", readAll, deny("StringEquals", "s3:ExistingObjectTag/class", "secret")),
 		w.who("allowed", `{"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"s3:ExistingObjectTag/class":"open"}}}`)
@@ -95,6 +98,7 @@ func TestAllValuesOfAFactCount(t *testing.T) {
 
 // TestWhatIsNotKnownNeverMakesADenyVanish asks without the one thing that a policy wants to know.
 func TestWhatIsNotKnownNeverMakesADenyVanish(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	age, network, tls := w.who("age", readAll, deny("NumericGreaterThan", "s3:signatureAge", "600000")),
 		w.who("network", readAll, deny("IpAddress", "aws:SourceIp", "10.0.0.0/8")), w.who("tls", readAll, deny("NumericLessThan", "s3:TlsVersion", "1.2"))
@@ -133,6 +137,7 @@ func TestWhatIsNotKnownNeverMakesADenyVanish(t *testing.T) {
 
 // TestAParameterThatMeansNothingIsNoConditionKey has a client add ?prefix= to a request for an object.
 func TestAParameterThatMeansNothingIsNoConditionKey(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t)
 	id := w.who("home", readAll, `{"Effect":"Deny","Action":"s3:*","Resource":"*","Condition":{"StringNotLike":{"s3:prefix":"home/*"}}}`)
 	w.caughtUp(w.auth)

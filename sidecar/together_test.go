@@ -16,6 +16,7 @@ import (
 // A denial of a new credential is looked at again in a view that is current. However much is
 // denied together, the store is asked once what that is.
 func TestTheStoreIsAskedOnceARequestAboutANewCredential(t *testing.T) {
+	t.Parallel()
 	w := newWorld(t, func(c *Config) { c.Prove = time.Hour })
 	bob := w.user("bob")
 	young := keyOf(bob.Ref(), "AKIAYOUNG")

@@ -9,6 +9,7 @@ import (
 )
 
 func TestAListingMarksTheBucketsThatMayHaveLostTheirRecords(t *testing.T) {
+	t.Parallel()
 	const forked = 1e12
 	s := serve(t)
 	s.key(s.user("lister", document(`{"Effect":"Allow","Action":"s3:*","NotResource":"arn:aws:s3:::hidden"}`)).Ref(), "AKIALISTER")

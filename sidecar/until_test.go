@@ -13,6 +13,7 @@ import (
 // TestAccessEndsByTheClockOfEachSidecar has sidecars whose clocks differ from their clients' by up to what
 // signatures allow. Each has the user ready before the end comes, and hears nothing of the store then.
 func TestAccessEndsByTheClockOfEachSidecar(t *testing.T) {
+	t.Parallel()
 	const tolerated = sigv4.DefaultMaxSkew - time.Second
 	end := noon.Add(time.Hour)
 	for _, ahead := range []time.Duration{-tolerated, -time.Second, 0, time.Second, tolerated} {

@@ -11,6 +11,7 @@ import (
 // TestNoAccountTakesTheRoomOfAnothersUsage has a quiet account wait for the store alone, and beside one that uses more
 // buckets than there is room for.
 func TestNoAccountTakesTheRoomOfAnothersUsage(t *testing.T) {
+	t.Parallel()
 	const quiet, busy = iam.AccountID("111111111111"), iam.AccountID("222222222222")
 	read := func(flood int) map[string]uint64 {
 		w := newWorld(t)

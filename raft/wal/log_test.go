@@ -87,6 +87,7 @@ func (m model) verify(t testing.TB, l *Log) {
 
 // TestLogIsWhatWasDoneToIt does at random what the library does, and compares.
 func TestLogIsWhatWasDoneToIt(t *testing.T) {
+	t.Parallel()
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			random := rand.New(rand.NewPCG(seed, 1))
@@ -232,6 +233,7 @@ func damaged(t *testing.T, damage func(text []byte, try func(changed []byte, wha
 }
 
 func TestEveryBitThatFlipsIsNoticed(t *testing.T) {
+	t.Parallel()
 	damaged(t, func(text []byte, try func([]byte, string)) {
 		for bit := range 8 * len(text) {
 			text[bit/8] ^= 1 << (bit % 8)
@@ -242,6 +244,7 @@ func TestEveryBitThatFlipsIsNoticed(t *testing.T) {
 }
 
 func TestEveryFileThatIsCutShortIsNoticed(t *testing.T) {
+	t.Parallel()
 	damaged(t, func(text []byte, try func([]byte, string)) {
 		for n := range text {
 			try(text[:n], fmt.Sprint("cut to ", n))
@@ -250,6 +253,7 @@ func TestEveryFileThatIsCutShortIsNoticed(t *testing.T) {
 }
 
 func TestSectorsThatWereLostOrMisplacedAreNoticed(t *testing.T) {
+	t.Parallel()
 	dir, _ := written(t, 2)
 	paths := files(t, dir)
 	for i, path := range paths[:len(paths)-1] {
@@ -290,6 +294,7 @@ func TestSectorsThatWereLostOrMisplacedAreNoticed(t *testing.T) {
 // TestACrashLosesTheLastAppendAtMost leaves any of the sectors of the last append
 // unwritten. The log goes on from there, and bears another crash.
 func TestACrashLosesTheLastAppendAtMost(t *testing.T) {
+	t.Parallel()
 	const sectors = 5
 	for name, before := range map[string][]int{
 		"first in its segment": {7}, // which fills the first one
@@ -348,6 +353,7 @@ func TestACrashLosesTheLastAppendAtMost(t *testing.T) {
 
 // TestCompactionThatIsCutShortLosesNothingElse ends a compaction behind each file.
 func TestCompactionThatIsCutShortLosesNothingElse(t *testing.T) {
+	t.Parallel()
 	dir, all := written(t, 2)
 	paths := files(t, dir)
 	compacted := t.TempDir()
@@ -377,6 +383,7 @@ func TestCompactionThatIsCutShortLosesNothingElse(t *testing.T) {
 
 // TestASegmentThatCouldNotBeMadeAheadIsMadeWhenItIsNeeded has no room for it at first.
 func TestASegmentThatCouldNotBeMadeAheadIsMadeWhenItIsNeeded(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	l := open(t, dir)
 	inTheWay := l.path(2) + unfinished

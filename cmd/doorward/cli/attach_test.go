@@ -14,6 +14,7 @@ import (
 
 // TestNodesOfAnEarlierReleaseShowPolicies has a node answer as one that has no list of sources.
 func TestNodesOfAnEarlierReleaseShowPolicies(t *testing.T) {
+	t.Parallel()
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		w.WriteHeader(http.StatusNotFound)
 		io.WriteString(w, `{"error":{"code":"NotFound","message":"There is no call GET `+r.URL.Path+`."}}`)

@@ -43,6 +43,7 @@ func plainBackup(t *testing.T, v, signed *iamstate.View) []byte {
 }
 
 func TestAFolderWithAuthenticatedBackupsNeverYieldsAnotherKind(t *testing.T) {
+	t.Parallel()
 	key, err := age.GenerateX25519Identity()
 	keyFile := filepath.Join(t.TempDir(), "key")
 	if err = errors.Join(err, os.WriteFile(keyFile, []byte(key.String()), 0o600)); err != nil {
@@ -82,6 +83,7 @@ func TestAFolderWithAuthenticatedBackupsNeverYieldsAnotherKind(t *testing.T) {
 }
 
 func TestRestoreOnlySendsTheMACOrNeedsTheFlag(t *testing.T) {
+	t.Parallel()
 	v := viewWithUser("alice")
 	for name, c := range map[string]struct {
 		signed  *iamstate.View

@@ -10,6 +10,7 @@ import (
 
 // TestCommandsInMessagesAskTheSameStore runs none: it looks at what people would paste.
 func TestCommandsInMessagesAskTheSameStore(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct{ name, flags, message, want string }{
 		{"a command at the end", "--account physics", "no credentials yet: doorward access-key create ada", "no credentials yet: doorward access-key create ada --account physics"},
 		{"one in backticks", "--use-context lab", "See `doorward user list`.", "See `doorward user list --use-context lab`."},
@@ -42,6 +43,7 @@ func TestCommandsInMessagesAskTheSameStore(t *testing.T) {
 }
 
 func TestEveryCommandHasATarget(t *testing.T) {
+	t.Parallel()
 	var check func(*cobra.Command)
 	check = func(cmd *cobra.Command) {
 		for _, child := range cmd.Commands() {
@@ -57,6 +59,7 @@ func TestEveryCommandHasATarget(t *testing.T) {
 // TestNoMessageHasAKeepCommandThatCanBePasted reads all messages of the product. Without a placeholder, the command would keep
 // whichever store the flags or the environment name.
 func TestNoMessageHasAKeepCommandThatCanBePasted(t *testing.T) {
+	t.Parallel()
 	found := 0
 	texts(t, func(at, text string) {
 		for _, command := range suggestedCommand.FindAllString(text, -1) {

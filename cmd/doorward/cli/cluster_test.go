@@ -14,6 +14,7 @@ import (
 
 // TestWaitingAsksLessAndLessOften counts the questions of `cluster wait`, each of which is a record of the audit log.
 func TestWaitingAsksLessAndLessOften(t *testing.T) {
+	t.Parallel()
 	var asked atomic.Int32
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		asked.Add(1)
@@ -36,6 +37,7 @@ func TestWaitingAsksLessAndLessOften(t *testing.T) {
 }
 
 func TestTheLastBackupIsUnknownWhileANodeIsSilent(t *testing.T) {
+	t.Parallel()
 	here, silent := v1.ClusterMember{ID: "a", Version: "v1"}, v1.ClusterMember{ID: "b"}
 	for _, row := range []struct {
 		name, last string

@@ -18,6 +18,7 @@ import (
 // TestTheSessionIsKeptFresh plays two hours: what the store says when it is asked,
 // and what an application then gets.
 func TestTheSessionIsKeptFresh(t *testing.T) {
+	t.Parallel()
 	token := filepath.Join(t.TempDir(), "token")
 	if err := makeToken(token); err != nil {
 		t.Fatal(err)
@@ -90,6 +91,7 @@ func TestTheSessionIsKeptFresh(t *testing.T) {
 }
 
 func TestASessionThatIsOverIsNotServed(t *testing.T) {
+	t.Parallel()
 	d := &dispenser{fetch: func(context.Context) (client.Session, error) {
 		return client.Session{Expiration: time.Now().Add(-time.Minute).UTC().Format(time.RFC3339)}, nil
 	}}

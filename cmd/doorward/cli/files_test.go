@@ -12,6 +12,7 @@ import (
 
 // TestFilesInEveryFormAreRead, beside those of secrets and policies.
 func TestFilesInEveryFormAreRead(t *testing.T) {
+	t.Parallel()
 	identity, err := age.GenerateX25519Identity()
 	if err != nil {
 		t.Fatal(err)

@@ -11,6 +11,7 @@ import (
 // TestWhatIsEmptyIsNotMissing has variables that are not set where an argument or flag names whose, narrows what is given,
 // or names where.
 func TestWhatIsEmptyIsNotMissing(t *testing.T) {
+	t.Parallel()
 	asked := 0
 	store := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) { asked++ }))
 	defer store.Close()

@@ -38,6 +38,7 @@ var (
 // TestHintsLeadWhereTheySay reads every text in the code of the product, and asks for each command, flag,
 // variable, setting and page that it names.
 func TestHintsLeadWhereTheySay(t *testing.T) {
+	t.Parallel()
 	flags, variables := known()
 	settings := contents(t, "docs/reference/settings.md") + contents(t, "docs/reference/api.md")
 	found := 0
@@ -159,6 +160,7 @@ func texts(t *testing.T, visit func(at, text string)) {
 }
 
 func TestWhatIsMissingCanBeLookedUp(t *testing.T) {
+	t.Parallel()
 	walk(newRoot(&app{Process: Process{Getenv: func(string) string { return "" }}}), func(cmd *cobra.Command) {
 		for _, match := range quotedCommand.FindAllStringSubmatch(missing(cmd, ""), -1) {
 			if err := leads(match[1]); err != nil {
@@ -169,6 +171,7 @@ func TestWhatIsMissingCanBeLookedUp(t *testing.T) {
 }
 
 func TestACertificateThatIsRefusedGetsTheHintForItsFault(t *testing.T) {
+	t.Parallel()
 	for want, fault := range map[string]error{
 		"--ca-bundle":       x509.UnknownAuthorityError{},
 		"tls issue --host":  x509.HostnameError{Certificate: &x509.Certificate{}, Host: "store-9"},
@@ -183,6 +186,7 @@ func TestACertificateThatIsRefusedGetsTheHintForItsFault(t *testing.T) {
 
 // TestAClockThatDiffersIsNamedAndNotTheSecret takes what a node answers whose clock is two hours behind, or ahead.
 func TestAClockThatDiffersIsNamedAndNotTheSecret(t *testing.T) {
+	t.Parallel()
 	for message, want := range map[string]string{
 		"Signature not yet current: 20261223T053000Z is still later than 20261223T034500Z (20261223T033000Z + 15 min.)": "node's clock is 2h0m0s behind this machine's clock",
 		"Signature expired: 20261223T033000Z is now earlier than 20261223T051500Z (20261223T053000Z - 15 min.)":         "node's clock is 2h0m0s ahead of this machine's clock",
@@ -196,6 +200,7 @@ func TestAClockThatDiffersIsNamedAndNotTheSecret(t *testing.T) {
 }
 
 func TestAKeyPastItsEndIsNotListedAsActive(t *testing.T) {
+	t.Parallel()
 	for _, row := range []struct{ status, expires, want string }{
 		{"Active", "", "Active"},
 		{"Active", "2100-01-01T00:00:00Z", "Active"},
@@ -209,6 +214,7 @@ func TestAKeyPastItsEndIsNotListedAsActive(t *testing.T) {
 }
 
 func TestASidecarThatIsTooOldForAChangeIsNamedAsSuch(t *testing.T) {
+	t.Parallel()
 	var out strings.Builder
 	a := &app{Process: Process{Err: &out}}
 	a.warnBehind(&client.Fence{Behind: []client.Behind{{Name: "s3-7", Until: "9999-12-31T23:59:59Z"}, {Name: "s3-8", Until: "2026-12-23T06:00:00Z"}}})

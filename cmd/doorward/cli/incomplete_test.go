@@ -9,6 +9,7 @@ import (
 )
 
 func TestEveryFormatOfUsageNamesIncompletePeriods(t *testing.T) {
+	t.Parallel()
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Amzn-RequestId", "1")
 		w.Header().Set("Content-Type", "application/json")

@@ -6,6 +6,7 @@ import (
 )
 
 func TestDurationsAsPeopleWriteThem(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]time.Duration{
 		"3600": time.Hour, "15m": 15 * time.Minute, "1d": 24 * time.Hour, "1d12h": 36 * time.Hour, "0": 0, "1h30m": 90 * time.Minute,
 		"": -1, "d": -1, "1 d": -1, "-1d": -1, "1.5d": -1, "1w": -1, "99999999999": -1, "tomorrow": -1,
@@ -18,6 +19,7 @@ func TestDurationsAsPeopleWriteThem(t *testing.T) {
 }
 
 func TestTimesToCome(t *testing.T) {
+	t.Parallel()
 	now := time.Date(2026, 12, 1, 12, 0, 0, 0, time.UTC)
 	for text, want := range map[string]string{
 		"2027-12-18": "2027-12-18T00:00:00Z", "30d": "2026-12-31T12:00:00Z", "720h": "2026-12-31T12:00:00Z",

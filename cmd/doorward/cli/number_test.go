@@ -9,6 +9,7 @@ import (
 
 // TestEveryNumberIsReadAsPeopleTypeIt: files would belong to user 513 if 01001 were octal.
 func TestEveryNumberIsReadAsPeopleTypeIt(t *testing.T) {
+	t.Parallel()
 	numbers := 0
 	var visit func(cmd *cobra.Command)
 	visit = func(cmd *cobra.Command) {

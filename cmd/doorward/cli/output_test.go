@@ -14,6 +14,7 @@ const forged = "x\x1b[2J\u009b2J\n999  root  DeleteUser\talice"
 
 // TestWhatSomebodyTypedStaysOneValue prints it in every form that commands have.
 func TestWhatSomebodyTypedStaysOneValue(t *testing.T) {
+	t.Parallel()
 	const shown = `x\u001b[2J\u009b2J\n999  root  DeleteUser\talice`
 	for name, row := range map[string]struct {
 		print func(a *app)
@@ -47,6 +48,7 @@ func TestWhatSomebodyTypedStaysOneValue(t *testing.T) {
 // TestOnlyOutputWritesForPeople: another file that writes by itself says here what it writes
 // that nobody else has typed, or what has to stay as it is.
 func TestOnlyOutputWritesForPeople(t *testing.T) {
+	t.Parallel()
 	own := map[string]string{
 		"output.go":     "",
 		"bench.go":      "figures",

@@ -10,6 +10,7 @@ import (
 )
 
 func TestAnInterruptedCommandReportsItsProgress(t *testing.T) {
+	t.Parallel()
 	results := map[string]string{
 		"DeleteUserPolicy grant-read@photos": "", "GetPolicy ": "", "GetPolicyVersion ": "", "DeletePolicyVersion ": "",
 		"ListPolicyVersions ": "<Versions><member><VersionId>v1</VersionId></member></Versions>",

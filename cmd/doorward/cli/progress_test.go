@@ -9,6 +9,7 @@ import (
 )
 
 func TestABarSaysHowFarWorkHasComeAndWipesItself(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	now := time.Unix(0, 0)
 	bar := &progress{out: &out, width: 60, verb: "importing", unit: count, total: 4, now: func() time.Time { return now }}
@@ -32,6 +33,7 @@ func TestABarSaysHowFarWorkHasComeAndWipesItself(t *testing.T) {
 }
 
 func TestABarFitsItsTerminal(t *testing.T) {
+	t.Parallel()
 	var out bytes.Buffer
 	bar := &progress{out: &out, width: 10, verb: "saving", unit: megabytes, now: time.Now}
 	bar.Write(make([]byte, 1_500_000))
@@ -41,6 +43,7 @@ func TestABarFitsItsTerminal(t *testing.T) {
 }
 
 func TestThereIsNoBarWhereNobodyLooks(t *testing.T) {
+	t.Parallel()
 	file, err := os.Create(t.TempDir() + "/messages")
 	if err != nil {
 		t.Fatal(err)

@@ -13,11 +13,13 @@ import (
 
 // TestReferenceIsCurrent holds docs/reference/cli.md to what the commands say.
 func TestReferenceIsCurrent(t *testing.T) {
+	t.Parallel()
 	root := newRoot(&app{Process: Process{Getenv: func(string) string { return "" }}})
 	manual.Page(t, "../../../docs/reference/cli.md", writeReference(root))
 }
 
 func TestEveryCommandHasAnExampleThatNamesIt(t *testing.T) {
+	t.Parallel()
 	walk(newRoot(&app{Process: Process{Getenv: func(string) string { return "" }}}), func(cmd *cobra.Command) {
 		if !strings.Contains(cmd.Example, cmd.CommandPath()) {
 			t.Errorf("%s: its examples do not show it: %q", cmd.CommandPath(), cmd.Example)
@@ -30,6 +32,7 @@ func TestEveryCommandHasAnExampleThatNamesIt(t *testing.T) {
 
 // TestExamplesAreCommandLines has each example read as a shell and the command would.
 func TestExamplesAreCommandLines(t *testing.T) {
+	t.Parallel()
 	read := 0
 	walk(newRoot(&app{Process: Process{Getenv: func(string) string { return "" }}}), func(cmd *cobra.Command) {
 		for line := range strings.Lines(strings.ReplaceAll(cmd.Example, "\\\n", "")) {

@@ -12,6 +12,7 @@ import (
 
 // TestNamesSurviveASpreadsheet writes names that would be formulas, and reads them with a decision.
 func TestNamesSurviveASpreadsheet(t *testing.T) {
+	t.Parallel()
 	for _, name := range []string{"=cmd", "+1", "-1", "@sum", "alice", "a'b"} {
 		var out bytes.Buffer
 		a := &app{Process: Process{Out: &out}}
@@ -30,6 +31,7 @@ func TestNamesSurviveASpreadsheet(t *testing.T) {
 
 // TestAReviewedListInEveryFormIsRead, with a column that somebody has added.
 func TestAReviewedListInEveryFormIsRead(t *testing.T) {
+	t.Parallel()
 	table := [][]string{append(reviewColumns, "COMMENT"), {"keep", "user", "ann", "group", "ops", "", "", "", "", "", "stays"}, {"End", "user", "007", "policy", "arn:aws:iam::1:policy/a", "", "", "", "", "", "left"}}
 	for form, text := range textfiletest.Sheets(table) {
 		textfiletest.Each(t, text, func(t *testing.T, file string) {
@@ -47,6 +49,7 @@ func TestAReviewedListInEveryFormIsRead(t *testing.T) {
 
 // TestTheWrongOneKeepsItsAccess where a spreadsheet has made 7 of 007.
 func TestTheWrongOneKeepsItsAccess(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]string{
 		"DECISION,KIND,NAME,HAS,WHAT\nend,user,7,group,ops\nkeep,user,7,group,ops\n": "lines 2 and 3 are duplicates",
 		"DECISION,KIND,NAME,HAS\nend,user,7,group\n":                                 "the header has no column WHAT",

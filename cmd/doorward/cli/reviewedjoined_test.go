@@ -6,6 +6,7 @@ import (
 )
 
 func TestJoinedReviewsLoseNoDecision(t *testing.T) {
+	t.Parallel()
 	const header, ann, bob = "DECISION,KIND,NAME,HAS,WHAT", "\nend,user,ann,group,staff\n", "\nend,user,bob,group,staff\n"
 	for _, text := range []string{header + ann + header + bob, header + "\n---,---,---,---,---" + ann + bob, "By,carol\nDate,today\n" + header + ann + bob} {
 		if ends, _, err := readDecisions([]byte(text)); err != nil || len(ends) != 2 {

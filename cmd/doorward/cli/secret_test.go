@@ -8,6 +8,7 @@ import (
 )
 
 func TestASecretInEveryFormIsRead(t *testing.T) {
+	t.Parallel()
 	textfiletest.Each(t, "pässwörd of 2026\n", func(t *testing.T, file string) {
 		if got, err := secretFile(file); got != "pässwörd of 2026" || err != nil {
 			t.Errorf("%q, %v", got, err)
@@ -21,6 +22,7 @@ func TestASecretInEveryFormIsRead(t *testing.T) {
 }
 
 func TestAPolicyDocumentInEveryFormIsRead(t *testing.T) {
+	t.Parallel()
 	const document = "{\n \"Statement\": \"é\"\n}\n"
 	textfiletest.Each(t, document, func(t *testing.T, file string) {
 		for _, name := range []string{file, "file://" + file} {

@@ -3,6 +3,7 @@ package cli
 import "testing"
 
 func TestSizesAreReadAndWritten(t *testing.T) {
+	t.Parallel()
 	for text, want := range map[string]uint64{
 		"0": 0, "1500": 1500, "5TB": 5e12, "20 MiB": 20 << 20, "1.5gib": 3 << 29, "7b": 7, "18446744073709551615": 1<<64 - 1,
 	} {

@@ -11,6 +11,7 @@ import (
 
 // TestTheNewestBackupIsAWholeOne has a folder in which a backup was broken off.
 func TestTheNewestBackupIsAWholeOne(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	for name, age := range map[string]time.Duration{"monday.age": 2 * day, "tuesday.age": day, ".snapshot-123": 0} {
 		path, at := filepath.Join(dir, name), time.Now().Add(-age)
@@ -29,6 +30,7 @@ func TestTheNewestBackupIsAWholeOne(t *testing.T) {
 
 // TestKeepRemovesOnlyOlderBackups has a folder with other things that are encrypted, too.
 func TestKeepRemovesOnlyOlderBackups(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	write := func(name, encryption string, age time.Duration) {
 		path, at := filepath.Join(dir, name), time.Now().Add(-age)

@@ -12,6 +12,7 @@ import (
 
 // TestAnS3ServerIsNotTakenForTheStore: AWS_ENDPOINT_URL names an S3 server on many machines.
 func TestAnS3ServerIsNotTakenForTheStore(t *testing.T) {
+	t.Parallel()
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set("X-Amz-Request-Id", "1")
 		w.WriteHeader(http.StatusForbidden)
@@ -30,6 +31,7 @@ func TestAnS3ServerIsNotTakenForTheStore(t *testing.T) {
 
 // TestHTTPAndHTTPSAreToldApart: a store has TLS once others can reach it.
 func TestHTTPAndHTTPSAreToldApart(t *testing.T) {
+	t.Parallel()
 	plain, secure := httptest.NewServer(http.NotFoundHandler()), httptest.NewUnstartedServer(http.NotFoundHandler())
 	secure.Config.ErrorLog = log.New(io.Discard, "", 0)
 	secure.StartTLS()

@@ -12,6 +12,7 @@ import (
 )
 
 func TestMembersKeepTheirCertificatesUntilTheseEndSoon(t *testing.T) {
+	t.Parallel()
 	const day = 24 * time.Hour
 	now := time.Now()
 	authority, err := pki.NewAuthority("store", now)
@@ -67,6 +68,7 @@ func TestMembersKeepTheirCertificatesUntilTheseEndSoon(t *testing.T) {
 
 // TestAnAuthorityThatIsHalfThereIsNamed: init was interrupted, or somebody lost a file.
 func TestAnAuthorityThatIsHalfThereIsNamed(t *testing.T) {
+	t.Parallel()
 	dir := t.TempDir()
 	if err := makeAuthority(dir, "store"); err != nil {
 		t.Fatal(err)

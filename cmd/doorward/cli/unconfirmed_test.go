@@ -11,6 +11,7 @@ import (
 
 // TestAChangeWithoutAnAnswerIsToldAsOneThatMayHaveBeenMade has the first of two nodes fail after it has read a request.
 func TestAChangeWithoutAnAnswerIsToldAsOneThatMayHaveBeenMade(t *testing.T) {
+	t.Parallel()
 	const ended, mayBe = "the connection closed before the node responded", "the change may have been made"
 	detach := []string{"user", "detach", "alice", "arn:aws:iam::aws:policy/readonly"}
 	node := func(fail func(*net.TCPConn)) string {

@@ -11,6 +11,7 @@ import (
 )
 
 func TestUsageIsSelectedByTheStoreAndPrintedAsCSV(t *testing.T) {
+	t.Parallel()
 	const header = "TIME,ACCOUNT,BUCKET,PRINCIPAL,KIND,REQUESTS,SUCCESSES,RECEIVED BYTES,SENT BYTES\n"
 	sum := v1.Usage{Time: "2026-02-01T00:00:00Z", Account: "111111111111", Requests: 4, Successes: 3, Received: 2, Sent: 1}
 	ofBucket := sum

@@ -11,6 +11,7 @@ import (
 
 // TestEveryVariableOfTheHelpIsKnown, so that no warning names one that has an effect.
 func TestEveryVariableOfTheHelpIsKnown(t *testing.T) {
+	t.Parallel()
 	_, variables := known()
 	for name := range variables {
 		if found := config.FindMisspelt[config.Server](nil, nil, []string{name + "=x"}, otherVariables); len(found) > 0 {
@@ -25,6 +26,7 @@ func TestEveryVariableOfTheHelpIsKnown(t *testing.T) {
 }
 
 func TestACommandNamesAMisspeltVariable(t *testing.T) {
+	t.Parallel()
 	environ := []string{"DOORWARD_ACOUNT=tenant", "DOORWARD_SECRET=of a script", "DOORWARD_LISTN=:1"}
 	var told bytes.Buffer
 	a := &app{Process: Process{Err: &told, Getenv: func(string) string { return "" }, Environ: environ}}
