@@ -12,8 +12,7 @@ export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -vet=off
 run test lint api reference chaos fuzz fuzz-policy previous: GOFLAGS += -pgo=off
 test-% lint-% %-test: GOFLAGS += -pgo=off
 
-# The cluster scenarios run alone, because they bound how long a failover may take,
-# and on a disk in memory where there is one, because each starts many nodes.
+# The cluster scenarios store their data in memory where that is possible, because each starts many nodes.
 MEMORY  := $(shell test -w /dev/shm && echo /dev/shm || echo $${TMPDIR:-/tmp})
 
 .DEFAULT_GOAL := help
@@ -102,14 +101,14 @@ tested:
 check-format:
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); test -z "$$unformatted" || { echo "gofmt these: $$unformatted"; exit 1; }
 
-# The CLI scripts mostly wait, so more of them run at once than there are cores.
+# Many tests mostly wait, so more of them run at once than there are cores.
 test-core: tested ### run the tests of the root module, except those in .ci/slow-tests
-	$(TEST) $(TESTFLAGS) -timeout 15m -parallel 4 -skip '$(SLOW)' $$($(GO) list ./... | grep -v /cluster/clustertest)
-	TMPDIR=$(MEMORY) $(TEST) $(TESTFLAGS) -timeout 15m -skip '$(SLOW)' ./cluster/clustertest
+	$(TEST) $(TESTFLAGS) -p 3 -parallel 4 -timeout 15m -skip '$(SLOW)' $$($(GO) list ./... | grep -v /cluster/clustertest)
+	TMPDIR=$(MEMORY) $(TEST) $(TESTFLAGS) -parallel 4 -timeout 15m -skip '$(SLOW)' ./cluster/clustertest
 
 test-slow: tested ### run the tests in .ci/slow-tests
-	$(TEST) $(TESTFLAGS) -timeout 15m -run '$(SLOW)' $(filter-out ./cluster/clustertest,$(SLOW_PACKAGES))
-	TMPDIR=$(MEMORY) $(TEST) $(TESTFLAGS) -timeout 15m -run '$(SLOW)' ./cluster/clustertest
+	$(TEST) $(TESTFLAGS) -parallel 4 -timeout 15m -run '$(SLOW)' $(filter-out ./cluster/clustertest,$(SLOW_PACKAGES))
+	TMPDIR=$(MEMORY) $(TEST) $(TESTFLAGS) -parallel 4 -timeout 15m -run '$(SLOW)' ./cluster/clustertest
 
 test-unit: test-core test-slow ### run all tests of the root module
 
