@@ -94,7 +94,9 @@ const users = 8
 
 func (w *World) operate(ctx context.Context, client int, random *rand.Rand) {
 	in := Input{Op(random.IntN(3)), fmt.Sprint("load", random.IntN(users))}
+	w.mu.Lock()
 	n := w.nodes[random.IntN(len(w.nodes))]
+	w.mu.Unlock()
 	if !n.running() {
 		return
 	}
@@ -112,7 +114,7 @@ func (w *World) operate(ctx context.Context, client int, random *rand.Rand) {
 }
 
 func (n *Node) read(ctx context.Context, name string) Output {
-	v, err := n.Consistent(ctx)
+	v, err := n.current().Consistent(ctx)
 	if err != nil {
 		return Output{Unknown: true}
 	}
@@ -123,13 +125,13 @@ func (n *Node) read(ctx context.Context, name string) Output {
 // proved reads what this node has as the leader. That counts if a command is committed then in
 // the same term, whatever comes of it. The pause leaves time for elections.
 func (n *Node) proved(ctx context.Context, name string, pause time.Duration) Output {
-	v, term := n.Leading(ctx)
+	v, term := n.current().Leading(ctx)
 	if term == 0 {
 		return Output{Unknown: true}
 	}
 	_, exists := v.User(iam.FirstAccount, name)
 	time.Sleep(pause)
-	_, err := n.ProposeIn(ctx, term, iam.Envelope{
+	_, err := n.current().ProposeIn(ctx, term, iam.Envelope{
 		Command: iam.ExpireSessions{}, Request: n.world.load.request(), Actor: iam.FirstAccount.Root(), Time: iam.At(time.Now()),
 	})
 	return Output{Unknown: err != nil, Exists: exists}
@@ -143,12 +145,12 @@ func (n *Node) write(ctx context.Context, in Input) Output {
 	e := iam.Envelope{Command: c, Request: n.world.load.request(), Actor: iam.FirstAccount.Root(), Time: iam.At(time.Now())}
 	var r iam.Result
 	err := iam.ErrOutdated
-	if _, term := n.Leading(ctx); term != 0 {
-		r, err = n.ProposeIn(ctx, term, e)
+	if _, term := n.current().Leading(ctx); term != 0 {
+		r, err = n.current().ProposeIn(ctx, term, e)
 	}
 	if errors.Is(err, iam.ErrOutdated) { // nothing happened, and nothing will: the next is another request
 		e.Request = n.world.load.request()
-		r, err = n.Propose(ctx, e)
+		r, err = n.current().Propose(ctx, e)
 	}
 	if err != nil {
 		return Output{Unknown: true}

@@ -597,7 +597,7 @@ func TestTwoStoresNeverBecomeOne(t *testing.T) {
 			t.Errorf("a member of another store joins: %v", err)
 		}
 		other.Stop()
-		w.nodes = w.nodes[:3]
+		w.setNodes(w.nodes[:3])
 	})
 }
 

@@ -34,6 +34,9 @@ type World struct {
 	nodes   []*Node
 	started time.Time
 	load    load
+
+	// mu guards nodes, and Node and done of each node, which the load reads. Only the goroutine of the test writes them.
+	mu sync.Mutex
 }
 
 // Node is one host of a world.
@@ -213,8 +216,14 @@ func (w *World) Add() *Node {
 	n.free.Store(plentyOfRoom)
 	n.cfg = w.config(n)
 	n.start()
-	w.nodes = append(w.nodes, n) // the load asks it from now on
+	w.setNodes(append(w.nodes, n)) // the load asks it from now on
 	return n
+}
+
+func (w *World) setNodes(nodes []*Node) {
+	w.mu.Lock()
+	defer w.mu.Unlock()
+	w.nodes = nodes
 }
 
 func (w *World) config(n *Node) cluster.Config {
@@ -333,7 +342,9 @@ func (n *Node) start() {
 		t.Fatalf("%s: %v", n.host, err)
 	}
 	ctx, cancel := context.WithCancel(context.Background())
+	n.world.mu.Lock()
 	n.Node, n.cancel, n.done, n.err = node, cancel, make(chan struct{}), nil
+	n.world.mu.Unlock()
 	go func() {
 		defer close(n.done)
 		n.err = node.Run(ctx)
@@ -345,7 +356,16 @@ func (n *Node) start() {
 	}
 }
 
+// current returns the node that was started last on this host. Any goroutine may call it.
+func (n *Node) current() *cluster.Node {
+	n.world.mu.Lock()
+	defer n.world.mu.Unlock()
+	return n.Node
+}
+
 func (n *Node) running() bool {
+	n.world.mu.Lock()
+	defer n.world.mu.Unlock()
 	select {
 	case <-n.done:
 		return false
