@@ -50,7 +50,8 @@ func (w *town) config(i int) Config {
 		c.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("n", i)
 	}
 	c.Stable, c.ReconcileEvery, c.MeetEvery, c.CompareEvery = 0, 20*time.Millisecond, 100*time.Millisecond, 50*time.Millisecond
-	c.Raft.Heartbeat, c.Raft.Election, c.Raft.Lease = 300*time.Millisecond, 300*time.Millisecond, 300*time.Millisecond
+	// The nodes run in real time, and a busy machine must not depose the leader.
+	c.Raft.Heartbeat, c.Raft.Election, c.Raft.Lease = 2*time.Second, 2*time.Second, 2*time.Second
 	certificate, key, err := w.authority.Issue(pki.Node, fmt.Sprint("node", i), nil, time.Now())
 	if err != nil {
 		w.t.Fatal(err)

@@ -64,8 +64,8 @@ func TestTheCertificateOfARemovedNodeOpensNothing(t *testing.T) {
 	for i := 1; i < 4; i++ {
 		w.nodes = append(w.nodes, w.newcomer(i, first))
 	}
-	w.until("three vote", func() bool { return w.voters() == 3 })
 	for _, gone := range []*started{first, w.nodes[1]} {
+		w.until("three vote", func() bool { return w.voters() == 3 })
 		files, id := copyTLS(t, gone, t.TempDir()), gone.ID()
 		dial := func(p mesh.Protocol, to *started) (*mesh.Conn, error) {
 			return mesh.Dial(t.Context(), mesh.Config{ID: id, Cluster: to.clusterID, TLS: files}, p, to.ID(), to.Address())
