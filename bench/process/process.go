@@ -73,13 +73,23 @@ func (p *Process) Within(ctx context.Context, limit time.Duration, ask func() er
 		}
 		select {
 		case <-p.done:
-			return fmt.Errorf("%s ended: %w\n%s", filepath.Base(p.cmd.Path), p.err, p.tail())
+			return p.Ended()
 		case <-deadline.C:
-			return fmt.Errorf("%s did not answer: %w\n%s", filepath.Base(p.cmd.Path), err, p.tail())
+			return fmt.Errorf("%s did not answer: %w\n%s", filepath.Base(p.cmd.Path), err, p.Tail())
 		case <-ctx.Done():
 			return ctx.Err()
 		case <-tick.C:
 		}
+	}
+}
+
+// Ended returns an error with the last output of the program if it has ended, and nil while it runs.
+func (p *Process) Ended() error {
+	select {
+	case <-p.done:
+		return fmt.Errorf("%s ended: %w\n%s", filepath.Base(p.cmd.Path), p.err, p.Tail())
+	default:
+		return nil
 	}
 }
 
@@ -108,8 +118,8 @@ func (p *Process) Kill() error {
 	return nil
 }
 
-// tail returns the last lines that the program printed.
-func (p *Process) tail() string {
+// Tail returns the last lines that the program printed.
+func (p *Process) Tail() string {
 	raw, err := os.ReadFile(p.log)
 	if err != nil {
 		return err.Error()

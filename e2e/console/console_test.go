@@ -41,7 +41,12 @@ func start(t *testing.T, flags ...string) (s store) {
 	if err != nil {
 		t.Fatalf("%v (make build makes it)", err)
 	}
-	t.Cleanup(func() { p.Stop() })
+	t.Cleanup(func() {
+		p.Stop()
+		if t.Failed() {
+			t.Logf("the end of the store's log:\n%s", p.Tail())
+		}
+	})
 	if err := p.Until(t.Context(), func() error {
 		text, err := os.ReadFile(ready)
 		if err != nil {

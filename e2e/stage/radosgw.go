@@ -67,9 +67,10 @@ func StartCeph(ctx context.Context, dir, settings string) (*Ceph, error) {
 }
 
 // Close kills the processes in reverse order. They store nothing permanently, so they need no graceful shutdown.
+// It reports a process that has crashed.
 func (c *Ceph) Close() (err error) {
 	for i := len(c.parts) - 1; i >= 0; i-- {
-		err = errors.Join(err, c.parts[i].Kill())
+		err = errors.Join(err, c.parts[i].Ended(), c.parts[i].Kill())
 	}
 	return err
 }
