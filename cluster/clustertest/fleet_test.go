@@ -25,7 +25,7 @@ import (
 type fleet struct {
 	node    *cluster.Node
 	reached []atomic.Uint64 // by subscriber
-	moved   chan int
+	moved   chan struct{}
 	stop    func()
 }
 
@@ -41,7 +41,7 @@ func newFleet(tb testing.TB, n int) *fleet {
 	if err != nil {
 		tb.Fatal(err)
 	}
-	f := &fleet{node: node, reached: make([]atomic.Uint64, n), moved: make(chan int, n)}
+	f := &fleet{node: node, reached: make([]atomic.Uint64, n), moved: make(chan struct{}, 1)}
 	ctx, cancel := context.WithCancel(context.Background())
 	var running sync.WaitGroup
 	// All end with ctx.
@@ -89,7 +89,10 @@ func (f *fleet) take(i int, frame wire.Frame) error {
 	default:
 		return nil
 	}
-	f.moved <- i
+	select {
+	case f.moved <- struct{}{}:
+	default: // a signal is pending, and the test may have stopped reading
+	}
 	return nil
 }
 
