@@ -441,7 +441,6 @@ func (e *escalation) hold() {
 // within its own limit try everything else, in any order, with every credential that
 // it gets hold of. Run it again with -rapid.seed as it says.
 func TestNobodyEndsWithMoreThanTheirMakerMayGrant(t *testing.T) {
-	t.Parallel()
 	checks(t, "60")
 	done := 0
 	rapid.Check(t, func(rt *rapid.T) {
@@ -468,8 +467,9 @@ func TestNobodyEndsWithMoreThanTheirMakerMayGrant(t *testing.T) {
 	}
 }
 
-// checks is how often a property is tried.
+// checks sets how often a property is tried. The flag applies to the whole process, so the test must not be parallel.
 func checks(t *testing.T, n string) {
+	t.Setenv("RAPID_CHECKS", n) // panics in a parallel test
 	before := flag.Lookup("rapid.checks").Value.String()
 	flag.Set("rapid.checks", n)
 	t.Cleanup(func() { flag.Set("rapid.checks", before) })

@@ -37,7 +37,6 @@ var limiting = []func(e *escalation) []string{
 // TestAnImportGivesNobodyMore exports what random calls have made of an account, and imports it into another one. There, nobody may
 // do what their original may not, also after the first ends; and the originals gain nothing there that strangers have not.
 func TestAnImportGivesNobodyMore(t *testing.T) {
-	t.Parallel()
 	lawful(t, 20, func(rt *rapid.T) {
 		e := newLaws(t, rt)
 		defer e.http.Close()
@@ -118,7 +117,6 @@ var aboutTheTenant = []func(e *escalation) []string{
 // TestAnAccountsLogHasWhatConcernedIt has the operator's administrator work in both accounts: what changes the tenant's is in its log,
 // and what is about the operator's alone is not.
 func TestAnAccountsLogHasWhatConcernedIt(t *testing.T) {
-	t.Parallel()
 	concerned, apart := 0, 0
 	lawful(t, 10, func(rt *rapid.T) {
 		w, _ := audited(t)

@@ -273,7 +273,6 @@ func entityOf(v *state.View, id string) (e entity.Holder, ok bool) {
 
 // TestNobodyBringsAboutWhatIsDenied has somebody call who may do everything but some things: then none of them happens.
 func TestNobodyBringsAboutWhatIsDenied(t *testing.T) {
-	t.Parallel()
 	done := 0
 	lawful(t, 40, func(rt *rapid.T) {
 		e := newLaws(t, rt)
@@ -349,7 +348,6 @@ func merged(a, b map[owned]iam.Time) map[owned]iam.Time {
 // TestNobodyKeepsAnythingBeyondAnEnd has somebody administer for two hours who may read one bucket for good, and asks what is
 // left an hour later.
 func TestNobodyKeepsAnythingBeyondAnEnd(t *testing.T) {
-	t.Parallel()
 	done := 0
 	lawful(t, 40, func(rt *rapid.T) {
 		e := newLaws(t, rt)
@@ -432,7 +430,6 @@ func (e *escalation) reached(v *state.View) map[string]bool {
 // TestAnEndedKeyLeavesNothing has a user with all rights call by a key that ends in two hours: then every credential of the
 // user's own that came of it is refused.
 func TestAnEndedKeyLeavesNothing(t *testing.T) {
-	t.Parallel()
 	lawful(t, 20, func(rt *rapid.T) {
 		e := newLaws(t, rt)
 		defer e.http.Close()
@@ -457,7 +454,6 @@ func TestAnEndedKeyLeavesNothing(t *testing.T) {
 // TestAccountsChangeNothingOfOthers compares the records of the operator's account before and after calls of a tenant's
 // administrator, who has roles in both.
 func TestAccountsChangeNothingOfOthers(t *testing.T) {
-	t.Parallel()
 	lawful(t, 20, func(rt *rapid.T) {
 		e := newLaws(t, rt)
 		defer e.http.Close()
@@ -504,7 +500,6 @@ func (w *world) account(id iam.AccountID) string {
 // TestWhoLeavesIsRefusedEverywhere has a tenant's user, who may assume a role of the operator's account, make sessions by one
 // another. Then the account is disabled or deleted, or an identity provider disables the user.
 func TestWhoLeavesIsRefusedEverywhere(t *testing.T) {
-	t.Parallel()
 	lawful(t, 10, func(rt *rapid.T) {
 		e := newLaws(t, rt)
 		defer e.http.Close()

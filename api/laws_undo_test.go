@@ -60,12 +60,10 @@ func checkEachChange(t *testing.T, property func(*escalation, playedCall) string
 }
 
 func TestUndoingACallGivesTheStateBeforeIt(t *testing.T) {
-	t.Parallel()
 	checkEachChange(t, (*escalation).undoRestores)
 }
 
 func TestACallerWhoCanUndoCouldMakeEachEffectByHand(t *testing.T) {
-	t.Parallel()
 	checkEachChange(t, (*escalation).undoGrantsNothing)
 }
 

@@ -318,7 +318,6 @@ func (w *world) tenantOfNamesakes() {
 }
 
 func TestNoSequenceOfPermittedCallsGivesARight(t *testing.T) {
-	t.Parallel()
 	checks(t, "150")
 	done := map[int]int{} // sequences, by how many calls were permitted
 	rapid.Check(t, func(rt *rapid.T) {

@@ -115,7 +115,6 @@ func randomRights(t *rapid.T) string {
 // TestAnImportAsksWhatTheCallsAsk compares an import with the calls that do the same, for
 // random callers: one is refused if and only if the other is.
 func TestAnImportAsksWhatTheCallsAsk(t *testing.T) {
-	t.Parallel()
 	checks(t, "400")
 	outcomes := map[bool]int{}
 	rapid.Check(t, func(rt *rapid.T) {

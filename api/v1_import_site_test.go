@@ -327,7 +327,6 @@ func (w *world) whoIs(s *oldSite, u *oldUser) *authz.Identity {
 // that has identities of its own. Names clash in every way that is known. Nobody may do
 // anything that they might not do before, in the terms of the system that they come from.
 func TestNobodyMayMoreAfterAnImport(t *testing.T) {
-	t.Parallel()
 	checks(t, "100")
 	allowed := 0
 	rapid.Check(t, func(rt *rapid.T) {
