@@ -126,7 +126,7 @@ test-race: tested ### run the packages in RACE with the race detector
 	CGO_ENABLED=1 $(TEST) -race -timeout 15m -skip '$(SLOW)' $(RACE)
 
 test-race-all: tested build builtin-s3 controller gateway rclone previous package minio mc apiserver uploader ### run every Go package with the race detector (needs what all other test targets need)
-	for m in $(MODULES); do CGO_ENABLED=1 $(TEST) -C $$m -race -timeout 0 ./... || exit 1; done
+	for m in $(MODULES); do GORACE=atexit_sleep_ms=0 CGO_ENABLED=1 $(TEST) -C $$m -race -timeout 0 ./... || exit 1; done
 
 test-upgrades: tested build gateway previous ### run the rolling upgrades from every release; test-e2e runs those from the latest
 	$(TEST) -C e2e -count=1 -timeout 20m -run '^(TestAStoreIsUpgradedAndTakenBackNodeByNode|TestReleasesLeadAndFollowAStoreWithAllRecords)$$' ./fleet

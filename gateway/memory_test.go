@@ -12,6 +12,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/internal/race"
 	"github.com/doorward/doorward/internal/subprocess"
 )
 
@@ -70,7 +71,7 @@ func TestMemoryDoesNotGrowWithTheObject(t *testing.T) {
 			if response.StatusCode != http.StatusOK || err != nil || row.method == http.MethodGet && n != size {
 				t.Fatalf("%s with %d bytes, %v", response.Status, n, err)
 			}
-			if took := after.TotalAlloc - before.TotalAlloc; took > most {
+			if took := after.TotalAlloc - before.TotalAlloc; took > most && !race.Enabled {
 				t.Errorf("%d MiB took %d MiB of memory, want %d at most", size>>20, took>>20, most>>20)
 			}
 		})

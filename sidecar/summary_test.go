@@ -10,6 +10,8 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/race"
+	"github.com/doorward/doorward/internal/subprocess"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
@@ -30,6 +32,9 @@ func listRows(a *Authorizer, cursor *uint64) (lines []string) {
 }
 
 func TestTheSummaryHasEveryAllowedRequest(t *testing.T) {
+	if subprocess.Delegate(t) {
+		return
+	}
 	w := newWorld(t)
 	alice := w.user("alice", document(readAll, writeAll, noSecret))
 	w.key(alice.Ref(), "AKIAALICE")
@@ -81,7 +86,7 @@ func TestTheSummaryHasEveryAllowedRequest(t *testing.T) {
 			i.about(q)
 			i.settle(i.take(steps[:]))
 		}
-		if allocations := testing.AllocsPerRun(100, decide); allocations > 0 || !d.Allowed() {
+		if allocations := testing.AllocsPerRun(100, decide); allocations > 0 && !race.Enabled || !d.Allowed() {
 			t.Errorf("%s: %v allocations, %v", q.Target, allocations, d.Effect)
 		}
 	}

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/race"
 	"pgregory.net/rapid"
 )
 
@@ -123,9 +124,6 @@ func TestKeyOfAnotherScopeVerifiesNothing(t *testing.T) {
 	}
 }
 
-// countAllocations is false under the race detector.
-var countAllocations = true
-
 // TestVerifyAllocatesNothing on the header and presigned paths with a cached key.
 func TestVerifyAllocatesNothing(t *testing.T) {
 	session := alice
@@ -149,7 +147,7 @@ func TestVerifyAllocatesNothing(t *testing.T) {
 				t.Fatal(err)
 			}
 		})
-		if countAllocations && allocations != 0 {
+		if !race.Enabled && allocations != 0 {
 			t.Errorf("%s: %v allocations", name, allocations)
 		}
 	}
@@ -168,7 +166,7 @@ func TestNoClientsRequestAllocates(t *testing.T) {
 		lower.rules, lower.req.Target = S3Rules(v.Region), strings.ReplaceAll(usual.req.Target, "%2F"+v.Region+"%2F", "%2f"+v.Region+"%2f")
 		for _, r := range []*verification{usual, &lower} {
 			tried++
-			if n := testing.AllocsPerRun(20, func() { r.run(t) }); countAllocations && n != 0 {
+			if n := testing.AllocsPerRun(20, func() { r.run(t) }); !race.Enabled && n != 0 {
 				t.Errorf("%s %s %s: %v allocations", v.Source, v.Kind, r.req.Target, n)
 			}
 		}

@@ -11,6 +11,7 @@ import (
 	"testing/iotest"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/race"
 	"pgregory.net/rapid"
 )
 
@@ -293,7 +294,7 @@ func TestChunksTakeConstantMemory(t *testing.T) {
 			t.Fatal(err)
 		}
 	})
-	if countAllocations && allocations > 13 {
+	if !race.Enabled && allocations > 13 {
 		t.Errorf("%v allocations for a body", allocations)
 	}
 }

@@ -6,6 +6,8 @@ import (
 	"regexp"
 	"strconv"
 	"testing"
+
+	"github.com/doorward/doorward/internal/race"
 )
 
 // initialised is what Go says of a package when the program starts, with GODEBUG=inittrace=1.
@@ -24,7 +26,7 @@ func TestNoPackageMakesTheStartExpensive(t *testing.T) {
 		t.Fatalf("%d packages in %s", len(packages), said)
 	}
 	for _, p := range packages {
-		if size, err := strconv.Atoi(string(p[2])); err != nil || size > 1<<20 {
+		if size, err := strconv.Atoi(string(p[2])); err != nil || size > 1<<20 && !race.Enabled {
 			t.Errorf("%s allocates %s bytes before main begins", p[1], p[2])
 		}
 	}

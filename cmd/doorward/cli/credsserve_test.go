@@ -8,6 +8,7 @@ import (
 	"net/http/httptest"
 	"os"
 	"path/filepath"
+	"sync"
 	"testing"
 	"testing/synctest"
 	"time"
@@ -28,16 +29,21 @@ func TestTheSessionIsKeptFresh(t *testing.T) {
 		t.Fatal(err)
 	}
 	synctest.Test(t, func(t *testing.T) {
+		var mu sync.Mutex // guards trouble, fetched and revoked
 		var trouble error
 		fetched := 0
 		revoked := false
 		d := &dispenser{
 			token: token, log: slog.New(slog.DiscardHandler),
 			fetch: func(context.Context) (client.Session, error) {
+				mu.Lock()
+				defer mu.Unlock()
 				fetched++
 				return client.Session{AccessKeyID: "ASIA", Expiration: time.Now().Add(time.Hour).UTC().Format(time.RFC3339)}, trouble
 			},
 			honours: func(ctx context.Context, s client.Session) error {
+				mu.Lock()
+				defer mu.Unlock()
 				if revoked {
 					revoked = false
 					return &client.Error{Code: "InvalidClientTokenId"}
@@ -80,7 +86,9 @@ func TestTheSessionIsKeptFresh(t *testing.T) {
 			{"it is revoked while the store is away, which nobody can know", time.Second, false, &client.Unavailable{Cause: errors.New("away")}, 9, 200},
 		}
 		for _, step := range steps {
+			mu.Lock()
 			trouble, revoked = step.trouble, step.revoked
+			mu.Unlock()
 			time.Sleep(step.pass)
 			synctest.Wait()
 			if got := status(); got != step.status || fetched < step.fetched || (trouble == nil && step.fetched < 3 && fetched != step.fetched) {
