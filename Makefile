@@ -82,9 +82,9 @@ test: forget check-format test-core test-s3 ## run the tests that need only Go, 
 
 test-all: test test-rest ## also run slow tests, real clients, the browser, packages, upgrades, compose and the race detector
 
-# bench-quick uses one core, and its counts do not depend on the load, so it runs beside the last two targets.
+# The counts of bench-quick do not depend on the load, and compose-test mostly waits, so both run beside test-race.
 test-rest: test-slow test-peers test-e2e ### run what test-all adds to test
-	$(MAKE) bench-quick & quick=$$!; $(MAKE) test-race compose-test; others=$$?; wait $$quick && exit $$others
+	$(MAKE) bench-quick compose-test & others=$$!; $(MAKE) test-race; race=$$?; wait $$others && exit $$race
 	$(SUMMARY)
 
 ci: ### install the Debian packages of the tests and the .deb, then lint and run test-all (needs root or sudo)
@@ -121,12 +121,17 @@ test-peers: tested ### run the tests of the nested modules that need nothing ins
 	for m in $(PEERS); do $(TEST) -C $$m ./... || exit 1; done
 
 # The race detector needs cgo, and so a C compiler and a second compilation of everything that it tests.
-RACE ?= ./cluster/mesh ./cluster/peer ./internal/lockout ./internal/service ./sidecar/remote
-test-race: tested ### run the packages in RACE with the race detector
-	CGO_ENABLED=1 $(TEST) -race -timeout 15m -skip '$(SLOW)' $(RACE)
+# test-race leaves the slowest packages of the root module to test-race-all.
+SLOW_RACE := api api/client api/minio authz authz/access authz/compare authz/s3 authz/sigv4 cluster cluster/clustertest \
+	cmd/doorward cmd/doorward/cli console docs fsm gateway iam/state/packed iam/wire internal/archtest raft raft/wal \
+	sidecar sidecar/internal/matrix
+RACE ?= $(filter-out $(addprefix github.com/doorward/doorward/,$(SLOW_RACE)),$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...))
+test-race test-race-all: export GORACE := atexit_sleep_ms=0
+test-race: tested ### run the race detector on the root module without its slowest packages, or on the packages in RACE
+	@CGO_ENABLED=1 $(TEST) -race -timeout 15m -skip '$(SLOW)' $(RACE)
 
 test-race-all: tested build builtin-s3 controller gateway rclone previous package minio mc apiserver uploader ### run every Go package with the race detector (needs what all other test targets need)
-	for m in $(MODULES); do GORACE=atexit_sleep_ms=0 CGO_ENABLED=1 $(TEST) -C $$m -race -timeout 0 ./... || exit 1; done
+	for m in $(MODULES); do CGO_ENABLED=1 $(TEST) -C $$m -race -timeout 0 ./... || exit 1; done
 
 test-upgrades: tested build gateway previous ### run the rolling upgrades from every release; test-e2e runs those from the latest
 	$(TEST) -C e2e -count=1 -timeout 20m -run '^(TestAStoreIsUpgradedAndTakenBackNodeByNode|TestReleasesLeadAndFollowAStoreWithAllRecords)$$' ./fleet
