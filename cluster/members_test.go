@@ -8,6 +8,7 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -227,6 +228,47 @@ func TestMemberLeavesAndAnotherTakesItsVote(t *testing.T) {
 	w.agree()
 	if _, err := Open(leaver.cfg); !errors.Is(err, ErrRemoved) {
 		t.Errorf("the leaver opens again: %v", err)
+	}
+}
+
+// A request that times out closes the connection on which the removal waits for its response.
+func TestANodeLeavesAlthoughTheResponseIsLost(t *testing.T) {
+	t.Parallel()
+	w := newTown(t)
+	var beforeAppend atomic.Pointer[func()]
+	config := w.config(0)
+	config.Raft.Disk = func(op raft.DiskOp) error {
+		if do := beforeAppend.Load(); do != nil && op == raft.OpAppend {
+			(*do)()
+		}
+		return nil
+	}
+	leader, _ := newStore(t, config)
+	leaver := start(t, w.config(1))
+	if err := leaver.Join(t.Context(), []string{leader.Address()}); err != nil {
+		t.Fatal(err)
+	}
+	expired, cancel := context.WithDeadline(t.Context(), time.Time{})
+	defer cancel()
+	var closed atomic.Int32
+	beforeAppend.Store(new(func() {
+		for range 100 { // with an expired context, about half of the requests are sent
+			if _, err := leaver.pool.Health(expired, leader.ID(), leader.Address()); errors.Is(err, peer.ErrNoAnswer) {
+				closed.Add(1)
+				return
+			}
+		}
+	}))
+	if err := leaver.Leave(t.Context(), true); err != nil || closed.Load() == 0 {
+		t.Fatalf("after %d closed connections: %v", closed.Load(), err)
+	}
+	beforeAppend.Store(nil)
+	if <-leaver.done; !errors.Is(leaver.err, ErrRemoved) {
+		t.Errorf("Run of the leaver: %v", leaver.err)
+	}
+	leaver.err = nil
+	if members, _ := leader.raft.Configuration(); len(members) != 1 {
+		t.Errorf("the members are %v", members)
 	}
 }
 
