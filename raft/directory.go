@@ -26,9 +26,17 @@ const (
 // ErrInUse: another process works with the data directory.
 var ErrInUse = errors.New("raft: data directory is in use by another process")
 
-// lockDirectory makes this process the only one to use dir until the file is
+// directoryLock is a locked file.
+type directoryLock struct{ file *os.File }
+
+// Close releases the lock. Closing the file is not enough: a child process shares it between fork and exec.
+func (l *directoryLock) Close() error {
+	return errors.Join(syscall.Flock(int(l.file.Fd()), syscall.LOCK_UN), l.file.Close())
+}
+
+// lockDirectory makes this process the only one to use dir until the lock is
 // closed, which the kernel does for a process that dies.
-func lockDirectory(dir string) (*os.File, error) {
+func lockDirectory(dir string) (*directoryLock, error) {
 	path := filepath.Join(dir, lockFile)
 	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
 	if err != nil {
@@ -45,7 +53,7 @@ func lockDirectory(dir string) (*os.File, error) {
 		f.Close()
 		return nil, fmt.Errorf("raft: %w", err)
 	}
-	return f, nil
+	return &directoryLock{f}, nil
 }
 
 func writeAt(f *os.File, text string) error {

@@ -25,7 +25,7 @@ type Node struct {
 	id  string
 	log *slog.Logger
 
-	lock    *os.File
+	lock    *directoryLock
 	files   *logFiles
 	disk    *disk
 	entries *logStore
