@@ -7,6 +7,7 @@ import (
 	"log/slog"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -15,6 +16,7 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/seal"
 	poll "github.com/doorward/doorward/internal/wait"
@@ -110,16 +112,18 @@ func (w *town) until(what string, ok func() bool) {
 // agree checks that all nodes hold the same state at the newest index.
 func (w *town) agree() {
 	w.t.Helper()
-	var sum string
-	for _, s := range w.nodes {
-		v, err := s.Consistent(w.t.Context())
-		if err != nil {
-			w.t.Fatal(err)
+	views := make([]*state.View, len(w.nodes))
+	w.until("all nodes are at the same index", func() bool { // nodes also write by themselves
+		for i, s := range w.nodes {
+			var err error
+			if views[i], err = s.Consistent(w.t.Context()); err != nil {
+				w.t.Fatal(err)
+			}
 		}
-		if sum == "" {
-			sum = v.Sum().String()
-		}
-		if v.Sum().String() != sum || s.Trouble() != "" {
+		return !slices.ContainsFunc(views, func(v *state.View) bool { return v.Index() != views[0].Index() })
+	})
+	for i, s := range w.nodes {
+		if views[i].Sum().String() != views[0].Sum().String() || s.Trouble() != "" {
 			w.t.Errorf("node %s holds another state (%s)", s.ID(), s.Trouble())
 		}
 	}
