@@ -29,11 +29,13 @@ type Pool struct {
 	dial func(ctx context.Context, id, address string) (net.Conn, error)
 
 	mu      sync.Mutex
-	clients map[string]*client // by address
-	closed  bool
+	clients map[string]*client // by ID and address; the connections that new requests use
+	closed  chan struct{}
 }
 
 type client struct {
+	key   string
+	users int           // requests in flight; guarded by Pool.mu
 	ready chan struct{} // closed when rpc or err is set
 	rpc   *rpc.Client
 	err   error
@@ -59,17 +61,28 @@ func (w watched) Read(b []byte) (int, error) {
 // NewPool makes a pool. With an empty id, dial connects to whoever is at the
 // address.
 func NewPool(dial func(ctx context.Context, id, address string) (net.Conn, error)) *Pool {
-	return &Pool{dial: dial, clients: make(map[string]*client)}
+	return &Pool{dial: dial, clients: make(map[string]*client), closed: make(chan struct{})}
 }
 
 // Close ends all connections; questions that wait get [ErrNoAnswer].
 func (p *Pool) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	p.closed = true
+	if !p.isClosed() {
+		close(p.closed)
+	}
 	for key, c := range p.clients {
 		delete(p.clients, key)
 		go c.close() // ends once its dialling has
+	}
+}
+
+func (p *Pool) isClosed() bool {
+	select {
+	case <-p.closed:
+		return true
+	default:
+		return false
 	}
 }
 
@@ -80,19 +93,20 @@ func (c *client) close() {
 	}
 }
 
-// client returns the connection to a node, making it if there is none.
+// client returns the connection to a node, making it if there is none. The caller releases it.
 func (p *Pool) client(ctx context.Context, id, address string) (*client, error) {
 	key := id + "@" + address
 	p.mu.Lock()
-	if p.closed {
+	if p.isClosed() {
 		p.mu.Unlock()
 		return nil, net.ErrClosed
 	}
 	c, ok := p.clients[key]
 	if !ok {
-		c = &client{ready: make(chan struct{})}
+		c = &client{key: key, ready: make(chan struct{})}
 		p.clients[key] = c
 	}
+	c.users++
 	p.mu.Unlock()
 	if !ok {
 		conn, err := p.dial(ctx, id, address)
@@ -102,27 +116,40 @@ func (p *Pool) client(ctx context.Context, id, address string) (*client, error) 
 		c.err = err
 		close(c.ready)
 		if err != nil {
-			p.drop(key, c)
+			p.retire(c)
 		}
 	}
+	var err error
 	select {
 	case <-c.ready:
-		return c, c.err
+		err = c.err
 	case <-ctx.Done():
-		return nil, ctx.Err()
+		err = ctx.Err()
+	}
+	if err != nil {
+		p.release(c)
+		return nil, err
+	}
+	return c, nil
+}
+
+// retire makes later requests use a new connection. Those in flight still get their responses on this one.
+func (p *Pool) retire(c *client) {
+	p.mu.Lock()
+	defer p.mu.Unlock()
+	if p.clients[c.key] == c {
+		delete(p.clients, c.key)
 	}
 }
 
-// drop forgets a connection that is of no use.
-func (p *Pool) drop(key string, c *client) {
+// release ends a request. The last request on a retired connection closes it.
+func (p *Pool) release(c *client) {
 	p.mu.Lock()
-	if p.clients[key] == c {
-		delete(p.clients, key)
-	}
+	c.users--
+	last := c.users == 0 && p.clients[c.key] != c
 	p.mu.Unlock()
-	c.dead.Store(true)
-	if c.rpc != nil {
-		c.rpc.Close()
+	if last {
+		c.close()
 	}
 }
 
@@ -132,6 +159,7 @@ func (p *Pool) call(ctx context.Context, giveUp <-chan struct{}, id, address, qu
 	if err != nil {
 		return err
 	}
+	defer p.release(c)
 	answered := make(chan *rpc.Call, 1)
 	go c.rpc.Go(serviceName+"."+question, args, reply, answered) // ends when the question is written, or cannot be
 	select {
@@ -139,20 +167,24 @@ func (p *Pool) call(ctx context.Context, giveUp <-chan struct{}, id, address, qu
 		if call.Error == nil {
 			return nil
 		}
-		p.drop(id+"@"+address, c)
-		return fmt.Errorf("%w: %w", ErrNoAnswer, call.Error)
+		err = call.Error
 	case <-giveUp:
+		err = errNewLeader
+	case <-p.closed:
+		err = net.ErrClosed
 	case <-ctx.Done():
+		err = ctx.Err()
 	}
-	return p.leave(ctx, id, address, c)
+	return p.noAnswer(c, err)
 }
 
-// alive returns a connection to a node that has not ended as far as is known. The error
-// is [ErrUnreachable].
+// alive returns a connection to a node that has not ended as far as is known. The caller releases it.
+// The error is [ErrUnreachable].
 func (p *Pool) alive(ctx context.Context, id, address string) (*client, error) {
 	c, err := p.client(ctx, id, address)
 	if err == nil && c.dead.Load() {
-		p.drop(id+"@"+address, c)
+		p.retire(c)
+		p.release(c)
 		c, err = p.client(ctx, id, address)
 	}
 	if err != nil {
@@ -161,18 +193,15 @@ func (p *Pool) alive(ctx context.Context, id, address string) (*client, error) {
 	return c, nil
 }
 
-// leave ends the wait for an answer, because ctx is done or because the node leads no
-// longer.
-func (p *Pool) leave(ctx context.Context, id, address string, c *client) error {
-	err := ctx.Err()
-	if err == nil {
-		err = errors.New("the node is no longer the leader")
+var errNewLeader = errors.New("the node is no longer the leader")
+
+// noAnswer returns the error of a request that was sent and got no response. Unless the caller has canceled it,
+// the connection may lead nowhere.
+func (p *Pool) noAnswer(c *client, cause error) error {
+	if !errors.Is(cause, context.Canceled) {
+		p.retire(c)
 	}
-	// Too slow an answer may mean that the connection leads nowhere.
-	if !errors.Is(err, context.Canceled) {
-		p.drop(id+"@"+address, c)
-	}
-	return fmt.Errorf("%w: %w", ErrNoAnswer, err)
+	return fmt.Errorf("%w: %w", ErrNoAnswer, cause)
 }
 
 // Propose carries a command to the leader. The error is one of raft's,
@@ -184,6 +213,7 @@ func (p *Pool) Propose(ctx context.Context, giveUp <-chan struct{}, id, address 
 	if err != nil {
 		return iam.Result{}, err
 	}
+	defer p.release(c)
 	mine := &proposal{command: command, done: make(chan struct{})}
 	c.proposals.add(c.rpc, mine)
 	select {
@@ -191,12 +221,15 @@ func (p *Pool) Propose(ctx context.Context, giveUp <-chan struct{}, id, address 
 		if mine.err == nil {
 			return mine.reply.result()
 		}
-		p.drop(id+"@"+address, c)
-		return iam.Result{}, fmt.Errorf("%w: %w", ErrNoAnswer, mine.err)
+		err = mine.err
 	case <-giveUp:
+		err = errNewLeader
+	case <-p.closed:
+		err = net.ErrClosed
 	case <-ctx.Done():
+		err = ctx.Err()
 	}
-	return iam.Result{}, p.leave(ctx, id, address, c)
+	return iam.Result{}, p.noAnswer(c, err)
 }
 
 // ReadIndex asks the leader how far a read has to wait.
