@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/filelock"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/remote"
 )
@@ -70,8 +71,8 @@ type SnapshotKey struct {
 // Host is an authorizer and what it follows.
 type Host struct {
 	config     Config
-	lock       *os.File   // of the state directory; nil: it cannot be written to
-	files      *pki.Files // nil: no certificates
+	lock       *filelock.Lock // of the state directory; nil: it cannot be written to
+	files      *pki.Files     // nil: no certificates
 	source     *remote.Source
 	authorizer *sidecar.Authorizer
 	wake       chan struct{} // capacity 1: the store's authorities may be others

@@ -7,28 +7,24 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+
+	"github.com/doorward/doorward/internal/filelock"
 )
 
 // ErrInUse means that another process is using the state directory.
 var ErrInUse = errors.New("it is used by another sidecar or gateway: stop that process, or set state to another directory")
 
-// lockState takes an exclusive lock on a state directory until the file is closed or the process exits. The lock also
-// works between containers. It returns no file if the file system does not support locks, or if the directory is not
-// writable, as after a disk failure: the host then cannot overwrite anything.
-func lockState(dir string) (*os.File, error) {
+// lockState locks a state directory. It returns no lock if the file system does not support locks, or if the
+// directory is not writable, as after a disk failure: the host then cannot overwrite anything.
+func lockState(dir string) (*filelock.Lock, error) {
 	path := filepath.Join(dir, "sidecar.lock")
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
-	if err != nil {
-		if _, missing := os.Stat(path); errors.Is(err, syscall.EROFS) || errors.Is(missing, fs.ErrNotExist) {
-			return nil, nil
-		}
-		return nil, err
+	lock, err := filelock.Try(path)
+	if errors.Is(err, filelock.ErrLocked) {
+		return nil, fmt.Errorf("%s: %w", dir, ErrInUse)
 	}
-	switch err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); {
-	case errors.Is(err, syscall.EWOULDBLOCK):
-		return nil, errors.Join(fmt.Errorf("%s: %w", dir, ErrInUse), f.Close())
-	case err != nil:
-		return nil, f.Close()
+	_, unsupported := errors.AsType[*os.SyscallError](err)
+	if _, missing := os.Stat(path); unsupported || errors.Is(err, syscall.EROFS) || errors.Is(missing, fs.ErrNotExist) {
+		return lock, nil
 	}
-	return f, nil
+	return lock, err
 }

@@ -8,11 +8,11 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
-	"syscall"
 
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/filelock"
 )
 
 // The files of a data directory.
@@ -26,39 +26,23 @@ const (
 // ErrInUse: another process works with the data directory.
 var ErrInUse = errors.New("raft: data directory is in use by another process")
 
-// directoryLock is a locked file.
-type directoryLock struct{ file *os.File }
-
-// Close releases the lock. Closing the file is not enough: a child process shares it between fork and exec.
-func (l *directoryLock) Close() error {
-	return errors.Join(syscall.Flock(int(l.file.Fd()), syscall.LOCK_UN), l.file.Close())
-}
-
 // lockDirectory makes this process the only one to use dir until the lock is
 // closed, which the kernel does for a process that dies.
-func lockDirectory(dir string) (*directoryLock, error) {
+func lockDirectory(dir string) (*filelock.Lock, error) {
 	path := filepath.Join(dir, lockFile)
-	f, err := os.OpenFile(path, os.O_RDWR|os.O_CREATE, 0o600)
+	lock, err := filelock.Try(path)
+	if errors.Is(err, filelock.ErrLocked) {
+		holder, _ := os.ReadFile(path)
+		return nil, fmt.Errorf("%w: %s is locked (by process %.32s)", ErrInUse, path, strings.TrimSpace(string(holder)))
+	}
+	if err == nil {
+		// The number only helps a person to find the other process.
+		err = os.WriteFile(path, fmt.Appendln(nil, os.Getpid()), 0o600)
+	}
 	if err != nil {
-		return nil, fmt.Errorf("raft: %w", err)
+		return nil, fmt.Errorf("raft: %w", errors.Join(err, lock.Close()))
 	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		holder := make([]byte, 32)
-		n, _ := f.Read(holder)
-		f.Close()
-		return nil, fmt.Errorf("%w: %s is locked (by process %s)", ErrInUse, path, strings.TrimSpace(string(holder[:n])))
-	}
-	// The number only helps a person to find the other process.
-	if err := errors.Join(f.Truncate(0), writeAt(f, fmt.Sprintln(os.Getpid()))); err != nil {
-		f.Close()
-		return nil, fmt.Errorf("raft: %w", err)
-	}
-	return &directoryLock{f}, nil
-}
-
-func writeAt(f *os.File, text string) error {
-	_, err := f.WriteAt([]byte(text), 0)
-	return err
+	return lock, nil
 }
 
 var idEncoding = base32.NewEncoding("0123456789abcdefghjkmnpqrstvwxyz").WithPadding(base32.NoPadding)

@@ -12,6 +12,8 @@ import (
 	"time"
 
 	hraft "github.com/hashicorp/raft"
+
+	"github.com/doorward/doorward/internal/filelock"
 )
 
 // logCache is how many of the newest entries are kept in memory for followers. Under load each
@@ -25,7 +27,7 @@ type Node struct {
 	id  string
 	log *slog.Logger
 
-	lock    *directoryLock
+	lock    *filelock.Lock
 	files   *logFiles
 	disk    *disk
 	entries *logStore

@@ -10,7 +10,8 @@ import (
 	"path/filepath"
 	"slices"
 	"sync"
-	"syscall"
+
+	"github.com/doorward/doorward/internal/filelock"
 )
 
 // Socket says where a unix socket is and who may use it.
@@ -38,7 +39,7 @@ func (s Socket) Listen() (net.Listener, error) {
 	if err := makeFolder(filepath.Dir(s.Path)); err != nil {
 		return nil, fmt.Errorf("socket folder: %w", err)
 	}
-	lock, err := lockFile(s.Path + ".lock")
+	lock, err := filelock.Try(s.Path + ".lock")
 	if err != nil {
 		return nil, fmt.Errorf("socket %s: %w", s.Path, err)
 	}
@@ -67,7 +68,7 @@ func (s Socket) Resume(l net.Listener) (net.Listener, error) {
 	if err != nil {
 		return nil, err
 	}
-	lock, err := lockFile(s.Path + ".lock")
+	lock, err := filelock.Try(s.Path + ".lock")
 	if err != nil {
 		return nil, fmt.Errorf("socket %s: %w", s.Path, err)
 	}
@@ -147,19 +148,6 @@ func (s Socket) bind() (*net.UnixListener, error) {
 	return l, nil
 }
 
-// lockFile makes this process the one owner of a path for as long as the file is
-// open.
-func lockFile(path string) (*os.File, error) {
-	f, err := os.OpenFile(path, os.O_CREATE|os.O_RDWR, 0o600)
-	if err != nil {
-		return nil, err
-	}
-	if err := syscall.Flock(int(f.Fd()), syscall.LOCK_EX|syscall.LOCK_NB); err != nil {
-		return nil, errors.Join(fmt.Errorf("another process is using it: %w", err), f.Close())
-	}
-	return f, nil
-}
-
 // socket is a listener that looks at who connects.
 type socket struct {
 	*net.UnixListener
@@ -167,7 +155,7 @@ type socket struct {
 	users   []int
 	refused func(Peer) // nil: nobody is told
 	told    sync.Map   // the ids of these users
-	lock    *os.File
+	lock    *filelock.Lock
 	held    bool // path and lock stay
 	once    sync.Once
 	err     error
