@@ -4,7 +4,15 @@
 set -eux -o pipefail
 until_() { for _ in $(seq 600); do if "$@" >/dev/null 2>&1; then return; fi; sleep 0.1; done; "$@"; }
 refused() { if "$@"; then return 1; fi; }
-trap 'status=$?; [ $status = 0 ] || journalctl --no-pager -o cat | grep -v level=INFO | tail -n 60; exit $status' EXIT
+# The failed command comes last, where a truncated log still shows it.
+explain() {
+	set +ex
+	journalctl --no-pager -o cat | grep -v level=INFO | tail -n 60
+	grep -av '| 200 |' versitygw.log | tail -n 10
+	[ ! -e answers ] || uniq -c answers
+	echo "failed: $1"
+}
+trap 'status=$? command=$BASH_COMMAND; [ $status = 0 ] || explain "$command"; exit $status' EXIT
 
 # This machine may have the package already, and here is a copy of it.
 if dpkg -s doorward >/dev/null 2>&1; then dpkg -P doorward; fi
