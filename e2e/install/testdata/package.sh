@@ -8,7 +8,7 @@ refused() { if "$@"; then return 1; fi; }
 explain() {
 	set +ex
 	journalctl --no-pager -o cat | grep -v level=INFO | tail -n 60
-	grep -av '| 200 |' versitygw.log | tail -n 10
+	grep -av '| 200 |' versitygw.log | tail -n 5
 	[ ! -e answers ] || uniq -c answers
 	echo "failed: $1"
 }
@@ -113,7 +113,9 @@ sed s,/usr/bin,/usr/local/bin, /usr/lib/systemd/system/doorward-gateway.service 
 dpkg -i doorward.deb 2>&1 | grep '/etc/systemd/system/doorward-gateway.service hides .*starts /usr/local/bin/doorward gateway'
 rm /etc/systemd/system/doorward-gateway.service
 
-# An upgrade refuses no S3 request, and the store answers soon after.
+# An upgrade refuses no S3 request, and the store answers soon after. The restore has emptied the
+# sidecar's key cache, and it fetches the root user's key only on demand, from a store that is up.
+until_ s3 ls s3://photos
 process() { systemctl show -P MainPID "$1"; }
 store=$(process doorward)
 load() {
