@@ -4,12 +4,13 @@ package filelock
 
 import (
 	"errors"
+	"fmt"
 	"os"
 	"syscall"
 )
 
-// ErrLocked means that somebody else holds the lock.
-var ErrLocked = errors.New("another process is using it")
+// ErrLocked means that somebody else holds the lock. It wraps the error of the system call.
+var ErrLocked = fmt.Errorf("another process is using it: %w", syscall.EWOULDBLOCK)
 
 // Lock is a lock that is held.
 type Lock struct{ file *os.File }
