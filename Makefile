@@ -125,13 +125,17 @@ test-peers: tested ### run the tests of the nested modules that need nothing ins
 SLOW_RACE := api api/client api/minio authz authz/access authz/compare authz/s3 authz/sigv4 cluster cluster/clustertest \
 	cmd/doorward cmd/doorward/cli console docs fsm gateway iam/state/packed iam/wire internal/archtest raft raft/wal \
 	sidecar sidecar/internal/matrix
-RACE ?= $(filter-out $(addprefix github.com/doorward/doorward/,$(SLOW_RACE)),$(shell $(GO) list -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...))
+WITH_TESTS := -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...
+RACE ?= $(filter-out $(addprefix github.com/doorward/doorward/,$(SLOW_RACE)),$(shell $(GO) list $(WITH_TESTS)))
 test-race test-race-all: export GORACE := atexit_sleep_ms=0
 test-race: tested ### run the race detector on the root module without its slowest packages, or on the packages in RACE
 	@CGO_ENABLED=1 $(TEST) -race -timeout 15m -skip '$(SLOW)' $(RACE)
 
 test-race-all: tested build builtin-s3 controller gateway rclone previous package minio mc apiserver uploader ### run every Go package with the race detector (needs what all other test targets need)
-	for m in $(MODULES); do CGO_ENABLED=1 $(TEST) -C $$m -race -timeout 0 ./... || exit 1; done
+	for m in $(MODULES); do \
+		packages=$$($(GO) list -C $$m $(WITH_TESTS)) || exit 1; \
+		test -z "$$packages" || CGO_ENABLED=1 $(TEST) -C $$m -race -timeout 0 $$packages || exit 1; \
+	done
 
 test-upgrades: tested build gateway previous ### run the rolling upgrades from every release; test-e2e runs those from the latest
 	$(TEST) -C e2e -count=1 -timeout 20m -run '^(TestAStoreIsUpgradedAndTakenBackNodeByNode|TestReleasesLeadAndFollowAStoreWithAllRecords)$$' ./fleet
