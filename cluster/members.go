@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 	"time"
@@ -32,19 +33,38 @@ type membership struct {
 	changing   chan struct{} // holds one while the membership is changed here
 }
 
-// Change carries out a change of membership, at the leader wherever that is.
+// repeatable lists the membership changes that have the same result when the leader receives them twice.
+var repeatable = []peer.Op{peer.Join, peer.Announce, peer.Promote, peer.Demote, peer.Remove}
+
+// Change carries out a change of membership, at the leader wherever that is. It repeats a repeatable change whose
+// response was lost: all requests to the leader share a connection, which is closed when one of them times out.
 func (n *membership) Change(ctx context.Context, c peer.Change) error {
 	ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
 	defer cancel()
+	var lost error // of an attempt that may have made the change
 	for {
 		changed := n.raft.Changed()
 		err := n.changeOnce(ctx, c)
-		if !errors.Is(err, raft.ErrNotLeader) && !errors.Is(err, peer.ErrUnreachable) {
+		switch {
+		case lost != nil && c.Op == peer.Remove && isNoMember(err, c.ID):
+			return nil
+		case errors.Is(err, peer.ErrNoAnswer) && slices.Contains(repeatable, c.Op):
+			lost, err = err, nil
+		case !errors.Is(err, raft.ErrNotLeader) && !errors.Is(err, peer.ErrUnreachable):
 			return err
 		}
-		if !wait(ctx, changed) {
-			return n.explained(clusterError(errors.Join(err, ctx.Err())))
+		if n.isRemoved() || !wait(ctx, changed) {
+			return n.explained(clusterError(errors.Join(lost, err, ctx.Err())))
 		}
+	}
+}
+
+func (n *membership) isRemoved() bool {
+	select {
+	case <-n.removed:
+		return true
+	default:
+		return false
 	}
 }
 
@@ -273,12 +293,10 @@ func (n *membership) Leave(ctx context.Context, force bool) error {
 		return err
 	}
 	if err := n.Change(ctx, peer.Change{Op: peer.Remove, ID: n.ID(), Force: force}); err != nil {
-		select {
-		case <-n.removed: // the news was quicker than the answer
+		if n.isRemoved() { // the news was quicker than the answer
 			return nil
-		default:
-			return err
 		}
+		return err
 	}
 	return n.markRemoved()
 }

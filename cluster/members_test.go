@@ -235,8 +235,8 @@ func TestMemberLeavesAndAnotherTakesItsVote(t *testing.T) {
 	}
 }
 
-// The removal shares its connection to the leader with a request that times out.
-func TestANodeLeavesAlthoughAnotherRequestTimesOut(t *testing.T) {
+// A request that times out closes the connection on which the removal waits for its response.
+func TestANodeLeavesAlthoughTheResponseIsLost(t *testing.T) {
 	t.Parallel()
 	w := newTown(t)
 	var beforeAppend atomic.Pointer[func()]
@@ -254,17 +254,17 @@ func TestANodeLeavesAlthoughAnotherRequestTimesOut(t *testing.T) {
 	}
 	expired, cancel := context.WithDeadline(t.Context(), time.Time{})
 	defer cancel()
-	var timeouts atomic.Int32
+	var closed atomic.Int32
 	beforeAppend.Store(new(func() {
 		for range 100 { // with an expired context, about half of the requests are sent
 			if _, err := leaver.pool.Health(expired, leader.ID(), leader.Address()); errors.Is(err, peer.ErrNoAnswer) {
-				timeouts.Add(1)
+				closed.Add(1)
 				return
 			}
 		}
 	}))
-	if err := leaver.Leave(t.Context(), true); err != nil || timeouts.Load() == 0 {
-		t.Fatalf("after %d timeouts: %v", timeouts.Load(), err)
+	if err := leaver.Leave(t.Context(), true); err != nil || closed.Load() == 0 {
+		t.Fatalf("after %d closed connections: %v", closed.Load(), err)
 	}
 	beforeAppend.Store(nil)
 	if <-leaver.done; !errors.Is(leaver.err, ErrRemoved) {

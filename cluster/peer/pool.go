@@ -29,13 +29,11 @@ type Pool struct {
 	dial func(ctx context.Context, id, address string) (net.Conn, error)
 
 	mu      sync.Mutex
-	clients map[string]*client // by ID and address; the connections that new requests use
-	closed  chan struct{}
+	clients map[string]*client // by address
+	closed  bool
 }
 
 type client struct {
-	key   string
-	users int           // requests in flight; guarded by Pool.mu
 	ready chan struct{} // closed when rpc or err is set
 	rpc   *rpc.Client
 	err   error
@@ -61,28 +59,17 @@ func (w watched) Read(b []byte) (int, error) {
 // NewPool makes a pool. With an empty id, dial connects to whoever is at the
 // address.
 func NewPool(dial func(ctx context.Context, id, address string) (net.Conn, error)) *Pool {
-	return &Pool{dial: dial, clients: make(map[string]*client), closed: make(chan struct{})}
+	return &Pool{dial: dial, clients: make(map[string]*client)}
 }
 
 // Close ends all connections; questions that wait get [ErrNoAnswer].
 func (p *Pool) Close() {
 	p.mu.Lock()
 	defer p.mu.Unlock()
-	if !p.isClosed() {
-		close(p.closed)
-	}
+	p.closed = true
 	for key, c := range p.clients {
 		delete(p.clients, key)
 		go c.close() // ends once its dialling has
-	}
-}
-
-func (p *Pool) isClosed() bool {
-	select {
-	case <-p.closed:
-		return true
-	default:
-		return false
 	}
 }
 
@@ -93,20 +80,19 @@ func (c *client) close() {
 	}
 }
 
-// client returns the connection to a node, making it if there is none. The caller releases it.
+// client returns the connection to a node, making it if there is none.
 func (p *Pool) client(ctx context.Context, id, address string) (*client, error) {
 	key := id + "@" + address
 	p.mu.Lock()
-	if p.isClosed() {
+	if p.closed {
 		p.mu.Unlock()
 		return nil, net.ErrClosed
 	}
 	c, ok := p.clients[key]
 	if !ok {
-		c = &client{key: key, ready: make(chan struct{})}
+		c = &client{ready: make(chan struct{})}
 		p.clients[key] = c
 	}
-	c.users++
 	p.mu.Unlock()
 	if !ok {
 		conn, err := p.dial(ctx, id, address)
@@ -116,40 +102,27 @@ func (p *Pool) client(ctx context.Context, id, address string) (*client, error) 
 		c.err = err
 		close(c.ready)
 		if err != nil {
-			p.retire(c)
+			p.drop(key, c)
 		}
 	}
-	var err error
 	select {
 	case <-c.ready:
-		err = c.err
+		return c, c.err
 	case <-ctx.Done():
-		err = ctx.Err()
-	}
-	if err != nil {
-		p.release(c)
-		return nil, err
-	}
-	return c, nil
-}
-
-// retire makes later requests use a new connection. Those in flight still get their responses on this one.
-func (p *Pool) retire(c *client) {
-	p.mu.Lock()
-	defer p.mu.Unlock()
-	if p.clients[c.key] == c {
-		delete(p.clients, c.key)
+		return nil, ctx.Err()
 	}
 }
 
-// release ends a request. The last request on a retired connection closes it.
-func (p *Pool) release(c *client) {
+// drop forgets a connection that is of no use.
+func (p *Pool) drop(key string, c *client) {
 	p.mu.Lock()
-	c.users--
-	last := c.users == 0 && p.clients[c.key] != c
+	if p.clients[key] == c {
+		delete(p.clients, key)
+	}
 	p.mu.Unlock()
-	if last {
-		c.close()
+	c.dead.Store(true)
+	if c.rpc != nil {
+		c.rpc.Close()
 	}
 }
 
@@ -159,7 +132,6 @@ func (p *Pool) call(ctx context.Context, giveUp <-chan struct{}, id, address, qu
 	if err != nil {
 		return err
 	}
-	defer p.release(c)
 	answered := make(chan *rpc.Call, 1)
 	go c.rpc.Go(serviceName+"."+question, args, reply, answered) // ends when the question is written, or cannot be
 	select {
@@ -167,24 +139,20 @@ func (p *Pool) call(ctx context.Context, giveUp <-chan struct{}, id, address, qu
 		if call.Error == nil {
 			return nil
 		}
-		err = call.Error
+		p.drop(id+"@"+address, c)
+		return fmt.Errorf("%w: %w", ErrNoAnswer, call.Error)
 	case <-giveUp:
-		err = errNewLeader
-	case <-p.closed:
-		err = net.ErrClosed
 	case <-ctx.Done():
-		err = ctx.Err()
 	}
-	return p.noAnswer(c, err)
+	return p.leave(ctx, id, address, c)
 }
 
-// alive returns a connection to a node that has not ended as far as is known. The caller releases it.
-// The error is [ErrUnreachable].
+// alive returns a connection to a node that has not ended as far as is known. The error
+// is [ErrUnreachable].
 func (p *Pool) alive(ctx context.Context, id, address string) (*client, error) {
 	c, err := p.client(ctx, id, address)
 	if err == nil && c.dead.Load() {
-		p.retire(c)
-		p.release(c)
+		p.drop(id+"@"+address, c)
 		c, err = p.client(ctx, id, address)
 	}
 	if err != nil {
@@ -193,15 +161,18 @@ func (p *Pool) alive(ctx context.Context, id, address string) (*client, error) {
 	return c, nil
 }
 
-var errNewLeader = errors.New("the node is no longer the leader")
-
-// noAnswer returns the error of a request that was sent and got no response. Unless the caller has canceled it,
-// the connection may lead nowhere.
-func (p *Pool) noAnswer(c *client, cause error) error {
-	if !errors.Is(cause, context.Canceled) {
-		p.retire(c)
+// leave ends the wait for an answer, because ctx is done or because the node leads no
+// longer.
+func (p *Pool) leave(ctx context.Context, id, address string, c *client) error {
+	err := ctx.Err()
+	if err == nil {
+		err = errors.New("the node is no longer the leader")
 	}
-	return fmt.Errorf("%w: %w", ErrNoAnswer, cause)
+	// Too slow an answer may mean that the connection leads nowhere.
+	if !errors.Is(err, context.Canceled) {
+		p.drop(id+"@"+address, c)
+	}
+	return fmt.Errorf("%w: %w", ErrNoAnswer, err)
 }
 
 // Propose carries a command to the leader. The error is one of raft's,
@@ -213,7 +184,6 @@ func (p *Pool) Propose(ctx context.Context, giveUp <-chan struct{}, id, address 
 	if err != nil {
 		return iam.Result{}, err
 	}
-	defer p.release(c)
 	mine := &proposal{command: command, done: make(chan struct{})}
 	c.proposals.add(c.rpc, mine)
 	select {
@@ -221,15 +191,12 @@ func (p *Pool) Propose(ctx context.Context, giveUp <-chan struct{}, id, address 
 		if mine.err == nil {
 			return mine.reply.result()
 		}
-		err = mine.err
+		p.drop(id+"@"+address, c)
+		return iam.Result{}, fmt.Errorf("%w: %w", ErrNoAnswer, mine.err)
 	case <-giveUp:
-		err = errNewLeader
-	case <-p.closed:
-		err = net.ErrClosed
 	case <-ctx.Done():
-		err = ctx.Err()
 	}
-	return iam.Result{}, p.noAnswer(c, err)
+	return iam.Result{}, p.leave(ctx, id, address, c)
 }
 
 // ReadIndex asks the leader how far a read has to wait.

@@ -7,10 +7,7 @@ import (
 	"net"
 	"net/rpc"
 	"sync"
-	"sync/atomic"
 	"testing"
-	"testing/synctest"
-	"time"
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/raft"
@@ -164,51 +161,6 @@ func TestWhoeverGivesUpLeavesTheOthersTheirAnswer(t *testing.T) {
 	cancel()
 	close(answer)
 	all.Wait()
-}
-
-func TestATimeoutRetiresAConnectionWithoutFailingOtherRequests(t *testing.T) {
-	for name, closePool := range map[string]bool{"the response arrives": false, "the pool is closed": true} {
-		t.Run(name, func(t *testing.T) {
-			synctest.Test(t, func(t *testing.T) {
-				var open atomic.Int32
-				answer := serving(t, &service{&leader{before: func() { time.Sleep(time.Minute) }}})
-				pool := asking(t, func(c net.Conn) {
-					open.Add(1)
-					defer open.Add(-1)
-					answer(c)
-				})
-				propose := func(timeout time.Duration) error {
-					ctx, cancel := context.WithTimeout(t.Context(), timeout)
-					defer cancel()
-					_, err := pool.Propose(ctx, nil, "id", "address", []byte("1"))
-					return err
-				}
-				patient := make(chan error, 2)
-				go func() { patient <- propose(time.Hour) }()
-				if err := propose(time.Second); !errors.Is(err, ErrNoAnswer) {
-					t.Fatalf("the request that timed out: %v", err)
-				}
-				go func() { patient <- propose(time.Hour) }()
-				if synctest.Wait(); open.Load() != 2 {
-					t.Errorf("%d connections, want the retired one and a new one", open.Load())
-				}
-				wantErr, wantOpen := error(nil), int32(1)
-				if closePool {
-					pool.Close()
-					wantErr, wantOpen = ErrNoAnswer, 0
-				}
-				for range 2 {
-					if err := <-patient; !errors.Is(err, wantErr) {
-						t.Errorf("got %v, want %v", err, wantErr)
-					}
-				}
-				time.Sleep(time.Hour) // of the bubble's clock: the server finishes its requests
-				if open.Load() != wantOpen {
-					t.Errorf("%d connections remain, want %d", open.Load(), wantOpen)
-				}
-			})
-		})
-	}
 }
 
 // BenchmarkPropose carries commands of 160 bytes from 128 at a time.
