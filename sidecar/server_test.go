@@ -429,7 +429,7 @@ func TestWhoeverReadsIsReplacedWhenItIsCancelled(t *testing.T) {
 func TestACallEndsAtTheTimeoutAndLeavesTheConnection(t *testing.T) {
 	t.Parallel()
 	s := serve(t, func(c *ServerConfig) { c.MaxConnections = 1 })
-	one := s.connect(t, client.Config{Connections: 1, Timeout: 50 * time.Millisecond})
+	one := s.connect(t, client.Config{Connections: 1, Timeout: 500 * time.Millisecond}) // the ping has to fit in too
 	bob := s.user("bob", document(readAll))
 	s.store.Hold()
 	defer s.store.Release()
