@@ -6,6 +6,8 @@ import (
 	"runtime"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/race"
 )
 
 func counted(instructions, allocations float64) Counted {
@@ -70,7 +72,7 @@ func TestEveryWorkIsRecordedAndAllocatesNoMore(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if n, was := allocations(work), r["amd64"].Works[name].Allocations; n > was {
+		if n, was := allocations(work), r["amd64"].Works[name].Allocations; n > was && !race.Enabled {
 			t.Errorf("%s allocates %v times, recorded are %v", name, n, was)
 		}
 		if err := end(); err != nil {
