@@ -68,7 +68,7 @@ func (w *town) config(i int) Config {
 	return c
 }
 
-// cluster starts n nodes, all voters.
+// cluster starts n nodes, and waits until all are voters and have applied the log.
 func (w *town) cluster(n int) {
 	w.t.Helper()
 	first, _ := newStore(w.t, w.config(0))
@@ -81,6 +81,9 @@ func (w *town) cluster(n int) {
 		w.nodes = append(w.nodes, s)
 	}
 	w.until("all vote", func() bool { return w.voters() == n })
+	for _, s := range w.nodes {
+		w.until("the node has applied the log", s.Informed)
+	}
 }
 
 func (w *town) voters() (n int) {
@@ -514,9 +517,6 @@ func TestANodeThatStartsAloneDoesNotTakeItsSnapshotForTheState(t *testing.T) {
 	w.cluster(3)
 	var configs []Config
 	for _, s := range w.nodes {
-		if !s.Informed() {
-			t.Error("a node that runs with the others knows no state")
-		}
 		c := s.cfg
 		c.Listen = s.Address()
 		configs = append(configs, c)
