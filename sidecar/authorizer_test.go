@@ -8,6 +8,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/doorward/doorward/authz"
@@ -280,74 +281,80 @@ func TestADenialOfANewKeyIsLookedAtAgain(t *testing.T) {
 
 func TestMinIndexIsWaitedForAndNeverAnswered403(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, func(c *Config) { c.Patience = 20 * time.Millisecond })
-	alice := w.user("alice", document(readAll))
-	w.key(alice.Ref(), "AKIAALICE")
-	w.caughtUp(w.auth)
-	q := w.signed(cred("AKIAALICE"), "GET", "/bucket/x")
-	q.MinIndex = w.store.View().Index() + 1
-	var d Decision
-	w.auth.Authorize(context.Background(), q, &d)
-	if d.Code() != sigv4.SlowDown || d.Status() != 503 {
-		t.Errorf("got %s %d, want SlowDown 503", d.Code(), d.Status())
-	}
-	w.user("bob")
-	w.auth.Authorize(context.Background(), q, &d)
-	w.want(d, "")
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, func(c *Config) { c.Patience = 20 * time.Millisecond })
+		alice := w.user("alice", document(readAll))
+		w.key(alice.Ref(), "AKIAALICE")
+		w.caughtUp(w.auth)
+		q := w.signed(cred("AKIAALICE"), "GET", "/bucket/x")
+		q.MinIndex = w.store.View().Index() + 1
+		var d Decision
+		w.auth.Authorize(context.Background(), q, &d)
+		if d.Code() != sigv4.SlowDown || d.Status() != 503 {
+			t.Errorf("got %s %d, want SlowDown 503", d.Code(), d.Status())
+		}
+		w.user("bob")
+		w.auth.Authorize(context.Background(), q, &d)
+		w.want(d, "")
+	})
 }
 
 // TestTenantsReadTheirOwnWrites gives what tenants are told in the place of an index: the request waits for all that
 // the store had when it came.
 func TestTenantsReadTheirOwnWrites(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, func(c *Config) { c.Patience = 20 * time.Millisecond })
-	alice := w.user("alice")
-	w.key(alice.Ref(), "AKIAALICE")
-	w.caughtUp(w.auth)
-	w.pass(time.Hour) // or a refusal would be looked at again, as that of a new key
-	w.store.Hold()
-	w.user("alice", document(readAll))
-	q := w.signed(cred("AKIAALICE"), "GET", "/bucket/x")
-	q.MinIndex = released.Index(iam.Freshness{Newest: true})
-	var d Decision
-	if w.auth.Authorize(context.Background(), q, &d); d.Status() != 503 {
-		t.Errorf("before the change has come: %s %d, want 503", d.Code(), d.Status())
-	}
-	w.store.Release()
-	if err := w.auth.Wait(t.Context(), released.Index(iam.Freshness{Newest: true})); err != nil {
-		t.Fatal(err)
-	}
-	w.auth.Authorize(context.Background(), q, &d)
-	w.want(d, "")
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, func(c *Config) { c.Patience = 20 * time.Millisecond })
+		alice := w.user("alice")
+		w.key(alice.Ref(), "AKIAALICE")
+		w.caughtUp(w.auth)
+		w.pass(time.Hour) // or a refusal would be looked at again, as that of a new key
+		w.store.Hold()
+		w.user("alice", document(readAll))
+		q := w.signed(cred("AKIAALICE"), "GET", "/bucket/x")
+		q.MinIndex = released.Index(iam.Freshness{Newest: true})
+		var d Decision
+		if w.auth.Authorize(context.Background(), q, &d); d.Status() != 503 {
+			t.Errorf("before the change has come: %s %d, want 503", d.Code(), d.Status())
+		}
+		w.store.Release()
+		if err := w.auth.Wait(t.Context(), released.Index(iam.Freshness{Newest: true})); err != nil {
+			t.Fatal(err)
+		}
+		w.auth.Authorize(context.Background(), q, &d)
+		w.want(d, "")
+	})
 }
 
 func TestACutOffSidecarServesUntilMaxStaleness(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t, func(c *Config) { c.Patience = 50 * time.Millisecond })
-	alice := w.user("alice", document(readAll))
-	w.key(alice.Ref(), "AKIAALICE")
-	w.store.Write(iam.Change{Settings: &iam.Settings{MaxStaleness: 60}})
-	w.caughtUp(w.auth)
-	w.want(w.ask(w.auth, cred("AKIAALICE"), "GET", "/bucket/x"), "")
-	w.store.Stop()
-	w.pass(50 * time.Second)
-	d := w.ask(w.auth, cred("AKIAALICE"), "GET", "/bucket/x")
-	w.want(d, "")
-	if d.Staleness < 49*time.Second {
-		t.Errorf("staleness %v, want at least 49 s", d.Staleness)
-	}
-	w.want(w.ask(w.auth, cred("AKIANOBODY"), "GET", "/bucket/x"), iam.ServiceUnavailable)
-	w.want(w.ask(w.auth, cred("AKIAALICE"), "PUT", "/bucket/x"), iam.AccessDenied)
-	w.pass(20 * time.Second)
-	for _, method := range []string{"GET", "PUT"} {
-		w.want(w.ask(w.auth, cred("AKIAALICE"), method, "/bucket/x"), iam.ServiceUnavailable)
-	}
-	if owner, err := w.auth.BucketAccount("bucket"); !errors.Is(err, ErrStale) {
-		t.Errorf("the bucket belongs to %q, %v", owner, err)
-	}
-	w.store.Start()
-	w.caughtUp(w.auth)
-	w.want(w.ask(w.auth, cred("AKIAALICE"), "GET", "/bucket/x"), "")
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, func(c *Config) { c.Patience = 50 * time.Millisecond })
+		alice := w.user("alice", document(readAll))
+		w.key(alice.Ref(), "AKIAALICE")
+		w.store.Write(iam.Change{Settings: &iam.Settings{MaxStaleness: 60}})
+		w.caughtUp(w.auth)
+		w.want(w.ask(w.auth, cred("AKIAALICE"), "GET", "/bucket/x"), "")
+		w.store.Stop()
+		w.pass(50 * time.Second)
+		d := w.ask(w.auth, cred("AKIAALICE"), "GET", "/bucket/x")
+		w.want(d, "")
+		if d.Staleness < 49*time.Second {
+			t.Errorf("staleness %v, want at least 49 s", d.Staleness)
+		}
+		w.want(w.ask(w.auth, cred("AKIANOBODY"), "GET", "/bucket/x"), iam.ServiceUnavailable)
+		w.want(w.ask(w.auth, cred("AKIAALICE"), "PUT", "/bucket/x"), iam.AccessDenied)
+		w.pass(20 * time.Second)
+		for _, method := range []string{"GET", "PUT"} {
+			w.want(w.ask(w.auth, cred("AKIAALICE"), method, "/bucket/x"), iam.ServiceUnavailable)
+		}
+		if owner, err := w.auth.BucketAccount("bucket"); !errors.Is(err, ErrStale) {
+			t.Errorf("the bucket belongs to %q, %v", owner, err)
+		}
+		w.store.Start()
+		w.caughtUp(w.auth)
+		w.want(w.ask(w.auth, cred("AKIAALICE"), "GET", "/bucket/x"), "")
+	})
 }
 
 func TestBeforeTheFirstViewEverythingIsUnavailable(t *testing.T) {

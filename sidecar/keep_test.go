@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"testing/synctest"
 	"time"
 
 	"github.com/doorward/doorward/iam"
@@ -60,7 +61,7 @@ func (k *kept) now() Moment {
 func (k *kept) start(change ...func(*Config)) (a *Authorizer, stop func()) {
 	k.t.Helper()
 	config := DefaultConfig()
-	config.Now, config.ConfirmGap, config.Prove, config.Patience = k.world.now, time.Millisecond, 20*time.Millisecond, 50*time.Millisecond
+	config.Now, config.ConfirmGap, config.Prove = k.world.now, time.Millisecond, 20*time.Millisecond
 	config.Callers = 1 << 10
 	config.Keep = &KeepConfig{Path: k.path, Key: fixedKey("key"), Moment: k.now}
 	began := make(chan struct{})
@@ -93,58 +94,62 @@ func (k *kept) copy() []byte {
 
 func TestSidecarStartsFromWhatItKeptWithTheStoreDown(t *testing.T) {
 	t.Parallel()
-	k := newKept(t)
-	a, stop := k.start()
-	k.caughtUp(a)
-	k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
-	stop()
-	k.store.Stop()
-	k.pass(10 * time.Minute)
-	a, stop = k.start()
-	k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
-	d := k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x")
-	if d.Staleness < 10*time.Minute || d.Staleness > 11*time.Minute {
-		t.Errorf("after ten minutes it says that it is %v old", d.Staleness)
-	}
-	k.want(k.ask(a, cred("AKIANOBODY"), "GET", "/bucket/x"), iam.ServiceUnavailable)
-	stop()
-	// Ten minutes more, across yet another restart, are too many.
-	k.pass(10 * time.Minute)
-	a, _ = k.start()
-	k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), iam.ServiceUnavailable)
-	k.store.Start()
-	k.caughtUp(a)
-	k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
+	synctest.Test(t, func(t *testing.T) {
+		k := newKept(t)
+		a, stop := k.start()
+		k.caughtUp(a)
+		k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
+		stop()
+		k.store.Stop()
+		k.pass(10 * time.Minute)
+		a, stop = k.start()
+		k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
+		d := k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x")
+		if d.Staleness < 10*time.Minute || d.Staleness > 11*time.Minute {
+			t.Errorf("after ten minutes it says that it is %v old", d.Staleness)
+		}
+		k.want(k.ask(a, cred("AKIANOBODY"), "GET", "/bucket/x"), iam.ServiceUnavailable)
+		stop()
+		// Ten minutes more, across yet another restart, are too many.
+		k.pass(10 * time.Minute)
+		a, _ = k.start()
+		k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), iam.ServiceUnavailable)
+		k.store.Start()
+		k.caughtUp(a)
+		k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
+	})
 }
 
 func TestWhatIsKeptHasTheStepsThatCameLater(t *testing.T) {
 	t.Parallel()
-	k := newKept(t)
-	a, stop := k.start()
-	k.caughtUp(a)
-	if err := a.Settle(); err != nil { // nothing is there yet
-		t.Fatal(err)
-	}
-	a.replica.Save()
-	k.store.Write(iam.Change{Delete: &iam.Deletion{Table: iam.TableAccessKeys, Name: "AKIAALICE"}})
-	k.caughtUp(a)
-	if err := a.Settle(); err != nil {
-		t.Fatal(err)
-	}
-	// The machine loses power here: of the file there is what was settled.
-	file := k.copy()
-	stop()
-	if err := os.WriteFile(k.path, file, 0o600); err != nil {
-		t.Fatal(err)
-	}
-	k.store.Stop()
-	a, _ = k.start()
-	if got, want := a.Status().Index, k.store.View().Index(); got != want {
-		t.Errorf("started at %d, want %d", got, want)
-	}
-	if d := k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"); d.Allowed() {
-		t.Error("a key that was deleted before the restart is honoured after it")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		k := newKept(t)
+		a, stop := k.start()
+		k.caughtUp(a)
+		if err := a.Settle(); err != nil { // nothing is there yet
+			t.Fatal(err)
+		}
+		a.replica.Save()
+		k.store.Write(iam.Change{Delete: &iam.Deletion{Table: iam.TableAccessKeys, Name: "AKIAALICE"}})
+		k.caughtUp(a)
+		if err := a.Settle(); err != nil {
+			t.Fatal(err)
+		}
+		// The machine loses power here: of the file there is what was settled.
+		file := k.copy()
+		stop()
+		if err := os.WriteFile(k.path, file, 0o600); err != nil {
+			t.Fatal(err)
+		}
+		k.store.Stop()
+		a, _ = k.start()
+		if got, want := a.Status().Index, k.store.View().Index(); got != want {
+			t.Errorf("started at %d, want %d", got, want)
+		}
+		if d := k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"); d.Allowed() {
+			t.Error("a key that was deleted before the restart is honoured after it")
+		}
+	})
 }
 
 func TestSettlingWithoutAFileThatCanFollowLeavesNone(t *testing.T) {
@@ -197,43 +202,47 @@ func TestWhatProvesNothingIsNotUsed(t *testing.T) {
 		{"an hour later by the boot clock, which was set back", func(k *kept) { k.moment.Since += time.Hour }},
 	} {
 		t.Run(row.name, func(t *testing.T) {
-			k := newKept(t)
-			a, stop := k.start()
-			k.caughtUp(a)
-			k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
-			stop()
-			k.store.Stop()
-			row.damage(k)
-			a, _ = k.start()
-			d := k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x")
-			if d.Allowed() || d.Status() != 503 && d.Status() != 403 || a.Status().Err == nil {
-				t.Errorf("decided %v %s at %v, status %v", d.Effect, d.Code(), d.Staleness, a.Status().Err)
-			}
+			synctest.Test(t, func(t *testing.T) {
+				k := newKept(t)
+				a, stop := k.start()
+				k.caughtUp(a)
+				k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
+				stop()
+				k.store.Stop()
+				row.damage(k)
+				a, _ = k.start()
+				d := k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x")
+				if d.Allowed() || d.Status() != 503 && d.Status() != 403 || a.Status().Err == nil {
+					t.Errorf("decided %v %s at %v, status %v", d.Effect, d.Code(), d.Staleness, a.Status().Err)
+				}
+			})
 		})
 	}
 }
 
 func TestKeyOfAFormerSecretDoesNotComeBack(t *testing.T) {
 	t.Parallel()
-	k := newKept(t)
-	a, stop := k.start()
-	k.caughtUp(a)
-	k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
-	a.replica.Save()
-	if _, err := a.replica.SigningKey(replica.Impatient, "AKIAALICE", wire.Scope{Date: "20260102", Region: "us-east-1", Service: "s3"}); err != nil {
-		t.Fatalf("no key is held: %v", err)
-	}
-	k.store.Secret("AKIAALICE", "rotated")
-	alice, _ := k.store.View().AccessKey("AKIAALICE")
-	rotated := *alice
-	k.store.Write(iam.Change{AccessKey: &rotated})
-	k.caughtUp(a)
-	stop()
-	k.store.Stop()
-	a, _ = k.start()
-	if d := k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"); d.Allowed() {
-		t.Error("a signature with the former secret is good after a restart")
-	}
+	synctest.Test(t, func(t *testing.T) {
+		k := newKept(t)
+		a, stop := k.start()
+		k.caughtUp(a)
+		k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
+		a.replica.Save()
+		if _, err := a.replica.SigningKey(replica.Impatient, "AKIAALICE", wire.Scope{Date: "20260102", Region: "us-east-1", Service: "s3"}); err != nil {
+			t.Fatalf("no key is held: %v", err)
+		}
+		k.store.Secret("AKIAALICE", "rotated")
+		alice, _ := k.store.View().AccessKey("AKIAALICE")
+		rotated := *alice
+		k.store.Write(iam.Change{AccessKey: &rotated})
+		k.caughtUp(a)
+		stop()
+		k.store.Stop()
+		a, _ = k.start()
+		if d := k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"); d.Allowed() {
+			t.Error("a signature with the former secret is good after a restart")
+		}
+	})
 }
 
 func TestDiskThatCannotBeWrittenIsSaidAndStopsNothing(t *testing.T) {
