@@ -72,7 +72,9 @@ func TestAServerThatFailsIsToldInS3sWords(t *testing.T) {
 				row.server(w, r)
 			}), func(c *Config) {
 				transport := NewTransport()
-				transport.ResponseHeaderTimeout = 200 * time.Millisecond
+				if row.name == "slow" {
+					transport.ResponseHeaderTimeout = 200 * time.Millisecond
+				}
 				if c.Transport = transport; row.server == nil {
 					c.Backend = unusedURL(t)
 				}
