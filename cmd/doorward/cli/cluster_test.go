@@ -3,10 +3,12 @@ package cli
 import (
 	"context"
 	"io"
+	"math/bits"
 	"net/http"
 	"net/http/httptest"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -15,9 +17,13 @@ import (
 // TestWaitingAsksLessAndLessOften counts the questions of `cluster wait`, each of which is a record of the audit log.
 func TestWaitingAsksLessAndLessOften(t *testing.T) {
 	t.Parallel()
+	ctx, cancel := context.WithCancel(t.Context())
+	defer cancel()
 	var asked atomic.Int32
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
-		asked.Add(1)
+		if asked.Add(1) == 1 {
+			time.AfterFunc(5*pollEvery, cancel)
+		}
 		w.Header().Set("X-Amzn-Requestid", "r")
 		io.WriteString(w, `{"leader":"a","voters":1}`)
 	}))
@@ -26,13 +32,13 @@ func TestWaitingAsksLessAndLessOften(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	ctx, cancel := context.WithTimeout(t.Context(), 5*pollEvery)
-	defer cancel()
+	began := time.Now()
 	if _, missing := awaitCluster(ctx, c, 3); missing == nil {
 		t.Error("one vote was enough for three")
 	}
-	if n := asked.Load(); n < 1 || n > 3 { // at once, and after one and three pauses
-		t.Errorf("it asked %d times, want 3 at most", n)
+	most := bits.Len(uint(1 + time.Since(began)/pollEvery)) // at once, and after 1, 3, 7 and so on pauses
+	if n := int(asked.Load()); n < 1 || n > most {
+		t.Errorf("it asked %d times, want 1 to %d", n, most)
 	}
 }
 
