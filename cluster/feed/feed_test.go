@@ -407,22 +407,25 @@ func TestNoKeyOfAFormerSecretFollowsTheNextOne(t *testing.T) {
 }
 
 func TestFenceWaitsForEveryFollower(t *testing.T) {
-	w := newWorld(t, 0)
-	stuck := &replica{block: make(chan struct{}), t: t, view: w.view.Load()}
-	done := make(chan error, 1)
-	ctx, cancel := context.WithCancel(t.Context())
-	go func() { done <- w.Follow(ctx, wire.PositionOf(w.view.Load()), stuck.take) }()
-	stuck.block <- struct{}{} // it has heard that it goes on, and now stands still
-	w.step(user("alice"))
-	short, giveUp := context.WithCancel(t.Context())
-	giveUp()
-	if all := w.Fence(short, 2); len(all) != 1 || all[0].Index != 1 {
-		t.Errorf("a stuck follower: %+v", all)
-	}
-	close(stuck.block)
-	if all := w.Fence(t.Context(), 2); len(all) != 1 || all[0].Index != 2 {
-		t.Errorf("after it has gone on: %+v", all)
-	}
-	cancel()
-	<-done
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 0)
+		stuck := &replica{block: make(chan struct{}), t: t, view: w.view.Load()}
+		done := make(chan error, 1)
+		ctx, cancel := context.WithCancel(t.Context())
+		go func() { done <- w.Follow(ctx, wire.PositionOf(w.view.Load()), stuck.take) }()
+		stuck.block <- struct{}{} // it has heard that it goes on, and now stands still
+		synctest.Wait()
+		w.step(user("alice"))
+		short, giveUp := context.WithCancel(t.Context())
+		giveUp()
+		if all := w.Fence(short, 2); len(all) != 1 || all[0].Index != 1 {
+			t.Errorf("a stuck follower: %+v", all)
+		}
+		close(stuck.block)
+		if all := w.Fence(t.Context(), 2); len(all) != 1 || all[0].Index != 2 {
+			t.Errorf("after it has gone on: %+v", all)
+		}
+		cancel()
+		<-done
+	})
 }
