@@ -3,6 +3,7 @@ package forward
 import (
 	"bufio"
 	"context"
+	"crypto/tls"
 	"encoding/json"
 	"encoding/pem"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"net"
 	"net/http"
 	"net/http/httptest"
+	"net/url"
 	"os"
 	"os/signal"
 	"path/filepath"
@@ -19,8 +21,10 @@ import (
 	"strings"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/api/audit"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // entriesTo are records 1 to n.
@@ -164,6 +168,64 @@ func TestSyslogGetsAMessageForEachRecord(t *testing.T) {
 		if err := errors.Join(<-sent, conn.Close()); err != nil {
 			t.Fatal(err)
 		}
+	}
+}
+
+// lateConn is the connection of a process that does not run again until its first read deadline has passed.
+type lateConn struct {
+	*net.TCPConn
+	missed bool
+}
+
+func (c *lateConn) SetReadDeadline(at time.Time) error {
+	if !c.missed {
+		c.missed, at = true, time.Unix(1, 0)
+	}
+	return c.TCPConn.SetReadDeadline(at)
+}
+
+// TestSyslogKeepsAConnectionUntilTheServerClosesIt also on a busy machine: records written to a closed one are lost.
+func TestSyslogKeepsAConnectionUntilTheServerClosesIt(t *testing.T) {
+	certificates := httptest.NewTLSServer(nil)
+	defer certificates.Close()
+	trust := certificates.Client().Transport.(*http.Transport).TLSClientConfig.Clone()
+	trust.ServerName, trust.ClientSessionCache = "127.0.0.1", tls.NewLRUClientSessionCache(1) // a ticket follows the handshake
+	for _, scheme := range []string{"syslog", "syslog+tls"} {
+		t.Run(scheme, func(t *testing.T) {
+			l, err := net.Listen("tcp", "127.0.0.1:0")
+			if err != nil {
+				t.Fatal(err)
+			}
+			defer l.Close()
+			s := newSyslogReceiver(&url.URL{Scheme: scheme, Host: l.Addr().String()}, trust)
+			defer s.Close()
+			near, err := net.Dial("tcp", s.address)
+			if err != nil {
+				t.Fatal(err)
+			}
+			far, err := l.Accept()
+			if err != nil {
+				t.Fatal(err)
+			}
+			late := &lateConn{TCPConn: near.(*net.TCPConn)}
+			if s.conn = late; s.secure != nil {
+				client, server := tls.Client(late, trust), tls.Server(far, &tls.Config{Certificates: certificates.TLS.Certificates, ClientAuth: tls.RequestClientCert})
+				accepted := make(chan error, 1)
+				go func() { accepted <- server.Handshake() }()
+				if err := errors.Join(client.Handshake(), <-accepted); err != nil {
+					t.Fatal(err)
+				}
+				s.conn, far = client, server
+			}
+			if !s.isOpen() {
+				t.Error("an open connection is not used again")
+			}
+			far.Close()
+			wait.Until(t, "the end of the connection arrives", func() bool { return hasInput(s.conn) })
+			if late.missed = false; s.isOpen() {
+				t.Error("a closed connection is used again")
+			}
+		})
 	}
 }
 

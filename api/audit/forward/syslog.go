@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"syscall"
 	"time"
 
 	"github.com/doorward/doorward/api/audit"
@@ -86,11 +87,8 @@ func (s *syslogReceiver) Send(ctx context.Context, entries []audit.Entry) error 
 
 // connect opens a connection if there is none or the server has closed it.
 func (s *syslogReceiver) connect(ctx context.Context) (err error) {
-	if s.conn != nil && s.network == "tcp" {
-		_ = s.conn.SetReadDeadline(time.Now().Add(time.Millisecond))
-		if _, err := s.conn.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
-			s.Close()
-		}
+	if s.conn != nil && s.network == "tcp" && !s.isOpen() {
+		s.Close()
 	}
 	if s.conn != nil {
 		return nil
@@ -104,6 +102,30 @@ func (s *syslogReceiver) connect(ctx context.Context) (err error) {
 		s.conn = nil // no typed nil
 	}
 	return err
+}
+
+// isOpen reports whether the server has sent nothing but TLS messages, such as session tickets. A timeout alone does
+// not show that: Read does not look at the socket if its deadline has already passed.
+func (s *syslogReceiver) isOpen() bool {
+	for hasInput(s.conn) {
+		_ = s.conn.SetReadDeadline(time.Now().Add(time.Millisecond))
+		if _, err := s.conn.Read(make([]byte, 1)); !errors.Is(err, os.ErrDeadlineExceeded) {
+			return false
+		}
+	}
+	return true
+}
+
+// hasInput reports whether data, the end of the stream or an error is waiting on the socket of conn. It does not block.
+func hasInput(conn net.Conn) bool {
+	if secure, ok := conn.(*tls.Conn); ok {
+		conn = secure.NetConn()
+	}
+	var peeked error
+	if raw, err := conn.(syscall.Conn).SyscallConn(); err == nil {
+		_ = raw.Control(func(fd uintptr) { _, _, peeked = syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK) })
+	}
+	return !errors.Is(peeked, syscall.EAGAIN)
 }
 
 func (s *syslogReceiver) Close() {
