@@ -61,6 +61,7 @@ func TestAFollowerThatWritesBeforeItReadsStopsNothing(t *testing.T) {
 		for n := range uint64(maxAsked) {
 			if n%100 == 0 {
 				w.step(user("u")) // for the node to write
+				synctest.Wait()
 			}
 			c.say(question(n))
 		}
