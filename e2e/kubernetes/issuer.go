@@ -1,6 +1,7 @@
 package kubernetes
 
 import (
+	"cmp"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -51,32 +52,52 @@ func (c *Cluster) key() (*ecdsa.PrivateKey, error) {
 	return x509.ParseECPrivateKey(block.Bytes)
 }
 
-// tokens writes the tokens of a pod's service account, with the claims that Kubernetes sets.
+// writeTokens fills a projected volume with the tokens of a pod's service account and the cluster's CA certificate.
 func (c *Cluster) writeTokens(p *Pod, folder string, volume *core.ProjectedVolumeSource) error {
-	key, err := c.key()
-	if err == nil {
-		err = os.MkdirAll(folder, 0o755)
+	if err := os.MkdirAll(folder, 0o755); err != nil {
+		return err
 	}
 	for _, source := range volume.Sources {
-		if err != nil || source.ServiceAccountToken == nil {
-			return errors.Join(err, errors.New("want projected tokens of service accounts only"))
+		var path string
+		var text []byte
+		var err error
+		switch {
+		case source.ServiceAccountToken != nil:
+			path = source.ServiceAccountToken.Path
+			text, err = c.token(p, source.ServiceAccountToken)
+		case source.ConfigMap != nil && source.ConfigMap.Name == "kube-root-ca.crt" && len(source.ConfigMap.Items) == 1:
+			path = source.ConfigMap.Items[0].Path
+			text, err = os.ReadFile(filepath.Join(c.Dir, accountFolder, source.ConfigMap.Items[0].Key))
+		default:
+			err = errors.New("want only service account tokens and kube-root-ca.crt in a projected volume")
 		}
-		asked, now := source.ServiceAccountToken, time.Now()
-		claims := map[string]any{
-			"iss": "https://" + issuerHost, "aud": []string{asked.Audience}, "sub": "system:serviceaccount:" + p.Namespace + ":" + p.Spec.ServiceAccountName,
-			"iat": now.Unix(), "nbf": now.Unix(), "exp": now.Add(time.Duration(*asked.ExpirationSeconds) * time.Second).Unix(), "jti": rand.Text(),
-			"kubernetes.io": map[string]any{
-				"namespace":      p.Namespace,
-				"pod":            map[string]string{"name": p.Name, "uid": rand.Text()},
-				"serviceaccount": map[string]string{"name": p.Spec.ServiceAccountName, "uid": rand.Text()},
-			},
+		if err == nil {
+			err = os.WriteFile(filepath.Join(folder, path), text, 0o644)
 		}
-		var token string
-		if token, err = sign(key, claims); err == nil {
-			err = os.WriteFile(filepath.Join(folder, asked.Path), []byte(token), 0o644)
+		if err != nil {
+			return err
 		}
 	}
-	return err
+	return nil
+}
+
+// token returns a token of a pod's service account, with the claims that Kubernetes sets.
+func (c *Cluster) token(p *Pod, asked *core.ServiceAccountTokenProjection) ([]byte, error) {
+	key, err := c.key()
+	if err != nil {
+		return nil, err
+	}
+	issuer, now := "https://"+issuerHost, time.Now()
+	token, err := sign(key, map[string]any{
+		"iss": issuer, "aud": []string{cmp.Or(asked.Audience, issuer)}, "sub": "system:serviceaccount:" + p.Namespace + ":" + p.Spec.ServiceAccountName,
+		"iat": now.Unix(), "nbf": now.Unix(), "exp": now.Add(time.Duration(*asked.ExpirationSeconds) * time.Second).Unix(), "jti": rand.Text(),
+		"kubernetes.io": map[string]any{
+			"namespace":      p.Namespace,
+			"pod":            map[string]string{"name": p.Name, "uid": rand.Text()},
+			"serviceaccount": map[string]string{"name": p.Spec.ServiceAccountName, "uid": rand.Text()},
+		},
+	})
+	return []byte(token), err
 }
 
 func sign(key *ecdsa.PrivateKey, claims map[string]any) (string, error) {

@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestPagesAreFollowed runs the commands of the pages in their order, on a cluster that Docker plays, and
@@ -162,5 +163,9 @@ func build(t *testing.T, c *Cluster, work string) (programs string) {
 	must(string(play), err)
 	must("", os.MkdirAll(c.Dir, 0o755))
 	must(docker("run", "-d", "--name", c.Name+".api", "--network", c.Name, "--network-alias", issuerHost, "-e", "PLAY="+string(play), "-v", c.Dir+":"+c.Dir, c.Images["kubectl"], "serve-api"))
+	wait.Until(t, "the API server has written its certificate", func() bool {
+		info, err := os.Stat(filepath.Join(c.Dir, accountFolder, "ca.crt"))
+		return err == nil && info.Size() > 0
+	})
 	return programs
 }
