@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net"
+	"net/http"
 	"net/url"
 	"os"
 	"os/exec"
@@ -28,8 +29,9 @@ const stopTime = 10 * time.Second
 // users cannot access, and its access key exists only in the memory of the two processes.
 type s3Server struct {
 	*service.Part
-	socket string
-	key    sigv4.Credentials
+	socket    string
+	key       sigv4.Credentials
+	transport *http.Transport
 }
 
 // startS3 starts an S3 server with its objects in config.Objects. The server is ready when its wait method returns.
@@ -49,7 +51,11 @@ func startS3(config Config) (*s3Server, error) {
 	if len(s.socket) > maxSocket || strings.Contains(s.socket, ":") {
 		return nil, fmt.Errorf("the S3 server cannot create its socket at %s: choose a shorter path without a colon with --data", s.socket)
 	}
+	s.transport = gateway.NewTransport()
+	s.transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.dial(ctx) }
 	s.Part = service.Start("S3 server", func(ctx context.Context) error {
+		// The server does not exit while it waits for the first request on a connection that the transport has in reserve.
+		context.AfterFunc(ctx, s.transport.CloseIdleConnections)
 		command := exec.CommandContext(ctx, program, s.socket, config.Objects, dir)
 		command.Env, command.Stderr = []string{}, config.Err
 		input, err := command.StdinPipe()
@@ -112,9 +118,7 @@ func (s *s3Server) dial(ctx context.Context) (net.Conn, error) {
 
 // backendConfig returns the gateway's configuration for this server.
 func (s *s3Server) backendConfig() gateway.Config {
-	transport := gateway.NewTransport()
-	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.dial(ctx) }
 	return gateway.Config{
-		Backend: &url.URL{Scheme: "http", Host: s3Program}, Key: s.key, Region: "us-east-1", Transport: transport,
+		Backend: &url.URL{Scheme: "http", Host: s3Program}, Key: s.key, Region: "us-east-1", Transport: s.transport,
 	}
 }
