@@ -13,6 +13,7 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/doorward/doorward/api/portable"
+	"github.com/doorward/doorward/internal/textfile/sheet"
 	"github.com/doorward/doorward/internal/textfile/textfiletest"
 )
 
@@ -212,9 +213,12 @@ func TestAListWithManyMistakesNamesTheFirst(t *testing.T) {
 }
 
 // TestARandomListIsReadAsItWasWritten writes users in any order of columns and with any
-// separator.
+// separator. It avoids the words that could be a title, a missing value or a date.
 func TestARandomListIsReadAsItWasWritten(t *testing.T) {
-	name := rapid.StringMatching(`[a-z][a-z0-9_.@-]{1,8}`)
+	unambiguous := func(cell string) bool {
+		return columnNames[sheet.Name(cell)] == "" && !isMissing(cell) && !isDate.MatchString(cell)
+	}
+	name := rapid.StringMatching(`[a-z][a-z0-9_.@-]{1,8}`).Filter(unambiguous)
 	rapid.Check(t, func(r *rapid.T) {
 		names := rapid.SliceOfNDistinct(name, 1, 8, rapid.ID[string]).Draw(r, "names")
 		columns := rapid.Permutation([]string{"name", "groups", "uid", "gid", "tag:note"}).Draw(r, "columns")
@@ -226,7 +230,7 @@ func TestARandomListIsReadAsItWasWritten(t *testing.T) {
 		var want []portable.User
 		for i, n := range names {
 			u := portable.User{Name: n, Groups: rapid.SliceOfN(name, 1, 3).Draw(r, "groups"), POSIX: portable.IDs(uint32(i), 7)}
-			note := rapid.StringMatching(`[a-zéß][a-zéß:/=+ ]{0,8}[a-z]`).Draw(r, "note")
+			note := rapid.StringMatching(`[a-zéß][a-zéß:/=+ ]{0,8}[a-z]`).Filter(unambiguous).Draw(r, "note")
 			u.Tags = []portable.Tag{{Key: "note", Value: note}}
 			cells := map[string]string{"name": n, "groups": strings.Join(u.Groups, ","), "uid": fmt.Sprint(i), "gid": "7", "tag:note": note}
 			var row []string
