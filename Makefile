@@ -9,8 +9,12 @@ MODULES := $(patsubst %/,%,$(dir $(wildcard go.mod */go.mod */*/go.mod)))
 # shipped or measured is optimized with the profile, which doubles the time to compile.
 export CGO_ENABLED := 0
 export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -vet=off
-run test lint api reference chaos fuzz fuzz-policy previous: GOFLAGS += -pgo=off
+run test lint api reference chaos fuzz fuzz-policy fuzz-properties previous: GOFLAGS += -pgo=off
 test-% lint-% %-test: GOFLAGS += -pgo=off
+
+# Property tests draw the same cases on every run. The targets that search for new faults use a random seed (0).
+export RAPID_SEED ?= 1
+chaos fuzz-properties: RAPID_SEED := 0
 
 # The cluster scenarios store their data in memory where that is possible, because each starts many nodes.
 MEMORY  := $(shell test -w /dev/shm && echo /dev/shm || echo $${TMPDIR:-/tmp})
@@ -90,7 +94,7 @@ test-rest: test-slow test-peers test-e2e ### run what test-all adds to test
 ci: ### install the Debian packages of the tests and the .deb, then lint and run test-all (needs root or sudo)
 	.ci/run
 
-test-long: test-upgrades test-race-all ### run what is too slow for CI
+test-long: test-upgrades fuzz-properties test-race-all ### run what is too slow for CI
 
 forget:
 	@rm -f $(LEFT)
@@ -194,6 +198,10 @@ chaos: ### run SCHEDULES (500) random schedules of faults, and SEQUENCES (20) ti
 FUZZTIME ?= 20s
 fuzz: ## run every fuzz target for FUZZTIME (20s)
 	@GO="$(GO)" FUZZTIME=$(FUZZTIME) .ci/fuzz
+
+CHECKS ?= 2000
+fuzz-properties: ### run the packages that have property tests with a random seed and CHECKS cases (2,000; other targets check 100)
+	RAPID_CHECKS=$(CHECKS) $(GO) test -count=1 -timeout 0 -skip '$(SLOW)' $(sort $(dir $(addprefix ./,$(shell git grep -l pgregory.net/rapid -- '*_test.go'))))
 
 CASES ?= 10000000
 fuzz-policy: ### compare the compiled policy engine with the reference on CASES requests (10,000,000)
