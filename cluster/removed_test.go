@@ -82,14 +82,10 @@ func TestTheCertificateOfARemovedNodeOpensNothing(t *testing.T) {
 		w.remove(gone)
 		for _, to := range w.nodes {
 			for p := range open {
-				w.until("the reason is told", func() bool { // unless the connection ends before
-					_, err := dial(p, to)
-					if err == nil {
-						t.Fatalf("%s at node %s is open", p, to.ID())
-					}
-					refused, is := errors.AsType[*mesh.RemovedError](err)
-					return is && refused.Node == id && errors.Is(err, mesh.ErrRefused)
-				})
+				_, err := dial(p, to)
+				if refused, is := errors.AsType[*mesh.RemovedError](err); !is || refused.Node != id || !errors.Is(err, mesh.ErrRefused) {
+					t.Fatalf("%s at node %s: got %v, want the reason", p, to.ID(), err)
+				}
 			}
 		}
 		for p, c := range open {

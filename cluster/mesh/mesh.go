@@ -139,6 +139,7 @@ type kept struct {
 	raw          net.Conn
 	name, signer string
 	id           pki.Identity
+	established  bool // the greetings were exchanged
 }
 
 // New binds the port.
@@ -259,11 +260,36 @@ func (m *Mesh) vouched(c *Conn, name string) {
 	m.mu.Lock()
 	defer m.mu.Unlock()
 	if k, ok := m.conns[c]; ok {
-		m.conns[c] = kept{k.raw, name, c.Peer.Signer, c.Peer.Identity}
+		m.conns[c] = kept{raw: k.raw, name: name, signer: c.Peer.Signer, id: c.Peer.Identity}
 	}
 }
 
-// Review ends the connections with members who would be refused by now.
+// establish makes a connection subject to [Mesh.Review] after its greeting. It also reviews the connection, because
+// the other member may have been removed during the greeting.
+func (m *Mesh) establish(c *Conn) error {
+	if m.cfg.TLS == nil {
+		return nil
+	}
+	m.mu.Lock()
+	defer m.mu.Unlock()
+	k, ok := m.conns[c]
+	if !ok {
+		return net.ErrClosed
+	}
+	k.established = true
+	m.conns[c] = k
+	if k.signer == "" { // a new member that enrols has no certificate
+		return nil
+	}
+	trust, err := m.cfg.TLS.Trust()
+	if err != nil {
+		return err
+	}
+	return m.cfg.review(k, trust.Authorities)
+}
+
+// Review ends the established connections with members who would be refused by now. It lets a greeting finish, so
+// that a refused member learns the reason.
 func (m *Mesh) Review() {
 	if m.cfg.TLS == nil {
 		return
@@ -286,7 +312,7 @@ func (m *Mesh) Review() {
 // review says why a connection ends, nil if it goes on.
 func (cfg *Config) review(k kept, authorities []string) error {
 	switch {
-	case k.signer == "": // no certificate was shown yet
+	case !k.established || k.signer == "": // still greeting, or no certificate was shown
 		return nil
 	case !slices.Contains(authorities, k.signer):
 		return errors.New("the authority of its certificate is no longer trusted")
@@ -349,6 +375,9 @@ func (m *Mesh) accept(raw net.Conn) (*Conn, Protocol, error) {
 		return nil, "", err
 	}
 	p, err := m.welcome(c)
+	if err == nil {
+		err = m.establish(c)
+	}
 	if err == nil {
 		err = c.SetDeadline(time.Time{})
 	}
@@ -522,7 +551,11 @@ func (cfg *Config) dial(ctx context.Context, address string) (net.Conn, error) {
 
 // introduce makes a connection ready for a protocol. If that fails it is closed.
 func (cfg *Config) introduce(ctx context.Context, c *Conn, p Protocol, id, address string) (*Conn, error) {
-	if err := cfg.greet(ctx, c, hello{Protocol: p, Cluster: cfg.Cluster(), From: cfg.ID, To: id, History: cfg.history(), Address: cfg.Advertise, Was: cfg.Was}, address); err != nil {
+	err := cfg.greet(ctx, c, hello{Protocol: p, Cluster: cfg.Cluster(), From: cfg.ID, To: id, History: cfg.history(), Address: cfg.Advertise, Was: cfg.Was}, address)
+	if err == nil && c.mesh != nil {
+		err = c.mesh.establish(c)
+	}
+	if err != nil {
 		c.Close()
 		return nil, fmt.Errorf("mesh: %s: %w", address, err)
 	}
