@@ -3,8 +3,6 @@ package cluster
 import (
 	"context"
 	"errors"
-	"fmt"
-	"path/filepath"
 	"reflect"
 	"slices"
 	"testing"
@@ -16,21 +14,14 @@ import (
 func TestANodeBelievesItsFilesMoreThanAnOldSnapshot(t *testing.T) {
 	t.Parallel()
 	w := newTown(t)
-	c := w.ownTLS(0)
-	c.Raft.SnapshotThreshold, c.Raft.SnapshotInterval = 30, 10*time.Millisecond
-	first, _ := newStore(t, c)
+	first, _ := newStore(t, w.ownTLS(0))
 	w.nodes = []*started{first}
 	for i := 1; i < 3; i++ {
 		w.nodes = append(w.nodes, w.newcomer(i, first))
 	}
 	w.until("all vote", func() bool { return w.voters() == 3 })
-	snapshots := 0
-	for i := 0; snapshots == 0; i++ { // so that none comes after this one
-		first.do(t, createUser(fmt.Sprint("u", i)))
-		found, err := filepath.Glob(filepath.Join(c.Dir, "snapshots", "*[0-9]", "meta.json"))
-		if snapshots = len(found); err != nil || i > 1000 {
-			t.Fatalf("no snapshot after %d writes: %v", i, err)
-		}
+	if err := first.raft.TakeSnapshot(t.Context()); err != nil {
+		t.Fatal(err)
 	}
 	old := first.View().Authority().Fingerprint
 	if err := first.StageAuthority(t.Context()); err != nil {
