@@ -23,9 +23,9 @@ func TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept(t *testing.T) {
 	lost := w.follower()
 	tenant := tenanttest.Start(t, lost.forTenant())
 	w.agree()
+	lost.stop(t)
 	c := w.config(slices.Index(w.nodes, lost))
 	c.Listen = lost.Address()
-	lost.stop(t)
 	w.without(lost)
 	for _, s := range w.nodes {
 		s.stop(t)
