@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/tenanttest"
+	poll "github.com/doorward/doorward/internal/wait"
 )
 
 // ownTLS is the configuration of a node that keeps its certificate itself.
@@ -29,6 +30,7 @@ func (w *town) ownTLS(i int) Config {
 // joinToken makes a token through a node, good for a minute.
 func joinToken(t *testing.T, n *Node, kind iam.Member, name string) enrol.Token {
 	t.Helper()
+	poll.Until(t, "the node has a certificate", func() bool { return !n.cfg.OwnTLS || n.certified.Load() })
 	id, text, hash, err := n.NewJoinToken()
 	if err != nil {
 		t.Fatal(err)
@@ -171,6 +173,7 @@ func TestOneTokenLetsOneMemberIn(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
+	node.stop(t) // a running node renames files
 	for what, needle := range map[string][]byte{"token": secret.Secret[:], "authority's key": key[60:100]} {
 		if path := grep(t, node.cfg.Dir, needle); path != "" {
 			t.Errorf("the %s is in %s", what, path)
