@@ -37,7 +37,7 @@ func TestANodeBelievesItsFilesMoreThanAnOldSnapshot(t *testing.T) {
 	var again []Config
 	for _, s := range w.nodes {
 		config := s.cfg
-		config.TLS, config.Listen = nil, s.Address() // a cluster that has moved finds nobody
+		config.TLS = nil
 		again = append(again, config)
 		s.stop(t)
 	}

@@ -148,6 +148,8 @@ func TestBackupsThatCannotBeRestored(t *testing.T) {
 		}
 		return c
 	}
+	inUse := s.cfg
+	inUse.Listen = w.newAddress() // so that only the lock of the directory reveals the node
 	for name, row := range map[string]struct {
 		saved  []byte
 		config Config
@@ -158,7 +160,7 @@ func TestBackupsThatCannotBeRestored(t *testing.T) {
 		"cut short":                        {saved[:len(saved)-1], w.ownTLS(1), "ends too early"},
 		"with a flipped bit":               {flipped, w.ownTLS(2), "corrupt"},
 		"without its encryption key":       {saved, stranger.ownTLS(3), "the encryption key is not that of the backup"},
-		"into another store's node":        {saved, s.cfg, "in use"},
+		"into another store's node":        {saved, inUse, "in use"},
 	} {
 		if row.config.OwnTLS {
 			row.config.TLS = nil

@@ -35,9 +35,7 @@ func TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept(t *testing.T) {
 	}
 	recovered := start(t, c)
 	for i, s := range w.nodes {
-		again := s.cfg
-		again.Listen = s.Address()
-		w.nodes[i] = start(t, again)
+		w.nodes[i] = start(t, s.cfg)
 	}
 	write := func(s *started, name string) error {
 		_, err := s.Propose(t.Context(), iam.Envelope{Command: createUser(name), Request: newRequest(), Actor: iam.FirstAccount.Root(), Time: iam.At(time.Now())})

@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/internal/seal"
 	poll "github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/raft"
@@ -44,11 +45,21 @@ func newTown(t *testing.T) *town {
 	return w
 }
 
+// newAddress reserves an address, which stays free while its node restarts.
+func (w *town) newAddress() string {
+	w.t.Helper()
+	address, err := freeport.Address()
+	if err != nil {
+		w.t.Fatal(err)
+	}
+	return address
+}
+
 // config is that of the i-th node.
 func (w *town) config(i int) Config {
 	c := fast(w.t, w.dir)
 	c.Dir = filepath.Join(w.dir, fmt.Sprint("node", i))
-	c.Listen = "127.0.0.1:0"
+	c.Listen = w.newAddress()
 	if os.Getenv("TOWN_LOG") != "" {
 		c.Logger = slog.New(slog.NewTextHandler(os.Stderr, &slog.HandlerOptions{Level: slog.LevelDebug})).With("n", i)
 	}
@@ -289,7 +300,9 @@ func TestMemberThatWasRemovedWhileAwayNoticesWhenItComesBack(t *testing.T) {
 	if err := w.nodes[0].Change(t.Context(), peer.Change{Op: peer.Remove, ID: away.ID(), Force: true}); err != nil {
 		t.Fatal(err)
 	}
-	back := start(t, away.cfg)
+	c := away.cfg
+	c.Listen = w.newAddress()
+	back := start(t, c)
 	<-back.done
 	if !errors.Is(back.err, ErrRemoved) {
 		t.Errorf("Run: %v, want ErrRemoved", back.err)
@@ -339,10 +352,9 @@ func TestMemberComesBackAtANewAddress(t *testing.T) {
 	mover.stop(t)
 	w.without(mover)
 	w.nodes[0].do(t, createUser("meanwhile"))
-	back := start(t, mover.cfg) // port 0: another one
-	if back.Address() == mover.Address() {
-		t.Skip("the port came back")
-	}
+	c := mover.cfg
+	c.Listen = w.newAddress()
+	back := start(t, c)
 	w.nodes = append(w.nodes, back)
 	w.until("the configuration knows", func() bool {
 		m, ok := member(w.nodes[0].Status().Log.Members, back.ID())
@@ -359,6 +371,7 @@ func TestWholeClusterMovesAtOnce(t *testing.T) {
 	configs := make([]Config, 3)
 	for i, s := range w.nodes {
 		configs[i] = s.cfg
+		configs[i].Listen = w.newAddress()
 		s.stop(t)
 	}
 	moved := start(t, configs[0])
@@ -517,9 +530,7 @@ func TestANodeThatStartsAloneDoesNotTakeItsSnapshotForTheState(t *testing.T) {
 	w.cluster(3)
 	var configs []Config
 	for _, s := range w.nodes {
-		c := s.cfg
-		c.Listen = s.Address()
-		configs = append(configs, c)
+		configs = append(configs, s.cfg)
 	}
 	for _, s := range w.nodes {
 		s.stop(t)

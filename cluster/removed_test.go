@@ -94,7 +94,7 @@ func TestTheCertificateOfARemovedNodeOpensNothing(t *testing.T) {
 			}
 		}
 		c := gone.cfg
-		c.TLS = nil
+		c.TLS, c.Listen = nil, w.newAddress()
 		back := start(t, c)
 		<-back.done
 		if !errors.Is(back.err, ErrRemoved) {

@@ -13,6 +13,8 @@ import (
 	"time"
 
 	hraft "github.com/hashicorp/raft"
+
+	"github.com/doorward/doorward/internal/freeport"
 )
 
 // loopback is a [Network] of TCP connections on this host.
@@ -198,6 +200,10 @@ func TestEntriesBehindASnapshotBeginALog(t *testing.T) {
 // to another one, which then ends and begins anew at the same address.
 func TestAVoteIsNotLostToConnectionsOfBeforeARestart(t *testing.T) {
 	t.Parallel()
+	addresses, err := freeport.Addresses(2)
+	if err != nil {
+		t.Fatal(err)
+	}
 	start := func(id, at string) *serialTransport {
 		l, err := net.Listen("tcp", at)
 		if err != nil {
@@ -207,7 +213,7 @@ func TestAVoteIsNotLostToConnectionsOfBeforeARestart(t *testing.T) {
 		t.Cleanup(func() { s.Close() })
 		return s
 	}
-	a, b := start("a", "127.0.0.1:0"), start("b", "127.0.0.1:0")
+	a, b := start("a", addresses[0]), start("b", addresses[1])
 	ask := func() error {
 		header := hraft.RPCHeader{ProtocolVersion: 3, ID: []byte("a"), Addr: []byte(a.LocalAddr())}
 		err := a.RequestPreVote("b", b.LocalAddr(), &hraft.RequestPreVoteRequest{RPCHeader: header, Term: 1}, &hraft.RequestPreVoteResponse{})
@@ -240,9 +246,8 @@ func TestAVoteIsNotLostToConnectionsOfBeforeARestart(t *testing.T) {
 		})
 	}
 	asking.Wait()
-	_, address := splitAddress(b.LocalAddr())
 	b.Close()
-	b = start("b", address)
+	b = start("b", addresses[1])
 	go answer(b, 1)
 	if err := ask(); err != nil {
 		t.Errorf("after the restart: %v", err)
