@@ -200,8 +200,10 @@ fuzz: ## run every fuzz target for FUZZTIME (20s)
 	@GO="$(GO)" FUZZTIME=$(FUZZTIME) .ci/fuzz
 
 CHECKS ?= 2000
-fuzz-properties: ### run the packages that have property tests with a random seed and CHECKS cases (2,000; other targets check 100)
-	RAPID_CHECKS=$(CHECKS) $(GO) test -count=1 -timeout 0 -skip '$(SLOW)' $(sort $(dir $(addprefix ./,$(shell git grep -l pgregory.net/rapid -- '*_test.go'))))
+PROPERTY_PACKAGES = $(sort $(dir $(addprefix ./,$(shell git grep -l pgregory.net/rapid -- '*_test.go'))))
+fuzz-properties: ### run the property tests with a random seed, and the quick ones with CHECKS cases (2,000) instead of 100
+	RAPID_CHECKS=$(CHECKS) $(GO) test -count=1 -timeout 0 -skip '$(SLOW)' $(PROPERTY_PACKAGES)
+	$(GO) test -count=1 -timeout 0 -run '$(SLOW)' $(PROPERTY_PACKAGES)
 
 CASES ?= 10000000
 fuzz-policy: ### compare the compiled policy engine with the reference on CASES requests (10,000,000)
