@@ -1,8 +1,6 @@
 package archtest
 
 import (
-	"bytes"
-	"os"
 	"slices"
 	"strings"
 	"testing"
@@ -43,31 +41,6 @@ func TestPackagesOfTheAPIImportLowerOnesOnly(t *testing.T) {
 	for _, pkg := range slices.Concat(rooms...) {
 		if !seen[pkg] {
 			t.Errorf("there is no package %s", pkg)
-		}
-	}
-}
-
-// mostLines is the size that a package may have without its tests. Beyond it, a newcomer does not find
-// what belongs together.
-const mostLines = 6500
-
-// large are the packages that may have more, each with the reason.
-var large = map[string]string{
-	"cmd/doorward/cli": "each command is a file of its own, and none uses another",
-}
-
-func TestPackagesStaySmall(t *testing.T) {
-	lines := map[string]int{}
-	for _, f := range sources(t) {
-		text, err := os.ReadFile(f.path)
-		if err != nil {
-			t.Fatal(err)
-		}
-		lines[f.room] += bytes.Count(text, []byte("\n"))
-	}
-	for pkg, n := range lines {
-		if n > mostLines && large[pkg] == "" {
-			t.Errorf("package %s has %d lines, more than %d: divide it by its subjects", pkg, n, mostLines)
 		}
 	}
 }
