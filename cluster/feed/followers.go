@@ -21,6 +21,9 @@ type Follower struct {
 	Version  string
 	Address  string // of the connection; empty: in the node's process
 
+	// FeatureLevel is the level that its build reports. It is zero for builds that report none: see [Follower.Level].
+	FeatureLevel uint16
+
 	Index     iam.Index     // that it has applied
 	Staleness time.Duration // of its view, as it last said
 	Rate      uint32        // decisions a second, as it last said
