@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/effect"
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
@@ -363,13 +364,13 @@ func holderOf(c iam.Change) iam.AccountID {
 func TestTheStoreIsTheOperators(t *testing.T) {
 	t.Parallel()
 	for _, r := range v1Routes {
-		if strings.Contains(r.Pattern, " /v1/cluster") && !call.ForOperator[r.Permission] {
-			t.Errorf("%s: tenants may be given %s; api/guard/operator.go has to name it", r.Pattern, r.Permission)
+		if strings.Contains(r.Pattern, " /v1/cluster") && policy.ScopeOf(r.Permission) != policy.OperatorScope {
+			t.Errorf("%s: tenants can be granted %s; declare it with OperatorScope in authz/policy/permission.go", r.Pattern, r.Permission)
 		}
 	}
 	n := newNeighbourhood(t, 1, true)
 	for pattern, row := range v1Matrix {
-		if !call.ForOperator[row.permission] {
+		if policy.ScopeOf(row.permission) != policy.OperatorScope {
 			continue
 		}
 		if a := n.json(n.callers[0], row.method, row.path, row.body); a.status != http.StatusForbidden {

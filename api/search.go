@@ -34,7 +34,7 @@ func search(c *call.Call) (*v1.Found, error) {
 	}
 	found := new(v1.Found)
 	for _, in := range searchedLists {
-		if c.CheckReserved(in.permission) != nil || c.Authorize(in.permission, nil) != nil {
+		if c.Authorize(in.permission, nil) != nil {
 			continue
 		}
 		if err := in.list(c, found); err != nil {

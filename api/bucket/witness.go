@@ -21,7 +21,7 @@ func checkWitness(c *call.Call, b entity.Bucket) error {
 		return nil
 	}
 	const permission = "doorward:AssignBucket"
-	if c.CheckReserved(permission) == nil && c.Need(permission, call.Target{ARN: iam.ARN("arn:aws:s3:::" + b.Name)}) == nil {
+	if c.Need(permission, call.Target{ARN: iam.ARN("arn:aws:s3:::" + b.Name)}) == nil {
 		return nil
 	}
 	if c.OlderBuilds() { // gateways of older builds send no attestation

@@ -74,6 +74,9 @@ func (c *Authorization) CheckSessionKind(permission string) error {
 
 // Need returns an error unless the caller has the permission on the resource.
 func (c *Authorization) Need(permission string, t Target) error {
+	if err := c.CheckReserved(permission); err != nil {
+		return err
+	}
 	d := c.DecideUse(permission, t, nil)
 	if d.Allowed() || c.IsExemptForSettings(permission) {
 		return nil
@@ -94,6 +97,9 @@ func (c *Authorization) DecideUse(permission string, t Target, trust *authz.Poli
 
 // decideFor evaluates a permission of an identity on a resource, with the condition keys of this call.
 func (c *Authorization) decideFor(who *authz.Identity, permission string, t Target, trust *authz.Policy) authz.Decision {
+	if c.CheckReserved(permission) != nil {
+		return authz.Decision{Explicit: true}
+	}
 	policies := who.Policies
 	policies.Trust = trust
 	return authz.ReferenceBy(c.Node.Document, policies, &authz.Request{

@@ -3,7 +3,6 @@ package call
 import (
 	"net/url"
 
-	"github.com/doorward/doorward/api/guard"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -11,13 +10,10 @@ import (
 // all headers that begin with X-Amz.
 const AccountHeader = "X-Amz-Doorward-Account"
 
-// ForOperator lists the permissions that apply only in the store's first account.
-var ForOperator = guard.ForOperator
-
 // Operator reports whether the caller belongs to the store's first account.
 func (c *Request) Operator() bool { return c.Caller.IsOperator(c.View) }
 
-// CheckReserved denies an operator-only permission to the callers of other accounts.
+// CheckReserved denies an undeclared permission to every caller, and an operator's permission to the callers of other accounts.
 func (c *Authorization) CheckReserved(permission string) error {
 	return c.Caller.CheckReserved(c.View, permission)
 }
@@ -55,11 +51,7 @@ func (c *Request) inside(account iam.AccountID) {
 
 // EnterDeleted makes an operator's call act in a deleted account that it is restoring, as if the account existed.
 func (c *Authorization) EnterDeleted(account iam.AccountID) error {
-	const permission = "doorward:EnterAccount"
-	if err := c.CheckReserved(permission); err != nil {
-		return err
-	}
-	if err := c.Need(permission, c.AccountTarget(account)); err != nil {
+	if err := c.Need("doorward:EnterAccount", c.AccountTarget(account)); err != nil {
 		return err
 	}
 	c.inside(account)

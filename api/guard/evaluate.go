@@ -95,6 +95,9 @@ func (c *Request) check(q *query) error {
 
 // needNoDeny allows an action that needs no Allow, unless an explicit Deny or a service control policy forbids it.
 func (c *Request) needNoDeny(q query) error {
+	if err := c.Caller.CheckReserved(c.View, q.permission); err != nil {
+		return err
+	}
 	if d := c.decide(&q); Forbids(d) {
 		return c.Caller.Denied(q.permission, d)
 	}

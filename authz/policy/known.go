@@ -16,7 +16,7 @@ var knownActions = map[string][]string{
 	}(),
 	"iam":      strings.Fields(iamActions),
 	"sts":      strings.Fields(stsActions),
-	"doorward": strings.Fields(doorwardActions),
+	"doorward": doorwardActions(),
 }
 
 // foldedKnown is knownActions in lower case.
@@ -72,13 +72,6 @@ const stsActions = `
 AssumeRole AssumeRoleWithSAML AssumeRoleWithWebIdentity AssumeRoot DecodeAuthorizationMessage GetAccessKeyInfo
 GetCallerIdentity GetDelegatedAccessToken GetFederationToken GetServiceBearerToken GetSessionToken GetWebIdentityToken
 SetContext SetSourceIdentity TagSession`
-
-// doorwardActions are those of what AWS has no call for.
-const doorwardActions = `
-AnalyzeTraffic ApproveAccess AssignBucket ChangeMembers CreateAccount CreateJoinToken CreateSCIMToken CreateServiceAccount DeleteAccount DeleteJoinToken DeleteSCIMToken DeleteServiceAccount DescribeCluster
-EnterAccount Export ForgetHistory GetAccount GetApprovers GetBucket GetSCIM GetServiceAccount GetSettings Import ListAccessKeys ListAccounts ListBuckets ListJoinTokens ListRefusedRequests
-ListServiceAccounts ListSessions ListSidecars ListUnusedAccess ListUsage ReadAccountAudit ReadAudit ReplaceAuthority RequestAccess RestoreSnapshot RestoreUnauthenticatedSnapshot RevokeSessions RotateGossipKey RotateRootKey SaveSnapshot SearchAccessLog SetApprovers SetLimits SetProviderMFA SetProviderPOSIX UpdateAccount UpdateServiceAccount
-UpdateSettings`
 
 // s3Operations are operations of S3 that people take for actions, with the
 // action that each needs (service authorization reference).
