@@ -25,13 +25,16 @@ type checkResult struct {
 // checkCommand dry-runs a command and authorizes its effects with package guard. tried is an existing dry run of the command from the
 // call's view, or nil.
 func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (checkResult, error) {
+	if err := guard.CheckCommand(cmd); err != nil { // before the dry run, because a rejected command can still be proposed
+		return checkResult{}, err
+	}
 	if tried == nil {
 		tried = fsm.Rehearse(c.View, c.Now)
 		if refused := tried.Do(cmd); refused != nil {
 			return checkResult{rejection: refused, needsFence: true}, nil // it succeeds only as a retry, of what may be a revocation
 		}
 	}
-	in := guard.Input{Request: *c.connectedForGuard(), After: tried.View(), Basis: c.Basis, Expires: c.until, Tags: c.Form.Tags(), S3Keys: c.S3Keys}
+	in := guard.Input{Request: *c.connectedForGuard(), Command: cmd, After: tried.View(), Basis: c.Basis, Expires: c.until, Tags: c.Form.Tags(), S3Keys: c.S3Keys}
 	after, effects := in.After, effect.Diff(c.View, in.After, tried.Changes())
 	allowed, err := guard.Authorize(in, c.unauthorized(effects))
 	if err != nil {

@@ -12,8 +12,9 @@ import (
 // Input is everything that a verdict depends on. The view of the Request is the state before the change.
 type Input struct {
 	Request
-	After *state.View
-	Basis Basis
+	Command iam.Command
+	After   *state.View
+	Basis   Basis
 
 	// Expires is when the permission for the route expires; zero means never. It can only restrict.
 	Expires iam.Time
@@ -39,10 +40,13 @@ type Denial struct {
 func (d *Denial) Error() string { return d.Err.Error() }
 func (d *Denial) Unwrap() error { return d.Err }
 
-// Authorize allows a change if a rule allows each of its effects, and the caller gains nothing that outlasts the caller's own
-// permissions.
+// Authorize allows a change if rules allow its command and each of its effects, and the caller gains nothing that outlasts the
+// caller's own permissions.
 func Authorize(in Input, effects []effect.Effect) (Verdict, error) {
 	g := &guard{Input: in, effects: effects, verdict: Verdict{Until: in.Expires}}
+	if err := walkCommand(in.Command, g.authorizeCommand); err != nil {
+		return Verdict{}, err
+	}
 	for i := range effects {
 		if err := g.authorize(&effects[i]); err != nil {
 			return Verdict{}, &Denial{effects[i], err}

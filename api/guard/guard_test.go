@@ -27,7 +27,7 @@ var (
 func authorizeRoot(basis Basis, changes ...iam.Change) error {
 	root, _ := authz.Resolve(before, "AKIAROOT")
 	after := before.Apply(2, changes)
-	_, err := Authorize(Input{Basis: basis, After: after, Request: Request{
+	_, err := Authorize(Input{Basis: basis, Command: iam.Restore{}, After: after, Request: Request{
 		Caller: Caller{KeyID: "AKIAROOT", Account: account, ARN: account.Root(), Identity: root}, Signer: root, View: before, Now: 1,
 		Parse: func(kind policy.Kind, text string) *policy.Document { return policy.ParseStored([]byte(text), kind) },
 	}}, effect.Diff(before, after, changes))
