@@ -4,6 +4,7 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // The sessions of SSO and LDAP users belong to a role or to the account. Their approved access requests are inline policies of the
@@ -31,7 +32,7 @@ func (r *resolver) addApprovedAccess(s *iam.Session) {
 // findRepresentative returns the user that represents the owner of a session, or nil. The name only finds a candidate: its
 // provider, subject and role, or its LDAP entry, must be those of the session.
 func (r *resolver) findRepresentative(s *iam.Session) *iam.User {
-	name, entry := s.Tag(iam.UserTag), s.Tag(iam.EntryTag)
+	name, entry := released.SignInUser(s), released.Entry(s)
 	if entry != "" {
 		name = s.Name
 	}
@@ -45,7 +46,7 @@ func (r *resolver) findRepresentative(s *iam.Session) *iam.User {
 	}
 	_, roleID, _ := u.SignInRole()
 	switch {
-	case r.OfDirectory() && entry != "" && u.Tag(iam.EntryTag) == entry:
+	case r.OfDirectory() && entry != "" && released.Entry(u) == entry:
 	case r.Role != nil && roleID == r.Role.ID && r.source != "" && u.Tag(iam.ProviderTag) == r.provider && u.Tag(iam.SourceIdentityTag) == r.source:
 	default:
 		return nil
@@ -56,7 +57,7 @@ func (r *resolver) findRepresentative(s *iam.Session) *iam.User {
 // approvedPolicies returns the inline policies of a user that access requests own.
 func approvedPolicies(u *iam.User) (set PolicySet) {
 	for _, p := range u.Inline {
-		if _, owned := p.RequestID(); owned {
+		if _, owned := released.RequestID(p.Name); owned {
 			set = append(set, Policy{Name: p.Name, Document: p.Document})
 		}
 	}
@@ -65,5 +66,5 @@ func approvedPolicies(u *iam.User) (set PolicySet) {
 
 // hasApprovedAccess reports whether a user has any policy that an access request owns.
 func hasApprovedAccess(u *iam.User) bool {
-	return slices.ContainsFunc(u.Inline, func(p iam.InlinePolicy) bool { _, owned := p.RequestID(); return owned })
+	return slices.ContainsFunc(u.Inline, func(p iam.InlinePolicy) bool { _, owned := released.RequestID(p.Name); return owned })
 }

@@ -7,6 +7,7 @@ import (
 
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -482,7 +483,7 @@ func (r *resolver) temporary(s *iam.Session) {
 	default:
 		r.refuse(KindUnknown)
 	}
-	r.mfa = s.Tag(iam.MFATag) == "true"
+	r.mfa = released.HasMFA(s)
 	r.addApprovedAccess(s)
 	if r.Principal.Type == Root && r.Policies.Session != nil {
 		// No policy cuts the root user, but a session of its own asking is cut: it
@@ -495,16 +496,15 @@ func (r *resolver) temporary(s *iam.Session) {
 // cutProof takes out of the tags those that the store has set: what [iam.Tag.Proves], and [iam.LimitsTag].
 func (r *resolver) cutProof() {
 	r.tags = slices.DeleteFunc(r.tags, func(t Tag) bool {
-		switch t.Name {
-		case iam.ProviderTag:
+		switch {
+		case t.Name == iam.ProviderTag:
 			r.provider = t.Value
-		case iam.SourceIdentityTag:
+		case t.Name == iam.SourceIdentityTag:
 			r.source = t.Value
-		case iam.POSIXTag:
-			r.posix = iam.POSIXOfTag(t.Value)
-		case iam.LimitsTag, iam.MFATag, iam.UserTag, iam.EntryTag:
+		case released.IsPOSIXKey(t.Name):
+			r.posix = released.ReadPOSIX(t.Value)
 		default:
-			return false
+			return t.Name == iam.LimitsTag || released.IsSignInKey(t.Name)
 		}
 		return true
 	})

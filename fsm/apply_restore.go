@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -76,8 +77,8 @@ func (s *step) checkRestored(c *iam.Change, after *step) *iam.Error {
 				return err
 			}
 		}
-		if old, exists := s.view.User(u.Account, u.Name); !exists || old.Tag(iam.POSIXTag) != u.Tag(iam.POSIXTag) {
-			if err := after.checkPOSIX(u, iam.POSIXOfTag(u.Tag(iam.POSIXTag))); err != nil {
+		if old, exists := s.view.User(u.Account, u.Name); !exists || !released.HasSamePOSIX(old, u) {
+			if err := after.checkPOSIX(u, released.POSIX(u)); err != nil {
 				return err
 			}
 		}

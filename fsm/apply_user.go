@@ -1,6 +1,9 @@
 package fsm
 
-import "github.com/doorward/doorward/iam"
+import (
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
+)
 
 func (s *step) createUser(c iam.CreateUser) *iam.Error {
 	u := clone(&c.User)
@@ -36,11 +39,11 @@ func (s *step) keepPerson(c iam.KeepPerson) *iam.Error {
 		}
 		u = clone(old)
 		u.ID, u.Role, u.Boundary, u.SignedIn = c.User.ID, c.User.Role, c.User.Boundary, c.User.SignedIn
-		u.Tags = syncSignInTags(u.Tags, &c.User)
-	case exists && old.IsOfEntry(u.DN, u.Tag(iam.EntryTag)):
+		u.Tags = released.SyncSignIn(u.Tags, &c.User)
+	case exists && old.IsOfEntry(u.DN, released.Entry(u)):
 		u = clone(old)
 		u.Attached, u.AttachedUntil = c.User.Attached, nil
-		u.Tags = syncSignInTags(u.Tags, &c.User)
+		u.Tags = released.SyncSignIn(u.Tags, &c.User)
 	case exists && u.DN != "" && old.DN != "":
 		s.dropUser(old)
 	case exists || u.DN == "" && u.Person == (iam.Person{}):
@@ -111,7 +114,7 @@ const federatedRequestLevel = 12
 
 // checkInlineHolder is ownPolicies for an inline policy.
 func (s *step) checkInlineHolder(u *iam.User, p iam.InlinePolicy) *iam.Error {
-	if _, owned := p.RequestID(); owned && s.view.Level() >= federatedRequestLevel {
+	if _, owned := released.RequestID(p.Name); owned && s.view.Level() >= federatedRequestLevel {
 		return nil
 	}
 	return ownPolicies(u)

@@ -1,8 +1,6 @@
 package fsm
 
 import (
-	"slices"
-
 	"github.com/doorward/doorward/iam"
 )
 
@@ -56,18 +54,4 @@ func checkPOSIXSource(p *iam.POSIXSource) *iam.Error {
 		return nil
 	}
 	return first(checkLength("The claim for the uid", p.UID, 1, maxProviderURL), checkLength("The claim for the gid", p.GID, 1, maxProviderURL), checkPOSIXRange(p.Range))
-}
-
-// syncSignInTags returns the tags of a stored user with the POSIX ids of the latest sign-in, and with the sign-in's LDAP entry, if any.
-func syncSignInTags(stored []iam.Tag, latest *iam.User) []iam.Tag {
-	for _, key := range []string{iam.POSIXTag, iam.EntryTag} {
-		t, hasKey := iam.Tag{Key: key, Value: latest.Tag(key)}, func(t iam.Tag) bool { return t.Key == key }
-		switch {
-		case t.Value != "" && !slices.Contains(stored, t):
-			stored = append(without(stored, hasKey), t)
-		case t.Value == "" && key == iam.POSIXTag && slices.ContainsFunc(stored, hasKey):
-			stored = without(stored, hasKey)
-		}
-	}
-	return stored
 }

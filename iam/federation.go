@@ -2,8 +2,8 @@ package iam
 
 import "strings"
 
-// Tags that carry the results of a sign-in to the sidecars, from feature level 12 on. They are tags, like [ProviderTag], because
-// a new field would change the checksums of released sidecars. Those sidecars ignore them, and so grant less.
+// Tags that carry the results of a sign-in to the sidecars, from feature level 12 on. Older sidecars ignore them, and so grant less.
+// Doorward reads and writes them through package released.
 const (
 	// POSIXTag has the ids from the directory or token as UID:GID, on a session and on the user that represents its owner.
 	POSIXTag = "aws:POSIX"

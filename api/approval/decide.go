@@ -8,6 +8,7 @@ import (
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 const putPolicy, deletePolicy, approveAccess = "iam:PutUserPolicy", "iam:DeleteUserPolicy", "doorward:ApproveAccess"
@@ -111,7 +112,7 @@ func decide(c *call.Call, r *iam.AccessRequest, status iam.RequestStatus, answer
 	after := *r
 	after.Status, after.By, after.Changed, after.Answer, after.Ends = status, c.Caller.ARN, c.Now, answer, ends
 	if status == iam.RequestApproved {
-		after.By = grant.MarkApprover(after.By)
+		after.By = released.MarkApprover(after.By)
 	}
 	err := c.Atomically(func() error {
 		if err := c.Propose(iam.PutAccessRequest{Request: after}); err != nil {

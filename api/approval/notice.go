@@ -8,6 +8,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/notify"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // sendNotice sends a notification about a new access request or its new status.
@@ -15,7 +16,7 @@ func sendNotice(c *call.Call, r *iam.AccessRequest) {
 	place := "s3://" + grant.Of(r, 0).Path()
 	text := fmt.Sprintf("%s requests %s access to %s%s%s", code(r.User), strings.Join(r.Access, ", "), code(place), formatExpiry(r.Until), formatReason(r.Reason))
 	if r.Status != iam.RequestPending {
-		text = fmt.Sprintf("The access request of %s for %s was %s by %s%s%s", code(r.User), code(place), r.Status, code(grant.ChangedBy(r).Resource()), formatExpiry(r.Ends), formatReason(r.Answer))
+		text = fmt.Sprintf("The access request of %s for %s was %s by %s%s%s", code(r.User), code(place), r.Status, code(released.ChangedBy(r).Resource()), formatExpiry(r.Ends), formatReason(r.Answer))
 	}
 	if r.Account != c.View.Store().Account {
 		text = "Account " + code(c.OwnAccount().Name) + ": " + text

@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // Reach returns a user's access to a bucket or folder. Beside returns the other principals that have the given access to it.
@@ -75,7 +76,7 @@ func simulateApproval(c *call.Call, r *iam.AccessRequest) *call.Call {
 func answerOf(c *call.Call, r *iam.AccessRequest) *v1.AccessRequest {
 	x := &v1.AccessRequest{
 		ID: r.ID, User: r.User, Resource: "s3://" + grant.Of(r, 0).Path(), Access: r.Access, Expires: textOf(r.Until), Reason: r.Reason, Created: r.Created.ISO(),
-		Status: r.Status.String(), By: grant.ChangedBy(r), Changed: textOf(r.Changed), Answer: r.Answer, Ends: textOf(r.Ends), Own: c.Caller.IsRequester(r, c.View),
+		Status: r.Status.String(), By: released.ChangedBy(r), Changed: textOf(r.Changed), Answer: r.Answer, Ends: textOf(r.Ends), Own: c.Caller.IsRequester(r, c.View),
 	}
 	if u, ok := c.View.User(r.Account, r.User); ok {
 		x.SignIn, x.DN = entity.DescribeSignIn(c.View, u), u.DN

@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -29,7 +30,7 @@ const EntryLevel = 10
 // isEntry reports whether the caller is the LDAP entry that a shadow user represents.
 func isEntry(c *call.Call, u *iam.User) bool {
 	s := c.Caller.Session
-	return u.IsOfEntry(s.Person.Subject, s.Tag(iam.EntryTag)) || u.DN != "" && c.View.Level() < EntryLevel
+	return u.IsOfEntry(s.Person.Subject, released.Entry(s)) || u.DN != "" && c.View.Level() < EntryLevel
 }
 
 // Self returns the user whose service accounts the caller manages as its own, or nil if there is none. That is
@@ -84,14 +85,14 @@ func EnsureRequester(c *call.Call) (u *iam.User, err error) {
 		return nil, err
 	case u.Status != iam.Active:
 		return nil, iam.Errorf(iam.AccessDenied, "User %s is disabled, and cannot request access. An administrator can enable the user.", u.Name)
-	case s.Tag(iam.UserTag) != u.Name && s.Tag(iam.EntryTag) == "": // it began before the upgrade, or before a session with another name created the user
+	case released.SignInUser(s) != u.Name && released.Entry(s) == "": // it began before the upgrade, or before a session with another name created the user
 		return nil, iam.Errorf(iam.AccessDenied, "This session cannot use approved access, because it began too early. Sign in again, and then request access.")
 	}
 	return u, nil
 }
 
 // ensureLDAPUser creates or updates the caller's shadow user from the current LDAP entry. If bind is true, the user gets the entry's
-// [iam.EntryTag], which connects the entry's sessions to the user.
+// digest, which connects the entry's sessions to the user.
 func ensureLDAPUser(c *call.Call, bind bool) (*iam.User, error) {
 	directory := c.Node.Directory(c.Caller.Account)
 	if directory == nil {
@@ -101,7 +102,7 @@ func ensureLDAPUser(c *call.Call, bind bool) (*iam.User, error) {
 	if err != nil {
 		return nil, ReportLDAPError(c, err)
 	}
-	entry := iam.Tag{Key: iam.EntryTag, Value: person.Digest()}
+	entry := released.EntryTag(person.Digest())
 	if !isEntry(c, &iam.User{DN: person.DN, Tags: []iam.Tag{entry}}) {
 		return nil, iam.Errorf(iam.AccessDenied, "Your session was not issued to %s, the LDAP entry that now has the name %s. Sign in again.", person.DN, person.Name)
 	}
@@ -114,8 +115,8 @@ func ensureLDAPUser(c *call.Call, bind bool) (*iam.User, error) {
 		return nil, iam.Errorf(iam.EntityAlreadyExists,
 			"The store has a local user %s, who may be a different person. Use that user's access keys, or ask an administrator to rename the user.", person.Name)
 	}
-	tags := filterPOSIX(c.View, c.Caller.Account, person.POSIX).Tags()
-	if bind || exists && old.Tag(iam.EntryTag) != "" { // so that the user of an earlier entry with this DN is replaced
+	tags := released.WithPOSIX(nil, filterPOSIX(c.View, c.Caller.Account, person.POSIX))
+	if bind || exists && released.Entry(old) != "" { // so that the user of an earlier entry with this DN is replaced
 		tags = append(tags, entry)
 	}
 	err = c.Propose(iam.KeepPerson{User: iam.User{
@@ -144,7 +145,7 @@ func SyncLDAPUsers(ctx context.Context, n *call.Node, account iam.AccountID, lat
 		if err != nil {
 			return err
 		}
-		if now.Left == u.Left && slices.Equal(now.Attached, u.Attached) && now.Tag(iam.POSIXTag) == u.Tag(iam.POSIXTag) {
+		if now.Left == u.Left && slices.Equal(now.Attached, u.Attached) && released.HasSamePOSIX(&now, u) {
 			continue
 		}
 		n.Log.Info("a user was updated from the LDAP directory", slog.String("user", u.Name), slog.Bool("left", now.Left))
@@ -181,7 +182,7 @@ func reviewSessions(ctx context.Context, n *call.Node, v *state.View, directory 
 			n.Log.Info("revoking a session because its LDAP user has lost access", slog.String("dn", s.Entry()))
 		case asked && s.Parent.Kind != iam.KindRole && mayAllowMore(n, v, s.PolicyARNs, now.Attached):
 			n.Log.Info("revoking a session because its LDAP user has lost a policy or gained a policy with a Deny", slog.String("dn", s.Entry()))
-		case asked && s.Tag(iam.POSIXTag) != "" && s.Tag(iam.POSIXTag) != now.Tag(iam.POSIXTag):
+		case asked && released.HasPOSIX(s) && !released.HasSamePOSIX(s, &now):
 			n.Log.Info("revoking a session because its LDAP user no longer has its POSIX ids", slog.String("dn", s.Entry()))
 		default:
 			continue
@@ -243,8 +244,7 @@ func refreshLDAPUser(ctx context.Context, n *call.Node, v *state.View, directory
 	left := err != nil || missing != nil || len(arns) == 0 || !u.IsOfEntry(person.DN, person.Digest())
 	if !left {
 		now.Attached = arns
-		others := slices.DeleteFunc(slices.Clone(u.Tags), func(t iam.Tag) bool { return t.Key == iam.POSIXTag })
-		now.Tags = append(others, filterPOSIX(v, u.Account, person.POSIX).Tags()...)
+		now.Tags = released.WithPOSIX(u.Tags, filterPOSIX(v, u.Account, person.POSIX))
 	}
 	now.Left = left && (u.Left || u.Status == iam.Active) // otherwise an administrator had already disabled the user
 	return now, nil

@@ -10,10 +10,11 @@ import (
 	"github.com/doorward/doorward/api/call"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
-// POSIX ids from an LDAP directory or a token are stored in [iam.POSIXTag], apart from the ids that are set by hand. They must be
+// POSIX ids from an LDAP directory or a token are stored apart from the ids that are set by hand. They must be
 // within the range of their source and within that of the account.
 
 // FederationLevel is the first feature level at which SSO and LDAP users have POSIX ids, MFA and access requests.
@@ -86,9 +87,8 @@ func filterPOSIX(v *state.View, account iam.AccountID, ids *iam.POSIX) *iam.POSI
 	return ids
 }
 
-// isPOSIXWithdrawn reports whether a [iam.POSIXTag] has ids that its provider can no longer assign.
-func isPOSIXWithdrawn(v *state.View, account iam.AccountID, provider, tag string) bool {
-	ids := iam.POSIXOfTag(tag)
+// isPOSIXWithdrawn reports whether a provider can no longer assign the ids of a sign-in.
+func isPOSIXWithdrawn(v *state.View, account iam.AccountID, provider string, ids *iam.POSIX) bool {
 	if ids == nil {
 		return false
 	}
@@ -100,7 +100,7 @@ func isPOSIXWithdrawn(v *state.View, account iam.AccountID, provider, tag string
 func reviewPOSIXSessions(ctx context.Context, n *call.Node, v *state.View, account iam.AccountID) error {
 	for s := range v.SessionsWithin(account, nil) {
 		provider := s.Tag(iam.ProviderTag)
-		if provider == "" || s.Expires <= iam.At(n.Now()) || !isPOSIXWithdrawn(v, account, ProviderOf(iam.ARN(provider)), s.Tag(iam.POSIXTag)) {
+		if provider == "" || s.Expires <= iam.At(n.Now()) || !isPOSIXWithdrawn(v, account, ProviderOf(iam.ARN(provider)), released.POSIX(s)) {
 			continue
 		}
 		n.Log.Info("revoking a session because its POSIX ids are no longer allowed", slog.String("source_identity", s.SourceIdentity))
@@ -113,5 +113,5 @@ func reviewPOSIXSessions(ctx context.Context, n *call.Node, v *state.View, accou
 
 // effectivePOSIX returns the ids of a user's keys and service accounts. Those from the directory or token take precedence.
 func effectivePOSIX(u *iam.User) *iam.POSIX {
-	return cmp.Or(iam.POSIXOfTag(u.Tag(iam.POSIXTag)), u.POSIX)
+	return cmp.Or(released.POSIX(u), u.POSIX)
 }

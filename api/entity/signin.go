@@ -14,6 +14,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -44,7 +45,7 @@ func shadowUserFor(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 		}
 	}
 	if v.Level() >= providerTagLevel {
-		u.Tags = append(providerTags(&u), filterPOSIX(v, u.Account, iam.POSIXOfTag(s.Tag(iam.POSIXTag))).Tags()...)
+		u.Tags = released.WithPOSIX(providerTags(&u), filterPOSIX(v, u.Account, released.POSIX(s)))
 	}
 	if known != nil {
 		u.Name, u.Created, u.ID = known.Name, known.Created, iam.UniqueID(string(role.ID)+":"+s.Name)
@@ -133,8 +134,8 @@ func reviewSSOUser(n *call.Node, v *state.View, role *iam.Role, u *iam.User) iam
 		gone.Left = true
 		return iam.KeepPerson{User: gone}
 	}
-	if isPOSIXWithdrawn(v, u.Account, u.Person.Provider, u.Tag(iam.POSIXTag)) {
-		return iam.SetTags{On: u.Ref(), Remove: []string{iam.POSIXTag}}
+	if isPOSIXWithdrawn(v, u.Account, u.Person.Provider, released.POSIX(u)) {
+		return released.RemovePOSIX(u.Ref())
 	}
 	proof := providerTags(u)
 	if v.Level() < providerTagLevel || !slices.ContainsFunc(proof, func(t iam.Tag) bool { return !slices.Contains(u.Tags, t) }) {

@@ -12,6 +12,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // POSIXOf returns the ids in a JSON body, both or none.
@@ -185,7 +186,7 @@ func ChangeUser(c *call.Call, in *v1.UserChange) (*v1.WholeUser, error) {
 	if err != nil {
 		return nil, err
 	}
-	if in.POSIX.Given && u.Tag(iam.POSIXTag) != "" {
+	if in.POSIX.Given && released.HasPOSIX(u) {
 		c.Warnings = append(c.Warnings, "User "+u.Name+" keeps the POSIX IDs from the directory or identity provider, which take precedence.")
 	}
 	change := iam.UpdateUser{User: u.Ref(), NewName: in.NewName, NewPath: in.NewPath, SetPOSIX: in.POSIX.Given, POSIX: posix}

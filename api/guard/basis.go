@@ -6,6 +6,7 @@ import (
 
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // Basis is a set of facts outside the store that a route establishes. The route table declares it. Undo, restore, approval and
@@ -47,7 +48,7 @@ func isSignIn(e *effect.Effect) bool {
 	case e.Aspect == effect.SCIMAttributes:
 		return was.SCIM.Pushed()
 	}
-	setsPOSIX := e.Aspect == effect.Tag && e.Name == iam.POSIXTag
+	setsPOSIX := e.Aspect == effect.Tag && released.IsPOSIXKey(e.Name)
 	return was.Person != (iam.Person{}) && was.Person == is.Person && (setsPOSIX || slices.Contains(signInAspects, e.Aspect))
 }
 

@@ -3,6 +3,7 @@ package guard
 import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -99,7 +100,7 @@ func (c *Caller) isUser(user iam.Ref, v *state.View) bool {
 	case !ok || user.Kind != iam.KindUser || c.Inside || user.Account != c.Account:
 		return false
 	case c.Person():
-		return u.IsOfEntry(s.Entry(), s.Tag(iam.EntryTag)) || u.DN != "" && s.Entry() == "" && iam.Fold(u.Name) == iam.Fold(s.Name)
+		return u.IsOfEntry(s.Entry(), released.Entry(s)) || u.DN != "" && s.Entry() == "" && iam.Fold(u.Name) == iam.Fold(s.Name)
 	case c.SignedIn():
 		return u.Person == s.Person
 	}

@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/api/approval/grant"
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 func (g *guard) approvers(*effect.Effect) error { return g.need(onAll("doorward:SetApprovers")) }
@@ -104,7 +105,7 @@ func (g *guard) restoresApproved(e *effect.Effect) bool {
 
 // findOwningRequest returns the user's access request whose id is in the name of a policy.
 func (g *guard) findOwningRequest(u *iam.User, p iam.InlinePolicy) (*iam.AccessRequest, bool) {
-	id, owned := p.RequestID()
+	id, owned := released.RequestID(p.Name)
 	if !owned {
 		return nil, false
 	}

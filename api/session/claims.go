@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // This file applies the claims that limit a session, show multi-factor authentication or hold POSIX ids, and configures a provider
@@ -52,8 +53,6 @@ func hasMFA(token *oidc.Token, provider *iam.Provider) bool {
 	return slices.ContainsFunc(token.Texts("amr"), func(method string) bool { return slices.Contains(provider.MFA, method) })
 }
 
-var mfaTag = iam.Tag{Key: iam.MFATag, Value: "true"}
-
 // addClaimTags records in a session what its verified token shows about the user. The session's source identity must already be
 // set.
 func addClaimTags(c *call.Call, s *iam.Session, role *iam.Role, id webIdentity, provider *iam.Provider) {
@@ -62,15 +61,15 @@ func addClaimTags(c *call.Call, s *iam.Session, role *iam.Role, id webIdentity, 
 	}
 	subject := id.token.Text("sub")
 	if hasMFA(id.token, provider) {
-		s.Tags = append(s.Tags, mfaTag)
+		s.Tags = append(s.Tags, released.MFATag())
 	}
 	if provider.POSIX != nil {
 		ids, problem := provider.POSIX.Read(id.token.Texts)
-		s.Tags = append(s.Tags, entity.SignInPOSIX(c, provider.URL+":"+subject, ids, problem).Tags()...)
+		s.Tags = released.WithPOSIX(s.Tags, entity.SignInPOSIX(c, provider.URL+":"+subject, ids, problem))
 	}
 	if provider.SignIn != nil && id.audience == provider.SignIn.Client && isSubject(s.SourceIdentity) {
 		name := entity.ShadowUserName(c.View, role, s.Name, iam.Person{Provider: provider.URL, Subject: subject})
-		s.Tags = append(s.Tags, iam.Tag{Key: iam.UserTag, Value: name})
+		s.Tags = append(s.Tags, released.SignInUserTag(name))
 	}
 }
 

@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 var (
@@ -83,7 +84,7 @@ func AssumeRoleWithLDAPIdentity(c *call.Call) (any, error) {
 		s.Person.Subject = person.DN
 	}
 	if c.View.Level() >= entity.FederationLevel {
-		s.Tags = append(entity.SignInPOSIX(c, person.DN, person.POSIX, person.POSIXProblem).Tags(), iam.Tag{Key: iam.EntryTag, Value: person.Digest()})
+		s.Tags = append(released.WithPOSIX(nil, entity.SignInPOSIX(c, person.DN, person.POSIX, person.POSIXProblem)), released.EntryTag(person.Digest()))
 	}
 	given, err := begin(c, s)
 	answer := assumedXML{Credentials: given}

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 const (
@@ -478,8 +479,8 @@ func inherit(c *call.Call, s *iam.Session) error {
 	if provider := c.Caller.FederatedProvider(); provider != "" {
 		s.Tags = append(s.Tags, iam.Tag{Key: iam.ProviderTag, Value: provider})
 	}
-	if c.Caller.Session.Tag(iam.MFATag) != "" {
-		s.Tags = append(s.Tags, mfaTag)
+	if released.HasMFA(c.Caller.Session) {
+		s.Tags = append(s.Tags, released.MFATag())
 	}
 	if limits := c.OriginalCallerLimits(); limits != "" {
 		s.Tags = append(s.Tags, iam.Tag{Key: iam.LimitsTag, Value: limits})

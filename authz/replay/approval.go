@@ -5,6 +5,7 @@ import (
 
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -16,7 +17,7 @@ const ldapUsers iam.UniqueID = "LDAP users"
 
 func findApprovals(before, after *state.View, account iam.AccountID) approvals {
 	all := approvals{}
-	isApproved := func(p iam.InlinePolicy) bool { _, owned := p.RequestID(); return owned }
+	isApproved := func(p iam.InlinePolicy) bool { _, owned := released.RequestID(p.Name); return owned }
 	for u := range before.Users(account, "") {
 		_, key, _ := u.SignInRole()
 		if key == "" && u.DN != "" {

@@ -11,7 +11,8 @@ import (
 
 // releasedForms are the names of package iam that make or read the form in which released builds keep things.
 var releasedForms = strings.Fields(`iam.OrganizationAccount iam.SharedBuckets iam.FormerAccount iam.AnyLimits iam.LimitsIn
-	iam.Departure iam.DeparturesFrom iam.WithUntil iam.CutUntil iam.NewestIndex Disables`)
+	iam.Departure iam.DeparturesFrom iam.WithUntil iam.CutUntil iam.NewestIndex Disables
+	iam.POSIXTag iam.MFATag iam.UserTag iam.EntryTag iam.POSIXOfTag`)
 
 func TestOnePackageKnowsTheReleasedForms(t *testing.T) {
 	for _, f := range sources(t) {

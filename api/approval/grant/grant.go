@@ -14,30 +14,13 @@ import (
 
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 const (
-	prefix    = "grant-"
-	separator = "=" // occurs in no name of an administrator's grant
-	maxName   = 128 // of an inline policy
+	prefix  = "grant-"
+	maxName = 128 // of an inline policy
 )
-
-// ownsPolicies follows the approver's ARN in an approved request that owns its policies. It distinguishes the request from those
-// that earlier releases approved, also after its policies are deleted: the stored record has no field for that. No ARN ends so.
-const ownsPolicies = "#owns-policies"
-
-// MarkApprover returns the value of [iam.AccessRequest.By] for an approval.
-func MarkApprover(approver iam.ARN) iam.ARN { return approver + ownsPolicies }
-
-// ChangedBy returns the caller who last changed the status of a request.
-func ChangedBy(r *iam.AccessRequest) iam.ARN {
-	return iam.ARN(strings.TrimSuffix(string(r.By), ownsPolicies))
-}
-
-// RequestID returns the id of the request that owns the policy with a name.
-func RequestID(name string) (id string, owned bool) {
-	return iam.InlinePolicy{Name: name}.RequestID()
-}
 
 // Of returns the access that a request asks for, with an expiration; zero means none.
 func Of(r *iam.AccessRequest, expires iam.Time) policy.Grant {
@@ -59,7 +42,7 @@ func Policies(r *iam.AccessRequest) []iam.InlinePolicy {
 
 // ownedName appends a request's id to the name of a grant. A name that would become too long ends in its hash.
 func ownedName(plain, id string) string {
-	suffix := separator + id
+	suffix := released.RequestSuffix(id)
 	if len(plain)+len(suffix) > maxName {
 		sum := sha256.Sum256([]byte(plain))
 		suffix = "+" + hex.EncodeToString(sum[:16]) + suffix
@@ -69,7 +52,7 @@ func ownedName(plain, id string) string {
 
 // IsApprovedAs reports whether name is that of a request's policy for the same access as the grant named plain.
 func IsApprovedAs(name, plain string) bool {
-	_, id, owned := strings.Cut(name, separator)
+	id, owned := released.RequestID(name)
 	return owned && strings.HasPrefix(plain, prefix) && name == ownedName(plain, id)
 }
 
@@ -96,7 +79,7 @@ func Held(u *iam.User, r *iam.AccessRequest) (unedited, edited []iam.InlinePolic
 			}
 		}
 	}
-	if len(unedited)+len(edited) == 0 && r.Status == iam.RequestApproved && ChangedBy(r) == r.By {
+	if len(unedited)+len(edited) == 0 && r.Status == iam.RequestApproved && !released.OwnsPolicies(r) {
 		return shared, nil
 	}
 	return unedited, edited
@@ -113,7 +96,7 @@ func find(u *iam.User, name string) (iam.InlinePolicy, bool) {
 // IsExpired reports whether p is the policy of a request and neither allows nor denies anything any more. An approval deletes
 // such policies of its user, which would otherwise fill the user's quota for inline policies.
 func IsExpired(p iam.InlinePolicy, now iam.Time) bool {
-	if _, owned := RequestID(p.Name); !owned {
+	if _, owned := released.RequestID(p.Name); !owned {
 		return false
 	}
 	d := policy.ParseStored([]byte(p.Document), policy.Identity)
