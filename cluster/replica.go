@@ -51,7 +51,7 @@ func (r *replica) Apply(entries []raft.Entry) ([][]any, error) {
 		for j, result := range a.Results {
 			results[i][j] = result
 		}
-		steps[i] = feed.Step{Prev: a.Prev, Index: a.Index, Sum: a.Sum, Changes: a.Changes, Size: size(entries[i])}
+		steps[i] = feed.Step{Prev: a.Prev, Index: a.Index, Sum: a.Sum, Levels: a.Levels, Changes: a.Changes, Size: size(entries[i])}
 		r.secrets.changed(r.keys.Load(), a.Changes)
 		for _, alarm := range a.Alarms {
 			r.log.Error("command failed and had no effect", "index", a.Index, "reason", alarm)

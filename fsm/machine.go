@@ -64,6 +64,7 @@ type Applied struct {
 	Prev    iam.Index          // of the view that Changes apply to
 	Changes []iam.Change       // of all commands, in order; shared with the view, so read only
 	Sum     state.Sum          // of the view after them
+	Levels  state.LevelSums    // likewise
 	Results []iam.Result       // one for each command
 	Records []iam.AuditRecord  // that the audit log has more
 	History []iam.HistoryEntry // likewise
@@ -112,7 +113,7 @@ func (m *Machine) Apply(entries []Entry) ([]Applied, error) {
 				next = redo(base, applied[:i+1])
 			}
 		}
-		a.Sum = next.Peek().Sum()
+		a.Sum, a.Levels = next.Peek().Sum(), next.Peek().LevelSums()
 		m.appendAudit(a, records, sum)
 		index, sum = a.Index, a.Sum
 	}

@@ -8,6 +8,7 @@ import (
 
 	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // witnessLevel is the feature level from which gateways attest the requests that they forward, and sidecars accept session tokens that
@@ -43,4 +44,19 @@ func (c *Request) OpensJWT() bool {
 		known.older, known.until = c.OlderBuilds(), c.Now.Add(buildCacheTTL)
 	}
 	return !known.older
+}
+
+// checkSidecarsEnforce rejects changes with a restricting field while a connected sidecar is too old to enforce it. The nodes would
+// disconnect that sidecar, so this prevents an outage. If the store already has such a field, older sidecars are already rejected.
+func (c *Request) checkSidecarsEnforce(changes []iam.Change) error {
+	required := state.RequiredLevel(changes)
+	if required == 0 || required <= c.View.RequiredLevel() {
+		return nil
+	}
+	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), FenceTime)
+	defer cancel()
+	if slices.ContainsFunc(c.Node.Sidecars.Sidecars(ctx).Sidecars, func(s backend.Sidecar) bool { return s.Connected && s.Level < required }) {
+		return iam.Errorf(iam.InvalidInput, "Nothing was changed, because a sidecar is too old to enforce this change. The operator must first upgrade the sidecars that `doorward sidecars` lists as outdated.")
+	}
+	return nil
 }

@@ -40,6 +40,9 @@ func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (checkResult,
 	if err != nil {
 		return checkResult{}, err
 	}
+	if err := c.checkSidecarsEnforce(tried.Changes()); err != nil {
+		return checkResult{}, err
+	}
 	for _, permission := range allowed.Used {
 		c.NoteUse(permission)
 	}

@@ -76,6 +76,9 @@ func hasHiddenChange(was, is *iam.AccessKey) bool {
 // serviceAccount compares a service account together with its key, once, whichever of the two records has changed.
 func (d *differ) serviceAccount(id iam.AccessKeyID) {
 	if d.serviceAccounts[id] {
+		if s, exists := d.after.ServiceAccount(id); exists {
+			d.subject.Subject = s.Ref() // for [differ.otherFields]
+		}
 		return
 	}
 	if d.serviceAccounts == nil {
@@ -103,7 +106,11 @@ func (d *differ) serviceAccount(id iam.AccessKeyID) {
 		d.addOpaque(Expiry, string(id), differsFromKey || hidden || before != nil && after != nil && hasHiddenChange(before, after))
 	}
 	d.subject.Subject = last.Ref()
-	d.addOpaque(Details, "", was != nil && is != nil && (was.Description != is.Description || was.Label != is.Label || was.Origin != is.Origin))
+	if was != nil && is != nil {
+		d.addOpaque(Details, "", was.Description != is.Description)
+		d.addOpaque(Label, "", was.Label != is.Label)
+		d.addValue(Origin, was.Origin, is.Origin)
+	}
 }
 
 // secretAndPolicy returns the encrypted secret and the policy of a service account, which determine who can use it and for what.

@@ -5,51 +5,9 @@ import (
 	"reflect"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/aspect"
+	"github.com/doorward/doorward/iam/record"
 	"github.com/doorward/doorward/iam/state"
-)
-
-// Aspect is the part of a subject that an effect changes.
-type Aspect uint8
-
-// The aspects.
-const (
-	Exists         Aspect = iota + 1 // the user, group, role, policy, bucket or other record itself
-	ARN                              // its name and path
-	Enabled                          // the enabled status of a user or account
-	Details                          // attributes that grant no permission: a description, POSIX ids, the session duration
-	Origin                           // the import or set of files that it belongs to
-	Attached                         // a managed policy, by its ARN
-	Inline                           // an inline policy, by its name
-	Member                           // a group, by its name
-	Boundary                         // the permissions boundary
-	Role                             // the role of an SSO user or an instance profile
-	Trust                            // a trust policy or bucket policy
-	Document                         // the default version of a managed policy
-	Version                          // another version of it, by its number
-	Tag                              // by its key
-	Key                              // an access key
-	ServiceAccount                   // by its access key id
-	Link                             // the service account that signs a link, by its access key id
-	Session                          // by its access key id
-	SCIMAttributes                   // the attributes that an identity provider has provisioned for a user or group
-	SCIMToken                        // the token with which the provider provisions them
-	Request                          // an access request, by its id, or the approvers of a bucket
-	StoreRecord                      // a record of the store itself, such as its settings and the limits of accounts
-
-	Default     // which of several versions with the same text is the default
-	Named       // the principals that a trust policy or bucket policy follows through renames
-	Directory   // the LDAP entry that a user or group represents
-	Person      // the SSO identity that a user represents
-	SignedIn    // when an SSO or LDAP user last signed in, and whether that user has left
-	Expiry      // the expiration or age of a credential, where no other effect shows it
-	Client      // a client id of an identity provider
-	Thumbprints // of an identity provider
-	SignIn      // the console's sign-in with an identity provider
-	Connects    // whether the store connects to an identity provider
-	POSIXClaims // the claims and the range from which the users of an identity provider get POSIX ids
-	MFA         // whether an identity provider is trusted for multi-factor authentication
-	Alias       // of an account
-	Undeclared  // a field that is fixed or has no class, as TYPE.FIELD; no rule allows it
 )
 
 // NoExpiry is the expiration of something that never expires. Zero means that the subject does not have it at all.
@@ -112,7 +70,7 @@ func (d *differ) run() []Effect {
 		r, first := &d.records[i], len(d.effects)
 		d.subject = Effect{}
 		d.record(r)
-		d.undeclared(r)
+		d.otherFields(r)
 		for n := first; n < len(d.effects); n++ {
 			d.effects[n].Record = r
 		}
@@ -143,8 +101,8 @@ func (d *differ) indexRenames() {
 	d.arns = moved.arns()
 }
 
-// undeclared adds an effect for each changed field that nothing else compares.
-func (d *differ) undeclared(r *Record) {
+// otherFields adds an effect for each changed field that is not compared by hand. Those include all fields after [record.BaseLevel].
+func (d *differ) otherFields(r *Record) {
 	was, is := recordIn(&r.Before), recordIn(&r.After)
 	if !is.IsValid() {
 		return
@@ -154,17 +112,20 @@ func (d *differ) undeclared(r *Record) {
 		was = reflect.Zero(is.Type())
 	}
 	for _, f := range d.columns[is.Type()] {
+		isCompared := f.Aspect != 0 && f.Aspect < aspect.Fixed
 		switch {
-		case f.class == compared, f.class == bookkeeping, f.class != 0 && created:
+		case isCompared && f.Level <= record.BaseLevel, f.Aspect == aspect.Bookkeeping, f.Aspect >= aspect.Fixed && created:
 		case equal(was.Field(f.index), is.Field(f.index)):
-		case f.class == renamed && d.renamedTo[folded(ownerOf(r.Before))] == ownerOf(r.After):
+		case isCompared:
+			d.addOpaque(f.Aspect, f.name, true)
+		case f.Aspect == aspect.Renamed && d.renamedTo[folded(ownerOf(r.Before))] == ownerOf(r.After):
 		default:
 			d.addOpaque(Undeclared, f.name, true)
 		}
 	}
 }
 
-// ownerOf returns the principal in the record's field of class renamed.
+// ownerOf returns the principal in the record's field that is declared as [aspect.Renamed].
 func ownerOf(c iam.Change) iam.Ref {
 	switch {
 	case c.AccessKey != nil:

@@ -1,33 +1,16 @@
 package effect
 
 import (
-	"maps"
 	"reflect"
 	"slices"
 	"strings"
 	"testing"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/aspect"
+	"github.com/doorward/doorward/iam/record"
 	"github.com/doorward/doorward/iam/state"
 )
-
-func TestEveryFieldHasAClass(t *testing.T) {
-	for record, all := range columns {
-		if record == reflect.TypeFor[iam.Deletion]() {
-			continue
-		}
-		for _, f := range all {
-			if f.class == 0 {
-				t.Errorf("%s has no class, so that no call can set it: declare it in field.go", f.name)
-			}
-		}
-		for name := range fields[record] {
-			if _, exists := record.FieldByName(name); !exists {
-				t.Errorf("%s has no field %s: remove it from field.go", record, name)
-			}
-		}
-	}
-}
 
 // walk visits each leaf of a value. It fills pointers, and lists with one item, on its way.
 func walk(v reflect.Value, path string, visit func(string, reflect.Value)) {
@@ -85,7 +68,7 @@ func TestEveryLeafHasAnEffect(t *testing.T) {
 			was, paths := sample(slot, int(status), "")
 			for _, path := range paths {
 				top := append(strings.Split(path, "."), "")[1]
-				if slot.Name == "Delete" || fields[slot.Type.Elem()][top].class == bookkeeping || path == "Policy.Versions.Created" {
+				if d, declared := record.DeclarationOf(slot.Type.Elem(), top); !declared || d.Aspect == aspect.Bookkeeping || path == "Policy.Versions.Created" {
 					continue
 				}
 				is, _ := sample(slot, int(status), path)
@@ -97,6 +80,28 @@ func TestEveryLeafHasAnEffect(t *testing.T) {
 	}
 	if leaves < 400 {
 		t.Errorf("only %d leaves were changed", leaves)
+	}
+}
+
+// byStatus are the fields that change only together with a request's status, and are denied otherwise.
+var byStatus = []string{"AccessRequest.By", "AccessRequest.Changed", "AccessRequest.Answer", "AccessRequest.Ends"}
+
+func TestEveryFieldHasItsDeclaredAspect(t *testing.T) {
+	for slot := range reflect.TypeFor[iam.Change]().Fields() {
+		was, paths := sample(slot, int(iam.Active), "")
+		for _, d := range record.Declarations(slot.Type.Elem()) {
+			name, found := slot.Name+"."+d.Name, []Aspect{}
+			for _, path := range paths {
+				if is, _ := sample(slot, int(iam.Active), path); strings.HasPrefix(path+".", name+".") {
+					for _, e := range effectsOf(was, is) {
+						found = append(found, e.Aspect)
+					}
+				}
+			}
+			if d.Aspect < aspect.Fixed && !slices.Contains(found, d.Aspect) && !slices.Contains(byStatus, name) {
+				t.Errorf("%s is declared with aspect %d, but its changes have the aspects %v", name, d.Aspect, found)
+			}
+		}
 	}
 }
 
@@ -121,11 +126,14 @@ func TestEveryFieldOfAServiceAccountsKeyHasAnEffect(t *testing.T) {
 	}
 }
 
-// TestAFieldWithoutAClassIsUndeclared pretends that User.Origin is new, and that the differ does not know it.
-func TestAFieldWithoutAClassIsUndeclared(t *testing.T) {
-	declared, user := maps.Clone(fields), reflect.TypeFor[iam.User]()
-	declared[user] = maps.Clone(declared[user])
-	delete(declared[user], "Origin")
+// TestAFieldWithoutADeclarationIsUndeclared pretends that User.Origin is new, and that the differ does not know it.
+func TestAFieldWithoutADeclarationIsUndeclared(t *testing.T) {
+	declared := func(t reflect.Type, name string) (record.Declaration, bool) {
+		if name == "Origin" {
+			return record.Declaration{}, false
+		}
+		return record.DeclarationOf(t, name)
+	}
 	plain, set := iam.Change{User: &iam.User{Name: "ann"}}, iam.Change{User: &iam.User{Name: "ann", Origin: "x"}}
 	for name, c := range map[string]struct {
 		record Record
@@ -137,7 +145,7 @@ func TestAFieldWithoutAClassIsUndeclared(t *testing.T) {
 		"created without it": {Record{After: plain}, false},
 	} {
 		d := differ{columns: columnsOf(declared)}
-		d.undeclared(&c.record)
+		d.otherFields(&c.record)
 		if denied := slices.ContainsFunc(d.effects, func(e Effect) bool { return e.Aspect == Undeclared && e.Name == "User.Origin" }); denied != c.denied {
 			t.Errorf("%s: the effects are %+v", name, d.effects)
 		}

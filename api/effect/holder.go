@@ -22,7 +22,7 @@ func (d *differ) user(was, is *iam.User) {
 	d.tags(old.Tags, new.Tags)
 	d.addValue(Origin, old.Origin, new.Origin)
 	d.compareSCIM(old.SCIM, new.SCIM)
-	d.addOpaque(Details, "", !samePOSIX(old.POSIX, new.POSIX))
+	d.addOpaque(POSIX, "", !samePOSIX(old.POSIX, new.POSIX))
 	if is != nil {
 		d.addValue(Directory, old.DN, new.DN)
 		d.addOpaque(Person, "", old.Person != new.Person || was != nil && was.ID != is.ID)
@@ -58,8 +58,9 @@ func (d *differ) role(was, is *iam.Role) {
 	d.trust(old.Trust, new.Trust, old.Named, new.Named)
 	d.tags(old.Tags, new.Tags)
 	d.addValue(Origin, old.Origin, new.Origin)
-	d.addOpaque(Details, "", old.MaxSession != new.MaxSession || old.Description != new.Description)
-	d.addOpaque(Undeclared, "Role.POSIX", is != nil && !samePOSIX(old.POSIX, new.POSIX)) // no call sets them
+	d.addOpaque(Details, "", old.Description != new.Description)
+	d.addOpaque(SessionDuration, "", old.MaxSession != new.MaxSession)
+	d.addOpaque(POSIX, "", is != nil && !samePOSIX(old.POSIX, new.POSIX)) // no rule allows it, because no call sets them
 }
 
 func (d *differ) policy(was, is *iam.Policy) {

@@ -21,7 +21,7 @@ func (d *differ) bucket(was, is *iam.Bucket) {
 	}
 	d.beginSubject(ref(last), "", was != nil, is != nil)
 	d.trust(old.Policy, new.Policy, old.Named, new.Named)
-	d.addOpaque(Details, "", is != nil && old.CreateRequest != new.CreateRequest)
+	d.addOpaque(CreateRequest, "", is != nil && old.CreateRequest != new.CreateRequest)
 }
 
 func (d *differ) provider(was, is *iam.Provider) {
@@ -68,8 +68,8 @@ func (d *differ) account(was, is *iam.Account) {
 	d.add(Enabled, "", expiryIf(old.Status == iam.Active), expiryIf(new.Status == iam.Active), "", "")
 	if is != nil {
 		d.addValue(Alias, old.Alias, new.Alias)
-		d.addOpaque(Details, "", old.Name != new.Name || old.Email != new.Email || old.Quotas != new.Quotas || !same(old.POSIX, new.POSIX) ||
-			!slices.Equal(old.ServiceControl, new.ServiceControl))
+		d.addOpaque(Details, "", old.Name != new.Name || old.Email != new.Email)
+		d.addOpaque(Restrictions, "", old.Quotas != new.Quotas || !same(old.POSIX, new.POSIX) || !slices.Equal(old.ServiceControl, new.ServiceControl))
 	}
 }
 

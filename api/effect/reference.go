@@ -6,6 +6,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/record"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -19,16 +20,16 @@ type Reference struct {
 // References returns the records that a record refers to by name, each once. A name can be reused for another record. The owner of a
 // credential is not included, because the state machine checks its unique id.
 func References(c iam.Change) (all []Reference) {
-	record := recordIn(&c)
-	if !record.IsValid() {
+	r := recordIn(&c)
+	if !r.IsValid() {
 		return nil
 	}
-	for _, f := range columns[record.Type()] {
-		if f.refers == 0 {
+	for _, f := range columns[r.Type()] {
+		if f.Refers == 0 {
 			continue
 		}
-		for _, name := range namesIn(record.Field(f.index)) {
-			if to, ok := resolve(f.refers, state.AccountOf(&c), name); ok && !slices.Contains(all, to) {
+		for _, name := range namesIn(r.Field(f.index)) {
+			if to, ok := resolve(f.Refers, state.AccountOf(&c), name); ok && !slices.Contains(all, to) {
 				all = append(all, to)
 			}
 		}
@@ -59,10 +60,10 @@ func namesIn(v reflect.Value) (all []string) {
 // resolve turns a name or ARN into a reference. It fails for an empty field, and for the unique id of a deleted principal.
 func resolve(table iam.Table, account iam.AccountID, name string) (Reference, bool) {
 	if !strings.HasPrefix(name, "arn:") {
-		return Reference{table, account, iam.Fold(name)}, name != "" && table != principals
+		return Reference{table, account, iam.Fold(name)}, name != "" && table != record.Principals
 	}
 	arn := iam.ARN(name)
-	if table == principals {
+	if table == record.Principals {
 		if table = iam.TableUsers; strings.HasPrefix(arn.Resource(), "role/") {
 			table = iam.TableRoles
 		}

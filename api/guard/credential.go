@@ -122,7 +122,7 @@ func (g *guard) serviceAccount(e *effect.Effect) error {
 	case !g.View.Settings().ManageServiceAccounts && !(imported && was == nil):
 		return cmp.Or(g.need(manage...), error(iam.Errorf(iam.AccessDenied,
 			"Only %s manages its service accounts, unless the setting manage_service_accounts is true. An administrator can change it.", last.Parent)))
-	case is != nil && (e.Aspect == effect.Expiry || e.Aspect != effect.Details && (e.Extends() || e.OldValue != e.NewValue)):
+	case is != nil && (e.Aspect == effect.Expiry || IsCredential(e.Aspect) && (e.Extends() || e.OldValue != e.NewValue)):
 		return cmp.Or(g.need(manage...), g.need(createKey...))
 	}
 	return g.need(manage...)

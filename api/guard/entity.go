@@ -48,9 +48,7 @@ func (g *guard) queriesFor(e *effect.Effect) (all []query) {
 		return nil
 	}
 	names := permissions[e.Subject.Kind][e.Aspect].of(e)
-	if r := e.Record; e.Aspect == effect.Details && r.After.Role != nil && r.Before.Role.MaxSession == r.After.Role.MaxSession {
-		names = append(slices.Clip(names), "iam:UpdateRoleDescription")
-	} else if e.Aspect == effect.Document && hasVersion(r.Before.Policy, r.After.Policy.Default, e.NewValue) {
+	if r := e.Record; e.Aspect == effect.Document && hasVersion(r.Before.Policy, r.After.Policy.Default, e.NewValue) {
 		names = append(slices.Clip(names), "iam:SetDefaultPolicyVersion")
 	}
 	for _, on := range g.targetsFor(e) {

@@ -79,6 +79,8 @@ type rule struct {
 	authorize func(*guard, *effect.Effect) error
 	// anyAccount is set if the rule checks the account itself. Otherwise the record must belong to the caller's account.
 	anyAccount bool
+	// aspects are those that the rule handles; all others are denied. If it is nil, the table of permissions lists them.
+	aspects []effect.Aspect
 }
 
 // rules has the tables that calls can change. Only the cluster's own commands change the others.
@@ -89,19 +91,21 @@ var rules = map[iam.Table]rule{
 	iam.TablePolicies:        {authorize: (*guard).entity},
 	iam.TableProfiles:        {authorize: (*guard).entity},
 	iam.TableProviders:       {authorize: (*guard).provider},
-	iam.TableServiceAccounts: {authorize: (*guard).serviceAccount},
-	iam.TableAccessRequests:  {authorize: (*guard).accessRequest},
-	iam.TableApprovers:       {authorize: (*guard).approvers},
-	iam.TableStore:           {authorize: (*guard).alias},
-	iam.TableAccessKeys:      {(*guard).accessKey, true},
-	iam.TableSessions:        {(*guard).session, true},
-	iam.TableBuckets:         {(*guard).bucket, true},
-	iam.TableAccounts:        {(*guard).account, true},
-	iam.TableLimits:          {(*guard).limits, true},
-	iam.TableSettings:        {(*guard).settings, true},
-	iam.TableFlags:           {(*guard).flag, true},
-	iam.TableEnrolments:      {(*guard).joinToken, true},
+	iam.TableServiceAccounts: {authorize: (*guard).serviceAccount, aspects: serviceAccountAspects},
+	iam.TableAccessRequests:  {authorize: (*guard).accessRequest, aspects: []effect.Aspect{effect.Request}},
+	iam.TableApprovers:       {authorize: (*guard).approvers, aspects: []effect.Aspect{effect.Request}},
+	iam.TableStore:           {authorize: (*guard).alias, aspects: []effect.Aspect{effect.Alias}},
+	iam.TableAccessKeys:      {authorize: (*guard).accessKey, anyAccount: true, aspects: slices.Concat(serviceAccountAspects, []effect.Aspect{effect.Key})},
+	iam.TableSessions:        {authorize: (*guard).session, anyAccount: true, aspects: []effect.Aspect{effect.Session}},
+	iam.TableBuckets:         {authorize: (*guard).bucket, anyAccount: true, aspects: []effect.Aspect{effect.Exists, effect.Trust, effect.Named, effect.CreateRequest}},
+	iam.TableAccounts:        {authorize: (*guard).account, anyAccount: true, aspects: []effect.Aspect{effect.Exists, effect.Enabled, effect.Alias, effect.Details, effect.Restrictions}},
+	iam.TableLimits:          {authorize: (*guard).limits, anyAccount: true, aspects: []effect.Aspect{effect.StoreRecord}},
+	iam.TableSettings:        {authorize: (*guard).settings, anyAccount: true, aspects: []effect.Aspect{effect.StoreRecord}},
+	iam.TableFlags:           {authorize: (*guard).flag, anyAccount: true, aspects: []effect.Aspect{effect.StoreRecord}},
+	iam.TableEnrolments:      {authorize: (*guard).joinToken, anyAccount: true, aspects: []effect.Aspect{effect.StoreRecord}},
 }
+
+var serviceAccountAspects = []effect.Aspect{effect.ServiceAccount, effect.Link, effect.Expiry, effect.Details, effect.Label, effect.Origin}
 
 var errNoRule = iam.Errorf(iam.AccessDenied, "The request would change something for which no permission is known. Nothing was changed.")
 
@@ -128,7 +132,7 @@ func (g *guard) authorize(e *effect.Effect) error {
 }
 
 func (g *guard) apply(r rule, e *effect.Effect) error {
-	if !r.anyAccount && e.Subject.Account != g.Caller.Account {
+	if !r.anyAccount && e.Subject.Account != g.Caller.Account || r.aspects != nil && !slices.Contains(r.aspects, e.Aspect) {
 		return errNoRule
 	}
 	return r.authorize(g, e)

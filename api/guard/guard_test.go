@@ -2,6 +2,7 @@ package guard
 
 import (
 	"errors"
+	"reflect"
 	"testing"
 
 	"github.com/doorward/doorward/api/effect"
@@ -85,6 +86,27 @@ func TestABasisPermitsOnlyItsOwnEffects(t *testing.T) {
 	for basis := Basis(1); basis <= FollowUp; basis <<= 1 {
 		if err := authorizeRoot(basis, newSession); (err == nil) != basis.has(STS|SignIn) {
 			t.Errorf("basis %d, a new session: %v", basis, err)
+		}
+	}
+}
+
+// A rule that never looks at an aspect would allow the changes of a new field, some of them without any permission.
+func TestAnAspectWithoutARuleIsDeniedEvenToTheRootUser(t *testing.T) {
+	const unknown effect.Aspect = 127
+	for table := range rules {
+		var c iam.Change
+		for _, slot := range reflect.ValueOf(&c).Elem().Fields() {
+			if slot.Set(reflect.New(slot.Type().Elem())); c.Table() == table {
+				break
+			}
+			slot.SetZero()
+		}
+		e := effect.Effect{
+			Aspect: unknown, Subject: ann.Ref(), OldExpiry: effect.NoExpiry, NewExpiry: effect.NoExpiry, NewValue: "changed",
+			Record: &effect.Record{Table: table, Before: c, After: c},
+		}
+		if _, err := Authorize(Input{Request: requestBy("AKIAROOT"), Command: iam.Restore{}, After: withTenant, Basis: STS}, []effect.Effect{e}); !errors.Is(err, errNoRule) {
+			t.Errorf("%s: %v", table.Noun(), err)
 		}
 	}
 }

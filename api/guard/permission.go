@@ -38,7 +38,7 @@ var permissions = map[iam.Kind]map[effect.Aspect]effectPermissions{
 		effect.Exists:         pair("iam:CreateUser", "iam:DeleteUser"),
 		effect.ARN:            always("iam:UpdateUser"),
 		effect.Enabled:        always("iam:UpdateUser"),
-		effect.Details:        always("iam:UpdateUser"),
+		effect.POSIX:          always("iam:UpdateUser"),
 		effect.SCIMAttributes: always("iam:UpdateUser"),
 		effect.SignedIn:       always("iam:UpdateUser"),
 		effect.Origin:         always("iam:CreateUser"),
@@ -59,15 +59,16 @@ var permissions = map[iam.Kind]map[effect.Aspect]effectPermissions{
 		effect.Directory:      {grant: anyOf{"iam:AddUserToGroup"}}, // the users of that entry get the group's policies
 	},
 	iam.KindRole: {
-		effect.Exists:   pair("iam:CreateRole", "iam:DeleteRole"),
-		effect.Details:  always("iam:UpdateRole"),
-		effect.Origin:   always("iam:CreateRole"),
-		effect.Attached: pair("iam:AttachRolePolicy", "iam:DetachRolePolicy"),
-		effect.Inline:   pair("iam:PutRolePolicy", "iam:DeleteRolePolicy"),
-		effect.Boundary: pair("iam:PutRolePermissionsBoundary", "iam:DeleteRolePermissionsBoundary"),
-		effect.Trust:    always("iam:UpdateAssumeRolePolicy"),
-		effect.Named:    always("iam:UpdateAssumeRolePolicy"),
-		effect.Tag:      pair("iam:TagRole", "iam:UntagRole"),
+		effect.Exists:          pair("iam:CreateRole", "iam:DeleteRole"),
+		effect.Details:         always("iam:UpdateRole", "iam:UpdateRoleDescription"),
+		effect.SessionDuration: always("iam:UpdateRole"),
+		effect.Origin:          always("iam:CreateRole"),
+		effect.Attached:        pair("iam:AttachRolePolicy", "iam:DetachRolePolicy"),
+		effect.Inline:          pair("iam:PutRolePolicy", "iam:DeleteRolePolicy"),
+		effect.Boundary:        pair("iam:PutRolePermissionsBoundary", "iam:DeleteRolePermissionsBoundary"),
+		effect.Trust:           always("iam:UpdateAssumeRolePolicy"),
+		effect.Named:           always("iam:UpdateAssumeRolePolicy"),
+		effect.Tag:             pair("iam:TagRole", "iam:UntagRole"),
 	},
 	iam.KindPolicy: {
 		effect.Exists:   pair("iam:CreatePolicy", "iam:DeletePolicy"),
@@ -96,9 +97,9 @@ var permissions = map[iam.Kind]map[effect.Aspect]effectPermissions{
 
 // createdWith are the parts of a new entity that the permission to create it covers.
 var createdWith = map[iam.Kind][]effect.Aspect{
-	iam.KindUser:     {effect.Enabled, effect.Details, effect.Boundary, effect.Origin, effect.SignedIn},
+	iam.KindUser:     {effect.Enabled, effect.POSIX, effect.Boundary, effect.Origin, effect.SignedIn},
 	iam.KindGroup:    {effect.Origin},
-	iam.KindRole:     {effect.Details, effect.Boundary, effect.Trust, effect.Origin},
+	iam.KindRole:     {effect.Details, effect.SessionDuration, effect.Boundary, effect.Trust, effect.Origin},
 	iam.KindPolicy:   {effect.Document, effect.Origin},
 	iam.KindProvider: {effect.Client, effect.Thumbprints, effect.Connects},
 }

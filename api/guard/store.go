@@ -29,7 +29,7 @@ func (g *guard) account(e *effect.Effect) error {
 		return cmp.Or(g.need(onAccount("doorward:EnterAccount", g.View, e.Subject.Account)), g.alias(e))
 	case e.Aspect == effect.Enabled && e.Shortens():
 		return g.need(update, onAccount("doorward:DeleteAccount", g.View, e.Subject.Account))
-	case e.Aspect == effect.Enabled, e.Aspect == effect.Details:
+	case e.Aspect == effect.Enabled, e.Aspect == effect.Details, e.Aspect == effect.Restrictions:
 		return g.need(update)
 	}
 	return errNoRule

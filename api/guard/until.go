@@ -154,8 +154,8 @@ func (o *expiryCheck) outlivesGrant(e *effect.Effect) bool {
 			})
 		}
 		return o.after.has(e.Subject) && !o.before.has(e.Subject)
-	case effect.Boundary, effect.Role, effect.Tag, effect.ARN, effect.Details:
-		return (e.Aspect != effect.Details || e.Subject.Kind == iam.KindUser) && !e.Deleted && o.after.has(e.Subject)
+	case effect.Boundary, effect.Role, effect.Tag, effect.ARN, effect.POSIX:
+		return !e.Deleted && o.after.has(e.Subject)
 	case effect.Inline:
 		return e.NewExpiry > o.end && o.outlasts(e.NewValue) && o.after.has(e.Subject)
 	}

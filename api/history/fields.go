@@ -5,27 +5,19 @@ import (
 
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/record"
 )
 
 // Backup records can be forged. The guard authorizes the fields that API calls can change; this file preserves all other fields.
 
-// restorableFields is the allowlist of fields that a backup can change in an existing record.
-// It includes the ID, so that the store rejects the record of a different entity with the same name.
-var restorableFields = map[iam.Table][]string{
-	iam.TableUsers:    {"ID", "Name", "Path", "Tags", "POSIX", "Groups", "GroupsUntil", "Attached", "AttachedUntil", "Inline", "Boundary", "Origin"},
-	iam.TableGroups:   {"ID", "Name", "Path", "Attached", "AttachedUntil", "Inline", "Origin"},
-	iam.TableRoles:    {"ID", "Description", "Trust", "Named", "MaxSession", "Tags", "Attached", "AttachedUntil", "Inline", "Boundary", "Origin"},
-	iam.TablePolicies: {"ID", "Versions", "Default", "Tags", "Origin"},
-	iam.TableBuckets:  {"Policy", "Named"},
-	iam.TableLimits:   {"Limits"},
-}
-
-// overlayBackup returns the current record with the restorable fields of the backup's record.
+// overlayBackup returns the current record with the fields of the backup's record that are declared as restored. Those include
+// the ID, so that the store rejects the record of a different entity with the same name.
 func overlayBackup(was, now iam.Change) iam.Change {
 	to, _ := merge(now, now, now) // a copy
-	for field, value := range recordIn(&was).Fields() {
-		if slices.Contains(restorableFields[now.Table()], field.Name) {
-			recordIn(&to).FieldByIndex(field.Index).Set(value)
+	from := recordIn(&was)
+	for _, field := range record.Declarations(from.Type()) {
+		if field.Copied&record.Restored != 0 {
+			recordIn(&to).FieldByName(field.Name).Set(from.FieldByName(field.Name))
 		}
 	}
 	switch {

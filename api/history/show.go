@@ -93,7 +93,7 @@ func isShown(e *effect.Effect) bool {
 	case e.Aspect == effect.Enabled && (e.Created || e.Deleted): // the status of a created or deleted entity is not listed
 		return false
 	}
-	return aspectNames[e.Aspect] != "" && e.Subject.Kind != iam.KindProvider && e.Subject.Kind != iam.KindProfile
+	return aspectNames[e.Aspect] != "" && e.Subject.Kind != iam.KindProvider && e.Subject.Kind != iam.KindProfile && e.Subject.Kind != iam.KindServiceAccount
 }
 
 // showCredential compares the access key of a user, service account or link. The key of a service account repeats its status

@@ -57,7 +57,7 @@ func (w *plannedItem) isAdditive(e *effect.Effect, after *state.View) bool {
 		return e.OldValue == "" && !hasDeny(e.NewValue) || e.OldValue != "" && allowsAllOf(policy.Identity, e.OldValue, e.NewValue)
 	case effect.Trust:
 		return allowsAllOf(policy.Trust, e.OldValue, e.NewValue)
-	case effect.Details:
+	case effect.Details, effect.POSIX, effect.SessionDuration:
 		return preservesDetails(e.Subject, w.trial.View(), after)
 	}
 	return false

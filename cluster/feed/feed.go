@@ -121,11 +121,12 @@ func New(cfg Config) *Feed {
 
 // Step is what one entry of the log did.
 type Step struct {
-	Prev    iam.Index    // of the view before
-	Index   iam.Index    // of the view after
-	Sum     state.Sum    // of the view after
-	Changes []iam.Change // in order; none: the view only moved on
-	Size    int          // of the entry, in bytes
+	Prev    iam.Index       // of the view before
+	Index   iam.Index       // of the view after
+	Sum     state.Sum       // of the view after
+	Levels  state.LevelSums // likewise
+	Changes []iam.Change    // in order; none: the view only moved on
+	Size    int             // of the entry, in bytes
 }
 
 // Publish adds steps, in order.
@@ -153,12 +154,12 @@ const (
 )
 
 func newStep(s Step) *step {
-	made := &step{index: s.Index, sum: s.Sum, size: 128 + 2*s.Size + changeSize*len(s.Changes)}
+	made := &step{index: s.Index, sum: s.Sum, levels: s.Levels, needs: state.RequiredLevel(s.Changes), size: 128 + 2*s.Size + changeSize*len(s.Changes)}
 	if len(s.Changes) == 0 {
-		made.frame = wire.Bookmark{Index: made.index, Sum: made.sum}
+		made.frame = wire.Bookmark{Index: made.index, Sum: made.sum, Levels: made.levels}
 		return made
 	}
-	made.frame = wire.Delta{Prev: s.Prev, Index: made.index, Changes: state.Public(s.Changes), Sum: made.sum}
+	made.frame = wire.Delta{Prev: s.Prev, Index: made.index, Changes: state.Public(s.Changes), Sum: made.sum, Levels: made.levels}
 	for _, c := range s.Changes {
 		switch {
 		case c.AccessKey != nil && c.AccessKey.LastUsed == 0:
@@ -194,7 +195,7 @@ func (f *Feed) Reset(v *state.View) {
 // first. It returns when ctx is done, with [ErrBehind], or with sink's error.
 // Frames are shared with other followers and must not be changed.
 func (f *Feed) Follow(ctx context.Context, from wire.Position, sink func(wire.Frame) error) error {
-	member := f.followers.join(Follower{Name: f.cfg.Node + " (in process)", Instance: rand.Uint64(), TellsActions: true, Summarizes: true, Witnesses: true, Serves: from.Index > 0, had: f.startIndex(from)})
+	member := f.followers.join(Follower{Name: f.cfg.Node + " (in process)", Instance: rand.Uint64(), FeatureLevel: wire.FeatureLevel, TellsActions: true, Summarizes: true, Witnesses: true, Serves: from.Index > 0, had: f.startIndex(from)})
 	defer f.followers.leave(member)
 	return f.follow(ctx, from, inProcess{f, member, sink})
 }
@@ -214,6 +215,8 @@ type outlet interface {
 	ahead(has, store iam.Index)
 	// answers are frames that somebody else has for the follower; nil: nobody.
 	answers() <-chan wire.Frame
+	// level is the feature level that the follower supports.
+	level() uint16
 }
 
 // inProcess is an outlet that is a function.
@@ -240,6 +243,7 @@ func (o inProcess) step(s *step) error {
 
 func (o inProcess) placed(index iam.Index)     { o.feed.followers.reached(o.member, index) }
 func (o inProcess) ahead(has, store iam.Index) { o.feed.tellAhead(o.member, has, store) }
+func (inProcess) level() uint16                { return wire.FeatureLevel }
 func (inProcess) idle() error                  { return nil }
 func (inProcess) answers() <-chan wire.Frame   { return nil }
 
@@ -264,6 +268,9 @@ func (f *Feed) begin(ctx context.Context, from wire.Position, out outlet) (at, e
 		return 0, 0, err
 	}
 	v := f.cfg.View()
+	if err := requireLevel(out, v.RequiredLevel()); err != nil {
+		return 0, 0, err
+	}
 	here := wire.PositionOf(v)
 	history := wire.History{Epoch: here.Epoch, Began: v.Store().Began}
 	if f.cfg.Began != nil {
@@ -274,6 +281,7 @@ func (f *Feed) begin(ctx context.Context, from wire.Position, out outlet) (at, e
 	}
 	if from.Cluster == here.Cluster && from.Epoch == here.Epoch {
 		at, era, history.Continues = f.ring.place(from.Index, from.Sum)
+		history.Continues = history.Continues && f.ring.canContinue(at, from.Levels, out.level())
 		if f.ring.contradicts(from.Index, from.Sum) {
 			out.ahead(from.Index, here.Index)
 		}
@@ -453,6 +461,9 @@ func (f *Feed) stream(ctx context.Context, at, era uint64, out outlet) error {
 			return ErrBehind
 		}
 		for _, s := range steps {
+			if err := requireLevel(out, s.needs); err != nil {
+				return err
+			}
 			if err := out.step(s); err != nil {
 				return err
 			}

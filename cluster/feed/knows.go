@@ -1,14 +1,19 @@
 package feed
 
 import (
+	"errors"
+	"fmt"
+
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// Level returns the highest feature level that a follower's build is known to support. Followers do not report a
-// level, so it is inferred from the capabilities that each of these levels added to the handshake.
+// Level returns the highest feature level that a follower's build is known to support. If the follower reports none,
+// it is inferred from the capabilities that each of these levels added to the handshake.
 func (f Follower) Level() uint16 {
 	switch {
+	case f.FeatureLevel != 0:
+		return f.FeatureLevel
 	case f.Witnesses:
 		return 10
 	case f.TellsActions:
@@ -28,4 +33,21 @@ func (f *Feed) Needs(index iam.Index) uint16 {
 		return wire.LevelOfChanges(delta.Changes)
 	}
 	return 0
+}
+
+// describeOutdated returns why a follower with the given level cannot be served, or "" if it has the required level.
+func describeOutdated(level, required uint16) string {
+	if level >= required {
+		return ""
+	}
+	return fmt.Sprintf("the store has restrictions of cluster version %d, which this sidecar would not enforce: upgrade it", required)
+}
+
+// requireLevel disconnects a follower that would skip a restriction. It then stops serving, like any follower that is cut off.
+func requireLevel(out outlet, required uint16) error {
+	reason := describeOutdated(out.level(), required)
+	if reason == "" {
+		return nil
+	}
+	return errors.Join(errors.New("feed: "+reason), out.frame(wire.GoAway{Reason: reason, Retry: goAwayRetry}), out.idle())
 }

@@ -22,8 +22,10 @@ type step struct {
 	frame   wire.Frame // Delta or Bookmark, without secrets
 	index   iam.Index
 	sum     state.Sum // of the view at index
-	size    int       // estimate, in bytes
-	secrets []secret  // of new or changed keys and sessions
+	levels  state.LevelSums
+	needs   uint16   // see [state.RequiredLevel]
+	size    int      // estimate, in bytes
+	secrets []secret // of new or changed keys and sessions
 
 	keysOnce sync.Once
 	keys     []wire.SigningKey
@@ -59,8 +61,9 @@ type ring struct {
 	first uint64 // place of steps[0]
 	bytes int
 	// What lies before steps[0].
-	floorIndex iam.Index
-	floorSum   state.Sum
+	floorIndex  iam.Index
+	floorSum    state.Sum
+	floorLevels state.LevelSums
 	// era counts resets: a place is worth nothing in another era.
 	era   uint64
 	added chan struct{} // closed and replaced when steps are added or the era ends
@@ -84,7 +87,7 @@ func (r *ring) add(steps []*step) {
 		r.steps = r.steps[1:]
 		r.first++
 		r.bytes -= oldest.size
-		r.floorIndex, r.floorSum = oldest.index, oldest.sum
+		r.floorIndex, r.floorSum, r.floorLevels = oldest.index, oldest.sum, oldest.levels
 	}
 	r.wakeLocked()
 }
@@ -95,7 +98,7 @@ func (r *ring) reset(v *state.View) {
 	defer r.mu.Unlock()
 	r.first += uint64(len(r.steps))
 	r.steps, r.bytes = nil, 0
-	r.floorIndex, r.floorSum = v.Index(), v.Sum()
+	r.floorIndex, r.floorSum, r.floorLevels = v.Index(), v.Sum(), v.LevelSums()
 	r.era++
 	r.wakeLocked()
 }
@@ -153,6 +156,21 @@ func (r *ring) place(index iam.Index, sum state.Sum) (at, era uint64, ok bool) {
 		return 0, r.era, false
 	}
 	return r.first + uint64(i) + 1, r.era, true
+}
+
+// canContinue reports whether a follower at a place has all fields of the levels that it supports, and supports all restrictions
+// of the later steps. It lacks fields if it received its state before it was upgraded.
+func (r *ring) canContinue(at uint64, has state.LevelSums, level uint16) bool {
+	r.mu.Lock()
+	defer r.mu.Unlock()
+	if at < r.first {
+		return false
+	}
+	next, levels := at-r.first, r.floorLevels
+	if next > 0 {
+		levels = r.steps[next-1].levels
+	}
+	return levels.UpTo(level) == has && !slices.ContainsFunc(r.steps[next:], func(s *step) bool { return s.needs > level })
 }
 
 // contradicts reports whether a follower has changes at an index that the ring does not have there: the

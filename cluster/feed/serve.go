@@ -51,9 +51,12 @@ func (f *Feed) Serve(ctx context.Context, conn net.Conn, peer Peer) error {
 			return sendAway(conn, reason)
 		}
 	}
+	if reason := describeOutdated(hello.Level, f.cfg.View().RequiredLevel()); reason != "" {
+		return sendAway(conn, reason)
+	}
 	ctx, cancel := context.WithCancelCause(ctx)
 	member := f.followers.join(Follower{
-		Name: hello.Name, Instance: hello.Instance, Version: hello.Version, Address: conn.RemoteAddr().String(), Serves: hello.Serves,
+		Name: hello.Name, Instance: hello.Instance, Version: hello.Version, FeatureLevel: hello.Level, Address: conn.RemoteAddr().String(), Serves: hello.Serves,
 		Signer: peer.Signer, Enrolment: peer.Enrolment, had: f.startIndex(hello.From),
 	})
 	defer f.followers.leave(member)
@@ -273,6 +276,7 @@ func (n *network) step(s *step) error {
 // placed bounds what the follower may report, once it is sure to keep it.
 func (n *network) placed(index iam.Index)     { n.member.sent.Store(uint64(index)) }
 func (n *network) ahead(has, store iam.Index) { n.feed.tellAhead(n.member, has, store) }
+func (n *network) level() uint16              { return n.member.FeatureLevel }
 func (n *network) idle() error                { return n.out.Flush() }
 func (n *network) answers() <-chan wire.Frame { return n.queue }
 

@@ -1,4 +1,6 @@
-// Package record describes the fields of every stored record: their order, the feature level that introduced them, and
-// whether they are replicated to sidecars. The log, snapshots, the feed, checksums and the packed records of sidecars all
-// use the same descriptions.
+// Package record declares the fields of every stored record: their feature level, their aspect for the guard, the copies that
+// include them, and their use by sidecars. It also encodes them for the log, snapshots, the feed, checksums and the packed
+// records of sidecars.
+//
+// To add a field, start with declarations.go.
 package record

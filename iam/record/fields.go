@@ -15,17 +15,24 @@ type Fields[R any] struct {
 	told   bool                 // the first fields are replicated to sidecars
 	secret func(*R) *iam.Sealed // the sealed secret among them; nil: none
 	later  []Later[R]
+
+	extensions [][]Later[R] // see extension.go
 }
 
 // Later describes fields that a feature level added to a record. They are omitted while they and all later fields are zero,
-// so that builds of lower levels can read the rest. They are replicated to sidecars only after [Later.Told].
+// so that builds of lower levels can read the rest. They are replicated only after [Later.Told], or as extensions.
 type Later[R any] struct {
 	level uint16
 	code  func(*Codec, *R)
 	count int
 	told  bool
 	lone  bool // summed without its length while it is the only hidden field that is set
+
+	extends   bool // replicated as an extension
+	restricts bool // see [Restricts]
 }
+
+func (l *Later[R]) isReplicated() bool { return l.told || l.extends }
 
 // Told describes records whose first fields are replicated to sidecars.
 func Told[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
@@ -36,6 +43,7 @@ func Told[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
 
 // Untold describes records that are not replicated to sidecars.
 func Untold[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
+	later = append(later, extensionsOf[R]()...)
 	f := &Fields[R]{first: first, later: later}
 	f.count = countOf(first)
 	for i := range later {
@@ -44,6 +52,7 @@ func Untold[R any](first func(*Codec, *R), later ...Later[R]) *Fields[R] {
 			panic(fmt.Sprintf("record: fields of level %d are declared after fields of level %d", later[i].level, later[i-1].level))
 		}
 	}
+	f.extensions = groupExtensions(later)
 	registerBinder(f.Code)
 	return f
 }
@@ -64,8 +73,7 @@ func Since[R any](level uint16, code func(*Codec, *R)) Later[R] {
 	return Later[R]{level: level, code: code}
 }
 
-// Told replicates the fields to sidecars. Sidecars of older builds skip them, and their checksum then differs from the
-// store's. So a store must not have such fields until its sidecars support them.
+// Told sends the fields of a frame to its receiver. It is not for records, whose new fields are in declarations.go.
 func (l Later[R]) Told() Later[R] {
 	l.told = true
 	return l
@@ -126,7 +134,7 @@ func (f *Fields[R]) write(c *Codec, r *R) {
 	c.writeArray(n)
 	f.first(c, r)
 	for i := range later {
-		if l := &later[i]; c.Public && !l.told {
+		if l := &later[i]; c.Public && !l.isReplicated() {
 			l.code(c, new(R))
 		} else {
 			l.code(c, r)
@@ -141,7 +149,7 @@ func (f *Fields[R]) write(c *Codec, r *R) {
 // set.
 func (f *Fields[R]) last(c *Codec, r *R, told bool) int {
 	for i := len(f.later) - 1; i >= 0; i-- {
-		if l := &f.later[i]; (l.told || !told) && l.isSet(c, r) {
+		if l := &f.later[i]; (l.isReplicated() || !told) && l.isSet(c, r) {
 			return i + 1
 		}
 	}
@@ -172,16 +180,10 @@ func (f *Fields[R]) read(c *Codec, r *R) {
 	c.close(outer)
 }
 
-// Sum appends the replicated fields of a record, in the form that is hashed. Later fields are included up to the last one
-// that is set.
+// Sum appends the replicated fields of a record up to [BaseLevel], in the form that is hashed.
 func (f *Fields[R]) Sum(c *Codec, r *R) {
 	c.form = summing
 	f.first(c, r)
-	for i := range f.last(c, r, true) {
-		if l := &f.later[i]; l.told {
-			l.code(c, r)
-		}
-	}
 }
 
 var unpackers = sync.Pool{New: func() any { return new(Codec) }}
@@ -193,11 +195,6 @@ func (f *Fields[R]) Unpack(packed string) (*R, bool) {
 	c.form, c.packed, c.err = unpacking, packed, nil
 	r := new(R)
 	f.first(c, r)
-	for i := 0; i < len(f.later) && c.packed != ""; i++ {
-		if l := &f.later[i]; l.told {
-			l.code(c, r)
-		}
-	}
 	damaged := c.err != nil
 	c.packed = ""
 	unpackers.Put(c)
@@ -215,8 +212,8 @@ const (
 	bare   = 10
 )
 
-// SumHidden appends the fields that are not replicated to sidecars, in the form that is hashed. It appends nothing if there
-// are none.
+// SumHidden appends the fields that [Fields.Sum] omits, including extensions, in the form that is hashed. It appends nothing if
+// there are none.
 func (f *Fields[R]) SumHidden(c *Codec, r *R) {
 	set, others := f.setHidden(c, r)
 	if f.secret != nil {
@@ -274,7 +271,7 @@ func (f *Fields[R]) Public(c *Codec, r *R) *R {
 	}
 	c.form = clearing
 	for i := range f.later {
-		if l := &f.later[i]; !l.told {
+		if l := &f.later[i]; !l.isReplicated() {
 			l.code(c, &public)
 		}
 	}

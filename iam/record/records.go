@@ -5,8 +5,8 @@ import (
 	"github.com/doorward/doorward/iam/released"
 )
 
-// This file describes every record, with its fields in encoding order. New fields come last, with Since and their feature
-// level. No field is ever removed, because the same descriptions read old logs and snapshots.
+// This file has the released encoding of every record, up to [BaseLevel]. It never changes, because it also reads old logs and
+// snapshots. The declarations of later fields include their encoding.
 
 // User, Group and the others describe the records of the same name in package iam.
 var User = Told(func(c *Codec, u *iam.User) {

@@ -80,6 +80,7 @@ const (
 	treeParents
 	treeSessions
 	treeBuckets
+	treeExtensions
 )
 
 // own reports whether tree must be cloned now, and notes that it will have been.
@@ -185,6 +186,10 @@ func tally[R any](b *Builder, s *schemaOf[R], account iam.AccountID, name string
 	if s.fields.Told() {
 		tallyTold(b, s, account, name, old, new)
 	}
+	if s.fields.HasExtensions() {
+		tallyExtensions(b, s, account, name, old, -1)
+		tallyExtensions(b, s, account, name, new, 1)
+	}
 	if !b.view.narrow {
 		tallyHidden(b, s, name, old, new)
 	}
@@ -232,8 +237,13 @@ func tallyHidden[R any](b *Builder, s *schemaOf[R], name string, old, new *R) {
 }
 
 func (b *Builder) addToBucket(i int, change Sum) {
+	b.view.public.total = b.view.public.total.Add(change)
+	b.addToChunk(i, change)
+}
+
+// addToChunk changes the sum of a bucket, but not the total.
+func (b *Builder) addToChunk(i int, change Sum) {
 	s := &b.view.public
-	s.total = s.total.Add(change)
 	chunk := i / bucketsPerChunk
 	if b.chunks&(1<<chunk) == 0 {
 		b.chunks |= 1 << chunk

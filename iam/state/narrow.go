@@ -2,6 +2,7 @@ package state
 
 import (
 	"bytes"
+	"encoding/binary"
 	"fmt"
 	"iter"
 
@@ -23,7 +24,22 @@ import (
 const (
 	packedWhole  = 0
 	packedBehind = 1 // what follows belongs behind the names in the key
+
+	packedExtended = 2 // the record's extensions follow with their length, and then a value of one of the other kinds
 )
+
+// cutExtensions splits a value into the extensions of its record, if any, and the rest.
+func cutExtensions(value []byte) (extensions, rest []byte) {
+	if len(value) == 0 || value[0] != packedExtended {
+		return nil, value
+	}
+	size, n := binary.Uvarint(value[1:])
+	if n <= 0 || size > uint64(len(value)-1-n) {
+		return nil, nil
+	}
+	value = value[1+n:]
+	return value[:size], value[size:]
+}
 
 // packValue appends what is kept of a record to b.
 func packValue(b, key, record []byte) []byte {
@@ -77,11 +93,16 @@ func (t packedTable[R]) get(account iam.AccountID, name string) (*R, bool) {
 
 func (t packedTable[R]) read(key, value []byte) (*R, bool) {
 	var space [512]byte
+	extensions, value := cutExtensions(value)
 	b, ok := unpackValue(space[:0], key, value)
 	if !ok {
 		return nil, false
 	}
-	return t.schema.fields.Unpack(string(b))
+	r, ok := t.schema.fields.Unpack(string(b))
+	if ok && len(extensions) > 0 && !t.schema.fields.UnpackExtensions(extensions, r) {
+		return nil, false
+	}
+	return r, ok
 }
 
 func (t packedTable[R]) set(b *Builder, account iam.AccountID, name string, new *R) *R {
@@ -92,9 +113,14 @@ func (t packedTable[R]) set(b *Builder, account iam.AccountID, name string, new 
 		b.repack(t.rows, c.Buf, nil)
 		return nil
 	}
+	b.packing = b.packing[:0]
+	if t.schema.fields.SumExtensions(c, new); len(c.Buf) > length {
+		b.packing = append(binary.AppendUvarint(append(b.packing, packedExtended), uint64(len(c.Buf)-length)), c.Buf[length:]...)
+		c.Buf = c.Buf[:length]
+	}
 	t.schema.fields.Sum(c, new)
 	key := c.Buf[:length]
-	b.packing = packValue(b.packing[:0], key, c.Buf[length:])
+	b.packing = packValue(b.packing, key, c.Buf[length:])
 	b.repack(t.rows, key, b.packing)
 	return nil
 }
@@ -114,15 +140,20 @@ func (b *Builder) repack(rows *packed.Table, key, value []byte) {
 		old = rows.Delete(key)
 	} else {
 		old = rows.Put(key, value)
-		change = b.sumOfPacked(key, value)
+		change = b.tallyPacked(key, value, 1)
 	}
 	if old != nil {
-		change = change.Sub(b.sumOfPacked(key, old[len(key):]))
+		change = change.Sub(b.tallyPacked(key, old[len(key):], -1))
 	}
 	b.addToBucket(bucketOf(key), change)
 }
 
-func (b *Builder) sumOfPacked(key, value []byte) Sum {
+// tallyPacked counts the extensions of a packed record n times, and returns the sum of its other fields.
+func (b *Builder) tallyPacked(key, value []byte, n int) Sum {
+	extensions, value := cutExtensions(value)
+	if len(extensions) > 0 {
+		b.tallySections(key, extensions, n)
+	}
 	b.whole, _ = unpackValue(append(b.whole[:0], key...), key, value)
 	return SumOf(b.whole)
 }

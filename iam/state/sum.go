@@ -71,17 +71,16 @@ func (s *sums) bucket(i int) Sum {
 	return Sum{}
 }
 
-// Sum returns the sum of everything in the view that a sidecar may have too:
-// every field of every record that they are told of. It is equal on all nodes
+// Sum returns the sum of the fields that all sidecars have: see also [View.LevelSums].
+// It is equal on all nodes
 // and sidecars that are at the same index of the same history, whether they came
 // there by a snapshot or by changes.
 func (v *View) Sum() Sum { return v.public.total }
 
-// SecretSum returns the sum of what sidecars are not told: sealed secrets, and the
-// other fields that package record does not call told. It is equal on all nodes, and zero on sidecars.
+// SecretSum returns the sum of all other fields, including sealed secrets. It is equal on all nodes, and zero on sidecars.
 func (v *View) SecretSum() Sum { return v.secrets }
 
-// BucketSum returns the part of [View.Sum] that stands for bucket i of [Buckets].
+// BucketSum returns the part of [View.Sum] and [View.LevelSums] that stands for bucket i of [Buckets].
 func (v *View) BucketSum(i int) Sum { return v.public.bucket(i) }
 
 // BucketOf returns the bucket that the record of a change falls into.

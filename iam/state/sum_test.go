@@ -10,11 +10,11 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/record"
 )
 
 // TestEveryFieldCounts changes each field of each record alone and asks for
-// another sum. A field that was added to a record and forgotten in package record
-// fails here.
+// another sum. The test of package record reports fields without a declaration.
 func TestEveryFieldCounts(t *testing.T) {
 	for field := range reflect.TypeFor[iam.Change]().Fields() {
 		kind := field.Type.Elem()
@@ -26,7 +26,7 @@ func TestEveryFieldCounts(t *testing.T) {
 		base := viewOf(record)
 		seen := 0
 		eachLeaf(reflect.ValueOf(record).Elem(), kind.Name(), func(path string, leaf reflect.Value) {
-			if seen++; strings.HasPrefix(path, "Limited.Written") { // which counts while it agrees with the limits
+			if seen++; !isDeclared(kind, path) || strings.HasPrefix(path, "Limited.Written") { // which counts while it agrees with the limits
 				return
 			}
 			old := reflect.New(leaf.Type()).Elem()
@@ -50,6 +50,12 @@ func TestEveryFieldCounts(t *testing.T) {
 			t.Fatalf("%s: the test did not put its record back", kind.Name())
 		}
 	}
+}
+
+// isDeclared reports whether the field that contains a leaf has a declaration.
+func isDeclared(kind reflect.Type, path string) bool {
+	_, declared := record.DeclarationOf(kind, strings.TrimRight(strings.Split(path, ".")[1], "[]"))
+	return declared
 }
 
 func viewOf(record any) *View {
@@ -337,6 +343,9 @@ func checkSums(t *rapid.T, v *View) {
 	var total Sum
 	for i := range Buckets {
 		total = total.Add(v.BucketSum(i))
+	}
+	for _, e := range v.extensions {
+		total = total.Sub(e.sum)
 	}
 	must(t, total == v.Sum(), "buckets add up to %v, not %v", total, v.Sum())
 }

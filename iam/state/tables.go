@@ -268,6 +268,7 @@ type schema interface {
 	place(*iam.Change) (iam.AccountID, string)
 	code(*record.Codec, *iam.Change)
 	public(*record.Codec, *iam.Change)
+	requiredLevel(*iam.Change) uint16
 
 	begin(*View)
 	len(*View) int

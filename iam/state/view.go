@@ -59,6 +59,8 @@ type View struct {
 
 	public  sums
 	secrets Sum
+
+	extensions []extension // of each level after record.BaseLevel
 }
 
 // Empty returns the view before the first entry of a log.

@@ -12,11 +12,13 @@ type Position struct {
 	Epoch   uint64    // changes when a store is restored from a backup
 	Index   iam.Index // zero: nothing yet
 	Sum     state.Sum // of the view at Index
+
+	Levels state.LevelSums `since:"13"`
 }
 
 // PositionOf returns where v is.
 func PositionOf(v *state.View) Position {
-	return Position{Cluster: v.Store().ClusterID, Epoch: v.Store().Epoch, Index: v.Index(), Sum: v.Sum()}
+	return Position{Cluster: v.Store().ClusterID, Epoch: v.Store().Epoch, Index: v.Index(), Sum: v.Sum(), Levels: v.LevelSums()}
 }
 
 // Frame is one message of the feed that a sidecar follows:
@@ -70,12 +72,16 @@ type Delta struct {
 	Index   iam.Index // index of the view after them
 	Changes []iam.Change
 	Sum     state.Sum // of the view after them
+
+	Levels state.LevelSums `since:"13"`
 }
 
 // Bookmark moves a follower's index forward where nothing changed.
 type Bookmark struct {
 	Index iam.Index
 	Sum   state.Sum
+
+	Levels state.LevelSums `since:"13"`
 }
 
 // Pong answers a question for freshness: everything that was committed before the

@@ -13,6 +13,8 @@ type Subscribe struct {
 	Instance uint64 // chosen at random when the follower started: tells namesakes apart
 	From     Position
 	Serves   bool // it decides by what it has until there is more; else it decides nothing
+
+	Level uint16 `since:"13"` // the feature level of its build; zero from builds that do not report it
 }
 
 // Progress says what a follower has in effect and how it is doing.

@@ -187,7 +187,7 @@ var frames = [lastType + 1]frameKind{
 	typeSnapshotBegin: frameOf(record.Declare[SnapshotBegin]().Code),
 	typeSnapshotChunk: frameOf(snapshotChunk),
 	typeSnapshotEnd:   frameOf(record.Declare[SnapshotEnd]().Code),
-	typeDelta:         frameOf(delta),
+	typeDelta:         frameOf(delta.Code),
 	typeBookmark:      frameOf(record.Declare[Bookmark]().Code),
 	typePong:          frameOf(record.Declare[Pong]().Code),
 	typeSigningKeys:   frameOf(record.Declare[SigningKeys]().Code),
@@ -243,14 +243,12 @@ func snapshotChunk(c *record.Codec, v *SnapshotChunk) {
 	c.Record(1, func() { changes(c, &v.Changes) })
 }
 
-func delta(c *record.Codec, v *Delta) {
-	c.Record(4, func() {
-		record.Number(c, &v.Prev)
-		record.Number(c, &v.Index)
-		changes(c, &v.Changes)
-		sum(c, &v.Sum)
-	})
-}
+var delta = record.Told(func(c *record.Codec, v *Delta) {
+	record.Number(c, &v.Prev)
+	record.Number(c, &v.Index)
+	changes(c, &v.Changes)
+	sum(c, &v.Sum)
+}, record.Since(13, func(c *record.Codec, v *Delta) { record.Text(c, &v.Levels) }).Told())
 
 func sum(c *record.Codec, s *state.Sum) {
 	c.Record(2, func() {

@@ -264,8 +264,11 @@ func TestReadersPassErrorsOn(t *testing.T) {
 }
 
 func TestSnapshotsAreWrittenAsEver(t *testing.T) {
-	golden(t, "snapshot-level12.hex", writeSnapshot(t, fullView(), someRequests()))
-	before(12, func() { golden(t, "snapshot-level11.hex", writeSnapshot(t, fullView(), someRequests())) })
+	for level := uint16(11); level <= FeatureLevel; level++ {
+		before(level+1, func() {
+			golden(t, fmt.Sprintf("snapshot-level%d.hex", level), writeSnapshot(t, fullView(), someRequests()))
+		})
+	}
 	before(11, func() { golden(t, "snapshot-level10.hex", writeSnapshot(t, fullView(), someRequests())) })
 	before(10, func() { golden(t, "snapshot-level9.hex", writeSnapshot(t, fullView(), someRequests())) })
 	before(9, func() { golden(t, "snapshot-level8.hex", writeSnapshot(t, fullView(), someRequests())) })

@@ -1,5 +1,9 @@
 package wire
 
+import (
+	"github.com/doorward/doorward/iam/record"
+)
+
 // The versions of the formats of this package, newest last:
 //
 //	1  2025-11: the first. Log entries, snapshots and feed frames as described in
@@ -48,6 +52,7 @@ package wire
 //	   The tags of the store that carry these to sidecars.
 //	   Sidecars send AccessSummary and AccessReported, also on AskAccessSummary, and nodes exchange the summary.
 //	   Indexes are skipped, with the command 79, and a snapshot records how many.
+//	13 Frames have the checksums of later levels, and Subscribe has the follower's level. Neither needs a store at this level.
 //
 // What a reader may rely on:
 //
@@ -55,7 +60,8 @@ package wire
 //     gives fields that the writer did not know yet their zero value.
 //   - A reader of the log or of a snapshot refuses fields that it does not know: a
 //     replica that left them out would compute something else. A follower of the
-//     feed skips them.
+//     feed skips them, and the checksums of their levels.
+//   - A released level never changes. testdata/released has its manifest.
 //   - A command whose meaning changes gets a new kind version, a new command a new
 //     kind. Neither is proposed before every node is at the feature level that
 //     knows it.
@@ -67,9 +73,9 @@ const (
 	// FeatureLevel is the newest level that this build can write and apply.
 	FeatureLevel uint16 = 12
 
-	// FollowersLevel is the newest level that has brought something of which followers are told.
-	FollowersLevel uint16 = 10
-
 	entryFormat    uint8  = 1
 	snapshotFormat uint16 = 1
 )
+
+// FollowersLevel is the newest level that introduced something by which sidecars decide.
+var FollowersLevel = max(record.NewestLevel(record.Grants), record.NewestLevel(record.Restricts))

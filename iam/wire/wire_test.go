@@ -16,6 +16,7 @@ import (
 	"path/filepath"
 	"reflect"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -26,7 +27,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-var update = flag.Bool("update", false, "write testdata of the current version again; only before its release")
+var update = flag.Bool("update", false, "write the golden files again, except those of released levels")
 
 // filled returns a T in which every field has a value of its own.
 func filled[T any]() T {
@@ -39,7 +40,7 @@ func filled[T any]() T {
 // sealedForTest is easy to find where it does not belong.
 var sealedForTest = []byte("SEALED SECRET OF THE TEST")
 
-// late are fields that came to released records with a feature level. They take no number
+// late are the fields that levels up to record.BaseLevel added. They take no number
 // from the others, which so keep the values that the golden files have.
 var late = map[string]uint16{"Origin": 5, "UnknownRoleDenied": 5, "ManageServiceAccounts": 5, "InstanceProfile": 5, "Change.Account": 7, "CreateRequest": 6, "LastAPI": 6, "API": 6, "Label": 6,
 	"TotalKeys": 8, "TotalServiceAccounts": 8, "DN": 8, "Left": 8, "SignIn": 8, "SetSignIn": 8, "Person": 9, "SignedIn": 9, "MaxSignInAge": 9, "Named": 10, "Store.Began": 10, "NoPublicAccess": 10, "Provider.Pending": 10, "UpdateProvider.Allow": 10, "ActionsUsed.People": 10,
@@ -55,11 +56,34 @@ const apart = math.MaxUint16
 // before runs do with records as builds before a feature level know them.
 func before(level uint16, do func()) {
 	filledLevel = level - 1
-	defer func() { filledLevel = FeatureLevel }()
+	defer func() { filledLevel = nextLevel }()
 	do()
 }
 
-var filledLevel = FeatureLevel
+// nextLevel can already have fields of frames, which need no store at that level.
+const nextLevel = FeatureLevel + 1
+
+var filledLevel = nextLevel
+
+// levelOfField returns the feature level that introduced a field, or zero if its type has always had it. A record's field without
+// a declaration has no level yet: the test of package record reports it.
+func levelOfField(of reflect.Type, f reflect.StructField) uint16 {
+	if d, declared := record.DeclarationOf(of, f.Name); declared {
+		return d.Level
+	}
+	if len(record.Declarations(of)) > 0 {
+		return apart
+	}
+	if level, err := strconv.ParseUint(f.Tag.Get("since"), 10, 16); err == nil {
+		return uint16(level)
+	}
+	return encodedByHand[of.Name()+"."+f.Name]
+}
+
+// encodedByHand are the levels of the fields that have neither a declaration nor a tag.
+var encodedByHand = map[string]uint16{
+	"Use.API": 6, "Quotas.TotalKeys": 8, "Quotas.TotalServiceAccounts": 8, "Guarded.Seen": 10, "Guarded.By": 10, "History.Forked": 12,
+}
 
 func fill(v reflect.Value, n *int) {
 	if v.Type() == reflect.TypeFor[iam.Gossip]() { // a later field: the others keep their values
@@ -78,6 +102,9 @@ func fill(v reflect.Value, n *int) {
 			level, isLate := late[v.Type().Field(i).Name]
 			if !isLate { // a name that others have too
 				level, isLate = late[v.Type().Name()+"."+v.Type().Field(i).Name]
+			}
+			if declared := levelOfField(v.Type(), v.Type().Field(i)); declared > record.BaseLevel {
+				level, isLate = declared, true
 			}
 			switch own := 0; {
 			case !isLate:
@@ -329,9 +356,9 @@ func filledFrames() []Frame {
 	for i := range progress.Used {
 		progress.Used[i].API = "" // followers see S3 servers alone
 	}
+	delta := Delta{Prev: 4, Index: 5, Changes: toldChanges(), Sum: state.Sum{1, 1 << 63}, Levels: filled[Bookmark]().Levels}
 	frames := []Frame{
-		filled[Hello](), filled[SnapshotBegin](), SnapshotChunk{toldChanges()}, filled[SnapshotEnd](),
-		Delta{Prev: 4, Index: 5, Changes: toldChanges(), Sum: state.Sum{1, 1 << 63}},
+		filled[Hello](), filled[SnapshotBegin](), SnapshotChunk{toldChanges()}, filled[SnapshotEnd](), delta,
 		filled[Bookmark](), filled[Pong](), filled[SigningKeys](), filled[GoAway](),
 		filled[Subscribe](), progress, filled[Confirm](), filled[AskKey](), filled[Key](), filled[Refused](), filled[Trust](),
 		filled[AskRefusals](), filled[Refusals](), filled[ActionsUsed](), filled[History](), filled[BucketChanged](), filled[Tried](), filled[Usage](),
@@ -456,7 +483,7 @@ func golden(t *testing.T, name string, b []byte) {
 	t.Helper()
 	path := filepath.Join("testdata", "v1", name)
 	text := hexLines(b)
-	if *update {
+	if *update && !isReleasedGolden(t, name) {
 		if err := os.WriteFile(path, []byte(text), 0o644); err != nil {
 			t.Fatal(err)
 		}
@@ -540,9 +567,9 @@ func TestFramesAreWrittenAsEver(t *testing.T) {
 		}
 	}
 	before(10, func() { write(".hex") })
-	before(11, func() { write("-level10.hex") })
-	before(12, func() { write("-level11.hex") })
-	write("-level12.hex")
+	for level := uint16(10); level <= nextLevel; level++ {
+		before(level+1, func() { write(fmt.Sprintf("-level%d.hex", level)) })
+	}
 }
 
 // TestABatchHasTheLevelOfWhatIsInIt holds that a node which does not know a command in a

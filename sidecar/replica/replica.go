@@ -5,6 +5,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"reflect"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -308,10 +309,10 @@ func (r *Replica) apply(frame wire.Frame) error {
 	case wire.SnapshotEnd:
 		return r.restore(f)
 	case wire.Delta:
-		return r.delta(f.Prev, f.Index, f.Changes, f.Sum)
+		return r.delta(f)
 	case wire.Bookmark:
 		if v := r.current.Load(); v != nil && f.Index > v.Index() {
-			return r.delta(v.Index(), f.Index, nil, f.Sum)
+			return r.delta(wire.Delta{Prev: v.Index(), Index: f.Index, Sum: f.Sum, Levels: f.Levels})
 		}
 	case wire.SigningKeys:
 		r.keys.push(f.Keys)
@@ -407,7 +408,7 @@ func (r *Replica) restore(f wire.SnapshotEnd) error {
 		return fmt.Errorf("snapshot has %d records, %d were announced", b.count, b.begin.Records)
 	}
 	v := b.builder.View(f.Position.Index)
-	if v.Sum() != f.Position.Sum {
+	if !hasSums(v, f.Position.Sum, f.Position.Levels) {
 		return errDiverged
 	}
 	r.keys.clear()
@@ -420,14 +421,14 @@ func (r *Replica) restore(f wire.SnapshotEnd) error {
 
 // delta steps from one view to the next. What was prepared from records that change is
 // retired first, so that no decision under the new view uses it.
-func (r *Replica) delta(prev, index iam.Index, changes []iam.Change, sum state.Sum) error {
-	old := r.current.Load()
-	if old == nil || old.Index() != prev {
-		return fmt.Errorf("%w: change after %d does not follow", errDiverged, prev)
+func (r *Replica) delta(f wire.Delta) error {
+	old, index, changes := r.current.Load(), f.Index, f.Changes
+	if old == nil || old.Index() != f.Prev {
+		return fmt.Errorf("%w: change after %d does not follow", errDiverged, f.Prev)
 	}
 	next := *old
 	next.View = old.View.Apply(index, changes)
-	if next.Sum() != sum {
+	if !hasSums(next.View, f.Sum, f.Levels) {
 		return errDiverged
 	}
 	for i := range changes {
@@ -442,6 +443,11 @@ func (r *Replica) delta(prev, index iam.Index, changes []iam.Change, sum state.S
 		r.config.Events.Applied(index, len(changes))
 	}
 	return nil
+}
+
+// hasSums reports whether a view matches the source's checksums, except for the levels that this build does not support.
+func hasSums(v *state.View, sum state.Sum, levels state.LevelSums) bool {
+	return v.Sum() == sum && v.LevelSums() == levels.UpTo(wire.FeatureLevel)
 }
 
 // forgetKeys drops the signing keys of an access key whose secret may be another
@@ -468,7 +474,7 @@ func onlyMovesLastUsed(old *state.View, c *iam.Change) bool {
 	if !ok || before.LastUsed == c.AccessKey.LastUsed {
 		return false
 	}
-	a, b := before, c.AccessKey
-	return a.Owner == b.Owner && a.Status == b.Status && a.Created == b.Created && a.Expires == b.Expires &&
-		a.Password == b.Password
+	moved := *before
+	moved.LastUsed = c.AccessKey.LastUsed
+	return reflect.DeepEqual(&moved, c.AccessKey) // so that a new field counts too
 }

@@ -60,7 +60,7 @@ func (s *Store) Write(changes ...iam.Change) iam.Index {
 	defer s.mu.Unlock()
 	prev := s.view.Index()
 	s.view = s.view.Apply(prev+1, changes)
-	s.deltas = append(s.deltas, wire.Delta{Prev: prev, Index: prev + 1, Changes: state.Public(changes), Sum: s.view.Sum()})
+	s.deltas = append(s.deltas, wire.Delta{Prev: prev, Index: prev + 1, Changes: state.Public(changes), Sum: s.view.Sum(), Levels: s.view.LevelSums()})
 	s.moveLocked()
 	return prev + 1
 }

@@ -1,0 +1,60 @@
+// Package aspect names the parts of an entity that the guard authorizes separately. Each field of a record belongs to one aspect.
+package aspect
+
+// Aspect is the part of a subject that an effect changes.
+type Aspect uint8
+
+// The aspects.
+const (
+	Exists         Aspect = iota + 1 // the user, group, role, policy, bucket or other record itself
+	ARN                              // its name and path
+	Enabled                          // the enabled status of a user or account
+	Details                          // attributes that no decision reads: a description, an email address
+	Origin                           // the import or set of files that it belongs to
+	Attached                         // a managed policy, by its ARN
+	Inline                           // an inline policy, by its name
+	Member                           // a group, by its name
+	Boundary                         // the permissions boundary
+	Role                             // the role of an SSO user or an instance profile
+	Trust                            // a trust policy or bucket policy
+	Document                         // the default version of a managed policy
+	Version                          // another version of it, by its number
+	Tag                              // by its key
+	Key                              // an access key
+	ServiceAccount                   // by its access key id
+	Link                             // the service account that signs a link, by its access key id
+	Session                          // by its access key id
+	SCIMAttributes                   // the attributes that an identity provider has provisioned for a user or group
+	SCIMToken                        // the token with which the provider provisions them
+	Request                          // an access request, by its id, or the approvers of a bucket
+	StoreRecord                      // a record of the store itself, such as its settings and the limits of accounts
+
+	Default     // which of several versions with the same text is the default
+	Named       // the principals that a trust policy or bucket policy follows through renames
+	Directory   // the LDAP entry that a user or group represents
+	Person      // the SSO identity that a user represents
+	SignedIn    // when an SSO or LDAP user last signed in, and whether that user has left
+	Expiry      // the expiration or age of a credential, where no other effect shows it
+	Client      // a client id of an identity provider
+	Thumbprints // of an identity provider
+	SignIn      // the console's sign-in with an identity provider
+	Connects    // whether the store connects to an identity provider
+	POSIXClaims // the claims and the range from which the users of an identity provider get POSIX ids
+	MFA         // whether an identity provider is trusted for multi-factor authentication
+	Alias       // of an account
+
+	POSIX           // the POSIX ids that were set on a user or role
+	SessionDuration // the maximum for a role
+	Restrictions    // the quotas, service control policies and POSIX range of an account
+	Label           // of a service account, which can mark it as a link
+	CreateRequest   // the S3 request that created a bucket
+
+	Undeclared // a field that is fixed or has no declaration, as TYPE.FIELD; no rule allows it
+)
+
+// Fields that no call changes directly have one of these values instead of an aspect. No effect has them.
+const (
+	Fixed       Aspect = iota + 128 // set when the record is created; a later change yields [Undeclared]
+	Renamed                         // like Fixed, except that it follows the rename of the user that it names
+	Bookkeeping                     // changes need no permission, and no decision reads it
+)
