@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -35,21 +36,21 @@ func (i *inquiry) reserveQuota() error {
 
 // addedStorage returns the storage that a request adds. The size of a copy is unknown here; gateways add it.
 func (i *inquiry) addedStorage() stored.Size {
-	switch i.result.Operation.Name() {
-	case "PutObject", "PostObject":
-		return stored.Size{Bytes: declaredSize(i.request), Objects: 1}
-	case "CopyObject":
+	switch i.result.Operation.QuotaUse() {
+	case s3.AddsNothing:
+		return stored.Size{}
+	case s3.AddsCopy:
 		return stored.Size{Bytes: 1, Objects: 1}
-	case "UploadPart":
+	case s3.AddsPart:
 		return stored.Size{Bytes: declaredSize(i.request)}
-	case "UploadPartCopy", "CreateMultipartUpload":
+	case s3.AddsUnknownBytes:
 		return stored.Size{Bytes: 1}
-	case "CompleteMultipartUpload":
+	case s3.CompletesObject:
 		return stored.Size{Objects: 1}
-	case "CreateBucket":
+	case s3.AddsBucket:
 		return stored.Size{Buckets: 1}
 	}
-	return stored.Size{}
+	return stored.Size{Bytes: declaredSize(i.request), Objects: 1} // s3.AddsObject, and any operation without a declaration
 }
 
 func (i *inquiry) limitsIn(record string) iam.Limits {
