@@ -140,6 +140,10 @@ func TestWhoCanSearchTheAccessLog(t *testing.T) {
 		if failed, ok := errors.AsType[*client.Error](err); ok {
 			return string(failed.Code)
 		}
+		indexed, _ := client.Get(ctx, c, v1.Call[v1.None, struct{ Index iam.Index }]{Route: v1.SearchAccessLog.Route}, query...)
+		if err == nil && indexed.Index == 0 {
+			t.Error("the response has no index")
+		}
 		var found []string
 		for _, e := range page.Events {
 			found = append(found, e.Type+" "+e.Key)

@@ -29,6 +29,12 @@ func (l *Log) Intercept(store http.RoundTripper, console []string) http.RoundTri
 	return searchTransport{store, l, console}
 }
 
+// indexedPage has the index of the state that authorized the search, like every response of the API.
+type indexedPage struct {
+	*v1.AccessLogPage
+	Index iam.Index `json:"index"`
+}
+
 // RoundTrip implements [http.RoundTripper].
 func (t searchTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	response, err := t.store.RoundTrip(r)
@@ -42,14 +48,16 @@ func (t searchTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if response.StatusCode != http.StatusOK {
 		return response, nil
 	}
-	var authorized v1.AccessLogPage
+	authorized := indexedPage{AccessLogPage: new(v1.AccessLogPage)}
 	err = json.NewDecoder(io.LimitReader(response.Body, maxResponse)).Decode(&authorized)
 	if response.Body.Close(); err != nil {
 		return nil, err
 	}
 	var result any
-	if result, err = t.log.Search(r.Context(), authorized.Query); err != nil {
+	if page, err := t.log.Search(r.Context(), authorized.Query); err != nil {
 		response.StatusCode, result = t.describeError(r.Context(), err)
+	} else {
+		result = indexedPage{page, authorized.Index}
 	}
 	text, err := json.Marshal(result)
 	if err != nil {
