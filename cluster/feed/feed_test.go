@@ -243,6 +243,12 @@ func TestRestoreBringsEveryFollowerASnapshotOfTheNewEpoch(t *testing.T) {
 	done := make(chan error, 1)
 	go func() { done <- w.Follow(ctx, wire.Position{}, r.take) }()
 	<-first
+	streaming := make(chan struct{}) // a reset right after the snapshot would end the feed with ErrBehind
+	r.mu.Lock()
+	r.want, r.reached = 2, streaming
+	r.mu.Unlock()
+	w.step(user("new"))
+	<-streaming
 	restored := state.Empty().Apply(3, []iam.Change{{Store: &iam.Store{ClusterID: "c1", Epoch: 2}}, user("old")})
 	second := make(chan struct{})
 	r.mu.Lock()
