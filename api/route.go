@@ -235,7 +235,7 @@ func (r *route) perform(c *call.Call) (any, error) {
 // run authorizes the call and invokes its handler.
 func (r *route) run(c *call.Call) (any, error) {
 	if r.Permission != "" && !r.authorizesItself {
-		if err := c.CheckReserved(r.Permission); err != nil { // also if the call has no targets
+		if err := c.CheckReserved(r.Permission); err != nil {
 			return nil, err
 		}
 		if err := c.Authorize(r.Permission, r.targets); err != nil {

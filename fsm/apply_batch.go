@@ -19,7 +19,7 @@ func (s *step) batch(c iam.Batch) *iam.Error {
 		}
 		inner := &step{view: next.Peek(), now: s.now}
 		if err := inner.do(command); err != nil {
-			return iam.Errorf(err.Code, "Command %d of %d: %s", i+1, len(c.Commands), err.Message)
+			return iam.Errorf(err.Code, "Command %d of %d: %s", i+1, len(c.Commands), err.Message).WithReason(err.Reason)
 		}
 		if len(s.changes)+len(inner.changes) > s.most() {
 			return iam.Errorf(iam.LimitExceeded, "The batch changes more than %d records. Split it.", s.most())

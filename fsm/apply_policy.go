@@ -46,7 +46,7 @@ func (s *step) deletePolicy(c iam.DeletePolicy) *iam.Error {
 		return iam.Errorf(iam.DeleteConflict, "Cannot delete policy %s: it is the permissions boundary of %s %s. Remove the boundary first.", c.Policy, ref.Kind, ref.Name)
 	}
 	if len(p.Versions) > 1 {
-		return iam.Errorf(iam.DeleteConflict, "Cannot delete policy %s: it has %d versions. Delete all but the default first.", c.Policy, len(p.Versions))
+		return iam.Errorf(iam.DeleteConflict, "Cannot delete policy %s: it has %d versions. Delete all but the default first.", c.Policy, len(p.Versions)).WithReason(iam.ReasonPolicyHasVersions)
 	}
 	s.delete(iam.TablePolicies, p.Account, p.Name)
 	return nil
@@ -60,7 +60,7 @@ func (s *step) createPolicyVersion(c iam.CreatePolicyVersion) *iam.Error {
 		return err
 	}
 	if len(old.Versions) >= maxVersions {
-		return iam.Errorf(iam.LimitExceeded, "Policy %s has %d versions, which is the limit. First delete a version that is not the default.", c.Policy, maxVersions)
+		return iam.Errorf(iam.LimitExceeded, "Policy %s has %d versions, which is the limit. First delete a version that is not the default.", c.Policy, maxVersions).WithReason(iam.ReasonVersionLimit)
 	}
 	if err := s.checkDocument(old.Account, c.Document); err != nil {
 		return err

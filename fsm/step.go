@@ -135,7 +135,7 @@ func (s *step) keyIDFree(id iam.AccessKeyID, account iam.AccountID) *iam.Error {
 }
 
 func noSuch(k iam.Kind, name string) *iam.Error {
-	return iam.Errorf(iam.NoSuchEntity, "The %s with name %s cannot be found.", k, name)
+	return iam.NotFound(k, name)
 }
 
 func taken(k iam.Kind, name string) *iam.Error {

@@ -3,7 +3,6 @@ package gateway
 import (
 	"net/http"
 	"slices"
-	"strings"
 	"time"
 
 	"github.com/doorward/doorward/authz"
@@ -125,7 +124,7 @@ func (x *exchange) requestDecision() {
 	q.Counts, q.TakesTurns, q.FiltersBuckets = x.in.Method != http.MethodOptions, true, true
 	x.signedRequest = sigv4.Request{Method: q.Method, Target: q.Target, Headers: q.Headers}
 	x.decide()
-	if refusal := x.decision.Refusal; refusal != nil && q.MinIndex != 0 && strings.Contains(refusal.Message, sidecar.ErrBehind.Error()) &&
+	if refusal := x.decision.Refusal; refusal != nil && q.MinIndex != 0 && refusal.Reason == iam.ReasonIndexNotReached &&
 		x.gateway.lowerMinIndex(x.in.Context(), q.MinIndex) {
 		q.MinIndex, x.listed = iam.Index(x.gateway.minIndex.Load()), nil
 		x.decide()

@@ -25,7 +25,7 @@ func (x *exchange) serveExpiredLink(err error) bool {
 	if !known || !isNavigation(x.in) || !x.in.URL.Query().Has("X-Amz-Signature") {
 		return false
 	}
-	expired := e.Code == iam.ExpiredToken || e.Code == iam.AccessDenied && strings.HasPrefix(e.Message, "Request has expired")
+	expired := e.Code == iam.ExpiredToken || e.Reason == iam.ReasonRequestExpired
 	ownerDenied := e.Code == iam.AccessDenied && x.decision.KeyExpires != 0 // a link is an expiring service account
 	if !expired && !ownerDenied && e.Code != sigv4.InvalidAccessKeyID {
 		return false

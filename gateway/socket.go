@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -120,6 +121,7 @@ func decisionOf(a *protocol.Answer) sidecar.Decision {
 		d.Effect, d.Missing = authz.Need, strings.Split(a.Needs, ",")
 	default:
 		d.Refusal = newS3Error(iam.Code(a.Code), int(a.Status), a.Message)
+		d.Refusal.Reason = reasonOf(a)
 		if a.Region != "" {
 			d.Refusal.Fields = []sigv4.Field{{Name: "Region", Value: a.Region}}
 		}
@@ -171,4 +173,14 @@ func (l *links) verifySignature(kind protocol.ChunkKind, sum [32]byte, signature
 		return newS3Error(iam.Code(answer.Code), int(answer.Status), answer.Message)
 	}
 	return nil
+}
+
+func reasonOf(a *protocol.Answer) iam.Reason {
+	switch {
+	case a.IndexNotReached:
+		return iam.ReasonIndexNotReached
+	case a.RequestExpired:
+		return iam.ReasonRequestExpired
+	}
+	return released.ReasonOf(iam.Code(a.Code), a.Message)
 }

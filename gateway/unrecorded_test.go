@@ -112,7 +112,7 @@ func (b behind) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sid
 		return
 	}
 	b.timeouts.Add(1)
-	*d = sidecar.Decision{Refusal: newS3Error(sigv4.SlowDown, http.StatusServiceUnavailable, sidecar.ErrBehind.Error())}
+	*d = sidecar.Decision{Refusal: &sigv4.Error{Code: sigv4.SlowDown, Status: http.StatusServiceUnavailable, Reason: iam.ReasonIndexNotReached}}
 	each(d)
 }
 

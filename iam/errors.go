@@ -48,6 +48,7 @@ type Error struct {
 	Code    Code
 	Message string
 	Cause   error
+	Reason  Reason
 }
 
 // Errorf makes an Error; a %w operand becomes its cause.

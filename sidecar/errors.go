@@ -40,7 +40,11 @@ func unavailable(err error) *sigv4.Error {
 	if errors.Is(err, ErrBehind) || errors.Is(err, ErrOverloaded) {
 		code, text = sigv4.SlowDown, "Please reduce your request rate: "
 	}
-	return &sigv4.Error{Code: code, Status: sigv4.Status(code), Message: text + reason(err) + "."}
+	e := &sigv4.Error{Code: code, Status: sigv4.Status(code), Message: text + reason(err) + "."}
+	if errors.Is(err, ErrBehind) {
+		e.Reason = iam.ReasonIndexNotReached
+	}
+	return e
 }
 
 // reason is the sentinel behind err; causes stay in the log.

@@ -32,7 +32,7 @@ func (c *Request) AccountNamed(name string) (*iam.Account, error) {
 			return a, nil
 		}
 	}
-	return nil, iam.Errorf(iam.NoSuchEntity, "There is no account %s.", name)
+	return nil, iam.Errorf(iam.NoSuchEntity, "There is no account %s.", name).WithReason(iam.ReasonNoSuchAccount)
 }
 
 // AccountTarget returns an account as policies name it: a resource of the operator's account.

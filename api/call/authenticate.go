@@ -142,7 +142,7 @@ func (c *Request) checkAccountDisabled(view *state.View, cred *sigv4.Credential)
 		_ = c.wrong(cred.AccessKeyID(), err)
 		return nil
 	}
-	return iam.Errorf(iam.InvalidClientTokenID, "The account %s is disabled. The operator of the store can enable it.", a.Name)
+	return iam.Errorf(iam.InvalidClientTokenID, "The account %s is disabled. The operator of the store can enable it.", a.Name).WithReason(iam.ReasonAccountDisabled)
 }
 
 // homeOf returns the account that a key belongs to, even if the key cannot be used.

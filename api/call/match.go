@@ -63,7 +63,7 @@ func (c *Request) Tag(header http.Header) {
 // checkIfMatchSupported rejects a change that has an If-Match header but does not support it.
 func (c *Request) checkIfMatchSupported() error {
 	if c.matched == nil && c.HTTP.Header.Get("If-Match") != "" {
-		return iam.Errorf(iam.InvalidInput, "This call does not support the If-Match header. Send the request without it.")
+		return iam.Errorf(iam.InvalidInput, "This call does not support the If-Match header. Send the request without it.").WithReason(iam.ReasonIfMatchUnsupported)
 	}
 	return nil
 }

@@ -99,7 +99,11 @@ func (c *Request) Decode(into any) error {
 		return iam.Errorf(iam.InvalidInput, "The value of %s cannot be this %s.", embedded.ReplaceAllString(misfit.Field, ""), misfit.Value)
 	}
 	if err != nil {
-		return iam.Errorf(iam.InvalidInput, "The request body is not the expected JSON object: %s.", strings.TrimPrefix(err.Error(), "json: "))
+		e := iam.Errorf(iam.InvalidInput, "The request body is not the expected JSON object: %s.", strings.TrimPrefix(err.Error(), "json: "))
+		if strings.HasPrefix(err.Error(), "json: unknown field ") { // encoding/json has no type for this error
+			e.Reason = iam.ReasonUnknownField
+		}
+		return e
 	}
 	if d.More() {
 		return iam.Errorf(iam.InvalidInput, "The request body has extra data after its JSON object.")

@@ -6,7 +6,6 @@ import (
 	"errors"
 	"fmt"
 	"strconv"
-	"strings"
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
@@ -41,7 +40,7 @@ func (c *Client) EnableAccessLog(ctx context.Context, bucket string) (Meta, erro
 		return meta, err
 	}
 	meta, err := c.AsSeen(assign)
-	if e, ok := errors.AsType[*Error](err); ok && e.Code == iam.InvalidInput && strings.Contains(e.Message, "If-Match") {
+	if errors.Is(err, &Error{Code: iam.InvalidInput, Reason: iam.ReasonIfMatchUnsupported}) {
 		return assign(c) // a released node, which rejects the precondition
 	}
 	return meta, err

@@ -7,8 +7,10 @@ import (
 	"encoding/xml"
 	"fmt"
 	"net/http"
+	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 // Error is a refusal by the store.
@@ -18,15 +20,18 @@ type Error struct {
 	Message   string
 	RequestID string
 	Fence     *Fence // set if the call failed after a revocation, or may be the retry of one
+
+	Reason iam.Reason // empty for most errors
+	Date   time.Time  // of the response, by the node's clock; zero if unknown
 }
 
 // Error returns "Code: message".
 func (e *Error) Error() string { return string(e.Code) + ": " + e.Message }
 
-// Is makes errors.Is compare codes, so that &Error{Code: …} serves as a sentinel.
+// Is makes errors.Is compare codes, and reasons if the target has one, so that &Error{Code: …} serves as a sentinel.
 func (e *Error) Is(target error) bool {
 	t, ok := target.(*Error)
-	return ok && t.Code == e.Code
+	return ok && t.Code == e.Code && (t.Reason == "" || t.Reason == e.Reason)
 }
 
 // Unavailable says that the store did not answer, or answered that it cannot
@@ -66,6 +71,8 @@ func (c *Client) refusal(answer *http.Response, body []byte) error {
 		refused.Code = iam.Code(fmt.Sprintf("HTTP%d", answer.StatusCode))
 		refused.Message = "the response is not from a Doorward store; check the endpoint"
 	}
+	refused.Reason = cmp.Or(iam.Reason(answer.Header.Get(iam.ReasonHeader)), released.ReasonOf(refused.Code, refused.Message))
+	refused.Date, _ = http.ParseTime(answer.Header.Get("Date"))
 	if answer.StatusCode == http.StatusBadRequest && answer.TLS == nil && bytes.Contains(body, []byte("HTTPS")) { // as net/http and nginx say it
 		refused.Code, refused.Message = HTTPSRequired, c.Endpoint()+" accepts only HTTPS"
 	}

@@ -2,11 +2,12 @@ package client
 
 import (
 	"context"
+	"errors"
 	"net/http"
-	"strings"
 	"time"
 
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
 )
 
 // probeTimeout limits the wait for an s3_url that is not reachable from this host.
@@ -20,7 +21,7 @@ func (c *Client) CreateLink(ctx context.Context, in v1.NewLink) (v1.Link, error)
 	}
 	in.Gateway = caller.S3 != "" && c.isGateway(ctx, caller.S3)
 	link, _, err := Do(ctx, c, v1.CreateLink, in)
-	if err != nil && strings.Contains(err.Error(), `unknown field "gateway"`) { // an older node
+	if in.Gateway && errors.Is(err, &Error{Code: iam.InvalidInput, Reason: iam.ReasonUnknownField}) { // an older node
 		in.Gateway = false
 		link, _, err = Do(ctx, c, v1.CreateLink, in)
 	}

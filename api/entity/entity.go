@@ -148,7 +148,7 @@ func PolicyAt(c *call.Call, arn iam.ARN) (*iam.Policy, error) {
 }
 
 func NoSuch(k iam.Kind, name string) error {
-	return iam.Errorf(iam.NoSuchEntity, "The %s with name %s cannot be found.", k, name)
+	return iam.NotFound(k, name)
 }
 
 // path returns the Path parameter, "/" if none was sent.

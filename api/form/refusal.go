@@ -62,6 +62,7 @@ type Refusal struct {
 	Status  int
 	Code    iam.Code
 	Message string
+	Reason  iam.Reason
 	Again   bool // nothing happened, and the same may be asked after retryAfter
 	Usual   bool // clients know the code, though its status says that the server failed
 
@@ -80,12 +81,12 @@ func RefusalOf(err error) Refusal {
 		if signature.Code == iam.ExpiredToken {
 			status = StatusOf(signature.Code) // S3 answers 400, the Query services 403
 		}
-		return Refusal{Status: status, Code: signature.Code, Message: signature.Message}
+		return Refusal{Status: status, Code: signature.Code, Message: signature.Message, Reason: signature.Reason}
 	}
 	var refused *iam.Error
 	if errors.As(err, &refused) {
 		return Refusal{
-			Status: StatusOf(refused.Code), Code: refused.Code, Message: refused.Message,
+			Status: StatusOf(refused.Code), Code: refused.Code, Message: refused.Message, Reason: refused.Reason,
 			Again: refused.Code == Throttling || errors.Is(err, iam.ErrUnchanged),
 		}
 	}
@@ -125,6 +126,9 @@ func (r Refusal) blame() string {
 // Announce sets the response headers, including when the client may retry.
 func (r Refusal) Announce(header http.Header) {
 	maps.Copy(header, r.Header)
+	if r.Reason != "" {
+		header.Set(iam.ReasonHeader, string(r.Reason))
+	}
 	if r.Again {
 		header.Set("Retry-After", retryAfter)
 	}

@@ -16,7 +16,7 @@ func (c *Caller) CheckReserved(v *state.View, permission string) error {
 	case scope == policy.AccountScope, scope == policy.OperatorScope && c.IsOperator(v):
 		return nil
 	case scope == policy.OperatorScope:
-		return iam.Errorf(iam.AccessDenied, "User: %s is not authorized to perform: %s, which only the operator of the store can", c.ARN, permission)
+		return iam.Errorf(iam.AccessDenied, "User: %s is not authorized to perform: %s, which only the operator of the store can", c.ARN, permission).WithReason(iam.ReasonOperatorOnly)
 	}
 	return iam.Errorf(iam.AccessDenied, "User: %s is not authorized to perform: %s, because that permission does not exist", c.ARN, permission)
 }

@@ -400,7 +400,7 @@ func newSession(c *call.Call, kind iam.SessionKind, parent iam.Ref, parentID iam
 // enabled refuses to let somebody, who is known, into an account whose keys and sessions are all refused.
 func enabled(c *call.Call, account iam.AccountID) error {
 	if a, ok := c.View.Account(account); ok && a.Status == iam.Inactive {
-		return iam.Errorf(iam.AccessDenied, "The account %s is disabled. The operator of the store can enable it.", a.Name)
+		return iam.Errorf(iam.AccessDenied, "The account %s is disabled. The operator of the store can enable it.", a.Name).WithReason(iam.ReasonAccountDisabled)
 	}
 	return nil
 }

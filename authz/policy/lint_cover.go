@@ -1,6 +1,7 @@
 package policy
 
 import (
+	"fmt"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -151,9 +152,10 @@ func (l *linter) covered() {
 }
 
 func nth(i int, st *Statement) string {
-	e := Error{Statement: i, Sid: st.Sid.Value}
-	text, _, _ := strings.Cut(e.Error(), ", ")
-	return text
+	if st.Sid.Value == "" {
+		return fmt.Sprintf("statement %d", i+1)
+	}
+	return fmt.Sprintf("statement %d (%q)", i+1, st.Sid.Value)
 }
 
 // coversStatement reports whether a applies whenever b does.

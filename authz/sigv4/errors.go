@@ -66,6 +66,7 @@ type Error struct {
 	Status  int // HTTP status
 	Message string
 	Fields  []Field
+	Reason  iam.Reason
 }
 
 func errorf(code iam.Code, format string, args ...any) *Error {
@@ -77,12 +78,17 @@ func (e *Error) with(name, value string) *Error {
 	return e
 }
 
+func (e *Error) withReason(r iam.Reason) *Error {
+	e.Reason = r
+	return e
+}
+
 // Error returns "Code: message".
 func (e *Error) Error() string { return string(e.Code) + ": " + e.Message }
 
 // Unwrap returns the same refusal as an iam.Error, so that errors.Is compares
 // codes across rooms.
-func (e *Error) Unwrap() error { return &iam.Error{Code: e.Code, Message: e.Message} }
+func (e *Error) Unwrap() error { return &iam.Error{Code: e.Code, Message: e.Message, Reason: e.Reason} }
 
 // LogValue leaves Fields out.
 func (e *Error) LogValue() slog.Value { return slog.StringValue(e.Error()) }

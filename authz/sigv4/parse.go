@@ -181,10 +181,10 @@ func (c *Credential) skewed(limit time.Duration) error {
 	switch {
 	case c.query && age > 0:
 		return errorf(iam.SignatureDoesNotMatch, "Signature expired: %s is now earlier than %s (%s - %d min.)",
-			c.date, now.Add(-limit).Format(basicISO), now.Format(basicISO), limit/time.Minute)
+			c.date, now.Add(-limit).Format(basicISO), now.Format(basicISO), limit/time.Minute).withReason(iam.ReasonClockSkew)
 	case c.query:
 		return errorf(iam.SignatureDoesNotMatch, "Signature not yet current: %s is still later than %s (%s + %d min.)",
-			c.date, now.Add(limit).Format(basicISO), now.Format(basicISO), limit/time.Minute)
+			c.date, now.Add(limit).Format(basicISO), now.Format(basicISO), limit/time.Minute).withReason(iam.ReasonClockSkew)
 	}
 	e := errorf(RequestTimeTooSkewed, "The difference between the request time and the current time is too large.")
 	return e.with("RequestTime", c.date).with("ServerTime", c.now.ISO()).
@@ -283,7 +283,7 @@ func (c *Credential) window(expires int64, skew time.Duration) error {
 	case c.now > end && c.query:
 		return errorf(iam.SignatureDoesNotMatch, "Signature expired: %s was valid for %d seconds", c.date, expires)
 	case c.now > end:
-		e := errorf(iam.AccessDenied, "Request has expired")
+		e := errorf(iam.AccessDenied, "Request has expired").withReason(iam.ReasonRequestExpired)
 		return e.with("X-Amz-Expires", itoa(expires)).with("Expires", end.ISO()).with("ServerTime", c.now.ISO())
 	}
 	return nil

@@ -55,6 +55,9 @@ type Answer struct {
 	Object *Object
 	// Limited says that the request counts against limits, for which it has to wait if the check has TakesTurns.
 	Limited bool
+	// IndexNotReached and RequestExpired are reasons of a denial: the check's MinIndex did not arrive in time, or a presigned URL
+	// has expired. Older sidecars set neither.
+	IndexNotReached, RequestExpired bool
 }
 
 // Object is what a request is about, decoded, as it was authorised.
@@ -83,6 +86,9 @@ const (
 	isEach   = 1 << 1
 	isObject = 1 << 2
 	limited  = 1 << 3
+
+	indexNotReached = 1 << 4
+	requestExpired  = 1 << 5
 )
 
 // Append appends a as one item of an answer; brief leaves out everything after
@@ -92,7 +98,8 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 	w := writer{b: b}
 	item := w.begin()
 	w.u8(uint8(a.Decision))
-	w.u8(bit(a.HasPOSIX, hasPOSIX) | bit(a.Each, isEach) | bit(a.Object != nil, isObject) | bit(a.Limited, limited))
+	w.u8(bit(a.HasPOSIX, hasPOSIX) | bit(a.Each, isEach) | bit(a.Object != nil, isObject) | bit(a.Limited, limited) |
+		bit(a.IndexNotReached, indexNotReached) | bit(a.RequestExpired, requestExpired))
 	w.u16(a.Status)
 	w.u64(a.Index)
 	w.u32(a.Staleness)
@@ -139,6 +146,7 @@ func (a *Answer) read(r reader) error {
 	*a = Answer{Decision: Decision(r.u8())}
 	flags := r.u8()
 	a.HasPOSIX, a.Each, a.Limited = flags&hasPOSIX != 0, flags&isEach != 0, flags&limited != 0
+	a.IndexNotReached, a.RequestExpired = flags&indexNotReached != 0, flags&requestExpired != 0
 	a.Status, a.Index, a.Staleness = r.u16(), r.u64(), r.u32()
 	a.UID, a.GID = r.u32(), r.u32()
 	a.Code = r.text()

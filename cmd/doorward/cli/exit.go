@@ -12,7 +12,6 @@ import (
 	"net/http"
 	"os"
 	"os/user"
-	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -144,15 +143,15 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 		}
 		switch refused.Code {
 		case iam.AccessDenied:
-			if strings.HasSuffix(refused.Message, "which only the operator of the store can") {
+			if refused.Reason == iam.ReasonOperatorOnly {
 				return "Contact the operator. `doorward account show` shows your own account with its quotas."
 			}
 		case iam.SignatureDoesNotMatch:
-			if hint := a.clocksDiffer(refused.Message); hint != "" {
-				return hint
+			if refused.Reason == iam.ReasonClockSkew {
+				return describeClockSkew(refused.Date)
 			}
 		case iam.NoSuchEntity:
-			return missing(cmd, refused.Message)
+			return missing(cmd, refused.Reason)
 		case iam.EntityAlreadyExists:
 			return existing(cmd)
 		}
@@ -173,22 +172,12 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 	return ""
 }
 
-// otherTime is how a node refuses a signature of another time than its own: when that was made, and what the node's clock shows.
-var otherTime = regexp.MustCompile(`^Signature (?:expired|not yet current): (\w+) is .* \((\w+) [-+] `)
-
-// clocksDiffer says by how much the clocks of this machine and of the node differ, if that is why the node refuses a signature.
-func (a *app) clocksDiffer(refusal string) string {
-	times := otherTime.FindStringSubmatch(refusal)
-	if times == nil {
-		return ""
+// describeClockSkew returns the hint for a signature whose time the node rejects. date is that of the node's response.
+func describeClockSkew(date time.Time) string {
+	which, by := "ahead of", time.Until(date).Round(time.Minute)
+	if date.IsZero() || by == 0 { // a proxy may have removed or replaced the date
+		return "The clocks of this machine and of the node differ. Correct the wrong clock (timedatectl)."
 	}
-	const form = "20060102T150405Z"
-	here, err := time.Parse(form, times[1])
-	there, wrong := time.Parse(form, times[2])
-	if err != nil || wrong != nil {
-		return ""
-	}
-	which, by := "ahead of", there.Sub(here)
 	if by < 0 {
 		which, by = "behind", -by
 	}
@@ -228,22 +217,22 @@ func (a *app) otherAddress() string {
 }
 
 // missing says where to see what there is, instead of what a refusal says is not.
-func missing(cmd *cobra.Command, refusal string) string {
+func missing(cmd *cobra.Command, reason iam.Reason) string {
 	switch {
 	case cmd.Name() == "detach" && beside(cmd, "show") != nil:
 		return fmt.Sprintf("List the attached policies with `%s show %s`.", cmd.Parent().CommandPath(), cmd.Flags().Arg(0))
 	case cmd.Name() == "explain":
 		return "`doorward user list` and `doorward role list` show the names."
 	}
-	if strings.HasPrefix(refusal, "There is no account ") {
-		return "List the existing names with `doorward account list`."
-	}
-	for _, kind := range []string{"user", "group", "role"} {
-		if strings.HasPrefix(refusal, "The "+kind+" with name ") {
-			return fmt.Sprintf("List the existing names with `doorward %s list`.", kind)
-		}
+	if kind := missingKinds[reason]; kind != "" {
+		return fmt.Sprintf("List the existing names with `doorward %s list`.", kind)
 	}
 	return listing(cmd)
+}
+
+// missingKinds are the commands that list what an error reports as missing.
+var missingKinds = map[iam.Reason]string{
+	iam.ReasonNoSuchAccount: "account", iam.ReasonNoSuchUser: "user", iam.ReasonNoSuchGroup: "group", iam.ReasonNoSuchRole: "role",
 }
 
 // existing says how to see what has the name already, if a command beside cmd shows it.

@@ -13,6 +13,7 @@ import (
 	"strconv"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
@@ -187,14 +188,15 @@ func TestACertificateThatIsRefusedGetsTheHintForItsFault(t *testing.T) {
 // TestAClockThatDiffersIsNamedAndNotTheSecret takes what a node answers whose clock is two hours behind, or ahead.
 func TestAClockThatDiffersIsNamedAndNotTheSecret(t *testing.T) {
 	t.Parallel()
-	for message, want := range map[string]string{
-		"Signature not yet current: 20261223T053000Z is still later than 20261223T034500Z (20261223T033000Z + 15 min.)": "node's clock is 2h0m0s behind this machine's clock",
-		"Signature expired: 20261223T033000Z is now earlier than 20261223T051500Z (20261223T053000Z - 15 min.)":         "node's clock is 2h0m0s ahead of this machine's clock",
-		"The request signature we calculated does not match the signature you provided.":                                "The secret does not belong",
+	for want, err := range map[string]*client.Error{
+		"node's clock is 2h0m0s behind this machine's clock":   {Reason: iam.ReasonClockSkew, Date: time.Now().Add(-2*time.Hour + 29*time.Second)},
+		"node's clock is 2h0m0s ahead of this machine's clock": {Reason: iam.ReasonClockSkew, Date: time.Now().Add(2*time.Hour + 29*time.Second)},
+		"The clocks of this machine and of the node differ":    {Reason: iam.ReasonClockSkew},
+		"The secret does not belong":                           {},
 	} {
-		err := &client.Error{Code: iam.SignatureDoesNotMatch, Message: message}
+		err.Code = iam.SignatureDoesNotMatch
 		if got := new(app).hintFor(&cobra.Command{}, err); !strings.Contains(got, want) {
-			t.Errorf("%s\ngives the hint %q, want %q", message, got, want)
+			t.Errorf("%+v\ngives the hint %q, want %q", *err, got, want)
 		}
 	}
 }

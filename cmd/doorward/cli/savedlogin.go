@@ -4,8 +4,8 @@ import (
 	"cmp"
 	"errors"
 	"fmt"
+	"os/exec"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/doorward/doorward/api/client"
@@ -75,8 +75,8 @@ func (a *app) loginSession(name string) (client.Session, error) {
 
 // loginHint returns the hint for an error that a new login fixes, and whether err is such an error.
 func (a *app) loginHint(err error) (hint string, ok bool) {
-	if errors.Is(err, client.ErrNoCredentials) && strings.Contains(err.Error(), runLogin) {
-		return "", true
+	if _, failed := errors.AsType[*exec.ExitError](err); failed && errors.Is(err, client.ErrNoCredentials) {
+		return "", true // the credential_process has printed the remedy
 	}
 	if !isSessionInvalid(err) {
 		return "", false

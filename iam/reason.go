@@ -1,0 +1,48 @@
+package iam
+
+import "errors"
+
+// Reason distinguishes errors with the same [Code], so that no program depends on the text of a message. Most errors have none.
+type Reason string
+
+// The reasons. They are part of the API, which sends them in [ReasonHeader].
+const (
+	ReasonAccountDisabled    Reason = "AccountDisabled"
+	ReasonClockSkew          Reason = "ClockSkew" // the time of the signature is too far from the server's time
+	ReasonIfMatchUnsupported Reason = "IfMatchUnsupported"
+	ReasonIndexNotReached    Reason = "IndexNotReached" // a sidecar did not receive the requested index in time
+	ReasonNoSuchAccount      Reason = "NoSuchAccount"
+	ReasonNoSuchGroup        Reason = "NoSuchGroup"
+	ReasonNoSuchRole         Reason = "NoSuchRole"
+	ReasonNoSuchUser         Reason = "NoSuchUser"
+	ReasonNotAMember         Reason = "NotAMember" // of the cluster
+	ReasonOperatorOnly       Reason = "OperatorOnly"
+	ReasonPolicyHasVersions  Reason = "PolicyHasVersions" // only its previous versions prevent the deletion of a policy
+	ReasonRequestExpired     Reason = "RequestExpired"    // a presigned URL
+	ReasonUnknownField       Reason = "UnknownField"
+	ReasonVersionLimit       Reason = "VersionLimit" // a policy has the maximum number of versions
+)
+
+// ReasonHeader is the response header that has the reason of an error.
+const ReasonHeader = "X-Doorward-Reason"
+
+// WithReason sets the reason of a new error, and returns the error.
+func (e *Error) WithReason(r Reason) *Error {
+	e.Reason = r
+	return e
+}
+
+// ReasonOf returns the reason of the first [*Error] that err wraps, or "".
+func ReasonOf(err error) Reason {
+	if e, ok := errors.AsType[*Error](err); ok {
+		return e.Reason
+	}
+	return ""
+}
+
+// NotFound returns the error for an entity that does not exist.
+func NotFound(k Kind, name string) *Error {
+	return Errorf(NoSuchEntity, "The %s with name %s cannot be found.", k, name).WithReason(notFoundReasons[k])
+}
+
+var notFoundReasons = map[Kind]Reason{KindUser: ReasonNoSuchUser, KindGroup: ReasonNoSuchGroup, KindRole: ReasonNoSuchRole}
