@@ -1,0 +1,27 @@
+// Command shapes compares the machine-readable output of a released build with that of the current build: the OpenAPI document, and
+// the JSON output, log lines and metrics of one scenario. It fails if a field is removed, or changes its type or format.
+package main
+
+import (
+	"errors"
+	"fmt"
+	"log"
+	"os"
+	"strings"
+)
+
+func main() {
+	log.SetFlags(0)
+	if len(os.Args) != 5 {
+		log.Fatal("usage: shapes RELEASED-PROGRAM RELEASED-OPENAPI PROGRAM OPENAPI")
+	}
+	released, now := shapes{}, shapes{}
+	err := errors.Join(released.addOpenAPI(os.Args[2]), now.addOpenAPI(os.Args[4]), released.addScenario(os.Args[1]), now.addScenario(os.Args[3]))
+	if err != nil {
+		log.Fatal(err)
+	}
+	if broken := compare(released, now); len(broken) > 0 {
+		log.Fatalf("%s\nshapes: programs that read the released output would fail", strings.Join(broken, "\n"))
+	}
+	fmt.Printf("shapes: %d fields are as released\n", len(released))
+}
