@@ -17,7 +17,8 @@ export RAPID_SEED ?= 1
 chaos fuzz-properties: RAPID_SEED := 0
 
 # The cluster scenarios store their data in memory where that is possible, because each starts many nodes.
-MEMORY  := $(shell test -w /dev/shm && echo /dev/shm || echo $${TMPDIR:-/tmp})
+# Go also links the test there, and containers mount /dev/shm with noexec.
+MEMORY  := $(shell test -w /dev/shm && ! grep -s ' /dev/shm ' /proc/mounts | tail -n 1 | grep -q noexec && echo /dev/shm || echo $${TMPDIR:-/tmp})
 
 .DEFAULT_GOAL := help
 .NOTPARALLEL:
@@ -59,7 +60,7 @@ rclone: ### build bin/rclone, newer than Debian's, for the S3 server in it
 
 # The builds that the upgrade test starts from: those that were released. Their names have the
 # cluster version too, because those of one version are tested in one store.
-PREVIOUS ?= 4e45eb7 f67b1b8 ec0dbbc2 1bbb8c3f
+PREVIOUS ?= 4e45eb7 f67b1b8 ec0dbbc2 1bbb8c3f 81a96e48
 previous: $(addprefix previous-,$(PREVIOUS)) ### build bin/previous-VERSION-COMMIT of each release, which the upgrade test starts from
 previous-%:
 	@if git cat-file -e $*^{commit} 2>/dev/null; then \
@@ -125,15 +126,17 @@ test-peers: tested ### run the tests of the nested modules that need nothing ins
 	for m in $(PEERS); do $(TEST) -C $$m ./... || exit 1; done
 
 # The race detector needs cgo, and so a C compiler and a second compilation of everything that it tests.
-# test-race leaves the slowest packages of the root module to test-race-all.
-SLOW_RACE := api api/client api/minio authz authz/access authz/compare authz/s3 authz/sigv4 cluster cluster/clustertest \
-	cmd/doorward cmd/doorward/cli console docs fsm gateway iam/state/packed iam/wire internal/archtest raft raft/wal \
-	sidecar sidecar/internal/matrix
+# test-race leaves slow packages to test-race-all, most of them without concurrency. In package api, it runs the tests of the files
+# that start goroutines.
+SLOW_RACE := api api/client api/minio authz authz/access authz/compare authz/s3 authz/sigv4 cluster/clustertest \
+	cmd/doorward cmd/doorward/cli console docs fsm iam/state/packed iam/wire internal/archtest raft/wal sidecar/internal/matrix
+CONCURRENT_API = $(shell grep -lE '\bgo func|\.Go.func' api/*_test.go | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/^\1$$/p' | paste -sd '|' -)
 WITH_TESTS := -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...
 RACE ?= $(filter-out $(addprefix github.com/doorward/doorward/,$(SLOW_RACE)),$(shell $(GO) list $(WITH_TESTS)))
 test-race test-race-all: export GORACE := atexit_sleep_ms=0
 test-race: tested ### run the race detector on the root module without its slowest packages, or on the packages in RACE
 	@CGO_ENABLED=1 $(TEST) -race -timeout 15m -skip '$(SLOW)' $(RACE)
+	$(if $(filter file,$(origin RACE)),@CGO_ENABLED=1 $(TEST) -race -timeout 15m -skip '$(SLOW)' -run '$(CONCURRENT_API)' ./api)
 
 test-race-all: tested build builtin-s3 controller gateway rclone previous package minio mc apiserver uploader ### run every Go package with the race detector (needs what all other test targets need)
 	for m in $(MODULES); do \
@@ -171,7 +174,7 @@ mc-test: build gateway mc ### manage identities with the real mc (not part of te
 reference: ## write docs/reference from the code
 	$(GO) test ./api ./authz/s3 ./authz/sigv4 ./cmd/doorward/cli ./cmd/doorward/config ./gateway/compat ./docs -run Reference -update
 
-api: ### compare the exported API with the released one
+api: build builtin-s3 previous-$(lastword $(PREVIOUS)) ### compare the exported API with the releases, and JSON, logs and metrics with the latest
 	GO="$(GO)" .ci/api
 
 lint: check-format lint-go lint-scripts lint-workflows ## check the format, and lint Go, JavaScript, Python and the GitHub workflow

@@ -1,0 +1,34 @@
+name: Weekly
+
+# The tests that are too slow for CI, with new random cases on each run.
+on:
+  schedule:
+    - cron: "17 3 * * 1"
+  workflow_dispatch:
+
+permissions:
+  contents: read
+
+jobs:
+  long:
+    name: ${{ matrix.target }}
+    runs-on: ubuntu-latest
+    timeout-minutes: 360
+    strategy:
+      fail-fast: false
+      matrix:
+        target: [test-long, chaos, fuzz, test-servers, minio-test, mc-test, vulncheck]
+    # .ci/packages names packages of this Debian release. Tests create network and mount namespaces.
+    container:
+      image: golang:1.26-bookworm
+      options: --privileged --init --shm-size 4g
+    env:
+      RAPID_SEED: "0" # random; a failed test prints its seed
+      DOORWARD_SEED: ${{ github.run_id }}
+    steps:
+      - uses: actions/checkout@v5
+        with:
+          fetch-depth: 0 # the upgrade tests build earlier releases
+      - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
+      - run: apt-get update -q && grep -v '^#' .ci/packages | DEBIAN_FRONTEND=noninteractive xargs apt-get install -y -q --no-install-recommends
+      - run: make ${{ matrix.target }}
