@@ -5,13 +5,13 @@ import (
 	"errors"
 	"fmt"
 	"slices"
-	"strings"
 	"sync"
 	"time"
 
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -140,13 +140,12 @@ func (n *membership) replace(ctx context.Context, c peer.Change) error {
 }
 
 // noMember refuses a change of a node that is not there.
-func noMember(id string) error { return fmt.Errorf("%w: %s is not a member", ErrMember, id) }
+func noMember(id string) error { return fmt.Errorf("%w: %w", ErrMember, peer.NotAMember(id)) }
 
 // isNoMember reports whether the leader has refused a change because the node is no member. It refuses others
-// with the same kind of error: when the configuration has changed meanwhile, or when it is busy. Leaders of
-// all builds say it in these words.
+// with the same kind of error: when the configuration has changed meanwhile, or when it is busy.
 func isNoMember(err error, id string) bool {
-	return errors.Is(err, ErrMember) && strings.Contains(err.Error(), noMember(id).Error())
+	return errors.Is(err, peer.NotAMember(id)) || errors.Is(err, ErrMember) && released.IsNotAMember(err, id)
 }
 
 func member(members []raft.Member, id string) (raft.Member, bool) {

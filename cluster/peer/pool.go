@@ -223,7 +223,7 @@ func (p *Pool) Change(ctx context.Context, id, address string, c Change) error {
 	if err := p.call(ctx, nil, id, address, "Change", c, reply); err != nil {
 		return err
 	}
-	return fault{reply.Kind, reply.Detail}.err()
+	return reply.err(c.ID)
 }
 
 // Health asks a node how it is doing.

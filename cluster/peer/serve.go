@@ -1,6 +1,8 @@
 package peer
 
 import (
+	"errors"
+	"fmt"
 	"net"
 	"net/rpc"
 	"time"
@@ -9,6 +11,7 @@ import (
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/raft"
 )
 
 // serviceName is the name of the questions on the wire.
@@ -41,6 +44,7 @@ type ProposeReply struct {
 	Message string
 	Kind    string // of an error
 	Detail  string
+	Reason  iam.Reason
 }
 
 // Propose answers Handler.Propose for one command.
@@ -62,7 +66,7 @@ func proposeReply(p Proposed) ProposeReply {
 	f := toFault(p.Err)
 	reply := ProposeReply{Index: uint64(p.Result.Index), Count: p.Result.Count, Kind: f.Kind, Detail: f.Detail}
 	if p.Result.Err != nil {
-		reply.Code, reply.Message = string(p.Result.Err.Code), p.Result.Err.Message
+		reply.Code, reply.Message, reply.Reason = string(p.Result.Err.Code), p.Result.Err.Message, p.Result.Err.Reason
 	}
 	return reply
 }
@@ -70,7 +74,7 @@ func proposeReply(p Proposed) ProposeReply {
 func (r *ProposeReply) result() (iam.Result, error) {
 	result := iam.Result{Index: iam.Index(r.Index), Count: r.Count}
 	if r.Code != "" {
-		result.Err = &iam.Error{Code: iam.Code(r.Code), Message: r.Message}
+		result.Err = &iam.Error{Code: iam.Code(r.Code), Message: r.Message, Reason: r.Reason}
 	}
 	return result, fault{r.Kind, r.Detail}.err()
 }
@@ -96,12 +100,36 @@ func (s *service) Meet(_ struct{}, reply *Card) error {
 }
 
 // ErrorReply is the answer to Change.
-type ErrorReply struct{ Kind, Detail string }
+type ErrorReply struct {
+	Kind, Detail string
+	Reason       iam.Reason // empty from released nodes
+}
+
+// NotAMember is the error for a change to the node with this ID, which is not a member.
+type NotAMember string
+
+func (id NotAMember) Error() string { return string(id) + " is not a member" }
+
+// err returns the error of a change to the node with an ID.
+func (r *ErrorReply) err(id string) error {
+	if r.Reason == iam.ReasonNotAMember {
+		return fmt.Errorf("%w: %w", raft.ErrMember, NotAMember(id))
+	}
+	return fault{r.Kind, r.Detail}.err()
+}
+
+func newErrorReply(err error) ErrorReply {
+	f := toFault(err)
+	reply := ErrorReply{Kind: f.Kind, Detail: f.Detail}
+	if _, is := errors.AsType[NotAMember](err); is {
+		reply.Reason = iam.ReasonNotAMember
+	}
+	return reply
+}
 
 // Change answers Handler.Change.
 func (s *service) Change(c Change, reply *ErrorReply) error {
-	f := toFault(s.h.Change(c))
-	*reply = ErrorReply(f)
+	*reply = newErrorReply(s.h.Change(c))
 	return nil
 }
 
@@ -194,6 +222,6 @@ func (s *service) Newest(_ struct{}, reply *iam.Time) (err error) {
 
 // Order answers Handler.Order. Builds before feature level 11 do not have it.
 func (s *service) Order(o Order, reply *ErrorReply) error {
-	*reply = ErrorReply(toFault(s.h.Order(o)))
+	*reply = newErrorReply(s.h.Order(o))
 	return nil
 }
