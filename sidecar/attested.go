@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"context"
 	"net/netip"
 	"strings"
@@ -70,12 +71,13 @@ func (a *Authorizer) authorizeEach(ctx context.Context, q *Attested, d *Decision
 	i.listing = isListFiltering(q.Contexts)
 	for at := range q.Contexts {
 		d.restart()
-		if err == nil {
+		invalid := cmp.Or(checkStatedVersions(q.Conditions), checkStatedVersions(q.Contexts[at].Conditions))
+		if err == nil && invalid == nil {
 			// A caller that may not be used any more is not for the rest either.
 			err = i.evaluateContext(q, &q.Contexts[at])
 		}
-		if err != nil {
-			d.refuse(err)
+		if failure := cmp.Or(err, invalid); failure != nil {
+			d.refuse(failure)
 		}
 		d.name(i.who)
 		if !i.listing || err != nil && at == 0 {

@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"net/netip"
@@ -56,7 +57,7 @@ func (a *Authorizer) Inspect(ctx context.Context, q *Question, d *Decision) (Ins
 	i := a.inquire(ctx, d)
 	i.token, i.stated, i.told, i.seen = q.Token, q.Conditions, q.Told, false
 	i.connection = statedConnection(q.Conditions)
-	if err := i.identifyKey(q.AccessKey, q.MinIndex); err != nil {
+	if err := cmp.Or(i.identifyKey(q.AccessKey, q.MinIndex), checkStatedVersions(q.Conditions)); err != nil {
 		d.AccessKey = q.AccessKey
 		i.record(err)
 		return Inspection{}, d.Refusal

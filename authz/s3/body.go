@@ -2,6 +2,8 @@ package s3
 
 import (
 	"bytes"
+	"maps"
+	"slices"
 	"strconv"
 	"strings"
 	"time"
@@ -104,9 +106,23 @@ func (r *Result) parseDelete(body []byte) error {
 	return nil
 }
 
+// deletionFields are the elements of an object in a multi-object delete.
+var deletionFields = map[string]valueForm{"Key": keyForm, "VersionId": idForm, "ETag": textForm, "LastModifiedTime": textForm, "Size": numberForm}
+
+var deletionFieldNames = slices.Sorted(maps.Keys(deletionFields))
+
+// DeletionFields returns the sorted names of the elements that an object in a multi-object delete can have.
+func DeletionFields() []string { return slices.Clone(deletionFieldNames) }
+
 func parseDeletion(object *element) (d deletion, err error) {
-	if err := object.allow("Key", "VersionId", "ETag", "LastModifiedTime", "Size"); err != nil {
+	if err := object.allow(deletionFieldNames...); err != nil {
 		return d, err
+	}
+	for i := range object.children {
+		name := object.children[i].name
+		if err := deletionFields[name].check(name, object.text(name)); err != nil {
+			return d, err
+		}
 	}
 	d.Key = object.text("Key")
 	d.VersionID = object.text("VersionId")

@@ -86,8 +86,11 @@ func (r *Result) addReading(path, version string) error {
 	if !ok {
 		return errCopySource("has a malformed percent escape")
 	}
-	if version, ok = r.text.unescape(version); !ok || strings.ContainsFunc(version, blankOrControl) {
-		return errCopySource("has a malformed percent escape, a space or a control character in its versionId")
+	if version, ok = r.text.unescape(version); !ok {
+		return errCopySource("has a malformed percent escape in its versionId")
+	}
+	if err := CheckID("the versionId of x-amz-copy-source", version); err != nil {
+		return err
 	}
 	path = strings.TrimPrefix(path, "/")
 	bucket, key, _ := strings.Cut(path, "/")

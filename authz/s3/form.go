@@ -1,6 +1,8 @@
 package s3
 
 import (
+	"cmp"
+
 	"github.com/doorward/doorward/authz/form"
 	"github.com/doorward/doorward/authz/head"
 	"github.com/doorward/doorward/iam"
@@ -18,7 +20,7 @@ func (r *Result) readForm(posted *form.Form) error {
 		case "acl":
 			err = r.take(field(KeyACL), "acl", f.Value)
 		default:
-			err = r.readFormHeader(f.Name, f.Value)
+			err = cmp.Or(r.readFormHeader(f.Name, f.Value), CheckHeader(f.Name, f.Value))
 		}
 		if err != nil {
 			return err

@@ -46,40 +46,41 @@ func fields(list ...field) fieldSet {
 var headers = [...]struct {
 	name  string
 	field field
+	form  valueForm
 }{
-	{"host", fieldHost},
-	{"content-length", fieldContentLength},
-	{"content-type", fieldContentType},
-	{"if-match", field(KeyIfMatch)},
-	{"if-none-match", field(KeyIfNoneMatch)},
-	{"referer", field(KeyReferer)},
-	{"user-agent", field(KeyUserAgent)},
-	{"x-amz-acl", field(KeyACL)},
-	{"x-amz-bucket-namespace", field(KeyBucketNamespace)},
-	{"x-amz-bucket-object-lock-enabled", fieldBucketLock},
-	{"x-amz-bypass-governance-retention", fieldBypassGovernance},
-	{"x-amz-content-sha256", field(KeyContentSHA256)},
-	{"x-amz-copy-source", field(KeyCopySource)},
-	{"x-amz-grant-full-control", field(KeyGrantFullControl)},
-	{"x-amz-grant-read", field(KeyGrantRead)},
-	{"x-amz-grant-read-acp", field(KeyGrantReadACP)},
-	{"x-amz-grant-write", field(KeyGrantWrite)},
-	{"x-amz-grant-write-acp", field(KeyGrantWriteACP)},
-	{"x-amz-metadata-directive", field(KeyMetadataDirective)},
-	{"x-amz-object-annotation-directive", field(KeyAnnotationDirective)},
-	{"x-amz-object-lock-event-hold", field(KeyLockEventHold)},
-	{"x-amz-object-lock-event-hold-duration-days", field(KeyLockEventHoldDays)},
-	{"x-amz-object-lock-legal-hold", field(KeyLockLegalHold)},
-	{"x-amz-object-lock-mode", field(KeyLockMode)},
-	{"x-amz-object-lock-retain-until-date", field(KeyLockRetainUntil)},
-	{"x-amz-object-ownership", field(KeyObjectOwnership)},
-	{"x-amz-server-side-encryption", field(KeySSE)},
-	{"x-amz-server-side-encryption-aws-kms-key-id", field(KeySSEKMSKeyID)},
-	{"x-amz-server-side-encryption-customer-algorithm", field(KeySSECustomerAlgorithm)},
-	{"x-amz-storage-class", field(KeyStorageClass)},
-	{"x-amz-tagging", fieldTagging},
-	{"x-amz-tagging-directive", fieldTaggingDirective},
-	{"x-amz-website-redirect-location", field(KeyWebsiteRedirectLocation)},
+	{"host", fieldHost, textForm},
+	{"content-length", fieldContentLength, textForm},
+	{"content-type", fieldContentType, textForm},
+	{"if-match", field(KeyIfMatch), textForm},
+	{"if-none-match", field(KeyIfNoneMatch), textForm},
+	{"referer", field(KeyReferer), textForm},
+	{"user-agent", field(KeyUserAgent), textForm},
+	{"x-amz-acl", field(KeyACL), keywordForm},
+	{"x-amz-bucket-namespace", field(KeyBucketNamespace), keywordForm},
+	{"x-amz-bucket-object-lock-enabled", fieldBucketLock, keywordForm},
+	{"x-amz-bypass-governance-retention", fieldBypassGovernance, keywordForm},
+	{"x-amz-content-sha256", field(KeyContentSHA256), textForm},
+	{"x-amz-copy-source", field(KeyCopySource), textForm},
+	{"x-amz-grant-full-control", field(KeyGrantFullControl), textForm},
+	{"x-amz-grant-read", field(KeyGrantRead), textForm},
+	{"x-amz-grant-read-acp", field(KeyGrantReadACP), textForm},
+	{"x-amz-grant-write", field(KeyGrantWrite), textForm},
+	{"x-amz-grant-write-acp", field(KeyGrantWriteACP), textForm},
+	{"x-amz-metadata-directive", field(KeyMetadataDirective), keywordForm},
+	{"x-amz-object-annotation-directive", field(KeyAnnotationDirective), keywordForm},
+	{"x-amz-object-lock-event-hold", field(KeyLockEventHold), keywordForm},
+	{"x-amz-object-lock-event-hold-duration-days", field(KeyLockEventHoldDays), numberForm},
+	{"x-amz-object-lock-legal-hold", field(KeyLockLegalHold), keywordForm},
+	{"x-amz-object-lock-mode", field(KeyLockMode), keywordForm},
+	{"x-amz-object-lock-retain-until-date", field(KeyLockRetainUntil), textForm},
+	{"x-amz-object-ownership", field(KeyObjectOwnership), keywordForm},
+	{"x-amz-server-side-encryption", field(KeySSE), keywordForm},
+	{"x-amz-server-side-encryption-aws-kms-key-id", field(KeySSEKMSKeyID), idForm},
+	{"x-amz-server-side-encryption-customer-algorithm", field(KeySSECustomerAlgorithm), keywordForm},
+	{"x-amz-storage-class", field(KeyStorageClass), keywordForm},
+	{"x-amz-tagging", fieldTagging, textForm},
+	{"x-amz-tagging-directive", fieldTaggingDirective, keywordForm},
+	{"x-amz-website-redirect-location", field(KeyWebsiteRedirectLocation), textForm},
 }
 
 // headerFields finds the field of a header that is read, zero for any other.
@@ -121,6 +122,11 @@ func (r *Result) readHeaders(x *head.Index) error {
 	r.head = x
 	if x.OtherAmz {
 		if err := checkOthers(x); err != nil {
+			return err
+		}
+	}
+	if x.OtherAmz || x.Seen&restricted != 0 {
+		if err := checkHeaderForms(x); err != nil {
 			return err
 		}
 	}

@@ -85,56 +85,57 @@ const (
 var params = [numParams]struct {
 	name string
 	kind paramKind
+	form valueForm
 }{
-	pAbac:                    {"abac", subresource},
-	pAccelerate:              {"accelerate", subresource},
-	pACL:                     {"acl", subresource},
-	pAnalytics:               {"analytics", subresource},
-	pAnnotation:              {"annotation", subresource},
-	pAttributes:              {"attributes", subresource},
-	pCORS:                    {"cors", subresource},
-	pDelete:                  {"delete", subresource},
-	pEncryption:              {"encryption", subresource},
-	pIntelligentTiering:      {"intelligent-tiering", subresource},
-	pInventory:               {"inventory", subresource},
-	pLegalHold:               {"legal-hold", subresource},
-	pLifecycle:               {"lifecycle", subresource},
-	pLocation:                {"location", subresource},
-	pLogging:                 {"logging", subresource},
-	pMetadataAnnotationTable: {"metadataAnnotationTable", subresource},
-	pMetadataConfiguration:   {"metadataConfiguration", subresource},
-	pMetadataInventoryTable:  {"metadataInventoryTable", subresource},
-	pMetadataJournalTable:    {"metadataJournalTable", subresource},
-	pMetadataTable:           {"metadataTable", subresource},
-	pMetrics:                 {"metrics", subresource},
-	pNotification:            {"notification", subresource},
-	pObjectLock:              {"object-lock", subresource},
-	pOwnershipControls:       {"ownershipControls", subresource},
-	pPolicy:                  {"policy", subresource},
-	pPolicyStatus:            {"policyStatus", subresource},
-	pPublicAccessBlock:       {"publicAccessBlock", subresource},
-	pRenameObject:            {"renameObject", subresource},
-	pReplication:             {"replication", subresource},
-	pRequestPayment:          {"requestPayment", subresource},
-	pRestore:                 {"restore", subresource},
-	pRetention:               {"retention", subresource},
-	pSelect:                  {"select", subresource},
-	pSession:                 {"session", subresource},
-	pTagging:                 {"tagging", subresource},
-	pTorrent:                 {"torrent", subresource},
-	pUploads:                 {"uploads", subresource},
-	pVersioning:              {"versioning", subresource},
-	pVersions:                {"versions", subresource},
-	pWebsite:                 {"website", subresource},
-	pUploadID:                {"uploadId", upload},
-	pPartNumber:              {"partNumber", modifier},
-	pVersionID:               {"versionId", modifier},
-	pID:                      {"id", selector},
-	pAnnotationName:          {"annotationName", selector},
-	pListType:                {"list-type", selector},
-	pDelimiter:               {"delimiter", condition},
-	pMaxKeys:                 {"max-keys", condition},
-	pPrefix:                  {"prefix", condition},
+	pAbac:                    {"abac", subresource, emptyForm},
+	pAccelerate:              {"accelerate", subresource, emptyForm},
+	pACL:                     {"acl", subresource, emptyForm},
+	pAnalytics:               {"analytics", subresource, emptyForm},
+	pAnnotation:              {"annotation", subresource, emptyForm},
+	pAttributes:              {"attributes", subresource, emptyForm},
+	pCORS:                    {"cors", subresource, emptyForm},
+	pDelete:                  {"delete", subresource, emptyForm},
+	pEncryption:              {"encryption", subresource, emptyForm},
+	pIntelligentTiering:      {"intelligent-tiering", subresource, emptyForm},
+	pInventory:               {"inventory", subresource, emptyForm},
+	pLegalHold:               {"legal-hold", subresource, emptyForm},
+	pLifecycle:               {"lifecycle", subresource, emptyForm},
+	pLocation:                {"location", subresource, emptyForm},
+	pLogging:                 {"logging", subresource, emptyForm},
+	pMetadataAnnotationTable: {"metadataAnnotationTable", subresource, emptyForm},
+	pMetadataConfiguration:   {"metadataConfiguration", subresource, emptyForm},
+	pMetadataInventoryTable:  {"metadataInventoryTable", subresource, emptyForm},
+	pMetadataJournalTable:    {"metadataJournalTable", subresource, emptyForm},
+	pMetadataTable:           {"metadataTable", subresource, emptyForm},
+	pMetrics:                 {"metrics", subresource, emptyForm},
+	pNotification:            {"notification", subresource, emptyForm},
+	pObjectLock:              {"object-lock", subresource, emptyForm},
+	pOwnershipControls:       {"ownershipControls", subresource, emptyForm},
+	pPolicy:                  {"policy", subresource, emptyForm},
+	pPolicyStatus:            {"policyStatus", subresource, emptyForm},
+	pPublicAccessBlock:       {"publicAccessBlock", subresource, emptyForm},
+	pRenameObject:            {"renameObject", subresource, emptyForm},
+	pReplication:             {"replication", subresource, emptyForm},
+	pRequestPayment:          {"requestPayment", subresource, emptyForm},
+	pRestore:                 {"restore", subresource, emptyForm},
+	pRetention:               {"retention", subresource, emptyForm},
+	pSelect:                  {"select", subresource, emptyForm},
+	pSession:                 {"session", subresource, emptyForm},
+	pTagging:                 {"tagging", subresource, emptyForm},
+	pTorrent:                 {"torrent", subresource, emptyForm},
+	pUploads:                 {"uploads", subresource, emptyForm},
+	pVersioning:              {"versioning", subresource, emptyForm},
+	pVersions:                {"versions", subresource, emptyForm},
+	pWebsite:                 {"website", subresource, emptyForm},
+	pUploadID:                {"uploadId", upload, idForm},
+	pPartNumber:              {"partNumber", modifier, numberForm},
+	pVersionID:               {"versionId", modifier, idForm},
+	pID:                      {"id", selector, idForm},
+	pAnnotationName:          {"annotationName", selector, keyForm},
+	pListType:                {"list-type", selector, numberForm},
+	pDelimiter:               {"delimiter", condition, keyForm},
+	pMaxKeys:                 {"max-keys", condition, numberForm},
+	pPrefix:                  {"prefix", condition, keyForm},
 }
 
 // newer are subresources that hardly any S3 server but Amazon's knows.
@@ -143,12 +144,33 @@ const newer uint64 = 1<<pAbac | 1<<pAnnotation | 1<<pMetadataAnnotationTable | 1
 
 // ordinaryParams are the other parameters of the S3 API, and of Ceph's for lists. They may
 // be sent empty.
-const ordinaryParams = `
-allow-unordered annotation-prefix
-bucket-region continuation-token encoding-type fetch-owner key-marker marker max-annotation-results max-buckets
-max-directory-buckets max-parts max-uploads part-number-marker select-type start-after upload-id-marker version-id-marker x-id
-response-cache-control response-content-disposition response-content-encoding response-content-language
-response-content-type response-expires`
+var ordinaryParams = map[string]valueForm{
+	"allow-unordered":              keywordForm,
+	"annotation-prefix":            keyForm,
+	"bucket-region":                keywordForm,
+	"continuation-token":           keyForm,
+	"encoding-type":                keywordForm,
+	"fetch-owner":                  keywordForm,
+	"key-marker":                   keyForm,
+	"marker":                       keyForm,
+	"max-annotation-results":       numberForm,
+	"max-buckets":                  numberForm,
+	"max-directory-buckets":        numberForm,
+	"max-parts":                    numberForm,
+	"max-uploads":                  numberForm,
+	"part-number-marker":           numberForm,
+	"response-cache-control":       textForm,
+	"response-content-disposition": textForm,
+	"response-content-encoding":    textForm,
+	"response-content-language":    textForm,
+	"response-content-type":        textForm,
+	"response-expires":             textForm,
+	"select-type":                  numberForm,
+	"start-after":                  keyForm,
+	"upload-id-marker":             idForm,
+	"version-id-marker":            idForm,
+	"x-id":                         keywordForm,
+}
 
 // webParams are names that others put behind the address of an object, which S3 ignores: web pages so
 // that browsers load a file again, or to say how they use it; social networks and advertisers; S3 itself,
@@ -191,7 +213,7 @@ func init() {
 		paramIDs[params[p].name] = p
 		paramSpelled[strings.ToLower(params[p].name)] = params[p].name
 	}
-	for name := range strings.FieldsSeq(ordinaryParams) {
+	for name := range ordinaryParams {
 		paramIDs[name] = ordinaryParam
 	}
 	for name := range strings.FieldsSeq(webParams) {

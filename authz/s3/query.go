@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"cmp"
 	"strings"
 
 	"github.com/doorward/doorward/authz/head"
@@ -46,7 +47,10 @@ func (r *Result) readOther(name, raw string) error {
 			if isAutoExtract(name) {
 				return errAutoExtract(name)
 			}
-			return nil // of the signature, or a header that is not read
+			if !isMetadata(name) && headerForm(name) == 0 {
+				return nil // of the signature, or a header that is not forwarded
+			}
+			return r.checkForm(name, raw)
 		}
 	}
 	if p, known := paramIDs[name]; known {
@@ -54,7 +58,7 @@ func (r *Result) readOther(name, raw string) error {
 	}
 	switch {
 	case PresignedHeader(name) != "": // no condition key and no subresource
-		return checkSemicolons(name, raw)
+		return cmp.Or(checkSemicolons(name, raw), r.checkForm(name, raw))
 	case name == listMetadata && r.reads && r.request.QueryFiltered:
 		return nil
 	}
@@ -68,8 +72,11 @@ func (r *Result) readParam(p param, name, raw string) error {
 	if p == webParam && !r.reads {
 		return errUnknown(name)
 	}
-	if p >= ordinaryParam {
+	if p == webParam {
 		return checkSemicolons(name, raw)
+	}
+	if p == ordinaryParam {
+		return cmp.Or(checkSemicolons(name, raw), r.checkForm(name, raw))
 	}
 	if r.params>>p&1 != 0 {
 		return iam.Errorf(InvalidArgument, "query parameter %s is given more than once", name)
@@ -99,7 +106,16 @@ func (r *Result) readParam(p param, name, raw string) error {
 	if err != nil {
 		return err
 	}
-	return r.takeParam(p, value)
+	return cmp.Or(r.takeParam(p, value), params[p].form.check(name, value))
+}
+
+// checkForm is [CheckParameter] for a value that is still encoded.
+func (r *Result) checkForm(name, raw string) error {
+	value, ok := r.text.unescape(strings.ReplaceAll(raw, "+", "%20"))
+	if !ok {
+		return errEscape("query parameter " + name)
+	}
+	return CheckParameter(name, value)
 }
 
 // conditionKeys are the keys of the parameters that are conditions.
@@ -151,6 +167,9 @@ func (r *Result) readMovedHeader(f field, exact bool, name, raw string) error {
 	}
 	value, err := r.queryValue(name, raw)
 	if err != nil {
+		return err
+	}
+	if err := CheckHeader(name, value); err != nil {
 		return err
 	}
 	if !r.has(f) && value != "" && r.mayMiss(f) {

@@ -109,14 +109,14 @@ func (r *reference) readQuery(query string) bool {
 		}
 		name, raw, _ := strings.Cut(piece, "=")
 		value, err := url.QueryUnescape(raw)
-		if p := paramIDs[name]; err != nil && (isHeader(name) || p != 0 && p != ordinaryParam) {
+		if p := paramIDs[name]; err != nil && (isHeader(name) || p != 0) {
 			return false
 		}
 		if err != nil {
 			value = raw
 		}
 		if strings.HasPrefix(strings.ToLower(name), "x-amz-") {
-			if !r.put(strings.ToLower(name), value) {
+			if CheckHeader(name, value) != nil || !r.put(strings.ToLower(name), value) {
 				return false
 			}
 			continue
@@ -125,7 +125,7 @@ func (r *reference) readQuery(query string) bool {
 			return false
 		}
 		r.params[name] = value
-		if !refValueFits(name, value) {
+		if !refValueFits(name, value) || CheckParameter(name, value) != nil {
 			return false
 		}
 	}

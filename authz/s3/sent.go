@@ -1,50 +1,93 @@
 package s3
 
 import (
+	"maps"
 	"net/textproto"
 	"net/url"
 	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/authz/head"
 	"github.com/doorward/doorward/iam"
 )
 
 // sentHeaders is the allowlist of header fields that are forwarded to a server, by canonical name. It has the ordinary
 // fields and the fields that the mapping reads, except those that belong to a connection or a signature.
-var sentHeaders = func() map[string]bool {
-	sent := make(map[string]bool, 96)
+var sentHeaders = func() map[string]valueForm {
+	sent := make(map[string]valueForm, 96)
 	for _, h := range headers {
 		switch h.field {
 		case fieldHost, fieldContentLength, field(KeyContentSHA256), field(KeyCopySource):
 		default:
-			sent[textproto.CanonicalMIMEHeaderKey(h.name)] = true
+			sent[textproto.CanonicalMIMEHeaderKey(h.name)] = h.form
 		}
 	}
-	for name := range strings.FieldsSeq(ordinaryHeaders) {
-		sent[textproto.CanonicalMIMEHeaderKey(name)] = true
+	for name, form := range ordinaryHeaders {
+		sent[textproto.CanonicalMIMEHeaderKey(name)] = form
 	}
 	return sent
 }()
 
 // ordinaryHeaders are the other header fields of the S3 API, including the HTTP fields that S3 uses.
-const ordinaryHeaders = `
-accept accept-encoding accept-language access-control-request-headers access-control-request-method cache-control
-content-disposition content-encoding content-language content-md5 expires if-modified-since if-range if-unmodified-since origin range
-x-amz-bucket-object-lock-token
-x-amz-checksum-algorithm x-amz-checksum-crc32 x-amz-checksum-crc32c x-amz-checksum-crc64nvme x-amz-checksum-md5 x-amz-checksum-mode
-x-amz-checksum-sha1 x-amz-checksum-sha256 x-amz-checksum-sha512 x-amz-checksum-type
-x-amz-checksum-xxhash128 x-amz-checksum-xxhash3 x-amz-checksum-xxhash64
-x-amz-confirm-remove-self-bucket-access
-x-amz-copy-source-if-match x-amz-copy-source-if-modified-since x-amz-copy-source-if-none-match x-amz-copy-source-if-unmodified-since
-x-amz-copy-source-range x-amz-copy-source-server-side-encryption-customer-algorithm
-x-amz-copy-source-server-side-encryption-customer-key x-amz-copy-source-server-side-encryption-customer-key-md5
-x-amz-if-match-initiated-time x-amz-if-match-last-modified-time x-amz-if-match-size
-x-amz-max-parts x-amz-mfa x-amz-mp-object-size x-amz-object-attributes x-amz-object-if-match
-x-amz-optional-object-attributes x-amz-part-number-marker
-x-amz-request-payer
-x-amz-server-side-encryption-bucket-key-enabled x-amz-server-side-encryption-context
-x-amz-server-side-encryption-customer-key x-amz-server-side-encryption-customer-key-md5
-x-amz-skip-destination-validation x-amz-transition-default-minimum-object-size x-amz-write-offset-bytes`
+var ordinaryHeaders = map[string]valueForm{
+	"accept":                                  textForm,
+	"accept-encoding":                         textForm,
+	"accept-language":                         textForm,
+	"access-control-request-headers":          textForm,
+	"access-control-request-method":           textForm,
+	"cache-control":                           textForm,
+	"content-disposition":                     textForm,
+	"content-encoding":                        textForm,
+	"content-language":                        textForm,
+	"content-md5":                             base64Form,
+	"expires":                                 textForm,
+	"if-modified-since":                       textForm,
+	"if-range":                                textForm,
+	"if-unmodified-since":                     textForm,
+	"origin":                                  textForm,
+	"range":                                   textForm,
+	"x-amz-bucket-object-lock-token":          textForm,
+	"x-amz-checksum-algorithm":                keywordForm,
+	"x-amz-checksum-crc32":                    base64Form,
+	"x-amz-checksum-crc32c":                   base64Form,
+	"x-amz-checksum-crc64nvme":                base64Form,
+	"x-amz-checksum-md5":                      base64Form,
+	"x-amz-checksum-mode":                     keywordForm,
+	"x-amz-checksum-sha1":                     base64Form,
+	"x-amz-checksum-sha256":                   base64Form,
+	"x-amz-checksum-sha512":                   base64Form,
+	"x-amz-checksum-type":                     keywordForm,
+	"x-amz-checksum-xxhash128":                base64Form,
+	"x-amz-checksum-xxhash3":                  base64Form,
+	"x-amz-checksum-xxhash64":                 base64Form,
+	"x-amz-confirm-remove-self-bucket-access": keywordForm,
+	"x-amz-copy-source-if-match":              textForm,
+	"x-amz-copy-source-if-modified-since":     textForm,
+	"x-amz-copy-source-if-none-match":         textForm,
+	"x-amz-copy-source-if-unmodified-since":   textForm,
+	"x-amz-copy-source-range":                 textForm,
+	"x-amz-copy-source-server-side-encryption-customer-algorithm": keywordForm,
+	"x-amz-copy-source-server-side-encryption-customer-key":       base64Form,
+	"x-amz-copy-source-server-side-encryption-customer-key-md5":   base64Form,
+	"x-amz-if-match-initiated-time":                               textForm,
+	"x-amz-if-match-last-modified-time":                           textForm,
+	"x-amz-if-match-size":                                         numberForm,
+	"x-amz-max-parts":                                             numberForm,
+	"x-amz-mfa":                                                   textForm,
+	"x-amz-mp-object-size":                                        numberForm,
+	"x-amz-object-attributes":                                     keywordForm,
+	"x-amz-object-if-match":                                       textForm,
+	"x-amz-optional-object-attributes":                            keywordForm,
+	"x-amz-part-number-marker":                                    numberForm,
+	"x-amz-request-payer":                                         keywordForm,
+	"x-amz-server-side-encryption-bucket-key-enabled":             keywordForm,
+	"x-amz-server-side-encryption-context":                        base64Form,
+	"x-amz-server-side-encryption-customer-key":                   base64Form,
+	"x-amz-server-side-encryption-customer-key-md5":               base64Form,
+	"x-amz-skip-destination-validation":                           keywordForm,
+	"x-amz-transition-default-minimum-object-size":                keywordForm,
+	"x-amz-write-offset-bytes":                                    numberForm,
+}
 
 // metadata is the prefix of the header fields for user-defined object metadata.
 const metadata = "X-Amz-Meta-"
@@ -54,7 +97,7 @@ const metadata = "X-Amz-Meta-"
 // could make a server do something that was not authorized. The name is in the canonical form of net/http. A copy source is
 // forwarded only as [Place.CopySource].
 func SendsHeader(name string) bool {
-	return sentHeaders[name] || strings.HasPrefix(name, metadata) && !isAutoExtract(name)
+	return sentHeaders[name] != 0 || strings.HasPrefix(name, metadata) && !isAutoExtract(name)
 }
 
 // SendsParameter is like SendsHeader for a query parameter, by its decoded name. Parameters that begin with x-amz- are
@@ -62,6 +105,88 @@ func SendsHeader(name string) bool {
 func SendsParameter(name string) bool {
 	p, known := paramIDs[name]
 	return known && p != webParam && name != "x-id" // SDKs add x-id only to label the request
+}
+
+// SentHeaders returns the sorted names for which [SendsHeader] is true, except those of metadata.
+func SentHeaders() []string { return slices.Sorted(maps.Keys(sentHeaders)) }
+
+// SentParameters returns the sorted names for which [SendsParameter] is true.
+func SentParameters() []string {
+	return slices.DeleteFunc(slices.Sorted(maps.Keys(paramIDs)), func(name string) bool { return !SendsParameter(name) })
+}
+
+// CheckHeader returns an error if a forwarded header field has a value outside its declared form. The name can be in any case,
+// and can come from the query or from a browser form. Fields that are not forwarded are ignored.
+func CheckHeader(name, value string) error {
+	if isMetadata(name) {
+		if !hasOnly(name, "!#$%&'*+-.^_`|~") {
+			return iam.Errorf(InvalidArgument, "%q is not a valid header name", name)
+		}
+		return textForm.check(name, value)
+	}
+	if form := headerForm(name); form != 0 {
+		return form.check(name, head.Trim(value))
+	}
+	return nil
+}
+
+func isMetadata(name string) bool {
+	return len(name) >= len(metadata) && equalFold(name[:len(metadata)], "x-amz-meta-")
+}
+
+// headerForm returns the form of a header field whose name is in any case, or zero if the field is not forwarded. It does not allocate.
+func headerForm(name string) valueForm {
+	var buffer [64]byte
+	if len(name) > len(buffer) {
+		return 0
+	}
+	for i := range len(name) {
+		buffer[i] = lowerByte(name[i])
+		if c := buffer[i]; (i == 0 || name[i-1] == '-') && 'a' <= c && c <= 'z' {
+			buffer[i] -= 'a' - 'A'
+		}
+	}
+	return sentHeaders[string(buffer[:len(name)])]
+}
+
+// knownForms has the forms of the header fields that package head indexes. restricted are those among them whose form is
+// narrower than what HTTP guarantees.
+var knownForms, restricted = func() (forms [head.Fields]valueForm, restricted head.Set) {
+	for name, form := range sentHeaders {
+		if f := head.Of(name); f != 0 && form != textForm {
+			forms[f], restricted = form, restricted|head.SetOf(f)
+		}
+	}
+	return forms, restricted
+}()
+
+// checkHeaderForms is [CheckHeader] for all header fields whose form is narrower than what HTTP guarantees.
+func checkHeaderForms(x *head.Index) (err error) {
+	for i, f := range x.Fields {
+		switch h := &x.Headers[i]; {
+		case f == 0 && head.BeginsAmz(h.Name):
+			err = CheckHeader(h.Name, h.Value)
+		case f < head.Misspelt && restricted.Has(f):
+			err = knownForms[f].check(h.Name, head.Trim(h.Value))
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// CheckParameter is like [CheckHeader] for a query parameter, with its name and value decoded. The parameter can stand for a header.
+func CheckParameter(name, value string) error {
+	switch p, known := paramIDs[name]; {
+	case known && p == ordinaryParam:
+		return ordinaryParams[name].check(name, value)
+	case known && p != webParam:
+		return params[p].form.check(name, value)
+	case head.BeginsAmz(name) || PresignedHeader(name) != "":
+		return CheckHeader(name, value)
+	}
+	return nil
 }
 
 // upgrade switches the connection to another protocol, whose traffic a proxy cannot inspect.

@@ -1,8 +1,11 @@
 package frontend
 
 import (
+	"net/url"
+	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
@@ -91,4 +94,17 @@ func (c webhookConditions) has(name string) bool {
 		}
 	}
 	return false
+}
+
+// hasInvalidID reports whether a query parameter or the copy source has a malformed upload ID or version ID.
+func (c webhookConditions) hasInvalidID() bool {
+	ids := slices.Concat(c["uploadId"], c["versionId"], c["versionid"], c["upload-id-marker"], c["version-id-marker"])
+	for _, source := range c["X-Amz-Copy-Source"] {
+		_, version, _ := strings.Cut(source, "?versionId=")
+		if decoded, err := url.PathUnescape(version); err == nil {
+			version = decoded
+		}
+		ids = append(ids, version)
+	}
+	return slices.ContainsFunc(ids, func(id string) bool { return s3.CheckID("ID", id) != nil })
 }

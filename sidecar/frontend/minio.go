@@ -78,6 +78,9 @@ func (d *doors) decideMinIO(r *http.Request, body []byte, read func([]byte, *web
 		// Doorward has never seen this policy, which must cut what the parent may.
 		return false, http.StatusForbidden
 	}
+	if in.Conditions.hasInvalidID() {
+		return false, http.StatusOK
+	}
 	id := in.Account
 	if in.Claims.Parent != "" {
 		id = strings.TrimPrefix(in.Claims.Parent, "custom:") // as MinIO's identity plugin names them

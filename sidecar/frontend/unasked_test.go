@@ -73,6 +73,11 @@ func TestWebhooksWantAllowedWhatTheServerDoes(t *testing.T) {
 		{"client", "s3:DeleteObject", "a", `"X-Minio-Source-Deletemarker":["true"]`, false},
 		{"all", "s3:PutObject", "a", `"versionid":["v"],"versionId":["v"],"X-Minio-Source-Mtime":["x"]`, true},
 
+		{"all", "s3:AbortMultipartUpload", "a", `"uploadId":["Ab/c.d+e="]`, true},
+		{"all", "s3:AbortMultipartUpload", "a", `"uploadId":["../../../../other"]`, false},
+		{"all", "s3:GetObject", "a", `"versionid":["../x"],"versionId":["../x"]`, false},
+		{"all", "s3:GetObject", "b", `"X-Amz-Copy-Source":["/bucket/b?versionId=..%2Fx"]`, false},
+
 		{"newest", "s3:ListBucket", "", ``, true},
 		{"newest", "s3:ListBucket", "", `"versions":[""]`, false},
 		{"unlisted", "s3:HeadBucket", "", ``, false},

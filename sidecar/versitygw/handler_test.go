@@ -127,6 +127,10 @@ func TestEvaluate(t *testing.T) {
 
 	evaluate(object{"accessKeyId": "AKIAALICE", "actions": actions, "resources": resources}, 200,
 		object{"decisions": row(row("allow", "no_match"), row("allow", "no_match")), "principalArn": arn + "alice"})
+	evaluate(object{"accessKeyId": "AKIAALICE", "actions": actions, "resources": []string{object1}, "condition": object{"s3:VersionId": row("../x")}}, 200,
+		object{"decisions": row(row("deny", "deny"))})
+	evaluate(object{"accessKeyId": "AKIAALICE", "actions": actions, "resources": []string{object1 + "?versionId=../x"}}, 200,
+		object{"decisions": row(row("deny", "deny"))})
 	evaluate(object{"accessKeyId": "AKIACARL", "actions": actions, "resources": []string{object1}}, 200,
 		object{"decisions": row(row("deny", "deny")), "principalArn": arn + "carl"})
 	evaluate(object{"accessKeyId": "AKIABOB", "actions": actions, "resources": []string{object1}}, 200,

@@ -2,6 +2,7 @@ package versitygw
 
 import (
 	"context"
+	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/authz"
@@ -77,6 +78,9 @@ func (h *Handler) evaluate(ctx context.Context, q *policyQuestion) (*policyAnswe
 	if len(q.Actions) == 0 || len(q.Resources) == 0 {
 		return nil, malformed("want at least one action and one resource")
 	}
+	if q.hasInvalidVersion() {
+		return q.denyAll(), nil
+	}
 	var d sidecar.Decision
 	inspection, err := h.authorizer.Inspect(ctx, &sidecar.Question{
 		AccessKey: q.AccessKeyID, Token: q.SessionToken, Conditions: q.conditions(), Told: told, Region: q.Region,
@@ -98,6 +102,22 @@ func (h *Handler) evaluate(ctx context.Context, q *policyQuestion) (*policyAnswe
 		result.SessionDecisions = nil
 	}
 	return result, nil
+}
+
+// hasInvalidVersion reports whether the request or a copy source has a malformed version ID, which versitygw would use as a
+// path. It does not send upload IDs, or the version IDs in the body of DeleteObjects.
+func (q *policyQuestion) hasInvalidVersion() bool {
+	versions := slices.Clone(q.Condition[s3.KeyVersionID.Name()])
+	for _, resource := range q.Resources {
+		_, version, _ := strings.Cut(resource, versionMark)
+		versions = append(versions, version)
+	}
+	return slices.ContainsFunc(versions, func(id string) bool { return s3.CheckID("versionId", id) != nil })
+}
+
+// denyAll returns an explicit denial of every action on every resource.
+func (q *policyQuestion) denyAll() *policyAnswer {
+	return &policyAnswer{Decisions: slices.Repeat([][]string{slices.Repeat([]string{deny}, len(q.Actions))}, len(q.Resources))}
 }
 
 // shares reports whether the request has an ACL that gives something to others.
