@@ -100,7 +100,7 @@ func (b *fileBackend) UploadPartCopy(ctx context.Context, input *s3.UploadPartCo
 // would copy for a caller who is not allowed to read noncurrent versions.
 func (b *fileBackend) checkCopySource(source string) error {
 	bucket, key, version, err := backend.ParseCopySource(source)
-	if err := cmp.Or(err, checkKey(key)); err != nil {
+	if err := cmp.Or(err, checkKey(key), checkID("versionId", version)); err != nil {
 		return err
 	}
 	if version != "" && version != b.currentVersion(bucket, key) {
@@ -136,7 +136,7 @@ func (b *fileBackend) CompleteMultipartUpload(ctx context.Context, input *s3.Com
 // deleted. versitygw takes the last one by name, which is the null version however old it is.
 func (b *fileBackend) DeleteObject(ctx context.Context, input *s3.DeleteObjectInput) (_ *s3.DeleteObjectOutput, err error) {
 	bucket, key, version := aws.ToString(input.Bucket), aws.ToString(input.Key), aws.ToString(input.VersionId)
-	if err := checkKey(key); err != nil {
+	if err := cmp.Or(checkKey(key), checkID("versionId", version)); err != nil {
 		return nil, err
 	}
 	if version == "" {

@@ -24,6 +24,7 @@ import (
 	"syscall"
 
 	"github.com/versity/versitygw/embedgw"
+	"github.com/versity/versitygw/s3api"
 )
 
 func main() {
@@ -66,6 +67,7 @@ func serve(input io.Reader, socket, objects, metadata string) error {
 		Ports: []string{socket}, SocketPerm: "0600",
 		MaxConnections: 4096, MaxRequests: 4096, MultipartMaxParts: 10000,
 		KeepAlive: true, Quiet: true,
+		S3Options: []s3api.Option{s3api.WithMiddleware("/", checkQueryIDs)},
 	})
 }
 
