@@ -32,6 +32,7 @@ func (l layout) legacyAttributes() string { return filepath.Join(l.metadata, "at
 
 // Attributes of versitygw that this program has to recognize.
 const (
+	checksumsAttribute    = "checksums"
 	etagAttribute         = "etag"
 	deleteMarkerAttribute = "delete-marker"
 	tagsAttribute         = "X-Amz-Tagging"

@@ -1,0 +1,160 @@
+package main
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"syscall"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/backend/posix"
+	"github.com/versity/versitygw/s3response"
+)
+
+// version is one entry of a listing of versions: a version, a delete marker or a common prefix.
+type version struct {
+	s3response.ObjectVersion
+	isDeleteMarker, isPrefix bool
+}
+
+// ListObjectVersions replaces versitygw's listing, which ends early if the version at the marker has been deleted, repeats
+// the entry at the marker, and does not visit keys in order.
+func (b *fileBackend) ListObjectVersions(ctx context.Context, input *s3.ListObjectVersionsInput) (s3response.ListVersionsResult, error) {
+	if _, err := b.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: input.Bucket}); err != nil {
+		return s3response.ListVersionsResult{}, err
+	}
+	limit := int(aws.ToInt32(input.MaxKeys))
+	entries, err := b.listVersions(ctx, input, limit+1)
+	result := s3response.ListVersionsResult{
+		Name: input.Bucket, Prefix: input.Prefix, Delimiter: input.Delimiter, MaxKeys: input.MaxKeys,
+		KeyMarker: input.KeyMarker, VersionIdMarker: input.VersionIdMarker, IsTruncated: aws.Bool(limit > 0 && len(entries) > limit),
+	}
+	if *result.IsTruncated {
+		result.NextKeyMarker, result.NextVersionIdMarker = entries[limit-1].Key, entries[limit-1].VersionId
+	}
+	for _, v := range entries[:min(limit, len(entries))] {
+		switch {
+		case v.isPrefix:
+			result.CommonPrefixes = append(result.CommonPrefixes, types.CommonPrefix{Prefix: v.Key})
+		case v.isDeleteMarker:
+			result.DeleteMarkers = append(result.DeleteMarkers, types.DeleteMarkerEntry{Key: v.Key, VersionId: v.VersionId, IsLatest: v.IsLatest, LastModified: v.LastModified})
+		default:
+			result.Versions = append(result.Versions, v.ObjectVersion)
+		}
+	}
+	return result, err
+}
+
+// listVersions returns the entries after the markers in order: at least count, unless there are fewer.
+func (b *fileBackend) listVersions(ctx context.Context, input *s3.ListObjectVersionsInput, count int) (entries []version, err error) {
+	bucket, prefix, marker := aws.ToString(input.Bucket), aws.ToString(input.Prefix), aws.ToString(input.KeyMarker)
+	if id := aws.ToString(input.VersionIdMarker); id != "" && strings.HasPrefix(marker, prefix) && filepath.IsLocal(marker) && checkKey(marker) == nil {
+		if entries, err = b.readVersions(bucket, marker); err != nil {
+			return nil, err
+		}
+		entries = versionsAfter(entries, id)
+	}
+	found, err := backend.Walk(ctx, os.DirFS(bucket), prefix, aws.ToString(input.Delimiter), marker, int32(count), b.toKey(bucket), []string{posix.MetaTmpDir})
+	if err != nil {
+		return nil, err
+	}
+	for _, p := range found.CommonPrefixes {
+		entries = append(entries, version{ObjectVersion: s3response.ObjectVersion{Key: p.Prefix}, isPrefix: true})
+	}
+	for _, o := range found.Objects {
+		versions, err := b.readVersions(bucket, *o.Key)
+		if err != nil {
+			return nil, err
+		}
+		entries = append(entries, versions...)
+	}
+	slices.SortStableFunc(entries, func(a, b version) int { return cmp.Compare(*a.Key, *b.Key) })
+	return entries, nil
+}
+
+// toKey selects the files of a bucket, including delete markers, and the directories that are folder objects.
+func (b *fileBackend) toKey(bucket string) backend.GetObjFunc {
+	return func(key string, entry fs.DirEntry) (s3response.Object, error) {
+		if entry.IsDir() && b.attribute(bucket, key, etagAttribute) == nil {
+			return s3response.Object{}, backend.ErrSkipObj
+		}
+		return s3response.Object{Key: &key}, nil
+	}
+}
+
+// versionsAfter returns the versions that are older than the one with the given ID. If that one has been deleted, IDs
+// still show the order. The null version is then always included, so that it may be repeated but is never skipped.
+func versionsAfter(versions []version, id string) []version {
+	if at := slices.IndexFunc(versions, func(v version) bool { return *v.VersionId == id }); at >= 0 {
+		return versions[at+1:]
+	}
+	return slices.DeleteFunc(versions, func(v version) bool { return *v.VersionId != nullVersion && *v.VersionId > id })
+}
+
+// readVersions returns the versions of a key, the newest first.
+func (b *fileBackend) readVersions(bucket, key string) ([]version, error) {
+	current, err := b.readVersion(bucket, key, key, cmp.Or(b.currentVersion(bucket, key), nullVersion))
+	if current == nil {
+		return nil, err
+	}
+	current.IsLatest = aws.Bool(true)
+	dir := b.versionsOf(bucket, key)
+	files, err := os.ReadDir(dir)
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return nil, err
+	}
+	versions := []version{*current}
+	for _, file := range slices.Backward(files) { // IDs ascend with time, and null sorts last
+		v, err := b.readVersion(dir, file.Name(), key, file.Name())
+		if err != nil {
+			return nil, err
+		}
+		if v != nil {
+			versions = append(versions, *v)
+		}
+	}
+	for i := 1; i+1 < len(versions) && *versions[i].VersionId == nullVersion && !versions[i].LastModified.After(*versions[i+1].LastModified); i++ {
+		versions[i], versions[i+1] = versions[i+1], versions[i]
+	}
+	return versions, nil
+}
+
+// readVersion describes the file name in dir. It returns nil if the file does not exist or does not hold that key.
+func (b *fileBackend) readVersion(dir, name, key, id string) (*version, error) {
+	info, err := os.Stat(filepath.Join(dir, name))
+	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || err == nil && info.IsDir() != strings.HasSuffix(name, "/") {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	v := &version{isDeleteMarker: b.attribute(dir, name, deleteMarkerAttribute) != nil, ObjectVersion: s3response.ObjectVersion{
+		Key: &key, VersionId: &id, IsLatest: aws.Bool(false), LastModified: aws.Time(info.ModTime()), Size: aws.Int64(0),
+		ETag: aws.String(aws.ToString(b.attribute(dir, name, etagAttribute))), StorageClass: types.ObjectVersionStorageClassStandard,
+	}}
+	if !info.IsDir() {
+		v.Size = aws.Int64(info.Size())
+	}
+	var checksum s3response.Checksum
+	if stored := b.attribute(dir, name, checksumsAttribute); stored != nil && json.Unmarshal([]byte(*stored), &checksum) == nil {
+		v.ChecksumAlgorithm, v.ChecksumType = []types.ChecksumAlgorithm{checksum.Algorithm}, checksum.Type
+	}
+	return v, nil
+}
+
+// attribute returns the value of an attribute, or nil if it cannot be read.
+func (b *fileBackend) attribute(dir, name, attribute string) *string {
+	value, err := b.store.RetrieveAttribute(nil, dir, name, attribute)
+	if err != nil {
+		return nil
+	}
+	return aws.String(string(value))
+}
