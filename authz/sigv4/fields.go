@@ -60,7 +60,7 @@ func (p *params) add(name, value string) (bit paramSet) {
 		slot, bit = &p.expires, paramExpires
 	case "X-Amz-Region-Set":
 		slot, bit = &p.regionSet, paramRegionSet
-	case "X-Amz-Security-Token":
+	case "X-Amz-Security-Token", "x-amz-security-token": // some SDKs use the second spelling for S3
 		slot, bit = &p.token, paramToken
 	case "X-Amz-Signature":
 		slot, bit = &p.signature, paramSignature

@@ -519,9 +519,20 @@ func TestTrap_DuplicateQueryCredentials(t *testing.T) {
 // A parameter that decides about the signature counts in its own spelling only;
 // whoever reads the URL without regard to case must not see another one.
 func TestTrap_MisspeltQueryCredentials(t *testing.T) {
-	for _, param := range []string{"x-amz-content-sha256=UNSIGNED-PAYLOAD", "X-AMZ-REGION-SET=a", "x-amz-security-token=t"} {
+	for _, param := range []string{"x-amz-content-sha256=UNSIGNED-PAYLOAD", "X-AMZ-REGION-SET=a", "X-AMZ-SECURITY-TOKEN=t", "x-amz-security-token=t&X-Amz-Security-Token=t"} {
 		_, err := verify(alice.presign(request("GET", "/b/k?"+param), 60))
 		rejected(t, param, err, AuthorizationQueryParametersError)
+	}
+}
+
+func TestASignedSessionTokenMayBeSpelledInLowerCase(t *testing.T) {
+	signed := alice.presign(request("GET", "/b/k?x-amz-security-token=t"), 60)
+	claim, err := S3Rules("eu-west-1").Parse(&signed, iam.At(now))
+	if err != nil || claim.Token() != "t" {
+		t.Errorf("token %q, %v", claim.Token(), err)
+	}
+	if _, err := verify(signed); err != nil {
+		t.Error(err)
 	}
 }
 
