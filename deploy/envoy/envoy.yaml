@@ -66,7 +66,8 @@ static_resources:
                       # Without it Envoy joins fields of the same name and replaces bytes that
                       # are no UTF-8. Doorward refuses such requests.
                       encode_raw_headers: true
-                      # aws:SecureTransport is true only if this tells of a TLS session.
+                      # aws:SecureTransport is true if Envoy reports the name in its certificate, or
+                      # by this setting the server name that the client sent in TLS.
                       include_tls_session: true
                       # Do not set allowed_headers or disallowed_headers: every field counts.
                       # Do not set decoder_header_mutation_rules: the answer replaces Host by an

@@ -69,8 +69,9 @@ func fromEnvoy(c *matrix.Case) *authv3.CheckRequest {
 		}}},
 		Request: &authv3.AttributeContext_Request{Http: h},
 	}
+	a.TlsSession = new(authv3.AttributeContext_TLSSession) // Envoy sends a session for plain HTTP too
 	if c.TLS != "" {
-		a.TlsSession = &authv3.AttributeContext_TLSSession{}
+		a.TlsSession.Sni = "s3.example.org"
 	}
 	return &authv3.CheckRequest{Attributes: a}
 }

@@ -36,10 +36,9 @@ func question(a *authv3.AttributeContext) (*protocol.Check, *sigv4.Error) {
 		return nil, setupError("want the client's IP address in attributes.source")
 	}
 	q.Remote = address.String()
-	// The scheme is a pseudo header, which the client may choose; the session is
-	// Envoy's own word. Without include_tls_session there is none, and the request
-	// counts as unencrypted.
-	if a.GetTlsSession() != nil {
+	// The client can choose the scheme, and Envoy sends a TLS session for plain HTTP too. It names its own certificate
+	// only for a TLS connection (setAttrContextPeer in its check_request_utils.cc), and a client names a server only in TLS.
+	if a.GetDestination().GetPrincipal() != "" || a.GetTlsSession().GetSni() != "" {
 		q.TLS = protocol.TLSUnknown
 	}
 	partial, refusal := headers(q, h)

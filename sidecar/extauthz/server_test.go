@@ -349,8 +349,16 @@ func TestTheConnectionIsEnvoysWord(t *testing.T) {
 	w := newWorld(t)
 	r := asked(t, alice, "GET", "/bucket/tls/a", "")
 	r.Attributes.TlsSession = &authv3.AttributeContext_TLSSession{}
+	if status, code, _ := w.check(t, r); status != 403 {
+		t.Errorf("with the empty TLS session of plain HTTP: %d %s", status, code)
+	}
+	r.Attributes.Destination = &authv3.AttributeContext_Peer{Principal: "s3.example.org"}
 	if status, code, _ := w.check(t, r); status != 200 {
-		t.Errorf("with a TLS session: %d %s", status, code)
+		t.Errorf("with TLS to an IP address: %d %s", status, code)
+	}
+	r.Attributes.Destination, r.Attributes.TlsSession.Sni = nil, "s3.example.org"
+	if status, code, _ := w.check(t, r); status != 200 {
+		t.Errorf("with TLS and a certificate without a name: %d %s", status, code)
 	}
 	r = asked(t, alice, "GET", "/bucket/office/a", "")
 	r.Attributes.Source.Address.GetSocketAddress().Address = "198.51.100.1"
