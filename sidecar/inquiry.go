@@ -216,6 +216,25 @@ func (i *inquiry) weigh() {
 		return
 	}
 	i.weighAll(r.Needs)
+	if r.Operation == s3.OpHeadBucket {
+		i.weighAsLocation()
+	}
+}
+
+// weighAsLocation allows a gateway's HeadBucket request that no policy allows or denies, if the caller is allowed
+// GetBucketLocation, which reveals the same. A grant for one folder has that permission, and backup tools begin with HeadBucket.
+func (i *inquiry) weighAsLocation() {
+	d, need := i.decision, &i.result.Needs[0]
+	if !i.request.FiltersBuckets || d.Effect != authz.Deny || d.Reason.Explicit {
+		return
+	}
+	denied := *d
+	d.restart()
+	need.Action = s3.GetBucketLocation
+	i.weighAll(i.result.Needs)
+	if need.Action = s3.ListBucket; d.Effect != authz.Allow {
+		*d = denied
+	}
 }
 
 // weighAll decides about needs that have to be allowed together. A denial decides, whatever

@@ -85,7 +85,8 @@ type Request struct {
 	// if the decision is Limited. Otherwise requests beyond a limit are refused, and uploads count before they are read.
 	TakesTurns bool
 	// FiltersBuckets says that the caller removes from ListBuckets every bucket that [Authorizer.SeesBuckets] does not
-	// show. ListBuckets is then also allowed by s3:ListAllMyBuckets on a single bucket.
+	// show. ListBuckets is then also allowed by s3:ListAllMyBuckets on a single bucket, and HeadBucket by
+	// s3:GetBucketLocation.
 	FiltersBuckets bool
 
 	client *keeper // of a client on a socket; nil: the program that holds the authorizer
