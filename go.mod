@@ -71,3 +71,5 @@ require (
 	golang.org/x/term v0.49.0
 	golang.org/x/text v0.45.0
 )
+
+require github.com/pires/go-proxyproto v0.15.0

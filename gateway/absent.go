@@ -29,7 +29,7 @@ func (x *exchange) checkNotFound() error {
 	if exists, err := x.bucketExists(); err != nil {
 		return nil // the denial applies even if the server fails
 	} else if !exists {
-		return newS3Error("NoSuchBucket", http.StatusNotFound, "The specified bucket does not exist.")
+		return errNoSuchBucket
 	}
 	before, isObject := strings.CutSuffix(x.in.URL.Path, d.Key)
 	if d.Key == "" || !isObject || isUncleanPath(d.Key) || !x.isAnonymousRead() {
@@ -41,11 +41,8 @@ func (x *exchange) checkNotFound() error {
 	if !listing.Allowed() || listing.Bucket != d.Bucket || listing.Key != "" {
 		return nil
 	}
-	if err := x.forward(x.newBackendRequest(http.MethodHead, d.Bucket, d.Key, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")); err != nil {
+	if response, err := x.head(d.Bucket, d.Key); err != nil || response.StatusCode != http.StatusNotFound {
 		return nil
 	}
-	if x.response.Body.Close(); x.response.StatusCode != http.StatusNotFound {
-		return nil
-	}
-	return newS3Error("NoSuchKey", http.StatusNotFound, "The specified key does not exist.")
+	return errNoSuchKey
 }

@@ -6,9 +6,11 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"strings"
 	"sync"
 	"time"
 
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -20,7 +22,15 @@ var adminAPIPaths = map[string][]string{
 	"admin":  {"metadata/user", "user", "bucket", "usage"}, // Ceph
 	"minio":  {"admin/v3/info", "admin/v3/list-users"},     // MinIO and RustFS
 	"rustfs": {"admin/v3/info", "admin/v3/list-users"},
+
+	"iceberg":  {catalogVersion + "/config"}, // the table catalog of RustFS
+	"_iceberg": {catalogVersion + "/config"},
 }
+
+// catalogVersion is the second path segment of an Iceberg catalog. Other keys of a bucket with a catalog's name are objects.
+const catalogVersion = "v1"
+
+func isCatalog(name string) bool { return strings.HasSuffix(name, "iceberg") }
 
 // bucketRecheck is how long the result "this name is a bucket" is cached, since the server may be replaced by another.
 // The result "this name is the admin API" is cached until the gateway restarts.
@@ -35,12 +45,18 @@ type adminProbe struct {
 
 // checkNotAdminAPI returns an error if the server has its admin API under name, or if the probe fails (fail closed).
 // The gateway's access key may have access to that API.
-func (g *Gateway) checkNotAdminAPI(ctx context.Context, name string) error {
+func (g *Gateway) checkNotAdminAPI(ctx context.Context, name, key string) error {
+	if first, _, _ := strings.Cut(key, "/"); isCatalog(name) && first != catalogVersion {
+		return nil
+	}
 	switch administers, err := g.hasAdminAPI(ctx, name); {
 	case err != nil:
 		g.config.Logger.Warn("cannot locate the admin API of the S3 server", "backend", g.config.Backend.Host, "path", "/"+name, "reason", err)
 		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable,
 			fmt.Sprintf("The gateway cannot determine whether /%s is a bucket or the admin API of the S3 server. Please try again.", name))
+	case administers && isCatalog(name):
+		return newS3Error(iam.AccessDenied, http.StatusForbidden,
+			fmt.Sprintf("/%s/%s is the table catalog of the S3 server, which the gateway blocks. Choose another key or bucket.", name, catalogVersion))
 	case administers:
 		return newS3Error(iam.AccessDenied, http.StatusForbidden,
 			fmt.Sprintf("/%s is not a bucket but the admin API of the S3 server, which the gateway blocks. Administrators must connect to the S3 server directly.", name))
@@ -65,13 +81,16 @@ func (g *Gateway) hasAdminAPI(ctx context.Context, name string) (bool, error) {
 		return false, err
 	case status >= 500 || signatureErrorHints[code] != "":
 		return false, fmt.Errorf("the S3 server returned %d %s", status, code)
-	case status == http.StatusNotFound && (code == "NoSuchBucket" || code == "NoSuchKey"):
+	case status == http.StatusNotFound && (code == "NoSuchBucket" || code == "NoSuchKey"), code == s3.InvalidBucketName, code == objectFound:
 		a.bucketSeenAt = time.Now()
 		return false, nil
 	}
 	a.isAdminAPI = true
 	return true, nil
 }
+
+// objectFound is the code that probePath returns if the path is an ordinary object.
+const objectFound iam.Code = "ObjectFound"
 
 // probePath sends a GET signed with the gateway's own key, and returns the status and S3 error code of the response.
 func (g *Gateway) probePath(ctx context.Context, name, path string) (status int, code iam.Code, err error) {
@@ -92,6 +111,9 @@ func (g *Gateway) probePath(ctx context.Context, name, path string) (status int,
 	if err == nil {
 		_ = xml.Unmarshal(text, &cause) // admin APIs respond with JSON
 	}
+	if response.StatusCode == http.StatusOK && response.Header["Etag"] != nil && response.Header["Last-Modified"] != nil {
+		cause.Code = objectFound
+	}
 	return response.StatusCode, cause.Code, err
 }
 
@@ -110,6 +132,9 @@ func (g *Gateway) Inspect(ctx context.Context) {
 		}
 	}
 	for name, paths := range adminAPIPaths {
+		if isCatalog(name) { // a key for all buckets is meant to have access
+			continue
+		}
 		if is, err := g.hasAdminAPI(ctx, name); !is || err != nil {
 			continue
 		}

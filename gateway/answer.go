@@ -39,6 +39,7 @@ func (x *exchange) acceptExistingBucket() {
 // reportDeletedBucket removes a deleted bucket from quota usage without waiting for the next scan.
 func (x *exchange) reportDeletedBucket() {
 	if d := &x.decision; d.Action == "s3:DeleteBucket" && x.response.StatusCode < 300 {
+		x.gateway.existingBuckets.remove(d.Bucket)
 		_, _ = x.gateway.config.Sidecar.Stored(x.in.Context(), []protocol.Stored{{Bucket: d.Bucket, Gone: true}})
 	}
 }
@@ -62,15 +63,13 @@ func (x *exchange) relayResponse() error {
 	header["Content-Type"] = nil // otherwise net/http guesses a missing type from the body
 	for name, values := range response.Header {
 		if !x.console || !isCORSHeader(name) {
-			header[forwardedName(name)] = values
+			header[name] = values
 		}
 	}
 	if header[bucketRegion] != nil || x.isRegionLookup(response.StatusCode) { // clients sign later requests for this region
 		header[bucketRegion] = []string{x.gateway.config.Region}
 	}
-	x.record.Status = response.StatusCode
-	x.setRequestID()
-	x.out.WriteHeader(response.StatusCode)
+	x.writeHeader(response.StatusCode)
 	if x.in.Method == http.MethodHead || response.ContentLength == 0 {
 		return nil
 	}
@@ -146,9 +145,8 @@ func (x *exchange) writeXML(text []byte) error {
 	header := x.out.Header()
 	header.Set("Content-Type", "application/xml")
 	header.Set("Content-Length", strconv.Itoa(len(text)))
-	x.record.Status = http.StatusOK
-	x.setRequestID()
 	x.addCORSHeaders()
+	x.writeHeader(http.StatusOK)
 	n, _ := x.out.Write(text) // fails only if the client has disconnected
 	x.record.Sent = int64(n)
 	return nil
@@ -191,7 +189,7 @@ func (x *exchange) writeError(err error) {
 		x.gateway.config.Logger.Error("cannot serve a request", "reason", err)
 		e = newS3Error(sigv4.InternalError, http.StatusInternalServerError, "We encountered an internal error. Please try again.")
 	}
-	x.record.Status, x.record.Code = e.Status, e.Code
+	x.record.Code = e.Code
 	header, id := x.out.Header(), x.setRequestID()
 	header.Set("Content-Type", "application/xml")
 	if x.isRegionLookup(e.Status) {
@@ -210,7 +208,7 @@ func (x *exchange) writeError(err error) {
 	}
 	document := e.AppendS3(nil, x.in.URL.Path, id, "")
 	header.Set("Content-Length", strconv.Itoa(len(document)))
-	x.out.WriteHeader(e.Status)
+	x.writeHeader(e.Status)
 	if x.in.Method != http.MethodHead {
 		n, _ := x.out.Write(document) // fails only if the client has disconnected
 		x.record.Sent = int64(n)

@@ -13,6 +13,7 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -65,7 +66,7 @@ func (x *exchange) attachBody(out *http.Request) (err error) {
 	unproven := x.in.Method == http.MethodPut && out.ContentLength > 0 && payload == sigv4.UnsignedPayload && len(headerChecksums(out.Header)) == 0
 	// Parts need no trailer: a client does not complete an upload with a failed part, and versitygw would require the
 	// part's checksum again at completion.
-	if unproven && x.server.acceptsTruncatedUploads() && x.server.checksums && !x.isPart() {
+	if unproven && x.server.name.Has(compat.StoresTruncatedUploads) && x.server.checksums && !x.isPart() {
 		x.frame(out, addTrailer(out.Body), ownTrailer)
 	}
 	return nil

@@ -29,10 +29,11 @@ type exchange struct {
 	// rewritten reports that the document was modified, so the client's checksums no longer apply.
 	rewritten      bool
 	listed         []object         // the objects of a DeleteObjects request
+	quiet          bool             // a DeleteObjects response lists only errors
 	form           *sigv4.Form      // set for a browser POST upload
 	verifier       *verifyingReader // set if the gateway verifies the body
 	unframed       *sigv4.Body      // the decoded body, if it arrived aws-chunked
-	server         *dialect         // the S3 server's dialect; set by checkAmbiguousKeys
+	server         *dialect         // the S3 server's dialect; set by detectServer
 	response       *http.Response
 	backendHeader  http.Header // of the S3 server's last response, before any rewriting
 	console        bool        // the request comes from the console's origin
@@ -46,8 +47,9 @@ type exchange struct {
 // object is the decision for one object of a DeleteObjects request.
 type object struct {
 	key     string
-	version string       // set only if some object of the request is denied
+	version string
 	denial  *sigv4.Error // nil if allowed
+	absent  bool         // the object does not exist, and its deletion is not forwarded
 }
 
 // authorize has the sidecar evaluate the request as the client sent it, and repeats the evaluation with any facts that
@@ -84,6 +86,11 @@ func (x *exchange) authorize() error {
 		x.decision.Key = "" // it was the key of the last object
 	}
 	x.record.setDecision(&x.decision)
+	if len(x.listed) > 0 {
+		if err := x.readVersions(); err != nil {
+			return err
+		}
+	}
 	if allowed {
 		return x.checkUnrecorded()
 	}

@@ -54,9 +54,7 @@ func (x *exchange) serveOwnPreflight() {
 	header.Set("Access-Control-Allow-Methods", "GET, HEAD, PUT, POST, DELETE")
 	header.Set("Access-Control-Allow-Headers", strings.Join(fields, ", "))
 	header.Set("Access-Control-Max-Age", "600")
-	x.record.Status = http.StatusNoContent
-	x.setRequestID()
-	x.out.WriteHeader(http.StatusNoContent)
+	x.writeHeader(http.StatusNoContent)
 }
 
 // isCORSHeader reports whether a response header controls which origins can read the response.

@@ -7,6 +7,7 @@ import (
 	"io"
 	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
@@ -29,13 +30,13 @@ type deleted struct {
 	Size             string `xml:",omitempty"`
 }
 
-// deleteError is the response entry for an object whose deletion is denied.
-type deleteError struct {
-	XMLName   xml.Name `xml:"Error"`
+// deleteResult is the response entry for one object: an element Deleted or Error.
+type deleteResult struct {
+	XMLName   xml.Name
 	Key       string
-	VersionID string `xml:"VersionId,omitempty"`
-	Code      iam.Code
-	Message   string
+	VersionID string   `xml:"VersionId,omitempty"`
+	Code      iam.Code `xml:",omitempty"`
+	Message   string   `xml:",omitempty"`
 }
 
 // deleteAllowed deletes the allowed objects of a DeleteObjects request, and reports an error for each of the others.
@@ -47,30 +48,47 @@ func (x *exchange) deleteAllowed() error {
 	if !some {
 		return x.writeDeleteResult()
 	}
-	out, err := x.buildRequest()
-	if err == nil {
-		err = x.forward(out)
+	if err := x.forwardRequest(); err != nil {
+		return err
 	}
-	if err == nil {
-		err = x.writeDeleteResult()
+	return x.writeDeleteResult()
+}
+
+// readVersions records the version ID of each object of a DeleteObjects request.
+func (x *exchange) readVersions() error {
+	if !bytes.Contains(x.document, []byte("VersionId")) {
+		return nil
+	}
+	list, err := x.parseDeletion()
+	for i, o := range list.Objects {
+		x.listed[i].version = o.VersionID
 	}
 	return err
 }
 
-// removeDeniedObjects removes the denied objects from the DeleteObjects document. It reports whether any object
-// remains.
-func (x *exchange) removeDeniedObjects() (some bool, err error) {
-	if !slices.ContainsFunc(x.listed, func(o object) bool { return o.denial != nil }) {
-		return true, nil
-	}
+// parseDeletion parses the document of a DeleteObjects request. The result has one entry for each of x.listed.
+func (x *exchange) parseDeletion() (deletion, error) {
 	var list deletion
 	if err := xml.Unmarshal(x.document, &list); err != nil || len(list.Objects) != len(x.listed) {
-		return false, errList
+		return deletion{}, errList
 	}
+	return list, nil
+}
+
+// removeDeniedObjects removes the denied and absent objects from the DeleteObjects document. It reports whether any object
+// remains.
+func (x *exchange) removeDeniedObjects() (some bool, err error) {
+	if !slices.ContainsFunc(x.listed, func(o object) bool { return o.denial != nil || o.absent }) {
+		return true, nil
+	}
+	list, err := x.parseDeletion()
+	if err != nil {
+		return false, err
+	}
+	x.quiet = strings.EqualFold(strings.TrimSpace(list.Quiet), "true")
 	left := list.Objects[:0]
 	for i, o := range list.Objects {
-		x.listed[i].version = o.VersionID
-		if x.listed[i].denial == nil && o.Key == x.listed[i].key {
+		if x.listed[i].denial == nil && !x.listed[i].absent && o.Key == x.listed[i].key {
 			left = append(left, o)
 		}
 	}
@@ -82,13 +100,16 @@ func (x *exchange) removeDeniedObjects() (some bool, err error) {
 	return true, err
 }
 
-// marshalDeleteErrors returns the Error elements for the denied objects.
-func (x *exchange) marshalDeleteErrors() (out []byte, err error) {
+// marshalOwnResults returns the response entries for the objects that were not forwarded.
+func (x *exchange) marshalOwnResults() (out []byte, err error) {
 	for _, o := range x.listed {
-		if o.denial == nil {
+		result := deleteResult{XMLName: xml.Name{Local: "Deleted"}, Key: o.key, VersionID: o.version}
+		if o.denial != nil {
+			result.XMLName.Local, result.Code, result.Message = "Error", o.denial.Code, o.denial.Message
+		} else if !o.absent || x.quiet {
 			continue
 		}
-		text, err := xml.Marshal(deleteError{Key: o.key, VersionID: o.version, Code: o.denial.Code, Message: o.denial.Message})
+		text, err := xml.Marshal(result)
 		if err != nil {
 			return nil, err
 		}
@@ -111,9 +132,9 @@ func (x *exchange) checkDeleteConditions() error {
 	if refused == nil && unversioned == nil {
 		return nil
 	}
-	var list deletion
-	if err := xml.Unmarshal(x.document, &list); err != nil || len(list.Objects) != len(x.listed) {
-		return errList
+	list, err := x.parseDeletion()
+	if err != nil {
+		return err
 	}
 	for i, o := range list.Objects {
 		why := error(nil)
@@ -137,7 +158,7 @@ const endOfResult = "</DeleteResult>"
 // writeDeleteResult adds the denied objects to the server's response. x.response is nil if the request was not
 // forwarded.
 func (x *exchange) writeDeleteResult() error {
-	refused, err := x.marshalDeleteErrors()
+	refused, err := x.marshalOwnResults()
 	if err != nil {
 		return err
 	}

@@ -7,11 +7,10 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/authz/s3"
-	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
 )
 
-var errDeleted = newS3Error("NoSuchKey", http.StatusNotFound, "The specified key does not exist.")
+var errObjectUnknown = newS3Error("ServiceUnavailable", http.StatusServiceUnavailable, "The S3 server does not report whether the object exists. Please try again.")
 
 // checkDeleteMarkers rejects a write that versitygw would serve from the content of a deleted object,
 // which it leaves in the delete marker's file. A copy would disclose that content to a caller
@@ -26,11 +25,11 @@ func (x *exchange) checkDeleteMarkers(operation s3.Operation) error {
 	if operation != s3.OpPutObject && operation != s3.OpCompleteMultipartUpload || !x.hasField("If-Match") {
 		return nil
 	}
-	if err := x.forward(x.newBackendRequest(http.MethodHead, x.decision.Bucket, x.decision.Key, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")); err != nil {
+	response, err := x.head(x.decision.Bucket, x.decision.Key)
+	if err != nil {
 		return err
 	}
-	x.response.Body.Close()
-	return x.checkNotDeleted(x.decision.Bucket, x.response.StatusCode)
+	return x.checkNotDeleted(x.decision.Bucket, response.StatusCode)
 }
 
 func (x *exchange) checkCopySourceExists() error {
@@ -58,10 +57,10 @@ func (x *exchange) checkNotDeleted(bucket string, status int) error {
 	case http.StatusBadRequest:
 		return newS3Error(s3.InvalidRequest, http.StatusBadRequest, "The S3 server rejects the object's key or version id.")
 	default:
-		return newS3Error("ServiceUnavailable", http.StatusServiceUnavailable, "The S3 server does not report whether the object exists. Please try again.")
+		return errObjectUnknown
 	}
 	if _, err := x.gateway.read(x.in.Context(), http.MethodGet, bucket, "", url.Values{"location": {""}}, nil); errors.Is(err, statusError(http.StatusNotFound)) {
 		return nil // the server reports the missing bucket
 	}
-	return errDeleted
+	return errNoSuchKey
 }

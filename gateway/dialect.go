@@ -30,24 +30,7 @@ type dialect struct {
 	capabilities compat.Set
 }
 
-// mayUnescapeTwice reports whether the server may unescape the source of UploadPartCopy twice. Ceph 16 then reads a
-// different object from the authorized one, or crashes on an invalid escape.
-func (d *dialect) mayUnescapeTwice() bool { return d.name == compat.Ceph || d.name == compat.Unknown }
-
-// mayConvertBackslashes reports whether the server may treat a\b as a/b, as SeaweedFS does.
-func (d *dialect) mayConvertBackslashes() bool {
-	return d.name == compat.SeaweedFS || d.name == compat.Unknown
-}
-
-// acceptsTruncatedUploads reports whether the server stores an interrupted upload as complete, unless framing or a
-// checksum reveals the truncation. Such a server also stores aws-chunked as the object's Content-Encoding.
-func (d *dialect) acceptsTruncatedUploads() bool { return d.name == compat.Versitygw }
-
-// mayCorruptUploadKeys reports whether the server may list multipart uploads under a wrong key, even with
-// encoding-type=url.
-func (d *dialect) mayCorruptUploadKeys() bool {
-	return d.name != compat.Ceph && d.name != compat.AmazonS3 && d.name != compat.MinIO
-}
+var versitygwDialect = dialect{name: compat.Versitygw, exact: false, checksums: true, verifiesPayload: true}
 
 // dialects lists the servers that can be identified by a host name suffix or by the prefix of a response header.
 var dialects = []struct {
@@ -61,7 +44,7 @@ var dialects = []struct {
 	{".r2.cloudflarestorage.com", "", "", dialect{name: compat.CloudflareR2, exact: true, checksums: false, verifiesPayload: false}},
 	{".wasabisys.com", "Server", "WasabiS3", dialect{name: compat.Wasabi, exact: true, checksums: false, verifiesPayload: false}},
 	{"", "Server", "MinIO", dialect{name: compat.MinIO, exact: false, checksums: true, verifiesPayload: true}},
-	{"", "Server", "VERSITYGW", dialect{name: compat.Versitygw, exact: false, checksums: true, verifiesPayload: true}},
+	{"", "Server", "VERSITYGW", versitygwDialect},
 	{"", "Server", "SeaweedFS", dialect{name: compat.SeaweedFS, exact: false, checksums: false, verifiesPayload: false}},
 }
 
@@ -108,6 +91,27 @@ func seaweedRelease(server string) (release int) {
 // garageDenial is Garage's error for an unsigned request. Garage does not identify itself in a header.
 const garageDenial = "Garage does not support anonymous access"
 
+// The formats of the IDs that servers put into each response. A proxy that replaces the Server header keeps them.
+var (
+	versitygwIDs = regexp.MustCompile(`^[0-9A-Z]{16} [0-9A-Za-z+/]{87}=$`)
+	seaweedIDs   = regexp.MustCompile(`^[12][0-9A-F]{23} $`) // a time in nanoseconds, four random bytes, and no host ID
+)
+
+// detectByDenial returns the dialect of a server from its response to an unsigned ListBuckets request. The IDs of Amazon S3
+// resemble those of versitygw, but Amazon S3 redirects that request.
+func detectByDenial(header http.Header, document string) dialect {
+	ids := header.Get("X-Amz-Request-Id") + " " + header.Get("X-Amz-Id-2")
+	switch {
+	case strings.Contains(document, garageDenial):
+		return dialect{name: compat.Garage, exact: true, verifiesPayload: true}
+	case versitygwIDs.MatchString(ids) && strings.Contains(document, "<Code>AccessDenied</Code>"):
+		return versitygwDialect
+	case seaweedIDs.MatchString(ids):
+		return dialect{name: compat.SeaweedFS}
+	}
+	return dialect{name: compat.Unknown}
+}
+
 // detectionTimeout is the maximum time that a request waits for server detection.
 const detectionTimeout = 20 * time.Second
 
@@ -134,13 +138,11 @@ func (g *Gateway) backendDialect(ctx context.Context) (*dialect, error) {
 	}
 	found, named := detectDialect(g.config.Backend.Hostname(), header)
 	if !named {
-		_, document, err := g.requestRoot(ctx, false)
+		header, document, err := g.requestRoot(ctx, false)
 		if err != nil {
 			return nil, err
 		}
-		if strings.Contains(document, garageDenial) {
-			found = dialect{name: compat.Garage, exact: true, verifiesPayload: true}
-		}
+		found = detectByDenial(header, document)
 	}
 	if g.config.ExactKeys != nil {
 		found.exact = *g.config.ExactKeys

@@ -136,7 +136,7 @@ func TestWhatAServerDoesNotProveIsProvenHere(t *testing.T) {
 		{"a wrong hash", "/bucket/k", sigv4.HexBody([]byte("other")), nil, "XAmzContentSHA256Mismatch"},
 		{"a checksum", "/bucket/k", sigv4.UnsignedPayload, []string{"X-Amz-Checksum-Crc32", sum, "X-Amz-Sdk-Checksum-Algorithm", "CRC32"}, ""},
 		{"a wrong checksum", "/bucket/k", sigv4.UnsignedPayload, []string{"X-Amz-Checksum-Crc32", "AAAAAA=="}, "BadDigest"},
-		{"a checksum that is none", "/bucket/k", sigv4.UnsignedPayload, []string{"X-Amz-Checksum-Crc32", "!"}, "BadDigest"},
+		{"a checksum that is none", "/bucket/k", sigv4.UnsignedPayload, []string{"X-Amz-Checksum-Crc32", "!"}, "InvalidArgument"},
 		{"a document", "/bucket?tagging", hash, []string{"X-Amz-Checksum-Crc32", sum, "X-Amz-Sdk-Checksum-Algorithm", "CRC32"}, ""},
 		{"a document with a wrong checksum", "/bucket?tagging", sigv4.UnsignedPayload, []string{"X-Amz-Checksum-Crc32", "AAAAAA=="}, "BadDigest"},
 		{"a document with a wrong MD5", "/bucket?tagging", sigv4.UnsignedPayload, []string{"Content-Md5", "AAAAAA=="}, "BadDigest"},

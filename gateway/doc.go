@@ -2,7 +2,7 @@
 // access key. It has the sidecar authorize each request, re-signs allowed requests with the server's key,
 // and streams the bodies.
 //
-// [Gateway.ServeHTTP] shows the steps of a request. The S3 server never receives the client's original request,
+// The table in checks.go lists the steps of a request. The S3 server never receives the client's original request,
 // only one rebuilt from the authorized values (forward.go), so the gateway and the server cannot parse it
 // differently. Chunk signatures and trailing checksums are verified before the last byte of a body is
 // forwarded (body.go).

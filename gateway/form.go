@@ -164,7 +164,12 @@ func (x *exchange) origin() string {
 func (x *exchange) writeFormResponse() error {
 	d, header := &x.decision, x.out.Header()
 	etag := x.response.Header.Get("ETag")
-	header.Set("ETag", etag)
+	dropHopByHop(x.response.Header)
+	for name, values := range x.response.Header {
+		if !strings.HasPrefix(name, "Content-") && !strings.HasPrefix(name, "Access-Control-") && header[name] == nil { // those describe the response to a PUT
+			header[name] = values
+		}
+	}
 	location := x.objectURL()
 	header.Set("Location", location)
 	status, _ := x.form.Field("success_action_status")
@@ -190,10 +195,9 @@ func (x *exchange) writeFormResponse() error {
 	default:
 		status = "204"
 	}
-	x.record.Status, _ = strconv.Atoi(status)
-	x.setRequestID()
+	code, _ := strconv.Atoi(status)
 	x.addCORSHeaders()
-	x.out.WriteHeader(x.record.Status)
+	x.writeHeader(code)
 	_, _ = x.out.Write(text) // fails only if the client has disconnected
 	return nil
 }

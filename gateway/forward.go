@@ -1,6 +1,7 @@
 package gateway
 
 import (
+	"bytes"
 	"context"
 	"io"
 	"net/http"
@@ -15,6 +16,45 @@ import (
 	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 )
+
+// forwardRequest sends the authorized request to the S3 server, and sets x.response.
+func (x *exchange) forwardRequest() error {
+	out, err := x.buildRequest()
+	if err != nil {
+		return err
+	}
+	if x.mayLeavePrefix() {
+		return x.forwardListing(out)
+	}
+	if document := x.document; x.isRepeatable() && (document != nil || out.ContentLength == 0) {
+		out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(document)), nil }
+	}
+	return x.forward(out)
+}
+
+// isRepeatable reports whether a write can be sent again although the server may have received it. It must store no object.
+func (x *exchange) isRepeatable() bool {
+	return x.in.Method == http.MethodDelete || len(x.listed) > 0 || x.in.Method == http.MethodPut && x.hasDocumentOperation()
+}
+
+// hasDocumentOperation reports whether a PUT changes a bucket or a subresource, and stores no object.
+func (x *exchange) hasDocumentOperation() bool {
+	switch x.operation() {
+	case s3.OpPutObject, s3.OpCopyObject, s3.OpUploadPart, s3.OpUploadPartCopy, s3.OpPutObjectAnnotation:
+		return false
+	}
+	return true
+}
+
+// head sends a HEAD request for a bucket or an object with the gateway's own key. The response has no body.
+func (x *exchange) head(bucket, key string) (*http.Response, error) {
+	if err := x.forward(x.newBackendRequest(http.MethodHead, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")); err != nil {
+		return nil, err
+	}
+	response := x.response
+	x.response = nil
+	return response, response.Body.Close()
+}
 
 // buildRequest builds the backend request from the authorized values.
 func (x *exchange) buildRequest() (*http.Request, error) {
@@ -56,17 +96,27 @@ func (x *exchange) forward(out *http.Request) error {
 }
 
 func (x *exchange) send(out *http.Request) (err error) {
-	bucket, _, _ := strings.Cut(out.URL.Opaque[1:], "/")
-	if err := x.gateway.checkNotAdminAPI(x.in.Context(), bucket); err != nil {
+	bucket, key, _ := strings.Cut(out.URL.Opaque[1:], "/")
+	if err := x.gateway.checkNotAdminAPI(x.in.Context(), bucket, key); err != nil {
 		return err
 	}
 	var body *stoppableBody
-	if out.Body != nil && out.Body != http.NoBody {
-		body = &stoppableBody{ReadCloser: out.Body, ctx: x.in.Context(), left: out.ContentLength}
+	stoppable := func(from io.ReadCloser) io.ReadCloser {
+		body = &stoppableBody{ReadCloser: from, ctx: x.in.Context(), left: out.ContentLength}
 		if x.body != nil {
 			body.flow = x.body.flow
 		}
-		out.Body = body
+		return body
+	}
+	if out.Body != nil && out.Body != http.NoBody {
+		out.Body = stoppable(out.Body)
+	}
+	if reopen := out.GetBody; reopen != nil {
+		out.Header["Idempotency-Key"] = nil // not sent; net/http then retries if the server has closed an idle connection
+		out.GetBody = func() (io.ReadCloser, error) {
+			from, err := reopen()
+			return stoppable(from), err
+		}
 	}
 	x.response, err = x.gateway.config.Transport.RoundTrip(out)
 	if body != nil {

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/compat"
 )
 
 // unsignedTrailer is the x-amz-content-sha256 value for a body with unsigned chunks and trailing checksums.
@@ -64,7 +65,7 @@ func (x *exchange) frame(out *http.Request, from trailerSource, names string) {
 	out.Header[contentSum] = []string{unsignedTrailer}
 	out.Header["X-Amz-Decoded-Content-Length"] = []string{strconv.FormatInt(length, 10)}
 	out.Header["X-Amz-Trailer"] = []string{names}
-	if !x.server.acceptsTruncatedUploads() {
+	if !x.server.name.Has(compat.StoresTruncatedUploads) {
 		out.Header["Content-Encoding"] = []string{strings.Join(append([]string{"aws-chunked"}, out.Header["Content-Encoding"]...), ",")}
 	}
 }

@@ -83,6 +83,8 @@ type Config struct {
 	Console []string
 	// TrustedProxies are the load balancers whose X-Forwarded-For and X-Forwarded-Proto are trusted.
 	TrustedProxies []netip.Prefix
+	// ProxyProtocol reports that the listener is a [proxyprotocol.Listen] below a [transfer.Listen]. Forwarding headers are then ignored.
+	ProxyProtocol bool
 	// Transport connects to the S3 server. The default is [NewTransport].
 	Transport http.RoundTripper
 	// AccessLog configures the access log and the request log.
@@ -105,7 +107,8 @@ type Gateway struct {
 	detected  atomic.Pointer[dialect]
 	detecting chan struct{} // a semaphore, held while one request detects the dialect
 
-	creationTimes creationTimes
+	creationTimes   creationTimes
+	existingBuckets existingBuckets
 
 	traffic      traffic
 	drainLimiter *rate.Limiter // limits the draining of uploads after their response
@@ -166,7 +169,7 @@ func (g *Gateway) Run(ctx context.Context) error {
 // connection, so that the client detects the truncation.
 func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	continueEmpty(w, r)
-	r = g.proxies.Resolve(r)
+	r = g.resolveClient(r)
 	if isStoreRequest(r) || isCephUsageRequest(r) {
 		g.store.ServeHTTP(w, r)
 		return
@@ -199,27 +202,13 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		}
 		return
 	}
-	err := x.authorize() // is the caller allowed to do this?
+	err := x.runChecks()
 	x.out = g.accessLog.Watch(w, r.Method, &x.decision)
-	if err == nil {
-		err = x.checkAmbiguousKeys() // would the server do exactly what was authorized?
-	}
-	if err == nil {
-		err = x.checkBackendSupport()
-	}
-	if err == nil {
-		err = x.checkBucketOwner()
-	}
-	if err == nil {
-		err = x.checkACL()
-	}
-	if err == nil {
-		err = x.checkQuotaCountable()
-	}
-	if err == nil {
-		err = x.checkCopyQuota()
-	}
 	switch call := x.bucketCall(); {
+	case errors.Is(err, errNothingToDelete):
+		err = nil
+		x.addCORSHeaders()
+		x.writeHeader(http.StatusNoContent)
 	case err != nil:
 	case call != nil:
 		err = call(x)
@@ -237,13 +226,9 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 
 // proxyRequest forwards the request and relays the response.
 func (x *exchange) proxyRequest() error {
-	out, err := x.buildRequest()
-	if err == nil {
-		err = x.forward(out)
+	if err := x.forwardRequest(); err != nil {
+		return err
 	}
-	if err == nil {
-		x.rewriteLocation()
-		err = x.relayResponse()
-	}
-	return err
+	x.rewriteLocation()
+	return x.relayResponse()
 }

@@ -124,10 +124,7 @@ func (l *link) sendRequest(method, key, query string) (*exchange, error) {
 		return x, err
 	}
 	in.RequestURI = in.URL.RequestURI()
-	err := x.authorize()
-	if err == nil {
-		err = x.checkAmbiguousKeys()
-	}
+	err := x.runChecks()
 	if e, known := errors.AsType[*sigv4.Error](err); known && e.Status < 500 {
 		x.record.Status, x.record.Code = e.Status, e.Code
 		return x, errLinkExpired // one error for all causes, so that an invalid link reveals nothing
@@ -136,11 +133,7 @@ func (l *link) sendRequest(method, key, query string) (*exchange, error) {
 		return x, err
 	}
 	l.expires = x.decision.KeyExpires
-	out, err := x.buildRequest()
-	if err == nil {
-		err = x.forward(out)
-	}
-	if err != nil {
+	if err := x.forwardRequest(); err != nil {
 		return x, err
 	}
 	x.record.Status = x.response.StatusCode

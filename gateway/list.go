@@ -89,19 +89,20 @@ func (x *exchange) visiblePage(query url.Values, page *buckets) error {
 	return err
 }
 
-// serveLocation responds with the region that clients must sign for. The server may use another name.
+// serveLocation responds with the region that clients must sign for. The server may use another name. It also serves
+// HeadBucket to a caller who is allowed only GetBucketLocation, without the bucket's size, which Ceph reports there.
 func (x *exchange) serveLocation() error {
-	out, err := x.buildRequest()
-	if err == nil {
-		err = x.forward(out)
-	}
-	if err != nil {
+	if err := x.forwardRequest(); err != nil {
 		return err
 	}
 	if x.response.StatusCode != http.StatusOK {
 		return x.relayResponse()
 	}
 	x.response.Body.Close()
+	if x.in.Method == http.MethodHead {
+		x.out.Header().Set(bucketRegion, x.gateway.config.Region)
+		return x.writeXML(nil)
+	}
 	region := x.gateway.config.Region
 	if region == "us-east-1" { // S3 reports this region as empty
 		region = ""

@@ -78,7 +78,7 @@ var errUncountable = newS3Error(sigv4.InvalidArgument, http.StatusBadRequest,
 // checkQuotaCountable rejects a multipart upload whose parts cannot be counted toward a quota, because XML cannot
 // represent its key.
 func (x *exchange) checkQuotaCountable() error {
-	if !x.server.mayCorruptUploadKeys() || !strings.ContainsFunc(x.decision.Key, unicode.IsControl) {
+	if !x.server.name.Has(compat.CorruptsUploadKeys) || !strings.ContainsFunc(x.decision.Key, unicode.IsControl) {
 		return nil
 	}
 	switch x.operation() {

@@ -18,7 +18,10 @@ func (x *exchange) preflight() error {
 	if d.Bucket == "" {
 		return newDenialError(d)
 	}
-	if err := x.checkAmbiguousKeys(); err != nil {
+	if err := x.detectServer(); err != nil {
+		return err
+	}
+	if err := x.server.checkKey(d.Key); err != nil {
 		return err
 	}
 	header := http.Header{"User-Agent": {""}}

@@ -265,10 +265,7 @@ func (x *exchange) createBucket() (err error) {
 		return x.relayResponse()
 	}
 	x.response.Body.Close()
-	out, err := x.buildRequest()
-	if err == nil {
-		err = x.forward(out)
-	}
+	err = x.forwardRequest()
 	if err == nil && x.response.StatusCode < 300 {
 		return x.relayResponse()
 	}
@@ -302,12 +299,11 @@ func (x *exchange) rollBackRecord() bool {
 
 // bucketExists reports whether the server has the bucket.
 func (x *exchange) bucketExists() (bool, error) {
-	out := x.newBackendRequest(http.MethodHead, x.decision.Bucket, "", http.Header{contentSum: {sigv4.UnsignedPayload}}, "")
-	if err := x.forward(out); err != nil {
+	response, err := x.head(x.decision.Bucket, "")
+	if err != nil {
 		return false, err
 	}
-	x.response.Body.Close()
-	switch status := x.response.StatusCode; {
+	switch status := response.StatusCode; {
 	case status == http.StatusNotFound:
 		return false, nil
 	case status == http.StatusBadRequest:
@@ -328,11 +324,7 @@ func (x *exchange) deleteBucket() error {
 	if err := x.fetchWitness(); err != nil {
 		return err
 	}
-	out, err := x.buildRequest()
-	if err == nil {
-		err = x.forward(out)
-	}
-	if err != nil {
+	if err := x.forwardRequest(); err != nil {
 		return err
 	}
 	deleted := x.response
@@ -363,7 +355,7 @@ func (x *exchange) deleteBucket() error {
 func (x *exchange) putBucketPolicy() error {
 	exists, err := x.bucketExists()
 	if err == nil && !exists {
-		err = newS3Error("NoSuchBucket", http.StatusNotFound, "The specified bucket does not exist.")
+		err = errNoSuchBucket
 	}
 	if err != nil {
 		return err

@@ -58,6 +58,10 @@ func (x *exchange) checkOperation(operation s3.Operation) error {
 	if x.server.routes(operation) || x.bucketCall() != nil { // the store holds policies, whatever the backend supports
 		return nil
 	}
+	if operation == s3.OpPutBucketWebsite && x.server.name.Has(compat.PublishesWebsites) {
+		return errNotImplemented("The S3 server would publish all objects of the bucket, whatever the policies allow. " +
+			"If that is acceptable, the operator can add PutBucketWebsite to the gateway's setting backend_supports.")
+	}
 	return errUnsupported(operation.Name(), operation.Name())
 }
 

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"encoding/xml"
+	"errors"
 	"io"
 	"net/http"
 	"net/url"
@@ -18,52 +19,52 @@ var storedTags = s3.KeyExistingObjectTag.Name()
 // fetchTags gives the sidecar the tags of the object that the decision is about, and states whether they are those of the
 // source of a copy.
 func (x *exchange) fetchTags() error {
-	object := strings.TrimPrefix(x.decision.Resource, "arn:aws:s3:::")
-	version, source := url.QueryEscape(x.in.URL.Query().Get("versionId")), x.decision.CopySource
-	sourceObject, sourceVersion, _ := strings.Cut(source, "?versionId=")
-	isDestination := source != "" && !isEscaped(sourceObject, object)
+	object, source := x.target(), x.decision.CopySource
+	object.bucket, object.key, _ = strings.Cut(strings.TrimPrefix(x.decision.Resource, "arn:aws:s3:::"), "/")
+	read := x.source()
+	isDestination := source != "" && (read.bucket != object.bucket || read.key != object.key)
 	if source != "" && !isDestination {
-		version = sourceVersion
+		object = read
 	}
-	tags, err := x.readTags(object, version)
+	tags, err := x.readTags(object)
 	if err != nil {
 		return err
 	}
 	// The sidecar accepts one set of tags for both objects of a copy, so the destination's tags apply to the source only
 	// if neither object has any.
-	if isDestination && (len(tags) > 0 || !x.isUntagged(sourceObject, sourceVersion)) {
+	if isDestination && (len(tags) > 0 || !x.isUntagged(read)) {
 		source = ""
 	}
 	x.authzRequest.Facts = append([]protocol.Pair{{Name: storedTags + "*", Value: source}}, tags...) // marks the set as complete
 	return nil
 }
 
-// isUntagged reports whether an object, named as in a copy source, is known to have no tags.
-func (x *exchange) isUntagged(escaped, version string) bool {
-	object, err := url.PathUnescape(escaped)
-	if err != nil {
-		return false
-	}
-	tags, err := x.readTags(object, version)
+// isUntagged reports whether an object is known to have no tags.
+func (x *exchange) isUntagged(o objectName) bool {
+	tags, err := x.readTags(o)
 	return err == nil && len(tags) == 0
 }
 
-// readTags returns the tags of BUCKET/KEY as facts. The version is escaped.
-func (x *exchange) readTags(object, version string) (tags []protocol.Pair, err error) {
-	server, err := x.gateway.backendDialect(x.in.Context())
-	if err != nil {
-		return nil, x.mapBackendError(err)
+// readTags returns the tags of an object as facts. It checks the object's name first: otherwise the decision would reveal the
+// tags of whatever the server resolves that name to.
+func (x *exchange) readTags(o objectName) (tags []protocol.Pair, err error) {
+	if err := x.detectServer(); err != nil {
+		return nil, err
 	}
-	routed := server.routes(s3.OpGetObjectTagging)
-	if !routed && server.name.StoresNoTags() {
+	if err := x.checkObjectName(o, s3.OpGetObjectTagging); errors.Is(err, errTwinKey) {
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	routed := x.server.routes(s3.OpGetObjectTagging)
+	if !routed && x.server.name.StoresNoTags() {
 		return nil, nil
 	}
 	query := "tagging"
-	if version != "" {
-		query += "&versionId=" + version
+	if o.version != "" {
+		query += "&versionId=" + url.QueryEscape(o.version)
 	}
-	bucket, key, _ := strings.Cut(object, "/")
-	if err := x.forward(x.newBackendRequest(http.MethodGet, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, query)); err != nil {
+	if err := x.forward(x.newBackendRequest(http.MethodGet, o.bucket, o.key, http.Header{contentSum: {sigv4.UnsignedPayload}}, query)); err != nil {
 		return nil, err
 	}
 	defer x.response.Body.Close()

@@ -4,6 +4,8 @@
 # The S3 server, and a file with its access key, ACCESSKEY:SECRET, readable only by the user doorward.
 backend: http://127.0.0.1:9000
 backend_key_file: /etc/doorward/backend.key
+# The ID of the access key, if that file holds only the secret key.
+#backend_access_key: ""
 # The gateway detects the type of S3 server and logs it. Set these if the detection is wrong.
 #exact_keys:
 #trailing_checksums:
@@ -22,6 +24,8 @@ backend_key_file: /etc/doorward/backend.key
 # Load balancers in front of this gateway. Policies, lockout and logs then use the client's
 # address and scheme from X-Forwarded-For and X-Forwarded-Proto.
 #trusted_proxies: []
+# For TCP load balancers, which report the client by the PROXY protocol instead of these headers.
+#proxy_protocol: false
 
 # The store's API, for IAM, STS and bucket management. One node is enough: the gateway fails over
 # to the others. Use https:// once the nodes have certificates.

@@ -133,7 +133,7 @@ var backends = map[Product][]support{
 		honors(Preconditions, s3.OpPutObject, s3.OpCompleteMultipartUpload), allSSEC, allSSES3,
 	},
 	Garage: {
-		corsOperations, lifecycleOperations, websiteOperations, routes(s3.OpGetBucketVersioning),
+		corsOperations, lifecycleOperations, routes(s3.OpGetBucketVersioning, s3.OpGetBucketWebsite, s3.OpDeleteBucketWebsite), // see PublishesWebsites
 		allSSEC,
 	},
 	GoogleCloud: {

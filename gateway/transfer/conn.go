@@ -18,7 +18,7 @@ type listener struct{ net.Listener }
 
 func (l listener) Accept() (net.Conn, error) {
 	conn, err := l.Listener.Accept()
-	if tcp, ok := conn.(*net.TCPConn); ok {
+	if tcp, ok := conn.(socket); ok {
 		return &Conn{socket: tcp}, nil
 	}
 	return conn, err

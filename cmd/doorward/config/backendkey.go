@@ -24,8 +24,12 @@ const (
 // BackendKey caches the credentials that backend_key_file contains or names. It is not safe for
 // concurrent use.
 type BackendKey struct {
-	file, sts string
-	now       func() time.Time
+	// AccessKey, if set, is the ID of the access key, and the file holds only its secret.
+	AccessKey string
+
+	file, sts, region string
+	backend           *url.URL
+	now               func() time.Time
 
 	text    []byte // of the file at the last fetch
 	fetched time.Time
@@ -42,7 +46,7 @@ func NewBackendKey(file string, backend *url.URL, region string) *BackendKey {
 			sts = "https://sts." + region + domain
 		}
 	}
-	return &BackendKey{file: file, sts: sts, now: time.Now}
+	return &BackendKey{file: file, sts: sts, region: region, backend: backend, now: time.Now}
 }
 
 // Get returns the credentials and their expiration. It fetches them again if the file has
@@ -67,9 +71,16 @@ func (b *BackendKey) Get(ctx context.Context, rejected bool) (sigv4.Credentials,
 }
 
 func (b *BackendKey) fetch(ctx context.Context) (sigv4.Credentials, time.Time, error) {
+	if b.AccessKey != "" {
+		secret := strings.TrimSpace(string(b.text))
+		if secret == "" || strings.ContainsAny(secret, " \t\r\n") || strings.HasPrefix(secret, b.AccessKey+":") || textfile.Quoted(secret) {
+			return sigv4.Credentials{}, time.Time{}, fmt.Errorf("backend_key_file: %s must hold only the secret key, because backend_access_key is set", b.file)
+		}
+		return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(b.AccessKey), Secret: secret}, time.Time{}, nil
+	}
 	if !isProfile(b.text) {
 		key, err := ReadKey("backend_key_file", b.file)
-		return key, time.Time{}, err
+		return b.resolveColons(ctx, key), time.Time{}, err
 	}
 	ctx, cancel := context.WithTimeout(ctx, fetchTimeout)
 	defer cancel()

@@ -138,3 +138,28 @@ func TestStoreTakesOneURLOrSeveral(t *testing.T) {
 		}
 	}
 }
+
+func TestTheServerDecidesWhereALineWithSeveralColonsIsSplit(t *testing.T) {
+	for _, known := range []string{"account", "account:user"} {
+		server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+			if !strings.Contains(r.Header.Get("Authorization"), "Credential="+known+"/") {
+				w.WriteHeader(http.StatusForbidden)
+			}
+		}))
+		defer server.Close()
+		f := newKeyFixture(t, server.URL)
+		f.write("key", "account:user:secret\n")
+		f.expect(0, false, known)
+	}
+}
+
+func TestTheKeyFileCanHoldOnlyTheSecret(t *testing.T) {
+	f := newKeyFixture(t, "http://127.0.0.1:1")
+	f.AccessKey = "account:user"
+	f.write("key", "a:secret\n")
+	if key, _, err := f.Get(t.Context(), false); err != nil || key.AccessKeyID != "account:user" || key.Secret != "a:secret" {
+		t.Errorf("%q, %v", key.AccessKeyID, err)
+	}
+	f.write("key", "account:user:secret\n")
+	f.expect(0, false, "must hold only the secret key")
+}

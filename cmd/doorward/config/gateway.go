@@ -18,6 +18,8 @@ type Gateway struct {
 	// Backend is the URL of the S3 server, and BackendKey a file with its access key.
 	Backend    string `yaml:"backend"`
 	BackendKey string `yaml:"backend_key_file"`
+	// BackendAccessKey, if set, is the ID of the access key, and BackendKey holds only its secret.
+	BackendAccessKey string `yaml:"backend_access_key"`
 	// ExactKeys declares whether the S3 server treats a//b and x/../b as different keys from a/b and b. Nil: detected.
 	ExactKeys *bool `yaml:"exact_keys"`
 	// Trailers declares whether the S3 server accepts S3 checksums. Nil: detected.
@@ -38,6 +40,8 @@ type Gateway struct {
 	TLS    Certificate `yaml:"tls"`
 	// TrustedProxies are the addresses or networks of load balancers in front of Listen.
 	TrustedProxies []string `yaml:"trusted_proxies"`
+	// ProxyProtocol requires a PROXY protocol header from TrustedProxies, instead of forwarding headers.
+	ProxyProtocol bool `yaml:"proxy_protocol"`
 	// Domains are the gateway's host names, for virtual-hosted-style requests.
 	Domains []string `yaml:"domain"`
 	// Store has comma-separated URLs of the store's API, which serves IAM, STS and bucket records. Authorities is a file
@@ -82,6 +86,7 @@ type Gateway struct {
 var GatewaySettings = []Setting[Gateway]{
 	{"backend", "`URL` of the S3 server", func(g *Gateway) any { return &g.Backend }},
 	{"backend_key_file", "`FILE` with the S3 server's credentials: ACCESSKEY:SECRET, or an AWS profile with an access key, credential_process or web_identity_token_file; reread when it changes", func(g *Gateway) any { return &g.BackendKey }},
+	{"backend_access_key", "`ID` of the S3 server's access key, if backend_key_file holds only the secret key", func(g *Gateway) any { return &g.BackendAccessKey }},
 	{"exact_keys", "`BOOL`: the S3 server treats a//b and x/../b as different keys from a/b and b; otherwise such keys are rejected. Default: depends on the detected S3 server", func(g *Gateway) any { return &g.ExactKeys }},
 	{"trailing_checksums", "`BOOL`: the S3 server accepts the checksums of current SDKs, including trailing checksums; otherwise the gateway verifies them and does not forward them. Default: depends on the detected S3 server", func(g *Gateway) any { return &g.Trailers }},
 	{"conditional_writes", "`BOOL`: the S3 server honors If-Match and If-None-Match on every operation that stores or deletes; where it does not, such requests are rejected. Default: depends on the detected S3 server", func(g *Gateway) any { return &g.Conditions }},
@@ -92,7 +97,8 @@ var GatewaySettings = []Setting[Gateway]{
 	{"listen", "`ADDRESS` for S3 clients", func(g *Gateway) any { return &g.Listen }},
 	{"tls.certificate", "`FILE` of the certificate for clients, PEM", func(g *Gateway) any { return &g.TLS.Certificate }},
 	{"tls.key", "`FILE` of its private key, PEM", func(g *Gateway) any { return &g.TLS.Key }},
-	{"trusted_proxies", "`ADDRESSES` or networks of load balancers whose X-Forwarded-For and X-Forwarded-Proto are trusted", func(g *Gateway) any { return &g.TrustedProxies }},
+	{"trusted_proxies", "`ADDRESSES` or networks of load balancers whose X-Forwarded-For and X-Forwarded-Proto are trusted; a TCP load balancer needs proxy_protocol too", func(g *Gateway) any { return &g.TrustedProxies }},
+	{"proxy_protocol", "`BOOL`: connections from trusted_proxies begin with a PROXY protocol header, and forwarding headers are ignored", func(g *Gateway) any { return &g.ProxyProtocol }},
 	{"domain", "`HOSTS` of the gateway, for virtual-hosted-style requests", func(g *Gateway) any { return &g.Domains }},
 	{"store", "`URL` of the store's API, for IAM, STS and bucket management; one node is enough, and several are separated by commas; empty: IAM and STS calls are rejected", func(g *Gateway) any { return &g.Store }},
 	{"store_authorities", "`FILE` of certificates to trust for the store's API, PEM; empty: the system's trusted certificates", func(g *Gateway) any { return &g.Authorities }},
@@ -164,6 +170,8 @@ func (g *Gateway) Validate() error {
 		return errors.New("backend_key_file is empty: set it to a file with the S3 server's ACCESSKEY:SECRET")
 	case count(g.TLS.Certificate, g.TLS.Key) == 1:
 		return errors.New("only one of tls.certificate and tls.key is set: set both or none")
+	case g.ProxyProtocol && len(g.TrustedProxies) == 0:
+		return errors.New("proxy_protocol is set, but trusted_proxies is empty: list the addresses of the load balancers")
 	case g.Region == "":
 		return errors.New("region is empty: set it to the region of the S3 server, such as us-east-1")
 	}

@@ -19,6 +19,7 @@ import (
 	follow "github.com/doorward/doorward/cmd/doorward/sidecar"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/gateway/monitor"
+	"github.com/doorward/doorward/gateway/proxyprotocol"
 	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/internal/forwarded"
 	"github.com/doorward/doorward/internal/service"
@@ -144,7 +145,11 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 		part := Serve(about, sockets.health, p.Log)
 		defer closing(part.Stop)
 	}
-	clients, err := server.Secure(transfer.Listen(sockets.clients), s.TLS)
+	clients := sockets.clients
+	if s.ProxyProtocol {
+		clients = proxyprotocol.Listen(clients, settings.TrustedProxies, p.Log)
+	}
+	clients, err = server.Secure(transfer.Listen(clients), s.TLS)
 	if err != nil {
 		return false, err
 	}
@@ -193,12 +198,13 @@ func newServer(handler http.Handler, log *slog.Logger) *http.Server {
 func Settings(ctx context.Context, s *config.Gateway, log *slog.Logger) (c gateway.Config, err error) {
 	c = gateway.Config{Region: s.Region, ExactKeys: s.ExactKeys, Trailers: s.Trailers, Conditions: s.Conditions, Hashes: s.Hashes, Logger: log}
 	c.Supports, c.AES256 = s.Supports, gateway.AES256Mode(s.AES256)
-	c.MeasureQuotasOnly = s.MeasureQuotasOnly
+	c.MeasureQuotasOnly, c.ProxyProtocol = s.MeasureQuotasOnly, s.ProxyProtocol
 	c.AccessLog = s.AccessLogConfig()
 	if c.Backend, err = url.Parse(s.Backend); err != nil {
 		return c, fmt.Errorf("backend: %w", err)
 	}
-	c.KeySource = config.NewBackendKey(s.BackendKey, c.Backend, s.Region)
+	key := config.NewBackendKey(s.BackendKey, c.Backend, s.Region)
+	key.AccessKey, c.KeySource = s.BackendAccessKey, key
 	if c.Key, _, err = c.KeySource.Get(ctx, false); err != nil {
 		return c, err
 	}

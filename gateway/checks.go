@@ -1,0 +1,43 @@
+package gateway
+
+// checks are the steps between a request and the S3 server, in order. Ordinary requests, browser forms and links pass
+// all of them. A step returns the client's error, or denies single objects of a DeleteObjects request.
+var checks = []func(*exchange) error{
+	// Is the caller allowed to do this?
+	(*exchange).authorize,
+
+	// Would the server act on the objects that were authorized, and on no others?
+	(*exchange).detectServer,
+	(*exchange).checkValues,
+	(*exchange).checkObjectNames,
+	(*exchange).checkListingNames,
+
+	// Would the server do exactly what the request asks?
+	(*exchange).checkBackendSupport,
+	(*exchange).checkBucketOwner,
+	(*exchange).checkACL,
+	(*exchange).checkBucketExists,
+	(*exchange).checkBucketEmpty,
+
+	// Can the request be counted toward quotas? These come last, because they reserve usage.
+	(*exchange).checkQuotaCountable,
+	(*exchange).checkCopyQuota,
+}
+
+// runChecks returns the error of the first check that fails.
+func (x *exchange) runChecks() error {
+	for _, check := range checks {
+		if err := check(x); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// detectServer sets the dialect of the exchange.
+func (x *exchange) detectServer() (err error) {
+	if x.server, err = x.gateway.backendDialect(x.in.Context()); err != nil {
+		return x.mapBackendError(err)
+	}
+	return nil
+}

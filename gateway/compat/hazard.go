@@ -1,0 +1,92 @@
+package compat
+
+import (
+	"slices"
+	"strings"
+)
+
+// Hazard is a set of ways in which a server departs from S3, so that a request would do more than was authorized. The
+// gateway has a guard for each.
+type Hazard uint16
+
+const (
+	// ConvertsBackslashes means that the server treats a\b as a/b.
+	ConvertsBackslashes Hazard = 1 << iota
+	// IgnoresTrailingSlash means that some operations on the key a/ reach the object a, and that operations on the
+	// tags, ACL or lock of a reach the folder object a/.
+	IgnoresTrailingSlash
+	// ReplacesFolders means that storing or deleting a replaces or deletes the folder object a/, and that a multipart
+	// upload to a/ creates a/a.
+	ReplacesFolders
+	// UnescapesTwice means that the server decodes the source of UploadPartCopy twice.
+	UnescapesTwice
+	// JoinsIDsToKeys means that the server stores an upload as KEY.ID and a version as ID_KEY, so that an ID with
+	// such a separator names the upload or version of another key.
+	JoinsIDsToKeys
+	// ListsOutsidePrefix means that the server lists the folder that a start position names, whatever the prefix.
+	ListsOutsidePrefix
+	// DeletesFullBuckets means that DeleteBucket deletes the objects too.
+	DeletesFullBuckets
+	// CreatesBuckets means that an upload creates a missing bucket.
+	CreatesBuckets
+	// StoresTruncatedUploads means that the server stores an interrupted upload as complete, unless framing or a checksum
+	// reveals the truncation. Such a server also stores aws-chunked as the object's Content-Encoding.
+	StoresTruncatedUploads
+	// CorruptsUploadKeys means that the server lists some multipart uploads under a wrong key, even with encoding-type=url.
+	CorruptsUploadKeys
+	// PublishesWebsites means that PutBucketWebsite serves all objects to anonymous users, whatever the policies.
+	PublishesWebsites
+)
+
+// profile lists the hazards of a server, and the key segments that it uses for its own data.
+type profile struct {
+	hazards  Hazard
+	folders  []string // reserved as the first segment of a key
+	segments []string // reserved as any segment
+	suffixes []string // reserved at the end of any segment
+}
+
+// profiles has a row for every server. The confinement test in e2e/backends runs against Ceph, MinIO, SeaweedFS and
+// versitygw. The row for Garage follows its source code. An unknown server gets every guard that rejects no valid request.
+var profiles = map[Product]profile{
+	AmazonS3:     {},
+	BackblazeB2:  {hazards: CorruptsUploadKeys},
+	Ceph:         {hazards: UnescapesTwice | JoinsIDsToKeys},
+	CloudflareR2: {hazards: CorruptsUploadKeys},
+	Garage:       {hazards: CorruptsUploadKeys | PublishesWebsites},
+	GoogleCloud:  {hazards: CorruptsUploadKeys},
+	MinIO:        {suffixes: []string{"__XLDIR__"}},
+	SeaweedFS: {
+		hazards: ConvertsBackslashes | IgnoresTrailingSlash | ReplacesFolders | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets | CorruptsUploadKeys,
+		folders: []string{".uploads"}, suffixes: []string{".versions"},
+	},
+	Versitygw: {hazards: IgnoresTrailingSlash | StoresTruncatedUploads | CorruptsUploadKeys, segments: []string{".sgwtmp"}},
+	Wasabi:    {hazards: CorruptsUploadKeys},
+	Unknown: {
+		hazards: ConvertsBackslashes | IgnoresTrailingSlash | UnescapesTwice | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets | CorruptsUploadKeys,
+	},
+}
+
+// Has reports whether the server has a hazard, or may have it if it is [Unknown].
+func (p Product) Has(h Hazard) bool { return profiles[p].hazards&h != 0 }
+
+// ReservedName returns the name in a key under which the server stores its own data, such as old versions or the parts of
+// uploads. It returns "" for an ordinary key.
+func (p Product) ReservedName(key string) string {
+	profile := profiles[p]
+	first, _, _ := strings.Cut(key, "/")
+	if slices.Contains(profile.folders, first) {
+		return first
+	}
+	for _, segment := range profile.segments {
+		if strings.Contains(key, segment) && strings.Contains("/"+key+"/", "/"+segment+"/") {
+			return segment
+		}
+	}
+	for _, suffix := range profile.suffixes {
+		if strings.HasSuffix(key, suffix) || strings.Contains(key, suffix+"/") {
+			return suffix
+		}
+	}
+	return ""
+}
