@@ -113,6 +113,10 @@ func TestChart(t *testing.T) {
 		"nothing set": {
 			want: "Deployment doorward-controller, StatefulSet doorward, StatefulSet doorward-s3",
 		},
+		"versitygw behind a gateway": {
+			values: `{s3: {behindGateway: true}, podMonitor: {enabled: true}}`,
+			want:   "Deployment doorward-controller, PodMonitor doorward, PodMonitor doorward-s3, StatefulSet doorward, StatefulSet doorward-s3",
+		},
 		"one node, and a gateway before another server": {
 			values: `{store: {replicas: 1}, s3: {enabled: false}, gateway: {enabled: true, backend: "http://minio.minio.svc:9000", backendSecret: minio}}`,
 			want:   "Deployment doorward-controller, StatefulSet doorward, StatefulSet doorward-gateway",

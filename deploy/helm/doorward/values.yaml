@@ -18,15 +18,18 @@ store:
   resources: {requests: {cpu: 100m, memory: 256Mi}}
   pod: {} # more fields of the pods, such as nodeSelector, tolerations, affinity or topologySpreadConstraints
 
-# versitygw with a sidecar. Turn it off if you have an S3 server, and see gateway.
+# versitygw. Turn it off if you have an S3 server, and see gateway.
 s3:
   enabled: true
+  # Recommended: a gateway in each pod instead of the sidecar, with gateway.settings, gateway.trustedProxies and
+  # gateway.resources. Without it, any user who can write can delete other buckets: docs/kubernetes.md.
+  behindGateway: false
   name: "" # default: RELEASE-s3
   image: versity/versitygw:v1.8.0
   replicas: 1 # each has objects of its own
   nodes: [] # of a store outside of this release, such as doorward-nodes.doorward.svc:8471
   settings: {region: us-east-1, log_format: json} # of the sidecar: docs/reference/settings.md
-  existingSettings: "" # a ConfigMap with sidecar.yaml instead
+  existingSettings: "" # a ConfigMap with sidecar.yaml, or behind a gateway gateway.yaml, instead
   # A Secret instead of those that the controller makes, with ca.crt, and NAME-0.crt and NAME-0.key for each
   # pod; and root-secret, for versitygw's own root user, unless that is in another.
   existingSecret: ""

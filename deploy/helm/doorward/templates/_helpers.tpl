@@ -106,3 +106,32 @@ projected:
 {{- if .Values.gateway.enabled }}http://{{ include "doorward.name" . }}-gateway.{{ .Release.Namespace }}.svc:8080
 {{- else if .Values.s3.enabled }}http://{{ include "doorward.s3" . }}.{{ .Release.Namespace }}.svc:7070{{ end }}
 {{- end }}
+
+{{- /* The variables of a gateway's container, except its backend and its address. */ -}}
+{{- define "doorward.gatewayEnv" -}}
+- {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
+- {name: DOORWARD_GATEWAY_CONFIG, value: /etc/doorward/gateway.yaml}
+{{- with .root.Values.gateway.trustedProxies }}
+- {name: DOORWARD_TRUSTED_PROXIES, value: {{ join "," . | quote }}}
+{{- end }}
+- {name: DOORWARD_HTTP, value: ":8476"}
+- {name: DOORWARD_NODES, value: {{ include "doorward.nodes" . | quote }}}
+{{- if .root.Values.store.enabled }}
+- {name: DOORWARD_STORE, value: "https://{{ include "doorward.name" .root }}.{{ .root.Release.Namespace }}.svc:8470"}
+- {name: DOORWARD_STORE_AUTHORITIES, value: /secrets/ca.crt}
+{{- end }}
+- {name: DOORWARD_STATE, value: /state/gateway}
+- {name: DOORWARD_CERTIFICATE, value: "/secrets/$(POD_NAME).crt"}
+- {name: DOORWARD_KEY, value: "/secrets/$(POD_NAME).key"}
+- {name: DOORWARD_AUTHORITY, value: /secrets/ca.crt}
+{{- end }}
+
+{{- /* The Secret with the secret key of versitygw's root user. */ -}}
+{{- define "doorward.s3RootSecret" -}}
+{{ .Values.s3.existingRootSecret | default .Values.s3.existingSecret | default (printf "%s-root" (include "doorward.s3" .)) }}
+{{- end }}
+
+{{- /* The settings file of the container beside versitygw. */ -}}
+{{- define "doorward.s3Settings" -}}
+{{ toYaml (ternary .Values.gateway.settings .Values.s3.settings (not (not .Values.s3.behindGateway))) }}
+{{- end }}

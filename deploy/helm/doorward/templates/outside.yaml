@@ -36,5 +36,6 @@ spec:
   {{- end }}
   rules:
     - backendRefs: [{name: {{ $service }}, port: {{ $port }}}]
+      timeouts: {request: 0s} # Envoy Gateway and Contour otherwise end every transfer after 15 seconds
 {{- end }}
 {{- end }}

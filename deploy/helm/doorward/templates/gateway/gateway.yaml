@@ -39,24 +39,10 @@ spec:
           {{- include "doorward.container" . | nindent 10 }}
           args: [gateway]
           env:
-            - {name: POD_NAME, valueFrom: {fieldRef: {fieldPath: metadata.name}}}
-            - {name: DOORWARD_GATEWAY_CONFIG, value: /etc/doorward/gateway.yaml}
+            {{- include "doorward.gatewayEnv" (dict "nodes" $gateway.nodes "root" .) | nindent 12 }}
             - {name: DOORWARD_BACKEND, value: {{ required "gateway.backend is empty: name the URL of the S3 server" $gateway.backend | quote }}}
             - {name: DOORWARD_BACKEND_KEY_FILE, value: /backend/credentials}
             - {name: DOORWARD_LISTEN, value: ":8080"}
-            {{- with $gateway.trustedProxies }}
-            - {name: DOORWARD_TRUSTED_PROXIES, value: {{ join "," . | quote }}}
-            {{- end }}
-            - {name: DOORWARD_HTTP, value: ":8476"}
-            - {name: DOORWARD_NODES, value: {{ include "doorward.nodes" (dict "nodes" $gateway.nodes "root" .) | quote }}}
-            {{- if .Values.store.enabled }}
-            - {name: DOORWARD_STORE, value: "https://{{ include "doorward.name" . }}.{{ .Release.Namespace }}.svc:8470"}
-            - {name: DOORWARD_STORE_AUTHORITIES, value: /secrets/ca.crt}
-            {{- end }}
-            - {name: DOORWARD_STATE, value: /state/gateway}
-            - {name: DOORWARD_CERTIFICATE, value: "/secrets/$(POD_NAME).crt"}
-            - {name: DOORWARD_KEY, value: "/secrets/$(POD_NAME).key"}
-            - {name: DOORWARD_AUTHORITY, value: /secrets/ca.crt}
           ports:
             - {name: s3, containerPort: 8080}
             - {name: metrics, containerPort: 8476}
@@ -68,11 +54,13 @@ spec:
           {{- include "doorward.restricted" . | nindent 10 }}
           volumeMounts:
             - {name: state, mountPath: /state}
+            - {name: forms, mountPath: /tmp}
             - {name: settings, mountPath: /etc/doorward, readOnly: true}
             - {name: backend, mountPath: /backend, readOnly: true}
             - {name: secrets, mountPath: /secrets, readOnly: true}
       volumes:
         - {name: state, emptyDir: {}}
+        - {name: forms, emptyDir: {}}
         - {name: settings, configMap: {name: {{ $name }}}}
         - {name: backend, secret: {secretName: {{ required "gateway.backendSecret is empty: name a Secret with the S3 server's access key in `credentials`" $gateway.backendSecret }}, defaultMode: 0440}}
         {{- if $gateway.existingSecret }}

@@ -13,13 +13,17 @@ spec:
     metadata:
       labels: {app: {{ $name }}}
 {{- if not $s3.existingSettings }}
-      annotations: {settings: {{ toYaml $s3.settings | sha256sum }}}
+      annotations: {settings: {{ include "doorward.s3Settings" . | sha256sum }}}
 {{- end }}
     spec:
       {{- include "doorward.pod" . | nindent 6 }}
       {{- with $s3.pod }}
       {{- toYaml . | nindent 6 }}
       {{- end }}
+      {{- if $s3.behindGateway }}
+      terminationGracePeriodSeconds: 60
+      {{- include "doorward.s3BehindGateway" . | nindent 6 }}
+      {{- else }}
       initContainers:
         # It starts before the S3 server, stops after it, and answers processes of its own user.
         - name: sidecar
@@ -56,7 +60,7 @@ spec:
           env:
             # versitygw's own root user asks nobody: use it for nothing.
             - {name: ROOT_ACCESS_KEY, value: nobody}
-            - {name: ROOT_SECRET_KEY, valueFrom: {secretKeyRef: {name: {{ $s3.existingRootSecret | default $s3.existingSecret | default (printf "%s-root" $name) }}, key: root-secret}}}
+            - {name: ROOT_SECRET_KEY, valueFrom: {secretKeyRef: {name: {{ include "doorward.s3RootSecret" . }}, key: root-secret}}}
           ports:
             - {name: s3, containerPort: 7070}
           readinessProbe: {tcpSocket: {port: s3}, periodSeconds: 5}
@@ -68,8 +72,14 @@ spec:
           volumeMounts:
             - {name: sockets, mountPath: /run/doorward}
             - {name: objects, mountPath: /objects}
+      {{- end }}
       volumes:
+        {{- if $s3.behindGateway }}
+        - {name: forms, emptyDir: {}}
+        - {name: backend, secret: {secretName: {{ include "doorward.s3RootSecret" . }}, defaultMode: 0440}}
+        {{- else }}
         - {name: sockets, emptyDir: {}}
+        {{- end }}
         - {name: settings, configMap: {name: {{ $s3.existingSettings | default $name }}}}
         {{- if $s3.existingSecret }}
         - {name: secrets, secret: {secretName: {{ $s3.existingSecret }}, defaultMode: 0440}}

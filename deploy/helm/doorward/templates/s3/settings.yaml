@@ -4,6 +4,6 @@ kind: ConfigMap
 metadata:
   name: {{ include "doorward.s3" . }}
 data:
-  sidecar.yaml: |
-    {{- toYaml .Values.s3.settings | nindent 4 }}
+  {{ if .Values.s3.behindGateway }}gateway{{ else }}sidecar{{ end }}.yaml: |
+    {{- include "doorward.s3Settings" . | nindent 4 }}
 {{- end }}
