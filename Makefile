@@ -151,7 +151,7 @@ test-e2e: tested build builtin-s3 gateway rclone previous $(if $(DOORWARD),,pack
 	DOORWARD_VERSITYGW=$(CURDIR)/$(BIN)/versitygw $(TEST) -count=1 -run '^(TestConformance|TestStockGateway)$$' ./api ./sidecar/versitygw
 	DOORWARD_VERSITYGW=$(CURDIR)/$(BIN)/versitygw $(TEST) -C bench/peers -count=1 ./gateway
 	DOORWARD_UPGRADE_FROM=$(lastword $(PREVIOUS)) $(TEST) -C e2e -count=1 -timeout 30m ./...
-	$(TEST) -C e2e/kubernetes -count=1 -run '^(TestChart|TestMisspeltValuesAreRefused|TestMetricsAreForWhomTheValuesName|TestManifestsComeFromTheChart|TestTrustedProxiesReachGatewaysAndNodes|TestManifestsAreWhole|TestAnApplicationNeedsNoSecret|TestPodsWithARoleGetItsCredentials|TestOtherPodsStayAsTheyAre|FuzzPods)$$' .
+	$(TEST) -C e2e/kubernetes -count=1 -run '^(TestChart.*|TestMisspeltValuesAreRefused|TestMetricsAreForWhomTheValuesName|TestManifestsComeFromTheChart|TestTrustedProxiesReachGatewaysAndNodes|TestManifestsAreWhole|TestAnApplicationNeedsNoSecret|TestPodsWithARoleGetItsCredentials|TestOtherPodsStayAsTheyAre|FuzzPods)$$' .
 
 test-fronts: build builtin-s3 gateway rclone ### play every client at every proxy, of which test-e2e plays one at each
 	DOORWARD_FRONTS=all $(GO) test -C e2e -count=1 -timeout 40m ./clients
@@ -163,6 +163,12 @@ minio-test: build gateway minio ### have real clients talk to a real MinIO that 
 	$(GO) vet -C e2e/minio .
 	$(GO) test -C e2e/minio -count=1 -timeout 10m .
 	DOORWARD_MINIO=$(CURDIR)/$(BIN)/minio $(GO) test -C e2e -count=1 -run '^(TestRoundTripsThroughTheGateway|TestTheServersKeyServesNothingButS3|TestNoFieldIsIgnored)$$/^minio$$' ./clients
+
+seaweedfs: ### build bin/weed, the SeaweedFS of test-servers
+	$(BUILD) -C e2e/seaweedfs $(FLAGS) -o ../../$(BIN)/weed github.com/seaweedfs/seaweedfs/weed
+
+test-servers: build minio seaweedfs ### run the confinement and transparency tests at MinIO and SeaweedFS (not part of test-all: they take minutes to build)
+	DOORWARD_MINIO=$(CURDIR)/$(BIN)/minio DOORWARD_SEAWEEDFS=$(CURDIR)/$(BIN)/weed $(GO) test -C e2e -count=1 -timeout 20m -run '^TestServers$$/^(minio|seaweedfs)$$' ./backends
 
 mc: ### build bin/mc, MinIO's command line (AGPL: only a test runs it)
 	$(BUILD) -C e2e/mc $(FLAGS) -o ../../$(BIN)/mc github.com/minio/mc

@@ -22,7 +22,6 @@ import (
 
 	"github.com/doorward/doorward/e2e/clients"
 	"github.com/doorward/doorward/e2e/stage"
-	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar"
 )
 
@@ -99,15 +98,12 @@ func startVersitygw(t *testing.T, key clients.Credential) string {
 
 func startMinIO(t *testing.T, key clients.Credential) string {
 	t.Helper()
-	dir, address := t.TempDir(), freeAddress(t)
-	run(t, os.Getenv("DOORWARD_MINIO"), []string{"server", "--quiet", "--address", address, filepath.Join(dir, "objects")}, dir, address,
-		"MINIO_ROOT_USER="+key.AccessKey, "MINIO_ROOT_PASSWORD="+key.Secret, "MINIO_CI_CD=1", "MINIO_UPDATE=off", "MINIO_BROWSER=off")
-	url := "http://" + address
-	wait.Until(t, "MinIO is ready", func() bool { // it returns 503 at first
-		response, err := http.Get(url + "/minio/health/ready")
-		return err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusOK
-	})
-	return url
+	server, err := stage.StartMinIO(context.Background(), os.Getenv("DOORWARD_MINIO"), t.TempDir(), signer(key))
+	if err != nil {
+		t.Fatal(err)
+	}
+	t.Cleanup(func() { _ = server.Kill() })
+	return server.URL
 }
 
 func startRadosgw(t *testing.T, key clients.Credential) string {

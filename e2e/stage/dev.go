@@ -14,6 +14,7 @@ import (
 type BuiltIn struct {
 	Endpoint             string // URL of the API
 	S3                   string // URL of the gateway
+	Data                 string // the data directory
 	AccessKey, SecretKey string // of the root user; empty if the data directory was not new
 
 	process *process.Process
@@ -22,6 +23,11 @@ type BuiltIn struct {
 // StartBuiltIn runs `doorward dev --s3` with further flags, with its data in config.Dir. The
 // program doorward-s3 has to be next to config.Doorward or in PATH.
 func StartBuiltIn(ctx context.Context, config Config, flags ...string) (*BuiltIn, error) {
+	return StartDev(ctx, config, append([]string{"--s3"}, flags...)...)
+}
+
+// StartDev runs `doorward dev` with a gateway. The flags must have --s3 or --backend.
+func StartDev(ctx context.Context, config Config, flags ...string) (*BuiltIn, error) {
 	addresses, err := freeport.Addresses(3)
 	if err != nil {
 		return nil, err
@@ -30,8 +36,8 @@ func StartBuiltIn(ctx context.Context, config Config, flags ...string) (*BuiltIn
 	if err := os.RemoveAll(file); err != nil {
 		return nil, err
 	}
-	b := &BuiltIn{S3: "http://" + addresses[2]}
-	args := []string{"dev", "--s3", "--data", filepath.Join(config.Dir, "data"), "--ready-file", file,
+	b := &BuiltIn{S3: "http://" + addresses[2], Data: filepath.Join(config.Dir, "data")}
+	args := []string{"dev", "--data", b.Data, "--ready-file", file,
 		"--listen", addresses[0], "--http", addresses[1], "--gateway", addresses[2]}
 	if b.process, err = process.Start(ctx, filepath.Join(config.Dir, "doorward.log"), nil, config.Doorward, append(args, flags...)...); err != nil {
 		return nil, err
