@@ -339,6 +339,7 @@ func (w *frameWork) append(d *Decision) {
 	a.Each, a.Limited = d.Each, d.Limited
 	if d.Refusal != nil {
 		a.Region = d.Region()
+		a.IndexNotReached, a.RequestExpired = d.Refusal.Reason == iam.ReasonIndexNotReached, d.Refusal.Reason == iam.ReasonRequestExpired
 	}
 	if d.POSIX != nil {
 		a.HasPOSIX, a.UID, a.GID = true, d.POSIX.UID, d.POSIX.GID

@@ -77,6 +77,7 @@ async function ask(request, headers, read, by, seen) {
     return Object.assign(answer, { etag, told: [followed(response.headers), warnings(response.headers)].filter(Boolean).join(" ") });
   } catch (error) {
     error.etag = etag;
+    error.reason = response.headers.get("X-Doorward-Reason");
     if (by && error.code === "SignatureDoesNotMatch") error.message = "The secret key is wrong.";
     if (!by && await renewed(error)) return ask(request, headers, read, by, seen);
     throw error;
@@ -84,14 +85,11 @@ async function ask(request, headers, read, by, seen) {
 }
 
 // renewed has whoever is signed in prove it again, if an error says that the session has ended.
-export async function renewed({ code, message }) {
+export async function renewed({ code, message, reason }) {
   const ended = ["ExpiredToken", "InvalidClientTokenId", "InvalidAccessKeyId"].includes(code) && who.session.token;
-  if (ended) await renew(closed(message) && message);
+  if (ended) await renew(reason === "AccountDisabled" && message);
   return !!ended;
 }
-
-// closed reports whether a message says that the whole account is disabled. Nobody can sign in to it then.
-const closed = (message) => /^The account .* is disabled\./.test(message);
 
 // followed says how many sidecars decide by a change already that takes something away, and until when the others may
 // decide without it.
@@ -244,7 +242,7 @@ export async function signIn(id, secret, way, start = assume) {
   try {
     await start("", { RoleSessionName: "console" }, { name: id }, own);
   } catch (error) {
-    if (["SignatureDoesNotMatch", "InvalidClientTokenId"].includes(error.code) && !closed(error.message)) {
+    if (["SignatureDoesNotMatch", "InvalidClientTokenId"].includes(error.code) && error.reason !== "AccountDisabled") {
       const other = ways.directory ? " To use your LDAP password, choose that sign-in method." : "";
       const key = isKey(id) ? "" : " If you received an access key with your secret key, enter the access key instead of your user name.";
       throw new Refusal(error.code, "The access key or the secret key is wrong, or the key is disabled." + key + other);
