@@ -127,7 +127,7 @@ func refusals() []refusal {
 
 		{presigned, "a missing parameter", AuthorizationQueryParametersError, refused(editTarget(url, "X-Amz-Expires=60&", ""))},
 		{presigned, "a parameter that is there twice", AuthorizationQueryParametersError, refused(editTarget(url, "?", "?X-Amz-Expires=60&"))},
-		{presigned, "a parameter spelt in another case", AuthorizationQueryParametersError, refused(editTarget(url, "?", "?x-amz-expires=60&"))},
+		{presigned, "a parameter spelt in another case, except `x-amz-security-token`", AuthorizationQueryParametersError, refused(editTarget(url, "?", "?x-amz-expires=60&"))},
 		{presigned, "another algorithm", AuthorizationQueryParametersError, refused(editTarget(url, "SHA256", "SHA1"))},
 		{presigned, "a malformed credential", AuthorizationQueryParametersError, refused(editTarget(url, "aws4_request", "aws3_request"))},
 		{presigned, "another region or service", AuthorizationQueryParametersError, refused(editTarget(url, "eu-west-1", "us-east-1"))},
