@@ -14,6 +14,9 @@ import (
 // checks the same, unless it is of an earlier release.
 func (x *exchange) checkValues() error {
 	for name, values := range x.in.Header {
+		if !s3.SendsHeader(name) {
+			continue
+		}
 		for _, value := range values {
 			if err := s3.CheckHeader(name, value); err != nil {
 				return toS3Error(err)

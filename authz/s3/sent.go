@@ -136,6 +136,9 @@ func isMetadata(name string) bool {
 
 // headerForm returns the form of a header field whose name is in any case, or zero if the field is not forwarded. It does not allocate.
 func headerForm(name string) valueForm {
+	if form := sentHeaders[name]; form != 0 {
+		return form
+	}
 	var buffer [64]byte
 	if len(name) > len(buffer) {
 		return 0
