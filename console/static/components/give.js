@@ -271,7 +271,10 @@ async function addUser(name, kind, grant, { secret: typed, groups = [], policies
     policies, grants: grant ? [grant] : [],
   };
   const user = await v1("POST", ["users"], { body })
-    .catch((error) => { throw Object.assign(error, (error.code === "EntityAlreadyExists" || /userName/.test(error.message)) && { on: "who" }); });
+    .catch((error) => {
+      const aboutName = error.code === "EntityAlreadyExists" || /userName/.test(error.message);
+      throw Object.assign(error, aboutName && { on: "who" });
+    });
   if (secret) {
     return { ...user, kind, secret_access_key: secret, about: user.access_key_id !== name && notItsName(name) };
   }
