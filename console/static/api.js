@@ -85,7 +85,7 @@ async function ask(request, headers, read, by, seen) {
 }
 
 // renewed has whoever is signed in prove it again, if an error says that the session has ended.
-export async function renewed({ code, message, reason }) {
+export async function renewed({ code, message, reason = "" }) {
   const ended = ["ExpiredToken", "InvalidClientTokenId", "InvalidAccessKeyId"].includes(code) && who.session.token;
   if (ended) await renew(reason === "AccountDisabled" && message);
   return !!ended;

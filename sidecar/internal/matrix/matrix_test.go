@@ -194,7 +194,7 @@ func TestNoInterfaceTellsATenantOfAnother(t *testing.T) {
 }
 
 // unlike are the parts of answers that no two have alike.
-var unlike = regexp.MustCompile(`<RequestId>[^<]*|X-Amz-Request-Id:\[[^]]*|_at":"[^"]*`)
+var unlike = regexp.MustCompile(`<RequestId>[^<]*|(?i:x-amz-request-id):\[[^]]*|_at":"[^"]*`)
 
 // refusedTo is what an account reads of refused requests.
 func refusedTo(w *matrix.World, account iam.AccountID) string {
