@@ -67,7 +67,7 @@ func serve(input io.Reader, socket, objects, metadata string) error {
 		Ports: []string{socket}, SocketPerm: "0600",
 		MaxConnections: 4096, MaxRequests: 4096, MultipartMaxParts: 10000,
 		KeepAlive: true, Quiet: true,
-		S3Options: []s3api.Option{s3api.WithMiddleware("/", checkQueryIDs)},
+		S3Options: []s3api.Option{s3api.WithMiddleware("/", checkQueryIDs), s3api.WithMiddleware("/", checkRequestPaths)},
 	})
 }
 
