@@ -87,7 +87,8 @@ func (h handler) Health() peer.Health {
 	}
 	return peer.Health{
 		Epoch: place.Epoch, Began: place.Began, Fork: place.Fork, Successor: successor, Forked: place.Forked, Led: h.node.past.Get().Led, Rival: h.node.past.Rival(),
-		Leader: s.Leader, Site: h.node.cfg.Site, NeverVotes: h.node.cfg.NeverVotes, Preferred: h.node.cfg.isPreferredLeader(),
+		Replaced: place.Replaced,
+		Leader:   s.Leader, Site: h.node.cfg.Site, NeverVotes: h.node.cfg.NeverVotes, Preferred: h.node.cfg.isPreferredLeader(),
 		SealKey: sealKey, Trust: trust, ByHand: !h.node.cfg.OwnTLS, Gossip: h.node.gossipKeys(),
 		ID: s.ID, Applied: s.Applied, Last: s.Last, Term: s.Term,
 		Version: h.node.cfg.Version, Level: h.node.cfg.Level, Trouble: h.node.Trouble(),

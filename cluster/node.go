@@ -51,6 +51,7 @@ func Open(cfg Config) (*Node, error) {
 	if err != nil {
 		return nil, err
 	}
+	cfg.isolateDrill()
 	cfg.setDefaults()
 	n := assemble(storeOf(cfg))
 	if begun != nil && !begun.Recover {

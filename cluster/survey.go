@@ -89,6 +89,9 @@ func (n *membership) warnings(members []raft.Member) (all []string) {
 	if reason := n.Unwritable(); reason != "" {
 		all = append(all, "writes fail: "+reason)
 	}
+	if n.IsDrill() {
+		all = append(all, drillWarning)
+	}
 	if text := n.backups.unconfirmedWarning(); text != "" {
 		all = append(all, text)
 	}

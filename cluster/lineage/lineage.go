@@ -47,7 +47,8 @@ type Place struct {
 
 	Successor *peer.Successor `json:"successor,omitempty"` // the cluster that superseded this one
 	Kept      bool            `json:"kept,omitempty"`      // this cluster was kept or recovered, and the node has no new certificate yet
-	Dropped   []string        `json:"dropped,omitempty"`   // addresses of the members that this node dropped in a takeover
+	Dropped   []string        `json:"dropped,omitempty"`   // addresses of the members that this node dropped when it began the generation
+	Replaced  []string        `json:"replaced,omitempty"`  // see [Origin]
 }
 
 // Ahead describes a sidecar or node that had seen changes of this epoch that the cluster lacks.
@@ -111,18 +112,18 @@ func (h *History) Follow(s iam.Store) {
 	if epoch != 0 {
 		h.logPositions.reset() // the positions refer to another log
 	}
-	if err := h.Save(s, mesh.Fork{}, 0); err != nil {
+	if err := h.Save(s, Origin{}); err != nil {
 		h.log.Warn("cannot save the history of the store", "error", err)
 	}
 }
 
 // Save starts a new lineage record for a state and persists it.
-func (h *History) Save(s iam.Store, fork mesh.Fork, forked iam.Time) error {
+func (h *History) Save(s iam.Store, from Origin) error {
 	h.mu.Lock()
 	h.led, h.lastLed = nil, 0
 	h.mu.Unlock()
 	return h.write(func(has *Place) {
-		*has = Place{History: mesh.History{Epoch: s.Epoch, Began: s.Began, Fork: fork, Forked: forked}}
+		*has = Place{History: mesh.History{Epoch: s.Epoch, Began: s.Began, Fork: from.Fork, Forked: from.Forked}, Replaced: from.Replaced, Dropped: from.Dropped}
 	})
 }
 

@@ -157,6 +157,7 @@ type Health struct {
 	Successor Successor
 	Forked    iam.Time   // see mesh.History
 	Led       mesh.Spans // likewise
+	Replaced  []string   // see lineage.Origin
 
 	// Rival is another store that is running beside this one while neither is superseded (split brain); zero: none is.
 	Rival Successor

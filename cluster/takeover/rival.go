@@ -18,7 +18,7 @@ import (
 const (
 	// watchEvery is the interval at which a node checks whether its cluster has been superseded or kept.
 	watchEvery = time.Second
-	// After a takeover, the first node contacts the members that it dropped every contactInterval, for a period of contactPeriod.
+	// After a restore, recovery or takeover, the first node contacts the members that it dropped every contactInterval, for a period of contactPeriod.
 	contactInterval = 10 * time.Second
 	contactPeriod   = 30 * 24 * time.Hour
 	// leaderSaveInterval is the interval for persisting that the cluster still has a leader. Any other write of the lineage record persists it too.
@@ -132,7 +132,10 @@ func (n *Agent) Keep(ctx context.Context) error {
 	}
 	ctx, cancel := context.WithTimeout(ctx, n.Timeout)
 	defer cancel()
-	if n.Pool != nil { // the other cluster receives the decision in the handshake
+	if n.Pool != nil { // the other cluster receives the decision in the handshake, if it has not revoked the certificate
+		if n.Node.Certify() == nil { // otherwise Watch tries again, and logs the error
+			n.Past.Certified()
+		}
 		n.contactAll(ctx, n.Past.DivergentAddresses())
 	}
 	for slices.ContainsFunc(n.Node.Members(ctx), func(m Member) bool { return m.Former }) {

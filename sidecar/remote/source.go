@@ -178,6 +178,10 @@ func (s *Source) Redial(ctx context.Context) error {
 		return err
 	}
 	conn, err := s.dial(ctx, old.address)
+	if err == nil && !isSameGeneration(old.conn, conn) {
+		conn.Close()
+		err = ErrLost
+	}
 	if err != nil {
 		old.conn.Close()
 		return err
@@ -206,7 +210,10 @@ func (s *Source) connect(ctx context.Context, from wire.Position) (*session, err
 		conn, err := s.dial(ctx, address)
 		if err == nil {
 			session := newSession(s, conn, address)
-			if err = session.subscribe(from); err == nil {
+			if err = s.checkGeneration(ctx, conn, address, from); err == nil {
+				err = session.subscribe(from)
+			}
+			if err == nil {
 				s.mu.Lock()
 				s.current = session
 				s.mu.Unlock()

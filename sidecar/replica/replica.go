@@ -328,7 +328,7 @@ func (r *Replica) apply(frame wire.Frame) error {
 func (r *Replica) history(f wire.History) error {
 	v := r.current.Load()
 	if v != nil && f.Epoch != v.Store().Epoch && f.Began < v.Began {
-		return fmt.Errorf("%w, on %s", errFormer, v.Began.Go().UTC().Format(time.DateTime+" UTC"))
+		return fmt.Errorf("%w, on %s. If the node's store is the right one, stop this sidecar, delete the file snapshot in its state directory, and start it", errFormer, v.Began.Go().UTC().Format(time.DateTime+" UTC"))
 	}
 	r.told, r.began, r.forked = true, f.Began, f.Forked
 	if v != nil && f.Epoch == v.Store().Epoch {

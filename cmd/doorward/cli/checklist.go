@@ -20,5 +20,5 @@ func withQuorumHint(err error) error {
 	if !errors.Is(err, recovery.ErrQuorum) {
 		return err
 	}
-	return withHint(err, "To replace a lost node, remove it and join a new one. To roll the whole store back, stop all of its nodes first. For a drill, use another peer address and no peer.known.")
+	return withHint(err, "To replace a lost node, remove it and join a new one. To roll the whole store back, stop all of its nodes first. For a drill, use `doorward cluster snapshot restore --drill`.")
 }

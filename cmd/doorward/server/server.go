@@ -123,6 +123,12 @@ func serve(ctx context.Context, settings *config.Server, version string, log *sl
 	if err != nil {
 		return err
 	}
+	if node.IsDrill() {
+		if settings, err = isolateDrill(*settings, listener.Addr()); err != nil {
+			return errors.Join(err, node.Close())
+		}
+		kept.Forward = nil // the receiver would take the drill's records for the store's
+	}
 	if len(settings.Join) > 0 {
 		node.SetJoining("it is contacting " + strings.Join(settings.Join, ", "))
 	}
