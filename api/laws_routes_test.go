@@ -57,6 +57,7 @@ var notPlayed = map[string]string{
 	"POST /v1/cluster/members/{id}/remove":  needsCluster,
 	"POST /v1/cluster/transfer":             needsCluster,
 	"POST /v1/cluster/leave":                needsCluster,
+	"DELETE /v1/cluster/recovery":           needsCluster,
 	"POST /v1/cluster/keep":                 needsCluster,
 	"POST /v1/cluster/rotate":               needsCluster,
 	"POST /v1/cluster/gossip/rotate":        needsCluster,

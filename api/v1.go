@@ -133,6 +133,7 @@ var v1Routes = []route{
 	serveWithBody(v1.TransferLeadership, operate.TransferLeadership).clustered(),
 	serveWithBody(v1.LeaveCluster, operate.LeaveCluster).clustered(),
 	serve(v1.KeepStore, operate.KeepStore).clustered(),
+	serve(v1.FinishRecovery, operate.FinishRecovery).clustered(),
 	serve(v1.SaveSnapshot, operate.SaveSnapshot).clustered(),
 	serve(v1.ConfirmBackup, operate.ConfirmBackup).clustered(),
 	serve(v1.RotateRootKey, operate.RotateRootKey).clustered(),

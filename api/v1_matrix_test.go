@@ -90,6 +90,7 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"GET /v1/cluster/snapshot":                 {"/v1/cluster/snapshot", "", "*"},
 	"POST /v1/history/forget":                  {"/v1/history/forget", `{"of":"user/nobody"}`, "*"},
 	"POST /v1/cluster/restore":                 {"/v1/cluster/restore", `{}`, "*"},
+	"DELETE /v1/cluster/recovery":              {"/v1/cluster/recovery", "", "*"},
 	"POST /v1/cluster/keep":                    {"/v1/cluster/keep", "", "*"},
 	"POST /v1/cluster/backups":                 {"/v1/cluster/backups", "", "*"},
 	"POST /v1/cluster/gossip/rotate":           {"/v1/cluster/gossip/rotate", `{}`, "*"},

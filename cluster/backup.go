@@ -29,7 +29,7 @@ import (
 // cluster without a leader. Secrets in it are sealed, and MACs authenticate it. It counts as a backup when [Node.NoteBackup] says so.
 func (n *Node) WriteSnapshot(ctx context.Context, w io.Writer, stale bool) error {
 	place := n.past.Place()
-	attached := recovery.Attachment{Forked: place.Forked, Replaced: place.Replaced, Members: recovery.MembersOf(n.raft.Status().Members)}
+	attached := recovery.Attachment{Forked: place.Unfinished(), Replaced: place.Replaced, Members: recovery.MembersOf(n.raft.Status().Members)}
 	attached.Usage = n.ExportUsage(ctx, stale)
 	if !stale {
 		attached.Current = iam.At(n.cfg.Now())
@@ -320,7 +320,7 @@ func (r *recovering) Snapshot() (raft.Snapshot, error) {
 // Skip records the new history, and moves the state and the change history above the indexes of the lost nodes.
 func (r *recovering) Skip(last uint64) (uint64, io.WriterTo, error) {
 	s, first := r.machine.Snapshot(), recovery.FirstIndex(iam.Index(last)+r.machine.Skipped(), iam.At(r.now()))
-	origin := lineage.Origin{Fork: r.fork, Forked: mesh.Earliest(r.past.Place().Forked, s.Time()), Replaced: r.replaced}
+	origin := lineage.Origin{Fork: r.fork, Forked: mesh.Earliest(r.past.Place().Unfinished(), s.Time()), Replaced: r.replaced}
 	err := errors.Join(r.open(), r.past.Save(s.View().Store(), origin))
 	if r.History != nil && err == nil {
 		err = r.History.Append(s.View().Index(), first, nil)

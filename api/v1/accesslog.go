@@ -3,6 +3,7 @@ package v1
 import (
 	"strings"
 
+	"github.com/doorward/doorward/authz/tenancy"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -36,7 +37,7 @@ const AccessLogBucket = "doorward-access-log"
 
 // AccessLogAccounts is the prefix of the ten account numbers that are reserved for the owner of the access log. Only the operator can
 // choose a number, and generated numbers never begin with zero, so a tenant cannot obtain the log by creating a bucket of its name.
-const AccessLogAccounts = "00000099990"
+const AccessLogAccounts = tenancy.AccessLogAccounts
 
 // IsAccessLogAccount reports whether an account is dedicated to the access log.
 func IsAccessLogAccount(id iam.AccountID) bool {

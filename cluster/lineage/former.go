@@ -72,6 +72,9 @@ func (h *History) MergeLineage(told *peer.Health) {
 	if mesh.Earliest(has.Forked, told.Forked) != has.Forked {
 		h.change(func(has *Place) { has.Forked = mesh.Earliest(has.Forked, told.Forked) })
 	}
+	if told.Finished > has.Finished {
+		h.change(func(has *Place) { has.Finished = max(has.Finished, told.Finished) })
+	}
 	if len(has.Replaced) == 0 && len(told.Replaced) > 0 {
 		h.change(func(has *Place) { has.Replaced = told.Replaced })
 	}

@@ -8,6 +8,7 @@ import (
 	"maps"
 	"os"
 	"path/filepath"
+	"strconv"
 	"sync"
 	"sync/atomic"
 	"time"
@@ -49,6 +50,7 @@ type Place struct {
 	Kept      bool            `json:"kept,omitempty"`      // this cluster was kept or recovered, and the node has no new certificate yet
 	Dropped   []string        `json:"dropped,omitempty"`   // addresses of the members that this node dropped when it began the generation
 	Replaced  []string        `json:"replaced,omitempty"`  // see [Origin]
+	Finished  iam.Time        `json:"finished,omitempty"`  // the value of Began when an operator last finished a recovery
 }
 
 // Ahead describes a sidecar or node that had seen changes of this epoch that the cluster lacks.
@@ -207,12 +209,21 @@ func (h *History) Lost() (most Ahead) {
 	return most
 }
 
-// Warnings returns warnings about divergent nodes and lost changes.
-func (h *History) Warnings() []string {
-	all := h.Others()
+// lostChangesTopic is the topic of the warning about lost changes. The topic of any other is the epoch of a conflicting store.
+const lostChangesTopic = "lost changes"
+
+// Warnings returns warnings about other stores and lost changes, by topic. A store's nodes share one warning. The successor has
+// none, because [History.Former] describes it.
+func (h *History) Warnings() map[string]string {
+	all, successor := map[string]string{}, h.Place().Successor
+	for _, node := range h.recentNodes() {
+		if successor == nil || successor.Began != node.history.Began {
+			all[strconv.FormatUint(node.history.Epoch, 10)] = node.reason
+		}
+	}
 	if lost := h.Lost(); lost.Has > 0 {
-		all = append(all, fmt.Sprintf("changes are lost: on %s the store was at index %d, and a sidecar or node had seen other changes up to %d; node disks were rolled back to an older state. "+
-			"Repeat the changes made since then; a forwarded audit log lists them", lost.At.UTC().Format(time.DateTime+" UTC"), lost.Store, lost.Has))
+		all[lostChangesTopic] = fmt.Sprintf("changes are lost: on %s the store was at index %d, and a sidecar or node had seen other changes up to %d; node disks were rolled back to an older state. "+
+			"Repeat the changes made since then; a forwarded audit log lists them", lost.At.UTC().Format(time.DateTime+" UTC"), lost.Store, lost.Has)
 	}
 	return all
 }

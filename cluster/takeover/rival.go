@@ -31,7 +31,7 @@ func (n *Agent) Watch(ctx context.Context) error {
 	defer tick.Stop()
 	defer n.Past.SaveLeaderPeriods()
 	var greeted time.Time
-	saved, forked := time.Now(), n.Past.Place().Forked
+	saved, cutoff := time.Now(), n.Past.Place().Cutoff()
 	for failed := false; ; {
 		select {
 		case <-tick.C:
@@ -46,8 +46,8 @@ func (n *Agent) Watch(ctx context.Context) error {
 			n.Past.SaveLeaderPeriods()
 		}
 		has := n.Past.Place()
-		if has.Successor != nil || has.Forked != forked { // sidecars receive Forked when they connect
-			forked = has.Forked
+		if has.Successor != nil || has.Cutoff() != cutoff { // sidecars receive the cutoff when they connect
+			cutoff = has.Cutoff()
 			n.Node.SendOff()
 		}
 		if has.Kept { // the other cluster revoked this node's certificate, and its sidecars have the revocation
