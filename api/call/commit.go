@@ -216,9 +216,9 @@ func (c *Call) proposeOnce(e iam.Envelope) (iam.Result, error) {
 // token is safe; or nothing changed, and the response states when to retry.
 func Unavailable(err error) error {
 	if errors.Is(err, iam.ErrUnchanged) {
-		return iam.Errorf(iam.ServiceUnavailable, "The store cannot process the request now: %w. Try again shortly.", err)
+		return iam.Errorf(iam.ServiceUnavailable, "The store cannot process the request now: %w. Try again shortly.", clusterDetail{err})
 	}
-	return iam.Errorf(iam.ServiceUnavailable, "The store did not respond in time: %w. Try again.", err)
+	return iam.Errorf(iam.ServiceUnavailable, "The store did not respond in time: %w. Try again.", clusterDetail{err})
 }
 
 // ProposeSecret proposes a command that carries a new secret. A retry generates a different secret, so it must not be deduplicated.
