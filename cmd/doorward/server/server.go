@@ -42,7 +42,7 @@ func Open(settings *config.Server, version string, log *slog.Logger) (*cluster.N
 }
 
 func source(key config.KeySource) seal.Source {
-	return seal.Source{File: key.File, Env: key.Env, Credential: key.Credential, Passphrase: key.Passphrase}
+	return seal.Source{File: key.File, Env: key.Env, Credential: key.Credential, Passphrase: key.Passphrase, Command: key.Command}
 }
 
 // The folders of a data directory that have the audit log and the history of changes.
