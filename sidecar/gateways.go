@@ -1,7 +1,6 @@
 package sidecar
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -10,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/textfile"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
@@ -91,7 +91,7 @@ func (a *Authorizer) loadGateways() {
 	if a.config.State == "" {
 		return
 	}
-	text, _ := os.ReadFile(filepath.Join(a.config.State, gatewaysFile)) // it is missing until a gateway reports
+	text, _ := textfile.Read(filepath.Join(a.config.State, gatewaysFile), iam.MaxGateways*(iam.MaxStatusText+1)) // it is missing until a gateway reports
 	for address := range strings.FieldsSeq(string(text)) {
 		a.RecordGateway(iam.GatewayStatus{Address: address, Warning: "it has not reported since its sidecar started"})
 	}
