@@ -8,6 +8,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/wire"
 )
 
 func TestOnlyCallersWhoCanDescribeTheClusterSeeNodesInErrors(t *testing.T) {
@@ -20,6 +21,7 @@ func TestOnlyCallersWhoCanDescribeTheClusterSeeNodesInErrors(t *testing.T) {
 	} {
 		var stale error
 		w := newWorldAs(t, call.Config{Stale: func() error { return stale }})
+		w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 		callers := map[string]credentials{
 			"root": w.root, "operator": w.user("ada", administrator), "user": w.user("bob", allow("iam:*", "*")), "tenant": w.tenant("pia", administrator),
 		}
