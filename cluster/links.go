@@ -1,9 +1,12 @@
 package cluster
 
 import (
+	"context"
 	"fmt"
 	"slices"
 	"time"
+
+	"github.com/doorward/doorward/raft"
 )
 
 // maxUnconfirmed is how long a member may fail to confirm its state before its link to the leader counts as broken.
@@ -52,3 +55,37 @@ func (s *Survey) findWorkingLeader() *MemberState {
 
 // maxWitnessAge exceeds the time between two confirmations of a healthy node.
 const maxWitnessAge = 3 * confirmEvery
+
+// maxIsolation is how long a leader goes on while a quorum receives its heartbeats, but cannot exchange requests with it.
+const maxIsolation = 5 * time.Second
+
+// yieldIfIsolated transfers leadership if the other voters cannot forward writes to this leader. Such writes never enter its log,
+// so package raft has nothing to replicate, and cannot notice.
+func (n *membership) yieldIfIsolated(ctx context.Context, members []raft.Member) {
+	voters, cutOff := 0, 0
+	for _, m := range members {
+		if !m.Voter {
+			continue
+		}
+		voters++
+		h := n.health.get(m.ID)
+		isStale := h.caughtUp && h.Unconfirmed > maxWitnessAge && h.Successor.Began == 0
+		if m.ID != n.ID() && m.Silent == 0 && (!h.silentSince.IsZero() || isStale) {
+			cutOff++
+		}
+	}
+	switch {
+	case cutOff <= voters/2:
+		n.isolatedSince = time.Time{}
+	case n.isolatedSince.IsZero():
+		n.isolatedSince = time.Now()
+	case time.Since(n.isolatedSince) >= maxIsolation:
+		n.isolatedSince = time.Time{}
+		n.log.Info("stepping down: heartbeats reach a quorum, but requests do not")
+		ctx, cancel := context.WithTimeout(ctx, n.cfg.Timeout)
+		defer cancel()
+		if err := n.raft.Transfer(ctx, ""); err != nil {
+			n.log.Warn("cannot transfer leadership", "error", err)
+		}
+	}
+}
