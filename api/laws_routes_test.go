@@ -53,6 +53,8 @@ var notPlayed = map[string]string{
 	"GenerateCredentialReport": changesNoRecord,
 	"AssumeRoleWithSAML":       changesNoRecord,
 
+	"POST /v1/access-keys/{key}/quarantine": "the random sequences of internal/revocationtest call and undo it",
+
 	"POST /v1/cluster/members/{id}/promote": needsCluster,
 	"POST /v1/cluster/members/{id}/remove":  needsCluster,
 	"POST /v1/cluster/transfer":             needsCluster,

@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/api/operate"
 	"github.com/doorward/doorward/api/plan"
 	"github.com/doorward/doorward/api/provision"
+	"github.com/doorward/doorward/api/quarantine"
 	"github.com/doorward/doorward/api/session"
 	"github.com/doorward/doorward/api/traffic"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -36,6 +37,7 @@ var v1Routes = []route{
 	serve(v1.ListUserAccessKeys, entity.ShowAccessKeys).about(entity.TheUser),
 	serveWithBody(v1.CreateAccessKey, entity.ImportAccessKey).about(entity.TheUser),
 	serveWithBody(v1.UpdateAccessKey, entity.ChangeAccessKey).about(entity.TheUser),
+	serveWithBody(v1.QuarantineKey, quarantine.Key).selfAuthorized(),
 	serve(v1.Find, search),
 	serve(v1.ListAccessKeys, entity.ListAllKeys),
 	serve(v1.ListGroups, entity.SummarizeGroups),

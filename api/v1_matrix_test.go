@@ -53,6 +53,7 @@ var v1Matrix = matrixOf(map[string][3]string{
 	"POST /v1/explain":                         {"/v1/explain", `{"user":"target","action":"s3:GetObject","resource":"*"}`, targetUser},
 	"POST /v1/policies/check":                  {"/v1/policies/check", `{"document":"{}"}`, "*"},
 	"GET /v1/policies":                         {"/v1/policies", "", "*"},
+	"POST /v1/access-keys/{key}/quarantine":    {"/v1/access-keys/AKIANOSUCH/quarantine", `{}`, "*"},
 	"GET /v1/access-keys":                      {"/v1/access-keys", "", "*"},
 	"GET /v1/groups":                           {"/v1/groups", "", "*"},
 	"GET /v1/roles":                            {"/v1/roles", "", "*"},

@@ -367,6 +367,9 @@ func (r *resolver) user(account iam.AccountID, name string) iam.UniqueID {
 		return u.ID
 	}
 	r.Principal = Principal{Type: User, Account: account, ARN: u.ARN()}
+	if released.Entry(u) != "" {
+		r.Principal.SignInARN = stsARN(account, "federated-user/"+u.Name)
+	}
 	r.userID, r.tags = string(u.ID), tagsOf(u.Tags)
 	r.cutProof()
 	r.Policies.Identity = r.policies(u.Attached, u.AttachedUntil, u.Inline)

@@ -19,7 +19,7 @@ const (
 
 // createAccount adds an account. Its root user has no record other than its access key.
 func (s *step) createAccount(c iam.CreateAccount) *iam.Error {
-	a, k := clone(&c.Account), clone(&c.RootKey)
+	a, k := clone(&c.Account), s.newKey(&c.RootKey)
 	a.Status = orActive(a.Status)
 	k.Owner, k.Status, k.Password = iam.Ref{Account: a.ID, Kind: iam.KindRoot}, iam.Active, false
 	if _, exists := s.view.Account(a.ID); exists || a.ID == s.view.Store().Account {
@@ -105,6 +105,9 @@ func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 	s.dropLimits(iam.LimitsOfAccount(a.ID))
 	for u := range s.view.DeletedUsers(a.ID) {
 		s.delete(iam.TableDeletedUsers, a.ID, u.Digest)
+	}
+	if _, checked := s.view.DirectoryCheck(a.ID); checked {
+		s.delete(iam.TableDirectoryChecks, "", string(a.ID))
 	}
 	for named := range s.view.ApproversIn(a.ID, "") {
 		s.delete(iam.TableApprovers, a.ID, named.Place())

@@ -1,6 +1,8 @@
 package fsm
 
 import (
+	"cmp"
+
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
 )
@@ -18,7 +20,7 @@ func (s *step) createUser(c iam.CreateUser) *iam.Error {
 	if c.Password == nil {
 		return nil
 	}
-	k := clone(c.Password)
+	k := s.newKey(c.Password)
 	k.ID, k.Owner, k.Password, k.Status = s.passwordID(k.ID, u), u.Ref(), true, orActive(k.Status)
 	if err := first(s.checkAccessKey(k), s.keyIDFree(k.ID, u.Account)); err != nil {
 		return err
@@ -40,8 +42,12 @@ func (s *step) keepPerson(c iam.KeepPerson) *iam.Error {
 		u = clone(old)
 		u.ID, u.Role, u.Boundary, u.SignedIn = c.User.ID, c.User.Role, c.User.Boundary, c.User.SignedIn
 		u.Tags = released.SyncSignIn(u.Tags, &c.User)
-	case exists && old.IsOfEntry(u.DN, released.Entry(u)):
+		if len(c.User.Claims) > 0 {
+			u.Claims = c.User.Claims
+		}
+	case exists && (old.IsOfEntry(u.DN, released.Entry(u)) || u.UUID != "" && old.UUID == u.UUID):
 		u = clone(old)
+		u.DN, u.UUID = c.User.DN, cmp.Or(c.User.UUID, old.UUID)
 		u.Attached, u.AttachedUntil = c.User.Attached, nil
 		u.Tags = released.SyncSignIn(u.Tags, &c.User)
 	case exists && u.DN != "" && old.DN != "":

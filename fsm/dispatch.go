@@ -46,6 +46,7 @@ func init() {
 	on((*step).addUserToGroup)
 	on((*step).removeUserFromGroup)
 	on((*step).keepPerson)
+	on((*step).putDirectoryCheck)
 	on((*step).emptyGroup)
 	on((*step).createRole)
 	on((*step).updateRole)

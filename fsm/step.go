@@ -13,8 +13,9 @@ import (
 // until all of them are there.
 type step struct {
 	view     *state.View
-	now      iam.Time // the store's time
-	proposed iam.Time // by the clock of the node that proposed the command
+	now      iam.Time      // the store's time
+	proposed iam.Time      // by the clock of the node that proposed the command
+	ancestry *iam.Ancestry // of the secrets that the command sets; nil: unknown
 	changes  []iam.Change
 	count    int    // records that a bulk command touched
 	moved    []move // users and roles, for policies that name them

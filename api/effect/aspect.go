@@ -47,5 +47,6 @@ const (
 	Restrictions    = aspect.Restrictions
 	Label           = aspect.Label
 	CreateRequest   = aspect.CreateRequest
+	External        = aspect.External
 	Undeclared      = aspect.Undeclared
 )

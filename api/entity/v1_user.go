@@ -167,7 +167,11 @@ func ShowUser(c *call.Call) (*v1.WholeUser, error) {
 
 func ChangeUser(c *call.Call, in *v1.UserChange) (*v1.WholeUser, error) {
 	c.Fill(map[string]string{"NewUserName": in.NewName, "NewPath": in.NewPath, "Status": in.Status}, nil)
-	if err := form.Validate(c.Form, []form.Param{form.UserName.Required(), form.NewUserName.Called("NewUserName"), form.Path.Called("NewPath"), form.Status}); err != nil {
+	name := form.UserName.Required()
+	if _, exists := c.View.User(c.Caller.Account, c.Form["UserName"]); exists { // an LDAP user can have a name that IAM does not allow
+		name.Chars = nil
+	}
+	if err := form.Validate(c.Form, []form.Param{name, form.NewUserName.Called("NewUserName"), form.Path.Called("NewPath"), form.Status}); err != nil {
 		return nil, err
 	}
 	for _, t := range MovedUser(c) {
@@ -310,7 +314,7 @@ func DeleteSecretKey(c *call.Call) (*v1.Done, error) {
 }
 
 func keyAnswer(c *call.Call, k *iam.AccessKey) *v1.AccessKey {
-	x := &v1.AccessKey{User: k.Owner.Name, ID: k.ID, Status: k.Status.String(), Created: k.Created.ISO()}
+	x := &v1.AccessKey{User: k.Owner.Name, ID: k.ID, Status: k.Status.String(), Created: k.Created.ISO(), Quarantined: k.Quarantined}
 	if ends := authz.KeyExpires(k, c.View.Settings()); ends != 0 {
 		x.Expires = ends.ISO()
 	}

@@ -117,10 +117,12 @@ func (g *guard) authorize(e *effect.Effect) error {
 	case g.Basis.has(FollowUp):
 		return allowIf(g.isFollowUp(e))
 	case g.Basis.has(SignIn):
-		return allowIf(isSignIn(e))
+		return allowIf(g.isSignIn(e))
 	case g.Basis.has(SCIM):
 		return g.provisioned(e, rule)
 	case g.Basis.has(Directory) && g.isFromDirectory(e):
+		return nil
+	case g.isQuarantine(e):
 		return nil
 	case e.Record.Deletes() && g.isBeingDeleted(e.Subject.Account):
 		_, remains := g.After.Account(e.Subject.Account)

@@ -37,6 +37,7 @@ type serviceFacts struct {
 	apiExpires      time.Time         // zero without TLS
 	caExpires       time.Time         // zero if certificates are issued manually
 	pendingRequests int
+	directories     []directoryFacts
 }
 
 // GetHealthWith returns the handler that reports the status of the service.
@@ -66,6 +67,7 @@ func GetHealthWith(listRequests func(*call.Call) (*v1.AccessRequests, error)) fu
 		if ca := c.View.Authority(); ca != nil {
 			f.caExpires = parseExpiry(ca.Certificate)
 		}
+		f.directories = readDirectories(c)
 		return checkService(&f), nil
 	}
 }
@@ -90,6 +92,7 @@ func checkService(f *serviceFacts) *v1.Health {
 	c.checkGateways()
 	c.checkBackup()
 	c.checkCertificates()
+	c.checkDirectories()
 	c.checkAccessRequests()
 	order := []string{v1.StateOutage, v1.StateWarning}
 	rank := func(x v1.Check) uint { return uint(slices.Index(order, x.State)) } // all other states come last

@@ -50,6 +50,13 @@ func TestOnlyFailingRequestsAreAnOutage(t *testing.T) {
 			f.cluster.Members[2].Healthy = false
 			f.cluster.Members = append(f.cluster.Members, v1.ClusterMember{Role: "follower", Healthy: true})
 		}, []string{"warning cluster ", "warning node n3:8471", "unknown certificate "}},
+		"the directory is unreachable": {func(f facts) { f.directories = []directoryFacts{{account: "1", probe: errors.New("refused")}} }, []string{"warning LDAP directory 1"}},
+		"the directory is checked": {func(f facts) {
+			f.directories = []directoryFacts{{check: &iam.DirectoryCheck{Completed: iam.At(f.now)}}}
+		}, nil},
+		"the directory's lease has expired": {func(f facts) {
+			f.directories = []directoryFacts{{account: "1", check: &iam.DirectoryCheck{Completed: iam.At(f.now.Add(-25 * time.Hour)), Problem: "refused"}}}
+		}, []string{"outage LDAP directory 1"}},
 		"no leader": {func(f facts) { f.cluster.Leader = "" }, []string{"outage cluster "}},
 		"writes fail": {func(f facts) {
 			f.writes, f.cluster.Unwritable, f.cluster.Warnings = errors.New("disk full"), "disk full", []string{"in other words: disk full"}

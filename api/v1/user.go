@@ -91,6 +91,8 @@ type UserSignIn struct {
 	Role     iam.ARN `json:"role"` // grants the user's permissions
 	Last     string  `json:"last"`
 	Ends     string  `json:"ends"` // when the service accounts expire unless the user signs in again
+	// OtherUsers represent the same person in other roles. Disabling one of the users disables the person.
+	OtherUsers []string `json:"other_users,omitempty"`
 }
 
 // UserSummary is a user in a list. The fields after Kind require the permission iam:GetUser.
@@ -124,6 +126,8 @@ type AccessKey struct {
 	Expires string          `xml:"-" json:"expires,omitempty"`
 	// LastUsed is the day of the last use, in UTC. It is empty if no use is known.
 	LastUsed string `xml:"-" json:"last_used,omitempty"`
+	// Quarantined is set if the key was disabled because of a leak. A new secret enables it.
+	Quarantined bool `json:"quarantined,omitempty"`
 }
 
 // AccessKeys lists the access keys of a user.

@@ -48,6 +48,7 @@ const (
 	Restrictions    // the quotas, service control policies and POSIX range of an account
 	Label           // of a service account, which can mark it as a link
 	CreateRequest   // the S3 request that created a bucket
+	External        // the claims of an SSO user, or the UUID of the LDAP entry that a user or group represents
 
 	Undeclared // a field that is fixed or has no declaration, as TYPE.FIELD; no rule allows it
 )

@@ -33,6 +33,8 @@ var declarations = map[reflect.Type][]Declaration{
 		field("GroupsUntil", 10, aspect.Member, Exported|Restored, Restricts).refersTo(iam.TableGroups),
 		field("AttachedUntil", 10, aspect.Attached, Exported|Restored, Restricts).refersTo(iam.TablePolicies),
 		field("SCIM", 10, aspect.SCIMAttributes, NotCopied, Hidden),
+		field("Claims", 13, aspect.External, NotCopied, Hidden).encodedBy(func(c *Codec, u *iam.User) { List(c, &u.Claims, c.claim) }),
+		field("UUID", 13, aspect.External, NotCopied, Hidden).encodedBy(func(c *Codec, u *iam.User) { Text(c, &u.UUID) }),
 	},
 	reflect.TypeFor[iam.Group](): {
 		field("Account", 1, aspect.Fixed, NotCopied, Restricts),
@@ -46,6 +48,7 @@ var declarations = map[reflect.Type][]Declaration{
 		field("DN", 8, aspect.Directory, NotCopied, Hidden),
 		field("AttachedUntil", 10, aspect.Attached, Exported|Restored, Restricts).refersTo(iam.TablePolicies),
 		field("SCIM", 10, aspect.SCIMAttributes, NotCopied, Hidden),
+		field("UUID", 13, aspect.External, NotCopied, Hidden).encodedBy(func(c *Codec, g *iam.Group) { Text(c, &g.UUID) }),
 	},
 	reflect.TypeFor[iam.Role](): {
 		field("Account", 1, aspect.Fixed, NotCopied, Restricts),
@@ -90,6 +93,8 @@ var declarations = map[reflect.Type][]Declaration{
 		field("LastUsed", 1, aspect.Bookkeeping, NotCopied, Ignored),
 		field("Password", 1, aspect.Fixed, NotCopied, Restricts),
 		field("LastAPI", 6, aspect.Bookkeeping, NotCopied, Hidden),
+		field("Ancestry", 13, aspect.Bookkeeping, NotCopied, Hidden).encodedBy(func(c *Codec, k *iam.AccessKey) { c.Ancestry(&k.Ancestry) }),
+		field("Quarantined", 13, aspect.Bookkeeping, NotCopied, Hidden).encodedBy(func(c *Codec, k *iam.AccessKey) { c.Flag(&k.Quarantined) }),
 	},
 	reflect.TypeFor[iam.ServiceAccount](): {
 		field("Account", 1, aspect.Fixed, NotCopied, Restricts),
@@ -120,6 +125,8 @@ var declarations = map[reflect.Type][]Declaration{
 		field("Issued", 1, aspect.Fixed, NotCopied, Restricts),
 		field("Expires", 1, aspect.Fixed, NotCopied, Restricts),
 		field("Person", 9, aspect.Fixed, NotCopied, Hidden),
+		field("Ancestry", 13, aspect.Fixed, NotCopied, Hidden).encodedBy(func(c *Codec, s *iam.Session) { c.Ancestry(&s.Ancestry) }),
+		field("Holder", 13, aspect.Fixed, NotCopied, Hidden).encodedBy(func(c *Codec, s *iam.Session) { Optional(c, &s.Holder, c.holder) }),
 	},
 	reflect.TypeFor[iam.Bucket](): {
 		field("Name", 1, aspect.Fixed, NotCopied, Restricts),
@@ -256,5 +263,11 @@ var declarations = map[reflect.Type][]Declaration{
 		field("Grant", 12, aspect.Fixed, NotCopied, Hidden),
 		field("Since", 12, aspect.Fixed, NotCopied, Hidden),
 		field("By", 12, aspect.Fixed, NotCopied, Hidden),
+	},
+	reflect.TypeFor[iam.DirectoryCheck](): {
+		field("Account", 13, aspect.Fixed, NotCopied, Hidden).encodedBy(func(c *Codec, d *iam.DirectoryCheck) { Common(c, &d.Account) }),
+		field("First", 13, aspect.Fixed, NotCopied, Hidden).encodedBy(func(c *Codec, d *iam.DirectoryCheck) { c.Time(&d.First) }),
+		field("Completed", 13, aspect.StoreRecord, NotCopied, Hidden).encodedBy(func(c *Codec, d *iam.DirectoryCheck) { c.Time(&d.Completed) }),
+		field("Problem", 13, aspect.StoreRecord, NotCopied, Hidden).encodedBy(func(c *Codec, d *iam.DirectoryCheck) { Text(c, &d.Problem) }),
 	},
 }
