@@ -221,7 +221,7 @@ fuzz-policy: ### compare the compiled policy engine with the reference on CASES 
 etcd: ### build bin/etcd, which writes are compared with
 	$(BUILD) -C bench/peers $(FLAGS) -o ../../$(BIN)/etcd go.etcd.io/etcd/server/v3
 
-bench: build gateway etcd ## run the benchmarks and write bench/RESULTS.md (PARTS=write,fleet prints some, SHORT=1 is a dry run, SAVED=1 reuses bin/figures)
+bench: build builtin-s3 gateway etcd ## run the benchmarks and write bench/RESULTS.md (PARTS=write,fleet prints some, SHORT=1 is a dry run, SAVED=1 reuses bin/figures)
 	$(BUILD) -C bench/peers $(FLAGS) -pgo=../../cmd/doorward/default.pgo -o ../../$(BIN)/results ./cmd/results
 	cd bench && ../$(BIN)/results $(if $(PARTS),-only $(PARTS)) $(if $(SHORT),-short -rounds 3) $(if $(SAVED),-saved)
 	$(if $(SHORT)$(if $(SAVED),,$(PARTS)),,$(GO) test ./docs -run ReferenceFigures -update)

@@ -23,6 +23,8 @@ func (w *world) wantPOSIX(situation, want string, callers ...credentials) {
 	for n, c := range callers {
 		if got := (*v1.POSIX)(w.atSidecar(c).POSIX()).String(); got != want {
 			w.t.Errorf("%s: caller %d has the ids %q, want %q", situation, n, got, want)
+		} else if want != "" && !w.atSidecar(c).HasApprovedPOSIX() {
+			w.t.Errorf("%s: the ids of caller %d are not approved", situation, n)
 		}
 	}
 }

@@ -165,6 +165,12 @@ func (i *Identity) POSIX() *iam.POSIX {
 	return nil
 }
 
+// HasApprovedPOSIX reports whether a file server can apply the ids. Those of a directory or token are within a range
+// that the operator has set.
+func (i *Identity) HasApprovedPOSIX() bool {
+	return i.posix != nil || i.Role == nil && i.User != nil && i.User.HasApprovedPOSIX()
+}
+
 // Holders are those whose policies allow what the identity does: its user or role, or [iam.PeopleWith] each policy of
 // somebody of an LDAP directory. An SSO or LDAP user with approved access requests is a holder too. The root user has no policies.
 func (i *Identity) Holders() []iam.Ref {

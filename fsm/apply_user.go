@@ -180,6 +180,11 @@ func (s *step) updateUser(c iam.UpdateUser) *iam.Error {
 	}
 	if c.SetPOSIX {
 		u.POSIX = c.POSIX
+		if c.ApprovePOSIX {
+			u.ApprovedPOSIX = c.POSIX
+		} else if !u.HasApprovedPOSIX() {
+			u.ApprovedPOSIX = nil
+		}
 	}
 	if err := first(s.checkEntity(u.Account, u.Name, maxUserName, u.Path, u.ID), checkStatus(u.Status), s.checkPOSIX(u, u.POSIX)); err != nil {
 		return err

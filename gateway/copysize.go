@@ -66,6 +66,9 @@ func (x *exchange) copySize() (uint64, error) {
 		return 0, x.mapBackendError(err)
 	}
 	defer response.Body.Close()
+	if err := x.checkFileAccess(response); err != nil {
+		return 0, err
+	}
 	size, unknown := strconv.ParseUint(response.Header.Get("Content-Length"), 10, 63)
 	switch {
 	case response.StatusCode == http.StatusNotFound:
@@ -95,7 +98,7 @@ func (x *exchange) headSource(conditions http.Header) (*http.Response, error) {
 	}
 	bucket, key, _ := strings.Cut(object, "/")
 	g := x.gateway
-	r := g.newBackendRequest(x.in.Context(), http.MethodHead, bucket, key, header, version)
+	r := x.newBackendRequest(http.MethodHead, bucket, key, header, version)
 	if err := g.signer.Sign(r, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 		return nil, err
 	}

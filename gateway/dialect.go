@@ -137,7 +137,9 @@ func (g *Gateway) backendDialect(ctx context.Context) (*dialect, error) {
 		return nil, err
 	}
 	found, named := detectDialect(g.config.Backend.Hostname(), header)
-	if !named {
+	if g.config.sharedFiles {
+		found = sharedDialect
+	} else if !named {
 		header, document, err := g.requestRoot(ctx, false)
 		if err != nil {
 			return nil, err

@@ -32,6 +32,7 @@ func (x *exchange) recordEvents() {
 	finished := accesslog.Request{
 		In: x.in, Out: x.out, Question: &x.authzRequest, Decision: &x.decision, IsForm: x.form != nil, Response: x.backendHeader,
 		Began: r.Time, Took: r.Took, ID: r.ID, Status: r.Status, Code: r.Code, Received: r.Received, Sent: r.Sent, Denied: r.Refused, Broken: r.Broken,
+		FileDenial: x.gateway.fileSystemDenial(x.backendHeader),
 	}
 	for _, o := range x.listed {
 		one := accesslog.Object{Key: o.key}

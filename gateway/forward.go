@@ -67,8 +67,9 @@ func (x *exchange) buildRequest() (*http.Request, error) {
 	return out, x.attachBody(out)
 }
 
-// newBackendRequest returns an unsigned request for a bucket or an object.
+// newBackendRequest returns an unsigned request for a bucket or an object, on behalf of the caller.
 func (x *exchange) newBackendRequest(method, bucket, key string, header http.Header, query string) *http.Request {
+	x.setOwner(header)
 	return x.gateway.newBackendRequest(x.in.Context(), method, bucket, key, header, query)
 }
 
@@ -90,7 +91,9 @@ func (x *exchange) forward(out *http.Request) error {
 	}
 	switch x.response.StatusCode {
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
-		return x.checkKeyAccepted(out)
+		if x.gateway.fileSystemDenial(x.response.Header) == "" {
+			return x.checkKeyAccepted(out)
+		}
 	}
 	return nil
 }

@@ -93,6 +93,8 @@ type Config struct {
 	Observe func(*Record)
 	// Logger, if set, receives the problems that an operator can fix.
 	Logger *slog.Logger
+
+	sharedFiles bool // see [Config.UseSharedFiles]
 }
 
 // Gateway is the handler. It is safe for concurrent use.
@@ -109,6 +111,7 @@ type Gateway struct {
 
 	creationTimes   creationTimes
 	existingBuckets existingBuckets
+	undercounts     undercounts
 
 	traffic      traffic
 	drainLimiter *rate.Limiter // limits the draining of uploads after their response

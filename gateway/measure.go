@@ -43,6 +43,9 @@ func (s measuredServer) Buckets(ctx context.Context) ([]string, error) {
 	for i, b := range all {
 		names[i] = b.Name
 	}
+	if err == nil {
+		s.gateway.undercounts.retain(names)
+	}
 	return names, err
 }
 
@@ -64,7 +67,14 @@ func (s measuredServer) Size(ctx context.Context, bucket string) (*measure.Size,
 }
 
 func (s measuredServer) Get(ctx context.Context, bucket, key string, query url.Values, into any) error {
-	_, err := s.gateway.read(ctx, http.MethodGet, bucket, key, query, into)
+	g, header := s.gateway, http.Header{contentSum: {sigv4.UnsignedPayload}}
+	if g.config.sharedFiles {
+		header[measureHeader] = []string{"true"}
+	}
+	response, err := g.readResponse(g.newBackendRequest(ctx, http.MethodGet, bucket, key, header, encodeQuery(query)), into)
+	if err == nil && g.config.sharedFiles && g.undercounts.observe(bucket, query, response) {
+		g.config.Logger.Warn("the storage usage of a bucket is incomplete", "bucket", bucket)
+	}
 	if errors.Is(err, statusError(http.StatusNotFound)) {
 		return measure.ErrNotFound
 	}
@@ -101,7 +111,10 @@ func (status statusError) Error() string {
 
 // read sends a request signed with the gateway's own key, and decodes the XML response into into, unless that is nil.
 func (g *Gateway) read(ctx context.Context, method, bucket, key string, query url.Values, into any) (http.Header, error) {
-	r := g.newBackendRequest(ctx, method, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, encodeQuery(query))
+	return g.readResponse(g.newBackendRequest(ctx, method, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, encodeQuery(query)), into)
+}
+
+func (g *Gateway) readResponse(r *http.Request, into any) (http.Header, error) {
 	if err := g.signer.Sign(r, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 		return nil, err
 	}

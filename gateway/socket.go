@@ -111,6 +111,9 @@ func decisionOf(a *protocol.Answer) sidecar.Decision {
 		Principal: iam.ARN(a.Principal), Account: iam.AccountID(a.Account), Name: a.User, AccessKey: iam.AccessKeyID(a.AccessKey),
 		Action: a.Action, Resource: a.Resource, Session: a.Session, Each: a.Each, Index: iam.Index(a.Index), Limited: a.Limited,
 	}
+	if a.HasPOSIX {
+		d.POSIX, d.POSIXApproved = &iam.POSIX{UID: a.UID, GID: a.GID}, a.POSIXApproved
+	}
 	switch {
 	case a.Object == nil:
 		d.Refusal = errOldSidecar

@@ -11,7 +11,7 @@ func (g *Gateway) Warnings() []string {
 	if err := g.signer.renewal.get(); err != nil {
 		warnings = append(warnings, err.Error())
 	}
-	return slices.DeleteFunc(append(warnings, g.nodes.Problem(), g.encryptionWarning(), g.accessLog.Warning()), func(text string) bool { return text == "" })
+	return slices.DeleteFunc(append(warnings, g.nodes.Problem(), g.encryptionWarning(), g.accessLog.Warning(), g.undercounts.warning()), func(text string) bool { return text == "" })
 }
 
 // condition holds the latest result of a check. The zero value has no error.

@@ -54,6 +54,8 @@ type UpdateUser struct {
 	Status   Status // zero: unchanged
 	SetPOSIX bool   // POSIX counts, nil clears
 	POSIX    *POSIX
+
+	ApprovePOSIX bool `since:"13"` // with SetPOSIX; otherwise only unchanged ids stay approved
 }
 
 // DeleteUser removes a user. Without Cascade it is refused with DeleteConflict

@@ -134,6 +134,9 @@ type User struct {
 	// Claims are those of an SSO user's last sign-in that the role's trust policy tests, and the [ObjectClaim].
 	Claims []Claim
 	UUID   string // of the LDAP entry, which survives a move; empty: unknown
+
+	// ApprovedPOSIX are the ids that a file server can apply, as long as they equal POSIX.
+	ApprovedPOSIX *POSIX
 }
 
 // SignInRole returns the role whose session the user is, with the role's ID and the name of the session: the ID of the user

@@ -33,6 +33,8 @@ type Decision struct {
 	Parent    iam.ARN // of a role session, the role; of a federated user, the user
 	Session   string  // role session name
 	POSIX     *iam.POSIX
+	// POSIXApproved reports that the ids were set with the permission to do so. A server must not access files with other ids.
+	POSIXApproved bool
 	// KeyExpires is the expiration of a service account's key, such as that of a link. It is zero for other keys.
 	KeyExpires iam.Time
 
@@ -279,6 +281,7 @@ func (d *Decision) name(c *caller) {
 	p := &c.identity.Principal
 	d.Principal, d.Account, d.Name, d.AccessKey = p.ARN, p.Account, c.name, c.id
 	d.POSIX, d.narrowed = c.posix, c.identity.Policies.Parent != nil
+	d.POSIXApproved = c.posix != nil && c.identity.HasApprovedPOSIX()
 	if c.session() {
 		d.Session = c.identity.Session.Name
 	}

@@ -342,7 +342,7 @@ func (w *frameWork) append(d *Decision) {
 		a.IndexNotReached, a.RequestExpired = d.Refusal.Reason == iam.ReasonIndexNotReached, d.Refusal.Reason == iam.ReasonRequestExpired
 	}
 	if d.POSIX != nil {
-		a.HasPOSIX, a.UID, a.GID = true, d.POSIX.UID, d.POSIX.GID
+		a.HasPOSIX, a.UID, a.GID, a.POSIXApproved = true, d.POSIX.UID, d.POSIX.GID, d.POSIXApproved
 	}
 	if w.forwards {
 		a.Object = &protocol.Object{Bucket: d.Bucket, Key: d.Key, CopySource: d.CopySource, Account: string(d.BucketAccount), SourceAccount: string(d.SourceAccount), Witness: w.witness, KeyExpires: uint64(d.KeyExpires), Parent: string(d.Parent)}

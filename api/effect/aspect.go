@@ -43,6 +43,7 @@ const (
 	MFA             = aspect.MFA
 	Alias           = aspect.Alias
 	POSIX           = aspect.POSIX
+	ApprovedPOSIX   = aspect.ApprovedPOSIX
 	SessionDuration = aspect.SessionDuration
 	Restrictions    = aspect.Restrictions
 	Label           = aspect.Label

@@ -87,6 +87,10 @@ func AddUser(c *call.Call, in *v1.NewUser) (*v1.WholeUser, error) {
 	if u.POSIX, err = POSIXOf(in.POSIX); err != nil {
 		return nil, err
 	}
+	if CanApprovePOSIX(c, u.Account, NewUser(c)[0], u.POSIX) {
+		u.ApprovedPOSIX = u.POSIX
+	}
+	warnOfUnapprovedPOSIX(c, u.POSIX, u.HasApprovedPOSIX())
 	cmd := iam.CreateUser{User: u}
 	if in.SecretKey != "" {
 		if cmd.Password, err = newPasswordKey(c, u.Ref(), in.SecretKey); err != nil {
@@ -162,7 +166,13 @@ func ShowUser(c *call.Call) (*v1.WholeUser, error) {
 	if err != nil {
 		return nil, err
 	}
-	return namedUserAnswer(c, u.Ref.Name)
+	user, err := UserNamed(c, u.Ref.Name)
+	if err != nil {
+		return nil, err
+	}
+	answer := userAnswer(c, user)
+	answer.POSIXNote = describePOSIXEffect(c, user)
+	return answer, nil
 }
 
 func ChangeUser(c *call.Call, in *v1.UserChange) (*v1.WholeUser, error) {
@@ -194,6 +204,8 @@ func ChangeUser(c *call.Call, in *v1.UserChange) (*v1.WholeUser, error) {
 		c.Warnings = append(c.Warnings, "User "+u.Name+" keeps the POSIX IDs from the directory or identity provider, which take precedence.")
 	}
 	change := iam.UpdateUser{User: u.Ref(), NewName: in.NewName, NewPath: in.NewPath, SetPOSIX: in.POSIX.Given, POSIX: posix}
+	change.ApprovePOSIX = CanApprovePOSIX(c, u.Account, TargetOf(OfUser(u)), posix)
+	warnOfUnapprovedPOSIX(c, posix, change.ApprovePOSIX || posix.Text() == u.ApprovedPOSIX.Text())
 	if in.Status != "" {
 		change.Status = ParseStatus(in.Status)
 	}

@@ -39,6 +39,7 @@ var permissions = map[iam.Kind]map[effect.Aspect]effectPermissions{
 		effect.ARN:            always("iam:UpdateUser"),
 		effect.Enabled:        always("iam:UpdateUser"),
 		effect.POSIX:          always("iam:UpdateUser"),
+		effect.ApprovedPOSIX:  always("doorward:SetUserPOSIX"),
 		effect.SCIMAttributes: always("iam:UpdateUser"),
 		effect.SignedIn:       always("iam:UpdateUser"),
 		effect.External:       always("iam:UpdateUser"),

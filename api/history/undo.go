@@ -422,6 +422,8 @@ func (u *undoer) buildCommand() (cmd iam.Restore, err error) {
 		case t.createdBucket && t.now.Bucket != nil:
 			u.block("The creation of bucket %s cannot be undone while the S3 server has the bucket. Delete the bucket with an S3 client instead.", t.now.Bucket.Name)
 			continue
+		case t.to.User != nil:
+			t.to.User = u.limitPOSIXApproval(t.now.User, t.to.User)
 		case t.to.Bucket != nil:
 			if t.to, err = u.planBucket(t); err != nil {
 				return cmd, err

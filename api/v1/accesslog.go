@@ -74,6 +74,7 @@ type AccessEvent struct {
 	TLS          string        `json:"tls,omitempty"` // 1.2, 1.3 or unknown; empty for plain HTTP
 	UserAgent    string        `json:"user_agent,omitempty"`
 	Code         iam.Code      `json:"code,omitempty"`   // the S3 error; it can accompany status 200
+	Reason       string        `json:"reason,omitempty"` // why a shared file system denied the request
 	Broken       bool          `json:"broken,omitempty"` // the connection was aborted before the end of the response
 }
 

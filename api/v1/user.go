@@ -67,7 +67,8 @@ type WholeUser struct {
 	Groups      []string          `json:"groups,omitempty"`
 	GroupsUntil map[string]string `json:"groups_until,omitempty"` // when memberships expire, by group name
 	Boundary    iam.ARN           `json:"permissions_boundary,omitempty"`
-	SecretKey   bool              `json:"secret_key"` // the user has the name-and-password form of a key
+	SecretKey   bool              `json:"secret_key"`           // the user has the name-and-password form of a key
+	POSIXNote   string            `json:"posix_note,omitempty"` // only from GetUser: why the POSIX ids do not determine the owner of files
 }
 
 // POSIX is the owner of the files that store a user's objects.

@@ -19,7 +19,7 @@ import (
 
 // checkPath rejects a path below the served directory that contains a symbolic link, which can lead out of the bucket, or
 // a special file such as a FIFO, which blocks. versitygw opens the path later, so this does not stop a user who swaps a
-// folder during the request.
+// folder during the request. Package shared does.
 func checkPath(name string) error {
 	var prefix string
 	for segment := range strings.SplitSeq(path.Clean("/" + name)[1:], "/") {

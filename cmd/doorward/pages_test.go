@@ -44,6 +44,7 @@ var elsewhere = [][3]string{
 	{"docs/s3-servers.md", "versitygw ", "needs versitygw; e2e/clients"},
 	{"docs/s3-servers.md", "MINIO_", "needs MinIO; e2e/minio"},
 	{"docs/s3-servers.md", "RUSTFS_", "needs RustFS"},
+	{"docs/shared-files.md", "", "needs the package, and root; e2e/install"},
 	{"docs/sites.md", "", "needs a site that is lost; TestScripts/sites"},
 }
 

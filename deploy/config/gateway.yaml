@@ -2,6 +2,7 @@
 # Lines that begin with # show defaults.
 
 # The S3 server, and a file with its access key, ACCESSKEY:SECRET, readable only by the user doorward.
+# For a shared file system, it is the socket of doorward-s3, such as unix:///run/doorward-s3/srv-data.sock.
 backend: http://127.0.0.1:9000
 backend_key_file: /etc/doorward/backend.key
 # The ID of the access key, if that file holds only the secret key.

@@ -24,6 +24,8 @@ type site struct {
 	objects, oldVersions string
 	// hidesFolders is true for MinIO, where an object d hides the objects below d/ from listings. The manual names that limit.
 	hidesFolders bool
+	// shellUser is set for a shared file system, which has no versioning.
+	shellUser *shellUser
 }
 
 // servers start each S3 server in a directory. The built-in server is started by `doorward dev`.

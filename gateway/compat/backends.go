@@ -18,6 +18,7 @@ const (
 	GoogleCloud  Product = "Google Cloud Storage"
 	MinIO        Product = "MinIO"
 	SeaweedFS    Product = "SeaweedFS"
+	SharedFiles  Product = "doorward-s3 --shared"
 	Versitygw    Product = "versitygw"
 	Wasabi       Product = "Wasabi"
 	Unknown      Product = "unknown"
@@ -158,6 +159,11 @@ var backends = map[Product][]support{
 		ownershipOperations.from(444),
 		routes(s3.OpGetBucketAccelerateConfiguration, s3.OpGetBucketLogging, s3.OpGetBucketNotificationConfiguration, s3.OpGetBucketPolicyStatus,
 			s3.OpGetBucketReplication, s3.OpGetBucketWebsite, s3.OpPutBucketRequestPayment, s3.OpGetObjectAttributes).from(444),
+	},
+	SharedFiles: { // it rejects versioning and Object Lock with the reason
+		corsOperations, lockOperations, tagOperations, versioningOperations,
+		routes(s3.OpGetBucketAcl, s3.OpGetBucketOwnershipControls, s3.OpGetObjectAttributes),
+		honors(Preconditions, s3.OpPutObject, s3.OpCompleteMultipartUpload, s3.OpDeleteObject), allBucketTags, allLocks, allSizeAndTime, allTags,
 	},
 	Versitygw: {
 		aclOperations, corsOperations, lockOperations, ownershipOperations, policyOperations, tagOperations, versioningOperations, websiteOperations,

@@ -60,8 +60,9 @@ var profiles = map[Product]profile{
 		hazards: ConvertsBackslashes | IgnoresTrailingSlash | ReplacesFolders | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets | CorruptsUploadKeys,
 		folders: []string{".uploads"}, suffixes: []string{".versions"},
 	},
-	Versitygw: {hazards: IgnoresTrailingSlash | StoresTruncatedUploads | CorruptsUploadKeys, segments: []string{".sgwtmp"}},
-	Wasabi:    {hazards: CorruptsUploadKeys},
+	SharedFiles: {hazards: CorruptsUploadKeys},
+	Versitygw:   {hazards: IgnoresTrailingSlash | StoresTruncatedUploads | CorruptsUploadKeys, segments: []string{".sgwtmp"}},
+	Wasabi:      {hazards: CorruptsUploadKeys},
 	Unknown: {
 		hazards: ConvertsBackslashes | IgnoresTrailingSlash | UnescapesTwice | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets | CorruptsUploadKeys,
 	},

@@ -44,6 +44,7 @@ const (
 	Alias       // of an account
 
 	POSIX           // the POSIX ids that were set on a user or role
+	ApprovedPOSIX   // the POSIX ids of a user that a file server can apply
 	SessionDuration // the maximum for a role
 	Restrictions    // the quotas, service control policies and POSIX range of an account
 	Label           // of a service account, which can mark it as a link

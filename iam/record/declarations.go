@@ -35,6 +35,7 @@ var declarations = map[reflect.Type][]Declaration{
 		field("SCIM", 10, aspect.SCIMAttributes, NotCopied, Hidden),
 		field("Claims", 13, aspect.External, NotCopied, Hidden).encodedBy(func(c *Codec, u *iam.User) { List(c, &u.Claims, c.claim) }),
 		field("UUID", 13, aspect.External, NotCopied, Hidden).encodedBy(func(c *Codec, u *iam.User) { Text(c, &u.UUID) }),
+		field("ApprovedPOSIX", 13, aspect.ApprovedPOSIX, Restored, Grants).encodedBy(func(c *Codec, u *iam.User) { Optional(c, &u.ApprovedPOSIX, c.posix) }),
 	},
 	reflect.TypeFor[iam.Group](): {
 		field("Account", 1, aspect.Fixed, NotCopied, Restricts),

@@ -47,6 +47,8 @@ type Answer struct {
 	Policy    string // policy that decided, its ARN or name
 	Statement string // Sid or number of the deciding statement
 	Needs     string // condition keys wanted, separated by commas
+	// POSIXApproved reports that UID and GID were set with the permission to do so. A server must not access files with other ids.
+	POSIXApproved bool
 	// Region is the right one, if the request was signed for another: the S3 error document
 	// has it in an element of that name, which clients follow. It is in brief answers too.
 	Region string
@@ -89,6 +91,7 @@ const (
 
 	indexNotReached = 1 << 4
 	requestExpired  = 1 << 5
+	posixApproved   = 1 << 6
 )
 
 // Append appends a as one item of an answer; brief leaves out everything after
@@ -99,7 +102,7 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 	item := w.begin()
 	w.u8(uint8(a.Decision))
 	w.u8(bit(a.HasPOSIX, hasPOSIX) | bit(a.Each, isEach) | bit(a.Object != nil, isObject) | bit(a.Limited, limited) |
-		bit(a.IndexNotReached, indexNotReached) | bit(a.RequestExpired, requestExpired))
+		bit(a.IndexNotReached, indexNotReached) | bit(a.RequestExpired, requestExpired) | bit(a.POSIXApproved, posixApproved))
 	w.u16(a.Status)
 	w.u64(a.Index)
 	w.u32(a.Staleness)
@@ -146,7 +149,7 @@ func (a *Answer) read(r reader) error {
 	*a = Answer{Decision: Decision(r.u8())}
 	flags := r.u8()
 	a.HasPOSIX, a.Each, a.Limited = flags&hasPOSIX != 0, flags&isEach != 0, flags&limited != 0
-	a.IndexNotReached, a.RequestExpired = flags&indexNotReached != 0, flags&requestExpired != 0
+	a.IndexNotReached, a.RequestExpired, a.POSIXApproved = flags&indexNotReached != 0, flags&requestExpired != 0, flags&posixApproved != 0
 	a.Status, a.Index, a.Staleness = r.u16(), r.u64(), r.u32()
 	a.UID, a.GID = r.u32(), r.u32()
 	a.Code = r.text()

@@ -84,7 +84,7 @@ type Gateway struct {
 
 // GatewaySettings are those of a gateway, in the order of the file.
 var GatewaySettings = []Setting[Gateway]{
-	{"backend", "`URL` of the S3 server", func(g *Gateway) any { return &g.Backend }},
+	{"backend", "`URL` of the S3 server, or unix:///SOCKET of doorward-s3 for a shared file system", func(g *Gateway) any { return &g.Backend }},
 	{"backend_key_file", "`FILE` with the S3 server's credentials: ACCESSKEY:SECRET, or an AWS profile with an access key, credential_process or web_identity_token_file; reread when it changes", func(g *Gateway) any { return &g.BackendKey }},
 	{"backend_access_key", "`ID` of the S3 server's access key, if backend_key_file holds only the secret key", func(g *Gateway) any { return &g.BackendAccessKey }},
 	{"exact_keys", "`BOOL`: the S3 server treats a//b and x/../b as different keys from a/b and b; otherwise such keys are rejected. Default: depends on the detected S3 server", func(g *Gateway) any { return &g.ExactKeys }},
@@ -159,13 +159,21 @@ func (g *Gateway) Complete(hostname string) {
 	}
 }
 
+// SharedSocket returns the socket of `doorward-s3 --shared`, or "" if the backend is another S3 server.
+func (g *Gateway) SharedSocket() string {
+	if socket, ok := strings.CutPrefix(g.Backend, "unix:///"); ok && socket != "" {
+		return "/" + socket
+	}
+	return ""
+}
+
 // Validate returns an error for the first invalid setting, with its name and a remedy.
 func (g *Gateway) Validate() error {
 	switch {
 	case g.Backend == "":
 		return errors.New("backend is empty: set it to the URL of the S3 server, such as http://127.0.0.1:9000")
-	case !isOriginURL(g.Backend):
-		return fmt.Errorf("backend is %q: want the URL of an S3 server without a path, such as http://127.0.0.1:9000", g.Backend)
+	case !isOriginURL(g.Backend) && g.SharedSocket() == "":
+		return fmt.Errorf("backend is %q: want the URL of an S3 server without a path, such as http://127.0.0.1:9000, or unix:///SOCKET for a shared file system", g.Backend)
 	case g.BackendKey == "":
 		return errors.New("backend_key_file is empty: set it to a file with the S3 server's ACCESSKEY:SECRET")
 	case count(g.TLS.Certificate, g.TLS.Key) == 1:

@@ -54,7 +54,7 @@ func addressOf(clients net.Listener) string {
 // the server accepts connections.
 func (c *Config) backendConfig(ctx context.Context, started *s3Server) (gateway.Config, error) {
 	if started != nil {
-		return started.backendConfig(), started.wait(ctx)
+		return started.backend, started.wait(ctx)
 	}
 	settings := serverconfig.DefaultGateway()
 	settings.Backend, settings.BackendKey, settings.Supports = c.Backend, c.BackendKey, c.BackendSupports

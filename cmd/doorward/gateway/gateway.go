@@ -200,7 +200,9 @@ func Settings(ctx context.Context, s *config.Gateway, log *slog.Logger) (c gatew
 	c.Supports, c.AES256 = s.Supports, gateway.AES256Mode(s.AES256)
 	c.MeasureQuotasOnly, c.ProxyProtocol = s.MeasureQuotasOnly, s.ProxyProtocol
 	c.AccessLog = s.AccessLogConfig()
-	if c.Backend, err = url.Parse(s.Backend); err != nil {
+	if socket := s.SharedSocket(); socket != "" {
+		c.UseSharedFiles(socket)
+	} else if c.Backend, err = url.Parse(s.Backend); err != nil {
 		return c, fmt.Errorf("backend: %w", err)
 	}
 	key := config.NewBackendKey(s.BackendKey, c.Backend, s.Region)
