@@ -1,8 +1,10 @@
 package api
 
 import (
+	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -33,5 +35,25 @@ func TestAnErrorHasItsReasonWhateverTheNames(t *testing.T) {
 		if got := iam.Reason(a.header.Get(iam.ReasonHeader)); a.status < 400 || got != want {
 			t.Errorf("the reason is %q, want %q: %d %s", got, want, a.status, a.body)
 		}
+	}
+}
+
+func TestAValidationErrorNamesItsPlace(t *testing.T) {
+	t.Parallel()
+	w := changing(t)
+	const misspelled = "{\"Version\":\"2012-10-17\",\n\"Statement\":[{\"Effect\":\"line 9, column 9\"}]}"
+	for want, a := range map[string]answer{
+		"UserName ":          w.call(w.root, "CreateUser", "UserName", "path is invalid"),
+		"Path ":              w.call(w.root, "CreateUser", "UserName", "ann", "Path", "/"+strings.Repeat("a", 600)+"/"),
+		" 2:24":              w.call(w.root, "CreatePolicy", "PolicyName", "p", "PolicyDocument", misspelled),
+		"PolicyDocument 2:2": w.call(w.root, "CreatePolicy", "PolicyName", "p", "PolicyDocument", "{\n \u201c}"),
+		" ":                  w.call(w.root, "GetUser", "UserName", "nobody"),
+	} {
+		if got := a.header.Get(form.ParameterHeader) + " " + a.header.Get(form.PositionHeader); a.status < 400 || got != want {
+			t.Errorf("the place is %q, want %q: %d %s", got, want, a.status, a.body)
+		}
+	}
+	if a := w.json(w.root, "POST", "/v1/users", `{"name":"a b"}`); a.header.Get(form.ParameterHeader) != "UserName" {
+		t.Errorf("/v1 names the parameter %q: %s", a.header.Get(form.ParameterHeader), a.body)
 	}
 }

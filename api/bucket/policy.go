@@ -6,6 +6,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/iam"
@@ -93,7 +94,7 @@ func checkBucketPolicy(bucket, document string) error {
 	for _, st := range policy.ParseStored([]byte(document), policy.Resource).Statements {
 		for _, r := range st.Resources.List {
 			if name := entity.BucketOf(r.Value); name != bucket && !strings.ContainsAny(name, "*?$") && r.Value != "*" {
-				return iam.Errorf(iam.MalformedPolicyDocument, "Policy has invalid resource: %s at %s is not in bucket %s.", r.Value, r.Pos, bucket)
+				return form.AtPosition(iam.Errorf(iam.MalformedPolicyDocument, "Policy has invalid resource: %s at %s is not in bucket %s.", r.Value, r.Pos, bucket), r.Pos.Line, r.Pos.Column)
 			}
 		}
 	}

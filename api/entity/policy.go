@@ -52,9 +52,8 @@ func PolicySize(c *call.Call) int {
 // valid form.
 func CheckSyntax(kind policy.Kind, document string) error {
 	_, err := policy.Parse([]byte(document), kind)
-	var wrong *policy.Error
-	if errors.As(err, &wrong) {
-		return iam.Errorf(iam.MalformedPolicyDocument, "%s", wrong.Error())
+	if wrong, ok := errors.AsType[*policy.Error](err); ok {
+		return form.AtPosition(iam.Errorf(iam.MalformedPolicyDocument, "%s", wrong.Error()), wrong.Pos.Line, wrong.Pos.Column)
 	}
 	if err != nil {
 		return iam.Errorf(iam.MalformedPolicyDocument, "%w", err)

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
@@ -28,7 +29,7 @@ func checkPrincipals(c *call.Call, kind policy.Kind, document string, except fun
 	for _, st := range policy.ParseStored([]byte(document), kind).Statements {
 		for _, p := range st.Principals.List {
 			if wrong := explainInvalidPrincipal(c, p); wrong != "" && !except(p.Value) {
-				return iam.Errorf(iam.MalformedPolicyDocument, "Invalid principal in policy: %s at %s %s.", p.Value, p.Pos, wrong)
+				return form.AtPosition(iam.Errorf(iam.MalformedPolicyDocument, "Invalid principal in policy: %s at %s %s.", p.Value, p.Pos, wrong), p.Pos.Line, p.Pos.Column)
 			}
 		}
 	}

@@ -87,18 +87,22 @@ func Validate(f Values, params []Param) error {
 	}
 	var violations []string
 	var first error
+	var violated string // the parameter of the first violation
 	for _, p := range params {
 		if value, given := f[p.Name]; p.Presence == Needed && p.Kind == text && (!given || value == "") {
-			return iam.Errorf(iam.MissingParameter, "The request must contain the parameter %s.", p.Name)
+			return InParameter(iam.Errorf(iam.MissingParameter, "The request must contain the parameter %s.", p.Name), p.Name)
 		}
 		found, err := p.check(f)
+		if len(violations) == 0 {
+			violated = p.Name
+		}
 		violations = append(violations, found...)
 		if first == nil {
-			first = err
+			first = InParameter(err, p.Name)
 		}
 	}
 	if len(violations) > 0 {
-		return Violated(violations...)
+		return InParameter(Violated(violations...), violated)
 	}
 	return first
 }
@@ -163,12 +167,12 @@ func (p Param) checkText(f Values) ([]string, error) {
 	case strings.HasPrefix(p.Wrong, "Member must "):
 		return []string{p.Constraint(value, strings.TrimPrefix(p.Wrong, "Member must "))}, nil
 	}
-	where := ""
 	if at := strings.IndexFunc(value, func(r rune) bool { return !p.Chars(string(r)) }); p.Wrong == wrongCharset && at >= 0 {
 		r, _ := utf8.DecodeRuneInString(value[at:])
-		where = fmt.Sprintf(" At %s, there is %#U.", textfile.PositionOf([]byte(value), at), r)
+		position := textfile.PositionOf([]byte(value), at)
+		return nil, AtPosition(iam.Errorf(iam.ValidationError, p.Wrong+" At %s, there is %#U.", p.field(), position, r), position.Line, position.Column)
 	}
-	return nil, iam.Errorf(iam.ValidationError, p.Wrong+"%s", p.field(), where)
+	return nil, iam.Errorf(iam.ValidationError, p.Wrong, p.field())
 }
 
 func (p Param) checkEnum(value string) ([]string, error) {

@@ -87,7 +87,7 @@ func RefusalOf(err error) Refusal {
 	if errors.As(err, &refused) {
 		return Refusal{
 			Status: StatusOf(refused.Code), Code: refused.Code, Message: refused.Message, Reason: refused.Reason,
-			Again: refused.Code == Throttling || errors.Is(err, iam.ErrUnchanged),
+			Again: refused.Code == Throttling || errors.Is(err, iam.ErrUnchanged), Header: placeOf(err),
 		}
 	}
 	return Refusal{

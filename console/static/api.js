@@ -78,6 +78,8 @@ async function ask(request, headers, read, by, seen) {
   } catch (error) {
     error.etag = etag;
     error.reason = response.headers.get("X-Doorward-Reason");
+    error.parameter = response.headers.get("X-Doorward-Parameter");
+    error.position = response.headers.get("X-Doorward-Position")?.split(":").map(Number);
     if (by && error.code === "SignatureDoesNotMatch") error.message = "The secret key is wrong.";
     if (!by && await renewed(error)) return ask(request, headers, read, by, seen);
     throw error;

@@ -144,12 +144,11 @@ export function form({ fields, verb, danger, run, tools }) {
 
 // point finds the control that an error speaks of, by the parameter's name or by the place in a document, and goes there.
 function point(error, controls) {
-  const [, line, column] = /line (\d+), column (\d+)/.exec(error.message) || [];
-  const name = /(\w+)(?:' failed to satisfy| is invalid)/.exec(error.message)?.[1].toLowerCase();
+  const [line, column] = error.position || [], name = error.parameter?.toLowerCase();
   const control = error.at || controls.find((one) => error.on && one.name === error.on) || controls.find((one) => (line ? one.type === "textarea" : one.name.toLowerCase() === name));
   control?.setAttribute("aria-invalid", "true");
   control?.focus();
-  if (line) {
+  if (line && control) {
     const start = control.value.split("\n").slice(0, line - 1).join("\n").length + (line > 1) + (column - 1);
     control.setSelectionRange(start, start + 1);
   }

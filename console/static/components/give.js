@@ -272,7 +272,7 @@ async function addUser(name, kind, grant, { secret: typed, groups = [], policies
   };
   const user = await v1("POST", ["users"], { body })
     .catch((error) => {
-      const aboutName = error.code === "EntityAlreadyExists" || /userName/.test(error.message);
+      const aboutName = error.code === "EntityAlreadyExists" || error.parameter === "UserName";
       throw Object.assign(error, aboutName && { on: "who" });
     });
   if (secret) {
