@@ -66,7 +66,8 @@ previous-%:
 	@if git cat-file -e $*^{commit} 2>/dev/null; then \
 		version=$$(git grep -h 'FeatureLevel uint16 = ' $* -- iam/wire | sed 's/.*= //') && \
 		mkdir -p $(BIN)/$* && git archive $* | tar -x -C $(BIN)/$* && \
-		$(BUILD) -C $(BIN)/$* -buildvcs=false -o ../previous-$$version-$* ./cmd/doorward; status=$$?; \
+		$(BUILD) -C $(BIN)/$* -buildvcs=false -o ../previous-$$version-$* ./cmd/doorward && \
+		{ test $* != $(lastword $(PREVIOUS)) || $(BUILD) -C $(BIN)/$*/cmd/doorward-s3 -buildvcs=false -o ../../../s3-server-$* .; }; status=$$?; \
 		rm -rf $(BIN)/$*; exit $$status; \
 	else mkdir -p $(BIN); echo "previous: THIS CLONE DOES NOT HOLD COMMIT $*, SO THE UPGRADE FROM IT IS NOT TESTED" | tee -a $(LEFT) >&2; fi
 

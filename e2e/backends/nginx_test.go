@@ -2,7 +2,6 @@ package backends
 
 import (
 	"bytes"
-	"context"
 	"errors"
 	"fmt"
 	"io"
@@ -14,7 +13,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/internal/wait"
@@ -32,22 +31,13 @@ http {
 
 // startNginx puts nginx in front of a server, where it replaces the Server header. It returns its URL and its access log.
 func startNginx(t *testing.T, backend string) (url, log string) {
-	require(t, "nginx")
+	stage.Require(t, "nginx")
 	dir := t.TempDir()
 	address, err := freeport.Address()
 	must(t, err)
 	config := filepath.Join(dir, "nginx.conf")
 	must(t, os.WriteFile(config, fmt.Appendf(nil, nginxConfig, dir, address, backend), 0o600))
-	nginx, err := process.Start(context.Background(), filepath.Join(dir, "out"), nil, "nginx", "-e", "stderr", "-c", config)
-	must(t, err)
-	t.Cleanup(func() { _ = nginx.Kill() })
-	must(t, nginx.Until(t.Context(), func() error {
-		conn, err := net.Dial("tcp", address)
-		if err != nil {
-			return err
-		}
-		return conn.Close()
-	}))
+	startListener(t, address, "nginx", "-e", "stderr", "-c", config)
 	return "http://" + address, filepath.Join(dir, "access.log")
 }
 

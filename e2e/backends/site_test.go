@@ -4,7 +4,6 @@ import (
 	"context"
 	"crypto/rand"
 	"os"
-	"os/exec"
 	"path/filepath"
 	"testing"
 
@@ -92,17 +91,6 @@ func program(t *testing.T, name string) string {
 	return path
 }
 
-func require(t *testing.T, program string) {
-	t.Helper()
-	if _, err := exec.LookPath(program); err == nil {
-		return
-	}
-	if os.Getenv("DOORWARD_REQUIRE_CLIENTS") != "" {
-		t.Fatalf("%s is not installed; .ci/packages lists what is needed", program)
-	}
-	t.Skipf("NOT TESTED: %s is not installed; .ci/packages lists what is needed", program)
-}
-
 func startVersitygw(t *testing.T, dir string, key sigv4.Credentials) *stage.Server {
 	server, err := stage.StartVersitygw(context.Background(), program(t, "versitygw"), dir, key)
 	must(t, err)
@@ -126,9 +114,7 @@ func startOptional(variable string, start func(context.Context, string, string, 
 }
 
 func startCeph(t *testing.T, dir string, key sigv4.Credentials) string {
-	for _, program := range stage.CephPrograms {
-		require(t, program)
-	}
+	stage.Require(t, stage.CephPrograms...)
 	ceph, err := stage.StartCeph(context.Background(), dir, "")
 	must(t, err)
 	t.Cleanup(func() {

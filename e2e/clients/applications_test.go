@@ -194,3 +194,18 @@ func checkFile(t *testing.T, name string, want []byte) {
 		t.Errorf("%s differs from the original: %d bytes, want %d; %v", name, len(got), len(want), err)
 	}
 }
+
+// restic sends HeadBucket first, which the gateway answers for a user with a folder.
+func TestResticWorksInAGrantedFolder(t *testing.T) {
+	requireProgram(t, "/usr/bin/restic")
+	site, root := startDevGateway(t)
+	d := deploy(t, site, root, "hosts")
+	must(t, clients.Doorward(t.Context(), site, root, "user", "grant", "hosts", "--bucket", "hosts", "--prefix", "db1/", "--access", "read,write,delete"))
+	awaitAccess(t, d, step{method: "DELETE", target: "/hosts/db1/probe"})
+	content := randomBytes(1 << 10)
+	writeFile(t, filepath.Join(d.Dir, "data", "file"), content)
+	for _, args := range [][]string{{"init"}, {"backup", "data"}, {"restore", "latest", "--target", "restored"}} {
+		must(t, clients.Restic(t.Context(), d.Site, d.key, "hosts/db1", args...))
+	}
+	checkFile(t, filepath.Join(d.Dir, "restored", "data", "file"), content)
+}

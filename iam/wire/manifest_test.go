@@ -136,7 +136,7 @@ func TestReleasedLevelsNeverChange(t *testing.T) {
 	}
 	for _, m := range readManifests(t) {
 		if diff := cmp.Diff(m.lines, describeLevel(t, m.level, m.has)); diff != "" {
-			t.Errorf("level %d is released, and differs from %s. Declare new commands, tables and fields with a level that has no manifest, and raise FeatureLevel to it (-released +now):\n%s",
+			t.Errorf("level %d is released, and differs from %s. Declare new commands, tables and fields with a level that has no manifest, and raise FeatureLevel to it. A struct inside a record cannot get a field: add the field to the record, in iam/record/declarations.go (-released +now):\n%s",
 				m.level, m.path, diff)
 		}
 	}
