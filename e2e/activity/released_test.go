@@ -43,13 +43,13 @@ func (r *trial) describe() map[string]string {
 	if err := json.NewDecoder(strings.NewReader(r.run("activity --user ann --limit 0 --gateway " + r.dev.S3))).Decode(&found); err != nil || len(found.Events) != 2 {
 		r.Fatalf("ann's events: %+v, %v", found.Events, err)
 	}
-	var suggestion struct{ Policy json.RawMessage }
-	if err := json.NewDecoder(strings.NewReader(r.run("policy suggest --user ann"))).Decode(&suggestion); err != nil || !strings.Contains(string(suggestion.Policy), "notes/") {
-		r.Fatalf("the suggestion for ann: %s, %v", suggestion.Policy, err)
+	var suggestion struct{ Documents json.RawMessage }
+	if err := json.NewDecoder(strings.NewReader(r.run("policy suggest --user ann"))).Decode(&suggestion); err != nil || !strings.Contains(string(suggestion.Documents), "notes/") {
+		r.Fatalf("the suggestion for ann: %s, %v", suggestion.Documents, err)
 	}
 	return map[string]string{
 		"events":     string(must(json.Marshal(found))),
-		"suggestion": string(suggestion.Policy),
+		"suggestion": string(suggestion.Documents),
 		"attributes": r.s3api(r.root, "head-object --bucket notes --key 2026/a --query [ETag,ContentType,Metadata,VersionId]"),
 		"tags":       r.s3api(r.root, "get-object-tagging --bucket notes --key 2026/a"),
 		"versions":   r.s3api(r.root, "list-object-versions --bucket notes --query Versions[].[Key,VersionId,ETag,Size,IsLatest]"),
@@ -90,7 +90,7 @@ func TestFilesOf81a96e48Open(t *testing.T) {
 	if after := upgraded.describe(); !reflect.DeepEqual(before, after) || !strings.Contains(after["tags"], "draft") {
 		t.Errorf("the release returned %v\nthis build returns %v", before, after)
 	}
-	upgraded.run("user delete ann --cascade")
+	upgraded.run("user detach ann readwrite")
 	upgraded.run("backup restore backup.age --passphrase-file text --only user/ann --yes") // which requires a valid MAC
 	if shown := upgraded.run("user show ann"); !strings.Contains(shown, "readwrite") {
 		t.Errorf("the restored user: %s", shown)
