@@ -168,8 +168,8 @@ minio-test: build gateway minio ### have real clients talk to a real MinIO that 
 seaweedfs: ### build bin/weed, the SeaweedFS of test-servers
 	$(BUILD) -C e2e/seaweedfs $(FLAGS) -o ../../$(BIN)/weed github.com/seaweedfs/seaweedfs/weed
 
-test-servers: build minio seaweedfs ### run the confinement and transparency tests at MinIO and SeaweedFS (not part of test-all: they take minutes to build)
-	DOORWARD_MINIO=$(CURDIR)/$(BIN)/minio DOORWARD_SEAWEEDFS=$(CURDIR)/$(BIN)/weed $(GO) test -C e2e -count=1 -timeout 20m -run '^TestServers$$/^(minio|seaweedfs)$$' ./backends
+test-servers: build gateway minio seaweedfs ### run the confinement and transparency tests and the probe at MinIO and SeaweedFS, and leave MinIO (not part of test-all: they take minutes to build)
+	DOORWARD_MINIO=$(CURDIR)/$(BIN)/minio DOORWARD_SEAWEEDFS=$(CURDIR)/$(BIN)/weed $(GO) test -C e2e -count=1 -timeout 20m -run '^(TestServers|TestLeavingAServerLosesNoWrite)$$/^(minio|seaweedfs)$$' ./backends
 
 mc: ### build bin/mc, MinIO's command line (AGPL: only a test runs it)
 	$(BUILD) -C e2e/mc $(FLAGS) -o ../../$(BIN)/mc github.com/minio/mc

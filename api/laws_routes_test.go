@@ -59,6 +59,9 @@ var notPlayed = map[string]string{
 	"POST /v1/cluster/members/{id}/remove":  needsCluster,
 	"POST /v1/cluster/transfer":             needsCluster,
 	"POST /v1/cluster/leave":                needsCluster,
+	"POST /v1/backends":                     needsServers,
+	"DELETE /v1/backends/{name}":            needsServers,
+	"PUT /v1/buckets/{name}/placement":      needsServers,
 	"DELETE /v1/cluster/recovery":           needsCluster,
 	"POST /v1/cluster/keep":                 needsCluster,
 	"POST /v1/cluster/rotate":               needsCluster,
@@ -514,3 +517,5 @@ func restorableName(c iam.Change) string {
 	}
 	return ""
 }
+
+const needsServers = "it is the operator's alone, and concerns S3 servers; e2e/backends tests each caller"

@@ -159,7 +159,8 @@ func (s *step) drop(account iam.AccountID, table iam.Table, name string) {
 		// The objects stay on the S3 server, so the bucket is assigned to the operator. Without a record, other tenants could use it
 		// if buckets are shared.
 		if s.view.Level() >= retiredAccountLevel || s.view.Has(iam.FlagSharedBuckets) {
-			s.put(iam.Change{Bucket: &iam.Bucket{Name: name, Account: s.view.Store().Account}})
+			b, _ := s.view.Bucket(name)
+			s.put(iam.Change{Bucket: &iam.Bucket{Name: name, Account: s.view.Store().Account, Backend: b.Backend, Frozen: b.Frozen}})
 			return
 		}
 		s.delete(table, "", name)

@@ -87,6 +87,8 @@ func init() {
 	on((*step).updateProvider)
 	on((*step).deleteProvider)
 	on((*step).setAccountAlias)
+	on((*step).setBackends)
+	on((*step).placeBucket)
 	on((*step).putBuiltins)
 	on((*step).createInstanceProfile)
 	on((*step).setProfileRole)

@@ -25,21 +25,20 @@ const (
 	incompleteHeader = "X-Doorward-Incomplete"  // the listing omits files
 )
 
-var sharedDialect = dialect{name: compat.SharedFiles, checksums: true, verifiesPayload: true}
-
 // UseSharedFiles sets the S3 server to `doorward-s3 --shared` at a unix socket. It accesses files with each caller's POSIX IDs.
 func (c *Config) UseSharedFiles(socket string) *http.Transport {
 	transport := NewTransport()
 	dial := transport.DialContext
 	transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, "unix", socket) }
 	c.Backend, c.Transport, c.sharedFiles = &url.URL{Scheme: "http", Host: iam.SharedFilesBackend}, transport, true
+	c.Type = compat.SharedFiles
 	return transport
 }
 
 // checkPOSIX rejects a caller whose IDs the file server would apply although they are not approved.
 func (x *exchange) checkPOSIX() error {
 	d := &x.decision
-	if !x.gateway.config.sharedFiles || d.POSIX == nil || d.POSIXApproved {
+	if !x.backend.config.sharedFiles || d.POSIX == nil || d.POSIXApproved {
 		return nil
 	}
 	return newS3Error(iam.AccessDenied, http.StatusForbidden, fmt.Sprintf("Your POSIX IDs %s are not approved for the file server. An administrator with the permission "+
@@ -49,14 +48,14 @@ func (x *exchange) checkPOSIX() error {
 
 // setOwner adds the caller's approved IDs to a request for the file server.
 func (x *exchange) setOwner(header http.Header) {
-	if d := &x.decision; x.gateway.config.sharedFiles && d.POSIX != nil && d.POSIXApproved {
+	if d := &x.decision; x.backend.config.sharedFiles && d.POSIX != nil && d.POSIXApproved {
 		header[ownerHeader] = []string{d.POSIX.Text()}
 	}
 }
 
 // fileSystemDenial returns why the file system has denied a request, or "" if the response is no such denial.
-func (g *Gateway) fileSystemDenial(response http.Header) string {
-	if !g.config.sharedFiles || len(response[deniedHeader]) == 0 {
+func (s *backendServer) fileSystemDenial(response http.Header) string {
+	if !s.config.sharedFiles || len(response[deniedHeader]) == 0 {
 		return ""
 	}
 	return "the file system denies access to uid " + response[deniedHeader][0]
@@ -64,7 +63,7 @@ func (g *Gateway) fileSystemDenial(response http.Header) string {
 
 // checkFileAccess returns the client's error if the file system has denied a request that the gateway sent for the caller.
 func (x *exchange) checkFileAccess(response *http.Response) error {
-	reason := x.gateway.fileSystemDenial(response.Header)
+	reason := x.backend.fileSystemDenial(response.Header)
 	if reason == "" {
 		return nil
 	}

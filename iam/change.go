@@ -168,6 +168,7 @@ type Store struct {
 	Alias     string // of the account; empty: none
 	Gossip    Gossip // sidecars are not told
 	Began     Time   // the epoch, if a restore or recovery did; of two histories the later counts. Sidecars are not told
+	Backends  *Backends
 }
 
 // Gossip says which keys the nodes' gossip uses, by number: every node derives them

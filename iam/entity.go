@@ -415,6 +415,9 @@ type Bucket struct {
 	// made by hand. Sidecars are not told.
 	CreateRequest string
 	Named         *Names // whom Policy names. Sidecars are not told
+	// Backend is the S3 server that has the bucket; empty: [MainBackend]. A Frozen bucket accepts no writes.
+	Backend string
+	Frozen  bool
 }
 
 // Names are the users and roles that a policy names; nil: none that is known.

@@ -60,6 +60,8 @@ type Decision struct {
 	// Unrecorded is set by [Authorizer.SeesBuckets]: for each name, whether the bucket is visible only if it was created before
 	// BucketCutoff. It is nil if that applies to none.
 	Unrecorded []bool
+	// Placement is that of the bucket, if the question has SourceRewritten.
+	Placement Placement
 	// Limited says that the request, and its bodies, count against limits: see Request.TakesTurns.
 	Limited bool
 	unknown []string // the condition keys that the decision came to and that nobody here knows

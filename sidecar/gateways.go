@@ -1,6 +1,7 @@
 package sidecar
 
 import (
+	"cmp"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -17,6 +18,9 @@ import (
 // The newest report is retained for ever: without it, the status would not show that no gateway is running.
 const gatewayRetention = 24 * time.Hour
 
+// backendRetention is how long the report on an S3 server is retained while its gateway reports only on others.
+const backendRetention = 20 * time.Second
+
 // gateways holds the last report of each gateway, oldest first.
 type gateways struct {
 	mu      sync.Mutex
@@ -31,13 +35,15 @@ type gatewayReport struct {
 
 // RecordGateway stores a gateway's report on itself and its S3 server.
 func (a *Authorizer) RecordGateway(s iam.GatewayStatus) {
-	for _, text := range []*string{&s.Address, &s.Backend, &s.Problem, &s.Warning} {
+	for _, text := range []*string{&s.Address, &s.Backend, &s.Problem, &s.Warning, &s.Name} {
 		*text = strings.Clone((*text)[:min(len(*text), iam.MaxStatusText)]) // it may point into a connection's buffer
 	}
 	g := &a.gateways
 	g.mu.Lock()
 	defer g.mu.Unlock()
-	g.reports = slices.DeleteFunc(g.reports, func(r gatewayReport) bool { return r.status.Address == s.Address })
+	g.reports = slices.DeleteFunc(g.reports, func(r gatewayReport) bool {
+		return r.status.Address == s.Address && (r.status.Name == s.Name || a.config.Now().Sub(r.received) > backendRetention)
+	})
 	g.reports = append(g.reports[max(len(g.reports)+1-iam.MaxGateways, 0):], gatewayReport{s, a.config.Now()})
 }
 
@@ -51,7 +57,9 @@ func (a *Authorizer) Gateways() (all []iam.GatewayStatus) {
 			all = append(all, r.status)
 		}
 	}
-	slices.SortFunc(all, func(x, y iam.GatewayStatus) int { return strings.Compare(x.Address, y.Address) })
+	slices.SortFunc(all, func(x, y iam.GatewayStatus) int {
+		return cmp.Or(strings.Compare(x.Address, y.Address), strings.Compare(x.Name, y.Name))
+	})
 	return all
 }
 

@@ -50,6 +50,9 @@ func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (checkResult,
 	}
 	c.until, c.granted, c.otherAccounts = allowed.Until, newGrants(effects, after, c.Now), otherAccounts(effects, c.Caller.Account)
 	v := checkResult{needsFence: len(effects) == 0 || slices.ContainsFunc(effects, needsFence)} // a command without effects may be a retry after a lost response
+	if c.View.Store().Backends != nil && slices.ContainsFunc(tried.Changes(), func(ch iam.Change) bool { return ch.Bucket != nil }) {
+		v.needsFence = true // a gateway serves a new bucket only once it has the record
+	}
 	v.changes, v.effects, v.preconditions = tried.Changes(), effects, Parts(c.View, allowed.Depends)
 	c.issued = issuedBy(effects)
 	v.implied = settle.Implied(after, cmd, effects)

@@ -42,6 +42,8 @@ const (
 	POSIXClaims     = aspect.POSIXClaims
 	MFA             = aspect.MFA
 	Alias           = aspect.Alias
+	Backend         = aspect.Backend
+	Frozen          = aspect.Frozen
 	POSIX           = aspect.POSIX
 	ApprovedPOSIX   = aspect.ApprovedPOSIX
 	SessionDuration = aspect.SessionDuration

@@ -424,6 +424,9 @@ func (u *undoer) buildCommand() (cmd iam.Restore, err error) {
 			continue
 		case t.to.User != nil:
 			t.to.User = u.limitPOSIXApproval(t.now.User, t.to.User)
+		case t.to.Bucket != nil && t.now.Bucket != nil && len(u.chosen) > 0 && isPlacedDifferently(t.to.Bucket, t.now.Bucket):
+			u.block("Freezing or switching the bucket %s cannot be undone, because objects do not move with it. Use `doorward bucket freeze`, `unfreeze` or `switch`.", t.now.Bucket.Name)
+			continue
 		case t.to.Bucket != nil:
 			if t.to, err = u.planBucket(t); err != nil {
 				return cmd, err

@@ -90,6 +90,7 @@ func checkService(f *serviceFacts) *v1.Health {
 	c.checkNodes()
 	c.checkSidecars()
 	c.checkGateways()
+	c.checkBackendNames()
 	c.checkBackup()
 	c.checkCertificates()
 	c.checkDirectories()
@@ -277,10 +278,14 @@ func (c *checker) connectedSidecars() []backend.Sidecar {
 func silenceOf(g iam.GatewayStatus) time.Duration { return time.Duration(g.Age) * time.Second }
 
 func nameOfGateway(s *backend.Sidecar, g *iam.GatewayStatus) string {
-	if s.Address == "" { // in the node's process
-		return g.Address
+	name := g.Address
+	if g.Name != "" && g.Name != iam.MainBackend {
+		name += " for " + g.Name
 	}
-	return s.Name + " " + g.Address
+	if s.Address == "" { // in the node's process
+		return name
+	}
+	return s.Name + " " + name
 }
 
 func (c *checker) checkGateways() {

@@ -29,11 +29,13 @@ type attack struct {
 
 // testConfinement sends every operation with hostile text in each of its fields. Nothing outside the user's grant may
 // change at the server, and no response may reveal anything from there.
-func testConfinement(t *testing.T, s *site) {
+func testConfinement(t *testing.T, s *site) { newFixture(t, s).attack(t) }
+
+func (f *fixture) attack(t *testing.T) {
 	seed, _ := strconv.ParseUint(os.Getenv("RAPID_SEED"), 10, 64)
 	seed = cmp.Or(seed, rand.Uint64())
 	t.Logf("RAPID_SEED=%d", seed)
-	k := &attack{fixture: newFixture(t, s), t: t, random: rand.New(rand.NewPCG(seed, 0)), succeeded: map[s3.Operation]bool{}}
+	k := &attack{fixture: f, t: t, random: rand.New(rand.NewPCG(seed, 0)), succeeded: map[s3.Operation]bool{}}
 	k.before = k.readState(t)
 	if len(k.before) < 50 {
 		t.Fatalf("the protected state is incomplete: %q", k.before)

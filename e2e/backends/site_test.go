@@ -55,6 +55,7 @@ func TestServers(t *testing.T) {
 				if name == "versitygw" {
 					s.objects, s.oldVersions = filepath.Join(dir, "objects"), filepath.Join(dir, "versions")
 				}
+				t.Run("probe", func(t *testing.T) { testProbe(t, name, s.backend) })
 				t.Run("transparency", func(t *testing.T) { testTransparency(t, s) })
 				if name == "seaweedfs" {
 					t.Run("behind nginx", func(t *testing.T) { testSeaweedFSBehindNginx(t, s.backend) })
@@ -128,9 +129,7 @@ func startCeph(t *testing.T, dir string, key sigv4.Credentials) string {
 
 // startGateway starts an identity store with a gateway in front of a server.
 func startGateway(t *testing.T, url string, key sigv4.Credentials) *site {
-	file := filepath.Join(t.TempDir(), "backend.key")
-	must(t, os.WriteFile(file, []byte(string(key.AccessKeyID)+":"+key.Secret+"\n"), 0o600))
-	s := startSite(t, "--backend", url, "--backend-key-file", file)
+	s := startSite(t, "--backend", url, "--backend-key-file", writeKey(t, key))
 	s.backend = endpoint{url, key}
 	return s
 }

@@ -50,6 +50,8 @@ const (
 	Label           // of a service account, which can mark it as a link
 	CreateRequest   // the S3 request that created a bucket
 	External        // the claims of an SSO user, or the UUID of the LDAP entry that a user or group represents
+	Backend         // the S3 server of a bucket, or one of those of the store
+	Frozen          // whether a bucket accepts writes
 
 	Undeclared // a field that is fixed or has no declaration, as TYPE.FIELD; no rule allows it
 )

@@ -9,7 +9,7 @@ import (
 
 // declarations declares every field of every record. A new field comes last in its record, and has its encoding here too:
 //
-//	field("Server", 13, aspect.Server, Restored, Restricts).encodedBy(func(c *Codec, b *iam.Bucket) { Common(c, &b.Server) }),
+//	field("Color", 13, aspect.Color, Restored, Restricts).encodedBy(func(c *Codec, b *iam.Bucket) { Common(c, &b.Color) }),
 var declarations = map[reflect.Type][]Declaration{
 	reflect.TypeFor[iam.User](): {
 		field("Account", 1, aspect.Fixed, NotCopied, Restricts),
@@ -135,6 +135,8 @@ var declarations = map[reflect.Type][]Declaration{
 		field("Policy", 1, aspect.Trust, Restored, Restricts),
 		field("CreateRequest", 6, aspect.CreateRequest, NotCopied, Hidden),
 		field("Named", 10, aspect.Named, Restored, Hidden).refersTo(Principals),
+		field("Backend", 13, aspect.Backend, NotCopied, Restricts).encodedBy(func(c *Codec, b *iam.Bucket) { Common(c, &b.Backend) }),
+		field("Frozen", 13, aspect.Frozen, NotCopied, Restricts).encodedBy(func(c *Codec, b *iam.Bucket) { c.Flag(&b.Frozen) }),
 	},
 	reflect.TypeFor[iam.Settings](): {
 		field("PolicySize", 1, aspect.StoreRecord, NotCopied, Ignored),
@@ -161,6 +163,9 @@ var declarations = map[reflect.Type][]Declaration{
 		field("Alias", 1, aspect.Alias, NotCopied, Ignored),
 		field("Gossip", 3, aspect.Fixed, NotCopied, Hidden),
 		field("Began", 10, aspect.Fixed, NotCopied, Hidden),
+		field("Backends", 13, aspect.Backend, NotCopied, Restricts).encodedBy(func(c *Codec, s *iam.Store) {
+			Optional(c, &s.Backends, func(b *iam.Backends) { Texts(c, &b.Names) })
+		}),
 	},
 	reflect.TypeFor[iam.Provider](): {
 		field("Account", 1, aspect.Fixed, NotCopied, Ignored),

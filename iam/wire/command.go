@@ -119,6 +119,8 @@ func init() {
 	is[iam.PutNode](78, 11)
 	is[iam.SkipIndexes](79, 12)
 	is[iam.PutDirectoryCheck](85, 13)
+	is[iam.SetBackends](88, 13)
+	is[iam.PlaceBucket](89, 13)
 }
 
 // is adds a command that is written as package iam declares it.

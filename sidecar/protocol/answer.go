@@ -81,6 +81,10 @@ type Object struct {
 	// Cutoff and SourceCutoff, in milliseconds since 1970, are set for a bucket and a copy's source bucket that may have lost its
 	// record in a restore. A proxy must deny the request if that bucket was created at or after the time.
 	Cutoff, SourceCutoff uint64
+	// HasBackends reports that the S3 servers of the store have names. Backend is then the bucket's server, or empty for a bucket
+	// without a record. A Frozen bucket accepts no writes.
+	HasBackends, Frozen bool
+	Backend             string
 }
 
 const (
@@ -120,7 +124,7 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			w.text(o.Bucket)
 			w.text(o.Key)
 			w.text(o.CopySource)
-			cutoffs := o.Cutoff != 0 || o.SourceCutoff != 0
+			cutoffs := o.Cutoff != 0 || o.SourceCutoff != 0 || o.HasBackends
 			later := o.KeyExpires != 0 || o.Parent != "" || cutoffs
 			if o.Account != "" || o.Witness != "" || later {
 				w.text(o.Account)
@@ -138,6 +142,10 @@ func (a *Answer) Append(b []byte, brief bool) ([]byte, error) {
 			if cutoffs {
 				w.u64(o.Cutoff)
 				w.u64(o.SourceCutoff)
+			}
+			if o.HasBackends {
+				w.text(o.Backend)
+				w.u8(bit(o.Frozen, 1))
 			}
 		}
 	}
@@ -177,6 +185,9 @@ func (a *Answer) read(r reader) error {
 		}
 		if r.rest != "" {
 			a.Object.Cutoff, a.Object.SourceCutoff = r.u64(), r.u64()
+		}
+		if r.rest != "" {
+			a.Object.HasBackends, a.Object.Backend, a.Object.Frozen = true, r.text(), r.u8()&1 != 0
 		}
 	}
 	return r.err("answer")

@@ -313,9 +313,9 @@ func (s *Source) SigningKey(ctx context.Context, id iam.AccessKeyID, scope wire.
 }
 
 // BucketChanged implements [replica.BucketTeller].
-func (s *Source) BucketChanged(ctx context.Context, bucket string, by iam.AccessKeyID, gone bool) (iam.Index, error) {
+func (s *Source) BucketChanged(ctx context.Context, backend, bucket string, by iam.AccessKeyID, gone bool) (iam.Index, error) {
 	nonce := s.nonce.Add(1)
-	answer, err := s.ask(ctx, nonce, wire.BucketChanged{Nonce: nonce, Bucket: bucket, By: by, Gone: gone})
+	answer, err := s.ask(ctx, nonce, wire.BucketChanged{Nonce: nonce, Bucket: bucket, By: by, Gone: gone, Backend: backend})
 	if err != nil {
 		return 0, err
 	}

@@ -89,7 +89,11 @@ export const buckets = () => {
   const called = (b) => named(
     face("", "bucket"),
     link(b.name, "buckets", b.name),
-    b.account && b.account !== who.account && `Account ${accountOf(b.account)}`,
+    [
+      b.account && b.account !== who.account && `Account ${accountOf(b.account)}`,
+      b.backend && `S3 server ${b.backend}`,
+      b.frozen && "Frozen",
+    ].filter(Boolean).join(" · "),
   );
   return [title("Buckets", tools), !who.s3_url && may("doorward:GetSettings") && connectionHelp(), all ? finder({
     titles: ["Bucket", "Storage used", "Files", "Access"],
