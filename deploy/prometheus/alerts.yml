@@ -116,3 +116,12 @@ groups:
         for: 2m
         annotations:
           summary: "{{ $value | humanizePercentage }} of the S3 requests at {{ $labels.instance }} fail, most likely because the S3 server behind it is not responding."
+      - alert: DoorwardBackendCredentialsNotRenewed
+        expr: doorward_gateway_backend_credentials_renewal_failing == 1
+        for: 2m
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} cannot renew its credentials for the S3 server. When they expire, all requests fail. Its /readyz reports the reason."
+      - alert: DoorwardAccessLogEventsLost
+        expr: increase(doorward_gateway_access_log_dropped_events_total[10m]) > 0
+        annotations:
+          summary: "The gateway at {{ $labels.instance }} has dropped access log events, because it could not store them in time. `doorward activity` shows the gaps."

@@ -144,7 +144,8 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	ctx, cancel := decider.while(ctx)
 	defer cancel()
 	if sockets.health != nil {
-		about := gateway.Health(decider.ready, handler.Reach, handler.Warnings, s.ReadyNeedsBackend, append(decider.counters, counters)...)
+		collectors := append(handler.Collectors(), counters)
+		about := gateway.Health(decider.ready, handler.Reach, handler.Warnings, s.ReadyNeedsBackend, append(decider.counters, collectors...)...)
 		part := Serve(about, sockets.health, p.Log)
 		defer closing(part.Stop)
 	}
