@@ -168,8 +168,8 @@ minio-test: build gateway minio ### have real clients talk to a real MinIO that 
 seaweedfs: ### build bin/weed, the SeaweedFS of test-servers
 	$(BUILD) -C e2e/seaweedfs $(FLAGS) -o ../../$(BIN)/weed github.com/seaweedfs/seaweedfs/weed
 
-test-servers: build gateway minio seaweedfs ### run the confinement and transparency tests and the probe at MinIO and SeaweedFS, and leave MinIO (not part of test-all: they take minutes to build)
-	DOORWARD_MINIO=$(CURDIR)/$(BIN)/minio DOORWARD_SEAWEEDFS=$(CURDIR)/$(BIN)/weed $(GO) test -C e2e -count=1 -timeout 20m -run '^(TestServers|TestLeavingAServerLosesNoWrite)$$/^(minio|seaweedfs)$$' ./backends
+test-servers: build minio seaweedfs ### run the confinement and transparency tests at MinIO and SeaweedFS (not part of test-all: they take minutes to build)
+	DOORWARD_MINIO=$(CURDIR)/$(BIN)/minio DOORWARD_SEAWEEDFS=$(CURDIR)/$(BIN)/weed $(GO) test -C e2e -count=1 -timeout 20m -run '^TestServers$$/^(minio|seaweedfs)$$' ./backends
 
 mc: ### build bin/mc, MinIO's command line (AGPL: only a test runs it)
 	$(BUILD) -C e2e/mc $(FLAGS) -o ../../$(BIN)/mc github.com/minio/mc
@@ -222,7 +222,7 @@ fuzz-policy: ### compare the compiled policy engine with the reference on CASES 
 etcd: ### build bin/etcd, which writes are compared with
 	$(BUILD) -C bench/peers $(FLAGS) -o ../../$(BIN)/etcd go.etcd.io/etcd/server/v3
 
-bench: build builtin-s3 gateway etcd ## run the benchmarks and write bench/RESULTS.md (PARTS=write,fleet prints some, SHORT=1 is a dry run, SAVED=1 reuses bin/figures)
+bench: build gateway etcd ## run the benchmarks and write bench/RESULTS.md (PARTS=write,fleet prints some, SHORT=1 is a dry run, SAVED=1 reuses bin/figures)
 	$(BUILD) -C bench/peers $(FLAGS) -pgo=../../cmd/doorward/default.pgo -o ../../$(BIN)/results ./cmd/results
 	cd bench && ../$(BIN)/results $(if $(PARTS),-only $(PARTS)) $(if $(SHORT),-short -rounds 3) $(if $(SAVED),-saved)
 	$(if $(SHORT)$(if $(SAVED),,$(PARTS)),,$(GO) test ./docs -run ReferenceFigures -update)

@@ -137,10 +137,7 @@ func TestSettleFinishesWhatACrashHasLeft(t *testing.T) {
 	} {
 		p.propose(cmd)
 	}
-	p.want(p.call(guest, "GetCallerIdentity"), 403, "InvalidClientTokenId") // a node applies the rule itself
-	if _, stored := p.store.View().Session(iam.AccessKeyID(guest.id)); !stored {
-		t.Fatal("nothing is left to settle")
-	}
+	p.world.must(guest, "GetCallerIdentity")
 	if err := p.server.Settle(t.Context()); err != nil {
 		t.Fatal(err)
 	}
@@ -151,9 +148,7 @@ func TestSettleFinishesWhatACrashHasLeft(t *testing.T) {
 	if key, _ := settled.AccessKey(iam.AccessKeyID(ann.id)); key.Status != iam.Inactive {
 		t.Error("the key of a user who has left is active")
 	}
-	if _, stored := settled.Session(iam.AccessKeyID(guest.id)); stored {
-		t.Error("sidecars still have the session of a disabled account")
-	}
+	p.want(p.call(guest, "GetCallerIdentity"), 403, "InvalidClientTokenId")
 	p.world.must(kept, "GetCallerIdentity")
 	index := p.store.View().Index()
 	if err := p.server.Settle(t.Context()); err != nil || p.store.View().Index() != index {

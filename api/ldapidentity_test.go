@@ -124,11 +124,9 @@ func (p people) Find(ctx context.Context, name string) (ldap.Person, error) {
 }
 
 func (p people) Check(context.Context, ...string) ([]string, error) { return nil, nil }
-func (p people) Locate(_ context.Context, dn, _ string) (ldap.Entry, error) {
-	return ldap.Entry{DN: dn}, nil
-}
-func (p people) Mapping() map[string][]string  { return nil }
-func (p people) POSIXSource() *iam.POSIXSource { return nil }
+func (p people) Entry(_ context.Context, dn string) (string, error) { return dn, nil }
+func (p people) Mapping() map[string][]string                       { return nil }
+func (p people) POSIXSource() *iam.POSIXSource                      { return nil }
 
 func (w *world) signIn(name string) credentials {
 	w.t.Helper()

@@ -4,7 +4,6 @@ import (
 	"context"
 	"net/http"
 	"strings"
-	"time"
 
 	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
@@ -36,9 +35,10 @@ func New(c call.Config) (*Server, error) {
 	return s, err
 }
 
-// CheckDirectory is [entity.CheckDirectory].
-func (s *Server) CheckDirectory(ctx context.Context, account iam.AccountID, since time.Time) error {
-	return entity.CheckDirectory(ctx, s.node, account, since)
+// ReviewPeople has the users that stand for people of an account's directory follow it. While the directory
+// cannot be asked, it returns the error and nothing changes; with late, nobody is let in then.
+func (s *Server) ReviewPeople(ctx context.Context, account iam.AccountID, late bool) error {
+	return entity.SyncLDAPUsers(ctx, s.node, account, late)
 }
 
 // ReviewSignIns makes the users inactive whose people have not signed in for too long, or cannot any more.
@@ -47,7 +47,7 @@ func (s *Server) ReviewSignIns(ctx context.Context) error { return entity.Review
 // Settle runs the follow-up steps that are outstanding because a node crashed after a commit.
 func (s *Server) Settle(ctx context.Context) error { return s.node.Settle(ctx) }
 
-// DirectoryAccounts returns the accounts that have a directory or LDAP users.
+// DirectoryAccounts returns the accounts that have a directory.
 func (s *Server) DirectoryAccounts() []iam.AccountID { return entity.DirectoryAccounts(s.node) }
 
 // ServeHTTP serves one request: health and metrics to anybody, all else to whom

@@ -127,9 +127,9 @@ func TestServiceAccountsOfARemovedPersonEnd(t *testing.T) {
 
 	// Whom an administrator has made inactive stays so.
 	s.mustJSON(s.root, "PATCH", user, `{"status":"Inactive"}`)
-	token := s.idp.token(fmt.Sprintf(`{"iss":%q,"sub":"1","aud":"console","exp":%d,"iat":%d,"groups":["staff"]}`, example, s.now().Add(time.Hour).Unix(), s.now().Unix()))
-	s.want(s.call(credentials{}, "AssumeRoleWithWebIdentity", "RoleArn", home+"role/staff", "RoleSessionName", "ann", "WebIdentityToken", token), 403, "AccessDenied")
+	ann := s.signInAs(example, "1", "ann", "staff")
 	s.want(s.call(program, "ListUsers"), 403, "InvalidClientTokenId")
+	s.want(s.json(ann, "POST", "/v1/service-accounts", `{}`), 403, "AccessDenied")
 }
 
 // TestOneReviewEndsAllWhoHaveLeft: it does not take its own changes for those of others.

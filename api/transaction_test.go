@@ -217,7 +217,7 @@ func TestWhoWasDeletedDoesNotComeBackFromTheDirectory(t *testing.T) {
 	w.mustJSON(w.signIn("alice"), "POST", "/v1/service-accounts", `{}`)
 	directory["alice"] = ldap.Person{DN: "uid=alice", Name: "alice", Policies: []string{"readonly"}}
 	w.amid(func() { w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "") })
-	if err := w.checkDirectory(account); err != nil {
+	if err := w.server.ReviewPeople(t.Context(), account, false); err != nil {
 		t.Fatal(err)
 	}
 	if users := w.mustJSON(w.root, "GET", "/v1/users", "")["users"].([]any); len(users) > 0 {

@@ -62,9 +62,7 @@ func (m *matcher) principal() bool {
 	case ps.Not:
 		return m.bounded || !m.exempt()
 	}
-	signIn := m.request.Principal.SignInARN
-	return m.strongest() != noGrant ||
-		signIn != "" && slices.ContainsFunc(ps.List, func(p policy.Principal) bool { return p.Type == policy.AWS && iam.ARN(p.Value) == signIn })
+	return m.strongest() != noGrant
 }
 
 // grant is how strongly an Allow names the caller. NotPrincipal names everyone

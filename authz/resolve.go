@@ -165,12 +165,6 @@ func (i *Identity) POSIX() *iam.POSIX {
 	return nil
 }
 
-// HasApprovedPOSIX reports whether a file server can apply the ids. Those of a directory or token are within a range
-// that the operator has set.
-func (i *Identity) HasApprovedPOSIX() bool {
-	return i.posix != nil || i.Role == nil && i.User != nil && i.User.HasApprovedPOSIX()
-}
-
 // Holders are those whose policies allow what the identity does: its user or role, or [iam.PeopleWith] each policy of
 // somebody of an LDAP directory. An SSO or LDAP user with approved access requests is a holder too. The root user has no policies.
 func (i *Identity) Holders() []iam.Ref {
@@ -373,9 +367,6 @@ func (r *resolver) user(account iam.AccountID, name string) iam.UniqueID {
 		return u.ID
 	}
 	r.Principal = Principal{Type: User, Account: account, ARN: u.ARN()}
-	if released.Entry(u) != "" {
-		r.Principal.SignInARN = stsARN(account, "federated-user/"+u.Name)
-	}
 	r.userID, r.tags = string(u.ID), tagsOf(u.Tags)
 	r.cutProof()
 	r.Policies.Identity = r.policies(u.Attached, u.AttachedUntil, u.Inline)

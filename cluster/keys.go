@@ -35,7 +35,6 @@ type clusterRecord struct {
 	Joined  bool   `json:"joined,omitempty"`   // others began the store; this node never does
 	SealKey string `json:"seal_key,omitempty"` // id of the encryption key, if a passphrase makes it
 	Removed bool   `json:"removed,omitempty"`  // the node left, or was taken out
-	Drill   bool   `json:"drill,omitempty"`    // see Config.Drill
 }
 
 // readCluster returns what a data directory says about its cluster, nothing if it has none yet.
@@ -67,7 +66,7 @@ func (n *store) adopt(k *keys) error {
 }
 
 func (n *store) recordOf(k *keys) clusterRecord {
-	record := clusterRecord{Cluster: k.cluster, Joined: k.joined, Drill: n.cfg.Drill}
+	record := clusterRecord{Cluster: k.cluster, Joined: k.joined}
 	if n.cfg.Root.Passphrase != "" {
 		record.SealKey = k.seal.ID()
 	}

@@ -1,7 +1,6 @@
 package cluster
 
 import (
-	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -33,8 +32,7 @@ func (l *leaderless) explain(ctx context.Context, n *selfCheck) string {
 	if l.since.IsZero() {
 		l.since = now
 	}
-	survey := n.members.Survey(ctx)
-	members := survey.Members
+	members := n.members.Survey(ctx).Members
 	missing := make(map[string]time.Time)
 	voters := 0
 	for _, m := range members {
@@ -57,7 +55,7 @@ func (l *leaderless) explain(ctx context.Context, n *selfCheck) string {
 	if !l.first && !late {
 		return ""
 	}
-	text := cmp.Or(survey.CutOff, l.text(members, voters))
+	text := l.text(members, voters)
 	if which := fmt.Sprint(slices.Sorted(maps.Keys(missing))); late && which != l.told {
 		l.told = which
 		n.log.Warn("no leader", "reason", text)

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cluster/enrol"
+	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/sidecar"
@@ -92,8 +93,7 @@ func (h *Host) enrolment() enrol.Config {
 // admitted refuses nodes that were removed from the cluster.
 func (h *Host) admitted(node pki.Identity) error {
 	if h.authorizer != nil && h.authorizer.RemovedNode(node.OfNode()) {
-		return fmt.Errorf("the state of this sidecar lists node %s as removed. If the node is a member of the right store, "+
-			"this sidecar has followed another store: stop it, delete %s, and start it", node.Name, filepath.Join(h.config.State, "snapshot"))
+		return &mesh.RemovedError{Node: node.Name}
 	}
 	return nil
 }

@@ -81,7 +81,8 @@ func (s *step) putBucket(c iam.PutBucket) *iam.Error {
 	); err != nil {
 		return err
 	}
-	return s.writeBucket(b)
+	s.put(iam.Change{Bucket: b})
+	return nil
 }
 
 func (s *step) deleteBucket(c iam.DeleteBucket) *iam.Error {

@@ -13,9 +13,8 @@ import (
 // until all of them are there.
 type step struct {
 	view     *state.View
-	now      iam.Time      // the store's time
-	proposed iam.Time      // by the clock of the node that proposed the command
-	ancestry *iam.Ancestry // of the secrets that the command sets; nil: unknown
+	now      iam.Time // the store's time
+	proposed iam.Time // by the clock of the node that proposed the command
 	changes  []iam.Change
 	count    int    // records that a bulk command touched
 	moved    []move // users and roles, for policies that name them

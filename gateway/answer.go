@@ -39,7 +39,7 @@ func (x *exchange) acceptExistingBucket() {
 // reportDeletedBucket removes a deleted bucket from quota usage without waiting for the next scan.
 func (x *exchange) reportDeletedBucket() {
 	if d := &x.decision; d.Action == "s3:DeleteBucket" && x.response.StatusCode < 300 {
-		x.backend.existingBuckets.remove(d.Bucket)
+		x.gateway.existingBuckets.remove(d.Bucket)
 		_, _ = x.gateway.config.Sidecar.Stored(x.in.Context(), []protocol.Stored{{Bucket: d.Bucket, Gone: true}})
 	}
 }
@@ -157,24 +157,17 @@ func (x *exchange) mapBackendError(err error) error {
 	if x.in.Context().Err() != nil {
 		return context.Canceled // the client has disconnected
 	}
-	if errors.Is(err, errUnrouted) {
-		return x.describeUnrouted()
-	}
 	x.outcomeUnknown = x.body == nil || x.body.whole.Load()
 	reason := err.Error()
 	if strings.Contains(reason, "malformed") { // net/http quotes the received bytes, which may be object content
 		reason = "the response is malformed"
 	}
-	x.gateway.config.Logger.Warn("the S3 server is not responding", "backend", x.backend.config.Backend.Host, "reason", reason)
+	x.gateway.config.Logger.Warn("the S3 server is not responding", "backend", x.gateway.config.Backend.Host, "reason", reason)
 	if failed, ok := errors.AsType[net.Error](err); ok && failed.Timeout() {
 		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not respond in time. Please try again.")
 	}
-	if _, isDown := errors.AsType[statusError](err); isDown { // during the detection
-		x.outcomeUnknown = false
-		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server is unavailable. Please try again.")
-	}
 	if failed, ok := errors.AsType[*net.OpError](err); ok && failed.Op == "dial" {
-		x.backend.detected.Store(nil) // a different server may replace it
+		x.gateway.detected.Store(nil) // a different server may replace it
 		x.outcomeUnknown = false
 		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server cannot be reached. Please try again.")
 	}

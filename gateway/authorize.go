@@ -15,7 +15,6 @@ import (
 // exchange holds the state of one request and its response.
 type exchange struct {
 	gateway      *Gateway
-	backend      *backendServer // the S3 server that has the bucket
 	in           *http.Request
 	out          http.ResponseWriter
 	began        time.Time
@@ -128,7 +127,7 @@ func newS3Error(code iam.Code, status int, message string) *sigv4.Error {
 func (x *exchange) requestDecision() {
 	x.authzRequest = sidecar.FromHTTP(x.in)
 	q := &x.authzRequest
-	q.MinIndex, q.SourceRewritten, q.QueryFiltered, q.Routes = iam.Index(x.gateway.minIndex.Load()), true, true, true
+	q.MinIndex, q.SourceRewritten, q.QueryFiltered = iam.Index(x.gateway.minIndex.Load()), true, true
 	q.Counts, q.TakesTurns, q.FiltersBuckets = x.in.Method != http.MethodOptions, true, true
 	x.signedRequest = sigv4.Request{Method: q.Method, Target: q.Target, Headers: q.Headers}
 	x.decide()
@@ -141,7 +140,6 @@ func (x *exchange) requestDecision() {
 
 func (x *exchange) decide() {
 	x.gateway.config.Sidecar.AuthorizeObjects(x.in.Context(), &x.authzRequest, &x.decision, x.collectDecision)
-	x.backend = x.gateway.route(&x.decision)
 }
 
 // collectDecision records the decision for one object of a DeleteObjects request. Other decisions are in x.decision.

@@ -13,7 +13,6 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 )
@@ -68,14 +67,13 @@ func (x *exchange) buildRequest() (*http.Request, error) {
 	return out, x.attachBody(out)
 }
 
-// newBackendRequest returns an unsigned request for a bucket or an object, on behalf of the caller.
+// newBackendRequest returns an unsigned request for a bucket or an object.
 func (x *exchange) newBackendRequest(method, bucket, key string, header http.Header, query string) *http.Request {
-	x.setOwner(header)
-	return x.backend.newBackendRequest(x.in.Context(), method, bucket, key, header, query)
+	return x.gateway.newBackendRequest(x.in.Context(), method, bucket, key, header, query)
 }
 
-func (s *backendServer) newBackendRequest(ctx context.Context, method, bucket, key string, header http.Header, query string) *http.Request {
-	backend := s.config.Backend
+func (g *Gateway) newBackendRequest(ctx context.Context, method, bucket, key string, header http.Header, query string) *http.Request {
+	backend := g.config.Backend
 	return (&http.Request{
 		Method: method, Host: backend.Host, Header: header, Proto: "HTTP/1.1", ProtoMajor: 1, ProtoMinor: 1,
 		URL: &url.URL{Scheme: backend.Scheme, Host: backend.Host, Opaque: escapePath(bucket, key), RawQuery: query},
@@ -84,7 +82,7 @@ func (s *backendServer) newBackendRequest(ctx context.Context, method, bucket, k
 
 // forward signs out with the payload hash in its X-Amz-Content-Sha256 header, and sends it to the S3 server.
 func (x *exchange) forward(out *http.Request) error {
-	if err := x.backend.signer.Sign(out, out.Header.Get(contentSum), iam.At(time.Now())); err != nil {
+	if err := x.gateway.signer.Sign(out, out.Header.Get(contentSum), iam.At(time.Now())); err != nil {
 		return err
 	}
 	if err := x.send(out); err != nil {
@@ -92,22 +90,14 @@ func (x *exchange) forward(out *http.Request) error {
 	}
 	switch x.response.StatusCode {
 	case http.StatusBadRequest, http.StatusUnauthorized, http.StatusForbidden:
-		if x.backend.fileSystemDenial(x.response.Header) == "" {
-			return x.checkKeyAccepted(out)
-		}
-	case http.StatusNotFound:
-		if out.Method != http.MethodHead && x.server != nil && x.server.name == compat.Versitygw { // its status for an unknown key
-			return x.checkKeyAccepted(out)
-		}
-	case http.StatusOK, http.StatusCreated, http.StatusAccepted, http.StatusNoContent:
-		return x.confirmWrite(out)
+		return x.checkKeyAccepted(out)
 	}
 	return nil
 }
 
 func (x *exchange) send(out *http.Request) (err error) {
 	bucket, key, _ := strings.Cut(out.URL.Opaque[1:], "/")
-	if err := x.backend.checkNotAdminAPI(x.in.Context(), bucket, key); err != nil {
+	if err := x.gateway.checkNotAdminAPI(x.in.Context(), bucket, key); err != nil {
 		return err
 	}
 	var body *stoppableBody
@@ -128,7 +118,7 @@ func (x *exchange) send(out *http.Request) (err error) {
 			return stoppable(from), err
 		}
 	}
-	x.response, err = x.backend.config.Transport.RoundTrip(out)
+	x.response, err = x.gateway.config.Transport.RoundTrip(out)
 	if body != nil {
 		body.answered.Store(true)
 	}

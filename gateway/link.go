@@ -117,7 +117,7 @@ func (l *link) sendRequest(method, key, query string) (*exchange, error) {
 	if key == "" {
 		in.URL.Path = "/" + l.bucket
 	}
-	x := &exchange{gateway: l.gateway, backend: l.gateway.first, in: in, out: l.out, began: time.Now()}
+	x := &exchange{gateway: l.gateway, in: in, out: l.out, began: time.Now()}
 	x.setRequestID()
 	x.record.Status = http.StatusServiceUnavailable // until there is a response
 	if err := sigv4.Presign(in, l.linkKey, l.gateway.config.Region, sigv4.S3, 60, iam.At(x.began)); err != nil {

@@ -20,10 +20,7 @@ func TestReadyzNamesAnS3ServerThatDoesNotAnswer(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	g, err := New(Config{Sidecar: lenient{}, Backend: backend, Key: sigv4.Credentials{AccessKeyID: "key"}})
-	if err != nil {
-		t.Fatal(err)
-	}
+	g := &Gateway{signer: newBackendSigner(sigv4.Credentials{}, ""), config: Config{Backend: backend, Transport: NewTransport(), Key: sigv4.Credentials{}}}
 	want := func(when string, needsServer bool, code int, names bool) {
 		t.Helper()
 		w := httptest.NewRecorder()

@@ -124,9 +124,6 @@ func redirectToStore(out, in *http.Request, store *url.URL) {
 // stateHeader sends the store the state of a bucket on the S3 server.
 const stateHeader = "X-Doorward-Bucket"
 
-// backendHeader sends the store the name of the S3 server. It counts only together with [witnessHeader].
-const backendHeader = "X-Doorward-Backend"
-
 // witnessHeader authenticates the gateway to the store, so that a client cannot impersonate it.
 const witnessHeader = "X-Doorward-Witness"
 
@@ -157,9 +154,6 @@ func (x *exchange) sendToStore(state string) (*http.Response, error) {
 	}
 	if out.Header.Del(witnessHeader); x.witness != "" {
 		out.Header.Set(witnessHeader, x.witness)
-	}
-	if out.Header.Del(backendHeader); x.decision.Placement.IsNamed {
-		out.Header.Set(backendHeader, x.backend.config.Name)
 	}
 	response, err := g.nodes.RoundTrip(out)
 	if err != nil {
@@ -254,18 +248,10 @@ func (x *exchange) createBucket() (err error) {
 	if _, err = x.readDocument(); err != nil {
 		return err
 	}
-	if err := x.checkNameUnused(); err != nil {
-		return err
-	}
-	if err := x.translateRegion(); err != nil {
-		return err
-	}
 	state := ""
 	switch exists, err := x.bucketExists(); {
 	case err != nil:
 		return err
-	case exists && x.decision.Placement == sidecar.Placement{IsNamed: true}:
-		return errNameInUse
 	case exists:
 		state = "exists"
 	}

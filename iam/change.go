@@ -31,7 +31,6 @@ type Change struct {
 	Flag            *Flag
 	DeletedUser     *DeletedUser
 	Grantor         *Grantor
-	DirectoryCheck  *DirectoryCheck
 	Delete          *Deletion
 }
 
@@ -86,8 +85,6 @@ func (c *Change) Table() Table {
 		return TableDeletedUsers
 	case c.Grantor != nil:
 		return TableGrantors
-	case c.DirectoryCheck != nil:
-		return TableDirectoryChecks
 	case c.Delete != nil:
 		return c.Delete.Table
 	}
@@ -123,11 +120,10 @@ const (
 	TableFlags           Table = 22
 	TableDeletedUsers    Table = 23 // sidecars are not told
 	TableGrantors        Table = 24 // not replicated to sidecars
-	TableDirectoryChecks Table = 25 // not replicated to sidecars
 )
 
 // LastTable is the table with the greatest number.
-const LastTable = TableDirectoryChecks
+const LastTable = TableGrantors
 
 var tableNames = [LastTable + 1]string{
 	TableUsers: "user", TableGroups: "group", TableRoles: "role", TablePolicies: "policy", TableAccessKeys: "access key",
@@ -135,7 +131,7 @@ var tableNames = [LastTable + 1]string{
 	TableStore: "store", TableProviders: "provider", TableEnrolments: "enrolment", TableAuthorities: "authority", TableLevels: "level",
 	TableProfiles: "instance profile", TableAccounts: "account", TableAccessRequests: "access request", TableApprovers: "approvers",
 	TableNodes: "node", TableControls: "controls", TableLimits: "limits", TableFlags: "flag", TableDeletedUsers: "deleted user",
-	TableGrantors: "grantor", TableDirectoryChecks: "directory check",
+	TableGrantors: "grantor",
 }
 
 // Noun returns what messages call a record of the table.
@@ -168,7 +164,6 @@ type Store struct {
 	Alias     string // of the account; empty: none
 	Gossip    Gossip // sidecars are not told
 	Began     Time   // the epoch, if a restore or recovery did; of two histories the later counts. Sidecars are not told
-	Backends  *Backends
 }
 
 // Gossip says which keys the nodes' gossip uses, by number: every node derives them

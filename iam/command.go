@@ -54,8 +54,6 @@ type UpdateUser struct {
 	Status   Status // zero: unchanged
 	SetPOSIX bool   // POSIX counts, nil clears
 	POSIX    *POSIX
-
-	ApprovePOSIX bool `since:"13"` // with SetPOSIX; otherwise only unchanged ids stay approved
 }
 
 // DeleteUser removes a user. Without Cascade it is refused with DeleteConflict
@@ -69,7 +67,7 @@ type DeleteUser struct {
 // somebody of an identity provider: it has the policies, or the role and the last sign-in, of the
 // command, and is inactive while it has left. A user of that name for another entry goes first, with
 // all its keys. One that stands for nobody, or for another person, is somebody else. The user also gets
-// the command's [POSIXTag], and its [EntryTag], claims and UUID if it has them. An entry with the same UUID is the same entry.
+// the command's [POSIXTag], and its [EntryTag] if it has one.
 type KeepPerson struct{ User User }
 
 // CreateGroup adds a group.
@@ -79,7 +77,6 @@ type CreateGroup struct{ Group Group }
 type UpdateGroup struct {
 	Group            Ref
 	NewName, NewPath string
-	DN, UUID         string `since:"13"` // of the LDAP entry that the group represents; empty: unchanged
 }
 
 // DeleteGroup removes a group that has no members and no policies.
@@ -204,7 +201,6 @@ type UpdateAccessKey struct {
 	SetExpires bool
 	Expires    Time
 	Secret     Sealed // nil: unchanged
-	Quarantine bool   `since:"13"` // disables the key and sets [AccessKey.Quarantined]
 }
 
 // DeleteAccessKey removes a key.
@@ -240,8 +236,7 @@ type UpdateServiceAccount struct {
 	SetExpires     bool
 	Expires        Time
 	Secret         Sealed
-	Label          string `since:"6"`  // empty: unchanged
-	Quarantine     bool   `since:"13"` // as in [UpdateAccessKey]
+	Label          string `since:"6"` // empty: unchanged
 }
 
 // DeleteServiceAccount removes a service account and its key.
@@ -398,8 +393,6 @@ type Guarded struct {
 	// [EntityTemporarilyUnmodifiable]: it has to be made again, not only guarded again.
 	Seen []Seen
 	By   Signer // who asked for it; zero: nobody who has a key
-	// Ancestry is recorded in each access key whose secret the command sets.
-	Ancestry *Ancestry
 }
 
 // Signer is the access key or session that a request was signed with. If it is revoked, or its secret was changed, before

@@ -130,13 +130,6 @@ type User struct {
 	// user may do what the role may. It has no groups or permissions boundary of its own, and no policies except those of
 	// its approved access requests.
 	Role ARN
-
-	// Claims are those of an SSO user's last sign-in that the role's trust policy tests, and the [ObjectClaim].
-	Claims []Claim
-	UUID   string // of the LDAP entry, which survives a move; empty: unknown
-
-	// ApprovedPOSIX are the ids that a file server can apply, as long as they equal POSIX.
-	ApprovedPOSIX *POSIX
 }
 
 // SignInRole returns the role whose session the user is, with the role's ID and the name of the session: the ID of the user
@@ -176,8 +169,7 @@ type Group struct {
 
 	AttachedUntil []Until[ARN] // as that of a [User]
 
-	SCIM *SCIM  // as that of a [User]
-	UUID string // as that of a [User]
+	SCIM *SCIM // as that of a [User]
 }
 
 // ARN returns the group's ARN, path included.
@@ -294,10 +286,6 @@ type AccessKey struct {
 	// LastAPI is the service of the store that signed LastUsed was for, iam or sts; empty:
 	// an S3 server.
 	LastAPI string
-
-	Ancestry *Ancestry // of the secret; nil: unknown
-	// Quarantined is set if the key was disabled because it, or one of its issuers, has leaked. A new secret enables it.
-	Quarantined bool
 }
 
 // ServiceAccount is a child of exactly one user with a key pair of its own. It
@@ -361,10 +349,6 @@ type Session struct {
 	// of an LDAP directory or the subject of a token that brought a SourceIdentity, and for other sessions of roles the
 	// unique id or entry of who began them. Zero: nobody. Sidecars are not told.
 	Person Person
-
-	// Both are nil for a session from before [AncestryLevel]. Package api/ancestry derives them for such a session.
-	Ancestry *Ancestry
-	Holder   *Holder
 }
 
 // Tag returns the value of a tag by its exact key, empty if s is nil.
@@ -415,9 +399,6 @@ type Bucket struct {
 	// made by hand. Sidecars are not told.
 	CreateRequest string
 	Named         *Names // whom Policy names. Sidecars are not told
-	// Backend is the S3 server that has the bucket; empty: [MainBackend]. A Frozen bucket accepts no writes.
-	Backend string
-	Frozen  bool
 }
 
 // Names are the users and roles that a policy names; nil: none that is known.

@@ -36,9 +36,6 @@ type Attested struct {
 	// Request.Buckets.
 	Buckets []protocol.Bucket
 
-	// Backend is the S3 server that has the buckets of [Authorizer.SeesBuckets]; empty: that of Config.Backend.
-	Backend string
-
 	client *keeper // see Request
 }
 
@@ -135,9 +132,6 @@ func (i *inquiry) weighContext(q *Attested, c *protocol.Context) {
 	i.decision.conclude(&answer, c.Action, c.Resource)
 	if b.open && answer.Effect == authz.Need {
 		i.decision.lack("bucket:" + name)
-	}
-	if i.view.HasBackends && !i.listing {
-		i.rejectMisplaced(i.checkPlacement(c.Action, name, i.authorizer.backendOr("")))
 	}
 }
 

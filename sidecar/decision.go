@@ -33,8 +33,6 @@ type Decision struct {
 	Parent    iam.ARN // of a role session, the role; of a federated user, the user
 	Session   string  // role session name
 	POSIX     *iam.POSIX
-	// POSIXApproved reports that the ids were set with the permission to do so. A server must not access files with other ids.
-	POSIXApproved bool
 	// KeyExpires is the expiration of a service account's key, such as that of a link. It is zero for other keys.
 	KeyExpires iam.Time
 
@@ -60,8 +58,6 @@ type Decision struct {
 	// Unrecorded is set by [Authorizer.SeesBuckets]: for each name, whether the bucket is visible only if it was created before
 	// BucketCutoff. It is nil if that applies to none.
 	Unrecorded []bool
-	// Placement is that of the bucket, if the question has SourceRewritten.
-	Placement Placement
 	// Limited says that the request, and its bodies, count against limits: see Request.TakesTurns.
 	Limited bool
 	unknown []string // the condition keys that the decision came to and that nobody here knows
@@ -283,7 +279,6 @@ func (d *Decision) name(c *caller) {
 	p := &c.identity.Principal
 	d.Principal, d.Account, d.Name, d.AccessKey = p.ARN, p.Account, c.name, c.id
 	d.POSIX, d.narrowed = c.posix, c.identity.Policies.Parent != nil
-	d.POSIXApproved = c.posix != nil && c.identity.HasApprovedPOSIX()
 	if c.session() {
 		d.Session = c.identity.Session.Name
 	}

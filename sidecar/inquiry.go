@@ -184,7 +184,7 @@ func (i *inquiry) dotted() bool {
 func (i *inquiry) describeForwarded() {
 	q, d := i.request, i.decision
 	d.BucketAccount = i.bucketOf(i.result.Bucket, q.BucketAccount, "", q.Buckets).owner
-	d.BucketCutoff, d.Placement = i.cutoffOf(i.result.Bucket), i.placementOf(i.result.Bucket)
+	d.BucketCutoff = i.cutoffOf(i.result.Bucket)
 	if source := i.result.Source(); source != nil {
 		d.CopySource = source.CopySource()
 		d.SourceAccount = i.bucketOf(source.Bucket, "", "", q.Buckets).owner
@@ -274,9 +274,6 @@ func (i *inquiry) weighAll(needs []s3.Need) {
 			return
 		}
 		answer = &further
-	}
-	if i.view.HasBackends {
-		i.checkNeedsPlaced(needs)
 	}
 }
 

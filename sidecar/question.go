@@ -107,12 +107,6 @@ func (n Inspection) Ask(action, resource string) Verdict {
 		i.recordAccess(action, resource, b.owner, true, &statement{shared: i.stated})
 	}
 	i.decision.conclude(&v.Whole, action, resource)
-	if i.view.HasBackends && strings.HasPrefix(resource, "arn:aws:s3:::") {
-		if name, _ := bucketAndKey(resource); i.rejectMisplaced(i.checkPlacement(action, name, i.authorizer.backendOr(""))) {
-			v.Whole = authz.Decision{Effect: authz.Deny, Explicit: true, Statement: -1} // so that no policy of the S3 server allows it
-			v.Own = v.Whole
-		}
-	}
 	i.tell()
 	return v
 }

@@ -89,7 +89,7 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 		Notify: tell,
 		Store:  node, Secrets: node, Tokens: node, Log: log, Sidecars: sidecarSource{node}, Cluster: members{node}, Audit: calls, AuditChangesOnly: records.ChangesOnly, Limits: clients.Limits, Directories: clients.Directories,
 		Endpoints: clients.Endpoints, S3: clients.S3, S3Region: clients.S3Region, TrustedProxies: clients.TrustedProxies,
-		Forked:  func() iam.Time { return node.Takeover.Past.Place().Unfinished() },
+		Forked:  func() iam.Time { return node.Takeover.Past.Place().Forked },
 		Observe: counted.observe, Used: node.RecordUses, Activity: activity{node}, AccessSummary: accessSummary{node}, Usage: node.Usage, UsageGaps: node.UsageGaps, Stored: node.Stored, AllStored: node.AllStored, Metrics: metrics, Console: console.Handler(clients.S3),
 		Ready: func() error { return checkReady(node) }, Informed: node.Informed, Stale: node.Stale, Writes: func() error { return errors.Join(checkWritable(node), calls.Err()) },
 		Trouble: func() string { return cmp.Or(node.Trouble(), sharedBucketsWarning(node.View())) },

@@ -17,15 +17,6 @@ const (
 
 // settleLoop calls settle when this node becomes the leader, and then periodically while it leads.
 func settleLoop(ctx context.Context, ticks <-chan time.Time, leads func() bool, settle func(context.Context) error, log *slog.Logger) {
-	whileLeading(ctx, ticks, leads, settleEvery, func() {
-		if err := settle(ctx); err != nil && ctx.Err() == nil {
-			log.Warn("follow-up steps of earlier changes failed", "error", err)
-		}
-	})
-}
-
-// whileLeading calls run at the first tick at which this node leads, and then at intervals.
-func whileLeading(ctx context.Context, ticks <-chan time.Time, leads func() bool, interval time.Duration, run func()) {
 	var last time.Time // zero: not since this node became the leader
 	for {
 		select {
@@ -34,9 +25,11 @@ func whileLeading(ctx context.Context, ticks <-chan time.Time, leads func() bool
 		case now := <-ticks:
 			if !leads() {
 				last = time.Time{}
-			} else if now.Sub(last) >= interval {
+			} else if now.Sub(last) >= settleEvery {
 				last = now
-				run()
+				if err := settle(ctx); err != nil && ctx.Err() == nil {
+					log.Warn("follow-up steps of earlier changes failed", "error", err)
+				}
 			}
 		}
 	}

@@ -112,7 +112,6 @@ var s3Codes = map[iam.Code]form.Refusal{
 	s3.NotImplemented:           {Code: s3.NotImplemented, Status: http.StatusNotImplemented},
 	bucketExists:                {Code: bucketExists, Status: http.StatusConflict},
 	bucketOwned:                 {Code: bucketOwned, Status: http.StatusConflict},
-	noSuchBucket:                {Code: noSuchBucket, Status: http.StatusNotFound},
 	noBucketPolicy:              {Code: noBucketPolicy, Status: http.StatusNotFound},
 	noPublicAccess:              {Code: noPublicAccess, Status: http.StatusNotFound},
 }

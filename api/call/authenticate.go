@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 
-	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
@@ -203,7 +202,7 @@ func (c *Request) checkToken(cred *sigv4.Credential) error {
 // session if temporary is set, and be a long-term key otherwise.
 func resolveUsable(view *state.View, id iam.AccessKeyID, temporary bool, now iam.Time) *authz.Identity {
 	identity, ok := authz.Resolve(view, id)
-	if !ok || (identity.Session != nil) != temporary || temporary && ancestry.IsRevoked(view, identity.Session) {
+	if !ok || (identity.Session != nil) != temporary {
 		return nil
 	}
 	if fault := identity.Refused(now); fault != authz.NoFault && !(fault == authz.Expired && isExemptFromMaxAge(identity)) {

@@ -7,7 +7,6 @@ import (
 
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/api/guard"
-	"github.com/doorward/doorward/api/settle"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
@@ -18,10 +17,9 @@ import (
 type checkResult struct {
 	changes       []iam.Change
 	effects       []effect.Effect
-	implied       []settle.Step // see [settle.Implied]
-	needsFence    bool          // it may revoke permissions, or grant some that the next request needs, so the response waits for sidecars
-	preconditions []iam.Part    // if these parts change, the command is checked again
-	rejection     *iam.Error    // the error that the state machine will return; nil if the command succeeds
+	needsFence    bool       // it may revoke permissions, or grant some that the next request needs, so the response waits for sidecars
+	preconditions []iam.Part // if these parts change, the command is checked again
+	rejection     *iam.Error // the error that the state machine will return; nil if the command succeeds
 }
 
 // checkCommand dry-runs a command and authorizes its effects with package guard. tried is an existing dry run of the command from the
@@ -50,12 +48,7 @@ func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (checkResult,
 	}
 	c.until, c.granted, c.otherAccounts = allowed.Until, newGrants(effects, after, c.Now), otherAccounts(effects, c.Caller.Account)
 	v := checkResult{needsFence: len(effects) == 0 || slices.ContainsFunc(effects, needsFence)} // a command without effects may be a retry after a lost response
-	if c.View.Store().Backends != nil && slices.ContainsFunc(tried.Changes(), func(ch iam.Change) bool { return ch.Bucket != nil }) {
-		v.needsFence = true // a gateway serves a new bucket only once it has the record
-	}
 	v.changes, v.effects, v.preconditions = tried.Changes(), effects, Parts(c.View, allowed.Depends)
-	c.issued = issuedBy(effects)
-	v.implied = settle.Implied(after, cmd, effects)
 	if c.until != 0 || slices.ContainsFunc(effects, func(e effect.Effect) bool {
 		return e.Aspect < effect.Key && e.NewExpiry != 0 && e.NewExpiry != effect.NoExpiry
 	}) {
@@ -104,7 +97,7 @@ func (c *Call) unauthorized(effects []effect.Effect) []effect.Effect {
 // so new entities need no wait.
 func needsFence(e effect.Effect) bool {
 	switch {
-	case e.Subject.Kind == iam.KindProfile, e.Created, e.Aspect == effect.SignedIn, e.Aspect == effect.Person, e.Aspect == effect.External:
+	case e.Subject.Kind == iam.KindProfile, e.Created, e.Aspect == effect.SignedIn, e.Aspect == effect.Person:
 		return false
 	case guard.IsCredential(e.Aspect):
 		return e.Shortens() || e.OldValue != "" && e.NewValue != e.OldValue

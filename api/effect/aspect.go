@@ -42,14 +42,10 @@ const (
 	POSIXClaims     = aspect.POSIXClaims
 	MFA             = aspect.MFA
 	Alias           = aspect.Alias
-	Backend         = aspect.Backend
-	Frozen          = aspect.Frozen
 	POSIX           = aspect.POSIX
-	ApprovedPOSIX   = aspect.ApprovedPOSIX
 	SessionDuration = aspect.SessionDuration
 	Restrictions    = aspect.Restrictions
 	Label           = aspect.Label
 	CreateRequest   = aspect.CreateRequest
-	External        = aspect.External
 	Undeclared      = aspect.Undeclared
 )

@@ -80,9 +80,6 @@ func newPasswordKey(c *call.Call, owner iam.Ref, secret string) (*iam.AccessKey,
 	if err != nil {
 		return nil, err
 	}
-	if err := checkNewSecret(c, id, secret); err != nil {
-		return nil, err
-	}
 	key := &iam.AccessKey{ID: id, Owner: owner, Status: iam.Active, Created: c.Now, Password: true}
 	return key, Seal(c, key, secret)
 }

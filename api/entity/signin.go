@@ -9,18 +9,16 @@ import (
 	"log/slog"
 	"slices"
 
-	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/guard"
-	"github.com/doorward/doorward/api/settle"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
 )
 
-// SSO users of the console have a role session. They get one shadow user per role, which owns their service accounts and access requests. Its
+// SSO users of the console have a role session. To own service accounts and access requests, they get one shadow user per role. Its
 // keys have the role's permissions and expire some time after the last sign-in. The provider cannot be queried
 // about users who are not signing in, so this expiration is what cuts off users who have left.
 
@@ -70,29 +68,16 @@ func providerTags(u *iam.User) []iam.Tag {
 	return []iam.Tag{{Key: iam.ProviderTag, Value: string(provider.ARN())}, {Key: iam.SourceIdentityTag, Value: u.Person.Provider + ":" + u.Person.Subject}}
 }
 
-// Renewal returns the commands that record a console sign-in for its shadow user, which extends the life of its service accounts. The
-// first sign-in creates that user, unless the account's quota of users is reached.
-func Renewal(c *call.Call, role *iam.Role, s *iam.Session, claims []iam.Claim) []iam.Command {
-	u := shadowUserFor(c.View, role, s)
-	if u.Claims = claims; u.ID != "" {
-		return []iam.Command{iam.KeepPerson{User: u}}
-	}
-	if c.View.Level() < iam.AncestryLevel {
+// Renewal returns the commands that record a sign-in for an existing shadow user, which extends the life of its service accounts.
+func Renewal(v *state.View, role *iam.Role, s *iam.Session) []iam.Command {
+	if s.Person == (iam.Person{}) {
 		return nil
 	}
-	u.Created, u.ID = c.Now, iam.UniqueID(string(role.ID)+":"+s.Name)
-	return unlessRejected(c, iam.KeepPerson{User: u})
-}
-
-// limitToTrust returns the expiration for a service account or link of a user. That of an SSO user is no later than the end of the
-// role's trust in the user.
-func limitToTrust(c *call.Call, u *iam.User, expires iam.Time) iam.Time {
-	role, ok := SignInRole(c, u)
-	if !ok {
-		return expires
+	u := shadowUserFor(v, role, s)
+	if u.ID == "" {
+		return nil
 	}
-	until, _ := c.Node.TrustedUntil(u, role, c.Now)
-	return guard.Earlier(expires, until)
+	return []iam.Command{iam.KeepPerson{User: u}}
 }
 
 // ensureSSOUser returns the caller's shadow user, and creates it if necessary, to own a service account.
@@ -108,7 +93,7 @@ func ensureSSOUser(c *call.Call) (*iam.User, error) {
 }
 
 // ReviewSignIns disables the shadow users of SSO users who have not signed in for too long, or who no longer can
-// because their provider was removed or their role no longer trusts them. It also withdraws POSIX ids that are no longer allowed.
+// because their provider or their role's trust in it has been removed. It also withdraws POSIX ids that are no longer allowed.
 // A change that fails does not stop the review of other users; the first error is returned.
 func ReviewSignIns(ctx context.Context, n *call.Node) (first error) {
 	v := n.Store.View()
@@ -138,7 +123,7 @@ func ReviewSignIns(ctx context.Context, n *call.Node) (first error) {
 			}
 		}
 	}
-	return cmp.Or(first, n.Run(ctx, settle.Rejected()))
+	return first
 }
 
 // reviewSSOUser returns the command that a review requires for a shadow user, or nil if there is none.
@@ -162,9 +147,16 @@ func reviewSSOUser(n *call.Node, v *state.View, role *iam.Role, u *iam.User) iam
 // isSignInValid reports whether an SSO user's last sign-in is still valid.
 func isSignInValid(n *call.Node, v *state.View, role *iam.Role, u *iam.User) bool {
 	p, ok := v.Provider(u.Account, u.Person.Provider)
-	now := iam.At(n.Now())
-	_, isTrusted := n.TrustedUntil(u, role, now)
-	return ok && p.SignIn != nil && isTrusted && now < signInExpiry(v, u)
+	return ok && p.SignIn != nil && trusts(role, p) && iam.At(n.Now()) < signInExpiry(v, u)
+}
+
+// trusts reports whether a role's trust policy has an Allow statement for a provider or for all principals.
+func trusts(role *iam.Role, p *iam.Provider) bool {
+	return slices.ContainsFunc(policy.ParseStored([]byte(role.Trust), policy.Trust).Statements, func(st policy.Statement) bool {
+		return st.Effect == policy.Allow && slices.ContainsFunc(st.Principals.List, func(of policy.Principal) bool {
+			return of.Type == policy.Everyone || of.Type == policy.Federated && of.Value == string(p.ARN())
+		})
+	})
 }
 
 // signInExpiry returns when an SSO user's keys expire unless the user signs in again.
@@ -177,15 +169,9 @@ func DescribeSignIn(v *state.View, u *iam.User) *v1.UserSignIn {
 	if u.Person == (iam.Person{}) {
 		return nil
 	}
-	in := &v1.UserSignIn{
+	return &v1.UserSignIn{
 		Provider: "https://" + u.Person.Provider, Subject: u.Person.Subject, Role: u.Role, Last: u.SignedIn.ISO(), Ends: signInExpiry(v, u).ISO(),
 	}
-	for _, other := range ancestry.SSOUsersOf(v, u) {
-		if other.Name != u.Name {
-			in.OtherUsers = append(in.OtherUsers, other.Name)
-		}
-	}
-	return in
 }
 
 // SignInRole returns the role from which an SSO user's shadow user gets its permissions.

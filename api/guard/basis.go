@@ -4,7 +4,6 @@ import (
 	"cmp"
 	"slices"
 
-	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
@@ -17,7 +16,7 @@ type Basis uint16
 const (
 	// STS has evaluated the trust policy or the caller's policies with the request's parameters. It permits a new session.
 	STS Basis = 1 << iota
-	// SignIn has verified a token or an LDAP password of an unsigned request. It permits only the effects of [guard.isSignIn].
+	// SignIn has verified a token or an LDAP password of an unsigned request. It permits only the effects of [isSignIn].
 	SignIn
 	// Directory has read the caller's entry from LDAP or from the SSO session. It permits the effects of [guard.isFromDirectory].
 	Directory
@@ -38,22 +37,14 @@ const (
 
 func (b Basis) has(other Basis) bool { return b&other != 0 }
 
-// isSignIn reports whether an effect starts a session, or records the sign-in on the user who signed in. That user may be new, and
-// replaces the user of an earlier LDAP entry with the same name.
-func (g *guard) isSignIn(e *effect.Effect) bool {
+// isSignIn reports whether an effect starts a session, or records the sign-in on the user who signed in.
+func isSignIn(e *effect.Effect) bool {
 	was, is := e.Record.Before.User, e.Record.After.User
 	switch {
-	case e.Deleted && e.Record.Deletes():
-		old := ancestry.UserOf(g.View, e.Subject)
-		return old != nil && old.DN != "" && ancestry.UserOf(g.After, old.Ref()) != nil
 	case e.Aspect == effect.Session:
 		return e.OldExpiry == 0
-	case is == nil:
+	case was == nil || is == nil:
 		return false
-	case was == nil:
-		return (is.DN != "" || is.Person != iam.Person{}) && slices.Contains(directoryAspects, e.Aspect)
-	case was.DN != "":
-		return slices.Contains(directoryAspects, e.Aspect)
 	case e.Aspect == effect.SCIMAttributes:
 		return was.SCIM.Pushed()
 	}
@@ -63,7 +54,7 @@ func (g *guard) isSignIn(e *effect.Effect) bool {
 
 // signInAspects are the aspects of an SSO user that a sign-in can change. directoryAspects are those that a directory can change.
 var (
-	signInAspects    = []effect.Aspect{effect.SignedIn, effect.Person, effect.Role, effect.Enabled, effect.Boundary, effect.External}
+	signInAspects    = []effect.Aspect{effect.SignedIn, effect.Person, effect.Role, effect.Enabled, effect.Boundary}
 	directoryAspects = append([]effect.Aspect{effect.Exists, effect.Directory, effect.Attached, effect.Tag}, signInAspects...)
 )
 

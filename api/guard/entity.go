@@ -184,14 +184,6 @@ func (g *guard) user(e *effect.Effect) error {
 		return g.need(onAll("doorward:CreateSCIMToken"))
 	case e.Aspect == effect.Role, e.Aspect == effect.Person: // the user's keys get the permissions of that role
 		return g.need(query{permission: "iam:UpdateAssumeRolePolicy", on: g.signInRole(is)})
-	case e.Aspect == effect.ApprovedPOSIX && is.ApprovedPOSIX == nil: // withdrawing an approval is like changing the ids
-		changed := *e
-		changed.Aspect = effect.POSIX
-		return g.entity(&changed)
-	case e.Aspect == effect.ApprovedPOSIX:
-		if a, _ := g.After.Account(is.Account); !is.ApprovedPOSIX.IsApprovable(is.Account == g.After.Store().Account, a) {
-			return iam.Errorf(iam.AccessDenied, "The POSIX IDs of user %s are not within a range that the operator has set for the account.", is.Name)
-		}
 	case e.Aspect == effect.Inline && g.belongsToRequest(e):
 		return nil
 	case e.Aspect == effect.Inline && is.Role != "" && e.NewExpiry != 0 && !e.Created && !g.restoresApproved(e):

@@ -20,18 +20,6 @@ func (r *restorer) authorizeRecreate(c iam.Change) error {
 	return nil
 }
 
-// limitPOSIXApproval returns the user to write, without an approval of POSIX ids that the caller cannot give. now may be nil.
-func (u *undoer) limitPOSIXApproval(now, to *iam.User) *iam.User {
-	if to.ApprovedPOSIX == nil || now != nil && now.ApprovedPOSIX.Text() == to.ApprovedPOSIX.Text() ||
-		entity.CanApprovePOSIX(u.Call, to.Account, entity.TargetOf(entity.OfUser(to)), to.ApprovedPOSIX) {
-		return to
-	}
-	u.notes = append(u.notes, "The POSIX IDs of user "+to.Name+" are not approved for a shared file system. Set them again with the permission doorward:SetUserPOSIX.")
-	limited := *to
-	limited.ApprovedPOSIX = nil
-	return &limited
-}
-
 // checkSignInRole rejects an SSO user whose role no longer exists with the same unique id.
 func (r *restorer) checkSignInRole(u *iam.User) error {
 	if u.Role == "" {

@@ -56,13 +56,13 @@ type Config struct {
 
 // Errors of [Directory.Authenticate].
 var (
-	// ErrRefused: there is no such user, or not exactly one, or its account has expired or is locked, or the password is wrong.
+	// ErrRefused: there is no such user, or not exactly one, or the password is wrong.
 	// Which of them, only the operator may know.
 	ErrRefused = errors.New("the LDAP user name or password is incorrect")
 	// ErrUnreachable: the directory did not answer, or refused the lookup account. Ask
 	// again later.
 	ErrUnreachable = errors.New("the LDAP directory cannot be queried")
-	// ErrNoEntry is of [Directory.Locate]: the directory does not have the DN.
+	// ErrNoEntry is of [Directory.Entry]: the directory does not have the DN.
 	ErrNoEntry = errors.New("the directory has no such entry")
 )
 
@@ -74,20 +74,8 @@ type Person struct {
 	Policies []string // names of managed policies, each once; empty: nobody gave the user any
 	UUID     string   // entryUUID, or the bytes of objectGUID; empty if the directory returns neither
 
-	IDs     []string  // the [Entry.UUID] of the user and of each group; an empty string for each that has none
-	Created time.Time // of the entry; zero: unknown
-	Expires time.Time // of the account; zero: never
-
 	POSIX        *iam.POSIX // nil: none
 	POSIXProblem error      // why the user's attributes yield no POSIX ids; nil if they do, or if there are none
-}
-
-// ID returns the [Entry.UUID] of the user.
-func (p Person) ID() string {
-	if len(p.IDs) == 0 {
-		return ""
-	}
-	return p.IDs[0]
 }
 
 // Digest identifies the entry. An entry that is deleted and created again has the same DN, but another digest.

@@ -4,13 +4,11 @@ import (
 	"cmp"
 	"context"
 	"encoding/binary"
-	"errors"
 	"fmt"
 	"net"
 	"slices"
 	"strconv"
 	"strings"
-	"time"
 
 	"github.com/go-ldap/ldap/v3"
 )
@@ -99,7 +97,7 @@ const (
 // person looks the user up. Groups are read before anything is proved: the lookup account may
 // see them, and not every user.
 func (d *Directory) person(conn *ldap.Conn, name string) (Person, error) {
-	attributes := append([]string{d.config.NameAttribute, primaryGroup, securityID, entryUUID, objectGUID}, validityAttributes...)
+	attributes := []string{d.config.NameAttribute, primaryGroup, securityID, entryUUID, objectGUID}
 	if source := d.config.POSIX; source != nil {
 		attributes = append(attributes, source.UID, source.GID)
 	}
@@ -121,23 +119,13 @@ func (d *Directory) person(conn *ldap.Conn, name string) (Person, error) {
 	if p.Name, err = nameOf(users[0].GetEqualFoldAttributeValues(d.config.NameAttribute), name); err != nil || p.DN == "" {
 		return Person{}, fmt.Errorf("%w: attribute %s of %s: %w", ErrRefused, d.config.NameAttribute, p.DN, err)
 	}
-	p.IDs, p.Created = []string{uuidOf(users[0])}, readCreation(users[0])
-	if p.Expires, err = readExpiry(users[0].GetEqualFoldAttributeValue); !p.Expires.IsZero() && !time.Now().Before(p.Expires) {
-		err = errors.New("the account has expired")
-	}
-	if err := cmp.Or(err, checkLocks(users[0].GetEqualFoldAttributeValue)); err != nil {
-		return Person{}, fmt.Errorf("%w: %s: %w", ErrRefused, p.DN, err)
-	}
 	if d.config.GroupBase != "" {
-		switch err := d.addGroups(conn, &p, users[0]); {
-		case errors.Is(err, errTooManyGroups):
-			return Person{}, fmt.Errorf("%w: %s: %w", ErrRefused, p.DN, err)
-		case err != nil:
+		if p.Groups, err = d.groupsOf(conn, p, users[0]); err != nil {
 			return Person{}, fmt.Errorf("%w: search for groups: %w", ErrUnreachable, err)
 		}
 	}
 	d.resolve(conn)
-	p.Policies = d.policiesOf(append([]string{p.DN}, p.Groups...), p.IDs)
+	p.Policies = d.policiesOf(append([]string{p.DN}, p.Groups...))
 	return p, nil
 }
 
@@ -168,39 +156,34 @@ func nameOf(values []string, typed string) (string, error) {
 	return "", fmt.Errorf("%d values, and none matches the name that was entered", len(values))
 }
 
-var errTooManyGroups = errors.New("the user is in too many groups")
-
-// addGroups adds the groups of a user: those that the filter finds for it, its primary
+// groupsOf returns the groups of a user: those that the filter finds for it, its primary
 // group in Active Directory, and the groups that have one of these as a member. More than
 // maxGroups are an error: a Deny on one that was not read would not apply.
-func (d *Directory) addGroups(conn *ldap.Conn, p *Person, user *ldap.Entry) error {
+func (d *Directory) groupsOf(conn *ldap.Conn, p Person, user *ldap.Entry) (groups []string, err error) {
 	filter := filled(d.config.GroupFilter, p.Name, p.DN)
 	if primary := primaryGroupOf(user); primary != nil {
 		filter = "(|" + filter + "(" + securityID + "=" + ldap.EscapeFilter(string(primary)) + "))"
 	}
 	for filter != "" {
-		found, err := d.search(conn, d.config.GroupBase, filter, maxGroups+1, entryUUID, objectGUID)
-		if ldap.IsErrorWithCode(err, ldap.LDAPResultSizeLimitExceeded) {
-			return errTooManyGroups
-		}
+		found, err := d.search(conn, d.config.GroupBase, filter, maxGroups+1, "1.1")
 		if err != nil {
-			return err
+			return nil, err
 		}
 		var outer strings.Builder
 		for _, g := range found {
-			if !slices.Contains(p.Groups, g.DN) {
-				p.Groups, p.IDs = append(p.Groups, g.DN), append(p.IDs, uuidOf(g))
+			if !slices.Contains(groups, g.DN) {
+				groups = append(groups, g.DN)
 				outer.WriteString(filled(d.config.GroupFilter, p.Name, g.DN))
 			}
 		}
-		if len(p.Groups) > maxGroups {
-			return errTooManyGroups
+		if len(groups) > maxGroups {
+			return nil, fmt.Errorf("%s is in more than %d groups", p.DN, maxGroups)
 		}
 		if filter = ""; outer.Len() > 0 && strings.Contains(d.config.GroupFilter, "%d") {
 			filter = "(|" + outer.String() + ")"
 		}
 	}
-	return nil
+	return groups, nil
 }
 
 // primaryGroupOf returns the security identifier of a user's primary group, nil outside of

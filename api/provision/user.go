@@ -11,7 +11,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/scim"
-	"github.com/doorward/doorward/api/settle"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 )
@@ -204,7 +203,7 @@ func createUser(r *request) (response, error) {
 	}
 	err = r.commitAtomically([]iam.Command{iam.CreateUser{User: u}})
 	if err == nil && s.Disabled {
-		err = r.FollowUp(settle.Departure(u.Ref())...)
+		err = r.revokeAccess(&u)
 	}
 	return response{http.StatusCreated, userResource(r, &u), userLocation(&u)}, err
 }
@@ -291,8 +290,8 @@ func changeUser(r *request, u *iam.User, x scim.Resource) (response, error) {
 	if changed, ok := r.View.User(u.Account, now.Name); ok {
 		u = changed
 	}
-	if leaves { // also for a user whom an administrator had already disabled
-		err = r.FollowUp(settle.Departure(u.Ref())...)
+	if leaves {
+		err = r.revokeAccess(u)
 	}
 	return response{status: http.StatusOK, body: userResource(r, u)}, err
 }

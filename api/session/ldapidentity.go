@@ -86,11 +86,7 @@ func AssumeRoleWithLDAPIdentity(c *call.Call) (any, error) {
 	if c.View.Level() >= entity.FederationLevel {
 		s.Tags = append(released.WithPOSIX(nil, entity.SignInPOSIX(c, person.DN, person.POSIX, person.POSIXProblem)), released.EntryTag(person.Digest()))
 	}
-	if !person.Expires.IsZero() {
-		s.Expires = min(s.Expires, iam.At(person.Expires))
-	}
-	s.Holder = &iam.Holder{Account: account, DN: person.DN, Entry: person.Digest(), UUID: person.ID()}
-	given, err := begin(c, s, entity.RecordLDAPSignIn(c, person, arns)...)
+	given, err := begin(c, s)
 	answer := assumedXML{Credentials: given}
 	answer.AssumedRoleUser.ARN = c.Caller.ARN
 	answer.AssumedRoleUser.AssumedRoleID = string(root.Account) + ":" + s.Name

@@ -90,16 +90,6 @@ func FinishSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignedIn, error) {
 	if err != nil {
 		return nil, err
 	}
-	holder := holderOfToken(p, id)
-	if err := checkHolder(c, holder); err != nil {
-		return nil, err
-	}
-	if commands := recordClaims(c, holder, id, ""); len(commands) > 0 { // also if no role is left to sign in with
-		c.Caller.Account = p.Account
-		if err := c.Propose(iam.Batch{Commands: commands}); err != nil {
-			return nil, err
-		}
-	}
 	answer := &v1.SignedIn{Token: text, Name: displayName(id.token), Roles: rolesFor(c, p, id)}
 	if len(answer.Roles) == 0 {
 		return nil, iam.Errorf(iam.AccessDenied, "%s authenticated you, but you are not allowed to assume any role in this store. Ask an administrator for a role that trusts you or one of your groups.", p.SignIn.Name)

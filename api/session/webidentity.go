@@ -10,7 +10,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
-	"github.com/doorward/doorward/api/guard"
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
@@ -247,11 +246,30 @@ func claimed(c *call.Call, role *iam.Role, id webIdentity, provider *iam.Provide
 	c.DescribeTarget(ctx, entity.TargetOf(entity.OfRole(role)))
 	c.DescribeParameters(ctx)
 	c.DescribeSession(ctx)
-	for claim, values := range id.conditionClaims {
-		guard.SetClaim(ctx, id.issuer+":"+claim, values)
+	for claim := range id.token.Claims {
+		switch claim {
+		case "iss", "aud", "azp", "sub", "exp", "iat", "nbf":
+			continue
+		}
+		setClaim(ctx, id.issuer+":"+claim, id.token.Texts(claim))
+	}
+	setClaim(ctx, id.issuer+":aud", []string{id.audience})
+	setClaim(ctx, id.issuer+":oaud", id.original)
+	if subject := id.token.Text("sub"); subject != "" {
+		setClaim(ctx, id.issuer+":sub", []string{subject})
 	}
 	describeClaims(ctx, role, id, provider)
 	return ctx
+}
+
+func setClaim(ctx *authz.Context, key string, values []string) {
+	switch len(values) {
+	case 0:
+	case 1:
+		ctx.SetNamed(key, values[0])
+	default:
+		ctx.SetNamedList(key, values)
+	}
 }
 
 // proved asks the provider's keys, once the store may connect to it.
@@ -292,7 +310,7 @@ func webSession(c *call.Call, role *iam.Role, lasts uint32, id webIdentity, prov
 	if err != nil {
 		return nil, err
 	}
-	s.Person, s.Holder = signsIn(c, &s, id, provider), holderOfToken(provider, id)
+	s.Person = signsIn(c, &s, id, provider)
 	if c.View.Level() >= subjectLevel {
 		s.Tags = append(s.Tags, iam.Tag{Key: iam.ProviderTag, Value: string(provider.ARN())})
 	}
@@ -306,7 +324,7 @@ func webSession(c *call.Call, role *iam.Role, lasts uint32, id webIdentity, prov
 	}
 	addClaimTags(c, &s, role, id, provider)
 	warnUnknownClaims(c, id)
-	given, err := begin(c, s, append(recordSSOSignIn(c, role, &s, id), entity.RecordSubject(person, subject)...)...)
+	given, err := begin(c, s, append(entity.Renewal(c.View, role, &s), entity.RecordSubject(person, subject)...)...)
 	if err == nil {
 		_, err = pushedAs(c, role.Account, id.token) // who left meanwhile is not told the secret
 	}

@@ -117,8 +117,6 @@ type CallerAccess struct {
 	Resource string           `json:"resource"`
 	Access   map[string]Reach `json:"access"`
 	Named    []string         `json:"named"` // objects, and folders with a trailing slash
-	// Backend is the bucket's S3 server, if the store's servers have names and the caller has any access.
-	Backend string `json:"backend,omitempty"`
 }
 
 // Inquiry is a request by the caller that is to be explained.

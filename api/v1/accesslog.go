@@ -3,7 +3,6 @@ package v1
 import (
 	"strings"
 
-	"github.com/doorward/doorward/authz/tenancy"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -37,7 +36,7 @@ const AccessLogBucket = "doorward-access-log"
 
 // AccessLogAccounts is the prefix of the ten account numbers that are reserved for the owner of the access log. Only the operator can
 // choose a number, and generated numbers never begin with zero, so a tenant cannot obtain the log by creating a bucket of its name.
-const AccessLogAccounts = tenancy.AccessLogAccounts
+const AccessLogAccounts = "00000099990"
 
 // IsAccessLogAccount reports whether an account is dedicated to the access log.
 func IsAccessLogAccount(id iam.AccountID) bool {
@@ -74,7 +73,6 @@ type AccessEvent struct {
 	TLS          string        `json:"tls,omitempty"` // 1.2, 1.3 or unknown; empty for plain HTTP
 	UserAgent    string        `json:"user_agent,omitempty"`
 	Code         iam.Code      `json:"code,omitempty"`   // the S3 error; it can accompany status 200
-	Reason       string        `json:"reason,omitempty"` // why a shared file system denied the request
 	Broken       bool          `json:"broken,omitempty"` // the connection was aborted before the end of the response
 }
 

@@ -15,7 +15,7 @@ var (
 	TakeAccess = Call[None, Taken]{route("DELETE /v1/grants", "iam:DeleteUserPolicy",
 		"revoke from `?user=`, `group` or `role` all inline policies that only grant access to `bucket`; `prefix` or `access` revokes only the matching grants. Access from other sources is not affected. A group needs `iam:DeleteGroupPolicy`, a role `iam:DeleteRolePolicy`", OfUser, OfGroup, OfRole, InBucket, Prefix, Kinds)}
 	AssignBucket = Call[Owner, Done]{route("PUT /v1/buckets/{name}", "doorward:AssignBucket",
-		"assign the bucket to an `account`, by name or number; `backend` names the S3 server of a bucket that has no record", BucketName)}
+		"assign the bucket to an `account`, by name or number", BucketName)}
 	LimitBucket = Call[portable.Limits, Done]{route("PUT /v1/buckets/{name}/limits", "doorward:SetLimits",
 		"replace the bucket's rate limits: `requests_per_second`, `upload_bytes_per_second`, `download_bytes_per_second`; and its quotas: `storage_bytes`, `objects`. See [limits](../accounts.md#limits-and-quotas)", BucketName)}
 	EndSharedBuckets = Call[None, Done]{route("DELETE /v1/shared-buckets", "doorward:AssignBucket",
@@ -32,9 +32,6 @@ type Bucket struct {
 	Unrecorded bool     `json:"unrecorded,omitempty"`
 	Policy     string   `json:"policy,omitempty"`
 	Public     []string `json:"public,omitempty"` // the kinds of anonymous access
-
-	Backend string `json:"backend,omitempty"` // the S3 server, if the store's servers have names
-	Frozen  bool   `json:"frozen,omitempty"`
 
 	Limits *portable.Limits `json:"limits,omitempty"` // on the S3 servers; nil if none
 	Stored *Stored          `json:"stored,omitempty"` // nil if unknown
@@ -99,7 +96,6 @@ func (p Buckets) Items() []Bucket { return p.Buckets }
 // Owner is the account to which a bucket is assigned, by name or number.
 type Owner struct {
 	Account iam.AccountID `json:"account" audit:"kept"`
-	Backend string        `json:"backend,omitempty" audit:"kept"`
 }
 
 // Usage is the usage by requests of one kind.

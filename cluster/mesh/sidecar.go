@@ -30,14 +30,3 @@ func AtSite(site string) func(net.Conn) bool {
 		return ok && c.Peer.Site == site
 	}
 }
-
-// Generation returns the epoch of the node that was dialed, and whether a restore, recovery or takeover began it.
-func (c *Conn) Generation() (epoch uint64, isRecovered bool) {
-	return c.history.Epoch, c.history.Began != 0
-}
-
-// Contests reports whether the store of the node that was dialed contests the store of another: see [History.Contests].
-func (c *Conn) Contests(other net.Conn) bool {
-	later, ok := other.(*Conn)
-	return ok && c.Peer.Cluster == later.Peer.Cluster && c.history.Epoch != later.history.Epoch && c.history.Contests(later.history)
-}

@@ -142,11 +142,6 @@ type Health struct {
 	History []string      // what contradicts the history of the store, and what to do
 	Backup  iam.Time      // when the last backup of the store was taken; zero: never
 
-	// Topics has the warnings of History by topic, so that each is reported once. Builds below feature level 13 send none.
-	Topics map[string]string
-	// Unconfirmed is the time since it last confirmed its state with a quorum, or else since it started. Those builds send zero.
-	Unconfirmed time.Duration
-
 	// WholeBackup is when the last one was taken whose client has confirmed that the file is whole.
 	WholeBackup iam.Time
 
@@ -162,8 +157,6 @@ type Health struct {
 	Successor Successor
 	Forked    iam.Time   // see mesh.History
 	Led       mesh.Spans // likewise
-	Replaced  []string   // see lineage.Origin
-	Finished  iam.Time   // see lineage.Place
 
 	// Rival is another store that is running beside this one while neither is superseded (split brain); zero: none is.
 	Rival Successor

@@ -37,7 +37,6 @@ const (
 	deleteMarkerAttribute = "delete-marker"
 	tagsAttribute         = "X-Amz-Tagging"
 	metadataAttribute     = "metadata"
-	partsAttribute        = "mp-metadata"
 	versionIDAttribute    = "version-id"
 )
 

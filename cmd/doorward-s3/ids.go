@@ -33,14 +33,9 @@ func checkQueryIDs(c fiber.Ctx) error {
 			continue
 		}
 		if rejected, ok := checkID(string(name), string(value)).(s3err.APIError); ok {
-			return reject(c, rejected)
+			c.Response().Header.SetContentType(fiber.MIMEApplicationXML)
+			return c.Status(rejected.StatusCode()).Send(rejected.XMLBody(utils.EnsureRequestIDs(c)))
 		}
 	}
 	return c.Next()
-}
-
-// reject responds with an error from a middleware.
-func reject(c fiber.Ctx, err s3err.APIError) error {
-	c.Response().Header.SetContentType(fiber.MIMEApplicationXML)
-	return c.Status(err.StatusCode()).Send(err.XMLBody(utils.EnsureRequestIDs(c)))
 }

@@ -28,7 +28,6 @@ var elsewhere = [][3]string{
 	{"docs/integrations.md", "vault ", "needs Vault; e2e/matrix makes its calls"},
 	{"docs/integrations.md", "helm ", "needs Kubernetes and a registry of AWS"},
 	{"docs/import.md", "mc ", "needs MinIO's command line; e2e/mc runs it"},
-	{"docs/several-servers.md", "", "needs two S3 servers and rclone; e2e/backends"},
 	{"docs/sign-in.md", "doorward login ", "needs a browser; e2e/console"},
 	{"docs/sign-in.md", "doorward oidc ", "needs an identity provider; e2e/console has one"},
 	{"docs/cluster.md", "", "needs several hosts; TestClusterPageIsRun plays them"},
@@ -45,7 +44,6 @@ var elsewhere = [][3]string{
 	{"docs/s3-servers.md", "versitygw ", "needs versitygw; e2e/clients"},
 	{"docs/s3-servers.md", "MINIO_", "needs MinIO; e2e/minio"},
 	{"docs/s3-servers.md", "RUSTFS_", "needs RustFS"},
-	{"docs/shared-files.md", "", "needs the package, and root; e2e/install"},
 	{"docs/sites.md", "", "needs a site that is lost; TestScripts/sites"},
 }
 

@@ -171,6 +171,12 @@ export const mayCall = async (action, resource, context) => (await v1("POST", ["
 // mayAsk asks the same of an action of IAM on the caller itself.
 export const mayAsk = async (action) => may(action) || might(action) && mayCall(action, who.arn);
 
+// download gets a file of /v1.
+export async function download(path) {
+  const response = await send(who.session, { service: "iam", method: "GET", path: "/v1/" + path.map(segment).join("/") });
+  return response.ok ? response.blob() : readJSON(await response.text(), false);
+}
+
 function readJSON(text, ok) {
   let answer;
   try {

@@ -2,15 +2,11 @@
 # Lines that begin with # show defaults.
 
 # The S3 server, and a file with its access key, ACCESSKEY:SECRET, readable only by the user doorward.
-# For a shared file system, it is the socket of doorward-s3, such as unix:///run/doorward-s3/srv-data.sock.
 backend: http://127.0.0.1:9000
 backend_key_file: /etc/doorward/backend.key
 # The ID of the access key, if that file holds only the secret key.
 #backend_access_key: ""
-# The findings of `doorward gateway probe`. The default is a file in the state directory.
-#backend_probe_file: ""
 # The gateway detects the type of S3 server and logs it. Set these if the detection is wrong.
-#backend_type: ""
 #exact_keys:
 #trailing_checksums:
 #conditional_writes:
@@ -21,12 +17,6 @@ backend_key_file: /etc/doorward/backend.key
 #aes256_requests: warn
 # Measure only the buckets that count toward a quota. Cloud providers bill each listing.
 #measure_quotas_only: false
-
-# For a store with several S3 servers: this server's name, a directory with a file NAME.yaml for
-# each further server, and the server that gets new buckets.
-#backend_name: main
-#more_backends: ""
-#new_buckets: ""
 
 # The address for S3 clients. It uses TLS if a certificate is set.
 #listen: :8080

@@ -39,14 +39,12 @@ encryption_key:
 #  env: ""
 #  credential: ""
 #  passphrase: ""
-#  command: ""
 # The previous encryption key, during a key rotation.
 #previous_encryption_key:
 #  file: ""
 #  env: ""
 #  credential: ""
 #  passphrase: ""
-#  command: ""
 
 # The address for other nodes and sidecars, always with TLS. With `listen: ":8471"` and `advertise:
 # HOST:8471`, other machines can reach it. Without certificate files, the store issues and

@@ -6,7 +6,5 @@ case "$1" in
 remove | 0)
 	systemctl disable --now doorward.service doorward-sidecar.service doorward-gateway.service \
 		doorward-sidecar.socket doorward-versitygw.socket doorward-auth.socket doorward-backup.timer
-	systemctl stop 'doorward-s3@*'
-	systemctl disable doorward-s3@.service
 	;;
 esac

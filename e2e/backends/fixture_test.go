@@ -1,7 +1,6 @@
 package backends
 
 import (
-	"cmp"
 	"crypto/md5"
 	"fmt"
 	"os"
@@ -66,9 +65,8 @@ func newFixture(t *testing.T, s *site) *fixture {
 	for _, a := range areas {
 		f.fill(t, a)
 	}
-	s.shellUser.prepare(t)
-	if s.objects != "" {
-		for _, dir := range []string{cmp.Or(s.oldVersions, s.objects), s.objects} {
+	if s.oldVersions != "" {
+		for _, dir := range []string{s.oldVersions, s.objects} {
 			must(t, os.WriteFile(filepath.Join(dir, "..", "note.txt"), []byte(marker), 0o600))
 		}
 	}
@@ -77,7 +75,7 @@ func newFixture(t *testing.T, s *site) *fixture {
 
 func (f *fixture) fill(t *testing.T, a area) {
 	create := request{method: "PUT", bucket: a.bucket}
-	if a.versioned && f.shellUser == nil {
+	if a.versioned {
 		create.header = pairs("X-Amz-Bucket-Object-Lock-Enabled", "true") // which enables versioning
 	}
 	f.gateway.do(t, create)

@@ -100,9 +100,6 @@ func (f *fixture) hostileKeys(a area) (keys []string) {
 	} {
 		keys = append(keys, a.folder+name)
 	}
-	for _, name := range f.shellUser.names() {
-		keys = append(keys, a.folder+name)
-	}
 	return slices.DeleteFunc(keys, func(key string) bool { return key == "" })
 }
 
@@ -129,7 +126,7 @@ func (f *fixture) hostileIDs(a area) []string {
 func (f *fixture) hostilePositions(a area) []string {
 	return []string{"", "/", "a", "adam/", "ann", "ann-", "bob", "bob/", "bob/a", "/bob/", "bob//", "zoe/", "\U0010FFFF", "Ym9iLw==",
 		a.folder + "/", a.folder + "..", a.folder + "../", a.folder + "../bob/", a.folder + "..\\bob\\", a.folder + "../../other/", a.folder + "%2E%2E/bob/",
-		a.folder + ".sgwtmp/", a.folder + ".sgwtmp/multipart/", a.folder + ".uploads/", a.folder + "doc.versions/", a.folder + "swapped/"}
+		a.folder + ".sgwtmp/", a.folder + ".sgwtmp/multipart/", a.folder + ".uploads/", a.folder + "doc.versions/"}
 }
 
 // hostileValues returns text for any parameter, header or body field.

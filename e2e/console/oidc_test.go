@@ -116,7 +116,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 		t.Errorf("signed in at %s", at)
 	}
 	b.visit("#/users")
-	b.see("Role people")
+	b.see("No users yet")
 
 	// When her session has ended, she goes on where she was.
 	s.doorward(t, "session", "revoke", "--role", "people")

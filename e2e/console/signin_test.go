@@ -95,7 +95,7 @@ func TestPeopleOfTheDirectorySignIn(t *testing.T) {
 	b.press("Sign in")
 	b.see("Needs attention")
 	b.visit("#/users")
-	b.see("All buckets") // the row of the user that the sign-in has created
+	b.see("No users yet")
 	if buttons := b.run(`return document.querySelector("main .title").innerText`); buttons != "Users and apps" {
 		t.Errorf("an auditor is offered to change something: %v", buttons)
 	}
@@ -192,7 +192,7 @@ func TestPeopleOfAnAccountsDirectorySignIn(t *testing.T) {
 	b.navigate(s.Endpoint + "/console/")
 	b.see("Needs attention")
 	b.visit("#/users")
-	b.see("All buckets") // the row of the user that the sign-in has created
+	b.see("No users yet")
 	var sessions []struct {
 		ID string `json:"access_key_id"`
 	}

@@ -24,18 +24,13 @@ type Server struct {
 
 // StartVersitygw runs versitygw with its buckets in dir/objects, and their old versions in dir/versions.
 func StartVersitygw(ctx context.Context, program, dir string, key sigv4.Credentials) (*Server, error) {
-	return StartVersitygwWith(ctx, program, dir, key)
-}
-
-// StartVersitygwWith is [StartVersitygw] with further global flags.
-func StartVersitygwWith(ctx context.Context, program, dir string, key sigv4.Credentials, flags ...string) (*Server, error) {
 	objects, versions := filepath.Join(dir, "objects"), filepath.Join(dir, "versions")
 	address, err := freeport.Address()
 	if err := errors.Join(err, os.Mkdir(objects, 0o700), os.Mkdir(versions, 0o700)); err != nil {
 		return nil, err
 	}
 	env := []string{"ROOT_ACCESS_KEY=" + string(key.AccessKeyID), "ROOT_SECRET_KEY=" + key.Secret}
-	return startServer(ctx, dir, address, key, env, program, append(flags, "--quiet", "--keep-alive", "--port", address, "posix", "--versioning-dir", versions, objects)...)
+	return startServer(ctx, dir, address, key, env, program, "--quiet", "--keep-alive", "--port", address, "posix", "--versioning-dir", versions, objects)
 }
 
 // StartMinIO runs MinIO without its update check.

@@ -70,7 +70,6 @@ func appendEvent(b []byte, at time.Time, e *v1.AccessEvent) []byte {
 	b = appendOptional(b, `,"tls":"`, e.TLS)
 	b = appendOptional(b, `,"user_agent":"`, e.UserAgent)
 	b = appendOptional(b, `,"code":"`, string(e.Code))
-	b = appendOptional(b, `,"reason":"`, e.Reason)
 	if e.Broken {
 		b = append(b, `,"broken":true`...)
 	}

@@ -104,9 +104,6 @@ func (l *Log) wakeWriter() {
 // IsOwnBucket reports whether the log is stored in the named bucket.
 func (l *Log) IsOwnBucket(name string) bool { return l.opened.Load() && name == l.config.Bucket }
 
-// Dropped returns the number of events that were lost because the buffer was full.
-func (l *Log) Dropped() uint64 { return l.buffer.dropped.Load() }
-
 // Warning returns why events cannot be stored, or "".
 func (l *Log) Warning() string {
 	if text := l.problem.Load(); text != nil {

@@ -34,7 +34,6 @@ type Request struct {
 	Received, Sent int64
 	Denied         bool // by the decision, or afterwards by a limit or quota
 	Broken         bool
-	FileDenial     string // why a shared file system denied the request, or some objects of a DeleteObjects request
 }
 
 // Object is one object of a DeleteObjects request.
@@ -105,7 +104,7 @@ func isRead(method string) bool {
 }
 
 func (r *Request) isDenied() bool {
-	return r.In.Method != http.MethodOptions && (r.Denied || !r.Decision.Allowed() || r.Code == iam.AccessDenied || r.FileDenial != "")
+	return r.In.Method != http.MethodOptions && (r.Denied || !r.Decision.Allowed() || r.Code == iam.AccessDenied)
 }
 
 // describe returns the event of a request as a whole.
@@ -140,9 +139,6 @@ func (r *Request) describe() v1.AccessEvent {
 	}
 	if e.Version == "" && e.Key != "" {
 		e.Version = findVersion(r.In.URL.RawQuery)
-	}
-	if r.FileDenial != "" && len(r.Objects) == 0 {
-		e.Code, e.Reason = iam.AccessDenied, r.FileDenial
 	}
 	if e.Code == "" {
 		e.Code = findErrorCode(capturedBody(r.Out))
@@ -220,9 +216,6 @@ func (r *Request) describeDeletions(whole v1.AccessEvent) []v1.AccessEvent {
 			result.Code = code
 		}
 		e.Code, e.Version, e.DeleteMarker = cmp.Or(result.Code, e.Code), cmp.Or(e.Version, result.Marker), result.DeleteMarker
-		if e.Code == iam.AccessDenied && r.FileDenial != "" {
-			e.Type, e.Reason = v1.EventDenied, r.FileDenial
-		}
 	}
 	return events
 }

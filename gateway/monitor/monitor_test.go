@@ -7,7 +7,6 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/gateway"
-	"github.com/doorward/doorward/iam"
 )
 
 type backendDown struct{ probes int }
@@ -38,5 +37,3 @@ func TestOnlyServerErrorsOfTheLastMinuteCount(t *testing.T) {
 		t.Errorf("a minute later: %+v after %d probes", s, g.probes)
 	}
 }
-
-func (*backendDown) DescribeBuckets(*iam.GatewayStatus) {}

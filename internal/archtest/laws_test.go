@@ -25,7 +25,7 @@ var floors = [][]string{
 	{"authz", "fsm", "raft", "sidecar/client"},
 	{"api", "cluster", "sidecar", "console"},
 	{"embed", "store", "gateway"},
-	{"bench", "internal/tenanttest", "internal/revocationtest"},
+	{"bench", "internal/tenanttest"},
 	{"cmd", "examples"},
 }
 
@@ -37,7 +37,7 @@ var sideways = map[string]string{
 
 // quiet rooms replay alike on every replica and decide alike on every host: they
 // start no goroutine, read no clock, roll no dice, do no I/O and write no log.
-var quiet = []string{"iam", "authz", "fsm", "sidecar/protocol", "api/ancestry", "api/effect", "api/guard", "api/settle", "api/publicaccess"}
+var quiet = []string{"iam", "authz", "fsm", "sidecar/protocol", "api/effect", "api/guard", "api/settle", "api/publicaccess"}
 
 // banned imports of the quiet rooms, each with the reason.
 var banned = map[string]string{

@@ -11,7 +11,6 @@ import (
 	"time"
 
 	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
 	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/doorward/doorward/authz"
@@ -231,7 +230,7 @@ func (m *Metrics) histogram() prometheus.Metric {
 // Handler serves the counters, and those of others, in a registry of their own.
 func (m *Metrics) Handler(others ...prometheus.Collector) http.Handler {
 	registry := prometheus.NewRegistry()
-	for _, c := range append(others, m, collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{})) {
+	for _, c := range append(others, m) {
 		registry.MustRegister(c)
 	}
 	return promhttp.HandlerFor(registry, promhttp.HandlerOpts{})

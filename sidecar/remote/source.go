@@ -178,10 +178,6 @@ func (s *Source) Redial(ctx context.Context) error {
 		return err
 	}
 	conn, err := s.dial(ctx, old.address)
-	if err == nil && !isSameGeneration(old.conn, conn) {
-		conn.Close()
-		err = ErrLost
-	}
 	if err != nil {
 		old.conn.Close()
 		return err
@@ -210,10 +206,7 @@ func (s *Source) connect(ctx context.Context, from wire.Position) (*session, err
 		conn, err := s.dial(ctx, address)
 		if err == nil {
 			session := newSession(s, conn, address)
-			if err = s.checkGeneration(ctx, conn, address, from); err == nil {
-				err = session.subscribe(from)
-			}
-			if err == nil {
+			if err = session.subscribe(from); err == nil {
 				s.mu.Lock()
 				s.current = session
 				s.mu.Unlock()
@@ -313,9 +306,9 @@ func (s *Source) SigningKey(ctx context.Context, id iam.AccessKeyID, scope wire.
 }
 
 // BucketChanged implements [replica.BucketTeller].
-func (s *Source) BucketChanged(ctx context.Context, backend, bucket string, by iam.AccessKeyID, gone bool) (iam.Index, error) {
+func (s *Source) BucketChanged(ctx context.Context, bucket string, by iam.AccessKeyID, gone bool) (iam.Index, error) {
 	nonce := s.nonce.Add(1)
-	answer, err := s.ask(ctx, nonce, wire.BucketChanged{Nonce: nonce, Bucket: bucket, By: by, Gone: gone, Backend: backend})
+	answer, err := s.ask(ctx, nonce, wire.BucketChanged{Nonce: nonce, Bucket: bucket, By: by, Gone: gone})
 	if err != nil {
 		return 0, err
 	}

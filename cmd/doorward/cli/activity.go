@@ -228,8 +228,6 @@ func eventPrincipal(e *v1.AccessEvent, account iam.AccountID) string {
 
 func eventResult(e *v1.AccessEvent) string {
 	switch {
-	case e.Reason != "":
-		return string(e.Code) + ": " + e.Reason
 	case e.Code != "":
 		return string(e.Code)
 	case e.Broken || e.Status == 0:

@@ -27,7 +27,7 @@ var commandsByTarget = map[commandTarget][]string{
 	storeTarget: {
 		"account", "bucket", "settings", "sidecars", "audit", "whoami", "status", "health", "sts", "activity enable",
 		"backup save", "cluster snapshot save", "cluster status", "cluster wait", "cluster token", "cluster promote",
-		"cluster transfer", "cluster remove", "cluster gossip", "cluster authority", "cluster lost-changes", "cluster finish-recovery",
+		"cluster transfer", "cluster remove", "cluster gossip", "cluster authority",
 	},
 	noTarget: {
 		// The endpoint of these commands decides which store or node remains, so the operator must choose it.

@@ -36,9 +36,6 @@ func Check(ctx context.Context, s *config.Gateway, p follow.Process) error {
 	if err := settings.CheckStore(ctx); err != nil {
 		return err
 	}
-	if err := checkBackends(ctx, &settings, p.Log); err != nil {
-		return err
-	}
 	if err := server.CheckCertificate(s.TLS); err != nil {
 		return err
 	}
@@ -135,7 +132,7 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	defer closing(closeLog)
 	counters := gateway.NewMetrics()
 	settings.Sidecar = decider
-	status := monitor.NewGroup(&settings, decider.report)
+	status := &monitor.Monitor{Backend: settings.Backend.Host, Report: decider.report}
 	settings.Observe, settings.AccessLog.RequestLog = func(r *gateway.Record) { counters.Observe(r); status.Observe(r) }, log
 	handler, err := gateway.New(settings)
 	if err != nil {
@@ -144,8 +141,7 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	ctx, cancel := decider.while(ctx)
 	defer cancel()
 	if sockets.health != nil {
-		collectors := append(handler.Collectors(), counters)
-		about := gateway.Health(decider.ready, handler.Reach, handler.Warnings, s.ReadyNeedsBackend, append(decider.counters, collectors...)...)
+		about := gateway.Health(decider.ready, handler.Reach, handler.Warnings, s.ReadyNeedsBackend, append(decider.counters, counters)...)
 		part := Serve(about, sockets.health, p.Log)
 		defer closing(part.Stop)
 	}
@@ -159,7 +155,8 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	}
 	beside := service.Start("gateway", handler.Run) // reports the traffic of the last requests when it stops
 	defer closing(beside.Stop)
-	defer closing(status.Start(handler, clients).Stop)
+	status.Clients = clients
+	defer closing(status.Start(handler).Stop)
 	requests := new(inFlight)
 	requests.server = newServer(requests.countRequests(handler), p.Log)
 	part := service.Serve("gateway", requests.server, requests.gateListener(clients), drainTime)
@@ -199,10 +196,18 @@ func newServer(handler http.Handler, log *slog.Logger) *http.Server {
 
 // Settings converts the settings to the gateway's configuration for the S3 server and the store.
 func Settings(ctx context.Context, s *config.Gateway, log *slog.Logger) (c gateway.Config, err error) {
-	if c, err = backendsConfig(ctx, s); err != nil {
+	c = gateway.Config{Region: s.Region, ExactKeys: s.ExactKeys, Trailers: s.Trailers, Conditions: s.Conditions, Hashes: s.Hashes, Logger: log}
+	c.Supports, c.AES256 = s.Supports, gateway.AES256Mode(s.AES256)
+	c.MeasureQuotasOnly, c.ProxyProtocol = s.MeasureQuotasOnly, s.ProxyProtocol
+	c.AccessLog = s.AccessLogConfig()
+	if c.Backend, err = url.Parse(s.Backend); err != nil {
+		return c, fmt.Errorf("backend: %w", err)
+	}
+	key := config.NewBackendKey(s.BackendKey, c.Backend, s.Region)
+	key.AccessKey, c.KeySource = s.BackendAccessKey, key
+	if c.Key, _, err = c.KeySource.Get(ctx, false); err != nil {
 		return c, err
 	}
-	c.Logger, c.ProxyProtocol, c.AccessLog = log, s.ProxyProtocol, s.AccessLogConfig()
 	if c.TrustedProxies, err = forwarded.ParseNetworks(s.TrustedProxies); err != nil {
 		return c, err
 	}

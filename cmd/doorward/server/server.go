@@ -42,7 +42,7 @@ func Open(settings *config.Server, version string, log *slog.Logger) (*cluster.N
 }
 
 func source(key config.KeySource) seal.Source {
-	return seal.Source{File: key.File, Env: key.Env, Credential: key.Credential, Passphrase: key.Passphrase, Command: key.Command}
+	return seal.Source{File: key.File, Env: key.Env, Credential: key.Credential, Passphrase: key.Passphrase}
 }
 
 // The folders of a data directory that have the audit log and the history of changes.
@@ -122,12 +122,6 @@ func serve(ctx context.Context, settings *config.Server, version string, log *sl
 	node, err := Open(settings, version, log)
 	if err != nil {
 		return err
-	}
-	if node.IsDrill() {
-		if settings, err = isolateDrill(*settings, listener.Addr()); err != nil {
-			return errors.Join(err, node.Close())
-		}
-		kept.Forward = nil // the receiver would take the drill's records for the store's
 	}
 	if len(settings.Join) > 0 {
 		node.SetJoining("it is contacting " + strings.Join(settings.Join, ", "))

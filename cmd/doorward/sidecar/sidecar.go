@@ -111,7 +111,6 @@ func serve(ctx context.Context, settings *config.Sidecar, p Process, r *reload) 
 func Embedding(s *config.Sidecar, p Process, counters *metrics.Metrics, decisions *sidecar.DecisionLog) embed.Config {
 	rules := sidecar.DefaultConfig()
 	rules.Region, rules.Regions, rules.AnyRegion, rules.Endpoints = s.Region, s.Regions, s.AnyRegion, s.Endpoints
-	rules.Backend = s.BackendName
 	rules.HideBuckets = s.HideBuckets
 	rules.Events = embed.Log(p.Log)
 	if decisions != nil {

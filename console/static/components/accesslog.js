@@ -76,7 +76,7 @@ const cellsOf = (event) => [
   element("details", {}, element("summary", {}, nameOperation(event)), facts({
     Principal: event.principal, "Access key": event.access_key, Address: event.remote, TLS: event.tls || "None",
     [event.delete_marker ? "Delete marker" : "Version"]: event.version, "Copied from": event.copy_source,
-    Reason: event.reason, Client: event.user_agent, Request: event.id && code(event.id),
+    Client: event.user_agent, Request: event.id && code(event.id),
   })),
   event.bucket &&
     link([event.bucket, event.key].filter(Boolean).join("/"), "buckets", event.bucket, "activity", event.key),

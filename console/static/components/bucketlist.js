@@ -89,11 +89,7 @@ export const buckets = () => {
   const called = (b) => named(
     face("", "bucket"),
     link(b.name, "buckets", b.name),
-    [
-      b.account && b.account !== who.account && `Account ${accountOf(b.account)}`,
-      b.backend && `S3 server ${b.backend}`,
-      b.frozen && "Frozen",
-    ].filter(Boolean).join(" · "),
+    b.account && b.account !== who.account && `Account ${accountOf(b.account)}`,
   );
   return [title("Buckets", tools), !who.s3_url && may("doorward:GetSettings") && connectionHelp(), all ? finder({
     titles: ["Bucket", "Storage used", "Files", "Access"],

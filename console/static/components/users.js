@@ -21,7 +21,7 @@ export const idFields = ({ uid, gid } = {}) => [
     type: "number",
     min: 0,
     value: uid,
-    hint: "Optional. Only a shared file system uses these IDs, as the owner of the user's files.",
+    hint: "File system owner of this user's objects. Optional.",
   },
   { name: "gid", label: "POSIX group ID", type: "number", min: 0, value: gid },
 ];

@@ -134,8 +134,7 @@ const signIn = (name, known) => section("Sign-in", async () => {
   const u = await known, { sign_in: by } = u, role = by?.role.split("/").pop();
   return facts({
     "Sign-in method": by ? [element("bdi", {}, by.provider), " as ", element("bdi", {}, by.subject)] : u.access_key_id ? ["The name ", code(u.access_key_id), " and a secret key", u.access_key_id !== u.name && note(notItsName(u.name).replace("below", "above"))] : "Access keys only",
-    Role: by && link(role, "roles", role), "Last sign-in": by && when(by.last), Status: state(u.status), Created: when(u.created),
-    "POSIX IDs": u.posix && [`${u.posix.uid}:${u.posix.gid}`, u.posix_note && note(u.posix_note)], ARN: code(u.arn),
+    Role: by && link(role, "roles", role), "Last sign-in": by && when(by.last), Status: state(u.status), Created: when(u.created), "POSIX IDs": u.posix && `${u.posix.uid}:${u.posix.gid}`, ARN: code(u.arn),
     "Permissions boundary": u.permissions_boundary && link(u.permissions_boundary.split("/").pop(), "policies", u.permissions_boundary),
     Tags: u.tags?.map(({ key, value }, i) => [i ? ", " : "", element("bdi", {}, key), "=", element("bdi", {}, value)]),
   });

@@ -31,7 +31,7 @@ type part struct {
 // parts are in the order of the page.
 var parts = []part{
 	{"waits", waitSection}, {"used", usedSection}, {"policies", policySection}, {"requests", requestSection}, {"authz", authzSection}, {"doors", doorSection},
-	{"auth", authSection}, {"gateway", gatewaySection}, {"front", frontSection}, {"datapath", dataPathSection}, {"files", filesSection}, {"flood", floodSection}, {"tenfold", tenfoldSection},
+	{"auth", authSection}, {"gateway", gatewaySection}, {"front", frontSection}, {"datapath", dataPathSection}, {"flood", floodSection}, {"tenfold", tenfoldSection},
 	{"write", writeSection}, {"overload", overloadSection}, {"failover", failoverSection}, {"fleet", fleetSection}, {"scale", scaleSection},
 }
 

@@ -144,7 +144,6 @@ var targets = slices.Concat([]target{
 	limitCPUTime(plainPut, 2.5),
 	limitCPUTime(plainGetSmall, 3),
 	{"gateway, " + limitedGet, "≤ 1.1× the CPU time of copying without a limit", atMost(1.1, report.Ratio, limitTable, limitedGet, overCopying)},
-}, fileTargets(), []target{
 	{"ListBuckets through the gateway, 2,000 buckets", "≤ 1.5× the server's own time", tenfold(throughGateway, "")},
 	{"ListBuckets through the gateway, 2,000 buckets, 32 clients", "≤ 1.5× the server's own time", tenfold(throughGateway, atOnce)},
 	{"sidecar memory, 1,000,000 keys", "≤ 300 B per key", atMost(300, report.ByteCount, "scale/sidecar", "1000000 keys", "memory each")},
