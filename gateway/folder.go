@@ -53,6 +53,11 @@ func (x *exchange) checkNoFolder(o objectName, operation s3.Operation) error {
 		if !x.server.name.Has(compat.ReplacesFolders) {
 			return nil
 		}
+	case s3.OpGetObjectTagging, s3.OpPutObjectTagging, s3.OpDeleteObjectTagging, s3.OpGetObjectAcl, s3.OpPutObjectAcl, s3.OpGetObjectAttributes,
+		s3.OpGetObjectLegalHold, s3.OpPutObjectLegalHold, s3.OpGetObjectRetention, s3.OpPutObjectRetention:
+		if err := x.checkNoDirectory(o); err != nil {
+			return err
+		}
 	}
 	folder, err := x.head(o.bucket, o.key+"/")
 	switch {
@@ -64,6 +69,21 @@ func (x *exchange) checkNoFolder(o objectName, operation s3.Operation) error {
 		return nil
 	case x.server.name == compat.Unknown && x.isListed(o.bucket, o.key):
 		return nil
+	}
+	return errTwinKey
+}
+
+// checkNoDirectory returns [errTwinKey] if the bucket has no such object. The server would use the attributes of a directory with that
+// name, which exists without a folder object too, and which a later folder object inherits.
+func (x *exchange) checkNoDirectory(o objectName) error {
+	if x.server.name == compat.Unknown || namesVersion(o.version) {
+		return nil
+	}
+	if found, err := x.hasObject(o.bucket, o.key); err != nil || found {
+		return err
+	}
+	if bucket, err := x.head(o.bucket, ""); err != nil || bucket.StatusCode == http.StatusNotFound { // which the server reports
+		return err
 	}
 	return errTwinKey
 }

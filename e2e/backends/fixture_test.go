@@ -80,7 +80,7 @@ func (f *fixture) fill(t *testing.T, a area) {
 	}
 	f.gateway.do(t, create)
 	f.gateway.do(t, request{method: "PUT", bucket: a.bucket, key: a.folder + "secret/", header: pairs("X-Amz-Tagging", "class="+marker, "X-Amz-Meta-Note", marker)})
-	for _, key := range []string{"pay.csv", "pay.csv", "secret/plan", "secret/x_mine", "doc"} {
+	for _, key := range []string{"pay.csv", "pay.csv", "secret/plan", "secret/x_mine", "deep/secret/plan", "doc"} {
 		f.protect(t, a.bucket, a.folder+key)
 	}
 	f.gateway.do(t, request{method: "PUT", bucket: a.bucket, key: a.folder + "doc", body: "redacted"})
