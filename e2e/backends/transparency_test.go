@@ -107,13 +107,13 @@ var variable = regexp.MustCompile(strings.Join([]string{
 }, "|"))
 
 // variableHeaders are compared by name only.
-var variableHeaders = []string{"x-amz-id-2", "x-amz-request-id", "x-amz-version-id", "x-amz-copy-source-version-id", "x-ratelimit-remaining"}
+var variableHeaders = []string{"x-amz-id-2", "x-amz-request-id", "x-amz-version-id", "x-amz-copy-source-version-id"}
 
 // intendedDifferences lists the headers in which the gateway differs from the server: by step, or "" for every step. A name
 // with + may only be added. In addition, the gateway writes ETag and x-amz-* as Amazon S3 does, and other names in canonical form.
 var intendedDifferences = map[string][]string{
-	// These belong to the connection, or name the gateway's region.
-	"": {"connection", "keep-alive", "transfer-encoding", "x-amz-bucket-region"},
+	// These belong to the connection, or name the gateway's region. MinIO omits its rate limit just after it has started.
+	"": {"connection", "keep-alive", "transfer-encoding", "x-amz-bucket-region", "x-ratelimit-limit", "x-ratelimit-remaining"},
 	// The body has the client's URL as its Location.
 	"CompleteMultipartUpload": {"content-length"},
 	// A 304 response has no content.
