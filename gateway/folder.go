@@ -76,7 +76,7 @@ func (x *exchange) checkNoFolder(o objectName, operation s3.Operation) error {
 // checkNoDirectory returns [errTwinKey] if the bucket has no such object. The server would use the attributes of a directory with that
 // name, which exists without a folder object too, and which a later folder object inherits.
 func (x *exchange) checkNoDirectory(o objectName) error {
-	if x.server.name == compat.Unknown || namesVersion(o.version) {
+	if namesVersion(o.version) {
 		return nil
 	}
 	if found, err := x.hasObject(o.bucket, o.key); err != nil || found {
