@@ -81,6 +81,7 @@ const (
 	treeSessions
 	treeBuckets
 	treeExtensions
+	treeIndexes
 )
 
 // own reports whether tree must be cloned now, and notes that it will have been.
@@ -98,34 +99,37 @@ func (b *Builder) apply(c *iam.Change) {
 }
 
 func (b *Builder) count(old, new heldBy) {
-	if b.view.narrow || old == new {
+	if old == new {
 		return
 	}
+	x := editIndexes(b)
 	if b.own(treeHeld) {
-		b.view.held = b.view.held.clone()
+		x.held = x.held.clone()
 	}
-	b.view.held.add(old, -1)
-	b.view.held.add(new, 1)
+	x.held.add(old, -1)
+	x.held.add(new, 1)
 }
 
 func (b *Builder) memberships(old, new *iam.User) {
-	if b.view.narrow || old != nil && new != nil && slices.Equal(old.Groups, new.Groups) && slices.Equal(old.GroupsUntil, new.GroupsUntil) {
+	if old != nil && new != nil && slices.Equal(old.Groups, new.Groups) && slices.Equal(old.GroupsUntil, new.GroupsUntil) {
 		return
 	}
+	x := editIndexes(b)
 	if b.own(treeMembers) {
-		b.view.membersByGroup = b.view.membersByGroup.clone()
+		x.membersByGroup = x.membersByGroup.clone()
 	}
-	b.view.membersByGroup.replace(old, new)
+	x.membersByGroup.replace(old, new)
 }
 
 func (b *Builder) uses(old, new uses) {
-	if b.view.narrow || old.ref == new.ref && slices.Equal(old.attached, new.attached) && old.boundary == new.boundary && old.role == new.role {
+	if old.ref == new.ref && slices.Equal(old.attached, new.attached) && old.boundary == new.boundary && old.role == new.role {
 		return
 	}
+	x := editIndexes(b)
 	if b.own(treeUses) {
-		b.view.entitiesByPolicy = b.view.entitiesByPolicy.clone()
+		x.entitiesByPolicy = x.entitiesByPolicy.clone()
 	}
-	b.view.entitiesByPolicy.replace(old, new)
+	x.entitiesByPolicy.replace(old, new)
 }
 
 func (b *Builder) indexUser(old, new *iam.User) {
@@ -141,49 +145,45 @@ func (b *Builder) indexRole(old, new *iam.Role) {
 }
 
 func (b *Builder) indexAccessKey(old, new *iam.AccessKey) {
-	if v := b.view; !v.narrow {
-		if b.own(treeKeys) {
-			v.keysByOwner, v.chosenKeys = v.keysByOwner.clone(), v.chosenKeys.clone()
-		}
-		v.keysByOwner.replace(old, new)
-		v.chosenKeys.replace(chosen(old), chosen(new))
+	x := editIndexes(b)
+	if b.own(treeKeys) {
+		x.keysByOwner, x.chosenKeys = x.keysByOwner.clone(), x.chosenKeys.clone()
 	}
+	x.keysByOwner.replace(old, new)
+	x.chosenKeys.replace(chosen(old), chosen(new))
 	b.count(heldKey(old), heldKey(new))
 }
 
 func (b *Builder) indexServiceAccount(old, new *iam.ServiceAccount) {
-	if v := b.view; !v.narrow {
-		if b.own(treeParents) {
-			v.accountsByParent = v.accountsByParent.clone()
-		}
-		v.accountsByParent.replace(old, new)
+	x := editIndexes(b)
+	if b.own(treeParents) {
+		x.accountsByParent = x.accountsByParent.clone()
 	}
+	x.accountsByParent.replace(old, new)
 	b.count(heldServiceAccount(old), heldServiceAccount(new))
 }
 
 func (b *Builder) indexSession(old, new *iam.Session) {
-	if v := b.view; !v.narrow {
-		if b.own(treeSessions) {
-			v.sessionsByParent, v.sessionsByExpiry = v.sessionsByParent.clone(), v.sessionsByExpiry.clone()
-		}
-		v.sessionsByParent.replace(old, new)
-		v.sessionsByExpiry.replace(old, new)
+	x := editIndexes(b)
+	if b.own(treeSessions) {
+		x.sessionsByParent, x.sessionsByExpiry = x.sessionsByParent.clone(), x.sessionsByExpiry.clone()
 	}
+	x.sessionsByParent.replace(old, new)
+	x.sessionsByExpiry.replace(old, new)
 	b.uses(usesOfSession(old), usesOfSession(new))
 }
 
 func (b *Builder) indexBucket(old, new *iam.Bucket) {
-	if v := b.view; !v.narrow {
-		if b.own(treeBuckets) {
-			v.bucketsByAccount = v.bucketsByAccount.clone()
-		}
-		v.bucketsByAccount.replace(old, new)
+	x := editIndexes(b)
+	if b.own(treeBuckets) {
+		x.bucketsByAccount = x.bucketsByAccount.clone()
 	}
+	x.bucketsByAccount.replace(old, new)
 	b.uses(namedByBucket(old), namedByBucket(new))
 }
 
-// tally takes old out of the sums and puts new in; either may be nil.
-func tally[R any](b *Builder, s *schemaOf[R], account iam.AccountID, name string, old, new *R) {
+func (s *schemaOf[R]) tally(b *Builder, account iam.AccountID, name string, before, after any) {
+	old, new := recordOf[R](before), recordOf[R](after)
 	if s.fields.Told() {
 		tallyTold(b, s, account, name, old, new)
 	}

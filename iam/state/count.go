@@ -50,13 +50,13 @@ func (x heldIndex) add(one heldBy, n int) {
 }
 
 func (x heldIndex) fill(v *View) {
-	for u := range v.users.all() {
+	for u := range every[iam.User](v.users) {
 		x.add(heldUser(u), 1)
 	}
-	for k := range v.accessKeys.all() {
+	for k := range every[iam.AccessKey](v.accessKeys) {
 		x.add(heldKey(k), 1)
 	}
-	for s := range v.serviceAccounts.all() {
+	for s := range every[iam.ServiceAccount](v.serviceAccounts) {
 		x.add(heldServiceAccount(s), 1)
 	}
 }

@@ -45,7 +45,7 @@ func (v *View) LevelSums() LevelSums {
 // RequiredLevel returns the feature level that a sidecar must support to enforce all restrictions of the view. It returns zero if
 // no record has a restricting field after [record.BaseLevel].
 func (v *View) RequiredLevel() uint16 {
-	for i, e := range slices.Backward(v.wide().extensions) {
+	for i, e := range slices.Backward(v.mustBeWide().extensions) {
 		if e.restricted > 0 {
 			return uint16(record.BaseLevel + 1 + i)
 		}

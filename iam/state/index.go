@@ -12,6 +12,44 @@ import (
 	"github.com/doorward/doorward/iam/state/btree"
 )
 
+// indexes are the secondary indexes of a view, which lead from an entity to the records that refer to it.
+type indexes struct {
+	keysByOwner      refIndex[iam.AccessKey]
+	chosenKeys       chosenIndex
+	sessionsByParent refIndex[iam.Session]
+	sessionsByExpiry expiryIndex
+	accountsByParent refIndex[iam.ServiceAccount]
+	bucketsByAccount bucketIndex
+	membersByGroup   memberIndex
+	entitiesByPolicy useIndex
+	held             heldIndex
+}
+
+func newIndexes() *indexes {
+	return &indexes{
+		keysByOwner:      newKeyIndex(),
+		chosenKeys:       newChosenIndex(),
+		sessionsByParent: newSessionIndex(),
+		sessionsByExpiry: newExpiryIndex(),
+		accountsByParent: newServiceAccountIndex(),
+		bucketsByAccount: newBucketIndex(),
+		membersByGroup:   newMemberIndex(),
+		entitiesByPolicy: newUseIndex(),
+		held:             newHeldIndex(),
+	}
+}
+
+// indexesOf is not a method, because the types in the methods of [View] are compiled again like those of its fields.
+func indexesOf(v *View) *indexes { return v.mustBeWide().indexes.(*indexes) }
+
+// editIndexes returns the indexes of the next view. Their trees are still shared with the previous view.
+func editIndexes(b *Builder) *indexes {
+	if b.own(treeIndexes) {
+		b.view.indexes = new(*indexesOf(b.view))
+	}
+	return indexesOf(b.view)
+}
+
 // index orders records by something else than their names. With each it holds a number,
 // which decides most comparisons, so that a walk looks into few records. A record that is
 // replaced is replaced here too.
@@ -197,9 +235,9 @@ func (x chosenIndex) named(id iam.AccessKeyID) iter.Seq[*iam.AccessKey] {
 }
 
 // fill is that of the index, for the keys that belong into it.
-func (x *chosenIndex) fill(from records[iam.AccessKey]) {
+func (x *chosenIndex) fill(from records) {
 	var items []ranked[iam.AccessKey]
-	for k := range from.all() {
+	for k := range every[iam.AccessKey](from) {
 		if chosen(k) != nil {
 			items = append(items, x.item(k))
 		}

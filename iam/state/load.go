@@ -53,25 +53,26 @@ func (l *Loader) View(index iam.Index, together Together) (*View, error) {
 		return nil, l.err
 	}
 	v := l.b.View(index)
+	x := indexesOf(v)
 	together(func() {
-		v.keysByOwner.fill(v.accessKeys)
-		v.chosenKeys.fill(v.accessKeys)
-		v.sessionsByParent.fill(v.sessions)
-		v.sessionsByExpiry.fill(v.sessions)
-		v.accountsByParent.fill(v.serviceAccounts)
-		v.bucketsByAccount.fill(v.buckets)
-		v.membersByGroup.members = btree.Of(compareMembers, gather(membersOf(v), member.of, compareGroups))
+		x.keysByOwner.fill(v.accessKeys)
+		x.chosenKeys.fill(v.accessKeys)
+		x.sessionsByParent.fill(v.sessions)
+		x.sessionsByExpiry.fill(v.sessions)
+		x.accountsByParent.fill(v.serviceAccounts)
+		x.bucketsByAccount.fill(v.buckets)
+		x.membersByGroup.members = btree.Of(compareMembers, gather(membersOf(v), member.of, compareGroups))
 	}, func() {
-		v.entitiesByPolicy.uses = btree.Of(compareUses, gather(usesOf(v), use.how, compareHow))
-		v.held.fill(v)
+		x.entitiesByPolicy.uses = btree.Of(compareUses, gather(usesOf(v), use.how, compareHow))
+		x.held.fill(v)
 	})
 	return v, nil
 }
 
 // fill puts all records of a table into x, which is empty.
-func (x *index[R]) fill(from records[R]) {
+func (x *index[R]) fill(from records) {
 	items := make([]ranked[R], 0, from.len())
-	for r := range from.all() {
+	for r := range every[R](from) {
 		items = append(items, x.item(r))
 	}
 	slices.SortFunc(items, x.compare)
@@ -81,7 +82,7 @@ func (x *index[R]) fill(from records[R]) {
 // membersOf yields all memberships, those of each group in the order of the index.
 func membersOf(v *View) iter.Seq[member] {
 	return func(yield func(member) bool) {
-		for u := range v.users.all() {
+		for u := range every[iam.User](v.users) {
 			for m := range (memberships{u}).all {
 				if !yield(m) {
 					return
@@ -113,8 +114,8 @@ func usesOf(v *View) iter.Seq[use] {
 	}
 }
 
-func usesIn[R any](t records[R], of func(*R) uses, yield func(use) bool) bool {
-	for r := range t.all() {
+func usesIn[R any](t records, of func(*R) uses, yield func(use) bool) bool {
+	for r := range every[R](t) {
 		for u := range of(r).all {
 			if !yield(u) {
 				return false

@@ -23,14 +23,14 @@ func load(changes []iam.Change) (*View, error) {
 
 // same fails unless two views are alike in every table, index and sum.
 func same(t interface{ Fatalf(string, ...any) }, got, want *View) {
-	sameTree(t, "keys by owner", got.keysByOwner.records, want.keysByOwner.records)
-	sameTree(t, "sessions by parent", got.sessionsByParent.records, want.sessionsByParent.records)
-	sameTree(t, "sessions by expiry", got.sessionsByExpiry.records, want.sessionsByExpiry.records)
-	sameTree(t, "service accounts by parent", got.accountsByParent.records, want.accountsByParent.records)
-	sameTree(t, "buckets by account", got.bucketsByAccount.records, want.bucketsByAccount.records)
-	sameTree(t, "members by group", got.membersByGroup.members, want.membersByGroup.members)
-	sameTree(t, "uses by policy", got.entitiesByPolicy.uses, want.entitiesByPolicy.uses)
-	sameTree(t, "numbers of accounts", got.held.accounts, want.held.accounts)
+	sameTree(t, "keys by owner", indexesOf(got).keysByOwner.records, indexesOf(want).keysByOwner.records)
+	sameTree(t, "sessions by parent", indexesOf(got).sessionsByParent.records, indexesOf(want).sessionsByParent.records)
+	sameTree(t, "sessions by expiry", indexesOf(got).sessionsByExpiry.records, indexesOf(want).sessionsByExpiry.records)
+	sameTree(t, "service accounts by parent", indexesOf(got).accountsByParent.records, indexesOf(want).accountsByParent.records)
+	sameTree(t, "buckets by account", indexesOf(got).bucketsByAccount.records, indexesOf(want).bucketsByAccount.records)
+	sameTree(t, "members by group", indexesOf(got).membersByGroup.members, indexesOf(want).membersByGroup.members)
+	sameTree(t, "uses by policy", indexesOf(got).entitiesByPolicy.uses, indexesOf(want).entitiesByPolicy.uses)
+	sameTree(t, "numbers of accounts", indexesOf(got).held.accounts, indexesOf(want).held.accounts)
 	if g, w := slices.Collect(got.All()), slices.Collect(want.All()); !reflect.DeepEqual(g, w) {
 		t.Fatalf("records are %+v, want %+v", g, w)
 	}

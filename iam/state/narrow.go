@@ -77,18 +77,19 @@ type packedTable[R any] struct {
 	rows   *packed.Table
 }
 
-func newPackedTable[R any](s *schemaOf[R]) records[R] { return packedTable[R]{s, packed.New()} }
+func newPackedTable[R any](s *schemaOf[R]) records { return packedTable[R]{s, packed.New()} }
 
 // get returns a record of the caller's own. One that cannot be read is none, which allows
 // nobody anything.
-func (t packedTable[R]) get(account iam.AccountID, name string) (*R, bool) {
+func (t packedTable[R]) get(account iam.AccountID, name string) any {
 	var space [128]byte
 	key := appendKey(space[:0], t.schema.table, account, name)
-	value, ok := t.rows.Get(key)
-	if !ok {
-		return nil, false
+	if value, ok := t.rows.Get(key); ok {
+		if r, ok := t.read(key, value); ok {
+			return r
+		}
 	}
-	return t.read(key, value)
+	return nil
 }
 
 func (t packedTable[R]) read(key, value []byte) (*R, bool) {
@@ -105,8 +106,8 @@ func (t packedTable[R]) read(key, value []byte) (*R, bool) {
 	return r, ok
 }
 
-func (t packedTable[R]) set(b *Builder, account iam.AccountID, name string, new *R) *R {
-	c := &b.codec
+func (t packedTable[R]) set(b *Builder, account iam.AccountID, name string, record any) any {
+	c, new := &b.codec, recordOf[R](record)
 	c.Buf = appendKey(c.Buf[:0], t.schema.table, account, name)
 	length := len(c.Buf)
 	if new == nil {
@@ -127,7 +128,7 @@ func (t packedTable[R]) set(b *Builder, account iam.AccountID, name string, new 
 }
 
 // add needs no order.
-func (t packedTable[R]) add(b *Builder, account iam.AccountID, name string, new *R) bool {
+func (t packedTable[R]) add(b *Builder, account iam.AccountID, name string, new any) bool {
 	t.set(b, account, name, new)
 	return true
 }
@@ -159,22 +160,22 @@ func (b *Builder) tallyPacked(key, value []byte, n int) Sum {
 	return SumOf(b.whole)
 }
 
-func (t packedTable[R]) in(iam.AccountID, string) iter.Seq[*R] {
+func (t packedTable[R]) after(iam.AccountID, string, func(any) bool) {
 	panic("state: a narrow view does not store these records in order")
 }
 
-func (t packedTable[R]) all() iter.Seq[*R] {
-	return func(yield func(*R) bool) {
-		for key, value := range t.rows.All() {
-			if record, ok := t.read(key, value); ok && !yield(record) {
-				return
-			}
+func (t packedTable[R]) all(yield func(any) bool) {
+	for key, value := range t.rows.All() {
+		if record, ok := t.read(key, value); ok && !yield(record) {
+			return
 		}
 	}
 }
 
-func (t packedTable[R]) len() int          { return t.rows.Len() }
-func (t packedTable[R]) clone() records[R] { return packedTable[R]{t.schema, t.rows.Clone()} }
+func (t packedTable[R]) packed() *packed.Table { return t.rows }
+
+func (t packedTable[R]) len() int       { return t.rows.Len() }
+func (t packedTable[R]) clone() records { return packedTable[R]{t.schema, t.rows.Clone()} }
 
 // Packed yields the records of a narrow view that it has as bytes, as key and value, for
 // [Builder.AddPacked] of the same build, or a later one. Together with [View.Unpacked]

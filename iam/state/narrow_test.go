@@ -3,6 +3,7 @@ package state
 import (
 	"encoding/binary"
 	"reflect"
+	"slices"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -173,8 +174,8 @@ func TestNarrowViewAnswersForRecordsOnly(t *testing.T) {
 	v := NewNarrowBuilder().View(1)
 	for name, ask := range map[string]func(){
 		"the keys of a user": func() { v.KeysOf(iam.Ref{}) },
-		"users in order":     func() { v.Users(acct, "") },
-		"sessions in order":  func() { v.Sessions("") },
+		"users in order":     func() { _ = slices.Collect(v.Users(acct, "")) },
+		"sessions in order":  func() { _ = slices.Collect(v.Sessions("")) },
 	} {
 		func() {
 			defer func() {

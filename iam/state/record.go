@@ -22,7 +22,7 @@ func (v *View) RecordSum(t iam.Table, account iam.AccountID, name string) (Sum, 
 // sumOfMembers takes time linear in the size of the group.
 func (v *View) sumOfMembers(account iam.AccountID, name string) Sum {
 	var names []byte
-	for member := range v.wide().membersByGroup.of(account, iam.Fold(name), "") {
+	for member := range indexesOf(v).membersByGroup.of(account, iam.Fold(name), "") {
 		names = record.AppendText(names, member)
 	}
 	return SumOf(names)

@@ -276,13 +276,13 @@ func checkIndexes(t *rapid.T, v *View) {
 	checkBuckets(t, v)
 	held := newHeldIndex()
 	held.fill(v)
-	sameTree(t, "numbers of accounts", v.held.accounts, held.accounts)
-	must(t, v.membersByGroup.members.Len() == members, "member index has %d entries, want %d", v.membersByGroup.members.Len(), members)
-	must(t, v.entitiesByPolicy.uses.Len() == uses+bounds, "use index has %d entries, want %d", v.entitiesByPolicy.uses.Len(), uses+bounds)
-	must(t, v.keysByOwner.records.Len() == v.Len(iam.TableAccessKeys), "key index has %d entries", v.keysByOwner.records.Len())
-	must(t, v.accountsByParent.records.Len() == v.Len(iam.TableServiceAccounts), "service account index has %d entries", v.accountsByParent.records.Len())
-	must(t, v.sessionsByParent.records.Len() == v.Len(iam.TableSessions), "session index has %d entries", v.sessionsByParent.records.Len())
-	must(t, v.sessionsByExpiry.records.Len() == v.Len(iam.TableSessions), "expiry index has %d entries", v.sessionsByExpiry.records.Len())
+	sameTree(t, "numbers of accounts", indexesOf(v).held.accounts, held.accounts)
+	must(t, indexesOf(v).membersByGroup.members.Len() == members, "member index has %d entries, want %d", indexesOf(v).membersByGroup.members.Len(), members)
+	must(t, indexesOf(v).entitiesByPolicy.uses.Len() == uses+bounds, "use index has %d entries, want %d", indexesOf(v).entitiesByPolicy.uses.Len(), uses+bounds)
+	must(t, indexesOf(v).keysByOwner.records.Len() == v.Len(iam.TableAccessKeys), "key index has %d entries", indexesOf(v).keysByOwner.records.Len())
+	must(t, indexesOf(v).accountsByParent.records.Len() == v.Len(iam.TableServiceAccounts), "service account index has %d entries", indexesOf(v).accountsByParent.records.Len())
+	must(t, indexesOf(v).sessionsByParent.records.Len() == v.Len(iam.TableSessions), "session index has %d entries", indexesOf(v).sessionsByParent.records.Len())
+	must(t, indexesOf(v).sessionsByExpiry.records.Len() == v.Len(iam.TableSessions), "expiry index has %d entries", indexesOf(v).sessionsByExpiry.records.Len())
 }
 
 // checkBuckets compares the buckets of each account, from each name on, with those of all accounts.
@@ -299,7 +299,7 @@ func checkBuckets(t *rapid.T, v *View) {
 			must(t, slices.Equal(got, want), "BucketsWithin(%s, %q) = %v, want %v", account, after, got, want)
 		}
 	}
-	must(t, v.bucketsByAccount.records.Len() == v.Len(iam.TableBuckets), "bucket index has %d entries", v.bucketsByAccount.records.Len())
+	must(t, indexesOf(v).bucketsByAccount.records.Len() == v.Len(iam.TableBuckets), "bucket index has %d entries", indexesOf(v).bucketsByAccount.records.Len())
 }
 
 // checkHolders compares what knows the holders of a policy in one account with all of them.

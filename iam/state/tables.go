@@ -13,12 +13,12 @@ import (
 // has its records.
 var tables = [iam.LastTable + 1]schema{
 	iam.TableUsers: &schemaOf[iam.User]{
-		many:    true,
+		narrow:  newPackedTable[iam.User],
 		fields:  record.User,
 		history: true,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.User { return &c.User },
-		records: func(v *View) *records[iam.User] { return &v.users },
+		records: func(v *View) *records { return &v.users },
 		key:     func(u *iam.User) (iam.AccountID, string) { return u.Account, u.Name },
 		index:   (*Builder).indexUser,
 	},
@@ -27,7 +27,7 @@ var tables = [iam.LastTable + 1]schema{
 		history: true,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Group { return &c.Group },
-		records: func(v *View) *records[iam.Group] { return &v.groups },
+		records: func(v *View) *records { return &v.groups },
 		key:     func(g *iam.Group) (iam.AccountID, string) { return g.Account, g.Name },
 		index:   func(b *Builder, old, new *iam.Group) { b.uses(usesOfGroup(old), usesOfGroup(new)) },
 	},
@@ -36,7 +36,7 @@ var tables = [iam.LastTable + 1]schema{
 		history: true,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Role { return &c.Role },
-		records: func(v *View) *records[iam.Role] { return &v.roles },
+		records: func(v *View) *records { return &v.roles },
 		key:     func(r *iam.Role) (iam.AccountID, string) { return r.Account, r.Name },
 		index:   (*Builder).indexRole,
 	},
@@ -45,37 +45,37 @@ var tables = [iam.LastTable + 1]schema{
 		history: true,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Policy { return &c.Policy },
-		records: func(v *View) *records[iam.Policy] { return &v.policies },
+		records: func(v *View) *records { return &v.policies },
 		key:     func(p *iam.Policy) (iam.AccountID, string) { return p.Account, p.Name },
 	},
 	iam.TableAccessKeys: &schemaOf[iam.AccessKey]{
-		many:    true,
+		narrow:  newPackedTable[iam.AccessKey],
 		fields:  record.AccessKey,
 		history: true,
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.AccessKey { return &c.AccessKey },
-		records: func(v *View) *records[iam.AccessKey] { return &v.accessKeys },
+		records: func(v *View) *records { return &v.accessKeys },
 		key:     func(k *iam.AccessKey) (iam.AccountID, string) { return "", string(k.ID) },
 		index:   (*Builder).indexAccessKey,
 	},
 	iam.TableServiceAccounts: &schemaOf[iam.ServiceAccount]{
-		many:    true,
+		narrow:  newPackedTable[iam.ServiceAccount],
 		fields:  record.ServiceAccount,
 		history: true,
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.ServiceAccount { return &c.ServiceAccount },
-		records: func(v *View) *records[iam.ServiceAccount] { return &v.serviceAccounts },
+		records: func(v *View) *records { return &v.serviceAccounts },
 		key:     func(s *iam.ServiceAccount) (iam.AccountID, string) { return "", string(s.Key) },
 		index:   (*Builder).indexServiceAccount,
 	},
 	iam.TableSessions: &schemaOf[iam.Session]{
-		many:    true,
+		narrow:  newPackedTable[iam.Session],
 		fields:  record.Session,
 		names:   globalNames,
 		change:  func(c *iam.Change) **iam.Session { return &c.Session },
-		records: func(v *View) *records[iam.Session] { return &v.sessions },
+		records: func(v *View) *records { return &v.sessions },
 		key:     func(s *iam.Session) (iam.AccountID, string) { return "", string(s.Key) },
 		index:   (*Builder).indexSession,
 	},
@@ -85,7 +85,7 @@ var tables = [iam.LastTable + 1]schema{
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Bucket { return &c.Bucket },
-		records: func(v *View) *records[iam.Bucket] { return &v.buckets },
+		records: func(v *View) *records { return &v.buckets },
 		key:     func(b *iam.Bucket) (iam.AccountID, string) { return "", b.Name },
 		index:   (*Builder).indexBucket,
 	},
@@ -95,13 +95,13 @@ var tables = [iam.LastTable + 1]schema{
 		names:   noNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Settings { return &c.Settings },
-		only:    func(v *View) *iam.Settings { return &v.settings },
+		only:    func(s schema, v *View) records { return one[iam.Settings]{s, &v.settings} },
 	},
 	iam.TableStore: &schemaOf[iam.Store]{
 		fields: record.Store,
 		names:  noNames,
 		change: func(c *iam.Change) **iam.Store { return &c.Store },
-		only:   func(v *View) *iam.Store { return &v.store },
+		only:   func(s schema, v *View) records { return one[iam.Store]{s, &v.store} },
 	},
 	iam.TableProviders: &schemaOf[iam.Provider]{
 		fields:  record.Provider,
@@ -109,34 +109,34 @@ var tables = [iam.LastTable + 1]schema{
 		names:   exactNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Provider { return &c.Provider },
-		records: func(v *View) *records[iam.Provider] { return &v.providers },
+		records: func(v *View) *records { return &v.providers },
 		key:     func(p *iam.Provider) (iam.AccountID, string) { return p.Account, p.URL },
 	},
 	iam.TableEnrolments: &schemaOf[iam.Enrolment]{
 		fields:  record.Enrolment,
 		names:   globalNames,
 		change:  func(c *iam.Change) **iam.Enrolment { return &c.Enrolment },
-		records: func(v *View) *records[iam.Enrolment] { return &v.enrolments },
+		records: func(v *View) *records { return &v.enrolments },
 		key:     func(e *iam.Enrolment) (iam.AccountID, string) { return "", e.ID },
 	},
 	iam.TableAuthorities: &schemaOf[iam.Authority]{
 		fields:  record.Authority,
 		names:   globalNames,
 		change:  func(c *iam.Change) **iam.Authority { return &c.Authority },
-		records: func(v *View) *records[iam.Authority] { return &v.authorities },
+		records: func(v *View) *records { return &v.authorities },
 		key:     func(a *iam.Authority) (iam.AccountID, string) { return "", a.Fingerprint },
 	},
 	iam.TableLevels: &schemaOf[iam.Level]{
 		fields:  record.Level,
 		names:   noNames,
 		change:  func(c *iam.Change) **iam.Level { return &c.Level },
-		records: func(v *View) *records[iam.Level] { return &v.levels },
+		records: func(v *View) *records { return &v.levels },
 	},
 	iam.TableProfiles: &schemaOf[iam.InstanceProfile]{
 		fields:  record.InstanceProfile,
 		history: true,
 		change:  func(c *iam.Change) **iam.InstanceProfile { return &c.InstanceProfile },
-		records: func(v *View) *records[iam.InstanceProfile] { return &v.profiles },
+		records: func(v *View) *records { return &v.profiles },
 		key:     func(p *iam.InstanceProfile) (iam.AccountID, string) { return p.Account, p.Name },
 	},
 	iam.TableAccounts: &schemaOf[iam.Account]{
@@ -145,7 +145,7 @@ var tables = [iam.LastTable + 1]schema{
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Account { return &c.Account },
-		records: func(v *View) *records[iam.Account] { return &v.accounts },
+		records: func(v *View) *records { return &v.accounts },
 		key:     func(a *iam.Account) (iam.AccountID, string) { return "", string(a.ID) },
 	},
 	iam.TableAccessRequests: &schemaOf[iam.AccessRequest]{
@@ -153,7 +153,7 @@ var tables = [iam.LastTable + 1]schema{
 		names:   exactNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.AccessRequest { return &c.AccessRequest },
-		records: func(v *View) *records[iam.AccessRequest] { return &v.accessRequests },
+		records: func(v *View) *records { return &v.accessRequests },
 		key:     func(r *iam.AccessRequest) (iam.AccountID, string) { return r.Account, r.Key() },
 	},
 	iam.TableApprovers: &schemaOf[iam.Approvers]{
@@ -162,14 +162,14 @@ var tables = [iam.LastTable + 1]schema{
 		names:   exactNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Approvers { return &c.Approvers },
-		records: func(v *View) *records[iam.Approvers] { return &v.approvers },
+		records: func(v *View) *records { return &v.approvers },
 		key:     func(a *iam.Approvers) (iam.AccountID, string) { return a.Account, a.Place() },
 	},
 	iam.TableNodes: &schemaOf[iam.Node]{
 		fields:  record.Node,
 		names:   globalNames,
 		change:  func(c *iam.Change) **iam.Node { return &c.Node },
-		records: func(v *View) *records[iam.Node] { return &v.nodes },
+		records: func(v *View) *records { return &v.nodes },
 		key:     func(n *iam.Node) (iam.AccountID, string) { return "", n.ID },
 	},
 	iam.TableControls: &schemaOf[iam.Controls]{
@@ -178,7 +178,7 @@ var tables = [iam.LastTable + 1]schema{
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Controls { return &c.Controls },
-		records: func(v *View) *records[iam.Controls] { return &v.controls },
+		records: func(v *View) *records { return &v.controls },
 		key:     func(c *iam.Controls) (iam.AccountID, string) { return "", string(c.Account) },
 	},
 	iam.TableLimits: &schemaOf[iam.Limited]{
@@ -186,7 +186,7 @@ var tables = [iam.LastTable + 1]schema{
 		history: true,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Limited { return &c.Limited },
-		records: func(v *View) *records[iam.Limited] { return &v.limits },
+		records: func(v *View) *records { return &v.limits },
 		key:     func(l *iam.Limited) (iam.AccountID, string) { return "", l.Name },
 	},
 	iam.TableFlags: &schemaOf[iam.Flag]{
@@ -195,27 +195,27 @@ var tables = [iam.LastTable + 1]schema{
 		names:   globalNames,
 		seen:    true,
 		change:  func(c *iam.Change) **iam.Flag { return &c.Flag },
-		records: func(v *View) *records[iam.Flag] { return &v.flags },
+		records: func(v *View) *records { return &v.flags },
 		key:     func(f *iam.Flag) (iam.AccountID, string) { return "", string(*f) },
 	},
 	iam.TableDeletedUsers: &schemaOf[iam.DeletedUser]{
 		fields:  record.DeletedUser,
 		change:  func(c *iam.Change) **iam.DeletedUser { return &c.DeletedUser },
-		records: func(v *View) *records[iam.DeletedUser] { return &v.deletedUsers },
+		records: func(v *View) *records { return &v.deletedUsers },
 		key:     func(u *iam.DeletedUser) (iam.AccountID, string) { return u.Account, u.Digest },
 	},
 	iam.TableGrantors: &schemaOf[iam.Grantor]{
 		fields:  record.Grantor,
 		names:   exactNames,
 		change:  func(c *iam.Change) **iam.Grantor { return &c.Grantor },
-		records: func(v *View) *records[iam.Grantor] { return &v.grantors },
+		records: func(v *View) *records { return &v.grantors },
 		key:     func(g *iam.Grantor) (iam.AccountID, string) { return g.Account, g.Grant },
 	},
 	iam.TableDirectoryChecks: &schemaOf[iam.DirectoryCheck]{
 		fields:  record.DirectoryCheck,
 		names:   globalNames,
 		change:  func(c *iam.Change) **iam.DirectoryCheck { return &c.DirectoryCheck },
-		records: func(v *View) *records[iam.DirectoryCheck] { return &v.directoryChecks },
+		records: func(v *View) *records { return &v.directoryChecks },
 		key:     func(d *iam.DirectoryCheck) (iam.AccountID, string) { return "", string(d.Account) },
 	},
 }
@@ -231,12 +231,12 @@ type schemaOf[R any] struct {
 	table   iam.Table
 	fields  *record.Fields[R]
 	names   naming
-	many    bool // sidecars store the records packed, see narrow.go
 	history bool // changes are stored in the history, and can be undone
 	seen    bool // commands can depend on a record, see [View.RecordSum]; must be equal in all builds
 	change  func(*iam.Change) **R
-	records func(*View) *records[R]
-	only    func(*View) *R                   // replaces records if there is always exactly one record
+	records func(*View) *records
+	narrow  func(*schemaOf[R]) records       // creates the table of a narrow view, if sidecars store the records packed
+	only    func(schema, *View) records      // replaces records if there is always exactly one record
 	key     func(*R) (iam.AccountID, string) // nil: there is one record at most
 	index   func(b *Builder, old, new *R)    // updates the secondary indexes; nil: there are none
 }
@@ -285,6 +285,8 @@ type schema interface {
 	packed(*View) *packed.Table
 
 	own(*Builder)
+	// tally subtracts one record from the sums and adds another; either may be nil.
+	tally(b *Builder, account iam.AccountID, name string, before, after any)
 	apply(b *Builder, account iam.AccountID, name string, c *iam.Change)
 	// add is like apply, for a record whose key sorts after all existing keys. It reports whether the key does.
 	add(b *Builder, account iam.AccountID, name string, c *iam.Change) bool
@@ -313,9 +315,9 @@ func (s *schemaOf[R]) public(c *record.Codec, change *iam.Change) {
 }
 
 // in returns the records of a view.
-func (s *schemaOf[R]) in(v *View) records[R] {
+func (s *schemaOf[R]) in(v *View) records {
 	if s.only != nil {
-		return one[R]{s, s.only(v)}
+		return s.only(s, v)
 	}
 	return *s.records(v)
 }
@@ -323,8 +325,8 @@ func (s *schemaOf[R]) in(v *View) records[R] {
 func (s *schemaOf[R]) begin(v *View) {
 	switch {
 	case s.only != nil:
-	case v.narrow && s.many:
-		*s.records(v) = newPackedTable(s)
+	case v.narrow && s.narrow != nil:
+		*s.records(v) = s.narrow(s)
 	case s.names == globalNames || s.names == noNames:
 		*s.records(v) = newGlobal(s)
 	default:
@@ -338,7 +340,7 @@ func (s *schemaOf[R]) all(v *View) iter.Seq[iam.Change] {
 	return func(yield func(iam.Change) bool) {
 		var c iam.Change
 		in := s.change(&c)
-		for r := range s.in(v).all() {
+		for r := range every[R](s.in(v)) {
 			if *in = r; !yield(c) {
 				return
 			}
@@ -347,7 +349,8 @@ func (s *schemaOf[R]) all(v *View) iter.Seq[iam.Change] {
 }
 
 func (s *schemaOf[R]) sum(v *View, account iam.AccountID, name string) Sum {
-	r, ok := s.in(v).get(s.names.place(account, name))
+	account, name = s.names.place(account, name)
+	r, ok := get[R](s.in(v), account, name)
 	if !ok {
 		return Sum{}
 	}
@@ -355,7 +358,8 @@ func (s *schemaOf[R]) sum(v *View, account iam.AccountID, name string) Sum {
 }
 
 func (s *schemaOf[R]) inverse(v *View, c *iam.Change) (back iam.Change) {
-	was, ok := s.in(v).get(s.place(c))
+	account, name := s.place(c)
+	was, ok := get[R](s.in(v), account, name)
 	switch {
 	case ok && s.only != nil: // copy, because the next change modifies the record in place
 		was = new(*was)
@@ -375,8 +379,8 @@ func (s *schemaOf[R]) inverse(v *View, c *iam.Change) (back iam.Change) {
 
 // packed returns the packed table of a narrow view, or nil if the table is not packed.
 func (s *schemaOf[R]) packed(v *View) *packed.Table {
-	if rows, ok := s.in(v).(packedTable[R]); ok {
-		return rows.rows
+	if t, ok := s.in(v).(interface{ packed() *packed.Table }); ok {
+		return t.packed()
 	}
 	return nil
 }
@@ -392,9 +396,13 @@ func (s *schemaOf[R]) own(b *Builder) {
 func (s *schemaOf[R]) apply(b *Builder, account iam.AccountID, name string, c *iam.Change) {
 	s.own(b)
 	new := *s.change(c)
-	old := s.in(b.view).set(b, account, name, new)
-	if s.index != nil {
-		s.index(b, old, new)
+	var record any
+	if new != nil {
+		record = new
+	}
+	old := s.in(b.view).set(b, account, name, record)
+	if s.index != nil && !b.view.narrow {
+		s.index(b, recordOf[R](old), new)
 	}
 }
 

@@ -21,42 +21,35 @@ type View struct {
 	store    iam.Store
 	settings iam.Settings
 
-	users           records[iam.User]
-	groups          records[iam.Group]
-	roles           records[iam.Role]
-	policies        records[iam.Policy]
-	accessKeys      records[iam.AccessKey]
-	serviceAccounts records[iam.ServiceAccount]
-	sessions        records[iam.Session]
-	buckets         records[iam.Bucket]
-	providers       records[iam.Provider]
-	enrolments      records[iam.Enrolment]
-	authorities     records[iam.Authority]
-	levels          records[iam.Level]
-	profiles        records[iam.InstanceProfile]
-	accounts        records[iam.Account]
-	accessRequests  records[iam.AccessRequest]
-	approvers       records[iam.Approvers]
-	nodes           records[iam.Node]
-	controls        records[iam.Controls]
-	limits          records[iam.Limited]
-	flags           records[iam.Flag]
-	deletedUsers    records[iam.DeletedUser]
-	grantors        records[iam.Grantor]
-	directoryChecks records[iam.DirectoryCheck]
+	users           records
+	groups          records
+	roles           records
+	policies        records
+	accessKeys      records
+	serviceAccounts records
+	sessions        records
+	buckets         records
+	providers       records
+	enrolments      records
+	authorities     records
+	levels          records
+	profiles        records
+	accounts        records
+	accessRequests  records
+	approvers       records
+	nodes           records
+	controls        records
+	limits          records
+	flags           records
+	deletedUsers    records
+	grantors        records
+	directoryChecks records
 
-	// What follows leads back from an entity to those who have to do with it. Narrow
-	// views are without.
-	narrow           bool
-	keysByOwner      refIndex[iam.AccessKey]
-	chosenKeys       chosenIndex
-	sessionsByParent refIndex[iam.Session]
-	sessionsByExpiry expiryIndex
-	accountsByParent refIndex[iam.ServiceAccount]
-	bucketsByAccount bucketIndex
-	membersByGroup   memberIndex
-	entitiesByPolicy useIndex
-	held             heldIndex
+	narrow bool
+
+	// indexes is an *indexes, or nil in a narrow view. Its type is hidden because Go compiles the generic types of a struct's fields
+	// again in every package that uses the struct, which would double the time to compile the project.
+	indexes any
 
 	public  sums
 	secrets Sum
@@ -65,19 +58,7 @@ type View struct {
 }
 
 // Empty returns the view before the first entry of a log.
-func Empty() *View {
-	return begin(&View{
-		keysByOwner:      newKeyIndex(),
-		chosenKeys:       newChosenIndex(),
-		sessionsByParent: newSessionIndex(),
-		sessionsByExpiry: newExpiryIndex(),
-		accountsByParent: newServiceAccountIndex(),
-		bucketsByAccount: newBucketIndex(),
-		membersByGroup:   newMemberIndex(),
-		entitiesByPolicy: newUseIndex(),
-		held:             newHeldIndex(),
-	})
-}
+func Empty() *View { return begin(&View{indexes: newIndexes()}) }
 
 func begin(v *View) *View {
 	for t := iam.TableUsers; t <= iam.LastTable; t++ {
@@ -86,9 +67,9 @@ func begin(v *View) *View {
 	return v
 }
 
-// wide returns v, which must not be narrow: an answer from a narrow one would be
+// mustBeWide returns v, which must not be narrow: an answer from a narrow one would be
 // empty and wrong.
-func (v *View) wide() *View {
+func (v *View) mustBeWide() *View {
 	if v.narrow {
 		panic("state: a narrow view has no index of the references to an entity")
 	}
@@ -106,17 +87,17 @@ func (v *View) Settings() iam.Settings { return v.settings }
 
 // User returns the user of that name, ignoring case.
 func (v *View) User(account iam.AccountID, name string) (*iam.User, bool) {
-	return v.users.get(account, iam.Fold(name))
+	return get[iam.User](v.users, account, iam.Fold(name))
 }
 
 // Group returns the group of that name, ignoring case.
 func (v *View) Group(account iam.AccountID, name string) (*iam.Group, bool) {
-	return v.groups.get(account, iam.Fold(name))
+	return get[iam.Group](v.groups, account, iam.Fold(name))
 }
 
 // Role returns the role of that name, ignoring case.
 func (v *View) Role(account iam.AccountID, name string) (*iam.Role, bool) {
-	return v.roles.get(account, iam.Fold(name))
+	return get[iam.Role](v.roles, account, iam.Fold(name))
 }
 
 // Policy returns the managed policy with exactly that ARN, path and case included.
@@ -139,52 +120,54 @@ func (v *View) Attachable(arn iam.ARN) bool {
 	if _, ok := v.Policy(arn); ok {
 		return true
 	}
-	c, ok := v.controls.get("", nameIn(arn))
+	c, ok := get[iam.Controls](v.controls, "", nameIn(arn))
 	return ok && released.Controls(c).ARN() == arn
 }
 
 // PolicyNamed returns the managed policy of that name, ignoring case and path.
 func (v *View) PolicyNamed(account iam.AccountID, name string) (*iam.Policy, bool) {
-	return v.policies.get(account, iam.Fold(name))
+	return get[iam.Policy](v.policies, account, iam.Fold(name))
 }
 
 // AccessKey returns the long-term key with exactly that id.
 func (v *View) AccessKey(id iam.AccessKeyID) (*iam.AccessKey, bool) {
-	return v.accessKeys.get("", string(id))
+	return get[iam.AccessKey](v.accessKeys, "", string(id))
 }
 
 // ServiceAccount returns the service account whose key has exactly that id.
 func (v *View) ServiceAccount(id iam.AccessKeyID) (*iam.ServiceAccount, bool) {
-	return v.serviceAccounts.get("", string(id))
+	return get[iam.ServiceAccount](v.serviceAccounts, "", string(id))
 }
 
 // Session returns the session with exactly that key.
 func (v *View) Session(id iam.AccessKeyID) (*iam.Session, bool) {
-	return v.sessions.get("", string(id))
+	return get[iam.Session](v.sessions, "", string(id))
 }
 
 // Bucket returns the record of a bucket.
-func (v *View) Bucket(name string) (*iam.Bucket, bool) { return v.buckets.get("", name) }
+func (v *View) Bucket(name string) (*iam.Bucket, bool) { return get[iam.Bucket](v.buckets, "", name) }
 
 // Enrolment returns the enrolment with exactly that id.
-func (v *View) Enrolment(id string) (*iam.Enrolment, bool) { return v.enrolments.get("", id) }
+func (v *View) Enrolment(id string) (*iam.Enrolment, bool) {
+	return get[iam.Enrolment](v.enrolments, "", id)
+}
 
 // Enrolments yields the enrolments, by id.
-func (v *View) Enrolments() iter.Seq[*iam.Enrolment] { return v.enrolments.all() }
+func (v *View) Enrolments() iter.Seq[*iam.Enrolment] { return every[iam.Enrolment](v.enrolments) }
 
 // Node returns the record of a node, which has nothing but the id if the store has none.
 func (v *View) Node(id string) iam.Node {
-	if n, ok := v.nodes.get("", id); ok {
+	if n, ok := get[iam.Node](v.nodes, "", id); ok {
 		return *n
 	}
 	return iam.Node{ID: id}
 }
 
 // Nodes yields the records of nodes, by id.
-func (v *View) Nodes() iter.Seq[*iam.Node] { return v.nodes.all() }
+func (v *View) Nodes() iter.Seq[*iam.Node] { return every[iam.Node](v.nodes) }
 
 // Authorities yields the authorities whose certificates are trusted, by fingerprint.
-func (v *View) Authorities() iter.Seq[*iam.Authority] { return v.authorities.all() }
+func (v *View) Authorities() iter.Seq[*iam.Authority] { return every[iam.Authority](v.authorities) }
 
 // Authority returns the authority that signs: the one that was the last to begin. Nil
 // if there is none.
@@ -199,7 +182,7 @@ func (v *View) Authority() (signs *iam.Authority) {
 
 // Level returns the feature level that the store is at, 1 or more.
 func (v *View) Level() uint16 {
-	if l, ok := v.levels.get("", ""); ok {
+	if l, ok := get[iam.Level](v.levels, "", ""); ok {
 		return l.Number
 	}
 	return 1
@@ -207,56 +190,56 @@ func (v *View) Level() uint16 {
 
 // Provider returns the identity provider of exactly that URL, without its scheme.
 func (v *View) Provider(account iam.AccountID, url string) (*iam.Provider, bool) {
-	return v.providers.get(account, url)
+	return get[iam.Provider](v.providers, account, url)
 }
 
 // Providers yields the identity providers of an account whose URL comes after the
 // given one, in byte order.
 func (v *View) Providers(account iam.AccountID, after string) iter.Seq[*iam.Provider] {
-	return v.providers.in(account, after)
+	return following[iam.Provider](v.providers, account, after)
 }
 
 // AllProviders yields the identity providers of all accounts.
-func (v *View) AllProviders() iter.Seq[*iam.Provider] { return v.providers.all() }
+func (v *View) AllProviders() iter.Seq[*iam.Provider] { return every[iam.Provider](v.providers) }
 
 // Profile returns the instance profile of that name, ignoring case.
 func (v *View) Profile(account iam.AccountID, name string) (*iam.InstanceProfile, bool) {
-	return v.profiles.get(account, iam.Fold(name))
+	return get[iam.InstanceProfile](v.profiles, account, iam.Fold(name))
 }
 
 // Profiles yields the instance profiles of an account, as [View.Users] does.
 func (v *View) Profiles(account iam.AccountID, after string) iter.Seq[*iam.InstanceProfile] {
-	return v.profiles.in(account, iam.Fold(after))
+	return following[iam.InstanceProfile](v.profiles, account, iam.Fold(after))
 }
 
 // AccessRequests yields the requests of an account whose keys come after one, those of each user together.
 func (v *View) AccessRequests(account iam.AccountID, after string) iter.Seq[*iam.AccessRequest] {
-	return v.accessRequests.in(account, after)
+	return following[iam.AccessRequest](v.accessRequests, account, after)
 }
 
 // AccessRequest returns a request by its [iam.AccessRequest.Key].
 func (v *View) AccessRequest(account iam.AccountID, key string) (*iam.AccessRequest, bool) {
-	return v.accessRequests.get(account, key)
+	return get[iam.AccessRequest](v.accessRequests, account, key)
 }
 
 // Approvers returns who is named for a bucket or folder itself.
 func (v *View) Approvers(account iam.AccountID, place string) (*iam.Approvers, bool) {
-	return v.approvers.get(account, place)
+	return get[iam.Approvers](v.approvers, account, place)
 }
 
 // ApproversIn yields those of an account whose places come after one.
 func (v *View) ApproversIn(account iam.AccountID, after string) iter.Seq[*iam.Approvers] {
-	return v.approvers.in(account, after)
+	return following[iam.Approvers](v.approvers, account, after)
 }
 
 // Grantor returns when and by whom a grant was made. Grants from before feature level 12 have no record.
 func (v *View) Grantor(account iam.AccountID, grant string) (*iam.Grantor, bool) {
-	return v.grantors.get(account, grant)
+	return get[iam.Grantor](v.grantors, account, grant)
 }
 
 // DirectoryCheck returns the result of the checks of an account's LDAP directory.
 func (v *View) DirectoryCheck(account iam.AccountID) (*iam.DirectoryCheck, bool) {
-	return v.directoryChecks.get("", string(account))
+	return get[iam.DirectoryCheck](v.directoryChecks, "", string(account))
 }
 
 // SettingsOf returns the settings as they hold for an account: its quotas stand in the place of
@@ -272,12 +255,12 @@ func (v *View) SettingsOf(account iam.AccountID) iam.Settings {
 }
 
 // Held returns how many users, access keys and service accounts an account has.
-func (v *View) Held(account iam.AccountID) Held { return v.wide().held.of(account) }
+func (v *View) Held(account iam.AccountID) Held { return indexesOf(v).held.of(account) }
 
 // Chosen reports whether another account than the given one has an access key whose id was
 // chosen and equals id ignoring case.
 func (v *View) Chosen(id iam.AccessKeyID, account iam.AccountID) bool {
-	for k := range v.wide().chosenKeys.named(id) {
+	for k := range indexesOf(v).chosenKeys.named(id) {
 		if k.Owner.Account != account {
 			return true
 		}
@@ -287,12 +270,12 @@ func (v *View) Chosen(id iam.AccessKeyID, account iam.AccountID) bool {
 
 // Account returns the record of an account. The store's first account has none.
 func (v *View) Account(id iam.AccountID) (*iam.Account, bool) {
-	return v.accounts.get("", string(id))
+	return get[iam.Account](v.accounts, "", string(id))
 }
 
 // Controls returns what sidecars are told of an account. The store's first account has none.
 func (v *View) Controls(account iam.AccountID) (c iam.Controls, known bool) {
-	if found, ok := v.controls.get("", string(account)); ok {
+	if found, ok := get[iam.Controls](v.controls, "", string(account)); ok {
 		return *found, true
 	}
 	return c, false
@@ -300,24 +283,24 @@ func (v *View) Controls(account iam.AccountID) (c iam.Controls, known bool) {
 
 // Limits returns the limits of a name such as [iam.LimitsOfAccount].
 func (v *View) Limits(name string) (l iam.Limits, limited bool) {
-	if found, ok := v.limits.get("", iam.Fold(name)); ok {
+	if found, ok := get[iam.Limited](v.limits, "", iam.Fold(name)); ok {
 		return found.Limits, true
 	}
 	return l, false
 }
 
 // Limited yields all limits.
-func (v *View) Limited() iter.Seq[*iam.Limited] { return v.limits.all() }
+func (v *View) Limited() iter.Seq[*iam.Limited] { return every[iam.Limited](v.limits) }
 
 // Has reports whether the store has a flag.
 func (v *View) Has(f iam.Flag) bool {
-	_, has := v.flags.get("", string(f))
+	_, has := get[iam.Flag](v.flags, "", string(f))
 	return has
 }
 
 // Departed returns when the pushed user was deleted whom an identity provider knows by an id, zero if none was.
 func (v *View) Departed(account iam.AccountID, id string) iam.Time {
-	if u, ok := v.deletedUsers.get(account, iam.DigestOf(id)); ok {
+	if u, ok := get[iam.DeletedUser](v.deletedUsers, account, iam.DigestOf(id)); ok {
 		return u.Deleted
 	}
 	return 0
@@ -325,99 +308,103 @@ func (v *View) Departed(account iam.AccountID, id string) iam.Time {
 
 // DeletedUsers yields what is kept of the pushed users whom an account has deleted.
 func (v *View) DeletedUsers(account iam.AccountID) iter.Seq[*iam.DeletedUser] {
-	return v.deletedUsers.in(account, "")
+	return following[iam.DeletedUser](v.deletedUsers, account, "")
 }
 
 // Accounts yields the records of accounts whose number comes after the given one.
 func (v *View) Accounts(after iam.AccountID) iter.Seq[*iam.Account] {
-	return v.accounts.in("", string(after))
+	return following[iam.Account](v.accounts, "", string(after))
 }
 
 // Users yields the users of an account that come after a name (exclusive; empty:
 // from the first), in order of their folded names.
 func (v *View) Users(account iam.AccountID, after string) iter.Seq[*iam.User] {
-	return v.users.in(account, iam.Fold(after))
+	return following[iam.User](v.users, account, iam.Fold(after))
 }
 
 // Groups yields the groups of an account, as [View.Users] does.
 func (v *View) Groups(account iam.AccountID, after string) iter.Seq[*iam.Group] {
-	return v.groups.in(account, iam.Fold(after))
+	return following[iam.Group](v.groups, account, iam.Fold(after))
 }
 
 // Roles yields the roles of an account, as [View.Users] does.
 func (v *View) Roles(account iam.AccountID, after string) iter.Seq[*iam.Role] {
-	return v.roles.in(account, iam.Fold(after))
+	return following[iam.Role](v.roles, account, iam.Fold(after))
 }
 
 // Policies yields the managed policies of an account, as [View.Users] does.
 func (v *View) Policies(account iam.AccountID, after string) iter.Seq[*iam.Policy] {
-	return v.policies.in(account, iam.Fold(after))
+	return following[iam.Policy](v.policies, account, iam.Fold(after))
 }
 
 // AccessKeys yields the long-term keys of all accounts whose id comes after the
 // given one, in byte order.
 func (v *View) AccessKeys(after iam.AccessKeyID) iter.Seq[*iam.AccessKey] {
-	return v.accessKeys.in("", string(after))
+	return following[iam.AccessKey](v.accessKeys, "", string(after))
 }
 
 // ServiceAccounts yields the service accounts of all accounts, as
 // [View.AccessKeys] does.
 func (v *View) ServiceAccounts(after iam.AccessKeyID) iter.Seq[*iam.ServiceAccount] {
-	return v.serviceAccounts.in("", string(after))
+	return following[iam.ServiceAccount](v.serviceAccounts, "", string(after))
 }
 
 // Sessions yields the sessions of all accounts, expired ones included until they
 // are tidied away, as [View.AccessKeys] does.
 func (v *View) Sessions(after iam.AccessKeyID) iter.Seq[*iam.Session] {
-	return v.sessions.in("", string(after))
+	return following[iam.Session](v.sessions, "", string(after))
 }
 
 // Buckets yields the bucket records that come after a name, in byte order.
-func (v *View) Buckets(after string) iter.Seq[*iam.Bucket] { return v.buckets.in("", after) }
+func (v *View) Buckets(after string) iter.Seq[*iam.Bucket] {
+	return following[iam.Bucket](v.buckets, "", after)
+}
 
 // BucketsWithin is Buckets for those of one account. It costs what is read.
 func (v *View) BucketsWithin(account iam.AccountID, after string) iter.Seq[*iam.Bucket] {
-	return v.wide().bucketsByAccount.within(account, after)
+	return indexesOf(v).bucketsByAccount.within(account, after)
 }
 
 // KeysOf yields the long-term keys of a user, service account or root, by id.
-func (v *View) KeysOf(owner iam.Ref) iter.Seq[*iam.AccessKey] { return v.wide().keysByOwner.of(owner) }
+func (v *View) KeysOf(owner iam.Ref) iter.Seq[*iam.AccessKey] {
+	return indexesOf(v).keysByOwner.of(owner)
+}
 
 // KeysWithin yields the long-term keys of an account, those of an owner together and by id, which come after
 // the place of one. That one need not exist; nil means from the first. It costs what is read, as SessionsWithin
 // and ServiceAccountsWithin do.
 func (v *View) KeysWithin(account iam.AccountID, after *iam.AccessKey) iter.Seq[*iam.AccessKey] {
-	return v.wide().keysByOwner.within(account, after)
+	return indexesOf(v).keysByOwner.within(account, after)
 }
 
 // SessionsWithin yields the sessions of an account by their parents, as [View.KeysWithin] does.
 func (v *View) SessionsWithin(account iam.AccountID, after *iam.Session) iter.Seq[*iam.Session] {
-	return v.wide().sessionsByParent.within(account, after)
+	return indexesOf(v).sessionsByParent.within(account, after)
 }
 
 // ServiceAccountsWithin yields the service accounts of an account by their users, as [View.KeysWithin] does.
 func (v *View) ServiceAccountsWithin(account iam.AccountID, after *iam.ServiceAccount) iter.Seq[*iam.ServiceAccount] {
-	return v.wide().accountsByParent.within(account, after)
+	return indexesOf(v).accountsByParent.within(account, after)
 }
 
 // SessionsOf yields the sessions of a parent, by key.
 func (v *View) SessionsOf(parent iam.Ref) iter.Seq[*iam.Session] {
-	return v.wide().sessionsByParent.of(parent)
+	return indexesOf(v).sessionsByParent.of(parent)
 }
 
 // SessionsBehind is SessionsOf from the session that comes after a key on. It costs what is read.
 func (v *View) SessionsBehind(parent iam.Ref, after iam.AccessKeyID) iter.Seq[*iam.Session] {
-	return v.wide().sessionsByParent.behind(&iam.Session{Parent: parent, Key: after + "\x00"})
+	return indexesOf(v).sessionsByParent.behind(&iam.Session{Parent: parent, Key: after + "\x00"})
 }
 
 // ServiceAccountsOf yields the service accounts of a user, by key.
 func (v *View) ServiceAccountsOf(account iam.AccountID, user string) iter.Seq[*iam.ServiceAccount] {
-	return v.wide().accountsByParent.of(iam.Ref{Account: account, Kind: iam.KindUser, Name: user})
+	return indexesOf(v).accountsByParent.of(iam.Ref{Account: account, Kind: iam.KindUser, Name: user})
 }
 
 // ServiceAccountsBehind is ServiceAccountsOf from the one that comes after a key on. It costs what is read.
 func (v *View) ServiceAccountsBehind(account iam.AccountID, user string, after iam.AccessKeyID) iter.Seq[*iam.ServiceAccount] {
-	return v.wide().accountsByParent.behind(&iam.ServiceAccount{Account: account, Parent: user, Key: after + "\x00"})
+	return indexesOf(v).accountsByParent.behind(&iam.ServiceAccount{Account: account, Parent: user, Key: after + "\x00"})
 }
 
 // MembersOf yields the users of a group, in order of their folded names.
@@ -428,7 +415,7 @@ func (v *View) MembersOf(account iam.AccountID, group string) iter.Seq[*iam.User
 // MembersAfter is MembersOf behind a name. It costs what is read.
 func (v *View) MembersAfter(account iam.AccountID, group, name string) iter.Seq[*iam.User] {
 	return func(yield func(*iam.User) bool) {
-		for name := range v.wide().membersByGroup.of(account, iam.Fold(group), iam.Fold(name)) {
+		for name := range indexesOf(v).membersByGroup.of(account, iam.Fold(group), iam.Fold(name)) {
 			if u, ok := v.User(account, name); ok && !yield(u) {
 				return
 			}
@@ -440,24 +427,24 @@ func (v *View) MembersAfter(account iam.AccountID, group, name string) iter.Seq[
 // to, users first, then groups, then roles, each in order of account and name: those of one
 // account, or of all if it is empty. Boundaries are not attachments: see [View.BoundaryOf].
 func (v *View) AttachedTo(policy iam.ARN, account iam.AccountID) iter.Seq[iam.Ref] {
-	return v.wide().entitiesByPolicy.in(policy, useAttached, account)
+	return indexesOf(v).entitiesByPolicy.in(policy, useAttached, account)
 }
 
 // AttachedBehind is AttachedTo for those of the kind and account of an entity that come after it. It costs
 // what is read.
 func (v *View) AttachedBehind(policy iam.ARN, after iam.Ref) iter.Seq[iam.Ref] {
-	return v.wide().entitiesByPolicy.behind(policy, useAttached, after)
+	return indexesOf(v).entitiesByPolicy.behind(policy, useAttached, after)
 }
 
 // BoundaryBehind is BoundaryOf as AttachedBehind is AttachedTo.
 func (v *View) BoundaryBehind(policy iam.ARN, after iam.Ref) iter.Seq[iam.Ref] {
-	return v.wide().entitiesByPolicy.behind(policy, useBoundary, after)
+	return indexesOf(v).entitiesByPolicy.behind(policy, useBoundary, after)
 }
 
 // Uses returns to how many users, groups and roles of an account a managed policy is attached, and of
 // how many users and roles it is the permissions boundary.
 func (v *View) Uses(policy iam.ARN, account iam.AccountID) (attached, bounds int) {
-	x := v.wide().entitiesByPolicy
+	x := indexesOf(v).entitiesByPolicy
 	return x.count(policy, useAttached, account), x.count(policy, useBoundary, account)
 }
 
@@ -473,13 +460,13 @@ func (v *View) HoldersSum(policy iam.ARN, account iam.AccountID) (sum Sum) {
 // BoundaryOf yields the users and roles whose permissions boundary a managed
 // policy is, as [View.AttachedTo] does.
 func (v *View) BoundaryOf(policy iam.ARN, account iam.AccountID) iter.Seq[iam.Ref] {
-	return v.wide().entitiesByPolicy.in(policy, useBoundary, account)
+	return indexesOf(v).entitiesByPolicy.in(policy, useBoundary, account)
 }
 
 // PeopleOf yields the users of a role's account who sign in as that role: see [iam.User.Role].
 func (v *View) PeopleOf(role *iam.Role) iter.Seq[*iam.User] {
 	return func(yield func(*iam.User) bool) {
-		for ref := range v.wide().entitiesByPolicy.behind(role.ARN(), useSignIn, iam.Ref{Account: role.Account, Kind: iam.KindUser}) {
+		for ref := range indexesOf(v).entitiesByPolicy.behind(role.ARN(), useSignIn, iam.Ref{Account: role.Account, Kind: iam.KindUser}) {
 			if u, ok := v.User(ref.Account, ref.Name); ok && !yield(u) {
 				return
 			}
@@ -493,7 +480,7 @@ func (v *View) UsersKnownAs(account iam.AccountID, id string) (all []*iam.User) 
 	if id == "" {
 		return nil
 	}
-	for known := range v.wide().entitiesByPolicy.uses.Ascend(use{iam.ARN(id), useKnownAs, iam.KindUser, account, ""}) {
+	for known := range indexesOf(v).entitiesByPolicy.uses.Ascend(use{iam.ARN(id), useKnownAs, iam.KindUser, account, ""}) {
 		if known.policy != iam.ARN(id) || known.as != useKnownAs || account != "" && known.account != account {
 			break
 		}
@@ -507,14 +494,14 @@ func (v *View) UsersKnownAs(account iam.AccountID, id string) (all []*iam.User) 
 // Naming yields the roles and buckets whose policies name a user or role as a principal, see
 // [iam.Named]. Buckets have neither kind nor account.
 func (v *View) Naming(principal iam.ARN) iter.Seq[iam.Ref] {
-	return v.wide().entitiesByPolicy.of(principal, useNamed)
+	return indexesOf(v).entitiesByPolicy.of(principal, useNamed)
 }
 
 // SessionsUsing yields the sessions that name a managed policy as a session
 // policy, by key.
 func (v *View) SessionsUsing(policy iam.ARN) iter.Seq[*iam.Session] {
 	return func(yield func(*iam.Session) bool) {
-		for ref := range v.wide().entitiesByPolicy.of(policy, useSession) {
+		for ref := range indexesOf(v).entitiesByPolicy.of(policy, useSession) {
 			if s, ok := v.Session(iam.AccessKeyID(ref.Name)); ok && !yield(s) {
 				return
 			}
@@ -524,7 +511,7 @@ func (v *View) SessionsUsing(policy iam.ARN) iter.Seq[*iam.Session] {
 
 // Expiring yields the sessions whose end lies at or before cutoff, soonest first.
 func (v *View) Expiring(cutoff iam.Time) iter.Seq[*iam.Session] {
-	return v.wide().sessionsByExpiry.until(cutoff)
+	return indexesOf(v).sessionsByExpiry.until(cutoff)
 }
 
 // Records returns the number of records that [View.All] yields.
