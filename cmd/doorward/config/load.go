@@ -101,8 +101,8 @@ func (s Setting[C]) Variable() string { return variable(s.Flag()) }
 
 // Switch reports whether the setting is true or false, so that its flag alone says
 // true.
-func (s Setting[C]) Switch() bool {
-	switch s.field(new(C)).(type) {
+func (s Setting[C]) Switch(in *C) bool {
+	switch s.field(in).(type) {
 	case *bool, **bool:
 		return true
 	}
