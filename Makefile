@@ -6,11 +6,14 @@ FLAGS   := -buildvcs=auto
 MODULES := $(patsubst %/,%,$(dir $(wildcard go.mod */go.mod */*/go.mod)))
 
 # Builds, tests and linters use the same flags, so that they share the build cache. Only what is
-# shipped or measured is optimized with the profile, which doubles the time to compile.
+# shipped or measured is optimized with the profile, which doubles the time to compile. Tests need no debug information.
 export CGO_ENABLED := 0
 export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -vet=off
-run test lint api reference chaos fuzz fuzz-policy fuzz-properties previous: GOFLAGS += -pgo=off
-test-% lint-% %-test: GOFLAGS += -pgo=off
+run test lint api reference chaos fuzz fuzz-policy fuzz-properties previous: GOFLAGS += -pgo=off -gcflags=all=-dwarf=false
+test-% lint-% %-test: GOFLAGS += -pgo=off -gcflags=all=-dwarf=false
+
+# The compiler, the linker and most tests are short-lived, so they trade memory for fewer garbage collections.
+test-core test-s3: export GOGC ?= 400
 
 # Property tests draw the same cases on every run. The targets that search for new faults use a random seed (0).
 export RAPID_SEED ?= 1
