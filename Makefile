@@ -13,7 +13,7 @@ run test lint api reference chaos fuzz fuzz-policy fuzz-properties previous: GOF
 test-% lint-% %-test: GOFLAGS += -pgo=off -gcflags=all=-dwarf=false
 
 # The compiler, the linker and most tests are short-lived, so they trade memory for fewer garbage collections.
-test-core test-s3: export GOGC ?= 400
+test test-core: export GOGC ?= 400
 
 # Property tests draw the same cases on every run. The targets that search for new faults use a random seed (0).
 export RAPID_SEED ?= 1
@@ -86,7 +86,10 @@ endef
 SLOW          := $(shell awk '/^\./ {sub("/", "$$/^", $$2); printf "%s^%s$$", bar, $$2; bar = "|"}' .ci/slow-tests)
 SLOW_PACKAGES := $(sort $(shell awk '/^\./ {print $$1}' .ci/slow-tests))
 
-test: forget check-format test-core test-s3 ## run the tests that need only Go, make and git
+# The S3 server is downloaded and compiled whenever test-core leaves a processor idle.
+test: forget check-format ## run the tests that need only Go, make and git
+	nice -n 19 $(MAKE) -s builtin-s3 & s3=$$!; $(MAKE) -s test-core; core=$$?; wait $$s3 && exit $$core
+	$(MAKE) -s test-round-trip
 	$(SUMMARY)
 
 test-all: test test-rest ## also run slow tests, real clients, the browser, packages, upgrades, compose and the race detector
@@ -111,21 +114,24 @@ check-format:
 	@unformatted=$$(gofmt -l $$(git ls-files '*.go')); test -z "$$unformatted" || { echo "gofmt these: $$unformatted"; exit 1; }
 
 # Many tests mostly wait, so more of them run at once than there are cores.
-test-core: tested ### run the tests of the root module, except those in .ci/slow-tests
-	$(TEST) $(TESTFLAGS) -p 3 -parallel 4 -timeout 15m -skip '$(SLOW)' $$($(GO) list ./... | grep -v /cluster/clustertest)
+test-core: tested ### run the tests of the root module, except those of bench and in .ci/slow-tests
+	$(TEST) $(TESTFLAGS) -p 3 -parallel 4 -timeout 15m -skip '$(SLOW)' $$($(GO) list ./... | grep -v -e /cluster/clustertest -e /doorward/bench)
 	TMPDIR=$(MEMORY) $(TEST) $(TESTFLAGS) -parallel 4 -timeout 15m -skip '$(SLOW)' ./cluster/clustertest
 
-test-slow: tested ### run the tests in .ci/slow-tests
+test-slow: tested ### run the tests of bench and in .ci/slow-tests
+	$(TEST) $(TESTFLAGS) ./bench/...
 	$(TEST) $(TESTFLAGS) -parallel 4 -timeout 15m -run '$(SLOW)' $(filter-out ./cluster/clustertest,$(SLOW_PACKAGES))
 	TMPDIR=$(MEMORY) $(TEST) $(TESTFLAGS) -parallel 4 -timeout 15m -run '$(SLOW)' ./cluster/clustertest
 
 test-unit: test-core test-slow ### run all tests of the root module
 
-test-s3: tested build builtin-s3 ### test the built-in S3 server, alone and as `make run` starts it
-	$(TEST) -C cmd/doorward-s3 $(TESTFLAGS) ./...
+test-round-trip: tested build builtin-s3 ### send S3 requests through the services that `make run` starts
 	$(TEST) -C e2e $(TESTFLAGS) -count=1 ./builtin
 
-PEERS := bench/peers kubernetes policyoracle sidecar/extauthz tools
+test-s3: test-round-trip ### also test the built-in S3 server alone
+	$(TEST) -C cmd/doorward-s3 $(TESTFLAGS) ./...
+
+PEERS := bench/peers cmd/doorward-s3 kubernetes policyoracle sidecar/extauthz tools
 test-peers: tested ### run the tests of the nested modules that need nothing installed
 	for m in $(PEERS); do $(TEST) -C $$m ./... || exit 1; done
 

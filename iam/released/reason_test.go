@@ -1,9 +1,10 @@
-package released
+package released_test
 
 import (
 	"testing"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/released"
 )
 
 func TestTheErrorsOfReleasedNodesGetTheirReasons(t *testing.T) {
@@ -26,7 +27,7 @@ func TestTheErrorsOfReleasedNodesGetTheirReasons(t *testing.T) {
 		{iam.AccessDenied, "The user with name ann cannot be found.", ""},
 		{iam.SignatureDoesNotMatch, "Signature expired: 20261223T033000Z is now earlier than 20261223T051500Z (20261223T053000Z - 15 min.)", iam.ReasonClockSkew},
 	} {
-		if got := ReasonOf(row.code, row.message); got != row.want {
+		if got := released.ReasonOf(row.code, row.message); got != row.want {
 			t.Errorf("%s: %s has the reason %q, want %q", row.code, row.message, got, row.want)
 		}
 	}
