@@ -37,61 +37,67 @@ type Change struct {
 
 // Table returns the table that the change is about; zero: it is about none.
 func (c *Change) Table() Table {
+	t, _ := c.Record()
+	return t
+}
+
+// Record returns [Change.Table], and the pointer to the record that the change writes. That is nil for a deletion.
+func (c *Change) Record() (Table, any) {
 	switch {
 	case c.User != nil:
-		return TableUsers
+		return TableUsers, c.User
 	case c.Group != nil:
-		return TableGroups
+		return TableGroups, c.Group
 	case c.Role != nil:
-		return TableRoles
+		return TableRoles, c.Role
 	case c.Policy != nil:
-		return TablePolicies
+		return TablePolicies, c.Policy
 	case c.AccessKey != nil:
-		return TableAccessKeys
+		return TableAccessKeys, c.AccessKey
 	case c.ServiceAccount != nil:
-		return TableServiceAccounts
+		return TableServiceAccounts, c.ServiceAccount
 	case c.Session != nil:
-		return TableSessions
+		return TableSessions, c.Session
 	case c.Bucket != nil:
-		return TableBuckets
+		return TableBuckets, c.Bucket
 	case c.Settings != nil:
-		return TableSettings
+		return TableSettings, c.Settings
 	case c.Store != nil:
-		return TableStore
+		return TableStore, c.Store
 	case c.Provider != nil:
-		return TableProviders
+		return TableProviders, c.Provider
 	case c.Enrolment != nil:
-		return TableEnrolments
+		return TableEnrolments, c.Enrolment
 	case c.Authority != nil:
-		return TableAuthorities
+		return TableAuthorities, c.Authority
 	case c.Level != nil:
-		return TableLevels
+		return TableLevels, c.Level
 	case c.InstanceProfile != nil:
-		return TableProfiles
+		return TableProfiles, c.InstanceProfile
 	case c.Account != nil:
-		return TableAccounts
+		return TableAccounts, c.Account
 	case c.AccessRequest != nil:
-		return TableAccessRequests
+		return TableAccessRequests, c.AccessRequest
 	case c.Approvers != nil:
-		return TableApprovers
+		return TableApprovers, c.Approvers
 	case c.Node != nil:
-		return TableNodes
+		return TableNodes, c.Node
 	case c.Controls != nil:
-		return TableControls
+		return TableControls, c.Controls
 	case c.Limited != nil:
-		return TableLimits
+		return TableLimits, c.Limited
 	case c.Flag != nil:
-		return TableFlags
+		return TableFlags, c.Flag
 	case c.DeletedUser != nil:
-		return TableDeletedUsers
+		return TableDeletedUsers, c.DeletedUser
 	case c.Grantor != nil:
-		return TableGrantors
+		return TableGrantors, c.Grantor
 	case c.DirectoryCheck != nil:
-		return TableDirectoryChecks
+		return TableDirectoryChecks, c.DirectoryCheck
 	case c.Delete != nil:
-		return c.Delete.Table
+		return c.Delete.Table, nil
 	}
-	return 0
+	return 0, nil
 }
 
 // Table says which table a [Deletion] is about.

@@ -100,7 +100,7 @@ func At(t time.Time) Time { return Time(t.UnixMilli()) }
 func (t Time) Go() time.Time { return time.UnixMilli(int64(t)).UTC() }
 
 // ISO returns t in the form of the AWS Query APIs, e.g. 2024-05-20T10:13:20Z.
-func (t Time) ISO() string { return t.Go().Format("2006-01-02T15:04:05Z") }
+func (t Time) ISO() string { return t.Go().Format(time.RFC3339) }
 
 // Add returns t moved by d, in whole milliseconds.
 func (t Time) Add(d time.Duration) Time { return t + Time(d.Milliseconds()) }

@@ -271,8 +271,9 @@ type schema interface {
 	depends() bool
 	hasHistory() bool
 
-	// place returns the key of the record that a change writes or deletes.
-	place(*iam.Change) (iam.AccountID, string)
+	// place returns the key of the record that a change writes, or else of its deletion. It does not take the change itself, which
+	// callers would then have to allocate.
+	place(record any, deleted *iam.Deletion) (iam.AccountID, string)
 	code(*record.Codec, *iam.Change)
 	public(*record.Codec, *iam.Change)
 	requiredLevel(*iam.Change) uint16
@@ -281,7 +282,7 @@ type schema interface {
 	len(*View) int
 	all(*View) iter.Seq[iam.Change]
 	sum(v *View, account iam.AccountID, name string) Sum
-	inverse(v *View, c *iam.Change) iam.Change
+	inverse(v *View, record any, deleted *iam.Deletion) iam.Change
 	packed(*View) *packed.Table
 
 	own(*Builder)
@@ -297,14 +298,14 @@ func (s *schemaOf[R]) told() bool           { return s.fields.Told() }
 func (s *schemaOf[R]) hasHistory() bool     { return s.history }
 func (s *schemaOf[R]) depends() bool        { return s.seen }
 
-func (s *schemaOf[R]) place(c *iam.Change) (iam.AccountID, string) {
-	if c.Delete != nil {
-		return s.names.place(c.Delete.Account, c.Delete.Name)
+func (s *schemaOf[R]) place(record any, deleted *iam.Deletion) (iam.AccountID, string) {
+	if deleted != nil {
+		return s.names.place(deleted.Account, deleted.Name)
 	}
 	if s.key == nil {
 		return "", ""
 	}
-	return s.names.place(s.key(*s.change(c)))
+	return s.names.place(s.key(record.(*R)))
 }
 
 func (s *schemaOf[R]) code(c *record.Codec, change *iam.Change) { s.fields.Whole(c, s.change(change)) }
@@ -357,24 +358,23 @@ func (s *schemaOf[R]) sum(v *View, account iam.AccountID, name string) Sum {
 	return sumOfRecord(s.fields, r)
 }
 
-func (s *schemaOf[R]) inverse(v *View, c *iam.Change) (back iam.Change) {
-	account, name := s.place(c)
-	was, ok := get[R](s.in(v), account, name)
-	switch {
-	case ok && s.only != nil: // copy, because the next change modifies the record in place
-		was = new(*was)
-		fallthrough
-	case ok:
+func (s *schemaOf[R]) inverse(v *View, record any, deleted *iam.Deletion) iam.Change {
+	account, name := s.place(record, deleted)
+	if was, ok := get[R](s.in(v), account, name); ok {
+		if s.only != nil { // copy, because the next change modifies the record in place
+			was = new(*was)
+		}
+		var back iam.Change
 		*s.change(&back) = was
-	case c.Delete != nil:
-		back.Delete = c.Delete
-	default:
-		back.Delete = &iam.Deletion{Table: s.table}
+		return back
+	}
+	if deleted == nil {
+		deleted = &iam.Deletion{Table: s.table}
 		if s.key != nil {
-			back.Delete.Account, back.Delete.Name = s.key(*s.change(c))
+			deleted.Account, deleted.Name = s.key(record.(*R))
 		}
 	}
-	return back
+	return iam.Change{Delete: deleted}
 }
 
 // packed returns the packed table of a narrow view, or nil if the table is not packed.
@@ -414,11 +414,11 @@ func (s *schemaOf[R]) add(b *Builder, account iam.AccountID, name string, c *iam
 func KeyOf(c iam.Change) (iam.Table, iam.AccountID, string) { return placeOf(released.Read(&c)) }
 
 func placeOf(c *iam.Change) (iam.Table, iam.AccountID, string) {
-	t := c.Table()
+	t, record := c.Record()
 	if !isKnownTable(t) {
 		return t, "", ""
 	}
-	account, name := tables[t].place(c)
+	account, name := tables[t].place(record, c.Delete)
 	return t, account, name
 }
 
@@ -443,11 +443,11 @@ func AccountOf(c *iam.Change) iam.AccountID {
 // Inverse returns the change that undoes c, which must not have been applied to the view. The result is the current
 // record, or a deletion if the record does not exist.
 func (v *View) Inverse(c iam.Change) iam.Change {
-	t := c.Table()
+	t, record := c.Record()
 	if !isKnownTable(t) {
 		return iam.Change{}
 	}
-	return tables[t].inverse(v, &c)
+	return tables[t].inverse(v, record, c.Delete)
 }
 
 // isKnownTable is false for the tables of later builds.
