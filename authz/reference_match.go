@@ -125,8 +125,11 @@ func names(entry policy.Principal, caller *Principal) grant {
 
 // isAccountRoot reports whether arn is arn:PARTITION:iam::ACCOUNT:root.
 func isAccountRoot(arn iam.ARN, account iam.AccountID) bool {
+	if !strings.HasSuffix(string(arn), ":root") {
+		return false
+	}
 	parts := strings.Split(string(arn), ":")
-	return len(parts) == 6 && parts[0] == "arn" && parts[2] == "iam" && parts[3] == "" && parts[4] == string(account) && parts[5] == "root"
+	return len(parts) == 6 && parts[0] == "arn" && parts[2] == "iam" && parts[3] == "" && parts[4] == string(account)
 }
 
 // exempt reports whether a Deny with NotPrincipal lists the caller in full: its

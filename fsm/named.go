@@ -77,6 +77,9 @@ func (s *step) bindAllNames() {
 // updatePrincipals updates the policies that name a principal that this command renamed, deleted or restored.
 func (s *step) updatePrincipals() *iam.Error {
 	moved := s.moved
+	if len(moved) == 0 {
+		return nil
+	}
 	s.moved = nil
 	var naming []iam.Ref
 	seen := map[iam.Ref]bool{}

@@ -89,11 +89,14 @@ const hidden = "(hidden)"
 func (c *Call) parameters(label string) map[string]string {
 	longest := longestValue
 	out := c.parametersUpTo(label, longest)
-	for sizeOf(out) > longestRecord && longest > shortestValue {
+	for sizeOf(out) > longestRecord {
+		if longest <= shortestValue {
+			return limitParameters(out)
+		}
 		longest /= 2
 		out = c.parametersUpTo(label, longest)
 	}
-	return limitParameters(out)
+	return out
 }
 
 func sizeOf(parameters map[string]string) (size int) {

@@ -131,7 +131,7 @@ func (g *guard) need(anyOf ...query) error {
 	for i := range anyOf {
 		q := &anyOf[i]
 		key := cached{q.permission, q.on.ARN, q.on.Boundary, q.with.Policy}
-		cacheable := q.bucket == nil && len(q.on.Tags)+len(q.with.Tags)+len(q.with.TagKeys) == 0
+		cacheable := len(g.effects) > 1 && q.bucket == nil && len(q.on.Tags)+len(q.with.Tags)+len(q.with.TagKeys) == 0
 		if cacheable && g.allowed[key] {
 			return nil
 		}

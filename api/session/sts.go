@@ -125,7 +125,7 @@ func AssumeRole(c *call.Call) (any, error) {
 
 // assumedARN is the ARN of a role session: without the role's path.
 func assumedARN(role *iam.Role, session string) iam.ARN {
-	return iam.ARN(fmt.Sprintf("arn:aws:sts::%s:assumed-role/%s/%s", role.Account, role.Name, session))
+	return iam.ARN("arn:aws:sts::" + string(role.Account) + ":assumed-role/" + role.Name + "/" + session)
 }
 
 // placeholderRole is what MinIO's documentation sends for no role.
