@@ -15,13 +15,20 @@ func main() {
 	if len(os.Args) != 5 {
 		log.Fatal("usage: shapes RELEASED-PROGRAM RELEASED-OPENAPI PROGRAM OPENAPI")
 	}
-	released, now := shapes{}, shapes{}
-	err := errors.Join(released.addOpenAPI(os.Args[2]), now.addOpenAPI(os.Args[4]), released.addScenario(os.Args[1]), now.addScenario(os.Args[3]))
+	names, err := listCommands(os.Args[1])
 	if err != nil {
 		log.Fatal(err)
+	}
+	released, now := shapes{}, shapes{}
+	err = errors.Join(released.addOpenAPI(os.Args[2]), now.addOpenAPI(os.Args[4]), released.addScenario(os.Args[1]), now.addScenario(os.Args[3]))
+	if err != nil {
+		log.Fatal(err)
+	}
+	if unlisted := findUnlisted(names, listedLines(commands), listedLines(omitted)); len(unlisted) > 0 {
+		log.Fatal(strings.Join(unlisted, "\n"))
 	}
 	if broken := compare(released, now); len(broken) > 0 {
 		log.Fatalf("%s\nshapes: programs that read the released output would fail", strings.Join(broken, "\n"))
 	}
-	fmt.Printf("shapes: %d fields are as released\n", len(released))
+	fmt.Printf("shapes: %d fields are as released; the release has %d commands\n", len(released), len(names))
 }

@@ -12,6 +12,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"regexp"
 	"strings"
 	"time"
 )
@@ -21,9 +22,17 @@ var commands string
 
 // inputs are the files that the commands read.
 var inputs = map[string]string{
-	"read.json":  `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}]}`,
-	"trust.json": `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"000000000000"}}]}`,
-	"passphrase": "a passphrase for the backup",
+	"read.json":       `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}]}`,
+	"trust.json":      `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"000000000000"}}]}`,
+	"write.json":      `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:GetObject","s3:PutObject"],"Resource":"arn:aws:s3:::photos/*"}]}`,
+	"bucket.json":     `{"Version":"2012-10-17","Statement":[{"Effect":"Deny","Principal":"*","Action":"s3:DeleteBucket","Resource":"arn:aws:s3:::photos"}]}`,
+	"identities.json": `{"format":"doorward/1","users":[{"name":"dora"}]}`,
+	"ceph.json":       `{"user_id":"carl","keys":[{"user":"carl","access_key":"CARLKEY00001","secret_key":"the-secret-of-carl"}]}`,
+	"aws.json":        `{"UserDetailList":[{"Path":"/","UserName":"emil","Arn":"arn:aws:iam::111111111111:user/emil"}]}`,
+	"users.csv":       "name\nbob\n",
+	"passphrase":      "a passphrase for the backup",
+	"secret":          "The-secret-key-of-1-user",
+	"credentials":     "[ann]\naws_access_key_id = ann\naws_secret_access_key = The-secret-key-of-1-user\n",
 }
 
 // scenario runs one build on loopback, in a directory of its own.
@@ -61,19 +70,46 @@ func (s shapes) addScenario(program string) (err error) {
 }
 
 func (r *scenario) addCommands(s shapes) (failed error) {
-	for line := range strings.Lines(commands) {
-		if line = strings.TrimSpace(line); line == "" || line[0] == '#' {
-			continue
-		}
-		out, err := r.command(line).Output()
+	var outputs string
+	for _, line := range listedLines(commands) {
+		line, awaited, _ := strings.Cut(line, " => ")
+		out, err := r.runUntil(fillIn(line, outputs), awaited)
+		outputs += string(out)
 		if exit, ok := errors.AsType[*exec.ExitError](err); ok {
 			err = fmt.Errorf("%s %s: %w: %s", r.program, line, err, exit.Stderr)
-		} else if err == nil {
+		} else if err == nil && len(out) > 0 {
 			err = s.addJSON("doorward "+line, string(out))
 		}
 		failed = errors.Join(failed, err)
 	}
 	return failed
+}
+
+// runUntil repeats a command until its output has a field that appears only after a while. If field is empty, the command runs once.
+func (r *scenario) runUntil(line, field string) (out []byte, err error) {
+	if field == "" {
+		return r.command(line).Output()
+	}
+	err = r.waitFor(func() (err error) {
+		if out, err = r.command(line).Output(); err == nil && !strings.Contains(string(out), `"`+field+`"`) {
+			return fmt.Errorf("%s %s: there is no field %s", r.program, line, field)
+		}
+		return err
+	})
+	return out, err
+}
+
+var placeholder = regexp.MustCompile(`\{\w+\}`)
+
+// fillIn replaces each {NAME} in a line with the value of the last JSON field of that name in outputs.
+func fillIn(line, outputs string) string {
+	return placeholder.ReplaceAllStringFunc(line, func(name string) string {
+		fields := regexp.MustCompile(`"`+strings.Trim(name, "{}")+`": *"?([^",\s]+)`).FindAllStringSubmatch(outputs, -1)
+		if len(fields) == 0 {
+			return name
+		}
+		return fields[len(fields)-1][1]
+	})
 }
 
 // addGateway runs a gateway with a request log and JSON logging, in front of the first gateway, and sends it an anonymous request.
@@ -91,9 +127,12 @@ func (r *scenario) addGateway(s shapes) error {
 	err = r.waitFor(func() error { _, err := r.get("http://" + listen + "/photos/a.jpg"); return err })
 	err = errors.Join(err, r.addMetrics(s, "http://"+metrics))
 	stop()
-	firstLine, _, _ := strings.Cut(r.read("gateway.log"), "\n")
-	return errors.Join(err, s.addJSON("request_log", r.read("request_log")), s.addJSON("gateway's log", firstLine))
+	started := startMessage.FindString(r.read("gateway.log"))
+	return errors.Join(err, s.addJSON("request_log", r.read("request_log")), s.addJSON("gateway's log", started))
 }
+
+// startMessage is the only line that every run of a gateway logs.
+var startMessage = regexp.MustCompile(`.*"version":.*`)
 
 func (r *scenario) addMetrics(s shapes, url string) error {
 	text, err := r.get(url + "/metrics")
@@ -109,7 +148,7 @@ func (r *scenario) command(line string) *exec.Cmd {
 	c := exec.CommandContext(r.ctx, r.program, strings.Fields(line)...)
 	c.Dir, c.Env = r.dir, []string{"HOME=" + r.dir, "PATH=" + os.Getenv("PATH")}
 	if r.ready.Endpoint != "" && !strings.HasPrefix(line, "gateway ") {
-		c.Env = append(c.Env, "DOORWARD_OUTPUT=json", "DOORWARD_ENDPOINT="+r.ready.Endpoint,
+		c.Env = append(c.Env, "DOORWARD_OUTPUT=json", "DOORWARD_ENDPOINT="+r.ready.Endpoint, "AWS_SHARED_CREDENTIALS_FILE=credentials",
 			"AWS_ACCESS_KEY_ID="+r.ready.AccessKeyID, "AWS_SECRET_ACCESS_KEY="+r.ready.SecretAccessKey)
 	}
 	return c

@@ -51,6 +51,9 @@ func (s shapes) addValue(path string, value any) {
 	case map[string]any:
 		s.add(path, "object")
 		for name, field := range v {
+			if formats[0].pattern.MatchString(name) {
+				name = "TIME"
+			}
 			s.addValue(path+"."+name, field)
 		}
 	case []any:

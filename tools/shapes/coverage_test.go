@@ -1,0 +1,14 @@
+package main
+
+import (
+	"strings"
+	"testing"
+)
+
+func TestACommandThatIsNeitherComparedNorOmittedIsReported(t *testing.T) {
+	names := []string{"bench authz", "request", "request list", "user list", "user show", "users"}
+	unlisted := findUnlisted(names, []string{"request list --all", "user show ann"}, []string{"bench: prints measurements", "user list: none"})
+	if len(unlisted) != 2 || !strings.HasPrefix(unlisted[0], "doorward request:") || !strings.HasPrefix(unlisted[1], "doorward users:") {
+		t.Errorf("got %q, want request and users", unlisted)
+	}
+}
