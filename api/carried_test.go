@@ -3,27 +3,17 @@ package api
 import (
 	"encoding/json"
 	"reflect"
+	"slices"
 	"testing"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/record"
 )
 
-// notCarried are the fields of identities that an export does not bring into another store, each with the reason.
-var notCarried = map[string]string{
-	"User.Account": "the account that imports", "Group.Account": "likewise", "Role.Account": "likewise", "Policy.Account": "likewise",
-	"User.ID": "new in every store", "Group.ID": "likewise", "Role.ID": "likewise", "Policy.ID": "likewise",
-	"User.Created": "when it was imported", "Group.Created": "likewise", "Role.Created": "likewise", "Policy.Created": "likewise", "Policy.Updated": "likewise",
-	"User.Origin": "the source that was imported", "Group.Origin": "likewise", "Role.Origin": "likewise", "Policy.Origin": "likewise",
-	"User.DN": "people of a directory come back by themselves", "User.Left": "likewise", "Group.DN": "likewise",
-	"User.Person": "people of identity providers come back by themselves", "User.SignedIn": "likewise", "User.Role": "likewise",
-	"User.SCIM": "identity providers push again", "Group.SCIM": "likewise",
-	"User.ApprovedPOSIX": "the importing caller approves", "User.Claims": "of a sign-in", "User.UUID": "of an LDAP entry", "Group.UUID": "likewise",
-	"Role.POSIX": "no call sets it", "Role.Named": "made of the trust policy",
-	"Policy.Versions": "the default document alone is carried", "Policy.Default": "likewise", "Policy.Next": "likewise", "Policy.Builtin": "every store has its own",
-}
+// partlyCarried are the exported fields that change in an import, because only the default document is carried.
+var partlyCarried = []string{"Policy.Versions", "Policy.Default"}
 
-// TestAnExportCarriesEveryField imports what another store exports, and compares all fields of the identities. A new
-// field goes into packages portable and plan, or into notCarried.
+// TestAnExportCarriesEveryField imports what another store exports, and compares the fields that are declared as exported.
 func TestAnExportCarriesEveryField(t *testing.T) {
 	t.Parallel()
 	var (
@@ -85,8 +75,9 @@ func sameFields[R any](t *testing.T, was, is *R) {
 	before, after := reflect.ValueOf(was).Elem(), reflect.ValueOf(is).Elem()
 	for i := range before.NumField() {
 		name := before.Type().Name() + "." + before.Type().Field(i).Name
+		declared, _ := record.DeclarationOf(before.Type(), before.Type().Field(i).Name)
 		switch field := before.Field(i); {
-		case notCarried[name] != "":
+		case declared.Copied&record.Exported == 0, slices.Contains(partlyCarried, name):
 		case field.IsZero():
 			t.Errorf("%s: this test gives it no value, so it is not known whether documents carry it", name)
 		case !reflect.DeepEqual(field.Interface(), after.Field(i).Interface()):

@@ -167,7 +167,7 @@ func TestTheRandomTestsPlayEveryChangingRoute(t *testing.T) {
 	routes := changingRoutes()
 	for _, route := range routes {
 		if reason := notPlayed[route]; played[route] == (reason != "") {
-			t.Errorf("%s: a play changes something: %v; reason in notPlayed: %q%s", route, played[route], reason, last[route])
+			t.Errorf("%s needs either a play that changes something, or a reason in notPlayed. It has a play: %v; its reason: %q%s", route, played[route], reason, last[route])
 		}
 	}
 	for route := range maps.Keys(notPlayed) {

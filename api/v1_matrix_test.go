@@ -165,7 +165,7 @@ func TestTheMatrixOfV1IsComplete(t *testing.T) {
 	}
 	for _, r := range v1Routes {
 		if _, ok := v1Matrix[r.Pattern]; ok == open[r.Pattern] || ok == (r.Permission == "") {
-			t.Errorf("%s is in the matrix: %v, and its permission is %q", r.Pattern, ok, r.Permission)
+			t.Errorf("%s has the permission %q: add a route with a permission to v1Matrix, and a route without one to v1Open", r.Pattern, r.Permission)
 		}
 	}
 }

@@ -61,6 +61,26 @@ func TestEveryCommandIsDeclared(t *testing.T) {
 	}
 }
 
+// The guard allows any caller to propose a command that is authorized by its effects and has none.
+func TestCommandsThatAreAuthorizedByTheirEffectsChangeRecords(t *testing.T) {
+	changesRecords := map[string]bool{"Batch": true, "Guarded": true, "Restore": true} // which contain commands or records
+	paths, _ := filepath.Glob("../../fsm/testdata/*.txt")
+	for _, path := range paths {
+		transcript, err := os.ReadFile(path)
+		if err != nil {
+			t.Fatal(err)
+		}
+		for _, match := range regexp.MustCompile(`(?m)^(\w+).*\n( +count .*\n)? +[+-] `).FindAllSubmatch(transcript, -1) {
+			changesRecords[string(match[1])] = true
+		}
+	}
+	for command, rule := range commands {
+		if rule == byEffects && !changesRecords[command.Name()] {
+			t.Errorf("%v changes no record in fsm/testdata: add a transcript, or declare it as needs(PERMISSION) in command.go", command)
+		}
+	}
+}
+
 // undeclared is a command that the table does not have.
 type undeclared struct{ iam.CreateUser }
 

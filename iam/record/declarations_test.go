@@ -66,9 +66,13 @@ func findProblem(record reflect.Type, earlier []Declaration, d Declaration) stri
 		return "has an invalid value"
 	case decides && (d.Aspect == aspect.Details || d.Aspect == aspect.Bookkeeping):
 		return "is read by decisions, so it needs an aspect of its own, with a rule in api/guard"
-	case isNew != (d.code != nil):
-		return "needs encodedBy if its level is after BaseLevel, and only then"
-	case isNew && !isShared && slices.ContainsFunc(earlier, func(e Declaration) bool { return e.Level <= BaseLevel && e.Aspect == d.Aspect }):
+	case isNew && d.code == nil:
+		return "needs encodedBy"
+	case !isNew && d.code != nil:
+		return "has a released level: use the level that is not yet released, see iam/wire/version.go"
+	case isNew && !isShared && slices.ContainsFunc(earlier, func(e Declaration) bool {
+		return e.Aspect == d.Aspect && sharesAspectWith[record.Name()+"."+d.Name] != e.Name
+	}):
 		return "has the aspect of another field, whose rule does not check it: add an aspect, with a rule in api/guard"
 	case isNew && d.Sidecar != Hidden && !slices.ContainsFunc(earlier, func(e Declaration) bool { return e.Sidecar != Hidden }):
 		return "belongs to a record that is not replicated, so it must be Hidden"
@@ -77,6 +81,9 @@ func findProblem(record reflect.Type, earlier []Declaration, d Declaration) stri
 	}
 	return ""
 }
+
+// sharesAspectWith lists the fields that one rule checks together with an earlier field.
+var sharesAspectWith = map[string]string{"User.UUID": "Claims"}
 
 var encodedAsOthers = []reflect.Type{reflect.TypeFor[iam.Controls](), reflect.TypeFor[iam.Limited](), reflect.TypeFor[iam.DeletedUser]()}
 
@@ -89,6 +96,7 @@ func TestUnsafeDeclarationsAreRejected(t *testing.T) {
 		"a granting detail":               {user, field("SCIM", BaseLevel+1, aspect.Details, NotCopied, Grants).encodedBy(code)},
 		"restricting bookkeeping":         {user, field("SCIM", BaseLevel+1, aspect.Bookkeeping, NotCopied, Restricts).encodedBy(code)},
 		"the aspect of another field":     {user, field("SCIM", BaseLevel+1, aspect.Enabled, NotCopied, Grants).encodedBy(code)},
+		"the aspect of a new field":       {user, field("SCIM", BaseLevel+1, aspect.External, NotCopied, Grants).encodedBy(code)},
 		"an encoding at a released level": {user, field("SCIM", BaseLevel, aspect.MFA, NotCopied, Hidden).encodedBy(code)},
 		"no use by sidecars":              {user, field("SCIM", BaseLevel+1, aspect.MFA, NotCopied, 0).encodedBy(code)},
 		"replicated without its record":   {account, field("POSIX", BaseLevel+1, aspect.MFA, NotCopied, Restricts).encodedBy(code)},
@@ -139,6 +147,10 @@ func writeRecord(r reflect.Value, forSidecars bool) ([]byte, uint16) {
 func TestTheEncodingMatchesTheDeclarations(t *testing.T) {
 	for record, all := range declarations {
 		if slices.Contains(encodedAsOthers, record) {
+			continue
+		}
+		if binders[record] == nil {
+			t.Errorf("add a variable for %v to package record, with Told or Untold", record)
 			continue
 		}
 		empty, _ := writeRecord(reflect.New(record).Elem(), true)

@@ -127,7 +127,7 @@ func bindStruct(v reflect.Value) func(*Codec) {
 			}
 		}
 		if n := len(d.levels); n > 0 && uint64(d.levels[n-1]) > level {
-			panic(fmt.Sprintf("record: %v.%s is declared after a field of a later level", v.Type(), f.Name))
+			panic(fmt.Sprintf("record: %v.%s follows a field of a later level: put new fields last, with the tag since:\"LEVEL\"", v.Type(), f.Name))
 		}
 		d.add(v.Field(i), uint16(level))
 	}

@@ -1,6 +1,7 @@
 package state
 
 import (
+	"fmt"
 	"iter"
 
 	"github.com/doorward/doorward/iam"
@@ -222,6 +223,9 @@ var tables = [iam.LastTable + 1]schema{
 
 func init() {
 	for t := iam.TableUsers; t <= iam.LastTable; t++ {
+		if tables[t] == nil {
+			panic(fmt.Sprintf("state: add table %d to tables in tables.go", t))
+		}
 		tables[t].numbered(t)
 	}
 }

@@ -47,8 +47,8 @@ var late = map[string]uint16{"Origin": 5, "UnknownRoleDenied": 5, "ManageService
 	"SCIM": 10, "GroupsUntil": 10, "AttachedUntil": 10, "AddUserToGroup.SetExpires": 10, "AddUserToGroup.Expires": 10, "AttachPolicy.SetExpires": 10, "AttachPolicy.Expires": 10, "AskRefusals.Account": 10, "Refusals.Since": 10, "Usage.Stored": 10, "History.Forked": 12, "Guarded.Seen": apart, "Guarded.By": apart,
 	"Enrolment.Node": 10, "DeleteEnrolment.Node": 10, "Change.AccessRequest": 11, "Change.Approvers": 11, "Change.Node": 11, "Change.Grantor": 12,
 	"Provider.POSIX": 12, "Account.POSIX": 12, "UpdateProvider.SetPOSIX": 12, "UpdateProvider.POSIX": 12, "SetMFA": 12, "MFA": 12,
-	"Progress.Status": 12, "Change.DirectoryCheck": 13,
-	"User.Role": apart, "Change.Controls": apart, "Change.Limited": apart, "Change.Flag": apart, "Change.DeletedUser": apart}
+	"Progress.Status": 12,
+	"User.Role":       apart, "Change.Controls": apart, "Change.Limited": apart, "Change.Flag": apart, "Change.DeletedUser": apart}
 
 // apart is the level of fields whose golden file is one of their own.
 const apart = math.MaxUint16
@@ -106,6 +106,11 @@ func fill(v reflect.Value, n *int) {
 			}
 			if declared := levelOfField(v.Type(), v.Type().Field(i)); declared > record.BaseLevel {
 				level, isLate = declared, true
+			}
+			if v.Type() == reflect.TypeFor[iam.Change]() {
+				if table := record.Declarations(v.Field(i).Type().Elem()); len(table) > 0 && table[0].Level > record.BaseLevel {
+					level, isLate = table[0].Level, true
+				}
 			}
 			switch own := 0; {
 			case !isLate:
@@ -392,9 +397,7 @@ func everyChange() []iam.Change {
 
 // toldChanges are those that sidecars are told of.
 func toldChanges() []iam.Change {
-	return slices.DeleteFunc(everyChange(), func(c iam.Change) bool {
-		return c.InstanceProfile != nil || c.Account != nil || c.AccessRequest != nil || c.Approvers != nil || c.Node != nil || c.Grantor != nil || c.DirectoryCheck != nil
-	})
+	return slices.DeleteFunc(everyChange(), func(c iam.Change) bool { return c.Delete == nil && !state.Told(c.Table()) })
 }
 
 func withoutSecrets(f Frame) Frame {
@@ -491,12 +494,13 @@ func golden(t *testing.T, name string, b []byte) {
 			t.Fatal(err)
 		}
 	}
+	const remedy = "`go test ./iam/wire -update` writes the golden files of an unreleased level"
 	want, err := os.ReadFile(path)
 	if err != nil {
-		t.Fatal(err)
+		t.Fatalf("%v: %s", err, remedy)
 	}
 	if diff := cmp.Diff(string(want), text); diff != "" {
-		t.Errorf("%s is not what is written now (-golden +now):\n%s", name, diff)
+		t.Errorf("%s is not what is written now; %s (-golden +now):\n%s", name, remedy, diff)
 	}
 }
 
