@@ -84,8 +84,10 @@ func Start(ctx context.Context, program, dir string, connections int) (_ *Cluste
 	return c, nil
 }
 
+// gRPC's logger can be set only before the first connection.
+func init() { grpclog.SetLoggerV2(grpclog.NewLoggerV2(discard{}, discard{}, discard{})) }
+
 func connect(address string) (*clientv3.Client, error) {
-	grpclog.SetLoggerV2(grpclog.NewLoggerV2(discard{}, discard{}, discard{}))
 	return clientv3.New(clientv3.Config{Endpoints: []string{address}, DialTimeout: 5 * time.Second})
 }
 
