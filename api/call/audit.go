@@ -65,16 +65,13 @@ func (c *Call) record(label string, code iam.Code) {
 func (c *Call) entry(label string, code iam.Code) audit.Record {
 	r := audit.Record{
 		Time: c.Now.Go().UTC().Format(time.RFC3339Nano), Request: c.ID, Caller: c.Caller.ARN, AccessKey: c.Caller.KeyID,
-		Agent: cut(c.HTTP.UserAgent()), Action: label, Parameters: c.parameters(label), Outcome: string(code),
+		Agent: cut(c.HTTP.UserAgent()), Action: label, Parameters: c.parameters(label), Outcome: string(code), Source: c.sourceIP,
 	}
 	if code == "" {
 		r.Outcome, r.Calls, r.Gave, r.Accounts = "ok", c.calls, c.granted, c.otherAccounts
 		r.Issued = c.issued
 	}
 	r.IssuedBy = c.issuers()
-	if peer, ok := peerOf(c.HTTP.RemoteAddr); ok {
-		r.Source = peer
-	}
 	if c.Caller.Account != c.Node.Store.View().Store().Account {
 		r.Account = c.Caller.Account
 	}

@@ -186,9 +186,8 @@ func (c *Authorization) Connection() *authz.Context {
 
 // connection describes how the request arrived.
 func (c *Request) connection() guard.Connection {
-	peer, _ := peerOf(c.HTTP.RemoteAddr)
 	return guard.Connection{
-		Region: c.Node.Region, Secure: c.HTTP.TLS != nil, SourceIP: peer, UserAgent: c.HTTP.Header.Get("User-Agent"), Referer: c.HTTP.Header.Get("Referer"),
+		Region: c.Node.Region, Secure: c.HTTP.TLS != nil, SourceIP: c.sourceIP, UserAgent: c.HTTP.Header.Get("User-Agent"), Referer: c.HTTP.Header.Get("Referer"),
 	}
 }
 
@@ -229,16 +228,8 @@ func KeysOf(tags []iam.Tag) []string {
 	return keys
 }
 
-// peerOf returns the IP address in remote, which is the connection's address or the client address that a trusted proxy reported.
-func peerOf(remote string) (string, bool) {
-	addr := parsePeer(remote)
-	if !addr.IsValid() {
-		return "", false
-	}
-	return addr.String(), true
-}
-
-// parsePeer is [peerOf] as an address, which is zero if remote has none.
+// parsePeer returns the IP address in remote, which is the connection's address or the client address that a trusted proxy reported.
+// It is zero if remote has none.
 func parsePeer(remote string) netip.Addr {
 	host, _, err := net.SplitHostPort(remote)
 	if err != nil {

@@ -58,6 +58,10 @@ type Call struct {
 func (n *Node) NewCall(ctx context.Context, r *http.Request, id string) *Call {
 	c := new(Call)
 	c.Request = Request{Context: ctx, Node: n, HTTP: r, ID: id, Now: iam.At(n.Now()), Form: form.Values{}, Caller: unsigned, signer: unsigned}
+	c.peer = parsePeer(r.RemoteAddr)
+	if c.peer.IsValid() {
+		c.sourceIP = c.peer.String()
+	}
 	return c
 }
 

@@ -71,7 +71,7 @@ func (l *limiter) allow(source netip.Addr, now time.Time) bool {
 }
 
 // Peer is the address that the call came from.
-func (c *Request) Peer() netip.Addr { return parsePeer(c.HTTP.RemoteAddr) }
+func (c *Request) Peer() netip.Addr { return c.peer }
 
 // Throttled refuses a call of a source that makes too many.
 func (c *Request) Throttled() error {

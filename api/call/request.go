@@ -7,6 +7,7 @@ import (
 	"errors"
 	"io"
 	"net/http"
+	"net/netip"
 	"regexp"
 	"strconv"
 	"strings"
@@ -37,6 +38,9 @@ type Request struct {
 	View    *state.View
 
 	RevokesNothing bool // the call is a dry run or changes only the cluster, so it is no retry of a revocation
+
+	peer     netip.Addr // see [Request.Peer]
+	sourceIP string     // peer as text; empty if there is none
 
 	action string            // the call's name in the audit log
 	writes bool              // the call may change something

@@ -111,7 +111,7 @@ func (b *Builder) count(old, new heldBy) {
 }
 
 func (b *Builder) memberships(old, new *iam.User) {
-	if old != nil && new != nil && slices.Equal(old.Groups, new.Groups) && slices.Equal(old.GroupsUntil, new.GroupsUntil) {
+	if !hasGroups(old) && !hasGroups(new) || old != nil && new != nil && slices.Equal(old.Groups, new.Groups) && slices.Equal(old.GroupsUntil, new.GroupsUntil) {
 		return
 	}
 	x := editIndexes(b)
@@ -121,8 +121,10 @@ func (b *Builder) memberships(old, new *iam.User) {
 	x.membersByGroup.replace(old, new)
 }
 
+func hasGroups(u *iam.User) bool { return u != nil && len(u.Groups)+len(u.GroupsUntil) > 0 }
+
 func (b *Builder) uses(old, new uses) {
-	if old.ref == new.ref && slices.Equal(old.attached, new.attached) && old.boundary == new.boundary && old.role == new.role {
+	if old.isEmpty() && new.isEmpty() || old.ref == new.ref && slices.Equal(old.attached, new.attached) && old.boundary == new.boundary && old.role == new.role {
 		return
 	}
 	x := editIndexes(b)

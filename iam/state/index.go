@@ -453,6 +453,8 @@ type uses struct {
 	role     iam.ARN // of a user
 }
 
+func (u uses) isEmpty() bool { return len(u.attached) == 0 && u.boundary == "" && u.role == "" }
+
 func usesOfUser(u *iam.User) uses {
 	if u == nil {
 		return uses{}
