@@ -19,6 +19,9 @@ func listedLines(text string) []string {
 
 // findUnlisted describes each command that is neither compared nor omitted with a reason.
 func findUnlisted(names, compared, omitted []string) (unlisted []string) {
+	if len(names) == 0 {
+		return []string{"the help lists no commands: adapt listCommands in tools/shapes to its format"}
+	}
 	for _, name := range names {
 		isCompared := slices.ContainsFunc(compared, func(line string) bool { return findCommand(names, line) == name })
 		isOmitted := slices.ContainsFunc(omitted, func(line string) bool {

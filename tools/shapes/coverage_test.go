@@ -12,3 +12,9 @@ func TestACommandThatIsNeitherComparedNorOmittedIsReported(t *testing.T) {
 		t.Errorf("got %q, want request and users", unlisted)
 	}
 }
+
+func TestHelpWithoutCommandsIsReported(t *testing.T) {
+	if len(findUnlisted(nil, []string{"whoami"}, nil)) == 0 {
+		t.Error("an empty list of commands was accepted")
+	}
+}
