@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
@@ -35,6 +36,22 @@ func TestOnlyCallersWhoCanDescribeTheClusterSeeNodesInErrors(t *testing.T) {
 					t.Errorf("%s, %s, %s: %d %s", name, who, api, a.status, a.body)
 				}
 			}
+		}
+	}
+}
+
+// Clients repeat a request after 503, but not after an error about their credentials.
+func TestCallersAreNotRejectedBeforeTheStoreIsCreated(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	w.store.machine = fsm.New()
+	for name, a := range map[string]answer{
+		"IAM": w.call(w.root, "ListUsers"),
+		"STS": w.call(w.root, "GetCallerIdentity"),
+		"/v1": w.json(w.root, "GET", "/v1/cluster", ""),
+	} {
+		if a.status != 503 {
+			t.Errorf("%s: %d %s", name, a.status, a.body)
 		}
 	}
 }

@@ -118,6 +118,9 @@ func (c *Request) identify(cred *sigv4.Credential) (*authz.Identity, error) {
 		c.seen = view.Index()
 		return identity, nil
 	}
+	if view.Store().ClusterID == "" { // the key may be the root user's, which arrives with the first command
+		return nil, iam.Errorf(iam.ServiceUnavailable, "The store is being created: %w. Try again shortly.", iam.ErrUnchanged)
+	}
 	if err := c.checkAccountDisabled(view, cred); err != nil {
 		return nil, err
 	}
