@@ -102,6 +102,9 @@ func (n *membership) changeHere(ctx context.Context, c peer.Change) error {
 	}
 	switch c.Op {
 	case peer.Join:
+		if n.View().Store().ClusterID == "" { // the node could not be recorded; it tries again, as after an election
+			return fmt.Errorf("%w: the first node has not finished creating the store", raft.ErrNotLeader)
+		}
 		if level := n.View().Level(); max(c.Level, 1) < level {
 			return fmt.Errorf("%w: %s supports cluster version %d and the store has %d; upgrade it first", ErrMember, c.ID, max(c.Level, 1), level)
 		}
@@ -224,8 +227,12 @@ func (n *membership) Join(ctx context.Context, addresses []string) error {
 	case <-ctx.Done():
 		return ctx.Err()
 	}
+	others := slices.DeleteFunc(slices.Clone(addresses), func(address string) bool { return address == n.mesh.Address() })
+	if len(others) == 0 {
+		return errors.New("cluster: no address to join at, other than this node's own; specify the address of a member")
+	}
 	var reasons []error
-	for _, address := range addresses {
+	for _, address := range others { // all nodes may have the same list
 		err := n.joinAt(ctx, address)
 		if err == nil {
 			return n.awaitState(ctx)

@@ -443,6 +443,47 @@ func TestInitAndJoinAtOnceMakeAMemberOrAnotherStore(t *testing.T) {
 	}
 }
 
+// Between its first election and its first command, the first node leads a cluster that has no store.
+func TestNoNodeIsAdmittedBeforeTheStoreIsCreated(t *testing.T) {
+	t.Parallel()
+	w := newTown(t)
+	first, second := start(t, w.config(0)), start(t, w.config(1))
+	<-first.Running()
+	k, err := first.deriveKeys(newClusterID(), "")
+	if err := errors.Join(err, first.adopt(k), first.raft.Bootstrap()); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := first.Consistent(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	err = first.changeHere(t.Context(), peer.Change{Op: peer.Join, ID: second.ID(), Address: second.Address(), Level: wire.FeatureLevel})
+	if members := first.raft.Status().Members; err == nil || len(members) != 1 {
+		t.Fatalf("the members are %v, and the error is %v", members, err)
+	}
+
+	joined := make(chan error, 1)
+	go func() { joined <- second.Join(t.Context(), []string{first.Address()}) }()
+	if _, err := first.Init(t.Context(), Bootstrap{}); err != nil {
+		t.Fatal(err)
+	}
+	if err := <-joined; err != nil {
+		t.Errorf("the node that waited for the store: %v", err)
+	}
+}
+
+func TestANodeDoesNotJoinAtItsOwnAddress(t *testing.T) {
+	t.Parallel()
+	w := newTown(t)
+	first, second := start(t, w.config(0)), start(t, w.config(1))
+	err := second.Join(t.Context(), []string{second.Address(), first.Address()})
+	if !errors.Is(err, ErrNotInitialized) || strings.Contains(err.Error(), second.Address()) {
+		t.Errorf("with another address: %v", err)
+	}
+	if err := second.Join(t.Context(), []string{second.Address()}); err == nil {
+		t.Error("the node has joined itself")
+	}
+}
+
 func TestNodeThatWasOnItsWayIntoAStoreDoesNotBeginAnotherOfTheSameID(t *testing.T) {
 	t.Parallel()
 	w := newTown(t)
