@@ -122,8 +122,11 @@ func joinPatiently(ctx context.Context, node *cluster.Node, settings *config.Ser
 	case <-ctx.Done():
 		return ctx.Err()
 	}
-	if node.Takeover.Rejoins() || len(node.Status().Log.Members) > 0 {
+	if node.Takeover.Rejoins() {
 		return nil
+	}
+	if len(node.Status().Log.Members) > 0 {
+		return finishCreation(ctx, node, settings)
 	}
 	if cluster := node.Status().Cluster; cluster != "" && len(settings.Join) == 0 {
 		log.Warn("node has not been admitted to its cluster yet", "cluster", cluster, "next", "start this node with --join and the addresses of its nodes")
@@ -141,7 +144,7 @@ func joinPatiently(ctx context.Context, node *cluster.Node, settings *config.Ser
 		return err
 	}
 	admit := func(ctx context.Context) error { return join(ctx, node, settings, token, settings.Join) }
-	if settings.RootKey != "" && settings.Join[0] == node.Address() {
+	if isFirstNode(node, settings) {
 		root, err := givenRootKey(settings.RootKey)
 		switch {
 		case errors.Is(err, fs.ErrNotExist): // its owner keeps it elsewhere by now, so there is a store
@@ -179,7 +182,33 @@ func joinPatiently(ctx context.Context, node *cluster.Node, settings *config.Ser
 		case <-ctx.Done():
 		}
 	}
-	return nil
+	return finishCreation(ctx, node, settings)
+}
+
+// isFirstNode reports whether the settings make this node create the store, with a given root key.
+func isFirstNode(node *cluster.Node, settings *config.Server) bool {
+	return settings.RootKey != "" && len(settings.Join) > 0 && settings.Join[0] == node.Address()
+}
+
+// finishCreation creates the store on a first node that was interrupted before its first command. Such a node is the only member of
+// its cluster, because no node is admitted before that command.
+func finishCreation(ctx context.Context, node *cluster.Node, settings *config.Server) error {
+	if !isFirstNode(node, settings) || len(node.Status().Log.Members) != 1 {
+		return nil
+	}
+	if view, err := node.Consistent(ctx); err != nil || view.Store().ClusterID != "" {
+		return nil // a node that cannot read its store keeps running, and reports the cause in its status
+	}
+	root, err := givenRootKey(settings.RootKey)
+	if err != nil {
+		return err
+	}
+	begin := store.Bootstrap(time.Now())
+	begin.RootKey = root
+	if _, err = node.Init(ctx, begin); errors.Is(err, cluster.ErrInitialized) {
+		return nil // by `doorward init`
+	}
+	return err
 }
 
 // givenRootKey reads the root user's access key for a new store. One that could be guessed, or

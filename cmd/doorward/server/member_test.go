@@ -2,14 +2,20 @@ package server
 
 import (
 	"context"
+	"crypto/sha256"
+	"fmt"
 	"io"
 	"log/slog"
 	"net/http"
+	"os"
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cmd/doorward/config"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/internal/wait"
@@ -53,4 +59,71 @@ func TestANodeThatReachesNobodySaysWhom(t *testing.T) {
 	if err := <-ended; err != nil {
 		t.Error(err)
 	}
+}
+
+// onMessage is a log destination that calls do for each line that contains text.
+type onMessage struct {
+	text string
+	do   func()
+}
+
+func (m onMessage) Write(line []byte) (int, error) {
+	if strings.Contains(string(line), m.text) {
+		m.do()
+	}
+	return len(line), nil
+}
+
+// The first node is stopped during its first election: it has a Raft configuration, but no root user.
+func TestAFirstNodeThatWasStoppedFinishesCreatingTheStore(t *testing.T) {
+	free, err := freeport.Addresses(2)
+	if err != nil {
+		t.Fatal(err)
+	}
+	dir := t.TempDir()
+	s := config.Default()
+	s.Data, s.Listen, s.Join = filepath.Join(dir, "data"), free[0], free[1:]
+	s.EncryptionKey.File, s.RootKey = filepath.Join(dir, "encryption.key"), filepath.Join(dir, "root")
+	s.Peer = config.Peer{Listen: free[1], Plain: true}
+	root := sigv4.Credentials{AccessKeyID: "AKIAABCDEFGHIJKLMNOP", Secret: strings.Repeat("0123456789", 4)}
+	if err := os.WriteFile(s.RootKey, []byte(string(root.AccessKeyID)+":"+root.Secret), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := seal.CreateRootFile(s.EncryptionKey.File); err != nil {
+		t.Fatal(err)
+	}
+	noToken := func() (string, error) { return "", nil }
+
+	ctx, cancel := context.WithCancel(t.Context())
+	if err := Run(ctx, &s, "test", slog.New(slog.NewTextHandler(onMessage{"entering candidate state", cancel}, nil)), noToken); err != nil {
+		t.Fatal(err)
+	}
+
+	ctx, cancel = context.WithCancel(t.Context())
+	ended := make(chan error, 1)
+	go func() { ended <- Run(ctx, &s, "test", slog.New(slog.DiscardHandler), noToken) }()
+	defer func() {
+		cancel()
+		if err := <-ended; err != nil {
+			t.Error(err)
+		}
+	}()
+	wait.Until(t, "the node accepts the root user's access key", func() bool {
+		request, err := http.NewRequest(http.MethodGet, "http://"+s.Listen+"/?Action=GetCallerIdentity&Version=2011-06-15", nil)
+		if err == nil {
+			err = sigv4.Sign(request, root, "us-east-1", sigv4.STS, fmt.Sprintf("%x", sha256.Sum256(nil)), iam.At(time.Now()))
+		}
+		if err != nil {
+			t.Fatal(err)
+		}
+		response, err := http.DefaultClient.Do(request)
+		if err != nil {
+			return false // it does not listen yet
+		}
+		response.Body.Close()
+		if response.StatusCode != http.StatusOK && response.StatusCode != http.StatusServiceUnavailable {
+			t.Fatalf("the node responds with %s", response.Status)
+		}
+		return response.StatusCode == http.StatusOK
+	})
 }
