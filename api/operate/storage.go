@@ -20,8 +20,10 @@ var errTooManySizes = iam.Errorf(iam.LimitExceeded, "The result has more than %d
 // addStorage adds the size of each bucket on each day to the rows of a query. It also returns the periods without any size.
 func addStorage(c *call.Call, q iam.UsageOf, rows []*usageRow) (_ []*usageRow, unmeasured []v1.Period, _ error) {
 	byKey, maxRows := map[v1.Usage]*usageRow{}, len(rows)+maxStorageRows
-	for _, r := range rows {
-		byKey[v1.Usage{Time: r.Time, Account: r.Account, Bucket: r.Bucket, Principal: r.Principal, Kind: r.Kind}] = r
+	if q.By != "" { // otherwise sizes have rows of their own
+		for _, r := range rows {
+			byKey[v1.Usage{Time: r.Time, Account: r.Account, Bucket: r.Bucket}] = r
+		}
 	}
 	days := uint64(1)
 	if q.Per == iam.PerTotal && q.To > q.From {
