@@ -188,7 +188,8 @@ func (r *run) addUsage() error {
 	}
 	for day := first; day <= now.Day(); day++ {
 		at := min((day+1).Time()-1, now)
-		table.Add(r.size.usageOf(day, at.Hour(), r.tenants), at, iam.FirstAccount)
+		// Today's usage is in its first hour, so that the number of rows does not depend on the time of the run.
+		table.Add(r.size.usageOf(day, now.Day().Time().Hour(), r.tenants), at, iam.FirstAccount)
 		if _, err := totals.Save(r.ctx, "", at, true); err != nil {
 			return err
 		}
