@@ -21,8 +21,9 @@ import (
 	"github.com/doorward/doorward/internal/wait"
 )
 
-// TestANodeThatReachesNobodySaysWhom, and does not advise to begin a second store.
-func TestANodeThatReachesNobodySaysWhom(t *testing.T) {
+// joiningSettings returns the settings of a new node that joins at one unused address.
+func joiningSettings(t *testing.T) config.Server {
+	t.Helper()
 	free, err := freeport.Addresses(2)
 	if err != nil {
 		t.Fatal(err)
@@ -35,6 +36,12 @@ func TestANodeThatReachesNobodySaysWhom(t *testing.T) {
 	if _, err := seal.CreateRootFile(s.EncryptionKey.File); err != nil {
 		t.Fatal(err)
 	}
+	return s
+}
+
+// TestANodeThatReachesNobodySaysWhom, and does not advise to begin a second store.
+func TestANodeThatReachesNobodySaysWhom(t *testing.T) {
+	s := joiningSettings(t)
 	ctx, cancel := context.WithCancel(t.Context())
 	ended := make(chan error, 1)
 	go func() {
@@ -76,20 +83,10 @@ func (m onMessage) Write(line []byte) (int, error) {
 
 // The first node is stopped during its first election: it has a Raft configuration, but no root user.
 func TestAFirstNodeThatWasStoppedFinishesCreatingTheStore(t *testing.T) {
-	free, err := freeport.Addresses(2)
-	if err != nil {
-		t.Fatal(err)
-	}
-	dir := t.TempDir()
-	s := config.Default()
-	s.Data, s.Listen, s.Join = filepath.Join(dir, "data"), free[0], free[1:]
-	s.EncryptionKey.File, s.RootKey = filepath.Join(dir, "encryption.key"), filepath.Join(dir, "root")
-	s.Peer = config.Peer{Listen: free[1], Plain: true}
+	s := joiningSettings(t)
+	s.Peer.Listen, s.RootKey = s.Join[0], filepath.Join(t.TempDir(), "root")
 	root := sigv4.Credentials{AccessKeyID: "AKIAABCDEFGHIJKLMNOP", Secret: strings.Repeat("0123456789", 4)}
 	if err := os.WriteFile(s.RootKey, []byte(string(root.AccessKeyID)+":"+root.Secret), 0o600); err != nil {
-		t.Fatal(err)
-	}
-	if _, err := seal.CreateRootFile(s.EncryptionKey.File); err != nil {
 		t.Fatal(err)
 	}
 	noToken := func() (string, error) { return "", nil }
