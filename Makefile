@@ -63,14 +63,16 @@ rclone: ### build bin/rclone, newer than Debian's, for the S3 server in it
 
 # The builds that the upgrade test starts from: those that were released. Their names have the
 # cluster version too, because those of one version are tested in one store.
-PREVIOUS ?= 4e45eb7 f67b1b8 ec0dbbc2 1bbb8c3f 81a96e48
+PREVIOUS ?= 4e45eb7 f67b1b8 ec0dbbc2 1bbb8c3f 81a96e48 c7902439
+# The releases whose file server wrote data that the tests open.
+PREVIOUS_S3 := 81a96e48 c7902439
 previous: $(addprefix previous-,$(PREVIOUS)) ### build bin/previous-VERSION-COMMIT of each release, which the upgrade test starts from
 previous-%:
 	@if git cat-file -e $*^{commit} 2>/dev/null; then \
 		version=$$(git grep -h 'FeatureLevel uint16 = ' $* -- iam/wire | sed 's/.*= //') && \
 		mkdir -p $(BIN)/$* && git archive $* | tar -x -C $(BIN)/$* && \
 		$(BUILD) -C $(BIN)/$* -buildvcs=false -o ../previous-$$version-$* ./cmd/doorward && \
-		{ test $* != $(lastword $(PREVIOUS)) || $(BUILD) -C $(BIN)/$*/cmd/doorward-s3 -buildvcs=false -o ../../../s3-server-$* .; }; status=$$?; \
+		{ test -z "$(filter $*,$(PREVIOUS_S3) $(lastword $(PREVIOUS)))" || $(BUILD) -C $(BIN)/$*/cmd/doorward-s3 -buildvcs=false -o ../../../s3-server-$* .; }; status=$$?; \
 		rm -rf $(BIN)/$*; exit $$status; \
 	else mkdir -p $(BIN); echo "previous: THIS CLONE DOES NOT HOLD COMMIT $*, SO THE UPGRADE FROM IT IS NOT TESTED" | tee -a $(LEFT) >&2; fi
 
