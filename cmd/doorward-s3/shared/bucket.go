@@ -119,10 +119,18 @@ func (s *server) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, _ [
 	case err != nil:
 		return r.explain(err)
 	}
-	if err := s.state.RemoveAll(bucketState(r.bucket)); err != nil || len(tags) == 0 { // of a bucket that was removed in a shell
+	if err := r.resetBucket(); err != nil || len(tags) == 0 {
 		return err
 	}
 	return s.PutBucketTagging(ctx, r.bucket, tags)
+}
+
+// resetBucket follows the creation or deletion of a bucket. A new bucket can have the state of one that was removed in a shell.
+func (r *request) resetBucket() error {
+	if err := r.removeState(bucketState(r.bucket)); err != nil {
+		return err
+	}
+	return r.syncFolder(r.top)
 }
 
 func (r *request) makeBucket() error {
@@ -164,5 +172,5 @@ func (s *server) DeleteBucket(ctx context.Context, bucket string) error {
 	case err != nil:
 		return r.explain(err)
 	}
-	return s.state.RemoveAll(bucketState(bucket))
+	return r.resetBucket()
 }

@@ -4,6 +4,7 @@ package shared
 
 import (
 	"context"
+	"path"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -14,24 +15,46 @@ import (
 	"golang.org/x/sys/unix"
 )
 
+// changedFolders holds the folders in which a request has deleted objects, each with one of the deletions.
+type changedFolders map[string]*request
+
+func (c changedFolders) sync() error {
+	for dir, r := range c {
+		if err := r.asCaller(func() error { return r.syncNearest(dir) }); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
 func (s *server) DeleteObject(ctx context.Context, in *s3.DeleteObjectInput) (*s3.DeleteObjectOutput, error) {
-	r, err := s.beginObject(ctx, *in.Bucket, aws.ToString(in.Key), aws.ToString(in.VersionId))
-	if err != nil {
+	changed := changedFolders{}
+	if err := s.deleteObject(ctx, in, changed); err != nil {
 		return nil, err
 	}
+	return &s3.DeleteObjectOutput{}, changed.sync()
+}
+
+// deleteObject also records the folder of a missing object, whose deletion by another request may not be durable yet.
+func (s *server) deleteObject(ctx context.Context, in *s3.DeleteObjectInput, changed changedFolders) error {
+	r, err := s.beginObject(ctx, *in.Bucket, aws.ToString(in.Key), aws.ToString(in.VersionId))
+	if err != nil {
+		return err
+	}
 	conditions := backend.ObjectDeletePreconditions{IfMatch: in.IfMatch, IfMatchLastModTime: in.IfMatchLastModifiedTime, IfMatchSize: in.IfMatchSize}
-	return &s3.DeleteObjectOutput{}, r.asCaller(func() error {
+	return r.asCaller(func() error {
 		parent, name, err := r.openParent(false)
 		if err == nil {
 			defer parent.close()
 			err = r.locks.during(r.path(), func() error { return r.deleteEntry(parent, name, conditions) })
 		}
-		if isMissing(err) {
-			return nil
-		} else if err == nil {
+		if err == nil {
 			r.pruneFolders()
+		} else if !isMissing(err) {
+			return err
 		}
-		return err
+		changed[path.Dir(r.path())] = r
+		return nil
 	})
 }
 
@@ -59,13 +82,14 @@ func (r *request) deleteEntry(parent folder, name string, conditions backend.Obj
 }
 
 func (s *server) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput) (out s3response.DeleteResult, _ error) {
+	changed := changedFolders{}
 	for _, o := range in.Delete.Objects {
-		_, err := s.DeleteObject(ctx, &s3.DeleteObjectInput{Bucket: in.Bucket, Key: o.Key, VersionId: o.VersionId})
+		err := s.deleteObject(ctx, &s3.DeleteObjectInput{Bucket: in.Bucket, Key: o.Key, VersionId: o.VersionId}, changed)
 		if err != nil {
 			out.Error = append(out.Error, s3err.ObjectDeleteError(o.Key, o.VersionId, err))
 		} else {
 			out.Deleted = append(out.Deleted, types.DeletedObject{Key: o.Key, VersionId: o.VersionId})
 		}
 	}
-	return out, nil
+	return out, changed.sync()
 }

@@ -5,13 +5,18 @@
 // a user renames meanwhile. There is no versioning and no Object Lock, because a shell bypasses both.
 package shared
 
-import "io"
+import (
+	"io"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/durable"
+)
 
 // Config configures the backend.
 type Config struct {
-	Dir    string    // its subdirectories are the buckets
-	MinUID uint32    // the lowest uid and gid that requests can have
-	GIDs   []uint32  // the allowed gids below MinUID
+	Dir    string   // its subdirectories are the buckets
+	MinUID uint32   // the lowest uid and gid that requests can have
+	GIDs   []uint32 // the allowed gids below MinUID
+	Disk   durable.Syncer
 	Log    io.Writer // receives notices for the operator
 }
 

@@ -157,27 +157,59 @@ func (e *entry) externalName() string {
 
 // saveRecord stores the record of an open entry. The caller must be allowed to write the entry.
 func (r *request) saveRecord(e *entry) error {
+	if err := e.saveInline(); err != nil || !e.external {
+		return err
+	}
+	if err := r.saveExternal(e); err != nil {
+		return err
+	}
+	return e.markExternal()
+}
+
+// saveInline stores the record in the extended attribute. If that cannot hold the record, the entry becomes external.
+func (e *entry) saveInline() error {
 	data, err := json.Marshal(&e.record)
 	if err != nil {
 		return err
 	}
-	fd := int(e.file.Fd())
 	if len(data) <= maxInlineRecord && !e.external {
-		if err := unix.Fsetxattr(fd, recordAttribute, data, 0); err != unix.ENOTSUP && err != unix.ENOSPC && err != unix.E2BIG {
+		if err := unix.Fsetxattr(int(e.file.Fd()), recordAttribute, data, 0); err != unix.ENOTSUP && err != unix.ENOSPC && err != unix.E2BIG {
 			return err
 		}
 	}
 	e.external = true
-	if err := r.writeState(e.externalName(), data); err != nil {
+	return nil
+}
+
+func (r *request) saveExternal(e *entry) error {
+	data, err := json.Marshal(&e.record)
+	if err != nil {
 		return err
 	}
-	if err := unix.Fsetxattr(fd, recordAttribute, []byte(externalMark), 0); err != unix.ENOTSUP {
+	return r.writeState(e.externalName(), data)
+}
+
+func (e *entry) markExternal() error {
+	if err := unix.Fsetxattr(int(e.file.Fd()), recordAttribute, []byte(externalMark), 0); err != unix.ENOTSUP {
 		return err
 	}
 	return nil
 }
 
-// dropRecord follows the removal of an entry.
+// releaseRecord follows the removal or replacement of an entry in parent.
+func (r *request) releaseRecord(parent folder, e *entry) error {
+	if !e.external {
+		return nil
+	}
+	// Not observable: it matters if the state is on another file system, which could commit the record's removal first.
+	if err := r.syncFolder(parent); err != nil {
+		return err
+	}
+	r.dropRecord(e)
+	return nil
+}
+
+// dropRecord removes the external record of an entry that no crash can restore.
 func (r *request) dropRecord(e *entry) {
 	if e.external {
 		_ = r.asServer(func() error { return r.state.Remove(e.externalName()) }) // a leftover only takes space
@@ -190,11 +222,10 @@ func (r *request) remove(parent folder, e *entry) error {
 	if isFolder(&e.stat) {
 		flags = unix.AT_REMOVEDIR
 	}
-	err := unix.Unlinkat(parent.fd, path.Base(e.path), flags)
-	if err == nil {
-		r.dropRecord(e)
+	if err := unix.Unlinkat(parent.fd, path.Base(e.path), flags); err != nil {
+		return err
 	}
-	return err
+	return r.releaseRecord(parent, e)
 }
 
 // updateRecord changes the record of an existing file or folder, which the caller must be allowed to write.
@@ -210,7 +241,10 @@ func (r *request) updateRecord(parent folder, name string, change func(*entry) e
 	if err := cmp.Or(change(e), e.checkWritable()); err != nil {
 		return nil, err
 	}
-	return e, r.saveRecord(e)
+	if err := r.saveRecord(e); err != nil {
+		return nil, err
+	}
+	return e, r.Disk.SyncFile(e.file)
 }
 
 // checkWritable applies the check that the kernel makes for extended attributes to external records too.

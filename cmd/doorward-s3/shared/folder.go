@@ -67,15 +67,27 @@ func (f folder) enter(name string, flags int) (folder, error) {
 // procPath returns a path for the calls that take no directory. They must not follow a link at its end.
 func (f folder) procPath(name string) string { return descriptors + strconv.Itoa(f.fd) + "/" + name }
 
-// checkWritable tries to create a file, because access(2) ignores the file system IDs.
-func (f folder) checkWritable() error {
+// createUnlinked creates a file, removes its name, and returns its descriptor.
+func (f folder) createUnlinked() (int, error) {
 	name := newTempName()
 	fd, err := f.open(name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL, 0o600)
 	if err != nil {
+		return -1, err
+	}
+	if err := unix.Unlinkat(f.fd, name, 0); err != nil {
+		_ = unix.Close(fd)
+		return -1, err
+	}
+	return fd, nil
+}
+
+// checkWritable tries to create a file, because access(2) ignores the file system IDs.
+func (f folder) checkWritable() error {
+	fd, err := f.createUnlinked()
+	if err != nil {
 		return err
 	}
-	_ = unix.Close(fd)
-	return unix.Unlinkat(f.fd, name, 0)
+	return unix.Close(fd)
 }
 
 // toFile converts the result of [folder.open] for a regular file or directory.
@@ -132,7 +144,8 @@ func (r *request) makeFolder(parent folder, name string) error {
 		_ = r.saveRecord(e) // without the record, the folder outlasts its objects
 		e.file.Close()
 	}
-	return nil
+	// Not observable: ext4 and XFS commit a new folder together with the first file that is synced in it.
+	return r.syncFolder(parent)
 }
 
 // pruneFolders removes the empty folders above the object that uploads have created. A folder stays if it is an object,

@@ -34,22 +34,40 @@ const partTrailer = 512
 func (u *upload) partName(number int32) string { return path.Join(u.dir(), strconv.Itoa(int(number))) }
 
 func (u *upload) storePart(number int32, body content) (p part, err error) {
-	err = u.request.replaceState(u.partName(number), func(f *os.File) error {
-		var sums record
-		if err := body.writeTo(f, &sums); err != nil {
-			return err
-		}
-		p = part{sums.ETag, sums.Checksum, body.size, time.Now()}
-		trailer, err := json.Marshal(p)
-		if err == nil {
-			_, err = f.Write(append(trailer, slices.Repeat([]byte{' '}, partTrailer-len(trailer))...))
-		}
-		return err
-	})
+	temp := path.Join(u.dir(), newTempName())
+	defer u.request.state.Remove(temp)
+	p, err = u.writePart(temp, body)
+	if err == nil {
+		err = u.request.state.Rename(temp, u.partName(number))
+	}
+	if err == nil {
+		err = u.request.syncState(u.dir())
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return p, s3err.GetNoSuchUploadErr(u.id)
 	}
 	return p, u.request.explain(err)
+}
+
+func (u *upload) writePart(name string, body content) (p part, _ error) {
+	f, err := u.request.state.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
+		return p, err
+	}
+	defer f.Close()
+	var sums record
+	if err := body.writeTo(f, &sums); err != nil {
+		return p, err
+	}
+	p = part{sums.ETag, sums.Checksum, body.size, time.Now()}
+	trailer, err := json.Marshal(p)
+	if err != nil {
+		return p, err
+	}
+	if _, err := f.Write(append(trailer, slices.Repeat([]byte{' '}, partTrailer-len(trailer))...)); err != nil {
+		return p, err
+	}
+	return p, u.request.Disk.SyncFile(f)
 }
 
 // readPart calls use with the description and the file of a part.

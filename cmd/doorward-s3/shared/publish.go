@@ -45,7 +45,6 @@ func (r *request) publish(conditions writeConditions, fill func(*os.File) (recor
 		}
 		if err != nil {
 			_ = unix.Unlinkat(d.parent.fd, d.name, 0)
-			r.dropRecord(&d.entry)
 			r.pruneFolders()
 		}
 		return err
@@ -103,29 +102,57 @@ func (r *request) findReplaced(parent folder, conditions writeConditions) (*entr
 	return old, backend.EvaluateObjectPutPreconditions(old.record.ETag, conditions.ifMatch, conditions.ifNoneMatch, true)
 }
 
+// commit makes a complete draft the object. A crash at any point leaves the old object or the new one.
 func (r *request) commit(d *draft, conditions writeConditions) error {
+	if err := d.attachRecord(); err != nil {
+		return err
+	}
+	if err := r.Disk.SyncFile(d.file); err != nil {
+		return err
+	}
+	if err := r.locks.during(d.path, func() error { return r.replaceLocked(d, conditions) }); err != nil {
+		return err
+	}
+	return r.syncFolder(d.parent)
+}
+
+// attachRecord stores the record with the file, or marks it as external.
+func (d *draft) attachRecord() error {
 	// The kernel's own timestamps are coarse: an edit within the same tick would keep the stamp.
 	fd, now := int(d.file.Fd()), unix.NsecToTimeval(time.Now().UnixNano())
 	if err := cmp.Or(unix.Futimes(fd, []unix.Timeval{now, now}), unix.Fstat(fd, &d.stat)); err != nil {
 		return err
 	}
 	d.record.Stamp = stampOf(&d.stat)
-	if err := cmp.Or(r.saveRecord(&d.entry), d.file.Close()); err != nil { // NFS reports failed writes at close
+	if err := d.saveInline(); err != nil || !d.external {
 		return err
 	}
-	return r.locks.during(d.path, func() error {
-		old, err := r.findReplaced(d.parent, conditions)
-		if err != nil {
+	return d.markExternal()
+}
+
+func (r *request) replaceLocked(d *draft, conditions writeConditions) error {
+	old, err := r.findReplaced(d.parent, conditions)
+	if err != nil {
+		return err
+	}
+	if d.external { // under the lock, because the draft can have the inode of a file whose record is being dropped
+		if err := r.saveExternal(&d.entry); err != nil {
 			return err
 		}
-		if conditions.ifNoneMatch != nil {
-			return d.link()
-		}
-		if err = unix.Renameat(d.parent.fd, d.name, d.parent.fd, path.Base(d.path)); err == nil && old != nil {
-			r.dropRecord(old)
-		}
+	}
+	if conditions.ifNoneMatch != nil {
+		err = d.link()
+	} else {
+		err = unix.Renameat(d.parent.fd, d.name, d.parent.fd, path.Base(d.path))
+	}
+	if err != nil {
+		r.dropRecord(&d.entry)
 		return err
-	})
+	}
+	if old == nil {
+		return nil
+	}
+	return r.releaseRecord(d.parent, old)
 }
 
 // link publishes the draft unless its name is taken. A shell takes no lock, so the kernel has to check that.
@@ -136,5 +163,6 @@ func (d *draft) link() error {
 	} else if err != nil {
 		return err
 	}
-	return unix.Unlinkat(d.parent.fd, d.name, 0)
+	_ = unix.Unlinkat(d.parent.fd, d.name, 0) // the object exists, and listings omit its second name
+	return nil
 }

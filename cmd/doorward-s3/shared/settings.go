@@ -7,55 +7,13 @@ import (
 	"encoding/json"
 	"errors"
 	"io/fs"
-	"os"
 	"path"
-	"strings"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 )
-
-// bucketState returns the folder in [stateDir] for the bucket with which a path begins.
-func bucketState(name string) string {
-	bucket, _, _ := strings.Cut(name, "/")
-	return "buckets/" + bucket
-}
-
-// replaceState atomically replaces a file in an existing folder of [stateDir].
-func (s *server) replaceState(name string, write func(*os.File) error) error {
-	temp := path.Join(path.Dir(name), newTempName())
-	f, err := s.state.OpenFile(temp, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	err = write(f)
-	closed := f.Close()
-	if err == nil {
-		err = closed
-	}
-	if err == nil {
-		err = s.state.Rename(temp, name)
-	}
-	if err != nil {
-		_ = s.state.Remove(temp)
-	}
-	return err
-}
-
-// writeState replaces a file in [stateDir], and creates its folder.
-func (r *request) writeState(name string, data []byte) error {
-	return r.asServer(func() error {
-		if err := r.state.MkdirAll(path.Dir(name), 0o700); err != nil {
-			return err
-		}
-		return r.replaceState(name, func(f *os.File) error {
-			_, err := f.Write(data)
-			return err
-		})
-	})
-}
 
 // setSetting stores a setting of a bucket, or removes it if data is nil. Only policies protect these settings.
 func (s *server) setSetting(ctx context.Context, bucket, name string, data []byte) error {
@@ -65,7 +23,7 @@ func (s *server) setSetting(ctx context.Context, bucket, name string, data []byt
 	}
 	name = path.Join(bucketState(bucket), name)
 	if data == nil {
-		return s.state.RemoveAll(name)
+		return s.removeState(name)
 	}
 	return r.writeState(name, data)
 }

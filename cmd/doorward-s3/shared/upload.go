@@ -108,7 +108,7 @@ func (u *upload) remove() error {
 	if err := state.Rename(u.dir(), removed); err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	return state.RemoveAll(removed)
+	return u.request.removeState(removed)
 }
 
 func (s *server) AbortMultipartUpload(ctx context.Context, in *s3.AbortMultipartUploadInput) error {
