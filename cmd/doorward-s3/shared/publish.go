@@ -21,7 +21,8 @@ type writeConditions struct{ ifMatch, ifNoneMatch *string }
 type draft struct {
 	entry
 	parent folder
-	name   string // until it is published
+	name   string  // until it is published
+	access *access // of the file that it replaces, or nil
 }
 
 // publish replaces the object with the content that fill writes, and with the record that it returns.
@@ -71,18 +72,27 @@ func (r *request) createDraft(conditions writeConditions) (d *draft, err error) 
 }
 
 func (r *request) createFile(d *draft, conditions writeConditions) error {
-	old, err := r.findReplaced(d.parent, conditions) // before the client sends the content
-	if err != nil {
+	if err := r.inspectTarget(d, conditions); err != nil {
 		return err
 	}
 	mode := uint32(0o666)
-	if old != nil {
-		mode = old.stat.Mode&0o777 | 0o600 // a private file stays private
+	if d.access != nil {
+		mode = 0o600 // until it gets that access
 	}
 	fd, err := d.parent.open(d.name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL, mode)
 	if err == nil {
 		d.file = toFile(fd, d.name)
 	}
+	return err
+}
+
+// inspectTarget checks the conditions before the content is written, and reads the access of the replaced file.
+func (r *request) inspectTarget(d *draft, conditions writeConditions) error {
+	old, err := r.findReplaced(d.parent, conditions)
+	if err != nil || old == nil {
+		return err
+	}
+	d.access, err = readAccess(d.parent, path.Base(d.path))
 	return err
 }
 
@@ -106,6 +116,11 @@ func (r *request) findReplaced(parent folder, conditions writeConditions) (*entr
 func (r *request) commit(d *draft, conditions writeConditions) error {
 	if err := d.attachRecord(); err != nil {
 		return err
+	}
+	if d.access != nil { // after the record, which needs write permission
+		if err := d.access.applyTo(int(d.file.Fd())); err != nil {
+			return err
+		}
 	}
 	if err := r.Disk.SyncFile(d.file); err != nil {
 		return err
@@ -135,6 +150,11 @@ func (r *request) replaceLocked(d *draft, conditions writeConditions) error {
 	if err != nil {
 		return err
 	}
+	if old != nil {
+		if err := r.followAccess(d); err != nil {
+			return err
+		}
+	}
 	if d.external { // under the lock, because the draft can have the inode of a file whose record is being dropped
 		if err := r.saveExternal(&d.entry); err != nil {
 			return err
@@ -153,6 +173,19 @@ func (r *request) replaceLocked(d *draft, conditions writeConditions) error {
 		return nil
 	}
 	return r.releaseRecord(d.parent, old)
+}
+
+// followAccess applies a chmod or setfacl that the replaced file has received during the upload.
+func (r *request) followAccess(d *draft) error {
+	current, err := readAccess(d.parent, path.Base(d.path))
+	if err != nil || current == nil || current.equals(d.access) {
+		return err
+	}
+	if err := current.applyTo(int(d.file.Fd())); err != nil {
+		return err
+	}
+	// Not observable: ext4 and XFS commit the change before the rename that follows it.
+	return r.Disk.SyncFile(d.file)
 }
 
 // link publishes the draft unless its name is taken. A shell takes no lock, so the kernel has to check that.
