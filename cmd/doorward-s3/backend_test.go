@@ -94,13 +94,13 @@ func TestSuspendedVersioningLosesNoVersion(t *testing.T) {
 		s.setVersioning(types.BucketVersioningStatusEnabled)
 		version := s.put("a", "one", "")
 		s.setVersioning(types.BucketVersioningStatusSuspended)
-		if code := errorCode(s.putMultipart("a", "two", "", "")); code != "NotImplemented" {
-			t.Errorf("multipart upload over a version: %q, want NotImplemented", code)
-		}
-		s.remove("a", "")
 		must(t, s.putMultipart("a", "two", "", ""))
 		s.want("a", "", "two [] map[]")
+		s.remove("a", "")
 		s.want("a", version, "one [] map[]")
+		if versions, markers := s.versions("a"); len(versions) != 1 || !slices.Equal(markers, []string{nullVersion}) {
+			t.Errorf("versions %v and delete markers %v, want %s and null", versions, markers, version)
+		}
 	})
 }
 

@@ -20,13 +20,13 @@ const stampAttribute = "doorward-stamp"
 
 // editAware gives the current objects that were created or edited in a shell an ETag, and hides their outdated
 // checksums and part sizes.
-type editAware struct{ meta.MetadataStorer }
+type editAware struct{ attributeStore }
 
 func stampOf(info fs.FileInfo) string { return fmt.Sprint(info.Size(), " ", info.ModTime().UnixNano()) }
 
-// statObject returns nil for anything but the file of a current object. versitygw names noncurrent versions by absolute paths.
+// statObject returns nil for anything but the file or the draft of a current object. versitygw names noncurrent versions by absolute paths.
 func statObject(f *os.File, bucket, object string) fs.FileInfo {
-	if filepath.IsAbs(bucket) || strings.HasPrefix(object, posix.MetaTmpDir+"/") {
+	if filepath.IsAbs(bucket) || strings.HasPrefix(object, posix.MetaTmpMultipartDir+"/") {
 		return nil
 	}
 	stat := f.Stat
@@ -46,16 +46,16 @@ func describesContent(attribute string) bool {
 func (s editAware) StoreAttribute(f *os.File, bucket, object, attribute string, value []byte) error {
 	if attribute == etagAttribute { // the content is complete
 		if info := statObject(f, bucket, object); info != nil {
-			if err := s.MetadataStorer.StoreAttribute(f, bucket, object, stampAttribute, []byte(stampOf(info))); err != nil {
+			if err := s.attributeStore.StoreAttribute(f, bucket, object, stampAttribute, []byte(stampOf(info))); err != nil {
 				return err
 			}
 		}
 	}
-	return s.MetadataStorer.StoreAttribute(f, bucket, object, attribute, value)
+	return s.attributeStore.StoreAttribute(f, bucket, object, attribute, value)
 }
 
 func (s editAware) RetrieveAttribute(f *os.File, bucket, object, attribute string) ([]byte, error) {
-	value, err := s.MetadataStorer.RetrieveAttribute(f, bucket, object, attribute)
+	value, err := s.attributeStore.RetrieveAttribute(f, bucket, object, attribute)
 	isAbsent := errors.Is(err, meta.ErrNoSuchKey)
 	if !describesContent(attribute) || err != nil && !(isAbsent && attribute == etagAttribute) {
 		return value, err
@@ -71,13 +71,13 @@ func (s editAware) RetrieveAttribute(f *os.File, bucket, object, attribute strin
 }
 
 func (s editAware) isEdited(f *os.File, bucket, object string, info fs.FileInfo) bool {
-	stamp, err := s.MetadataStorer.RetrieveAttribute(f, bucket, object, stampAttribute)
+	stamp, err := s.attributeStore.RetrieveAttribute(f, bucket, object, stampAttribute)
 	return err == nil && string(stamp) != stampOf(info)
 }
 
-// ListAttributes returns what versitygw copies between an object and a version.
+// ListAttributes returns what is copied between an object and a version.
 func (s editAware) ListAttributes(bucket, object string) ([]string, error) {
-	names, err := s.MetadataStorer.ListAttributes(bucket, object)
+	names, err := s.attributeStore.ListAttributes(bucket, object)
 	if info := statObject(nil, bucket, object); info != nil && err == nil && (!slices.Contains(names, etagAttribute) || s.isEdited(nil, bucket, object, info)) {
 		names = append(slices.DeleteFunc(names, describesContent), etagAttribute)
 	}

@@ -3,6 +3,7 @@ package main
 import (
 	"encoding/json"
 	"errors"
+	"fmt"
 	"io/fs"
 	"maps"
 	"os"
@@ -10,8 +11,11 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"syscall"
 
 	"github.com/versity/versitygw/backend/meta"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/durable"
 )
 
 // The files that hold attributes. A path can be a file at one time and a directory at another.
@@ -20,7 +24,8 @@ const (
 	directoryRecord = "@directory"
 )
 
-type attributes map[string][]byte
+// pendingRecord starts the name of a record that applies only to the inode with which the name ends. It precedes a rename.
+const pendingRecord = "@inode-"
 
 // fileStore emulates extended attributes with a tree of JSON files that mirrors the objects.
 //
@@ -29,19 +34,20 @@ type attributes map[string][]byte
 // on the order in which versitygw calls it; TestStoresAgree compares it with extended attributes.
 type fileStore struct {
 	dirs layout
+	disk durable.Syncer
 
 	mu      sync.Mutex
-	uploads map[*os.File]*upload
+	uploads map[*os.File]*unnamedFile
 }
 
-// upload holds the attributes of a temporary file that is about to replace an object.
-type upload struct {
+// unnamedFile holds the attributes of a temporary file that is about to become a draft.
+type unnamedFile struct {
 	attributes attributes
-	published  bool // they have replaced the attributes of the object
+	published  bool // they are in the record of the draft
 }
 
-func newFileStore(dirs layout) *fileStore {
-	return &fileStore{dirs: dirs, uploads: map[*os.File]*upload{}}
+func newFileStore(dirs layout, disk durable.Syncer) *fileStore {
+	return &fileStore{dirs: dirs, disk: disk, uploads: map[*os.File]*unnamedFile{}}
 }
 
 // dataPath returns the absolute path of a file. For a noncurrent version, bucket is absolute.
@@ -52,9 +58,9 @@ func (s *fileStore) dataPath(bucket, object string) string {
 	return filepath.Join(s.dirs.objects, bucket, object)
 }
 
-// mirror returns the directory for the attributes of a data path, and whether that path is a
-// noncurrent version. Names that start with @ get a second one, so no key collides with a record.
-func (s *fileStore) mirror(path string) (dir string, isVersion bool) {
+// mirror returns the directory for the attributes of a data path. Names that start with @ get a
+// second one, so no key collides with a record.
+func (s *fileStore) mirror(path string) string {
 	tree := "objects"
 	relative, isVersion := strings.CutPrefix(path, s.dirs.versions()+"/")
 	if isVersion {
@@ -62,7 +68,7 @@ func (s *fileStore) mirror(path string) (dir string, isVersion bool) {
 	} else {
 		relative = strings.TrimPrefix(path, s.dirs.objects+"/")
 	}
-	return filepath.Join(s.dirs.attributeFiles(), tree, strings.ReplaceAll("/"+relative, "/@", "/@@")), isVersion
+	return filepath.Join(s.dirs.attributeFiles(), tree, strings.ReplaceAll("/"+relative, "/@", "/@@"))
 }
 
 // load returns the record of an existing file or directory, and the attributes in it.
@@ -72,13 +78,14 @@ func (s *fileStore) load(bucket, object string) (record string, _ attributes, _ 
 	if err != nil {
 		return "", nil, err
 	}
-	dir, _ := s.mirror(path)
-	record = filepath.Join(dir, fileRecord)
-	if info.IsDir() {
-		record = filepath.Join(dir, directoryRecord)
-	}
+	pending, record := s.recordsOf(path, info)
 	all := attributes{}
-	content, err := os.ReadFile(record)
+	content, err := os.ReadFile(pending)
+	if errors.Is(err, fs.ErrNotExist) {
+		content, err = os.ReadFile(record)
+	} else {
+		record = pending
+	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return record, all, nil
 	}
@@ -88,15 +95,57 @@ func (s *fileStore) load(bucket, object string) (record string, _ attributes, _ 
 	return record, all, json.Unmarshal(content, &all)
 }
 
-func saveRecord(record string, all attributes) error {
+// recordsOf returns the two names that the record of a file or directory at path can have. The pending one has precedence.
+func (s *fileStore) recordsOf(path string, info fs.FileInfo) (pending, record string) {
+	dir, name := s.mirror(path), fileRecord
+	if info.IsDir() {
+		name = directoryRecord
+	}
+	return filepath.Join(dir, fmt.Sprint(pendingRecord, info.Sys().(*syscall.Stat_t).Ino)), filepath.Join(dir, name)
+}
+
+func (s *fileStore) diskFor(at location) durable.Syncer {
+	if at.isDraft() {
+		return durable.Off
+	}
+	return s.disk
+}
+
+func saveRecord(disk durable.Syncer, record string, all attributes) error {
 	content, err := json.Marshal(all)
 	if err != nil {
 		return err
 	}
-	if err := os.MkdirAll(filepath.Dir(record), 0o700); err != nil {
+	if err := disk.MakeFolders(filepath.Dir(record)); err != nil {
 		return err
 	}
-	return writeAtomically(record, content)
+	return disk.WriteFile(record, content)
+}
+
+// move stores a pending record first, so that the rename replaces the content and the attributes at once.
+func (s *fileStore) move(from, to location) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	info, err := os.Stat(from.path())
+	if err != nil {
+		return err
+	}
+	_, all, err := s.load(from.bucket, from.key)
+	if err != nil {
+		return err
+	}
+	pending, record := s.recordsOf(s.dataPath(to.bucket, to.key), info)
+	if err := saveRecord(s.disk, pending, all); err != nil {
+		return err
+	}
+	if err := os.Rename(from.path(), to.path()); err != nil {
+		return errors.Join(err, os.Remove(pending))
+	}
+	// Not observable: it matters if the records are on another file system, which could commit the next rename first.
+	if err := s.disk.SyncPath(filepath.Dir(to.path())); err != nil {
+		return err
+	}
+	return os.Rename(pending, record)
 }
 
 func (s *fileStore) RetrieveAttribute(_ *os.File, bucket, object, attribute string) ([]byte, error) {
@@ -127,27 +176,26 @@ func (s *fileStore) StoreAttribute(f *os.File, bucket, object, attribute string,
 		return err
 	}
 	all[attribute] = value
-	return saveRecord(record, all)
+	return saveRecord(s.diskFor(location{bucket, object}), record, all)
 }
 
-// storeForUploadLocked collects the attributes of f until the ETag is among them, and then replaces
-// all attributes of path. By then versitygw has saved the previous object as a version.
+// storeForUploadLocked collects the attributes of f until the ETag is among them, and then stores
+// them for path.
 func (s *fileStore) storeForUploadLocked(f *os.File, path, attribute string, value []byte) error {
 	if s.uploads[f] == nil {
-		maps.DeleteFunc(s.uploads, func(other *os.File, _ *upload) bool {
+		maps.DeleteFunc(s.uploads, func(other *os.File, _ *unnamedFile) bool {
 			_, err := other.Stat()
 			return err != nil // closed
 		})
-		s.uploads[f] = &upload{attributes: attributes{}}
+		s.uploads[f] = &unnamedFile{attributes: attributes{}}
 	}
-	dir, isVersion := s.mirror(path)
 	pending := s.uploads[f]
 	pending.attributes[attribute] = value
-	pending.published = pending.published || isVersion || attribute == etagAttribute
+	pending.published = pending.published || attribute == etagAttribute
 	if !pending.published {
 		return nil
 	}
-	return saveRecord(filepath.Join(dir, fileRecord), pending.attributes)
+	return saveRecord(durable.Off, filepath.Join(s.mirror(path), fileRecord), pending.attributes)
 }
 
 func isFileAt(f *os.File, path string) bool {
@@ -163,16 +211,11 @@ func (s *fileStore) DeleteAttribute(bucket, object, attribute string) error {
 	if err != nil {
 		return err
 	}
-	if attribute == deleteMarkerAttribute {
-		// versitygw removes this attribute only when it has replaced the file with an older
-		// version, whose attributes it stores next.
-		return saveRecord(record, attributes{})
-	}
 	if _, ok := all[attribute]; !ok {
 		return meta.ErrNoSuchKey
 	}
 	delete(all, attribute)
-	return saveRecord(record, all)
+	return saveRecord(s.diskFor(location{bucket, object}), record, all)
 }
 
 // DeleteAttributes follows the removal of a file or directory, and so of everything below it.
@@ -183,24 +226,25 @@ func (s *fileStore) DeleteAttributes(bucket, object string) error {
 	if exists(path) {
 		return nil // a concurrent request has created it again
 	}
-	dir, _ := s.mirror(path)
-	err := os.RemoveAll(dir)
+	dir := s.mirror(path)
+	if !exists(dir) {
+		return nil
+	}
+	if err := os.RemoveAll(dir); err != nil {
+		return err
+	}
 	for dir = filepath.Dir(dir); dir != s.dirs.attributeFiles() && os.Remove(dir) == nil; {
 		dir = filepath.Dir(dir)
 	}
-	return err
+	// Not observable: it matters if the records are on another file system, where a later folder would get a deleted record.
+	return s.diskFor(location{bucket, object}).SyncPath(dir)
 }
 
 // RenameObject follows the renaming of a multipart upload's directory.
 func (s *fileStore) RenameObject(bucket, oldObject, newObject string) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	from, _ := s.mirror(s.dataPath(bucket, oldObject))
-	to, _ := s.mirror(s.dataPath(bucket, newObject))
-	if !exists(s.dataPath(bucket, oldObject)) && !exists(s.dataPath(bucket, newObject)) {
-		return os.RemoveAll(from) // the upload was completed
-	}
-	if err := os.Rename(from, to); !errors.Is(err, fs.ErrNotExist) {
+	if err := os.Rename(s.mirror(s.dataPath(bucket, oldObject)), s.mirror(s.dataPath(bucket, newObject))); !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
 	return nil

@@ -4,84 +4,135 @@ import (
 	"context"
 	"errors"
 	"io/fs"
-	"net/url"
 	"os"
 	"path/filepath"
-	"strings"
 	"syscall"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/backend/meta"
-	"github.com/versity/versitygw/s3err"
+	"github.com/versity/versitygw/backend/posix"
 	"github.com/versity/versitygw/s3response"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/durable"
 )
 
-// PutObject also removes the previous tags and metadata of a folder object (a key that ends with a
-// slash). Its directory is not replaced, so it would keep them.
-func (b *fileBackend) PutObject(ctx context.Context, input s3response.PutObjectInput) (s3response.PutObjectOutput, error) {
-	key := aws.ToString(input.Key)
-	if err := checkKey(key); err != nil {
-		return s3response.PutObjectOutput{}, err
+// putFolder stores a folder object (a key that ends with a slash). Its directory is not replaced, so its previous tags
+// and metadata must be removed.
+func (b *fileBackend) putFolder(ctx context.Context, in s3response.PutObjectInput, inherited attributes) (s3response.PutObjectOutput, error) {
+	object := location{*in.Bucket, *in.Key}
+	defer b.writers.lock(object.path())()
+	out, err := b.makeFolderObject(ctx, in)
+	if err != nil {
+		return out, err
 	}
-	output, err := b.Posix.PutObject(ctx, input)
-	if err != nil || !strings.HasSuffix(key, "/") {
-		return output, err
-	}
-	for attribute, given := range map[string]bool{tagsAttribute: aws.ToString(input.Tagging) != "", metadataAttribute: len(input.Metadata) > 0} {
-		if given {
+	for name, isGiven := range map[string]bool{tagsAttribute: aws.ToString(in.Tagging) != "", metadataAttribute: len(in.Metadata) > 0} {
+		if _, isInherited := inherited[name]; isGiven || isInherited {
 			continue
 		}
-		if err := b.store.DeleteAttribute(*input.Bucket, key, attribute); err != nil && !errors.Is(err, meta.ErrNoSuchKey) {
-			return output, err
+		if err := b.removeAttribute(object, name); err != nil {
+			return out, err
 		}
 	}
-	return output, nil
+	return out, b.storeAttributes(object, inherited.only(tagsAttribute, metadataAttribute))
 }
 
-// copyFolder copies a folder object as an empty object. versitygw would try to read the directory.
-func (b *fileBackend) copyFolder(ctx context.Context, input s3response.CopyObjectInput, bucket, key string) (s3response.CopyObjectOutput, error) {
-	source, err := b.HeadObject(ctx, &s3.HeadObjectInput{Bucket: &bucket, Key: &key,
-		IfMatch: input.CopySourceIfMatch, IfNoneMatch: input.CopySourceIfNoneMatch,
-		IfModifiedSince: input.CopySourceIfModifiedSince, IfUnmodifiedSince: input.CopySourceIfUnmodifiedSince})
-	if err != nil {
-		return s3response.CopyObjectOutput{}, err
-	}
-	put := s3response.PutObjectInput{Bucket: input.Bucket, Key: input.Key, Body: strings.NewReader(""), Metadata: input.Metadata, Tagging: input.Tagging,
-		ObjectLockMode: input.ObjectLockMode, ObjectLockRetainUntilDate: input.ObjectLockRetainUntilDate, ObjectLockLegalHoldStatus: input.ObjectLockLegalHoldStatus}
-	if input.MetadataDirective != types.MetadataDirectiveReplace {
-		put.Metadata = source.Metadata
-	}
-	if input.TaggingDirective != types.TaggingDirectiveReplace {
-		tags, err := b.GetObjectTagging(ctx, bucket, key, "")
-		if err != nil && !errors.Is(err, s3err.GetAPIError(s3err.ErrBucketTaggingNotFound)) {
-			return s3response.CopyObjectOutput{}, err
+func (b *fileBackend) makeFolderObject(ctx context.Context, in s3response.PutObjectInput) (out s3response.PutObjectOutput, _ error) {
+	b.folders.RLock()
+	defer b.folders.RUnlock()
+	if aws.ToInt64(in.ContentLength) == 0 { // otherwise versitygw rejects the request
+		if _, err := b.versioningOf(ctx, *in.Bucket); err != nil {
+			return out, err
 		}
-		query := url.Values{}
-		for name, value := range tags {
-			query.Set(name, value)
+		if err := b.disk.MakeFolders(filepath.Join(*in.Bucket, *in.Key)); err != nil {
+			return out, err
 		}
-		put.Tagging = aws.String(query.Encode())
 	}
-	output, err := b.PutObject(ctx, put)
-	if err != nil {
-		return s3response.CopyObjectOutput{}, err
-	}
-	return s3response.CopyObjectOutput{CopyObjectResult: &s3response.CopyObjectResult{ETag: &output.ETag, LastModified: aws.Time(time.Now())}}, nil
+	return b.Posix.PutObject(ctx, in)
 }
 
-// preparedFolders keeps the folders that were prepared in a shell when their last object is deleted. versitygw removes
-// each empty parent unless it has an ETag, and only then names a folder without a final slash.
-type preparedFolders struct{ meta.MetadataStorer }
-
-func (s preparedFolders) RetrieveAttribute(f *os.File, bucket, object, attribute string) ([]byte, error) {
-	value, err := s.MetadataStorer.RetrieveAttribute(f, bucket, object, attribute)
-	if attribute == etagAttribute && errors.Is(err, meta.ErrNoSuchKey) && object != "" && !strings.HasSuffix(object, "/") && isPrepared(filepath.Join(bucket, object)) {
-		return nil, nil
+// deleteFolder deletes a folder object. A directory with content stays as an implied folder.
+func (b *fileBackend) deleteFolder(object location) error {
+	b.folders.Lock()
+	err := syscall.Rmdir(object.path())
+	b.folders.Unlock()
+	if err == syscall.ENOTEMPTY || err == syscall.EEXIST {
+		err = b.removeAttribute(object, etagAttribute)
+		b.prune(object.child("deleted")) // its content may have been deleted meanwhile
+		return err
 	}
-	return value, err
+	if err != nil {
+		return err
+	}
+	if err := b.store.DeleteAttributes(object.bucket, object.key); err != nil {
+		return err
+	}
+	b.prune(object)
+	return nil
+}
+
+// removeImplied removes an empty folder that a deletion names although it is no object.
+func (b *fileBackend) removeImplied(object location) error {
+	if !object.isFolder() {
+		return nil
+	}
+	if err := b.deleteFolder(object); !durable.IsMissing(err) {
+		return err
+	}
+	return nil
+}
+
+// prune removes the empty implied folders above a removed file.
+func (b *fileBackend) prune(removed location) {
+	b.folders.Lock()
+	defer b.folders.Unlock()
+	dir := location{removed.bucket, filepath.Dir(filepath.Clean(removed.key))}
+	for dir.key != "." && dir.key != "/" && dir.key != posix.MetaTmpMultipartDir && b.removeFolderLocked(dir) {
+		dir.key = filepath.Dir(dir.key)
+	}
+}
+
+// pruneTree removes a tree of implied folders that has no files, as a crash can leave it. It reports whether the tree is gone.
+func (b *fileBackend) pruneTree(dir location) bool {
+	if !b.pruneContent(dir) {
+		return false
+	}
+	b.folders.Lock()
+	defer b.folders.Unlock()
+	return b.removeFolderLocked(dir)
+}
+
+// pruneContent applies [fileBackend.pruneTree] to the entries of a folder, until one of them stays.
+func (b *fileBackend) pruneContent(dir location) bool {
+	f, err := os.Open(dir.path())
+	if err != nil {
+		return durable.IsMissing(err)
+	}
+	defer f.Close()
+	for {
+		entries, _ := f.ReadDir(1) // the removal of the folder fails if an error hides an entry
+		if len(entries) == 0 {
+			return true
+		}
+		child := dir.child(entries[0].Name())
+		if child.key != posix.MetaTmpDir && (!entries[0].IsDir() || !b.pruneTree(child)) {
+			return false
+		}
+	}
+}
+
+// removeFolderLocked removes an empty folder, unless it is an object or was prepared in a shell. It reports whether the
+// folder is gone.
+func (b *fileBackend) removeFolderLocked(dir location) bool {
+	_, err := b.store.RetrieveAttribute(nil, dir.bucket, dir.key, etagAttribute)
+	if errors.Is(err, fs.ErrNotExist) {
+		return true
+	}
+	isInBucket := !filepath.IsAbs(dir.bucket)
+	if !errors.Is(err, meta.ErrNoSuchKey) || isInBucket && isPrepared(dir.path()) || syscall.Rmdir(dir.path()) != nil {
+		return false
+	}
+	_ = b.store.DeleteAttributes(dir.bucket, dir.key) // a leftover has no ETag, so it has no effect
+	return true
 }
 
 // isPrepared reports whether a folder has another owner, group or mode than an upload would give it.

@@ -68,6 +68,9 @@ func (b *fileBackend) toObject(bucket string, fetchOwner bool) backend.GetObjFun
 		if !isFileOrFolder(entry.Type()) {
 			return s3response.Object{}, backend.ErrSkipObj
 		}
+		swap := b.swaps.of(location{bucket, key})
+		swap.RLock()
+		defer swap.RUnlock()
 		return convert(key, entry)
 	}
 }

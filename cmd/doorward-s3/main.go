@@ -68,7 +68,7 @@ func serve(input io.Reader, socket, objects, metadata string) error {
 // openPrivate opens a private directory, and adds its checks to config.
 func openPrivate(config *embedgw.Config, objects, metadata string) (*fileBackend, error) {
 	config.S3Options = append(config.S3Options, s3api.WithMiddleware("/", checkRequestPaths))
-	return openBackend(objects, metadata, os.Stderr)
+	return openBackend(Config{Objects: objects, Metadata: metadata, Log: os.Stderr})
 }
 
 func newConfig(socket string) (*embedgw.Config, error) {
@@ -108,22 +108,4 @@ func readKeyFromParent(input io.Reader, config *embedgw.Config) (context.Context
 		stop()
 	}()
 	return ctx, nil
-}
-
-// openBackend creates the directories if necessary and opens them. Notices for the user go to log.
-func openBackend(objects, metadata string, log io.Writer) (*fileBackend, error) {
-	objects, err1 := filepath.Abs(objects)
-	metadata, err2 := filepath.Abs(metadata)
-	if err := errors.Join(err1, err2); err != nil {
-		return nil, err
-	}
-	dirs := layout{objects: objects, metadata: metadata}
-	if err := errors.Join(os.MkdirAll(dirs.objects, 0o700), os.MkdirAll(dirs.versions(), 0o700)); err != nil {
-		return nil, err
-	}
-	store, err := openAttributes(dirs, log)
-	if err != nil {
-		return nil, err
-	}
-	return newBackend(dirs, store)
 }

@@ -95,9 +95,13 @@ func retireLegacyAttributes(dirs layout, log io.Writer) error {
 		return nil
 	}
 	backup := dirs.legacyAttributes() + "-migrated-" + time.Now().UTC().Format("20060102T150405")
+	// Not observable: the crash test starts with no data of that release. The copies become durable first, and all at once.
+	syscall.Sync()
 	if err := os.Rename(dirs.legacyAttributes(), backup); err != nil {
 		return err
 	}
+	// Not observable, for the same reason. A second migration would revert later changes.
+	syscall.Sync()
 	fmt.Fprintf(log, "doorward-s3: migrated the object metadata of an earlier release; %s is no longer used and can be removed\n", backup)
 	return nil
 }

@@ -128,7 +128,7 @@ func TestFallbackIsChosenAndReported(t *testing.T) {
 	must(t, os.MkdirAll(dirs.versions(), 0o700))
 	must(t, syscall.Mkfifo(dirs.objects, 0o600)) // Linux allows no user attributes on a FIFO
 	var log strings.Builder
-	store, err := openAttributes(dirs, &log)
+	store, err := openAttributes(dirs, nil, &log)
 	must(t, err)
 	if _, ok := store.(*fileStore); !ok || !strings.Contains(log.String(), "cannot use extended attributes in "+dirs.objects) {
 		t.Errorf("opened %T and logged %q", store, &log)
@@ -139,11 +139,11 @@ func TestLostExtendedAttributesStopTheStart(t *testing.T) {
 	dirs := newLayout(t, withXattrs)
 	startServer(t, dirs).stop()
 	must(t, meta.XattrMeta{}.DeleteAttribute(dirs.versions(), "", markerAttribute))
-	if _, err := openAttributes(dirs, io.Discard); err == nil || !strings.Contains(err.Error(), "cp -a") {
+	if _, err := openAttributes(dirs, nil, io.Discard); err == nil || !strings.Contains(err.Error(), "cp -a") {
 		t.Fatalf("got %v, want an error that names the remedy", err)
 	}
 	must(t, os.RemoveAll(dirs.largeValues()))
-	_, err := openAttributes(dirs, io.Discard)
+	_, err := openAttributes(dirs, nil, io.Discard)
 	must(t, err)
 }
 
@@ -154,7 +154,7 @@ func TestObjectsCopiedWithoutExtendedAttributesStopTheStart(t *testing.T) {
 	s.stop()
 	copied := layout{objects: t.TempDir(), metadata: dirs.metadata}
 	must(t, os.CopyFS(copied.objects, os.DirFS(dirs.objects)))
-	if _, err := openAttributes(copied, io.Discard); err == nil || !strings.Contains(err.Error(), copied.objects+" has lost") {
+	if _, err := openAttributes(copied, nil, io.Discard); err == nil || !strings.Contains(err.Error(), copied.objects+" has lost") {
 		t.Errorf("got %v, want an error that names the copy", err)
 	}
 }

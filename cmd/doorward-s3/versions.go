@@ -3,19 +3,18 @@ package main
 import (
 	"cmp"
 	"context"
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/backend/meta"
 	"github.com/versity/versitygw/backend/posix"
 	"github.com/versity/versitygw/s3response"
 )
@@ -100,54 +99,76 @@ func versionsAfter(versions []version, id string) []version {
 	return slices.DeleteFunc(versions, func(v version) bool { return *v.VersionId != nullVersion && *v.VersionId > id })
 }
 
-// readVersions returns the versions of a key, the newest first.
-func (b *fileBackend) readVersions(bucket, key string) ([]version, error) {
-	current, err := b.readVersion(bucket, key, key, cmp.Or(b.currentVersion(bucket, key), nullVersion))
-	if current == nil {
-		return nil, err
+// currentVersion returns the version ID of the current object or delete marker, or "" if there is none.
+func (b *fileBackend) currentVersion(object location) string {
+	id, err := b.store.RetrieveAttribute(nil, object.bucket, object.key, versionIDAttribute)
+	if errors.Is(err, meta.ErrNoSuchKey) {
+		return nullVersion
 	}
-	current.IsLatest = aws.Bool(true)
-	dir := b.versionsOf(bucket, key)
-	files, err := os.ReadDir(dir)
+	return string(id)
+}
+
+// noncurrentIDs returns the IDs of an object's noncurrent versions, the newest first.
+func (b *fileBackend) noncurrentIDs(object location, currentID string) (ids []string, _ error) {
+	dir := b.dirs.versionsOf(object)
+	files, err := os.ReadDir(dir.path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
-	versions := []version{*current}
-	for _, file := range slices.Backward(files) { // IDs ascend with time, and null sorts last
-		v, err := b.readVersion(dir, file.Name(), key, file.Name())
+	for _, f := range slices.Backward(files) { // IDs ascend with time, and null sorts last
+		if f.Name() != currentID && checkVersionID(f.Name()) == nil {
+			ids = append(ids, f.Name())
+		}
+	}
+	for i := 0; i+1 < len(ids) && ids[i] == nullVersion && !isNewer(dir.child(ids[i]), dir.child(ids[i+1])); i++ {
+		ids[i], ids[i+1] = ids[i+1], ids[i]
+	}
+	return ids, nil
+}
+
+func isNewer(a, b location) bool {
+	first, err1 := os.Stat(a.path())
+	second, err2 := os.Stat(b.path())
+	return err1 != nil || err2 != nil || first.ModTime().After(second.ModTime())
+}
+
+// readVersions returns the versions of a key, the newest first.
+func (b *fileBackend) readVersions(bucket, key string) ([]version, error) {
+	object := location{bucket, key}
+	swap := b.swaps.of(object)
+	swap.RLock()
+	defer swap.RUnlock()
+	current, err := b.loadFile(object)
+	if current == nil {
+		return nil, err
+	}
+	ids, err := b.noncurrentIDs(object, current.versionID())
+	if err != nil {
+		return nil, err
+	}
+	versions := []version{describeVersion(current, key, current.versionID())}
+	versions[0].IsLatest = aws.Bool(true)
+	for _, id := range ids {
+		f, err := b.loadFile(b.dirs.versionsOf(object).child(id))
 		if err != nil {
 			return nil, err
 		}
-		if v != nil {
-			versions = append(versions, *v)
+		if f != nil {
+			versions = append(versions, describeVersion(f, key, id))
 		}
-	}
-	for i := 1; i+1 < len(versions) && *versions[i].VersionId == nullVersion && !versions[i].LastModified.After(*versions[i+1].LastModified); i++ {
-		versions[i], versions[i+1] = versions[i+1], versions[i]
 	}
 	return versions, nil
 }
 
-// readVersion describes the file name in dir. It returns nil if the file does not exist or does not hold that key.
-func (b *fileBackend) readVersion(dir, name, key, id string) (*version, error) {
-	info, err := os.Stat(filepath.Join(dir, name))
-	if errors.Is(err, fs.ErrNotExist) || errors.Is(err, syscall.ENOTDIR) || err == nil && info.IsDir() != strings.HasSuffix(name, "/") {
-		return nil, nil
-	} else if err != nil {
-		return nil, err
-	}
-	v := &version{isDeleteMarker: b.attribute(dir, name, deleteMarkerAttribute) != nil, ObjectVersion: s3response.ObjectVersion{
-		Key: &key, VersionId: &id, IsLatest: aws.Bool(false), LastModified: aws.Time(info.ModTime()), Size: aws.Int64(0),
-		ETag: aws.String(aws.ToString(b.attribute(dir, name, etagAttribute))), StorageClass: types.ObjectVersionStorageClassStandard,
+func describeVersion(f *file, key, id string) version {
+	v := version{isDeleteMarker: !f.isObject(), ObjectVersion: s3response.ObjectVersion{
+		Key: &key, VersionId: &id, IsLatest: aws.Bool(false), LastModified: aws.Time(f.info.ModTime()), Size: aws.Int64(f.size()),
+		ETag: aws.String(f.etag()), StorageClass: types.ObjectVersionStorageClassStandard,
 	}}
-	if !info.IsDir() {
-		v.Size = aws.Int64(info.Size())
+	if sum := f.attributes.checksum(); sum.Algorithm != "" {
+		v.ChecksumAlgorithm, v.ChecksumType = []types.ChecksumAlgorithm{types.ChecksumAlgorithm(sum.Algorithm)}, types.ChecksumType(sum.Type)
 	}
-	var checksum s3response.Checksum
-	if stored := b.attribute(dir, name, checksumsAttribute); stored != nil && json.Unmarshal([]byte(*stored), &checksum) == nil {
-		v.ChecksumAlgorithm, v.ChecksumType = []types.ChecksumAlgorithm{checksum.Algorithm}, checksum.Type
-	}
-	return v, nil
+	return v
 }
 
 // attribute returns the value of an attribute, or nil if it cannot be read.

@@ -17,6 +17,8 @@ import (
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/checksum"
 )
 
 func (s *server) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMultipartUploadInput) (out s3response.CompleteMultipartUploadResult, _ string, _ error) {
@@ -32,7 +34,7 @@ func (s *server) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMul
 	}
 	out.Bucket, out.Key, out.ETag = in.Bucket, in.Key, &e.record.ETag
 	if c := e.record.Checksum; c.Value != "" {
-		c.copyTo(&out)
+		c.CopyTo(&out)
 		out.ChecksumType = new(types.ChecksumType(c.Type))
 	}
 	return out, "", nil
@@ -68,7 +70,7 @@ func (u *upload) forEachPart(listed []types.CompletedPart, use func(part, *os.Fi
 		previous = *named.PartNumber
 		invalid := s3err.GetInvalidPartErr(u.id, previous, *named.ETag)
 		err := u.readPart(previous, func(p part, f *os.File) error {
-			if sum := checksumIn(&named); !backend.AreEtagsSame(p.ETag, *named.ETag) || sum.Value != "" && sum.Value != p.Checksum.Value {
+			if sum := checksum.In(&named); !backend.AreEtagsSame(p.ETag, *named.ETag) || sum.Value != "" && sum.Value != p.Checksum.Value {
 				return invalid
 			}
 			if i < len(listed)-1 && p.Size < backend.MinPartSize {
@@ -115,13 +117,13 @@ func (u *upload) describeResult(in *s3.CompleteMultipartUploadInput) (stored rec
 		return stored, nil
 	}
 	sum.Value, err = combineChecksums(*sum, parts)
-	if given := checksumIn(in).Value; err == nil && given != "" && given != sum.Value && fmt.Sprint(given, "-", len(parts)) != sum.Value {
+	if given := checksum.In(in).Value; err == nil && given != "" && given != sum.Value && fmt.Sprint(given, "-", len(parts)) != sum.Value {
 		err = s3err.GetChecksumBadDigestErr(types.ChecksumAlgorithm(sum.Algorithm))
 	}
 	return stored, err
 }
 
-func combineChecksums(kind checksum, parts []part) (sum string, err error) {
+func combineChecksums(kind checksum.Sum, parts []part) (sum string, err error) {
 	if kind.Type == string(types.ChecksumTypeFullObject) {
 		sum = parts[0].Checksum.Value
 		for i := 1; i < len(parts) && err == nil; i++ {

@@ -13,6 +13,8 @@ import (
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/checksum"
 )
 
 // maxCopySize is S3's limit for CopyObject and UploadPartCopy.
@@ -36,7 +38,7 @@ func (e *entry) read(start, length int64, algorithm string) (content, error) {
 	if length > maxCopySize {
 		return content{}, s3err.GetCopySourceObjectTooLargeErr(maxCopySize)
 	}
-	return content{io.NewSectionReader(e.file, start, length), length, checksum{Algorithm: algorithm}}, nil
+	return content{io.NewSectionReader(e.file, start, length), length, checksum.Sum{Algorithm: algorithm}}, nil
 }
 
 func (s *server) CopyObject(ctx context.Context, in s3response.CopyObjectInput) (out s3response.CopyObjectOutput, _ error) {
@@ -55,7 +57,7 @@ func (s *server) CopyObject(ctx context.Context, in s3response.CopyObjectInput) 
 		return out, err
 	}
 	out.CopyObjectResult = &s3response.CopyObjectResult{ETag: &e.record.ETag, LastModified: aws.Time(e.modified()), ChecksumType: types.ChecksumType(e.record.Checksum.Type)}
-	e.record.Checksum.copyTo(out.CopyObjectResult)
+	e.record.Checksum.CopyTo(out.CopyObjectResult)
 	return out, nil
 }
 
@@ -71,7 +73,7 @@ func (r *request) copyFrom(source *entry, in *s3response.CopyObjectInput) (*entr
 	if in.TaggingDirective != types.TaggingDirectiveReplace {
 		stored.Tags = source.record.Tags
 	}
-	algorithm := cmp.Or(string(in.ChecksumAlgorithm), source.record.Checksum.Algorithm, defaultAlgorithm)
+	algorithm := cmp.Or(string(in.ChecksumAlgorithm), source.record.Checksum.Algorithm, checksum.Default)
 	if source.path == r.path() && isFolder(&source.stat) == r.isForFolder() {
 		if !replaces {
 			return nil, s3err.GetAPIError(s3err.ErrInvalidCopyDest)
@@ -108,6 +110,6 @@ func (s *server) UploadPartCopy(ctx context.Context, in *s3.UploadPartCopyInput)
 	}
 	p, err := u.storePart(*in.PartNumber, body)
 	out.ETag, out.LastModified = &p.ETag, p.Modified
-	p.Checksum.copyTo(&out)
+	p.Checksum.CopyTo(&out)
 	return out, err
 }

@@ -16,6 +16,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/checksum"
 )
 
 // recordAttribute is the extended attribute with the record of a file, or with [externalMark].
@@ -111,7 +113,7 @@ func (r *request) statEntry(parent folder, name string) (e *entry, err error) {
 	err = r.loadRecord(e, func(buffer []byte) (int, error) {
 		return unix.Lgetxattr(parent.procPath(name), recordAttribute, buffer)
 	})
-	if err == nil && e.external && e.record.Checksum != (checksum{}) { // the kernel has not checked the access
+	if err == nil && e.external && e.record.Checksum != (checksum.Sum{}) { // the kernel has not checked the access
 		var fd int
 		if fd, err = parent.open(name, unix.O_RDONLY, 0); err == nil {
 			_ = unix.Close(fd)

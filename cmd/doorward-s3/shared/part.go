@@ -19,12 +19,14 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/checksum"
 )
 
 // part describes a part of an upload. The part's file has the content, and then this description in partTrailer bytes.
 type part struct {
 	ETag     string
-	Checksum checksum
+	Checksum checksum.Sum
 	Size     int64
 	Modified time.Time
 }
@@ -105,7 +107,7 @@ func (s *server) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.Up
 		return nil, err
 	}
 	out := &s3.UploadPartOutput{ETag: &p.ETag}
-	p.Checksum.copyTo(out)
+	p.Checksum.CopyTo(out)
 	return out, nil
 }
 
@@ -134,7 +136,7 @@ func (s *server) ListParts(ctx context.Context, in *s3.ListPartsInput) (out s3re
 	for _, n := range numbers[:min(len(numbers), out.MaxParts)] {
 		err = cmp.Or(err, u.readPart(int32(n), func(p part, _ *os.File) error {
 			listed := s3response.Part{PartNumber: n, ETag: p.ETag, Size: p.Size, LastModified: p.Modified}
-			p.Checksum.copyTo(&listed)
+			p.Checksum.CopyTo(&listed)
 			out.Parts, out.NextPartNumberMarker = append(out.Parts, listed), n
 			return nil
 		}))

@@ -14,6 +14,8 @@ import (
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/checksum"
 )
 
 // optional returns nil for "".
@@ -88,7 +90,7 @@ func (s *server) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.GetO
 		out.TagCount = aws.Int32(int32(len(p.Tags)))
 	}
 	if in.ChecksumMode == types.ChecksumModeEnabled && length == e.size() {
-		p.Checksum.copyTo(out)
+		p.Checksum.CopyTo(out)
 		out.ChecksumType = types.ChecksumType(p.Checksum.Type)
 	}
 	return out, nil
@@ -106,7 +108,7 @@ func (s *server) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3.He
 		ContentType: o.ContentType, ContentEncoding: o.ContentEncoding, ContentLanguage: o.ContentLanguage,
 		ContentDisposition: o.ContentDisposition, CacheControl: o.CacheControl, ExpiresString: o.ExpiresString, WebsiteRedirectLocation: o.WebsiteRedirectLocation,
 	}
-	checksumIn(o).copyTo(out)
+	checksum.In(o).CopyTo(out)
 	return out, o.Body.Close()
 }
 
@@ -130,7 +132,7 @@ func (s *server) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAttrib
 	}
 	out.ETag, out.ObjectSize, out.LastModified = aws.String(strings.Trim(e.record.ETag, `"`)), aws.Int64(e.size()), aws.Time(e.modified())
 	out.StorageClass, out.Checksum = types.StorageClassStandard, &types.Checksum{ChecksumType: types.ChecksumType(e.record.Checksum.Type)}
-	e.record.Checksum.copyTo(out.Checksum)
+	e.record.Checksum.CopyTo(out.Checksum)
 	return out, nil
 }
 

@@ -6,15 +6,17 @@ import (
 	"strings"
 
 	"golang.org/x/net/http/httpguts"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/checksum"
 )
 
 // record is what S3 stores with a file or folder. A folder is an object only if it has an ETag.
 type record struct {
 	// Stamp is the size and modification time for which ETag, Checksum and Upload are valid.
-	Stamp    string   `json:"stamp,omitempty"`
-	ETag     string   `json:"etag,omitempty"`
-	Checksum checksum `json:"checksum,omitzero"`
-	Upload   string   `json:"upload,omitempty"` // the ID of the multipart upload that created the file
+	Stamp    string       `json:"stamp,omitempty"`
+	ETag     string       `json:"etag,omitempty"`
+	Checksum checksum.Sum `json:"checksum,omitzero"`
+	Upload   string       `json:"upload,omitempty"` // the ID of the multipart upload that created the file
 	// Implied is the owner and mode of a folder at the time when a request created it.
 	Implied string `json:"implied,omitempty"`
 
@@ -49,7 +51,7 @@ func (r *record) isValid() bool {
 	for name, value := range r.Metadata {
 		valid = valid && httpguts.ValidHeaderFieldName("x-amz-meta-"+name) && httpguts.ValidHeaderFieldValue(value)
 	}
-	return valid && (r.Checksum == checksum{} || isAlgorithm(r.Checksum.Algorithm))
+	return valid && (r.Checksum == checksum.Sum{} || checksum.IsAlgorithm(r.Checksum.Algorithm))
 }
 
 // contentMetadata is the user metadata in which rclone, s3cmd and mc store the hash or modification time of the content.
@@ -57,6 +59,6 @@ var contentMetadata = map[string]bool{"mtime": true, "md5chksum": true, "s3cmd-a
 
 // forgetContent removes everything that describes the content of the file before an edit.
 func (r *record) forgetContent() {
-	r.ETag, r.Checksum, r.Upload = "", checksum{}, ""
+	r.ETag, r.Checksum, r.Upload = "", checksum.Sum{}, ""
 	maps.DeleteFunc(r.Metadata, func(name, _ string) bool { return contentMetadata[strings.ToLower(name)] })
 }

@@ -23,7 +23,7 @@ func checkRecord(t *testing.T, data []byte) {
 	if text := fmt.Sprint(r.ETag, r.Checksum, r.properties); strings.ContainsAny(text, "\r\n\x00") {
 		t.Errorf("%q yields %q", data, text)
 	}
-	r.Checksum.copyTo(new(struct {
+	r.Checksum.CopyTo(new(struct {
 		ChecksumCRC32, ChecksumCRC32C, ChecksumCRC64NVME, ChecksumSHA1, ChecksumSHA256, ChecksumSHA512, ChecksumMD5, ChecksumXXHASH64, ChecksumXXHASH3, ChecksumXXHASH128 *string
 	}))
 	first, _ := json.Marshal(r)

@@ -20,6 +20,8 @@ import (
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/checksum"
 )
 
 // uploadFile describes a multipart upload. Its folder in [stateDir] also has a file for each part.
@@ -55,7 +57,7 @@ func (s *server) CreateMultipartUpload(ctx context.Context, in s3response.Create
 		return out, err
 	}
 	if in.ChecksumAlgorithm != "" {
-		u.Record.Checksum = checksum{Algorithm: string(in.ChecksumAlgorithm), Type: string(in.ChecksumType)}
+		u.Record.Checksum = checksum.Sum{Algorithm: string(in.ChecksumAlgorithm), Type: string(in.ChecksumType)}
 	}
 	data, err := json.Marshal(u)
 	if err := cmp.Or(err, r.asCaller(r.checkCreatable)); err != nil {

@@ -19,10 +19,9 @@ import (
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
-)
 
-// defaultAlgorithm is the checksum that S3 stores if a client names none.
-const defaultAlgorithm = "CRC64NVME"
+	"github.com/doorward/doorward/cmd/doorward-s3/internal/checksum"
+)
 
 var copyBuffers = sync.Pool{New: func() any { return new([256 << 10]byte) }}
 
@@ -30,14 +29,14 @@ var copyBuffers = sync.Pool{New: func() any { return new([256 << 10]byte) }}
 type content struct {
 	body     io.Reader
 	size     int64
-	checksum checksum // the algorithm, and the expected value if the client has sent one
+	checksum checksum.Sum // the algorithm, and the expected value if the client has sent one
 }
 
 // newContent returns the body of the request that input points to. algorithm applies if the request has no checksum.
 func newContent(body io.Reader, size *int64, input any, algorithm string) content {
-	c := content{body, aws.ToInt64(size), cmp.Or(checksumIn(input), checksum{Algorithm: algorithm})}
+	c := content{body, aws.ToInt64(size), cmp.Or(checksum.In(input), checksum.Sum{Algorithm: algorithm})}
 	if trailer := c.trailer(); trailer != nil {
-		c.checksum = checksum{Algorithm: strings.ToUpper(trailer.Algorithm())}
+		c.checksum = checksum.Sum{Algorithm: strings.ToUpper(trailer.Algorithm())}
 	}
 	return c
 }
@@ -68,9 +67,9 @@ func (c *content) writeTo(w io.Writer, into *record) error {
 	if err == nil && size != c.size || err == io.ErrUnexpectedEOF {
 		return s3err.GetAPIError(s3err.ErrContentLengthMismatch)
 	}
-	into.ETag, into.Checksum = backend.GenerateEtag(hash), (checksum{})
+	into.ETag, into.Checksum = backend.GenerateEtag(hash), (checksum.Sum{})
 	if sum() != "" {
-		into.Checksum = checksum{c.checksum.Algorithm, string(types.ChecksumTypeFullObject), sum()}
+		into.Checksum = checksum.Sum{Algorithm: c.checksum.Algorithm, Type: string(types.ChecksumTypeFullObject), Value: sum()}
 	}
 	return err
 }
@@ -103,13 +102,13 @@ func (s *server) PutObject(ctx context.Context, in s3response.PutObjectInput) (o
 	if err != nil {
 		return out, err
 	}
-	body := newContent(in.Body, in.ContentLength, &in, cmp.Or(string(in.ChecksumAlgorithm), defaultAlgorithm))
+	body := newContent(in.Body, in.ContentLength, &in, cmp.Or(string(in.ChecksumAlgorithm), checksum.Default))
 	e, err := r.store(body, stored, writeConditions{in.IfMatch, in.IfNoneMatch})
 	if err != nil {
 		return out, err
 	}
 	out.ETag, out.Size, out.ChecksumType = e.record.ETag, &body.size, types.ChecksumType(e.record.Checksum.Type)
-	e.record.Checksum.copyTo(&out)
+	e.record.Checksum.CopyTo(&out)
 	return out, nil
 }
 
