@@ -104,7 +104,7 @@ test-rest: test-slow test-peers test-e2e ### run what test-all adds to test
 ci: ### install the Debian packages of the tests and the .deb, then lint and run test-all (needs root or sudo)
 	.ci/run
 
-test-long: test-upgrades fuzz-properties test-race-all ### run what is too slow for CI
+test-long: test-upgrades test-syncs fuzz-properties test-race-all ### run what is too slow for CI
 
 forget:
 	@rm -f $(LEFT)
@@ -131,9 +131,12 @@ test-round-trip: tested build builtin-s3 ### send S3 requests through the servic
 	$(TEST) -C e2e $(TESTFLAGS) -count=1 ./builtin
 
 test-s3: test-round-trip ### also test the built-in S3 server alone
-	$(TEST) -C cmd/doorward-s3 $(TESTFLAGS) ./...
+	for m in fileserver cmd/doorward-s3; do $(TEST) -C $$m $(TESTFLAGS) ./... || exit 1; done
 
-PEERS := bench/peers cmd/doorward-s3 kubernetes policyoracle sidecar/extauthz tools
+test-syncs: ### remove each sync of the file server in turn, and expect its crash test to fail (needs root, and takes minutes)
+	DOORWARD_MUTATE=1 $(GO) test -C fileserver -count=1 -timeout 60m -run '^TestEachSyncIsNeeded$$' ./crashtest
+
+PEERS := bench/peers cmd/doorward-s3 fileserver kubernetes policyoracle sidecar/extauthz tools
 test-peers: tested ### run the tests of the nested modules that need nothing installed
 	for m in $(PEERS); do $(TEST) -C $$m ./... || exit 1; done
 

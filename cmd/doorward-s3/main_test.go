@@ -28,7 +28,7 @@ func TestOnlyItsOwnerCanAskIt(t *testing.T) {
 	socket, objects := filepath.Join(dir, "s"), filepath.Join(dir, "objects")
 	input, parent := io.Pipe()
 	ended := make(chan error, 1)
-	go func() { ended <- serve(input, socket, objects, dir) }()
+	go func() { ended <- run([]string{socket, objects, dir}, input, t.Output()) }()
 	if _, err := io.WriteString(parent, "key:secret\n"); err != nil {
 		t.Fatal(err)
 	}
@@ -71,7 +71,7 @@ func TestItDoesNotBeginWithoutAKeyOrASocket(t *testing.T) {
 		{"key:secret\n", "127.0.0.1:7070", "absolute path"},
 		{"key:secret\n", "/tmp/a:7070", "without a colon"},
 	} {
-		if err := serve(strings.NewReader(row.input), row.socket, "", ""); err == nil || !strings.Contains(err.Error(), row.want) {
+		if err := run([]string{row.socket, "", ""}, strings.NewReader(row.input), t.Output()); err == nil || !strings.Contains(err.Error(), row.want) {
 			t.Errorf("%q at %q: %v, want %q", row.input, row.socket, err, row.want)
 		}
 	}

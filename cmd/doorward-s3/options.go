@@ -1,0 +1,162 @@
+package main
+
+import (
+	"errors"
+	"flag"
+	"fmt"
+	"io"
+	"net/netip"
+	"path/filepath"
+	"strconv"
+	"strings"
+	"time"
+
+	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/private"
+	"github.com/doorward/doorward/fileserver/shared"
+)
+
+const usage = `Usage:
+  doorward-s3 [OPTIONS] SOCKET OBJECTS METADATA   as ` + "`doorward dev --s3`" + ` starts it
+  doorward-s3 --service [OPTIONS] ADDRESS DIR     for the objects of ` + "`doorward dev --s3`" + `, with the key on standard input
+  doorward-s3 --shared [OPTIONS] SOCKET DIR       for a directory in which users also work from a shell
+`
+
+var errUsage = errors.New("invalid arguments")
+
+// minUploadExpiry keeps a mistyped unit from ending the uploads of active clients.
+const minUploadExpiry = time.Minute
+
+// options are the arguments of the command.
+type options struct {
+	server   fileserver.Config
+	isShared bool
+	private  private.Config
+	shared   shared.Config
+	keyFile  string
+	noSync   bool
+	umask    uint32
+}
+
+// parseOptions writes the usage to log if it is requested, or if the arguments are invalid.
+func parseOptions(args []string, log io.Writer) (*options, error) {
+	o := &options{umask: 0o077} // all files, especially the socket, are private to this user
+	o.server.SocketMode = "0600"
+	flags := flag.NewFlagSet("doorward-s3", flag.ContinueOnError)
+	flags.SetOutput(log)
+	flags.Usage = func() {
+		fmt.Fprint(log, usage, "Options:\n")
+		flags.PrintDefaults()
+	}
+	o.addCommonFlags(flags)
+	count, setArguments := 3, o.setPrivate
+	switch {
+	case len(args) > 0 && args[0] == "--shared":
+		args = args[1:]
+		count, setArguments = 2, o.setShared
+		o.addSharedFlags(flags)
+	case len(args) > 0 && args[0] == "--service":
+		args = args[1:]
+		count, setArguments = 2, o.setService
+	}
+	if err := flags.Parse(args); err == flag.ErrHelp {
+		return nil, err
+	} else if err != nil {
+		return nil, fmt.Errorf("%w: %v", errUsage, err)
+	}
+	if flags.NArg() != count {
+		flags.Usage()
+		return nil, fmt.Errorf("%w: want %d after the options, got %q", errUsage, count, flags.Args())
+	}
+	return o, setArguments(flags.Args())
+}
+
+func (o *options) addCommonFlags(flags *flag.FlagSet) {
+	flags.BoolVar(&o.noSync, "no-sync", false, "acknowledge changes before they are on the disk, for scratch data")
+	flags.Func("expire-uploads", "remove a multipart upload that has received no part for this `DURATION`, such as 7d or 12h (default: never)", func(text string) (err error) {
+		o.server.UploadExpiry, err = parseExpiry(text)
+		return err
+	})
+}
+
+func (o *options) addSharedFlags(flags *flag.FlagSet) {
+	o.shared.MinUID = 1000
+	o.umask = 0o027
+	flags.StringVar(&o.keyFile, "key-file", "", "`FILE` with ACCESSKEY:SECRET; - is standard input. Without it, the server stops when standard input is closed")
+	flags.Func("min-uid", "the lowest `UID` and gid that the server applies (default 1000)", func(text string) (err error) {
+		o.shared.MinUID, err = parseID(text)
+		return err
+	})
+	flags.Func("allow-gids", "comma-separated `GIDS` below --min-uid that the server applies too, such as 100", func(list string) error {
+		for text := range strings.SplitSeq(list, ",") {
+			gid, err := parseID(text)
+			if err != nil {
+				return err
+			}
+			o.shared.GIDs = append(o.shared.GIDs, gid)
+		}
+		return nil
+	})
+	flags.Func("umask", "octal `MASK` for new files in folders without a default ACL (default 027)", func(text string) error {
+		mask, err := strconv.ParseUint(text, 8, 32)
+		o.umask = uint32(mask)
+		if err != nil || mask > 0o077 {
+			return errors.New("want an octal number up to 077, such as 007")
+		}
+		return nil
+	})
+}
+
+func (o *options) setPrivate(args []string) error {
+	o.private = private.Config{Objects: args[1], Metadata: args[2]}
+	return o.setSocket(args[0])
+}
+
+// setService takes a directory with the folders s3 and backend, as the data directory of `doorward dev --s3` has them.
+// The server has no TLS, so its address must be a loopback address.
+func (o *options) setService(args []string) error {
+	if parsed, err := netip.ParseAddrPort(args[0]); err != nil || !parsed.Addr().IsLoopback() {
+		return fmt.Errorf("address %q: want a loopback address with a port, such as 127.0.0.1:9000", args[0])
+	}
+	o.server.Address = args[0]
+	o.keyFile = "-"
+	o.private = private.Config{Objects: filepath.Join(args[1], "s3"), Metadata: filepath.Join(args[1], "backend")}
+	return nil
+}
+
+func (o *options) setShared(args []string) error {
+	o.isShared = true
+	o.shared.Dir = args[1]
+	o.server.SocketMode = "0660" // for the gateway's group
+	return o.setSocket(args[0])
+}
+
+func (o *options) setSocket(socket string) error {
+	if !filepath.IsAbs(socket) || strings.Contains(socket, ":") {
+		return fmt.Errorf("socket %q: want an absolute path without a colon", socket) // otherwise it may be parsed as HOST:PORT
+	}
+	o.server.Address = socket
+	return nil
+}
+
+func parseID(text string) (uint32, error) {
+	id, err := strconv.ParseUint(text, 10, 31)
+	if err != nil || id == 0 {
+		return 0, errors.New("want a positive number: the server never applies root's ID 0")
+	}
+	return uint32(id), nil
+}
+
+// parseExpiry accepts Go's durations, whole days, and 0 for no expiration.
+func parseExpiry(text string) (time.Duration, error) {
+	if days, ok := strings.CutSuffix(text, "d"); ok {
+		if n, err := strconv.ParseUint(days, 10, 16); err == nil {
+			text = fmt.Sprint(24*n, "h")
+		}
+	}
+	expiry, err := time.ParseDuration(text)
+	if err != nil || expiry != 0 && expiry < minUploadExpiry {
+		return 0, errors.New("want a duration of at least 1m, such as 7d or 12h, or 0 for no expiration")
+	}
+	return expiry, nil
+}

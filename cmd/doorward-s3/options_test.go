@@ -1,0 +1,76 @@
+package main
+
+import (
+	"io"
+	"math/rand/v2"
+	"strings"
+	"testing"
+	"time"
+)
+
+// e2e/install runs the service itself.
+func TestTheServiceNeedsALoopbackAddressAndAKey(t *testing.T) {
+	for address, want := range map[string]string{
+		":9000": "loopback", "0.0.0.0:9000": "loopback", "[::]:9000": "loopback", "127.0.0.1": "loopback", "127.0.0.1:9000": "ACCESSKEY:SECRET",
+	} {
+		if err := run([]string{"--service", address, t.TempDir()}, strings.NewReader("no key"), t.Output()); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want an error about %s", address, err, want)
+		}
+	}
+}
+
+// modes has the arguments before and after the options.
+var modes = [][2]string{{"", "/socket objects metadata"}, {"--service", "127.0.0.1:9000 dir"}, {"--shared", "/socket dir"}}
+
+func TestEachModeSyncsAndKeepsUploadsUnlessAnOptionIsSet(t *testing.T) {
+	for _, mode := range modes {
+		for flags, want := range map[string]time.Duration{"": 0, "--no-sync --expire-uploads 7d": 7 * 24 * time.Hour} {
+			o, err := parseOptions(strings.Fields(mode[0]+" "+flags+" "+mode[1]), io.Discard)
+			if err != nil || o.noSync != (flags != "") || o.server.UploadExpiry != want {
+				t.Errorf("%q with %q: %+v, %v", mode, flags, o, err)
+			}
+		}
+	}
+}
+
+func TestTheStartReportsThatSyncingIsOff(t *testing.T) {
+	t.Chdir(".") // versitygw changes it
+	for _, noSync := range []bool{false, true} {
+		var log strings.Builder
+		o := &options{noSync: noSync}
+		o.private.Objects, o.private.Metadata = t.TempDir(), t.TempDir()
+		files, err := openBackend(o, &log)
+		if err != nil {
+			t.Fatal(err)
+		}
+		files.Shutdown()
+		if strings.Contains(log.String(), "syncing is off") != noSync || (o.private.Disk != nil) != noSync {
+			t.Errorf("with --no-sync=%v, the log is %q", noSync, &log)
+		}
+	}
+}
+
+func TestExpiryNeedsAUnit(t *testing.T) {
+	for text, want := range map[string]time.Duration{"0": 0, "1m": time.Minute, "12h": 12 * time.Hour, "30d": 720 * time.Hour} {
+		if got, err := parseExpiry(text); err != nil || got != want {
+			t.Errorf("%q is %v, %v", text, got, err)
+		}
+	}
+	for _, text := range []string{"", "7", "7s", "-1h", "-1d", "d", "1w", "999999d"} {
+		if _, err := parseExpiry(text); err == nil || !strings.Contains(err.Error(), "such as 7d") {
+			t.Errorf("%q: %v", text, err)
+		}
+	}
+}
+
+func FuzzParseExpiry(f *testing.F) {
+	random, pieces := rand.New(rand.NewPCG(1, 0)), []string{"", "0", "7", "65535", "-", ".", "d", "h", "m", "ns"}
+	for range 300 {
+		f.Add(pieces[random.IntN(len(pieces))] + pieces[random.IntN(len(pieces))] + pieces[random.IntN(len(pieces))])
+	}
+	f.Fuzz(func(t *testing.T, text string) {
+		if expiry, _ := parseExpiry(text); expiry != 0 && expiry < minUploadExpiry {
+			t.Errorf("%q is %v", text, expiry)
+		}
+	})
+}

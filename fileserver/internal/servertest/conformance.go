@@ -1,0 +1,121 @@
+package servertest
+
+import (
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"testing"
+	"time"
+
+	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/durable"
+)
+
+// Mode opens a backend on a new directory, whose subdirectories are the buckets. root has all files of the backend.
+type Mode func(t *testing.T, disk durable.Syncer, log io.Writer) (files fileserver.Backend, root, buckets string)
+
+// site is a server with an empty bucket.
+type site struct {
+	*Client
+	t            *testing.T
+	files        fileserver.Backend
+	root, folder string // of the backend, and of the bucket
+	log          *Log
+	onSync       atomic.Pointer[func() error]
+}
+
+// Log is a writer that a test can read meanwhile.
+type Log struct {
+	mu   sync.Mutex
+	text strings.Builder
+}
+
+func (l *Log) Write(p []byte) (int, error) {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.Write(p)
+}
+
+func (l *Log) String() string {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	return l.text.String()
+}
+
+// Conformance runs the tests of the behavior that all modes have. They need no root.
+func Conformance(t *testing.T, open Mode) {
+	for _, test := range []struct {
+		name   string
+		run    func(*site)
+		config fileserver.Config
+	}{
+		{name: "an object has the properties of its last write", run: testProperties},
+		{name: "conditional writes have one winner", run: testConditions},
+		{name: "folders come and go with their objects", run: testFolders},
+		{name: "a rejected upload changes nothing", run: testRejectedUploads},
+		{name: "a read never mixes two writes", run: testReadsDuringOverwrites},
+		{name: "deleting a key fails no upload of another", run: testUploadsDuringDeletions},
+		{name: "no request follows a symbolic link", run: testLinks},
+		{name: "a change that cannot be synced is not acknowledged", run: testFailedSyncs},
+		{name: "an object consists of the listed parts", run: testRandomUploads},
+		{name: "parts have checksums, also if they are copies", run: testPartChecksums},
+		{name: "a completion succeeds only if its upload became the object", run: testEndedUploads},
+		{name: "an upload survives a rejected completion", run: testRejectedCompletions},
+		{name: "a stalled part changes no object and revives no upload", run: testStalledParts},
+		{name: "uploads do not keep a bucket from being deleted", run: testBucketDeletion},
+		{name: "a slow request keeps its client waiting", run: testSlowRequests, config: fileserver.Config{KeepAlive: time.Millisecond}},
+		{name: "only idle uploads expire", run: testExpiry},
+		{name: "the server expires uploads by itself", run: testPeriodicExpiry, config: fileserver.Config{UploadExpiry: time.Second}},
+	} {
+		t.Run(test.name, func(t *testing.T) { test.run(startSite(t, open, test.config)) })
+	}
+}
+
+func startSite(t *testing.T, open Mode, options fileserver.Config) *site {
+	s := &site{t: t, log: new(Log)}
+	var buckets string
+	s.files, s.root, buckets = open(t, s.intercept, s.log)
+	s.folder = filepath.Join(buckets, "bucket")
+	config := NewConfig(NewSocket(t))
+	config.KeepAlive = options.KeepAlive
+	config.UploadExpiry = options.UploadExpiry
+	s.Client, _ = Serve(t, s.files, config)
+	s.must(s.MakeBucket())
+	return s
+}
+
+// intercept writes nothing, because only the crash test can observe that.
+func (s *site) intercept(*os.File) error {
+	if hook := s.onSync.Load(); hook != nil {
+		return (*hook)()
+	}
+	return nil
+}
+
+func (s *site) must(err error) {
+	s.t.Helper()
+	Must(s.t, err)
+}
+
+// wantNoParts fails if the backend has a file with more than a few bytes, other than the given objects.
+func (s *site) wantNoParts(keys ...string) {
+	s.t.Helper()
+	s.must(filepath.WalkDir(s.root, func(name string, e fs.DirEntry, err error) error {
+		if err != nil || e.IsDir() {
+			return err
+		}
+		for _, key := range keys {
+			if name == filepath.Join(s.folder, key) {
+				return nil
+			}
+		}
+		if info, err := e.Info(); err == nil && info.Size() > 64<<10 {
+			s.t.Errorf("%s remains, with %d bytes", name, info.Size())
+		}
+		return nil
+	}))
+}

@@ -1,0 +1,81 @@
+// Package servertest runs a file server in a test, and has the conformance suite that every mode must pass.
+package servertest
+
+import (
+	"context"
+	"net"
+	"os"
+	"path/filepath"
+	"sync"
+	"testing"
+
+	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/internal/wait"
+)
+
+// The access key of every server of a test.
+const (
+	AccessKey = "key"
+	Secret    = "secret"
+)
+
+// Must ends the test if err is not nil.
+func Must(t testing.TB, err error) {
+	t.Helper()
+	if err != nil {
+		t.Fatal(err)
+	}
+}
+
+// NewSocket returns an unused path that is short enough for a socket.
+func NewSocket(t testing.TB) string {
+	dir, err := os.MkdirTemp("", "s3")
+	Must(t, err)
+	t.Cleanup(func() { os.RemoveAll(dir) })
+	return filepath.Join(dir, "s")
+}
+
+// NewConfig returns the configuration of a server at a socket.
+func NewConfig(socket string) fileserver.Config {
+	return fileserver.Config{Address: socket, SocketMode: "0600", AccessKey: AccessKey, Secret: Secret}
+}
+
+// Serve serves files until stop is called or the test ends.
+func Serve(t testing.TB, files fileserver.Backend, config fileserver.Config) (c *Client, stop func()) {
+	t.Helper()
+	ctx, cancel := context.WithCancel(context.Background())
+	ended := make(chan error, 1)
+	go func() { ended <- fileserver.Serve(ctx, files, config) }()
+	Await(t, config.Address, ended)
+	c = NewClient(t, config.Address)
+	stop = sync.OnceFunc(func() {
+		c.CloseConnections()
+		cancel()
+		Must(t, <-ended)
+	})
+	t.Cleanup(stop)
+	return c, stop
+}
+
+// Await returns when a server accepts connections. ended receives the server's result.
+func Await(t testing.TB, socket string, ended <-chan error) {
+	t.Helper()
+	wait.For(t, func() error {
+		if len(ended) > 0 {
+			t.Fatalf("the server did not start: %v", <-ended)
+		}
+		conn, err := net.Dial("unix", socket)
+		if err != nil {
+			return err
+		}
+		return conn.Close()
+	})
+}
+
+// RequireRoot skips a test that mounts file systems or acts as other users.
+func RequireRoot(t testing.TB) {
+	t.Helper()
+	if os.Geteuid() != 0 {
+		t.Skip("NOT TESTED: only root can mount file systems and act as other users")
+	}
+}

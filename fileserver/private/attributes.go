@@ -1,0 +1,112 @@
+package private
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"path/filepath"
+
+	"github.com/versity/versitygw/backend/meta"
+
+	"github.com/doorward/doorward/fileserver/durable"
+)
+
+// attributes are the values that S3 stores with a bucket, object, upload or part, by name.
+type attributes map[string][]byte
+
+// attributeStore syncs each change of an attribute, except those of drafts.
+type attributeStore interface {
+	meta.MetadataStorer
+	// move renames a file or an empty folder. After a crash, the file at the target has its own attributes.
+	move(from, to location) error
+}
+
+// Attributes of versitygw that this program has to recognize.
+const (
+	checksumsAttribute       = "checksums"
+	defaultChecksumAttribute = "part-crc64nvme" // of a part whose upload has no checksum algorithm
+	etagAttribute            = "etag"
+	deleteMarkerAttribute    = "delete-marker"
+	tagsAttribute            = "X-Amz-Tagging"
+	metadataAttribute        = "metadata"
+	partsAttribute           = "mp-metadata"
+	versionIDAttribute       = "version-id"
+)
+
+// propertyAttributes hold the headers and the user metadata that a copy inherits.
+var propertyAttributes = []string{"content-type", "content-encoding", "content-language", "content-disposition", "cache-control", "expires", metadataAttribute}
+
+// uploadAttributes are those that an object gets from its multipart upload.
+var uploadAttributes = append([]string{tagsAttribute, "website-redirect-location", "object-retention", "object-legal-hold"}, propertyAttributes...)
+
+// markerAttribute is set on the objects and versions directories. Setting it probes the file
+// system, and its absence reveals a copy that dropped extended attributes.
+const markerAttribute = "doorward"
+
+// openAttributes returns the store for the attributes of buckets and objects (ETags, tags, version
+// IDs and so on), after migrating legacy attributes into it. A directory keeps the kind of store
+// that its first start chose. Notices for the user go to log.
+func openAttributes(dirs layout, disk durable.Syncer, log io.Writer) (attributeStore, error) {
+	if !exists(dirs.attributeFiles()) {
+		inUse := exists(dirs.largeValues())
+		if err := checkMarkers(dirs); inUse && err != nil {
+			return nil, err
+		}
+		store, err := openExtendedAttributes(dirs, disk, log)
+		if err == nil || inUse {
+			return store, err
+		}
+		fmt.Fprintln(log, "doorward-s3:", err)
+	}
+	fmt.Fprintf(log, "doorward-s3: object metadata is stored in %s instead of extended attributes, which makes writes slower\n", dirs.attributeFiles())
+	if err := disk.MakeFolders(dirs.attributeFiles()); err != nil {
+		return nil, err
+	}
+	if err := copyLegacyAttributes(dirs, newFileStore(dirs, durable.Off)); err != nil {
+		return nil, err
+	}
+	return newFileStore(dirs, disk), retireLegacyAttributes(dirs, log)
+}
+
+// checkMarkers fails if a directory that has been served lacks its marker attribute.
+func checkMarkers(dirs layout) error {
+	for _, dir := range []struct{ path, signOfUse string }{
+		{dirs.versions(), dirs.largeValues()},
+		{dirs.objects, filepath.Join(dirs.objects, lockDir)},
+	} {
+		if _, err := (meta.XattrMeta{}).RetrieveAttribute(nil, dir.path, "", markerAttribute); err != nil && exists(dir.signOfUse) {
+			return fmt.Errorf("%s has lost its extended attributes, which hold tags and delete markers: copy the data again with `cp -a` or `tar --xattrs`, or remove %s to continue without them",
+				dir.path, dir.signOfUse)
+		}
+	}
+	return nil
+}
+
+// openExtendedAttributes fails if a file system, or a file with legacy attributes, does not accept
+// extended attributes.
+func openExtendedAttributes(dirs layout, disk durable.Syncer, log io.Writer) (attributeStore, error) {
+	store := xattrStore{largeValues: dirs.largeValues(), disk: disk}
+	for _, dir := range []string{dirs.objects, dirs.versions()} {
+		if err := store.StoreAttribute(nil, dir, "", markerAttribute, []byte("1")); err != nil {
+			return nil, fmt.Errorf("cannot use extended attributes in %s: %w", dir, err)
+		}
+	}
+	inUse := exists(dirs.largeValues())
+	if err := disk.MakeFolders(dirs.largeValues()); err != nil {
+		return nil, err
+	}
+	if err := copyLegacyAttributes(dirs, xattrStore{largeValues: dirs.largeValues(), disk: durable.Off}); err != nil {
+		if !inUse {
+			err = errors.Join(err, os.RemoveAll(dirs.largeValues()))
+		}
+		return nil, err
+	}
+	return store, retireLegacyAttributes(dirs, log)
+}
+
+func exists(path string) bool {
+	_, err := os.Lstat(path)
+	return !errors.Is(err, fs.ErrNotExist)
+}

@@ -1,0 +1,129 @@
+// Package private is the S3 backend for a directory that belongs to the server, as in `doorward dev --s3`.
+//
+// It has versioning and Object Lock. One process serves a directory, and all files have that process's owner.
+package private
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"net/http"
+	"os"
+	"path/filepath"
+	"sync"
+	"syscall"
+
+	"github.com/versity/versitygw/backend/posix"
+	"github.com/versity/versitygw/s3err"
+
+	"github.com/doorward/doorward/fileserver/durable"
+)
+
+// Config configures the backend.
+type Config struct {
+	Objects  string // has a folder for each bucket, and a file for each current object
+	Metadata string // has the noncurrent versions, and whatever does not fit into extended attributes
+	Disk     durable.Syncer
+	Log      io.Writer // receives notices for the operator
+}
+
+// Backend reads with versitygw's POSIX backend, and stores files in its format. It replaces that backend's writes,
+// which change an object in several steps and sync nothing.
+//
+// Locks are taken in the order of the fields.
+type Backend struct {
+	*posix.Posix
+	dirs  layout
+	store attributeStore
+	disk  durable.Syncer
+	log   io.Writer
+	claim *os.File // excludes other processes
+
+	transfers nameLocks    // shared by the requests that are sending a part of an upload
+	writers   nameLocks    // of an upload, and then of an object
+	folders   sync.RWMutex // exclusive for the removal of folders, and shared for their creation and use
+	swaps     swapLocks
+}
+
+// Open creates the directories if necessary, and opens them. It changes the working directory of the process.
+func Open(config Config) (_ *Backend, err error) {
+	b := &Backend{disk: config.Disk, log: config.Log}
+	b.dirs, err = newLayoutOf(config)
+	if err != nil {
+		return nil, err
+	}
+	for _, step := range []func() error{b.makeDirectories, b.claimDirectory, b.openFiles, b.removeLeftovers} {
+		if err := step(); err != nil {
+			b.claim.Close()
+			return nil, err
+		}
+	}
+	return b, nil
+}
+
+func newLayoutOf(config Config) (layout, error) {
+	objects, err1 := filepath.Abs(config.Objects)
+	metadata, err2 := filepath.Abs(config.Metadata)
+	return layout{objects: objects, metadata: metadata}, errors.Join(err1, err2)
+}
+
+func (b *Backend) makeDirectories() error {
+	return errors.Join(b.disk.MakeFolders(b.dirs.objects), b.disk.MakeFolders(b.dirs.versions()))
+}
+
+// claimDirectory waits until no other process serves the objects, because the locks of this backend are in its memory.
+// A file system without flock is served without that protection.
+func (b *Backend) claimDirectory() (err error) {
+	b.claim, err = os.Open(b.dirs.objects)
+	if err != nil {
+		return err
+	}
+	if syscall.Flock(int(b.claim.Fd()), syscall.LOCK_EX|syscall.LOCK_NB) != syscall.EWOULDBLOCK {
+		return nil
+	}
+	fmt.Fprintf(b.log, "doorward-s3: waiting for another process that serves %s. Stop that process, or use --shared for several servers\n", b.dirs.objects)
+	for {
+		if err := syscall.Flock(int(b.claim.Fd()), syscall.LOCK_EX); err != syscall.EINTR {
+			return err
+		}
+	}
+}
+
+func (b *Backend) openFiles() error {
+	store, err := openAttributes(b.dirs, b.disk, b.log)
+	if err != nil {
+		return err
+	}
+	b.store = editAware{store}
+	options := posix.PosixOpts{VersioningDir: b.dirs.versions()}
+	options.SetNewDirPerm(0o700)
+	options.SetNewFilePerm(0o600)
+	b.Posix, err = posix.New(b.dirs.objects, b.store, options)
+	return err
+}
+
+// Shutdown releases the directories.
+func (b *Backend) Shutdown() {
+	b.Posix.Shutdown()
+	b.claim.Close()
+}
+
+// explain converts the errors of the file system.
+func explain(err error) error {
+	errno, _ := errors.AsType[syscall.Errno](err)
+	switch errno {
+	case syscall.ENOTDIR:
+		return s3err.GetAPIError(s3err.ErrObjectParentIsFile)
+	case syscall.EISDIR, syscall.EEXIST:
+		return s3err.GetAPIError(s3err.ErrExistingObjectIsDirectory)
+	case syscall.ENAMETOOLONG:
+		return s3err.APIError{Code: "KeyTooLongError", HTTPStatusCode: http.StatusBadRequest, Description: "A segment of the key is too long for a file name."}
+	case syscall.EDQUOT:
+		return s3err.GetAPIError(s3err.ErrQuotaExceeded)
+	case syscall.ENOSPC:
+		return s3err.GetAPIError(s3err.ErrNoSpaceLeftOnDevice)
+	case syscall.EROFS:
+		return s3err.GetAPIError(s3err.ErrMethodNotAllowed)
+	}
+	return err
+}

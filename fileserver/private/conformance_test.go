@@ -1,0 +1,22 @@
+package private
+
+import (
+	"io"
+	"path/filepath"
+	"testing"
+
+	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/servertest"
+)
+
+func TestConformance(t *testing.T) {
+	for _, store := range []string{withXattrs, withoutXattrs} {
+		t.Run(store, func(t *testing.T) {
+			servertest.Conformance(t, func(t *testing.T, disk durable.Syncer, log io.Writer) (fileserver.Backend, string, string) {
+				dirs := newLayout(t, store)
+				return openIn(t, dirs, disk, log), filepath.Dir(dirs.objects), dirs.objects
+			})
+		})
+	}
+}

@@ -1,0 +1,260 @@
+package private
+
+import (
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"sync"
+	"syscall"
+
+	"github.com/versity/versitygw/backend/meta"
+
+	"github.com/doorward/doorward/fileserver/durable"
+)
+
+// The files that hold attributes. A path can be a file at one time and a directory at another.
+const (
+	fileRecord      = "@file"
+	directoryRecord = "@directory"
+)
+
+// pendingRecord starts the name of a record that applies only to the inode with which the name ends. It precedes a rename.
+const pendingRecord = "@inode-"
+
+// fileStore emulates extended attributes with a tree of JSON files that mirrors the objects.
+//
+// versitygw has such a store too, but there an upload inherits the tags and the delete marker of
+// the object that it replaces, and keys collide with the store's own file names. This store relies
+// on the order in which versitygw calls it; TestStoresAgree compares it with extended attributes.
+type fileStore struct {
+	dirs layout
+	disk durable.Syncer
+
+	mu      sync.Mutex
+	uploads map[*os.File]*unnamedFile
+}
+
+// unnamedFile holds the attributes of a temporary file that is about to become a draft.
+type unnamedFile struct {
+	attributes attributes
+	published  bool // they are in the record of the draft
+}
+
+func newFileStore(dirs layout, disk durable.Syncer) *fileStore {
+	return &fileStore{dirs: dirs, disk: disk, uploads: map[*os.File]*unnamedFile{}}
+}
+
+// dataPath returns the absolute path of a file. For a noncurrent version, bucket is absolute.
+func (s *fileStore) dataPath(bucket, object string) string {
+	if filepath.IsAbs(bucket) {
+		return filepath.Join(bucket, object)
+	}
+	return filepath.Join(s.dirs.objects, bucket, object)
+}
+
+// mirror returns the directory for the attributes of a data path. Names that start with @ get a
+// second one, so no key collides with a record.
+func (s *fileStore) mirror(path string) string {
+	tree := "objects"
+	relative, isVersion := strings.CutPrefix(path, s.dirs.versions()+"/")
+	if isVersion {
+		tree = "versions"
+	} else {
+		relative = strings.TrimPrefix(path, s.dirs.objects+"/")
+	}
+	return filepath.Join(s.dirs.attributeFiles(), tree, strings.ReplaceAll("/"+relative, "/@", "/@@"))
+}
+
+// load returns the record of an existing file or directory, and the attributes in it.
+func (s *fileStore) load(bucket, object string) (record string, _ attributes, _ error) {
+	path := s.dataPath(bucket, object)
+	info, err := os.Stat(path)
+	if err != nil {
+		return "", nil, err
+	}
+	pending, record := s.recordsOf(path, info)
+	all := attributes{}
+	content, err := os.ReadFile(pending)
+	if errors.Is(err, fs.ErrNotExist) {
+		content, err = os.ReadFile(record)
+	} else {
+		record = pending
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return record, all, nil
+	}
+	if err != nil {
+		return "", nil, err
+	}
+	return record, all, json.Unmarshal(content, &all)
+}
+
+// recordsOf returns the two names that the record of a file or directory at path can have. The pending one has precedence.
+func (s *fileStore) recordsOf(path string, info fs.FileInfo) (pending, record string) {
+	dir, name := s.mirror(path), fileRecord
+	if info.IsDir() {
+		name = directoryRecord
+	}
+	return filepath.Join(dir, fmt.Sprint(pendingRecord, info.Sys().(*syscall.Stat_t).Ino)), filepath.Join(dir, name)
+}
+
+func (s *fileStore) diskFor(at location) durable.Syncer {
+	if at.isDraft() {
+		return durable.Off
+	}
+	return s.disk
+}
+
+func saveRecord(disk durable.Syncer, record string, all attributes) error {
+	content, err := json.Marshal(all)
+	if err != nil {
+		return err
+	}
+	if err := disk.MakeFolders(filepath.Dir(record)); err != nil {
+		return err
+	}
+	return disk.WriteFile(record, content)
+}
+
+// move stores a pending record first, so that the rename replaces the content and the attributes at once.
+func (s *fileStore) move(from, to location) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	info, err := os.Stat(from.path())
+	if err != nil {
+		return err
+	}
+	_, all, err := s.load(from.bucket, from.key)
+	if err != nil {
+		return err
+	}
+	pending, record := s.recordsOf(s.dataPath(to.bucket, to.key), info)
+	if err := saveRecord(s.disk, pending, all); err != nil {
+		return err
+	}
+	if err := os.Rename(from.path(), to.path()); err != nil {
+		return errors.Join(err, os.Remove(pending))
+	}
+	// Not observable: it matters if the records are on another file system, which could commit the next rename first.
+	if err := s.disk.SyncPath(filepath.Dir(to.path())); err != nil {
+		return err
+	}
+	return errors.Join(os.Rename(pending, record), s.removeRecordsLocked(s.dataPath(from.bucket, from.key)))
+}
+
+func (s *fileStore) RetrieveAttribute(_ *os.File, bucket, object, attribute string) ([]byte, error) {
+	_, all, err := s.load(bucket, object)
+	if err != nil {
+		return nil, err
+	}
+	value, ok := all[attribute]
+	if !ok {
+		return nil, meta.ErrNoSuchKey
+	}
+	return value, nil
+}
+
+func (s *fileStore) ListAttributes(bucket, object string) ([]string, error) {
+	_, all, err := s.load(bucket, object)
+	return slices.Sorted(maps.Keys(all)), err
+}
+
+func (s *fileStore) StoreAttribute(f *os.File, bucket, object, attribute string, value []byte) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if path := s.dataPath(bucket, object); f != nil && !isFileAt(f, path) {
+		return s.storeForUploadLocked(f, path, attribute, value)
+	}
+	record, all, err := s.load(bucket, object)
+	if err != nil {
+		return err
+	}
+	all[attribute] = value
+	return saveRecord(s.diskFor(location{bucket, object}), record, all)
+}
+
+// storeForUploadLocked collects the attributes of f until the ETag is among them, and then stores
+// them for path.
+func (s *fileStore) storeForUploadLocked(f *os.File, path, attribute string, value []byte) error {
+	if s.uploads[f] == nil {
+		maps.DeleteFunc(s.uploads, func(other *os.File, _ *unnamedFile) bool {
+			_, err := other.Stat()
+			return err != nil // closed
+		})
+		s.uploads[f] = &unnamedFile{attributes: attributes{}}
+	}
+	pending := s.uploads[f]
+	pending.attributes[attribute] = value
+	pending.published = pending.published || attribute == etagAttribute
+	if !pending.published {
+		return nil
+	}
+	return saveRecord(durable.Off, filepath.Join(s.mirror(path), fileRecord), pending.attributes)
+}
+
+func isFileAt(f *os.File, path string) bool {
+	open, err1 := f.Stat()
+	named, err2 := os.Stat(path)
+	return err1 == nil && err2 == nil && os.SameFile(open, named)
+}
+
+func (s *fileStore) DeleteAttribute(bucket, object, attribute string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	record, all, err := s.load(bucket, object)
+	if err != nil {
+		return err
+	}
+	if _, ok := all[attribute]; !ok {
+		return meta.ErrNoSuchKey
+	}
+	delete(all, attribute)
+	return saveRecord(s.diskFor(location{bucket, object}), record, all)
+}
+
+// DeleteAttributes follows the removal of a file or directory, and so of everything below it.
+func (s *fileStore) DeleteAttributes(bucket, object string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	path := s.dataPath(bucket, object)
+	if exists(path) {
+		return nil // a concurrent request has created it again
+	}
+	if !exists(s.mirror(path)) {
+		return nil
+	}
+	disk := s.diskFor(location{bucket, object})
+	if err := disk.SyncNearest(filepath.Dir(path)); err != nil { // otherwise a crash could restore the file without its record
+		return err
+	}
+	if err := s.removeRecordsLocked(path); err != nil {
+		return err
+	}
+	// Not observable: it matters if the records are on another file system, where a later folder would get a deleted record.
+	return disk.SyncNearest(s.mirror(path))
+}
+
+func (s *fileStore) removeRecordsLocked(path string) error {
+	dir := s.mirror(path)
+	err := os.RemoveAll(dir)
+	for dir = filepath.Dir(dir); dir != s.dirs.attributeFiles() && os.Remove(dir) == nil; {
+		dir = filepath.Dir(dir)
+	}
+	return err
+}
+
+// RenameObject follows the renaming of a multipart upload's directory.
+func (s *fileStore) RenameObject(bucket, oldObject, newObject string) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	if err := os.Rename(s.mirror(s.dataPath(bucket, oldObject)), s.mirror(s.dataPath(bucket, newObject))); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	return nil
+}

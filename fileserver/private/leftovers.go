@@ -1,0 +1,89 @@
+package private
+
+import (
+	"fmt"
+	"io/fs"
+	"iter"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/versity/versitygw/backend/posix"
+)
+
+// inProgressSuffix ends the name that releases up to c7902439 gave an upload during its completion: ID.ETAG.inprogress.
+const inProgressSuffix = ".inprogress"
+
+// removeLeftovers repairs what a crash has left, before the first request.
+func (b *Backend) removeLeftovers() error {
+	b.discardDrafts(location{bucket: lockDir})
+	for bucket := range foldersIn(location{}) {
+		for _, top := range []string{bucket.key, filepath.Join(b.dirs.versions(), bucket.key)} {
+			b.discardDrafts(location{top, posix.MetaTmpDir})
+		}
+	}
+	for dir := range allUploads() {
+		if err := b.reopenUpload(dir); err != nil {
+			return fmt.Errorf("restore the interrupted upload %s: %w", filepath.Join(b.dirs.objects, dir.path()), err)
+		}
+	}
+	return nil
+}
+
+func (b *Backend) discardDrafts(dir location) {
+	for _, e := range entriesOf(dir) {
+		if strings.HasPrefix(e.Name(), draftPrefix) {
+			b.discard(dir.child(e.Name()))
+		}
+	}
+}
+
+// reopenUpload gives an upload whose completion was interrupted its ID again.
+func (b *Backend) reopenUpload(dir location) error {
+	if !strings.HasSuffix(dir.key, inProgressSuffix) {
+		return nil
+	}
+	id, _, _ := strings.Cut(filepath.Base(dir.key), ".")
+	reopened := dir.child("..").child(id)
+	if exists(reopened.path()) { // a late part has created the folder again
+		return nil
+	}
+	if err := b.store.RenameObject(dir.bucket, dir.key, reopened.key); err != nil {
+		return err
+	}
+	return os.Rename(dir.path(), reopened.path())
+}
+
+// allUploads yields the folder of each unfinished upload. It reads no folder with objects.
+func allUploads() iter.Seq[location] {
+	return func(yield func(location) bool) {
+		for bucket := range foldersIn(location{}) {
+			for ofKey := range foldersIn(location{bucket.key, posix.MetaTmpMultipartDir}) {
+				for dir := range foldersIn(ofKey) {
+					if !yield(dir) {
+						return
+					}
+				}
+			}
+		}
+	}
+}
+
+func foldersIn(dir location) iter.Seq[location] {
+	return func(yield func(location) bool) {
+		for _, e := range entriesOf(dir) {
+			if e.IsDir() && !yield(dir.child(e.Name())) {
+				return
+			}
+		}
+	}
+}
+
+// entriesOf returns nothing for a folder that cannot be read, or whose path in the served directory has a symbolic link.
+func entriesOf(dir location) []fs.DirEntry {
+	if !filepath.IsAbs(dir.bucket) && checkPath(dir.path()) != nil {
+		return nil
+	}
+	entries, _ := os.ReadDir(filepath.Clean(dir.path()))
+	return entries
+}

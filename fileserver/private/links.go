@@ -1,0 +1,84 @@
+package private
+
+import (
+	"context"
+	"io/fs"
+	"net/http"
+	"net/url"
+	"os"
+	"path"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/backend/posix"
+	"github.com/versity/versitygw/s3err"
+	"github.com/versity/versitygw/s3response"
+)
+
+// checkPath rejects a path below the served directory that contains a symbolic link, which can lead out of the bucket, or
+// a special file such as a FIFO, which blocks. versitygw opens the path later, so this does not stop a user who swaps a
+// folder during the request. Package shared does.
+func checkPath(name string) error {
+	var prefix string
+	for segment := range strings.SplitSeq(path.Clean("/" + name)[1:], "/") {
+		prefix = path.Join(prefix, segment)
+		info, err := os.Lstat(prefix)
+		if err != nil {
+			return nil // versitygw reports it, or creates the rest
+		}
+		if !isFileOrFolder(info.Mode()) {
+			return s3err.APIError{Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
+				Description: "The path contains a symbolic link or a special file, which the S3 server does not use."}
+		}
+	}
+	return nil
+}
+
+func isFileOrFolder(mode fs.FileMode) bool { return mode.IsRegular() || mode.IsDir() }
+
+// CheckRequest applies [checkPath] to the object, the source of a copy, the folder of a listing
+// and the folder for temporary files.
+func (b *Backend) CheckRequest(c fiber.Ctx) error {
+	object, _ := url.PathUnescape(string(c.Request().URI().PathOriginal())) // versitygw rejects an invalid path
+	bucket, _, _ := strings.Cut(strings.TrimPrefix(object, "/"), "/")
+	names := []string{object}
+	if c.Method() != http.MethodGet && c.Method() != http.MethodHead {
+		names = append(names, path.Join(bucket, posix.MetaTmpMultipartDir))
+	}
+	if folder, _ := path.Split(c.Query("prefix")); folder != "" {
+		names = append(names, path.Join(bucket, folder))
+	}
+	if bucket, key, _, err := backend.ParseCopySource(c.Get("X-Amz-Copy-Source")); err == nil {
+		names = append(names, path.Join(bucket, key))
+	}
+	for _, name := range names {
+		if err := checkPath(name); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// toObject is versitygw's conversion for listings, without links and special files.
+func (b *Backend) toObject(bucket string, fetchOwner bool) backend.GetObjFunc {
+	convert := b.FileToObj(bucket, fetchOwner)
+	return func(key string, entry fs.DirEntry) (s3response.Object, error) {
+		if !isFileOrFolder(entry.Type()) {
+			return s3response.Object{}, backend.ErrSkipObj
+		}
+		swap := b.swaps.of(location{bucket, key})
+		swap.RLock()
+		defer swap.RUnlock()
+		return convert(key, entry)
+	}
+}
+
+func (b *Backend) ListObjects(ctx context.Context, input *s3.ListObjectsInput) (s3response.ListObjectsResult, error) {
+	return b.ListObjectsParametrized(ctx, input, b.toObject)
+}
+
+func (b *Backend) ListObjectsV2(ctx context.Context, input *s3.ListObjectsV2Input) (s3response.ListObjectsV2Result, error) {
+	return b.ListObjectsV2Parametrized(ctx, input, b.toObject)
+}

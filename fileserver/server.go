@@ -1,0 +1,100 @@
+// Package fileserver is Doorward's S3 server, which stores objects as plain files for a gateway on the same host.
+//
+// This package serves HTTP, with versitygw's handlers. Each mode is a [Backend] in a package of its own: private for a
+// directory that belongs to the server, and shared for one in which users also work from a shell.
+package fileserver
+
+import (
+	"cmp"
+	"context"
+	"sync"
+	"time"
+
+	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/embedgw"
+	"github.com/versity/versitygw/s3api"
+	"github.com/versity/versitygw/s3api/utils"
+	"github.com/versity/versitygw/s3err"
+
+	"github.com/doorward/doorward/fileserver/internal/multipart"
+)
+
+// Backend stores buckets and objects. A change that it has acknowledged survives a power failure.
+type Backend interface {
+	backend.Backend
+	// CheckRequest can reject a request before it is authenticated.
+	CheckRequest(fiber.Ctx) error
+	// ExpireUploads removes the multipart uploads that have received no part since cutoff, and logs each. With the
+	// zero time, it only finishes removals that were interrupted.
+	ExpireUploads(ctx context.Context, cutoff time.Time)
+}
+
+// Config configures the server.
+type Config struct {
+	Address           string // the absolute path of a unix socket, or HOST:PORT
+	SocketMode        string // octal
+	AccessKey, Secret string // of the gateway
+	// UploadExpiry is how long a multipart upload can receive no part. Zero means no expiration.
+	UploadExpiry time.Duration
+	// KeepAlive is the longest silence during a copy or the completion of an upload. Zero means 10 seconds.
+	KeepAlive time.Duration
+}
+
+const (
+	defaultKeepAlive  = 10 * time.Second
+	maxRequests       = 4096
+	maxExpiryInterval = time.Hour
+)
+
+// Serve serves files until ctx is done.
+func Serve(ctx context.Context, files Backend, config Config) error {
+	var expiry sync.WaitGroup
+	defer expiry.Wait()
+	ctx, stop := context.WithCancel(ctx)
+	defer stop()
+	expiry.Go(func() { expireUploads(ctx, files, config.UploadExpiry) })
+	return embedgw.RunVersityGW(ctx, files, &embedgw.Config{
+		Ports: []string{config.Address}, SocketPerm: config.SocketMode,
+		RootUserAccess: config.AccessKey, RootUserSecret: config.Secret,
+		MaxConnections: maxRequests, MaxRequests: maxRequests, MultipartMaxParts: multipart.MaxParts,
+		KeepAlive: true, Quiet: true,
+		S3Options: []s3api.Option{
+			s3api.WithMiddleware("/", rejectUnless(checkQueryIDs)),
+			s3api.WithMiddleware("/", rejectUnless(files.CheckRequest)),
+			s3api.WithMiddleware("/", keepClientWaiting(cmp.Or(config.KeepAlive, defaultKeepAlive))),
+		},
+	})
+}
+
+// rejectUnless returns a middleware that responds with the error of a check.
+func rejectUnless(check func(fiber.Ctx) error) fiber.Handler {
+	return func(c fiber.Ctx) error {
+		err := check(c)
+		if err == nil {
+			return c.Next()
+		}
+		rejected, ok := err.(s3err.APIError)
+		if !ok {
+			return err
+		}
+		c.Response().Header.SetContentType(fiber.MIMEApplicationXML)
+		return c.Status(rejected.StatusCode()).Send(rejected.XMLBody(utils.EnsureRequestIDs(c)))
+	}
+}
+
+// expireUploads runs at the start, and then ten times within expiry, but at least every hour.
+func expireUploads(ctx context.Context, files Backend, expiry time.Duration) {
+	interval := min(cmp.Or(expiry/10, maxExpiryInterval), maxExpiryInterval)
+	for ctx.Err() == nil {
+		var cutoff time.Time
+		if expiry > 0 {
+			cutoff = time.Now().Add(-expiry)
+		}
+		files.ExpireUploads(ctx, cutoff)
+		select {
+		case <-ctx.Done():
+		case <-time.After(interval):
+		}
+	}
+}

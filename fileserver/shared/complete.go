@@ -1,0 +1,254 @@
+//go:build linux
+
+package shared
+
+import (
+	"context"
+	"io"
+	"os"
+	"path"
+	"slices"
+
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3err"
+	"github.com/versity/versitygw/s3response"
+	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/multipart"
+)
+
+// CompleteMultipartUpload succeeds only if the upload has become the object. A retry waits for the running completion.
+func (s *server) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMultipartUploadInput) (out s3response.CompleteMultipartUploadResult, _ string, _ error) {
+	r, err := s.beginObject(ctx, *in.Bucket, *in.Key, "")
+	if err != nil {
+		return out, "", err
+	}
+	u, err := r.loadUpload(*in.UploadId)
+	if err == nil {
+		var locks uploadLocks
+		locks, err = u.lockEnd()
+		if err == nil {
+			defer locks.Close()
+			return u.complete(in, locks)
+		}
+	}
+	if created := r.findCompleted(in); created != nil {
+		return multipart.NewResult(in, *created), "", nil
+	}
+	return out, "", err
+}
+
+// findCompleted describes the object if an earlier attempt of this completion has created it.
+func (r *request) findCompleted(in *s3.CompleteMultipartUploadInput) *multipart.Content {
+	e, err := r.openObject(backend.PreConditions{})
+	if err != nil {
+		return nil
+	}
+	defer e.file.Close()
+	if !multipart.IsRetry(in, e.record.Upload, e.record.ETag) {
+		return nil
+	}
+	return &multipart.Content{ETag: e.record.ETag, Checksum: e.record.Checksum}
+}
+
+func (u *upload) complete(in *s3.CompleteMultipartUploadInput, locks uploadLocks) (out s3response.CompleteMultipartUploadResult, _ string, err error) {
+	r := u.request
+	object := r.findCompleted(in)
+	if object == nil {
+		object, err = u.assemble(in, locks)
+	} else {
+		// Not observable: it matters only if the process ended during the first attempt, and the power fails after the retry.
+		err = r.asCaller(func() error { return r.syncNearest(path.Dir(r.path())) })
+	}
+	if err != nil {
+		return out, "", err
+	}
+	return multipart.NewResult(in, *object), "", u.remove()
+}
+
+// assembly turns the parts of an upload into its object. If it fails, the upload stays valid.
+type assembly struct {
+	*upload
+	parts      []part
+	record     record
+	conditions writeConditions
+	parent     folder // of the object and of staging. Both are open only if a part is staged
+	staging    folder
+}
+
+func (u *upload) assemble(in *s3.CompleteMultipartUploadInput, locks uploadLocks) (*multipart.Content, error) {
+	ownsSlots := locks.tryAllSlots() // otherwise a stalled request could write to the finished object
+	a := &assembly{upload: u, record: u.Record, conditions: writeConditions{in.IfMatch, in.IfNoneMatch}}
+	object, err := multipart.Check(in, u.Record.Checksum, func(number int32) (multipart.Content, error) {
+		p, err := u.readPart(number)
+		a.parts = append(a.parts, p)
+		return p.Content, err
+	})
+	if err != nil {
+		return nil, err
+	}
+	a.record.Upload = u.id
+	a.record.ETag = object.ETag
+	a.record.Checksum = object.Checksum
+	if slices.ContainsFunc(a.parts, func(p part) bool { return p.File != "" }) {
+		if err := u.request.asCaller(a.openFolders); err != nil {
+			return nil, err
+		}
+		defer a.parent.close()
+		defer a.staging.close()
+	}
+	if ownsSlots {
+		if d := a.openBase(); d != nil {
+			defer d.file.Close()
+			return &object, a.publishInPlace(d)
+		}
+	}
+	_, err = u.request.publish(a.conditions, func(f *os.File) (record, error) { return a.record, a.fill(f, "") })
+	return &object, err
+}
+
+func (a *assembly) openFolders() (err error) {
+	a.parent, _, err = a.request.openParent(false)
+	if err == nil {
+		a.staging, err = a.openStaging(a.parent)
+		if err != nil {
+			a.parent.close()
+		}
+	}
+	if isMissing(err) {
+		return a.lost(a.parts[0])
+	}
+	return err
+}
+
+// lost returns the error for a part whose content was removed in a shell.
+func (a *assembly) lost(p part) error { return s3err.GetInvalidPartErr(a.id, p.number, p.ETag) }
+
+// findBase returns the staged file that can become the object, or "". Filling that file must harm no accepted part, so the
+// completion must list all of them, and each must belong where its slot is.
+func (a *assembly) findBase() string {
+	n := len(a.parts)
+	stored, err := a.partNumbers(0)
+	if err != nil || len(stored) != n || stored[n-1] != n {
+		return ""
+	}
+	if n == 1 {
+		return a.parts[0].File
+	}
+	size := a.parts[0].Size
+	hasOtherSize := func(p part) bool { return p.Size != size }
+	isInSlot := func(p part) bool { return p.File == a.slotFile(size) }
+	if slices.ContainsFunc(a.parts[:n-1], hasOtherSize) || !slices.ContainsFunc(a.parts, isInSlot) {
+		return ""
+	}
+	return a.slotFile(size)
+}
+
+// openBase returns nil if the parts must be copied.
+func (a *assembly) openBase() *draft {
+	d := &draft{entry: entry{path: a.request.path(), record: a.record}, parent: a.parent, home: a.staging, name: a.findBase()}
+	if d.name == "" {
+		return nil
+	}
+	err := a.request.asCaller(func() (err error) {
+		d.file, err = openStaged(a.staging, d.name, unix.O_WRONLY)
+		return err
+	})
+	if err != nil {
+		return nil
+	}
+	return d
+}
+
+func (a *assembly) publishInPlace(d *draft) error {
+	r := a.request
+	if err := r.asCaller(func() error { return r.inspectTarget(d, a.conditions) }); err != nil {
+		return err
+	}
+	if err := a.fill(d.file, d.name); err != nil {
+		return r.explain(err)
+	}
+	return r.asCaller(func() error {
+		fd := int(d.file.Fd())
+		original, err := accessOf(fd)
+		if err != nil {
+			return err
+		}
+		if err := unix.Fchmod(fd, original.acl.mode()); err != nil { // a shell could have added set-ID bits
+			return err
+		}
+		err = r.commit(d, a.conditions)
+		if err != nil && !d.isPublished {
+			_ = original.applyTo(fd) // for the next attempt, which may replace another file
+		}
+		return err
+	})
+}
+
+// fill copies the parts to a file, except those that it already has because it is the staged file base.
+func (a *assembly) fill(to *os.File, base string) error {
+	before, err := to.Stat()
+	if err != nil {
+		return err
+	}
+	var size int64
+	for _, p := range a.parts {
+		if base == "" || p.File != base {
+			err = a.copyPart(to, size, p)
+		} else if p.Offset+p.Size > before.Size() {
+			err = a.lost(p)
+		}
+		if err != nil {
+			return err
+		}
+		size += p.Size
+	}
+	return to.Truncate(size)
+}
+
+func (a *assembly) copyPart(to *os.File, offset int64, p part) error {
+	from, err := a.openContent(p)
+	if err != nil {
+		return err
+	}
+	defer from.Close()
+	if _, err := from.Seek(p.Offset, io.SeekStart); err != nil {
+		return err
+	}
+	if _, err := to.Seek(offset, io.SeekStart); err != nil {
+		return err
+	}
+	if _, err := io.CopyN(to, from, p.Size); err != io.EOF {
+		return err
+	}
+	return a.lost(p)
+}
+
+func (a *assembly) openContent(p part) (f *os.File, _ error) {
+	r := a.request
+	if p.File == "" {
+		return a.openReleasedPart(p)
+	}
+	err := r.as(r.caller, func() (err error) {
+		f, err = openStaged(a.staging, p.File, unix.O_RDONLY)
+		return err
+	})
+	if isMissing(err) {
+		return nil, a.lost(p)
+	}
+	return f, err
+}
+
+// openReleasedPart opens a part that release c7902439 has stored, unless a request has replaced it since it was checked.
+func (a *assembly) openReleasedPart(p part) (*os.File, error) {
+	f, err := a.request.state.Open(a.partName(p.number))
+	if err != nil {
+		return nil, err
+	}
+	if current, err := readDescription(f); err != nil || current.Content != p.Content || current.File != "" {
+		f.Close()
+		return nil, a.lost(p)
+	}
+	return f, nil
+}

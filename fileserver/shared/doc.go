@@ -1,0 +1,33 @@
+// Package shared is the S3 backend for a directory in which users also work from a shell.
+//
+// Each request accesses files with its caller's POSIX IDs, so the kernel sets owners and enforces permissions. Paths are
+// resolved one name at a time from open directories, without symbolic links, so a request stays in its bucket whatever
+// a user renames meanwhile. There is no versioning and no Object Lock, because a shell bypasses both.
+package shared
+
+import (
+	"io"
+
+	"github.com/doorward/doorward/fileserver/durable"
+)
+
+// Config configures the backend.
+type Config struct {
+	Dir    string   // its subdirectories are the buckets
+	MinUID uint32   // the lowest uid and gid that requests can have
+	GIDs   []uint32 // the allowed gids below MinUID
+	Disk   durable.Syncer
+	Log    io.Writer // receives notices for the operator
+}
+
+// The headers between the gateway and this backend.
+const (
+	// ownerHeader holds the caller's UID:GID. The gateway signs it, and never forwards it from a client.
+	ownerHeader = "X-Amz-Doorward-Owner"
+	// measureHeader marks the gateway's own listings, which measure storage usage.
+	measureHeader = "X-Amz-Doorward-Measure"
+	// deniedHeader holds the uid for which the file system has denied the request.
+	deniedHeader = "X-Doorward-Denied-Uid"
+	// incompleteHeader marks a listing that omits unreadable folders, or files whose names are not valid keys.
+	incompleteHeader = "X-Doorward-Incomplete"
+)

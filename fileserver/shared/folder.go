@@ -1,0 +1,186 @@
+//go:build linux
+
+package shared
+
+import (
+	"crypto/rand"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"strconv"
+	"strings"
+
+	"github.com/versity/versitygw/s3err"
+	"golang.org/x/sys/unix"
+)
+
+// tempPrefix starts the name of a file that is being written, and of the staging folder of an upload.
+const tempPrefix = ".doorward-upload-"
+
+const maxKey = 1024
+
+// descriptors has a link to each open file of this process.
+const descriptors = "/proc/self/fd/"
+
+func newTempName() string { return tempPrefix + rand.Text() }
+
+// isValidKey reports whether a key names one file or folder below its bucket, and no other key names the same.
+func isValidKey(key string) bool {
+	name := strings.TrimSuffix(key, "/")
+	return len(key) <= maxKey && fs.ValidPath(name) && name != "." && !strings.Contains(name, "\x00") && !strings.Contains("/"+name, "/"+tempPrefix)
+}
+
+// folder is an open directory. Its methods take a single name, and follow no symbolic link.
+type folder struct {
+	fd   int
+	path string // below the served directory
+}
+
+func (f folder) close() { _ = unix.Close(f.fd) }
+
+func (f folder) stat(name string) (stat unix.Stat_t, err error) {
+	err = unix.Fstatat(f.fd, name, &stat, unix.AT_SYMLINK_NOFOLLOW)
+	return stat, err
+}
+
+// open does not wait for the writer of a FIFO or for the holder of a lease.
+func (f folder) open(name string, flags int, mode uint32) (int, error) {
+	for {
+		fd, err := unix.Openat(f.fd, name, flags|unix.O_NOFOLLOW|unix.O_NONBLOCK|unix.O_NOCTTY|unix.O_CLOEXEC, mode)
+		if err != unix.EINTR {
+			return fd, err
+		}
+	}
+}
+
+// enter opens a subdirectory, with O_PATH to pass through it or with O_RDONLY to list it.
+func (f folder) enter(name string, flags int) (folder, error) {
+	fd, err := f.open(name, flags|unix.O_DIRECTORY, 0)
+	if err == unix.ENOTDIR {
+		if stat, _ := f.stat(name); stat.Mode&unix.S_IFMT == unix.S_IFLNK {
+			err = unix.ELOOP
+		}
+	}
+	return folder{fd, path.Join(f.path, name)}, err
+}
+
+// procPath returns a path for the calls that take no directory. They must not follow a link at its end.
+func (f folder) procPath(name string) string { return descriptors + strconv.Itoa(f.fd) + "/" + name }
+
+// readNames returns up to limit names in any order, or all if limit is 0.
+func (f folder) readNames(limit int) ([]string, error) {
+	fd, err := f.open(".", unix.O_RDONLY|unix.O_DIRECTORY, 0)
+	if err != nil {
+		return nil, err
+	}
+	file := toFile(fd, f.path)
+	defer file.Close()
+	names, err := file.Readdirnames(limit)
+	if err == io.EOF {
+		return nil, nil
+	}
+	return names, err
+}
+
+// createUnlinked creates a file, removes its name, and returns its descriptor.
+func (f folder) createUnlinked() (int, error) {
+	name := newTempName()
+	fd, err := f.open(name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL, 0o600)
+	if err != nil {
+		return -1, err
+	}
+	if err := unix.Unlinkat(f.fd, name, 0); err != nil {
+		_ = unix.Close(fd)
+		return -1, err
+	}
+	return fd, nil
+}
+
+// checkWritable tries to create a file, because access(2) ignores the file system IDs.
+func (f folder) checkWritable() error {
+	fd, err := f.createUnlinked()
+	if err != nil {
+		return err
+	}
+	return unix.Close(fd)
+}
+
+// toFile converts the result of [folder.open] for a regular file or directory.
+func toFile(fd int, name string) *os.File {
+	_, _ = unix.FcntlInt(uintptr(fd), unix.F_SETFL, 0) // otherwise package os would try to poll it
+	return os.NewFile(uintptr(fd), name)
+}
+
+func isFile(stat *unix.Stat_t) bool   { return stat.Mode&unix.S_IFMT == unix.S_IFREG }
+func isFolder(stat *unix.Stat_t) bool { return stat.Mode&unix.S_IFMT == unix.S_IFDIR }
+
+// isMissing reports whether an error means that a path names no object.
+func isMissing(err error) bool {
+	return err == unix.ENOENT || err == unix.ENOTDIR || err == unix.ENAMETOOLONG
+}
+
+// openFolder opens a folder, whose path begins with the bucket. With create, it creates the missing folders below the
+// bucket.
+func (r *request) openFolder(dir string, create bool) (folder, error) {
+	bucket, rest, _ := strings.Cut(dir, "/")
+	current, err := r.top.enter(bucket, unix.O_PATH)
+	if isMissing(err) || err == unix.ELOOP {
+		return folder{}, s3err.GetBucketErr(s3err.ErrNoSuchBucket, bucket)
+	}
+	for err == nil && rest != "" {
+		var name string
+		name, rest, _ = strings.Cut(rest, "/")
+		parent := current
+		if current, err = parent.enter(name, unix.O_PATH); err == unix.ENOENT && create {
+			if err = r.makeFolder(parent, name); err == nil {
+				current, err = parent.enter(name, unix.O_PATH)
+			}
+		}
+		parent.close()
+	}
+	return current, err
+}
+
+// openParent opens the folder that holds the request's object, and returns the object's name in it.
+func (r *request) openParent(create bool) (parent folder, name string, err error) {
+	parent, err = r.openFolder(path.Dir(r.path()), create)
+	return parent, path.Base(r.path()), err
+}
+
+// makeFolder creates a folder, unless it exists. The umask or a default ACL reduces its mode.
+func (r *request) makeFolder(parent folder, name string) error {
+	if err := unix.Mkdirat(parent.fd, name, 0o777); err == unix.EEXIST {
+		return nil
+	} else if err != nil {
+		return err
+	}
+	if e, err := r.openEntry(parent, name, true); err == nil {
+		e.record.Implied = permissionsOf(&e.stat)
+		_ = r.saveRecord(e) // without the record, the folder outlasts its objects
+		e.file.Close()
+	}
+	// Not observable: ext4 and XFS commit a new folder together with the first file that is synced in it.
+	return r.syncFolder(parent)
+}
+
+// pruneFolders removes the empty folders above the object that uploads have created. A folder stays if it is an object,
+// or if its owner or mode was changed.
+func (r *request) pruneFolders() {
+	for dir := path.Dir(r.path()); dir != r.bucket && r.pruneFolder(dir); {
+		dir = path.Dir(dir)
+	}
+}
+
+func (r *request) pruneFolder(dir string) (gone bool) {
+	parent, err := r.openFolder(path.Dir(dir), false)
+	if err != nil {
+		return isMissing(err)
+	}
+	defer parent.close()
+	e, err := r.statEntry(parent, path.Base(dir))
+	if err != nil {
+		return isMissing(err)
+	}
+	return e.isImplied() && r.remove(parent, e) == nil
+}

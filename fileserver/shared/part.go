@@ -1,0 +1,183 @@
+//go:build linux
+
+package shared
+
+import (
+	"cmp"
+	"context"
+	"encoding/json"
+	"errors"
+	"io"
+	"io/fs"
+	"os"
+	"path"
+	"slices"
+	"strconv"
+	"time"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/versity/versitygw/s3err"
+	"github.com/versity/versitygw/s3response"
+
+	"github.com/doorward/doorward/fileserver/internal/multipart"
+)
+
+// part describes a part of an upload. Its file in [stateDir] has only this description, in less than partTrailer bytes, so
+// release c7902439 rejects the file. That release stored the content there, and then the description in partTrailer bytes.
+type part struct {
+	multipart.Content
+	Modified time.Time
+	File     string `json:",omitempty"` // in the staging folder; empty for a part of that release
+	Offset   int64  `json:",omitempty"`
+
+	number int32
+}
+
+const partTrailer = 512
+
+func (u *upload) partName(number int32) string { return path.Join(u.dir(), strconv.Itoa(int(number))) }
+
+// storePart stores the content of a part, and then its description.
+func (u *upload) storePart(number int32, body content) (p part, _ error) {
+	r := u.request
+	locks, err := u.openLocks()
+	if err != nil {
+		return p, err
+	}
+	defer locks.Close()
+	if err := locks.beginTransfer(); err != nil {
+		return p, err
+	}
+	f, err := u.createPartFile(number, body.size, locks.trySlot(number) && !u.hasPart(number))
+	if err != nil {
+		return p, err
+	}
+	defer f.close()
+	var sums record
+	err = body.writeTo(&boundedWriter{io.NewOffsetWriter(f.file, f.offset), body.size}, &sums)
+	if err == nil {
+		err = r.Disk.SyncFile(f.file)
+	}
+	if err != nil {
+		u.removePartFile(f.dir, f.name)
+		return p, r.explain(err)
+	}
+	p = part{Content: multipart.Content{ETag: sums.ETag, Checksum: sums.Checksum, Size: body.size}, Modified: time.Now(), File: f.name, Offset: f.offset}
+	replaced, _ := u.readPart(number)
+	if err := u.describePart(number, p); err != nil {
+		return p, r.explain(err)
+	}
+	u.removePartFile(f.dir, replaced.File)
+	return p, nil
+}
+
+// boundedWriter keeps a body that is longer than announced out of the next slot.
+type boundedWriter struct {
+	io.Writer
+	left int64
+}
+
+func (w *boundedWriter) Write(p []byte) (int, error) {
+	w.left -= int64(len(p))
+	if w.left < 0 {
+		return 0, s3err.GetAPIError(s3err.ErrContentLengthMismatch)
+	}
+	return w.Writer.Write(p)
+}
+
+// hasPart also reports true if the state cannot be read.
+func (u *upload) hasPart(number int32) bool {
+	_, err := u.request.state.Stat(u.partName(number))
+	return !errors.Is(err, fs.ErrNotExist)
+}
+
+func (u *upload) describePart(number int32, p part) error {
+	data, err := json.Marshal(p)
+	if err == nil {
+		err = u.request.replaceState(u.partName(number), data)
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		return s3err.GetNoSuchUploadErr(u.id)
+	}
+	return err
+}
+
+func (u *upload) readPart(number int32) (p part, _ error) {
+	f, err := u.request.state.Open(u.partName(number))
+	if err != nil {
+		return p, err
+	}
+	defer f.Close()
+	p, err = readDescription(f)
+	p.number = number
+	return p, err
+}
+
+func readDescription(f *os.File) (p part, _ error) {
+	info, err := f.Stat()
+	if err != nil {
+		return p, err
+	}
+	trailer := make([]byte, min(partTrailer, info.Size()))
+	if _, err := f.ReadAt(trailer, info.Size()-int64(len(trailer))); err != nil {
+		return p, err
+	}
+	err = json.Unmarshal(trailer, &p)
+	return p, err
+}
+
+func (s *server) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.UploadPartOutput, error) {
+	u, err := s.openUpload(ctx, *in.Bucket, *in.Key, *in.UploadId)
+	if err != nil {
+		return nil, err
+	}
+	wanted := u.Record.Checksum.Algorithm
+	body := newContent(in.Body, in.ContentLength, in, cmp.Or(string(in.ChecksumAlgorithm), wanted))
+	if wanted != "" && body.checksum.Algorithm != wanted {
+		return nil, s3err.GetChecksumTypeMismatchErr(types.ChecksumAlgorithm(wanted), types.ChecksumAlgorithm(body.checksum.Algorithm))
+	}
+	p, err := u.storePart(*in.PartNumber, body)
+	if err != nil {
+		return nil, err
+	}
+	out := &s3.UploadPartOutput{ETag: &p.ETag}
+	p.Checksum.CopyTo(out)
+	return out, nil
+}
+
+// partNumbers returns the numbers of the parts after a marker, in order.
+func (u *upload) partNumbers(after int) (numbers []int, _ error) {
+	entries, err := fs.ReadDir(u.request.state.FS(), u.dir())
+	for _, e := range entries {
+		if n, err := strconv.Atoi(e.Name()); err == nil && n > after {
+			numbers = append(numbers, n)
+		}
+	}
+	slices.Sort(numbers)
+	return numbers, err
+}
+
+func (s *server) ListParts(ctx context.Context, in *s3.ListPartsInput) (out s3response.ListPartsResult, _ error) {
+	u, err := s.openUpload(ctx, *in.Bucket, *in.Key, *in.UploadId)
+	if err != nil {
+		return out, err
+	}
+	marker, _ := strconv.Atoi(aws.ToString(in.PartNumberMarker)) // versitygw has checked it
+	out = s3response.ListPartsResult{Bucket: *in.Bucket, Key: u.Key, UploadID: u.id, PartNumberMarker: marker, MaxParts: int(aws.ToInt32(in.MaxParts)),
+		StorageClass: types.StorageClassStandard, ChecksumAlgorithm: types.ChecksumAlgorithm(u.Record.Checksum.Algorithm), ChecksumType: types.ChecksumType(u.Record.Checksum.Type)}
+	numbers, err := u.partNumbers(marker)
+	out.IsTruncated = len(numbers) > out.MaxParts
+	for _, n := range numbers[:min(len(numbers), out.MaxParts)] {
+		p, failed := u.readPart(int32(n))
+		err = cmp.Or(err, failed)
+		listed := s3response.Part{PartNumber: n, ETag: p.ETag, Size: p.Size, LastModified: p.Modified}
+		p.Checksum.CopyTo(&listed)
+		out.Parts, out.NextPartNumberMarker = append(out.Parts, listed), n
+	}
+	if errors.Is(err, fs.ErrNotExist) {
+		err = s3err.GetNoSuchUploadErr(u.id)
+	}
+	return out, err
+}

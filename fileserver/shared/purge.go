@@ -1,0 +1,137 @@
+//go:build linux
+
+package shared
+
+import (
+	"errors"
+	"fmt"
+	"io/fs"
+	"maps"
+	"path"
+	"slices"
+
+	"github.com/valyala/fasthttp"
+	"golang.org/x/sys/unix"
+)
+
+// endedDir returns where the state of an upload is from its end until its files have been removed.
+func (r *request) endedDir(id string) string { return path.Join(r.uploadsDir(), tempPrefix+id) }
+
+// remove ends the upload with one rename, so that a crash leaves all of its parts or none, and then removes its files.
+func (u *upload) remove() error {
+	r := u.request
+	err := r.locks.during(u.dir(), func() error { return r.state.Rename(u.dir(), r.endedDir(u.id)) })
+	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
+	if err := r.syncState(r.uploadsDir()); err != nil {
+		return err
+	}
+	r.purge(u.id)
+	return nil
+}
+
+// purge removes the files of an upload that has ended. After a failure, [server.ExpireUploads] tries again.
+func (r *request) purge(id string) {
+	dir := r.endedDir(id)
+	u, err := r.openAsOwner(id, dir)
+	if err == nil && u != nil {
+		err = u.request.as(u.request.caller, u.removeStaging)
+		if err != nil {
+			err = fmt.Errorf("%w: as root, remove the folder %q", err, path.Join(r.Dir, u.stagingPath()))
+		}
+	}
+	if err == nil {
+		err = r.state.RemoveAll(dir)
+	}
+	if err != nil {
+		fmt.Fprintf(r.Log, "doorward-s3: cannot remove the parts of upload %s, and will try again: %v\n", id, err)
+	}
+}
+
+// openAsOwner returns an upload with a request of the user who has sent its parts, or nil if it has no staging folder.
+// dir has the upload's state.
+func (r *request) openAsOwner(id, dir string) (*upload, error) {
+	recorded, err := r.readStaging(dir)
+	if recorded == nil || err != nil {
+		return nil, err
+	}
+	owner := &request{server: r.server, http: new(fasthttp.RequestCtx), bucket: r.bucket, caller: r.anonymous}
+	u := &upload{request: owner, id: id}
+	if err := u.read(dir); errors.Is(err, fs.ErrNotExist) { // the removal of the state was interrupted
+		return nil, nil
+	} else if err != nil {
+		return nil, err
+	}
+	owner.key = u.Key
+	if u.UID == r.anonymous.uid {
+		return u, nil
+	}
+	if !r.allowsUID(u.UID) || !r.allowsGID(recorded.GID) {
+		return nil, fmt.Errorf("the server no longer applies the IDs %d:%d: as root, remove the folders %q and %q",
+			u.UID, recorded.GID, path.Join(r.Dir, u.stagingPath()), path.Join(r.Dir, stateDir, dir))
+	}
+	owner.caller, err = r.identify(fmt.Sprint(u.UID, ":", recorded.GID))
+	return u, err
+}
+
+// removeLastUploads removes the uploads of the bucket if it has nothing but their staging folders. As in S3, uploads do
+// not keep a bucket from being deleted. It reports whether it has removed them.
+func (r *request) removeLastUploads() bool {
+	entries, _ := fs.ReadDir(r.state.FS(), r.uploadsDir())
+	var uploads []*upload
+	expected := map[string]map[string]bool{} // the names in each folder
+	readers := map[string]*request{}
+	for _, e := range entries {
+		u, err := r.openAsOwner(e.Name(), path.Join(r.uploadsDir(), e.Name()))
+		if u == nil || err != nil {
+			continue
+		}
+		uploads = append(uploads, u)
+		for name := u.stagingPath(); name != r.bucket; name = path.Dir(name) {
+			dir := path.Dir(name)
+			if expected[dir] == nil {
+				expected[dir] = map[string]bool{}
+			}
+			expected[dir][path.Base(name)] = true
+			readers[dir] = u.request
+		}
+	}
+	hasMore := func(dir string) bool { return !readers[dir].hasOnly(dir, expected[dir]) }
+	if len(uploads) == 0 || slices.ContainsFunc(slices.Collect(maps.Keys(expected)), hasMore) {
+		return false
+	}
+	for _, u := range uploads {
+		if err := u.abort(); err != nil {
+			return false
+		}
+	}
+	return true
+}
+
+// hasOnly reports whether a folder has no other names, and would be removed together with them.
+func (r *request) hasOnly(dir string, expected map[string]bool) (result bool) {
+	err := r.as(r.caller, func() error {
+		parent, err := r.top, error(nil)
+		if dir != r.bucket {
+			parent, err = r.openFolder(path.Dir(dir), false)
+			if err != nil {
+				return err
+			}
+			defer parent.close()
+		}
+		e, err := r.statEntry(parent, path.Base(dir))
+		if err != nil || dir != r.bucket && !e.isImplied() {
+			return err
+		}
+		opened, err := parent.enter(path.Base(dir), unix.O_PATH)
+		if err != nil {
+			return err
+		}
+		defer opened.close()
+		names, err := opened.readNames(len(expected) + 1)
+		result = !slices.ContainsFunc(names, func(name string) bool { return !expected[name] })
+		return err
+	})
+	return result && err == nil || err == unix.ENOENT
+}

@@ -1,0 +1,64 @@
+package shared
+
+import (
+	"encoding/json"
+	"maps"
+	"strings"
+
+	"golang.org/x/net/http/httpguts"
+
+	"github.com/doorward/doorward/fileserver/internal/checksum"
+)
+
+// record is what S3 stores with a file or folder. A folder is an object only if it has an ETag.
+type record struct {
+	// Stamp is the size and modification time for which ETag, Checksum and Upload are valid.
+	Stamp    string       `json:"stamp,omitempty"`
+	ETag     string       `json:"etag,omitempty"`
+	Checksum checksum.Sum `json:"checksum,omitzero"`
+	Upload   string       `json:"upload,omitempty"` // the ID of the multipart upload that created the file
+	// Implied is the owner and mode of a folder at the time when a request created it.
+	Implied string `json:"implied,omitempty"`
+
+	properties
+	Tags map[string]string `json:"tags,omitempty"`
+}
+
+// properties are the headers and the user metadata of an object.
+type properties struct {
+	ContentType        string            `json:"type,omitempty"`
+	ContentEncoding    string            `json:"encoding,omitempty"`
+	ContentLanguage    string            `json:"language,omitempty"`
+	ContentDisposition string            `json:"disposition,omitempty"`
+	CacheControl       string            `json:"cache,omitempty"`
+	Expires            string            `json:"expires,omitempty"`
+	Redirect           string            `json:"redirect,omitempty"`
+	Metadata           map[string]string `json:"metadata,omitempty"`
+}
+
+// parseRecord returns an empty record for invalid data. Any user who can write a file can set its record, which must
+// not break a response.
+func parseRecord(data []byte) (r record) {
+	if json.Unmarshal(data, &r) != nil || !r.isValid() {
+		return record{}
+	}
+	return r
+}
+
+func (r *record) isValid() bool {
+	valid := httpguts.ValidHeaderFieldValue(r.ETag + r.Checksum.Type + r.Checksum.Value + r.ContentType + r.ContentEncoding +
+		r.ContentLanguage + r.ContentDisposition + r.CacheControl + r.Expires + r.Redirect)
+	for name, value := range r.Metadata {
+		valid = valid && httpguts.ValidHeaderFieldName("x-amz-meta-"+name) && httpguts.ValidHeaderFieldValue(value)
+	}
+	return valid && (r.Checksum == checksum.Sum{} || checksum.IsAlgorithm(r.Checksum.Algorithm))
+}
+
+// contentMetadata is the user metadata in which rclone, s3cmd and mc store the hash or modification time of the content.
+var contentMetadata = map[string]bool{"mtime": true, "md5chksum": true, "s3cmd-attrs": true, "mc-attrs": true}
+
+// forgetContent removes everything that describes the content of the file before an edit.
+func (r *record) forgetContent() {
+	r.ETag, r.Checksum, r.Upload = "", checksum.Sum{}, ""
+	maps.DeleteFunc(r.Metadata, func(name, _ string) bool { return contentMetadata[strings.ToLower(name)] })
+}

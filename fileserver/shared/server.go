@@ -1,0 +1,136 @@
+//go:build linux
+
+package shared
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/gofiber/fiber/v3"
+	"github.com/versity/versitygw/backend"
+	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver"
+)
+
+// stateDir holds locks, the descriptions of unfinished uploads, the settings of buckets and the records that do not fit into extended
+// attributes. It is private to the server's account, and all servers of a directory share it.
+const stateDir = ".doorward"
+
+type server struct {
+	backend.BackendUnsupported
+	Config
+	top   folder
+	state *os.Root
+	locks locks
+
+	own       identity // of this process
+	anonymous identity // of callers without IDs
+	groups    groupCache
+	assume    func(identity) error // changes the identity of the calling thread
+}
+
+// Open checks the process, the kernel and the file system, and returns the backend. It drops all capabilities of the
+// process except CAP_SETUID and CAP_SETGID.
+func Open(config Config) (_ fileserver.Backend, err error) {
+	s := &server{Config: config, assume: identity.assume}
+	if s.Dir, err = filepath.Abs(s.Dir); err != nil {
+		return nil, err
+	}
+	for _, step := range []func() error{s.checkProcess, s.openState, dropCapabilities, s.checkIdentities, s.checkFileSystem} {
+		if err := step(); err != nil {
+			return nil, err
+		}
+	}
+	return s, nil
+}
+
+func (s *server) String() string { return "shared directory" }
+
+// CheckRequest accepts every request, because each operation resolves its own paths.
+func (s *server) CheckRequest(fiber.Ctx) error { return nil }
+
+func (s *server) checkProcess() error {
+	if s.MinUID == 0 {
+		return errors.New("the lowest uid is 0, which belongs to root: choose at least 1")
+	}
+	if !hasSetIDCapabilities() {
+		return errors.New("a shared directory needs the capabilities CAP_SETUID and CAP_SETGID: run as root, or use the unit doorward-s3@.service")
+	}
+	if _, err := os.Stat(descriptors); err != nil {
+		return fmt.Errorf("%w: mount /proc", err)
+	}
+	if _, err := os.Stat(idProgram); err != nil {
+		return fmt.Errorf("cannot look up the groups of users: %w: install coreutils", err)
+	}
+	groups, err := unix.Getgroups()
+	s.own = identity{os.Geteuid(), os.Getegid(), groups}
+	if s.anonymous = (identity{uid: s.own.uid, gid: s.own.gid}); s.own.uid == 0 || s.own.gid == 0 {
+		s.anonymous = identity{uid: nobody, gid: nobody}
+	}
+	return err
+}
+
+func (s *server) openState() (err error) {
+	if s.top.fd, err = unix.Open(s.Dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0); err != nil {
+		return fmt.Errorf("open %s: %w: specify an existing directory, whose subdirectories are the buckets", s.Dir, err)
+	}
+	dir := filepath.Join(s.Dir, stateDir)
+	if err := os.Mkdir(dir, 0o700); errors.Is(err, syscall.EROFS) {
+		return fmt.Errorf("%w: mount it for writing", err)
+	}
+	named, err := os.Lstat(dir)
+	if err == nil {
+		s.state, err = os.OpenRoot(dir)
+	}
+	if err == nil {
+		err = s.checkState(named)
+	}
+	if err != nil {
+		return fmt.Errorf("the server needs a private directory for unfinished uploads (%w). Run: install -d -o %d -m 700 %s", err, s.own.uid, quote(dir))
+	}
+	return nil
+}
+
+func (s *server) checkState(named fs.FileInfo) error {
+	opened, err := s.state.Stat(".")
+	if err != nil {
+		return err
+	}
+	if owner := int(opened.Sys().(*syscall.Stat_t).Uid); !os.SameFile(named, opened) || owner != s.own.uid || opened.Mode().Perm() != 0o700 {
+		return fmt.Errorf("%s has the owner %d and the mode %v", stateDir, owner, named.Mode())
+	}
+	return nil
+}
+
+func (s *server) checkIdentities() error {
+	for _, id := range []identity{s.anonymous, {uid: int(s.MinUID), gid: int(s.MinUID)}} {
+		if err := s.during(id, s.own, func() error { return nil }); err != nil {
+			return fmt.Errorf("%w: run outside user namespaces, and allow the system calls setfsuid, setfsgid and setgroups", err)
+		}
+	}
+	return nil
+}
+
+// checkFileSystem tries locks, hard links and extended attributes.
+func (s *server) checkFileSystem() (err error) {
+	if s.locks.file, err = s.state.OpenFile(lockFile, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
+		return fmt.Errorf("cannot write to %s: %w: mount it for writing, and give everything in %s to uid %d", s.Dir, err, stateDir, s.own.uid)
+	}
+	if err := s.locks.during("", func() error { return nil }); err != nil {
+		return fmt.Errorf("%s does not support locks: %w: mount Lustre with the option flock, and run rpc.statd for NFSv3", s.Dir, err)
+	}
+	probe := newTempName()
+	if err := cmp.Or(s.state.Link(lockFile, probe), s.state.Remove(probe)); err != nil {
+		return fmt.Errorf("%s does not support hard links, which conditional uploads need: %w: serve another file system", s.Dir, err)
+	}
+	if _, err := unix.Fgetxattr(int(s.locks.file.Fd()), recordAttribute, nil); err == unix.ENOTSUP {
+		fmt.Fprintf(s.Log, "doorward-s3: %s has no extended attributes, so ETags, tags and metadata are stored in %s. A file that is renamed in a shell loses them\n", s.Dir, stateDir)
+	}
+	return nil
+}

@@ -1,0 +1,67 @@
+//go:build linux
+
+package shared
+
+import (
+	"io"
+	"os"
+	"path/filepath"
+	"testing"
+
+	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/servertest"
+)
+
+const alice, bob, users = 61001, 61002, 61000
+
+var must = servertest.Must
+
+// openWithoutRoot returns a server that tells its callers apart, but accesses all files as this process.
+func openWithoutRoot(t *testing.T, config Config) *server {
+	own := identity{uid: os.Geteuid(), gid: os.Getegid()}
+	config.MinUID = 1000
+	s := &server{Config: config, own: own, anonymous: own, assume: func(identity) error { return nil }}
+	must(t, s.openState())
+	must(t, s.checkFileSystem())
+	return s
+}
+
+// openAsRoot is [Open] without dropping the capabilities of the test. The kernel ignores them for other uids than 0.
+func openAsRoot(t *testing.T, config Config) *server {
+	servertest.RequireRoot(t)
+	config.MinUID = 1000
+	s := &server{Config: config, assume: identity.assume}
+	must(t, s.checkProcess())
+	must(t, s.openState())
+	must(t, s.checkFileSystem())
+	return s
+}
+
+// site is a server with a bucket that every user can write, and a client of alice.
+type site struct {
+	*servertest.Client
+	server *server
+	folder string // of the bucket
+	log    *servertest.Log
+}
+
+func startSite(t *testing.T, dir string, open func(*testing.T, Config) *server) *site {
+	s := &site{folder: filepath.Join(dir, "bucket"), log: new(servertest.Log)}
+	must(t, os.Chmod(dir, 0o755))
+	must(t, os.MkdirAll(s.folder, 0o777))
+	must(t, os.Chmod(s.folder, 0o777))
+	s.server = open(t, Config{Dir: dir, Log: s.log})
+	client, _ := servertest.Serve(t, s.server, servertest.NewConfig(servertest.NewSocket(t)))
+	s.Client = client.As(alice, users)
+	return s
+}
+
+func (s *site) path(names ...string) string { return filepath.Join(s.folder, filepath.Join(names...)) }
+
+func TestConformance(t *testing.T) {
+	servertest.Conformance(t, func(t *testing.T, disk durable.Syncer, log io.Writer) (fileserver.Backend, string, string) {
+		dir := t.TempDir()
+		return openWithoutRoot(t, Config{Dir: dir, Disk: disk, Log: log}), dir, dir
+	})
+}
