@@ -95,7 +95,10 @@ func (b *Backend) openFiles() error {
 		return err
 	}
 	b.store = editAware{store}
-	options := posix.PosixOpts{VersioningDir: b.dirs.versions()}
+	if err := os.MkdirAll(filepath.Join(b.dirs.objects, lockDir), 0o700); err != nil && !errors.Is(err, syscall.EROFS) {
+		return err
+	}
+	options := posix.PosixOpts{VersioningDir: b.dirs.versions(), ForceNoObjLockFile: true} // it writes only drafts
 	options.SetNewDirPerm(0o700)
 	options.SetNewFilePerm(0o600)
 	b.Posix, err = posix.New(b.dirs.objects, b.store, options)

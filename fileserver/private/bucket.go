@@ -3,7 +3,6 @@ package private
 import (
 	"context"
 	"crypto/rand"
-	"os"
 	"path/filepath"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -16,9 +15,6 @@ func (b *Backend) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, ac
 	defer b.writers.lock(bucket.path())()
 	if exists(bucket.path()) {
 		return s3err.GetBucketErr(s3err.ErrBucketAlreadyOwnedByYou, bucket.bucket) // the server has one access key
-	}
-	if err := os.MkdirAll(lockDir, 0o700); err != nil {
-		return explain(err)
 	}
 	draft := location{bucket: filepath.Join(lockDir, draftPrefix+rand.Text())}
 	defer b.discard(draft)

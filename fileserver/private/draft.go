@@ -6,6 +6,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 )
 
@@ -74,12 +75,13 @@ func (b *Backend) rename(draft, target, object location) (created []string, _ er
 	if _, err := os.Lstat(draft.path()); err != nil { // the bucket was deleted, and must not be created again
 		return nil, err
 	}
-	parent := filepath.Dir(target.path())
-	for dir := parent; !exists(dir); dir = filepath.Dir(dir) {
+	for dir := filepath.Dir(target.path()); !exists(dir); dir = filepath.Dir(dir) {
 		created = append(created, dir)
 	}
-	if err := os.MkdirAll(parent, 0o700); err != nil {
-		return nil, err
+	for _, dir := range slices.Backward(created) {
+		if err := os.Mkdir(dir, 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
+			return nil, err
+		}
 	}
 	swap := b.swaps.of(object)
 	swap.Lock()

@@ -29,7 +29,8 @@ func (l layout) attributeFiles() string { return filepath.Join(l.metadata, "attr
 // legacyAttributes is where release 1bbb8c3f stored attributes.
 func (l layout) legacyAttributes() string { return filepath.Join(l.metadata, "attributes") }
 
-// lockDir is the one folder among the buckets that versitygw does not list. It creates the folder at the first upload.
+// lockDir is the one folder among the buckets that versitygw does not list. It has the drafts of buckets, and shows
+// that the directory has been served.
 const lockDir = ".vgwlocks"
 
 // draftPrefix starts the name of a file or folder that is being written or removed.

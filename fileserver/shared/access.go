@@ -96,25 +96,38 @@ func accessOf(fd int) (*access, error) {
 
 // applyTo gives a file of the caller this access, as far as the caller is able to.
 func (a *access) applyTo(fd int) error {
-	if err := unix.Fchmod(fd, 0o600); err != nil { // so that the group's bits never apply to another group
-		return err
-	}
-	if err := unix.Fchown(fd, -1, int(a.gid)); err != nil && err != unix.EPERM && err != unix.EINVAL {
-		return err
-	}
 	var stat unix.Stat_t
 	if err := unix.Fstat(fd, &stat); err != nil {
 		return err
 	}
+	if stat.Gid != a.gid {
+		if err := tryGroup(fd, a.gid, &stat); err != nil {
+			return err
+		}
+	}
 	entries := a.aclFor(stat.Uid, stat.Gid)
+	mode := entries.mode()
 	err := unix.Fsetxattr(fd, aclAttribute, entries.encode(), 0) // this also replaces an inherited ACL
 	if err == unix.ENOTSUP && !a.acl.isExtended() {
-		return unix.Fchmod(fd, a.modeFor(stat.Gid))
-	}
-	if err != nil {
+		mode = a.modeFor(stat.Gid)
+	} else if err != nil {
 		return err
 	}
-	return unix.Fchmod(fd, entries.mode())
+	if err := unix.Fstat(fd, &stat); err != nil || stat.Mode&^unix.S_IFMT == mode { // an ACL usually sets the mode
+		return err
+	}
+	return unix.Fchmod(fd, mode)
+}
+
+// tryGroup changes the group of a file if the caller is a member, and updates stat.
+func tryGroup(fd int, gid uint32, stat *unix.Stat_t) error {
+	if err := unix.Fchmod(fd, 0o600); err != nil { // so that the group's bits never apply to another group
+		return err
+	}
+	if err := unix.Fchown(fd, -1, int(gid)); err != nil && err != unix.EPERM && err != unix.EINVAL {
+		return err
+	}
+	return unix.Fstat(fd, stat)
 }
 
 // aclFor returns the ACL that gives no user more access to a file with another owner or group. The previous owner is
