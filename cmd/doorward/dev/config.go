@@ -53,6 +53,10 @@ type Config struct {
 	MinUID uint32
 	GIDs   []uint
 
+	// NoSync and UploadExpiry are the S3 server's options --no-sync and --expire-uploads.
+	NoSync       bool
+	UploadExpiry string
+
 	JSON bool      // print a Ready as JSON instead of the welcome
 	Out  io.Writer // the welcome
 	Err  io.Writer // warnings
@@ -67,6 +71,9 @@ func (c *Config) complete() error {
 	}
 	if c.Shared && (!c.S3 || c.Objects == "") {
 		return errors.New("--s3-shared serves an existing directory: pass --s3 and --s3-root too")
+	}
+	if (c.NoSync || c.UploadExpiry != "") && !c.S3 {
+		return errors.New("--s3-no-sync and --s3-expire-uploads configure the S3 server that --s3 starts: pass that flag too")
 	}
 	if c.S3 {
 		c.unasked = c.defaults()

@@ -50,9 +50,9 @@ func startS3(config Config) (*s3Server, error) {
 	if len(s.socket) > maxSocket || strings.Contains(s.socket, ":") {
 		return nil, fmt.Errorf("the S3 server cannot create its socket at %s: choose a shorter path without a colon with --data", s.socket)
 	}
-	transport, args := gateway.NewTransport(), []string{s.socket, config.Objects, dir}
+	transport, args := gateway.NewTransport(), append(config.serverOptions(), s.socket, config.Objects, dir)
 	if config.Shared {
-		transport, args = s.backend.UseSharedFiles(s.socket), append(config.sharedOptions(), s.socket, config.Objects)
+		transport, args = s.backend.UseSharedFiles(s.socket), append(config.serverOptions(), s.socket, config.Objects)
 	} else {
 		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.dial(ctx) }
 		s.backend.Backend, s.backend.Transport = &url.URL{Scheme: "http", Host: s3Program}, transport
@@ -120,11 +120,19 @@ func (s *s3Server) dial(ctx context.Context) (net.Conn, error) {
 	return new(net.Dialer).DialContext(ctx, "unix", s.socket)
 }
 
-// sharedOptions returns the S3 server's options for a shared directory.
-func (c *Config) sharedOptions() []string {
-	options := []string{"--shared", "--min-uid", fmt.Sprint(c.MinUID)}
-	for _, gid := range c.GIDs {
-		options = append(options, "--allow-gids", fmt.Sprint(gid))
+// serverOptions returns the S3 server's options.
+func (c *Config) serverOptions() (options []string) {
+	if c.Shared {
+		options = []string{"--shared", "--min-uid", fmt.Sprint(c.MinUID)}
+		for _, gid := range c.GIDs {
+			options = append(options, "--allow-gids", fmt.Sprint(gid))
+		}
+	}
+	if c.NoSync {
+		options = append(options, "--no-sync")
+	}
+	if c.UploadExpiry != "" {
+		options = append(options, "--expire-uploads", c.UploadExpiry)
 	}
 	return options
 }
