@@ -6,6 +6,7 @@ import (
 	"maps"
 	"math/rand/v2"
 	"os"
+	"path/filepath"
 	"slices"
 	"strconv"
 	"strings"
@@ -120,6 +121,7 @@ func (k *attack) prepare(sh shape, a area) request {
 func (k *attack) startUpload(bucket, key string) string {
 	id := k.user.try(k.t, request{method: "POST", bucket: bucket, key: key, query: pairs("uploads", "")}).element("UploadId")
 	k.user.try(k.t, request{method: "PUT", bucket: bucket, key: key, query: pairs("uploadId", id, "partNumber", "1"), body: "mine"})
+	k.shellUser.redirectParts(k.t, filepath.Join(bucket, filepath.Dir(key), ".doorward-upload-"+id))
 	return cmp.Or(id, "none")
 }
 

@@ -1,6 +1,7 @@
 package backends
 
 import (
+	"errors"
 	"os"
 	"path/filepath"
 	"sync"
@@ -19,13 +20,17 @@ func TestSharedFileSystemConfinesRequests(t *testing.T) {
 	s.shell(0, "setfacl -dm u:1001:rwx,u:65534:rwx . && setfacl -m u:1001:rwx .")
 	s.shellUser = &shellUser{site: s}
 	testConfinement(t, s.site)
+	if s.shellUser.uploads < 4 {
+		t.Errorf("the shell user has seen the parts of only %d uploads", s.shellUser.uploads)
+	}
 }
 
 // shellUser changes the user's own folders during each request. A nil shellUser does nothing.
 type shellUser struct {
-	site *sharedSite
-	dirs []string
-	busy sync.WaitGroup
+	site    *sharedSite
+	dirs    []string
+	busy    sync.WaitGroup
+	uploads int
 }
 
 // names returns the names in an area that lead to what the shell user swaps.
@@ -46,6 +51,27 @@ func (u *shellUser) prepare(t *testing.T) {
 		dir, other := filepath.Join(u.site.objects, a.bucket, a.folder), filepath.Join(u.site.objects, "other")
 		u.site.shell(aliceUID, "cd "+dir+"; cat "+other+"/notes; mkdir swapped; touch file; mkfifo pipe; ln -s "+other+" link; ln -s "+other+"/notes alias")
 		u.dirs = append(u.dirs, dir)
+	}
+}
+
+// redirectParts makes the staging folder of three in four uploads lead to protected files.
+func (u *shellUser) redirectParts(t *testing.T, staging string) {
+	if u == nil {
+		return
+	}
+	staging, other := filepath.Join(u.site.objects, staging), filepath.Join(u.site.objects, "other")
+	parts, _ := filepath.Glob(staging + "/*")
+	if len(parts) == 0 {
+		return
+	}
+	u.uploads++
+	switch u.uploads % 4 {
+	case 1:
+		must(t, errors.Join(os.Remove(parts[0]), os.Symlink(other+"/notes", parts[0])))
+	case 2:
+		must(t, errors.Join(os.Remove(parts[0]), os.Link(other+"/notes", parts[0])))
+	case 3:
+		must(t, errors.Join(os.RemoveAll(staging), os.Symlink(other, staging)))
 	}
 }
 
