@@ -1,5 +1,4 @@
-// Package files runs Doorward's server for shared file systems beside stock versitygw, each on a unix socket and with
-// its own directory.
+// Package files runs Doorward's file server beside stock versitygw and MinIO, each with its own directory.
 package files
 
 import (
@@ -12,6 +11,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"slices"
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
@@ -22,6 +22,9 @@ import (
 // FirstUID is the uid of user 0. All users have the gid 1000.
 const FirstUID, gid = 20000, 1000
 
+// MaxClients is the number of connections that a [Server] keeps open.
+const MaxClients = 32
+
 var key = sigv4.Credentials{AccessKeyID: "bench", Secret: "only-for-a-private-socket"}
 
 // Server is a running S3 server with one bucket.
@@ -31,7 +34,7 @@ type Server struct {
 }
 
 // StartShared runs `doorward-s3 --shared` in a new directory. It needs root.
-func StartShared(ctx context.Context, program, dir string) (*Server, error) {
+func StartShared(ctx context.Context, program, dir string, options ...string) (*Server, error) {
 	if os.Geteuid() != 0 {
 		return nil, errors.New("the file server needs root")
 	}
@@ -39,7 +42,29 @@ func StartShared(ctx context.Context, program, dir string) (*Server, error) {
 	if err := os.WriteFile(keyFile, []byte(string(key.AccessKeyID)+":"+key.Secret), 0o600); err != nil {
 		return nil, err
 	}
-	return start(ctx, dir, nil, program, "--shared", "--key-file", keyFile, dir+".sock", dir)
+	return start(ctx, dir, nil, program, slices.Concat([]string{"--shared", "--key-file", keyFile}, options, []string{dir + ".sock", dir})...)
+}
+
+// StartPrivate runs `doorward-s3 --service` in a new directory, at a loopback address.
+func StartPrivate(ctx context.Context, program, dir, address string) (*Server, error) {
+	env := []string{"KEY=" + string(key.AccessKeyID) + ":" + key.Secret}
+	const script = `exec "$@" <<END` + "\n$KEY\nEND" // the server reads its key from standard input
+	return startAt(ctx, dir, address, env, "sh", "-c", script, "sh", program, "--service", address, dir)
+}
+
+// StartMinIO runs MinIO with one drive in a new directory, at a loopback address. It makes no connections of its own.
+func StartMinIO(ctx context.Context, program, dir, address string) (*Server, error) {
+	env := []string{"MINIO_ROOT_USER=" + string(key.AccessKeyID), "MINIO_ROOT_PASSWORD=" + key.Secret, "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_CALLHOME_ENABLE=off"}
+	return startAt(ctx, dir, address, env, program, "server", "--quiet", "--address", address, "--certs-dir", dir+".certs", dir)
+}
+
+// startAt starts a server that listens on TCP, and creates its bucket.
+func startAt(ctx context.Context, dir, address string, env []string, program string, args ...string) (*Server, error) {
+	p, err := process.Start(ctx, dir+".log", env, program, args...)
+	if err != nil {
+		return nil, err
+	}
+	return connect(ctx, p, "tcp", address, http.MethodPut)
 }
 
 // StartVersitygw runs versitygw with its POSIX backend in a new directory.
@@ -57,17 +82,22 @@ func start(ctx context.Context, dir string, env []string, program string, args .
 	if err != nil {
 		return nil, err
 	}
+	return connect(ctx, p, "unix", dir+".sock", http.MethodHead)
+}
+
+// connect returns when a request for the bucket with that method has succeeded.
+func connect(ctx context.Context, p *process.Process, network, address, method string) (*Server, error) {
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
-		return new(net.Dialer).DialContext(ctx, "unix", dir+".sock")
+		return new(net.Dialer).DialContext(ctx, network, address)
 	}
-	s := &Server{p, &http.Client{Transport: &http.Transport{DialContext: dial, DisableCompression: true}}}
-	if err := p.Until(ctx, func() error { return s.Send(ctx, 0, http.MethodHead, "", nil) }); err != nil {
+	s := &Server{p, &http.Client{Transport: &http.Transport{DialContext: dial, DisableCompression: true, MaxIdleConnsPerHost: MaxClients}}}
+	if err := p.Until(ctx, func() error { return s.Send(ctx, 0, method, "", nil) }); err != nil {
 		return nil, errors.Join(err, p.Kill())
 	}
 	return s, nil
 }
 
-// Send sends a request for a path below the bucket, as the gateway would for a user. versitygw ignores the user.
+// Send sends a request for a path below the bucket, as the gateway would for a user. Only the shared mode applies the user.
 func (s *Server) Send(ctx context.Context, user int, method, path string, body []byte) error {
 	r, err := http.NewRequestWithContext(ctx, method, "http://s3/bench"+path, bytes.NewReader(body))
 	if err != nil {

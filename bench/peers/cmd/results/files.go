@@ -48,7 +48,7 @@ func filesSection(p *page) (err error) {
 		return err
 	}
 	defer os.RemoveAll(dir)
-	shared, err := files.StartShared(p.ctx, p.doorward+"-s3", filepath.Join(dir, "shared"))
+	shared, err := files.StartShared(p.ctx, p.doorward+"-s3", filepath.Join(dir, "shared"), "--no-sync") // versitygw never syncs
 	if err != nil {
 		return err
 	}

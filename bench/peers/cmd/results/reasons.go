@@ -34,6 +34,9 @@ var reasons = map[string]string{
 	"ListBuckets through the gateway, 2,000 buckets":             listingReason,
 	"ListBuckets through the gateway, 2,000 buckets, 32 clients": listingReason + " With 32 clients, that work competes with versitygw for the CPUs.",
 
+	"file server, PUT of 4 KiB": "Each upload replaces a file, and keeps its group and ACL, which versitygw does not. It reads them before and after the upload, sets them, " +
+		"and opens the folder for its sync. By strace, that raises the system calls of a request from 50 to 68; release c7902439 has a ratio of 1.13 without them.",
+
 	"socket, batched":              "Client and sidecar need both CPUs, so any other load on the machine lowers this absolute rate.",
 	"policy decision, 1 statement": "With one statement, an index has nothing to skip, so the lead comes only from compiling the policy in advance.",
 	"API change, 1 client":         "An API call adds an HTTP round trip, signature verification, authorization and an audit record to the write. The faster the disk syncs, the larger their share.",
