@@ -39,7 +39,7 @@ type Backend struct {
 	log   io.Writer
 	claim *os.File // excludes other processes
 
-	transfers nameLocks    // shared by the requests that are sending a part of an upload
+	transfers nameLocks    // of a bucket, and then of an upload: shared by the requests that are sending content to it
 	writers   nameLocks    // of an upload, and then of an object
 	folders   sync.RWMutex // exclusive for the removal of folders, and shared for their creation and use
 	swaps     swapLocks

@@ -283,3 +283,20 @@ func TestLocksArriveWithTheirObject(t *testing.T) {
 		}
 	})
 }
+
+func TestANullVersionCanBeHeldAndReleased(t *testing.T) {
+	s := startWithBucket(t, newLayout(t, withoutXattrs))
+	s.put("a", "x", "")
+	s.setVersioning(types.BucketVersioningStatusEnabled)
+	_, err := s.PutObjectLockConfiguration(s.ctx, &s3.PutObjectLockConfigurationInput{Bucket: s.bucket,
+		ObjectLockConfiguration: &types.ObjectLockConfiguration{ObjectLockEnabled: types.ObjectLockEnabledEnabled}})
+	must(t, err)
+	for _, row := range [][2]string{{"ON", "AccessDenied"}, {"OFF", ""}} {
+		_, err = s.PutObjectLegalHold(s.ctx, &s3.PutObjectLegalHoldInput{Bucket: s.bucket, Key: new("a"), VersionId: new(nullVersion),
+			LegalHold: &types.ObjectLockLegalHold{Status: types.ObjectLockLegalHoldStatus(row[0])}})
+		must(t, err)
+		_, err = s.DeleteObject(s.ctx, &s3.DeleteObjectInput{Bucket: s.bucket, Key: new("a"), VersionId: new(nullVersion)})
+		s.simple.WantCode(err, row[1])
+	}
+	s.want("a", "", "NoSuchKey")
+}

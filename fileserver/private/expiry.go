@@ -25,12 +25,15 @@ func (b *Backend) ExpireUploads(ctx context.Context, cutoff time.Time) {
 }
 
 func (b *Backend) expireUpload(dir location, cutoff time.Time) {
-	if b.writers.isHeld(dir.path()) { // it is being completed
-		return
+	for _, locks := range []*nameLocks{&b.transfers, &b.writers} {
+		unlock := locks.tryLock(dir.path())
+		if unlock == nil { // a part is arriving, or the upload is being completed
+			return
+		}
+		defer unlock()
 	}
-	defer b.writers.lock(dir.path())()
 	info, err := os.Lstat(dir.path())
-	if err != nil || !info.ModTime().Before(cutoff) || b.transfers.isHeld(dir.path()) {
+	if err != nil || !info.ModTime().Before(cutoff) {
 		return
 	}
 	key, _ := b.store.RetrieveAttribute(nil, dir.bucket, filepath.Dir(dir.key), keyAttribute) // only for the log

@@ -11,13 +11,15 @@ import (
 	"github.com/versity/versitygw/s3err"
 )
 
-// checkKey rejects keys that name no file below the bucket, and keys in the directory with drafts and unfinished uploads.
-// Listings omit that directory, and it holds the parts of other keys.
+// checkKey rejects a key that is another spelling of a path, because its versions and locks would be separate. It also
+// rejects keys in the directory with drafts and unfinished uploads. Listings omit it, and it holds the parts of other keys.
 func checkKey(key string) error {
-	if !filepath.IsLocal("./"+key) || path.Clean("/"+key) == "/" {
-		return s3err.APIError{Code: "InvalidArgument", HTTPStatusCode: http.StatusBadRequest, Description: "The key must be the path of a file in the bucket."}
+	name := strings.TrimSuffix(key, "/")
+	if !filepath.IsLocal(name) || name != path.Clean(name) || name == "." {
+		return s3err.APIError{Code: "InvalidArgument", HTTPStatusCode: http.StatusBadRequest,
+			Description: "The key must be a file path without the segments '.' and '..', and without empty segments."}
 	}
-	if !strings.HasPrefix(path.Clean("/"+key)+"/", "/"+posix.MetaTmpDir+"/") {
+	if !strings.HasPrefix(name+"/", posix.MetaTmpDir+"/") {
 		return nil
 	}
 	return s3err.APIError{Code: "InvalidArgument", HTTPStatusCode: http.StatusBadRequest,

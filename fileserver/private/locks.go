@@ -36,11 +36,17 @@ func (l *nameLocks) share(name string) (unlock func()) {
 	}
 }
 
-// isHeld reports whether any caller holds or waits for the lock of a name.
-func (l *nameLocks) isHeld(name string) bool {
-	l.mu.Lock()
-	defer l.mu.Unlock()
-	return l.locks[name] != nil
+// tryLock is [nameLocks.lock] without waiting. It returns nil if the lock is held.
+func (l *nameLocks) tryLock(name string) (unlock func()) {
+	named := l.retain(name)
+	if !named.TryLock() {
+		l.release(name)
+		return nil
+	}
+	return func() {
+		named.Unlock()
+		l.release(name)
+	}
 }
 
 func (l *nameLocks) retain(name string) *countedLock {

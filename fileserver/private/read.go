@@ -54,3 +54,15 @@ func (b *Backend) GetObjectTagging(ctx context.Context, bucket, key, version str
 		return b.Posix.GetObjectTagging(ctx, bucket, key, version)
 	})
 }
+
+func (b *Backend) GetObjectRetention(ctx context.Context, bucket, key, version string) ([]byte, error) {
+	return readVersion(b, location{bucket, key}, version, func(version string) ([]byte, error) {
+		return b.Posix.GetObjectRetention(ctx, bucket, key, version)
+	})
+}
+
+func (b *Backend) GetObjectLegalHold(ctx context.Context, bucket, key, version string) (*bool, error) {
+	return readVersion(b, location{bucket, key}, version, func(version string) (*bool, error) {
+		return b.Posix.GetObjectLegalHold(ctx, bucket, key, version)
+	})
+}

@@ -67,11 +67,13 @@ func (b *Backend) CreateMultipartUpload(ctx context.Context, in s3response.Creat
 // UploadPart has versitygw write the part under a negative number, which is its draft: no request can name or list it.
 func (b *Backend) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.UploadPartOutput, error) {
 	object := location{*in.Bucket, aws.ToString(in.Key)}
+	defer b.transfers.share(object.bucket)()
+	defer b.transfers.share(object.uploads().child(*in.UploadId).path())()
 	u, err := b.loadUpload(object, *in.UploadId)
 	if err != nil {
 		return nil, err
 	}
-	defer b.transfers.share(u.path())()
+	in.Body = newWholeBody(in.Body, in.ContentLength)
 	target := u.part(*in.PartNumber)
 	in.PartNumber = new(-1 - rand.Int32N(math.MaxInt32))
 	draft := u.part(*in.PartNumber)

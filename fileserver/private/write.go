@@ -5,10 +5,14 @@ import (
 	"context"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/s3response"
 )
 
 func (b *Backend) PutObject(ctx context.Context, in s3response.PutObjectInput) (s3response.PutObjectOutput, error) {
+	if request, ok := ctx.(*fasthttp.RequestCtx); !ok || !request.IsPost() { // the length of a form is only an upper bound
+		in.Body = newWholeBody(in.Body, in.ContentLength)
+	}
 	out, err := b.put(ctx, in, nil)
 	return out, explain(err)
 }
@@ -20,6 +24,7 @@ func (b *Backend) put(ctx context.Context, in s3response.PutObjectInput, inherit
 	if err := checkKey(object.key); err != nil {
 		return out, err
 	}
+	defer b.transfers.share(object.bucket)()
 	if err := b.checkTarget(object, conditions); err != nil { // before the client sends the content
 		return out, err
 	}

@@ -9,6 +9,7 @@ import (
 	"os"
 	"slices"
 	"strings"
+	"sync/atomic"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -276,4 +277,25 @@ func TestAnOverwriteKeepsTheModeOfThatMoment(t *testing.T) {
 			t.Errorf("the mode %o has become %o", mode, got)
 		}
 	}
+}
+
+// TestNoUploadInheritsFromAFileThatItCannotReplace has bob's file in a sticky folder, from which he could remove it meanwhile.
+func TestNoUploadInheritsFromAFileThatItCannotReplace(t *testing.T) {
+	var syncs atomic.Int32
+	s := startSite(t, t.TempDir(), func(t *testing.T, config Config) *server {
+		config.Disk = func(*os.File) error {
+			syncs.Add(1)
+			return nil
+		}
+		return openAsRoot(t, config)
+	})
+	must(t, unix.Chmod(s.folder, 0o1777))
+	s.createFile("file", &access{bob, users, aclOfMode(0o600)}, 0)
+	s.WantCode(s.Put("file", "secret"), "AccessDenied")
+	if syncs.Load() > 0 {
+		t.Error("a draft had the content and bob's access")
+	}
+	must(t, s.As(bob, users).Put("file", "his"))
+	must(t, os.Chown(s.folder, alice, users))
+	must(t, s.Put("file", "the folder is hers"))
 }

@@ -54,10 +54,10 @@ func (s *server) during(id, previous identity, f func() error) error {
 	return f()
 }
 
-// isOwned reports whether a file belongs to the identity of the calling thread.
-func isOwned(stat *unix.Stat_t) bool {
-	uid, _ := unix.SetfsuidRetUid(-1)
-	return int(stat.Uid) == uid
+// isCaller reports whether the calling thread accesses files with this uid.
+func isCaller(uid uint32) bool {
+	current, _ := unix.SetfsuidRetUid(-1)
+	return int(uid) == current
 }
 
 // parseOwner parses UID:GID.

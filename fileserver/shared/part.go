@@ -50,6 +50,7 @@ func (u *upload) storePart(number int32, body content) (p part, _ error) {
 	if err := locks.beginTransfer(); err != nil {
 		return p, err
 	}
+	u.awaitSlotSize(number, body.size)
 	f, err := u.createPartFile(number, body.size, locks.trySlot(number) && !u.hasPart(number))
 	if err != nil {
 		return p, err
@@ -65,6 +66,9 @@ func (u *upload) storePart(number int32, body content) (p part, _ error) {
 		return p, r.explain(err)
 	}
 	p = part{Content: multipart.Content{ETag: sums.ETag, Checksum: sums.Checksum, Size: body.size}, Modified: time.Now(), File: f.name, Offset: f.offset}
+	if err := locks.excludeEnd(); err != nil { // a running completion needs the part that this one replaces
+		return p, err
+	}
 	replaced, _ := u.readPart(number)
 	if err := u.describePart(number, p); err != nil {
 		return p, r.explain(err)

@@ -95,8 +95,25 @@ func (r *request) inspectTarget(d *draft, conditions writeConditions) error {
 	if err != nil || old == nil {
 		return err
 	}
-	d.access, err = readAccess(d.parent, path.Base(d.path))
+	d.access, err = d.readReplacedAccess()
 	return err
+}
+
+// readReplacedAccess fails for a file that the sticky bit protects. Its owner could otherwise open the draft, or remove the
+// file meanwhile and so decide who can read the upload.
+func (d *draft) readReplacedAccess() (*access, error) {
+	a, err := readAccess(d.parent, path.Base(d.path))
+	if a == nil || err != nil || isCaller(a.uid) {
+		return a, err
+	}
+	var parent unix.Stat_t
+	if err := unix.Fstat(d.parent.fd, &parent); err != nil {
+		return nil, err
+	}
+	if parent.Mode&unix.S_ISVTX != 0 && !isCaller(parent.Uid) {
+		return nil, unix.EPERM
+	}
+	return a, nil
 }
 
 // findReplaced checks the conditions, and returns the file that the request would replace, or nil.
@@ -181,7 +198,7 @@ func (r *request) replaceLocked(d *draft, conditions writeConditions) error {
 
 // followAccess applies a chmod or setfacl that the replaced file has received during the upload.
 func (r *request) followAccess(d *draft) error {
-	current, err := readAccess(d.parent, path.Base(d.path))
+	current, err := d.readReplacedAccess()
 	if err != nil || current == nil || current.equals(d.access) {
 		return err
 	}

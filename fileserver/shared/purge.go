@@ -9,8 +9,10 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/valyala/fasthttp"
+	"github.com/versity/versitygw/s3err"
 	"golang.org/x/sys/unix"
 )
 
@@ -47,6 +49,55 @@ func (r *request) purge(id string) {
 	if err != nil {
 		fmt.Fprintf(r.Log, "doorward-s3: cannot remove the parts of upload %s, and will try again: %v\n", id, err)
 	}
+}
+
+// removeStaging runs as the caller. It removes only this upload's names, and fails for a folder that has other files or
+// another owner.
+func (u *upload) removeStaging() error {
+	r := u.request
+	parent, _, err := r.openParent(false)
+	if err == nil {
+		defer parent.close()
+		err = u.removeStagingIn(parent)
+	}
+	if err != nil && !isGone(err) {
+		return err
+	}
+	r.pruneFolders()
+	// Not observable: it matters if the state is on another file system, which could commit the end of the record first.
+	if err := r.syncNearest(path.Dir(r.path())); !isGone(err) {
+		return err
+	}
+	return nil
+}
+
+// isGone reports whether an error means that a folder or its bucket has been removed or replaced.
+func isGone(err error) bool {
+	return isMissing(err) || err == unix.ELOOP || errors.Is(err, s3err.GetAPIError(s3err.ErrNoSuchBucket))
+}
+
+func (u *upload) removeStagingIn(parent folder) error {
+	dir, err := u.openStagingWithout(parent, 0)
+	if err == errForeignStaging {
+		return errors.New("their folder has another owner")
+	}
+	if err != nil {
+		return err
+	}
+	defer dir.close()
+	names, err := dir.readNames(0)
+	if err != nil {
+		return err
+	}
+	for _, name := range names {
+		if !strings.HasPrefix(name, u.filePrefix()) {
+			continue
+		}
+		if err := unix.Unlinkat(dir.fd, name, 0); err != nil && err != unix.ENOENT {
+			return err
+		}
+	}
+	return unix.Unlinkat(parent.fd, u.stagingName(), unix.AT_REMOVEDIR)
 }
 
 // openAsOwner returns an upload with a request of the user who has sent its parts, or nil if it has no staging folder.

@@ -10,6 +10,7 @@ import (
 	"os"
 	"path/filepath"
 	"syscall"
+	"time"
 
 	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/backend"
@@ -29,16 +30,17 @@ type server struct {
 	state *os.Root
 	locks locks
 
-	own       identity // of this process
-	anonymous identity // of callers without IDs
-	groups    groupCache
-	assume    func(identity) error // changes the identity of the calling thread
+	own              identity // of this process
+	anonymous        identity // of callers without IDs
+	groups           groupCache
+	firstPartTimeout time.Duration        // for [upload.awaitSlotSize]
+	assume           func(identity) error // changes the identity of the calling thread
 }
 
 // Open checks the process, the kernel and the file system, and returns the backend. It drops all capabilities of the
 // process except CAP_SETUID and CAP_SETGID.
 func Open(config Config) (_ fileserver.Backend, err error) {
-	s := &server{Config: config, assume: identity.assume}
+	s := &server{Config: config, assume: identity.assume, firstPartTimeout: time.Second}
 	if s.Dir, err = filepath.Abs(s.Dir); err != nil {
 		return nil, err
 	}

@@ -12,7 +12,9 @@ import (
 	"os"
 	"path"
 	"strings"
+	"time"
 
+	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3err"
 	"golang.org/x/sys/unix"
 )
@@ -88,6 +90,25 @@ type partFile struct {
 func (f *partFile) close() {
 	f.file.Close()
 	f.dir.close()
+}
+
+// A last part costs more than a tenth of the upload to copy only if it has this size, and up to this number.
+const (
+	minCostlyPart       = backend.MinPartSize / 10
+	maxCostlyPartNumber = 10
+)
+
+// awaitSlotSize briefly holds back a part that has overtaken part 1. It could be the last part, whose size is not that of
+// the slots. It polls, because part 1 can go to another host.
+func (u *upload) awaitSlotSize(number int32, size int64) {
+	if number == 1 || number > maxCostlyPartNumber || size < minCostlyPart {
+		return
+	}
+	for deadline := time.Now().Add(u.request.firstPartTimeout); time.Now().Before(deadline); time.Sleep(10 * time.Millisecond) {
+		if _, err := u.request.state.Stat(path.Join(u.dir(), stagingFile)); err == nil {
+			return
+		}
+	}
 }
 
 // createPartFile opens the part's slot if the request can use it, and a new file otherwise. Its lock keeps it from
@@ -195,14 +216,18 @@ func (u *upload) makeStagingIn(parent folder) (folder, error) {
 
 var errForeignStaging = accessDenied("The folder with the parts of this upload has another owner, or other users can write to it. Start the upload again.")
 
-// openStaging runs as the caller. It rejects a folder that a colleague has put in its place.
+// openStaging runs as the caller. It rejects a folder that a colleague has put in its place, or can put files in.
 func (u *upload) openStaging(parent folder) (folder, error) {
+	return u.openStagingWithout(parent, 0o022)
+}
+
+func (u *upload) openStagingWithout(parent folder, forbiddenBits uint32) (folder, error) {
 	dir, err := parent.enter(u.stagingName(), unix.O_PATH)
 	if err != nil {
 		return dir, err
 	}
 	var stat unix.Stat_t
-	if err := unix.Fstat(dir.fd, &stat); err != nil || !isOwned(&stat) || stat.Mode&0o022 != 0 {
+	if err := unix.Fstat(dir.fd, &stat); err != nil || !isCaller(stat.Uid) || stat.Mode&forbiddenBits != 0 {
 		dir.close()
 		return dir, cmp.Or(err, errForeignStaging)
 	}
@@ -220,54 +245,9 @@ func openStaged(dir folder, name string, flags int) (*os.File, error) {
 		return nil, err
 	}
 	var stat unix.Stat_t
-	if err := unix.Fstat(fd, &stat); err != nil || !isFile(&stat) || !isOwned(&stat) || stat.Nlink != 1 {
+	if err := unix.Fstat(fd, &stat); err != nil || !isFile(&stat) || !isCaller(stat.Uid) || stat.Nlink != 1 {
 		_ = unix.Close(fd)
 		return nil, cmp.Or(err, error(unix.ENOENT))
 	}
 	return toFile(fd, name), nil
-}
-
-// removeStaging runs as the caller. It removes only this upload's names, and leaves a folder that has other files or
-// that is not the caller's.
-func (u *upload) removeStaging() error {
-	r := u.request
-	parent, _, err := r.openParent(false)
-	if err == nil {
-		defer parent.close()
-		err = u.removeStagingIn(parent)
-	}
-	if _, isS3Error := err.(s3err.S3Error); isS3Error || isMissing(err) || err == unix.ELOOP || err == unix.ENOTEMPTY || err == unix.EEXIST {
-		err = nil
-	}
-	if err != nil {
-		return err
-	}
-	r.pruneFolders()
-	// Not observable: it matters if the state is on another file system, which could commit the end of the record first.
-	err = r.syncNearest(path.Dir(r.path()))
-	if _, isS3Error := err.(s3err.S3Error); isS3Error || err == unix.ELOOP { // the bucket or folder is gone
-		return nil
-	}
-	return err
-}
-
-func (u *upload) removeStagingIn(parent folder) error {
-	dir, err := u.openStaging(parent)
-	if err != nil {
-		return err
-	}
-	defer dir.close()
-	names, err := dir.readNames(0)
-	if err != nil {
-		return err
-	}
-	for _, name := range names {
-		if !strings.HasPrefix(name, u.filePrefix()) {
-			continue
-		}
-		if err := unix.Unlinkat(dir.fd, name, 0); err != nil && err != unix.ENOENT && err != unix.EISDIR {
-			return err
-		}
-	}
-	return unix.Unlinkat(parent.fd, u.stagingName(), unix.AT_REMOVEDIR)
 }

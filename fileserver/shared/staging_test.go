@@ -25,6 +25,7 @@ import (
 	"github.com/doorward/doorward/fileserver/internal/checksum"
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/fileserver/internal/wait"
 )
 
 var firstPart, secondPart = servertest.Random(1, servertest.PartSize), servertest.Random(2, servertest.PartSize)
@@ -228,27 +229,60 @@ func TestExchangedStagingFoldersPublishNoOtherUpload(t *testing.T) {
 	s.WantCode(public.Complete(1), "InvalidPart")
 }
 
-func TestAStagingFolderThatOthersControlGetsNoParts(t *testing.T) {
-	for name, row := range map[string]struct {
-		open  func(*testing.T, Config) *server
-		owner int
-		mode  os.FileMode
-	}{
-		"others can write to it": {openWithoutRoot, -1, 0o777},
-		"a colleague owns it":    {openAsRoot, bob, 0o755},
-	} {
-		t.Run(name, func(t *testing.T) {
-			s := startSite(t, t.TempDir(), row.open)
-			u := s.Begin("a").SendAll(firstPart)
-			slots := s.slotsOf(u)
-			must(t, os.Chown(s.stagingOf(u), row.owner, -1))
-			must(t, os.Chmod(s.stagingOf(u), row.mode))
-			s.WantCode(u.Send(2, "end"), "AccessDenied")
-			s.WantCode(u.Complete(1), "AccessDenied")
-			must(t, u.Abort())
-			wantFile(t, slots, firstPart)
-		})
+func TestAStagingFolderThatOthersCanWriteGetsNoParts(t *testing.T) {
+	s := startSite(t, t.TempDir(), openWithoutRoot)
+	u := s.Begin("a").SendAll(firstPart)
+	must(t, os.Chmod(s.stagingOf(u), 0o770))
+	s.WantCode(u.Send(2, "end"), "AccessDenied")
+	s.WantCode(u.Complete(1), "AccessDenied")
+	must(t, u.Abort())
+	must(t, s.RemoveBucket())
+}
+
+func TestTheStagingFolderOfAColleagueIsOnlyReported(t *testing.T) {
+	s := startSite(t, t.TempDir(), openAsRoot)
+	u := s.Begin("a").SendAll(firstPart)
+	slots := s.slotsOf(u)
+	must(t, os.Chown(s.stagingOf(u), bob, -1))
+	must(t, os.Chmod(s.stagingOf(u), 0o755))
+	s.WantCode(u.Send(2, "end"), "AccessDenied")
+	s.WantCode(u.Complete(1), "AccessDenied")
+	must(t, u.Abort())
+	wantFile(t, slots, firstPart)
+	s.wantReport(u)
+}
+
+// wantReport checks that the log names a staging folder that the server has left.
+func (s *site) wantReport(u *servertest.Upload) {
+	s.T.Helper()
+	if want := fmt.Sprintf("as root, remove the folder %q", s.stagingOf(u)); !strings.Contains(s.log.String(), want) {
+		s.T.Errorf("the log lacks %s: %s", want, s.log)
 	}
+}
+
+// TestALastPartThatArrivesFirstGetsItsSlot sends part 1 when the server has begun the last part.
+func TestALastPartThatArrivesFirstGetsItsSlot(t *testing.T) {
+	s := startSite(t, t.TempDir(), openWithoutRoot)
+	s.server.firstPartTimeout = time.Minute
+	u, last := s.Begin("a"), secondPart[1:]
+	u.ETags[2] = fmt.Sprintf(`"%x"`, md5.Sum([]byte(last)))
+	var sender sync.WaitGroup
+	sender.Go(func() { s.WantCode(s.Resume(u.Key, u.ID).Send(2, last), "") })
+	wait.For(t, func() error {
+		locks, err := (&upload{request: &request{server: s.server}, id: u.ID}).openLocks()
+		must(t, err)
+		defer locks.Close()
+		probe := &unix.Flock_t{Type: unix.F_WRLCK, Start: locks.start + transferByte, Len: 1}
+		if err := setLock(locks.File, unix.F_OFD_GETLK, probe); err != nil || probe.Type == unix.F_UNLCK {
+			return fmt.Errorf("no part is arriving: %v", err)
+		}
+		return nil
+	})
+	u.SendAll(firstPart)
+	sender.Wait()
+	s.slotsOf(u)
+	must(t, u.Complete(1, 2))
+	s.Want("a", firstPart+last)
 }
 
 func TestALongBodyStaysOutOfTheNextSlot(t *testing.T) {
@@ -274,6 +308,7 @@ func TestExpiryRemovesOnlyTheFilesOfItsUpload(t *testing.T) {
 	if _, err := os.Lstat(slots); err == nil || len(s.Uploads()) > 0 {
 		t.Errorf("the upload or its parts remain; the log has: %s", s.log)
 	}
+	s.wantReport(u)
 }
 
 func TestExpiryHasOnlyThePermissionsOfItsUser(t *testing.T) {
@@ -284,9 +319,7 @@ func TestExpiryHasOnlyThePermissionsOfItsUser(t *testing.T) {
 	must(t, os.Chmod(s.path("dir"), 0o700))
 	s.expireAll()
 	wantFile(t, slots, firstPart)
-	if want := fmt.Sprintf("as root, remove the folder %q", s.stagingOf(u)); !strings.Contains(s.log.String(), want) {
-		t.Errorf("the log lacks %s: %s", want, s.log)
-	}
+	s.wantReport(u)
 
 	must(t, os.Chown(s.path("dir"), alice, users))
 	s.server.ExpireUploads(t.Context(), time.Time{})

@@ -21,7 +21,7 @@ type uploadLocks struct {
 
 // The bytes of an upload's range. Byte N between them stands for the slot of part N.
 const (
-	endByte      = 0                      // exclusive for a completion or abort
+	endByte      = 0                      // exclusive for a completion or abort, and shared while a part is recorded
 	transferByte = multipart.MaxParts + 1 // shared by the requests that are sending a part
 	lockRange    = 1 << 14
 )
@@ -35,6 +35,9 @@ func (u *upload) openLocks() (uploadLocks, error) {
 
 // beginEnd waits for a running completion or abort.
 func (l uploadLocks) beginEnd() error { return l.set(unix.F_OFD_SETLKW, unix.F_WRLCK, endByte, 1) }
+
+// excludeEnd waits for a running completion or abort, and keeps another from starting.
+func (l uploadLocks) excludeEnd() error { return l.set(unix.F_OFD_SETLKW, unix.F_RDLCK, endByte, 1) }
 
 // beginTransfer keeps the upload from expiring.
 func (l uploadLocks) beginTransfer() error {

@@ -1,6 +1,7 @@
 package servertest
 
 import (
+	"bufio"
 	"bytes"
 	"context"
 	"errors"
@@ -12,6 +13,7 @@ import (
 	"net/url"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	signer "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
@@ -233,21 +235,56 @@ func Unsigned(o *s3.Options) {
 
 // Stall sends the first half of a part, which must be larger than the buffers of a socket. finish sends the rest.
 func (u *Upload) Stall(number int32, content string) (finish func() error) {
-	u.T.Helper()
+	return u.stall(content, func(body io.Reader) error {
+		_, err := u.stream(number, body, len(content))
+		return err
+	})
+}
+
+// StallPut is [Upload.Stall] for an object.
+func (c *Client) StallPut(key, content string) (finish func() error) {
+	return c.stall(content, func(body io.Reader) error {
+		_, err := c.PutObject(c.T.Context(), &s3.PutObjectInput{Bucket: c.Bucket, Key: &key, Body: body, ContentLength: aws.Int64(int64(len(content)))}, Unsigned)
+		return err
+	})
+}
+
+func (c *Client) stall(content string, send func(io.Reader) error) (finish func() error) {
 	body, sender := io.Pipe()
 	result := make(chan error, 1)
 	go func() {
-		_, err := u.stream(number, struct{ io.Reader }{body}, len(content)) // the SDK sends a pipe without its length
+		err := send(struct{ io.Reader }{body}) // the SDK sends a pipe without its length
 		body.Close()
 		result <- err
 	}()
 	_, err := io.WriteString(sender, content[:len(content)/2])
-	Must(u.T, err)
+	Must(c.T, err)
 	return func() error {
 		_, _ = io.WriteString(sender, content[len(content)/2:]) // the result has the error
 		sender.Close()
 		return <-result
 	}
+}
+
+// PutHalf ends the connection after half of a body, and returns the status of the response.
+func (c *Client) PutHalf(target, content string) int {
+	const unsigned = "UNSIGNED-PAYLOAD"
+	r, err := http.NewRequest(http.MethodPut, "http://s3"+target, strings.NewReader(content))
+	Must(c.T, err)
+	r.Header.Set("X-Amz-Content-Sha256", unsigned)
+	key := aws.Credentials{AccessKeyID: AccessKey, SecretAccessKey: Secret}
+	Must(c.T, signer.NewSigner().SignHTTP(c.T.Context(), key, r, unsigned, "s3", "us-east-1", time.Now()))
+	var whole bytes.Buffer
+	Must(c.T, r.Write(&whole))
+	conn, err := c.transport.DialContext(c.T.Context(), "", "")
+	Must(c.T, err)
+	defer conn.Close()
+	_, err = conn.Write(whole.Next(whole.Len() - len(content)/2))
+	Must(c.T, errors.Join(err, conn.(*net.UnixConn).CloseWrite()))
+	response, err := http.ReadResponse(bufio.NewReader(conn), r)
+	Must(c.T, err)
+	defer response.Body.Close()
+	return response.StatusCode
 }
 
 // SendAll uploads parts, from number 1 on.

@@ -66,6 +66,8 @@ func Conformance(t *testing.T, open Mode) {
 		{name: "a completion succeeds only if its upload became the object", run: testEndedUploads},
 		{name: "an upload survives a rejected completion", run: testRejectedCompletions},
 		{name: "a stalled part changes no object and revives no upload", run: testStalledParts},
+		{name: "a part that arrives during the completion waits for it", run: testLateParts},
+		{name: "an interrupted body replaces no object and no part", run: testInterruptedBodies},
 		{name: "uploads do not keep a bucket from being deleted", run: testBucketDeletion},
 		{name: "a slow request keeps its client waiting", run: testSlowRequests, config: fileserver.Config{KeepAlive: time.Millisecond}},
 		{name: "only idle uploads expire", run: testExpiry},

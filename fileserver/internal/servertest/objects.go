@@ -127,6 +127,7 @@ func testRejectedUploads(s *site) {
 		_, err := s.PutObject(s.t.Context(), &s3.PutObjectInput{Bucket: s.Bucket, Key: &key, Body: strings.NewReader(Random(1, 1<<20)), ChecksumCRC32: new("AAAAAA==")})
 		s.WantCode(err, "BadDigest")
 	}
+	s.WantCode(s.Put("dir//a", "x"), "InvalidArgument") // it would be another name of dir/a
 	s.Want("a", "old")
 	s.wantListing("/", "a")
 	s.wantNoParts()

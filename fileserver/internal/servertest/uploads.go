@@ -14,6 +14,7 @@ import (
 	"sync"
 	"sync/atomic"
 	"syscall"
+	"testing"
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
@@ -144,6 +145,7 @@ func testRejectedCompletions(s *site) {
 		s.WantCode(err, want)
 	}
 	s.onSync.Store(new(func() error { return syscall.EIO }))
+	s.WantCode(u.Complete(1, 2), "InternalError") // it must keep the unlisted part
 	s.WantCode(u.Complete(1, 2, 3), "InternalError")
 	s.onSync.Store(nil)
 	s.Want("a", "old")
@@ -170,6 +172,42 @@ func testStalledParts(s *site) {
 	s.wantNoParts("dir/a")
 }
 
+// testInterruptedBodies cuts the connection in the middle of a body that has no checksum.
+func testInterruptedBodies(s *site) {
+	first, other := Random(1, PartSize), Random(2, PartSize)
+	s.must(s.Put("a", "old"))
+	u := s.Begin("a").SendAll(first, "end")
+	for _, target := range []string{"/bucket/a", "/bucket/a?partNumber=1&uploadId=" + u.ID} {
+		if status := s.PutHalf(target, other); status != http.StatusBadRequest {
+			s.t.Errorf("%s: the status is %d", target, status)
+		}
+	}
+	s.Want("a", "old")
+	s.must(u.Complete(1, 2))
+	s.Want("a", first+"end")
+}
+
+// testLateParts finishes the first attempt of a part, which has the same content, while the completion runs.
+func testLateParts(s *site) {
+	content := Random(1, PartSize)
+	u := s.Begin("a")
+	finish := u.Stall(1, content)
+	u.SendAll(content, "end")
+	var late sync.WaitGroup
+	defer late.Wait()
+	var count atomic.Int32
+	s.onSync.Store(new(func() error {
+		if count.Add(1) == 1 {
+			late.Go(func() { s.WantCode(finish(), "NoSuchUpload") })
+			wait.Until(s.t, "the late part is complete", func() bool { return count.Load() > 1 })
+			pause(s.t, "a part that does not wait replaces its retry")
+		}
+		return nil
+	}))
+	s.must(u.Complete(1, 2))
+	s.Want("a", content+"end")
+}
+
 func testBucketDeletion(s *site) {
 	content := Random(1, 1<<20)
 	kept := s.Begin("dir/deep/a").SendAll(content)
@@ -183,6 +221,10 @@ func testBucketDeletion(s *site) {
 	if n := len(s.Uploads()); n != 2 {
 		s.t.Errorf("%d uploads remain after the rejected deletions, want 2", n)
 	}
+	finish := s.StallPut("arriving", Random(2, PartSize))
+	s.WantCode(s.RemoveBucket(), "BucketNotEmpty")
+	s.must(finish())
+	s.must(s.Delete("arriving"))
 	s.must(s.RemoveBucket())
 	s.must(s.MakeBucket())
 	s.WantCode(kept.Complete(1), "NoSuchUpload")
@@ -204,9 +246,9 @@ func (c *headerCounter) Do(r *http.Request) (*http.Response, error) {
 // whileDiskHangs sends requests one after the other, and lets the disk respond only when each has received a header.
 func (s *site) whileDiskHangs(result error, requests ...func(*Client) error) []error {
 	release := make(chan struct{})
-	var hasHung atomic.Bool
+	var hanging atomic.Int32
 	s.onSync.Store(new(func() error {
-		hasHung.Store(true)
+		hanging.Add(1)
 		<-release
 		return result
 	}))
@@ -223,10 +265,11 @@ func (s *site) whileDiskHangs(result error, requests ...func(*Client) error) []e
 			results[i] = request(client)
 			finished.Add(1)
 		})
-		wait.Until(s.t, "the client receives a header", func() bool { return hasHung.Load() && int(headers.count.Load()) > i })
+		wait.Until(s.t, "the client receives a header", func() bool { return hanging.Load() > 0 && int(headers.count.Load()) > i })
 	}
-	if finished.Load() > 0 {
-		s.t.Error("a request has ended while the disk hangs")
+	pause(s.t, "a request that does not wait reaches the disk")
+	if finished.Load() > 0 || hanging.Load() > 1 {
+		s.t.Errorf("while the disk hangs, %d requests have ended and %d are writing", finished.Load(), hanging.Load())
 	}
 	return results
 }
@@ -266,7 +309,7 @@ func testExpiry(s *site) {
 	}
 
 	cutoff := time.Now()
-	wait.Until(s.t, "the coarse clock of the file system passes the cutoff", func() bool { return time.Since(cutoff) > 50*time.Millisecond })
+	pause(s.t, "the coarse clock of the file system passes the cutoff")
 	s.must(active.Send(2, "end"))
 	s.files.ExpireUploads(ctx, cutoff)
 	s.must(active.Complete(1, 2))
@@ -286,6 +329,12 @@ func testExpiry(s *site) {
 	s.must(s.Delete("dir/kept"))
 	s.wantListing("/", "active")
 	s.wantNoParts("active")
+}
+
+// pause gives something that a test cannot observe time to happen.
+func pause(t testing.TB, description string) {
+	start := time.Now()
+	wait.Until(t, description, func() bool { return time.Since(start) > 50*time.Millisecond })
 }
 
 func testPeriodicExpiry(s *site) {
