@@ -60,6 +60,7 @@ func Serve(ctx context.Context, files Backend, config Config) error {
 		MaxConnections: maxRequests, MaxRequests: maxRequests, MultipartMaxParts: multipart.MaxParts,
 		KeepAlive: true, Quiet: true,
 		S3Options: []s3api.Option{
+			s3api.WithMiddleware("/", drainRejectedBody),
 			s3api.WithMiddleware("/", rejectUnless(checkQueryIDs)),
 			s3api.WithMiddleware("/", rejectUnless(files.CheckRequest)),
 			s3api.WithMiddleware("/", keepClientWaiting(cmp.Or(config.KeepAlive, defaultKeepAlive))),

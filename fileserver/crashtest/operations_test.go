@@ -64,8 +64,9 @@ var operations = []operation{
 	{"deletion of several objects", (*worker).removeSeveral},
 	{"deletion of the current version", func(w *worker) change { return w.removeVersion(0) }},
 	{"deletion of an old version", func(w *worker) change { return w.removeVersion(1) }},
-	{"new folder", func(w *worker) change { return w.setFolder(true) }},
-	{"deletion of a folder", func(w *worker) change { return w.setFolder(false) }},
+	{"new folder", func(w *worker) change { return w.put(w.newFolder(), false) }},
+	{"overwrite of a folder", func(w *worker) change { return w.put(w.existingKey(w.folderKey()), false) }},
+	{"deletion of a folder", func(w *worker) change { return w.remove(w.existingKey(w.folderKey())) }},
 	{"start of an upload", func(w *worker) change { return w.begin(w.key()) }},
 	{"part", func(w *worker) change { return w.sendPart(w.openUpload(), 2, 1+w.random.IntN(20_000)) }},
 	{"completion", func(w *worker) change { return w.complete(false) }},
@@ -133,6 +134,9 @@ func (w *worker) text(size int) string { return servertest.Random(w.random.Uint6
 func (w *worker) put(key string, isLarge bool) change {
 	content, note := w.text(1+w.random.IntN(20_000)), fmt.Sprint(w.random.Uint32())
 	tags := "k=" + note
+	if strings.HasSuffix(key, "/") {
+		content = ""
+	}
 	if isLarge {
 		for i := range 8 {
 			tags += fmt.Sprintf("&k%d=%s", i, strings.Repeat("v", 250))
@@ -244,15 +248,13 @@ func (w *worker) removeVersionOf(key string, index int) change {
 	}
 }
 
-func (w *worker) setFolder(exists bool) change {
-	key := []string{"dir/", "empty/deep/"}[w.random.IntN(2)]
-	create := change{send: func() error { return w.Put(key, "") }, apply: func(s state) { s.write(key, version{}) }}
-	if exists {
-		w.do(w.remove(key))
-		return create
-	}
-	w.do(create)
-	return w.remove(key)
+func (w *worker) folderKey() string { return []string{"dir/", "empty/deep/"}[w.random.IntN(2)] }
+
+// newFolder returns the key of a folder object that does not exist.
+func (w *worker) newFolder() string {
+	key := w.folderKey()
+	w.do(w.remove(key))
+	return key
 }
 
 func (w *worker) upload(key string) *servertest.Upload {

@@ -28,6 +28,7 @@ const (
 	checksumsAttribute       = "checksums"
 	defaultChecksumAttribute = "part-crc64nvme" // of a part whose upload has no checksum algorithm
 	etagAttribute            = "etag"
+	keyAttribute             = "objname" // of the folder with the uploads of an object
 	deleteMarkerAttribute    = "delete-marker"
 	tagsAttribute            = "X-Amz-Tagging"
 	metadataAttribute        = "metadata"

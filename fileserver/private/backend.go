@@ -125,8 +125,6 @@ func explain(err error) error {
 		return s3err.GetAPIError(s3err.ErrQuotaExceeded)
 	case syscall.ENOSPC:
 		return s3err.GetAPIError(s3err.ErrNoSpaceLeftOnDevice)
-	case syscall.EROFS:
-		return s3err.GetAPIError(s3err.ErrMethodNotAllowed)
 	}
 	return err
 }

@@ -151,6 +151,10 @@ func TestFolderObjects(t *testing.T) {
 		s.want("f/", "", " [] map[]")
 		must(t, s.copy("g/", "f/"))
 		s.want("g/", "", " [] map[]")
+		must(t, s.copy("file", "f/"))
+		if object, _, err := s.simple.Read("file", nil); err != nil || aws.ToString(object.ContentType) == "application/x-directory" {
+			t.Errorf("the copy of a folder is %v, %v", object, err)
+		}
 	})
 }
 

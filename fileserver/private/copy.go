@@ -130,6 +130,9 @@ func describeCopy(in *s3response.CopyObjectInput, from *file) (s3response.PutObj
 		put.Metadata = in.Metadata
 	} else {
 		inherited = from.attributes.only(propertyAttributes...)
+		if from.isFolder() || strings.HasSuffix(*in.Key, "/") { // the content type shows which objects are folders
+			inherited = inherited.only(metadataAttribute)
+		}
 	}
 	if in.TaggingDirective == types.TaggingDirectiveReplace {
 		put.Tagging = in.Tagging

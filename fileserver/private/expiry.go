@@ -8,9 +8,6 @@ import (
 	"time"
 )
 
-// keyAttribute of the folder with an object's uploads holds the object's key.
-const keyAttribute = "objname"
-
 // ExpireUploads implements [fileserver.Backend].
 func (b *Backend) ExpireUploads(ctx context.Context, cutoff time.Time) {
 	if cutoff.IsZero() {

@@ -1,92 +1,24 @@
 package private
 
 import (
-	"context"
 	"errors"
 	"io/fs"
 	"os"
 	"path/filepath"
 	"syscall"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/versity/versitygw/backend/meta"
 	"github.com/versity/versitygw/backend/posix"
-	"github.com/versity/versitygw/s3response"
 
 	"github.com/doorward/doorward/fileserver/durable"
 )
-
-// putFolder stores a folder object (a key that ends with a slash). Its directory is not replaced, so its previous tags
-// and metadata must be removed.
-func (b *Backend) putFolder(ctx context.Context, in s3response.PutObjectInput, inherited attributes) (s3response.PutObjectOutput, error) {
-	object := location{*in.Bucket, *in.Key}
-	defer b.writers.lock(object.path())()
-	out, err := b.makeFolderObject(ctx, in)
-	if err != nil {
-		return out, err
-	}
-	for name, isGiven := range map[string]bool{tagsAttribute: aws.ToString(in.Tagging) != "", metadataAttribute: len(in.Metadata) > 0} {
-		if _, isInherited := inherited[name]; isGiven || isInherited {
-			continue
-		}
-		if err := b.removeAttribute(object, name); err != nil {
-			return out, err
-		}
-	}
-	return out, b.storeAttributes(object, inherited.only(tagsAttribute, metadataAttribute))
-}
-
-func (b *Backend) makeFolderObject(ctx context.Context, in s3response.PutObjectInput) (out s3response.PutObjectOutput, _ error) {
-	b.folders.RLock()
-	defer b.folders.RUnlock()
-	if aws.ToInt64(in.ContentLength) == 0 { // otherwise versitygw rejects the request
-		if _, err := b.versioningOf(ctx, *in.Bucket); err != nil {
-			return out, err
-		}
-		if err := b.disk.MakeFolders(filepath.Join(*in.Bucket, *in.Key)); err != nil {
-			return out, err
-		}
-	}
-	return b.Posix.PutObject(ctx, in)
-}
-
-// deleteFolder deletes a folder object. A directory with content stays as an implied folder.
-func (b *Backend) deleteFolder(object location) error {
-	b.folders.Lock()
-	err := syscall.Rmdir(object.path())
-	b.folders.Unlock()
-	if err == syscall.ENOTEMPTY || err == syscall.EEXIST {
-		err = b.removeAttribute(object, etagAttribute)
-		b.prune(object.child("deleted")) // its content may have been deleted meanwhile
-		return err
-	}
-	if err != nil {
-		return err
-	}
-	if err := b.store.DeleteAttributes(object.bucket, object.key); err != nil {
-		return err
-	}
-	b.prune(object)
-	return nil
-}
-
-// removeImplied removes an empty folder that a deletion names although it is no object.
-func (b *Backend) removeImplied(object location) error {
-	if !object.isFolder() {
-		return nil
-	}
-	if err := b.deleteFolder(object); !durable.IsMissing(err) {
-		return err
-	}
-	return nil
-}
 
 // prune removes the empty implied folders above a removed file.
 func (b *Backend) prune(removed location) {
 	b.folders.Lock()
 	defer b.folders.Unlock()
 	dir := location{removed.bucket, filepath.Dir(filepath.Clean(removed.key))}
-	for dir.key != "." && dir.key != "/" && dir.key != posix.MetaTmpMultipartDir && b.removeFolderLocked(dir) {
+	for dir.key != "." && dir.key != "/" && dir.key != posix.MetaTmpDir && dir.key != posix.MetaTmpMultipartDir && b.removeFolderLocked(dir) {
 		dir.key = filepath.Dir(dir.key)
 	}
 }

@@ -21,6 +21,7 @@ func (b *Backend) removeLeftovers() error {
 		for _, top := range []string{bucket.key, filepath.Join(b.dirs.versions(), bucket.key)} {
 			b.discardDrafts(location{top, posix.MetaTmpDir})
 		}
+		b.finishIntents(location{bucket.key, posix.MetaTmpDir})
 	}
 	for dir := range allUploads() {
 		if err := b.reopenUpload(dir); err != nil {
@@ -34,6 +35,18 @@ func (b *Backend) discardDrafts(dir location) {
 	for _, e := range entriesOf(dir) {
 		if strings.HasPrefix(e.Name(), draftPrefix) {
 			b.discard(dir.child(e.Name()))
+		}
+	}
+}
+
+// finishIntents only logs a failure, because no client has received a response for these folder objects.
+func (b *Backend) finishIntents(dir location) {
+	for intent := range foldersIn(dir) {
+		if !strings.HasPrefix(filepath.Base(intent.key), intentPrefix) {
+			continue
+		}
+		if err := b.finishIntent(intent); err != nil {
+			fmt.Fprintf(b.log, "doorward-s3: cannot finish the interrupted upload of a folder object in %q: %v\n", dir.bucket, err)
 		}
 	}
 }

@@ -16,6 +16,7 @@ import (
 	"github.com/versity/versitygw/s3response"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
 // upload is the folder of an unfinished multipart upload. It has a file for each part, and the attributes of the object.
@@ -56,12 +57,20 @@ func (b *Backend) CreateMultipartUpload(ctx context.Context, in s3response.Creat
 	if err := b.disk.MakeFolders(object.uploads().path()); err != nil {
 		return out, explain(err)
 	}
+	if err := b.storeAttributes(object.uploads(), attributes{keyAttribute: []byte(object.key)}); err != nil { // first, because listings omit an upload without it
+		return out, explain(err)
+	}
 	out, err := b.Posix.CreateMultipartUpload(ctx, in)
 	if err != nil {
 		return out, explain(err)
 	}
 	// Not observable: the store has just synced the upload's content type, which commits its name on ext4 and XFS.
 	return out, b.disk.SyncPath(object.uploads().path())
+}
+
+func (b *Backend) ListMultipartUploads(ctx context.Context, in *s3.ListMultipartUploadsInput) (s3response.ListMultipartUploadsResult, error) {
+	all, err := b.Posix.ListMultipartUploads(ctx, &s3.ListMultipartUploadsInput{Bucket: in.Bucket, Prefix: in.Prefix, MaxUploads: aws.Int32(math.MaxInt32)})
+	return multipart.List(in, all.Uploads), err
 }
 
 // UploadPart has versitygw write the part under a negative number, which is its draft: no request can name or list it.

@@ -28,12 +28,12 @@ func (b *Backend) put(ctx context.Context, in s3response.PutObjectInput, inherit
 	if err := b.checkTarget(object, conditions); err != nil { // before the client sends the content
 		return out, err
 	}
-	if object.isFolder() {
-		return b.putFolder(ctx, in, inherited)
-	}
 	draft := object.newDraft()
 	defer b.discard(draft)
 	in.Key = &draft.key
+	if object.isFolder() {
+		in.Key = new(draft.key + "/")
+	}
 	in.IfMatch, in.IfNoneMatch = nil, nil
 	out, err := b.Posix.PutObject(ctx, in)
 	if err != nil {
@@ -41,6 +41,9 @@ func (b *Backend) put(ctx context.Context, in s3response.PutObjectInput, inherit
 	}
 	if err := b.storeAttributes(draft, inherited); err != nil {
 		return out, err
+	}
+	if object.isFolder() {
+		return out, b.publishFolder(draft, object, conditions)
 	}
 	out.VersionID, err = b.publish(ctx, draft, object, conditions)
 	return out, err

@@ -153,12 +153,29 @@ func (a *assembly) openBase() *draft {
 	}
 	err := a.request.asCaller(func() (err error) {
 		d.file, err = openStaged(a.staging, d.name, unix.O_WRONLY)
+		if err == nil && !hasDefaultAccess(d) {
+			d.file.Close()
+			return unix.ENOENT
+		}
 		return err
 	})
 	if err != nil {
 		return nil
 	}
 	return d
+}
+
+// hasDefaultAccess reports whether a staged file has the access that a new file in its object's folder gets now. The
+// folder's group or default ACL can change during an upload.
+func hasDefaultAccess(d *draft) bool {
+	fd, err := d.parent.createUnlinked(0o666)
+	if err != nil {
+		return false
+	}
+	defer unix.Close(fd)
+	wanted, err1 := accessOf(fd)
+	actual, err2 := accessOf(int(d.file.Fd()))
+	return err1 == nil && err2 == nil && wanted.equals(actual)
 }
 
 func (a *assembly) publishInPlace(d *draft) error {

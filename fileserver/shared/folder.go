@@ -84,9 +84,9 @@ func (f folder) readNames(limit int) ([]string, error) {
 }
 
 // createUnlinked creates a file, removes its name, and returns its descriptor.
-func (f folder) createUnlinked() (int, error) {
+func (f folder) createUnlinked(mode uint32) (int, error) {
 	name := newTempName()
-	fd, err := f.open(name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL, 0o600)
+	fd, err := f.open(name, unix.O_WRONLY|unix.O_CREAT|unix.O_EXCL, mode)
 	if err != nil {
 		return -1, err
 	}
@@ -99,7 +99,7 @@ func (f folder) createUnlinked() (int, error) {
 
 // checkWritable tries to create a file, because access(2) ignores the file system IDs.
 func (f folder) checkWritable() error {
-	fd, err := f.createUnlinked()
+	fd, err := f.createUnlinked(0o600)
 	if err != nil {
 		return err
 	}

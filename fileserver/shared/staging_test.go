@@ -83,11 +83,29 @@ func TestPartsOfOneSizeBecomeTheObjectInPlace(t *testing.T) {
 	}
 	slots, err := os.Stat(s.slotsOf(u))
 	must(t, err)
-	must(t, os.Chmod(s.slotsOf(u), 0o755|os.ModeSetuid))
+	must(t, os.Chmod(s.slotsOf(u), slots.Mode()|os.ModeSetuid))
 	must(t, u.Complete(1, 2, 3))
 	s.Want("a", firstPart+secondPart+"end")
 	if object, err := os.Stat(s.path("a")); err != nil || !os.SameFile(slots, object) || object.Mode()&os.ModeSetuid != 0 {
 		t.Errorf("the object is %v, %v; want the slot file without set-ID bits", object, err)
+	}
+}
+
+func TestAnUploadGetsTheDefaultACLOfItsCompletion(t *testing.T) {
+	s := startSite(t, t.TempDir(), openWithoutRoot)
+	const defaultACL = "system.posix_acl_default"
+	withReader := acl{fileOwner: 7, {namedUser, bob}: 5, fileGroup: 0, aclMask: 5, others: 0}
+	if err := unix.Setxattr(s.folder, defaultACL, withReader.encode(), 0); err != nil {
+		t.Skipf("NOT TESTED: TMPDIR has no ACLs: %v", err)
+	}
+	kept, revoked := s.Begin("kept").SendAll(firstPart, "end"), s.Begin("revoked").SendAll(firstPart, "end")
+	must(t, kept.Complete(1, 2))
+	must(t, unix.Removexattr(s.folder, defaultACL))
+	must(t, revoked.Complete(1, 2))
+	for key, wantsEntry := range map[string]bool{"kept": true, "revoked": false} {
+		if a, _ := s.accessOf(key); (a.acl[grantee{namedUser, bob}] != 0) != wantsEntry {
+			t.Errorf("%s has %+v", key, a)
+		}
 	}
 }
 
@@ -309,6 +327,16 @@ func TestExpiryRemovesOnlyTheFilesOfItsUpload(t *testing.T) {
 		t.Errorf("the upload or its parts remain; the log has: %s", s.log)
 	}
 	s.wantReport(u)
+}
+
+func TestExpiryForgetsTheUploadsOfABucketThatAShellHasRemoved(t *testing.T) {
+	s := startSite(t, t.TempDir(), openWithoutRoot)
+	s.Begin("dir/a").SendAll("x")
+	must(t, os.RemoveAll(s.folder))
+	s.expireAll()
+	if left, _ := filepath.Glob(filepath.Join(s.server.Dir, stateDir, bucketState("bucket"), "uploads", "*")); len(left) > 0 {
+		t.Errorf("%v remains: %s", left, s.log)
+	}
 }
 
 func TestExpiryHasOnlyThePermissionsOfItsUser(t *testing.T) {

@@ -14,7 +14,7 @@ import (
 func (r *request) syncFolder(dir folder) error {
 	fd, err := dir.open(".", unix.O_RDONLY|unix.O_DIRECTORY, 0)
 	if err == unix.EACCES { // a drop box cannot be opened, but syncing a new file in it commits the journal
-		fd, err = dir.createUnlinked()
+		fd, err = dir.createUnlinked(0o600)
 	}
 	if err != nil {
 		return err

@@ -9,19 +9,17 @@ import (
 	"errors"
 	"io/fs"
 	"path"
-	"slices"
 	"time"
 
-	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/google/uuid"
-	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
 // uploadFile describes a multipart upload. Its folder in [stateDir] also has a description of each part.
@@ -156,18 +154,10 @@ func (s *server) ListMultipartUploads(ctx context.Context, in *s3.ListMultipartU
 	if err != nil {
 		return out, err
 	}
-	out = s3response.ListMultipartUploadsResult{Bucket: r.bucket, Prefix: aws.ToString(in.Prefix), Delimiter: aws.ToString(in.Delimiter),
-		KeyMarker: aws.ToString(in.KeyMarker), UploadIDMarker: aws.ToString(in.UploadIdMarker), MaxUploads: int(aws.ToInt32(in.MaxUploads))}
-	found, err := backend.ListMultipartUploads(uploads, out.Prefix, out.Delimiter, out.KeyMarker, out.UploadIDMarker, out.MaxUploads)
-	if err != nil {
-		return out, err
-	}
-	out.Uploads, out.CommonPrefixes, out.IsTruncated = found.Uploads, found.CommonPrefixes, found.IsTruncated
-	out.NextKeyMarker, out.NextUploadIDMarker = found.NextKeyMarker, found.NextUploadIDMarker
-	return out, nil
+	return multipart.List(in, uploads), nil
 }
 
-// readUploads returns the caller's uploads, by key and age.
+// readUploads returns the caller's uploads.
 func (r *request) readUploads() (uploads []s3response.Upload, _ error) {
 	entries, err := fs.ReadDir(r.state.FS(), r.uploadsDir())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
@@ -183,8 +173,5 @@ func (r *request) readUploads() (uploads []s3response.Upload, _ error) {
 		uploads = append(uploads, s3response.Upload{Key: u.Key, UploadID: u.id, Initiated: u.Initiated, StorageClass: types.StorageClassStandard,
 			ChecksumAlgorithm: types.ChecksumAlgorithm(u.Record.Checksum.Algorithm), ChecksumType: types.ChecksumType(u.Record.Checksum.Type)})
 	}
-	slices.SortFunc(uploads, func(a, b s3response.Upload) int {
-		return cmp.Or(cmp.Compare(a.Key, b.Key), a.Initiated.Compare(b.Initiated))
-	})
 	return uploads, nil
 }

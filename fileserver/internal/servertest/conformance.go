@@ -64,6 +64,7 @@ func Conformance(t *testing.T, open Mode) {
 		{name: "an object consists of the listed parts", run: testRandomUploads},
 		{name: "parts have checksums, also if they are copies", run: testPartChecksums},
 		{name: "a completion succeeds only if its upload became the object", run: testEndedUploads},
+		{name: "each upload is listed once, on any page", run: testListingsOfUploads},
 		{name: "an upload survives a rejected completion", run: testRejectedCompletions},
 		{name: "a stalled part changes no object and revives no upload", run: testStalledParts},
 		{name: "a part that arrives during the completion waits for it", run: testLateParts},

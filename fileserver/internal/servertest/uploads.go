@@ -109,7 +109,7 @@ func testEndedUploads(s *site) {
 	aborted := s.Begin("a").SendAll("old") // even with the ETag of the object
 	s.must(aborted.Abort())
 	s.WantCode(aborted.Complete(1), "NoSuchUpload")
-	s.WantCode(aborted.Send(2, "late"), "NoSuchUpload")
+	s.WantCode(aborted.Send(2, Random(1, PartSize)), "NoSuchUpload")
 	aborted.ID = "00000000-0000-0000-0000-000000000000"
 	s.WantCode(aborted.Complete(1), "NoSuchUpload")
 
@@ -123,6 +123,40 @@ func testEndedUploads(s *site) {
 	s.must(s.Put("a", "replaced"))
 	s.WantCode(first.Complete(1), "NoSuchUpload")
 	s.Want("a", "replaced")
+}
+
+func testListingsOfUploads(s *site) {
+	for _, key := range []string{"a", "a", "a", "b", "dir/a", "dir/b", "e"} {
+		s.Begin(key)
+	}
+	list := func(prefix, delimiter string, size int32, visit func(*Upload)) string {
+		var names []string
+		pages := s3.NewListMultipartUploadsPaginator(s, &s3.ListMultipartUploadsInput{Bucket: s.Bucket, Prefix: &prefix, Delimiter: &delimiter, MaxUploads: &size})
+		for pages.HasMorePages() && len(names) < 20 {
+			page, err := pages.NextPage(s.t.Context())
+			s.must(err)
+			for _, u := range page.Uploads {
+				names = append(names, *u.Key)
+				visit(s.Resume(*u.Key, *u.UploadId))
+			}
+			for _, p := range page.CommonPrefixes {
+				names = append(names, *p.Prefix)
+			}
+		}
+		slices.Sort(names)
+		return strings.Join(names, " ")
+	}
+	const all = "a a a b dir/a dir/b e"
+	for size := range int32(4) {
+		for _, row := range [][3]string{{"", "", all}, {"", "/", "a a a b dir/ e"}, {"dir/", "/", "dir/a dir/b"}} {
+			if got := list(row[0], row[1], size+1, func(*Upload) {}); got != row[2] {
+				s.t.Errorf("pages of %d for %q: %s", size+1, row, got)
+			}
+		}
+	}
+	if got := list("", "", 2, func(u *Upload) { s.must(u.Abort()) }); got != all {
+		s.t.Errorf("a client that aborts each upload lists %s", got)
+	}
 }
 
 func testRejectedCompletions(s *site) {

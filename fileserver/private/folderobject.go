@@ -1,0 +1,125 @@
+package private
+
+import (
+	"cmp"
+	"crypto/rand"
+	"os"
+	"path/filepath"
+	"syscall"
+
+	"github.com/versity/versitygw/backend/posix"
+
+	"github.com/doorward/doorward/fileserver/durable"
+)
+
+// A folder object has a key that ends with a slash. Its directory can have content, so no rename can replace it, and its
+// attributes change one by one. They are therefore first stored in an intent, which the start applies again after a crash.
+
+const (
+	// intentPrefix starts the name of an empty folder beside the drafts, which has the new attributes of a folder object.
+	intentPrefix = "intent-"
+	// targetAttribute of an intent holds the key of its folder object.
+	targetAttribute = "doorward-target"
+)
+
+// folderAttributes are those that an upload of a folder object replaces.
+var folderAttributes = []string{etagAttribute, checksumsAttribute, tagsAttribute, metadataAttribute, "content-type", "website-redirect-location"}
+
+// publishFolder gives a folder object the attributes of a draft, which is an empty folder.
+func (b *Backend) publishFolder(draft, object location, conditions writeConditions) error {
+	defer b.writers.lock(object.path())()
+	if err := b.checkTarget(object, conditions); err != nil {
+		return err
+	}
+	if err := b.storeAttributes(draft, attributes{targetAttribute: []byte(object.key)}); err != nil {
+		return err
+	}
+	intent := location{object.bucket, filepath.Join(posix.MetaTmpDir, intentPrefix+rand.Text())}
+	if err := b.place(draft, intent, object); err != nil {
+		b.discard(intent)
+		return err
+	}
+	return b.finishIntent(intent)
+}
+
+// finishIntent removes the intent also after an error, so that it cannot revert a later change.
+func (b *Backend) finishIntent(intent location) error {
+	failed := b.applyIntent(intent)
+	if err := os.Remove(intent.path()); err != nil {
+		return err
+	}
+	if err := b.disk.SyncPath(filepath.Dir(intent.path())); err != nil {
+		return err
+	}
+	return cmp.Or(failed, b.store.DeleteAttributes(intent.bucket, intent.key))
+}
+
+func (b *Backend) applyIntent(intent location) error {
+	wanted, err := b.loadAttributes(intent)
+	if err != nil {
+		return err
+	}
+	object := location{intent.bucket, string(wanted[targetAttribute])}
+	if err := cmp.Or(checkKey(object.key), checkPath(object.path())); err != nil {
+		return err
+	}
+	b.folders.RLock()
+	defer b.folders.RUnlock()
+	if err := b.disk.MakeFolders(object.path()); err != nil {
+		return err
+	}
+	if info, err := os.Lstat(object.path()); err != nil || !info.IsDir() {
+		return cmp.Or(err, error(syscall.ENOTDIR))
+	}
+	swap := b.swaps.of(object)
+	swap.Lock()
+	defer swap.Unlock()
+	return b.replaceAttributes(object, wanted.only(folderAttributes...))
+}
+
+func (b *Backend) replaceAttributes(object location, wanted attributes) error {
+	old, err := b.loadAttributes(object)
+	if err != nil {
+		return err
+	}
+	for name := range old.only(folderAttributes...) {
+		if _, isWanted := wanted[name]; isWanted {
+			continue
+		}
+		if err := b.removeAttribute(object, name); err != nil {
+			return err
+		}
+	}
+	return b.storeAttributes(object, wanted)
+}
+
+// deleteFolder deletes a folder object. A directory with content stays as an implied folder.
+func (b *Backend) deleteFolder(object location) error {
+	b.folders.Lock()
+	err := syscall.Rmdir(object.path())
+	b.folders.Unlock()
+	if err == syscall.ENOTEMPTY || err == syscall.EEXIST {
+		err = b.removeAttribute(object, etagAttribute)
+		b.prune(object.child("deleted")) // its content may have been deleted meanwhile
+		return err
+	}
+	if err != nil {
+		return err
+	}
+	if err := b.store.DeleteAttributes(object.bucket, object.key); err != nil {
+		return err
+	}
+	b.prune(object)
+	return nil
+}
+
+// removeImplied removes an empty folder that a deletion names although it is no object.
+func (b *Backend) removeImplied(object location) error {
+	if !object.isFolder() {
+		return nil
+	}
+	if err := b.deleteFolder(object); !durable.IsMissing(err) {
+		return err
+	}
+	return nil
+}
