@@ -18,7 +18,7 @@ import (
 
 const usage = `Usage:
   doorward-s3 [OPTIONS] SOCKET OBJECTS METADATA   as ` + "`doorward dev --s3`" + ` starts it
-  doorward-s3 --service [OPTIONS] ADDRESS DIR     for the objects of ` + "`doorward dev --s3`" + `, with the key on standard input
+  doorward-s3 --service [OPTIONS] ADDRESS DIR     for the objects of ` + "`doorward dev --s3`" + `, with ACCESSKEY:SECRET on standard input
   doorward-s3 --shared [OPTIONS] SOCKET DIR       for a directory in which users also work from a shell
 `
 
@@ -156,7 +156,7 @@ func parseExpiry(text string) (time.Duration, error) {
 	}
 	expiry, err := time.ParseDuration(text)
 	if err != nil || expiry != 0 && expiry < minUploadExpiry {
-		return 0, errors.New("want a duration of at least 1m, such as 7d or 12h, or 0 for no expiration")
+		return 0, errors.New("want a duration of at least 1m in one of the units m, h and d, such as 7d or 12h, or 0 for no expiration")
 	}
 	return expiry, nil
 }

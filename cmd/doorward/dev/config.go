@@ -11,6 +11,7 @@ import (
 	"slices"
 	"strconv"
 	"syscall"
+	"time"
 
 	serverconfig "github.com/doorward/doorward/cmd/doorward/config"
 )
@@ -55,7 +56,7 @@ type Config struct {
 
 	// NoSync and UploadExpiry are the S3 server's options --no-sync and --expire-uploads.
 	NoSync       bool
-	UploadExpiry string
+	UploadExpiry time.Duration
 
 	JSON bool      // print a Ready as JSON instead of the welcome
 	Out  io.Writer // the welcome
@@ -72,8 +73,11 @@ func (c *Config) complete() error {
 	if c.Shared && (!c.S3 || c.Objects == "") {
 		return errors.New("--s3-shared serves an existing directory: pass --s3 and --s3-root too")
 	}
-	if (c.NoSync || c.UploadExpiry != "") && !c.S3 {
+	if (c.NoSync || c.UploadExpiry != 0) && !c.S3 {
 		return errors.New("--s3-no-sync and --s3-expire-uploads configure the S3 server that --s3 starts: pass that flag too")
+	}
+	if c.UploadExpiry != 0 && c.UploadExpiry < time.Minute {
+		return fmt.Errorf("--s3-expire-uploads is %v: use at least 1m, such as 7d or 12h", c.UploadExpiry)
 	}
 	if c.S3 {
 		c.unasked = c.defaults()

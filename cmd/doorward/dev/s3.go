@@ -131,8 +131,8 @@ func (c *Config) serverOptions() (options []string) {
 	if c.NoSync {
 		options = append(options, "--no-sync")
 	}
-	if c.UploadExpiry != "" {
-		options = append(options, "--expire-uploads", c.UploadExpiry)
+	if c.UploadExpiry != 0 {
+		options = append(options, "--expire-uploads", c.UploadExpiry.String())
 	}
 	return options
 }
