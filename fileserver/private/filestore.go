@@ -141,7 +141,7 @@ func (s *fileStore) move(from, to location) error {
 	if err := os.Rename(from.path(), to.path()); err != nil {
 		return errors.Join(err, os.Remove(pending))
 	}
-	// Not observable: it matters if the records are on another file system, which could commit the next rename first.
+	// Not observable: the caller syncs this folder next. Before that, another file system could commit the next rename first.
 	if err := s.disk.SyncPath(filepath.Dir(to.path())); err != nil {
 		return err
 	}
@@ -236,7 +236,7 @@ func (s *fileStore) DeleteAttributes(bucket, object string) error {
 	if err := s.removeRecordsLocked(path); err != nil {
 		return err
 	}
-	// Not observable: it matters if the records are on another file system, where a later folder would get a deleted record.
+	// Not observable: only a file that a shell creates at this path after a power failure would get the deleted record.
 	return disk.SyncNearest(s.mirror(path))
 }
 

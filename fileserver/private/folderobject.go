@@ -93,15 +93,24 @@ func (b *Backend) replaceAttributes(object location, wanted attributes) error {
 	return b.storeAttributes(object, wanted)
 }
 
-// deleteFolder deletes a folder object. A directory with content stays as an implied folder.
+// deleteFolder first makes a folder object an implied folder, so that no crash leaves its ETag for a later directory.
 func (b *Backend) deleteFolder(object location) error {
+	if err := b.removeAttribute(object, etagAttribute); err != nil {
+		return err
+	}
+	return b.removeImplied(object)
+}
+
+// removeImplied removes the directory that a deletion names with a final slash, if it is empty.
+func (b *Backend) removeImplied(object location) error {
+	if !object.isFolder() {
+		return nil
+	}
 	b.folders.Lock()
 	err := syscall.Rmdir(object.path())
 	b.folders.Unlock()
-	if err == syscall.ENOTEMPTY || err == syscall.EEXIST {
-		err = b.removeAttribute(object, etagAttribute)
-		b.prune(object.child("deleted")) // its content may have been deleted meanwhile
-		return err
+	if err == syscall.ENOTEMPTY || err == syscall.EEXIST || durable.IsMissing(err) {
+		return nil
 	}
 	if err != nil {
 		return err
@@ -110,16 +119,5 @@ func (b *Backend) deleteFolder(object location) error {
 		return err
 	}
 	b.prune(object)
-	return nil
-}
-
-// removeImplied removes an empty folder that a deletion names although it is no object.
-func (b *Backend) removeImplied(object location) error {
-	if !object.isFolder() {
-		return nil
-	}
-	if err := b.deleteFolder(object); !durable.IsMissing(err) {
-		return err
-	}
 	return nil
 }

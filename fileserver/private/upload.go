@@ -64,7 +64,6 @@ func (b *Backend) CreateMultipartUpload(ctx context.Context, in s3response.Creat
 	if err != nil {
 		return out, explain(err)
 	}
-	// Not observable: the store has just synced the upload's content type, which commits its name on ext4 and XFS.
 	return out, b.disk.SyncPath(object.uploads().path())
 }
 

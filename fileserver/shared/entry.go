@@ -208,7 +208,7 @@ func (r *request) releaseRecord(parent folder, e *entry) error {
 	if !e.external {
 		return nil
 	}
-	// Not observable: it matters if the state is on another file system, which could commit the record's removal first.
+	// Not observable: the caller syncs this folder next. Before that, another file system could commit the record's removal first.
 	if err := r.syncFolder(parent); err != nil {
 		return err
 	}

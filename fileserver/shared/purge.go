@@ -64,7 +64,7 @@ func (u *upload) removeStaging() error {
 		return err
 	}
 	r.pruneFolders()
-	// Not observable: it matters if the state is on another file system, which could commit the end of the record first.
+	// Not observable: no request shows the parts that a power failure would restore without their record.
 	if err := r.syncNearest(path.Dir(r.path())); !isGone(err) {
 		return err
 	}

@@ -42,7 +42,11 @@ func NewDisk(t testing.TB, fileSystem, dir string) *Disk {
 	Must(t, os.WriteFile(image, nil, 0o600))
 	Must(t, os.Truncate(image, diskSize))
 	d := &Disk{Dir: dir, t: t, fileSystem: fileSystem}
-	d.run("mkfs."+fileSystem, "-q", image)
+	args := []string{"-q", image}
+	if fileSystem == "ext4" { // otherwise the kernel initializes the disk in the background, which [Disk.Written] would count
+		args = append(args, "-E", "lazy_itable_init=0")
+	}
+	d.run("mkfs."+fileSystem, args...)
 	d.device = d.run("losetup", "--find", "--show", image)
 	t.Cleanup(func() {
 		_ = unix.Unmount(dir, unix.MNT_DETACH) // a failed test can end between Unmount and Mount
