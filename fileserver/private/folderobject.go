@@ -48,6 +48,7 @@ func (b *Backend) finishIntent(intent location) error {
 	if err := os.Remove(intent.path()); err != nil {
 		return err
 	}
+	// Not observable: an intent that returns would revert only a later change, whose sync commits this removal on ext4 and XFS.
 	if err := b.disk.SyncPath(filepath.Dir(intent.path())); err != nil {
 		return err
 	}
