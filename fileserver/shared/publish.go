@@ -54,8 +54,9 @@ func (r *request) publish(conditions writeConditions, fill func(*os.File) (recor
 	})
 }
 
-// createAttempts limits the retries after a concurrent deletion has removed the empty folder.
-const createAttempts = 5
+// createAttempts limits the retries after a concurrent deletion has removed the empty folder, which stays
+// empty while its name is synced.
+const createAttempts = 20
 
 func (r *request) createDraft(conditions writeConditions) (d *draft, err error) {
 	d = &draft{entry: entry{path: r.path()}, name: newTempName()}
