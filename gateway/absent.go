@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -27,15 +28,15 @@ func (x *exchange) checkNotFound() error {
 		return nil
 	}
 	if p := &d.Placement; p.IsNamed && p.Backend == "" {
-		return errNoSuchBucket
+		return confine.ErrNoSuchBucket
 	}
 	if exists, err := x.bucketExists(); err != nil {
 		return nil // the denial applies even if the server fails
 	} else if !exists {
-		return errNoSuchBucket
+		return confine.ErrNoSuchBucket
 	}
 	before, isObject := strings.CutSuffix(x.in.URL.Path, d.Key)
-	if d.Key == "" || !isObject || isUncleanPath(d.Key) || !x.isAnonymousRead() {
+	if d.Key == "" || !isObject || confine.IsUncleanPath(d.Key) || !x.isAnonymousRead() {
 		return nil
 	}
 	list, listing := x.authzRequest, sidecar.Decision{}
@@ -44,8 +45,8 @@ func (x *exchange) checkNotFound() error {
 	if !listing.Allowed() || listing.Bucket != d.Bucket || listing.Key != "" {
 		return nil
 	}
-	if response, err := x.head(d.Bucket, d.Key); err != nil || response.StatusCode != http.StatusNotFound {
+	if response, err := x.queries().Head(confine.Object{Bucket: d.Bucket, Key: d.Key}, nil); err != nil || response.Status != http.StatusNotFound {
 		return nil
 	}
-	return errNoSuchKey
+	return confine.ErrNoSuchKey
 }

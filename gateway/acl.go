@@ -32,11 +32,11 @@ func (x *exchange) isACLRequest() bool {
 // checkACLFields rejects headers, query parameters and form fields that grant access.
 func (x *exchange) checkACLFields() error {
 	for _, field := range grantFields {
-		if x.hasField(field) {
+		if x.fields().Has(field) {
 			return errGrant
 		}
 	}
-	canned := x.fieldValues(cannedACL)
+	canned := x.fields().Values(cannedACL)
 	if x.form != nil {
 		if value, ok := x.form.Field("acl"); ok {
 			canned = append(canned, value)

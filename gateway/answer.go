@@ -39,7 +39,7 @@ func (x *exchange) acceptExistingBucket() {
 // reportDeletedBucket removes a deleted bucket from quota usage without waiting for the next scan.
 func (x *exchange) reportDeletedBucket() {
 	if d := &x.decision; d.Action == "s3:DeleteBucket" && x.response.StatusCode < 300 {
-		x.backend.existingBuckets.remove(d.Bucket)
+		x.backend.existingBuckets.Remove(d.Bucket)
 		_, _ = x.gateway.config.Sidecar.Stored(x.in.Context(), []protocol.Stored{{Bucket: d.Bucket, Gone: true}})
 	}
 }

@@ -66,7 +66,7 @@ func (x *exchange) attachBody(out *http.Request) (err error) {
 	unproven := x.in.Method == http.MethodPut && out.ContentLength > 0 && payload == sigv4.UnsignedPayload && len(headerChecksums(out.Header)) == 0
 	// Parts need no trailer: a client does not complete an upload with a failed part, and versitygw would require the
 	// part's checksum again at completion.
-	if unproven && x.server.has(compat.StoresTruncatedUploads) && x.server.checksums && !x.isPart() {
+	if unproven && x.server.Has(compat.StoresTruncatedUploads) && x.server.checksums && !x.guard.IsPart() {
 		x.frame(out, addTrailer(out.Body), ownTrailer)
 	}
 	return nil
@@ -78,7 +78,7 @@ var errLength = newS3Error(sigv4.MissingContentLength, http.StatusLengthRequired
 // hasDocumentBody reports whether the body is a configuration document and not object content, which can have any
 // size. Some servers reject current checksums on such documents.
 func (x *exchange) hasDocumentBody() bool {
-	return (x.in.Method == http.MethodPut && x.decision.Action != "s3:PutObject" || s3.WritesElsewhere(x.decision.Action)) && x.in.ContentLength != 0
+	return (x.in.Method == http.MethodPut && !x.operation.Has(s3.Stores) || x.operation.Has(s3.WritesElsewhere)) && x.in.ContentLength != 0
 }
 
 // attachDocument sets the buffered document as the body of out, with Content-MD5, the only checksum that all servers
@@ -111,8 +111,8 @@ func dropChecksums(header http.Header) {
 
 // forwardsChecksums reports whether the server receives the client's S3 checksums.
 func (x *exchange) forwardsChecksums() bool {
-	return x.server.checksums || x.server.has(compat.RequiresLockDigest) && x.in.Header[contentMD5] == nil &&
-		(x.hasField("X-Amz-Object-Lock-Mode") || x.hasField("X-Amz-Object-Lock-Legal-Hold"))
+	return x.server.checksums || x.server.Has(compat.RequiresLockDigest) && x.in.Header[contentMD5] == nil &&
+		(x.fields().Has("X-Amz-Object-Lock-Mode") || x.fields().Has("X-Amz-Object-Lock-Legal-Hold"))
 }
 
 // addVerification makes the gateway verify the checksums that the server does not verify.
@@ -121,7 +121,7 @@ func (x *exchange) addVerification(out *http.Request, payload string) {
 	if !x.server.verifiesPayload || x.in.Method == http.MethodPut && out.ContentLength == 0 { // versitygw creates a folder object without checking the hash
 		sums = payloadSum(payload)
 	}
-	if x.in.Method == http.MethodPut && (!x.server.checksums || x.server.has(compat.IgnoresChecksums)) { // that of a POST covers a multipart object
+	if x.in.Method == http.MethodPut && (!x.server.checksums || x.server.Has(compat.IgnoresChecksums)) { // that of a POST covers a multipart object
 		sums = append(sums, headerChecksums(x.in.Header)...)
 	}
 	if !x.forwardsChecksums() {

@@ -7,7 +7,9 @@ import (
 
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/form"
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -25,11 +27,12 @@ type exchange struct {
 	signedRequest sigv4.Request // the request as the client signed it
 	authzRequest  sidecar.Request
 	decision      sidecar.Decision
-	raw           []byte // the body as received, if it was buffered
-	document      []byte // the decoded body, if it was buffered
+	operation     s3.Operation // what the S3 server is asked to do; set with each decision
+	raw           []byte       // the body as received, if it was buffered
+	document      []byte       // the decoded body, if it was buffered
 	// rewritten reports that the document was modified, so the client's checksums no longer apply.
 	rewritten      bool
-	listed         []object         // the objects of a DeleteObjects request
+	listed         []confine.Entry  // the objects of a DeleteObjects request
 	quiet          bool             // a DeleteObjects response lists only errors
 	form           *sigv4.Form      // set for a browser POST upload
 	formSize       int64            // of its file, once that has been read
@@ -37,6 +40,7 @@ type exchange struct {
 	verifier       *verifyingReader // set if the gateway verifies the body
 	unframed       *sigv4.Body      // the decoded body, if it arrived aws-chunked
 	server         *dialect         // the S3 server's dialect; set by detectServer
+	guard          confine.Request  // set by detectServer
 	response       *http.Response
 	backendHeader  http.Header // of the S3 server's last response, before any rewriting
 	console        bool        // the request comes from the console's origin
@@ -45,14 +49,6 @@ type exchange struct {
 	quotaCharged   bool   // the write was counted toward quotas
 	copied         uint64 // bytes counted for a copy, in addition to the first
 	outcomeUnknown bool   // the request failed, but the server or the store may have applied it, or a part of it
-}
-
-// object is the decision for one object of a DeleteObjects request.
-type object struct {
-	key     string
-	version string
-	denial  *sigv4.Error // nil if allowed
-	absent  bool         // the object does not exist, and its deletion is not forwarded
 }
 
 // authorize has the sidecar evaluate the request as the client sent it, and repeats the evaluation with any facts that
@@ -75,7 +71,7 @@ func (x *exchange) authorize() error {
 		x.decide()
 	}
 	x.authzRequest.Counts = false // further queries do not count as client requests
-	allowed := x.decision.Allowed() || slices.ContainsFunc(x.listed, func(o object) bool { return o.denial == nil })
+	allowed := x.decision.Allowed() || slices.ContainsFunc(x.listed, func(o confine.Entry) bool { return o.Denial == nil })
 	x.quotaCharged = x.decision.Allowed()
 	if x.decision.Limited {
 		if err := x.waitForTurn(max(1, len(x.listed)), allowed, waited); err != nil {
@@ -90,7 +86,7 @@ func (x *exchange) authorize() error {
 	}
 	x.record.setDecision(&x.decision)
 	if len(x.listed) > 0 {
-		if err := x.readVersions(); err != nil {
+		if err := x.readEntries(); err != nil {
 			return err
 		}
 	}
@@ -144,6 +140,7 @@ func (x *exchange) requestDecision() {
 func (x *exchange) decide() {
 	x.gateway.config.Sidecar.AuthorizeObjects(x.in.Context(), &x.authzRequest, &x.decision, x.collectDecision)
 	x.backend = x.gateway.route(&x.decision)
+	x.operation = x.identifyOperation()
 }
 
 // collectDecision records the decision for one object of a DeleteObjects request. Other decisions are in x.decision.
@@ -151,9 +148,9 @@ func (x *exchange) collectDecision(d *sidecar.Decision) {
 	if !d.Each {
 		return
 	}
-	o := object{key: d.Key}
+	o := confine.Entry{Key: d.Key}
 	if !d.Allowed() {
-		o.denial = newDenialError(d)
+		o.Denial = newDenialError(d)
 	}
 	x.listed = append(x.listed, o)
 }

@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -22,9 +23,9 @@ type backendServer struct {
 	unreachable     condition // the result of the last health check
 	inventory       inventory
 	creationTimes   creationTimes
-	existingBuckets existingBuckets
+	existingBuckets confine.ExistingBuckets
 	undercounts     undercounts
-	adminProbes     map[string]*adminProbe
+	adminAPIs       *confine.AdminAPIs
 	ignoredAES256   atomic.Bool // a write that requested AES256 went to a server that ignores it
 }
 
@@ -41,10 +42,7 @@ func newBackendServer(config Config) (*backendServer, error) {
 	}
 	s := &backendServer{config: config, signer: newBackendSigner(config.Key, config.Region), detecting: make(chan struct{}, 1)}
 	s.creationTimes.listing, s.inventory.unserved = make(chan struct{}, 1), map[string]bool{}
-	s.adminProbes = make(map[string]*adminProbe, len(adminAPIPaths))
-	for name := range adminAPIPaths {
-		s.adminProbes[name] = new(adminProbe)
-	}
+	s.adminAPIs = confine.NewAdminAPIs(s.probePath, config.Logger.With("backend", config.Backend.Host))
 	var unknown error
 	s.declared, unknown = compat.Declare(config.Supports, s.declaresConditions())
 	return s, errors.Join(unknown, config.AES256.Validate())
@@ -56,4 +54,9 @@ func (s *backendServer) signAndSend(r *http.Request) (*http.Response, error) {
 		return nil, err
 	}
 	return s.config.Transport.RoundTrip(r)
+}
+
+// declaresConditions reports whether the settings state that the backend honors all preconditions.
+func (s *backendServer) declaresConditions() bool {
+	return s.config.Conditions != nil && *s.config.Conditions
 }

@@ -10,16 +10,14 @@ var checks = []func(*exchange) error{
 	// Would the server act on the objects that were authorized, and on no others?
 	(*exchange).detectServer,
 	(*exchange).checkValues,
-	(*exchange).checkObjectNames,
-	(*exchange).checkListingNames,
+	func(x *exchange) error { return x.guard.CheckNames() },
 
 	// Would the server do exactly what the request asks?
 	(*exchange).checkBackendSupport,
 	(*exchange).checkOwnerRecorded,
 	(*exchange).checkBucketOwner,
 	(*exchange).checkACL,
-	(*exchange).checkBucketExists,
-	(*exchange).checkBucketEmpty,
+	func(x *exchange) error { return x.guard.CheckBucket(&x.backend.existingBuckets, x.began) },
 
 	// Can the request be counted toward quotas? These come last, because they reserve usage.
 	(*exchange).checkQuotaCountable,
@@ -32,14 +30,6 @@ func (x *exchange) runChecks() error {
 		if err := check(x); err != nil {
 			return err
 		}
-	}
-	return nil
-}
-
-// detectServer sets the dialect of the exchange.
-func (x *exchange) detectServer() (err error) {
-	if x.server, err = x.backend.backendDialect(x.in.Context()); err != nil {
-		return x.mapBackendError(err)
 	}
 	return nil
 }

@@ -28,7 +28,7 @@ func newCompletionBody(body io.ReadCloser, address string) *completionBody {
 // rewriteLocation rewrites the Location of a successful CompleteMultipartUpload response.
 func (x *exchange) rewriteLocation() {
 	r := x.response
-	if x.in.Method != http.MethodPost || !x.isPart() || r.StatusCode != http.StatusOK {
+	if x.in.Method != http.MethodPost || !x.guard.IsPart() || r.StatusCode != http.StatusOK {
 		return
 	}
 	r.Body = newCompletionBody(r.Body, x.origin()+x.in.URL.EscapedPath())

@@ -3,15 +3,12 @@ package gateway
 import (
 	"bytes"
 	"encoding/xml"
-	"errors"
 	"io"
 	"net/http"
 	"slices"
 	"strings"
 
-	"github.com/doorward/doorward/authz/s3"
-	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -54,14 +51,16 @@ func (x *exchange) deleteAllowed() error {
 	return x.writeDeleteResult()
 }
 
-// readVersions records the version ID of each object of a DeleteObjects request.
-func (x *exchange) readVersions() error {
-	if !bytes.Contains(x.document, []byte("VersionId")) {
+// readEntries records the version ID and the preconditions of each object of a DeleteObjects request.
+func (x *exchange) readEntries() error {
+	has := func(element string) bool { return bytes.Contains(x.document, []byte(element)) }
+	if !has("VersionId") && !has("ETag") && !has("Size") && !has("LastModifiedTime") {
 		return nil
 	}
 	list, err := x.parseDeletion()
 	for i, o := range list.Objects {
-		x.listed[i].version = o.VersionID
+		x.listed[i].Version = o.VersionID
+		x.listed[i].IsConditional = o.ETag+o.Size+o.LastModifiedTime != ""
 	}
 	return err
 }
@@ -78,7 +77,7 @@ func (x *exchange) parseDeletion() (deletion, error) {
 // removeDeniedObjects removes the denied and absent objects from the DeleteObjects document. It reports whether any object
 // remains.
 func (x *exchange) removeDeniedObjects() (some bool, err error) {
-	if !slices.ContainsFunc(x.listed, func(o object) bool { return o.denial != nil || o.absent }) {
+	if !slices.ContainsFunc(x.listed, func(o confine.Entry) bool { return o.Denial != nil || o.IsAbsent }) {
 		return true, nil
 	}
 	list, err := x.parseDeletion()
@@ -88,7 +87,7 @@ func (x *exchange) removeDeniedObjects() (some bool, err error) {
 	x.quiet = strings.EqualFold(strings.TrimSpace(list.Quiet), "true")
 	left := list.Objects[:0]
 	for i, o := range list.Objects {
-		if x.listed[i].denial == nil && !x.listed[i].absent && o.Key == x.listed[i].key {
+		if x.listed[i].Denial == nil && !x.listed[i].IsAbsent && o.Key == x.listed[i].Key {
 			left = append(left, o)
 		}
 	}
@@ -103,10 +102,10 @@ func (x *exchange) removeDeniedObjects() (some bool, err error) {
 // marshalOwnResults returns the response entries for the objects that were not forwarded.
 func (x *exchange) marshalOwnResults() (out []byte, err error) {
 	for _, o := range x.listed {
-		result := deleteResult{XMLName: xml.Name{Local: "Deleted"}, Key: o.key, VersionID: o.version}
-		if o.denial != nil {
-			result.XMLName.Local, result.Code, result.Message = "Error", o.denial.Code, o.denial.Message
-		} else if !o.absent || x.quiet {
+		result := deleteResult{XMLName: xml.Name{Local: "Deleted"}, Key: o.Key, VersionID: o.Version}
+		if o.Denial != nil {
+			result.XMLName.Local, result.Code, result.Message = "Error", o.Denial.Code, o.Denial.Message
+		} else if !o.IsAbsent || x.quiet {
 			continue
 		}
 		text, err := xml.Marshal(result)
@@ -116,39 +115,6 @@ func (x *exchange) marshalOwnResults() (out []byte, err error) {
 		out = append(out, text...)
 	}
 	return out, nil
-}
-
-// checkDeleteConditions rejects the entries of a DeleteObjects request that have a precondition or a version ID that
-// the server would ignore.
-func (x *exchange) checkDeleteConditions() error {
-	has := func(field string) bool { return bytes.Contains(x.document, []byte(field)) }
-	var refused, unversioned error
-	if has("ETag") || has("Size") || has("LastModifiedTime") {
-		refused = x.checkFeature(s3.OpDeleteObjects, compat.Preconditions, "ETag, Size and LastModifiedTime")
-	}
-	if has("VersionId") {
-		unversioned = x.checkVersionDeletion()
-	}
-	if refused == nil && unversioned == nil {
-		return nil
-	}
-	list, err := x.parseDeletion()
-	if err != nil {
-		return err
-	}
-	for i, o := range list.Objects {
-		why := error(nil)
-		if o.ETag+o.Size+o.LastModifiedTime != "" {
-			why = refused
-		}
-		if why == nil && namesVersion(o.VersionID) {
-			why = unversioned
-		}
-		if x.listed[i].denial == nil && why != nil {
-			x.listed[i].denial, _ = errors.AsType[*sigv4.Error](why)
-		}
-	}
-	return nil
 }
 
 var errList = newS3Error("MalformedXML", http.StatusBadRequest, "The list of objects is not well-formed.")

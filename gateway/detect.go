@@ -121,8 +121,8 @@ func (s *backendServer) backendDialect(ctx context.Context) (*dialect, error) {
 	if err != nil {
 		return nil, err
 	}
-	s.config.Logger.Info("detected the S3 server", "backend", s.config.Backend.Host, "server", string(found.name),
-		"exact_keys", found.exact, "trailing_checksums", found.checksums, "payload_verification", found.verifiesPayload)
+	s.config.Logger.Info("detected the S3 server", "backend", s.config.Backend.Host, "server", string(found.Product),
+		"exact_keys", found.ExactKeys, "trailing_checksums", found.checksums, "payload_verification", found.verifiesPayload)
 	if found.warning != "" {
 		s.config.Logger.Warn("some features of the S3 server are unavailable", "reason", found.warning)
 	}
@@ -180,4 +180,21 @@ func (s *backendServer) requestRoot(ctx context.Context, signed bool) (*http.Res
 		s.recordKeyRejection(text)
 	}
 	return response, string(text), err
+}
+
+// inspect detects the type of the S3 server and the location of its admin API, and logs a warning if the gateway's key
+// has access to that API. It retries with exponential backoff until the server accepts the key or ctx is done. Requests do not
+// wait for inspect: they run the probes that they need.
+func (s *backendServer) inspect(ctx context.Context) {
+	for wait := 100 * time.Millisecond; ; wait = min(2*wait, 5*time.Second) {
+		if _, err := s.backendDialect(ctx); err == nil && s.signer.rejection.get() == nil {
+			break
+		}
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(wait):
+		}
+	}
+	s.adminAPIs.Inspect(ctx)
 }

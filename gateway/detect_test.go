@@ -18,12 +18,15 @@ func TestALoadBalancersErrorPageIdentifiesNoServer(t *testing.T) {
 	t.Parallel()
 	as := user(t, "early", everything)
 	var isUp atomic.Bool
-	front, _ := at(t, "balancer", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+	front, _ := at(t, "balancer", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		if !isUp.Load() {
 			w.WriteHeader(http.StatusServiceUnavailable)
 			return
 		}
 		w.Header().Set("Server", "VERSITYGW")
+		if r.URL.Path == "/bucket/k/" {
+			w.WriteHeader(http.StatusNotFound)
+		}
 	}))
 	for _, want := range []int{http.StatusServiceUnavailable, http.StatusOK} {
 		if status, text := send(t, request(t, as, "GET", front, "/bucket/k?tagging", sigv4.UnsignedPayload, nil)); status != want {

@@ -6,32 +6,23 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/probe"
 )
 
 // dialect describes how an S3 server handles forwarded requests.
 type dialect struct {
-	name compat.Product
-	// release is the version of a server that reports it: 19 for Ceph squid, 397 for SeaweedFS 3.97. Zero is the oldest.
-	release int
-	// exact: the server treats a//b and x/../b as different keys from a/b and b.
-	exact bool
+	confine.Dialect
 	// checksums: the server accepts S3 checksums in headers and trailers. Otherwise the gateway verifies them and does not
 	// forward them.
 	checksums bool
 	// verifiesPayload: the server compares a body with its signed hash. Otherwise the gateway does.
 	verifiesPayload bool
-	hazards         compat.Hazard
-	// capabilities are what the server supports beyond the core operations.
-	capabilities compat.Set
 	// warning is for the gateway's status; empty if there is none.
 	warning string
 	// isProvisional: the server rejected the key during the detection, which is repeated when it accepts the key.
 	isProvisional bool
 }
-
-// has reports whether the server has a hazard, or may have it if it is not identified.
-func (d *dialect) has(h compat.Hazard) bool { return d.hazards&h != 0 }
 
 // newDialect returns the dialect of a product. The findings of a probe override the tables, and the settings override both.
 func (s *backendServer) newDialect(name compat.Product, release int) *dialect {
@@ -41,13 +32,19 @@ func (s *backendServer) newDialect(name compat.Product, release int) *dialect {
 	if report != nil {
 		report.Correct(&b, isCurrent)
 	}
-	d := &dialect{name: name, release: release, hazards: b.Hazards, capabilities: b.Supports.Union(&s.declared), warning: s.describeDoubts(name, isCurrent)}
-	d.exact, d.checksums, d.verifiesPayload = valueOr(s.config.ExactKeys, b.ExactKeys), valueOr(s.config.Trailers, b.Checksums), valueOr(s.config.Hashes, b.VerifiesPayload)
-	if s.declaresConditions() {
-		d.hazards &^= compat.IgnoresCreateOnly
+	d := &dialect{
+		Dialect: confine.Dialect{
+			Product: name, Release: release, ExactKeys: valueOr(s.config.ExactKeys, b.ExactKeys), HonorsConditions: s.declaresConditions(),
+			Hazards: b.Hazards, Capabilities: b.Supports.Union(&s.declared),
+		},
+		checksums: valueOr(s.config.Trailers, b.Checksums), verifiesPayload: valueOr(s.config.Hashes, b.VerifiesPayload),
+		warning: s.describeDoubts(name, isCurrent),
+	}
+	if d.HonorsConditions {
+		d.Hazards &^= compat.IgnoresCreateOnly
 	}
 	if d.warning == "" && report != nil {
-		d.warning = describeDisabled(s.config.Backend.Host, report, name.Behavior(release).Supports, &d.capabilities)
+		d.warning = describeDisabled(s.config.Backend.Host, report, name.Behavior(release).Supports, &d.Capabilities)
 	}
 	return d
 }

@@ -35,17 +35,17 @@ func (m AES256Mode) Validate() error {
 }
 
 // checkAES256 applies the mode to a write. Other kinds of encryption have been checked before.
-func (x *exchange) checkAES256(operation s3.Operation) error {
+func (x *exchange) checkAES256() error {
 	s := x.backend
-	if x.server.capabilities.Has(operation, compat.SSES3) || s.config.AES256 == AES256DisksEncrypted || !x.hasValue(encryptionHeader, aes256) {
+	if !x.operation.Has(s3.StoresMetadata) || x.server.Capabilities.Has(x.operation, compat.SSES3) || s.config.AES256 == AES256DisksEncrypted || !x.fields().HasValue(encryptionHeader, aes256) {
 		return nil
 	}
 	if s.config.AES256 == AES256Reject {
-		return errIgnored(encryptionHeader+": "+aes256, operation.Name(), compat.SSES3)
+		return x.guard.CheckFeature(compat.SSES3, encryptionHeader+": "+aes256)
 	}
 	if s.ignoredAES256.CompareAndSwap(false, true) {
 		s.config.Logger.Warn("a client requested AES256 encryption, which the S3 server is not known to apply",
-			"operation", operation.Name(), "bucket", x.decision.Bucket, "principal", x.decision.Principal)
+			"operation", x.operation.Name(), "bucket", x.decision.Bucket, "principal", x.decision.Principal)
 	}
 	return nil
 }

@@ -48,9 +48,9 @@ func (x *exchange) recordEvents() {
 		FileDenial: x.backend.fileSystemDenial(x.backendHeader),
 	}
 	for _, o := range x.listed {
-		one := accesslog.Object{Key: o.key}
-		if o.denial != nil {
-			one.Denial = o.denial.Code
+		one := accesslog.Object{Key: o.Key}
+		if o.Denial != nil {
+			one.Denial = o.Denial.Code
 		}
 		finished.Objects = append(finished.Objects, one)
 	}

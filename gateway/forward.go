@@ -14,6 +14,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/fields"
 	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 )
@@ -24,40 +25,17 @@ func (x *exchange) forwardRequest() error {
 	if err != nil {
 		return err
 	}
-	if x.mayLeavePrefix() {
+	if x.guard.MayLeavePrefix() {
 		return x.forwardListing(out)
 	}
 	if x.isSmallUpload(out) {
 		return x.forwardSmallUpload(out)
 	}
-	if document := x.document; x.isRepeatable() && (document != nil || out.ContentLength == 0) {
+	isRepeatableWrite := x.operation.Has(s3.Repeatable) && !x.operation.Has(s3.Reads) // net/http repeats GET and HEAD by itself
+	if document := x.document; isRepeatableWrite && (document != nil || out.ContentLength == 0) {
 		out.GetBody = func() (io.ReadCloser, error) { return io.NopCloser(bytes.NewReader(document)), nil }
 	}
 	return x.forward(out)
-}
-
-// isRepeatable reports whether a write can be sent again although the server may have received it. It must store no object.
-func (x *exchange) isRepeatable() bool {
-	return x.in.Method == http.MethodDelete || len(x.listed) > 0 || x.in.Method == http.MethodPut && x.hasDocumentOperation()
-}
-
-// hasDocumentOperation reports whether a PUT changes a bucket or a subresource, and stores no object.
-func (x *exchange) hasDocumentOperation() bool {
-	switch x.operation() {
-	case s3.OpPutObject, s3.OpCopyObject, s3.OpUploadPart, s3.OpUploadPartCopy, s3.OpPutObjectAnnotation:
-		return false
-	}
-	return true
-}
-
-// head sends a HEAD request for a bucket or an object with the gateway's own key. The response has no body.
-func (x *exchange) head(bucket, key string) (*http.Response, error) {
-	if err := x.forward(x.newBackendRequest(http.MethodHead, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, "")); err != nil {
-		return nil, err
-	}
-	response := x.response
-	x.response = nil
-	return response, response.Body.Close()
 }
 
 // buildRequest builds the backend request from the authorized values.
@@ -99,7 +77,7 @@ func (x *exchange) forward(out *http.Request) error {
 			return x.checkKeyAccepted(out)
 		}
 	case http.StatusNotFound:
-		if out.Method != http.MethodHead && x.server != nil && x.server.name == compat.Versitygw { // its status for an unknown key
+		if out.Method != http.MethodHead && x.server != nil && x.server.Product == compat.Versitygw { // its status for an unknown key
 			return x.checkKeyAccepted(out)
 		}
 	case http.StatusOK, http.StatusCreated, http.StatusAccepted, http.StatusNoContent:
@@ -110,7 +88,7 @@ func (x *exchange) forward(out *http.Request) error {
 
 func (x *exchange) send(out *http.Request) (err error) {
 	bucket, key, _ := strings.Cut(out.URL.Opaque[1:], "/")
-	if err := x.backend.checkNotAdminAPI(x.in.Context(), bucket, key); err != nil {
+	if err := x.backend.adminAPIs.Check(x.in.Context(), bucket, key); err != nil {
 		return err
 	}
 	var body *stoppableBody
@@ -227,6 +205,12 @@ func (x *exchange) buildHeader() http.Header {
 	return header
 }
 
+// isEmptyOption reports whether an x-amz- header has no value. It counts as absent in the decision, so the backend
+// does not get it either. Empty user metadata is stored.
+func isEmptyOption(name, value string) bool {
+	return fields.IsBlank(value) && strings.HasPrefix(name, "X-Amz-") && !strings.HasPrefix(name, userMetadata)
+}
+
 // removeChunkedCoding removes aws-chunked from Content-Encoding values.
 func removeChunkedCoding(codings []string) (left []string) {
 	for _, line := range codings {
@@ -248,7 +232,7 @@ func setPresigned(header http.Header, method, field, value string) error {
 	switch {
 	case strings.ContainsFunc(value, unicode.IsControl):
 		return newS3Error(sigv4.InvalidArgument, http.StatusBadRequest, "The query parameter "+field+" contains a control character.")
-	case method != http.MethodPut && method != http.MethodPost || isBlank(value):
+	case method != http.MethodPut && method != http.MethodPost || fields.IsBlank(value):
 	case field == "Content-Encoding":
 		header[field] = removeChunkedCoding([]string{value})
 	default:

@@ -65,7 +65,7 @@ func (x *exchange) frame(out *http.Request, from trailerSource, names string) {
 	out.Header[contentSum] = []string{unsignedTrailer}
 	out.Header["X-Amz-Decoded-Content-Length"] = []string{strconv.FormatInt(length, 10)}
 	out.Header["X-Amz-Trailer"] = []string{names}
-	if !x.server.has(compat.StoresTruncatedUploads) {
+	if !x.server.Has(compat.StoresTruncatedUploads) {
 		out.Header["Content-Encoding"] = []string{strings.Join(append([]string{"aws-chunked"}, out.Header["Content-Encoding"]...), ",")}
 	}
 }

@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/sidecar"
 )
 
@@ -86,7 +87,7 @@ func FuzzTheServerReadsWhatWasDecided(f *testing.F) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		g.first.detected.Store(&dialect{exact: true, verifiesPayload: true})
+		g.first.detected.Store(&dialect{Dialect: confine.Dialect{ExactKeys: true}, verifiesPayload: true})
 		g.ServeHTTP(httptest.NewRecorder(), in)
 		if behind.got == nil {
 			return

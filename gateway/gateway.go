@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/accesslog"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/failover"
 	"github.com/doorward/doorward/gateway/probe"
 	"github.com/doorward/doorward/internal/forwarded"
@@ -208,7 +209,7 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	err := x.runChecks()
 	x.out = g.accessLog.Watch(w, r.Method, &x.decision)
 	switch call := x.bucketCall(); {
-	case errors.Is(err, errNothingToDelete):
+	case errors.Is(err, confine.ErrNothingToDelete):
 		err = nil
 		x.addCORSHeaders()
 		x.writeHeader(http.StatusNoContent)

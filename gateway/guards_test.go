@@ -60,6 +60,34 @@ func TestAnUnrecognizedServerGetsTheGuards(t *testing.T) {
 	}
 }
 
+func TestNothingIsDeletedWhileTheServerCannotList(t *testing.T) {
+	t.Parallel()
+	as := user(t, "unlisted-deleter", everything)
+	for _, failing := range []string{"max-keys", "versions"} {
+		for name, fail := range map[string]http.HandlerFunc{
+			"status 500":          func(w http.ResponseWriter, _ *http.Request) { w.WriteHeader(http.StatusInternalServerError) },
+			"the page of a proxy": func(w http.ResponseWriter, _ *http.Request) { io.WriteString(w, "<html/>") },
+			"a closed connection": func(http.ResponseWriter, *http.Request) { panic(http.ErrAbortHandler) },
+		} {
+			var deletions atomic.Int32
+			front, _ := at(t, "unrecognized", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+				switch {
+				case r.Method == http.MethodDelete:
+					deletions.Add(1)
+				case r.URL.Query().Has(failing):
+					fail(w, r)
+				default:
+					io.WriteString(w, "<ListBucketResult/>")
+				}
+			}))
+			status, body := send(t, request(t, as, "DELETE", front, "/full", sigv4.UnsignedPayload, nil))
+			if status < 500 || deletions.Load() > 0 {
+				t.Errorf("%s for a listing with %s: %d %s, and %d deletions", name, failing, status, body, deletions.Load())
+			}
+		}
+	}
+}
+
 func TestGarageDoesNotPublishABucket(t *testing.T) {
 	t.Parallel()
 	front, _ := at(t, "garage", http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {

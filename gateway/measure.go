@@ -58,7 +58,7 @@ func (s measuredServer) Buckets(ctx context.Context) ([]string, error) {
 
 func (s measuredServer) Size(ctx context.Context, bucket string) (*measure.Size, error) {
 	server, err := s.backendDialect(ctx)
-	if err != nil || server.name != compat.Ceph {
+	if err != nil || server.Product != compat.Ceph {
 		return nil, err
 	}
 	header, err := s.read(ctx, http.MethodHead, bucket, "", url.Values{"read-stats": {"true"}}, nil)
@@ -95,18 +95,15 @@ var errUncountable = newS3Error(sigv4.InvalidArgument, http.StatusBadRequest,
 // checkQuotaCountable rejects a multipart upload whose parts cannot be counted toward a quota, because XML cannot
 // represent its key.
 func (x *exchange) checkQuotaCountable() error {
-	if !x.server.has(compat.CorruptsUploadKeys) || !strings.ContainsFunc(x.decision.Key, unicode.IsControl) {
+	leavesParts := x.operation.Has(s3.Stores) && !x.operation.Has(s3.StoresObject)
+	if !leavesParts || !x.server.Has(compat.CorruptsUploadKeys) || !strings.ContainsFunc(x.decision.Key, unicode.IsControl) {
 		return nil
 	}
-	switch x.operation() {
-	case s3.OpCreateMultipartUpload, s3.OpUploadPart, s3.OpUploadPartCopy:
-		counts, err := x.updateQuota(protocol.Stored{Bucket: x.decision.Bucket, Added: true})
-		if err == nil && counts.Measure {
-			err = errUncountable
-		}
-		return err
+	counts, err := x.updateQuota(protocol.Stored{Bucket: x.decision.Bucket, Added: true})
+	if err == nil && counts.Measure {
+		err = errUncountable
 	}
-	return nil
+	return err
 }
 
 // statusError is the status of a response other than 200.

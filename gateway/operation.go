@@ -10,8 +10,8 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// operation returns the S3 operation that the backend gets for an authorized request. A browser form becomes a PutObject.
-func (x *exchange) operation() s3.Operation {
+// identifyOperation returns the S3 operation that the backend gets for an authorized request. A browser form becomes a PutObject.
+func (x *exchange) identifyOperation() s3.Operation {
 	d := &x.decision
 	switch {
 	case len(x.listed) > 0:
@@ -27,22 +27,15 @@ func (x *exchange) operation() s3.Operation {
 func (x *exchange) refundQuota() {
 	r := &x.record
 	failed := r.Status >= 400 && !x.outcomeUnknown || r.Status == 0 && x.body != nil && !x.body.whole.Load()
-	if !x.quotaCharged || !failed {
+	if !x.quotaCharged || !failed || !x.operation.Has(s3.Stores) {
 		return
 	}
 	s := protocol.Stored{Bucket: x.decision.Bucket, Failed: true, Bytes: x.copied, Age: uint32(time.Since(x.began).Milliseconds())}
-	switch x.operation() {
-	case s3.OpPutObject:
-		s.Bytes, s.Objects = x.declaredSize(), 1
-	case s3.OpUploadPart:
+	if x.operation.Has(s3.StoresBody) {
 		s.Bytes = x.declaredSize()
-	case s3.OpCopyObject:
+	}
+	if x.operation.Has(s3.StoresObject) {
 		s.Objects = 1
-	case s3.OpCompleteMultipartUpload:
-		s.Objects = 1
-	case s3.OpUploadPartCopy:
-	default:
-		return
 	}
 	_, _ = x.gateway.config.Sidecar.Stored(context.WithoutCancel(x.in.Context()), []protocol.Stored{s}) // on failure, it counts until the next scan
 }

@@ -5,6 +5,8 @@ import (
 	"net/http"
 	"slices"
 
+	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -19,7 +21,7 @@ const (
 // requests, so that they do not reveal the owner.
 func (x *exchange) checkBucketOwner() error {
 	d := &x.decision
-	allowed := d.Allowed() || slices.ContainsFunc(x.listed, func(o object) bool { return o.denial == nil })
+	allowed := d.Allowed() || slices.ContainsFunc(x.listed, func(o confine.Entry) bool { return o.Denial == nil })
 	if !allowed || d.Bucket == "" || d.Action == "s3:CreateBucket" {
 		return nil
 	}
@@ -32,7 +34,7 @@ func (x *exchange) checkBucketOwner() error {
 
 // checkExpectedOwner compares a bucket's owner with each account in a header.
 func (x *exchange) checkExpectedOwner(field string, owner iam.AccountID) error {
-	for _, expected := range x.fieldValues(field) {
+	for _, expected := range x.fields().Values(field) {
 		switch account := iam.AccountID(expected); {
 		case !account.Valid():
 			return newS3Error("InvalidBucketOwnerAWSAccountID", http.StatusBadRequest,
@@ -57,5 +59,5 @@ func (x *exchange) checkOwnerRecorded() error {
 	if isOwner := d.BucketAccount == "" || d.BucketAccount == d.Account; isOwner && (!d.Placement.IsNamed || d.Placement.Backend != "") {
 		return nil
 	}
-	return errNotImplemented("This gateway cannot record the owner of the bucket. The operator must set the gateway's setting store.")
+	return newS3Error(s3.NotImplemented, http.StatusNotImplemented, "This gateway cannot record the owner of the bucket. The operator must set the gateway's setting store.")
 }

@@ -21,7 +21,7 @@ func (x *exchange) preflight() error {
 	if err := x.detectServer(); err != nil {
 		return err
 	}
-	if err := x.server.checkKey(d.Key); err != nil {
+	if err := x.server.CheckKey(d.Key); err != nil {
 		return err
 	}
 	header := http.Header{"User-Agent": {""}}

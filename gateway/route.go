@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -80,7 +81,7 @@ func (r *router) route(d *sidecar.Decision) *backendServer {
 func (x *exchange) describeUnrouted() error {
 	name := x.decision.Placement.Backend
 	if name == "" {
-		return errNoSuchBucket
+		return confine.ErrNoSuchBucket
 	}
 	return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable,
 		fmt.Sprintf("The bucket is at the S3 server %s, which is not configured at this gateway. The operator can add it to the gateway's more_backends.", name))

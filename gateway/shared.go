@@ -61,12 +61,12 @@ func (s *backendServer) fileSystemDenial(response http.Header) string {
 }
 
 // checkFileAccess returns the client's error if the file system has denied a request that the gateway sent for the caller.
-func (x *exchange) checkFileAccess(response *http.Response) error {
-	reason := x.backend.fileSystemDenial(response.Header)
+func (x *exchange) checkFileAccess(response http.Header) error {
+	reason := x.backend.fileSystemDenial(response)
 	if reason == "" {
 		return nil
 	}
-	x.backendHeader = response.Header
+	x.backendHeader = response
 	return newS3Error(iam.AccessDenied, http.StatusForbidden, "The object cannot be read: "+reason+". Check the owners and modes of the file and its folders.")
 }
 

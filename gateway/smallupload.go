@@ -27,7 +27,7 @@ func (*smallUpload) Close() error { return nil }
 
 // isSmallUpload reports whether out has a small body that the server reads completely before it reports success.
 func (x *exchange) isSmallUpload(out *http.Request) bool {
-	if op := x.operation(); op != s3.OpPutObject && op != s3.OpUploadPart || out.ContentLength <= 0 || out.ContentLength > maxSmallUpload {
+	if !x.operation.Has(s3.StoresBody) || out.ContentLength <= 0 || out.ContentLength > maxSmallUpload {
 		return false
 	}
 	transport, isDirect := x.backend.config.Transport.(*direct)

@@ -114,7 +114,7 @@ func (c *Config) RunProbe(ctx context.Context, progress func(bucket string)) (*p
 		return nil, err
 	}
 	return probe.Run(ctx, probe.Server{
-		Product: d.name, Release: d.release, Region: c.Region, NewRequest: s.newBackendRequest, Send: s.signAndSend, Created: progress,
+		Product: d.Product, Release: d.Release, Region: c.Region, NewRequest: s.newBackendRequest, Send: s.signAndSend, Created: progress,
 	})
 }
 

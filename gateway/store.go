@@ -14,6 +14,7 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/failover"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
@@ -317,19 +318,7 @@ func (x *exchange) rollBackRecord() bool {
 
 // bucketExists reports whether the server has the bucket.
 func (x *exchange) bucketExists() (bool, error) {
-	response, err := x.head(x.decision.Bucket, "")
-	if err != nil {
-		return false, err
-	}
-	switch status := response.StatusCode; {
-	case status == http.StatusNotFound:
-		return false, nil
-	case status == http.StatusBadRequest:
-		return false, newS3Error(s3.InvalidBucketName, http.StatusBadRequest, "The S3 server does not accept this bucket name.")
-	case status >= 500:
-		return false, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report whether the bucket exists. Please try again.")
-	}
-	return true, nil
+	return confine.BucketExists(x.queries(), x.decision.Bucket)
 }
 
 // errRecordRemains has status 500, which clients retry too, because the Retry-After of a 503 means that nothing was changed.
@@ -373,7 +362,7 @@ func (x *exchange) deleteBucket() error {
 func (x *exchange) putBucketPolicy() error {
 	exists, err := x.bucketExists()
 	if err == nil && !exists {
-		err = errNoSuchBucket
+		err = confine.ErrNoSuchBucket
 	}
 	if err != nil {
 		return err

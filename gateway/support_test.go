@@ -91,7 +91,7 @@ func TestOnlyListedOperationsAndFeaturesReachTheBackend(t *testing.T) {
 		{server: "other", request: "PUT /b1", fields: []string{"X-Amz-Bucket-Object-Lock-Enabled", "true"}, rejected: "CreateBucket"},
 		{server: "other", request: "PUT /b1", fields: []string{"X-Amz-Bucket-Object-Lock-Enabled", "False"}},
 		{server: "MinIO", request: "PUT /b1/k", fields: []string{"X-Amz-Object-Lock-Event-Hold", "ON"}, rejected: "event-hold"},
-		{server: "AmazonS3", request: "PUT /b1/k", fields: []string{eventHoldYears, "1"}, rejected: "in days"},
+		{server: "AmazonS3", request: "PUT /b1/k", fields: []string{"X-Amz-Object-Lock-Event-Hold-Duration-Years", "1"}, rejected: "in days"},
 
 		{server: reef, request: "DELETE /b1/k", fields: []string{"If-Match", `"e"`}, rejected: "conditional_writes"},
 		{server: tentacle, request: "DELETE /b1/k", fields: []string{"If-Match", `"e"`}},
@@ -161,7 +161,10 @@ func TestObjectContentIsNotTakenForTags(t *testing.T) {
 	t.Parallel()
 	as := user(t, "tag-reader", `"Effect":"Allow","Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"s3:ExistingObjectTag/class":"open"}}`)
 	for etag, want := range map[string]int{"": http.StatusOK, `"e"`: http.StatusForbidden} {
-		front, _ := at(t, "own", &server{answer: func(w http.ResponseWriter, _ *http.Request) {
+		front, _ := at(t, "own", &server{answer: func(w http.ResponseWriter, r *http.Request) {
+			if r.URL.Path != "/bucket/k" {
+				return
+			}
 			w.Header().Set("ETag", etag)
 			fmt.Fprint(w, "<Tagging><TagSet><Tag><Key>class</Key><Value>open</Value></Tag></TagSet></Tagging>")
 		}})

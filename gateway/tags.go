@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
@@ -19,10 +20,13 @@ var storedTags = s3.KeyExistingObjectTag.Name()
 // fetchTags gives the sidecar the tags of the object that the decision is about, and states whether they are those of the
 // source of a copy.
 func (x *exchange) fetchTags() error {
-	object, source := x.target(), x.decision.CopySource
-	object.bucket, object.key, _ = strings.Cut(strings.TrimPrefix(x.decision.Resource, "arn:aws:s3:::"), "/")
-	read := x.source()
-	isDestination := source != "" && (read.bucket != object.bucket || read.key != object.key)
+	if err := x.detectServer(); err != nil {
+		return err
+	}
+	object, source := x.guard.Target(), x.decision.CopySource
+	object.Bucket, object.Key, _ = strings.Cut(strings.TrimPrefix(x.decision.Resource, "arn:aws:s3:::"), "/")
+	read := x.guard.Source()
+	isDestination := source != "" && (read.Bucket != object.Bucket || read.Key != object.Key)
 	if source != "" && !isDestination {
 		object = read
 	}
@@ -40,35 +44,32 @@ func (x *exchange) fetchTags() error {
 }
 
 // isUntagged reports whether an object is known to have no tags.
-func (x *exchange) isUntagged(o objectName) bool {
+func (x *exchange) isUntagged(o confine.Object) bool {
 	tags, err := x.readTags(o)
 	return err == nil && len(tags) == 0
 }
 
 // readTags returns the tags of an object as facts. It checks the object's name first: otherwise the decision would reveal the
 // tags of whatever the server resolves that name to.
-func (x *exchange) readTags(o objectName) (tags []protocol.Pair, err error) {
-	if err := x.detectServer(); err != nil {
-		return nil, err
-	}
-	if err := x.checkObjectName(o, s3.OpGetObjectTagging); errors.Is(err, errTwinKey) {
+func (x *exchange) readTags(o confine.Object) (tags []protocol.Pair, err error) {
+	if err := x.guard.CheckName(o, s3.OpGetObjectTagging); errors.Is(err, confine.ErrTwinKey) {
 		return nil, nil
 	} else if err != nil {
 		return nil, err
 	}
-	routed := x.server.routes(s3.OpGetObjectTagging)
-	if !routed && x.server.name.StoresNoTags() {
+	routed := x.server.Routes(s3.OpGetObjectTagging)
+	if !routed && x.server.Product.StoresNoTags() {
 		return nil, nil
 	}
 	query := "tagging"
-	if o.version != "" {
-		query += "&versionId=" + url.QueryEscape(o.version)
+	if o.Version != "" {
+		query += "&versionId=" + url.QueryEscape(o.Version)
 	}
-	if err := x.forward(x.newBackendRequest(http.MethodGet, o.bucket, o.key, http.Header{contentSum: {sigv4.UnsignedPayload}}, query)); err != nil {
+	if err := x.forward(x.newBackendRequest(http.MethodGet, o.Bucket, o.Key, http.Header{contentSum: {sigv4.UnsignedPayload}}, query)); err != nil {
 		return nil, err
 	}
 	defer x.response.Body.Close()
-	if err := x.checkFileAccess(x.response); err != nil {
+	if err := x.checkFileAccess(x.response.Header); err != nil {
 		return nil, err
 	}
 	switch {

@@ -16,7 +16,7 @@ var targetChecks = []protocol.Context{{Action: "s3:ListAllMyBuckets"}, {Action: 
 // checkTargetBuckets denies a configuration document that names a target bucket to which the caller cannot write. The server would
 // write there with the gateway's key, which has access to every bucket (a confused deputy).
 func (x *exchange) checkTargetBuckets() error {
-	if !s3.WritesElsewhere(x.decision.Action) || len(x.document) == 0 {
+	if !x.operation.Has(s3.WritesElsewhere) || len(x.document) == 0 {
 		return nil
 	}
 	names, err := s3.Targets(x.document)

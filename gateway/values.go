@@ -2,9 +2,6 @@ package gateway
 
 import (
 	"errors"
-	"iter"
-	"net/url"
-	"strings"
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/iam"
@@ -23,7 +20,7 @@ func (x *exchange) checkValues() error {
 			}
 		}
 	}
-	for name, value := range parameters(x.in.URL.RawQuery) {
+	for name, value := range x.fields().Parameters() {
 		if err := s3.CheckParameter(name, value); err != nil {
 			return toS3Error(err)
 		}
@@ -45,31 +42,4 @@ func toS3Error(err error) error {
 		return newS3Error(invalid.Code, s3.Status(invalid.Code), invalid.Message)
 	}
 	return err
-}
-
-// parameters yields the decoded names and values of a query. Unlike [url.ParseQuery], it keeps parameters with a semicolon,
-// as buildQuery does. It skips malformed parameters, which buildQuery rejects.
-func parameters(query string) iter.Seq2[string, string] {
-	return func(yield func(string, string) bool) {
-		for query != "" {
-			var piece string
-			piece, query, _ = strings.Cut(query, "&")
-			name, value, _ := strings.Cut(piece, "=")
-			name, badName := url.QueryUnescape(name)
-			value, badValue := url.QueryUnescape(value)
-			if badName == nil && badValue == nil && !yield(name, value) {
-				return
-			}
-		}
-	}
-}
-
-// parameter returns the first value of a query parameter, or "".
-func (x *exchange) parameter(wanted string) string {
-	for name, value := range parameters(x.in.URL.RawQuery) {
-		if name == wanted {
-			return value
-		}
-	}
-	return ""
 }

@@ -21,6 +21,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
@@ -172,6 +173,11 @@ func (s *server) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	if s.answer != nil {
 		s.answer(w, r)
 	}
+	if query := r.URL.Query(); r.Method == http.MethodGet && query.Get("max-keys") == "1" {
+		io.WriteString(w, "<ListBucketResult/>") // a guard reads only the first document, so this is the default
+	} else if r.Method == http.MethodGet && query.Has("versioning") {
+		io.WriteString(w, "<VersioningConfiguration/>")
+	}
 }
 
 // front starts a gateway in front of a server, and returns its URL.
@@ -203,8 +209,8 @@ func newFront(t testing.TB, behind http.Handler, change ...func(*Config)) *httpt
 		t.Fatal(err)
 	}
 	g.first.detected.Store(&dialect{
-		exact: config.ExactKeys == nil || *config.ExactKeys, checksums: config.Trailers != nil && *config.Trailers, verifiesPayload: true,
-		capabilities: g.first.declared.With(compat.AmazonS3, 0),
+		Dialect:   confine.Dialect{ExactKeys: config.ExactKeys == nil || *config.ExactKeys, Capabilities: g.first.declared.With(compat.AmazonS3, 0)},
+		checksums: config.Trailers != nil && *config.Trailers, verifiesPayload: true,
 	})
 	f := httptest.NewUnstartedServer(g)
 	f.Listener, f.Config.ConnContext = transfer.Listen(f.Listener), transfer.ConnContext

@@ -7,6 +7,7 @@ import (
 
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/head"
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -91,8 +92,7 @@ func (i *inquiry) hidesLength() bool {
 	if !q.BodyUnseen || q.LengthUntold || i.head.Has(head.ContentLength) {
 		return false
 	}
-	operation := i.result.Operation.Name()
-	return operation == "PutObject" || operation == "UploadPart"
+	return i.result.Operation.Has(s3.StoresBody) && i.result.Operation != s3.OpPostObject
 }
 
 // limitsOfCaller returns the limits of the user who signed the request and of the user's account.

@@ -36,22 +36,23 @@ func (i *inquiry) reserveQuota() error {
 }
 
 // addedStorage returns the storage that a request adds. The size of a copy is unknown here; gateways add it.
-func (i *inquiry) addedStorage() stored.Size {
-	switch i.result.Operation.QuotaUse() {
-	case s3.AddsNothing:
-		return stored.Size{}
-	case s3.AddsCopy:
-		return stored.Size{Bytes: 1, Objects: 1}
-	case s3.AddsPart:
-		return stored.Size{Bytes: declaredSize(i.request)}
-	case s3.AddsUnknownBytes:
-		return stored.Size{Bytes: 1}
-	case s3.CompletesObject:
-		return stored.Size{Objects: 1}
-	case s3.AddsBucket:
-		return stored.Size{Buckets: 1}
+func (i *inquiry) addedStorage() (more stored.Size) {
+	operation := i.result.Operation
+	if !operation.Has(s3.Stores | s3.CreatesBucket) {
+		return more
 	}
-	return stored.Size{Bytes: declaredSize(i.request), Objects: 1} // s3.AddsObject, and any operation without a declaration
+	switch {
+	case operation.Has(s3.CreatesBucket):
+		more.Buckets = 1
+	case operation.Has(s3.StoresBody):
+		more.Bytes = declaredSize(i.request)
+	case operation.Has(s3.StoresCopy | s3.StoresMetadata): // one byte stands for a copy, or for the parts that will follow
+		more.Bytes = 1
+	}
+	if operation.Has(s3.StoresObject) {
+		more.Objects = 1
+	}
+	return more
 }
 
 func (i *inquiry) limitsIn(record string) iam.Limits {

@@ -5,19 +5,8 @@ import (
 	"encoding/xml"
 	"errors"
 	"io"
-	"slices"
 	"strings"
 )
-
-// indirectWriteActions are the actions whose documents name buckets to which the server then writes with its own
-// permissions: logs, replicas, inventories, and the results of a query on an archive.
-var indirectWriteActions = map[string]bool{
-	"s3:PutBucketLogging": true, "s3:PutReplicationConfiguration": true, "s3:PutInventoryConfiguration": true, "s3:PutAnalyticsConfiguration": true,
-	"s3:RestoreObject": true,
-}
-
-// WritesElsewhere reports whether an action can make the server write to buckets that the request body names.
-func WritesElsewhere(action string) bool { return indirectWriteActions[action] }
 
 // allObjects is every object of every bucket.
 var allObjects = Place{Resource: arnPrefix + "*/*", Bucket: "*", Key: "*"}
@@ -25,8 +14,7 @@ var allObjects = Place{Resource: arnPrefix + "*/*", Bucket: "*", Key: "*"}
 // NeedEverywhere is for callers that forward a body without inspecting it. If the body can make the server write to other
 // buckets, and is not known to name none, NeedEverywhere adds the requirement that the caller can write to every bucket.
 func (r *Result) NeedEverywhere() {
-	writes := func(n Need) bool { return WritesElsewhere(n.Action.Name()) }
-	if !slices.ContainsFunc(r.Needs, writes) {
+	if !r.Operation.Has(WritesElsewhere) {
 		return
 	}
 	if r.request.HasBody {
@@ -40,7 +28,7 @@ func (r *Result) NeedEverywhere() {
 // bucketElements are the XML elements that contain a bucket name.
 var bucketElements = map[string]bool{"TargetBucket": true, "Bucket": true, "BucketName": true}
 
-// Targets returns the buckets that the document of such an action names. MinIO's own target ARNs are skipped, because only
+// Targets returns the buckets that the document of such an operation names. MinIO's own target ARNs are skipped, because only
 // its administrator can define them.
 func Targets(document []byte) (names []string, err error) {
 	d := xml.NewDecoder(bytes.NewReader(document))

@@ -138,9 +138,9 @@ func (r *Request) describe() v1.AccessEvent {
 	switch {
 	case r.isDenied():
 		e.Type = v1.EventDenied
-	case isRead(e.Method) || operation == s3.OpSelectObjectContent:
+	case isRead(e.Method) || operation.Has(s3.Reads):
 		e.Type = v1.EventRead
-	case operation == s3.OpDeleteObject || operation == s3.OpDeleteObjects || operation == s3.OpDeleteBucket:
+	case operation.Has(s3.Deletes):
 		e.Type = v1.EventDelete
 	}
 	if r.Status/100 == 2 {
@@ -196,14 +196,14 @@ func hideOrigin(e *v1.AccessEvent, caller iam.AccountID) {
 // findSize returns the size of the object or part of a successful request, or zero if it is unknown.
 func (r *Request) findSize(operation s3.Operation) (size int64) {
 	var text string
-	switch operation {
-	case s3.OpPostObject:
+	switch {
+	case operation == s3.OpPostObject:
 		return r.FormSize
-	case s3.OpPutObject, s3.OpUploadPart:
+	case operation.Has(s3.StoresBody):
 		if text = first(r.In.Header["X-Amz-Decoded-Content-Length"]); text == "" || !strings.HasPrefix(first(r.In.Header["X-Amz-Content-Sha256"]), "STREAMING-") {
 			return r.Received
 		}
-	case s3.OpGetObject, s3.OpHeadObject:
+	case operation == s3.OpGetObject, operation == s3.OpHeadObject:
 		text = first(r.Response["Content-Length"])
 		if r.Status == http.StatusPartialContent {
 			_, text, _ = strings.Cut(first(r.Response["Content-Range"]), "/")

@@ -37,10 +37,12 @@ var coreOperations = []s3.Operation{
 	s3.OpListMultipartUploads, s3.OpListParts,
 }
 
-// The operations that create an object with its metadata, and those that continue a multipart upload.
+// The operations that create an object with its metadata, those that store their body as an object, and those that continue a
+// multipart upload.
 var (
-	creations = []s3.Operation{s3.OpPutObject, s3.OpCopyObject, s3.OpCreateMultipartUpload}
-	parts     = []s3.Operation{s3.OpUploadPart, s3.OpUploadPartCopy, s3.OpCompleteMultipartUpload}
+	creations = Forwarded(s3.StoresMetadata)
+	uploads   = slices.DeleteFunc(Forwarded(s3.StoresObject), func(o s3.Operation) bool { return !o.Has(s3.StoresBody) })
+	parts     = slices.DeleteFunc(Forwarded(s3.Stores), func(o s3.Operation) bool { return o.Has(s3.StoresMetadata) })
 )
 
 // The operations that servers support together.
@@ -66,13 +68,13 @@ var (
 
 // Each feature at all operations at which S3 has it.
 var (
-	allAppends       = honors(Appends, s3.OpPutObject)
+	allAppends       = honors(Appends, uploads...)
 	allBucketTags    = honors(BucketTags, s3.OpCreateBucket)
 	allEventHolds    = honors(EventHolds, creations...)
-	allLocks         = honors(ObjectLock, slices.Concat(creations, []s3.Operation{s3.OpCreateBucket})...)
-	allPreconditions = honors(Preconditions, s3.OpPutObject, s3.OpCopyObject, s3.OpCompleteMultipartUpload, s3.OpDeleteObject, s3.OpDeleteObjects)
+	allLocks         = honors(ObjectLock, Forwarded(s3.StoresMetadata|s3.CreatesBucket)...)
+	allPreconditions = honors(Preconditions, append(Forwarded(s3.StoresObject), s3.OpDeleteObject, s3.OpDeleteObjects)...)
 	allSizeAndTime   = honors(SizeAndTime, s3.OpDeleteObject, s3.OpAbortMultipartUpload)
-	allSSEC          = honors(SSEC, slices.Concat(creations, parts)...)
+	allSSEC          = honors(SSEC, Forwarded(s3.Stores)...)
 	allSSEKMS        = honors(SSEKMS, creations...)
 	allSSES3         = honors(SSES3, creations...)
 	allTags          = honors(ObjectTags, creations...)
@@ -179,6 +181,11 @@ var backends = map[Product][]support{
 		tagOperations, versioningOperations,
 		allLocks, allSSEC, allSSES3, allTags,
 	},
+}
+
+// Forwarded returns the operations with one of the effects, as an S3 server receives them. A form arrives as a PutObject.
+func Forwarded(effects s3.Effect) []s3.Operation {
+	return slices.DeleteFunc(allOperations(), func(o s3.Operation) bool { return !o.Has(effects) || o == s3.OpPostObject })
 }
 
 func allOperations() (all []s3.Operation) {

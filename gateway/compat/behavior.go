@@ -32,6 +32,9 @@ var behaviors = map[Product]Behavior{
 	Unknown:      {},
 }
 
+// Products returns every server that the gateway recognizes.
+func Products() []Product { return slices.Sorted(maps.Keys(behaviors)) }
+
 // cephChecksums is the first release of Ceph that verifies S3 checksums. Release 19 accepts and ignores them.
 const cephChecksums = 20
 

@@ -30,8 +30,8 @@ func (d *Demand) IsMadeBy(value string) bool {
 
 // Demands lists every such header.
 var Demands = []Demand{
-	{Header: "If-Match", needs: honors(Preconditions, s3.OpPutObject, s3.OpCopyObject, s3.OpCompleteMultipartUpload, s3.OpDeleteObject)},
-	{Header: "If-None-Match", needs: honors(Preconditions, s3.OpPutObject, s3.OpCopyObject, s3.OpCompleteMultipartUpload)},
+	{Header: "If-Match", needs: honors(Preconditions, append(Forwarded(s3.StoresObject), s3.OpDeleteObject)...)},
+	{Header: "If-None-Match", needs: honors(Preconditions, Forwarded(s3.StoresObject)...)},
 	{Header: "X-Amz-If-Match-Initiated-Time", needs: allSizeAndTime},
 	{Header: "X-Amz-If-Match-Last-Modified-Time", needs: allSizeAndTime},
 	{Header: "X-Amz-If-Match-Size", needs: allSizeAndTime},

@@ -101,7 +101,7 @@ func (r *Report) correctHazards(b *compat.Behavior, isCurrent bool) {
 	if r.combine(checksumHeader, checksumTrailer) == Yes {
 		b.Hazards &^= compat.IgnoresChecksums
 	}
-	if !slices.ContainsFunc([]s3.Operation{s3.OpPutObject, s3.OpCopyObject, s3.OpCompleteMultipartUpload}, func(o s3.Operation) bool {
+	if !slices.ContainsFunc(compat.Forwarded(s3.StoresObject), func(o s3.Operation) bool {
 		return b.Supports.Has(o, compat.Preconditions) && r.combine(r.testsOf(compat.Preconditions, o)...) != Yes
 	}) {
 		b.Hazards &^= compat.IgnoresCreateOnly

@@ -1,0 +1,132 @@
+package confine
+
+import (
+	"errors"
+	"net/http"
+	"net/url"
+	"strings"
+
+	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/measure"
+)
+
+// ErrTwinKey reports that no object has a key, and that the server would resolve the key to its twin: the same key with or
+// without a trailing slash.
+var ErrTwinKey = errors.New("the key differs from that of another object only by a trailing slash")
+
+// ErrNothingToDelete ends the deletion of an object that does not exist, which succeeds in S3.
+var ErrNothingToDelete = errors.New("the object does not exist")
+
+// checkTwinKey returns [ErrTwinKey] if an operation on a/ could reach the object a, or the reverse. An object that is created
+// between this check and the request is not detected.
+func (r *Request) checkTwinKey(o Object, operation s3.Operation) error {
+	if o.Key == "" || r.Dialect.ExactKeys || !r.Dialect.Has(compat.IgnoresTrailingSlash) {
+		return nil
+	}
+	key, isFolder := strings.CutSuffix(o.Key, "/")
+	if !isFolder {
+		return r.checkNoFolder(o, operation)
+	}
+	beginsOrCompletesUpload := operation.Has(s3.Stores) && !operation.Has(s3.StoresBody|s3.StoresCopy)
+	if beginsOrCompletesUpload && r.Dialect.Has(compat.ReplacesFolders) {
+		return errInvalid("The S3 server would store a multipart upload to a folder under another key. Omit the trailing slash.")
+	}
+	if found, err := r.hasObject(o.Bucket, key); err != nil || !found {
+		return err
+	}
+	return r.checkStoresBoth(o)
+}
+
+// checkNoFolder is checkTwinKey for a key without a trailing slash. It sends no request for the frequent operations, unless
+// the server confuses them too.
+func (r *Request) checkNoFolder(o Object, operation s3.Operation) error {
+	switch {
+	case operation == s3.OpGetObject, operation == s3.OpHeadObject:
+		return nil
+	case operation.Has(s3.StoresMetadata | s3.StoresObject | s3.Deletes):
+		if !r.Dialect.Has(compat.ReplacesFolders) {
+			return nil
+		}
+	case o.Upload != "": // the ID names the upload
+		return nil
+	default:
+		if err := r.checkNoDirectory(o); err != nil {
+			return err
+		}
+	}
+	folder, err := r.headObject(Object{Bucket: o.Bucket, Key: o.Key + "/"}, nil)
+	if err != nil || folder.Status != http.StatusOK {
+		return err
+	}
+	if listed, err := r.isListed(o.Bucket, o.Key+"/"); err != nil || !listed { // some servers confirm any directory
+		return err
+	}
+	return r.checkStoresBoth(o)
+}
+
+// checkStoresBoth returns [ErrTwinKey] for an object whose twin exists, unless the server shows that it stores both.
+func (r *Request) checkStoresBoth(o Object) error {
+	if r.Dialect.Product.IsIdentified() {
+		return ErrTwinKey
+	}
+	if listed, err := r.isListed(o.Bucket, o.Key); err != nil || listed {
+		return err
+	}
+	return ErrTwinKey
+}
+
+// checkNoDirectory returns [ErrTwinKey] if the bucket has no such object. The server would use the attributes of a directory with that
+// name, which exists without a folder object too, and which a later folder object inherits.
+func (r *Request) checkNoDirectory(o Object) error {
+	if namesVersion(o.Version) {
+		return nil
+	}
+	if found, err := r.hasObject(o.Bucket, o.Key); err != nil || found {
+		return err
+	}
+	if exists, err := BucketExists(r.Server, o.Bucket); err != nil || !exists { // the server reports a missing bucket
+		return err
+	}
+	return ErrTwinKey
+}
+
+// hasObject reports whether the server has an object or a delete marker with that key.
+func (r *Request) hasObject(bucket, key string) (bool, error) {
+	response, err := r.headObject(Object{Bucket: bucket, Key: key}, nil)
+	switch {
+	case err != nil:
+		return false, err
+	case response.Status == http.StatusNotFound:
+		return response.Header.Get("X-Amz-Delete-Marker") == "true", nil
+	}
+	kind := response.Header.Get("Content-Type")
+	return kind != "application/x-directory" && kind != "httpd/unix-directory", nil
+}
+
+// isListed reports whether a listing has the key.
+func (r *Request) isListed(bucket, key string) (bool, error) {
+	response, err := r.Server.List(bucket, url.Values{"list-type": {"2"}, "prefix": {key}, "max-keys": {"1"}, "encoding-type": {"url"}})
+	if err != nil {
+		return false, err
+	}
+	p, ok := parsePage(response)
+	if !ok {
+		return false, errObjectUnknown
+	}
+	return len(p.Contents) > 0 && measure.DecodeKey(p.Contents[0].Key, p.EncodingType) == key, nil
+}
+
+// resolveTwinKey returns the outcome of a request whose target failed with [ErrTwinKey].
+func (r *Request) resolveTwinKey() error {
+	switch {
+	case r.Operation.Has(s3.Deletes):
+		return ErrNothingToDelete
+	case !r.Operation.Has(s3.Stores) && !r.IsPart():
+		return ErrNoSuchKey
+	case !r.Dialect.Product.IsIdentified(): // S3 allows both keys, and the server may too
+		return nil
+	}
+	return newError("KeyConflict", http.StatusConflict,
+		"The key differs from that of another object only by a trailing slash, and the S3 server cannot store both. Choose another key.")
+}

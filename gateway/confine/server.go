@@ -1,0 +1,126 @@
+package confine
+
+import (
+	"encoding/xml"
+	"maps"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+
+	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/iam"
+)
+
+// Server sends the guards' queries to an S3 server. It returns an error for the client if it gets no complete response.
+type Server interface {
+	// Head sends a HEAD request for an object or a bucket, with additional headers.
+	Head(o Object, header http.Header) (Response, error)
+	// List sends a GET request for a bucket: for its keys, its versions, or its versioning status.
+	List(bucket string, query url.Values) (Response, error)
+}
+
+// Response is the response of an S3 server, with any status.
+type Response struct {
+	Status int
+	Header http.Header
+	Body   []byte
+}
+
+// Code returns the code of an S3 error document, or "".
+func (r Response) Code() iam.Code {
+	var cause struct {
+		XMLName xml.Name `xml:"Error"`
+		Code    iam.Code
+	}
+	if xml.Unmarshal(r.Body, &cause) != nil {
+		return ""
+	}
+	return cause.Code
+}
+
+// errUnreported is the error for a query that has failed.
+func errUnreported(fact string) error {
+	return newError(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report "+fact+". Please try again.")
+}
+
+var (
+	errObjectUnknown     = errUnreported("whether the object exists")
+	errBucketUnknown     = errUnreported("whether the bucket exists")
+	errEmptinessUnknown  = errUnreported("whether the bucket is empty")
+	errVersioningUnknown = errUnreported("whether the bucket has versions")
+)
+
+// objectStatuses are the statuses of a HEAD response that describe the object or its name. Any other status is a failure.
+var objectStatuses = []int{
+	http.StatusOK, http.StatusNotModified, http.StatusPreconditionFailed, http.StatusNotFound,
+	http.StatusBadRequest,       // the object needs an SSE-C key, or its name is invalid
+	http.StatusMethodNotAllowed, // the version is a delete marker
+	http.StatusConflict,         // a file has the name of one of the key's folders
+}
+
+// headObject returns a response with one of [objectStatuses], or an error.
+func (r *Request) headObject(o Object, header http.Header) (Response, error) {
+	response, err := r.Server.Head(o, header)
+	if err == nil && !slices.Contains(objectStatuses, response.Status) {
+		err = errObjectUnknown
+	}
+	return response, err
+}
+
+// SourceHeader returns the headers for a HEAD of the copy source: the client's SSE-C key, and the given conditions.
+func (r *Request) SourceHeader(conditions http.Header) http.Header {
+	const ofSource, ofObject = "X-Amz-Copy-Source-Server-Side-Encryption-Customer-", "X-Amz-Server-Side-Encryption-Customer-"
+	header := http.Header{}
+	maps.Copy(header, conditions)
+	for _, name := range []string{"Algorithm", "Key", "Key-Md5"} {
+		if given := r.Fields.Values(ofSource + name); len(given) > 0 {
+			header[ofObject+name] = given[:1]
+		}
+	}
+	return header
+}
+
+// BucketExists reports whether the server has a bucket, even in another account or region.
+func BucketExists(server Server, bucket string) (bool, error) {
+	response, err := server.Head(Object{Bucket: bucket}, nil)
+	if err != nil {
+		return false, err
+	}
+	switch response.Status {
+	case http.StatusOK, http.StatusNoContent, http.StatusMovedPermanently, http.StatusTemporaryRedirect, http.StatusForbidden:
+		return true, nil
+	case http.StatusNotFound:
+		return false, nil
+	case http.StatusBadRequest:
+		return false, newError(s3.InvalidBucketName, http.StatusBadRequest, "The S3 server does not accept this bucket name.")
+	}
+	return false, errBucketUnknown
+}
+
+// page is a listing of objects or versions.
+type page struct {
+	XMLName                         xml.Name
+	EncodingType                    string
+	IsTruncated                     bool
+	Contents, Version, DeleteMarker []struct{ Key string }
+}
+
+func (p *page) hasEntries() bool { return len(p.Contents)+len(p.Version)+len(p.DeleteMarker) > 0 }
+
+// parsePage returns the listing in a response. It reports false for a failure, such as an error document with status 200, or
+// a page without entries that is not the last.
+func parsePage(response Response) (p page, ok bool) {
+	if response.Status != http.StatusOK || xml.Unmarshal(response.Body, &p) != nil || !isListing(p.XMLName) {
+		return page{}, false
+	}
+	return p, p.hasEntries() || !p.IsTruncated
+}
+
+// isListing reports whether a root element is that of a listing. Servers differ in the rest of its name.
+func isListing(root xml.Name) bool { return strings.HasPrefix(root.Local, "List") }
+
+// isUnimplemented reports whether a status is one with which servers reject a subresource that they do not have.
+func isUnimplemented(status int) bool {
+	return status == http.StatusBadRequest || status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented
+}

@@ -1,0 +1,84 @@
+package confine
+
+import (
+	"encoding/xml"
+	"net/http"
+	"net/url"
+	"slices"
+	"sync"
+
+	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/gateway/compat"
+)
+
+// namesVersion reports whether a version id differs from the object itself in a bucket without versions.
+func namesVersion(id string) bool { return id != "" && id != "null" }
+
+// checkDeletion rejects the deletions that have a version ID or a precondition that the server would ignore.
+func (r *Request) checkDeletion() error {
+	if !r.Operation.Has(s3.Deletes) {
+		return nil
+	}
+	if len(r.Entries) > 0 {
+		return r.checkEntryConditions()
+	}
+	if slices.ContainsFunc(r.Fields.Values("versionId"), namesVersion) {
+		return r.checkVersionDeletion()
+	}
+	return nil
+}
+
+func (r *Request) checkEntryConditions() error {
+	checkVersions := sync.OnceValue(r.checkVersionDeletion)
+	for i := range r.Entries {
+		e := &r.Entries[i]
+		if e.Denial != nil {
+			continue
+		}
+		var err error
+		if e.IsConditional {
+			err = r.CheckFeature(compat.Preconditions, "ETag, Size and LastModifiedTime")
+		}
+		if err == nil && namesVersion(e.Version) {
+			err = checkVersions()
+		}
+		if err := e.reject(err); err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// errVersion is S3's error for a version ID in a bucket without versioning.
+var errVersion = errInvalid("Invalid version id specified: the bucket has no versions.")
+
+// checkVersionDeletion rejects the deletion of a version where the server would delete the object itself.
+func (r *Request) checkVersionDeletion() error {
+	if !r.Dialect.Routes(s3.OpListObjectVersions) {
+		return errUnsupported("versionId in a deletion", "versioning")
+	}
+	if !r.Dialect.Has(compat.IgnoresMissingVersions) {
+		return nil
+	}
+	if status, err := r.readVersioning(); err != nil || status != "" {
+		return err
+	}
+	return errVersion
+}
+
+// readVersioning returns the bucket's versioning status: Enabled, Suspended, or empty if it was never enabled, if the server
+// has no versioning, or if there is no such bucket.
+func (r *Request) readVersioning() (status string, err error) {
+	response, err := r.Server.List(r.Bucket, url.Values{"versioning": {""}})
+	if err != nil || response.Status == http.StatusNotFound || isUnimplemented(response.Status) {
+		return "", err
+	}
+	var versioning struct {
+		XMLName xml.Name `xml:"VersioningConfiguration"`
+		Status  string
+	}
+	if response.Status != http.StatusOK || xml.Unmarshal(response.Body, &versioning) != nil {
+		return "", errVersioningUnknown
+	}
+	return versioning.Status, nil
+}
