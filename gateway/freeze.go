@@ -6,6 +6,7 @@ import (
 	"io"
 	"net/http"
 
+	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -29,7 +30,10 @@ func (g *Gateway) checkStillWritable(ctx context.Context, bucket, backend string
 func (x *exchange) confirmWrite(out *http.Request) error {
 	d, r := &x.decision, x.response
 	isRead := out.Method == http.MethodGet || out.Method == http.MethodHead || out.Method == http.MethodOptions
-	if d.Placement.Backend == "" || isRead || !sidecar.ChangesData(d.Action) {
+	if d.Placement.Backend == "" || isRead {
+		return nil
+	}
+	if !x.operation.Has(s3.Stores) && !sidecar.ChangesData(d.Action) { // the action of a copy is the read of its source
 		return nil
 	}
 	body := &confirmedBody{ReadCloser: r.Body, confirm: func() error {
