@@ -122,8 +122,8 @@ type Gateway struct {
 	nodes     *failover.Transport
 	store     http.Handler
 	accessLog *accesslog.Log
-	minIndex  atomic.Uint64          // index of the latest change made through this gateway
-	proof     atomic.Pointer[string] // see [Gateway.renewProof]
+	minIndex  atomic.Uint64                // index of the latest change made through this gateway
+	proof     atomic.Pointer[gatewayProof] // see [Gateway.renewProof]
 
 	traffic      traffic
 	drainLimiter *rate.Limiter // limits the draining of uploads after their response

@@ -77,7 +77,7 @@ func (g *Gateway) newStore(transport http.RoundTripper) http.Handler {
 			writeQueryError(w, newS3Error("NotImplemented", http.StatusNotImplemented, "This gateway serves only S3. IAM and STS require its setting store, which is empty."))
 		})
 	}
-	return &httputil.ReverseProxy{
+	proxy := &httputil.ReverseProxy{
 		Transport: transport,
 		Rewrite:   func(r *httputil.ProxyRequest) { g.redirectToStore(r.Out, r.In) },
 		ModifyResponse: func(r *http.Response) error {
@@ -90,13 +90,27 @@ func (g *Gateway) newStore(transport http.RoundTripper) http.Handler {
 				writeQueryError(w, errStoreUnconfirmed)
 				return
 			}
-			w.Header().Set("Retry-After", "1")
-			writeQueryError(w, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again."))
+			writeStoreUnreachable(w)
 		},
 	}
+	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if !g.awaitProof(r.Context()) {
+			writeStoreUnreachable(w)
+			return
+		}
+		proxy.ServeHTTP(w, r)
+	})
 }
 
-var errStoreUnconfirmed = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store did not respond, and may have applied the request.")
+var (
+	errStoreUnreachable = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
+	errStoreUnconfirmed = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store did not respond, and may have applied the request.")
+)
+
+func writeStoreUnreachable(w http.ResponseWriter) {
+	w.Header().Set("Retry-After", "1")
+	writeQueryError(w, errStoreUnreachable)
+}
 
 // writeQueryError sends an error in the format of IAM and STS, which differs from that of S3.
 func writeQueryError(w http.ResponseWriter, e *sigv4.Error) {
@@ -143,12 +157,15 @@ func (x *exchange) fetchWitness() (err error) {
 	if refused, is := errors.AsType[*sigv4.Error](err); is {
 		return refused
 	}
-	return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
+	return errStoreUnreachable
 }
 
 // sendToStore sends a bucket operation to the store with the client's signature.
 func (x *exchange) sendToStore(state string) (*http.Response, error) {
 	g := x.gateway
+	if !g.awaitProof(x.in.Context()) {
+		return nil, errStoreUnreachable
+	}
 	out := x.in.Clone(x.in.Context())
 	out.RequestURI = ""
 	out.Body, out.ContentLength, out.TransferEncoding = io.NopCloser(bytes.NewReader(x.raw)), int64(len(x.raw)), nil
@@ -173,7 +190,7 @@ func (x *exchange) sendToStore(state string) (*http.Response, error) {
 			x.outcomeUnknown = true
 			return nil, errStoreUnconfirmed
 		}
-		return nil, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
+		return nil, errStoreUnreachable
 	}
 	g.raiseMinIndex(x.in.Context(), response.Header.Get("X-Doorward-Index"))
 	return response, nil

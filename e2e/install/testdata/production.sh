@@ -1,5 +1,5 @@
 # An operator deploys Doorward as the manual says, and a tenant works with it after each step.
-set -eu -o pipefail
+set -Eeu -o pipefail
 . ./hosts.sh
 show_logs() {
 	for host in "${!init[@]}"; do
@@ -8,7 +8,9 @@ show_logs() {
 	done
 	tail -n 15 nginx.log versitygw.log answer || true
 }
-trap 'status=$?; set +x; [ $status = 0 ] || show_logs; exit $status' EXIT
+# The failed command comes last, because reports of a test often show only the end of its output.
+trap 'failed="$BASH_COMMAND (line $LINENO, called from ${BASH_LINENO[*]})"' ERR
+trap 'status=$?; set +x; [ $status = 0 ] || { show_logs; echo "failed: ${failed:-}"; }; exit $status' EXIT
 set -x
 dpkg-deb -x doorward.deb package
 export PATH=$PWD/package/usr/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=$PWD AWS_DEFAULT_REGION=us-east-1 AWS_EC2_METADATA_DISABLED=true
@@ -50,6 +52,10 @@ eventually on s3-2 "journalctl -u doorward-gateway | grep '$remedy'"
 block install.md '# /etc/doorward/gateway.yaml' 2 | configure s3-2 gateway.yaml
 follow s3-2 install.md 'systemctl restart doorward'
 on s3-2 'doorward health --wait 60s; doorward health --endpoint http://127.0.0.1:8476 --wait 60s
+	# The node trusts the gateway from its first call on. curl is quick enough to send that call right after the start.
+	curl -sSf -o /dev/null --cacert ca/ca.crt --aws-sigv4 aws:amz:us-east-1:iam --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" \
+		--data "Action=ListUsers&Version=2010-05-08" https://s3.example.org/
+	test -z "$(journalctl -u doorward | grep "ignoring forwarding headers")"
 	aws --endpoint-url https://s3.example.org s3 mb s3://single
 	aws --endpoint-url https://s3.example.org iam create-user --user-name carol
 	doorward user show carol
