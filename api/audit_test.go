@@ -127,7 +127,7 @@ func TestLongParametersHideNoOthers(t *testing.T) {
 func TestReadingTheLogOfEachAccountIsRecorded(t *testing.T) {
 	t.Parallel()
 	w, dir := audited(t)
-	w.propose(iam.RaiseLevel{Level: accountLevel})
+	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	w.tenant("mia", allow("*", "*"))
 	w.mustJSON(w.root, "GET", "/v1/audit", "")
 	w.sent = http.Header{call.AccountHeader: {"other"}}

@@ -386,7 +386,7 @@ func TestTheStoreIsTheOperators(t *testing.T) {
 func TestAccountsWaitForTheLastNode(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: accountLevel - 1})
+	w.propose(iam.RaiseLevel{Level: iam.AccountLevel - 1})
 	a := w.json(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	if w.want(a, 503, "ServiceUnavailable"); !strings.Contains(a.message, "upgrade every node first") {
 		t.Errorf("the refusal does not help: %s", a.message)
@@ -398,7 +398,7 @@ func TestAccountsWaitForTheLastNode(t *testing.T) {
 func TestTheOperatorIsNotTheRootOfAnAccount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: accountLevel})
+	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	w.tenant("mia", allow("*", "*"))
 	root := iam.Ref{Account: "111111111111", Kind: iam.KindRoot}
 	keys := func() []*iam.AccessKey { return slices.Collect(w.store.View().KeysOf(root)) }

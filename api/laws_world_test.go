@@ -64,7 +64,7 @@ func newFullWorld(t *testing.T, rt *rapid.T, idp *identityProvider, sharedBucket
 	w.repeatable()
 	level := iam.RaiseLevel{Level: wire.FeatureLevel}
 	if sharedBuckets {
-		level.Level = accountLevel
+		level.Level = iam.AccountLevel
 	}
 	w.propose(level)
 	w.tenantOfNamesakes()

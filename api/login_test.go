@@ -12,7 +12,6 @@ import (
 	goldap "github.com/go-ldap/ldap/v3"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/ldap"
 	"github.com/doorward/doorward/api/ldap/slapdtest"
 	"github.com/doorward/doorward/api/oidc"
@@ -86,7 +85,7 @@ func TestALoginEndsWhenItsLDAPUserIsDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
-	w.propose(iam.RaiseLevel{Level: entity.EntryLevel})
+	w.propose(iam.RaiseLevel{Level: iam.EntryLevel})
 	alice := sessionOf(w.must(credentials{}, "AssumeRoleWithLDAPIdentity", append([]string{"LDAPUsername", "alice", "LDAPPassword", "alice-secret"}, workingDay...)...))
 	w.pass(4 * time.Hour)
 	if err := w.checkDirectory(account); err != nil {

@@ -7,15 +7,6 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// The feature levels from which a store has other accounts than its first, removes all members of a group
-// together, refuses another request with a token that was used, and remembers whom a policy names.
-const (
-	accountLevel  = 7
-	manyLevel     = 8
-	refusingLevel = 5
-	namedLevel    = 10
-)
-
 // What clients can rely on: the sizes of secrets, imports, policies, records, pages and headers, and how long a
 // client that follows the audit log may stay away.
 const (

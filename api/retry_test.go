@@ -34,7 +34,7 @@ func TestOnlyTheSameRequestIsARetry(t *testing.T) {
 				}
 				return w.json(w.root, r.method, r.path, r.body)
 			}
-			w.propose(iam.RaiseLevel{Level: refusingLevel})
+			w.propose(iam.RaiseLevel{Level: iam.ClientTokenLevel})
 			w.sent = http.Header{"X-Doorward-Request": {"job-42"}}
 			first := send(row.first)
 			after := w.store.View().Sum()
@@ -60,7 +60,7 @@ func TestARetryIsTheSameRequestInOtherBytes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.user("alice")
-	w.propose(iam.RaiseLevel{Level: refusingLevel})
+	w.propose(iam.RaiseLevel{Level: iam.ClientTokenLevel})
 	w.sent = http.Header{"X-Doorward-Request": {"job-42"}}
 	w.mustJSON(w.root, "PATCH", "/v1/users/alice", `{"status":"Inactive","posix":{"uid":1,"gid":2}}`)
 	w.pass(1e9)

@@ -16,7 +16,7 @@ import (
 func TestTheLogIsSearchedFromItsEnd(t *testing.T) {
 	t.Parallel()
 	w, dir := audited(t)
-	w.propose(iam.RaiseLevel{Level: accountLevel})
+	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	bob := w.user("bob", allow("iam:GetUser", "*"))
 	for n := range 12 {

@@ -109,7 +109,7 @@ func TestServiceAccountsOfOthersAreWorthAnAccessKey(t *testing.T) {
 func TestEveryLevelAllowsWhatNeedsNoPermission(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: accountLevel})
+	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	free := func(allowed bool) {
 		t.Helper()

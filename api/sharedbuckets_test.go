@@ -12,7 +12,7 @@ import (
 func TestOnlyTheOperatorEndsSharedBuckets(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: accountLevel})
+	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	tenant := w.tenant("ada", allow("*", "*"))
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	if a := w.json(tenant, "DELETE", "/v1/shared-buckets", ""); a.code != "AccessDenied" || !w.store.View().Has(iam.FlagSharedBuckets) {

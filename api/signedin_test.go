@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
@@ -29,7 +28,7 @@ const example = "https://idp.example.com"
 func newPeopleWorld(t *testing.T) *signInWorld {
 	t.Helper()
 	s := newSignInWorld(t)
-	s.propose(iam.RaiseLevel{Level: entity.PersonLevel})
+	s.propose(iam.RaiseLevel{Level: iam.PersonLevel})
 	s.must(s.root, "AttachRolePolicy", "RoleName", "staff", "PolicyArn", "arn:aws:iam::aws:policy/auditor")
 	return s
 }

@@ -567,7 +567,7 @@ func TestDefaultsThatSDKsLeaveOut(t *testing.T) {
 func TestTheSimulatorNamesOrganizations(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: accountLevel})
+	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	arn := w.must(mia, "GetUser").text("Arn")
 	ask := func(action string) answer {

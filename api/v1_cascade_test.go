@@ -143,7 +143,7 @@ func TestAPolicyIsDetachedFromEverybody(t *testing.T) {
 // from everybody, by a caller who may not take it from them.
 func TestAPolicyIsDetachedFromThoseAloneWhoWereAskedAbout(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint16{manyLevel - 1, manyLevel} {
+	for _, level := range []uint16{iam.ManyLevel - 1, iam.ManyLevel} {
 		w := newWorld(t)
 		w.propose(iam.RaiseLevel{Level: level})
 		w.user("alice")

@@ -78,7 +78,7 @@ func TestATenantsProviderIsNotAskedForTheTenant(t *testing.T) {
 		return nil, errors.New("connection refused by " + address)
 	}}
 	w := newWorldAs(t, call.Config{Identity: refuses})
-	w.propose(iam.RaiseLevel{Level: accountLevel})
+	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	made := w.must(mia, "CreateOpenIDConnectProvider", "Url", "https://10.0.0.7:9200", "ClientIDList.member.1", "app")
 	list := func(by credentials) string { return w.json(by, "GET", "/v1/identity-providers", "").body }
@@ -114,7 +114,7 @@ func TestATenantsProviderWaitsForTheOperator(t *testing.T) {
 		return dial(ctx, network, address)
 	}
 	w := newWorldAs(t, call.Config{Identity: verifier})
-	w.propose(iam.RaiseLevel{Level: accountLevel})
+	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	register := func() (provider, role string) {
 		provider = w.must(mia, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "app").text("OpenIDConnectProviderArn")

@@ -15,7 +15,6 @@ import (
 
 	"github.com/doorward/doorward/cluster/enrol"
 	"github.com/doorward/doorward/cluster/pki"
-	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/internal/seal"
@@ -240,11 +239,11 @@ func (n *certificates) NewJoinToken() (id, text string, hash []byte, err error) 
 }
 
 // TokenClock returns the time from which the life of a join token counts. In a store below
-// fsm.TokenClockLevel it is ahead of the clock of this node if that of another was ahead when it
+// iam.TokenClockLevel it is ahead of the clock of this node if that of another was ahead when it
 // wrote to the store.
 func (n *certificates) TokenClock() iam.Time {
 	now := iam.At(n.cfg.Now())
-	if s := n.replica.latest.Load(); s != nil && n.View().Level() < fsm.TokenClockLevel {
+	if s := n.replica.latest.Load(); s != nil && n.View().Level() < iam.TokenClockLevel {
 		now = max(now, s.Time())
 	}
 	return now

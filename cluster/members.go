@@ -9,7 +9,6 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cluster/peer"
-	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/raft"
@@ -250,7 +249,7 @@ func (n *membership) joinAt(ctx context.Context, address string) error {
 	if card.Cluster == "" {
 		return fmt.Errorf("%w: node %s belongs to no cluster itself", ErrNotInitialized, card.ID)
 	}
-	if n.cfg.NeverVotes && card.Level < fsm.SiteLevel {
+	if n.cfg.NeverVotes && card.Level < iam.SiteLevel {
 		return errNeverVotes
 	}
 	if n.clusterID() == "" {

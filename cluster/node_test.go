@@ -378,7 +378,7 @@ func TestOpenRefusals(t *testing.T) {
 // TestLastUsesNameTheAPI has a store below the feature level that knows it, too.
 func TestLastUsesNameTheAPI(t *testing.T) {
 	t.Parallel()
-	for level, want := range map[uint16]string{apiLevel - 1: "", apiLevel: "sts"} {
+	for level, want := range map[uint16]string{iam.APILevel - 1: "", iam.APILevel: "sts"} {
 		cfg := fast(t, t.TempDir())
 		cfg.Level, cfg.RecordUsesEvery = level, time.Millisecond
 		s, root := newStore(t, cfg)

@@ -145,9 +145,6 @@ type uses struct {
 	last map[iam.AccessKeyID]iam.Use // with the day
 }
 
-// apiLevel is the feature level from which on a use says for which API it was.
-const apiLevel = 6
-
 const oneDay = iam.Time(24 * time.Hour / time.Millisecond)
 
 // add takes uses that the view does not have yet.
@@ -162,7 +159,7 @@ func (u *uses) add(n *store, reported []iam.Use) {
 		if !ok || key.LastUsed >= use.Time || len(u.last) >= maxUses && u.last[use.Key].Time == 0 {
 			continue
 		}
-		if v.Level() < apiLevel {
+		if v.Level() < iam.APILevel {
 			use.API = ""
 		}
 		if u.last == nil {

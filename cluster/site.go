@@ -10,7 +10,6 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cluster/peer"
-	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/raft"
 )
@@ -35,7 +34,7 @@ func (n *selfCheck) nearSite() string {
 func (n *membership) reconcileRecords(ctx context.Context) error {
 	v := n.View() // read before the members, so every node with a record in v has already joined
 	members, configuration := n.raft.Configuration()
-	if leader, _ := n.raft.Leader(); leader == "" || configuration == 0 || v.Level() < fsm.SiteLevel || n.Former() != "" {
+	if leader, _ := n.raft.Leader(); leader == "" || configuration == 0 || v.Level() < iam.SiteLevel || n.Former() != "" {
 		return nil
 	}
 	if _, is := member(members, n.ID()); is {
@@ -54,7 +53,7 @@ func (n *membership) reconcileRecords(ctx context.Context) error {
 }
 
 func (n *membership) putRecord(ctx context.Context, record iam.Node) error {
-	if v := n.View(); v.Level() < fsm.SiteLevel || v.Node(record.ID) == record {
+	if v := n.View(); v.Level() < iam.SiteLevel || v.Node(record.ID) == record {
 		return nil
 	}
 	return n.command(ctx, iam.PutNode{Node: record})
@@ -117,7 +116,7 @@ func (n *membership) reconcileSites(ctx context.Context, members []raft.Member) 
 func siteWarnings(s *Survey) (all []string) {
 	for _, m := range s.Members {
 		switch {
-		case m.Health.NeverVotes && s.Level < fsm.SiteLevel:
+		case m.Health.NeverVotes && s.Level < iam.SiteLevel:
 			all = append(all, fmt.Sprintf("node %s may vote: %v", m.Member.ID, errNeverVotes))
 		case m.Record.NeverVotes && m.Voter:
 			all = append(all, fmt.Sprintf("node %s votes although peer.vote is never, until enough other nodes do: add nodes, or remove that setting from three of them", m.Member.ID))

@@ -69,13 +69,10 @@ func (s *step) createAccessKey(c iam.CreateAccessKey) *iam.Error {
 	return nil
 }
 
-// passwordLevel is the level from which a name-and-password key may have a generated id.
-const passwordLevel = 8
-
 // passwordID is the id of a user's name-and-password key: the user's name, unless the proposer
 // has generated one because another account has that id.
 func (s *step) passwordID(proposed iam.AccessKeyID, u *iam.User) iam.AccessKeyID {
-	if proposed.Generated() && s.view.Level() >= passwordLevel {
+	if proposed.Generated() && s.view.Level() >= iam.PasswordLevel {
 		return proposed
 	}
 	return iam.AccessKeyID(u.Name)
@@ -131,15 +128,11 @@ func (s *step) updateAccessKey(c iam.UpdateAccessKey) *iam.Error {
 	return nil
 }
 
-// renewLevel is the level from which a new secret begins the age of its key anew: the
-// greatest age of keys is one of secrets. Builds of lower levels keep the age, so nobody
-// may begin it while one of them still applies the log.
-const renewLevel = 3
-
-// renew gives a key another secret.
+// renew gives a key another secret. From [iam.RenewLevel] on, that resets the age of the key, because the maximum key age
+// applies to secrets. Builds of lower levels keep the age, so it must not be reset while one of them applies the log.
 func (s *step) renew(k *iam.AccessKey, secret iam.Sealed) {
 	k.Secret, k.Ancestry = secret, s.ancestry
-	if s.view.Level() >= renewLevel {
+	if s.view.Level() >= iam.RenewLevel {
 		k.Created = s.now
 	}
 }

@@ -7,11 +7,6 @@ import (
 )
 
 const (
-	// accountLevel is the feature level from which accounts have records, and entities can exist only in such an account or in
-	// the store's first account.
-	accountLevel = 7
-	// retiredAccountLevel is the feature level from which the numbers of deleted accounts are not reused.
-	retiredAccountLevel = 10
 	// maxAccountPolicies is the maximum number of service control policies per account (AWS Organizations, "Quotas": five per
 	// level).
 	maxAccountPolicies = 5
@@ -112,7 +107,7 @@ func (s *step) deleteAccount(c iam.DeleteAccount) *iam.Error {
 	for named := range s.view.ApproversIn(a.ID, "") {
 		s.delete(iam.TableApprovers, a.ID, named.Place())
 	}
-	if s.view.Level() >= retiredAccountLevel {
+	if s.view.Level() >= iam.RetiredAccountLevel {
 		s.put(iam.Change{Controls: iam.DeletedAccount(a.ID)})
 	} else {
 		s.delete(iam.TableControls, "", string(a.ID))
@@ -158,7 +153,7 @@ func (s *step) drop(account iam.AccountID, table iam.Table, name string) {
 	case iam.TableBuckets:
 		// The objects stay on the S3 server, so the bucket is assigned to the operator. Without a record, other tenants could use it
 		// if buckets are shared.
-		if s.view.Level() >= retiredAccountLevel || s.view.Has(iam.FlagSharedBuckets) {
+		if s.view.Level() >= iam.RetiredAccountLevel || s.view.Has(iam.FlagSharedBuckets) {
 			b, _ := s.view.Bucket(name)
 			s.put(iam.Change{Bucket: &iam.Bucket{Name: name, Account: s.view.Store().Account, Backend: b.Backend, Frozen: b.Frozen}})
 			return
@@ -192,7 +187,7 @@ func checkQuota(name string, has int, quota uint32) *iam.Error {
 
 // checkAccount rejects an account that does not exist.
 func (s *step) checkAccount(id iam.AccountID) *iam.Error {
-	if err := checkNumber(id); err != nil || s.view.Level() < accountLevel || id == s.view.Store().Account {
+	if err := checkNumber(id); err != nil || s.view.Level() < iam.AccountLevel || id == s.view.Store().Account {
 		return err
 	}
 	_, err := s.account(id)

@@ -80,13 +80,10 @@ func (s *step) detachPolicy(c iam.DetachPolicy) *iam.Error {
 	return s.detach(h, c)
 }
 
-// mappedLevel is the level from which nobody changes by hand what the store takes from the LDAP directory.
-const mappedLevel = 10
-
 // notMapped refuses to attach policies to somebody of the LDAP directory, or to detach them: the next look into the
 // directory would undo it, also for a policy that denies.
 func (s *step) notMapped(u *iam.User) *iam.Error {
-	if u == nil || u.DN == "" || s.view.Level() < mappedLevel {
+	if u == nil || u.DN == "" || s.view.Level() < iam.MappedLevel {
 		return nil
 	}
 	return iam.Errorf(iam.UnmodifiableEntity, "User %s gets managed policies from the LDAP entry %s and from LDAP groups. Change those policies with `doorward ldap`, or give the user an inline policy.", u.Name, u.DN)

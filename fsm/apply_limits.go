@@ -42,10 +42,6 @@ func (s *step) findLimitsName(of iam.Ref) (string, *iam.Error) {
 	return "", wantKind(of, iam.KindRoot, iam.KindUser, iam.KindBucket)
 }
 
-// foldedLimitsLevel is the feature level from which dropLimits ignores the case of names. Below it, the flag outlasts a last
-// record that is named in another case, as it does on nodes of earlier releases.
-const foldedLimitsLevel = 12
-
 // dropLimits removes a limits record, if it exists. With the last record it also removes [iam.FlagLimits].
 func (s *step) dropLimits(name string) {
 	if _, limited := s.view.Limits(name); !limited {
@@ -53,7 +49,7 @@ func (s *step) dropLimits(name string) {
 	}
 	s.delete(iam.TableLimits, "", name)
 	for other := range s.view.Limited() {
-		if other.Name != name && (s.view.Level() < foldedLimitsLevel || iam.Fold(other.Name) != iam.Fold(name)) {
+		if other.Name != name && (s.view.Level() < iam.FoldedLimitsLevel || iam.Fold(other.Name) != iam.Fold(name)) {
 			return
 		}
 	}

@@ -138,15 +138,11 @@ func (s *step) createEnrolment(c iam.CreateEnrolment) *iam.Error {
 	return nil
 }
 
-// TokenClockLevel is the feature level from which on the life of a join token counts by the clocks of
-// the nodes that make it and take it. The store's time stays ahead for as long as any clock was.
-const TokenClockLevel = 10
-
 // maxTokenSkew is how far the clocks of the two nodes may differ.
 const maxTokenSkew iam.Time = 15 * 60 * 1000
 
 func (s *step) tokenTime() iam.Time {
-	if s.view.Level() >= TokenClockLevel {
+	if s.view.Level() >= iam.TokenClockLevel {
 		return s.proposed
 	}
 	return s.now
@@ -178,7 +174,7 @@ func (s *step) takeEnrolment(c iam.TakeEnrolment) *iam.Error {
 	if old.Used != 0 {
 		return iam.Errorf(iam.AccessDenied, "The join token was used already, by %s at %s. A token is valid for one member; ask an administrator for a new one.", old.Name, old.Used.ISO())
 	}
-	if old.Created > now+maxTokenSkew && s.view.Level() >= TokenClockLevel {
+	if old.Created > now+maxTokenSkew && s.view.Level() >= iam.TokenClockLevel {
 		return iam.Errorf(iam.AccessDenied, "The join token was created at %s, on a node whose clock was ahead. Ask an administrator for a new one.", old.Created.ISO())
 	}
 	if now >= old.Expires {
@@ -218,10 +214,6 @@ func (s *step) deleteEnrolment(c iam.DeleteEnrolment) *iam.Error {
 	return nil
 }
 
-// ownerLevel is the level from which a bucket that nobody owns is the operator's at every S3 server. What
-// tenants could use before stays open to them until the operator has assigned it.
-const ownerLevel = 10
-
 func (s *step) hasTenants() bool {
 	for range s.view.Accounts("") {
 		return true
@@ -231,8 +223,8 @@ func (s *step) hasTenants() bool {
 
 func (s *step) raiseLevel(c iam.RaiseLevel) *iam.Error {
 	if c.Level > s.view.Level() {
-		if c.Level >= ownerLevel && s.view.Level() < ownerLevel {
-			if s.hasTenants() {
+		if c.Level >= iam.OwnerLevel && s.view.Level() < iam.OwnerLevel {
+			if s.hasTenants() { // their buckets stay open to them until the operator has assigned each one
 				s.put(iam.Change{Flag: new(iam.FlagSharedBuckets)})
 			}
 			s.bindAllNames()

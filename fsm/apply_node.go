@@ -6,13 +6,6 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// NodeLevel is the feature level from which the store records which node has which certificate, and retains the enrolments
-// of removed nodes.
-const NodeLevel = 10
-
-// SiteLevel is the feature level from which the store records the sites of its nodes, and which nodes never vote.
-const SiteLevel = 11
-
 func (s *step) putNode(c iam.PutNode) *iam.Error {
 	n := c.Node
 	if err := first(checkLength("The node ID", n.ID, 1, maxName), checkMemberName(n.Site)); err != nil {
@@ -52,7 +45,7 @@ func (s *step) enrolNode(c iam.EnrolNode) *iam.Error {
 func (s *step) revokeEnrolment(c iam.DeleteEnrolment) *iam.Error {
 	e, ok := s.view.Enrolment(c.ID)
 	switch {
-	case !ok || e.Kind == iam.MemberSidecar || e.Used == 0 || s.view.Level() < NodeLevel:
+	case !ok || e.Kind == iam.MemberSidecar || e.Used == 0 || s.view.Level() < iam.NodeLevel:
 		return s.deleteEnrolment(c)
 	case e.Kind == iam.MemberRemoved && e.Node == c.Node:
 		return nil

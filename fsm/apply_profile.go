@@ -68,9 +68,9 @@ func (s *step) deleteInstanceProfile(c iam.DeleteInstanceProfile) *iam.Error {
 }
 
 // profileCount is how many instance profiles count for the limit of an account. Below
-// accountLevel, there was one account.
+// iam.AccountLevel, there was one account.
 func (s *step) profileCount(account iam.AccountID) (n int) {
-	if s.view.Level() < accountLevel {
+	if s.view.Level() < iam.AccountLevel {
 		return s.view.Len(iam.TableProfiles)
 	}
 	for range s.view.Profiles(account, "") {

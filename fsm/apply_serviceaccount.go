@@ -33,13 +33,10 @@ func (s *step) checkServiceAccount(sa *iam.ServiceAccount) *iam.Error {
 	return first(checkStatus(sa.Status), s.checkText("The description", sa.Description, 0, maxDescription), s.checkText("The name", sa.Label, 0, maxDescription))
 }
 
-// linkLevel is the level from which the service accounts of links have a limit of their own.
-const linkLevel = 10
-
 // checkServiceAccountCount asks whether a user can have another service account, or another link.
 func (s *step) checkServiceAccountCount(parent *iam.User, link bool) *iam.Error {
 	quota, limit := "ServiceAccountsPerUser", iam.Or(s.view.SettingsOf(parent.Account).ServiceAccounts, defaultServiceAccounts)
-	apart := s.view.Level() >= linkLevel
+	apart := s.view.Level() >= iam.LinkLevel
 	if apart && link {
 		quota, limit = "LinksPerUser", maxLinks
 	}
@@ -60,7 +57,7 @@ func (s *step) updateServiceAccount(c iam.UpdateServiceAccount) *iam.Error {
 	if err != nil {
 		return err
 	}
-	if oldAccount.IsLink() && (c.SetPolicy || c.Label != "") && s.view.Level() >= linkLevel {
+	if oldAccount.IsLink() && (c.SetPolicy || c.Label != "") && s.view.Level() >= iam.LinkLevel {
 		return iam.Errorf(iam.UnmodifiableEntity, "The access key %s belongs to a link. Anyone with the link can use the key, so its access cannot be changed. Create a service account or a new link.", oldAccount.Key)
 	}
 	sa, k := clone(oldAccount), clone(oldKey)

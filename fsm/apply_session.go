@@ -25,7 +25,7 @@ func (s *step) createSession(c iam.CreateSession) *iam.Error {
 	); err != nil {
 		return err
 	}
-	if n.Parent.Kind == iam.KindRole && n.Person == (iam.Person{}) && s.view.Level() >= beginnerLevel {
+	if n.Parent.Kind == iam.KindRole && n.Person == (iam.Person{}) && s.view.Level() >= iam.BeginnerLevel {
 		n.Person.Subject = s.beginner(n.Issuer)
 	}
 	if n.Expires <= n.Issued {
@@ -35,13 +35,10 @@ func (s *step) createSession(c iam.CreateSession) *iam.Error {
 	return nil
 }
 
-// issuerLevel is the level from which sessions begin, and the commands of others take effect, only while the key that asked for it may be used.
-const issuerLevel = 10
-
 // checkIssuer refuses what was asked for with a key or session that was revoked before it takes effect: the revocation
 // also ended the sessions that there were, and does not cover another, or a new key.
 func (s *step) checkIssuer(issuer iam.AccessKeyID) *iam.Error {
-	if issuer == "" || s.view.Level() < issuerLevel {
+	if issuer == "" || s.view.Level() < iam.IssuerLevel {
 		return nil
 	}
 	if before, ok := s.view.Session(issuer); ok && s.active(before.Parent) {
@@ -72,9 +69,6 @@ func (s *step) active(parent iam.Ref) bool {
 	return true
 }
 
-// beginnerLevel is the level from which sessions of roles say who began them.
-const beginnerLevel = 10
-
 // beginner says whose a key or session is that begins one of a role, which may last longer than either: the unique id
 // of a user, or what [iam.Session.Beginner] says. It is empty if nobody is known.
 func (s *step) beginner(issuer iam.AccessKeyID) string {
@@ -103,7 +97,7 @@ func (s *step) userOf(key *iam.AccessKey) *iam.User {
 
 // maxSourceIdentity has room for the subject of a token from cluster version 10 on.
 func (s *step) maxSourceIdentity() int {
-	if s.view.Level() < 10 {
+	if s.view.Level() < iam.SubjectLevel {
 		return maxUserName
 	}
 	return 1024

@@ -115,12 +115,9 @@ func ownPolicies(u *iam.User) *iam.Error {
 	return iam.Errorf(iam.UnmodifiableEntity, "User %s signs in with an identity provider and has only the permissions of role %s. Change that role's policies, or let the user sign in with another role.", u.Name, role.Name)
 }
 
-// federatedRequestLevel is the level from which SSO users can have the policies of access requests.
-const federatedRequestLevel = 12
-
 // checkInlineHolder is ownPolicies for an inline policy.
 func (s *step) checkInlineHolder(u *iam.User, p iam.InlinePolicy) *iam.Error {
-	if _, owned := released.RequestID(p.Name); owned && s.view.Level() >= federatedRequestLevel {
+	if _, owned := released.RequestID(p.Name); owned && s.view.Level() >= iam.FederationLevel {
 		return nil
 	}
 	return ownPolicies(u)

@@ -11,12 +11,9 @@ import (
 // The records of grantors follow from the effect of a command, not from its kind, so every command that grants access writes them.
 // They are not part of a dry run or of the history: undo grants access again, in the name of its own caller.
 
-// grantorLevel is the feature level from which the store records grantors.
-const grantorLevel = 12
-
 // commit adds the changes of a command to next, followed by the changes of grantors.
 func (s *step) commit(next *state.Builder, e *iam.Envelope) {
-	if s.view.Level() < grantorLevel {
+	if s.view.Level() < iam.GrantorLevel {
 		s.applyTo(next)
 		return
 	}

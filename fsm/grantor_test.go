@@ -34,11 +34,11 @@ func TestOnlyANewOrRenewedGrantHasANewGrantor(t *testing.T) {
 			t.Errorf("%s: granted at %v, want %v", step, got, want)
 		}
 	}
-	s.run(iam.RaiseLevel{Level: grantorLevel - 1})
+	s.run(iam.RaiseLevel{Level: iam.GrantorLevel - 1})
 	s.run(s.parse("CreateUser User.Name=ann"))
 	grantUntil(start + hour)
 	expect("while older nodes may be members")
-	s.run(iam.RaiseLevel{Level: grantorLevel})
+	s.run(iam.RaiseLevel{Level: iam.GrantorLevel})
 	grantUntil(start + 2*hour)
 	expect("an older grant is extended")
 	s.now = start + 3*hour
@@ -57,7 +57,7 @@ func TestOnlyANewOrRenewedGrantHasANewGrantor(t *testing.T) {
 func TestGrantorsAreDeletedWithTheirAccount(t *testing.T) {
 	const tenant iam.AccountID = "111111111111"
 	s, inline := newSession(t), []iam.InlinePolicy{{Name: "own", Document: "{}"}}
-	s.run(iam.RaiseLevel{Level: grantorLevel})
+	s.run(iam.RaiseLevel{Level: iam.GrantorLevel})
 	s.run(iam.CreateAccount{Account: iam.Account{ID: tenant, Name: "physics"}, RootKey: iam.AccessKey{ID: "AKIAPHYSICS", Secret: iam.Sealed("sealed")}})
 	s.run(iam.CreateGroup{Group: iam.Group{Account: tenant, Name: "devs", Path: "/", ID: "AGPADEVS", Inline: inline}})
 	s.run(iam.CreateUser{User: iam.User{Account: tenant, Name: "ann", Path: "/", ID: "AIDAANN", Inline: inline, Groups: []string{"devs"}}})

@@ -35,13 +35,12 @@ const (
 
 	// MaxMany is that bound from feature level 8 on for what people expect to happen at
 	// once: renames, batches, and what changes all members of a group or holders of a policy.
-	MaxMany   = 100_000
-	manyLevel = 8
+	MaxMany = 100_000
 )
 
 // most is how many records a command may change that should happen at once.
 func (s *step) most() int {
-	if s.view.Level() >= manyLevel {
+	if s.view.Level() >= iam.ManyLevel {
 		return MaxMany
 	}
 	return maxChanges
@@ -73,14 +72,10 @@ func checkLength(what, s string, least, most int) *iam.Error {
 	return nil
 }
 
-// charactersLevel is the level from which texts are counted in characters, as AWS does and
-// the API says. Builds of lower levels counted bytes, and would refuse what this one takes.
-const charactersLevel = 5
-
 // checkText is checkLength for texts that people write: descriptions and tags.
 func (s *step) checkText(what, text string, least, most int) *iam.Error {
 	n := len(text)
-	if s.view.Level() >= charactersLevel {
+	if s.view.Level() >= iam.CharactersLevel {
 		n = utf8.RuneCountInString(text)
 	}
 	if n < least || n > most {
@@ -124,11 +119,8 @@ func (s *step) checkTags(tags []iam.Tag) *iam.Error { return s.checkTagsBy(iam.F
 // guide, "Tags for IAM resources": only those of users and roles do not).
 func exactly(key string) string { return key }
 
-// proofLevel is the level from which some tags are the store's own and no limits hold for them, see [iam.Tag.Proves].
-const proofLevel = 10
-
 func (s *step) checkTagsBy(form func(key string) string, tags []iam.Tag) *iam.Error {
-	if s.view.Level() >= proofLevel {
+	if s.view.Level() >= iam.ProofLevel {
 		tags = without(tags, iam.Tag.Proves)
 	}
 	if len(tags) > maxTags {

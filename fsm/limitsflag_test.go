@@ -8,7 +8,7 @@ import (
 
 // An undo names the record to delete in lowercase, and the name of a user's limits record has uppercase letters.
 func TestUndoingTheLastLimitsRemovesTheFlag(t *testing.T) {
-	for level, remains := range map[uint16]bool{foldedLimitsLevel - 1: true, foldedLimitsLevel: false} {
+	for level, remains := range map[uint16]bool{iam.FoldedLimitsLevel - 1: true, iam.FoldedLimitsLevel: false} {
 		s := newSession(t)
 		s.run(iam.RaiseLevel{Level: level})
 		s.run(s.parse("CreateUser User.Name=ann"))

@@ -182,7 +182,7 @@ func TestOldRequestsAreForgottenByNumber(t *testing.T) {
 // does not hear of it, a node whose clock is an hour ahead writes something else, the user
 // is created again, and only then the first request is repeated.
 func TestARepeatedRequestHasNoSecondEffectAfterAClockWasAhead(t *testing.T) {
-	for level, repeated := range map[uint16]bool{1: true, steadyLevel: false} {
+	for level, repeated := range map[uint16]bool{1: true, iam.SteadyLevel: false} {
 		s := newSession(t)
 		if level > 1 {
 			s.run(iam.RaiseLevel{Level: level})
@@ -207,16 +207,16 @@ func TestAnotherRequestUnderARememberedName(t *testing.T) {
 	first, other := [16]byte{1, 15: 1}, [16]byte{1, 15: 2}
 	r := newRequests()
 	r.add(iam.Envelope{Actor: "a", Request: first}, 1, iam.Result{Index: 7})
-	if got, ok := r.find("a", first, nameLevel); !ok || got.Err != nil || got.Index != 7 {
+	if got, ok := r.find("a", first, iam.ClientTokenLevel); !ok || got.Err != nil || got.Index != 7 {
 		t.Errorf("the same request: %+v, %v", got, ok)
 	}
-	if got, ok := r.find("a", other, nameLevel); !ok || got.Err == nil || got.Err.Code != iam.IdempotentParameterMismatch {
+	if got, ok := r.find("a", other, iam.ClientTokenLevel); !ok || got.Err == nil || got.Err.Code != iam.IdempotentParameterMismatch {
 		t.Errorf("another request: %+v, %v", got, ok)
 	}
-	if _, ok := r.find("a", other, nameLevel-1); ok {
+	if _, ok := r.find("a", other, iam.ClientTokenLevel-1); ok {
 		t.Error("a store below the level refuses another request")
 	}
-	if _, ok := r.find("b", other, nameLevel); ok {
+	if _, ok := r.find("b", other, iam.ClientTokenLevel); ok {
 		t.Error("another actor's request is refused")
 	}
 }

@@ -15,13 +15,10 @@ import (
 const (
 	requestAge   = 15 * time.Minute // of the store's time
 	requestCount = 262_144
-	// requestLeast is how many are remembered whatever their age, from steadyLevel on: one
+	// requestLeast is how many are remembered whatever their age, from iam.SteadyLevel on: one
 	// node whose clock is ahead takes the store's time with it, and would have requests
 	// forgotten that are being repeated.
 	requestLeast = 16_384
-	steadyLevel  = 4
-	// nameLevel is the level from which another request under a remembered name is refused.
-	nameLevel = 5
 )
 
 // requests remembers what came of the newest requests, so that one that is
@@ -62,7 +59,7 @@ func (r *requests) find(actor iam.ARN, id [16]byte, level uint16) (iam.Result, b
 	}
 	q := r.at(n)
 	if q.ID != id {
-		return iam.Result{Index: q.Index, Err: errOtherRequest}, level >= nameLevel
+		return iam.Result{Index: q.Index, Err: errOtherRequest}, level >= iam.ClientTokenLevel
 	}
 	result := iam.Result{Index: q.Index, Count: int(q.Count)}
 	if q.Code != "" {
@@ -107,7 +104,7 @@ func (r *requests) push(q wire.Request) {
 // evict forgets what is too old at the store's time now, as a store at that level does.
 func (r *requests) evict(now iam.Time, level uint16) {
 	least := uint64(0)
-	if level >= steadyLevel {
+	if level >= iam.SteadyLevel {
 		least = requestLeast
 	}
 	for r.next-r.first > least && r.at(r.first).Time < now.Add(-requestAge) {

@@ -67,9 +67,6 @@ func (m *Machine) Load(s *wire.Snapshot) {
 	m.view.Store(s.View)
 }
 
-// historyLevel is the feature level from which on a store says when its epoch began.
-const historyLevel = 10
-
 // BeginEpoch makes what follows another history than what anybody has heard of it:
 // after a backup was restored, or a log was cut off. Only the owner calls it, and not
 // while the machine takes part in a log. Of two histories the one that began later counts,
@@ -78,7 +75,7 @@ func (m *Machine) BeginEpoch(epoch uint64, now iam.Time) {
 	v := m.View()
 	store := v.Store()
 	store.Epoch = epoch
-	if v.Level() >= historyLevel {
+	if v.Level() >= iam.HistoryLevel {
 		store.Began = max(now, store.Began+1)
 	}
 	m.view.Store(v.Apply(v.Index(), []iam.Change{{Store: &store}}))

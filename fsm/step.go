@@ -136,10 +136,10 @@ func (s *step) serviceAccount(ref iam.Ref) (*iam.ServiceAccount, *iam.AccessKey,
 func (s *step) keyIDFree(id iam.AccessKeyID, account iam.AccountID) *iam.Error {
 	k, key := s.view.AccessKey(id)
 	_, session := s.view.Session(id)
-	if s.view.Level() >= passwordLevel && (key && k.Owner.Account != account || !key && s.view.Chosen(id, account)) {
+	if s.view.Level() >= iam.PasswordLevel && (key && k.Owner.Account != account || !key && s.view.Chosen(id, account)) {
 		return iam.Errorf(iam.ValidationError, "The access key id %s cannot be used. Choose another id, or omit it to generate one.", id)
 	}
-	if key || session || s.view.Level() >= accountLevel && s.view.Chosen(id, account) {
+	if key || session || s.view.Level() >= iam.AccountLevel && s.view.Chosen(id, account) {
 		return iam.Errorf(iam.EntityAlreadyExists, "Access key id %s is already in use. Choose another id.", id)
 	}
 	return nil

@@ -1,8 +1,5 @@
 package iam
 
-// AncestryLevel is the first feature level that has the types of this file.
-const AncestryLevel = 13
-
 // Ancestry lists the credentials through which a session or the secret of an access key was issued. It is complete in itself, so
 // that deleting a credential does not hide what that credential has issued.
 type Ancestry struct {

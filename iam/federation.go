@@ -16,10 +16,6 @@ const (
 	EntryTag = "aws:DirectoryEntry"
 )
 
-// SignInLevel is the first feature level with [Session.Subject] and [Provider.SignOut], at which sign-ins read UserInfo, and at which
-// the number of an LDAP user's policies is not limited like that of other users.
-const SignInLevel = 13
-
 // Tag returns the value of a tag by its exact key, or "".
 func (u *User) Tag(key string) string {
 	for _, t := range u.Tags {

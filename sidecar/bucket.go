@@ -131,9 +131,8 @@ func (i *inquiry) statedResource(action, resource string) bucket {
 // sharesBuckets reports whether the caller's account may use a bucket that nobody owns as if it were its own. Nodes
 // decide it when all of them know how; until then it is as it was, if there can be tenants.
 func (i *inquiry) sharesBuckets() bool {
-	const accountLevel, ownerLevel = 7, 10
 	level := i.view.Level()
-	return i.view.Has(iam.FlagSharedBuckets) || level >= accountLevel && level < ownerLevel
+	return i.view.Has(iam.FlagSharedBuckets) || level >= iam.AccountLevel && level < iam.OwnerLevel
 }
 
 // statedBucket finds a bucket among those that the S3 server describes. An owner that it does not

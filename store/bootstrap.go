@@ -35,11 +35,7 @@ func builtins(account iam.AccountID, table []policy.Builtin, now time.Time) []ia
 	return policies
 }
 
-const (
-	// builtinsLevel is the feature level that knows how to add built-in policies.
-	builtinsLevel = 5
-	builtinsEvery = 10 * time.Second
-)
+const builtinsEvery = 10 * time.Second
 
 // keepBuiltins gives a store that an earlier build made the built-in policies of this one,
 // as soon as every node knows how, until ctx ends. The leader does it, so that nodes of
@@ -69,7 +65,7 @@ func keepBuiltins(ctx context.Context, node *cluster.Node, log *slog.Logger) {
 
 func addBuiltins(ctx context.Context, node *cluster.Node) error {
 	v := node.View()
-	if log := node.Status().Log; v.Level() < builtinsLevel || v.Store().ClusterID == "" || log.Leader != log.ID {
+	if log := node.Status().Log; v.Level() < iam.BuiltinsLevel || v.Store().ClusterID == "" || log.Leader != log.ID {
 		return nil
 	}
 	var missing []policy.Builtin

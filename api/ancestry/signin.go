@@ -16,9 +16,6 @@ func SignInExpiry(v *state.View, u *iam.User) iam.Time {
 	return u.SignedIn + 1000*iam.Time(iam.Or(v.Settings().MaxSignInAge, DefaultSignInAge))
 }
 
-// ProviderTagLevel is the first feature level at which shadow users, like SSO sessions, record the provider that authenticated them.
-const ProviderTagLevel = 10
-
 // ProviderTags returns the tags that record a shadow user's provider and source identity.
 func ProviderTags(u *iam.User) []iam.Tag {
 	provider := iam.Provider{Account: u.Account, URL: u.Person.Provider}

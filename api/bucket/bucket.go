@@ -156,12 +156,9 @@ func describeNeed(ctx *authz.Context, asked *s3.Result, n *s3.Need) {
 // stateHeader is the header in which a gateway reports the bucket's state on its S3 server. See the package comment.
 const stateHeader = "X-Doorward-Bucket"
 
-// requestLevel is the feature level from which bucket records identify the request that created them.
-const requestLevel = 6
-
 // signedRequest returns a digest of the call's signature, which identifies retries of the same request.
 func signedRequest(c *call.Call) string {
-	if c.View.Level() < requestLevel {
+	if c.View.Level() < iam.BucketRequestLevel {
 		return ""
 	}
 	sum := sha256.Sum256([]byte(c.HTTP.Header.Get("Authorization") + "\n" + c.HTTP.URL.Query().Get("X-Amz-Signature")))

@@ -11,13 +11,9 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// witnessLevel is the feature level from which gateways attest the requests that they forward, and sidecars accept session tokens that
-// are JSON Web Tokens.
-const witnessLevel = 10
-
-// OlderBuilds reports whether a node or a connected sidecar may run a build older than witnessLevel.
+// OlderBuilds reports whether a node or a connected sidecar may run a build older than iam.WitnessLevel.
 func (c *Request) OlderBuilds() bool {
-	if c.View.Level() < witnessLevel {
+	if c.View.Level() < iam.WitnessLevel {
 		return true
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), FenceTime) // a client that disconnects must not hide an old sidecar

@@ -11,14 +11,11 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// seenLevel is the feature level from which a command can list the records that it was built from.
-const seenLevel = 10
-
 // Seen returns the checksums, in the call's view, of the given records, of those that cmd replaces, and of those that the client has
 // read. They prevent lost updates: if one of these records changes, the command must be rebuilt. See [Call.ShouldRetry].
 func (c *Call) Seen(cmd iam.Command, records ...authz.Record) (all []iam.Seen) {
 	records = slices.Concat(records, c.replaced(cmd), c.matched)
-	if len(records) == 0 || c.View.Level() < seenLevel {
+	if len(records) == 0 || c.View.Level() < iam.SeenLevel {
 		return nil
 	}
 	for _, r := range records {

@@ -21,10 +21,6 @@ func (c *Request) clientToken() string {
 	return c.HTTP.Header.Get("Amz-Sdk-Invocation-Id")
 }
 
-// refusingLevel is the feature level from which a store refuses another request with a
-// client's token that was used. Below it, the other request is done.
-const refusingLevel = 5
-
 // requestKey is the id under which a retry of this call is recognised: the name that the
 // client's token gives it and a digest of all that it asks for, or random if there is no
 // token. An attempt of the call itself is no retry.
@@ -34,7 +30,7 @@ func (c *Request) requestKey(attempt int) (key [16]byte) {
 	}
 	asked := c.asked()
 	name := sha256.Sum256(fmt.Appendf(nil, "%d %q", attempt, c.Token))
-	if c.View.Level() < refusingLevel {
+	if c.View.Level() < iam.ClientTokenLevel {
 		name = sha256.Sum256(append(name[:], asked[:]...))
 	}
 	copy(key[:iam.RequestName], name[:])

@@ -6,7 +6,6 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/aspect"
-	"github.com/doorward/doorward/iam/record"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -101,7 +100,7 @@ func (d *differ) indexRenames() {
 	d.arns = moved.arns()
 }
 
-// otherFields adds an effect for each changed field that is not compared by hand. Those include all fields after [record.BaseLevel].
+// otherFields adds an effect for each changed field that is not compared by hand. Those include all fields after [iam.BaseLevel].
 func (d *differ) otherFields(r *Record) {
 	was, is := recordIn(&r.Before), recordIn(&r.After)
 	if !is.IsValid() {
@@ -114,7 +113,7 @@ func (d *differ) otherFields(r *Record) {
 	for _, f := range d.columns[is.Type()] {
 		isCompared := f.Aspect != 0 && f.Aspect < aspect.Fixed
 		switch {
-		case isCompared && f.Level <= record.BaseLevel, f.Aspect == aspect.Bookkeeping, f.Aspect >= aspect.Fixed && created:
+		case isCompared && f.Level <= iam.BaseLevel, f.Aspect == aspect.Bookkeeping, f.Aspect >= aspect.Fixed && created:
 		case equal(was.Field(f.index), is.Field(f.index)):
 		case isCompared:
 			d.addOpaque(f.Aspect, f.name, true)

@@ -14,10 +14,6 @@ import (
 // resumes an interrupted change.
 const cascadeStep = 1000
 
-// manyLevel is the first feature level at which one command can change all members of a group or all holders of
-// a policy.
-const manyLevel = 8
-
 // cascadeAttempts is the maximum number of attempts when steps conflict with concurrent changes.
 const cascadeAttempts = 5
 
@@ -100,7 +96,7 @@ func yieldPolicyRemovals(h Holder, yield func(iam.Command) bool) bool {
 // yieldMemberRemovals yields the commands that remove all members from a group. It returns false if further commands must
 // wait until these have been applied.
 func yieldMemberRemovals(c *call.Call, g *iam.Group, yield func(iam.Command) bool) bool {
-	if c.View.Level() >= manyLevel {
+	if c.View.Level() >= iam.ManyLevel {
 		n := Count(c.View.MembersOf(g.Account, g.Name))
 		return n == 0 || yield(iam.EmptyGroup{Group: g.Ref()}) && n < fsm.MaxMany/2
 	}
@@ -200,7 +196,7 @@ var detachPermission = map[iam.Kind]string{iam.KindUser: "iam:DetachUserPolicy",
 
 // yieldDetachments yields the commands that detach a policy from all holders. Its result is like that of yieldMemberRemovals.
 func yieldDetachments(c *call.Call, arn iam.ARN, yield func(iam.Command) bool) bool {
-	if c.View.Level() >= manyLevel {
+	if c.View.Level() >= iam.ManyLevel {
 		n, _ := c.View.Uses(arn, c.Caller.Account)
 		return n == 0 || yield(iam.DetachFromAll{Policy: arn, Account: c.Caller.Account, Holders: c.View.HoldersSum(arn, c.Caller.Account)}) && n < fsm.MaxMany/2
 	}

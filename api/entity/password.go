@@ -89,9 +89,6 @@ func newPasswordKey(c *call.Call, owner iam.Ref, secret string) (*iam.AccessKey,
 	return key, Seal(c, key, secret)
 }
 
-// passwordLevel is the first feature level at which a user's password key can have a generated ID.
-const passwordLevel = 8
-
 // PasswordID returns the access key ID for a user's password: the existing ID, or else the user's name. Requests
 // do not identify an account, so it generates an ID if another account already uses that name as an ID.
 func PasswordID(c *call.Call, owner iam.Ref) (iam.AccessKeyID, error) {
@@ -106,7 +103,7 @@ func PasswordID(c *call.Call, owner iam.Ref) (iam.AccessKeyID, error) {
 		return "", iam.Errorf(iam.ValidationError, "A name that begins with %s cannot be an access key: S3 servers treat such names as sessions.", call.SessionPrefix)
 	case !elsewhere:
 		return id, nil
-	case c.View.Level() < passwordLevel:
+	case c.View.Level() < iam.PasswordLevel:
 		return "", iam.Errorf(iam.ServiceUnavailable, "The user cannot get a secret key before every node is upgraded (doorward cluster status). Create an access key instead.")
 	}
 	return c.NewKeyID(call.LongTermPrefix), nil

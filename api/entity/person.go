@@ -22,14 +22,10 @@ import (
 // ldapUserPath is the path of the shadow users of LDAP users.
 const ldapUserPath = "/ldap/"
 
-// EntryLevel is the first feature level at which a session records its LDAP entry. The name alone is not enough,
-// because it can be reassigned.
-const EntryLevel = 10
-
 // isEntry reports whether the caller is the LDAP entry that a shadow user represents.
 func isEntry(c *call.Call, u *iam.User) bool {
 	s := c.Caller.Session
-	return u.IsOfEntry(s.Person.Subject, released.Entry(s)) || u.DN != "" && c.View.Level() < EntryLevel
+	return u.IsOfEntry(s.Person.Subject, released.Entry(s)) || u.DN != "" && c.View.Level() < iam.EntryLevel
 }
 
 // Self returns the user whose service accounts the caller manages as its own, or nil if there is none. That is
@@ -176,7 +172,7 @@ func IsSameEntry(v *state.View, u *iam.User, person ldap.Person) bool {
 	if u.UUID != "" && person.ID() != "" {
 		return u.UUID == person.ID()
 	}
-	isNewer := v.Level() >= FederationLevel && released.Entry(u) == "" && person.Created.After(u.Created.Go().Add(maxClockSkew))
+	isNewer := v.Level() >= iam.FederationLevel && released.Entry(u) == "" && person.Created.After(u.Created.Go().Add(maxClockSkew))
 	return !isNewer && u.IsOfEntry(person.DN, person.Digest())
 }
 
@@ -185,7 +181,7 @@ func withEntry(v *state.View, u *iam.User, person ldap.Person, arns []iam.ARN) i
 	now := *u
 	now.DN, now.Attached, now.Left = person.DN, arns, false
 	now.Tags = released.WithPOSIX(nil, filterPOSIX(v, u.Account, person.POSIX))
-	if v.Level() >= FederationLevel {
+	if v.Level() >= iam.FederationLevel {
 		now.Tags = append(now.Tags, released.EntryTag(person.Digest()))
 	}
 	if v.Level() >= iam.AncestryLevel {

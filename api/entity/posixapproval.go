@@ -13,13 +13,10 @@ import (
 // A file server applies only approved POSIX ids. Any caller who can change a user can set ids, which matters to no
 // file, and the ids are approved if the caller also has the permission to approve them.
 
-// approvalLevel is the first feature level at which POSIX ids can be approved.
-const approvalLevel = 13
-
 // CanApprovePOSIX reports whether the caller can approve ids for a user of an account.
 func CanApprovePOSIX(c *call.Call, account iam.AccountID, user call.Target, ids *iam.POSIX) bool {
 	a, _ := c.View.Account(account)
-	return ids != nil && c.View.Level() >= approvalLevel && ids.IsApprovable(account == c.View.Store().Account, a) && c.Need("doorward:SetUserPOSIX", user) == nil
+	return ids != nil && c.View.Level() >= iam.POSIXApprovalLevel && ids.IsApprovable(account == c.View.Store().Account, a) && c.Need("doorward:SetUserPOSIX", user) == nil
 }
 
 const (

@@ -51,12 +51,9 @@ func isUniqueID(principal string) bool {
 	return strings.HasPrefix(principal, "AIDA") || strings.HasPrefix(principal, "AROA")
 }
 
-// namedLevel is the first feature level at which policies track the principals that they name.
-const namedLevel = 10
-
 // NamedBy returns the users and roles that a trust policy or bucket policy names as principals.
 func NamedBy(c *call.Call, document string) *iam.Names {
-	if c.View.Level() < namedLevel {
+	if c.View.Level() < iam.NamedLevel {
 		return nil
 	}
 	return fsm.NamesIn(document)

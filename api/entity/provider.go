@@ -171,7 +171,7 @@ func CreateProvider(c *call.Call) (any, error) {
 		}
 	}
 	p := iam.Provider{Account: c.Caller.Account, URL: name, ClientIDs: clients, Thumbprints: thumbprints, Created: c.Now, Tags: c.Form.Tags()}
-	if p.Pending = !c.Operator() && c.View.Level() >= pendingLevel; p.Pending {
+	if p.Pending = !c.Operator() && c.View.Level() >= iam.PendingLevel; p.Pending {
 		c.Warnings = append(c.Warnings, MustAllow(&p))
 	}
 	if err := c.Propose(iam.CreateProvider{Provider: p}); err != nil {
@@ -290,10 +290,6 @@ func checkExactTags(field string, members []form.Member) (violations []string, e
 	}
 	return violations, err
 }
-
-// pendingLevel is the cluster version from which the store does not connect to the provider of a tenant
-// before the operator has allowed that. Those that tenants had before stay allowed.
-const pendingLevel = 10
 
 func MustAllow(p *iam.Provider) string {
 	return fmt.Sprintf("The operator of the store must first allow the identity provider https://%s, because the store connects to it: `doorward oidc allow https://%s --account %s`", p.URL, p.URL, p.Account)

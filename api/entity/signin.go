@@ -20,9 +20,6 @@ import (
 // signInPath is the path of the shadow users of SSO users.
 const signInPath = "/oidc/"
 
-// PersonLevel is the first feature level that supports the shadow users of SSO users.
-const PersonLevel = 9
-
 // shadowUserFor returns the shadow user for an SSO session, updated for that sign-in. Its ID is empty if it is not stored yet.
 func shadowUserFor(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 	key := sha256.Sum256([]byte(s.Person.Provider + "\n" + s.Person.Subject + "\n" + string(role.ARN())))
@@ -36,7 +33,7 @@ func shadowUserFor(v *state.View, role *iam.Role, s *iam.Session) iam.User {
 			}
 		}
 	}
-	if v.Level() >= ancestry.ProviderTagLevel {
+	if v.Level() >= iam.ProviderTagLevel {
 		u.Tags = released.WithPOSIX(ancestry.ProviderTags(&u), filterPOSIX(v, u.Account, released.POSIX(s)))
 	}
 	if known != nil {

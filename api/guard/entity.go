@@ -212,12 +212,9 @@ func (g *guard) signInRole(u *iam.User) Target {
 	return t
 }
 
-// pendingLevel is the feature level from which the identity providers of tenants need the operator's approval.
-const pendingLevel = 10
-
 // provider allows only the operator to make the store connect to an address, which may be in the operator's network.
 func (g *guard) provider(e *effect.Effect) error {
-	connects := e.Aspect == effect.SignIn && e.NewExpiry != 0 || e.Aspect == effect.Connects && e.Extends() && g.View.Level() >= pendingLevel
+	connects := e.Aspect == effect.SignIn && e.NewExpiry != 0 || e.Aspect == effect.Connects && e.Extends() && g.View.Level() >= iam.PendingLevel
 	if (connects || e.Aspect == effect.SignOut) && !g.Caller.IsOperator(g.View) {
 		return iam.Errorf(iam.AccessDenied, "Only the operator of the store can allow the identity provider https://%s, or sign-in to the console with it.", e.Subject.Name)
 	}

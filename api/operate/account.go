@@ -19,9 +19,6 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// accountLevel is the feature level that introduced multiple accounts.
-const accountLevel = 7
-
 // withLimits adds the requested limits to the command that creates or updates an account.
 func withLimits(in *v1.AccountChange, id iam.AccountID, cmd iam.Command) iam.Command {
 	if in.Limits == nil {
@@ -105,8 +102,8 @@ func checkAccountTexts(a *iam.Account) error {
 
 // AddAccount creates an account and returns its root user's access key. The secret is returned only once.
 func AddAccount(c *call.Call, in *v1.AccountChange) (*v1.NewAccount, error) {
-	if level := c.View.Level(); level < accountLevel {
-		return nil, iam.Errorf(iam.ServiceUnavailable, "Accounts need cluster version %d, but the cluster is at %d: upgrade every node first (doorward cluster status).", accountLevel, level)
+	if level := c.View.Level(); level < iam.AccountLevel {
+		return nil, iam.Errorf(iam.ServiceUnavailable, "Accounts need cluster version %d, but the cluster is at %d: upgrade every node first (doorward cluster status).", iam.AccountLevel, level)
 	}
 	if in.ID != "" && !in.ID.Valid() {
 		return nil, iam.Errorf(iam.ValidationError, "The account ID is %q; it must be a number of twelve digits.", in.ID)

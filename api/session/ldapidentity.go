@@ -94,10 +94,10 @@ func AssumeRoleWithLDAPIdentity(c *call.Call) (any, error) {
 		return nil, err
 	}
 	s.Name, s.PolicyARNs = person.Name, arns
-	if c.View.Level() >= entity.EntryLevel {
+	if c.View.Level() >= iam.EntryLevel {
 		s.Person.Subject = person.DN
 	}
-	if c.View.Level() >= entity.FederationLevel {
+	if c.View.Level() >= iam.FederationLevel {
 		s.Tags = append(released.WithPOSIX(nil, entity.SignInPOSIX(c, person.DN, person.POSIX, person.POSIXProblem)), released.EntryTag(person.Digest()))
 	}
 	if c.View.Level() >= iam.SignInLevel {

@@ -283,10 +283,6 @@ func proved(c *call.Call, id webIdentity, provider *iam.Provider) error {
 	return errClaims
 }
 
-// subjectLevel is the cluster version from which a session says whose token it is of. Clients choose its
-// name, and so its ARN. The colon keeps others from passing such a source identity themselves.
-const subjectLevel = 10
-
 func webSession(c *call.Call, role *iam.Role, lasts uint32, id webIdentity, provider *iam.Provider) (any, error) {
 	c.Caller.ARN = assumedARN(role, c.Form["RoleSessionName"])
 	subject := id.token.Text("sub")
@@ -299,12 +295,13 @@ func webSession(c *call.Call, role *iam.Role, lasts uint32, id webIdentity, prov
 		return nil, err
 	}
 	s.Person, s.Holder = signsIn(c, &s, id, provider), holderOfToken(provider, id)
-	if c.View.Level() >= subjectLevel {
+	if c.View.Level() >= iam.SubjectLevel {
 		s.Tags = append(s.Tags, iam.Tag{Key: iam.ProviderTag, Value: string(provider.ARN())})
 	}
 	switch {
-	case c.View.Level() < subjectLevel:
+	case c.View.Level() < iam.SubjectLevel:
 	case s.SourceIdentity == "":
+		// Clients choose the session's name, and so its ARN. The colon keeps others from passing such a source identity themselves.
 		s.SourceIdentity = provider.URL + ":" + subject
 		c.Form["SourceIdentity"] = s.SourceIdentity // for the audit log
 	default:
@@ -354,7 +351,7 @@ func pushedAs(c *call.Call, account iam.AccountID, token *oidc.Token) (*iam.User
 // console. One with session policies, session tags or a source identity is nobody's, because keys would
 // not have them.
 func signsIn(c *call.Call, s *iam.Session, id webIdentity, provider *iam.Provider) iam.Person {
-	if c.View.Level() < entity.PersonLevel || provider.SignIn == nil || id.audience != provider.SignIn.Client || len(s.Policies)+len(s.PolicyARNs)+len(s.Tags) > 0 || s.SourceIdentity != "" {
+	if c.View.Level() < iam.PersonLevel || provider.SignIn == nil || id.audience != provider.SignIn.Client || len(s.Policies)+len(s.PolicyARNs)+len(s.Tags) > 0 || s.SourceIdentity != "" {
 		return iam.Person{}
 	}
 	return iam.Person{Provider: provider.URL, Subject: id.token.Text("sub")}

@@ -30,8 +30,6 @@ const (
 	flushTimeout = 3 * time.Second
 	// maxActionsPerResponse is the maximum number of uses in one response.
 	maxActionsPerResponse = 1 << 15
-	// summaryLevel is the feature level from which all nodes have an access summary.
-	summaryLevel = 12
 )
 
 // Config connects a [Service] to its node.
@@ -109,7 +107,7 @@ func (s *Service) ActionsUsed(ctx context.Context) (table *Table, silent []strin
 // the connection that also carries changes.
 func (s *Service) AccessSummary(ctx context.Context) (table *summary.Table, silent []string) {
 	others := s.cfg.Others()
-	if s.cfg.Level() >= summaryLevel {
+	if s.cfg.Level() >= iam.SummaryLevel {
 		return s.summary, peer.QueryAll(ctx, others, pollTimeout, s.pullSummary).Failed()
 	}
 	for _, m := range others {
@@ -126,7 +124,7 @@ func (s *Service) CurrentSummary(ctx context.Context) (table *summary.Table, unr
 	own := make(chan []uint64, 1)
 	go func() { own <- s.FlushHere(ctx) }() // ends within flushTimeout
 	var responses peer.Responses[[]uint64]
-	if s.cfg.Level() < summaryLevel {
+	if s.cfg.Level() < iam.SummaryLevel {
 		_, silent = s.AccessSummary(ctx)
 	} else {
 		responses = peer.QueryAll(ctx, s.cfg.Others(), flushTimeout+pollTimeout, s.flushAndPull)

@@ -254,9 +254,6 @@ func Latest(all []Follower) []Follower {
 	return kept
 }
 
-// tellingLevel is the feature level from which all nodes tell the enrolments of followers.
-const tellingLevel = 10
-
 // forgotten are the members who may have followed this node before it started, and may
 // serve on from what they had then. [Latest] drops those who have been heard of since.
 func (f *Feed) forgotten() (all []Follower) {
@@ -267,7 +264,7 @@ func (f *Feed) forgotten() (all []Follower) {
 	for e := range f.cfg.View().Enrolments() {
 		if e.Kind == iam.MemberSidecar && e.Used != 0 && e.Used.Go().Before(since) {
 			id := e.ID
-			if f.cfg.View().Level() < tellingLevel {
+			if f.cfg.View().Level() < iam.EnrolmentReportLevel {
 				id = ""
 			}
 			all = append(all, Follower{

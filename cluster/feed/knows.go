@@ -15,11 +15,11 @@ func (f Follower) Level() uint16 {
 	case f.FeatureLevel != 0:
 		return f.FeatureLevel
 	case f.Witnesses:
-		return 10
+		return iam.WitnessLevel
 	case f.TellsActions:
-		return 9
+		return iam.ActionReportLevel
 	}
-	return 4
+	return iam.OldestFollowerLevel
 }
 
 // Needs returns the feature level that a follower must support to apply the changes at an index. If this node no

@@ -45,10 +45,6 @@ const (
 	usageQueryTimeout = 5 * time.Second
 	// sizePollInterval is the interval for polling other nodes for bucket sizes.
 	sizePollInterval = 10 * time.Second
-	// totalsLevel is the feature level from which nodes copy their daily totals to each other.
-	totalsLevel = 12
-	// dailySizesLevel is the feature level from which nodes copy the bucket sizes of past days to each other.
-	dailySizesLevel = 13
 	// idleSyncInterval is the interval for synchronizing the totals while this node records no usage.
 	idleSyncInterval = time.Minute
 	// briefSyncTimeout is the timeout for synchronizing the totals before a backup or shutdown.
@@ -120,7 +116,7 @@ func (n *Meter) StoredOn(d iam.Day) ([]iam.Stored, error) {
 
 // PullDailySizes copies from the other nodes the bucket sizes of the days on which this node did not run.
 func (n *Meter) PullDailySizes(ctx context.Context) {
-	if n.node.View().Level() < dailySizesLevel {
+	if n.node.View().Level() < iam.DailySizesLevel {
 		return
 	}
 	peer.QueryAll(ctx, n.node.Others(), usageQueryTimeout, func(ctx context.Context, m raft.Member) (struct{}, error) { // on failure, the next call continues
@@ -183,7 +179,7 @@ func (n *Meter) syncTotals(ctx context.Context, timeout time.Duration) {
 
 // syncTotalsWith returns the ID of the member's own source of usage, or "" while nodes do not copy their totals.
 func (n *Meter) syncTotalsWith(ctx context.Context, m raft.Member) (source string, err error) {
-	if n.node.View().Level() < totalsLevel {
+	if n.node.View().Level() < iam.TotalsLevel {
 		return "", nil
 	}
 	return n.totals.Sync(iam.At(n.node.Now()), func(request usage.Exchange) (usage.Exchange, error) {

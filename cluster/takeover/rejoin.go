@@ -8,7 +8,6 @@ import (
 
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/peer"
-	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -66,7 +65,7 @@ func (n *Agent) rejoin(ctx context.Context) (Rejoin, error) {
 	}
 	left, _ := splitByReachability(members)
 	for _, m := range left {
-		if m.Level < fsm.SiteLevel {
+		if m.Level < iam.SiteLevel {
 			return Rejoin{}, fmt.Errorf("node %s (%s) runs %s, which cannot take part: upgrade it, or stop it", m.ID, m.Address, m.Version)
 		}
 	}

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/cluster/peer"
-	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -68,7 +67,7 @@ func checkTakeover(left, lost []Member) error {
 		switch {
 		case m.Leader != "":
 			return fmt.Errorf("the store works: node %s (%s) has a leader", m.ID, m.Address)
-		case m.Level < fsm.SiteLevel:
+		case m.Level < iam.SiteLevel:
 			return fmt.Errorf("node %s (%s) runs %s, which cannot take part: see doorward cluster recover --help", m.ID, m.Address, m.Version)
 		}
 	}

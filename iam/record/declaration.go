@@ -19,7 +19,7 @@ type Declaration struct {
 	// Refers, if set, is the table of the records that the field names. Undo restores a name only while it has the same meaning.
 	Refers iam.Table
 
-	code any // a func(*Codec, *R); nil up to [BaseLevel]
+	code any // a func(*Codec, *R); nil up to [iam.BaseLevel]
 }
 
 // Copied is the set of copies that include a field. Snapshots, and restores of a deleted record or a whole store, include all fields.
@@ -49,10 +49,6 @@ const (
 // Principals represents the tables of users and roles in [Declaration.Refers].
 const Principals iam.Table = 254
 
-// BaseLevel is the last feature level whose fields are encoded in records.go, and count in the checksum that all sidecars verify.
-// The replicated fields of each later level have a checksum of their own.
-const BaseLevel = 12
-
 func field(name string, level uint16, of aspect.Aspect, copied Copied, sidecar SidecarUse) Declaration {
 	return Declaration{Name: name, Level: level, Aspect: of, Copied: copied, Sidecar: sidecar}
 }
@@ -62,7 +58,7 @@ func (d Declaration) refersTo(table iam.Table) Declaration {
 	return d
 }
 
-// encodedBy sets the function that codes a field after [BaseLevel].
+// encodedBy sets the function that codes a field after [iam.BaseLevel].
 func (d Declaration) encodedBy(code any) Declaration {
 	d.code = code
 	return d
@@ -93,10 +89,10 @@ func NewestLevel(use SidecarUse) (level uint16) {
 	return level
 }
 
-// extensionsOf returns the fields of R after [BaseLevel].
+// extensionsOf returns the fields of R after [iam.BaseLevel].
 func extensionsOf[R any]() (all []Later[R]) {
 	for _, d := range declarations[reflect.TypeFor[R]()] {
-		if d.Level <= BaseLevel {
+		if d.Level <= iam.BaseLevel {
 			continue
 		}
 		code, ok := d.code.(func(*Codec, *R))

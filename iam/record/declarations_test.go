@@ -55,7 +55,7 @@ func TestDeclarationsAreConsistent(t *testing.T) {
 // findProblem returns what is wrong with a declaration that follows the earlier ones of its record, or "".
 func findProblem(record reflect.Type, earlier []Declaration, d Declaration) string {
 	_, exists := record.FieldByName(d.Name)
-	isNew, decides := d.Level > BaseLevel, d.Sidecar == Grants || d.Sidecar == Restricts
+	isNew, decides := d.Level > iam.BaseLevel, d.Sidecar == Grants || d.Sidecar == Restricts
 	isShared := d.Aspect == aspect.Details || d.Aspect == aspect.StoreRecord || d.Aspect >= aspect.Fixed
 	switch {
 	case !exists:
@@ -93,19 +93,19 @@ func TestUnsafeDeclarationsAreRejected(t *testing.T) {
 		record reflect.Type
 		field  Declaration
 	}{
-		"a granting detail":               {user, field("SCIM", BaseLevel+1, aspect.Details, NotCopied, Grants).encodedBy(code)},
-		"restricting bookkeeping":         {user, field("SCIM", BaseLevel+1, aspect.Bookkeeping, NotCopied, Restricts).encodedBy(code)},
-		"the aspect of another field":     {user, field("SCIM", BaseLevel+1, aspect.Enabled, NotCopied, Grants).encodedBy(code)},
-		"the aspect of a new field":       {user, field("SCIM", BaseLevel+1, aspect.External, NotCopied, Grants).encodedBy(code)},
-		"an encoding at a released level": {user, field("SCIM", BaseLevel, aspect.MFA, NotCopied, Hidden).encodedBy(code)},
-		"no use by sidecars":              {user, field("SCIM", BaseLevel+1, aspect.MFA, NotCopied, 0).encodedBy(code)},
-		"replicated without its record":   {account, field("POSIX", BaseLevel+1, aspect.MFA, NotCopied, Restricts).encodedBy(code)},
+		"a granting detail":               {user, field("SCIM", iam.BaseLevel+1, aspect.Details, NotCopied, Grants).encodedBy(code)},
+		"restricting bookkeeping":         {user, field("SCIM", iam.BaseLevel+1, aspect.Bookkeeping, NotCopied, Restricts).encodedBy(code)},
+		"the aspect of another field":     {user, field("SCIM", iam.BaseLevel+1, aspect.Enabled, NotCopied, Grants).encodedBy(code)},
+		"the aspect of a new field":       {user, field("SCIM", iam.BaseLevel+1, aspect.External, NotCopied, Grants).encodedBy(code)},
+		"an encoding at a released level": {user, field("SCIM", iam.BaseLevel, aspect.MFA, NotCopied, Hidden).encodedBy(code)},
+		"no use by sidecars":              {user, field("SCIM", iam.BaseLevel+1, aspect.MFA, NotCopied, 0).encodedBy(code)},
+		"replicated without its record":   {account, field("POSIX", iam.BaseLevel+1, aspect.MFA, NotCopied, Restricts).encodedBy(code)},
 	} {
 		earlier := slices.DeleteFunc(slices.Clone(declarations[row.record]), func(d Declaration) bool { return d.Name == row.field.Name })
 		if findProblem(row.record, earlier, row.field) == "" {
 			t.Errorf("%s was accepted", name)
 		}
-		if problem := findProblem(row.record, earlier, field(row.field.Name, BaseLevel+1, aspect.MFA, NotCopied, Hidden).encodedBy(code)); problem != "" {
+		if problem := findProblem(row.record, earlier, field(row.field.Name, iam.BaseLevel+1, aspect.MFA, NotCopied, Hidden).encodedBy(code)); problem != "" {
 			t.Errorf("the control for %s %s", name, problem)
 		}
 	}

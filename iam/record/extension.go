@@ -1,8 +1,12 @@
 package record
 
-import "encoding/binary"
+import (
+	"encoding/binary"
 
-// The extensions of a record are its replicated fields after [BaseLevel]. Older sidecars skip them, so they do not count in
+	"github.com/doorward/doorward/iam"
+)
+
+// The extensions of a record are its replicated fields after [iam.BaseLevel]. Older sidecars skip them, so they do not count in
 // [Fields.Sum]. Their packed form has one section for each level that has a nonzero field: the level, and then all replicated
 // fields of that level as one length-prefixed string.
 
@@ -31,7 +35,7 @@ func (f *Fields[R]) SumExtensions(c *Codec, r *R) {
 // CutExtension returns the level and the fields of the first section. The level is zero if there is no valid section.
 func CutExtension(packed []byte) (level uint16, fields, rest []byte) {
 	number, n := binary.Uvarint(packed)
-	if n <= 0 || number <= BaseLevel || number > maxLevel {
+	if n <= 0 || number <= iam.BaseLevel || number > maxLevel {
 		return 0, nil, nil
 	}
 	size, m := binary.Uvarint(packed[n:])

@@ -180,7 +180,7 @@ func (f *Fields[R]) read(c *Codec, r *R) {
 	c.close(outer)
 }
 
-// Sum appends the replicated fields of a record up to [BaseLevel], in the form that is hashed.
+// Sum appends the replicated fields of a record up to [iam.BaseLevel], in the form that is hashed.
 func (f *Fields[R]) Sum(c *Codec, r *R) {
 	c.form = summing
 	f.first(c, r)
@@ -204,16 +204,12 @@ func (f *Fields[R]) Unpack(packed string) (*R, bool) {
 	return r, true
 }
 
-// The sums of hidden fields must match released builds. Fields up to the level always are included whenever any hidden field
-// other than a lone string is set. Fields up to the level bare are included while they are set. Newer fields are also
-// prefixed with their position.
-const (
-	always = 8
-	bare   = 10
-)
-
 // SumHidden appends the fields that [Fields.Sum] omits, including extensions, in the form that is hashed. It appends nothing if
 // there are none.
+//
+// The sums of hidden fields must match released builds. Fields up to [iam.HiddenSumLevel] are included whenever any hidden field
+// other than a lone string is set. Fields up to [iam.BareSumLevel] are included while they are set. Newer fields are also
+// prefixed with their position.
 func (f *Fields[R]) SumHidden(c *Codec, r *R) {
 	set, others := f.setHidden(c, r)
 	if f.secret != nil {
@@ -234,10 +230,10 @@ func (f *Fields[R]) SumHidden(c *Codec, r *R) {
 	}
 	for i := range f.later {
 		l := &f.later[i]
-		if set>>i&1 == 0 && (!others || l.told || l.level > always) {
+		if set>>i&1 == 0 && (!others || l.told || l.level > iam.HiddenSumLevel) {
 			continue
 		}
-		if l.level > bare {
+		if l.level > iam.BareSumLevel {
 			c.Buf = binary.AppendUvarint(c.Buf, uint64(i))
 		}
 		l.code(c, r)

@@ -5,7 +5,7 @@ import (
 	"github.com/doorward/doorward/iam/released"
 )
 
-// This file has the released encoding of every record, up to [BaseLevel]. It never changes, because it also reads old logs and
+// This file has the released encoding of every record, up to [iam.BaseLevel]. It never changes, because it also reads old logs and
 // snapshots. The declarations of later fields include their encoding.
 
 // User, Group and the others describe the records of the same name in package iam.

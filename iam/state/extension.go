@@ -9,7 +9,7 @@ import (
 	"github.com/doorward/doorward/iam/record"
 )
 
-// LevelSums holds a [Sum] for each feature level after [record.BaseLevel], over the replicated fields that the level introduced. A
+// LevelSums holds a [Sum] for each feature level after [iam.BaseLevel], over the replicated fields that the level introduced. A
 // sidecar verifies the levels that it supports. Each sum has 16 bytes, and trailing zero sums are omitted, so that equal sums are
 // equal strings.
 type LevelSums string
@@ -20,7 +20,7 @@ var zeroSum = strings.Repeat("\x00", sumSize)
 
 // UpTo returns the sums that a build with the given feature level computes.
 func (s LevelSums) UpTo(level uint16) LevelSums {
-	s = s[:min(len(s), max(int(level)-record.BaseLevel, 0)*sumSize)]
+	s = s[:min(len(s), max(int(level)-iam.BaseLevel, 0)*sumSize)]
 	for strings.HasSuffix(string(s), zeroSum) {
 		s = s[:len(s)-sumSize]
 	}
@@ -39,15 +39,15 @@ func (v *View) LevelSums() LevelSums {
 	for _, e := range v.extensions {
 		b = binary.BigEndian.AppendUint64(binary.BigEndian.AppendUint64(b, e.sum[0]), e.sum[1])
 	}
-	return LevelSums(b).UpTo(uint16(record.BaseLevel + len(v.extensions)))
+	return LevelSums(b).UpTo(uint16(iam.BaseLevel + len(v.extensions)))
 }
 
 // RequiredLevel returns the feature level that a sidecar must support to enforce all restrictions of the view. It returns zero if
-// no record has a restricting field after [record.BaseLevel].
+// no record has a restricting field after [iam.BaseLevel].
 func (v *View) RequiredLevel() uint16 {
 	for i, e := range slices.Backward(v.mustBeWide().extensions) {
 		if e.restricted > 0 {
-			return uint16(record.BaseLevel + 1 + i)
+			return uint16(iam.BaseLevel + 1 + i)
 		}
 	}
 	return 0
@@ -72,7 +72,7 @@ func (s *schemaOf[R]) requiredLevel(c *iam.Change) uint16 {
 
 // editExtension returns the writable state of a level.
 func (b *Builder) editExtension(level uint16) *extension {
-	v, i := b.view, int(level)-record.BaseLevel-1
+	v, i := b.view, int(level)-iam.BaseLevel-1
 	if b.own(treeExtensions) {
 		v.extensions = slices.Clone(v.extensions)
 	}

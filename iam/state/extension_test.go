@@ -16,7 +16,7 @@ func TestABuildComputesTheSumsOfItsOwnLevels(t *testing.T) {
 	first, third := strings.Repeat("a", sumSize), strings.Repeat("c", sumSize)
 	all := LevelSums(first + zeroSum + third)
 	for level, want := range map[uint16]string{
-		0: "", record.BaseLevel: "", record.BaseLevel + 1: first, record.BaseLevel + 2: first, record.BaseLevel + 3: string(all), record.BaseLevel + 9: string(all),
+		0: "", iam.BaseLevel: "", iam.BaseLevel + 1: first, iam.BaseLevel + 2: first, iam.BaseLevel + 3: string(all), iam.BaseLevel + 9: string(all),
 	} {
 		if got := all.UpTo(level); string(got) != want {
 			t.Errorf("up to level %d: %q, want %q", level, got, want)
@@ -41,7 +41,7 @@ func TestATableIsReplicatedIfOneOfItsFieldsIs(t *testing.T) {
 // FuzzPackedRecord has a narrow view take, read and replace the bytes of a sidecar's state file.
 func FuzzPackedRecord(f *testing.F) {
 	f.Add([]byte{packedWhole})
-	f.Add([]byte{packedExtended, 3, record.BaseLevel + 1, 1, 'x', packedBehind})
+	f.Add([]byte{packedExtended, 3, iam.BaseLevel + 1, 1, 'x', packedBehind})
 	f.Add([]byte{packedExtended, 0xff, 0xff, 0xff, 0xff, 0x0f})
 	f.Add([]byte{packedExtended, 4, 0xff, 0x7f, 1, 'x', packedWhole})
 	f.Fuzz(func(t *testing.T, value []byte) {

@@ -54,7 +54,7 @@ type View struct {
 	public  sums
 	secrets Sum
 
-	extensions []extension // of each level after record.BaseLevel
+	extensions []extension // of each level after iam.BaseLevel
 }
 
 // Empty returns the view before the first entry of a log.

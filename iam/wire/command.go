@@ -221,11 +221,11 @@ func member(c *record.Codec, v *iam.Command, most uint16) {
 		}
 		record.Number(c, &n)
 		k, known := kindOf(n)
-		if !known || k.level > most && k.level < 5 || k.of == reflect.TypeFor[iam.Initialize]() {
+		if !known || k.level > most && k.level < iam.NestedCommandLevel || k.of == reflect.TypeFor[iam.Initialize]() {
 			c.Fail("a command of kind %d must not be nested in another command", n)
 			return
 		}
-		if k.level >= 5 {
+		if k.level >= iam.NestedCommandLevel {
 			c.Newest = max(c.Newest, k.level)
 		}
 		k.code(c, v)

@@ -40,7 +40,7 @@ func filled[T any]() T {
 // sealedForTest is easy to find where it does not belong.
 var sealedForTest = []byte("SEALED SECRET OF THE TEST")
 
-// late are the fields that levels up to record.BaseLevel added. They take no number
+// late are the fields that levels up to iam.BaseLevel added. They take no number
 // from the others, which so keep the values that the golden files have.
 var late = map[string]uint16{"Origin": 5, "UnknownRoleDenied": 5, "ManageServiceAccounts": 5, "InstanceProfile": 5, "Change.Account": 7, "CreateRequest": 6, "LastAPI": 6, "API": 6, "Label": 6,
 	"TotalKeys": 8, "TotalServiceAccounts": 8, "DN": 8, "Left": 8, "SignIn": 8, "SetSignIn": 8, "Person": 9, "SignedIn": 9, "MaxSignInAge": 9, "Named": 10, "Store.Began": 10, "NoPublicAccess": 10, "Provider.Pending": 10, "UpdateProvider.Allow": 10, "ActionsUsed.People": 10,
@@ -104,11 +104,11 @@ func fill(v reflect.Value, n *int) {
 			if !isLate { // a name that others have too
 				level, isLate = late[v.Type().Name()+"."+v.Type().Field(i).Name]
 			}
-			if declared := levelOfField(v.Type(), v.Type().Field(i)); declared > record.BaseLevel {
+			if declared := levelOfField(v.Type(), v.Type().Field(i)); declared > iam.BaseLevel {
 				level, isLate = declared, true
 			}
 			if v.Type() == reflect.TypeFor[iam.Change]() {
-				if table := record.Declarations(v.Field(i).Type().Elem()); len(table) > 0 && table[0].Level > record.BaseLevel {
+				if table := record.Declarations(v.Field(i).Type().Elem()); len(table) > 0 && table[0].Level > iam.BaseLevel {
 					level, isLate = table[0].Level, true
 				}
 			}

@@ -13,7 +13,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/gateway"
-	"github.com/doorward/doorward/iam/record"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar/client"
 )
@@ -21,7 +21,7 @@ import (
 // TestRevocationMatrixAtAReleasedSidecar omits the rows that advance the site's clock, which another process does not follow.
 func TestRevocationMatrixAtAReleasedSidecar(t *testing.T) {
 	t.Parallel()
-	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", record.BaseLevel))
+	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.BaseLevel))
 	if len(programs) == 0 {
 		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make previous builds the releases")
 	}

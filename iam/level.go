@@ -1,0 +1,108 @@
+package iam
+
+// The feature levels that code compares a level with, oldest first. Each is the first [Level] at which its comment holds, unless
+// the comment defines it otherwise. A released value never changes. The newest level of this build is FeatureLevel in package wire.
+const (
+	// RenewLevel: a new secret resets the age of its access key.
+	RenewLevel = 3
+
+	// SteadyLevel: the newest requests are remembered whatever their age.
+	SteadyLevel = 4
+	// OldestFollowerLevel is assumed for a follower that reports neither a level nor a later capability.
+	OldestFollowerLevel = 4
+
+	// BuiltinsLevel: built-in policies can be added to an existing store.
+	BuiltinsLevel = 5
+	// CharactersLevel: texts are measured in characters, as in AWS, and not in bytes.
+	CharactersLevel = 5
+	// ClientTokenLevel: a different request with a client token that was already used is rejected.
+	ClientTokenLevel = 5
+	// NestedCommandLevel: a log entry has the level of the commands that are nested in it.
+	NestedCommandLevel = 5
+
+	// APILevel: the last use of an access key records the API.
+	APILevel = 6
+	// BucketRequestLevel: a bucket record identifies the request that created it.
+	BucketRequestLevel = 6
+
+	// AccountLevel: accounts have records, and entities exist only in such an account or in the first account.
+	AccountLevel = 7
+
+	// HiddenSumLevel is the last level whose hidden fields count in a checksum even if they are not set.
+	HiddenSumLevel = 8
+	// ManyLevel: one command can change all members of a group or all holders of a policy.
+	ManyLevel = 8
+	// PasswordLevel: a name-and-password key can have a generated ID.
+	PasswordLevel = 8
+
+	// ActionReportLevel: followers report the actions that were used.
+	ActionReportLevel = 9
+	// PersonLevel: SSO users have shadow users.
+	PersonLevel = 9
+
+	// BareSumLevel is the last level whose hidden fields count in a checksum without their position.
+	BareSumLevel = 10
+	// BeginnerLevel: a role session records the principal that started it.
+	BeginnerLevel = 10
+	// EnrolmentReportLevel: all nodes report the enrolments of their followers.
+	EnrolmentReportLevel = 10
+	// EntryLevel: a session records its LDAP entry. The name alone is not enough, because it can be reassigned.
+	EntryLevel = 10
+	// HistoryLevel: a store records when its epoch began.
+	HistoryLevel = 10
+	// IssuerLevel: a session starts, and a command takes effect, only while the requesting access key is usable.
+	IssuerLevel = 10
+	// LinkLevel: the service accounts of links have their own limit.
+	LinkLevel = 10
+	// MappedLevel: data that the store takes from an LDAP directory cannot be changed by hand.
+	MappedLevel = 10
+	// NamedLevel: policies track the principals that they name.
+	NamedLevel = 10
+	// NodeLevel: the store records the certificate of each node, and retains the enrolments of removed nodes.
+	NodeLevel = 10
+	// OwnerLevel: a bucket without an owner belongs to the operator at every S3 server.
+	OwnerLevel = 10
+	// PendingLevel: a tenant's new identity provider needs the operator's approval. Existing providers stay allowed.
+	PendingLevel = 10
+	// ProofLevel: some tags belong to the store and count against no limit: see [Tag.Proves].
+	ProofLevel = 10
+	// ProviderTagLevel: shadow users, like SSO sessions, record the provider that authenticated them.
+	ProviderTagLevel = 10
+	// RetiredAccountLevel: the numbers of deleted accounts are not reused.
+	RetiredAccountLevel = 10
+	// SeenLevel: a command can list the records that it was built from.
+	SeenLevel = 10
+	// SubjectLevel: a session's source identity holds the subject of its identity token.
+	SubjectLevel = 10
+	// TokenClockLevel: a join token expires by the nodes' clocks, and not by the store's time, which can be ahead.
+	TokenClockLevel = 10
+	// WitnessLevel: gateways attest the requests that they forward, and sidecars accept JSON Web Tokens as session tokens.
+	WitnessLevel = 10
+
+	// SiteLevel: the store records the sites of its nodes, and which nodes never vote.
+	SiteLevel = 11
+
+	// BaseLevel is the last level whose fields count in the checksum that all sidecars verify. Each later level has its own checksum.
+	BaseLevel = 12
+	// FederationLevel: SSO and LDAP users have POSIX ids, MFA and access requests.
+	FederationLevel = 12
+	// FoldedLimitsLevel: names are compared without case when the last record of limits is deleted.
+	FoldedLimitsLevel = 12
+	// GrantorLevel: the store records grantors.
+	GrantorLevel = 12
+	// SummaryLevel: all nodes have an access summary.
+	SummaryLevel = 12
+	// TotalsLevel: nodes copy their daily totals to each other.
+	TotalsLevel = 12
+
+	// AncestryLevel: the store has [Ancestry] and the other types of ancestry.go.
+	AncestryLevel = 13
+	// DailySizesLevel: nodes copy the bucket sizes of past days to each other.
+	DailySizesLevel = 13
+	// POSIXApprovalLevel: POSIX ids can be approved.
+	POSIXApprovalLevel = 13
+	// SignInLevel: [Session.Subject] and [Provider.SignOut] exist, sign-ins read UserInfo, and LDAP users can have more policies than other users.
+	SignInLevel = 13
+	// UsesByIDLevel: all nodes find used actions by unique ID.
+	UsesByIDLevel = 13
+)
