@@ -3,8 +3,8 @@ package cluster
 import (
 	"slices"
 
-	"github.com/doorward/doorward/authz/tenancy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // Recovery is a restore, recovery or takeover that no operator has finished yet. It is zero if there is none.
@@ -20,7 +20,7 @@ func (n *store) Recovery() Recovery {
 	if place.Unfinished() == 0 || n.IsDrill() {
 		return Recovery{}
 	}
-	return Recovery{Began: place.Began, Since: place.Forked, ClosesBuckets: tenancy.ClosesBuckets(n.View(), place.Forked)}
+	return Recovery{Began: place.Began, Since: place.Forked, ClosesBuckets: state.ClosesBuckets(n.View(), place.Forked)}
 }
 
 // UnownedBuckets returns the sorted names of the buckets that gateways have measured, and that have no record.

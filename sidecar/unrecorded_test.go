@@ -4,8 +4,8 @@ import (
 	"reflect"
 	"testing"
 
-	"github.com/doorward/doorward/authz/tenancy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
@@ -31,7 +31,7 @@ func TestAListingMarksTheBucketsThatMayHaveLostTheirRecords(t *testing.T) {
 	s.store.Start()
 	s.store.Write(iam.Change{Bucket: &iam.Bucket{Name: "recorded", Account: iam.FirstAccount}})
 	expect("without tenants", nil, 0)
-	s.store.Write(iam.Change{Controls: &iam.Controls{Account: tenancy.AccessLogAccounts + "0"}})
+	s.store.Write(iam.Change{Controls: &iam.Controls{Account: state.AccessLogAccounts + "0"}})
 	expect("with the access log", nil, 0)
 	s.store.Write(iam.Change{Controls: &iam.Controls{Account: "111111111111"}})
 	expect("with a tenant", []bool{false, true, false}, forked)
@@ -41,7 +41,7 @@ func TestAListingMarksTheBucketsThatMayHaveLostTheirRecords(t *testing.T) {
 		s.store.Start()
 		s.store.Write(iam.Change{Controls: &iam.Controls{Account: "111111111111"}})
 	}
-	announce(tenancy.NoCutoff)
+	announce(state.NoCutoff)
 	expect("after the recovery is finished", nil, 0)
 	announce(forked)
 	s.store.Write(iam.Change{Bucket: &iam.Bucket{Name: "unrecorded", Account: iam.FirstAccount}})

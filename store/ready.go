@@ -5,8 +5,8 @@ import (
 	"errors"
 	"fmt"
 
-	"github.com/doorward/doorward/authz/tenancy"
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // checkReady returns the reason why a node cannot serve, or nil if it can.
@@ -68,7 +68,7 @@ func (n anonymized) Stale() error {
 }
 
 func (n anonymized) summarize(reason, summary string) string {
-	if reason == "" || !tenancy.HasTenants(n.View()) {
+	if reason == "" || !state.HasTenants(n.View()) {
 		return reason
 	}
 	return summary + ". The operator finds the cause in `doorward status` and in the node's log"

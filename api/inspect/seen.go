@@ -12,8 +12,8 @@ import (
 	"github.com/doorward/doorward/authz/access"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/s3"
-	"github.com/doorward/doorward/authz/tenancy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // SeenBucket is a bucket that is visible to the caller, with the caller's permissions on it.
@@ -81,7 +81,7 @@ func ownBuckets(c *call.Call) iter.Seq2[*iam.Bucket, string] {
 
 // isClosed reports whether gateways deny access to a bucket, because it may be a tenant's and have lost its record in a restore.
 func isClosed(c *call.Call, b *entity.Bucket, created string) bool {
-	if b.Recorded || c.Node.Forked == nil || !tenancy.ClosesBuckets(c.View, c.Node.Forked()) {
+	if b.Recorded || c.Node.Forked == nil || !state.ClosesBuckets(c.View, c.Node.Forked()) {
 		return false
 	}
 	at, err := time.Parse(time.RFC3339, created)

@@ -3,8 +3,8 @@ package v1
 import (
 	"strings"
 
-	"github.com/doorward/doorward/authz/tenancy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // SearchAccessLog is sent to a gateway. The gateway has the store authorize the call, and then runs the query that the store returns.
@@ -38,7 +38,7 @@ const AccessLogBucket = "doorward-access-log"
 
 // AccessLogAccounts is the prefix of the ten account numbers that are reserved for the owner of the access log. Only the operator can
 // choose a number, and generated numbers never begin with zero, so a tenant cannot obtain the log by creating a bucket of its name.
-const AccessLogAccounts = tenancy.AccessLogAccounts
+const AccessLogAccounts = state.AccessLogAccounts
 
 // IsAccessLogAccount reports whether an account is dedicated to the access log.
 func IsAccessLogAccount(id iam.AccountID) bool {

@@ -1,8 +1,8 @@
 package lineage
 
 import (
-	"github.com/doorward/doorward/authz/tenancy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
 // Unfinished returns the time after which changes may be missing, or zero if there was no recovery or an operator has finished it.
@@ -16,7 +16,7 @@ func (p *Place) Unfinished() iam.Time {
 // Cutoff returns the time from which sidecars close buckets without a record.
 func (p *Place) Cutoff() iam.Time {
 	if p.Unfinished() != p.Forked {
-		return tenancy.NoCutoff
+		return state.NoCutoff
 	}
 	return p.Forked
 }

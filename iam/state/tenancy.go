@@ -1,18 +1,16 @@
-// Package tenancy determines whether a store has tenants, and so whether a bucket without a record may belong to one.
-package tenancy
+package state
 
 import (
 	"strings"
 
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/state"
 )
 
 // AccessLogAccounts is the prefix of the ten account numbers that are reserved for the owner of the access log.
 const AccessLogAccounts = "00000099990"
 
 // HasTenants reports whether a store has or had an account other than the operator's and the access log's.
-func HasTenants(v *state.View) bool {
+func HasTenants(v *View) bool {
 	for c := range v.Table(iam.TableControls) {
 		if !strings.HasPrefix(string(c.Controls.Account), AccessLogAccounts) {
 			return true
@@ -26,6 +24,6 @@ func HasTenants(v *state.View) bool {
 const NoCutoff iam.Time = 253402300799000 // the end of the year 9999
 
 // ClosesBuckets reports whether gateways deny access to buckets that have no record and were created at or after cutoff.
-func ClosesBuckets(v *state.View, cutoff iam.Time) bool {
+func ClosesBuckets(v *View, cutoff iam.Time) bool {
 	return cutoff != 0 && cutoff != NoCutoff && HasTenants(v)
 }
