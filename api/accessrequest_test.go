@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/notify"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
@@ -292,7 +292,7 @@ func TestAskedAccessLeavesWhatWasEdited(t *testing.T) {
 
 // usedActions remembers which actions were used.
 type usedActions struct {
-	backend.Inactive
+	nodeapi.Inactive
 	all []string
 }
 

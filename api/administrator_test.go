@@ -5,8 +5,8 @@ import (
 	"sync"
 	"testing"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
 )
@@ -152,7 +152,7 @@ func TestAdministratorsWhoDemoteThemselvesAtTheSameMomentLeaveOne(t *testing.T) 
 }
 
 // tokens is a cluster that gives join tokens and nothing else.
-type tokens struct{ backend.Cluster }
+type tokens struct{ nodeapi.Cluster }
 
 func (tokens) NewJoinToken() (id, text string, hash []byte, err error) {
 	return "TOKEN", "text of the token", make([]byte, 32), nil

@@ -16,9 +16,9 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/minio"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
@@ -282,7 +282,7 @@ func TestWhatACallAsksForIsRecorded(t *testing.T) {
 }
 
 // brokenLog is a disk that takes nothing.
-type brokenLog struct{ backend.Auditor }
+type brokenLog struct{ nodeapi.Auditor }
 
 func (brokenLog) Append(context.Context, audit.Record, bool) error { return errors.New("no space") }
 func (brokenLog) Err() error                                       { return errors.New("no space") }

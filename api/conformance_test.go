@@ -13,8 +13,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/iam"
 )
@@ -124,7 +124,7 @@ func TestConformance(t *testing.T) {
 	}
 	// The client names providers at example.com, which nobody is to ask.
 	nobody := &oidc.Verifier{Dial: func(context.Context, string, string) (net.Conn, error) { return nil, errors.New("not asked") }}
-	unused := &told{LastUses: backend.LastUses{Of: func(iam.Ref) map[string]iam.Day { return nil }}}
+	unused := &told{LastUses: nodeapi.LastUses{Of: func(iam.Ref) map[string]iam.Day { return nil }}}
 	w := newWorldAs(t, call.Config{StrictRegion: true, Now: time.Now, Identity: nobody, Activity: unused})
 	run := exec.Command(client, "test", "-a", w.root.id, "-s", w.root.secret, "-e", w.http.URL, "iam")
 	run.Env = slices.DeleteFunc(os.Environ(), func(v string) bool { return strings.HasPrefix(v, "AWS_") })

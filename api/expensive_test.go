@@ -13,8 +13,8 @@ import (
 	"testing/synctest"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/subprocess"
@@ -114,7 +114,7 @@ func TestAnAccountsReadsUseOneOfTwoProcessors(t *testing.T) {
 
 // slowHistory takes some time to read.
 type slowHistory struct {
-	backend.History
+	nodeapi.History
 	delay time.Duration
 }
 

@@ -7,8 +7,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -18,15 +18,15 @@ type watched struct {
 	asked  []time.Duration
 }
 
-func (w *watched) Refusals(context.Context, iam.AccountID, int) backend.Refusals {
-	return backend.Refusals{}
+func (w *watched) Refusals(context.Context, iam.AccountID, int) nodeapi.Refusals {
+	return nodeapi.Refusals{}
 }
-func (w *watched) Sidecars(ctx context.Context) backend.Sidecars { return w.Fence(ctx, 0, 0) }
+func (w *watched) Sidecars(ctx context.Context) nodeapi.Sidecars { return w.Fence(ctx, 0, 0) }
 
-func (w *watched) Fence(_ context.Context, index iam.Index, limit time.Duration) backend.Sidecars {
+func (w *watched) Fence(_ context.Context, index iam.Index, limit time.Duration) nodeapi.Sidecars {
 	w.asked = append(w.asked, limit)
-	late := backend.Sidecar{Name: "s 2\r\nX: y", Index: index, Serves: true, Connected: true, Until: time.Unix(0, 0)}
-	all := backend.Sidecars{Sidecars: []backend.Sidecar{{Name: "s1", Index: index, Serves: true, Connected: true}, late, {Name: "new", Connected: true}}}
+	late := nodeapi.Sidecar{Name: "s 2\r\nX: y", Index: index, Serves: true, Connected: true, Until: time.Unix(0, 0)}
+	all := nodeapi.Sidecars{Sidecars: []nodeapi.Sidecar{{Name: "s1", Index: index, Serves: true, Connected: true}, late, {Name: "new", Connected: true}}}
 	if w.behind {
 		all.Sidecars[1].Index, all.Silent = 0, []string{"n3"}
 	}

@@ -12,9 +12,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/effect"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
@@ -66,10 +66,10 @@ func newNeighbourhood(t *testing.T, seed uint64, other bool) *neighbourhood {
 // refusedTo is what sidecars have refused: one request to the account that makes calls, and after it, if there
 // is another account, more than an answer holds to that.
 func refusedTo(other bool) *refusing {
-	one := func(account iam.AccountID, number uint64) backend.Refusal {
-		return backend.Refusal{Sidecar: "s3-1", RefusedRequest: iam.RefusedRequest{Number: number, Time: iam.Time(number), Account: account, Principal: account.Root(), Action: "s3:GetObject", Resource: "arn:aws:s3:::bucket-" + string(account) + "/x"}}
+	one := func(account iam.AccountID, number uint64) nodeapi.Refusal {
+		return nodeapi.Refusal{Sidecar: "s3-1", RefusedRequest: iam.RefusedRequest{Number: number, Time: iam.Time(number), Account: account, Principal: account.Root(), Action: "s3:GetObject", Resource: "arn:aws:s3:::bucket-" + string(account) + "/x"}}
 	}
-	all := backend.Refusals{Requests: []backend.Refusal{one(ownAccount, 1)}}
+	all := nodeapi.Refusals{Requests: []nodeapi.Refusal{one(ownAccount, 1)}}
 	for number := uint64(2); other && number < 3000; number++ {
 		all.Requests = slices.Insert(all.Requests, 0, one(otherAccount, number))
 	}

@@ -6,18 +6,18 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
 // told is an activity of which a test says everything.
 type told struct {
-	backend.Inactive
-	backend.LastUses
+	nodeapi.Inactive
+	nodeapi.LastUses
 }
 
-func (t *told) Known(context.Context) backend.LastUses { return t.LastUses }
+func (t *told) Known(context.Context) nodeapi.LastUses { return t.LastUses }
 
 // TestAnEmptyLastUseMeansUnused holds what clean-up scripts rely on: they delete roles whose RoleLastUsed is empty or long ago
 // (IAM API reference, RoleLastUsed: null if the role has not been used within the tracking period).
@@ -56,7 +56,7 @@ func TestAnEmptyLastUseMeansUnused(t *testing.T) {
 			w.propose(iam.RaiseLevel{Level: 5})
 			w.propose(iam.CreateRole{Role: made})
 			today := iam.At(w.now()).Day()
-			activity.LastUses = backend.LastUses{Since: today - iam.Day(test.since), Full: test.full, Silent: test.silent, Of: func(by iam.Ref) map[string]iam.Day {
+			activity.LastUses = nodeapi.LastUses{Since: today - iam.Day(test.since), Full: test.full, Silent: test.silent, Of: func(by iam.Ref) map[string]iam.Day {
 				if by != made.Ref() || test.used < 0 {
 					return nil
 				}
@@ -86,7 +86,7 @@ func TestGetCallerIdentityIsAUse(t *testing.T) {
 }
 
 type notes struct {
-	backend.Inactive
+	nodeapi.Inactive
 	all []string
 }
 
@@ -97,7 +97,7 @@ func TestServiceLastAccessed(t *testing.T) {
 	activity := &told{}
 	w := newWorldAs(t, call.Config{Activity: activity})
 	today := iam.At(w.now()).Day()
-	activity.LastUses = backend.LastUses{Since: today - 50, Of: func(by iam.Ref) map[string]iam.Day {
+	activity.LastUses = nodeapi.LastUses{Since: today - 50, Of: func(by iam.Ref) map[string]iam.Day {
 		if by.Name != "ann" {
 			return nil
 		}

@@ -73,7 +73,7 @@ var notPlayed = map[string]string{
 
 const (
 	changesNoRecord = "it proposes no command"
-	needsCluster    = "its handler proposes no command: it calls backend.Cluster, which package cluster tests"
+	needsCluster    = "its handler proposes no command: it calls nodeapi.Cluster, which package cluster tests"
 )
 
 // changingRoutes returns the routes of all five APIs that can change something.

@@ -4,9 +4,9 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -19,8 +19,8 @@ func TestADirectoryGivesIdentitiesInItsAccountAlone(t *testing.T) {
 	}
 	theirs := people{"alice": person("alice"), "ann": person("ann")}
 	w := newWorldAs(t, call.Config{
-		Directories: func() map[iam.AccountID]backend.Directory {
-			return map[iam.AccountID]backend.Directory{
+		Directories: func() map[iam.AccountID]nodeapi.Directory {
+			return map[iam.AccountID]nodeapi.Directory{
 				iam.FirstAccount: people{"alice": person("alice"), "bob": person("bob")},
 				"111111111111":   theirs, "333333333333": people{"eve": person("eve")},
 			}

@@ -5,10 +5,10 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/ldap"
 	"github.com/doorward/doorward/api/ldap/slapdtest"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -103,9 +103,9 @@ func TestPeopleOfTheDirectoryMayDoWhatTheirPoliciesAllow(t *testing.T) {
 }
 
 // inFirst gives the first account of the store a directory, and no other.
-func inFirst(d backend.Directory) func() map[iam.AccountID]backend.Directory {
-	return func() map[iam.AccountID]backend.Directory {
-		return map[iam.AccountID]backend.Directory{iam.FirstAccount: d}
+func inFirst(d nodeapi.Directory) func() map[iam.AccountID]nodeapi.Directory {
+	return func() map[iam.AccountID]nodeapi.Directory {
+		return map[iam.AccountID]nodeapi.Directory{iam.FirstAccount: d}
 	}
 }
 
@@ -138,7 +138,7 @@ func (w *world) signIn(name string) credentials {
 }
 
 // anybody is a directory that knows everybody by the name that they type.
-type anybody struct{ backend.Directory }
+type anybody struct{ nodeapi.Directory }
 
 func (anybody) Authenticate(_ context.Context, name, _ string) (ldap.Person, error) {
 	return ldap.Person{Name: name, DN: "uid=" + name, Policies: []string{"readonly"}}, nil

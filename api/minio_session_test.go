@@ -8,8 +8,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
@@ -67,7 +67,7 @@ func TestAServiceAccountWithAPolicyMayNotDoWhatItsUserMay(t *testing.T) {
 // builds do not open them, so nobody gets any as long as there are such.
 func TestTokensThatMinIOsConsolesRead(t *testing.T) {
 	t.Parallel()
-	newer, older := backend.Sidecar{Connected: true, Witnesses: true}, backend.Sidecar{Connected: true}
+	newer, older := nodeapi.Sidecar{Connected: true, Witnesses: true}, nodeapi.Sidecar{Connected: true}
 	for _, row := range []struct {
 		name   string
 		level  uint16
@@ -100,7 +100,7 @@ type counted struct {
 	times *int
 }
 
-func (c counted) Sidecars(ctx context.Context) backend.Sidecars {
+func (c counted) Sidecars(ctx context.Context) nodeapi.Sidecars {
 	*c.times++
 	return c.fleet.Sidecars(ctx)
 }

@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state/topic"
 	"github.com/doorward/doorward/iam/wire"
@@ -30,7 +30,7 @@ func (c *countedAudit) Backward(ctx context.Context, before uint64, accounts []i
 }
 
 type countedHistory struct {
-	backend.History
+	nodeapi.History
 	read int
 }
 

@@ -3,8 +3,8 @@ package api
 import (
 	"testing"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -18,7 +18,7 @@ func TestAPreparedPolicyHelps(t *testing.T) {
 	w.must(w.root, "PutUserPermissionsBoundary", "UserName", "bob", "PermissionsBoundary", limit)
 	program := w.mustJSON(ann, "POST", "/v1/service-accounts", `{"policy":"{\"Version\":\"2012-10-17\",\"Statement\":[{\"Effect\":\"Allow\",\"Action\":\"s3:DeleteObject\",\"Resource\":\"*\"}]}"}`)["access_key_id"].(string)
 	refused := func(key, user, action, resource string) map[string]any {
-		follows.all = backend.Refusals{Requests: []backend.Refusal{refusalTo(home+"user/"+user, resource, func(r *iam.RefusedRequest) { r.AccessKey, r.Action = iam.AccessKeyID(key), action })}}
+		follows.all = nodeapi.Refusals{Requests: []nodeapi.Refusal{refusalTo(home+"user/"+user, resource, func(r *iam.RefusedRequest) { r.AccessKey, r.Action = iam.AccessKeyID(key), action })}}
 		return w.mustJSON(w.root, "GET", "/v1/refused-requests", "")["refused"].([]any)[0].(map[string]any)
 	}
 	for name, row := range map[string]struct {

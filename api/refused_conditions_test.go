@@ -6,8 +6,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -35,7 +35,7 @@ func TestADenialIsEvaluatedWithItsRecordedValues(t *testing.T) {
 		{"an expired session with a policy", "b/a", func(r *iam.RefusedRequest) { r.AccessKey, r.HasSessionPolicy = "ASIAGONE", true }, " false []"},
 		{"a deleted key of a namesake", "b/a", func(r *iam.RefusedRequest) { r.AccessKey = "AKIAGONE" }, " false []"},
 	} {
-		follows.all.Requests = []backend.Refusal{refusalTo(home+"user/ann", "arn:aws:s3:::"+row.resource, func(r *iam.RefusedRequest) {
+		follows.all.Requests = []nodeapi.Refusal{refusalTo(home+"user/ann", "arn:aws:s3:::"+row.resource, func(r *iam.RefusedRequest) {
 			r.AccessKey, r.NoAllow = iam.AccessKeyID(ann.id), false
 			row.change(r)
 		})}
@@ -50,7 +50,7 @@ func TestADenialIsEvaluatedWithItsRecordedValues(t *testing.T) {
 	}
 
 	list := func(bucket string, conditions iam.Conditions) v1.RefusedRequest {
-		follows.all.Requests = []backend.Refusal{refusalTo(home+"user/ann", "arn:aws:s3:::"+bucket, func(r *iam.RefusedRequest) {
+		follows.all.Requests = []nodeapi.Refusal{refusalTo(home+"user/ann", "arn:aws:s3:::"+bucket, func(r *iam.RefusedRequest) {
 			r.AccessKey, r.Action, r.Conditions = iam.AccessKeyID(ann.id), "s3:ListBucket", conditions
 		})}
 		return decodeAnswer[v1.Refused](t, w.json(w.root, "GET", "/v1/refused-requests", "")).Requests[0]
@@ -81,7 +81,7 @@ func TestADeniedUserDoesNotLearnTheTagsOfAnObject(t *testing.T) {
 	follows := new(refusing)
 	w := newWorldAs(t, call.Config{Sidecars: follows})
 	ann := w.user("ann", allow("s3:PutObject", "*"))
-	follows.all.Requests = []backend.Refusal{refusalTo(home+"user/ann", "arn:aws:s3:::b/a", func(r *iam.RefusedRequest) {
+	follows.all.Requests = []nodeapi.Refusal{refusalTo(home+"user/ann", "arn:aws:s3:::b/a", func(r *iam.RefusedRequest) {
 		r.Time, r.AccessKey, r.Conditions = iam.At(w.now()), iam.AccessKeyID(ann.id), "s3:ExistingObjectTag/project\tmerger\naws:SecureTransport\tfalse\n"
 	})}
 	if own := w.json(ann, "GET", "/v1/caller/refused-requests", "").body; strings.Contains(own, "merger") || !strings.Contains(own, "aws:SecureTransport") {

@@ -10,8 +10,8 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
@@ -26,7 +26,7 @@ type trafficWorld struct {
 	recorder summary.Recorder
 	cursor   uint64
 	table    *summary.Table
-	missing  backend.Traffic // the members that do not report
+	missing  nodeapi.Traffic // the members that do not report
 	selected func()          // if set, called during each query of the summary
 	// serverPolicy, if set, is the policy of the bucket "two", which only its S3 server has.
 	serverPolicy string
@@ -42,7 +42,7 @@ func newTrafficWorld(t *testing.T) *trafficWorld {
 func (w *trafficWorld) today() iam.Day                { return iam.At(w.now()).Day() }
 func (w *trafficWorld) Record(part iam.AccessSummary) { w.table.Merge(part, w.today()) }
 
-func (w *trafficWorld) Select(_ context.Context, from iam.Day, wanted func(*iam.AccessPrincipal) bool) backend.Traffic {
+func (w *trafficWorld) Select(_ context.Context, from iam.Day, wanted func(*iam.AccessPrincipal) bool) nodeapi.Traffic {
 	if w.selected != nil {
 		w.selected()
 	}
@@ -275,19 +275,19 @@ func TestReplayVerdicts(t *testing.T) {
 	w.wantReplay(w.root, harmless, "unaffected")
 
 	// Missing data is never "unaffected", and the response names its source.
-	w.missing = backend.Traffic{OldSidecars: []string{"old-host"}, SilentNodes: []string{"node-3"}}
+	w.missing = nodeapi.Traffic{OldSidecars: []string{"old-host"}, SilentNodes: []string{"node-3"}}
 	if r := w.wantReplay(w.root, harmless, "cannot tell"); len(r.Gaps) != 2 || !strings.Contains(r.Gaps[1], "old-host") || !slices.Equal(w.suggest(w.root, "users/backup").SilentSidecars, []string{"old-host"}) {
 		t.Errorf("gaps: %q", r.Gaps)
 	}
 	now := iam.At(w.now())
 	w.pass(time.Minute)
 	crashed := iam.AccessReporter{Kind: iam.ReporterSidecar, Name: "s3-2", Reported: now + 1000, Limit: now + 9000}
-	w.missing = backend.Traffic{Unreported: []iam.AccessReporter{crashed, {Name: "before-the-period", Limit: now - 1}}}
+	w.missing = nodeapi.Traffic{Unreported: []iam.AccessReporter{crashed, {Name: "before-the-period", Limit: now - 1}}}
 	gaps := []string{"The sidecar s3-2 crashed or was disconnected, and has not reported its requests between " + crashed.Reported.ISO() + " and " + crashed.Limit.ISO() + "."}
 	if r, s := w.wantReplay(w.root, harmless, "cannot tell"), w.suggest(w.root, "users/backup"); !slices.Equal(r.Gaps, gaps) || !slices.Equal(s.Gaps, gaps) {
 		t.Errorf("gaps: %q and %q", r.Gaps, s.Gaps)
 	}
-	w.missing = backend.Traffic{}
+	w.missing = nodeapi.Traffic{}
 	w.table.MarkDropped(w.today())
 	w.wantReplay(w.root, harmless, "cannot tell")
 	w.pass(time.Hour)

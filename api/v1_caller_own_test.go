@@ -5,8 +5,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
@@ -18,7 +18,7 @@ func TestUsersSeeTheirOwnRefusedRequests(t *testing.T) {
 	w := newWorldAs(t, call.Config{Sidecars: follows})
 	alice, bob := w.user("alice"), w.user("bob")
 	since := iam.At(w.now())
-	row := func(resource, principal string, change func(r *iam.RefusedRequest)) backend.Refusal {
+	row := func(resource, principal string, change func(r *iam.RefusedRequest)) nodeapi.Refusal {
 		return refusalTo(principal, "arn:aws:s3:::"+resource, func(r *iam.RefusedRequest) {
 			r.Time, r.Policy, r.AccessKey = since, "home", iam.AccessKeyID(alice.id)
 			if change != nil {
@@ -27,7 +27,7 @@ func TestUsersSeeTheirOwnRefusedRequests(t *testing.T) {
 		})
 	}
 	const user = "arn:aws:iam::000000000000:user/"
-	follows.all = backend.Refusals{Silent: []string{"s3-7"}, Requests: []backend.Refusal{
+	follows.all = nodeapi.Refusals{Silent: []string{"s3-7"}, Requests: []nodeapi.Refusal{
 		row("photos/own", user+"alice", nil),
 		row("photos/by-a-program", user+"alice/AKIAPROGRAM", func(r *iam.RefusedRequest) { r.Parent = user + "alice" }),
 		row("photos/of-bob", user+"bob", nil),
@@ -67,7 +67,7 @@ func TestUsersSeeTheirOwnRefusedRequests(t *testing.T) {
 	}
 	one, other := session(), session()
 	w.pass(2 * 1e9) // what was known is old
-	follows.all.Requests = []backend.Refusal{row("photos/one", "arn:aws:sts::000000000000:assumed-role/deploy/ann", func(r *iam.RefusedRequest) { r.AccessKey = iam.AccessKeyID(one.id) })}
+	follows.all.Requests = []nodeapi.Refusal{row("photos/one", "arn:aws:sts::000000000000:assumed-role/deploy/ann", func(r *iam.RefusedRequest) { r.AccessKey = iam.AccessKeyID(one.id) })}
 	for who, want := range map[credentials]int{one: 1, other: 0} {
 		if got := w.mustJSON(who, "GET", "/v1/caller/refused-requests", "")["refused"].([]any); len(got) != want {
 			t.Errorf("a session of the role sees %v, want %d", got, want)

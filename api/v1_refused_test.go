@@ -8,25 +8,25 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
 // refusing are sidecars that have refused something.
 type refusing struct {
-	backend.NoSidecars
-	all backend.Refusals
+	nodeapi.NoSidecars
+	all nodeapi.Refusals
 }
 
-func (r *refusing) Refusals(_ context.Context, _ iam.AccountID, most int) backend.Refusals {
+func (r *refusing) Refusals(_ context.Context, _ iam.AccountID, most int) nodeapi.Refusals {
 	newest := r.all
 	newest.Requests = newest.Requests[:min(most, len(newest.Requests))]
 	return newest
 }
 
-func refusalTo(principal, resource string, change func(*iam.RefusedRequest)) backend.Refusal {
+func refusalTo(principal, resource string, change func(*iam.RefusedRequest)) nodeapi.Refusal {
 	r := iam.RefusedRequest{
 		Number: 1, Time: 1000, Account: iam.FirstAccount, Principal: iam.ARN(principal), AccessKey: "AKIA1", Action: "s3:GetObject", Resource: resource,
 		Client: "192.0.2.1", Code: iam.AccessDenied, Reason: "no identity policy allows", NoAllow: true,
@@ -34,13 +34,13 @@ func refusalTo(principal, resource string, change func(*iam.RefusedRequest)) bac
 	if change != nil {
 		change(&r)
 	}
-	return backend.Refusal{Sidecar: "s3-1", RefusedRequest: r}
+	return nodeapi.Refusal{Sidecar: "s3-1", RefusedRequest: r}
 }
 
 func TestRefusedRequests(t *testing.T) {
 	t.Parallel()
 	const alice = "arn:aws:iam::000000000000:user/team/alice"
-	follows := &refusing{all: backend.Refusals{SilentNodes: []string{"node-3"}, Silent: []string{"s3-7"}, Requests: []backend.Refusal{
+	follows := &refusing{all: nodeapi.Refusals{SilentNodes: []string{"node-3"}, Silent: []string{"s3-7"}, Requests: []nodeapi.Refusal{
 		refusalTo(alice, "arn:aws:s3:::photos/a*\xff", nil),
 		refusalTo("arn:aws:sts::000000000000:assumed-role/backup/x", "arn:aws:s3:::photos/b", func(r *iam.RefusedRequest) {
 			r.Number = 2
@@ -102,7 +102,7 @@ func TestRefusedRequests(t *testing.T) {
 func TestTheListOfRefusedRequestsSaysSinceWhenItIsComplete(t *testing.T) {
 	t.Parallel()
 	const alice, stranger = "arn:aws:iam::000000000000:user/alice", "arn:aws:iam::111111111111:user/eve"
-	own := func(at iam.Time) backend.Refusal {
+	own := func(at iam.Time) nodeapi.Refusal {
 		return refusalTo(alice, "arn:aws:s3:::photos/a", func(r *iam.RefusedRequest) { r.Time = at })
 	}
 	other := refusalTo(stranger, "arn:aws:s3:::photos/a", func(r *iam.RefusedRequest) { r.Time, r.Account = 8000, "111111111111" })
@@ -111,15 +111,15 @@ func TestTheListOfRefusedRequestsSaysSinceWhenItIsComplete(t *testing.T) {
 	w.mustJSON(w.root, "PUT", "/v1/buckets/photos", `{"account":"000000000000"}`) // so that the account reads what others are refused there
 	for _, x := range []struct {
 		name, query, want string
-		all               backend.Refusals
+		all               nodeapi.Refusals
 	}{
-		{"all is listed", "", "1970-01-01T00:00:05.000Z", backend.Refusals{Since: 5000, Requests: []backend.Refusal{other, own(7000)}}},
-		{"an own request is cut off", "?limit=1", "1970-01-01T00:00:06.000Z", backend.Refusals{Since: 5000, Requests: []backend.Refusal{own(7000), own(6000), own(5500)}}},
-		{"those of others are cut off", "?limit=1", "1970-01-01T00:00:05.000Z", backend.Refusals{Since: 5000, Requests: []backend.Refusal{own(9000), other, other}}},
-		{"a sidecar is silent", "", "", backend.Refusals{Since: 5000, Silent: []string{"s3-7"}}},
-		{"a node is silent", "", "", backend.Refusals{Since: 5000, SilentNodes: []string{"node-3"}}},
-		{"a sidecar of an older build", "", "", backend.Refusals{Since: math.MaxInt64}},
-		{"no sidecar", "", "", backend.Refusals{}},
+		{"all is listed", "", "1970-01-01T00:00:05.000Z", nodeapi.Refusals{Since: 5000, Requests: []nodeapi.Refusal{other, own(7000)}}},
+		{"an own request is cut off", "?limit=1", "1970-01-01T00:00:06.000Z", nodeapi.Refusals{Since: 5000, Requests: []nodeapi.Refusal{own(7000), own(6000), own(5500)}}},
+		{"those of others are cut off", "?limit=1", "1970-01-01T00:00:05.000Z", nodeapi.Refusals{Since: 5000, Requests: []nodeapi.Refusal{own(9000), other, other}}},
+		{"a sidecar is silent", "", "", nodeapi.Refusals{Since: 5000, Silent: []string{"s3-7"}}},
+		{"a node is silent", "", "", nodeapi.Refusals{Since: 5000, SilentNodes: []string{"node-3"}}},
+		{"a sidecar of an older build", "", "", nodeapi.Refusals{Since: math.MaxInt64}},
+		{"no sidecar", "", "", nodeapi.Refusals{}},
 	} {
 		follows.all = x.all
 		if got, _ := w.mustJSON(w.root, "GET", "/v1/refused-requests"+x.query, "")["complete_since"].(string); got != x.want {

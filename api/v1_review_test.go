@@ -9,14 +9,14 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
 
 // countedAudit counts the records that are read.
 type countedAudit struct {
-	backend.Auditor
+	nodeapi.Auditor
 	read int
 }
 

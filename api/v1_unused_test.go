@@ -8,21 +8,21 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
 // lately is an activity of which a test says what is known.
 type lately struct {
-	backend.Inactive
+	nodeapi.Inactive
 	uses  map[string]map[string]iam.Day // by the name of a user
 	since iam.Day
 }
 
-func (l *lately) Known(context.Context) backend.LastUses {
-	return backend.LastUses{Of: func(by iam.Ref) map[string]iam.Day { return l.uses[by.Name] }, Since: l.since}
+func (l *lately) Known(context.Context) nodeapi.LastUses {
+	return nodeapi.LastUses{Of: func(by iam.Ref) map[string]iam.Day { return l.uses[by.Name] }, Since: l.since}
 }
 
 // noted records what is used, as nodes do, and what people of directories use from a day on.
@@ -38,8 +38,8 @@ func (n *noted) Note(by iam.Ref, action string) {
 	n.uses[by][action] = math.MaxUint32
 }
 
-func (n *noted) Known(context.Context) backend.LastUses {
-	return backend.LastUses{Of: func(by iam.Ref) map[string]iam.Day { return n.uses[by] }, People: n.people}
+func (n *noted) Known(context.Context) nodeapi.LastUses {
+	return nodeapi.LastUses{Of: func(by iam.Ref) map[string]iam.Day { return n.uses[by] }, People: n.people}
 }
 
 // TestWhatPeopleOfTheDirectoryUseIsNotTakenAway: a policy that they have too keeps what any holder uses, and as long as

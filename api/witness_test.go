@@ -6,22 +6,22 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
 
 // fleet are the sidecars of a test's store.
-type fleet []backend.Sidecar
+type fleet []nodeapi.Sidecar
 
-func (f fleet) Sidecars(context.Context) backend.Sidecars { return backend.Sidecars{Sidecars: f} }
-func (f fleet) Refusals(context.Context, iam.AccountID, int) backend.Refusals {
-	return backend.Refusals{}
+func (f fleet) Sidecars(context.Context) nodeapi.Sidecars { return nodeapi.Sidecars{Sidecars: f} }
+func (f fleet) Refusals(context.Context, iam.AccountID, int) nodeapi.Refusals {
+	return nodeapi.Refusals{}
 }
-func (f fleet) Fence(context.Context, iam.Index, time.Duration) backend.Sidecars {
-	return backend.Sidecars{Sidecars: f}
+func (f fleet) Fence(context.Context, iam.Index, time.Duration) nodeapi.Sidecars {
+	return nodeapi.Sidecars{Sidecars: f}
 }
 func (w *world) direct(c credentials, method, path, state, proof string) answer {
 	w.t.Helper()
@@ -72,7 +72,7 @@ func TestWhatOnlyTheS3ServerKnowsCountsFromAGateway(t *testing.T) {
 // TestGatewaysOfOlderBuildsWorkDuringAnUpgrade: they have no proof, and are believed as long as there are any.
 func TestGatewaysOfOlderBuildsWorkDuringAnUpgrade(t *testing.T) {
 	t.Parallel()
-	newer, older, gone := backend.Sidecar{Connected: true, Witnesses: true}, backend.Sidecar{Connected: true}, backend.Sidecar{}
+	newer, older, gone := nodeapi.Sidecar{Connected: true, Witnesses: true}, nodeapi.Sidecar{Connected: true}, nodeapi.Sidecar{}
 	for _, row := range []struct {
 		name   string
 		level  uint16

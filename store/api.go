@@ -14,8 +14,8 @@ import (
 	"github.com/doorward/doorward/api"
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/audit/forward"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/notify"
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/cluster"
@@ -39,7 +39,7 @@ type Records struct {
 // Clients configures how the API treats its clients; see [api.Config].
 type Clients struct {
 	Limits         call.Limits
-	Directories    func() map[iam.AccountID]backend.Directory
+	Directories    func() map[iam.AccountID]nodeapi.Directory
 	Endpoints      []string
 	S3             string
 	S3Region       string
@@ -74,7 +74,7 @@ func Serve(node *cluster.Node, listener net.Listener, records Records, clients C
 	if clients.Webhook == "" {
 		tell = nil
 	}
-	var history backend.History
+	var history nodeapi.History
 	if log := node.History(); log != nil {
 		history = log
 	}
@@ -160,10 +160,10 @@ func (a activity) Note(by iam.Ref, action string) {
 	a.node.RecordActions([]iam.ActionUse{{By: by, Action: action, Day: iam.At(time.Now()).Day()}})
 }
 
-func (a activity) Known(ctx context.Context) backend.LastUses {
+func (a activity) Known(ctx context.Context) nodeapi.LastUses {
 	table, silent := a.node.ActionsUsed(ctx)
 	view := a.node.View()
-	known := backend.LastUses{Of: func(by iam.Ref) map[string]iam.Day { return table.OfPrincipal(view, by) }, Nodes: silent, Since: table.Since(), People: table.LDAPSince(), NoRoom: table.Full}
+	known := nodeapi.LastUses{Of: func(by iam.Ref) map[string]iam.Day { return table.OfPrincipal(view, by) }, Nodes: silent, Since: table.Since(), People: table.LDAPSince(), NoRoom: table.Full}
 	for _, s := range a.node.Sidecars(ctx).Followers {
 		if s.Left.IsZero() && !s.TellsActions {
 			known.Silent = append(known.Silent, s.Name)

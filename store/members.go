@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/gossip"
@@ -22,7 +22,7 @@ import (
 // members shows a node's membership to the API.
 type members struct{ node *cluster.Node }
 
-var _ backend.Cluster = members{}
+var _ nodeapi.Cluster = members{}
 
 // refused makes what the caller can do something about a refusal.
 func refused(err error) error {

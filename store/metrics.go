@@ -11,7 +11,7 @@ import (
 
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/audit/forward"
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/cluster"
 )
 
@@ -66,7 +66,7 @@ func newMetrics(node *cluster.Node, records *audit.Recorder, sender *forward.For
 }
 
 // observe counts a call.
-func (m *metrics) observe(o backend.Outcome) {
+func (m *metrics) observe(o nodeapi.Outcome) {
 	m.calls.WithLabelValues(o.Action, string(o.Code)).Inc()
 	wrote := "no"
 	if o.Index != 0 {

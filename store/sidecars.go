@@ -8,7 +8,7 @@ import (
 	"strings"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/iam"
 )
@@ -16,29 +16,29 @@ import (
 // sidecarSource reports a node's sidecars to the API.
 type sidecarSource struct{ node *cluster.Node }
 
-func (f sidecarSource) Sidecars(ctx context.Context) backend.Sidecars { return f.Fence(ctx, 0, 0) }
+func (f sidecarSource) Sidecars(ctx context.Context) nodeapi.Sidecars { return f.Fence(ctx, 0, 0) }
 
-func (f sidecarSource) Fence(ctx context.Context, index iam.Index, limit time.Duration) backend.Sidecars {
+func (f sidecarSource) Fence(ctx context.Context, index iam.Index, limit time.Duration) nodeapi.Sidecars {
 	all := f.node.Fence(ctx, index, limit)
 	unseenUntil := f.node.Feed().ServesUntil(f.node.LastUnseenContact(ctx, all.Silent))
 	sidecars := convertSidecars(all, f.node.MaxStaleness(), unseenUntil)
 	if unseenUntil.After(time.Now()) {
 		sidecars = appendUnseen(sidecars, f.node.View().Enrolments(), unseenUntil)
 	}
-	return backend.Sidecars{Sidecars: sidecars, Silent: all.Silent}
+	return nodeapi.Sidecars{Sidecars: sidecars, Silent: all.Silent}
 }
 
 // convertSidecars converts the followers of the nodes that responded. A sidecar at any other node serves until unseenUntil at most.
-func convertSidecars(all cluster.Sidecars, maxStaleness time.Duration, unseenUntil time.Time) (sidecars []backend.Sidecar) {
+func convertSidecars(all cluster.Sidecars, maxStaleness time.Duration, unseenUntil time.Time) (sidecars []nodeapi.Sidecar) {
 	for _, s := range all.Followers {
 		until := s.Proved.Add(cmp.Or(s.Limit, maxStaleness))
 		if !s.Left.IsZero() && unseenUntil.After(until) { // it may have switched to a node that does not respond
 			until = unseenUntil
 		}
 		if s.Outdated {
-			until = backend.Never
+			until = nodeapi.Never
 		}
-		sidecars = append(sidecars, backend.Sidecar{
+		sidecars = append(sidecars, nodeapi.Sidecar{
 			Name: s.Name, Version: s.Version, Address: s.Address, Index: s.Index, Staleness: s.Staleness, Rate: s.Rate,
 			Connected: s.Left.IsZero(), Serves: s.Serves, Until: until, Witnesses: s.Witnesses, Level: s.Level(), Enrolment: s.Enrolment,
 			Status: s.Status, Rejected: s.Rejected,
@@ -48,7 +48,7 @@ func convertSidecars(all cluster.Sidecars, maxStaleness time.Duration, unseenUnt
 }
 
 // appendUnseen adds the enrolled sidecars that no node has reported, because they may follow a node that does not respond.
-func appendUnseen(sidecars []backend.Sidecar, enrolled iter.Seq[*iam.Enrolment], until time.Time) []backend.Sidecar {
+func appendUnseen(sidecars []nodeapi.Sidecar, enrolled iter.Seq[*iam.Enrolment], until time.Time) []nodeapi.Sidecar {
 	enrolments, names := map[string]bool{}, map[string]bool{}
 	for _, s := range sidecars {
 		enrolments[s.Enrolment] = true
@@ -56,18 +56,18 @@ func appendUnseen(sidecars []backend.Sidecar, enrolled iter.Seq[*iam.Enrolment],
 	}
 	for e := range enrolled {
 		if e.Kind == iam.MemberSidecar && e.Used != 0 && !enrolments[e.ID] && !names[e.Name] {
-			sidecars = append(sidecars, backend.Sidecar{Name: e.Name, Enrolment: e.ID, Serves: true, Until: until})
+			sidecars = append(sidecars, nodeapi.Sidecar{Name: e.Name, Enrolment: e.ID, Serves: true, Until: until})
 		}
 	}
-	slices.SortStableFunc(sidecars, func(a, b backend.Sidecar) int { return strings.Compare(a.Name, b.Name) })
+	slices.SortStableFunc(sidecars, func(a, b nodeapi.Sidecar) int { return strings.Compare(a.Name, b.Name) })
 	return sidecars
 }
 
-func (f sidecarSource) Refusals(ctx context.Context, account iam.AccountID, most int) backend.Refusals {
+func (f sidecarSource) Refusals(ctx context.Context, account iam.AccountID, most int) nodeapi.Refusals {
 	told, silent := f.node.Refusals(ctx, account, most)
-	all := backend.Refusals{SilentNodes: silent, Silent: told.Silent, Since: told.Since}
+	all := nodeapi.Refusals{SilentNodes: silent, Silent: told.Silent, Since: told.Since}
 	for _, r := range told.Requests {
-		all.Requests = append(all.Requests, backend.Refusal{Sidecar: r.Follower, RefusedRequest: r.RefusedRequest})
+		all.Requests = append(all.Requests, nodeapi.Refusal{Sidecar: r.Follower, RefusedRequest: r.RefusedRequest})
 	}
 	return all
 }

@@ -6,7 +6,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -21,7 +21,7 @@ func TestEnrolledSidecarsThatNoNodeReportsAreNamed(t *testing.T) {
 	}
 	until := time.Unix(1000, 0)
 	var got []string
-	for _, s := range appendUnseen([]backend.Sidecar{{Name: "near", Enrolment: "1"}, {Name: "old"}}, slices.Values(enrolments), until) {
+	for _, s := range appendUnseen([]nodeapi.Sidecar{{Name: "near", Enrolment: "1"}, {Name: "old"}}, slices.Values(enrolments), until) {
 		got = append(got, fmt.Sprint(s.Name, s.Enrolment, " ", s.Serves && s.Until.Equal(until)))
 	}
 	if want := []string{"far3 true", "near1 false", "near2 true", "old false"}; !slices.Equal(got, want) {

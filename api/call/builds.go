@@ -6,7 +6,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -18,7 +18,7 @@ func (c *Request) OlderBuilds() bool {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), FenceTime) // a client that disconnects must not hide an old sidecar
 	defer cancel()
-	return slices.ContainsFunc(c.Node.Sidecars.Sidecars(ctx).Sidecars, func(s backend.Sidecar) bool { return s.Connected && !s.Witnesses })
+	return slices.ContainsFunc(c.Node.Sidecars.Sidecars(ctx).Sidecars, func(s nodeapi.Sidecar) bool { return s.Connected && !s.Witnesses })
 }
 
 // buildCache caches the result of OlderBuilds.
@@ -51,7 +51,7 @@ func (c *Request) checkSidecarsEnforce(changes []iam.Change) error {
 	}
 	ctx, cancel := context.WithTimeout(context.WithoutCancel(c.Context), FenceTime)
 	defer cancel()
-	if slices.ContainsFunc(c.Node.Sidecars.Sidecars(ctx).Sidecars, func(s backend.Sidecar) bool { return s.Connected && s.Level < required }) {
+	if slices.ContainsFunc(c.Node.Sidecars.Sidecars(ctx).Sidecars, func(s nodeapi.Sidecar) bool { return s.Connected && s.Level < required }) {
 		return iam.Errorf(iam.InvalidInput, "Nothing was changed, because a sidecar is too old to enforce this change. The operator must first upgrade the sidecars that `doorward status --sidecars` lists as outdated.")
 	}
 	return nil

@@ -9,9 +9,9 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/guard"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
@@ -94,7 +94,7 @@ func (c *Call) Pin(consistent bool) error {
 // index in the response header.
 func (c *Call) RecordSuccess(header http.Header, label string) {
 	c.record(label, "")
-	c.Node.Observe(backend.Outcome{Action: label, Caller: c.Caller.ARN, Took: c.Node.Now().Sub(c.Now.Go()), Index: c.Index})
+	c.Node.Observe(nodeapi.Outcome{Action: label, Caller: c.Caller.ARN, Took: c.Node.Now().Sub(c.Now.Go()), Index: c.Index})
 	c.reportChange(header)
 	c.warn(header)
 	if ends, soon := c.keyExpiresSoon(); soon {
@@ -132,7 +132,7 @@ func (c *Call) RecordFailure(label string, err error, told *form.Refusal) {
 			c.Node.Log.Error("request failed", slog.String("request", c.ID), slog.String("action", label), slog.Any("error", err))
 		}
 	}
-	c.Node.Observe(backend.Outcome{Action: label, Caller: c.Caller.ARN, Code: told.Code, Took: c.Node.Now().Sub(c.Now.Go())})
+	c.Node.Observe(nodeapi.Outcome{Action: label, Caller: c.Caller.ARN, Code: told.Code, Took: c.Node.Now().Sub(c.Now.Go())})
 }
 
 // alreadyApplied is the error of MinIO's admin API for a repeated detachment. Other repeated revocations get status 404.

@@ -10,7 +10,7 @@ import (
 	"net/netip"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/notify"
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/iam"
@@ -18,20 +18,20 @@ import (
 
 // Config is what a [Server] needs. Fields without a default have to be set.
 type Config struct {
-	Store   backend.Store
-	Secrets backend.Secrets
-	Tokens  backend.Tokens
+	Store   nodeapi.Store
+	Secrets nodeapi.Secrets
+	Tokens  nodeapi.Tokens
 	// Sidecars tells who follows the store, so that a call which takes authority away
 	// can wait for them; default: nobody does.
-	Sidecars backend.Follows
+	Sidecars nodeapi.Follows
 	// Cluster is the membership of the node; nil for a store that has none.
-	Cluster backend.Cluster
+	Cluster nodeapi.Cluster
 	// Identity proves the tokens of OpenID Connect providers; default: one that
 	// trusts the system's certificate authorities and the providers' thumbprints.
 	Identity *oidc.Verifier
 	// Directories returns what proves the people of accounts for AssumeRoleWithLDAPIdentity. It is asked
 	// at each use, and the map stays as it is. Default: there is none, and the call is refused.
-	Directories func() map[iam.AccountID]backend.Directory
+	Directories func() map[iam.AccountID]nodeapi.Directory
 	// Ready says whether this node serves, for /readyz; the error says why not. The
 	// default asks whether the store has been initialised.
 	Ready func() error
@@ -85,14 +85,14 @@ type Config struct {
 	Log *slog.Logger
 	// Observe is told of every call that was answered, for metrics. It must return
 	// at once. Default: nobody.
-	Observe func(backend.Outcome)
+	Observe func(nodeapi.Outcome)
 	// Used is told which access keys signed calls, so that their last use is known. It
 	// must return at once. Default: nobody.
 	Used func([]iam.Use)
 	// Activity knows which actions were used. Default: nothing is known.
-	Activity backend.Activity
+	Activity nodeapi.Activity
 	// AccessSummary is the record of allowed S3 requests; nil if this node has none.
-	AccessSummary backend.AccessSummary
+	AccessSummary nodeapi.AccessSummary
 	// Usage adds up what requests to the S3 servers have used, and names the nodes that did not tell. Default:
 	// nothing is known.
 	Usage func(context.Context, iam.UsageOf) (all []iam.Usage, silent []string, err error)
@@ -106,9 +106,9 @@ type Config struct {
 	StoredOn func(iam.Day) ([]iam.Stored, error)
 	// Audit keeps a record of every call of somebody who was authenticated; default:
 	// none. While it cannot be written, nothing is changed.
-	Audit backend.Auditor
+	Audit nodeapi.Auditor
 	// History is what was changed; nil: this node keeps none.
-	History backend.History
+	History nodeapi.History
 	// AuditChangesOnly leaves out calls that succeeded and only read.
 	AuditChangesOnly bool
 	// Limits bound what one source may ask for.
@@ -140,13 +140,13 @@ func (c *Config) complete() error {
 		c.Random = rand.Reader
 	}
 	if c.Directories == nil {
-		c.Directories = func() map[iam.AccountID]backend.Directory { return nil }
+		c.Directories = func() map[iam.AccountID]nodeapi.Directory { return nil }
 	}
 	if c.Log == nil {
 		c.Log = slog.New(slog.DiscardHandler)
 	}
 	if c.Observe == nil {
-		c.Observe = func(backend.Outcome) {}
+		c.Observe = func(nodeapi.Outcome) {}
 	}
 	if c.Notify == nil {
 		c.Notify = func(notify.Notice) {}
@@ -164,10 +164,10 @@ func (c *Config) complete() error {
 		c.StoredOn = func(iam.Day) ([]iam.Stored, error) { return nil, nil }
 	}
 	if c.Activity == nil {
-		c.Activity = backend.Inactive{}
+		c.Activity = nodeapi.Inactive{}
 	}
 	if c.Sidecars == nil {
-		c.Sidecars = backend.NoSidecars{}
+		c.Sidecars = nodeapi.NoSidecars{}
 	}
 	if c.Metrics == nil {
 		c.Metrics = http.NotFoundHandler()

@@ -11,8 +11,8 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -60,10 +60,10 @@ func TestAccountsTakeTurns(t *testing.T) {
 // fullNode is what a node has whose account "greedy" asks for too much: nobody gets to the store or to the audit log.
 type fullNode struct {
 	t *testing.T
-	backend.Store
-	backend.Secrets
-	backend.Tokens
-	backend.Auditor
+	nodeapi.Store
+	nodeapi.Secrets
+	nodeapi.Tokens
+	nodeapi.Auditor
 }
 
 func (n fullNode) View() *state.View { return state.Empty() }

@@ -8,8 +8,8 @@ import (
 	"sync"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/effect"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -98,7 +98,7 @@ func (n *Node) Given(gifts []string) ([]Given, error) {
 }
 
 // catchUp reads the records that were appended since the last call.
-func (k *grantCache) catchUp(log backend.Auditor) error {
+func (k *grantCache) catchUp(log nodeapi.Auditor) error {
 	newest, _, err := log.Head()
 	if err != nil {
 		return err
@@ -124,7 +124,7 @@ func (k *grantCache) catchUp(log backend.Auditor) error {
 
 // check clears the cache if the log no longer has the last record that was read. A node switches to the replicated log once all nodes
 // support it, and truncates uncommitted records.
-func (k *grantCache) check(log backend.Auditor) error {
+func (k *grantCache) check(log nodeapi.Auditor) error {
 	if k.last > 0 {
 		entries, err := log.Read(k.last-1, 1)
 		if err != nil {

@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -13,14 +13,14 @@ import (
 type useCache struct {
 	mu   sync.Mutex
 	at   time.Time
-	uses backend.LastUses
+	uses nodeapi.LastUses
 }
 
 const useCacheTTL = time.Minute
 
 // LastUses returns the last-used data of all nodes for an account. The data of other nodes is at most a minute old; this node's is
 // current.
-func (n *Node) LastUses(ctx context.Context, account iam.AccountID) backend.LastUses {
+func (n *Node) LastUses(ctx context.Context, account iam.AccountID) nodeapi.LastUses {
 	k := &n.uses
 	k.mu.Lock()
 	defer k.mu.Unlock()

@@ -5,7 +5,7 @@ import (
 	"io"
 	"strings"
 
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
@@ -89,4 +89,4 @@ func (n *Node) NewRequestID() string {
 
 // Directory returns the LDAP directory of an account, or nil if it has none. No other directory authenticates users for that account.
 // The result can change between calls.
-func (n *Node) Directory(account iam.AccountID) backend.Directory { return n.Directories()[account] }
+func (n *Node) Directory(account iam.AccountID) nodeapi.Directory { return n.Directories()[account] }

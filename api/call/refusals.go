@@ -5,7 +5,7 @@ import (
 	"sync"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -19,7 +19,7 @@ type denialCache struct {
 type accountDenials struct {
 	mu  sync.Mutex
 	at  time.Time
-	all backend.Refusals
+	all nodeapi.Refusals
 }
 
 const (
@@ -44,7 +44,7 @@ func (k *denialCache) account(id iam.AccountID) *accountDenials {
 
 // RecentDenials returns the requests of an account that sidecars recently denied. The result is at most a second old. It is shared,
 // and must not be modified.
-func (n *Node) RecentDenials(ctx context.Context, account iam.AccountID) backend.Refusals {
+func (n *Node) RecentDenials(ctx context.Context, account iam.AccountID) nodeapi.Refusals {
 	k := n.denials.account(account)
 	k.mu.Lock()
 	defer k.mu.Unlock()

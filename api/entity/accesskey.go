@@ -6,9 +6,9 @@ import (
 	"fmt"
 	"slices"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -180,13 +180,13 @@ func DescribeUse(c *call.Call, key *iam.AccessKey) lastUsedXML {
 // until the import.
 func KeyUsed(c *call.Call, key *iam.AccessKey) iam.Time {
 	if key.LastUsed != 0 {
-		return backend.EndOf(max(key.LastUsed, key.Created).Day())
+		return nodeapi.EndOf(max(key.LastUsed, key.Created).Day())
 	}
 	if u, ok := c.View.User(key.Owner.Account, key.Owner.Name); ok && key.Owner.Kind == iam.KindUser && u.Origin != "" {
-		return backend.EndOf(key.Created.Day())
+		return nodeapi.EndOf(key.Created.Day())
 	}
 	if s, ok := c.View.ServiceAccount(key.ID); ok && s.Origin != "" {
-		return backend.EndOf(key.Created.Day())
+		return nodeapi.EndOf(key.Created.Day())
 	}
 	return 0
 }

@@ -11,9 +11,9 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/ancestry"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/settle"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
@@ -66,7 +66,7 @@ type directoryCheck struct {
 	node      *call.Node
 	view      *state.View
 	account   iam.AccountID
-	directory backend.Directory // nil: the account has none
+	directory nodeapi.Directory // nil: the account has none
 	isOverdue bool              // the lease has expired
 
 	people      map[string]lookup // by name

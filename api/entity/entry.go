@@ -9,10 +9,10 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
@@ -40,7 +40,7 @@ func MappedDNs(v *state.View, account iam.AccountID) (dns []string) {
 }
 
 // Mapping returns the policies of all LDAP entries, from the ldap.policies file and from the store.
-func Mapping(c *call.Call, directory backend.Directory) []v1.EntryPolicy {
+func Mapping(c *call.Call, directory nodeapi.Directory) []v1.EntryPolicy {
 	all := []v1.EntryPolicy{}
 	for dn, names := range directory.Mapping() {
 		for _, name := range names {

@@ -4,8 +4,8 @@ import (
 	"context"
 	"slices"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
 )
@@ -48,7 +48,7 @@ func warnOfUnapprovedPOSIX(c *call.Call, ids *iam.POSIX, approved bool) {
 func isSharedFileSystemServed(c *call.Call) bool {
 	ctx, cancel := context.WithTimeout(c.Context, call.FenceTime)
 	defer cancel()
-	return slices.ContainsFunc(c.Node.Sidecars.Sidecars(ctx).Sidecars, func(s backend.Sidecar) bool {
+	return slices.ContainsFunc(c.Node.Sidecars.Sidecars(ctx).Sidecars, func(s nodeapi.Sidecar) bool {
 		return s.Connected && slices.ContainsFunc(s.Status.Gateways, func(g iam.GatewayStatus) bool { return g.Backend == iam.SharedFilesBackend })
 	})
 }

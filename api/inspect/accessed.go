@@ -7,10 +7,10 @@ import (
 	"strings"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
@@ -187,7 +187,7 @@ func describeServiceAccess(c *call.Call, a reportScope, service string, byAction
 			if day > last {
 				last, x.LastAuthenticatedEntity = day, arnOf(c, ref)
 			}
-			if form.Stamp(backend.EndOf(day)) > actions[name].LastAccessedTime {
+			if form.Stamp(nodeapi.EndOf(day)) > actions[name].LastAccessedTime {
 				actions[name] = actionAccessedXML{name, arnOf(c, ref), form.Stamp(day.Time()), c.Node.Region}
 			}
 		}

@@ -4,8 +4,8 @@ import (
 	"encoding/json"
 	"slices"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
@@ -13,7 +13,7 @@ import (
 
 // suggestPolicy returns a policy that would allow a denied request if its user or role had it. It returns nil if the request would
 // still be denied, for example by a permissions boundary. undetermined lists what is not recorded, if the result depends on it.
-func suggestPolicy(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) (_ json.RawMessage, undetermined []string) {
+func suggestPolicy(c *call.Call, r *nodeapi.Refusal, x *v1.RefusedRequest) (_ json.RawMessage, undetermined []string) {
 	document := newAllowPolicy(x)
 	who, found := resolveDenied(c, r)
 	if !found {

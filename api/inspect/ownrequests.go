@@ -5,8 +5,8 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/ancestry"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
@@ -46,7 +46,7 @@ func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 	limit := v1.Limit.In(c.Form, call.DefaultItems)
 	all, mine := c.Node.RecentDenials(c.Context, c.Caller.Account), ownDenialFilter(c)
 	answer := &v1.OwnRefused{Requests: []v1.RefusedRequest{}, Complete: len(all.SilentNodes)+len(all.Silent) == 0}
-	alike := map[backend.Refusal]uint64{}
+	alike := map[nodeapi.Refusal]uint64{}
 	for _, r := range all.Requests {
 		if len(answer.Requests) == limit {
 			break
@@ -64,18 +64,18 @@ func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 
 // ownDenialFilter returns a predicate for the caller's denied requests. For a user, it matches all keys, sessions and service
 // accounts. For other callers it matches only the current credentials, because the caller of AssumeRole chooses the session name.
-func ownDenialFilter(c *call.Call) func(r *backend.Refusal) bool {
+func ownDenialFilter(c *call.Call) func(r *nodeapi.Refusal) bool {
 	u := c.Caller.User
 	if u == nil || c.Caller.ServiceAccount != nil {
-		return func(r *backend.Refusal) bool { return r.AccessKey == c.Caller.KeyID && r.Principal == c.Caller.ARN }
+		return func(r *nodeapi.Refusal) bool { return r.AccessKey == c.Caller.KeyID && r.Principal == c.Caller.ARN }
 	}
 	arn := u.ARN()
-	return func(r *backend.Refusal) bool {
+	return func(r *nodeapi.Refusal) bool {
 		return r.Account == u.Account && (r.Principal == arn || r.Parent == arn) && r.Time >= u.Created // excludes an earlier user with the same name
 	}
 }
 
-func describeOwnDenial(c *call.Call, r *backend.Refusal) v1.RefusedRequest {
+func describeOwnDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	x := describeDenial(c, r)
 	x.Allow, x.Undetermined = nil, nil
 	maps.DeleteFunc(x.Conditions, isStoredTag)

@@ -10,9 +10,9 @@ import (
 	"github.com/cespare/xxhash/v2"
 
 	"github.com/doorward/doorward/api/ancestry"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
@@ -30,7 +30,7 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 	all := c.Node.Sidecars.Refusals(ctx, c.Caller.Account, maxDenialsScanned)
 	answer := &v1.Refused{Requests: []v1.RefusedRequest{}, SilentNodes: c.NodeIDs(all.SilentNodes), SilentSidecars: allToValidUTF8(all.Silent), Hours: map[string]int{}}
 	known := len(all.SilentNodes)+len(all.Silent) == 0 && 0 < all.Since && all.Since <= c.Now
-	alike, evaluate := map[backend.Refusal]uint64{}, evaluateNow(c)
+	alike, evaluate := map[nodeapi.Refusal]uint64{}, evaluateNow(c)
 	for _, r := range all.Requests {
 		sees := isDenialListed(c, &r)
 		if sees && r.Time.Hour()+24 > c.Now.Hour() {
@@ -116,7 +116,7 @@ func withoutTime(q v1.Question) *v1.Question {
 // isDenialListed reports whether a denied request is visible to the caller and matches the filters. An account
 // sees the requests of its principals and the requests to its buckets. The first account also sees
 // requests that belong to no account.
-func isDenialListed(c *call.Call, r *backend.Refusal) bool {
+func isDenialListed(c *call.Call, r *nodeapi.Refusal) bool {
 	bucket := entity.BucketOf(r.Resource)
 	if user := c.Form["user"]; user != "" && entity.UserOf(r.Principal) != user && entity.UserOf(r.Parent) != user {
 		return false
@@ -133,11 +133,11 @@ func isDenialListed(c *call.Call, r *backend.Refusal) bool {
 
 func utc(t iam.Time) string { return t.Go().UTC().Format("2006-01-02T15:04:05.000Z") }
 
-func denialID(r *backend.Refusal) string {
+func denialID(r *nodeapi.Refusal) string {
 	return fmt.Sprintf("%016x", xxhash.Sum64String(fmt.Sprintf("%#v", *r)))
 }
 
-func describeDenial(c *call.Call, r *backend.Refusal) v1.RefusedRequest {
+func describeDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	x := v1.RefusedRequest{
 		ID: denialID(r), Time: utc(r.Time), Sidecar: toValidUTF8(r.Sidecar),
 		Principal: r.Principal, AccessKey: toValidUTF8(r.AccessKey), Action: toValidUTF8(r.Action), Resource: toValidUTF8(r.Resource),
@@ -168,7 +168,7 @@ func recordedQuery(x *v1.RefusedRequest) *v1.Question {
 
 // explainQuery returns the query that explains a denied request, or nil if the caller's policies are not available: those of a deleted
 // user, of an expired session, or of another user's service account. It names the access key if its user or role would not suffice.
-func explainQuery(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) *v1.Question {
+func explainQuery(c *call.Call, r *nodeapi.Refusal, x *v1.RefusedRequest) *v1.Question {
 	q, isSession := recordedQuery(x), ancestry.IsSession(r.AccessKey)
 	who, exists := resolveDenied(c, r)
 	switch s, _ := c.View.ServiceAccount(r.AccessKey); {
@@ -197,7 +197,7 @@ func explainQuery(c *call.Call, r *backend.Refusal, x *v1.RefusedRequest) *v1.Qu
 
 // resolveDenied returns the identity of a denied request's credential, unless that is gone. A name-and-password key may belong to a
 // later user of that name.
-func resolveDenied(c *call.Call, r *backend.Refusal) (*authz.Identity, bool) {
+func resolveDenied(c *call.Call, r *nodeapi.Refusal) (*authz.Identity, bool) {
 	who, exists := authz.Resolve(c.View, r.AccessKey)
 	if exists && who.Key != nil && who.Key.Password && who.User != nil && who.User.Created > r.Time {
 		return nil, false

@@ -5,10 +5,10 @@ import (
 	"slices"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
@@ -108,7 +108,7 @@ func listReviewRows(c *call.Call, ref iam.Ref) (rows []reviewRow) {
 }
 
 // fillLastUsed sets the last day on which an action that the row allows was used.
-func (r *reviewRow) fillLastUsed(c *call.Call, known *backend.LastUses) {
+func (r *reviewRow) fillLastUsed(c *call.Call, known *nodeapi.LastUses) {
 	last := iam.Day(0)
 	for by := range grantees(c, singleRef(r.holder)) {
 		for action, day := range known.Of(by) {

@@ -5,9 +5,9 @@ import (
 	"strconv"
 	"strings"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
@@ -23,7 +23,7 @@ const (
 // ListUnused lists the policies that have holders and contain permissions that were not used in a period.
 func ListUnused(c *call.Call) (*v1.Unused, error) {
 	days := v1.UnusedFor.In(c.Form, unusedDays)
-	var known backend.LastUses
+	var known nodeapi.LastUses
 	if c.Form["Marker"] == "" {
 		known = c.Node.Activity.Known(c.Context).For(c.Caller.Account)
 	} else { // the first page has just queried all nodes, which can take seconds
@@ -136,7 +136,7 @@ func inlineGrants(c *call.Call, after string, yield func(grant) bool) {
 }
 
 // findUnused returns a policy's unused permissions. It reports false if the policy has no holders or was fully used.
-func findUnused(p *grant, known *backend.LastUses, from iam.Day) (x v1.UnusedPolicy, some bool) {
+func findUnused(p *grant, known *nodeapi.LastUses, from iam.Day) (x v1.UnusedPolicy, some bool) {
 	document, err := policy.Parse([]byte(p.document), policy.Identity)
 	if err != nil {
 		return x, false

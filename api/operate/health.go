@@ -9,8 +9,8 @@ import (
 	"strings"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -32,7 +32,7 @@ type serviceFacts struct {
 	cluster         v1.ClusterStatus
 	writes, stale   error // why this node rejects changes, and reads too
 	maxStaleness    time.Duration
-	sidecars        *backend.Sidecars // nil if the caller is not allowed to list them
+	sidecars        *nodeapi.Sidecars // nil if the caller is not allowed to list them
 	enrolled        []*iam.Enrolment  // of sidecars
 	apiExpires      time.Time         // zero without TLS
 	caExpires       time.Time         // zero if certificates are issued manually
@@ -243,7 +243,7 @@ func (c *checker) checkSidecars() {
 	c.add("sidecar", "", state, "%d of %d connected%s", connected, known, reason)
 }
 
-func (c *checker) describeRejected(s *backend.Sidecar) string {
+func (c *checker) describeRejected(s *nodeapi.Sidecar) string {
 	if s.Until.After(c.now) {
 		return "it serves its last state, without later revocations, until " + iam.At(s.Until).ISO() + " at most"
 	}
@@ -268,21 +268,21 @@ func (c *checker) rateSidecars(known, connected, serving int, mayServe bool) (st
 // unknownWhileStale is the reason why a stale node reports a check as unknown.
 const unknownWhileStale = "this node is stale, so the current status is unknown"
 
-func (c *checker) isServing(s *backend.Sidecar) bool {
+func (c *checker) isServing(s *nodeapi.Sidecar) bool {
 	return s.Connected && s.Serves && s.Staleness <= c.maxStaleness
 }
 
 // connectedSidecars returns the sidecars whose reports are current.
-func (c *checker) connectedSidecars() []backend.Sidecar {
+func (c *checker) connectedSidecars() []nodeapi.Sidecar {
 	if c.sidecars == nil {
 		return nil
 	}
-	return slices.DeleteFunc(slices.Clone(c.sidecars.Sidecars), func(s backend.Sidecar) bool { return !s.Connected })
+	return slices.DeleteFunc(slices.Clone(c.sidecars.Sidecars), func(s nodeapi.Sidecar) bool { return !s.Connected })
 }
 
 func silenceOf(g iam.GatewayStatus) time.Duration { return time.Duration(g.Age) * time.Second }
 
-func nameOfGateway(s *backend.Sidecar, g *iam.GatewayStatus) string {
+func nameOfGateway(s *nodeapi.Sidecar, g *iam.GatewayStatus) string {
 	name := g.Address
 	if g.Name != "" && g.Name != iam.MainBackend {
 		name += " for " + g.Name

@@ -7,7 +7,7 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -16,7 +16,7 @@ import (
 func healthyService() *serviceFacts {
 	now := time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC)
 	f := &serviceFacts{
-		now: now, created: now.AddDate(-1, 0, 0), maxStaleness: 15 * time.Minute, sidecars: &backend.Sidecars{}, apiExpires: now.AddDate(0, 1, 0),
+		now: now, created: now.AddDate(-1, 0, 0), maxStaleness: 15 * time.Minute, sidecars: &nodeapi.Sidecars{}, apiExpires: now.AddDate(0, 1, 0),
 		cluster: v1.ClusterStatus{Node: "n1", Leader: "n1", Voters: 3, LastBackup: iam.At(now.Add(-25 * time.Hour)).ISO()},
 	}
 	for i := range 3 {
@@ -24,7 +24,7 @@ func healthyService() *serviceFacts {
 	}
 	for _, name := range []string{"s1", "s2"} {
 		f.enrolled = append(f.enrolled, &iam.Enrolment{Name: name})
-		f.sidecars.Sidecars = append(f.sidecars.Sidecars, backend.Sidecar{
+		f.sidecars.Sidecars = append(f.sidecars.Sidecars, nodeapi.Sidecar{
 			Name: name, Address: name + ":1", Connected: true, Serves: true, Until: now.Add(time.Minute),
 			Status: iam.SidecarStatus{Gateways: []iam.GatewayStatus{{Address: ":9000", Backend: "s3:7070", Requests: 100, Failed: 5}}},
 		})
@@ -34,7 +34,7 @@ func healthyService() *serviceFacts {
 
 func TestOnlyFailingRequestsAreAnOutage(t *testing.T) {
 	type facts = *serviceFacts
-	sidecar := func(f facts, i int) *backend.Sidecar { return &f.sidecars.Sidecars[i] }
+	sidecar := func(f facts, i int) *nodeapi.Sidecar { return &f.sidecars.Sidecars[i] }
 	gateway := func(f facts, i int) *iam.GatewayStatus { return &sidecar(f, i).Status.Gateways[0] }
 	disconnect := func(f facts) { sidecar(f, 0).Connected, sidecar(f, 1).Connected = false, false }
 	for name, row := range map[string]struct {
@@ -68,7 +68,7 @@ func TestOnlyFailingRequestsAreAnOutage(t *testing.T) {
 			f.cluster.Recovery = &v1.Recovery{ClosesBuckets: true, MissingUsage: []v1.Period{{}}}
 		}, []string{"warning recovery ", "warning recovery buckets", "warning recovery usage"}},
 		"a sidecar is rejected": {func(f facts) {
-			f.sidecars.Sidecars = append(f.sidecars.Sidecars, backend.Sidecar{Name: "s3", Rejected: true})
+			f.sidecars.Sidecars = append(f.sidecars.Sidecars, nodeapi.Sidecar{Name: "s3", Rejected: true})
 		}, []string{"warning sidecar s3"}},
 		"this node is stale":      {func(f facts) { f.stale = errors.New("partitioned") }, []string{"outage cluster ", "warning node n1:8471", "unknown sidecar ", "unknown gateway s1 :9000", "unknown gateway s2 :9000", "unknown access requests "}},
 		"a competing store":       {func(f facts) { f.cluster.Warnings = []string{"a newer store exists"} }, []string{"warning cluster "}},
@@ -80,7 +80,7 @@ func TestOnlyFailingRequestsAreAnOutage(t *testing.T) {
 		"a sidecar is stale":      {func(f facts) { sidecar(f, 0).Staleness = time.Hour }, []string{"outage sidecar s1", "warning gateway s1 :9000"}},
 		"all sidecars are stale": {func(f facts) { sidecar(f, 0).Staleness, sidecar(f, 1).Staleness = time.Hour, time.Hour },
 			[]string{"outage sidecar s1", "outage sidecar s2", "outage sidecar ", "outage gateway s1 :9000", "outage gateway s2 :9000"}},
-		"no sidecar is known, and a node is silent": {func(f facts) { f.enrolled, f.sidecars = nil, &backend.Sidecars{Silent: []string{"n3"}} },
+		"no sidecar is known, and a node is silent": {func(f facts) { f.enrolled, f.sidecars = nil, &nodeapi.Sidecars{Silent: []string{"n3"}} },
 			[]string{"unknown sidecar ", "unknown S3 server "}},
 		"all sidecars have left":   {disconnect, []string{"outage sidecar ", "warning sidecar s1", "warning sidecar s2", "unknown S3 server "}},
 		"their node is silent":     {func(f facts) { disconnect(f); f.sidecars.Silent = []string{"n3"} }, []string{"warning sidecar s1", "warning sidecar s2", "unknown sidecar ", "unknown S3 server "}},

@@ -7,15 +7,15 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 )
 
 // longLog has as many records, and counts those that are read. Only the first is a change.
 type longLog struct {
-	backend.Auditor
+	nodeapi.Auditor
 	length, read uint64
 }
 

@@ -8,11 +8,11 @@ import (
 
 	"golang.org/x/text/unicode/norm"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
 )
@@ -115,7 +115,7 @@ func AssumeRoleWithLDAPIdentity(c *call.Call) (any, error) {
 }
 
 // authenticate verifies the call's name and password with a directory.
-func authenticate(c *call.Call, directory backend.Directory) (person ldap.Person, err error) {
+func authenticate(c *call.Call, directory nodeapi.Directory) (person ldap.Person, err error) {
 	name := c.Form["LDAPUsername"]
 	err = c.LimitGuesses("ldap:"+string(c.Caller.Account)+":"+foldName(name), func() (err error) {
 		person, err = directory.Authenticate(c.Context, name, c.Form["LDAPPassword"])

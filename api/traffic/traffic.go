@@ -7,8 +7,8 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -23,12 +23,12 @@ type observation struct {
 	v1.Observation
 	from    iam.Day
 	summary []iam.PrincipalAccess
-	uses    backend.LastUses // for the actions of IAM and STS
+	uses    nodeapi.LastUses // for the actions of IAM and STS
 }
 
 // observe collects the rows of the last days, of the principals that wanted accepts.
 func observe(c *call.Call, days int, wanted func(*iam.AccessPrincipal) bool) *observation {
-	o, t := &observation{from: c.Now.Day() + 1 - iam.Day(days)}, backend.Traffic{AccessSummary: iam.AccessSummary{Since: c.Now}}
+	o, t := &observation{from: c.Now.Day() + 1 - iam.Day(days)}, nodeapi.Traffic{AccessSummary: iam.AccessSummary{Since: c.Now}}
 	if c.Node.AccessSummary != nil {
 		t = c.Node.AccessSummary.Select(c.Context, o.from, wanted)
 	}

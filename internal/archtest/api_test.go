@@ -9,7 +9,7 @@ import (
 // rooms are the packages that answer calls of the API, lowest first. A package may import those of
 // the lines below, never one of its own line: what two of them need belongs to a lower one.
 var rooms = [][]string{
-	{"api/form", "api/backend", "api/ancestry", "api/effect", "api/publicaccess", "api/approval/grant"},
+	{"api/form", "api/nodeapi", "api/ancestry", "api/effect", "api/publicaccess", "api/approval/grant"},
 	{"api/guard", "api/settle"},
 	{"api/call"},
 	{"api/entity"},

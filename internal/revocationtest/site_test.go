@@ -20,8 +20,8 @@ import (
 
 	"github.com/doorward/doorward/api"
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
@@ -46,7 +46,7 @@ type site struct {
 	clock   atomic.Int64
 
 	accounts    int
-	directories map[iam.AccountID]backend.Directory
+	directories map[iam.AccountID]nodeapi.Directory
 	called      map[string]bool // the routes and actions that have succeeded
 }
 
@@ -60,7 +60,7 @@ type credential struct {
 func newSite(t testing.TB) *site { return newSiteWith(t, (*site).embedSidecar) }
 
 func newSiteWith(t testing.TB, startSidecar func(*site) gateway.Sidecar) *site {
-	s := &site{t: t, directories: map[iam.AccountID]backend.Directory{}, called: map[string]bool{}}
+	s := &site{t: t, directories: map[iam.AccountID]nodeapi.Directory{}, called: map[string]bool{}}
 	s.clock.Store(time.Now().UnixMilli())
 	ctx, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup
@@ -91,8 +91,8 @@ func newSiteWith(t testing.TB, startSidecar func(*site) gateway.Sidecar) *site {
 		Audit: recorder, AuditChangesOnly: true,
 		Store: s.node, Secrets: s.node, Tokens: s.node, History: s.node.History(), Now: s.now, Log: config.Logger, S3: "http://example.com",
 		Identity: &oidc.Verifier{Loopback: true}, Limits: call.Limits{Requests: -1}, Timeout: time.Minute,
-		Directories: func() map[iam.AccountID]backend.Directory { return maps.Clone(s.directories) },
-		Observe:     func(o backend.Outcome) { s.called[o.Action] = s.called[o.Action] || o.Code == "" },
+		Directories: func() map[iam.AccountID]nodeapi.Directory { return maps.Clone(s.directories) },
+		Observe:     func(o nodeapi.Outcome) { s.called[o.Action] = s.called[o.Action] || o.Code == "" },
 	})
 	s.check(err)
 

@@ -12,8 +12,8 @@ import (
 	"sync"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/cmd/doorward/config"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/textfile"
@@ -29,7 +29,7 @@ type directories struct {
 	looked time.Time  // when the files were last looked at
 	named  []string   // by the settings of all accounts
 	stamps map[string]time.Time
-	read   map[iam.AccountID]backend.Directory
+	read   map[iam.AccountID]nodeapi.Directory
 }
 
 func newDirectories(s config.LDAP, log *slog.Logger) (*directories, error) {
@@ -45,7 +45,7 @@ func newDirectories(s config.LDAP, log *slog.Logger) (*directories, error) {
 const lookEvery = time.Second
 
 // get returns the directories as their files were a moment ago. One whose files are wrong stays as it was.
-func (d *directories) get() map[iam.AccountID]backend.Directory {
+func (d *directories) get() map[iam.AccountID]nodeapi.Directory {
 	d.mu.Lock()
 	defer d.mu.Unlock()
 	if time.Since(d.looked) < lookEvery {
@@ -97,7 +97,7 @@ func (d *directories) readAgain(stamps map[string]time.Time) error {
 		d.named = append(d.named, s.PasswordFile, s.Policies, s.Authorities)
 	}
 	stamp(stamps, d.named...)
-	read := map[iam.AccountID]backend.Directory{}
+	read := map[iam.AccountID]nodeapi.Directory{}
 	for id, s := range settings {
 		one, err := directory(&s)
 		switch {
@@ -150,7 +150,7 @@ func directory(s *config.LDAP) (*ldap.Directory, error) {
 	})
 }
 
-func reviewMapping(d backend.Directory, log *slog.Logger) {
+func reviewMapping(d nodeapi.Directory, log *slog.Logger) {
 	missing, err := d.Check(context.Background())
 	if err != nil {
 		log.Warn("LDAP directory is unreachable", "error", err)

@@ -20,9 +20,9 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api/backend"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/effect"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/cluster/mesh"
@@ -283,9 +283,9 @@ func TestNodesStoreAndCompareTheFields(t *testing.T) {
 
 // store counts the commands that reach it.
 type store struct {
-	backend.Store
-	backend.NoSidecars
-	sidecar  backend.Sidecar
+	nodeapi.Store
+	nodeapi.NoSidecars
+	sidecar  nodeapi.Sidecar
 	proposed int
 }
 
@@ -296,17 +296,17 @@ func (s *store) Propose(context.Context, iam.Envelope) (iam.Result, error) {
 	return iam.Result{Index: 2}, nil
 }
 
-func (s *store) Sidecars(context.Context) backend.Sidecars {
-	return backend.Sidecars{Sidecars: []backend.Sidecar{s.sidecar}}
+func (s *store) Sidecars(context.Context) nodeapi.Sidecars {
+	return nodeapi.Sidecars{Sidecars: []nodeapi.Sidecar{s.sidecar}}
 }
 
 // The overlay has a rule for the added aspect of users, and none for that of buckets.
 func TestACallNeedsARuleAndSidecarsThatEnforceIt(t *testing.T) {
-	old, current := backend.Sidecar{Connected: true, Level: wire.FeatureLevel - 1}, backend.Sidecar{Connected: true, Level: wire.FeatureLevel}
+	old, current := nodeapi.Sidecar{Connected: true, Level: wire.FeatureLevel - 1}, nodeapi.Sidecar{Connected: true, Level: wire.FeatureLevel}
 	for _, row := range []struct {
 		name    string
 		command iam.Command
-		sidecar backend.Sidecar
+		sidecar nodeapi.Sidecar
 		want    string
 	}{
 		{"a grant beside an old sidecar", iam.CreateUser{User: *user("", "x", "").User}, old, "<nil>"},
@@ -316,7 +316,7 @@ func TestACallNeedsARuleAndSidecarsThatEnforceIt(t *testing.T) {
 		{"a field without a rule", iam.PutBucket{Bucket: *bucket("x").Bucket}, current, "no permission is known"},
 	} {
 		s := &store{sidecar: row.sidecar}
-		node, err := call.NewNode(call.Config{Store: s, Sidecars: s, Secrets: struct{ backend.Secrets }{}, Tokens: struct{ backend.Tokens }{}, Now: time.Now}, nil)
+		node, err := call.NewNode(call.Config{Store: s, Sidecars: s, Secrets: struct{ nodeapi.Secrets }{}, Tokens: struct{ nodeapi.Tokens }{}, Now: time.Now}, nil)
 		if err != nil {
 			t.Fatal(err)
 		}

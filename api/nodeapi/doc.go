@@ -1,4 +1,4 @@
-// Package backend defines the interfaces that the API requires of its node: the replicated store,
+// Package nodeapi defines the interfaces that the API requires of its node: the replicated store,
 // secret encryption, cluster membership, sidecars and user authentication. The cluster implements
 // these interfaces.
-package backend
+package nodeapi
