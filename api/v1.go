@@ -7,9 +7,9 @@ import (
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/guard"
 	"github.com/doorward/doorward/api/history"
+	"github.com/doorward/doorward/api/importexport"
 	"github.com/doorward/doorward/api/inspect"
 	"github.com/doorward/doorward/api/operate"
-	"github.com/doorward/doorward/api/plan"
 	"github.com/doorward/doorward/api/provision"
 	"github.com/doorward/doorward/api/quarantine"
 	"github.com/doorward/doorward/api/session"
@@ -81,8 +81,8 @@ var v1Routes = []route{
 	serveWithBody(v1.ExplainCaller, inspect.ExplainCaller),
 	serveWithBody(v1.Explain, inspect.Explain).selfAuthorized(),
 	serveWithBody(v1.CheckPolicy, inspect.CheckPolicy),
-	serveRawBody(v1.Import, plan.Import(mayMake)).upTo(plan.MaxImport).basedOn(guard.Import),
-	serve(v1.Export, plan.Export),
+	serveRawBody(v1.Import, importexport.Import(mayMake)).upTo(importexport.MaxImport).basedOn(guard.Import),
+	serve(v1.Export, importexport.Export),
 	serve(v1.ListBuckets, entity.ListBuckets),
 	serve(v1.GetBucket, entity.GetBucket).about(entity.TheBucket),
 	serveWithBody(v1.AssignBucket, entity.AssignBucket).about(entity.TheBucket),

@@ -1,4 +1,4 @@
-package plan
+package importexport
 
 import (
 	"github.com/doorward/doorward/api/call"
