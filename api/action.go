@@ -3,12 +3,12 @@ package api
 import (
 	"strings"
 
+	"github.com/doorward/doorward/api/accounts"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/guard"
 	"github.com/doorward/doorward/api/inspect"
-	"github.com/doorward/doorward/api/operate"
 	"github.com/doorward/doorward/api/session"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
@@ -279,9 +279,9 @@ var absentActions = []action{
 
 var accountActions = []action{
 	writes("ChangePassword", entity.TheCaller, entity.ChangePassword, entity.OldPassword, entity.NewPassword).basedOn(guard.Password),
-	writes("CreateAccountAlias", nil, operate.CreateAccountAlias, operate.AccountAlias),
-	writes("DeleteAccountAlias", nil, operate.DeleteAccountAlias, operate.AccountAlias),
-	reads("ListAccountAliases", nil, operate.ListAccountAliases, form.Marker, form.MaxItems),
+	writes("CreateAccountAlias", nil, accounts.CreateAccountAlias, accounts.AccountAlias),
+	writes("DeleteAccountAlias", nil, accounts.DeleteAccountAlias, accounts.AccountAlias),
+	reads("ListAccountAliases", nil, accounts.ListAccountAliases, form.Marker, form.MaxItems),
 	reads("GetAccountSummary", nil, inspect.GetAccountSummary),
 	reads("GetAccountAuthorizationDetails", nil, inspect.GetAccountAuthorizationDetails, inspect.DetailFilter, form.Marker, form.MaxItems),
 	writes("GenerateCredentialReport", nil, inspect.GenerateCredentialReport),

@@ -7,7 +7,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
-	"github.com/doorward/doorward/api/operate"
+	"github.com/doorward/doorward/api/usage"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
@@ -28,7 +28,7 @@ func listCephUsage(c *call.Call) (any, error) {
 	if c.Proof.AuthType != "REST-HEADER" {
 		return nil, iam.Errorf(iam.AccessDenied, "The request must be signed in the Authorization header.")
 	}
-	return operate.ListCephUsage(c)
+	return usage.ListCephUsage(c)
 }
 
 // serveCeph responds as radosgw does, and like radosgw accepts signatures for S3.

@@ -1,19 +1,23 @@
 package api
 
 import (
+	"github.com/doorward/doorward/api/accounts"
 	"github.com/doorward/doorward/api/approval"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/clusteradmin"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/guard"
 	"github.com/doorward/doorward/api/history"
 	"github.com/doorward/doorward/api/importexport"
 	"github.com/doorward/doorward/api/inspect"
-	"github.com/doorward/doorward/api/operate"
+	"github.com/doorward/doorward/api/logsearch"
 	"github.com/doorward/doorward/api/provision"
 	"github.com/doorward/doorward/api/quarantine"
 	"github.com/doorward/doorward/api/session"
+	"github.com/doorward/doorward/api/status"
 	"github.com/doorward/doorward/api/traffic"
+	"github.com/doorward/doorward/api/usage"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -93,16 +97,16 @@ var v1Routes = []route{
 	serve(v1.RemoveBackend, entity.RemoveBackend),
 	serveWithBody(v1.PlaceBucket, entity.PlaceBucket).about(entity.TheBucket),
 	serve(v1.EndSharedBuckets, entity.EndSharedBuckets),
-	serve(v1.ListUsage, operate.ListUsage),
-	serve(v1.SearchAccessLog, operate.AuthorizeLogSearch),
-	serveWithBody(v1.CreateAccount, operate.AddAccount),
-	serve(v1.ListAccounts, operate.ListAccounts),
-	serve(v1.GetAccount, operate.GetAccount).about(operate.TheAccount),
-	serveWithBody(v1.UpdateAccount, operate.ChangeAccount).about(operate.TheAccount),
-	serve(v1.DeleteAccount, operate.RemoveAccount).about(operate.TheAccount),
-	serve(v1.GetOwnAccount, operate.GetOwnAccount),
-	serve(v1.ListAccountAudit, operate.ListAccountAudit),
-	serve(v1.ReadAudit, operate.ReadAudit),
+	serve(v1.ListUsage, usage.ListUsage),
+	serve(v1.SearchAccessLog, logsearch.AuthorizeLogSearch),
+	serveWithBody(v1.CreateAccount, accounts.AddAccount),
+	serve(v1.ListAccounts, accounts.ListAccounts),
+	serve(v1.GetAccount, accounts.GetAccount).about(accounts.TheAccount),
+	serveWithBody(v1.UpdateAccount, accounts.ChangeAccount).about(accounts.TheAccount),
+	serve(v1.DeleteAccount, accounts.RemoveAccount).about(accounts.TheAccount),
+	serve(v1.GetOwnAccount, accounts.GetOwnAccount),
+	serve(v1.ListAccountAudit, logsearch.ListAccountAudit),
+	serve(v1.ReadAudit, logsearch.ReadAudit),
 	serveWithBody(v1.RequestAccess, approval.Ask).basedOn(guard.Directory),
 	serve(v1.ListAccessRequests, approval.List),
 	serve(v1.GetAccessRequest, approval.ShowWith(inspect.UserAccess, inspect.OthersWithAccess)),
@@ -122,32 +126,32 @@ var v1Routes = []route{
 	serve(v1.DeleteSCIMToken, provision.DeleteToken),
 	serve(v1.GetSettings, entity.GetSettings),
 	serveRawBody(v1.UpdateSettings, entity.UpdateSettings),
-	serve(v1.GetStatus, entity.GetStatus),
+	serve(v1.GetStatus, status.GetStatus),
 	serve(v1.ListUnusedAccess, inspect.ListUnused),
 	serve(v1.SuggestUserPolicy, call.Analyzing(traffic.Suggest(iam.KindUser))).about(entity.TheUser),
 	serve(v1.SuggestRolePolicy, call.Analyzing(traffic.Suggest(iam.KindRole))).about(entity.TheRole),
 	serveRawBody(v1.Replay, call.Analyzing(replayChanges)),
 	serve(v1.ListRefused, inspect.ListRefused),
-	serve(v1.ListSidecars, operate.ListSidecars),
-	serve(v1.GetHealth, operate.GetHealthWith(approval.List)).clustered(),
-	serve(v1.DescribeCluster, operate.DescribeCluster).clustered(),
-	serveWithBody(v1.CreateJoinToken, operate.CreateJoinToken).clustered(),
-	serve(v1.ListJoinTokens, operate.ListJoinTokens),
-	serve(v1.DeleteJoinToken, operate.DeleteJoinToken),
-	serveWithBody(v1.PromoteMember, operate.PromoteMember).clustered(),
-	serveWithBody(v1.RemoveMember, operate.RemoveMember).clustered(),
-	serveWithBody(v1.TransferLeadership, operate.TransferLeadership).clustered(),
-	serveWithBody(v1.LeaveCluster, operate.LeaveCluster).clustered(),
-	serve(v1.KeepStore, operate.KeepStore).clustered(),
-	serve(v1.FinishRecovery, operate.FinishRecovery).clustered(),
-	serve(v1.SaveSnapshot, operate.SaveSnapshot).clustered(),
-	serve(v1.ConfirmBackup, operate.ConfirmBackup).clustered(),
-	serve(v1.RotateRootKey, operate.RotateRootKey).clustered(),
-	serve(v1.RotateGossip, operate.RotateGossip).clustered(),
-	serve(v1.DescribeAuthorities, operate.DescribeAuthorities).clustered(),
-	serveWithBody(v1.StageAuthority, operate.StageAuthority).clustered(),
-	serveWithBody(v1.UseAuthority, operate.UseAuthority).clustered(),
-	serveWithBody(v1.DropAuthority, operate.DropAuthority).clustered(),
+	serve(v1.ListSidecars, status.ListSidecars),
+	serve(v1.GetHealth, status.GetHealthWith(approval.List)).clustered(),
+	serve(v1.DescribeCluster, clusteradmin.DescribeCluster).clustered(),
+	serveWithBody(v1.CreateJoinToken, clusteradmin.CreateJoinToken).clustered(),
+	serve(v1.ListJoinTokens, clusteradmin.ListJoinTokens),
+	serve(v1.DeleteJoinToken, clusteradmin.DeleteJoinToken),
+	serveWithBody(v1.PromoteMember, clusteradmin.PromoteMember).clustered(),
+	serveWithBody(v1.RemoveMember, clusteradmin.RemoveMember).clustered(),
+	serveWithBody(v1.TransferLeadership, clusteradmin.TransferLeadership).clustered(),
+	serveWithBody(v1.LeaveCluster, clusteradmin.LeaveCluster).clustered(),
+	serve(v1.KeepStore, clusteradmin.KeepStore).clustered(),
+	serve(v1.FinishRecovery, clusteradmin.FinishRecovery).clustered(),
+	serve(v1.SaveSnapshot, clusteradmin.SaveSnapshot).clustered(),
+	serve(v1.ConfirmBackup, clusteradmin.ConfirmBackup).clustered(),
+	serve(v1.RotateRootKey, clusteradmin.RotateRootKey).clustered(),
+	serve(v1.RotateGossip, clusteradmin.RotateGossip).clustered(),
+	serve(v1.DescribeAuthorities, clusteradmin.DescribeAuthorities).clustered(),
+	serveWithBody(v1.StageAuthority, clusteradmin.StageAuthority).clustered(),
+	serveWithBody(v1.UseAuthority, clusteradmin.UseAuthority).clustered(),
+	serveWithBody(v1.DropAuthority, clusteradmin.DropAuthority).clustered(),
 }
 
 // clustered is for a call that needs the cluster of its node.

@@ -124,15 +124,6 @@ func (s Settings) Check() error {
 	return nil
 }
 
-// GetStatus tells any caller which store answers and where it stands.
-func GetStatus(c *call.Call) (*v1.Status, error) {
-	store := c.View.Store()
-	if c.Caller.Account != store.Account { // tenants are told of their own
-		store.Account, store.Created = c.Caller.Account, c.OwnAccount().Created
-	}
-	return &v1.Status{ClusterID: store.ClusterID, Account: store.Account, Created: store.Created.ISO()}, nil
-}
-
 // The lengths of sessions, in seconds. Sources: STS API reference; a session of the
 // caller's own identity is no AWS call and may last a week.
 const (

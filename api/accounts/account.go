@@ -1,4 +1,4 @@
-package operate
+package accounts
 
 import (
 	"cmp"
@@ -265,17 +265,7 @@ func RemoveAccount(c *call.Call) (*v1.DeletedAccount, error) {
 func summarizeResources(had []v1.Belonging) string {
 	var parts []string
 	for _, b := range had {
-		parts = append(parts, fmt.Sprintf("%d %s", b.Count, plural(b.Kind, b.Count)))
+		parts = append(parts, fmt.Sprintf("%d %s", b.Count, form.Plural(b.Kind, b.Count)))
 	}
 	return strings.Join(parts, ", ")
-}
-
-func plural(noun string, n int) string {
-	switch {
-	case n == 1:
-		return noun
-	case strings.HasSuffix(noun, "y") && !strings.HasSuffix(noun, "ay") && !strings.HasSuffix(noun, "ey"):
-		return strings.TrimSuffix(noun, "y") + "ies"
-	}
-	return noun + "s"
 }

@@ -1,4 +1,4 @@
-package operate
+package status
 
 import (
 	"cmp"
@@ -10,6 +10,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
@@ -364,7 +365,7 @@ func formatAge(d time.Duration) string {
 	} else if d >= 2*time.Hour {
 		n, unit = int(d/time.Hour), "hour"
 	}
-	return fmt.Sprintf("%d %s", n, plural(unit, n))
+	return fmt.Sprintf("%d %s", n, form.Plural(unit, n))
 }
 
 // checkCertificates lists the certificates that expire soon, or else the next expiration.

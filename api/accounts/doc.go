@@ -1,0 +1,2 @@
+// Package accounts implements the calls for accounts (tenants): their creation, quotas, aliases and deletion.
+package accounts

@@ -1,0 +1,2 @@
+// Package logsearch implements searches of the audit log, and authorizes searches of the access log.
+package logsearch
