@@ -8,8 +8,8 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/ldapsync"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
@@ -40,7 +40,7 @@ func TestServiceAccountsOfPeopleFollowTheDirectory(t *testing.T) {
 	review := func(late bool) {
 		t.Helper()
 		if late {
-			w.pass(entity.DirectoryLease + time.Second)
+			w.pass(ldapsync.DirectoryLease + time.Second)
 		}
 		if err := w.checkDirectory(account); err != nil {
 			t.Fatal(err)

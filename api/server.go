@@ -8,8 +8,8 @@ import (
 
 	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/ldapsync"
 	"github.com/doorward/doorward/api/minio"
 	"github.com/doorward/doorward/api/provision"
 	"github.com/doorward/doorward/iam"
@@ -36,16 +36,16 @@ func New(c call.Config) (*Server, error) {
 	return s, err
 }
 
-// CheckDirectory is [entity.CheckDirectory].
+// CheckDirectory is [ldapsync.CheckDirectory].
 func (s *Server) CheckDirectory(ctx context.Context, account iam.AccountID, since time.Time) error {
-	return entity.CheckDirectory(ctx, s.node, account, since)
+	return ldapsync.CheckDirectory(ctx, s.node, account, since)
 }
 
 // Settle runs the follow-up steps that are outstanding because time has passed, or a node crashed after a commit.
 func (s *Server) Settle(ctx context.Context) error { return s.node.Settle(ctx) }
 
 // DirectoryAccounts returns the accounts that have a directory or LDAP users.
-func (s *Server) DirectoryAccounts() []iam.AccountID { return entity.DirectoryAccounts(s.node) }
+func (s *Server) DirectoryAccounts() []iam.AccountID { return ldapsync.DirectoryAccounts(s.node) }
 
 // ServeHTTP serves one request: health and metrics to anybody, all else to whom
 // has signed it.

@@ -3,7 +3,6 @@ package entity
 import (
 	"errors"
 	"log/slog"
-	"maps"
 	"slices"
 
 	"github.com/doorward/doorward/api/call"
@@ -11,30 +10,6 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
-
-// DirectoryAccounts returns the accounts that have an LDAP directory or LDAP users, and logs configured accounts that do not exist.
-func DirectoryAccounts(n *call.Node) (accounts []iam.AccountID) {
-	v := n.Store.View()
-	for _, id := range slices.Sorted(maps.Keys(n.Directories())) {
-		if _, exists := v.Account(id); exists || id == v.Store().Account {
-			accounts = append(accounts, id)
-		} else {
-			n.Log.Warn("LDAP directory of an account that does not exist", slog.String("account", string(id)))
-		}
-	}
-	for c := range v.Table(iam.TableUsers) {
-		if c.User.DN != "" && c.User.Status == iam.Active {
-			accounts = append(accounts, c.User.Account)
-		}
-	}
-	for s := range v.Sessions("") {
-		if s.Kind == iam.SessionFederated && s.Entry() != "" {
-			accounts = append(accounts, s.Parent.Account)
-		}
-	}
-	slices.Sort(accounts)
-	return slices.Compact(accounts)
-}
 
 // ErrDirectory does not reveal whether the name or the password was wrong.
 var ErrDirectory = iam.Errorf(iam.AccessDenied, "The LDAP user name or password is incorrect, or no policy is mapped to the user or its groups.")
@@ -54,7 +29,7 @@ func MappedPolicies(n *call.Node, v *state.View, account iam.AccountID, person l
 	for _, dn := range person.Groups {
 		entries[ldap.Folded(dn)] = true
 	}
-	for g := range directoryGroups(v, account) {
+	for g := range DirectoryGroups(v, account) {
 		if entries[ldap.Folded(g.DN)] || g.UUID != "" && slices.Contains(person.IDs, g.UUID) {
 			arns = append(arns, g.Attached...)
 		}

@@ -21,8 +21,8 @@ import (
 // An LDAP entry with policies attached in the store is represented by a group that has the entry's DN. Its
 // policies are thus attached, counted and protected from deletion like those of any group.
 
-// directoryGroups yields the groups of an account that represent LDAP entries.
-func directoryGroups(v *state.View, account iam.AccountID) iter.Seq[*iam.Group] {
+// DirectoryGroups yields the groups of an account that represent LDAP entries.
+func DirectoryGroups(v *state.View, account iam.AccountID) iter.Seq[*iam.Group] {
 	return func(yield func(*iam.Group) bool) {
 		for g := range v.Groups(account, "") {
 			if g.DN != "" && !yield(g) {
@@ -33,7 +33,7 @@ func directoryGroups(v *state.View, account iam.AccountID) iter.Seq[*iam.Group] 
 }
 
 func MappedDNs(v *state.View, account iam.AccountID) (dns []string) {
-	for g := range directoryGroups(v, account) {
+	for g := range DirectoryGroups(v, account) {
 		dns = append(dns, g.DN)
 	}
 	return dns
@@ -51,7 +51,7 @@ func Mapping(c *call.Call, directory nodeapi.Directory) []v1.EntryPolicy {
 			all = append(all, m)
 		}
 	}
-	for g := range directoryGroups(c.View, c.Caller.Account) {
+	for g := range DirectoryGroups(c.View, c.Caller.Account) {
 		for _, arn := range g.Attached {
 			all = append(all, v1.EntryPolicy{DN: g.DN, Policy: LastSegment(arn), ARN: arn})
 		}
@@ -71,8 +71,8 @@ func checkEntryChange(c *call.Call, in *v1.EntryChange) error {
 // entryGroup returns the group that represents an LDAP entry, if the caller has the permission on it. A group
 // that is not stored yet has no ID.
 func entryGroup(c *call.Call, permission, dn string) (*iam.Group, error) {
-	g := &iam.Group{Account: c.Caller.Account, Name: entryName(dn), Path: ldapUserPath, DN: dn}
-	for known := range directoryGroups(c.View, g.Account) {
+	g := &iam.Group{Account: c.Caller.Account, Name: EntryName(dn), Path: ldapUserPath, DN: dn}
+	for known := range DirectoryGroups(c.View, g.Account) {
 		if ldap.Folded(known.DN) == ldap.Folded(dn) {
 			g = known
 		}
@@ -88,8 +88,8 @@ func entryGroup(c *call.Call, permission, dn string) (*iam.Group, error) {
 
 var errNoDirectory = iam.Errorf(iam.InvalidInput, "This account has no LDAP directory. The operator of the store can configure one with the node settings ldap.*.")
 
-// entryName returns the group name for an LDAP entry: its DN if that is a valid name, or else a sanitized DN with a hash.
-func entryName(dn string) string {
+// EntryName returns the group name for an LDAP entry: its DN if that is a valid name, or else a sanitized DN with a hash.
+func EntryName(dn string) string {
 	name := strings.Map(func(r rune) rune {
 		if r < 128 && form.NameChars(string(r)) {
 			return r

@@ -2,14 +2,12 @@ package entity
 
 import (
 	"cmp"
-	"context"
-	"errors"
+	"slices"
 	"strings"
 	"time"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/ldap"
-	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
@@ -17,7 +15,7 @@ import (
 )
 
 // An LDAP user gets a shadow user with the mapped policies at the first sign-in. It owns the user's service accounts and access
-// requests, and is what an administrator disables. [CheckDirectory] keeps it synchronized with the directory.
+// requests, and is what an administrator disables. [ldapsync.CheckDirectory] keeps it synchronized with the directory.
 
 // ldapUserPath is the path of the shadow users of LDAP users.
 const ldapUserPath = "/ldap/"
@@ -151,7 +149,7 @@ func unlessRejected(c *call.Call, commands ...iam.Command) []iam.Command {
 func syncLDAPUser(c *call.Call, person ldap.Person, arns []iam.ARN) (commands []iam.Command) {
 	old, exists := c.View.User(c.Caller.Account, person.Name)
 	if exists && IsSameEntry(c.View, old, person) {
-		if u := withEntry(c.View, old, person, arns); old.Left || !isInSync(old, &u) {
+		if u := WithEntry(c.View, old, person, arns); old.Left || !IsInSync(old, &u) {
 			return []iam.Command{iam.KeepPerson{User: u}}
 		}
 		return nil
@@ -160,7 +158,7 @@ func syncLDAPUser(c *call.Call, person ldap.Person, arns []iam.ARN) (commands []
 		commands = append(commands, iam.DeleteUser{User: old.Ref(), Cascade: true})
 	}
 	u := iam.User{Account: c.Caller.Account, Name: person.Name, Path: ldapUserPath, ID: c.NewUniqueID("AIDA"), Created: c.Now, Status: iam.Active}
-	return append(commands, iam.KeepPerson{User: withEntry(c.View, &u, person, arns)})
+	return append(commands, iam.KeepPerson{User: WithEntry(c.View, &u, person, arns)})
 }
 
 // maxClockSkew is the tolerance between the clocks of a directory and the store.
@@ -176,8 +174,8 @@ func IsSameEntry(v *state.View, u *iam.User, person ldap.Person) bool {
 	return !isNewer && u.IsOfEntry(person.DN, person.Digest())
 }
 
-// withEntry returns a user with access, and with everything that comes from its entry.
-func withEntry(v *state.View, u *iam.User, person ldap.Person, arns []iam.ARN) iam.User {
+// WithEntry returns a user with access, and with everything that comes from its entry.
+func WithEntry(v *state.View, u *iam.User, person ldap.Person, arns []iam.ARN) iam.User {
 	now := *u
 	now.DN, now.Attached, now.Left = person.DN, arns, false
 	now.Tags = released.WithPOSIX(nil, filterPOSIX(v, u.Account, person.POSIX))
@@ -190,30 +188,8 @@ func withEntry(v *state.View, u *iam.User, person ldap.Person, arns []iam.ARN) i
 	return now
 }
 
-// saveShadowUser updates a shadow user on behalf of the store. It does not recreate a user that was deleted concurrently.
-func saveShadowUser(ctx context.Context, n *call.Node, u iam.User) (err error) {
-	for range saveAttempts {
-		v := n.Store.View()
-		if now, ok := v.User(u.Account, u.Name); !ok || now.ID != u.ID {
-			return nil
-		}
-		seen := call.Parts(v, []authz.Record{{Table: iam.TableUsers, Account: u.Account, Name: u.Name}})
-		err = proposeAsStore(ctx, n, v, iam.Guarded{Parts: seen, Command: iam.KeepPerson{User: u}})
-		if !errors.Is(err, &iam.Error{Code: iam.ConcurrentModification}) {
-			break
-		}
-	}
-	return err
-}
-
-// saveAttempts is the maximum number of attempts to save a user that is being changed concurrently.
-const saveAttempts = 5
-
-// proposeAsStore proposes a command on behalf of the store itself.
-func proposeAsStore(ctx context.Context, n *call.Node, v *state.View, c iam.Command) error {
-	result, err := n.Store.Propose(ctx, iam.Envelope{Command: c, Actor: v.Store().Account.Root(), Time: iam.At(n.Now())})
-	if err == nil && result.Err != nil {
-		return result.Err
-	}
-	return err
+// IsInSync reports whether a stored LDAP user has everything that comes from the directory.
+func IsInSync(stored, now *iam.User) bool {
+	return stored.DN == now.DN && stored.UUID == now.UUID && released.Entry(stored) == released.Entry(now) &&
+		slices.Equal(stored.Attached, now.Attached) && released.HasSamePOSIX(stored, now)
 }

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/ldapsync"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -50,7 +50,7 @@ func (c *checker) checkDirectories() {
 			last = "the last complete check of its users was at " + check.Completed.ISO()
 		}
 		switch {
-		case d.check != nil && age > entity.DirectoryLease && check.Problem != "":
+		case d.check != nil && age > ldapsync.DirectoryLease && check.Problem != "":
 			c.add(component, name, v1.StateOutage, "%s, so unconfirmed users are suspended: %s", last, check.Problem)
 		case d.probe != nil:
 			c.add(component, name, v1.StateWarning, "logins fail, and no user is offboarded: %v; %s", d.probe, last)

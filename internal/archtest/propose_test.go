@@ -12,12 +12,12 @@ import (
 // unguarded are the functions that propose a command to the store directly, each with the reason. Only the first passes package
 // guard. A handler uses call.Call.Propose or call.Plan instead.
 var unguarded = map[string]string{
-	"api/call.proposeOnce":      "the guard has authorized the command",
-	"api/call.Run":              "the leader's follow-up steps, which only revoke access",
-	"api/entity.proposeAsStore": "the leader's check of LDAP users",
-	"store.addBuiltins":         "the leader adds the built-in policies of a new release",
-	"api/audit.Append":          "audit records, which change no record of the state",
-	"api/audit.send":            "likewise",
+	"api/call.proposeOnce":        "the guard has authorized the command",
+	"api/call.Run":                "the leader's follow-up steps, which only revoke access",
+	"api/ldapsync.proposeAsStore": "the leader's check of LDAP users",
+	"store.addBuiltins":           "the leader adds the built-in policies of a new release",
+	"api/audit.Append":            "audit records, which change no record of the state",
+	"api/audit.send":              "likewise",
 }
 
 // belowTheAPI are the packages that implement the store, or drive one without an API. They propose the cluster's own commands.

@@ -10,8 +10,8 @@ import (
 
 	goldap "github.com/go-ldap/ldap/v3"
 
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/ldap/slapdtest"
+	"github.com/doorward/doorward/api/ldapsync"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -174,7 +174,7 @@ func loseAccessWithTheLease(n *tenant, d *directory, ann, _ string) {
 	n.check(n.checkDirectory())
 	d.connect(n, "wrong")
 	for _, works := range []bool{true, false} {
-		n.pass(entity.DirectoryLease/2 + time.Minute)
+		n.pass(ldapsync.DirectoryLease/2 + time.Minute)
 		if n.checkDirectory() == nil {
 			n.t.Error("the check of a directory that rejects the lookup account is complete")
 		}

@@ -1,4 +1,4 @@
-package entity
+package ldapsync
 
 import (
 	"cmp"
@@ -6,12 +6,12 @@ import (
 	"errors"
 	"fmt"
 	"log/slog"
-	"slices"
 	"strings"
 	"time"
 
 	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/ldap"
 	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/settle"
@@ -96,7 +96,7 @@ func (c *directoryCheck) checkMapping() {
 		c.unreachable, c.incomplete = err, err
 		return
 	}
-	for g := range directoryGroups(c.view, c.account) {
+	for g := range entity.DirectoryGroups(c.view, c.account) {
 		switch entry, err := c.directory.Locate(c.ctx, g.DN, g.UUID); {
 		case errors.Is(err, ldap.ErrNoEntry):
 			missing = append(missing, g.DN)
@@ -107,7 +107,7 @@ func (c *directoryCheck) checkMapping() {
 		case c.view.Level() >= iam.AncestryLevel && (entry.DN != g.DN || entry.UUID != g.UUID):
 			change := iam.UpdateGroup{Group: g.Ref(), DN: entry.DN, UUID: entry.UUID}
 			if entry.DN != g.DN {
-				change.NewName = entryName(entry.DN)
+				change.NewName = entity.EntryName(entry.DN)
 			}
 			c.problem = cmp.Or(c.problem, proposeAsStore(c.ctx, c.node, c.view, change))
 		}
@@ -127,7 +127,7 @@ func (c *directoryCheck) checkUsers() {
 		if isKnown && !u.IsDisabled() && u.UUID != "" && ancestry.IsPersonDisabled(c.view, u) {
 			now = suspended(u)
 		}
-		if !isKnown || now.Left == u.Left && isInSync(u, &now) {
+		if !isKnown || now.Left == u.Left && entity.IsInSync(u, &now) {
 			continue
 		}
 		if c.changed = append(c.changed, now); settle.MayAllowMore(c.view, u.Attached, now.Attached) {
@@ -175,14 +175,14 @@ func (c *directoryCheck) refresh(u *iam.User) (now iam.User, isKnown bool) {
 			return now, false
 		}
 	}
-	if err != nil || !IsSameEntry(c.view, u, person) {
+	if err != nil || !entity.IsSameEntry(c.view, u, person) {
 		return suspended(u), true
 	}
-	arns, err := MappedPolicies(c.node, c.view, u.Account, person)
+	arns, err := entity.MappedPolicies(c.node, c.view, u.Account, person)
 	if err != nil || len(arns) == 0 {
 		return suspended(u), true
 	}
-	return withEntry(c.view, u, person, arns), true
+	return entity.WithEntry(c.view, u, person, arns), true
 }
 
 // suspended returns an LDAP user without access. A user that an administrator has disabled stays so.
@@ -242,10 +242,4 @@ func (c *directoryCheck) suspend(name string) error {
 		return nil
 	}
 	return saveShadowUser(c.ctx, c.node, suspended(u))
-}
-
-// isInSync reports whether a stored LDAP user has everything that comes from the directory.
-func isInSync(stored, now *iam.User) bool {
-	return stored.DN == now.DN && stored.UUID == now.UUID && released.Entry(stored) == released.Entry(now) &&
-		slices.Equal(stored.Attached, now.Attached) && released.HasSamePOSIX(stored, now)
 }

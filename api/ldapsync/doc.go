@@ -1,0 +1,3 @@
+// Package ldapsync implements the directory check: the leader compares LDAP users and their sessions with the directory, and
+// suspends the users who have lost access.
+package ldapsync
