@@ -8,6 +8,7 @@ import (
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/guard"
+	"github.com/doorward/doorward/api/idp"
 	"github.com/doorward/doorward/api/inspect"
 	"github.com/doorward/doorward/api/session"
 	"github.com/doorward/doorward/authz/sigv4"
@@ -236,16 +237,16 @@ var policyActions = []action{
 }
 
 var providerActions = []action{
-	writes("CreateOpenIDConnectProvider", entity.NewProvider, entity.CreateProvider, entity.ProviderURL, entity.ClientIDList, entity.ThumbprintList, entity.ProviderTags),
-	reads("GetOpenIDConnectProvider", entity.TheProvider, entity.GetProvider, entity.ProviderARN),
-	reads("ListOpenIDConnectProviders", nil, entity.ListProviders),
-	writes("DeleteOpenIDConnectProvider", entity.TheProvider, entity.DeleteProvider, entity.ProviderARN),
-	writes("AddClientIDToOpenIDConnectProvider", entity.TheProvider, entity.AddClientID, entity.ProviderARN, entity.ClientID),
-	writes("RemoveClientIDFromOpenIDConnectProvider", entity.TheProvider, entity.RemoveClientID, entity.ProviderARN, entity.ClientID),
-	writes("UpdateOpenIDConnectProviderThumbprint", entity.TheProvider, entity.UpdateThumbprints, entity.ProviderARN, entity.ThumbprintList),
-	writes("TagOpenIDConnectProvider", entity.TheProvider, entity.TagProvider, entity.ProviderARN, entity.ProviderTags.Required()),
-	writes("UntagOpenIDConnectProvider", entity.TheProvider, entity.UntagProvider, entity.ProviderARN, form.TagKeys),
-	reads("ListOpenIDConnectProviderTags", entity.TheProvider, entity.ListProviderTags, entity.ProviderARN, form.Marker, form.MaxItems),
+	writes("CreateOpenIDConnectProvider", idp.NewProvider, idp.CreateProvider, idp.ProviderURL, idp.ClientIDList, idp.ThumbprintList, idp.ProviderTags),
+	reads("GetOpenIDConnectProvider", idp.TheProvider, idp.GetProvider, idp.ProviderARN),
+	reads("ListOpenIDConnectProviders", nil, idp.ListProviders),
+	writes("DeleteOpenIDConnectProvider", idp.TheProvider, idp.DeleteProvider, idp.ProviderARN),
+	writes("AddClientIDToOpenIDConnectProvider", idp.TheProvider, idp.AddClientID, idp.ProviderARN, idp.ClientID),
+	writes("RemoveClientIDFromOpenIDConnectProvider", idp.TheProvider, idp.RemoveClientID, idp.ProviderARN, idp.ClientID),
+	writes("UpdateOpenIDConnectProviderThumbprint", idp.TheProvider, idp.UpdateThumbprints, idp.ProviderARN, idp.ThumbprintList),
+	writes("TagOpenIDConnectProvider", idp.TheProvider, idp.TagProvider, idp.ProviderARN, idp.ProviderTags.Required()),
+	writes("UntagOpenIDConnectProvider", idp.TheProvider, idp.UntagProvider, idp.ProviderARN, form.TagKeys),
+	reads("ListOpenIDConnectProviderTags", idp.TheProvider, idp.ListProviderTags, idp.ProviderARN, form.Marker, form.MaxItems),
 }
 
 var profileActions = []action{

@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/guard"
 	"github.com/doorward/doorward/api/history"
+	"github.com/doorward/doorward/api/idp"
 	"github.com/doorward/doorward/api/importexport"
 	"github.com/doorward/doorward/api/inspect"
 	"github.com/doorward/doorward/api/logsearch"
@@ -68,14 +69,14 @@ var v1Routes = []route{
 	serve(v1.ListSignIn, session.ListSignIn).unsigned(),
 	serveWithBody(v1.StartSignIn, session.StartSignIn).unsigned(),
 	serveWithBody(v1.FinishSignIn, session.FinishSignIn).unsigned().basedOn(guard.SignIn),
-	serve(v1.ListIdentityProviders, session.ListIdentityProviders),
-	serve(v1.AllowProvider, session.AllowProvider).about(entity.TheProvider),
-	serveWithBody(v1.AllowSignIn, session.AllowSignIn).about(entity.TheProvider),
-	serveWithBody(v1.TrySignIn, session.TrySignIn).about(entity.TheProvider),
-	serve(v1.EndSignIn, session.EndSignIn).about(entity.TheProvider),
-	serveWithBody(v1.SetProviderMFA, session.SetProviderMFA).about(entity.TheProvider),
-	serveWithBody(v1.SetProviderPOSIX, session.SetProviderPOSIX).about(entity.TheProvider),
-	serve(v1.DeleteProviderPOSIX, session.DeleteProviderPOSIX).about(entity.TheProvider),
+	serve(v1.ListIdentityProviders, idp.ListIdentityProviders),
+	serve(v1.AllowProvider, idp.AllowProvider).about(idp.TheProvider),
+	serveWithBody(v1.AllowSignIn, idp.AllowSignIn).about(idp.TheProvider),
+	serveWithBody(v1.TrySignIn, session.TrySignIn).about(idp.TheProvider),
+	serve(v1.EndSignIn, idp.EndSignIn).about(idp.TheProvider),
+	serveWithBody(v1.SetProviderMFA, idp.SetProviderMFA).about(idp.TheProvider),
+	serveWithBody(v1.SetProviderPOSIX, idp.SetProviderPOSIX).about(idp.TheProvider),
+	serve(v1.DeleteProviderPOSIX, idp.DeleteProviderPOSIX).about(idp.TheProvider),
 	serveWithBody(v1.AttachToEntry, entity.AttachToEntry).selfAuthorized(),
 	serveWithBody(v1.DetachFromEntry, entity.DetachFromEntry).selfAuthorized(),
 	serve(v1.GetCaller, inspect.GetCaller),

@@ -35,29 +35,12 @@ func ParsePOSIXRange(in *v1.POSIXRange) (*iam.POSIXRange, error) {
 	return &r, nil
 }
 
-// ParsePOSIXSource validates the claims and the range in a request.
-func ParsePOSIXSource(in *v1.POSIXSource) (*iam.POSIXSource, error) {
-	r, err := ParsePOSIXRange(&v1.POSIXRange{UIDs: in.UIDs, GIDs: in.GIDs})
-	if err != nil {
-		return nil, err
-	}
-	return &iam.POSIXSource{UID: cmp.Or(in.UIDClaim, iam.DefaultUIDName), GID: cmp.Or(in.GIDClaim, iam.DefaultGIDName), Range: *r}, nil
-}
-
 // DescribePOSIXRange returns a range for a response, or nil for nil.
 func DescribePOSIXRange(r *iam.POSIXRange) *v1.POSIXRange {
 	if r == nil {
 		return nil
 	}
 	return &v1.POSIXRange{UIDs: r.UIDs.String(), GIDs: r.GIDs.String()}
-}
-
-// DescribePOSIXSource returns a source for a response, or nil for nil.
-func DescribePOSIXSource(s *iam.POSIXSource) *v1.POSIXSource {
-	if s == nil {
-		return nil
-	}
-	return &v1.POSIXSource{UIDClaim: s.UID, GIDClaim: s.GID, UIDs: s.Range.UIDs.String(), GIDs: s.Range.GIDs.String()}
 }
 
 // SignInPOSIX returns the ids for a user who is signing in to the caller's account. ids and problem are the results of

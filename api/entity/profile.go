@@ -164,5 +164,5 @@ func ListProfileTags(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tagPage(c, p.Tags)
+	return TagPage(c, p.Tags)
 }

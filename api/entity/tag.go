@@ -53,11 +53,11 @@ func ListTags(k iam.Kind) func(*call.Call) (any, error) {
 		if err != nil {
 			return nil, err
 		}
-		return tagPage(c, tags)
+		return TagPage(c, tags)
 	}
 }
 
-func tagPage(c *call.Call, tags []iam.Tag) (any, error) {
+func TagPage(c *call.Call, tags []iam.Tag) (any, error) {
 	shown, end, err := call.PagedSlice(c, tags, func(t iam.Tag) string { return t.Key }, call.Every)
 	return struct {
 		Tags form.ListOf[form.TagXML]

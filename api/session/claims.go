@@ -9,15 +9,13 @@ import (
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/oidc"
-	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
 )
 
-// This file applies the claims that limit a session, show multi-factor authentication or hold POSIX ids, and configures a provider
-// for the last two.
+// This file applies the claims that limit a session, show multi-factor authentication or hold POSIX ids.
 
 var errRoleNotClaimed = iam.Errorf(form.InvalidIdentity, "The target role ARN is not present in the roles claim of the identity token (%s).", oidc.RolesClaim)
 
@@ -85,35 +83,4 @@ func warnUnknownClaims(c *call.Call, id webIdentity) {
 	names := fmt.Sprintf("%.100q", unknown[:min(len(unknown), maxUnknownClaims)])
 	c.Warnings = append(c.Warnings, "The token has claims for AWS that Doorward ignores: "+names+". A restriction in them does not apply to this session.")
 	c.Node.Log.Warn("a token has unknown claims for AWS, which are ignored", "provider", id.issuer, "claims", names)
-}
-
-// SetProviderMFA sets the values of the claim amr that count as multi-factor authentication.
-func SetProviderMFA(c *call.Call, in *v1.ProviderMFA) (*v1.Done, error) {
-	return updateClaims(c, iam.UpdateProvider{SetMFA: true, MFA: slices.Compact(slices.Sorted(slices.Values(in.Methods)))})
-}
-
-// SetProviderPOSIX makes a provider's tokens supply POSIX ids.
-func SetProviderPOSIX(c *call.Call, in *v1.POSIXSource) (*v1.Done, error) {
-	source, err := entity.ParsePOSIXSource(in)
-	if err != nil {
-		return nil, err
-	}
-	return updateClaims(c, iam.UpdateProvider{SetPOSIX: true, POSIX: source})
-}
-
-// DeleteProviderPOSIX stops a provider's tokens from supplying POSIX ids.
-func DeleteProviderPOSIX(c *call.Call) (*v1.Done, error) {
-	return updateClaims(c, iam.UpdateProvider{SetPOSIX: true})
-}
-
-func updateClaims(c *call.Call, change iam.UpdateProvider) (*v1.Done, error) {
-	p, err := entity.Provider(c, entity.NoProvider)
-	if err != nil {
-		return nil, err
-	}
-	if err := entity.CheckFederationLevel(c, "MFA and POSIX claims"); err != nil {
-		return nil, err
-	}
-	change.Provider = p.Ref()
-	return nil, c.Propose(change)
 }

@@ -6,8 +6,8 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/idp"
 	"github.com/doorward/doorward/api/oidc"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
@@ -43,7 +43,7 @@ func providerFor(c *call.Call, in *v1.SignInAttempt, needed ...string) (*iam.Pro
 			return nil, iam.Errorf(iam.InvalidInput, "The sign-in is incomplete. Start again on the sign-in page.")
 		}
 	}
-	p, ok := c.View.Provider(in.Provider.Account(), entity.ProviderOf(in.Provider))
+	p, ok := c.View.Provider(in.Provider.Account(), idp.ProviderOf(in.Provider))
 	if !ok || p.ARN() != in.Provider || p.SignIn == nil {
 		return nil, iam.Errorf(iam.AccessDenied, "Console sign-in is not enabled for this identity provider. An administrator can enable it on the page Identity providers.")
 	}
@@ -59,17 +59,13 @@ func providerFor(c *call.Call, in *v1.SignInAttempt, needed ...string) (*iam.Pro
 // maxAttempt is the maximum length of a sign-in parameter, in bytes. Entra ID codes exceed 1,000 bytes.
 const maxAttempt = 8192
 
-func issuerOf(p *iam.Provider) oidc.Issuer {
-	return oidc.Issuer{URL: p.URL, Thumbprints: p.Thumbprints}
-}
-
 // StartSignIn returns the provider's authorization URL for the browser to open.
 func StartSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignInAddress, error) {
 	p, err := providerFor(c, in, in.State, in.Nonce, in.Challenge)
 	if err != nil {
 		return nil, err
 	}
-	endpoints, err := c.Node.Identity.Discover(c.Context, issuerOf(p), c.Now.Go())
+	endpoints, err := c.Node.Identity.Discover(c.Context, idp.IssuerOf(p), c.Now.Go())
 	if err != nil {
 		return nil, reportSignInError(c, p, err)
 	}
@@ -142,7 +138,9 @@ func redeemCode(c *call.Call, in *v1.SignInAttempt) (*signIn, error) {
 		}
 		code.Secret = string(secret)
 	}
-	tokens, err := call.Once(c, "redeem the code", func() (oidc.Tokens, error) { return c.Node.Identity.Redeem(c.Context, issuerOf(p), code, c.Now.Go()) })
+	tokens, err := call.Once(c, "redeem the code", func() (oidc.Tokens, error) {
+		return c.Node.Identity.Redeem(c.Context, idp.IssuerOf(p), code, c.Now.Go())
+	})
 	if err != nil {
 		return nil, reportSignInError(c, p, err)
 	}
@@ -153,7 +151,7 @@ func redeemCode(c *call.Call, in *v1.SignInAttempt) (*signIn, error) {
 	if in.Reauthenticate && s.id.token.HasOldAuthentication() {
 		return nil, iam.Errorf(iam.AccessDenied, "%s did not authenticate you again: the claim auth_time is more than %.0f minutes old. Sign out there, and try again.", p.SignIn.Name, oidc.MaxAuthAge.Minutes())
 	}
-	if s.endpoints, err = c.Node.Identity.Discover(c.Context, issuerOf(p), c.Now.Go()); err != nil {
+	if s.endpoints, err = c.Node.Identity.Discover(c.Context, idp.IssuerOf(p), c.Now.Go()); err != nil {
 		return nil, reportSignInError(c, p, err)
 	}
 	if s.userInfoProblem = addUserInfo(c, s, tokens); s.userInfoProblem != nil {
@@ -192,17 +190,6 @@ func reportSignInError(c *call.Call, p *iam.Provider, err error) error {
 		return iam.Errorf(iam.AccessDenied, "%s rejected the console's request (%s). An administrator must check that the client ID, client secret and address match those at the provider.", p.SignIn.Name, refused)
 	}
 	return iam.Errorf(iam.ServiceUnavailable, "%s cannot be reached from the store, or returned an invalid response. Try again, or sign in with an access key. Administrators can see the reason on the page Identity providers.", p.SignIn.Name)
-}
-
-// signInPage returns the console URL at which users sign in with a provider.
-func signInPage(c *call.Call, p *iam.Provider) string {
-	if len(p.SignIn.Addresses) == 0 {
-		return ""
-	}
-	if a, ok := c.View.Account(p.Account); ok && a.ID != c.View.Store().Account {
-		return p.SignIn.Addresses[0] + "?account=" + url.QueryEscape(a.Name)
-	}
-	return p.SignIn.Addresses[0]
 }
 
 // rolesFor returns the roles in the provider's account that an identity is allowed to assume.

@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/idp"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
@@ -18,7 +19,7 @@ import (
 // is not granted. It starts no session and does not return the token. Reasons quote trust policies, so only the roles that the
 // caller is allowed to read are listed.
 func TrySignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignInTrial, error) {
-	p, err := entity.Provider(c, entity.NoProvider)
+	p, err := idp.Provider(c, idp.NoProvider)
 	if err != nil {
 		return nil, err
 	}

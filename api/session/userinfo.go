@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/idp"
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
@@ -32,7 +33,7 @@ func addUserInfo(c *call.Call, s *signIn, tokens oidc.Tokens) error {
 	if !s.endpoints.HasUserInfo() || c.View.Level() < iam.SignInLevel {
 		return nil
 	}
-	claims, err := c.Node.Identity.UserInfo(c.Context, issuerOf(s.provider), s.id.token, tokens.Access, c.Now.Go())
+	claims, err := c.Node.Identity.UserInfo(c.Context, idp.IssuerOf(s.provider), s.id.token, tokens.Access, c.Now.Go())
 	if err != nil {
 		return err
 	}
@@ -78,7 +79,7 @@ func checkUserInfo(c *call.Call, role *iam.Role, id webIdentity, p *iam.Provider
 	if claim == "" {
 		return nil
 	}
-	if endpoints, err := c.Node.Identity.Discover(c.Context, issuerOf(p), c.Now.Go()); err == nil && !endpoints.HasUserInfo() {
+	if endpoints, err := c.Node.Identity.Discover(c.Context, idp.IssuerOf(p), c.Now.Go()); err == nil && !endpoints.HasUserInfo() {
 		return nil
 	}
 	return iam.Errorf(form.InvalidIdentity, "The trust policy of the role restricts access by the claim %s, which the token does not have and the provider's UserInfo may have. "+

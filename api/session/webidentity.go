@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/guard"
+	"github.com/doorward/doorward/api/idp"
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
@@ -237,7 +238,7 @@ func trustsAnyProvider(c *call.Call, role *iam.Role) bool {
 	for _, st := range policy.ParseStored([]byte(role.Trust), policy.Trust).Statements {
 		for _, p := range st.Principals.List {
 			arn := iam.ARN(p.Value)
-			if _, exists := c.View.Provider(arn.Account(), entity.ProviderOf(arn)); exists && p.Type == policy.Federated {
+			if _, exists := c.View.Provider(arn.Account(), idp.ProviderOf(arn)); exists && p.Type == policy.Federated {
 				return true
 			}
 		}
@@ -263,7 +264,7 @@ func claimed(c *call.Call, role *iam.Role, id webIdentity, provider *iam.Provide
 // proved asks the provider's keys, once the store may connect to it.
 func proved(c *call.Call, id webIdentity, provider *iam.Provider) error {
 	if provider.Pending {
-		return iam.Errorf(iam.AccessDenied, "%s", entity.MustAllow(provider))
+		return iam.Errorf(iam.AccessDenied, "%s", idp.MustAllow(provider))
 	}
 	err := c.Node.Identity.Verify(c.Context, id.token, oidc.Issuer{URL: provider.URL, Thumbprints: provider.Thumbprints}, c.Now.Go())
 	var expired *oidc.ExpiredError

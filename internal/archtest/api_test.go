@@ -13,7 +13,7 @@ var rooms = [][]string{
 	{"api/guard", "api/settle"},
 	{"api/call"},
 	{"api/entity"},
-	{"api/ldapsync"},
+	{"api/idp", "api/ldapsync"},
 	{"api/session", "api/importexport", "api/inspect", "api/accounts", "api/clusteradmin", "api/logsearch", "api/status", "api/usage", "api/history", "api/bucket", "api/provision", "api/approval", "api/quarantine", "api/traffic"},
 	{"api"},
 }

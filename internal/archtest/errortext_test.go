@@ -14,7 +14,7 @@ import (
 // readErrorText lists the files that search the text of an error, each with its source. Doorward's own errors have an iam.Reason.
 var readErrorText = map[string]string{
 	"api/call/request.go":       "encoding/json",
-	"api/entity/provider.go":    "net and crypto/tls, to quote them",
+	"api/idp/provider.go":       "net and crypto/tls, to quote them",
 	"api/notify/post.go":        "net/http",
 	"cluster/gossip.go":         "the previous error, to log it only once",
 	"cluster/peer/proposals.go": "net/rpc",

@@ -1,4 +1,4 @@
-package entity
+package idp
 
 import (
 	"cmp"
@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/authz"
@@ -271,7 +272,7 @@ func ListProviderTags(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
-	return tagPage(c, p.Tags)
+	return entity.TagPage(c, p.Tags)
 }
 
 // checkExactTags is CheckTags for providers, whose tag keys keep their case apart.

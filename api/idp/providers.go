@@ -1,4 +1,4 @@
-package session
+package idp
 
 import (
 	"cmp"
@@ -8,6 +8,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/oidc"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -17,8 +18,8 @@ func ListIdentityProviders(c *call.Call) (*v1.IdentityProviders, error) {
 	answer, shown := &v1.IdentityProviders{Providers: []v1.Provider{}}, []*v1.Provider(nil)
 	var asking sync.WaitGroup
 	for p := range c.View.Providers(c.Caller.Account, "") {
-		x := &v1.Provider{ARN: p.ARN(), URL: c.Node.Identity.Address(issuerOf(p)), Clients: p.ClientIDs, Pending: p.Pending}
-		x.MFA, x.POSIX = append([]string{}, p.MFA...), entity.DescribePOSIXSource(p.POSIX)
+		x := &v1.Provider{ARN: p.ARN(), URL: c.Node.Identity.Address(IssuerOf(p)), Clients: p.ClientIDs, Pending: p.Pending}
+		x.MFA, x.POSIX = append([]string{}, p.MFA...), DescribePOSIXSource(p.POSIX)
 		if p.SignIn != nil {
 			x.SignIn = &v1.SignIn{Name: p.SignIn.Name, ClientID: p.SignIn.Client, HasSecret: len(p.SignIn.Secret) > 0, Scopes: p.SignIn.Scopes, Addresses: p.SignIn.Addresses, SignOut: p.SignOut}
 			x.Page = signInPage(c, p)
@@ -31,7 +32,7 @@ func ListIdentityProviders(c *call.Call) (*v1.IdentityProviders, error) {
 		}
 	}
 	if directory := c.Node.Directory(c.Caller.Account); directory != nil {
-		answer.Directory = &v1.Directory{Mapping: entity.Mapping(c, directory), POSIX: entity.DescribePOSIXSource(directory.POSIXSource())}
+		answer.Directory = &v1.Directory{Mapping: entity.Mapping(c, directory), POSIX: DescribePOSIXSource(directory.POSIXSource())}
 		asking.Go(func() {
 			missing, err := directory.Check(c.Context, entity.MappedDNs(c.View, c.Caller.Account)...)
 			if answer.Directory.Missing = missing; err != nil {
@@ -48,12 +49,12 @@ func ListIdentityProviders(c *call.Call) (*v1.IdentityProviders, error) {
 
 // AllowProvider allows the store to connect to a provider that a tenant has registered.
 func AllowProvider(c *call.Call) (*v1.Done, error) {
-	p, err := entity.Provider(c, entity.NoProvider)
+	p, err := Provider(c, NoProvider)
 	if err != nil {
 		return nil, err
 	}
 	if !c.Operator() {
-		return nil, iam.Errorf(iam.AccessDenied, "%s", entity.MustAllow(p))
+		return nil, iam.Errorf(iam.AccessDenied, "%s", MustAllow(p))
 	}
 	if !p.Pending {
 		return nil, nil
@@ -69,13 +70,13 @@ func canProbe(c *call.Call, p *iam.Provider) bool {
 }
 
 func probeProvider(c *call.Call, p *iam.Provider, x *v1.Provider) {
-	_ = c.Node.Identity.Try(c.Context, issuerOf(p), c.Now.Go()) // the error is recorded in the provider's state
+	_ = c.Node.Identity.Try(c.Context, IssuerOf(p), c.Now.Go()) // the error is recorded in the provider's state
 	fillProviderStatus(c, p, x)
 }
 
 // fillProviderStatus fills in the result of the last attempt to fetch the provider's keys.
 func fillProviderStatus(c *call.Call, p *iam.Provider, x *v1.Provider) {
-	state := c.Node.Identity.State(issuerOf(p))
+	state := c.Node.Identity.State(IssuerOf(p))
 	if x.Problem = state.Error; x.Problem != "" && !canProbe(c, p) {
 		x.Problem = "The provider's keys could not be fetched. The operator of the store can see the reason."
 	}
@@ -90,7 +91,7 @@ const consoleScopes = "openid profile email"
 // AllowSignIn enables console sign-in (SSO) with a provider. If no new secret is given, the existing secret is
 // retained unless the client ID changes.
 func AllowSignIn(c *call.Call, in *v1.SignIn) (*v1.Done, error) {
-	p, err := entity.Provider(c, entity.NoProvider)
+	p, err := Provider(c, NoProvider)
 	if err != nil {
 		return nil, err
 	}
@@ -130,7 +131,7 @@ func checkSignOut(c *call.Call, p *iam.Provider) error {
 	if c.View.Level() < iam.SignInLevel {
 		return iam.Errorf(iam.InvalidInput, "Sign-out at the provider needs cluster version %d. Upgrade all nodes first.", iam.SignInLevel)
 	}
-	endpoints, err := c.Node.Identity.Discover(c.Context, issuerOf(p), c.Now.Go())
+	endpoints, err := c.Node.Identity.Discover(c.Context, IssuerOf(p), c.Now.Go())
 	switch {
 	case err != nil:
 		c.Warnings = append(c.Warnings, "The provider cannot be reached, so it is unknown whether it supports sign-out.")
@@ -151,6 +152,21 @@ func checkConsoleAddress(address string) error {
 }
 
 func EndSignIn(c *call.Call) (*v1.Done, error) {
-	_, err := entity.OnProvider(c, entity.NoProvider, func(ref iam.Ref) iam.Command { return iam.UpdateProvider{Provider: ref, SetSignIn: true} })
+	_, err := OnProvider(c, NoProvider, func(ref iam.Ref) iam.Command { return iam.UpdateProvider{Provider: ref, SetSignIn: true} })
 	return nil, err
+}
+
+func IssuerOf(p *iam.Provider) oidc.Issuer {
+	return oidc.Issuer{URL: p.URL, Thumbprints: p.Thumbprints}
+}
+
+// signInPage returns the console URL at which users sign in with a provider.
+func signInPage(c *call.Call, p *iam.Provider) string {
+	if len(p.SignIn.Addresses) == 0 {
+		return ""
+	}
+	if a, ok := c.View.Account(p.Account); ok && a.ID != c.View.Store().Account {
+		return p.SignIn.Addresses[0] + "?account=" + url.QueryEscape(a.Name)
+	}
+	return p.SignIn.Addresses[0]
 }
