@@ -105,7 +105,7 @@ func TestAChangeOfOneSettingKeepsTheOthers(t *testing.T) {
 		if before.Field(i).IsZero() {
 			t.Errorf("%s: this test gives it no value", name)
 		} else if !reflect.DeepEqual(before.Field(i).Interface(), after.Field(i).Interface()) {
-			t.Errorf("%s: %v became %v: api/entity/settings.go has to know the setting", name, before.Field(i), after.Field(i))
+			t.Errorf("%s: %v became %v: api/settings/settings.go has to know the setting", name, before.Field(i), after.Field(i))
 		}
 	}
 }

@@ -13,6 +13,7 @@ import (
 
 	gocmp "github.com/google/go-cmp/cmp"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/portable"
@@ -524,8 +525,8 @@ func (m *handwork) bucket(was, is *iam.Bucket) {
 		m.account = is.Account
 	}
 	changedFields(m, was, is, "Account Policy Named CreateRequest")
-	oldPolicy, oldBlock := entity.OwnPolicy(was.Policy)
-	newPolicy, newBlock := entity.OwnPolicy(is.Policy)
+	oldPolicy, oldBlock := bucket.OwnPolicy(was.Policy)
+	newPolicy, newBlock := bucket.OwnPolicy(is.Policy)
 	switch {
 	case asWritten(oldPolicy, was.Named) == asWritten(newPolicy, is.Named):
 	case newPolicy == "":

@@ -10,8 +10,8 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/settings"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/manual"
 )
@@ -80,7 +80,7 @@ func rowsOf(t *testing.T, page string) map[string]string {
 func TestReferenceHasTheBoundsOfSettings(t *testing.T) {
 	t.Parallel()
 	var defaults map[string]any
-	text, err := json.Marshal(entity.DescribeSettings(iam.Settings{}))
+	text, err := json.Marshal(settings.DescribeSettings(iam.Settings{}))
 	if err == nil {
 		err = json.Unmarshal(text, &defaults)
 	}
@@ -88,7 +88,7 @@ func TestReferenceHasTheBoundsOfSettings(t *testing.T) {
 		t.Fatal(err)
 	}
 	accepts := func(name string, value int) bool {
-		s := entity.DescribeSettings(iam.Settings{})
+		s := settings.DescribeSettings(iam.Settings{})
 		if err := json.Unmarshal(fmt.Appendf(nil, `{"%s":%d}`, name, value), &s); err != nil {
 			return false
 		}

@@ -4,6 +4,7 @@ import (
 	"maps"
 
 	"github.com/doorward/doorward/api/accounts"
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -18,7 +19,7 @@ var searchedLists = []struct {
 	{"iam:ListGroups", func(c *call.Call, f *v1.Found) (err error) { f.Groups, err = entity.SummarizeGroups(c); return err }},
 	{"iam:ListRoles", func(c *call.Call, f *v1.Found) (err error) { f.Roles, err = entity.SummarizeRoles(c); return err }},
 	{"iam:ListPolicies", func(c *call.Call, f *v1.Found) (err error) { f.Policies, err = entity.SummarizePolicies(c); return err }},
-	{"doorward:ListBuckets", func(c *call.Call, f *v1.Found) (err error) { f.Buckets, err = entity.ListBuckets(c); return err }},
+	{"doorward:ListBuckets", func(c *call.Call, f *v1.Found) (err error) { f.Buckets, err = bucket.ListBuckets(c); return err }},
 	{"doorward:ListAccounts", func(c *call.Call, f *v1.Found) (err error) { f.Accounts, err = accounts.ListAccounts(c); return err }},
 	{"doorward:ListAccessKeys", func(c *call.Call, f *v1.Found) (err error) { f.AllAccessKeys, err = entity.ListAllKeys(c); return err }},
 }

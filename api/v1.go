@@ -3,6 +3,7 @@ package api
 import (
 	"github.com/doorward/doorward/api/accounts"
 	"github.com/doorward/doorward/api/approval"
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/clusteradmin"
 	"github.com/doorward/doorward/api/entity"
@@ -12,10 +13,13 @@ import (
 	"github.com/doorward/doorward/api/idp"
 	"github.com/doorward/doorward/api/importexport"
 	"github.com/doorward/doorward/api/inspect"
+	"github.com/doorward/doorward/api/link"
 	"github.com/doorward/doorward/api/logsearch"
 	"github.com/doorward/doorward/api/provision"
 	"github.com/doorward/doorward/api/quarantine"
+	"github.com/doorward/doorward/api/s3server"
 	"github.com/doorward/doorward/api/session"
+	"github.com/doorward/doorward/api/settings"
 	"github.com/doorward/doorward/api/status"
 	"github.com/doorward/doorward/api/traffic"
 	"github.com/doorward/doorward/api/usage"
@@ -59,9 +63,9 @@ var v1Routes = []route{
 	serveWithBody(v1.UpdateServiceAccount, entity.UpdateServiceAccount),
 	serve(v1.RotateServiceAccount, entity.RotateServiceAccount),
 	serve(v1.DeleteServiceAccount, entity.DeleteServiceAccount),
-	serveWithBody(v1.CreateLink, entity.CreateLink).basedOn(guard.Directory),
-	serve(v1.ListLinks, entity.ListLinks),
-	serve(v1.DeleteLink, entity.DeleteLink),
+	serveWithBody(v1.CreateLink, link.CreateLink).basedOn(guard.Directory),
+	serve(v1.ListLinks, link.ListLinks),
+	serve(v1.DeleteLink, link.DeleteLink),
 	serve(v1.ListSessions, session.List).about(session.Parent),
 	serve(v1.RevokeSession, session.Revoke).about(session.Owner),
 	serveWithBody(v1.RevokeSessions, session.RevokeAll).selfAuthorized(),
@@ -88,16 +92,16 @@ var v1Routes = []route{
 	serveWithBody(v1.CheckPolicy, inspect.CheckPolicy),
 	serveRawBody(v1.Import, importexport.Import(mayMake)).upTo(importexport.MaxImport).basedOn(guard.Import),
 	serve(v1.Export, importexport.Export),
-	serve(v1.ListBuckets, entity.ListBuckets),
-	serve(v1.GetBucket, entity.GetBucket).about(entity.TheBucket),
-	serveWithBody(v1.AssignBucket, entity.AssignBucket).about(entity.TheBucket),
+	serve(v1.ListBuckets, bucket.ListBuckets),
+	serve(v1.GetBucket, bucket.GetBucket).about(bucket.TheBucket),
+	serveWithBody(v1.AssignBucket, bucket.AssignBucket).about(bucket.TheBucket),
 	serveWithBody(v1.LimitUser, entity.LimitUser).about(entity.TheUser),
-	serveWithBody(v1.LimitBucket, entity.LimitBucket).about(entity.TheBucket),
-	serve(v1.ListBackends, entity.ListBackends),
-	serveWithBody(v1.AddBackend, entity.AddBackend),
-	serve(v1.RemoveBackend, entity.RemoveBackend),
-	serveWithBody(v1.PlaceBucket, entity.PlaceBucket).about(entity.TheBucket),
-	serve(v1.EndSharedBuckets, entity.EndSharedBuckets),
+	serveWithBody(v1.LimitBucket, bucket.LimitBucket).about(bucket.TheBucket),
+	serve(v1.ListBackends, s3server.ListBackends),
+	serveWithBody(v1.AddBackend, s3server.AddBackend),
+	serve(v1.RemoveBackend, s3server.RemoveBackend),
+	serveWithBody(v1.PlaceBucket, s3server.PlaceBucket).about(bucket.TheBucket),
+	serve(v1.EndSharedBuckets, bucket.EndSharedBuckets),
 	serve(v1.ListUsage, usage.ListUsage),
 	serve(v1.SearchAccessLog, logsearch.AuthorizeLogSearch),
 	serveWithBody(v1.CreateAccount, accounts.AddAccount),
@@ -125,8 +129,8 @@ var v1Routes = []route{
 	serve(v1.CreateSCIMToken, provision.CreateToken).basedOn(guard.SCIMToken),
 	serve(v1.GetSCIM, provision.Get),
 	serve(v1.DeleteSCIMToken, provision.DeleteToken),
-	serve(v1.GetSettings, entity.GetSettings),
-	serveRawBody(v1.UpdateSettings, entity.UpdateSettings),
+	serve(v1.GetSettings, settings.GetSettings),
+	serveRawBody(v1.UpdateSettings, settings.UpdateSettings),
 	serve(v1.GetStatus, status.GetStatus),
 	serve(v1.ListUnusedAccess, inspect.ListUnused),
 	serve(v1.SuggestUserPolicy, call.Analyzing(traffic.Suggest(iam.KindUser))).about(entity.TheUser),

@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/guard"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
@@ -27,7 +26,7 @@ type Operation struct {
 	writes bool
 	basis  guard.Basis
 	// run returns the command to commit, or nil if there is none, and the response.
-	run func(c *call.Call, b entity.Bucket, body []byte) (iam.Command, s3Answer, error)
+	run func(c *call.Call, b Bucket, body []byte) (iam.Command, s3Answer, error)
 }
 
 // Operations maps S3 operation names to their implementations.
@@ -57,7 +56,7 @@ func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer 
 		return answer, err
 	}
 	look := func() (cmd iam.Command, err error) {
-		b := entity.BucketNamed(c, asked.Bucket)
+		b := BucketNamed(c, asked.Bucket)
 		if err := authorizeCall(c, asked, b); err != nil && !recoverPolicy(c, asked, b) {
 			return nil, err
 		}
@@ -65,28 +64,28 @@ func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer 
 			return nil, err
 		}
 		recordAccess(c, asked, b)
-		if err := entity.AboutBucket(c, b.Name); err != nil {
+		if err := AboutBucket(c, b.Name); err != nil {
 			return nil, err
 		}
 		if cmd, answer, err = to.run(c, b, body); err != nil {
 			return nil, err
 		}
 		if cmd == nil {
-			return nil, entity.ErrNoChange
+			return nil, ErrNoChange
 		}
 		if put, ok := cmd.(iam.PutBucket); ok && asked.Operation == s3.OpPutBucketPolicy {
 			if err := checkLockout(c, asked, &put.Bucket); err != nil {
 				return nil, err
 			}
 		}
-		return entity.GuardBucket(c, b.Name, cmd), nil
+		return GuardBucket(c, b.Name, cmd), nil
 	}
 	if to.writes {
 		err = c.ProposeAsSeen(look, true)
 	} else {
 		_, err = look()
 	}
-	if err == entity.ErrNoChange {
+	if err == ErrNoChange {
 		err = nil
 	}
 	return answer, err
@@ -94,7 +93,7 @@ func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer 
 
 // authorizeCall returns an error unless the caller's policies and the bucket policy allow every action that the call needs. A bucket
 // that is being created counts as a bucket of the caller's account.
-func authorizeCall(c *call.Call, asked *s3.Result, b entity.Bucket) error {
+func authorizeCall(c *call.Call, asked *s3.Result, b Bucket) error {
 	policies, owner := c.Caller.Policies, b.Account
 	if asked.Operation.Name() == "CreateBucket" {
 		owner = c.Caller.Account
@@ -167,7 +166,7 @@ func signedRequest(c *call.Call) string {
 
 // createBucket creates the record of a bucket that the S3 server does not have yet. Only the newest request for the bucket can roll
 // the creation back.
-func createBucket(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
+func createBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, error) {
 	request, own := signedRequest(c), b.Account == c.Caller.Account
 	made := request != "" && b.CreateRequest == request
 	switch state := c.HTTP.Header.Get(stateHeader); state {
@@ -200,7 +199,7 @@ func createBucket(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answe
 	return nil, s3Answer{}, iam.Errorf(bucketExists, "The requested bucket name is not available. The bucket namespace is shared by all users of the system. Please select a different name and try again.")
 }
 
-func deleteBucket(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
+func deleteBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, error) {
 	answer := s3Answer{status: http.StatusNoContent}
 	if !b.Recorded {
 		return nil, answer, nil
@@ -209,7 +208,7 @@ func deleteBucket(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answe
 }
 
 // checkDeletion allows the deletion of a record only for the S3 server that has the bucket.
-func checkDeletion(c *call.Call, b entity.Bucket) error {
+func checkDeletion(c *call.Call, b Bucket) error {
 	if err := checkWitness(c, b); err != nil {
 		return err
 	}

@@ -1,4 +1,5 @@
-// Package bucket serves the S3 bucket operations that a gateway forwards to the store.
+// Package bucket implements the calls for the records of buckets: those under /v1, and the S3 bucket operations that a gateway
+// forwards to the store.
 //
 // The store's record of a bucket holds its name, the owning account and the bucket policy.
 // A bucket without a record belongs to the store's first account. A gateway has no permission

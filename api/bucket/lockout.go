@@ -5,7 +5,6 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/guard"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
@@ -58,7 +57,7 @@ func printStatement(document string, index int) string {
 }
 
 // recoverPolicy reports whether a development store allows a call that only the bucket's policy denies; see [call.Config.PolicyRecovery].
-func recoverPolicy(c *call.Call, asked *s3.Result, b entity.Bucket) bool {
+func recoverPolicy(c *call.Call, asked *s3.Result, b Bucket) bool {
 	if !c.Node.PolicyRecovery || asked.Operation != s3.OpDeleteBucketPolicy && asked.Operation != s3.OpGetBucketPolicy {
 		return false
 	}

@@ -14,14 +14,14 @@ import (
 
 // checkPolicyOwner rejects callers of other accounts. Only the owning account manages a bucket policy, whatever the policy allows to
 // other principals (Amazon S3 API Reference, PutBucketPolicy).
-func checkPolicyOwner(c *call.Call, b entity.Bucket) error {
+func checkPolicyOwner(c *call.Call, b Bucket) error {
 	if b.Account != c.Caller.Account {
 		return iam.Errorf(s3.MethodNotAllowed, "The specified method is not allowed against this resource: the policy of a bucket is managed by the account that owns it.")
 	}
 	return nil
 }
 
-func putBucketPolicy(c *call.Call, b entity.Bucket, body []byte) (iam.Command, s3Answer, error) {
+func putBucketPolicy(c *call.Call, b Bucket, body []byte) (iam.Command, s3Answer, error) {
 	answer := s3Answer{status: http.StatusNoContent}
 	c.Form["PolicyDocument"] = string(body)
 	if err := checkPolicyOwner(c, b); err != nil {
@@ -35,38 +35,38 @@ func putBucketPolicy(c *call.Call, b entity.Bucket, body []byte) (iam.Command, s
 		return nil, answer, err
 	}
 	c.Lint(policy.Resource, document)
-	_, block := entity.OwnPolicy(b.Policy)
-	if err := entity.CheckPublic(c, &b, document, block); err != nil {
+	_, block := OwnPolicy(b.Policy)
+	if err := CheckPublic(c, &b, document, block); err != nil {
 		return nil, answer, err
 	}
 	b.Named = entity.NamedBy(c, document)
-	err := entity.SetPolicy(c, &b, document, block)
+	err := SetPolicy(c, &b, document, block)
 	return iam.PutBucket{Bucket: b.Bucket}, answer, err
 }
 
-func deleteBucketPolicy(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
+func deleteBucketPolicy(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, error) {
 	answer := s3Answer{status: http.StatusNoContent}
-	own, block := entity.OwnPolicy(b.Policy)
+	own, block := OwnPolicy(b.Policy)
 	if err := checkPolicyOwner(c, b); err != nil || own == "" {
 		return nil, answer, err
 	}
 	b.Named = nil
-	err := entity.SetPolicy(c, &b, "", block)
+	err := SetPolicy(c, &b, "", block)
 	return iam.PutBucket{Bucket: b.Bucket}, answer, err
 }
 
-func getBucketPolicy(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
+func getBucketPolicy(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, error) {
 	own, err := requirePolicy(c, b)
 	return nil, s3Answer{media: "application/json", body: []byte(entity.ShownPolicy(own, b.Named, b.Account))}, err
 }
 
-func getBucketPolicyStatus(c *call.Call, b entity.Bucket, _ []byte) (iam.Command, s3Answer, error) {
+func getBucketPolicyStatus(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, error) {
 	own, err := requirePolicy(c, b)
 	if err != nil {
 		return nil, s3Answer{}, err
 	}
 	public := "false" // SDKs do not parse the uppercase values of S3's reference
-	if entity.IsPublic(policy.ParseStored([]byte(own), policy.Resource)) {
+	if IsPublic(policy.ParseStored([]byte(own), policy.Resource)) {
 		public = "true"
 	}
 	const form = `<?xml version="1.0" encoding="UTF-8"?>` + "\n" +
@@ -75,11 +75,11 @@ func getBucketPolicyStatus(c *call.Call, b entity.Bucket, _ []byte) (iam.Command
 }
 
 // requirePolicy returns the bucket policy as its owner wrote it, or an error if there is none.
-func requirePolicy(c *call.Call, b entity.Bucket) (string, error) {
+func requirePolicy(c *call.Call, b Bucket) (string, error) {
 	if err := checkPolicyOwner(c, b); err != nil {
 		return "", err
 	}
-	own, _ := entity.OwnPolicy(b.Policy)
+	own, _ := OwnPolicy(b.Policy)
 	if own == "" {
 		return "", iam.Errorf(noBucketPolicy, "The bucket policy does not exist")
 	}
@@ -88,7 +88,7 @@ func requirePolicy(c *call.Call, b entity.Bucket) (string, error) {
 
 // checkBucketPolicy rejects a document that is not a valid policy for the bucket.
 func checkBucketPolicy(bucket, document string) error {
-	if err := entity.CheckBucketPolicy(document); err != nil {
+	if err := CheckBucketPolicy(document); err != nil {
 		return err
 	}
 	for _, st := range policy.ParseStored([]byte(document), policy.Resource).Statements {
@@ -99,4 +99,16 @@ func checkBucketPolicy(bucket, document string) error {
 		}
 	}
 	return nil
+}
+
+// MaxBucketPolicy is the maximum size of a bucket policy in bytes, white space included (S3 user guide,
+// "Bucket policies").
+const MaxBucketPolicy = 20 << 10
+
+// CheckBucketPolicy rejects a bucket policy that is too large or malformed.
+func CheckBucketPolicy(document string) error {
+	if len(document) > MaxBucketPolicy {
+		return iam.Errorf(iam.MalformedPolicyDocument, "The policy has %d bytes; the maximum is %d.", len(document), MaxBucketPolicy)
+	}
+	return entity.CheckSyntax(policy.Resource, document)
 }

@@ -5,7 +5,6 @@ import (
 	"net/url"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/summary"
@@ -31,7 +30,7 @@ func PlanPolicy(c *call.Call, method, name, document string) error {
 	if err := mapper.Map(&request, asked); err != nil {
 		return err
 	}
-	b := entity.BucketNamed(c, name)
+	b := BucketNamed(c, name)
 	if err := authorizeCall(c, asked, b); err != nil {
 		return err
 	}
@@ -43,7 +42,7 @@ func PlanPolicy(c *call.Call, method, name, document string) error {
 }
 
 // recordAccess adds an allowed call to the access summary. A call that is sent to a node directly passes no sidecar.
-func recordAccess(c *call.Call, asked *s3.Result, b entity.Bucket) {
+func recordAccess(c *call.Call, asked *s3.Result, b Bucket) {
 	if c.Node.AccessSummary == nil {
 		return
 	}

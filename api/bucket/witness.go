@@ -4,7 +4,6 @@ import (
 	"encoding/hex"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -15,7 +14,7 @@ const witnessHeader = "X-Doorward-Witness"
 // checkWitness denies a change to a bucket's record unless a gateway attests the request or the caller is allowed to assign the bucket
 // anyway. The change depends on whether the bucket exists, which only the S3 server can determine, and the signed request is no
 // evidence of that: the client may have sent it directly to the store, bypassing the gateway.
-func checkWitness(c *call.Call, b entity.Bucket) error {
+func checkWitness(c *call.Call, b Bucket) error {
 	if isWitnessed(c) {
 		return nil
 	}

@@ -242,6 +242,13 @@ func parsePeer(remote string) netip.Addr {
 // DefaultSession is the session duration in seconds if the call specifies none.
 const DefaultSession = 3600
 
+// The lengths of sessions, in seconds. Sources: STS API reference; a session of the
+// caller's own identity is no AWS call and may last a week.
+const (
+	MinSession     = 900
+	MaxSelfSession = 7 * 24 * 3600
+)
+
 // A target function returns the ARNs on which policies must allow a call. An entity that does not exist gets an ARN with the root
 // path, so that a caller without permission gets the same response whether or not the entity exists.
 

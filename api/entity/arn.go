@@ -41,3 +41,6 @@ func nameIn(arn iam.ARN, kind string) string {
 	}
 	return LastSegment(arn)
 }
+
+// ObjectARN is the prefix of the ARNs of buckets and objects.
+const ObjectARN = "arn:aws:s3:::"

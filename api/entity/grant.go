@@ -19,12 +19,12 @@ func PlacesIn(d *policy.Document, bucket string) (places []string, alone bool) {
 		}
 		for _, r := range st.Resources.List {
 			text, exact := LiteralPrefix(policy.ParsePattern(r.Value, true, d.HasVariables()))
-			path, ofS3 := strings.CutPrefix(text, objectARN)
+			path, ofS3 := strings.CutPrefix(text, ObjectARN)
 			name, key, inside := strings.Cut(path, "/")
 			switch {
 			case !ofS3 || name != bucket || !inside && !exact:
 				alone = false
-				whole = whole || !exact && !inside && strings.HasPrefix(objectARN+bucket, text)
+				whole = whole || !exact && !inside && strings.HasPrefix(ObjectARN+bucket, text)
 			case !inside: // the bucket itself, for example to list it
 			case key == "" && !exact:
 				whole = true

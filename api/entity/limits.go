@@ -30,21 +30,10 @@ func LimitUser(c *call.Call, in *portable.Limits) (*v1.Done, error) {
 	if err != nil {
 		return nil, err
 	}
-	return nil, limit(c, in, u.Ref)
+	return nil, Limit(c, in, u.Ref)
 }
 
-// LimitBucket replaces the limits of a bucket whose record is visible to the caller.
-func LimitBucket(c *call.Call, in *portable.Limits) (*v1.Done, error) {
-	b := BucketNamed(c, c.Form["Bucket"])
-	if !SeesBucket(c, &b.Bucket) {
-		return nil, iam.Errorf(iam.NoSuchEntity, "The store has no record of bucket %s.", b.Name)
-	}
-	if err := AboutBucket(c, b.Name); err != nil {
-		return nil, err
-	}
-	return nil, limit(c, in, iam.Ref{Kind: iam.KindBucket, Name: b.Name})
-}
-
-func limit(c *call.Call, in *portable.Limits, of iam.Ref) error {
+// Limit replaces the limits of a user or bucket.
+func Limit(c *call.Call, in *portable.Limits, of iam.Ref) error {
 	return c.Propose(iam.SetLimits{Of: of, Limits: iam.Limits(*in)})
 }

@@ -15,7 +15,7 @@ import (
 )
 
 // An LDAP user gets a shadow user with the mapped policies at the first sign-in. It owns the user's service accounts and access
-// requests, and is what an administrator disables. [ldapsync.CheckDirectory] keeps it synchronized with the directory.
+// requests, and is what an administrator disables. Package ldapsync keeps it synchronized with the directory.
 
 // ldapUserPath is the path of the shadow users of LDAP users.
 const ldapUserPath = "/ldap/"
@@ -49,8 +49,8 @@ func Self(c *call.Call) *iam.User {
 	return &iam.User{Account: c.Caller.Account}
 }
 
-// ensureShadowUser returns the shadow user that will own the caller's new service account, and creates that user if necessary.
-func ensureShadowUser(c *call.Call) (u *iam.User, err error) {
+// EnsureShadowUser returns the shadow user that will own the caller's new service account, and creates that user if necessary.
+func EnsureShadowUser(c *call.Call) (u *iam.User, err error) {
 	if c.Caller.SignedIn() {
 		u, err = ensureSSOUser(c)
 	} else {

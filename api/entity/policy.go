@@ -15,9 +15,9 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// defaultPolicySize is the default maximum size of a policy document in characters, excluding
+// DefaultPolicySize is the default maximum size of a policy document in characters, excluding
 // white space.
-const defaultPolicySize = 2048
+const DefaultPolicySize = 2048
 
 // CheckDocument rejects a document that is not a valid policy of its kind, or is too
 // large.
@@ -45,7 +45,7 @@ func checkSize(c *call.Call, document string) error {
 
 // PolicySize returns the maximum size of a document in characters, excluding white space.
 func PolicySize(c *call.Call) int {
-	return int(iam.Or(c.View.SettingsOf(c.Caller.Account).PolicySize, defaultPolicySize))
+	return int(iam.Or(c.View.SettingsOf(c.Caller.Account).PolicySize, DefaultPolicySize))
 }
 
 // CheckSyntax rejects a malformed policy. The error names the statement, the element, the fault and the

@@ -99,7 +99,7 @@ func Owns(c *call.Call, s *iam.ServiceAccount) bool {
 func describeServiceAccount(c *call.Call, s *iam.ServiceAccount) *v1.ServiceAccount {
 	x := &v1.ServiceAccount{ID: s.Key, Parent: s.Parent, Status: s.Status.String(), Created: s.Created.ISO()}
 	if key, ok := c.View.AccessKey(s.Key); ok {
-		shown := keyAnswer(c, key)
+		shown := KeyAnswer(c, key)
 		x.Expires, x.LastUsed = shown.Expires, shown.LastUsed
 	}
 	if CanSeeDetails(c, s) {
@@ -141,12 +141,12 @@ func CreateServiceAccount(c *call.Call, in *v1.NewServiceAccount) (*v1.ServiceAc
 			s = *old
 			return nil
 		}
-		s.Expires = limitToTrust(c, u, s.Expires)
-		return addServiceAccount(c, s, secret)
+		s.Expires = LimitToTrust(c, u, s.Expires)
+		return AddServiceAccount(c, s, secret)
 	}
 	if in.User == "" && !c.Caller.Own() {
 		err = c.Atomically(func() error {
-			if u, err = ensureShadowUser(c); err != nil {
+			if u, err = EnsureShadowUser(c); err != nil {
 				return err
 			}
 			return add()
@@ -162,7 +162,7 @@ func CreateServiceAccount(c *call.Call, in *v1.NewServiceAccount) (*v1.ServiceAc
 	return x, nil
 }
 
-func addServiceAccount(c *call.Call, s iam.ServiceAccount, secret string) error {
+func AddServiceAccount(c *call.Call, s iam.ServiceAccount, secret string) error {
 	key := iam.AccessKey{ID: s.Key, Owner: s.Ref(), Status: iam.Active, Created: c.Now, Expires: s.Expires}
 	if err := Seal(c, &key, secret); err != nil {
 		return err
@@ -220,7 +220,7 @@ func serviceAccounts(c *call.Call) ([]*iam.ServiceAccount, form.Page, error) {
 		if err := c.Need(permission, call.Target{ARN: "*"}); err != nil {
 			return nil, form.Page{}, err
 		}
-		from := Owned(c, c.View.ServiceAccountsWithin, serviceAccountAt)
+		from := Owned(c, c.View.ServiceAccountsWithin, ServiceAccountAt)
 		mark := func(s *iam.ServiceAccount) string { return OwnedMark(s.ParentRef(), s.Key) }
 		hidden := Hidden(c, permission)
 		return call.Searched(c, from, mark, func(s *iam.ServiceAccount) bool {
@@ -242,7 +242,7 @@ func matchesSearch(c *call.Call, s *iam.ServiceAccount) bool {
 	return c.Matches(string(s.Key)) || CanSeeDetails(c, s) && c.Matches(s.Label, s.Description)
 }
 
-func serviceAccountAt(parent iam.Ref, key iam.AccessKeyID) *iam.ServiceAccount {
+func ServiceAccountAt(parent iam.Ref, key iam.AccessKeyID) *iam.ServiceAccount {
 	return &iam.ServiceAccount{Account: parent.Account, Parent: parent.Name, Key: key}
 }
 
@@ -276,7 +276,7 @@ func UpdateServiceAccount(c *call.Call, in *v1.ServiceAccountChange) (*v1.Servic
 		change.Expires = in.Expires.Value.At
 	}
 	if u, ok := c.View.User(s.Account, s.Parent); ok && in.Expires.Given {
-		change.Expires = limitToTrust(c, u, change.Expires)
+		change.Expires = LimitToTrust(c, u, change.Expires)
 	}
 	if in.Status == iam.Active.String() || in.Policy != nil || in.Expires.Given || in.Secret != "" {
 		if err := authorizeDelegation(c, s.Parent); err != nil {

@@ -62,9 +62,9 @@ func Renewal(c *call.Call, role *iam.Role, s *iam.Session, claims []iam.Claim) [
 	return unlessRejected(c, iam.KeepPerson{User: u})
 }
 
-// limitToTrust returns the expiration for a service account or link of a user. That of an SSO user is no later than the end of the
+// LimitToTrust returns the expiration for a service account or link of a user. That of an SSO user is no later than the end of the
 // role's trust in the user.
-func limitToTrust(c *call.Call, u *iam.User, expires iam.Time) iam.Time {
+func LimitToTrust(c *call.Call, u *iam.User, expires iam.Time) iam.Time {
 	role, ok := SignInRole(c, u)
 	if !ok {
 		return expires

@@ -17,7 +17,7 @@ func ListAllKeys(c *call.Call) (*v1.AllAccessKeys, error) {
 	shown, end, err := call.Searched(c, from, func(k *iam.AccessKey) string { return OwnedMark(k.Owner, k.ID) }, keep)
 	answer := &v1.AllAccessKeys{Keys: []v1.OwnedKey{}, Page: v1.Page{Marker: end.Marker, Count: end.Count}}
 	for _, k := range shown {
-		x := v1.OwnedKey{Kind: kindOfKey(c, k), AccessKey: *keyAnswer(c, k)}
+		x := v1.OwnedKey{Kind: kindOfKey(c, k), AccessKey: *KeyAnswer(c, k)}
 		x.User = keyUser(c, k)
 		answer.Keys = append(answer.Keys, x)
 	}

@@ -40,10 +40,10 @@ func SummarizePolicies(c *call.Call) (*v1.Policies, error) {
 }
 
 // lintCache caches lint results by policy document.
-var lintCache digestCache[v1.Verdict]
+var lintCache call.DigestCache[v1.Verdict]
 
 func lintResult(p *iam.Policy) v1.Verdict {
-	return lintCache.get(p.DefaultDocument(), func() v1.Verdict { return lintDocument(p.DefaultDocument()) })
+	return lintCache.Get(p.DefaultDocument(), func() v1.Verdict { return lintDocument(p.DefaultDocument()) })
 }
 
 func lintDocument(document string) v1.Verdict {

@@ -334,7 +334,7 @@ func DeleteSecretKey(c *call.Call) (*v1.Done, error) {
 	return nil, c.Propose(iam.DeleteAccessKey{Owner: key.Owner, Key: key.ID})
 }
 
-func keyAnswer(c *call.Call, k *iam.AccessKey) *v1.AccessKey {
+func KeyAnswer(c *call.Call, k *iam.AccessKey) *v1.AccessKey {
 	x := &v1.AccessKey{User: k.Owner.Name, ID: k.ID, Status: k.Status.String(), Created: k.Created.ISO(), Quarantined: k.Quarantined}
 	if ends := authz.KeyExpires(k, c.View.Settings()); ends != 0 {
 		x.Expires = ends.ISO()
@@ -354,7 +354,7 @@ func ShowAccessKeys(c *call.Call) (*v1.AccessKeys, error) {
 	}
 	answer := &v1.AccessKeys{Keys: []v1.AccessKey{}}
 	for k := range c.View.KeysOf(u.Ref()) {
-		answer.Keys = append(answer.Keys, *keyAnswer(c, k))
+		answer.Keys = append(answer.Keys, *KeyAnswer(c, k))
 	}
 	return answer, nil
 }
@@ -389,7 +389,7 @@ func ImportAccessKey(c *call.Call, in *v1.NewAccessKey) (*v1.AccessKey, error) {
 	if err := c.ProposeSecret(iam.CreateAccessKey{Key: key}); err != nil {
 		return nil, err
 	}
-	x := keyAnswer(c, &key)
+	x := KeyAnswer(c, &key)
 	x.Secret = secret
 	return x, nil
 }
@@ -439,5 +439,5 @@ func ChangeAccessKey(c *call.Call, in *v1.AccessKeyChange) (*v1.AccessKey, error
 	if err != nil {
 		return nil, err
 	}
-	return keyAnswer(c, key), nil
+	return KeyAnswer(c, key), nil
 }

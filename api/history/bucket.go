@@ -6,7 +6,7 @@ import (
 	"slices"
 	"strings"
 
-	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -61,7 +61,7 @@ func blockOf(b *iam.Bucket) string {
 	if b == nil {
 		return ""
 	}
-	_, block := entity.OwnPolicy(b.Policy)
+	_, block := bucket.OwnPolicy(b.Policy)
 	if block == nil {
 		return ""
 	}
@@ -77,19 +77,19 @@ func blockOf(b *iam.Bucket) string {
 // planBucket returns the bucket to restore, with the statement for the public access blocks that will apply. The bucket's own
 // block changes only when a change of that block is undone, never by a restore from a backup.
 func (u *undoer) planBucket(t *target) (iam.Change, error) {
-	b := entity.Bucket{Bucket: *t.to.Bucket}
-	own, block := entity.OwnPolicy(b.Policy)
+	b := bucket.Bucket{Bucket: *t.to.Bucket}
+	own, block := bucket.OwnPolicy(b.Policy)
 	switch {
 	case t.now.Bucket != nil && len(u.chosen) == 0:
-		_, block = entity.OwnPolicy(t.now.Bucket.Policy)
+		_, block = bucket.OwnPolicy(t.now.Bucket.Policy)
 	case t.now.Bucket == nil && !slices.Contains(u.notes, bucketRestoreNote):
 		u.notes = append(u.notes, bucketRestoreNote)
 	}
 	var err error
 	if t.now.Bucket == nil || own != ownPolicy(t.now.Bucket) {
-		err = entity.CheckPublic(u.Call, &b, own, block)
+		err = bucket.CheckPublic(u.Call, &b, own, block)
 	}
-	err = cmp.Or(err, entity.SetPolicy(u.Call, &b, own, block))
+	err = cmp.Or(err, bucket.SetPolicy(u.Call, &b, own, block))
 	return iam.Change{Bucket: &b.Bucket}, err
 }
 

@@ -3,7 +3,7 @@ package history
 import (
 	"slices"
 
-	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/record"
 )
@@ -45,7 +45,7 @@ func overlayBackup(was, now iam.Change) iam.Change {
 
 // ownPolicy returns a bucket's policy without the statement for its public access block, which a restore does not overwrite.
 func ownPolicy(b *iam.Bucket) string {
-	own, _ := entity.OwnPolicy(b.Policy)
+	own, _ := bucket.OwnPolicy(b.Policy)
 	return own
 }
 

@@ -4,7 +4,7 @@ import (
 	"cmp"
 	"strings"
 
-	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -20,7 +20,7 @@ func (s *viewer) limitsOwner(r *iam.Changed, others []iam.Changed) (who iam.Ref,
 		return iam.Ref{Account: iam.AccountID(id), Kind: iam.KindRoot}, true
 	}
 	if l := cmp.Or(r.Was.Limited, r.Is.Limited); l != nil && strings.HasPrefix(name, iam.LimitsOfBucket("")) {
-		b := entity.BucketNamed(s.Call, strings.ReplaceAll(l.Name[len(iam.LimitsOfBucket("")):], "+", ""))
+		b := bucket.BucketNamed(s.Call, strings.ReplaceAll(l.Name[len(iam.LimitsOfBucket("")):], "+", ""))
 		return iam.Ref{Account: b.Account, Kind: iam.KindBucket, Name: b.Name}, true
 	}
 	id, is := strings.CutPrefix(name, iam.LimitsOfUser(""))

@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/settings"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/compare"
 	"github.com/doorward/doorward/authz/policy"
@@ -246,7 +247,7 @@ func (s *viewer) diffFields(r *iam.Changed, others []iam.Changed) (all []v1.Effe
 	was, is := &r.Was, &r.Is
 	switch table := r.Is.Table(); {
 	case was.Settings != nil && is.Settings != nil:
-		before, after := reflect.ValueOf(entity.DescribeSettings(*was.Settings).Settings), reflect.ValueOf(entity.DescribeSettings(*is.Settings).Settings)
+		before, after := reflect.ValueOf(settings.DescribeSettings(*was.Settings).Settings), reflect.ValueOf(settings.DescribeSettings(*is.Settings).Settings)
 		for i := range before.NumField() {
 			field, _, _ := strings.Cut(before.Type().Field(i).Tag.Get("json"), ",")
 			note("settings", field, formatValue(before.Field(i)), formatValue(after.Field(i)))

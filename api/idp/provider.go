@@ -160,7 +160,7 @@ func CreateProvider(c *call.Call) (any, error) {
 	if plain {
 		thumbprints = []string{oidc.NoCertificate}
 	}
-	if _, exists := c.View.Provider(c.Caller.Account, name); !exists && len(thumbprints) == 0 && c.Operator() { // see canProbe in package session
+	if _, exists := c.View.Provider(c.Caller.Account, name); !exists && len(thumbprints) == 0 && c.Operator() { // see canProbe
 		pin, err := c.Node.Identity.FetchPin(c.Context, name)
 		if err != nil {
 			_, why, _ := strings.Cut(err.Error(), name+": ")

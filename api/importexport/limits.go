@@ -2,8 +2,8 @@ package importexport
 
 import (
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/portable"
+	"github.com/doorward/doorward/api/settings"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
@@ -11,8 +11,8 @@ import (
 // limits returns the settings that the document goes beyond, as they hold for the account. If it
 // is to, the import raises those of the store first, in the same command.
 func (i *importing) limits() (low []portable.Limit, err error) {
-	settings, needed := i.View.Settings(), needsOf(&i.Document)
-	is, store := entity.DescribeSettings(i.View.SettingsOf(i.Caller.Account)), entity.DescribeSettings(settings)
+	wanted, needed := i.View.Settings(), needsOf(&i.Document)
+	is, store := settings.DescribeSettings(i.View.SettingsOf(i.Caller.Account)), settings.DescribeSettings(wanted)
 	for _, l := range []struct {
 		name string
 		set  *uint32
@@ -20,11 +20,11 @@ func (i *importing) limits() (low []portable.Limit, err error) {
 		has  uint32 // the store; a quota of the account can be lower
 		need int
 	}{
-		{"policy_size", &settings.PolicySize, is.PolicySize, store.PolicySize, needed.policySize},
-		{"attached_policies", &settings.AttachedPolicies, is.AttachedPolicies, store.AttachedPolicies, needed.attached},
-		{"groups_per_user", &settings.GroupsPerUser, is.GroupsPerUser, store.GroupsPerUser, needed.groups},
-		{"keys_per_user", &settings.KeysPerUser, is.KeysPerUser, store.KeysPerUser, needed.keys},
-		{"service_accounts", &settings.ServiceAccounts, is.ServiceAccounts, store.ServiceAccounts, needed.accounts},
+		{"policy_size", &wanted.PolicySize, is.PolicySize, store.PolicySize, needed.policySize},
+		{"attached_policies", &wanted.AttachedPolicies, is.AttachedPolicies, store.AttachedPolicies, needed.attached},
+		{"groups_per_user", &wanted.GroupsPerUser, is.GroupsPerUser, store.GroupsPerUser, needed.groups},
+		{"keys_per_user", &wanted.KeysPerUser, is.KeysPerUser, store.KeysPerUser, needed.keys},
+		{"service_accounts", &wanted.ServiceAccounts, is.ServiceAccounts, store.ServiceAccounts, needed.accounts},
 	} {
 		if l.need > int(l.is) {
 			low = append(low, portable.Limit{Setting: l.name, Is: l.is, Needed: uint32(l.need)})
@@ -42,10 +42,10 @@ func (i *importing) limits() (low []portable.Limit, err error) {
 	if err := i.Need("doorward:UpdateSettings", call.Target{ARN: "*"}); err != nil {
 		return nil, err
 	}
-	if err := entity.DescribeSettings(settings).Check(); err != nil {
+	if err := settings.DescribeSettings(wanted).Check(); err != nil {
 		return nil, err
 	}
-	raised := iam.PutSettings{Settings: settings}
+	raised := iam.PutSettings{Settings: wanted}
 	if refused := i.rehearsal.Do(raised); refused != nil {
 		return nil, refused
 	}

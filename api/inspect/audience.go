@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -49,7 +50,7 @@ func newAudience(c *call.Call, name string) (*audience, error) {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w.", err)
 	}
 	a := &audience{
-		Call: c, resource: resource, bucket: entity.BucketOf(resource), record: entity.VisibleBucket(c, resource),
+		Call: c, resource: resource, bucket: entity.BucketOf(resource), record: bucket.VisibleBucket(c, resource),
 		hidden: entity.Hidden(c, "iam:SimulatePrincipalPolicy"), bucketPolicy: &access.Scope{Uniform: true},
 		named: map[iam.ARN]bool{}, scopes: scopes{}, groups: map[string]relevance{}, classes: map[string]*evaluation{},
 	}

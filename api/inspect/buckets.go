@@ -8,6 +8,7 @@ import (
 	"strings"
 	"sync"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -208,5 +209,5 @@ func findBucketRecord(c *call.Call, name string) *iam.Bucket {
 	if isPattern(name) {
 		return nil
 	}
-	return entity.VisibleBucket(c, bucketARN+name)
+	return bucket.VisibleBucket(c, bucketARN+name)
 }

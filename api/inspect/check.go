@@ -4,6 +4,7 @@ import (
 	"errors"
 	"strings"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -23,7 +24,7 @@ func CheckPolicy(c *call.Call, in *v1.Draft) (*v1.Remarks, error) {
 	answer := &v1.Remarks{Size: policy.Size([]byte(in.Document)), Warnings: []v1.Remark{}}
 	switch kind { // each kind has the size limit that applies when it is saved
 	case policy.Resource:
-		answer.Size, answer.MaxSize, err = len(in.Document), entity.MaxBucketPolicy, entity.CheckBucketPolicy(in.Document)
+		answer.Size, answer.MaxSize, err = len(in.Document), bucket.MaxBucketPolicy, bucket.CheckBucketPolicy(in.Document)
 	case policy.Trust:
 		answer.MaxSize, err = entity.MaxTrust, entity.CheckTrust(c, in.Document)
 	case policy.ServiceControl: // policy_size does not apply

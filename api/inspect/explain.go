@@ -3,6 +3,7 @@ package inspect
 import (
 	"fmt"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -61,9 +62,9 @@ func shown(c *call.Call, s *iam.ServiceAccount) bool {
 func answerTo(c *call.Call, who *authz.Identity, in *v1.Inquiry) *v1.Explanation {
 	r := &authz.Request{Principal: who.Principal, Action: in.Action, Resource: in.Resource, Context: &authz.Context{}}
 	policies, hidden := who.Policies, false
-	if record := entity.VisibleBucket(c, in.Resource); record != nil {
+	if record := bucket.VisibleBucket(c, in.Resource); record != nil {
 		r.ResourceAccount = record.Account
-		hidden = !entity.SeesBucket(c, record)
+		hidden = !bucket.SeesBucket(c, record)
 		if record.Account != c.Caller.Account {
 			c.Warnings = append(c.Warnings, fmt.Sprintf("The bucket %s is not in account %s, so its bucket policy must also allow the request. The cluster operator assigns buckets to accounts.", record.Name, c.Caller.Account))
 		}

@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -78,7 +79,7 @@ func warnHidden(c *call.Call, b *iam.Bucket) {
 		return
 	}
 	text := fmt.Sprintf("The bucket %s is not in account %s, so you cannot see which principals of other accounts can access it.", b.Name, c.Caller.Account)
-	if entity.SeesAllBuckets(c) {
+	if bucket.SeesAllBuckets(c) {
 		text = fmt.Sprintf("The bucket %s is in account %s. Only access from account %s is listed here. To list the principals of the bucket's account, repeat the request for that account.", b.Name, b.Account, c.Caller.Account)
 	}
 	c.Warnings = append(c.Warnings, text)

@@ -5,6 +5,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -21,7 +22,7 @@ func GetCallerAccess(c *call.Call) (*v1.CallerAccess, error) {
 	if err != nil {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w.", err)
 	}
-	reader, bucket := authz.NewReader(), entity.VisibleBucket(c, resource)
+	reader, bucket := authz.NewReader(), bucket.VisibleBucket(c, resource)
 	reaches, err := evaluateCallerAccess(c, reader, resource, bucket)
 	if err != nil {
 		return nil, iam.Errorf(iam.InvalidInput, "The resource %w; name a bucket, such as s3://photos or s3://photos/2026/.", err)

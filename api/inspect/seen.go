@@ -6,8 +6,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/access"
 	"github.com/doorward/doorward/authz/policy"
@@ -72,7 +72,7 @@ func ownBuckets(c *call.Call) iter.Seq2[*iam.Bucket, string] {
 		}
 		for entry := range strings.SplitSeq(strings.Join(told, ","), ",") {
 			name, created, _ := strings.Cut(entry, "=")
-			if b := entity.BucketNamed(c, name); name != "" && b.Account == c.Caller.Account && !isClosed(c, &b, created) && !yield(&b.Bucket, created) {
+			if b := bucket.BucketNamed(c, name); name != "" && b.Account == c.Caller.Account && !isClosed(c, &b, created) && !yield(&b.Bucket, created) {
 				return
 			}
 		}
@@ -80,7 +80,7 @@ func ownBuckets(c *call.Call) iter.Seq2[*iam.Bucket, string] {
 }
 
 // isClosed reports whether gateways deny access to a bucket, because it may be a tenant's and have lost its record in a restore.
-func isClosed(c *call.Call, b *entity.Bucket, created string) bool {
+func isClosed(c *call.Call, b *bucket.Bucket, created string) bool {
 	if b.Recorded || c.Node.Forked == nil || !state.ClosesBuckets(c.View, c.Node.Forked()) {
 		return false
 	}

@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/scim"
+	"github.com/doorward/doorward/api/settings"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -204,7 +205,7 @@ func planMemberships(r *request, g *iam.Group, has, wanted map[string]bool) (m m
 			return memberChanges{}, err
 		}
 	}
-	most := int(entity.DescribeSettings(r.View.SettingsOf(g.Account)).GroupsPerUser)
+	most := int(settings.DescribeSettings(r.View.SettingsOf(g.Account)).GroupsPerUser)
 	for _, id := range slices.Sorted(maps.Keys(wanted)) {
 		switch u := known[id]; {
 		case has[id]:

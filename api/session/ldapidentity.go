@@ -71,7 +71,7 @@ func AssumeRoleWithLDAPIdentity(c *call.Call) (any, error) {
 		return nil, iam.Errorf(iam.InvalidAction, "This store has no directory: AssumeRoleWithLDAPIdentity must be configured with the settings ldap.*.")
 	}
 	c.Caller.Account = account
-	lasts, err := duration(c, call.DefaultSession, entity.MaxSelfSession)
+	lasts, err := duration(c, call.DefaultSession, call.MaxSelfSession)
 	if err != nil {
 		return nil, err
 	}

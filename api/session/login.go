@@ -23,14 +23,14 @@ func WithFitDuration(issue func(*call.Call) (any, error)) func(*call.Call) (any,
 			return issue(c)
 		}
 		settings := c.View.Settings()
-		seconds := min(c.Seconds("DurationSeconds", call.DefaultSession), iam.Or(settings.MaxSession, entity.MaxSelfSession))
+		seconds := min(c.Seconds("DurationSeconds", call.DefaultSession), iam.Or(settings.MaxSession, call.MaxSelfSession))
 		if role, ok := roleAt(c, iam.ARN(c.Form["RoleArn"])); ok {
 			seconds = min(seconds, iam.Or(role.MaxSession, entity.DefaultMaxSession), maxRoleSession)
 			if chains(c) {
 				seconds = min(seconds, maxChained)
 			}
 		}
-		seconds = max(seconds, iam.Or(settings.MinSession, entity.MinSession))
+		seconds = max(seconds, iam.Or(settings.MinSession, call.MinSession))
 		c.Form["DurationSeconds"] = strconv.FormatUint(uint64(seconds), 10)
 		return issue(c)
 	}

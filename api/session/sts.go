@@ -208,8 +208,8 @@ func mayAssume(c *call.Call, role *iam.Role) error {
 // the settings and most seconds, or the longest of the settings if that is less.
 func duration(c *call.Call, byDefault, most uint32) (uint32, error) {
 	set := c.View.Settings()
-	least := iam.Or(set.MinSession, entity.MinSession)
-	most = max(least, min(most, iam.Or(set.MaxSession, entity.MaxSelfSession)))
+	least := iam.Or(set.MinSession, call.MinSession)
+	most = max(least, min(most, iam.Or(set.MaxSession, call.MaxSelfSession)))
 	text := c.Form["DurationSeconds"]
 	if text == "" {
 		return min(max(byDefault, least), most), nil
@@ -257,7 +257,7 @@ func assumeSelf(c *call.Call) (any, error) {
 	if err := c.CheckNoDeny("sts:AssumeRole", self); err != nil {
 		return nil, err
 	}
-	lasts, err := duration(c, call.DefaultSession, entity.MaxSelfSession)
+	lasts, err := duration(c, call.DefaultSession, call.MaxSelfSession)
 	if err != nil {
 		return nil, err
 	}

@@ -8,8 +8,8 @@ import (
 	"strings"
 	"time"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -60,7 +60,7 @@ type usageRow struct {
 // groupUsage selects and adds up rows as the query requests. Older nodes return all rows, ungrouped.
 func groupUsage(c *call.Call, q *iam.UsageOf, rows []iam.Usage) []*usageRow {
 	var all []*usageRow
-	groups, times, seesAll := map[iam.Usage]*usageRow{}, map[iam.Hour]string{}, entity.SeesAllBuckets(c)
+	groups, times, seesAll := map[iam.Usage]*usageRow{}, map[iam.Hour]string{}, bucket.SeesAllBuckets(c)
 	for _, u := range rows {
 		if !q.Fold(&u) {
 			continue
@@ -154,9 +154,9 @@ func clampToRetention(now iam.Time, q iam.UsageOf) (_ iam.UsageOf, expired []v1.
 func usageAccount(c *call.Call, name string) (iam.AccountID, error) {
 	own := c.OwnAccount()
 	switch {
-	case entity.SeesAllBuckets(c) && name == "":
+	case bucket.SeesAllBuckets(c) && name == "":
 		return "", nil
-	case entity.SeesAllBuckets(c):
+	case bucket.SeesAllBuckets(c):
 		a, err := c.AccountNamed(name)
 		if deleted := iam.AccountID(name); err != nil && deleted.Valid() { // a deleted account still gets a final bill
 			return deleted, nil

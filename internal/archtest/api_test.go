@@ -13,8 +13,11 @@ var rooms = [][]string{
 	{"api/guard", "api/settle"},
 	{"api/call"},
 	{"api/entity"},
-	{"api/idp", "api/ldapsync"},
-	{"api/session", "api/importexport", "api/inspect", "api/accounts", "api/clusteradmin", "api/logsearch", "api/status", "api/usage", "api/history", "api/bucket", "api/provision", "api/approval", "api/quarantine", "api/traffic"},
+	{"api/bucket", "api/idp", "api/ldapsync", "api/settings"},
+	{
+		"api/accounts", "api/approval", "api/clusteradmin", "api/history", "api/importexport", "api/inspect", "api/link",
+		"api/logsearch", "api/provision", "api/quarantine", "api/s3server", "api/session", "api/status", "api/traffic", "api/usage",
+	},
 	{"api"},
 }
 

@@ -1,10 +1,11 @@
-package entity
+package settings
 
 import (
 	"slices"
 
 	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/publicaccess"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
@@ -18,10 +19,10 @@ type Settings struct{ v1.Settings }
 // DescribeSettings fills in the defaults.
 func DescribeSettings(s iam.Settings) Settings {
 	return Settings{v1.Settings{
-		PolicySize: iam.Or(s.PolicySize, defaultPolicySize), KeysPerUser: iam.Or(s.KeysPerUser, 2),
+		PolicySize: iam.Or(s.PolicySize, entity.DefaultPolicySize), KeysPerUser: iam.Or(s.KeysPerUser, 2),
 		ServiceAccounts: iam.Or(s.ServiceAccounts, 100), AttachedPolicies: iam.Or(s.AttachedPolicies, 10),
 		GroupsPerUser: iam.Or(s.GroupsPerUser, 10), MaxStaleness: iam.Or(s.MaxStaleness, iam.DefaultMaxStaleness),
-		MinSession: iam.Or(s.MinSession, MinSession), MaxSession: iam.Or(s.MaxSession, MaxSelfSession),
+		MinSession: iam.Or(s.MinSession, call.MinSession), MaxSession: iam.Or(s.MaxSession, call.MaxSelfSession),
 		SelfAssume: !s.NoSelfAssume, UnknownRole: !s.UnknownRoleDenied, KeyMaxAge: s.KeyMaxAge, GuardRails: s.GuardRails,
 		ManageServiceAccounts: s.ManageServiceAccounts, MaxSignInAge: iam.Or(s.MaxSignInAge, ancestry.DefaultSignInAge),
 		NoPublicAccess: append([]string{}, s.NoPublicAccess...),
@@ -105,8 +106,8 @@ func (s Settings) Check() error {
 		{"attached_policies", s.AttachedPolicies, 1, 100},
 		{"groups_per_user", s.GroupsPerUser, 1, 100},
 		{"max_staleness", s.MaxStaleness, 1, 604800},
-		{"min_session", s.MinSession, 1, MaxSelfSession},
-		{"max_session", s.MaxSession, s.MinSession, MaxSelfSession},
+		{"min_session", s.MinSession, 1, call.MaxSelfSession},
+		{"max_session", s.MaxSession, s.MinSession, call.MaxSelfSession},
 		{"key_max_age", s.KeyMaxAge, 0, 10 * 365 * 24 * 3600},
 		{"max_sign_in_age", s.MaxSignInAge, 3600, 10 * 365 * 24 * 3600},
 	} {
@@ -116,17 +117,10 @@ func (s Settings) Check() error {
 	}
 	for _, level := range s.GuardRails {
 		for _, document := range level {
-			if err := CheckSyntax(policy.ServiceControl, document); err != nil {
+			if err := entity.CheckSyntax(policy.ServiceControl, document); err != nil {
 				return err
 			}
 		}
 	}
 	return nil
 }
-
-// The lengths of sessions, in seconds. Sources: STS API reference; a session of the
-// caller's own identity is no AWS call and may last a week.
-const (
-	MinSession     = 900
-	MaxSelfSession = 7 * 24 * 3600
-)

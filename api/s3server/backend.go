@@ -1,4 +1,4 @@
-package entity
+package s3server
 
 import (
 	"cmp"
@@ -6,6 +6,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
@@ -83,31 +84,16 @@ func checkAllRecorded(c *call.Call, force bool) error {
 
 // PlaceBucket freezes or unfreezes a bucket, or switches it to another S3 server.
 func PlaceBucket(c *call.Call, in *v1.Placement) (*v1.Done, error) {
-	if err := AboutBucket(c, c.Form["Bucket"]); err != nil {
+	if err := bucket.AboutBucket(c, c.Form["Bucket"]); err != nil {
 		return nil, err
 	}
 	return nil, c.ProposeAsSeen(func() (iam.Command, error) {
-		b := BucketNamed(c, c.Form["Bucket"])
+		b := bucket.BucketNamed(c, c.Form["Bucket"])
 		backend := cmp.Or(in.Backend, b.BackendName())
 		if b.Recorded && backend != b.BackendName() && c.View.Store().Backends.Has(backend) && !b.Frozen && !in.Force {
 			return nil, iam.Errorf(iam.InvalidInput, "The bucket %s is not frozen, so writes since your last copy would be lost. "+
 				"Run `doorward bucket freeze %[1]s` and copy again. If %s already has all of its data, use --force.", b.Name, backend)
 		}
-		return GuardBucket(c, b.Name, iam.PlaceBucket{Name: b.Name, Backend: backend, Frozen: in.Frozen}), nil
+		return bucket.GuardBucket(c, b.Name, iam.PlaceBucket{Name: b.Name, Backend: backend, Frozen: in.Frozen}), nil
 	}, true)
-}
-
-// chooseBackend sets the S3 server of a bucket that the operator assigns. By default, a new record names the store's first server.
-func chooseBackend(c *call.Call, b *Bucket, backend string) error {
-	backends := c.View.Store().Backends
-	switch {
-	case b.Recorded && backend != "" && backend != b.BackendName():
-		return iam.Errorf(iam.InvalidInput, "The bucket %s is at the S3 server %s. To change that, use `doorward bucket switch`.", b.Name, b.BackendName())
-	case b.Recorded:
-	case backend == "" && backends != nil:
-		b.Backend = backends.Names[0]
-	default:
-		b.Backend = backend
-	}
-	return nil
 }

@@ -1,4 +1,4 @@
-package entity
+package bucket
 
 import (
 	"errors"
@@ -7,6 +7,8 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/api/portable"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
@@ -26,8 +28,8 @@ func describeBucket(c *call.Call, b *iam.Bucket) *v1.Bucket {
 	}
 	return &v1.Bucket{
 		Backend: backend, Frozen: b.Frozen,
-		Name: b.Name, Account: b.Account, Unrecorded: !recorded, Policy: ShownPolicy(own, b.Named, b.Account), Public: publicTo(b),
-		Limits: LimitsOf(c.View, iam.LimitsOfBucket(b.Name)), Stored: bucketUsage(c, b),
+		Name: b.Name, Account: b.Account, Unrecorded: !recorded, Policy: entity.ShownPolicy(own, b.Named, b.Account), Public: publicTo(b),
+		Limits: entity.LimitsOf(c.View, iam.LimitsOfBucket(b.Name)), Stored: bucketUsage(c, b),
 	}
 }
 
@@ -42,7 +44,7 @@ func bucketUsage(c *call.Call, b *iam.Bucket) *v1.Stored {
 
 // isNearlyFull reports whether a bucket has reached 80% of its storage or object quota.
 func isNearlyFull(c *call.Call, b *iam.Bucket) bool {
-	most := LimitsOf(c.View, iam.LimitsOfBucket(b.Name))
+	most := entity.LimitsOf(c.View, iam.LimitsOfBucket(b.Name))
 	if most == nil {
 		return false
 	}
@@ -106,7 +108,7 @@ func withUnrecorded(c *call.Call, after string, recorded iter.Seq[*iam.Bucket]) 
 // VisibleBucket returns the bucket of a resource as the caller is allowed to see it, or nil if the resource is not in a
 // bucket. A bucket of another account appears as a bucket without a record, so that its policy is not disclosed.
 func VisibleBucket(c *call.Call, resource string) *iam.Bucket {
-	name := BucketOf(resource)
+	name := entity.BucketOf(resource)
 	if name == "" {
 		return nil
 	}
@@ -147,7 +149,7 @@ func GetBucket(c *call.Call) (*v1.Bucket, error) {
 	if err := AboutBucket(c, b.Name); err != nil {
 		return nil, err
 	}
-	if !b.Recorded && LimitsOf(c.View, iam.LimitsOfBucket(b.Name)) == nil && bucketUsage(c, &b.Bucket) == nil {
+	if !b.Recorded && entity.LimitsOf(c.View, iam.LimitsOfBucket(b.Name)) == nil && bucketUsage(c, &b.Bucket) == nil {
 		return nil, missing
 	}
 	return describeBucket(c, &b.Bucket), nil
@@ -155,7 +157,7 @@ func GetBucket(c *call.Call) (*v1.Bucket, error) {
 
 // AboutBucket declares a bucket, with or without a record, as the subject of a call: see [call.Call.About].
 func AboutBucket(c *call.Call, name string) error {
-	return c.About(authz.Record{Table: iam.TableBuckets, Name: name}, LimitsRecord(iam.LimitsOfBucket(name)))
+	return c.About(authz.Record{Table: iam.TableBuckets, Name: name}, entity.LimitsRecord(iam.LimitsOfBucket(name)))
 }
 
 // AssignBucket transfers a bucket, with its policy, to an account.
@@ -217,4 +219,16 @@ func GuardBucket(c *call.Call, name string, cmd iam.Command) iam.Command {
 		seen = append(seen, call.Principals(put.Bucket.Account, put.Bucket.Policy)...)
 	}
 	return iam.Guarded{Parts: call.Parts(c.View, seen), Command: cmd}
+}
+
+// LimitBucket replaces the limits of a bucket whose record is visible to the caller.
+func LimitBucket(c *call.Call, in *portable.Limits) (*v1.Done, error) {
+	b := BucketNamed(c, c.Form["Bucket"])
+	if !SeesBucket(c, &b.Bucket) {
+		return nil, iam.Errorf(iam.NoSuchEntity, "The store has no record of bucket %s.", b.Name)
+	}
+	if err := AboutBucket(c, b.Name); err != nil {
+		return nil, err
+	}
+	return nil, entity.Limit(c, in, iam.Ref{Kind: iam.KindBucket, Name: b.Name})
 }

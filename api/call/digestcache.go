@@ -1,4 +1,4 @@
-package entity
+package call
 
 import (
 	"crypto/sha256"
@@ -6,9 +6,9 @@ import (
 	"sync/atomic"
 )
 
-// digestCache caches small results about policy documents. It has room for the documents of a large store, which one list may all
+// DigestCache caches small results about policy documents. It has room for the documents of a large store, which one list may all
 // read, and retains only their digests. The zero value is ready to use, and it is safe for concurrent use.
-type digestCache[V any] struct {
+type DigestCache[V any] struct {
 	slots [1 << 16]atomic.Pointer[digestEntry[V]]
 }
 
@@ -17,8 +17,8 @@ type digestEntry[V any] struct {
 	value  V
 }
 
-// get returns the cached value for a text, or computes it.
-func (c *digestCache[V]) get(text string, compute func() V) V {
+// Get returns the cached value for a text, or computes it.
+func (c *DigestCache[V]) Get(text string, compute func() V) V {
 	digest := sha256.Sum256([]byte(text))
 	slot := &c.slots[binary.BigEndian.Uint16(digest[:])]
 	if known := slot.Load(); known != nil && known.digest == digest {

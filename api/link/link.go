@@ -1,4 +1,4 @@
-package entity
+package link
 
 import (
 	"errors"
@@ -7,7 +7,9 @@ import (
 	"strings"
 	"time"
 
+	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
@@ -24,8 +26,6 @@ import (
 // user's current permissions, and expires with the service account. A gateway serves
 // links under short paths; see package linkpath. Without a gateway, a link to an object for up to 7 days is a
 // presigned URL, which every S3 server accepts.
-
-const objectARN = "arn:aws:s3:::"
 
 // maxLink is the maximum duration of a link in seconds: one year.
 const maxLink = 365 * 24 * 3600
@@ -103,7 +103,7 @@ func parseLinkPath(text string) (string, error) {
 	if err != nil {
 		return "", iam.Errorf(iam.InvalidInput, "The resource %w.", err)
 	}
-	path, ofS3 := strings.CutPrefix(resource, objectARN)
+	path, ofS3 := strings.CutPrefix(resource, entity.ObjectARN)
 	if !ofS3 || path == "" || path == "*" {
 		return "", iam.Errorf(iam.InvalidInput, "The resource %q is neither an object nor a folder, such as s3://photos/2026/a.jpg and s3://photos/2026/.", text)
 	}
@@ -128,8 +128,8 @@ func authorizeLink(c *call.Call, path string) error {
 	if err := c.CheckNoDeny("doorward:CreateServiceAccount", c.Caller.ARN); err != nil {
 		return err
 	}
-	resource := objectARN + path
-	question, err := access.With(authz.NewReader(), resource, VisibleBucket(c, resource))
+	resource := entity.ObjectARN + path
+	question, err := access.With(authz.NewReader(), resource, bucket.VisibleBucket(c, resource))
 	if err != nil {
 		return iam.Errorf(iam.InvalidInput, "The resource %w.", err)
 	}
@@ -154,8 +154,8 @@ func linkOwner(c *call.Call) (*iam.User, error) {
 	case c.Caller.Inside:
 	case u != nil && c.Caller.Is(u.Name):
 		return u, nil
-	case Self(c) != nil:
-		return Self(c), nil
+	case entity.Self(c) != nil:
+		return entity.Self(c), nil
 	}
 	return nil, iam.Errorf(iam.AccessDenied, "A link belongs to a user, and %s is not a user. Sign in as a user.", c.Caller.ARN)
 }
@@ -164,7 +164,7 @@ func linkOwner(c *call.Call) (*iam.User, error) {
 func addLink(c *call.Call, s *iam.ServiceAccount, secret string) error {
 	u, err := linkOwner(c)
 	if err == nil && (u.Name == "" || !c.Caller.Is(u.Name)) {
-		u, err = ensureShadowUser(c)
+		u, err = entity.EnsureShadowUser(c)
 	}
 	if err != nil {
 		return err
@@ -176,8 +176,8 @@ func addLink(c *call.Call, s *iam.ServiceAccount, secret string) error {
 			}
 		}
 	}
-	s.Account, s.Parent, s.Expires = u.Account, u.Name, limitToTrust(c, u, s.Expires)
-	return addServiceAccount(c, *s, secret)
+	s.Account, s.Parent, s.Expires = u.Account, u.Name, entity.LimitToTrust(c, u, s.Expires)
+	return entity.AddServiceAccount(c, *s, secret)
 }
 
 // presignGet returns a presigned URL for downloading an object.
@@ -203,7 +203,7 @@ func describeLink(c *call.Call, s *iam.ServiceAccount) *v1.Link {
 		x.Resource = "s3://" + path
 	}
 	if key, ok := c.View.AccessKey(s.Key); ok {
-		shown := keyAnswer(c, key)
+		shown := entity.KeyAnswer(c, key)
 		x.Expires, x.LastUsed = shown.Expires, shown.LastUsed // the maximum key age may make it expire earlier
 	}
 	return x
@@ -247,10 +247,10 @@ func findLinks(c *call.Call) (shown []*iam.ServiceAccount, end form.Page, err er
 		if err := c.Need(permission, call.Target{ARN: "*"}); err != nil {
 			return nil, end, err
 		}
-		hidden = append(hidden, Hidden(c, permission))
+		hidden = append(hidden, entity.Hidden(c, permission))
 	}
-	mark := func(s *iam.ServiceAccount) string { return OwnedMark(s.ParentRef(), s.Key) }
-	return call.Searched(c, Owned(c, c.View.ServiceAccountsWithin, serviceAccountAt), mark, func(s *iam.ServiceAccount) bool {
+	mark := func(s *iam.ServiceAccount) string { return entity.OwnedMark(s.ParentRef(), s.Key) }
+	return call.Searched(c, entity.Owned(c, c.View.ServiceAccountsWithin, entity.ServiceAccountAt), mark, func(s *iam.ServiceAccount) bool {
 		return works(s) && !slices.ContainsFunc(hidden, func(of func(iam.Ref) bool) bool { return of(s.ParentRef()) })
 	})
 }
@@ -262,7 +262,7 @@ func DeleteLink(c *call.Call) (*v1.Done, error) {
 	s, ok := c.View.ServiceAccount(id)
 	ok = ok && s.IsLink() && s.Account == c.Caller.Account
 	u, none := linkOwner(c)
-	if ok && none == nil && !hasSessionPolicy(c) && s.Account == u.Account && iam.Fold(s.Parent) == iam.Fold(u.Name) || ok && c.Need("doorward:DeleteServiceAccount", UserTarget(c, s.Parent)) == nil {
+	if ok && none == nil && !hasSessionPolicy(c) && s.Account == u.Account && iam.Fold(s.Parent) == iam.Fold(u.Name) || ok && c.Need("doorward:DeleteServiceAccount", entity.UserTarget(c, s.Parent)) == nil {
 		return nil, c.Propose(iam.DeleteServiceAccount{ServiceAccount: s.Ref()})
 	}
 	if none != nil && c.Need("doorward:DeleteServiceAccount", call.Target{ARN: "*"}) != nil {

@@ -1,4 +1,4 @@
-package entity
+package bucket
 
 import (
 	"github.com/doorward/doorward/api/call"

@@ -1,20 +1,21 @@
-package entity
+package bucket
 
 import (
+	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/authz/access"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
 
 // publicUses caches the results of publicTo by bucket name and policy.
-var publicUses digestCache[[]string]
+var publicUses call.DigestCache[[]string]
 
 // publicTo returns the kinds of anonymous access that a bucket allows: read, write, delete, list or administer.
 func publicTo(b *iam.Bucket) []string {
 	if b.Policy == "" {
 		return nil
 	}
-	return publicUses.get(b.Name+" "+b.Policy, func() []string { return findPublic(b) })
+	return publicUses.Get(b.Name+" "+b.Policy, func() []string { return findPublic(b) })
 }
 
 func findPublic(b *iam.Bucket) (uses []string) {
