@@ -202,3 +202,21 @@ func TestACopyNeedsPutObjectTaggingOnlyIfItCarriesTags(t *testing.T) {
 		}
 	}
 }
+
+func TestTheTagsOfACopysDestinationAreNotTakenForThoseOfItsSource(t *testing.T) {
+	t.Parallel()
+	as := user(t, "retagger", `"Effect":"Allow","Action":["s3:GetObject","s3:GetObjectTagging","s3:PutObject"],"Resource":"*"},
+		{"Effect":"Allow","Action":"s3:PutObjectTagging","Resource":"*","Condition":{"StringEquals":{"s3:ExistingObjectTag/state":"draft"}}`)
+	front := front(t, &server{answer: func(w http.ResponseWriter, r *http.Request) {
+		tags := ""
+		if r.URL.Path == "/bucket/tagged" {
+			tags = "<Tag><Key>class</Key><Value>public</Value></Tag>"
+		}
+		fmt.Fprintf(w, "<Tagging><TagSet>%s</TagSet></Tagging>", tags)
+	}})
+	for source, want := range map[string]int{"bucket/untagged": http.StatusOK, "bucket/tagged": http.StatusForbidden} {
+		if status, text := send(t, request(t, as, "PUT", front, "/bucket/copy", sigv4.UnsignedPayload, nil, "X-Amz-Copy-Source", source)); status != want {
+			t.Errorf("%s: %d %s, want %d", source, status, text, want)
+		}
+	}
+}

@@ -40,6 +40,7 @@ func TestTheServerWritesWhereTheCallerMay(t *testing.T) {
 		{"logging", `<BucketLoggingStatus/>`, "", 200},
 		{"replication", replication, "arn:aws:s3:::spy-logs", 200},
 		{"replication", replication, "arn:aws:s3:::spied-on", 403},
+		{"replication", replication, "arn:aws:s3:::spy-logs</Bucket></Destination></Rule><Rule><Destination><Bucket>arn:aws:s3:::spied-on", 403},
 		{"replication", replication, "arn:minio:replication::1:elsewhere", 200},
 		{"replication", `<ReplicationConfiguration>`, "", 400},
 		{"restore", restore, "spy-logs", 200},

@@ -99,6 +99,20 @@ func TestUnrecordedBucketsAreClosedIfNewerThanTheRestoredState(t *testing.T) {
 	}
 }
 
+func TestAnUnrecordedBucketStaysClosedWhileItsAgeIsUnknown(t *testing.T) {
+	t.Parallel()
+	behind := &server{answer: func(w http.ResponseWriter, r *http.Request) {
+		if r.URL.Path == "/" {
+			w.WriteHeader(http.StatusInternalServerError)
+		}
+	}}
+	front := front(t, behind, func(c *Config) { c.Sidecar = restoredAt{c.Sidecar, now()} })
+	status, text := send(t, request(t, worldOf(t).root, "GET", front, "/unrecorded/key", sigv4.UnsignedPayload, nil))
+	if status != http.StatusServiceUnavailable || behind.forwarded() > 0 {
+		t.Errorf("%d %s, and %d requests were forwarded", status, text, behind.forwarded())
+	}
+}
+
 // behind plays a sidecar that times out at once on an index that its store lacks.
 type behind struct {
 	Sidecar
