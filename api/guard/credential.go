@@ -6,13 +6,12 @@ import (
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/aspect"
 	"github.com/doorward/doorward/iam/state"
 )
 
 // IsCredential reports whether an effect is on an access key, service account, link or session.
-func IsCredential(what effect.Aspect) bool {
-	return what == effect.Key || what == effect.ServiceAccount || what == effect.Link || what == effect.Session
-}
+func IsCredential(what effect.Aspect) bool { return what.Class() == aspect.Credential }
 
 // onOwner returns the queries for a permission on the owner of a credential.
 func (g *guard) onOwner(permission string, owner iam.Ref) (all []query) {

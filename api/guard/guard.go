@@ -112,7 +112,7 @@ var errNoRule = iam.Errorf(iam.AccessDenied, "The request would change something
 func (g *guard) authorize(e *effect.Effect) error {
 	rule, known := rules[e.Record.Table]
 	switch {
-	case !known, e.Aspect == effect.Undeclared:
+	case !known, e.Aspect.Class() == 0: // includes effect.Undeclared
 		return errNoRule
 	case g.Basis.has(FollowUp):
 		return allowIf(g.isFollowUp(e))

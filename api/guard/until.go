@@ -7,6 +7,7 @@ import (
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/aspect"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -135,12 +136,16 @@ func (o *expiryCheck) holdsPolicy(e *effect.Effect) bool {
 	return false
 }
 
-// outlivesGrant reports whether an effect grants the original caller something beyond the expiration. An aspect that is not known to
-// be harmless counts as a grant.
+// outlivesGrant reports whether an effect grants the original caller something beyond the expiration. The class of the aspect
+// decides, except for the aspects that are compared more precisely here.
 func (o *expiryCheck) outlivesGrant(e *effect.Effect) bool {
 	switch e.Aspect {
-	case effect.Exists, effect.Origin, effect.Version, effect.SCIMAttributes, effect.StoreRecord:
+	case effect.Exists, effect.Version: // the parts of a new entity and the default version have effects of their own
 		return false
+	case effect.Expiry: // of a credential, which adds nothing to its owner's permissions
+		return false
+	case effect.Tag, effect.Role, effect.Enabled: // on a policy, provider, instance profile or account, they are not the caller's
+		return isPrincipal(e.Subject) && o.outlivesByClass(e)
 	case effect.SCIMToken: // any holder of the token can provision, not only the original caller
 		return e.NewValue != ""
 	case effect.Request: // an access request grants nothing yet
@@ -154,12 +159,33 @@ func (o *expiryCheck) outlivesGrant(e *effect.Effect) bool {
 			})
 		}
 		return o.after.has(e.Subject) && !o.before.has(e.Subject)
-	case effect.Boundary, effect.Role, effect.Tag, effect.ARN, effect.POSIX, effect.ApprovedPOSIX:
-		return !e.Deleted && o.after.has(e.Subject)
 	case effect.Inline:
-		return e.NewExpiry > o.end && o.outlasts(e.NewValue) && o.after.has(e.Subject)
+		return o.outlivesByClass(e) && o.outlasts(e.NewValue)
 	}
-	return e.Extends() && e.NewExpiry > o.end && o.after.has(e.Subject)
+	return o.outlivesByClass(e)
+}
+
+// outlivesByClass is outlivesGrant for any aspect. An aspect without a class counts as a grant.
+func (o *expiryCheck) outlivesByClass(e *effect.Effect) bool {
+	switch e.Aspect.Class() {
+	case aspect.NoGrant, aspect.SharedGrant, aspect.Credential:
+		return false
+	case aspect.Grant:
+		return !e.Deleted && o.mayBenefit(e.Subject)
+	case aspect.ExpiringGrant:
+		return !e.Shortens() && e.NewExpiry > o.end && o.mayBenefit(e.Subject)
+	}
+	return true
+}
+
+// mayBenefit reports whether a grant on a subject can apply to the original caller. A grant on a bucket or another record that is no
+// principal can apply to any caller.
+func (o *expiryCheck) mayBenefit(subject iam.Ref) bool {
+	return !isPrincipal(subject) || o.after.has(subject)
+}
+
+func isPrincipal(subject iam.Ref) bool {
+	return subject.Kind == iam.KindUser || subject.Kind == iam.KindGroup || subject.Kind == iam.KindRole
 }
 
 // isApprover reports whether the original caller becomes an approver, as a user or through a group or role.

@@ -39,6 +39,7 @@ func TestAReplicatedFieldCanBeAdded(t *testing.T) {
 	edits := []edit{
 		{"iam/wire/version.go", `FeatureLevel uint16 = \d+`, fmt.Sprint("FeatureLevel uint16 = ", wire.FeatureLevel+1)},
 		{"iam/aspect/aspect.go", `\n\tUndeclared `, "\nAdded\nUndeclared "},
+		{"iam/aspect/aspect.go", `\nvar classes = .*\{`, "${0}\nAdded: Grant,"},
 		{"api/effect/aspect.go", `\nconst \(`, "${0}\nAdded = aspect.Added"},
 		{"api/guard/permission.go", `iam\.KindUser: \{\n`, "${0}effect.Added: always(\"iam:UpdateUser\"),\n"},
 	}
@@ -47,7 +48,7 @@ func TestAReplicatedFieldCanBeAdded(t *testing.T) {
 	edits = append(edits, addField("User", "AddedRestriction", "Restricts")...)
 	edits = append(edits, addField("Bucket", "AddedGrant", "Grants")...)
 
-	// The tests join a package that has none, because an overlay cannot add a directory to run them in.
+	// The tests join an existing package, because an overlay cannot add a directory to run them in.
 	overlay := writeOverlay(t, root, edits, map[string]string{"iam/aspect/added_test.go": "e2e/newfield/testdata/added_test.go"})
 	test := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-vet=off", "-overlay", overlay, "-v", "./iam/aspect", "-releases", strings.Join(releases, ","))
 	test.Dir = root

@@ -4,7 +4,7 @@ package aspect
 // Aspect is the part of a subject that an effect changes.
 type Aspect uint8
 
-// The aspects.
+// The aspects. Each needs an entry in [classes].
 const (
 	Exists         Aspect = iota + 1 // the user, group, role, policy, bucket or other record itself
 	ARN                              // its name and path
@@ -63,3 +63,72 @@ const (
 	Renamed                         // like Fixed, except that it follows the rename of the user that it names
 	Bookkeeping                     // changes need no permission, and no decision reads it
 )
+
+// Class declares whether a change to an aspect can grant access, and to which principals. The guard uses the class to prevent the
+// holder of a temporary permission from extending it.
+type Class uint8
+
+const (
+	// NoGrant is for an aspect that gives no principal access, whatever its value.
+	NoGrant Class = iota + 1
+	// Grant is for an aspect that can grant access by any change, including its removal. It is the safe choice.
+	Grant
+	// ExpiringGrant is for an item that grants access to its subject until the item expires or is removed.
+	ExpiringGrant
+	// SharedGrant is for a setting of the store, an account, an identity provider or a bucket that applies to all principals alike.
+	SharedGrant
+	// Credential is for a secret that authenticates its owner, and adds nothing to the owner's permissions.
+	Credential
+)
+
+// classes declares the class of every aspect. There is no default: the guard denies each change to an aspect that is missing.
+var classes = map[Aspect]Class{
+	Exists:          Grant,
+	ARN:             Grant,
+	Enabled:         ExpiringGrant,
+	Details:         NoGrant,
+	Origin:          NoGrant,
+	Attached:        ExpiringGrant,
+	Inline:          ExpiringGrant,
+	Member:          ExpiringGrant,
+	Boundary:        Grant,
+	Role:            Grant,
+	Trust:           Grant,
+	Document:        Grant,
+	Version:         Grant,
+	Tag:             Grant,
+	Key:             Credential,
+	ServiceAccount:  Credential,
+	Link:            Credential,
+	Session:         Credential,
+	SCIMAttributes:  NoGrant,
+	SCIMToken:       Grant,
+	Request:         Grant,
+	StoreRecord:     SharedGrant,
+	Default:         NoGrant,
+	Named:           NoGrant,
+	Directory:       ExpiringGrant,
+	Person:          Grant,
+	SignedIn:        Grant,
+	Expiry:          Grant,
+	Client:          SharedGrant,
+	Thumbprints:     SharedGrant,
+	SignIn:          SharedGrant,
+	Connects:        SharedGrant,
+	POSIXClaims:     SharedGrant,
+	MFA:             SharedGrant,
+	Alias:           NoGrant,
+	POSIX:           Grant,
+	ApprovedPOSIX:   Grant,
+	SessionDuration: NoGrant,
+	Restrictions:    SharedGrant,
+	Label:           NoGrant,
+	CreateRequest:   NoGrant,
+	External:        Grant,
+	Backend:         SharedGrant,
+	Frozen:          SharedGrant,
+	SignOut:         NoGrant,
+}
+
+// Class returns the declared class of the aspect, or zero if it has none.
+func (a Aspect) Class() Class { return classes[a] }
