@@ -9,7 +9,7 @@ import (
 	"github.com/doorward/doorward/api/ldap/slapdtest"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway"
-	"github.com/doorward/doorward/iam/record"
+	"github.com/doorward/doorward/iam"
 )
 
 // newerKeyDenies are the parts of Deny statements that match a caller's request for an object in the caller's home folder.
@@ -30,7 +30,7 @@ var newerKeyDenies = []struct {
 // and User.UUID, which older sidecars skip. The local user has neither field, so declaring them as Restricts would not close the gap.
 func TestOlderSidecarsSkipADenyThatTestsANewerKey(t *testing.T) {
 	t.Parallel()
-	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", record.BaseLevel))
+	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.BaseLevel))
 	if len(programs) == 0 {
 		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make previous builds the releases")
 	}
