@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/aspect"
 	"github.com/doorward/doorward/iam/state"
 )
 
@@ -64,7 +65,7 @@ func (c *Call) checkCommand(cmd iam.Command, tried *fsm.Rehearsal) (checkResult,
 	c.issued = issuedBy(effects)
 	v.implied = settle.Implied(after, cmd, effects)
 	if c.until != 0 || slices.ContainsFunc(effects, func(e effect.Effect) bool {
-		return e.Aspect < effect.Key && e.NewExpiry != 0 && e.NewExpiry != effect.NoExpiry
+		return e.Aspect.Class() == aspect.ExpiringGrant && e.NewExpiry != 0 && e.NewExpiry != effect.NoExpiry
 	}) {
 		v.preconditions = append(v.preconditions, preconditionsFor(c.View, tried.Changes())...) // a concurrent change may extend the expiration
 	}
