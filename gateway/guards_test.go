@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/netip"
+	"net/url"
 	"strings"
 	"sync/atomic"
 	"testing"
@@ -85,6 +86,41 @@ func TestNothingIsDeletedWhileTheServerCannotList(t *testing.T) {
 				t.Errorf("%s for a listing with %s: %d %s, and %d deletions", name, failing, status, body, deletions.Load())
 			}
 		}
+	}
+}
+
+func TestAFailedQueryIsNotTakenForAnEmptyResult(t *testing.T) {
+	t.Parallel()
+	as := user(t, "unsecret", everything+`},{"Effect":"Deny","Action":"s3:GetObject","Resource":"*","Condition":{"StringEquals":{"s3:ExistingObjectTag/secret":"yes"}}`)
+	for _, status := range []int{http.StatusOK, http.StatusNotFound, http.StatusInternalServerError} {
+		for _, body := range []string{"<Error><Code>InternalError</Code></Error>", "<html/>", ""} {
+			behind := &server{answer: func(w http.ResponseWriter, _ *http.Request) {
+				w.WriteHeader(status)
+				io.WriteString(w, body)
+			}}
+			f := newFront(t, behind)
+			f.Start()
+			if got, text := send(t, request(t, as, "GET", f.URL, "/bucket/k", sigv4.UnsignedPayload, nil)); got == http.StatusOK || behind.forwarded() > 0 {
+				t.Errorf("after %d %q for its tags, the object is read: %d %s", status, body, got, text)
+			}
+			measured := measuredServer{f.Config.Handler.(*Gateway).first}
+			if names, err := measured.Buckets(t.Context()); err == nil {
+				t.Errorf("%d %q counts as the list of buckets %v", status, body, names)
+			}
+			if err := measured.Get(t.Context(), "bucket", "", url.Values{"list-type": {"2"}}, new(struct{})); err == nil {
+				t.Errorf("%d %q counts as an empty bucket", status, body)
+			}
+		}
+	}
+}
+
+func TestACopyCanHaveAnEmptyChunkedBody(t *testing.T) {
+	t.Parallel()
+	behind := &server{}
+	r := request(t, worldOf(t).root, "PUT", front(t, behind), "/bucket/k", sigv4.UnsignedPayload, io.MultiReader(), "X-Amz-Copy-Source", "bucket/a")
+	r.TransferEncoding = []string{"chunked"}
+	if status, text := send(t, r); status != http.StatusOK || behind.forwarded() != 1 {
+		t.Errorf("%d %s", status, text)
 	}
 }
 

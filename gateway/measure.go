@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/measure"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
@@ -113,7 +114,7 @@ func (status statusError) Error() string {
 	return fmt.Sprintf("the S3 server returned %d %s", int(status), http.StatusText(int(status)))
 }
 
-// read sends a request signed with the gateway's own key, and decodes the XML response into into, unless that is nil.
+// read sends a request signed with the gateway's own key, and decodes the listing in the response into into, unless that is nil.
 func (s *backendServer) read(ctx context.Context, method, bucket, key string, query url.Values, into any) (http.Header, error) {
 	return s.readResponse(s.newBackendRequest(ctx, method, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, encodeQuery(query)), into)
 }
@@ -128,9 +129,26 @@ func (s *backendServer) readResponse(r *http.Request, into any) (http.Header, er
 		return nil, statusError(response.StatusCode)
 	}
 	if into != nil {
-		err = xml.NewDecoder(io.LimitReader(response.Body, maxListed)).Decode(into)
+		err = decodeListing(io.LimitReader(response.Body, maxListed), into)
 	}
 	return response.Header, err
+}
+
+// decodeListing rejects any other document, such as an error with status 200, which would decode as an empty listing.
+func decodeListing(body io.Reader, into any) error {
+	decoder := xml.NewDecoder(body)
+	for {
+		token, err := decoder.Token()
+		if err != nil {
+			return err
+		}
+		if root, ok := token.(xml.StartElement); ok {
+			if !confine.IsListing(root.Name) {
+				return fmt.Errorf("the S3 server returned a document %s instead of a listing", root.Name.Local)
+			}
+			return decoder.DecodeElement(into, &root)
+		}
+	}
 }
 
 // Stored implements [Sidecar].

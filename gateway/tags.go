@@ -3,7 +3,6 @@ package gateway
 import (
 	"encoding/xml"
 	"errors"
-	"io"
 	"net/http"
 	"net/url"
 	"strings"
@@ -11,11 +10,14 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/confine"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
 // storedTags is the prefix of the condition keys whose values only the S3 server has.
 var storedTags = s3.KeyExistingObjectTag.Name()
+
+var errTagsUnknown = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server did not report the tags of the object. Please try again.")
 
 // fetchTags gives the sidecar the tags of the object that the decision is about, and states whether they are those of the
 // source of a copy.
@@ -68,26 +70,26 @@ func (x *exchange) readTags(o confine.Object) (tags []protocol.Pair, err error) 
 	if err := x.forward(x.newBackendRequest(http.MethodGet, o.Bucket, o.Key, http.Header{contentSum: {sigv4.UnsignedPayload}}, query)); err != nil {
 		return nil, err
 	}
-	defer x.response.Body.Close()
-	if err := x.checkFileAccess(x.response.Header); err != nil {
+	response, err := readQueryResponse(x.response)
+	if err != nil {
+		return nil, x.mapBackendError(err)
+	}
+	if err := x.checkFileAccess(response.Header); err != nil {
 		return nil, err
 	}
 	switch {
-	case x.response.StatusCode == http.StatusNotFound: // no object, or one without tags
+	case response.IsMissing(), !routed && response.Status == http.StatusNotFound: // no object, or one without tags
 		return nil, nil
-	case x.response.StatusCode != http.StatusOK,
-		!routed && x.response.Header.Get("ETag") != "": // the server returned the object itself, whose writer could forge tags
+	case response.Status != http.StatusOK,
+		!routed && response.Header.Get("ETag") != "": // the server returned the object itself, whose writer could forge tags
 		return nil, newDenialError(&x.decision)
 	}
 	var tagging struct {
-		Tags []struct{ Key, Value string } `xml:"TagSet>Tag"`
+		XMLName xml.Name
+		Tags    []struct{ Key, Value string } `xml:"TagSet>Tag"`
 	}
-	text, err := io.ReadAll(io.LimitReader(x.response.Body, 1<<20))
-	if err == nil {
-		err = xml.Unmarshal(text, &tagging)
-	}
-	if err != nil {
-		return nil, x.mapBackendError(err)
+	if xml.Unmarshal(response.Body, &tagging) != nil || !strings.Contains(tagging.XMLName.Local, "Tagging") {
+		return nil, errTagsUnknown
 	}
 	for _, t := range tagging.Tags {
 		tags = append(tags, protocol.Pair{Name: storedTags + t.Key, Value: t.Value})

@@ -57,23 +57,25 @@ func (r *Request) checkBucketExists(cache *ExistingBuckets, now time.Time) error
 // checkBucketEmpty rejects the deletion of a bucket with objects or versions, which the server would delete without
 // s3:DeleteObject. An object that is uploaded between this check and the deletion is not detected.
 func (r *Request) checkBucketEmpty() error {
+	versions, err := r.Server.List(r.Bucket, url.Values{"max-keys": {"1"}, "encoding-type": {"url"}, "versions": {""}})
+	if err != nil {
+		return err
+	}
+	if r.Dialect.Routes(s3.OpListObjectVersions) || !isUnimplemented(versions) {
+		if err := checkListingEmpty(versions); err != nil {
+			return err
+		}
+	}
 	objects, err := r.Server.List(r.Bucket, url.Values{"max-keys": {"1"}, "encoding-type": {"url"}})
 	if err != nil {
 		return err
 	}
-	if err := checkListingEmpty(objects); err != nil {
-		return err
-	}
-	versions, err := r.Server.List(r.Bucket, url.Values{"max-keys": {"1"}, "encoding-type": {"url"}, "versions": {""}})
-	if err != nil || isUnimplemented(versions.Status) && !r.Dialect.Routes(s3.OpListObjectVersions) {
-		return err
-	}
-	return checkListingEmpty(versions)
+	return checkListingEmpty(objects)
 }
 
 func checkListingEmpty(response Response) error {
 	switch p, ok := parsePage(response); {
-	case isMissingBucket(response): // the deletion reports it
+	case response.IsMissing(): // the deletion reports it
 		return nil
 	case !ok:
 		return errEmptinessUnknown
@@ -81,9 +83,4 @@ func checkListingEmpty(response Response) error {
 		return newError("BucketNotEmpty", http.StatusConflict, "The bucket that you tried to delete is not empty. Delete its objects and their versions first.")
 	}
 	return nil
-}
-
-// isMissingBucket tells the server's own 404 from that of a proxy without a route to the server.
-func isMissingBucket(response Response) bool {
-	return response.Status == http.StatusNotFound && response.Code() == ErrNoSuchBucket.Code
 }

@@ -2,6 +2,7 @@ package confine
 
 import (
 	"net/http"
+	"net/url"
 	"regexp"
 	"strings"
 
@@ -51,7 +52,8 @@ var quotedETag = regexp.MustCompile(`^"([0-9a-f-]+)"$`)
 // which does not exist yet, so the request is rejected.
 func (r *Request) checkCephPutConditions() error {
 	d, header := r.Dialect, r.Fields.Header
-	if d.Product != compat.Ceph || d.Release >= 20 || d.HonorsConditions || !r.Operation.Has(s3.StoresObject) {
+	isUpload := r.Operation.Has(s3.StoresBody) && r.Operation.Has(s3.StoresObject)
+	if d.Product != compat.Ceph || d.Release >= 20 || d.HonorsConditions || !isUpload {
 		return nil
 	}
 	given := ""
@@ -64,7 +66,11 @@ func (r *Request) checkCephPutConditions() error {
 	if given == "" {
 		return nil
 	}
-	status, err := r.readVersioning()
+	response, err := r.Server.List(r.Bucket, url.Values{"versioning": {""}})
+	if err != nil {
+		return err
+	}
+	status, err := parseVersioning(response)
 	if status == "Enabled" {
 		return errIgnored(given, r.Operation.Name()+" in a bucket with versioning", compat.Preconditions)
 	}

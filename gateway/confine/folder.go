@@ -48,7 +48,7 @@ func (r *Request) checkNoFolder(o Object, operation s3.Operation) error {
 		if !r.Dialect.Has(compat.ReplacesFolders) {
 			return nil
 		}
-	case o.Upload != "": // the ID names the upload
+	case operation.Has(s3.Stores | s3.AbortsUpload), operation == s3.OpListParts: // the ID names the upload
 		return nil
 	default:
 		if err := r.checkNoDirectory(o); err != nil {

@@ -75,20 +75,21 @@ var scenarios = []scenario{
 
 	{name: "an upload to a bucket", hazard: compat.CreatesBuckets, product: compat.Unknown, line: "PUT a", steps: []step{head("b/", 200)}, want: forwarded},
 	{name: "an upload to a missing bucket", product: compat.Unknown, line: "POST a?uploads", steps: []step{head("b/", 404)}, want: "NoSuchBucket"},
-	{name: "an empty bucket", hazard: compat.DeletesFullBuckets, product: compat.SeaweedFS, line: "DELETE ", steps: []step{list("b/"), noVersions}, want: forwarded},
-	{name: "a bucket with an object", product: compat.SeaweedFS, line: "DELETE ", steps: []step{list("b/", "a")}, want: "BucketNotEmpty"},
+	{name: "an empty bucket", hazard: compat.DeletesFullBuckets, product: compat.SeaweedFS, line: "DELETE ", steps: []step{noVersions, list("b/")}, want: forwarded},
+	{name: "a bucket with an object", product: compat.SeaweedFS, line: "DELETE ", steps: []step{noVersions, list("b/", "a")}, want: "BucketNotEmpty"},
 	{name: "a bucket with a version", product: compat.SeaweedFS, line: "DELETE ",
-		steps: []step{list("b/"), get("GET b?versions", 200, "<ListVersionsResult><Version><Key>a</Key></Version></ListVersionsResult>")}, want: "BucketNotEmpty"},
-	{name: "a missing bucket", product: compat.SeaweedFS, line: "DELETE ", steps: []step{get("LIST b/", 404, noSuchBucket), get("GET b?versions", 404, noSuchBucket)}, want: forwarded},
-	{name: "a 404 of a proxy for a listing", product: compat.SeaweedFS, line: "DELETE ", steps: []step{get("LIST b/", 404, "404 page not found")}, want: "ServiceUnavailable"},
-	{name: "an empty bucket at a server without versions", product: compat.Unknown, line: "DELETE ", steps: []step{list("b/"), get("GET b?versions", 501, "")}, want: forwarded},
-	{name: "a server with versions that does not list them", product: compat.SeaweedFS, line: "DELETE ", steps: []step{list("b/"), get("GET b?versions", 501, "")}, want: "ServiceUnavailable"},
+		steps: []step{get("GET b?versions", 200, "<ListVersionsResult><Version><Key>a</Key></Version></ListVersionsResult>")}, want: "BucketNotEmpty"},
+	{name: "a missing bucket", product: compat.SeaweedFS, line: "DELETE ", steps: []step{get("GET b?versions", 404, noSuchBucket), get("LIST b/", 404, noSuchBucket)}, want: forwarded},
+	{name: "an empty bucket at a server without versions", product: compat.Unknown, line: "DELETE ", steps: []step{get("GET b?versions", 501, ""), list("b/")}, want: forwarded},
+	{name: "a server with versions that does not list them", product: compat.SeaweedFS, line: "DELETE ", steps: []step{get("GET b?versions", 501, "")}, want: "ServiceUnavailable"},
 
 	{name: "a version in a bucket with versioning", hazard: compat.IgnoresMissingVersions, product: compat.Versitygw, line: "DELETE a?versionId=v",
 		steps: []step{versioning("Suspended")}, want: forwarded},
 	{name: "a version in a bucket without versioning", product: compat.Versitygw, line: "DELETE a?versionId=v", steps: []step{versioning("")}, want: "InvalidArgument"},
 	{name: "the same in a list of deletions", product: compat.Versitygw, line: "POST ?delete", entry: &Entry{Key: "a", Version: "v"},
 		steps: []step{versioning("")}, want: "InvalidArgument"},
+	{name: "a version at a server whose versioning is not configured", product: compat.Versitygw, line: "DELETE a?versionId=v",
+		steps: []step{get("GET b?versioning", 400, "<Error><Code>VersioningNotConfigured</Code></Error>")}, want: "InvalidArgument"},
 	{name: "a version at a server without versions", product: compat.Garage, line: "POST ?delete", entry: &Entry{Key: "a", Version: "v"}, want: "NotImplemented"},
 	{name: "an entry with a precondition that is ignored", product: compat.MinIO, line: "POST ?delete", entry: &Entry{Key: "a", IsConditional: true}, want: "NotImplemented"},
 
@@ -139,6 +140,8 @@ func failuresOf(query string) map[string]step {
 	if strings.HasPrefix(query, "HEAD") {
 		return all
 	}
+	all["a timeout with status 400"] = get(query, 400, "<Error><Code>RequestTimeout</Code></Error>")
+	all["a 404 of a proxy"] = get(query, 404, "404 page not found")
 	for name, body := range map[string]string{
 		"an empty body":            "",
 		"an error with status 200": "<Error><Code>InternalError</Code></Error>",
@@ -168,6 +171,14 @@ func TestAFailedQueryNeverCountsAsAbsentOrEmpty(t *testing.T) {
 				})
 			}
 		}
+	}
+}
+
+func TestTheTagsOfAnUploadsKeyAreNotThoseOfADirectory(t *testing.T) {
+	r := newRequest(compat.Versitygw, "POST a?uploadId=u")
+	r.Server = &script{t, []step{head("b/a", 404), head("b/", 200)}}
+	if err := r.CheckName(r.Target(), s3.OpGetObjectTagging); !errors.Is(err, ErrTwinKey) {
+		t.Errorf("%v, want %v", err, ErrTwinKey)
 	}
 }
 

@@ -107,7 +107,7 @@ func listsOnlyPrefix(document []byte, prefix string) (bool, error) {
 	if err := xml.Unmarshal(document, &listing); err != nil {
 		return false, err
 	}
-	if !isListing(listing.XMLName) {
+	if !IsListing(listing.XMLName) {
 		return false, errors.New("the document is not a listing")
 	}
 	for _, entry := range listing.Entries {

@@ -111,16 +111,26 @@ func (p *page) hasEntries() bool { return len(p.Contents)+len(p.Version)+len(p.D
 // parsePage returns the listing in a response. It reports false for a failure, such as an error document with status 200, or
 // a page without entries that is not the last.
 func parsePage(response Response) (p page, ok bool) {
-	if response.Status != http.StatusOK || xml.Unmarshal(response.Body, &p) != nil || !isListing(p.XMLName) {
+	if response.Status != http.StatusOK || xml.Unmarshal(response.Body, &p) != nil || !IsListing(p.XMLName) {
 		return page{}, false
 	}
 	return p, p.hasEntries() || !p.IsTruncated
 }
 
-// isListing reports whether a root element is that of a listing. Servers differ in the rest of its name.
-func isListing(root xml.Name) bool { return strings.HasPrefix(root.Local, "List") }
+// IsListing reports whether a root element is that of a listing. Servers differ in the rest of its name.
+func IsListing(root xml.Name) bool { return strings.HasPrefix(root.Local, "List") }
 
-// isUnimplemented reports whether a status is one with which servers reject a subresource that they do not have.
-func isUnimplemented(status int) bool {
-	return status == http.StatusBadRequest || status == http.StatusMethodNotAllowed || status == http.StatusNotImplemented
+// unimplementedCodes are the errors with status 400 by which servers reject a subresource that they do not have.
+var unimplementedCodes = []iam.Code{s3.InvalidArgument, s3.InvalidRequest, s3.NotImplemented, "UnsupportedOperation", "VersioningNotConfigured"}
+
+// isUnimplemented reports whether a server has rejected a subresource that it does not have.
+func isUnimplemented(r Response) bool {
+	return r.Status == http.StatusMethodNotAllowed || r.Status == http.StatusNotImplemented ||
+		r.Status == http.StatusBadRequest && slices.Contains(unimplementedCodes, r.Code())
+}
+
+// IsMissing reports whether the server itself has reported that something does not exist. A proxy without a route to the
+// server returns 404 too.
+func (r Response) IsMissing() bool {
+	return r.Status == http.StatusNotFound && strings.HasPrefix(string(r.Code()), "NoSuch")
 }

@@ -60,18 +60,24 @@ func (r *Request) checkVersionDeletion() error {
 	if !r.Dialect.Has(compat.IgnoresMissingVersions) {
 		return nil
 	}
-	if status, err := r.readVersioning(); err != nil || status != "" {
+	response, err := r.Server.List(r.Bucket, url.Values{"versioning": {""}})
+	if err != nil {
+		return err
+	}
+	if isUnimplemented(response) {
+		return errVersion
+	}
+	if status, err := parseVersioning(response); err != nil || status != "" {
 		return err
 	}
 	return errVersion
 }
 
-// readVersioning returns the bucket's versioning status: Enabled, Suspended, or empty if it was never enabled, if the server
-// has no versioning, or if there is no such bucket.
-func (r *Request) readVersioning() (status string, err error) {
-	response, err := r.Server.List(r.Bucket, url.Values{"versioning": {""}})
-	if err != nil || response.Status == http.StatusNotFound || isUnimplemented(response.Status) {
-		return "", err
+// parseVersioning returns a bucket's versioning status: Enabled, Suspended, or empty if it was never enabled or if there is no
+// such bucket.
+func parseVersioning(response Response) (status string, err error) {
+	if response.IsMissing() {
+		return "", nil
 	}
 	var versioning struct {
 		XMLName xml.Name `xml:"VersioningConfiguration"`

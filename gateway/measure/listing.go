@@ -87,11 +87,15 @@ func (l *listing) readObjects(ctx context.Context, s Server) error {
 	if err := s.Get(ctx, l.bucket, "", query, &page); err != nil {
 		return fmt.Errorf("list objects: %w", err)
 	}
+	if page.More && (page.Next == "" || page.Next == l.token) {
+		return errors.New("list objects: the S3 server truncated the listing without a new continuation token")
+	}
 	for _, o := range page.Contents {
 		l.size.Bytes += o.Size
 		l.size.Objects++
 	}
-	if l.stage = listingObjects; !page.More || page.Next == "" || page.Next == l.token {
+	l.stage = listingObjects
+	if !page.More {
 		l.stage = listingUploads
 	}
 	l.token = page.Next

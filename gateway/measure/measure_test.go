@@ -270,3 +270,14 @@ func TestManySmallBucketsHaveALimitedRate(t *testing.T) {
 		t.Errorf("%d measurements with a quota and %d without in 100 seconds", w.reports["limited7"], w.reports["shown7"])
 	}
 }
+
+func TestAListingThatEndsEarlyIsNoMeasurement(t *testing.T) {
+	w := newWorld(t, map[string]int{"cut": 2}, Config{})
+	w.intercept = func(string, string, url.Values) (string, error) {
+		return "<R><Contents><Size>10</Size></Contents><IsTruncated>true</IsTruncated></R>", nil
+	}
+	w.poll(1)
+	if len(w.reported) > 0 || !strings.Contains(w.log.String(), "without a new continuation token") {
+		t.Errorf("the sizes are %v, and the log has %q", w.reported, w.log.String())
+	}
+}
