@@ -45,7 +45,7 @@ func (x *exchange) attachBody(out *http.Request) (err error) {
 	if out.Body, out.ContentLength, err = x.decodeBody(); err != nil {
 		return err
 	}
-	if out.ContentLength < 0 && x.in.Method == http.MethodPut {
+	if out.ContentLength < 0 && x.operation.Has(s3.StoresBody) {
 		return errLength
 	}
 	if names := x.in.Header.Get("X-Amz-Trailer"); x.unframed != nil && names != "" && x.forwardsChecksums() {
@@ -63,7 +63,7 @@ func (x *exchange) attachBody(out *http.Request) (err error) {
 		out.Body = http.NoBody
 	}
 	out.Header[contentSum] = []string{payload}
-	unproven := x.in.Method == http.MethodPut && out.ContentLength > 0 && payload == sigv4.UnsignedPayload && len(headerChecksums(out.Header)) == 0
+	unproven := x.operation.Has(s3.StoresBody) && out.ContentLength > 0 && payload == sigv4.UnsignedPayload && len(headerChecksums(out.Header)) == 0
 	// Parts need no trailer: a client does not complete an upload with a failed part, and versitygw would require the
 	// part's checksum again at completion.
 	if unproven && x.server.Has(compat.StoresTruncatedUploads) && x.server.checksums && !x.guard.IsPart() {
@@ -121,7 +121,8 @@ func (x *exchange) addVerification(out *http.Request, payload string) {
 	if !x.server.verifiesPayload || x.in.Method == http.MethodPut && out.ContentLength == 0 { // versitygw creates a folder object without checking the hash
 		sums = payloadSum(payload)
 	}
-	if x.in.Method == http.MethodPut && (!x.server.checksums || x.server.Has(compat.IgnoresChecksums)) { // that of a POST covers a multipart object
+	coversBody := x.in.Method == http.MethodPut || x.operation.Has(s3.StoresBody) // the checksum of a completion covers the whole object
+	if coversBody && (!x.server.checksums || x.server.Has(compat.IgnoresChecksums)) {
 		sums = append(sums, headerChecksums(x.in.Header)...)
 	}
 	if !x.forwardsChecksums() {

@@ -33,6 +33,7 @@ func TestTheDeclaredEffectsMatchTheRestOfTheRow(t *testing.T) {
 	for o := Operation(1); o < NumOperations; o++ {
 		op := &operations[o]
 		stores := writesContent(o, op)
+		beginsOrCompletesUpload := op.method == "POST" && (op.sub == pUploads || op.sub == pUploadID)
 		deletes := needsAny(op, DeleteObject, DeleteBucket)
 		for _, rule := range []struct {
 			name     string
@@ -44,7 +45,7 @@ func TestTheDeclaredEffectsMatchTheRestOfTheRow(t *testing.T) {
 			{"ListsKeys", ListsKeys, op.method == "GET" && needsAny(op, ListBucket, ListBucketVersions, ListBucketMultipartUploads), "are a GET with a ListBucket action"},
 			{"CreatesBucket", CreatesBucket, needsAny(op, CreateBucket), "need s3:CreateBucket"},
 			{"one of the Stores effects", Stores, stores, "write to an object, and are not in attributeWrites"},
-			{"StoresBody", StoresBody, stores && op.extra&copySource == 0 && (op.method == "PUT" || op.body == FormBody), "store content with a PUT or a form, and have no copy source"},
+			{"StoresBody", StoresBody, stores && op.extra&copySource == 0 && !beginsOrCompletesUpload, "store content, have no copy source, and neither begin nor complete a multipart upload"},
 			{"StoresCopy", StoresCopy, op.extra&copySource != 0, "have a copy source"},
 			{"StoresMetadata", StoresMetadata, stores && op.sub != pUploadID, "store content, and do not continue a multipart upload"},
 			{"StoresObject", StoresObject, stores && op.creation != "false", "store content, unless s3:ObjectCreationOperation is false"},
@@ -60,6 +61,17 @@ func TestTheDeclaredEffectsMatchTheRestOfTheRow(t *testing.T) {
 			case !rule.applies && declared:
 				t.Errorf("%s declares %s in operation.go. That effect belongs only to the operations that %s.", op.name, rule.name, rule.evidence)
 			}
+		}
+	}
+}
+
+func TestAStoringOperationNeedsThePermissionsForItsHeaders(t *testing.T) {
+	for o := Operation(1); o < NumOperations; o++ {
+		switch op := &operations[o]; {
+		case o.Has(StoresMetadata) && op.extra&newObject != newObject:
+			t.Errorf("%s stores metadata, so its row needs extra: newObject. Otherwise a caller can set an ACL, tags or a lock without the permission.", op.name)
+		case o.Has(StoresObject) && op.extra&comparison == 0:
+			t.Errorf("%s stores an object, so its row needs extra: comparison. Otherwise If-Match reveals an object to a caller who cannot read it.", op.name)
 		}
 	}
 }
