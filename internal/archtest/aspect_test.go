@@ -18,6 +18,7 @@ var readWithoutGranting = map[string]string{
 	"Role.MaxSession":       "no session outlives the permission to assume its role",
 	"ServiceAccount.Label":  "it marks links, whose policy is a field of its own",
 	"ServiceAccount.Origin": "it marks the service accounts that an import can prune",
+	"Store.Alias":           "it is shown in the record of the first account",
 	"User.SCIM":             "it marks the users that an identity provider manages, and its token has the aspect SCIMToken",
 }
 

@@ -22,7 +22,7 @@ import (
 // The packages that decide on requests: in sidecars and nodes, and in nodes alone.
 var (
 	sidecarDeciders = []string{"authz", "gateway", "sidecar"}
-	nodeDeciders    = []string{"api/ancestry", "api/approval", "api/guard", "api/session"}
+	nodeDeciders    = []string{"api/ancestry", "api/approval", "api/call", "api/guard", "api/session"}
 )
 
 // readForOtherPurposes are the fields that those packages read, but not for a decision.
