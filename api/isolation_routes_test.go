@@ -33,6 +33,7 @@ import (
 func TestEveryRouteIsolatesTenants(t *testing.T) {
 	t.Parallel()
 	stores := newStorePair(t)
+	stores.shared.checkNodeData(t)
 	routes := listTenantRoutes(t)
 	for _, r := range routes {
 		if err := stores.checkRoute(r); err != nil {
@@ -101,7 +102,8 @@ func (p *storePair) replaceNames(r tenantRoute) (all []tenantRequest) {
 	return append(all, entering)
 }
 
-// replaceParameters returns the sample request with each identifier of the other tenant in each parameter, including optional ones.
+// replaceParameters returns the sample request with each identifier of the other tenant in each parameter, including optional ones,
+// and with each option.
 func (p *storePair) replaceParameters(r tenantRoute) (all []tenantRequest) {
 	own := r.sample.withNames(p.own)
 	for _, set := range r.parameters {
@@ -110,6 +112,10 @@ func (p *storePair) replaceParameters(r tenantRoute) (all []tenantRequest) {
 				all = append(all, q)
 			}
 		}
+	}
+	for _, option := range r.options {
+		q, _ := setInQuery(option.parameter)(own, option.value)
+		all = append(all, q)
 	}
 	return all
 }
@@ -139,7 +145,7 @@ func (p *storePair) compare(r tenantRoute, caller int, q tenantRequest) (answer,
 		return got, nil
 	}
 	if beside, alone := describeResponse(got), describeResponse(want); beside != alone {
-		return got, fmt.Errorf("reveals another tenant's records: its response depends on whether that tenant exists.\nrequest: %v\nbeside the tenant: %.1500s\nwithout it: %.1500s", q, beside, alone)
+		return got, fmt.Errorf("reveals another tenant's records: its response depends on whether that tenant exists. Select only the records of the call's account.\nrequest: %v\nbeside the tenant: %.1500s\nwithout it: %.1500s", q, beside, alone)
 	}
 	return got, nil
 }
@@ -199,7 +205,27 @@ type tenantRoute struct {
 	name           string
 	sample         tenantRequest // with the placeholders of [recordNames]
 	parameters     []parameterSetter
+	options        []queryOption
 	isOperatorOnly bool
+}
+
+// queryOption is one value of a boolean or an enumeration, which can select another branch of the handler.
+type queryOption struct {
+	parameter form.Param
+	value     string
+}
+
+func (r *tenantRoute) addQueryParameters(all []form.Param) {
+	for _, p := range all {
+		r.parameters = append(r.parameters, setInQuery(p))
+		values := p.Enum
+		if p.Kind == form.Boolean {
+			values = []string{"true", "false"}
+		}
+		for _, value := range values {
+			r.options = append(r.options, queryOption{p, value})
+		}
+	}
 }
 
 // parameterSetter sets one parameter of a request. It returns false if validation rejects the value before the handler runs.
@@ -278,9 +304,7 @@ func describeAction(a *action) tenantRoute {
 		values.Set(pair[0], pair[1])
 	}
 	r := newTenantRoute(a.name, queryAPI, "", a.name+"?"+values.Encode(), "")
-	for _, p := range a.params {
-		r.parameters = append(r.parameters, setInQuery(p))
-	}
+	r.addQueryParameters(a.params)
 	return r
 }
 
@@ -298,9 +322,7 @@ func describeRoute(api apiKind, of *route) tenantRoute {
 	r := newTenantRoute(of.Pattern, api, method, row.path, row.body)
 	r.isOperatorOnly = policy.ScopeOf(of.Permission) == policy.OperatorScope
 	r.parameters = slices.Concat(listPathSetters(pattern), listBodySetters(of.in))
-	for _, p := range of.params {
-		r.parameters = append(r.parameters, setInQuery(p))
-	}
+	r.addQueryParameters(of.params)
 	return r
 }
 

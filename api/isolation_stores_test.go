@@ -2,7 +2,6 @@ package api
 
 import (
 	"cmp"
-	"context"
 	"encoding/json"
 	"fmt"
 	"maps"
@@ -19,6 +18,7 @@ import (
 	"github.com/doorward/doorward/api/effect"
 	"github.com/doorward/doorward/api/minio"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/authz/summary"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
@@ -54,7 +54,10 @@ type tenantStore struct {
 	scimToken    string
 	webToken     string
 	report       string // the id of a report, which is encrypted with a key of the store
+	config       call.Config
 	usage        []iam.Usage
+	sizes        []iam.Stored
+	accesses     *summary.Table
 
 	initial        *state.View
 	initialForeign []iam.Change
@@ -66,10 +69,15 @@ func newTenantStore(t *testing.T, idp *identityProvider, hasSecondTenant bool) *
 	s.next()
 	directories := inFirst(people{"lea": {DN: "uid=lea", Name: "lea", Policies: []string{"target"}}})()
 	directories[ownAccount] = directories[account]
-	s.world = newWorldAs(t, call.Config{
+	s.accesses = summary.NewTable(1)
+	s.config = call.Config{
 		Random: s.dice, Sidecars: refusedTo(hasSecondTenant), Usage: s.selectUsage, S3: "https://s3.example.org",
 		Identity: idp.verifier(), Directories: returning(directories),
-	})
+		Stored: s.findSize, AllStored: func() []iam.Stored { return slices.Clone(s.sizes) },
+		StoredOn: func(iam.Day) ([]iam.Stored, error) { return slices.Clone(s.sizes), nil },
+		Activity: everyPrincipalActive{}, AccessSummary: s,
+	}
+	s.world = newWorldAs(t, s.config)
 	s.webToken = idp.token(fmt.Sprintf(`{"iss":%q,"sub":%q,"aud":"app","iat":%d,"exp":%d}`, example, ownAccount, s.now().Unix(), s.now().Unix()+3600))
 	s.http.URL = "http://store.example.org"
 	s.http.Client().Transport = inProcess{s.server}
@@ -82,7 +90,13 @@ func newTenantStore(t *testing.T, idp *identityProvider, hasSecondTenant bool) *
 	s.mustJSON(s.callers[0], "POST", "/v1/identity-providers/ldap/attach", `{"dn":"cn=staff","policy":"arn:aws:iam::`+ownAccount+`:policy/div/target"}`)
 	s.report = s.must(s.callers[0], "GenerateServiceLastAccessedDetails", "Arn", "arn:aws:iam::"+ownAccount+":user/div/target").text("JobId")
 	if hasSecondTenant {
-		s.foreign, _, _ = s.addTenant(otherAccount, "foreign")
+		var callers []credentials
+		s.foreign, callers, _ = s.addTenant(otherAccount, "foreign")
+		s.addUnusualRecords(callers[0])
+	}
+	s.mustJSON(s.root, "POST", "/v1/backends", `{"name":"second"}`)
+	if hasSecondTenant {
+		s.propose(iam.PlaceBucket{Name: "foreign-frozen", Backend: "second", Frozen: true})
 	}
 	s.rollBack = s.checkpoint()
 	s.initial = s.store.View()
@@ -124,17 +138,6 @@ func (p inProcess) serveUnencrypted(w http.ResponseWriter, r *http.Request) {
 	_, _ = w.Write(body) // a recorder does not fail
 }
 
-// selectUsage returns the usage of every account unless the query names one, as a node does.
-func (s *tenantStore) selectUsage(_ context.Context, of iam.UsageOf) (all []iam.Usage, _ []string, _ error) {
-	for _, u := range s.usage {
-		if (of.Account == "" || of.Account == u.Account) && (of.Bucket == "" || of.Bucket == u.Bucket) {
-			u.Hour = of.From
-			all = append(all, u)
-		}
-	}
-	return all, nil, nil
-}
-
 // addTenant creates an account with records of every kind. The callers are its root user, the user who has the given name, and
 // a session of that user. Each account also has entities named target, so that the tenants have names in common.
 func (s *tenantStore) addTenant(id, name string) (names recordNames, callers []credentials, scimToken string) {
@@ -164,7 +167,7 @@ func (s *tenantStore) addTenant(id, name string) (names recordNames, callers []c
 	s.mustJSON(s.root, "POST", "/v1/grants", fmt.Sprintf(`{"user":%q,"bucket":%q,"access":["read"]}`, name, bucketName))
 	s.mustJSON(s.root, "PUT", "/v1/users/"+name+"/secret-key", `{"secret_key":"Battery-Staple"}`)
 
-	s.usage = append(s.usage, iam.Usage{Account: iam.AccountID(id), Bucket: bucketName, Principal: iam.ARN("arn:aws:iam::" + id + ":user/div/" + name), Requests: 1})
+	s.addMeasurements(id, name, bucketName)
 
 	scimToken = s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)
 	provider := &pushed{s.world, scimToken}
@@ -186,6 +189,18 @@ func (s *tenantStore) addTenant(id, name string) (names recordNames, callers []c
 	s.must(s.root, "TagUser", "UserName", name, "Tags.member.1.Key", "last", "Tags.member.1.Value", name)
 	names["CHANGE"] = s.mustJSON(s.root, "GET", "/v1/history", "")["changes"].([]any)[0].(map[string]any)["id"].(string)
 	return names, []credentials{s.root, user, session}, scimToken
+}
+
+// addUnusualRecords gives the second tenant records in the states by which a route could filter them.
+func (s *tenantStore) addUnusualRecords(root credentials) {
+	for _, name := range []string{"foreign-public", "foreign-frozen"} {
+		s.want(s.s3(root, "PUT", "/"+name, ""), 200, "")
+	}
+	s.want(s.s3(root, "PUT", "/foreign-public?policy", strings.ReplaceAll(bucketPolicy("Allow", `"*"`, "s3:GetObject"), "photos", "foreign-public")), 204, "")
+	s.mustJSON(root, "POST", "/v1/users", `{"name":"foreign-disabled"}`)
+	leaked := s.must(root, "CreateAccessKey", "UserName", "foreign-disabled").text("AccessKeyId")
+	s.mustJSON(root, "POST", "/v1/access-keys/"+leaked+"/quarantine", "{}")
+	s.mustJSON(root, "PATCH", "/v1/users/foreign-disabled", `{"status":"Inactive"}`)
 }
 
 // addEntities creates an entity of each kind with the same name, and the parts that the rows of the permission matrices name.
@@ -239,6 +254,7 @@ func (s *tenantStore) sendAs(caller int, q tenantRequest) answer {
 	case minioAPI:
 		return s.sendAdmin(by, q.method, minioAdmin+"v3/"+target, []byte(q.body))
 	case s3API:
+		s.sent.Set("X-Doorward-Backend", iam.MainBackend)
 		return s.s3(by, q.method, target, q.body)
 	case cephAPI:
 		return s.send(by, sigv4.S3, q.method, target, "", nil)
