@@ -94,8 +94,11 @@ func TestStockGateway(t *testing.T) {
 		}
 	}
 
-	w.store.Write(iam.Change{Delete: &iam.Deletion{Table: iam.TableAccessKeys, Name: "AKIAALICE"}})
-	if got := do(cred("alice"), "GET", "/bucket/january/a", ""); got != "InvalidAccessKeyId" && got != "AccessDenied" {
+	deleted := w.store.Write(iam.Change{Delete: &iam.Deletion{Table: iam.TableAccessKeys, Name: "AKIAALICE"}})
+	if err := w.auth.Wait(t.Context(), deleted); err != nil {
+		t.Fatal(err)
+	}
+	if got := do(cred("alice"), "GET", "/bucket/january/a", ""); got != "InvalidAccessKeyId" {
 		t.Errorf("a deleted key: got %s", got)
 	}
 }
