@@ -14,15 +14,12 @@ const reachTimeout = 2 * time.Second
 func (s *backendServer) reach(ctx context.Context) error {
 	ctx, cancel := context.WithTimeout(ctx, reachTimeout)
 	defer cancel()
-	question, err := http.NewRequestWithContext(ctx, http.MethodHead, s.config.Backend.String(), nil)
-	if err != nil {
-		return err
-	}
-	answer, err := s.config.Transport.RoundTrip(question)
+	// Not HEAD: Ceph follows its response to `HEAD /` with an empty chunk, which breaks the next request on that
+	// connection, also at a proxy in between.
+	answer, _, err := s.requestRoot(ctx, false)
 	if err != nil {
 		return fmt.Errorf("the S3 server at %s is not responding: %w", s.config.Backend.Host, err)
 	}
-	answer.Body.Close()
 	if answer.StatusCode >= http.StatusBadGateway {
 		return fmt.Errorf("the S3 server at %s returned %s", s.config.Backend.Host, answer.Status)
 	}

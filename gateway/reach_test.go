@@ -1,8 +1,10 @@
 package gateway
 
 import (
+	"io"
 	"net/http"
 	"net/http/httptest"
+	"net/http/httputil"
 	"net/url"
 	"strings"
 	"testing"
@@ -39,4 +41,44 @@ func TestReadyzNamesAnS3ServerThatDoesNotAnswer(t *testing.T) {
 	backend.Host = unusedURL(t).Host
 	want("when it is dead", false, 200, true)
 	want("when it is dead", true, 503, true)
+}
+
+// respondLikeCeph ends the response to `HEAD /` with an empty chunk, which HTTP forbids. Ceph sends that chunk in a
+// separate write. Here it arrives after the next request.
+func respondLikeCeph(w http.ResponseWriter, r *http.Request) {
+	if r.Method != http.MethodHead {
+		return
+	}
+	conn, buffered, err := http.NewResponseController(w).Hijack()
+	if err != nil {
+		panic(err)
+	}
+	defer conn.Close()
+	_, _ = io.WriteString(conn, "HTTP/1.1 200 OK\r\nTransfer-Encoding: chunked\r\n\r\n")
+	if _, err := http.ReadRequest(buffered.Reader); err == nil {
+		_, _ = io.WriteString(conn, "0\r\n\r\n"+okWith(""))
+	}
+}
+
+func TestAHealthCheckDoesNotBreakTheNextRequest(t *testing.T) {
+	t.Parallel()
+	ceph := httptest.NewServer(http.HandlerFunc(respondLikeCeph))
+	defer ceph.Close()
+	proxy := httptest.NewServer(httputil.NewSingleHostReverseProxy(backend(ceph.Listener.Addr().String())))
+	defer proxy.Close()
+	for name, server := range map[string]*httptest.Server{"directly": ceph, "through a proxy": proxy} {
+		s, err := newBackendServer(Config{Backend: backend(server.Listener.Addr().String()), Key: sigv4.Credentials{AccessKeyID: "key"}})
+		if err != nil {
+			t.Fatal(err)
+		}
+		if err := s.reach(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		response, _, err := s.requestRoot(t.Context(), true)
+		if err != nil {
+			t.Errorf("%s, the next request fails: %v", name, err)
+		} else if response.StatusCode != http.StatusOK {
+			t.Errorf("%s, the next request gets %s", name, response.Status)
+		}
+	}
 }

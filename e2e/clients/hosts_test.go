@@ -63,10 +63,6 @@ func reader(t *testing.T, names []string) http.Handler {
 		t.Fatal(err)
 	}
 	return http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if r.Method == http.MethodHead && r.RequestURI == "/" { // the gateway's health check
-			w.WriteHeader(http.StatusMethodNotAllowed)
-			return
-		}
 		var what s3.Result
 		if err := mapper.Map(&s3.Request{Method: r.Method, Target: r.RequestURI, Host: r.Host}, &what); err != nil {
 			t.Errorf("%s %s at %s: %v", r.Method, r.RequestURI, r.Host, err)

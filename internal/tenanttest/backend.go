@@ -25,7 +25,6 @@ func (b *backend) RoundTrip(r *http.Request) (*http.Response, error) {
 	path, _, _ := strings.Cut(r.URL.RequestURI(), "?")
 	content, exists := b.objects.Load(path)
 	switch {
-	case path == "/" && r.Method == http.MethodHead: // the gateway's health check
 	case path == "/":
 		w.WriteString(`<ListAllMyBucketsResult><Buckets><Bucket><Name>` + bucketName + `</Name><CreationDate>1999-01-01T00:00:00.000Z</CreationDate></Bucket></Buckets></ListAllMyBucketsResult>`)
 	case strings.Trim(path, "/") == bucketName: // the gateway measures the bucket
