@@ -97,9 +97,11 @@ func (w *town) cluster(n int) {
 	}
 }
 
+// voters counts the voters of the committed configuration. The status also has those whose promotion is in progress.
 func (w *town) voters() (n int) {
 	if l := w.leader(); l != nil {
-		for _, m := range l.Status().Log.Members {
+		members, _ := l.raft.Configuration()
+		for _, m := range members {
 			if m.Voter {
 				n++
 			}
