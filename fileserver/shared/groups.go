@@ -3,24 +3,16 @@
 package shared
 
 import (
-	"context"
-	"fmt"
-	"os/exec"
 	"strconv"
-	"strings"
 	"sync"
 	"time"
 
 	"golang.org/x/sync/singleflight"
 )
 
-// idProgram reports the groups of a user. A program without cgo sees only /etc/group, and neither SSSD nor LDAP.
-const idProgram = "/usr/bin/id"
-
 const (
-	groupLifetime      = time.Minute
-	groupLookupTimeout = 10 * time.Second
-	maxCachedUsers     = 4096
+	groupLifetime  = time.Minute
+	maxCachedUsers = 4096
 )
 
 // groupCache holds the supplementary groups of recent callers.
@@ -71,20 +63,4 @@ func (c *groupCache) store(uid int, groups []int, now time.Time) {
 		delete(c.users, other)
 	}
 	c.users[uid] = cachedGroups{groups, now.Add(groupLifetime)}
-}
-
-func lookUpGroups(uid int, allows func(gid int) bool) (groups []int, err error) {
-	ctx, cancel := context.WithTimeout(context.Background(), groupLookupTimeout)
-	defer cancel()
-	command := exec.CommandContext(ctx, idProgram, "-G", strconv.Itoa(uid))
-	out, err := command.Output()
-	if err != nil && command.ProcessState.ExitCode() != 1 { // 1: the host does not have the user
-		return nil, fmt.Errorf("look up the groups of uid %d: %v", uid, err)
-	}
-	for field := range strings.FieldsSeq(string(out)) {
-		if gid, err := strconv.Atoi(field); err == nil && allows(gid) {
-			groups = append(groups, gid)
-		}
-	}
-	return groups, nil
 }

@@ -64,7 +64,7 @@ func Open(config Config) (_ fileserver.Backend, err error) {
 			return nil, err
 		}
 	}
-	for _, step := range []func() error{s.checkProcess, s.openState, dropCapabilities, s.checkIdentities, s.checkFileSystem, s.openBuckets, s.logFindings} {
+	for _, step := range []func() error{s.checkProcess, s.openState, dropCapabilities, startLookupShells, s.checkIdentities, s.checkFileSystem, s.openBuckets, s.logFindings} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -86,9 +86,6 @@ func (s *server) checkProcess() error {
 	}
 	if _, err := os.Stat(descriptors); err != nil {
 		return fmt.Errorf("%w: mount /proc", err)
-	}
-	if _, err := os.Stat(idProgram); err != nil {
-		return fmt.Errorf("cannot look up the groups of users: %w: install coreutils", err)
 	}
 	groups, err := unix.Getgroups()
 	s.own = identity{os.Geteuid(), os.Getegid(), groups}
