@@ -49,6 +49,9 @@ type measuredServer struct{ *backendServer }
 
 func (s measuredServer) Buckets(ctx context.Context) ([]string, error) {
 	all, err := s.allBuckets(ctx)
+	if err == errOutdatedList { // the buckets on other mounts can be measured
+		err = nil
+	}
 	names := make([]string, len(all))
 	for i, b := range all {
 		names[i] = b.Name

@@ -43,12 +43,20 @@ func fetchAllPages(query url.Values, read func(url.Values, *buckets) error) (all
 	return all, errEndlessPagination
 }
 
+// errOutdatedList accompanies the list of a file server whose directory hangs. The list does not prove that a bucket is absent.
+var errOutdatedList = errors.New("the file server cannot read its directory, so its list of buckets may be outdated")
+
 // allBuckets lists all buckets of the S3 server with the gateway's own key.
 func (s *backendServer) allBuckets(ctx context.Context) ([]listedBucket, error) {
+	isOutdated := false
 	all, err := fetchAllPages(url.Values{}, func(query url.Values, page *buckets) error {
-		_, err := s.read(ctx, http.MethodGet, "", "", query, page)
+		header, err := s.read(ctx, http.MethodGet, "", "", query, page)
+		isOutdated = isOutdated || s.config.sharedFiles && header[incompleteHeader] != nil
 		return err
 	})
+	if err == nil && isOutdated {
+		return all.Buckets, errOutdatedList
+	}
 	if err == nil {
 		s.inventory.record(all.Buckets, time.Now())
 	}

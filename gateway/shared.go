@@ -22,7 +22,7 @@ const (
 	ownerHeader      = "X-Amz-Doorward-Owner"   // the caller's UID:GID
 	measureHeader    = "X-Amz-Doorward-Measure" // the listing measures storage usage, and includes private folders
 	deniedHeader     = "X-Doorward-Denied-Uid"  // the file system has denied the request to this uid
-	incompleteHeader = "X-Doorward-Incomplete"  // the listing omits files
+	incompleteHeader = "X-Doorward-Incomplete"  // the listing omits files, or the list of buckets may be outdated
 )
 
 // UseSharedFiles sets the S3 server to `doorward-s3 --shared` at a unix socket. It accesses files with each caller's POSIX IDs.

@@ -20,8 +20,9 @@ type creationTimes struct {
 }
 
 type creationList struct {
-	began   time.Time           // of the listing
-	created map[string]iam.Time // zero if the server reports no valid time
+	began      time.Time           // of the listing
+	created    map[string]iam.Time // zero if the server reports no valid time
+	isOutdated bool                // see [errOutdatedList]
 }
 
 // checkUnrecorded denies access to a bucket that may have lost its record in a restore or recovery. Without a record it would
@@ -103,7 +104,8 @@ func (x *exchange) isClosed(bucket string, cutoff iam.Time) (bool, error) {
 func (s *backendServer) findCreationTime(ctx context.Context, bucket string, since time.Time) (created iam.Time, exists bool, err error) {
 	c := &s.creationTimes
 	if last := c.last.Load(); last != nil {
-		if created, exists = last.created[bucket]; exists {
+		// The file server reports no time only while a mount is unavailable.
+		if created, exists = last.created[bucket]; exists && (created != 0 || !s.config.sharedFiles) {
 			return created, true, nil
 		}
 	}
@@ -121,6 +123,9 @@ func (s *backendServer) findCreationTime(ctx context.Context, bucket string, sin
 		c.last.Store(last)
 	}
 	created, exists = last.created[bucket]
+	if !exists && last.isOutdated {
+		return 0, false, errOutdatedList
+	}
 	return created, exists, nil
 }
 
@@ -128,6 +133,10 @@ func (s *backendServer) findCreationTime(ctx context.Context, bucket string, sin
 func (s *backendServer) listCreationTimes(ctx context.Context, previous *creationList) (*creationList, error) {
 	list := &creationList{began: time.Now(), created: map[string]iam.Time{}}
 	all, err := s.allBuckets(ctx)
+	if err == errOutdatedList {
+		list.isOutdated = true
+		err = nil
+	}
 	for _, b := range all {
 		list.created[b.Name] = 0
 		if previous != nil && previous.created[b.Name] != 0 {

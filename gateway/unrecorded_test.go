@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
@@ -111,6 +112,35 @@ func TestAnUnrecordedBucketStaysClosedWhileItsAgeIsUnknown(t *testing.T) {
 	if status != http.StatusServiceUnavailable || behind.forwarded() > 0 {
 		t.Errorf("%d %s, and %d requests were forwarded", status, text, behind.forwarded())
 	}
+}
+
+func TestTheListOfAHungFileServerOpensNoBucketAndClosesNonePermanently(t *testing.T) {
+	t.Parallel()
+	var isHung atomic.Bool
+	isHung.Store(true)
+	behind := &server{answer: func(w http.ResponseWriter, r *http.Request) {
+		const bucket = "<Bucket><Name>%s</Name><CreationDate>%d-01-01T00:00:00Z</CreationDate></Bucket>"
+		year := 2020
+		if isHung.Load() {
+			w.Header().Set(incompleteHeader, "true")
+			year = 1970
+		}
+		fmt.Fprintf(w, "<ListAllMyBucketsResult><Buckets>"+bucket+bucket+"</Buckets></ListAllMyBucketsResult>", "mapped", 2020, "hung", year)
+	}}
+	front := front(t, behind, func(c *Config) {
+		c.Sidecar = restoredAt{c.Sidecar, now()}
+		c.sharedFiles = true
+	})
+	want := func(bucket string, want int) {
+		if status, text := send(t, request(t, worldOf(t).root, "GET", front, "/"+bucket+"/key", sigv4.UnsignedPayload, nil)); status != want {
+			t.Errorf("%s: %d %s, want %d", bucket, status, text, want)
+		}
+	}
+	want("mapped", 200)
+	want("unlisted", 503)
+	want("hung", 403)
+	isHung.Store(false)
+	want("hung", 200)
 }
 
 // behind plays a sidecar that times out at once on an index that its store lacks.
