@@ -25,6 +25,7 @@ const (
 	DirectoriesUnserved  = "directories_unserved"
 	FileAccessStalled    = "file_access_stalled"
 	PartsNotRemoved      = "parts_not_removed"
+	StateOnOtherMount    = "state_on_other_mount"
 )
 
 // Findings has the causes of each health condition that holds, by its code.

@@ -32,6 +32,7 @@ var fileServerConditions = map[string]*health.Condition{
 	health.DirectoriesUnserved.Code:  health.DirectoriesUnserved,
 	health.FileAccessStalled.Code:    health.FileAccessStalled,
 	health.PartsNotRemoved.Code:      health.PartsNotRemoved,
+	health.StateOnOtherMount.Code:    health.StateOnOtherMount,
 	health.BinaryReplaced.Code:       health.BinaryReplaced,
 }
 

@@ -104,7 +104,7 @@ func (o *options) addSharedFlags(flags *flag.FlagSet) {
 	o.shared.MinUID = 1000
 	o.umask = 0o027
 	flags.StringVar(&o.keyFile, "key-file", "", "`FILE` with ACCESSKEY:SECRET; - is standard input. Without it, the server stops when standard input is closed")
-	flags.StringVar(&o.shared.Buckets, "buckets", "", "`FILE` that maps further buckets to directories, with one line BUCKET DIRECTORY for each")
+	flags.StringVar(&o.shared.Buckets, "buckets", "", "`FILE` that maps further buckets to directories, with one line BUCKET DIRECTORY [state=DIRECTORY] for each")
 	flags.StringVar(&o.shared.State, "state", "", "private `DIR` for locks and unfinished uploads, for a read-only tree (default: .doorward in the served directory)")
 	flags.BoolVar(&o.shared.ReadLinks, "read-links", false, "serve symbolic links to files of the same bucket and owner")
 	flags.Func("min-uid", "the lowest `UID` and gid that the server applies (default 1000)", func(text string) (err error) {

@@ -3,7 +3,6 @@
 package shared
 
 import (
-	"cmp"
 	"context"
 	"errors"
 	"io/fs"
@@ -14,6 +13,7 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3api/utils"
@@ -34,14 +34,14 @@ func isBucketName(name string) bool {
 
 // isSubdirectoryBucket reports whether a subdirectory of the served directory is a bucket under its own name.
 func (s *server) isSubdirectoryBucket(name string) bool {
-	return isBucketName(name) && s.mapped[name] == ""
+	return isBucketName(name) && !s.isMapped(name)
 }
 
 func (s *server) checkBucket(bucket string) error {
 	if !isBucketName(bucket) {
 		return s3err.GetBucketErr(s3err.ErrInvalidBucketName, bucket)
 	}
-	if err := s.checkVolume(bucket); err != nil || s.mapped[bucket] != "" {
+	if err := s.checkVolume(bucket); err != nil || s.isMapped(bucket) {
 		return err
 	}
 	stat, err := s.top.stat(bucket)
@@ -55,9 +55,17 @@ func (s *server) HeadBucket(_ context.Context, in *s3.HeadBucketInput) (*s3.Head
 	return &s3.HeadBucketOutput{}, s.checkBucket(*in.Bucket)
 }
 
-// ListBuckets includes the buckets that are unavailable, and does not wait for their mounts.
-func (s *server) ListBuckets(_ context.Context, in s3response.ListBucketsInput) (out s3response.ListAllMyBucketsResult, _ error) {
+// ListBuckets includes the buckets that are unavailable, and does not wait for their mounts. While the served directory is
+// unavailable, the list has the buckets that it had before, and is marked incomplete.
+func (s *server) ListBuckets(ctx context.Context, in s3response.ListBucketsInput) (out s3response.ListAllMyBucketsResult, _ error) {
+	if err := s.findVolumes(); err != nil {
+		return out, err
+	}
 	names, err := s.listBucketNames()
+	if err == errUnavailable && len(s.mapped) > 0 {
+		ctx.(*fasthttp.RequestCtx).Response.Header.Set(incompleteHeader, "true")
+		err = nil
+	}
 	out.Owner.ID, out.Prefix = in.Owner, in.Prefix
 	for _, name := range names {
 		if name <= in.ContinuationToken || !strings.HasPrefix(name, in.Prefix) {
@@ -74,11 +82,20 @@ func (s *server) ListBuckets(_ context.Context, in s3response.ListBucketsInput) 
 	return out, err
 }
 
-func (s *server) listBucketNames() ([]string, error) {
-	if err := cmp.Or(s.checkVolume(""), s.findVolumes()); err != nil {
-		return nil, err
+// readTop returns the entries of the served directory. With an error, it returns those that it has read last.
+func (s *server) readTop() ([]fs.DirEntry, error) {
+	entries, err := await(s.topVolume, s.top.readEntries)
+	if err == nil {
+		s.topEntries.Store(&entries)
+	} else if last := s.topEntries.Load(); last != nil {
+		entries = *last
 	}
-	entries, err := s.top.readEntries()
+	return entries, err
+}
+
+// listBucketNames returns the last known names with an error.
+func (s *server) listBucketNames() ([]string, error) {
+	entries, err := s.readTop()
 	names := slices.Collect(maps.Keys(s.mapped))
 	for _, e := range entries {
 		if e.IsDir() && s.isSubdirectoryBucket(e.Name()) {
@@ -89,11 +106,16 @@ func (s *server) listBucketNames() ([]string, error) {
 	return names, err
 }
 
+// readCreationTime returns the Unix epoch if the time is unknown.
 func (s *server) readCreationTime(bucket string) (time.Time, error) {
 	if v := s.volumeOf(bucket); v != s.topVolume {
 		return v.creationTime(), nil
 	}
-	return s.top.readCreationTime(bucket, 0)
+	created, err := await(s.topVolume, func() (time.Time, error) { return s.top.readCreationTime(bucket, 0) })
+	if err == errUnavailable {
+		return time.Unix(0, 0), nil
+	}
+	return created, err
 }
 
 // manager is the identity that creates and deletes buckets for callers without IDs. It differs from theirs only if the
@@ -102,7 +124,7 @@ func (s *server) manager() identity { return identity{uid: s.own.uid, gid: s.ano
 
 // isUnassignedBucket reports whether the bucket still has the owner of [server.manager].
 func (r *request) isUnassignedBucket() bool {
-	if r.mapped[r.bucket] != "" {
+	if r.isMapped(r.bucket) {
 		return false
 	}
 	stat, err := r.top.stat(r.bucket)
@@ -139,14 +161,14 @@ func (s *server) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, _ [
 
 // resetBucket follows the creation or deletion of a bucket. A new bucket can have the state of one that was removed in a shell.
 func (r *request) resetBucket() error {
-	if err := r.removeState(bucketState(r.bucket)); err != nil {
+	if err := r.state.removeDurably(bucketState(r.bucket)); err != nil {
 		return err
 	}
 	return r.syncFolder(r.top)
 }
 
 func (r *request) makeBucket() error {
-	if r.mapped[r.bucket] != "" {
+	if r.isMapped(r.bucket) {
 		return unix.EEXIST
 	}
 	if r.caller.uid != r.anonymous.uid || r.caller.uid == r.own.uid {
@@ -173,7 +195,7 @@ func (s *server) DeleteBucket(ctx context.Context, bucket string) error {
 	if err != nil {
 		return err
 	}
-	if s.mapped[bucket] != "" {
+	if s.isMapped(bucket) {
 		return accessDenied("The bucket is mapped to a directory, which the file server never removes. An administrator removes its line from the file of the option --buckets.")
 	}
 	id := r.caller

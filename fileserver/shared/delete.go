@@ -46,7 +46,7 @@ func (s *server) deleteObject(ctx context.Context, in *s3.DeleteObjectInput, cha
 		parent, name, err := r.openParent(false)
 		if err == nil {
 			defer parent.close()
-			err = r.locks.during(r.path(), func() error { return r.deleteEntry(parent, name, conditions) })
+			err = r.state.locks.during(r.path(), func() error { return r.deleteEntry(parent, name, conditions) })
 		}
 		if err == nil {
 			r.pruneFolders()

@@ -35,6 +35,7 @@ const (
 	measureHeader = "X-Amz-Doorward-Measure"
 	// deniedHeader holds the uid for which the file system has denied the request.
 	deniedHeader = "X-Doorward-Denied-Uid"
-	// incompleteHeader marks a listing that omits unreadable folders, links, or files whose names are not valid keys.
+	// incompleteHeader marks a listing that omits unreadable folders, links, or files whose names are not valid keys. It also
+	// marks a list of buckets that may be outdated.
 	incompleteHeader = "X-Doorward-Incomplete"
 )

@@ -23,7 +23,7 @@ import (
 // recordAttribute is the extended attribute with the record of a file, or with [externalMark].
 const recordAttribute = "user.doorward"
 
-// externalMark means that the record is in [stateDir], as all records are on a file system without extended attributes.
+// externalMark means that the record is in the [state], as all records are on a file system without extended attributes.
 const externalMark = "external"
 
 // maxInlineRecord leaves room for an ACL within ext4's 4 KiB for the attributes of a file.
@@ -34,7 +34,7 @@ type entry struct {
 	path     string
 	stat     unix.Stat_t
 	record   record
-	external bool     // its record belongs in [stateDir]
+	external bool     // its record belongs in the [state]
 	file     *os.File // nil if it is not open
 }
 
@@ -139,7 +139,7 @@ func (r *request) loadRecord(e *entry, getAttribute func([]byte) (int, error)) e
 	data := r.buffer[:max(n, 0)]
 	if e.external = err == unix.ENOTSUP || string(data) == externalMark; e.external {
 		err = r.asServer(func() (err error) {
-			data, err = r.readState(e.externalName())
+			data, err = r.readState(r.bucket, e.externalName())
 			return err
 		})
 		if errors.Is(err, fs.ErrNotExist) {

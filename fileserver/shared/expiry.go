@@ -14,50 +14,76 @@ import (
 	"github.com/valyala/fasthttp"
 )
 
-// ExpireUploads implements [fileserver.Backend]. It finds uploads in [stateDir], and reads no folder with objects.
+// ExpireUploads implements [fileserver.Backend]. It finds uploads in the state directories, and reads no folder with objects.
+// [server.Findings] reports the directories that are unavailable.
 func (s *server) ExpireUploads(ctx context.Context, cutoff time.Time) {
-	for _, bucket := range s.readStateFolder(bucketsDir) {
-		if _, isStuck := s.expiring.LoadOrStore(bucket.Name(), true); isStuck {
-			continue
-		}
-		done := make(chan struct{})
-		go func() { // a hung mount must not hold up the other buckets
-			defer close(done)
-			defer s.expiring.Delete(bucket.Name())
-			s.expireIn(ctx, bucket.Name(), cutoff)
-		}()
-		select {
-		case <-done:
-		case <-time.After(s.stalls.timeout):
-		}
-	}
-	for _, dir := range s.failedRemovals.Names() {
-		if _, err := s.state.Lstat(dir); errors.Is(err, fs.ErrNotExist) { // the operator or another server has removed it
-			s.failedRemovals.Record(dir, nil)
+	for _, v := range s.listStates() {
+		buckets, _ := await(v.volume, func() ([]fs.DirEntry, error) {
+			st := v.current.Load()
+			s.forgetRemoved(st)
+			return s.readStateFolder(st, bucketsDir), nil
+		})
+		for _, bucket := range buckets {
+			if s.stateOf(bucket.Name()) == v {
+				r := &request{server: s, http: new(fasthttp.RequestCtx), bucket: bucket.Name(), state: v.current.Load()}
+				r.awaitExpiry(ctx, cutoff)
+			}
 		}
 	}
 }
 
-func (s *server) expireIn(ctx context.Context, bucket string, cutoff time.Time) {
-	r := &request{server: s, http: new(fasthttp.RequestCtx), bucket: bucket}
-	for _, e := range s.readStateFolder(r.uploadsDir()) {
-		if ctx.Err() != nil || s.checkVolume(bucket) != nil {
+// forgetRemoved forgets the failed removals that the operator or another server has completed.
+func (s *server) forgetRemoved(st *state) {
+	for _, name := range s.failedRemovals.Names() {
+		dir, isInside := cutDir(name, st.Name())
+		if !isInside {
+			continue
+		}
+		if _, err := st.Lstat(dir); errors.Is(err, fs.ErrNotExist) {
+			s.failedRemovals.Record(name, nil)
+		}
+	}
+}
+
+// awaitExpiry expires the uploads of the bucket. It waits only for some time, because a hung mount must not hold up other buckets.
+func (r *request) awaitExpiry(ctx context.Context, cutoff time.Time) {
+	if _, isStuck := r.expiring.LoadOrStore(r.bucket, true); isStuck {
+		return
+	}
+	done := make(chan struct{})
+	go func() {
+		defer close(done)
+		defer r.expiring.Delete(r.bucket)
+		r.expireAll(ctx, cutoff)
+	}()
+	select {
+	case <-done:
+	case <-time.After(r.stalls.timeout):
+	}
+}
+
+func (r *request) expireAll(ctx context.Context, cutoff time.Time) {
+	if r.stateOf(r.bucket).check() != nil {
+		return
+	}
+	for _, e := range r.readStateFolder(r.state, r.uploadsDir()) {
+		if ctx.Err() != nil || r.checkVolume(r.bucket) != nil {
 			return
 		}
 		if id, isEnded := strings.CutPrefix(e.Name(), tempPrefix); isEnded {
 			r.purge(id)
 		} else if !cutoff.IsZero() {
-			s.recordRemoval(id, path.Join(r.uploadsDir(), id), ignoreMissing(r.expireUpload(id, cutoff)))
+			r.recordRemoval(id, path.Join(r.uploadsDir(), id), ignoreMissing(r.expireUpload(id, cutoff)))
 		}
 	}
 }
 
-func (s *server) readStateFolder(dir string) []fs.DirEntry {
-	entries, err := fs.ReadDir(s.state.FS(), dir)
+func (s *server) readStateFolder(st *state, dir string) []fs.DirEntry {
+	entries, err := fs.ReadDir(st.FS(), dir)
 	if err = ignoreMissing(err); err != nil {
-		err = fmt.Errorf("cannot check %q for expired uploads: %w", s.locateState(dir), err)
+		err = fmt.Errorf("cannot check %q for expired uploads: %w", st.locate(dir), err)
 	}
-	if s.failedRemovals.Record(dir, err) {
+	if s.failedRemovals.Record(st.locate(dir), err) {
 		fmt.Fprintln(s.Log, "doorward-s3:", err)
 	}
 	return entries
@@ -70,7 +96,7 @@ func ignoreMissing(err error) error {
 	return err
 }
 
-// expireUpload reads the time of the last part from the upload's folder in [stateDir], which a shell cannot change.
+// expireUpload reads the time of the last part from the upload's folder in the [state], which a shell cannot change.
 func (r *request) expireUpload(id string, cutoff time.Time) error {
 	u := &upload{request: r, id: id}
 	locks, err := u.openLocks()

@@ -23,11 +23,14 @@ func (s *server) Findings() fileserver.Findings {
 	if err := s.findVolumes(); err != nil {
 		unavailable("the mounts cannot be checked: %v", err)
 	}
+	found[fileserver.StateOnOtherMount] = s.describeDistantStates()
 	all := s.loadVolumes()
 	for _, v := range all { // so that their timeouts overlap
 		v.startProbe()
 	}
-	s.stateVolume.startProbe()
+	for _, v := range s.states {
+		v.startProbe()
+	}
 	err := s.topVolume.check()
 	if err == nil {
 		found[fileserver.DirectoriesUnserved], err = s.describeUnserved()
@@ -35,8 +38,10 @@ func (s *server) Findings() fileserver.Findings {
 	if err != nil {
 		unavailable("the served directory %q %v", s.Dir, err)
 	}
-	if err := s.stateVolume.check(); err != nil {
-		unavailable("the state directory %q, which the writes of all buckets need, %v", s.stateVolume.dir, err)
+	for _, v := range s.listStates() {
+		if err := v.check(); err != nil {
+			unavailable("the state directory %q, which the writes of its buckets need, %v", v.dir, err)
+		}
 	}
 	for _, bucket := range slices.Sorted(maps.Keys(all)) {
 		if err := all[bucket].check(); err != nil {
@@ -52,15 +57,37 @@ func (s *server) logFindings() error {
 	for _, cause := range found[fileserver.DirectoryUnavailable] {
 		fmt.Fprintln(s.Log, "doorward-s3:", cause)
 	}
+	for _, cause := range found[fileserver.StateOnOtherMount] {
+		fmt.Fprintln(s.Log, "doorward-s3:", cause+": add state=DIRECTORY to its line in", s.Buckets)
+	}
 	for _, cause := range found[fileserver.DirectoriesUnserved] {
 		fmt.Fprintln(s.Log, "doorward-s3:", cause, "in the file of the option --buckets")
 	}
 	return nil
 }
 
+// describeDistantStates returns a sentence for each mapped bucket that needs the mount of the served directory only for its state,
+// unless the operator has chosen that.
+func (s *server) describeDistantStates() (causes []string) {
+	mounts, _ := readMountTable() // [server.findVolumes] reports an error
+	served, _ := mounts.locate(s.realDir)
+	if device, _ := mounts.locate(s.realState); device != served || served == "" {
+		return nil
+	}
+	for _, bucket := range slices.Sorted(maps.Keys(s.mapped)) {
+		if m := s.mapped[bucket]; m.state == "" && !mounts.leadsThrough(m.dir, served) {
+			causes = append(causes, fmt.Sprintf("the bucket %s is on another mount than its state directory %q", bucket, s.defaultState.dir))
+		}
+	}
+	return causes
+}
+
 // describeUnserved returns a sentence for each subdirectory or link in the served directory that no bucket shows.
 func (s *server) describeUnserved() (causes []string, _ error) {
-	entries, err := s.top.readEntries()
+	entries, err := s.readTop()
+	if err == errUnavailable {
+		return nil, errHung
+	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot be read: %v", err)
 	}
@@ -73,7 +100,7 @@ func (s *server) describeUnserved() (causes []string, _ error) {
 		if dir == "" {
 			continue
 		}
-		bucket := suggestName(e.Name(), func(name string) bool { return taken[name] || s.mapped[name] != "" })
+		bucket := suggestName(e.Name(), func(name string) bool { return taken[name] || s.isMapped(name) })
 		taken[bucket] = true
 		causes = append(causes, fmt.Sprintf("%q is not a bucket; the line `%s` would map it", path.Join(s.Dir, e.Name()), formatLine(bucket, dir)))
 	}

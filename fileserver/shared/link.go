@@ -70,7 +70,7 @@ func (f folder) inspectLink(name string) (target string, owner uint32, _ error) 
 
 // listBucketPaths returns the paths with which an absolute link can name the request's bucket.
 func (r *request) listBucketPaths() []string {
-	if dir := r.mapped[r.bucket]; dir != "" {
+	if dir := r.mapped[r.bucket].dir; dir != "" {
 		return []string{dir}
 	}
 	return []string{path.Join(r.Dir, r.bucket), path.Join(r.realDir, r.bucket)}

@@ -13,7 +13,7 @@ import (
 	"golang.org/x/sys/unix"
 )
 
-// lockFile in [stateDir] is empty, and has all locks.
+// lockFile in the [state] is empty, and has all locks.
 const lockFile = "lock"
 
 // locks serializes the changes of an object among all servers of a directory. Each lock is one byte of a file. These are

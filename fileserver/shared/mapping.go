@@ -3,6 +3,7 @@
 package shared
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -10,6 +11,7 @@ import (
 	"os"
 	"path"
 	"path/filepath"
+	"regexp"
 	"slices"
 	"strconv"
 	"strings"
@@ -17,10 +19,20 @@ import (
 	"unicode"
 )
 
-// mapping has the directory of each bucket that the operator's file names.
-type mapping map[string]string
+// mapping has each bucket that the operator's file names.
+type mapping map[string]mappedBucket
 
-// parseMapping parses lines of the form BUCKET DIRECTORY. The directory is the rest of the line, or a quoted string.
+type mappedBucket struct {
+	dir   string
+	state string // its state directory; empty for the default one
+}
+
+func (s *server) isMapped(bucket string) bool { return s.mapped[bucket].dir != "" }
+
+// mappedPaths matches a line after its bucket.
+var mappedPaths = regexp.MustCompile(`^("(?:[^"\\]|\\.)*"|.*?)(?:\s+state=(.*))?$`)
+
+// parseMapping parses lines of the form BUCKET DIRECTORY [state=DIRECTORY]. A directory can be a quoted string.
 func parseMapping(text string) (mapping, error) {
 	m := mapping{}
 	for i, line := range strings.Split(text, "\n") {
@@ -37,20 +49,32 @@ func parseMapping(text string) (mapping, error) {
 
 func (m mapping) addLine(line string) error {
 	bucket := strings.Fields(line)[0]
-	dir := strings.TrimSpace(line[len(bucket):])
-	if unquoted, err := strconv.Unquote(dir); err == nil {
-		dir = unquoted
-	}
+	paths := mappedPaths.FindStringSubmatch(strings.TrimSpace(line[len(bucket):]))
+	dir, isDir := parsePath(paths[1])
+	state, isState := parsePath(paths[2])
 	switch {
 	case !isBucketName(bucket):
 		return fmt.Errorf("%q is not a bucket name: use 3 to 63 lowercase letters, digits, dots and hyphens", bucket)
-	case m[bucket] != "":
+	case m[bucket].dir != "":
 		return fmt.Errorf("the bucket %s is mapped twice: remove one line", bucket)
-	case !path.IsAbs(dir) || strings.Contains(dir+"/", "/../") || strings.Contains(dir, "\x00") || path.Clean(dir) == "/":
-		return fmt.Errorf("%q is not the absolute path of a directory below /: write a line such as: %s /projects/%[2]s", dir, bucket)
+	case !isDir:
+		return fmt.Errorf("%q is not the absolute path of a directory below /: write a line such as: %s /projects/%[2]s", paths[1], bucket)
+	case !isState && paths[0] != paths[1]:
+		return fmt.Errorf("%q is not the absolute path of a directory below /: end the line with a word such as state=/projects/%s", paths[2], stateDir)
 	}
-	m[bucket] = path.Clean(dir)
+	m[bucket] = mappedBucket{dir, state}
 	return nil
+}
+
+// parsePath returns the clean form of an absolute path below /.
+func parsePath(text string) (dir string, ok bool) {
+	if unquoted, err := strconv.Unquote(text); err == nil {
+		text = unquoted
+	}
+	if !path.IsAbs(text) || strings.Contains(text+"/", "/../") || strings.Contains(text, "\x00") || path.Clean(text) == "/" {
+		return "", false
+	}
+	return path.Clean(text), true
 }
 
 // formatLine returns the line that maps a bucket.
@@ -99,16 +123,43 @@ func (s *server) loadMapping() (err error) {
 	if err != nil {
 		return err
 	}
+	s.realState, err = filepath.EvalSymlinks(s.defaultState.dir)
+	if err != nil {
+		return err
+	}
 	mounts, err := readMountTable()
 	if err != nil {
 		return err
 	}
 	for _, bucket := range slices.Sorted(maps.Keys(s.mapped)) {
-		if other := s.findOverlap(mounts.listAliases(s.mapped[bucket]), bucket); other != "" {
+		if other := s.findOverlap(mounts.listAliases(s.mapped[bucket].dir), bucket); other != "" {
 			return fmt.Errorf("%s: the directory of the bucket %s overlaps %s: map only directories that no other bucket contains", s.Buckets, bucket, other)
 		}
 	}
-	return errors.Join(s.checkOutsideBuckets(mounts, s.Buckets), s.checkOutsideBuckets(mounts, s.State))
+	return errors.Join(s.checkOutsideBuckets(mounts, s.Buckets), s.checkOutsideBuckets(mounts, s.State), s.checkMappedStates(mounts))
+}
+
+// checkMappedStates fails if a request could reach a state directory, or if one state directory contains another.
+func (s *server) checkMappedStates(mounts mountTable) error {
+	all := map[string]bool{s.realState: true}
+	for _, m := range s.mapped {
+		all[cmp.Or(m.state, s.realState)] = true
+	}
+	for _, dir := range slices.Sorted(maps.Keys(all)) {
+		if dir == s.realState {
+			continue
+		}
+		aliases := mounts.listAliases(dir)
+		if other := s.findOverlap(aliases, ""); other != "" {
+			return fmt.Errorf("%s: the state directory %s overlaps %s, so requests could change it: choose one outside all buckets", s.Buckets, dir, other)
+		}
+		for other := range all {
+			if other != dir && slices.ContainsFunc(aliases, func(alias string) bool { return overlaps(alias, other) }) {
+				return fmt.Errorf("%s: the state directory %s overlaps the state directory %s: use one path for both, or separate them", s.Buckets, dir, other)
+			}
+		}
+	}
+	return nil
 }
 
 // checkOutsideBuckets fails if a request could reach a file of the server.
@@ -134,15 +185,15 @@ func (s *server) findOverlap(paths []string, own string) string {
 		}
 		if rest, isInside := cutDir(name, s.realDir); isInside {
 			first, _, _ := strings.Cut(rest, "/")
-			if isBucketName(first) && s.mapped[first] == "" {
+			if isBucketName(first) && !s.isMapped(first) {
 				return "the bucket " + first + " in " + s.Dir
 			}
 			if first == stateDir && own != "" {
 				return "the server's directory " + stateDir
 			}
 		}
-		for bucket, dir := range s.mapped {
-			if bucket != own && (isWithin(name, dir) || isWithin(dir, name)) {
+		for bucket, m := range s.mapped {
+			if bucket != own && overlaps(name, m.dir) {
 				return "the bucket " + bucket
 			}
 		}
@@ -163,10 +214,12 @@ func isWithin(name, dir string) bool {
 	return isInside
 }
 
+func overlaps(a, b string) bool { return isWithin(a, b) || isWithin(b, a) }
+
 // locate returns the path for a shell of a name that begins with its bucket.
 func (s *server) locate(name string) string {
 	bucket, rest, _ := strings.Cut(name, "/")
-	if dir := s.mapped[bucket]; dir != "" {
+	if dir := s.mapped[bucket].dir; dir != "" {
 		return path.Join(dir, rest)
 	}
 	return path.Join(s.Dir, name)

@@ -116,23 +116,35 @@ func TestAMappedDirectoryIsABucketThatIsNeverRemoved(t *testing.T) {
 
 func TestAnInvalidMappingPreventsTheStart(t *testing.T) {
 	for text, want := range map[string]string{
-		"one ROOT/a\ntwo ROOT/a":                           "overlaps the bucket two",
-		"one ROOT/a\ntwo ROOT/a/b":                         "overlaps the bucket two",
-		"one ROOT/a/b\ntwo ROOT/a":                         "overlaps the bucket two",
-		"one ROOT/projects":                                "overlaps the served directory",
-		"one ROOT":                                         "overlaps the served directory",
-		"one ROOT/projects/climate":                        "overlaps the bucket climate",
-		"one ROOT/projects/future/sub":                     "overlaps the bucket future",
-		"one ROOT/projects/.doorward/buckets":              "overlaps the server's directory",
-		"one ROOT/a/../projects":                           "line 1: ",
-		"one relative":                                     "absolute path",
-		"one":                                              "absolute path",
-		"\nOne ROOT/a":                                     `line 2: "One" is not a bucket name`,
-		"one ROOT/a\none ROOT/b":                           "mapped twice",
-		"one ROOT/a\ntwo ROOT/ab":                          "",
-		"climate ROOT/projects/climate":                    "",
-		"climate ROOT/a\nold ROOT/projects/climate":        "",
-		"one ROOT/projects/ml/one\ntwo ROOT/projects/ml/2": "",
+		"one ROOT/a\ntwo ROOT/a":                             "overlaps the bucket two",
+		"one ROOT/a\ntwo ROOT/a/b":                           "overlaps the bucket two",
+		"one ROOT/a/b\ntwo ROOT/a":                           "overlaps the bucket two",
+		"one ROOT/projects":                                  "overlaps the served directory",
+		"one ROOT":                                           "overlaps the served directory",
+		"one ROOT/projects/climate":                          "overlaps the bucket climate",
+		"one ROOT/projects/future/sub":                       "overlaps the bucket future",
+		"one ROOT/projects/.doorward/buckets":                "overlaps the server's directory",
+		"one ROOT/a/../projects":                             "line 1: ",
+		"one relative":                                       "absolute path",
+		"one":                                                "absolute path",
+		"\nOne ROOT/a":                                       `line 2: "One" is not a bucket name`,
+		"one ROOT/a\none ROOT/b":                             "mapped twice",
+		"one ROOT/a state=ROOT/a/s":                          "overlaps the bucket one",
+		"one ROOT/a/b state=ROOT/a":                          "overlaps the bucket one",
+		"one ROOT/a state=ROOT/b/s\ntwo ROOT/b":              "overlaps the bucket two",
+		"one ROOT/a state=ROOT/projects/future":              "overlaps the bucket future",
+		"one ROOT/a state=ROOT/projects":                     "overlaps the served directory",
+		"one ROOT/a state=ROOT/projects/.doorward/buckets":   "overlaps the state directory",
+		"one ROOT/a state=ROOT/s\ntwo ROOT/b state=ROOT/s/t": "overlaps the state directory",
+		"one ROOT/a state=relative":                          "absolute path",
+		"one ROOT/a state=":                                  "absolute path",
+		"one state=ROOT/s":                                   "absolute path",
+		"one ROOT/a state=ROOT/s\ntwo ROOT/b state=ROOT/s/":  "",
+		"one ROOT/a state=ROOT/projects/.doorward":           "",
+		"one ROOT/a\ntwo ROOT/ab":                            "",
+		"climate ROOT/projects/climate":                      "",
+		"climate ROOT/a\nold ROOT/projects/climate":          "",
+		"one ROOT/projects/ml/one\ntwo ROOT/projects/ml/2":   "",
 	} {
 		err := openMapping(t, newTree(t, "projects/climate"), text)
 		if (err == nil) != (want == "") || !strings.Contains(fmt.Sprint(err), want) {
@@ -297,16 +309,21 @@ func TestPartsThatCannotBeRemovedAreReportedUntilTheyAreGone(t *testing.T) {
 	s.awaitFinding(fileserver.PartsNotRemoved, "")
 }
 
-var mappingSeeds = []string{"one /a b\n# c\ntwo \"/b\\n\"", "one /a/../b", "one\u00a0/a", "one //", `one "/a\x00"`, "1 0 8:1 /a\\040b /c rw - ext4"}
+var mappingSeeds = []string{"one /a b\n# c\ntwo \"/b\\n\"", "one /a/../b", "one\u00a0/a", "one //", "one /a state=/b c", `one "/a state=/b" state="/c"`, `one "/a\x00"`, "1 0 8:1 /a\\040b /c rw - ext4"}
 
 // checkParsers fails unless each mapped line has a bucket name and a clean path, and can be written again.
 func checkParsers(t *testing.T, text string) {
 	parseMountTable(text).listAliases("/c")
 	m, _ := parseMapping(text)
-	for bucket, dir := range m {
-		again, err := parseMapping(formatLine(bucket, dir))
-		if !isBucketName(bucket) || !path.IsAbs(dir) || path.Clean(dir) != dir || dir == "/" || err != nil || again[bucket] != dir {
-			t.Errorf("%q maps %q to %q, and then to %q: %v", text, bucket, dir, again, err)
+	isClean := func(dir string) bool { return path.IsAbs(dir) && path.Clean(dir) == dir && dir != "/" }
+	for bucket, to := range m {
+		line := formatLine(bucket, to.dir)
+		if to.state != "" {
+			line += fmt.Sprintf(" state=%q", to.state)
+		}
+		again, err := parseMapping(line)
+		if !isBucketName(bucket) || !isClean(to.dir) || to.state != "" && !isClean(to.state) || err != nil || again[bucket] != to {
+			t.Errorf("%q maps %q to %q, and then to %q: %v", text, bucket, to, again, err)
 		}
 	}
 	if name := suggestName(text, func(name string) bool { return name == "one" }); !isBucketName(name) || name == "one" {
@@ -326,7 +343,7 @@ func FuzzParsers(f *testing.F) {
 }
 
 func TestMutatedLinesAreParsedOrRejected(t *testing.T) {
-	random, pieces := rand.New(rand.NewPCG(1, 0)), []string{"\n", " ", `"`, "/", "/..", "\\", "\xff", "#", processID}
+	random, pieces := rand.New(rand.NewPCG(1, 0)), []string{"\n", " ", `"`, "/", "/..", "\\", "\xff", "#", " state=", processID}
 	for range 3000 {
 		seed := mappingSeeds[random.IntN(len(mappingSeeds))]
 		at := random.IntN(len(seed) + 1)

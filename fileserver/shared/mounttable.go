@@ -5,6 +5,7 @@ package shared
 import (
 	"os"
 	"path"
+	"slices"
 	"strings"
 )
 
@@ -40,6 +41,11 @@ func (t mountTable) locate(name string) (device, inside string) {
 		}
 	}
 	return device, inside
+}
+
+// leadsThrough reports whether a path without links is on a device, or below a folder of that device.
+func (t mountTable) leadsThrough(name, device string) bool {
+	return slices.ContainsFunc(t, func(m mountEntry) bool { return m.device == device && isWithin(name, m.point) })
 }
 
 // listAliases returns dir, and the other paths at which bind mounts show it or a part of it.

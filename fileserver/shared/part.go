@@ -24,7 +24,7 @@ import (
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
-// part describes a part of an upload. Its file in [stateDir] has only this description, in less than partTrailer bytes, so
+// part describes a part of an upload. Its file in the [state] has only this description, in less than partTrailer bytes, so
 // release c7902439 rejects the file. That release stored the content there, and then the description in partTrailer bytes.
 type part struct {
 	multipart.Content
@@ -100,7 +100,7 @@ func (u *upload) hasPart(number int32) bool {
 func (u *upload) describePart(number int32, p part) error {
 	data, err := json.Marshal(p)
 	if err == nil {
-		err = u.request.replaceState(u.partName(number), data)
+		err = u.request.state.replace(u.partName(number), data)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return s3err.GetNoSuchUploadErr(u.id)

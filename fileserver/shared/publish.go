@@ -150,7 +150,7 @@ func (r *request) commit(d *draft, conditions writeConditions) error {
 	if err := r.Disk.SyncFile(d.file); err != nil {
 		return err
 	}
-	if err := r.locks.during(d.path, func() error { return r.replaceLocked(d, conditions) }); err != nil {
+	if err := r.state.locks.during(d.path, func() error { return r.replaceLocked(d, conditions) }); err != nil {
 		return err
 	}
 	return r.syncFolder(d.parent)

@@ -22,11 +22,11 @@ func (r *request) endedDir(id string) string { return path.Join(r.uploadsDir(), 
 // remove ends the upload with one rename, so that a crash leaves all of its parts or none, and then removes its files.
 func (u *upload) remove() error {
 	r := u.request
-	err := r.locks.during(u.dir(), func() error { return r.state.Rename(u.dir(), r.endedDir(u.id)) })
+	err := r.state.locks.during(u.dir(), func() error { return r.state.Rename(u.dir(), r.endedDir(u.id)) })
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}
-	if err := r.syncState(r.uploadsDir()); err != nil {
+	if err := r.state.syncFolder(r.uploadsDir()); err != nil {
 		return err
 	}
 	r.purge(u.id)
@@ -50,12 +50,12 @@ func (r *request) purge(id string) {
 }
 
 // recordRemoval reports a failure to the operator, and logs it once. dir has the upload's state.
-func (s *server) recordRemoval(id, dir string, err error) {
+func (r *request) recordRemoval(id, dir string, err error) {
 	if err != nil {
 		err = fmt.Errorf("cannot remove the parts of upload %s: %w", id, err)
 	}
-	if s.failedRemovals.Record(dir, err) {
-		fmt.Fprintf(s.Log, "doorward-s3: %v; the server will try again\n", err)
+	if r.failedRemovals.Record(r.state.locate(dir), err) {
+		fmt.Fprintf(r.Log, "doorward-s3: %v; the server will try again\n", err)
 	}
 }
 
@@ -115,7 +115,7 @@ func (r *request) openAsOwner(id, dir string) (*upload, error) {
 	if recorded == nil || err != nil {
 		return nil, err
 	}
-	owner := &request{server: r.server, http: new(fasthttp.RequestCtx), bucket: r.bucket, caller: r.anonymous}
+	owner := &request{server: r.server, http: new(fasthttp.RequestCtx), bucket: r.bucket, state: r.state, caller: r.anonymous}
 	u := &upload{request: owner, id: id}
 	if err := u.read(dir); errors.Is(err, fs.ErrNotExist) { // the removal of the state was interrupted
 		return nil, nil
@@ -128,7 +128,7 @@ func (r *request) openAsOwner(id, dir string) (*upload, error) {
 	}
 	if !r.allowsUID(u.UID) || !r.allowsGID(recorded.GID) {
 		return nil, fmt.Errorf("the server no longer applies the IDs %d:%d: as root, remove the folders %q and %q",
-			u.UID, recorded.GID, r.locate(u.stagingPath()), r.locateState(dir))
+			u.UID, recorded.GID, r.locate(u.stagingPath()), r.state.locate(dir))
 	}
 	owner.caller, err = r.identify(fmt.Sprint(u.UID, ":", recorded.GID))
 	return u, err

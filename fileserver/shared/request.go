@@ -24,6 +24,7 @@ type request struct {
 	caller      identity
 	bucket, key string
 	isRead      bool
+	state       *state    // of the bucket; nil unless [request.needsState]
 	assumed     *identity // of the current thread; nil outside [request.as]
 	buffer      []byte    // for extended attributes
 }
@@ -42,8 +43,14 @@ func (s *server) begin(ctx context.Context, bucket, key string) (r *request, err
 	if err := s.checkVolume(bucket); err != nil {
 		return nil, err
 	}
-	if s.stalls.rejects(bucket, !r.isRead) || r.needsState() && s.checkStateVolume() != nil {
+	if s.stalls.rejects(bucket, !r.isRead) {
 		return nil, errUnavailable
+	}
+	if r.needsState() {
+		r.state, err = s.stateOf(bucket).load()
+		if err != nil {
+			return nil, err
+		}
 	}
 	r.caller, err = s.identify(string(r.http.Request.Header.Peek(ownerHeader)))
 	return r, err
@@ -88,7 +95,7 @@ func (r *request) as(id identity, f func() error) error {
 // asCaller runs f, which accesses the bucket. It returns an S3 error.
 func (r *request) asCaller(f func() error) error { return r.explain(r.as(r.caller, f)) }
 
-// asServer runs f, which accesses [stateDir].
+// asServer runs f, which accesses a [state].
 func (r *request) asServer(f func() error) (err error) {
 	if r.assumed == nil {
 		err = f()
@@ -96,7 +103,7 @@ func (r *request) asServer(f func() error) (err error) {
 		err = r.as(r.own, f)
 	}
 	if errors.Is(err, fs.ErrPermission) { // this is no denial of the caller
-		return fmt.Errorf("%s: %v", stateDir, err)
+		return fmt.Errorf("%s: %v", r.stateOf(r.bucket).dir, err)
 	}
 	return err
 }

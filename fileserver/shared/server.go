@@ -3,7 +3,6 @@
 package shared
 
 import (
-	"cmp"
 	"errors"
 	"fmt"
 	"io/fs"
@@ -11,7 +10,6 @@ import (
 	"path/filepath"
 	"sync"
 	"sync/atomic"
-	"syscall"
 	"time"
 
 	"github.com/gofiber/fiber/v3"
@@ -21,27 +19,24 @@ import (
 	"github.com/doorward/doorward/fileserver"
 )
 
-// stateDir holds locks, the descriptions of unfinished uploads, the settings of buckets and the records that do not fit into extended
-// attributes. It is private to the server's account, and all servers of a directory share it.
-const stateDir = ".doorward"
-
 type server struct {
 	backend.BackendUnsupported
 	Config
-	top   folder
-	state *os.Root
-	locks locks
+	top        folder
+	topEntries atomic.Pointer[[]fs.DirEntry] // as last read
 
-	realDir     string // Dir without symbolic links
-	mapped      mapping
-	topVolume   *volume
-	stateVolume *volume
-	volumes     atomic.Pointer[volumes]
-	stalls      stalls
-	expiring    sync.Map // the buckets whose uploads are being expired
+	realDir      string // Dir without symbolic links
+	realState    string // the default state directory without symbolic links
+	mapped       mapping
+	topVolume    *volume
+	defaultState *stateVolume
+	states       map[string]*stateVolume // by their paths without symbolic links, including the default one
+	volumes      atomic.Pointer[volumes]
+	stalls       stalls
+	expiring     sync.Map // the buckets whose uploads are being expired
 
 	names          nameCache
-	failedRemovals fileserver.FailedRemovals // by their folders in [stateDir]
+	failedRemovals fileserver.FailedRemovals // by the paths of their folders in a [state]
 
 	own              identity // of this process
 	anonymous        identity // of callers without IDs
@@ -64,7 +59,7 @@ func Open(config Config) (_ fileserver.Backend, err error) {
 			return nil, err
 		}
 	}
-	for _, step := range []func() error{s.checkProcess, s.openState, dropCapabilities, startLookupShells, s.checkIdentities, s.checkFileSystem, s.openBuckets, s.logFindings} {
+	for _, step := range []func() error{s.checkProcess, s.openTop, s.openDefaultState, dropCapabilities, startLookupShells, s.checkIdentities, s.checkDefaultState, s.openBuckets, s.logFindings} {
 		if err := step(); err != nil {
 			return nil, err
 		}
@@ -95,30 +90,11 @@ func (s *server) checkProcess() error {
 	return err
 }
 
-func (s *server) openState() (err error) {
+func (s *server) openTop() (err error) {
 	if s.top.fd, err = unix.Open(s.Dir, unix.O_PATH|unix.O_DIRECTORY|unix.O_CLOEXEC, 0); err != nil {
 		return fmt.Errorf("open %s: %w: specify an existing directory, whose subdirectories are the buckets", s.Dir, err)
 	}
-	dir := s.locateState("")
-	if err := os.Mkdir(dir, 0o700); errors.Is(err, syscall.EROFS) {
-		return fmt.Errorf("%w: to serve a read-only directory, specify a writable one for the server's own files with --state", err)
-	}
-	named, err := os.Lstat(dir)
-	if err == nil {
-		s.state, err = os.OpenRoot(dir)
-	}
-	if err == nil {
-		err = s.checkState(named)
-	}
-	if err != nil {
-		return fmt.Errorf("the server needs a private directory for unfinished uploads (%w). Run: install -d -o %d -m 700 %s", err, s.own.uid, quote(dir))
-	}
 	return nil
-}
-
-// locateState returns the path for a shell of a name in [stateDir].
-func (s *server) locateState(name string) string {
-	return filepath.Join(cmp.Or(s.State, filepath.Join(s.Dir, stateDir)), name)
 }
 
 func (s *server) openBuckets() error {
@@ -128,19 +104,11 @@ func (s *server) openBuckets() error {
 	s.stalls.timeout = s.probeTimeout
 	s.stalls.limit = maxStalled
 	s.topVolume = s.newVolume(s.Dir, func() (folder, error) { return s.top.enter(".", unix.O_PATH) })
-	s.stateVolume = s.newVolume(s.locateState(""), s.reopenState)
-	return s.findVolumes()
-}
-
-func (s *server) checkState(named fs.FileInfo) error {
-	opened, err := s.state.Stat(".")
-	if err != nil {
+	s.addMappedStates()
+	if err := s.findVolumes(); err != nil {
 		return err
 	}
-	if owner := int(opened.Sys().(*syscall.Stat_t).Uid); !os.SameFile(named, opened) || owner != s.own.uid || opened.Mode().Perm() != 0o700 {
-		return fmt.Errorf("%s has the owner %d and the mode %v", stateDir, owner, named.Mode())
-	}
-	return nil
+	return s.linkStates()
 }
 
 func (s *server) checkIdentities() error {
@@ -148,25 +116,6 @@ func (s *server) checkIdentities() error {
 		if err := s.during(id, s.own, func() error { return nil }); err != nil {
 			return fmt.Errorf("%w: run outside user namespaces, and allow the system calls setfsuid, setfsgid and setgroups", err)
 		}
-	}
-	return nil
-}
-
-// checkFileSystem tries locks, hard links and extended attributes.
-func (s *server) checkFileSystem() (err error) {
-	dir := s.locateState("")
-	if s.locks.file, err = s.state.OpenFile(lockFile, os.O_RDWR|os.O_CREATE, 0o600); err != nil {
-		return fmt.Errorf("cannot write to %s: %w: give everything in it to uid %d, or specify a writable directory with --state", dir, err, s.own.uid)
-	}
-	if err := s.locks.during("", func() error { return nil }); err != nil {
-		return fmt.Errorf("%s does not support locks: %w: mount Lustre with the option flock, and run rpc.statd for NFSv3", dir, err)
-	}
-	probe := newTempName()
-	if err := cmp.Or(s.state.Link(lockFile, probe), s.state.Remove(probe)); err != nil {
-		return fmt.Errorf("%s does not support hard links, which conditional uploads need: %w: serve another file system", dir, err)
-	}
-	if _, err := unix.Fgetxattr(int(s.locks.file.Fd()), recordAttribute, nil); err == unix.ENOTSUP && s.State == "" {
-		fmt.Fprintf(s.Log, "doorward-s3: %s has no extended attributes, so ETags, tags and metadata are stored in %s. A file that is renamed in a shell loses them\n", s.Dir, stateDir)
 	}
 	return nil
 }

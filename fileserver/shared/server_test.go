@@ -31,7 +31,7 @@ func openWithoutRoot(t *testing.T, config Config) *server {
 func (s *server) openFiles() error {
 	s.probeTimeout = time.Hour
 	s.windowBytes = defaultWindowBytes
-	for _, step := range []func() error{s.openState, s.checkFileSystem, s.openBuckets} {
+	for _, step := range []func() error{s.openTop, s.openDefaultState, s.checkDefaultState, s.openBuckets} {
 		if err := step(); err != nil {
 			return err
 		}

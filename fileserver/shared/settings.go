@@ -23,7 +23,7 @@ func (s *server) setSetting(ctx context.Context, bucket, name string, data []byt
 	}
 	name = path.Join(bucketState(bucket), name)
 	if data == nil {
-		return s.removeState(name)
+		return r.state.removeDurably(name)
 	}
 	return r.writeState(name, data)
 }
@@ -32,7 +32,7 @@ func (s *server) getSetting(bucket, name string, missing s3err.ErrorCode) ([]byt
 	if err := s.checkBucket(bucket); err != nil {
 		return nil, err
 	}
-	data, err := s.readState(path.Join(bucketState(bucket), name))
+	data, err := s.readState(bucket, path.Join(bucketState(bucket), name))
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil, s3err.GetBucketErr(missing, bucket)
 	}

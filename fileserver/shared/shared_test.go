@@ -97,7 +97,7 @@ func TestTheGroupCacheIsBoundedAndExpires(t *testing.T) {
 
 func TestAFailedCheckNamesItsRemedy(t *testing.T) {
 	s := &server{Config: Config{Dir: t.TempDir()}, own: identity{uid: 12345}}
-	if err := s.openState(); err == nil || !strings.Contains(err.Error(), "install -d -o 12345 -m 700 "+s.Dir+"/.doorward") {
+	if err := s.openDefaultState(); err == nil || !strings.Contains(err.Error(), "install -d -o 12345 -m 700 "+s.Dir+"/.doorward") {
 		t.Errorf("a state directory of another user: %v", err)
 	}
 }

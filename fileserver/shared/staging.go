@@ -21,7 +21,7 @@ import (
 
 // The content of an upload's parts is in its staging folder, which is beside the object and private to the caller. A shell
 // can change that folder, so it is accessed only as the caller, and nothing in it is parsed: names, sizes and ETags are
-// in [stateDir].
+// in the [state].
 //
 // Parts share a slot file, in which part N begins at (N-1) times the slot size. If all parts but the last have that size,
 // the file becomes the object without a copy. A part uses its slot only until one upload of it has been accepted. Every
@@ -71,7 +71,7 @@ func (r *request) readStaging(dir string) (*staging, error) {
 func (u *upload) writeStaging(s *staging) error {
 	data, err := json.Marshal(s)
 	if err == nil {
-		err = u.request.replaceState(path.Join(u.dir(), stagingFile), data)
+		err = u.request.state.replace(path.Join(u.dir(), stagingFile), data)
 	}
 	if errors.Is(err, fs.ErrNotExist) {
 		return s3err.GetNoSuchUploadErr(u.id)
@@ -115,7 +115,7 @@ func (u *upload) awaitSlotSize(number int32, size int64) {
 // creating anything after [upload.remove].
 func (u *upload) createPartFile(number int32, size int64, canUseSlot bool) (f *partFile, _ error) {
 	r := u.request
-	err := r.locks.during(u.dir(), func() error {
+	err := r.state.locks.during(u.dir(), func() error {
 		recorded, err := r.readStaging(u.dir())
 		if err == nil && recorded == nil {
 			recorded = &staging{GID: r.caller.gid}

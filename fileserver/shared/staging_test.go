@@ -287,7 +287,7 @@ func TestALastPartThatArrivesFirstGetsItsSlot(t *testing.T) {
 	var sender sync.WaitGroup
 	sender.Go(func() { s.WantCode(s.Resume(u.Key, u.ID).Send(2, last), "") })
 	wait.For(t, func() error {
-		locks, err := (&upload{request: &request{server: s.server}, id: u.ID}).openLocks()
+		locks, err := (&upload{request: &request{server: s.server, state: s.server.defaultState.current.Load()}, id: u.ID}).openLocks()
 		must(t, err)
 		defer locks.Close()
 		probe := &unix.Flock_t{Type: unix.F_WRLCK, Start: locks.start + transferByte, Len: 1}

@@ -92,7 +92,8 @@ func TestAHungMountDeepInABucketIsReportedAndAffectsNoOtherBucket(t *testing.T) 
 
 func TestALockExcludesOnlyItsNameAndEarlierReleases(t *testing.T) {
 	s := startSite(t, t.TempDir(), openWithoutRoot)
-	other := openWithoutRoot(t, s.server.Config)
+	own := s.server.defaultState.current.Load()
+	other := openWithoutRoot(t, s.server.Config).defaultState.current.Load()
 	byteOf := func(name string) int64 { return int64(crc32.ChecksumIEEE([]byte(name)) % 1024) }
 	stuck := "scans/0"
 	for n := 0; byteOf(stuck) != byteOf("bucket/a"); n++ {
@@ -103,7 +104,7 @@ func TestALockExcludesOnlyItsNameAndEarlierReleases(t *testing.T) {
 		must(t, setLock(other.locks.file, unix.F_OFD_GETLK, &lock))
 		return lock.Type != unix.F_UNLCK
 	}
-	must(t, s.server.locks.during(stuck, func() error {
+	must(t, own.locks.during(stuck, func() error {
 		must(t, other.locks.during("bucket/a", func() error { return nil }))
 		must(t, s.Put("a", "x"))
 		if !isLocked(byteOf(stuck), 1) || !isLocked(1<<62, 0) {
@@ -111,7 +112,7 @@ func TestALockExcludesOnlyItsNameAndEarlierReleases(t *testing.T) {
 		}
 		return nil
 	}))
-	if isLocked(0, 0) || len(s.server.locks.names) > 0 {
+	if isLocked(0, 0) || len(own.locks.names) > 0 {
 		t.Error("a lock remains")
 	}
 }
@@ -128,9 +129,9 @@ func TestAHungStateDirectoryIsReportedAndStopsNoRead(t *testing.T) {
 	defer thaw()
 	s := startMapped(t, root, "scans ROOT/far", func(t *testing.T, config Config) *server {
 		files := openWithoutRoot(t, config)
-		stat := files.stateVolume.stat
-		files.stateVolume.timeout = time.Millisecond
-		files.stateVolume.stat = func() (time.Time, error) {
+		stat := files.defaultState.stat
+		files.defaultState.timeout = time.Millisecond
+		files.defaultState.stat = func() (time.Time, error) {
 			<-thawed
 			return stat()
 		}

@@ -3,73 +3,94 @@
 package shared
 
 import (
+	"cmp"
 	"errors"
+	"fmt"
 	"io/fs"
 	"os"
 	"path"
 	"strings"
+	"syscall"
 
-	"golang.org/x/sys/unix"
+	"github.com/doorward/doorward/fileserver/durable"
 )
 
-// bucketsDir has a folder in [stateDir] for each bucket.
+// bucketsDir has a folder in a [state] for each bucket.
 const bucketsDir = "buckets"
 
-// bucketState returns the folder in [stateDir] for the bucket with which a path begins.
+// state is an open state directory. It holds locks, the descriptions of unfinished uploads, the settings of buckets and the records
+// that do not fit into extended attributes. It is private to the server's account, and all servers of its buckets share it.
+type state struct {
+	*os.Root
+	opened syscall.Stat_t
+	locks  locks
+	disk   durable.Syncer
+}
+
+// openState opens a directory that only the server's account can access. It does not follow a link at the end of the path.
+func (s *server) openState(dir string) (*state, error) {
+	named, err := os.Lstat(dir)
+	if err != nil {
+		return nil, err
+	}
+	st := &state{opened: *named.Sys().(*syscall.Stat_t), disk: s.Disk}
+	if owner := int(st.opened.Uid); !named.IsDir() || owner != s.own.uid || named.Mode().Perm() != 0o700 {
+		return nil, fmt.Errorf("it has the owner %d and the mode %v", owner, named.Mode())
+	}
+	st.Root, err = os.OpenRoot(dir)
+	if err != nil {
+		return nil, err
+	}
+	if info, err := st.Stat("."); err != nil || !os.SameFile(named, info) {
+		st.Close()
+		return nil, cmp.Or(err, errStateReplaced)
+	}
+	return st, nil
+}
+
+var errStateReplaced = errors.New("another directory has replaced it")
+
+// openLocks opens the file of the locks, and tries a lock and a hard link.
+func (st *state) openLocks() (err error) {
+	st.locks.file, err = st.OpenFile(lockFile, os.O_RDWR|os.O_CREATE, 0o600)
+	if err != nil {
+		return fmt.Errorf("cannot write to %s: %w: add it to the unit's ReadWritePaths, give everything in it to uid %d, or choose a writable directory", st.Name(), err, st.opened.Uid)
+	}
+	if err := st.locks.during("", func() error { return nil }); err != nil {
+		return fmt.Errorf("%s does not support locks: %w: mount Lustre with the option flock, and run rpc.statd for NFSv3", st.Name(), err)
+	}
+	probe := newTempName()
+	if err := cmp.Or(st.Link(lockFile, probe), st.Remove(probe)); err != nil {
+		return fmt.Errorf("%s does not support hard links, which conditional uploads need: %w: serve another file system", st.Name(), err)
+	}
+	return nil
+}
+
+// locate returns the path for a shell of a name.
+func (st *state) locate(name string) string { return path.Join(st.Name(), name) }
+
+// bucketState returns the folder in a [state] for the bucket with which a path begins.
 func bucketState(name string) string {
 	bucket, _, _ := strings.Cut(name, "/")
 	return bucketsDir + "/" + bucket
 }
 
-// reopenState opens [stateDir] for a probe.
-func (s *server) reopenState() (folder, error) {
-	dir, err := s.state.Open(".")
-	if err != nil {
-		return folder{}, err
-	}
-	defer dir.Close()
-	return folder{fd: int(dir.Fd())}.enter(".", unix.O_PATH)
-}
-
-// checkStateVolume returns an S3 error if [stateDir] is unavailable. Requests that need it must not get stuck there, because they
-// would take the connections of the reads that do not.
-func (s *server) checkStateVolume() error {
-	if s.stateVolume.check() != nil {
-		return errUnavailable
-	}
-	return nil
-}
-
-// needsState reports whether a request takes a lock or concerns an upload.
-func (r *request) needsState() bool {
-	query := r.http.QueryArgs()
-	return !r.isRead || query.Has("uploads") || query.Has("uploadId")
-}
-
-// readState returns the content of a file in [stateDir].
-func (s *server) readState(name string) ([]byte, error) {
-	if err := s.checkStateVolume(); err != nil {
-		return nil, err
-	}
-	return s.state.ReadFile(name)
-}
-
-// replaceState atomically replaces a file in an existing folder of [stateDir].
-func (s *server) replaceState(name string, data []byte) error {
+// replace atomically replaces a file in an existing folder.
+func (st *state) replace(name string, data []byte) error {
 	temp := path.Join(path.Dir(name), newTempName())
-	err := s.createState(temp, data)
+	err := st.create(temp, data)
 	if err == nil {
-		err = s.state.Rename(temp, name)
+		err = st.Rename(temp, name)
 	}
 	if err != nil {
-		_ = s.state.Remove(temp)
+		_ = st.Remove(temp)
 		return err
 	}
-	return s.syncState(path.Dir(name))
+	return st.syncFolder(path.Dir(name))
 }
 
-func (s *server) createState(name string, data []byte) error {
-	f, err := s.state.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+func (st *state) create(name string, data []byte) error {
+	f, err := st.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
 	if err != nil {
 		return err
 	}
@@ -77,17 +98,17 @@ func (s *server) createState(name string, data []byte) error {
 	if _, err := f.Write(data); err != nil {
 		return err
 	}
-	return s.Disk.SyncFile(f)
+	return st.disk.SyncFile(f)
 }
 
-// makeState creates a folder in [stateDir], and the missing folders above it.
-func (s *server) makeState(dir string) error {
-	err := s.state.Mkdir(dir, 0o700)
+// makeFolder creates a folder, and the missing folders above it.
+func (st *state) makeFolder(dir string) error {
+	err := st.Mkdir(dir, 0o700)
 	if errors.Is(err, fs.ErrNotExist) && dir != "." {
-		if err := s.makeState(path.Dir(dir)); err != nil {
+		if err := st.makeFolder(path.Dir(dir)); err != nil {
 			return err
 		}
-		err = s.state.Mkdir(dir, 0o700)
+		err = st.Mkdir(dir, 0o700)
 	}
 	if errors.Is(err, fs.ErrExist) {
 		return nil
@@ -96,23 +117,23 @@ func (s *server) makeState(dir string) error {
 		return err
 	}
 	// Not observable: ext4 and XFS commit a new folder together with the first file that is synced in it.
-	return s.syncState(path.Dir(dir))
+	return st.syncFolder(path.Dir(dir))
 }
 
-// writeState replaces a file in [stateDir], and creates its folder.
+// writeState replaces a file in the request's state, and creates its folder.
 func (r *request) writeState(name string, data []byte) error {
 	return r.asServer(func() error {
-		if err := r.makeState(path.Dir(name)); err != nil {
+		if err := r.state.makeFolder(path.Dir(name)); err != nil {
 			return err
 		}
-		return r.replaceState(name, data)
+		return r.state.replace(name, data)
 	})
 }
 
-// removeState removes a file or folder from [stateDir], if it exists.
-func (s *server) removeState(name string) error {
-	if err := s.state.RemoveAll(name); err != nil {
+// removeDurably removes a file or folder, if it exists.
+func (st *state) removeDurably(name string) error {
+	if err := st.RemoveAll(name); err != nil {
 		return err
 	}
-	return s.syncState(path.Dir(name))
+	return st.syncFolder(path.Dir(name))
 }

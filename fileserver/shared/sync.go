@@ -42,16 +42,16 @@ func (r *request) syncNearest(dir string) error {
 	}
 }
 
-// syncState syncs a folder of [stateDir]. If the folder has been removed, it syncs that removal instead.
-func (s *server) syncState(dir string) error {
-	f, err := s.state.Open(dir)
+// syncFolder syncs a folder. If the folder has been removed, it syncs that removal instead.
+func (st *state) syncFolder(dir string) error {
+	f, err := st.Open(dir)
 	for errors.Is(err, fs.ErrNotExist) && dir != "." {
 		dir = path.Dir(dir)
-		f, err = s.state.Open(dir)
+		f, err = st.Open(dir)
 	}
 	if err != nil {
 		return err
 	}
 	defer f.Close()
-	return s.Disk.SyncFile(f)
+	return st.disk.SyncFile(f)
 }

@@ -22,7 +22,7 @@ import (
 	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
-// uploadFile describes a multipart upload. Its folder in [stateDir] also has a description of each part.
+// uploadFile describes a multipart upload. Its folder in the [state] also has a description of each part.
 const uploadFile = "upload"
 
 // upload is an unfinished multipart upload. Only the uid that started it can see it: its parts can be copies of private

@@ -23,7 +23,8 @@ const (
 	maxLargeReads = 2
 )
 
-// volume is a directory that can fail on its own: the served directory, a subdirectory with a mount, or a mapped directory.
+// volume is a directory that can fail on its own: the served directory, a subdirectory with a mount, a mapped directory or
+// a state directory.
 //
 // A system call on a hung mount cannot be canceled, and occupies a thread and a connection. So requests first wait for a
 // probe, of which at most one is running, and fail if it takes too long.
@@ -102,7 +103,30 @@ func (v *volume) check() error {
 	case <-p.done:
 		return p.err
 	case <-time.After(v.timeout - time.Since(p.began)):
-		return errors.New("does not respond")
+		return errHung
+	}
+}
+
+var errHung = errors.New("does not respond")
+
+// await returns the result of read, or [errUnavailable]. It is for work that concerns several mounts, and so must not get stuck on one that
+// has hung since its probe.
+func await[T any](v *volume, read func() (T, error)) (none T, _ error) {
+	if v.check() != nil {
+		return none, errUnavailable
+	}
+	var result T
+	done := make(chan error, 1)
+	go func() {
+		var err error
+		result, err = read()
+		done <- err
+	}()
+	select {
+	case err := <-done:
+		return result, err
+	case <-time.After(v.timeout):
+		return none, errUnavailable
 	}
 }
 
@@ -145,7 +169,7 @@ func (s *server) findVolumes() error {
 // openVolume takes the served directory for a mount point that is no directory, or that a later mount hides.
 func (s *server) openVolume(bucket string) (folder, error) {
 	dir, err := s.openBucket(bucket)
-	if isMissing(err) && s.mapped[bucket] == "" {
+	if isMissing(err) && !s.isMapped(bucket) {
 		return s.top.enter(".", unix.O_PATH)
 	}
 	return dir, err
@@ -179,10 +203,17 @@ func (s *server) checkVolume(bucket string) error {
 // openBucket opens the directory of a bucket with O_PATH. It resolves a mapped path for each request and without links, so
 // the kernel checks the caller's access to the directories above it, and no user can redirect it.
 func (s *server) openBucket(bucket string) (folder, error) {
-	dir := s.mapped[bucket]
+	dir := s.mapped[bucket].dir
 	if dir == "" {
 		return s.top.enter(bucket, unix.O_PATH)
 	}
+	opened, err := openWithoutLinks(dir)
+	opened.path = bucket
+	return opened, err
+}
+
+// openWithoutLinks opens a clean, absolute path with O_PATH.
+func openWithoutLinks(dir string) (folder, error) {
 	current, err := folder{fd: unix.AT_FDCWD}.enter("/", unix.O_PATH)
 	for name := range strings.SplitSeq(dir[1:], "/") {
 		if err != nil {
@@ -192,6 +223,5 @@ func (s *server) openBucket(bucket string) (folder, error) {
 		current, err = parent.enter(name, unix.O_PATH)
 		parent.close()
 	}
-	current.path = bucket
 	return current, err
 }

@@ -167,7 +167,7 @@ func (r *request) updateEntry(change func(*entry) error) (e *entry, _ error) {
 		parent, name, err := r.openParent(false)
 		if err == nil {
 			defer parent.close()
-			err = r.locks.during(r.path(), func() (err error) {
+			err = r.state.locks.during(r.path(), func() (err error) {
 				e, err = r.updateRecord(parent, name, change)
 				return err
 			})

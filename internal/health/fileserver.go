@@ -20,6 +20,12 @@ var (
 		Summary: "Clients cannot reach their files.",
 		Remedy:  "To serve a directory, add its line to the file of the file server's option --buckets, and restart the server.",
 	})
+	StateOnOtherMount = declare(Condition{
+		Code: "state_on_other_mount", Component: Gateway, Severity: Note,
+		Title:   "Some buckets depend on a second mount",
+		Summary: "Their writes fail if the mount of the served directory hangs.",
+		Remedy:  "Give each bucket a state directory on its own mount, with state=DIRECTORY in the file of the file server's option --buckets.",
+	})
 	PartsNotRemoved = declare(Condition{
 		Code: "parts_not_removed", Component: Gateway, Severity: Warning,
 		Title:   "The file server cannot remove an unfinished upload",

@@ -38,6 +38,13 @@ var fileServerRows = []row{{
 	},
 	want: conditions{health.DirectoriesUnserved},
 }, {
+	name: "a bucket on another mount has the default state directory",
+	cause: func(s *site) func() {
+		s.useSharedFiles()
+		return s.reportFinding("state_on_other_mount", "the bucket scans is on another mount than its state directory")
+	},
+	want: conditions{health.StateOnOtherMount},
+}, {
 	name: "the private file server cannot remove the parts of an upload",
 	cause: func(s *site) func() {
 		fix := s.reportFinding("parts_not_removed", "permission denied")

@@ -64,6 +64,23 @@ sh -c "$(grep -o 'install -d .*' denial)"
 echo note | alice s3 cp - s3://notes/a
 test "$(stat -c %U /srv/data/notes/a)" = alice
 
+# A bucket on another mount has its state there.
+mkdir -p /mnt/lustre
+mount -t tmpfs -o mode=755 lustre /mnt/lustre
+install -d -o alice /mnt/lustre/scans /srv/data/pi_smith
+listing() { sed -n "/^## Other directories/,/^## /p" shared-files.md | sed -n "/^\`\`\`$1/,/^\`\`\`\$/p" | grep -v '^```'; }
+listing text >/etc/doorward/s3.buckets
+follow shared-files.md 'Other directories' 1
+sed -i 's|^OPTIONS="\?|&--buckets /etc/doorward/s3.buckets |' /etc/doorward/s3.env
+mkdir /etc/systemd/system/doorward-s3@srv-data.service.d
+listing ini >/etc/systemd/system/doorward-s3@srv-data.service.d/override.conf
+systemctl daemon-reload
+systemctl restart doorward-s3@srv-data
+until_ alice s3 ls s3://pi-smith
+head -c 9M /dev/zero | alice s3 cp - s3://scans/large
+test "$(stat -c '%U %s' /mnt/lustre/scans/large)" = 'alice 9437184'
+test -d /mnt/lustre/.doorward/buckets/scans/uploads
+
 hasNoNote() { doorward user show alice >shown && ! grep 'POSIX note' shown; }
 until_ hasNoNote
 
