@@ -65,8 +65,15 @@ echo note | alice s3 cp - s3://notes/a
 test "$(stat -c %U /srv/data/notes/a)" = alice
 
 # A bucket on another mount has its state there.
-mkdir -p /mnt/lustre
-mount -t tmpfs -o mode=755 lustre /mnt/lustre
+mount --make-rshared / # as systemd does outside containers
+mknod /dev/fuse c 10 229
+mkdir -p /srv/remote /mnt/lustre
+mountRemote() {
+	bindfs -f --multithreaded --enable-lock-forwarding -o attr_timeout=0,entry_timeout=0 /srv/remote /mnt/lustre &
+	remote=$!
+	until_ mountpoint /mnt/lustre
+}
+mountRemote
 install -d -o alice /mnt/lustre/scans /srv/data/pi_smith
 listing() { sed -n "/^## Other directories/,/^## /p" shared-files.md | sed -n "/^\`\`\`$1/,/^\`\`\`\$/p" | grep -v '^```'; }
 listing text >/etc/doorward/s3.buckets
@@ -80,6 +87,18 @@ until_ alice s3 ls s3://pi-smith
 head -c 9M /dev/zero | alice s3 cp - s3://scans/large
 test "$(stat -c '%U %s' /mnt/lustre/scans/large)" = 'alice 9437184'
 test -d /mnt/lustre/.doorward/buckets/scans/uploads
+
+# The server starts while that mount hangs, and serves a new mount without a restart.
+systemctl stop doorward-s3@srv-data
+kill -STOP $remote
+timeout 80 systemctl start doorward-s3@srv-data
+until_ alice s3 ls s3://pi-smith
+echo other | alice s3 cp - s3://pi-smith/a
+umount -c -f -l /mnt/lustre
+kill -KILL $remote
+mountRemote
+until_ alice s3 cp /etc/machine-id s3://scans/again
+cmp /etc/machine-id /srv/remote/scans/again
 
 hasNoNote() { doorward user show alice >shown && ! grep 'POSIX note' shown; }
 until_ hasNoNote
