@@ -77,9 +77,9 @@ func TestAHungMountDeepInABucketIsReportedAndAffectsNoOtherBucket(t *testing.T) 
 	}
 	defer awaitExpiry("a-scans")
 	defer restore()
-	wait.Until(t, "the upload of another bucket has expired", func() bool {
-		s.server.ExpireUploads(t.Context(), time.Now().Add(time.Hour))
-		return len(s.Uploads()) == 0
+	wait.Until(t, "the expiry is stuck, and the upload of another bucket has expired", func() bool {
+		s.server.ExpireUploads(t.Context(), time.Now().Add(time.Hour)) // it skips a bucket while an earlier expiry is there
+		return strings.Contains(fmt.Sprint(s.server.describeStalls()), "a-scans") && len(s.Uploads()) == 0
 	})
 	awaitExpiry("bucket")
 	s.awaitFinding(fileserver.FileAccessStalled, "in the bucket a-scans")

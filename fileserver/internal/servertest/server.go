@@ -8,6 +8,7 @@ import (
 	"path/filepath"
 	"sync"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/internal/wait"
@@ -40,13 +41,29 @@ func NewConfig(socket string) fileserver.Config {
 	return fileserver.Config{Address: socket, SocketMode: "0600", AccessKey: AccessKey, Secret: Secret}
 }
 
-// Serve serves files until stop is called or the test ends.
+// watchedExpiry calls onEnd after each expiry of uploads.
+type watchedExpiry struct {
+	fileserver.Backend
+	onEnd func()
+}
+
+func (w watchedExpiry) ExpireUploads(ctx context.Context, cutoff time.Time) {
+	w.Backend.ExpireUploads(ctx, cutoff)
+	w.onEnd()
+}
+
+// Serve serves files until stop is called or the test ends. It returns after the server's first expiry of uploads, because an expiry
+// that the test starts would skip the bucket at which that one is.
 func Serve(t testing.TB, files fileserver.Backend, config fileserver.Config) (c *Client, stop func()) {
 	t.Helper()
 	ctx, cancel := context.WithCancel(context.Background())
 	ended := make(chan error, 1)
-	go func() { ended <- fileserver.Serve(ctx, files, config) }()
+	expired := make(chan struct{})
+	go func() {
+		ended <- fileserver.Serve(ctx, watchedExpiry{files, sync.OnceFunc(func() { close(expired) })}, config)
+	}()
 	Await(t, config.Address, ended)
+	<-expired
 	c = NewClient(t, config.Address)
 	stop = sync.OnceFunc(func() {
 		c.CloseConnections()
