@@ -24,7 +24,7 @@ func (s *server) ExpireUploads(ctx context.Context, cutoff time.Time) {
 			return s.readStateFolder(st, bucketsDir), nil
 		})
 		for _, bucket := range buckets {
-			if s.stateOf(bucket.Name()) == v {
+			if bucket.IsDir() && s.stateOf(bucket.Name()) == v {
 				r := &request{server: s, http: new(fasthttp.RequestCtx), bucket: bucket.Name(), state: v.current.Load()}
 				r.awaitExpiry(ctx, cutoff)
 			}

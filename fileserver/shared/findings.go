@@ -43,6 +43,9 @@ func (s *server) Findings() fileserver.Findings {
 			unavailable("the state directory %q, which the writes of its buckets need, %v", v.dir, err)
 		}
 	}
+	for _, cause := range s.checkLinks() {
+		unavailable("%s", cause)
+	}
 	for _, bucket := range slices.Sorted(maps.Keys(all)) {
 		if err := all[bucket].check(); err != nil {
 			unavailable("the directory %q of the bucket %s %v", all[bucket].dir, bucket, err)

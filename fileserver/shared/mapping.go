@@ -32,10 +32,13 @@ func (s *server) isMapped(bucket string) bool { return s.mapped[bucket].dir != "
 // mappedPaths matches a line after its bucket.
 var mappedPaths = regexp.MustCompile(`^("(?:[^"\\]|\\.)*"|.*?)(?:\s+state=(.*))?$`)
 
+// mistypedField matches an unquoted path that seems to be followed by a comment or a further field.
+var mistypedField = regexp.MustCompile(`^/.*\s(#|/|(?i:state)\s*=)`)
+
 // parseMapping parses lines of the form BUCKET DIRECTORY [state=DIRECTORY]. A directory can be a quoted string.
 func parseMapping(text string) (mapping, error) {
 	m := mapping{}
-	for i, line := range strings.Split(text, "\n") {
+	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
@@ -57,6 +60,8 @@ func (m mapping) addLine(line string) error {
 		return fmt.Errorf("%q is not a bucket name: use 3 to 63 lowercase letters, digits, dots and hyphens", bucket)
 	case m[bucket].dir != "":
 		return fmt.Errorf("the bucket %s is mapped twice: remove one line", bucket)
+	case mistypedField.MatchString(paths[1]) || mistypedField.MatchString(paths[2]):
+		return errors.New("the line is not BUCKET DIRECTORY [state=DIRECTORY]: write a comment on a line of its own, and a path with such characters in double quotes")
 	case !isDir:
 		return fmt.Errorf("%q is not the absolute path of a directory below /: write a line such as: %s /projects/%[2]s", paths[1], bucket)
 	case !isState && paths[0] != paths[1]:

@@ -47,7 +47,7 @@ func (s *server) begin(ctx context.Context, bucket, key string) (r *request, err
 		return nil, errUnavailable
 	}
 	if r.needsState() {
-		r.state, err = s.stateOf(bucket).load()
+		r.state, err = s.loadState(bucket)
 		if err != nil {
 			return nil, err
 		}

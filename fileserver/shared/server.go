@@ -30,7 +30,8 @@ type server struct {
 	mapped       mapping
 	topVolume    *volume
 	defaultState *stateVolume
-	states       map[string]*stateVolume // by their paths without symbolic links, including the default one
+	states       map[string]*stateVolume              // by their paths without symbolic links, including the default one
+	moves        atomic.Pointer[map[string]stateMove] // by bucket
 	volumes      atomic.Pointer[volumes]
 	stalls       stalls
 	expiring     sync.Map // the buckets whose uploads are being expired

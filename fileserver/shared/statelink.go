@@ -9,84 +9,151 @@ import (
 	"maps"
 	"path"
 	"slices"
+	"strings"
 )
 
-// linkStates fails if the operator has changed the state directory of a bucket, but has not moved its tags, settings and uploads.
-//
-// In the default state directory, a bucket with another one has a link in place of its folder. No server follows that link, so a
-// server with an outdated mapping fails instead of storing a second state. linkStates accesses no other mount.
-func (s *server) linkStates() error {
+// A bucket with a state directory of its own has a link in the default one, in place of its folder. So a changed mapping, or that of
+// another server, cannot silently hide its tags, settings and uploads. No server follows the link. It outlasts the bucket's line, until a
+// request creates a new bucket with that name.
+
+// stateMove is a change of a bucket's state directory.
+type stateMove struct{ from, to string }
+
+// findMoves returns the buckets whose state is not where the mapping expects it. It accesses only the default state directory.
+func (s *server) findMoves() (map[string]stateMove, error) {
 	st := s.defaultState.current.Load()
 	entries, err := fs.ReadDir(st.FS(), bucketsDir)
 	if err := ignoreMissing(err); err != nil {
+		return nil, err
+	}
+	moves := map[string]stateMove{}
+	for _, e := range entries {
+		move := stateMove{from: st.Name(), to: s.stateOf(e.Name()).dir}
+		if e.Type() == fs.ModeSymlink {
+			target, err := st.Readlink(bucketState(e.Name()))
+			if errors.Is(err, fs.ErrNotExist) {
+				continue
+			}
+			if err != nil {
+				return nil, err
+			}
+			move.from = path.Dir(path.Dir(target))
+		}
+		if move.from != move.to {
+			moves[e.Name()] = move
+		}
+	}
+	return moves, nil
+}
+
+// linkStates fails if the operator has changed the state directory of a mapped bucket, but has not moved its state.
+func (s *server) linkStates() error {
+	if len(s.mapped) == 0 {
+		return nil
+	}
+	st := s.defaultState.current.Load()
+	moves, err := s.findMoves()
+	if err != nil {
 		return fmt.Errorf("%s: %w", st.Name(), err)
 	}
-	var failures []error
-	isRecorded := map[string]bool{}
-	for _, e := range entries {
-		isRecorded[e.Name()] = true
-		failures = append(failures, s.checkStateLocation(st, e))
-	}
-	if err := errors.Join(failures...); err != nil {
+	if err := s.rejectMoves(moves); err != nil {
 		return err
 	}
-	for _, bucket := range slices.Sorted(maps.Keys(s.mapped)) {
-		if isRecorded[bucket] || s.stateOf(bucket) == s.defaultState {
+	for bucket := range s.mapped {
+		v := s.stateOf(bucket)
+		if v == s.defaultState {
 			continue
 		}
-		if err := st.link(bucketState(bucket), s.locateStateOf(bucket)); err != nil {
+		if err := st.link(bucketState(bucket), path.Join(v.dir, bucketState(bucket))); err != nil {
 			return fmt.Errorf("%s: %w", st.Name(), err)
 		}
 	}
 	return nil
 }
 
-// locateStateOf returns the path for a shell of the folder with a bucket's state.
-func (s *server) locateStateOf(bucket string) string {
-	return path.Join(s.stateOf(bucket).dir, bucketState(bucket))
-}
-
-// checkStateLocation compares the mapping with a bucket's entry in the default state directory.
-func (s *server) checkStateLocation(st *state, e fs.DirEntry) (err error) {
-	bucket := e.Name()
-	name := bucketState(bucket)
-	stored, wanted := st.locate(name), s.locateStateOf(bucket)
-	isLinked := e.Type() == fs.ModeSymlink
-	if isLinked {
-		stored, err = st.Readlink(name)
-	}
-	if err != nil || stored == wanted {
-		return err
-	}
-	if isLinked && !s.isServed(bucket) { // a new bucket can have its name
-		fmt.Fprintf(s.Log, "doorward-s3: the bucket %s is no longer mapped. Its tags and unfinished uploads remain in %q\n", bucket, stored)
-		return st.removeDurably(name)
-	}
-	command := fmt.Sprintf("%s %s && mv -T %s %s", s.formatInstall(s.stateOf(bucket).dir), quote(path.Dir(wanted)), quote(stored), quote(wanted))
-	previous, exception := path.Dir(path.Dir(stored)), ""
-	if isLinked { // a bucket has no folder until it needs one
-		link := quote(st.locate(name))
-		command = fmt.Sprintf("ls -d %s && rm %s && if [ -e %s ]; then %s; fi", quote(previous), link, quote(stored), command)
-		exception = "If that directory has never existed, remove the link " + link + ". "
-	}
-	return fmt.Errorf("the state directory of the bucket %s is no longer %s. %sTo keep the bucket's tags and unfinished uploads, stop all servers of %s, and run: %s",
-		bucket, quote(previous), exception, s.Dir, command)
-}
-
-// isServed reports whether a bucket may exist.
-func (s *server) isServed(bucket string) bool {
-	names, err := s.listBucketNames()
-	return err != nil || slices.Contains(names, bucket)
-}
-
-// link creates a symbolic link, unless another server has just done so.
+// link creates a symbolic link, unless it exists.
 func (st *state) link(name, target string) error {
 	if err := st.makeFolder(path.Dir(name)); err != nil {
 		return err
 	}
-	if err := st.Symlink(target, name); err != nil && !errors.Is(err, fs.ErrExist) {
+	err := st.Symlink(target, name)
+	if errors.Is(err, fs.ErrExist) {
+		return nil
+	}
+	if err != nil {
 		return err
 	}
 	// Not observable: the next start creates a lost link again, unless the mapping has changed meanwhile.
 	return st.syncFolder(path.Dir(name))
+}
+
+// rejectMoves returns one error for all mapped buckets with the same move. A subdirectory, which users may create, prevents no start.
+func (s *server) rejectMoves(moves map[string]stateMove) error {
+	var order []stateMove
+	buckets := map[stateMove][]string{}
+	for _, bucket := range slices.Sorted(maps.Keys(s.mapped)) {
+		move, isMoved := moves[bucket]
+		if !isMoved {
+			continue
+		}
+		if buckets[move] == nil {
+			order = append(order, move)
+		}
+		buckets[move] = append(buckets[move], bucket)
+	}
+	var failures []error
+	for _, move := range order {
+		failures = append(failures, s.explainMove(move, strings.Join(buckets[move], " ")))
+	}
+	return errors.Join(failures...)
+}
+
+// explainMove returns an error with a command. The command creates neither state directory, because its mount may be missing.
+func (s *server) explainMove(move stateMove, buckets string) error {
+	in := func(dir string) string { return quote(path.Join(dir, bucketsDir)) + "/$b" }
+	step := fmt.Sprintf("mv -T %s %s", in(move.from), in(move.to))
+	stepIfUsed := fmt.Sprintf("{ [ ! -e %s ] || %s; }", in(move.from), step)
+	unlink := "rm " + in(s.defaultState.dir)
+	alternative := fmt.Sprintf("\nIf %s was mistyped, or you have already moved it, run: for b in %s; do %s; done", quote(move.from), buckets, unlink)
+	switch s.defaultState.dir {
+	case move.from:
+		alternative = ""
+	case move.to:
+		step = unlink + " && " + stepIfUsed
+	default:
+		step = stepIfUsed + " && " + unlink
+	}
+	return fmt.Errorf("%s changes a state directory from %s to %s. Both must exist. To keep the tags and unfinished uploads, stop all servers of %s, and run: "+
+		"ls -d %[2]s %[3]s && %[5]s && for b in %s; do %s; done%s",
+		s.Buckets, quote(move.from), quote(move.to), s.Dir, s.formatInstall(path.Join(move.to, bucketsDir)), buckets, step, alternative)
+}
+
+// checkLinks rejects the requests for the state of the buckets that have it elsewhere, and returns a sentence for each such bucket.
+func (s *server) checkLinks() (causes []string) {
+	moves, err := await(s.defaultState.volume, s.findMoves)
+	if err != nil { // the probe or the expiry reports it
+		return nil
+	}
+	if len(moves) > 0 {
+		served, _ := s.listBucketNames() // the last known names are enough
+		maps.DeleteFunc(moves, func(bucket string, _ stateMove) bool {
+			_, isServed := slices.BinarySearch(served, bucket)
+			return !isServed
+		})
+	}
+	s.moves.Store(&moves)
+	for _, bucket := range slices.Sorted(maps.Keys(moves)) {
+		cause := fmt.Sprintf("the bucket %s has its state in %q, which this server's mapping does not name: correct the mapping, and restart the server", bucket, moves[bucket].from)
+		if !s.isMapped(bucket) {
+			cause += ". If it is a new bucket, run: rm " + quote(path.Join(s.defaultState.dir, bucketState(bucket)))
+		}
+		causes = append(causes, cause)
+	}
+	return causes
+}
+
+// isMoved reports whether [server.checkLinks] has found the state of a bucket elsewhere.
+func (s *server) isMoved(bucket string) bool {
+	moves := s.moves.Load()
+	return moves != nil && (*moves)[bucket] != stateMove{}
 }

@@ -27,10 +27,11 @@ type stateVolume struct {
 	current atomic.Pointer[state] // nil until a probe has succeeded
 }
 
-// load returns an S3 error if the directory is unavailable. Requests must not get stuck there, because they would take the
+// loadState returns an S3 error if the state of a bucket is unavailable. Requests must not get stuck there, because they would take the
 // connections of other buckets.
-func (v *stateVolume) load() (*state, error) {
-	if v.check() != nil {
+func (s *server) loadState(bucket string) (*state, error) {
+	v := s.stateOf(bucket)
+	if s.isMoved(bucket) || v.check() != nil {
 		return nil, errUnavailable
 	}
 	return v.current.Load(), nil
@@ -57,7 +58,7 @@ func (r *request) needsState() bool {
 
 // readState returns the content of a file in the state directory of a bucket.
 func (s *server) readState(bucket, name string) ([]byte, error) {
-	st, err := s.stateOf(bucket).load()
+	st, err := s.loadState(bucket)
 	if err != nil {
 		return nil, err
 	}

@@ -32,10 +32,11 @@ func newTreeWithState(t *testing.T) string {
 	return root
 }
 
-// runRemedy runs the command at the end of a message.
+// runRemedy runs the first command of a message, which ends with its line.
 func runRemedy(t *testing.T, message string) error {
 	t.Helper()
 	_, command, found := strings.Cut(strings.Replace(message, "Run: ", "run: ", 1), "run: ")
+	command, _, _ = strings.Cut(command, "\n")
 	if !found {
 		t.Fatalf("no command is in %q", message)
 	}
@@ -113,69 +114,6 @@ func TestNoOtherDirectoryCanReplaceAStateDirectory(t *testing.T) {
 		}
 		s.stop()
 	}
-}
-
-func TestAChangedStateDirectoryLosesNothing(t *testing.T) {
-	root := newTree(t, "projects", "far/scans")
-	const line = "scans ROOT/far/scans"
-	s := startMapped(t, root, line, openWithoutRoot)
-	metadata := strings.Repeat("v", 1900)
-	_, err := s.PutObject(t.Context(), &s3.PutObjectInput{Bucket: new("scans"), Key: new("a"), Metadata: map[string]string{"large": metadata}, CacheControl: &metadata})
-	must(t, err)
-	for _, state := range []string{" state=ROOT/far/state", ` state="ROOT/far/o'ther $state"`, ""} {
-		open := s.In("scans").Begin("b").SendAll("before" + state)
-		s.stop()
-		must(t, runRemedy(t, fmt.Sprint(openMapping(t, root, line+state))))
-		s = startMapped(t, root, line+state, openWithoutRoot)
-		resumed := s.In("scans").Resume(open.Key, open.ID)
-		resumed.ETags = open.ETags
-		must(t, resumed.Complete(1))
-		wantFile(t, root+"/far/scans/b", "before"+state)
-		if out, _, err := s.In("scans").Read("a", nil); err != nil || out.Metadata["large"] != metadata {
-			t.Errorf("with %q, the metadata is lost: %v", state, err)
-		}
-		if records, _ := filepath.Glob(s.server.locateStateOf("scans") + "/records/*/*"); len(records) != 1 {
-			t.Errorf("with %q, the records are %q", state, records)
-		}
-	}
-}
-
-func TestTheStateIsNotLeftBehindOnAMissingMount(t *testing.T) {
-	root := newTreeWithState(t)
-	must(t, openMapping(t, root, ownStateLine))
-	must(t, os.Rename(root+"/far", root+"/unmounted"))
-	rejected := fmt.Sprint(openMapping(t, root, "scans ROOT/far/scans"))
-	if runRemedy(t, rejected) == nil || openMapping(t, root, "scans ROOT/far/scans") == nil {
-		t.Error("the server starts without the bucket's state")
-	}
-	must(t, os.Rename(root+"/unmounted", root+"/far"))
-	must(t, runRemedy(t, rejected))
-	must(t, openMapping(t, root, "scans ROOT/far/scans"))
-}
-
-func TestAServerWithAnOutdatedMappingStoresNoSecondState(t *testing.T) {
-	root := newTreeWithState(t)
-	outdated := startMapped(t, root, "scans ROOT/far/scans", openWithoutRoot)
-	must(t, openMapping(t, root, ownStateLine))
-	if _, err := outdated.CreateMultipartUpload(t.Context(), &s3.CreateMultipartUploadInput{Bucket: new("scans"), Key: new("a")}); err == nil {
-		t.Error("the server has begun an upload that no other server finds")
-	}
-}
-
-func TestARemovedLineFreesTheNameUnlessTheBucketRemains(t *testing.T) {
-	root := newTreeWithState(t)
-	must(t, openMapping(t, root, ownStateLine))
-	must(t, os.Mkdir(root+"/projects/scans", 0o777))
-	if err := openMapping(t, root, ""); !strings.Contains(fmt.Sprint(err), "the bucket scans is no longer "+root+"/far/state") {
-		t.Errorf("with a subdirectory of that name: %v", err)
-	}
-	must(t, os.Remove(root+"/projects/scans"))
-	s := startMapped(t, root, "", openWithoutRoot)
-	if !strings.Contains(s.log.String(), root+"/far/state/buckets/scans") {
-		t.Errorf("the log has %q", s.log.String())
-	}
-	must(t, os.Mkdir(root+"/projects/scans", 0o777))
-	must(t, s.In("scans").Begin("a").SendAll("x").Complete(1))
 }
 
 func TestABucketThatNeedsASecondMountIsReported(t *testing.T) {

@@ -6,7 +6,7 @@ var (
 		Code: "directory_unavailable", Component: Gateway, Severity: Outage,
 		Title:   "The directory of a bucket is unavailable",
 		Summary: "Requests for that bucket fail at this gateway.",
-		Remedy:  "Restore the mount, or correct the file server's list of mapped buckets and restart it.",
+		Remedy:  "Restore the mount, or correct the file server's list of mapped buckets. If the condition remains, restart the file server.",
 	})
 	FileAccessStalled = declare(Condition{
 		Code: "file_access_stalled", Component: Gateway, Severity: Warning,
