@@ -143,6 +143,9 @@ func (s *server) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, _ [
 	if err != nil {
 		return err
 	}
+	if err := r.checkUnreserved(); err != nil {
+		return err
+	}
 	switch err := r.makeBucket(); {
 	case err == unix.EEXIST && s.checkBucket(r.bucket) == nil:
 		return s3err.GetBucketErr(s3err.ErrBucketAlreadyOwnedByYou, r.bucket)
@@ -162,6 +165,9 @@ func (s *server) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, _ [
 // resetBucket follows the creation or deletion of a bucket. A new bucket can have the state of one that was removed in a shell.
 func (r *request) resetBucket() error {
 	if err := r.state.removeDurably(bucketState(r.bucket)); err != nil {
+		return err
+	}
+	if err := r.releaseName(); err != nil {
 		return err
 	}
 	return r.syncFolder(r.top)

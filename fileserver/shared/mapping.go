@@ -33,7 +33,7 @@ func (s *server) isMapped(bucket string) bool { return s.mapped[bucket].dir != "
 var mappedPaths = regexp.MustCompile(`^("(?:[^"\\]|\\.)*"|.*?)(?:\s+state=(.*))?$`)
 
 // mistypedField matches an unquoted path that seems to be followed by a comment or a further field.
-var mistypedField = regexp.MustCompile(`^/.*\s(#|/|(?i:state)\s*=)`)
+var mistypedField = regexp.MustCompile(`^/.*\s(#|/|\w+\s*=)`)
 
 // parseMapping parses lines of the form BUCKET DIRECTORY [state=DIRECTORY]. A directory can be a quoted string.
 func parseMapping(text string) (mapping, error) {

@@ -137,6 +137,7 @@ func TestAnInvalidMappingPreventsTheStart(t *testing.T) {
 		"one ROOT/a state=ROOT/projects/.doorward/buckets":   "overlaps the state directory",
 		"one ROOT/a state=ROOT/s\ntwo ROOT/b state=ROOT/s/t": "overlaps the state directory",
 		"one ROOT/a state=relative":                          "absolute path",
+		"one ROOT/a stat=ROOT/s":                             "double quotes",
 		"one ROOT/a ROOT/s":                                  "double quotes",
 		"one ROOT/a State=ROOT/s":                            "double quotes",
 		"one ROOT/a state = ROOT/s":                          "double quotes",

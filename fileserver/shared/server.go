@@ -109,7 +109,10 @@ func (s *server) openBuckets() error {
 	if err := s.findVolumes(); err != nil {
 		return err
 	}
-	return s.linkStates()
+	if err := s.linkStates(); err != nil {
+		return err
+	}
+	return s.reserveNames()
 }
 
 func (s *server) checkIdentities() error {

@@ -13,8 +13,7 @@ import (
 )
 
 // A bucket with a state directory of its own has a link in the default one, in place of its folder. So a changed mapping, or that of
-// another server, cannot silently hide its tags, settings and uploads. No server follows the link. It outlasts the bucket's line, until a
-// request creates a new bucket with that name.
+// another server, cannot silently hide its tags, settings and uploads. No server follows the link. It outlasts the bucket's line.
 
 // stateMove is a change of a bucket's state directory.
 type stateMove struct{ from, to string }
@@ -108,13 +107,14 @@ func (s *server) rejectMoves(moves map[string]stateMove) error {
 	return errors.Join(failures...)
 }
 
-// explainMove returns an error with a command. The command creates neither state directory, because its mount may be missing.
+// explainMove returns an error with a command. The command first checks both state directories, because a mount may be missing.
 func (s *server) explainMove(move stateMove, buckets string) error {
 	in := func(dir string) string { return quote(path.Join(dir, bucketsDir)) + "/$b" }
 	step := fmt.Sprintf("mv -T %s %s", in(move.from), in(move.to))
 	stepIfUsed := fmt.Sprintf("{ [ ! -e %s ] || %s; }", in(move.from), step)
 	unlink := "rm " + in(s.defaultState.dir)
-	alternative := fmt.Sprintf("\nIf %s was mistyped, or you have already moved it, run: for b in %s; do %s; done", quote(move.from), buckets, unlink)
+	alternative := fmt.Sprintf("\nIf %s was mistyped or never used, or you have already moved it, run: for b in %s; do %s; done", quote(move.from), buckets, unlink)
+	checks := fmt.Sprintf(`ls %s && test "$(stat -c %%u:%%a %s)" = %d:700`, quote(path.Join(move.from, lockFile)), quote(move.to), s.own.uid)
 	switch s.defaultState.dir {
 	case move.from:
 		alternative = ""
@@ -123,9 +123,9 @@ func (s *server) explainMove(move stateMove, buckets string) error {
 	default:
 		step = stepIfUsed + " && " + unlink
 	}
-	return fmt.Errorf("%s changes a state directory from %s to %s. Both must exist. To keep the tags and unfinished uploads, stop all servers of %s, and run: "+
-		"ls -d %[2]s %[3]s && %[5]s && for b in %s; do %s; done%s",
-		s.Buckets, quote(move.from), quote(move.to), s.Dir, s.formatInstall(path.Join(move.to, bucketsDir)), buckets, step, alternative)
+	return fmt.Errorf("%s changes a state directory from %s to %s. Both must exist, with mode 700. To keep the tags and unfinished uploads, stop all servers of %s, and run: "+
+		"%s && %s && for b in %s; do %s; done%s",
+		s.Buckets, quote(move.from), quote(move.to), s.Dir, checks, s.formatInstall(path.Join(move.to, bucketsDir)), buckets, step, alternative)
 }
 
 // checkLinks rejects the requests for the state of the buckets that have it elsewhere, and returns a sentence for each such bucket.

@@ -49,10 +49,12 @@ func TestNoStateIsMovedToOrLeftOnAMissingMount(t *testing.T) {
 		s.In("scans").Begin("a")
 		s.stop()
 		must(t, os.Rename(root+"/far", root+"/unmounted"))
+		must(t, os.MkdirAll(root+"/far/state", 0o755)) // a mount point
 		rejected := fmt.Sprint(openMapping(t, root, to))
 		if runRemedy(t, rejected) == nil || openMapping(t, root, to) == nil {
 			t.Errorf("%q: the server starts without the bucket's state", to)
 		}
+		must(t, os.RemoveAll(root+"/far"))
 		must(t, os.Rename(root+"/unmounted", root+"/far"))
 		must(t, runRemedy(t, rejected))
 		s = startMapped(t, root, to, openWithoutRoot)
@@ -67,10 +69,12 @@ func TestAFailedMoveStillPreventsTheStart(t *testing.T) {
 	root := newTreeWithState(t)
 	must(t, os.MkdirAll(root+"/far/state/buckets/scans/uploads", 0o700))
 	must(t, os.MkdirAll(root+"/far/used/buckets/scans/uploads", 0o700))
+	must(t, os.WriteFile(root+"/far/state/"+lockFile, nil, 0o600))
 	must(t, openMapping(t, root, ownStateLine))
 	const changed = defaultStateLine + " state=ROOT/far/used"
-	if runRemedy(t, fmt.Sprint(openMapping(t, root, changed))) == nil || openMapping(t, root, changed) == nil {
-		t.Error("the server starts with the state of an earlier bucket")
+	err := runRemedy(t, fmt.Sprint(openMapping(t, root, changed)))
+	if !strings.Contains(fmt.Sprint(err), "mv: ") || openMapping(t, root, changed) == nil {
+		t.Errorf("the server starts with the state of an earlier bucket, or the move has not begun: %v", err)
 	}
 }
 
@@ -103,8 +107,32 @@ func TestARemovedLineDoesNotForgetTheStateDirectory(t *testing.T) {
 	if openMapping(t, root, defaultStateLine) == nil {
 		t.Error("the bucket returns without its state")
 	}
-	must(t, s.In("scans").MakeBucket())
-	must(t, s.In("scans").Begin("a").SendAll("x").Complete(1))
+}
+
+func TestNoRequestRemovesTheStateOfABucketWhoseLineIsRemoved(t *testing.T) {
+	for _, line := range []string{defaultStateLine, ownStateLine} {
+		root := newTreeWithState(t)
+		s := startMapped(t, root, line, openWithoutRoot)
+		s.In("scans").Begin("a")
+		s.stop()
+		s = startMapped(t, root, "# "+line, openWithoutRoot)
+		rejected := s.In("scans").MakeBucket()
+		s.WantCode(rejected, "BucketAlreadyExists")
+		s.stop()
+		s = startMapped(t, root, line, openWithoutRoot)
+		if len(s.In("scans").Uploads()) != 1 {
+			t.Fatalf("%q: the upload is lost", line)
+		}
+		s.stop()
+
+		s = startMapped(t, root, "", openWithoutRoot)
+		must(t, runRemedy(t, strings.Replace(rejected.Error(), "runs: ", "run: ", 1)))
+		must(t, s.In("scans").MakeBucket())
+		s.In("scans").Begin("b")
+		must(t, os.Remove(root+"/projects/scans"))
+		must(t, s.In("scans").MakeBucket()) // the name is no longer reserved
+		s.stop()
+	}
 }
 
 func TestASubdirectoryWithTheNameOfARemovedLineStopsOnlyItsOwnWrites(t *testing.T) {
