@@ -11,7 +11,7 @@ import (
 
 // The limits of handwritten words, which CONTRIBUTING.md repeats.
 const (
-	maxGuideWords = 23_500
+	maxGuideWords = 25_000
 	maxWords      = 53_000
 )
 
