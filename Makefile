@@ -145,7 +145,7 @@ test-peers: tested ### run the tests of the nested modules that need nothing ins
 # test-race leaves slow packages to test-race-all, most of them without concurrency. In package api, it runs the tests of the files
 # that start goroutines.
 SLOW_RACE := api api/client api/minio authz authz/access authz/compare authz/s3 authz/sigv4 cluster/clustertest \
-	cmd/doorward cmd/doorward/cli console docs fsm iam/state/packed iam/wire internal/archtest internal/healthtest raft/wal sidecar/internal/matrix
+	cmd/doorward cmd/doorward/cli console docs fsm iam/state/packed iam/wire test/archtest test/healthtest raft/wal sidecar/internal/matrix
 CONCURRENT_API = $(shell grep -lE '\bgo func|\.Go.func' api/*_test.go | xargs sed -n 's/^func \(Test[A-Za-z0-9_]*\).*/^\1$$/p' | paste -sd '|' -)
 WITH_TESTS := -f '{{if or .TestGoFiles .XTestGoFiles}}{{.ImportPath}}{{end}}' ./...
 RACE ?= $(filter-out $(addprefix github.com/doorward/doorward/,$(SLOW_RACE)),$(shell $(GO) list $(WITH_TESTS)))

@@ -53,11 +53,11 @@ var notPlayed = map[string]string{
 	"GenerateCredentialReport": changesNoRecord,
 	"AssumeRoleWithSAML":       changesNoRecord,
 
-	"POST /v1/access-keys/{key}/quarantine": "the random sequences of internal/revocationtest call and undo it",
-	"POST /v1/accounts/{account}/root-key":  "it changes only the keys of a root user; internal/revocationtest tests who can call it",
+	"POST /v1/access-keys/{key}/quarantine": "the random sequences of test/revocationtest call and undo it",
+	"POST /v1/accounts/{account}/root-key":  "it changes only the keys of a root user; test/revocationtest tests who can call it",
 
-	"POST /v1/identity-providers/ldap/check":  "it only copies what the directory reports; internal/revocationtest tests it with accidents",
-	"POST /v1/identity-providers/ldap/relink": "it needs a reloaded directory; internal/revocationtest tests who can call it, and undoes it",
+	"POST /v1/identity-providers/ldap/check":  "it only copies what the directory reports; test/revocationtest tests it with accidents",
+	"POST /v1/identity-providers/ldap/relink": "it needs a reloaded directory; test/revocationtest tests who can call it, and undoes it",
 
 	"POST /v1/cluster/members/{id}/promote": needsCluster,
 	"POST /v1/cluster/members/{id}/remove":  needsCluster,

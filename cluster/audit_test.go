@@ -12,7 +12,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/internal/tenanttest"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // recording gives a node an audit log.

@@ -14,8 +14,8 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
-	"github.com/doorward/doorward/internal/tenanttest"
 	"github.com/doorward/doorward/raft"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // backup returns what a node would save.

@@ -16,8 +16,8 @@ import (
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
-	"github.com/doorward/doorward/internal/tenanttest"
 	poll "github.com/doorward/doorward/internal/wait"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // ownTLS is the configuration of a node that keeps its certificate itself.

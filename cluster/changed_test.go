@@ -8,7 +8,7 @@ import (
 	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/seal"
-	"github.com/doorward/doorward/internal/tenanttest"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // remembering gives a node a history.

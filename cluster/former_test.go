@@ -10,7 +10,7 @@ import (
 	"github.com/doorward/doorward/cluster/takeover"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
-	"github.com/doorward/doorward/internal/tenanttest"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept recovers one node while the other two are away, which then come back

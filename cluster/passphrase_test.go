@@ -8,7 +8,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/seal"
-	"github.com/doorward/doorward/internal/tenanttest"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 const (

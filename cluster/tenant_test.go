@@ -5,7 +5,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/internal/tenanttest"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 func (s *started) forTenant() tenanttest.Node {

@@ -13,8 +13,8 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/internal/tenanttest"
 	"github.com/doorward/doorward/raft"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // copies is what an operator has to go back to.

@@ -2,7 +2,7 @@ package clustertest
 
 import (
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/internal/tenanttest"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // startTenant starts a gateway and a tenant at a node.

@@ -10,7 +10,7 @@ import (
 
 	"github.com/rogpeppe/go-internal/testscript"
 
-	"github.com/doorward/doorward/internal/tenanttest"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // scriptTenant is the tenant of a script.

@@ -11,7 +11,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/freeport"
-	"github.com/doorward/doorward/internal/tenanttest"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // TestAStoreThatRootRestoresIsTheServices restores a backup as administrators do, as root, into

@@ -23,7 +23,7 @@ func TestEveryAspectDeclaresItsClass(t *testing.T) {
 	}
 }
 
-// TestFieldsThatDecisionsReadHaveAGrantingAspect in internal/archtest covers the fields that only nodes read.
+// TestFieldsThatDecisionsReadHaveAGrantingAspect in test/archtest covers the fields that only nodes read.
 func TestClassesMatchTheDeclarationsOfFields(t *testing.T) {
 	checked := 0
 	for slot := range reflect.TypeFor[iam.Change]().Fields() {

@@ -1,7 +1,7 @@
 // Package health declares every condition that an operator must know of.
 //
 // A component that detects a condition returns a [Finding]. Status, /readyz, the console, the gauge doorward_health_condition and
-// docs/reference/status.md all derive from the findings and their declarations. Each condition needs a row in internal/healthtest.
+// docs/reference/status.md all derive from the findings and their declarations. Each condition needs a row in test/healthtest.
 package health
 
 import "slices"

@@ -32,7 +32,7 @@ func TestNoOtherAccountOrIndexIsSpecial(t *testing.T) {
 	var found []string
 	for _, f := range sources(t) {
 		for _, d := range f.syntax.Decls {
-			if d, ok := d.(*ast.GenDecl); ok && d.Tok == token.CONST && !within(f.room, "bench") && !within(f.room, "internal/tenanttest") {
+			if d, ok := d.(*ast.GenDecl); ok && d.Tok == token.CONST && !within(f.room, "bench") && !within(f.room, "test/tenanttest") {
 				found = append(found, constantsOf(d, "AccountID", "Index")...)
 			}
 		}

@@ -26,7 +26,7 @@ var floors = [][]string{
 	{"authz", "fsm", "raft", "sidecar/client"},
 	{"api", "cluster", "sidecar", "console"},
 	{"embed", "store", "gateway"},
-	{"bench", "internal/healthtest", "internal/tenanttest", "internal/revocationtest"},
+	{"bench", "test/healthtest", "test/tenanttest", "test/revocationtest"},
 	{"cmd", "examples"},
 }
 
