@@ -187,6 +187,9 @@ func (x *exchange) buildHeader() http.Header {
 			header[forwardedName(name)] = values
 		}
 	}
+	if x.operation != s3.OpGetObject && x.operation != s3.OpHeadObject { // the gateway may read any other response
+		delete(header, "Accept-Encoding")
+	}
 	if d.CopySource != "" {
 		header["X-Amz-Copy-Source"] = []string{d.CopySource}
 	}

@@ -95,7 +95,7 @@ func TestOnlyTheGatewaySaysWhoAsks(t *testing.T) {
 		t.Fatal(status, body)
 	}
 	want := http.Header{"X-Auth-Principal": {"arn:aws:iam::000000000000:user/honest"}, "X-Forwarded-For": {"127.0.0.1"},
-		"X-Amz-Meta-A_b": {"two  words"}, "Content-Type": {"text/plain"}, "Content-Length": {"1"}, "User-Agent": {"Go-http-client/1.1"}, "Accept-Encoding": {"gzip"},
+		"X-Amz-Meta-A_b": {"two  words"}, "Content-Type": {"text/plain"}, "Content-Length": {"1"}, "User-Agent": {"Go-http-client/1.1"},
 		"X-Amz-Content-Sha256": {sigv4.UnsignedPayload}}
 	got := behind.got[0].header
 	for _, signed := range []string{"Authorization", "X-Amz-Date"} {

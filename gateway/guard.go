@@ -94,7 +94,6 @@ func (x *exchange) forwardListing(out *http.Request) error {
 	if x.guard.MoveListingInside(query) {
 		out.URL.RawQuery = encodeQuery(query)
 	}
-	delete(out.Header, "Accept-Encoding")
 	if err := x.forward(out); err != nil || x.response.StatusCode != http.StatusOK {
 		return err
 	}
