@@ -13,25 +13,38 @@ import (
 // that its page must contain, because the page covers the topic for which the path was printed, or links to it.
 var releasedLinks = map[string][]string{
 	"accounts.md#limits-and-quotas":   nil,
+	"backups.md":                      nil,
+	"cluster.md":                      nil,
 	"federation.md":                   {"](ldap.md)"},
+	"identities.md":                   nil,
+	"install.md":                      nil,
+	"kubernetes-access.md":            nil,
 	"kubernetes.md":                   {"s3.behindGateway", "](kubernetes-access.md)", "deploy/kubernetes/README.md"},
 	"load-balancer.md":                {"gateway.trustedProxies"},
+	"move-bucket.md":                  nil,
 	"operate.md":                      {"](backups.md)"},
 	"policies.md":                     nil,
 	"production.md":                   {"/var/lib/doorward-objects"},
 	"protocol.md":                     {"](reference/protocol.md)"},
 	"s3-servers.md":                   {"](sidecars.md)"},
+	"several-servers.md":              nil,
 	"shared-files.md":                 {"doorward-s3@"},
+	"sidecars.md":                     nil,
 	"sign-in.md":                      {"](ldap.md)"},
 	"temporary-credentials.md":        {"](ldap.md)", "## OpenID Connect"},
+	"verify-download.md":              nil,
 	"reference/api.md":                nil,
 	"reference/compare-policies.md":   nil,
 	"reference/gateway.md#s3-servers": nil,
+	"reference/manual-setup.md":       nil,
 	"reference/protocol.md":           {"sidecar/protocol/README.md"},
 	"reference/s3-operations.md":      nil,
 	"reference/settings.md":           nil,
 	"reference/signatures.md":         nil,
+	"reference/status.md":             nil,
 	"reference/upgrades.md":           {"bucket assign"},
+
+	"reference/upgrades.md#buckets-without-an-owner": {"bucket assign --rest"},
 }
 
 func TestLinksThatReleasesPrintLeadToTheirTopic(t *testing.T) {
