@@ -37,6 +37,15 @@ func TestNoGuideHasAReferencePageOfTheSameName(t *testing.T) {
 	}
 }
 
+func TestGuidesCiteNoGoTests(t *testing.T) {
+	citation := regexp.MustCompile(`\bgo test\b|\b(Test|Benchmark|Fuzz)[A-Z]\w+|\w+_test\.go`)
+	for _, guide := range globPages(t, "*.md") {
+		if found := citation.FindString(text(t, guide)); found != "" {
+			t.Errorf("docs/%s cites %q: the method of a measurement belongs in bench/RESULTS.md", guide, found)
+		}
+	}
+}
+
 func countHandwrittenWords(t *testing.T, pattern string) (words int) {
 	t.Helper()
 	for _, page := range globPages(t, pattern) {
