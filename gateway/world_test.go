@@ -6,7 +6,6 @@ import (
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"os"
 	"path"
 	"path/filepath"
 	"strings"
@@ -14,8 +13,6 @@ import (
 	"testing"
 	"time"
 
-	"github.com/doorward/doorward/api"
-	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
@@ -25,12 +22,11 @@ import (
 	"github.com/doorward/doorward/gateway/transfer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
-	"github.com/doorward/doorward/internal/seal"
-	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar"
 	asks "github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/daemon"
 	"github.com/doorward/doorward/store"
+	"github.com/doorward/doorward/store/storetest"
 )
 
 // world is a store with its API and a sidecar that follows it.
@@ -57,45 +53,20 @@ func worldOf(t testing.TB) *world {
 			t.Errorf("%s has a world of its own: call worldOf before the subtests, so that they share one", name)
 		}
 	}
-	w := new(world)
-	w.start(t)
+	w := startWorld(t)
 	worlds.Store(t.Name(), w)
 	t.Cleanup(func() { worlds.Delete(t.Name()) })
 	return w
 }
 
-func (w *world) start(t testing.TB) {
+func startWorld(t testing.TB) *world {
 	t.Helper()
-	must := func(err error) {
-		t.Helper()
-		if err != nil {
-			t.Fatal(err)
-		}
+	s := storetest.New(t, storetest.Config{API: store.Clients{S3: linkedTo}})
+	authorizer, err := s.StartSidecar(sidecar.DefaultConfig())
+	if err != nil {
+		t.Fatal(err)
 	}
-	dir, silent := t.TempDir(), slog.New(slog.DiscardHandler)
-	rootKey := filepath.Join(dir, "root.key")
-	_, err := seal.CreateRootFile(rootKey)
-	must(err)
-	config := cluster.DefaultConfig()
-	config.Dir, config.Root, config.Logger = filepath.Join(dir, "node"), seal.Source{File: rootKey}, silent
-	must(os.Mkdir(config.Dir, 0o700))
-	w.node, err = cluster.Open(config)
-	must(err)
-	running := service.Start("store", w.node.Run)
-	t.Cleanup(func() { running.Stop() })
-	key, err := w.node.Init(t.Context(), store.Bootstrap(time.Now()))
-	must(err)
-	w.root = sigv4.Credentials{AccessKeyID: key.ID, Secret: string(key.Secret.Reveal())}
-	w.authorizer, err = sidecar.New(sidecar.DefaultConfig(), w.node.Feed())
-	must(err)
-	follower := service.Start("sidecar", w.authorizer.Run)
-	t.Cleanup(func() { follower.Stop() })
-	must(w.authorizer.Wait(t.Context(), w.node.View().Index()))
-	handler, err := api.New(call.Config{Store: w.node, Secrets: w.node, Tokens: w.node, S3: linkedTo, Log: silent})
-	must(err)
-	server := httptest.NewServer(handler)
-	t.Cleanup(server.Close)
-	w.iam = server.URL
+	return &world{node: s.Cluster, authorizer: authorizer, iam: s.URL, root: s.Root}
 }
 
 // refusals is the number of the newest refused request that the sidecar remembers.

@@ -90,7 +90,7 @@ func play(m *testing.M) (code int, err error) {
 		Site: clients.Site{S3: s.S3, IAM: s.Endpoint, Dir: config.Dir, Doorward: doorward},
 		root: clients.Credential{AccessKey: s.AccessKey, Secret: s.SecretKey}}
 
-	p, err := plain.Start(context.Background(), filepath.Join(dir, "inside"))
+	p, err := plain.Start(filepath.Join(dir, "inside"))
 	if err != nil {
 		return 1, err
 	}

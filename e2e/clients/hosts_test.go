@@ -28,7 +28,7 @@ func TestAServerServesTheBucketThatWasDecidedAbout(t *testing.T) {
 	names := []string{"s3.example.org"}
 	for _, endpoints := range [][]string{nil, names, {"other.s3.example.org"}} {
 		var err error
-		if insideAuthorizer, err = insideSite.Authorize(t.Context(), endpoints); err != nil {
+		if insideAuthorizer, err = insideSite.Authorize(endpoints); err != nil {
 			t.Fatal(err)
 		}
 		for _, p := range fronts {

@@ -44,7 +44,7 @@ func checkJSON(t *testing.T, what string, content openapi3.Content, text []byte)
 // than a name. Bodies of requests, responses and errors have to match their schemas.
 func TestStoreFollowsTheDocument(t *testing.T) {
 	document := loadDocument(t)
-	store, err := plain.Start(t.Context(), t.TempDir())
+	store, err := plain.Start(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -1,22 +1,15 @@
 package plain
 
 import (
-	"context"
 	"errors"
-	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"os"
 	"path/filepath"
 	"time"
 
-	"github.com/doorward/doorward/api"
-	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/cluster"
-	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/sidecar"
-	"github.com/doorward/doorward/store"
+	"github.com/doorward/doorward/store/storetest"
 )
 
 // Site is a running server.
@@ -25,115 +18,52 @@ type Site struct {
 	AccessKey, Secret string // the store's root user's access key
 	Authorizer        *sidecar.Authorizer
 
-	node    *cluster.Node
-	closers []func() error // what Close ends, last first
+	store  *storetest.Store
+	server *http.Server
 }
 
-// Start brings everything up on loopback, with the store's files below dir.
-func Start(ctx context.Context, dir string) (*Site, error) {
-	s := &Site{}
-	if err := s.start(ctx, dir); err != nil {
-		return nil, errors.Join(err, s.Close())
+// Start starts a store and the server on loopback, with the objects below dir.
+func Start(dir string) (*Site, error) {
+	store, err := storetest.Open(storetest.Config{})
+	if err != nil {
+		return nil, err
+	}
+	s := &Site{IAM: store.URL, AccessKey: string(store.Root.AccessKeyID), Secret: store.Root.Secret, store: store}
+	if err := s.serve(filepath.Join(dir, "objects")); err != nil {
+		return nil, errors.Join(err, store.Close())
 	}
 	return s, nil
 }
 
-// Close ends what was started, last first.
+// Close stops the server and the store.
 func (s *Site) Close() error {
-	var errs []error
-	for i := len(s.closers) - 1; i >= 0; i-- {
-		errs = append(errs, s.closers[i]())
-	}
-	s.closers = nil
-	return errors.Join(errs...)
+	return errors.Join(s.server.Close(), s.store.Close())
 }
 
 // Authorize starts one more authorizer of the store, for an S3 server with these host names.
-func (s *Site) Authorize(ctx context.Context, endpoints []string) (*sidecar.Authorizer, error) {
+func (s *Site) Authorize(endpoints []string) (*sidecar.Authorizer, error) {
 	config := sidecar.DefaultConfig()
 	config.AnyRegion, config.Endpoints = true, endpoints
-	a, err := sidecar.New(config, s.node.Feed())
-	if err != nil {
-		return nil, err
-	}
-	s.run(a.Run)
-	return a, a.Wait(ctx, s.node.View().Index())
+	return s.store.StartSidecar(config)
 }
 
-func (s *Site) start(ctx context.Context, dir string) error {
-	node, err := s.startStore(ctx, dir)
-	if err != nil {
+func (s *Site) serve(objects string) (err error) {
+	if s.Authorizer, err = s.Authorize(nil); err != nil {
 		return err
 	}
-	s.node = node
-	if s.Authorizer, err = s.Authorize(ctx, nil); err != nil {
-		return err
-	}
-	handler, err := api.New(call.Config{Store: node, Secrets: node, Tokens: node, Log: slog.New(slog.NewTextHandler(io.Discard, nil))})
-	if err != nil {
-		return err
-	}
-	if s.IAM, err = s.serve(handler); err != nil {
-		return err
-	}
-	objects := filepath.Join(dir, "objects")
 	if err := os.Mkdir(objects, 0o700); err != nil {
 		return err
 	}
-	server, err := New(s.Authorizer, objects)
+	handler, err := New(s.Authorizer, objects)
 	if err != nil {
 		return err
 	}
-	s.S3, err = s.serve(server)
-	return err
-}
-
-func (s *Site) startStore(ctx context.Context, dir string) (*cluster.Node, error) {
-	rootKey := filepath.Join(dir, "root.key")
-	if _, err := seal.CreateRootFile(rootKey); err != nil {
-		return nil, err
-	}
-	config := cluster.DefaultConfig()
-	config.Dir, config.Root = filepath.Join(dir, "node"), seal.Source{File: rootKey}
-	config.Logger = slog.New(slog.NewTextHandler(io.Discard, nil))
-	if err := os.Mkdir(config.Dir, 0o700); err != nil {
-		return nil, err
-	}
-	node, err := cluster.Open(config)
+	listener, err := net.Listen("tcp", "127.0.0.1:0")
 	if err != nil {
-		return nil, err
+		return err
 	}
-	s.run(node.Run)
-	key, err := node.Init(ctx, store.Bootstrap(time.Now()))
-	if err != nil {
-		return nil, err
-	}
-	s.AccessKey, s.Secret = string(key.ID), string(key.Secret.Reveal())
-	return node, nil
-}
-
-// run starts something that works until Close.
-func (s *Site) run(work func(context.Context) error) {
-	ctx, cancel := context.WithCancel(context.Background())
-	ended := make(chan error, 1)
-	go func() { ended <- work(ctx) }() // ends with cancel, which Close calls
-	s.closers = append(s.closers, func() error {
-		cancel()
-		if err := <-ended; !errors.Is(err, context.Canceled) {
-			return err
-		}
-		return nil
-	})
-}
-
-// serve answers HTTP on a loopback port of its own.
-func (s *Site) serve(h http.Handler) (url string, err error) {
-	l, err := net.Listen("tcp", "127.0.0.1:0")
-	if err != nil {
-		return "", err
-	}
-	server := &http.Server{Handler: h, ReadHeaderTimeout: 10 * time.Second}
-	go server.Serve(l) // ends with Close
-	s.closers = append(s.closers, server.Close)
-	return "http://" + l.Addr().String(), nil
+	s.server = &http.Server{Handler: handler, ReadHeaderTimeout: 10 * time.Second}
+	go s.server.Serve(listener) // ends with Close
+	s.S3 = "http://" + listener.Addr().String()
+	return nil
 }

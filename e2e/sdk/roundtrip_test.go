@@ -56,7 +56,7 @@ func same(t *testing.T, what string, got io.Reader, want io.Reader) {
 
 func site(t *testing.T) *plain.Site {
 	t.Helper()
-	s, err := plain.Start(t.Context(), t.TempDir())
+	s, err := plain.Start(t.TempDir())
 	if err != nil {
 		t.Fatal(err)
 	}

@@ -5,12 +5,10 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
-	"log/slog"
 	"maps"
 	"net/http"
 	"net/http/httptest"
 	"net/url"
-	"path/filepath"
 	"regexp"
 	"strings"
 	"sync"
@@ -25,19 +23,16 @@ import (
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
-	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
-	"github.com/doorward/doorward/internal/seal"
-	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar"
-	"github.com/doorward/doorward/store"
+	"github.com/doorward/doorward/store/storetest"
 )
 
 // site is a store with a gateway. Its clock advances by a millisecond with each call of the API.
 type site struct {
 	t       testing.TB
+	store   *storetest.Store
 	node    *cluster.Node
 	api     *api.Server
 	catchUp func() // waits until the gateway's sidecar has the newest state
@@ -63,35 +58,21 @@ func newSite(t testing.TB) *site { return newSiteWith(t, (*site).embedSidecar) }
 
 func newSiteWith(t testing.TB, startSidecar func(*site) gateway.Sidecar) *site {
 	s := &site{t: t, directories: map[iam.AccountID]nodeapi.Directory{}, called: map[string]bool{}}
+	s.store = storetest.New(t, storetest.Config{Node: storetest.WithPeerPort, NoAPI: true})
+	s.node = s.store.Cluster
+	s.root = credential{id: string(s.store.Root.AccessKeyID), secret: s.store.Root.Secret}
 	s.clock.Store(time.Now().UnixMilli())
 	ctx, stop := context.WithCancel(context.Background())
 	var running sync.WaitGroup
-	config := cluster.DefaultConfig()
-	config.Dir, config.Root = t.TempDir(), seal.Source{File: filepath.Join(t.TempDir(), "encryption.key")}
-	config.Listen, config.Logger = "127.0.0.1:0", slog.New(slog.DiscardHandler)
-	records := audit.NewStore(t.TempDir(), audit.Keep{})
-	config.Audit, config.History = records, changes.New(t.TempDir(), changes.Retention{})
+	auditDir := t.TempDir()
 	t.Cleanup(func() { stop(); running.Wait() })
 
-	_, err := seal.CreateRootFile(config.Root.File)
-	s.check(err)
-	s.node, err = cluster.Open(config)
-	s.check(err)
-	running.Go(func() { _ = s.node.Run(ctx) })
-	key, err := s.node.Init(ctx, store.Bootstrap(s.now()))
-	s.check(err)
-	s.root = credential{id: string(key.ID), secret: string(key.Secret.Reveal())}
-	wait.For(t, func() error {
-		if level := s.node.View().Level(); level < wire.FeatureLevel {
-			return fmt.Errorf("the cluster version is %d", level)
-		}
-		return nil
-	})
-	recorder := &audit.Recorder{Node: s.node.ID(), Dir: t.TempDir(), Store: records, Propose: s.node.PutRecords, Shared: func() bool { return true }}
+	recorder := &audit.Recorder{Node: s.node.ID(), Dir: auditDir, Store: s.node.Audit().(*audit.Store), Propose: s.node.PutRecords, Shared: func() bool { return true }}
 	running.Go(func() { _ = recorder.Run(ctx) })
+	var err error
 	s.api, err = api.New(call.Config{
 		Audit: recorder, AuditChangesOnly: true,
-		Cluster: joinTokens{site: s}, Store: s.node, Secrets: s.node, Tokens: s.node, History: s.node.History(), Now: s.now, Log: config.Logger, S3: "http://example.com",
+		Cluster: joinTokens{site: s}, Store: s.node, Secrets: s.node, Tokens: s.node, History: s.node.History(), Now: s.now, S3: "http://example.com",
 		Identity: &oidc.Verifier{Loopback: true}, Limits: call.Limits{Requests: -1}, Timeout: time.Minute,
 		Directories: func() map[iam.AccountID]nodeapi.Directory { return maps.Clone(s.directories) },
 		Observe:     func(o nodeapi.Outcome) { s.called[o.Action] = s.called[o.Action] || o.Code == "" },
@@ -112,12 +93,9 @@ func newSiteWith(t testing.TB, startSidecar func(*site) gateway.Sidecar) *site {
 func (s *site) embedSidecar() gateway.Sidecar {
 	settings := sidecar.DefaultConfig()
 	settings.Callers, settings.Keys, settings.Now = 1<<12, 1<<12, s.gatewayNow
-	authorizer, err := sidecar.New(settings, s.node.Feed())
+	authorizer, err := s.store.StartSidecar(settings)
 	s.check(err)
-	var running sync.WaitGroup
 	ctx := s.t.Context()
-	running.Go(func() { _ = authorizer.Run(ctx) })
-	s.t.Cleanup(running.Wait)
 	s.catchUp = func() { s.check(authorizer.Wait(ctx, s.node.View().Index())) }
 	return gateway.Inside{Authorizer: authorizer}
 }
