@@ -13,13 +13,11 @@ import (
 	"github.com/doorward/doorward/api/notify"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // askingWorld has zoe, who asks, and ann, who is named for the folder 2026/ of photos and may do nothing else.
 func askingWorld(t *testing.T) (w *world, zoe, ann credentials) {
 	w = newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	zoe, ann = w.user("zoe", allow("sts:AssumeRole", "*")), w.user("ann", allow("sts:AssumeRole", "*"))
 	w.mustJSON(w.root, "PUT", "/v1/approvers", `{"bucket":"photos","prefix":"2026/","users":["ann"]}`)
 	return w, zoe, ann
@@ -303,7 +301,6 @@ func TestLookingAtRequestsIsNoUse(t *testing.T) {
 	t.Parallel()
 	used := &usedActions{}
 	w := newWorldAs(t, call.Config{Activity: used})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	id, boss := w.ask(w.user("zoe"), someReads), w.user("boss", allow("iam:PutUserPolicy doorward:*", "*"))
 	used.all = nil
 	if seen := w.json(boss, "GET", "/v1/access-requests", "").body; !strings.Contains(seen, id) || len(used.all) > 0 {
@@ -338,7 +335,6 @@ func TestPeopleHearOfRequests(t *testing.T) {
 	t.Parallel()
 	var heard []notify.Notice
 	w := newWorldAs(t, call.Config{Notify: func(n notify.Notice) { heard = append(heard, n) }})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	zoe := w.user("zoe")
 	id := w.ask(zoe, `{"resource":"s3://photos/a<b/","access":["read","write"],"reason":"see <!channel>`+"`x`"+`\n@all"}`)
 	w.mustJSON(w.root, "POST", "/v1/access-requests/"+id+"/approve", `{}`)

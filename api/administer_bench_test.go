@@ -9,14 +9,12 @@ import (
 
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // BenchmarkAdminister is what calls of an administrator cost beside 20,000 other users, who all have one policy.
 func BenchmarkAdminister(b *testing.B) {
 	const users, policy = 20_000, home + "policy/readonly"
 	w := newWorld(b)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	boss := w.user("boss", allow("*", "*"))
 	for part := range users / 1000 {
 		var commands []iam.Command

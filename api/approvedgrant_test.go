@@ -158,7 +158,7 @@ func TestApprovalsOfTheLastReleaseKeepWorking(t *testing.T) {
 
 func TestAnAccountIsDeletedWithItsRequestsAndApprovers(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	tia := w.tenant("tia", allow("*", "*"))
 	w.mustJSON(tia, "PUT", "/v1/approvers", `{"bucket":"photos","users":["tia"]}`)
 	w.ask(tia, someReads)

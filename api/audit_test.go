@@ -27,7 +27,7 @@ import (
 // audited is a world whose calls are recorded in the log of the store.
 func audited(t *testing.T) (*world, string) {
 	t.Helper()
-	w, dir := auditedAt(t, wire.LevelOf(iam.PutRecords{}))
+	w, dir := auditedAt(t, wire.FeatureLevel)
 	return w, audit.StoreDir(dir)
 }
 
@@ -41,14 +41,13 @@ func auditedAt(t *testing.T, level uint16) (*world, string) {
 	}
 	t.Cleanup(func() { _ = store.Close() })
 	recorder := &audit.Recorder{Node: "n1", Dir: dir, Store: store}
-	w := newWorldAs(t, call.Config{Audit: recorder})
+	w := newWorldAt(t, level, call.Config{Audit: recorder})
 	w.store.records = store
 	recorder.Shared = func() bool { return w.store.View().Level() >= wire.LevelOf(iam.PutRecords{}) }
 	recorder.Propose = func(ctx context.Context, records [][]byte) error {
 		_, err := w.store.Propose(ctx, iam.Envelope{Command: iam.PutRecords{Records: records}})
 		return err
 	}
-	w.propose(iam.RaiseLevel{Level: level})
 	return w, dir
 }
 
@@ -127,7 +126,6 @@ func TestLongParametersHideNoOthers(t *testing.T) {
 func TestReadingTheLogOfEachAccountIsRecorded(t *testing.T) {
 	t.Parallel()
 	w, dir := audited(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	w.tenant("mia", allow("*", "*"))
 	w.mustJSON(w.root, "GET", "/v1/audit", "")
 	w.sent = http.Header{call.AccountHeader: {"other"}}
@@ -383,7 +381,6 @@ func TestACallThatFindsItsWorkDoneIsRecorded(t *testing.T) {
 func TestTenantsReadTheLogOfTheirAccount(t *testing.T) {
 	t.Parallel()
 	w, _ := audited(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	w.must(w.root, "CreateUser", "UserName", "operators-own")
 	w.sent = http.Header{call.AccountHeader: {"111111111111"}}

@@ -22,7 +22,7 @@ func (w *world) withMAC(from v1.BackupRecords) v1.BackupRecords {
 
 func TestRestoreAcceptsOnlyAuthenticatedRecords(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	unsigned := w.backup("user/alice")
 	unsigned.DryRun = true

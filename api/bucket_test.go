@@ -11,15 +11,12 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
-// newBucketWorld is a store at the newest level, as new ones are.
+// newBucketWorld knows the host name of an S3 server.
 func newBucketWorld(t *testing.T) *world {
 	t.Helper()
-	w := newWorldAs(t, call.Config{Endpoints: []string{"s3.example.org"}})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
-	return w
+	return newWorldAs(t, call.Config{Endpoints: []string{"s3.example.org"}})
 }
 
 // s3 sends a call of S3 as a gateway passes it on.

@@ -9,7 +9,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestBillingScriptsOfCephWork has answers of the form that a radosgw gives: Ceph 16 was asked the same.
@@ -33,7 +32,6 @@ func TestBillingScriptsOfCephWork(t *testing.T) {
 		}
 		return all, silent, nil
 	}})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics","id":"111111111111"}`)
 	root := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
 	ask := func(who credentials, method, query string) answer {

@@ -8,14 +8,12 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // newFederatedWorld has the roles staff and lead. Each trusts every token of the provider, and allows only sts:AssumeRole.
 func newFederatedWorld(t *testing.T) *signInWorld {
 	t.Helper()
 	s := newSignInWorld(t)
-	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	s.must(s.root, "UpdateAssumeRolePolicy", "RoleName", "staff", "PolicyDocument", s.trustIf(""))
 	s.must(s.root, "CreateRole", "RoleName", "lead", "MaxSessionDuration", "43200", "AssumeRolePolicyDocument", s.trustIf(""))
 	for _, role := range []string{"staff", "lead"} {

@@ -9,7 +9,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestGivingTakesNothingAway has somebody who may attach policies and add to groups, and is denied the contrary, set ends.
@@ -122,7 +121,6 @@ func TestAKeyThatEndsGivesNothingByARole(t *testing.T) {
 func TestAnImportTrustsThisAccount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	operator := w.root
 	tia := w.tenant("tia", allow("*", "*"))
 	w.must(tia, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument", trustIn("arn:aws:iam::111111111111:root"))
@@ -163,7 +161,6 @@ func TestAnExportSaysWhatItLeavesOut(t *testing.T) {
 	} {
 		p.world.must(p.root, step[0], step[1:]...)
 	}
-	p.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p.mustJSON(p.root, "PUT", "/v1/approvers", `{"bucket":"photos","prefix":"2026/","users":["anna"]}`)
 	exported := p.json(p.root, "GET", "/v1/export", "")
 	said := exported.header.Get("X-Doorward-Warnings")
@@ -201,7 +198,6 @@ func TestReviewsNameWhoGaveIt(t *testing.T) {
 func TestTenantsSeeWhoEnters(t *testing.T) {
 	t.Parallel()
 	w, _ := audited(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	tia, eve := w.tenant("tia", allow("*", "*")), w.user("eve", allow("sts:*", "*"))
 	w.must(tia, "CreateRole", "RoleName", "guest", "AssumeRolePolicyDocument", trustIn(home+"root"))
 	w.must(eve, "AssumeRole", "RoleArn", "arn:aws:iam::111111111111:role/guest", "RoleSessionName", "s1")

@@ -155,7 +155,7 @@ func (r *deadlineRecorder) SetWriteDeadline(at time.Time) error { r.deadline = a
 func TestALongUndoDoesNotTimeOut(t *testing.T) {
 	t.Parallel()
 	for name, deletions := range map[string]int{"one log entry": 1, "several log entries": 400} {
-		w := changing(t)
+		w := newWorld(t)
 		var changes []string
 		for n := range deletions {
 			policy := fmt.Sprint("policy", n)

@@ -162,7 +162,12 @@ type directoryWorld struct {
 
 func newDirectoryWorld(t *testing.T) *directoryWorld {
 	t.Helper()
-	d := &directoryWorld{world: newWorldAs(t, call.Config{}), config: ldap.Config{
+	return newDirectoryWorldAt(t, wire.FeatureLevel)
+}
+
+func newDirectoryWorldAt(t *testing.T, level uint16) *directoryWorld {
+	t.Helper()
+	d := &directoryWorld{world: newWorldAt(t, level, call.Config{}), config: ldap.Config{
 		URL: slapdtest.Start(t), LookupDN: slapdtest.LookupDN, LookupPassword: slapdtest.LookupPassword, UserBase: "ou=people," + slapdtest.Base,
 		Policies: map[string][]string{slapdtest.AliceDN: {"members"}, slapdtest.BobDN: {"members"}},
 	}}
@@ -200,8 +205,7 @@ func (d *directoryWorld) review() { d.check(d.checkDirectory(account)) }
 
 func TestAnLDAPUsersGrantBelongsToThatEntryAlone(t *testing.T) {
 	t.Parallel()
-	d := newDirectoryWorld(t)
-	d.propose(iam.RaiseLevel{Level: 11})
+	d := newDirectoryWorldAt(t, 11)
 	early := sessionOf(d.login("alice"))
 	d.want(d.json(early, "POST", "/v1/access-requests", someReads), 503, "ServiceUnavailable")
 	d.propose(iam.RaiseLevel{Level: wire.FeatureLevel})

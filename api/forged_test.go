@@ -68,7 +68,7 @@ func forgeEach(t *testing.T, v reflect.Value, name string, try func(field string
 // TestAForgedBackupChangesNoField has a caller who may restore, and may do nothing by hand. New fields are tried too.
 func TestAForgedBackupChangesNoField(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.alice()
 	const names = `"Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"}`
 	w.must(w.root, "CreateRole", "RoleName", "admin", "AssumeRolePolicyDocument", `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole",`+names+`}}`)
@@ -111,7 +111,7 @@ func TestABackupGivesNoAccessByTheDirectory(t *testing.T) {
 		{"group/team", "iam:AddUserToGroup", func(c iam.Change) { c.Group.DN = dn }},
 	} {
 		t.Run(c.of, func(t *testing.T) {
-			w := changing(t)
+			w := newWorld(t)
 			w.must(w.root, "CreateUser", "UserName", "ann")
 			w.must(w.root, "CreateGroup", "GroupName", "team")
 			from := w.backup(c.of)
@@ -129,7 +129,7 @@ func TestABackupGivesNoAccessByTheDirectory(t *testing.T) {
 
 func TestABackupGivesARoleNoPOSIXIDs(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.must(w.root, "CreateRole", "RoleName", "admin", "AssumeRolePolicyDocument", `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"000000000000"}}}`)
 	from := w.backup("role/admin")
 	w.must(w.root, "DeleteRole", "RoleName", "admin")
@@ -160,7 +160,7 @@ func (w *world) neverThere(c iam.Change) v1.BackupRecords {
 func TestABackupHasNamesAndIDsAsCallsGiveThem(t *testing.T) {
 	t.Parallel()
 	const unused = "AIDAAAAAAAAAAAAAAAAAA"
-	w := changing(t)
+	w := newWorld(t)
 	w.alice()
 	w.roleFor("admin", "000000000000", "")
 	role, _ := w.store.View().Role(account, "admin")
@@ -191,7 +191,7 @@ func TestABackupHasNamesAndIDsAsCallsGiveThem(t *testing.T) {
 // TestABackupMovesNobodyOutOfReach asks for the permission on both paths, as UpdateUser and UpdateGroup do.
 func TestABackupMovesNobodyOutOfReach(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "ann", "Path", "/admins/")
 	w.must(w.root, "CreateGroup", "GroupName", "team", "Path", "/admins/")
 	backups := []v1.BackupRecords{w.backup("user/ann"), w.backup("group/team")}
@@ -209,7 +209,7 @@ func TestABackupMovesNobodyOutOfReach(t *testing.T) {
 // TestABackupSetsNoTagsOfTheStore tries the tags that say who has signed in, and where.
 func TestABackupSetsNoTagsOfTheStore(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.user("ann")
 	w.roleFor("admin", "000000000000", "")
 	proof := []iam.Tag{{Key: iam.SourceIdentityTag, Value: "idp:boss"}}
@@ -226,7 +226,7 @@ func TestABackupSetsNoTagsOfTheStore(t *testing.T) {
 // TestABackupTakesNoVersionNumberAhead adds a default version with the number that the next one would get.
 func TestABackupTakesNoVersionNumberAhead(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "drafts", "PolicyDocument", allow("s3:*", "*")).text("Arn")
 	from := w.forged(w.backup("policy/drafts"), func(r []iam.Changed) {
 		p := r[0].Was.Policy
@@ -245,7 +245,7 @@ func TestABackupTakesNoVersionNumberAhead(t *testing.T) {
 func TestABackupHidesNoPrincipal(t *testing.T) {
 	t.Parallel()
 	const vendor = "arn:aws:iam::111111111111:user/vendor"
-	w := changing(t)
+	w := newWorld(t)
 	w.user("ann")
 	w.roleFor("admin", arnOf+"ann", "")
 	document := `{"Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*","Principal":{"AWS":"` + arnOf + `ann"}}]}`
@@ -270,7 +270,7 @@ func TestABackupHidesNoPrincipal(t *testing.T) {
 // TestAKeyOfABackupSignsForNobodyElse has the key of a service account name another one as its owner.
 func TestAKeyOfABackupSignsForNobodyElse(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	_, alices := w.alice()
 	ann := w.user("ann")
 	made := w.mustJSON(ann, "POST", "/v1/service-accounts", `{}`)

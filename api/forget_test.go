@@ -26,7 +26,7 @@ func (w *world) forgotten() map[iam.Forgotten]bool {
 
 func TestADeletedUserIsForgotten(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	u, _ := w.store.View().User(account, "alice")
 	w.want(w.forgetOf(w.root, "user/alice"), 409, "DeleteConflict")
@@ -54,7 +54,7 @@ func TestADeletedUserIsForgotten(t *testing.T) {
 // TestNobodyHidesWhatOthersDo has somebody forget a user whose name another one has now, one of another account, and the account itself.
 func TestNobodyHidesWhatOthersDo(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	w.must(w.root, "DeleteUser", "UserName", "alice")
 	w.must(w.root, "CreateUser", "UserName", "alice")
@@ -84,7 +84,7 @@ func TestNobodyHidesWhatOthersDo(t *testing.T) {
 // TestForgettingANamesakeOfAUniqueIDSparesItsUser forgets a user whose password has another user's unique id as its access key id.
 func TestForgettingANamesakeOfAUniqueIDSparesItsUser(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	id := w.must(w.root, "CreateUser", "UserName", "alice").text("UserId")
 	w.must(w.root, "CreateUser", "UserName", id)
 	w.setPassword(id, "Battery-Staple-1")
@@ -99,7 +99,7 @@ func TestAGrantorIsForgotten(t *testing.T) {
 	t.Parallel()
 	for name, historyExpired := range map[string]bool{"in the history": false, "no longer in the history": true} {
 		t.Run(name, func(t *testing.T) {
-			w := changing(t)
+			w := newWorld(t)
 			w.must(w.root, "CreateUser", "UserName", "ann")
 			for _, name := range []string{"boss", "chief"} {
 				w.must(w.user(name, allow("*", "*")), "PutUserPolicy", "UserName", "ann", "PolicyName", "of-"+name, "PolicyDocument", allow("s3:GetObject", "*"))

@@ -3,16 +3,12 @@ package api
 import (
 	"strings"
 	"testing"
-
-	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestNobodyGetsTheNumberOfADeletedAccount: bucket policies may still let it in.
 func TestNobodyGetsTheNumberOfADeletedAccount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.tenant("mia", allow("*", "*"))
 	w.mustJSON(w.root, "DELETE", "/v1/accounts/111111111111?cascade=true", "")
 	again := w.json(w.root, "POST", "/v1/accounts", `{"id":"111111111111","name":"other"}`)

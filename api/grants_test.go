@@ -6,7 +6,6 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // inlineOf are the names of a user's inline policies.
@@ -93,7 +92,6 @@ func TestNobodyGainsByGrants(t *testing.T) {
 	}
 
 	// Another account has an alice of its own.
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	key := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	physics := credentials{key["access_key_id"].(string), key["secret_access_key"].(string), ""}
 	before := w.inlineOf("alice")
@@ -217,7 +215,6 @@ func TestBucketsTellWhatTheyStore(t *testing.T) {
 		}
 		return iam.Stored{}, false
 	}})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	key := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics","id":"111111111111"}`)
 	tenant := credentials{key["access_key_id"].(string), key["secret_access_key"].(string), ""}
 	w.mustJSON(w.root, "PUT", "/v1/buckets/spectra", `{"account":"physics"}`)

@@ -41,7 +41,7 @@ func TestUndoingASettingBlocksPublicBuckets(t *testing.T) {
 
 func TestOnlyTheOwnersKeyUndoesChangesToServiceAccounts(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	una := w.user("una", allow("s3:* doorward:ReadAccountAudit", "*"))
 	narrow := sessionOf(w.must(una, "AssumeRole", "RoleArn", home+"role/none", "RoleSessionName", "s1", "Policy", allow("s3:ListBucket doorward:ReadAccountAudit", "*")))
 	service := credentialsIn(w.mustJSON(una, "POST", "/v1/service-accounts", `{}`))
@@ -70,7 +70,7 @@ func TestADenyOfIAMLeavesServiceAccountsAndLinksToTheirOwner(t *testing.T) {
 
 func TestUndoKeepsTheRootUsersKeys(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	first := w.withAccount("acme")
 	made := w.must(first, "CreateAccessKey")
 	second, created := credentials{id: made.text("AccessKeyId"), secret: made.text("SecretAccessKey")}, w.newest()
@@ -83,7 +83,7 @@ func TestUndoKeepsTheRootUsersKeys(t *testing.T) {
 
 func TestDeletingAnAccountCoversAllThatItHas(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	closer := w.user("closer", allow("doorward:DeleteAccount", "*"))
 	w.root = w.withAccount("acme")
 	una := w.user("una", allow("s3:*", "*"))
@@ -98,7 +98,7 @@ func TestDeletingAnAccountCoversAllThatItHas(t *testing.T) {
 // TestConditionsHoldAsForTheSingleCalls has a delegated administrator, whom AWS's documented policies confine by a boundary and by tags.
 func TestConditionsHoldAsForTheSingleCalls(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	statement := func(actions, condition string) string {
 		return `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":[` + actions + `],"Resource":"*","Condition":` + condition + `}]}`
 	}
@@ -163,7 +163,7 @@ func TestSettleFinishesWhatACrashHasLeft(t *testing.T) {
 
 func TestUndoThatDisablesAnAccountRevokesItsSessionsElsewhere(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	bob := w.tenant("bob", allow("*", "*"))
 	w.must(w.root, "CreateRole", "RoleName", "guest", "AssumeRolePolicyDocument", trustIn("arn:aws:iam::111111111111:root"))
 	w.mustJSON(w.root, "PATCH", "/v1/accounts/other", `{"status":"Inactive"}`)
@@ -176,7 +176,7 @@ func TestUndoThatDisablesAnAccountRevokesItsSessionsElsewhere(t *testing.T) {
 
 func TestPoliciesOfOtherAccountsFollowAMovedUserWithoutPermission(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.user("ann")
 	tia := w.tenant("tia", allow("*", "*"))
 	w.must(tia, "CreateRole", "RoleName", "guest", "AssumeRolePolicyDocument", trustIn(home+"user/ann"))
@@ -188,7 +188,7 @@ func TestPoliciesOfOtherAccountsFollowAMovedUserWithoutPermission(t *testing.T) 
 
 func TestSettingTheDefaultVersionRestoresNoDeletedVersion(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	setter := w.user("setter", allow("iam:SetDefaultPolicyVersion doorward:ReadAccountAudit", "*"))
 	w.must(w.root, "CreatePolicy", "PolicyName", "p", "PolicyDocument", allow("*", "*"))
 	w.must(w.root, "CreatePolicyVersion", "PolicyArn", home+"policy/p", "PolicyDocument", allow("s3:GetObject", "*"))
@@ -203,7 +203,7 @@ func TestSettingTheDefaultVersionRestoresNoDeletedVersion(t *testing.T) {
 
 func TestRemovingTheLimitsOfADisabledAccountIsNoDeletion(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.withAccount("acme")
 	w.mustJSON(w.root, "PATCH", "/v1/accounts/acme", `{"status":"Inactive","limits":{"requests_per_second":5}}`)
 	w.mustJSON(w.user("clerk", allow("doorward:UpdateAccount", "*")), "PATCH", "/v1/accounts/acme", `{"limits":{}}`)
@@ -211,7 +211,7 @@ func TestRemovingTheLimitsOfADisabledAccountIsNoDeletion(t *testing.T) {
 
 func TestCreatingAPolicyCoversOnlyItsDefaultVersion(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	creator := w.user("creator", allow("iam:CreatePolicy doorward:ReadAccountAudit", "*"))
 	w.must(w.root, "CreatePolicy", "PolicyName", "p", "PolicyDocument", allow("s3:GetObject", "*"))
 	w.must(w.root, "CreatePolicyVersion", "PolicyArn", home+"policy/p", "PolicyDocument", allow("*", "*"))

@@ -22,7 +22,7 @@ func (w *world) withAccount(name string) (root credentials) {
 
 func TestTheHistoryHasAStatementInALine(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.user("alice", allow("s3:GetObject", "*"))
 	w.tells(w.root, "about=user/alice", `"added":["{\"Effect\":\"Allow\",\"Action\":\"s3:GetObject\",\"Resource\":\"*\"}"]`)
 	w.want(w.json(w.root, "GET", "/v1/history?about=alice", ""), 400, "ValidationError")
@@ -30,7 +30,7 @@ func TestTheHistoryHasAStatementInALine(t *testing.T) {
 
 func TestWhoReadsTheAuditLogReadsTheHistory(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	observer := w.user("observer", allow("doorward:ReadAudit", "*"))
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
 	w.tells(observer, "", "group/staff")
@@ -39,7 +39,7 @@ func TestWhoReadsTheAuditLogReadsTheHistory(t *testing.T) {
 
 func TestLimitsAreInTheHistoryOfWhoHasThem(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	physics, chemistry := w.withAccount("physics"), w.withAccount("chemistry")
 	w.mustJSON(w.root, "PUT", "/v1/buckets/photos/limits", `{"storage_bytes":1000}`)
 	w.tells(w.root, "about=bucket/photos", `"of":"bucket/photos","change":"changed","what":"limits"`)
@@ -67,7 +67,7 @@ func TestLimitsAreInTheHistoryOfWhoHasThem(t *testing.T) {
 
 func TestNobodyLiftsALimitByTakingItBack(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.withAccount("physics")
 	clerk := w.user("clerk", allow("doorward:ReadAudit doorward:ReadAccountAudit doorward:SetLimits", "*"))
 	w.must(w.root, "PutUserPolicy", "UserName", "clerk", "PolicyName", "own", "PolicyDocument", deny("doorward:SetLimits", "arn:aws:iam::000000000000:user/clerk"))
@@ -91,7 +91,7 @@ func TestNobodyLiftsALimitByTakingItBack(t *testing.T) {
 
 func TestALimitIsTakenBackBesideALaterOne(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.user("bob")
 	set := func(limits string) { w.mustJSON(w.root, "PUT", "/v1/users/bob/limits", limits) }
 	set(`{"requests_per_second":5}`)
@@ -107,7 +107,7 @@ func TestALimitIsTakenBackBesideALaterOne(t *testing.T) {
 
 func TestATenantTakesBackWhatRemovedTheLastLimits(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	physics := w.withAccount("physics")
 	w.must(physics, "CreateUser", "UserName", "alice")
 	w.mustJSON(physics, "PUT", "/v1/users/alice/limits", `{"requests_per_second":5}`)
@@ -120,7 +120,7 @@ func TestATenantTakesBackWhatRemovedTheLastLimits(t *testing.T) {
 
 func TestReleasedSidecarsKeepLookingForLimits(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.mustJSON(w.root, "PUT", "/v1/buckets/bbb/limits", `{"requests_per_second":5}`)
 	w.mustJSON(w.root, "PUT", "/v1/buckets/bbb/limits", `{}`)
 	removed := w.newest()
@@ -134,7 +134,7 @@ func TestReleasedSidecarsKeepLookingForLimits(t *testing.T) {
 
 func TestAConflictNamesWhoseLimitItIs(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.user("bob")
 	w.mustJSON(w.root, "PUT", "/v1/users/bob/limits", `{"requests_per_second":5}`)
 	set := w.newest()
@@ -146,7 +146,7 @@ func TestAConflictNamesWhoseLimitItIs(t *testing.T) {
 
 func TestOnlyTheOperatorTakesBackWhatLimitsAnAccount(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	physics := w.withAccount("physics")
 	clerk := w.user("clerk", allow("doorward:ReadAudit doorward:ReadAccountAudit", "*"))
 	w.mustJSON(w.root, "PATCH", "/v1/accounts/physics", `{"quotas":{"users":1}}`)

@@ -81,7 +81,6 @@ func newTenantStore(t *testing.T, idp *identityProvider, hasSecondTenant bool) *
 	s.webToken = idp.token(fmt.Sprintf(`{"iss":%q,"sub":%q,"aud":"app","iat":%d,"exp":%d}`, example, ownAccount, s.now().Unix(), s.now().Unix()+3600))
 	s.http.URL = "http://store.example.org"
 	s.http.Client().Transport = inProcess{s.server}
-	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	s.mustJSON(s.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true,"keys_per_user":5}`)
 	s.own, s.callers, s.scimToken = s.addTenant(ownAccount, "target")
 	// Lists, exports and the history must not show that the second tenant deletes this user. The ETag of the role does show it, so no
@@ -201,6 +200,8 @@ func (s *tenantStore) addUnusualRecords(root credentials) {
 	leaked := s.must(root, "CreateAccessKey", "UserName", "foreign-disabled").text("AccessKeyId")
 	s.mustJSON(root, "POST", "/v1/access-keys/"+leaked+"/quarantine", "{}")
 	s.mustJSON(root, "PATCH", "/v1/users/foreign-disabled", `{"status":"Inactive"}`)
+	suspended := iam.User{Account: otherAccount, Name: "foreign-suspended", Path: "/", ID: "AIDAFOREIGNSUSPENDED", DN: "uid=foreign-suspended", Status: iam.Active}
+	s.propose(iam.KeepPerson{User: suspended.Suspended(iam.EntryMissing, wire.FeatureLevel)})
 }
 
 // addEntities creates an entity of each kind with the same name, and the parts that the rows of the permission matrices name.

@@ -19,7 +19,6 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 const (
@@ -49,7 +48,6 @@ func newNeighbourhood(t *testing.T, seed uint64, other bool) *neighbourhood {
 	d := &dice{}
 	d.roll(0)
 	n := &neighbourhood{world: newWorldAs(t, call.Config{Random: d, Sidecars: refusedTo(other)}), dice: d}
-	n.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	operator := n.root
 	n.people(seed, "aws", &n.keys)
 	n.callers = n.tenant(ownAccount, seed)
@@ -385,8 +383,7 @@ func TestTheStoreIsTheOperators(t *testing.T) {
 // TestAccountsWaitForTheLastNode asks a store that has a node of an earlier release.
 func TestAccountsWaitForTheLastNode(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel - 1})
+	w := newWorldAt(t, iam.AccountLevel-1, call.Config{})
 	a := w.json(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	if w.want(a, 503, "ServiceUnavailable"); !strings.Contains(a.message, "upgrade every node first") {
 		t.Errorf("the refusal does not help: %s", a.message)
@@ -398,7 +395,6 @@ func TestAccountsWaitForTheLastNode(t *testing.T) {
 func TestTheOperatorIsNotTheRootOfAnAccount(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	w.tenant("mia", allow("*", "*"))
 	root := iam.Ref{Account: "111111111111", Kind: iam.KindRoot}
 	keys := func() []*iam.AccessKey { return slices.Collect(w.store.View().KeysOf(root)) }

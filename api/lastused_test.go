@@ -53,7 +53,6 @@ func TestAnEmptyLastUseMeansUnused(t *testing.T) {
 			if test.imported {
 				made.Origin = "aws:old"
 			}
-			w.propose(iam.RaiseLevel{Level: 5})
 			w.propose(iam.CreateRole{Role: made})
 			today := iam.At(w.now()).Day()
 			activity.LastUses = nodeapi.LastUses{Since: today - iam.Day(test.since), Full: test.full, Silent: test.silent, Of: func(by iam.Ref) map[string]iam.Day {
@@ -135,7 +134,6 @@ func TestServiceLastAccessed(t *testing.T) {
 func TestAnImportedKeyIsNotUnused(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: 5})
 	for name, origin := range map[string]string{"here": "", "elsewhere": "minio:eu"} {
 		w.propose(iam.CreateUser{User: iam.User{Account: iam.FirstAccount, Name: name, Path: "/", ID: iam.UniqueID("AIDA" + name), Created: iam.At(w.now()), Origin: origin}})
 		got := w.must(w.root, "GetAccessKeyLastUsed", "AccessKeyId", w.key(name).id)

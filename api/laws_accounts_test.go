@@ -16,7 +16,6 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // These are the laws of laws_test.go that are about two accounts: the operator's, and that of a tenant.
@@ -122,7 +121,6 @@ func TestAnAccountsLogHasWhatConcernedIt(t *testing.T) {
 		w, _ := audited(t)
 		defer w.http.Close()
 		w.repeatable()
-		w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 		tia := w.tenant("tia", allow("*", "*"))
 		w.must(tia, "CreateRole", "RoleName", "guest", "AssumeRolePolicyDocument", trustIn(home+"root"))
 		w.must(tia, "PutRolePolicy", "RoleName", "guest", "PolicyName", "p", "PolicyDocument", allow("iam:Create* iam:Put* iam:Tag*", "*"))

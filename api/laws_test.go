@@ -24,7 +24,6 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // These tests hold the laws of docs/reference/guarantees.md, whatever calls there are: random sequences of calls by random callers, through
@@ -70,7 +69,6 @@ func newLaws(t *testing.T, rt *rapid.T) *escalation {
 
 // team creates the users, groups, roles and policies that the plays name.
 func (w *world) team(rt *rapid.T) *escalation {
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	chief := w.user("chief", allow("*", "*"))
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)
 	w.mustJSON(chief, "POST", "/v1/service-accounts", `{"access_key_id":"CHIEFSOWN","secret_access_key":"chiefs-own"}`)

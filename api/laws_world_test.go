@@ -60,14 +60,14 @@ func (e *escalation) furnish() {
 // with every kind of credentials. With sharedBuckets, the tenant is older than the owners of buckets.
 func newFullWorld(t *testing.T, rt *rapid.T, idp *identityProvider, sharedBuckets bool) *escalation {
 	directory := people{"lea": {DN: "uid=lea", Name: "lea", Policies: []string{"readwrite"}}}
-	w := newWorldAs(t, call.Config{Cluster: &numberedTokens{}, S3: "https://s3.example.org", Identity: idp.verifier(), Directories: inFirst(directory)})
-	w.repeatable()
-	level := iam.RaiseLevel{Level: wire.FeatureLevel}
+	level := wire.FeatureLevel
 	if sharedBuckets {
-		level.Level = iam.AccountLevel
+		level = iam.AccountLevel
 	}
-	w.propose(level)
+	w := newWorldAt(t, level, call.Config{Cluster: &numberedTokens{}, S3: "https://s3.example.org", Identity: idp.verifier(), Directories: inFirst(directory)})
+	w.repeatable()
 	w.tenantOfNamesakes()
+	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	e := w.team(rt)
 	e.furnish()
 	e.stays = false

@@ -26,7 +26,6 @@ func TestADirectoryGivesIdentitiesInItsAccountAlone(t *testing.T) {
 			}
 		},
 	})
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	w.mustJSON(w.root, "POST", "/v1/accounts", `{"id":"222222222222","name":"without"}`)
 	w.must(w.root, "CreatePolicy", "PolicyName", "staff", "PolicyDocument", allow("s3:*", "*"))

@@ -85,7 +85,6 @@ func TestALoginEndsWhenItsLDAPUserIsDeleted(t *testing.T) {
 		t.Fatal(err)
 	}
 	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
-	w.propose(iam.RaiseLevel{Level: iam.EntryLevel})
 	alice := sessionOf(w.must(credentials{}, "AssumeRoleWithLDAPIdentity", append([]string{"LDAPUsername", "alice", "LDAPPassword", "alice-secret"}, workingDay...)...))
 	w.pass(4 * time.Hour)
 	if err := w.checkDirectory(account); err != nil {

@@ -11,7 +11,6 @@ import (
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestOfTwoWhoEditTheSameNoneUndoesTheOther: a change that names the ETag of what was read is refused if somebody else has
@@ -19,7 +18,6 @@ import (
 func TestOfTwoWhoEditTheSameNoneUndoesTheOther(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	const reader = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"}]}`
 	trusting := func(user string) string {
 		return `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Principal":{"AWS":"` + home + `user/` + user + `"},"Action":"sts:AssumeRole"}}`
@@ -114,7 +112,6 @@ func TestOfTwoWhoEditTheSameNoneUndoesTheOther(t *testing.T) {
 func TestWhoJoinsAGroupDisturbsNobodyWhoEditsItsPolicies(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.user("ann")
 	w.must(w.root, "CreateGroup", "GroupName", "team")
 	seen := w.must(w.root, "ListGroupPolicies", "GroupName", "team").header.Get("ETag")
@@ -168,7 +165,6 @@ func TestAnImportReplacesOnlyWhatThePlanWasMadeFrom(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			w := newWorld(t)
-			w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 			edits := 0
 			edit := func() {
 				edits++

@@ -10,7 +10,6 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestAccountInfoTellsWhatEachCallerMayDo asks the call by which MinIO's consoles begin. A bucket is written with r if its
@@ -19,7 +18,6 @@ func TestAccountInfoTellsWhatEachCallerMayDo(t *testing.T) {
 	t.Parallel()
 	measured := map[string]iam.Stored{"photos": {Account: account, Bytes: 5000, Objects: 3}, "diary": {Account: "999999999999", Bytes: 7}}
 	w := newWorldAs(t, call.Config{Stored: func(bucket string) (iam.Stored, bool) { m, known := measured[bucket]; return m, known }})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
 	for bucket, owner := range map[string]string{"photos": string(account), "diary": string(account), "lab": "physics"} {
@@ -64,7 +62,6 @@ func TestAccountInfoTellsWhatEachCallerMayDo(t *testing.T) {
 func TestAccountInfoOmitsBucketsThatMayHaveLostTheirRecords(t *testing.T) {
 	t.Parallel()
 	w := newWorldAs(t, call.Config{Forked: func() iam.Time { return iam.At(time.Date(2026, 2, 1, 0, 0, 0, 0, time.UTC)) }})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.mustJSON(w.root, "PUT", "/v1/buckets/recorded", `{"account":"`+string(account)+`"}`)
 	w.sent = http.Header{"X-Doorward-Buckets": {"older=2026-01-31T00:00:00Z,newer=2026-02-01T00:00:00Z,undated=,recorded=2026-03-01T00:00:00Z"}}
 	if got, want := w.bucketsInfo(w.root), "newer rw 0, older rw 0, recorded rw 0, undated rw 0"; got != want {

@@ -10,7 +10,6 @@ import (
 
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/minio"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // minioRow is a call of MinIO's admin API.
@@ -88,7 +87,7 @@ func (r *minioRow) statements(effect string) (all []string) {
 // same, who look at the same name from another account, or whose credentials have ended; and then with just its permissions.
 func TestMinIOsCallsKeepIAMsLaws(t *testing.T) {
 	t.Parallel()
-	w, _ := auditedAt(t, wire.FeatureLevel)
+	w, _ := audited(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)
 	alice, chief, gone := w.user("alice"), w.user("chief", allow("*", "*")), w.user("gone", allow("*", "*"))
 	nobody := w.user("nobody", allow("admin:* s3:*", "*"))

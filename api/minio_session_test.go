@@ -10,7 +10,6 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/nodeapi"
-	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
 
@@ -19,7 +18,6 @@ import (
 func TestMinIOTellsNothingOfSessionsElsewhere(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	session := func(of credentials) string {
 		return w.must(of, "GetSessionToken").text("AccessKeyId")
 	}
@@ -82,8 +80,7 @@ func TestTokensThatMinIOsConsolesRead(t *testing.T) {
 		{"an older node", 9, fleet{newer}, "AssumeRole", nil, false},
 		{"an older sidecar", wire.FeatureLevel, fleet{newer, older}, "AssumeRole", nil, false},
 	} {
-		w := newWorldAs(t, call.Config{Sidecars: row.fleet})
-		w.propose(iam.RaiseLevel{Level: row.level})
+		w := newWorldAt(t, row.level, call.Config{Sidecars: row.fleet})
 		given := sessionOf(w.must(w.user("ada"), row.action, row.params...))
 		if read := strings.Count(given.token, ".") == 2; read != row.read {
 			t.Errorf("%s: the token is %s", row.name, given.token)
@@ -110,7 +107,6 @@ func TestSignInsDoNotWaitForAllNodes(t *testing.T) {
 	t.Parallel()
 	times := 0
 	w := newWorldAs(t, call.Config{Sidecars: counted{fleet{{Connected: true, Witnesses: true}}, &times}})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	ada := w.user("ada")
 	for _, want := range []int{1, 2} {
 		for range 3 {
@@ -145,7 +141,6 @@ func TestAPolicyWithoutStatementsAllowsNothing(t *testing.T) {
 func TestPeopleOfADirectoryInMinIOsConsoles(t *testing.T) {
 	t.Parallel()
 	w := newWorldAs(t, call.Config{Directories: inFirst(people{"ann": {DN: "uid=ann", Name: "ann", Policies: []string{"auditor"}}})})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	ann := w.signIn("ann")
 	if strings.Count(ann.token, ".") != 2 {
 		t.Errorf("the token is %s", ann.token)

@@ -16,7 +16,6 @@ import (
 	"github.com/doorward/doorward/api/minio"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // admin makes a call of MinIO's admin API as its clients do. Bodies that are no text are
@@ -186,7 +185,6 @@ func TestReplacedPoliciesDoNotCount(t *testing.T) {
 func TestWhatHasEndedStaysSo(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	for _, row := range []struct {
 		call, also string
 		body       any

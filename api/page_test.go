@@ -71,7 +71,6 @@ func TestAPageCostsWhatItShows(t *testing.T) {
 func TestEachAccountListsItsOwn(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	operator, other := w.root, w.tenant("ann", allow("*", "*"))
 	for _, name := range []string{"ann", "Zoe", "mia", "bob"} {
 		user := w.user(name, allow("*", "*"))

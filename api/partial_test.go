@@ -44,7 +44,7 @@ func TestAnInterruptedCallReportsItsProgressAndCanBeRepeated(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
-			w := changing(t)
+			w := newWorld(t)
 			call, finished := row.prepare(w)
 			w.failSecondCommand()
 			a := call()

@@ -22,7 +22,6 @@ type town struct {
 
 func newSharedTown(t *testing.T) town {
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"id":"111111111111","name":"physics"}`)
 	return town{w, credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}}
 }

@@ -31,10 +31,9 @@ func (w *world) wantPOSIX(situation, want string, callers ...credentials) {
 
 func TestPOSIXIDsComeFromTheDirectory(t *testing.T) {
 	t.Parallel()
-	d := newDirectoryWorld(t)
+	d := newDirectoryWorldAt(t, 11)
 	source := &iam.POSIXSource{UID: iam.DefaultUIDName, GID: iam.DefaultGIDName, Range: iam.POSIXRange{UIDs: iam.IDRange{Min: 10000, Max: 19999}, GIDs: iam.IDRange{Min: 100, Max: 100}}}
 	d.pass(max(0, time.Since(d.server.node.Now()))) // a user cannot be older than its entry
-	d.propose(iam.RaiseLevel{Level: 11})
 	d.configure(source)
 	early := sessionOf(d.login("alice"))
 	service := d.newServiceAccount(early)
@@ -127,7 +126,7 @@ func TestPOSIXIDsComeFromTheTokenWithinTheOperatorsRanges(t *testing.T) {
 
 func TestAnAccountsRangeBoundsEveryWayToSetPOSIXIDs(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	mia := w.tenant("mia", allow("*", "*"))
 	const root, inside, limited = `{"posix":{"uid":0,"gid":0}}`, `{"posix":{"uid":1000,"gid":1999}}`, `{"posix_range":{"uids":"1000-1999"}}`
 	w.mustJSON(mia, "POST", "/v1/users", `{"name":"ann","posix":{"uid":0,"gid":0}}`)

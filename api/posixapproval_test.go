@@ -18,7 +18,7 @@ func (w *world) wantApproved(situation string, account iam.AccountID, name strin
 
 func TestOnlyItsOwnPermissionApprovesPOSIXIDs(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	own := w.store.View().Store().Account
 	const first, second = `{"posix":{"uid":1001,"gid":100}}`, `{"posix":{"uid":1002,"gid":100}}`
 	clerk, admin := w.user("clerk", allow("iam:* doorward:Import doorward:ReadAudit doorward:ReadAccountAudit", "*")), w.user("admin", allow("*", "*"))
@@ -53,7 +53,7 @@ func TestOnlyItsOwnPermissionApprovesPOSIXIDs(t *testing.T) {
 
 func TestARestoreBringsADirectorysPOSIXIDsOnlyWithThePermission(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	own := w.store.View().Store().Account
 	const exception = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"},{"Effect":"Deny","Action":"doorward:SetUserPOSIX","Resource":"*"}]}`
 	clerk, admin := w.user("clerk", exception), w.user("admin", allow("*", "*"))
@@ -69,7 +69,7 @@ func TestARestoreBringsADirectorysPOSIXIDsOnlyWithThePermission(t *testing.T) {
 
 func TestATenantApprovesPOSIXIDsOnlyWithinItsRange(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	const tenant, ids = "111111111111", `{"posix":{"uid":1001,"gid":1001}}`
 	mia := w.tenant("mia", allow("*", "*"))
 	w.mustJSON(mia, "PATCH", "/v1/users/mia", ids)
@@ -85,8 +85,7 @@ func TestATenantApprovesPOSIXIDsOnlyWithinItsRange(t *testing.T) {
 
 func TestPOSIXIDsOfAnEarlierLevelAreNotApproved(t *testing.T) {
 	t.Parallel()
-	d := newDirectoryWorld(t)
-	d.propose(iam.RaiseLevel{Level: 12})
+	d := newDirectoryWorldAt(t, 12)
 	d.mustJSON(d.root, "POST", "/v1/users", `{"name":"ann","posix":{"uid":1001,"gid":100}}`)
 	d.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	d.wantApproved("after the upgrade", d.store.View().Store().Account, "ann", false)

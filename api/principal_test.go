@@ -99,7 +99,6 @@ func TestAUniqueIDIsWhoHasIt(t *testing.T) {
 func TestAPrincipalIsRememberedByItsID(t *testing.T) {
 	t.Parallel()
 	w := newBucketWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.NamedLevel})
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
 	carl := w.user("carl", allow("sts:AssumeRole s3:DeleteBucketPolicy s3:GetBucketPolicy", "*"))
 	reader := w.roleFor("reader", arnOf+"carl", "")
@@ -135,7 +134,6 @@ func TestAPrincipalIsRememberedByItsID(t *testing.T) {
 func TestWhoIsDeletedMeanwhileLeavesNoNameBehind(t *testing.T) {
 	t.Parallel()
 	w := newBucketWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.NamedLevel})
 	w.want(w.s3(w.root, "PUT", "/photos", ""), 200, "")
 	w.must(w.root, "CreateRole", "RoleName", "reader", "AssumeRolePolicyDocument", trustRoot)
 	for name, change := range map[string]func() answer{
@@ -165,7 +163,6 @@ func TestWhoIsDeletedMeanwhileLeavesNoNameBehind(t *testing.T) {
 func TestAnImportRemembersUsersThatItMakes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.NamedLevel})
 	_, a := w.imported(w.root, false, portable.Document{Format: portable.Format,
 		Roles: []portable.Role{{Name: "reader", Trust: `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"` + arnOf + `carl"},"Action":"sts:AssumeRole"}]}`}},
 		Users: []portable.User{{Name: "carl"}},
@@ -181,7 +178,6 @@ func TestAnImportRemembersUsersThatItMakes(t *testing.T) {
 func TestNobodyLearnsWhatBecameOfOthersUsers(t *testing.T) {
 	t.Parallel()
 	w := newBucketWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.NamedLevel})
 	operator := w.root
 	made := w.mustJSON(operator, "POST", "/v1/accounts", `{"id":"111111111111","name":"other"}`)
 	tenant := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}

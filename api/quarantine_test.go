@@ -6,6 +6,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -25,7 +26,7 @@ func (w *world) wantText(a answer, text string) {
 
 func TestMinIOsAPIDoesNotLiftAQuarantine(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	alice := w.user("alice", allow("*", "*"))
 	w.admins(w.root, "PUT", "add-user?accessKey=bob", object{"secretKey": "Leaked-Secret-1"})
 	app := w.mustJSON(alice, "POST", "/v1/service-accounts", "{}")["access_key_id"].(string)
@@ -41,7 +42,7 @@ func TestMinIOsAPIDoesNotLiftAQuarantine(t *testing.T) {
 
 func TestASecretThatWasReplacedBeforeTheQuarantineCountsAsLeaked(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.mustJSON(w.root, "POST", "/v1/users", `{"name":"bob","secret_key":"Leaked-Secret-1"}`)
 	w.mustJSON(w.root, "PUT", "/v1/users/bob/secret-key", `{"secret_key":"Second-Secret-2"}`)
 	w.mustJSON(w.root, "POST", "/v1/access-keys/bob/quarantine", "{}")
@@ -52,7 +53,7 @@ func TestASecretThatWasReplacedBeforeTheQuarantineCountsAsLeaked(t *testing.T) {
 
 func TestARestoreFromBeforeTheLeakKeepsTheQuarantine(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	alice := w.user("alice", allow("s3:*", "*"))
 	backup := w.withMAC(w.backup("user/alice"))
 	w.mustJSON(w.root, "POST", "/v1/access-keys/"+alice.id+"/quarantine", "{}")
@@ -67,8 +68,7 @@ func TestARestoreFromBeforeTheLeakKeepsTheQuarantine(t *testing.T) {
 
 func TestQuarantineBeforeTheUpgradeIsComplete(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AncestryLevel})
+	w := newWorldAt(t, iam.AncestryLevel, call.Config{})
 	alice := w.user("alice", allow("*", "*"))
 	w.mustJSON(alice, "POST", "/v1/scim/token", "")
 	a := w.json(w.root, "POST", "/v1/access-keys/"+alice.id+"/quarantine", "{}")
@@ -85,7 +85,7 @@ func TestQuarantineBeforeTheUpgradeIsComplete(t *testing.T) {
 
 func TestAnAccountRetainsTheNewestLeakedSecrets(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	account := w.store.View().Store().Account
 	var older []iam.LeakedSecret
 	for i := range iam.MaxLeakedSecrets {

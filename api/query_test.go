@@ -144,7 +144,7 @@ func TestAnUncertainWriteIsUnavailableAndSafeToRepeat(t *testing.T) {
 	if again.text("UserName") != "alice" || w.store.View().Len(iam.TableUsers) != before {
 		t.Errorf("the repeated call: %s", again.body)
 	}
-	w.want(w.call(w.root, "CreateUser", "UserName", "alice", "Path", "/eng/"), 409, "EntityAlreadyExists")
+	w.want(w.call(w.root, "CreateUser", "UserName", "alice", "Path", "/eng/"), 400, "IdempotentParameterMismatch")
 	first, second := w.key("alice"), w.key("alice")
 	if first.id == second.id {
 		t.Error("two calls with one invocation id share an access key")

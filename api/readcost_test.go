@@ -12,7 +12,6 @@ import (
 	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state/topic"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // counting counts the items of a sequence that are read.
@@ -46,7 +45,7 @@ func (c *countedHistory) Select(ctx context.Context, before iam.Index, q topic.Q
 func TestAListReadsOnlyWhatItCanShow(t *testing.T) {
 	t.Parallel()
 	const others = 100
-	w, _ := auditedAt(t, wire.FeatureLevel)
+	w, _ := audited(t)
 	tenant := w.tenant("ann", allow("*", "*"))
 	for n := range others {
 		w.must(w.root, "CreateUser", "UserName", fmt.Sprint("user", n))
@@ -73,7 +72,7 @@ func TestAListReadsOnlyWhatItCanShow(t *testing.T) {
 func TestAListOfOldChangesSkipsTheNewOnes(t *testing.T) {
 	t.Parallel()
 	const later = 200
-	w, _ := auditedAt(t, wire.FeatureLevel)
+	w, _ := audited(t)
 	w.must(w.root, "CreateUser", "UserName", "early")
 	created := w.mustJSON(w.root, "GET", "/v1/history", "")["changes"].([]any)[0].(map[string]any)["time"].(string)
 	w.pass(time.Hour)

@@ -10,7 +10,7 @@ import (
 
 func TestAnErrorHasItsReasonWhateverTheNames(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	const attached, versioned = "arn:aws:iam::000000000000:policy/versions", "arn:aws:iam::000000000000:policy/attached"
 	document := allow("s3:GetObject", "*")
 	tenant := w.withAccount("physics")
@@ -40,7 +40,7 @@ func TestAnErrorHasItsReasonWhateverTheNames(t *testing.T) {
 
 func TestAValidationErrorNamesItsPlace(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	const misspelled = "{\"Version\":\"2012-10-17\",\n\"Statement\":[{\"Effect\":\"line 9, column 9\"}]}"
 	for want, a := range map[string]answer{
 		"UserName ":          w.call(w.root, "CreateUser", "UserName", "path is invalid"),

@@ -69,7 +69,7 @@ func (w *world) forget() { w.store.past = nil }
 
 func TestAUserComesBackFromABackup(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	former := w.encryptWith(seal.NewRoot())
 	key, service := w.alice()
 	w.mustJSON(w.root, "PUT", "/v1/users/alice/limits", `{"requests_per_second":5}`)
@@ -104,7 +104,7 @@ func TestAUserComesBackFromABackup(t *testing.T) {
 // TestKeysOfAUserWhoIsThereStayAsTheyAre restores what a user may do, and not what has ended.
 func TestKeysOfAUserWhoIsThereStayAsTheyAre(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	kept := w.backup("user/alice")
 	w.must(w.root, "DeleteAccessKey", "UserName", "alice", "AccessKeyId", key.id)
@@ -160,7 +160,7 @@ func TestWhatABackupMeansIsStillThere(t *testing.T) {
 		}},
 	} {
 		t.Run(name, func(t *testing.T) {
-			w := changing(t)
+			w := newWorld(t)
 			w.alice()
 			w.must(w.root, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument", trust)
 			w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "photos", Account: account}})
@@ -181,7 +181,7 @@ func TestWhatABackupMeansIsStillThere(t *testing.T) {
 // TestNobodyGainsByABackup has callers with a part of the permissions, and records that no backup has.
 func TestNobodyGainsByABackup(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.alice()
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
@@ -238,7 +238,7 @@ func readRecords(t testing.TB, from v1.BackupRecords) []iam.Changed {
 // TestPoliciesAndBucketsComeBackFromABackup restores what was changed, and what is gone.
 func TestPoliciesAndBucketsComeBackFromABackup(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "reports", "PolicyDocument", allow("s3:GetObject", "arn:aws:s3:::reports/*")).text("Arn")
 	document := `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:root"},"Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"}]}`
 	w.propose(iam.PutBucket{Bucket: iam.Bucket{Name: "photos", Account: account, Policy: document}})
@@ -268,7 +268,7 @@ func TestPoliciesAndBucketsComeBackFromABackup(t *testing.T) {
 // TestABackupLetsNobodyIntoARole has a clerk of users bring records of somebody who signs in as a role.
 func TestABackupLetsNobodyIntoARole(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	const trust = `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"000000000000"}}}`
 	physics := w.withAccount("physics")
 	w.must(w.root, "CreateRole", "RoleName", "admin", "AssumeRolePolicyDocument", trust)
@@ -295,7 +295,7 @@ func TestABackupLetsNobodyIntoARole(t *testing.T) {
 // TestWhatWasChangedComesBackFromABackup compares whole records.
 func TestWhatWasChangedComesBackFromABackup(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.alice()
 	w.user("ann")
 	w.roleFor("admin", arnOf+"ann", "", allow("s3:*", "*"))

@@ -4,6 +4,7 @@ import (
 	"net/http"
 	"testing"
 
+	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -34,7 +35,6 @@ func TestOnlyTheSameRequestIsARetry(t *testing.T) {
 				}
 				return w.json(w.root, r.method, r.path, r.body)
 			}
-			w.propose(iam.RaiseLevel{Level: iam.ClientTokenLevel})
 			w.sent = http.Header{"X-Doorward-Request": {"job-42"}}
 			first := send(row.first)
 			after := w.store.View().Sum()
@@ -60,7 +60,6 @@ func TestARetryIsTheSameRequestInOtherBytes(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
 	w.user("alice")
-	w.propose(iam.RaiseLevel{Level: iam.ClientTokenLevel})
 	w.sent = http.Header{"X-Doorward-Request": {"job-42"}}
 	w.mustJSON(w.root, "PATCH", "/v1/users/alice", `{"status":"Inactive","posix":{"uid":1,"gid":2}}`)
 	w.pass(1e9)
@@ -70,7 +69,7 @@ func TestARetryIsTheSameRequestInOtherBytes(t *testing.T) {
 // TestAStoreThatIsBeingUpgradedDoesAnotherRequest: nodes of older builds cannot refuse it.
 func TestAStoreThatIsBeingUpgradedDoesAnotherRequest(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
+	w := newWorldAt(t, iam.ClientTokenLevel-1, call.Config{})
 	w.user("alice")
 	w.sent = http.Header{"X-Doorward-Request": {"job-42"}}
 	w.mustJSON(w.root, "PATCH", "/v1/users/alice", `{"status":"Active"}`)

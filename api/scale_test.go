@@ -16,7 +16,6 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/access"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/subprocess"
 )
 
@@ -98,7 +97,6 @@ func TestUsersWithTheSameGroupsAreEvaluatedOnce(t *testing.T) {
 		return
 	}
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.putGroup("staff", allow("s3:GetObject", "arn:aws:s3:::photos/public/*"))
 	for n := range 10 {
 		w.putGroup(fmt.Sprint("team-", n), allow("s3:*", fmt.Sprintf("arn:aws:s3:::team-%d-*", n)))
@@ -291,7 +289,6 @@ func TestUndoSearchesAllIDsAtOnce(t *testing.T) {
 		return
 	}
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	undo := func(ids int) answer {
 		var in v1.ChangesToUndo
 		for n := range ids {
@@ -314,7 +311,6 @@ func TestUndoSearchesAllIDsAtOnce(t *testing.T) {
 func TestABriefHistoryAbridgesAnImport(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	var d portable.Document
 	for n := range 100 {
 		d.Users = append(d.Users, portable.User{Name: fmt.Sprint("user-", n)})

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 func (p *pushed) setActive(id string, active bool) object {
@@ -59,7 +58,6 @@ func TestSessionsEndWhoseBeginningIsForgotten(t *testing.T) {
 func TestWhoIsDisabledStaysOutWithoutAToken(t *testing.T) {
 	t.Parallel()
 	s := newPeopleWorld(t)
-	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
 	p.setActive(p.push("ann", "ann"), false)
 	s.mustJSON(s.root, "DELETE", "/v1/users/scim?cascade=true", "")

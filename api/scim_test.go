@@ -12,8 +12,6 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
-	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // pushed is an account to which an identity provider pushes.
@@ -24,7 +22,6 @@ type pushed struct {
 
 func newPushed(t *testing.T) *pushed {
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	return &pushed{w, w.mustJSON(w.root, "POST", "/v1/scim/token", "")["token"].(string)}
 }
 
@@ -307,7 +304,6 @@ func TestWhoLeavesLosesEverything(t *testing.T) {
 func TestPeopleWhoLeaveCannotSignIn(t *testing.T) {
 	t.Parallel()
 	s := newPeopleWorld(t)
-	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
 	signIn := func(subject string) answer {
 		now := s.now()
@@ -342,7 +338,6 @@ func TestPeopleWhoLeaveCannotSignIn(t *testing.T) {
 func TestTokensOfDeletedPeopleAreRefused(t *testing.T) {
 	t.Parallel()
 	s := newPeopleWorld(t)
-	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	s.world.must(s.root, "CreateRole", "RoleName", "named", "AssumeRolePolicyDocument",
 		`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"Federated":"`+s.arn+`"},"Action":["sts:AssumeRoleWithWebIdentity","sts:SetSourceIdentity"]}]}`)
 	s.world.must(s.root, "AttachRolePolicy", "RoleName", "named", "PolicyArn", "arn:aws:iam::aws:policy/auditor")
@@ -390,7 +385,6 @@ func TestTokensOfDeletedPeopleAreRefused(t *testing.T) {
 func TestWhoLeavesWhileSigningInGetsNothing(t *testing.T) {
 	t.Parallel()
 	s := newPeopleWorld(t)
-	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
 	now := s.now()
 	token := s.idp.token(fmt.Sprintf(`{"iss":%q,"sub":"ann","aud":"console","exp":%d,"iat":%d,"groups":["staff"]}`, example, now.Add(time.Hour).Unix(), now.Unix()))

@@ -49,7 +49,6 @@ func TestSearchFindsWhatListsShow(t *testing.T) {
 func TestASearchSaysWhereItStopped(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
 	w.members("staff", mostRead+5)
 	w.repeat(mostRead+5, func(i int) iam.Command {
@@ -89,7 +88,6 @@ func TestASearchSaysWhereItStopped(t *testing.T) {
 func TestEachListOfASearchHasItsMarker(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	for _, name := range []string{"twin-a", "twin-b"} {
 		w.user(name)
 		w.roleFor(name, arnOf+name, "")

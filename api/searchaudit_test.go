@@ -9,14 +9,12 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/audit"
-	"github.com/doorward/doorward/iam"
 )
 
 // TestTheLogIsSearchedFromItsEnd pages back through each search, and compares with a look at every record.
 func TestTheLogIsSearchedFromItsEnd(t *testing.T) {
 	t.Parallel()
 	w, dir := audited(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	bob := w.user("bob", allow("iam:GetUser", "*"))
 	for n := range 12 {

@@ -19,7 +19,6 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // This test has callers with random policies make up to three permitted calls, and then asks
@@ -323,7 +322,6 @@ func TestNoSequenceOfPermittedCallsGivesARight(t *testing.T) {
 	rapid.Check(t, func(rt *rapid.T) {
 		w := newWorldAs(t, call.Config{Cluster: tokens{}})
 		defer w.http.Close()
-		w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 		w.must(w.root, "CreateGroup", "GroupName", "gang")
 		w.must(w.root, "PutGroupPolicy", "GroupName", "gang", "PolicyName", "p", "PolicyDocument", allow("s3:*", "arn:aws:s3:::other/*"))
 		w.mustJSON(w.user("chief", allow("*", "*")), "POST", "/v1/service-accounts",

@@ -4,8 +4,6 @@ import (
 	"fmt"
 	"strings"
 	"testing"
-
-	"github.com/doorward/doorward/iam"
 )
 
 // TestServiceAccountsOfOthers holds what administrators see and do without and with the
@@ -109,7 +107,6 @@ func TestServiceAccountsOfOthersAreWorthAnAccessKey(t *testing.T) {
 func TestEveryLevelAllowsWhatNeedsNoPermission(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	free := func(allowed bool) {
 		t.Helper()

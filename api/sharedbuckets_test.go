@@ -4,6 +4,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
@@ -11,8 +12,7 @@ import (
 // TestOnlyTheOperatorEndsSharedBuckets: it is the operator's word that all buckets of tenants are assigned.
 func TestOnlyTheOperatorEndsSharedBuckets(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
+	w := newWorldAt(t, iam.AccountLevel, call.Config{})
 	tenant := w.tenant("ada", allow("*", "*"))
 	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	if a := w.json(tenant, "DELETE", "/v1/shared-buckets", ""); a.code != "AccessDenied" || !w.store.View().Has(iam.FlagSharedBuckets) {

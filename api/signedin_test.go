@@ -27,8 +27,12 @@ const example = "https://idp.example.com"
 
 func newPeopleWorld(t *testing.T) *signInWorld {
 	t.Helper()
-	s := newSignInWorld(t)
-	s.propose(iam.RaiseLevel{Level: iam.PersonLevel})
+	return newPeopleWorldAt(t, wire.FeatureLevel)
+}
+
+func newPeopleWorldAt(t *testing.T, level uint16) *signInWorld {
+	t.Helper()
+	s := newSignInWorldAt(t, level)
 	s.must(s.root, "AttachRolePolicy", "RoleName", "staff", "PolicyArn", "arn:aws:iam::aws:policy/auditor")
 	return s
 }
@@ -63,6 +67,19 @@ func (s *signInWorld) review() {
 	}
 }
 
+// At the older version, the first service account creates the shadow user. At the current one, the sign-in does.
+func TestARejectedServiceAccountLeavesNoUser(t *testing.T) {
+	t.Parallel()
+	for level, want := range map[uint16]int{iam.PersonLevel: 0, wire.FeatureLevel: 1} {
+		s := newPeopleWorldAt(t, level)
+		ann := s.signInAs(example, "1", "ann", "staff")
+		s.want(s.json(ann, "POST", "/v1/service-accounts", `{"access_key_id":"`+s.root.id+`","secret_access_key":"Battery-Staple-1"}`), 409, "EntityAlreadyExists")
+		if users := s.mustJSON(s.root, "GET", "/v1/users", "")["users"].([]any); len(users) != want {
+			t.Errorf("cluster version %d: the users are %v, want %d", level, users, want)
+		}
+	}
+}
+
 // TestServiceAccountsOfPeopleHaveTheirRole: at every request, as it is then.
 func TestServiceAccountsOfPeopleHaveTheirRole(t *testing.T) {
 	t.Parallel()
@@ -70,10 +87,6 @@ func TestServiceAccountsOfPeopleHaveTheirRole(t *testing.T) {
 	ann := s.signInAs(example, "1", "ann", "staff")
 	if s.mustJSON(ann, "GET", "/v1/caller", "")["service_accounts"] != true {
 		t.Error("the console does not know that she may make keys")
-	}
-	s.want(s.json(ann, "POST", "/v1/service-accounts", `{"access_key_id":"`+s.root.id+`","secret_access_key":"Battery-Staple-1"}`), 409, "EntityAlreadyExists")
-	if users := s.mustJSON(s.root, "GET", "/v1/users", "")["users"].([]any); len(users) > 0 {
-		t.Errorf("a service account that was refused leaves %v", users)
 	}
 	program := s.program(ann)
 	s.must(program, "ListUsers")
@@ -315,7 +328,7 @@ func TestAdministratorsSeePeopleOfProviders(t *testing.T) {
 func TestADenyAboutAPersonHoldsForServiceAccounts(t *testing.T) {
 	t.Parallel()
 	for _, who := range []string{`"aws:SourceIdentity":"idp.example.com:1"`, `"aws:FederatedProvider":"arn:aws:iam::000000000000:oidc-provider/idp.example.com"`} {
-		s := newPeopleWorld(t)
+		s := newPeopleWorldAt(t, iam.PersonLevel)
 		s.must(s.root, "PutRolePolicy", "RoleName", "staff", "PolicyName", "photos", "PolicyDocument",
 			`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["s3:*","sts:AssumeRole"],"Resource":"*"},{"Effect":"Deny","Action":["iam:ListUsers","s3:*"],"Resource":"*","Condition":{"StringEquals":{`+who+`}}}]}`)
 		next := s.must(s.root, "CreateRole", "RoleName", "next", "AssumeRolePolicyDocument",
@@ -348,7 +361,6 @@ func TestADenyAboutAPersonHoldsForServiceAccounts(t *testing.T) {
 func TestAPersonKeepsItsLimits(t *testing.T) {
 	t.Parallel()
 	s := newPeopleWorld(t)
-	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	s.program(s.signInAs(example, "1", "ann", "staff"))
 	user := "/v1/users/" + s.owner()["name"].(string)
 	s.mustJSON(s.root, "PUT", user+"/limits", `{"requests_per_second":5}`)

@@ -17,8 +17,7 @@ func TestAReloadDestroysNothingDuringAnUpgrade(t *testing.T) {
 		}
 	}
 	load("first", names...)
-	w := newWorldAs(t, call.Config{Directories: inFirst(directory)})
-	w.propose(iam.RaiseLevel{Level: iam.SuspensionLevel - 1})
+	w := newWorldAt(t, iam.SuspensionLevel-1, call.Config{Directories: inFirst(directory)})
 	var programs []credentials
 	for _, name := range names {
 		made := w.mustJSON(w.signIn(name), "POST", "/v1/service-accounts", `{}`)

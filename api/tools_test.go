@@ -480,7 +480,6 @@ func TestTheCredentialReport(t *testing.T) {
 func TestTagsAsAWSTakesThem(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: 5})
 	long := strings.Repeat("é", 256)
 	w.must(w.root, "CreateUser", "UserName", "bob", "Tags.member.1.Key", strings.Repeat("ü", 128), "Tags.member.1.Value", long)
 	w.want(w.call(w.root, "TagUser", "UserName", "bob", "Tags.member.1.Key", "AWS:team", "Tags.member.1.Value", "v"), 400, "InvalidInput")
@@ -567,7 +566,6 @@ func TestDefaultsThatSDKsLeaveOut(t *testing.T) {
 func TestTheSimulatorNamesOrganizations(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	arn := w.must(mia, "GetUser").text("Arn")
 	ask := func(action string) answer {

@@ -9,14 +9,12 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/summary"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 func TestReplayOfAGrantToAWebIdentitySession(t *testing.T) {
 	t.Parallel()
 	idp, w := newIdentityProvider(t), &trafficWorld{table: summary.NewTable(1)}
 	w.world = newWorldAs(t, call.Config{Identity: idp.verifier(), AccessSummary: w, Activity: &lately{uses: map[string]map[string]iam.Day{}}})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	provider := w.must(w.root, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "app").text("OpenIDConnectProviderArn")
 	federated := `"Principal":{"Federated":"` + provider + `"}`
 	role := w.must(w.root, "CreateRole", "RoleName", "staff", "AssumeRolePolicyDocument",

@@ -17,7 +17,6 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/summary"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // trafficWorld is a store with the recorder of one sidecar.
@@ -35,7 +34,6 @@ type trafficWorld struct {
 func newTrafficWorld(t *testing.T) *trafficWorld {
 	w := &trafficWorld{table: summary.NewTable(1)}
 	w.world = newWorldAs(t, call.Config{AccessSummary: w, Activity: &lately{uses: map[string]map[string]iam.Day{}}})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	return w
 }
 

@@ -10,7 +10,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/ldap"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // amid has others do something before the next command takes effect.
@@ -20,7 +19,6 @@ func (w *world) amid(others func()) { w.store.gate = func() { w.store.gate = nil
 func TestARecordKeepsWhatOthersChange(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 
 	w.user("ann")
 	w.mustJSON(w.root, "PUT", "/v1/users/ann/secret-key", `{"secret_key":"Correct-Horse-7"}`)
@@ -50,7 +48,6 @@ func TestARecordKeepsWhatOthersChange(t *testing.T) {
 func TestACommandThatIsGuardedAgainKeepsWhatOthersChange(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	ann := w.user("ann", administrator)
 	w.amid(func() {
 		w.must(w.root, "PutUserPolicy", "UserName", "ann", "PolicyName", "more", "PolicyDocument", administrator)
@@ -67,7 +64,6 @@ func TestACommandThatIsGuardedAgainKeepsWhatOthersChange(t *testing.T) {
 func TestASignInKeepsWhatTheProviderChanges(t *testing.T) {
 	t.Parallel()
 	s := newPeopleWorld(t)
-	s.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
 	id, now := p.push("ann", "an object id"), s.now()
 	token := s.idp.token(fmt.Sprintf(`{"iss":%q,"sub":"ann","oid":"an object id","aud":"console","exp":%d,"iat":%d,"groups":["staff"]}`, example, now.Add(time.Hour).Unix(), now.Unix()))
@@ -92,8 +88,7 @@ func TestASignInKeepsWhatTheProviderChanges(t *testing.T) {
 // TestAProviderKeepsHowSomebodySignsIn changes somebody in the moment of the first sign-in.
 func TestAProviderKeepsHowSomebodySignsIn(t *testing.T) {
 	t.Parallel()
-	s := newPeopleWorld(t)
-	s.propose(iam.RaiseLevel{Level: iam.AncestryLevel - 1})
+	s := newPeopleWorldAt(t, iam.AncestryLevel-1)
 	p := &pushed{s.world, s.mustJSON(s.root, "POST", "/v1/scim/token", "")["token"].(string)}
 	id, now := p.push("ann", "an object id"), s.now()
 	token := s.idp.token(fmt.Sprintf(`{"iss":%q,"sub":"ann","oid":"an object id","aud":"console","exp":%d,"iat":%d,"groups":["staff"]}`, example, now.Add(time.Hour).Unix(), now.Unix()))
@@ -244,7 +239,6 @@ func TestWhoWasDeletedDoesNotComeBack(t *testing.T) {
 func TestWhoIsRevokedAtTheSameMomentChangesNothing(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	n := 0
 	for name, revoke := range map[string]func(user string, c credentials){
 		"deleted": func(user string, c credentials) {

@@ -9,7 +9,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 func TestOnlyCallersWhoCanDescribeTheClusterSeeNodesInErrors(t *testing.T) {
@@ -22,7 +21,6 @@ func TestOnlyCallersWhoCanDescribeTheClusterSeeNodesInErrors(t *testing.T) {
 	} {
 		var stale error
 		w := newWorldAs(t, call.Config{Stale: func() error { return stale }})
-		w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 		callers := map[string]credentials{
 			"root": w.root, "operator": w.user("ada", administrator), "user": w.user("bob", allow("iam:*", "*")), "tenant": w.tenant("pia", administrator),
 		}
@@ -59,7 +57,6 @@ func TestCallersAreNotRejectedBeforeTheStoreIsCreated(t *testing.T) {
 func TestOnlyCallersWhoCanDescribeTheClusterSeeSilentNodes(t *testing.T) {
 	t.Parallel()
 	w := newWorldAs(t, call.Config{Sidecars: &watched{behind: true}})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	for by, want := range map[credentials]string{w.root: "n3", w.tenant("pia", administrator): "(hidden)"} {
 		w.must(by, "CreateUser", "UserName", "leaver")
 		if got := w.must(by, "DeleteUser", "UserName", "leaver").header.Get("X-Doorward-Silent"); got != want {

@@ -8,7 +8,7 @@ import (
 func TestUndoRestoresAnEntityWhoseNameWasReused(t *testing.T) {
 	t.Parallel()
 	for kind, more := range map[string][]string{"User": nil, "Group": nil, "Role": {"AssumeRolePolicyDocument", trustIn(home + "root")}} {
-		w := changing(t)
+		w := newWorld(t)
 		name := []string{kind + "Name", "backup"}
 		id := func() string { return w.must(w.root, "Get"+kind, name...).text(kind + "Id") }
 		w.must(w.root, "Create"+kind, append(name, more...)...)
@@ -34,7 +34,7 @@ func TestUndoRestoresAnEntityWhoseNameWasReused(t *testing.T) {
 
 func TestTheCredentialsOfAReusedNameFollowTheUndo(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	first := len(w.store.past)
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")

@@ -11,7 +11,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // undoWith sends an undo that has to be answered with 200.
@@ -97,7 +96,7 @@ func TestUndoRestoresARetiredSecretAsDisabled(t *testing.T) {
 	} {
 		t.Run(name, func(t *testing.T) {
 			for _, enable := range []bool{false, true} {
-				w := changing(t)
+				w := newWorld(t)
 				key, service := w.alice()
 				by, changes, secret := retire(w, key, service)
 				done := w.undoWith(by, v1.ChangesToUndo{Changes: changes, EnableSecrets: enable})
@@ -122,7 +121,7 @@ func TestUndoRestoresARetiredSecretAsDisabled(t *testing.T) {
 
 func TestUndoOfARenameKeepsThePasswordWorking(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	password := w.setPassword("alice", "Battery-Staple-1")
 	w.must(w.root, "UpdateUser", "UserName", "alice", "NewUserName", "alicia")
@@ -137,7 +136,7 @@ func TestUndoOfARenameKeepsThePasswordWorking(t *testing.T) {
 // TestAReencryptedSecretIsNotAReplacedOne undoes a change of a key after the history was encrypted again, as for a new encryption key.
 func TestAReencryptedSecretIsNotAReplacedOne(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key := w.user("alice")
 	w.must(w.root, "UpdateAccessKey", "UserName", "alice", "AccessKeyId", key.id, "Status", "Inactive")
 	r := &w.store.past[len(w.store.past)-1].Changed[0]
@@ -155,7 +154,7 @@ func TestAReencryptedSecretIsNotAReplacedOne(t *testing.T) {
 
 func TestAnAuditorCannotRestoreARotatedSecret(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)
 	_, service := w.alice()
 	auditor := w.user("otto", allow("doorward:ReadAudit doorward:ReadAccountAudit iam:Get* iam:List*", "*"))
@@ -173,7 +172,7 @@ func TestUndoRestoresARetiredSCIMTokenAsDisabled(t *testing.T) {
 	t.Parallel()
 	for _, method := range []string{"POST", "DELETE"} {
 		for _, enable := range []bool{false, true} {
-			w := changing(t)
+			w := newWorld(t)
 			token := w.mustJSON(w.root, "POST", "/v1/scim/token", "")["token"].(string)
 			w.mustJSON(w.root, method, "/v1/scim/token", "")
 			w.undoWith(w.root, v1.ChangesToUndo{Changes: []string{w.newest()}, EnableSecrets: enable})
@@ -201,7 +200,6 @@ func TestUndoRevivesNoLink(t *testing.T) {
 		},
 	} {
 		w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
-		w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 		key, _ := w.alice()
 		id := w.mustJSON(key, "POST", "/v1/links", `{"resource":"s3://photos/a.jpg","seconds":3600}`)["access_key_id"].(string)
 		w.must(w.root, "UpdateUser", "UserName", "alice", "NewUserName", "alicia")
@@ -220,7 +218,7 @@ func TestUndoRevivesNoLink(t *testing.T) {
 
 func TestTheHistoryDescribesChangesOfCredentials(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	wantNewest := func(want string) {
 		t.Helper()

@@ -16,14 +16,6 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 )
 
-// changing is a world at the level at which changes can be taken back.
-func changing(t *testing.T) *world {
-	t.Helper()
-	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
-	return w
-}
-
 // newest returns the id of the newest change.
 func (w *world) newest() string {
 	w.t.Helper()
@@ -65,7 +57,7 @@ func (w *world) arnOf(c credentials) string { return w.call(c, "GetCallerIdentit
 
 func TestADeletedUserComesBackWithAllThatItHad(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	w.must(w.root, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument",
 		`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"},"Action":"sts:AssumeRole"}]}`)
@@ -107,7 +99,7 @@ func cutRequest(body string) string {
 // TestWhoTakesAChangeBackCouldHaveMadeIt has users undo who have a part of the permissions.
 func TestWhoTakesAChangeBackCouldHaveMadeIt(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.alice()
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
 	deleted := w.newest()
@@ -132,7 +124,7 @@ func TestWhoTakesAChangeBackCouldHaveMadeIt(t *testing.T) {
 
 func TestADelegateTakesNothingBackBeyondTheBoundary(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.user("alice")
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
 	delegate := w.user("delegate", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["doorward:ReadAccountAudit","iam:CreateAccessKey"],"Resource":"*"},
@@ -150,7 +142,7 @@ func TestADelegateTakesNothingBackBeyondTheBoundary(t *testing.T) {
 func TestTakingAMoveBackNeedsThePermissionOnBothARNs(t *testing.T) {
 	t.Parallel()
 	for _, move := range []struct{ parameter, value, arn string }{{"NewPath", "/guests/", "user/guests/ann"}, {"NewUserName", "anna", "user/admins/anna"}} {
-		w := changing(t)
+		w := newWorld(t)
 		reads, on := allow("doorward:ReadAccountAudit", "*"), func(arn string) string { return allow("iam:UpdateUser", "arn:aws:iam::*:"+arn) }
 		ofOld, ofNew, ofBoth := w.user("old", reads, on("user/admins/ann")), w.user("new", reads, on(move.arn)), w.user("both", reads, on("user/admins/ann"), on(move.arn))
 		w.must(w.root, "CreateUser", "UserName", "ann", "Path", "/admins/")
@@ -165,7 +157,7 @@ func TestTakingAMoveBackNeedsThePermissionOnBothARNs(t *testing.T) {
 // TestAKeyThatEndedForItselfStaysEnded deletes a key between the deletion of its user and another try to take that back.
 func TestAKeyThatEndedForItselfStaysEnded(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
 	deleted := w.newest()
@@ -181,7 +173,7 @@ func TestAKeyThatEndedForItselfStaysEnded(t *testing.T) {
 
 func TestAServiceAccountThatItsUserEndedIsTheUsersAffair(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	w.mustJSON(key, "DELETE", "/v1/service-accounts/"+service.id, "")
 	ended := w.newest()
@@ -197,7 +189,6 @@ func TestAServiceAccountThatItsUserEndedIsTheUsersAffair(t *testing.T) {
 func TestALinkThatEndedStaysEnded(t *testing.T) {
 	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	key, _ := w.alice()
 	w.mustJSON(key, "POST", "/v1/links", `{"resource":"s3://photos/a.jpg","seconds":3600}`)
 	link := string(w.store.past[len(w.store.past)-1].Changed[0].Is.ServiceAccount.Key)
@@ -214,7 +205,7 @@ func TestALinkThatEndedStaysEnded(t *testing.T) {
 // TestANamesakeGetsNoKey has another user take the name of the one whose key was deleted.
 func TestANamesakeGetsNoKey(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	old := w.user("alice")
 	w.must(w.root, "DeleteAccessKey", "UserName", "alice", "AccessKeyId", old.id)
 	ended := w.newest()
@@ -228,7 +219,7 @@ func TestANamesakeGetsNoKey(t *testing.T) {
 
 func TestWhatHasChangedSinceStaysOrIsInTheWay(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.alice()
 	w.must(w.root, "CreateGroup", "GroupName", "guests")
 	w.must(w.root, "RemoveUserFromGroup", "GroupName", "staff", "UserName", "alice")
@@ -256,7 +247,7 @@ func TestWhatHasChangedSinceStaysOrIsInTheWay(t *testing.T) {
 // TestTheHistoryTellsNoSecret reads all that is told of changes with secrets.
 func TestTheHistoryTellsNoSecret(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	w.mustJSON(w.root, "PUT", "/v1/users/alice/secret-key", `{"secret_key":"Battery-Staple"}`)
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
@@ -279,7 +270,7 @@ func TestTheHistoryTellsNoSecret(t *testing.T) {
 // TestAccountsSeeTheirOwnChanges has a tenant look for those of the operator.
 func TestAccountsSeeTheirOwnChanges(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
 	w.user("alice", allow("s3:*", "*"))
@@ -297,7 +288,7 @@ func TestAccountsSeeTheirOwnChanges(t *testing.T) {
 
 func TestSettingsAndPoliciesComeBack(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"groups_per_user":1}`)
 	low := w.newest()
 	arn := w.must(w.root, "CreatePolicy", "PolicyName", "reports", "PolicyDocument", allow("s3:GetObject", "arn:aws:s3:::reports/*")).text("Arn")
@@ -325,8 +316,7 @@ func TestSettingsAndPoliciesComeBack(t *testing.T) {
 
 func TestAChangeNeedsAllNodesToBeTakenBack(t *testing.T) {
 	t.Parallel()
-	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.LevelOf(iam.Restore{}) - 1})
+	w := newWorldAt(t, wire.LevelOf(iam.Restore{})-1, call.Config{})
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	w.want(w.undo(w.root, w.newest()), 503, "ServiceUnavailable")
 }
@@ -334,7 +324,7 @@ func TestAChangeNeedsAllNodesToBeTakenBack(t *testing.T) {
 // TestTheHistoryIsReadInPages follows the markers, also between changes of one moment.
 func TestTheHistoryIsReadInPages(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	for i := range 5 {
 		w.must(w.root, "CreateGroup", "GroupName", fmt.Sprint("g", i))
 		w.pass(24 * time.Hour)
@@ -366,7 +356,7 @@ func TestTheHistoryIsReadInPages(t *testing.T) {
 // TestManyUsersComeBackInParts takes back more than one entry of the log holds.
 func TestManyUsersComeBackInParts(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.must(w.root, "CreateGroup", "GroupName", "staff")
 	w.members("staff", 700)
 	var all iam.Batch
@@ -390,7 +380,7 @@ func TestManyUsersComeBackInParts(t *testing.T) {
 
 func TestASecretThatNoKeyOpensStaysAway(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	key, service := w.alice()
 	w.mustJSON(w.root, "DELETE", "/v1/users/alice?cascade=true", "")
 	for _, r := range w.store.past[len(w.store.past)-1].Changed {
@@ -409,7 +399,7 @@ func TestASecretThatNoKeyOpensStaysAway(t *testing.T) {
 // TestARoleThatComesBackTrustsNoNamesake has somebody else take the name of whom a deleted role trusted.
 func TestARoleThatComesBackTrustsNoNamesake(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.must(w.root, "CreateUser", "UserName", "alice")
 	w.must(w.root, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument",
 		`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"AWS":"arn:aws:iam::000000000000:user/alice"},"Action":"sts:AssumeRole"}]}`)
@@ -423,7 +413,7 @@ func TestARoleThatComesBackTrustsNoNamesake(t *testing.T) {
 // TestNobodyKeepsMoreThanAnEndAllows has an administrator for an hour take back that he was put out of a group.
 func TestNobodyKeepsMoreThanAnEndAllows(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	w.must(w.root, "CreateGroup", "GroupName", "admins")
 	w.must(w.root, "PutGroupPolicy", "GroupName", "admins", "PolicyName", "all", "PolicyDocument", allow("*", "*"))
 	mallory := w.user("mallory")
@@ -440,7 +430,7 @@ func TestNobodyKeepsMoreThanAnEndAllows(t *testing.T) {
 // TestWhatTheOperatorHasClosedStaysClosed has a tenant take back a provider and a public bucket.
 func TestWhatTheOperatorHasClosedStaysClosed(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant, of := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}, iam.AccountID(made["id"].(string))
 	w.propose(iam.CreateProvider{Provider: iam.Provider{Account: of, URL: "idp.example.org", ClientIDs: []string{"app"}}})
@@ -461,7 +451,7 @@ func TestWhatTheOperatorHasClosedStaysClosed(t *testing.T) {
 // TestTheOperatorHelpsATenant has the operator take back in an account what its administrator has done.
 func TestTheOperatorHelpsATenant(t *testing.T) {
 	t.Parallel()
-	w := changing(t)
+	w := newWorld(t)
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
 	w.must(tenant, "CreateUser", "UserName", "bob")
@@ -480,7 +470,7 @@ func TestTheOperatorHelpsATenant(t *testing.T) {
 // TestADeletedAccountComesBack deletes an account with all that one can have, and compares the whole state.
 func TestADeletedAccountComesBack(t *testing.T) {
 	t.Parallel()
-	w, _ := auditedAt(t, wire.FeatureLevel)
+	w, _ := audited(t)
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
 	tenant, id := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}, made["id"].(string)
 	w.must(tenant, "CreateUser", "UserName", "bob")

@@ -9,14 +9,12 @@ import (
 
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 const administratorARN = "arn:aws:iam::aws:policy/administrator"
 
 func newTemporary(t *testing.T) (w *world, at func(hours int) string) {
 	w = newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	began := w.now()
 	return w, func(hours int) string { return began.Add(time.Duration(hours) * time.Hour).Format(time.RFC3339) }
 }

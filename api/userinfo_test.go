@@ -11,7 +11,6 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	v1 "github.com/doorward/doorward/api/v1"
-	"github.com/doorward/doorward/iam"
 )
 
 // userInfoWorld has a provider whose ID tokens have no groups, with endpoints for UserInfo and sign-out.
@@ -22,7 +21,6 @@ type userInfoWorld struct {
 
 func newUserInfoWorld(t *testing.T) *userInfoWorld {
 	s := &userInfoWorld{signInWorld: newSignInWorld(t), info: `{"sub":"ann","groups":["staff"]}`}
-	s.propose(iam.RaiseLevel{Level: iam.SignInLevel})
 	s.claims = ""
 	others := s.idp.server.Config.Handler
 	s.idp.server.Config.Handler = http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
@@ -138,7 +136,6 @@ func TestSignOutAtTheProviderIsASetting(t *testing.T) {
 	}
 
 	without := newSignInWorld(t)
-	without.propose(iam.RaiseLevel{Level: iam.SignInLevel})
 	if a := without.json(without.root, "PUT", path, body); !strings.Contains(a.message, "end_session_endpoint") {
 		t.Errorf("a provider without sign-out: %d %s", a.status, a.body)
 	}

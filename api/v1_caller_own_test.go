@@ -8,7 +8,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestUsersSeeTheirOwnRefusedRequests, with the reason, and nobody else's.
@@ -103,7 +102,6 @@ func TestCallersAskAboutThemselvesAlone(t *testing.T) {
 func TestADisabledAccountIsSaidToItsOwn(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	mia := w.tenant("mia", allow("*", "*"))
 	session := sessionOf(w.must(mia, "GetSessionToken"))
 	w.mustJSON(w.root, "PATCH", "/v1/accounts/other", `{"status":"Inactive"}`)

@@ -31,7 +31,6 @@ func TestCallersAreToldWhoTheyAreAndWhatTheyMayAdminister(t *testing.T) {
 		t.Errorf("a user who may do something on some resources: %v", partial)
 	}
 	boss := w.user("boss", allow("*", "*"))
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	w.tenant("mia", allow("*", "*"))
 	w.sent = http.Header{call.AccountHeader: {"other"}}
 	if who, _ := permitted(boss); who["kind"] != "user" || who["user"] != nil || who["account"] != "111111111111" {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 )
@@ -55,7 +56,6 @@ func TestAUserGoesUnlessAPartOfItIsDenied(t *testing.T) {
 	w.must(w.root, "CreateAccessKey", "UserName", "u0")
 	w.must(w.root, "CreateGroup", "GroupName", "guests")
 	w.must(w.root, "TagUser", "UserName", "u0", "Tags.member.1.Key", "kept", "Tags.member.1.Value", "yes")
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.propose(iam.AddUserToGroup{User: iam.Ref{Account: account, Kind: iam.KindUser, Name: "u0"}, Group: iam.Ref{Account: account, Kind: iam.KindGroup, Name: "guests"}, SetExpires: true, Expires: iam.At(w.now().Add(time.Hour))})
 	w.propose(iam.CreateServiceAccount{ServiceAccount: iam.ServiceAccount{Key: "AKIASERVICE1", Account: account, Parent: "u0"}, Key: iam.AccessKey{ID: "AKIASERVICE1", Secret: iam.Sealed("s"), Owner: iam.Ref{Account: account, Kind: iam.KindServiceAccount, Name: "AKIASERVICE1"}}})
 	for i, denied := range []string{
@@ -98,7 +98,6 @@ const readonly = iam.ARN("arn:aws:iam::000000000000:policy/readonly")
 func TestManyAreChangedAtOnce(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.must(w.root, "CreateGroup", "GroupName", "people")
 	const many = 10_001
 	w.members("people", many)
@@ -143,9 +142,8 @@ func TestAPolicyIsDetachedFromEverybody(t *testing.T) {
 // from everybody, by a caller who may not take it from them.
 func TestAPolicyIsDetachedFromThoseAloneWhoWereAskedAbout(t *testing.T) {
 	t.Parallel()
-	for _, level := range []uint16{iam.ManyLevel - 1, iam.ManyLevel} {
-		w := newWorld(t)
-		w.propose(iam.RaiseLevel{Level: level})
+	for _, level := range []uint16{iam.ManyLevel - 1, wire.FeatureLevel} {
+		w := newWorldAt(t, level, call.Config{})
 		w.user("alice")
 		w.user("boss")
 		w.must(w.root, "AttachUserPolicy", "UserName", "alice", "PolicyArn", string(readonly))

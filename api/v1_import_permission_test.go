@@ -11,7 +11,6 @@ import (
 
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestAnImportTellsStrangersNothing has somebody who may only import ask about what is
@@ -200,7 +199,6 @@ func TestAnImportAsksWhatTheCallsAsk(t *testing.T) {
 func TestImportsGetNoPolicyOfOtherAccounts(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	w.must(w.root, "CreatePolicy", "PolicyName", "secret", "PolicyDocument", allow("s3:*", "*"))
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics","id":"111111111111"}`)
 	tenant := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}

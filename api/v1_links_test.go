@@ -10,7 +10,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/linkpath"
 )
 
@@ -51,7 +50,6 @@ func TestALinkIsAKeyForOneObject(t *testing.T) {
 func TestALinkStaysOne(t *testing.T) {
 	t.Parallel()
 	w := newWorldAs(t, call.Config{S3: "https://s3.example.org"})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	alice := w.user("alice", allow("s3:*", "*"))
 	id := w.mustJSON(alice, "POST", "/v1/links", `{"resource":"s3://photos/2026/","seconds":3600}`)["access_key_id"].(string)
 	for _, change := range []string{`{"policy":""}`, `{"policy":` + fmt.Sprintf("%q", allow("s3:*", "*")) + `}`, `{"name":"backup"}`} {

@@ -126,7 +126,7 @@ func TestAReviewTellsWhoGaveSomethingByMinIOsTools(t *testing.T) {
 // TestGrantorsLastAsLongAsTheirGrants reads no audit record, so the length of the audit log cannot matter.
 func TestGrantorsLastAsLongAsTheirGrants(t *testing.T) {
 	t.Parallel()
-	w, _ := auditedAt(t, wire.FeatureLevel)
+	w, _ := audited(t)
 	counted := &countedAudit{Auditor: w.server.node.Audit}
 	w.server.node.Audit = counted
 	expect := func(step string, want map[string]string) {

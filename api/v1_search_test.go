@@ -14,7 +14,6 @@ import (
 func TestListsAreSearched(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	w.user("Anna.Lee", allow("s3:*", "*"))
 	w.user("bob")
 	w.must(w.root, "CreateAccessKey", "UserName", "bob")
@@ -101,7 +100,6 @@ func TestASearchReadsSoManyRecordsAPage(t *testing.T) {
 func TestASearchTellsATenantNothingOfOthers(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
 	tenant := w.tenant("mia", allow("*", "*"))
 	w.repeat(mostRead+1, func(i int) iam.Command {
 		return iam.PutBucket{Bucket: iam.Bucket{Name: fmt.Sprintf("secret-%05d", i), Account: account}}

@@ -9,7 +9,6 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 func TestUsageHasTheStoredBytesOfEachDay(t *testing.T) {
@@ -29,7 +28,6 @@ func TestUsageHasTheStoredBytesOfEachDay(t *testing.T) {
 			}[d-first], nil
 		},
 	})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics","id":"111111111111"}`)
 	root := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
 	today, _ := time.Parse(time.RFC3339, w.mustJSON(w.root, "GET", "/v1/usage", "")["usage"].([]any)[0].(map[string]any)["time"].(string))

@@ -8,7 +8,6 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 func TestTheNameAndPasswordForm(t *testing.T) {
@@ -194,7 +193,6 @@ func TestWhoSignsWithAKeyThatEndsSoonIsTold(t *testing.T) {
 func TestANewSecretBeginsItsAgeAnew(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel}) // as nodes do once all know it
 	alice := w.user("alice")
 	w.mustJSON(w.root, "PUT", "/v1/users/alice/secret-key", `{"secret_key":"Battery-Staple"}`)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"key_max_age":7200}`)

@@ -11,7 +11,6 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/usagerows"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestTenantsSeeTheirOwnUsage, and of strangers in their buckets only the account.
@@ -27,7 +26,6 @@ func TestTenantsSeeTheirOwnUsage(t *testing.T) {
 			{Hour: q.From, Account: tenant, Bucket: "b", Kind: iam.UsageRead, Requests: 1},
 		}, []string{"node-2"}, nil
 	}})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics","id":"111111111111","limits":{"requests_per_second":7}}`)
 	root := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
 
@@ -82,7 +80,6 @@ func TestTenantsSeeTheirOwnUsage(t *testing.T) {
 func TestAccountsAreListedWhoseQuotasAreNearlyFull(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics","id":"111111111111","quotas":{"users":1},"limits":{"buckets":5}}`)
 	listed := func() int {
 		return len(w.mustJSON(w.root, "GET", "/v1/accounts?show=nearly-full", "")["accounts"].([]any))
@@ -119,7 +116,6 @@ func TestAccountsAreToldWhatTheyStore(t *testing.T) {
 		"inherited": {Account: former, Bytes: 1 << 40, Objects: 1, At: 9000}, "elsewhere": {Account: former, Bytes: 1 << 40, Objects: 1, At: 9000},
 	}
 	w := newWorldAs(t, call.Config{Stored: func(bucket string) (iam.Stored, bool) { m, known := measured[bucket]; return m, known }})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	made := w.mustJSON(w.root, "POST", "/v1/accounts", `{"name":"physics","id":"111111111111","limits":{"storage_bytes":1000}}`)
 	root := credentials{made["access_key_id"].(string), made["secret_access_key"].(string), ""}
 	for _, name := range []string{"raw", "plots", "inherited", "unheard-of"} {

@@ -77,10 +77,10 @@ func TestATenantsProviderIsNotAskedForTheTenant(t *testing.T) {
 		dialled++
 		return nil, errors.New("connection refused by " + address)
 	}}
-	w := newWorldAs(t, call.Config{Identity: refuses})
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
+	w := newWorldAt(t, iam.PendingLevel-1, call.Config{Identity: refuses}) // a later provider is pending, and not contacted at all
 	mia := w.tenant("mia", allow("*", "*"))
 	made := w.must(mia, "CreateOpenIDConnectProvider", "Url", "https://10.0.0.7:9200", "ClientIDList.member.1", "app")
+	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	list := func(by credentials) string { return w.json(by, "GET", "/v1/identity-providers", "").body }
 	if told := list(mia); dialled != 0 || !strings.Contains(told, "10.0.0.7") || strings.Contains(told, "problem") {
 		t.Errorf("connected %d times, and told %s", dialled, told)
@@ -113,8 +113,7 @@ func TestATenantsProviderWaitsForTheOperator(t *testing.T) {
 		dialled++
 		return dial(ctx, network, address)
 	}
-	w := newWorldAs(t, call.Config{Identity: verifier})
-	w.propose(iam.RaiseLevel{Level: iam.AccountLevel})
+	w := newWorldAt(t, iam.AccountLevel, call.Config{Identity: verifier})
 	mia := w.tenant("mia", allow("*", "*"))
 	register := func() (provider, role string) {
 		provider = w.must(mia, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "app").text("OpenIDConnectProviderArn")
@@ -268,7 +267,6 @@ func TestTwoPeopleWithOneSessionNameAreToldApart(t *testing.T) {
 	idp := newIdentityProvider(t)
 	w, dir := audited(t)
 	w.server.node.Identity = idp.verifier()
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	provider := w.must(w.root, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "app").text("OpenIDConnectProviderArn")
 	role := w.must(w.root, "CreateRole", "RoleName", "staff", "AssumeRolePolicyDocument",
 		`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"Federated":"`+provider+`"},"Action":"sts:AssumeRoleWithWebIdentity"}]}`).text("Arn")
@@ -304,7 +302,6 @@ func TestPoliciesKnowTheIdentityProvider(t *testing.T) {
 	t.Parallel()
 	idp := newIdentityProvider(t)
 	w := newWorldAs(t, call.Config{Identity: idp.verifier()})
-	w.propose(iam.RaiseLevel{Level: wire.FeatureLevel})
 	provider := w.must(w.root, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "app").text("OpenIDConnectProviderArn")
 	role := func(name, trusts string) string {
 		arn := w.must(w.root, "CreateRole", "RoleName", name, "AssumeRolePolicyDocument", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow",`+trusts+`}]}`).text("Arn")

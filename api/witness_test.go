@@ -84,8 +84,7 @@ func TestGatewaysOfOlderBuildsWorkDuringAnUpgrade(t *testing.T) {
 		{"one that has left", wire.FeatureLevel, fleet{newer, gone}, 403},
 		{"none", wire.FeatureLevel, fleet{newer}, 403},
 	} {
-		w := newWorldAs(t, call.Config{Sidecars: row.fleet})
-		w.propose(iam.RaiseLevel{Level: row.level})
+		w := newWorldAt(t, row.level, call.Config{Sidecars: row.fleet})
 		if a := w.direct(w.tenant("bob", allow("s3:*", "*")), "PUT", "/photos", "", ""); a.status != row.status {
 			t.Errorf("%s: %d %s, want %d", row.name, a.status, a.body, row.status)
 		}

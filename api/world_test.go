@@ -212,6 +212,12 @@ func newWorld(t testing.TB) *world { return newWorldAs(t, call.Config{}) }
 
 func newWorldAs(t testing.TB, config call.Config) *world {
 	t.Helper()
+	return newWorldAt(t, wire.FeatureLevel, config)
+}
+
+// newWorldAt starts at a given cluster version. Only tests of an upgrade need an older one than the current.
+func newWorldAt(t testing.TB, level uint16, config call.Config) *world {
+	t.Helper()
 	root := seal.NewRoot()
 	ring, err := seal.NewKeyring(root)
 	if err != nil {
@@ -226,6 +232,7 @@ func newWorldAs(t testing.TB, config call.Config) *world {
 		time: time.Date(2026, 11, 24, 12, 0, 0, 0, time.UTC), root: credentials{"AKIAROOTROOTROOTROOT", "root secret", ""},
 	}
 	w.initialize()
+	w.propose(iam.RaiseLevel{Level: level})
 	config.Store, config.Secrets, config.Tokens, config.History = w.store, w.store, w.store, w.store
 	if config.Now == nil {
 		config.Now = w.now
@@ -263,6 +270,9 @@ func (w *world) initialize() {
 // propose has a command applied that no API call makes.
 func (w *world) propose(c iam.Command) {
 	w.t.Helper()
+	if raise, ok := c.(iam.RaiseLevel); ok && raise.Level < w.store.View().Level() {
+		w.t.Fatalf("the store is already past cluster version %d: start it with newWorldAt", raise.Level)
+	}
 	result, err := w.store.Propose(context.Background(), iam.Envelope{Command: c, Time: iam.At(w.now())})
 	if err != nil || result.Err != nil {
 		w.t.Fatalf("propose %T: %v, %v", c, err, result.Err)

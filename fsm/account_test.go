@@ -5,14 +5,12 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestADeletedAccountLeavesNoRecord gives an account a record in each table whose records have an account, also in new ones.
 func TestADeletedAccountLeavesNoRecord(t *testing.T) {
 	const tenant iam.AccountID = "111111111111"
 	s := newSession(t)
-	s.run(iam.RaiseLevel{Level: wire.FeatureLevel})
 	s.run(iam.CreateAccount{Account: iam.Account{ID: tenant, Name: "physics"}, RootKey: iam.AccessKey{ID: "AKIAPHYSICS", Secret: iam.Sealed("sealed")}})
 	var records []iam.Change
 	for table := range reflect.TypeFor[iam.Change]().Fields() {

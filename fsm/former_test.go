@@ -7,7 +7,6 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
-	"github.com/doorward/doorward/iam/wire"
 )
 
 // TestANodeThatBeginsFromASnapshotKnowsFormerAccounts, and gives their numbers to nobody either.
@@ -15,7 +14,6 @@ func TestANodeThatBeginsFromASnapshotKnowsFormerAccounts(t *testing.T) {
 	const number iam.AccountID = "111111111111"
 	s := newSession(t)
 	create := iam.CreateAccount{Account: iam.Account{ID: number, Name: "physics"}, RootKey: iam.AccessKey{ID: "AKIAPHYSICS", Secret: iam.Sealed("sealed")}}
-	s.run(iam.RaiseLevel{Level: wire.FeatureLevel})
 	s.run(create)
 	s.run(iam.DeleteAccount{Account: number})
 	restored := New()

@@ -10,7 +10,7 @@ import (
 )
 
 func TestOnlyANewOrRenewedGrantHasANewGrantor(t *testing.T) {
-	s := newSession(t)
+	s := newSessionAt(t, iam.GrantorLevel-1)
 	const hour = iam.Time(3_600_000)
 	start, ann := s.now, iam.Ref{Account: iam.FirstAccount, Kind: iam.KindUser, Name: "ann"}
 	grantUntil := func(expires iam.Time) {
@@ -34,7 +34,6 @@ func TestOnlyANewOrRenewedGrantHasANewGrantor(t *testing.T) {
 			t.Errorf("%s: granted at %v, want %v", step, got, want)
 		}
 	}
-	s.run(iam.RaiseLevel{Level: iam.GrantorLevel - 1})
 	s.run(s.parse("CreateUser User.Name=ann"))
 	grantUntil(start + hour)
 	expect("while older nodes may be members")
@@ -57,7 +56,6 @@ func TestOnlyANewOrRenewedGrantHasANewGrantor(t *testing.T) {
 func TestGrantorsAreDeletedWithTheirAccount(t *testing.T) {
 	const tenant iam.AccountID = "111111111111"
 	s, inline := newSession(t), []iam.InlinePolicy{{Name: "own", Document: "{}"}}
-	s.run(iam.RaiseLevel{Level: iam.GrantorLevel})
 	s.run(iam.CreateAccount{Account: iam.Account{ID: tenant, Name: "physics"}, RootKey: iam.AccessKey{ID: "AKIAPHYSICS", Secret: iam.Sealed("sealed")}})
 	s.run(iam.CreateGroup{Group: iam.Group{Account: tenant, Name: "devs", Path: "/", ID: "AGPADEVS", Inline: inline}})
 	s.run(iam.CreateUser{User: iam.User{Account: tenant, Name: "ann", Path: "/", ID: "AIDAANN", Inline: inline, Groups: []string{"devs"}}})

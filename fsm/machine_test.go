@@ -183,10 +183,7 @@ func TestOldRequestsAreForgottenByNumber(t *testing.T) {
 // is created again, and only then the first request is repeated.
 func TestARepeatedRequestHasNoSecondEffectAfterAClockWasAhead(t *testing.T) {
 	for level, repeated := range map[uint16]bool{1: true, iam.SteadyLevel: false} {
-		s := newSession(t)
-		if level > 1 {
-			s.run(iam.RaiseLevel{Level: level})
-		}
+		s := newSessionAt(t, level)
 		user := iam.User{Account: iam.FirstAccount, Name: "alice", Path: "/", ID: "AIDAALICE", Status: iam.Active}
 		s.run(iam.CreateUser{User: user})
 		remove := iam.DeleteUser{User: iam.Ref{Account: iam.FirstAccount, Kind: iam.KindUser, Name: "alice"}}
@@ -313,8 +310,7 @@ func TestTheStoresOwnTagsHaveNoLimits(t *testing.T) {
 		session.Tags = append(session.Tags, iam.Tag{Key: fmt.Sprint(i)})
 	}
 	for level, key := range map[uint16]iam.AccessKeyID{9: "ASIA9", 10: "ASIA10"} {
-		s := newSession(t)
-		s.run(iam.RaiseLevel{Level: level})
+		s := newSessionAt(t, level)
 		session.Key = key
 		if err := s.run(iam.CreateSession{Session: session}).Results[0].Err; (err == nil) != (level == 10) {
 			t.Errorf("at level %d: %v", level, err)
@@ -382,7 +378,7 @@ func replay(t *testing.T, lines []string) *Machine {
 
 // writeGoldenLog runs all transcripts in one store, refusals included.
 func writeGoldenLog(t *testing.T, path string) {
-	s := newSession(t)
+	s := newSessionAt(t, 1)
 	for _, file := range transcripts(t) {
 		text, err := os.ReadFile(file)
 		if err != nil {

@@ -9,7 +9,6 @@ import (
 // TestRestoreRefusesWhatDoesNotFit has each record refer to something that is gone, or that somebody else has.
 func TestRestoreRefusesWhatDoesNotFit(t *testing.T) {
 	s := newSession(t)
-	s.run(iam.RaiseLevel{Level: 11})
 	user := func(name string, id iam.UniqueID) iam.User {
 		return iam.User{Account: iam.FirstAccount, Name: name, Path: "/", ID: id, Status: iam.Active}
 	}
@@ -51,7 +50,6 @@ func TestRestoreRefusesWhatDoesNotFit(t *testing.T) {
 // TestTheHistoryTakesEveryChangeBack restores what each command has changed, and compares the whole state.
 func TestTheHistoryTakesEveryChangeBack(t *testing.T) {
 	s := newSession(t)
-	s.run(iam.RaiseLevel{Level: 11})
 	ref := func(kind iam.Kind, name string) iam.Ref {
 		return iam.Ref{Account: iam.FirstAccount, Kind: kind, Name: name}
 	}
@@ -100,7 +98,6 @@ func TestTheHistoryTakesEveryChangeBack(t *testing.T) {
 // TestWhatIsToBeForgottenIsInTheHistoryAlone has the state stay as it is, and the call that names somebody stay out of the history.
 func TestWhatIsToBeForgottenIsInTheHistoryAlone(t *testing.T) {
 	s := newSession(t)
-	s.run(iam.RaiseLevel{Level: 11})
 	gone := iam.Forgotten{Account: iam.FirstAccount, Digest: iam.DigestOf("AIDA1")}
 	a := s.run(iam.Recorded{Command: iam.Forget{Gone: []iam.Forgotten{gone}}, Record: []byte(`{"of":"user/alice"}`)})
 	if a.Results[0].Err != nil || len(a.Changes) > 0 || len(a.History) != 1 || len(a.History[0].Call) > 0 {

@@ -11,7 +11,6 @@ import (
 
 func TestEntriesContinueAfterSkippedIndexes(t *testing.T) {
 	s := newSession(t)
-	s.run(iam.RaiseLevel{Level: 12})
 	create := func(name string) iam.Command {
 		return iam.CreateGroup{Group: iam.Group{Account: iam.FirstAccount, Name: name, Path: "/", ID: iam.UniqueID("AGPA" + name)}}
 	}

@@ -67,9 +67,15 @@ type session struct {
 	log     []Entry
 }
 
-func newSession(t *testing.T) *session {
+func newSession(t *testing.T) *session { return newSessionAt(t, wire.FeatureLevel) }
+
+// newSessionAt starts at a given cluster version.
+func newSessionAt(t *testing.T, level uint16) *session {
 	s := &session{t: t, machine: New(), now: 1_700_000_000_000}
 	s.run(bootstrap)
+	if level > 1 {
+		s.run(iam.RaiseLevel{Level: level})
+	}
 	return s
 }
 
@@ -84,7 +90,7 @@ var bootstrap = iam.Initialize{
 }
 
 func transcribe(t *testing.T, text string) (answered string, commands int) {
-	s := newSession(t)
+	s := newSessionAt(t, 1) // a transcript records how released levels apply commands, and raises the level itself
 	var out strings.Builder
 	for line := range strings.Lines(text) {
 		line = strings.TrimSuffix(line, "\n")

@@ -50,7 +50,7 @@ func New() *Store {
 		view: state.Empty(), secrets: make(map[iam.AccessKeyID]string), tokens: tokens,
 		moved: make(chan struct{}), lost: make(chan struct{}),
 	}
-	s.Write(iam.Change{Store: &iam.Store{ClusterID: "test", Account: iam.FirstAccount, Epoch: 1}})
+	s.Write(iam.Change{Store: &iam.Store{ClusterID: "test", Account: iam.FirstAccount, Epoch: 1}}, iam.Change{Level: &iam.Level{Number: wire.FeatureLevel}})
 	return s
 }
 
