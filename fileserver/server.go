@@ -12,12 +12,6 @@ import (
 
 	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/embedgw"
-	"github.com/versity/versitygw/s3api"
-	"github.com/versity/versitygw/s3api/utils"
-	"github.com/versity/versitygw/s3err"
-
-	"github.com/doorward/doorward/fileserver/internal/multipart"
 )
 
 // Backend stores buckets and objects. A change that it has acknowledged survives a power failure.
@@ -44,8 +38,6 @@ type Config struct {
 }
 
 const (
-	defaultKeepAlive  = 10 * time.Second
-	maxRequests       = 4096
 	maxExpiryInterval = time.Hour
 	// retryInterval applies while parts cannot be removed, so that status follows the remedy.
 	retryInterval = time.Minute
@@ -55,37 +47,22 @@ const (
 func Serve(ctx context.Context, files Backend, config Config) error {
 	var expiry sync.WaitGroup
 	defer expiry.Wait()
+	defer files.Shutdown()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
-	expiry.Go(func() { expireUploads(ctx, files, config.UploadExpiry) })
-	return embedgw.RunVersityGW(ctx, s3Responses{files}, &embedgw.Config{
-		Ports: []string{config.Address}, SocketPerm: config.SocketMode,
-		RootUserAccess: config.AccessKey, RootUserSecret: config.Secret,
-		MaxConnections: maxRequests, MaxRequests: maxRequests, MultipartMaxParts: multipart.MaxParts,
-		KeepAlive: true, Quiet: true,
-		S3Options: []s3api.Option{
-			s3api.WithMiddleware("/", drainRejectedBody),
-			s3api.WithMiddleware("/", rejectUnless(checkQueryIDs)),
-			s3api.WithMiddleware("/", rejectUnless(files.CheckRequest)),
-			s3api.WithMiddleware("/", keepClientWaiting(cmp.Or(config.KeepAlive, defaultKeepAlive))),
-		},
-	})
-}
-
-// rejectUnless returns a middleware that responds with the error of a check.
-func rejectUnless(check func(fiber.Ctx) error) fiber.Handler {
-	return func(c fiber.Ctx) error {
-		err := check(c)
-		if err == nil {
-			return c.Next()
-		}
-		rejected, ok := err.(s3err.APIError)
-		if !ok {
-			return err
-		}
-		c.Response().Header.SetContentType(fiber.MIMEApplicationXML)
-		return c.Status(rejected.StatusCode()).Send(rejected.XMLBody(utils.EnsureRequestIDs(c)))
+	server, err := newHTTPServer(files, config)
+	if err != nil {
+		return err
 	}
+	expiry.Go(func() { expireUploads(ctx, files, config.UploadExpiry) })
+	failed := make(chan error, 1)
+	go func() { failed <- server.ServeMultiPort([]string{config.Address}) }()
+	select {
+	case err = <-failed:
+	case <-ctx.Done():
+	}
+	_ = server.ShutDown() // it fails if a request outlasts its timeout, which loses nothing that was acknowledged
+	return err
 }
 
 // expireUploads runs at the start, and then ten times within expiry, but at least every hour.

@@ -84,7 +84,7 @@ func (s *stalls) rejects(bucket string, isWrite bool) bool {
 // describeStalls returns a sentence for each bucket with an access that has stalled for long.
 func (s *server) describeStalls() (causes []string) {
 	s.stalls.mu.Lock()
-	defer s.stalls.mu.Unlock() // the names point into the buffers of running requests
+	defer s.stalls.mu.Unlock()
 	byBucket := map[string][]*fileAccess{}
 	for _, a := range s.stalls.listOlderLocked(reportedStall * s.stalls.timeout) {
 		byBucket[a.bucket] = append(byBucket[a.bucket], a)

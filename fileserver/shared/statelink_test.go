@@ -91,6 +91,7 @@ func TestAServerWithAnOutdatedMappingStoresNoSecondState(t *testing.T) {
 	root := newTreeWithState(t)
 	outdated := startMapped(t, root, defaultStateLine, openWithoutRoot)
 	must(t, openMapping(t, root, ownStateLine))
+	outdated.ExpectFaults() // until its next check of the mapping
 	if _, err := outdated.CreateMultipartUpload(t.Context(), &s3.CreateMultipartUploadInput{Bucket: new("scans"), Key: new("a")}); err == nil {
 		t.Error("the server has begun an upload that no other server finds")
 	}

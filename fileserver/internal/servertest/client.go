@@ -29,12 +29,13 @@ type Client struct {
 	*s3.Client
 	Bucket    *string
 	T         testing.TB
-	transport *http.Transport
+	transport *faultDetector
 }
 
 // NewClient returns a client for the bucket named "bucket".
 func NewClient(t testing.TB, socket string) *Client {
-	transport := &http.Transport{DialContext: func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) }}
+	dial := func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) }
+	transport := &faultDetector{Transport: &http.Transport{DialContext: dial}, t: t}
 	return &Client{T: t, Bucket: aws.String("bucket"), transport: transport, Client: s3.New(s3.Options{
 		BaseEndpoint: aws.String("http://s3"), UsePathStyle: true, Region: "us-east-1", RetryMaxAttempts: 1, ContinueHeaderThresholdBytes: -1,
 		Credentials: credentials.NewStaticCredentialsProvider(AccessKey, Secret, ""), HTTPClient: &http.Client{Transport: transport},
@@ -284,6 +285,9 @@ func (c *Client) PutHalf(target, content string) int {
 	response, err := http.ReadResponse(bufio.NewReader(conn), r)
 	Must(c.T, err)
 	defer response.Body.Close()
+	if response.StatusCode == http.StatusInternalServerError {
+		c.transport.report(r)
+	}
 	return response.StatusCode
 }
 

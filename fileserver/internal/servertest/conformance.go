@@ -63,6 +63,8 @@ func Conformance(t *testing.T, open Mode) {
 		{name: "a rejected upload changes nothing", run: testRejectedUploads},
 		{name: "a read never mixes two writes", run: testReadsDuringOverwrites},
 		{name: "deleting a key fails no upload of another", run: testUploadsDuringDeletions},
+		{name: "uploads to several buckets overlap", run: testOverlappingUploads},
+		{name: "an upload with the content type of a form is an object", run: testFormContent},
 		{name: "no request follows a symbolic link", run: testLinks},
 		{name: "a change that cannot be synced is not acknowledged", run: testFailedSyncs},
 		{name: "an object consists of the listed parts", run: testRandomUploads},
@@ -97,10 +99,15 @@ func startSite(t *testing.T, open Mode, options fileserver.Config) *site {
 
 // intercept writes nothing, because only the crash test can observe that.
 func (s *site) intercept(*os.File) error {
-	if hook := s.onSync.Load(); hook != nil {
-		return (*hook)()
+	hook := s.onSync.Load()
+	if hook == nil {
+		return nil
 	}
-	return nil
+	err := (*hook)()
+	if err != nil {
+		s.ExpectFaults()
+	}
+	return err
 }
 
 func (s *site) must(err error) {

@@ -265,3 +265,30 @@ func testFailedSyncs(s *site) {
 		}
 	}
 }
+
+// testOverlappingUploads ends uploads while others to their bucket continue, and sends requests that reuse their buffers.
+func testOverlappingUploads(s *site) {
+	other, content := s.In("others"), Random(1, 2<<20)
+	s.must(other.MakeBucket())
+	for range 5 {
+		finish := s.StallPut("slow", content)
+		finishLast := s.StallPut("slower", content)
+		s.must(finish())
+		s.must(other.Put("quick", "x"))
+		s.must(finishLast())
+	}
+	s.Want("slower", content)
+}
+
+func testFormContent(s *site) {
+	const kind = "multipart/form-data; boundary=b"
+	for _, content := range []string{"no form", "--b\r\nContent-Disposition: form-data; name=a\r\n\r\n1\r\n--b--\r\n"} {
+		_, err := s.PutObject(s.t.Context(), &s3.PutObjectInput{Bucket: s.Bucket, Key: new("form"), ContentType: new(kind), Body: strings.NewReader(content)})
+		s.must(err)
+		object, got, err := s.Read("form", nil)
+		s.must(err)
+		if got != content || *object.ContentType != kind {
+			s.t.Errorf("got %q with the type %s, want %q", got, *object.ContentType, content)
+		}
+	}
+}
