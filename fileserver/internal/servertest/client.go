@@ -108,6 +108,16 @@ func (c *Client) RemoveBucket() error {
 	return err
 }
 
+// SetDefaultRetention enables Object Lock. An empty mode removes the rule.
+func (c *Client) SetDefaultRetention(mode string, days int) error {
+	lock := &types.ObjectLockConfiguration{ObjectLockEnabled: types.ObjectLockEnabledEnabled}
+	if mode != "" {
+		lock.Rule = &types.ObjectLockRule{DefaultRetention: &types.DefaultRetention{Mode: types.ObjectLockRetentionMode(mode), Days: new(int32(days))}}
+	}
+	_, err := c.PutObjectLockConfiguration(c.T.Context(), &s3.PutObjectLockConfigurationInput{Bucket: c.Bucket, ObjectLockConfiguration: lock})
+	return err
+}
+
 // Put uploads an object.
 func (c *Client) Put(key, content string) error {
 	_, err := c.PutObject(c.T.Context(), &s3.PutObjectInput{Bucket: c.Bucket, Key: &key, Body: strings.NewReader(content)})

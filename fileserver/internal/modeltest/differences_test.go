@@ -1,0 +1,30 @@
+package modeltest
+
+import (
+	"os"
+	"regexp"
+	"slices"
+	"strings"
+	"testing"
+
+	"github.com/doorward/doorward/fileserver/internal/servertest"
+)
+
+func TestTheManualHasTheSameDifferences(t *testing.T) {
+	page, err := os.ReadFile("../../../docs/reference/file-server.md")
+	servertest.Must(t, err)
+	_, section, _ := strings.Cut(string(page), "\n## Differences from S3\n")
+	section, _, _ = strings.Cut(section, "\n#")
+	var documented [][]difference
+	for _, list := range regexp.MustCompile(`(?m)(^- .*\n)+`).FindAllString(section, -1) {
+		var entries []difference
+		for _, entry := range regexp.MustCompile(`(?m)^- (.*?\.)\s`).FindAllStringSubmatch(list, -1) {
+			entries = append(entries, difference(entry[1]))
+		}
+		documented = append(documented, entries)
+	}
+	want := [][]difference{commonDifferences, builtInDifferences, sharedDifferences}
+	if !slices.EqualFunc(documented, want, slices.Equal) {
+		t.Errorf("the manual has\n%q\nand the model\n%q", documented, want)
+	}
+}
