@@ -14,7 +14,8 @@ import (
 	"github.com/versity/versitygw/backend"
 )
 
-// Backend stores buckets and objects. A change that it has acknowledged survives a power failure.
+// Backend stores buckets and objects. A change that it has acknowledged survives a power failure. Its GetObject also
+// serves HeadObject and GetObjectAttributes.
 type Backend interface {
 	backend.Backend
 	// CheckRequest can reject a request before it is authenticated.

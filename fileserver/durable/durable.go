@@ -43,9 +43,22 @@ func isFolder(f *os.File) bool {
 	return err == nil && info.IsDir()
 }
 
+// OpenFile opens a private file or a folder. It saves the system calls with which package os tries to add them to its poller.
+func OpenFile(name string, flags int) (*os.File, error) {
+	for {
+		fd, err := unix.Open(name, flags|unix.O_CLOEXEC, 0o600)
+		if err == nil {
+			return os.NewFile(uintptr(fd), name), nil
+		}
+		if err != unix.EINTR {
+			return nil, &fs.PathError{Op: "open", Path: name, Err: err}
+		}
+	}
+}
+
 // SyncPath is [Syncer.SyncFile] for a path.
 func (s Syncer) SyncPath(name string) error {
-	f, err := os.Open(name)
+	f, err := OpenFile(name, os.O_RDONLY)
 	if err != nil {
 		return err
 	}

@@ -21,6 +21,10 @@ type attributeStore interface {
 	meta.MetadataStorer
 	// move renames a file or an empty folder. After a crash, the file at the target has its own attributes.
 	move(from, to location) error
+	// link gives a file a second name, which is a draft with the same attributes.
+	link(from, draft location) error
+	// loadAll returns the attributes of a file or folder. If names are given, it can omit the others.
+	loadAll(at location, names ...string) (attributes, error)
 }
 
 // Attributes of versitygw that this program has to recognize.
@@ -34,13 +38,30 @@ const (
 	metadataAttribute        = "metadata"
 	partsAttribute           = "mp-metadata"
 	versionIDAttribute       = "version-id"
+	contentTypeAttribute     = "content-type"
+	encodingAttribute        = "content-encoding"
+	languageAttribute        = "content-language"
+	dispositionAttribute     = "content-disposition"
+	cacheAttribute           = "cache-control"
+	expiresAttribute         = "expires"
+	redirectAttribute        = "website-redirect-location"
+	retentionAttribute       = "object-retention"
+	holdAttribute            = "object-legal-hold" // [flagOn] or [flagOff]
+	versioningAttribute      = "versioning"        // of a bucket: [flagOn], or [flagOff] if it is suspended
+	lockAttribute            = "bucket-lock"
+)
+
+// The values of an attribute that is a flag.
+const (
+	flagOff = "\x00"
+	flagOn  = "\x01"
 )
 
 // propertyAttributes hold the headers and the user metadata that a copy inherits.
-var propertyAttributes = []string{"content-type", "content-encoding", "content-language", "content-disposition", "cache-control", "expires", metadataAttribute}
+var propertyAttributes = []string{contentTypeAttribute, encodingAttribute, languageAttribute, dispositionAttribute, cacheAttribute, expiresAttribute, metadataAttribute}
 
 // uploadAttributes are those that an object gets from its multipart upload.
-var uploadAttributes = append([]string{tagsAttribute, "website-redirect-location", "object-retention", "object-legal-hold"}, propertyAttributes...)
+var uploadAttributes = append([]string{tagsAttribute, redirectAttribute, retentionAttribute, holdAttribute}, propertyAttributes...)
 
 // markerAttribute is set on the objects and versions directories. Setting it probes the file
 // system, and its absence reveals a copy that dropped extended attributes.

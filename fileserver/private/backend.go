@@ -12,12 +12,14 @@ import (
 	"path/filepath"
 	"sync"
 	"syscall"
+	"time"
 
 	"github.com/versity/versitygw/backend/posix"
 	"github.com/versity/versitygw/s3err"
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/listing"
 )
 
 // Config configures the backend.
@@ -28,8 +30,8 @@ type Config struct {
 	Log      io.Writer // receives notices for the operator
 }
 
-// Backend reads with versitygw's POSIX backend, and stores files in its format. It replaces that backend's writes,
-// which change an object in several steps and sync nothing.
+// Backend stores files in the format of versitygw's POSIX backend, which it uses for the settings of buckets, and to start and list
+// multipart uploads. That backend would change an object in several steps, and sync nothing.
 //
 // Locks are taken in the order of the fields.
 type Backend struct {
@@ -38,8 +40,11 @@ type Backend struct {
 	store attributeStore
 	disk  durable.Syncer
 	log   io.Writer
+	now   func() time.Time
 	claim *os.File // excludes other processes
 
+	names          listing.Cache
+	largeReads     chan struct{}             // a semaphore
 	failedRemovals fileserver.FailedRemovals // by path
 
 	transfers nameLocks    // of a bucket, and then of an upload: shared by the requests that are sending content to it
@@ -50,7 +55,7 @@ type Backend struct {
 
 // Open creates the directories if necessary, and opens them. It changes the working directory of the process.
 func Open(config Config) (_ *Backend, err error) {
-	b := &Backend{disk: config.Disk, log: config.Log}
+	b := &Backend{disk: config.Disk, log: config.Log, now: time.Now, largeReads: make(chan struct{}, listing.MaxLargeReads)}
 	b.dirs, err = newLayoutOf(config)
 	if err != nil {
 		return nil, err
@@ -97,11 +102,11 @@ func (b *Backend) openFiles() error {
 	if err != nil {
 		return err
 	}
-	b.store = editAware{store}
+	b.store = store
 	if err := os.MkdirAll(filepath.Join(b.dirs.objects, lockDir), 0o700); err != nil && !errors.Is(err, syscall.EROFS) {
 		return err
 	}
-	options := posix.PosixOpts{VersioningDir: b.dirs.versions(), ForceNoObjLockFile: true} // it writes only drafts
+	options := posix.PosixOpts{VersioningDir: b.dirs.versions(), ForceNoObjLockFile: true} // it writes no objects
 	options.SetNewDirPerm(0o700)
 	options.SetNewFilePerm(0o600)
 	b.Posix, err = posix.New(b.dirs.objects, b.store, options)

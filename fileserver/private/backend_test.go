@@ -259,7 +259,7 @@ func TestADeletionNamesOnlyItsOwnVersion(t *testing.T) {
 	s := startWithBucket(t, newLayout(t, withoutXattrs))
 	s.put("a", "kept", "")
 	_, err := s.DeleteObject(s.ctx, &s3.DeleteObjectInput{Bucket: s.bucket, Key: new("a"), VersionId: new("01ARZ3NDEKTSV4RRFFQ69G5FAV")})
-	s.simple.WantCode(err, "InvalidArgument")
+	must(t, err)
 	s.want("a", nullVersion, "kept [] map[]")
 }
 

@@ -31,12 +31,12 @@ func (b *Backend) CreateBucket(ctx context.Context, in *s3.CreateBucketInput, ac
 func (b *Backend) DeleteBucket(ctx context.Context, name string) error {
 	bucket := location{bucket: name}
 	unlock := b.transfers.tryLock(bucket.path())
-	if unlock == nil { // versitygw would create the bucket again, without its settings
+	if unlock == nil { // an upload would lose its draft
 		return s3err.GetBucketErr(s3err.ErrBucketNotEmpty, name)
 	}
 	defer unlock()
 	defer b.writers.lock(bucket.path())()
-	if _, err := b.versioningOf(ctx, name); err != nil {
+	if _, err := b.loadSettings(name); err != nil {
 		return err
 	}
 	b.pruneContent(bucket)

@@ -3,7 +3,6 @@ package private
 import (
 	"context"
 	"encoding/json"
-	"io/fs"
 	"os"
 	"path/filepath"
 
@@ -18,7 +17,7 @@ import (
 )
 
 // CompleteMultipartUpload succeeds only if the upload has become the object. A retry waits for the running completion.
-func (b *Backend) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMultipartUploadInput) (out s3response.CompleteMultipartUploadResult, version string, _ error) {
+func (b *Backend) CompleteMultipartUpload(_ context.Context, in *s3.CompleteMultipartUploadInput) (out s3response.CompleteMultipartUploadResult, version string, _ error) {
 	object := location{*in.Bucket, aws.ToString(in.Key)}
 	if err := checkKey(object.key); err != nil {
 		return out, "", err
@@ -32,7 +31,7 @@ func (b *Backend) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMu
 		// Not observable: it matters only if the process ended during the first attempt, and the power fails after the retry.
 		err = b.disk.SyncNearest(filepath.Dir(object.path()))
 	} else if err == nil {
-		content, version, err = b.assemble(ctx, u, object, in)
+		content, version, err = b.assemble(u, object, in)
 	}
 	if err == nil && u != nil {
 		err = b.removeUploadLocked(u.location)
@@ -42,19 +41,15 @@ func (b *Backend) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMu
 
 // findCompleted returns the object if an earlier attempt of this completion has created it.
 func (b *Backend) findCompleted(object location, in *s3.CompleteMultipartUploadInput) *file {
-	current, err := readVersion(b, object, "", func(string) (*file, error) { return b.loadFile(object) })
-	if err != nil || !current.isObject() || current.attributes[partsAttribute] == nil {
-		return nil
-	}
-	origin, err := backend.UnmarshalMpUploadMetadata(current.attributes[partsAttribute], false)
-	if err != nil || !multipart.IsRetry(in, origin.UploadID, current.etag()) {
+	current, _, err := b.openObject(object, "", false)
+	if err != nil || !multipart.IsRetry(in, current.origin().UploadID, current.etag()) {
 		return nil
 	}
 	return current
 }
 
 // assemble copies the parts to a draft, and publishes it.
-func (b *Backend) assemble(ctx context.Context, u *upload, object location, in *s3.CompleteMultipartUploadInput) (content multipart.Content, version string, err error) {
+func (b *Backend) assemble(u *upload, object location, in *s3.CompleteMultipartUploadInput) (content multipart.Content, version string, err error) {
 	conditions := writeConditions{in.IfMatch, in.IfNoneMatch}
 	if err := b.checkTarget(object, conditions); err != nil {
 		return content, "", err
@@ -65,7 +60,7 @@ func (b *Backend) assemble(ctx context.Context, u *upload, object location, in *
 	}
 	draft := object.newDraft()
 	defer b.discard(draft)
-	err = b.writeDraft(draft, all, func(f *os.File) error {
+	assembled, err := b.writeDraft(draft, all, func(f *os.File) error {
 		for _, listed := range in.MultipartUpload.Parts {
 			if err := appendFile(f, u.part(*listed.PartNumber).path()); err != nil {
 				return err
@@ -76,8 +71,8 @@ func (b *Backend) assemble(ctx context.Context, u *upload, object location, in *
 	if err != nil {
 		return content, "", err
 	}
-	version, err = b.publish(ctx, draft, object, conditions)
-	return content, version, err
+	err = b.publish(assembled, object, conditions)
+	return content, string(all[versionIDAttribute]), err
 }
 
 // describeObject checks a completion, and returns the description and the attributes of its object.
@@ -103,21 +98,6 @@ func (b *Backend) describeObject(u *upload, in *s3.CompleteMultipartUploadInput)
 	}
 	all[partsAttribute], err = backend.MarshalMpUploadMetadata(backend.MpUploadMetadata{UploadID: *in.UploadId, Parts: endsOf(parts)}, false)
 	return content, all, err
-}
-
-func (b *Backend) describePart(at location) (multipart.Content, error) {
-	f, err := b.loadFile(at)
-	if err != nil {
-		return multipart.Content{}, err
-	}
-	if f == nil {
-		return multipart.Content{}, fs.ErrNotExist
-	}
-	p := multipart.Content{ETag: f.etag(), Checksum: f.attributes.checksum(), Size: f.size()}
-	if sum, ok := f.attributes[defaultChecksumAttribute]; ok {
-		p.Checksum = checksum.Sum{Algorithm: checksum.Default, Value: string(sum)}
-	}
-	return p, nil
 }
 
 // endsOf returns the offset at which each part ends.

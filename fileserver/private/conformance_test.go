@@ -7,6 +7,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/modeltest"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
 )
 
@@ -19,4 +20,11 @@ func TestConformance(t *testing.T) {
 			})
 		})
 	}
+}
+
+func TestModel(t *testing.T) {
+	forEachStore(t, func(t *testing.T, dirs layout) {
+		s := startWithClock(t, dirs)
+		modeltest.Run(t, modeltest.Server{Client: s.simple, Clock: s.clock})
+	})
 }

@@ -3,26 +3,22 @@ package private
 import (
 	"cmp"
 	"context"
-	"io"
 	"maps"
 	"net/http"
 	"os"
 	"strings"
-	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
 	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/payload"
 )
-
-// maxCopySize is S3's limit for CopyObject and UploadPartCopy.
-const maxCopySize = 5 << 30
 
 // source is the open source of a copy.
 type source struct {
@@ -39,42 +35,18 @@ func (b *Backend) openSource(ctx context.Context, name string, conditions backen
 	if _, err := b.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: &bucket}); err != nil {
 		return nil, err
 	}
-	object := location{bucket, key}
-	return readVersion(b, object, version, func(string) (*source, error) {
-		f, err := b.loadSource(object, version)
-		if err != nil {
-			return nil, err
-		}
-		if err := backend.EvaluatePreconditions(f.etag(), f.info.ModTime(), conditions); err != nil {
-			return nil, err
-		}
-		content, err := os.Open(f.path())
-		return &source{f, content, version}, err
-	})
-}
-
-// loadSource rejects a delete marker, whose file can still have the deleted content.
-func (b *Backend) loadSource(object location, version string) (*file, error) {
-	f, err := b.loadFile(object)
-	if f != nil && version != "" && version != f.versionID() {
-		f, err = b.loadFile(b.dirs.versionsOf(object).child(version))
+	f, content, err := b.openObject(location{bucket, key}, version, true)
+	if err == errDeleteMarker {
+		return nil, s3err.APIError{Code: "InvalidRequest", HTTPStatusCode: http.StatusBadRequest, Description: "The source of a copy cannot be a delete marker."}
 	}
-	switch {
-	case err != nil || f.isObject():
-		return f, err
-	case version == "":
-		return nil, s3err.GetAPIError(s3err.ErrNoSuchKey)
-	case f == nil:
-		return nil, s3err.GetNoSuchVersionErr(object.key, version)
+	if err != nil {
+		return nil, err
 	}
-	return nil, s3err.APIError{Code: "InvalidRequest", HTTPStatusCode: http.StatusBadRequest, Description: "The source of a copy cannot be a delete marker."}
-}
-
-func (s *source) section(start, length int64) (io.Reader, error) {
-	if length > maxCopySize {
-		return nil, s3err.GetCopySourceObjectTooLargeErr(maxCopySize)
+	if err := condition.CheckSource(f.etag(), f.modified(), conditions); err != nil {
+		content.Close()
+		return nil, err
 	}
-	return io.NewSectionReader(s.content, start, length), nil
+	return &source{f, content, version}, nil
 }
 
 // CopyObject writes a new file also for a copy of an object onto itself, so that all of its metadata changes at once.
@@ -88,36 +60,31 @@ func (b *Backend) CopyObject(ctx context.Context, in s3response.CopyObjectInput)
 	if from.location == (location{*in.Bucket, *in.Key}) && from.version == "" && in.MetadataDirective != types.MetadataDirectiveReplace {
 		return out, s3err.GetAPIError(s3err.ErrInvalidCopyDest)
 	}
-	put, inherited := describeCopy(&in, from.file)
-	put.Body, err = from.section(0, from.size())
+	all, err := describeCopy(&in, from.file)
 	if err != nil {
 		return out, err
 	}
-	stored, err := b.put(ctx, put, inherited)
+	body, err := payload.NewCopy(from.content, from.size(), "", cmp.Or(string(in.ChecksumAlgorithm), from.attributes.checksum().Algorithm, checksum.Default))
+	if err != nil {
+		return out, err
+	}
+	f, err := b.put(location{*in.Bucket, *in.Key}, all, body, writeConditions{})
 	if err != nil {
 		return out, explain(err)
 	}
-	out.VersionId = &stored.VersionID
+	sum := all.checksum()
+	out.VersionId = all.text(versionIDAttribute)
 	out.CopySourceVersionId = &from.version
-	out.CopyObjectResult = &s3response.CopyObjectResult{ETag: &stored.ETag, LastModified: b.modificationTime(location{*in.Bucket, *in.Key}), ChecksumType: stored.ChecksumType}
-	checksum.In(&stored).CopyTo(out.CopyObjectResult)
+	out.CopyObjectResult = &s3response.CopyObjectResult{ETag: new(f.etag()), LastModified: new(f.modified()), ChecksumType: types.ChecksumType(sum.Type)}
+	sum.CopyTo(out.CopyObjectResult)
 	return out, nil
 }
 
-func (b *Backend) modificationTime(object location) *time.Time {
-	info, err := os.Lstat(object.path())
-	if err != nil { // another request has already deleted the object
-		return new(time.Now())
-	}
-	return new(info.ModTime())
-}
-
-// describeCopy returns the upload that a copy stands for, and the attributes that it inherits.
-func describeCopy(in *s3response.CopyObjectInput, from *file) (s3response.PutObjectInput, attributes) {
+// describeCopy returns the attributes that a copy gets from its request and from its source.
+func describeCopy(in *s3response.CopyObjectInput, from *file) (attributes, error) {
 	put := s3response.PutObjectInput{
-		Bucket: in.Bucket, Key: in.Key, ContentLength: new(from.size()), WebsiteRedirectLocation: in.WebsiteRedirectLocation,
-		ChecksumAlgorithm: cmp.Or(in.ChecksumAlgorithm, types.ChecksumAlgorithm(from.attributes.checksum().Algorithm)),
-		ObjectLockMode:    in.ObjectLockMode, ObjectLockRetainUntilDate: in.ObjectLockRetainUntilDate, ObjectLockLegalHoldStatus: in.ObjectLockLegalHoldStatus,
+		WebsiteRedirectLocation: in.WebsiteRedirectLocation,
+		ObjectLockMode:          in.ObjectLockMode, ObjectLockRetainUntilDate: in.ObjectLockRetainUntilDate, ObjectLockLegalHoldStatus: in.ObjectLockLegalHoldStatus,
 	}
 	inherited := attributes{}
 	if in.MetadataDirective == types.MetadataDirectiveReplace {
@@ -139,7 +106,9 @@ func describeCopy(in *s3response.CopyObjectInput, from *file) (s3response.PutObj
 	} else {
 		maps.Copy(inherited, from.attributes.only(tagsAttribute))
 	}
-	return put, inherited
+	all, err := describeUpload(&put)
+	maps.Copy(inherited, all)
+	return inherited, err
 }
 
 func (b *Backend) UploadPartCopy(ctx context.Context, in *s3.UploadPartCopyInput) (out s3response.CopyPartResult, _ error) {
@@ -153,37 +122,12 @@ func (b *Backend) UploadPartCopy(ctx context.Context, in *s3.UploadPartCopyInput
 		return out, err
 	}
 	defer from.content.Close()
-	start, length, err := backend.ParseCopySourceRange(from.size(), aws.ToString(in.CopySourceRange))
+	body, err := payload.NewCopy(from.content, from.size(), aws.ToString(in.CopySourceRange), u.attributes.checksum().Algorithm)
 	if err != nil {
 		return out, err
 	}
-	length = min(length, from.size()-start)
-	body, err := from.section(start, length)
-	if err == nil {
-		body, err = withChecksum(body, u.attributes.checksum().Algorithm)
-	}
-	if err != nil {
-		return out, err
-	}
-	part, err := b.UploadPart(ctx, &s3.UploadPartInput{Bucket: in.Bucket, Key: in.Key, UploadId: in.UploadId, PartNumber: in.PartNumber, Body: body, ContentLength: &length})
-	if err != nil {
-		return out, err
-	}
-	out = s3response.CopyPartResult{ETag: part.ETag, LastModified: time.Now(), CopySourceVersionId: from.version}
-	checksum.In(part).CopyTo(&out)
-	return out, nil
-}
-
-// trailingChecksum is a body whose checksum versitygw requests after it has read the body.
-type trailingChecksum struct{ *utils.HashReader }
-
-func (c trailingChecksum) Algorithm() string { return string(c.Type()) }
-func (c trailingChecksum) Checksum() string  { return c.Sum() }
-
-func withChecksum(body io.Reader, algorithm string) (io.Reader, error) {
-	if algorithm == "" {
-		return body, nil
-	}
-	hashed, err := utils.NewHashReader(body, "", utils.HashType(strings.ToLower(algorithm)))
-	return trailingChecksum{hashed}, err
+	part, err := b.storePart(u, *in.PartNumber, body)
+	out = s3response.CopyPartResult{ETag: &part.ETag, LastModified: b.now(), CopySourceVersionId: from.version}
+	part.Checksum.CopyTo(&out)
+	return out, explain(err)
 }

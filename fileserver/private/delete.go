@@ -9,9 +9,10 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
+
+	"github.com/doorward/doorward/fileserver/internal/condition"
 )
 
 // DeleteObject also syncs the folder of a missing object, whose deletion by another request may not be durable yet.
@@ -50,86 +51,78 @@ func (b *Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput) 
 // deleteObject leaves the sync of the object's folder to the caller.
 func (b *Backend) deleteObject(ctx context.Context, in *s3.DeleteObjectInput) (*s3.DeleteObjectOutput, error) {
 	object, version := location{*in.Bucket, aws.ToString(in.Key)}, aws.ToString(in.VersionId)
-	if err := cmp.Or(checkKey(object.key), checkVersionID(version), checkPath(object.path())); err != nil {
+	if err := cmp.Or(checkKey(object.key), checkPath(object.path())); err != nil {
 		return nil, err
 	}
 	defer b.writers.lock(object.path())()
-	versioning, err := b.versioningOf(ctx, object.bucket)
+	bucket, err := b.loadSettings(object.bucket)
 	if err != nil {
 		return nil, err
 	}
 	out := &s3.DeleteObjectOutput{}
-	if versioning != "" && version != "" {
+	if bucket.hasHistory && version != "" {
 		out.VersionId = &version
 	}
-	current, target, err := b.findDeleted(object, version)
+	target, err := b.loadVersion(object, version)
 	if err != nil {
 		return nil, err
 	}
 	if target == nil {
-		return out, b.removeImplied(object)
+		return out, b.deleteMissing(object, version)
 	}
-	conditions := backend.ObjectDeletePreconditions{IfMatch: in.IfMatch, IfMatchLastModTime: in.IfMatchLastModifiedTime, IfMatchSize: in.IfMatchSize}
-	if err := backend.EvaluateObjectDeletePreconditions(target.etag(), target.info.ModTime(), target.size(), conditions); err != nil {
+	if err := condition.CheckDeletion(target.etag(), target.modified(), target.size(), in); err != nil {
 		return nil, err
 	}
 	switch {
 	case object.isFolder():
 		return out, b.deleteFolder(object)
-	case versioning == "":
-		return out, b.unlink(object, object)
-	case version == "":
-		return b.addDeleteMarker(ctx, object)
+	case bucket.hasHistory && version == "":
+		return b.addDeleteMarker(object, bucket)
 	}
-	out.DeleteMarker = new(!target.isObject())
-	if target == current {
-		return out, b.deleteCurrent(current)
+	if bucket.hasHistory {
+		out.DeleteMarker = new(!target.isObject())
 	}
-	return out, b.removeNoncurrent(object, version)
+	return out, b.removeVersionLocked(object, target, bucket, bypassesGovernance(ctx))
 }
 
-// findDeleted returns the current version of an object, and the version that a deletion names. Both are nil for a missing object.
-func (b *Backend) findDeleted(object location, version string) (current, target *file, err error) {
-	current, err = b.loadFile(object)
-	if current == nil || version == "" || version == current.versionID() {
-		return current, current, err
+// deleteMissing succeeds, so that a client can repeat a deletion.
+func (b *Backend) deleteMissing(object location, version string) error {
+	if version == "" {
+		return b.removeImplied(object)
 	}
-	target, err = b.loadFile(b.dirs.versionsOf(object).child(version))
-	if err == nil && target == nil {
-		err = s3err.GetInvalidArgumentErr(s3err.InvalidArgVersionId, version)
-	}
-	return current, target, err
+	// Not observable: it matters only if the process ended during the first attempt, and the power fails after the retry.
+	return b.disk.SyncNearest(b.dirs.versionsOf(object).path())
 }
 
-func (b *Backend) addDeleteMarker(ctx context.Context, object location) (*s3.DeleteObjectOutput, error) {
+func (b *Backend) addDeleteMarker(object location, bucket settings) (*s3.DeleteObjectOutput, error) {
 	draft := object.newDraft()
 	defer b.discard(draft)
-	if err := b.writeDraft(draft, attributes{deleteMarkerAttribute: {}}, func(*os.File) error { return nil }); err != nil {
+	marker, err := b.writeDraft(draft, attributes{deleteMarkerAttribute: {}}, func(*os.File) error { return nil })
+	if err != nil {
 		return nil, err
 	}
-	id, err := b.publishLocked(ctx, draft, object)
-	return &s3.DeleteObjectOutput{DeleteMarker: new(true), VersionId: new(cmp.Or(id, nullVersion))}, err
+	err = b.publishLocked(marker, object, bucket)
+	return &s3.DeleteObjectOutput{DeleteMarker: new(true), VersionId: new(marker.versionID())}, err
 }
 
-// deleteCurrent replaces the current version with its predecessor, if there is one.
-func (b *Backend) deleteCurrent(current *file) error {
-	object := current.location
-	if err := b.removeNoncurrent(object, current.versionID()); err != nil { // a leftover would become a version
+// removeVersionLocked deletes a version permanently, unless Object Lock protects it. Its predecessor replaces a current version.
+func (b *Backend) removeVersionLocked(object location, version *file, bucket settings, bypasses bool) error {
+	if !bucket.hasHistory { // so it has no Object Lock
+		return b.unlink(version.location, object)
+	}
+	if err := bucket.checkLock(version, lockChange{bypasses: bypasses}, b.now()); err != nil {
 		return err
 	}
-	ids, err := b.noncurrentIDs(object, current.versionID())
+	// For the current version, this removes a leftover, which would become a version.
+	if err := b.removeNoncurrent(object, version.versionID()); err != nil || version.isNoncurrent() {
+		return err
+	}
+	ids, err := b.noncurrentIDs(version)
 	if err != nil {
 		return err
 	}
 	if len(ids) == 0 {
 		return b.unlink(object, object)
 	}
-	predecessor, err := b.loadFile(b.dirs.versionsOf(object).child(ids[0]))
-	if err != nil || predecessor == nil {
-		return cmp.Or(err, os.ErrNotExist)
-	}
-	if err := b.copyFile(predecessor, object, object); err != nil {
-		return err
-	}
-	return b.removeNoncurrent(object, ids[0])
+	return b.restore(object, ids[0])
 }

@@ -8,28 +8,59 @@ import (
 	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/doorward/doorward/fileserver/durable"
 )
 
 // A draft is a file with all of its attributes, in a folder that no request can name. Every change of an object, version
 // or part writes a draft, and then renames it. So a crash leaves the old file or the new one.
 
-// writeDraft creates a draft with the content that fill writes. The caller discards the draft, also after an error.
-func (b *Backend) writeDraft(draft location, all attributes, fill func(*os.File) error) error {
+// createDraft calls create with the path of a draft, and again if the bucket had no folder for drafts yet.
+func createDraft(draft location, create func(name string) error) error {
+	if err := create(draft.path()); !errors.Is(err, fs.ErrNotExist) {
+		return err
+	}
 	if err := os.Mkdir(filepath.Dir(draft.path()), 0o700); err != nil && !errors.Is(err, fs.ErrExist) {
 		return err
 	}
-	f, err := os.OpenFile(draft.path(), os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	return create(draft.path())
+}
+
+// writeContent creates a draft without attributes. It calls modified after fill.
+func writeContent(draft location, fill func(*os.File) error, modified func() time.Time) (fs.FileInfo, error) {
+	var f *os.File
+	err := createDraft(draft, func(name string) (err error) {
+		f, err = durable.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL)
+		return err
+	})
 	if err != nil {
-		return err
+		return nil, err
 	}
-	if err := errors.Join(fill(f), f.Close()); err != nil {
-		return err
+	if err := fill(f); err != nil {
+		f.Close()
+		return nil, err
 	}
-	now := time.Now() // the kernel's own timestamps are too coarse to order versions
-	if err := os.Chtimes(draft.path(), now, now); err != nil {
-		return err
+	if err := f.Close(); err != nil {
+		return nil, err
 	}
-	return b.storeAttributes(draft, all)
+	if err := os.Chtimes(draft.path(), time.Time{}, modified()); err != nil {
+		return nil, err
+	}
+	return os.Lstat(draft.path())
+}
+
+// writeDraft creates a draft with the content that fill writes. fill can add attributes. The caller discards the draft, also after
+// an error.
+func (b *Backend) writeDraft(draft location, all attributes, fill func(*os.File) error) (*file, error) {
+	info, err := writeContent(draft, fill, b.now) // the kernel's own timestamps are too coarse to reveal every edit
+	if err != nil {
+		return nil, err
+	}
+	f := &file{location: draft, info: info, attributes: all}
+	if f.isObject() {
+		all[stampAttribute] = stampOf(info)
+	}
+	return f, b.storeAttributes(draft, all)
 }
 
 // appendFile appends a file to a draft. File systems with reflinks share the blocks.
@@ -87,20 +118,6 @@ func (b *Backend) rename(draft, target, object location) (created []string, _ er
 	swap.Lock()
 	defer swap.Unlock()
 	return created, b.store.move(draft, target)
-}
-
-// copyFile replaces target with a copy of source. It copies, because versions can be on another file system.
-func (b *Backend) copyFile(source *file, target, object location) error {
-	draft := target.newDraft()
-	defer b.discard(draft)
-	if err := b.disk.MakeFolders(target.bucket); err != nil {
-		return err
-	}
-	fill := func(f *os.File) error { return appendFile(f, source.path()) }
-	if err := b.writeDraft(draft, source.attributes, fill); err != nil {
-		return err
-	}
-	return b.place(draft, target, object)
 }
 
 // unlink removes a file that belongs to object, and the folders that have become empty. The caller syncs the removal.

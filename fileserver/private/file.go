@@ -1,16 +1,16 @@
 package private
 
 import (
-	"encoding/json"
 	"errors"
 	"io/fs"
 	"os"
+	"path/filepath"
+	"time"
 
+	"github.com/oklog/ulid/v2"
 	"github.com/versity/versitygw/backend/meta"
-	"github.com/versity/versitygw/s3response"
 
 	"github.com/doorward/doorward/fileserver/durable"
-	"github.com/doorward/doorward/fileserver/internal/checksum"
 )
 
 // nullVersion is the version ID of an object that was written without versioning.
@@ -21,10 +21,12 @@ type file struct {
 	location
 	info       fs.FileInfo
 	attributes attributes
+	isEdited   bool // in a shell
 }
 
-// loadFile returns nil if the location has no file, or no folder object if its key ends with a slash.
-func (b *Backend) loadFile(at location) (*file, error) {
+// loadFile returns nil if the location has no file, or no folder object if its key ends with a slash. If names are given,
+// it can omit the other attributes.
+func (b *Backend) loadFile(at location, names ...string) (*file, error) {
 	info, err := os.Lstat(at.path())
 	if durable.IsMissing(err) || err == nil && (info.IsDir() != at.isFolder() || !isFileOrFolder(info.Mode())) {
 		return nil, nil
@@ -32,31 +34,16 @@ func (b *Backend) loadFile(at location) (*file, error) {
 	if err != nil {
 		return nil, err
 	}
-	all, err := b.loadAttributes(at)
+	all, err := b.store.loadAll(at, names...)
 	if durable.IsMissing(err) || err == nil && at.isFolder() && all[etagAttribute] == nil {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	return &file{at, info, all}, nil
-}
-
-func (b *Backend) loadAttributes(at location) (attributes, error) {
-	names, err := b.store.ListAttributes(at.bucket, at.key)
-	if err != nil {
-		return nil, err
-	}
-	all := make(attributes, len(names))
-	for _, name := range names {
-		value, err := b.store.RetrieveAttribute(nil, at.bucket, at.key, name)
-		if err == nil {
-			all[name] = value
-		} else if !errors.Is(err, meta.ErrNoSuchKey) {
-			return nil, err
-		}
-	}
-	return all, nil
+	f := &file{location: at, info: info, attributes: all}
+	f.applyEdits()
+	return f, nil
 }
 
 func (b *Backend) storeAttributes(at location, all attributes) error {
@@ -82,7 +69,20 @@ func (f *file) size() int64 {
 	return f.info.Size()
 }
 
+// modified returns the time of the upload, in whole seconds as S3 has it. The version ID has that time, also where an earlier
+// release has copied the file to retain or restore it.
+func (f *file) modified() time.Time {
+	id, err := ulid.Parse(f.versionID())
+	if err != nil || f.mayBeEdited() {
+		return f.info.ModTime().UTC().Truncate(time.Second)
+	}
+	return ulid.Time(id.Time()).UTC().Truncate(time.Second)
+}
+
 func (f *file) versionID() string {
+	if f.isNoncurrent() {
+		return filepath.Base(f.key)
+	}
 	if id := f.attributes[versionIDAttribute]; len(id) > 0 {
 		return string(id)
 	}
@@ -104,24 +104,4 @@ func (f *file) etag() string {
 		return ""
 	}
 	return string(f.attributes[etagAttribute])
-}
-
-// checksum returns the zero value for attributes without a valid checksum.
-func (a attributes) checksum() checksum.Sum {
-	var stored s3response.Checksum
-	if json.Unmarshal(a[checksumsAttribute], &stored) != nil {
-		return checksum.Sum{}
-	}
-	return checksum.FromStored(stored)
-}
-
-// only returns the attributes with the given names.
-func (a attributes) only(names ...string) attributes {
-	selected := attributes{}
-	for _, name := range names {
-		if value, ok := a[name]; ok {
-			selected[name] = value
-		}
-	}
-	return selected
 }

@@ -30,24 +30,17 @@ const pendingRecord = "@inode-"
 // fileStore emulates extended attributes with a tree of JSON files that mirrors the objects.
 //
 // versitygw has such a store too, but there an upload inherits the tags and the delete marker of
-// the object that it replaces, and keys collide with the store's own file names. This store relies
-// on the order in which versitygw calls it; TestStoresAgree compares it with extended attributes.
+// the object that it replaces, and keys collide with the store's own file names. TestStoresAgree
+// compares this store with extended attributes.
 type fileStore struct {
 	dirs layout
 	disk durable.Syncer
 
-	mu      sync.Mutex
-	uploads map[*os.File]*unnamedFile
-}
-
-// unnamedFile holds the attributes of a temporary file that is about to become a draft.
-type unnamedFile struct {
-	attributes attributes
-	published  bool // they are in the record of the draft
+	mu sync.Mutex
 }
 
 func newFileStore(dirs layout, disk durable.Syncer) *fileStore {
-	return &fileStore{dirs: dirs, disk: disk, uploads: map[*os.File]*unnamedFile{}}
+	return &fileStore{dirs: dirs, disk: disk}
 }
 
 // dataPath returns the absolute path of a file. For a noncurrent version, bucket is absolute.
@@ -148,6 +141,24 @@ func (s *fileStore) move(from, to location) error {
 	return errors.Join(os.Rename(pending, record), s.removeRecordsLocked(s.dataPath(from.bucket, from.key)))
 }
 
+func (s *fileStore) link(from, draft location) error {
+	s.mu.Lock()
+	defer s.mu.Unlock()
+	all, err := s.loadAll(from)
+	if err != nil {
+		return err
+	}
+	if err := os.Link(from.path(), draft.path()); err != nil {
+		return err
+	}
+	return saveRecord(durable.Off, filepath.Join(s.mirror(s.dataPath(draft.bucket, draft.key)), fileRecord), all)
+}
+
+func (s *fileStore) loadAll(at location, _ ...string) (attributes, error) {
+	_, all, err := s.load(at.bucket, at.key)
+	return all, err
+}
+
 func (s *fileStore) RetrieveAttribute(_ *os.File, bucket, object, attribute string) ([]byte, error) {
 	_, all, err := s.load(bucket, object)
 	if err != nil {
@@ -165,43 +176,15 @@ func (s *fileStore) ListAttributes(bucket, object string) ([]string, error) {
 	return slices.Sorted(maps.Keys(all)), err
 }
 
-func (s *fileStore) StoreAttribute(f *os.File, bucket, object, attribute string, value []byte) error {
+func (s *fileStore) StoreAttribute(_ *os.File, bucket, object, attribute string, value []byte) error {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if path := s.dataPath(bucket, object); f != nil && !isFileAt(f, path) {
-		return s.storeForUploadLocked(f, path, attribute, value)
-	}
 	record, all, err := s.load(bucket, object)
 	if err != nil {
 		return err
 	}
 	all[attribute] = value
 	return saveRecord(s.diskFor(location{bucket, object}), record, all)
-}
-
-// storeForUploadLocked collects the attributes of f until the ETag is among them, and then stores
-// them for path.
-func (s *fileStore) storeForUploadLocked(f *os.File, path, attribute string, value []byte) error {
-	if s.uploads[f] == nil {
-		maps.DeleteFunc(s.uploads, func(other *os.File, _ *unnamedFile) bool {
-			_, err := other.Stat()
-			return err != nil // closed
-		})
-		s.uploads[f] = &unnamedFile{attributes: attributes{}}
-	}
-	pending := s.uploads[f]
-	pending.attributes[attribute] = value
-	pending.published = pending.published || attribute == etagAttribute
-	if !pending.published {
-		return nil
-	}
-	return saveRecord(durable.Off, filepath.Join(s.mirror(path), fileRecord), pending.attributes)
-}
-
-func isFileAt(f *os.File, path string) bool {
-	open, err1 := f.Stat()
-	named, err2 := os.Stat(path)
-	return err1 == nil && err2 == nil && os.SameFile(open, named)
 }
 
 func (s *fileStore) DeleteAttribute(bucket, object, attribute string) error {

@@ -3,13 +3,17 @@ package private
 import (
 	"cmp"
 	"crypto/rand"
+	"io"
 	"os"
 	"path/filepath"
 	"syscall"
 
+	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/backend/posix"
+	"github.com/versity/versitygw/s3err"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/payload"
 )
 
 // A folder object has a key that ends with a slash. Its directory can have content, so no rename can replace it, and its
@@ -23,7 +27,27 @@ const (
 )
 
 // folderAttributes are those that an upload of a folder object replaces.
-var folderAttributes = []string{etagAttribute, checksumsAttribute, tagsAttribute, metadataAttribute, "content-type", "website-redirect-location"}
+var folderAttributes = []string{etagAttribute, checksumsAttribute, tagsAttribute, metadataAttribute, contentTypeAttribute, redirectAttribute}
+
+// writeFolderDraft is [Backend.writeDraft] for a folder object, which has no content and no lock.
+func (b *Backend) writeFolderDraft(draft location, all attributes, body payload.Body) (*file, error) {
+	if body.Size > 0 {
+		return nil, s3err.GetAPIError(s3err.ErrDirectoryObjectContainsData)
+	}
+	body.Size = 0 // also for a form
+	if err := all.receive(body, io.Discard); err != nil {
+		return nil, err
+	}
+	all[contentTypeAttribute] = []byte(backend.DirContentType)
+	if err := createDraft(draft, func(name string) error { return os.Mkdir(name, 0o700) }); err != nil {
+		return nil, err
+	}
+	info, err := os.Lstat(draft.path())
+	if err != nil {
+		return nil, err
+	}
+	return &file{location: draft, info: info, attributes: all}, b.storeAttributes(draft, all.only(folderAttributes...))
+}
 
 // publishFolder gives a folder object the attributes of a draft, which is an empty folder.
 func (b *Backend) publishFolder(draft, object location, conditions writeConditions) error {
@@ -56,7 +80,7 @@ func (b *Backend) finishIntent(intent location) error {
 }
 
 func (b *Backend) applyIntent(intent location) error {
-	wanted, err := b.loadAttributes(intent)
+	wanted, err := b.store.loadAll(intent)
 	if err != nil {
 		return err
 	}
@@ -79,7 +103,7 @@ func (b *Backend) applyIntent(intent location) error {
 }
 
 func (b *Backend) replaceAttributes(object location, wanted attributes) error {
-	old, err := b.loadAttributes(object)
+	old, err := b.store.loadAll(object)
 	if err != nil {
 		return err
 	}

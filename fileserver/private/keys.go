@@ -15,7 +15,7 @@ import (
 // rejects keys in the directory with drafts and unfinished uploads. Listings omit it, and it holds the parts of other keys.
 func checkKey(key string) error {
 	name := strings.TrimSuffix(key, "/")
-	if !filepath.IsLocal(name) || name != path.Clean(name) || name == "." {
+	if !filepath.IsLocal(name) || name != path.Clean(name) || name == "." || strings.ContainsRune(name, 0) {
 		return s3err.APIError{Code: "InvalidArgument", HTTPStatusCode: http.StatusBadRequest,
 			Description: "The key must be a file path without the segments '.' and '..', and without empty segments."}
 	}

@@ -46,6 +46,8 @@ func (l location) path() string { return filepath.Join(l.bucket, l.key) }
 
 func (l location) isFolder() bool { return strings.HasSuffix(l.key, "/") }
 
+func (l location) isNoncurrent() bool { return filepath.IsAbs(l.bucket) }
+
 func (l location) child(name string) location { return location{l.bucket, filepath.Join(l.key, name)} }
 
 // newDraft returns an unused location on the same file system, which no request can name.

@@ -1,7 +1,6 @@
 package private
 
 import (
-	"context"
 	"io/fs"
 	"net/http"
 	"net/url"
@@ -9,16 +8,14 @@ import (
 	"path"
 	"strings"
 
-	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/backend/posix"
 	"github.com/versity/versitygw/s3err"
-	"github.com/versity/versitygw/s3response"
 )
 
 // checkPath rejects a path below the served directory that contains a symbolic link, which can lead out of the bucket, or
-// a special file such as a FIFO, which blocks. versitygw opens the path later, so this does not stop a user who swaps a
+// a special file such as a FIFO, which blocks. The request opens the path later, so this does not stop a user who swaps a
 // folder during the request. Package shared does.
 func checkPath(name string) error {
 	var prefix string
@@ -26,7 +23,7 @@ func checkPath(name string) error {
 		prefix = path.Join(prefix, segment)
 		info, err := os.Lstat(prefix)
 		if err != nil {
-			return nil // versitygw reports it, or creates the rest
+			return nil // the request reports it, or creates the rest
 		}
 		if !isFileOrFolder(info.Mode()) {
 			return s3err.APIError{Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
@@ -59,26 +56,4 @@ func (b *Backend) CheckRequest(c fiber.Ctx) error {
 		}
 	}
 	return nil
-}
-
-// toObject is versitygw's conversion for listings, without links and special files.
-func (b *Backend) toObject(bucket string, fetchOwner bool) backend.GetObjFunc {
-	convert := b.FileToObj(bucket, fetchOwner)
-	return func(key string, entry fs.DirEntry) (s3response.Object, error) {
-		if !isFileOrFolder(entry.Type()) {
-			return s3response.Object{}, backend.ErrSkipObj
-		}
-		swap := b.swaps.of(location{bucket, key})
-		swap.RLock()
-		defer swap.RUnlock()
-		return convert(key, entry)
-	}
-}
-
-func (b *Backend) ListObjects(ctx context.Context, input *s3.ListObjectsInput) (s3response.ListObjectsResult, error) {
-	return b.ListObjectsParametrized(ctx, input, b.toObject)
-}
-
-func (b *Backend) ListObjectsV2(ctx context.Context, input *s3.ListObjectsV2Input) (s3response.ListObjectsV2Result, error) {
-	return b.ListObjectsV2Parametrized(ctx, input, b.toObject)
 }

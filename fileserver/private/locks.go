@@ -71,7 +71,7 @@ func (l *nameLocks) release(name string) {
 	}
 }
 
-// swapLocks keeps readers from seeing one file's attributes with another file's content, because versitygw reads both by
+// swapLocks keeps readers from seeing one file's attributes with another file's content, because they read both by
 // path. Writers hold a lock only for a rename, so names can share one.
 type swapLocks [1024]sync.RWMutex
 
@@ -80,4 +80,11 @@ var swapSeed = maphash.MakeSeed()
 // of returns the lock for an object and its versions.
 func (l *swapLocks) of(object location) *sync.RWMutex {
 	return &l[maphash.String(swapSeed, object.path())%uint64(len(l))]
+}
+
+// share keeps writers from replacing the files of an object.
+func (l *swapLocks) share(object location) (unlock func()) {
+	swap := l.of(object)
+	swap.RLock()
+	return swap.RUnlock
 }

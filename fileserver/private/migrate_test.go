@@ -23,7 +23,20 @@ var legacyArchive, _ = filepath.Abs("testdata/1bbb8c3f.tar.gz")
 
 func extractLegacyData(t *testing.T, dirs layout, preserveTimes bool) {
 	t.Helper()
-	file, err := os.Open(legacyArchive)
+	extractArchive(t, legacyArchive, dirs, preserveTimes)
+}
+
+func setXattrs(t *testing.T, path string, header *tar.Header) {
+	for record, value := range header.PAXRecords {
+		if name, ok := strings.CutPrefix(record, "SCHILY.xattr.user."); ok {
+			must(t, meta.XattrMeta{}.StoreAttribute(nil, path, "", name, []byte(value)))
+		}
+	}
+}
+
+func extractArchive(t *testing.T, name string, dirs layout, preserveTimes bool) {
+	t.Helper()
+	file, err := os.Open(name)
 	must(t, err)
 	defer file.Close()
 	unzipped, err := gzip.NewReader(file)
@@ -37,11 +50,13 @@ func extractLegacyData(t *testing.T, dirs layout, preserveTimes bool) {
 		path := filepath.Join(filepath.Dir(dirs.objects), header.Name)
 		if header.Typeflag == tar.TypeDir {
 			must(t, os.MkdirAll(path, 0o700))
+			setXattrs(t, path, header)
 			continue
 		}
 		content, err := io.ReadAll(archive)
 		must(t, err)
 		must(t, os.WriteFile(path, content, 0o600))
+		setXattrs(t, path, header)
 		if preserveTimes {
 			must(t, os.Chtimes(path, header.ModTime, header.ModTime))
 		}

@@ -1,68 +1,64 @@
 package private
 
 import (
-	"cmp"
 	"context"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/s3response"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/valyala/fasthttp"
+	"github.com/versity/versitygw/backend"
+
+	"github.com/doorward/doorward/fileserver/internal/download"
 )
 
-// readVersion runs a call that reads the attributes of a version or opens its file, while no write replaces the file.
-func readVersion[T any](b *Backend, object location, version string, read func(version string) (T, error)) (none T, _ error) {
-	if err := cmp.Or(checkKey(object.key), checkVersionID(version)); err != nil {
-		return none, err
-	}
-	swap := b.swaps.of(object)
-	swap.RLock()
-	defer swap.RUnlock()
-	return read(b.resolveVersion(object, version))
-}
-
-// resolveVersion returns "" if the null version is requested and current. Most calls of versitygw would look for that
-// version among the noncurrent ones.
-func (b *Backend) resolveVersion(object location, version string) string {
-	if version == nullVersion && b.currentVersion(object) == nullVersion {
-		return ""
-	}
-	return version
-}
-
+// GetObject returns the description of a delete marker together with the error.
 func (b *Backend) GetObject(ctx context.Context, in *s3.GetObjectInput) (*s3.GetObjectOutput, error) {
-	return readVersion(b, location{*in.Bucket, aws.ToString(in.Key)}, aws.ToString(in.VersionId), func(string) (*s3.GetObjectOutput, error) {
-		return b.Posix.GetObject(ctx, in) // it finds the null version itself
-	})
+	id := aws.ToString(in.VersionId)
+	f, content, err := b.openObject(location{*in.Bucket, aws.ToString(in.Key)}, id, !ctx.(*fasthttp.RequestCtx).IsHead())
+	if f != nil && !f.isObject() {
+		return &s3.GetObjectOutput{DeleteMarker: new(true), LastModified: new(f.modified())}, err
+	}
+	if err != nil {
+		return nil, err
+	}
+	object := download.Object{Description: f.describe(), Size: f.size(), File: content}
+	if id != "" {
+		object.Description.VersionId = &id
+	}
+	if in.ChecksumMode != "" {
+		object.Checksum = f.attributes.checksum()
+	}
+	if in.PartNumber != nil {
+		object.PartEnds = f.origin().Parts
+	}
+	return object.Respond(ctx, in)
 }
 
-func (b *Backend) HeadObject(ctx context.Context, in *s3.HeadObjectInput) (*s3.HeadObjectOutput, error) {
-	return readVersion(b, location{*in.Bucket, aws.ToString(in.Key)}, aws.ToString(in.VersionId), func(version string) (*s3.HeadObjectOutput, error) {
-		in.VersionId = &version
-		return b.Posix.HeadObject(ctx, in)
-	})
+// origin returns the zero value for an object that was not uploaded in parts, or whose list of parts is damaged.
+func (f *file) origin() backend.MpUploadMetadata {
+	origin, _ := backend.UnmarshalMpUploadMetadata(f.attributes[partsAttribute], false)
+	return origin
 }
 
-func (b *Backend) GetObjectAttributes(ctx context.Context, in *s3.GetObjectAttributesInput) (s3response.GetObjectAttributesResponse, error) {
-	return readVersion(b, location{*in.Bucket, aws.ToString(in.Key)}, aws.ToString(in.VersionId), func(version string) (s3response.GetObjectAttributesResponse, error) {
-		in.VersionId = &version
-		return b.Posix.GetObjectAttributes(ctx, in)
-	})
-}
+var holdStatuses = map[string]types.ObjectLockLegalHoldStatus{flagOff: types.ObjectLockLegalHoldStatusOff, flagOn: types.ObjectLockLegalHoldStatusOn}
 
-func (b *Backend) GetObjectTagging(ctx context.Context, bucket, key, version string) (map[string]string, error) {
-	return readVersion(b, location{bucket, key}, version, func(version string) (map[string]string, error) {
-		return b.Posix.GetObjectTagging(ctx, bucket, key, version)
-	})
-}
-
-func (b *Backend) GetObjectRetention(ctx context.Context, bucket, key, version string) ([]byte, error) {
-	return readVersion(b, location{bucket, key}, version, func(version string) ([]byte, error) {
-		return b.Posix.GetObjectRetention(ctx, bucket, key, version)
-	})
-}
-
-func (b *Backend) GetObjectLegalHold(ctx context.Context, bucket, key, version string) (*bool, error) {
-	return readVersion(b, location{bucket, key}, version, func(version string) (*bool, error) {
-		return b.Posix.GetObjectLegalHold(ctx, bucket, key, version)
-	})
+// describe omits damaged attributes, so that the content stays readable.
+func (f *file) describe() *s3.GetObjectOutput {
+	a := f.attributes
+	out := &s3.GetObjectOutput{
+		ETag: new(f.etag()), VersionId: a.text(versionIDAttribute), LastModified: new(f.modified()), Metadata: a.pairs(metadataAttribute),
+		ContentType: a.text(contentTypeAttribute), ContentEncoding: a.text(encodingAttribute), ContentLanguage: a.text(languageAttribute),
+		ContentDisposition: a.text(dispositionAttribute), CacheControl: a.text(cacheAttribute), ExpiresString: a.text(expiresAttribute),
+		WebsiteRedirectLocation: a.text(redirectAttribute), ObjectLockLegalHoldStatus: holdStatuses[string(a[holdAttribute])],
+	}
+	if count := len(a.pairs(tagsAttribute)); count > 0 {
+		out.TagCount = new(int32(count))
+	}
+	var own retention
+	if a.decode(retentionAttribute, &own) == nil && own.Mode != "" {
+		out.ObjectLockMode = types.ObjectLockMode(own.Mode)
+		out.ObjectLockRetainUntilDate = &own.RetainUntilDate
+	}
+	return out
 }

@@ -9,6 +9,7 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -67,6 +68,8 @@ type server struct {
 	ctx    context.Context
 	bucket *string
 	stop   func()
+	files  *Backend
+	clock  *servertest.Clock // nil if the server has the real time
 }
 
 func openIn(t *testing.T, dirs layout, disk durable.Syncer, log io.Writer) *Backend {
@@ -79,8 +82,24 @@ func openIn(t *testing.T, dirs layout, disk durable.Syncer, log io.Writer) *Back
 
 func startServer(t *testing.T, dirs layout) *server {
 	t.Helper()
-	client, stop := servertest.Serve(t, openIn(t, dirs, durable.Off, t.Output()), servertest.NewConfig(servertest.NewSocket(t)))
-	return &server{Client: client.Client, simple: client, t: t, ctx: t.Context(), bucket: client.Bucket, stop: stop}
+	return serve(t, openIn(t, dirs, durable.Off, t.Output()))
+}
+
+func serve(t *testing.T, files *Backend) *server {
+	t.Helper()
+	client, stop := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
+	return &server{Client: client.Client, simple: client, t: t, ctx: t.Context(), bucket: client.Bucket, stop: stop, files: files}
+}
+
+// startWithClock starts a server whose time passes only when the test advances it.
+func startWithClock(t *testing.T, dirs layout) *server {
+	t.Helper()
+	files, clock := openIn(t, dirs, durable.Off, t.Output()), new(servertest.Clock)
+	clock.Set(time.Now())
+	files.now = clock.Now
+	s := serve(t, files)
+	s.clock = clock
+	return s
 }
 
 // startWithBucket starts a server and creates its bucket.

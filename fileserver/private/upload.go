@@ -4,10 +4,8 @@ import (
 	"context"
 	"io/fs"
 	"math"
-	"math/rand/v2"
 	"os"
 	"strconv"
-	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -36,7 +34,7 @@ func (b *Backend) loadUpload(object location, id string) (*upload, error) {
 	var err error
 	u.info, err = os.Lstat(u.path())
 	if err == nil {
-		u.attributes, err = b.loadAttributes(u.location)
+		u.attributes, err = b.store.loadAll(u.location)
 	}
 	if durable.IsMissing(err) {
 		return nil, s3err.GetNoSuchUploadErr(id)
@@ -51,7 +49,7 @@ func (b *Backend) CreateMultipartUpload(ctx context.Context, in s3response.Creat
 	}
 	b.folders.RLock()
 	defer b.folders.RUnlock()
-	if _, err := b.versioningOf(ctx, object.bucket); err != nil {
+	if _, err := b.loadSettings(object.bucket); err != nil {
 		return out, err
 	}
 	if err := b.disk.MakeFolders(object.uploads().path()); err != nil {
@@ -70,41 +68,6 @@ func (b *Backend) CreateMultipartUpload(ctx context.Context, in s3response.Creat
 func (b *Backend) ListMultipartUploads(ctx context.Context, in *s3.ListMultipartUploadsInput) (s3response.ListMultipartUploadsResult, error) {
 	all, err := b.Posix.ListMultipartUploads(ctx, &s3.ListMultipartUploadsInput{Bucket: in.Bucket, Prefix: in.Prefix, MaxUploads: aws.Int32(math.MaxInt32)})
 	return multipart.List(in, all.Uploads), err
-}
-
-// UploadPart has versitygw write the part under a negative number, which is its draft: no request can name or list it.
-func (b *Backend) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.UploadPartOutput, error) {
-	object := location{*in.Bucket, aws.ToString(in.Key)}
-	defer b.transfers.share(object.bucket)()
-	defer b.transfers.share(object.uploads().child(*in.UploadId).path())()
-	u, err := b.loadUpload(object, *in.UploadId)
-	if err != nil {
-		return nil, err
-	}
-	in.Body = newWholeBody(in.Body, in.ContentLength)
-	target := u.part(*in.PartNumber)
-	in.PartNumber = new(-1 - rand.Int32N(math.MaxInt32))
-	draft := u.part(*in.PartNumber)
-	defer b.discard(draft)
-
-	lock := sync.OnceValue(func() (unlock func()) { return b.writers.lock(u.path()) })
-	defer func() { lock()() }()
-	out, err := b.Posix.UploadPartWithPostFunc(ctx, in, func(f *os.File) error {
-		// Not observable: place syncs the file again. This call only keeps the slow sync outside the upload's lock.
-		err := b.disk.SyncFile(f)
-		lock()
-		if err == nil && !exists(u.path()) { // versitygw would create the folder of an aborted upload again
-			return fs.ErrNotExist
-		}
-		return err
-	})
-	if err != nil && !exists(u.path()) {
-		return nil, s3err.GetNoSuchUploadErr(*in.UploadId)
-	}
-	if err == nil {
-		err = b.place(draft, target, target)
-	}
-	return out, explain(err)
 }
 
 func (b *Backend) AbortMultipartUpload(_ context.Context, in *s3.AbortMultipartUploadInput) error {

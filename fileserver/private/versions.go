@@ -2,180 +2,143 @@ package private
 
 import (
 	"cmp"
-	"context"
 	"errors"
 	"io/fs"
+	"maps"
 	"os"
 	"path/filepath"
 	"slices"
-	"strings"
-
-	"github.com/aws/aws-sdk-go-v2/aws"
-	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/backend/meta"
-	"github.com/versity/versitygw/backend/posix"
-	"github.com/versity/versitygw/s3response"
+	"sort"
+	"syscall"
+	"time"
 )
 
-// version is one entry of a listing of versions: a version, a delete marker or a common prefix.
-type version struct {
-	s3response.ObjectVersion
-	isDeleteMarker, isPrefix bool
-}
+// A noncurrent version with the ID of the current version is a leftover: requests ignore it, and remove or replace it
+// before the current version changes. So each change of a versioned object takes effect with one rename or unlink.
 
-// ListObjectVersions replaces versitygw's listing, which ends early if the version at the marker has been deleted, repeats
-// the entry at the marker, and does not visit keys in order.
-func (b *Backend) ListObjectVersions(ctx context.Context, input *s3.ListObjectVersionsInput) (s3response.ListVersionsResult, error) {
-	if _, err := b.HeadBucket(ctx, &s3.HeadBucketInput{Bucket: input.Bucket}); err != nil {
-		return s3response.ListVersionsResult{}, err
-	}
-	limit := int(aws.ToInt32(input.MaxKeys))
-	entries, err := b.listVersions(ctx, input, limit+1)
-	result := s3response.ListVersionsResult{
-		Name: input.Bucket, Prefix: input.Prefix, Delimiter: input.Delimiter, MaxKeys: input.MaxKeys,
-		KeyMarker: input.KeyMarker, VersionIdMarker: input.VersionIdMarker, IsTruncated: aws.Bool(limit > 0 && len(entries) > limit),
-	}
-	if *result.IsTruncated {
-		result.NextKeyMarker, result.NextVersionIdMarker = entries[limit-1].Key, entries[limit-1].VersionId
-	}
-	for _, v := range entries[:min(limit, len(entries))] {
-		switch {
-		case v.isPrefix:
-			result.CommonPrefixes = append(result.CommonPrefixes, types.CommonPrefix{Prefix: v.Key})
-		case v.isDeleteMarker:
-			result.DeleteMarkers = append(result.DeleteMarkers, types.DeleteMarkerEntry{Key: v.Key, VersionId: v.VersionId, IsLatest: v.IsLatest, LastModified: v.LastModified})
-		default:
-			result.Versions = append(result.Versions, v.ObjectVersion)
+// replacedAttribute is the time at which a version last became noncurrent.
+const replacedAttribute = "doorward-replaced"
+
+// retain makes the current version also a noncurrent one, before it is replaced.
+func (b *Backend) retain(current *file) error {
+	object, id := current.location, current.versionID()
+	if hasOtherNames(object) { // a leftover can be one
+		if err := b.removeNoncurrent(object, id); err != nil {
+			return err
 		}
 	}
-	return result, err
+	target := b.dirs.versionsOf(object).child(id)
+	if err := b.disk.MakeFolders(target.bucket); err != nil {
+		return err
+	}
+	return b.duplicate(current, target, object, attributes{replacedAttribute: b.now().UTC().AppendFormat(nil, time.RFC3339Nano)})
 }
 
-// listVersions returns the entries after the markers in order: at least count, unless there are fewer.
-func (b *Backend) listVersions(ctx context.Context, input *s3.ListObjectVersionsInput, count int) (entries []version, err error) {
-	bucket, prefix, marker := aws.ToString(input.Bucket), aws.ToString(input.Prefix), aws.ToString(input.KeyMarker)
-	if id := aws.ToString(input.VersionIdMarker); id != "" && strings.HasPrefix(marker, prefix) && filepath.IsLocal(marker) && cmp.Or(checkKey(marker), checkPath(bucket+"/"+marker)) == nil {
-		if entries, err = b.readVersions(bucket, marker); err != nil {
-			return nil, err
-		}
-		entries = versionsAfter(entries, id)
+// restore makes a noncurrent version the current one.
+func (b *Backend) restore(object location, id string) error {
+	version, err := b.loadFile(b.dirs.versionsOf(object).child(id))
+	if err != nil || version == nil {
+		return cmp.Or(err, os.ErrNotExist)
 	}
-	found, err := backend.Walk(ctx, os.DirFS(bucket), prefix, aws.ToString(input.Delimiter), marker, int32(count), b.toKey(bucket), []string{posix.MetaTmpDir})
+	added := attributes{}
+	if version.isObject() && !version.isEdited { // an earlier release has retained it without a stamp
+		added[stampAttribute] = stampOf(version.info)
+	}
+	if err := b.duplicate(version, object, object, added); err != nil {
+		return err
+	}
+	return b.removeNoncurrent(object, id)
+}
+
+func hasOtherNames(at location) bool {
+	var stat syscall.Stat_t
+	return syscall.Lstat(at.path(), &stat) != nil || stat.Nlink > 1
+}
+
+// duplicate replaces target with a hard link to source, or else with a copy. A link is impossible across file systems, and unsafe
+// if the content could change through another name.
+func (b *Backend) duplicate(source *file, target, object location, added attributes) error {
+	draft := target.newDraft()
+	defer b.discard(draft)
+	if hasOtherNames(source.location) || b.linkDraft(source, draft, added) != nil {
+		b.discard(draft)
+		if err := b.copyDraft(source, draft, added); err != nil {
+			return err
+		}
+	}
+	return b.place(draft, target, object)
+}
+
+func (b *Backend) linkDraft(source *file, draft location, added attributes) error {
+	if err := createDraft(draft, func(string) error { return b.store.link(source.location, draft) }); err != nil {
+		return err
+	}
+	return b.storeAttributes(draft, added)
+}
+
+func (b *Backend) copyDraft(source *file, draft location, added attributes) error {
+	info, err := writeContent(draft, func(f *os.File) error { return appendFile(f, source.path()) }, source.info.ModTime)
 	if err != nil {
-		return nil, err
+		return err
 	}
-	for _, p := range found.CommonPrefixes {
-		entries = append(entries, version{ObjectVersion: s3response.ObjectVersion{Key: p.Prefix}, isPrefix: true})
+	all := maps.Clone(source.attributes)
+	maps.Copy(all, added)
+	if source.isObject() && !source.isEdited { // this file system can have coarser timestamps
+		all[stampAttribute] = stampOf(info)
 	}
-	for _, o := range found.Objects {
-		versions, err := b.readVersions(bucket, *o.Key)
-		if err != nil {
-			return nil, err
-		}
-		entries = append(entries, versions...)
-	}
-	slices.SortStableFunc(entries, func(a, b version) int { return cmp.Compare(*a.Key, *b.Key) })
-	return entries, nil
+	return b.storeAttributes(draft, all)
 }
 
-// toKey selects the files of a bucket, including delete markers, and the directories that are folder objects.
-func (b *Backend) toKey(bucket string) backend.GetObjFunc {
-	return func(key string, entry fs.DirEntry) (s3response.Object, error) {
-		if !isFileOrFolder(entry.Type()) || entry.IsDir() && b.attribute(bucket, key, etagAttribute) == nil {
-			return s3response.Object{}, backend.ErrSkipObj
-		}
-		return s3response.Object{Key: &key}, nil
+// removeNoncurrent removes a noncurrent version, if it exists.
+func (b *Backend) removeNoncurrent(object location, id string) error {
+	version := b.dirs.versionsOf(object).child(id)
+	if !exists(version.path()) {
+		return nil
 	}
-}
-
-// versionsAfter returns the versions that are older than the one with the given ID. If that one has been deleted, IDs
-// still show the order. The null version is then always included, so that it may be repeated but is never skipped.
-func versionsAfter(versions []version, id string) []version {
-	if at := slices.IndexFunc(versions, func(v version) bool { return *v.VersionId == id }); at >= 0 {
-		return versions[at+1:]
+	if err := b.unlink(version, object); err != nil {
+		return err
 	}
-	return slices.DeleteFunc(versions, func(v version) bool { return *v.VersionId != nullVersion && *v.VersionId > id })
-}
-
-// currentVersion returns the version ID of the current object or delete marker, or "" if there is none.
-func (b *Backend) currentVersion(object location) string {
-	id, err := b.store.RetrieveAttribute(nil, object.bucket, object.key, versionIDAttribute)
-	if errors.Is(err, meta.ErrNoSuchKey) {
-		return nullVersion
-	}
-	return string(id)
+	return b.disk.SyncNearest(filepath.Dir(version.path()))
 }
 
 // noncurrentIDs returns the IDs of an object's noncurrent versions, the newest first.
-func (b *Backend) noncurrentIDs(object location, currentID string) (ids []string, _ error) {
-	dir := b.dirs.versionsOf(object)
+func (b *Backend) noncurrentIDs(current *file) (ids []string, _ error) {
+	dir := b.dirs.versionsOf(current.location)
 	files, err := os.ReadDir(dir.path())
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return nil, err
 	}
 	for _, f := range slices.Backward(files) { // IDs ascend with time, and null sorts last
-		if f.Name() != currentID && checkVersionID(f.Name()) == nil {
+		if f.Name() != current.versionID() && checkVersionID(f.Name()) == nil {
 			ids = append(ids, f.Name())
 		}
 	}
-	for i := 0; i+1 < len(ids) && ids[i] == nullVersion && !isNewer(dir.child(ids[i]), dir.child(ids[i+1])); i++ {
-		ids[i], ids[i+1] = ids[i+1], ids[i]
+	if len(ids) < 2 || ids[0] != nullVersion {
+		return ids, nil
 	}
-	return ids, nil
+	return b.insertNull(dir, ids[1:])
 }
 
-func isNewer(a, b location) bool {
-	first, err1 := os.Stat(a.path())
-	second, err2 := os.Stat(b.path())
-	return err1 != nil || err2 != nil || first.ModTime().After(second.ModTime())
-}
-
-// readVersions returns the versions of a key, the newest first.
-func (b *Backend) readVersions(bucket, key string) ([]version, error) {
-	object := location{bucket, key}
-	swap := b.swaps.of(object)
-	swap.RLock()
-	defer swap.RUnlock()
-	current, err := b.loadFile(object)
-	if current == nil {
-		return nil, err
-	}
-	ids, err := b.noncurrentIDs(object, current.versionID())
-	if err != nil {
-		return nil, err
-	}
-	versions := []version{describeVersion(current, key, current.versionID())}
-	versions[0].IsLatest = aws.Bool(true)
-	for _, id := range ids {
-		f, err := b.loadFile(b.dirs.versionsOf(object).child(id))
-		if err != nil {
-			return nil, err
+// insertNull places the null version among the others by the time of its replacement, because it has no ID to sort by.
+func (b *Backend) insertNull(dir location, ids []string) (_ []string, failed error) {
+	replacedAt := func(id string) time.Time {
+		f, err := b.loadFile(dir.child(id), replacedAttribute)
+		if f == nil {
+			failed = cmp.Or(failed, err)
+			return time.Time{}
 		}
-		if f != nil {
-			versions = append(versions, describeVersion(f, key, id))
-		}
+		return f.replaced()
 	}
-	return versions, nil
+	null := replacedAt(nullVersion)
+	at := sort.Search(len(ids), func(i int) bool { return null.After(replacedAt(ids[i])) })
+	return slices.Insert(ids, at, nullVersion), failed
 }
 
-func describeVersion(f *file, key, id string) version {
-	v := version{isDeleteMarker: !f.isObject(), ObjectVersion: s3response.ObjectVersion{
-		Key: &key, VersionId: &id, IsLatest: aws.Bool(false), LastModified: aws.Time(f.info.ModTime()), Size: aws.Int64(f.size()),
-		ETag: aws.String(f.etag()), StorageClass: types.ObjectVersionStorageClassStandard,
-	}}
-	if sum := f.attributes.checksum(); sum.Algorithm != "" {
-		v.ChecksumAlgorithm, v.ChecksumType = []types.ChecksumAlgorithm{types.ChecksumAlgorithm(sum.Algorithm)}, types.ChecksumType(sum.Type)
-	}
-	return v
-}
-
-// attribute returns the value of an attribute, or nil if it cannot be read.
-func (b *Backend) attribute(dir, name, attribute string) *string {
-	value, err := b.store.RetrieveAttribute(nil, dir, name, attribute)
+// replaced returns when a version became noncurrent. Earlier releases copied the file at that time, and stored no attribute.
+func (f *file) replaced() time.Time {
+	at, err := time.Parse(time.RFC3339Nano, string(f.attributes[replacedAttribute]))
 	if err != nil {
-		return nil
+		return f.info.ModTime()
 	}
-	return aws.String(string(value))
+	return at
 }

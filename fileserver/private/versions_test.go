@@ -2,12 +2,19 @@ package private
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
 	"slices"
+	"strings"
+	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"github.com/doorward/doorward/fileserver/durable"
 )
 
 // fillVersions stores keys whose order differs from that of their files, and returns all entries as "KEY VERSION", sorted.
@@ -80,5 +87,112 @@ func TestDeletingEachPageOfVersionsEmptiesTheBucket(t *testing.T) {
 				t.Errorf("%q remain", left)
 			}
 		})
+	}
+}
+
+func startVersioned(t *testing.T, dirs layout) *server {
+	s := startWithClock(t, dirs)
+	must(t, s.simple.MakeBucket())
+	s.setVersioning(types.BucketVersioningStatusEnabled)
+	return s
+}
+
+func TestAVersionStaysTheSameFile(t *testing.T) {
+	forEachStore(t, func(t *testing.T, dirs layout) {
+		s, object := startVersioned(t, dirs), location{"bucket", "a"}
+		retained := dirs.versionsOf(object).child(s.put("a", "one", ""))
+		f, err := os.Open(object.path()) // so that no copy can get its inode
+		must(t, err)
+		defer f.Close()
+		original, err := f.Stat()
+		must(t, err)
+		wantAt := func(at location) {
+			t.Helper()
+			if info, err := os.Stat(at.path()); err != nil || !os.SameFile(info, original) || hasOtherNames(at) {
+				t.Errorf("%s is not the only name of the uploaded file: %v", at.path(), err)
+			}
+		}
+		newer := s.put("a", "two", "")
+		wantAt(retained)
+		s.remove("a", newer)
+		wantAt(object)
+		must(t, os.MkdirAll(filepath.Dir(retained.path()), 0o700))
+		must(t, os.Link(object.path(), retained.path())) // as a crash leaves it
+		s.remove("a", "")
+		wantAt(retained)
+	})
+}
+
+func TestAFileWithAnotherNameIsCopiedWithItsDate(t *testing.T) {
+	forEachStore(t, func(t *testing.T, dirs layout) {
+		s := startWithClock(t, dirs)
+		must(t, s.simple.MakeBucket())
+		s.put("a", "one", "k=v")
+		dates, etag := map[string]time.Time{"one": s.clock.Now().Truncate(time.Second)}, s.etag("a")
+		s.setVersioning(types.BucketVersioningStatusEnabled)
+		other := filepath.Join(dirs.metadata, "other")
+		must(t, os.Link("bucket/a", other))
+		s.clock.Advance(day)
+		newer := s.put("a", "two", "")
+		must(t, os.WriteFile(other, []byte("changed"), 0o600))
+		s.wantHistory("two one", dates)
+		s.remove("a", newer)
+		s.wantHistory("one", dates)
+		s.want("a", "", "one [k=v] map[note:k=v]")
+		if got := s.etag("a"); got != etag {
+			t.Errorf("the ETag is %s, want %s", got, etag)
+		}
+	})
+}
+
+func TestAnEditedVersionKeepsTheDateOfItsEdit(t *testing.T) {
+	s := startVersioned(t, newLayout(t, withXattrs))
+	s.put("a", "one", "")
+	dates := map[string]time.Time{"edited": s.clock.Now().Add(day).Truncate(time.Second)}
+	must(t, os.WriteFile("bucket/a", []byte("edited"), 0o600))
+	must(t, os.Chtimes("bucket/a", time.Time{}, dates["edited"]))
+	s.clock.Advance(2 * day)
+	s.put("a", "two", "")
+	s.wantHistory("two edited", dates)
+}
+
+func TestAnObjectWhoseLargeValuesAreLostIsStillRetained(t *testing.T) {
+	dirs := newLayout(t, withXattrs)
+	s := startVersioned(t, dirs)
+	_, err := s.PutObject(s.ctx, &s3.PutObjectInput{Bucket: s.bucket, Key: new("a"), Body: strings.NewReader("one"), Metadata: metadataFor(strings.Repeat("n", 1000))})
+	must(t, err)
+	must(t, os.RemoveAll(dirs.largeValues()))
+	s.put("a", "two", "")
+	s.wantHistory("two one", nil)
+}
+
+// countingStore counts the files whose attributes are read.
+type countingStore struct {
+	attributeStore
+	loads *atomic.Int32
+}
+
+func (s countingStore) loadAll(at location, names ...string) (attributes, error) {
+	s.loads.Add(1)
+	return s.attributeStore.loadAll(at, names...)
+}
+
+func TestAPageOfVersionsReadsOnlyItsOwnEntries(t *testing.T) {
+	files, loads := openIn(t, newLayout(t, withXattrs), durable.Off, t.Output()), new(atomic.Int32)
+	files.store = countingStore{files.store, loads}
+	s := serve(t, files)
+	must(t, s.simple.MakeBucket())
+	s.setVersioning(types.BucketVersioningStatusEnabled)
+	for n := range 100 {
+		s.put(fmt.Sprint(n%5), "x", "")
+	}
+	const size = 7
+	for pages := s3.NewListObjectVersionsPaginator(s.Client, &s3.ListObjectVersionsInput{Bucket: s.bucket, MaxKeys: new(int32(size))}); pages.HasMorePages(); {
+		loads.Store(0)
+		_, err := pages.NextPage(s.ctx)
+		must(t, err)
+		if loads.Load() > size+2 { // the current version at the marker, and the entry that shows a further page
+			t.Errorf("a page of %d versions has read %d files", size, loads.Load())
+		}
 	}
 }

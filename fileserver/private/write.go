@@ -3,80 +3,96 @@ package private
 import (
 	"cmp"
 	"context"
+	"os"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/valyala/fasthttp"
+	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
+
+	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/payload"
 )
 
-func (b *Backend) PutObject(ctx context.Context, in s3response.PutObjectInput) (s3response.PutObjectOutput, error) {
-	if request, ok := ctx.(*fasthttp.RequestCtx); !ok || !request.IsPost() { // the length of a form is only an upper bound
-		in.Body = newWholeBody(in.Body, in.ContentLength)
-	}
-	out, err := b.put(ctx, in, nil)
-	return out, explain(err)
-}
-
-// put stores an object. It also gets the attributes that a copy has inherited from its source.
-func (b *Backend) put(ctx context.Context, in s3response.PutObjectInput, inherited attributes) (out s3response.PutObjectOutput, _ error) {
-	object := location{*in.Bucket, aws.ToString(in.Key)}
-	conditions := writeConditions{in.IfMatch, in.IfNoneMatch}
-	if err := checkKey(object.key); err != nil {
-		return out, err
-	}
-	defer b.transfers.share(object.bucket)()
-	if err := b.checkTarget(object, conditions); err != nil { // before the client sends the content
-		return out, err
-	}
-	draft := object.newDraft()
-	defer b.discard(draft)
-	in.Key = &draft.key
-	if object.isFolder() {
-		in.Key = new(draft.key + "/")
-	}
-	in.IfMatch, in.IfNoneMatch = nil, nil
-	out, err := b.Posix.PutObject(ctx, in)
+func (b *Backend) PutObject(ctx context.Context, in s3response.PutObjectInput) (out s3response.PutObjectOutput, _ error) {
+	all, err := describeUpload(&in)
 	if err != nil {
 		return out, err
 	}
-	if err := b.storeAttributes(draft, inherited); err != nil {
-		return out, err
+	body := payload.New(in.Body, in.ContentLength, &in, cmp.Or(string(in.ChecksumAlgorithm), checksum.Default))
+	if ctx.(*fasthttp.RequestCtx).IsPost() { // the length of a form is only an upper bound
+		body.Size = -1
 	}
-	if object.isFolder() {
-		return out, b.publishFolder(draft, object, conditions)
+	f, err := b.put(location{*in.Bucket, aws.ToString(in.Key)}, all, body, writeConditions{in.IfMatch, in.IfNoneMatch})
+	if err != nil {
+		return out, explain(err)
 	}
-	out.VersionID, err = b.publish(ctx, draft, object, conditions)
-	return out, err
+	sum := all.checksum()
+	out = s3response.PutObjectOutput{ETag: f.etag(), VersionID: string(all[versionIDAttribute]), Size: new(f.size()), ChecksumType: types.ChecksumType(sum.Type)}
+	sum.CopyTo(&out)
+	return out, nil
 }
 
-// changeAttribute runs a call that changes one attribute of a version, which the store syncs. Without the lock, the
-// change could miss the copy that a concurrent write retains.
-func (b *Backend) changeAttribute(object location, version string, change func(version string) error) error {
-	if err := cmp.Or(checkKey(object.key), checkVersionID(version)); err != nil {
+// describeUpload returns the attributes that the headers of a request set.
+func describeUpload(in *s3response.PutObjectInput) (attributes, error) {
+	tags, err := backend.ParseObjectTags(aws.ToString(in.Tagging))
+	if err != nil {
+		return nil, err
+	}
+	all := attributes{}
+	all.setText(contentTypeAttribute, in.ContentType)
+	all.setText(encodingAttribute, in.ContentEncoding)
+	all.setText(languageAttribute, in.ContentLanguage)
+	all.setText(dispositionAttribute, in.ContentDisposition)
+	all.setText(cacheAttribute, in.CacheControl)
+	all.setText(expiresAttribute, in.Expires)
+	all.setText(redirectAttribute, in.WebsiteRedirectLocation)
+	all.setPairs(metadataAttribute, in.Metadata)
+	all.setPairs(tagsAttribute, tags)
+	if in.ObjectLockLegalHoldStatus == types.ObjectLockLegalHoldStatusOn {
+		all[holdAttribute] = []byte(flagOn)
+	}
+	if in.ObjectLockMode != "" {
+		err = all.encode(retentionAttribute, retention{types.ObjectLockRetentionMode(in.ObjectLockMode), aws.ToTime(in.ObjectLockRetainUntilDate)})
+	}
+	return all, err
+}
+
+// put stores an object, and returns its description.
+func (b *Backend) put(object location, all attributes, body payload.Body, conditions writeConditions) (*file, error) {
+	defer b.transfers.share(object.bucket)()
+	if err := b.checkUpload(object, all, conditions); err != nil {
+		return nil, err
+	}
+	draft := object.newDraft()
+	defer b.discard(draft)
+	if object.isFolder() {
+		f, err := b.writeFolderDraft(draft, all, body)
+		if err != nil {
+			return nil, err
+		}
+		return f, b.publishFolder(draft, object, conditions)
+	}
+	f, err := b.writeDraft(draft, all, func(content *os.File) error { return all.receive(body, content) })
+	if err != nil {
+		return nil, err
+	}
+	return f, b.publish(f, object, conditions)
+}
+
+// checkUpload rejects a request before the client sends the content.
+func (b *Backend) checkUpload(object location, all attributes, conditions writeConditions) error {
+	if err := checkKey(object.key); err != nil {
 		return err
 	}
-	defer b.writers.lock(object.path())()
-	return change(b.resolveVersion(object, version))
-}
-
-func (b *Backend) PutObjectTagging(ctx context.Context, bucket, key, version string, tags map[string]string) error {
-	return b.changeAttribute(location{bucket, key}, version, func(version string) error {
-		return b.Posix.PutObjectTagging(ctx, bucket, key, version, tags)
-	})
-}
-
-func (b *Backend) DeleteObjectTagging(ctx context.Context, bucket, key, version string) error {
-	return b.PutObjectTagging(ctx, bucket, key, version, nil)
-}
-
-func (b *Backend) PutObjectRetention(ctx context.Context, bucket, key, version string, retention []byte) error {
-	return b.changeAttribute(location{bucket, key}, version, func(version string) error {
-		return b.Posix.PutObjectRetention(ctx, bucket, key, version, retention)
-	})
-}
-
-func (b *Backend) PutObjectLegalHold(ctx context.Context, bucket, key, version string, isOn bool) error {
-	return b.changeAttribute(location{bucket, key}, version, func(version string) error {
-		return b.Posix.PutObjectLegalHold(ctx, bucket, key, version, isOn)
-	})
+	bucket, err := b.loadSettings(object.bucket)
+	if err != nil {
+		return err
+	}
+	if !bucket.lock.Enabled && (all[retentionAttribute] != nil || all[holdAttribute] != nil) {
+		return s3err.GetAPIError(s3err.ErrMissingObjectLockConfigurationNoSpaces)
+	}
+	return b.checkTarget(object, conditions)
 }

@@ -6,10 +6,14 @@ import (
 	"crypto/sha256"
 	"encoding/hex"
 	"errors"
+	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 
 	"github.com/versity/versitygw/backend/meta"
+	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/durable"
 )
@@ -40,8 +44,8 @@ func (s xattrStore) StoreAttribute(f *os.File, bucket, object, attribute string,
 		}
 		value = append(bytes.Clone(referencePrefix), name...)
 	}
-	if err := s.XattrMeta.StoreAttribute(f, bucket, object, attribute, value); err != nil || f != nil {
-		return err // versitygw passes only files that become drafts
+	if err := s.XattrMeta.StoreAttribute(f, bucket, object, attribute, value); err != nil {
+		return err
 	}
 	return s.syncAttributes(location{bucket, object})
 }
@@ -64,10 +68,60 @@ func (s xattrStore) syncAttributes(at location) error {
 
 func (s xattrStore) move(from, to location) error { return os.Rename(from.path(), to.path()) }
 
+func (s xattrStore) link(from, draft location) error { return os.Link(from.path(), draft.path()) }
+
+// xattrPrefix is the namespace of all attributes.
+const xattrPrefix = "user."
+
+// loadAll needs one system call for each attribute. It leaves errors and long values to versitygw, which needs more.
+func (s xattrStore) loadAll(at location, names ...string) (attributes, error) {
+	path, all := at.path(), attributes{}
+	var buffer [maxInlineValue]byte
+	stored, err := s.listNames(path, buffer[:])
+	if err != nil {
+		return nil, err
+	}
+	for _, name := range stored {
+		if names != nil && !slices.Contains(names, name) {
+			continue
+		}
+		size, err := unix.Getxattr(path, xattrPrefix+name, buffer[:])
+		value := append([]byte{}, buffer[:max(size, 0)]...)
+		if err != nil || size == len(buffer) || bytes.HasPrefix(value, referencePrefix) {
+			value, err = s.RetrieveAttribute(nil, path, "", name)
+		}
+		if err == nil {
+			all[name] = value
+		} else if !errors.Is(err, meta.ErrNoSuchKey) {
+			return nil, err
+		}
+	}
+	return all, nil
+}
+
+func (s xattrStore) listNames(path string, buffer []byte) ([]string, error) {
+	size, err := unix.Listxattr(path, buffer)
+	if err != nil {
+		return s.ListAttributes(path, "")
+	}
+	names := make([]string, 0, 8)
+	for stored := range strings.SplitSeq(string(buffer[:size]), "\x00") {
+		if name, ok := strings.CutPrefix(stored, xattrPrefix); ok {
+			names = append(names, name)
+		}
+	}
+	return names, nil
+}
+
 func (s xattrStore) RetrieveAttribute(f *os.File, bucket, object, attribute string) ([]byte, error) {
 	value, err := s.XattrMeta.RetrieveAttribute(f, bucket, object, attribute)
-	if name, ok := bytes.CutPrefix(value, referencePrefix); ok {
-		return os.ReadFile(filepath.Join(s.largeValues, filepath.Base(string(name))))
+	name, isReference := bytes.CutPrefix(value, referencePrefix)
+	if !isReference {
+		return value, err
+	}
+	value, err = os.ReadFile(filepath.Join(s.largeValues, filepath.Base(string(name))))
+	if errors.Is(err, fs.ErrNotExist) { // the value counts as damaged: if the object counted as missing, a write would not retain it
+		return []byte{}, nil
 	}
 	return value, err
 }

@@ -10,7 +10,6 @@ import (
 	"slices"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
-	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
@@ -41,7 +40,7 @@ func (s *server) CompleteMultipartUpload(ctx context.Context, in *s3.CompleteMul
 
 // findCompleted describes the object if an earlier attempt of this completion has created it.
 func (r *request) findCompleted(in *s3.CompleteMultipartUploadInput) *multipart.Content {
-	e, err := r.openObject(backend.PreConditions{})
+	e, err := r.openObject()
 	if err != nil {
 		return nil
 	}

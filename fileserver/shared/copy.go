@@ -5,7 +5,7 @@ package shared
 import (
 	"cmp"
 	"context"
-	"io"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -15,10 +15,9 @@ import (
 	"github.com/versity/versitygw/s3response"
 
 	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/condition"
+	"github.com/doorward/doorward/fileserver/internal/payload"
 )
-
-// maxCopySize is S3's limit for CopyObject and UploadPartCopy.
-const maxCopySize = 5 << 30
 
 // openSource opens the source of a copy as the caller.
 func (s *server) openSource(ctx context.Context, source string, conditions backend.PreConditions) (*entry, error) {
@@ -30,15 +29,15 @@ func (s *server) openSource(ctx context.Context, source string, conditions backe
 	if err != nil {
 		return nil, err
 	}
-	return r.openObject(conditions)
-}
-
-// read returns a range of an open entry as the content of a copy.
-func (e *entry) read(start, length int64, algorithm string) (content, error) {
-	if length > maxCopySize {
-		return content{}, s3err.GetCopySourceObjectTooLargeErr(maxCopySize)
+	e, err := r.openObject()
+	if err != nil {
+		return nil, err
 	}
-	return content{io.NewSectionReader(e.file, start, length), length, checksum.Sum{Algorithm: algorithm}}, nil
+	if err := condition.CheckSource(e.record.ETag, e.modified(), conditions); err != nil {
+		e.file.Close()
+		return nil, err
+	}
+	return e, nil
 }
 
 func (s *server) CopyObject(ctx context.Context, in s3response.CopyObjectInput) (out s3response.CopyObjectOutput, _ error) {
@@ -79,10 +78,14 @@ func (r *request) copyFrom(source *entry, in *s3response.CopyObjectInput) (*entr
 			return nil, s3err.GetAPIError(s3err.ErrInvalidCopyDest)
 		}
 		if in.ChecksumAlgorithm == "" || algorithm == source.record.Checksum.Algorithm {
-			return r.updateObject(func(old *record) { old.properties, old.Tags = stored.properties, stored.Tags })
+			return r.updateObject(func(old *record) {
+				old.properties = stored.properties
+				old.Tags = stored.Tags
+				old.Renewed = time.Now().UTC()
+			})
 		}
 	}
-	body, err := source.read(0, source.size(), algorithm)
+	body, err := payload.NewCopy(source.file, source.size(), "", algorithm)
 	if err != nil {
 		return nil, err
 	}
@@ -100,11 +103,7 @@ func (s *server) UploadPartCopy(ctx context.Context, in *s3.UploadPartCopyInput)
 		return out, err
 	}
 	defer source.file.Close()
-	start, length, err := backend.ParseCopySourceRange(source.size(), aws.ToString(in.CopySourceRange))
-	if err != nil {
-		return out, err
-	}
-	body, err := source.read(start, min(length, source.size()-start), u.Record.Checksum.Algorithm)
+	body, err := payload.NewCopy(source.file, source.size(), aws.ToString(in.CopySourceRange), u.Record.Checksum.Algorithm)
 	if err != nil {
 		return out, err
 	}

@@ -9,10 +9,11 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
-	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/condition"
 )
 
 // changedFolders holds the folders in which a request has deleted objects, each with one of the deletions.
@@ -41,12 +42,11 @@ func (s *server) deleteObject(ctx context.Context, in *s3.DeleteObjectInput, cha
 	if err != nil {
 		return err
 	}
-	conditions := backend.ObjectDeletePreconditions{IfMatch: in.IfMatch, IfMatchLastModTime: in.IfMatchLastModifiedTime, IfMatchSize: in.IfMatchSize}
 	return r.asCaller(func() error {
 		parent, name, err := r.openParent(false)
 		if err == nil {
 			defer parent.close()
-			err = r.state.locks.during(r.path(), func() error { return r.deleteEntry(parent, name, conditions) })
+			err = r.state.locks.during(r.path(), func() error { return r.deleteEntry(parent, name, in) })
 		}
 		if err == nil {
 			r.pruneFolders()
@@ -58,7 +58,7 @@ func (s *server) deleteObject(ctx context.Context, in *s3.DeleteObjectInput, cha
 	})
 }
 
-func (r *request) deleteEntry(parent folder, name string, conditions backend.ObjectDeletePreconditions) error {
+func (r *request) deleteEntry(parent folder, name string, in *s3.DeleteObjectInput) error {
 	e, err := r.statEntry(parent, name)
 	if err != nil {
 		return err
@@ -75,7 +75,7 @@ func (r *request) deleteEntry(parent folder, name string, conditions backend.Obj
 	if err != nil {
 		return err
 	}
-	if err := backend.EvaluateObjectDeletePreconditions(e.record.ETag, e.modified(), e.size(), conditions); err != nil {
+	if err := condition.CheckDeletion(e.record.ETag, e.modified(), e.size(), in); err != nil && (e.isObject() || isLink(&e.stat)) {
 		return err
 	}
 	if err := r.remove(parent, e); err != unix.ENOTEMPTY && err != unix.EEXIST && err != unix.EBUSY {

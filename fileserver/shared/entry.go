@@ -38,7 +38,12 @@ type entry struct {
 	file     *os.File // nil if it is not open
 }
 
-func (e *entry) modified() time.Time { return time.Unix(e.stat.Mtim.Unix()) }
+func (e *entry) modified() time.Time {
+	if !e.record.Renewed.IsZero() {
+		return e.record.Renewed
+	}
+	return time.Unix(e.stat.Mtim.Unix())
+}
 
 func (e *entry) size() int64 {
 	if isFolder(&e.stat) {

@@ -336,10 +336,6 @@ func checkParsers(t *testing.T, text string) {
 	if name := suggestName(text, func(name string) bool { return name == "one" }); !isBucketName(name) || name == "one" {
 		t.Errorf("%q gets the name %q", text, name)
 	}
-	from, _ := parseToken(token{"key", strings.Fields(text)}.String())
-	if began := from.join(); from.after != "key" || len(from.marks) > maxMarks+1 || from.join() != began {
-		t.Errorf("the marks %q yield %+v", text, from)
-	}
 }
 
 func FuzzParsers(f *testing.F) {
@@ -350,7 +346,7 @@ func FuzzParsers(f *testing.F) {
 }
 
 func TestMutatedLinesAreParsedOrRejected(t *testing.T) {
-	random, pieces := rand.New(rand.NewPCG(1, 0)), []string{"\n", " ", `"`, "/", "/..", "\\", "\xff", "#", " state=", processID}
+	random, pieces := rand.New(rand.NewPCG(1, 0)), []string{"\n", " ", `"`, "/", "/..", "\\", "\xff", "#", " state="}
 	for range 3000 {
 		seed := mappingSeeds[random.IntN(len(mappingSeeds))]
 		at := random.IntN(len(seed) + 1)

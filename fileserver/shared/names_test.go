@@ -41,38 +41,11 @@ func readPage(c *servertest.Client, in *s3.ListObjectsV2Input) (keys []string) {
 	return keys
 }
 
-func (c *nameCache) list() []*window {
-	c.mu.Lock()
-	defer c.mu.Unlock()
-	return slices.Clone(c.windows)
-}
-
 func numberedKeys(count int) (keys []string) {
 	for n := range count {
 		keys = append(keys, fmt.Sprintf("large/%05d", n))
 	}
 	return keys
-}
-
-func TestAListingReadsAFolderOnceWhileFilesAreAdded(t *testing.T) {
-	s, want := startSite(t, t.TempDir(), openWithoutRoot), numberedKeys(1500)
-	s.touch(want...)
-	in := &s3.ListObjectsV2Input{Bucket: s.Bucket, MaxKeys: new(int32(200))}
-	got := readPage(s.Client, in)
-	first := s.server.names.list()
-	must(t, os.Remove(s.path(want[700])))
-	for in.ContinuationToken != nil {
-		s.touch(fmt.Sprint("large/!", len(got)))
-		got = append(got, readPage(s.Client, in)...)
-	}
-	if !slices.Equal(got, slices.Delete(want, 700, 701)) || len(first) != 1 || !slices.Equal(s.server.names.list(), first) {
-		t.Errorf("%d keys; %d windows after the first page, and then %d", len(got), len(first), len(s.server.names.list()))
-	}
-	s.touch("large/new")
-	in.StartAfter = new("large/9")
-	if got := readPage(s.Client, in); !slices.Equal(got, []string{"large/new"}) {
-		t.Errorf("a new listing has %q", got)
-	}
 }
 
 func TestCachedNamesGrantNoAccess(t *testing.T) {
@@ -123,10 +96,10 @@ func TestListingsMatchTheirDefinitionWithAnyWindow(t *testing.T) {
 	for range 150 {
 		keys = append(keys, word()+"f", word()+"/"+word()+"f", word()+"/"+word()+"/f")
 	}
-	for _, windowBytes := range []int{100, 5000, defaultWindowBytes} {
+	for _, windowBytes := range []int{100, 5000, 0} {
 		s := startSite(t, t.TempDir(), func(t *testing.T, config Config) *server {
 			files := openWithoutRoot(t, config)
-			files.windowBytes = windowBytes
+			files.names.WindowBytes = windowBytes
 			return files
 		})
 		s.touch(keys...)
@@ -145,25 +118,7 @@ func TestListingsMatchTheirDefinitionWithAnyWindow(t *testing.T) {
 				t.Fatalf("window %d, prefix %q, delimiter %q, after %q: %d keys, want %d", windowBytes, prefix, delimiter, after, len(got), len(want))
 			}
 		}
-		for _, w := range s.server.names.list() {
-			if w.bytes > windowBytes {
-				t.Errorf("a window has %d bytes, want at most %d", w.bytes, windowBytes)
-			}
-		}
 		s.stop()
-	}
-}
-
-func TestTheNameCacheIsBounded(t *testing.T) {
-	for bytes, want := range map[int]int{defaultWindowBytes: maxCachedBytes / defaultWindowBytes, 1: maxWindows} {
-		var c nameCache
-		for inode := range uint64(maxWindows + 10) {
-			c.store(&window{nameRange: nameRange{inode: inode}, bytes: bytes})
-		}
-		newest := c.find(nameRange{inode: maxWindows + 9}, func(*window) bool { return true })
-		if got := len(c.list()); got != want || newest == nil {
-			t.Errorf("%d windows of %d bytes, want %d with the newest", got, bytes, want)
-		}
 	}
 }
 

@@ -22,6 +22,7 @@ import (
 	"github.com/versity/versitygw/s3response"
 
 	"github.com/doorward/doorward/fileserver/internal/multipart"
+	"github.com/doorward/doorward/fileserver/internal/payload"
 )
 
 // part describes a part of an upload. Its file in the [state] has only this description, in less than partTrailer bytes, so
@@ -40,7 +41,7 @@ const partTrailer = 512
 func (u *upload) partName(number int32) string { return path.Join(u.dir(), strconv.Itoa(int(number))) }
 
 // storePart stores the content of a part, and then its description.
-func (u *upload) storePart(number int32, body content) (p part, _ error) {
+func (u *upload) storePart(number int32, body payload.Body) (p part, _ error) {
 	r := u.request
 	locks, err := u.openLocks()
 	if err != nil {
@@ -50,14 +51,14 @@ func (u *upload) storePart(number int32, body content) (p part, _ error) {
 	if err := locks.beginTransfer(); err != nil {
 		return p, err
 	}
-	u.awaitSlotSize(number, body.size)
-	f, err := u.createPartFile(number, body.size, locks.trySlot(number) && !u.hasPart(number))
+	u.awaitSlotSize(number, body.Size)
+	f, err := u.createPartFile(number, body.Size, locks.trySlot(number) && !u.hasPart(number))
 	if err != nil {
 		return p, err
 	}
 	defer f.close()
 	var sums record
-	err = body.writeTo(watchedWriter{r, &boundedWriter{io.NewOffsetWriter(f.file, f.offset), body.size}}, &sums)
+	err = sums.receive(body, watchedWriter{r, &boundedWriter{io.NewOffsetWriter(f.file, f.offset), body.Size}})
 	if err == nil {
 		err = r.watch(func() error { return r.Disk.SyncFile(f.file) })
 	}
@@ -65,7 +66,7 @@ func (u *upload) storePart(number int32, body content) (p part, _ error) {
 		u.removePartFile(f.dir, f.name)
 		return p, r.explain(err)
 	}
-	p = part{Content: multipart.Content{ETag: sums.ETag, Checksum: sums.Checksum, Size: body.size}, Modified: time.Now(), File: f.name, Offset: f.offset}
+	p = part{Content: multipart.Content{ETag: sums.ETag, Checksum: sums.Checksum, Size: body.Size}, Modified: time.Now(), File: f.name, Offset: f.offset}
 	if err := locks.excludeEnd(); err != nil { // a running completion needs the part that this one replaces
 		return p, err
 	}
@@ -138,9 +139,9 @@ func (s *server) UploadPart(ctx context.Context, in *s3.UploadPartInput) (*s3.Up
 		return nil, err
 	}
 	wanted := u.Record.Checksum.Algorithm
-	body := newContent(in.Body, in.ContentLength, in, cmp.Or(string(in.ChecksumAlgorithm), wanted))
-	if wanted != "" && body.checksum.Algorithm != wanted {
-		return nil, s3err.GetChecksumTypeMismatchErr(types.ChecksumAlgorithm(wanted), types.ChecksumAlgorithm(body.checksum.Algorithm))
+	body := payload.New(in.Body, in.ContentLength, in, cmp.Or(string(in.ChecksumAlgorithm), wanted))
+	if err := body.CheckAlgorithm(wanted); err != nil {
+		return nil, err
 	}
 	p, err := u.storePart(*in.PartNumber, body)
 	if err != nil {

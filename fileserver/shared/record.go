@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"maps"
 	"strings"
+	"time"
 
 	"golang.org/x/net/http/httpguts"
 
@@ -12,11 +13,13 @@ import (
 
 // record is what S3 stores with a file or folder. A folder is an object only if it has an ETag.
 type record struct {
-	// Stamp is the size and modification time for which ETag, Checksum and Upload are valid.
+	// Stamp is the size and modification time for which ETag, Checksum, Upload and Renewed are valid.
 	Stamp    string       `json:"stamp,omitempty"`
 	ETag     string       `json:"etag,omitempty"`
 	Checksum checksum.Sum `json:"checksum,omitzero"`
 	Upload   string       `json:"upload,omitempty"` // the ID of the multipart upload that created the file
+	// Renewed is the time of the last copy onto itself. The file keeps its own time, which cannot change atomically with Stamp.
+	Renewed time.Time `json:"renewed,omitzero"`
 	// Implied is the owner and mode of a folder at the time when a request created it.
 	Implied string `json:"implied,omitempty"`
 
@@ -51,6 +54,7 @@ func (r *record) isValid() bool {
 	for name, value := range r.Metadata {
 		valid = valid && httpguts.ValidHeaderFieldName("x-amz-meta-"+name) && httpguts.ValidHeaderFieldValue(value)
 	}
+	valid = valid && r.Renewed.Year() > 0 && r.Renewed.Year() < 9999 // in UTC too, the year has four digits
 	return valid && (r.Checksum == checksum.Sum{} || checksum.IsAlgorithm(r.Checksum.Algorithm))
 }
 
@@ -60,5 +64,6 @@ var contentMetadata = map[string]bool{"mtime": true, "md5chksum": true, "s3cmd-a
 // forgetContent removes everything that describes the content of the file before an edit.
 func (r *record) forgetContent() {
 	r.ETag, r.Checksum, r.Upload = "", checksum.Sum{}, ""
+	r.Renewed = time.Time{}
 	maps.DeleteFunc(r.Metadata, func(name, _ string) bool { return contentMetadata[strings.ToLower(name)] })
 }

@@ -17,6 +17,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/internal/listing"
 )
 
 type server struct {
@@ -36,7 +37,7 @@ type server struct {
 	stalls       stalls
 	expiring     sync.Map // the buckets whose uploads are being expired
 
-	names          nameCache
+	names          listing.Cache
 	failedRemovals fileserver.FailedRemovals // by the paths of their folders in a [state]
 
 	own              identity // of this process
@@ -44,14 +45,13 @@ type server struct {
 	groups           groupCache
 	firstPartTimeout time.Duration        // for [upload.awaitSlotSize]
 	probeTimeout     time.Duration        // for [volume.check]
-	windowBytes      int                  // for [window.trim]
 	assume           func(identity) error // changes the identity of the calling thread
 }
 
 // Open checks the process, the kernel and the file system, and returns the backend. It drops all capabilities of the
 // process except CAP_SETUID and CAP_SETGID.
 func Open(config Config) (_ fileserver.Backend, err error) {
-	s := &server{Config: config, assume: identity.assume, firstPartTimeout: time.Second, probeTimeout: defaultProbeTimeout, windowBytes: defaultWindowBytes}
+	s := &server{Config: config, assume: identity.assume, firstPartTimeout: time.Second, probeTimeout: defaultProbeTimeout}
 	for _, name := range []*string{&s.Dir, &s.Buckets, &s.State} {
 		if *name != "" {
 			*name, err = filepath.Abs(*name)

@@ -11,6 +11,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/modeltest"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
 )
 
@@ -30,7 +31,6 @@ func openWithoutRoot(t *testing.T, config Config) *server {
 // openFiles has the steps of [Open] that need no privileges.
 func (s *server) openFiles() error {
 	s.probeTimeout = time.Hour
-	s.windowBytes = defaultWindowBytes
 	for _, step := range []func() error{s.openTop, s.openDefaultState, s.checkDefaultState, s.openBuckets} {
 		if err := step(); err != nil {
 			return err
@@ -77,4 +77,10 @@ func TestConformance(t *testing.T) {
 		dir := t.TempDir()
 		return openWithoutRoot(t, Config{Dir: dir, Disk: disk, Log: log}), dir, dir
 	})
+}
+
+func TestModel(t *testing.T) {
+	files := openWithoutRoot(t, Config{Dir: t.TempDir(), Disk: durable.Off, Log: t.Output()})
+	client, _ := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
+	modeltest.Run(t, modeltest.Server{Client: client})
 }

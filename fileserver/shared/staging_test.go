@@ -24,6 +24,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver/internal/checksum"
 	"github.com/doorward/doorward/fileserver/internal/multipart"
+	"github.com/doorward/doorward/fileserver/internal/payload"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
 	"github.com/doorward/doorward/fileserver/internal/wait"
 )
@@ -305,8 +306,8 @@ func TestALastPartThatArrivesFirstGetsItsSlot(t *testing.T) {
 
 func TestALongBodyStaysOutOfTheNextSlot(t *testing.T) {
 	var file strings.Builder
-	body := content{body: strings.NewReader("12345"), size: 4}
-	if err := body.writeTo(&boundedWriter{&file, body.size}, new(record)); err == nil || file.Len() > 4 {
+	body := payload.Body{Reader: strings.NewReader("12345"), Size: 4}
+	if _, _, err := body.Store(&boundedWriter{&file, body.Size}); err == nil || file.Len() > 4 {
 		t.Errorf("wrote %q, with the result %v", &file, err)
 	}
 }

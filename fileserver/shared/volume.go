@@ -12,6 +12,8 @@ import (
 	"time"
 
 	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/listing"
 )
 
 const (
@@ -19,8 +21,6 @@ const (
 	probeLifetime = time.Second
 	// defaultProbeTimeout is the time after which a mount counts as hung.
 	defaultProbeTimeout = 10 * time.Second
-	// maxLargeReads limits the memory for large folders that are being read from one volume.
-	maxLargeReads = 2
 )
 
 // volume is a directory that can fail on its own: the served directory, a subdirectory with a mount, a mapped directory or
@@ -64,7 +64,7 @@ func (s *server) newVolume(dir string, open func() (folder, error)) *volume {
 		defer opened.close()
 		return opened.readCreationTime("", unix.AT_STATX_FORCE_SYNC)
 	}
-	return &volume{dir: dir, stat: stat, timeout: s.probeTimeout, largeReads: make(chan struct{}, maxLargeReads), created: time.Unix(0, 0)}
+	return &volume{dir: dir, stat: stat, timeout: s.probeTimeout, largeReads: make(chan struct{}, listing.MaxLargeReads), created: time.Unix(0, 0)}
 }
 
 // startProbe returns a running or recent probe.

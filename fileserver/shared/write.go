@@ -5,72 +5,24 @@ package shared
 import (
 	"cmp"
 	"context"
-	"crypto/md5"
 	"io"
 	"net/http"
 	"os"
 	"strings"
-	"sync"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	"github.com/versity/versitygw/backend"
-	"github.com/versity/versitygw/s3api/middlewares"
-	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 
 	"github.com/doorward/doorward/fileserver/internal/checksum"
+	"github.com/doorward/doorward/fileserver/internal/payload"
 )
 
-var copyBuffers = sync.Pool{New: func() any { return new([256 << 10]byte) }}
-
-// content is the body of an object or part.
-type content struct {
-	body     io.Reader
-	size     int64
-	checksum checksum.Sum // the algorithm, and the expected value if the client has sent one
-}
-
-// newContent returns the body of the request that input points to. algorithm applies if the request has no checksum.
-func newContent(body io.Reader, size *int64, input any, algorithm string) content {
-	c := content{body, aws.ToInt64(size), cmp.Or(checksum.In(input), checksum.Sum{Algorithm: algorithm})}
-	if trailer := c.trailer(); trailer != nil {
-		c.checksum = checksum.Sum{Algorithm: strings.ToUpper(trailer.Algorithm())}
-	}
-	return c
-}
-
-// trailer returns the body if it verifies a trailing checksum itself.
-func (c *content) trailer() middlewares.ChecksumReader {
-	if reader, ok := c.body.(middlewares.ChecksumReader); ok && reader.Algorithm() != "" {
-		return reader
-	}
-	return nil
-}
-
-// writeTo verifies the content while it writes it, and sets the ETag and the checksum in into.
-func (c *content) writeTo(w io.Writer, into *record) error {
-	body, sum := c.body, func() string { return "" }
-	if trailer := c.trailer(); trailer != nil {
-		sum = trailer.Checksum
-	} else if c.checksum.Algorithm != "" {
-		hashed, err := utils.NewHashReader(body, c.checksum.Value, utils.HashType(strings.ToLower(c.checksum.Algorithm)))
-		if err != nil {
-			return err
-		}
-		body, sum = hashed, hashed.Sum
-	}
-	hash, buffer := md5.New(), copyBuffers.Get().(*[256 << 10]byte)
-	defer copyBuffers.Put(buffer)
-	size, err := io.CopyBuffer(io.MultiWriter(w, hash), struct{ io.Reader }{body}, buffer[:])
-	if err == nil && size != c.size || err == io.ErrUnexpectedEOF {
-		return s3err.GetAPIError(s3err.ErrContentLengthMismatch)
-	}
-	into.ETag, into.Checksum = backend.GenerateEtag(hash), (checksum.Sum{})
-	if sum() != "" {
-		into.Checksum = checksum.Sum{Algorithm: c.checksum.Algorithm, Type: string(types.ChecksumTypeFullObject), Value: sum()}
-	}
+// receive writes a body, and records its ETag and checksum.
+func (r *record) receive(body payload.Body, w io.Writer) (err error) {
+	r.ETag, r.Checksum, err = body.Store(w)
 	return err
 }
 
@@ -102,33 +54,33 @@ func (s *server) PutObject(ctx context.Context, in s3response.PutObjectInput) (o
 	if err != nil {
 		return out, err
 	}
-	body := newContent(in.Body, in.ContentLength, &in, cmp.Or(string(in.ChecksumAlgorithm), checksum.Default))
+	body := payload.New(in.Body, in.ContentLength, &in, cmp.Or(string(in.ChecksumAlgorithm), checksum.Default))
 	e, err := r.store(body, stored, writeConditions{in.IfMatch, in.IfNoneMatch})
 	if err != nil {
 		return out, err
 	}
-	out.ETag, out.Size, out.ChecksumType = e.record.ETag, &body.size, types.ChecksumType(e.record.Checksum.Type)
+	out.ETag, out.Size, out.ChecksumType = e.record.ETag, &body.Size, types.ChecksumType(e.record.Checksum.Type)
 	e.record.Checksum.CopyTo(&out)
 	return out, nil
 }
 
 // store creates or replaces the request's object.
-func (r *request) store(body content, stored record, conditions writeConditions) (*entry, error) {
+func (r *request) store(body payload.Body, stored record, conditions writeConditions) (*entry, error) {
 	if r.isForFolder() {
 		return r.storeFolder(body, stored, conditions)
 	}
 	return r.publish(conditions, func(f *os.File) (record, error) {
-		err := body.writeTo(watchedWriter{r, f}, &stored)
+		err := stored.receive(body, watchedWriter{r, f})
 		return stored, err
 	})
 }
 
 // storeFolder makes a new or existing folder an object.
-func (r *request) storeFolder(body content, stored record, conditions writeConditions) (*entry, error) {
-	if body.size != 0 {
+func (r *request) storeFolder(body payload.Body, stored record, conditions writeConditions) (*entry, error) {
+	if body.Size != 0 {
 		return nil, s3err.GetAPIError(s3err.ErrDirectoryObjectContainsData)
 	}
-	if err := body.writeTo(io.Discard, &stored); err != nil {
+	if err := stored.receive(body, io.Discard); err != nil {
 		return nil, err
 	}
 	stored.ContentType = backend.DirContentType

@@ -1,8 +1,7 @@
-//go:build linux
-
-package shared
+package listing
 
 import (
+	"cmp"
 	"io"
 	"io/fs"
 	"slices"
@@ -20,6 +19,8 @@ const (
 	defaultWindowBytes = 64 << 20
 	maxCachedBytes     = 256 << 20
 	maxWindows         = 1024
+	// MaxLargeReads limits the memory for large folders that are being read from one file system.
+	MaxLargeReads = 2
 	// nameOverhead is the memory for a name in addition to its length.
 	nameOverhead = 24
 	// windowLifetime frees the memory, and limits the age of the names that an old continuation token gets.
@@ -60,7 +61,7 @@ func (w *window) add(e fs.DirEntry, maxBytes int) {
 	} else if e.Type()&^fs.ModeSymlink != 0 {
 		return
 	}
-	if name < w.from || w.hasMore && name > w.last || !strings.HasPrefix(name, w.prefix) || strings.HasPrefix(name, tempPrefix) {
+	if name < w.from || w.hasMore && name > w.last || !strings.HasPrefix(name, w.prefix) {
 		return
 	}
 	w.names = append(w.names, name)
@@ -83,15 +84,17 @@ func (w *window) trim(maxBytes int) {
 	}
 }
 
-// nameCache holds windows of large folders, so that a listing reads each folder once and not for each page. It grants no
+// Cache holds windows of large folders, so that a listing reads each folder once and not for each page. It grants no
 // access: a caller has opened the folder for reading, and each name is looked up again. The zero value is ready to use.
-type nameCache struct {
+type Cache struct {
+	WindowBytes int // the memory for the names of one folder; zero means 64 MiB
+
 	mu      sync.Mutex
 	windows []*window // the least recently used is first
 }
 
 // find returns a window for a range that isFresh accepts, or nil.
-func (c *nameCache) find(r nameRange, isFresh func(*window) bool) *window {
+func (c *Cache) find(r nameRange, isFresh func(*window) bool) *window {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	for i, w := range slices.Backward(c.windows) {
@@ -103,7 +106,7 @@ func (c *nameCache) find(r nameRange, isFresh func(*window) bool) *window {
 	return nil
 }
 
-func (c *nameCache) store(w *window) {
+func (c *Cache) store(w *window) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	isSuperseded := func(old *window) bool { return old.nameRange == w.nameRange && old.began <= w.began }
@@ -120,32 +123,34 @@ func (c *nameCache) store(w *window) {
 	time.AfterFunc(windowLifetime, func() { c.expire(stored) })
 }
 
-func (c *nameCache) expire(began time.Duration) {
+func (c *Cache) expire(began time.Duration) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	c.windows = slices.DeleteFunc(c.windows, func(w *window) bool { return w.began == began })
 }
 
-// loadWindow returns names that the folder had at some time since the listing began. dir is open for reading.
-func (p *page) loadWindow(dir folder, stat *unix.Stat_t, prefix, from string) (*window, error) {
-	r := nameRange{uint64(stat.Dev), stat.Ino, dir.path, prefix, from}
+// loadWindow returns names that the folder had at some time since the listing began.
+func (p *Page) loadWindow(dir *Folder, prefix, from string) (*window, error) {
+	stat := &dir.Stat
+	r := nameRange{uint64(stat.Dev), stat.Ino, dir.Path, prefix, from}
 	isFresh := func(w *window) bool { return w.began >= p.began || p.hasMarker && w.changed == stat.Ctim }
-	if w := p.names.find(r, isFresh); w != nil {
+	if w := dir.Cache.find(r, isFresh); w != nil {
 		return w, nil
 	}
 	w := &window{nameRange: r, began: processClock()}
 	if time.Since(time.Unix(stat.Ctim.Unix())) > settledAfter {
 		w.changed = stat.Ctim
 	}
-	isLarge, err := p.fillWindow(w, dir)
+	isLarge, err := w.fill(dir)
 	if err == nil && isLarge {
-		p.names.store(w)
+		dir.Cache.store(w)
 	}
 	return w, err
 }
 
-func (p *page) fillWindow(w *window, dir folder) (isLarge bool, _ error) {
-	file, err := dir.reopen()
+func (w *window) fill(dir *Folder) (isLarge bool, _ error) {
+	maxBytes := cmp.Or(dir.Cache.WindowBytes, defaultWindowBytes)
+	file, err := dir.Open()
 	if err != nil {
 		return false, err
 	}
@@ -153,10 +158,10 @@ func (p *page) fillWindow(w *window, dir folder) (isLarge bool, _ error) {
 	for count := 0; ; {
 		entries, err := file.ReadDir(minCachedEntries)
 		for _, e := range entries {
-			w.add(e, p.windowBytes)
+			w.add(e, maxBytes)
 		}
 		if err == io.EOF {
-			w.trim(p.windowBytes)
+			w.trim(maxBytes)
 			return isLarge, nil
 		}
 		if err != nil {
@@ -165,9 +170,8 @@ func (p *page) fillWindow(w *window, dir folder) (isLarge bool, _ error) {
 		count += len(entries)
 		if count > minCachedEntries && !isLarge {
 			isLarge = true
-			reads := p.volumeOf(p.bucket).largeReads
-			reads <- struct{}{}
-			defer func() { <-reads }()
+			dir.LargeReads <- struct{}{}
+			defer func() { <-dir.LargeReads }()
 		}
 	}
 }

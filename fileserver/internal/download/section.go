@@ -1,6 +1,4 @@
-//go:build linux
-
-package shared
+package download
 
 import (
 	"bufio"
@@ -8,6 +6,7 @@ import (
 	"io"
 	"net"
 	"os"
+	"runtime"
 	"syscall"
 
 	"golang.org/x/sys/unix"
@@ -38,7 +37,8 @@ func (s *section) Read(p []byte) (int, error) {
 func (s *section) WriteTo(w io.Writer) (int64, error) {
 	length := s.left
 	buffer, isBuffer := w.(*bufio.Writer)
-	if socket, isSocket := s.conn.(syscall.Conn); isBuffer && isSocket && length >= minSendfile {
+	socket, isSocket := s.conn.(syscall.Conn)
+	if isBuffer && isSocket && length >= minSendfile && runtime.GOOS == "linux" { // elsewhere, sendfile does not advance the offset
 		if err := buffer.Flush(); err != nil {
 			return 0, err
 		}

@@ -1,14 +1,15 @@
-//go:build linux
-
-package shared
+package listing
 
 import (
 	"crypto/rand"
 	"encoding/base64"
 	"net/http"
+	"regexp"
 	"strconv"
 	"strings"
 	"time"
+
+	"github.com/versity/versitygw/s3err"
 )
 
 // maxMarks is the number of processes that a continuation token remembers.
@@ -28,10 +29,18 @@ type token struct {
 func parseToken(text string) (token, error) {
 	data, err := base64.RawURLEncoding.DecodeString(text)
 	if err != nil {
-		return token{}, apiError("InvalidArgument", http.StatusBadRequest, "The continuation token is not one that this server returned.")
+		return token{}, s3err.APIError{Code: "InvalidArgument", HTTPStatusCode: http.StatusBadRequest, Description: "The continuation token is not one that this server returned."}
 	}
 	after, marks, _ := strings.Cut(string(data), "\x00")
 	return token{after, strings.Fields(marks)}, nil
+}
+
+var markPattern = regexp.MustCompile(`^[A-Z2-7]{8}[0-9a-z]+$`)
+
+// IsToken reports whether text is a continuation token of this package, and not a key.
+func IsToken(text string) bool {
+	t, err := parseToken(text)
+	return err == nil && len(t.marks) > 0 && markPattern.MatchString(t.marks[0])
 }
 
 // String is encoded, because XML cannot represent every key. No key has a zero byte, so a release that takes the whole

@@ -1,0 +1,44 @@
+package listing
+
+import (
+	"math/rand/v2"
+	"strings"
+	"testing"
+)
+
+func checkToken(t *testing.T, text string) {
+	from, _ := parseToken(token{"key", strings.Fields(text)}.String())
+	if began := from.join(); from.after != "key" || len(from.marks) > maxMarks+1 || from.join() != began {
+		t.Errorf("the marks %q yield %+v", text, from)
+	}
+	issued := token{after: strings.ReplaceAll(text, "\x00", "")}
+	issued.join()
+	if parsed, err := parseToken(issued.String()); err != nil || parsed.after != issued.after || !IsToken(issued.String()) {
+		t.Errorf("the token of %q yields %+v: %v", text, parsed, err)
+	}
+	if _, err := parseToken(text); err != nil && IsToken(text) {
+		t.Errorf("%q counts as a token: %v", text, err)
+	}
+}
+
+func FuzzTokens(f *testing.F) {
+	for _, seed := range []string{"", "dir/key", "AAAA", processID + "zz a b c d e f g h i"} {
+		f.Add(seed)
+	}
+	f.Fuzz(checkToken)
+}
+
+func TestKeysAreNoTokens(t *testing.T) {
+	random := rand.New(rand.NewPCG(1, 0))
+	const alphabet = "AAAABQgw019az-_ "
+	for range 5000 {
+		key := make([]byte, random.IntN(30))
+		for i := range key {
+			key[i] = alphabet[random.IntN(len(alphabet))]
+		}
+		checkToken(t, string(key))
+		if IsToken(string(key)) {
+			t.Errorf("%q counts as a token", key)
+		}
+	}
+}

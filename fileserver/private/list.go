@@ -1,0 +1,116 @@
+package private
+
+import (
+	"context"
+	"errors"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/versity/versitygw/backend/posix"
+	"github.com/versity/versitygw/s3response"
+	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/listing"
+)
+
+// listedAttributes are those that a listing needs.
+var listedAttributes = []string{etagAttribute, stampAttribute, checksumsAttribute, deleteMarkerAttribute, versionIDAttribute}
+
+// walker visits the current entries of a bucket in the order of their keys.
+type walker struct {
+	*Backend
+	page       *listing.Page
+	bucket     string
+	hasMarkers bool
+	add        func(current *file) error // runs while no write replaces a file of the key
+}
+
+func (b *Backend) ListObjects(ctx context.Context, in *s3.ListObjectsInput) (s3response.ListObjectsResult, error) {
+	return b.newWalk(*in.Bucket).ListObjects(ctx, in)
+}
+
+func (b *Backend) ListObjectsV2(ctx context.Context, in *s3.ListObjectsV2Input) (s3response.ListObjectsV2Result, error) {
+	if token := aws.ToString(in.ContinuationToken); token != "" && !listing.IsToken(token) { // earlier releases returned the last key
+		in.StartAfter = new(max(token, aws.ToString(in.StartAfter)))
+		in.ContinuationToken = nil
+	}
+	return b.newWalk(*in.Bucket).ListObjectsV2(ctx, in)
+}
+
+func (b *Backend) newWalk(bucket string) listing.Walk {
+	return func(page *listing.Page) error {
+		add := func(f *file) error {
+			return page.AddObject(f.key, f.etag(), f.size(), f.modified(), f.attributes.checksum())
+		}
+		w := walker{Backend: b, page: page, bucket: bucket, add: add}
+		return w.walk()
+	}
+}
+
+func (w *walker) walk() error {
+	start := w.page.Start()
+	if start != "" && checkKey(start) != nil || w.isHidden(start[:strings.Index(start, "/")+1]) {
+		return nil
+	}
+	return w.visitFolder(start)
+}
+
+// isHidden reports whether a key is the folder for drafts, or the folder that ext4 reserves for root at the top of a volume.
+func (w *walker) isHidden(key string) bool {
+	if key != "lost+found/" {
+		return key == posix.MetaTmpDir+"/"
+	}
+	f, err := os.Open(filepath.Join(w.bucket, key))
+	f.Close()
+	return errors.Is(err, fs.ErrPermission)
+}
+
+func (w *walker) visitFolder(key string) error {
+	dir := &listing.Folder{Key: key, Path: filepath.Join(w.bucket, key), Cache: &w.names, LargeReads: w.largeReads}
+	dir.Open = func() (*os.File, error) { return durable.OpenFile(dir.Path, os.O_RDONLY|unix.O_DIRECTORY) }
+	err := unix.Lstat(dir.Path, &dir.Stat)
+	if err == nil && dir.Stat.Mode&unix.S_IFMT == unix.S_IFDIR {
+		err = w.page.Visit(dir, func(visited string) error {
+			if visited == key {
+				return w.visitObject(key, w.add)
+			}
+			return w.visitEntry(visited)
+		})
+	}
+	if durable.IsMissing(err) {
+		return nil
+	}
+	return err
+}
+
+func (w *walker) visitEntry(key string) error {
+	switch prefix, isFolder := w.page.CommonPrefix(key), strings.HasSuffix(key, "/"); {
+	case w.isHidden(key):
+		return nil
+	case isFolder && prefix != "":
+		return w.page.AddPrefix(prefix)
+	case isFolder:
+		return w.visitFolder(key)
+	case prefix != "":
+		return w.visitObject(key, func(*file) error { return w.page.AddPrefix(prefix) })
+	}
+	return w.visitObject(key, w.add)
+}
+
+func (w *walker) visitObject(key string, add func(*file) error) error {
+	object := location{w.bucket, key}
+	defer w.swaps.share(object)()
+	current, err := w.loadFile(object, listedAttributes...)
+	if errors.Is(err, fs.ErrPermission) { // another user has placed the file there, and no request can read it
+		return nil
+	}
+	if current == nil || !current.isObject() && !w.hasMarkers {
+		return err
+	}
+	return add(current)
+}

@@ -1,0 +1,102 @@
+package private
+
+import (
+	"context"
+	"slices"
+	"strings"
+
+	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/versity/versitygw/s3response"
+
+	"github.com/doorward/doorward/fileserver/internal/listing"
+)
+
+// versionPage collects the versions and delete markers of a page.
+type versionPage struct {
+	walker
+	versions []s3response.ObjectVersion
+	markers  []types.DeleteMarkerEntry
+	lastKey  string
+	lastID   string
+}
+
+func (b *Backend) ListObjectVersions(_ context.Context, in *s3.ListObjectVersionsInput) (s3response.ListVersionsResult, error) {
+	var p versionPage
+	out, _, err := listing.Walk(func(page *listing.Page) error {
+		add := func(current *file) error { return p.addVersions(current, "") }
+		p.walker = walker{Backend: b, page: page, bucket: *in.Bucket, hasMarkers: true, add: add}
+		if err := p.continueKey(in); err != nil {
+			return err
+		}
+		return p.walk()
+	}).ListObjectVersions(in)
+	out.Versions, out.DeleteMarkers = p.versions, p.markers
+	if *out.IsTruncated && *out.NextKeyMarker == p.lastKey {
+		out.NextVersionIdMarker = &p.lastID
+	}
+	return out, err
+}
+
+// continueKey adds the remaining versions of the key with which the previous page has ended.
+func (p *versionPage) continueKey(in *s3.ListObjectVersionsInput) error {
+	key, id := aws.ToString(in.KeyMarker), aws.ToString(in.VersionIdMarker)
+	isListed := strings.HasPrefix(key, aws.ToString(in.Prefix)) && p.page.CommonPrefix(key) == ""
+	if id == "" || !isListed || checkKey(key) != nil || checkPath(p.bucket+"/"+key) != nil {
+		return nil
+	}
+	return p.visitObject(key, func(current *file) error { return p.addVersions(current, id) })
+}
+
+// addVersions adds the versions of a key that follow an ID, or with "" all of them, until the page is full.
+func (p *versionPage) addVersions(current *file, after string) error {
+	ids, err := p.noncurrentIDs(current)
+	if err != nil {
+		return err
+	}
+	dir := p.dirs.versionsOf(current.location)
+	for _, id := range idsAfter(slices.Insert(ids, 0, current.versionID()), after) {
+		version := current
+		if id != current.versionID() {
+			version, err = p.loadFile(dir.child(id), listedAttributes...)
+		}
+		if version != nil {
+			err = p.addVersion(current.key, version)
+		}
+		if err != nil {
+			return err
+		}
+	}
+	return nil
+}
+
+// idsAfter returns the versions that are older than the one with the given ID. If that one has been deleted, IDs
+// still show the order. The null version is then always included, so that it may be repeated but is never skipped.
+func idsAfter(ids []string, after string) []string {
+	if at := slices.Index(ids, after); at >= 0 || after == "" {
+		return ids[at+1:]
+	}
+	return slices.DeleteFunc(ids, func(id string) bool { return id != nullVersion && id > after })
+}
+
+func (p *versionPage) addVersion(key string, f *file) error {
+	if err := p.page.Reserve(key); err != nil {
+		return err
+	}
+	p.lastKey, p.lastID = key, f.versionID()
+	v := s3response.ObjectVersion{
+		Key: &key, VersionId: new(p.lastID), IsLatest: new(!f.isNoncurrent()), LastModified: new(f.modified()),
+		Size: new(f.size()), ETag: new(f.etag()), StorageClass: types.ObjectVersionStorageClassStandard,
+	}
+	if !f.isObject() {
+		p.markers = append(p.markers, types.DeleteMarkerEntry{Key: v.Key, VersionId: v.VersionId, IsLatest: v.IsLatest, LastModified: v.LastModified})
+		return nil
+	}
+	if sum := f.attributes.checksum(); sum.Algorithm != "" {
+		v.ChecksumAlgorithm = []types.ChecksumAlgorithm{types.ChecksumAlgorithm(sum.Algorithm)}
+		v.ChecksumType = types.ChecksumType(sum.Type)
+	}
+	p.versions = append(p.versions, v)
+	return nil
+}
