@@ -15,6 +15,7 @@ import (
 	"sync"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/fileserver/internal/servertest"
 )
@@ -95,7 +96,7 @@ func newHost(t *testing.T, s setup, seed uint64, omit string) *host {
 		must(t, os.Chmod(own, 0o700))
 	}
 	if s.hasAttributeFiles {
-		must(t, os.Mkdir(filepath.Join(dir, "backend", "attribute-files"), 0o700))
+		must(t, os.MkdirAll(filepath.Join(dir, "backend", "attribute-files"), 0o700))
 	}
 	must(t, os.Chmod(dir, 0o777))
 	h.server = startChild(t, h.config)
@@ -113,7 +114,7 @@ func (h *host) addWorker(bucket string, isShared bool) {
 	w := &worker{
 		Client: servertest.NewClient(h.t, h.config.Socket).As(userID, userID).In(bucket), random: rand.New(rand.NewPCG(h.random.Uint64(), 0)),
 		isShared: isShared, hasHistory: bucket == "versioned" && !isShared,
-		acknowledged: newState(), contents: map[string]string{}, uploadIDs: map[string]string{},
+		acknowledged: newState(), contents: map[string]string{}, uploadIDs: map[string]string{}, dates: map[string]time.Time{},
 	}
 	must(h.t, w.MakeBucket())
 	if isShared {

@@ -242,6 +242,9 @@ func (w *worker) readVersion(key string, id *string, v *version) error {
 	if !strings.HasSuffix(*object.ETag, `-1"`) && !strings.HasSuffix(*object.ETag, `-2"`) && *object.ETag != etagOf(content) {
 		return fmt.Errorf("the ETag %s is not that of the content", *object.ETag)
 	}
+	if err := w.checkHistory(object, content); err != nil {
+		return err
+	}
 	tags, err := w.Tags(key, id)
 	v.content = digest(content)
 	v.note = digest(object.Metadata["note"])

@@ -8,6 +8,7 @@ import (
 	"math/rand/v2"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
@@ -28,11 +29,13 @@ type worker struct {
 	*servertest.Client
 	random               *rand.Rand
 	isShared, hasHistory bool
+	hasLock              bool // a default retention in governance mode
 
 	acknowledged state
-	pending      *change           // was sent, but not acknowledged
-	contents     map[string]string // of parts, by ETag
-	uploadIDs    map[string]string // by key
+	pending      *change              // was sent, but not acknowledged
+	contents     map[string]string    // of parts, by ETag
+	uploadIDs    map[string]string    // by key
+	dates        map[string]time.Time // by version ID
 }
 
 // change is one request, and its effect.
@@ -241,7 +244,7 @@ func (w *worker) removeVersionOf(key string, index int) change {
 	}
 	return change{
 		send: func() error {
-			_, err := w.DeleteObject(w.T.Context(), &s3.DeleteObjectInput{Bucket: w.Bucket, Key: &key, VersionId: ids[index].id})
+			_, err := w.DeleteObject(w.T.Context(), &s3.DeleteObjectInput{Bucket: w.Bucket, Key: &key, VersionId: ids[index].id, BypassGovernanceRetention: &w.hasLock})
 			return err
 		},
 		apply: func(s state) { s.objects[key] = slices.Concat(versions[:index], versions[index+1:]) },
