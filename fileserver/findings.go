@@ -17,12 +17,16 @@ import (
 const (
 	healthHeader   = "X-Amz-Doorward-Health"
 	findingsHeader = "X-Doorward-Findings" // a query string: "checked", and CODE=CAUSE for each finding
+	spaceHeader    = "X-Doorward-Space"    // a query string: "free" and "used", in bytes
 )
 
 // The codes of the health conditions that the file server detects. The gateway declares them.
 const (
 	DirectoryUnavailable = "directory_unavailable"
 	DirectoriesUnserved  = "directories_unserved"
+	DiskFailing          = "disk_failing"
+	DiskFull             = "disk_full"
+	DiskSpaceLow         = "disk_space_low"
 	FileAccessStalled    = "file_access_stalled"
 	PartsNotRemoved      = "parts_not_removed"
 	StateOnOtherMount    = "state_on_other_mount"
@@ -30,6 +34,9 @@ const (
 
 // Findings has the causes of each health condition that holds, by its code.
 type Findings map[string][]string
+
+// Space has the used and the available bytes of a disk, as df reports them.
+type Space struct{ Used, Free int64 }
 
 // maxCauses is the number of causes that the gateway receives for a condition.
 const maxCauses = 3
@@ -54,6 +61,9 @@ func (b s3Responses) ListBuckets(ctx context.Context, in s3response.ListBucketsI
 		return b.Backend.ListBuckets(ctx, in)
 	}
 	request.Response.Header.Set(findingsHeader, b.Findings().encode())
+	if space := b.Space(); space != nil {
+		request.Response.Header.Set(spaceHeader, fmt.Sprintf("free=%d&used=%d", space.Free, space.Used))
+	}
 	return s3response.ListAllMyBucketsResult{}, nil
 }
 

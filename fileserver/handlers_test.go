@@ -24,6 +24,8 @@ type recordingBackend struct {
 
 func (recordingBackend) CheckRequest(fiber.Ctx) error             { return nil }
 func (recordingBackend) ExpireUploads(context.Context, time.Time) {}
+func (recordingBackend) ExpireVersions(context.Context)           {}
+func (recordingBackend) Space() *fileserver.Space                 { return nil }
 func (recordingBackend) Findings() fileserver.Findings            { return nil }
 
 func (recordingBackend) GetBucketAcl(context.Context, *s3.GetBucketAclInput) ([]byte, error) {

@@ -5,7 +5,6 @@
 package fileserver
 
 import (
-	"cmp"
 	"context"
 	"sync"
 	"time"
@@ -23,8 +22,12 @@ type Backend interface {
 	// ExpireUploads removes the multipart uploads that have received no part since cutoff, and logs each. With the
 	// zero time, it only finishes removals that were interrupted.
 	ExpireUploads(ctx context.Context, cutoff time.Time)
+	// ExpireVersions removes the old versions that the backend is configured to expire, and logs a summary for each bucket.
+	ExpireVersions(context.Context)
 	// Findings returns the health conditions that hold. It can wait for some seconds for a mount.
 	Findings() Findings
+	// Space describes the disk as the last call of Findings has seen it. It returns nil if that is unknown.
+	Space() *Space
 }
 
 // Config configures the server.
@@ -38,12 +41,6 @@ type Config struct {
 	KeepAlive time.Duration
 }
 
-const (
-	maxExpiryInterval = time.Hour
-	// retryInterval applies while parts cannot be removed, so that status follows the remedy.
-	retryInterval = time.Minute
-)
-
 // Serve serves files until ctx is done.
 func Serve(ctx context.Context, files Backend, config Config) error {
 	var expiry sync.WaitGroup
@@ -56,6 +53,7 @@ func Serve(ctx context.Context, files Backend, config Config) error {
 		return err
 	}
 	expiry.Go(func() { expireUploads(ctx, files, config.UploadExpiry) })
+	expiry.Go(func() { expireVersions(ctx, files) })
 	failed := make(chan error, 1)
 	go func() { failed <- server.ServeMultiPort([]string{config.Address}) }()
 	select {
@@ -64,33 +62,4 @@ func Serve(ctx context.Context, files Backend, config Config) error {
 	}
 	_ = server.ShutDown() // it fails if a request outlasts its timeout, which loses nothing that was acknowledged
 	return err
-}
-
-// expireUploads runs at the start, and then ten times within expiry, but at least every hour.
-func expireUploads(ctx context.Context, files Backend, expiry time.Duration) {
-	interval := min(cmp.Or(expiry/10, maxExpiryInterval), maxExpiryInterval)
-	for ctx.Err() == nil {
-		var cutoff time.Time
-		if expiry > 0 {
-			cutoff = time.Now().Add(-expiry)
-		}
-		files.ExpireUploads(ctx, cutoff)
-		awaitExpiry(ctx, files, interval)
-	}
-}
-
-// awaitExpiry returns after interval, or earlier if a removal must be repeated.
-func awaitExpiry(ctx context.Context, files Backend, interval time.Duration) {
-	due, cancel := context.WithTimeout(ctx, interval)
-	defer cancel()
-	for {
-		select {
-		case <-due.Done():
-			return
-		case <-time.After(retryInterval):
-		}
-		if len(files.Findings()[PartsNotRemoved]) > 0 {
-			return
-		}
-	}
 }

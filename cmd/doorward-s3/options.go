@@ -11,6 +11,7 @@ import (
 	"strconv"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/private"
@@ -27,6 +28,11 @@ var errUsage = errors.New("invalid arguments")
 
 // minUploadExpiry keeps a mistyped unit from ending the uploads of active clients.
 const minUploadExpiry = time.Minute
+
+// minVersionExpiry keeps a mistyped unit, such as 6m for six months, from removing every old version.
+const minVersionExpiry = 24 * time.Hour
+
+const defaultReserve = 256 << 20
 
 // options are the arguments of the command.
 type options struct {
@@ -59,6 +65,9 @@ func parseOptions(args []string, log io.Writer) (*options, error) {
 	case len(args) > 0 && args[0] == "--service":
 		args = args[1:]
 		count, setArguments = 2, o.setService
+		o.addPrivateFlags(flags)
+	default:
+		o.addPrivateFlags(flags)
 	}
 	if options := len(args) - count; options > 0 {
 		args = slices.Concat(cutComment(args[:options]), args[options:])
@@ -71,6 +80,9 @@ func parseOptions(args []string, log io.Writer) (*options, error) {
 	if flags.NArg() != count {
 		flags.Usage()
 		return nil, fmt.Errorf("%w: want %d after the options, got %q", errUsage, count, flags.Args())
+	}
+	if expiry := o.private.VersionExpiry; (expiry.Age == 0) != (expiry.Buckets == nil) {
+		return nil, fmt.Errorf("%w: set both --expire-versions and --expire-versions-in, which names the buckets or is * for all", errUsage)
 	}
 	return o, setArguments(flags.Args())
 }
@@ -97,6 +109,29 @@ func (o *options) addCommonFlags(flags *flag.FlagSet) {
 	flags.Func("expire-uploads", "remove a multipart upload that has received no part for this `DURATION`, such as 7d or 12h (default: never)", func(text string) (err error) {
 		o.server.UploadExpiry, err = parseExpiry(text)
 		return err
+	})
+}
+
+func (o *options) addPrivateFlags(flags *flag.FlagSet) {
+	o.private.Reserve = defaultReserve
+	flags.Func("reserve", "reject uploads that would leave less than this `SIZE` free, or than a quarter of the disk if that is less (default 256MiB)", func(text string) (err error) {
+		o.private.Reserve, err = parseSize(text)
+		return err
+	})
+	expiry := &o.private.VersionExpiry
+	flags.Func("expire-versions", "permanently remove a version that was replaced or deleted this `DURATION` ago, such as 90d (default: never)", func(text string) (err error) {
+		if expiry.Age != 0 {
+			return errors.New("one duration applies to all named buckets, so set it only once")
+		}
+		expiry.Age, err = parseExpiry(text)
+		if err != nil || expiry.Age < minVersionExpiry {
+			return errors.New("want a duration of at least one day in the unit d or h, such as 90d")
+		}
+		return nil
+	})
+	flags.Func("expire-versions-in", "comma-separated `BUCKETS` to which --expire-versions applies, or * for all", func(list string) error {
+		expiry.Buckets = append(expiry.Buckets, strings.Split(list, ",")...)
+		return expiry.CheckBuckets()
 	})
 }
 
@@ -132,7 +167,7 @@ func (o *options) addSharedFlags(flags *flag.FlagSet) {
 }
 
 func (o *options) setPrivate(args []string) error {
-	o.private = private.Config{Objects: args[1], Metadata: args[2]}
+	o.private.Objects, o.private.Metadata = args[1], args[2]
 	return o.setSocket(args[0])
 }
 
@@ -144,7 +179,8 @@ func (o *options) setService(args []string) error {
 	}
 	o.server.Address = args[0]
 	o.keyFile = "-"
-	o.private = private.Config{Objects: filepath.Join(args[1], "s3"), Metadata: filepath.Join(args[1], "backend")}
+	o.private.Objects = filepath.Join(args[1], "s3")
+	o.private.Metadata = filepath.Join(args[1], "backend")
 	return nil
 }
 
@@ -183,4 +219,17 @@ func parseExpiry(text string) (time.Duration, error) {
 		return 0, errors.New("want a duration of at least 1m in one of the units m, h and d, such as 7d or 12h, or 0 for no expiration")
 	}
 	return expiry, nil
+}
+
+var sizeUnits = map[string]int64{"m": 1 << 20, "mib": 1 << 20, "mb": 1e6, "g": 1 << 30, "gib": 1 << 30, "gb": 1e9, "t": 1 << 40, "tib": 1 << 40, "tb": 1e12}
+
+// parseSize requires a unit, except for 0, because a number of bytes would be too small by mistake.
+func parseSize(text string) (int64, error) {
+	number := strings.TrimRightFunc(text, unicode.IsLetter)
+	count, err := strconv.ParseUint(number, 10, 22)
+	unit := sizeUnits[strings.ToLower(text[len(number):])]
+	if err != nil || unit == 0 && text != "0" {
+		return 0, errors.New("want a whole number with the unit MiB, GiB or TiB, such as 2GiB, or 0 for no reserve")
+	}
+	return int64(count) * unit, nil
 }

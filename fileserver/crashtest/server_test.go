@@ -18,6 +18,7 @@ import (
 	"sync/atomic"
 	"syscall"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
@@ -37,6 +38,9 @@ type childConfig struct {
 
 const omitAll = "all"
 
+// expiryCommand, in place of the number of a sync, makes the server expire all old versions.
+const expiryCommand = -1
+
 func TestMain(m *testing.M) {
 	text := os.Getenv(childVariable)
 	if text == "" {
@@ -54,17 +58,6 @@ func TestMain(m *testing.M) {
 func serve(config childConfig) error {
 	signal.Ignore(os.Interrupt)
 	var remaining atomic.Int64
-	go func() {
-		confirmations := os.NewFile(3, "")
-		for {
-			var n int64
-			if _, err := fmt.Scanln(&n); err != nil {
-				os.Exit(0)
-			}
-			remaining.Store(n)
-			fmt.Fprintln(confirmations)
-		}
-	}()
 	disk := func(f *os.File) error {
 		if remaining.Add(-1) == 0 {
 			_ = syscall.Kill(os.Getpid(), syscall.SIGKILL)
@@ -79,6 +72,20 @@ func serve(config childConfig) error {
 	if err != nil {
 		return err
 	}
+	go func() {
+		confirmations := os.NewFile(3, "")
+		for {
+			var n int64
+			if _, err := fmt.Scanln(&n); err != nil {
+				os.Exit(0)
+			}
+			if n == expiryCommand {
+				files.(*private.Backend).ApplyExpiry(context.Background(), private.VersionExpiry{Age: time.Nanosecond, Buckets: []string{private.AllBuckets}})
+			}
+			remaining.Store(n)
+			fmt.Fprintln(confirmations)
+		}
+	}()
 	return fileserver.Serve(context.Background(), files, servertest.NewConfig(config.Socket))
 }
 
@@ -138,11 +145,14 @@ func startChild(t *testing.T, config childConfig) *child {
 }
 
 // endAtSync makes the server end before its nth sync from now.
-func (c *child) endAtSync(n int) {
-	_, err := fmt.Fprintln(c.input, n)
-	must(c.t, err)
-	_, err = c.confirmations.Read(make([]byte, 1))
-	must(c.t, err)
+func (c *child) endAtSync(n int) { must(c.t, c.send(n)) }
+
+func (c *child) send(command int) error {
+	if _, err := fmt.Fprintln(c.input, command); err != nil {
+		return err
+	}
+	_, err := c.confirmations.Read(make([]byte, 1))
+	return err
 }
 
 func (c *child) kill() {

@@ -4,10 +4,15 @@ package crashtest
 
 import (
 	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
 	"testing"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"golang.org/x/sys/unix"
 )
 
 // checkHistory fails for a version whose date has changed, or that lacks the default retention.
@@ -69,5 +74,53 @@ func TestVersionsSurviveACutAtEachStep(t *testing.T) {
 		} {
 			h.cutAtEachSync(w, op, w.check)
 		}
+	})
+}
+
+// checkExpiry permits any part of an expiry: only the oldest entries of a key are missing, and never a current object.
+func (w *worker) checkExpiry() error {
+	observed, err := w.observe()
+	if err != nil {
+		return err
+	}
+	for key, before := range w.acknowledged.objects {
+		got := observed.objects[key]
+		_, isCurrent := w.acknowledged.current(key)
+		isFinished := w.pending == nil
+		if len(got) > len(before) || !slices.Equal(got, before[:len(got)]) || isCurrent && len(got) == 0 || isFinished && len(got) > 1 {
+			return fmt.Errorf("%s has %+v, and had %+v", key, got, before)
+		}
+	}
+	w.acknowledged = observed
+	return nil
+}
+
+// convertToRelease gives the noncurrent versions the form in which earlier releases retained them.
+func (h *host) convertToRelease() {
+	files, err := filepath.Glob(filepath.Join(h.config.Dir, "backend/versions/versioned/??/??/??/*/*"))
+	must(h.t, err)
+	for _, name := range files {
+		if unix.Removexattr(name, "user.doorward-replaced") == nil {
+			_ = unix.Removexattr(name, "user.doorward-stamp") // a delete marker has none
+			must(h.t, os.Chtimes(name, time.Time{}, time.Now()))
+		}
+	}
+	for _, d := range h.disks {
+		d.Sync()
+	}
+}
+
+func TestAnInterruptedExpiryRevivesAndLosesNoObject(t *testing.T) {
+	forEachVersionSetup(t, func(t *testing.T, h *host, w *worker) {
+		expiry := change{send: func() error { return h.server.send(expiryCommand) }, apply: func(state) {}}
+		h.cutAtEachSync(w, operation{"expiry", func(w *worker) change {
+			w.do(expiry)
+			must(t, w.checkExpiry())
+			w.do(w.put(w.existingKey("dir/c"), false))
+			h.convertToRelease()
+			w.do(w.remove("dir/c"))
+			w.do(w.put(w.existingKey("a"), false))
+			return expiry
+		}}, w.checkExpiry)
 	})
 }

@@ -111,6 +111,9 @@ func checkMarkers(dirs layout) error {
 func openExtendedAttributes(dirs layout, disk durable.Syncer, log io.Writer) (attributeStore, error) {
 	store := xattrStore{largeValues: dirs.largeValues(), disk: disk}
 	for _, dir := range []string{dirs.objects, dirs.versions()} {
+		if _, err := store.RetrieveAttribute(nil, dir, "", markerAttribute); err == nil { // the disk may be read-only or full
+			continue
+		}
 		if err := store.StoreAttribute(nil, dir, "", markerAttribute, []byte("1")); err != nil {
 			return nil, fmt.Errorf("cannot use extended attributes in %s: %w", dir, err)
 		}

@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -20,6 +21,7 @@ import (
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/listing"
+	"github.com/doorward/doorward/fileserver/internal/probe"
 )
 
 // Config configures the backend.
@@ -28,6 +30,9 @@ type Config struct {
 	Metadata string // has the noncurrent versions, and whatever does not fit into extended attributes
 	Disk     durable.Syncer
 	Log      io.Writer // receives notices for the operator
+	// Reserve is the free space in bytes below which uploads are rejected. At most a quarter of the disk applies.
+	Reserve       int64
+	VersionExpiry VersionExpiry
 }
 
 // Backend stores files in the format of versitygw's POSIX backend, which it uses for the settings of buckets, and to start and list
@@ -43,6 +48,11 @@ type Backend struct {
 	now   func() time.Time
 	claim *os.File // excludes other processes
 
+	reserve reserve
+	expiry  VersionExpiry
+	probe   probe.Probe
+	usage   atomic.Pointer[diskUsage] // as last probed; nil if it is unknown
+
 	names          listing.Cache
 	largeReads     chan struct{}             // a semaphore
 	failedRemovals fileserver.FailedRemovals // by path
@@ -55,7 +65,9 @@ type Backend struct {
 
 // Open creates the directories if necessary, and opens them. It changes the working directory of the process.
 func Open(config Config) (_ *Backend, err error) {
-	b := &Backend{disk: config.Disk, log: config.Log, now: time.Now, largeReads: make(chan struct{}, listing.MaxLargeReads)}
+	b := &Backend{disk: config.Disk, log: config.Log, now: time.Now, reserve: reserve(config.Reserve), expiry: config.VersionExpiry}
+	b.largeReads = make(chan struct{}, listing.MaxLargeReads)
+	b.probe = probe.Probe{Test: b.testDisk, Timeout: probeTimeout}
 	b.dirs, err = newLayoutOf(config)
 	if err != nil {
 		return nil, err
@@ -131,6 +143,8 @@ func explain(err error) error {
 		return s3err.APIError{Code: "KeyTooLongError", HTTPStatusCode: http.StatusBadRequest, Description: "A segment of the key is too long for a file name."}
 	case syscall.EDQUOT:
 		return s3err.GetAPIError(s3err.ErrQuotaExceeded)
+	case syscall.EROFS:
+		return s3err.APIError{Code: "InternalError", HTTPStatusCode: http.StatusInternalServerError, Description: "The disk of the S3 server is read-only."}
 	case syscall.ENOSPC:
 		return s3err.GetAPIError(s3err.ErrNoSpaceLeftOnDevice)
 	}

@@ -62,7 +62,7 @@ func (b *Backend) assemble(u *upload, object location, in *s3.CompleteMultipartU
 	defer b.discard(draft)
 	assembled, err := b.writeDraft(draft, all, func(f *os.File) error {
 		for _, listed := range in.MultipartUpload.Parts {
-			if err := appendFile(f, u.part(*listed.PartNumber).path()); err != nil {
+			if err := appendFile(f, u.part(*listed.PartNumber).path(), b.reserve); err != nil {
 				return err
 			}
 		}

@@ -4,6 +4,7 @@ import (
 	"io"
 	"path/filepath"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
@@ -25,6 +26,7 @@ func TestConformance(t *testing.T) {
 func TestModel(t *testing.T) {
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startWithClock(t, dirs)
-		modeltest.Run(t, modeltest.Server{Client: s.simple, Clock: s.clock})
+		expire := func(bucket string, age time.Duration) { s.in(bucket).expire(age) }
+		modeltest.Run(t, modeltest.Server{Client: s.simple, Clock: s.clock, ExpireVersions: expire})
 	})
 }

@@ -63,20 +63,30 @@ func (b *Backend) writeDraft(draft location, all attributes, fill func(*os.File)
 	return f, b.storeAttributes(draft, all)
 }
 
-// appendFile appends a file to a draft. File systems with reflinks share the blocks.
-func appendFile(draft *os.File, name string) error {
+// appendFile appends a file to a draft. File systems with reflinks share the blocks, so its size need not be free.
+func appendFile(draft *os.File, name string, r reserve) error {
 	source, err := os.Open(name)
 	if err != nil {
 		return err
 	}
 	defer source.Close()
-	_, err = io.Copy(draft, source)
-	return err
+	for {
+		if err := r.check(draft.Name(), 0); err != nil {
+			return err
+		}
+		if _, err := io.CopyN(draft, source, checkInterval); err == io.EOF {
+			return nil
+		} else if err != nil {
+			return err
+		}
+	}
 }
 
 // discard removes a draft, unless it has been renamed. The next start removes a leftover.
 func (b *Backend) discard(draft location) {
-	b.recordRemoval(draft.path(), os.RemoveAll(draft.path()))
+	if _, err := os.Lstat(draft.path()); err == nil { // on a failed disk, even the removal of a missing file fails
+		b.recordRemoval(draft.path(), os.RemoveAll(draft.path()))
+	}
 	_ = b.store.DeleteAttributes(draft.bucket, draft.key)
 }
 

@@ -9,8 +9,6 @@ import (
 	"path/filepath"
 	"strings"
 	"time"
-
-	"github.com/doorward/doorward/fileserver"
 )
 
 // ExpireUploads implements [fileserver.Backend].
@@ -29,11 +27,6 @@ func (b *Backend) ExpireUploads(ctx context.Context, cutoff time.Time) {
 		}
 		b.expireUpload(dir, cutoff)
 	}
-}
-
-// Findings implements [fileserver.Backend].
-func (b *Backend) Findings() fileserver.Findings {
-	return fileserver.Findings{fileserver.PartsNotRemoved: b.failedRemovals.Causes()}
 }
 
 // recordRemoval reports a failure to the operator, and logs it once.

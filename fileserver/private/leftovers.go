@@ -1,12 +1,14 @@
 package private
 
 import (
+	"errors"
 	"fmt"
 	"io/fs"
 	"iter"
 	"os"
 	"path/filepath"
 	"strings"
+	"syscall"
 
 	"github.com/versity/versitygw/backend/posix"
 )
@@ -24,7 +26,7 @@ func (b *Backend) removeLeftovers() error {
 		b.finishIntents(location{bucket.key, posix.MetaTmpDir})
 	}
 	for dir := range allUploads() {
-		if err := b.reopenUpload(dir); err != nil {
+		if err := b.reopenUpload(dir); err != nil && !errors.Is(err, syscall.EROFS) {
 			return fmt.Errorf("restore the interrupted upload %s: %w", filepath.Join(b.dirs.objects, dir.path()), err)
 		}
 	}

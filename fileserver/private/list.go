@@ -54,18 +54,18 @@ func (b *Backend) newWalk(bucket string) listing.Walk {
 
 func (w *walker) walk() error {
 	start := w.page.Start()
-	if start != "" && checkKey(start) != nil || w.isHidden(start[:strings.Index(start, "/")+1]) {
+	if start != "" && checkKey(start) != nil || isHidden(w.bucket, start[:strings.Index(start, "/")+1]) {
 		return nil
 	}
 	return w.visitFolder(start)
 }
 
 // isHidden reports whether a key is the folder for drafts, or the folder that ext4 reserves for root at the top of a volume.
-func (w *walker) isHidden(key string) bool {
+func isHidden(bucket, key string) bool {
 	if key != "lost+found/" {
 		return key == posix.MetaTmpDir+"/"
 	}
-	f, err := os.Open(filepath.Join(w.bucket, key))
+	f, err := os.Open(filepath.Join(bucket, key))
 	f.Close()
 	return errors.Is(err, fs.ErrPermission)
 }
@@ -90,7 +90,7 @@ func (w *walker) visitFolder(key string) error {
 
 func (w *walker) visitEntry(key string) error {
 	switch prefix, isFolder := w.page.CommonPrefix(key), strings.HasSuffix(key, "/"); {
-	case w.isHidden(key):
+	case isHidden(w.bucket, key):
 		return nil
 	case isFolder && prefix != "":
 		return w.page.AddPrefix(prefix)

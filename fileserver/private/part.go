@@ -39,10 +39,13 @@ func (b *Backend) UploadPart(_ context.Context, in *s3.UploadPartInput) (*s3.Upl
 func (b *Backend) storePart(u *upload, number int32, body payload.Body) (part multipart.Content, _ error) {
 	defer b.transfers.share(u.bucket)()
 	defer b.transfers.share(u.path())()
+	if err := b.reserve.check(u.bucket, body.Size); err != nil {
+		return part, err
+	}
 	draft, all := u.newDraft(), attributes{}
 	defer b.discard(draft)
 	_, err := b.writeDraft(draft, all, func(f *os.File) (err error) {
-		part, err = u.receivePart(body, f, all)
+		part, err = u.receivePart(body, b.reserve.guard(f), all)
 		if err != nil {
 			return err
 		}

@@ -60,7 +60,7 @@ func (b *Backend) publishLocked(draft *file, object location, bucket settings) e
 		return err
 	}
 	if current != nil && current.versionID() != draft.versionID() {
-		if err := b.retain(current); err != nil {
+		if err := b.retain(current, draft); err != nil {
 			return err
 		}
 	}

@@ -52,6 +52,9 @@ func (b *Backend) CreateMultipartUpload(ctx context.Context, in s3response.Creat
 	if _, err := b.loadSettings(object.bucket); err != nil {
 		return out, err
 	}
+	if err := b.reserve.check(object.bucket, 0); err != nil {
+		return out, err
+	}
 	if err := b.disk.MakeFolders(object.uploads().path()); err != nil {
 		return out, explain(err)
 	}

@@ -19,8 +19,8 @@ import (
 // replacedAttribute is the time at which a version last became noncurrent.
 const replacedAttribute = "doorward-replaced"
 
-// retain makes the current version also a noncurrent one, before it is replaced.
-func (b *Backend) retain(current *file) error {
+// retain makes the current version also a noncurrent one, before successor replaces it.
+func (b *Backend) retain(current, successor *file) error {
 	object, id := current.location, current.versionID()
 	if hasOtherNames(object) { // a leftover can be one
 		if err := b.removeNoncurrent(object, id); err != nil {
@@ -31,7 +31,11 @@ func (b *Backend) retain(current *file) error {
 	if err := b.disk.MakeFolders(target.bucket); err != nil {
 		return err
 	}
-	return b.duplicate(current, target, object, attributes{replacedAttribute: b.now().UTC().AppendFormat(nil, time.RFC3339Nano)})
+	r := b.reserve
+	if !successor.isObject() {
+		r = noReserve
+	}
+	return b.duplicate(current, target, object, attributes{replacedAttribute: b.now().UTC().AppendFormat(nil, time.RFC3339Nano)}, r)
 }
 
 // restore makes a noncurrent version the current one.
@@ -44,7 +48,7 @@ func (b *Backend) restore(object location, id string) error {
 	if version.isObject() && !version.isEdited { // an earlier release has retained it without a stamp
 		added[stampAttribute] = stampOf(version.info)
 	}
-	if err := b.duplicate(version, object, object, added); err != nil {
+	if err := b.duplicate(version, object, object, added, noReserve); err != nil {
 		return err
 	}
 	return b.removeNoncurrent(object, id)
@@ -57,12 +61,12 @@ func hasOtherNames(at location) bool {
 
 // duplicate replaces target with a hard link to source, or else with a copy. A link is impossible across file systems, and unsafe
 // if the content could change through another name.
-func (b *Backend) duplicate(source *file, target, object location, added attributes) error {
+func (b *Backend) duplicate(source *file, target, object location, added attributes, r reserve) error {
 	draft := target.newDraft()
 	defer b.discard(draft)
 	if hasOtherNames(source.location) || b.linkDraft(source, draft, added) != nil {
 		b.discard(draft)
-		if err := b.copyDraft(source, draft, added); err != nil {
+		if err := b.copyDraft(source, draft, added, r); err != nil {
 			return err
 		}
 	}
@@ -76,8 +80,8 @@ func (b *Backend) linkDraft(source *file, draft location, added attributes) erro
 	return b.storeAttributes(draft, added)
 }
 
-func (b *Backend) copyDraft(source *file, draft location, added attributes) error {
-	info, err := writeContent(draft, func(f *os.File) error { return appendFile(f, source.path()) }, source.info.ModTime)
+func (b *Backend) copyDraft(source *file, draft location, added attributes, r reserve) error {
+	info, err := writeContent(draft, func(f *os.File) error { return appendFile(f, source.path(), r) }, source.info.ModTime)
 	if err != nil {
 		return err
 	}

@@ -66,6 +66,9 @@ func (b *Backend) put(object location, all attributes, body payload.Body, condit
 	if err := b.checkUpload(object, all, conditions); err != nil {
 		return nil, err
 	}
+	if err := b.reserve.check(object.bucket, body.Size); err != nil {
+		return nil, err
+	}
 	draft := object.newDraft()
 	defer b.discard(draft)
 	if object.isFolder() {
@@ -75,7 +78,7 @@ func (b *Backend) put(object location, all attributes, body payload.Body, condit
 		}
 		return f, b.publishFolder(draft, object, conditions)
 	}
-	f, err := b.writeDraft(draft, all, func(content *os.File) error { return all.receive(body, content) })
+	f, err := b.writeDraft(draft, all, func(content *os.File) error { return all.receive(body, b.reserve.guard(content)) })
 	if err != nil {
 		return nil, err
 	}

@@ -120,3 +120,6 @@ func (r *request) expireUpload(id string, cutoff time.Time) error {
 	fmt.Fprintf(r.Log, "doorward-s3: upload %s of %q has expired: it has received no part since %s\n", id, r.bucket+"/"+u.Key, info.ModTime().UTC().Format(time.RFC3339))
 	return nil
 }
+
+// ExpireVersions implements [fileserver.Backend]. This mode has no versions.
+func (s *server) ExpireVersions(context.Context) {}

@@ -12,6 +12,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/internal/probe"
 )
 
 // Findings implements [fileserver.Backend].
@@ -26,10 +27,10 @@ func (s *server) Findings() fileserver.Findings {
 	found[fileserver.StateOnOtherMount] = s.describeDistantStates()
 	all := s.loadVolumes()
 	for _, v := range all { // so that their timeouts overlap
-		v.startProbe()
+		v.probe.Start()
 	}
 	for _, v := range s.states {
-		v.startProbe()
+		v.probe.Start()
 	}
 	err := s.topVolume.check()
 	if err == nil {
@@ -53,6 +54,9 @@ func (s *server) Findings() fileserver.Findings {
 	}
 	return found
 }
+
+// Space implements [fileserver.Backend]. The buckets can be on many file systems, which their own tools monitor.
+func (s *server) Space() *fileserver.Space { return nil }
 
 // logFindings reports all causes at the start. Status shows only the first few.
 func (s *server) logFindings() error {
@@ -89,7 +93,7 @@ func (s *server) describeDistantStates() (causes []string) {
 func (s *server) describeUnserved() (causes []string, _ error) {
 	entries, err := s.readTop()
 	if err == errUnavailable {
-		return nil, errHung
+		return nil, probe.ErrHung
 	}
 	if err != nil {
 		return nil, fmt.Errorf("cannot be read: %v", err)

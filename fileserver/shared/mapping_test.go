@@ -283,7 +283,7 @@ func TestAHungMountAffectsOnlyItsBucket(t *testing.T) {
 			restore := hang(t, filepath.Join(root, dir))
 			s := startMapped(t, root, text, func(t *testing.T, config Config) *server {
 				files := openWithoutRoot(t, config)
-				files.volumeOf("scans").timeout = time.Millisecond
+				files.volumeOf("scans").probe.Timeout = time.Millisecond
 				return files
 			})
 			s.In("scans").Want("a", "ServiceUnavailable")

@@ -130,7 +130,7 @@ func TestAHungStateDirectoryIsReportedAndStopsNoRead(t *testing.T) {
 	s := startMapped(t, root, "scans ROOT/far", func(t *testing.T, config Config) *server {
 		files := openWithoutRoot(t, config)
 		stat := files.defaultState.stat
-		files.defaultState.timeout = time.Millisecond
+		files.defaultState.probe.Timeout = time.Millisecond
 		files.defaultState.stat = func() (time.Time, error) {
 			<-thawed
 			return stat()

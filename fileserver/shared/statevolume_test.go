@@ -20,6 +20,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/internal/probe"
 	"github.com/doorward/doorward/fileserver/internal/wait"
 )
 
@@ -48,14 +49,13 @@ func runRemedy(t *testing.T, message string) error {
 
 func TestABucketWithItsOwnStateNeedsNoOtherDirectory(t *testing.T) {
 	root := newTreeWithState(t)
-	thawed := make(chan struct{})
+	thawed := make(chan error)
 	defer close(thawed)
 	s := startMapped(t, root, ownStateLine, func(t *testing.T, config Config) *server {
 		files := openWithoutRoot(t, config)
 		must(t, files.logFindings())
 		for _, v := range []*volume{files.topVolume, files.defaultState.volume} {
-			v.timeout = time.Millisecond
-			v.latest = &probe{began: time.Now(), done: thawed}
+			v.probe = &probe.Probe{Timeout: time.Millisecond, Test: func() error { return <-thawed }}
 		}
 		return files
 	})
@@ -138,7 +138,7 @@ func TestABucketThatNeedsASecondMountIsReported(t *testing.T) {
 
 func TestWorkDoesNotWaitForAMountThatHasHungSinceItsProbe(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
-		v := &volume{timeout: defaultProbeTimeout, stat: func() (time.Time, error) { return time.Time{}, nil }}
+		v := &volume{probe: &probe.Probe{Timeout: defaultProbeTimeout, Test: func() error { return nil }}}
 		thawed := make(chan int)
 		defer close(thawed)
 		if _, err := await(v, func() (int, error) { return <-thawed, nil }); err != errUnavailable {

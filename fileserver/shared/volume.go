@@ -14,14 +14,11 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/internal/listing"
+	"github.com/doorward/doorward/fileserver/internal/probe"
 )
 
-const (
-	// probeLifetime is how long requests rely on a probe. Only the requests in that time can get stuck on a mount that hangs.
-	probeLifetime = time.Second
-	// defaultProbeTimeout is the time after which a mount counts as hung.
-	defaultProbeTimeout = 10 * time.Second
-)
+// defaultProbeTimeout is the time after which a mount counts as hung.
+const defaultProbeTimeout = 10 * time.Second
 
 // volume is a directory that can fail on its own: the served directory, a subdirectory with a mount, a mapped directory or
 // a state directory.
@@ -31,27 +28,11 @@ const (
 type volume struct {
 	dir        string
 	stat       func() (created time.Time, err error)
-	timeout    time.Duration
+	probe      *probe.Probe
 	largeReads chan struct{} // a semaphore
 
 	mu      sync.Mutex
-	latest  *probe
 	created time.Time // the Unix epoch until a probe has succeeded
-}
-
-type probe struct {
-	began time.Time
-	done  chan struct{}
-	err   error
-}
-
-func (p *probe) isDone() bool {
-	select {
-	case <-p.done:
-		return true
-	default:
-		return false
-	}
 }
 
 // newVolume takes a function that opens the directory.
@@ -64,22 +45,12 @@ func (s *server) newVolume(dir string, open func() (folder, error)) *volume {
 		defer opened.close()
 		return opened.readCreationTime("", unix.AT_STATX_FORCE_SYNC)
 	}
-	return &volume{dir: dir, stat: stat, timeout: s.probeTimeout, largeReads: make(chan struct{}, listing.MaxLargeReads), created: time.Unix(0, 0)}
+	v := &volume{dir: dir, stat: stat, largeReads: make(chan struct{}, listing.MaxLargeReads), created: time.Unix(0, 0)}
+	v.probe = &probe.Probe{Test: v.test, Timeout: s.probeTimeout}
+	return v
 }
 
-// startProbe returns a running or recent probe.
-func (v *volume) startProbe() *probe {
-	v.mu.Lock()
-	defer v.mu.Unlock()
-	if p := v.latest; p == nil || p.isDone() && time.Since(p.began) > probeLifetime {
-		v.latest = &probe{began: time.Now(), done: make(chan struct{})}
-		go v.run(v.latest)
-	}
-	return v.latest
-}
-
-func (v *volume) run(p *probe) {
-	defer close(p.done)
+func (v *volume) test() error {
 	created, err := v.stat()
 	switch {
 	case err == nil:
@@ -87,27 +58,15 @@ func (v *volume) run(p *probe) {
 		defer v.mu.Unlock()
 		v.created = created
 	case err == unix.ELOOP:
-		p.err = errors.New("has a symbolic link in its path: map the path that realpath prints")
+		return errors.New("has a symbolic link in its path: map the path that realpath prints")
 	case !errors.Is(err, fs.ErrPermission): // the mount has responded, and callers may have more access than the server
-		p.err = fmt.Errorf("cannot be opened: %v", err)
+		return fmt.Errorf("cannot be opened: %v", err)
 	}
+	return nil
 }
 
 // check returns why the directory is unavailable, as the predicate of a sentence.
-func (v *volume) check() error {
-	p := v.startProbe()
-	if p.isDone() {
-		return p.err
-	}
-	select {
-	case <-p.done:
-		return p.err
-	case <-time.After(v.timeout - time.Since(p.began)):
-		return errHung
-	}
-}
-
-var errHung = errors.New("does not respond")
+func (v *volume) check() error { return v.probe.Check() }
 
 // await returns the result of read, or [errUnavailable]. It is for work that concerns several mounts, and so must not get stuck on one that
 // has hung since its probe.
@@ -125,7 +84,7 @@ func await[T any](v *volume, read func() (T, error)) (none T, _ error) {
 	select {
 	case err := <-done:
 		return result, err
-	case <-time.After(v.timeout):
+	case <-time.After(v.probe.Timeout):
 		return none, errUnavailable
 	}
 }
@@ -150,7 +109,7 @@ func (s *server) findVolumes() error {
 		found[bucket] = s.loadVolumes()[bucket]
 		if found[bucket] == nil {
 			found[bucket] = s.newVolume(s.locate(bucket), func() (folder, error) { return s.openVolume(bucket) })
-			found[bucket].startProbe()
+			found[bucket].probe.Start()
 		}
 	}
 	for bucket := range s.mapped {

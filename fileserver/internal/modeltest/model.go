@@ -213,6 +213,22 @@ func (b *bucket) remove(key string, match *string) (addsMarker bool, _ outcome) 
 	return true, success
 }
 
+// expire is the option --expire-versions, which resembles a lifecycle rule for noncurrent versions and expired delete markers.
+func (b *bucket) expire(age time.Duration) {
+	cutoff := b.now().Add(-age)
+	for key, versions := range b.objects {
+		current := versions[0]
+		for _, v := range slices.Clone(versions[1:]) {
+			if v.replaced.Before(cutoff) {
+				b.removeVersion(key, v.id, false)
+			}
+		}
+		if len(b.objects[key]) == 1 && current.isMarker && current.created.Before(cutoff) {
+			b.drop(key, current.id)
+		}
+	}
+}
+
 func (b *bucket) findLockable(key, id string) (*version, outcome) {
 	if !b.hasLock {
 		return nil, invalidRequest

@@ -21,6 +21,8 @@ type Server struct {
 	Client *servertest.Client
 	// Clock is that of the built-in mode. It is nil for the shared mode, which has no versions and the file system's time.
 	Clock *servertest.Clock
+	// ExpireVersions removes the versions that have been noncurrent for longer than age.
+	ExpireVersions func(bucket string, age time.Duration)
 }
 
 func (s *Server) isShared() bool { return s.Clock == nil }

@@ -72,6 +72,14 @@ func (s *sequence) passDays() {
 	days := 1 + s.random.IntN(3)
 	s.record("days pass", days)
 	s.advance(time.Duration(days) * 24 * time.Hour)
+	if s.run.isShared() || s.oneIn(2) {
+		return
+	}
+	age := pick[time.Duration](s, 1, 4, 20) * 24 * time.Hour
+	s.record("expiry", age)
+	s.run.ExpireVersions(*s.Bucket, age)
+	s.model.expire(age)
+	s.compareListing(s.newVersionPager, true, query{limit: 1000})
 }
 
 // record adds a request to the history that a failure shows.

@@ -7,6 +7,7 @@ import (
 	"path/filepath"
 	"strconv"
 	"strings"
+	"sync"
 	"testing"
 
 	"golang.org/x/sys/unix"
@@ -95,6 +96,14 @@ func (d *Disk) CutPower(commitsJournal bool) {
 		how = commitJournalOnly
 	}
 	d.use(func(fd int) error { return unix.IoctlSetPointerInt(fd, shutdown, how) })
+}
+
+// Freeze makes all writes hang, until thaw is called or the test ends.
+func (d *Disk) Freeze() (thaw func()) {
+	d.run("fsfreeze", "--freeze", d.Dir)
+	thaw = sync.OnceFunc(func() { d.run("fsfreeze", "--unfreeze", d.Dir) })
+	d.t.Cleanup(thaw)
+	return thaw
 }
 
 // Sync writes all changes.

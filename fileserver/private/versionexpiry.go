@@ -1,0 +1,196 @@
+package private
+
+import (
+	"cmp"
+	"context"
+	"fmt"
+	"io"
+	"io/fs"
+	"os"
+	"slices"
+	"time"
+
+	"github.com/versity/versitygw/s3api/utils"
+	"github.com/versity/versitygw/s3err"
+	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/durable"
+)
+
+// VersionExpiry selects the old versions that the server removes. The zero value selects none.
+type VersionExpiry struct {
+	Age     time.Duration // since the replacement of a version
+	Buckets []string      // or only [AllBuckets]
+}
+
+// AllBuckets stands for every bucket in [VersionExpiry].
+const AllBuckets = "*"
+
+// ExpireVersions implements [fileserver.Backend].
+func (b *Backend) ExpireVersions(ctx context.Context) { b.ApplyExpiry(ctx, b.expiry) }
+
+// ApplyExpiry removes the selected versions once, and logs the result for each bucket in which something was due.
+func (b *Backend) ApplyExpiry(ctx context.Context, expiry VersionExpiry) {
+	if expiry.Age <= 0 {
+		return
+	}
+	for _, bucket := range expiry.listBuckets() {
+		s := sweep{Backend: b, cutoff: b.now().Add(-expiry.Age)}
+		settings, err := b.loadSettings(bucket)
+		if err == nil && settings.hasHistory {
+			err = s.visitFolder(ctx, location{bucket: bucket})
+		}
+		s.recordFailure(bucket, err)
+		s.report(bucket)
+	}
+}
+
+func (e VersionExpiry) isForAll() bool { return slices.Equal(e.Buckets, []string{AllBuckets}) }
+
+// CheckBuckets rejects a name that no bucket can have, such as a pattern or a path.
+func (e VersionExpiry) CheckBuckets() error {
+	for _, name := range e.Buckets {
+		if !utils.IsValidBucketName(name) && !e.isForAll() {
+			return fmt.Errorf("%q is not the name of a bucket: want names that are separated by commas, or only *", name)
+		}
+	}
+	return nil
+}
+
+func (e VersionExpiry) listBuckets() (buckets []string) {
+	if !e.isForAll() {
+		return e.Buckets
+	}
+	for dir := range foldersIn(location{}) {
+		if utils.IsValidBucketName(dir.key) {
+			buckets = append(buckets, dir.key)
+		}
+	}
+	return buckets
+}
+
+// sweep is the expiry of one bucket.
+type sweep struct {
+	*Backend
+	cutoff time.Time
+
+	versions, bytes, markers int64 // removed
+	locked, undated          int64
+	failures                 int64
+	firstFailure             string
+}
+
+// sweepBatch is the number of names that a sweep holds for each level of folders.
+const sweepBatch = 256
+
+// visitFolder reads the current entries, because the folder of a key's versions does not reveal the key, whose lock is needed.
+func (s *sweep) visitFolder(ctx context.Context, dir location) error {
+	f, err := durable.OpenFile(dir.path(), os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW)
+	defer f.Close()
+	for err == nil && ctx.Err() == nil {
+		var entries []fs.DirEntry
+		entries, err = f.ReadDir(sweepBatch)
+		for _, e := range entries {
+			switch child := dir.child(e.Name()); {
+			case !e.IsDir():
+				s.recordFailure(child.path(), s.visitKey(ctx, child))
+			case !isHidden(dir.bucket, child.key+"/"):
+				s.recordFailure(child.path(), s.visitFolder(ctx, child))
+			}
+		}
+	}
+	if err == io.EOF || durable.IsMissing(err) {
+		return nil
+	}
+	return err
+}
+
+// visitKey takes the lock for each version, so that a long history does not delay writes.
+func (s *sweep) visitKey(ctx context.Context, object location) error {
+	current, err := s.loadFile(object, versionIDAttribute, deleteMarkerAttribute)
+	if current == nil {
+		return err
+	}
+	ids, err := s.noncurrentIDs(current)
+	if !current.isObject() {
+		ids = slices.Insert(ids, 0, current.versionID())
+	}
+	for i := len(ids) - 1; i >= 0 && err == nil && ctx.Err() == nil; i-- {
+		err = s.expire(object, ids[i])
+	}
+	return err
+}
+
+// expire decides under the lock of the key, because a client may have restored or locked the version meanwhile.
+func (s *sweep) expire(object location, id string) error {
+	defer s.writers.lock(object.path())()
+	version, err := s.loadVersion(object, id)
+	if version == nil {
+		return err
+	}
+	if isDue, err := s.isDue(version); !isDue {
+		return err
+	}
+	bucket, err := s.loadSettings(object.bucket)
+	if err != nil {
+		return err
+	}
+	switch err := s.removeVersionLocked(object, version, bucket, false); {
+	case err == errLocked || err == errLockedByRule:
+		s.locked++
+	case err != nil:
+		return err
+	case version.isObject():
+		s.versions++
+		s.bytes += version.size()
+	default:
+		s.markers++ // if a crash restores the marker, the next sweep removes it again
+	}
+	return nil
+}
+
+// isDue holds for a current entry only if it is an old delete marker that hides no version.
+func (s *sweep) isDue(version *file) (bool, error) {
+	if !version.isNoncurrent() {
+		ids, err := s.noncurrentIDs(version)
+		return err == nil && len(ids) == 0 && !version.isObject() && version.modified().Before(s.cutoff), err
+	}
+	if !version.hasTimeOfReplacement() {
+		s.undated++
+		return false, nil
+	}
+	// After a downgrade, a release retains a copy that has a new modification time, but an old attribute.
+	return later(version.replaced(), version.info.ModTime()).Before(s.cutoff), nil
+}
+
+// hasTimeOfReplacement reports whether [file.replaced] is reliable. Without the attribute, the file must be the copy of an earlier
+// release, which has no stamp, and is not older than its upload.
+func (f *file) hasTimeOfReplacement() bool {
+	if stored, ok := f.attributes[replacedAttribute]; ok {
+		_, err := time.Parse(time.RFC3339Nano, string(stored))
+		return err == nil
+	}
+	return f.attributes[stampAttribute] == nil && !f.isEdited && !f.info.ModTime().Before(f.modified())
+}
+
+func (s *sweep) recordFailure(name string, err error) {
+	if err == nil {
+		return
+	}
+	cause := err.Error()
+	if rejected, ok := err.(s3err.S3Error); ok { // its text would be an XML document
+		cause = rejected.BaseError().Description
+	}
+	s.failures++
+	s.firstFailure = cmp.Or(s.firstFailure, fmt.Sprintf("%q: %q", name, cause))
+}
+
+func (s *sweep) report(bucket string) {
+	if s.versions+s.markers+s.locked+s.undated > 0 {
+		fmt.Fprintf(s.log, "doorward-s3: expiry in the bucket %s: removed %d versions (%d bytes) and %d delete markers; kept %d locked versions and %d of unknown age\n",
+			bucket, s.versions, s.bytes, s.markers, s.locked, s.undated)
+	}
+	if s.failures > 0 {
+		fmt.Fprintf(s.log, "doorward-s3: expiry in the bucket %s: %d failures, the first at %s\n", bucket, s.failures, s.firstFailure)
+	}
+}
