@@ -50,7 +50,7 @@ func derive(v *state.View, s *iam.Session, depth int) *iam.Ancestry {
 }
 
 func belowSession(v *state.View, s *iam.Session, at iam.Time, depth int) *iam.Ancestry {
-	return extend(derive(v, s, depth), iam.Issuer{Account: s.Parent.Account, Key: s.Key, At: at})
+	return extend(derive(v, s, depth), iam.Issuer{Account: s.Parent.Account, Key: s.Key, User: SignInIDOf(v, s), At: at})
 }
 
 func belowKey(v *state.View, k *iam.AccessKey, at iam.Time) *iam.Ancestry {

@@ -1,8 +1,10 @@
 package ancestry
 
 import (
+	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/iam/state"
@@ -42,4 +44,46 @@ func hasWithdrawnPOSIX(v *state.View, s *iam.Session) bool {
 	}
 	_, url, _ := strings.Cut(provider.Resource(), "/")
 	return IsPOSIXWithdrawn(v, s.Parent.Account, url, released.POSIX(s))
+}
+
+// ClaimsOf returns the known claims of an SSO user's last sign-in. The subject is always known.
+func ClaimsOf(u *iam.User) []iam.Claim {
+	if slices.ContainsFunc(u.Claims, func(c iam.Claim) bool { return c.Name == "sub" }) {
+		return u.Claims
+	}
+	return append(slices.Clip(u.Claims), iam.Claim{Name: "sub", Values: []string{u.Person.Subject}})
+}
+
+// FindUndecidedClaim returns a claim whose condition in a trust policy the user's known claims do not decide, or "".
+func FindUndecidedClaim(u *iam.User, trust *policy.Document) string {
+	hasVariable := func(value policy.Text) bool { return strings.Contains(value.Value, "${") }
+	for _, statement := range trust.Statements {
+		for _, condition := range statement.Conditions {
+			name, isClaim := strings.CutPrefix(strings.ToLower(condition.Key.Value), strings.ToLower(u.Person.Provider)+":")
+			isKnown := slices.ContainsFunc(ClaimsOf(u), func(c iam.Claim) bool { return strings.EqualFold(c.Name, name) })
+			if isClaim && (!isKnown || slices.ContainsFunc(condition.Values, hasVariable)) {
+				return name
+			}
+		}
+	}
+	return ""
+}
+
+// SignInID returns the [iam.Issuer.User] of the sign-ins of an SSO user, or else of an LDAP name. It is a digest, because an ancestry can
+// outlast the erasure of that user.
+func SignInID(person iam.Person, ldapName string) iam.UniqueID {
+	id := person.Provider + "\n" + person.Subject
+	if person.Provider == "" {
+		id = iam.IdentifierOfLDAPName(ldapName)
+	}
+	return iam.UniqueID(iam.DigestOf(id)[:32])
+}
+
+// SignInIDOf returns the [SignInID] of a session, or "" if the session is not a sign-in.
+func SignInIDOf(v *state.View, s *iam.Session) iam.UniqueID {
+	h := HolderOf(v, s)
+	if s.Issuer != "" || h.User != "" || h.Person.Provider == "" && h.DN == "" {
+		return ""
+	}
+	return SignInID(h.Person, s.Name)
 }

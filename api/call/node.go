@@ -38,6 +38,7 @@ type Node struct {
 	builds      buildCache
 
 	directoryProbe directoryProbe
+	rejectedSteps  rejectedSteps
 
 	// recordable reports whether the audit log may record a parameter or body field of a call, identified by its name in the log.
 	recordable func(call, name string) bool

@@ -20,7 +20,7 @@ func (c *Call) FollowUp(steps ...settle.Step) error {
 		c.Basis, c.Touched, c.Token = basis, touched, token
 	}(c.Basis, c.Touched, c.Token)
 	c.Basis, c.Token = guard.FollowUp, "" // no deduplication: a retry computes the remaining steps from the state
-	return runSteps(steps, func(step settle.Step) error {
+	return c.Node.runSteps(steps, func(step settle.Step) error {
 		c.View = c.Node.Store.View()
 		if step(c.View, c.Now) == nil { // the usual case, which skips the queue
 			return errSettled
@@ -43,7 +43,7 @@ func (n *Node) Settle(ctx context.Context) error {
 
 // Run commits steps on behalf of the store.
 func (n *Node) Run(ctx context.Context, steps ...settle.Step) error {
-	return runSteps(steps, func(step settle.Step) error {
+	return n.runSteps(steps, func(step settle.Step) error {
 		v, now := n.Store.View(), iam.At(n.Now())
 		cmd := step(v, now)
 		if cmd == nil {
@@ -66,16 +66,9 @@ var errSettled = errors.New("nothing is left to do")
 const maxStepCommands = 1000
 
 // runSteps repeats each step until nothing is left. A rejected step does not prevent the others from running.
-func runSteps(steps []settle.Step, commitNext func(settle.Step) error) (first error) {
+func (n *Node) runSteps(steps []settle.Step, commitNext func(settle.Step) error) (first error) {
 	for _, step := range steps {
-		var err error
-		for n := 0; err == nil || isOutdated(err); n++ {
-			if n == maxStepCommands {
-				err = errConflict
-				break
-			}
-			err = commitNext(step)
-		}
+		err := n.runStep(step, commitNext)
 		if errors.Is(err, &iam.Error{Code: iam.ServiceUnavailable}) {
 			return err
 		}
@@ -84,6 +77,22 @@ func runSteps(steps []settle.Step, commitNext func(settle.Step) error) (first er
 		}
 	}
 	return first
+}
+
+func (n *Node) runStep(step settle.Step, commitNext func(settle.Step) error) error {
+	for range maxStepCommands {
+		err := commitNext(step)
+		if err == nil {
+			continue
+		}
+		if errors.Is(err, errSettled) || errors.Is(err, &iam.Error{Code: iam.ServiceUnavailable}) {
+			return err
+		}
+		if rejection := step.Rejection(n.Store.View(), iam.At(n.Now())); rejection != nil || !isOutdated(err) {
+			return cmp.Or(rejection, err)
+		}
+	}
+	return errConflict
 }
 
 func isOutdated(err error) bool {

@@ -141,6 +141,7 @@ func UpdateAssumeRolePolicy(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	warnOfUndecidedClaim(c, role, trust)
 	return nil, Suspending(c, usersLosingRole(c, role, trust), func() error {
 		return c.Propose(iam.UpdateRole{Role: ref(c, iam.KindRole), Trust: trust, Named: NamedBy(c, trust)})
 	})

@@ -4,8 +4,10 @@ import (
 	"fmt"
 	"strings"
 
+	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/call"
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -61,6 +63,17 @@ func usersLosingRole(c *call.Call, role *iam.Role, trust string) (users []*iam.U
 		}
 	}
 	return users
+}
+
+// warnOfUndecidedClaim warns that a condition of a new trust policy suspends no one, because the store lacks the claim.
+func warnOfUndecidedClaim(c *call.Call, role *iam.Role, trust string) {
+	document := c.Node.Document(policy.Trust, trust)
+	for u := range c.View.PeopleOf(role) {
+		if claim := ancestry.FindUndecidedClaim(u, document); claim != "" && u.Status == iam.Active && Count(c.View.ServiceAccountsOf(u.Account, u.Name)) > 0 {
+			c.Warnings = append(c.Warnings, "The condition on the claim "+claim+" cannot be evaluated for earlier sign-ins, so it does not stop their service accounts. To stop those of a user, disable the user.")
+			return
+		}
+	}
 }
 
 // previewFor returns the service accounts of users that work now.

@@ -4,6 +4,7 @@ import (
 	"slices"
 	"strings"
 
+	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
@@ -22,7 +23,7 @@ func (c *Request) TrustedUntil(u *iam.User, role *iam.Role) (until iam.Time, isT
 	may := func(at iam.Time) bool {
 		ctx := new(authz.Context)
 		ctx.SetMoment(at)
-		for _, claim := range u.Claims {
+		for _, claim := range ancestry.ClaimsOf(u) {
 			SetClaim(ctx, provider.URL+":"+claim.Name, claim.Values)
 		}
 		return authz.ReferenceBy(parse, authz.Policies{Trust: trust}, &authz.Request{
@@ -39,7 +40,7 @@ func testsClaim(condition policy.Condition, u *iam.User) bool {
 			return false
 		}
 	}
-	return slices.ContainsFunc(u.Claims, func(claim iam.Claim) bool {
+	return slices.ContainsFunc(ancestry.ClaimsOf(u), func(claim iam.Claim) bool {
 		return strings.EqualFold(condition.Key.Value, u.Person.Provider+":"+claim.Name)
 	})
 }

@@ -6,11 +6,13 @@ import (
 	"encoding/base64"
 	"strings"
 
+	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/health"
 )
 
 // scimUserPolicy is the policy of the SCIM user, in whose name an identity provider makes changes. That user has no
@@ -76,15 +78,23 @@ func CreateToken(c *call.Call) (*v1.SCIM, error) {
 }
 
 // Get returns whether the account has a token, and the numbers of provisioned users and groups.
-func Get(c *call.Call) (*v1.SCIM, error) { return describeToken(c), nil }
+func Get(c *call.Call) (*v1.SCIM, error) {
+	if entity.IsSCIMUnmatched(c.View, c.Caller.Account) {
+		c.Warnings = append(c.Warnings, health.SCIMUnmatched.Title+". "+health.SCIMUnmatched.Remedy)
+	}
+	return describeToken(c), nil
+}
 
 func describeToken(c *call.Call) *v1.SCIM {
-	x := &v1.SCIM{URL: prefix}
+	x := &v1.SCIM{URL: prefix, Matched: new(int)}
 	if u, ok := c.View.User(c.Caller.Account, entity.SCIMUser); ok {
 		x.Enabled = u.SCIM != nil && len(u.SCIM.Token) > 0 && u.Status == iam.Active
 	}
-	for range provisionedUsers(c) {
+	for u := range provisionedUsers(c) {
 		x.Users++
+		if len(ancestry.SSOUsersOf(c.View, u)) > 0 {
+			*x.Matched++
+		}
 	}
 	for range provisionedGroups(c) {
 		x.Groups++

@@ -268,6 +268,9 @@ func changeUser(r *request, u *iam.User, x scim.Resource) (response, error) {
 		return response{}, err
 	}
 	leaves := said && !active
+	if leaves || !said && u.Status != iam.Active { // only externalId identifies the sign-ins that must end
+		s.ExternalID = cmp.Or(s.ExternalID, u.SCIM.ExternalID)
+	}
 	switch {
 	case leaves && u.Status == iam.Active:
 		s.Disabled, change.Status = true, iam.Inactive

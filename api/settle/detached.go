@@ -31,8 +31,8 @@ func Unmapped(v *state.View, account iam.AccountID, policy iam.ARN) []Step {
 }
 
 func withoutPolicy(users []iam.Ref, policy iam.ARN) Step {
-	return func(v *state.View, _ iam.Time) iam.Command {
-		var commands []iam.Command
+	return func(v *state.View, at iam.Time) iam.Command {
+		commands := newIndependent(v, at)
 		var parts []iam.Part
 		for _, ref := range users {
 			u := ancestry.UserOf(v, ref)
@@ -41,11 +41,12 @@ func withoutPolicy(users []iam.Ref, policy iam.ARN) Step {
 			}
 			now := *u
 			now.Attached = slices.DeleteFunc(slices.Clone(u.Attached), func(arn iam.ARN) bool { return arn == policy })
-			commands, parts = append(commands, iam.KeepPerson{User: now}), append(parts, partOf(v, iam.Change{User: u}))
+			commands.add(iam.KeepPerson{User: now})
+			parts = append(parts, partOf(v, iam.Change{User: u}))
 		}
-		if len(commands) == 0 {
+		if len(parts) == 0 {
 			return nil
 		}
-		return iam.Guarded{Command: iam.Batch{Commands: commands}, Parts: parts}
+		return iam.Guarded{Command: commands.next(), Parts: parts}
 	}
 }

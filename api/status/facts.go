@@ -26,6 +26,8 @@ type facts struct {
 	findBucket      func(name string) (*iam.Bucket, bool)
 	pendingRequests int
 	directories     []directoryFacts
+	rejectedSteps   []error
+	unmatchedSCIM   []iam.AccountID
 }
 
 func gatherFacts(ctx context.Context, n *call.Node, v *state.View, withHosts bool) *facts {
@@ -38,6 +40,8 @@ func gatherFacts(ctx context.Context, n *call.Node, v *state.View, withHosts boo
 		cluster:      n.Cluster.Diagnose(ctx),
 		maxStaleness: time.Duration(iam.Or(v.Settings().MaxStaleness, iam.DefaultMaxStaleness)) * time.Second,
 	}
+	f.rejectedSteps = n.FindRejectedSteps()
+	f.unmatchedSCIM = listUnmatchedSCIM(v)
 	if withHosts {
 		f.hosts = new(n.Sidecars.Sidecars(ctx))
 		f.hosts.Sidecars = slices.DeleteFunc(f.hosts.Sidecars, func(s nodeapi.Sidecar) bool { return s.IsRetired(v) })

@@ -56,6 +56,7 @@ func checkService(f *facts) *checker {
 	c.checkBackup()
 	c.checkCertificates()
 	c.checkDirectories()
+	c.checkOffboarding()
 	c.checkAccessRequests()
 	return c
 }

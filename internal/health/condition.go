@@ -54,6 +54,7 @@ const (
 	Backup         Component = "backup"
 	Certificate    Component = "certificate"
 	Directory      Component = "LDAP directory"
+	Offboarding    Component = "offboarding"
 	AccessRequests Component = "access requests"
 )
 

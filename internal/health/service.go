@@ -1,6 +1,6 @@
 package health
 
-// The conditions of certificates, directories and access requests.
+// The conditions of certificates, directories, offboarding and access requests.
 var (
 	CertificateExpiring = declare(Condition{
 		Code: "certificate_expiring", Component: Certificate, Severity: Warning,
@@ -58,6 +58,18 @@ var (
 		Title:   "The nodes have different LDAP settings",
 		Summary: "Sign-ins and checks depend on the node that runs them.",
 		Remedy:  "Give all nodes the same bases, filters, attributes and policies in the settings ldap.*, and restart those that changed.",
+	})
+	FollowUpFailing = declare(Condition{
+		Code: "follow_up_failing", Component: Offboarding, Severity: Warning,
+		Title:   "A follow-up step of a change keeps failing",
+		Summary: "Access that should have ended may still work.",
+		Remedy:  "Raise the limit that the record exceeds, or delete the record. The leader repeats the step every five minutes.",
+	})
+	SCIMUnmatched = declare(Condition{
+		Code: "scim_matches_no_user", Component: Offboarding, Severity: Note,
+		Title:   "SCIM ends no SSO access",
+		Summary: "Users whom the identity provider disables keep their sessions and service accounts.",
+		Remedy:  "At the identity provider, map externalId to the claim sub of the user's tokens, or to objectId in Entra ID.",
 	})
 	AccessRequestsWaiting = declare(Condition{
 		Code: "access_requests_waiting", Component: AccessRequests, Severity: Warning, IsPerCaller: true,
