@@ -7,6 +7,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/settle"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -16,6 +17,7 @@ var ErrDirectory = iam.Errorf(iam.AccessDenied, "The LDAP user name or password 
 
 // MappedPolicies returns an LDAP user's policies: those mapped in the ldap.policies file and those attached in
 // the store. It fails closed if a mapped policy does not exist, because that policy may have contained a Deny.
+// It also fails if an earlier entry with the DN has a Deny, because that entry may be the same person.
 func MappedPolicies(n *call.Node, v *state.View, account iam.AccountID, person ldap.Person) (arns []iam.ARN, err error) {
 	for _, name := range person.Policies {
 		p, ok := mappedPolicy(v, account, name)
@@ -25,13 +27,18 @@ func MappedPolicies(n *call.Node, v *state.View, account iam.AccountID, person l
 		}
 		arns = append(arns, p.ARN())
 	}
-	entries := map[string]bool{ldap.Folded(person.DN): true}
+	groups := map[string]bool{}
 	for _, dn := range person.Groups {
-		entries[ldap.Folded(dn)] = true
+		groups[ldap.Folded(dn)] = true
 	}
+	own, users := ldap.Folded(person.DN), v.UsersKnownAs(account, person.ID())
 	for g := range DirectoryGroups(v, account) {
-		if entries[ldap.Folded(g.DN)] || g.UUID != "" && slices.Contains(person.IDs, g.UUID) {
+		switch dn := ldap.Folded(g.DN); {
+		case groups[dn], g.UUID == "" && dn == own, g.UUID != "" && slices.Contains(person.IDs, g.UUID), isRelinked(users, g):
 			arns = append(arns, g.Attached...)
+		case dn == own && settle.MayAllowMore(v, nil, g.Attached):
+			n.Log.Error("a policy with a Deny is bound to an earlier LDAP entry with this DN", slog.String("dn", person.DN))
+			return nil, ErrDirectory
 		}
 	}
 	slices.Sort(arns)

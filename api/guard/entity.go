@@ -184,6 +184,8 @@ func (g *guard) user(e *effect.Effect) error {
 		return g.need(onAll("doorward:CreateSCIMToken"))
 	case e.Aspect == effect.Role, e.Aspect == effect.Person: // the user's keys get the permissions of that role
 		return g.need(query{permission: "iam:UpdateAssumeRolePolicy", on: g.signInRole(is)})
+	case e.Aspect == effect.Relinked && was != nil && len(is.Linked) > len(was.Linked) && g.originalCaller().signsInAs(is.Ref(), g.After):
+		return iam.Errorf(iam.AccessDenied, "You cannot relink yourself. Another administrator must confirm that you are user %s.", is.Name)
 	case e.Aspect == effect.ApprovedPOSIX && is.ApprovedPOSIX == nil: // withdrawing an approval is like changing the ids
 		changed := *e
 		changed.Aspect = effect.POSIX

@@ -30,7 +30,7 @@ func (d *Directory) searchGroups(conn *ldap.Conn, filter string) (groups []*ldap
 // searchPages reads all pages of a search. paging may be nil.
 func (d *Directory) searchPages(conn *ldap.Conn, filter string, paging *ldap.ControlPaging) (groups []*ldap.Entry, _ error) {
 	request := ldap.NewSearchRequest(d.config.GroupBase, ldap.ScopeWholeSubtree, ldap.NeverDerefAliases, maxGroups+1,
-		int(d.config.Timeout.Seconds())+1, false, filter, []string{entryUUID, objectGUID}, nil)
+		int(d.config.Timeout.Seconds())+1, false, filter, idAttributes, nil)
 	if paging != nil {
 		request.Controls = []ldap.Control{paging}
 	}

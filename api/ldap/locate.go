@@ -1,6 +1,7 @@
 package ldap
 
 import (
+	"cmp"
 	"context"
 	"encoding/hex"
 	"fmt"
@@ -13,8 +14,9 @@ import (
 // Entry identifies a user or group.
 type Entry struct {
 	DN        string // as the directory writes it
-	UUID      string // entryUUID, or objectGUID in hexadecimal; empty if the directory returns neither
+	UUID      string // entryUUID, objectGUID in hexadecimal, or ipaUniqueID; empty if the directory returns none
 	IsOutside bool   // it is below neither the user base nor the group base, so no login finds it
+	IsUser    bool   // it is below the user base, and is not known to be a group
 }
 
 // Locate finds an entry by its UUID, which may be empty, or else by its DN. The error is, or wraps, [ErrNoEntry] or [ErrUnreachable].
@@ -25,13 +27,10 @@ func (d *Directory) Locate(ctx context.Context, dn, uuid string) (Entry, error) 
 	ctx, cancel := context.WithTimeout(ctx, d.config.Timeout)
 	defer cancel()
 	var entry Entry
-	conn, err := d.query(ctx, func(conn *ldap.Conn) (err error) {
+	err := d.lookUp(ctx, func(conn *ldap.Conn) (err error) {
 		entry, err = d.locate(conn, dn, uuid)
 		return err
 	})
-	if err == nil {
-		conn.Close()
-	}
 	return entry, err
 }
 
@@ -50,15 +49,23 @@ func (d *Directory) entry(conn *ldap.Conn, dn string) (Entry, error) {
 }
 
 func (d *Directory) findOne(conn *ldap.Conn, base string, scope int, filter string) (Entry, error) {
-	found, err := d.searchIn(conn, base, scope, filter, 1, []string{entryUUID, objectGUID})
+	found, err := d.searchIn(conn, base, scope, filter, 1, append([]string{"objectClass"}, idAttributes...))
 	switch {
 	case err == nil && len(found) == 1:
 		dn := found[0].DN
-		return Entry{DN: dn, UUID: uuidOf(found[0]), IsOutside: !isBelow(dn, d.config.UserBase) && !isBelow(dn, d.config.GroupBase)}, nil
+		mayBeUser := isBelow(dn, d.config.UserBase)
+		return Entry{DN: dn, UUID: uuidOf(found[0]), IsOutside: !mayBeUser && !isBelow(dn, d.config.GroupBase), IsUser: mayBeUser && !isGroup(found[0])}, nil
 	case err == nil || ldap.IsErrorWithCode(err, ldap.LDAPResultNoSuchObject):
 		return Entry{}, ErrNoEntry
 	}
 	return Entry{}, fmt.Errorf("%w: %w", ErrUnreachable, err)
+}
+
+// isGroup reports whether an entry has a class such as groupOfNames or posixGroup, and none such as inetOrgPerson or posixAccount. The
+// user filter cannot decide that: it may match groups, and exclude users who are not yet enabled.
+func isGroup(entry *ldap.Entry) bool {
+	classes := strings.ToLower(strings.Join(entry.GetEqualFoldAttributeValues("objectClass"), " "))
+	return strings.Contains(classes, "group") && !strings.Contains(classes, "person") && !strings.Contains(classes, "account")
 }
 
 func isBelow(dn, base string) bool {
@@ -76,15 +83,13 @@ func domainOf(dn string) string {
 }
 
 func uuidOf(entry *ldap.Entry) string {
-	if id := entry.GetEqualFoldAttributeValue(entryUUID); id != "" {
-		return id
-	}
-	return hex.EncodeToString(entry.GetEqualFoldRawAttributeValue(objectGUID))
+	guid := hex.EncodeToString(entry.GetEqualFoldRawAttributeValue(objectGUID))
+	return cmp.Or(entry.GetEqualFoldAttributeValue(entryUUID), guid, entry.GetEqualFoldAttributeValue(ipaUniqueID))
 }
 
 func uuidFilter(uuid string) string {
-	if raw, err := hex.DecodeString(uuid); err == nil { // an entryUUID has hyphens
+	if raw, err := hex.DecodeString(uuid); err == nil { // the other IDs have hyphens
 		return "(" + objectGUID + "=" + ldap.EscapeFilter(string(raw)) + ")"
 	}
-	return "(" + entryUUID + "=" + ldap.EscapeFilter(uuid) + ")"
+	return fmt.Sprintf("(|(%s=%s)(%s=%[2]s))", entryUUID, ldap.EscapeFilter(uuid), ipaUniqueID)
 }

@@ -35,7 +35,8 @@ func (d *Directory) Check(ctx context.Context, more ...string) (missing []string
 	if err != nil {
 		return nil, err
 	}
-	defer conn.Close()
+	defer release(ctx, conn)
+	defer closeWith(ctx, conn)()
 	missing = d.resolve(conn)
 	for _, dn := range more {
 		if _, err := d.entry(conn, dn); err != nil {

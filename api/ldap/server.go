@@ -74,25 +74,41 @@ func (d *Directory) query(ctx context.Context, read func(*ldap.Conn) error) (*ld
 	return nil, failures
 }
 
-// queryServer is [Directory.query] for one server, with a time limit. The connection is closed when ctx ends, at the latest.
+// queryServer is [Directory.query] for one server, with a time limit.
 func (d *Directory) queryServer(ctx context.Context, s server, limit time.Duration, read func(*ldap.Conn) error) (*ldap.Conn, error) {
 	deadline := time.Now().Add(limit)
 	conn, err := ldap.DialURL(s.url, ldap.DialWithDialer(&net.Dialer{Deadline: deadline}), ldap.DialWithTLSConfig(s.tls))
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
 	}
-	// The library does not limit the TLS handshake after StartTLS.
-	context.AfterFunc(ctx, func() { conn.Close() })
-	defer time.AfterFunc(time.Until(deadline), func() { conn.Close() }).Stop()
 	conn.SetTimeout(d.config.Timeout)
-	if err = d.bindLookup(conn, s); err == nil {
-		err = read(conn)
-	}
-	if err != nil {
-		conn.Close()
+	if err := runWithin(ctx, conn, time.Until(deadline), func(conn *ldap.Conn) error {
+		if err := d.bindLookup(conn, s); err != nil {
+			return err
+		}
+		return read(conn)
+	}); err != nil {
 		return nil, err
 	}
 	return conn, nil
+}
+
+// runWithin closes a connection if use fails, exceeds a time limit, or outlasts ctx. The library does not limit the TLS handshake after
+// StartTLS.
+func runWithin(ctx context.Context, conn *ldap.Conn, limit time.Duration, use func(*ldap.Conn) error) error {
+	ctx, cancel := context.WithTimeout(ctx, limit)
+	defer cancel()
+	defer closeWith(ctx, conn)()
+	err := use(conn)
+	if err != nil {
+		conn.Close()
+	}
+	return err
+}
+
+// closeWith closes a connection when ctx ends, unless stop was called before.
+func closeWith(ctx context.Context, conn *ldap.Conn) (stop func() bool) {
+	return context.AfterFunc(ctx, func() { conn.Close() })
 }
 
 func (d *Directory) bindLookup(conn *ldap.Conn, s server) error {

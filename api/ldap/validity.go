@@ -33,6 +33,22 @@ func checkLocks(value func(string) string) error {
 	return nil
 }
 
+// The attributes that every user of Active Directory has. Its global catalog lacks the second.
+const (
+	ControlAttribute = "userAccountControl"
+	ExpiryAttribute  = "accountExpires"
+)
+
+// findUnreadable returns the [Person.Unreadable] of an entry.
+func findUnreadable(value func(string) string) string {
+	for _, name := range []string{ControlAttribute, ExpiryAttribute} {
+		if value(securityID) != "" && value(name) == "" {
+			return name
+		}
+	}
+	return ""
+}
+
 // isPermanentLock reports whether OpenLDAP's pwdAccountLockedTime is the start of the year 0, in any spelling. Only an administrator
 // can remove such a lock.
 func isPermanentLock(lockedTime string) bool {

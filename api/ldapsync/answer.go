@@ -2,16 +2,17 @@ package ldapsync
 
 import (
 	"errors"
+	"slices"
 
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/ldap"
 	"github.com/doorward/doorward/iam"
 )
 
-// The attributes that a check can find unreadable.
+// The attributes that a check can find unreadable, besides those of [ldap.Person.Unreadable].
 const (
-	uuidAttribute    = "entryUUID or objectGUID"
-	ControlAttribute = "userAccountControl" // its users keep their access
+	uuidAttribute  = "entryUUID, objectGUID or ipaUniqueID" // of a user who had one
+	AnyIDAttribute = "unique ID (" + uuidAttribute + ")"    // of a user who never had one, and who keeps access
 )
 
 // answer is what the directory reports about a user. The outcome is unknown if it has neither a user nor a cause.
@@ -42,6 +43,9 @@ func (c *directoryCheck) evaluate(u *iam.User) answer {
 	if likeness == iam.Different {
 		return answer{cause: iam.EntryReplaced}
 	}
+	if likeness == iam.Unknown { // which confirms no one: only a policy that is certainly lost suspends the user
+		person.IDs = append(slices.Clip(person.IDs), u.UUID)
+	}
 	arns, err := entity.MappedPolicies(c.node, c.view, u.Account, person)
 	switch {
 	case err == nil && len(arns) == 0 && wasDetached(u):
@@ -50,12 +54,12 @@ func (c *directoryCheck) evaluate(u *iam.User) answer {
 		return answer{cause: iam.NoPolicy}
 	case likeness == iam.Unknown:
 		return answer{unreadable: uuidAttribute}
-	case person.MayBeDisabled && u.Left:
-		return answer{unreadable: ControlAttribute}
-	case person.MayBeDisabled:
-		return answer{unreadable: ControlAttribute, user: entity.WithEntry(c.view, u, person, arns)}
+	case person.Unreadable != "" && u.Left:
+		return answer{unreadable: person.Unreadable}
+	case person.Unreadable == "" && person.ID() == "":
+		return answer{unreadable: AnyIDAttribute, user: entity.WithEntry(c.view, u, person, arns)}
 	}
-	return answer{user: entity.WithEntry(c.view, u, person, arns)}
+	return answer{unreadable: person.Unreadable, user: entity.WithEntry(c.view, u, person, arns)}
 }
 
 // wasDetached reports whether an administrator, and not the directory, has removed the user's last policy.

@@ -28,6 +28,8 @@ const DirectoryLease = 24 * time.Hour
 // A user whom the directory cannot confirm, or whose suspension is held back, keeps access until the lease has expired. The error is
 // nil if every user was confirmed or suspended. since starts the lease of a directory that has no recorded check.
 func CheckDirectory(ctx context.Context, n *call.Node, account iam.AccountID, since time.Time) error {
+	ctx, cancel := context.WithCancel(ctx)
+	defer cancel()
 	c := newCheck(ctx, n, account, since)
 	if c.directory == nil && c.isCheckedElsewhere() {
 		return nil
@@ -63,9 +65,10 @@ type directoryCheck struct {
 	problem    error // the first other error that needs the operator
 }
 
+// newCheck returns a check that keeps its connections open until ctx ends.
 func newCheck(ctx context.Context, n *call.Node, account iam.AccountID, since time.Time) *directoryCheck {
 	c := &directoryCheck{
-		lookups: lookups{ctx: ctx, directory: n.Directory(account), people: map[string]lookup{}},
+		lookups: lookups{ctx: ldap.ReuseConnections(ctx), directory: n.Directory(account), people: map[string]lookup{}},
 		node:    n, view: n.Store.View(), account: account, began: iam.At(n.Now()),
 		last: iam.DirectoryCheck{Account: account, First: iam.At(since)}, revoked: map[iam.AccessKeyID]bool{},
 	}
@@ -123,8 +126,10 @@ func (c *directoryCheck) checkMapping() {
 			c.problem = cmp.Or(c.problem, err)
 		case entry.IsOutside:
 			c.problem = cmp.Or(c.problem, fmt.Errorf("the policies of %s apply to no user, because it is below neither ldap.group_base nor ldap.user_base", entry.DN))
+		case entity.IsBoundElsewhere(g, entry):
+			c.problem = cmp.Or(c.problem, entity.CheckBinding(c.view, g, entry))
 		case c.view.Level() >= iam.AncestryLevel && (entry.DN != g.DN || entry.UUID != "" && entry.UUID != g.UUID):
-			change := iam.UpdateGroup{Group: g.Ref(), DN: entry.DN, UUID: entry.UUID}
+			change := iam.UpdateGroup{Group: g.Ref(), DN: entry.DN, UUID: cmp.Or(entry.UUID, g.UUID)}
 			if entry.DN != g.DN {
 				change.NewName = entity.EntryName(entry.DN)
 			}
@@ -203,6 +208,9 @@ func (c *directoryCheck) userOf(s *iam.Session) *iam.User {
 		Account: c.account, Name: s.Name, DN: s.Entry(), UUID: h.UUID, Status: iam.Active, Created: s.Issued, Tags: s.Tags, Attached: s.PolicyARNs,
 		Confirmed: max(s.Issued, cmp.Or(c.last.Completed, c.last.First)),
 	}
+	for _, other := range c.view.UsersKnownAs(c.account, h.UUID) { // a renamed entry may have no user under its new name
+		u.Linked = append(u.Linked, other.Linked...)
+	}
 	if stored, ok := c.view.User(c.account, s.Name); ok && stored.Compare(&h) == iam.Same {
 		u.Linked = stored.Linked
 		if stored.Status == iam.Active {
@@ -215,7 +223,9 @@ func (c *directoryCheck) userOf(s *iam.Session) *iam.User {
 // refresh returns a user as the directory has it now. It returns false if that is unknown or held back, unless the user is active
 // beyond the lease.
 func (c *directoryCheck) refresh(u *iam.User, a answer) (now iam.User, isKnown bool) {
-	c.unreadable = cmp.Or(c.unreadable, a.unreadable)
+	if c.unreadable == "" || c.unreadable == AnyIDAttribute { // the others affect access
+		c.unreadable = cmp.Or(a.unreadable, c.unreadable)
+	}
 	c.problem = cmp.Or(c.problem, a.err)
 	switch isHeld := a.cause.IsAbsence() && len(c.held) > 0 && mayBeHeld(u); {
 	case a.isConfirmed():

@@ -117,6 +117,8 @@ func findObstacle(c *call.Call, in *v1.UsersToRelink, u *iam.User, person ldap.P
 	switch {
 	case slices.ContainsFunc(c.View.UsersKnownAs(u.Account, person.ID()), isOther):
 		return "the entry belongs to another user"
+	case isCaller(c, u, person):
+		return "you cannot relink yourself; ask another administrator"
 	case !in.All:
 		return ""
 	case c.Need(relinkPermission, entity.UserTarget(c, u.Name)) != nil:
@@ -124,9 +126,15 @@ func findObstacle(c *call.Call, in *v1.UsersToRelink, u *iam.User, person ldap.P
 	case u.IsDisabled():
 		return "the user is disabled; the entry may be a new person"
 	case u.Left && u.SuspendedSince() < since:
-		return "the user was suspended earlier; the entry may be a new person"
+		return "the user was suspended earlier (see --suspended-within); the entry may be a new person"
 	}
 	return ""
+}
+
+// isCaller reports whether the caller's credentials come from a user or from its new entry.
+func isCaller(c *call.Call, u *iam.User, person ldap.Person) bool {
+	h := c.Holder()
+	return u.Compare(&h) != iam.Different || h.Account == u.Account && h.EntryID() == entity.HolderOfEntry(u.Account, person).EntryID()
 }
 
 // resume updates the relinked users whom the directory confirms.

@@ -121,8 +121,12 @@ func (d *directory) Find(_ context.Context, name string) (ldap.Person, error) {
 		return ldap.Person{}, ldap.ErrRefused
 	}
 	id := fmt.Sprint(name, d.isReloaded.Load())
+	unreadable := ""
+	if d.isHardened.Load() {
+		unreadable = ldap.ControlAttribute
+	}
 	return ldap.Person{
-		DN: "uid=" + name + ",dc=example", Name: name, Policies: []string{"AmazonS3FullAccess"}, UUID: id, IDs: []string{id}, MayBeDisabled: d.isHardened.Load(),
+		DN: "uid=" + name + ",dc=example", Name: name, Policies: []string{"AmazonS3FullAccess"}, UUID: id, IDs: []string{id}, Unreadable: unreadable,
 	}, d.err()
 }
 

@@ -1,0 +1,80 @@
+package entity
+
+import (
+	"context"
+	"fmt"
+	"slices"
+	"strings"
+
+	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
+)
+
+// The policies that are attached to a user's DN are bound to the UUID of that entry, because a new employee can get the DN of a former
+// one. Those of a group apply to any group with the DN.
+
+// findLDAPUser returns a stored user of the entry with a UUID, which may be a relinked one, or nil.
+func findLDAPUser(v *state.View, account iam.AccountID, uuid string) *iam.User {
+	for _, u := range v.UsersKnownAs(account, uuid) {
+		if u.DN != "" {
+			return u
+		}
+	}
+	return nil
+}
+
+// isRelinked reports whether one of the stored users of an entry also represents the entry that a mapping is bound to.
+func isRelinked(users []*iam.User, g *iam.Group) bool {
+	return g.UUID != "" && slices.ContainsFunc(users, func(u *iam.User) bool { return u.UUID == g.UUID || slices.Contains(u.Linked, g.UUID) })
+}
+
+// IsBoundElsewhere reports whether the user who has the DN of a mapping is not the entry that the mapping is bound to.
+func IsBoundElsewhere(g *iam.Group, entry ldap.Entry) bool {
+	return entry.IsUser && g.UUID != "" && entry.UUID != "" && entry.UUID != g.UUID
+}
+
+// CheckBinding returns an error with the remedy if a mapping does not apply to the user who now has its DN.
+func CheckBinding(v *state.View, g *iam.Group, entry ldap.Entry) error {
+	if !IsBoundElsewhere(g, entry) || isRelinked(v.UsersKnownAs(g.Account, entry.UUID), g) {
+		return nil
+	}
+	remedy := "bind the DN anew with `doorward ldap attach`, or detach them"
+	if u := findLDAPUser(v, g.Account, g.UUID); u != nil {
+		remedy = "relink or delete user " + u.Name
+	}
+	return fmt.Errorf("the policies of %s belong to an earlier entry: %s", g.DN, remedy)
+}
+
+// attachToMapping adds a policy to a stored mapping. If another user has the DN, that user gets a new mapping with only this policy.
+func attachToMapping(c *call.Call, g *iam.Group, policy iam.ARN) error {
+	directory := c.Node.Directory(g.Account)
+	if directory == nil {
+		return ErrNoDirectory
+	}
+	ctx, cancel := context.WithTimeout(c.Context, c.Node.Timeout/2)
+	defer cancel()
+	entry, _ := directory.Locate(ctx, g.DN, g.UUID) // without an answer, the mapping stays bound as it is
+	switch conflict := CheckBinding(c.View, g, entry); {
+	case conflict == nil:
+		return c.Propose(iam.AttachPolicy{To: g.Ref(), Policy: policy})
+	case findLDAPUser(c.View, g.Account, g.UUID) != nil:
+		return iam.Errorf(iam.EntityAlreadyExists, "Nothing was changed, because %v.", conflict)
+	}
+	var commands []iam.Command
+	var detached []string
+	for _, arn := range g.Attached {
+		commands = append(commands, iam.DetachPolicy{From: g.Ref(), Policy: arn})
+		if arn != policy {
+			detached = append(detached, LastSegment(arn))
+		}
+	}
+	bound := iam.Group{Account: g.Account, Name: g.Name, Path: g.Path, ID: c.NewUniqueID("AGPA"), Created: c.Now, DN: g.DN, UUID: entry.UUID, Attached: []iam.ARN{policy}}
+	commands = append(commands, iam.DeleteGroup{Group: g.Ref()}, iam.CreateGroup{Group: bound})
+	if err := c.Propose(iam.Batch{Commands: commands}); err != nil || len(detached) == 0 {
+		return err
+	}
+	c.Warnings = append(c.Warnings, "A new entry has this DN, so the policies of the earlier entry were detached: "+strings.Join(detached, ", ")+". Attach those that should apply to the new entry.")
+	return nil
+}
