@@ -24,9 +24,8 @@ type Call struct {
 	Basis  guard.Basis                             // of the route
 	S3Keys func(ctx *authz.Context, action string) // adds the condition keys of an S3 request; nil for other requests
 
-	LiftsQuarantine bool // the caller has explicitly requested to enable a quarantined key with its old secret
-	// LeakedEarlier are earlier versions of a key that is being quarantined. The next command records their secrets as leaked.
-	LeakedEarlier []*iam.AccessKey
+	LiftsQuarantine bool             // the caller has explicitly requested to enable a quarantined key with its old secret
+	leakedEarlier   []*iam.AccessKey // see [Call.RecordLeaked]
 
 	Lenient  bool      // weak secrets are accepted
 	Warnings []string  // about the policies that were saved

@@ -40,6 +40,14 @@ func keyIfEnabled(id iam.AccessKeyID, status iam.Status, secret iam.Sealed) []au
 // maxRetiredLeaks is the number of tombstones that fit into a log entry beside its command.
 const maxRetiredLeaks = 2000
 
+// RecordLeaked stores the tombstones of earlier versions of the account's keys. That changes no record, so the handler authorizes it.
+func (c *Call) RecordLeaked(keys []*iam.AccessKey) error {
+	defer c.RenewTimeout()()
+	c.leakedEarlier = keys
+	defer func() { c.leakedEarlier = nil }()
+	return c.Propose(iam.Batch{})
+}
+
 // findRetiredLeaks returns the tombstones for the secrets of the account's quarantined keys that the changes replace or delete.
 func (c *Call) findRetiredLeaks(after *state.View, changes []iam.Change) (all []iam.LeakedSecret) {
 	account := c.Caller.Account
@@ -51,7 +59,7 @@ func (c *Call) findRetiredLeaks(after *state.View, changes []iam.Change) (all []
 			all = append(all, iam.LeakedSecret{Account: account, Digest: iam.LeakDigest(account, k.ID, string(secret))})
 		}
 	}
-	for _, k := range c.LeakedEarlier {
+	for _, k := range c.leakedEarlier {
 		if k.Owner.Account == account {
 			retire(k)
 		}

@@ -70,7 +70,9 @@ func (d *differ) renamedPassword(was, is *iam.AccessKey) *iam.AccessKey {
 
 // hasHiddenChange reports whether a key has a change that affects neither its secret nor how long it is usable.
 func hasHiddenChange(was, is *iam.AccessKey) bool {
-	return was.Expires != is.Expires && is.Status != iam.Active || was.Created != is.Created && bytes.Equal(was.Secret, is.Secret)
+	keepsSecret := bytes.Equal(was.Secret, is.Secret)
+	endsQuarantine := was.Quarantined && !is.Quarantined && keepsSecret
+	return (was.Expires != is.Expires || endsQuarantine) && is.Status != iam.Active || was.Created != is.Created && keepsSecret
 }
 
 // serviceAccount compares a service account together with its key, once, whichever of the two records has changed.

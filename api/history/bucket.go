@@ -7,6 +7,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/api/bucket"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -23,7 +24,7 @@ func (s *viewer) createsBucket(e *iam.HistoryEntry, r *iam.Changed) bool {
 	if b.CreateRequest != "" || e.Actor.Account() != first {
 		return true
 	}
-	return b.Account == first && b.Policy == "" && describe(e).Action != "AssignBucket" // as a sidecar reports it
+	return b.Account == first && b.Policy == "" && describe(e).Action != v1.AssignBucket.Pattern // as a sidecar reports it
 }
 
 func (s *viewer) createsAnyBucket(e *iam.HistoryEntry) bool {

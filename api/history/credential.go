@@ -11,7 +11,7 @@ import (
 )
 
 // A secret that was replaced, or deleted without its owner, may have been retired because it leaked. Undo restores it as disabled
-// unless the caller overrides that. A secret that was deleted together with its user or account works again.
+// unless the caller overrides that. A secret that was deleted together with its user or account works again, unless it has leaked.
 
 // ownerDeletion is the deletion of a user or account by one call, which may have taken several changes.
 type ownerDeletion struct {
@@ -132,12 +132,6 @@ func (s *viewer) canDecrypt(k *iam.AccessKey) bool {
 	return err == nil
 }
 
-// hasLeakedSecret reports whether the store has the tombstone of a key's secret.
-func (s *viewer) hasLeakedSecret(k *iam.AccessKey) bool {
-	secret, err := s.Node.Secrets.OpenSecret(k.ID, k.Secret)
-	return err == nil && s.View.IsLeaked(k.Owner.Account, k.ID, string(secret))
-}
-
 // isSameSecret compares two versions of an access key. Their encrypted secrets differ after a rotation of the encryption key.
 // If one cannot be decrypted, the times at which the secrets were set are compared.
 func (s *viewer) isSameSecret(a, b *iam.AccessKey) bool {
@@ -184,8 +178,11 @@ func (u *undoer) settleSecrets() {
 			same.Secret = t.now.AccessKey.Secret
 			t.to = iam.Change{AccessKey: &same}
 		case disable && key != nil && key.Status == iam.Active:
-			u.disableKey(t)
-		case disable && len(token) > 0 && !bytes.Equal(token, scimToken(&t.now)) && t.to.User.Status == iam.Active:
+			u.noteDisabled(u.disableKey(t), string(key.ID))
+		case key != nil && key.Status == iam.Active && u.hasDeprovisionedOwner(key):
+			u.notes = append(u.notes, fmt.Sprintf("%s %s is restored as disabled: SCIM has deleted its user.", u.disableKey(t), key.ID))
+		case len(token) == 0 || bytes.Equal(token, scimToken(&t.now)) || t.to.User.Status != iam.Active:
+		case disable || t.now.User == nil && u.hasLeakedIssuer(t, t.to.User.TokenAncestry):
 			user := *t.to.User // which exists only for the token
 			user.Status = iam.Inactive
 			t.to = iam.Change{User: &user}
@@ -194,20 +191,30 @@ func (u *undoer) settleSecrets() {
 	}
 }
 
-func (u *undoer) disableKey(t *target) {
+// hasDeprovisionedOwner reports whether a key is a service account of an SSO user whom SCIM has deleted since the last sign-in.
+func (u *undoer) hasDeprovisionedOwner(k *iam.AccessKey) bool {
+	sa := u.planned(recordKey{iam.TableServiceAccounts, "", string(k.ID)}).ServiceAccount
+	if sa == nil {
+		return false
+	}
+	owner := u.planned(recordKey{iam.TableUsers, sa.Account, iam.Fold(sa.Parent)}).User
+	return owner != nil && owner.Role != "" && entity.DeprovisionedAt(u.View, sa.Account, owner.Person.Subject, owner.Object()) > owner.SignedIn
+}
+
+// disableKey plans a disabled copy of a key and of its service account, and returns the kind of key for a message.
+func (u *undoer) disableKey(t *target) (kind string) {
 	key := *t.to.AccessKey
 	key.Status = iam.Inactive
 	t.to = iam.Change{AccessKey: &key}
 	if key.Owner.Kind != iam.KindServiceAccount {
-		u.noteDisabled("Access key", string(key.ID))
-		return
+		return "Access key"
 	}
 	if of := u.targetAt(recordKey{iam.TableServiceAccounts, "", string(key.ID)}); of.to.ServiceAccount != nil {
 		sa := *of.to.ServiceAccount
 		sa.Status = iam.Inactive
 		of.to, of.owner, of.derived = iam.Change{ServiceAccount: &sa}, t.owner, false
 	}
-	u.noteDisabled("Service account", string(key.ID))
+	return "Service account"
 }
 
 func (u *undoer) noteDisabled(what, name string) {

@@ -56,7 +56,7 @@ type eraser struct {
 // forEachEntry calls do for each entry of the history, newest first.
 func (f *eraser) forEachEntry(do func(*iam.HistoryEntry)) error {
 	u := undoer{viewer: viewer{Call: f.Call}}
-	if err := u.waitForHistory(); err != nil {
+	if err := u.WaitForHistory(); err != nil {
 		return err
 	}
 	for e, err := range f.Node.History.Backward(^iam.Index(0)) {

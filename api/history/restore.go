@@ -197,7 +197,6 @@ func (r *restorer) planCredential(x *iam.Changed, t *target, userThere bool) boo
 	}
 	disabled := *x.Was.AccessKey
 	disabled.Status, disabled.Secret = iam.Inactive, secret
-	disabled.Quarantined = disabled.Quarantined || r.hasLeakedSecret(&disabled)
 	if disabled.Quarantined {
 		r.notes = append(r.notes, fmt.Sprintf("Access key %s is restored as quarantined: its secret has leaked.", id))
 	}
@@ -221,7 +220,7 @@ func (r *restorer) secretOf(id iam.AccessKeyID) (iam.Sealed, error) {
 
 // blockIfUndoable blocks the restore if the item's deletion is still in the history, because undo restores a more recent state.
 func (r *restorer) blockIfUndoable(thing *iam.Changed) error {
-	if err := r.waitForHistory(); err != nil {
+	if err := r.WaitForHistory(); err != nil {
 		return err
 	}
 	id := uniqueID(&thing.Was)

@@ -88,7 +88,7 @@ func (u *undoer) execute(answer *v1.Undone, dryRun bool) (*v1.Undone, error) {
 // recordedAfter returns the ids of the call's own changes after an index, oldest first. They are committed, so a history that
 // lags or cannot be read is no error: the ids are then missing.
 func (u *undoer) recordedAfter(index iam.Index) (ids []string) {
-	if u.waitForHistory() != nil {
+	if u.WaitForHistory() != nil {
 		return nil
 	}
 	for e, err := range u.Node.History.Backward(u.Index + 1) {
@@ -161,6 +161,9 @@ type target struct {
 	retiredSecret bool // it gets a secret back that was replaced, or deleted without its owner
 	createdBucket bool // the creation of its bucket is undone
 	referents     map[effect.Reference]referent
+
+	isLeaked         bool              // it gets a secret back that has a tombstone
+	unchangedIssuers []iam.AccessKeyID // see [undoer.listUnchangedIssuers]
 }
 
 // differs reports whether the record has to be written, once [undoer.settleSecrets] has run.
@@ -203,7 +206,7 @@ func (u *undoer) planUndo(given []string) error {
 	if err != nil {
 		return err
 	}
-	if err := u.waitForHistory(); err != nil {
+	if err := u.WaitForHistory(); err != nil {
 		return err
 	}
 	found, until := make(map[string]string, len(ids.all)), iam.Time(0)
@@ -288,21 +291,6 @@ func missingChangeError(id string) error {
 	return iam.Errorf(iam.NoSuchEntity, "The history has no change %s that you are allowed to undo. The change may be older than the history, or may also affect other accounts.", id)
 }
 
-// waitForHistory waits until the history has caught up with the call's view.
-func (u *undoer) waitForHistory() error {
-	for range 20 {
-		if _, to := u.Node.History.Reach(); to >= u.View.Index() {
-			return nil
-		}
-		select {
-		case <-time.After(50 * time.Millisecond):
-		case <-u.Context.Done():
-			return call.Unavailable(u.Context.Err())
-		}
-	}
-	return call.Unavailable(errors.New("the history of this node is not complete yet; try another node"))
-}
-
 // noteLaterChange records a change that is not being undone.
 func (u *undoer) noteLaterChange(e *iam.HistoryEntry) {
 	for i := range e.Changed {
@@ -328,7 +316,9 @@ func (u *undoer) undoEntry(e *iam.HistoryEntry) {
 		}
 		before := t.to
 		u.undoRecord(e, r, t)
+		u.undoResumption(e, r, t)
 		u.noteReferences(e, r, before, t)
+		t.unchangedIssuers = u.listUnchangedIssuers(r.Was.AccessKey)
 		t.retiredSecret = t.retiredSecret || credentials.retiresSecret(r)
 		t.createdBucket = t.createdBucket || u.createsBucket(e, r)
 	}
@@ -411,6 +401,7 @@ func formatChanges(ids []string) string {
 // buildCommand returns the command that writes the records whose planned value differs from the current value.
 func (u *undoer) buildCommand() (cmd iam.Restore, err error) {
 	u.notes = slices.DeleteFunc(u.notes, func(reason string) bool { return reason == noMessage })
+	u.keepQuarantines()
 	u.settleSecrets()
 	for _, at := range u.order {
 		t := u.targets[at]

@@ -14,12 +14,16 @@ import (
 
 // DerivedCalls returns a page of the calls that a key or session signed, or a credential that it issued, newest first. They are those
 // in all accounts if the caller is allowed to read them, or else those in its own. before and next are sequence numbers; zero is the
-// end of the log, and next is zero after the last page.
-func DerivedCalls(c *call.Call, key iam.AccessKeyID, before uint64) (calls []v1.AccountRecord, next uint64, err error) {
+// end of the log, and next is zero after the last page. Without a key, selects chooses the calls.
+func DerivedCalls(c *call.Call, key iam.AccessKeyID, selects func(*audit.Record) bool, before uint64) (calls []v1.AccountRecord, next uint64, err error) {
 	inner := *c
 	inner.Form = maps.Clone(c.Form)
 	inner.Form[v1.DerivedFrom.Name] = string(key)
 	search := searchAudit(&inner, auditChunk)
+	if key == "" {
+		search.selects = selects
+		search.maxScan = maxAuditScan
+	}
 	if all := (call.Target{ARN: "*"}); c.Need("doorward:ReadAudit", all) != nil {
 		if err := c.Need("doorward:ReadAccountAudit", all); err != nil {
 			return nil, 0, err

@@ -32,6 +32,8 @@ type auditSearch struct {
 	narrow  bool
 	own     bool                  // only records about the caller's account
 	hide    func(r *audit.Record) // removes fields that the caller must not see or search
+
+	selects func(r *audit.Record) bool // if set, one more filter
 }
 
 func searchAudit(c *call.Call, limit int) *auditSearch {
@@ -58,6 +60,7 @@ func (s *auditSearch) isMatch(r *audit.Record) bool {
 	switch show := s.Form["show"]; {
 	case s.own && r.Account != s.AccountInLog() && !slices.Contains(r.Accounts, s.Caller.Account),
 		source != "" && r.AccessKey != source && !slices.Contains(r.IssuedBy, source),
+		s.selects != nil && !s.selects(r),
 		show == "changes" && !r.Changes(),
 		show == "refused" && r.Outcome == "ok",
 		by != "" && string(r.Caller) != by && !strings.HasSuffix(string(r.Caller), "/"+by) && !strings.HasSuffix(string(r.Caller), ":"+by),

@@ -26,7 +26,7 @@ var Kinds = []Kind{
 	{v1.KindSidecar, iam.TableEnrolments},
 }
 
-// finders return the usable credentials of a table that the leak reaches.
+// finders return the credentials of a table that the leak reaches.
 var finders = map[iam.Table]func(*quarantine) []credential{
 	iam.TableAccessKeys: (*quarantine).findKeys,
 	iam.TableSessions:   (*quarantine).findSessions,
@@ -34,8 +34,11 @@ var finders = map[iam.Table]func(*quarantine) []credential{
 	iam.TableEnrolments: (*quarantine).findJoinTokens,
 }
 
-// find returns the usable credentials that the leak reaches, each with its outcome.
+// find returns the credentials that the leak reaches, each with its outcome.
 func (q *quarantine) find() (all []credential) {
+	if q.leak.person != nil {
+		q.leak.findSignIns(q.View)
+	}
 	q.leak.findEnabled(q.View)
 	searched := map[iam.Table]bool{}
 	for _, kind := range Kinds {
@@ -50,23 +53,36 @@ func (q *quarantine) find() (all []credential) {
 	return all
 }
 
-// findKeys includes the leaked key until it is quarantined, even if it is disabled.
+// findKeys includes disabled and expired keys until they are quarantined, because they could be enabled.
 func (q *quarantine) findKeys() (all []credential) {
 	for k := range q.View.AccessKeys("") {
 		isUsable := k.Status == iam.Active && (k.Expires == 0 || k.Expires > q.Now)
 		doubt, isReached := q.leak.reaches(k.ID, k.Owner.Account, k.Ancestry, func() iam.Lineage { return ancestry.LineageOfKey(k) })
-		if isReached && (isUsable || k.ID == q.leak.Key && !k.Quarantined) {
-			x := q.describeKey(k)
-			x.Reason = doubt
-			all = append(all, x)
+		if !isReached || k.Quarantined {
+			continue
 		}
+		x := q.describeKey(k)
+		x.Reason = doubt
+		switch {
+		case isUsable || k.ID == q.leak.Key:
+		case q.options.ListOnly, x.Kind == v1.KindLink && k.Expires <= q.Now:
+			continue
+		default:
+			x.isDormant = true
+			x.Reason = joinReasons(doubt, "it was already disabled or expired")
+		}
+		all = append(all, x)
 	}
 	return all
 }
 
 func (q *quarantine) findSessions() (all []credential) {
 	for s := range q.View.Expiring(math.MaxInt64) {
-		if doubt, isReached := q.reaches(s.Key, s.Parent.Account, ancestry.Of(q.View, s)); isReached && s.Expires > q.Now {
+		doubt, isReached := q.reaches(s.Key, s.Parent.Account, ancestry.Of(q.View, s))
+		if q.leak.isSignIn(s) {
+			doubt, isReached = "", true
+		}
+		if isReached && s.Expires > q.Now {
 			x := q.describeSession(s)
 			x.Reason = doubt
 			all = append(all, x)

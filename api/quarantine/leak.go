@@ -10,14 +10,15 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-// leak is a leaked access key or session, which need not exist any more.
+// leak is a leaked access key or session, which need not exist any more, or the sign-ins of a person.
 type leak struct {
-	iam.Issuer
+	iam.Issuer         // of a person, only the account
+	person     *person // nil for a key or session
 	since      iam.Time
 	created    iam.Time     // of the ID, not of its secret; zero: unknown
 	holder     iam.Holder   // zero: unknown
 	formerUser iam.UniqueID // of a deleted key, as [iam.Holder.User]; empty: unknown
-	// suspects are the holder's keys that have no ancestry, and that the leaked credential may have issued.
+	// suspects are the holder's keys whose issuer is unknown, and that the leaked credential may have issued.
 	suspects map[iam.AccessKeyID]bool
 	// enabled are the disabled keys that the leak has enabled, each with the time. Its holder may know their secrets.
 	enabled  map[iam.AccessKeyID]iam.Time
@@ -89,15 +90,18 @@ func (l *leak) isOwnedBy(u *iam.User) bool { return u != nil && ancestry.Belongs
 
 // reaches reports whether the leak may have issued a credential. doubt is empty if it certainly has.
 func (l *leak) reaches(id iam.AccessKeyID, account iam.AccountID, a *iam.Ancestry, lineage func() iam.Lineage) (doubt string, isReached bool) {
-	const unknown = "its issuer is unknown, because it or its issuer was created before cluster version 13"
+	unknown := "its issuer is unknown, because it or its issuer was created before cluster version 13"
+	if l.person != nil {
+		unknown = "an earlier release did not record whose sign-in issued it"
+	}
 	switch {
-	case id == l.Key:
+	case l.hasID(id):
 		return "", account == l.Account
 	case a != nil && slices.ContainsFunc(a.Issuers, l.hasIssued):
 		return "", true
 	case l.enabled[id] != 0:
 		return "it was disabled, and the leaked credential enabled it", true
-	case a == nil:
+	case a == nil, l.suspects[id]:
 		return unknown, l.suspects[id]
 	case slices.ContainsFunc(a.Issuers, func(i iam.Issuer) bool { return l.suspects[i.Key] && i.Account == l.Account }):
 		return unknown, true
@@ -105,17 +109,35 @@ func (l *leak) reaches(id iam.AccessKeyID, account iam.AccountID, a *iam.Ancestr
 	return "its earliest issuers are no longer recorded", a.Truncated >= l.earliest() && account == l.Account && l.mayBeIn(lineage())
 }
 
+func (l *leak) hasID(id iam.AccessKeyID) bool { return id != "" && id == l.Key }
+
+// hasIssuedFormer is [leak.reaches] for a key in the history, with the ID of its user. Doubt does not count for an unknown leak, whose ID
+// may be mistyped.
+func (l *leak) hasIssuedFormer(k *iam.AccessKey, owner iam.UniqueID) bool {
+	if l.person != nil && isUntraced(k, l.since) && slices.ContainsFunc(l.person.users, func(u *iam.User) bool { return u.ID == owner }) {
+		return true
+	}
+	doubt, isReached := l.reaches(k.ID, k.Owner.Account, k.Ancestry, func() iam.Lineage { return ancestry.LineageOfKey(k) })
+	return isReached && (doubt == "" || l.holder.Account != "" || l.formerUser != "")
+}
+
 // earliest returns the first time at which the leak can have issued a credential that counts. It is never zero.
 func (l *leak) earliest() iam.Time { return max(l.since, l.created, 1) }
 
 // mayBeIn reports whether the leaked credential can be among the issuers that a long ancestry has dropped.
 func (l *leak) mayBeIn(lineage iam.Lineage) bool {
+	if l.person != nil { // a lineage has no user for a sign-in
+		return lineage.UnknownUntil >= l.earliest()
+	}
 	user := cmp.Or(l.holder.User, l.formerUser)
 	return user == "" || slices.Contains(lineage.Users, user) || lineage.UnknownUntil >= l.earliest()
 }
 
 // is reports whether an issuer is the leaked credential. A name-and-password key is identified by its user.
 func (l *leak) is(i iam.Issuer) bool {
+	if l.person != nil {
+		return i.Account == l.Account && l.person.is(i)
+	}
 	if l.User != "" {
 		return i.Account == l.Account && i.User == l.User
 	}

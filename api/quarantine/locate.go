@@ -14,7 +14,7 @@ import (
 // enterAccountOf makes the operator's call act in the account of a tenant's credential, and returns that account. It does nothing for
 // other callers, who must not learn that an ID exists elsewhere.
 func (q *quarantine) enterAccountOf(id iam.AccessKeyID) (iam.AccountID, error) {
-	if !q.Operator() || q.options.ListOnly {
+	if !q.Operator() || q.options.ListOnly || q.options.SignIns {
 		return "", nil
 	}
 	x := q.describe(id)
@@ -65,7 +65,7 @@ func (q *quarantine) findIssuerAccounts(id iam.AccessKeyID) (accounts []iam.Acco
 	for s := range q.View.Expiring(math.MaxInt64) {
 		add(s.Ancestry)
 	}
-	for _, u := range q.listSCIMUsers() {
+	for _, u := range entity.ListSCIMUsers(q.View) {
 		add(u.TokenAncestry)
 	}
 	return accounts

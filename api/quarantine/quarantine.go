@@ -1,9 +1,10 @@
-// Package quarantine ends a leaked access key or session, and every credential that it has issued.
+// Package quarantine ends a leaked access key or session, or the sign-ins with a stolen password, and every credential that these have issued.
 package quarantine
 
 import (
 	"cmp"
 	"errors"
+	"fmt"
 	"slices"
 
 	"github.com/doorward/doorward/api/ancestry"
@@ -29,6 +30,7 @@ type quarantine struct {
 	callers *iam.Ancestry // ends with the credential that signed the call
 
 	elsewhere string // says that another account also has the ID
+	namesake  string // says that an LDAP or SSO user also has the ID as a name
 
 	users       map[iam.UniqueID]*iam.User // of the caller's account; nil before the first use
 	permissions map[permissionKey]error
@@ -50,11 +52,14 @@ func (q *quarantine) execute(id iam.AccessKeyID) (*v1.Quarantine, error) {
 	if q.options.ListOnly && !q.options.DryRun {
 		return nil, iam.Errorf(iam.InvalidParameterCombination, "The option list_only needs dry_run.")
 	}
+	if q.options.ListOnly && q.options.SignIns {
+		return nil, iam.Errorf(iam.InvalidParameterCombination, "The option list_only applies only to keys. Omit it or sign_ins.")
+	}
 	entered, err := q.enterAccountOf(id)
 	if err != nil {
 		return nil, err
 	}
-	leaked, account, err := q.findLeaked(id)
+	user, exists, err := q.identifyLeak(id)
 	switch since := q.options.Since.At; {
 	case err != nil:
 		return nil, err
@@ -64,24 +69,61 @@ func (q *quarantine) execute(id iam.AccessKeyID) (*v1.Quarantine, error) {
 		return nil, iam.Errorf(iam.ValidationError, "The time %s is in the future. Specify the earliest time at which the key may have leaked.", since.ISO())
 	}
 	q.Token, q.RevokesNothing = "", q.options.DryRun // several commands, and a retry ends the rest
-	q.leak = newLeak(q.View, account, id, q.options.Since.At)
-	q.recallFormerSecrets(account, id)
+	former := q.recallFormerSecrets()
 	all, err := q.run()
 	if err != nil {
 		return nil, err
 	}
-	if leaked == nil && len(all) == 0 && q.elsewhere != "" {
+	retired, err := q.recordFormerSecrets(former)
+	if err != nil {
+		return nil, err
+	}
+	if rejection := q.findRejection(q.leak.Key); exists && rejection != nil && !q.options.DryRun {
+		return nil, iam.Errorf(rejection.Code, "%s still works, because the store cannot change it. Delete it, or raise the limit: %s", id, rejection.Message)
+	}
+	isUnknown := !exists && len(all) == 0 && retired == 0
+	if isUnknown && q.elsewhere != "" {
 		return nil, iam.Errorf(iam.NoSuchEntity, "This account has no access key or session %s. %s", id, q.elsewhere)
 	}
-	if leaked == nil && len(all) == 0 {
-		return nil, iam.Errorf(iam.NoSuchEntity, "There is no access key or session %s, and no credential that it issued still works.", id)
+	if isUnknown {
+		hint := cmp.Or(q.namesake, q.suggestSSOUser(string(id)))
+		return nil, iam.Errorf(iam.NoSuchEntity, "There is no access key or session %s, and no credential that it issued still works.%s", id, asSuffix(hint))
 	}
 	answer := q.summarize(all)
 	answer.Account, answer.Notes = entered, q.listNotes()
-	if leaked != nil && leaked.user != nil {
-		answer.User = leaked.user.Name
+	answer.User, answer.SignIns = user, q.leak.person != nil
+	if retired > 0 {
+		answer.Notes = append(answer.Notes, fmt.Sprintf("Secrets that were already replaced or deleted: %d. After the quarantine, an undo restores them only as quarantined.", retired))
 	}
 	return answer, nil
+}
+
+// identifyLeak authorizes the call and sets its leak. It returns the name of the leak's user, if that is known.
+func (q *quarantine) identifyLeak(id iam.AccessKeyID) (user string, exists bool, err error) {
+	p, err := q.selectPerson(id)
+	if err != nil {
+		return "", false, err
+	}
+	if p != nil {
+		q.leak = newSignInLeak(q.View, p, q.options.Since.At)
+		return p.users[0].Name, true, nil
+	}
+	leaked, account, err := q.findLeaked(id)
+	if err != nil {
+		return "", false, err
+	}
+	q.leak = newLeak(q.View, account, id, q.options.Since.At)
+	if leaked != nil && leaked.user != nil {
+		user = leaked.user.Name
+	}
+	return user, leaked != nil, nil
+}
+
+func asSuffix(sentence string) string {
+	if sentence == "" {
+		return ""
+	}
+	return " " + sentence
 }
 
 // dryRun returns what run would. It checks the first command of run, which is the one that can lock out the caller.
@@ -201,7 +243,6 @@ func (q *quarantine) disable(keys []credential) (err error) {
 		}
 		q.View = q.Node.Store.View()
 	}
-	q.LeakedEarlier = nil
 	return err
 }
 

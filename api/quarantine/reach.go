@@ -7,6 +7,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -18,6 +19,7 @@ type credential struct {
 	holder iam.Holder
 
 	needsConfirmation bool // even if it belongs to no other user
+	isDormant         bool // it is disabled or expired, so nothing depends on it
 }
 
 func (q *quarantine) describeKey(k *iam.AccessKey) credential {
@@ -67,10 +69,10 @@ func (q *quarantine) decide(x *credential) {
 		x.User = x.user.Name
 	}
 	x.Outcome = v1.OutcomeLeft
-	switch isLeaked := x.ID == q.leak.Key; {
+	switch isLeaked := q.leak.hasID(x.ID); {
 	case x.Account != q.Caller.Account:
 		x.Reason = "it belongs to another account"
-		x.Remedy = cmp.Or(x.Remedy, formatCommand("access-key quarantine", string(q.leak.Key))+" --other-users --account "+string(x.Account))
+		x.Remedy = cmp.Or(x.Remedy, formatCommand("access-key quarantine", string(cmp.Or(q.leak.Key, x.ID)))+" --other-users --account "+string(x.Account))
 	case x.Kind == v1.KindNode, x.Kind == v1.KindSidecar:
 		x.Reason = joinReasons(x.Reason, "it has joined the cluster; remove it unless it is yours")
 	case !isLeaked && x.ID == q.Caller.KeyID && x.Kind == v1.KindAccessKey && x.holder == q.leak.holder:
@@ -81,15 +83,30 @@ func (q *quarantine) decide(x *credential) {
 		x.Reason = "you are not allowed to delete it"
 	case q.authorize(x) != nil:
 		x.Reason = "you are not allowed to disable its user"
-	case !isLeaked && !q.options.OtherUsers && (x.needsConfirmation || q.isOtherUsers(x)):
+	case q.findRejection(x.ID) != nil:
+		x.Reason = "the store cannot change it, so raise the limit or disable its user: " + q.findRejection(x.ID).Message
+	case !isLeaked && !x.isDormant && !q.options.OtherUsers && (x.needsConfirmation || q.isOtherUsers(x)):
 		x.Outcome, x.Remedy = v1.OutcomeUnconfirmed, ""
 	default:
 		x.Outcome, x.Remedy = v1.OutcomeEnded, ""
 	}
 }
 
+// findRejection returns why the store would reject the quarantine of a service account, whose policy may exceed a lowered limit. That
+// must not fail the batch of the others.
+func (q *quarantine) findRejection(id iam.AccessKeyID) *iam.Error {
+	k, ok := q.View.AccessKey(id)
+	if !ok || k.Quarantined || k.Owner.Kind != iam.KindServiceAccount {
+		return nil
+	}
+	return fsm.Rehearse(q.View, q.Now).Do(quarantineCommand(k))
+}
+
 // isOtherUsers reports whether a key or session belongs to another user than the leaked credential does.
 func (q *quarantine) isOtherUsers(x *credential) bool {
+	if q.leak.person != nil && x.Kind == v1.KindSession && x.holder.User == "" { // its chain began with one of the sign-ins
+		return false
+	}
 	return x.ID != "" && x.holder != q.leak.holder && !q.leak.isOwnedBy(x.user)
 }
 

@@ -7,6 +7,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -22,8 +23,8 @@ const (
 )
 
 // CallReader returns a page of the calls of a key and of the credentials that it issued, newest first. Zero starts at the end of the
-// audit log, and next is zero after the last page.
-type CallReader func(c *call.Call, key iam.AccessKeyID, before uint64) (calls []v1.AccountRecord, next uint64, err error)
+// audit log, and next is zero after the last page. Without a key, selects chooses the calls.
+type CallReader func(c *call.Call, key iam.AccessKeyID, selects func(*audit.Record) bool, before uint64) (calls []v1.AccountRecord, next uint64, err error)
 
 // review returns what the leak has changed, and the credentials whose accesses are to be searched. The quarantine is already in
 // effect, so a log that cannot be read is no error.
@@ -46,7 +47,7 @@ func (q *quarantine) review(read CallReader, credentials []v1.DerivedCredential)
 		r.Missing = append(r.Missing, fmt.Sprintf("Only the newest %d calls were read. The audit log may have older ones.", len(calls)))
 	}
 	for _, record := range slices.Backward(calls) {
-		if record.Request == q.ID || q.leak.since != 0 && !keys[record.AccessKey] { // its credential was issued before the period
+		if record.Request == q.ID || q.leak.since != 0 && !keys[record.AccessKey] && !q.leak.person.hasSignIn(record.AccessKey) { // its credential was issued before the period
 			continue
 		}
 		for _, id := range append(record.Issued, record.AccessKey) { // they may have expired or been deleted since
@@ -58,12 +59,24 @@ func (q *quarantine) review(read CallReader, credentials []v1.DerivedCredential)
 	}
 	delete(keys, "")
 	delete(keys, q.leak.Key)
-	r.Keys = append([]iam.AccessKeyID{q.leak.Key}, slices.Sorted(maps.Keys(keys))...)
+	r.Keys = []iam.AccessKeyID{}
+	if p := q.leak.person; p == nil {
+		r.Keys = append(r.Keys, q.leak.Key)
+	} else {
+		r.Missing = append(r.Missing, "Sign-ins that ended earlier and left no credential are not reviewed. Search the audit log and the activity for user "+p.users[0].Name+".")
+	}
+	r.Keys = append(r.Keys, slices.Sorted(maps.Keys(keys))...)
 	if more := len(r.Keys) - maxReviewKeys; more > 0 {
 		r.Keys = r.Keys[:maxReviewKeys]
 		r.Missing = append(r.Missing, fmt.Sprintf("The accesses of %d more credentials were not searched. Search the activity of their users.", more))
 	}
 	return r
+}
+
+// isSignInCall reports whether a call was signed by a sign-in of the leak's person, or by a credential that one has issued.
+func (q *quarantine) isSignInCall(r *audit.Record) bool {
+	p := q.leak.person
+	return p.hasSignIn(r.AccessKey) || slices.ContainsFunc(r.IssuedBy, p.hasSignIn)
 }
 
 // readCalls returns the calls since the leak, newest first.
@@ -73,7 +86,7 @@ func (q *quarantine) readCalls(read CallReader) (calls []v1.AccountRecord, isCom
 	for next := uint64(0); len(calls) < maxReviewCalls && budget.Err() == nil; {
 		var page []v1.AccountRecord
 		if _, err := q.WithinShare(func(c *call.Call) (_ any, err error) {
-			page, next, err = read(c, q.leak.Key, next)
+			page, next, err = read(c, q.leak.Key, q.isSignInCall, next)
 			return nil, err
 		}); err != nil {
 			return nil, false, err

@@ -14,23 +14,8 @@ import (
 
 const unknownTokenIssuer = "its issuer is unknown, because it was created before cluster version 14"
 
-// listSCIMUsers returns the users of all accounts that hold a SCIM token. The token of a disabled user works again once that user is
-// enabled.
-func (q *quarantine) listSCIMUsers() (all []*iam.User) {
-	accounts := []iam.AccountID{q.View.Store().Account}
-	for a := range q.View.Accounts("") {
-		accounts = append(accounts, a.ID)
-	}
-	for _, account := range accounts {
-		if u, ok := q.View.User(account, entity.SCIMUser); ok && u.SCIM.HasToken() {
-			all = append(all, u)
-		}
-	}
-	return all
-}
-
 func (q *quarantine) findSCIMTokens() (all []credential) {
-	for _, u := range q.listSCIMUsers() {
+	for _, u := range entity.ListSCIMUsers(q.View) {
 		account := u.Account
 		doubt, isReached := q.reaches("", account, u.TokenAncestry)
 		issued := u.Created
@@ -124,6 +109,12 @@ func (q *quarantine) endToken(x *credential) (isEnded bool, err error) {
 func (q *quarantine) listNotes() (notes []string) {
 	if q.elsewhere != "" {
 		notes = append(notes, q.elsewhere)
+	}
+	if q.namesake != "" {
+		notes = append(notes, q.namesake)
+	}
+	if q.leak.person != nil {
+		notes = append(notes, q.listSignInNotes()...)
 	}
 	if q.View.Level() < iam.LeakLevel {
 		notes = append(notes, "The cluster is at version 13. Until every node is upgraded, older nodes can enable a quarantined key, "+

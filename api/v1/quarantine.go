@@ -4,7 +4,7 @@ import "github.com/doorward/doorward/iam"
 
 // QuarantineKey is the source of `doorward access-key quarantine`.
 var QuarantineKey = Call[KeyToQuarantine, Quarantine]{route("POST /v1/access-keys/{key}/quarantine", "iam:UpdateUser",
-	"[quarantine](credentials.md#quarantine) an access key or session that has leaked: disable it, and every credential that it issued `since` a time. The credentials of other users need `other_users`. With `dry_run`, nothing is changed. With `review`, the response also lists the changes that these credentials made. The operator needs no account header for the key of a tenant", AccessKeyID)}
+	"[quarantine](credentials.md#quarantine) an access key or session that has leaked: disable it, and every credential that it issued `since` a time. The name of an LDAP or SSO user stands for that user's sign-ins; if a key has the same ID, that needs `sign_ins`. The credentials of other users need `other_users`. With `dry_run`, nothing is changed. With `review`, the response also lists the changes that these credentials made. The operator needs no account header for the key of a tenant", AccessKeyID)}
 
 // DerivedFrom selects the audit records that a key or session signed, or a credential that it issued.
 var DerivedFrom = Text{Name: "derived_from", Max: 128, Audited: true}
@@ -15,11 +15,13 @@ type KeyToQuarantine struct {
 	OtherUsers bool `json:"other_users,omitempty" audit:"kept"`
 	DryRun     bool `json:"dry_run,omitempty" audit:"kept"`
 	Review     bool `json:"review,omitempty" audit:"kept"`
+	// SignIns selects the sign-ins of the LDAP or SSO user with the name, even if a key has that ID.
+	SignIns bool `json:"sign_ins,omitempty" audit:"kept"`
 	// ListOnly makes a dry run list what the key has issued, even if the quarantine would lock out the caller. It enters no other account.
 	ListOnly bool `json:"list_only,omitempty" audit:"kept"`
 }
 
-// Quarantine lists the leaked credential and those that it issued, as far as they still worked.
+// Quarantine lists the leaked credential and those that it issued, as far as they still worked or could be enabled.
 type Quarantine struct {
 	User        string              `json:"user,omitempty"` // of the leaked credential
 	Credentials []DerivedCredential `json:"credentials"`    // the first 1,000: those that still work come first
@@ -28,6 +30,8 @@ type Quarantine struct {
 	Left        int                 `json:"left"`
 	// Untraced counts the keys of other users whose issuer is unknown, because they were created before cluster version 13.
 	Untraced int `json:"untraced,omitempty"`
+	// SignIns is set if the name stood for the sign-ins of an LDAP or SSO user.
+	SignIns bool `json:"sign_ins,omitempty"`
 	// Account is set if the operator's call has entered the account of the key by itself.
 	Account iam.AccountID `json:"account,omitempty"`
 	Notes   []string      `json:"notes,omitempty"` // what the quarantine cannot know or guarantee

@@ -255,6 +255,18 @@ func (v *View) IsLeaked(account iam.AccountID, key iam.AccessKeyID, secret strin
 	return false
 }
 
+// LastLeak returns when the newest tombstone of a key's secrets was stored, or zero if the key has none.
+func (v *View) LastLeak(account iam.AccountID, key iam.AccessKeyID) (at iam.Time) {
+	prefix := iam.LeakPrefix(account, key)
+	for next := range following[iam.LeakedSecret](v.leakedSecrets, account, prefix) {
+		if !strings.HasPrefix(next.Digest, prefix) {
+			break
+		}
+		at = max(at, next.Retired)
+	}
+	return at
+}
+
 // LeakedSecrets yields the tombstones of an account's leaked secrets.
 func (v *View) LeakedSecrets(account iam.AccountID) iter.Seq[*iam.LeakedSecret] {
 	return following[iam.LeakedSecret](v.leakedSecrets, account, "")

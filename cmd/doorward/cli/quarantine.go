@@ -21,6 +21,7 @@ import (
 type quarantineFlags struct {
 	since, gateway     string
 	dryRun, otherUsers bool
+	signIns            bool
 }
 
 // quarantineReport is the JSON output of the command.
@@ -39,6 +40,9 @@ func newAccessKeyQuarantine(a *app) *cobra.Command {
 links, sessions and tokens that it issued, directly or indirectly. Then list these credentials,
 their changes and their object accesses. The operator needs no --account for a tenant's key.
 
+After a stolen password, name the LDAP or SSO user instead. The name stands for all sign-ins
+of that user. Reset the password first, because a quarantine does not prevent new sign-ins.
+
 The leaked key, its user's credentials and unused join tokens end at once. The credentials of
 other users and a SCIM token need a confirmation, or --other-users. Nodes, gateways and
 sidecars that have joined are only listed. The exit code is 1 if a credential still works.
@@ -47,7 +51,8 @@ A key stays quarantined until it gets a new secret, the quarantine is undone, or
 enabled with --lift-quarantine.`,
 		Example: `  doorward access-key quarantine AKIAEXAMPLE000000001
   doorward access-key quarantine AKIAEXAMPLE000000001 --since 3d --dry-run
-  doorward access-key quarantine alice --other-users`,
+  doorward access-key quarantine alice --other-users
+  doorward access-key quarantine ann --sign-ins --since 3d`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
 			return a.quarantine(ctx, c, args[0], &f)
 		}),
@@ -56,6 +61,7 @@ enabled with --lift-quarantine.`,
 	flags.StringVar(&f.since, "since", "", "only what the key issued since a `TIME`, a day, or a duration ago such as 3d (default: any time)")
 	flags.BoolVar(&f.dryRun, "dry-run", false, "list what would be disabled, and change nothing")
 	flags.BoolVar(&f.otherUsers, "other-users", false, "also end the credentials of other users and a SCIM token, without a prompt")
+	flags.BoolVar(&f.signIns, "sign-ins", false, "select the sign-ins of the LDAP or SSO user with this name, even if a key has the same ID")
 	flags.StringVar(&f.gateway, "gateway", "", "`URL` of a gateway, for the access log (default the s3_url of the store)")
 	return cmd
 }
@@ -65,7 +71,7 @@ func (a *app) quarantine(ctx context.Context, c *client.Client, key string, f *q
 	if err != nil {
 		return err
 	}
-	in, report := v1.KeyToQuarantine{Since: v1.TimeOf(since), OtherUsers: f.otherUsers, DryRun: f.dryRun, Review: true}, &quarantineReport{Undo: []string{}}
+	in, report := v1.KeyToQuarantine{Since: v1.TimeOf(since), OtherUsers: f.otherUsers, DryRun: f.dryRun, SignIns: f.signIns, Review: true}, &quarantineReport{Undo: []string{}}
 	if err := a.quarantineOnce(ctx, c, key, in, report); err != nil {
 		return a.explainRejection(ctx, c, key, err)
 	}
@@ -208,6 +214,10 @@ func (a *app) concludeQuarantine(key string, report *quarantineReport, isDryRun 
 			"Add --other-users to end those that are unconfirmed, and --since to spare the older ones.")
 	case report.Left > 0:
 		return withHint(fmt.Errorf("%s is quarantined, but %d credentials that it issued still work", key, report.Left), "See the reasons above.")
+	}
+	if report.SignIns {
+		a.say("The sign-ins of %s are quarantined, and %d credentials have ended.", key, report.Ended)
+		return nil
 	}
 	a.say("%s is quarantined, and %d credentials have ended.", key, report.Ended)
 	return nil

@@ -42,7 +42,7 @@ function credentials(result, isDryRun) {
   };
   const more = result.ended + result.unconfirmed + result.left - result.credentials.length;
   return part("Credentials",
-    result.credentials.length === 0 ? note("No credential of this key still works.") : foldedTable(
+    result.credentials.length === 0 ? note("No credential still works.") : foldedTable(
       ["Credential", "User", "Outcome"], result.credentials, (one) => [
         [(one.access_key_id || one.name) && code(one.access_key_id || one.name), note(one.kind)],
         one.user || `Account ${one.account}`,
@@ -92,6 +92,7 @@ function whenLoaded(content) {
  * @param {string} [account] of the keys, unless it is the current account
  */
 async function accesses({ access_keys: keys, since }, account) {
+  if (keys.length === 0) return note("There is no credential to search for.");
   if (!who.s3_url) throw new Error("The access log needs a gateway, and its address in the setting s3_url.");
   const events = [], remarks = [];
   for (const key of keys) {

@@ -1,10 +1,30 @@
-// The quarantine of a leaked access key.
+// The quarantine of a leaked access key, or of the sign-ins with a stolen password.
 
 import { may, v1 } from "../api.js";
 import { dialog, reveal } from "../form.js";
 import { button, code, element, note } from "../view.js";
 import { dayOf } from "./expiration.js";
 import { keyReview } from "./keyreview.js";
+
+/**
+ * Returns the texts for a key, or for the sign-ins of an LDAP or SSO user.
+ * @param {string} id
+ * @param {boolean} isUser
+ */
+const textsFor = (id, isUser) => (isUser ? {
+  question: `Quarantine the sign-ins of ${id}?`,
+  purpose: "Use this if the password was stolen. The user's sessions and everything that they issued, "
+    + "such as service accounts and links, stop working immediately.",
+  since: "Credentials from before this day keep working.",
+  done: "The sign-ins are quarantined",
+  next: `${id} can sign in again, and recover a service account by replacing its secret.`,
+} : {
+  question: `Quarantine the access key ${id}?`,
+  purpose: "Use this if the key has leaked. The key and everything that it issued stop working immediately.",
+  since: "Credentials that the key issued before this day keep working.",
+  done: "The key is quarantined",
+  next: `${id} no longer works. Replace it or its secret.`,
+});
 
 /**
  * Shows why a quarantine is rejected. The store's message has the remedies, with commands in backticks.
@@ -40,11 +60,11 @@ export async function replaceRootKey(account, again) {
 function conclude(id, result, again) {
   const ended = result.credentials.filter((/** @type {any} */ one) => one.outcome === "ended");
   const rootKey = ended.find((/** @type {any} */ one) => one.kind === "access key" && !one.user);
+  const texts = textsFor(id, result.sign_ins);
   return dialog({
-    title: result.unconfirmed + result.left > 0 ? "Some credentials still work" : "The key is quarantined",
+    title: result.unconfirmed + result.left > 0 ? "Some credentials still work" : texts.done,
     text: [
-      `${id} no longer works. Replace it or its secret. `
-        + "A quarantine does not reverse changes: undo them under Logs, Changes.",
+      `${texts.next} A quarantine does not reverse changes: undo them under Logs, Changes.`,
       ended.some((/** @type {any} */ one) => one.kind === "SCIM token") &&
         "Offboarding has stopped. Give the identity provider a new SCIM token.",
       rootKey && may("doorward:ReplaceAccountRootKey") &&
@@ -61,14 +81,18 @@ function conclude(id, result, again) {
  * Shows what a key has issued and done, and quarantines it after a confirmation.
  * @param {string} id
  * @param {() => void} again
+ * @param {{sign_ins?: boolean}} [selection] with sign_ins, id is the name of an LDAP or SSO user
  */
-export async function quarantine(id, again) {
+export async function quarantine(id, again, selection = {}) {
   /** @type {(day: string, options: object) => Promise<any>} */
   const send = (day, options) => v1("POST", ["access-keys", id, "quarantine"], {
-    body: { since: day ? new Date(day + "T00:00:00").toISOString() : undefined, review: true, ...options },
+    body: {
+      since: day ? new Date(day + "T00:00:00").toISOString() : undefined, review: true, ...selection, ...options,
+    },
   });
-  const title = `Quarantine the access key ${id}?`;
   const reach = await send("", { dry_run: true }).catch((error) => error);
+  const texts = textsFor(id, selection.sign_ins || reach.sign_ins);
+  const title = texts.question;
   if (reach instanceof Error) return dialog({ title, text: rejection(reach), verb: "Close", run: () => {} });
   const listed = element("div", { "aria-live": "polite" }, keyReview(reach, true));
   /** @param {{target: HTMLInputElement}} event */
@@ -79,12 +103,11 @@ export async function quarantine(id, again) {
   };
   const result = await dialog({
     title,
-    text: "Use this if the key has leaked. The key and everything that it issued stop working immediately. "
-      + "You can undo this under Logs, Changes, but sessions and join tokens stay revoked.",
+    text: `${texts.purpose} You can undo this under Logs, Changes, but sessions and join tokens stay revoked.`,
     fields: [
       {
         name: "since", label: "Leaked since", type: "date", max: dayOf(Date.now()), oninput: preview,
-        hint: "Credentials that the key issued before this day keep working. Leave empty if you are not sure.",
+        hint: `${texts.since} Leave empty if you are not sure.`,
       },
       reach.unconfirmed > 0 && {
         name: "others", label: "Credentials that others depend on",

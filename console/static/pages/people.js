@@ -14,6 +14,7 @@ import { already, ending, ends } from "../components/expiration.js";
 import { give, mayAdd } from "../components/give.js";
 import { asPolicies, permissions } from "../components/permissions.js";
 import { groupsField } from "../components/pickers.js";
+import { quarantine } from "../components/quarantine.js";
 import { replayOf } from "../components/replay.js";
 import { accountsOf } from "../components/serviceaccounts.js";
 import { sessions } from "../components/sessions.js";
@@ -133,11 +134,14 @@ const policies = (name, own) => (might("iam:ListAttachedUserPolicies") || might(
 
 const signIn = (name, known) => section("Sign-in", async () => {
   const u = await known, { sign_in: by } = u, role = by?.role.split("/").pop();
-  return facts({
-    "Sign-in method": by ? [element("bdi", {}, by.provider), " as ", element("bdi", {}, by.subject)] : u.access_key_id ? ["The name ", code(u.access_key_id), " and a secret key", u.access_key_id !== u.name && note(notItsName(u.name).replace("below", "above"))] : "Access keys only",
+  const isLDAP = u.path === "/ldap/" && !u.access_key_id;
+  const remedy = (by || isLDAP) && might("iam:UpdateUser") && element("div", { class: "buttons" },
+    button("Quarantine sign-ins", () => quarantine(name, renew, { sign_ins: true }), "danger"));
+  return [facts({
+    "Sign-in method": by ? [element("bdi", {}, by.provider), " as ", element("bdi", {}, by.subject)] : u.access_key_id ? ["The name ", code(u.access_key_id), " and a secret key", u.access_key_id !== u.name && note(notItsName(u.name).replace("below", "above"))] : isLDAP ? "LDAP password" : "Access keys only",
     Role: by && link(role, "roles", role), "Last sign-in": by && when(by.last), Status: state(u.suspension ? "Suspended" : u.status), Created: when(u.created),
     "POSIX IDs": u.posix && [`${u.posix.uid}:${u.posix.gid}`, u.posix_note && note(u.posix_note)], ARN: code(u.arn),
     "Permissions boundary": u.permissions_boundary && link(u.permissions_boundary.split("/").pop(), "policies", u.permissions_boundary),
     Tags: u.tags?.map(({ key, value }, i) => [i ? ", " : "", element("bdi", {}, key), "=", element("bdi", {}, value)]),
-  });
+  }), remedy];
 });

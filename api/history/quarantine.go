@@ -1,0 +1,75 @@
+package history
+
+import (
+	"fmt"
+	"slices"
+
+	"github.com/doorward/doorward/iam"
+)
+
+// keepQuarantines is the check of undo and restore that no leaked secret returns. A key returns as quarantined if the store has the
+// tombstone of its secret, or if a key that issued it has leaked.
+func (u *undoer) keepQuarantines() {
+	var others []*target
+	for _, at := range u.order {
+		t := u.targets[at]
+		key, now := t.to.AccessKey, t.now.AccessKey
+		if key == nil || key.Quarantined {
+			continue
+		}
+		switch returns := now == nil || !u.isSameSecret(key, now); {
+		case returns && u.hasLeakedSecret(key):
+			u.quarantineKey(t, "its secret has leaked")
+			t.isLeaked = true
+		case returns || now.Quarantined:
+			others = append(others, t)
+		}
+	}
+	for _, t := range others {
+		if u.hasLeakedIssuer(t, t.to.AccessKey.Ancestry) {
+			u.quarantineKey(t, "a leaked key has issued it")
+		}
+	}
+}
+
+// hasLeakedSecret reports whether the store has the tombstone of a key's secret.
+func (u *undoer) hasLeakedSecret(k *iam.AccessKey) bool {
+	secret, err := u.Node.Secrets.OpenSecret(k.ID, k.Secret)
+	return err == nil && u.View.IsLeaked(k.Owner.Account, k.ID, string(secret))
+}
+
+// hasLeakedIssuer reports whether an issuer of a target's secret is quarantined, or was quarantined and has since lost its secret.
+func (u *undoer) hasLeakedIssuer(t *target, a *iam.Ancestry) bool {
+	return a != nil && slices.ContainsFunc(a.Issuers, func(i iam.Issuer) bool {
+		at := recordKey{iam.TableAccessKeys, "", string(i.Key)}
+		switch k := u.planned(at).AccessKey; {
+		case u.targets[at] != nil && u.targets[at].isLeaked:
+			return true
+		case slices.Contains(t.unchangedIssuers, i.Key):
+			return false
+		case k != nil && k.Owner.Account == i.Account && (k.Quarantined || k.Created <= i.At):
+			return k.Quarantined
+		}
+		return u.View.LastLeak(i.Account, i.Key) >= i.At
+	})
+}
+
+// listUnchangedIssuers returns the issuers of a key that have no later change. If one is quarantined, that quarantine has already seen
+// the key, and has spared it or is being undone for it.
+func (u *undoer) listUnchangedIssuers(k *iam.AccessKey) (ids []iam.AccessKeyID) {
+	if k == nil || k.Ancestry == nil {
+		return nil
+	}
+	for _, i := range k.Ancestry.Issuers {
+		if len(u.later[recordKey{iam.TableAccessKeys, "", string(i.Key)}]) == 0 {
+			ids = append(ids, i.Key)
+		}
+	}
+	return ids
+}
+
+func (u *undoer) quarantineKey(t *target, reason string) {
+	kind := u.disableKey(t)
+	t.to.AccessKey.Quarantined = true
+	u.notes = append(u.notes, fmt.Sprintf("%s %s is restored as quarantined: %s.", kind, t.to.AccessKey.ID, reason))
+}
