@@ -68,6 +68,10 @@ func (p *provider) register(n *tenant, staffCondition string) {
 func (p *provider) token(n *tenant, groups string) string {
 	claims := fmt.Sprintf(`{"iss":"http://%s","sub":"subject-of-ann","oid":"object-of-ann","aud":"console","nonce":"n","iat":%d,"exp":%d,"groups":[%s]}`,
 		p.host, n.now().Unix(), n.now().Add(time.Hour).Unix(), groups)
+	return p.sign(n, claims)
+}
+
+func (p *provider) sign(n *tenant, claims string) string {
 	text := encode([]byte(`{"alg":"RS256","kid":"1"}`)) + "." + encode([]byte(claims))
 	digest := sha256.Sum256([]byte(text))
 	signature, err := rsa.SignPKCS1v15(nil, p.key, crypto.SHA256, digest[:])

@@ -1,6 +1,14 @@
 package revocationtest
 
-import "testing"
+import (
+	"fmt"
+	"net/http"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/doorward/doorward/iam"
+)
 
 func TestADeletedRoleDoesNotBlockOffboarding(t *testing.T) {
 	t.Parallel()
@@ -19,7 +27,122 @@ func TestADeletedRoleDoesNotBlockOffboarding(t *testing.T) {
 		offboard(n)
 		n.wantReads(false, former, session, program)
 		n.undo(n.admin, deletion)
+		n.wantReads(false, former)
 		n.check(n.api.Settle(t.Context()))
 		n.wantReads(false, former, session, program)
+	}
+}
+
+func TestUndoRestoresNoAccessOfALeaver(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	s.pass(-time.Minute) // tombstones have the real time, which must not be behind
+	provider := s.startProvider()
+	for _, offboard := range []func(*tenant){
+		func(n *tenant) { n.deactivate(n.provision("ann", "ann")) },
+		func(n *tenant) { n.scim("DELETE "+n.provision("ann", "ann"), "") },
+	} {
+		n := s.newTenant("")
+		provider.register(n, "")
+		program := n.serviceAccount(n.must(provider.signInAs(n, "ann", "staff")).credential())
+		deletion := n.v1(n.admin, "DELETE /v1/users/"+n.userIn("staff")+"?cascade=true", "")
+		offboard(n)
+		n.undo(n.admin, deletion)
+		n.wantReads(false, program)
+	}
+}
+
+// unchangeableServiceAccount returns a service account whose policy exceeds a limit that was lowered later.
+func (n *tenant) unchangeableServiceAccount(by credential) credential {
+	policy := allow(`"StringNotEquals":{"aws:UserAgent":"`+strings.Repeat("x", 1000)+`"}`, "s3:*", "sts:*")
+	c := n.v1(by, "POST /v1/service-accounts", fmt.Sprintf(`{"policy":%q}`, policy)).credential()
+	n.v1(n.root, "PATCH /v1/settings", `{"policy_size":1000}`)
+	return c
+}
+
+func TestAnUnchangeableRecordBlocksNoOther(t *testing.T) {
+	t.Parallel()
+	n := newSite(t).newTenant("")
+	provider := n.startProvider()
+	provider.register(n, "")
+	session := n.must(provider.signInAs(n, "ann", "staff")).credential()
+	program, stuck := n.serviceAccount(session), n.unchangeableServiceAccount(session)
+	others := n.serviceAccount(n.must(provider.signInAs(n, "bob", "staff")).credential())
+
+	n.wantCounts(n.quarantine(n.admin, n.userIn("staff"), `{}`), "2 ended, 0 unconfirmed, 1 left")
+	n.wantReads(false, session, program)
+	session = n.must(provider.signInAs(n, "ann", "staff")).credential()
+	role := n.assume(stuck)
+	n.wantStatus(n.tryV1(session, "POST /v1/access-keys/"+stuck.id+"/quarantine", `{}`), http.StatusConflict, "still works")
+	n.wantReads(false, role)
+
+	program = n.serviceAccount(session)
+	for _, name := range []string{"ann", "bob"} { // without the follow-up steps of a call
+		u := iam.User{Account: n.id, Name: name, Path: "/scim/", ID: iam.UniqueID(name), Status: iam.Inactive, SCIM: &iam.SCIM{Name: name, ExternalID: name, Disabled: true}}
+		_, err := n.node.Propose(t.Context(), iam.Envelope{Command: iam.CreateUser{User: u}, Time: iam.At(n.now())})
+		n.check(err)
+	}
+	if err := n.api.Settle(t.Context()); err == nil || !strings.Contains(err.Error(), "user "+n.userIn("staff")) {
+		t.Errorf("the sweep returns %v", err)
+	}
+	n.wantReads(false, session, program, stuck, others)
+	n.v1(n.root, "PATCH /v1/settings", `{"policy_size":2048}`)
+	n.check(n.api.Settle(t.Context()))
+}
+
+func TestATrustPolicyDeniesOneUser(t *testing.T) {
+	t.Parallel()
+	n := newSite(t).newTenant("")
+	provider := n.startProvider()
+	provider.register(n, "")
+	ann := n.serviceAccount(n.must(provider.signInAs(n, "ann", "staff")).credential())
+	bob := n.serviceAccount(n.must(provider.signInAs(n, "bob", "staff")).credential())
+	deny := func(claim string, values ...string) response {
+		r := n.query(n.admin, "UpdateAssumeRolePolicy", "RoleName", "staff", "PolicyDocument", provider.trustExcept(n, "staff", claim, values...))
+		n.check(n.api.Settle(t.Context()))
+		return r
+	}
+	for claim, value := range map[string]string{"sub": "ann", "email": "ann@example.org"} {
+		n.wantWarning(deny(claim, value), ann.id)
+		n.wantReads(false, ann)
+		n.wantReads(true, bob)
+		deny(claim, "another")
+		n.wantReads(true, ann, bob)
+	}
+	n.wantWarning(deny("department", "sales"), "claim department cannot be evaluated")
+}
+
+func TestGroupOverageKeepsTheStoredGroups(t *testing.T) {
+	t.Parallel()
+	n := newSite(t).newTenant("")
+	provider := n.startProvider()
+	provider.register(n, "")
+	program := n.serviceAccount(n.must(provider.signInAs(n, "ann", "staff")).credential())
+	provider.next = provider.tokenOf(n, "ann", `"_claim_names":{"groups":"src1"}`)
+	attempt := fmt.Sprintf(`{"provider":%q,"redirect_uri":%q,"nonce":"n","code":"c","code_verifier":"v"}`, n.arn("oidc-provider/"+provider.host), console)
+	n.wantStatus(n.tryV1(credential{}, "POST /v1/sign-in/finish", attempt), http.StatusForbidden, "not allowed to assume any role")
+	n.check(n.api.Settle(t.Context()))
+	n.wantReads(true, program)
+	n.query(n.admin, "UpdateAssumeRolePolicy", "RoleName", "staff", "PolicyDocument", provider.trust(n, "others", ""))
+	n.check(n.api.Settle(t.Context()))
+	n.wantReads(false, program)
+}
+
+func TestSCIMMatchesByExternalID(t *testing.T) {
+	t.Parallel()
+	n := newSite(t).newTenant("")
+	provider := n.startProvider()
+	provider.register(n, "")
+	session := n.must(provider.signIn(n, "staff", `"staff"`)).credential()
+	program, path := n.serviceAccount(session), n.provision("ann", "nickname")
+	unmatched := n.v1(n.admin, "GET /v1/scim", "")
+	n.wantStatus(unmatched, http.StatusOK, `"matched_users":0`)
+	n.wantWarning(unmatched, "externalId")
+	n.scim("PUT "+path, `{"userName":"ann","externalId":"object-of-ann"}`)
+	n.wantStatus(n.v1(n.admin, "GET /v1/scim", ""), http.StatusOK, `"matched_users":1`)
+	for _, body := range []string{`{"userName":"ann","active":false}`, `{"userName":"ann"}`} {
+		n.scim("PUT "+path, body)
+		n.wantReads(false, session, program)
+		n.wantStatus(provider.signIn(n, "staff", `"staff"`), http.StatusForbidden, "disabled")
 	}
 }
