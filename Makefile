@@ -9,11 +9,11 @@ MODULES := $(patsubst %/,%,$(dir $(wildcard go.mod */go.mod */*/go.mod)))
 # shipped or measured is optimized with the profile, which doubles the time to compile. Tests need no debug information.
 export CGO_ENABLED := 0
 export GOFLAGS := $(shell $(GO) env GOFLAGS) -trimpath -vet=off
-run test lint api reference chaos fuzz fuzz-policy fuzz-properties previous: GOFLAGS += -pgo=off -gcflags=all=-dwarf=false
+run test lint api api-all compile-race reference chaos fuzz fuzz-policy fuzz-properties: GOFLAGS += -pgo=off -gcflags=all=-dwarf=false
 test-% lint-% %-test: GOFLAGS += -pgo=off -gcflags=all=-dwarf=false
 
 # The compiler, the linker and most tests are short-lived, so they trade memory for fewer garbage collections.
-test test-core: export GOGC ?= 400
+test test-core compile-race lint-windows: export GOGC ?= 400
 
 # Property tests draw the same cases on every run. The targets that search for new faults use a random seed (0).
 export RAPID_SEED ?= 1
@@ -68,13 +68,12 @@ PREVIOUS ?= 4e45eb7 f67b1b8 ec0dbbc2 1bbb8c3f 81a96e48 c7902439 c620e331
 PREVIOUS_S3 := 81a96e48 c7902439 c620e331
 previous: $(addprefix previous-,$(PREVIOUS)) ### build bin/previous-VERSION-COMMIT of each release, which the upgrade test starts from
 previous-%:
+	@mkdir -p $(BIN)
 	@if git cat-file -e $*^{commit} 2>/dev/null; then \
 		version=$$(git grep -h 'FeatureLevel uint16 = ' $* -- iam/wire | sed 's/.*= //') && \
-		mkdir -p $(BIN)/$* && git archive $* | tar -x -C $(BIN)/$* && \
-		$(BUILD) -C $(BIN)/$* -buildvcs=false -o ../previous-$$version-$* ./cmd/doorward && \
-		{ test -z "$(filter $*,$(PREVIOUS_S3) $(lastword $(PREVIOUS)))" || $(BUILD) -C $(BIN)/$*/cmd/doorward-s3 -buildvcs=false -o ../../../s3-server-$* .; }; status=$$?; \
-		rm -rf $(BIN)/$*; exit $$status; \
-	else mkdir -p $(BIN); echo "previous: THIS CLONE DOES NOT HOLD COMMIT $*, SO THE UPGRADE FROM IT IS NOT TESTED" | tee -a $(LEFT) >&2; fi
+		GO="$(GO)" .ci/previous $* doorward $(BIN)/previous-$$version-$* \
+		$(if $(filter $*,$(PREVIOUS_S3) $(lastword $(PREVIOUS))),&& GO="$(GO)" .ci/previous $* doorward-s3 $(BIN)/s3-server-$*); \
+	else echo "previous: THIS CLONE DOES NOT HOLD COMMIT $*, SO THE UPGRADE FROM IT IS NOT TESTED" | tee -a $(LEFT) >&2; fi
 
 # What a test leaves out because a program is missing, go test does not say: bin/tested notes it in LEFT.
 LEFT := $(CURDIR)/$(BIN)/not-tested
@@ -104,7 +103,10 @@ test-rest: test-slow test-peers test-e2e ### run what test-all adds to test
 ci: ### install the Debian packages of the tests and the .deb, then lint and run test-all (needs root or sudo)
 	.ci/run
 
-test-long: test-upgrades test-syncs fuzz-properties test-race-all ### run what is too slow for CI
+test-long: api-all test-upgrades test-syncs fuzz-properties test-race-all ### run what is too slow for CI
+
+summary:
+	$(SUMMARY)
 
 forget:
 	@rm -f $(LEFT)
@@ -154,6 +156,9 @@ test-race: tested ### run the race detector on the root module without its slowe
 	@CGO_ENABLED=1 $(TEST) -race -timeout 15m -skip '$(SLOW)' $(RACE)
 	$(if $(filter file,$(origin RACE)),@CGO_ENABLED=1 $(TEST) -race -timeout 15m -skip '$(SLOW)' -run '$(CONCURRENT_API)' ./api)
 
+compile-race: ### fill the build cache for test-race
+	@CGO_ENABLED=1 $(GO) list -race -test -deps -export $(RACE) ./api >/dev/null
+
 test-race-all: tested build builtin-s3 controller gateway rclone previous package minio mc apiserver uploader ### run every Go package with the race detector (needs what all other test targets need)
 	for m in $(MODULES); do \
 		packages=$$($(GO) list -C $$m $(WITH_TESTS)) || exit 1; \
@@ -200,8 +205,11 @@ mc-test: build gateway mc ### manage identities with the real mc (not part of te
 reference: ## write docs/reference from the code
 	$(GO) test ./api ./authz/s3 ./authz/sigv4 ./cmd/doorward/cli ./cmd/doorward/config ./gateway/compat ./internal/health ./docs -run Reference -update
 
-api: build builtin-s3 previous-$(lastword $(PREVIOUS)) ### compare the exported API with the releases, and JSON, logs and metrics with the latest
-	GO="$(GO)" .ci/api
+api: build builtin-s3 previous-$(lastword $(PREVIOUS)) ### compare the exported API, JSON, logs and metrics with the latest release
+	GO="$(GO)" .ci/api $(lastword $(PREVIOUS))
+
+api-all: build builtin-s3 previous-$(lastword $(PREVIOUS)) ### also compare the exported API with every earlier release
+	GO="$(GO)" .ci/api $(PREVIOUS)
 
 lint: check-format lint-go lint-windows lint-scripts lint-workflows ## check the format, and lint Go, JavaScript, Python and the GitHub workflow
 

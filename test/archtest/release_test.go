@@ -9,7 +9,7 @@ import (
 	"testing"
 )
 
-// A release that is missing from one of these lists could be broken without a failing test.
+// A release that is missing from the Makefile or the manifests could be broken without a failing test.
 func TestEveryReleaseHasAManifestAndIsCompared(t *testing.T) {
 	var manifests []string
 	paths, _ := filepath.Glob("../../iam/wire/testdata/released/level-*")
@@ -17,14 +17,19 @@ func TestEveryReleaseHasAManifestAndIsCompared(t *testing.T) {
 		manifests = append(manifests, path[strings.LastIndexByte(path, '-')+1:])
 	}
 	slices.Sort(manifests)
-	for path, list := range map[string]string{"Makefile": `(?m)^PREVIOUS \?= (.*)`, ".ci/api": `(?m)^releases="(.*)"`} {
-		text, err := os.ReadFile(filepath.Join("..", "..", path))
-		match := regexp.MustCompile(list).FindSubmatch(text)
-		if match == nil {
-			t.Fatalf("%s has no list of releases: %v", path, err)
-		}
-		if releases := slices.Sorted(strings.FieldsSeq(string(match[1]))); !slices.Equal(releases, manifests) {
-			t.Errorf("%s lists the releases %v, but iam/wire/testdata/released has %v: see CONTRIBUTING.md", path, releases, manifests)
-		}
+	list := findInFile(t, "Makefile", `(?m)^PREVIOUS \?= (.*)`)
+	if releases := slices.Sorted(strings.FieldsSeq(list)); !slices.Equal(releases, manifests) {
+		t.Errorf("the Makefile lists the releases %v, but iam/wire/testdata/released has %v: see CONTRIBUTING.md", releases, manifests)
 	}
+}
+
+// findInFile returns the first group of a pattern in a file of the repository.
+func findInFile(t *testing.T, path, pattern string) string {
+	t.Helper()
+	text, err := os.ReadFile(filepath.Join("..", "..", path))
+	match := regexp.MustCompile(pattern).FindSubmatch(text)
+	if match == nil {
+		t.Fatalf("%s has no %s: %v", path, pattern, err)
+	}
+	return string(match[1])
 }
