@@ -16,6 +16,7 @@ import (
 	"time"
 
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/gateway/s3list"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -65,7 +66,7 @@ func (x *exchange) listRecorded() ([]listedBucket, error) {
 		return nil, fmt.Errorf("the store returned %s", response.Status)
 	}
 	var list buckets
-	err = decodeListing(io.LimitReader(response.Body, maxListed), &list)
+	err = s3list.Decode(io.LimitReader(response.Body, maxListed), &list)
 	for n := range list.Buckets {
 		list.Buckets[n].CreationDate = "1970-01-01T00:00:00.000Z" // unknown, but clients require one
 	}

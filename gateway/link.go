@@ -1,7 +1,6 @@
 package gateway
 
 import (
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
@@ -13,7 +12,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/gateway/measure"
+	"github.com/doorward/doorward/gateway/s3list"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/linkpath"
 )
@@ -199,25 +198,11 @@ func isSafeInline(contentType string) bool {
 	return kind == "image" || kind == "audio" || kind == "video"
 }
 
-// listing is a ListObjectsV2 response.
-type listing struct {
-	XMLName        xml.Name `xml:"ListBucketResult"`
-	EncodingType   string
-	IsTruncated    bool
-	Next           string                    `xml:"NextContinuationToken"`
-	CommonPrefixes []struct{ Prefix string } // the folders
-	Contents       []struct {
-		Key          string
-		Size         int64
-		LastModified time.Time
-	}
-}
-
 // serveFolder streams a page with links to the folder's contents, however long the listing is.
 func (l *link) serveFolder() error {
 	page := folderPage{out: l.out, bucket: l.bucket, prefix: l.key}
-	for next := ""; ; {
-		list, err := l.list(next)
+	for token := ""; ; {
+		list, next, err := l.list(token)
 		switch {
 		case err != nil && page.begun:
 			abortResponse(l.out, l.in)
@@ -226,19 +211,19 @@ func (l *link) serveFolder() error {
 		case !page.begun:
 			page.begin(l.expires)
 		}
-		if err := page.add(list); err != nil || l.in.Method == http.MethodHead {
+		if err := page.add(&list); err != nil || l.in.Method == http.MethodHead {
 			return nil // the client has disconnected or needs no body
 		}
-		if !list.IsTruncated || list.Next == "" || list.Next == next {
+		if next == "" {
 			page.end()
 			return nil
 		}
-		next = list.Next
+		token = next
 	}
 }
 
-// list returns one page of the folder's listing.
-func (l *link) list(from string) (*listing, error) {
+// list returns one page of the folder's listing, and the token of the next page.
+func (l *link) list(from string) (s3list.Page, string, error) {
 	query := url.Values{"list-type": {"2"}, "delimiter": {"/"}, "encoding-type": {"url"}, "max-keys": {"1000"}, "prefix": {l.key}}
 	if from != "" {
 		query.Set("continuation-token", from)
@@ -246,18 +231,8 @@ func (l *link) list(from string) (*listing, error) {
 	x, err := l.sendRequest(http.MethodGet, "", query.Encode())
 	defer x.finish()
 	if err != nil {
-		return nil, err
+		return s3list.Page{}, "", err
 	}
 	defer x.response.Body.Close()
-	list := new(listing)
-	if err := xml.NewDecoder(io.LimitReader(x.response.Body, 64<<20)).Decode(list); err != nil {
-		return nil, err
-	}
-	for i := range list.CommonPrefixes {
-		list.CommonPrefixes[i].Prefix = measure.DecodeKey(list.CommonPrefixes[i].Prefix, list.EncodingType)
-	}
-	for i := range list.Contents {
-		list.Contents[i].Key = measure.DecodeKey(list.Contents[i].Key, list.EncodingType)
-	}
-	return list, nil
+	return s3list.ReadObjects(io.LimitReader(x.response.Body, maxListed), from)
 }

@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/s3list"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/wait"
 )
@@ -57,19 +58,15 @@ func (l library) list(w http.ResponseWriter, q url.Values) {
 		}
 	}
 	slices.Sort(names)
-	list := listing{EncodingType: "url", IsTruncated: len(names) > 3}
+	list := s3list.Page{XMLName: xml.Name{Local: "ListBucketResult"}, EncodingType: "url", IsTruncated: len(names) > 3}
 	if list.IsTruncated {
-		names, list.Next = names[:3], names[2]
+		names, list.NextContinuationToken = names[:3], names[2]
 	}
 	for _, name := range names {
 		if text := url.QueryEscape(name); strings.HasSuffix(name, "/") && name != q.Get("prefix") {
-			list.CommonPrefixes = append(list.CommonPrefixes, struct{ Prefix string }{text})
+			list.Folders = append(list.Folders, text)
 		} else {
-			list.Contents = append(list.Contents, struct {
-				Key          string
-				Size         int64
-				LastModified time.Time
-			}{text, 1234567, time.Date(2026, 5, 1, 10, 30, 0, 0, time.UTC)})
+			list.Contents = append(list.Contents, s3list.Entry{Key: text, Size: 1234567, LastModified: "2026-05-01T10:30:00Z"})
 		}
 	}
 	_ = xml.NewEncoder(w).Encode(list)
@@ -371,5 +368,23 @@ func TestTheGatewaySaysThatItServesLinks(t *testing.T) {
 	front := front(t, &server{}, func(c *Config) { c.Console = []string{console} })
 	if response, _ := follow(t, "GET", front, linksPath, "Origin", console); response.StatusCode != 204 || response.Header.Get("Access-Control-Allow-Origin") != console {
 		t.Errorf("%s %v", response.Status, response.Header)
+	}
+}
+
+func TestATruncatedListingIsNotShownAsAWholeFolder(t *testing.T) {
+	t.Parallel()
+	path, _ := linkOf(t, user(t, "librarian", everything), "s3://photos/2026/")
+	for name, token := range map[string]string{"no token": "", "the same token again": "a"} {
+		behind := &server{answer: func(w http.ResponseWriter, _ *http.Request) {
+			io.WriteString(w, "<ListBucketResult><IsTruncated>true</IsTruncated><NextContinuationToken>"+token+"</NextContinuationToken></ListBucketResult>")
+		}}
+		response, err := http.Get(front(t, behind) + path)
+		if err == nil {
+			_, err = io.ReadAll(response.Body)
+			response.Body.Close()
+		}
+		if err == nil && response.StatusCode < http.StatusInternalServerError {
+			t.Errorf("%s: got a complete page with status %d", name, response.StatusCode)
+		}
 	}
 }

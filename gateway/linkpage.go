@@ -8,6 +8,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/s3list"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/printable"
 )
@@ -73,14 +74,18 @@ func (p *folderPage) begin(expires iam.Time) {
 }
 
 // add writes a row for each folder and object. An error means that the client has disconnected.
-func (p *folderPage) add(list *listing) error {
+func (p *folderPage) add(list *s3list.Page) error {
 	out := bufio.NewWriter(p.out)
-	for _, folder := range list.CommonPrefixes {
-		p.row(out, folder.Prefix, "", "")
+	for _, folder := range list.Folders {
+		p.row(out, folder, "", "")
 	}
 	for _, object := range list.Contents {
+		modified := ""
+		if at, err := object.Modified(); err == nil {
+			modified = at.UTC().Format("2006-01-02 15:04")
+		}
 		if object.Key != p.prefix { // skip the folder object itself
-			p.row(out, object.Key, formatSize(object.Size), object.LastModified.UTC().Format("2006-01-02 15:04"))
+			p.row(out, object.Key, formatSize(int64(object.Size)), modified)
 		}
 	}
 	return out.Flush()

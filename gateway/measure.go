@@ -2,7 +2,6 @@ package gateway
 
 import (
 	"context"
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"io"
@@ -17,8 +16,8 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
-	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/measure"
+	"github.com/doorward/doorward/gateway/s3list"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
@@ -134,26 +133,9 @@ func (s *backendServer) readResponse(r *http.Request, into any) (http.Header, er
 		return nil, statusError(response.StatusCode)
 	}
 	if into != nil {
-		err = decodeListing(io.LimitReader(response.Body, maxListed), into)
+		err = s3list.Decode(io.LimitReader(response.Body, maxListed), into)
 	}
 	return response.Header, err
-}
-
-// decodeListing rejects any other document, such as an error with status 200, which would decode as an empty listing.
-func decodeListing(body io.Reader, into any) error {
-	decoder := xml.NewDecoder(body)
-	for {
-		token, err := decoder.Token()
-		if err != nil {
-			return err
-		}
-		if root, ok := token.(xml.StartElement); ok {
-			if !confine.IsListing(root.Name) {
-				return fmt.Errorf("the S3 server returned a document %s instead of a listing", root.Name.Local)
-			}
-			return decoder.DecodeElement(into, &root)
-		}
-	}
 }
 
 // Stored implements [Sidecar].

@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/s3list"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -105,23 +106,18 @@ func (b *Bucket) List(ctx context.Context, prefix string, folders bool) (all []s
 		if err != nil {
 			return nil, err
 		}
-		var page struct {
-			XMLName xml.Name `xml:"ListBucketResult"`
-			Keys    []string `xml:"Contents>Key"`
-			Folders []string `xml:"CommonPrefixes>Prefix"`
-			More    bool     `xml:"IsTruncated"`
-			Next    string   `xml:"NextContinuationToken"`
-		}
-		if err := xml.Unmarshal(text, &page); err != nil {
+		page, next, err := s3list.ReadObjects(bytes.NewReader(text), query.Get("continuation-token"))
+		if err != nil {
 			return nil, fmt.Errorf("list %s: %w", prefix, err)
 		}
-		if all = append(append(all, page.Keys...), page.Folders...); !page.More {
+		for _, object := range page.Contents {
+			all = append(all, object.Key)
+		}
+		all = append(all, page.Folders...)
+		if next == "" {
 			return all, nil
 		}
-		if page.Next == "" || page.Next == query.Get("continuation-token") {
-			return nil, fmt.Errorf("list %s: the S3 server truncated the listing without a new continuation token", prefix)
-		}
-		query.Set("continuation-token", page.Next)
+		query.Set("continuation-token", next)
 	}
 }
 

@@ -79,7 +79,7 @@ func checkListingEmpty(response Response) error {
 		return nil
 	case !ok:
 		return errEmptinessUnknown
-	case p.hasEntries():
+	case p.HasObjects():
 		return newError("BucketNotEmpty", http.StatusConflict, "The bucket that you tried to delete is not empty. Delete its objects and their versions first.")
 	}
 	return nil

@@ -8,7 +8,6 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/gateway/compat"
-	"github.com/doorward/doorward/gateway/measure"
 )
 
 // ErrTwinKey reports that no object has a key, and that the server would resolve the key to its twin: the same key with or
@@ -114,7 +113,7 @@ func (r *Request) isListed(bucket, key string) (bool, error) {
 	if !ok {
 		return false, errObjectUnknown
 	}
-	return len(p.Contents) > 0 && measure.DecodeKey(p.Contents[0].Key, p.EncodingType) == key, nil
+	return len(p.Contents) > 0 && p.Contents[0].Key == key, nil
 }
 
 // resolveTwinKey returns the outcome of a request whose target failed with [ErrTwinKey].

@@ -1,14 +1,14 @@
 package confine
 
 import (
-	"encoding/xml"
-	"errors"
+	"bytes"
 	"net/url"
 	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/s3list"
 )
 
 // positions are the parameters that say where a listing starts.
@@ -101,14 +101,10 @@ func movePositionsInside(query url.Values, prefix string) {
 // listsOnlyPrefix reports whether every key and common prefix in a listing begins with prefix. Keys may be URL-encoded.
 func listsOnlyPrefix(document []byte, prefix string) (bool, error) {
 	var listing struct {
-		XMLName xml.Name
 		Entries []struct{ Key, Prefix *string } `xml:",any"`
 	}
-	if err := xml.Unmarshal(document, &listing); err != nil {
+	if err := s3list.Decode(bytes.NewReader(document), &listing); err != nil {
 		return false, err
-	}
-	if !IsListing(listing.XMLName) {
-		return false, errors.New("the document is not a listing")
 	}
 	for _, entry := range listing.Entries {
 		for _, name := range []*string{entry.Key, entry.Prefix} {

@@ -1,6 +1,7 @@
 package confine
 
 import (
+	"bytes"
 	"encoding/xml"
 	"maps"
 	"net/http"
@@ -9,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/gateway/s3list"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -98,27 +100,14 @@ func BucketExists(server Server, bucket string) (bool, error) {
 	return false, errBucketUnknown
 }
 
-// page is a listing of objects or versions.
-type page struct {
-	XMLName                         xml.Name
-	EncodingType                    string
-	IsTruncated                     bool
-	Contents, Version, DeleteMarker []struct{ Key string }
-}
-
-func (p *page) hasEntries() bool { return len(p.Contents)+len(p.Version)+len(p.DeleteMarker) > 0 }
-
 // parsePage returns the listing in a response. It reports false for a failure, such as an error document with status 200, or
 // a page without entries that is not the last.
-func parsePage(response Response) (p page, ok bool) {
-	if response.Status != http.StatusOK || xml.Unmarshal(response.Body, &p) != nil || !IsListing(p.XMLName) {
-		return page{}, false
+func parsePage(response Response) (p s3list.Page, ok bool) {
+	if response.Status != http.StatusOK || s3list.Decode(bytes.NewReader(response.Body), &p) != nil {
+		return s3list.Page{}, false
 	}
-	return p, p.hasEntries() || !p.IsTruncated
+	return p, p.HasObjects() || !p.IsTruncated
 }
-
-// IsListing reports whether a root element is that of a listing. Servers differ in the rest of its name.
-func IsListing(root xml.Name) bool { return strings.HasPrefix(root.Local, "List") }
 
 // unimplementedCodes are the errors with status 400 by which servers reject a subresource that they do not have.
 var unimplementedCodes = []iam.Code{s3.InvalidArgument, s3.InvalidRequest, s3.NotImplemented, "UnsupportedOperation", "VersioningNotConfigured"}

@@ -6,6 +6,8 @@ import (
 	"fmt"
 	"net/url"
 	"strconv"
+
+	"github.com/doorward/doorward/gateway/s3list"
 )
 
 // Server is an S3 server, with credentials that can read every bucket. It must be safe for concurrent use.
@@ -40,16 +42,10 @@ type listing struct {
 	stage  stage
 	size   Size
 
-	token                   string // of the next page of objects
-	keyMarker, uploadMarker string // of the next page of uploads; empty after the last page
-	uploads                 []upload
-	partMarker              uint64 // of the next page of uploads[0]
-}
-
-// upload is an incomplete multipart upload whose parts have not been counted.
-type upload struct {
-	Key string
-	ID  string `xml:"UploadId"`
+	token                   string         // of the next page of objects
+	keyMarker, uploadMarker string         // of the next page of uploads; empty after the last page
+	uploads                 []s3list.Entry // whose parts have not been counted
+	partMarker              uint64         // of the next page of uploads[0]
 }
 
 // readNext reads one page.
@@ -79,26 +75,23 @@ func (l *listing) readObjects(ctx context.Context, s Server) error {
 	if l.token != "" {
 		query.Set("continuation-token", l.token)
 	}
-	var page struct {
-		Contents []struct{ Size uint64 }
-		More     bool   `xml:"IsTruncated"`
-		Next     string `xml:"NextContinuationToken"`
-	}
+	var page s3list.Page
 	if err := s.Get(ctx, l.bucket, "", query, &page); err != nil {
 		return fmt.Errorf("list objects: %w", err)
 	}
-	if page.More && (page.Next == "" || page.Next == l.token) {
-		return errors.New("list objects: the S3 server truncated the listing without a new continuation token")
+	next, err := page.NextToken(l.token)
+	if err != nil {
+		return fmt.Errorf("list objects: %w", err)
 	}
 	for _, o := range page.Contents {
 		l.size.Bytes += o.Size
 		l.size.Objects++
 	}
 	l.stage = listingObjects
-	if !page.More {
+	if !page.IsTruncated {
 		l.stage = listingUploads
 	}
-	l.token = page.Next
+	l.token = next
 	return nil
 }
 
@@ -108,57 +101,45 @@ func (l *listing) readUploads(ctx context.Context, s Server) error {
 		query.Set("key-marker", l.keyMarker)
 		query.Set("upload-id-marker", l.uploadMarker)
 	}
-	var page struct {
-		Uploads    []upload `xml:"Upload"`
-		Encoding   string   `xml:"EncodingType"`
-		More       bool     `xml:"IsTruncated"`
-		NextKey    string   `xml:"NextKeyMarker"`
-		NextUpload string   `xml:"NextUploadIdMarker"`
-	}
+	var page s3list.Page
 	if err := s.Get(ctx, l.bucket, "", query, &page); err != nil {
 		return fmt.Errorf("list multipart uploads: %w", err)
 	}
-	for i := range page.Uploads {
-		page.Uploads[i].Key = DecodeKey(page.Uploads[i].Key, page.Encoding)
+	next := s3list.Entry{Key: page.NextKeyMarker, UploadID: page.NextUploadID}
+	if next.Key == "" && len(page.Upload) > 0 {
+		next = page.Upload[len(page.Upload)-1]
 	}
-	next := upload{DecodeKey(page.NextKey, page.Encoding), page.NextUpload}
-	if next.Key == "" && len(page.Uploads) > 0 {
-		next = page.Uploads[len(page.Uploads)-1]
-	}
-	if !page.More {
-		next = upload{}
-	} else if next.Key == "" || next == (upload{l.keyMarker, l.uploadMarker}) {
+	if !page.IsTruncated {
+		next = s3list.Entry{}
+	} else if next.Key == "" || next.Key == l.keyMarker && next.UploadID == l.uploadMarker {
 		return errors.New("list multipart uploads: the S3 server truncated the listing without a new marker")
 	}
-	l.keyMarker, l.uploadMarker = next.Key, next.ID
-	l.continueWith(page.Uploads)
+	l.keyMarker, l.uploadMarker = next.Key, next.UploadID
+	l.continueWith(page.Upload)
 	return nil
 }
 
 // readParts ignores only an upload that was completed or aborted since it was listed. Ignoring other errors would underreport
 // usage, and so free quota that is in use.
 func (l *listing) readParts(ctx context.Context, s Server) error {
-	query := url.Values{"uploadId": {l.uploads[0].ID}, "max-parts": {"1000"}}
+	query := url.Values{"uploadId": {l.uploads[0].UploadID}, "max-parts": {"1000"}}
 	if l.partMarker > 0 {
 		query.Set("part-number-marker", strconv.FormatUint(l.partMarker, 10))
 	}
-	var page struct {
-		Parts []struct{ PartNumber, Size uint64 } `xml:"Part"`
-		More  bool                                `xml:"IsTruncated"`
-	}
+	var page s3list.Page
 	if err := s.Get(ctx, l.bucket, l.uploads[0].Key, query, &page); err != nil && !errors.Is(err, ErrNotFound) {
-		return fmt.Errorf("list the parts of upload %s: %w", l.uploads[0].ID, err)
+		return fmt.Errorf("list the parts of upload %s: %w", l.uploads[0].UploadID, err)
 	}
 	last, bytes := l.partMarker, uint64(0)
-	for _, p := range page.Parts {
+	for _, p := range page.Part {
 		bytes += p.Size
 		last = max(last, p.PartNumber)
 	}
-	if page.More && last == l.partMarker {
-		return fmt.Errorf("list the parts of upload %s: the S3 server truncated the listing without a new part", l.uploads[0].ID)
+	if page.IsTruncated && last == l.partMarker {
+		return fmt.Errorf("list the parts of upload %s: the S3 server truncated the listing without a new part", l.uploads[0].UploadID)
 	}
 	l.size.Bytes += bytes
-	if page.More {
+	if page.IsTruncated {
 		l.partMarker = last
 	} else {
 		l.continueWith(l.uploads[1:])
@@ -167,7 +148,7 @@ func (l *listing) readParts(ctx context.Context, s Server) error {
 }
 
 // continueWith selects the next stage, given the uploads of the current page that are left.
-func (l *listing) continueWith(uploads []upload) {
+func (l *listing) continueWith(uploads []s3list.Entry) {
 	l.uploads, l.partMarker = uploads, 0
 	switch {
 	case len(uploads) > 0:
@@ -177,13 +158,4 @@ func (l *listing) continueWith(uploads []upload) {
 	default:
 		l.stage = complete
 	}
-}
-
-// DecodeKey decodes a key from a listing with the given EncodingType. URL encoding is requested because XML cannot represent some
-// characters, but not every server honors that.
-func DecodeKey(key, encoding string) string {
-	if text, err := url.QueryUnescape(key); err == nil && encoding == "url" {
-		return text
-	}
-	return key
 }

@@ -152,7 +152,7 @@ func FuzzResponses(f *testing.F) {
 		f.Add([]byte(document))
 	}
 	f.Fuzz(func(t *testing.T, text []byte) {
-		objects, _, _ := parseListing(text)
+		objects, _, _ := parseListing(text, "")
 		for _, o := range objects {
 			if o.key == "" {
 				t.Error("an object without a key")

@@ -1,15 +1,16 @@
 package move
 
 import (
+	"bytes"
 	"context"
-	"encoding/xml"
 	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
 	"slices"
 	"strings"
-	"time"
+
+	"github.com/doorward/doorward/gateway/s3list"
 )
 
 // listing reads the objects of a bucket, and holds one page at a time.
@@ -58,8 +59,8 @@ func (l *listing) readPage(ctx context.Context) error {
 	if r.Status != http.StatusOK {
 		return l.bucket.describeFailure(purpose, r)
 	}
-	page, token, err := parseListing(r.Body)
-	if err == nil && !l.isNext(page, token) {
+	page, token, err := parseListing(r.Body, l.token)
+	if err == nil && !l.isNext(page) {
 		err = errors.New("the S3 server repeats a page, or does not sort its keys")
 	}
 	if err != nil {
@@ -70,8 +71,8 @@ func (l *listing) readPage(ctx context.Context) error {
 }
 
 // isNext reports whether a page continues the listing.
-func (l *listing) isNext(page []object, token string) bool {
-	if token != "" && token == l.token || slices.ContainsFunc(page, func(o object) bool { return o.key == l.last }) {
+func (l *listing) isNext(page []object) bool {
+	if slices.ContainsFunc(page, func(o object) bool { return o.key == l.last }) {
 		return false
 	}
 	return len(page) == 0 || canFollow(page[0].key, l.last)
@@ -82,37 +83,18 @@ func canFollow(key, previous string) bool {
 	return key > previous || strings.ReplaceAll(key, "/", "\x00") > strings.ReplaceAll(previous, "/", "\x00")
 }
 
-// parseListing returns the objects of a page, and the token of the next page or "".
-func parseListing(document []byte) (objects []object, token string, err error) {
-	var page struct {
-		XMLName  xml.Name `xml:"ListBucketResult"`
-		Contents []struct {
-			Key, ETag    string
-			Size         int64
-			LastModified time.Time
-		}
-		EncodingType          string
-		IsTruncated           bool
-		NextContinuationToken string
-	}
-	if err := xml.Unmarshal(document, &page); err != nil {
+// parseListing returns the objects of the page with a token, and the token of the next page or "".
+func parseListing(document []byte, token string) (objects []object, next string, err error) {
+	page, next, err := s3list.ReadObjects(bytes.NewReader(document), token)
+	if err != nil {
 		return nil, "", err
 	}
-	objects = make([]object, len(page.Contents))
-	for n, o := range page.Contents {
-		if page.EncodingType == "url" {
-			o.Key, err = url.QueryUnescape(o.Key)
+	for _, o := range page.Contents {
+		modified, err := o.Modified()
+		if page.HasInvalidKey || o.Key == "" || err != nil && o.LastModified != "" {
+			return nil, "", errors.New("the listing has an invalid key or time")
 		}
-		if err != nil || o.Key == "" {
-			return nil, "", errors.New("the listing has an invalid key")
-		}
-		objects[n] = object{key: o.Key, size: o.Size, etag: normalizeETag(o.ETag), modified: o.LastModified}
+		objects = append(objects, object{key: o.Key, size: int64(o.Size), etag: normalizeETag(o.ETag), modified: modified})
 	}
-	if !page.IsTruncated {
-		return objects, "", nil
-	}
-	if page.NextContinuationToken == "" {
-		return nil, "", errors.New("the S3 server truncated the listing without a continuation token")
-	}
-	return objects, page.NextContinuationToken, nil
+	return objects, next, nil
 }

@@ -1,8 +1,8 @@
 package move
 
 import (
+	"bytes"
 	"context"
-	"encoding/xml"
 	"fmt"
 	"html"
 	"net/http"
@@ -11,6 +11,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/s3list"
 )
 
 // Prepare creates the target with the source's settings, except for the rules that lock or expire objects. With result.Rules, it
@@ -142,13 +143,9 @@ func (b *Bucket) hasObjects(ctx context.Context) (bool, error) {
 	if err != nil || r.Status == http.StatusNotImplemented {
 		return false, err
 	}
-	var page struct {
-		XMLName               xml.Name `xml:"ListVersionsResult"`
-		Version, DeleteMarker []struct{}
-		IsTruncated           bool
-	}
-	if r.Status != http.StatusOK || xml.Unmarshal(r.Body, &page) != nil {
+	var page s3list.Page
+	if r.Status != http.StatusOK || s3list.Decode(bytes.NewReader(r.Body), &page) != nil || page.XMLName.Local != "ListVersionsResult" {
 		return false, b.describeFailure(purpose, r)
 	}
-	return len(page.Version)+len(page.DeleteMarker) > 0 || page.IsTruncated, nil
+	return page.HasObjects() || page.IsTruncated, nil
 }

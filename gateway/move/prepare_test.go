@@ -91,3 +91,24 @@ func TestPreparationReplacesNothing(t *testing.T) {
 		t.Errorf("a bucket with rules: %s, %v", got, target.settings)
 	}
 }
+
+func TestATargetThatMayHaveOldVersionsIsRejected(t *testing.T) {
+	for document, want := range map[string]string{
+		"<ListVersionsResult><Version><Key>a</Key></Version></ListVersionsResult>":           "old versions",
+		"<ListVersionsResult><DeleteMarker><Key>a</Key></DeleteMarker></ListVersionsResult>": "old versions",
+		"<ListVersionsResult><IsTruncated>true</IsTruncated></ListVersionsResult>":           "old versions",
+		"<ListBucketResult/>": "list the versions",
+		"<Error/>":            "list the versions",
+	} {
+		target := newServer(fill(0, 0))
+		target.intercept = func(_ int, r Request) (*confine.Response, error) {
+			if r.Query.Has("versions") {
+				return new(respond(200, document)), nil
+			}
+			return nil, nil
+		}
+		if got := prepare(t, target, false); !strings.Contains(got, want) || len(target.settings) > 0 {
+			t.Errorf("%s: got %s and the settings %v, want %q and none", document, got, target.settings, want)
+		}
+	}
+}

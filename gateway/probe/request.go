@@ -17,6 +17,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/s3list"
 )
 
 // The contents of an object before and after a write, and the key of the source of copies, which has the new content.
@@ -141,20 +142,15 @@ func (r *run) hasContent(key, content string) (bool, error) {
 	return string(got.body) == content, err
 }
 
-type version struct {
-	Key       string
-	VersionID string `xml:"VersionId"`
-}
-
 // listVersions returns the versions and delete markers of the keys that the probe wrote, which have that prefix.
-func (r *run) listVersions(prefix string) ([]version, error) {
+func (r *run) listVersions(prefix string) ([]s3list.Entry, error) {
 	got, err := succeeded(r.call(request{method: http.MethodGet, query: url.Values{"versions": {""}, "prefix": {prefix}}}))
 	if err != nil {
 		return nil, err
 	}
-	var list struct{ Version, DeleteMarker []version }
-	err = xml.Unmarshal(got.body, &list)
-	return slices.DeleteFunc(append(list.Version, list.DeleteMarker...), func(v version) bool { return !slices.Contains(r.keys, v.Key) }), err
+	var list s3list.Page
+	err = s3list.Decode(bytes.NewReader(got.body), &list)
+	return slices.DeleteFunc(append(list.Version, list.DeleteMarker...), func(v s3list.Entry) bool { return !slices.Contains(r.keys, v.Key) }), err
 }
 
 // write stores the new content under a key or deletes the key, with additional headers.

@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/s3list"
 )
 
 // test measures one behavior. An error makes its finding [Unclear].
@@ -285,11 +286,12 @@ func (r *run) testVersioning() (Finding, error) {
 	if err != nil {
 		return Unclear, err
 	}
-	newer := version{key, stored.header.Get("X-Amz-Version-Id")}
-	if listed, err := r.listVersions(key); newer.VersionID == "" || !slices.Contains(listed, newer) {
+	newer := stored.header.Get("X-Amz-Version-Id")
+	isNewer := func(v s3list.Entry) bool { return v.Key == key && v.VersionID == newer }
+	if listed, err := r.listVersions(key); newer == "" || !slices.ContainsFunc(listed, isNewer) {
 		return No, err
 	}
-	if _, err := succeeded(r.call(request{method: http.MethodDelete, key: key, query: url.Values{"versionId": {newer.VersionID}}})); err != nil {
+	if _, err := succeeded(r.call(request{method: http.MethodDelete, key: key, query: url.Values{"versionId": {newer}}})); err != nil {
 		return Unclear, err
 	}
 	isRestored, err := r.hasContent(key, oldContent)
