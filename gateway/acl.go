@@ -38,14 +38,14 @@ const (
 var grantFields = [...]string{grantRead, "X-Amz-Grant-Write", "X-Amz-Grant-Read-Acp", "X-Amz-Grant-Write-Acp", "X-Amz-Grant-Full-Control"}
 
 // setsACL reports whether the request sets only an ACL.
-func (x *exchange) setsACL() bool {
-	return x.operation == s3.OpPutObjectAcl || x.operation == s3.OpPutBucketAcl
+func setsACL(op s3.Operation) bool {
+	return op == s3.OpPutObjectAcl || op == s3.OpPutBucketAcl
 }
 
 // checkACL rejects an ACL that would widen access.
 func (x *exchange) checkACL() error {
 	x.acl = x.reachOfFields()
-	if err := x.checkReach(x.acl); err != nil || !x.setsACL() || x.in.ContentLength == 0 {
+	if err := x.checkReach(x.acl); err != nil || !setsACL(x.operation) || x.in.ContentLength == 0 {
 		return err
 	}
 	document, err := x.readDocument()

@@ -23,7 +23,7 @@ const foreignOwner = "bucket-owner"
 
 // isACLCall reports whether the request reads or sets an ACL, and does nothing else.
 func (x *exchange) isACLCall() bool {
-	return x.setsACL() || x.operation == s3.OpGetObjectAcl || x.operation == s3.OpGetBucketAcl
+	return setsACL(x.operation) || x.operation == s3.OpGetObjectAcl || x.operation == s3.OpGetBucketAcl
 }
 
 // hidesObject reports whether the response must be the same whether or not the object exists.
@@ -44,7 +44,7 @@ func (x *exchange) checkNames() error {
 // serveACLCall serves a request for which [exchange.isACLCall] holds.
 func (x *exchange) serveACLCall() error {
 	isOperator := x.decision.Principal != "" && x.decision.Account == iam.FirstAccount
-	isForeignRead := !x.setsACL() && !isOperator // the server's response would name the gateway's user
+	isForeignRead := !setsACL(x.operation) && !isOperator // the server's response would name the gateway's user
 	switch {
 	case !x.server.Routes(x.operation), x.acl != ownerReach, x.isAbsent, isForeignRead:
 		return x.emulateACLCall()
@@ -59,7 +59,7 @@ func (x *exchange) emulateACLCall() error {
 	if err := x.checkTargetExists(); err != nil {
 		return err
 	}
-	if x.setsACL() {
+	if setsACL(x.operation) {
 		return x.writeXML(nil)
 	}
 	owner := foreignOwner

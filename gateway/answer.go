@@ -160,7 +160,7 @@ func (x *exchange) mapBackendError(err error) error {
 		return context.Canceled // the client has disconnected
 	}
 	if errors.Is(err, errUnrouted) {
-		return x.describeUnrouted()
+		return describeUnrouted(x.decision.Placement.Backend)
 	}
 	x.outcomeUnknown = x.body == nil || x.body.whole.Load()
 	reason := err.Error()

@@ -28,7 +28,7 @@ const (
 // it supports them, and otherwise by the gateway, before it sends the last byte.
 func (x *exchange) attachBody(out *http.Request) (err error) {
 	delete(out.Header, "X-Amz-Sdk-Checksum-Algorithm") // only the client's SDK uses it
-	if !x.setsACL() {
+	if !setsACL(x.operation) {
 		dropACL(out.Header)
 	}
 	if x.document == nil && x.hasDocumentBody() {
@@ -52,7 +52,7 @@ func (x *exchange) attachBody(out *http.Request) (err error) {
 		x.frame(out, x.unframed, names)
 		return nil
 	}
-	payload := x.declaredPayloadHash()
+	payload := declaredPayloadHash(x.in)
 	x.addVerification(out, payload)
 	if out.ContentLength == 0 {
 		if x.verifier != nil { // the checksums of an empty body are verified too

@@ -35,7 +35,7 @@ func (x *exchange) readDocument() (document []byte, err error) {
 	if err != nil {
 		return nil, err
 	}
-	if document, err = io.ReadAll(&checksumReader{from: body, sums: payloadSum(x.declaredPayloadHash())}); err != nil { // verified here: the S3 server never receives the client's hash
+	if document, err = io.ReadAll(&checksumReader{from: body, sums: payloadSum(declaredPayloadHash(x.in))}); err != nil { // verified here: the S3 server never receives the client's hash
 		return nil, err
 	}
 	x.document = document
@@ -43,10 +43,10 @@ func (x *exchange) readDocument() (document []byte, err error) {
 }
 
 // declaredPayloadHash returns the SHA-256 that the client declares for its body, or [sigv4.UnsignedPayload]. A presigned URL can declare it in the query.
-func (x *exchange) declaredPayloadHash() string {
-	said := x.in.Header.Get(contentSum)
-	if x.in.Header["Authorization"] == nil && x.in.Method != http.MethodGet && x.in.Method != http.MethodHead {
-		for name, values := range x.in.URL.Query() {
+func declaredPayloadHash(r *http.Request) string {
+	said := r.Header.Get(contentSum)
+	if r.Header["Authorization"] == nil && r.Method != http.MethodGet && r.Method != http.MethodHead {
+		for name, values := range r.URL.Query() {
 			if strings.EqualFold(name, contentSum) && len(values[0]) == 2*sha256.Size {
 				said = values[0]
 			}
@@ -63,7 +63,7 @@ func (x *exchange) declaredPayloadHash() string {
 // signs the client's payload hash again.
 func (x *exchange) decodeBody() (body io.ReadCloser, length int64, err error) {
 	if !strings.HasPrefix(x.in.Header.Get("X-Amz-Content-Sha256"), "STREAMING-") {
-		return x.in.Body, x.in.ContentLength, x.checkUndeclaredFraming()
+		return x.in.Body, x.in.ContentLength, checkUndeclaredFraming(x.in)
 	}
 	claim, err := streaming.Parse(&x.signedRequest, iam.At(time.Now()))
 	if err != nil {
@@ -90,9 +90,9 @@ var errFraming = newS3Error(sigv4.InvalidArgument, http.StatusBadRequest,
 
 // checkUndeclaredFraming rejects undeclared framing, which would be stored as object content. SDKs send it when configured to leave
 // the payload unsigned. A body is unframed if it has no trailer and its decoded length is absent or equals Content-Length.
-func (x *exchange) checkUndeclaredFraming() error {
-	decoded := x.in.Header.Get("X-Amz-Decoded-Content-Length")
-	if x.in.Header.Get("X-Amz-Trailer") != "" || decoded != "" && decoded != strconv.FormatInt(x.in.ContentLength, 10) {
+func checkUndeclaredFraming(r *http.Request) error {
+	decoded := r.Header.Get("X-Amz-Decoded-Content-Length")
+	if r.Header.Get("X-Amz-Trailer") != "" || decoded != "" && decoded != strconv.FormatInt(r.ContentLength, 10) {
 		return errFraming
 	}
 	return nil

@@ -31,7 +31,7 @@ func (x *exchange) rewriteLocation() {
 	if x.in.Method != http.MethodPost || !x.guard.IsPart() || r.StatusCode != http.StatusOK {
 		return
 	}
-	r.Body = newCompletionBody(r.Body, x.origin()+x.in.URL.EscapedPath())
+	r.Body = newCompletionBody(r.Body, originOf(x.in)+x.in.URL.EscapedPath())
 	r.ContentLength = -1
 	delete(r.Header, "Content-Length")
 }

@@ -63,7 +63,7 @@ func (x *exchange) uploadForm() error {
 		return !formRequestHeaders[name] && !strings.HasPrefix(name, "X-Amz-")
 	})
 	dropChecksums(header) // they cover the form, not the file
-	if err := x.copyFormFields(header); err != nil {
+	if err := copyFormFields(x.form, header); err != nil {
 		return err
 	}
 	length, err := io.Copy(file, &checksumReader{from: content, sums: headerChecksums(header)})
@@ -101,8 +101,8 @@ var formRequestHeaders = map[string]bool{
 }
 
 // copyFormFields converts the form's fields to headers.
-func (x *exchange) copyFormFields(header http.Header) error {
-	for _, f := range x.form.Fields() {
+func copyFormFields(form *sigv4.Form, header http.Header) error {
+	for _, f := range form.Fields() {
 		switch name := http.CanonicalHeaderKey(f.Name); {
 		case f.Name == "tagging":
 			tags, err := taggingHeader(f.Value)
@@ -150,15 +150,15 @@ func (x *exchange) objectURL() string {
 	if strings.Trim(x.in.URL.Path, "/") == "" { // a virtual-hosted-style request
 		object = string(sigv4.AppendEscaped([]byte("/"), x.decision.Key, true))
 	}
-	return x.origin() + object
+	return originOf(x.in) + object
 }
 
-// origin returns the gateway's URL as the client addresses it.
-func (x *exchange) origin() string {
-	if x.in.TLS != nil {
-		return "https://" + x.in.Host
+// originOf returns the gateway's URL as the client addresses it.
+func originOf(r *http.Request) string {
+	if r.TLS != nil {
+		return "https://" + r.Host
 	}
-	return "http://" + x.in.Host
+	return "http://" + r.Host
 }
 
 // writeFormResponse responds with the status or redirect that the form requests.

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"net/http"
 	"strconv"
 	"strings"
 	"time"
@@ -32,7 +33,7 @@ func (x *exchange) refundQuota() {
 	}
 	s := protocol.Stored{Bucket: x.decision.Bucket, Failed: true, Bytes: x.copied, Age: uint32(time.Since(x.began).Milliseconds())}
 	if x.operation.Has(s3.StoresBody) {
-		s.Bytes = x.declaredSize()
+		s.Bytes = declaredSize(x.in)
 	}
 	if x.operation.Has(s3.StoresObject) {
 		s.Objects = 1
@@ -41,10 +42,10 @@ func (x *exchange) refundQuota() {
 }
 
 // declaredSize returns the content length that an upload declares.
-func (x *exchange) declaredSize() uint64 {
-	if strings.HasPrefix(x.in.Header.Get(contentSum), "STREAMING-") {
-		size, _ := strconv.ParseUint(x.in.Header.Get("X-Amz-Decoded-Content-Length"), 10, 63)
+func declaredSize(r *http.Request) uint64 {
+	if strings.HasPrefix(r.Header.Get(contentSum), "STREAMING-") {
+		size, _ := strconv.ParseUint(r.Header.Get("X-Amz-Decoded-Content-Length"), 10, 63)
 		return size
 	}
-	return uint64(max(0, x.in.ContentLength))
+	return uint64(max(0, r.ContentLength))
 }

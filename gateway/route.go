@@ -78,8 +78,7 @@ func (r *router) route(d *sidecar.Decision) *backendServer {
 }
 
 // describeUnrouted returns the client's error for [errUnrouted].
-func (x *exchange) describeUnrouted() error {
-	name := x.decision.Placement.Backend
+func describeUnrouted(name string) error {
 	if name == "" {
 		return confine.ErrNoSuchBucket
 	}
