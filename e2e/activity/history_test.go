@@ -93,7 +93,7 @@ func newHistory(t *testing.T, seed uint64) *history {
 		t.Fatal(err)
 	}
 	h.start("http://"+h.direct+"/healthz", []string{"ROOT_ACCESS_KEY=backend", "ROOT_SECRET_KEY=backend-secret"}, "versitygw",
-		"--quiet", "--health", "/healthz", "--port", h.direct, "--iam-standalone-endpoint", h.path("store/versitygw.sock"), "posix", "--sidecar", t.TempDir(), h.path("direct"))
+		"--quiet", "--health", "/healthz", "--port", h.direct, "--iam-standalone-endpoint", h.path("data/versitygw.sock"), "posix", "--sidecar", t.TempDir(), h.path("direct"))
 	h.launchGateway()
 	for _, host := range []string{h.gateway, h.direct} {
 		for _, target := range []string{"", "/open/a", "/tls/a"} {

@@ -1,7 +1,6 @@
 package activity
 
 import (
-	"encoding/json"
 	"errors"
 	"net/http"
 	"os"
@@ -42,14 +41,7 @@ func newSite(t testing.TB, store string) *site {
 	s.api, s.backend = "http://"+at[0], "http://"+at[2]
 	s.server = s.start(s.backend+"/healthz", []string{"ROOT_ACCESS_KEY=backend", "ROOT_SECRET_KEY=backend-secret"}, "versitygw",
 		"--quiet", "--health", "/healthz", "--port", at[2], "posix", "--sidecar", s.path("metadata"), s.path("objects"))
-	p := s.start(s.api+"/readyz", nil, store, "dev", "--data", s.path("store"), "--listen", at[0], "--http", at[1], "--ready-file", s.path("ready"))
-	var ready struct{ AccessKeyID, SecretAccessKey string }
-	if err := p.Until(t.Context(), func() error {
-		text, _ := os.ReadFile(s.path("ready"))
-		return json.Unmarshal(text, &ready)
-	}); err != nil {
-		t.Fatal(err)
-	}
+	ready := process.StartDevFor(t, program(store), s.dir, "--listen", at[0], "--http", at[1])
 	s.root = clients.Credential{AccessKey: ready.AccessKeyID, Secret: ready.SecretAccessKey}
 	return s
 }
@@ -84,7 +76,7 @@ func (s *site) startGateway(name, address string, flags ...string) *process.Proc
 	s.Helper()
 	health := must(freeport.Address())
 	return s.start("http://"+health+"/readyz", nil, "doorward", append([]string{"gateway", "--name", name, "--listen", address, "--http", health,
-		"--backend", s.backend, "--backend-key-file", s.path("key"), "--store", s.api, "--sidecar-socket", s.path("store/sidecar.sock"), "--state", s.path(name)}, flags...)...)
+		"--backend", s.backend, "--backend-key-file", s.path("key"), "--store", s.api, "--sidecar-socket", s.path("data/sidecar.sock"), "--state", s.path(name)}, flags...)...)
 }
 
 func (s *site) ok(o clients.Outcome) string {

@@ -2,7 +2,6 @@ package clients_test
 
 import (
 	"crypto/rand"
-	"encoding/json"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -13,8 +12,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
+	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/e2e/clients"
-	"github.com/doorward/doorward/internal/wait"
 )
 
 // startDevGateway starts Doorward in dev mode in front of an S3 server.
@@ -22,20 +21,11 @@ func startDevGateway(t *testing.T) (site clients.Site, root clients.Credential) 
 	t.Helper()
 	key := clients.Credential{AccessKey: "backend", Secret: rand.Text()}
 	dir := t.TempDir()
-	keyFile, ready, address := filepath.Join(dir, "backend.key"), filepath.Join(dir, "ready.json"), freeAddress(t)
+	keyFile := filepath.Join(dir, "backend.key")
 	if err := os.WriteFile(keyFile, []byte(key.AccessKey+":"+key.Secret+"\n"), 0o600); err != nil {
 		t.Fatal(err)
 	}
-	run(t, inside.Doorward, []string{"dev", "--data", filepath.Join(dir, "data"), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-file", ready,
-		"--backend", startVersitygw(t, key), "--backend-key-file", keyFile, "--gateway", address}, dir, address)
-	var told struct{ Endpoint, Gateway, AccessKeyID, SecretAccessKey string }
-	wait.For(t, func() error {
-		text, err := os.ReadFile(ready)
-		if err != nil {
-			return err
-		}
-		return json.Unmarshal(text, &told)
-	})
+	told := process.StartDevFor(t, inside.Doorward, dir, "--backend", startVersitygw(t, key), "--backend-key-file", keyFile, "--gateway", freeAddress(t))
 	site = clients.Site{S3: told.Gateway, IAM: told.Endpoint, Dir: dir, Doorward: inside.Doorward}
 	return site, clients.Credential{AccessKey: told.AccessKeyID, Secret: told.SecretAccessKey}
 }

@@ -1,7 +1,6 @@
 package console
 
 import (
-	"encoding/json"
 	"fmt"
 	"net/http"
 	"os"
@@ -27,36 +26,15 @@ type store struct {
 	SecretAccessKey string
 }
 
-func start(t *testing.T, flags ...string) (s store) {
+func start(t *testing.T, flags ...string) store {
 	t.Helper()
 	t.Parallel() // with a store and a browser of its own
 	binary, err := filepath.Abs("../../bin/doorward")
 	if err != nil {
 		t.Fatal(err)
 	}
-	dir := t.TempDir()
-	ready := filepath.Join(dir, "ready.json")
-	p, err := process.Start(t.Context(), filepath.Join(dir, "log"), nil, binary, append([]string{"dev",
-		"--data", filepath.Join(dir, "data"), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-file", ready}, flags...)...)
-	if err != nil {
-		t.Fatalf("%v (make build makes it)", err)
-	}
-	t.Cleanup(func() {
-		p.Stop()
-		if t.Failed() {
-			t.Logf("the end of the store's log:\n%s", p.Tail())
-		}
-	})
-	if err := p.Until(t.Context(), func() error {
-		text, err := os.ReadFile(ready)
-		if err != nil {
-			return err
-		}
-		return json.Unmarshal(text, &s)
-	}); err != nil {
-		t.Fatal(err)
-	}
-	return s
+	dev := process.StartDevFor(t, binary, t.TempDir(), flags...)
+	return store{Endpoint: dev.Endpoint, HTTP: dev.HTTP, Gateway: dev.Gateway, AccessKeyID: dev.AccessKeyID, SecretAccessKey: dev.SecretAccessKey}
 }
 
 // file holds a text for a command.

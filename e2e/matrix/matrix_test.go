@@ -1,7 +1,6 @@
 package matrix
 
 import (
-	"bufio"
 	"bytes"
 	"context"
 	_ "embed"
@@ -18,6 +17,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
 	"github.com/aws/smithy-go"
+
+	"github.com/doorward/doorward/bench/process"
 )
 
 // store is a running store with two users: the root, and one who may do nothing.
@@ -29,23 +30,7 @@ type store struct {
 
 func start(t *testing.T) *store {
 	t.Helper()
-	dev := exec.Command("../../bin/doorward", "dev", "--listen", "127.0.0.1:0", "--output", "json", "--data", t.TempDir())
-	out, err := dev.StdoutPipe()
-	if err != nil {
-		t.Fatal(err)
-	}
-	if err := dev.Start(); err != nil {
-		t.Fatalf("%v (make test-e2e builds the binaries)", err)
-	}
-	t.Cleanup(func() { dev.Process.Kill(); dev.Wait() })
-	var ready struct{ Endpoint, AccessKeyID, SecretAccessKey string }
-	line, err := bufio.NewReader(out).ReadBytes('\n')
-	if err == nil {
-		err = json.Unmarshal(line, &ready)
-	}
-	if err != nil {
-		t.Fatalf("dev: %v", err)
-	}
+	ready := process.StartDevFor(t, "../../bin/doorward", t.TempDir())
 	s := &store{Endpoint: ready.Endpoint, Credentials: map[string][3]string{root: {ready.AccessKeyID, ready.SecretAccessKey}}, Saved: map[string]string{}}
 	set := exec.Command("../../bin/doorward", "--endpoint", s.Endpoint, "settings", "set", "groups_per_user=2", "attached_policies=2")
 	set.Env = append(os.Environ(), "AWS_ACCESS_KEY_ID="+ready.AccessKeyID, "AWS_SECRET_ACCESS_KEY="+ready.SecretAccessKey, "AWS_SESSION_TOKEN=")

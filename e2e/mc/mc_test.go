@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/e2e/mc/internal/freeport"
+	"github.com/doorward/doorward/e2e/mc/internal/process"
 	"github.com/doorward/doorward/e2e/mc/internal/wait"
 )
 
@@ -32,16 +33,10 @@ const limit = time.Minute
 type store struct{ Endpoint, Gateway, AccessKeyID, SecretAccessKey string }
 
 // startDoorward starts a store; with a backend, there is a gateway in front of that S3 server.
-func startDoorward(t *testing.T, backend ...string) (s store) {
+func startDoorward(t *testing.T, backend ...string) store {
 	t.Helper()
-	dir := t.TempDir()
-	file := filepath.Join(dir, "ready.json")
-	start(t, nil, doorwardProgram, append([]string{"dev", "--data", filepath.Join(dir, "store"), "--listen", "127.0.0.1:0", "--http", "127.0.0.1:0", "--ready-file", file}, backend...)...)
-	wait.Until(t, "doorward dev is ready", func() bool {
-		text, err := os.ReadFile(file)
-		return err == nil && json.Unmarshal(text, &s) == nil
-	})
-	return s
+	dev := process.StartDevFor(t, doorwardProgram, t.TempDir(), backend...)
+	return store{dev.Endpoint, dev.Gateway, dev.AccessKeyID, dev.SecretAccessKey}
 }
 
 // startS3 starts an S3 server with one access key, and returns the flags for a gateway in front of it.

@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"crypto/sha256"
 	"encoding/hex"
-	"encoding/json"
 	"io"
 	"net/http"
 	"os"
@@ -19,6 +18,7 @@ import (
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
 
 	"github.com/doorward/doorward/e2e/minio/internal/freeport"
+	"github.com/doorward/doorward/e2e/minio/internal/process"
 	"github.com/doorward/doorward/e2e/minio/internal/wait"
 )
 
@@ -85,13 +85,7 @@ func startMinIO(t *testing.T, root credential, env ...string) *server {
 func startDoorward(t *testing.T) *server {
 	t.Helper()
 	s := &server{dir: t.TempDir()}
-	file := filepath.Join(s.dir, "ready.json")
-	start(t, nil, doorwardProgram, "dev", "--data", filepath.Join(s.dir, "store"), "--listen", "127.0.0.1:0", "--http", freeAddress(t), "--ready-file", file)
-	var ready struct{ Endpoint, AccessKeyID, SecretAccessKey string }
-	wait.Until(t, "doorward dev is ready", func() bool {
-		text, err := os.ReadFile(file)
-		return err == nil && json.Unmarshal(text, &ready) == nil
-	})
+	ready := process.StartDevFor(t, doorwardProgram, s.dir)
 	s.url, s.root = ready.Endpoint, credential{id: ready.AccessKeyID, secret: ready.SecretAccessKey}
 	return s
 }

@@ -2,9 +2,6 @@ package stage
 
 import (
 	"context"
-	"errors"
-	"os"
-	"path/filepath"
 
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/internal/freeport"
@@ -32,22 +29,12 @@ func StartDev(ctx context.Context, config Config, flags ...string) (*BuiltIn, er
 	if err != nil {
 		return nil, err
 	}
-	file := filepath.Join(config.Dir, "ready.json")
-	if err := os.RemoveAll(file); err != nil {
+	ports := []string{"--listen", addresses[0], "--http", addresses[1], "--gateway", addresses[2]}
+	dev, err := process.StartDev(ctx, config.Doorward, config.Dir, append(ports, flags...)...)
+	if err != nil {
 		return nil, err
 	}
-	b := &BuiltIn{S3: "http://" + addresses[2], Data: filepath.Join(config.Dir, "data")}
-	args := []string{"dev", "--data", b.Data, "--ready-file", file,
-		"--listen", addresses[0], "--http", addresses[1], "--gateway", addresses[2]}
-	if b.process, err = process.Start(ctx, filepath.Join(config.Dir, "doorward.log"), nil, config.Doorward, append(args, flags...)...); err != nil {
-		return nil, err
-	}
-	var r ready
-	if err := b.process.Until(ctx, func() error { return readJSON(file, &r) }); err != nil {
-		return nil, errors.Join(err, b.Close())
-	}
-	b.Endpoint, b.AccessKey, b.SecretKey = r.Endpoint, r.AccessKeyID, r.SecretAccessKey
-	return b, nil
+	return &BuiltIn{Endpoint: dev.Endpoint, S3: "http://" + addresses[2], Data: dev.Data, AccessKey: dev.AccessKeyID, SecretKey: dev.SecretAccessKey, process: dev.Process}, nil
 }
 
 // Close stops the identity store, the gateway and the S3 server.

@@ -7,7 +7,6 @@ package stage
 import (
 	"context"
 	"crypto/rand"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -38,16 +37,9 @@ type Stage struct {
 	config   Config
 	api      string // host:port of the API
 	http     string // of the sidecar's HTTP doors, which nobody uses here
+	socket   string // of the sidecar, for versitygw
 	doorward *process.Process
 	server   *process.Process
-}
-
-// ready is what `doorward dev --ready-file` writes.
-type ready struct {
-	Endpoint        string `json:"endpoint"`
-	Socket          string `json:"socket"`
-	AccessKeyID     string `json:"accessKeyId"`
-	SecretAccessKey string `json:"secretAccessKey"`
 }
 
 // Start brings up both programs and waits until they answer. On error nothing is
@@ -69,7 +61,7 @@ func (s *Stage) start(ctx context.Context) (err error) {
 	if err := s.startDoorward(ctx); err != nil {
 		return fmt.Errorf("start doorward dev: %w", err)
 	}
-	if err := s.startGateway(ctx); err != nil {
+	if s.server, s.S3, err = startGateway(ctx, s.config, s.socket); err != nil {
 		return fmt.Errorf("start versitygw: %w", err)
 	}
 	return nil
@@ -87,34 +79,16 @@ func (s *Stage) Kill() error { return s.doorward.Kill() }
 func (s *Stage) Restart(ctx context.Context) error { return s.startDoorward(ctx) }
 
 func (s *Stage) startDoorward(ctx context.Context) error {
-	file := filepath.Join(s.Dir, "ready.json")
-	if err := os.Remove(file); err != nil && !errors.Is(err, os.ErrNotExist) {
-		return err
-	}
-	var err error
-	s.doorward, err = process.Start(ctx, filepath.Join(s.Dir, "doorward.log"), nil, s.config.Doorward, "dev",
-		"--data", filepath.Join(s.Dir, "doorward"), "--listen", s.api, "--http", s.http, "--ready-file", file, "--decision-log", s.Decisions)
+	dev, err := process.StartDev(ctx, s.config.Doorward, s.Dir, "--listen", s.api, "--http", s.http, "--decision-log", s.Decisions)
 	if err != nil {
 		return err
 	}
-	var r ready
-	if err := s.doorward.Until(ctx, func() error { return readJSON(file, &r) }); err != nil {
-		return err
-	}
-	s.Endpoint = r.Endpoint
-	if r.SecretAccessKey != "" {
-		s.AccessKey, s.SecretKey = r.AccessKeyID, r.SecretAccessKey
+	s.doorward = dev.Process
+	s.Endpoint, s.socket = dev.Endpoint, dev.Socket
+	if dev.SecretAccessKey != "" {
+		s.AccessKey, s.SecretKey = dev.AccessKeyID, dev.SecretAccessKey
 	}
 	return nil
-}
-
-func (s *Stage) startGateway(ctx context.Context) (err error) {
-	var r ready
-	if err := readJSON(filepath.Join(s.Dir, "ready.json"), &r); err != nil {
-		return err
-	}
-	s.server, s.S3, err = startGateway(ctx, s.config, r.Socket)
-	return err
 }
 
 // startGateway runs versitygw with an encryption key of its own that nobody uses, object
@@ -140,14 +114,6 @@ func startGateway(ctx context.Context, config Config, socket string) (*process.P
 	}
 	url := "http://" + address
 	return server, url, server.Until(ctx, func() error { return answers(ctx, url+"/healthz") })
-}
-
-func readJSON(file string, into any) error {
-	raw, err := os.ReadFile(file)
-	if err != nil {
-		return err
-	}
-	return json.Unmarshal(raw, into)
 }
 
 func answers(ctx context.Context, url string) error {

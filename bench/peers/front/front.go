@@ -7,7 +7,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/tls"
-	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
@@ -132,22 +131,18 @@ func (s *Site) startGateway(ctx context.Context, doorward, server, dir string) (
 	if err != nil {
 		return "", "", as, err
 	}
-	file := filepath.Join(dir, "ready.json")
 	key, err := writeBackendKey(dir)
 	if err != nil {
 		return "", "", as, err
 	}
-	var ready struct{ Endpoint, Gateway, AccessKeyID, SecretAccessKey string }
-	err = s.run(ctx, filepath.Join(dir, "doorward.log"), nil, func() error {
-		text, err := os.ReadFile(file)
-		if err != nil {
-			return err
-		}
-		return json.Unmarshal(text, &ready)
-	}, doorward, "dev", "--data", filepath.Join(dir, "store"), "--listen", addresses[0], "--http", addresses[1], "--ready-file", file,
-		"--backend", server, "--backend-key-file", key, "--gateway", addresses[2])
+	ready, err := process.StartDev(ctx, doorward, dir, "--data", filepath.Join(dir, "store"), // the S3 server has the directory data
+		"--listen", addresses[0], "--http", addresses[1], "--backend", server, "--backend-key-file", key, "--gateway", addresses[2])
+	if err != nil {
+		return "", "", as, err
+	}
+	s.parts = append(s.parts, ready.Process)
 	s.Store, s.Root = ready.Endpoint, sigv4.Credentials{AccessKeyID: iam.AccessKeyID(ready.AccessKeyID), Secret: ready.SecretAccessKey}
-	return ready.Gateway, addresses[1], s.Root, err
+	return ready.Gateway, addresses[1], s.Root, nil
 }
 
 // writeBackendKey writes the server's access key to a file in dir, and returns its path.

@@ -1,0 +1,1 @@
+../../../../bench/process/process.go

@@ -1,0 +1,1 @@
+../../../../bench/process/dev.go
