@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/sidecar/internal/sealedfile"
 )
 
@@ -80,7 +81,7 @@ func (l *refusals) restore(from *KeepConfig) error {
 	return nil
 }
 
-// save writes all buffered denials to a temporary file and renames it. ended means that no more will be recorded.
+// save writes all buffered denials. ended means that no more will be recorded.
 func (l *refusals) save(to *KeepConfig, ended bool) error {
 	l.mu.Lock()
 	about, all := denialFileHeader{Count: l.count}, make([]savedDenials, 0, len(l.shares))
@@ -92,15 +93,7 @@ func (l *refusals) save(to *KeepConfig, ended bool) error {
 	}
 	l.mu.Unlock()
 
-	file, err := os.OpenFile(to.Path+".new", os.O_CREATE|os.O_TRUNC|os.O_WRONLY, 0o600)
-	if err != nil {
-		return err
-	}
-	err = writeDenials(file, to.Key, about, all)
-	if err = errors.Join(err, file.Sync(), file.Close()); err != nil {
-		return errors.Join(err, os.Remove(file.Name()))
-	}
-	return os.Rename(file.Name(), to.Path)
+	return durable.WriteWith(to.Path, func(file *os.File) error { return writeDenials(file, to.Key, about, all) })
 }
 
 func writeDenials(file io.Writer, key sealedfile.Deriver, about denialFileHeader, all []savedDenials) error {

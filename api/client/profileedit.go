@@ -12,8 +12,8 @@ import (
 	"unicode"
 	"unicode/utf8"
 
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/platform"
-	"github.com/doorward/doorward/internal/textfile"
 )
 
 // ProcessProfile is a profile in the AWS config file that gets its credentials from a program.
@@ -145,7 +145,7 @@ func replaceOwnFile(name, text string) error {
 		if err := os.MkdirAll(filepath.Dir(name), 0o700); err != nil {
 			return err
 		}
-		return textfile.Replace(name, []byte(text), 0o600)
+		return durable.Replace(name, []byte(text), 0o600)
 	}
 	target, err := filepath.EvalSymlinks(name)
 	if err != nil {
@@ -163,5 +163,5 @@ func replaceOwnFile(name, text string) error {
 	case known && owner.UID != os.Getuid():
 		return errors.New("it belongs to another user")
 	}
-	return textfile.Replace(target, []byte(text), info.Mode().Perm())
+	return durable.Replace(target, []byte(text), info.Mode().Perm())
 }

@@ -7,6 +7,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // causes has the reason and the remedy of each cause of a suspension. {user} stands for the user's name in a shell.
@@ -55,7 +56,7 @@ func DescribeSuspension(u *iam.User) *v1.Suspension {
 		return nil
 	}
 	cause := u.SuspendedFor()
-	x := &v1.Suspension{Cause: string(cause), Reason: SuspensionReason(cause), Remedy: strings.ReplaceAll(causes[cause].remedy, "{user}", quoteName(u.Name))}
+	x := &v1.Suspension{Cause: string(cause), Reason: SuspensionReason(cause), Remedy: strings.ReplaceAll(causes[cause].remedy, "{user}", printable.ShellWord(u.Name))}
 	if cause == "" {
 		x.Cause = "unknown"
 	}
@@ -68,12 +69,4 @@ func DescribeSuspension(u *iam.User) *v1.Suspension {
 // SuspensionOfKey returns the suspension of the user who owns an access key or service account, or nil.
 func SuspensionOfKey(v *state.View, k *iam.AccessKey) *v1.Suspension {
 	return DescribeSuspension(ancestry.UserOf(v, k.Owner))
-}
-
-// quoteName quotes the name of an LDAP user for a POSIX shell. Only spaces and apostrophes are special in such a name.
-func quoteName(name string) string {
-	if !strings.ContainsAny(name, " '") {
-		return name
-	}
-	return "'" + strings.ReplaceAll(name, "'", `'\''`) + "'"
 }

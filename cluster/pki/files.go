@@ -115,10 +115,10 @@ func (f *Files) Keep(certificate, key, authorities []byte) error {
 	if err := os.MkdirAll(filepath.Dir(f.Key), 0o700); err != nil {
 		return fmt.Errorf("pki: %w", err)
 	}
-	if err := replaceFile(f.Authority, authorities); err != nil {
+	if err := durable.Replace(f.Authority, authorities, 0o600); err != nil {
 		return err
 	}
-	return replaceFile(f.Key, append(append([]byte(nil), certificate...), key...))
+	return durable.Replace(f.Key, append(append([]byte(nil), certificate...), key...), 0o600)
 }
 
 // KeepAuthorities replaces the authorities to trust, if they are others.
@@ -126,15 +126,7 @@ func (f *Files) KeepAuthorities(authorities []byte) error {
 	if text, err := os.ReadFile(f.Authority); err == nil && bytes.Equal(text, authorities) {
 		return nil
 	}
-	return replaceFile(f.Authority, authorities)
-}
-
-// replaceFile is durable.Write for callers that may write the same file at the same time.
-func replaceFile(path string, text []byte) error {
-	if err := textfile.Replace(path, text, 0o600); err != nil {
-		return fmt.Errorf("pki: %w", err)
-	}
-	return durable.SyncDir(filepath.Dir(path))
+	return durable.Replace(f.Authority, authorities, 0o600)
 }
 
 // Identity returns who the member is, and when its certificate was made and ends, as

@@ -84,3 +84,38 @@ func TestAFailedCreateCanBeRepeated(t *testing.T) {
 	}
 	wantOnly(t, path, "again")
 }
+
+func TestConcurrentReplacementsLeaveOneWholeFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	err := Publish(path, os.Rename, func(f *os.File) error {
+		return errors.Join(Content([]byte("slow"))(f), Replace(path, []byte("faster and longer"), 0o600))
+	})
+	if err != nil {
+		t.Fatal(err)
+	}
+	wantOnly(t, path, "slow")
+}
+
+func TestAFailedPublishKeepsTheOldFile(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	if err := Publish(path, os.Link, Content([]byte("old"))); err != nil {
+		t.Fatal(err)
+	}
+	if err := Publish(path, os.Link, Content([]byte("new"))); !errors.Is(err, fs.ErrExist) {
+		t.Errorf("a second link: got %v, want fs.ErrExist", err)
+	}
+	if err := Publish(path, os.Rename, func(*os.File) error { return syscall.ENOSPC }); !errors.Is(err, syscall.ENOSPC) {
+		t.Errorf("a full disk: got %v", err)
+	}
+	wantOnly(t, path, "old")
+}
+
+func TestReplaceSetsTheMode(t *testing.T) {
+	path := filepath.Join(t.TempDir(), "file")
+	if err := Replace(path, nil, 0o644); err != nil {
+		t.Fatal(err)
+	}
+	if info, err := os.Stat(path); err != nil || info.Mode() != 0o644 {
+		t.Errorf("the file is %v, %v; want mode 0644", info, err)
+	}
+}

@@ -3,9 +3,10 @@ package health
 import (
 	"errors"
 	"fmt"
-	"regexp"
 	"slices"
 	"strings"
+
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // Finding is a condition that holds now. The zero value means that none does.
@@ -49,16 +50,7 @@ func (f Finding) CommandLine() string {
 	if f.Arg == "" && strings.Contains(f.Command, "{arg}") {
 		return ""
 	}
-	return strings.ReplaceAll(f.Command, "{arg}", quote(f.Arg))
-}
-
-var plainWord = regexp.MustCompile(`^[\w@%+=:,./-]+$`)
-
-func quote(word string) string {
-	if plainWord.MatchString(word) {
-		return word
-	}
-	return "'" + strings.ReplaceAll(word, "'", `'\''`) + "'"
+	return strings.ReplaceAll(f.Command, "{arg}", printable.ShellWord(f.Arg))
 }
 
 // String returns the cause and the remedy in one line.

@@ -15,7 +15,7 @@ import (
 // The files of a log are its segments, named by their numbers, which follow one another.
 const (
 	suffix     = ".log"
-	unfinished = ".tmp" // behind the name of a segment that is being made
+	unfinished = ".tmp" // the suffix of a segment that durable.WriteWith has not completed
 )
 
 func (l *Log) path(number uint64) string {
@@ -133,19 +133,13 @@ var zeros [1 << 18]byte
 // the file, and the disk need not write where the file is. It gets its name when it is
 // durable.
 func (l *Log) create(number uint64, sectors int) error {
-	path := l.path(number)
-	f, err := os.OpenFile(path+unfinished, os.O_WRONLY|os.O_CREATE|os.O_TRUNC, 0o600)
-	if err != nil {
+	return durable.WriteWith(l.path(number), func(f *os.File) error {
+		_, err := f.Write(header(number, sectors))
+		for left := (sectors - 1) * sectorSize; left > 0 && err == nil; left -= len(zeros) {
+			_, err = f.Write(zeros[:min(left, len(zeros))])
+		}
 		return err
-	}
-	_, err = f.Write(header(number, sectors))
-	for left := (sectors - 1) * sectorSize; left > 0 && err == nil; left -= len(zeros) {
-		_, err = f.Write(zeros[:min(left, len(zeros))])
-	}
-	if err := errors.Join(err, f.Sync(), f.Close()); err != nil {
-		return errors.Join(err, os.Remove(path+unfinished))
-	}
-	return durable.Rename(path+unfinished, path)
+	})
 }
 
 // remove removes a segment. It is gone for good before the next one can be.

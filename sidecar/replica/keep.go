@@ -267,26 +267,26 @@ func (k *keeper) anew() (err error) {
 	// already.
 	k.begin, k.pending, k.reached = false, nil, 0
 	k.mu.Unlock()
-	f, err := os.CreateTemp(filepath.Dir(k.config.Path), filepath.Base(k.config.Path)+".new-*")
-	if err != nil {
+	if err := durable.Publish(k.config.Path, os.Rename, k.fill); err != nil {
 		return err
 	}
-	defer os.Remove(f.Name()) // fails once it is renamed
-	k.file, k.size = f, 0
-	if k.out, err = sealedfile.NewWriter(f, k.config.Key); err != nil {
+	return k.createSettled()
+}
+
+// fill writes the view to a new file, through a descriptor of its own that stays open for later changes.
+func (k *keeper) fill(draft *os.File) (err error) {
+	k.size = 0
+	if k.file, err = os.OpenFile(draft.Name(), os.O_RDWR, 0); err != nil {
+		return err
+	}
+	if k.out, err = sealedfile.NewWriter(k.file, k.config.Key); err != nil {
 		return err
 	}
 	if err := k.everything(); err != nil {
 		return err
 	}
-	if err := f.Sync(); err != nil {
-		return err
-	}
 	k.base, k.there, k.provedAt = k.size, true, time.Time{}
-	if err := durable.Rename(f.Name(), k.config.Path); err != nil {
-		return err
-	}
-	return k.createSettled()
+	return nil
 }
 
 // keptChunk is how many records or keys are in a frame of a file, and keptBytes about how

@@ -10,6 +10,7 @@ import (
 	"strings"
 
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/printable"
 	"github.com/doorward/doorward/internal/textfile"
 )
@@ -37,7 +38,7 @@ func (r Ready) write(name string) error {
 	if device, err := textfile.WriteDevice(name, text); device || err != nil {
 		return err
 	}
-	if err := textfile.Replace(name, text, 0o600); err != nil {
+	if err := durable.Replace(name, text, 0o600); err != nil {
 		return fmt.Errorf("write ready file: %w", err)
 	}
 	return nil

@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/probe"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/internal/textfile"
 )
@@ -112,10 +113,7 @@ func Probe(ctx context.Context, s *config.Gateway, created func(bucket string)) 
 	}
 	text, err := json.MarshalIndent(report, "", "  ")
 	if err == nil {
-		err = os.WriteFile(path+".new", append(text, '\n'), 0o644)
-	}
-	if err == nil {
-		err = os.Rename(path+".new", path)
+		err = durable.Replace(path, append(text, '\n'), 0o644)
 	}
 	return report, errors.Join(remains, err)
 }

@@ -11,6 +11,7 @@ import (
 	"slices"
 	"time"
 
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/filelock"
 	"github.com/doorward/doorward/internal/textfile"
 )
@@ -71,7 +72,7 @@ func (d Dir) Write(name string, s Saved) error {
 	if err != nil {
 		return err
 	}
-	return textfile.Replace(d.File(name), append(text, '\n'), 0o600)
+	return durable.Replace(d.File(name), append(text, '\n'), 0o600)
 }
 
 // Locked runs change while no other login or logout of this user changes files.

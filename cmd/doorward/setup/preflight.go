@@ -3,6 +3,7 @@ package setup
 import (
 	"cmp"
 	"context"
+	"crypto/rand"
 	"crypto/x509"
 	"errors"
 	"fmt"
@@ -129,8 +130,8 @@ func (r *run) checkBackend(ctx context.Context) error {
 	if err := checkReachable(ctx, r.gateway.Backend); err != nil {
 		return fmt.Errorf("the S3 server does not respond: %w", err)
 	}
-	key, err := file{content: r.backendKey, owner: serviceOwner}.writeDraft("/run")
-	if err != nil {
+	key := "/run/.setup-" + rand.Text()
+	if err := (file{path: key, content: r.backendKey, owner: serviceOwner}).write(); err != nil {
 		return err
 	}
 	defer os.Remove(key)

@@ -76,35 +76,17 @@ func lookupOwner(name string) (uid, gid int, err error) {
 // write stores a file completely or not at all. A secret replaces no file. Any other file keeps the owner and mode of
 // the file that it replaces.
 func (f file) write() error {
-	path := f.path
-	if target, err := filepath.EvalSymlinks(path); err == nil && f.owner == "" {
+	path, place := f.path, os.Rename
+	if f.owner != "" {
+		place = os.Link
+	} else if target, err := filepath.EvalSymlinks(path); err == nil {
 		path = target
 	}
-	draft, err := f.writeDraft(filepath.Dir(path))
-	if err != nil {
+	fill := func(draft *os.File) error { return errors.Join(durable.Content(f.content)(draft), f.setAccess(draft)) }
+	if err := durable.Publish(path, place, fill); err != nil {
 		return fmt.Errorf("write %s: %w", f.path, err)
 	}
-	defer os.Remove(draft)
-	if f.owner == "" {
-		return durable.Rename(draft, path)
-	}
-	if err := os.Link(draft, path); err != nil { // unlike a rename, it replaces nothing
-		return err
-	}
-	return durable.SyncDir(filepath.Dir(path))
-}
-
-// writeDraft writes the file under a new name in dir, and returns its path.
-func (f file) writeDraft(dir string) (string, error) {
-	draft, err := os.CreateTemp(dir, ".setup-*") // mode 0600
-	if err != nil {
-		return "", err
-	}
-	_, err = draft.Write(f.content)
-	if err = errors.Join(err, f.setAccess(draft), draft.Sync(), draft.Close()); err != nil {
-		return "", errors.Join(err, os.Remove(draft.Name()))
-	}
-	return draft.Name(), nil
+	return nil
 }
 
 func (f file) setAccess(draft *os.File) error {

@@ -16,7 +16,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cmd/doorward/server"
-	"github.com/doorward/doorward/internal/textfile"
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // startUnit starts a unit, or restarts it if its settings have changed. A new unit is enabled only after it has started.
@@ -152,7 +152,7 @@ func setToken(token string) error {
 	if len(text) == 0 {
 		return os.Remove(tokenFile)
 	}
-	return textfile.Replace(tokenFile, text, 0o600)
+	return durable.Replace(tokenFile, text, 0o600)
 }
 
 // A service has readyTimeout to become ready after it has started.
