@@ -23,7 +23,8 @@ var readWithoutGranting = map[string]string{
 }
 
 func TestFieldsThatDecisionsReadHaveAGrantingAspect(t *testing.T) {
-	reads := loadProgram(t).fieldsReadBy(slices.Concat(sidecarDeciders, nodeDeciders))
+	deciders := slices.Concat(sidecarDeciders, nodeDeciders)
+	reads := loadProgram(t, deciders...).fieldsReadBy(deciders)
 	suspects := map[string]bool{}
 	for slot := range reflect.TypeFor[iam.Change]().Fields() {
 		for _, d := range record.Declarations(slot.Type.Elem()) {

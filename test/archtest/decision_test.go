@@ -43,7 +43,7 @@ var readForOtherPurposes = map[string]string{
 
 // A declaration can be wrong. This test finds the fields that decisions read in the source.
 func TestFieldsThatDecisionsReadAreDeclaredSo(t *testing.T) {
-	program := loadProgram(t)
+	program := loadProgram(t, append(sidecarDeciders, nodeDeciders...)...)
 	inSidecars, inNodes := program.fieldsReadBy(sidecarDeciders), program.fieldsReadBy(nodeDeciders)
 	if inSidecars["User.Status"] == "" || inSidecars["User.Path"] == "" || inNodes["ServiceAccount.Label"] == "" {
 		t.Fatal("reads were not found, directly or through the methods of package iam")
@@ -77,10 +77,11 @@ type program struct {
 // function lists what a function refers to, each with a position.
 type function struct{ fields, calls map[string]string }
 
-func loadProgram(t *testing.T) *program {
+// loadProgram loads packages of the module and their dependencies.
+func loadProgram(t *testing.T, packages ...string) *program {
 	t.Helper()
 	list := exec.Command("go", "list", "-deps", "-export", "-f", `{{.ImportPath}}	{{.Export}}{{range .GoFiles}}	{{$.Dir}}/{{.}}{{end}}`)
-	for _, pkg := range append(sidecarDeciders, nodeDeciders...) {
+	for _, pkg := range packages {
 		list.Args = append(list.Args, module+"/"+pkg)
 	}
 	list.Stderr = os.Stderr
@@ -154,6 +155,10 @@ func (p *program) inspect(decl ast.Decl, info *types.Info) *function {
 		case *ast.Ident:
 			if callee, ok := info.Uses[n].(*types.Func); ok {
 				f.calls[callee.FullName()] = p.files.Position(n.Pos()).String()
+			}
+		case *ast.CallExpr:
+			if method := findCallWithoutAccount(n, info); method != nil {
+				f.calls[method.FullName()+withoutAccount] = p.files.Position(n.Pos()).String()
 			}
 		case *ast.SelectorExpr:
 			if s := info.Selections[n]; s != nil && s.Kind() == types.FieldVal {
