@@ -77,7 +77,10 @@ func TestStoreFollowsTheDocument(t *testing.T) {
 		if expected == nil {
 			expected = operation.Responses.Default()
 		}
-		checkJSON(t, "response to "+what, expected.Value.Content, text)
+		const binary = "application/octet-stream"
+		if expected.Value.Content.Get(binary) == nil || response.Header.Get("Content-Type") != binary {
+			checkJSON(t, "response to "+what, expected.Value.Content, text)
+		}
 		return response.StatusCode
 	}
 
