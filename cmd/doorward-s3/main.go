@@ -23,7 +23,6 @@ import (
 
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/durable"
-	"github.com/doorward/doorward/fileserver/private"
 	"github.com/doorward/doorward/fileserver/shared"
 	"github.com/doorward/doorward/internal/health/drift"
 )
@@ -92,7 +91,7 @@ func openBackend(o *options, log io.Writer) (fileserver.Backend, error) {
 	}
 	o.private.Disk = disk
 	o.private.Log = log
-	return private.Open(o.private)
+	return openPrivate(o, log)
 }
 
 // notifyReady reports to systemd that the checks have passed, so that a failed check fails `systemctl start`.

@@ -45,6 +45,14 @@ on s3-2 'test -z "$(ss -Hltun | grep -v " 127.0.0.1:")"
 	grep -zx 7d /proc/$(systemctl show -P MainPID doorward-objects)/cmdline
 	test "$(stat -c %a /etc/doorward/{admin.json,backend.key,backup.*} | sort -u)" = 600
 	test ! -e /etc/doorward/join.env
+	systemctl stop doorward-objects
+	mount -t tmpfs empty /var/lib/doorward-objects
+	if systemctl start doorward-objects; then exit 1; fi
+	systemctl stop doorward-objects
+	journalctl --sync
+	journalctl -u doorward-objects | grep "delete /var/lib/doorward-objects-host/has-buckets"
+	umount /var/lib/doorward-objects
+	systemctl start doorward-objects
 	doorward whoami | grep user/admin
 	sha256sum /etc/doorward/{admin.json,backend.key,backup.*} /var/lib/doorward/encryption.key >keys
 	rm /var/lib/doorward/root.json
