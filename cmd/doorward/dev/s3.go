@@ -54,7 +54,8 @@ func startS3(config Config) (*s3Server, error) {
 	if config.Shared {
 		transport, args = s.backend.UseSharedFiles(s.socket), append(config.serverOptions(), s.socket, config.Objects)
 	} else {
-		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return s.dial(ctx) }
+		dial := transport.DialContext // its connections retain a response that arrives during an upload
+		transport.DialContext = func(ctx context.Context, _, _ string) (net.Conn, error) { return dial(ctx, "unix", s.socket) }
 		s.backend.Backend, s.backend.Transport = &url.URL{Scheme: "http", Host: s3Program}, transport
 	}
 	s.Part = service.Start("S3 server", func(ctx context.Context) error {
