@@ -10,7 +10,6 @@ import (
 	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/internal/health"
 )
 
 // backendServer is an S3 server, with the gateway's key for it and all that the gateway has found out about it.
@@ -27,7 +26,7 @@ type backendServer struct {
 	creationTimes   creationTimes
 	existingBuckets confine.ExistingBuckets
 	undercounts     undercounts
-	reported        atomic.Pointer[[]health.Finding] // by the file server
+	reported        atomic.Pointer[fileServerReport] // by the file server
 	adminAPIs       *confine.AdminAPIs
 	ignoredAES256   atomic.Bool // a write that requested AES256 went to a server that ignores it
 }

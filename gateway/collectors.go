@@ -18,5 +18,27 @@ func (g *Gateway) Collectors() []prometheus.Collector {
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "doorward_gateway_access_log_dropped_events_total", Help: "Access log events dropped because the buffer was full. Denials over their limit do not count.",
 		}, func() float64 { return float64(g.accessLog.Dropped()) }),
+		diskCollector{g},
+	}
+}
+
+var diskBytes = describeMetric("object_disk_bytes", "Space on the disk of the built-in S3 server, by state: used or free. Absent while it is unknown.", "backend", "state")
+
+func describeMetric(name, help string, labels ...string) *prometheus.Desc {
+	return prometheus.NewDesc("doorward_gateway_"+name, help, labels, nil)
+}
+
+type diskCollector struct{ gateway *Gateway }
+
+// Describe implements [prometheus.Collector].
+func (diskCollector) Describe(to chan<- *prometheus.Desc) { to <- diskBytes }
+
+// Collect implements [prometheus.Collector].
+func (c diskCollector) Collect(to chan<- prometheus.Metric) {
+	for _, s := range c.gateway.all {
+		if space := s.lastReport().space; space != (diskSpace{}) {
+			to <- prometheus.MustNewConstMetric(diskBytes, prometheus.GaugeValue, float64(space.used), s.config.Name, "used")
+			to <- prometheus.MustNewConstMetric(diskBytes, prometheus.GaugeValue, float64(space.free), s.config.Name, "free")
+		}
 	}
 }

@@ -6,6 +6,7 @@ import (
 	"net/http"
 	"net/url"
 	"slices"
+	"strconv"
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
@@ -17,6 +18,7 @@ import (
 const (
 	healthHeader   = "X-Amz-Doorward-Health"
 	findingsHeader = "X-Doorward-Findings" // a query string: "checked", and CODE=CAUSE for each finding
+	spaceHeader    = "X-Doorward-Space"    // a query string: free=BYTES&used=BYTES
 )
 
 const (
@@ -27,6 +29,7 @@ const (
 	silentInterval = time.Hour
 )
 
+// fileServerConditions has the conditions by the codes that the file server sends.
 var fileServerConditions = map[string]*health.Condition{
 	health.DirectoryUnavailable.Code: health.DirectoryUnavailable,
 	health.DirectoriesUnserved.Code:  health.DirectoriesUnserved,
@@ -34,9 +37,23 @@ var fileServerConditions = map[string]*health.Condition{
 	health.PartsNotRemoved.Code:      health.PartsNotRemoved,
 	health.StateOnOtherMount.Code:    health.StateOnOtherMount,
 	health.BinaryReplaced.Code:       health.BinaryReplaced,
+
+	"disk_space_low": health.ObjectDiskLow,
+	"disk_full":      health.ObjectDiskFull,
+	"disk_failing":   health.ObjectDiskFailing,
 }
 
-// watchFileServer polls the health conditions of doorward-s3 until ctx is done. Its private mode is detected as versitygw.
+// fileServerReport is the result of a poll.
+type fileServerReport struct {
+	findings  []health.Finding
+	isBuiltIn bool
+	space     diskSpace
+}
+
+// diskSpace is in bytes. The zero value means that it is unknown.
+type diskSpace struct{ used, free uint64 }
+
+// watchFileServer polls the health conditions of doorward-s3 until ctx is done.
 func (s *backendServer) watchFileServer(ctx context.Context) {
 	for wait := time.Second; ; {
 		select {
@@ -45,11 +62,24 @@ func (s *backendServer) watchFileServer(ctx context.Context) {
 		case <-time.After(wait):
 		}
 		wait = findingsInterval
-		d := s.detected.Load()
-		if d != nil && (d.Product == compat.SharedFiles || d.Product == compat.Versitygw) && s.pollFindings(ctx) {
+		if !s.mayBeFileServer() {
+			s.reported.Store(nil)
+		} else if s.pollFindings(ctx) {
 			wait = silentInterval
 		}
 	}
+}
+
+// mayBeFileServer includes a server that is not detected yet, because the detection lists buckets, which hangs with the disk.
+// The private mode is detected as versitygw.
+func (s *backendServer) mayBeFileServer() bool {
+	product := s.config.Type
+	if d := s.detected.Load(); d != nil {
+		product = d.Product
+	} else if product == "" {
+		return true
+	}
+	return product == compat.SharedFiles || product == compat.Versitygw
 }
 
 // pollFindings retains the previous findings after an error, which the health check of the server reports.
@@ -59,10 +89,28 @@ func (s *backendServer) pollFindings(ctx context.Context) (isSilent bool) {
 	header := http.Header{contentSum: {sigv4.UnsignedPayload}, healthHeader: {"true"}}
 	response, err := s.readResponse(s.newBackendRequest(ctx, http.MethodGet, "", "", header, "max-buckets=1"), nil)
 	if err != nil {
+		previous := s.lastReport()
+		previous.space = diskSpace{}
+		s.reported.Store(&previous)
 		return false
 	}
-	s.reported.Store(new(parseFindings(response.Get(findingsHeader))))
-	return response.Get(findingsHeader) == "" && !s.config.sharedFiles
+	findings := response.Get(findingsHeader)
+	s.reported.Store(&fileServerReport{
+		findings:  parseFindings(findings),
+		isBuiltIn: findings != "" && !s.config.sharedFiles,
+		space:     parseSpace(response.Get(spaceHeader)),
+	})
+	return findings == "" && !s.config.sharedFiles
+}
+
+func parseSpace(report string) diskSpace {
+	values, _ := url.ParseQuery(report) // it has the valid pairs
+	used, usedErr := strconv.ParseUint(values.Get("used"), 10, 63)
+	free, freeErr := strconv.ParseUint(values.Get("free"), 10, 63)
+	if usedErr != nil || freeErr != nil {
+		return diskSpace{}
+	}
+	return diskSpace{used, free}
 }
 
 // parseFindings returns a condition of a later release as unrecognized.
@@ -78,9 +126,9 @@ func parseFindings(report string) (findings []health.Finding) {
 	return findings
 }
 
-func (s *backendServer) findReported() []health.Finding {
-	if findings := s.reported.Load(); findings != nil {
-		return *findings
+func (s *backendServer) lastReport() fileServerReport {
+	if report := s.reported.Load(); report != nil {
+		return *report
 	}
-	return nil
+	return fileServerReport{}
 }

@@ -77,7 +77,7 @@ func (b Backend) Probe(ctx context.Context) error {
 func (b Backend) Findings() []health.Finding {
 	g, s := b.gateway, b.server
 	all := health.FromError(s.unreachable.get(), health.ServerUnreachable)
-	if len(all) == 0 { // otherwise the cause is the same
+	if len(all) == 0 && !health.Has(s.lastReport().findings, health.ObjectDiskFailing) { // otherwise the cause is the same
 		all = health.FromError(s.unmeasured.get(), health.BucketNotMeasured)
 	}
 	all = append(all, s.findWarnings()...)
@@ -96,6 +96,13 @@ func (b Backend) Findings() []health.Finding {
 // DescribeBuckets adds the digest of the server's buckets, and its copies, to a report.
 func (b Backend) DescribeBuckets(s *iam.GatewayStatus) { b.server.inventory.describe(s, time.Now()) }
 
+// DescribeDisk adds the disk space of the built-in server to a report.
+func (b Backend) DescribeDisk(s *iam.GatewayStatus) {
+	report := b.server.lastReport()
+	s.IsBuiltIn = report.isBuiltIn
+	s.DiskUsed, s.DiskFree = report.space.used, report.space.free
+}
+
 func (s *backendServer) findWarnings() []health.Finding {
 	renewal, doubts := "", ""
 	if s.signer.renewal.get() != nil { // the error may quote what another program printed, so only the log has it
@@ -110,7 +117,7 @@ func (s *backendServer) findWarnings() []health.Finding {
 		health.EncryptionIgnored.When(s.encryptionWarning()),
 		health.UsageIncomplete.When(s.undercounts.warning()),
 		s.inventory.findUnserved(s.config.Name),
-		s.findReported(),
+		s.lastReport().findings,
 	)
 }
 

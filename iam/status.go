@@ -34,6 +34,11 @@ type GatewayStatus struct {
 
 	// Copies has buckets of this S3 server that another server served when the gateway last checked, separated by commas.
 	Copies string `since:"14"`
+
+	// IsBuiltIn is set for the built-in S3 server. DiskUsed and DiskFree are the bytes of its disk; both are zero if they are unknown.
+	IsBuiltIn bool   `since:"15"`
+	DiskUsed  uint64 `since:"15"`
+	DiskFree  uint64 `since:"15"`
 }
 
 // The limits of a [SidecarStatus]: the number of gateways, and the bytes of each text.

@@ -2,11 +2,14 @@ package status
 
 import (
 	"cmp"
+	"fmt"
 	"time"
 
 	"github.com/doorward/doorward/api/nodeapi"
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/health"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 const (
@@ -54,7 +57,14 @@ func (c *checker) checkGateway(s *nodeapi.Sidecar, g *iam.GatewayStatus) bool {
 		c.raise(health.GatewaySilent.New("no report for %v", silenceOf(*g)).Named(name))
 		return false
 	}
-	findings := c.nameCopies(health.Decode(g.Warning, health.Unrecognized), g)
+	var findings, ofServer []health.Finding
+	for _, f := range c.nameCopies(health.Decode(g.Warning, health.Unrecognized), g) {
+		if f.Component == health.S3Server {
+			ofServer = append(ofServer, f)
+		} else {
+			findings = append(findings, f)
+		}
+	}
 	for _, f := range findings {
 		c.raiseAt(health.Gateway, f.Named(name).WithArg(cmp.Or(g.Name, iam.MainBackend)))
 	}
@@ -66,23 +76,41 @@ func (c *checker) checkGateway(s *nodeapi.Sidecar, g *iam.GatewayStatus) bool {
 		c.pass(health.Gateway, name, "running")
 	}
 	if g.Backend != "" { // it has reported since its sidecar started
-		c.checkS3Server(name, g)
+		c.checkS3Server(name, g, ofServer)
 	}
 	return c.isServing(*s)
 }
 
 // checkS3Server checks an S3 server as one gateway sees it.
-func (c *checker) checkS3Server(gateway string, g *iam.GatewayStatus) {
-	const counts = "%d of %d requests failed in the last minute at gateway %s"
-	rate := float64(g.Failed) / float64(max(g.Requests, 1))
-	switch {
-	case g.Problem != "":
-		for _, f := range health.Decode(g.Problem, health.ServerUnusable) {
-			c.raise(f.Condition.New("%s; "+counts, f.Cause, g.Failed, g.Requests, gateway).Named(g.Backend))
-		}
-	case g.Requests < minRequestsForRate, rate <= warningErrorRate:
-		c.pass(health.S3Server, g.Backend, "reachable; "+counts, g.Failed, g.Requests, gateway)
-	default: // one client can cause any rate, so an outage needs the gateway's own probe, which it reports in Problem
-		c.raise(health.SomeRequestsFail.New(counts, g.Failed, g.Requests, gateway).Named(g.Backend))
+func (c *checker) checkS3Server(gateway string, g *iam.GatewayStatus, warnings []health.Finding) {
+	first := len(c.checks)
+	disk, space := describeDisk(gateway, g)
+	figures := fmt.Sprintf("%s%d of %d requests failed in the last minute at gateway %s", space, g.Failed, g.Requests, gateway)
+	findings := append(health.Decode(g.Problem, health.ServerUnusable), warnings...)
+	for _, f := range findings {
+		c.raise(f.Condition.New("%s; %s", f.Cause, figures).Named(g.Backend))
 	}
+	switch {
+	case g.Problem != "", health.Has(warnings, health.SomeRequestsFail):
+	case g.Requests >= minRequestsForRate && float64(g.Failed)/float64(g.Requests) > warningErrorRate:
+		// One client can cause any rate, so an outage needs the gateway's own probe, which it reports in Problem.
+		c.raise(health.SomeRequestsFail.New("%s", figures).Named(g.Backend))
+	case len(findings) == 0:
+		c.pass(health.S3Server, g.Backend, "reachable; %s", figures)
+	}
+	if first < len(c.checks) {
+		c.checks[first].Disk = disk
+	}
+}
+
+// describeDisk returns the disk space of a built-in server, also as the start of a list of figures.
+func describeDisk(gateway string, g *iam.GatewayStatus) (*v1.Disk, string) {
+	switch {
+	case !g.IsBuiltIn:
+		return nil, ""
+	case g.DiskUsed == 0 && g.DiskFree == 0:
+		return &v1.Disk{Gateway: gateway}, "disk space unknown; "
+	}
+	disk := &v1.Disk{Gateway: gateway, UsedBytes: new(g.DiskUsed), FreeBytes: new(g.DiskFree)}
+	return disk, fmt.Sprintf("%s used, %s free; ", printable.Size(g.DiskUsed), printable.Size(g.DiskFree))
 }

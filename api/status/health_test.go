@@ -81,8 +81,12 @@ func TestOnlyFailingRequestsAreAnOutage(t *testing.T) {
 		"some requests fail": {func(f *facts) { gateway(f, 1).Failed = 6 }, []string{"warning some_requests_fail s3:7070"}},
 		"all requests fail":  {func(f *facts) { gateway(f, 1).Failed = 100 }, []string{"warning some_requests_fail s3:7070"}},
 		"too few for a rate": {func(f *facts) { gateway(f, 1).Requests = 5 }, nil},
-		"no backup":          {func(f *facts) { f.cluster.LastBackup = "" }, []string{"warning backup_old "}},
-		"a new store":        {func(f *facts) { f.cluster.LastBackup, f.created = "", f.now }, nil},
+		"a streak of errors has one row": {func(f *facts) { gateway(f, 1).Failed, gateway(f, 1).Warning = 100, "some_requests_fail: 100" },
+			[]string{"warning some_requests_fail s3:7070"}},
+		"low disk space hides no errors": {func(f *facts) { gateway(f, 1).Failed, gateway(f, 1).Warning = 6, "object_disk_low: 1 GB" },
+			[]string{"warning object_disk_low s3:7070", "warning some_requests_fail s3:7070"}},
+		"no backup":   {func(f *facts) { f.cluster.LastBackup = "" }, []string{"warning backup_old "}},
+		"a new store": {func(f *facts) { f.cluster.LastBackup, f.created = "", f.now }, nil},
 		"certificates expire": {func(f *facts) {
 			soon := iam.At(f.now.Add(time.Hour))
 			f.cluster.Members[0].CertExpires = soon.ISO()

@@ -18,6 +18,8 @@ type Check struct {
 	Detail    string `json:"detail"`         // the facts and, for a condition, the remedy in one line
 	// Label, if set, is what to show instead of Component: the component sidecar may be part of a gateway.
 	Label string `json:"label,omitempty"`
+	// Disk is set in one check of a built-in S3 server for each of its gateways.
+	Disk *Disk `json:"disk,omitempty"`
 
 	// The remaining fields are set if a health condition holds. With the state ok, it is a note.
 	Code    string `json:"code,omitempty"`
@@ -25,6 +27,13 @@ type Check struct {
 	Summary string `json:"summary,omitempty"`
 	Remedy  string `json:"remedy,omitempty"`
 	Command string `json:"command,omitempty"` // for a POSIX shell
+}
+
+// Disk is the space of the file system that has the objects. Both sizes are absent while it is unknown.
+type Disk struct {
+	Gateway   string  `json:"gateway"` // the one that reports it
+	UsedBytes *uint64 `json:"used_bytes,omitempty"`
+	FreeBytes *uint64 `json:"free_bytes,omitempty"`
 }
 
 // The states of a [Check].

@@ -59,3 +59,41 @@ func TestOnlyServerErrorsOfTheLastMinuteCount(t *testing.T) {
 }
 
 func (*backendDown) DescribeBuckets(*iam.GatewayStatus) {}
+
+func (*backendDown) DescribeDisk(*iam.GatewayStatus) {}
+
+func TestFiveErrorsWithoutASuccessAreAWarning(t *testing.T) {
+	for name, row := range map[string]struct {
+		statuses []int
+		pause    int // intervals after each request
+		warns    bool
+	}{
+		"five errors":                {[]int{200, 500, 507, 500, 507, 507}, 0, true},
+		"one error a minute":         {[]int{507, 507, 507, 507, 507}, intervals, true},
+		"errors that are not recent": {[]int{507, 507, 507, 507, 507}, 3 * intervals, false},
+		"four errors":                {[]int{507, 507, 507, 507}, 0, false},
+		"a success among them":       {[]int{507, 507, 200, 507, 507, 507}, 0, false},
+		"the server throttles":       {[]int{503, 503, 503, 503, 503}, 0, false},
+	} {
+		m, g := &Monitor{Clients: listener{}}, &backendDown{isUp: true}
+		for _, status := range row.statuses {
+			m.Observe(&gateway.Record{Action: "s3:PutObject", Status: status})
+			for range row.pause {
+				m.endInterval(t.Context(), g)
+			}
+		}
+		s := m.endInterval(t.Context(), g)
+		if health.Has(health.Decode(s.Warning, nil), health.SomeRequestsFail) != row.warns || s.Problem != "" {
+			t.Errorf("%s: %+v", name, s)
+		}
+	}
+}
+
+func TestAnEarlierNodeSeesNoOutageInLowDiskSpace(t *testing.T) {
+	m := &Monitor{Clients: listener{}}
+	m.Observe(&gateway.Record{Action: "s3:PutObject", Status: 200})
+	s := m.endInterval(t.Context(), &backendDown{found: health.ObjectDiskLow.When("1 GB")})
+	if s.Problem != "" || s.Warning != "object_disk_low: 1 GB" {
+		t.Errorf("%+v", s)
+	}
+}

@@ -33,3 +33,25 @@ var (
 		Remedy:  "Remove the parts on the file server's host, or fix their permissions.",
 	})
 )
+
+// The conditions of the disk on which the built-in S3 server stores its objects.
+var (
+	ObjectDiskLow = declare(Condition{
+		Code: "object_disk_low", Component: S3Server, Severity: Warning,
+		Title:   "The object disk is nearly full",
+		Summary: "Uploads will fail when it is full.",
+		Remedy:  "Delete objects, old versions or unfinished uploads, or enlarge the disk.",
+	})
+	ObjectDiskFull = declare(Condition{
+		Code: "object_disk_full", Component: S3Server, Severity: Outage,
+		Title:   "The object disk is full",
+		Summary: "Uploads fail. Downloads and deletions continue.",
+		Remedy:  "Delete objects, old versions or unfinished uploads, or enlarge the disk.",
+	})
+	ObjectDiskFailing = declare(Condition{
+		Code: "object_disk_failing", Component: S3Server, Severity: Outage,
+		Title:   "The object disk does not accept writes",
+		Summary: "Uploads and deletions fail or hang, and downloads may too.",
+		Remedy:  "Check the mount and the kernel log on the S3 server's host. If you mount the disk again, restart the S3 server.",
+	})
+)

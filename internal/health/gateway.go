@@ -51,13 +51,13 @@ var (
 		Code: "access_log_unwritable", Component: Gateway, Severity: Warning, Readiness: Listed,
 		Title:   "A gateway cannot write the access log",
 		Summary: "Events are lost when its buffer is full.",
-		Remedy:  "Make the bucket writable for the gateway's credentials.",
+		Remedy:  "Fix the error at the S3 server, so that the gateway can write to the bucket.",
 	})
 	BucketNotMeasured = declare(Condition{
 		Code: "bucket_not_measured", Component: Gateway, Severity: Warning,
 		Title:   "A bucket cannot be measured",
 		Summary: "Its storage usage is outdated, so quotas and bills are wrong.",
-		Remedy:  "Make sure that the gateway's credentials can list the bucket's objects, versions and uploads.",
+		Remedy:  "Fix the error at the S3 server, so that the gateway can list the bucket's objects, versions and uploads.",
 	})
 	UsageIncomplete = declare(Condition{
 		Code: "usage_incomplete", Component: Gateway, Severity: Warning, Readiness: Listed,

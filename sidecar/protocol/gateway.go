@@ -22,8 +22,13 @@ func (s *GatewayStatus) Append(b []byte) ([]byte, error) {
 		w.u64(s.Buckets)
 		w.u32(s.BucketsSince)
 		w.u32(s.BucketsUntil)
-		if s.Copies != "" {
+		if s.Copies != "" || s.IsBuiltIn {
 			w.text(s.Copies)
+		}
+		if s.IsBuiltIn {
+			w.u8(1)
+			w.u64(s.DiskUsed)
+			w.u64(s.DiskFree)
 		}
 	}
 	w.end(item)
@@ -40,6 +45,10 @@ func (s *GatewayStatus) read(r reader) error {
 	}
 	if r.rest != "" && s.Name != "" {
 		s.Copies = r.text()
+	}
+	if r.rest != "" && s.Name != "" && r.u8() == 1 {
+		s.IsBuiltIn = true
+		s.DiskUsed, s.DiskFree = r.u64(), r.u64()
 	}
 	return r.err("gateway status")
 }

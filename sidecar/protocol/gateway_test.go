@@ -3,7 +3,8 @@ package protocol
 import "testing"
 
 func FuzzGatewayStatus(f *testing.F) {
-	sample := GatewayStatus{Address: ":9000", Backend: "s3:7070", Problem: "down", Warning: "slow", Requests: 7, Failed: 3, CertificateExpires: 1 << 40}
+	sample := GatewayStatus{Address: ":9000", Backend: "s3:7070", Problem: "down", Warning: "slow", Requests: 7, Failed: 3, CertificateExpires: 1 << 40,
+		Name: "main", IsBuiltIn: true, DiskUsed: 1 << 41, DiskFree: 5}
 	seed, _ := sample.Append(nil)
 	var got GatewayStatus
 	items := ReadItems(string(seed), 1)

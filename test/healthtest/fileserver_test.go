@@ -3,10 +3,18 @@
 package healthtest
 
 import (
+	"bufio"
 	"context"
+	"encoding/json"
+	"fmt"
 	"net"
 	"net/http"
 	"net/url"
+	"regexp"
+	"strings"
+	"testing"
+	"testing/synctest"
+	"time"
 
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/gateway/compat"
@@ -48,15 +56,147 @@ var fileServerRows = []row{{
 	name: "the private file server cannot remove the parts of an upload",
 	cause: func(s *site) func() {
 		fix := s.reportFinding("parts_not_removed", "permission denied")
-		s.gateways[0].reconfigure(func(g *gatewayHost) {
-			g.config.Type = compat.Versitygw
-			g.config.AES256 = gateway.AES256Reject
-		})
+		s.useBuiltIn()
 		return fix
 	},
 	want:      conditions{health.PartsNotRemoved},
 	atGateway: conditions{health.PartsNotRemoved},
+}, {
+	name: "the object disk is nearly full",
+	cause: func(s *site) func() {
+		s.useBuiltIn()
+		return s.reportFinding("disk_space_low", "900 MB are free")
+	},
+	want:      conditions{health.ObjectDiskLow},
+	atGateway: conditions{health.ObjectDiskLow},
+}, {
+	name: "the object disk is full, and no client uploads",
+	cause: func(s *site) func() {
+		s.useBuiltIn()
+		return s.reportFinding("disk_full", "no inodes are free")
+	},
+	want:      conditions{health.ObjectDiskFull},
+	atGateway: conditions{health.ObjectDiskFull},
+}, {
+	name: "the object disk has I/O errors",
+	cause: func(s *site) func() {
+		s.useBuiltIn()
+		fix := s.breakDisk(func(w http.ResponseWriter) { w.WriteHeader(500) })
+		time.Sleep(40 * time.Second) // virtual time, in which measurements fail too
+		return fix
+	},
+	harm:      (*site).readOften,
+	want:      conditions{health.ObjectDiskFailing},
+	atGateway: conditions{health.ObjectDiskFailing},
+}, {
+	name: "the object disk hangs before the gateway starts",
+	cause: func(s *site) func() {
+		hung, resume := context.WithCancel(s.t.Context())
+		fix := s.breakDisk(func(w http.ResponseWriter) {
+			<-hung.Done()
+			w.WriteHeader(503)
+		})
+		undo := s.gateways[0].reconfigure(func(g *gatewayHost) { g.config.Type = "" })
+		return func() {
+			fix()
+			resume()
+			undo()
+		}
+	},
+	harm:      (*site).read,
+	want:      conditions{health.ObjectDiskFailing},
+	atGateway: conditions{health.ObjectDiskFailing},
+}, {
+	name: "the gateway starts before a server whose disk is read-only",
+	cause: func(s *site) func() {
+		s.servers[0].stop()
+		s.useBuiltIn()
+		time.Sleep(time.Minute) // virtual time
+		s.servers[0].start()
+		return s.reportFinding("disk_failing", "read-only file system")
+	},
+	want: conditions{health.ObjectDiskFailing},
+}, {
+	name: "another S3 server rejects the few uploads of a quiet site",
+	cause: func(s *site) func() {
+		return s.servers[0].reject(507, "XMinioStorageFull", func(r *http.Request) bool { return r.URL.Path == "/data/dump" })
+	},
+	harm: func(s *site) (err error) {
+		for range 5 {
+			err = s.callS3("PUT", "/data/dump", nil)
+		}
+		return err
+	},
+	want: conditions{health.SomeRequestsFail},
 }}
+
+func TestStatusAndMetricsHaveTheDiskSpaceOnlyWhileItIsKnown(t *testing.T) {
+	t.Parallel()
+	synctest.Test(t, func(t *testing.T) {
+		s := newSite(t, 1, nil)
+		report := func(space string) {
+			s.servers[0].misbehave(func(w http.ResponseWriter, _ *http.Request) bool {
+				w.Header().Set("X-Doorward-Findings", "checked=")
+				w.Header().Set("X-Doorward-Space", space)
+				return false
+			})
+		}
+		s.awaitSpace(`reachable; \d+ of`, "")
+		report("")
+		s.useBuiltIn()
+		s.awaitSpace(`disk space unknown[^{]*"disk":{"gateway":"[^"]+"}`, "")
+		report("free=0&used=2500")
+		s.awaitSpace(`2.5 kB used, 0 B free.*"used_bytes":2500,"free_bytes":0`, `{backend="main",state="free"} 0{backend="main",state="used"} 2500`)
+		s.servers[0].stop()
+		s.awaitSpace("disk space unknown", "")
+		s.servers[0].start()
+	})
+}
+
+// awaitSpace waits until the JSON of the status matches a pattern, and the gateway has exactly these series of disk space.
+func (s *site) awaitSpace(pattern, wantSeries string) {
+	s.await(pattern, time.Minute, func() error {
+		status, err := s.status()
+		if err != nil {
+			return err
+		}
+		text, err := json.Marshal(status)
+		s.must(err)
+		response, err := (&http.Client{Transport: s.transport("client")}).Get(s.gateways[0].healthURL() + "/metrics")
+		s.must(err)
+		defer response.Body.Close()
+		series := ""
+		for lines := bufio.NewScanner(response.Body); lines.Scan(); {
+			if rest, found := strings.CutPrefix(lines.Text(), "doorward_gateway_object_disk_bytes"); found {
+				series += rest
+			}
+		}
+		if !regexp.MustCompile(pattern).Match(text) || series != wantSeries {
+			return fmt.Errorf("the series are %q, and the status is %s", series, text)
+		}
+		return nil
+	})
+}
+
+func (s *site) useBuiltIn() {
+	s.gateways[0].reconfigure(func(g *gatewayHost) {
+		g.config.Type = compat.Versitygw
+		g.config.AES256 = gateway.AES256Reject
+	})
+}
+
+// breakDisk lets fail respond to every request that needs the disk.
+func (s *site) breakDisk(fail func(http.ResponseWriter)) (fix func()) {
+	return s.servers[0].misbehave(func(w http.ResponseWriter, r *http.Request) bool {
+		switch {
+		case r.Header.Get("X-Amz-Doorward-Health") != "":
+			w.Header().Set("X-Doorward-Findings", "checked=&disk_failing=a+write+has+failed")
+		case r.Header.Get("Authorization") != "":
+			fail(w)
+		}
+		return true
+	})
+}
 
 func (s *site) useSharedFiles() {
 	s.gateways[0].reconfigure(func(g *gatewayHost) {

@@ -106,7 +106,7 @@ func (g *gatewayHost) start() {
 	s.must(err)
 	g.reporting = monitors.Start(handler, clients)
 	g.parts = append(g.parts, service.Start("gateway", handler.Run), g.reporting,
-		s.serveHTTP(handler, clients), s.serveHTTP(handler.Health(findHost, false), s.listen(g.name+":8476")))
+		s.serveHTTP(handler, clients), s.serveHTTP(handler.Health(findHost, false, handler.Collectors()...), s.listen(g.name+":8476")))
 }
 
 type oldSidecar struct{ gateway.Sidecar }
