@@ -13,6 +13,7 @@ import { badge, element, when } from "../view.js";
  * @property {string} [summary]
  * @property {string} [remedy]
  * @property {string} [command]
+ * @property {{gateway: string, used_bytes?: number, free_bytes?: number}} [disk]
  */
 
 /**

@@ -10,6 +10,7 @@ import { buckets, create } from "../components/bucketlist.js";
 import { ChangeSearch, mayRead, recordOf, wordEntry } from "../components/changelog.js";
 import { describeCaller } from "../components/changes.js";
 import { refusals } from "../components/denied.js";
+import { diskSpace } from "../components/diskspace.js";
 import { give, mayAdd } from "../components/give.js";
 import { condition, readHealth } from "../components/health.js";
 import { ownHomeFolders } from "../components/homefolders.js";
@@ -44,8 +45,8 @@ const describeProblem = (check) => (check.code === "access_requests_waiting"
 
 // checks find what needs attention, each with the permission that it needs: how bad it is, what it is, and where to look.
 const checks = [
-  ["doorward:DescribeCluster", async () => {
-    const problems = (await readHealth()).filter(({ state }) => state === "outage" || state === "warning"), more = problems.length - mostProblems;
+  ["doorward:DescribeCluster", async (health) => {
+    const problems = (await health).filter(({ state }) => state === "outage" || state === "warning"), more = problems.length - mostProblems;
     return [...problems.slice(0, mostProblems).map(describeProblem),
       more > 0 && ["warn", many(more, "more problem"), "cluster"]];
   }],
@@ -66,7 +67,9 @@ const checks = [
 export const home = () => {
   const mine = checks.filter(([needs]) => may(needs));
   if (!may("iam:ListUsers") && !mine.length) return member();
-  return [title("Home", might("iam:PutUserPolicy") && button("Grant access", () => give({}, renew), "main", "plus")), mayAdd() && may("iam:ListUsers") && steps(), attention(mine),
+  const health = may("doorward:DescribeCluster") && readHealth();
+  return [title("Home", might("iam:PutUserPolicy") && button("Grant access", () => give({}, renew), "main", "plus")), mayAdd() && may("iam:ListUsers") && steps(), attention(mine, health),
+    health && may("doorward:ListSidecars") && diskSpace(health),
     element("div", { class: "pair later" }, may("doorward:ListUsage") && traffic(), may("doorward:ListBuckets") && storage()),
     element("div", { class: "pair" }, may("doorward:ListRefusedRequests") && refusals({}, "Recent denied requests", 4), mayRead.some(may) && changes()),
     !hasSecretKey() && programmaticAccess()];
@@ -93,11 +96,11 @@ const steps = () => section("First steps", async () => {
 const symbols = { bad: "refused", warn: "warn", info: "info" };
 
 // attention shows what each check finds as soon as it does, in the order of the checks. If there is nothing, a line says so.
-function attention(checks) {
+function attention(checks, health) {
   const places = checks.map(() => element("li", { hidden: true })), found = element("ul", { class: "lines-with" }, places), end = element("p", { class: "note", "aria-busy": "true" }, "Checking for problems…");
   const entry = ([mood, text, href, verb = "View"]) => element("li", { class: "is-" + mood }, icon(symbols[mood]), element("div", {}, text), element("a", { class: "button", href: "#/" + href }, verb));
   const look = async ([, find], i) => {
-    const said = await find().catch((error) => [error]);
+    const said = await find(health).catch((error) => [error]);
     places[i].replaceWith(...said.filter(Boolean).map((one) => (one instanceof Error ? element("li", {}, problem(one)) : entry(one))));
   };
   Promise.all(checks.map(look)).then(() => {
