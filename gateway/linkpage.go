@@ -85,7 +85,7 @@ func (p *folderPage) add(list *s3list.Page) error {
 			modified = at.UTC().Format("2006-01-02 15:04")
 		}
 		if object.Key != p.prefix { // skip the folder object itself
-			p.row(out, object.Key, formatSize(int64(object.Size)), modified)
+			p.row(out, object.Key, printable.Size(object.Size), modified)
 		}
 	}
 	return out.Flush()
@@ -106,16 +106,4 @@ func (p *folderPage) end() {
 		fmt.Fprint(p.out, "<tr><td>This folder is empty.</td></tr>\n")
 	}
 	fmt.Fprint(p.out, "</table>"+pageEnd)
-}
-
-// formatSize returns a byte count in human-readable form.
-func formatSize(bytes int64) string {
-	if bytes < 1000 {
-		return fmt.Sprintf("%d B", bytes)
-	}
-	size, units := float64(bytes), "kMGTPE"
-	for size /= 1000; size >= 999.5; size /= 1000 {
-		units = units[1:]
-	}
-	return fmt.Sprintf("%.3g %cB", size, units[0])
 }
