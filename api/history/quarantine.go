@@ -1,6 +1,7 @@
 package history
 
 import (
+	"cmp"
 	"fmt"
 	"slices"
 
@@ -18,7 +19,7 @@ func (u *undoer) keepQuarantines() {
 			continue
 		}
 		switch returns := now == nil || !u.isSameSecret(key, now); {
-		case returns && u.hasLeakedSecret(key):
+		case returns && !t.isFalseAlarm && u.hasLeakedSecret(key):
 			u.quarantineKey(t, "its secret has leaked")
 			t.isLeaked = true
 		case returns || now.Quarantined:
@@ -45,7 +46,7 @@ func (u *undoer) hasLeakedIssuer(t *target, a *iam.Ancestry) bool {
 		switch k := u.planned(at).AccessKey; {
 		case u.targets[at] != nil && u.targets[at].isLeaked:
 			return true
-		case slices.Contains(t.unchangedIssuers, i.Key):
+		case slices.Contains(t.clearedIssuers, i.Key):
 			return false
 		case k != nil && k.Owner.Account == i.Account && (k.Quarantined || k.Created <= i.At):
 			return k.Quarantined
@@ -54,18 +55,20 @@ func (u *undoer) hasLeakedIssuer(t *target, a *iam.Ancestry) bool {
 	})
 }
 
-// listUnchangedIssuers returns the issuers of a key that have no later change. If one is quarantined, that quarantine has already seen
-// the key, and has spared it or is being undone for it.
-func (u *undoer) listUnchangedIssuers(k *iam.AccessKey) (ids []iam.AccessKeyID) {
-	if k == nil || k.Ancestry == nil {
-		return nil
+// noteQuarantines records which quarantines do not count for a key whose change is undone. One that began before that change has already
+// seen the key, and has either spared it or is being undone for it.
+func (u *undoer) noteQuarantines(r *iam.Changed, t *target) {
+	was, is := r.Was.AccessKey, r.Is.AccessKey
+	if was == nil {
+		return
 	}
-	for _, i := range k.Ancestry.Issuers {
-		if len(u.later[recordKey{iam.TableAccessKeys, "", string(i.Key)}]) == 0 {
-			ids = append(ids, i.Key)
+	t.isFalseAlarm = t.isFalseAlarm || is != nil && is.Quarantined && !was.Quarantined
+	t.clearedIssuers = nil
+	for _, i := range cmp.Or(was.Ancestry, new(iam.Ancestry)).Issuers {
+		if !u.mayLeakLater[i.Key] {
+			t.clearedIssuers = append(t.clearedIssuers, i.Key)
 		}
 	}
-	return ids
 }
 
 func (u *undoer) quarantineKey(t *target, reason string) {

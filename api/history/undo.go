@@ -142,13 +142,15 @@ type undoer struct {
 	order     []recordKey
 	stages    []stage
 
+	mayLeakLater map[iam.AccessKeyID]bool // the keys with later changes, unless they were already quarantined or deleted
+
 	notes, conflicts, disabled []string
 }
 
 func newUndoer(s viewer) *undoer {
 	return &undoer{
 		viewer: s, later: map[recordKey][]string{}, holders: map[recordKey]holder{}, forgotten: map[iam.Forgotten]string{},
-		deleted: map[ownerDeletion]bool{}, targets: map[recordKey]*target{},
+		deleted: map[ownerDeletion]bool{}, targets: map[recordKey]*target{}, mayLeakLater: map[iam.AccessKeyID]bool{},
 	}
 }
 
@@ -162,8 +164,9 @@ type target struct {
 	createdBucket bool // the creation of its bucket is undone
 	referents     map[effect.Reference]referent
 
-	isLeaked         bool              // it gets a secret back that has a tombstone
-	unchangedIssuers []iam.AccessKeyID // see [undoer.listUnchangedIssuers]
+	isLeaked       bool              // it gets a secret back that has a tombstone
+	isFalseAlarm   bool              // its own quarantine is undone
+	clearedIssuers []iam.AccessKeyID // see [undoer.noteQuarantines]
 }
 
 // differs reports whether the record has to be written, once [undoer.settleSecrets] has run.
@@ -296,6 +299,9 @@ func (u *undoer) noteLaterChange(e *iam.HistoryEntry) {
 	for i := range e.Changed {
 		at := recordKeyOf(e.Changed[i].Is)
 		u.later[at] = append(u.later[at], idOf(e))
+		if was := e.Changed[i].Was.AccessKey; at.table == iam.TableAccessKeys { // the oldest change is read last
+			u.mayLeakLater[iam.AccessKeyID(at.name)] = was != nil && !was.Quarantined
+		}
 	}
 }
 
@@ -318,7 +324,7 @@ func (u *undoer) undoEntry(e *iam.HistoryEntry) {
 		u.undoRecord(e, r, t)
 		u.undoResumption(e, r, t)
 		u.noteReferences(e, r, before, t)
-		t.unchangedIssuers = u.listUnchangedIssuers(r.Was.AccessKey)
+		u.noteQuarantines(r, t)
 		t.retiredSecret = t.retiredSecret || credentials.retiresSecret(r)
 		t.createdBucket = t.createdBucket || u.createsBucket(e, r)
 	}

@@ -22,6 +22,7 @@ func TestQuarantineOfSignIns(t *testing.T) {
 
 	b := open(t, s.Endpoint+"/console/#/users/alice/sign-in")
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
+	b.see("Quarantine sign-ins")
 	b.see("LDAP password")
 	b.photograph("sign-ins-user")
 	b.press("Quarantine sign-ins")

@@ -12,10 +12,11 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/ldap/slapdtest"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
 
-var sequences = flag.Uint64("sequences", 12, "the number of seeds for TestEndedAccessStaysEnded")
+var sequences = flag.Uint64("sequences", 18, "the number of seeds for TestEndedAccessStaysEnded")
 
 // After each event of a random sequence, and after the leader's sweep, three rules hold:
 //
@@ -275,9 +276,17 @@ func (q *sequence) clear(cause string) {
 	}
 }
 
+// isStored spares the gateway the unknown keys, whose lookups it throttles.
+func (q *sequence) isStored(x *access) bool {
+	v, id := q.node.View(), iam.AccessKeyID(x.id)
+	_, isKey := v.AccessKey(id)
+	_, isSession := v.Session(id)
+	return isKey || isSession
+}
+
 func (q *sequence) verify() {
 	for _, x := range q.filter(func(x *access) bool { return x.kind != 'P' }) {
-		switch works := q.reads(x.credential, q.id); {
+		switch works := q.isStored(x) && q.reads(x.credential, q.id); {
 		case works && len(x.causes) > 0:
 			q.t.Fatalf("%c %s of %s %s works, although: %v", x.kind, x.id, x.person, x.role, slices.Sorted(maps.Keys(x.causes)))
 		case !works && x.mustWork():

@@ -21,6 +21,7 @@ func TestUndoKeepsQuarantines(t *testing.T) {
 		"of a key that only a backup has":    ofAKeyInABackup,
 		"of a SCIM token":                    ofASCIMToken,
 		"but not for a key that was spared":  butNotForASparedKey,
+		"but not after a false alarm":        butNotAfterAFalseAlarm,
 		"unless the caller can enable a key": unlessTheCallerCanEnable,
 	} {
 		t.Run(name, func(t *testing.T) {
@@ -120,6 +121,22 @@ func butNotForASparedKey(n *tenant) {
 	n.quarantine(n.admin, leaked.id, `{}`)
 	n.undo(n.admin, n.deleteCascading(bob.id))
 	n.wantReads(true, spared)
+}
+
+func butNotAfterAFalseAlarm(n *tenant) {
+	bob := n.createUser("bob", reader)
+	for _, undoesDeletion := range []bool{false, true} {
+		key := n.keyFor(bob.id, n.admin)
+		program := n.serviceAccount(key)
+		changes := fmt.Sprintf("%q", n.v1(n.admin, "POST /v1/access-keys/"+key.id+"/quarantine", `{}`).request)
+		deletion := n.query(n.admin, "DeleteAccessKey", "UserName", bob.id, "AccessKeyId", key.id)
+		if undoesDeletion {
+			changes += fmt.Sprintf(",%q", deletion.request)
+		}
+		n.v1(n.admin, "POST /v1/undo", `{"enable_secrets":true,"changes":[`+changes+`]}`)
+		n.wantReads(true, program)
+		n.wantReads(undoesDeletion, key)
+	}
 }
 
 func unlessTheCallerCanEnable(n *tenant) {
