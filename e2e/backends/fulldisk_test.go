@@ -54,6 +54,7 @@ func TestAFullDiskThatTheStoreSharesStopsOnlyUploads(t *testing.T) {
 	uploader.want(t, object("PUT", "dumps/small", "x"), 507, "too full")
 	s.awaitOutput(t, `"object_disk_full"`, "status", "--output", "json")
 	s.awaitOutput(t, " MB free;", "status")
+	s.awaitOutput(t, "full disk", "status", "--output", "table")
 
 	s.doorward(t, s.gateway, "user", "disable", "uploader")
 	uploader.want(t, object("GET", "dumps/first", ""), 403)

@@ -40,13 +40,13 @@ var (
 		Code: "object_disk_low", Component: S3Server, Severity: Warning,
 		Title:   "The object disk is nearly full",
 		Summary: "Uploads will fail when it is full.",
-		Remedy:  "Delete objects, old versions or unfinished uploads, or enlarge the disk.",
+		Remedy:  "Before the disk is full, enlarge it, or delete objects, old versions or unfinished uploads.",
 	})
 	ObjectDiskFull = declare(Condition{
 		Code: "object_disk_full", Component: S3Server, Severity: Outage,
 		Title:   "The object disk is full",
 		Summary: "Uploads fail. Downloads and deletions continue.",
-		Remedy:  "Delete objects, old versions or unfinished uploads, or enlarge the disk.",
+		Remedy:  "Enlarge the full disk, or delete objects, old versions or unfinished uploads.",
 	})
 	ObjectDiskFailing = declare(Condition{
 		Code: "object_disk_failing", Component: S3Server, Severity: Outage,
