@@ -22,6 +22,8 @@ import (
 const (
 	defaultKeepAlive = 10 * time.Second
 	maxRequests      = 4096
+	// writeBufferSize lets an object that is too small for sendfile leave in one write with its headers.
+	writeBufferSize = 12 << 10
 )
 
 // newHTTPServer avoids package embedgw, which links versitygw's IAM services, web servers and event senders.
@@ -52,7 +54,7 @@ func newHTTPServer(files Backend, config Config) (*s3api.S3ApiServer, error) {
 	return server, configureFiber(server)
 }
 
-// configureFiber changes two defaults of the HTTP framework, for which versitygw has no options. The strings of a request become
+// configureFiber changes defaults of the HTTP framework, for which versitygw has no options. The strings of a request become
 // copies, so that a backend can retain them: by default, they point into buffers that the next request overwrites. And a body with
 // the content type of a form is not parsed, because it can be an object.
 func configureFiber(server *s3api.S3ApiServer) error {
@@ -67,6 +69,7 @@ func configureFiber(server *s3api.S3ApiServer) error {
 	copying.Use(routes)
 	routes.Server().Handler = copying.Handler()
 	routes.Server().DisablePreParseMultipartForm = true
+	routes.Server().WriteBufferSize = writeBufferSize
 	return nil
 }
 

@@ -6,6 +6,7 @@ package fileserver
 
 import (
 	"context"
+	"runtime"
 	"sync"
 	"time"
 
@@ -41,8 +42,13 @@ type Config struct {
 	KeepAlive time.Duration
 }
 
+// heapBallast is allocated and never touched. With the small heap of this server, the garbage collector would otherwise take a tenth
+// of the time of a small download.
+const heapBallast = 16 << 20
+
 // Serve serves files until ctx is done.
 func Serve(ctx context.Context, files Backend, config Config) error {
+	defer runtime.KeepAlive(make([]byte, heapBallast))
 	var expiry sync.WaitGroup
 	defer expiry.Wait()
 	defer files.Shutdown()

@@ -45,7 +45,7 @@ func (b *Backend) ListObjectsV2(ctx context.Context, in *s3.ListObjectsV2Input) 
 func (b *Backend) newWalk(bucket string) listing.Walk {
 	return func(page *listing.Page) error {
 		add := func(f *file) error {
-			return page.AddObject(f.key, f.etag(), f.size(), f.modified(), f.attributes.checksum())
+			return page.AddObject(f.key, f.etag(), f.size(), f.modified(), f.attributes.checksumKind())
 		}
 		w := walker{Backend: b, page: page, bucket: bucket, add: add}
 		return w.walk()

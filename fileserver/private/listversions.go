@@ -93,7 +93,7 @@ func (p *versionPage) addVersion(key string, f *file) error {
 		p.markers = append(p.markers, types.DeleteMarkerEntry{Key: v.Key, VersionId: v.VersionId, IsLatest: v.IsLatest, LastModified: v.LastModified})
 		return nil
 	}
-	if sum := f.attributes.checksum(); sum.Algorithm != "" {
+	if sum := f.attributes.checksumKind(); sum.Algorithm != "" {
 		v.ChecksumAlgorithm = []types.ChecksumAlgorithm{types.ChecksumAlgorithm(sum.Algorithm)}
 		v.ChecksumType = types.ChecksumType(sum.Type)
 	}

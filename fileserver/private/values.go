@@ -1,6 +1,7 @@
 package private
 
 import (
+	"bytes"
 	"encoding/json"
 	"fmt"
 	"io"
@@ -69,6 +70,18 @@ func (a attributes) checksum() checksum.Sum {
 		return checksum.Sum{}
 	}
 	return checksum.FromStored(stored)
+}
+
+// checksumKind returns only the algorithm and the type, with which every release begins the attribute. Decoding all of it would take
+// a tenth of a listing's time.
+func (a attributes) checksumKind() checksum.Sum {
+	rest, hasAlgorithm := bytes.CutPrefix(a[checksumsAttribute], []byte(`{"Algorithm":"`))
+	algorithm, rest, hasType := bytes.Cut(rest, []byte(`","Type":"`))
+	kind, _, _ := bytes.Cut(rest, []byte(`"`))
+	if !hasAlgorithm || !hasType || !checksum.IsAlgorithm(string(algorithm)) {
+		return a.checksum()
+	}
+	return checksum.Sum{Algorithm: string(algorithm), Type: string(kind)}
 }
 
 // only returns the attributes with the given names.

@@ -128,7 +128,7 @@ func (p *Page) AddObject(key, etag string, size int64, modified time.Time, sum c
 		return err
 	}
 	o := s3response.Object{Key: &key, ETag: &etag, Size: &size, LastModified: &modified, StorageClass: types.ObjectStorageClassStandard}
-	if sum.Value != "" {
+	if sum.Algorithm != "" {
 		o.ChecksumAlgorithm = []types.ChecksumAlgorithm{types.ChecksumAlgorithm(sum.Algorithm)}
 		o.ChecksumType = types.ChecksumType(sum.Type)
 	}
