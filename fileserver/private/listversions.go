@@ -19,7 +19,7 @@ type versionPage struct {
 	versions []s3response.ObjectVersion
 	markers  []types.DeleteMarkerEntry
 	lastKey  string
-	lastID   string
+	next     string // the version marker after the last entry
 }
 
 func (b *Backend) ListObjectVersions(_ context.Context, in *s3.ListObjectVersionsInput) (s3response.ListVersionsResult, error) {
@@ -34,7 +34,7 @@ func (b *Backend) ListObjectVersions(_ context.Context, in *s3.ListObjectVersion
 	}).ListObjectVersions(in)
 	out.Versions, out.DeleteMarkers = p.versions, p.markers
 	if *out.IsTruncated && *out.NextKeyMarker == p.lastKey {
-		out.NextVersionIdMarker = &p.lastID
+		out.NextVersionIdMarker = &p.next
 	}
 	return out, err
 }
@@ -56,7 +56,13 @@ func (p *versionPage) addVersions(current *file, after string) error {
 		return err
 	}
 	dir := p.dirs.versionsOf(current.location)
-	for _, id := range idsAfter(slices.Insert(ids, 0, current.versionID()), after) {
+	ids = slices.Insert(ids, 0, current.versionID())
+	follows := parseVersionMarker(ids, after)
+	null := slices.Index(ids, nullVersion)
+	for i, id := range ids {
+		if !follows(i) {
+			continue
+		}
 		version := current
 		if id != current.versionID() {
 			version, err = p.loadFile(dir.child(id), listedAttributes...)
@@ -67,26 +73,44 @@ func (p *versionPage) addVersions(current *file, after string) error {
 		if err != nil {
 			return err
 		}
+		p.lastKey, p.next = current.key, formatVersionMarker(ids, i, null)
 	}
 	return nil
 }
 
-// idsAfter returns the versions that are older than the one with the given ID. If that one has been deleted, IDs
-// still show the order. The null version is then always included, so that it may be repeated but is never skipped.
-func idsAfter(ids []string, after string) []string {
-	if at := slices.Index(ids, after); at >= 0 || after == "" {
-		return ids[at+1:]
+// afterNull starts a version marker that lies after the null version, and ends with the next ID. The ID of the last entry would not
+// show that position once a client has deleted the entry.
+const afterNull = nullVersion + "-"
+
+// formatVersionMarker takes the indexes of the last entry, and of the null version or -1.
+func formatVersionMarker(ids []string, last, null int) string {
+	switch {
+	case null < 0 || null > last || null == len(ids)-1:
+		return ids[last]
+	case last == len(ids)-1:
+		return afterNull
 	}
-	return slices.DeleteFunc(ids, func(id string) bool { return id != nullVersion && id > after })
+	return afterNull + ids[last+1]
+}
+
+// parseVersionMarker returns a test of whether the version at an index follows a marker. If the marker's version has been deleted,
+// IDs still show the order.
+func parseVersionMarker(ids []string, marker string) (follows func(int) bool) {
+	if at := slices.Index(ids, marker); at >= 0 || marker == "" {
+		return func(i int) bool { return i > at }
+	}
+	if next, ok := strings.CutPrefix(marker, afterNull); ok {
+		return func(i int) bool { return ids[i] != nullVersion && ids[i] <= next }
+	}
+	return func(i int) bool { return marker != nullVersion && (ids[i] == nullVersion || ids[i] < marker) }
 }
 
 func (p *versionPage) addVersion(key string, f *file) error {
 	if err := p.page.Reserve(key); err != nil {
 		return err
 	}
-	p.lastKey, p.lastID = key, f.versionID()
 	v := s3response.ObjectVersion{
-		Key: &key, VersionId: new(p.lastID), IsLatest: new(!f.isNoncurrent()), LastModified: new(f.modified()),
+		Key: &key, VersionId: new(f.versionID()), IsLatest: new(!f.isNoncurrent()), LastModified: new(f.modified()),
 		Size: new(f.size()), ETag: new(f.etag()), StorageClass: types.ObjectVersionStorageClassStandard,
 	}
 	if !f.isObject() {

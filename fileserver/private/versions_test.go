@@ -1,6 +1,7 @@
 package private
 
 import (
+	"cmp"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -193,6 +194,35 @@ func TestAPageOfVersionsReadsOnlyItsOwnEntries(t *testing.T) {
 		must(t, err)
 		if loads.Load() > size+2 { // the current version at the marker, and the entry that shows a further page
 			t.Errorf("a page of %d versions has read %d files", size, loads.Load())
+		}
+	}
+}
+
+// A script that keeps the newest versions of each key would delete them all if a page repeated them.
+func TestDeletingTheEndOfAPageRepeatsAndSkipsNoVersion(t *testing.T) {
+	s := startVersioned(t, newLayout(t, withXattrs))
+	const count = 4
+	for null := range count {
+		for deleted := range count {
+			var want []string
+			for n := range count {
+				s.setVersioning(types.BucketVersioningStatusEnabled)
+				if n == null {
+					s.setVersioning(types.BucketVersioningStatusSuspended)
+				}
+				want = append(want, "a "+cmp.Or(s.put("a", "x", ""), nullVersion))
+			}
+			want = append(want, "z "+cmp.Or(s.put("z", "x", ""), nullVersion))
+			got := s.listPages(1, "", func(key, id string) {
+				if key+" "+id == want[deleted] {
+					s.remove(key, id)
+				}
+			})
+			slices.Sort(want)
+			if !slices.Equal(got, want) {
+				t.Errorf("with null at %d and a deletion at %d, the pages have %q, want %q", null, deleted, got, want)
+			}
+			s.listPages(10, "", func(key, id string) { s.remove(key, id) })
 		}
 	}
 }
