@@ -10,6 +10,7 @@ import (
 	"net/http"
 	"os"
 	"path/filepath"
+	"strings"
 	"sync"
 	"sync/atomic"
 	"syscall"
@@ -77,6 +78,9 @@ func Open(config Config) (_ *Backend, err error) {
 			b.claim.Close()
 			return nil, err
 		}
+	}
+	if e := b.expiry; e.Age > 0 {
+		fmt.Fprintf(b.log, "doorward-s3: versions expire %g days after their replacement in these buckets: %s\n", e.Age.Hours()/24, strings.Join(e.Buckets, ", "))
 	}
 	return b, nil
 }

@@ -149,3 +149,16 @@ func TestAFailedDiskIsReportedWithoutRequests(t *testing.T) {
 	s.disk.CutPower(false)
 	s.awaitFinding(fileserver.DiskFailing, "input/output error")
 }
+
+func TestDeletionsThatCopyLeaveHalfOfTheReserve(t *testing.T) {
+	s := startOnDisk(t)
+	content := servertest.Random(1, 8<<20)
+	for _, key := range []string{"a", "b"} {
+		s.put(key, content, "")
+		must(t, os.Link("bucket/"+key, filepath.Join(s.disk.Dir, key))) // as cp -al does
+	}
+	s.leave(testReserve/2 + 12<<20)
+	s.remove("a", "")
+	s.simple.WantCode(s.simple.Delete("b"), "InsufficientStorage")
+	s.simple.Want("b", content)
+}

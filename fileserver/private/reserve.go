@@ -16,13 +16,14 @@ import (
 type reserve int64
 
 const (
-	// noReserve applies to deletions.
-	noReserve reserve = 0
 	// reservedInodes stay free too, because empty objects would otherwise take them all.
 	reservedInodes = 1024
 	// checkInterval is how many bytes of the reserve each running upload can take before it is stopped.
 	checkInterval = 1 << 20
 )
+
+// forDeletions returns the part that even a deletion leaves, if it has to copy a version.
+func (r reserve) forDeletions() reserve { return r / 2 }
 
 // diskUsage has no inodes for a file system that does not limit them.
 type diskUsage struct {
@@ -59,7 +60,7 @@ var errReserve = s3err.APIError{Code: "InsufficientStorage", HTTPStatusCode: htt
 
 // check fails if a number of bytes would take the reserve of the disk that has a file.
 func (r reserve) check(name string, bytes int64) error {
-	if r == noReserve {
+	if r == 0 {
 		return nil
 	}
 	usage, err := readUsage(name)

@@ -153,7 +153,9 @@ func (s *sweep) expire(object location, id string) error {
 func (s *sweep) isDue(version *file) (bool, error) {
 	if !version.isNoncurrent() {
 		ids, err := s.noncurrentIDs(version)
-		return err == nil && len(ids) == 0 && !version.isObject() && version.modified().Before(s.cutoff), err
+		// A shell can write content into a marker. The markers of earlier releases have their object's, with its ETag.
+		isMarker := !version.isObject() && (version.size() == 0 || version.attributes[etagAttribute] != nil)
+		return err == nil && len(ids) == 0 && isMarker && version.modified().Before(s.cutoff), err
 	}
 	if !version.hasTimeOfReplacement() {
 		s.undated++

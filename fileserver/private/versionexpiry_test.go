@@ -132,3 +132,15 @@ func TestTheServerExpiresOnlyTheNamedBuckets(t *testing.T) {
 	s.in("other").wantHistory("old", nil)
 	must(t, s.simple.RemoveBucket())
 }
+
+func TestExpiryKeepsContentThatAShellHasWrittenIntoAMarker(t *testing.T) {
+	s := startVersioned(t, newLayout(t, withXattrs))
+	s.put("a", "one", "")
+	s.remove("a", "")
+	must(t, os.WriteFile("bucket/a", []byte("restored with cp"), 0o600))
+	s.clock.Advance(2 * day)
+	s.expire(day)
+	if !exists("bucket/a") {
+		t.Error("the file is gone")
+	}
+}

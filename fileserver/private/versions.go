@@ -33,7 +33,7 @@ func (b *Backend) retain(current, successor *file) error {
 	}
 	r := b.reserve
 	if !successor.isObject() {
-		r = noReserve
+		r = b.reserve.forDeletions()
 	}
 	return b.duplicate(current, target, object, attributes{replacedAttribute: b.now().UTC().AppendFormat(nil, time.RFC3339Nano)}, r)
 }
@@ -48,7 +48,7 @@ func (b *Backend) restore(object location, id string) error {
 	if version.isObject() && !version.isEdited { // an earlier release has retained it without a stamp
 		added[stampAttribute] = stampOf(version.info)
 	}
-	if err := b.duplicate(version, object, object, added, noReserve); err != nil {
+	if err := b.duplicate(version, object, object, added, b.reserve.forDeletions()); err != nil {
 		return err
 	}
 	return b.removeNoncurrent(object, id)
