@@ -86,6 +86,12 @@ const sweepBatch = 256
 // visitFolder reads the current entries, because the folder of a key's versions does not reveal the key, whose lock is needed.
 func (s *sweep) visitFolder(ctx context.Context, dir location) error {
 	f, err := durable.OpenFile(dir.path(), os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW)
+	if durable.IsMissing(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
 	defer f.Close()
 	for err == nil && ctx.Err() == nil {
 		var entries []fs.DirEntry

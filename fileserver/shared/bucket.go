@@ -14,19 +14,12 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/valyala/fasthttp"
-	"github.com/versity/versitygw/auth"
 	"github.com/versity/versitygw/backend"
 	"github.com/versity/versitygw/s3api/utils"
 	"github.com/versity/versitygw/s3err"
 	"github.com/versity/versitygw/s3response"
 	"golang.org/x/sys/unix"
 )
-
-// accountOf returns the access key that signed a request.
-func accountOf(ctx context.Context) string {
-	account, _ := ctx.Value(string(utils.ContextKeyAccount)).(auth.Account)
-	return account.Access
-}
 
 func isBucketName(name string) bool {
 	return utils.IsValidBucketName(name) && isValidKey(name) && !strings.Contains(name, "/") && name != stateDir
