@@ -160,11 +160,6 @@ type directoryWorld struct {
 	admin  *goldap.Conn
 }
 
-func newDirectoryWorld(t *testing.T) *directoryWorld {
-	t.Helper()
-	return newDirectoryWorldAt(t, wire.FeatureLevel)
-}
-
 func newDirectoryWorldAt(t *testing.T, level uint16) *directoryWorld {
 	t.Helper()
 	d := &directoryWorld{world: newWorldAt(t, level, call.Config{}), config: ldap.Config{

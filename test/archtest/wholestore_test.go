@@ -18,11 +18,13 @@ var wholeStoreReaders = map[string]string{
 	"logsearch.describeOtherAccounts Accounts": "decides on a note that names no account",
 	"s3server.ListBackends Buckets":            "only the operator has doorward:ListSidecars",
 	"status.gatherFacts Enrolments":            "the health of the service, for the operator",
+	"status.listUnmatchedSCIM ListSCIMUsers":   "likewise",
 	"status.listFrozen Buckets":                "likewise",
 	"status.readDirectories Table":             "likewise",
 
 	"call.Request.AccountNamed Accounts":       "returns only the account of that name; its callers authorize",
 	"entity.HasLDAPNamesake SessionsHeldBy":    "skips the sessions of other accounts",
+	"entity.ListSCIMUsers Accounts":            "is in wholeStoreHelpers",
 	"entity.listUses AttachedBehind":           "stays in the account of the marker",
 	"entity.listUses BoundaryBehind":           "likewise",
 	"guard.expiryCheck.holdsPolicy AttachedTo": "reports only whether the caller has the policy",
@@ -30,22 +32,27 @@ var wholeStoreReaders = map[string]string{
 	"history.eraser.collectGrantors Table":     "skips the grantors of other accounts",
 	"history.restorer.blockIfMoved Table":      "matches a unique ID of the caller's account, which only the operator could forge",
 
-	"quarantine.quarantine.findIssuerAccounts AccessKeys": "only for the operator",
-	"quarantine.quarantine.findIssuerAccounts Expiring":   "likewise",
-	"quarantine.quarantine.findJoinTokens Enrolments":     "a leak can cross accounts; summarize hides foreign IDs and names from tenants",
-	"quarantine.quarantine.findKeys AccessKeys":           "likewise",
-	"quarantine.quarantine.findSessions Expiring":         "likewise",
-	"quarantine.quarantine.listSCIMUsers Accounts":        "likewise",
+	"quarantine.quarantine.findIssuerAccounts AccessKeys":    "only for the operator",
+	"quarantine.quarantine.findIssuerAccounts Expiring":      "likewise",
+	"quarantine.quarantine.findIssuerAccounts ListSCIMUsers": "likewise",
+	"quarantine.quarantine.findJoinTokens Enrolments":        "a leak can cross accounts; summarize hides foreign IDs and names from tenants",
+	"quarantine.quarantine.findKeys AccessKeys":              "likewise",
+	"quarantine.quarantine.findSessions Expiring":            "likewise",
+	"quarantine.quarantine.findSCIMTokens ListSCIMUsers":     "likewise",
+	"quarantine.quarantine.findUnstored SessionsHeldBy":      "skips the sessions of other accounts",
 
 	"ldapsync.DirectoryAccounts Sessions":     "a periodic job, which has no caller",
 	"ldapsync.DirectoryAccounts Table":        "likewise",
 	"ldapsync.ReportSettings Table":           "likewise",
-	"settle.All Table":                        "likewise",
+	"settle.allRecords Table":                 "a periodic job, and the health of the service",
 	"settle.allBuckets Buckets":               "likewise",
 	"settle.usersOfDisabledAccounts Accounts": "selects sessions to revoke, and returns no record to a caller",
 	"settle.RevokeHeld SessionsHeldBy":        "likewise; a chain of sessions can cross accounts",
 	"settle.RevokeSessions Expiring":          "likewise",
 }
+
+// wholeStoreHelpers return records of all accounts to other packages, so their callers need a reason too.
+var wholeStoreHelpers = []string{"entity.ListSCIMUsers"}
 
 // scopes are the types of a parameter that limits a method of state.View to one account.
 var scopes = []string{"iam.AccountID", "iam.Ref", "*iam.Role"}
@@ -101,6 +108,12 @@ func findWholeStoreReaders(t *testing.T) map[string]string {
 			continue
 		}
 		for name, f := range p.functionsOf(strings.TrimPrefix(path, module+"/")) {
+			for _, helper := range wholeStoreHelpers {
+				if position, isUsed := f.calls[module+"/api/"+helper]; isUsed {
+					_, callee, _ := strings.Cut(helper, ".")
+					found[shorten.Replace(name)+" "+callee] = position
+				}
+			}
 			for _, method := range methods {
 				call := method.FullName()
 				if !isWholeStore(method) {
