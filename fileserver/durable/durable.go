@@ -5,6 +5,7 @@
 package durable
 
 import (
+	"crypto/rand"
 	"errors"
 	"io/fs"
 	"os"
@@ -101,22 +102,44 @@ func (s Syncer) MakeFolders(dir string) error {
 	return s.SyncPath(filepath.Dir(dir))
 }
 
-// WriteFile replaces a file in an existing folder. Readers and a crash see the old or the new content.
+// WriteFile is [Syncer.Replace] for a path.
 func (s Syncer) WriteFile(name string, content []byte) error {
-	temp, err := os.CreateTemp(filepath.Dir(name), "@temp")
+	dir, err := os.OpenRoot(filepath.Dir(name))
 	if err != nil {
 		return err
 	}
-	defer os.Remove(temp.Name())
-	defer temp.Close()
-	if _, err := temp.Write(content); err != nil {
+	defer dir.Close()
+	return s.Replace(dir, filepath.Base(name), "@temp"+rand.Text(), content)
+}
+
+// Replace replaces a file in an existing folder of root, by way of an unused name in that folder. Readers and a crash see the old or
+// the new content.
+func (s Syncer) Replace(root *os.Root, name, tempName string, content []byte) error {
+	temp := filepath.Join(filepath.Dir(name), tempName)
+	err := s.create(root, temp, content)
+	if err == nil {
+		err = root.Rename(temp, name)
+	}
+	if err != nil {
+		_ = root.Remove(temp)
 		return err
 	}
-	if err := s.SyncFile(temp); err != nil {
+	dir, err := root.Open(filepath.Dir(name))
+	if err != nil {
 		return err
 	}
-	if err := os.Rename(temp.Name(), name); err != nil {
+	defer dir.Close()
+	return s.SyncFile(dir)
+}
+
+func (s Syncer) create(root *os.Root, name string, content []byte) error {
+	f, err := root.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
+	if err != nil {
 		return err
 	}
-	return s.SyncPath(filepath.Dir(name))
+	defer f.Close()
+	if _, err := f.Write(content); err != nil {
+		return err
+	}
+	return s.SyncFile(f)
 }

@@ -77,28 +77,7 @@ func bucketState(name string) string {
 
 // replace atomically replaces a file in an existing folder.
 func (st *state) replace(name string, data []byte) error {
-	temp := path.Join(path.Dir(name), newTempName())
-	err := st.create(temp, data)
-	if err == nil {
-		err = st.Rename(temp, name)
-	}
-	if err != nil {
-		_ = st.Remove(temp)
-		return err
-	}
-	return st.syncFolder(path.Dir(name))
-}
-
-func (st *state) create(name string, data []byte) error {
-	f, err := st.OpenFile(name, os.O_WRONLY|os.O_CREATE|os.O_EXCL, 0o600)
-	if err != nil {
-		return err
-	}
-	defer f.Close()
-	if _, err := f.Write(data); err != nil {
-		return err
-	}
-	return st.disk.SyncFile(f)
+	return st.disk.Replace(st.Root, name, newTempName(), data)
 }
 
 // makeFolder creates a folder, and the missing folders above it.
