@@ -2,12 +2,14 @@ package entity
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/ldap"
+	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 )
@@ -28,6 +30,16 @@ func findLDAPUser(v *state.View, account iam.AccountID, uuid string) *iam.User {
 // isRelinked reports whether one of the stored users of an entry also represents the entry that a mapping is bound to.
 func isRelinked(users []*iam.User, g *iam.Group) bool {
 	return g.UUID != "" && slices.ContainsFunc(users, func(u *iam.User) bool { return u.UUID == g.UUID || slices.Contains(u.Linked, g.UUID) })
+}
+
+// LocateMapping is [ldap.Directory.Locate] for the entry of a mapping. It also finds a relinked entry that was moved.
+func LocateMapping(ctx context.Context, directory nodeapi.Directory, v *state.View, g *iam.Group) (ldap.Entry, error) {
+	entry, err := directory.Locate(ctx, g.DN, g.UUID)
+	isGone := errors.Is(err, ldap.ErrNoEntry) || CheckBinding(v, g, entry) != nil
+	if u := findLDAPUser(v, g.Account, g.UUID); isGone && u != nil && len(u.Linked) > 0 {
+		return directory.Locate(ctx, g.DN, u.Linked[len(u.Linked)-1])
+	}
+	return entry, err
 }
 
 // IsBoundElsewhere reports whether the user who has the DN of a mapping is not the entry that the mapping is bound to.

@@ -119,15 +119,20 @@ func (c *directoryCheck) checkMapping() {
 		return
 	}
 	for g := range entity.DirectoryGroups(c.view, c.account) {
-		switch entry, err := c.directory.Locate(c.ctx, g.DN, g.UUID); {
+		entry, err := entity.LocateMapping(c.ctx, c.directory, c.view, g)
+		conflict := entity.CheckBinding(c.view, g, entry)
+		if entity.IsBoundElsewhere(g, entry) { // the binding stays, so that the undo of a relink removes the policies
+			entry.UUID = g.UUID
+		}
+		switch {
 		case errors.Is(err, ldap.ErrNoEntry):
 			missing = append(missing, g.DN)
 		case err != nil:
 			c.problem = cmp.Or(c.problem, err)
 		case entry.IsOutside:
 			c.problem = cmp.Or(c.problem, fmt.Errorf("the policies of %s apply to no user, because it is below neither ldap.group_base nor ldap.user_base", entry.DN))
-		case entity.IsBoundElsewhere(g, entry):
-			c.problem = cmp.Or(c.problem, entity.CheckBinding(c.view, g, entry))
+		case conflict != nil:
+			c.problem = cmp.Or(c.problem, conflict)
 		case c.view.Level() >= iam.AncestryLevel && (entry.DN != g.DN || entry.UUID != "" && entry.UUID != g.UUID):
 			change := iam.UpdateGroup{Group: g.Ref(), DN: entry.DN, UUID: cmp.Or(entry.UUID, g.UUID)}
 			if entry.DN != g.DN {

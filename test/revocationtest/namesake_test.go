@@ -22,6 +22,7 @@ func TestTheIdentityOfAnEntry(t *testing.T) {
 		"a namesake inherits no policy":           namesakeInheritsNoPolicy,
 		"a namesake escapes no Deny":              namesakeEscapesNoDeny,
 		"a relinked entry keeps its policies":     relinkedEntryKeepsItsPolicies,
+		"policies follow a relinked entry":        policiesFollowARelinkedEntry,
 		"a new group keeps the policies":          newGroupKeepsThePolicies,
 		"an unreadable ID gets no bound policy":   unreadableIDGetsNoBoundPolicy,
 		"undoing a relink suspends a leaver":      undoneRelinkSuspendsALeaver,
@@ -94,6 +95,19 @@ func relinkedEntryKeepsItsPolicies(f *staff) {
 	f.wantAllowed(true, f.names[0], "ListUsers")
 	f.undo(f.admin, relink)
 	f.wantAllowed(false, f.names[0], "ListUsers")
+}
+
+func policiesFollowARelinkedEntry(f *staff) {
+	ann := f.names[0]
+	f.must(f.attachTo(ann, "admin", administrator))
+	f.reload(ann)
+	relink := f.relinkByName(ann)
+	f.d.move(userDN(ann), "uid="+ann, "user,ou=people,"+slapdtest.Base)
+	f.wantProblem("")
+	f.wantAllowed(true, ann, "ListUsers")
+	f.undo(f.admin, relink)
+	f.wantProblem("relink or delete user " + ann)
+	f.wantStatus(f.tryLogin(ann), http.StatusForbidden, "AccessDenied")
 }
 
 func newGroupKeepsThePolicies(f *staff) {
