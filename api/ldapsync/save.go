@@ -73,12 +73,13 @@ func (c *directoryCheck) saveOrSuspend(u iam.User) error {
 	if _, isRejected := errors.AsType[*iam.Error](err); !isRejected {
 		return err
 	}
-	c.problem = cmp.Or(c.problem, fmt.Errorf("user %s is suspended: %w", u.Name, err))
-	stored, ok := c.node.Store.View().User(u.Account, u.Name)
-	if !ok || stored.Status != iam.Active {
-		return nil
+	if stored, ok := c.node.Store.View().User(u.Account, u.Name); ok && stored.Status == iam.Active {
+		if err := c.save(c.withoutAccess(stored, iam.NotStorable)); err != nil {
+			return fmt.Errorf("user %s cannot be changed, and keeps access unless you disable the user: %w", u.Name, err)
+		}
 	}
-	return c.save(c.withoutAccess(stored, iam.NotStorable))
+	c.problem = cmp.Or(c.problem, fmt.Errorf("user %s is suspended: %w", u.Name, err))
+	return nil
 }
 
 func (c *directoryCheck) save(u iam.User) (err error) {

@@ -7,6 +7,7 @@ import (
 	"testing"
 	"time"
 
+	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -88,6 +89,23 @@ func TestAnUnchangeableRecordBlocksNoOther(t *testing.T) {
 	n.wantReads(false, session, program, stuck, others)
 	n.v1(n.root, "PATCH /v1/settings", `{"policy_size":2048}`)
 	n.check(n.api.Settle(t.Context()))
+}
+
+func TestAnUnchangeableUserBlocksNoDetachment(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	f := newStaff(s, s.startDirectory(accessRules...), 3)
+	large := allow(`"StringNotEquals":{"aws:UserAgent":"`+strings.Repeat("x", 1000)+`"}`, "iam:ListRoles")
+	f.query(f.admin, "PutUserPolicy", "UserName", f.names[1], "PolicyName", "large", "PolicyDocument", large)
+	f.v1(f.root, "PATCH /v1/settings", `{"policy_size":1000}`)
+	mapping := fmt.Sprintf(`{"dn":%q,"policy":%q}`, groupDN(f.group), f.user(f.names[1]).Attached[0])
+	f.wantStatus(f.tryV1(f.admin, v1.DetachFromEntry.Pattern, mapping), http.StatusConflict, "User "+f.names[1])
+	f.wantReads(false, f.programs[0], f.programs[2])
+	if err := f.checkDirectory(); err == nil || !strings.Contains(f.lastCheck().Problem, "user "+f.names[1]+" cannot be changed") {
+		t.Errorf("the check returns %v, and has the problem %q", err, f.lastCheck().Problem)
+	}
+	f.setStatus(f.names[1], "Inactive")
+	f.wantReads(false, f.programs...)
 }
 
 func TestATrustPolicyDeniesOneUser(t *testing.T) {
