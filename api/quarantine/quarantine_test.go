@@ -140,3 +140,11 @@ func TestAKeyOfAnotherTenantLooksLikeAnUnknownKey(t *testing.T) {
 		t.Errorf("got %s, want %s; the key is accepted: %t", got, want, foreign.isAccepted())
 	}
 }
+
+func TestListOnlyRejectsSignIns(t *testing.T) {
+	operator := newOperator(t)
+	_, err := operator.quarantine(operator.key, v1.KeyToQuarantine{DryRun: true, ListOnly: true, SignIns: true})
+	if err == nil || !strings.Contains(err.Error(), "list_only applies only to keys") {
+		t.Errorf("got %v, want an error about list_only", err)
+	}
+}

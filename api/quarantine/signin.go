@@ -88,7 +88,7 @@ func (q *quarantine) selectPerson(id iam.AccessKeyID) (*person, error) {
 	if p != nil {
 		return nil, q.Need("iam:UpdateUser", entity.TargetOf(entity.OfUser(p.users[0])))
 	}
-	return nil, iam.Errorf(iam.NoSuchEntity, "There is no LDAP or SSO user %s.%s", id, asSuffix(q.suggestSSOUser(string(id))))
+	return nil, iam.Errorf(iam.NoSuchEntity, "There is no LDAP or SSO user %s.%s", id, asSuffix(q.suggestSSOUser(string(id)))).WithReason(iam.ReasonNoSuchUser)
 }
 
 func (q *quarantine) selectsKey(id iam.AccessKeyID) bool {

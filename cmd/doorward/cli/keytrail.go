@@ -3,6 +3,7 @@ package cli
 import (
 	"cmp"
 	"context"
+	"errors"
 	"fmt"
 	"slices"
 	"strings"
@@ -36,6 +37,9 @@ func readKeyTrail(ctx context.Context, c *client.Client, key, gateway string, re
 }
 
 func (t *keyTrail) readAccesses(ctx context.Context, store *client.Client, url, since string, ids []iam.AccessKeyID) error {
+	if len(ids) == 0 {
+		return errors.New("there is no credential to search for")
+	}
 	gateway, err := store.Gateway(ctx, url)
 	if err != nil {
 		return err
