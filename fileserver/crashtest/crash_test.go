@@ -116,6 +116,9 @@ func (h *host) addWorker(bucket string, isShared bool) {
 		isShared: isShared, hasHistory: bucket == "versioned" && !isShared,
 		acknowledged: newState(), contents: map[string]string{}, uploadIDs: map[string]string{}, dates: map[string]time.Time{},
 	}
+	if h.config.Omit != "" { // a missing sync leaves damaged files
+		w.ExpectFaults()
+	}
 	must(h.t, w.MakeBucket())
 	if isShared {
 		dropBox := filepath.Join(h.config.Dir, bucket, filepath.Dir(dropKey))
