@@ -28,17 +28,19 @@ const MaxClients = 32
 var key = sigv4.Credentials{AccessKeyID: "bench", Secret: "only-for-a-private-socket"}
 
 var (
-	minioEnv     = []string{"MINIO_ROOT_USER=" + string(key.AccessKeyID), "MINIO_ROOT_PASSWORD=" + key.Secret, "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_CALLHOME_ENABLE=off"}
+	minioEnv     = []string{"MINIO_ROOT_USER=" + string(key.AccessKeyID), "MINIO_ROOT_PASSWORD=" + key.Secret, "MINIO_UPDATE=off", "MINIO_BROWSER=off", "MINIO_CALLHOME_ENABLE=off", "_MINIO_SCANNER=off"}
 	versitygwEnv = []string{"ROOT_ACCESS_KEY=" + string(key.AccessKeyID), "ROOT_SECRET_KEY=" + key.Secret}
 )
 
 // Server is a running S3 server with one bucket.
 type Server struct {
 	*process.Process
-	behind *process.Process // the file server of a gateway, or nil
+	behind *Server // the file server of a gateway, or nil
 	client *http.Client
 	url    string
 	key    sigv4.Credentials
+	bucket string
+	dir    string // has a folder for each bucket; only [Stacks] sets it
 }
 
 // ReadCPUTime includes the file server behind a gateway.
@@ -57,17 +59,21 @@ func StartShared(ctx context.Context, program, dir string, options ...string) (*
 		return nil, errors.New("the file server needs root")
 	}
 	keyFile := dir + ".key"
-	if err := os.WriteFile(keyFile, []byte(string(key.AccessKeyID)+":"+key.Secret), 0o600); err != nil {
+	if err := writeKey(keyFile); err != nil {
 		return nil, err
 	}
 	return start(ctx, dir, nil, program, slices.Concat([]string{"--shared", "--key-file", keyFile}, options, []string{dir + ".sock", dir})...)
 }
 
+func writeKey(name string) error {
+	return os.WriteFile(name, []byte(string(key.AccessKeyID)+":"+key.Secret), 0o600)
+}
+
 // StartPrivate runs `doorward-s3 --service` in a new directory, at a loopback address.
-func StartPrivate(ctx context.Context, program, dir, address string) (*Server, error) {
+func StartPrivate(ctx context.Context, program, dir, address string, options ...string) (*Server, error) {
 	env := []string{"KEY=" + string(key.AccessKeyID) + ":" + key.Secret}
 	const script = `exec "$@" <<END` + "\n$KEY\nEND" // the server reads its key from standard input
-	return startAt(ctx, dir, address, env, "sh", "-c", script, "sh", program, "--service", address, dir)
+	return startAt(ctx, dir, address, env, "sh", slices.Concat([]string{"-c", script, "sh", program, "--service"}, options, []string{address, dir})...)
 }
 
 // StartMinIO runs MinIO with one drive in a new directory, at a loopback address. It makes no connections of its own.
@@ -105,7 +111,7 @@ func connect(ctx context.Context, p *process.Process, network, address, method s
 	dial := func(ctx context.Context, _, _ string) (net.Conn, error) {
 		return new(net.Dialer).DialContext(ctx, network, address)
 	}
-	s := &Server{Process: p, url: "http://s3", key: key}
+	s := &Server{Process: p, url: "http://s3", key: key, bucket: "bench"}
 	s.client = &http.Client{Transport: &http.Transport{DialContext: dial, DisableCompression: true, MaxIdleConnsPerHost: MaxClients}}
 	if err := s.await(ctx, method); err != nil {
 		return nil, errors.Join(err, p.Kill())
@@ -120,27 +126,42 @@ func (s *Server) await(ctx context.Context, method string) error {
 
 // Send sends a request for a path below the bucket. Only the shared mode without a gateway applies the number of the user.
 func (s *Server) Send(ctx context.Context, user int, method, path string, body []byte) error {
-	r, err := http.NewRequestWithContext(ctx, method, s.url+"/bench"+path, bytes.NewReader(body))
+	return s.Do(ctx, Request{User: user, Method: method, Path: path, Body: body}, io.Discard)
+}
+
+// Request has the arguments of [Server.Send], and optionally a range of bytes.
+type Request struct {
+	User                int
+	Method, Path, Range string
+	Body                []byte
+}
+
+// Do sends a request, and writes the body of the response to w.
+func (s *Server) Do(ctx context.Context, request Request, w io.Writer) error {
+	r, err := http.NewRequestWithContext(ctx, request.Method, s.url+"/"+s.bucket+request.Path, bytes.NewReader(request.Body))
 	if err != nil {
 		return err
 	}
+	if request.Range != "" {
+		r.Header.Set("Range", request.Range)
+	}
 	if s.key == key {
-		r.Header.Set("X-Amz-Doorward-Owner", fmt.Sprint(FirstUID+user, ":", gid))
+		r.Header.Set("X-Amz-Doorward-Owner", fmt.Sprint(FirstUID+request.User, ":", gid))
 	}
 	if err := sigv4.Sign(r, s.key, "us-east-1", sigv4.S3, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 		return err
 	}
-	return s.do(r)
+	return s.do(r, w)
 }
 
-func (s *Server) do(r *http.Request) error {
+func (s *Server) do(r *http.Request, w io.Writer) error {
 	response, err := s.client.Do(r)
 	if err != nil {
 		return err
 	}
 	defer response.Body.Close()
-	_, err = io.Copy(io.Discard, response.Body)
-	if response.StatusCode != http.StatusOK {
+	_, err = io.Copy(w, response.Body)
+	if response.StatusCode >= http.StatusMultipleChoices || (response.StatusCode == http.StatusPartialContent) != (r.Header.Get("Range") != "") {
 		return fmt.Errorf("%s %s: %s", r.Method, r.URL.Path, response.Status)
 	}
 	return err

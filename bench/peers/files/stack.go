@@ -8,6 +8,7 @@ import (
 	"crypto/x509"
 	"errors"
 	"fmt"
+	"io"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -50,7 +51,7 @@ func NewStacks(dir string) (*Stacks, error) {
 	trusted := x509.NewCertPool()
 	trusted.AppendCertsFromPEM(authority.Certificate())
 	s := &Stacks{dir: dir, pemFile: filepath.Join(dir, "public.crt")} // MinIO needs these two names
-	s.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}, DisableCompression: true}}
+	s.client = &http.Client{Transport: &http.Transport{TLSClientConfig: &tls.Config{RootCAs: trusted}, DisableCompression: true, MaxIdleConnsPerHost: MaxClients}}
 	return s, errors.Join(os.WriteFile(s.pemFile, slices.Concat(certificate, authority.Certificate()), 0o600), os.WriteFile(s.keyFile(), key, 0o600))
 }
 
@@ -70,11 +71,41 @@ func (s *Stacks) start(ctx context.Context, name, address string, env []string, 
 		return nil, err
 	}
 	s.stops = append(s.stops, p.Kill)
-	return &Server{Process: p, client: s.client, url: "https://" + address, key: user}, nil
+	return &Server{Process: p, client: s.client, url: "https://" + address, key: user, bucket: "bench", dir: filepath.Join(s.dir, name)}, nil
 }
 
-// StartDoorward runs a store, a gateway and `doorward-s3 --shared` with options. The store takes no part in requests.
-func (s *Stacks) StartDoorward(ctx context.Context, program, name string, options ...string) (*Server, error) {
+// StartShared runs a store, a gateway and `doorward-s3 --shared` with options.
+func (s *Stacks) StartShared(ctx context.Context, program, name string, options ...string) (*Server, error) {
+	dir := filepath.Join(s.dir, name)
+	files, err := StartShared(ctx, program+"-s3", dir, options...)
+	if err != nil {
+		return nil, err
+	}
+	files.dir = dir
+	return s.startGateway(ctx, program, name, files, "unix://"+dir+".sock")
+}
+
+// StartBuiltIn runs a store, a gateway and the built-in server with options, at a loopback address as its unit does.
+func (s *Stacks) StartBuiltIn(ctx context.Context, program, name string, options ...string) (*Server, error) {
+	dir := filepath.Join(s.dir, name)
+	address, err := freeport.Address()
+	if err != nil {
+		return nil, err
+	}
+	if err := writeKey(dir + ".key"); err != nil {
+		return nil, err
+	}
+	files, err := StartPrivate(ctx, program+"-s3", dir, address, options...)
+	if err != nil {
+		return nil, err
+	}
+	files.dir = filepath.Join(dir, "s3")
+	return s.startGateway(ctx, program, name, files, "http://"+address)
+}
+
+// startGateway also starts a store, which takes no part in requests.
+func (s *Stacks) startGateway(ctx context.Context, program, name string, files *Server, backend string) (*Server, error) {
+	s.stops = append(s.stops, files.Kill)
 	dir := filepath.Join(s.dir, name)
 	store, err := stores.Start(ctx, stores.Config{Program: program, Dir: dir + "-store", Nodes: 1})
 	if err != nil {
@@ -84,22 +115,18 @@ func (s *Stacks) StartDoorward(ctx context.Context, program, name string, option
 	if err := addUser(ctx, store); err != nil {
 		return nil, err
 	}
-	files, err := StartShared(ctx, program+"-s3", dir, options...)
-	if err != nil {
-		return nil, err
-	}
-	s.stops = append(s.stops, files.Kill)
 	addresses, err := freeport.Addresses(2)
 	if err != nil {
 		return nil, err
 	}
-	gateway, err := s.start(ctx, name+"-gateway", addresses[0], nil, program, "gateway", "--backend", "unix://"+dir+".sock", "--backend-key-file", dir+".key",
+	gateway, err := s.start(ctx, name+"-gateway", addresses[0], nil, program, "gateway", "--backend", backend, "--backend-key-file", dir+".key",
 		"--listen", addresses[0], "--http", addresses[1], "--tls-certificate", s.pemFile, "--tls-key", s.keyFile(),
 		"--plain", "--nodes", store.Nodes[0].Peer, "--name", name, "--state", dir+"-state")
 	if err != nil {
 		return nil, err
 	}
-	gateway.behind = files.Process
+	gateway.behind = files
+	gateway.dir = files.dir
 	return gateway, gateway.await(ctx, http.MethodHead)
 }
 
@@ -111,7 +138,7 @@ func addUser(ctx context.Context, store *stores.Store) error {
 	ids := &portable.POSIX{UID: new(uint32(FirstUID)), GID: new(uint32(gid))}
 	_, _, err = client.Do(ctx, c, v1.CreateUser, v1.NewUserWith{
 		NewUser: v1.NewUser{Name: string(user.AccessKeyID), SecretKey: user.Secret, POSIX: ids},
-		Grants:  []v1.Grant{{Bucket: "bench", Access: []string{"read", "write"}}},
+		Grants:  []v1.Grant{{Bucket: "bench", Access: []string{"read", "write"}}, {Bucket: versionedBucket, Access: []string{"write", "delete"}}},
 	})
 	return err
 }
@@ -169,5 +196,5 @@ func (s *Server) administer(ctx context.Context, call string, body []byte) error
 	if err := sigv4.Sign(r, key, "us-east-1", sigv4.S3, sigv4.HexBody(body), iam.At(time.Now())); err != nil {
 		return err
 	}
-	return s.do(r)
+	return s.do(r, io.Discard)
 }

@@ -34,10 +34,10 @@ var reasons = map[string]string{
 	"ListBuckets through the gateway, 2,000 buckets":             listingReason,
 	"ListBuckets through the gateway, 2,000 buckets, 32 clients": listingReason + " With 32 clients, that work competes with versitygw for the CPUs.",
 
-	"gateway and file server, " + smallGetRow:                         stackReason,
-	"gateway and file server, " + smallHeadRow:                        stackReason,
-	"gateway and file server, " + smallGetRow + ", beside versitygw":  stackReason,
-	"gateway and file server, " + smallHeadRow + ", beside versitygw": stackReason,
+	stackTarget(builtInStack, versionedPutRow):    versionedReason,
+	stackTarget(builtInStack, versionedDeleteRow): versionedReason,
+	stackTarget(builtInStack, "PUT of 32 MiB"): "In a profile of the file server, the MD5 for the ETag, which MinIO needs too, takes 67% of the CPU time, and writing the file 10%. " +
+		"The content also passes through the gateway and a loopback TCP connection; the shared mode has a unix socket there.",
 
 	"file server, PUT of 4 KiB": "Each upload replaces a file, and keeps its group and ACL, which versitygw does not. It reads them before and after the upload, sets them, " +
 		"and opens the folder for its sync. By strace, that raises the system calls of a request from 50 to 68; release c7902439 has a ratio of 1.13 without them.",
@@ -58,9 +58,8 @@ const (
 		"the gateway's checks with the decision 8%, and signing 4%. The minimal proxy neither checks nor signs."
 	smallPutReason = "Runs give 1.19 to 1.38, so the target is usually missed. That is no regression: measured one after the other, without the profile, " +
 		"commit 8100f26 gave 1.31 and commit 0e3629d gave 1.30."
-	stackReason = "A request wakes two processes instead of one, and passes through HTTP twice. In a profile of GET from one client, the gateway takes 49% of the " +
-		"CPU time and the file server 51%. Go's schedulers and monitor threads take 29% in all, file access 10% (3% to change the uid), verifying the gateway's signature 4%, " +
-		"and authorization 2%. At the file server, a larger write buffer would save 2% at most, and 16 MiB more heap 3%."
+	versionedReason = "The first old version of a key needs up to four new folders, a link and an attribute, and each is synced. In a profile of overwrites, " +
+		"retaining the version takes 39% of the file server's CPU time, and all calls of fsync take 31%."
 	signingReason   = "The gateway authorizes each request and signs it again, which takes 12% of its CPU time in a profile."
 	sharedCPUReason = "The gateway shares the CPUs with the client and versitygw. The table `front/large` has the CPU time of the gateway and the server, and the rate of a plain proxy."
 	listingReason   = "The gateway reads the server's complete list, checks which buckets the caller is allowed to see, and writes the list again."
