@@ -74,7 +74,7 @@ func (b *Backend) deleteObject(ctx context.Context, in *s3.DeleteObjectInput) (*
 		return nil, err
 	}
 	switch {
-	case object.isFolder():
+	case object.isFolder() && (version == "" || !bucket.hasHistory):
 		return out, b.deleteFolder(object)
 	case bucket.hasHistory && version == "":
 		return b.addDeleteMarker(object, bucket)
@@ -112,6 +112,9 @@ func (b *Backend) removeVersionLocked(object location, version *file, bucket set
 	}
 	if err := bucket.checkLock(version, lockChange{bypasses: bypasses}, b.now()); err != nil {
 		return err
+	}
+	if object.isFolder() {
+		return b.deleteFolder(object)
 	}
 	// For the current version, this removes a leftover, which would become a version.
 	if err := b.removeNoncurrent(object, version.versionID()); err != nil || version.isNoncurrent() {

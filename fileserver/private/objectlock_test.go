@@ -131,3 +131,13 @@ func TestALockedBucketRetainsVersionsDespiteAStoredSuspension(t *testing.T) {
 	s.put("a", "two", "")
 	s.wantHistory("two one", nil)
 }
+
+func TestTheOwnLockOfAFolderObjectDeniesItsDeletionByID(t *testing.T) {
+	s := startLocked(t, newLayout(t, withXattrs))
+	s.put("dir/", "", "")
+	must(t, s.setRetention("dir/", nullVersion, day))
+	s.wantLocked("dir/", nullVersion)
+	s.clock.Advance(day)
+	s.remove("dir/", nullVersion)
+	s.want("dir/", "", "NoSuchKey")
+}
