@@ -1,7 +1,6 @@
 package private
 
 import (
-	"cmp"
 	"context"
 	"os"
 	"path/filepath"
@@ -51,7 +50,10 @@ func (b *Backend) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput) 
 // deleteObject leaves the sync of the object's folder to the caller.
 func (b *Backend) deleteObject(ctx context.Context, in *s3.DeleteObjectInput) (*s3.DeleteObjectOutput, error) {
 	object, version := location{*in.Bucket, aws.ToString(in.Key)}, aws.ToString(in.VersionId)
-	if err := cmp.Or(checkKey(object.key), checkPath(object.path())); err != nil {
+	if err := checkKey(object.key); err != nil {
+		return nil, err
+	}
+	if err := checkPath(object.path()); err != nil {
 		return nil, err
 	}
 	defer b.writers.lock(object.path())()
