@@ -3,6 +3,7 @@ GO      ?= go
 BIN     := bin
 BUILD   := $(GO) build
 FLAGS   := -buildvcs=auto
+STAMP    = -ldflags "-X github.com/doorward/doorward/internal/version.stamp=$$(deploy/package/version)"
 MODULES := $(patsubst %/,%,$(dir $(wildcard go.mod */go.mod */*/go.mod)))
 
 # Builds, tests and linters use the same flags, so that they share the build cache. Only what is
@@ -37,18 +38,18 @@ help-all:
 # Without version control information, which would relink the programs whenever a file is added to the clone.
 run: ## start Doorward with an S3 server and sample data, stored in .doorward
 	@test -x $(BIN)/doorward-s3 || echo 'Compiling: this takes a few minutes, once.'
-	@$(BUILD) -buildvcs=false -o $(BIN)/doorward ./cmd/doorward
-	@$(BUILD) -C cmd/doorward-s3 -buildvcs=false -o ../../$(BIN)/doorward-s3 .
+	@$(BUILD) -buildvcs=false $(STAMP) -o $(BIN)/doorward ./cmd/doorward
+	@$(BUILD) -C cmd/doorward-s3 -buildvcs=false $(STAMP) -o ../../$(BIN)/doorward-s3 .
 	@exec $(BIN)/doorward dev --s3 --sample --data .doorward
 
 build: ## build bin/doorward (DOORWARD=PATH takes a program that is installed)
-	$(if $(DOORWARD),install -D $(DOORWARD) $(BIN)/doorward,$(BUILD) $(FLAGS) -o $(BIN)/doorward ./cmd/doorward)
+	$(if $(DOORWARD),install -D $(DOORWARD) $(BIN)/doorward,$(BUILD) $(FLAGS) $(STAMP) -o $(BIN)/doorward ./cmd/doorward)
 
 builtin-s3: ### build bin/doorward-s3, the S3 server of `doorward dev --s3`
-	$(if $(DOORWARD),install -D $(DOORWARD)-s3 $(BIN)/doorward-s3,$(BUILD) -C cmd/doorward-s3 -buildvcs=false -o ../../$(BIN)/doorward-s3 .)
+	$(if $(DOORWARD),install -D $(DOORWARD)-s3 $(BIN)/doorward-s3,$(BUILD) -C cmd/doorward-s3 -buildvcs=false $(STAMP) -o ../../$(BIN)/doorward-s3 .)
 
 controller: ### build bin/doorward-kubernetes, which the Helm chart runs beside the store
-	$(BUILD) -C kubernetes $(FLAGS) -o ../$(BIN)/doorward-kubernetes ./cmd/doorward-kubernetes
+	$(BUILD) -C kubernetes $(FLAGS) $(STAMP) -o ../$(BIN)/doorward-kubernetes ./cmd/doorward-kubernetes
 
 # cmd/doorward/default.pgo is the profile that go build optimises for by itself.
 profile: ### measure where answers, changes and the gateway spend their time, for the builds to come
@@ -271,13 +272,13 @@ bench-scale: build ### growth to a million identities and five million temporary
 	$(BIN)/doorward bench scale
 
 PLATFORMS ?= linux/amd64 linux/arm64 darwin/amd64 darwin/arm64 windows/amd64
-dist: ## build archives, .deb and .rpm for PLATFORMS, and their checksums
+dist: ### build archives, .deb and .rpm for PLATFORMS, and their checksums
 	IMAGE= GO="$(GO)" deploy/package/build "$(PLATFORMS)"
 
 release: ### build dist, and also the image IMAGE (doorward) and the Helm chart, with the version of the commit's tag (needs Docker)
 	IMAGE="$(or $(IMAGE),doorward)" GO="$(GO)" deploy/package/build "$(PLATFORMS)"
 
-package: ### build dist with the .deb of this machine's kind alone
+package: ## build the .deb and the .rpm for this machine into dist
 	$(MAKE) dist PLATFORMS="linux/$$($(GO) env GOARCH)"
 
 image: build controller ### build the container image doorward

@@ -30,6 +30,8 @@ jobs:
         with:
           go-version: stable
           cache: false # a release is built from the source alone
+      - name: Compare the tag with the file VERSION
+        run: deploy/package/version "$VERSION"
       - run: echo "IMAGE=ghcr.io/${GITHUB_REPOSITORY,,}" >>"$GITHUB_ENV"
       - run: make release
       - name: Attest the files

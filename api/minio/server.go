@@ -1,11 +1,11 @@
 package minio
 
 import (
-	"runtime/debug"
 	"strings"
 	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/version"
 )
 
 var started = time.Now()
@@ -13,12 +13,8 @@ var started = time.Now()
 // info reports that this server is online. MinIO's information about disks has no
 // equivalent.
 func info(r *Request) (any, error) {
-	version := "unknown"
-	if build, ok := debug.ReadBuildInfo(); ok {
-		version = build.Main.Version
-	}
 	server := map[string]any{
-		"state": "online", "endpoint": r.Host, "uptime": int(time.Since(started).Seconds()), "version": version,
+		"state": "online", "endpoint": r.Host, "uptime": int(time.Since(started).Seconds()), "version": version.String(),
 		"network": map[string]string{r.Host: "online"}, "drives": []any{},
 	}
 	return map[string]any{"mode": "online", "servers": []any{server}, "backend": map[string]string{"backendType": "Erasure"}}, nil

@@ -7,14 +7,12 @@ import (
 	"log/slog"
 
 	"github.com/doorward/doorward/internal/debugsocket"
+	"github.com/doorward/doorward/internal/version"
 )
-
-// version is set by release builds.
-var version = "(devel)"
 
 // startDebugSocket serves the socket for `doorward debug` until stop is called.
 func startDebugSocket(o *options, log io.Writer) (stop func()) {
-	process := debugsocket.Process{Role: debugsocket.FileServer, Version: version, Settings: o.disclose()}
+	process := debugsocket.Process{Role: debugsocket.FileServer, Version: version.String(), Settings: o.disclose()}
 	_, stop = debugsocket.Start(context.Background(), process, slog.New(slog.NewTextHandler(log, nil)))
 	return stop
 }

@@ -25,9 +25,14 @@ import (
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/shared"
 	"github.com/doorward/doorward/internal/health/drift"
+	"github.com/doorward/doorward/internal/version"
 )
 
 func main() {
+	if len(os.Args) == 2 && os.Args[1] == "--version" {
+		fmt.Println(version.String())
+		return
+	}
 	err := run(os.Args[1:], os.Stdin, os.Stderr)
 	if err == nil || err == flag.ErrHelp {
 		return

@@ -22,6 +22,7 @@ const usage = `Usage:
   doorward-s3 [OPTIONS] SOCKET OBJECTS METADATA   as ` + "`doorward dev --s3`" + ` starts it
   doorward-s3 --service [OPTIONS] ADDRESS DIR     for the objects of ` + "`doorward dev --s3`" + `, with ACCESSKEY:SECRET on standard input
   doorward-s3 --shared [OPTIONS] SOCKET DIR       for a directory in which users also work from a shell
+  doorward-s3 --version
 `
 
 var errUsage = errors.New("invalid arguments")

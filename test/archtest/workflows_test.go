@@ -66,9 +66,9 @@ func TestAReleaseIsAttestedBeforeItIsPublished(t *testing.T) {
 		if strings.HasPrefix(step.Uses, "actions/attest@") {
 			got = append(got, "attest "+step.With["subject-path"]+step.With["subject-name"])
 		}
-		got = append(got, regexp.MustCompile(`make release|publish \w+`).FindAllString(step.Run, -1)...)
+		got = append(got, regexp.MustCompile(`version "\$VERSION"|make release|publish \w+`).FindAllString(step.Run, -1)...)
 	}
-	want := []string{"make release", "attest dist/*", "publish image", "attest ${{ env.IMAGE }}", "publish release"}
+	want := []string{`version "$VERSION"`, "make release", "attest dist/*", "publish image", "attest ${{ env.IMAGE }}", "publish release"}
 	if !slices.Equal(got, want) {
 		t.Errorf("the steps are %q, want %q", got, want)
 	}

@@ -19,11 +19,16 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/internal/version"
 	"github.com/doorward/doorward/kubernetes"
 	"github.com/doorward/doorward/kubernetes/identities"
 )
 
 func main() {
+	if len(os.Args) == 2 && os.Args[1] == "--version" {
+		fmt.Println(version.String())
+		return
+	}
 	log := slog.New(slog.NewJSONHandler(os.Stderr, nil))
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
