@@ -12,6 +12,7 @@ import (
 
 	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/backend"
+	"github.com/versity/versitygw/s3api"
 )
 
 // Backend stores buckets and objects. A change that it has acknowledged survives a power failure. Its GetObject also
@@ -40,6 +41,8 @@ type Config struct {
 	UploadExpiry time.Duration
 	// KeepAlive is the longest silence during a copy or the completion of an upload. Zero means 10 seconds.
 	KeepAlive time.Duration
+	// OnListen, if set, is called once the address is bound. An error stops the server.
+	OnListen func() error
 }
 
 // heapBallast is allocated and never touched. With the small heap of this server, the garbage collector would otherwise take a tenth
@@ -60,7 +63,14 @@ func Serve(ctx context.Context, files Backend, config Config) error {
 	}
 	expiry.Go(func() { expireUploads(ctx, files, config.UploadExpiry) })
 	expiry.Go(func() { expireVersions(ctx, files) })
-	failed := make(chan error, 1)
+	failed := make(chan error, 2)
+	if config.OnListen != nil {
+		s3api.WithOnListen(func() {
+			if err := config.OnListen(); err != nil {
+				failed <- err
+			}
+		})(server)
+	}
 	go func() { failed <- server.ServeMultiPort([]string{config.Address}) }()
 	select {
 	case err = <-failed:

@@ -60,9 +60,7 @@ func run(args []string, input io.Reader, log io.Writer) error {
 	if err != nil {
 		return err
 	}
-	if err := notifyReady(); err != nil {
-		return err
-	}
+	o.server.OnListen = notifyReady
 	go monitor.Run(ctx)
 	return fileserver.Serve(ctx, monitoredBackend{files, monitor}, o.server)
 }
@@ -99,7 +97,7 @@ func openBackend(o *options, log io.Writer) (fileserver.Backend, error) {
 	return openPrivate(o, log)
 }
 
-// notifyReady reports to systemd that the checks have passed, so that a failed check fails `systemctl start`.
+// notifyReady reports to systemd that the server is listening, so that a failed check or an occupied address fails `systemctl start`.
 func notifyReady() error {
 	socket := os.Getenv("NOTIFY_SOCKET")
 	if socket == "" {
