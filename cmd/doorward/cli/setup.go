@@ -29,6 +29,8 @@ flags keep their previous values. It restarts the services whose settings change
 replaces a key, a store or objects. Before it changes a setting that you edited, it prompts
 and copies the file; without a terminal, it stops.
 
+--add-storage names the new server builtin or shared, and the present one main.
+
 With --join and a token, the host joins an existing store: as a gateway if you name the
 storage, or as a node if you pass --encryption-key-file.`,
 		Example: `  doorward setup
@@ -36,6 +38,7 @@ storage, or as a node if you pass --encryption-key-file.`,
   doorward setup --backend http://127.0.0.1:9000 --backend-key-file backend.key
   doorward setup --host s3.example.org --tls-certificate s3.crt --tls-key s3.key
   doorward setup --shared /srv/data --dry-run
+  doorward setup --add-storage --builtin
   doorward setup --join store-1,store-2,store-3 --token-file join.token --shared /srv/data`,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if tokenFile != "" || len(options.Join) > 0 {
@@ -68,6 +71,8 @@ storage, or as a node if you pass --encryption-key-file.`,
 	flags.StringVar(&options.Region, "region", "", "`REGION` of that server (default us-east-1)")
 	flags.BoolVar(&options.Builtin, "builtin", false, "storage: the built-in S3 server, in /var/lib/doorward-objects")
 	flags.StringVar(&options.Shared, "shared", "", "storage: an existing `DIR` that users also access from a shell")
+	flags.BoolVar(&options.AddStorage, "add-storage", false, "serve --builtin or --shared beside the present storage, and create new buckets there")
+	flags.BoolVar(&options.RemoveOldStorage, "remove-old-storage", false, "serve only the added storage, after all buckets have moved there; deletes no objects")
 	flags.StringVar(&options.Trial, "trial", "", "data `DIR` of a stopped trial, whose store is copied; its objects too, unless other storage is named")
 	flags.StringSliceVar(&options.Join, "join", nil, "`HOSTS` of the nodes of an existing store, with the port if it is not 8471")
 	addTokenFile(cmd, &tokenFile)
@@ -76,6 +81,7 @@ storage, or as a node if you pass --encryption-key-file.`,
 	flags.StringSliceVar(&options.TrustedProxies, "trusted-proxies", nil, "`ADDRESSES` or networks of load balancers in front of the gateway")
 	flags.BoolVar(&options.DryRun, "dry-run", false, "show the files and the steps, and change nothing")
 	cmd.MarkFlagsMutuallyExclusive("backend", "builtin", "shared")
+	cmd.MarkFlagsMutuallyExclusive("add-storage", "remove-old-storage", "tls-certificate")
 	return cmd
 }
 

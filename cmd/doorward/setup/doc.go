@@ -8,7 +8,7 @@
 //   - Losing a key. A key file is only ever created; a second key gets a second name. Only the copy that a run has
 //     just made of an encryption key is removed, if the store rejects it.
 //   - Losing a store or objects. A trial is copied only into empty directories, a host with a store joins no other,
-//     and the kind of storage is fixed once the gateway has joined.
+//     and the kind of storage is fixed once the gateway has joined. Old storage is removed only if it has no buckets.
 //   - Losing an edit. The record has the values that earlier runs wrote, and any other value needs a confirmation.
 //   - A crash. The choices are recorded before the settings change, and the values after. Secrets are on the disk
 //     before the store has them.

@@ -82,15 +82,11 @@ func (p *planner) planGivenKey(path string, key []byte) error {
 	if present := p.read(path); present != nil && !bytes.Equal(bytes.TrimSpace(present), bytes.TrimSpace(key)) {
 		return fmt.Errorf("%s already has another key, and this command replaces no key: omit the flag to use that key, or move the file away", path)
 	}
-	p.planNewFile(file{path, key, serviceOwner})
+	p.planNewFile(file{path: path, content: key, owner: serviceOwner})
 	return nil
 }
 
 func (p *planner) planKeys() error {
-	if p.isFirstHost() && !p.previous.IsProvisioned {
-		p.planNewFile(file{backupKeyFile, []byte(p.newSecret() + "\n"), backupOwner})
-		p.planNewFile(file{passphraseFile, []byte(p.newSecret() + "\n"), backupOwner})
-	}
 	if from := p.options.EncryptionKeyFile; from != "" {
 		to := cmp.Or(p.oldServer.EncryptionKey.File, encryptionFile)
 		if err := p.planGivenKey(to, p.readInput("--encryption-key-file", from)); err != nil {
@@ -107,9 +103,9 @@ func (p *planner) planBackendKey() error {
 		given = p.readInput("--backend-key-file", from)
 	}
 	switch {
-	case !p.hasGateway():
+	case !p.hasGateway(), p.Storage == p.Added:
 	case p.Backend == "":
-		p.planNewFile(file{path, []byte("gateway:" + p.newSecret() + "\n"), serviceOwner})
+		p.planNewFile(file{path: path, content: []byte("gateway:" + p.newSecret() + "\n"), owner: serviceOwner})
 	case given != nil:
 		p.backendKey = given
 		return p.planGivenKey(path, given)

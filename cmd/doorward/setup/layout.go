@@ -22,7 +22,8 @@ const (
 	membershipFile  = "/var/lib/doorward-host/store" // written by a node that belongs to a store
 	objectsDir      = "/var/lib/doorward-objects"
 	backupDir       = "/var/lib/doorward-backup"
-	enabledUnitsDir = "/etc/systemd/system/multi-user.target.wants/"
+	unitsDir        = "/etc/systemd/system/"
+	enabledUnitsDir = unitsDir + "multi-user.target.wants/"
 	program         = "/usr/bin/doorward"
 )
 
@@ -31,6 +32,7 @@ const (
 	recordFile   = settingsDir + "setup.json"
 	adminKeyFile = settingsDir + "admin.json"
 	clientFile   = settingsDir + "client.sh"
+	backendsDir  = settingsDir + "backends"
 	lockFile     = "/run/doorward-setup.lock"
 )
 
@@ -51,10 +53,18 @@ const (
 )
 
 const (
-	apiPort        = "8470"
-	peerPort       = "8471"
-	builtinAddress = "127.0.0.1:9000"
+	apiPort          = "8470"
+	peerPort         = "8471"
+	fileServerRegion = "us-east-1"
 )
+
+// builtinAddress returns the address of the built-in S3 server. Beside another server, it avoids the ports of MinIO.
+func (c *choices) builtinAddress() string {
+	if c.Added.Builtin {
+		return "127.0.0.1:8479"
+	}
+	return "127.0.0.1:9000"
+}
 
 // maxSocket is the maximum length of the path of a unix socket, in bytes.
 const maxSocket = 107
@@ -71,10 +81,10 @@ func (s Storage) fileServerUnit() string {
 }
 
 // backendURL returns the gateway's setting backend.
-func (s Storage) backendURL() string {
+func (c *choices) backendURL(s Storage) string {
 	switch {
 	case s.Builtin:
-		return "http://" + builtinAddress
+		return "http://" + c.builtinAddress()
 	case s.Shared != "":
 		return "unix://" + formatSocket(s.Shared)
 	}

@@ -20,8 +20,10 @@ type Options struct {
 	CertificateFile, KeyFile, CAFile string
 
 	Storage
-	BackendKeyFile string
-	Trial          string // the data directory of `doorward dev`
+	AddStorage       bool // Storage is served beside the present storage
+	RemoveOldStorage bool // the added storage becomes the only one
+	BackendKeyFile   string
+	Trial            string // the data directory of `doorward dev`
 
 	Join              []string // peer addresses of the nodes of an existing store
 	Token             string
@@ -52,7 +54,9 @@ type choices struct {
 	CA          string `json:"ca,omitempty"`
 
 	Storage
-	Trial string `json:"trial,omitempty"`
+	// Added is a file server with its own key and address. It equals Storage after the old storage was removed.
+	Added Storage `json:"added,omitzero"`
+	Trial string  `json:"trial,omitempty"`
 
 	Join        []string `json:"join,omitempty"`
 	JoinsAsNode bool     `json:"joins_as_node,omitempty"`
@@ -61,6 +65,7 @@ type choices struct {
 func (c *choices) isFirstHost() bool { return len(c.Join) == 0 }
 func (c *choices) hasNode() bool     { return c.isFirstHost() || c.JoinsAsNode }
 func (c *choices) hasGateway() bool  { return c.Storage != Storage{} }
+func (c *choices) hasBuiltin() bool  { return c.Builtin || c.Added.Builtin }
 func (c *choices) hasTLS() bool      { return c.Certificate != "" }
 
 // merge returns the choices with the options applied, except those that name files to install.
@@ -69,7 +74,9 @@ func (c choices) merge(o *Options) choices {
 	c.S3URL = cmp.Or(strings.TrimSuffix(o.S3URL, "/"), c.S3URL)
 	c.Region = cmp.Or(o.Region, c.Region)
 	c.Trial = cmp.Or(o.Trial, c.Trial)
-	c.Storage = cmp.Or(o.Storage, c.Storage, Storage{Builtin: o.Trial != ""})
+	if !o.AddStorage {
+		c.Storage = cmp.Or(o.Storage, c.Storage, Storage{Builtin: o.Trial != ""})
+	}
 	c.JoinsAsNode = c.JoinsAsNode || o.EncryptionKeyFile != ""
 	if o.TrustedProxies != nil {
 		c.TrustedProxies = o.TrustedProxies
@@ -115,10 +122,8 @@ func (c *choices) validate() error {
 		return errors.New("--trusted-proxies is for a gateway, and this host has only a node: set trusted_proxies in " + serverFile)
 	case !c.isFirstHost() && c.Trial != "":
 		return errors.New("a trial has its own store: remove --trial or --join")
-	case !c.isFirstHost() && c.Builtin:
+	case !c.isFirstHost() && c.hasBuiltin():
 		return errors.New("the built-in S3 server stores its objects on one host, so a further gateway cannot share them: use --backend or --shared")
-	case c.Shared == "/" || strings.ContainsAny(c.Shared, ":$\r\n") || len(formatSocket(c.Shared)) > maxSocket:
-		return fmt.Errorf("--shared is %q, which cannot be part of the name of a unit and of its socket: use a shorter path below / without : and $, such as a bind mount", c.Shared)
 	}
 	for _, address := range c.Join {
 		if host, _, _ := net.SplitHostPort(address); !isHost(host) {

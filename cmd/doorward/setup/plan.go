@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io/fs"
 	"path"
+	"strings"
 
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/enrol"
@@ -18,7 +19,8 @@ type file struct {
 	path    string
 	content []byte
 	// owner makes the file a secret of this system user. A secret is only created, never replaced.
-	owner string
+	owner     string
+	isRemoved bool
 }
 
 // plan is what a run changes.
@@ -36,6 +38,7 @@ type plan struct {
 	oldGateway, gateway config.Gateway
 
 	backendKey       []byte // of an existing S3 server, if the run changes the server or sets its key
+	backupUser       string // also the ID of its access key
 	hasForeignStore  bool   // the store exists, and no run has made it
 	hasGatewayJoined bool
 }
@@ -62,8 +65,8 @@ var (
 func makePlan(root fs.FS, options *Options, newSecret func() string) (*plan, error) {
 	p := &planner{tree: &tree{root: root}, options: options, newSecret: newSecret}
 	for _, step := range []func() error{
-		p.readHost, p.planCertificate, p.checkChoices, p.checkStore, p.checkStorage, p.checkTrial, p.checkToken,
-		p.planKeys, p.planServer, p.planGateway, p.planVariables,
+		p.readHost, p.chooseAddedStorage, p.planCertificate, p.checkChoices, p.checkStore, p.checkStorage, p.checkTrial, p.checkToken,
+		p.planKeys, p.planServer, p.planGateway, p.planBackups, p.planVariables,
 	} {
 		err := step()
 		if err = cmp.Or(p.tree.err, err); err != nil {
@@ -134,13 +137,18 @@ func (p *planner) checkStore() error {
 
 // checkStorage keeps a gateway in front of its objects. An existing S3 server may get another address.
 func (p *planner) checkStorage() error {
-	before := p.previous.Choices.Storage
+	before := &p.previous.Choices
 	isSame := before.Builtin == p.Builtin && before.Shared == p.Shared
-	switch {
-	case before != Storage{} && !isSame && p.hasGatewayJoined:
-		return fmt.Errorf("the gateway already serves %s, whose objects would become unreachable: to add storage, see docs/several-servers.md", before.backendURL())
-	case p.Shared != "" && !p.isDir(p.Shared):
-		return fmt.Errorf("--shared: %s is not a directory: specify an existing directory by its real path", p.Shared)
+	if before.hasGateway() && !isSame && p.hasGatewayJoined && !p.options.RemoveOldStorage {
+		return fmt.Errorf("the gateway already serves %s, whose objects would become unreachable: to serve both, pass --add-storage", before.backendURL(before.Storage))
+	}
+	for _, dir := range []string{p.Shared, p.Added.Shared} {
+		switch {
+		case dir == "/" || strings.ContainsAny(dir, ":$\r\n") || len(formatSocket(dir)) > maxSocket:
+			return fmt.Errorf("--shared is %q, which cannot be part of the name of a unit and of its socket: use a shorter path below / without : and $, such as a bind mount", dir)
+		case dir != "" && !p.isDir(dir):
+			return fmt.Errorf("--shared: %s is not a directory: specify an existing directory by its real path", dir)
+		}
 	}
 	return nil
 }

@@ -84,6 +84,9 @@ func (h host) write(t *testing.T, files []file) {
 			t.Errorf("%s is replaced", f.path)
 		}
 		h.put(f.path, string(f.content))
+		if f.isRemoved {
+			delete(h, f.path[1:])
+		}
 	}
 }
 
@@ -199,7 +202,7 @@ func TestASecondRunChangesNothing(t *testing.T) {
 			h.finish(t, first)
 			p := h.plan(t, second)
 			if len(p.files) != 2 || len(p.edits)+len(p.notes)+len(p.record.Restart) > 0 { // the record, twice
-				t.Errorf("%s:\n%s", name, (&run{plan: p}).describePlan())
+				t.Errorf("%s:\n%s", name, (&run{plan: p, options: &Options{}}).describePlan())
 			}
 		}
 	}
@@ -326,7 +329,7 @@ func TestOnlyANewFileServerGetsOptions(t *testing.T) {
 func TestSecretsAreOnlyInPrivateFiles(t *testing.T) {
 	for name, o := range installations {
 		p := newHost(t).plan(t, o)
-		public := (&run{plan: p}).describePlan()
+		public := (&run{plan: p, options: &Options{}}).describePlan()
 		for _, f := range p.files {
 			if f.owner == "" && !strings.HasSuffix(f.path, ".yaml") { // whose comments the description omits
 				public += string(f.content)
@@ -359,6 +362,12 @@ func TestARunThatCouldDoHarmIsRejected(t *testing.T) {
 		{want: "replaces no objects", has: objectsDir + "/s3/a", options: trial},
 		{want: "has no store", options: Options{Trial: "/srv/data"}},
 		{want: "would become unreachable", before: &builtin, options: shared},
+		{want: "leave no storage", before: &existing, options: removeOld},
+		{want: "needs --builtin or --shared", before: &builtin, options: adding(existing)},
+		{want: "with other storage", before: &builtin, options: adding(builtin)},
+		{want: "with other storage", options: adding(builtin)},
+		{want: "cannot share them", before: new(withJoin(existing)), options: adding(builtin)},
+		{want: "not a directory", before: &existing, options: adding(Options{Storage: Storage{Shared: "/srv/missing"}})},
 		{want: "cannot share them", options: withJoin(builtin)},
 		{want: "admits one member", options: nodeAndGateway},
 		{want: "needs a certificate", options: withJoin(Options{EncryptionKeyFile: "/root/ca.key"})},
@@ -441,4 +450,17 @@ func FuzzVariables(f *testing.F) {
 			t.Errorf("got %q, want %q", got, want)
 		}
 	})
+}
+
+func TestOnlyANewInstallationGetsTheNewBackupUser(t *testing.T) {
+	for has, want := range map[string]string{"/root/other": "doorward-backup", backupKeyFile: "backup"} {
+		h := newHost(t)
+		h.put(has, "secret")
+		for range 2 {
+			p := h.finish(t, builtin)
+			if p.backupUser != want || (h.get(backupEnvFile) == "AWS_ACCESS_KEY_ID=doorward-backup\n") == (want == "backup") {
+				t.Errorf("with %s: user %s, backup.env %q", has, p.backupUser, h.get(backupEnvFile))
+			}
+		}
+	}
 }

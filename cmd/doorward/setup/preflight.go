@@ -96,8 +96,8 @@ func (r *run) checkPorts(ctx context.Context) (err error) {
 	if r.hasGateway() {
 		err = errors.Join(err, checkPort(ctx, gatewayUnit, r.oldGateway.Listen, r.gateway.Listen))
 	}
-	if r.Builtin {
-		err = errors.Join(err, checkPort(ctx, objectsUnit, builtinAddress, builtinAddress))
+	if r.hasBuiltin() {
+		err = errors.Join(err, checkPort(ctx, objectsUnit, r.builtinAddress(), r.builtinAddress()))
 	}
 	return err
 }

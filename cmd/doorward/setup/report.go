@@ -114,6 +114,8 @@ func (r *run) describePlan() string {
 
 func (f file) describe() string {
 	switch {
+	case f.isRemoved:
+		return f.path + ": removed\n\n"
 	case f.owner != "":
 		return fmt.Sprintf("%s: a new file that only %s can read\n\n", f.path, f.owner)
 	case strings.HasSuffix(f.path, ".crt"):

@@ -118,9 +118,11 @@ func (r *run) approvePlan(ctx context.Context) error {
 func (r *run) listSteps() []step {
 	isNew := r.isFirstHost() && !r.record.IsProvisioned
 	return slices.DeleteFunc([]step{
+		{r.options.AddStorage || r.options.RemoveOldStorage, "Update the names of the S3 servers in the store", r.updateServerNames},
 		{true, "Write the settings and keys", r.writeFiles},
 		{r.Trial != "" && isNew, "Copy the trial from " + r.Trial, r.adoptTrial},
-		{r.fileServerUnit() != "", "Start the file server, " + r.fileServerUnit(), r.startFileServer},
+		{r.fileServerUnit() != "", "Start the file server, " + r.fileServerUnit(), r.startFirstServer},
+		{r.hasTwoServers(), "Start the file server, " + r.Added.fileServerUnit(), r.startAddedServer},
 		{r.hasNode(), "Start the store node, " + nodeUnit, r.startNode},
 		{isNew, "Create the user " + adminUser + " unless it exists, and turn on the access log and nightly backups", r.provisionStore},
 		{r.hasGateway(), "Start the gateway, " + gatewayUnit, r.startGateway},
@@ -129,11 +131,14 @@ func (r *run) listSteps() []step {
 	}, func(s step) bool { return !s.isNeeded })
 }
 
-func (r *run) writeFiles(context.Context) error {
+func (r *run) writeFiles(ctx context.Context) error {
 	for _, f := range r.files {
 		if err := f.write(); err != nil {
 			return err
 		}
+	}
+	if r.Added != (Storage{}) { // its unit has a drop-in
+		return systemctl(ctx, "daemon-reload")
 	}
 	return nil
 }

@@ -82,7 +82,7 @@ func (c *choices) serverSettings() map[string]string {
 func (c *choices) gatewaySettings() map[string]string {
 	apis := strings.Join(c.apiURLs(), ",")
 	values := map[string]string{
-		"backend":           c.backendURL(),
+		"backend":           c.backendURL(c.Storage),
 		"listen":            c.formatListen(c.gatewayPort()),
 		"tls.certificate":   c.Certificate,
 		"tls.key":           c.Key,
@@ -91,13 +91,17 @@ func (c *choices) gatewaySettings() map[string]string {
 		"store_authorities": c.CA,
 		"console":           apis,
 	}
-	if c.Region != "" {
+	switch {
+	case c.Region != "" && c.Backend != "":
 		values["region"] = c.Region
+	case c.Region != "" && c.Region != fileServerRegion:
+		values["region"] = fileServerRegion
+		values["regions"] = c.Region
 	}
 	if len(c.TrustedProxies) > 0 {
 		values["trusted_proxies"] = strings.Join(c.TrustedProxies, ",")
 	}
-	if c.Trial != "" && c.Builtin {
+	if c.Trial != "" && c.Builtin && !c.Added.Builtin {
 		values["access_log.reads"] = "*" // as in the trial
 	}
 	return values
@@ -136,16 +140,47 @@ func (p *planner) planGateway() error {
 	if p.oldGateway.BackendKey == "" {
 		wanted["backend_key_file"] = backendKeyFile
 	}
+	if p.Added != (Storage{}) {
+		p.planAddedStorage(wanted)
+	}
 	text, err := p.planSettings(settingsFile{path: gatewayFile, unit: gatewayUnit, format: config.GatewayFormat}, wanted)
 	if err == nil {
 		p.gateway, err = config.GatewayFormat.Parse(text)
 	}
 	if err == nil {
 		p.gateway.Complete("gateway")
-		err = p.gateway.Validate()
+		checked := p.gateway
+		if p.Added != (Storage{}) { // its description may not be on the disk yet
+			checked.MoreBackends, checked.NewBuckets = "", ""
+		}
+		err = checked.Validate()
 	}
 	if err != nil {
 		return fmt.Errorf("%s: %w", gatewayFile, err)
+	}
+	return nil
+}
+
+// planBackups prepares the nightly job. A host that has the job's key keeps the name of its user.
+func (p *planner) planBackups() error {
+	if !p.isFirstHost() {
+		return nil
+	}
+	present, _ := variables{}.Values(p.read(backupEnvFile))
+	user := present["AWS_ACCESS_KEY_ID"]
+	if user == "" && !p.previous.IsProvisioned && !p.exists(backupKeyFile) {
+		user = newBackupUser
+	}
+	p.backupUser = cmp.Or(strings.Trim(user, `"'`), defaultBackupUser)
+	// Without an endpoint, the job follows server.yaml.
+	wanted := map[string]string{"DOORWARD_ENDPOINT": "", "AWS_CA_BUNDLE": "", "AWS_ACCESS_KEY_ID": user}
+	if _, err := p.planSettings(settingsFile{path: backupEnvFile, format: variables{}}, wanted); err != nil {
+		return err
+	}
+	for _, path := range []string{backupKeyFile, passphraseFile} { // after the name, in case the run is interrupted
+		if !p.previous.IsProvisioned && !p.exists(path) {
+			p.settings = append(p.settings, file{path: path, content: []byte(p.newSecret() + "\n"), owner: backupOwner})
+		}
 	}
 	return nil
 }
@@ -161,17 +196,12 @@ fi
 
 // planVariables writes the files of environment variables.
 func (p *planner) planVariables() error {
-	switch { // an existing installation keeps its behavior
-	case p.Builtin && !p.isEnabled(objectsUnit):
+	// An existing installation keeps its behavior.
+	if p.hasBuiltin() && !p.isEnabled(objectsUnit) {
 		p.planNewFile(file{path: objectsEnvFile, content: []byte("OPTIONS=--expire-uploads 7d\n")})
-	case p.Shared != "" && !p.isEnabled("doorward-s3@*.service"): // all instances read the file
-		p.planNewFile(file{path: sharedEnvFile, content: []byte("OPTIONS=--read-links --expire-uploads 7d\n")})
 	}
-	if p.isFirstHost() { // without these variables, the nightly job follows server.yaml
-		unset := map[string]string{"DOORWARD_ENDPOINT": "", "AWS_CA_BUNDLE": ""}
-		if _, err := p.planSettings(settingsFile{path: backupEnvFile, format: variables{}}, unset); err != nil {
-			return err
-		}
+	if p.Shared+p.Added.Shared != "" && !p.isEnabled("doorward-s3@*.service") { // all instances read the file
+		p.planNewFile(file{path: sharedEnvFile, content: []byte("OPTIONS=--read-links --expire-uploads 7d\n")})
 	}
 	client := map[string]string{
 		"DOORWARD_ENDPOINT":  printable.ShellWord(p.apiURLs()[0]),

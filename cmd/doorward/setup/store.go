@@ -19,8 +19,9 @@ import (
 
 // The users that a run creates. The name of each is also its access key ID.
 const (
-	adminUser  = "admin"
-	backupUser = "backup"
+	adminUser         = "admin"
+	newBackupUser     = "doorward-backup"
+	defaultBackupUser = "backup" // of the unit, unless backup.env names another
 )
 
 const (
@@ -34,10 +35,6 @@ const (
 )
 
 var errNoAdministrator = errors.New("this host has no valid access key for the store: export an administrator's key as AWS_ACCESS_KEY_ID and AWS_SECRET_ACCESS_KEY")
-
-var errOtherBackupKey = errors.New("a user of that name exists with another secret key: write that key to " + backupKeyFile +
-	", or replace it with `doorward user secret " + backupUser + " --secret-key-file " + backupKeyFile + "`.\n" +
-	"If the store was restored, also put the former " + passphraseFile + " back: a new one does not open earlier backups")
 
 func (r *run) newClient(endpoint string, key client.Credentials) (*client.Client, error) {
 	config := client.Config{Endpoint: endpoint, Credentials: key, Timeout: callTimeout, UserAgent: r.UserAgent}
@@ -116,7 +113,7 @@ func (r *run) provisionStore(ctx context.Context) error {
 		return fmt.Errorf("create the user %s: %w", adminUser, err)
 	}
 	if err := r.ensureBackupUser(ctx, store); err != nil {
-		return fmt.Errorf("create the user %s: %w", backupUser, err)
+		return fmt.Errorf("create the user %s: %w", r.backupUser, err)
 	}
 	if r.hasAccessLog() {
 		if _, err := store.EnableAccessLog(ctx, r.gateway.AccessLog.Bucket); err != nil {
@@ -141,7 +138,7 @@ func (r *run) ensureAdministrator(ctx context.Context, store *client.Client) err
 	}
 	if _, err := os.Lstat(adminKeyFile); err != nil {
 		text, _ := json.MarshalIndent(server.RootPair{ID: adminUser, Secret: r.NewSecret()}, "", "  ") // cannot fail: two strings
-		if err := (file{adminKeyFile, append(text, '\n'), "root"}).write(); err != nil {
+		if err := (file{path: adminKeyFile, content: append(text, '\n'), owner: "root"}).write(); err != nil {
 			return err
 		}
 	}
@@ -160,17 +157,19 @@ func (r *run) ensureBackupUser(ctx context.Context, store *client.Client) error 
 	if err != nil {
 		return err
 	}
-	_, err = client.Change(ctx, store, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: backupUser, SecretKey: secret}})
+	_, err = client.Change(ctx, store, v1.CreateUser, v1.NewUserWith{NewUser: v1.NewUser{Name: r.backupUser, SecretKey: secret}})
 	if err != nil && !errors.Is(err, &client.Error{Code: iam.EntityAlreadyExists}) {
 		return err
 	}
-	_, _, err = r.findValidKey(ctx, client.Credentials{AccessKeyID: backupUser, SecretAccessKey: secret})
+	_, _, err = r.findValidKey(ctx, client.Credentials{AccessKeyID: r.backupUser, SecretAccessKey: secret})
 	if errors.Is(err, errNoAdministrator) {
-		return errOtherBackupKey
+		return fmt.Errorf("a user of that name exists with another secret key: write that key to %[1]s, "+
+			"or replace it with `doorward user secret %[2]s --secret-key-file %[1]s`.\n"+
+			"If the store was restored, also put the former %[3]s back: a new one does not open earlier backups", backupKeyFile, r.backupUser, passphraseFile)
 	}
 	if err != nil {
 		return err
 	}
-	_, err = store.PutInline(ctx, client.UserNamed(backupUser), backupUser, backupPolicy)
+	_, err = store.PutInline(ctx, client.UserNamed(r.backupUser), "backup", backupPolicy)
 	return err
 }

@@ -76,6 +76,14 @@ func lookupOwner(name string) (uid, gid int, err error) {
 // write stores a file completely or not at all. A secret replaces no file. Any other file keeps the owner and mode of
 // the file that it replaces.
 func (f file) write() error {
+	if f.isRemoved {
+		return durable.Remove(f.path)
+	}
+	if dir := filepath.Dir(f.path); os.Mkdir(dir, 0o755) == nil {
+		if err := os.Chmod(dir, 0o755); err != nil { // whatever the umask
+			return err
+		}
+	}
 	path, place := f.path, os.Rename
 	if f.owner != "" {
 		place = os.Link

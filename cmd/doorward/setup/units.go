@@ -40,19 +40,22 @@ func (r *run) startUnit(ctx context.Context, unit string) error {
 	return systemctl(ctx, "enable", unit)
 }
 
+func (r *run) startFirstServer(ctx context.Context) error { return r.startFileServer(ctx, r.Storage) }
+func (r *run) startAddedServer(ctx context.Context) error { return r.startFileServer(ctx, r.Added) }
+
 // startFileServer first creates the directories that the server of a shared directory has no permission to create.
-func (r *run) startFileServer(ctx context.Context) error {
-	unit := r.fileServerUnit()
-	if r.Shared == "" || isRunning(ctx, unit) {
+func (r *run) startFileServer(ctx context.Context, s Storage) error {
+	unit := s.fileServerUnit()
+	if s.Shared == "" || isRunning(ctx, unit) {
 		return r.startUnit(ctx, unit)
 	}
 	names := []string{".doorward"}
-	if r.hasAccessLog() {
+	if r.hasAccessLog() && s == r.Storage {
 		names = append(names, r.gateway.AccessLog.Bucket)
 	}
 	for _, name := range names {
 		// The server reports its own remedy for a read-only directory.
-		if err := ensurePrivateDir(filepath.Join(r.Shared, name), sharedOwner); err != nil && !errors.Is(err, syscall.EROFS) {
+		if err := ensurePrivateDir(filepath.Join(s.Shared, name), sharedOwner); err != nil && !errors.Is(err, syscall.EROFS) {
 			return err
 		}
 	}

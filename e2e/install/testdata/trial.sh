@@ -100,12 +100,12 @@ until_ isBilled
 
 follow 2
 refused request "$admin" /notes/plan
-doorward user delete backup --cascade
+doorward user delete doorward-backup --cascade
 systemctl disable --now doorward-backup.timer
 rm -r .doorward
 $setup >output # A later run needs no trial, and restores nothing that was removed.
 grep 'No backup was made' output
-refused doorward user show backup
+refused doorward user show doorward-backup
 for unit in doorward doorward-objects doorward-gateway; do systemctl is-enabled $unit; done
 dpkg -r doorward
 refused systemctl is-active doorward-objects

@@ -1,0 +1,113 @@
+package setup
+
+import (
+	"cmp"
+	"context"
+	"errors"
+	"fmt"
+	"path"
+	"slices"
+
+	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/cmd/doorward/config"
+)
+
+// addedName returns the name of the added server in the store.
+func (c *choices) addedName() string {
+	if c.Added.Builtin {
+		return "builtin"
+	}
+	return "shared"
+}
+
+func (c *choices) addedKeyFile() string { return settingsDir + c.addedName() + ".key" }
+func (c *choices) hasTwoServers() bool  { return c.Added != Storage{} && c.Added != c.Storage }
+
+// chooseAddedStorage applies --add-storage and --remove-old-storage.
+func (p *planner) chooseAddedStorage() error {
+	switch o := p.options; {
+	case o.RemoveOldStorage && p.Added == Storage{}:
+		return errors.New("--remove-old-storage would leave no storage: first use --add-storage, and move the buckets")
+	case o.RemoveOldStorage:
+		p.Storage = p.Added
+		if p.oldGateway.Region != fileServerRegion { // clients still sign for it
+			p.Region = p.oldGateway.Region
+		}
+		return p.checkNoTraits()
+	case !o.AddStorage:
+	case o.fileServerUnit() == "":
+		return errors.New("--add-storage needs --builtin or --shared: for any other S3 server, see docs/several-servers.md")
+	case o.Storage == p.Added:
+	case p.Added != Storage{}:
+		return fmt.Errorf("this command adds one server, and has added %s: for a further one, see docs/several-servers.md", p.addedName())
+	case !p.hasGateway() || !p.hasGatewayJoined || o.Storage == p.Storage:
+		return errors.New("--add-storage is for a gateway that this command has set up with other storage: omit the flag")
+	default:
+		p.Added = o.Storage
+	}
+	return nil
+}
+
+// planAddedStorage gives the added server its own key and address, and completes the wanted settings of the gateway.
+func (p *planner) planAddedStorage(wanted map[string]string) {
+	dropIn := "# Written by doorward setup.\n[Service]\nStandardInput=file:" + p.addedKeyFile() + "\n"
+	if p.Added.Builtin {
+		dropIn += "Environment=ADDRESS=" + p.builtinAddress() + "\n"
+	}
+	if path := unitsDir + p.Added.fileServerUnit() + ".d/added.conf"; !p.exists(path) {
+		p.settings = append(p.settings, file{path: path, content: []byte(dropIn)})
+		p.planRestart(p.Added.fileServerUnit())
+	}
+	p.planNewFile(file{path: p.addedKeyFile(), content: []byte("gateway:" + p.newSecret() + "\n"), owner: serviceOwner})
+	wanted["more_backends"] = cmp.Or(p.oldGateway.MoreBackends, backendsDir)
+	wanted["new_buckets"] = p.addedName()
+	description := path.Join(wanted["more_backends"], p.addedName()+".yaml")
+	if p.hasTwoServers() {
+		p.planNewFile(file{path: description, content: fmt.Appendf(nil, "backend: %s\nbackend_key_file: %s\n", p.backendURL(p.Added), p.addedKeyFile())})
+		return
+	}
+	if p.exists(description) {
+		p.settings = append(p.settings, file{path: description, isRemoved: true})
+	}
+	wanted["backend_name"] = p.addedName()
+	wanted["backend_key_file"] = p.addedKeyFile()
+}
+
+// checkNoTraits rejects the settings that declare how the old S3 server behaves, because they are wrong for the new one.
+func (p *planner) checkNoTraits() error {
+	values, err := config.GatewayFormat.Values(p.read(gatewayFile))
+	for _, name := range []string{
+		"backend_access_key", "backend_type", "backend_probe_file", "backend_supports",
+		"exact_keys", "trailing_checksums", "conditional_writes", "payload_verification",
+	} {
+		if values[name] != "" {
+			return fmt.Errorf("%s: %s describes the old S3 server: remove that setting", gatewayFile, name)
+		}
+	}
+	return err
+}
+
+// updateServerNames precedes all other changes, because the store rejects it if a bucket would become unreachable.
+func (r *run) updateServerNames(ctx context.Context) error {
+	store, err := r.connectAsAdministrator(ctx)
+	if err != nil {
+		return err
+	}
+	list, err := client.Get(ctx, store, v1.ListBackends)
+	if err != nil {
+		return err
+	}
+	isNamed := func(name string) bool {
+		return slices.ContainsFunc(list.Backends, func(b v1.Backend) bool { return b.Name == name })
+	}
+	switch old := r.oldGateway.BackendName; {
+	case r.options.AddStorage && !isNamed(r.addedName()):
+		_, err = client.Change(ctx, store, v1.AddBackend, v1.NewBackend{Name: r.addedName()})
+	case !isNamed(r.addedName()): // the store was restored from an earlier backup
+		return fmt.Errorf("the store has no S3 server %s: use --add-storage again, and move the buckets", r.addedName())
+	case r.options.RemoveOldStorage && old != r.addedName() && isNamed(old):
+		_, err = client.Change(ctx, store, v1.RemoveBackend, v1.None{}, v1.BackendName.Is(old))
+	}
+	return err
+}

@@ -1,0 +1,59 @@
+package setup
+
+import (
+	"strings"
+	"testing"
+)
+
+var removeOld = Options{RemoveOldStorage: true}
+
+func adding(o Options) Options {
+	o.AddStorage = true
+	return o
+}
+
+func TestAddedStorageKeepsItsOwnKeyAndAddressWhenItBecomesTheOnlyOne(t *testing.T) {
+	for _, row := range []struct {
+		options   Options
+		name, url string
+	}{
+		{builtin, "builtin", "http://127.0.0.1:8479"},
+		{shared, "shared", "unix:///run/doorward-s3/srv-data.sock"},
+	} {
+		key, description := settingsDir+row.name+".key", backendsDir+"/"+row.name+".yaml"
+		h := newHost(t)
+		h.finish(t, existing)
+		checkInterruptions(t, "adding "+row.name, h, adding(row.options))
+		h.finish(t, adding(row.options))
+		h.expect(t, gatewayFile, map[string]string{"backend": existing.Backend, "backend_key_file": backendKeyFile, "new_buckets": row.name})
+		dropIn := h.get(unitsDir + row.options.fileServerUnit() + ".d/added.conf")
+		if h.get(description) != "backend: "+row.url+"\nbackend_key_file: "+key+"\n" || !strings.Contains(dropIn, key) {
+			t.Errorf("description %q, drop-in %q", h.get(description), dropIn)
+		}
+		if _, err := h.tryPlan(row.options); err == nil {
+			t.Error("the old storage is dropped without a query of its buckets")
+		}
+		checkInterruptions(t, "only "+row.name, h, removeOld)
+		if p := h.finish(t, removeOld); len(p.edits) > 0 || h.get(description) != "" {
+			t.Errorf("edits %q, description %q", p.edits, h.get(description))
+		}
+		h.expect(t, gatewayFile, map[string]string{
+			"backend": row.url, "backend_name": row.name, "backend_key_file": key, "region": "us-east-1", "regions": existing.Region,
+		})
+		for _, again := range []Options{{}, row.options, adding(row.options), removeOld} {
+			if p := h.plan(t, again); len(p.files) != 2 { // the record, twice
+				t.Errorf("%+v writes %d files", again, len(p.files))
+			}
+		}
+	}
+}
+
+func TestTheTraitsOfTheOldServerDoNotPassToTheNewOne(t *testing.T) {
+	h := newHost(t)
+	h.finish(t, existing)
+	h.finish(t, adding(builtin))
+	h.put(gatewayFile, h.get(gatewayFile)+"exact_keys: true\n")
+	if _, err := h.tryPlan(removeOld); err == nil || !strings.Contains(err.Error(), "exact_keys describes the old") {
+		t.Errorf("got %v", err)
+	}
+}
