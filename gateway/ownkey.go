@@ -72,7 +72,7 @@ func (s *backendServer) recordKeyRejection(document []byte) {
 // in x.response.
 func (x *exchange) checkKeyAccepted(asked *http.Request) error {
 	refused := x.response
-	if asked.Method == http.MethodHead { // a HEAD response has no error document
+	if asked.Method == http.MethodHead || refused.Header["Content-Encoding"] != nil { // the error document is missing, or compressed for a download
 		again := x.newBackendRequest(http.MethodGet, x.decision.Bucket, "", http.Header{contentSum: {sigv4.UnsignedPayload}}, "location")
 		if err := x.backend.signer.Sign(again, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 			return err

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"slices"
 	"strconv"
+	"strings"
 	"sync"
 	"time"
 
@@ -37,9 +38,16 @@ type indexedPage struct {
 
 // RoundTrip implements [http.RoundTripper].
 func (t searchTransport) RoundTrip(r *http.Request) (*http.Response, error) {
+	if r.Method+" "+r.URL.Opaque != v1.SearchAccessLog.Pattern {
+		return t.store.RoundTrip(r)
+	}
+	if !strings.Contains(r.Header.Get("Authorization"), "accept-encoding") { // a signed header must stay
+		r = r.Clone(r.Context())
+		r.Header.Del("Accept-Encoding") // a proxy in front of the store could compress the response
+	}
 	response, err := t.store.RoundTrip(r)
-	if err != nil || r.Method+" "+r.URL.Opaque != v1.SearchAccessLog.Pattern {
-		return response, err
+	if err != nil {
+		return nil, err
 	}
 	if origin := r.Header.Get("Origin"); slices.Contains(t.console, origin) {
 		response.Header.Set("Access-Control-Allow-Origin", origin)
