@@ -69,7 +69,7 @@ func TestAnImportJoinsOnlyItsOwn(t *testing.T) {
 			in.DryRun = true
 			plan, a := w.imports(in)
 			w.want(a, 200, "")
-			if !strings.Contains(a.body, "--adopt") || !slices.Contains(planned(plan), "refuse user admin") || !slices.Contains(planned(plan), "refuse service account APPSERVICE") {
+			if strings.Contains(a.body, "--adopt") == (name == "the user") || !slices.Contains(planned(plan), "refuse user admin") || !slices.Contains(planned(plan), "refuse service account APPSERVICE") {
 				t.Fatalf("%s", a.body)
 			}
 			in.DryRun = false
@@ -274,5 +274,40 @@ func TestAnExportOfOneOrigin(t *testing.T) {
 	json.Unmarshal([]byte(w.json(w.root, "GET", "/v1/export?origin=apply:infra", "").body), &d)
 	if d.Len() != 3 || d.Source != "doorward:test" {
 		t.Errorf("%+v", d)
+	}
+}
+
+func TestAPlanShowsWhatAnAdoptedUserKeeps(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	delegate := w.user("delegate", `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":["doorward:Import","iam:CreateUser"],"Resource":"*"}]}`)
+	for name, row := range map[string]struct {
+		document         string
+		isAdministrative bool
+	}{
+		"backup":       {allow("doorward:SaveSnapshot", "*"), true},
+		"helpdesk":     {allow("iam:CreateAccessKey", home+"user/*"), true},
+		"wildcard":     {allow("*", "*"), true},
+		"all-but-s3":   {strings.Replace(allow("s3:*", "*"), `"Action"`, `"NotAction"`, 1), true},
+		"application":  {allow("s3:*", "*"), false},
+		"self-service": {allow("iam:CreateAccessKey", home+"user/${aws:username}"), false},
+	} {
+		w.must(w.root, "CreateUser", "UserName", name)
+		w.must(w.root, "CreateGroup", "GroupName", name)
+		w.must(w.root, "PutGroupPolicy", "GroupName", name, "PolicyName", "inherited", "PolicyDocument", row.document)
+		w.must(w.root, "AddUserToGroup", "GroupName", name, "UserName", name)
+		in := from("minio:eu", portable.Document{Format: portable.Format, Users: []portable.User{{Name: name}}})
+		in.DryRun = true
+		if _, a := w.imports(in); strings.Contains(a.body, "--adopt") == row.isAdministrative || !strings.Contains(a.body, "inherited") {
+			t.Errorf("%s: %s", name, a.body)
+		}
+		in.Adopt = []string{"user/*"}
+		if _, a := w.imports(in); strings.Contains(a.body, "it keeps administrative") != row.isAdministrative || !strings.Contains(a.body, "inherited") {
+			t.Errorf("%s, adopted: %s", name, a.body)
+		}
+		body, _ := json.Marshal(in)
+		if a := w.json(delegate, "POST", "/v1/import", string(body)); a.status != 200 || strings.Contains(a.body, "inherited") {
+			t.Errorf("%s, for a caller who cannot read policies: %s", name, a.body)
+		}
 	}
 }

@@ -256,11 +256,11 @@ func (i *importing) joins(kind, name string, is existing) string {
 	case i.Adopts(kind, name) || i.Source == own || i.Files() && !portable.IsSet(is.origin):
 		return ""
 	case is.origin != i.Source && is.origin == "":
-		return fmt.Sprintf("The %s %s already exists, and no import is known to have created it. If it is the same, adopt it: --adopt '%s/%s'.", kind, is.name, kind, name)
+		return fmt.Sprintf("The %s %s already exists, and no import is known to have created it.", kind, is.name)
 	case is.origin != i.Source:
-		return fmt.Sprintf("The %s %s belongs to %s. If it is the same, adopt it: --adopt '%s/%s'.", kind, is.name, is.origin, kind, name)
+		return fmt.Sprintf("The %s %s belongs to %s.", kind, is.name, is.origin)
 	case is.name != name && i.Source != "":
-		return fmt.Sprintf("The %s %s already exists, and names are case-insensitive. If it is the same, adopt it: --adopt '%s/%s'.", kind, is.name, kind, name)
+		return fmt.Sprintf("The %s %s already exists, and names are case-insensitive.", kind, is.name)
 	}
 	return ""
 }

@@ -168,7 +168,7 @@ func (w *plannedItem) finish(ref iam.Ref, is *existing, of calls) {
 // adopt makes what exists the source's own, or refuses the item.
 func (w *plannedItem) adopt(ref iam.Ref, is existing) {
 	if why := w.i.joins(w.item.Kind, w.item.Name, is); why != "" {
-		w.err = iam.Errorf(iam.EntityAlreadyExists, "%s", why)
+		w.err = iam.Errorf(iam.EntityAlreadyExists, "%s %s", why, w.suggestAdoption(ref.Kind, w.item.Name))
 		return
 	}
 	switch {
@@ -177,6 +177,9 @@ func (w *plannedItem) adopt(ref iam.Ref, is existing) {
 		w.item.Unmanaged = w.i.Files()
 	case w.check(w.mayAdopt(ref)):
 		w.change("adopted", iam.SetOrigin{On: ref, Origin: w.i.Source})
+		if permissions, _ := w.describeExisting(ref.Kind, ref.Name); permissions != "" {
+			w.note("it keeps " + permissions)
+		}
 	}
 }
 

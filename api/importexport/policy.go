@@ -140,7 +140,7 @@ func (w *plannedItem) policyMeant(name string, arn iam.ARN) {
 func (w *plannedItem) meant(k iam.Kind, name string, is existing) {
 	if w.err == nil && !w.i.Own() {
 		if why := w.i.joins(k.String(), name, is); why != "" {
-			w.err = iam.Errorf(iam.NoSuchEntity, "%s", why)
+			w.err = iam.Errorf(iam.NoSuchEntity, "%s %s", why, w.suggestAdoption(k, name))
 		}
 	}
 }
