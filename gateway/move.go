@@ -100,6 +100,9 @@ func (s *backendServer) sendForMove(ctx context.Context, bucket string, r move.R
 	if response.Header[incompleteHeader] != nil {
 		return confine.Response{}, errors.New("the file server cannot list all files")
 	}
+	if r.Method == http.MethodHead && s.fileSystemDenial(response.Header) != "" {
+		return confine.Response{}, move.ErrPrivateFile
+	}
 	body, err := io.ReadAll(io.LimitReader(response.Body, maxListed))
 	return confine.Response{Status: response.StatusCode, Header: response.Header, Body: body}, err
 }

@@ -70,7 +70,7 @@ type Move struct {
 	Frozen bool   `json:"frozen"`
 }
 
-// Comparison is one page of the differences between a bucket and its copy. Only the first page has the settings and the notes.
+// Comparison is one page of the differences between a bucket and its copy. Only the first page has the settings.
 type Comparison struct {
 	Move
 	SourceMissing bool         `json:"source_missing,omitempty"` // the bucket has a record, but does not exist at its server

@@ -188,7 +188,12 @@ func TestASwitchIsVerified(t *testing.T) {
 		must(t, gateway.process.Stop())
 		m.wantFailure(t, root, "bucket switch papers ceph", "cannot reach a gateway")
 
-		gateway.start(t, "--backend", second.url, "--backend-key-file", writeKey(t, second.key), "--backend-name", "ceph")
+		gateway.start(t, m.firstOnly...)
+		m.awaitReports(t, 2)
+		wantRejection(t, "papers", "no connected gateway has the S3 server ceph")
+		m.wantFailure(t, root, "bucket switch papers ceph --force", "no connected gateway has")
+
+		gateway.restart(t, "--backend", second.url, "--backend-key-file", writeKey(t, second.key), "--backend-name", "ceph")
 		m.awaitReports(t, 2)
 		if out := m.command(t, "bucket switch papers ceph") + m.command(t, "status"); !strings.Contains(out, "the copy was not verified") || strings.Contains(out, "it lacks") {
 			t.Errorf("with one gateway for each server: %s", out)

@@ -2,6 +2,7 @@ package move
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"net/http"
 	"net/url"
@@ -17,6 +18,9 @@ type Request struct {
 	Header      http.Header
 	Body        []byte
 }
+
+// ErrPrivateFile is the error of Send if a shared file system denies a HEAD request. Its listings include private files.
+var ErrPrivateFile = errors.New("the file system denies access")
 
 // Bucket is a bucket at one S3 server.
 type Bucket struct {
@@ -60,11 +64,11 @@ func (b *Bucket) Exists(ctx context.Context) (bool, error) {
 	return true, nil
 }
 
-// listWarnings returns what the operator must know before the bucket is deleted at this server.
+// listWarnings returns what the operator must know before the bucket leaves this server.
 func (b *Bucket) listWarnings() []string {
 	if b.Dialect.Product != compat.MinIO {
 		return nil
 	}
 	return []string{fmt.Sprintf("The S3 server %s is MinIO, where an object such as item hides item/image from listings. Hidden objects are "+
-		"neither copied nor compared. Keep the old copy until you have checked for them; see docs/move-bucket.md.", b.Server)}
+		"neither copied nor compared. Search for them before the switch; see docs/move-bucket.md.", b.Server)}
 }

@@ -5,6 +5,7 @@ import (
 	"encoding/base64"
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 	"sync"
 
@@ -135,7 +136,16 @@ func (c *comparison) compareBatch(ctx context.Context, batch []pair) error {
 			c.page.SizeOnly++
 		}
 	}
+	if slices.ContainsFunc(batch, hasPrivateFile) && !slices.Contains(c.page.Warnings, privateFilesWarning) {
+		c.page.Warnings = append(c.page.Warnings, privateFilesWarning)
+	}
 	return context.Cause(ctx)
+}
+
+const privateFilesWarning = "The shared file system denies the gateway access to some files. They were compared by the complete listing, without their metadata."
+
+func hasPrivateFile(p pair) bool {
+	return p.source != nil && p.source.isPrivate || p.target != nil && p.target.isPrivate
 }
 
 // encodeMarker returns the marker for the last keys of both listings.

@@ -179,3 +179,23 @@ func TestAPageOfLongKeysFitsTheStoresLimit(t *testing.T) {
 		t.Errorf("%d bytes, marker %q: %v", len(text), page.Marker, err)
 	}
 }
+
+func TestPrivateFilesAreComparedByTheirListing(t *testing.T) {
+	for side := range 2 {
+		servers := []*server{newServer(fill(9, 0)), newServer(fill(9, 0))}
+		source, target := servers[0], servers[1]
+		servers[1-side].byFolders = true
+		servers[side].intercept = func(_ int, r Request) (*confine.Response, error) {
+			if r.Method == http.MethodHead {
+				return nil, ErrPrivateFile
+			}
+			return nil, nil
+		}
+		maps.Copy(source.objects, map[string]stored{"a": {}, "newer": {etag: "file", written: time.Hour}, "longer": {body: "a"}})
+		maps.Copy(target.objects, map[string]stored{"new": {}, "newer": {}, "longer": {}})
+		want := map[string]string{"a": v1.DiffersMissing, "new": v1.DiffersExtra, "newer": v1.DiffersContent, "longer": v1.DiffersContent}
+		if got, _, err := compareAll(source, target); err != nil || !maps.Equal(got, want) {
+			t.Errorf("private files at server %d: %v, %v", side, got, err)
+		}
+	}
+}

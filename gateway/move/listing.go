@@ -16,6 +16,7 @@ import (
 // listing reads the objects of a bucket, and holds one page at a time.
 type listing struct {
 	bucket *Bucket
+	prefix string
 	last   string // the last key that was taken, or else the key after which the listing starts
 	token  string // of the next page
 	page   []object
@@ -47,6 +48,9 @@ func (l *listing) isEmpty() bool { return l.isDone && l.last == "" && len(l.page
 func (l *listing) readPage(ctx context.Context) error {
 	const purpose = "list the objects"
 	query := url.Values{"list-type": {"2"}, "max-keys": {"1000"}, "encoding-type": {"url"}}
+	if l.prefix != "" {
+		query.Set("prefix", l.prefix)
+	}
 	if l.token != "" {
 		query.Set("continuation-token", l.token)
 	} else if l.last != "" {

@@ -2,6 +2,7 @@ package move
 
 import (
 	"context"
+	"errors"
 	"fmt"
 	"maps"
 	"net/http"
@@ -21,6 +22,7 @@ type object struct {
 	// Only HEAD reports these. The metadata is nil for an object that is encrypted with its owner's key.
 	metadata    map[string]string
 	isEncrypted bool
+	isPrivate   bool // the file system has denied the HEAD request, so the metadata is nil
 }
 
 func normalizeETag(etag string) string { return strings.ToLower(strings.Trim(etag, `"`)) }
@@ -40,6 +42,8 @@ func (b *Bucket) head(ctx context.Context, key string, listed *object) (*object,
 	purpose := fmt.Sprintf("read the metadata of %q", key)
 	r, err := b.send(ctx, purpose, Request{Method: http.MethodHead, Key: key})
 	switch {
+	case errors.Is(err, ErrPrivateFile):
+		return b.findPrivateFile(ctx, key, listed)
 	case err != nil, r.Status == http.StatusNotFound, r.Header.Get("X-Amz-Delete-Marker") == "true":
 		return nil, err
 	case r.Status == http.StatusBadRequest && listed != nil: // SSE-C
@@ -60,6 +64,20 @@ func (b *Bucket) head(ctx context.Context, key string, listed *object) (*object,
 	}
 	o.metadata = readMetadata(r.Header)
 	o.isEncrypted = r.Header.Get("X-Amz-Server-Side-Encryption") != ""
+	return &o, nil
+}
+
+// findPrivateFile returns a file as the listing reports it, or nil if it does not exist.
+func (b *Bucket) findPrivateFile(ctx context.Context, key string, listed *object) (*object, error) {
+	if listed == nil { // the other server may list in another order
+		first, err := (&listing{bucket: b, prefix: key}).peek(ctx)
+		if err != nil || first == nil || first.key != key {
+			return nil, err
+		}
+		listed = first
+	}
+	o := *listed
+	o.isPrivate = true
 	return &o, nil
 }
 

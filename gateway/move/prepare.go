@@ -36,7 +36,11 @@ func Prepare(ctx context.Context, source, target *Bucket, result *v1.Preparation
 	}
 	if !result.Rules {
 		result.Warnings = source.listWarnings()
-		if err := target.ensureEmpty(ctx, wanted[v1.DiffersObjectLock].summary != ""); err != nil {
+		hasLock := wanted[v1.DiffersObjectLock].summary != ""
+		if hasLock {
+			result.Warnings = append(result.Warnings, lostLocksWarning)
+		}
+		if err := target.ensureEmpty(ctx, hasLock); err != nil {
 			return err
 		}
 	}

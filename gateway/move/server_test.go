@@ -112,7 +112,9 @@ func (s *server) list(query url.Values) confine.Response {
 	}
 	token, _ := url.QueryUnescape(query.Get("continuation-token"))
 	after := token + query.Get("start-after")
-	keys := slices.DeleteFunc(slices.SortedFunc(maps.Keys(s.objects), order), func(key string) bool { return order(key, after) <= 0 || s.objects[key].isHidden })
+	keys := slices.DeleteFunc(slices.SortedFunc(maps.Keys(s.objects), order), func(key string) bool {
+		return order(key, after) <= 0 || s.objects[key].isHidden || !strings.HasPrefix(key, query.Get("prefix"))
+	})
 	page := []byte("<ListBucketResult><EncodingType>url</EncodingType>")
 	if len(keys) > s.pageSize {
 		keys = keys[:s.pageSize]

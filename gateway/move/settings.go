@@ -150,6 +150,9 @@ func (b *Bucket) isUnreadable(s *setting) bool {
 // notCompared is what no comparison covers.
 var notCompared = []string{"old versions", "tags", "ACLs", "the retention and legal holds of objects", "open multipart uploads"}
 
+const lostLocksWarning = "The bucket has Object Lock, and the locks of its objects are lost in the move. The copies have no retention date and no legal hold " +
+	"until you set them again."
+
 // compareSettings reports each setting that the target lacks, and each rule that only the target has.
 func compareSettings(ctx context.Context, source, target *Bucket, page *v1.Comparison) error {
 	page.NotCompared = append(page.NotCompared, notCompared...)
@@ -158,6 +161,9 @@ func compareSettings(ctx context.Context, source, target *Bucket, page *v1.Compa
 		wanted, err := source.read(ctx, s)
 		if err != nil {
 			return err
+		}
+		if s.kind == v1.DiffersObjectLock && wanted.summary != "" {
+			page.Warnings = append(page.Warnings, lostLocksWarning)
 		}
 		actual, err := target.read(ctx, s)
 		switch {

@@ -51,7 +51,7 @@ func (s *comparisonSummary) add(page *v1.Comparison) {
 	s.Objects += page.Objects
 	s.SizeOnly += page.SizeOnly
 	s.NotCompared = append(s.NotCompared, page.NotCompared...)
-	s.Warnings = append(s.Warnings, page.Warnings...)
+	s.Warnings = slices.Compact(append(s.Warnings, page.Warnings...)) // each page can repeat the last warning
 	for _, d := range page.Differences {
 		at := slices.IndexFunc(s.Differences, func(g differenceGroup) bool { return g.Kind == d.Kind })
 		if at < 0 {
@@ -110,7 +110,7 @@ func (a *app) reportComparison(s *comparisonSummary) {
 		}
 	}
 	if s.SizeOnly > 0 {
-		a.say("Objects compared by size and time only, because they are encrypted or have several parts: %d.", s.SizeOnly)
+		a.say("Objects compared by size and time only, because they are encrypted, have several parts or were written as files: %d.", s.SizeOnly)
 	}
 	if len(s.NotCompared) > 0 {
 		a.say("Not compared: %s.", strings.Join(s.NotCompared, ", "))

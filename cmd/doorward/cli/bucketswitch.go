@@ -35,11 +35,12 @@ func newBucketSwitch(a *app) *cobra.Command {
 		Long: `Serve a frozen bucket from another S3 server, and accept writes again. A gateway first compares
 the bucket with its copy, as ` + "`doorward bucket compare`" + ` does. A difference or a failed listing
 rejects the switch, and the bucket stays frozen. Only if no gateway has both servers is the
-bucket switched without verification.
+bucket switched without verification. If gateways are connected, one must have the target; for
+a target that only a sidecar serves, add --force.
 
 The command copies no objects. The owner, the policy and the limits stay. The copy at the
-previous server remains, but is no longer served. Old versions and tags do not move, and open
-multipart uploads must start again.`,
+previous server remains, but is no longer served. Old versions, tags and the locks of objects
+are lost, and open multipart uploads must start again.`,
 		Example: `  doorward bucket switch photos ceph --apply-rules
   doorward bucket switch photos ceph --accept encryption`,
 		RunE: a.call(func(ctx context.Context, c *client.Client, args []string) error {
@@ -79,14 +80,19 @@ func (a *app) switchBucket(ctx context.Context, c *client.Client, s *bucketSwitc
 	}
 	if isUnverified {
 		a.say("Warning: the copy was not verified, because %s.", err)
-		a.say("Versioning, Object Lock, encryption, rules, old versions and tags do not move by themselves. At MinIO, an object such as item hides item/image from listings, and so from copies.")
+		a.say("Versioning, Object Lock, encryption, rules, old versions and tags do not move by themselves, and the locks of objects are lost. At MinIO, an object such as item hides item/image from listings, and so from copies.")
 	}
 	return nil
 }
 
 // verifySwitch returns an error unless clients lose nothing by the switch, except what the operator accepts.
 func (a *app) verifySwitch(ctx context.Context, c, seen *client.Client, s *bucketSwitch) error {
-	if err := s.connect(ctx, c); err != nil {
+	err := s.connect(ctx, c)
+	if errors.Is(err, client.ErrNoCommonGateway) && s.isTargetUnserved() {
+		return withHint(fmt.Errorf("the bucket was not switched, because no connected gateway has the S3 server %s", s.target),
+			"Add the server to the more_backends of the gateways, and reload them. To cancel: doorward bucket unfreeze %s", s.bucket)
+	}
+	if err != nil {
 		return err
 	}
 	if names := client.FindGatewaysWithout(&s.location, s.target); len(names) > 0 {
@@ -119,6 +125,16 @@ func (a *app) verifySwitch(ctx context.Context, c, seen *client.Client, s *bucke
 		accepted = append(accepted, result.Applied...)
 	}
 	return rejectDifferences(summary, summary.listRejected(accepted...))
+}
+
+// isTargetUnserved reports whether gateways are running, and none has the target. Sidecars do not report their server, so with
+// --force, one of them is assumed to have it.
+func (s *bucketSwitch) isTargetUnserved() bool {
+	if s.force && len(s.location.Sidecars) > 0 {
+		return false
+	}
+	running := slices.DeleteFunc(slices.Clone(s.location.Gateways), func(g v1.GatewayServers) bool { return g.Stopped })
+	return len(running) > 0 && !slices.ContainsFunc(running, func(g v1.GatewayServers) bool { return slices.Contains(g.Backends, s.target) })
 }
 
 // confirmFreeze repeats the freeze, because the first one may have failed at a sidecar that still accepts writes.
