@@ -193,8 +193,9 @@ minio-test: build gateway minio ### have real clients talk to a real MinIO that 
 seaweedfs: ### build bin/weed, the SeaweedFS of test-servers
 	$(BUILD) -C e2e/seaweedfs $(FLAGS) -o ../../$(BIN)/weed github.com/seaweedfs/seaweedfs/weed
 
-test-servers: build gateway minio seaweedfs ### run the confinement and transparency tests and the probe at MinIO and SeaweedFS, and leave MinIO (not part of test-all: they take minutes to build)
+test-servers: build gateway minio mc seaweedfs package ### run the confinement and transparency tests and the probe at MinIO and SeaweedFS, and leave MinIO (not part of test-all: they take minutes to build)
 	DOORWARD_MINIO=$(CURDIR)/$(BIN)/minio DOORWARD_SEAWEEDFS=$(CURDIR)/$(BIN)/weed $(GO) test -C e2e -count=1 -timeout 20m -run '^(TestServers|TestLeavingAServerLosesNoWrite)$$/^(minio|seaweedfs)$$' ./backends
+	DOORWARD_MINIO=$(CURDIR)/$(BIN)/minio $(GO) test -C e2e -count=1 -v -run '^TestTheGuideReplacesMinIO$$' ./install
 
 mc: ### build bin/mc, MinIO's command line (AGPL: only a test runs it)
 	$(BUILD) -C e2e/mc $(FLAGS) -o ../../$(BIN)/mc github.com/minio/mc

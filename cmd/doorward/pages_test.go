@@ -29,6 +29,7 @@ var elsewhere = [][3]string{
 	{"docs/integrations.md", "helm ", "needs Kubernetes and a registry of AWS"},
 	{"docs/import.md", "mc ", "needs MinIO's command line; e2e/mc runs it"},
 	{"docs/import.md", "aws s3api get-bucket-policy ", "needs an S3 server with a bucket policy; e2e/backends"},
+	{"docs/replace-minio.md", "", "needs the package, root and MinIO; e2e/install"},
 	{"docs/move-bucket.md", "", "needs two S3 servers and rclone; e2e/backends"},
 	{"docs/sidecars.md", "", "needs the package, and each S3 server; e2e/install, e2e/clients and e2e/minio"},
 	{"docs/several-servers.md", "", "needs two S3 servers and rclone; e2e/backends"},

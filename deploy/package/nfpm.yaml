@@ -20,6 +20,7 @@ scripts:
 contents:
   - {expand: true, src: "${BUILT}/doorward", dst: /usr/bin/doorward, file_info: {mode: 0755}}
   - {expand: true, src: "${BUILT}/doorward-s3", dst: /usr/bin/doorward-s3, file_info: {mode: 0755}}
+  - {expand: true, src: "${BUILT}/deploy/move-buckets", dst: /usr/bin/doorward-move-buckets, file_info: {mode: 0755}}
   - {expand: true, src: "${BUILT}/deploy/systemd/doorward.service", dst: /usr/lib/systemd/system/doorward.service}
   - {expand: true, src: "${BUILT}/deploy/systemd/doorward-sidecar.service", dst: /usr/lib/systemd/system/doorward-sidecar.service}
   - {expand: true, src: "${BUILT}/deploy/systemd/doorward-gateway.service", dst: /usr/lib/systemd/system/doorward-gateway.service}

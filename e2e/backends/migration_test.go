@@ -6,7 +6,6 @@ import (
 	"context"
 	"fmt"
 	"io"
-	"io/fs"
 	"os"
 	"os/exec"
 	"path/filepath"
@@ -146,10 +145,6 @@ func TestLeavingAServerLosesNoWrite(t *testing.T) {
 	if out := follow("bucket switch", false); !strings.Contains(out, "Not compared: old versions, tags") || strings.Contains(out, "hides item/image") != isMinIO {
 		t.Errorf("the switch printed %s", out)
 	}
-	if isMinIO {
-		testSearchForHiddenObjects(t, m, dir, blocks[0])
-	}
-	blocks = blocks[1:] // the search is only for MinIO
 	writing.Wait()
 	follow("backend remove", false)
 	must(t, old.Kill())
@@ -201,21 +196,5 @@ func testCopyOfABucketPolicy(t *testing.T, m *moveSite, gateway string) {
 	}
 	if got := get(t, gateway+"/photos/list"); got != "200 before" {
 		t.Errorf("after the policy is copied: %s", got)
-	}
-}
-
-// testSearchForHiddenObjects runs the guide's command in the data directory of MinIO, which is below dir.
-func testSearchForHiddenObjects(t *testing.T, m *moveSite, dir, command string) {
-	m.first.do(t, request{method: "PUT", bucket: "hiding"})
-	for _, key := range []string{"item/large/image", "item", "other/image"} {
-		m.first.do(t, request{method: "PUT", bucket: "hiding", key: key, body: key})
-	}
-	found, err := fs.Glob(os.DirFS(dir), "*/hiding")
-	if err != nil || len(found) != 1 {
-		t.Fatalf("the bucket's directory: %q, %v", found, err)
-	}
-	out, err := m.runShell(t, "cd "+filepath.Join(dir, found[0])+"\n"+command)
-	if err != nil || out != "item/large/image\n" {
-		t.Errorf("the hidden objects: %q, %v", out, err)
 	}
 }

@@ -70,5 +70,5 @@ func (b *Bucket) listWarnings() []string {
 		return nil
 	}
 	return []string{fmt.Sprintf("The S3 server %s is MinIO, where an object such as item hides item/image from listings. Hidden objects are "+
-		"neither copied nor compared. Search for them before the switch; see docs/move-bucket.md.", b.Server)}
+		"neither copied nor compared. Search for them before the switch; see docs/replace-minio.md.", b.Server)}
 }
