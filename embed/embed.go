@@ -142,6 +142,7 @@ func (h *Host) open() (err error) {
 	c := &h.config
 	h.source, err = remote.New(remote.Config{
 		Nodes: c.Nodes, Name: c.Name, Version: c.Version, Dial: mesh.SidecarDialer(c.Name, h.files, c.Carrier),
+		Remembered: h.loadNodes(), Remember: h.saveNodes,
 		Near: mesh.AtSite(c.Site),
 		Far: func(following string) {
 			c.Logger.Warn("no node at this site is available", "site", c.Site, "following", following)

@@ -19,6 +19,10 @@ import (
 type Config struct {
 	// Nodes are addresses of nodes. One will do: a node tells the others.
 	Nodes []string
+	// Remembered are the nodes that an earlier process has discovered. They are tried after Nodes, and verified in the same way.
+	Remembered []string
+	// Remember, if set, is called when the store lists other nodes than before.
+	Remember func(nodes []string)
 	// Dial connects to a node, ready for frames.
 	Dial func(ctx context.Context, address string) (net.Conn, error)
 	// Near reports whether a connection is to a node of the sidecar's own site; nil: all are. Far is told when none of those can
@@ -119,7 +123,7 @@ func New(config Config) (*Source, error) {
 	}
 	nodes := slices.Clone(config.Nodes)
 	shuffle(nodes)
-	return &Source{config: config, instance: rand.Uint64(), nodes: nodes}, nil
+	return &Source{config: config, instance: rand.Uint64(), nodes: appendNodes(nodes, config.Remembered)}, nil
 }
 
 // shuffle keeps a fleet with one configuration from going to one node.
@@ -267,17 +271,26 @@ const maxNodes = 64
 // before. Configured ones stay.
 func (s *Source) learn(told []string) {
 	s.mu.Lock()
-	defer s.mu.Unlock()
+	isChanged := !slices.Equal(s.members, told)
 	s.members = slices.Clone(told)
 	keep := func(address string) bool {
 		return slices.Contains(s.config.Nodes, address) || slices.Contains(told, address) || s.current != nil && s.current.address == address
 	}
 	s.nodes = slices.DeleteFunc(s.nodes, func(address string) bool { return !keep(address) })
-	for _, address := range told {
-		if address != "" && len(s.nodes) < maxNodes && !slices.Contains(s.nodes, address) {
-			s.nodes = append(s.nodes, address)
+	s.nodes = appendNodes(s.nodes, told)
+	s.mu.Unlock()
+	if isChanged && len(told) > 0 && s.config.Remember != nil {
+		s.config.Remember(told)
+	}
+}
+
+func appendNodes(nodes, more []string) []string {
+	for _, address := range more {
+		if address != "" && len(nodes) < maxNodes && !slices.Contains(nodes, address) {
+			nodes = append(nodes, address)
 		}
 	}
+	return nodes
 }
 
 // part leaves a session that has ended. It returns the one that takes its place; if
