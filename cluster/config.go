@@ -42,6 +42,8 @@ type Config struct {
 	// over to this node. Empty: they do not.
 	API string
 
+	// SiteWideSettings is the node's sitewide.Report.Values.
+	SiteWideSettings string
 	// FindDrift, if set, returns the health conditions of the node's process. It must not block.
 	FindDrift func() []health.Finding
 

@@ -39,6 +39,9 @@ type GatewayStatus struct {
 	IsBuiltIn bool   `since:"15"`
 	DiskUsed  uint64 `since:"15"`
 	DiskFree  uint64 `since:"15"`
+
+	// Settings has the gateway's site-wide settings as a URL query, without secrets.
+	Settings string `since:"15"`
 }
 
 // The limits of a [SidecarStatus]: the number of gateways, and the bytes of each text.

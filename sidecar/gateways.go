@@ -36,7 +36,7 @@ type gatewayReport struct {
 
 // RecordGateway stores a gateway's report on itself and its S3 server.
 func (a *Authorizer) RecordGateway(s iam.GatewayStatus) {
-	for _, text := range []*string{&s.Address, &s.Backend, &s.Problem, &s.Warning, &s.Name, &s.Copies} {
+	for _, text := range []*string{&s.Address, &s.Backend, &s.Problem, &s.Warning, &s.Name, &s.Copies, &s.Settings} {
 		*text = strings.Clone((*text)[:min(len(*text), iam.MaxStatusText)]) // it may point into a connection's buffer
 	}
 	g := &a.gateways

@@ -15,6 +15,7 @@ func (m members) Diagnose(ctx context.Context) nodeapi.Diagnosis {
 	s, v := m.node.Survey(ctx), m.node.View()
 	expiring := checkExpiringKeys(v, m.TokenClock())
 	d := nodeapi.Diagnosis{ClusterStatus: m.describeSurvey(s, expiring), OfNode: map[string][]health.Finding{}, HasShrunk: m.node.HasShrunk()}
+	d.Settings = s.ListSettings()
 	d.Findings = slices.Concat(health.FromError(m.node.Stale(), health.NodeStale), s.Findings, expiring, checkSharedBuckets(v))
 	if s.Unwritable == "" {
 		d.Findings = append(d.Findings, health.FromError(m.auditErr(), health.WritesRejected)...)

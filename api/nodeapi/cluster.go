@@ -7,6 +7,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/health"
+	"github.com/doorward/doorward/internal/health/sitewide"
 )
 
 // Cluster is the administrative interface to the node's cluster. Errors that the
@@ -57,5 +58,6 @@ type Diagnosis struct {
 	v1.ClusterStatus
 	Findings  []health.Finding            // of the store as a whole, and of the responding node's ability to serve
 	OfNode    map[string][]health.Finding // by member ID
+	Settings  []sitewide.Report           // of the members that respond
 	HasShrunk bool                        // the cluster once had more than one voter
 }

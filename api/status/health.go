@@ -52,6 +52,7 @@ func checkService(f *facts) *checker {
 	c.checkGateways()
 	c.checkBackendNames()
 	c.checkGatewayServers()
+	c.checkSiteWideSettings()
 	c.checkFrozenBuckets()
 	c.checkBackup()
 	c.checkCertificates()

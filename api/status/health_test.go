@@ -25,7 +25,7 @@ func healthyService() *facts {
 		f.enrolled = append(f.enrolled, &iam.Enrolment{Name: name})
 		f.hosts.Sidecars = append(f.hosts.Sidecars, nodeapi.Sidecar{
 			Name: name, Address: name + ":1", Connected: true, Serves: true, Until: now.Add(time.Minute),
-			Status: iam.SidecarStatus{Gateways: []iam.GatewayStatus{{Address: ":9000", Backend: "s3:7070", Requests: 100, Failed: 5}}},
+			Status: iam.SidecarStatus{Gateways: []iam.GatewayStatus{{Address: ":9000", Backend: "s3:7070", Requests: 100, Failed: 5, Settings: "access_log.reads="}}},
 		})
 	}
 	return f
@@ -40,7 +40,9 @@ func TestOnlyFailingRequestsAreAnOutage(t *testing.T) {
 		change func(*facts)
 		want   []string // the checks that are not ok, by code or else by component
 	}{
-		"all is well": {func(*facts) {}, nil},
+		"all is well":                   {func(*facts) {}, nil},
+		"one gateway logs reads":        {func(f *facts) { gateway(f, 0).Settings = "access_log.reads=x" }, []string{"warning log_settings_differ access_log.reads"}},
+		"a gateway reports no settings": {func(f *facts) { gateway(f, 0).Settings = "" }, []string{"unknown settings "}},
 		"a nonvoter is down": {func(f *facts) {
 			f.cluster.Members = append(f.cluster.Members, v1.ClusterMember{ID: "n4", Address: "n4:8471", Role: "follower"})
 			f.cluster.OfNode = map[string][]health.Finding{"n4": health.NodeUnreachable.When("down")}

@@ -274,7 +274,7 @@ func (c *Config) askAt(ctx context.Context, settings *tls.Config, address string
 		return answer{}, errors.New(a.Refusal)
 	case a.Refusal != "":
 		return answer{}, fmt.Errorf("%w: %s", ErrRefused, a.Refusal)
-	case !bytes.Contains(a.Certificate, []byte("BEGIN CERTIFICATE")):
+	case !q.ListsSettings && !bytes.Contains(a.Certificate, []byte("BEGIN CERTIFICATE")):
 		return answer{}, errors.New("enrol: the response has no certificate")
 	}
 	return a, nil

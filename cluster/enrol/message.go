@@ -7,6 +7,7 @@ import (
 	"io"
 
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/internal/health/sitewide"
 )
 
 // question is what a host says on a connection, once. Without a token it asks for a
@@ -20,6 +21,9 @@ type question struct {
 	Name    string   `json:"name,omitempty"`   // what the host would like to be called
 	Hosts   []string `json:"hosts,omitempty"`  // see pki.Identity
 	Request []byte   `json:"request"`          // PEM
+
+	// ListsSettings requests the site-wide settings instead of a certificate.
+	ListsSettings bool `json:"lists_settings,omitempty"`
 }
 
 // answer is what a node says to it.
@@ -29,6 +33,8 @@ type answer struct {
 	Certificate []byte `json:"certificate,omitempty"`
 	Authorities []byte `json:"authorities,omitempty"`
 	Cluster     string `json:"cluster,omitempty"`
+
+	Settings []sitewide.Report `json:"settings,omitempty"`
 }
 
 // maxMessage bounds a message, in bytes.

@@ -11,6 +11,7 @@ import (
 
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/internal/health/sitewide"
 )
 
 // Grant is what a new member gets: PEM, and the id of the cluster.
@@ -30,6 +31,8 @@ type Issuer interface {
 	// Return does so for one whose certificate has expired, if the key of the request is the
 	// one that the store has of that enrolment.
 	Return(ctx context.Context, enrolment string, hosts []string, r pki.Request) (Grant, error)
+	// ListSettings returns the site-wide settings that a member is allowed to read.
+	ListSettings(ctx context.Context, member pki.Identity) ([]sitewide.Report, error)
 }
 
 // ErrRefused: the cluster does not want the host, and has said why. A new token may
@@ -76,12 +79,20 @@ func serve(conn net.Conn, issuer Issuer) error {
 	if c, ok := conn.(*mesh.Conn); ok {
 		member = c.Peer.Identity
 	}
-	grant, err := decide(ctx, &q, member, issuer)
-	a := answer{Certificate: grant.Certificate, Authorities: grant.Authorities, Cluster: grant.Cluster}
+	a, err := respond(ctx, &q, member, issuer)
 	if err != nil {
 		a = answer{Refusal: strings.TrimPrefix(err.Error(), ErrRefused.Error()+": "), Again: !errors.Is(err, ErrRefused)}
 	}
 	return errors.Join(err, writeMessage(conn, a))
+}
+
+func respond(ctx context.Context, q *question, member pki.Identity, issuer Issuer) (answer, error) {
+	if q.ListsSettings && member.Name != "" {
+		reports, err := issuer.ListSettings(ctx, member)
+		return answer{Settings: reports}, err
+	}
+	grant, err := decide(ctx, q, member, issuer)
+	return answer{Certificate: grant.Certificate, Authorities: grant.Authorities, Cluster: grant.Cluster}, err
 }
 
 func decide(ctx context.Context, q *question, member pki.Identity, issuer Issuer) (Grant, error) {

@@ -8,7 +8,7 @@ func (g *followers) recordStatus(m *follower, s *iam.SidecarStatus) {
 		return
 	}
 	for _, x := range s.Gateways {
-		if max(len(x.Address), len(x.Backend), len(x.Problem), len(x.Warning), len(x.Copies)) > iam.MaxStatusText {
+		if max(len(x.Address), len(x.Backend), len(x.Problem), len(x.Warning), len(x.Copies), len(x.Settings)) > iam.MaxStatusText {
 			return
 		}
 	}

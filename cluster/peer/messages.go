@@ -146,6 +146,8 @@ type Health struct {
 
 	// Faults are the problems of its disk and files.
 	Faults Faults
+	// Settings is its sitewide.Report.Values.
+	Settings string
 	// Condition is the code of the health condition that Trouble describes. Builds below feature level 14 send none.
 	Condition string
 	// HadVoters is lineage.Place.HadVoters.

@@ -79,10 +79,11 @@ backend_key_file: /etc/doorward/backend.key
 #ready_needs_backend: false
 
 # The access log, which `doorward activity enable` turns on. Reads are logged only for the listed buckets.
+# Without keep_days, the longest retention that a gateway has recorded applies, and at least 30 days.
 #access_log:
 #  bucket: doorward-access-log
 #  reads: []
-#  keep_days: 30
+#  keep_days:
 #  flush_seconds: 300
 
 # Log level (debug, info, warn or error) and log format (text or json).

@@ -50,7 +50,12 @@ func (s *search) findBeginning(ctx context.Context, page *v1.AccessLogPage) erro
 		return err
 	}
 	began := formatTime(b.Time)
-	page.Begins = max(began, formatTime(s.log.retentionCutoff()))
+	page.Begins = began
+	if c := &s.log.config; !c.InheritsRetention {
+		page.Begins = max(began, formatTime(s.log.retentionCutoff(c.KeepDays)))
+	} else if unrecorded := s.log.expired.Load(); unrecorded != nil {
+		dates = append(dates, *unrecorded)
+	}
 	if len(dates) > 0 {
 		end := slices.Max(dates) + "T00:00:00.000000000Z"
 		page.Begins = max(page.Begins, end)

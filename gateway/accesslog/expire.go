@@ -16,11 +16,11 @@ const expireInterval = 6 * time.Hour
 const expireRetry = 5 * time.Minute
 
 // retentionCutoff returns the start of the oldest day that is retained, or zero if all are.
-func (l *Log) retentionCutoff() time.Time {
-	if l.config.KeepDays == 0 {
+func (l *Log) retentionCutoff(days int) time.Time {
+	if days == 0 {
 		return time.Time{}
 	}
-	return l.config.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -l.config.KeepDays)
+	return l.config.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -days)
 }
 
 func (l *Log) runExpiration(ctx context.Context) {
@@ -41,10 +41,14 @@ func (l *Log) runExpiration(ctx context.Context) {
 // Expire deletes the events and status objects from before the retention period, and records that in the bucket. It leaves objects of
 // other names alone. It needs no free space: the record is then written as soon as there is some.
 func (l *Log) Expire(ctx context.Context) error {
-	cutoff := l.retentionCutoff()
-	if owner, err := l.objects.Owner(ctx); err != nil || !v1.IsAccessLogAccount(owner) || cutoff.IsZero() {
+	if owner, err := l.objects.Owner(ctx); err != nil || !v1.IsAccessLogAccount(owner) {
 		return err
 	}
+	days, err := l.findRetention(ctx)
+	if err != nil || days == 0 {
+		return ignoreNotFound(err) // the bucket does not exist yet
+	}
+	cutoff := l.retentionCutoff(days)
 	date := cutoff.Format(time.DateOnly)
 	b, err := l.readBegan(ctx)
 	if ignoreNotFound(err) != nil {

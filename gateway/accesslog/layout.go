@@ -14,14 +14,16 @@ import (
 //	status/INSTANCE.json                                                 a process that runs or has crashed
 //	stopped/INSTANCE.json                                                a process that has stopped cleanly
 //	expired/DATE                                                         the days before DATE were deleted
+//	retention/GATEWAY.json                                               the retention that was last set at a gateway
 //	began.json                                                           when the log was enabled
 const (
-	accountPrefix = "account="
-	statusPrefix  = "status/"
-	stoppedPrefix = "stopped/"
-	expiredPrefix = "expired/"
-	beganKey      = "began.json"
-	objectSuffix  = ".json.gz"
+	accountPrefix   = "account="
+	statusPrefix    = "status/"
+	stoppedPrefix   = "stopped/"
+	expiredPrefix   = "expired/"
+	retentionPrefix = "retention/"
+	beganKey        = "began.json"
+	objectSuffix    = ".json.gz"
 )
 
 // gapType is the type of the objects that list dropped events.

@@ -31,6 +31,8 @@ type Config struct {
 	Reads []string
 	// KeepDays is the retention. Zero retains all events.
 	KeepDays int
+	// InheritsRetention is set if KeepDays is only a default, which yields to a longer retention that a gateway has recorded.
+	InheritsRetention bool
 	// Flush is the maximum time that an event stays in memory while the bucket is writable.
 	Flush time.Duration
 	// Gateway names this gateway. A later process with the same Gateway and Address is its successor.

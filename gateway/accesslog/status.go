@@ -21,6 +21,8 @@ type status struct {
 	// Started is when the process began to log, and Reads is its setting. Older releases write neither.
 	Started time.Time `json:"started,omitzero"`
 	Reads   []string  `json:"reads,omitempty"`
+	// RecordsRetention is false for older releases, whose retention is unknown.
+	RecordsRetention bool `json:"records_retention,omitempty"`
 }
 
 // began is the content of [beganKey].
@@ -37,7 +39,7 @@ func statusKey(instance string) string { return statusPrefix + instance + ".json
 
 // describeSelf returns the status of this process, as far as it does not change.
 func (l *Log) describeSelf() status {
-	return status{Gateway: l.config.Gateway, Address: l.config.Address, Started: l.onSince.Load().UTC(), Reads: l.config.Reads}
+	return status{Gateway: l.config.Gateway, Address: l.config.Address, Started: l.onSince.Load().UTC(), Reads: l.config.Reads, RecordsRetention: true}
 }
 
 // putStatus writes the status of this process into a folder.
@@ -55,7 +57,7 @@ func (l *Log) putJSON(ctx context.Context, key string, value any) error {
 	return l.objects.Put(ctx, key, append(text, '\n'))
 }
 
-// register creates the bucket if necessary, writes this process's status object, and ends the gaps of its crashed predecessors.
+// register creates the bucket if necessary, writes this process's retention and status, and ends the gaps of its crashed predecessors.
 func (l *Log) register(ctx context.Context) error {
 	b, err := l.readBegan(ctx)
 	if errors.Is(err, ErrNotFound) {
@@ -66,6 +68,9 @@ func (l *Log) register(ctx context.Context) error {
 		}
 	} else if err == nil && b.Coverage.IsZero() {
 		err = l.putJSON(ctx, beganKey, began{b.Time, l.storedTo.UTC()})
+	}
+	if err == nil {
+		err = l.recordRetention(ctx)
 	}
 	if err == nil {
 		err = l.putStatus(ctx, statusPrefix)

@@ -51,6 +51,7 @@ const (
 	Gateway        Component = "gateway"
 	Process        Component = "process" // any of them, or the file server; the status names the component that reports it
 	S3Server       Component = "S3 server"
+	Settings       Component = "settings"
 	Backup         Component = "backup"
 	Certificate    Component = "certificate"
 	Directory      Component = "LDAP directory"

@@ -22,13 +22,18 @@ func (s *GatewayStatus) Append(b []byte) ([]byte, error) {
 		w.u64(s.Buckets)
 		w.u32(s.BucketsSince)
 		w.u32(s.BucketsUntil)
-		if s.Copies != "" || s.IsBuiltIn {
+		if s.Copies != "" || s.IsBuiltIn || s.Settings != "" {
 			w.text(s.Copies)
 		}
 		if s.IsBuiltIn {
 			w.u8(1)
 			w.u64(s.DiskUsed)
 			w.u64(s.DiskFree)
+		} else if s.Settings != "" {
+			w.u8(0)
+		}
+		if s.Settings != "" {
+			w.text(s.Settings)
 		}
 	}
 	w.end(item)
@@ -49,6 +54,9 @@ func (s *GatewayStatus) read(r reader) error {
 	if r.rest != "" && s.Name != "" && r.u8() == 1 {
 		s.IsBuiltIn = true
 		s.DiskUsed, s.DiskFree = r.u64(), r.u64()
+	}
+	if r.rest != "" && s.Name != "" {
+		s.Settings = r.text()
 	}
 	return r.err("gateway status")
 }

@@ -4,7 +4,7 @@ import "testing"
 
 func FuzzGatewayStatus(f *testing.F) {
 	sample := GatewayStatus{Address: ":9000", Backend: "s3:7070", Problem: "down", Warning: "slow", Requests: 7, Failed: 3, CertificateExpires: 1 << 40,
-		Name: "main", IsBuiltIn: true, DiskUsed: 1 << 41, DiskFree: 5}
+		Name: "main", IsBuiltIn: true, DiskUsed: 1 << 41, DiskFree: 5, Settings: "domain=s3"}
 	seed, _ := sample.Append(nil)
 	var got GatewayStatus
 	items := ReadItems(string(seed), 1)
@@ -29,4 +29,14 @@ func FuzzGatewayStatus(f *testing.F) {
 			t.Errorf("%+v became %+v, %v", first, second, err)
 		}
 	})
+}
+
+func TestSettingsAreSentWithoutDiskSpace(t *testing.T) {
+	sent := GatewayStatus{Name: "main", Settings: "domain=s3"}
+	item, _ := sent.Append(nil)
+	items := ReadItems(string(item), 1)
+	var got GatewayStatus
+	if _, err := items.NextGatewayStatus(&got); err != nil || got != sent {
+		t.Errorf("read %+v, %v", got, err)
+	}
 }

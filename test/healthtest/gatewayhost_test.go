@@ -38,6 +38,7 @@ type gatewayHost struct {
 	socket *gateway.Socket // if set, the gateway has no authorizer of its own
 	// hasOldSidecar makes the authorizer reject the poll for tasks, as that of a release does.
 	hasOldSidecar bool
+	settings      string // the site-wide ones, as reported
 
 	host      *embed.Host
 	reporting *service.Part
@@ -96,7 +97,10 @@ func (g *gatewayHost) start() {
 			c.Sidecar = oldSidecar{c.Sidecar}
 		}
 		findHost = func() []health.Finding { return frontend.Diagnose(host.Authorizer(), host.Ready) }
-		report = func(_ context.Context, status iam.GatewayStatus) { host.Authorizer().RecordGateway(status) }
+		report = func(_ context.Context, status iam.GatewayStatus) {
+			status.Settings = g.settings
+			host.Authorizer().RecordGateway(status)
+		}
 	}
 	monitors := monitor.NewGroup(&c, report)
 	c.Observe = monitors.Observe

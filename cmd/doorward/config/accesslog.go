@@ -1,6 +1,7 @@
 package config
 
 import (
+	"cmp"
 	"errors"
 	"fmt"
 	"time"
@@ -14,7 +15,7 @@ import (
 type AccessLog struct {
 	Bucket       string   `yaml:"bucket"`
 	Reads        []string `yaml:"reads"`
-	KeepDays     int      `yaml:"keep_days"`
+	KeepDays     *int     `yaml:"keep_days"` // nil: inherited
 	FlushSeconds int      `yaml:"flush_seconds"`
 }
 
@@ -22,7 +23,7 @@ type AccessLog struct {
 const noAccessLog = "none"
 
 func defaultAccessLog() AccessLog {
-	return AccessLog{Bucket: v1.AccessLogBucket, KeepDays: accesslog.DefaultKeepDays, FlushSeconds: int(accesslog.DefaultFlush / time.Second)}
+	return AccessLog{Bucket: v1.AccessLogBucket, FlushSeconds: int(accesslog.DefaultFlush / time.Second)}
 }
 
 func (a *AccessLog) validate() error {
@@ -35,7 +36,7 @@ func (a *AccessLog) validate() error {
 		}
 	}
 	switch {
-	case a.KeepDays < 0 || a.KeepDays > 36500:
+	case a.KeepDays != nil && (*a.KeepDays < 0 || *a.KeepDays > accesslog.MaxKeepDays):
 		return errors.New("access_log.keep_days must be between 0 and 36500: set 0 for no limit")
 	case a.FlushSeconds < 1 || a.FlushSeconds > 3600:
 		return fmt.Errorf("access_log.flush_seconds is %d: want 1 to 3600", a.FlushSeconds)
@@ -50,6 +51,7 @@ func (g *Gateway) AccessLogConfig() accesslog.Config {
 		return accesslog.Config{}
 	}
 	return accesslog.Config{
-		Bucket: a.Bucket, Reads: a.Reads, KeepDays: a.KeepDays, Flush: time.Duration(a.FlushSeconds) * time.Second, Gateway: g.Name, Address: g.Listen,
+		Bucket: a.Bucket, Reads: a.Reads, Flush: time.Duration(a.FlushSeconds) * time.Second, Gateway: g.Name, Address: g.Listen,
+		KeepDays: *cmp.Or(a.KeepDays, new(accesslog.DefaultKeepDays)), InheritsRetention: a.KeepDays == nil,
 	}
 }

@@ -152,7 +152,7 @@ func (f *settingsFile[C]) errorAt(node *yaml.Node, format string, args ...any) e
 // setFromYAML sets a value from its source text, not from YAML's interpretation, in which 0365 is 245 and the user
 // 01001 is 513.
 func (s Setting[C]) setFromYAML(in *C, node *yaml.Node) (err error) {
-	switch v := s.field(in).(type) {
+	switch v := s.allocateField(in).(type) {
 	case *[]string:
 		if *v, err = scalarsIn(node); err != nil {
 			return err

@@ -139,7 +139,7 @@ var GatewaySettings = []Setting[Gateway]{
 	{"ready_needs_backend", "`BOOL`: /readyz returns 503 while the S3 server is not responding, for load balancers that can fail over to another server", func(g *Gateway) any { return &g.ReadyNeedsBackend }},
 	{"access_log.bucket", "`NAME` of the access log's bucket, as in the command that enables the log; none: this gateway writes no access log", func(g *Gateway) any { return &g.AccessLog.Bucket }},
 	{"access_log.reads", "`BUCKETS` whose reads and listings are also logged; * is every bucket", func(g *Gateway) any { return &g.AccessLog.Reads }},
-	{"access_log.keep_days", "`DAYS` to retain the access log; 0: no limit", func(g *Gateway) any { return &g.AccessLog.KeepDays }},
+	{"access_log.keep_days", "`DAYS` to retain the access log; 0: no limit. Default: the longest retention that a gateway has recorded in the log, and at least 30", func(g *Gateway) any { return &g.AccessLog.KeepDays }},
 	{"access_log.flush_seconds", "`SECONDS` between writes of the access log; a crash loses the events since the last write", func(g *Gateway) any { return &g.AccessLog.FlushSeconds }},
 	{"request_log", "`FILE` that requests are appended to, JSON lines; - is standard output", func(g *Gateway) any { return &g.Requests }},
 	{"log_level", "log `LEVEL`: debug, info, warn or error", func(g *Gateway) any { return &g.LogLevel }},

@@ -13,7 +13,7 @@ import (
 type Setting[C any] struct {
 	Name  string // path in the file, dots between
 	Usage string
-	field func(*C) any // *string, *bool, **bool, *int or *[]string
+	field func(*C) any // *string, *bool, **bool, *int, **int or *[]string
 }
 
 // Settings are those of a node, in the order of the file.
@@ -123,17 +123,31 @@ func (s Setting[C]) Value(in *C) string {
 		return strconv.FormatBool(**v)
 	case *int:
 		return strconv.Itoa(*v)
+	case **int:
+		if *v == nil {
+			return ""
+		}
+		return strconv.Itoa(**v)
 	case *[]string:
 		return strings.Join(*v, ",")
 	}
 	panic("config: " + s.Name + " has a type without a text form")
 }
 
+// allocateField returns the field for a new value. An optional number becomes an *int.
+func (s Setting[C]) allocateField(in *C) any {
+	if optional, ok := s.field(in).(**int); ok {
+		*optional = new(int)
+		return *optional
+	}
+	return s.field(in)
+}
+
 // set sets the value from its text form: lists have commas between. Files of variables leave
 // blanks and the line ends of Windows behind values, which are no part of any.
 func (s Setting[C]) set(in *C, text string) error {
 	text = strings.TrimSpace(text)
-	switch v := s.field(in).(type) {
+	switch v := s.allocateField(in).(type) {
 	case *string:
 		*v = text
 	case *bool:

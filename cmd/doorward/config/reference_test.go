@@ -2,9 +2,12 @@ package config
 
 import (
 	"fmt"
+	"maps"
+	"slices"
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/internal/health/sitewide"
 	"github.com/doorward/doorward/internal/manual"
 )
 
@@ -14,6 +17,18 @@ func TestReferenceListsTheSettings(t *testing.T) {
 	manual.Part(t, page, "node", rows(Settings, Default()))
 	manual.Part(t, page, "sidecar", rows(SidecarSettings, DefaultSidecar()))
 	manual.Part(t, page, "gateway", rows(GatewaySettings, DefaultGateway()))
+	manual.Part(t, page, "site-wide", formatSiteWide())
+}
+
+func formatSiteWide() string {
+	severities := map[sitewide.Effect]string{
+		sitewide.LosesNothing: "note", sitewide.LosesRecords: "warning", sitewide.LosesRecordsIfSet: "warning if both hosts set it, otherwise note",
+	}
+	table := "| setting | a difference is a |\n|---|---|\n"
+	for _, name := range slices.Sorted(maps.Keys(sitewide.Settings)) {
+		table += fmt.Sprintf("| `%s` | %s |\n", name, severities[sitewide.Settings[name]])
+	}
+	return table
 }
 
 func rows[C any](settings []Setting[C], defaults C) string {

@@ -12,7 +12,8 @@ import (
 
 // accessLogConfig configures the access log of dev mode's gateway. Unlike the default, it logs reads and flushes more often.
 var accessLogConfig = accesslog.Config{
-	Bucket: v1.AccessLogBucket, Reads: []string{"*"}, KeepDays: accesslog.DefaultKeepDays, Flush: 30 * time.Second, Gateway: "dev",
+	Bucket: v1.AccessLogBucket, Reads: []string{"*"}, Flush: 30 * time.Second, Gateway: "dev",
+	KeepDays: accesslog.DefaultKeepDays, InheritsRetention: true,
 }
 
 // enableAccessLog turns the access log on in a store with sample data, unless it has been on before. It runs before

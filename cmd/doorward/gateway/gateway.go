@@ -21,6 +21,7 @@ import (
 	"github.com/doorward/doorward/gateway/monitor"
 	"github.com/doorward/doorward/gateway/proxyprotocol"
 	"github.com/doorward/doorward/gateway/transfer"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/debugsocket"
 	"github.com/doorward/doorward/internal/forwarded"
 	"github.com/doorward/doorward/internal/platform"
@@ -139,7 +140,10 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	counters := gateway.NewMetrics()
 	settings.Sidecar, settings.FetchProof = decider, decider.proof
 	settings.FindDrift = p.Drift.Findings
-	status := monitor.NewGroup(&settings, decider.report)
+	status := monitor.NewGroup(&settings, func(ctx context.Context, report iam.GatewayStatus) {
+		report.Settings = s.ReportSiteWide()
+		decider.report(ctx, report)
+	})
 	settings.Observe, settings.AccessLog.RequestLog = func(r *gateway.Record) { counters.Observe(r); status.Observe(r) }, log
 	handler, err := gateway.New(settings)
 	if err != nil {

@@ -63,6 +63,7 @@ func clusterConfig(settings *config.Server, version string, log *slog.Logger) (c
 	c := cluster.DefaultConfig()
 	c.Dir, c.Regions, c.Version = settings.Data, settings.Regions, version
 	c.Raft.LogStore, c.API = settings.LogStore, settings.Listen
+	c.SiteWideSettings = settings.ReportSiteWide()
 	c.Root = source(settings.EncryptionKey)
 	if former := source(settings.PreviousEncryptionKey); former != (seal.Source{}) {
 		c.Former = []seal.Source{former}
