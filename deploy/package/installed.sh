@@ -1,6 +1,12 @@
 #!/bin/sh
 # After the files are there. An upgrade passes the version before (deb) or 2 (rpm).
 set -e
+for name in server sidecar gateway; do
+	settings=/etc/doorward/$name.yaml
+	if [ ! -e $settings ] && [ ! -L $settings ]; then
+		install -m 644 /usr/share/doorward/$name.yaml $settings
+	fi
+done
 # In an image that is being built, too: its first start does not always look for new users.
 if command -v systemd-sysusers >/dev/null; then
 	systemd-sysusers doorward.conf

@@ -33,9 +33,13 @@ contents:
   - {expand: true, src: "${BUILT}/deploy/systemd/doorward-auth.socket", dst: /usr/lib/systemd/system/doorward-auth.socket}
   - {expand: true, src: "${BUILT}/deploy/systemd/doorward.sysusers.conf", dst: /usr/lib/sysusers.d/doorward.conf}
   - {expand: true, src: "${BUILT}/deploy/systemd/doorward.tmpfiles.conf", dst: /usr/lib/tmpfiles.d/doorward.conf}
-  - {expand: true, src: "${BUILT}/deploy/config/server.yaml", dst: /etc/doorward/server.yaml, type: config|noreplace}
-  - {expand: true, src: "${BUILT}/deploy/config/sidecar.yaml", dst: /etc/doorward/sidecar.yaml, type: config|noreplace}
-  - {expand: true, src: "${BUILT}/deploy/config/gateway.yaml", dst: /etc/doorward/gateway.yaml, type: config|noreplace}
+  # dpkg would prompt for an edited conffile, so installed.sh copies the samples. rpm never prompts, but would rename a file
+  # that the package no longer owns.
+  - {expand: true, src: "${BUILT}/deploy/config/*.yaml", dst: /usr/share/doorward/}
+  - {dst: /etc/doorward, type: dir, file_info: {mode: 0755}, packager: deb}
+  - {expand: true, src: "${BUILT}/deploy/config/server.yaml", dst: /etc/doorward/server.yaml, type: config|noreplace, packager: rpm}
+  - {expand: true, src: "${BUILT}/deploy/config/sidecar.yaml", dst: /etc/doorward/sidecar.yaml, type: config|noreplace, packager: rpm}
+  - {expand: true, src: "${BUILT}/deploy/config/gateway.yaml", dst: /etc/doorward/gateway.yaml, type: config|noreplace, packager: rpm}
   - {expand: true, src: "${BUILT}/man/*", dst: /usr/share/man/man1/}
   - {expand: true, src: "${BUILT}/completion/doorward.bash", dst: /usr/share/bash-completion/completions/doorward}
   - {expand: true, src: "${BUILT}/completion/doorward.fish", dst: /usr/share/fish/vendor_completions.d/doorward.fish}
