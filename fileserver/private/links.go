@@ -7,6 +7,7 @@ import (
 	"os"
 	"path"
 	"strings"
+	"syscall"
 
 	"github.com/gofiber/fiber/v3"
 	"github.com/versity/versitygw/backend"
@@ -29,8 +30,21 @@ func checkPath(name string) error {
 			return s3err.APIError{Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
 				Description: "The path contains a symbolic link or a special file, which the S3 server does not use."}
 		}
+		if isZFSControl(prefix) {
+			return s3err.APIError{Code: "AccessDenied", HTTPStatusCode: http.StatusForbidden,
+				Description: "The folder .zfs has the snapshots of the file system, which the S3 server does not serve. Choose another key."}
+		}
 	}
 	return nil
+}
+
+// zfsControlInode is ZFSCTL_INO_ROOT of OpenZFS on Linux. It is a variable for tests.
+var zfsControlInode uint64 = 1<<48 - 1
+
+// isZFSControl reports whether a path is the folder in which ZFS shows snapshots, and not an ordinary one of that name.
+func isZFSControl(name string) bool {
+	var stat syscall.Stat_t
+	return path.Base(name) == ".zfs" && syscall.Lstat(name, &stat) == nil && stat.Ino == zfsControlInode
 }
 
 func isFileOrFolder(mode fs.FileMode) bool { return mode.IsRegular() || mode.IsDir() }

@@ -60,10 +60,10 @@ func (w *walker) walk() error {
 	return w.visitFolder(start)
 }
 
-// isHidden reports whether a key is the folder for drafts, or the folder that ext4 reserves for root at the top of a volume.
+// isHidden reports whether a key is the folder for drafts or for snapshots, or the folder that ext4 reserves for root at the top of a volume.
 func isHidden(bucket, key string) bool {
 	if key != "lost+found/" {
-		return key == posix.MetaTmpDir+"/"
+		return key == posix.MetaTmpDir+"/" || isZFSControl(bucket+"/"+key)
 	}
 	f, err := os.Open(filepath.Join(bucket, key))
 	f.Close()

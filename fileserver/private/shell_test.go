@@ -101,3 +101,25 @@ func TestDeletionKeepsPreparedFolders(t *testing.T) {
 		s.want("inbox/", "", "NoSuchKey")
 	})
 }
+
+func TestOnlyTheRealSnapshotFolderOfZFSIsNotServed(t *testing.T) {
+	dirs := newLayout(t, withXattrs)
+	control := filepath.Join(dirs.objects, "bucket", ".zfs")
+	must(t, os.MkdirAll(control, 0o700))
+	must(t, os.WriteFile(control+"/a", []byte("old"), 0o600))
+	var stat syscall.Stat_t
+	must(t, syscall.Stat(control, &stat))
+	inode := zfsControlInode
+	t.Cleanup(func() { zfsControlInode = inode })
+	zfsControlInode = stat.Ino
+	s := startWithClock(t, dirs).simple
+	must(t, s.Put("copy/.zfs/a", "stored"))
+	s.Want("copy/.zfs/a", "stored")
+	s.Want(".zfs/a", "AccessDenied")
+	for _, err := range []error{s.Put(".zfs/new/", ""), s.Delete(".zfs/a"), s.Copy("b", ".zfs/a")} {
+		s.WantCode(err, "AccessDenied")
+	}
+	if got := s.List("") + " " + s.List("/"); got != "copy/.zfs/a copy/" {
+		t.Errorf("the bucket lists %q", got)
+	}
+}
