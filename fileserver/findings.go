@@ -28,6 +28,8 @@ const (
 	DiskFull             = "disk_full"
 	DiskSpaceLow         = "disk_space_low"
 	FileAccessStalled    = "file_access_stalled"
+	GroupLookupFailed    = "group_lookup_failed"
+	LetterCaseIgnored    = "letter_case_ignored"
 	PartsNotRemoved      = "parts_not_removed"
 	StateOnOtherMount    = "state_on_other_mount"
 )

@@ -34,6 +34,8 @@ var fileServerConditions = map[string]*health.Condition{
 	health.DirectoryUnavailable.Code: health.DirectoryUnavailable,
 	health.DirectoriesUnserved.Code:  health.DirectoriesUnserved,
 	health.FileAccessStalled.Code:    health.FileAccessStalled,
+	health.GroupLookupFailed.Code:    health.GroupLookupFailed,
+	health.LetterCaseIgnored.Code:    health.LetterCaseIgnored,
 	health.PartsNotRemoved.Code:      health.PartsNotRemoved,
 	health.StateOnOtherMount.Code:    health.StateOnOtherMount,
 	health.BinaryReplaced.Code:       health.BinaryReplaced,

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/fileserver"
 	"github.com/doorward/doorward/fileserver/private"
 	"github.com/doorward/doorward/fileserver/shared"
+	"github.com/doorward/doorward/internal/textfile"
 )
 
 const usage = `Usage:
@@ -34,6 +35,9 @@ const minUploadExpiry = time.Minute
 const minVersionExpiry = 24 * time.Hour
 
 const defaultReserve = 256 << 20
+
+// defaultSnapshotFolders are those of CephFS, NetApp, GPFS and ZFS.
+const defaultSnapshotFolders = ".snap,.snapshot,.snapshots,.zfs"
 
 // options are the arguments of the command.
 type options struct {
@@ -138,11 +142,17 @@ func (o *options) addPrivateFlags(flags *flag.FlagSet) {
 
 func (o *options) addSharedFlags(flags *flag.FlagSet) {
 	o.shared.MinUID = 1000
+	o.shared.DecodeText = textfile.Decode
+	o.shared.SnapshotFolders = strings.Split(defaultSnapshotFolders, ",")
 	o.umask = 0o027
 	flags.StringVar(&o.keyFile, "key-file", "", "`FILE` with ACCESSKEY:SECRET; - is standard input. Without it, the server stops when standard input is closed")
 	flags.StringVar(&o.shared.Buckets, "buckets", "", "`FILE` that maps further buckets to directories, with one line BUCKET DIRECTORY [state=DIRECTORY] for each")
 	flags.StringVar(&o.shared.State, "state", "", "private `DIR` for locks and unfinished uploads, for a read-only tree (default: .doorward in the served directory)")
 	flags.BoolVar(&o.shared.ReadLinks, "read-links", false, "serve symbolic links to files of the same bucket and owner")
+	flags.Func("snapshot-folders", "comma-separated `NAMES` of folders that are served only if an S3 request has created them, or none (default "+defaultSnapshotFolders+")", func(list string) (err error) {
+		o.shared.SnapshotFolders, err = parseFolderNames(list)
+		return err
+	})
 	flags.Func("min-uid", "the lowest `UID` and gid that the server applies (default 1000)", func(text string) (err error) {
 		o.shared.MinUID, err = parseID(text)
 		return err
@@ -198,6 +208,19 @@ func (o *options) setSocket(socket string) error {
 	}
 	o.server.Address = socket
 	return nil
+}
+
+func parseFolderNames(list string) ([]string, error) {
+	if list == "none" {
+		return nil, nil
+	}
+	names := strings.Split(list, ",")
+	for _, name := range names {
+		if strings.Trim(name, ".") == "" || strings.Contains(name, "/") || name != strings.TrimSpace(name) {
+			return nil, errors.New("want names without slashes and surrounding spaces, such as .snap,.zfs, or none")
+		}
+	}
+	return names, nil
 }
 
 func parseID(text string) (uint32, error) {

@@ -6,6 +6,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/internal/textfile/textfiletest"
 )
 
 // e2e/install runs the service itself.
@@ -102,4 +104,33 @@ func FuzzParseExpiry(f *testing.F) {
 			t.Errorf("%q is %v", text, expiry)
 		}
 	})
+}
+
+func TestAnOptionReplacesTheSnapshotFolders(t *testing.T) {
+	for option, want := range map[string]string{"--read-links": ".snap .snapshot .snapshots .zfs", "--snapshot-folders=~snapshot,.zfs": "~snapshot .zfs", "--snapshot-folders=none": ""} {
+		o, err := parseOptions([]string{"--shared", option, "/socket", "dir"}, io.Discard)
+		if err != nil || strings.Join(o.shared.SnapshotFolders, " ") != want {
+			t.Errorf("%s: %+v, %v", option, o, err)
+		}
+	}
+	for _, list := range []string{"", ".snap,", ".zfs/snapshot", ".snap, .zfs", "."} {
+		if _, err := parseFolderNames(list); err == nil {
+			t.Errorf("%q is accepted", list)
+		}
+	}
+}
+
+func TestMappedBucketsCanHaveEachFormOfText(t *testing.T) {
+	const text = "# projects\nscans /mnt/scans\n"
+	o, err := parseOptions([]string{"--shared", "/socket", "dir"}, io.Discard)
+	if err != nil {
+		t.Fatal(err)
+	}
+	forms := textfiletest.Forms(text)
+	forms["with bare CR"] = []byte(strings.ReplaceAll(text, "\n", "\r"))
+	for name, raw := range forms {
+		if got, err := o.shared.DecodeText(raw); string(got) != text {
+			t.Errorf("%s: %q, %v", name, got, err)
+		}
+	}
 }

@@ -48,11 +48,12 @@ type acl map[grantee]uint16
 // access is everything that decides who can use a file.
 type access struct {
 	uid, gid uint32
-	acl      acl // for a file without an ACL, the three entries of its mode
+	acl      acl    // for a file without an ACL, the three entries of its mode
+	nfs4     []byte // the NFSv4 ACL, if the file system has those
 }
 
 func (a *access) equals(b *access) bool {
-	return b != nil && a.uid == b.uid && a.gid == b.gid && maps.Equal(a.acl, b.acl)
+	return b != nil && a.uid == b.uid && a.gid == b.gid && maps.Equal(a.acl, b.acl) && slices.Equal(a.nfs4, b.nfs4)
 }
 
 // readAccess returns the access of a file in parent, or nil if the name is not a file. It needs no permission for the file.
@@ -74,24 +75,37 @@ func accessOf(fd int) (*access, error) {
 		return nil, err
 	}
 	a := &access{uid: stat.Uid, gid: stat.Gid, acl: aclOfMode(stat.Mode)}
+	data, err := readACL(fd, aclAttribute)
+	if err != nil {
+		return nil, err
+	}
+	if data != nil {
+		a.acl, err = parseACL(data)
+	} else {
+		a.nfs4, err = readACL(fd, nfs4Attribute)
+	}
+	return a, err
+}
+
+// readACL returns nil if the file has no ACL of that kind.
+func readACL(fd int, attribute string) ([]byte, error) {
 	name := descriptors + strconv.Itoa(fd) // fgetxattr rejects O_PATH
-	size, err := unix.Getxattr(name, aclAttribute, nil)
-	if err == unix.ENODATA || err == unix.ENOTSUP || err == nil && size == 0 {
-		return a, nil
+	size, err := unix.Getxattr(name, attribute, nil)
+	if err == unix.ENODATA || err == unix.ENOTSUP || err == nil && size <= aclHeaderSize {
+		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
 	data := make([]byte, size)
-	size, err = unix.Getxattr(name, aclAttribute, data)
+	size, err = unix.Getxattr(name, attribute, data)
 	if err == unix.ERANGE || err == unix.ENODATA { // the ACL has just changed
 		return nil, unix.EWOULDBLOCK
 	}
 	if err != nil {
 		return nil, err
 	}
-	a.acl, err = parseACL(data[:size])
-	return a, err
+	return data[:size], nil
 }
 
 // applyTo gives a file of the caller this access, as far as the caller is able to.
@@ -104,6 +118,9 @@ func (a *access) applyTo(fd int) error {
 		if err := tryGroup(fd, a.gid, &stat); err != nil {
 			return err
 		}
+	}
+	if a.nfs4 != nil {
+		return a.applyNFS4(fd, stat.Gid)
 	}
 	entries := a.aclFor(stat.Uid, stat.Gid)
 	mode := entries.mode()

@@ -95,9 +95,9 @@ func TestNoOwnerOrGroupWidensAnACL(t *testing.T) {
 	random, all := rand.New(rand.NewPCG(1, 0)), everyone()
 	for range 10_000 {
 		old, uid, gid := randomAccess(random, random.IntN(2) == 0), pick(random, testUIDs), pick(random, testGIDs)
-		results := []*access{{uid, gid, old.aclFor(uid, gid)}}
+		results := []*access{{uid: uid, gid: gid, acl: old.aclFor(uid, gid)}}
 		if !old.acl.isExtended() {
-			results = append(results, &access{uid, gid, aclOfMode(old.modeFor(gid))})
+			results = append(results, &access{uid: uid, gid: gid, acl: aclOfMode(old.modeFor(gid))})
 		}
 		for _, result := range results {
 			for _, id := range all {
@@ -229,7 +229,6 @@ func (s *site) overwriteRandomFile(t *testing.T, random *rand.Rand, folder strin
 
 func TestAnOverwriteKeepsWhatUsersHad(t *testing.T) {
 	s := startSite(t, t.TempDir(), openAsRoot)
-	const project, colleague = 61010, 61003
 	reader := acl{fileOwner: 6, {namedUser, bob}: 4, fileGroup: 0, aclMask: 4, others: 0}
 	for _, row := range []struct {
 		name string
@@ -237,13 +236,13 @@ func TestAnOverwriteKeepsWhatUsersHad(t *testing.T) {
 		user identity
 		want uint16
 	}{
-		{"the author of a team's file can write it", &access{bob, users, aclOfMode(0o664)}, identity{uid: bob, gid: users}, 6},
-		{"a public file stays public", &access{bob, users, aclOfMode(0o664)}, identity{uid: colleague, gid: project}, 4},
-		{"the author can write a file that the team can only read", &access{bob, users, aclOfMode(0o640)}, identity{uid: bob, gid: users}, 6},
-		{"a group that the caller is not in can read", &access{alice, project, aclOfMode(0o640)}, identity{uid: bob, gid: project}, 4},
-		{"the caller's group cannot read instead", &access{alice, project, aclOfMode(0o640)}, identity{uid: bob, gid: users}, 0},
-		{"a reader in the ACL can read", &access{alice, users, reader}, identity{uid: bob, gid: users}, 4},
-		{"the mask is not the group's access", &access{alice, users, reader}, identity{uid: colleague, gid: users}, 0},
+		{"the author of a team's file can write it", &access{uid: bob, gid: users, acl: aclOfMode(0o664)}, identity{uid: bob, gid: users}, 6},
+		{"a public file stays public", &access{uid: bob, gid: users, acl: aclOfMode(0o664)}, identity{uid: colleague, gid: project}, 4},
+		{"the author can write a file that the team can only read", &access{uid: bob, gid: users, acl: aclOfMode(0o640)}, identity{uid: bob, gid: users}, 6},
+		{"a group that the caller is not in can read", &access{uid: alice, gid: project, acl: aclOfMode(0o640)}, identity{uid: bob, gid: project}, 4},
+		{"the caller's group cannot read instead", &access{uid: alice, gid: project, acl: aclOfMode(0o640)}, identity{uid: bob, gid: users}, 0},
+		{"a reader in the ACL can read", &access{uid: alice, gid: users, acl: reader}, identity{uid: bob, gid: users}, 4},
+		{"the mask is not the group's access", &access{uid: alice, gid: users, acl: reader}, identity{uid: colleague, gid: users}, 0},
 	} {
 		s.createFile("file", row.old, 0)
 		must(t, s.Put("file", "new"))
@@ -289,8 +288,9 @@ func TestNoUploadInheritsFromAFileThatItCannotReplace(t *testing.T) {
 		}
 		return openAsRoot(t, config)
 	})
+	syncs.Store(0)
 	must(t, unix.Chmod(s.folder, 0o1777))
-	s.createFile("file", &access{bob, users, aclOfMode(0o600)}, 0)
+	s.createFile("file", &access{uid: bob, gid: users, acl: aclOfMode(0o600)}, 0)
 	s.WantCode(s.Put("file", "secret"), "AccessDenied")
 	if syncs.Load() > 0 {
 		t.Error("a draft had the content and bob's access")
@@ -298,4 +298,21 @@ func TestNoUploadInheritsFromAFileThatItCannotReplace(t *testing.T) {
 	must(t, s.As(bob, users).Put("file", "his"))
 	must(t, os.Chown(s.folder, alice, users))
 	must(t, s.Put("file", "the folder is hers"))
+}
+
+func TestACopyToANewKeyHasNoBitsThatItsSourceLacks(t *testing.T) {
+	defer unix.Umask(unix.Umask(0o002))
+	s := startSite(t, t.TempDir(), openWithoutRoot)
+	must(t, s.Put("source", "x"))
+	must(t, s.Put("existing", "x"))
+	for source, want := range map[uint32]uint32{0o600: 0o600, 0o400: 0o600, 0o640: 0o640, 0o604: 0o604, 0o4777: 0o664} {
+		must(t, unix.Chmod(s.path("source"), source))
+		for key, want := range map[string]uint32{"new": want, "existing": 0o664} {
+			must(t, s.Copy(key, "source"))
+			if _, got := s.accessOf(key); got != want {
+				t.Errorf("a copy of %o to the %s key has %o, want %o", source, key, got, want)
+			}
+		}
+		must(t, s.Delete("new"))
+	}
 }

@@ -37,6 +37,9 @@ func (s *server) checkBucket(bucket string) error {
 	if err := s.checkVolume(bucket); err != nil || s.isMapped(bucket) {
 		return err
 	}
+	if s.volumeOf(bucket) == s.topVolume { // otherwise no probe has shown that it responds
+		s.top.revalidate("")
+	}
 	stat, err := s.top.stat(bucket)
 	if isMissing(err) || err == nil && !isFolder(&stat) {
 		return s3err.GetBucketErr(s3err.ErrNoSuchBucket, bucket)

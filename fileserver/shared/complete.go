@@ -220,7 +220,13 @@ func (a *assembly) fill(to *os.File, base string) error {
 		}
 		size += p.Size
 	}
-	return to.Truncate(size)
+	return a.asOwner(func() error { return to.Truncate(size) })
+}
+
+// asOwner runs f, which copies to an open file or truncates it. NFS and CephFS check that against the IDs of the thread. A long copy is no
+// stall, so it is not watched.
+func (a *assembly) asOwner(f func() error) error {
+	return a.request.during(a.request.caller, a.request.own, f)
 }
 
 func (a *assembly) copyPart(to *os.File, offset int64, p part) error {
@@ -235,7 +241,11 @@ func (a *assembly) copyPart(to *os.File, offset int64, p part) error {
 	if _, err := to.Seek(offset, io.SeekStart); err != nil {
 		return err
 	}
-	if _, err := io.CopyN(to, from, p.Size); err != io.EOF {
+	err = a.asOwner(func() error {
+		_, err := io.CopyN(to, from, p.Size)
+		return err
+	})
+	if err != io.EOF {
 		return err
 	}
 	return a.lost(p)

@@ -89,6 +89,7 @@ func (r *request) copyFrom(source *entry, in *s3response.CopyObjectInput) (*entr
 	if err != nil {
 		return nil, err
 	}
+	r.withheld = 0o077 &^ source.stat.Mode
 	return r.store(body, stored, writeConditions{})
 }
 

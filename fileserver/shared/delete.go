@@ -46,7 +46,7 @@ func (s *server) deleteObject(ctx context.Context, in *s3.DeleteObjectInput, cha
 		parent, name, err := r.openParent(false)
 		if err == nil {
 			defer parent.close()
-			err = r.state.locks.during(r.path(), func() error { return r.deleteEntry(parent, name, in) })
+			err = r.withObjectLock(parent, name, func() error { return r.deleteEntry(parent, name, in) })
 		}
 		if err == nil {
 			r.pruneFolders()

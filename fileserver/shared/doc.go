@@ -18,10 +18,14 @@ type Config struct {
 	GIDs   []uint32 // the allowed gids below MinUID
 	// Buckets, if set, is the file that maps further buckets to directories.
 	Buckets string
+	// DecodeText, if set, converts that file to UTF-8 with \n at the end of lines.
+	DecodeText func([]byte) ([]byte, error)
 	// State, if set, replaces the directory .doorward in Dir, which can then be read-only.
 	State string
 	// ReadLinks makes objects of the links to files of the same bucket and owner.
 	ReadLinks bool
+	// SnapshotFolders has the names of the folders that are served only if a request has created them.
+	SnapshotFolders []string
 
 	Disk durable.Syncer
 	Log  io.Writer // receives notices for the operator
@@ -38,4 +42,6 @@ const (
 	// incompleteHeader marks a listing that omits unreadable folders, links, or files whose names are not valid keys. It also
 	// marks a list of buckets that may be outdated.
 	incompleteHeader = "X-Doorward-Incomplete"
+	// sharedHeader marks each listing of objects, so that the console can warn that a copy of a folder has another mode.
+	sharedHeader = "X-Doorward-Shared-Files"
 )

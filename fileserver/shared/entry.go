@@ -103,7 +103,7 @@ func (r *request) openEntry(parent folder, name string, wantsFolder bool) (*entr
 	if err == nil {
 		err = r.loadRecord(e, func(buffer []byte) (int, error) { return unix.Fgetxattr(fd, recordAttribute, buffer) })
 	}
-	if err == nil && e.external && unix.Fstat(fd, &e.stat) == nil && e.stat.Nlink == 0 { // its record may have been removed too
+	if err == nil && e.external && e.isReplaced(parent, name) { // its record may have been removed too
 		e.file.Close()
 		return r.openEntry(parent, name, wantsFolder)
 	}
@@ -112,6 +112,19 @@ func (r *request) openEntry(parent folder, name string, wantsFolder bool) (*entr
 		return nil, err
 	}
 	return e, nil
+}
+
+// isReplaced reports whether an open entry has lost its name. On NFS, it can still have a link, and a new file can have its inode.
+func (e *entry) isReplaced(parent folder, name string) bool {
+	parent.revalidate("")
+	named, err := parent.stat(name)
+	if err != nil || named.Ino != e.stat.Ino {
+		return true
+	}
+	opened := folder{fd: int(e.file.Fd())}
+	opened.revalidate("")
+	stat, err := opened.describe(".")
+	return err == unix.ESTALE || err == nil && stat.Nlink == 0
 }
 
 // statEntry describes a file without opening it. It omits the record of a file that the caller cannot read.

@@ -20,6 +20,7 @@ func (s *server) ExpireUploads(ctx context.Context, cutoff time.Time) {
 	for _, v := range s.listStates() {
 		buckets, _ := await(v.volume, func() ([]fs.DirEntry, error) {
 			st := v.current.Load()
+			_ = st.Chtimes(lockFile, time.Now(), time.Now()) // a purge job could otherwise remove it while a lock is held
 			s.forgetRemoved(st)
 			return s.readStateFolder(st, bucketsDir), nil
 		})

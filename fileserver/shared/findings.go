@@ -25,6 +25,7 @@ func (s *server) Findings() fileserver.Findings {
 		unavailable("the mounts cannot be checked: %v", err)
 	}
 	found[fileserver.StateOnOtherMount] = s.describeDistantStates()
+	found[fileserver.GroupLookupFailed] = s.groups.describeFailures(s.allowsGID)
 	all := s.loadVolumes()
 	for _, v := range all { // so that their timeouts overlap
 		v.probe.Start()
@@ -34,6 +35,7 @@ func (s *server) Findings() fileserver.Findings {
 	}
 	err := s.topVolume.check()
 	if err == nil {
+		found[fileserver.LetterCaseIgnored] = s.topVolume.describeCase("the buckets")
 		found[fileserver.DirectoriesUnserved], err = s.describeUnserved()
 	}
 	if err != nil {
@@ -50,7 +52,9 @@ func (s *server) Findings() fileserver.Findings {
 	for _, bucket := range slices.Sorted(maps.Keys(all)) {
 		if err := all[bucket].check(); err != nil {
 			unavailable("the directory %q of the bucket %s %v", all[bucket].dir, bucket, err)
+			continue
 		}
+		found[fileserver.LetterCaseIgnored] = append(found[fileserver.LetterCaseIgnored], all[bucket].describeCase("the bucket "+bucket)...)
 	}
 	return found
 }

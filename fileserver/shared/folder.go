@@ -4,6 +4,7 @@ package shared
 
 import (
 	"crypto/rand"
+	"errors"
 	"io"
 	"io/fs"
 	"os"
@@ -30,7 +31,8 @@ func newTempName() string { return tempPrefix + rand.Text() }
 // isValidKey reports whether a key names one file or folder below its bucket, and no other key names the same.
 func isValidKey(key string) bool {
 	name := strings.TrimSuffix(key, "/")
-	return len(key) <= maxKey && fs.ValidPath(name) && name != "." && !strings.Contains(name, "\x00") && !strings.Contains("/"+name, "/"+tempPrefix)
+	isTemporary := strings.Contains("/"+name, "/"+tempPrefix) || isSillyRenamed(key)
+	return len(key) <= maxKey && fs.ValidPath(name) && name != "." && !strings.Contains(name, "\x00") && !isTemporary
 }
 
 // folder is an open directory. Its methods take a single name, and follow no symbolic link.
@@ -95,6 +97,7 @@ func (f folder) readNames(limit int) ([]string, error) {
 
 // readEntries returns all entries with their types, sorted by name.
 func (f folder) readEntries() ([]fs.DirEntry, error) {
+	f.revalidate("")
 	file, err := f.reopen()
 	if err != nil {
 		return nil, err
@@ -186,20 +189,51 @@ func (r *request) openFolder(dir string, create bool) (folder, error) {
 		var name string
 		name, rest, _ = strings.Cut(rest, "/")
 		parent := current
-		if current, err = parent.enter(name, unix.O_PATH); err == unix.ENOENT && create {
-			if err = r.makeFolder(parent, name); err == nil {
-				current, err = parent.enter(name, unix.O_PATH)
-			}
+		if create && r.isSnapshotName(name) { // another request may have created it, but not yet its record
+			err = r.withLock(path.Join(parent.path, name), func() error {
+				current, err = r.openSubfolder(parent, name, true)
+				return err
+			})
+		} else {
+			current, err = r.openSubfolder(parent, name, create)
 		}
 		parent.close()
+	}
+	if err == nil {
+		current.revalidate("")
 	}
 	return current, err
 }
 
+func (r *request) openSubfolder(parent folder, name string, create bool) (folder, error) {
+	parent.revalidate("")
+	if err := r.rejectSnapshots(parent, name); err != nil {
+		return folder{}, err
+	}
+	dir, err := parent.enter(name, unix.O_PATH)
+	if err != unix.ENOENT || !create {
+		return dir, err
+	}
+	if err := r.makeFolder(parent, name); err != nil {
+		return folder{}, err
+	}
+	if err := r.rejectSnapshots(parent, name); err != nil { // without its record, no request could read the upload
+		return folder{}, err
+	}
+	return parent.enter(name, unix.O_PATH)
+}
+
 // openParent opens the folder that holds the request's object, and returns the object's name in it.
 func (r *request) openParent(create bool) (parent folder, name string, err error) {
+	name = path.Base(r.path())
 	parent, err = r.openFolder(path.Dir(r.path()), create)
-	return parent, path.Base(r.path()), err
+	if err == nil && r.isForFolder() {
+		err = r.rejectSnapshots(parent, name)
+		if err != nil {
+			parent.close()
+		}
+	}
+	return parent, name, err
 }
 
 // makeFolder creates a folder, unless it exists. The umask or a default ACL reduces its mode.
@@ -211,8 +245,10 @@ func (r *request) makeFolder(parent folder, name string) error {
 	}
 	if e, err := r.openEntry(parent, name, true); err == nil {
 		e.record.Implied = permissionsOf(&e.stat)
-		_ = r.saveRecord(e) // without the record, the folder outlasts its objects
-		e.file.Close()
+		defer e.file.Close()
+		if err := r.saveRecord(e); errors.Is(err, unix.EIO) { // after other errors, the folder only outlasts its objects
+			return err
+		}
 	}
 	// Not observable: ext4 and XFS commit a new folder together with the first file that is synced in it.
 	return r.syncFolder(parent)

@@ -23,8 +23,9 @@ const (
 	maxGroupLookups    = 8
 )
 
-// lookupScript responds to each uid with one line: the exit status of [idProgram], and the groups.
-const lookupScript = `while read -r uid; do groups=$("$1" -s KILL "$2" "$3" -G "$uid"); echo "$?" "$groups"; done`
+// lookupScript responds to each uid with one line: the exit status of [idProgram], and the groups. Without the plus sign, the
+// program would prefer a user whose name is that number.
+const lookupScript = `while read -r uid; do groups=$("$1" -s KILL "$2" "$3" -G "+$uid"); echo "$?" "$groups"; done`
 
 // lookupShell is a shell that runs [lookupScript], and exits with the server. The server cannot start [idProgram] itself: a new process
 // closes its copies of all open files, which waits for any hung mount. The zero value is not running.
@@ -106,7 +107,7 @@ func lookUpGroups(uid int, allows func(gid int) bool) (groups []int, err error) 
 		groups, err = parseGroups(line, allows)
 	}
 	if err != nil {
-		return nil, fmt.Errorf("look up the groups of uid %d: %v", uid, err)
+		return nil, fmt.Errorf("cannot look up the groups of uid %d: %w", uid, err)
 	}
 	return groups, nil
 }
@@ -124,9 +125,15 @@ func queryIdleShell(uid int) (string, error) {
 	}
 }
 
+// errUnknownUser is also the result while the host cannot reach its directory.
+var errUnknownUser = errors.New("the host does not find the user")
+
 func parseGroups(line string, allows func(gid int) bool) (groups []int, _ error) {
 	status, list, _ := strings.Cut(line, " ")
-	if status != "0" && status != "1" { // 1: the host does not have the user
+	if status == "1" {
+		return nil, errUnknownUser
+	}
+	if status != "0" {
 		return nil, fmt.Errorf("%s has failed or exceeded %v: exit status %s", idProgram, groupLookupTimeout, status)
 	}
 	for field := range strings.FieldsSeq(list) {

@@ -3,7 +3,9 @@
 package shared
 
 import (
+	"errors"
 	"slices"
+	"strings"
 	"sync"
 	"testing"
 )
@@ -21,7 +23,7 @@ func TestLookupsSurviveTheirShellsAndGetTheirOwnResults(t *testing.T) {
 	for n := range 10 * maxGroupLookups {
 		uid := n % 2 * alice // root, or a user that the host does not have
 		lookups.Go(func() {
-			if groups, err := lookUpGroups(uid, allowsAll); err != nil || slices.Contains(groups, 0) != (uid == 0) {
+			if groups, err := lookUpGroups(uid, allowsAll); errors.Is(err, errUnknownUser) != (uid != 0) || slices.Contains(groups, 0) != (uid == 0) {
 				t.Errorf("uid %d has the groups %v: %v", uid, groups, err)
 			}
 		})
@@ -34,7 +36,7 @@ func FuzzAFailedLookupHasNoGroups(f *testing.F) {
 		f.Add(seed)
 	}
 	f.Fuzz(func(t *testing.T, line string) {
-		hasSucceeded := line == "0" || line == "1" || len(line) > 1 && (line[:2] == "0 " || line[:2] == "1 ")
+		hasSucceeded := line == "0" || strings.HasPrefix(line, "0 ")
 		if groups, err := parseGroups(line, allowsAll); (err == nil) != hasSucceeded || err != nil && groups != nil {
 			t.Errorf("%q yields %v, %v", line, groups, err)
 		}

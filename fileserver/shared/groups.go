@@ -3,6 +3,9 @@
 package shared
 
 import (
+	"errors"
+	"net/http"
+	"slices"
 	"strconv"
 	"sync"
 	"time"
@@ -11,8 +14,9 @@ import (
 )
 
 const (
-	groupLifetime  = time.Minute
-	maxCachedUsers = 4096
+	groupLifetime   = time.Minute
+	failureLifetime = 3 * time.Second // of a lookup that has failed, or has found no user
+	maxCachedUsers  = 1 << 16
 )
 
 // groupCache holds the supplementary groups of recent callers.
@@ -24,35 +28,48 @@ type groupCache struct {
 }
 
 type cachedGroups struct {
-	groups  []int
+	groups  []int // of the last lookup that has found the user
+	err     error // why the user's requests fail
 	expires time.Time
 }
 
-// get returns those groups of a user on this host that are allowed.
+var errNoGroups = apiError("ServiceUnavailable", http.StatusServiceUnavailable,
+	"The file server cannot look up your groups. An administrator finds the cause with doorward status.")
+
+// get returns those groups of a user on this host that are allowed, or an S3 error.
 func (c *groupCache) get(uid int, allows func(gid int) bool) ([]int, error) {
-	if groups, ok := c.load(uid, time.Now()); ok {
-		return groups, nil
+	cached, isFresh := c.load(uid, time.Now())
+	if !isFresh {
+		result, _, _ := c.lookups.Do(strconv.Itoa(uid), func() (any, error) {
+			groups, err := lookUpGroups(uid, allows)
+			return c.store(uid, groups, err, time.Now()), nil
+		})
+		cached = result.(cachedGroups)
 	}
-	groups, err, _ := c.lookups.Do(strconv.Itoa(uid), func() (any, error) {
-		groups, err := lookUpGroups(uid, allows)
-		if err == nil {
-			c.store(uid, groups, time.Now())
-		}
-		return groups, err
-	})
-	return groups.([]int), err
+	if cached.err != nil {
+		return nil, errNoGroups
+	}
+	return cached.groups, nil
 }
 
-func (c *groupCache) load(uid int, now time.Time) ([]int, bool) {
+func (c *groupCache) load(uid int, now time.Time) (_ cachedGroups, isFresh bool) {
 	c.mu.Lock()
 	defer c.mu.Unlock()
 	cached := c.users[uid]
-	return cached.groups, now.Before(cached.expires)
+	return cached, now.Before(cached.expires)
 }
 
-func (c *groupCache) store(uid int, groups []int, now time.Time) {
+// store records the result of a lookup. A user who had groups must not continue without them: listings would omit their folders.
+func (c *groupCache) store(uid int, groups []int, err error, now time.Time) cachedGroups {
 	c.mu.Lock()
 	defer c.mu.Unlock()
+	cached := cachedGroups{groups, nil, now.Add(groupLifetime)}
+	if err != nil {
+		cached = cachedGroups{c.users[uid].groups, err, now.Add(failureLifetime)}
+	}
+	if errors.Is(err, errUnknownUser) && len(cached.groups) == 0 {
+		cached.err = nil
+	}
 	if c.users == nil {
 		c.users = map[int]cachedGroups{}
 	}
@@ -62,5 +79,28 @@ func (c *groupCache) store(uid int, groups []int, now time.Time) {
 		}
 		delete(c.users, other)
 	}
-	c.users[uid] = cachedGroups{groups, now.Add(groupLifetime)}
+	c.users[uid] = cached
+	return cached
+}
+
+// describeFailures returns a sentence for each user whose requests fail. It repeats their lookups in the background, so that the
+// condition ends without a further request.
+func (c *groupCache) describeFailures(allows func(gid int) bool) (causes []string) {
+	c.mu.Lock()
+	defer c.mu.Unlock()
+	var failed []int
+	for uid, cached := range c.users {
+		if cached.err != nil {
+			failed = append(failed, uid)
+			causes = append(causes, cached.err.Error())
+		}
+	}
+	c.lookups.DoChan("failed", func() (any, error) {
+		for _, uid := range failed {
+			_, _ = c.get(uid, allows)
+		}
+		return nil, nil
+	})
+	slices.Sort(causes)
+	return causes
 }

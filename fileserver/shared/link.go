@@ -116,6 +116,9 @@ func (r *request) openTarget(name string) (*entry, error) {
 	if isMissing(err) {
 		return nil, errDangling
 	}
+	if err == errSnapshots {
+		return nil, unix.ELOOP
+	}
 	if err != nil {
 		return nil, err
 	}

@@ -22,42 +22,48 @@ const lockFile = "lock"
 // Each name has a byte of its own, so a request that is stuck on a mount holds no lock that another object needs. Earlier releases
 // divide all names among the first bytes of the file. A shared lock on that byte excludes them, but no server of this release.
 type locks struct {
-	file *os.File
-
-	// The locks of one open file neither exclude nor count each other.
-	mu     sync.Mutex
-	names  map[int64]*nameLock // by byte, while it is held or awaited
-	shared [1024]sharedLock
+	mu    sync.Mutex
+	names map[int64]*nameLock // by byte, while it is held or awaited
 }
+
+// earlierBytes is the number of bytes that earlier releases lock.
+const earlierBytes = 1024
 
 type nameLock struct {
 	sync.Mutex
 	users int // guarded by locks.mu
 }
 
-type sharedLock struct {
-	sync.Mutex
-	holders int
+// openLockFile opens the file for one holder, whose locks last until it closes the file. An NFS server takes all locks of an open file
+// for those of one thread, and would report false deadlocks. A purge job may have removed the file.
+func (st *state) openLockFile() (*os.File, error) {
+	return st.OpenFile(lockFile, os.O_RDWR|os.O_CREATE, 0o600)
 }
 
-// during runs f with the lock of a name, which includes its bucket.
-func (l *locks) during(name string, f func() error) error {
+// withLock runs f with the lock of a name, which includes its bucket.
+func (r *request) withLock(name string, f func() error) error {
 	sum := sha256.Sum256([]byte(name))
 	own := 1<<62 + int64(binary.BigEndian.Uint64(sum[:])>>3) // after the bytes of all uploads
-	defer l.lockLocally(own)()
-	if err := l.set(own, unix.F_WRLCK); err != nil {
+	defer r.state.locks.lockLocally(own)()
+	var file *os.File
+	err := r.asServer(func() (err error) {
+		file, err = r.state.openLockFile()
+		return err
+	})
+	if err != nil {
 		return err
 	}
-	defer l.set(own, unix.F_UNLCK)
-	shared := int64(crc32.ChecksumIEEE([]byte(name))) % int64(len(l.shared))
-	if err := l.share(shared); err != nil {
+	defer file.Close()
+	if err := lockByte(file, own, unix.F_WRLCK); err != nil {
 		return err
 	}
-	defer l.unshare(shared)
+	if err := lockByte(file, int64(crc32.ChecksumIEEE([]byte(name))%earlierBytes), unix.F_RDLCK); err != nil {
+		return err
+	}
 	return f()
 }
 
-// lockLocally excludes the other requests of this process.
+// lockLocally queues the requests of this process, because an NFS client can take seconds to notice that a lock is free.
 func (l *locks) lockLocally(at int64) (unlock func()) {
 	l.mu.Lock()
 	if l.names == nil {
@@ -79,31 +85,8 @@ func (l *locks) lockLocally(at int64) (unlock func()) {
 	}
 }
 
-func (l *locks) share(at int64) error {
-	lock := &l.shared[at]
-	lock.Lock()
-	defer lock.Unlock()
-	if lock.holders == 0 {
-		if err := l.set(at, unix.F_RDLCK); err != nil {
-			return err
-		}
-	}
-	lock.holders++
-	return nil
-}
-
-func (l *locks) unshare(at int64) {
-	lock := &l.shared[at]
-	lock.Lock()
-	defer lock.Unlock()
-	lock.holders--
-	if lock.holders == 0 {
-		_ = l.set(at, unix.F_UNLCK) // the end of the process releases it too
-	}
-}
-
-func (l *locks) set(at int64, kind int16) error {
-	return setLock(l.file, unix.F_OFD_SETLKW, &unix.Flock_t{Type: kind, Start: at, Len: 1})
+func lockByte(f *os.File, at int64, kind int16) error {
+	return setLock(f, unix.F_OFD_SETLKW, &unix.Flock_t{Type: kind, Start: at, Len: 1})
 }
 
 func setLock(f *os.File, command int, lock *unix.Flock_t) error {

@@ -38,7 +38,7 @@ var mistypedField = regexp.MustCompile(`^/.*\s(#|/|\w+\s*=)`)
 // parseMapping parses lines of the form BUCKET DIRECTORY [state=DIRECTORY]. A directory can be a quoted string.
 func parseMapping(text string) (mapping, error) {
 	m := mapping{}
-	for i, line := range strings.Split(strings.TrimPrefix(text, "\ufeff"), "\n") {
+	for i, line := range strings.Split(text, "\n") {
 		line = strings.TrimSpace(line)
 		if line == "" || line[0] == '#' {
 			continue
@@ -91,22 +91,25 @@ func formatLine(bucket, dir string) string {
 }
 
 // readMapping rejects a file that users can change.
-func readMapping(name string, serverUID int) (mapping, error) {
+func (s *server) readMapping(name string) (mapping, error) {
 	f, err := os.Open(name)
 	if err != nil {
-		return nil, fmt.Errorf("%w: create the file, and let uid %d read it", err, serverUID)
+		return nil, fmt.Errorf("%w: create the file, and let uid %d read it", err, s.own.uid)
 	}
 	defer f.Close()
 	info, err := f.Stat()
 	if err != nil {
 		return nil, err
 	}
-	if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != 0 && owner != serverUID || info.Mode()&0o022 != 0 {
+	if owner := int(info.Sys().(*syscall.Stat_t).Uid); owner != 0 && owner != s.own.uid || info.Mode()&0o022 != 0 {
 		return nil, fmt.Errorf("other users can change %s. Run: chown root %[1]s; chmod go-w %[1]s", quote(name))
 	}
 	text, err := io.ReadAll(f)
+	if err == nil && s.DecodeText != nil {
+		text, err = s.DecodeText(text)
+	}
 	if err != nil {
-		return nil, err
+		return nil, fmt.Errorf("%s: %w", name, err)
 	}
 	m, err := parseMapping(string(text))
 	if err != nil {
@@ -119,7 +122,7 @@ func readMapping(name string, serverUID int) (mapping, error) {
 // accesses no mapped directory, so a hung mount does not prevent the start.
 func (s *server) loadMapping() (err error) {
 	if s.Buckets != "" {
-		s.mapped, err = readMapping(s.Buckets, s.own.uid)
+		s.mapped, err = s.readMapping(s.Buckets)
 		if err != nil {
 			return err
 		}

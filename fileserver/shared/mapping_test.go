@@ -143,7 +143,7 @@ func TestAnInvalidMappingPreventsTheStart(t *testing.T) {
 		"one ROOT/a state = ROOT/s":                          "double quotes",
 		"one ROOT/a state=ROOT/s # why":                      "double quotes",
 		`one "ROOT/a # b"`:                                   "",
-		"\ufeffone ROOT/a\r\n":                               "",
+		"one ROOT/a\r\n":                                     "",
 		"one ROOT/a state=":                                  "absolute path",
 		"one state=ROOT/s":                                   "absolute path",
 		"one ROOT/a state=ROOT/s\ntwo ROOT/b state=ROOT/s/":  "",
@@ -351,5 +351,18 @@ func TestMutatedLinesAreParsedOrRejected(t *testing.T) {
 		seed := mappingSeeds[random.IntN(len(mappingSeeds))]
 		at := random.IntN(len(seed) + 1)
 		checkParsers(t, seed[:at]+pieces[random.IntN(len(pieces))]+seed[at:])
+	}
+}
+
+func TestTheMappingIsDecodedBeforeItIsParsed(t *testing.T) {
+	root := newTree(t, "projects", "far")
+	s := startMapped(t, root, "# comment\rscans ROOT/far\r", func(t *testing.T, config Config) *server {
+		config.DecodeText = func(raw []byte) ([]byte, error) { return []byte(strings.ReplaceAll(string(raw), "\r", "\n")), nil }
+		return openWithoutRoot(t, config)
+	})
+	s.wantBuckets("bucket scans")
+	s.server.DecodeText = func([]byte) ([]byte, error) { return nil, io.ErrUnexpectedEOF }
+	if _, err := s.server.readMapping(s.server.Buckets); !strings.Contains(fmt.Sprint(err), s.server.Buckets) {
+		t.Errorf("a file that is no text: %v", err)
 	}
 }

@@ -47,6 +47,7 @@ func (r *request) publish(conditions writeConditions, fill func(*os.File) (recor
 			err = r.commit(d, conditions)
 		}
 		if err != nil {
+			d.file.Close() // NFS would keep an open file under another name
 			_ = unix.Unlinkat(d.parent.fd, d.name, 0)
 			r.pruneFolders()
 		}
@@ -67,7 +68,7 @@ func (r *request) createDraft(conditions writeConditions) (d *draft, err error) 
 			}
 			d.parent.close()
 		}
-		if err != unix.ENOENT {
+		if err != unix.ENOENT && err != unix.ESTALE {
 			break
 		}
 	}
@@ -78,7 +79,7 @@ func (r *request) createFile(d *draft, conditions writeConditions) error {
 	if err := r.inspectTarget(d, conditions); err != nil {
 		return err
 	}
-	mode := uint32(0o666)
+	mode := 0o666 &^ r.withheld
 	if d.access != nil {
 		mode = 0o600 // until it gets that access
 	}
@@ -92,6 +93,7 @@ func (r *request) createFile(d *draft, conditions writeConditions) error {
 
 // inspectTarget checks the conditions before the content is written, and reads the access of the replaced file.
 func (r *request) inspectTarget(d *draft, conditions writeConditions) error {
+	d.parent.revalidate(path.Base(d.path))
 	old, err := r.findReplaced(d.parent, conditions)
 	if err != nil || old == nil {
 		return err
@@ -150,7 +152,7 @@ func (r *request) commit(d *draft, conditions writeConditions) error {
 	if err := r.Disk.SyncFile(d.file); err != nil {
 		return err
 	}
-	if err := r.state.locks.during(d.path, func() error { return r.replaceLocked(d, conditions) }); err != nil {
+	if err := r.withObjectLock(d.parent, path.Base(d.path), func() error { return r.replaceLocked(d, conditions) }); err != nil {
 		return err
 	}
 	return r.syncFolder(d.parent)

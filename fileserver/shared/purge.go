@@ -22,7 +22,7 @@ func (r *request) endedDir(id string) string { return path.Join(r.uploadsDir(), 
 // remove ends the upload with one rename, so that a crash leaves all of its parts or none, and then removes its files.
 func (u *upload) remove() error {
 	r := u.request
-	err := r.state.locks.during(u.dir(), func() error { return r.state.Rename(u.dir(), r.endedDir(u.id)) })
+	err := r.withLock(u.dir(), func() error { return r.state.Rename(u.dir(), r.endedDir(u.id)) })
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return err
 	}

@@ -25,6 +25,9 @@ func (r *request) openObject() (e *entry, err error) {
 			e, err = r.openEntry(parent, name, r.isForFolder())
 			if err == unix.ENOENT && !r.isForFolder() {
 				e, err = r.openLinked(parent, name)
+				if (err == unix.ENOENT || err == unix.ELOOP) && parent.isOnNFS() {
+					e, err = r.openAfterOverwrite(parent, name)
+				}
 			}
 		}
 		if isMissing(err) || err == unix.ELOOP || err == errDangling {

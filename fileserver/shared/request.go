@@ -26,6 +26,7 @@ type request struct {
 	isRead      bool
 	state       *state    // of the bucket; nil unless [request.needsState]
 	assumed     *identity // of the current thread; nil outside [request.as]
+	withheld    uint32    // the permission bits that a new file does not get, because the source of its copy lacks them
 	buffer      []byte    // for extended attributes
 }
 
@@ -38,7 +39,7 @@ func (s *server) begin(ctx context.Context, bucket, key string) (r *request, err
 	}
 	if key != "" && !isValidKey(key) {
 		return nil, apiError("InvalidArgument", http.StatusBadRequest,
-			"The key must be a file path of at most 1,024 bytes, without the segments '.' and '..', empty segments, and names that begin with "+tempPrefix+".")
+			"The key must be a file path of at most 1,024 bytes, without the segments '.' and '..', empty segments, names that begin with "+tempPrefix+", and the temporary .nfs names of NFS.")
 	}
 	if err := s.checkVolume(bucket); err != nil {
 		return nil, err

@@ -26,16 +26,17 @@ type server struct {
 	top        folder
 	topEntries atomic.Pointer[[]fs.DirEntry] // as last read
 
-	realDir      string // Dir without symbolic links
-	realState    string // the default state directory without symbolic links
-	mapped       mapping
-	topVolume    *volume
-	defaultState *stateVolume
-	states       map[string]*stateVolume              // by their paths without symbolic links, including the default one
-	moves        atomic.Pointer[map[string]stateMove] // by bucket
-	volumes      atomic.Pointer[volumes]
-	stalls       stalls
-	expiring     sync.Map // the buckets whose uploads are being expired
+	realDir       string // Dir without symbolic links
+	realState     string // the default state directory without symbolic links
+	mapped        mapping
+	topVolume     *volume
+	defaultState  *stateVolume
+	states        map[string]*stateVolume              // by their paths without symbolic links, including the default one
+	moves         atomic.Pointer[map[string]stateMove] // by bucket
+	volumes       atomic.Pointer[volumes]
+	stalls        stalls
+	withSnapshots sync.Map // the buckets for which an omitted snapshot folder has been logged
+	expiring      sync.Map // the buckets whose uploads are being expired
 
 	names          listing.Cache
 	failedRemovals fileserver.FailedRemovals // by the paths of their folders in a [state]

@@ -17,6 +17,8 @@ import (
 
 const alice, bob, users = 61001, 61002, 61000
 
+const colleague, project = 61003, 61010 // a further uid and gid
+
 var must = servertest.Must
 
 // openWithoutRoot returns a server that tells its callers apart, but accesses all files as this process.

@@ -87,7 +87,7 @@ func TestTheGroupCacheIsBoundedAndExpires(t *testing.T) {
 	var c groupCache
 	now := time.Now()
 	for uid := range 2*maxCachedUsers + 1 {
-		c.store(uid, []int{uid}, now)
+		c.store(uid, []int{uid}, nil, now)
 	}
 	_, isFresh := c.load(2*maxCachedUsers, now)
 	if _, isKept := c.load(2*maxCachedUsers, now.Add(groupLifetime)); len(c.users) > maxCachedUsers || !isFresh || isKept {

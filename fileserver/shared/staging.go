@@ -115,7 +115,7 @@ func (u *upload) awaitSlotSize(number int32, size int64) {
 // creating anything after [upload.remove].
 func (u *upload) createPartFile(number int32, size int64, canUseSlot bool) (f *partFile, _ error) {
 	r := u.request
-	err := r.state.locks.during(u.dir(), func() error {
+	err := r.withLock(u.dir(), func() error {
 		recorded, err := r.readStaging(u.dir())
 		if err == nil && recorded == nil {
 			recorded = &staging{GID: r.caller.gid}
@@ -195,7 +195,7 @@ func (u *upload) makeStaging() (dir folder, err error) {
 			dir, err = u.makeStagingIn(parent)
 			parent.close()
 		}
-		if err != unix.ENOENT {
+		if err != unix.ENOENT && err != unix.ESTALE {
 			break
 		}
 	}
@@ -226,6 +226,7 @@ func (u *upload) openStagingWithout(parent folder, forbiddenBits uint32) (folder
 	if err != nil {
 		return dir, err
 	}
+	dir.revalidate("")
 	var stat unix.Stat_t
 	if err := unix.Fstat(dir.fd, &stat); err != nil || !isCaller(stat.Uid) || stat.Mode&forbiddenBits != 0 {
 		dir.close()

@@ -99,13 +99,16 @@ func TestALockExcludesOnlyItsNameAndEarlierReleases(t *testing.T) {
 	for n := 0; byteOf(stuck) != byteOf("bucket/a"); n++ {
 		stuck = fmt.Sprint("scans/", n)
 	}
+	file, err := other.openLockFile()
+	must(t, err)
+	defer file.Close()
 	isLocked := func(start, length int64) bool {
 		lock := unix.Flock_t{Type: unix.F_WRLCK, Start: start, Len: length}
-		must(t, setLock(other.locks.file, unix.F_OFD_GETLK, &lock))
+		must(t, setLock(file, unix.F_OFD_GETLK, &lock))
 		return lock.Type != unix.F_UNLCK
 	}
-	must(t, own.locks.during(stuck, func() error {
-		must(t, other.locks.during("bucket/a", func() error { return nil }))
+	must(t, (&request{state: own}).withLock(stuck, func() error {
+		must(t, (&request{state: other}).withLock("bucket/a", func() error { return nil }))
 		must(t, s.Put("a", "x"))
 		if !isLocked(byteOf(stuck), 1) || !isLocked(1<<62, 0) {
 			t.Error("another server could change the object")

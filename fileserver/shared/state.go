@@ -50,19 +50,21 @@ func (s *server) openState(dir string) (*state, error) {
 
 var errStateReplaced = errors.New("another directory has replaced it")
 
-// openLocks opens the file of the locks, and tries a lock and a hard link.
-func (st *state) openLocks() (err error) {
-	st.locks.file, err = st.OpenFile(lockFile, os.O_RDWR|os.O_CREATE, 0o600)
+// prepare tries a lock and a hard link. It creates [bucketsDir], whose absence an NFS client would cache.
+func (st *state) prepare() error {
+	file, err := st.openLockFile()
 	if err != nil {
 		return fmt.Errorf("cannot write to %s: %w: add it to the unit's ReadWritePaths, give everything in it to uid %d, or choose a writable directory", st.Name(), err, st.opened.Uid)
 	}
-	if err := st.locks.during("", func() error { return nil }); err != nil {
+	defer file.Close()
+	if err := lockByte(file, 0, syscall.F_RDLCK); err != nil {
 		return fmt.Errorf("%s does not support locks: %w: mount Lustre with the option flock, and run rpc.statd for NFSv3", st.Name(), err)
 	}
 	probe := newTempName()
 	if err := cmp.Or(st.Link(lockFile, probe), st.Remove(probe)); err != nil {
 		return fmt.Errorf("%s does not support hard links, which conditional uploads need: %w: serve another file system", st.Name(), err)
 	}
+	_ = st.makeFolder(bucketsDir) // a full disk must not prevent the start
 	return nil
 }
 

@@ -73,20 +73,31 @@ func (s *server) openDefaultState() error {
 	}
 	st, err := s.openState(dir)
 	if err != nil {
-		return fmt.Errorf("the server needs a private directory for unfinished uploads (%w). Run: %s", err, s.formatInstall(dir))
+		return fmt.Errorf("the server needs a private directory for unfinished uploads (%w). %sRun: %s", err, s.explainSquash(), s.formatInstall(dir))
 	}
 	s.defaultState = &stateVolume{volume: s.newVolume(dir, st.reopen)}
 	s.defaultState.current.Store(st)
 	return nil
 }
 
+// explainSquash returns the sentences that precede the command for a state directory on NFS.
+func (s *server) explainSquash() string {
+	switch {
+	case !s.top.isOnNFS():
+		return ""
+	case s.own.uid == 0:
+		return "If the export has root_squash, the server cannot run as root: install it with `doorward setup --shared`. The following command helps only without root_squash. "
+	}
+	return "If the export has root_squash, use the following command on the NFS server, with the path that the directory has there. "
+}
+
 // checkDefaultState tries locks, hard links and extended attributes.
 func (s *server) checkDefaultState() error {
 	st := s.defaultState.current.Load()
-	if err := st.openLocks(); err != nil {
+	if err := st.prepare(); err != nil {
 		return fmt.Errorf("the state directory (option --state): %w", err)
 	}
-	if _, err := unix.Fgetxattr(int(st.locks.file.Fd()), recordAttribute, nil); err == unix.ENOTSUP && s.State == "" {
+	if _, err := unix.Getxattr(st.locate(lockFile), recordAttribute, nil); err == unix.ENOTSUP && s.State == "" {
 		fmt.Fprintf(s.Log, "doorward-s3: %s has no extended attributes, so ETags, tags and metadata are stored in %s. A file that is renamed in a shell loses them\n", s.Dir, stateDir)
 	}
 	return nil
@@ -143,9 +154,8 @@ func (s *server) probeMappedState(v *stateVolume) error {
 	if err != nil {
 		return fmt.Errorf("%v. Run: %s", err, s.formatInstall(v.dir))
 	}
-	if err := st.openLocks(); err != nil {
+	if err := st.prepare(); err != nil {
 		st.Close()
-		st.locks.file.Close()
 		return errors.New(err.Error())
 	}
 	v.current.Store(st) // running requests still use the previous state, so the garbage collector closes that

@@ -29,7 +29,7 @@ const (
 func (u *upload) openLocks() (uploadLocks, error) {
 	sum := sha256.Sum256([]byte(u.id))
 	start := (int64(binary.BigEndian.Uint64(sum[:])>>17) + 1) * lockRange
-	f, err := u.request.state.OpenFile(lockFile, os.O_RDWR, 0)
+	f, err := u.request.state.openLockFile()
 	return uploadLocks{f, start}, err
 }
 

@@ -9,6 +9,7 @@ import (
 	"net/http"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"golang.org/x/sys/unix"
@@ -31,6 +32,9 @@ type volume struct {
 	probe      *probe.Probe
 	largeReads chan struct{} // a semaphore
 
+	caseProbe   probe.Probe // updates ignoresCase
+	ignoresCase atomic.Bool
+
 	mu      sync.Mutex
 	created time.Time // the Unix epoch until a probe has succeeded
 }
@@ -47,6 +51,7 @@ func (s *server) newVolume(dir string, open func() (folder, error)) *volume {
 	}
 	v := &volume{dir: dir, stat: stat, largeReads: make(chan struct{}, listing.MaxLargeReads), created: time.Unix(0, 0)}
 	v.probe = &probe.Probe{Test: v.test, Timeout: s.probeTimeout}
+	v.caseProbe.Test = func() error { return s.testCase(v, open) }
 	return v
 }
 

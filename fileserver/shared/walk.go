@@ -24,6 +24,7 @@ type page struct {
 // read fills the page. The caller must be able to read the folder that the prefix names. Deeper folders that the caller
 // cannot read are omitted, and the response is marked as incomplete.
 func (p *page) read() error {
+	p.http.Response.Header.Set(sharedHeader, "true")
 	start := p.Start()
 	if start != "" && !isValidKey(start) {
 		return nil
@@ -31,7 +32,7 @@ func (p *page) read() error {
 	p.key = start
 	return p.asCaller(func() error {
 		err := p.addStart()
-		if p.isMeasuring() || !errors.Is(err, fs.ErrPermission) {
+		if p.isMeasuring() || !errors.Is(err, fs.ErrPermission) && err != errSnapshots {
 			return p.skip(err)
 		}
 		return err
@@ -64,7 +65,7 @@ func (p *page) skip(err error) error {
 		if !p.isMeasuring() { // a link stores nothing
 			p.markIncomplete()
 		}
-	case !isMissing(err):
+	case !isMissing(err) && err != errSnapshots:
 		return err
 	}
 	return nil
@@ -82,17 +83,16 @@ func (p *page) addFolder(parent folder, name, key string) error {
 	if err != nil {
 		return err
 	}
-	return p.as(p.ownerOf(&stat), func() error { return p.readFolder(parent, name, key) })
+	return p.as(p.ownerOf(&stat, *p.assumed), func() error { return p.readFolder(parent, name, key) })
 }
 
 // ownerOf returns the identity with which a measurement reads a private folder: its owner and group, as far as the
-// server applies them.
-func (p *page) ownerOf(stat *unix.Stat_t) identity {
-	id := *p.assumed
-	if p.allowsUID(int(stat.Uid)) {
+// server applies them, and otherwise those of id.
+func (s *server) ownerOf(stat *unix.Stat_t, id identity) identity {
+	if s.allowsUID(int(stat.Uid)) {
 		id.uid = int(stat.Uid)
 	}
-	if p.allowsGID(int(stat.Gid)) {
+	if s.allowsGID(int(stat.Gid)) {
 		id.groups = append(slices.Clip(id.groups), int(stat.Gid))
 	}
 	return id
@@ -100,7 +100,10 @@ func (p *page) ownerOf(stat *unix.Stat_t) identity {
 
 // readFolder returns a permission error only before it has added anything.
 func (p *page) readFolder(parent folder, name, key string) error {
-	dir, err := parent.enter(name, unix.O_RDONLY)
+	if err := p.rejectSnapshots(parent, name); err != nil {
+		return err
+	}
+	dir, err := parent.enter(name, unix.O_RDONLY) // NFS revalidates a folder that is opened for reading
 	if err != nil {
 		return err
 	}
@@ -127,7 +130,7 @@ func (p *page) readFolder(parent folder, name, key string) error {
 func (p *page) add(dir folder, key string) error {
 	name := path.Base(key)
 	switch prefix := p.CommonPrefix(key); {
-	case strings.HasPrefix(name, tempPrefix):
+	case strings.HasPrefix(name, tempPrefix) || isSillyRenamed(key):
 		return nil
 	case !isValidKey(key) || !p.encodesKeys && strings.ContainsFunc(key, isForbiddenInXML):
 		p.markIncomplete()
@@ -151,6 +154,8 @@ func (p *page) addPrefix(prefix string, dir folder, key string) error {
 		if e, err := p.findObject(dir, path.Base(key)); err != nil || !e.isObject() {
 			return err
 		}
+	} else if err := p.rejectSnapshots(dir, path.Base(key)); err != nil {
+		return err
 	}
 	return p.AddPrefix(prefix)
 }

@@ -119,7 +119,7 @@ func (r *request) updateEntry(change func(*entry) error) (e *entry, _ error) {
 		parent, name, err := r.openParent(false)
 		if err == nil {
 			defer parent.close()
-			err = r.state.locks.during(r.path(), func() (err error) {
+			err = r.withObjectLock(parent, name, func() (err error) {
 				e, err = r.updateRecord(parent, name, change)
 				return err
 			})

@@ -14,6 +14,18 @@ var (
 		Summary: "Requests for that bucket hang or fail at this gateway.",
 		Remedy:  "On the file server's host, check the mounts at and below that path, and the load of their disks.",
 	})
+	GroupLookupFailed = declare(Condition{
+		Code: "group_lookup_failed", Component: Gateway, Severity: Warning,
+		Title:   "The file server cannot look up the groups of a user",
+		Summary: "That user's requests fail at this gateway.",
+		Remedy:  "On the file server's host, restore the name service, such as SSSD or LDAP. If the user was removed on purpose, restart the file server.",
+	})
+	LetterCaseIgnored = declare(Condition{
+		Code: "letter_case_ignored", Component: Gateway, Severity: Warning,
+		Title:   "The file system of a bucket ignores letter case",
+		Summary: "The key Embargo/a bypasses a Deny on embargo/*.",
+		Remedy:  "Move the bucket to a case-sensitive file system. Until then, protect its folders with file permissions instead of a Deny.",
+	})
 	DirectoriesUnserved = declare(Condition{
 		Code: "directories_unserved", Component: Gateway, Severity: Note,
 		Title:   "Some directories are not buckets",

@@ -39,6 +39,22 @@ var fileServerRows = []row{{
 	want:      conditions{health.FileAccessStalled},
 	atGateway: conditions{health.FileAccessStalled},
 }, {
+	name: "the name service of the file server's host is down",
+	cause: func(s *site) func() {
+		s.useSharedFiles()
+		return s.reportFinding("group_lookup_failed", `cannot look up the groups of uid 2417: the host does not find the user`)
+	},
+	want:      conditions{health.GroupLookupFailed},
+	atGateway: conditions{health.GroupLookupFailed},
+}, {
+	name: "a bucket is on an SMB share",
+	cause: func(s *site) func() {
+		s.useSharedFiles()
+		return s.reportFinding("letter_case_ignored", `the directory "/mnt/scans" of the bucket scans ignores letter case`)
+	},
+	want:      conditions{health.LetterCaseIgnored},
+	atGateway: conditions{health.LetterCaseIgnored},
+}, {
 	name: "a project's name is no bucket name",
 	cause: func(s *site) func() {
 		s.useSharedFiles()

@@ -12,6 +12,7 @@ import (
 	"net/http"
 	"net/url"
 	"strings"
+	"sync/atomic"
 	"testing"
 	"time"
 
@@ -35,7 +36,7 @@ type Client struct {
 // NewClient returns a client for the bucket named "bucket".
 func NewClient(t testing.TB, socket string) *Client {
 	dial := func(context.Context, string, string) (net.Conn, error) { return net.Dial("unix", socket) }
-	transport := &faultDetector{Transport: &http.Transport{DialContext: dial}, t: t}
+	transport := &faultDetector{Transport: &http.Transport{DialContext: dial}, t: t, isInjected: new(atomic.Bool)}
 	return &Client{T: t, Bucket: aws.String("bucket"), transport: transport, Client: s3.New(s3.Options{
 		BaseEndpoint: aws.String("http://s3"), UsePathStyle: true, Region: "us-east-1", RetryMaxAttempts: 1, ContinueHeaderThresholdBytes: -1,
 		Credentials: credentials.NewStaticCredentialsProvider(AccessKey, Secret, ""), HTTPClient: &http.Client{Transport: transport},

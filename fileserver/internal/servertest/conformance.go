@@ -25,6 +25,8 @@ type site struct {
 	files        fileserver.Backend
 	root, folder string // of the backend, and of the bucket
 	log          *Log
+	network      *Network // nil on a local disk
+	firstHost    *Client  // of a network
 	onSync       atomic.Pointer[func() error]
 }
 
@@ -48,6 +50,15 @@ func (l *Log) String() string {
 
 // Conformance runs the tests of the behavior that all modes have. They need no root.
 func Conformance(t *testing.T, open Mode) {
+	runSuite(t, func(s *site, options fileserver.Config) {
+		var buckets string
+		s.files, s.root, buckets = open(s.t, s.intercept, s.log)
+		s.folder = filepath.Join(buckets, "bucket")
+		s.Client = serveWith(s.t, s.files, options)
+	})
+}
+
+func runSuite(t *testing.T, start func(*site, fileserver.Config)) {
 	for _, test := range []struct {
 		name   string
 		run    func(*site)
@@ -83,21 +94,29 @@ func Conformance(t *testing.T, open Mode) {
 		{name: "only idle uploads expire", run: testExpiry},
 		{name: "the server expires uploads by itself", run: testPeriodicExpiry, config: fileserver.Config{UploadExpiry: time.Second}},
 	} {
-		t.Run(test.name, func(t *testing.T) { test.run(startSite(t, open, test.config)) })
+		t.Run(test.name, func(t *testing.T) {
+			s := &site{t: t, log: new(Log)}
+			start(s, test.config)
+			s.must(s.MakeBucket())
+			test.run(s)
+		})
 	}
 }
 
-func startSite(t *testing.T, open Mode, options fileserver.Config) *site {
-	s := &site{t: t, log: new(Log)}
-	var buckets string
-	s.files, s.root, buckets = open(t, s.intercept, s.log)
-	s.folder = filepath.Join(buckets, "bucket")
+func serveWith(t *testing.T, files fileserver.Backend, options fileserver.Config) *Client {
 	config := NewConfig(NewSocket(t))
 	config.KeepAlive = options.KeepAlive
 	config.UploadExpiry = options.UploadExpiry
-	s.Client, _ = Serve(t, s.files, config)
-	s.must(s.MakeBucket())
-	return s
+	client, _ := Serve(t, files, config)
+	return client
+}
+
+// rounds returns the number of repetitions of a test. With -short, an emulated machine runs a few.
+func rounds(n int) int {
+	if testing.Short() {
+		return 1 + n/20
+	}
+	return n
 }
 
 // intercept writes nothing, because only the crash test can observe that.

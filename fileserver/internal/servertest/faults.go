@@ -13,7 +13,7 @@ import (
 type faultDetector struct {
 	*http.Transport
 	t          testing.TB
-	isInjected atomic.Bool
+	isInjected *atomic.Bool
 }
 
 // ExpectFaults allows internal errors for the rest of a test that has injected a fault.

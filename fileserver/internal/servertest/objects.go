@@ -60,8 +60,9 @@ func testProperties(s *site) {
 }
 
 func testConditions(s *site) {
+	s.retrySlowDowns()
 	var ifMatch *string
-	for round := range 10 {
+	for round := range max(4, rounds(10)) {
 		var writers sync.WaitGroup
 		var winners atomic.Int32
 		for i := range 4 {
@@ -152,6 +153,7 @@ func repeatDuring(foreground func(), background func(worker, n int)) {
 }
 
 func testReadsDuringOverwrites(s *site) {
+	s.retrySlowDowns()
 	write := func(n int) error {
 		content := Random(uint64(n), 1+n%7)
 		_, err := s.PutObject(s.t.Context(), &s3.PutObjectInput{Bucket: s.Bucket, Key: new("a"), Body: strings.NewReader(content),
@@ -160,11 +162,14 @@ func testReadsDuringOverwrites(s *site) {
 	}
 	s.must(write(0))
 	repeatDuring(func() {
-		for n := range 600 {
+		for n := range rounds(600) {
 			s.must(write(n))
 		}
 	}, func(int, int) {
 		object, content, err := s.Read("a", nil)
+		if s.isCutOff(err) {
+			return
+		}
 		if err != nil {
 			s.t.Error(err)
 		} else if want := etagOf(content); *object.ETag != want || object.Metadata["etag"] != want {
@@ -174,6 +179,7 @@ func testReadsDuringOverwrites(s *site) {
 }
 
 func testUploadsDuringDeletions(s *site) {
+	s.retrySlowDowns()
 	churn := func(worker, n int) {
 		key := fmt.Sprintf("table/a/b/c/%d/%d", worker, n)
 		if err := errors.Join(s.Put(key, "x"), s.Delete(key)); err != nil {
@@ -181,11 +187,11 @@ func testUploadsDuringDeletions(s *site) {
 		}
 	}
 	repeatDuring(func() {
-		for n := range 150 {
+		for n := range rounds(150) {
 			churn(-1, n)
 		}
 	}, churn)
-	s.wantListing("/", "")
+	s.wantEmptied()
 }
 
 func testLinks(s *site) {
@@ -270,7 +276,7 @@ func testFailedSyncs(s *site) {
 func testOverlappingUploads(s *site) {
 	other, content := s.In("others"), Random(1, 2<<20)
 	s.must(other.MakeBucket())
-	for range 5 {
+	for range rounds(5) {
 		finish := s.StallPut("slow", content)
 		finishLast := s.StallPut("slower", content)
 		s.must(finish())

@@ -16,6 +16,9 @@ import (
 func (s *site) touch(keys ...string) {
 	for _, key := range keys {
 		s.must(os.WriteFile(filepath.Join(s.folder, key), nil, 0o644))
+		if s.network != nil {
+			s.must(os.Chown(filepath.Join(s.folder, key), s.network.UID, s.network.GID))
+		}
 	}
 }
 
@@ -27,6 +30,7 @@ func (s *site) head(key string) *s3.HeadObjectOutput {
 
 // testLargeFolders shows by a new file that later pages do not read the folder again.
 func testLargeFolders(s *site) {
+	s.useOneHost()
 	var got, want []string
 	for n := range 1500 {
 		want = append(want, fmt.Sprintf("%05d", n))

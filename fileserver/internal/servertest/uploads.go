@@ -30,7 +30,7 @@ const PartSize = 5 << 20
 // testRandomUploads sends parts in any order, with equal and unequal sizes, repeats some, and lists only some.
 func testRandomUploads(s *site) {
 	pool := Random(1, 2*PartSize)
-	for seed := range uint64(14) {
+	for seed := range uint64(rounds(14)) {
 		random := rand.New(rand.NewPCG(seed, 0))
 		sizes := [][]int{{PartSize}, {PartSize}, {PartSize + 1}, {PartSize, PartSize + 1<<20, PartSize + 7}}[random.IntN(4)]
 		u, parts, last := s.Begin("a"), map[int32]string{}, 1+random.IntN(3)
@@ -192,16 +192,17 @@ func testStalledParts(s *site) {
 	u := s.Begin("dir/a")
 	finish := u.Stall(1, stale) // its client gives up, and sends the part again
 	s.must(u.SendAll(first, first, "end").Complete(1, 2, 3))
-	s.WantCode(finish(), "NoSuchUpload")
+	s.wantEnded(finish())
 	s.Want("dir/a", first+first+"end")
 
 	u = s.Begin("other/b")
 	finish = u.Stall(1, stale)
 	s.must(u.Abort())
-	s.WantCode(finish(), "NoSuchUpload")
+	s.wantEnded(finish())
 	if n := len(s.Uploads()); n > 0 {
 		s.t.Errorf("%d uploads remain", n)
 	}
+	s.awaitRemovals()
 	s.wantListing("/", "dir/")
 	s.wantNoParts("dir/a")
 }
@@ -232,7 +233,7 @@ func testLateParts(s *site) {
 	var count atomic.Int32
 	s.onSync.Store(new(func() error {
 		if count.Add(1) == 1 {
-			late.Go(func() { s.WantCode(finish(), "NoSuchUpload") })
+			late.Go(func() { s.wantEnded(finish()) })
 			wait.Until(s.t, "the late part is complete", func() bool { return count.Load() > 1 })
 			pause(s.t, "a part that does not wait replaces its retry")
 		}

@@ -1,0 +1,54 @@
+//go:build linux
+
+package shared
+
+import (
+	"regexp"
+	"strings"
+
+	"golang.org/x/sys/unix"
+)
+
+// revalidate makes a network file system drop what it has cached of a name, if another host has changed that. The name ""
+// stands for the folder itself, and for its names. The next access reports any error.
+func (f folder) revalidate(name string) {
+	const flags = unix.AT_EMPTY_PATH | unix.AT_SYMLINK_NOFOLLOW | unix.AT_STATX_FORCE_SYNC
+	_ = unix.Statx(f.fd, name, flags, unix.STATX_BASIC_STATS, new(unix.Statx_t))
+}
+
+func (f folder) isOnNFS() bool {
+	var stat unix.Statfs_t
+	return unix.Fstatfs(f.fd, &stat) == nil && stat.Type == unix.NFS_SUPER_MAGIC
+}
+
+var sillyName = regexp.MustCompile(`(^|/)\.nfs[0-9a-f]{24}$`)
+
+// isSillyRenamed reports whether a key has the name under which an NFS client keeps a removed file while it is open.
+func isSillyRenamed(key string) bool {
+	return strings.Contains(key, ".nfs") && sillyName.MatchString(key)
+}
+
+// withObjectLock runs f with the lock of the request's object, which another host may have changed until then.
+func (r *request) withObjectLock(parent folder, name string, f func() error) error {
+	return r.withLock(r.path(), func() error {
+		parent.revalidate("")
+		parent.revalidate(name)
+		return f()
+	})
+}
+
+// openAfterOverwrite opens an object that seemed to be missing. An NFS client replaces an open file with two renames, between which
+// other hosts do not find its name.
+func (r *request) openAfterOverwrite(parent folder, name string) (e *entry, err error) {
+	if r.state == nil {
+		r.state, err = r.loadState(r.bucket)
+		if err != nil {
+			return nil, err
+		}
+	}
+	err = r.withObjectLock(parent, name, func() error {
+		e, err = r.openEntry(parent, name, false)
+		return err
+	})
+	return e, err
+}

@@ -1,0 +1,48 @@
+//go:build linux
+
+package shared
+
+import (
+	"fmt"
+	"path"
+	"slices"
+
+	"golang.org/x/sys/unix"
+)
+
+var errSnapshots = accessDenied("The path contains a folder with the name under which a file system shows its snapshots, which the file server does not serve. " +
+	"Rename the folder in a shell, or have an administrator change the server's option --snapshot-folders.")
+
+func (s *server) isSnapshotName(name string) bool { return slices.Contains(s.SnapshotFolders, name) }
+
+// rejectSnapshots returns [errSnapshots] for a folder that may hold snapshots. They show each file under further keys, which a Deny does
+// not match. A folder that a request has created holds none.
+func (r *request) rejectSnapshots(parent folder, name string) error {
+	if !r.isSnapshotName(name) {
+		return nil
+	}
+	e, err := r.openEntry(parent, name, true)
+	if isMissing(err) {
+		return nil
+	}
+	if err != nil {
+		return err
+	}
+	defer e.file.Close()
+	if e.record.Implied != "" && !e.isCephSnapshots(parent) {
+		return nil
+	}
+	if _, isLogged := r.withSnapshots.LoadOrStore(r.bucket, true); !isLogged {
+		fmt.Fprintf(r.Log, "doorward-s3: the bucket %s omits %q, and any further folder with a name in the option --snapshot-folders\n", r.bucket, r.locate(e.path))
+	}
+	return errSnapshots
+}
+
+// isCephSnapshots reports whether an open folder has the snapshots of its parent on CephFS, where it shows the parent's record.
+func (e *entry) isCephSnapshots(parent folder) bool {
+	if stat, err := parent.describe("."); err != nil || stat.Ino == e.stat.Ino {
+		return true
+	}
+	_, err := unix.Getxattr(parent.procPath("."), "ceph.dir.entries", nil) // with FUSE, the inodes differ
+	return path.Base(e.path) == ".snap" && err != unix.ENOTSUP && err != unix.ENODATA
+}
