@@ -12,6 +12,7 @@ func addCommands(a *app, root *cobra.Command) {
 		root.AddGroup(&cobra.Group{ID: title, Title: title})
 		for _, cmd := range commands {
 			cmd.GroupID = title
+			cmd.SuggestFor = consoleWords[cmd.Name()]
 		}
 		root.AddCommand(commands...)
 	}
@@ -34,7 +35,14 @@ func addCommands(a *app, root *cobra.Command) {
 var aliases = map[string][]string{
 	"create": {"add"}, "show": {"info", "get", "describe"}, "list": {"ls"}, "delete": {"rm", "remove"},
 	"user": {"users"}, "group": {"groups"}, "role": {"roles"}, "policy": {"policies"}, "bucket": {"buckets"},
-	"access-key": {"key", "keys"}, "account": {"tenant"}, "oidc": {"sso"}, "save": {"create"},
+	"access-key": {"key", "keys"}, "account": {"tenant"}, "oidc": {"sso"}, "save": {"create"}, "get": {"show"},
+}
+
+// consoleWords are the console's names for what a top-level command shows. Typing one suggests the command.
+var consoleWords = map[string][]string{
+	"activity": {"log", "logs", "requests"},
+	"history":  {"log", "logs", "requests", "changes"},
+	"status":   {"system"},
 }
 
 // addAliases adds each alias that no sibling command has as its name or alias.

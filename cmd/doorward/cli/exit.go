@@ -190,8 +190,11 @@ func ownership(cmd *cobra.Command, err error) string {
 	if !ok || !errors.Is(file, fs.ErrPermission) || !slices.Contains([]string{"server", "sidecar", "gateway", "init", "join"}, cmd.Name()) {
 		return ""
 	}
+	if os.Getuid() == 0 {
+		return "The file system denies root, as NFS does with root_squash. Run the command as the user of the service."
+	}
 	name := strconv.Itoa(os.Getuid())
-	if u, err := user.Current(); err == nil {
+	if u, err := user.LookupId(name); err == nil { // user.Current would still return root after becomeServiceUser
 		name = u.Username
 	}
 	return fmt.Sprintf("This process runs as %[1]s. That user must own the whole data directory and the keys, and be able to read the settings (chown -R %[1]s:).", name)
