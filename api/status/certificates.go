@@ -56,7 +56,7 @@ func (c *checker) listCertificates() []certificate {
 	}
 	for _, s := range c.connectedHosts() {
 		if hasGateway(s) {
-			addReported("S3 host "+s.Name, s.Status.CertificateExpires)
+			addReported("gateway "+s.Name+" (mutual TLS)", s.Status.CertificateExpires)
 		} else {
 			addReported("sidecar "+s.Name, s.Status.CertificateExpires)
 		}

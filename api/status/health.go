@@ -59,6 +59,7 @@ func checkService(f *facts) *checker {
 	c.checkDirectories()
 	c.checkOffboarding()
 	c.checkAccessRequests()
+	c.nameHosts()
 	return c
 }
 

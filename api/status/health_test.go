@@ -93,7 +93,7 @@ func TestOnlyFailingRequestsAreAnOutage(t *testing.T) {
 			soon := iam.At(f.now.Add(time.Hour))
 			f.cluster.Members[0].CertExpires = soon.ISO()
 			host(f, 0).Status.CertificateExpires = soon
-		}, []string{"warning certificate_expiring node n1:8471", "warning certificate_expiring S3 host s1"}},
+		}, []string{"warning certificate_expiring node n1:8471", "warning certificate_expiring gateway s1 (mutual TLS)"}},
 		"the API's certificate has expired": {func(f *facts) { f.apiExpires = f.now }, []string{"outage certificate_expired API"}},
 	} {
 		f := healthyService()

@@ -2,6 +2,7 @@ package status
 
 import (
 	"slices"
+	"strings"
 	"time"
 
 	"github.com/doorward/doorward/api/nodeapi"
@@ -19,7 +20,7 @@ func (c *checker) checkHosts() {
 	switch {
 	case health.Has(c.cluster.Findings, health.RestoreDrill):
 	case c.hosts == nil:
-		c.skip(health.Host, "", "S3 hosts, gateways and S3 servers require the permission %s", v1.ListSidecars.Permission)
+		c.skip(health.Host, "", "gateways and S3 servers require the permission %s", v1.ListSidecars.Permission)
 	default:
 		c.checkEachHost()
 	}
@@ -37,7 +38,19 @@ func (c *checker) labelHosts() string {
 	case slices.ContainsFunc(c.hosts.Sidecars, hasGateway):
 		return "gateway"
 	}
-	return "S3 host"
+	return "host"
+}
+
+// nameHosts replaces the general term in the texts of conditions by the label of this installation's hosts.
+func (c *checker) nameHosts() {
+	label := c.labelHosts()
+	replacer := strings.NewReplacer("An S3 host", "A "+label, "an S3 host", "a "+label, "S3 host", label)
+	for i := range c.checks {
+		check := &c.checks[i]
+		for _, text := range []*string{&check.Title, &check.Summary, &check.Remedy, &check.Detail} {
+			*text = replacer.Replace(*text)
+		}
+	}
 }
 
 func hasGateway(s nodeapi.Sidecar) bool { return len(s.Status.Gateways) > 0 }

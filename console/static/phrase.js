@@ -162,7 +162,7 @@ function describeCall(call) {
 export function describeEntry({ call, change }) {
   if (!change || call?.action === "POST /v1/links") return { text: describeCall(call) };
   const purpose = purposes[change.action];
-  if (!change.effects.length) return { text: purpose || "changed nothing" };
+  if (!change.effects.length) return { text: purpose || (call ? describeCall(call) : "changed nothing") };
   const { text, omitted } = summarizeEffects(effectsOf(change)), others = omitted + (change.more || 0);
   const related = others > 0 ? `with ${many(others, "related change")}` : undefined;
   return purpose ? { text: purpose, remark: [text, related].filter(Boolean).join(", ") } : { text, remark: related };

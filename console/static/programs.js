@@ -1,6 +1,9 @@
 // Lines with which programs use an access key.
 
-const quotes = { "'": (text) => (!text || /^[\w/.+,:@-]+$/.test(text) ? text : "'" + text.replaceAll("'", "'\\''") + "'"), '"': JSON.stringify, "": String };
+/** @param {string} text */
+export const shellWord = (text) => (!text || /^[\w/.+,:@-]+$/.test(text) ? text : "'" + text.replaceAll("'", "'\\''") + "'");
+
+const quotes = { "'": shellWord, '"': JSON.stringify, "": String };
 
 // fill puts id, secret, endpoint and path into the texts of programs, each quoted as its place says.
 export const fill = (programs, values) => programs.filter(({ bucket }) => !bucket || values.path)

@@ -4,6 +4,7 @@ import { may, now, v1, who } from "./api.js";
 import { day } from "./chart.js";
 import { describeGaps, describeMerged, mergedName } from "./sums.js";
 import { element, empty, section } from "./view.js";
+import { withLocalTimes } from "./components/health.js";
 
 const hours = 24, hour = 3600000;
 
@@ -21,7 +22,7 @@ export const traffic = (bucket) => section("Requests in the last 24 hours", asyn
   const withoutHours = merged.filter(({ detail }) => detail !== "principals");
   const warning = [describeGaps(gaps), withoutHours.length > 0 && `${describeMerged(withoutHours)} The chart omits requests without an hour.`].filter(Boolean).join(" ");
   return [
-    warning !== "" && element("p", { class: "warning" }, warning),
+    warning !== "" && element("p", { class: "warning" }, withLocalTimes(warning)),
     sums.some((one) => one.all) ? day(sums, "#/refused" + (bucket ? `?search=${encodeURIComponent(bucket)}` : ""))
       : empty("app", "No requests yet", "Traffic appears here after the first S3 request."),
   ];

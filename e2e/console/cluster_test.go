@@ -50,18 +50,35 @@ func TestAClusterIsRun(t *testing.T) {
 	b.find("Cluster")
 	b.see("no backup yet")
 
-	b.choose("Add a node or S3 host")
+	b.choose("Add a node or gateway")
 	b.ask("Accessibility.enable", nil)
-	b.inspect("cluster: Add a node or S3 host")
+	b.inspect("cluster: Add a node or gateway")
 	b.write("Name", "s3-eu-1")
 	b.choose("Create a join token")
-	b.see("systemctl enable --now doorward-gateway")
+	b.see("doorward setup --join ")
+	b.see(f.Peers()[2])
+	b.photographAll("cluster-join")
 	b.choose("I have saved it")
 	b.see("s3-eu-1")
 	type token struct{ Name string }
 	var tokens []token
 	if ask(&tokens, "cluster", "token", "list"); len(tokens) != 3 || !slices.Contains(tokens, token{"s3-eu-1"}) {
 		t.Errorf("join tokens: %+v", tokens)
+	}
+
+	if err := f.StartSidecar(t.Context()); err != nil {
+		t.Fatal(err)
+	}
+	b.reload()
+	b.see("Member since")
+	b.photographAll("cluster-members")
+	b.inRow("gateway-1\tSidecar\tMember since", "Remove")
+	b.see("This host will stop serving")
+	b.press("Remove")
+	b.see("Done.")
+	ask(&tokens, "cluster", "token", "list")
+	if len(tokens) != 3 || slices.Contains(tokens, token{"gateway-1"}) {
+		t.Errorf("join tokens after the removal: %+v", tokens)
 	}
 
 	b.choose("Back up")

@@ -41,7 +41,7 @@ func TestAConditionHasATitleASentenceAndACommand(t *testing.T) {
 	b.see("The store has one voting node")
 	b.see("s3-1")
 	b.photographAll("health-system")
-	if text := b.run(`return document.body.innerText`).(string); strings.Contains(strings.ToLower(text), "sidecar") {
+	if text := b.run(`return document.body.innerText`).(string); regexp.MustCompile(`(?i)sidecar|S3 host`).MatchString(text) {
 		t.Errorf("an installation with only gateways shows:\n%s", text)
 	}
 
@@ -50,7 +50,7 @@ func TestAConditionHasATitleASentenceAndACommand(t *testing.T) {
 	}
 	awaitStatus("not connected")
 	b.visit("#/")
-	b.see("An S3 host is not connected")
+	b.see("A gateway is not connected")
 	b.see("The service has an outage")
 	shown := b.run(`const one = [...document.querySelectorAll(".condition")].find((c) => c.innerText.includes("s3-1")), time = one.querySelector("time");
 		const local = new Date(time.dateTime).toLocaleTimeString(undefined, { timeStyle: "short", timeZone: "Asia/Kolkata" });
@@ -63,6 +63,6 @@ func TestAConditionHasATitleASentenceAndACommand(t *testing.T) {
 	}
 	b.photographAll("health-home")
 	b.visit("#/cluster")
-	b.see("No S3 host is connected")
+	b.see("No gateway is connected")
 	b.photographAll("health-outage")
 }

@@ -107,12 +107,12 @@ func TestTheKeyboardAloneChangesEverything(t *testing.T) {
 	b.find("Settings")
 	b.write("Maximum session duration", "0.5") // days
 	b.enter()
-	b.see("Saved. It applies to all nodes and S3 hosts.")
+	b.see("Saved. It applies to all nodes and gateways.")
 	s.has(t, `"max_session": 43200`, "settings", "show")
 	b.reach("Service account management by administrators")
 	b.key("ArrowUp", 38, "")
 	b.choose("Save")
-	b.see("Saved. It applies to all nodes and S3 hosts.")
+	b.see("Saved. It applies to all nodes and gateways.")
 	s.has(t, `"manage_service_accounts": true`, "settings", "show")
 
 	b.find("Users")

@@ -126,7 +126,7 @@ func TestEveryPageServesEverybody(t *testing.T) {
 			}
 		}
 	}
-	if opened["cluster: Add a node or S3 host"] {
+	if opened["cluster: Add a node or gateway"] {
 		t.Error("a node that nobody can join offers to add members")
 	}
 	if len(pages) < 25 || len(opened) < 30 {

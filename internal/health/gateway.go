@@ -6,7 +6,7 @@ var (
 		Code: "no_gateway_serves", Component: Gateway, Severity: Outage,
 		Title:   "No gateway serves requests",
 		Summary: "S3 requests fail.",
-		Remedy:  "Fix the gateways and S3 hosts that have a warning.",
+		Remedy:  "Fix the hosts that have a warning.",
 	})
 	GatewaySilent = declare(Condition{
 		Code: "gateway_silent", Component: Gateway, Severity: Warning,

@@ -139,11 +139,11 @@ func (s *site) checkHealthy() error {
 	return s.work()
 }
 
-// checkWording fails if the table of `doorward status` or the console would show the word sidecar.
+// checkWording fails if the table of `doorward status` or the console would show another word for a gateway.
 func checkWording(status *v1.Health) error {
 	for _, c := range status.Checks {
 		shown := strings.Join([]string{cmp.Or(c.Label, c.Component), c.Name, c.Detail, c.Title, c.Summary}, " | ")
-		if strings.Contains(strings.ToLower(shown), "sidecar") {
+		if strings.Contains(strings.ToLower(shown), "sidecar") || strings.Contains(shown, "S3 host") {
 			return fmt.Errorf("an installation with only gateways shows %q", shown)
 		}
 	}

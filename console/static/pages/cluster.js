@@ -1,15 +1,16 @@
-// The nodes of the store and the S3 hosts that follow it.
+// The nodes of the store and the gateways and sidecars that follow it.
 
 import { may, v1 } from "../api.js";
 import { copied, dialog, risky } from "../form.js";
 import { table } from "../table.js";
 import { badge, button, code, element, facts, many, note, number, renew, section, title, when } from "../view.js";
 import { condition, labelOf, readHealth, stateBadge, withLocalTimes } from "../components/health.js";
+import { joinTokens } from "../components/jointokens.js";
 
 export const cluster = () => {
   const signers = authorities();
   return [title("System", may("doorward:SaveSnapshot") && button("Back up", backup)),
-    status(), nodes(), may("doorward:ListSidecars") && hosts(), may("doorward:ListJoinTokens") && tokens(signers), certificates(signers), store()];
+    status(), nodes(), may("doorward:ListSidecars") && hosts(), may("doorward:ListJoinTokens") && joinTokens(signers), certificates(signers), store()];
 };
 
 // authorities are those that sign the members' certificates. There are none if these are issued by hand, or in dev mode, and then nobody can join by a token.
@@ -44,52 +45,16 @@ const nodes = () => section("Nodes", async (again) => {
   ];
 });
 
-const hosts = () => section("S3 hosts", async () => {
+const hosts = () => section("Gateways", async () => {
   const { sidecars, silent_nodes } = await v1("GET", ["sidecars"]);
   const missing = silent_nodes && element("p", { class: "problem" }, "These nodes did not respond: " + silent_nodes.join(", "));
-  if (!sidecars.length) return [missing, note("No S3 host is connected. Each S3 host authorizes the requests to its S3 server.")];
-  return [missing, table(["Host", "State", "Lag", "Last contact", "Decisions/s"], sidecars, (s) => [
-    s.name, s.connected ? badge("Connected", "good") : badge("Disconnected", "bad"), number(s.lag), `${s.staleness_seconds.toFixed(1)} s ago`,
-    number(s.decisions_per_second),
+  if (!sidecars.length) return [missing, note("No gateway is connected. A gateway authorizes the requests to its S3 server.")];
+  return [missing, table(["Host", "State", "Lag", "Last contact", "Decisions/s", "Version"], sidecars, (s) => [
+    [s.name, s.connected && !s.has_gateway && [" ", badge("Sidecar")]],
+    s.connected ? badge("Connected", "good") : badge("Disconnected", "bad"), number(s.lag), `${s.staleness_seconds.toFixed(1)} s ago`,
+    number(s.decisions_per_second), s.version,
   ])];
 });
-
-// join makes a token and shows the command that uses it.
-async function join() {
-  const { sidecars = [] } = may("doorward:ListSidecars") ? await v1("GET", ["sidecars"]) : {};
-  const hasOnlyGateways = sidecars.some((s) => s.has_gateway) && !sidecars.some((s) => s.connected && !s.has_gateway);
-  const kinds = [["gateway", "Gateway, in front of an S3 server"], !hasOnlyGateways && ["sidecar", "Sidecar, beside an S3 server"], ["node", "Store node"]];
-  const made = await dialog({
-    title: "Add a node or S3 host", verb: "Create a join token", text: "The token admits one member, and expires after one hour.",
-    fields: [
-      { name: "kind", label: "Kind", options: kinds.filter(Boolean) },
-      { name: "name", label: "Name", hint: "Optional. Restricts the token to this name." },
-    ],
-    run: async ({ kind, name }) => {
-      const { members } = await v1("GET", ["cluster"]); // first, since a token is told only once
-      return { ...await v1("POST", ["cluster", "tokens"], { body: { kind: kind === "node" ? kind : "sidecar", name } }), kind, node: members[0].address };
-    },
-  });
-  if (!made) return;
-  const [file, command] = made.kind === "node"
-    ? [made.token, `doorward join --config /etc/doorward/server.yaml --token-file join.token ${made.node}`]
-    : ["DOORWARD_JOIN_TOKEN=" + made.token, "systemctl enable --now doorward-" + made.kind];
-  await dialog({
-    title: "Join token", must: true, verb: "I have saved it", run: () => {},
-    again: renew, text: [`The token is shown only once. On the new host, save the first line as ${made.kind === "node" ? "join.token" : "/etc/doorward/join.env"}, then run the second:`,
-      facts({ File: copied(file), Command: copied(command) })],
-  });
-}
-
-const kindOf = (token) => (token.kind === "node" ? "Node" : "S3 host");
-
-const tokens = (signers) => section("Join tokens", async (again) => {
-  if (!await signers) return undefined;
-  const { tokens } = await v1("GET", ["cluster", "tokens"]);
-  if (!tokens.length) return note("No join tokens. A join token admits a new node or S3 host.");
-  return table(["Kind", "Name", "State", "Created", "Expires", ""], tokens, (t) => [kindOf(t), t.name || "Any", t.state, when(t.created), when(t.expires),
-    may("doorward:DeleteJoinToken") && risky("Delete", `the token of ${t.name || kindOf(t)}`, "An S3 host that joined with this token is removed from the cluster.", () => v1("DELETE", ["cluster", "tokens", t.id]), again)]);
-}, () => may("doorward:CreateJoinToken") && button("Add a node or S3 host", join));
 
 const certificates = (signers) => section("Certificates", async () => {
   const known = await signers;

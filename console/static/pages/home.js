@@ -126,6 +126,7 @@ const mostChanges = 6;
 const changes = () => section("Recent changes", async () => {
   const nameAccount = await accountNames(), shown = [];
   for await (const entry of new ChangeSearch({}, { isOverview: true }).readEntries()) {
+    if (entry.change?.effects.length === 0) continue;
     const { text } = wordEntry(entry, nameAccount), name = describeCaller(entry, nameAccount), last = shown.at(-1);
     const isNew = last?.text !== text || last.name !== name;
     if (isNew && shown.push({ ...recordOf(entry), name, text }) === mostChanges) break;

@@ -12,7 +12,7 @@ const day = (hours = {}) => Object.values(hours).reduce((sum, n) => sum + n, 0);
 async function* records() {
   await loadAccountNames();
   const { refused, silent_nodes = [], silent_sidecars = [], complete_since: complete, by_hour: hours } = await newest(400), missing = [...silent_nodes, ...silent_sidecars];
-  about.replaceChildren(element("span", {}, `${many(day(hours), "request")} in the last 24 hours. `), missing.length ? `These nodes or S3 hosts did not respond, so requests may be missing: ${missing.join(", ")}.` : complete ? element("span", {}, "Complete since ", when(complete), ".") : "Older requests may be missing.");
+  about.replaceChildren(element("span", {}, `${many(day(hours), "request")} in the last 24 hours. `), missing.length ? `These hosts did not respond, so requests may be missing: ${missing.join(", ")}.` : complete ? element("span", {}, "Complete since ", when(complete), ".") : "Older requests may be missing.");
   yield* together(refused);
 }
 

@@ -54,7 +54,7 @@ const group = (about, settings) => section(about, async (_, again) => {
         const seen = await asSeen(of(current), () => v1("GET", ["settings"]), of);
         await v1("PATCH", ["settings"], { seen, body: Object.fromEntries(changed.map((name) => [name, JSON.parse(given[name] || "0")])) });
       }
-      tell("Saved. It applies to all nodes and S3 hosts.");
+      tell("Saved. It applies to all nodes and gateways.");
       again();
     },
   });
