@@ -1,6 +1,7 @@
 package docs
 
 import (
+	"fmt"
 	"os"
 	"regexp"
 	"strings"
@@ -18,6 +19,9 @@ func TestReferenceFigures(t *testing.T) {
 	if !found || !ends {
 		t.Fatal("README.md has no table of figures")
 	}
+	stackRatio := func(row string, column int) string {
+		return fmt.Sprintf(`(?s)## The whole stack.*?\n\| %s \|(?: [^|]+ \|){%d} ([^|]+) \|`, row, column)
+	}
 	sources := map[string]string{
 		"slowest console page with 5,000 users, node CPU time":             `\| slowest console page, node CPU time \| ([^|]+) \|`,
 		"policy decision, 1,000 statements":                                `\| 1000 \| ([^|]+) \| 0 \|`,
@@ -25,6 +29,10 @@ func TestReferenceFigures(t *testing.T) {
 		"decisions over the socket, two processors":                        `\| batch \| 4 \| ([^|]+) \|`,
 		"gateway CPU time for a GET of 4 KiB, with TLS and the access log": `\| gateway CPU time per GET of 4 KiB, [^|]+ \| ([^|]+) \|`,
 		"the same for nginx, which only forwards the request":              `\| gateway CPU time per GET of 4 KiB, [^|]+ \| [^|]+ \| nginx \| ([^|]+) \|`,
+		"gateway and built-in S3 server, CPU time ÷ MinIO's: GET of 4 KiB": stackRatio("GET of 4 KiB", 3),
+		"the same for a PUT of 4 KiB":                                      stackRatio("PUT of 4 KiB", 3),
+		"the same for a PUT of 32 MiB":                                     stackRatio("PUT of 32 MiB", 3),
+		"the same for a versioned overwrite of 4 KiB":                      stackRatio("versioned overwrite of 4 KiB", 2),
 		"sidecar memory for each of a million access keys":                 `\| 1000000 keys \| [^|]+ s \| ([^|]+ B) \|`,
 		"write downtime after the leader is killed, 99th percentile":       `\| leader killed, until a write \|(?: [^|]+ \|){3} ([^|]+) \|`,
 	}
