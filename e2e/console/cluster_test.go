@@ -71,6 +71,7 @@ func TestAClusterIsRun(t *testing.T) {
 	}
 	b.reload()
 	b.see("Member since")
+	b.run(`[...document.querySelectorAll("h2")].find((h) => h.innerText === "Gateways").scrollIntoView()`)
 	b.photographAll("cluster-members")
 	b.inRow("gateway-1\tSidecar\tMember since", "Remove")
 	b.see("This host will stop serving")

@@ -74,7 +74,7 @@ function listSteps({ kind, token, nodes }) {
   const run = "Run the command as root. If the host does not trust your certificate authority, add --ca-bundle ca.crt.";
   const setup = `doorward setup --join ${shellWord(nodes)} --token-file join.token `
     + "--tls-certificate host.crt --tls-key host.key";
-  if (kind === "gateway") return [`${files} ${run} It prompts for the host name and the storage.`, token, setup];
+  if (kind === "gateway") return [`${files} ${run} The command prompts for the storage.`, token, setup];
   return [`${files} Copy the store's encryption key to encryption.key. ${run}`, token,
     `${setup} --encryption-key-file encryption.key${who.s3_url ? " --s3-url " + shellWord(who.s3_url) : ""}`];
 }

@@ -19,6 +19,12 @@ const authorities = async () => (await v1("GET", ["cluster"])).authority && (awa
 // addressed has a node's address and the beginning of its id, which commands accept.
 const addressed = (m) => [m.address || m.id, element("p", { class: "note", title: m.id }, m.id.slice(0, 8))];
 
+// showVersion puts the commit of a prerelease below its number.
+function showVersion(version = "") {
+  const [release, commit] = version.split(/\.\d{14}\.g/);
+  return [release, commit && element("p", { class: "note", title: version }, commit.slice(0, 8))];
+}
+
 const status = () => section("Status", async () =>
   table(["Component", "State", "Details"], await readHealth(), (c) => [labelOf(c), stateBadge(c.state), describeCheck(c)]));
 
@@ -35,7 +41,7 @@ const nodes = () => section("Nodes", async (again) => {
     table(["Node", "Role", "Health", "Lag", "Disk", "Version", "Certificate expires", ""], cluster.members, (m) => [
       [addressed(m), m.id === cluster.node && badge("this node")], m.role,
       m.healthy ? badge("Healthy", "good") : [badge("Unhealthy", "bad"), " ", withLocalTimes(m.reason)], number(m.lag),
-      m.free_bytes > 0 && `${m.disk_ms.toFixed(1)} ms, ${number(Math.round(m.free_bytes / 2 ** 30))} GB free`, m.version, when(m.certificate_expires),
+      m.free_bytes > 0 && `${m.disk_ms.toFixed(1)} ms, ${number(Math.round(m.free_bytes / 2 ** 30))} GB free`, showVersion(m.version), when(m.certificate_expires),
       may("doorward:ChangeMembers") && cluster.members.length > 1 && [
         m.role === "follower" && button("Promote to voter", async () => { await change(m.id, "promote"); again(); }),
         m.role === "voter" && button("Make leader", async () => { await v1("POST", ["cluster", "transfer"], { body: { to: m.id } }); again(); }),
@@ -52,7 +58,7 @@ const hosts = () => section("Gateways", async () => {
   return [missing, table(["Host", "State", "Lag", "Last contact", "Decisions/s", "Version"], sidecars, (s) => [
     [s.name, s.connected && !s.has_gateway && [" ", badge("Sidecar")]],
     s.connected ? badge("Connected", "good") : badge("Disconnected", "bad"), number(s.lag), `${s.staleness_seconds.toFixed(1)} s ago`,
-    number(s.decisions_per_second), s.version,
+    number(s.decisions_per_second), showVersion(s.version),
   ])];
 });
 
