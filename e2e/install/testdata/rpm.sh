@@ -8,6 +8,8 @@ rm -r rpm/db
 mkdir -p deb/usr/share/zsh/site-functions
 mv deb/usr/share/zsh/vendor-completions/_doorward deb/usr/share/zsh/site-functions/
 rmdir deb/usr/share/zsh/vendor-completions
+# The .deb's script copies the settings.
+cp -p deb/usr/share/doorward/*.yaml deb/etc/doorward
 list() { (cd "$1" && find . -type f -printf '%m %p ' -exec sh -c 'sha256sum <"$1"' sh {} \; | sort -k2); }
 [ "$(list deb | wc -l)" -gt 30 ]
 diff <(list deb) <(list rpm)

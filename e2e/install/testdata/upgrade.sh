@@ -119,6 +119,7 @@ doorward gateway --config /etc/doorward/gateway.yaml --check
 chown root /etc/doorward/backend.key
 refused doorward gateway --config /etc/doorward/gateway.yaml --check 2>error
 grep 'backend.key: permission denied' error
+grep 'chown -R doorward:' error
 chown doorward /etc/doorward/backend.key
 
 # The remedies work, and a comment can follow the options of a file server.
