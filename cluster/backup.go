@@ -94,20 +94,11 @@ func Restore(cfg Config, backup io.Reader) (wire.Header, error) {
 	if err != nil {
 		return wire.Header{}, err
 	}
-	s, err := wire.ReadSnapshot(backup, SideBySide)
+	s, err := n.readBackup(backup)
 	if err != nil {
-		return wire.Header{}, fmt.Errorf("cluster: backup: %w", err)
+		return wire.Header{}, err
 	}
 	cluster := s.View.Store().ClusterID
-	if cluster == "" {
-		return wire.Header{}, errors.New("cluster: the backup comes from a store that was not initialised")
-	}
-	if err := n.checkRoot(cluster, s.View); err != nil {
-		return wire.Header{}, err
-	}
-	if err := n.keys.Load().verifyBackup(s); err != nil {
-		return wire.Header{}, err
-	}
 	was, err := readCluster(cfg.Dir)
 	switch {
 	case errors.Is(err, ErrRemoved):
@@ -119,7 +110,7 @@ func Restore(cfg Config, backup io.Reader) (wire.Header, error) {
 	}
 	attached, err := recovery.ParseAttachment(s.Attachment)
 	if err == nil {
-		err = n.checkNoQuorum(cluster, attached.Members, s.View)
+		_, err = n.findRunning(cluster, attached.Members, s.View)
 	}
 	if err != nil {
 		return wire.Header{}, err
@@ -131,28 +122,66 @@ func Restore(cfg Config, backup io.Reader) (wire.Header, error) {
 	return s.Header, nil
 }
 
-// checkNoQuorum queries the known nodes of a cluster, unless this node has no peer port. A node that is being restored has no
+// readBackup verifies the checksums and the MAC of a backup, and that the encryption key is the backup's.
+func (n *Node) readBackup(backup io.Reader) (*wire.Snapshot, error) {
+	s, err := wire.ReadSnapshot(backup, SideBySide)
+	if err != nil {
+		return nil, fmt.Errorf("cluster: backup: %w", err)
+	}
+	cluster := s.View.Store().ClusterID
+	if cluster == "" {
+		return nil, errors.New("cluster: the backup comes from a store that was not initialised")
+	}
+	if err := n.checkRoot(cluster, s.View); err != nil {
+		return nil, err
+	}
+	if err := n.keys.Load().verifyBackup(s); err != nil {
+		return nil, err
+	}
+	return s, nil
+}
+
+// CheckBackup verifies a backup as [Restore] does, but does not use the data directory. It returns the addresses of the
+// store's nodes that respond, also with the error [recovery.ErrQuorum].
+func CheckBackup(cfg Config, backup io.Reader) (h wire.Header, running []string, err error) {
+	n, err := offline(&cfg)
+	if err != nil {
+		return h, nil, err
+	}
+	s, err := n.readBackup(backup)
+	if err != nil {
+		return h, nil, err
+	}
+	attached, err := recovery.ParseAttachment(s.Attachment)
+	if err != nil {
+		return h, nil, err
+	}
+	running, err = n.findRunning(s.View.Store().ClusterID, attached.Members, s.View)
+	return s.Header, running, err
+}
+
+// findRunning queries the known nodes of a cluster, unless this node has no peer port. A node that is being restored has no
 // certificate yet, so the authority in the backup's state issues a temporary one; backup is nil for any other node.
-func (n *Node) checkNoQuorum(cluster string, members []recovery.Member, backup *state.View) error {
+func (n *Node) findRunning(cluster string, members []recovery.Member, backup *state.View) ([]string, error) {
 	c := &n.cfg
 	probe := recovery.Probe{Cluster: cluster, Members: members, Peers: c.Peers, TLS: c.TLS, Carrier: c.Carrier, Timeout: c.Timeout}
 	if c.Listen == "" {
-		return nil
+		return nil, nil
 	}
 	if backup != nil && c.OwnTLS && backup.Authority() != nil {
 		dir, err := os.MkdirTemp("", "doorward-restore-")
 		if err != nil {
-			return err
+			return nil, err
 		}
 		defer os.RemoveAll(dir)
 		probe.TLS = pki.FilesIn(dir)
 		temporary := certificates{store: &store{cfg: Config{TLS: probe.TLS, Now: c.Now}, log: slog.New(slog.DiscardHandler)}}
 		temporary.keys.Store(n.keys.Load())
 		if err := temporary.certify(backup, pki.Identity{Role: pki.Node, Name: "restore"}, authoritiesOf(backup)); err != nil {
-			return err
+			return nil, err
 		}
 	}
-	return probe.CheckNoQuorum(context.Background())
+	return probe.FindRunning(context.Background())
 }
 
 // Recover makes the node of a data directory the only member of its store, when a
@@ -176,7 +205,7 @@ func Recover(given Config) (index, term uint64, err error) {
 	}
 	members, err := raft.StoredMembers(cfg.Raft)
 	if err == nil {
-		err = n.checkNoQuorum(record.Cluster, recovery.MembersOf(members), nil)
+		_, err = n.findRunning(record.Cluster, recovery.MembersOf(members), nil)
 	}
 	if err != nil {
 		return 0, 0, err

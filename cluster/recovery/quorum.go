@@ -32,13 +32,18 @@ type Probe struct {
 // CheckNoQuorum returns [ErrQuorum] if a node has a leader, or a majority of the voters responds. A rejection is a response. Nodes
 // that another generation has superseded do not count.
 func (p *Probe) CheckNoQuorum(ctx context.Context) error {
-	var running []string
+	_, err := p.FindRunning(ctx)
+	return err
+}
+
+// FindRunning returns the addresses of the nodes that respond, and the error of [Probe.CheckNoQuorum].
+func (p *Probe) FindRunning(ctx context.Context) (running []string, err error) {
 	voters := slices.DeleteFunc(slices.Clone(p.Members), func(m Member) bool { return !m.Voter })
 	silent, hasLeader := slices.Clone(voters), false
 	for _, r := range p.queryAll(ctx) {
 		address := r.Member.Address
 		if removed, is := errors.AsType[*mesh.RemovedError](r.Err); is {
-			return fmt.Errorf("%w: it responds at %s, and has removed this node (%s), so nothing was changed", ErrQuorum, address, removed.Node)
+			return append(running, address), fmt.Errorf("%w: it responds at %s, and has removed this node (%s), so nothing was changed", ErrQuorum, address, removed.Node)
 		}
 		switch {
 		case isRejection(r.Err):
@@ -52,9 +57,9 @@ func (p *Probe) CheckNoQuorum(ctx context.Context) error {
 		running = append(running, address)
 	}
 	if !hasLeader && len(voters)-len(silent) <= len(voters)/2 {
-		return nil
+		return running, nil
 	}
-	return fmt.Errorf("%w: a quorum responds at %s, so nothing was changed", ErrQuorum, strings.Join(running, ", "))
+	return running, fmt.Errorf("%w: a quorum responds at %s, so nothing was changed", ErrQuorum, strings.Join(running, ", "))
 }
 
 // isRejection reports whether a node is running, but it or the caller rejects the other's certificate or greeting.

@@ -17,7 +17,7 @@ func newSetup(a *app) *cobra.Command {
 	var tokenFile string
 	cmd := &cobra.Command{
 		Use:   "setup",
-		Short: "Set up this host as a server, or add it to an existing store",
+		Short: "Set up this host as a server, add it to a store, or restore it",
 		Long: `Turn a host with the package into a working server. The command writes the settings and keys
 in /etc/doorward, starts a store node and a gateway, creates the administrator admin, and
 turns on the access log and nightly backups. It then makes and verifies a backup, and sends a
@@ -26,19 +26,24 @@ a terminal, it prompts for missing input.
 
 Run it again to finish an interrupted run, to add TLS, or to change the host name. Omitted
 flags keep their previous values. It restarts the services whose settings change, and never
-replaces a key, a store or objects. Before it changes a setting that you edited, it prompts
+deletes a key, a store or objects. Before it changes a setting that you edited, it prompts
 and copies the file; without a terminal, it stops.
 
 --add-storage names the new server builtin or shared, and the present one main.
 
 With --join and a token, the host joins an existing store: as a gateway if you name the
-storage, or as a node if you pass --encryption-key-file.`,
+storage, or as a node if you pass --encryption-key-file.
+
+--restore rebuilds a lost host, or rolls its store back. First put back /etc/doorward, the
+encryption key and the objects. The command verifies the backup and the key before it changes
+anything, and fails while another node of the store responds.`,
 		Example: `  doorward setup
   doorward setup --builtin
   doorward setup --backend http://127.0.0.1:9000 --backend-key-file backend.key
   doorward setup --host s3.example.org --tls-certificate s3.crt --tls-key s3.key
   doorward setup --shared /srv/data --dry-run
   doorward setup --add-storage --builtin
+  doorward setup --restore /var/lib/doorward-backup
   doorward setup --join store-1,store-2,store-3 --token-file join.token --shared /srv/data`,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
 			if tokenFile != "" || len(options.Join) > 0 {
@@ -46,7 +51,7 @@ storage, or as a node if you pass --encryption-key-file.`,
 					return err
 				}
 			}
-			process := setup.Process{Out: a.Out, Err: a.Err, UserAgent: "doorward/" + buildVersion(), NewSecret: newSecret, Credentials: a.credentials}
+			process := setup.Process{Out: a.Out, Err: a.Err, UserAgent: "doorward/" + buildVersion(), NewSecret: newSecret, Credentials: a.credentials, ReadBackup: a.readNightlyBackup}
 			if a.isTerminal() {
 				process.Terminal = setupTerminal{a, cmd.Context()}
 			}
@@ -76,13 +81,28 @@ storage, or as a node if you pass --encryption-key-file.`,
 	flags.StringVar(&options.Trial, "trial", "", "data `DIR` of a stopped trial, whose store is copied; its objects too, unless other storage is named")
 	flags.StringSliceVar(&options.Join, "join", nil, "`HOSTS` of the nodes of an existing store, with the port if it is not 8471")
 	addTokenFile(cmd, &tokenFile)
-	flags.StringVar(&options.EncryptionKeyFile, "encryption-key-file", "", "`FILE` with a copy of the store's encryption key, to join as a node")
+	flags.StringVar(&options.EncryptionKeyFile, "encryption-key-file", "", "`FILE` with a copy of the store's encryption key, to join as a node or to restore")
+	flags.StringVar(&options.Restore, "restore", "", "`PATH` of a backup to restore, or of a folder whose newest backup is used")
+	flags.BoolVar(&options.ReplaceStore, "replace-store", false, "with --restore, move this host's store aside without a prompt")
+	flags.BoolVar(&options.WithoutObjects, "without-objects", false, "with --restore, accept that the built-in S3 server has no objects")
 	flags.StringVar(&options.S3URL, "s3-url", "", "`URL` that S3 clients use, if it is not that of this host's gateway")
 	flags.StringSliceVar(&options.TrustedProxies, "trusted-proxies", nil, "`ADDRESSES` or networks of load balancers in front of the gateway")
 	flags.BoolVar(&options.DryRun, "dry-run", false, "show the files and the steps, and change nothing")
 	cmd.MarkFlagsMutuallyExclusive("backend", "builtin", "shared")
 	cmd.MarkFlagsMutuallyExclusive("add-storage", "remove-old-storage", "tls-certificate")
+	cmd.MarkFlagsMutuallyExclusive("add-storage", "remove-old-storage", "restore")
+	cmd.MarkFlagsMutuallyExclusive("restore", "trial")
+	cmd.MarkFlagsMutuallyExclusive("restore", "join")
 	return cmd
+}
+
+func (a *app) readNightlyBackup(path, passphraseFile string) ([]byte, error) {
+	plain, file, err := (&backupKeys{passphrase: passphraseFile}).open(a, path)
+	if err != nil {
+		return nil, err
+	}
+	defer file.Close()
+	return io.ReadAll(plain)
 }
 
 // setupTerminal prompts on standard error, and reads standard input.

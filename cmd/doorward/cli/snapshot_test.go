@@ -63,3 +63,21 @@ func TestKeepRemovesOnlyOlderBackups(t *testing.T) {
 		t.Errorf("%q are left, %v", left, err)
 	}
 }
+
+func TestCopiesOfNightlyBackupsKeepTheirOrder(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	names := []string{"2026-03-02T021500Z.age", "2026-03-01T021500Z.age"}
+	for n, name := range names {
+		path := filepath.Join(dir, name)
+		if err := os.WriteFile(path, []byte(ageBegin+passphraseBegin), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Chtimes(path, time.Time{}, time.Unix(int64(1+n), 0)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if backups, err := backupsIn(dir, forPassphrase); err != nil || backups[0].Name() != names[0] {
+		t.Errorf("got %v, %v", backups, err)
+	}
+}

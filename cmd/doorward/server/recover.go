@@ -22,6 +22,15 @@ func Restore(settings *config.Server, log *slog.Logger, backup io.Reader, isDril
 	return header, errors.Join(err, restoreOwner(c.Dir))
 }
 
+// CheckBackup is [cluster.CheckBackup] with a node's settings.
+func CheckBackup(settings *config.Server, backup io.Reader) (wire.Header, []string, error) {
+	c, err := clusterConfig(settings, "", slog.New(slog.DiscardHandler))
+	if err != nil {
+		return wire.Header{}, nil, err
+	}
+	return cluster.CheckBackup(c, backup)
+}
+
 // Recover makes this node the only member of its store. With look, it changes
 // nothing and returns how far the node had come.
 func Recover(settings *config.Server, log *slog.Logger, look bool) (index, term uint64, err error) {

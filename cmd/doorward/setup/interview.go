@@ -3,6 +3,7 @@ package setup
 import (
 	"errors"
 	"fmt"
+	"slices"
 	"strings"
 )
 
@@ -12,50 +13,117 @@ type Terminal interface {
 	AskSecret(prompt string) (string, error)
 }
 
-// interview prompts until the first error, which it retains.
-type interview struct {
-	terminal Terminal
-	options  *Options
-	err      error
+// question is the prompt for one input.
+type question string
+
+const (
+	hostQuestion        question = "Host name, such as s3.example.org (empty: decide later): "
+	certificateQuestion question = "Certificate file for that name (empty: listen on loopback only): "
+	keyQuestion         question = "File with its private key (empty: choose another certificate): "
+	caQuestion          question = "Certificate file of its CA (empty: this host already trusts it): "
+	backendQuestion     question = "URL of the S3 server, such as http://127.0.0.1:9000: "
+	backendKeyQuestion  question = "Access key ID of the S3 server: "
+	sharedQuestion      question = "Directory, such as /srv/data: "
+	trialQuestion       question = "Data directory of the trial, such as .doorward: "
+	tokenQuestion       question = "Join token: "
+)
+
+// wrongAnswer is an error that another answer to one question can correct.
+type wrongAnswer struct {
+	error
+	question question
 }
 
-// askForMissing completes the options with the input that a plan lacks. It returns any other error of the plan unchanged.
-func askForMissing(terminal Terminal, o *Options, missing error) error {
-	i := &interview{terminal: terminal, options: o}
-	switch {
-	case terminal == nil:
-		return missing
-	case errors.Is(missing, errNoStorage):
+func (w wrongAnswer) Unwrap() error { return w.error }
+
+// blame attributes an error to the answer, unless it is nil or already attributed.
+func (q question) blame(err error) error {
+	if _, isAttributed := errors.AsType[wrongAnswer](err); err == nil || isAttributed {
+		return err
+	}
+	return wrongAnswer{err, q}
+}
+
+func (q question) wrap(check func() error) func() error {
+	return func() error { return q.blame(check()) }
+}
+
+// interview prompts until the first error, which it retains.
+type interview struct {
+	Process
+	options *Options
+	asked   []question
+	err     error
+}
+
+// correct prompts for the input that is missing, or repeats the question whose answer was wrong. It returns any other
+// problem unchanged, including that of a flag.
+func (i *interview) correct(problem error) error {
+	switch wrong, _ := errors.AsType[wrongAnswer](problem); {
+	case i.Terminal == nil:
+		return problem
+	case errors.Is(problem, errNoStorage):
 		i.askForAddress()
 		i.askForStorage()
-	case errors.Is(missing, errNoHost):
-		o.Host = i.require("Host name, such as s3.example.org: ")
-	case errors.Is(missing, errNoBackendKey):
-		id := i.require("Access key ID of the S3 server: ")
-		o.backendKey = []byte(id + ":" + i.askSecret("Its secret key: ") + "\n")
-	case errors.Is(missing, errNoToken):
-		o.Token = i.askSecret("Join token: ")
+	case errors.Is(problem, errNoHost):
+		i.askQuestion(hostQuestion)
+	case errors.Is(problem, errNoBackendKey):
+		i.askQuestion(backendKeyQuestion)
+	case errors.Is(problem, errNoToken):
+		i.askQuestion(tokenQuestion)
+	case slices.Contains(i.asked, wrong.question):
+		fmt.Fprintln(i.Err, problem)
+		i.askQuestion(wrong.question)
 	default:
-		return missing
+		return problem
 	}
 	return i.err
+}
+
+func (i *interview) askQuestion(q question) {
+	i.asked = append(i.asked, q)
+	switch o, prompt := i.options, string(q); q {
+	case hostQuestion:
+		o.Host = i.ask(prompt)
+	case certificateQuestion:
+		o.CertificateFile = i.ask(prompt)
+		if o.CertificateFile == "" {
+			o.KeyFile = ""
+		} else if o.KeyFile == "" {
+			i.askQuestion(keyQuestion)
+		}
+	case keyQuestion:
+		o.KeyFile = i.ask(prompt)
+		if o.KeyFile == "" { // either file can be the wrong one of a pair
+			i.askQuestion(certificateQuestion)
+		}
+	case caQuestion:
+		o.CAFile = i.ask(prompt)
+	case backendQuestion:
+		o.Backend = i.require(prompt)
+	case backendKeyQuestion:
+		id := i.require(prompt)
+		o.backendKey = []byte(id + ":" + i.askSecret("Its secret key: ") + "\n")
+	case sharedQuestion:
+		o.Shared = i.require(prompt)
+	case trialQuestion:
+		o.Trial = i.require(prompt)
+	case tokenQuestion:
+		o.Token = i.askSecret(prompt)
+	}
 }
 
 func (i *interview) askForAddress() {
 	o := i.options
 	if o.Host == "" {
-		o.Host = i.ask("Host name, such as s3.example.org (empty: decide later): ")
+		i.askQuestion(hostQuestion)
 	}
 	if o.Host == "" || o.CertificateFile != "" {
 		return
 	}
-	o.CertificateFile = i.ask("Certificate file for that name (empty: listen on loopback only): ")
-	if o.CertificateFile == "" {
-		return
-	}
-	o.KeyFile = i.require("File with its private key: ")
-	if o.CAFile == "" {
-		o.CAFile = i.ask("Certificate file of its CA (empty: this host already trusts it): ")
+	i.askQuestion(certificateQuestion)
+	if o.CertificateFile != "" && o.CAFile == "" {
+		i.askQuestion(caQuestion)
 	}
 }
 
@@ -70,20 +138,20 @@ func (i *interview) askForStorage() {
 	for o := i.options; i.err == nil && o.Storage == (Storage{}) && o.Trial == ""; {
 		switch i.ask(storagePrompt) {
 		case "1":
-			o.Backend = i.require("URL of the S3 server, such as http://127.0.0.1:9000: ")
+			i.askQuestion(backendQuestion)
 		case "2":
 			o.Builtin = true
 		case "3":
-			o.Shared = i.require("Directory, such as /srv/data: ")
+			i.askQuestion(sharedQuestion)
 		case "4":
-			o.Trial = i.require("Data directory of the trial, such as .doorward: ")
+			i.askQuestion(trialQuestion)
 		}
 	}
 }
 
 func (i *interview) ask(prompt string) (answer string) {
 	if i.err == nil {
-		answer, i.err = i.terminal.Ask(prompt)
+		answer, i.err = i.Terminal.Ask(prompt)
 	}
 	return answer
 }
@@ -97,7 +165,7 @@ func (i *interview) require(prompt string) (answer string) {
 
 func (i *interview) askSecret(prompt string) (answer string) {
 	if i.err == nil {
-		answer, i.err = i.terminal.AskSecret(prompt)
+		answer, i.err = i.Terminal.AskSecret(prompt)
 	}
 	return answer
 }
@@ -107,11 +175,16 @@ func confirmEdits(terminal Terminal, edits []string) error {
 	if len(edits) == 0 {
 		return nil
 	}
-	list := "these settings were not written by this command:\n  " + strings.Join(edits, "\n  ")
+	return confirm(terminal, "these settings were not written by this command:\n  "+strings.Join(edits, "\n  "),
+		"Change them, and keep the old files as *.before-setup?", "Run the command on a terminal to confirm the changes, or make them in an editor")
+}
+
+// confirm fails unless the answer is yes. Without a terminal, the error has the remedy.
+func confirm(terminal Terminal, warning, prompt, remedy string) error {
 	if terminal == nil {
-		return fmt.Errorf("%s\nRun the command on a terminal to confirm the changes, or make them in an editor", list)
+		return fmt.Errorf("%s\n%s", warning, remedy)
 	}
-	answer, err := terminal.Ask("Warning: " + list + "\nChange them, and keep the old files as *.before-setup? [y/N] ")
+	answer, err := terminal.Ask("Warning: " + warning + "\n" + prompt + " [y/N] ")
 	if err == nil && !strings.EqualFold(answer, "y") && !strings.EqualFold(answer, "yes") {
 		return errors.New("the changes were not confirmed")
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/pem"
 	"errors"
 	"fmt"
+	"slices"
 	"strconv"
 
 	"github.com/doorward/doorward/internal/textfile"
@@ -21,16 +22,44 @@ func (p *planner) planCertificate() error {
 	case o.CertificateFile != "" && p.Host == "":
 		return errNoHost
 	case o.CertificateFile != "":
-		base := p.planCopies(settingsDir+p.Host,
-			file{path: ".crt", content: p.readCertificates("--tls-certificate", o.CertificateFile)},
-			file{path: ".key", content: p.readInput("--tls-key", o.KeyFile), owner: serviceOwner})
-		p.Certificate = base + ".crt"
-		p.Key = base + ".key"
+		certificate := p.readCertificates("--tls-certificate", o.CertificateFile)
+		p.tree.err = certificateQuestion.blame(p.tree.err)
+		p.planPair(certificate, p.readInput("--tls-key", o.KeyFile))
+		p.tree.err = keyQuestion.blame(p.tree.err)
 	}
 	if o.CAFile != "" {
 		p.CA = p.planCopies(settingsDir+"ca", file{path: ".crt", content: p.readCertificates("--ca-bundle", o.CAFile)}) + ".crt"
+		p.tree.err = caQuestion.blame(p.tree.err)
 	}
 	return nil
+}
+
+// planPair writes a certificate and its key to the paths that the settings name, on which a renewal hook depends.
+func (p *planner) planPair(certificate, key []byte) {
+	paths := p.oldGateway.TLS
+	if p.hasNode() {
+		paths = cmp.Or(p.oldServer.TLS, paths)
+	}
+	if paths.Certificate == "" || paths.Key == "" {
+		base := p.planCopies(settingsDir+p.Host, file{path: ".crt", content: certificate}, file{path: ".key", content: key, owner: serviceOwner})
+		p.Certificate, p.Key = base+".crt", base+".key"
+		return
+	}
+	p.Certificate, p.Key = paths.Certificate, paths.Key
+	pair := []file{{path: p.Certificate, content: certificate}, {path: p.Key, content: key, owner: serviceOwner}}
+	if p.Certificate == p.Key {
+		pair = []file{{path: p.Key, content: slices.Concat(certificate, key), owner: serviceOwner}}
+	}
+	if !p.isFree("", pair) {
+		p.planCopies(settingsDir+"previous-tls",
+			file{path: ".crt", content: p.read(p.Certificate), owner: "root"}, file{path: ".key", content: p.read(p.Key), owner: "root"})
+	}
+	for _, f := range pair {
+		p.planNewFile(f)
+		if !p.isFree("", []file{f}) {
+			p.files = append(p.files, file{path: f.path, content: f.content, isRenewal: true})
+		}
+	}
 }
 
 // readCertificates omits all other blocks of a PEM file. The copy is public, and the original may include its key.
@@ -87,7 +116,7 @@ func (p *planner) planGivenKey(path string, key []byte) error {
 }
 
 func (p *planner) planKeys() error {
-	if from := p.options.EncryptionKeyFile; from != "" {
+	if from := p.options.EncryptionKeyFile; from != "" && p.JoinsAsNode {
 		to := cmp.Or(p.oldServer.EncryptionKey.File, encryptionFile)
 		if err := p.planGivenKey(to, p.readInput("--encryption-key-file", from)); err != nil {
 			return err

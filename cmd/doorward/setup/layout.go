@@ -21,6 +21,9 @@ const (
 	encryptionFile  = "/var/lib/doorward/encryption.key"
 	membershipFile  = "/var/lib/doorward-host/store" // written by a node that belongs to a store
 	objectsDir      = "/var/lib/doorward-objects"
+	bucketsDir      = objectsDir + "/s3"
+	bucketsMarker   = objectsDir + "-host/has-buckets" // keeps the server from starting without its buckets
+	backupRunFile   = "/run/doorward-backup.env"       // variables for the next backup only
 	backupDir       = "/var/lib/doorward-backup"
 	unitsDir        = "/etc/systemd/system/"
 	enabledUnitsDir = unitsDir + "multi-user.target.wants/"
@@ -54,6 +57,7 @@ const (
 
 const (
 	apiPort          = "8470"
+	plainPort        = "8080" // of a gateway without TLS
 	peerPort         = "8471"
 	fileServerRegion = "us-east-1"
 )

@@ -27,7 +27,10 @@ type Options struct {
 
 	Join              []string // peer addresses of the nodes of an existing store
 	Token             string
-	EncryptionKeyFile string // makes the host join as a node
+	EncryptionKeyFile string // makes the host join as a node, unless it is restored
+
+	Restore                      string // a backup, or a folder of backups
+	ReplaceStore, WithoutObjects bool
 
 	DryRun bool
 
@@ -60,6 +63,9 @@ type choices struct {
 
 	Join        []string `json:"join,omitempty"`
 	JoinsAsNode bool     `json:"joins_as_node,omitempty"`
+
+	// The settings listen, which each run takes from the files.
+	nodeListen, gatewayListen string
 }
 
 func (c *choices) isFirstHost() bool { return len(c.Join) == 0 }
@@ -78,6 +84,9 @@ func (c choices) merge(o *Options) choices {
 		c.Storage = cmp.Or(o.Storage, c.Storage, Storage{Builtin: o.Trial != ""})
 	}
 	c.JoinsAsNode = c.JoinsAsNode || o.EncryptionKeyFile != ""
+	if o.Restore != "" { // the host becomes the first of its store
+		c.Join, c.JoinsAsNode = nil, false
+	}
 	if o.TrustedProxies != nil {
 		c.TrustedProxies = o.TrustedProxies
 	}
@@ -95,7 +104,7 @@ func (c choices) merge(o *Options) choices {
 
 // makePathsAbsolute resolves the paths against the working directory.
 func (o *Options) makePathsAbsolute() (err error) {
-	for _, path := range []*string{&o.CertificateFile, &o.KeyFile, &o.CAFile, &o.BackendKeyFile, &o.EncryptionKeyFile, &o.Shared, &o.Trial} {
+	for _, path := range []*string{&o.CertificateFile, &o.KeyFile, &o.CAFile, &o.BackendKeyFile, &o.EncryptionKeyFile, &o.Shared, &o.Trial, &o.Restore} {
 		if *path != "" && err == nil {
 			*path, err = filepath.Abs(*path)
 		}
@@ -105,17 +114,19 @@ func (o *Options) makePathsAbsolute() (err error) {
 
 var hostName = regexp.MustCompile(`^[A-Za-z0-9_-]+(\.[A-Za-z0-9_-]+)*$`)
 
+var backendPattern = regexp.MustCompile(`^((?i:https?)://[^/?@\s]+/?|unix:///.+)$`)
+
 func isHost(text string) bool { return hostName.MatchString(text) || net.ParseIP(text) != nil }
 
 // validate rejects choices that are malformed or contradict each other.
 func (c *choices) validate() error {
 	switch {
 	case c.Host != "" && !isHost(c.Host):
-		return fmt.Errorf("--host is %q: want a host name without scheme and port, such as s3.example.org", c.Host)
-	case c.Backend != "" && !strings.Contains(c.Backend, "://"):
-		return fmt.Errorf("--backend is %q: want a URL, such as http://127.0.0.1:9000", c.Backend)
+		return hostQuestion.blame(fmt.Errorf("--host is %q: want a host name without scheme and port, such as s3.example.org", c.Host))
+	case c.Backend != "" && !backendPattern.MatchString(c.Backend):
+		return backendQuestion.blame(fmt.Errorf("--backend is %q: want a URL without a path, such as http://127.0.0.1:9000", c.Backend))
 	case c.JoinsAsNode && c.isFirstHost():
-		return errors.New("--encryption-key-file is for a node that joins a store: add --join")
+		return errors.New("--encryption-key-file is for a node that joins a store: add --join, or --restore")
 	case c.JoinsAsNode && !c.hasTLS():
 		return errors.New("other hosts must reach a node that joins, so it needs a certificate: add --tls-certificate and --tls-key")
 	case len(c.TrustedProxies) > 0 && !c.hasGateway():

@@ -21,6 +21,8 @@ type file struct {
 	// owner makes the file a secret of this system user. A secret is only created, never replaced.
 	owner     string
 	isRemoved bool
+	// isRenewal marks a certificate or private key that replaces one of which the plan has a copy.
+	isRenewal bool
 }
 
 // plan is what a run changes.
@@ -41,6 +43,8 @@ type plan struct {
 	backupUser       string // also the ID of its access key
 	hasForeignStore  bool   // the store exists, and no run has made it
 	hasGatewayJoined bool
+	replacesStore    bool
+	isRebuilt        bool // the settings come from a host that was set up completely
 }
 
 // planner computes a plan. It reads only its tree.
@@ -65,7 +69,8 @@ var (
 func makePlan(root fs.FS, options *Options, newSecret func() string) (*plan, error) {
 	p := &planner{tree: &tree{root: root}, options: options, newSecret: newSecret}
 	for _, step := range []func() error{
-		p.readHost, p.chooseAddedStorage, p.planCertificate, p.checkChoices, p.checkStore, p.checkStorage, p.checkTrial, p.checkToken,
+		p.readHost, p.chooseAddedStorage, p.planRestore, p.planCertificate, p.chooseAddresses,
+		p.checkChoices, p.checkStore, sharedQuestion.wrap(p.checkStorage), trialQuestion.wrap(p.checkTrial), tokenQuestion.wrap(p.checkToken),
 		p.planKeys, p.planServer, p.planGateway, p.planBackups, p.planVariables,
 	} {
 		err := step()
@@ -92,12 +97,13 @@ func (p *planner) readHost() (err error) {
 	if p.oldGateway, err = config.GatewayFormat.Parse(p.read(gatewayFile)); err != nil {
 		return fmt.Errorf("%s: %w", gatewayFile, err)
 	}
-	if p.previous.IsProvisioned && !p.hasStore() { // the node was uninstalled
+	if p.previous.IsProvisioned && !p.hasStore() && p.options.Restore == "" { // the node was uninstalled
 		p.previous.IsProvisioned = false
 		p.previous.IsTrialCopied = false
 		p.previous.Choices.Trial = ""
 	}
 	p.choices = p.previous.Choices.merge(p.options)
+	p.isRebuilt = p.previous.IsProvisioned && !p.isEnabled(nodeUnit)
 	p.record = p.previous
 	p.record.Written = map[string]map[string]string{}
 	p.hasGatewayJoined = p.oldGateway.Certificate != "" || p.exists(pki.FilesIn(p.oldGateway.State).Certificate)
@@ -116,9 +122,9 @@ func (p *planner) checkChoices() error {
 	return p.validate()
 }
 
-// hasStore reports whether the node's directory has more than a run puts there before the first start.
+// hasStore reports whether the node's directory has more than a run or an administrator puts there before the first start.
 func (p *planner) hasStore() bool {
-	return p.hasData(p.oldServer.Data, path.Base(encryptionFile), stagingDir) || p.exists(membershipFile)
+	return p.hasData(p.oldServer.Data, path.Base(encryptionFile), path.Base(rootKeyFile), stagingDir) || p.exists(membershipFile)
 }
 
 // checkStore keeps a host in the store that it belongs to.

@@ -4,6 +4,7 @@ import (
 	"crypto/rand"
 	"encoding/pem"
 	"errors"
+	"io"
 	"io/fs"
 	"maps"
 	"os"
@@ -80,7 +81,7 @@ func (h host) plan(t *testing.T, o Options) *plan {
 func (h host) write(t *testing.T, files []file) {
 	t.Helper()
 	for _, f := range files {
-		if _, exists := h[f.path[1:]]; exists && (f.owner != "" || strings.HasPrefix(h.get(f.path), "secret")) {
+		if _, exists := h[f.path[1:]]; exists && !f.isRenewal && (f.owner != "" || strings.HasPrefix(h.get(f.path), "secret")) {
 			t.Errorf("%s is replaced", f.path)
 		}
 		h.put(f.path, string(f.content))
@@ -171,7 +172,7 @@ func TestANewHostNameChangesEveryAddress(t *testing.T) {
 	})
 	h.expect(t, clientFile, map[string]string{"DOORWARD_ENDPOINT": "https://b.example.org:8470"})
 	for path, f := range h {
-		if strings.Contains(string(f.Data), "a.example.org") {
+		if strings.Contains(strings.ReplaceAll(string(f.Data), settingsDir+"a.", ""), "a.example.org") {
 			t.Errorf("%s has the previous name", path)
 		}
 	}
@@ -244,13 +245,13 @@ func checkInterruptions(t *testing.T, name string, before host, o Options) {
 func TestAnEditStaysUntilItsSettingMustChange(t *testing.T) {
 	h := newHost(t)
 	h.finish(t, builtin)
-	h.replace(t, gatewayFile, "listen: 127.0.0.1:8080", "listen: 127.0.0.1:9090\nlog_level: debug # why")
+	h.replace(t, gatewayFile, "store: http://127.0.0.1:8470", "store: http://localhost:8470\nlog_level: debug # why")
 	edited := h.get(gatewayFile)
 	if p := h.finish(t, Options{}); len(p.edits) > 0 || len(p.notes) != 1 || h.get(gatewayFile) != edited {
 		t.Errorf("edits %q, notes %q", p.edits, p.notes)
 	}
 	p := h.finish(t, withTLS(Options{}, "a"))
-	if len(p.edits) != 1 || !strings.Contains(p.edits[0], `listen is "127.0.0.1:9090"`) {
+	if len(p.edits) != 1 || !strings.Contains(p.edits[0], `store is "http://localhost:8470"`) {
 		t.Errorf("edits %q", p.edits)
 	}
 	if h.get(gatewayFile+".before-setup") != edited || !strings.Contains(h.get(gatewayFile), "log_level: debug # why") {
@@ -291,14 +292,52 @@ func TestANewStoreIsProvisionedButAMissingDiskIsNot(t *testing.T) {
 	}
 }
 
-func TestAnotherCertificateGetsAnotherName(t *testing.T) {
-	h := newHost(t)
-	h.finish(t, withTLS(builtin, "a"))
-	h.put("/root/b.crt", encodePEM("PRIVATE KEY", "b")+encodePEM("CERTIFICATE", "b"))
-	h.finish(t, Options{CertificateFile: "/root/b.crt", KeyFile: "/root/b.key"})
-	h.expect(t, gatewayFile, map[string]string{"tls.key": "/etc/doorward/a.example.org-2.key"})
-	if got := h.get("/etc/doorward/a.example.org-2.crt"); got != encodePEM("CERTIFICATE", "b") {
-		t.Errorf("the public copy is %q", got)
+func TestARenewedCertificateGoesToThePathsOfTheSettings(t *testing.T) {
+	renewal := Options{CertificateFile: "/root/b.crt", KeyFile: "/root/b.key"}
+	for _, first := range []string{"TLS", "node", "gateway"} {
+		h := newHost(t)
+		before := h.finish(t, installations[first])
+		h.put("/root/b.crt", encodePEM("PRIVATE KEY", "b")+encodePEM("CERTIFICATE", "b"))
+		checkInterruptions(t, first, h, renewal)
+		p := h.finish(t, renewal)
+		for path, want := range map[string]string{
+			before.Certificate: encodePEM("CERTIFICATE", "b"), before.Key: "secret of b",
+			settingsDir + "previous-tls.crt": encodePEM("CERTIFICATE", "a"), settingsDir + "previous-tls.key": "secret of a",
+		} {
+			if h.get(path) != want {
+				t.Errorf("%s: %s is %q", first, path, h.get(path))
+			}
+		}
+		if shown := (&run{plan: p, options: &renewal}).describePlan(); len(p.record.Restart) > 0 || strings.Contains(shown, "secret of") {
+			t.Errorf("%s: restarts %q\n%s", first, p.record.Restart, shown)
+		}
+	}
+}
+
+func TestAnEditedListenAddressIsHonored(t *testing.T) {
+	for _, row := range []struct {
+		before, options     Options
+		edited, listen, url string
+		edits               int
+	}{
+		{options: withTLS(builtin, "a"), edited: ":8443", listen: ":8443", url: "https://a.example.org:8443"},
+		{options: builtin, edited: "10.0.0.1:9100", listen: "10.0.0.1:9100", url: "http://10.0.0.1:9100"},
+		{before: withTLS(builtin, "a"), edited: ":8080", listen: ":8080", url: "https://a.example.org:8080"},
+		{before: builtin, options: withTLS(builtin, "a"), edited: ":8443", listen: ":8443", url: "https://a.example.org:8443"},
+		{before: builtin, options: withTLS(builtin, "a"), edited: "127.0.0.1:9090", listen: ":9090", url: "https://a.example.org:9090", edits: 1},
+	} {
+		h := newHost(t)
+		if row.before.Builtin {
+			h.finish(t, row.before)
+		}
+		text, _ := config.GatewayFormat.Set([]byte(h.get(gatewayFile)), "listen", row.edited)
+		h.put(gatewayFile, string(text))
+		if p := h.finish(t, row.options); len(p.edits) != row.edits {
+			t.Errorf("%s: edits %q", row.edited, p.edits)
+		}
+		h.finish(t, Options{})
+		h.expect(t, gatewayFile, map[string]string{"listen": row.listen})
+		h.expect(t, serverFile, map[string]string{"s3_url": row.url})
 	}
 }
 
@@ -417,13 +456,19 @@ func TestATerminalSuppliesOnlyWhatIsMissing(t *testing.T) {
 		{Options{}, script{"a.example.org", "/root/a.crt", "/root/a.key", "", "9", "1", "http://minio:9000", "id", "key"}, "http://minio:9000"},
 		{Options{}, script{"", "4", "/root/trial"}, "http://127.0.0.1:9000"},
 		{Options{Storage: shared.Storage, Join: []string{"a"}}, script{asNode.Token}, "unix:///run/doorward-s3/srv-data.sock"},
+		// Each wrong answer repeats only its own question.
+		{Options{}, script{"https://a", "/root/a.key", "/root/x", "/root/y", "1", "minio:9000", "/root/a.crt", "/root/a.key", "", "a", "http://m/a", "http://m", "id", "key"}, "http://m"},
+		{Options{}, script{"a", "/root/b.crt", "", "", "3", "/srv/missing", "/srv/data"}, "unix:///run/doorward-s3/srv-data.sock"},
+		{Options{}, script{"", "4", "/root", "/root/trial"}, "http://127.0.0.1:9000"},
+		{Options{Storage: shared.Storage, Join: []string{"a"}}, script{"x", asNode.Token}, "unix:///run/doorward-s3/srv-data.sock"},
 		{builtin, nil, "http://127.0.0.1:9000"},
 	} {
 		h := newHost(t)
 		if _, err := h.tryPlan(row.options); (err == nil) != (row.answers == nil) {
 			t.Errorf("%+v without a terminal: %v", row.options, err)
 		}
-		p, err := completePlan(fstest.MapFS(h), &row.options, Process{Terminal: &row.answers, NewSecret: rand.Text})
+		p := &run{options: &row.options, Process: Process{Terminal: &row.answers, NewSecret: rand.Text, Err: io.Discard}}
+		err := p.completePlan(fstest.MapFS(h), func() error { return nil })
 		if err != nil || len(row.answers) > 0 || p.gateway.Backend != row.backend {
 			t.Errorf("%+v: %v, with the answers %q left", row.options, err, row.answers)
 		}

@@ -45,21 +45,18 @@ func (r *run) checkCertificate(ctx context.Context) error {
 	if !r.hasTLS() {
 		return nil
 	}
-	o := r.options
-	if err := verifyCertificate(cmp.Or(o.CertificateFile, r.Certificate), cmp.Or(o.KeyFile, r.Key), cmp.Or(o.CAFile, r.CA), r.Host); err != nil {
-		return err
-	}
 	if _, err := net.DefaultResolver.LookupHost(ctx, r.Host); err != nil {
-		return fmt.Errorf("%w: the services reach each other by that name, so add it to DNS or to /etc/hosts", err)
+		return hostQuestion.blame(fmt.Errorf("%w: the services reach each other by that name, so add it to DNS or to /etc/hosts", err))
 	}
-	return nil
+	o := r.options
+	return verifyCertificate(cmp.Or(o.CertificateFile, r.Certificate), cmp.Or(o.KeyFile, r.Key), cmp.Or(o.CAFile, r.CA), r.Host)
 }
 
 // verifyCertificate uses the system's certificate authorities if ca is empty.
 func verifyCertificate(certificate, key, ca, host string) error {
 	pair, err := pemfile.Pair(certificate, key)
 	if err != nil {
-		return err
+		return keyQuestion.blame(err)
 	}
 	options := x509.VerifyOptions{DNSName: host}
 	if options.Intermediates, err = pemfile.Pool(certificate); err != nil {
@@ -67,15 +64,15 @@ func verifyCertificate(certificate, key, ca, host string) error {
 	}
 	if ca != "" {
 		if options.Roots, err = pemfile.Pool(ca); err != nil {
-			return err
+			return caQuestion.blame(err)
 		}
 	}
 	_, err = pair.Leaf.Verify(options)
 	if _, isUnknown := errors.AsType[x509.UnknownAuthorityError](err); isUnknown {
-		return fmt.Errorf("%s: %w: pass the certificate of its certificate authority with --ca-bundle", certificate, err)
+		return caQuestion.blame(fmt.Errorf("%s: %w: pass the certificate of its certificate authority with --ca-bundle", certificate, err))
 	}
 	if err != nil {
-		return fmt.Errorf("%s: %w: pass a valid certificate for %s with --tls-certificate and --tls-key", certificate, err, host)
+		return certificateQuestion.blame(fmt.Errorf("%s: %w: pass a valid certificate for %s with --tls-certificate and --tls-key", certificate, err, host))
 	}
 	return nil
 }
@@ -85,7 +82,7 @@ func (r *run) checkTrialStopped(context.Context) error {
 		return nil
 	}
 	lock, err := r.lockTrial()
-	return errors.Join(err, lock.Close())
+	return trialQuestion.blame(errors.Join(err, lock.Close()))
 }
 
 // checkPorts requires that no other program has a port that a unit will open.
@@ -111,7 +108,11 @@ func checkPort(ctx context.Context, unit, oldAddress, address string) error {
 	case portOf(oldAddress) == portOf(address) && isRunning(ctx, unit):
 		return nil
 	}
-	return fmt.Errorf("%s needs the address %s: %w; stop the program that uses it", unit, address, err)
+	remedy := "stop the program that uses it"
+	if settings := map[string]string{nodeUnit: serverFile, gatewayUnit: gatewayFile}[unit]; settings != "" {
+		remedy += ", or set listen in " + settings
+	}
+	return fmt.Errorf("%s needs the address %s: %w; %s", unit, address, err, remedy)
 }
 
 func portOf(address string) string {
@@ -128,7 +129,7 @@ func (r *run) checkBackend(ctx context.Context) error {
 		return nil
 	}
 	if err := checkReachable(ctx, r.gateway.Backend); err != nil {
-		return fmt.Errorf("the S3 server does not respond: %w", err)
+		return backendQuestion.blame(fmt.Errorf("the S3 server does not respond: %w", err))
 	}
 	key := "/run/.setup-" + rand.Text()
 	if err := (file{path: key, content: r.backendKey, owner: serviceOwner}).write(); err != nil {
@@ -140,7 +141,7 @@ func (r *run) checkBackend(ctx context.Context) error {
 		args = append(args, "--backend-access-key", id)
 	}
 	if err := executeAs(ctx, serviceOwner, "", args...); err != nil {
-		return r.describeBackendFailure(err, key)
+		return backendKeyQuestion.blame(r.describeBackendFailure(err, key))
 	}
 	return nil
 }
@@ -168,9 +169,9 @@ func checkReachable(ctx context.Context, url string) error {
 	return response.Body.Close()
 }
 
-// checkForeignStore requires an access key for a store that was set up by hand.
+// checkForeignStore requires an access key for a store that was set up by hand, or is restored.
 func (r *run) checkForeignStore(ctx context.Context) error {
-	if r.hasForeignStore && len(r.findKeys(ctx)) == 0 {
+	if (r.hasForeignStore || r.options.Restore != "") && len(r.findKeys(ctx)) == 0 {
 		return errNoAdministrator
 	}
 	return nil

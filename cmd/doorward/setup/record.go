@@ -16,6 +16,8 @@ type record struct {
 	Restart []string `json:"restart,omitempty"`
 	// IsTrialCopied is set when the staging directories have all data of the trial.
 	IsTrialCopied bool `json:"trial_copied,omitempty"`
+	// IsRestoring is set while the data directory may have an incomplete store.
+	IsRestoring bool `json:"restoring,omitempty"`
 	// IsProvisioned is set when the store has its administrator, its access log and its nightly backups. Later runs do
 	// not restore what an administrator has removed since.
 	IsProvisioned bool `json:"provisioned,omitempty"`

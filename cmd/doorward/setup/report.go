@@ -19,9 +19,12 @@ type Result struct {
 	Keep       []KeptFile `json:"keep"`
 	Skipped    []string   `json:"skipped,omitempty"` // checks that could not run
 	Advice     []string   `json:"advice,omitempty"`  // steps that are left to the administrator
+
+	RestoredTo  string `json:"restored_to,omitempty"`  // the time of the backup's last change
+	FormerStore string `json:"former_store,omitempty"` // the directory to which the previous store was moved
 }
 
-// KeptFile is a file that must be kept in a safe place.
+// KeptFile is a file or directory that must be kept in a safe place.
 type KeptFile struct {
 	Path    string `json:"path"`
 	Purpose string `json:"purpose"`
@@ -33,21 +36,17 @@ func (r *run) completeResult() *Result {
 	result.Endpoint = r.apiURLs()[0]
 	result.Console = result.Endpoint + "/console/"
 	result.IsLoopback = !r.hasTLS()
-	result.Keep = []KeptFile{}
-	for _, f := range []KeptFile{
-		{r.server.EncryptionKey.File, "decrypts the store and its backups"},
-		{passphraseFile, "opens the backups"},
-		{backupKeyFile, "lets a restored host make backups"},
-		{r.server.Init, "the root user's access key; delete it from this host afterwards"},
-		{adminKeyFile, "the secret key of the user admin, also for the console"},
-	} {
-		if _, err := os.Stat(f.Path); err == nil {
-			result.Keep = append(result.Keep, f)
-		}
-	}
+	result.Keep = r.listKeptFiles(&tree{root: os.DirFS("/")})
 	result.Advice = r.listAdvice(result)
 	return result
 }
+
+const recoveryAdvice = `Changes after %s are lost. Finish the recovery, as docs/recovery.md describes:
+
+  1. Repeat all revocations since then.
+  2. Let the other nodes join again, and each gateway that doorward status lists as rejected.
+  3. With tenants or several S3 servers, check the owner and the server of each bucket.
+  4. Run: doorward cluster finish-recovery`
 
 // listAdvice returns what a run cannot do, because it would replace a key or change another host.
 func (c *choices) listAdvice(result *Result) (advice []string) {
@@ -57,6 +56,12 @@ func (c *choices) listAdvice(result *Result) (advice []string) {
 	}
 	if c.JoinsAsNode && (!c.hasGateway() || c.S3URL != "") {
 		advice = append(advice, "To browse files in this console, add "+result.Endpoint+" to the setting console of each gateway, and reload it.")
+	}
+	if result.RestoredTo != "" {
+		advice = append(advice, fmt.Sprintf(recoveryAdvice, result.RestoredTo))
+	}
+	if result.FormerStore != "" {
+		advice = append(advice, "The previous store was moved aside. To list its lost changes, run:\n\n  doorward cluster lost-changes "+result.FormerStore)
 	}
 	return advice
 }
@@ -75,7 +80,7 @@ func (r *Result) String() string {
 		fmt.Fprint(w, "\nThis host listens on loopback only. To serve other hosts, run the command again with\n--host, --tls-certificate and --tls-key.\n")
 	}
 	if len(r.Keep) > 0 {
-		fmt.Fprint(w, "\nKeep copies of these files in a safe place, off this host:\n\n")
+		fmt.Fprint(w, "\nKeep copies of these off this host, with the secrets apart from the backups:\n\n")
 	}
 	for _, f := range r.Keep {
 		fmt.Fprintf(w, "  %s\t%s\n", f.Path, f.Purpose)
@@ -114,6 +119,8 @@ func (r *run) describePlan() string {
 
 func (f file) describe() string {
 	switch {
+	case f.isRenewal:
+		return f.path + ": renewed\n\n"
 	case f.isRemoved:
 		return f.path + ": removed\n\n"
 	case f.owner != "":

@@ -21,6 +21,8 @@ type Process struct {
 	NewSecret func() string
 	// Credentials returns the caller's access key, which is used if the host has no valid key file.
 	Credentials func(context.Context) (client.Credentials, error)
+	// ReadBackup decrypts a backup, or the newest backup of a folder.
+	ReadBackup func(path, passphraseFile string) ([]byte, error)
 }
 
 // run applies a plan.
@@ -29,6 +31,7 @@ type run struct {
 	Process
 	options *Options
 	result  Result
+	backup  []byte // decrypted and verified
 }
 
 // step is a part of a run. Repeating a step, or a part of it, does no harm.
@@ -42,6 +45,7 @@ type step struct {
 var (
 	errUnchanged  = errors.New("nothing was changed")
 	errUnfinished = errors.New("the setup is unfinished: correct the cause, and run the command again")
+	errRestored   = errors.New("the store is restored, but the setup is unfinished: correct the cause, and run `doorward setup` without flags")
 )
 
 // Run sets this host up. The result of a dry run is nil.
@@ -53,24 +57,27 @@ func Run(ctx context.Context, options Options, process Process) (*Result, error)
 		}
 		defer lock.Close()
 	}
-	p, err := completePlan(os.DirFS("/"), &options, process)
+	r := &run{Process: process, options: &options}
+	err := r.completePlan(os.DirFS("/"), func() error { return r.checkPlan(ctx) })
 	if errors.Is(err, fs.ErrPermission) && os.Geteuid() != 0 {
 		err = fmt.Errorf("%w: run the command as root", err)
 	}
 	if err != nil {
 		return nil, errors.Join(err, errUnchanged)
 	}
-	r := &run{plan: p, Process: process, options: &options}
 	if options.DryRun {
 		_, err := io.WriteString(process.Out, r.describePlan())
 		return nil, err
 	}
-	if err := r.approvePlan(ctx); err != nil {
+	if err := r.approvePlan(); err != nil {
 		return nil, errors.Join(err, errUnchanged)
 	}
 	for _, s := range r.listSteps() {
 		fmt.Fprintln(r.Err, s.title)
-		if err := s.apply(ctx); err != nil {
+		switch err := s.apply(ctx); {
+		case err != nil && options.Restore != "" && !r.record.IsRestoring:
+			return nil, errors.Join(err, errRestored)
+		case err != nil:
 			return nil, errors.Join(err, errUnfinished)
 		}
 	}
@@ -88,42 +95,50 @@ func lockHost() (*filelock.Lock, error) {
 	return lock, err
 }
 
-// completePlan makes the plan, and prompts for missing input if there is a terminal.
-func completePlan(root fs.FS, options *Options, process Process) (*plan, error) {
+// completePlan makes a plan that passes the check. If there is a terminal, it prompts for missing input and wrong answers.
+func (r *run) completePlan(root fs.FS, check func() error) (err error) {
+	i := &interview{Process: r.Process, options: r.options}
 	for {
-		if err := options.makePathsAbsolute(); err != nil {
-			return nil, err
+		if err := r.options.makePathsAbsolute(); err != nil {
+			return err
 		}
-		p, err := makePlan(root, options, process.NewSecret)
+		r.plan, err = makePlan(root, r.options, r.NewSecret)
+		if err == nil && !r.options.DryRun {
+			err = check()
+		}
 		if err == nil {
-			return p, nil
+			return nil
 		}
-		if err := askForMissing(process.Terminal, options, err); err != nil {
-			return nil, err
+		if err := i.correct(err); err != nil {
+			return err
 		}
 	}
 }
 
-func (r *run) approvePlan(ctx context.Context) error {
+func (r *run) approvePlan() error {
 	for _, note := range r.notes {
 		fmt.Fprintln(r.Err, note)
 	}
-	if err := r.checkPlan(ctx); err != nil {
+	if err := confirmEdits(r.Terminal, r.edits); err != nil || r.options.Restore == "" {
 		return err
 	}
-	return confirmEdits(r.Terminal, r.edits)
+	return r.approveRestore()
 }
 
 // listSteps returns the steps of this host, in order.
 func (r *run) listSteps() []step {
 	isNew := r.isFirstHost() && !r.record.IsProvisioned
+	isRestore := r.options.Restore != ""
 	return slices.DeleteFunc([]step{
 		{r.options.AddStorage || r.options.RemoveOldStorage, "Update the names of the S3 servers in the store", r.updateServerNames},
 		{true, "Write the settings and keys", r.writeFiles},
+		{isRestore || r.isRebuilt, "Set the owners of the kept files", r.adoptKeptFiles},
+		{isRestore, "Restore the store from " + r.options.Restore, r.restoreStore},
 		{r.Trial != "" && isNew, "Copy the trial from " + r.Trial, r.adoptTrial},
 		{r.fileServerUnit() != "", "Start the file server, " + r.fileServerUnit(), r.startFirstServer},
 		{r.hasTwoServers(), "Start the file server, " + r.Added.fileServerUnit(), r.startAddedServer},
 		{r.hasNode(), "Start the store node, " + nodeUnit, r.startNode},
+		{isRestore, "Check the root user's access key", r.retireRootKey},
 		{isNew, "Create the user " + adminUser + " unless it exists, and turn on the access log and nightly backups", r.provisionStore},
 		{r.hasGateway(), "Start the gateway, " + gatewayUnit, r.startGateway},
 		{r.isFirstHost(), "Make a backup, and verify it", r.checkBackup},

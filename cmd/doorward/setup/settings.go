@@ -11,11 +11,15 @@ import (
 )
 
 // formatURL returns the URL of a service on this host. Port 443 is omitted.
-func (c *choices) formatURL(port string, hasTLS bool) string {
-	if !hasTLS {
-		return "http://127.0.0.1:" + port
+func (c *choices) formatURL(listen string, hasTLS bool) string {
+	host, port, _ := net.SplitHostPort(listen)
+	if hasTLS {
+		return "https://" + strings.TrimSuffix(net.JoinHostPort(cmp.Or(c.Host, "localhost"), port), ":443")
 	}
-	return "https://" + strings.TrimSuffix(net.JoinHostPort(cmp.Or(c.Host, "localhost"), port), ":443")
+	if host == "" || net.ParseIP(host).IsUnspecified() {
+		host = "127.0.0.1"
+	}
+	return "http://" + net.JoinHostPort(host, port)
 }
 
 // formatListen returns a listen address, which is on loopback unless there is a certificate.
@@ -26,11 +30,28 @@ func (c *choices) formatListen(port string) string {
 	return ":" + port
 }
 
-func (c *choices) gatewayPort() string {
-	if c.hasTLS() {
-		return "443"
+func (p *planner) chooseAddresses() error {
+	port := plainPort
+	if p.hasTLS() {
+		port = "443"
 	}
-	return "8080"
+	p.nodeListen = p.chooseListen(serverFile, p.oldServer.Listen, p.oldServer.TLS, apiPort, apiPort)
+	p.gatewayListen = p.chooseListen(gatewayFile, p.oldGateway.Listen, p.oldGateway.TLS, plainPort, port)
+	return nil
+}
+
+// chooseListen honors an edited address. With its first certificate, a service on loopback keeps only its port.
+func (p *planner) chooseListen(path, present string, tls config.Certificate, initialPort, port string) string {
+	host, presentPort, _ := net.SplitHostPort(present)
+	gainsTLS := p.hasTLS() && tls.Certificate == ""
+	switch {
+	case p.previous.Written[path] != nil && p.exists(path) && !gainsTLS:
+	case present == ":"+initialPort, present == "127.0.0.1:"+initialPort:
+		return p.formatListen(port)
+	case gainsTLS && net.ParseIP(host).IsLoopback():
+		return p.formatListen(presentPort)
+	}
+	return present
 }
 
 // s3URL returns the address for S3 clients, or "" on a node for which none is known.
@@ -38,13 +59,13 @@ func (c *choices) s3URL() string {
 	if c.S3URL != "" || !c.hasGateway() {
 		return c.S3URL
 	}
-	return c.formatURL(c.gatewayPort(), c.hasTLS())
+	return c.formatURL(c.gatewayListen, c.hasTLS())
 }
 
 // apiURLs returns the addresses of the store's API, this host's first.
 func (c *choices) apiURLs() (urls []string) {
 	if c.hasNode() {
-		urls = append(urls, c.formatURL(apiPort, c.hasTLS()))
+		urls = append(urls, c.formatURL(c.nodeListen, c.hasTLS()))
 	}
 	for _, address := range c.Join {
 		if host, _, _ := net.SplitHostPort(address); host != c.Host || !c.hasNode() {
@@ -59,7 +80,7 @@ func (c *choices) serverSettings() map[string]string {
 	values := map[string]string{
 		"init":            rootKeyFile,
 		"join":            strings.Join(c.Join, ","),
-		"listen":          c.formatListen(apiPort),
+		"listen":          c.nodeListen,
 		"tls.certificate": c.Certificate,
 		"tls.key":         c.Key,
 		"peer.listen":     c.formatListen(peerPort),
@@ -83,7 +104,7 @@ func (c *choices) gatewaySettings() map[string]string {
 	apis := strings.Join(c.apiURLs(), ",")
 	values := map[string]string{
 		"backend":           c.backendURL(c.Storage),
-		"listen":            c.formatListen(c.gatewayPort()),
+		"listen":            c.gatewayListen,
 		"tls.certificate":   c.Certificate,
 		"tls.key":           c.Key,
 		"nodes":             cmp.Or(strings.Join(c.Join, ","), "127.0.0.1:"+peerPort),

@@ -30,7 +30,7 @@ func (p *planner) checkTrial() error {
 		return fmt.Errorf("--trial: %s has no store: specify the data directory of `doorward dev`, such as .doorward", p.Trial)
 	case p.Builtin && !(p.isDir(p.Trial+"/s3") && p.isDir(p.Trial+"/backend")):
 		return fmt.Errorf("--trial: %s has no objects: add --backend or --shared for the storage that the trial used", p.Trial)
-	case p.hasStore() || p.exists(encryptionFile):
+	case p.hasStore() || p.exists(encryptionFile) || p.exists(rootKeyFile):
 		return fmt.Errorf("this host already has a store or its key in %s, and this command replaces neither: omit --trial, or uninstall that node first", p.oldServer.Data)
 	case p.Builtin && p.hasData(objectsDir, stagingDir):
 		return fmt.Errorf("%s is not empty, and this command replaces no objects: move its content away", objectsDir)

@@ -4,7 +4,6 @@ import (
 	"context"
 	"errors"
 	"fmt"
-	"net"
 	"os"
 	"path/filepath"
 	"slices"
@@ -15,6 +14,7 @@ import (
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/cmd/doorward/server"
 	"github.com/doorward/doorward/internal/durable"
 )
@@ -96,6 +96,9 @@ func (p *plan) removeRejectedKey(joinErr error) error {
 }
 
 func (r *run) startGateway(ctx context.Context) error {
+	if r.hasNode() && followsOtherStore(r.gateway.State, r.server.Data) {
+		return fmt.Errorf("the gateway belongs to another store than this host's node: stop %s, and move its state directory %s away", gatewayUnit, r.gateway.State)
+	}
 	start := r.startUnit
 	if !r.hasGatewayJoined {
 		start = r.startWithToken
@@ -113,11 +116,14 @@ func (r *run) startGateway(ctx context.Context) error {
 	if r.gateway.HTTP == "" {
 		return nil
 	}
-	host, port, _ := net.SplitHostPort(r.gateway.HTTP)
-	if host == "" {
-		host = "127.0.0.1"
-	}
-	return r.waitUntilReady(ctx, gatewayUnit, "http://"+net.JoinHostPort(host, port))
+	return r.waitUntilReady(ctx, gatewayUnit, r.formatURL(r.gateway.HTTP, false))
+}
+
+// followsOtherStore reports whether a gateway has a certificate from an authority that a node does not have.
+func followsOtherStore(state, data string) bool {
+	gateway, gatewayErr := pki.FilesIn(state).Trust()
+	node, nodeErr := pki.FilesIn(cluster.TLSDir(data)).Trust()
+	return gatewayErr == nil && nodeErr == nil && !slices.Contains(node.Authorities, gateway.Signer)
 }
 
 // startWithToken passes a join token to the gateway's first start. The first host creates its own token.

@@ -12,6 +12,11 @@ func (r *run) checkBackup(ctx context.Context) error {
 		r.result.Skipped = append(r.result.Skipped, "No backup was made, because "+backupTimer+" is disabled.")
 		return nil
 	}
+	if r.options.Restore != "" { // the oldest backup may be the only good one
+		if err := (file{path: backupRunFile, content: []byte("KEEP=0\n")}).write(); err != nil {
+			return err
+		}
+	}
 	if err := systemctl(ctx, "restart", backupUnit); err != nil { // start would wait for the retry of a failed job
 		return describeFailure(ctx, backupUnit, errors.New("the backup failed"))
 	}
@@ -32,7 +37,7 @@ func (r *run) checkS3(ctx context.Context) error {
 	if err != nil {
 		return err
 	}
-	url := r.formatURL(portOf(r.gateway.Listen), r.gateway.TLS.Certificate != "")
+	url := r.formatURL(r.gateway.Listen, r.gateway.TLS.Certificate != "")
 	gateway, err := r.newClient(url, key)
 	if err != nil {
 		return err

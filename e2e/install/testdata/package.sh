@@ -82,8 +82,8 @@ for proxy in nginx caddy haproxy; do
 	systemctl stop $proxy
 done
 
-# The store is backed up every night, and restored, with the commands of docs/backups.md.
-page() { awk -v command="$1" 'BEGIN { RS = "```" } index($0, "\n" command) { sub(/^sh\n/, ""); print }' backups.md; }
+# The store is backed up every night, and restored, with the commands of docs/reference/manual-setup.md.
+page() { awk -v command="$1" 'BEGIN { RS = "```" } index($0, "\n" command) { sub(/^sh\n/, ""); print }' manual-setup.md backups.md; }
 page 'systemctl enable --now doorward-backup.timer' >backup.sh
 page 'mv /var/lib/doorward /var/lib/doorward.old' >restore.sh
 # A tenant works through the gateway before and after the restore.

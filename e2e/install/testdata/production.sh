@@ -38,7 +38,7 @@ grep 'the storage is missing' answer
 fails on s3-2 'python3 -c "import socket, subprocess; taken = socket.create_server((\"127.0.0.1\", 9000)); exit(subprocess.call([\"doorward\", \"setup\", \"--builtin\"]))"' 2>answer
 grep 'doorward-objects.service needs the address 127.0.0.1:9000' answer
 follow s3-2 install.md 'doorward setup --builtin' >answer
-for kept in encryption.key backup.pass root.json admin.json; do grep "/$kept " answer; done
+for kept in etc/doorward encryption.key root.json doorward-backup doorward-objects; do grep "/$kept " answer; done
 on s3-2 'test -z "$(ss -Hltun | grep -v " 127.0.0.1:")"
 	systemctl is-enabled doorward doorward-gateway doorward-objects doorward-backup.timer >units
 	test "$(sort -u units)" = enabled
@@ -78,7 +78,7 @@ grep 'change the setting store to https://' answer
 rename='doorward setup --host new.example.org --tls-certificate new.crt --tls-key new.key'
 fails on s3-2 "$rename" 2>answer
 grep 'store is "http://127.0.0.1:8470", and would become "https://new.example.org:8470"' answer
-on s3-2 "test ! -e /etc/doorward/new.example.org.key; echo y | script -qec '$rename' /dev/null"
+on s3-2 "cmp s3.key /etc/doorward/s3.example.org.key; echo y | script -qec '$rename' /dev/null"
 on s3-2 'sed -i "s/ s3.example.org//" /etc/hosts; . /etc/doorward/client.sh
 	grep -x "store: http://127.0.0.1:8470" /etc/doorward/gateway.yaml.before-setup
 	sha256sum --check keys

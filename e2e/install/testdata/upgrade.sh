@@ -141,7 +141,7 @@ systemctl restart doorward
 DOORWARD_ENDPOINT=$(DOORWARD_LISTEN=:9470 doorward config endpoint --config /etc/doorward/server.yaml)
 export DOORWARD_ENDPOINT
 doorward status --ready --wait 60s
-follow backups.md 'systemctl enable --now doorward-backup.timer'
+follow /usr/share/doc/doorward/docs/reference/manual-setup.md 'systemctl enable --now doorward-backup.timer'
 follow backups.md 'doorward backup inspect' | grep 'MAC.*present'
 
 # A renewed key that the node cannot read is a condition until it is corrected.

@@ -1,0 +1,125 @@
+package setup
+
+import (
+	"errors"
+	"fmt"
+	"maps"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+	"testing/fstest"
+
+	"github.com/doorward/doorward/cluster/recovery"
+)
+
+var restore = Options{Restore: backupDir}
+
+// newRebuiltHost returns a new host with the files that the last of the runs on a lost host has listed.
+func newRebuiltHost(t *testing.T, runs ...Options) (lost, rebuilt host) {
+	lost, rebuilt = newHost(t), newHost(t)
+	var p *plan
+	for _, o := range runs {
+		p = lost.finish(t, o)
+	}
+	for _, path := range []string{encryptionFile, rootKeyFile, backupDir + "/1.age", bucketsDir + "/photos/a", bucketsDir + "/doorward-access-log/a"} {
+		lost.put(path, "x")
+	}
+	for _, kept := range p.listKeptFiles(&tree{root: fstest.MapFS(lost)}) {
+		for path, f := range lost {
+			if strings.HasPrefix("/"+path+"/", kept.Path+"/") {
+				rebuilt[path] = f
+			}
+		}
+	}
+	return lost, rebuilt
+}
+
+func TestTheKeptFilesRebuildEveryKindOfHost(t *testing.T) {
+	for _, runs := range [][]Options{{withTLS(builtin, "a")}, {shared}, {trial}, {existing, adding(shared)}, {existing, adding(builtin), removeOld}} {
+		lost, h := newRebuiltHost(t, runs...)
+		p := h.finish(t, restore)
+		if !p.record.IsProvisioned || !p.isRebuilt || p.replacesStore || p.needsTrialCopy() || len(p.edits) > 0 {
+			t.Errorf("%+v: %+v", runs, p.record)
+		}
+		for path := range lost {
+			if path := "/" + path; path != recordFile && h.get(path) != lost.get(path) {
+				t.Errorf("%+v: %s differs", runs, path)
+			}
+		}
+		if _, err := h.tryPlan(Options{}); !strings.Contains(fmt.Sprint(err), "interrupted") {
+			t.Errorf("before the store is restored: %v", err)
+		}
+		if !lost.plan(t, restore).replacesStore {
+			t.Error("a store is replaced without a confirmation")
+		}
+	}
+}
+
+func TestOnlyExistingPathsAreListed(t *testing.T) {
+	h := newHost(t)
+	kept := h.finish(t, existing).listKeptFiles(&tree{root: fstest.MapFS(h)})
+	if len(kept) != 1 || kept[0].Path != "/etc/doorward" {
+		t.Errorf("got %q", kept)
+	}
+}
+
+func TestARestoreNamesWhatIsMissing(t *testing.T) {
+	for _, row := range []struct {
+		missing string
+		options Options
+		want    string
+	}{
+		{passphraseFile, restore, "first put back"},
+		{encryptionFile, restore, "the encryption key is missing"},
+		{encryptionFile, Options{Restore: backupDir, EncryptionKeyFile: "/root/a.key"}, "<nil>"},
+		{bucketsDir + "/photos", restore, "has no objects"},
+		{objectsDir, Options{Restore: backupDir, WithoutObjects: true}, "<nil>"},
+		{storeLog, Options{}, "has backups, but no store"},
+		{recordFile, builtin, "has backups, but no store"},
+		{storeLog, Options{ReplaceStore: true}, "need --restore"},
+	} {
+		_, h := newRebuiltHost(t, builtin)
+		maps.DeleteFunc(h, func(path string, _ *fstest.MapFile) bool { return strings.HasPrefix("/"+path, row.missing) })
+		if _, err := h.tryPlan(row.options); !strings.Contains(fmt.Sprint(err), row.want) {
+			t.Errorf("without %s: got %v, want %q", row.missing, err, row.want)
+		}
+	}
+}
+
+func TestAnyOtherNodeThatRespondsStopsARestore(t *testing.T) {
+	_, h := newRebuiltHost(t, withTLS(existing, "a"))
+	for _, row := range []struct {
+		running []string
+		err     error
+		want    string
+	}{
+		{nil, nil, "<nil>"},
+		{nil, errors.New("wrong key"), "wrong key"},
+		{[]string{"127.0.0.1:8471", "a.example.org:8471"}, recovery.ErrQuorum, "<nil>"},
+		{[]string{"a.example.org:8471", "b:8471"}, recovery.ErrQuorum, "replace-node.md"},
+		{[]string{"b:8471"}, nil, "recovery.md"},
+	} {
+		if err := h.plan(t, restore).checkOtherNodes(row.running, row.err); !strings.Contains(fmt.Sprint(err), row.want) {
+			t.Errorf("got %v, want %q", err, row.want)
+		}
+	}
+}
+
+func TestAnInterruptedMoveEndsInOneFolder(t *testing.T) {
+	dir := t.TempDir()
+	files := fstest.MapFS{"former-incomplete/audit": {}, "former-1/log": {}, "log": {}, "key": {}, "keys/a": {}, "lost+found/a": {}}
+	if err := os.CopyFS(dir, files); err != nil {
+		t.Fatal(err)
+	}
+	aside, err := moveAside(dir, dir+"/keys/a", dir, "")
+	got, _ := filepath.Glob(dir + "/*/*")
+	want := []string{dir + "/former-1/log", aside + "/audit", aside + "/key", aside + "/log", dir + "/keys/a", dir + "/lost+found/a"}
+	if err != nil || !slices.Equal(got, want) {
+		t.Errorf("got %q, %v", got, err)
+	}
+	if aside, err := moveAside(dir, dir+"/keys/a"); aside != "" || err != nil {
+		t.Errorf("without a store: %q, %v", aside, err)
+	}
+}
