@@ -29,14 +29,8 @@ type Probe struct {
 	Timeout time.Duration
 }
 
-// CheckNoQuorum returns [ErrQuorum] if a node has a leader, or a majority of the voters responds. A rejection is a response. Nodes
-// that another generation has superseded do not count.
-func (p *Probe) CheckNoQuorum(ctx context.Context) error {
-	_, err := p.FindRunning(ctx)
-	return err
-}
-
-// FindRunning returns the addresses of the nodes that respond, and the error of [Probe.CheckNoQuorum].
+// FindRunning returns the addresses of the nodes that respond. It also returns [ErrQuorum] if a node has a leader, or a majority of
+// the voters responds. A rejection is a response. Nodes that another generation has superseded do not count.
 func (p *Probe) FindRunning(ctx context.Context) (running []string, err error) {
 	voters := slices.DeleteFunc(slices.Clone(p.Members), func(m Member) bool { return !m.Voter })
 	silent, hasLeader := slices.Clone(voters), false

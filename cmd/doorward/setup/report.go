@@ -37,7 +37,7 @@ func (r *run) completeResult() *Result {
 	result.Console = result.Endpoint + "/console/"
 	result.IsLoopback = !r.hasTLS()
 	result.Keep = r.listKeptFiles(&tree{root: os.DirFS("/")})
-	result.Advice = r.listAdvice(result)
+	result.Advice = append(result.Advice, r.listAdvice(result)...)
 	return result
 }
 

@@ -21,7 +21,7 @@ func (p *planner) checkNoRestoreNeeded() error {
 	case p.options.ReplaceStore || p.options.WithoutObjects:
 		return errors.New("--replace-store and --without-objects need --restore")
 	case p.previous.IsRestoring:
-		return errors.New("a restore was interrupted: run the command with --restore again")
+		return errors.New("a restore was interrupted: run the command with --restore again. If you have restored the store by hand, remove the field restoring from " + recordFile)
 	case p.isFirstHost() && !p.hasStore() && p.hasData(backupDir):
 		return fmt.Errorf("this host has backups, but no store: run `doorward setup --restore %s`, or move the backups away to create an empty store", backupDir)
 	}
@@ -40,16 +40,25 @@ func (p *planner) planRestore() error {
 		return fmt.Errorf("--encryption-key-file: %s reads the key from no file: omit the flag, or set encryption_key.file", serverFile)
 	case o.EncryptionKeyFile == "" && keyFile != "" && !p.exists(keyFile):
 		return fmt.Errorf("the encryption key is missing: put it back at %s, or pass --encryption-key-file", keyFile)
-	case p.hasBuiltin() && !o.WithoutObjects && !p.hasData(bucketsDir, p.oldGateway.AccessLog.Bucket): // which any new host has
+	case p.hasBuiltin() && !o.WithoutObjects && !p.hasBuckets():
 		return fmt.Errorf("%s has no objects, and no backup contains them: mount their disk or copy them back, or pass --without-objects", objectsDir)
 	case !p.exists(recordFile):
 		p.notes = append(p.notes, "Warning: "+recordFile+" is missing. Check that this host has your settings, because no backup contains them.")
 	}
-	p.replacesStore = p.hasStore() && !p.previous.IsRestoring
+	p.replacesStore = p.hasStore()
 	p.record.IsRestoring = true
 	p.planRestart(p.fileServerUnit()) // the kept files may have replaced its key
 	p.planRestart(p.Added.fileServerUnit())
 	return nil
+}
+
+// hasBuckets reports whether the built-in S3 server has more than any new host: hidden folders, and the access log.
+func (p *planner) hasBuckets() bool {
+	entries, err := fs.ReadDir(p.root, strings.TrimPrefix(bucketsDir, "/"))
+	return p.isFound(bucketsDir, err) && slices.ContainsFunc(entries, func(entry fs.DirEntry) bool {
+		name := entry.Name()
+		return name[0] != '.' && name != "lost+found" && name != p.oldGateway.AccessLog.Bucket
+	})
 }
 
 // approveRestore verifies the backup and the key, and changes nothing.

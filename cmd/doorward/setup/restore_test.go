@@ -81,6 +81,7 @@ func TestARestoreNamesWhatIsMissing(t *testing.T) {
 		{storeLog, Options{ReplaceStore: true}, "need --restore"},
 	} {
 		_, h := newRebuiltHost(t, builtin)
+		h.put(bucketsDir+"/.vgwlocks/a", "")
 		maps.DeleteFunc(h, func(path string, _ *fstest.MapFile) bool { return strings.HasPrefix("/"+path, row.missing) })
 		if _, err := h.tryPlan(row.options); !strings.Contains(fmt.Sprint(err), row.want) {
 			t.Errorf("without %s: got %v, want %q", row.missing, err, row.want)

@@ -143,6 +143,7 @@ func (r *run) listSteps() []step {
 		{r.hasGateway(), "Start the gateway, " + gatewayUnit, r.startGateway},
 		{r.isFirstHost(), "Make a backup, and verify it", r.checkBackup},
 		{r.hasGateway(), "Send a signed S3 request through the gateway", r.checkS3},
+		{!r.isFirstHost(), "Compare the site-wide settings with those of the other hosts", r.compareSettings},
 	}, func(s step) bool { return !s.isNeeded })
 }
 

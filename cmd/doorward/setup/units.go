@@ -5,10 +5,8 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
-	"syscall"
 	"time"
 
 	"github.com/doorward/doorward/api/client"
@@ -53,11 +51,8 @@ func (r *run) startFileServer(ctx context.Context, s Storage) error {
 	if r.hasAccessLog() && s == r.Storage {
 		names = append(names, r.gateway.AccessLog.Bucket)
 	}
-	for _, name := range names {
-		// The server reports its own remedy for a read-only directory.
-		if err := ensurePrivateDir(filepath.Join(s.Shared, name), sharedOwner); err != nil && !errors.Is(err, syscall.EROFS) {
-			return err
-		}
+	if err := ensureSharedDirs(s.Shared, sharedOwner, names); err != nil {
+		return err
 	}
 	return r.startUnit(ctx, unit)
 }

@@ -4,6 +4,9 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"strings"
+
+	"github.com/doorward/doorward/cmd/doorward/server"
 )
 
 // checkBackup runs the nightly job, and reads its file back with the passphrase.
@@ -55,4 +58,27 @@ func findKeyFile(source string) string {
 		return source
 	}
 	return ""
+}
+
+// compareSettings names the site-wide settings that this host lacks. It copies none, because they may name secret files.
+func (r *run) compareSettings(ctx context.Context) error {
+	if r.hasNode() {
+		differences, err := server.CompareNodeSettings(ctx, &r.server)
+		r.result.addDifferences(serverFile, nodeUnit, differences, err)
+	}
+	if r.hasGateway() {
+		differences, err := server.CompareGatewaySettings(ctx, &r.gateway)
+		r.result.addDifferences(gatewayFile, gatewayUnit, differences, err)
+	}
+	return nil
+}
+
+func (r *Result) addDifferences(path, unit string, differences []string, err error) {
+	switch {
+	case err != nil:
+		r.Skipped = append(r.Skipped, fmt.Sprintf("The site-wide settings in %s were not compared, so check `doorward status`: %v", path, err))
+	case len(differences) > 0:
+		r.Advice = append(r.Advice, fmt.Sprintf("Site-wide settings must be the same on all hosts. Set them in %s, and restart %s:\n\n  %s",
+			path, unit, strings.Join(differences, "\n  ")))
+	}
 }

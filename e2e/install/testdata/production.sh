@@ -103,6 +103,8 @@ on store-1 'systemctl disable doorward-backup.timer' # saves the time of a backu
 # docs/cluster.md: that host becomes the first of three nodes, and two further gateways join.
 on store-1 "(mkdir workstation; cd workstation; $(block cluster.md '# on your workstation'))"
 deliver
+echo 'history: {keep_days: 90}' | configure store-1 server.yaml
+echo 'access_log: {keep_days: 400}' | configure store-1 gateway.yaml
 follow store-1 cluster.md '# on store-1' 1 >answer
 grep single answer
 follow store-1 cluster.md '# on store-1' 2
@@ -110,11 +112,13 @@ for host in store-2 s3-1; do # records the arguments of the commands that handle
 	on $host 'mv /sbin/runuser /sbin/runuser.real; echo "#!/bin/sh
 		echo \"\$*\" >>/run/test/arguments; exec /sbin/runuser.real \"\$@\"" >/sbin/runuser; chmod +x /sbin/runuser'
 done
-for host in store-2 store-3; do follow $host cluster.md '# on store-2 and store-3'; done
+for host in store-2 store-3; do follow $host cluster.md '# on store-2 and store-3'; done >answer
+grep 'history.keep_days.*90' answer
 follow store-1 cluster.md '# on store-1' 3
 follow store-1 cluster.md '# on store-1' 4
 follow s3-1 cluster.md '# on s3-1 and s3-2' >answer
 grep 'No S3 request was sent' answer
+grep 'access_log.keep_days.*400' answer
 grep 'doorward join ' arguments
 grep 'doorward gateway --check --backend ' arguments
 fails grep -E 'doorward-join-|first-secret' arguments

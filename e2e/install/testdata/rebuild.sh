@@ -48,7 +48,10 @@ lose_host() {
 # put_back PATH... copies kept files, without their owners and times.
 put_back() { tar --xattrs --no-same-owner --touch -xf kept.tar -C / "$@"; }
 fingerprint() { find /etc/doorward /var/lib/doorward{,-backup} -printf '%p %u %s %T@\n'; }
-is_healthy() { doorward status --output json | grep -m 1 '"status"' | grep '"ok"'; }
+is_healthy() {
+	doorward status
+	doorward status --output json | grep '^  "state": "ok"'
+}
 
 cd "$(mktemp -d)"
 lose_host
@@ -89,7 +92,7 @@ doorward setup --add-storage --builtin
 request /notes -X PUT
 request /notes/plan -X PUT -d first -H 'x-amz-meta-author: bob'
 test -s /var/lib/doorward-objects/s3/notes/plan
-rejected bucket doorward setup --remove-old-storage
+rejected 'is at the S3 server main' doorward setup --remove-old-storage
 doorward bucket prepare doorward-access-log builtin
 doorward bucket freeze doorward-access-log
 doorward bucket switch doorward-access-log builtin --accept missing
@@ -138,6 +141,7 @@ rejected later doorward user show later
 former=(/var/lib/doorward/former-*)
 doorward cluster lost-changes "${former[0]}" | grep later
 test "$(request /notes/plan)" = first
+doorward status
 
 # The new host already has an empty store, and the objects are lost.
 lose_host
@@ -152,6 +156,8 @@ $restore --without-objects
 cmp empty.key /var/lib/doorward/former-*/encryption.key.*
 test ! -e /var/lib/doorward/root.json
 request /notes -X PUT
+doorward cluster finish-recovery
+doorward status
 cp -a stranded/. /var/lib/doorward-gateway
 rejected 'state directory /var/lib/doorward-gateway' doorward setup
 echo done
