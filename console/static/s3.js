@@ -84,9 +84,10 @@ export async function ownBuckets() {
 // XML does not know.
 async function* pagesOf(bucket, parameters, next) {
   for (let more = {}; more;) {
-    const root = parse((await s3("GET", bucket, "", { parameters: { "max-keys": 1000, "encoding-type": "url", ...parameters, ...more } })).responseText);
+    const response = await s3("GET", bucket, "", { parameters: { "max-keys": 1000, "encoding-type": "url", ...parameters, ...more } });
+    const root = parse(response.responseText);
     const plain = textIn(root, "EncodingType") === "url" ? (text = "") => decodeURIComponent(text.replaceAll("+", " ")) : (text = "") => text;
-    yield [root, plain];
+    yield [root, plain, response.getAllResponseHeaders()];
     more = textIn(root, "IsTruncated") === "true" && next(root, plain);
   }
 }
@@ -94,13 +95,23 @@ async function* pagesOf(bucket, parameters, next) {
 const folders = (root, plain) => inside(root, "CommonPrefixes").map((element) => ({ key: plain(textIn(element, "Prefix")) }));
 
 /**
+ * @typedef {object} Traits The properties that the pages of a listing have reported so far.
+ * @property {boolean} [isShared] the bucket is on a shared file system
+ * @property {boolean} [isIncomplete] the file server has omitted entries
+ */
+
+export const omittedEntries = "The file server omits folders that you cannot read, some symbolic links, and names that are not valid keys.";
+
+/**
  * Yields the contents of a folder, a page at a time: folders, which have only a key, and objects. With an empty
  * delimiter it includes the objects of all subfolders.
  * @returns {AsyncGenerator<{key: string, size?: number, modified?: string}[], void>}
  */
-export async function* objectsIn(bucket, prefix, delimiter = "/") {
+export async function* objectsIn(bucket, prefix, delimiter = "/", traits = /** @type {Traits} */ ({})) {
   const next = (root) => ({ "continuation-token": textIn(root, "NextContinuationToken") });
-  for await (const [root, plain] of pagesOf(bucket, { "list-type": 2, prefix, delimiter }, next)) {
+  for await (const [root, plain, headers] of pagesOf(bucket, { "list-type": 2, prefix, delimiter }, next)) {
+    traits.isShared ||= /^x-doorward-shared-files:/m.test(headers);
+    traits.isIncomplete ||= /^x-doorward-incomplete:/m.test(headers);
     yield [...folders(root, plain), ...inside(root, "Contents").map((element) => ({
       key: plain(textIn(element, "Key")), size: Number(textIn(element, "Size")), modified: textIn(element, "LastModified"),
     }))];

@@ -2,6 +2,7 @@ package console
 
 import (
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"syscall"
@@ -91,6 +92,39 @@ func TestAnUploadInTheConsoleBelongsToItsUser(t *testing.T) {
 	if err := syscall.Stat(filepath.Join(lab, "text"), &file); err != nil || file.Uid != 1001 || file.Gid != 100 {
 		t.Errorf("the file belongs to %d:%d: %v", file.Uid, file.Gid, err)
 	}
+
+	b.part("omitted files and lost modes are reported", func(t *testing.T) {
+		shell := exec.Command("sh", "-ec", "install -d -o 1001 runs\ninstall -o 1001 -m 600 text runs\nln -s /etc/passwd runs/link")
+		shell.Dir = lab
+		if out, err := shell.CombinedOutput(); err != nil {
+			t.Fatalf("%v: %s", err, out)
+		}
+		b.openFolder("lab", "runs/")
+		b.see("This list is incomplete.")
+		b.review("incomplete-list")
+		b.openFolder("lab", "", "runs/")
+		b.run(`HTMLAnchorElement.prototype.click = () => {}`) // so the browser saves no file
+		b.press("Download")
+		b.see("runs.zip")
+		b.press("Download")
+		b.see("The archive is saved, but it is incomplete.")
+		b.review("incomplete-archive")
+		b.press("Cancel")
+		b.press("Rename")
+		b.fill("New name", "done")
+		b.press("Rename")
+		b.see("Folders lose their permissions")
+		b.see("Some files will not be renamed.")
+		b.review("shared-rename")
+		if _, err := os.Stat(filepath.Join(lab, "done")); err == nil {
+			t.Error("the folder was renamed before the confirmation")
+		}
+		b.press("Continue")
+		b.see("1 file renamed.")
+		if err := syscall.Stat(filepath.Join(lab, "done/text"), &file); err != nil || file.Mode&0o777 != 0o600 {
+			t.Errorf("the renamed file has the mode %o: %v", file.Mode, err)
+		}
+	})
 }
 
 func TestTheConsoleReportsIDsWithoutEffect(t *testing.T) {

@@ -1,7 +1,7 @@
 // Downloads a file directly, and a selection as a ZIP archive that the browser assembles.
 
 import { dialog } from "../form.js";
-import { address, attached } from "../s3.js";
+import { address, attached, omittedEntries } from "../s3.js";
 import { save } from "../table.js";
 import { element, many, number, size } from "../view.js";
 import { baseName, isFolder, parentOf } from "./paths.js";
@@ -36,7 +36,9 @@ export function downloadSelection(bucket, selected) {
     text: `The selection is saved as ${name}.`,
     verb: "Download",
     run: async (_, progress) => {
-      const files = await expand(bucket, selected, () => progress("Listing files…"));
+      /** @type {import("../s3.js").Traits} */
+      const traits = {};
+      const files = await expand(bucket, selected, () => progress("Listing files…"), traits);
       /** @type {import("./zip.js").ZipEntry[]} */
       const entries = [];
       /** @type {string[]} */
@@ -49,10 +51,12 @@ export function downloadSelection(bucket, selected) {
       });
       if (!progress("Writing the archive…")) return;
       save(name, await zip(entries.sort((a, b) => (a.name < b.name ? -1 : 1))));
+      const flaws = traits.isIncomplete ? [`The archive is saved, but it is incomplete. ${omittedEntries}`] : [];
       if (decoded.length) {
-        throw new Error(`The archive is saved, but the browser has decompressed ${decoded.sort().join(", ")}. `
+        flaws.push(`The archive is saved, but the browser has decompressed ${decoded.sort().join(", ")}. `
           + "Use an S3 client to download these files as they are stored.");
       }
+      if (flaws.length) throw new Error(flaws.join("\n"));
     },
   });
 }
@@ -62,11 +66,14 @@ export function downloadSelection(bucket, selected) {
  * @param {string} bucket
  * @param {Entry[]} selected
  * @param {() => boolean} proceed
+ * @param {import("../s3.js").Traits} traits
  */
-async function expand(bucket, selected, proceed) {
+async function expand(bucket, selected, proceed, traits) {
   /** @type {Entry[][]} */
   const lists = [];
-  for (const entry of selected) lists.push(isFolder(entry.key) ? await listAll(bucket, entry.key, proceed) : [entry]);
+  for (const entry of selected) {
+    lists.push(isFolder(entry.key) ? await listAll(bucket, entry.key, proceed, traits) : [entry]);
+  }
   const files = lists.flat(), bytes = files.reduce((sum, file) => sum + (file.size || 0), 0);
   if (bytes > maxArchiveBytes || files.length > maxZipEntries) {
     throw new Error(`The selection has ${size(bytes)} in ${many(files.length, "file")}. An archive is limited to `

@@ -5,7 +5,7 @@ import { mayShare, share } from "../components/links.js";
 import { dialog } from "../form.js";
 import { icon } from "../icons.js";
 import { rows } from "../rows.js";
-import { s3 } from "../s3.js";
+import { omittedEntries, s3 } from "../s3.js";
 import { selection } from "../selection.js";
 import { panel } from "../uploads.js";
 import {
@@ -34,6 +34,7 @@ import { mayListVersions } from "./versions.js";
  * @property {HTMLSelectElement} show has the value "deleted" for deleted files
  * @property {Order} order
  * @property {HTMLElement} view
+ * @property {HTMLElement} omissions the warning about an incomplete listing
  * @property {HTMLElement} table
  * @property {HTMLElement} footer shows progress, errors and the empty state
  * @property {() => void} [chooseFiles] is set if the user is allowed to upload
@@ -57,7 +58,8 @@ export function folderView(bucket, prefix) {
   const footer = element("div", { "aria-busy": "true" }, note("Loading…"));
   const filters = element("div", { class: "filters" }, search, show);
   const bar = element("div", { class: "toolbar" }, breadcrumbs(bucket, prefix), filters, tools);
-  const view = element("section", { class: "objects", tabindex: -1 }, bar, table, footer);
+  const omissions = element("p", { class: "warning", hidden: true }, `This list is incomplete. ${omittedEntries}`);
+  const view = element("section", { class: "objects", tabindex: -1 }, bar, omissions, table, footer);
 
   Promise.all([accessAt(bucket, prefix), mayListVersions(bucket, prefix)]).then(([{ access, named }, hasVersions]) => {
     const home = findOwnFolder(bucket, prefix);
@@ -69,7 +71,8 @@ export function folderView(bucket, prefix) {
     }
     /** @type {Folder} */
     const folder = {
-      bucket, prefix, access, named, search, show, view, table, footer, order: { column: "key", descending: false },
+      bucket, prefix, access, named, search, show, view, omissions, table, footer,
+      order: { column: "key", descending: false },
     };
     show.hidden = !hasVersions;
     search.addEventListener("input", soon(() => load(folder)));
@@ -125,8 +128,10 @@ function load(folder) {
   const { bucket, prefix, access, table, footer } = folder;
   const start = prefix + folder.search.value, showsDeleted = !!folder.show.value, reload = () => load(folder);
   const expectsDenial = can(access, "write") || can(access, "read") || start !== prefix;
+  /** @type {import("../s3.js").Traits} */
+  const traits = {};
   const entries = showsDeleted ? deletedEntries(bucket, start)
-    : currentEntries(bucket, start, folder.named, expectsDenial);
+    : currentEntries(bucket, start, folder.named, expectsDenial, traits);
   const isCurrent = () => list.body.isConnected;
   const pages = sorted(entries, folder.order, (count) => {
     if (isCurrent()) footer.replaceChildren(note(`Sorting: ${many(count, "item")} read…`));
@@ -138,8 +143,9 @@ function load(folder) {
   /** Reads the next page, and reports whether there was one. */
   const readPage = () => reading ||= pages.next().then(({ done, value }) => {
     if (!isCurrent()) return false;
+    folder.omissions.hidden = !traits.isIncomplete;
     if (done) {
-      footer.replaceChildren(list.records.length ? "" : emptyState(folder));
+      footer.replaceChildren(list.records.length || traits.isIncomplete ? "" : emptyState(folder));
       return false;
     }
     reading = undefined;

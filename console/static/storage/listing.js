@@ -19,9 +19,10 @@ const pageSize = 1000, maxSearched = 10000, maxFound = 50;
  * @param {string} prefix
  * @param {string[]} named paths that include the bucket
  * @param {boolean} expectsDenial the user has other permissions here, such as upload only
+ * @param {import("../s3.js").Traits} traits
  * @returns {Pages}
  */
-export async function* currentEntries(bucket, prefix, named, expectsDenial) {
+export async function* currentEntries(bucket, prefix, named, expectsDenial, traits) {
   const isAllowed = await mayList(bucket, prefix, "/");
   if (!isAllowed && named.length) {
     yield named.map((path) => ({ key: path.slice(bucket.length + 1) })).filter(({ key }) => key.startsWith(prefix));
@@ -29,7 +30,7 @@ export async function* currentEntries(bucket, prefix, named, expectsDenial) {
     throw new Refusal("AccessDenied", "You are not allowed to list this folder.");
   } else {
     // Without any permission, the request is still sent. That records the denial, for the user and for administrators.
-    yield* objectsIn(bucket, prefix);
+    yield* objectsIn(bucket, prefix, "/", traits);
   }
 }
 

@@ -31,9 +31,10 @@ import { runAll } from "./pool.js";
  * @param {Transfer} transfer
  * @param {Step[]} selected
  * @param {() => boolean} proceed
+ * @param {import("../s3.js").Traits} traits receives those of the selected folders
  * @returns {Promise<Step[]>}
  */
-export async function planTransfer({ bucket, destination, canVerify }, selected, proceed) {
+export async function planTransfer({ bucket, destination, canVerify }, selected, proceed, traits) {
   /** @type {Step[]} */
   const steps = [], unchecked = [];
   for (const item of selected) {
@@ -48,7 +49,7 @@ export async function planTransfer({ bucket, destination, canVerify }, selected,
     }
     const canList = await mayList(destination, item.target, "");
     const existing = new Set((canList ? await listAll(destination, item.target, proceed) : []).map(({ key }) => key));
-    for (const { key, size } of await listAll(bucket, item.key, proceed)) {
+    for (const { key, size } of await listAll(bucket, item.key, proceed, traits)) {
       const target = item.target + key.slice(item.key.length);
       const step = { key, target, size, conflicts: !isFolder(key) && existing.has(target) };
       steps.push(step);
@@ -69,12 +70,13 @@ export async function planTransfer({ bucket, destination, canVerify }, selected,
  * @param {string} bucket
  * @param {string} prefix
  * @param {() => boolean} proceed
+ * @param {import("../s3.js").Traits} [traits]
  * @returns {Promise<{key: string, size: number}[]>}
  */
-export async function listAll(bucket, prefix, proceed) {
+export async function listAll(bucket, prefix, proceed, traits) {
   /** @type {any[]} */
   const objects = [];
-  for await (const page of objectsIn(bucket, prefix, "")) {
+  for await (const page of objectsIn(bucket, prefix, "", traits)) {
     objects.push(...page);
     if (!proceed()) break;
   }

@@ -1,6 +1,7 @@
 // The dialogs that rename, move and copy files and folders.
 
 import { dialog, wrong } from "../form.js";
+import { omittedEntries } from "../s3.js";
 import { csvOf, save, table } from "../table.js";
 import { button, element, listed, many, note, number, size } from "../view.js";
 import { folderChooser } from "./chooser.js";
@@ -83,9 +84,13 @@ async function transferDialog(bucket, entries, { verb, fields, locate }) {
       const transfer = { bucket, destination, ...checked };
       const selected = entries.map(({ key, size = 0 }) => ({ key, size, target: targetOf(key) }));
       const isOpen = () => progress("Checking the destination…");
-      const steps = await planTransfer(transfer, selected, isOpen);
+      /** @type {import("../s3.js").Traits} */
+      const traits = {};
+      const steps = await planTransfer(transfer, selected, isOpen, traits);
       if (!isOpen()) throw new Error("Canceled.");
+      if (!steps.length && traits.isIncomplete) throw new Error(`No file can be ${past}. ${omittedEntries}`);
       if (!steps.length) throw new Error("The selected folders are empty or no longer exist.");
+      if (traits.isShared || traits.isIncomplete) await confirmSharedFolders(past, !!traits.isIncomplete);
       const replace = await askToReplace(destination, steps.filter((step) => step.conflicts), transfer.canVerify);
       const files = steps.filter(({ key }) => !isFolder(key)), total = files.reduce((sum, step) => sum + step.size, 0);
       const outcome = await runTransfer(transfer, steps, replace, (finished, bytes) => {
@@ -117,6 +122,25 @@ async function checkDestination(source, bucket, root, isMove) {
     throw new Error(`You are not allowed to read ${bucket}/${root}, so the move cannot be verified. Use Copy instead.`);
   }
   return { isMove, canVerify };
+}
+
+/**
+ * Warns of what a transfer of folders loses on a shared file system, and throws if the user cancels.
+ * @param {string} past the verb in the past tense
+ * @param {boolean} isIncomplete
+ */
+async function confirmSharedFolders(past, isIncomplete) {
+  const answer = await dialog({
+    title: "Folders lose their permissions",
+    text: [
+      "This bucket is on a shared file system. The new folders belong to you, and get the default mode, group and ACL "
+        + "of the destination, so other users may gain access. To keep the permissions, use a shell.",
+      isIncomplete && element("p", { class: "warning" }, `Some files will not be ${past}. ${omittedEntries}`),
+    ],
+    verb: "Continue",
+    run: () => ({}),
+  });
+  if (!answer) throw new Error("Canceled. Nothing was changed.");
 }
 
 /**
