@@ -147,7 +147,7 @@ AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY=${backup#*:} refused doorward bac
 grep SaveSnapshot denial
 doorward status
 
-# The guide shows real output, except for the line with an ellipsis.
+# The guide shows real output, except for the lines with an ellipsis.
 block text 2 | grep -vx '…' >shown
 tail -n 40 moved
 refused grep -vxFf moved shown
