@@ -34,10 +34,21 @@ type nameLock struct {
 	users int // guarded by locks.mu
 }
 
+// lockHolder is an open [lockFile].
+type lockHolder struct{ *os.File }
+
+// Close releases the locks first. FUSE would release them later, when it can take the next holder for this one, and CephFS then keeps
+// a lock permanently.
+func (h lockHolder) Close() error {
+	_ = setLock(h.File, unix.F_OFD_SETLK, &unix.Flock_t{Type: unix.F_UNLCK})
+	return h.File.Close()
+}
+
 // openLockFile opens the file for one holder, whose locks last until it closes the file. An NFS server takes all locks of an open file
 // for those of one thread, and would report false deadlocks. A purge job may have removed the file.
-func (st *state) openLockFile() (*os.File, error) {
-	return st.OpenFile(lockFile, os.O_RDWR|os.O_CREATE, 0o600)
+func (st *state) openLockFile() (lockHolder, error) {
+	f, err := st.OpenFile(lockFile, os.O_RDWR|os.O_CREATE, 0o600)
+	return lockHolder{f}, err
 }
 
 // withLock runs f with the lock of a name, which includes its bucket.
@@ -45,7 +56,7 @@ func (r *request) withLock(name string, f func() error) error {
 	sum := sha256.Sum256([]byte(name))
 	own := 1<<62 + int64(binary.BigEndian.Uint64(sum[:])>>3) // after the bytes of all uploads
 	defer r.state.locks.lockLocally(own)()
-	var file *os.File
+	var file lockHolder
 	err := r.asServer(func() (err error) {
 		file, err = r.state.openLockFile()
 		return err
@@ -54,10 +65,10 @@ func (r *request) withLock(name string, f func() error) error {
 		return err
 	}
 	defer file.Close()
-	if err := lockByte(file, own, unix.F_WRLCK); err != nil {
+	if err := file.lockByte(own, unix.F_WRLCK); err != nil {
 		return err
 	}
-	if err := lockByte(file, int64(crc32.ChecksumIEEE([]byte(name))%earlierBytes), unix.F_RDLCK); err != nil {
+	if err := file.lockByte(int64(crc32.ChecksumIEEE([]byte(name))%earlierBytes), unix.F_RDLCK); err != nil {
 		return err
 	}
 	return f()
@@ -85,8 +96,8 @@ func (l *locks) lockLocally(at int64) (unlock func()) {
 	}
 }
 
-func lockByte(f *os.File, at int64, kind int16) error {
-	return setLock(f, unix.F_OFD_SETLKW, &unix.Flock_t{Type: kind, Start: at, Len: 1})
+func (h lockHolder) lockByte(at int64, kind int16) error {
+	return setLock(h.File, unix.F_OFD_SETLKW, &unix.Flock_t{Type: kind, Start: at, Len: 1})
 }
 
 func setLock(f *os.File, command int, lock *unix.Flock_t) error {

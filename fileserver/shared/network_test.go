@@ -81,7 +81,7 @@ func (n *network) open(t *testing.T, disk durable.Syncer, log io.Writer) (hosts 
 
 // serve returns a site of alice on each mount, without a bucket.
 func (n *network) serve(t *testing.T) (a, b *site) {
-	hosts, dir := n.open(t, nil, t.Output())
+	hosts, dir := n.open(t, nil, io.Discard)
 	start := func(files fileserver.Backend) *site {
 		client, _ := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
 		return &site{Client: client.As(alice, users), server: files.(*server), folder: dir + "/bucket"}

@@ -104,7 +104,7 @@ func TestALockExcludesOnlyItsNameAndEarlierReleases(t *testing.T) {
 	defer file.Close()
 	isLocked := func(start, length int64) bool {
 		lock := unix.Flock_t{Type: unix.F_WRLCK, Start: start, Len: length}
-		must(t, setLock(file, unix.F_OFD_GETLK, &lock))
+		must(t, setLock(file.File, unix.F_OFD_GETLK, &lock))
 		return lock.Type != unix.F_UNLCK
 	}
 	must(t, (&request{state: own}).withLock(stuck, func() error {

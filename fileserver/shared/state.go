@@ -57,7 +57,7 @@ func (st *state) prepare() error {
 		return fmt.Errorf("cannot write to %s: %w: add it to the unit's ReadWritePaths, give everything in it to uid %d, or choose a writable directory", st.Name(), err, st.opened.Uid)
 	}
 	defer file.Close()
-	if err := lockByte(file, 0, syscall.F_RDLCK); err != nil {
+	if err := file.lockByte(0, syscall.F_RDLCK); err != nil {
 		return fmt.Errorf("%s does not support locks: %w: mount Lustre with the option flock, and run rpc.statd for NFSv3", st.Name(), err)
 	}
 	probe := newTempName()

@@ -5,7 +5,6 @@ package shared
 import (
 	"crypto/sha256"
 	"encoding/binary"
-	"os"
 
 	"golang.org/x/sys/unix"
 
@@ -15,7 +14,7 @@ import (
 // uploadLocks are the locks that one request holds on an upload, for all servers of a directory. Each upload has a range
 // of bytes in the file of [locks]. Closing the file releases them, as does the end of the process.
 type uploadLocks struct {
-	*os.File
+	lockHolder
 	start int64
 }
 

@@ -31,6 +31,7 @@ type Client struct {
 	Bucket    *string
 	T         testing.TB
 	transport *faultDetector
+	owner     string // UID:GID, or empty
 }
 
 // NewClient returns a client for the bucket named "bucket".
@@ -52,10 +53,13 @@ func (c Client) With(change func(*s3.Options)) *Client {
 	return &c
 }
 
+const ownerHeader = "X-Amz-Doorward-Owner"
+
 // As returns a client with POSIX IDs, as the gateway sends them.
-func (c *Client) As(uid, gid int) *Client {
+func (c Client) As(uid, gid int) *Client {
+	c.owner = fmt.Sprint(uid, ":", gid)
 	return c.With(func(o *s3.Options) {
-		o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue("X-Amz-Doorward-Owner", fmt.Sprint(uid, ":", gid)))
+		o.APIOptions = append(o.APIOptions, smithyhttp.SetHeaderValue(ownerHeader, c.owner))
 	})
 }
 
@@ -284,6 +288,9 @@ func (c *Client) PutHalf(target, content string) int {
 	r, err := http.NewRequest(http.MethodPut, "http://s3"+target, strings.NewReader(content))
 	Must(c.T, err)
 	r.Header.Set("X-Amz-Content-Sha256", unsigned)
+	if c.owner != "" {
+		r.Header.Set(ownerHeader, c.owner)
+	}
 	key := aws.Credentials{AccessKeyID: AccessKey, SecretAccessKey: Secret}
 	Must(c.T, signer.NewSigner().SignHTTP(c.T.Context(), key, r, unsigned, "s3", "us-east-1", time.Now()))
 	var whole bytes.Buffer

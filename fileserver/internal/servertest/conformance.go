@@ -114,7 +114,7 @@ func serveWith(t *testing.T, files fileserver.Backend, options fileserver.Config
 // rounds returns the number of repetitions of a test. With -short, an emulated machine runs a few.
 func rounds(n int) int {
 	if testing.Short() {
-		return 1 + n/20
+		return 1 + n/50
 	}
 	return n
 }

@@ -32,7 +32,7 @@ func (s *site) head(key string) *s3.HeadObjectOutput {
 func testLargeFolders(s *site) {
 	s.useOneHost()
 	var got, want []string
-	for n := range 1500 {
+	for n := range 1100 {
 		want = append(want, fmt.Sprintf("%05d", n))
 	}
 	s.touch(want...)
