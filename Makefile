@@ -96,15 +96,15 @@ test: forget check-format ## run the tests that need only Go, make and git
 
 test-all: test test-rest ## also run slow tests, real clients, the browser, packages, upgrades, compose and the race detector
 
-# The counts of bench-quick do not depend on the load, and compose-test mostly waits, so both run beside test-race.
+# The counts of bench-quick do not depend on the load, compose-test mostly waits, and test-nfs uses one core, so they run beside test-race.
 test-rest: test-slow test-peers test-e2e ### run what test-all adds to test
-	$(MAKE) bench-quick compose-test & others=$$!; $(MAKE) test-race; race=$$?; wait $$others && exit $$race
+	$(MAKE) bench-quick compose-test test-nfs & others=$$!; $(MAKE) test-race; race=$$?; wait $$others && exit $$race
 	$(SUMMARY)
 
 ci: ### install the Debian packages of the tests and the .deb, then lint and run test-all (needs root or sudo)
 	.ci/run
 
-test-long: api-all test-upgrades test-syncs fuzz-properties test-race-all ### run what is too slow for CI
+test-long: api-all test-upgrades test-syncs test-nfs-model test-cephfs fuzz-properties test-race-all ### run what is too slow for CI
 
 summary:
 	$(SUMMARY)
@@ -139,6 +139,20 @@ test-s3: test-round-trip ### also test the built-in S3 server alone
 
 test-syncs: ### remove each sync of the file server in turn, and expect its crash test to fail (needs root, and takes minutes)
 	DOORWARD_MUTATE=1 $(GO) test -C fileserver -count=1 -timeout 60m -run '^TestEachSyncIsNeeded$$' ./crashtest
+
+shared-tests:
+	$(GO) test -C fileserver -c -o ../$(BIN)/shared.test ./shared
+
+test-nfs: shared-tests ### run the conformance suite of the shared mode on NFSv3 and NFSv4.2, in an emulated machine (needs Debian on amd64, and qemu)
+	@if command -v qemu-system-x86_64 >/dev/null || test -n "$$DOORWARD_REQUIRE_CLIENTS"; then \
+		fileserver/shared/testdata/nfs/run $(BIN)/shared.test -test.short -test.timeout 20m -test.run '^TestNetwork(Conformance|Hazards)$$'; \
+	else echo 'test-nfs: there is no qemu-system-x86_64, which runs the NFS server' | tee -a $(LEFT); fi
+
+test-nfs-model: shared-tests ### compare two servers on NFS with the model of S3
+	fileserver/shared/testdata/nfs/run $(BIN)/shared.test -test.timeout 55m -test.run '^TestNetworkModel$$'
+
+test-cephfs: shared-tests ### run the conformance suite of the shared mode on CephFS (needs root, ceph-mds and ceph-fuse)
+	fileserver/shared/testdata/cephfs $(BIN)/shared.test -test.timeout 55m -test.run '^TestNetwork(Conformance|Hazards)$$'
 
 PEERS := bench/peers cmd/doorward-s3 fileserver kubernetes policyoracle sidecar/extauthz tools
 test-peers: tested ### run the tests of the nested modules that need nothing installed
