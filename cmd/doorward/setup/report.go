@@ -44,7 +44,7 @@ func (r *run) completeResult() *Result {
 const recoveryAdvice = `Changes after %s are lost. Finish the recovery, as docs/recovery.md describes:
 
   1. Repeat all revocations since then.
-  2. Let the other nodes join again, and each gateway that doorward status lists as rejected.
+  2. Let the other nodes join again. For rejected or lost gateways, follow doorward status.
   3. With tenants or several S3 servers, check the owner and the server of each bucket.
   4. Run: doorward cluster finish-recovery`
 

@@ -14,6 +14,7 @@ import (
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/cmd/doorward/server"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
 )
 
@@ -123,17 +124,9 @@ func followsOtherStore(state, data string) bool {
 
 // startWithToken passes a join token to the gateway's first start. The first host creates its own token.
 func (r *run) startWithToken(ctx context.Context, unit string) error {
-	token := r.options.Token
-	if r.isFirstHost() {
-		store, err := r.connectAsAdministrator(ctx)
-		if err != nil {
-			return err
-		}
-		created, _, err := client.Do(ctx, store, v1.CreateJoinToken, v1.NewJoinToken{Kind: "sidecar"})
-		if err != nil {
-			return fmt.Errorf("create a join token for the gateway: %w", err)
-		}
-		token = created.Token
+	token, err := r.obtainToken(ctx)
+	if err != nil {
+		return err
 	}
 	if err := setToken(token); err != nil {
 		return err
@@ -143,6 +136,29 @@ func (r *run) startWithToken(ctx context.Context, unit string) error {
 		return errors.Join(err, setToken(""))
 	}
 	return nil
+}
+
+// obtainToken also deletes the tokens of the gateway's predecessors, which the status would report as disconnected.
+func (r *run) obtainToken(ctx context.Context) (string, error) {
+	if !r.isFirstHost() {
+		return r.options.Token, nil
+	}
+	store, err := r.connectAsAdministrator(ctx)
+	if err != nil {
+		return "", err
+	}
+	for _, id := range r.record.GatewayTokens {
+		_, err := client.Change(ctx, store, v1.DeleteJoinToken, v1.None{}, v1.ID.Is(id))
+		if err != nil && !errors.Is(err, &client.Error{Code: iam.NoSuchEntity}) {
+			return "", fmt.Errorf("delete the join token of the previous gateway: %w", err)
+		}
+	}
+	created, _, err := client.Do(ctx, store, v1.CreateJoinToken, v1.NewJoinToken{Kind: "sidecar"})
+	if err != nil {
+		return "", fmt.Errorf("create a join token for the gateway: %w", err)
+	}
+	r.record.GatewayTokens = append(r.record.GatewayTokens, created.ID)
+	return created.Token, r.saveRecord()
 }
 
 // setToken sets or removes the join token in join.env, and keeps any other variables.

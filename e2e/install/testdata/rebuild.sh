@@ -141,7 +141,8 @@ rejected later doorward user show later
 former=(/var/lib/doorward/former-*)
 doorward cluster lost-changes "${former[0]}" | grep later
 test "$(request /notes/plan)" = first
-doorward status
+doorward cluster finish-recovery
+eventually is_healthy
 
 # The new host already has an empty store, and the objects are lost.
 lose_host
@@ -153,11 +154,12 @@ put_back etc/doorward var/lib/doorward-backup
 restore="doorward setup --restore ${backups[-1]} --encryption-key-file encryption.key --replace-store"
 rejected 'has no objects' $restore
 $restore --without-objects
+. /etc/doorward/client.sh
 cmp empty.key /var/lib/doorward/former-*/encryption.key.*
 test ! -e /var/lib/doorward/root.json
 request /notes -X PUT
 doorward cluster finish-recovery
-doorward status
+eventually is_healthy
 cp -a stranded/. /var/lib/doorward-gateway
 rejected 'state directory /var/lib/doorward-gateway' doorward setup
 echo done
