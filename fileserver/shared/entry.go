@@ -31,11 +31,12 @@ const maxInlineRecord = 3072
 
 // entry is a file or folder with its record.
 type entry struct {
-	path     string
-	stat     unix.Stat_t
-	record   record
-	external bool     // its record belongs in the [state]
-	file     *os.File // nil if it is not open
+	path      string
+	stat      unix.Stat_t
+	record    record
+	external  bool     // its record belongs in the [state]
+	isCurrent bool     // its stored record describes its content
+	file      *os.File // nil if it is not open
 }
 
 func (e *entry) modified() time.Time {
@@ -72,7 +73,9 @@ func (e *entry) refresh() {
 	if !isFile(&e.stat) {
 		return
 	}
-	if stamp := stampOf(&e.stat); e.record.Stamp != stamp || e.record.ETag == "" {
+	stamp := stampOf(&e.stat)
+	e.isCurrent = e.record.Stamp == stamp && e.record.ETag != ""
+	if !e.isCurrent {
 		e.record.forgetContent()
 		e.record.Stamp, e.record.ETag = stamp, fmt.Sprintf(`"%x-1"`, md5.Sum(fmt.Append(nil, stamp, " ", e.stat.Ino)))
 	}
@@ -103,7 +106,7 @@ func (r *request) openEntry(parent folder, name string, wantsFolder bool) (*entr
 	if err == nil {
 		err = r.loadRecord(e, func(buffer []byte) (int, error) { return unix.Fgetxattr(fd, recordAttribute, buffer) })
 	}
-	if err == nil && e.external && e.isReplaced(parent, name) { // its record may have been removed too
+	if err == nil && e.external && !e.isCurrent && e.isReplaced(parent, name) { // its record may have been removed too
 		e.file.Close()
 		return r.openEntry(parent, name, wantsFolder)
 	}
