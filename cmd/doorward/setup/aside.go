@@ -67,6 +67,9 @@ func (r *run) moveStoreAside() (err error) {
 	if r.result.FormerStore, err = moveAside(r.server.Data, kept...); err != nil {
 		return err
 	}
+	if err := r.recordGatewayToken(); err != nil {
+		return err
+	}
 	r.hasGatewayJoined = r.gateway.Certificate != ""
 	_, err = moveAside(r.gateway.State, kept...)
 	return err

@@ -15,7 +15,7 @@ import (
 func (p *plan) listKeptFiles(files *tree) []KeptFile {
 	const objects = "the objects, which no backup contains"
 	kept := []KeptFile{
-		{path.Clean(settingsDir), "secret: the settings, the access keys and the passphrase of the backups"},
+		{path.Clean(settingsDir), "secret: the settings, keys and passphrases"},
 		{p.server.EncryptionKey.File, "secret: decrypts the store and its backups"},
 		{p.server.Init, "secret: the root user's access key; delete it from this host afterwards"},
 		{backupDir, "the nightly backups of the store"},

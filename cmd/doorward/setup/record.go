@@ -16,7 +16,7 @@ type record struct {
 	Restart []string `json:"restart,omitempty"`
 	// IsTrialCopied is set when the staging directories have all data of the trial.
 	IsTrialCopied bool `json:"trial_copied,omitempty"`
-	// GatewayTokens are the IDs of the join tokens that runs have created for the gateway of this host.
+	// GatewayTokens are the IDs of the join tokens with which the gateway of this host has joined.
 	GatewayTokens []string `json:"gateway_tokens,omitempty"`
 	// IsRestoring is set while the data directory may have an incomplete store.
 	IsRestoring bool `json:"restoring,omitempty"`

@@ -105,6 +105,9 @@ func (r *run) startGateway(ctx context.Context) error {
 	if err := setToken(""); err != nil { // also after an interrupted run
 		return err
 	}
+	if err := r.recordGatewayToken(); err != nil {
+		return err
+	}
 	// A gateway is ready even if it cannot use the store's API, or does not trust its certificate.
 	if err := executeAs(ctx, serviceOwner, "", "gateway", "--check", "--config", gatewayFile); err != nil {
 		return fmt.Errorf("%s: %w", gatewayFile, err)
@@ -157,8 +160,17 @@ func (r *run) obtainToken(ctx context.Context) (string, error) {
 	if err != nil {
 		return "", fmt.Errorf("create a join token for the gateway: %w", err)
 	}
-	r.record.GatewayTokens = append(r.record.GatewayTokens, created.ID)
-	return created.Token, r.saveRecord()
+	return created.Token, nil
+}
+
+// recordGatewayToken stores the ID of the gateway's join token in a file that outlives the host.
+func (r *run) recordGatewayToken() error {
+	id, _, _, err := pki.FilesIn(r.gateway.State).Identity()
+	if err != nil || id.Enrolment == "" || slices.Contains(r.record.GatewayTokens, id.Enrolment) {
+		return nil // the gateway may not have joined with a token
+	}
+	r.record.GatewayTokens = append(r.record.GatewayTokens, id.Enrolment)
+	return r.saveRecord()
 }
 
 // setToken sets or removes the join token in join.env, and keeps any other variables.

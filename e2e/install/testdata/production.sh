@@ -43,7 +43,7 @@ on s3-2 'test -z "$(ss -Hltun | grep -v " 127.0.0.1:")"
 	systemctl is-enabled doorward doorward-gateway doorward-objects doorward-backup.timer >units
 	test "$(sort -u units)" = enabled
 	grep -zx 7d /proc/$(systemctl show -P MainPID doorward-objects)/cmdline
-	test "$(stat -c %a /etc/doorward/{admin.json,backend.key,backup.*} | sort -u)" = 600
+	test "$(stat -c %a /etc/doorward/{admin.json,backend.key,backup.key,backup.pass} | sort -u)" = 600
 	test ! -e /etc/doorward/join.env
 	systemctl stop doorward-objects
 	mount -t tmpfs empty /var/lib/doorward-objects
