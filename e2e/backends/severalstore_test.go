@@ -115,7 +115,7 @@ func TestAReleasedGatewayServesOnlyItsSidecarsServer(t *testing.T) {
 	wantObject(t, old.endpoint, "papers", "old")
 	wantStatus(t, old.endpoint, object("PUT", "claimed", "", "X-Doorward-Backend", "ceph"), 501, "")
 	p.wantFailure(t, p.gateway.key, "bucket show claimed", "")
-	p.command(t, "bucket switch papers ceph --force")
+	p.place(t, "papers", "ceph")
 	wantObject(t, old.endpoint, "papers", "404")
 }
 
