@@ -104,7 +104,10 @@ test-rest: test-slow test-peers test-e2e ### run what test-all adds to test
 ci: ### install the Debian packages of the tests and the .deb, then lint and run test-all (needs root or sudo)
 	.ci/run
 
-test-long: api-all test-upgrades test-syncs test-nfs-model test-cephfs fuzz-properties test-race-all ### run what is too slow for CI
+test-long: api-all test-upgrades test-rebuild test-syncs test-nfs-model test-cephfs fuzz-properties test-race-all ### run what is too slow for CI
+
+test-rebuild: package gateway ### lose a packaged host, and rebuild it from a backup (needs root)
+	DOORWARD_REBUILD=1 $(GO) test -C e2e -count=1 ./install -run LostHostIsRebuilt
 
 summary:
 	$(SUMMARY)
