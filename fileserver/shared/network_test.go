@@ -83,7 +83,9 @@ func (n *network) open(t *testing.T, disk durable.Syncer, log io.Writer) (hosts 
 func (n *network) serve(t *testing.T) (a, b *site) {
 	hosts, dir := n.open(t, nil, io.Discard)
 	start := func(files fileserver.Backend) *site {
-		client, _ := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
+		config := servertest.NewConfig(servertest.NewSocket(t))
+		config.KeepAlive = time.Hour // on a slow machine, errors would otherwise follow the status 200
+		client, _ := servertest.Serve(t, files, config)
 		return &site{Client: client.As(alice, users), server: files.(*server), folder: dir + "/bucket"}
 	}
 	return start(hosts[0]), start(hosts[1])

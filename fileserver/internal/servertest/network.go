@@ -32,6 +32,7 @@ type Network struct {
 // Conformance runs the suite with requests that alternate between two servers.
 func (n *Network) Conformance(t *testing.T) {
 	runSuite(t, func(s *site, options fileserver.Config) {
+		options.UploadExpiry *= 5 // on an emulated machine, an upload could otherwise expire while it is created
 		hosts, dir := n.Open(s.t, s.intercept, s.log)
 		s.network = n
 		s.files = hosts[0]
