@@ -37,6 +37,14 @@ refused doorward setup --shared /srv/data 2>denial
 grep 'doorward-access-log exists, but is not a directory of the system user doorward-s3' denial
 rmdir /srv/data/doorward-access-log
 
+# As with root_squash, root cannot change owners on this mount. The remedy runs below it.
+mknod /dev/fuse c 10 229
+bindfs --chown-deny -o nonempty /srv/data /srv/data
+refused doorward setup --shared /srv/data 2>denial
+umount /srv/data
+grep root_squash denial
+env -C /srv/data sh -c "$(grep -o 'install -d .*' denial)"
+
 follow shared-files.md 'Serve a shared' 1
 grep ' archive$' output
 grep -zx 7d "/proc/$(systemctl show -P MainPID doorward-s3@srv-data)/cmdline"
@@ -52,6 +60,13 @@ runuser -u alice -- sh -c 'echo again >>/srv/data/lab/alice/runs/one.txt'
 test "$(alice s3 cp s3://lab/alice/runs/one.txt - | xargs)" = 'hello again'
 test "$(alice s3 cp s3://archive/link.txt -)" = old
 
+# The role of the guide's profile keeps her IDs.
+role=$(sed -n 's/^role_arn = //p' shared-files.md)
+alice sts assume-role --role-arn "$role" --role-session-name job --output text --query 'Credentials.[AccessKeyId,SecretAccessKey,SessionToken]' >session
+read -r key secret token <session
+echo job | AWS_ACCESS_KEY_ID=$key AWS_SECRET_ACCESS_KEY=$secret AWS_SESSION_TOKEN=$token aws --endpoint-url http://127.0.0.1:8080 s3 cp - s3://lab/alice/job.txt
+test "$(stat -c %U /srv/data/lab/alice/job.txt)" = alice
+
 follow shared-files.md 'A project folder' 1
 systemctl restart doorward-s3@srv-data # instead of waiting a minute
 until_ alice s3 ls s3://lab
@@ -66,7 +81,6 @@ test "$(stat -c %U /srv/data/notes/a)" = alice
 
 # A bucket on another mount has its state there.
 mount --make-rshared / # as systemd does outside containers
-mknod /dev/fuse c 10 229
 mkdir -p /srv/remote /mnt/lustre
 mountRemote() {
 	bindfs -f --multithreaded --enable-lock-forwarding -o attr_timeout=0,entry_timeout=0 /srv/remote /mnt/lustre &
