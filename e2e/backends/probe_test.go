@@ -36,9 +36,9 @@ func runProbe(t *testing.T, server endpoint, state string) *probe.Report {
 	return report
 }
 
-// testProbe compares the findings at a server with its column in the manual.
+// testProbe compares the findings at a server with its column in bench/SERVERS.md.
 func testProbe(t *testing.T, name string, server endpoint) {
-	page, err := os.ReadFile("../../docs/reference/probe.md")
+	page, err := os.ReadFile("../../bench/SERVERS.md")
 	must(t, err)
 	cells := func(first string) []string {
 		return strings.Split(strings.ToLower(string(regexp.MustCompile(`(?m)^\| `+regexp.QuoteMeta(first)+` \|.*`).Find(page))), " | ")
@@ -51,7 +51,7 @@ func testProbe(t *testing.T, name string, server endpoint) {
 	}
 	for test, found := range runProbe(t, server, t.TempDir()).All() {
 		if row := cells(test); column < 0 || column >= len(row) || strings.TrimSuffix(row[column], " |") != string(found) {
-			t.Errorf("the manual lacks the finding at %s | %s | %s", name, test, found)
+			t.Errorf("bench/SERVERS.md lacks the finding at %s | %s | %s", name, test, found)
 		}
 	}
 }
