@@ -104,7 +104,7 @@ test-rest: test-slow test-peers test-e2e ### run what test-all adds to test
 ci: ### install the Debian packages of the tests and the .deb, then lint and run test-all (needs root or sudo)
 	.ci/run
 
-test-long: api-all test-upgrades test-rebuild test-syncs test-nfs-model test-cephfs fuzz-properties test-race-all ### run what is too slow for CI
+test-long: api-all test-upgrades test-first-year test-rebuild test-syncs test-nfs-model test-cephfs fuzz-properties test-race-all ### run what is too slow for CI
 
 test-rebuild: package gateway ### lose a packaged host, and rebuild it from a backup (needs root)
 	DOORWARD_REBUILD=1 $(GO) test -C e2e -count=1 ./install -run LostHostIsRebuilt
@@ -185,6 +185,9 @@ test-race-all: tested build builtin-s3 controller gateway rclone previous packag
 
 test-upgrades: tested build gateway previous ### run the rolling upgrades from every release; test-e2e runs those from the latest
 	$(TEST) -C e2e -count=1 -timeout 20m -run '^(TestAStoreIsUpgradedAndTakenBackNodeByNode|TestReleasesLeadAndFollowAStoreWithAllRecords)$$' ./fleet
+
+test-first-year: gateway previous-$(lastword $(PREVIOUS)) package ### set up the latest release, then upgrade, grow, lose and restore that site (needs root and systemd)
+	DOORWARD_FIRST_YEAR_FROM=$(lastword $(PREVIOUS)) $(GO) test -C e2e -count=1 -timeout 30m -run '^TestASitesFirstYear$$' ./install
 
 test-e2e: tested build builtin-s3 gateway rclone boto3 previous $(if $(DOORWARD),,package) ### run the tests with real S3 servers, real clients and a browser
 	DOORWARD_VERSITYGW=$(CURDIR)/$(BIN)/versitygw $(TEST) -count=1 -run '^(TestConformance|TestStockGateway)$$' ./api ./sidecar/versitygw

@@ -1,0 +1,31 @@
+package install
+
+import (
+	"context"
+	"os"
+	"os/exec"
+	"testing"
+	"time"
+)
+
+// TestASitesFirstYear sets up the last release, and then upgrades, grows, loses and restores the site: testdata/firstyear.sh.
+func TestASitesFirstYear(t *testing.T) {
+	release := os.Getenv("DOORWARD_FIRST_YEAR_FROM")
+	if release == "" {
+		t.Skip("`make test-first-year` runs this test")
+	}
+	if _, err := os.Stat("/lib/systemd/systemd"); err != nil || os.Getuid() != 0 {
+		t.Fatal("this needs root and systemd")
+	}
+	released := packRelease(t, release, findFile(t, "../../bin/previous-*-"+release), findFile(t, "../../bin/s3-server-"+release))
+	dir := stageFiles(t, released+".deb", "testdata/firstyear.sh", "testdata/hosts.sh", "../../docs/upgrade.md", "../../docs/reference/settings.md")
+	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Minute)
+	defer cancel()
+	run := exec.CommandContext(ctx, "unshare", "--mount", "--mount-proc", "--pid", "--fork", "--net", "--kill-child", "bash", "firstyear.sh", t.TempDir(), cgroup(t))
+	run.Dir = dir
+	run.Stdout = t.Output()
+	run.Stderr = run.Stdout
+	if err := run.Run(); err != nil {
+		t.Error(err)
+	}
+}
