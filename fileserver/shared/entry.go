@@ -275,6 +275,9 @@ func (r *request) updateRecord(parent folder, name string, change func(*entry) e
 	if err := r.saveRecord(e); err != nil {
 		return nil, err
 	}
+	if !e.external && parent.isOnNFS() { // the listings of other hosts use the cached record until the folder changes
+		_ = unix.UtimesNanoAt(parent.fd, ".", nil, 0)
+	}
 	return e, r.Disk.SyncFile(e.file)
 }
 

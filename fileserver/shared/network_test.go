@@ -110,6 +110,7 @@ func TestNetworkHazards(t *testing.T) {
 	}{
 		{"a request sees the names that another host has changed", "", testChangedNames},
 		{"a condition sees the writes of another host", "", testForeignWrites},
+		{"a listing has the date that another host has renewed", "nfs", testForeignRenewal},
 		{"a completion copies parts as their owner", "", testCopiedParts},
 		{"a deleted file that is open has no key", "", testOpenDeletedFile},
 		{"writes continue after a purge of the lock file", "", testPurgedLocks},

@@ -63,6 +63,20 @@ func testForeignWrites(t *testing.T, a, b *site) {
 	}
 }
 
+func testForeignRenewal(t *testing.T, a, b *site) {
+	must(t, a.Put("a", "x"))
+	old := time.Unix(1e9, 0)
+	must(t, os.Chtimes(a.path("a"), old, old))
+	b.wantKeys("", "a")
+	_, err := a.CopyObject(t.Context(), &s3.CopyObjectInput{Bucket: a.Bucket, Key: new("a"), CopySource: new("bucket/a"), MetadataDirective: "REPLACE"})
+	must(t, err)
+	page, err := b.ListObjectsV2(t.Context(), &s3.ListObjectsV2Input{Bucket: b.Bucket})
+	must(t, err)
+	if page.Contents[0].LastModified.Equal(old) {
+		t.Error("the listing has the old date")
+	}
+}
+
 func testCopiedParts(t *testing.T, a, _ *site) {
 	must(t, a.Begin("a").SendAll("unlisted", "copied").Complete(2))
 	wantFile(t, a.path("a"), "copied")

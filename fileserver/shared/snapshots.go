@@ -38,7 +38,8 @@ func (r *request) rejectSnapshots(parent folder, name string) error {
 	return errSnapshots
 }
 
-// isCephSnapshots reports whether an open folder has the snapshots of its parent on CephFS, where it shows the parent's record.
+// isCephSnapshots reports whether an open folder has the snapshots of its parent on CephFS. That folder derives its attributes from
+// the parent, so a record would prove nothing.
 func (e *entry) isCephSnapshots(parent folder) bool {
 	if stat, err := parent.describe("."); err != nil || stat.Ino == e.stat.Ino {
 		return true
