@@ -123,7 +123,7 @@ func (s *server) describeUnserved() (causes []string, _ error) {
 func (s *server) findUnserved(e fs.DirEntry) string {
 	dir := path.Join(s.realDir, e.Name())
 	switch {
-	case strings.HasPrefix(e.Name(), ".") || e.Name() == "lost+found":
+	case strings.HasPrefix(e.Name(), ".") || e.Name() == "lost+found" || s.isSnapshotName(e.Name()):
 		return ""
 	case e.Type() == fs.ModeSymlink:
 		target, err := s.top.readLink(e.Name())

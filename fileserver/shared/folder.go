@@ -189,9 +189,9 @@ func (r *request) openFolder(dir string, create bool) (folder, error) {
 		var name string
 		name, rest, _ = strings.Cut(rest, "/")
 		parent := current
-		if create && r.isSnapshotName(name) { // another request may have created it, but not yet its record
+		if (create || r.willCreate) && r.isSnapshotName(name) { // another request may have created it, but not yet its record
 			err = r.withLock(path.Join(parent.path, name), func() error {
-				current, err = r.openSubfolder(parent, name, true)
+				current, err = r.openSubfolder(parent, name, create)
 				return err
 			})
 		} else {

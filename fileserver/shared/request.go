@@ -24,6 +24,7 @@ type request struct {
 	caller      identity
 	bucket, key string
 	isRead      bool
+	willCreate  bool      // it starts an upload, whose parts will create the missing folders
 	state       *state    // of the bucket; nil unless [request.needsState]
 	assumed     *identity // of the current thread; nil outside [request.as]
 	withheld    uint32    // the permission bits that a new file does not get, because the source of its copy lacks them

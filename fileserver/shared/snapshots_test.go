@@ -5,11 +5,13 @@ package shared
 import (
 	"fmt"
 	"os"
+	"runtime"
 	"strings"
 	"sync"
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"golang.org/x/sys/unix"
 )
 
 func withSnapshots(open func(*testing.T, Config) *server) func(*testing.T, Config) *server {
@@ -80,4 +82,44 @@ func TestOnlyTheTemporaryNamesOfNFSAreNoObjects(t *testing.T) {
 	s.Want(silly, "InvalidArgument")
 	must(t, s.Put(".nfsrc", "x"))
 	s.wantPage("", ".nfsrc", false)
+}
+
+func TestAnUploadStartsWhileAnotherRequestCreatesItsFolder(t *testing.T) {
+	s := startSite(t, t.TempDir(), withSnapshots(openWithoutRoot))
+	r := &request{server: s.server, bucket: *s.Bucket, state: s.server.defaultState.current.Load()}
+	must(t, s.Put("recorded/a", "x"))
+	must(t, os.Mkdir(s.path(".snap"), 0o777))
+	result := make(chan error, 1)
+	must(t, r.withLock("bucket/.snap", func() error {
+		go func() {
+			_, err := s.CreateMultipartUpload(t.Context(), &s3.CreateMultipartUploadInput{Bucket: s.Bucket, Key: new(".snap/b")})
+			result <- err
+		}()
+		for len(result) == 0 && !r.state.locks.hasWaiter() {
+			runtime.Gosched()
+		}
+		return unix.Rename(s.path("recorded"), s.path(".snap")) // the folder gets its record
+	}))
+	must(t, <-result)
+}
+
+func (l *locks) hasWaiter() bool {
+	l.mu.Lock()
+	defer l.mu.Unlock()
+	for _, lock := range l.names {
+		if lock.users > 1 {
+			return true
+		}
+	}
+	return false
+}
+
+func TestStatusDoesNotSuggestMappingSnapshots(t *testing.T) {
+	dir := t.TempDir()
+	must(t, os.Mkdir(dir+"/~snapshot", 0o755))
+	must(t, os.Mkdir(dir+"/pi_smith", 0o755))
+	causes, err := openWithoutRoot(t, Config{Dir: dir, Log: t.Output(), SnapshotFolders: []string{"~snapshot"}}).describeUnserved()
+	if err != nil || len(causes) != 1 || !strings.Contains(causes[0], "pi_smith") {
+		t.Errorf("got %q, %v", causes, err)
+	}
 }

@@ -67,6 +67,7 @@ func (s *server) CreateMultipartUpload(ctx context.Context, in s3response.Create
 
 // checkCreatable fails before the first part, and not after the last, if the caller cannot write the object.
 func (r *request) checkCreatable() error {
+	r.willCreate = true
 	for dir := path.Dir(r.path()); ; dir = path.Dir(dir) {
 		existing, err := r.openFolder(dir, false)
 		if err == nil {
