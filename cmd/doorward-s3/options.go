@@ -216,8 +216,8 @@ func parseFolderNames(list string) ([]string, error) {
 	}
 	names := strings.Split(list, ",")
 	for _, name := range names {
-		if strings.Trim(name, ".") == "" || strings.Contains(name, "/") || name != strings.TrimSpace(name) {
-			return nil, errors.New("want names without slashes and surrounding spaces, such as .snap,.zfs, or none")
+		if strings.Trim(name, ".") == "" || strings.ContainsAny(name, "/; ") || name != strings.TrimSpace(name) {
+			return nil, errors.New("want comma-separated names without slashes and spaces, such as .snap,.zfs, or none")
 		}
 	}
 	return names, nil

@@ -113,7 +113,7 @@ func TestAnOptionReplacesTheSnapshotFolders(t *testing.T) {
 			t.Errorf("%s: %+v, %v", option, o, err)
 		}
 	}
-	for _, list := range []string{"", ".snap,", ".zfs/snapshot", ".snap, .zfs", "."} {
+	for _, list := range []string{"", ".snap,", ".zfs/snapshot", ".snap, .zfs", ".snap .zfs", ".snap;.zfs", "."} {
 		if _, err := parseFolderNames(list); err == nil {
 			t.Errorf("%q is accepted", list)
 		}
