@@ -29,7 +29,7 @@ func runScript(t *testing.T, stubs map[string]string, script string) (output str
 }
 
 func TestCIFailsWithAnyOfItsSteps(t *testing.T) {
-	stubs := map[string]string{"make": `test "$1" != "$FAILING"`, "go": "", "dpkg": "", "sudo": ""}
+	stubs := map[string]string{"make": `test "$1" != "$FAILING"`, "go": "", "apt-get": "", "dpkg": "", "sudo": ""}
 	if out, err := runScript(t, stubs, ".ci/run"); err != nil || !strings.Contains(out, " s of CPU  test-e2e\n") {
 		t.Fatalf("without a failure: %v\n%s", err, out)
 	}
