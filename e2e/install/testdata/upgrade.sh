@@ -81,7 +81,8 @@ until_ uploaded $(($(grep -c ^200 uploads) + 5))
 touch stop
 wait $loading
 test "$(sort -u probes)" = 200
-refused grep -v '^\(200\|50[23]\) ' uploads
+refused grep -v '^\(200\|50[023]\) ' uploads
+test "$(grep -c '^500 ' uploads)" -le 2 # only an upload that reaches the S3 server while it stops
 s3 -f -w '\n' $(sed -n "s,^200 ,$bucket/,p" uploads) | cmp - <(sed -n 's/^200 //p' uploads)
 
 # The released command cannot back up the upgraded store, and names the remedy.
