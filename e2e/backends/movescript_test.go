@@ -70,6 +70,10 @@ func TestTheScriptMovesBucketsSafely(t *testing.T) {
 		m.wantPlacement(t, "papers", "main false")
 	}
 	m.second.do(t, object("PUT", "papers/extra", ""))
+	run(`RCLONE_DRY_RUN=true AFTER='bucket freeze' HOOK='kill -9 $PPID'`, "main ceph", false, "")
+	m.wantPlacement(t, "papers", "main true")
+	run("RCLONE_DRY_RUN=true", "main ceph", false, "unfrozen")
+	m.wantPlacement(t, "papers", "main false")
 	m.command(t, "bucket freeze papers")
 	run("RCLONE_DRY_RUN=true", "main ceph", false, "the copy differs")
 	m.wantPlacement(t, "papers", "main true")

@@ -91,6 +91,8 @@ run_restic backup files
 echo "$root" >backend.key
 follow 1
 follow 2
+s3=http://127.0.0.1:8080 refused request "$app" /doorward-access-log 2>denial
+grep 403 denial
 block text 1 >/etc/default/minio
 follow 3
 refused request "$app" /website/name
@@ -108,6 +110,7 @@ writer=$!
 until_ test -e acknowledged/39
 follow 7
 cp output moved
+test "$(grep -c 'hides item/image' moved)" = 1
 touch stop
 wait $writer
 grep -c 503 writer.log
