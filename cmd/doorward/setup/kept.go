@@ -1,14 +1,10 @@
 package setup
 
 import (
-	"context"
-	"os"
 	"path"
 	"slices"
-	"strings"
 
 	"github.com/doorward/doorward/cmd/doorward/config"
-	"github.com/doorward/doorward/internal/platform"
 )
 
 // listKeptFiles returns everything that a restore of this host needs.
@@ -41,37 +37,21 @@ func (p *plan) listNamedPaths() (paths []string) {
 	return slices.DeleteFunc(paths, func(value string) bool { return !path.IsAbs(value) })
 }
 
-// adoptKeptFiles gives the copies that root has put back to the system users, whose IDs differ from host to host.
-func (r *run) adoptKeptFiles(ctx context.Context) error {
-	owners := map[string]string{backupKeyFile: backupOwner, passphraseFile: backupOwner, backupDir: backupOwner, r.server.Data: serviceOwner}
-	for _, name := range r.listNamedPaths() {
-		if info, err := os.Stat(name); err == nil && info.Mode()&0o004 == 0 && strings.HasPrefix(name, settingsDir) {
-			owners[name] = serviceOwner
-		}
+// listNamedSecrets returns the values of the settings that name a secret.
+func (p *plan) listNamedSecrets() []string {
+	secrets := slices.Concat(listWithheld(config.Settings, &p.server), listWithheld(config.GatewaySettings, &p.gateway))
+	servers, _ := p.gateway.Backends() // the gateway reports an error when it starts
+	for _, s := range servers {
+		secrets = append(secrets, s.BackendKey)
 	}
-	if r.hasBuiltin() && !isOwnedBy(bucketsDir, objectsOwner) { // there may be millions of files
-		owners[objectsDir] = objectsOwner
-	}
-	for name, owner := range owners {
-		if _, err := os.Lstat(name); err != nil {
-			continue
-		}
-		if err := execute(ctx, "", "chown", "--recursive", "--no-dereference", owner+":", name); err != nil {
-			return err
-		}
-	}
-	if !r.isRebuilt {
-		return nil
-	}
-	return systemctl(ctx, "enable", "--now", backupTimer)
+	return secrets
 }
 
-func isOwnedBy(name, owner string) bool {
-	info, err := os.Stat(name)
-	if err != nil {
-		return false
+func listWithheld[C any](settings []config.Setting[C], in *C) (values []string) {
+	for _, s := range settings {
+		if shown, _ := config.DiscloseValue(s.Name, s.Value(in)); shown == config.Withheld {
+			values = append(values, s.Value(in))
+		}
 	}
-	present, _ := platform.OwnerOf(info)
-	uid, _, err := lookupOwner(owner)
-	return err == nil && present.UID == uid
+	return values
 }

@@ -118,8 +118,14 @@ rejected 'encryption key is not' $restore --without-objects --encryption-key-fil
 rejected 'failed to decrypt' doorward setup --restore cut.age --without-objects
 test "$(fingerprint)" = "$before"
 
+# The copy has another owner, readable secrets and unreadable settings.
 put_back var/lib/doorward-objects
+chown -R 1234:1234 /etc/doorward
+chmod -R a+r /etc/doorward
+chmod go= /etc/doorward{,/*.yaml,/*.crt}
 $restore
+test -z "$(find /etc/doorward -uid 1234 -o -gid 1234)"
+test -z "$(find /etc/doorward/{*.key,backup.pass,admin.json} -perm -o=r)"
 . /etc/doorward/client.sh
 request /notes/plan --head | grep -i 'x-amz-meta-author: bob'
 test "$(ls /var/lib/doorward-backup | wc -l)" = 33
