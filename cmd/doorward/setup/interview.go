@@ -136,7 +136,12 @@ Number: `
 
 func (i *interview) askForStorage() {
 	for o := i.options; i.err == nil && o.Storage == (Storage{}) && o.Trial == ""; {
-		switch i.ask(storagePrompt) {
+		answer := i.ask(storagePrompt)
+		if len(o.Join) > 0 && (answer == "2" || answer == "4") {
+			fmt.Fprintln(i.Err, "A further gateway needs storage that all gateways can reach: choose 1 or 3.")
+			continue
+		}
+		switch answer {
 		case "1":
 			i.askQuestion(backendQuestion)
 		case "2":

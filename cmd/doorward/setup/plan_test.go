@@ -461,6 +461,7 @@ func TestATerminalSuppliesOnlyWhatIsMissing(t *testing.T) {
 		{Options{}, script{"a", "/root/b.crt", "", "", "3", "/srv/missing", "/srv/data"}, "unix:///run/doorward-s3/srv-data.sock"},
 		{Options{}, script{"", "4", "/root", "/root/trial"}, "http://127.0.0.1:9000"},
 		{Options{Storage: shared.Storage, Join: []string{"a"}}, script{"x", asNode.Token}, "unix:///run/doorward-s3/srv-data.sock"},
+		{Options{Host: "b", Join: []string{"a"}, Token: asNode.Token}, script{"", "2", "4", "3", "/srv/data"}, "unix:///run/doorward-s3/srv-data.sock"},
 		{builtin, nil, "http://127.0.0.1:9000"},
 	} {
 		h := newHost(t)
