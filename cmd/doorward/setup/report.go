@@ -3,9 +3,12 @@ package setup
 import (
 	"fmt"
 	"os"
+	"path/filepath"
 	"slices"
 	"strings"
 	"text/tabwriter"
+
+	"github.com/doorward/doorward/cluster/changes"
 )
 
 // Result describes a host after a run.
@@ -38,6 +41,9 @@ func (r *run) completeResult() *Result {
 	result.IsLoopback = !r.hasTLS()
 	result.Keep = r.listKeptFiles(&tree{root: os.DirFS("/")})
 	result.Advice = append(result.Advice, r.listAdvice(result)...)
+	if result.RestoredTo != "" {
+		result.Advice = append(result.Advice, describeFormerStores(r.server.Data)...)
+	}
 	return result
 }
 
@@ -60,10 +66,17 @@ func (c *choices) listAdvice(result *Result) (advice []string) {
 	if result.RestoredTo != "" {
 		advice = append(advice, fmt.Sprintf(recoveryAdvice, result.RestoredTo))
 	}
-	if result.FormerStore != "" {
-		advice = append(advice, "The previous store was moved aside. To list its lost changes, run:\n\n  doorward cluster lost-changes "+result.FormerStore)
-	}
 	return advice
+}
+
+// describeFormerStores names every store that was moved aside: after a repeated restore, the newest has no lost changes.
+func describeFormerStores(data string) []string {
+	stores, _ := filepath.Glob(filepath.Join(data, changes.AsidePrefix+"*"))
+	if len(stores) == 0 {
+		return nil
+	}
+	const command = "\n  doorward cluster lost-changes "
+	return []string{"To list the lost changes of each store that was moved aside, run:\n" + command + strings.Join(stores, command)}
 }
 
 // String returns the result as text for the terminal.

@@ -64,7 +64,7 @@ func (p *planner) hasBuckets() bool {
 // approveRestore verifies the backup and the key, and changes nothing.
 func (r *run) approveRestore() (err error) {
 	if r.backup, err = r.ReadBackup(r.options.Restore, passphraseFile); err != nil {
-		return fmt.Errorf("--restore: %w", err)
+		return fmt.Errorf("--restore: %w\nName the file of an intact backup that was made with the passphrase in %s", err, passphraseFile)
 	}
 	settings := r.server
 	if from := r.options.EncryptionKeyFile; from != "" {

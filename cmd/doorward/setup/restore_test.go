@@ -82,10 +82,27 @@ func TestARestoreNamesWhatIsMissing(t *testing.T) {
 	} {
 		_, h := newRebuiltHost(t, builtin)
 		h.put(bucketsDir+"/.vgwlocks/a", "")
+		h.put(bucketsDir+"/lost+found/a", "")
 		maps.DeleteFunc(h, func(path string, _ *fstest.MapFile) bool { return strings.HasPrefix("/"+path, row.missing) })
 		if _, err := h.tryPlan(row.options); !strings.Contains(fmt.Sprint(err), row.want) {
 			t.Errorf("without %s: got %v, want %q", row.missing, err, row.want)
 		}
+	}
+}
+
+func TestARestoreRejectsAKeyFileThatTheNodeWouldNotRead(t *testing.T) {
+	_, h := newRebuiltHost(t, builtin)
+	h.replace(t, serverFile, "file: "+encryptionFile, "env: KEY")
+	if _, err := h.tryPlan(Options{Restore: backupDir, EncryptionKeyFile: "/root/a.key"}); !strings.Contains(fmt.Sprint(err), "from no file") {
+		t.Errorf("got %v", err)
+	}
+}
+
+func TestARestoreWarnsOfMissingSettings(t *testing.T) {
+	_, h := newRebuiltHost(t, builtin)
+	delete(h, recordFile[1:])
+	if notes := h.plan(t, Options{Restore: backupDir, Storage: builtin.Storage}).notes; !strings.Contains(fmt.Sprint(notes), recordFile+" is missing") {
+		t.Errorf("got %q", notes)
 	}
 }
 
@@ -122,5 +139,16 @@ func TestAnInterruptedMoveEndsInOneFolder(t *testing.T) {
 	}
 	if aside, err := moveAside(dir, dir+"/keys/a"); aside != "" || err != nil {
 		t.Errorf("without a store: %q, %v", aside, err)
+	}
+}
+
+func TestARepeatedRestoreNamesTheOriginalStore(t *testing.T) {
+	r := &run{plan: newHost(t).plan(t, builtin), result: Result{RestoredTo: "2026-01-01T00:00:00Z"}}
+	r.server.Data = t.TempDir()
+	if err := os.CopyFS(r.server.Data, fstest.MapFS{"former-1/log": {}, "former-2/log": {}}); err != nil {
+		t.Fatal(err)
+	}
+	if got := r.completeResult().String(); !strings.Contains(got, "lost-changes "+r.server.Data+"/former-1\n") {
+		t.Error(got)
 	}
 }
