@@ -90,7 +90,7 @@ async function addMember() {
     text: "The token admits one member, and expires after one hour.",
     fields: [
       { name: "kind", label: "Kind", options: kinds.filter(Boolean) },
-      { name: "name", label: "Name", hint: "Optional. Restricts the token to this name." },
+      { name: "name", label: "Name", hint: "Optional. The new member is listed under this name." },
     ],
     run: async ({ kind, name }) => {
       const { members } = await v1("GET", ["cluster"]); // first, because the token is returned only once
