@@ -113,7 +113,7 @@ func TestAnUploadInTheConsoleBelongsToItsUser(t *testing.T) {
 		b.press("Rename")
 		b.fill("New name", "done")
 		b.press("Rename")
-		b.see("Folders lose their permissions")
+		b.see("Folders and large files lose their permissions")
 		b.see("Some files will not be renamed.")
 		b.review("shared-rename")
 		if _, err := os.Stat(filepath.Join(lab, "done")); err == nil {
@@ -124,6 +124,15 @@ func TestAnUploadInTheConsoleBelongsToItsUser(t *testing.T) {
 		if err := syscall.Stat(filepath.Join(lab, "done/text"), &file); err != nil || file.Mode&0o777 != 0o600 {
 			t.Errorf("the renamed file has the mode %o: %v", file.Mode, err)
 		}
+
+		if err := os.Truncate(filepath.Join(lab, "done/text"), 6<<30); err != nil {
+			t.Fatal(err)
+		}
+		b.openFolder("lab", "done/", "text")
+		b.press("Rename")
+		b.fill("New name", "large")
+		b.press("Rename")
+		b.see("Folders and large files lose their permissions")
 	})
 }
 

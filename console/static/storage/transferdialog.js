@@ -131,10 +131,11 @@ async function checkDestination(source, bucket, root, isMove) {
  */
 async function confirmSharedFolders(past, isIncomplete) {
   const answer = await dialog({
-    title: "Folders lose their permissions",
+    title: "Folders and large files lose their permissions",
     text: [
-      "This bucket is on a shared file system. The new folders belong to you, and get the default mode, group and ACL "
-        + "of the destination, so other users may gain access. To keep the permissions, use a shell.",
+      "This bucket is on a shared file system. New folders, and files above 5 GiB, belong to you and get the default "
+        + "mode, group and ACL of the destination, so other users may gain access. "
+        + "To keep the permissions, use a shell.",
       isIncomplete && element("p", { class: "warning" }, `Some files will not be ${past}. ${omittedEntries}`),
     ],
     verb: "Continue",
