@@ -182,7 +182,12 @@ func AssignBucket(c *call.Call, in *v1.Owner) (*v1.Done, error) {
 	default: // an S3 server may have accounts of its own
 		c.Warnings = append(c.Warnings, fmt.Sprintf("This store has no account %s. The bucket has no owner until that account exists.", in.Account))
 	}
-	if b := BucketNamed(c, c.Form["Bucket"]); b.Policy != "" && b.Account != in.Account {
+	b := BucketNamed(c, c.Form["Bucket"])
+	if v1.IsAccessLogAccount(b.Account) && b.Account != in.Account {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("The bucket held the access log. Logging stops, and the new owner's users can change the log. To revert this, run `doorward bucket assign %s %s`.",
+			b.Name, b.Account))
+	}
+	if b.Policy != "" && b.Account != in.Account {
 		c.Warnings = append(c.Warnings, fmt.Sprintf("The bucket retains its policy, including the access that it grants to account %s and others: see `doorward bucket policy get %s --account %s`.",
 			b.Account, b.Name, in.Account))
 	}
