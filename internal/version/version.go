@@ -3,6 +3,7 @@ package version
 
 import (
 	_ "embed"
+	"regexp"
 	"runtime/debug"
 	"strings"
 )
@@ -12,6 +13,9 @@ var number string
 
 // stamp is the output of deploy/package/version, which the Makefile passes to the linker.
 var stamp string
+
+// pseudoVersion matches the time and the commit in a module's version. `go install MODULE@VERSION` records them only there.
+var pseudoVersion = regexp.MustCompile(`[-.]([0-9]{14})-([0-9a-f]{12})$`)
 
 // String returns the tag of a release, such as v1.2.0, or a prerelease such as v1.2.0-dev.20270131120000.g0123456789ab.
 func String() string {
@@ -28,6 +32,9 @@ func Revision() string { return findSetting(readBuild(), "vcs.revision") }
 func describeBuild(tag string, build *debug.BuildInfo) string {
 	if build.Main.Version == tag {
 		return tag
+	}
+	if parts := pseudoVersion.FindStringSubmatch(build.Main.Version); parts != nil {
+		return tag + "-dev." + parts[1] + ".g" + parts[2]
 	}
 	revision := findSetting(build, "vcs.revision")
 	if len(revision) < 12 {

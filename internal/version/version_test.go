@@ -21,6 +21,8 @@ func TestOnlyABuildOfTheTagIsTheRelease(t *testing.T) {
 		{"the tag", "v1.2.0", commit, "v1.2.0"},
 		{"the tag with changes", "v1.2.0+dirty", commit, prerelease},
 		{"another tag", "v1.1.0", commit, prerelease},
+		{"go install of a commit", "v0.0.0-20270131120000-0123456789ab", nil, prerelease},
+		{"go install of a commit after a tag", "v1.1.1-0.20270131120000-0123456789ab", nil, prerelease},
 		{"no commit", "(devel)", nil, "v1.2.0-dev"},
 	} {
 		build := &debug.BuildInfo{Main: debug.Module{Version: row.module}, Settings: row.settings}

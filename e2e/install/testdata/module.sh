@@ -21,7 +21,7 @@ export GOFLAGS='-modcacherw -trimpath -pgo=off' GOBIN=$PWD/bin CGO_ENABLED=0
 trap 'kill $(jobs -p) 2>/dev/null || true; wait' EXIT
 go install github.com/doorward/doorward/cmd/doorward@latest
 PATH=$GOBIN:$PATH
-doorward version | grep -E '^Version +v0\.0\.0-20260101000000-[0-9a-f]{12}$'
+doorward version | grep -E "^Version +v$(cat "$1/internal/version/VERSION")-dev\.20260101000000\.g[0-9a-f]{12}$"
 
 answers() { curl -sS --retry 100 --retry-connrefused --retry-delay 0 --retry-max-time 30 --aws-sigv4 aws:amz:us-east-1:s3 --user "$AWS_ACCESS_KEY_ID:$AWS_SECRET_ACCESS_KEY" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "$1"; }
 free() { python3 -c 'import socket; s = socket.socket(); s.bind(("127.0.0.1", 0)); print(s.getsockname()[1])'; }
