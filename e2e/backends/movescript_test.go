@@ -31,6 +31,7 @@ func TestTheScriptMovesBucketsSafely(t *testing.T) {
 		must(t, os.WriteFile(filepath.Join(m.dir, file), fmt.Appendf(nil, "backend: %q # comment\nbackend_key_file: %s\n", e.url, writeKey(t, e.key)), 0o600))
 	}
 	must(t, os.WriteFile(filepath.Join(m.dir, "hooked"), []byte(hookedDoorward), 0o600))
+	must(t, os.Symlink("/usr/bin/rclone", filepath.Join(m.dir, "rclone"))) // bin/rclone, which is on the PATH, is only a server
 	script, err := filepath.Abs("../../deploy/move-buckets")
 	must(t, err)
 	run := func(prefix, args string, succeeds bool, want string) {

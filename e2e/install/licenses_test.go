@@ -47,6 +47,9 @@ func TestArtifactsHaveTheLicensesOfWhatTheyLink(t *testing.T) {
 func listLinkedModules(t *testing.T, dir string) []string {
 	t.Helper()
 	programs, _ := filepath.Glob(filepath.Join(dir, "doorward*"))
+	programs = slices.DeleteFunc(programs, func(program string) bool {
+		return strings.HasPrefix(readWholeFile(t, program), "#!")
+	})
 	if len(programs) < 2 {
 		t.Fatalf("the programs are %q", programs)
 	}
