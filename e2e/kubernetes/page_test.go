@@ -15,21 +15,21 @@ import (
 )
 
 // TestPagesAreFollowed runs the commands of the pages in their order, on a cluster that Docker plays, and
-// then a script of testdata.
+// then a script of testdata. The resources of docs/kubernetes-access.md need a real API server, so package controller tests them.
 func TestPagesAreFollowed(t *testing.T) {
 	if _, err := docker("info"); err != nil {
 		t.Skip("NOT TESTED: THERE IS NO DOCKER ENGINE HERE")
 	}
-	for pages, row := range map[string]struct{ folder, script string }{
-		"docs/kubernetes.md docs/kubernetes-access.md": {"", "chart.sh"},
-		"deploy/kubernetes/README.md":                  {"deploy/kubernetes", "update.sh"},
+	for page, row := range map[string]struct{ folder, script string }{
+		"docs/kubernetes.md":          {"", "chart.sh"},
+		"deploy/kubernetes/README.md": {"deploy/kubernetes", "update.sh"},
 	} {
-		t.Run(row.script, func(t *testing.T) { follow(t, strings.Fields(pages), row.folder, row.script) })
+		t.Run(page, func(t *testing.T) { follow(t, page, row.folder, row.script) })
 	}
 }
 
-// follow runs pages in a folder of a checkout.
-func follow(t *testing.T, pages []string, folder, then string) {
+// follow runs a page in a folder of a checkout.
+func follow(t *testing.T, page, folder, then string) {
 	work := t.TempDir()
 	if err := os.CopyFS(filepath.Join(work, "deploy"), os.DirFS("../../deploy")); err != nil {
 		t.Fatal(err)
@@ -37,13 +37,9 @@ func follow(t *testing.T, pages []string, folder, then string) {
 	c := &Cluster{Dir: filepath.Join(work, "cluster"), Name: fmt.Sprint("doorward-kubernetes-", os.Getpid())}
 	programs := build(t, c, work)
 	port, s3 := freePort(t), freePort(t)
-	var text []byte
-	for _, page := range pages {
-		content, err := os.ReadFile(filepath.Join("../..", page))
-		if err != nil {
-			t.Fatal(err)
-		}
-		text = append(text, content...)
+	text, err := os.ReadFile(filepath.Join("../..", page))
+	if err != nil {
+		t.Fatal(err)
 	}
 	last, err := os.ReadFile(filepath.Join("testdata", then))
 	if err != nil {
