@@ -20,7 +20,7 @@ type faultDetector struct {
 func (c *Client) ExpectFaults() { c.transport.isInjected.Store(true) }
 
 func (d *faultDetector) RoundTrip(r *http.Request) (*http.Response, error) {
-	response, err := d.Transport.RoundTrip(r)
+	response, err := d.Transport.RoundTrip(withPlainBody(r))
 	if err != nil {
 		return nil, err
 	}
@@ -30,6 +30,17 @@ func (d *faultDetector) RoundTrip(r *http.Request) (*http.Response, error) {
 		response.Body = &inspectedBody{ReadCloser: response.Body, onFault: func() { d.report(r) }}
 	}
 	return response, nil
+}
+
+// withPlainBody hides the method WriteTo of a request's body. The SDK closes that body when the response's header arrives, and WriteTo then
+// returns io.EOF as an error. If net/http has not yet checked for surplus bytes, it closes the connection in the middle of the response.
+func withPlainBody(r *http.Request) *http.Request {
+	if r.Body == nil || r.Body == http.NoBody {
+		return r
+	}
+	plain := *r
+	plain.Body = struct{ io.ReadCloser }{r.Body}
+	return &plain
 }
 
 func (d *faultDetector) report(r *http.Request) {
