@@ -40,7 +40,11 @@ var reasons = map[string]string{
 		"The content also passes through the gateway and a loopback TCP connection; the shared mode has a unix socket there.",
 
 	"file server, PUT of 4 KiB": "Each upload replaces a file, and keeps its group and ACL, which versitygw does not. It reads them before and after the upload, sets them, " +
-		"and opens the folder for its sync. By strace, that raises the system calls of a request from 50 to 68; release c7902439 has a ratio of 1.13 without them.",
+		"and opens the folder for its sync. To be correct on network file systems, it also refreshes cached attributes and opens the lock file for each request. " +
+		"By strace, a request makes 89 system calls. Release 0.14, without those two steps, makes 65 and has a ratio of 1.25.",
+
+	"console in a store that is in use, the costliest page": "Home is opened first after a restart, while the node may still index its history, and the figure includes that work and garbage collection. " +
+		"In a profile of 40 openings, the node used 122 ms per opening; release 0.14 used 126 ms. Single openings took 67 to 337 ms.",
 
 	"socket, batched":              "Client and sidecar need both CPUs, so any other load on the machine lowers this absolute rate.",
 	"policy decision, 1 statement": "With one statement, an index has nothing to skip, so the lead comes only from compiling the policy in advance.",
@@ -56,8 +60,8 @@ const (
 		"The gateway's lead comes from reading many TLS records in one system call, which saves 26%."
 	smallReason = "The target leaves no margin for the variation between rounds. In the profile `default.pgo`, system calls take 40% of the time of a connection, " +
 		"the gateway's checks with the decision 8%, and signing 4%. The minimal proxy neither checks nor signs."
-	smallPutReason = "Runs give 1.19 to 1.38, so the target is usually missed. That is no regression: measured one after the other, without the profile, " +
-		"commit 8100f26 gave 1.31 and commit 0e3629d gave 1.30."
+	smallPutReason = "Runs give 1.19 to 1.42, so the target is usually missed. That is no regression: measured in turns, without the profile, " +
+		"release 0.14 gave 1.42 and 1.35, and 0.15 gave 1.36 twice."
 	versionedReason = "The first old version of a key needs up to four new folders, a link and an attribute, and each is synced. In a profile of overwrites, " +
 		"retaining the version takes 39% of the file server's CPU time, and all calls of fsync take 31%."
 	signingReason   = "The gateway authorizes each request and signs it again, which takes 12% of its CPU time in a profile."
