@@ -64,9 +64,9 @@ rclone: ### build bin/rclone, newer than Debian's, for the S3 server in it
 
 # The builds that the upgrade test starts from: those that were released. Their names have the
 # cluster version too, because those of one version are tested in one store.
-PREVIOUS ?= 4e45eb7 f67b1b8 ec0dbbc2 1bbb8c3f 81a96e48 c7902439 c620e331
+PREVIOUS ?= 4e45eb7 f67b1b8 ec0dbbc2 1bbb8c3f 81a96e48 c7902439 c620e331 b1c77f82
 # The releases whose file server wrote data that the tests open.
-PREVIOUS_S3 := 81a96e48 c7902439 c620e331
+PREVIOUS_S3 := 81a96e48 c7902439 c620e331 b1c77f82
 previous: $(addprefix previous-,$(PREVIOUS)) ### build bin/previous-VERSION-COMMIT of each release, which the upgrade test starts from
 previous-%:
 	@mkdir -p $(BIN)

@@ -62,15 +62,16 @@ func isReleasedGolden(t *testing.T, name string) bool {
 
 // describer lists what the code declares for one feature level.
 type describer struct {
-	level uint16
-	lines []string
-	seen  map[reflect.Type]bool
+	level   uint16
+	lines   []string
+	seen    map[reflect.Type]bool
+	include func(prefix string) bool
 }
 
-// describeLevel returns the lines of a manifest. Readers skip unknown frames, so frames have no level. include selects them, and the
-// golden files.
+// describeLevel returns the lines of a manifest. Readers skip unknown frames, so frames have no level. include selects them, the
+// golden files, and the fields of the next level that a release already sends in frames.
 func describeLevel(t *testing.T, level uint16, include func(prefix string) bool) []string {
-	d := describer{level: level, seen: map[reflect.Type]bool{reflect.TypeFor[iam.Change](): true}}
+	d := describer{level: level, include: include, seen: map[reflect.Type]bool{reflect.TypeFor[iam.Change](): true}}
 	for _, k := range kinds {
 		if k.level <= level {
 			d.add(k.of, "command %02d %s level %d", k.number, k.of.Name(), k.level)
@@ -118,9 +119,13 @@ func (d *describer) addFields(t reflect.Type) {
 	d.seen[t] = true
 	line := "fields " + shorten(t)
 	for f := range t.Fields() {
-		if levelOfField(t, f) <= d.level {
+		early := "early " + shorten(t) + "." + f.Name
+		switch level := levelOfField(t, f); {
+		case level <= d.level:
 			line += " " + f.Name + ":" + shorten(f.Type)
 			d.addFields(f.Type)
+		case level == d.level+1 && d.include(early):
+			d.add(f.Type, "%s %s position %d", early, shorten(f.Type), f.Index[0])
 		}
 	}
 	d.lines = append(d.lines, line)
@@ -149,8 +154,7 @@ func createManifest(t *testing.T, commit string) {
 		t.Fatal(err)
 	}
 	defer f.Close()
-	next := fmt.Sprintf("-level%d.hex", FeatureLevel+1)
-	lines := describeLevel(t, FeatureLevel, func(prefix string) bool { return !strings.HasSuffix(prefix, next) })
+	lines := describeLevel(t, FeatureLevel, func(string) bool { return true })
 	if _, err := fmt.Fprintln(f, strings.Join(lines, "\n")); err != nil {
 		t.Fatal(err)
 	}
