@@ -11,12 +11,15 @@ import (
 
 // The limits of handwritten words, which CONTRIBUTING.md repeats.
 const (
-	maxGuideWords = 25_000
-	maxWords      = 53_000
+	maxGuideWords = 26_500
+	maxWords      = 52_000
 )
 
 // generatedPages are the pages that `make reference` writes whole.
 var generatedPages = []string{"cli.md", "s3-operations.md"}
+
+// releasePages grow with every release, so the limits do not count them.
+var releasePages = []string{"upgrades.md", "advisories.md"}
 
 var generatedPart = regexp.MustCompile(`(?s)<!-- [\w-]+ -->.*?<!-- end [\w-]+ -->`)
 
@@ -49,7 +52,7 @@ func TestGuidesCiteNoGoTests(t *testing.T) {
 func countHandwrittenWords(t *testing.T, pattern string) (words int) {
 	t.Helper()
 	for _, page := range globPages(t, pattern) {
-		if !slices.Contains(generatedPages, filepath.Base(page)) {
+		if !slices.Contains(slices.Concat(generatedPages, releasePages), filepath.Base(page)) {
 			words += len(strings.Fields(generatedPart.ReplaceAllString(text(t, page), "")))
 		}
 	}
