@@ -95,7 +95,7 @@ func (f *Feed) checkScope(s wire.Scope) error {
 
 func derive(id iam.AccessKeyID, secret string, s wire.Scope) wire.SigningKey {
 	key := sigv4.DeriveDayKey(secret, sigv4.Scope{Date: s.Date, Region: s.Region, Service: sigv4.Service(s.Service)})
-	return wire.SigningKey{AccessKey: id, Scope: s, Key: wire.DerivedKey(key)}
+	return wire.SigningKey{AccessKey: id, Scope: s, Key: wire.DerivedKey(key), IsStrong: len(secret) >= wire.StrongSecretLength}
 }
 
 // keysOf returns the signing keys that go with a step: a credential that was just

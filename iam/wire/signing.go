@@ -28,7 +28,12 @@ type SigningKey struct {
 	AccessKey iam.AccessKeyID
 	Scope     Scope
 	Key       DerivedKey
+	IsStrong  bool `since:"15"` // the secret has at least [StrongSecretLength] bytes
 }
+
+// StrongSecretLength is the length in bytes from which a secret cannot be guessed online, so that wrong signatures of S3 requests
+// do not lock it. Every generated secret has it.
+const StrongSecretLength = 32
 
 // DerivedKey is the HMAC key at the end of the SigV4 derivation. Whoever has it
 // can sign for its scope, so every ordinary way of printing hides it.

@@ -221,7 +221,7 @@ func (s *Store) SigningKey(_ context.Context, id iam.AccessKeyID, scope wire.Sco
 		return wire.SigningKey{}, iam.Errorf(iam.NoSuchEntity, "no access key %s", id)
 	}
 	day := sigv4.DeriveDayKey(secret, sigv4.Scope{Date: scope.Date, Region: scope.Region, Service: sigv4.Service(scope.Service)})
-	return wire.SigningKey{AccessKey: id, Scope: scope, Key: wire.DerivedKey(day)}, nil
+	return wire.SigningKey{AccessKey: id, Scope: scope, Key: wire.DerivedKey(day), IsStrong: len(secret) >= wire.StrongSecretLength}, nil
 }
 
 // BucketChanged implements [replica.BucketTeller].
