@@ -308,8 +308,9 @@ func TestSidecarFollowsTheNode(t *testing.T) {
 	t.Parallel()
 	s, root := newStore(t, fast(t, t.TempDir()))
 	source := s.Feed()
+	before := s.View().Index()
 	index, err := source.Confirm(t.Context())
-	if err != nil || index != s.View().Index() {
+	if err != nil || index < before || index > s.View().Index() { // periodic jobs also write
 		t.Fatalf("Confirm = %d, %v, the view is at %d", index, err, s.View().Index())
 	}
 	ctx, cancel := context.WithCancel(t.Context())

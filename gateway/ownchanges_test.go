@@ -40,10 +40,12 @@ func TestTenantsReadTheirOwnChanges(t *testing.T) {
 		bucket := "readers-" + name
 		ask("PUT", "/"+bucket, "")
 		refused := worldOf(t).refusals()
+		before := worldOf(t).node.View().Index()
 		ask("PUT", "/"+bucket+"?policy", fmt.Sprintf(publicRead, bucket))
-		changed := worldOf(t).node.View().Index()
-		if ask("GET", "/"+bucket+"?policy", ""); asked.least != changed {
-			t.Errorf("%s: the next request is decided at %d or later, want %d", name, asked.least, changed)
+		after := worldOf(t).node.View().Index() // the audit records of earlier reads can follow the change
+		ask("GET", "/"+bucket+"?policy", "")
+		if asked.least <= before || asked.least > after {
+			t.Errorf("%s: the next request is decided at %d or later, want %d to %d", name, asked.least, before+1, after)
 		}
 		if worldOf(t).refusals() != refused {
 			t.Errorf("%s: what the gateway asks itself counts as a refused request: %+v", name, worldOf(t).authorizer.Refusals(1))

@@ -162,8 +162,9 @@ func TestSidecarsStayWithTheRecoveredStore(t *testing.T) {
 		w.Node(0).start()
 		w.Node(0).MustCreate("later")
 		h.caughtUp(w.Node(0))
-		at := h.Status().Index
 		w.Node(0).Stop()
+		time.Sleep(time.Second) // of simulated time: the node's last writes arrive
+		at := h.Status().Index
 		w.Node(1).start()
 		w.Node(2).start()
 		for i := range 50 {
