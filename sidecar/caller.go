@@ -36,6 +36,8 @@ type caller struct {
 	provenance protocol.Provenance
 	identity   authz.Identity
 
+	hasStrongSecret atomic.Bool // set with a signing key: wrong signatures do not lock the access key
+
 	token atomic.Pointer[string] // a session token that was opened and is this caller's
 	// usedOn is the last day on which it was used, so that it is reported once a day.
 	usedOn atomic.Int64

@@ -29,6 +29,9 @@ func (a *Authorizer) signingKey(ctx context.Context, who *caller, scope sigv4.Sc
 	if err != nil {
 		return nil, err
 	}
+	if raw.IsStrong { // a key from an older node lacks the mark
+		who.hasStrongSecret.Store(true)
+	}
 	own := sigv4.Scope{Date: raw.Scope.Date, Region: raw.Scope.Region, Service: sigv4.Service(raw.Scope.Service)}
 	key := sigv4.NewSigningKey(sigv4.DayKey(raw.Key), own)
 	// Any place will do; by day, yesterday's and today's do not displace each other.

@@ -86,7 +86,7 @@ type Request struct {
 	TakesTurns bool
 	// FiltersBuckets says that the caller removes from ListBuckets every bucket that [Authorizer.SeesBuckets] does not
 	// show. ListBuckets is then also allowed by s3:ListAllMyBuckets on a single bucket, and HeadBucket by
-	// s3:GetBucketLocation.
+	// s3:GetBucketLocation. An implicitly denied HeadObject for the name of a readable folder gets 404.
 	FiltersBuckets bool
 	// Routes means that the caller sends the request to the S3 server in Decision.Placement, and to no other. It needs SourceRewritten.
 	Routes bool

@@ -1,6 +1,7 @@
 package s3
 
 import (
+	"errors"
 	"slices"
 	"strings"
 	"unicode/utf8"
@@ -199,11 +200,14 @@ func (p *Place) split(arn string, bucketLen int) {
 	}
 }
 
+// ErrBucketName is the cause of an InvalidBucketName error that is about the name itself, and not about the host.
+var ErrBucketName = errors.New("not a bucket name")
+
 // fill is split with a look at the names.
 func (p *Place) fill(arn string, bucketLen int) error {
 	p.split(arn, bucketLen)
 	if !validBucket(p.Bucket) {
-		return iam.Errorf(InvalidBucketName, "%q is not a bucket name", p.Bucket)
+		return iam.Errorf(InvalidBucketName, "%q is %w", p.Bucket, ErrBucketName)
 	}
 	return CheckKey(p.Key)
 }
