@@ -64,3 +64,47 @@ func TestPreflightsAreTheServersToAnswer(t *testing.T) {
 		}
 	}
 }
+
+func TestRejectedSignaturesGetTheCORSHeadersOfTheBucket(t *testing.T) {
+	t.Parallel()
+	const page = "https://app.example"
+	const expired = "?X-Amz-Algorithm=AWS4-HMAC-SHA256&X-Amz-Credential=a%2F20200101%2Fus-east-1%2Fs3%2Faws4_request&X-Amz-Date=20200101T000000Z&X-Amz-Expires=60&X-Amz-SignedHeaders=host&X-Amz-Signature="
+	wrong := user(t, "shop", everything)
+	wrong.Secret = "wrong"
+	rules := http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if r.Method != "OPTIONS" || r.Header.Get("Authorization") != "" {
+			t.Errorf("the server got %s %s with %v", r.Method, r.URL, r.Header)
+		}
+		if r.URL.Path == "/media" && r.Header.Get("Origin") == page && r.Header.Get("Access-Control-Request-Method") == "PUT" {
+			w.Header().Set("Access-Control-Allow-Origin", page)
+		}
+	})
+	for over, sidecar := range bothSidecars(t) {
+		front := front(t, rules, func(c *Config) { c.Sidecar = sidecar })
+		for _, row := range []struct {
+			name                 string
+			as                   sigv4.Credentials
+			target, origin, want string
+		}{
+			{"an expired URL", sigv4.Credentials{}, "/media/a%20b" + expired + strings.Repeat("0", 64), page, page},
+			{"a wrong signature", wrong, "/media/a", page, page},
+			{"a deleted key", sigv4.Credentials{AccessKeyID: "gone", Secret: "x"}, "/media/a", page, page},
+			{"another origin", wrong, "/media/a", "https://other.example", ""},
+			{"a bucket without rules", wrong, "/private/a", page, ""},
+			{"no bucket", wrong, "/", page, ""},
+		} {
+			before := worldOf(t).refusals()
+			response, err := http.DefaultClient.Do(request(t, row.as, "PUT", front, row.target, sigv4.UnsignedPayload, strings.NewReader("x"), "Origin", row.origin))
+			if err != nil {
+				t.Fatal(err)
+			}
+			response.Body.Close()
+			if got := response.Header.Get("Access-Control-Allow-Origin"); response.StatusCode != 403 || got != row.want {
+				t.Errorf("%s, %s: %s for the origin %q, want 403 for %q", row.name, over, response.Status, got, row.want)
+			}
+			if listed := worldOf(t).refusals() - before; listed != 1 {
+				t.Errorf("%s, %s: %d denials are listed, want 1", row.name, over, listed)
+			}
+		}
+	}
+}
