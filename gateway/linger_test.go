@@ -93,3 +93,28 @@ func TestRefusedUploadsAreReadNoFasterThanAllTogetherMay(t *testing.T) {
 		t.Errorf("%d bytes are read once others have used what there is, want %d", n, lingerPart)
 	}
 }
+
+func TestDeniedUploadsWithExpectReadTheirResponse(t *testing.T) {
+	t.Parallel()
+	front := front(t, &server{})
+	for name, sent := range map[string]int64{"a client that waits": 0, "the CRT, which does not wait": 32 << 20} {
+		conn, err := net.Dial("tcp", strings.TrimPrefix(front, "http://"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		defer conn.Close()
+		head := strings.NewReader("PUT /bucket/k HTTP/1.1\r\nHost: 127.0.0.1\r\nContent-Length: 33554432\r\nExpect: 100-continue\r\n\r\n")
+		if _, err := io.Copy(conn, io.MultiReader(head, io.LimitReader(zeros{}, sent))); err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		response, err := http.ReadResponse(bufio.NewReader(conn), nil)
+		if err != nil {
+			t.Fatalf("%s: %v", name, err)
+		}
+		// Without a length, a client would wait for the end of the draining. On an open connection, its next request would be drained.
+		if response.StatusCode != http.StatusForbidden || response.ContentLength <= 0 || !response.Close {
+			t.Errorf("%s: %+v, want 403 with a length and Connection: close", name, response)
+		}
+		response.Body.Close()
+	}
+}
