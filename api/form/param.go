@@ -331,6 +331,11 @@ func documentChars(s string) bool {
 	return s != ""
 }
 
+// isJSONText reports whether s has only characters that JSON allows without an escape.
+func isJSONText(s string) bool {
+	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return r < ' ' && !strings.ContainsRune("\t\n\r", r) })
+}
+
 // textChars are those of text in any language.
 func textChars(s string) bool {
 	return utf8.ValidString(s) && !strings.ContainsFunc(s, func(r rune) bool { return unicode.IsControl(r) && !strings.ContainsRune("\t\n\r", r) })

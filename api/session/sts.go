@@ -385,7 +385,7 @@ func newSession(c *call.Call, kind iam.SessionKind, parent iam.Ref, parentID iam
 			return s, err
 		}
 		c.Lint(policy.Session, text)
-		s.Policies = []string{text}
+		s.Policies = []string{policy.Escape(text)}
 	}
 	for _, m := range c.Form.Members("PolicyArns") {
 		p, err := entity.PolicyAt(c, iam.ARN(m.Fields["arn"]))
@@ -409,9 +409,9 @@ func enabled(c *call.Call, account iam.AccountID) error {
 }
 
 // packedSize is the percentage of the space for session policies and tags that the
-// call uses. Nothing is packed, so it is the ratio of the texts.
+// call uses. Nothing is packed, so it is the ratio of the stored texts.
 func packedSize(c *call.Call) int {
-	size := form.PolicyLength(c.Form["Policy"])
+	size := form.PolicyLength(policy.Escape(c.Form["Policy"]))
 	for _, m := range c.Form.Members("PolicyArns") {
 		size += len(m.Fields["arn"])
 	}

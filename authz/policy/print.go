@@ -90,16 +90,32 @@ func (p *printer) text(s string) {
 		case r == '"' || r == '\\':
 			p.WriteByte('\\')
 			p.WriteRune(r)
-		case r > 0xffff:
-			high, low := utf16.EncodeRune(r)
-			fmt.Fprintf(p, `\u%04x\u%04x`, high, low)
 		case r < ' ' || r > 0xff:
-			fmt.Fprintf(p, `\u%04x`, r)
+			p.writeEscape(r)
 		default:
 			p.WriteRune(r)
 		}
 	}
 	p.WriteByte('"')
+}
+
+func (p *printer) writeEscape(r rune) {
+	for _, unit := range utf16.AppendRune(nil, r) {
+		fmt.Fprintf(p, `\u%04x`, unit)
+	}
+}
+
+// Escape replaces the characters above U+00FF of a valid document with JSON escapes, which every release accepts.
+func Escape(document string) string {
+	p := &printer{}
+	for _, r := range document {
+		if r > 0xff {
+			p.writeEscape(r)
+		} else {
+			p.WriteRune(r)
+		}
+	}
+	return p.String()
 }
 
 func (p *printer) values(list []string) {
