@@ -36,7 +36,9 @@ func (p ProcessProfile) String() string {
 	if p.Name == "default" {
 		header = "[default]"
 	}
-	return fmt.Sprintf("%s\ncredential_process = %s %s\nregion = %s\nendpoint_url = %s\n", header, p.Program, p.Arguments, cmp.Or(p.Region, region), p.Endpoint)
+	// Without signature_version, boto3 presigns with Signature Version 2.
+	return fmt.Sprintf("%s\ncredential_process = %s %s\nregion = %s\nendpoint_url = %s\ns3 =\n  signature_version = s3v4\n",
+		header, p.Program, p.Arguments, cmp.Or(p.Region, region), p.Endpoint)
 }
 
 // Check returns the error that Save would return because of the files' contents.

@@ -11,7 +11,7 @@ import (
 
 var workProfile = ProcessProfile{Name: "work", Program: "/bin/doorward", Arguments: "creds --login work", Endpoint: "https://s3.test"}
 
-const workSection = "[profile work]\ncredential_process = /bin/doorward creds --login work\nregion = us-east-1\nendpoint_url = https://s3.test\n"
+const workSection = "[profile work]\ncredential_process = /bin/doorward creds --login work\nregion = us-east-1\nendpoint_url = https://s3.test\ns3 =\n  signature_version = s3v4\n"
 
 func TestAProfileIsAddedAndNothingElseChanges(t *testing.T) {
 	const own = "[profile work]\ncredential_process = /bin/doorward creds --login work\n"

@@ -87,12 +87,18 @@ func TestTheLinesOfANewKeyWorkAsTheyStand(t *testing.T) {
 		t.Fatal(err)
 	}
 	_, rclone, _ := strings.Cut(lines["rclone.conf"], "\n# ")
+	const readPresigned = `import urllib.request
+print(urllib.request.urlopen(s3.generate_presigned_url("get_object", {"Bucket": "photos", "Key": "2026/cat.txt"})).read())
+EOF
+`
 	for _, row := range []struct{ name, script, want string }{
 		{"aws", lines["aws"], "cat.txt"},
 		{"~/.aws/config", "AWS_CONFIG_FILE=aws.config aws --endpoint-url " + site.S3 + " s3 ls", "photos"}, // before 2.13, aws ignores endpoint_url
 		{"rclone.conf", rclone, "5 cat.txt"},
 		{"restic", linesFor()["restic"] + "restic backup .config && restic snapshots", "1 snapshots"},
 		{"boto3", "/usr/bin/python3 - <<'EOF'\n" + lines["boto3"] + "print(s3.get_object(Bucket='photos', Key='2026/cat.txt')['Body'].read())\nEOF\n", "a cat"},
+		{"a URL of boto3", "/usr/bin/python3 - <<'EOF'\n" + lines["boto3"] + readPresigned, "a cat"},
+		{"a URL of the profile", "AWS_CONFIG_FILE=aws.config /usr/bin/python3 - <<'EOF'\nimport boto3\ns3 = boto3.client('s3', endpoint_url='" + site.S3 + "')\n" + readPresigned, "a cat"},
 	} {
 		shell := exec.CommandContext(t.Context(), "/bin/sh", "-e", "-c", row.script)
 		shell.Dir, shell.Env = home, []string{"PATH=/usr/bin:/bin", "HOME=" + home, "RESTIC_PASSWORD=journey"}

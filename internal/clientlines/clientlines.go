@@ -23,7 +23,7 @@ type Program struct {
 	// Bucket is true if the configuration requires a bucket.
 	Bucket bool `json:"bucket"`
 	// Text has the placeholders {id}, {secret}, {endpoint}, {region} and {path}. A quotation mark in the braces selects the
-	// quoting: {path'} for a shell, {path"} for Python.
+	// quoting: {path'} for a shell, {path"} for Python and JavaScript.
 	Text string `json:"text"`
 }
 

@@ -45,3 +45,19 @@ func TestTheManualPrintsTheSameConfiguration(t *testing.T) {
 		t.Errorf("the manual has %d blocks of client configuration, want at least 3", found)
 	}
 }
+
+func TestConfigurationsOverrideTheDefaultsThatFail(t *testing.T) {
+	texts := map[string]string{}
+	for _, p := range Fill(Values{}) {
+		texts[p.Name] = p.Text
+	}
+	for name, setting := range map[string]string{
+		"boto3":         `signature_version="s3v4"`,
+		"~/.aws/config": "\ns3 =\n  signature_version = s3v4",
+		"JavaScript":    "forcePathStyle: true",
+	} {
+		if !strings.Contains(texts[name], setting) {
+			t.Errorf("the configuration %s lacks %q", name, setting)
+		}
+	}
+}
