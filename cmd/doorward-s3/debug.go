@@ -34,6 +34,7 @@ func (o *options) disclose() (all []debugsocket.Setting) {
 		add("buckets", o.shared.Buckets)
 		add("state", o.shared.State)
 		add("read_links", o.shared.ReadLinks)
+		add("folder_objects", o.shared.FolderObjects)
 		return all
 	}
 	add("objects", o.private.Objects)

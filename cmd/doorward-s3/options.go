@@ -149,6 +149,7 @@ func (o *options) addSharedFlags(flags *flag.FlagSet) {
 	flags.StringVar(&o.shared.Buckets, "buckets", "", "`FILE` that maps further buckets to directories, with one line BUCKET DIRECTORY [state=DIRECTORY] for each")
 	flags.StringVar(&o.shared.State, "state", "", "private `DIR` for locks and unfinished uploads, for a read-only tree (default: .doorward in the served directory)")
 	flags.BoolVar(&o.shared.ReadLinks, "read-links", false, "serve symbolic links to files of the same bucket and owner")
+	flags.BoolVar(&o.shared.FolderObjects, "folder-objects", false, "list folders from a shell as folder objects, so that clients such as Spark can delete them")
 	flags.Func("snapshot-folders", "comma-separated `NAMES` of folders that are served only if an S3 request has created them, or none (default "+defaultSnapshotFolders+")", func(list string) (err error) {
 		o.shared.SnapshotFolders, err = parseFolderNames(list)
 		return err

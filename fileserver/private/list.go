@@ -93,7 +93,7 @@ func (w *walker) visitEntry(key string) error {
 	case isHidden(w.bucket, key):
 		return nil
 	case isFolder && prefix != "":
-		return w.page.AddPrefix(prefix)
+		return w.visitPrefix(key, prefix)
 	case isFolder:
 		return w.visitFolder(key)
 	case prefix != "":

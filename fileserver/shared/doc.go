@@ -24,6 +24,8 @@ type Config struct {
 	State string
 	// ReadLinks makes objects of the links to files of the same bucket and owner.
 	ReadLinks bool
+	// FolderObjects makes an object of each folder that would outlast its content, so that clients can delete it.
+	FolderObjects bool
 	// SnapshotFolders has the names of the folders that are served only if a request has created them.
 	SnapshotFolders []string
 

@@ -38,6 +38,7 @@ func (r *request) openObject() (e *entry, err error) {
 	if err != nil {
 		return nil, err
 	}
+	r.applyFolderObjects(e)
 	if !e.isObject() {
 		e.file.Close()
 		return nil, errNoSuchKey

@@ -58,6 +58,12 @@ func (r *record) isValid() bool {
 	return valid && (r.Checksum == checksum.Sum{} || checksum.IsAlgorithm(r.Checksum.Algorithm))
 }
 
+// isBare reports whether an upload sets nothing but the content type.
+func (r *record) isBare() bool {
+	headers := r.ContentEncoding + r.ContentLanguage + r.ContentDisposition + r.CacheControl + r.Expires + r.Redirect
+	return headers == "" && len(r.Metadata) == 0 && len(r.Tags) == 0
+}
+
 // contentMetadata is the user metadata in which rclone, s3cmd and mc store the hash or modification time of the content.
 var contentMetadata = map[string]bool{"mtime": true, "md5chksum": true, "s3cmd-attrs": true, "mc-attrs": true}
 

@@ -178,8 +178,12 @@ func (p *page) findObject(parent folder, name string) (*entry, error) {
 
 func (p *page) addObject(parent folder, name, key string) error {
 	e, err := p.findObject(parent, name)
-	if err != nil || !e.isObject() || isFolder(&e.stat) != strings.HasSuffix(key, "/") {
+	if err != nil {
 		return err
+	}
+	p.applyFolderObjects(e)
+	if !e.isObject() || isFolder(&e.stat) != strings.HasSuffix(key, "/") {
+		return nil
 	}
 	return p.AddObject(key, e.record.ETag, e.size(), e.modified(), e.record.Checksum)
 }

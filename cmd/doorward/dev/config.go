@@ -54,9 +54,10 @@ type Config struct {
 	MinUID uint32
 	GIDs   []uint
 
-	// Buckets and ReadLinks are the S3 server's options --buckets and --read-links.
-	Buckets   string
-	ReadLinks bool
+	// Buckets, ReadLinks and FolderObjects are the S3 server's options --buckets, --read-links and --folder-objects.
+	Buckets       string
+	ReadLinks     bool
+	FolderObjects bool
 	// NoSync and UploadExpiry are the S3 server's options --no-sync and --expire-uploads.
 	NoSync       bool
 	UploadExpiry time.Duration
@@ -76,8 +77,8 @@ func (c *Config) complete() error {
 	if c.Shared && (!c.S3 || c.Objects == "") {
 		return errors.New("--s3-shared serves an existing directory: pass --s3 and --s3-root too")
 	}
-	if (c.Buckets != "" || c.ReadLinks) && !c.Shared {
-		return errors.New("--s3-buckets and --s3-read-links configure a shared file system: pass --s3-shared too")
+	if (c.Buckets != "" || c.ReadLinks || c.FolderObjects) && !c.Shared {
+		return errors.New("--s3-buckets, --s3-read-links and --s3-folder-objects configure a shared file system: pass --s3-shared too")
 	}
 	if (c.NoSync || c.UploadExpiry != 0) && !c.S3 {
 		return errors.New("--s3-no-sync and --s3-expire-uploads configure the S3 server that --s3 starts: pass that flag too")

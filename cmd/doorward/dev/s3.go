@@ -135,6 +135,9 @@ func (c *Config) serverOptions() (options []string) {
 	if c.ReadLinks {
 		options = append(options, "--read-links")
 	}
+	if c.FolderObjects {
+		options = append(options, "--folder-objects")
+	}
 	if c.NoSync {
 		options = append(options, "--no-sync")
 	}

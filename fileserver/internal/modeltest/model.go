@@ -289,7 +289,7 @@ func (b *bucket) list(prefix, delimiter, after string, hasVersions bool, folders
 				own = append(own, entry{key, v, i == 0})
 			}
 		}
-		if before, _, isCommon := strings.Cut(rest, delimiter); isCommon && delimiter == "/" && len(own) == 0 {
+		if before, _, isCommon := strings.Cut(rest, delimiter); isCommon && delimiter == "/" && len(b.objects[key]) == 0 {
 			b.permit(emptyFolderIsListed)
 			own = []entry{{key: prefix + before + delimiter}}
 		} else if isCommon && delimiter != "" && len(own) > 0 {
