@@ -89,6 +89,7 @@ var rows = []row{
 	{"local", "the quarantine is undone", "", sessions, (*person).quarantineAndUndo},
 	{"SSO LDAP", "the quarantine is undone", "", "src " + sessions, (*person).quarantineAndUndo},
 	{"local", "IAM deletes the user", "DeleteUser", "src S T F A L K O SL AS", (*person).deleteByIAM},
+	{"local", "IAM deletes the user with service accounts and links", "DeleteUser", everything, (*person).deleteWhatIAMLists},
 	{"local", "IAM disables the key", "UpdateAccessKey", "src", func(p *person) {
 		p.query(p.admin, "UpdateAccessKey", "UserName", p.name, "AccessKeyId", p.name, "Status", "Inactive")
 	}},
@@ -218,6 +219,10 @@ func (p *person) deleteByIAM() {
 	for _, path := range []string{"L", "SL"} {
 		p.v1(p.has["src"], "DELETE /v1/links/"+p.has[path].id, "")
 	}
+	p.deleteWhatIAMLists()
+}
+
+func (p *person) deleteWhatIAMLists() {
 	for k := range p.node.View().KeysOf(iam.Ref{Account: p.id, Kind: iam.KindUser, Name: p.name}) {
 		p.query(p.admin, "DeleteAccessKey", "UserName", p.name, "AccessKeyId", string(k.ID))
 	}
