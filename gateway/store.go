@@ -132,6 +132,10 @@ func (g *Gateway) redirectToStore(out, in *http.Request) {
 	store := g.config.Store
 	target, query, _ := strings.Cut(in.RequestURI, "?")
 	out.URL = &url.URL{Scheme: store.Scheme, Host: store.Host, Opaque: target, RawQuery: query}
+	if strings.HasPrefix(target, "//") { // in Opaque, it would begin a host name
+		out.URL.Opaque = ""
+		out.URL.Path, out.URL.RawPath = in.URL.Path, target
+	}
 	out.Host = in.Host
 	g.setProof(out.Header)
 	out.Header.Set("X-Forwarded-For", "unknown")
