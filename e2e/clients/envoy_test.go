@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"cmp"
 	"context"
-	"fmt"
 	"io"
 	"net"
 	"net/http"
@@ -34,15 +33,13 @@ import (
 // Source: the comments of attribute_context.proto and external_auth.proto, and the
 // pages on ext_authz and HTTP header manipulation in Envoy's documentation.
 type envoyed struct {
+	manager       envoyManager
 	authorization authv3.AuthorizationClient
 	upstream      httputil.ReverseProxy
 }
 
-// patience and largestBody are timeout and max_request_bytes of deploy/envoy.
-const (
-	patience    = 6 * time.Second
-	largestBody = 900_000
-)
+// patience is the timeout of deploy/envoy.
+const patience = 6 * time.Second
 
 // startEnvoyed starts the sidecar's socket, doorward-extauthz's service on it, and what
 // asks there before it sends a request on; it returns the URL of that.
@@ -79,6 +76,7 @@ func startEnvoyed(t *testing.T, behind http.Handler) string {
 	}
 	t.Cleanup(func() { _ = connection.Close() })
 	proxy := httptest.NewServer(&envoyed{
+		manager:       readEnvoyManager(t),
 		authorization: authv3.NewAuthorizationClient(connection),
 		upstream: httputil.ReverseProxy{
 			Rewrite: func(r *httputil.ProxyRequest) {
@@ -183,14 +181,17 @@ func (e *envoyed) question(r *http.Request) (*authv3.CheckRequest, error) {
 	request := &authv3.AttributeContext_HttpRequest{
 		Id: "1", Method: r.Method, Path: r.RequestURI, Host: r.Host, Scheme: "http", Size: r.ContentLength, Protocol: "HTTP/1.1", HeaderMap: fields,
 	}
-	if r.Method == http.MethodPost && r.URL.Query().Has("delete") { // the route with_request_body
-		if request.RawBody, err = io.ReadAll(io.LimitReader(r.Body, largestBody+1)); err != nil {
+	if limit, asBytes := e.manager.findBuffering(r); limit > 0 {
+		body, err := io.ReadAll(http.MaxBytesReader(nil, r.Body, limit))
+		if err != nil {
 			return nil, err
 		}
-		if len(request.RawBody) > largestBody {
-			return nil, fmt.Errorf("more than %d bytes", largestBody)
+		if asBytes {
+			request.RawBody = body
+		} else {
+			request.Body = string(body)
 		}
-		r.Body = io.NopCloser(bytes.NewReader(request.RawBody))
+		r.Body = io.NopCloser(bytes.NewReader(body))
 		add("x-envoy-auth-partial-body", "false")
 	}
 	return &authv3.CheckRequest{Attributes: &authv3.AttributeContext{
