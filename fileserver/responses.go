@@ -3,9 +3,11 @@ package fileserver
 import (
 	"cmp"
 	"context"
+	"encoding/xml"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	"github.com/valyala/fasthttp"
 	"github.com/versity/versitygw/s3response"
 )
 
@@ -39,6 +41,16 @@ func (b s3Responses) ListObjectVersions(ctx context.Context, in *s3.ListObjectVe
 	includeEmpty(&out.Prefix, &out.KeyMarker, &out.VersionIdMarker)
 	if EncodesKeys(ctx) {
 		encodeVersions(&out)
+	}
+	return out, err
+}
+
+// DeleteObjects reads the request again, because versitygw drops the element Quiet.
+func (b s3Responses) DeleteObjects(ctx context.Context, in *s3.DeleteObjectsInput) (s3response.DeleteResult, error) {
+	out, err := b.Backend.DeleteObjects(ctx, in)
+	var request struct{ Quiet bool }
+	if xml.Unmarshal(ctx.(*fasthttp.RequestCtx).PostBody(), &request) == nil && request.Quiet {
+		out.Deleted = nil
 	}
 	return out, err
 }

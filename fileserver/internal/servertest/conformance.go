@@ -74,6 +74,7 @@ func runSuite(t *testing.T, start func(*site, fileserver.Config)) {
 		{name: "a file from a shell has the type of its extension", run: testContentTypes},
 		{name: "a copy onto itself renews the date", run: testRenewal},
 		{name: "folders come and go with their objects", run: testFolders},
+		{name: "a quiet deletion reports only errors", run: testQuietDeletion},
 		{name: "a rejected upload changes nothing", run: testRejectedUploads},
 		{name: "a read never mixes two writes", run: testReadsDuringOverwrites},
 		{name: "deleting a key fails no upload of another", run: testUploadsDuringDeletions},

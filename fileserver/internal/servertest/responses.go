@@ -8,6 +8,7 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
@@ -69,5 +70,18 @@ func testEmptyListingElements(s *site) {
 		if element == nil || *element != "" {
 			s.t.Errorf("%s is missing or not empty", name)
 		}
+	}
+}
+
+func testQuietDeletion(s *site) {
+	for isQuiet, want := range map[bool]int{false: 1, true: 0} {
+		s.must(s.Put("a", "x"))
+		objects := []types.ObjectIdentifier{{Key: new("a")}, {Key: new("b"), VersionId: new("invalid")}}
+		out, err := s.DeleteObjects(s.t.Context(), &s3.DeleteObjectsInput{Bucket: s.Bucket, Delete: &types.Delete{Objects: objects, Quiet: &isQuiet}})
+		s.must(err)
+		if len(out.Deleted) != want || len(out.Errors) != 1 {
+			s.t.Errorf("with Quiet %v, the response has %d deletions and %d errors", isQuiet, len(out.Deleted), len(out.Errors))
+		}
+		s.Want("a", "NoSuchKey")
 	}
 }
