@@ -58,6 +58,8 @@ var operations = []operation{
 	{"overwrite", func(w *worker) change { return w.put(w.existingKey(w.key()), false) }},
 	{"overwrite of large metadata", func(w *worker) change { return w.put(w.largeKey(), false) }},
 	{"upload to a drop box", func(w *worker) change { return w.put(dropKey, false) }},
+	collisions[0],
+	collisions[1],
 	{"copy", (*worker).copyObject},
 	{"copy onto itself", (*worker).replaceMetadata},
 	{"tagging", func(w *worker) change { return w.tag(w.existingKey(w.key()), fmt.Sprint(w.random.IntN(1000))) }},

@@ -59,7 +59,8 @@ type Backend struct {
 	failedRemovals fileserver.FailedRemovals // by path
 
 	transfers nameLocks    // of a bucket, and then of an upload: shared by the requests that are sending content to it
-	writers   nameLocks    // of an upload, and then of an object
+	writers   nameLocks    // of an upload, then of an object, and then of one key above it
+	entries   nameLocks    // of a folder, from the top: shared to read its names, because a reader could miss a file that is set aside
 	folders   sync.RWMutex // exclusive for the removal of folders, and shared for their creation and use
 	swaps     swapLocks
 }

@@ -51,7 +51,7 @@ func (b *Backend) findCompleted(object location, in *s3.CompleteMultipartUploadI
 // assemble copies the parts to a draft, and publishes it.
 func (b *Backend) assemble(u *upload, object location, in *s3.CompleteMultipartUploadInput) (content multipart.Content, version string, err error) {
 	conditions := writeConditions{in.IfMatch, in.IfNoneMatch}
-	if err := b.checkTarget(object, conditions); err != nil {
+	if err := b.precheckTarget(object, conditions); err != nil {
 		return content, "", err
 	}
 	content, all, err := b.describeObject(u, in)

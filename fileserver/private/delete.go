@@ -79,7 +79,7 @@ func (b *Backend) deleteObject(ctx context.Context, in *s3.DeleteObjectInput) (*
 	case object.isFolder() && (version == "" || !bucket.hasHistory):
 		return out, b.deleteFolder(object)
 	case bucket.hasHistory && version == "":
-		return b.addDeleteMarker(object, bucket)
+		return b.addDeleteMarker(target, bucket)
 	}
 	if bucket.hasHistory {
 		out.DeleteMarker = new(!target.isObject())
@@ -96,21 +96,21 @@ func (b *Backend) deleteMissing(object location, version string) error {
 	return b.disk.SyncNearest(b.dirs.versionsOf(object).path())
 }
 
-func (b *Backend) addDeleteMarker(object location, bucket settings) (*s3.DeleteObjectOutput, error) {
-	draft := object.newDraft()
+func (b *Backend) addDeleteMarker(current *file, bucket settings) (*s3.DeleteObjectOutput, error) {
+	draft := current.newDraft()
 	defer b.discard(draft)
 	marker, err := b.writeDraft(draft, attributes{deleteMarkerAttribute: {}}, func(*os.File) error { return nil })
 	if err != nil {
 		return nil, err
 	}
-	err = b.publishLocked(marker, object, bucket)
+	err = b.publishLocked(marker, current.slot, current.location, bucket)
 	return &s3.DeleteObjectOutput{DeleteMarker: new(true), VersionId: new(marker.versionID())}, err
 }
 
 // removeVersionLocked deletes a version permanently, unless Object Lock protects it. Its predecessor replaces a current version.
 func (b *Backend) removeVersionLocked(object location, version *file, bucket settings, bypasses bool) error {
 	if !bucket.hasHistory { // so it has no Object Lock
-		return b.unlink(version.location, object)
+		return b.unlink(version.stored, object)
 	}
 	if err := bucket.checkLock(version, lockChange{bypasses: bypasses}, b.now()); err != nil {
 		return err
@@ -127,7 +127,7 @@ func (b *Backend) removeVersionLocked(object location, version *file, bucket set
 		return err
 	}
 	if len(ids) == 0 {
-		return b.unlink(object, object)
+		return b.unlink(version.stored, object)
 	}
-	return b.restore(object, ids[0])
+	return b.restore(version, ids[0])
 }

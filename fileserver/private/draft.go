@@ -56,7 +56,7 @@ func (b *Backend) writeDraft(draft location, all attributes, fill func(*os.File)
 	if err != nil {
 		return nil, err
 	}
-	f := &file{location: draft, info: info, attributes: all}
+	f := &file{location: draft, slot: slot{draft, info}, attributes: all}
 	if f.isObject() {
 		all[stampAttribute] = stampOf(info)
 	}
@@ -113,10 +113,10 @@ func (b *Backend) place(draft, target, object location) error {
 func (b *Backend) rename(draft, target, object location) (created []string, _ error) {
 	b.folders.RLock()
 	defer b.folders.RUnlock()
-	if _, err := os.Lstat(draft.path()); err != nil { // the bucket was deleted, and must not be created again
-		return nil, err
-	}
 	for dir := filepath.Dir(target.path()); !exists(dir); dir = filepath.Dir(dir) {
+		if dir == target.bucket { // it was deleted, and must not be created again
+			return nil, &fs.PathError{Op: "rename into", Path: dir, Err: fs.ErrNotExist}
+		}
 		created = append(created, dir)
 	}
 	for _, dir := range slices.Backward(created) {

@@ -2,8 +2,6 @@ package private
 
 import (
 	"errors"
-	"io/fs"
-	"os"
 	"path/filepath"
 	"time"
 
@@ -19,7 +17,7 @@ const nullVersion = "null"
 // file is an object, version, delete marker or part, with all of its attributes.
 type file struct {
 	location
-	info       fs.FileInfo
+	slot
 	attributes attributes
 	isEdited   bool // in a shell
 }
@@ -27,24 +25,34 @@ type file struct {
 // loadFile returns nil if the location has no file, or no folder object if its key ends with a slash. If names are given,
 // it can omit the other attributes.
 func (b *Backend) loadFile(at location, names ...string) (*file, error) {
-	info, err := os.Lstat(at.path())
-	if durable.IsMissing(err) || err == nil && (info.IsDir() != at.isFolder() || !isFileOrFolder(info.Mode())) {
+	s, err := findSlot(at)
+	if durable.IsMissing(err) {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	all, err := b.store.loadAll(at, names...)
+	return b.loadSlot(at, s, names...)
+}
+
+// loadSlot is [Backend.loadFile] for a slot that is known.
+func (b *Backend) loadSlot(at location, s slot, names ...string) (*file, error) {
+	if s.info == nil || s.info.IsDir() != at.isFolder() || !isFileOrFolder(s.info.Mode()) {
+		return nil, nil
+	}
+	all, err := b.store.loadAll(s.stored, names...)
 	if durable.IsMissing(err) || err == nil && at.isFolder() && all[etagAttribute] == nil {
 		return nil, nil
 	}
 	if err != nil {
 		return nil, err
 	}
-	f := &file{location: at, info: info, attributes: all}
+	f := &file{location: at, slot: s, attributes: all}
 	f.applyEdits()
 	return f, nil
 }
+
+func (f *file) path() string { return f.stored.path() }
 
 func (b *Backend) storeAttributes(at location, all attributes) error {
 	for name, value := range all {

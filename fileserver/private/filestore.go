@@ -14,6 +14,7 @@ import (
 	"syscall"
 
 	"github.com/versity/versitygw/backend/meta"
+	"github.com/versity/versitygw/backend/posix"
 
 	"github.com/doorward/doorward/fileserver/durable"
 )
@@ -72,6 +73,9 @@ func (s *fileStore) load(bucket, object string) (record string, _ attributes, _ 
 		return "", nil, err
 	}
 	pending, record := s.recordsOf(path, info)
+	if info.IsDir() && object != "" && !strings.HasPrefix(object, posix.MetaTmpDir+"/") {
+		pending = record // no rename creates this folder, but it can get the inode of a file whose record a crash has left
+	}
 	all := attributes{}
 	content, err := os.ReadFile(pending)
 	if errors.Is(err, fs.ErrNotExist) {

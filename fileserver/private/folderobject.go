@@ -46,13 +46,13 @@ func (b *Backend) writeFolderDraft(draft location, all attributes, body payload.
 	if err != nil {
 		return nil, err
 	}
-	return &file{location: draft, info: info, attributes: all}, b.storeAttributes(draft, all.only(folderAttributes...))
+	return &file{location: draft, slot: slot{draft, info}, attributes: all}, b.storeAttributes(draft, all.only(folderAttributes...))
 }
 
 // publishFolder gives a folder object the attributes of a draft, which is an empty folder.
 func (b *Backend) publishFolder(draft, object location, conditions writeConditions) error {
 	defer b.writers.lock(object.path())()
-	if err := b.checkTarget(object, conditions); err != nil {
+	if _, err := b.checkTarget(object, conditions); err != nil {
 		return err
 	}
 	if err := b.storeAttributes(draft, attributes{targetAttribute: []byte(object.key)}); err != nil {
@@ -88,6 +88,10 @@ func (b *Backend) applyIntent(intent location) error {
 	if err := cmp.Or(checkKey(object.key), checkPath(object.path())); err != nil {
 		return err
 	}
+	return b.withClearPath(object, func() error { return b.makeFolderObject(object, wanted) })
+}
+
+func (b *Backend) makeFolderObject(object location, wanted attributes) error {
 	b.folders.RLock()
 	defer b.folders.RUnlock()
 	if err := b.disk.MakeFolders(object.path()); err != nil {

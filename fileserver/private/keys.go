@@ -19,6 +19,9 @@ func checkKey(key string) error {
 		return s3err.APIError{Code: "InvalidArgument", HTTPStatusCode: http.StatusBadRequest,
 			Description: "The key must be a file path without the segments '.' and '..', and without empty segments."}
 	}
+	if strings.Contains(name, reservedByte) {
+		return s3err.APIError{Code: "InvalidArgument", HTTPStatusCode: http.StatusBadRequest, Description: "The key must be UTF-8."}
+	}
 	if !strings.HasPrefix(name+"/", posix.MetaTmpDir+"/") {
 		return nil
 	}

@@ -71,7 +71,8 @@ func isHidden(bucket, key string) bool {
 }
 
 func (w *walker) visitFolder(key string) error {
-	dir := &listing.Folder{Key: key, Path: filepath.Join(w.bucket, key), Cache: &w.names, LargeReads: w.largeReads}
+	dir := &listing.Folder{Key: key, Path: filepath.Join(w.bucket, key), Suffix: asideSuffix, Cache: &w.names, LargeReads: w.largeReads}
+	dir.Lock = func() func() { return w.entries.share(dir.Path) }
 	dir.Open = func() (*os.File, error) { return durable.OpenFile(dir.Path, os.O_RDONLY|unix.O_DIRECTORY) }
 	err := unix.Lstat(dir.Path, &dir.Stat)
 	if err == nil && dir.Stat.Mode&unix.S_IFMT == unix.S_IFDIR {

@@ -9,6 +9,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/listing"
 )
 
 // searchBatch is small, because the first entry of a folder is usually an object.
@@ -46,6 +47,7 @@ func (w *walker) search(key string) error {
 }
 
 func (w *walker) searchEntries(dir location) error {
+	defer w.entries.share(dir.path())()
 	f, err := durable.OpenFile(dir.path(), os.O_RDONLY|unix.O_DIRECTORY|unix.O_NOFOLLOW)
 	if err != nil {
 		return err
@@ -55,10 +57,7 @@ func (w *walker) searchEntries(dir location) error {
 		var entries []fs.DirEntry
 		entries, err = f.ReadDir(searchBatch)
 		for _, e := range entries {
-			key := dir.key + e.Name()
-			if e.IsDir() {
-				key += "/"
-			}
+			key := dir.key + listing.NameOf(e, asideSuffix)
 			if isHidden(w.bucket, key) {
 				continue
 			}

@@ -138,7 +138,7 @@ func (b *Backend) PutObjectRetention(ctx context.Context, bucket, key, id string
 		if err := s.checkLock(version, change, b.now()); err != nil {
 			return err
 		}
-		return b.storeAttributes(version.location, attributes{retentionAttribute: document})
+		return b.storeAttributes(version.stored, attributes{retentionAttribute: document})
 	})
 }
 
@@ -151,6 +151,6 @@ func (b *Backend) PutObjectLegalHold(_ context.Context, bucket, key, id string, 
 		hold = flagOn
 	}
 	return b.changeVersion(location{bucket, key}, id, func(version *file) error {
-		return b.storeAttributes(version.location, attributes{holdAttribute: []byte(hold)})
+		return b.storeAttributes(version.stored, attributes{holdAttribute: []byte(hold)})
 	})
 }

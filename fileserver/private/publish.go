@@ -4,6 +4,7 @@ import (
 	"errors"
 	"io/fs"
 	"os"
+	"strings"
 	"syscall"
 
 	"github.com/oklog/ulid/v2"
@@ -13,49 +14,76 @@ import (
 // writeConditions are the headers If-Match and If-None-Match of a write.
 type writeConditions struct{ ifMatch, ifNoneMatch *string }
 
-// checkTarget fails if a write cannot create or replace an object.
-func (b *Backend) checkTarget(object location, conditions writeConditions) error {
-	info, err := os.Lstat(object.path())
-	if err != nil && !errors.Is(err, fs.ErrNotExist) {
+// precheckTarget rejects a write before its content is stored. It leaves the rare collisions to [Backend.checkTarget].
+func (b *Backend) precheckTarget(object location, conditions writeConditions) error {
+	if conditions != (writeConditions{}) {
+		_, err := b.checkTarget(object, conditions)
 		return err
 	}
-	if err == nil && info.IsDir() && !object.isFolder() && !b.pruneTree(object) {
-		return syscall.EISDIR
+	if _, err := os.Lstat(object.path()); !errors.Is(err, fs.ErrNotExist) && !errors.Is(err, syscall.ENOTDIR) {
+		return err
 	}
-	if conditions == (writeConditions{}) {
+	return nil
+}
+
+// checkTarget fails if a write cannot create or replace an object.
+func (b *Backend) checkTarget(object location, conditions writeConditions) (slot, error) {
+	defer b.swaps.share(object)()
+	target, err := findSlot(location{object.bucket, strings.TrimSuffix(object.key, "/")})
+	if err != nil {
+		return target, err
+	}
+	if err := b.checkTwin(object, target); err != nil || conditions == (writeConditions{}) {
+		return target, err
+	}
+	current, err := b.loadSlot(object, target)
+	if err != nil {
+		return target, err
+	}
+	return target, backend.EvaluateObjectPutPreconditions(current.etag(), conditions.ifMatch, conditions.ifNoneMatch, current.isObject())
+}
+
+// checkTwin rejects the key a beside the folder object a/, and the reverse, because the gateway would serve only one of them. The
+// two keys have the same locks.
+func (b *Backend) checkTwin(object location, target slot) error {
+	if target.info == nil || target.hasFolder() == object.isFolder() {
 		return nil
 	}
-	current, err := b.loadFile(object)
-	if err != nil {
-		return err
+	if object.isFolder() {
+		return syscall.ENOTDIR
 	}
-	return backend.EvaluateObjectPutPreconditions(current.etag(), conditions.ifMatch, conditions.ifNoneMatch, current.isObject())
+	twin, err := b.loadSlot(location{object.bucket, object.key + "/"}, target, etagAttribute)
+	if twin != nil || errors.Is(err, fs.ErrPermission) {
+		return syscall.EISDIR
+	}
+	return err
 }
 
 // publish makes a draft the current version of an object. The draft gets its version ID and its default retention.
 func (b *Backend) publish(draft *file, object location, conditions writeConditions) error {
 	defer b.writers.lock(object.path())()
-	if err := b.checkTarget(object, conditions); err != nil {
+	target, err := b.checkTarget(object, conditions)
+	if err != nil {
 		return err
 	}
 	bucket, err := b.loadSettings(object.bucket)
 	if err != nil {
 		return err
 	}
-	return b.publishLocked(draft, object, bucket)
+	return b.publishLocked(draft, target, object, bucket)
 }
 
 // publishLocked removes an earlier version only without enabled versioning, and so never in a bucket with Object Lock.
-func (b *Backend) publishLocked(draft *file, object location, bucket settings) error {
+func (b *Backend) publishLocked(draft *file, target slot, object location, bucket settings) error {
 	if !bucket.hasHistory {
-		return b.place(draft.location, object, object)
+		return b.placeObject(draft.location, target, object)
 	}
 	if bucket.isVersioning {
 		if err := b.identifyLocked(draft, bucket); err != nil {
 			return err
 		}
 	}
-	current, err := b.loadFile(object)
+	current, err := b.loadSlot(object, target)
 	if err != nil {
 		return err
 	}
@@ -64,7 +92,7 @@ func (b *Backend) publishLocked(draft *file, object location, bucket settings) e
 			return err
 		}
 	}
-	if err := b.place(draft.location, object, object); err != nil || bucket.isVersioning {
+	if err := b.placeObject(draft.location, target, object); err != nil || bucket.isVersioning {
 		return err
 	}
 	return b.removeNoncurrent(object, nullVersion)

@@ -13,11 +13,11 @@ func (b *Backend) GetObjectTagging(_ context.Context, bucket, key, id string) (t
 func (b *Backend) PutObjectTagging(_ context.Context, bucket, key, id string, tags map[string]string) error {
 	return b.changeVersion(location{bucket, key}, id, func(version *file) error {
 		if len(tags) == 0 {
-			return b.removeAttribute(version.location, tagsAttribute)
+			return b.removeAttribute(version.stored, tagsAttribute)
 		}
 		changed := attributes{}
 		changed.setPairs(tagsAttribute, tags)
-		return b.storeAttributes(version.location, changed)
+		return b.storeAttributes(version.stored, changed)
 	})
 }
 

@@ -36,7 +36,7 @@ func FuzzAttributes(f *testing.F) {
 		f.Fatal(err)
 	}
 	f.Fuzz(func(t *testing.T, value []byte) {
-		damaged := &file{info: info, attributes: attributes{}}
+		damaged := &file{slot: slot{info: info}, attributes: attributes{}}
 		for _, name := range slices.Concat(uploadAttributes, []string{checksumsAttribute, partsAttribute, versionIDAttribute, replacedAttribute}) {
 			damaged.attributes[name] = value
 		}

@@ -15,6 +15,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/listing"
 )
 
 // VersionExpiry selects the old versions that the server removes. The zero value selects none.
@@ -97,7 +98,7 @@ func (s *sweep) visitFolder(ctx context.Context, dir location) error {
 		var entries []fs.DirEntry
 		entries, err = f.ReadDir(sweepBatch)
 		for _, e := range entries {
-			switch child := dir.child(e.Name()); {
+			switch child := dir.child(listing.NameOf(e, asideSuffix)); {
 			case !e.IsDir():
 				s.recordFailure(child.path(), s.visitKey(ctx, child))
 			case !isHidden(dir.bucket, child.key+"/"):

@@ -22,7 +22,7 @@ const replacedAttribute = "doorward-replaced"
 // retain makes the current version also a noncurrent one, before successor replaces it.
 func (b *Backend) retain(current, successor *file) error {
 	object, id := current.location, current.versionID()
-	if hasOtherNames(object) { // a leftover can be one
+	if hasOtherNames(current.stored) { // a leftover can be one
 		if err := b.removeNoncurrent(object, id); err != nil {
 			return err
 		}
@@ -39,7 +39,8 @@ func (b *Backend) retain(current, successor *file) error {
 }
 
 // restore makes a noncurrent version the current one.
-func (b *Backend) restore(object location, id string) error {
+func (b *Backend) restore(current *file, id string) error {
+	object := current.location
 	version, err := b.loadFile(b.dirs.versionsOf(object).child(id))
 	if err != nil || version == nil {
 		return cmp.Or(err, os.ErrNotExist)
@@ -48,7 +49,7 @@ func (b *Backend) restore(object location, id string) error {
 	if version.isObject() && !version.isEdited { // an earlier release has retained it without a stamp
 		added[stampAttribute] = stampOf(version.info)
 	}
-	if err := b.duplicate(version, object, object, added, b.reserve.forDeletions()); err != nil {
+	if err := b.duplicate(version, current.stored, object, added, b.reserve.forDeletions()); err != nil {
 		return err
 	}
 	return b.removeNoncurrent(object, id)
@@ -64,7 +65,7 @@ func hasOtherNames(at location) bool {
 func (b *Backend) duplicate(source *file, target, object location, added attributes, r reserve) error {
 	draft := target.newDraft()
 	defer b.discard(draft)
-	if hasOtherNames(source.location) || b.linkDraft(source, draft, added) != nil {
+	if hasOtherNames(source.stored) || b.linkDraft(source, draft, added) != nil {
 		b.discard(draft)
 		if err := b.copyDraft(source, draft, added, r); err != nil {
 			return err
@@ -74,7 +75,7 @@ func (b *Backend) duplicate(source *file, target, object location, added attribu
 }
 
 func (b *Backend) linkDraft(source *file, draft location, added attributes) error {
-	if err := createDraft(draft, func(string) error { return b.store.link(source.location, draft) }); err != nil {
+	if err := createDraft(draft, func(string) error { return b.store.link(source.stored, draft) }); err != nil {
 		return err
 	}
 	return b.storeAttributes(draft, added)

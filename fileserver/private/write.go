@@ -97,5 +97,5 @@ func (b *Backend) checkUpload(object location, all attributes, conditions writeC
 	if !bucket.lock.Enabled && (all[retentionAttribute] != nil || all[holdAttribute] != nil) {
 		return s3err.GetAPIError(s3err.ErrMissingObjectLockConfigurationNoSpaces)
 	}
-	return b.checkTarget(object, conditions)
+	return b.precheckTarget(object, conditions)
 }

@@ -53,14 +53,19 @@ func (w *window) covers(r nameRange) bool {
 	return isSameFolder && strings.HasPrefix(r.prefix, w.prefix) && w.from <= r.from && (!w.hasMore || r.from <= w.last)
 }
 
-// add keeps at most twice maxBytes, so a folder of any size can be read.
-func (w *window) add(e fs.DirEntry, maxBytes int) {
-	name := e.Name()
+// NameOf returns the last segment of an entry's key: with a slash for a folder, and without [Folder.Suffix] for a file.
+func NameOf(e fs.DirEntry, suffix string) string {
 	if e.IsDir() {
-		name += "/"
-	} else if e.Type()&^fs.ModeSymlink != 0 {
-		return
+		return e.Name() + "/"
 	}
+	if name := strings.TrimSuffix(e.Name(), suffix); name != "" && name != "." && name != ".." {
+		return name
+	}
+	return e.Name()
+}
+
+// add keeps at most twice maxBytes, so a folder of any size can be read.
+func (w *window) add(name string, maxBytes int) {
 	if name < w.from || w.hasMore && name > w.last || !strings.HasPrefix(name, w.prefix) {
 		return
 	}
@@ -150,6 +155,9 @@ func (p *Page) loadWindow(dir *Folder, prefix, from string) (*window, error) {
 
 func (w *window) fill(dir *Folder) (isLarge bool, _ error) {
 	maxBytes := cmp.Or(dir.Cache.WindowBytes, defaultWindowBytes)
+	if dir.Lock != nil {
+		defer dir.Lock()()
+	}
 	file, err := dir.Open()
 	if err != nil {
 		return false, err
@@ -158,10 +166,13 @@ func (w *window) fill(dir *Folder) (isLarge bool, _ error) {
 	for count := 0; ; {
 		entries, err := file.ReadDir(minCachedEntries)
 		for _, e := range entries {
-			w.add(e, maxBytes)
+			if e.Type()&^(fs.ModeDir|fs.ModeSymlink) == 0 {
+				w.add(NameOf(e, dir.Suffix), maxBytes)
+			}
 		}
 		if err == io.EOF {
 			w.trim(maxBytes)
+			w.names = slices.Compact(w.names) // a key that was deleted and created again can appear under both of its names
 			return isLarge, nil
 		}
 		if err != nil {

@@ -36,6 +36,8 @@ var ErrFull = errors.New("the page is full")
 type Folder struct {
 	Key        string // ends with a slash; empty for the bucket
 	Path       string
+	Suffix     string                 // of some file names; it is no part of their keys
+	Lock       func() (unlock func()) // if set, it is held while names are read
 	Stat       unix.Stat_t
 	Open       func() (*os.File, error)
 	Cache      *Cache

@@ -9,10 +9,12 @@ const (
 	dateOfCompletion    difference = "A multipart object has the date of its completion, not of its start."
 	missingKeyIsDeleted difference = "Deleting a missing key succeeds despite `If-Match`, and adds no delete marker."
 
+	twinsConflict     difference = "The key `a` and the folder object `a/` cannot both exist, even if `a` is only a delete marker."
 	ruleProtectsOlder difference = "A default retention also protects the versions that have no retention of their own."
 	retentionStays    difference = "A retention in governance mode can be shortened, but not removed."
 
 	noVersions          difference = "There is no versioning and no Object Lock."
+	fileBlocksFolder    difference = "The key `a` cannot exist beside `a/` or `a/b`."
 	emptyFolderIsListed difference = "A folder that is empty or has only unfinished uploads can still be listed."
 	onePart             difference = "A download with `partNumber` treats each object as one part."
 	selfCopyKeepsETag   difference = "A multipart object keeps its ETag when it is copied onto itself."
@@ -21,6 +23,6 @@ const (
 // The differences of each mode. The model departs from S3 only where it names one, and a run fails unless it has observed each.
 var (
 	commonDifferences  = []difference{keyIsPath, folderIsDirectory, dateOfCompletion, missingKeyIsDeleted}
-	builtInDifferences = []difference{ruleProtectsOlder, retentionStays}
-	sharedDifferences  = []difference{noVersions, emptyFolderIsListed, onePart, selfCopyKeepsETag}
+	builtInDifferences = []difference{twinsConflict, ruleProtectsOlder, retentionStays}
+	sharedDifferences  = []difference{noVersions, fileBlocksFolder, emptyFolderIsListed, onePart, selfCopyKeepsETag}
 )

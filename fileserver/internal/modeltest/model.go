@@ -4,6 +4,7 @@ import (
 	"crypto/md5"
 	"fmt"
 	"maps"
+	"path"
 	"slices"
 	"strings"
 	"time"
@@ -74,6 +75,7 @@ func etagOfParts(parts []string) string {
 type bucket struct {
 	now        func() time.Time
 	permit     func(difference)
+	isShared   bool
 	versioning string
 	hasLock    bool
 	rule       rule
@@ -134,15 +136,33 @@ func (v *version) checkRead(c conditions) outcome {
 func (b *bucket) checkPath(key string) outcome {
 	for other := range b.objects {
 		switch {
-		case strings.HasPrefix(key, other+"/"):
-			b.permit(keyIsPath)
+		case b.blocks(other, key):
 			return "409 ObjectParentIsFile"
-		case strings.HasPrefix(other, key+"/"):
-			b.permit(keyIsPath)
+		case b.blocks(key, other):
 			return "409 ExistingObjectIsDirectory"
 		}
 	}
 	return success
+}
+
+// maxSharedName is the longest name that a file and a folder of the built-in server can both have.
+const maxSharedName = 245
+
+// blocks reports whether a key cannot exist together with a longer one.
+func (b *bucket) blocks(key, longer string) bool {
+	switch {
+	case !strings.HasPrefix(longer, key+"/"):
+		return false
+	case len(path.Base(key)) > maxSharedName:
+		b.permit(keyIsPath)
+	case b.isShared:
+		b.permit(fileBlocksFolder)
+	case longer == key+"/":
+		b.permit(twinsConflict)
+	default:
+		return false
+	}
+	return true
 }
 
 func (b *bucket) checkWrite(key string, c conditions) outcome {

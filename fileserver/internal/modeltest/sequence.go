@@ -16,8 +16,8 @@ import (
 	"github.com/doorward/doorward/fileserver/internal/servertest"
 )
 
-// names sort differently as keys and as paths. The first two conflict, and the last is a folder object.
-var names = []string{"a", "a/b", "a-b", "dir-z", "dir/x", "dir/sub/é +%", "dir0", "dir/"}
+// names sort differently as keys and as paths. Several are also the folder of another, and the last two are folder objects.
+var names = []string{"a", "a/b", "a/b/c", "a-b", "dir-z", "dir/x", "dir/sub/é +%", "dir0", "a/b/", "dir/"}
 
 // sequence is one client with the model of its keys.
 type sequence struct {
@@ -42,6 +42,7 @@ func (r *run) newSequence(t *testing.T, name, folder string) *sequence {
 		issued: map[string][]string{}, uploads: map[string]*upload{},
 	}
 	s.T = t
+	s.model.isShared = r.isShared()
 	if !r.isShared() {
 		s.model.now = r.Clock.Now
 	}
@@ -54,6 +55,7 @@ func (s *sequence) play(count int, steps []step) {
 		s.began = s.model.now()
 		pick(s, steps...)(s)
 	}
+	s.putLongNames()
 	s.compareListing(s.newVersionPager, true, query{prefix: s.folder, limit: 1000})
 	for key, versions := range s.model.objects {
 		for _, v := range versions {
@@ -115,7 +117,7 @@ func (s *sequence) oneIn(n int) bool { return s.random.IntN(n) == 0 }
 
 func (s *sequence) pickKey() string { return s.folder + pick(s, names...) }
 
-func (s *sequence) pickFileKey() string { return s.folder + pick(s, names[:len(names)-1]...) }
+func (s *sequence) pickFileKey() string { return s.folder + pick(s, names[:len(names)-2]...) }
 
 // pickID prefers the versions that exist.
 func (s *sequence) pickID(key string) string {

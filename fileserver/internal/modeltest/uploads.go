@@ -20,9 +20,12 @@ type upload struct {
 
 var largePart = sync.OnceValue(func() string { return servertest.Random(1, servertest.PartSize) })
 
-// continueUpload takes the next step of one of two uploads.
+// continueUpload takes the next step of one of a few uploads.
 func (s *sequence) continueUpload() {
 	key := s.folder + pick(s, "a-b", "dir/x")
+	if !s.run.isShared() && s.oneIn(2) { // the shared mode stores parts in the folder of their key
+		key = s.folder + "a/b"
+	}
 	switch u := s.uploads[key]; {
 	case u == nil:
 		s.beginUpload(key)

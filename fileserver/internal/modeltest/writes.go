@@ -59,8 +59,19 @@ func (s *sequence) accept(key string, v *version, id, etag *string) {
 	s.model.add(key, v)
 }
 
-func (s *sequence) put() {
-	key := s.pickKey()
+// putLongNames uploads a file and a folder with one name, in both orders, and on both sides of the limit.
+func (s *sequence) putLongNames() {
+	for _, length := range []int{maxSharedName, maxSharedName + 1} {
+		first, second := strings.Repeat("m", length), strings.Repeat("n", length)
+		for _, name := range []string{first, first + "/b", second + "/b", second} {
+			s.putKey(s.folder + name)
+		}
+	}
+}
+
+func (s *sequence) put() { s.putKey(s.pickKey()) }
+
+func (s *sequence) putKey(key string) {
 	v, c := s.newVersion(key), s.pickWriteConditions(key)
 	v.setContent(servertest.Random(s.random.Uint64(), pick(s, 0, 10, 100, 100, 20_000)))
 	if isFolder(key) {

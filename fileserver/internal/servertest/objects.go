@@ -105,8 +105,8 @@ func testFolders(s *site) {
 		s.must(s.Put(key, ""))
 	}
 	s.wantListing("", "file implied/deep/a marked/ marked/a")
-	s.WantCode(s.Put("implied", "x"), "ExistingObjectIsDirectory")
-	s.WantCode(s.Put("file/a", "x"), "ObjectParentIsFile")
+	s.WantCode(s.Put("marked", "x"), "ExistingObjectIsDirectory")
+	s.WantCode(s.Put("file/", ""), "ObjectParentIsFile")
 	s.WantCode(s.Put("new/"+strings.Repeat("n", 256), "x"), "KeyTooLongError")
 	for range 2 {
 		s.must(s.Put(strings.Repeat("n", 255), "x"))
