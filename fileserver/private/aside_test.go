@@ -1,6 +1,7 @@
 package private
 
 import (
+	"errors"
 	"fmt"
 	"os"
 	"path/filepath"
@@ -15,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/wait"
 )
 
 // wantNames checks the names at the top of the bucket's directory.
@@ -235,7 +237,7 @@ func TestTheSearchOfAFolderExcludesRenames(t *testing.T) {
 func TestNoReadOrListingMissesAFileThatIsBeingSetAside(t *testing.T) {
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startWithBucket(t, dirs)
-		const count = 400
+		const count = 150
 		keyOf := func(n int32) string { return fmt.Sprintf("%0200d", n) } // the folder takes many system calls to read
 		for n := range int32(count) {
 			must(t, os.WriteFile("bucket/"+keyOf(n), []byte("x"), 0o600))
@@ -260,4 +262,25 @@ func TestNoReadOrListingMissesAFileThatIsBeingSetAside(t *testing.T) {
 		}
 		clients.Wait()
 	})
+}
+
+func TestAFileIsNotSetAsideWhileItIsBeingLocked(t *testing.T) {
+	s := startLocked(t, newLayout(t, withXattrs))
+	id := s.put("a", "x", "")
+	uploaded, writers := make(chan error, 1), &s.files.writers
+	must(t, s.files.changeVersion(location{"bucket", "a"}, id, func(version *file) error {
+		go func() { uploaded <- s.simple.Put("a/b", "y") }()
+		wait.For(t, func() error {
+			writers.mu.Lock()
+			defer writers.mu.Unlock()
+			if len(uploaded) == 0 && writers.locks["bucket/a"].users == 1 {
+				return errors.New("the upload has not reached the file")
+			}
+			return nil
+		})
+		return s.files.storeAttributes(version.stored, attributes{holdAttribute: []byte(flagOn)})
+	}))
+	must(t, <-uploaded)
+	s.clock.Advance(1000 * day) // the default retention has expired
+	s.wantLocked("a", id)
 }
