@@ -51,7 +51,7 @@ func deleteMany(bucket, key string) step {
 
 var privateACL = http.Header{"X-Amz-Acl": {"private"}}
 
-// replays are the S3 operations of applications that the tests cannot run, keyed by their user in docs/applications.md. They are
+// replays are the S3 operations of applications that these tests do not run, keyed by their user in docs/applications.md. They are
 // model-written, not recorded.
 var replays = map[string][]step{
 	"veeam": {
@@ -94,12 +94,16 @@ var replays = map[string][]step{
 
 var keyCommand = regexp.MustCompile(`(?m)^doorward (user create (\S+) --generate --bucket (\S+)(?: --prefix (\S+))? .*)$`)
 
-var programsThatRun = regexp.MustCompile(`(?m)^Tests run .*`)
+var programsThatRun = regexp.MustCompile(`.*\| tested in CI \|`)
 
-// The commands of the page create the keys, and the page reports truthfully how each application is tested.
+// The commands of the page create the keys, and the manual reports truthfully how each application is tested.
 func TestTheApplicationsPageCreatesWorkingKeys(t *testing.T) {
 	site, root := startDevGateway(t)
 	page, buckets := applicationsPage(t), map[string]bool{}
+	table, err := os.ReadFile("../../docs/reference/tested-programs.md")
+	if err != nil {
+		t.Fatal(err)
+	}
 	commands := keyCommand.FindAllStringSubmatch(page, -1)
 	if len(commands) != len(replays)+len(applications) {
 		t.Errorf("the page has %d commands, want %d", len(commands), len(replays)+len(applications))
@@ -117,8 +121,8 @@ func TestTheApplicationsPageCreatesWorkingKeys(t *testing.T) {
 		if !isRun && replays[name] == nil {
 			t.Errorf("%s has no test", name)
 		}
-		if isListed := strings.Contains(programsThatRun.FindString(page), "`"+name+"`"); isListed != isRun {
-			t.Errorf("the page says that tests run %s: %t, want %t", name, isListed, isRun)
+		if isListed := strings.Contains(strings.ToLower(string(programsThatRun.Find(table))), name+" "); isListed != isRun {
+			t.Errorf("tested-programs.md says that CI runs %s: %t, want %t", name, isListed, isRun)
 		}
 		replay(t, d, replays[name])
 	}

@@ -78,3 +78,14 @@ func manualBlock(t *testing.T, page, contains string, pairs ...string) string {
 	}
 	return strings.NewReplacer(pairs...).Replace(blocks[0])
 }
+
+// manualCode returns the first inline code of a page in docs that begins with prefix.
+func manualCode(t *testing.T, page, prefix string) string {
+	t.Helper()
+	_, rest, found := strings.Cut(readFile(t, repositoryPath(t, "docs", page)), "`"+prefix)
+	if !found {
+		t.Fatalf("docs/%s has no inline code that begins with %q", page, prefix)
+	}
+	rest, _, _ = strings.Cut(rest, "`")
+	return prefix + rest
+}

@@ -28,7 +28,7 @@ func testRclone(t *testing.T, p tool) {
 }
 
 func writeSampleTree(t *testing.T, dir string) {
-	for _, name := range readLines(t, "testdata/names.txt") {
+	for _, name := range readLines(t, "testdata/common/names.txt") {
 		writeFile(t, dir+"/k=a b/"+name, name)
 	}
 	writeFile(t, dir+"/empty", "")

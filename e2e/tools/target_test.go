@@ -4,6 +4,8 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 )
 
@@ -49,12 +51,15 @@ func forEachTarget(t *testing.T, kinds []targetKind, test func(*testing.T, targe
 	}
 }
 
-const createUser = "doorward user create app --generate --bucket " + targetBucket + " --access read,write,delete --application"
+// userCommand returns the manual's command that creates a key for targetBucket, for a user named app.
+func userCommand(t *testing.T) string {
+	return strings.TrimSpace(manualBlock(t, "applications.md", "user create spark", "spark", "app"))
+}
 
 func startBuiltInTarget(t *testing.T, kind targetKind) target {
 	at := target{site: startSite(t), kind: kind}
 	at.put(t, targetBucket, "")
-	line := createUser
+	line := userCommand(t)
 	switch kind {
 	case versionedBucket:
 		at.put(t, targetBucket+"?versioning", "<VersioningConfiguration><Status>Enabled</Status></VersioningConfiguration>")
@@ -74,6 +79,40 @@ func startSharedTarget(t *testing.T, flags []string) target {
 	check(t, os.MkdirAll(home, 0o755))
 	check(t, os.Chown(home, posixID, posixID))
 	at.site = startSite(t, append([]string{"--s3-shared", "--s3-root", root}, flags...)...)
-	at.printed = at.createApplication(t, fmt.Sprintf("%s --posix-uid %d --posix-gid %[2]d", createUser, posixID))
+	at.printed = at.createApplication(t, userCommand(t)+at.posixFlags())
 	return at
+}
+
+// placeEnv returns the variables that tell a script where to work.
+func (at target) placeEnv() []string {
+	return []string{"BUCKET=" + targetBucket, "FOLDER=" + at.folder}
+}
+
+// env returns placeEnv, the printed .env file and further variables.
+func (at target) env(t *testing.T, more ...string) []string {
+	return slices.Concat(at.placeEnv(), strings.Fields(at.printed.section(t, ".env")), more)
+}
+
+// applicationSettings returns a code block of docs/applications.md, with the gateway's address.
+func (at target) applicationSettings(t *testing.T, contains string) string {
+	return manualBlock(t, "applications.md", contains, "https://s3.example.org", at.s3URL())
+}
+
+// keyEnv is env without the address and region, for a program that must take them from the manual's settings.
+func (at target) keyEnv(t *testing.T, more ...string) []string {
+	env := at.placeEnv()
+	for _, variable := range strings.Fields(at.printed.section(t, ".env")) {
+		if strings.HasPrefix(variable, "AWS_ACCESS_KEY_ID=") || strings.HasPrefix(variable, "AWS_SECRET_ACCESS_KEY=") {
+			env = append(env, variable)
+		}
+	}
+	return append(env, more...)
+}
+
+// posixFlags returns the flags of `user create` that a user of a shared bucket needs.
+func (at target) posixFlags() string {
+	if at.kind != sharedBucket {
+		return ""
+	}
+	return fmt.Sprintf(" --posix-uid %d --posix-gid %[1]d", posixID)
 }
