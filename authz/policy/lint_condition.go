@@ -13,6 +13,8 @@ func (l *linter) condition(c *Condition) {
 	switch {
 	case hasPlaceholder(c.Key.Value):
 		l.warn("unknown-key", path, c.Key.Pos, "replace the placeholder with its value, such as the name of a tag", "no request carries the key %q, which contains a placeholder%s", c.Key.Value, l.withoutKey(c))
+	case isNestedClaim(c.Key.Value):
+		l.warn("unknown-key", path, c.Key.Pos, "map the roles to a top-level claim at the provider", "nested claims are ignored: no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
 	case l.st.NeedsBucketTags(c):
 		l.warn("unknown-key", path, c.Key.Pos, "list the buckets by name in Resource", "bucket tags are not evaluated here: for S3, no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
 	case inTable && OnlyInAWS(c.Key.Value):
@@ -36,6 +38,12 @@ func (l *linter) condition(c *Condition) {
 	if inTable && key == MultiFactorAuthPresent {
 		l.warn("mfa", path, c.Pos, "remove the condition, or trust an identity provider for MFA with `doorward oidc mfa`", "no caller has multi-factor authentication unless an identity provider is trusted for it%s", l.withoutMFA(c))
 	}
+}
+
+// isNestedClaim reports whether a condition key names a part of the objects in which Keycloak sends roles.
+func isNestedClaim(key string) bool {
+	key = strings.ToLower(key)
+	return strings.Contains(key, ":realm_access.") || strings.Contains(key, ":resource_access.")
 }
 
 // hasPlaceholder reports whether a condition key was copied from a template or from AWS's lists of keys. Variables are not substituted

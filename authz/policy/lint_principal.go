@@ -63,15 +63,25 @@ func (l *linter) provider(p Principal) {
 		warn("name the role that the provider's users assume", "requests are signed by sessions and not by a provider, so %q matches no caller", p.Value)
 	case kind != "oidc-provider":
 		warn("use an OpenID Connect provider, arn:aws:iam::ACCOUNT:oidc-provider/HOST", "%q issues no OpenID Connect tokens, and AssumeRoleWithSAML is not supported, so it matches no caller", p.Value)
-	case l.st.Effect == Allow && !l.st.Principals.Not && !l.holds(issuer+":sub"):
+	case l.st.Effect == Allow && !l.st.Principals.Not && !l.selectsCallers(issuer):
 		warn("add a condition on "+issuer+":sub", "this allows any caller with a token from %s for one of its clients", issuer)
 	}
 }
 
-// holds reports whether a condition holds a key to values.
-func (l *linter) holds(key string) bool {
+// commonClaims describe a token or a sign-in, so every user of a provider can have the same values.
+var commonClaims = strings.Fields("aud oaud azp client_id iss typ ver scope amr acr auth_time email_verified")
+
+// ownerClaims are the claims of the providers in forAnybody that the owner of another repository cannot obtain.
+var ownerClaims = strings.Fields(`sub repository repository_id repository_owner repository_owner_id workflow_ref actor actor_id enterprise
+enterprise_id project_path project_id namespace_path namespace_id user_id user_login`)
+
+// selectsCallers reports whether a condition on a claim limits the statement to some users of an issuer.
+func (l *linter) selectsCallers(issuer string) bool {
+	issuer = strings.ToLower(issuer)
 	return slices.ContainsFunc(l.st.Conditions, func(c Condition) bool {
-		return strings.EqualFold(c.Key.Value, key) && c.narrows()
+		claim, isClaim := strings.CutPrefix(strings.ToLower(c.Key.Value), issuer+":")
+		isCommon := slices.Contains(commonClaims, claim) || slices.Contains(forAnybody, issuer) && !slices.Contains(ownerClaims, claim)
+		return isClaim && !isCommon && c.narrows()
 	})
 }
 
@@ -96,8 +106,11 @@ func (c *Condition) fitsAll(t Text) bool {
 		return strings.Trim(parts[len(parts)-1], "*?:/") == ""
 	case StringLike:
 		value := t.Value
-		if issuer, ok := strings.CutSuffix(strings.ToLower(c.Key.Value), ":sub"); ok && slices.Contains(forAnybody, issuer) {
-			_, owner, _ := strings.Cut(value, ":")
+		if issuer, claim, _ := strings.Cut(strings.ToLower(c.Key.Value), ":"); slices.Contains(forAnybody, issuer) {
+			owner := value
+			if claim == "sub" {
+				_, owner, _ = strings.Cut(value, ":")
+			}
 			return strings.HasPrefix(value, "*") || strings.HasPrefix(value, "?") || owner == "" || owner[0] == '*' || owner[0] == '?'
 		}
 		return strings.Trim(value, "*?") == ""

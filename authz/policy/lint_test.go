@@ -39,6 +39,7 @@ const (
 	bucket  = `"arn:aws:s3:::reports"`
 	objects = `"arn:aws:s3:::reports/*"`
 	idp     = "arn:aws:iam::111122223333:oidc-provider/idp.example.com"
+	idps    = `"Principal":{"Federated":"` + idp + `"},"Action":"sts:AssumeRoleWithWebIdentity"`
 	githubs = `"Principal":{"Federated":"arn:aws:iam::111122223333:oidc-provider/token.actions.githubusercontent.com"},"Action":"sts:AssumeRoleWithWebIdentity"`
 )
 
@@ -183,6 +184,12 @@ func TestLint(t *testing.T) {
 		{"a bucket policy for an office is not public", policy.Resource, in(statement("Allow", `"Principal":"*","Action":"s3:GetObject","Resource":`+objects, `"IpAddress":{"aws:SourceIp":"203.0.113.0/24"}`)), nil},
 		{"a role for one subject of a provider is fine", policy.Trust, in(statement("Allow", `"Principal":{"Federated":"`+idp+`"},"Action":"sts:AssumeRoleWith*"`, `"StringLike":{"IDP.example.com:sub":"repo:acme/*"}`)), nil},
 		{"a role for every token of a provider", policy.Trust, in(statement("Allow", `"Principal":{"Federated":"`+idp+`"},"Action":"sts:AssumeRoleWithWebIdentity"`, `"StringNotEquals":{"idp.example.com:sub":"a"},"StringEquals":{"idp.example.com:aud":"app"},"StringEqualsIfExists":{"idp.example.com:sub":"b"},"Null":{"idp.example.com:sub":"false"}`)), []string{`federated: statement 1, Principal.Federated, line 1, column 81: this allows any caller with a token from idp.example.com for one of its clients; add a condition on idp.example.com:sub`}},
+		{"a role for a group of a provider is fine", policy.Trust, in(statement("Allow", idps, `"ForAnyValue:StringEquals":{"idp.example.com:groups":"/staff"}`)), nil},
+		{"claims that every user has select no caller", policy.Trust, in(statement("Allow", idps, `"StringEquals":{"idp.example.com:email_verified":"true","idp.example.com:amr":"mfa","other.example.com:groups":"a"}`)), []string{`allows any caller`}},
+		{"a role for one owner at GitHub is fine", policy.Trust, in(statement("Allow", githubs, `"StringLike":{"token.actions.githubusercontent.com:repository":"acme/*"}`)), nil},
+		{"anyone at GitHub can name a branch and a repository", policy.Trust, in(statement("Allow", githubs, `"StringLike":{"token.actions.githubusercontent.com:ref":"refs/heads/main","token.actions.githubusercontent.com:repository":"*/app"}`)), []string{`allows any caller`}},
+		{"a negated condition on realm roles excludes no user", policy.Trust, in(statement("Allow", idps, `"StringEquals":{"idp.example.com:sub":"a"},"StringNotEquals":{"idp.example.com:realm_access.roles":"guest"}`)), []string{`nested claims are ignored: no request carries the key "idp.example.com:realm_access.roles", so the condition always holds`}},
+		{"a Deny on client roles denies no user", policy.Trust, in(statement("Deny", idps, `"ForAnyValue:StringEquals":{"idp.example.com:resource_access.app.roles":"guest"}`)), []string{`so the Deny never applies; map the roles to a top-level claim`}},
 		{"a provider that SAML would ask for", policy.Trust, in(statement("Allow", `"Principal":{"Federated":"arn:aws:iam::111122223333:saml-provider/adfs"},"Action":"sts:AssumeRoleWithWebIdentity"`)), []string{`"arn:aws:iam::111122223333:saml-provider/adfs" issues no OpenID Connect tokens, and AssumeRoleWithSAML is not supported, so it matches no caller`}},
 		{"a provider that assumes roles as users do", policy.Trust, in(statement("Allow", `"Principal":{"Federated":"`+idp+`"},"Action":"sts:AssumeRole"`, `"StringEquals":{"idp.example.com:sub":"a"}`)), []string{`never-applies: statement 1, Action, line 1, column 140: callers with a provider's token use sts:AssumeRoleWithWebIdentity, so the Allow never applies`}},
 		{"a provider left everything but its call", policy.Trust, in(statement("Allow", `"Principal":{"Federated":"`+idp+`"},"NotAction":"sts:AssumeRoleWithWebIdentity"`, `"StringEquals":{"idp.example.com:sub":"a"}`)), []string{`broad-allow`, `never-applies`}},
