@@ -171,3 +171,19 @@ func TestSchemasOfSCIM(t *testing.T) {
 		t.Errorf("without a token: %d, WWW-Authenticate: %q", resp.StatusCode, got)
 	}
 }
+
+func TestSCIMDiscoveryDefinesEverythingThatItNames(t *testing.T) {
+	t.Parallel()
+	p := newPushed(t)
+	for _, kind := range p.must("GET", "/ResourceTypes", "", 200)["Resources"].([]any) {
+		extensions, _ := kind.(object)["schemaExtensions"].([]any)
+		for _, named := range append(extensions, kind) {
+			schema := p.must("GET", "/Schemas/"+named.(object)["schema"].(string), "", 200)
+			for _, attribute := range schema["attributes"].([]any) {
+				if a := attribute.(object); a["type"] == "complex" && a["subAttributes"] == nil {
+					t.Errorf("%s of %s has no sub-attributes", a["name"], schema["name"])
+				}
+			}
+		}
+	}
+}

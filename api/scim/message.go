@@ -135,15 +135,41 @@ func Types() []Resource {
 
 // Schemas returns the attributes that Doorward declares. Other attributes are stored too.
 func Schemas() []Resource {
-	attribute := func(name, kind string, required bool, uniqueness string) any {
-		return map[string]any{"name": name, "type": kind, "multiValued": name == "members" || name == "emails", "required": required, "caseExact": name == "externalId", "mutability": "readWrite", "returned": "default", "uniqueness": uniqueness}
+	text := func(name string) map[string]any { return declareAttribute(name, "string") }
+	unique := func(name string) map[string]any {
+		a := text(name)
+		a["required"] = true
+		a["uniqueness"] = "server"
+		return a
+	}
+	list := func(name string, parts ...any) map[string]any {
+		a := declareAttribute(name, "complex")
+		a["multiValued"] = true
+		a["subAttributes"] = parts
+		return a
+	}
+	references := func(name, kind string) map[string]any {
+		ref := declareAttribute("$ref", "reference")
+		ref["referenceTypes"] = []string{kind}
+		return list(name, text("value"), text("display"), ref)
 	}
 	schema := func(id, name string, attributes ...any) Resource {
 		return Resource{"schemas": []string{"urn:ietf:params:scim:schemas:core:2.0:Schema"}, "id": id, "name": name, "attributes": attributes}
 	}
+	emails := list("emails", text("value"), text("type"), declareAttribute("primary", "boolean"))
+	groups := references("groups", "Group")
+	groups["mutability"] = "readOnly"
 	return []Resource{
-		schema(UserSchema, "User", attribute("userName", "string", true, "server"), attribute("externalId", "string", false, "none"), attribute("active", "boolean", false, "none"),
-			attribute("displayName", "string", false, "none"), attribute("emails", "complex", false, "none")),
-		schema(GroupSchema, "Group", attribute("displayName", "string", true, "server"), attribute("externalId", "string", false, "none"), attribute("members", "complex", false, "none")),
+		schema(UserSchema, "User", unique("userName"), text("externalId"), declareAttribute("active", "boolean"), text("displayName"), emails, groups),
+		schema(GroupSchema, "Group", unique("displayName"), text("externalId"), references("members", "User")),
+		schema(EnterpriseSchema, "EnterpriseUser", text("employeeNumber"), text("department")),
+	}
+}
+
+// declareAttribute returns the definition of an optional attribute with one value (RFC 7643, section 7).
+func declareAttribute(name, kind string) map[string]any {
+	return map[string]any{
+		"name": name, "type": kind, "multiValued": false, "required": false, "caseExact": name == "externalId",
+		"mutability": "readWrite", "returned": "default", "uniqueness": "none",
 	}
 }
