@@ -27,6 +27,9 @@ type Call struct {
 	LiftsQuarantine bool             // the caller has explicitly requested to enable a quarantined key with its old secret
 	leakedEarlier   []*iam.AccessKey // see [Call.RecordLeaked]
 
+	IsComplete bool        // the call has made all its changes, even if it returns an error
+	OnFailure  func(error) // if set, runs before a failed call is audited, and not for an attempt that is repeated
+
 	Lenient  bool      // weak secrets are accepted
 	Warnings []string  // about the policies that were saved
 	Index    iam.Index // of the last committed command; zero if none
@@ -122,7 +125,10 @@ func (c *Call) Fail(label string, err error) form.Refusal {
 // some of its steps, it amends the response to report them.
 func (c *Call) RecordFailure(label string, err error, told *form.Refusal) {
 	c.hideClusterDetail(err, told)
-	if c.Index != 0 {
+	if c.OnFailure != nil {
+		c.OnFailure(err)
+	}
+	if c.Index != 0 && !c.IsComplete {
 		told.Message, told.Again = c.progress.describeFailure(told.Message), false
 	}
 	if c.Index != 0 || told.Status == http.StatusNotFound || told.Code == alreadyApplied {

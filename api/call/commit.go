@@ -23,6 +23,7 @@ func (c *Call) ShouldRetry(err error) bool {
 		return false
 	}
 	c.Caller, c.seen, c.Warnings, c.term, c.until = c.signer, 0, nil, 0, 0
+	c.OnFailure = nil
 	return true
 }
 

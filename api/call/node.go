@@ -37,6 +37,8 @@ type Node struct {
 	grants      grantCache
 	builds      buildCache
 
+	RejectedTokens MinuteCounter // limits their audit records and log messages
+
 	directoryProbe directoryProbe
 	rejectedSteps  rejectedSteps
 

@@ -128,6 +128,9 @@ type Code struct {
 // RejectedCodeError is the response of an issuer that issues no token.
 type RejectedCodeError struct{ Code, Description string }
 
+// noIDToken is the code for a response that has neither an error nor an ID token.
+const noIDToken = "no id_token"
+
 // Error returns the issuer's error code and description.
 func (e *RejectedCodeError) Error() string {
 	return strings.TrimSuffix(strings.TrimSpace(e.Code+": "+e.Description), ":")
@@ -199,23 +202,9 @@ func readTokens(resp *http.Response) (Tokens, error) {
 	case resp.StatusCode != http.StatusOK || err != nil:
 		return Tokens{}, fmt.Errorf("%w: the token endpoint returned %s without a token", ErrUnreachable, resp.Status)
 	case answer.ID == "":
-		return Tokens{}, &RejectedCodeError{"no id_token", "the client must request the scope openid"}
+		return Tokens{}, &RejectedCodeError{noIDToken, "the client must request the scope openid"}
 	}
 	return answer.Tokens, nil
-}
-
-// State is the cached status of an issuer.
-type State struct {
-	Fetched time.Time // when its keys were last fetched; zero: never
-	Error   string    // why the last attempt failed; empty: it succeeded
-}
-
-// State returns the result of the last attempt to fetch an issuer's keys.
-func (v *Verifier) State(issuer Issuer) State {
-	kept := v.entry(issuer)
-	kept.mu.Lock()
-	defer kept.mu.Unlock()
-	return State{kept.fetched, kept.problem}
 }
 
 // Try fetches an issuer's keys, unless the last attempt was too recent.

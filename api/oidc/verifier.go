@@ -74,6 +74,8 @@ type Verifier struct {
 // trust others under the same address.
 type trust struct{ url, thumbprints string }
 
+func trustOf(issuer Issuer) trust { return trust{issuer.URL, strings.Join(issuer.Thumbprints, " ")} }
+
 // issuerKeys are the keys of one issuer. Its lock is held while they are fetched,
 // so that one fetch serves all who wait.
 type issuerKeys struct {
@@ -83,11 +85,20 @@ type issuerKeys struct {
 	endpoints Endpoints
 	fetched   time.Time // when the issuer gave them
 	asked     time.Time // when it was asked last, with or without success
-	problem   string    // why that failed; empty: it did not
+
+	state State // guarded by the lock of the Verifier, which is not held during a fetch
 }
 
 // Verify proves that issuer signed the token and that it is within its life.
 func (v *Verifier) Verify(ctx context.Context, t *Token, issuer Issuer, now time.Time) error {
+	if err := v.VerifySignature(ctx, t, issuer, now); err != nil {
+		return err
+	}
+	return t.checkTimes(now)
+}
+
+// VerifySignature verifies only that issuer signed the token, which may have expired.
+func (v *Verifier) VerifySignature(ctx context.Context, t *Token, issuer Issuer, now time.Time) error {
 	if t.Text("iss") != v.Address(issuer) {
 		return fmt.Errorf("%w: the issuer does not match", ErrRefused)
 	}
@@ -104,7 +115,7 @@ func (v *Verifier) Verify(ctx context.Context, t *Token, issuer Issuer, now time
 			return fmt.Errorf("%w: the signature matches no key of the issuer", ErrRefused)
 		}
 	}
-	return t.checkTimes(now)
+	return nil
 }
 
 // keysOf returns the issuer's keys, fetched if there are none, they are older than
@@ -118,11 +129,11 @@ func (v *Verifier) keysOf(ctx context.Context, issuer Issuer, now time.Time, fre
 		kept.asked = now
 		var keys []jose.JSONWebKey
 		var endpoints Endpoints
-		if endpoints, keys, reason = v.fetchKeys(ctx, issuer); reason == nil {
-			kept.keys, kept.endpoints, kept.fetched, kept.problem = keys, endpoints, now, ""
-		} else {
-			kept.problem = reason.Error()
+		// The result counts for all callers, so the one that starts the fetch cannot cancel it.
+		if endpoints, keys, reason = v.fetchKeys(context.WithoutCancel(ctx), issuer); reason == nil {
+			kept.keys, kept.endpoints, kept.fetched = keys, endpoints, now
 		}
+		v.recordFetch(kept, reason, now)
 	}
 	if !kept.within(keysGrace, now) {
 		return nil, fmt.Errorf("%w: %s: %w", ErrUnreachable, v.Address(issuer), reason)
@@ -138,14 +149,14 @@ func (k *issuerKeys) within(age time.Duration, now time.Time) bool {
 }
 
 func (v *Verifier) entry(issuer Issuer) *issuerKeys {
-	by := trust{issuer.URL, strings.Join(issuer.Thumbprints, " ")}
+	by := trustOf(issuer)
 	v.mu.Lock()
 	defer v.mu.Unlock()
 	if v.kept == nil || len(v.kept) > maxIssuers {
 		v.kept = map[trust]*issuerKeys{}
 	}
 	if v.kept[by] == nil {
-		v.kept[by] = &issuerKeys{}
+		v.kept[by] = &issuerKeys{state: State{SignInErrors: map[string]string{}}}
 	}
 	return v.kept[by]
 }

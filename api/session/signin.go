@@ -1,6 +1,7 @@
 package session
 
 import (
+	"cmp"
 	"errors"
 	"net/url"
 	"strings"
@@ -65,6 +66,8 @@ func StartSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignInAddress, error) 
 	if err != nil {
 		return nil, err
 	}
+	// A browser does not return from a provider that is down, so only this fetch can record the outage. Discover reports its error.
+	_ = c.Node.Identity.Try(c.Context, idp.IssuerOf(p), c.Now.Go())
 	endpoints, err := c.Node.Identity.Discover(c.Context, idp.IssuerOf(p), c.Now.Go())
 	if err != nil {
 		return nil, reportSignInError(c, p, err)
@@ -110,6 +113,7 @@ func FinishSignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignedIn, error) {
 		}
 	}
 	if len(answer.Roles) == 0 {
+		c.IsComplete = true
 		return nil, iam.Errorf(iam.AccessDenied, "%s authenticated you, but you are not allowed to assume any role in this store. Ask an administrator for a role that trusts you or one of your groups.", p.SignIn.Name)
 	}
 	return answer, nil
@@ -174,14 +178,24 @@ func verifySignIn(c *call.Call, text, nonce string, p *iam.Provider) (id webIden
 		return id, iam.Errorf(iam.AccessDenied, "The identity token was issued for another sign-in. Start again on the sign-in page.")
 	}
 	if err := proved(c, id, p); err != nil {
+		recordSignIn(c, p, cmp.Or(c.Node.Identity.Verify(c.Context, token, idp.IssuerOf(p), c.Now.Go()), err)) // err hides the cause
 		return id, err
 	}
+	recordSignIn(c, p, nil)
 	return id, enabled(c, p.Account)
+}
+
+// recordSignIn records the result of a sign-in for the status of the service, and logs a failure.
+func recordSignIn(c *call.Call, p *iam.Provider, err error) {
+	if err != nil {
+		c.Node.Log.Warn("sign-in with an identity provider failed", "provider", p.URL, "error", err)
+	}
+	c.Node.Identity.RecordSignIn(idp.IssuerOf(p), p.SignIn.Client, err, c.Now.Go())
 }
 
 // reportSignInError logs why a provider issued no token, and returns an error with the cause and remedy.
 func reportSignInError(c *call.Call, p *iam.Provider, err error) error {
-	c.Node.Log.Warn("sign-in with an identity provider failed", "provider", p.URL, "error", err)
+	recordSignIn(c, p, err)
 	refused, ok := errors.AsType[*oidc.RejectedCodeError](err)
 	switch {
 	case ok && refused.Code == "invalid_grant":

@@ -47,7 +47,7 @@ type webIdentity struct {
 
 // AssumeRoleWithWebIdentity gives a session of a role to whoever brings a token of
 // an identity provider that the role trusts. The request is not signed: the token
-// is the proof. What can be refused without asking the provider is refused first.
+// is the proof.
 // Sources: STS API reference; IAM user guide, "OIDC federation".
 func AssumeRoleWithWebIdentity(c *call.Call) (any, error) {
 	if c.Form["ProviderId"] != "" {
@@ -63,6 +63,7 @@ func AssumeRoleWithWebIdentity(c *call.Call) (any, error) {
 		return nil, err
 	}
 	identity, err := readIdentity(c, token)
+	c.OnFailure = func(err error) { reportRejection(c, identity, err) }
 	if err != nil {
 		return nil, err
 	}
@@ -89,6 +90,7 @@ func AssumeRoleWithWebIdentity(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	c.OnFailure = nil // later errors state their cause, and are audited under the session's ARN
 	return webSession(c, role, lasts, identity, provider)
 }
 
@@ -315,6 +317,7 @@ func webSession(c *call.Call, role *iam.Role, lasts uint32, id webIdentity, prov
 	warnUnknownClaims(c, id)
 	given, err := begin(c, s, append(recordSSOSignIn(c, role, &s, id), entity.RecordSubject(c.View, person, subject)...)...)
 	if err == nil {
+		c.IsComplete = true
 		_, err = pushedAs(c, role.Account, id.token) // who left meanwhile is not told the secret
 	}
 	if err != nil {

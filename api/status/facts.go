@@ -26,6 +26,7 @@ type facts struct {
 	findBucket      func(name string) (*iam.Bucket, bool)
 	pendingRequests int
 	directories     []directoryFacts
+	providers       []health.Finding
 	rejectedSteps   []error
 	unmatchedSCIM   []iam.AccountID
 }
@@ -40,6 +41,7 @@ func gatherFacts(ctx context.Context, n *call.Node, v *state.View, withHosts boo
 		cluster:      n.Cluster.Diagnose(ctx),
 		maxStaleness: time.Duration(iam.Or(v.Settings().MaxStaleness, iam.DefaultMaxStaleness)) * time.Second,
 	}
+	f.providers = findFailingProviders(n, v)
 	f.rejectedSteps = n.FindRejectedSteps()
 	f.unmatchedSCIM = listUnmatchedSCIM(v)
 	if withHosts {

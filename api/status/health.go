@@ -57,6 +57,7 @@ func checkService(f *facts) *checker {
 	c.checkBackup()
 	c.checkCertificates()
 	c.checkDirectories()
+	c.raise(c.providers...)
 	c.checkOffboarding()
 	c.checkAccessRequests()
 	c.nameHosts()

@@ -55,6 +55,7 @@ const (
 	Backup         Component = "backup"
 	Certificate    Component = "certificate"
 	Directory      Component = "LDAP directory"
+	Provider       Component = "identity provider"
 	Offboarding    Component = "offboarding"
 	AccessRequests Component = "access requests"
 )

@@ -1,6 +1,6 @@
 package health
 
-// The conditions of certificates, directories, offboarding and access requests.
+// The conditions of certificates, directories, identity providers, offboarding and access requests.
 var (
 	CertificateExpiring = declare(Condition{
 		Code: "certificate_expiring", Component: Certificate, Severity: Warning,
@@ -58,6 +58,13 @@ var (
 		Title:   "The nodes have different LDAP settings",
 		Summary: "Sign-ins and checks depend on the node that runs them.",
 		Remedy:  "Give all nodes the same bases, filters, attributes and policies in the settings ldap.*, and restart those that changed.",
+	})
+	ProviderFailing = declare(Condition{
+		Code: "identity_provider_failing", Component: Provider, Severity: Warning,
+		Title:   "Requests to an identity provider fail",
+		Summary: "Its users may be unable to sign in.",
+		Remedy:  "Check the provider, its certificate, the network to it, and the client secret. Then list the providers, or test the sign-in.",
+		Command: "doorward oidc list",
 	})
 	FollowUpFailing = declare(Condition{
 		Code: "follow_up_failing", Component: Offboarding, Severity: Warning,

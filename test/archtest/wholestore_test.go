@@ -19,6 +19,7 @@ var wholeStoreReaders = map[string]string{
 	"s3server.ListBackends Buckets":            "only the operator has doorward:ListSidecars",
 	"status.gatherFacts Enrolments":            "the health of the service, for the operator",
 	"status.listUnmatchedSCIM ListSCIMUsers":   "likewise",
+	"status.findFailingProviders AllProviders": "likewise",
 	"status.listFrozen Buckets":                "likewise",
 	"status.readDirectories Table":             "likewise",
 

@@ -17,6 +17,7 @@ import (
 
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/nodeapi"
+	"github.com/doorward/doorward/api/oidc"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
@@ -130,6 +131,7 @@ func (s *site) metrics(node int) string { return fmt.Sprintf("http://node%d:8472
 func (s *site) serve(node int) {
 	n := s.Node(node)
 	clients := store.Clients{Metrics: s.listen(strings.TrimPrefix(s.metrics(node), "http://"))}
+	clients.Providers = &oidc.Verifier{Loopback: true, Dial: s.transport(n.Host()).DialContext}
 	if d := s.directory; d != nil && !s.lacksLDAP[node] {
 		clients.Directories = func() map[iam.AccountID]nodeapi.Directory {
 			return map[iam.AccountID]nodeapi.Directory{iam.FirstAccount: d}
