@@ -1,8 +1,10 @@
 package entity
 
 import (
+	"cmp"
 	"time"
 
+	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/call"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
@@ -48,6 +50,20 @@ func keyUser(c *call.Call, k *iam.AccessKey) string {
 	return k.Owner.Name
 }
 
+// signInExpiryOf returns when the key of an SSO user stops working, unless the user signs in again. It returns zero for other keys,
+// and for a key that expires first.
+func signInExpiryOf(c *call.Call, k *iam.AccessKey) iam.Time {
+	u, ok := c.View.User(k.Owner.Account, keyUser(c, k))
+	if !ok || u.Role == "" {
+		return 0
+	}
+	ends := ancestry.SignInExpiry(c.View, u)
+	if expires := authz.KeyExpires(k, c.View.Settings()); expires != 0 && expires <= ends {
+		return 0
+	}
+	return ends
+}
+
 const (
 	day          = iam.Time(24 * time.Hour / time.Millisecond)
 	oldKey       = 90 * day // a key this old should be rotated, or deleted if it was unused for as long
@@ -78,7 +94,7 @@ func matchesKeyFilters(c *call.Call, k *iam.AccessKey) bool {
 	case "unused":
 		return active && c.Now-max(k.Created, k.LastUsed) > oldKey
 	case "expiring":
-		ends := authz.KeyExpires(k, c.View.Settings())
+		ends := cmp.Or(signInExpiryOf(c, k), authz.KeyExpires(k, c.View.Settings()))
 		return active && ends != 0 && ends-c.Now < expiringSoon && !isReplaced(c, k, ends)
 	case "inactive":
 		return !active

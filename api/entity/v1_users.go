@@ -49,7 +49,8 @@ func summarizeUsers(c *call.Call, reach func(*iam.User) []string) (*v1.Users, er
 		return has
 	}
 	keep := func(u *iam.User) bool {
-		if !c.Matches(u.Name) || c.Form["kind"] != "" && c.Form["kind"] != kindOfUser(u) {
+		isMatch := c.Matches(u.Name) || u.Role != "" && c.Matches(namesAtProvider(u)...) && full(u)
+		if !isMatch || c.Form["kind"] != "" && c.Form["kind"] != kindOfUser(u) {
 			return false
 		}
 		switch c.Form["show"] {
@@ -77,6 +78,18 @@ func summarizeUsers(c *call.Call, reach func(*iam.User) []string) (*v1.Users, er
 	return answer, cmp.Or(err, c.Abandoned())
 }
 
+// namesAtProvider returns an SSO user's subject, and the session name and email address of the last sign-in.
+func namesAtProvider(u *iam.User) []string {
+	_, _, name := u.SignInRole()
+	names := []string{u.Person.Subject, name}
+	for _, claim := range u.Claims {
+		if claim.Name == "email" {
+			names = append(names, claim.Values...)
+		}
+	}
+	return names
+}
+
 func summarizeName(u *iam.User) v1.UserSummary {
 	return v1.UserSummary{Entity: v1.Entity{Name: u.Name, ARN: u.ARN(), ID: u.ID, Path: u.Path, Created: u.Created.ISO()}, Kind: kindOfUser(u)}
 }
@@ -100,7 +113,8 @@ func summarize(c *call.Call, x *v1.UserSummary, u *iam.User) {
 	policies := policiesFor(c, u)
 	role, _, _ := u.SignInRole()
 	x.Role = role.Name // even if the role was deleted
-	var oldest, used iam.Time
+	var oldest iam.Time
+	used := u.SignedIn
 	for key := range c.View.KeysOf(u.Ref()) {
 		if used = max(used, key.LastUsed); oldest == 0 || key.Created < oldest {
 			oldest = key.Created

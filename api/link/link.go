@@ -205,6 +205,7 @@ func describeLink(c *call.Call, s *iam.ServiceAccount) *v1.Link {
 	if key, ok := c.View.AccessKey(s.Key); ok {
 		shown := entity.KeyAnswer(c, key)
 		x.Expires, x.LastUsed = shown.Expires, shown.LastUsed // the maximum key age may make it expire earlier
+		x.SignInExpires = shown.SignInExpires
 	}
 	return x
 }

@@ -11,6 +11,17 @@ func orDash(text string) string { return cmp.Or(text, "-") }
 
 func orNever(at string) string { return cmp.Or(at, "never") }
 
+// formatKeyExpiry returns when an access key or link stops working, or "" if it has no expiration.
+func formatKeyExpiry(expires, signInExpires string) string {
+	switch {
+	case signInExpires == "":
+		return expires
+	case expires == "":
+		return signInExpires + " (a sign-in extends it)"
+	}
+	return signInExpires + " (a sign-in extends it, up to " + expires + ")"
+}
+
 func orNone(items []string) string {
 	if len(items) == 0 {
 		return "none"
