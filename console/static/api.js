@@ -288,9 +288,9 @@ export async function resume() {
   await begin(kept).catch((error) => error.code === "Unreachable" || sessionStorage.removeItem("session")); // not what proves a new sign-in
 }
 
-// signOut forgets everything. It also ends the session for everybody, if its user may do that.
+// signOut forgets everything. It also revokes the session.
 export function signOut() {
-  if (who?.session.token && might("doorward:RevokeSessions")) v1("DELETE", ["sessions", who.session.id], { by: { ...who.session, account: undefined } }).catch(() => {});
+  if (who?.session.token) v1("DELETE", ["caller", "session"], { by: { ...who.session, account: undefined } }).catch(() => {});
   sessionStorage.clear();
   who = undefined;
 }

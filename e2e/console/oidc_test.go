@@ -134,9 +134,15 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.fill("Description", "nightly backup")
 	b.press("Create")
 	b.see("shown only once")
+	b.see("a sign-in extends it")
 	program, key := s, b.run(`return [...document.querySelectorAll("dialog code")].map((c) => c.innerText)`).([]any)
 	program.AccessKeyID, program.SecretAccessKey = key[0].(string), key[1].(string)
 	program.has(t, "assumed-role/people/ann", "whoami")
+	for _, list := range []string{"access-key", "service-account"} {
+		if out := s.doorward(t, list, "list", "--all", "--output", "table"); !strings.Contains(out, "Z (a sign-in extends it)") {
+			t.Errorf("%s list does not show when the key stops: %s", list, out)
+		}
+	}
 	b.press("I have saved it")
 	b.see("Unless you sign in again, these service accounts expire")
 	b.inspect("my account, of somebody who signs in with a provider")
@@ -148,6 +154,8 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	s.doorward(t, "user", "create", "bob")
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
 	b.see("Needs attention")
+	b.visit("#/keys")
+	b.see("a sign-in extends it")
 	b.visit("#/users")
 	b.see("Role people")
 	b.run(`[...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes("Role people")).querySelector("input").click(); await see("1 selected")`)

@@ -23,7 +23,7 @@ export function addProvider() {
   const fieldsOf = (preset) => [
     { part: setupSteps(preset) },
     preset.input && { name: "issuer-" + preset.id, required: true, ...preset.input },
-    { name: "client-" + preset.id, label: "Client ID", required: true, hint: "The audience (aud) of the tokens." },
+    { name: "client-" + preset.id, label: "Client ID", required: true, hint: "The tokens' claim azp, or else aud." },
     canAllowSignIn && preset.steps.length > 0 && {
       name: "secret-" + preset.id, label: "Client secret", type: "password",
       hint: "Stored encrypted. Leave it empty for a public client.",

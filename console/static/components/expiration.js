@@ -1,6 +1,17 @@
-// Form fields for expiration dates.
+// Expiration dates, and their form fields.
 
 import { all, now } from "../api.js";
+import { element, when } from "../view.js";
+
+/**
+ * keyExpiry shows when an access key or link stops working.
+ * @param {{expires?: string, sign_in_expires?: string}} key
+ */
+export function keyExpiry({ expires, sign_in_expires }) {
+  if (!sign_in_expires) return when(expires) || "Never";
+  const limit = expires && [", up to ", when(expires)];
+  return [when(sign_in_expires), " ", element("span", { class: "note" }, "(a sign-in extends it", limit, ")")];
+}
 
 export const expiry = {
   name: "expires",

@@ -4,7 +4,8 @@ import { all, list, may, might, v1, who } from "../api.js";
 import { dialog, given, risky } from "../form.js";
 import { face } from "../icons.js";
 import { table } from "../table.js";
-import { button, empty, go, lastUse, link, named, note, renew, section, when } from "../view.js";
+import { button, empty, go, lastUse, link, named, note, renew, section } from "../view.js";
+import { keyExpiry } from "./expiration.js";
 
 /** mayShare reports whether links of the caller exist: they belong to a user, and end with its rights. */
 export const mayShare = () => !!who.s3_url && ((who.kind === "user" && who.user) || who.service_accounts);
@@ -60,7 +61,7 @@ export async function share(bucket, key, type = "text/plain") {
     title: "The link is ready", verb: "Close", run: () => {},
     text: [
       given("Link", made.url),
-      note("The link is shown only once and expires on ", when(made.expires), ". You can revoke it under Links."),
+      note("The link is shown only once and expires on ", keyExpiry(made), ". You can revoke it under Links."),
     ],
   });
   return renew();
@@ -105,7 +106,7 @@ export const links = (resource, bucket) => section(resource ? "Links to this fil
   return table(["Target", ...(every ? ["Created by"] : []), "Expires", "Last used", ""], shown, (one) => [
     resource ? "This file" : named(face("", "link"), leads(one)),
     ...(every ? [link(one.user, "users", one.user)] : []),
-    when(one.expires),
+    keyExpiry(one),
     lastUse(one.last_used),
     (!every || own(one) || might("doorward:DeleteServiceAccount")) && risky(
       "Revoke",

@@ -51,7 +51,7 @@ export const presets = [
     ],
     input: issuerInput("https://keycloak.example.com/realms/REALM", "The address of the realm."),
     issuer: withoutSlash,
-    group: "The full path of the group, such as /it/admins. Names alone are not unique.",
+    group: "The full path of the group, such as /it/admins. Members of its subgroups are not included.",
     signOut: "First add each redirect URI to the client's Valid post logout redirect URIs.",
   },
   {

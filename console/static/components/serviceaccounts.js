@@ -5,7 +5,7 @@ import { finder } from "../finder.js";
 import { dialog, reveal, risky, toggle, wrong } from "../form.js";
 import { credentials } from "../sign.js";
 import { badge, button, code, element, lastUse, note, section, since, when } from "../view.js";
-import { expiry, instant } from "./expiration.js";
+import { expiry, instant, keyExpiry } from "./expiration.js";
 import { levels, policyOf } from "./give.js";
 import { documentField } from "./permissions.js";
 import { findBucket } from "./pickers.js";
@@ -116,7 +116,7 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
       keyState(account),
       since(account.created),
       lastUse(account.last_used),
-      when(account.expires || ends) || "Never",
+      keyExpiry(account),
       manageable && [
         account.quarantined ? liftQuarantine(id, (body) => v1("PATCH", path, { by, body }), again) : toggle(
           `the service account ${id}`,
@@ -161,5 +161,7 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
 /** @param {any} question */
 async function make(question) {
   const made = await dialog({ verb: "Create", ...question });
-  if (made) await reveal("Access key of the application", made, made.path);
+  if (!made) return;
+  const about = made.sign_in_expires && ["The key expires on ", keyExpiry(made), "."];
+  await reveal("Access key of the application", { ...made, about }, made.path);
 }

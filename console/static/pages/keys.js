@@ -2,8 +2,8 @@
 
 import { list, might, query, v1 } from "../api.js";
 import { finder } from "../finder.js";
-import { badge, button, code, lastUse, link, note, renew, since, title, when } from "../view.js";
-import { expiry, instant } from "../components/expiration.js";
+import { badge, button, code, lastUse, link, note, renew, since, title } from "../view.js";
+import { expiry, instant, keyExpiry } from "../components/expiration.js";
 import { quarantineByID } from "../components/quarantine.js";
 import { change, oldest, path, replace } from "../components/userkeys.js";
 import { keyState } from "../components/suspension.js";
@@ -28,7 +28,7 @@ export const keys = () => [
     kinds,
     cells: (k) => [
       code(k.access_key_id), k.kind === "root" ? "Root user" : [link(k.user, "users", k.user, "keys"), k.kind !== "user" && [" ", badge(k.kind)]], keyState(k),
-      since(k.created), lastUse(k.last_used), k.expires ? when(k.expires) : "Never", k.kind === "user" && might("iam:CreateAccessKey") && might("iam:UpdateAccessKey") && button("Rotate", () => replace(k)),
+      since(k.created), lastUse(k.last_used), keyExpiry(k), k.kind === "user" && might("iam:CreateAccessKey") && might("iam:UpdateAccessKey") && button("Rotate", () => replace(k)),
     ],
     actions: [
       { verb: "Set expiration", needs: "iam:UpdateAccessKey", fields: [{ ...expiry, hint: "Last day on which the keys work.", required: true }], run: (k, { expires }) => change({ expires: instant(expires) })(k) },
