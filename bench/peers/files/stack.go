@@ -138,7 +138,7 @@ func addUser(ctx context.Context, store *stores.Store) error {
 	ids := &portable.POSIX{UID: new(uint32(FirstUID)), GID: new(uint32(gid))}
 	_, _, err = client.Do(ctx, c, v1.CreateUser, v1.NewUserWith{
 		NewUser: v1.NewUser{Name: string(user.AccessKeyID), SecretKey: user.Secret, POSIX: ids},
-		Grants:  []v1.Grant{{Bucket: "bench", Access: []string{"read", "write"}}, {Bucket: versionedBucket, Access: []string{"write", "delete"}}},
+		Grants:  []v1.Grant{{Bucket: "bench", Access: []string{"read", "write"}}, {Bucket: versionedBucket, Access: []string{"read", "write", "delete"}}},
 	})
 	return err
 }
