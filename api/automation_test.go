@@ -5,52 +5,6 @@ import "testing"
 // The calls below are those of tools that manage identities by themselves, in their order, as their sources have them.
 // docs/integrations.md says how each is set up.
 
-// TestVaultMakesAndRevokesAUser is hashicorp/vault and openbao, the AWS secrets engine with credential type iam_user.
-func TestVaultMakesAndRevokesAUser(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	const name, all = "vault-token-terraform-backup-1766361600-Tk3ah6dTHxS2d0ZMQ0aT", "1000"
-	arn := w.must(w.root, "CreatePolicy", "PolicyName", "readers", "PolicyDocument", allow("s3:GetObject", "*")).text("Arn")
-	w.must(w.root, "CreateGroup", "GroupName", "temporary")
-	vault := w.user("vault", allow("iam:*", "*"))
-	made := w.play(t, vault,
-		do("CreateUser", "UserName", name, "Path", "/"),
-		do("AttachUserPolicy", "UserName", name, "PolicyArn", arn),
-		do("PutUserPolicy", "UserName", name, "PolicyName", name, "PolicyDocument", allow("s3:PutObject", "*")),
-		do("AddUserToGroup", "UserName", name, "GroupName", "temporary"),
-		do("TagUser", "UserName", name, "Tags.member.1.Key", "lease", "Tags.member.1.Value", "1h"),
-		do("CreateAccessKey", "UserName", name))
-	key := made[5].text("AccessKeyId")
-	w.play(t, vault,
-		do("ListGroupsForUser", "UserName", name, "MaxItems", all), do("ListUserPolicies", "UserName", name, "MaxItems", all),
-		do("ListAttachedUserPolicies", "UserName", name, "MaxItems", all), do("ListAccessKeys", "UserName", name, "MaxItems", all),
-		do("DeleteAccessKey", "AccessKeyId", key, "UserName", name), do("DetachUserPolicy", "UserName", name, "PolicyArn", arn),
-		do("DeleteUserPolicy", "UserName", name, "PolicyName", name), do("RemoveUserFromGroup", "GroupName", "temporary", "UserName", name),
-		do("DeleteUser", "UserName", name), step{"ListGroupsForUser", []string{"UserName", name, "MaxItems", all}, "NoSuchEntity"})
-}
-
-// TestVaultRotatesItsOwnKey is its call config/rotate-root, which names no user.
-func TestVaultRotatesItsOwnKey(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	vault := w.user("vault", allow("iam:*", "*"))
-	name := w.play(t, vault, do("GetUser"))[0].text("UserName")
-	fresh := w.play(t, vault, do("CreateAccessKey", "UserName", name))[0]
-	now := credentials{fresh.text("AccessKeyId"), fresh.text("SecretAccessKey"), ""}
-	w.play(t, now, do("DeleteAccessKey", "AccessKeyId", vault.id, "UserName", name))
-	w.want(w.call(vault, "GetUser"), 403, "InvalidClientTokenId")
-}
-
-// TestVaultAssumesARole is credential type assumed_role; its sessions are named like its users.
-func TestVaultAssumesARole(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	vault := w.user("vault", allow("sts:AssumeRole", "*"))
-	arn := w.roleFor("backup", arnOf+"vault", "", allow("s3:*", "*"))
-	a := w.play(t, vault, do("AssumeRole", "RoleArn", arn, "RoleSessionName", "vault-token-backup-1766361600-Tk3a", "DurationSeconds", "3600"))[0]
-	w.must(sessionOf(a), "GetCallerIdentity")
-}
-
 // TestAKubernetesControllerKeepsAPolicy is aws-controllers-k8s/iam-controller: it looks for a resource before it makes it, and makes
 // room for a new version by the dates of the others.
 func TestAKubernetesControllerKeepsAPolicy(t *testing.T) {

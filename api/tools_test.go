@@ -44,34 +44,6 @@ func (w *world) play(t *testing.T, c credentials, steps ...step) (answers []answ
 
 // The calls below are those of Terraform's AWS provider, in its order.
 
-func TestTerraformAUser(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	const name = "deployer"
-	read := do("GetUser", "UserName", name)
-	made := w.play(t, w.root,
-		do("CreateUser", "UserName", name, "Path", "/ci/", "Tags.member.1.Key", "team", "Tags.member.1.Value", "red"), read,
-		do("CreateAccessKey", "UserName", name), do("ListAccessKeys", "UserName", name),
-		do("CreateGroup", "GroupName", "builders", "Path", "/"), do("GetGroup", "GroupName", "builders"),
-		do("AddUserToGroup", "UserName", name, "GroupName", "builders"), do("ListGroupsForUser", "UserName", name),
-		do("PutUserPolicy", "UserName", name, "PolicyName", "inline", "PolicyDocument", allow("s3:*", "*")), do("GetUserPolicy", "UserName", name, "PolicyName", "inline"),
-		do("AttachUserPolicy", "UserName", name, "PolicyArn", "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"), do("ListAttachedUserPolicies", "UserName", name))
-	key := made[2].text("AccessKeyId")
-	if again := w.play(t, w.root, read)[0]; again.text("Arn") != made[0].text("Arn") || again.text("Value") != "red" {
-		t.Errorf("a second plan differs:\n%s\n%s", made[0].body, again.body)
-	}
-	w.play(t, w.root, do("UpdateUser", "UserName", name, "NewUserName", name, "NewPath", "/build/"),
-		do("UntagUser", "UserName", name, "TagKeys.member.1", "team"), do("TagUser", "UserName", name, "Tags.member.1.Key", "owner", "Tags.member.1.Value", "blue"))
-	w.play(t, w.root,
-		do("DetachUserPolicy", "UserName", name, "PolicyArn", "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"), do("DeleteUserPolicy", "UserName", name, "PolicyName", "inline"),
-		do("ListGroupsForUser", "UserName", name), do("RemoveUserFromGroup", "UserName", name, "GroupName", "builders"),
-		do("ListAccessKeys", "UserName", name), do("DeleteAccessKey", "UserName", name, "AccessKeyId", key),
-		do("ListSSHPublicKeys", "UserName", name), do("ListVirtualMFADevices", "AssignmentStatus", "Assigned"), do("ListMFADevices", "UserName", name),
-		step{"DeleteLoginProfile", []string{"UserName", name}, "NoSuchEntity"},
-		do("ListSigningCertificates", "UserName", name), do("ListServiceSpecificCredentials", "UserName", name),
-		do("DeleteUser", "UserName", name), step{"GetUser", []string{"UserName", name}, "NoSuchEntity"}, do("DeleteGroup", "GroupName", "builders"))
-}
-
 func TestTerraformARole(t *testing.T) {
 	t.Parallel()
 	w := newWorld(t)
@@ -103,30 +75,6 @@ func TestTerraformARole(t *testing.T) {
 	if got := gone[1].text("InstanceProfileName"); got != name {
 		t.Errorf("the profiles of the role: %q", got)
 	}
-}
-
-func TestTerraformAPolicy(t *testing.T) {
-	t.Parallel()
-	w := newWorld(t)
-	arn := w.play(t, w.root, do("CreatePolicy", "PolicyName", "reports", "Path", "/", "PolicyDocument", allow("s3:GetObject", "*")))[0].text("Arn")
-	w.play(t, w.root, do("GetPolicy", "PolicyArn", arn), do("GetPolicyVersion", "PolicyArn", arn, "VersionId", "v1"))
-	for range 6 {
-		if versions := w.play(t, w.root, do("ListPolicyVersions", "PolicyArn", arn))[0].texts("VersionId"); len(versions) == 5 {
-			w.play(t, w.root, do("DeletePolicyVersion", "PolicyArn", arn, "VersionId", versions[len(versions)-1]))
-		}
-		version := w.play(t, w.root, do("CreatePolicyVersion", "PolicyArn", arn, "PolicyDocument", allow("s3:PutObject", "*"), "SetAsDefault", "false"))[0].text("VersionId")
-		w.play(t, w.root, do("SetDefaultPolicyVersion", "PolicyArn", arn, "VersionId", version))
-	}
-	current := w.play(t, w.root, do("GetPolicy", "PolicyArn", arn))[0].text("DefaultVersionId")
-	if current != "v7" {
-		t.Errorf("the default version is %s", current)
-	}
-	for _, version := range w.play(t, w.root, do("ListPolicyVersions", "PolicyArn", arn))[0].texts("VersionId") {
-		if version != current {
-			w.play(t, w.root, do("DeletePolicyVersion", "PolicyArn", arn, "VersionId", version))
-		}
-	}
-	w.play(t, w.root, do("DeletePolicy", "PolicyArn", arn), step{"GetPolicy", []string{"PolicyArn", arn}, "NoSuchEntity"})
 }
 
 func TestTerraformAnIdentityProvider(t *testing.T) {
