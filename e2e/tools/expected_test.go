@@ -42,6 +42,10 @@ var expectedFailures = []expectedFailure{
 		reason: "unlike HDFS, S3A replaces an empty destination",
 	},
 	{
+		tool: "hadoop", test: "Rename.testRenameFileUnderFileSubdir", targets: []targetKind{plainBucket, versionedBucket}, output: "unexpectedly found",
+		reason: "S3 allows a key below another key, so S3A's own suite skips this test",
+	},
+	{
 		tool: "hadoop", test: "Open.testFsIsEncrypted", targets: wholeBuckets, output: "isEncrypted=true",
 		reason: "S3A reports every file as encrypted",
 	},
