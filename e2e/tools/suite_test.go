@@ -100,7 +100,6 @@ func runIsolated(t *testing.T, p tool) {
 	cmd.Stdout = t.Output()
 	cmd.Stderr = cmd.Stdout
 	check(t, cmd.Run())
-	t.Logf("CPU time: %.0f s", (cmd.ProcessState.UserTime() + cmd.ProcessState.SystemTime()).Seconds())
 }
 
 // isolatedEnvironment has none of the caller's credentials, proxies and configuration files.
