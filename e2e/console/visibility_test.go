@@ -28,7 +28,7 @@ func TestLinksInTheTextOfATableAreUnderlined(t *testing.T) {
 	s := start(t, "--s3", "--sample", "--gateway", reserveAddress(t))
 	s.doorward(t, "group", "create", "staff")
 	s.doorward(t, "group", "attach", "staff", "readonly")
-	s.doorward(t, "user", "create", "reader", "--group", "staff")
+	s.doorward(t, "user", "create", "reader", "--group", "staff", "--bucket", "photos", "--access", "write")
 	b := open(t, s.Endpoint)
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
 	b.see("Needs attention")
