@@ -68,6 +68,9 @@ PREVIOUS ?= 4e45eb7 f67b1b8 ec0dbbc2 1bbb8c3f 81a96e48 c7902439 c620e331 b1c77f8
 # The releases whose file server wrote data that the tests open.
 PREVIOUS_S3 := 81a96e48 c7902439 c620e331 b1c77f82
 previous: $(addprefix previous-,$(PREVIOUS)) ### build bin/previous-VERSION-COMMIT of each release, which the upgrade test starts from
+# The latest two releases, and those that a test of test-e2e names. e2e/fleet/testdata has the stored data of all.
+RECENT := $(sort 81a96e48 c7902439 $(shell printf '%s\n' $(PREVIOUS) | tail -n 2))
+recent-releases: $(addprefix previous-,$(RECENT)) ### build only the releases that test-all needs
 previous-%:
 	@mkdir -p $(BIN)
 	@if git cat-file -e $*^{commit} 2>/dev/null; then \
@@ -104,7 +107,7 @@ test-rest: test-slow test-peers test-e2e ### run what test-all adds to test
 ci: ### install the Debian packages of the tests and the .deb, then lint and run test-all (needs root or sudo)
 	.ci/run
 
-test-long: api-all test-upgrades test-first-year test-rebuild test-syncs test-nfs-model test-cephfs fuzz-properties test-race-all ### run what is too slow for CI
+test-long: lint api-all test-upgrades test-first-year test-rebuild test-syncs test-nfs-model test-cephfs fuzz-properties test-race-all ### run what is too slow for CI
 
 test-rebuild: package gateway ### lose a packaged host, and rebuild it from a backup (needs root)
 	DOORWARD_REBUILD=1 $(GO) test -C e2e -count=1 ./install -run LostHostIsRebuilt
@@ -183,17 +186,22 @@ test-race-all: tested build builtin-s3 controller gateway rclone previous packag
 		test -z "$$packages" || CGO_ENABLED=1 $(TEST) -C $$m -race -timeout 0 $$packages || exit 1; \
 	done
 
-test-upgrades: tested build gateway previous ### run the rolling upgrades from every release; test-e2e runs those from the latest
-	$(TEST) -C e2e -count=1 -timeout 20m -run '^(TestAStoreIsUpgradedAndTakenBackNodeByNode|TestReleasesLeadAndFollowAStoreWithAllRecords)$$' ./fleet
+# The tests of e2e that compile the product again, or need a release that is not in RECENT.
+LONG_E2E := TestAReplicatedFieldCanBeAdded|TestAReleasedStoreAndSidecarSupportTheLog|TestDataOfEveryReleaseOpens
+test-upgrades: tested build builtin-s3 gateway previous ### run the nodes and sidecars of every release beside this build; test-e2e runs recent ones
+	$(TEST) -C e2e -count=1 -timeout 30m -run '$(LONG_E2E)|TestAStoreIsUpgraded|FollowAStoreWithAllRecords' ./activity ./fleet ./newfield
 
 test-first-year: gateway previous-$(lastword $(PREVIOUS)) package ### set up the latest release, then upgrade, grow, lose and restore that site (needs root and systemd)
 	DOORWARD_FIRST_YEAR_FROM=$(lastword $(PREVIOUS)) $(GO) test -C e2e -count=1 -timeout 30m -run '^TestASitesFirstYear$$' ./install
 
-test-e2e: tested build builtin-s3 gateway rclone boto3 previous $(if $(DOORWARD),,package) ### run the tests with real S3 servers, real clients and a browser
+test-e2e: tested build builtin-s3 gateway rclone boto3 recent-releases $(if $(DOORWARD),,package) ### run the tests with real S3 servers, real clients and a browser
 	DOORWARD_VERSITYGW=$(CURDIR)/$(BIN)/versitygw $(TEST) -count=1 -run '^(TestConformance|TestStockGateway)$$' ./api ./sidecar/versitygw
 	DOORWARD_VERSITYGW=$(CURDIR)/$(BIN)/versitygw $(TEST) -C bench/peers -count=1 ./gateway
-	DOORWARD_UPGRADE_FROM=$(lastword $(PREVIOUS)) $(TEST) -C e2e -count=1 -timeout 30m ./...
+	DOORWARD_UPGRADE_FROM=$(lastword $(PREVIOUS)) $(TEST) -C e2e -count=1 -timeout 30m -skip '$(LONG_E2E)' ./...
 	$(TEST) -C e2e/kubernetes -count=1 -run '^(TestChart.*|TestMisspeltValuesAreRefused|TestMetricsAreForWhomTheValuesName|TestManifestsComeFromTheChart|TestTrustedProxiesReachGatewaysAndNodes|TestManifestsAreWhole|TestAnApplicationNeedsNoSecret|TestPodsWithARoleGetItsCredentials|TestOtherPodsStayAsTheyAre|FuzzPods)$$' .
+
+test-tools: build builtin-s3 ### install pinned versions of pandas, Spark, OpenTofu and other programs, and run them (TOOLS=rclone,vault selects some; needs root)
+	DOORWARD_TOOLS="$(or $(TOOLS),all)" $(GO) test -C e2e -count=1 -v -timeout 120m ./tools
 
 boto3: ### install a boto3 that reads the services section of a profile, unless python3 has one
 	python3 -c 'import botocore; assert tuple(map(int, botocore.__version__.split(".")[:2])) >= (1, 31)' 2>/dev/null || \
@@ -235,9 +243,16 @@ api-all: build builtin-s3 previous-$(lastword $(PREVIOUS)) ### also compare the 
 
 lint: check-format lint-go lint-windows lint-scripts lint-workflows ## check the format, and lint Go, JavaScript, Python and the GitHub workflow
 
-lint-go: ### run vet and staticcheck in every module (MODULES names some)
+# A release has passed the linters, and most of their time goes into the dependencies of a package.
+lint-changes: SINCE := $(lastword $(PREVIOUS))
+lint-changes: check-format lint-go lint-scripts lint-workflows ### lint without Windows, and only the Go packages that differ from the latest release
+
+lint-go: ### run vet and staticcheck in every module (MODULES names some; SINCE=COMMIT selects the changed packages)
 	$(BUILD) -C tools $(FLAGS) -o ../$(BIN)/staticcheck honnef.co/go/tools/cmd/staticcheck
-	for m in $(MODULES); do (cd $$m && $(GO) vet ./... && $(CURDIR)/$(BIN)/staticcheck ./...) || exit 1; done
+	for m in $(MODULES); do \
+		packages=$$(cd $$m && GO="$(GO)" $(CURDIR)/.ci/changed-packages $(SINCE)) || exit 1; \
+		test -z "$$packages" || (cd $$m && $(GO) vet $$packages && $(CURDIR)/$(BIN)/staticcheck $$packages) || exit 1; \
+	done
 
 lint-windows: ### cross-compile doorward for Windows, and vet the packages that differ there
 	GOOS=windows $(GO) build -o /dev/null ./cmd/doorward

@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-long, chaos, fuzz, test-servers, minio-test, mc-test, vulncheck]
+        target: [test-long, test-tools, chaos, fuzz, test-servers, minio-test, mc-test, vulncheck]
     # .ci/packages names packages of this Debian release. Tests create network and mount namespaces.
     container:
       image: golang:1.26-bookworm
@@ -31,4 +31,11 @@ jobs:
           fetch-depth: 0 # the upgrade tests build earlier releases
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: apt-get update -q && grep -v '^#' .ci/packages | DEBIAN_FRONTEND=noninteractive xargs apt-get install -y -q --no-install-recommends
+      - if: matrix.target == 'test-tools'
+        name: Install the installers of e2e/tools
+        run: |
+          DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends bzip2 maven openjdk-17-jdk-headless
+          curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/2.9.0 | tar -xj -C /usr/local bin/micromamba
+          micromamba create -y -q -p /opt/node --override-channels -c conda-forge nodejs=20
+          echo /opt/node/bin >>"$GITHUB_PATH"
       - run: make ${{ matrix.target }}

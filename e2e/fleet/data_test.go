@@ -23,9 +23,7 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 			t.Parallel()
 			level, _ := strconv.Atoi(strings.Split(filepath.Base(release), "-")[1])
 			s := openFilled(t, release, uint16(level), 1)
-			// The restored records are in a snapshot; this user is only in the log.
-			_, err := s.Doorward(t.Context(), 0, "user", "create", "in-the-log", "--policy", "readonly")
-			s.must(err)
+			s.must(s.createUserInLog())
 			before, err := s.snapshot(0)
 			s.must(err)
 			for node := range 3 {
@@ -35,15 +33,26 @@ func TestDataOfEveryReleaseOpens(t *testing.T) {
 				s.must(s.ReplaceNode(t.Context(), node, binary(t, "doorward")))
 			}
 			for node := range 3 {
-				var after *wire.Snapshot
-				wait.Until(t, "the node has applied its log", func() bool {
-					after, err = s.snapshot(node)
-					return err == nil && after.View.Index() >= before.View.Index()
-				})
-				checkRecordsRetained(t, before.View, after.View)
+				s.checkNodeRetains(node, before.View)
 			}
 		})
 	}
+}
+
+// createUserInLog adds a record that is only in the log. The restored records are in a snapshot.
+func (s *filled) createUserInLog() error {
+	_, err := s.Doorward(s.t.Context(), 0, "user", "create", "in-the-log", "--policy", "readonly")
+	return err
+}
+
+func (s *filled) checkNodeRetains(node int, before *state.View) {
+	var after *wire.Snapshot
+	wait.Until(s.t, "the node has applied its log", func() bool {
+		var err error
+		after, err = s.snapshot(node)
+		return err == nil && after.View.Index() >= before.Index()
+	})
+	checkRecordsRetained(s.t, before, after.View)
 }
 
 func checkRecordsRetained(t *testing.T, before, after *state.View) {

@@ -111,6 +111,7 @@ func openFilled(t *testing.T, program string, level uint16, rounds int) *filled 
 		backup.View = s.fill(backup.View, round)
 	}
 	s.restore(backup)
+	s.must(s.Join(t.Context(), 0, 1, 2))
 	return s
 }
 
@@ -136,7 +137,7 @@ func (s *filled) snapshot(node int) (*wire.Snapshot, error) {
 	return wire.ReadSnapshot(&b, state.InTurn)
 }
 
-// restore replaces the store by that of a backup.
+// restore replaces the store by that of a backup, which only the first node has.
 func (s *filled) restore(backup *wire.Snapshot) {
 	key, err := age.GenerateX25519Identity()
 	s.must(err)
@@ -152,7 +153,6 @@ func (s *filled) restore(backup *wire.Snapshot) {
 	}
 	_, err = s.Offline(s.t.Context(), 0, "cluster", "snapshot", "restore", file, "--identity-file", keyFile)
 	s.must(errors.Join(err, s.StartNode(s.t.Context(), 0)))
-	s.must(s.Join(s.t.Context(), 0, 1, 2))
 }
 
 const (

@@ -46,6 +46,17 @@ func StartNodes(ctx context.Context, config Config) (*Fleet, error) {
 	return f.up(ctx, f.init, f.grow)
 }
 
+// ResumeNode starts a store of one node, whose data and encryption key are already in the directory.
+func ResumeNode(ctx context.Context, config Config) (*Fleet, error) {
+	free, err := freeport.Addresses(2)
+	if err != nil {
+		return nil, err
+	}
+	f := newFleet(config)
+	f.nodes[0].api, f.nodes[0].peer = free[0], free[1]
+	return f.up(ctx, func(ctx context.Context) error { return f.StartNode(ctx, 0) })
+}
+
 func newFleet(config Config) *Fleet {
 	f := &Fleet{config: config, beside: config.Doorward}
 	for i := range f.nodes {

@@ -35,7 +35,7 @@ func TestCIFailsWithAnyOfItsSteps(t *testing.T) {
 	}
 	rule := findInFile(t, "Makefile", `(?m)^test-rest:(.*\n.*)`)
 	targets := regexp.MustCompile(`\w+-[\w-]+`).FindAllString(regexp.MustCompile(`#.*`).ReplaceAllString(rule, ""), -1)
-	for _, target := range append(targets, "test", "api", "lint") {
+	for _, target := range append(targets, "test", "api", "lint-changes") {
 		out, err := runScript(t, stubs, "FAILING="+target+" .ci/run")
 		if err == nil || !regexp.MustCompile(target+`.*: FAILED`).MatchString(out) {
 			t.Errorf("make %s fails, but CI returns %v:\n%s", target, err, out)
@@ -60,6 +60,27 @@ func TestOnlyAnIntactProgramOfTheSameCommitAndGoIsReused(t *testing.T) {
 		commit second
 		get other-commit`)
 	if want := "error\nfirst\nfirst\ndamaged\nother-go\nother-commit\n"; err != nil || out != want {
+		t.Errorf("got %q, %v; want %q", out, err, want)
+	}
+}
+
+func TestEveryChangedPackageIsLinted(t *testing.T) {
+	stubs := map[string]string{"go": `printf "$PWD/%s\n" . committed edited same untracked`}
+	out, err := runScript(t, stubs, `
+		commit() { git add -A && git -c user.name=test -c user.email=test@example.org commit -q -m "$1"; }
+		git init -q -b main
+		mkdir -p module/{committed,edited,same,untracked,testdata}
+		cd module
+		touch same/a.go edited/a.go
+		commit release
+		../.ci/changed-packages HEAD
+		touch root.go committed/a_test.go testdata/a.go
+		commit later
+		echo change | tee edited/a.go >untracked/a.go
+		../.ci/changed-packages HEAD~
+		../.ci/changed-packages missing
+		../.ci/changed-packages`)
+	if want := "./.\n./committed\n./edited\n./untracked\n./...\n./...\n"; err != nil || out != want {
 		t.Errorf("got %q, %v; want %q", out, err, want)
 	}
 }
