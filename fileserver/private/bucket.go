@@ -39,7 +39,7 @@ func (b *Backend) DeleteBucket(ctx context.Context, name string) error {
 	if _, err := b.loadSettings(name); err != nil {
 		return err
 	}
-	b.pruneContent(bucket)
+	b.removeUnlistedFolders(bucket)
 	b.pruneContent(location{bucket: filepath.Join(b.dirs.versions(), name)})
 	b.folders.Lock() // versitygw would remove an object that arrives after its check
 	err := b.Posix.DeleteBucket(ctx, name)

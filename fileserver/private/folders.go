@@ -5,6 +5,7 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"slices"
 	"syscall"
 
 	"github.com/versity/versitygw/backend/meta"
@@ -48,6 +49,39 @@ func (b *Backend) pruneContent(dir location) bool {
 		child := dir.child(entries[0].Name())
 		if child.key != posix.MetaTmpDir && (!entries[0].IsDir() || !b.pruneTree(child)) {
 			return false
+		}
+	}
+}
+
+// removeUnlistedFolders removes all folders of a bucket that has no file and no folder object. That includes those from a shell,
+// which clients cannot find. A folder that remains makes the deletion of the bucket fail.
+func (b *Backend) removeUnlistedFolders(bucket location) {
+	var folders []location
+	err := fs.WalkDir(os.DirFS(bucket.path()), ".", func(key string, e fs.DirEntry, err error) error {
+		switch {
+		case err != nil || key == ".":
+			return err
+		case !e.IsDir():
+			return errFound
+		case key == posix.MetaTmpDir:
+			return fs.SkipDir
+		}
+		folders = append(folders, bucket.child(key))
+		return nil
+	})
+	if err != nil {
+		return
+	}
+	b.folders.Lock()
+	defer b.folders.Unlock()
+	for _, dir := range folders {
+		if _, err := b.store.RetrieveAttribute(nil, dir.bucket, dir.key, etagAttribute); !errors.Is(err, meta.ErrNoSuchKey) {
+			return
+		}
+	}
+	for _, dir := range slices.Backward(folders) {
+		if syscall.Rmdir(dir.path()) == nil {
+			_ = b.store.DeleteAttributes(dir.bucket, dir.key) // a leftover has no ETag, so it has no effect
 		}
 	}
 }

@@ -49,3 +49,24 @@ func TestAFolderIsListedOnlyWithACurrentObject(t *testing.T) {
 		}
 	})
 }
+
+func TestUnlistedFoldersAreDeletedOnlyWithTheirBucket(t *testing.T) {
+	forEachStore(t, func(t *testing.T, dirs layout) {
+		s := startWithBucket(t, dirs)
+		must(t, os.MkdirAll("bucket/empty/deep", 0o700))
+		must(t, os.Chmod("bucket/empty/deep", 0o755))
+		for _, key := range []string{"a/file", "z/file", "a/folder/", "z/folder/"} {
+			s.put(key, "", "")
+			s.simple.WantCode(s.simple.RemoveBucket(), "BucketNotEmpty")
+			s.wantListing("", key)
+			if !exists("bucket/empty/deep") {
+				t.Fatalf("beside %s, the rejected deletion has removed a folder", key)
+			}
+			s.remove(key, "")
+		}
+		must(t, s.simple.RemoveBucket())
+		if exists("bucket") {
+			t.Error("the bucket's directory remains")
+		}
+	})
+}
