@@ -142,6 +142,9 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 		if out := s.doorward(t, list, "list", "--all", "--output", "table"); !strings.Contains(out, "Z (a sign-in extends it)") {
 			t.Errorf("%s list does not show when the key stops: %s", list, out)
 		}
+		if out := s.doorward(t, list, "list", "--all", "--output", "csv"); strings.Contains(out, "sign-in") {
+			t.Errorf("%s list has more than a date in its CSV: %s", list, out)
+		}
 	}
 	b.press("I have saved it")
 	b.see("Unless you sign in again, these service accounts expire")

@@ -12,10 +12,12 @@ func orDash(text string) string { return cmp.Or(text, "-") }
 func orNever(at string) string { return cmp.Or(at, "never") }
 
 // formatKeyExpiry returns when an access key or link stops working, or "" if it has no expiration.
-func formatKeyExpiry(expires, signInExpires string) string {
+func (a *app) formatKeyExpiry(expires, signInExpires string) string {
 	switch {
 	case signInExpires == "":
 		return expires
+	case a.output == outputCSV: // scripts parse the date
+		return signInExpires
 	case expires == "":
 		return signInExpires + " (a sign-in extends it)"
 	}
