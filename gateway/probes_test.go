@@ -55,17 +55,9 @@ func TestProbesOfClientsAreNotDenials(t *testing.T) {
 // DuckDB and fsspec send HEAD with the signature of a GET.
 func TestWrongSignaturesLockOnlyShortSecrets(t *testing.T) {
 	t.Parallel()
-	w := worldOf(t)
-	root, err := client.New(client.Config{Endpoint: w.iam, Credentials: client.Credentials{AccessKeyID: string(w.root.AccessKeyID), SecretAccessKey: w.root.Secret}})
-	if err != nil {
-		t.Fatal(err)
-	}
 	front := front(t, &server{})
 	check := func(name string, key sigv4.Credentials, want int) {
 		t.Helper()
-		if err := w.authorizer.Wait(t.Context(), w.node.View().Index()); err != nil {
-			t.Fatal(err)
-		}
 		read := func(method string) int {
 			r := request(t, key, "GET", front, "/bucket/k", sigv4.UnsignedPayload, nil)
 			r.Method = method
@@ -84,15 +76,18 @@ func TestWrongSignaturesLockOnlyShortSecrets(t *testing.T) {
 			t.Errorf("%s: the right signature gets %d, want %d", name, status, want)
 		}
 	}
-	setSecret := func(length int) sigv4.Credentials {
-		t.Helper()
-		secret := strings.Repeat("Secret-7", 4)[:length]
-		if _, _, err := client.Do(t.Context(), root, v1.SetSecretKey, v1.SecretKey{SecretKey: secret}, v1.UserName.Is("portal")); err != nil {
-			t.Fatal(err)
-		}
-		return sigv4.Credentials{AccessKeyID: iam.AccessKeyID("portal"), Secret: secret}
-	}
 	check("a generated secret", user(t, "portal", everything), http.StatusOK)
-	check("32 bytes", setSecret(32), http.StatusOK)
-	check("31 bytes that replace 32", setSecret(31), http.StatusForbidden)
+	check("32 bytes", setSecret(t, "portal", 32), http.StatusOK)
+	check("31 bytes that replace 32", setSecret(t, "portal", 31), http.StatusForbidden)
+}
+
+// setSecret gives a user a chosen secret of up to 32 bytes.
+func setSecret(t *testing.T, name string, length int) sigv4.Credentials {
+	t.Helper()
+	secret := strings.Repeat("Secret-7", 4)[:length]
+	if _, _, err := client.Do(t.Context(), operator(t), v1.SetSecretKey, v1.SecretKey{SecretKey: secret}, v1.UserName.Is(name)); err != nil {
+		t.Fatal(err)
+	}
+	settle(t)
+	return sigv4.Credentials{AccessKeyID: iam.AccessKeyID(name), Secret: secret}
 }

@@ -50,7 +50,8 @@ func TestPoliciesSeeTheClientOfATrustedProxy(t *testing.T) {
 
 func TestOneClientOfAProxyCannotLockOutAnother(t *testing.T) {
 	t.Parallel()
-	as := user(t, "behind-a-balancer", everything)
+	user(t, "behind-a-balancer", everything)
+	as := setSecret(t, "behind-a-balancer", 16)
 	wrong := sigv4.Credentials{AccessKeyID: as.AccessKeyID, Secret: "wrong"}
 	address := front(t, &server{}, trustLoopback)
 	get := func(key sigv4.Credentials, client string) int {

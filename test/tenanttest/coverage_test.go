@@ -20,6 +20,7 @@ var exempt = map[string]string{
 	"TestADrillIsIsolatedWhateverItsSettings":          "a drill serves no sidecars",
 	"e2e/fleet/week_test.go":                           "it checks served and revoked keys at its own gateways after each step",
 	"e2e/backends/node_test.go":                        "its callers check tenants at their own gateways",
+	"e2e/fleet/archive_test.go":                        "it uses a restore only to load records into one released node",
 	"e2e/fleet/released_test.go":                       "upgrade tests, which use a restore only to load records into released builds",
 }
 
