@@ -159,7 +159,9 @@ func (v *vault) testStaticRole(t *testing.T) {
 
 func (v *vault) testLogin(t *testing.T) {
 	printed := v.createApplication(t, "doorward user create app --generate --bucket backups --access read --application")
-	v.readKey(t, v.doorward(t, "access-key", "create", "vault", "--output", "json"))
+	v.createPolicy(t, "login", "iam:GetUser")
+	v.doorward(t, "user", "create", "login", "--policy", "login")
+	v.readKey(t, v.doorward(t, "access-key", "create", "login", "--output", "json"))
 	v.follow(t, "vault auth enable")
 	login := []string{"login", "-no-store", "-method=aws", "role=app"}
 	run(t, "", strings.Fields(printed.section(t, ".env")), "vault", login...)
