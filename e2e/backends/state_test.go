@@ -123,7 +123,8 @@ func (f *fixture) readFiles(t *testing.T, s state) {
 		if err != nil || path == f.objects {
 			return err
 		}
-		bucket, key, _ := strings.Cut(strings.TrimPrefix(path, f.objects+"/"), "/")
+		name := strings.TrimSuffix(path, "\xff.doorward") // the built-in server renames a file whose name a folder needs
+		bucket, key, _ := strings.Cut(strings.TrimPrefix(name, f.objects+"/"), "/")
 		if entry.IsDir() && key != "" {
 			key += "/"
 		}
@@ -133,7 +134,7 @@ func (f *fixture) readFiles(t *testing.T, s state) {
 			return fs.SkipDir
 		}
 		if !isGranted(bucket, key) {
-			s[path] = describeFile(path)
+			s[name] += describeFile(path)
 		}
 		return nil
 	}))
