@@ -199,12 +199,16 @@ hasNoWarning() { test -z "$(curl -sSf "http://$1:8476/readyz" 2>&1 | grep -v AES
 for host in s3-1 s3-2; do eventually hasNoWarning $host; done # after the restarts of the nodes
 for host in "${!init[@]}"; do fails on "$host" "journalctl -u 'doorward*' | grep 'ignoring forwarding headers'"; done
 
-# A client that bypasses nginx cannot forge its address, and one that guesses secrets locks out only itself.
+# A client that bypasses nginx cannot forge its address, and one that guesses a short secret locks out only itself.
 expect 403 "$ann" $outside $object --connect-to ::s3-1: -H "X-Forwarded-For: $office"
 eventually on s3-1 "journalctl -u doorward-gateway | grep 'ignoring forwarding headers.*$outside'"
-for turn in $(seq 24); do fails expect 200 "${tenant%:*}:guess" $outside $object; done
-fails expect 200 "$tenant" $outside $object --head
-for turn in 1 2; do expect 200 "$tenant" $office $object --head; done
+echo Short-Secret-7 >bob.secret
+doorward user create bob --secret-key-file bob.secret --policy readonly -o json >bob.json
+bob=$(field access_key_id <bob.json):$(cat bob.secret)
+for turn in 1 2; do expect 200 "$bob" $outside $object --head; done
+for turn in $(seq 24); do fails expect 200 "${bob%:*}:guess" $outside $object; done
+fails expect 200 "$bob" $outside $object --head
+for turn in 1 2; do expect 200 "$bob" $office $object --head; done
 
 # The S3 server gets a new key, and the gateways use it without a reload.
 kill $backend
