@@ -30,6 +30,7 @@ export function csvOf(titles, lines) {
 // the marks that are some, too.
 function said(part) {
   if (part.data || part.dateTime) return part.data || part.dateTime;
+  if (part.dataset?.csv === "omit") return "";
   if (part.ariaHidden === "true" || part.localName === "button" && !part.classList.contains("can")) return "";
   const parts = [...part.childNodes].map(said).filter(Boolean), apart = part.querySelector?.(":scope > .note") ? ", " : { ul: ", ", dl: ", ", div: ": " }[part.localName] || "";
   return parts.join(apart) + (part.localName === "summary" ? " " : "");

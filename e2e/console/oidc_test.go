@@ -159,6 +159,11 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.see("Needs attention")
 	b.visit("#/keys")
 	b.see("a sign-in extends it")
+	exported := b.run(`const { csv } = await import(new URL("table.js", document.querySelector("script[type=module]").src));
+		return new Blob([csv(Array(8).fill("column"), document.querySelector("table"))]).text()`).(string)
+	if !strings.Contains(exported, program.AccessKeyID) || strings.Contains(exported, "sign-in") {
+		t.Errorf("the CSV file lacks the key, or has more than a date for it: %s", exported)
+	}
 	b.visit("#/users")
 	b.see("Role people")
 	b.run(`[...document.querySelectorAll("tbody tr")].find((row) => row.innerText.includes("Role people")).querySelector("input").click(); await see("1 selected")`)

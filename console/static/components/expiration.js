@@ -10,7 +10,8 @@ import { element, when } from "../view.js";
 export function keyExpiry({ expires, sign_in_expires }) {
   if (!sign_in_expires) return when(expires) || "Never";
   const limit = expires && [", up to ", when(expires)];
-  return [when(sign_in_expires), " ", element("span", { class: "note" }, "(a sign-in extends it", limit, ")")];
+  const note = element("span", { class: "note", "data-csv": "omit" }, " (a sign-in extends it", limit, ")");
+  return [when(sign_in_expires), note];
 }
 
 export const expiry = {
