@@ -69,6 +69,9 @@ func TestRoundTrip(t *testing.T) {
 
 	must(client.HeadObject(ctx, &s3.HeadObjectInput{Bucket: aws.String("photos"), Key: aws.String("mountains.jpg")}))
 	must(client.CreateBucket(ctx, &s3.CreateBucketInput{Bucket: bucket}))
+	elsewhere := &types.CreateBucketConfiguration{LocationConstraint: types.BucketLocationConstraintEuCentral1}
+	must(client.CreateBucket(ctx, &s3.CreateBucketInput{Bucket: aws.String("frankfurt"), CreateBucketConfiguration: elsewhere},
+		func(o *s3.Options) { o.Region = "eu-central-1" }))
 	must(client.PutBucketPolicy(ctx, &s3.PutBucketPolicyInput{Bucket: bucket, Policy: aws.String(publicByTag)}))
 	put("a", "open", aws.String("public=yes"))
 	wait.Until(t, "the tagged object is public", func() bool { return anonymousStatus("a") == http.StatusOK })
