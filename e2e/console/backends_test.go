@@ -113,7 +113,7 @@ func TestAnUploadInTheConsoleBelongsToItsUser(t *testing.T) {
 		b.press("Rename")
 		b.fill("New name", "done")
 		b.press("Rename")
-		b.see("Folders and large files lose their permissions")
+		b.see("File permissions can change")
 		b.see("Some files will not be renamed.")
 		b.review("shared-rename")
 		if _, err := os.Stat(filepath.Join(lab, "done")); err == nil {
@@ -125,14 +125,11 @@ func TestAnUploadInTheConsoleBelongsToItsUser(t *testing.T) {
 			t.Errorf("the renamed file has the mode %o: %v", file.Mode, err)
 		}
 
-		if err := os.Truncate(filepath.Join(lab, "done/text"), 6<<30); err != nil {
-			t.Fatal(err)
-		}
 		b.openFolder("lab", "done/", "text")
 		b.press("Rename")
-		b.fill("New name", "large")
+		b.fill("New name", "renamed")
 		b.press("Rename")
-		b.see("Folders and large files lose their permissions")
+		b.see("File permissions can change")
 	})
 }
 

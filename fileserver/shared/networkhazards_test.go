@@ -120,9 +120,15 @@ func TestWritesContinueAfterAPurgeOfTheLockFile(t *testing.T) {
 
 func testReadBetweenRenames(t *testing.T, a, b *site) {
 	must(t, a.Put("a", "content"))
+	must(t, os.Chtimes(a.path(""), time.Time{}, time.Now().Add(-time.Hour)))
 	var reader sync.WaitGroup
 	defer reader.Wait()
 	writer := &request{server: a.server, state: a.server.defaultState.current.Load(), assumed: new(identity)}
+	must(t, writer.withLock("bucket/missing", func() error { // a read that took this lock would never return
+		_, _, err := b.Read("missing", nil)
+		b.WantCode(err, "NoSuchKey")
+		return nil
+	}))
 	must(t, writer.withLock("bucket/a", func() error {
 		must(t, os.Rename(a.path("a"), a.path("away")))
 		reader.Go(func() { b.Want("a", "content") })

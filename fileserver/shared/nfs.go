@@ -5,6 +5,7 @@ package shared
 import (
 	"regexp"
 	"strings"
+	"time"
 
 	"golang.org/x/sys/unix"
 )
@@ -19,6 +20,16 @@ func (f folder) revalidate(name string) {
 func (f folder) isOnNFS() bool {
 	var stat unix.Statfs_t
 	return unix.Fstatfs(f.fd, &stat) == nil && stat.Type == unix.NFS_SUPER_MAGIC
+}
+
+// settleTime covers the two renames of an overwrite, and the difference between the clocks of this host and the NFS server.
+const settleTime = time.Minute
+
+// isSettled reports whether the folder has had the same names for settleTime. It bypasses the cache.
+func (f folder) isSettled() bool {
+	var stat unix.Statx_t
+	err := unix.Statx(f.fd, "", unix.AT_EMPTY_PATH|unix.AT_STATX_FORCE_SYNC, unix.STATX_MTIME, &stat)
+	return err == nil && time.Since(time.Unix(stat.Mtime.Sec, int64(stat.Mtime.Nsec))) > settleTime
 }
 
 var sillyName = regexp.MustCompile(`(^|/)\.nfs[0-9a-f]{24}$`)
@@ -40,6 +51,9 @@ func (r *request) withObjectLock(parent folder, name string, f func() error) err
 // openAfterOverwrite opens an object that seemed to be missing. An NFS client replaces an open file with two renames, between which
 // other hosts do not find its name.
 func (r *request) openAfterOverwrite(parent folder, name string) (e *entry, err error) {
+	if parent.isSettled() {
+		return r.openEntry(parent, name, false) // the first attempt may have used an outdated cache
+	}
 	if r.state == nil {
 		r.state, err = r.loadState(r.bucket)
 		if err != nil {

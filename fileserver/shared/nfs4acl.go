@@ -22,8 +22,8 @@ func (a *access) applyNFS4(fd int, gid uint32) error {
 	}
 	private, isMode := reduceToOwner(a.nfs4)
 	if !isMode {
-		return accessDenied(fmt.Sprintf("The file has an NFSv4 ACL and the group %d, which you cannot assign, so an overwrite would change who has access. "+
-			"Delete the object first, or use another key.", a.gid))
+		return accessDenied(fmt.Sprintf("The file has an NFSv4 ACL and the group %d, which you cannot assign, so an overwrite or a rename would change who has access. "+
+			"Delete the object first, or write to another folder.", a.gid))
 	}
 	if err := unix.Fsetxattr(fd, nfs4Attribute, private, 0); err != nil { // this replaces an inherited ACL
 		return err

@@ -2,7 +2,7 @@
 
 import { own } from "../api.js";
 import { mayList, objectsIn, s3 } from "../s3.js";
-import { copyLimits, copyObject, headObject, sendIf } from "./objects.js";
+import { copyObject, headObject, sendIf } from "./objects.js";
 import { isFolder } from "./paths.js";
 import { runAll } from "./pool.js";
 
@@ -31,7 +31,7 @@ import { runAll } from "./pool.js";
  * @param {Transfer} transfer
  * @param {Step[]} selected
  * @param {() => boolean} proceed
- * @param {import("../s3.js").Traits} traits receives those of the selected folders and large files
+ * @param {import("../s3.js").Traits} traits receives those of the selected folders and of the bucket
  * @returns {Promise<Step[]>}
  */
 export async function planTransfer({ bucket, destination, canVerify }, selected, proceed, traits) {
@@ -42,7 +42,7 @@ export async function planTransfer({ bucket, destination, canVerify }, selected,
     if (!isFolder(item.key)) {
       steps.push(item);
       unchecked.push(item);
-      if (item.size > copyLimits.single && await mayList(bucket, item.key, "/")) {
+      if (item === selected[0] && await mayList(bucket, item.key, "/")) {
         const nearby = { isShared: false }; // the omissions of this listing concern other files
         await objectsIn(bucket, item.key, "/", nearby).next();
         traits.isShared ||= nearby.isShared;

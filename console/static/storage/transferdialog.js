@@ -90,7 +90,7 @@ async function transferDialog(bucket, entries, { verb, fields, locate }) {
       if (!isOpen()) throw new Error("Canceled.");
       if (!steps.length && traits.isIncomplete) throw new Error(`No file can be ${past}. ${omittedEntries}`);
       if (!steps.length) throw new Error("The selected folders are empty or no longer exist.");
-      if (traits.isShared || traits.isIncomplete) await confirmSharedFolders(past, !!traits.isIncomplete);
+      if (traits.isShared || traits.isIncomplete) await confirmSharedTransfer(past, !!traits.isIncomplete);
       const replace = await askToReplace(destination, steps.filter((step) => step.conflicts), transfer.canVerify);
       const files = steps.filter(({ key }) => !isFolder(key)), total = files.reduce((sum, step) => sum + step.size, 0);
       const outcome = await runTransfer(transfer, steps, replace, (finished, bytes) => {
@@ -125,16 +125,17 @@ async function checkDestination(source, bucket, root, isMove) {
 }
 
 /**
- * Warns of what a transfer of folders loses on a shared file system, and throws if the user cancels.
+ * Warns of what a transfer loses on a shared file system, and throws if the user cancels.
  * @param {string} past the verb in the past tense
  * @param {boolean} isIncomplete
  */
-async function confirmSharedFolders(past, isIncomplete) {
+async function confirmSharedTransfer(past, isIncomplete) {
   const answer = await dialog({
-    title: "Folders and large files lose their permissions",
+    title: "File permissions can change",
     text: [
-      "This bucket is on a shared file system. New folders, and files above 5 GiB, belong to you and get the default "
-        + "mode, group and ACL of the destination, so other users may gain access. "
+      "This bucket is on a shared file system. Your own files of up to 5 GiB keep their permissions within their "
+        + "folder. Other files and all folders become yours, and get the group and ACL of the destination, "
+        + "so other users may gain access. "
         + "To keep the permissions, use a shell.",
       isIncomplete && element("p", { class: "warning" }, `Some files will not be ${past}. ${omittedEntries}`),
     ],
