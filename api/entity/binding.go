@@ -68,6 +68,12 @@ func attachToMapping(c *call.Call, g *iam.Group, policy iam.ARN) error {
 	ctx, cancel := context.WithTimeout(c.Context, c.Node.Timeout/2)
 	defer cancel()
 	entry, _ := directory.Locate(ctx, g.DN, g.UUID) // without an answer, the mapping stays bound as it is
+	if entry.DN != "" && ldap.Folded(entry.DN) != ldap.Folded(g.DN) {
+		if successor, _ := directory.Locate(ctx, g.DN, ""); CheckBinding(c.View, g, successor) != nil {
+			return iam.Errorf(iam.EntityAlreadyExists, "Nothing was changed, because the policies of %s belong to an earlier entry, which is now %s. "+
+				"Detach them with `doorward ldap detach`, and attach this policy again.", g.DN, entry.DN)
+		}
+	}
 	switch conflict := CheckBinding(c.View, g, entry); {
 	case conflict == nil:
 		return c.Propose(iam.AttachPolicy{To: g.Ref(), Policy: policy})

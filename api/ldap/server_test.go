@@ -6,7 +6,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"testing/synctest"
 	"time"
+
+	"github.com/go-ldap/ldap/v3"
 
 	"github.com/doorward/doorward/api/ldap/slapdtest"
 )
@@ -107,4 +110,24 @@ func TestANameCanBeginWithADomain(t *testing.T) {
 	if _, err := d.Authenticate(t.Context(), `alice\bob`, "alice-secret"); !errors.Is(err, ErrRefused) {
 		t.Errorf("the password of the domain's namesake: %v", err)
 	}
+}
+
+// The lookup takes three quarters of the timeout, on the fake clock of the test.
+func TestTheOnlyServerHasTheWholeTimeoutOnAReusedConnection(t *testing.T) {
+	closing, _ := startBroken(t, false)
+	d := newDirectory(t, config(closing))
+	synctest.Test(t, func(t *testing.T) {
+		ctx := ReuseConnections(t.Context())
+		client, _ := net.Pipe()
+		idle := ldap.NewConn(client, false)
+		idle.Start()
+		release(ctx, idle)
+		err := d.lookUp(ctx, func(*ldap.Conn) error {
+			time.Sleep(d.config.Timeout * 3 / 4)
+			return nil
+		})
+		if err != nil || idle.IsClosing() {
+			t.Errorf("the connection was closed during the lookup: %v", err)
+		}
+	})
 }

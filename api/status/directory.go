@@ -113,7 +113,7 @@ func findInCheck(check *iam.DirectoryCheck, deadline string) (found []health.Fin
 	case ldapsync.AnyIDAttribute:
 		found = append(found, health.DirectoryAttributeUnreadable.New("entries have no %s, so users have no home folder, and a new user can inherit the access of a former one", check.Unreadable))
 	case ldap.ExpiryAttribute:
-		found = append(found, health.DirectoryAttributeUnreadable.New("entries have no %s, so expired accounts keep their service accounts, and suspensions do not end; a global catalog lacks this attribute", check.Unreadable))
+		found = append(found, health.DirectoryAttributeUnreadable.New("entries have no %s, so expired accounts keep their service accounts, and an account that is enabled again must sign in; a global catalog lacks this attribute", check.Unreadable))
 	case ldap.ControlAttribute:
 		found = append(found, health.DirectoryAttributeUnreadable.New("entries have no %s, so disabled accounts keep their service accounts", check.Unreadable))
 	default:

@@ -19,17 +19,19 @@ import (
 func TestTheIdentityOfAnEntry(t *testing.T) {
 	t.Parallel()
 	runOnStaff(t, 4, map[string]func(*staff){
-		"a namesake inherits no policy":           namesakeInheritsNoPolicy,
-		"a namesake escapes no Deny":              namesakeEscapesNoDeny,
-		"a relinked entry keeps its policies":     relinkedEntryKeepsItsPolicies,
-		"policies follow a relinked entry":        policiesFollowARelinkedEntry,
-		"a new group keeps the policies":          newGroupKeepsThePolicies,
-		"an unreadable ID gets no bound policy":   unreadableIDGetsNoBoundPolicy,
-		"undoing a relink suspends a leaver":      undoneRelinkSuspendsALeaver,
-		"no one relinks herself":                  noOneRelinksHerself,
-		"a renamed user keeps her home folder":    renamedUserKeepsHerHomeFolder,
-		"a user who gains an ID keeps her keys":   userWhoGainsAnIDKeepsHerKeys,
-		"an unreadable expiration resumes no one": unreadableExpirationResumesNoOne,
+		"a namesake inherits no policy":          namesakeInheritsNoPolicy,
+		"a namesake escapes no Deny":             namesakeEscapesNoDeny,
+		"a relinked entry keeps its policies":    relinkedEntryKeepsItsPolicies,
+		"policies follow a relinked entry":       policiesFollowARelinkedEntry,
+		"a new group keeps the policies":         newGroupKeepsThePolicies,
+		"an unreadable ID gets no bound policy":  unreadableIDGetsNoBoundPolicy,
+		"undoing a relink suspends a leaver":     undoneRelinkSuspendsALeaver,
+		"no one relinks herself":                 noOneRelinksHerself,
+		"a renamed user keeps her home folder":   renamedUserKeepsHerHomeFolder,
+		"a user who gains an ID keeps her keys":  userWhoGainsAnIDKeepsHerKeys,
+		"an unknown expiration needs a password": unreadableExpirationNeedsAPassword,
+		"a moved leaver gets no new policy":      movedLeaverGetsNoNewPolicy,
+		"a deletion names the leaver's buckets":  deletionNamesBuckets,
 	})
 }
 
@@ -222,7 +224,7 @@ func userWhoGainsAnIDKeepsHerKeys(f *staff) {
 	f.wantReads(false, program)
 }
 
-func unreadableExpirationResumesNoOne(f *staff) {
+func unreadableExpirationNeedsAPassword(f *staff) {
 	for _, name := range f.names[:2] {
 		f.d.replace(userDN(name), "objectSid", "sid")
 		f.d.replace(userDN(name), "userAccountControl", "512")
@@ -230,11 +232,43 @@ func unreadableExpirationResumesNoOne(f *staff) {
 	f.d.replace(userDN(f.names[0]), "accountExpires", "132000000000000000")
 	f.checkNow(0)
 	f.d.replace(userDN(f.names[0]), "accountExpires")
-	f.login(f.names[0])
 	f.checkNow(0)
 	f.wantReads(false, f.programs[0])
 	f.wantReads(true, f.programs[1:]...)
 	if got := f.lastCheck().Unreadable; got != "accountExpires" {
 		f.t.Errorf("the unreadable attribute is %q", got)
 	}
+	f.login(f.names[0])
+	f.wantReads(true, f.programs[0])
+
+	others := []string{userDN(f.names[0]), userDN(f.names[2]), userDN(f.names[3])}
+	f.d.replace(groupDN(f.group), "member", others...)
+	f.checkNow(0)
+	f.wantReads(false, f.programs[1])
+	f.d.replace(groupDN(f.group), "member", append(others, userDN(f.names[1]))...)
+	f.checkNow(0)
+	f.wantReads(true, f.programs[1])
+}
+
+func movedLeaverGetsNoNewPolicy(f *staff) {
+	ann, roles := f.names[0], allow("", "iam:ListRoles")
+	f.must(f.attachTo(ann, "admin", administrator))
+	f.d.move(userDN(ann), "uid="+ann, "leavers,"+slapdtest.Base)
+	f.d.addUser(ann)
+	f.checkNow(0)
+	f.wantStatus(f.attachTo(ann, "roles", roles), http.StatusConflict, "doorward ldap detach")
+	f.v1(f.admin, v1.DetachFromEntry.Pattern, fmt.Sprintf(`{"dn":%q,"policy":%q}`, userDN(ann), f.arn("policy/admin")))
+	f.must(f.attachTo(ann, "roles", roles))
+	f.wantAllowed(true, ann, "ListRoles")
+	f.wantAllowed(false, ann, "ListUsers")
+}
+
+func deletionNamesBuckets(f *staff) {
+	for name, user := range map[string]string{"hers": f.names[0], "longer": f.names[0] + "e", "others": f.names[1]} {
+		bucket := iam.Bucket{Name: name, Account: f.id, Policy: fmt.Sprintf(`{"Version":"2012-10-17","Statement":{"Effect":"Allow",
+			"Principal":{"AWS":"arn:aws:sts::%s:federated-user/%s"},"Action":"s3:*","Resource":"arn:aws:s3:::%s/*"}}`, f.id, user, name)}
+		_, err := f.node.Propose(f.t.Context(), iam.Envelope{Command: iam.PutBucket{Bucket: bucket}, Time: iam.At(f.now())})
+		f.check(err)
+	}
+	f.wantWarning(f.deleteCascading(f.names[0]), "these buckets: hers.")
 }
