@@ -96,6 +96,8 @@ func (c *credentials) skipReason(r *iam.Changed, t *target) string {
 		return formatSkipReason(what, id, "it belongs to a link, and a revoked link cannot be restored.")
 	case parent.Kind == iam.KindRoot && r.Is.AccessKey != nil && r.Is.AccessKey.Quarantined:
 		return formatSkipReason(what, id, "a quarantined key of a root user can only be replaced.")
+	case len(later) > 0 && key != nil && key.Is.AccessKey != nil && key.Is.AccessKey.Quarantined:
+		return formatSkipReason(what, id, fmt.Sprintf("it was changed or quarantined again later: see %s. Undo overlapping quarantines in one command.", formatChanges(later)))
 	case len(later) > 0:
 		return formatSkipReason(what, id, fmt.Sprintf("it was changed separately later: see %s.", formatChanges(later)))
 	case key != nil && c.removesSecret(key) && !c.canDecrypt(key.Was.AccessKey):

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"slices"
 
+	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -19,7 +20,7 @@ func (u *undoer) keepQuarantines() {
 			continue
 		}
 		switch returns := now == nil || !u.isSameSecret(key, now); {
-		case returns && !t.isFalseAlarm && u.hasLeakedSecret(key):
+		case returns && u.hasLeakedSecret(key, t.isFalseAlarm):
 			u.quarantineKey(t, "its secret has leaked")
 			t.isLeaked = true
 		case returns || now.Quarantined:
@@ -33,10 +34,15 @@ func (u *undoer) keepQuarantines() {
 	}
 }
 
-// hasLeakedSecret reports whether the store has the tombstone of a key's secret.
-func (u *undoer) hasLeakedSecret(k *iam.AccessKey) bool {
+// hasLeakedSecret reports whether the store has the tombstone of a key's secret. If the key's quarantine is being undone, only the
+// tombstone of a later quarantine counts.
+func (u *undoer) hasLeakedSecret(k *iam.AccessKey, isFalseAlarm bool) bool {
+	id := k.ID
+	if isFalseAlarm {
+		id = call.RepeatedLeakID(id)
+	}
 	secret, err := u.Node.Secrets.OpenSecret(k.ID, k.Secret)
-	return err == nil && u.View.IsLeaked(k.Owner.Account, k.ID, string(secret))
+	return err == nil && u.View.IsLeaked(k.Owner.Account, id, string(secret))
 }
 
 // hasLeakedIssuer reports whether an issuer of a target's secret is quarantined, or was quarantined and has since lost its secret.

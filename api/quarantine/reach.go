@@ -99,6 +99,11 @@ func (q *quarantine) findRejection(id iam.AccessKeyID) *iam.Error {
 	if !ok || k.Quarantined || k.Owner.Kind != iam.KindServiceAccount {
 		return nil
 	}
+	return q.tryQuarantine(k)
+}
+
+// tryQuarantine is a dry run of a key's quarantine.
+func (q *quarantine) tryQuarantine(k *iam.AccessKey) *iam.Error {
 	return fsm.Rehearse(q.View, q.Now).Do(quarantineCommand(k))
 }
 

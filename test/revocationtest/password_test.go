@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/doorward/doorward/api/ldap/slapdtest"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 )
@@ -21,6 +22,10 @@ func TestAStolenLDAPPassword(t *testing.T) {
 		"reaches every name of the entry":         reachesEveryName,
 		"needs the permission to disable":         needsThePermissionToDisable,
 		"leaves its meaning to the name of a key": leavesItsMeaningToAKey,
+		"outlasts the undo of a wider one":        outlastsAWiderQuarantine,
+		"covers a deleted, quarantined key":       coversADeletedQuarantinedKey,
+		"reviews the sign-ins that have ended":    reviewsEndedSignIns,
+		"spares a namesake in another tenant":     sparesAnotherTenant,
 	})
 }
 
@@ -133,6 +138,70 @@ func leavesItsMeaningToAKey(f *staff) {
 	f.wantStatus(f.v1(f.admin, "POST /v1/access-keys/"+local.id+"/quarantine", `{}`), http.StatusOK, local.id+" --sign-ins")
 	f.wantReads(false, local)
 	f.wantReads(true, session)
+}
+
+func outlastsAWiderQuarantine(f *staff) {
+	route, since := "POST /v1/access-keys/"+f.names[0]+"/quarantine", f.sinceNow()
+	intruder := f.serviceAccount(f.login(f.names[0]))
+	wide := f.v1(f.admin, route, `{}`)
+	narrow := f.v1(f.admin, route, `{`+since+`}`)
+	f.wantStatus(narrow, http.StatusOK, narrow.request+", in one command")
+	f.undo(f.admin, wide)
+	f.wantReads(true, f.programs[0])
+	f.wantReads(false, intruder)
+	f.v1(f.admin, "POST /v1/undo", fmt.Sprintf(`{"changes":[%q,%q]}`, wide.request, narrow.request))
+	f.wantReads(true, f.programs[0], intruder)
+}
+
+func coversADeletedQuarantinedKey(f *staff) {
+	route, since := "POST /v1/access-keys/"+f.names[0]+"/quarantine", f.sinceNow()
+	intruder := f.serviceAccount(f.login(f.names[0]))
+	wide := f.v1(f.admin, route, `{}`)
+	deletion := f.deleteCascading(f.names[0])
+	f.v1(f.admin, route, `{`+since+`}`)
+	f.v1(f.admin, "POST /v1/undo", fmt.Sprintf(`{"changes":[%q,%q]}`, wide.request, deletion.request))
+	f.wantReads(true, f.programs[0])
+	f.wantReads(false, intruder)
+}
+
+// wantReviewed has both sign-ins create a group and end. The review of the user must have only the intruder's group.
+func (n *tenant) wantReviewed(user, since string, intruder, colleague credential) {
+	change := n.query(intruder, "CreateGroup", "GroupName", "intruders")
+	n.query(colleague, "CreateGroup", "GroupName", "colleagues")
+	n.v1(intruder, "DELETE /v1/caller/session", "")
+	n.v1(colleague, "DELETE /v1/caller/session", "")
+	review := n.quarantine(n.admin, user, `{"review":true,`+since+`}`).Review
+	created := slices.DeleteFunc(review.Changes, func(r v1.AccountRecord) bool { return r.Action != "CreateGroup" })
+	if len(created) != 1 || created[0].Request != change.request || len(review.Missing) > 0 {
+		n.t.Errorf("the review has the new groups %+v, and lacks %q", created, review.Missing)
+	}
+}
+
+func reviewsEndedSignIns(f *staff) {
+	f.d.addGroup(f.tenant, "admins"+f.group, administrator, f.names...)
+	f.wantReviewed(f.names[0], f.sinceNow(), f.login(f.names[0]), f.login(f.names[1]))
+}
+
+func TestAReviewHasTheEndedSignInsOfAnSSOUser(t *testing.T) {
+	t.Parallel()
+	n := newSite(t).newTenant("")
+	provider, since := n.startProvider(), n.sinceNow()
+	provider.register(n, "")
+	n.query(n.admin, "PutRolePolicy", "RoleName", "staff", "PolicyName", "all", "PolicyDocument", administrator)
+	intruder := n.must(provider.signInAs(n, "ann", "staff")).credential()
+	ann := n.userIn("staff")
+	n.wantReviewed(ann, since, intruder, n.must(provider.signInAs(n, "bob", "staff")).credential())
+}
+
+func sparesAnotherTenant(f *staff) {
+	other := f.newTenant("")
+	f.d.connect(other, slapdtest.LookupPassword)
+	f.d.addGroup(other, "other"+f.group, reader, f.names[0])
+	session := other.login(f.names[0])
+	program := other.serviceAccount(session)
+	f.wantCounts(f.quarantine(f.admin, f.names[0], `{"other_users":true}`), "2 ended, 0 unconfirmed, 0 left")
+	f.wantReads(false, f.programs[0])
+	other.wantReads(true, session, program)
 }
 
 func TestAStolenSSOPassword(t *testing.T) {

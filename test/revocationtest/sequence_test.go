@@ -16,7 +16,10 @@ import (
 	"github.com/doorward/doorward/iam/state"
 )
 
-var sequences = flag.Uint64("sequences", 18, "the number of seeds for TestEndedAccessStaysEnded")
+var (
+	sequences = flag.Uint64("sequences", 18, "the number of seeds for TestEndedAccessStaysEnded")
+	firstSeed = flag.Uint64("first-seed", 0, "the first of those seeds")
+)
 
 // After each event of a random sequence, and after the leader's sweep, three rules hold:
 //
@@ -27,7 +30,7 @@ func TestEndedAccessStaysEnded(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	provider, d := s.startProvider(), s.startDirectory()
-	for seed := range *sequences {
+	for seed := *firstSeed; seed < *firstSeed+*sequences; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			defer func(outer testing.TB) { s.t = outer }(s.t)
 			s.t = t
@@ -109,9 +112,10 @@ type event func(q *sequence, x *access)
 var commonEvents = []event{(*sequence).disableUser, (*sequence).deleteUser, (*sequence).revokeSessions, (*sequence).quarantineSource, (*sequence).restoreUser}
 
 var userSources = []userSource{
-	{(*sequence).setUpLocal, []event{(*sequence).disableKey, (*sequence).deleteKey, (*sequence).deleteUser, (*sequence).quarantineSource}},
-	{(*sequence).setUpSSO, []event{(*sequence).deprovision, (*sequence).deleteRole, (*sequence).deleteProvider, (*sequence).distrust}},
-	{(*sequence).setUpLDAP, []event{(*sequence).expireEntry, (*sequence).leaveGroup}},
+	{(*sequence).setUpLocal, []event{(*sequence).disableKey, (*sequence).deleteKey, (*sequence).deleteUser, (*sequence).quarantineSource,
+		(*sequence).leakWhileDisabled, (*sequence).leakWhileErased}},
+	{(*sequence).setUpSSO, []event{(*sequence).deprovision, (*sequence).deleteRole, (*sequence).deleteProvider, (*sequence).distrust, (*sequence).deleteAtProvider}},
+	{(*sequence).setUpLDAP, []event{(*sequence).expireEntry, (*sequence).leaveGroup, (*sequence).replaceEntry}},
 }
 
 func (q *sequence) setUpLocal() {

@@ -10,6 +10,7 @@ import (
 	"net/url"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/doorward/doorward/api/history"
 	"github.com/doorward/doorward/api/ldap/slapdtest"
@@ -161,7 +162,7 @@ func (q *sequence) deleteKey(x *access) {
 
 // quarantineSource quarantines an access key, or the sign-ins of a person. Both may be deleted.
 func (q *sequence) quarantineSource(source *access) {
-	if source.has("quarantined") || source.isForgotten {
+	if source.isForgotten {
 		return
 	}
 	id, isReached := source.id, func(x *access) bool { return x.descendsFrom(source) }
@@ -174,7 +175,78 @@ func (q *sequence) quarantineSource(source *access) {
 	for _, x := range reached {
 		x.mayFail = x.mayFail || x.has("quarantined") || x.has("is deleted") || x.issuer != nil && x.issuer.mayFail && !x.issuer.isSession()
 	}
-	q.stop(cause, slices.DeleteFunc(reached, func(x *access) bool { return x.has("quarantined") }), q.undoOnce(cause, call))
+	q.stop(cause, reached, q.undoOnce(cause, call))
+}
+
+// issueToOther has a working key issue one for the other person. It returns nil if that person has no working key.
+func (q *sequence) issueToOther(by *access) *access {
+	others := q.filter(func(x *access) bool { return x.kind == 'K' && x.person != by.person && x.mustWork() })
+	if !by.mustWork() || len(others) == 0 {
+		return nil
+	}
+	return q.add(&access{credential: q.keyFor(others[0].person, by.credential), kind: 'K', person: others[0].person, issuer: by})
+}
+
+// leakWhileDisabled quarantines the issuer of a disabled key, and tries to enable that key.
+func (q *sequence) leakWhileDisabled(source *access) {
+	if x := q.issueToOther(source); x != nil {
+		q.disableKey(x)
+		q.quarantineSource(source)
+		q.enableKey(x)
+	}
+}
+
+// leakWhileErased quarantines the issuer of a key that only a backup has, and restores that key.
+func (q *sequence) leakWhileErased(source *access) {
+	x := q.issueToOther(source)
+	if x == nil {
+		return
+	}
+	backup, cause, owned := q.node.View(), q.numbered(x.person+" is deleted"), q.filter(ofUser(x))
+	q.deleteCascading(x.person)
+	q.stop(cause, owned, nil)
+	q.v1(q.admin, "POST /v1/history/forget", fmt.Sprintf(`{"of":"user/%s"}`, x.person))
+	q.v1(q.admin, "GET /v1/history", "") // waits until the history has that call
+	q.check(q.node.History().Forget())
+	q.quarantineSource(source)
+	q.restoreAndEnable(x.person, backup, cause, owned)
+}
+
+// deleteAtProvider has SCIM delete a person whose SSO user an administrator has deleted, and undoes the administrator's call.
+// The provider then provisions the person again.
+func (q *sequence) deleteAtProvider(of *access) {
+	name := q.nameOf(of)
+	if name == "" || !of.mustWork() {
+		return
+	}
+	owned := q.filter(func(x *access) bool { return x.person == of.person && x.kind != 'P' })
+	call := q.deleteCascading(name)
+	q.pass(time.Millisecond)
+	q.scim("DELETE "+q.paths[of.person], "")
+	q.tryUndo(call)
+	q.stop(q.numbered(of.person+" has left"), owned, nil)
+	q.verify()
+	q.paths[of.person] = q.provision(of.person, of.person)
+	q.signIn(of)
+}
+
+// replaceEntry gives a person's name to a new entry, which signs in. An administrator then declares both the same person.
+func (q *sequence) replaceEntry(of *access) {
+	if q.nameOf(of) == "" || !of.mustWork() {
+		return
+	}
+	cause := of.person + " has a namesake"
+	q.directory.remove(userDN(of.person))
+	q.directory.addUser(of.person)
+	q.stop(cause, q.filter(ofPerson(of)), nil)
+	q.check(q.checkDirectory())
+	q.login(of.person)
+	q.verify()
+	q.v1(q.admin, v1.RelinkUsers.Pattern, fmt.Sprintf(`{"user":%q}`, of.person))
+	q.clear(cause)
+	for _, x := range q.filter(ofPerson(of)) {
+		x.mayFail = x.mayFail || x.has("is deleted") // its user was not relinked
+	}
 }
 
 func (q *sequence) deprovision(of *access) {

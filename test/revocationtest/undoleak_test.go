@@ -157,3 +157,18 @@ func unlessTheCallerCanEnable(n *tenant) {
 		n.wantReads(status == "Active", key, program)
 	}
 }
+
+func TestUndoingASuspensionLeavesAUserDisabled(t *testing.T) {
+	t.Parallel()
+	n := newSite(t).newTenant("")
+	provider := n.startProvider()
+	provider.register(n, "")
+	program := n.serviceAccount(n.must(provider.signInAs(n, "ann", "staff")).credential())
+	ann := n.userIn("staff")
+	deletion := n.v1(n.admin, "DELETE /v1/roles/staff?cascade=true", "")
+	n.setStatus(ann, "Inactive")
+	n.undo(n.admin, deletion)
+	n.wantReads(false, program)
+	n.setStatus(ann, "Active")
+	n.wantReads(true, program)
+}

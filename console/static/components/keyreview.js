@@ -60,11 +60,11 @@ function credentials(result, isDryRun) {
 
 /**
  * Lists the changes of a review, worded as in the log of changes.
- * @param {any[]} calls oldest first
+ * @param {{changes: any[], missing: string[]}} review with the oldest change first
  * @param {string} [account] of the calls, unless it is the current account
  */
-async function changes(calls, account) {
-  if (calls.length === 0) return note("No changes.");
+async function changes({ changes: calls, missing }, account) {
+  if (calls.length === 0) return note(missing.length ? "Nothing found, but the review is incomplete." : "No changes.");
   const nameAccount = await accountNames(), bare = calls.map((call) => ({ call }));
   const entries = mayRead.some(may) ? await new ChangeSearch({}, { account }).addChanges(bare).catch(() => bare) : bare;
   return foldedTable(["Time", "Access key", "Change"], entries, ({ call, change }) => {
@@ -130,7 +130,7 @@ export function keyReview(result, isDryRun) {
   return element("div", { class: "stack review" },
     result.account && note("This key belongs to account ", code(result.account), "."),
     credentials(result, isDryRun),
-    review.changes && part("Changes", whenLoaded(changes(review.changes, result.account))),
+    review.changes && part("Changes", whenLoaded(changes(review, result.account))),
     part("Requests", whenLoaded(requests)),
     review.missing.map((/** @type {string} */ text) => element("p", { class: "warning" }, text)));
 }
