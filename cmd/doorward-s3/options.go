@@ -22,6 +22,7 @@ import (
 const usage = `Usage:
   doorward-s3 [OPTIONS] SOCKET OBJECTS METADATA   as ` + "`doorward dev --s3`" + ` starts it
   doorward-s3 --service [OPTIONS] ADDRESS DIR     for the objects of ` + "`doorward dev --s3`" + `, with ACCESSKEY:SECRET on standard input
+  doorward-s3 --volume [OPTIONS] ADDRESS DIR      as the Helm chart starts it, with ACCESSKEY:SECRET in DOORWARD_S3_KEY
   doorward-s3 --shared [OPTIONS] SOCKET DIR       for a directory in which users also work from a shell
   doorward-s3 --version
 `
@@ -46,6 +47,7 @@ type options struct {
 	private  private.Config
 	shared   shared.Config
 	keyFile  string
+	volume   string
 	noSync   bool
 	umask    uint32
 }
@@ -70,6 +72,10 @@ func parseOptions(args []string, log io.Writer) (*options, error) {
 	case len(args) > 0 && args[0] == "--service":
 		args = args[1:]
 		count, setArguments = 2, o.setService
+		o.addPrivateFlags(flags)
+	case len(args) > 0 && args[0] == "--volume":
+		args = args[1:]
+		count, setArguments = 2, o.setVolume
 		o.addPrivateFlags(flags)
 	default:
 		o.addPrivateFlags(flags)
