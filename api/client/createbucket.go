@@ -23,7 +23,7 @@ func (c *Client) CreateBucket(ctx context.Context, endpoint, bucket string) erro
 	if err != nil {
 		return err
 	}
-	if endpoint = cmp.Or(endpoint, caller.S3); endpoint == "" {
+	if endpoint = cmp.Or(endpoint, c.config.S3, caller.S3); endpoint == "" {
 		return ErrNoS3URL
 	}
 	nodes, err := parseNodes(endpoint)

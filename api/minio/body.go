@@ -4,6 +4,7 @@ import (
 	"crypto/aes"
 	"crypto/cipher"
 	"crypto/pbkdf2"
+	"crypto/rand"
 	"crypto/sha256"
 	"encoding/binary"
 	"io"
@@ -66,6 +67,14 @@ func Seal(secret string, text []byte, random io.Reader) ([]byte, error) {
 		return nil, err
 	}
 	head[saltSize] = argonAES
+	return seal(secret, head, text)
+}
+
+// SealWithPBKDF2 is Seal for a randomly generated secret key, which needs no memory-hard key derivation.
+func SealWithPBKDF2(secret string, text []byte) ([]byte, error) {
+	head := make([]byte, headSize)
+	rand.Read(head)
+	head[saltSize] = pbkdf2AES
 	return seal(secret, head, text)
 }
 

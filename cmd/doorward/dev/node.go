@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/changes"
+	serverconfig "github.com/doorward/doorward/cmd/doorward/config"
 	"github.com/doorward/doorward/internal/seal"
 	"github.com/doorward/doorward/store"
 )
@@ -26,7 +27,7 @@ func openNode(config Config) (*cluster.Node, error) {
 		if _, err := seal.CreateRootFile(rootKey); err != nil && !errors.Is(err, fs.ErrExist) {
 			return nil, fmt.Errorf("encryption key: %w", err)
 		}
-		if config.S3 {
+		if config.S3 && config.Standalone == nil {
 			if err := os.WriteFile(config.unfinishedMarker(), nil, 0o600); err != nil {
 				return nil, err
 			}
@@ -40,13 +41,24 @@ func openNode(config Config) (*cluster.Node, error) {
 	settings := cluster.DefaultConfig()
 	settings.Dir, settings.Root, settings.Version = dir, seal.Source{File: rootKey}, config.Version
 	settings.Logger = config.Log.With("part", "node")
-	settings.Audit = audit.NewStore(filepath.Join(config.Dir, "audit"), audit.Keep{})
-	settings.History = changes.New(filepath.Join(config.Dir, "history"), changes.Retention{})
+	auditRetention, historyRetention := config.chooseRetention()
+	settings.Audit = audit.NewStore(filepath.Join(config.Dir, "audit"), auditRetention)
+	settings.History = changes.New(filepath.Join(config.Dir, "history"), historyRetention)
 	node, err := cluster.Open(settings)
 	if err != nil {
 		return nil, fmt.Errorf("open store: %w", err)
 	}
 	return node, nil
+}
+
+// chooseRetention limits the audit log and the history of a standalone server as those of a node. A trial retains everything.
+func (c *Config) chooseRetention() (audit.Keep, changes.Retention) {
+	if c.Standalone == nil {
+		return audit.Keep{}, changes.Retention{}
+	}
+	defaults := serverconfig.Default()
+	history := changes.Retention{Age: time.Duration(defaults.History.KeepDays) * 24 * time.Hour, Size: int64(defaults.History.KeepMiB) << 20}
+	return audit.Keep{Size: int64(defaults.Audit.KeepMiB) << 20}, history
 }
 
 // bear makes a new store with its root user's access key, or waits until one that has data
