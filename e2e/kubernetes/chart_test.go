@@ -61,6 +61,7 @@ func TestManifestsComeFromTheChart(t *testing.T) {
 func TestMisspeltValuesAreRefused(t *testing.T) {
 	for text, want := range map[string]string{
 		`{store: {replica: 3}}`:                            "additional properties 'replica' not allowed",
+		`{s3: {server: built-in}}`:                         "/s3/server",
 		`{store: {replicas: 2}}`:                           "/store/replicas",
 		`{gateway: {enabled: true}}`:                       "gateway.backend is empty",
 		`{store: {enabled: false}}`:                        "s3.existingSecret is empty",
@@ -115,6 +116,10 @@ func TestChart(t *testing.T) {
 		},
 		"versitygw behind a gateway": {
 			values: `{s3: {behindGateway: true}, podMonitor: {enabled: true}}`,
+			want:   "Deployment doorward-controller, PodMonitor doorward, PodMonitor doorward-s3, StatefulSet doorward, StatefulSet doorward-s3",
+		},
+		"the built-in server": {
+			values: `{s3: {server: builtin, resources: {limits: {memory: 1Gi}}}, podMonitor: {enabled: true}}`,
 			want:   "Deployment doorward-controller, PodMonitor doorward, PodMonitor doorward-s3, StatefulSet doorward, StatefulSet doorward-s3",
 		},
 		"one node, and a gateway before another server": {

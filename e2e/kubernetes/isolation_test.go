@@ -7,7 +7,7 @@ import (
 )
 
 func TestChartWarnsUnlessVersitygwIsBehindTheGateway(t *testing.T) {
-	for text, warns := range map[string]bool{`{}`: true, `{s3: {behindGateway: true}}`: false, `{s3: {enabled: false}}`: false} {
+	for text, warns := range map[string]bool{`{}`: true, `{s3: {behindGateway: true}}`: false, `{s3: {server: builtin}}`: false, `{s3: {enabled: false}}`: false} {
 		texts, err := Render(chart, "doorward", "doorward", values(t, text))
 		if err != nil {
 			t.Fatal(err)

@@ -174,7 +174,7 @@ func checkPod(t *testing.T, m *Manifests, pod core.PodSpec) {
 				t.Errorf("%s: there is no port %s", one.Name, probe.HTTPGet.Port.String())
 			}
 		}
-		if strings.Contains(one.Image, "doorward") {
+		if strings.Contains(one.Image, "doorward") && !slices.Contains(one.Command, "/doorward-s3") { // builtin_test.go runs that
 			checkSettings(t, one)
 		}
 	}

@@ -138,10 +138,13 @@ func build(t *testing.T, c *Cluster, work string) (programs string) {
 		recipe := fmt.Sprintf("FROM scratch\nCOPY %[1]s /%[1]s\nENTRYPOINT [\"/%[1]s\"]\n", name)
 		if name == "doorward" {
 			own, err := os.ReadFile("../../Dockerfile")
-			recipe = strings.ReplaceAll(must(string(own), err), "bin/doorward", "doorward")
-			controller, err := os.ReadFile("../../bin/doorward-kubernetes")
-			must("`make controller` makes it", err)
-			must("", os.WriteFile(filepath.Join(context, "doorward-kubernetes"), controller, 0o755))
+			recipe = strings.ReplaceAll(must(string(own), err), "bin/", "")
+			for _, program := range []string{"doorward-kubernetes", "doorward-s3"} {
+				text, err := os.ReadFile("../../bin/" + program)
+				must("`make controller builtin-s3` makes it", err)
+				must("", os.WriteFile(filepath.Join(context, program), text, 0o755))
+			}
+			must("", os.Mkdir(filepath.Join(context, "image-root"), 0o755))
 			must("", os.Mkdir(filepath.Join(context, "doorward-licenses"), 0o755))
 		}
 		must("", os.WriteFile(filepath.Join(context, "Dockerfile"), []byte(recipe), 0o644))

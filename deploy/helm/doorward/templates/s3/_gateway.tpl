@@ -1,7 +1,17 @@
-{{- /* The containers of a pod with s3.behindGateway. versitygw listens on loopback, so only the gateway can reach it. */ -}}
+{{- /* The containers of a pod with a gateway. The S3 server listens on loopback, so only the gateway can reach it. */ -}}
 {{- define "doorward.s3BehindGateway" -}}
 initContainers:
   # It starts before the gateway, and stops after it.
+  {{- if include "doorward.s3IsBuiltin" . }}
+  - name: objects
+    {{- include "doorward.container" . | nindent 4 }}
+    restartPolicy: Always
+    command: [/doorward-s3]
+    args: [--volume, --expire-uploads=7d, "127.0.0.1:7071", /objects]
+    env:
+      - {name: ROOT_SECRET_KEY, valueFrom: {secretKeyRef: {name: {{ include "doorward.s3RootSecret" . }}, key: root-secret}}}
+      - {name: DOORWARD_S3_KEY, value: "nobody:$(ROOT_SECRET_KEY)"}
+  {{- else }}
   - name: versitygw
     image: {{ .Values.s3.image }}
     restartPolicy: Always
@@ -9,6 +19,7 @@ initContainers:
     env:
       - {name: ROOT_ACCESS_KEY, value: nobody}
       - {name: ROOT_SECRET_KEY, valueFrom: {secretKeyRef: {name: {{ include "doorward.s3RootSecret" . }}, key: root-secret}}}
+  {{- end }}
     {{- with .Values.s3.resources }}
     resources: {{- toYaml . | nindent 6 }}
     {{- end }}

@@ -1,6 +1,8 @@
 {{- if .Values.s3.enabled }}
 {{- $name := include "doorward.s3" . }}
 {{- $s3 := .Values.s3 }}
+{{- $builtin := include "doorward.s3IsBuiltin" . }}
+{{- if not $builtin }}{{ include "doorward.rejectBuiltinClaims" . }}{{ end }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
@@ -20,7 +22,7 @@ spec:
       {{- with $s3.pod }}
       {{- toYaml . | nindent 6 }}
       {{- end }}
-      {{- if $s3.behindGateway }}
+      {{- if include "doorward.s3HasGateway" . }}
       terminationGracePeriodSeconds: 60
       {{- include "doorward.s3BehindGateway" . | nindent 6 }}
       {{- else }}
@@ -74,7 +76,7 @@ spec:
             - {name: objects, mountPath: /objects}
       {{- end }}
       volumes:
-        {{- if $s3.behindGateway }}
+        {{- if include "doorward.s3HasGateway" . }}
         - {name: forms, emptyDir: {}}
         - {name: backend, secret: {secretName: {{ include "doorward.s3RootSecret" . }}, defaultMode: 0440}}
         {{- else }}
@@ -88,7 +90,8 @@ spec:
           {{- include "doorward.certificates" (dict "name" $name "replicas" $s3.replicas) | nindent 10 }}
         {{- end }}
   volumeClaimTemplates:
-    - metadata: {name: objects}
+    {{- /* Claim templates are immutable, so Kubernetes rejects an upgrade that changes the server. */}}
+    - metadata: {name: objects{{ if $builtin }}, labels: {doorward.io/s3-server: builtin}{{ end }}}
       spec:
         {{- include "doorward.claim" $s3.storage | nindent 8 }}
     - metadata: {name: state}
