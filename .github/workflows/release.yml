@@ -44,6 +44,8 @@ jobs:
           docker login ghcr.io --username "$GITHUB_ACTOR" --password-stdin <<<"$GH_TOKEN"
           digest=$(deploy/package/publish image)
           echo "digest=$digest" >>"$GITHUB_OUTPUT"
+          digest=$(deploy/package/publish standalone)
+          echo "standalone=$digest" >>"$GITHUB_OUTPUT"
         env:
           GH_TOKEN: ${{ github.token }}
       - name: Attest the image
@@ -51,6 +53,11 @@ jobs:
         with:
           subject-name: ${{ env.IMAGE }}
           subject-digest: ${{ steps.image.outputs.digest }}
+      - name: Attest the standalone image
+        uses: actions/attest@1e69f48acb82d1966a394da916b4c1698aa569d6 # v4.2.2
+        with:
+          subject-name: ${{ env.IMAGE }}
+          subject-digest: ${{ steps.image.outputs.standalone }}
       # The release comes last, so that everything in it can be verified, and its chart never names a missing image.
       - run: deploy/package/publish release
         env:

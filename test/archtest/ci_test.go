@@ -29,7 +29,7 @@ func runScript(t *testing.T, stubs map[string]string, script string) (output str
 }
 
 func TestCIFailsWithAnyOfItsSteps(t *testing.T) {
-	stubs := map[string]string{"make": `test "$1" != "$FAILING"`, "go": "", "apt-get": "", "dpkg": "", "sudo": ""}
+	stubs := map[string]string{"make": `test "$1" != "$FAILING"`, "go": "", "apt-get": "", "dpkg": "", "sudo": "", "docker": ""}
 	if out, err := runScript(t, stubs, ".ci/run"); err != nil || !strings.Contains(out, " s of CPU  test-e2e\n") {
 		t.Fatalf("without a failure: %v\n%s", err, out)
 	}
@@ -39,6 +39,20 @@ func TestCIFailsWithAnyOfItsSteps(t *testing.T) {
 		out, err := runScript(t, stubs, "FAILING="+target+" .ci/run")
 		if err == nil || !regexp.MustCompile(target+`.*: FAILED`).MatchString(out) {
 			t.Errorf("make %s fails, but CI returns %v:\n%s", target, err, out)
+		}
+	}
+}
+
+func TestImagesAreListedAsNotTestedWithoutAWorkingEngine(t *testing.T) {
+	for docker, want := range map[string]string{
+		`false`:            "exit 0\ncompose-test: no Docker engine responds",
+		`test "$1" != run`: "exit 0\ncompose-test: the Docker engine cannot run a container",
+		`true`:             "exit 7\n",
+	} {
+		stubs := map[string]string{"docker": docker, "docker-compose": "", "unshare": "false", "go": ""}
+		out, err := runScript(t, stubs, `set +e; touch left; .ci/with-docker left sh -c 'exit 7' >/dev/null 2>&1; echo "exit $?"; cat left`)
+		if err != nil || !strings.HasPrefix(out, want) {
+			t.Errorf("docker is `%s`: %v\n%s\nwant %s", docker, err, out, want)
 		}
 	}
 }

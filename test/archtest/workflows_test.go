@@ -68,7 +68,7 @@ func TestAReleaseIsAttestedBeforeItIsPublished(t *testing.T) {
 		}
 		got = append(got, regexp.MustCompile(`version "\$VERSION"|make release|publish \w+`).FindAllString(step.Run, -1)...)
 	}
-	want := []string{`version "$VERSION"`, "make release", "attest dist/*", "publish image", "attest ${{ env.IMAGE }}", "publish release"}
+	want := []string{`version "$VERSION"`, "make release", "attest dist/*", "publish image", "publish standalone", "attest ${{ env.IMAGE }}", "attest ${{ env.IMAGE }}", "publish release"}
 	if !slices.Equal(got, want) {
 		t.Errorf("the steps are %q, want %q", got, want)
 	}
