@@ -9,11 +9,11 @@ import (
 	"encoding/base64"
 	"hash"
 	"hash/crc32"
-	"hash/crc64"
 	"slices"
 	"strings"
 
 	"github.com/cespare/xxhash/v2"
+	"github.com/minio/crc64nvme"
 	"github.com/zeebo/xxh3"
 
 	"github.com/doorward/doorward/authz/head"
@@ -36,9 +36,6 @@ type checksum struct {
 	seen   bool
 }
 
-// nvme is the table of CRC-64/NVME, the polynomial 0xAD93D23594C93659 reflected.
-var nvme = crc64.MakeTable(0x9A6C9329AC4BC9B5)
-
 var castagnoli = crc32.MakeTable(crc32.Castagnoli)
 
 // NewChecksum returns the hash behind the checksum called name, nil if there is
@@ -50,7 +47,7 @@ func NewChecksum(name string) hash.Hash {
 	case "x-amz-checksum-crc32c":
 		return crc32.New(castagnoli)
 	case "x-amz-checksum-crc64nvme":
-		return crc64.New(nvme)
+		return crc64nvme.New()
 	case "x-amz-checksum-sha1":
 		return sha1.New()
 	case "x-amz-checksum-sha256":

@@ -13,6 +13,8 @@ var linkedModules = map[string][]string{
 	"sidecar/client": nil,
 	"embed": {
 		"github.com/cespare/xxhash/v2",
+		"github.com/klauspost/cpuid/v2",
+		"github.com/minio/crc64nvme",
 		"github.com/vmihailenco/msgpack/v5",
 		"github.com/vmihailenco/tagparser/v2",
 		"github.com/zeebo/xxh3",
