@@ -186,3 +186,69 @@ func TestBucketsWithoutAQuotaAreMeasured(t *testing.T) {
 		})
 	}
 }
+
+// It is not parallel, because its polls would make the shared sidecar forget the new buckets of other tests.
+func TestAWriteEndsThePauseOfAnIdleBucket(t *testing.T) {
+	_, member, _ := tenant(t, "idling")
+	_, stranger, _ := tenant(t, "waking")
+	var seconds, listings atomic.Int64
+	s := &shelf{buckets: map[string]bool{}}
+	behind := &server{answer: func(w http.ResponseWriter, r *http.Request) {
+		switch q := r.URL.Query(); {
+		case q.Has("list-type"):
+			fmt.Fprint(w, "<ListBucketResult/>")
+		case q.Has("uploads"):
+			if r.URL.Path == "/idling-0" {
+				listings.Add(1)
+			}
+			fmt.Fprint(w, "<ListMultipartUploadsResult/>")
+		case strings.Count(r.URL.Path, "/") == 1:
+			s.answer(w, r)
+		}
+	}}
+	finished := make(chan struct{}, 1)
+	f := newFront(t, behind, withStore(t), func(c *Config) { c.Observe = func(*Record) { finished <- struct{}{} } })
+	f.Start()
+	ask := func(who sigv4.Credentials, method, path string, size int) {
+		send(t, request(t, who, method, f.URL, path, sigv4.UnsignedPayload, strings.NewReader(strings.Repeat("x", size))))
+		<-finished
+	}
+	if _, err := client.Change(t.Context(), operator(t), v1.UpdateAccount, v1.AccountChange{Limits: &portable.Limits{Storage: 1000}}, v1.AccountName.Is("idling")); err != nil {
+		t.Fatal(err)
+	}
+	g := f.Config.Handler.(*Gateway)
+	scheduler := g.newScheduler(g.first, func() time.Time { return time.Unix(seconds.Add(1), 0) }) // each page takes a second
+	isMeasuredAfter := func(pause int64) bool {
+		listings.Store(0)
+		seconds.Add(pause)
+		if err := scheduler.Poll(t.Context()); err != nil {
+			t.Fatal(err)
+		}
+		scheduler.Wait()
+		return listings.Load() > 0
+	}
+	for n := range 20 { // one at a time, because workers would advance each other's clock
+		ask(member, "PUT", fmt.Sprint("/idling-", n), 0)
+		settle(t)
+		isMeasuredAfter(0)
+	}
+	for _, row := range []struct {
+		name         string
+		who          sigv4.Credentials
+		method, path string
+		size         int
+		want         bool
+	}{
+		{"an upload", member, "PUT", "/k", 1, true},
+		{"a download", member, "GET", "/k", 0, false},
+		{"a denied upload", stranger, "PUT", "/k", 1, false},
+		{"a deletion", member, "DELETE", "/k", 0, true},
+		{"an aborted upload", member, "DELETE", "/k?uploadId=1", 0, true},
+		{"an upload above the quota", member, "PUT", "/k", 2000, true},
+	} {
+		ask(row.who, row.method, "/idling-0"+row.path, row.size)
+		if got := isMeasuredAfter(70); got != row.want {
+			t.Errorf("measured after %s: %v", row.name, got)
+		}
+	}
+}

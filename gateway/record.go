@@ -59,6 +59,7 @@ func (x *exchange) finish() {
 		r.flowed = x.downloadFlow.moved.Load()
 	}
 	x.refundQuota()
+	x.noteWrite()
 	if x.gateway.traffic.add(r) {
 		x.gateway.report()
 	}
