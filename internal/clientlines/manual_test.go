@@ -54,6 +54,7 @@ func TestConfigurationsOverrideTheDefaultsThatFail(t *testing.T) {
 	for name, setting := range map[string]string{
 		"boto3":         `signature_version="s3v4"`,
 		"~/.aws/config": "\ns3 =\n  signature_version = s3v4",
+		"rclone.conf":   "\nlist_version = 2\n",
 		"JavaScript":    "forcePathStyle: true",
 	} {
 		if !strings.Contains(texts[name], setting) {

@@ -333,4 +333,5 @@ env_auth = true
 profile = %[3]s
 endpoint = %[5]s
 no_check_bucket = true
+list_version = 2
 `
