@@ -9,6 +9,7 @@ import (
 	"errors"
 	"fmt"
 	"io"
+	"io/fs"
 	"net/http"
 	"os"
 	"path/filepath"
@@ -81,47 +82,95 @@ func (s *Stacks) StartShared(ctx context.Context, program, name string, options 
 	if err != nil {
 		return nil, err
 	}
+	s.stops = append(s.stops, files.Kill)
 	files.dir = dir
-	return s.startGateway(ctx, program, name, files, "unix://"+dir+".sock")
+	return s.startFront(ctx, program, name, files, "unix://"+dir+".sock")
 }
 
 // StartBuiltIn runs a store, a gateway and the built-in server with options, at a loopback address as its unit does.
 func (s *Stacks) StartBuiltIn(ctx context.Context, program, name string, options ...string) (*Server, error) {
+	files, backend, err := s.startPrivate(ctx, program, name, options...)
+	if err != nil {
+		return nil, err
+	}
+	return s.startFront(ctx, program, name, files, backend)
+}
+
+func (s *Stacks) startPrivate(ctx context.Context, program, name string, options ...string) (_ *Server, url string, _ error) {
 	dir := filepath.Join(s.dir, name)
 	address, err := freeport.Address()
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	if err := writeKey(dir + ".key"); err != nil {
-		return nil, err
+		return nil, "", err
 	}
 	files, err := StartPrivate(ctx, program+"-s3", dir, address, options...)
 	if err != nil {
-		return nil, err
+		return nil, "", err
 	}
+	s.stops = append(s.stops, files.Kill)
 	files.dir = filepath.Join(dir, "s3")
-	return s.startGateway(ctx, program, name, files, "http://"+address)
+	return files, "http://" + address, nil
 }
 
-// startGateway also starts a store, which takes no part in requests.
-func (s *Stacks) startGateway(ctx context.Context, program, name string, files *Server, backend string) (*Server, error) {
-	s.stops = append(s.stops, files.Kill)
-	dir := filepath.Join(s.dir, name)
-	store, err := stores.Start(ctx, stores.Config{Program: program, Dir: dir + "-store", Nodes: 1})
+// startFront starts a store and a gateway, and returns when the gateway writes its access log.
+func (s *Stacks) startFront(ctx context.Context, program, name string, files *Server, backend string) (*Server, error) {
+	store, _, err := s.startStore(ctx, program, name)
 	if err != nil {
 		return nil, err
 	}
-	s.stops = append(s.stops, store.Close)
-	if err := addUser(ctx, store); err != nil {
+	gateway, err := s.startGateway(ctx, program, name, store, files, backend, "--access-log-flush-seconds", "2")
+	if err != nil {
 		return nil, err
 	}
+	return gateway, gateway.Until(ctx, func() error {
+		if err := gateway.Send(ctx, 0, http.MethodPut, "/logged", nil); err != nil {
+			return err
+		}
+		return findEvents(filepath.Join(files.dir, v1.AccessLogBucket))
+	})
+}
+
+// findEvents fails unless a folder has a file of the access log.
+func findEvents(dir string) error {
+	missing := errors.New("the gateway writes no access log")
+	err := filepath.WalkDir(dir, func(name string, _ fs.DirEntry, err error) error {
+		if filepath.Ext(name) == ".gz" {
+			missing = nil
+		}
+		return err
+	})
+	return errors.Join(missing, err)
+}
+
+// startStore returns a store with the user and the access log, and a client for its root user.
+func (s *Stacks) startStore(ctx context.Context, program, name string) (*stores.Store, *client.Client, error) {
+	store, err := stores.Start(ctx, stores.Config{Program: program, Dir: filepath.Join(s.dir, name+"-store"), Nodes: 1})
+	if err != nil {
+		return nil, nil, err
+	}
+	s.stops = append(s.stops, store.Close)
+	admin, err := store.Client(0)
+	if err != nil {
+		return nil, nil, err
+	}
+	if _, err := admin.EnableAccessLog(ctx, v1.AccessLogBucket); err != nil {
+		return nil, nil, err
+	}
+	return store, admin, addUser(ctx, admin)
+}
+
+func (s *Stacks) startGateway(ctx context.Context, program, name string, store *stores.Store, files *Server, backend string, options ...string) (*Server, error) {
+	dir := filepath.Join(s.dir, name)
 	addresses, err := freeport.Addresses(2)
 	if err != nil {
 		return nil, err
 	}
-	gateway, err := s.start(ctx, name+"-gateway", addresses[0], nil, program, "gateway", "--backend", backend, "--backend-key-file", dir+".key",
+	args := []string{"gateway", "--backend", backend, "--backend-key-file", dir + ".key",
 		"--listen", addresses[0], "--http", addresses[1], "--tls-certificate", s.pemFile, "--tls-key", s.keyFile(),
-		"--plain", "--nodes", store.Nodes[0].Peer, "--name", name, "--state", dir+"-state")
+		"--plain", "--nodes", store.Nodes[0].Peer, "--name", name, "--state", dir + "-state"}
+	gateway, err := s.start(ctx, name+"-gateway", addresses[0], nil, program, append(args, options...)...)
 	if err != nil {
 		return nil, err
 	}
@@ -130,13 +179,9 @@ func (s *Stacks) startGateway(ctx context.Context, program, name string, files *
 	return gateway, gateway.await(ctx, http.MethodHead)
 }
 
-func addUser(ctx context.Context, store *stores.Store) error {
-	c, err := store.Client(0)
-	if err != nil {
-		return err
-	}
+func addUser(ctx context.Context, c *client.Client) error {
 	ids := &portable.POSIX{UID: new(uint32(FirstUID)), GID: new(uint32(gid))}
-	_, _, err = client.Do(ctx, c, v1.CreateUser, v1.NewUserWith{
+	_, _, err := client.Do(ctx, c, v1.CreateUser, v1.NewUserWith{
 		NewUser: v1.NewUser{Name: string(user.AccessKeyID), SecretKey: user.Secret, POSIX: ids},
 		Grants:  []v1.Grant{{Bucket: "bench", Access: []string{"read", "write"}}, {Bucket: versionedBucket, Access: []string{"read", "write", "delete"}}},
 	})
@@ -163,12 +208,12 @@ func (s *Stacks) StartVersitygw(ctx context.Context, program string) (*Server, e
 }
 
 // StartMinIO runs MinIO with one drive, and a user with the policy readwrite.
-func (s *Stacks) StartMinIO(ctx context.Context, program string) (*Server, error) {
+func (s *Stacks) StartMinIO(ctx context.Context, program string, env ...string) (*Server, error) {
 	address, err := freeport.Address()
 	if err != nil {
 		return nil, err
 	}
-	server, err := s.start(ctx, "minio", address, minioEnv, program, "server", "--quiet", "--address", address, "--certs-dir", s.dir, filepath.Join(s.dir, "minio"))
+	server, err := s.start(ctx, "minio", address, slices.Concat(minioEnv, env), program, "server", "--quiet", "--address", address, "--certs-dir", s.dir, filepath.Join(s.dir, "minio"))
 	if err != nil {
 		return nil, err
 	}

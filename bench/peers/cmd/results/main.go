@@ -3,7 +3,7 @@
 //
 // Each part is measured in its own process and saved as a file, so a part that fails, crashes or hangs does not
 // affect the others. The page is written from these files and the templates in text/. With -saved, it is written
-// again without measuring.
+// again without measuring, and a part without a file keeps its published figures.
 package main
 
 import (
@@ -32,7 +32,7 @@ type part struct {
 var parts = []part{
 	{"waits", waitSection}, {"used", usedSection}, {"policies", policySection}, {"requests", requestSection}, {"authz", authzSection}, {"doors", doorSection},
 	{"auth", authSection}, {"gateway", gatewaySection}, {"front", frontSection}, {"datapath", dataPathSection}, {"deployed", deployedSection},
-	{"stack", stackSection}, {"files", filesSection}, {"synced", syncedSection}, {"flood", floodSection}, {"tenfold", tenfoldSection},
+	{"stack", stackSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection}, {"flood", floodSection}, {"tenfold", tenfoldSection},
 	{"write", writeSection}, {"overload", overloadSection}, {"failover", failoverSection}, {"fleet", fleetSection}, {"scale", scaleSection},
 }
 
@@ -107,6 +107,9 @@ func (o options) run(ctx context.Context) (err error) {
 			return err
 		}
 	}
+	if err := os.MkdirAll(o.figures, 0o755); err != nil {
+		return err
+	}
 	fmt.Fprintln(os.Stderr, "measurements are saved in", o.figures)
 	self, err := os.Executable()
 	if err != nil {
@@ -120,9 +123,5 @@ func (o options) run(ctx context.Context) (err error) {
 		fmt.Print(text)
 		return err
 	}
-	text, err := render(o.figures, ".", names())
-	if text == "" {
-		return err
-	}
-	return errors.Join(err, os.WriteFile("RESULTS.md", []byte(text), 0o644))
+	return writePage(o.figures)
 }

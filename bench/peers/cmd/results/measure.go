@@ -48,7 +48,11 @@ func (o options) measureParts(ctx context.Context, program string, run report.Ru
 }
 
 func (o options) runPart(ctx context.Context, program, runID, name string) error {
-	ctx, cancel := context.WithTimeout(ctx, partTimeout)
+	timeout := partTimeout
+	if name == "idle" { // it waits for the gateway's pause
+		timeout = time.Hour
+	}
+	ctx, cancel := context.WithTimeout(ctx, timeout)
 	defer cancel()
 	cmd := exec.CommandContext(ctx, program, "-only", name, "-part-of", runID, "-figures", o.figures, "-doorward", o.doorward,
 		fmt.Sprint("-rounds=", o.rounds), fmt.Sprint("-short=", o.short))

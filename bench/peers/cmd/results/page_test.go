@@ -78,3 +78,37 @@ func TestThePageIsWrittenAgainFromSavedMeasurements(t *testing.T) {
 		t.Errorf("the page lacks the miss and its reason: %v\n%s", err, text)
 	}
 }
+
+func TestPartsWithoutSavedMeasurementsKeepTheirPublishedFigures(t *testing.T) {
+	t.Chdir(t.TempDir())
+	publish := func(parts []string, commit string, value float64, failure string) (string, error) {
+		dir := t.TempDir()
+		for _, name := range parts {
+			s := saved{Report: report.New(report.Run{ID: commit, Commit: commit}), Error: failure}
+			switch name {
+			case "scale":
+				s.Report.Add("scale/store").Row("1000000 keys", report.Figure{Name: "store, restore", Unit: report.Nanoseconds, Value: 6e9})
+			case "idle":
+				s.Report.Add("idle").Row(idleRow, report.Figure{Name: coreShare, Unit: report.Count, Value: value})
+			}
+			if err := s.write(dir, name); err != nil {
+				t.Fatal(err)
+			}
+		}
+		failed := writePage(dir)
+		text, err := os.ReadFile("RESULTS.md")
+		return string(text), errors.Join(failed, err)
+	}
+	first, err1 := publish(names(), "first", 777, "")
+	second, err2 := publish([]string{"idle"}, "second", 888, "")
+	if err := errors.Join(err1, err2); err != nil {
+		t.Fatal(err)
+	}
+	run := "\nMeasured on " + report.Run{Commit: "second"}.String() + ".\n"
+	if undone := strings.NewReplacer("888", "777", laterRuns, "", run, "").Replace(second); undone != first || strings.Contains(second, "777") || !strings.Contains(second, run) {
+		t.Errorf("the page is\n%s\nafter\n%s", second, first)
+	}
+	if third, err := publish([]string{"idle"}, "third", 999, "no MinIO"); err == nil || third != second {
+		t.Errorf("a failed part has changed the page: %v", err)
+	}
+}

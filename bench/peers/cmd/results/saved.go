@@ -52,7 +52,7 @@ func clearSaved(dir string) error {
 			return err
 		}
 	}
-	return os.MkdirAll(dir, 0o755)
+	return nil
 }
 
 // dropNonFinite removes the rows and points that JSON cannot hold, and returns an error that names the rows.

@@ -109,29 +109,46 @@ func writeSection(p *page) (err error) {
 	return p.withEtcd(32, func(cluster *etcd.Cluster) error { return p.writes(b, leader, cluster) })
 }
 
-// comparedWriters is the number of writers whose rates targets hold against each other, in so many turns.
-const comparedWriters, comparedTurns = 128, 7
+// The rates with at least comparedWriters are compared with each other, so they are medians of comparedTurns.
+const comparedWriters, comparedTurns = 128, 5
+
+// driveWrites returns the turns of each door, by the number of writers.
+func (p *page) driveWrites(b bench.Write, leader *bench.Leader, competing []*bench.Door) (map[int][][]*load.Result, error) {
+	seen := map[int][][]*load.Result{}
+	for _, writers := range b.Writers {
+		seen[writers] = make([][]*load.Result, len(competing))
+	}
+	for round := range comparedTurns {
+		for _, writers := range b.Writers {
+			turn := b
+			if writers >= comparedWriters {
+				turn.For = 2 * b.For
+			} else if round > 0 {
+				continue
+			}
+			for i, door := range competing {
+				r, err := leader.Drive(p.ctx, turn, door, writers)
+				if err != nil {
+					return nil, err
+				}
+				seen[writers][i] = append(seen[writers][i], r)
+			}
+		}
+	}
+	return seen, nil
+}
 
 func (p *page) writes(b bench.Write, leader *bench.Leader, cluster *etcd.Cluster) error {
 	competing := []*bench.Door{&leader.Log, &leader.Bare, &leader.Users, &leader.Roles, new(cluster.Door(p.ctx))}
 	table := p.figures.Add("write", "nodes", b.Nodes, "etcd", cluster.Version, "seconds", b.For.Seconds())
 	lines := make([]report.Curve, len(competing))
+	seen, err := p.driveWrites(b, leader, competing)
+	if err != nil {
+		return err
+	}
 	for _, writers := range b.Writers {
-		turn, turns, seen := b, 1, make([][]*load.Result, len(competing))
-		if writers == comparedWriters {
-			turn.For, turns = 2*b.For, comparedTurns
-		}
-		for range turns {
-			for i, door := range competing {
-				r, err := leader.Drive(p.ctx, turn, door, writers)
-				if err != nil {
-					return err
-				}
-				seen[i] = append(seen[i], r)
-			}
-		}
 		for i, door := range competing {
-			r := medianTurn(seen[i])
+			r := medianTurn(seen[writers][i])
 			lines[i].Name = door.Name
 			lines[i].Points = append(lines[i].Points, [2]float64{float64(writers), r.PerSecond()})
 			table.Row(fmt.Sprintf("%s, %d writers", door.Name, writers), append([]report.Figure{{Name: "rate", Unit: report.PerSecond, Value: r.PerSecond()}},

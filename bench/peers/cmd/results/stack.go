@@ -165,8 +165,7 @@ func (p *page) startStacks(stacks *files.Stacks) (synced, others []stack, failed
 	}
 	start(&synced, builtInStack, func() (*files.Server, error) { return stacks.StartBuiltIn(p.ctx, p.doorward, "builtin") })
 	start(&synced, sharedStack, func() (*files.Server, error) { return stacks.StartShared(p.ctx, p.doorward, "shared") })
-	minio := filepath.Join(filepath.Dir(p.doorward), "minio")
-	if _, err := os.Stat(minio); err == nil {
+	if minio := p.findMinIO(); minio != "" {
 		start(&synced, minioServer, func() (*files.Server, error) { return stacks.StartMinIO(p.ctx, minio) })
 	}
 	start(&others, builtInStack+unsynced, func() (*files.Server, error) {
@@ -177,6 +176,15 @@ func (p *page) startStacks(stacks *files.Stacks) (synced, others []stack, failed
 	})
 	start(&others, versitygwStack, func() (*files.Server, error) { return stacks.StartVersitygw(p.ctx, versitygw) })
 	return synced, others, failed
+}
+
+// findMinIO returns "" unless MinIO has been built.
+func (p *page) findMinIO() string {
+	program := filepath.Join(filepath.Dir(p.doorward), "minio")
+	if _, err := os.Stat(program); err != nil {
+		return ""
+	}
+	return program
 }
 
 // fillStack starts a service, and creates its buckets and the objects of the listings.

@@ -20,6 +20,7 @@ type stackRequest struct {
 	size        int  // of the body
 	count       int  // of all clients in a round; each sends at least one
 	hasOwnKey   bool // the path ends with the number of the client
+	hasNewKey   bool // no earlier request has used the key
 	isVersioned bool
 	isLarge     bool // measured only with one client, because it would take minutes
 	isPaged     bool // the requests are the pages of one listing
@@ -29,13 +30,15 @@ type stackRequest struct {
 const hugePages = 100
 
 const (
+	newKeyRow          = "PUT of 4 KiB to a new key"
 	versionedPutRow    = "versioned overwrite of 4 KiB"
 	versionedDeleteRow = "versioned DELETE of 4 KiB"
 )
 
 // stackRequests has each upload before the downloads of its object.
 var stackRequests = []stackRequest{
-	{name: "PUT of 4 KiB", Request: files.Request{Method: http.MethodPut, Path: "/data/small"}, size: 4 << 10, count: 320, hasOwnKey: true},
+	{name: newKeyRow, Request: files.Request{Method: http.MethodPut}, size: 4 << 10, count: 320, hasNewKey: true},
+	{name: "overwrite of 4 KiB", Request: files.Request{Method: http.MethodPut, Path: "/data/small"}, size: 4 << 10, count: 320, hasOwnKey: true},
 	{name: "GET of 4 KiB", Request: files.Request{Method: http.MethodGet, Path: "/data/small"}, count: 960, hasOwnKey: true},
 	{name: "HEAD of 4 KiB", Request: files.Request{Method: http.MethodHead, Path: "/data/small"}, count: 960, hasOwnKey: true},
 	{name: "PUT of 32 MiB", Request: files.Request{Method: http.MethodPut, Path: "/data/large"}, size: 32 << 20, count: 2, isLarge: true},
@@ -48,9 +51,7 @@ var stackRequests = []stackRequest{
 }
 
 // uploadNewKeys gives each request of a round an object with one version.
-func uploadNewKeys(ctx context.Context, s *files.Server, r *stackRequest) error {
-	r.Path = fmt.Sprint("/", time.Now().UnixNano(), "/")
-	upload := *r
+func uploadNewKeys(ctx context.Context, s *files.Server, upload stackRequest) error {
 	upload.Method = http.MethodPut
 	upload.Body = make([]byte, 4<<10)
 	return upload.sendAll(ctx, s, files.MaxClients)
@@ -67,7 +68,7 @@ func (r stackRequest) sendAll(ctx context.Context, s *files.Server, clients int)
 		running.Go(func() {
 			for n := client; n < r.count && failures[client] == nil; n += clients {
 				request := r.Request
-				if r.isVersioned {
+				if r.hasNewKey || r.isVersioned {
 					request.Path += strconv.Itoa(n)
 				} else if r.hasOwnKey {
 					request.Path += strconv.Itoa(client)
@@ -83,8 +84,11 @@ func (r stackRequest) sendAll(ctx context.Context, s *files.Server, clients int)
 // measureRound returns the server's CPU time per request, in nanoseconds.
 func (r stackRequest) measureRound(ctx context.Context, s *files.Server, clients int) (float64, error) {
 	r.count = max(r.count, clients)
+	if r.hasNewKey || r.isVersioned {
+		r.Path = fmt.Sprint("/", time.Now().UnixNano(), "/")
+	}
 	if r.isVersioned {
-		if err := uploadNewKeys(ctx, s, &r); err != nil {
+		if err := uploadNewKeys(ctx, s, r); err != nil {
 			return 0, err
 		}
 	}

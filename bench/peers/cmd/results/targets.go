@@ -146,7 +146,7 @@ var targets = slices.Concat([]target{
 	{"gateway, " + smallGet, "≤ 1.2× a minimal net/http proxy's CPU time", atMost(1.2, report.Ratio, smallTable, smallGet, overMinimal)},
 	{"gateway, " + smallPut, "≤ 1.2× a minimal net/http proxy's CPU time", atMost(1.2, report.Ratio, smallTable, smallPut, overMinimal)},
 	{"gateway, " + limitedGet, "≤ 1.1× the CPU time of copying without a limit", atMost(1.1, report.Ratio, limitTable, limitedGet, overCopying)},
-}, stackTargets(), fileTargets(), syncedTargets(), []target{
+}, stackTargets(), idleTargets(), fileTargets(), syncedTargets(), []target{
 	{"ListBuckets through the gateway, 2,000 buckets", "≤ 1.5× the server's own time", tenfold(throughGateway, "")},
 	{"ListBuckets through the gateway, 2,000 buckets, 32 clients", "≤ 1.5× the server's own time", tenfold(throughGateway, atOnce)},
 	{"sidecar memory, 1,000,000 keys", "≤ 300 B per key", atMost(300, report.ByteCount, "scale/sidecar", "1000000 keys", "memory each")},
