@@ -41,15 +41,17 @@ func awaitExpiry(ctx context.Context, files Backend, interval time.Duration) {
 	}
 }
 
-// expireVersions runs at the start, and then every hour. It spends at most 5% of its time on that, because it reads every key.
+// expireVersions runs every hour, but not at the start, so that an operator who has restored an old copy can still turn it off. It
+// spends at most 5% of its time on that, because it reads every key.
 func expireVersions(ctx context.Context, files Backend) {
-	for {
-		began := time.Now()
-		files.ExpireVersions(ctx)
+	for pause := maxExpiryInterval; ; {
 		select {
 		case <-ctx.Done():
 			return
-		case <-time.After(max(maxExpiryInterval, 19*time.Since(began))):
+		case <-time.After(pause):
 		}
+		began := time.Now()
+		files.ExpireVersions(ctx)
+		pause = max(maxExpiryInterval, 19*time.Since(began))
 	}
 }

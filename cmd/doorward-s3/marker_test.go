@@ -65,6 +65,9 @@ func (h *host) wantRejection(marker string) {
 	if err == nil || !strings.HasPrefix(err.Error(), h.dir+"/disk had buckets") || !strings.HasSuffix(err.Error(), "delete "+h.dir+"/"+marker) {
 		h.Fatalf("the start returned %v, want an error that names the mount and %s", err, marker)
 	}
+	if status := chooseExitStatus(err); status != 3 {
+		h.Errorf("the exit status is %d, after which systemd would restart the server", status)
+	}
 }
 
 func TestAMissingDiskStopsTheStart(t *testing.T) {

@@ -12,7 +12,6 @@ import (
 
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
-	"github.com/doorward/doorward/fileserver/internal/wait"
 )
 
 func (s *server) expire(age time.Duration) {
@@ -125,7 +124,10 @@ func TestTheServerExpiresOnlyTheNamedBuckets(t *testing.T) {
 	files, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Disk: durable.Off, Log: log, VersionExpiry: VersionExpiry{day, []string{"bucket", "typo"}}})
 	must(t, err)
 	s = serve(t, files)
-	wait.Until(t, "the missing bucket is reported", func() bool { return strings.Contains(log.String(), `"typo": "The specified bucket does not exist`) })
+	files.ExpireVersions(s.ctx)
+	if !strings.Contains(log.String(), `"typo": "The specified bucket does not exist`) {
+		t.Errorf("the log lacks the missing bucket:\n%s", log)
+	}
 	if want := "bucket bucket: removed 260 versions (780 bytes) and 260 delete markers"; !strings.Contains(log.String(), want) {
 		t.Errorf("the log lacks %q:\n%s", want, log)
 	}

@@ -1,0 +1,90 @@
+package main
+
+import (
+	"errors"
+	"fmt"
+	"io"
+	"os"
+	"path/filepath"
+	"strings"
+	"sync"
+	"time"
+
+	"github.com/doorward/doorward/fileserver/private"
+)
+
+const (
+	// maxNamedUnchecked keeps a tree from a shell from burying the damaged files.
+	maxNamedUnchecked = 20
+	progressInterval  = 500 * time.Millisecond
+	eraseLine         = "\r\x1b[K"
+)
+
+// verify writes its findings and a summary to out, and its progress to terminal.
+func verify(args []string, out, terminal io.Writer) error {
+	if len(args) != 1 || strings.HasPrefix(args[0], "-") {
+		return fmt.Errorf("%w: want --verify DIR, where DIR is /var/lib/doorward-objects or a copy of it", errUsage)
+	}
+	var v private.Verifier
+	var screen sync.Mutex
+	v.Report = func(verdict private.Verdict, subject string, cause error) {
+		if verdict == private.Unchecked && v.Counts[verdict].Load() > maxNamedUnchecked {
+			return
+		}
+		screen.Lock()
+		defer screen.Unlock()
+		fmt.Fprint(terminal, eraseLine)
+		fmt.Fprintf(out, "%v: %s: %v\n", verdict, subject, cause)
+	}
+	stop := startRepeating(func() {
+		screen.Lock()
+		defer screen.Unlock()
+		fmt.Fprint(terminal, eraseLine, summarize(&v))
+	})
+	err := v.Run(private.Config{Objects: filepath.Join(args[0], "s3"), Metadata: filepath.Join(args[0], "backend")})
+	stop()
+	fmt.Fprint(terminal, eraseLine)
+	if err != nil {
+		return err
+	}
+	fmt.Fprintln(out, summarize(&v))
+	switch {
+	case v.Counts[private.Damaged].Load() > 0:
+		return errors.New("the directory has damaged objects: restore them from an intact copy, as docs/backups.md describes")
+	case v.Counts[private.Unreadable].Load() > 0:
+		return errors.New("some files cannot be read: run the command as root")
+	}
+	return nil
+}
+
+func summarize(v *private.Verifier) string {
+	var text string
+	for verdict := range v.Counts {
+		text += fmt.Sprintf("%d %v, ", v.Counts[verdict].Load(), private.Verdict(verdict))
+	}
+	return fmt.Sprintf("%s%d MiB read", text, v.Bytes.Load()>>20)
+}
+
+// startRepeating calls show at once, and then at each [progressInterval]. stop waits for the last call.
+func startRepeating(show func()) (stop func()) {
+	stopped := make(chan struct{})
+	go func() {
+		for {
+			show()
+			select {
+			case <-stopped:
+				return
+			case <-time.After(progressInterval):
+			}
+		}
+	}()
+	return func() { stopped <- struct{}{} }
+}
+
+// findTerminal returns standard error if it is a terminal, and otherwise discards.
+func findTerminal() io.Writer {
+	if info, err := os.Stderr.Stat(); err == nil && info.Mode()&os.ModeCharDevice != 0 {
+		return os.Stderr
+	}
+	return io.Discard
+}

@@ -1,0 +1,119 @@
+package private
+
+import (
+	"crypto/rand"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+
+	"github.com/versity/versitygw/backend/meta"
+)
+
+// ErrLostAttributes reports a copy that was made without extended attributes. Its deleted objects would reappear, and a plain
+// deletion would destroy a locked version.
+var ErrLostAttributes = errors.New("has lost its extended attributes, which hold locks, versions and delete markers")
+
+func newLostAttributesError(subject, evidence string) error {
+	return fmt.Errorf("%s %w: copy the data again with `rsync -aX`, `cp -a` or `tar --xattrs`, and then start the server. To continue without them, move %s away",
+		subject, ErrLostAttributes, evidence)
+}
+
+// markerAttribute is set on the objects and versions directories, and on witnesses. Setting it probes the file
+// system, and its absence reveals a copy that dropped extended attributes.
+const markerAttribute = "doorward"
+
+// witnessPrefix starts the random name of an empty file in [lockDir]. Existing directories keep their markers when a copy is merged
+// into them, but the copy brings its own witness.
+const witnessPrefix = "witness-"
+
+func lacksMarker(path string) bool {
+	_, err := meta.XattrMeta{}.RetrieveAttribute(nil, path, "", markerAttribute)
+	return err != nil && !errors.Is(err, os.ErrPermission) && exists(path)
+}
+
+func listWitnesses(dirs layout) (paths []string) {
+	dir := location{dirs.objects, lockDir}
+	for _, e := range entriesOf(dir) {
+		if strings.HasPrefix(e.Name(), witnessPrefix) {
+			paths = append(paths, dir.child(e.Name()).path())
+		}
+	}
+	return paths
+}
+
+// checkMarkers fails if a witness, or a directory that has been served with extended attributes, lacks its marker.
+func checkMarkers(dirs layout) error {
+	isMarked := exists(dirs.largeValues()) && !exists(dirs.attributeFiles())
+	if isMarked && lacksMarker(dirs.versions()) {
+		return newLostAttributesError(dirs.versions(), dirs.largeValues())
+	}
+	locks := filepath.Join(dirs.objects, lockDir)
+	if isMarked && exists(locks) && lacksMarker(dirs.objects) || slices.ContainsFunc(listWitnesses(dirs), lacksMarker) {
+		return newLostAttributesError(dirs.objects, locks)
+	}
+	return nil
+}
+
+// renewWitness runs at each start and stop, so that even an earlier copy of this directory has another witness. It ignores
+// failures, because the disk may be read-only or full.
+func (b *Backend) renewWitness() {
+	outdated := listWitnesses(b.dirs)
+	if !exists(b.dirs.attributeFiles()) && b.createWitness() != nil {
+		return
+	}
+	for _, path := range outdated {
+		_ = os.Remove(path)
+	}
+}
+
+func (b *Backend) createWitness() error {
+	draft := filepath.Join(b.dirs.objects, lockDir, draftPrefix+rand.Text())
+	defer os.Remove(draft)
+	if err := os.WriteFile(draft, nil, 0o600); err != nil {
+		return err
+	}
+	if err := b.store.StoreAttribute(nil, draft, "", markerAttribute, []byte("1")); err != nil {
+		return err
+	}
+	return os.Rename(draft, filepath.Join(b.dirs.objects, lockDir, witnessPrefix+rand.Text()))
+}
+
+// checkBuckets detects the copy of a single bucket, which brings no witness.
+func (b *Backend) checkBuckets() (failed error) {
+	for dir := range foldersIn(location{}) {
+		failed = errors.Join(failed, b.checkBucket(dir.key))
+	}
+	return failed
+}
+
+// checkBucket reads the attributes of a bucket that has old versions, and those of one version. Missing versioning alone proves
+// nothing: a client may have created the bucket again after its folder was lost.
+func (b *Backend) checkBucket(name string) error {
+	versions := location{bucket: filepath.Join(b.dirs.versions(), name)}
+	for version, err := range filesBelow(versions) {
+		switch {
+		case err != nil: // the requests that need this folder report it
+		case b.lacksAttributes(location{bucket: name}):
+			return newLostAttributesError("the bucket "+name+" is not mounted, or", versions.path())
+		case !b.lacksAttributes(version):
+			return nil
+		case hasIssuedID(version):
+			return newLostAttributesError(version.path(), versions.path())
+		}
+	}
+	return nil
+}
+
+func (b *Backend) lacksAttributes(at location) bool {
+	all, err := b.store.loadAll(at)
+	return err == nil && len(all) == 0 && exists(at.path()) // a running server removes the file before its record
+}
+
+// hasIssuedID reports whether an old version was uploaded. The null version can be a file from a shell.
+func hasIssuedID(version location) bool {
+	id := filepath.Base(version.key)
+	return id != nullVersion && checkVersionID(id) == nil
+}

@@ -1,0 +1,171 @@
+package private
+
+import (
+	"bytes"
+	"crypto/md5"
+	"fmt"
+	"io/fs"
+	"os"
+	"path/filepath"
+	"slices"
+	"strings"
+	"testing"
+
+	"golang.org/x/sys/unix"
+
+	"github.com/doorward/doorward/fileserver/internal/servertest"
+)
+
+func verify(t *testing.T, dirs layout) (v *Verifier, reports []string, err error) {
+	t.Chdir(".")
+	v = &Verifier{Report: func(verdict Verdict, subject string, cause error) {
+		t.Log(subject, cause)
+		reports = append(reports, fmt.Sprintf("%v: %s", verdict, subject))
+	}}
+	err = v.Run(Config{Objects: dirs.objects, Metadata: dirs.metadata})
+	slices.Sort(reports)
+	return v, reports, err
+}
+
+func listChangeTimes(t *testing.T, dirs layout) (all []string) {
+	must(t, filepath.WalkDir(filepath.Dir(dirs.objects), func(path string, _ fs.DirEntry, _ error) error {
+		var stat unix.Stat_t
+		err := unix.Lstat(path, &stat)
+		all = append(all, fmt.Sprint(path, stat.Ctim))
+		return err
+	}))
+	return all
+}
+
+func wantVerdicts(t *testing.T, dirs layout, intact int64, want ...string) {
+	t.Helper()
+	before := listChangeTimes(t, dirs)
+	v, got, err := verify(t, dirs)
+	must(t, err)
+	if v.Counts[Intact].Load() != intact || !slices.Equal(got, want) {
+		t.Errorf("got %d intact and %q, want %d and %q", v.Counts[Intact].Load(), got, intact, want)
+	}
+	if !slices.Equal(before, listChangeTimes(t, dirs)) {
+		t.Error("the directory has changed")
+	}
+}
+
+func TestVerifyNamesEachDamagedVersion(t *testing.T) {
+	forEachStore(t, func(t *testing.T, dirs layout) {
+		s := startVersioned(t, dirs)
+		old, aside := s.put("a", "old", ""), s.put("a", "aside", "")
+		deleted := s.put("a/b", "deleted", "")
+		s.remove("a/b", "")
+		s.put("folder/", "", "")
+		s.put("empty", "", "")
+		s.simple.Begin("unfinished").SendAll("part")
+		must(t, s.simple.Begin("parts").SendAll(servertest.Random(1, 5<<20), "end").Complete(1, 2))
+		parts, _ := s.versions("parts")
+		wantVerdicts(t, dirs, 5)
+		for _, row := range []struct{ key, id, path string }{
+			{"a", aside, "bucket/a" + asideSuffix},
+			{"a", old, dirs.versionsOf(location{"bucket", "a"}).child(old).path()},
+			{"a/b", deleted, dirs.versionsOf(location{"bucket", "a/b"}).child(deleted).path()},
+			{"parts", parts[0], "bucket/parts"},
+		} {
+			stored, err := os.ReadFile(row.path)
+			must(t, err)
+			content := string(stored)
+			for _, wrong := range []string{"!" + content[1:], content[:len(content)-1] + "!", content + "!", ""} {
+				damage(t, row.path, wrong)
+				wantVerdicts(t, dirs, 4, fmt.Sprintf("damaged: bucket bucket, key %q, version %s", row.key, row.id))
+			}
+			damage(t, row.path, content)
+		}
+	})
+}
+
+func TestVerifyCountsNothingAsIntactThatItCannotCompare(t *testing.T) {
+	dirs := newLayout(t, withXattrs)
+	s := startWithBucket(t, dirs)
+	s.put("edited", "content", "")
+	for _, key := range []string{"edited", "new"} {
+		must(t, os.WriteFile("bucket/"+key, []byte("from a shell"), 0o600))
+	}
+	must(t, unix.Mkfifo("bucket/fifo", 0o600))
+	for _, key := range []string{"bare", "intact", "wrong"} {
+		must(t, s.simple.Begin(key).SendAll("content").Complete(1))
+		must(t, s.files.removeAttribute(location{"bucket", key}, partsAttribute))
+	}
+	must(t, s.files.removeAttribute(location{"bucket", "bare"}, checksumsAttribute))
+	damage(t, "bucket/wrong", "CONTENT")
+	s.put("large", "content", "")
+	must(t, s.files.PutObjectTagging(s.ctx, "bucket", "large", "", map[string]string{"a": strings.Repeat("a", maxInlineValue)}))
+	must(t, os.RemoveAll(dirs.largeValues()))
+	line := func(v Verdict, key string) string {
+		return fmt.Sprintf("%v: bucket bucket, key %q, version null", v, key)
+	}
+	wantVerdicts(t, dirs, 1, line(Damaged, "large"), line(Damaged, "wrong"), line(Unchecked, "bare"), line(Unchecked, "edited"), line(Unchecked, "new"))
+}
+
+func TestTheDirectoriesOfReleasesAreIntact(t *testing.T) {
+	for _, archive := range []string{legacyArchive, copiedVersions} {
+		dirs := newLayout(t, withXattrs)
+		extractArchive(t, archive, dirs, true)
+		startServer(t, dirs).stop()
+		if v, reports, err := verify(t, dirs); err != nil || len(reports) > 0 || v.Counts[Intact].Load() < 8 {
+			t.Errorf("%s: %d intact, %q, %v", archive, v.Counts[Intact].Load(), reports, err)
+		}
+	}
+}
+
+// racingStore runs a write once, between the reading of the stamp and that of the ETag.
+type racingStore struct {
+	attributeStore
+	write, undo func()
+}
+
+func (s *racingStore) loadAll(at location, names ...string) (attributes, error) {
+	all, err := s.attributeStore.loadAll(at, names...)
+	if s.write != nil {
+		s.write()
+		s.write = nil
+		after, _ := s.attributeStore.loadAll(at)
+		all[etagAttribute] = after[etagAttribute]
+		s.undo()
+	}
+	return all, err
+}
+
+func TestAConcurrentWriteIsNoDamage(t *testing.T) {
+	forEachStore(t, func(t *testing.T, dirs layout) {
+		s := startVersioned(t, dirs)
+		var id string
+		for key, race := range map[string]*racingStore{
+			"replaced": {write: func() { s.put("replaced", "two", "") }, undo: func() {}},
+			"restored": {write: func() { id = s.put("restored", "two", "") }, undo: func() { s.remove("restored", id) }},
+			"deleted":  {write: func() { s.remove("deleted", "") }, undo: func() {}},
+			"removed":  {write: func() { s.remove("removed", id) }, undo: func() {}},
+			"aside":    {write: func() { s.put("aside/b", "two", "") }, undo: func() {}},
+		} {
+			id = s.put(key, "one", "")
+			v := &Verifier{Report: func(verdict Verdict, subject string, cause error) {
+				if verdict != Unchecked {
+					t.Errorf("%v: %s: %v", verdict, subject, cause)
+				}
+			}}
+			race.attributeStore = s.files.store
+			v.files.dirs, v.files.store = dirs, race
+			v.verifyKey(location{"bucket", key})
+		}
+	})
+}
+
+func FuzzOnlyTheUploadedPartsMatchTheirETag(f *testing.F) {
+	f.Add([]byte("onetwo"), int64(3), int64(6))
+	f.Add([]byte("onetwo!"), int64(3), int64(6))
+	f.Add([]byte("one"), int64(-3), int64(1<<62))
+	one, two := md5.Sum([]byte("one")), md5.Sum([]byte("two"))
+	etag := fmt.Sprintf(`"%x-2"`, md5.Sum(append(one[:], two[:]...)))
+	f.Fuzz(func(t *testing.T, content []byte, first, second int64) {
+		err := new(Verifier).checkETag(etag, bytes.NewReader(content), []int64{first, second})
+		if isRight := string(content) == "onetwo" && first == 3 && second >= 6; isRight != (err == nil) {
+			t.Errorf("got %v", err)
+		}
+	})
+}
