@@ -39,19 +39,43 @@ func (c *checker) checkFrozenBuckets() {
 // nameCopies replaces a gateway's finding of copies by one with their names. The report may be older than a switch, so the current
 // records decide: an operator who deleted the bucket that is being served would lose data.
 func (c *checker) nameCopies(findings []health.Finding, g *iam.GatewayStatus) []health.Finding {
-	if g.Copies == "" || c.isStale() {
-		return findings
-	}
-	findings = slices.DeleteFunc(findings, func(f health.Finding) bool { return f.Condition == health.BucketCopies })
 	server := cmp.Or(g.Name, iam.MainBackend)
-	names := slices.DeleteFunc(strings.Split(g.Copies, ","), func(name string) bool {
-		b, isRecorded := c.findBucket(name)
-		return !isRecorded || b.BackendName() == server
-	})
-	if len(names) == 0 {
-		return findings
+	others := slices.DeleteFunc(slices.Clone(findings), func(f health.Finding) bool { return f.Condition == health.BucketCopies })
+	if g.Copies == "" || c.isStale() {
+		if len(others) == len(findings) || !slices.ContainsFunc(c.backends, c.isUnreached) {
+			return findings
+		}
+		return append(others, health.BucketCopyNeeded.New("the S3 server %s had copies of buckets, and not all S3 servers are reachable", server))
 	}
-	return append(findings, health.BucketCopies.New("the S3 server %s has copies of buckets that another server serves: %s", server, health.Abridge(names)))
+	var spare, needed []string
+	for name := range strings.SplitSeq(g.Copies, ",") {
+		switch b, isRecorded := c.findBucket(name); {
+		case !isRecorded || b.BackendName() == server:
+		case c.isUnreached(b.BackendName()):
+			needed = append(needed, name+" (assigned to "+b.BackendName()+")")
+		default:
+			spare = append(spare, name)
+		}
+	}
+	if len(needed) > 0 {
+		others = append(others, health.BucketCopyNeeded.New("the S3 server %s has copies of buckets whose server is missing or unreachable: %s", server, health.Abridge(needed)))
+	}
+	if len(spare) > 0 {
+		others = append(others, health.BucketCopies.New("the S3 server %s has copies of buckets that another server serves: %s", server, health.Abridge(spare)))
+	}
+	return others
+}
+
+// isUnreached reports whether no running gateway can use an S3 server.
+func (c *checker) isUnreached(server string) bool {
+	for _, s := range c.connectedHosts() {
+		for _, g := range s.Status.Gateways {
+			if cmp.Or(g.Name, iam.MainBackend) == server && g.Backend != "" && g.Problem == "" && silenceOf(g) <= maxGatewaySilence {
+				return false
+			}
+		}
+	}
+	return true
 }
 
 // checkGatewayServers reports each S3 server that a gateway lacks, although another gateway has it beside the same first server.

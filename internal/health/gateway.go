@@ -83,7 +83,14 @@ var (
 		Code: "bucket_copies", Component: Gateway, Severity: Warning, Readiness: Listed,
 		Title:   "Two S3 servers have the same bucket",
 		Summary: "Clients reach only one of the copies.",
-		Remedy:  "Delete a copy once its move is complete. At MinIO, first check for objects that listings hide. After a restore, the copy may be the newer one: freeze the bucket, and switch it again.",
+		Remedy:  "Delete a copy once its move is complete, and clients can read the objects. At MinIO, first check for objects that listings hide. After a restore, the copy may be the newer one: freeze the bucket, and switch it again.",
+		Command: "doorward bucket list",
+	})
+	BucketCopyNeeded = declare(Condition{
+		Code: "bucket_copy_needed", Component: Gateway, Severity: Warning,
+		Title:   "A copy of a bucket may be the only one",
+		Summary: "No gateway reports that it reaches the S3 server to which the bucket is assigned.",
+		Remedy:  "Keep the copy. Start the assigned server, or add it to the gateway's more_backends.",
 		Command: "doorward bucket list",
 	})
 )

@@ -53,7 +53,8 @@ func (a *app) warnOfCopies(ctx context.Context, c *client.Client) {
 	}
 	var said []string // each gateway of a server reports the same
 	for _, check := range status.Checks {
-		if check.Code == health.BucketCopies.Code && !slices.Contains(said, check.Detail) {
+		isCopy := check.Code == health.BucketCopies.Code || check.Code == health.BucketCopyNeeded.Code
+		if isCopy && !slices.Contains(said, check.Detail) {
 			said = append(said, check.Detail)
 			a.say("Warning: %s", check.Detail)
 		}
