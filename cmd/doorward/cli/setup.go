@@ -36,7 +36,8 @@ storage, or as a node if you pass --encryption-key-file.
 
 --restore rebuilds a lost host, or rolls its store back. First put back /etc/doorward, the
 encryption key and the objects. The command verifies the backup and the key before it changes
-anything, and fails while another node of the store responds.`,
+anything, and fails while another node of the store responds. It also ends with an error if
+the S3 server lacks a bucket that the store records.`,
 		Example: `  doorward setup
   doorward setup --builtin
   doorward setup --backend http://127.0.0.1:9000 --backend-key-file backend.key
@@ -60,9 +61,9 @@ anything, and fails while another node of the store responds.`,
 			case result == nil:
 				return err
 			case a.output == outputJSON:
-				return a.json(result)
+				return errors.Join(a.json(result), err)
 			}
-			return a.text(result.String())
+			return errors.Join(a.text(result.String()), err)
 		},
 	}
 	flags := cmd.Flags()
@@ -84,7 +85,7 @@ anything, and fails while another node of the store responds.`,
 	flags.StringVar(&options.EncryptionKeyFile, "encryption-key-file", "", "`FILE` with a copy of the store's encryption key, to join as a node or to restore")
 	flags.StringVar(&options.Restore, "restore", "", "`PATH` of a backup to restore, or of a folder whose newest backup is used")
 	flags.BoolVar(&options.ReplaceStore, "replace-store", false, "with --restore, move this host's store aside without a prompt")
-	flags.BoolVar(&options.WithoutObjects, "without-objects", false, "with --restore, accept that the built-in S3 server has no objects")
+	flags.BoolVar(&options.WithoutObjects, "without-objects", false, "during or after a restore, accept that some or all buckets are missing")
 	flags.StringVar(&options.S3URL, "s3-url", "", "`URL` that S3 clients use, if it is not that of this host's gateway")
 	flags.StringSliceVar(&options.TrustedProxies, "trusted-proxies", nil, "`ADDRESSES` or networks of load balancers in front of the gateway")
 	flags.BoolVar(&options.DryRun, "dry-run", false, "show the files and the steps, and change nothing")

@@ -134,7 +134,7 @@ func (c *choices) validate() error {
 	case !c.isFirstHost() && c.Trial != "":
 		return errors.New("a trial has its own store: remove --trial or --join")
 	case !c.isFirstHost() && c.hasBuiltin():
-		return errors.New("the built-in S3 server stores its objects on one host, so a further gateway cannot share them: use --backend or --shared")
+		return errors.New("the built-in S3 server stores its objects on one host, so a further gateway cannot share them: use --backend or --shared.\n" + rejoinAdvice)
 	}
 	for _, address := range c.Join {
 		if host, _, _ := net.SplitHostPort(address); !isHost(host) {

@@ -20,6 +20,8 @@ type record struct {
 	GatewayTokens []string `json:"gateway_tokens,omitempty"`
 	// IsRestoring is set while the data directory may have an incomplete store.
 	IsRestoring bool `json:"restoring,omitempty"`
+	// NeedsSurvey is set on a restored or rebuilt host until its S3 servers have all recorded buckets, or their loss is accepted.
+	NeedsSurvey bool `json:"needs_survey,omitempty"`
 	// IsProvisioned is set when the store has its administrator, its access log and its nightly backups. Later runs do
 	// not restore what an administrator has removed since.
 	IsProvisioned bool `json:"provisioned,omitempty"`

@@ -25,6 +25,8 @@ type Result struct {
 
 	RestoredTo  string `json:"restored_to,omitempty"`  // the time of the backup's last change
 	FormerStore string `json:"former_store,omitempty"` // the directory to which the previous store was moved
+
+	MissingBuckets map[string]string `json:"missing_buckets,omitempty"` // the cause for each recorded bucket that cannot be served
 }
 
 // KeptFile is a file or directory that must be kept in a safe place.
@@ -83,7 +85,7 @@ func describeFormerStores(data string) []string {
 func (r *Result) String() string {
 	var text strings.Builder
 	w := tabwriter.NewWriter(&text, 0, 0, 2, ' ', 0)
-	fmt.Fprint(w, "\nDoorward is running.\n\n")
+	fmt.Fprintf(w, "\n%s\n", r.describeState())
 	for _, row := range [][2]string{{"S3", r.S3}, {"Console", r.Console}, {"API", r.Endpoint}, {"Backups", r.Backups}} {
 		if row[1] != "" {
 			fmt.Fprintf(w, "  %s\t%s\n", row[0], row[1])

@@ -152,3 +152,18 @@ func TestARepeatedRestoreNamesTheOriginalStore(t *testing.T) {
 		t.Error(got)
 	}
 }
+
+func TestTheRunThatFinishesARestoreSurveysTheStorage(t *testing.T) {
+	lost, h := newRebuiltHost(t, builtin)
+	p := h.finish(t, restore)
+	p.record.IsRestoring = false
+	h.put(recordFile, string(p.record.encode().content))
+	for _, o := range []Options{{}, {WithoutObjects: true}} {
+		if !h.plan(t, o).record.NeedsSurvey {
+			t.Errorf("%+v: the buckets are not checked", o)
+		}
+	}
+	if lost.plan(t, Options{}).record.NeedsSurvey {
+		t.Error("an ordinary run would raise a retention that was lowered on purpose")
+	}
+}

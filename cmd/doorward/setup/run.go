@@ -32,6 +32,8 @@ type run struct {
 	options *Options
 	result  Result
 	backup  []byte // decrypted and verified
+	// hasSurveyed is set in a run that makes or finishes a restore.
+	hasSurveyed bool
 }
 
 // step is a part of a run. Repeating a step, or a part of it, does no harm.
@@ -48,7 +50,7 @@ var (
 	errRestored   = errors.New("the store is restored, but the setup is unfinished: correct the cause, and run `doorward setup` without flags")
 )
 
-// Run sets this host up. The result of a dry run is nil.
+// Run sets this host up. The result of a dry run is nil. If buckets are missing, it returns a result and an error.
 func Run(ctx context.Context, options Options, process Process) (*Result, error) {
 	if !options.DryRun {
 		lock, err := lockHost()
@@ -80,6 +82,9 @@ func Run(ctx context.Context, options Options, process Process) (*Result, error)
 		case err != nil:
 			return nil, errors.Join(err, errUnfinished)
 		}
+	}
+	if r.record.NeedsSurvey {
+		return r.completeResult(), errMissingBuckets
 	}
 	return r.completeResult(), nil
 }
@@ -139,6 +144,7 @@ func (r *run) listSteps() []step {
 		{r.hasTwoServers(), "Start the file server, " + r.Added.fileServerUnit(), r.startAddedServer},
 		{r.hasNode(), "Start the store node, " + nodeUnit, r.startNode},
 		{isRestore, "Check the root user's access key", r.retireRootKey},
+		{r.record.NeedsSurvey, "Compare the S3 servers with the recorded buckets", r.surveyStorage},
 		{isNew, "Create the user " + adminUser + " unless it exists, and turn on the access log and nightly backups", r.provisionStore},
 		{r.hasGateway(), "Start the gateway, " + gatewayUnit, r.startGateway},
 		{r.isFirstHost(), "Make a backup, and verify it", r.checkBackup},

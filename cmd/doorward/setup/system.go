@@ -37,11 +37,16 @@ func readOutput(ctx context.Context, input, name string, args ...string) (string
 
 // executeAs runs a command of doorward as a system user.
 func executeAs(ctx context.Context, owner, input string, args ...string) error {
+	_, err := readOutputAs(ctx, owner, input, args...)
+	return err
+}
+
+func readOutputAs(ctx context.Context, owner, input string, args ...string) (string, error) {
 	output, err := readOutput(ctx, input, "/sbin/runuser", append([]string{"-u", owner, "--", program}, args...)...)
 	if err != nil && output != "" {
-		return errors.New(strings.TrimPrefix(output, "doorward: "))
+		return "", errors.New(strings.TrimPrefix(output, "doorward: "))
 	}
-	return err
+	return output, err
 }
 
 func systemctl(ctx context.Context, args ...string) error {

@@ -15,7 +15,7 @@ func (r *run) checkBackup(ctx context.Context) error {
 		r.result.Skipped = append(r.result.Skipped, "No backup was made, because "+backupTimer+" is disabled.")
 		return nil
 	}
-	if r.options.Restore != "" { // the oldest backup may be the only good one
+	if r.options.Restore != "" || r.hasSurveyed { // the oldest backup may be the only good one
 		if err := (file{path: backupRunFile, content: []byte("KEEP=0\n")}).write(); err != nil {
 			return err
 		}
