@@ -8,7 +8,7 @@ import (
 	"time"
 )
 
-// TestASitesFirstYear sets up the last release, and then upgrades, grows, loses and restores the site: testdata/firstyear.sh.
+// TestASitesFirstYear sets up the last release, and then upgrades, grows, loses and restores the site.
 func TestASitesFirstYear(t *testing.T) {
 	release := os.Getenv("DOORWARD_FIRST_YEAR_FROM")
 	if release == "" {
@@ -18,10 +18,16 @@ func TestASitesFirstYear(t *testing.T) {
 		t.Fatal("this needs root and systemd")
 	}
 	released := packRelease(t, release, findFile(t, "../../bin/previous-*-"+release), findFile(t, "../../bin/s3-server-"+release))
-	dir := stageFiles(t, released+".deb", "testdata/firstyear.sh", "testdata/hosts.sh", "../../docs/upgrade.md", "../../docs/reference/settings.md")
+	t.Run("external", func(t *testing.T) { runYear(t, released, "firstyear.sh") })
+	t.Run("builtin", func(t *testing.T) { runYear(t, released, "builtinyear.sh") })
+}
+
+func runYear(t *testing.T, released, script string) {
+	dir := stageFiles(t, released+".deb", "testdata/"+script, "testdata/year.sh", "testdata/hosts.sh", "testdata/objects.py",
+		"../../docs/upgrade.md", "../../docs/backups.md", "../../docs/replace-node.md", "../../docs/reference/settings.md")
 	ctx, cancel := context.WithTimeout(t.Context(), 25*time.Minute)
 	defer cancel()
-	run := exec.CommandContext(ctx, "unshare", "--mount", "--mount-proc", "--pid", "--fork", "--net", "--kill-child", "bash", "firstyear.sh", t.TempDir(), cgroup(t))
+	run := exec.CommandContext(ctx, "unshare", "--mount", "--mount-proc", "--pid", "--fork", "--net", "--kill-child", "bash", script, t.TempDir(), cgroup(t))
 	run.Dir = dir
 	run.Stdout = t.Output()
 	run.Stderr = run.Stdout

@@ -93,7 +93,7 @@ func cgroup(t *testing.T) string {
 	inside, _, _ = strings.Cut(inside, "\n")
 	for line := range strings.Lines(string(mounts)) {
 		if fields := strings.Fields(line); fields[2] == "cgroup2" {
-			path := filepath.Join(fields[1], inside, fmt.Sprint("doorward-test-", os.Getpid(), "-", t.Name()))
+			path := filepath.Join(fields[1], inside, fmt.Sprint("doorward-test-", os.Getpid(), "-", filepath.Base(t.Name())))
 			if err := os.Mkdir(path, 0o755); err != nil {
 				skip(t, err.Error())
 			}

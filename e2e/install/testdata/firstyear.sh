@@ -1,23 +1,7 @@
 # A site's first year, on the hosts of hosts.sh. check_site verifies the same things after each step.
-set -Eeu -o pipefail
-. ./hosts.sh
-show_logs() {
-	for host in "${!init[@]}"; do
-		echo "== $host"
-		on "$host" "journalctl --no-pager -o cat -u 'doorward*' | grep -v level=INFO | tail -n 15" || true
-	done
-	admin status || true
-}
-trap 'failed="$BASH_COMMAND (line $LINENO, called from ${BASH_LINENO[*]})"' ERR
-trap 'status=$?; [ $status = 0 ] || { show_logs; echo "failed: ${failed:-}"; }; exit $status' EXIT
-unset "${!DOORWARD_@}" "${!XDG_@}" "${!AWS_@}" {http,https,all}_proxy {HTTP,HTTPS,ALL}_PROXY
-export PATH=$PWD/package/usr/bin:/usr/sbin:/usr/bin:/sbin:/bin HOME=$PWD AWS_CA_BUNDLE=$PWD/ca/ca.crt AWS_EC2_METADATA_DISABLED=true
-
-node=store-1 gateways=(store-1) step=0 log=objects/site-log
+. ./year.sh
+log=objects/site-log
 storage='--backend http://s3.internal:9000 --backend-key-file /run/test/backend.key'
-admin() { doorward --endpoint "https://$node:8470" "$@"; }
-tls_flags() { echo "--host $1 --tls-certificate /run/test/$1.crt --tls-key /run/test/$1.key --ca-bundle /run/test/ca/ca.crt"; }
-begin() { echo "=== step $((++step)), after $SECONDS seconds: $1"; }
 days_ago() { date -ud "-$1 days" +%F; }
 
 # expect STATUS USER URL [OPTION...] sends one S3 request.
@@ -26,20 +10,6 @@ expect() {
 		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${@:3}")"
 }
 create_user() { admin user create "$1" --secret-key "Secret-of-$1" --policy readwrite >/dev/null; }
-
-# reports CODE[:HOST]... succeeds if the status has exactly these warnings and outages, and lists each running gateway.
-reports() {
-	admin status --output json >status.json || true
-	python3 - "${gateways[*]}" "$@" <<'END'
-import json, sys
-checks = json.load(open("status.json"))["checks"]
-problems = {c["code"] + (":" + c["name"] if c["component"] in ("node", "sidecar") else "")
-            for c in checks if c["state"] in ("warning", "outage")}
-gateways = {c["name"].split()[0] for c in checks if c["component"] == "gateway"}
-assert problems == set(sys.argv[2:]), problems
-assert gateways == set(sys.argv[1].split()), gateways
-END
-}
 
 # check_site CODE[:HOST]... takes the problems that the status must report.
 check_site() {
@@ -74,12 +44,6 @@ prepare_expiration() {
 await_expiration() {
 	eventually fails compgen -G "$log/*/*/date=$expired_day/*.gz"
 	[[ $(ls $log/expired) < $(days_ago 399) ]]
-}
-
-lose() {
-	ip link delete "$1"
-	kill -9 "${init[$1]}"
-	unset "init[$1]"
 }
 
 cat >server.settings <<'END'
@@ -138,10 +102,8 @@ for host in store-1 store-2 store-3 s3-1; do doorward tls issue --dir ca --kind 
 eventually curl -s http://s3.internal:9000
 
 begin 'set up the last release, and change each site-wide setting'
-on store-1 "rm -f /etc/dpkg/dpkg.cfg /etc/dpkg/dpkg.cfg.d/*
-	dpkg -P doorward
-	dpkg -i /run/test/released.deb
-	doorward setup $(tls_flags store-1) $storage
+install_release
+on store-1 "doorward setup $(tls_flags store-1) $storage
 	. /etc/doorward/client.sh
 	doorward activity enable --bucket site-log
 	cp /etc/doorward/admin.json /run/test"
@@ -217,11 +179,7 @@ on s3-1 'systemctl restart doorward-gateway'
 check_site node_unreachable:store-1:8471 voter_unhealthy host_disconnected:store-1 store_api_unavailable
 
 begin 'lose all hosts, and restore on a new one with the address of the first'
-on s3-2 "echo store-1 >/proc/sys/kernel/hostname
-	ip address flush dev eth0
-	ip address add ${address[store-1]}/24 dev eth0
-	tar -C / -xf /run/test/kept.tar"
-ip neighbor flush all
+rename_to_first s3-2
 restore() { on s3-2 'doorward setup --restore /var/lib/doorward-backup'; }
 is_restore_rejected() { fails restore 2>rejection && grep "$1" rejection; }
 is_restore_rejected replace-node.md

@@ -48,7 +48,7 @@ on s3-2 'test -z "$(ss -Hltun | grep -v " 127.0.0.1:")"
 	systemctl stop doorward-objects
 	mount -t tmpfs empty /var/lib/doorward-objects
 	if systemctl start doorward-objects; then exit 1; fi
-	systemctl stop doorward-objects
+	test "$(systemctl show -P SubState doorward-objects)" = failed
 	journalctl --sync
 	journalctl -u doorward-objects | grep "delete /var/lib/doorward-objects-host/has-buckets"
 	umount /var/lib/doorward-objects

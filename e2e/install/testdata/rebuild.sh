@@ -159,7 +159,7 @@ systemctl disable doorward-backup.timer
 put_back etc/doorward var/lib/doorward-backup
 restore="doorward setup --restore ${backups[-1]} --encryption-key-file encryption.key --replace-store"
 rejected 'has no objects' $restore
-$restore --without-objects
+$restore --without-objects | grep 'notes: the S3 server builtin does not have it'
 . /etc/doorward/client.sh
 cmp empty.key /var/lib/doorward/former-*/encryption.key.*
 test ! -e /var/lib/doorward/root.json
