@@ -59,8 +59,9 @@ func TestChartChangesTheImmutableClaimsOnlyWithTheServer(t *testing.T) {
 	}
 }
 
-func TestChartIsNotReinstalledWithVersitygwOnAVolumeOfTheBuiltInServer(t *testing.T) {
-	for _, before := range []string{`{}`, `{server: builtin}`} {
+func TestChartIsNotReinstalledOnAVolumeOfTheOtherServer(t *testing.T) {
+	servers := map[string]string{"versitygw": `{}`, "builtin": `{server: builtin}`}
+	for name, before := range servers {
 		spec, _ := renderS3(t, before)
 		claim := spec.VolumeClaimTemplates[0]
 		claim.APIVersion, claim.Kind = "v1", "PersistentVolumeClaim"
@@ -78,11 +79,13 @@ func TestChartIsNotReinstalledWithVersitygwOnAVolumeOfTheBuiltInServer(t *testin
 		defer api.Close()
 		c, err := loader.Load(chart)
 		requireNoError(t, err)
-		all, err := util.ToRenderValues(c, nil, common.ReleaseOptions{Name: "doorward", Namespace: "doorward"}, common.DefaultCapabilities)
-		requireNoError(t, err)
-		_, err = engine.New(&rest.Config{Host: api.URL}).Render(c, all)
-		if (err == nil) != (before == `{}`) || err != nil && !strings.Contains(err.Error(), "set s3.server=builtin") {
-			t.Errorf("after a release with %s: %v", before, err)
+		for _, after := range servers {
+			all, err := util.ToRenderValues(c, values(t, "s3: "+after), common.ReleaseOptions{Name: "doorward", Namespace: "doorward"}, common.DefaultCapabilities)
+			requireNoError(t, err)
+			_, err = engine.New(&rest.Config{Host: api.URL}).Render(c, all)
+			if (err == nil) != (before == after) || err != nil && !strings.Contains(err.Error(), "set s3.server="+name) {
+				t.Errorf("%s after %s: %v", after, before, err)
+			}
 		}
 	}
 }

@@ -2,7 +2,7 @@
 {{- $name := include "doorward.s3" . }}
 {{- $s3 := .Values.s3 }}
 {{- $builtin := include "doorward.s3IsBuiltin" . }}
-{{- if not $builtin }}{{ include "doorward.rejectBuiltinClaims" . }}{{ end }}
+{{- include "doorward.checkClaims" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:
