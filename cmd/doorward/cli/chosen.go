@@ -34,7 +34,7 @@ var commandsByTarget = map[commandTarget][]string{
 		"cluster keep", "cluster leave",
 		// These commands work on the local host, or choose their own store.
 		"cluster rejoin", "cluster takeover", "cluster recover", "cluster snapshot", "backup", "policy lint", "operator", "login", "logout",
-		"creds", "env", "exec", "context", "setup", "dev", "server", "sidecar", "gateway", "init", "join", "tls", "config", "bench",
+		"creds", "env", "exec", "context", "setup", "dev", "standalone", "server", "sidecar", "gateway", "init", "join", "tls", "config", "bench",
 		"version", "completion", "help",
 	},
 }

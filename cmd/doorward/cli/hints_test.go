@@ -18,6 +18,8 @@ import (
 	"github.com/spf13/cobra"
 	"github.com/spf13/pflag"
 
+	"github.com/doorward/doorward/cmd/doorward/config"
+
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
@@ -41,6 +43,9 @@ var (
 func TestHintsLeadWhereTheySay(t *testing.T) {
 	t.Parallel()
 	flags, variables := known()
+	for _, name := range config.StandaloneVariables {
+		variables[name] = true
+	}
 	settings := contents(t, "docs/reference/settings.md") + contents(t, "docs/reference/api.md")
 	found := 0
 	texts(t, func(at, text string) {
