@@ -7,6 +7,8 @@ backend: http://127.0.0.1:9000
 backend_key_file: /etc/doorward/backend.key
 # The ID of the access key, if that file holds only the secret key.
 #backend_access_key: ""
+# The private certificate authority of an S3 server with TLS.
+#backend_authorities: ""
 # The findings of `doorward gateway probe`. The default is a file in the state directory.
 #backend_probe_file: ""
 # The gateway detects the type of S3 server and logs it. Set these if the detection is wrong.

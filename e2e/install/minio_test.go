@@ -12,5 +12,5 @@ func TestTheGuideReplacesMinIO(t *testing.T) {
 	if minio == "" {
 		t.Skip("make test-servers runs this test, because MinIO takes minutes to build")
 	}
-	runOnSystemd(t, []string{"dpkg-deb", "curl", "rclone", "restic"}, "testdata/minio.sh", "../../docs/replace-minio.md", minio, "../../bin/mc")
+	runOnSystemd(t, []string{"dpkg-deb", "aws", "curl", "openssl", "rclone", "restic"}, "testdata/minio.sh", "../../docs/replace-minio.md", minio, "../../bin/mc")
 }

@@ -26,6 +26,8 @@ const (
 type BackendKey struct {
 	// AccessKey, if set, is the ID of the access key, and the file holds only its secret.
 	AccessKey string
+	// Authorities is the setting backend_authorities.
+	Authorities string
 
 	file, sts, region string
 	backend           *url.URL

@@ -7,7 +7,6 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -38,7 +37,11 @@ func (b *BackendKey) listBuckets(ctx context.Context, key sigv4.Credentials) int
 		return 0
 	}
 	r.Close = true
-	response, err := gateway.NewTransport().RoundTrip(r)
+	transport, err := NewBackendTransport(b.Authorities)
+	if err != nil {
+		return 0
+	}
+	response, err := transport.RoundTrip(r)
 	if err != nil {
 		return 0
 	}

@@ -26,7 +26,7 @@ var hostSettings = strings.Fields(`
 	ldap.user_filter ldap.name_attribute ldap.group_base ldap.group_filter ldap.policies ldap.posix_uids ldap.posix_gids
 	ldap.posix_uid_attribute ldap.posix_gid_attribute ldap.accounts
 
-	backend backend_key_file backend_access_key backend_type backend_probe_file exact_keys trailing_checksums conditional_writes
+	backend backend_key_file backend_access_key backend_authorities backend_type backend_probe_file exact_keys trailing_checksums conditional_writes
 	payload_verification backend_supports aes256_requests measure_all_buckets measure_quotas_only more_backends new_buckets
 	proxy_protocol store store_authorities console sidecar_socket ready_needs_backend access_log.flush_seconds request_log
 

@@ -7,6 +7,7 @@ import (
 	"fmt"
 	"path"
 	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -103,6 +104,9 @@ func (r *run) updateServerNames(ctx context.Context) error {
 	}
 	switch old := r.oldGateway.BackendName; {
 	case r.options.AddStorage && !isNamed(r.addedName()):
+		if err := r.checkOnlyGateway(ctx, store); err != nil {
+			return err
+		}
 		_, err = client.Change(ctx, store, v1.AddBackend, v1.NewBackend{Name: r.addedName()})
 	case !isNamed(r.addedName()): // the store was restored from an earlier backup
 		return fmt.Errorf("the store has no S3 server %s: use --add-storage again, and move the buckets", r.addedName())
@@ -110,4 +114,29 @@ func (r *run) updateServerNames(ctx context.Context) error {
 		_, err = client.Change(ctx, store, v1.RemoveBackend, v1.None{}, v1.BackendName.Is(old))
 	}
 	return err
+}
+
+// checkOnlyGateway rejects the built-in server at a site with several gateways, because only this host can reach it.
+func (r *run) checkOnlyGateway(ctx context.Context, store *client.Client) error {
+	if !r.Added.Builtin {
+		return nil
+	}
+	list, err := client.Get(ctx, store, v1.ListSidecars)
+	if err != nil {
+		return err
+	}
+	if len(list.SilentNodes) > 0 {
+		return fmt.Errorf("the gateways of these nodes are unknown: %s: start those nodes first", strings.Join(list.SilentNodes, ", "))
+	}
+	var names []string
+	for _, s := range list.Sidecars {
+		if s.HasGateway && s.Connected && !slices.Contains(names, s.Name) {
+			names = append(names, s.Name)
+		}
+	}
+	if len(names) > 1 {
+		return fmt.Errorf("only this host can reach the built-in S3 server, but the site has the gateways %s: "+
+			"remove those of the other hosts, or use --shared", strings.Join(names, ", "))
+	}
+	return nil
 }

@@ -161,6 +161,10 @@ func (p *planner) planGateway() error {
 	if p.oldGateway.BackendKey == "" {
 		wanted["backend_key_file"] = backendKeyFile
 	}
+	hasOwnAuthorities := p.oldGateway.BackendAuthorities != "" && p.oldGateway.BackendAuthorities != p.oldGateway.Authorities
+	if strings.HasPrefix(strings.ToLower(p.Backend), "https:") && !hasOwnAuthorities {
+		wanted["backend_authorities"] = p.CA
+	}
 	if p.Added != (Storage{}) {
 		p.planAddedStorage(wanted)
 	}

@@ -1,4 +1,4 @@
-# A host has MinIO with 20 buckets. An administrator follows docs/replace-minio.md while an application writes.
+# A host has MinIO with TLS, a region and 20 buckets. An administrator follows docs/replace-minio.md while an application writes.
 set -eux -o pipefail
 until_() {
 	for _ in $(seq 600); do
@@ -24,8 +24,8 @@ follow() {
 	. ./commands.sh >output 2>&1
 }
 # request KEY:SECRET PATH [OPTION...] sends one S3 request, and fails unless it succeeds.
-request() { curl -sSf --aws-sigv4 aws:amz:us-east-1:s3 --user "$1" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${@:3}" "$s3$2"; }
-run_restic() { AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY=${backup#*:} RESTIC_PASSWORD=password restic --no-cache -q -r "s3:$s3/restic" "$@"; }
+request() { curl -sSf --aws-sigv4 aws:amz:eu-central-1:s3 --user "$1" -H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' "${@:3}" "$s3$2"; }
+run_restic() { AWS_ACCESS_KEY_ID=backup AWS_SECRET_ACCESS_KEY=${backup#*:} RESTIC_PASSWORD=password restic --cacert "$CURL_CA_BUNDLE" -o s3.region=eu-central-1 --no-cache -q -r "s3:$s3/restic" "$@"; }
 # write creates, replaces and deletes objects, and mirrors each acknowledged write in a directory.
 write() {
 	set +x
@@ -44,20 +44,33 @@ write() {
 		if grep -q 'bucket uploads: served from' output; then return; fi
 	done
 }
+certify() { openssl req -x509 -newkey ec -pkeyopt ec_paramgen_curve:P-256 -nodes -days 90 "$@"; }
+preflight() {
+	curl -si -X OPTIONS -H 'Origin: https://app.example.org' -H 'Access-Control-Request-Method: PUT' $s3/uploads/a |
+		grep -i '^access-control-allow-origin: https://app.example.org'
+}
+# list_headers prints the names of the stored headers of an object.
+list_headers() { request "$app" "$1" -I | tr A-Z a-z | grep -oE '^(x-amz-(meta|website)[a-z-]*|expires|cache-control|content-(language|disposition))' | sort | xargs; }
 list_originals() { find /mnt/data/* -type f -not -path '*/uploads/*' -not -path '*/doorward-access-log/*' -exec md5sum {} + | sort; }
 
 if dpkg -s doorward >/dev/null 2>&1; then dpkg -P doorward; fi
 dpkg -i doorward.deb
 ln -sf "$PWD/mc" /usr/bin/mc
-echo '127.0.0.1 localhost' >/etc/hosts
+echo '127.0.0.1 localhost s3.example.org' >/etc/hosts
 mkdir -p /mnt/data /root/move/{acknowledged,files,found}
 cd /root/move
-root=minioroot:Root/Secret+1 app=app:Correct-Horse-7 backup=backup:Correct-Horse-8 s3=http://127.0.0.1:9000
-echo 'MINIO_OPTS="--address :9000"' >/etc/default/minio
+root=minioroot:Root/Secret+1 app=app:Correct-Horse-7 backup=backup:Correct-Horse-8 admin=admin:Correct-Horse-9
+readonly s3=https://s3.example.org:9000 certs=/etc/minio/certs
+export CURL_CA_BUNDLE=$certs/CAs/ca.crt AWS_EC2_METADATA_DISABLED=true
+mkdir -p $certs/CAs /root/.mc/certs
+certify -subj /CN=authority -keyout ca.key -out $CURL_CA_BUNDLE
+certify -subj /CN=s3 -keyout $certs/private.key -out $certs/public.crt -CA $CURL_CA_BUNDLE -CAkey ca.key -addext subjectAltName=DNS:s3.example.org
+cp -r $certs/CAs /root/.mc/certs
+echo "MINIO_OPTS='--address :9000 --certs-dir $certs'" >/etc/default/minio
 cat >/etc/systemd/system/minio.service <<END
 [Service]
 Type=notify
-Environment=MINIO_ROOT_USER=${root%:*} MINIO_ROOT_PASSWORD=${root#*:} MINIO_CI_CD=1 MINIO_UPDATE=off MINIO_CALLHOME_ENABLE=off HOME=/root
+Environment=MINIO_ROOT_USER=${root%:*} MINIO_ROOT_PASSWORD=${root#*:} MINIO_SITE_REGION=eu-central-1 MINIO_CI_CD=1 MINIO_UPDATE=off MINIO_CALLHOME_ENABLE=off HOME=/root
 EnvironmentFile=/etc/default/minio
 ExecStart=/run/test/minio server \$MINIO_OPTS /mnt/data
 [Install]
@@ -66,7 +79,7 @@ END
 systemctl enable --now minio
 until_ request "$root" /
 mc alias set minio $s3 "${root%:*}" "${root#*:}"
-for key in "$app" "$backup"; do
+for key in "$app" "$backup" "$admin"; do
 	mc admin user add minio "${key%:*}" "${key#*:}"
 	mc admin policy attach minio readwrite --user "${key%:*}"
 done
@@ -85,40 +98,66 @@ keys='item/large/image caf%C3%A9 cafe%CC%81 two%0Alines %20a%2Bb%2520 d/e d.e'
 for key in $keys item; do
 	request "$app" "/media/$key" -X PUT -d "$key"
 done
+request "$app" /website/headers -X PUT -d x -H 'Expires: Thu, 01 Jan 2099 00:00:00 GMT' -H 'x-amz-website-redirect-location: /name' \
+	-H 'Cache-Control: no-cache' -H 'Content-Language: de' -H 'Content-Disposition: inline'
+list_headers /website/headers >headers.before
+preflight
 run_restic init
 run_restic backup files
 
 echo "$root" >backend.key
-follow 1
-follow 2
-s3=http://127.0.0.1:8080 refused request "$app" /doorward-access-log 2>denial
-grep 403 denial
+refused doorward setup --backend http://s3.example.org:9000 --backend-key-file backend.key 2>denial
+grep 'expects TLS' denial
+refused doorward setup --backend $s3 --backend-key-file backend.key 2>denial
+grep -e --ca-bundle denial
+for n in 1 2 3 4; do
+	follow $n
+done
+test "$(curl -sSf https://s3.example.org/website/name)" = website
 block text 1 >/etc/default/minio
-follow 3
-refused request "$app" /website/name
-s3=http://127.0.0.1:8080
-follow 4
+follow 5
+refused request "$app" /doorward-access-log 2>denial
+grep 403 denial
+refused request "$root" /website/name
+preflight
+follow 6
 test "$(cat output)" = /mnt/data/media/item/large/image
 request "$app" /media/item -X DELETE
-follow 4
-test ! -s output
-follow 5
 follow 6
+test ! -s output
+follow 7
+
+# A second gateway could not reach the built-in server.
+doorward cluster token create --kind gateway >join.token
+doorward gateway --name second --listen 127.0.0.1:8081 --nodes 127.0.0.1:8471 --state "$PWD/second" --token-file join.token \
+	--backend http://127.0.0.1:9100 --region eu-central-1 --backend-key-file backend.key 2>second.log &
+second=$!
+count_gateways() { test "$(doorward status --sidecars --output json | grep -c '"connected": true')" = "$1"; }
+until_ curl -f http://127.0.0.1:8081/website/name
+refused doorward setup --add-storage --builtin 2>denial
+grep 'has the gateways.*second' denial
+kill $second
+wait $second
+until_ count_gateways 1
+
+follow 8
 list_originals >originals
 write 2>writer.log &
 writer=$!
 until_ test -e acknowledged/39
-follow 7
+follow 9
 cp output moved
 test "$(grep -c 'hides item/image' moved)" = 1
 touch stop
 wait $writer
 grep -c 503 writer.log
 refused doorward setup --remove-old-storage
-follow 8
+follow 10
 test "$(grep -c 'locks of its objects are lost' output)" = 2
-follow 9
-refused block sh 10
+refused preflight
+follow 11
+follow 12
+refused block sh 13
 refused systemctl is-active minio
 list_originals | diff originals -
 
@@ -134,7 +173,13 @@ done
 for key in $keys; do
 	test "$(request "$app" "/media/$key")" = "$key"
 done
-request "$app" /empty
+request "$admin" /empty
+preflight
+curl -sSf $s3/minio/health/live
+aws --endpoint-url $s3 s3 mb s3://later
+doorward setup | grep -F $s3
+cat headers.before
+test "$(list_headers /website/headers)" = 'cache-control content-disposition content-language x-amz-meta-btime x-amz-meta-mtime'
 request "$app" /media/large | cmp files/large
 curl -sSf -D headers $s3/website/page | cmp page.gz
 grep -i 'content-encoding: gzip' headers
