@@ -11,27 +11,19 @@ import (
 
 const languagePage = "../docs/reference/policy-language.md"
 
-var example = regexp.MustCompile("(?s)```json\n(.*?)```")
+var example = regexp.MustCompile("(?s)```json\n(.*?)```\n\n```text\n(.*?)```")
 
-// TestExamplesOfThePoliciesPage decides requests under each example of docs/policies.md, by both engines.
-// testdata/examples.txt has one paragraph of requests for each example.
+// TestExamplesOfThePoliciesPage decides every request of the examples in
+// docs/policies.md, by both engines.
 func TestExamplesOfThePoliciesPage(t *testing.T) {
 	page, err := os.ReadFile("../docs/policies.md")
 	if err != nil {
 		t.Fatal(err)
 	}
-	requests, err := os.ReadFile("testdata/examples.txt")
-	if err != nil {
-		t.Fatal(err)
-	}
-	paragraphs := strings.Split(string(requests), "\n\n")
+	asked := 0
 	_, examples, _ := strings.Cut(string(page), "\n## Examples\n")
-	documents := example.FindAllStringSubmatch(examples, -1)
-	if len(documents) != len(paragraphs) {
-		t.Fatalf("the page has %d examples, but there are requests for %d", len(documents), len(paragraphs))
-	}
-	for i, found := range documents {
-		document, lines := found[1], paragraphs[i]
+	for _, found := range example.FindAllStringSubmatch(examples, -1) {
+		document, lines := found[1], found[2]
 		if _, err := policy.Parse([]byte(document), policy.Identity); err != nil {
 			t.Errorf("%v\n%s", err, document)
 		}
@@ -43,10 +35,14 @@ func TestExamplesOfThePoliciesPage(t *testing.T) {
 				key, value, _ := strings.Cut(pair, "=")
 				r.Context.SetNamed(key, value)
 			}
+			asked++
 			if d, err := both.decide(r); err != nil || d.Effect.String() != words[0] {
 				t.Errorf("%s: got %s, %v", strings.TrimSpace(line), d.Effect, err)
 			}
 		}
+	}
+	if blocks := strings.Count(examples, "```json"); asked < 15 || len(example.FindAllString(examples, -1)) != blocks {
+		t.Errorf("only %d requests in %d examples were asked", asked, blocks)
 	}
 }
 

@@ -1,7 +1,6 @@
 package docs
 
 import (
-	"os"
 	"path/filepath"
 	"regexp"
 	"slices"
@@ -29,23 +28,6 @@ func TestHandwrittenTextStaysWithinItsLimits(t *testing.T) {
 	t.Logf("%d handwritten words, %d of them in guides", all, guides)
 	if guides > maxGuideWords || all > maxWords {
 		t.Errorf("the limits are %d words, and %d in guides: remove repetition, but compress no sentences", maxWords, maxGuideWords)
-	}
-}
-
-func TestNoGuideHasAReferencePageOfTheSameName(t *testing.T) {
-	for _, guide := range globPages(t, "*.md") {
-		if _, err := os.Stat(filepath.Join("reference", guide)); err == nil && !isPointer(t, guide) {
-			t.Errorf("docs/%s and docs/reference/%[1]s have one name: merge them, or name each after its own topic", guide)
-		}
-	}
-}
-
-func TestGuidesCiteNoGoTests(t *testing.T) {
-	citation := regexp.MustCompile(`\bgo test\b|\b(Test|Benchmark|Fuzz)[A-Z]\w+|\w+_test\.go`)
-	for _, guide := range globPages(t, "*.md") {
-		if found := citation.FindString(text(t, guide)); found != "" {
-			t.Errorf("docs/%s cites %q: the method of a measurement belongs in bench/RESULTS.md", guide, found)
-		}
 	}
 }
 

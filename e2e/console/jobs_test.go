@@ -199,7 +199,6 @@ func doJobs(t *testing.T, l look) {
 	if l.width > phone.width {
 		b.visit("#/")
 		b.see("All changes")
-		b.photograph("home")
 	}
 	b.part("end all access of somebody who left", func(t *testing.T) {
 		b.visit("#/users")

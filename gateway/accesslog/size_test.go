@@ -19,11 +19,11 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// TestSizeOfAnEvent measures the stored bytes per request, and holds the table of bench/RESULTS.md to the results within 10%.
+// TestSizeOfAnEvent measures the stored bytes per request, and holds the table of docs/activity.md to the results within 10%.
 // go test -v prints them.
 func TestSizeOfAnEvent(t *testing.T) {
 	t.Parallel()
-	page, err := os.ReadFile("../../bench/RESULTS.md")
+	page, err := os.ReadFile("../../docs/activity.md")
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -46,12 +46,12 @@ func TestSizeOfAnEvent(t *testing.T) {
 		t.Logf("%s: %d bytes stored, %d bytes in request_log", row.name, stored, uncompressed)
 		cell := regexp.MustCompile(regexp.QuoteMeta("| "+row.name+" | ") + `(\d+) `).FindSubmatch(page)
 		if cell == nil {
-			t.Errorf("bench/RESULTS.md has no row for %q", row.name)
+			t.Errorf("docs/activity.md has no row for %q", row.name)
 			continue
 		}
 		documented, _ := strconv.Atoi(string(cell[1]))
 		if difference := max(stored-documented, documented-stored); difference > documented/10 {
-			t.Errorf("%s: %d bytes per request, but bench/RESULTS.md has %d", row.name, stored, documented)
+			t.Errorf("%s: %d bytes per request, but docs/activity.md has %d", row.name, stored, documented)
 		}
 	}
 }

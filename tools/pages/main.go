@@ -1,5 +1,5 @@
-// Command pages writes what packages have beside the program: man pages and completion for
-// shells, for the date of a release.
+// Command pages writes what packages have beside the program: the manual, and man pages and completion for
+// shells, for the date of a release. It runs in the directory tools.
 package main
 
 import (
@@ -16,12 +16,15 @@ import (
 )
 
 func main() {
-	if len(os.Args) != 3 {
-		log.Fatal("usage: pages SECONDS-SINCE-1970 DIR")
+	if len(os.Args) != 4 {
+		log.Fatal("usage: pages SECONDS-SINCE-1970 DIR MANUAL-DIR")
 	}
 	seconds, err := strconv.ParseInt(os.Args[1], 10, 64)
 	if err == nil {
 		err = write(time.Unix(seconds, 0).UTC(), os.Args[2])
+	}
+	if err == nil {
+		err = copyManual(os.DirFS(".."), os.Args[3])
 	}
 	if err != nil {
 		log.Fatal(err)
