@@ -14,3 +14,8 @@ func TestTheGuideReplacesMinIO(t *testing.T) {
 	}
 	runOnSystemd(t, []string{"dpkg-deb", "aws", "curl", "openssl", "rclone", "restic"}, "testdata/minio.sh", "../../docs/replace-minio.md", minio, "../../bin/mc")
 }
+
+func TestASecondGatewayPreventsAddingTheBuiltInServer(t *testing.T) {
+	t.Parallel()
+	runOnSystemd(t, []string{"dpkg-deb", "curl"}, "testdata/twogateways.sh")
+}

@@ -11,7 +11,7 @@ refused() { if "$@"; then return 1; fi; }
 explain() {
 	set +ex
 	journalctl --no-pager -o cat | grep -v level=INFO | tail -n 20
-	tail -n 40 output second.log
+	tail -n 40 output
 	echo "failed: $1"
 }
 trap 'status=$? command=$BASH_COMMAND; [ $status = 0 ] || explain "$command" >&3; exit $status' EXIT
@@ -126,20 +126,6 @@ request "$app" /media/item -X DELETE
 follow 6
 test ! -s output
 follow 7
-
-# A second gateway could not reach the built-in server.
-doorward cluster token create --kind gateway >join.token
-doorward gateway --name second --listen 127.0.0.1:8081 --http 127.0.0.1:8082 --nodes 127.0.0.1:8471 --state "$PWD/second" --token-file join.token \
-	--backend http://127.0.0.1:9100 --region eu-central-1 --backend-key-file backend.key 2>second.log &
-second=$!
-count_gateways() { test "$(doorward status --sidecars --output json | grep -c '"connected": true')" = "$1"; }
-curl -sSf --retry 20 --retry-delay 1 --retry-all-errors http://127.0.0.1:8081/website/name
-refused doorward setup --add-storage --builtin 2>denial
-grep 'has the gateways.*second' denial
-kill $second
-wait $second
-until_ count_gateways 1
-
 follow 8
 list_originals >originals
 write 2>writer.log &
