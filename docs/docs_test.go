@@ -40,12 +40,13 @@ func TestLinksLeadSomewhere(t *testing.T) {
 	}
 }
 
-// TestReadmeListsEveryPage asks that a reader finds each page from the first one, or from the index of the reference.
+// TestReadmeListsEveryPage asks that a reader finds each page from the first one, or from the indexes of the manual.
 func TestReadmeListsEveryPage(t *testing.T) {
-	readme := text(t, "../README.md") + strings.ReplaceAll(text(t, "reference/README.md"), "](", "](docs/reference/")
+	readme := text(t, "../README.md") + strings.ReplaceAll(text(t, "README.md"), "](", "](docs/") +
+		strings.ReplaceAll(text(t, "reference/README.md"), "](", "](docs/reference/")
 	for _, page := range pages(t) {
 		if name := filepath.ToSlash(strings.TrimPrefix(page, "../")); strings.HasPrefix(name, "docs/") && !isPointer(t, page) && !strings.Contains(readme, "]("+name+")") {
-			t.Errorf("README.md does not list %s", name)
+			t.Errorf("docs/README.md does not list %s", name)
 		}
 	}
 }

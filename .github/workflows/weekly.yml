@@ -17,7 +17,7 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-long, test-tools, chaos, fuzz, test-servers, minio-test, mc-test, vulncheck]
+        target: [test-long, test-tools, chaos, fuzz, test-servers, test-minio, test-mc, vulncheck]
     # .ci/packages names packages of this Debian release. Tests create network and mount namespaces.
     container:
       image: golang:1.26-bookworm

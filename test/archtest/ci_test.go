@@ -35,7 +35,7 @@ func TestCIFailsWithAnyOfItsSteps(t *testing.T) {
 	}
 	rule := findInFile(t, "Makefile", `(?m)^test-rest:(.*\n.*)`)
 	targets := regexp.MustCompile(`\w+-[\w-]+`).FindAllString(regexp.MustCompile(`#.*`).ReplaceAllString(rule, ""), -1)
-	for _, target := range append(targets, "test", "api", "lint-changes") {
+	for _, target := range append(targets, "test", "check-api", "lint-changes") {
 		out, err := runScript(t, stubs, "FAILING="+target+" .ci/run")
 		if err == nil || !regexp.MustCompile(target+`.*: FAILED`).MatchString(out) {
 			t.Errorf("make %s fails, but CI returns %v:\n%s", target, err, out)
@@ -45,8 +45,8 @@ func TestCIFailsWithAnyOfItsSteps(t *testing.T) {
 
 func TestImagesAreListedAsNotTestedWithoutAWorkingEngine(t *testing.T) {
 	for docker, want := range map[string]string{
-		`false`:            "exit 0\ncompose-test: no Docker engine responds",
-		`test "$1" != run`: "exit 0\ncompose-test: the Docker engine cannot run a container",
+		`false`:            "exit 0\ntest-containers: no Docker engine responds",
+		`test "$1" != run`: "exit 0\ntest-containers: the Docker engine cannot run a container",
 		`true`:             "exit 7\n",
 	} {
 		stubs := map[string]string{"docker": docker, "docker-compose": "", "unshare": "false", "go": ""}

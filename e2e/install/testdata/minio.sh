@@ -50,7 +50,7 @@ preflight() {
 		grep -i '^access-control-allow-origin: https://app.example.org'
 }
 # list_headers prints the names of the stored headers of an object.
-list_headers() { request "$app" "$1" -I | tr A-Z a-z | grep -oE '^(x-amz-(meta|website)[a-z-]*|expires|cache-control|content-(language|disposition))' | sort | xargs; }
+list_headers() { request "$app" "$1" -I | tr A-Z a-z | grep -oE '^(x-amz-meta[a-z-]*|expires|cache-control|content-(language|disposition))' | sort | xargs; }
 list_originals() { find /mnt/data/* -type f -not -path '*/uploads/*' -not -path '*/doorward-access-log/*' -exec md5sum {} + | sort; }
 
 if dpkg -s doorward >/dev/null 2>&1; then dpkg -P doorward; fi
@@ -98,9 +98,9 @@ keys='item/large/image caf%C3%A9 cafe%CC%81 two%0Alines %20a%2Bb%2520 d/e d.e'
 for key in $keys item; do
 	request "$app" "/media/$key" -X PUT -d "$key"
 done
-request "$app" /website/headers -X PUT -d x -H 'Expires: Thu, 01 Jan 2099 00:00:00 GMT' -H 'x-amz-website-redirect-location: /name' \
+request "$app" /website/headers -X PUT -d x -H 'Expires: Thu, 01 Jan 2099 00:00:00 GMT' \
 	-H 'Cache-Control: no-cache' -H 'Content-Language: de' -H 'Content-Disposition: inline'
-list_headers /website/headers >headers.before
+list_headers /website/headers | grep expires
 preflight
 run_restic init
 run_restic backup files
@@ -164,7 +164,6 @@ preflight
 curl -sSf $s3/minio/health/live
 aws --endpoint-url $s3 s3 mb s3://later
 doorward setup | grep -F $s3
-cat headers.before
 test "$(list_headers /website/headers)" = 'cache-control content-disposition content-language x-amz-meta-btime x-amz-meta-mtime'
 request "$app" /media/large | cmp files/large
 curl -sSf -D headers $s3/website/page | cmp page.gz

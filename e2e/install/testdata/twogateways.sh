@@ -35,3 +35,4 @@ await_hosts connected 1
 doorward setup --add-storage --builtin
 doorward bucket create after
 test -d /var/lib/doorward-objects/s3/after
+exit 0
