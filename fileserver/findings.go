@@ -20,6 +20,9 @@ const (
 	spaceHeader    = "X-Doorward-Space"    // a query string: "free" and "used", in bytes
 )
 
+// lengthHeader is in each response to ListBuckets. It declares that this server, unlike versitygw, rejects a truncated upload.
+const lengthHeader = "X-Doorward-Verifies-Length"
+
 // The codes of the health conditions that the file server detects. The gateway declares them.
 const (
 	DirectoryUnavailable = "directory_unavailable"
@@ -59,6 +62,7 @@ func (f Findings) encode() string {
 // ListBuckets responds to the gateway's poll with findings and no buckets, because reading those could hang.
 func (b s3Responses) ListBuckets(ctx context.Context, in s3response.ListBucketsInput) (s3response.ListAllMyBucketsResult, error) {
 	request := ctx.(*fasthttp.RequestCtx)
+	request.Response.Header.Set(lengthHeader, "true")
 	if len(request.Request.Header.Peek(healthHeader)) == 0 {
 		return b.Backend.ListBuckets(ctx, in)
 	}

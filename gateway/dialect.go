@@ -18,6 +18,8 @@ type dialect struct {
 	checksums bool
 	// verifiesPayload: the server compares a body with its signed hash. Otherwise the gateway does.
 	verifiesPayload bool
+	// verifiesLength: the server has declared that it rejects a truncated upload, so the gateway adds no framing to reveal one.
+	verifiesLength bool
 	// warning is for the gateway's status; empty if there is none.
 	warning string
 	// isProvisional: the server rejected the key during the detection, which is repeated when it accepts the key.

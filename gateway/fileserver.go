@@ -21,6 +21,9 @@ const (
 	spaceHeader    = "X-Doorward-Space"    // a query string: free=BYTES&used=BYTES
 )
 
+// lengthHeader is in the response of doorward-s3 to ListBuckets, and sets [dialect.verifiesLength].
+const lengthHeader = "X-Doorward-Verifies-Length"
+
 const (
 	findingsInterval = 10 * time.Second
 	// findingsTimeout exceeds the time that the file server waits for a hung mount.

@@ -5,8 +5,11 @@ import (
 	"encoding/binary"
 	"fmt"
 	"hash/crc32"
+	"net/http"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/authz/sigv4"
 )
 
 // TestTrailersGoOnWithBodiesOfEverySize: the server proves framing, length and checksum.
@@ -26,6 +29,25 @@ func TestTrailersGoOnWithBodiesOfEverySize(t *testing.T) {
 			"X-Amz-Decoded-Content-Length", fmt.Sprint(size), "X-Amz-Trailer", "x-amz-checksum-crc32", "Content-Encoding", "aws-chunked,gzip"))
 		if status != 200 || len(behind.got) != 1 || behind.got[0].body != text || behind.got[0].header.Get("Content-Encoding") != "aws-chunked,gzip" {
 			t.Errorf("%d bytes: %d %s", size, status, answer)
+		}
+	}
+}
+
+func TestAServerThatVerifiesTheLengthGetsNoAddedFraming(t *testing.T) {
+	t.Parallel()
+	as := user(t, "unframed", everything)
+	for declared, want := range map[string]string{"": unsignedTrailer, "true": sigv4.UnsignedPayload} {
+		behind := &server{answer: func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Server", "VERSITYGW")
+			w.Header().Set("X-Doorward-Verifies-Length", declared)
+		}}
+		f := newFront(t, behind)
+		f.Config.Handler.(*Gateway).first.detected.Store(nil)
+		f.Start()
+		status, _ := send(t, request(t, as, "PUT", f.URL, "/bucket/k", sigv4.UnsignedPayload, strings.NewReader("content")))
+		got := behind.got[len(behind.got)-1]
+		if status != http.StatusOK || got.body != "content" || got.header.Get(contentSum) != want {
+			t.Errorf("declared %q: status %d, and the server got %v", declared, status, got)
 		}
 	}
 }

@@ -18,8 +18,10 @@ import (
 	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	"github.com/aws/aws-sdk-go-v2/aws/middleware"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+	smithyhttp "github.com/aws/smithy-go/transport/http"
 
 	"github.com/doorward/doorward/fileserver/internal/wait"
 )
@@ -211,6 +213,11 @@ func testStalledParts(s *site) {
 func testInterruptedBodies(s *site) {
 	first, other := Random(1, PartSize), Random(2, PartSize)
 	s.must(s.Put("a", "old"))
+	list, err := s.ListBuckets(s.t.Context(), nil)
+	s.must(err)
+	if middleware.GetRawResponse(list.ResultMetadata).(*smithyhttp.Response).Header.Get("X-Doorward-Verifies-Length") != "true" {
+		s.t.Error("the server does not declare that it verifies the length")
+	}
 	u := s.Begin("a").SendAll(first, "end")
 	for _, target := range []string{"/bucket/a", "/bucket/a?partNumber=1&uploadId=" + u.ID} {
 		if status := s.PutHalf(target, other); status != http.StatusBadRequest {
