@@ -34,6 +34,8 @@ var reasons = map[string]string{
 	"ListBuckets through the gateway, 2,000 buckets":             listingReason,
 	"ListBuckets through the gateway, 2,000 buckets, 32 clients": listingReason + " With 32 clients, that work competes with versitygw for the CPUs.",
 
+	stackTarget(builtInStack, newKeyRow): "No single step dominates. In a profile of both processes on a busy machine, storing the object takes 28% of the CPU time, including 8% for its two syncs. " +
+		"The file server's HTTP layer and signature check take 17%, the gateway 28%, and Go's monitor threads 18%.",
 	stackTarget(builtInStack, versionedPutRow):    versionedReason,
 	stackTarget(builtInStack, versionedDeleteRow): versionedReason,
 	stackTarget(builtInStack, "PUT of 32 MiB"): "In a profile of the file server, the MD5 for the ETag, which MinIO needs too, takes 67% of the CPU time, and writing the file 10%. " +

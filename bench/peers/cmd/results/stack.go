@@ -44,8 +44,12 @@ func stackTargets() (all []target) {
 			if r.isLarge {
 				clients, goal = 1, "≤ MinIO's CPU time"
 			}
+			limit := 1.0
+			if r.hasNewKey {
+				limit, goal = 0.9, "≤ 0.9× MinIO's CPU time, with 32 clients"
+			}
 			if !r.isVersioned || mode == builtInStack {
-				all = append(all, target{stackTarget(mode, r.name), goal, atMost(1, report.Ratio, r.tableIn(stackTable(clients)), r.name, mode+" "+overMinIO)})
+				all = append(all, target{stackTarget(mode, r.name), goal, atMost(limit, report.Ratio, r.tableIn(stackTable(clients)), r.name, mode+" "+overMinIO)})
 			}
 		}
 	}
