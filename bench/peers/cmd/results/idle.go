@@ -74,6 +74,13 @@ func idleSection(p *page) (err error) {
 
 // startIdleServices waits for each first scan, because competition for the CPUs would lengthen the pause after it.
 func (p *page) startIdleServices(stacks *files.Stacks, size files.Site) (all []*idleService, _ error) {
+	if program := p.findMinIO(); program != "" {
+		server, err := stacks.StartIdleMinIO(p.ctx, program, size)
+		if err != nil {
+			return nil, err
+		}
+		all = append(all, &idleService{name: minioServer, read: server.ReadCPUTime})
+	}
 	for _, row := range []struct {
 		name, dir string
 		quota     uint64
@@ -86,13 +93,6 @@ func (p *page) startIdleServices(stacks *files.Stacks, size files.Site) (all []*
 		if err := p.awaitReadings(all, 1); err != nil {
 			return nil, err
 		}
-	}
-	if program := p.findMinIO(); program != "" {
-		server, err := stacks.StartIdleMinIO(p.ctx, program, size)
-		if err != nil {
-			return nil, err
-		}
-		all = append(all, &idleService{name: minioServer, read: server.ReadCPUTime})
 	}
 	return all, nil
 }
