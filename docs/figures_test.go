@@ -4,51 +4,65 @@ import (
 	"fmt"
 	"os"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/doorward/doorward/internal/manual"
 )
 
-// TestReferenceFigures holds the headline figures of the README to the tables of the results
-// that they are from.
+// headlines are the rows of the README's table. Each figure is a cell of the results.
+var headlines = []struct {
+	name, peer   string
+	ours, theirs cell
+	unit         string
+}{
+	{"upload a new 4 KiB object", "MinIO", cell{manyClients, "PUT of 4 KiB to a new key", "built-in"}, cell{manyClients, "PUT of 4 KiB to a new key", "MinIO"}, ""},
+	{"download a 4 KiB object", "MinIO", cell{manyClients, "GET of 4 KiB", "built-in"}, cell{manyClients, "GET of 4 KiB", "MinIO"}, ""},
+	{"upload a new version of a 4 KiB object", "MinIO", cell{manyClients, "versioned overwrite of 4 KiB", "built-in"}, cell{manyClients, "versioned overwrite of 4 KiB", "MinIO"}, ""},
+	{"stay idle with 300,000 objects in 30 buckets", "MinIO", cell{"`idle`", "Doorward", "% of one core"}, cell{"`idle`", "MinIO", "% of one core"}, "% of a core"},
+	{"forward a 4 KiB download from your own S3 server", "nginx", cell{deployed, loggedGet, "gateway"}, cell{deployed, loggedGet, "nginx"}, ""},
+	{"check a request against 1,000 policy statements", "OPA", cell{"`policies`", "1000", "Doorward"}, cell{"`policies`", "1000", "OPA"}, ""},
+}
+
+const (
+	manyClients = "`stack/32`"
+	deployed    = "`deployed`"
+	loggedGet   = "GET of 4 KiB, with TLS and the access log"
+)
+
+// cell is in the first row of its name that follows a text in the same section.
+type cell struct{ after, row, column string }
+
+func (c cell) find(results, unit string) string {
+	_, rest, _ := strings.Cut(results, c.after)
+	section, _, _ := strings.Cut(rest, "\n## ")
+	for table := range strings.SplitSeq(section, "\n\n") {
+		rows := strings.Split(table, "\n")
+		column := slices.Index(strings.Split(rows[0], "|"), " "+c.column+" ")
+		for _, row := range rows {
+			if column >= 0 && strings.HasPrefix(row, "| "+c.row+" |") {
+				return strings.TrimSpace(strings.Split(row, "|")[column]) + unit
+			}
+		}
+	}
+	return "not measured"
+}
+
+// TestReferenceFigures copies the README's table from the results.
 func TestReferenceFigures(t *testing.T) {
+	const heading = "| CPU time to | Doorward | compared with | |\n|---|--:|---|--:|"
 	readme, results := text(t, "../README.md"), text(t, "../bench/RESULTS.md")
-	_, rest, found := strings.Cut(readme, "## Performance\n\n| | |\n|---|--:|\n")
-	rows, _, ends := strings.Cut(rest, "\n\n")
+	before, rest, found := strings.Cut(readme, heading)
+	_, after, ends := strings.Cut(rest, "\n\n")
 	if !found || !ends {
 		t.Fatal("README.md has no table of figures")
 	}
-	stackRatio := func(row string, column int) string {
-		return fmt.Sprintf(`(?s)## The whole stack.*?\n\| %s \|(?: [^|]+ \|){%d} ([^|]+) \|`, row, column)
+	table := heading
+	for _, h := range headlines {
+		table += fmt.Sprintf("\n| %s | %s | %s | %s |", h.name, h.ours.find(results, h.unit), h.peer, h.theirs.find(results, h.unit))
 	}
-	sources := map[string]string{
-		"slowest console page with 5,000 users, node CPU time":             `\| slowest console page, node CPU time \| ([^|]+) \|`,
-		"policy decision, 1,000 statements":                                `\| 1000 \| ([^|]+) \| 0 \|`,
-		"whole request: signature, operation, decision":                    `\| end to end; 1000 statements \| ([^|]+) \|`,
-		"decisions over the socket, two processors":                        `\| batch \| 4 \| ([^|]+) \|`,
-		"gateway CPU time for a GET of 4 KiB, with TLS and the access log": `\| gateway CPU time per GET of 4 KiB, [^|]+ \| ([^|]+) \|`,
-		"the same for nginx, which only forwards the request":              `\| gateway CPU time per GET of 4 KiB, [^|]+ \| [^|]+ \| nginx \| ([^|]+) \|`,
-		"gateway and built-in S3 server, CPU time ÷ MinIO's: GET of 4 KiB": stackRatio("GET of 4 KiB", 3),
-		"the same for a PUT of 4 KiB":                                      stackRatio("PUT of 4 KiB", 3),
-		"the same for a PUT of 32 MiB":                                     stackRatio("PUT of 32 MiB", 3),
-		"the same for a versioned overwrite of 4 KiB":                      stackRatio("versioned overwrite of 4 KiB", 2),
-		"sidecar memory for each of a million access keys":                 `\| 1000000 keys \| [^|]+ s \| ([^|]+ B) \|`,
-		"write downtime after the leader is killed, 99th percentile":       `\| leader killed, until a write \|(?: [^|]+ \|){3} ([^|]+) \|`,
-	}
-	figures := regexp.MustCompile(`(?m)^\| (.+) \| (.+) \|$`).FindAllStringSubmatch(rows, -1)
-	if len(figures) != len(sources) {
-		t.Errorf("README.md has %d figures, want %d", len(figures), len(sources))
-	}
-	right := rows
-	for _, figure := range figures {
-		measured := regexp.MustCompile(sources[figure[1]]).FindStringSubmatch(results)
-		if len(measured) < 2 {
-			t.Fatalf("bench/RESULTS.md has no figure for %s", figure[1])
-		}
-		right = strings.Replace(right, figure[0], "| "+figure[1]+" | "+measured[1]+" |", 1)
-	}
-	manual.Page(t, "../README.md", strings.Replace(readme, rows, right, 1))
+	manual.Page(t, "../README.md", before+table+"\n\n"+after)
 }
 
 // TestReferenceFiguresOfSizing copies the sizing table from the results.
