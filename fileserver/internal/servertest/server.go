@@ -92,7 +92,7 @@ func Await(t testing.TB, socket string, ended <-chan error) {
 // RequireRoot skips a test that mounts file systems or acts as other users.
 func RequireRoot(t testing.TB) {
 	t.Helper()
-	if os.Geteuid() != 0 {
+	if os.Geteuid() != 0 || os.Getenv("DOORWARD_UNPRIVILEGED") != "" {
 		t.Skip("NOT TESTED: only root can mount file systems and act as other users")
 	}
 }
