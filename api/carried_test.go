@@ -29,7 +29,7 @@ func TestAnExportCarriesEveryField(t *testing.T) {
 		guests   = iam.Group{Account: account, Name: "guests", Path: "/", ID: "AGPAGUESTS"}
 		group    = iam.Group{Account: account, Name: "staff", Path: "/team/", ID: "AGPASTAFF", Attached: attached, AttachedUntil: until, Inline: inline}
 		role     = iam.Role{
-			Account: account, Name: "deploy", Path: "/team/", ID: "AROADEPLOY", Description: "deploys", MaxSession: 7200, Tags: tags,
+			Account: account, Name: "deploy", Path: "/team/", ID: "AROADEPLOY", Description: "deploys", MaxSession: 7200, MappedOnly: true, Tags: tags,
 			Trust: trustIn(arnOf + "team/alice"), Attached: attached, AttachedUntil: until, Inline: inline, Boundary: policy.ARN(),
 		}
 		user = iam.User{
@@ -41,6 +41,14 @@ func TestAnExportCarriesEveryField(t *testing.T) {
 	for _, c := range []iam.Command{iam.CreatePolicy{Policy: policy}, iam.CreateGroup{Group: group}, iam.CreateGroup{Group: guests}, iam.CreateUser{User: user}, iam.CreateRole{Role: role}} {
 		from.propose(c)
 	}
+	for _, w := range []*world{from, to} {
+		w.must(w.root, "CreateOpenIDConnectProvider", "Url", "https://idp.example.com", "ClientIDList.member.1", "console", "ThumbprintList.member.1", thumbprint)
+		w.propose(iam.UpdateProvider{
+			Provider:  iam.Ref{Account: account, Kind: iam.KindProvider, Name: "idp.example.com"},
+			SetSignIn: true, SignIn: &iam.SignIn{Name: "Example", Client: "console", Scopes: "openid", Addresses: []string{redirect}},
+		})
+	}
+	from.mustJSON(from.root, "POST", "/v1/groups/staff/map", `{"provider":"idp.example.com","value":"/staff"}`)
 	exported := from.mustJSON(from.root, "GET", "/v1/export", "")
 	delete(exported, "index")
 	text, err := json.Marshal(exported)

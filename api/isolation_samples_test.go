@@ -25,6 +25,9 @@ var isolationSamples = map[string]struct{ target, body string }{
 
 	"DELETE /v1/users/{name}":                {"?cascade=true", ""},
 	"DELETE /v1/groups/{name}":               {"?cascade=true", ""},
+	"GET /v1/groups/{name}/sso-mappings":     {"/v1/groups/target-mapped/sso-mappings", ""},
+	"POST /v1/groups/{name}/map":             {"", `{"provider":"idp.example.com","value":"staff","role":"target"}`},
+	"POST /v1/groups/{name}/unmap":           {"/v1/groups/target-mapped/unmap", `{"provider":"idp.example.com","value":"target"}`},
 	"DELETE /v1/roles/{name}":                {"/v1/roles/target-spare?cascade=true", ""},
 	"DELETE /v1/policies/{name}":             {"/v1/policies/target-spare", ""},
 	"POST /v1/access-keys/{key}/quarantine":  {"/v1/access-keys/AKIAIOSFODNN7EXAMPLE/quarantine", "{}"},
@@ -77,6 +80,7 @@ var failingSamples = map[string]string{
 	"POST /v1/identity-providers/{provider}/allow":  "AccessDenied",
 	"PUT /v1/identity-providers/{provider}/sign-in": "AccessDenied",
 	"POST /v1/identity-providers/{provider}/test":   "InvalidInput",
+	"POST /v1/groups/{name}/map":                    "InvalidInput",
 	"POST /v1/sign-in/start":                        "InvalidInput",
 	"POST /v1/sign-in/finish":                       "InvalidInput",
 

@@ -149,6 +149,11 @@ func (s *tenantStore) addTenant(id, name string) (names recordNames, callers []c
 	}
 	s.sent = http.Header{call.AccountHeader: {id}}
 	s.mustJSON(operator, "POST", "/v1/identity-providers/"+url.PathEscape("arn:aws:iam::"+id+":oidc-provider/idp.example.com")+"/allow", "")
+	signIn := "/v1/identity-providers/" + url.PathEscape("arn:aws:iam::"+id+":oidc-provider/idp.example.com") + "/sign-in"
+	s.mustJSON(operator, "PUT", signIn, `{"client_id":"app","addresses":["`+redirect+`"]}`)
+	s.must(operator, "CreateGroup", "GroupName", name+"-mapped")
+	s.mustJSON(operator, "POST", "/v1/groups/"+name+"-mapped/map", `{"provider":"idp.example.com","value":"`+name+`"}`)
+	s.mustJSON(operator, "DELETE", signIn, "")
 	s.sent = nil
 	s.must(s.root, "CreateAccountAlias", "AccountAlias", name)
 	s.user("gone")

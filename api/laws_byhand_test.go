@@ -217,7 +217,7 @@ func (m *handwork) user(was, is *iam.User) {
 		bare.Tags, bare.Groups, bare.GroupsUntil, bare.Attached, bare.AttachedUntil, bare.Inline = nil, nil, nil, nil, nil, nil
 		was = &bare
 	}
-	changed := changedFields(m, was, is, "Name Path Status POSIX SCIM TokenAncestry Origin Tags Groups GroupsUntil Attached AttachedUntil Inline Boundary")
+	changed := changedFields(m, was, is, "Name Path Status POSIX ApprovedPOSIX SCIM TokenAncestry Origin Tags Groups GroupsUntil Attached AttachedUntil Inline Boundary")
 	if changed("Name Path") {
 		m.call("UpdateUser", "UserName", was.Name, "NewUserName", is.Name, "NewPath", is.Path)
 	}
@@ -226,7 +226,7 @@ func (m *handwork) user(was, is *iam.User) {
 		m.call("POST", "/v1/scim/token", "")
 	case changed("SCIM") && was.SCIM != nil && was.SCIM.Token != nil:
 		m.call("DELETE", "/v1/scim/token", "")
-	case changed("Status POSIX SCIM"):
+	case changed("Status POSIX ApprovedPOSIX SCIM"):
 		m.call("PATCH", "/v1/users/"+was.Name, fmt.Sprintf(`{"status":%q}`, is.Status))
 	}
 	m.memberships(was, is)
@@ -345,10 +345,21 @@ func (m *handwork) group(was, is *iam.Group) {
 	case was == nil:
 		m.call("CreateGroup", "GroupName", is.Name, "Path", is.Path).creates = true
 		bare := *is
-		bare.Attached, bare.AttachedUntil, bare.Inline = nil, nil, nil
+		bare.Attached, bare.AttachedUntil, bare.Inline, bare.SSO = nil, nil, nil, nil
 		was = &bare
 	}
-	if changedFields(m, was, is, "Name Path SCIM Origin Attached AttachedUntil Inline")("Name Path SCIM") {
+	for _, mapping := range is.SSO {
+		if !slices.Contains(was.SSO, mapping) {
+			m.call("AddUserToGroup", "UserName", "anyone", "GroupName", was.Name)
+			m.call("UpdateAssumeRolePolicy", "RoleName", mapping.RoleRef().Name, "PolicyDocument", trustIn("*"))
+		}
+	}
+	for _, mapping := range was.SSO {
+		if !slices.Contains(is.SSO, mapping) {
+			m.call("RemoveUserFromGroup", "UserName", "anyone", "GroupName", was.Name)
+		}
+	}
+	if changedFields(m, was, is, "Name Path SCIM SSO Origin Attached AttachedUntil Inline")("Name Path SCIM") {
 		m.call("UpdateGroup", "GroupName", was.Name, "NewGroupName", is.Name, "NewPath", is.Path)
 	}
 	m.holder("Group", entity.OfGroup(was), entity.OfGroup(is))

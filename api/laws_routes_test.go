@@ -184,6 +184,7 @@ func TestTheRandomTestsPlayEveryChangingRoute(t *testing.T) {
 
 const (
 	idpARN       = home + "oidc-provider/idp.example.com"
+	worldMapping = `{"provider":"idp.example.com","value":"staff","role":"mapped"}`
 	ownPolicyARN = home + "policy/team/own"
 	thumbprint   = "0123456789abcdef0123456789abcdef01234567"
 )
@@ -344,6 +345,10 @@ var providerPlays = []play{
 		}
 		return []string{"PUT", path, `{"name":"Other","client_id":"console","addresses":["` + redirect + `"]}`}
 	},
+	func(e *escalation) []string {
+		return []string{"POST", "/v1/groups/" + e.pick("group", "gang", "mapped") + "/map", `{"provider":"idp.example.com","value":"new","role":"` + e.pick("role", "mapped", "fresh") + `"}`}
+	},
+	func(*escalation) []string { return []string{"POST", "/v1/groups/mapped/unmap", worldMapping} },
 	func(e *escalation) []string {
 		return []string{"PUT", "/v1/identity-providers/" + url.PathEscape(idpARN) + "/mfa", `{"methods":[` + e.pick("methods", `"mfa"`, "") + `]}`}
 	},

@@ -78,6 +78,8 @@ func newFullWorld(t *testing.T, rt *rapid.T, idp *identityProvider, sharedBucket
 		`{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":{"Federated":"`+idpARN+`"},"Action":"sts:AssumeRoleWithWebIdentity"}]}`)
 	w.must(w.root, "AttachRolePolicy", "RoleName", "staff", "PolicyArn", home+"policy/readwrite")
 	w.mustJSON(w.root, "PUT", "/v1/identity-providers/"+url.PathEscape(idpARN)+"/sign-in", `{"name":"Example","client_id":"console","addresses":["`+redirect+`"]}`)
+	w.must(w.root, "CreateGroup", "GroupName", "mapped")
+	w.mustJSON(w.root, "POST", "/v1/groups/mapped/map", worldMapping)
 	w.mustJSON(w.root, "POST", "/v1/identity-providers/ldap/attach", `{"dn":"cn=staff","policy":"`+home+`policy/readwrite"}`)
 	w.mustJSON(w.root, "POST", "/v1/cluster/tokens", `{"kind":"sidecar"}`)
 	w.want(w.s3(w.root, "PUT", "/team?policy", policyOfTeam("Allow", home+"user/team/bob")), 204, "")

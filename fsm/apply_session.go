@@ -31,6 +31,7 @@ func (s *step) createSession(c iam.CreateSession) *iam.Error {
 	if n.Expires <= n.Issued {
 		return iam.Errorf(iam.ValidationError, "The session would expire at %s, before it begins at %s.", n.Expires.ISO(), n.Issued.ISO())
 	}
+	n.NeedsUser = isSignIn(n) && s.isMapped(n.Parent, providerOf(n))
 	s.put(iam.Change{Session: n})
 	return nil
 }

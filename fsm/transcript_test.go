@@ -289,6 +289,15 @@ func (s *session) set(v reflect.Value, value string) {
 		part := strings.Split(value, "/")
 		v.Set(reflect.ValueOf(iam.Resealed{Table: iam.Table(s.number(part[0])), Name: part[1], Was: iam.Sealed(part[2]), Now: iam.Sealed(part[3])}))
 		return
+	case iam.Claim:
+		name, values, _ := strings.Cut(value, "=")
+		v.Set(reflect.ValueOf(iam.Claim{Name: name, Values: strings.Split(values, "+")}))
+		return
+	case iam.GroupMapping: // GROUP/ROLE/CLAIM/VALUE
+		part := strings.Split(value, "/")
+		m := iam.SSOMapping{Role: iam.ARN("arn:aws:iam::000000000000:role/" + part[1]), Provider: "idp", Claim: part[2], Value: part[3]}
+		v.Set(reflect.ValueOf(iam.GroupMapping{Group: part[0], Mapping: m}))
+		return
 	case iam.Use:
 		id, at, _ := strings.Cut(value, "@")
 		v.Set(reflect.ValueOf(iam.Use{Key: iam.AccessKeyID(id), Time: iam.Time(s.number(at))}))

@@ -30,6 +30,18 @@ const (
 	PersonDisabled  Cause = "person-disabled"
 )
 
+// The causes that follow from [Mappings]. Every other cause takes precedence.
+const (
+	ClaimMissing  Cause = "claim-missing"
+	NoMappedGroup Cause = "no-mapped-group"
+	TooManyGroups Cause = "too-many-groups"
+)
+
+// IsFromMappings reports whether the state machine begins and ends such a suspension by itself.
+func (c Cause) IsFromMappings() bool {
+	return c == ClaimMissing || c == NoMappedGroup || c == TooManyGroups
+}
+
 // IsAbsence reports whether the cause is that something was not found, which one accident can cause for many users.
 func (c Cause) IsAbsence() bool {
 	return c == EntryMissing || c == EntryReplaced || c == NoPolicy || c == DirectoryRemoved

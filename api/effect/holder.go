@@ -44,6 +44,7 @@ func (d *differ) group(was, is *iam.Group) {
 	d.inline(old.Inline, new.Inline)
 	d.addValue(Origin, old.Origin, new.Origin)
 	d.compareSCIM(old.SCIM, new.SCIM)
+	d.mappings(old.SSO, new.SSO)
 	if is != nil {
 		d.addValue(Directory, old.DN, new.DN)
 	}

@@ -25,7 +25,7 @@ func References(c iam.Change) (all []Reference) {
 		return nil
 	}
 	for _, f := range columns[r.Type()] {
-		if f.Refers == 0 {
+		if f.Refers == 0 || f.Aspect == Member && c.User.Role != "" { // the groups of an SSO user are derived
 			continue
 		}
 		for _, name := range namesIn(r.Field(f.index)) {
@@ -44,6 +44,9 @@ func namesIn(v reflect.Value) (all []string) {
 			all = append(all, string(n.Now))
 		}
 		return all
+	}
+	if m, ok := reflect.TypeAssert[iam.SSOMapping](v); ok {
+		return []string{string(m.Role)}
 	}
 	switch v.Kind() {
 	case reflect.Slice:

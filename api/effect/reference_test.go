@@ -19,15 +19,21 @@ func TestReferences(t *testing.T) {
 		record iam.Change
 		want   []Reference
 	}{
-		"a user names groups, policies and a role": {
+		"a user names groups and policies": {
 			iam.Change{User: &iam.User{
 				Account: account, Groups: []string{"Ops"}, Attached: []iam.ARN{home + "policy/a/Read"}, Boundary: home + "policy/a/Read",
-				GroupsUntil: []iam.Until[string]{{Name: "oncall"}}, AttachedUntil: []iam.Until[iam.ARN]{{Name: home + "policy/write"}}, Role: home + "role/sso",
+				GroupsUntil: []iam.Until[string]{{Name: "oncall"}}, AttachedUntil: []iam.Until[iam.ARN]{{Name: home + "policy/write"}},
 			}},
 			[]Reference{
 				{iam.TableGroups, account, "ops"}, {iam.TablePolicies, account, "read"}, {iam.TableGroups, account, "oncall"},
-				{iam.TablePolicies, account, "write"}, {iam.TableRoles, account, "sso"},
+				{iam.TablePolicies, account, "write"},
 			},
+		},
+		"an SSO user names a role, and derives its groups": {
+			iam.Change{User: &iam.User{Account: account, Groups: []string{"Ops"}, Role: home + "role/sso"}}, []Reference{{iam.TableRoles, account, "sso"}},
+		},
+		"a mapping names a role": {
+			iam.Change{Group: &iam.Group{Account: account, SSO: []iam.SSOMapping{{Role: home + "role/sso"}}}}, []Reference{{iam.TableRoles, account, "sso"}},
 		},
 		"a role names principals":          {iam.Change{Role: &iam.Role{Account: account, Named: names}}, principals},
 		"a bucket names principals":        {iam.Change{Bucket: &iam.Bucket{Account: account, Named: names}}, principals},

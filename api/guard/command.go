@@ -57,6 +57,7 @@ var commands = map[reflect.Type]commandRule{
 	reflect.TypeFor[iam.EndSharedBuckets]():        byEffects,
 	reflect.TypeFor[iam.Guarded]():                 byEffects,
 	reflect.TypeFor[iam.KeepPerson]():              byEffects,
+	reflect.TypeFor[iam.MapGroups]():               byEffects,
 	reflect.TypeFor[iam.PlaceBucket]():             byEffects,
 	reflect.TypeFor[iam.Provision]():               byEffects,
 	reflect.TypeFor[iam.PutAccessRequest]():        byEffects,

@@ -86,7 +86,7 @@ type rule struct {
 // rules has the tables that calls can change. Only the cluster's own commands change the others.
 var rules = map[iam.Table]rule{
 	iam.TableUsers:           {authorize: (*guard).user},
-	iam.TableGroups:          {authorize: (*guard).entity},
+	iam.TableGroups:          {authorize: (*guard).group},
 	iam.TableRoles:           {authorize: (*guard).entity},
 	iam.TablePolicies:        {authorize: (*guard).entity},
 	iam.TableProfiles:        {authorize: (*guard).entity},

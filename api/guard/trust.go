@@ -14,16 +14,20 @@ import (
 // conditions on the time and on the claims of the user's last sign-in. Other conditions count in favor of the user, as the sign-in has
 // met them.
 func (c *Request) TrustedUntil(u *iam.User, role *iam.Role) (until iam.Time, isTrusted bool) {
-	provider := iam.Provider{Account: u.Account, URL: u.Person.Provider}
+	return c.ClaimsTrustedUntil(&iam.Provider{Account: u.Account, URL: u.Person.Provider}, ancestry.ClaimsOf(u), role)
+}
+
+// ClaimsTrustedUntil is TrustedUntil for any token of a provider that has the given claims.
+func (c *Request) ClaimsTrustedUntil(provider *iam.Provider, claims []iam.Claim, role *iam.Role) (until iam.Time, isTrusted bool) {
 	who := &authz.Identity{Principal: authz.Principal{Type: authz.WebIdentity, ARN: provider.ARN()}}
 	trust := &authz.Policy{Document: role.Trust}
 	parse := c.parseOnly(func(condition policy.Condition) bool {
-		return isTimeCondition(condition) || testsClaim(condition, u)
+		return isTimeCondition(condition) || testsClaim(condition, provider.URL, claims)
 	})
 	may := func(at iam.Time) bool {
 		ctx := new(authz.Context)
 		ctx.SetMoment(at)
-		for _, claim := range ancestry.ClaimsOf(u) {
+		for _, claim := range claims {
 			SetClaim(ctx, provider.URL+":"+claim.Name, claim.Values)
 		}
 		return authz.ReferenceBy(parse, authz.Policies{Trust: trust}, &authz.Request{
@@ -33,15 +37,15 @@ func (c *Request) TrustedUntil(u *iam.User, role *iam.Role) (until iam.Time, isT
 	return c.AllowedUntil(who, trust, 0, may), may(c.Now)
 }
 
-// testsClaim reports whether the stored claims of a user decide a condition.
-func testsClaim(condition policy.Condition, u *iam.User) bool {
+// testsClaim reports whether the known claims decide a condition.
+func testsClaim(condition policy.Condition, provider string, claims []iam.Claim) bool {
 	for _, v := range condition.Values {
 		if strings.Contains(v.Value, "${") {
 			return false
 		}
 	}
-	return slices.ContainsFunc(ancestry.ClaimsOf(u), func(claim iam.Claim) bool {
-		return strings.EqualFold(condition.Key.Value, u.Person.Provider+":"+claim.Name)
+	return slices.ContainsFunc(claims, func(claim iam.Claim) bool {
+		return strings.EqualFold(condition.Key.Value, provider+":"+claim.Name)
 	})
 }
 

@@ -89,7 +89,13 @@ func (o *expiryCheck) removesDeny(e *effect.Effect) bool {
 	case effect.Document:
 		return o.denies(e.OldValue) && o.holdsPolicy(e)
 	case effect.Member:
-		return e.NewExpiry == 0 && o.before.has(e.Subject) && o.groupDenies(e)
+		return e.NewExpiry == 0 && o.before.has(e.Subject) && o.groupDenies(e.Subject.Account, e.Name)
+	case effect.SSOMapping:
+		if !e.Shortens() {
+			return false
+		}
+		was := e.Record.Before.Group
+		return o.before.has(was.Ref()) && o.groupDenies(was.Account, was.Name)
 	case effect.Trust:
 		return e.Subject.Kind == iam.KindBucket && slices.ContainsFunc(o.removedStatements(policy.Resource, e.OldValue, e.NewValue), func(s policy.Statement) bool {
 			return s.Effect == policy.Deny && o.namesCaller(s, e.Subject.Account)
@@ -111,8 +117,8 @@ func (r *reach) document(arn iam.ARN) string {
 	return p.DefaultDocument()
 }
 
-func (o *expiryCheck) groupDenies(e *effect.Effect) bool {
-	g, ok := o.before.view.Group(e.Subject.Account, e.Name)
+func (o *expiryCheck) groupDenies(account iam.AccountID, name string) bool {
+	g, ok := o.before.view.Group(account, name)
 	return ok && (slices.ContainsFunc(iam.NamesUntil(g.Attached, g.AttachedUntil), func(arn iam.ARN) bool { return o.denies(o.before.document(arn)) }) ||
 		slices.ContainsFunc(g.Inline, func(p iam.InlinePolicy) bool { return o.denies(p.Document) }))
 }
@@ -159,6 +165,8 @@ func (o *expiryCheck) outlivesGrant(e *effect.Effect) bool {
 			})
 		}
 		return o.after.has(e.Subject) && !o.before.has(e.Subject)
+	case effect.SSOMapping:
+		return !e.Shortens() && o.outlivesByClass(e)
 	case effect.Inline:
 		return o.outlivesByClass(e) && o.outlasts(e.NewValue)
 	}

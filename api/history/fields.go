@@ -24,6 +24,7 @@ func overlayBackup(was, now iam.Change) iam.Change {
 	case to.User != nil && (to.User.Role != "" || to.User.DN != ""):
 		if to.User.Role != "" {
 			to.User.Boundary = ""
+			to.User.Groups = now.User.Groups
 		}
 		if proof := identityTags(now.User.Tags); !slices.Equal(proof, identityTags(to.User.Tags)) {
 			to.User.Tags = append(proof, slices.DeleteFunc(slices.Clone(to.User.Tags), iam.Tag.Proves)...)

@@ -155,6 +155,10 @@ func (u *undoer) forgottenIn(c *iam.Change, ref effect.Reference) string {
 // checkReferences blocks a target if a restored reference would resolve to a different record, or to none.
 func (u *undoer) checkReferences(t *target) {
 	name := recordName(&iam.Changed{Was: t.to, Is: t.to})
+	now, to := t.now.User, t.to.User
+	if now != nil && to != nil && now.Role != "" && now.SuspendedFor() != iam.RoleDeleted && !slices.Equal(now.Groups, to.Groups) {
+		u.block("The groups of %s follow from the user's newest token. Change them at the identity provider.", name)
+	}
 	for _, ref := range effect.References(t.to) {
 		meant, restored := t.referents[ref]
 		if !restored {

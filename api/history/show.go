@@ -160,7 +160,7 @@ func expiration(at iam.Time) string {
 var aspectNames = map[effect.Aspect]string{
 	effect.ARN: "name", effect.Enabled: "status", effect.Origin: "origin", effect.Attached: "policy", effect.Inline: "inline policy",
 	effect.Member: "group", effect.Boundary: "permissions boundary", effect.Role: "role", effect.Trust: "trust policy", effect.Document: "default version",
-	effect.Version: "version", effect.Tag: "tag",
+	effect.Version: "version", effect.Tag: "tag", effect.SSOMapping: "SSO mapping",
 	effect.Request: "approvers", effect.SCIMAttributes: "identity provider's data", effect.SCIMToken: "SCIM token",
 }
 

@@ -56,6 +56,9 @@ func (i *importing) administers(v *state.View, ref iam.Ref) bool {
 			return false
 		}
 		policies, _ = entity.PoliciesOf(c, e)
+		if i.mapsAdministrators(v, ref) {
+			return true
+		}
 	}
 	if !slices.ContainsFunc(policies.Identity, i.delegates) {
 		return false

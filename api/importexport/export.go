@@ -45,6 +45,7 @@ func Export(c *call.Call) (*portable.Document, error) {
 			d.Roles = append(d.Roles, portable.Role{
 				Name: r.Name, Path: r.Path, Description: r.Description, Trust: portable.Text(entity.ShownPolicy(r.Trust, r.Named, r.Account)), MaxSession: r.MaxSession,
 				Policies: namesOf(c, r.Attached, r.AttachedUntil), Inline: portableInline(r.Inline), Boundary: nameOf(c, r.Boundary), Tags: portableTags(r.Tags),
+				MappedOnly: r.MappedOnly, Mappings: portableMappings(c, r),
 			})
 		}
 	}

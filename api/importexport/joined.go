@@ -53,6 +53,8 @@ func (w *plannedItem) isAdditive(e *effect.Effect, after *state.View) bool {
 	case effect.Member:
 		g, err := entity.Lookup(w.Call, iam.KindGroup, e.Name)
 		return err == nil && !slices.ContainsFunc(entity.PoliciesOfGroup(w.Call, g), func(p authz.Policy) bool { return hasDeny(p.Document) })
+	case effect.SSOMapping: // a new claim suspends the users who lack it
+		return w.addsNoClaim(iam.ARN(e.NewValue), after) && w.isAdditive(&effect.Effect{Aspect: effect.Member, Name: e.Subject.Name}, after)
 	case effect.Inline, effect.Document:
 		return e.OldValue == "" && !hasDeny(e.NewValue) || e.OldValue != "" && allowsAllOf(policy.Identity, e.OldValue, e.NewValue)
 	case effect.Trust:

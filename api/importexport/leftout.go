@@ -43,7 +43,7 @@ func (l *omissions) checkUser(u *iam.User) (exported bool) {
 		l.recordPolicies("user "+u.Name, policies, u.Inline)
 	}
 	for _, name := range u.MemberOf() {
-		if g, ok := l.View.Group(u.Account, name); ok && own == comesBack(g) {
+		if g, ok := l.View.Group(u.Account, name); ok && own == comesBack(g) && u.Role == "" {
 			l.members = append(l.members, u.Name+" ("+g.Name+")")
 		}
 	}

@@ -57,6 +57,7 @@ func (w *plannedItem) role(r portable.Role) {
 		w.create("CreateRole", create, iam.CreateRole{Role: iam.Role{
 			Account: ref.Account, Name: r.Name, Path: orRoot(r.Path), ID: w.NewUniqueID("AROA"), Created: w.Now, Description: r.Description,
 			Trust: string(r.Trust), Named: entity.NamedBy(w.Call, string(r.Trust)), MaxSession: lasts, Tags: tagsOf(r.Tags), Boundary: boundary, Origin: w.i.Source,
+			MappedOnly: r.MappedOnly,
 		}}, func(v *state.View) iam.Command {
 			whole, _ := v.Role(ref.Account, ref.Name)
 			return iam.CreateRole{Role: *whole}
@@ -66,6 +67,7 @@ func (w *plannedItem) role(r portable.Role) {
 	}
 	w.holding(ref, r.Policies, r.Inline)
 	w.trusts(string(r.Trust))
+	w.mapGroups(ref, r)
 	w.finish(ref, is, calls{request{"GetRole", form.Values{"RoleName": r.Name}}, request{"CreateRole", create}})
 }
 

@@ -184,11 +184,15 @@ func (n *needed) user(u *User) {
 	n.policies(u.Boundary)
 	for _, name := range u.Groups {
 		name, _ = CutUntil(name)
-		if g := n.index.groups[iam.Fold(name)]; g != nil && !n.seen[g] {
-			n.seen[g] = true
-			n.policies(g.Policies...)
-			n.Groups = append(n.Groups, *g)
-		}
+		n.groupNamed(name)
+	}
+}
+
+func (n *needed) groupNamed(name string) {
+	if g := n.index.groups[iam.Fold(name)]; g != nil && !n.seen[g] {
+		n.seen[g] = true
+		n.policies(g.Policies...)
+		n.Groups = append(n.Groups, *g)
 	}
 }
 
@@ -201,6 +205,9 @@ func (n *needed) userNamed(name string) {
 }
 
 func (n *needed) role(r *Role) {
+	for _, m := range r.Mappings {
+		n.groupNamed(m.Group)
+	}
 	n.policies(append(slices.Clone(r.Policies), r.Boundary)...)
 	for _, ref := range trusted(r.Trust) {
 		if ref.Kind == iam.KindUser {

@@ -50,6 +50,10 @@ func TrySignIn(c *call.Call, in *v1.SignInAttempt) (*v1.SignInTrial, error) {
 		} else {
 			result.Reason = explainTrust(c, role, id, p, result.Granted)
 		}
+		claims := claimsFor(c, role, id)
+		result.Mappings = idp.DescribeMappings(c, slices.DeleteFunc(c.View.MappingsOf(role), func(g iam.GroupMapping) bool {
+			return g.Mapping.Provider != p.URL || !slices.Contains(iam.ClaimValues(claims, g.Mapping.Claim), g.Mapping.Value)
+		}))
 		trial.Roles = append(trial.Roles, result)
 	}
 	return trial, nil
@@ -68,7 +72,7 @@ func explainTrust(c *call.Call, role *iam.Role, id webIdentity, p *iam.Provider,
 		return fmt.Sprintf("Statement %d of the trust policy explicitly denies this token.", x.By.Index+1)
 	case x.Decision.Allowed() || leftOut(role, id) != "" || !id.limits.AllowsRole(string(role.ARN())):
 		_, err := trusted(c, role, id)
-		return messageOf(cmp.Or(err, checkUserInfo(c, role, id, p)))
+		return messageOf(cmp.Or(err, checkUserInfo(c, role, id, p), checkMappings(c, role, id, p)))
 	}
 	var reasons []string
 	for _, layer := range x.Layers {

@@ -25,4 +25,6 @@ type RoleTrial struct {
 	ARN     iam.ARN `json:"arn"`
 	Granted bool    `json:"granted"`
 	Reason  string  `json:"reason"`
+
+	Mappings []SSOMapping `json:"mappings,omitempty"` // that the token matches
 }

@@ -31,15 +31,20 @@ func findApprovals(before, after *state.View, account iam.AccountID) approvals {
 	return all
 }
 
-// addApprovedVariants adds the variants in which an approved access request allowed the caller's request.
+// addApprovedVariants adds the variants in which an approved access request or a mapped group allowed the caller's request.
 func (r *run) addApprovedVariants(c *caller, p *iam.AccessPrincipal) {
 	key, isLDAP := p.ID, p.Traits&iam.TraitLDAP != 0
 	if isLDAP {
 		key = ldapUsers
 	}
 	isChanged, exists := r.approvals[key]
-	if !exists || c.isForeign || p.Traits&iam.TraitSession == 0 {
+	hasGroups, _ := r.findMappedGroups(p)
+	if !exists && !hasGroups || c.isForeign || p.Traits&iam.TraitSession == 0 {
 		return
+	}
+	source := "an approved access request"
+	if hasGroups {
+		source = "a mapped group"
 	}
 	approve := func(policies *authz.Policies) {
 		if isLDAP && policies.Session != nil { // such a session has its permissions in its session policies
@@ -49,7 +54,7 @@ func (r *run) addApprovedVariants(c *caller, p *iam.AccessPrincipal) {
 		}
 	}
 	for _, v := range c.variants {
-		v.assumption = "an approved access request may have allowed it, and the user who signed in is not recorded"
+		v.assumption = source + " may have allowed it, and the user who signed in is not recorded"
 		if approve(&v.before); !isChanged {
 			approve(&v.after)
 		}

@@ -155,12 +155,13 @@ func (r *run) replayPrincipal(access *iam.PrincipalAccess) {
 		return
 	}
 	losesLDAP := r.changesLDAP && !isForeign && p.Traits&iam.TraitLDAP != 0
-	if access.Dropped != 0 && !isForeign && (c.isChanged || losesLDAP || len(r.changedBuckets) > 0) {
+	_, losesGroup := r.findMappedGroups(p)
+	if access.Dropped != 0 && !isForeign && (c.isChanged || losesLDAP || losesGroup || len(r.changedBuckets) > 0) {
 		r.add(c.newFinding(CannotTell, iam.AccessRow{Last: access.Dropped}, "some requests were not recorded: the principal uses too many buckets or actions"))
 	}
 	for _, row := range access.Rows {
 		switch {
-		case !c.isChanged && !losesLDAP && !r.isInChangedBucket(row):
+		case !c.isChanged && !losesLDAP && !losesGroup && !r.isInChangedBucket(row):
 		case isForeign && row.Owner != r.Account:
 			r.addGap("The bucket " + row.Bucket + " belonged to another account during the period. Requests from that time are not shown.")
 		case r.evaluated == MaxRows || r.IsCanceled():
@@ -170,6 +171,9 @@ func (r *run) replayPrincipal(access *iam.PrincipalAccess) {
 			finding := r.evaluateRow(c, &row)
 			if losesLDAP && finding.Verdict < CannotTell {
 				finding = c.newFinding(CannotTell, row, "the policies of an LDAP entry change, and the entries of LDAP users are not recorded")
+			}
+			if losesGroup && finding.Verdict < CannotTell {
+				finding = c.newFinding(CannotTell, row, "the policies of a mapped group change, and the groups of SSO sessions are not recorded")
 			}
 			if p.Traits&iam.TraitDeferred != 0 && finding.Verdict >= CannotTell {
 				finding = c.newFinding(CannotTell, row, "a bucket policy in the S3 server may have allowed the request")

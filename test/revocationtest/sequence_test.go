@@ -17,7 +17,7 @@ import (
 )
 
 var (
-	sequences = flag.Uint64("sequences", 18, "the number of seeds for TestEndedAccessStaysEnded")
+	sequences = flag.Uint64("sequences", 24, "the number of seeds for TestEndedAccessStaysEnded")
 	firstSeed = flag.Uint64("first-seed", 0, "the first of those seeds")
 )
 
@@ -116,6 +116,7 @@ var userSources = []userSource{
 		(*sequence).leakWhileDisabled, (*sequence).leakWhileErased}},
 	{(*sequence).setUpSSO, []event{(*sequence).deprovision, (*sequence).deleteRole, (*sequence).deleteProvider, (*sequence).distrust, (*sequence).deleteAtProvider}},
 	{(*sequence).setUpLDAP, []event{(*sequence).expireEntry, (*sequence).leaveGroup, (*sequence).replaceEntry}},
+	{(*sequence).setUpMapped, []event{(*sequence).unmapGroup, (*sequence).mapDeny, (*sequence).changeClaims, (*sequence).changeClaims, (*sequence).deprovision}},
 }
 
 func (q *sequence) setUpLocal() {
@@ -223,6 +224,8 @@ func (q *sequence) signIn(password *access) {
 	var r response
 	if password.role == "" {
 		r = q.tryLogin(password.person)
+	} else if password.role == "sso" {
+		r = q.presentToken(password, q.newToken(password))
 	} else {
 		r = q.provider.signInAs(q.tenant, password.person, password.role)
 	}
@@ -238,7 +241,10 @@ func (q *sequence) signIn(password *access) {
 		x.mayWait = false
 		delete(x.causes, untilSignIn)
 	}
-	q.add(&access{credential: r.credential(), kind: 'S', person: password.person, role: password.role, issuer: password})
+	session := q.add(&access{credential: r.credential(), kind: 'S', person: password.person, role: password.role, issuer: password})
+	if cause := password.person + hasMappedDeny; q.reversals[cause] != nil {
+		session.causes[cause] = true
+	}
 }
 
 func ofPerson(of *access) func(*access) bool {

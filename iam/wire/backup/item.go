@@ -60,7 +60,7 @@ func (b *collector) find(account iam.AccountID, name string) bool {
 		return ok && b.user(u)
 	case "group":
 		g, ok := b.view.Group(account, name)
-		return ok && b.add(iam.Change{Group: g}, "") && b.policies(g.Attached, g.AttachedUntil)
+		return ok && b.add(iam.Change{Group: g}, "") && b.policies(g.Attached, g.AttachedUntil) && b.mappedRoles(g)
 	case "role":
 		r, ok := b.view.Role(account, name)
 		return ok && b.add(iam.Change{Role: r}, "") && b.policies(append([]iam.ARN{r.Boundary}, r.Attached...), r.AttachedUntil) && b.principals(r.Named)
@@ -85,6 +85,9 @@ func (b *collector) user(u *iam.User) bool {
 			b.add(iam.Change{ServiceAccount: sa}, u.ID)
 			b.add(iam.Change{AccessKey: k}, u.ID)
 		}
+	}
+	if u.Role != "" { // its groups follow from the present mappings
+		return true
 	}
 	for _, name := range u.MemberOf() {
 		if g, ok := b.view.Group(u.Account, name); ok {
@@ -127,6 +130,17 @@ func (b *collector) principals(names *iam.Names) bool {
 		} else if r != nil {
 			b.refer(iam.Change{Role: &iam.Role{Account: r.Account, Name: r.Name, ID: r.ID}})
 		}
+	}
+	return true
+}
+
+func (b *collector) mappedRoles(g *iam.Group) bool {
+	seen := map[iam.ARN]bool{}
+	for _, m := range g.SSO {
+		if _, r := principal(b.view, m.Role); r != nil && !seen[m.Role] {
+			b.refer(iam.Change{Role: &iam.Role{Account: r.Account, Name: r.Name, ID: r.ID}})
+		}
+		seen[m.Role] = true
 	}
 	return true
 }
