@@ -186,6 +186,7 @@ const wordings = {
   "default version": byChange("saved the document of SUBJECT", "deleted the document of SUBJECT"),
   version: byChange("added a version to SUBJECT", "deleted version NAME of SUBJECT"),
   tag: byChange("set tag NAME of SUBJECT", "removed tag NAME of SUBJECT"),
+  "SSO mapping": byChange("added the SSO mapping NAME to SUBJECT", "removed the SSO mapping NAME from SUBJECT"),
   approvers: ({ of, name }) => `set the approvers for ${recordName(of)}${name ? "/" + name : ""}`,
   "SCIM token": byChange("created the SCIM token of SUBJECT", "deleted the SCIM token of SUBJECT"),
   ...credentialWordings("access key", "deleted"),

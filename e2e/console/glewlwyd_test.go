@@ -194,8 +194,9 @@ func TestAUsersTimeAtGlewlwyd(t *testing.T) {
 	b.press("Save")
 	for _, group := range []string{"physics", "chemistry"} {
 		b.press("Map a group to permissions")
+		b.check("Separate role")
 		b.fill("Group", group)
-		b.press("Create the role")
+		b.press("Map the group")
 		b.see("groups: " + group)
 		b.press("Add home folders")
 		b.fill("Role of the group", group)

@@ -1,10 +1,10 @@
 // The test sign-in with an identity provider: the claims received, and why each role is or is not granted.
 
-import { might, v1 } from "../api.js";
+import { v1 } from "../api.js";
 import { leaveFor, takeResponse } from "../oidc.js";
 import { table } from "../table.js";
 import { badge, button, code, element, link, note } from "../view.js";
-import { mapGroup } from "./groupmapping.js";
+import { mapGroup, mightMap } from "./groupmapping.js";
 import { presetOf } from "./presets.js";
 
 /**
@@ -33,7 +33,7 @@ function describeResult(provider, { name, claims, omitted_claims: omitted = [], 
   const groupClaim = presetOf(provider.url).claim || "groups", isGranted = roles.some(({ granted }) => granted);
   const text = (value) => (typeof value === "string" ? value : JSON.stringify(value));
   const valuesOf = (claim) => [claims[claim]].flat().map((value) => element("p", {}, code(text(value)),
-    claim === groupClaim && might("iam:CreateRole")
+    claim === groupClaim && mightMap()
       && button("Map", () => mapGroup(provider, again, text(value)), "inline")));
   return [
     element("p", { class: isGranted || incomplete ? "change" : "warning" }, `The provider authenticated ${name}. `,
@@ -42,10 +42,11 @@ function describeResult(provider, { name, claims, omitted_claims: omitted = [], 
     omitted.length > 0 ? note(`The provider left out claims that are too long: ${omitted.join(", ")}.`)
       : !(groupClaim in claims) && note(`The token has no claim ${groupClaim}. Check the client's settings at the `,
         "provider, and the scopes above."),
-    roles.length > 0 && table(["Role", "Result", "Reason"], roles, ({ arn, granted, reason }) => [
+    roles.length > 0 && table(["Role", "Result", "Reason"], roles, ({ arn, granted, reason, mappings = [] }) => [
       link(arn.split("/").pop(), "roles", arn.split("/").pop()),
       granted ? badge("Granted", "good") : badge("Not granted", "bad"),
-      reason,
+      element("div", {}, reason, mappings.map(({ value, group }) =>
+        element("p", {}, code(value), " is mapped to group ", link(group, "groups", group)))),
     ]),
     incomplete && note("Roles that you are not allowed to read are not shown."),
     table(["Claim", "Value"], Object.keys(claims), (claim) => [claim, valuesOf(claim)]),

@@ -11,6 +11,7 @@ import { give } from "../components/give.js";
 import { groupHomeFolders } from "../components/homefolders.js";
 import { asPolicies, attach, permissions, policiesField, whole } from "../components/permissions.js";
 import { revoking } from "../components/revocation.js";
+import { groupMappings } from "../components/ssomappings.js";
 
 // usersField chooses users who can be in groups. Whoever may not list them names them.
 const usersField = () => (may("iam:ListUsers") ? {
@@ -49,13 +50,13 @@ const rename = (GroupName) => dialog({
   run: async ({ newGroupName }) => { await query("UpdateGroup", { GroupName, NewGroupName: newGroupName }); go("groups", newGroupName); },
 });
 
-const reach = "These permissions apply to the members' access keys and service accounts. They do not apply to SSO "
-  + "sessions, not even a Deny: for those, change the role that the members sign in with.";
+const reach = "These permissions apply to the members' access keys and service accounts. They apply to SSO "
+  + "sessions only through an SSO mapping. That is also true of a Deny.";
 
 export const group = (GroupName, tab) => [
   head(["groups", "Groups"], face(GroupName, "group"), GroupName, "Members inherit the permissions of the group", might("iam:PutGroupPolicy") && button("Grant access", () => give({ kind: "group", name: GroupName }), "main", "plus"),
     menu("More", groupHomeFolders(GroupName, renew), might("iam:UpdateGroup") && button("Rename", () => rename(GroupName)), might("iam:DeleteGroup") && revoking(removal(GroupName), "Delete", GroupName, loss, () => remove(GroupName), () => go("groups")))),
-  tabs(["groups", GroupName], { ...(might("iam:GetGroup") && { Members: () => members(GroupName) }), Access: () => [note(reach), may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "group", GroupName), asPolicies(() => permissions("Group", GroupName))], ...changesTab("group/" + GroupName) }, { policies: "access" }[tab] || tab),
+  tabs(["groups", GroupName], { ...(might("iam:GetGroup") && { Members: () => [groupMappings(GroupName), members(GroupName)] }), Access: () => [note(reach), may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "group", GroupName), asPolicies(() => permissions("Group", GroupName))], ...changesTab("group/" + GroupName) }, { policies: "access" }[tab] || tab),
 ];
 
 const members = (GroupName) => section("Members", async () => finder({

@@ -120,7 +120,7 @@ const memberships = (name, own) => section("Groups", async (again) => {
   return element("ul", { class: "lines-with" }, groups.map((group) => element("li", {}, face(group.GroupName, "group"), element("div", {}, link(group.GroupName, "groups", group.GroupName), group.Expires && [" until ", when(group.Expires)]),
     might("iam:RemoveUserFromGroup") && button("Remove", () => out(group)))));
 }, () => might("iam:AddUserToGroup") && button("Add to groups", async () => {
-  if (!await own) return tell(`${name} signs in with an identity provider, and has the permissions of a role.`);
+  if (!await own) return tell(`${name} signs in with an identity provider, and has the permissions of a role and of mapped groups.`);
   const { confirmed } = ends();
   return dialog({
     title: `Add ${name} to groups`, verb: "Add", again: renew, done: "Added.", fields: [{ ...groupsField, required: true }, ending],

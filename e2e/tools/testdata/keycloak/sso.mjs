@@ -6,7 +6,7 @@ import { readFileSync, writeFileSync } from "node:fs";
 import { createInterface } from "node:readline";
 import { browser, findViolations, open, press, see, signInWithKey, visit } from "./console.mjs";
 
-const { ISSUER, DOORWARD_ENDPOINT, NODE_LOG, HOME, PATH } = process.env;
+const { ISSUER, AWS_ENDPOINT_URL: S3_URL, DOORWARD_ENDPOINT, NODE_LOG, HOME, PATH } = process.env;
 const host = ISSUER.replace("http://", "");
 const subject = "410d7604-f0fa";
 const laptop = { HOME, PATH, BROWSER: "true" };
@@ -53,7 +53,7 @@ async function followPreset() {
   await press(admin, "Map a group to permissions");
   await admin.fill("[name=group]", "/it/admins");
   await admin.check('dialog input[value$="/readonly"]');
-  await press(admin, "Create the role");
+  await press(admin, "Map the group");
   await see(admin, "Members of the group can sign in now");
   await scan(admin);
   await signIn("ben", "not allowed to assume any role");
@@ -77,6 +77,33 @@ async function createKeyAndSignOut() {
   return withKey({ id, secret });
 }
 
+async function joinAndLeaveGroups(key) {
+  const s3 = ({ AWS_ACCESS_KEY_ID: id, AWS_SECRET_ACCESS_KEY: secret }, method, path) => execFileSync("curl", [
+    "-s", "-K", "-", "-o", "/dev/null", "-w", "%{http_code}", "--aws-sigv4", "aws:amz:us-east-1:s3",
+    "-H", "x-amz-content-sha256: UNSIGNED-PAYLOAD", "-H", "Content-Length: 0", "-X", method, `${S3_URL}/${path}`,
+  ], { input: `user = "${id}:${secret}"`, encoding: "utf8" });
+  const Statement = { Effect: "Deny", Action: "s3:DeleteObject", Resource: "*" };
+  writeFileSync("deny.json", JSON.stringify({ Version: "2012-10-17", Statement }));
+  doorward("policy", "create", "no-delete", "deny.json");
+  doorward("group", "create", "no-delete", "--policy", "no-delete");
+  for (const name of ["proj-a", "proj-b"]) {
+    assert.equal(s3(process.env, "PUT", name), "200");
+    doorward("group", "create", name);
+    doorward("group", "grant", name, "--bucket", name, "--access", "write,delete");
+  }
+  const all = ["proj-a", "proj-b", "no-delete"];
+  for (const name of all) doorward("oidc", "map", ISSUER, "/" + name, "--group", name);
+  for (const [method, groups, expected] of [
+    ["PUT", all, ["200", "200", "403"]],
+    ["DELETE", ["proj-b", "no-delete"], ["200", "403", "204"]],
+    ["DELETE", ["proj-a"], ["403", "403", "403"]],
+  ]) {
+    for (const id of groups) await callKeycloak(method, `/users/${subject}/groups/${id}`);
+    await signIn("ann", "Hello, ann");
+    assert.deepEqual([s3(key, "PUT", "proj-a/x"), s3(key, "PUT", "proj-b/x"), s3(key, "DELETE", "proj-a/x")], expected);
+  }
+}
+
 async function logInFromCommandLine() {
   const login = spawn("doorward", ["login", DOORWARD_ENDPOINT], { env: laptop });
   const exited = once(login, "exit");
@@ -85,7 +112,7 @@ async function logInFromCommandLine() {
     if (address) await press(await signIn("ann", "Approve this login?", address), "Approve");
   }
   assert.deepEqual(await exited, [0, null]);
-  assert.match(runAs(laptop, "whoami", "--profile", "doorward"), /assumed-role\/it-admins\/ann/);
+  assert.match(runAs(laptop, "whoami", "--profile", "doorward"), /assumed-role\/sso\/ann/);
 }
 
 async function useTokenOfProgram() {
@@ -147,6 +174,7 @@ async function renameAndRemoveUser(key) {
 const admin = await signInWithKey();
 await followPreset();
 const key = await createKeyAndSignOut();
+await joinAndLeaveGroups(key);
 await logInFromCommandLine();
 await useTokenOfProgram();
 await signOutAtKeycloak();
