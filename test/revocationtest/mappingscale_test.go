@@ -8,6 +8,7 @@ import (
 	"testing"
 	"time"
 
+	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
@@ -41,6 +42,7 @@ func TestManyUsersWithManyMappedGroups(t *testing.T) {
 	for i := range *mappedUsers - 1 {
 		u := ann
 		u.Name, u.Person.Subject, u.Groups = fmt.Sprint("user", i), fmt.Sprint("subject", i), nil
+		u.Tags = ancestry.ProviderTags(&u)
 		signIns = append(signIns, iam.KeepPerson{User: u})
 	}
 	for part := range slices.Chunk(signIns, 20) {
