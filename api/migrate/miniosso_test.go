@@ -13,8 +13,8 @@ func TestOmittedKeysNameTheirSSOOwners(t *testing.T) {
 		`"sub":7`:      "its user hash is not in the archive",
 	} {
 		result, err := MinIO(archive(t, map[string]string{
-			"iam-assets/users.json": "{}", "iam-assets/policies.json": "{}",
-			"iam-assets/svcaccts.json": `{"KEY":{"parent":"hash","accessKey":"KEY","secretKey":"a-long-secret","status":"on","claims":{` + claims + `}}}`,
+			"users": "{}", "policies": "{}",
+			"svcaccts": `{"KEY":{"parent":"hash","accessKey":"KEY","secretKey":"a-long-secret","status":"on","claims":{` + claims + `}}}`,
 		}))
 		if err != nil {
 			t.Fatal(err)
