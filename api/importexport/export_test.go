@@ -81,6 +81,7 @@ func countRecords(d *portable.Document) int {
 // A field counts as exported if it changes the document other than by excluding a record.
 func TestAnExportHasTheFieldsThatAreDeclaredAsExported(t *testing.T) {
 	names := map[iam.Table]string{0: "other", iam.TableGroups: "staff", iam.TablePolicies: "arn:aws:iam::" + string(account) + ":policy/read"}
+	names[iam.TableRoles] = "arn:aws:iam::" + string(account) + ":role/app"
 	base := exportRecords(t, sampleRecords())
 	for slot := range reflect.TypeFor[iam.Change]().Fields() {
 		for _, d := range record.Declarations(slot.Type.Elem()) {
