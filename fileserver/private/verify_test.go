@@ -77,6 +77,8 @@ func TestVerifyNamesEachDamagedVersion(t *testing.T) {
 			}
 			damage(t, row.path, content)
 		}
+		must(t, os.Truncate("bucket/parts", 0)) // which also changes the time
+		wantVerdicts(t, dirs, 4, `damaged: bucket bucket, key "parts", version `+parts[0])
 	})
 }
 
