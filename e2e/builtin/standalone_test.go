@@ -134,6 +134,7 @@ func TestStandaloneNeedsARenameForAnotherAdministrator(t *testing.T) {
 	_, remedy, _ := strings.Cut(s.failToStart("DOORWARD_ADMIN_USER=chief"), "`doorward ")
 	s.start()
 	s.expect("status 0", s.run(strings.Trim(remedy, "`\n")))
+	s.expect("start with DOORWARD_ADMIN_USER=chief", s.failToStart())
 	s.user = "chief"
 	s.start()
 	s.expect("status 0", s.run("user create deputy --secret-key Correct-Horse-1 --policy administrator"))
