@@ -90,13 +90,14 @@ func (c *credentials) skipReason(r *iam.Changed, t *target) string {
 	}
 	actor, key := c.entry.Actor, c.keys[id]
 	later := c.later[recordKey{iam.TableAccessKeys, "", string(id)}] // service accounts have an access key record too
+	now, exists := c.View.AccessKey(id)
 	byUser := actor.Account() == parent.Account && iam.Fold(entity.UserOf(actor)) == iam.Fold(parent.Name) && !c.freed[recordKey{iam.TableUsers, parent.Account, iam.Fold(parent.Name)}]
 	switch {
 	case sa != nil && sa.IsLink() && key != nil && c.revokes(key) && (key.Is.AccessKey == nil || !key.Is.AccessKey.Quarantined):
 		return formatSkipReason(what, id, "it belongs to a link, and a revoked link cannot be restored.")
 	case parent.Kind == iam.KindRoot && r.Is.AccessKey != nil && r.Is.AccessKey.Quarantined:
 		return formatSkipReason(what, id, "a quarantined key of a root user can only be replaced.")
-	case len(later) > 0 && key != nil && key.Is.AccessKey != nil && key.Is.AccessKey.Quarantined:
+	case len(later) > 0 && exists && now.Quarantined && key != nil && key.Is.AccessKey != nil && key.Is.AccessKey.Quarantined:
 		return formatSkipReason(what, id, fmt.Sprintf("it was changed or quarantined again later: see %s. Undo overlapping quarantines in one command.", formatChanges(later)))
 	case len(later) > 0:
 		return formatSkipReason(what, id, fmt.Sprintf("it was changed separately later: see %s.", formatChanges(later)))

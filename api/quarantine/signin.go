@@ -169,6 +169,15 @@ func (l *leak) isSignIn(s *iam.Session) bool {
 // listSignInNotes returns what a quarantine of sign-ins cannot guarantee.
 func (q *quarantine) listSignInNotes() []string {
 	notes := []string{"A quarantine does not prevent new sign-ins. If the stolen password still works, reset it and repeat the quarantine."}
+	spared := 0
+	for id := range q.leak.person.signIns {
+		if s, exists := q.View.Session(id); exists && s.Expires > q.Now && !q.leak.isSignIn(s) {
+			spared++
+		}
+	}
+	if spared > 0 {
+		notes = append(notes, fmt.Sprintf("Sign-ins from before the given time that still work: %d. If the theft may be older, repeat the quarantine with an earlier time.", spared))
+	}
 	if q.Need("iam:UpdateUser", call.Target{ARN: "*"}) != nil {
 		return notes
 	}

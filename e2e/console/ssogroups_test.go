@@ -61,6 +61,9 @@ func TestAnSSOUserSeesTheBucketsOfAllHerGroups(t *testing.T) {
 	b.press("Sign out")
 
 	s.has(t, `"value": "all"`, "group", "show", "everyone", "--output", "json")
+	if out, err := s.try("oidc", "map", idp.Issuer(), "all", "--group", "everyone", "--claim", "mistyped"); err == nil {
+		t.Fatalf("a script has suspended users without --yes: %s", out)
+	}
 	s.doorward(t, "oidc", "unmap", idp.Issuer(), "all", "--group", "everyone")
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
 	b.see("Sign out")

@@ -52,6 +52,7 @@ func isLimitedBySince(f *staff) {
 	f.wantReads(true, intruder, program)
 
 	call := f.v1(f.admin, "POST /v1/access-keys/"+f.names[0]+"/quarantine", `{`+since+`}`)
+	f.wantStatus(call, http.StatusOK, "that still work: 2.")
 	f.wantReads(false, intruder, program, rotated, link, role)
 	f.wantReads(true, earlier, f.programs[0], f.programs[1], f.login(f.names[0]))
 	f.wantStatus(f.tryV1(f.admin, "PATCH /v1/service-accounts/"+f.programs[0].id, `{"status":"Inactive"}`), http.StatusForbidden, "manage_service_accounts")

@@ -201,6 +201,9 @@ func (a *app) revertRecords(ctx context.Context, ask func(dryRun bool) (v1.Undon
 	switch {
 	case len(plan.InTheWay) > 0:
 		return withHint(errors.New("nothing was "+words.done+": "+strings.Join(plan.InTheWay, " ")), "%s", words.hint)
+	case len(plan.Effects) == 0 && len(plan.Stays) > 0:
+		a.say("Nothing was %s, for the reasons above.", words.done)
+		return nil
 	case len(plan.Effects) == 0:
 		a.say("Nothing to change: the records are already in their previous state.")
 		return nil

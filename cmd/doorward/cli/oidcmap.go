@@ -45,12 +45,15 @@ func (a *app) changeMapping(route v1.Call[v1.MappingChange, v1.MappingResult], v
 			return withHint(errors.New("--group is missing"), "Name a group that `doorward group list` shows.")
 		}
 		change.Provider, change.Value = args[0], args[1]
-		if !change.DryRun && !yes && a.isTerminal() {
+		if !change.DryRun && !yes {
 			trial := change
 			trial.DryRun = true
 			preview, _, err := client.Do(ctx, c, route, trial, v1.GroupName.Is(group))
 			if err == nil && preview.Suspended > 0 {
 				a.say("Users that this change suspends: %s", formatSuspended(preview))
+				if !a.isTerminal() {
+					return withHint(errors.New("nothing was changed"), "A token needs every claim that its role maps. To suspend these users, add --yes.")
+				}
 				err = a.promptYesNo(ctx, "Suspend them? [y/N] ", "nothing was changed")
 			}
 			if err != nil {
