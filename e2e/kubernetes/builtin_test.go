@@ -82,7 +82,7 @@ func TestChartIsNotReinstalledOnAVolumeOfTheOtherServer(t *testing.T) {
 		for _, after := range servers {
 			all, err := util.ToRenderValues(c, values(t, "s3: "+after), common.ReleaseOptions{Name: "doorward", Namespace: "doorward"}, common.DefaultCapabilities)
 			requireNoError(t, err)
-			_, err = engine.New(&rest.Config{Host: api.URL}).Render(c, all)
+			_, err = engine.New(&rest.Config{Host: api.URL}).RenderWithContext(t.Context(), c, all)
 			if (err == nil) != (before == after) || err != nil && !strings.Contains(err.Error(), "set s3.server="+name) {
 				t.Errorf("%s after %s: %v", after, before, err)
 			}
