@@ -70,7 +70,7 @@ func (q *quarantine) execute(id iam.AccessKeyID) (*v1.Quarantine, error) {
 	}
 	q.Token, q.RevokesNothing = "", q.options.DryRun // several commands, and a retry ends the rest
 	former := q.recallFormerSecrets()
-	earlier := q.findQuarantined()
+	earlier, unchangeable := q.findQuarantined()
 	all, err := q.run()
 	if err == nil && !q.options.DryRun {
 		err = q.endKeysAndSessions(earlier)
@@ -85,7 +85,7 @@ func (q *quarantine) execute(id iam.AccessKeyID) (*v1.Quarantine, error) {
 	if rejection := q.findRejection(q.leak.Key); exists && rejection != nil && !q.options.DryRun {
 		return nil, iam.Errorf(rejection.Code, "%s still works, because the store cannot change it. Delete it, or raise the limit: %s", id, rejection.Message)
 	}
-	isUnknown := !exists && len(all)+len(earlier) == 0 && retired == 0
+	isUnknown := !exists && len(all)+len(earlier)+len(unchangeable) == 0 && retired == 0
 	if isUnknown && q.elsewhere != "" {
 		return nil, iam.Errorf(iam.NoSuchEntity, "This account has no access key or session %s. %s", id, q.elsewhere)
 	}
@@ -98,6 +98,10 @@ func (q *quarantine) execute(id iam.AccessKeyID) (*v1.Quarantine, error) {
 	answer.User, answer.SignIns = user, q.leak.person != nil
 	if len(earlier) > 0 && !q.options.DryRun {
 		answer.Notes = append(answer.Notes, fmt.Sprintf("Keys that were already quarantined: %d. To restore them, undo the earlier quarantine and this one, %s, in one command.", len(earlier), q.ID))
+	}
+	if len(unchangeable) > 0 && !q.options.ListOnly {
+		answer.Notes = append(answer.Notes, fmt.Sprintf("Keys that only an earlier quarantine covers: %d, such as %s. An undo of that quarantine can restore them. "+
+			"You are not allowed to change them, or they exceed a limit. Have an administrator delete them.", len(unchangeable), unchangeable[0]))
 	}
 	if retired > 0 {
 		answer.Notes = append(answer.Notes, fmt.Sprintf("Secrets that were already replaced or deleted: %d. After the quarantine, an undo restores them only as quarantined.", retired))

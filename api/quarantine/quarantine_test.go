@@ -148,3 +148,26 @@ func TestListOnlyRejectsSignIns(t *testing.T) {
 		t.Errorf("got %v, want an error about list_only", err)
 	}
 }
+
+func TestAQuarantinedKeyThatTheCallerCannotChangeIsReported(t *testing.T) {
+	const exceptBob = `{"Version":"2012-10-17","Statement":{"Effect":"Deny","Action":"*","Resource":"arn:aws:iam::*:user/bob"}}`
+	operator := newOperator(t)
+	leaked, restricted := operator.createUser("ann"), operator.createUser("helpdesk")
+	operator.createUser("bob")
+	policy, _, err := operator.CreatePolicy(t.Context(), "except-bob", "/", "", exceptBob)
+	operator.check(err)
+	_, err = operator.AttachPolicy(t.Context(), client.UserNamed("helpdesk"), policy.ARN)
+	operator.check(err)
+	issued := leaked.createKey("bob")
+	_, err = operator.quarantine(issued.key, v1.KeyToQuarantine{})
+	operator.check(err)
+
+	for _, c := range []caller{restricted, operator} {
+		result, err := c.quarantine(leaked.key, v1.KeyToQuarantine{OtherUsers: true})
+		c.check(err)
+		isReported := strings.Contains(strings.Join(result.Notes, " "), "only an earlier quarantine covers: 1, such as "+string(issued.key))
+		if want := c == restricted; isReported != want {
+			t.Errorf("the key is reported: %v, want %v; the notes are %q", isReported, want, result.Notes)
+		}
+	}
+}
