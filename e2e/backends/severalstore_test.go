@@ -77,7 +77,7 @@ func TestAReleasedGatewayNeverServesASwitchedBucket(t *testing.T) {
 	t.Parallel()
 	released := program(t, "previous-12-81a96e48")
 	if _, err := os.Stat(released); err != nil {
-		t.Skip("NOT TESTED: a released gateway, which make previous builds from the history")
+		t.Skip("NOT TESTED: a released gateway, which make old-releases builds from the history")
 	}
 	n := startNode(t)
 	first, flags := startServer(t)
@@ -106,7 +106,7 @@ func TestAReleasedGatewayServesOnlyItsSidecarsServer(t *testing.T) {
 	t.Parallel()
 	released := program(t, "previous-12-81a96e48")
 	if _, err := os.Stat(released); err != nil {
-		t.Skip("NOT TESTED: a released gateway, which make previous builds from the history")
+		t.Skip("NOT TESTED: a released gateway, which make old-releases builds from the history")
 	}
 	p := startPair(t, servers["versitygw"])
 	p.command(t, "backend add ceph")

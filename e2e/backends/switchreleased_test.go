@@ -13,7 +13,7 @@ func TestOnlyAReleasedGatewaySwitchesUnverified(t *testing.T) {
 	t.Parallel()
 	released, current := program(t, "previous-13-c7902439"), program(t, "doorward")
 	if _, err := os.Stat(released); err != nil {
-		t.Skip("NOT TESTED: a released sidecar, which make previous builds from the history")
+		t.Skip("NOT TESTED: a released sidecar, which make old-releases builds from the history")
 	}
 	first, _ := startServer(t)
 	second, _ := startServer(t)

@@ -55,7 +55,7 @@ func startGateway(t *testing.T, backend string, key clients.Credential, flags ..
 }
 
 // TestRoundTripsThroughTheGateway sends every client, and then a browser, through the gateway to
-// real S3 servers that know nothing but the gateway's access key. MinIO is for `make minio-test`,
+// real S3 servers that know nothing but the gateway's access key. MinIO is for `make test-minio`,
 // which builds it.
 func TestRoundTripsThroughTheGateway(t *testing.T) {
 	key := clients.Credential{AccessKey: "gateway", Secret: rand.Text()}

@@ -44,7 +44,7 @@ func versitygw(t *testing.T) string {
 	server, err := process.Start(t.Context(), filepath.Join(dir, "log"), []string{"ROOT_ACCESS_KEY=backend", "ROOT_SECRET_KEY=backend-secret"},
 		program, "--quiet", "--port", address, "posix", "--versioning-dir", versions, objects)
 	if err != nil {
-		t.Fatalf("%v (make gateway makes it)", err)
+		t.Fatalf("%v (make versitygw makes it)", err)
 	}
 	t.Cleanup(func() { server.Stop() })
 	if err := server.Until(t.Context(), func() error {

@@ -18,7 +18,7 @@ import (
 // CI builds only some releases. So testdata has the data directory of one node of each release, with its test keys, and with the
 // snapshot that the release itself returned.
 
-var archive = flag.Bool("archive", false, "create the missing archives in testdata with the programs of `make previous`")
+var archive = flag.Bool("archive", false, "create the missing archives in testdata with the programs of `make old-releases`")
 
 func TestArchivedDataOfEveryReleaseOpens(t *testing.T) {
 	manifests, err := os.ReadDir("../../iam/wire/testdata/released")

@@ -70,7 +70,7 @@ func allReleases(t *testing.T) []string { return findReleases(t, "*") }
 func findReleases(t *testing.T, commit string) []string {
 	all, _ := filepath.Glob(binary(t, "previous-*-"+commit))
 	if len(all) == 0 {
-		t.Skip("THE UPGRADE IS NOT TESTED: make previous builds the releases from the history, which a shallow clone lacks")
+		t.Skip("THE UPGRADE IS NOT TESTED: make old-releases builds the releases from the history, which a shallow clone lacks")
 	}
 	return all
 }

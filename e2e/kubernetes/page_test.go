@@ -133,7 +133,7 @@ func build(t *testing.T, c *Cluster, work string) (programs string) {
 			err = os.WriteFile(filepath.Join(context, name), text, 0o755)
 		}
 		if err != nil {
-			t.Fatalf("%v: `make build gateway` makes it", err)
+			t.Fatalf("%v: `make build versitygw` makes it", err)
 		}
 		recipe := fmt.Sprintf("FROM scratch\nCOPY %[1]s /%[1]s\nENTRYPOINT [\"/%[1]s\"]\n", name)
 		if name == "doorward" {

@@ -34,7 +34,7 @@ func TestAReplicatedFieldCanBeAdded(t *testing.T) {
 	}
 	releases, _ := filepath.Glob(filepath.Join(root, "bin", "previous-*-*"))
 	if len(releases) == 0 {
-		t.Skip("make previous builds the releases from the history, which a shallow clone lacks")
+		t.Skip("make old-releases builds the releases from the history, which a shallow clone lacks")
 	}
 	edits := []edit{
 		{"iam/wire/version.go", `FeatureLevel uint16 = \d+`, fmt.Sprint("FeatureLevel uint16 = ", wire.FeatureLevel+1)},

@@ -474,7 +474,7 @@ func TestNoMappingWhileAnOlderSidecarIsConnected(t *testing.T) {
 	t.Parallel()
 	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.MappingLevel-1))
 	if len(programs) == 0 {
-		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make previous builds the releases")
+		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make old-releases builds the releases")
 	}
 	s := newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(slices.Min(programs)) })
 	s.reportsSidecars = true

@@ -32,7 +32,7 @@ func TestOlderSidecarsSkipADenyThatTestsANewerKey(t *testing.T) {
 	t.Parallel()
 	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.BaseLevel))
 	if len(programs) == 0 {
-		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make previous builds the releases")
+		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make old-releases builds the releases")
 	}
 	t.Run("current", func(t *testing.T) { checkNewerKeyDenies(newSite(t), false) })
 	t.Run("older", func(t *testing.T) {

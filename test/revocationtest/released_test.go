@@ -23,7 +23,7 @@ func TestRevocationMatrixAtAReleasedSidecar(t *testing.T) {
 	t.Parallel()
 	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.BaseLevel))
 	if len(programs) == 0 {
-		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make previous builds the releases")
+		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make old-releases builds the releases")
 	}
 	s := newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(programs[0]) })
 	playMatrix(t, s, slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return strings.Contains(r.name, "temporary") }))

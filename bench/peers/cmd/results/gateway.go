@@ -38,7 +38,7 @@ func (p *page) versitygw() (string, error) {
 		return "", err
 	}
 	if _, err := os.Stat(program); err != nil {
-		return "", fmt.Errorf("versitygw has not been built: make gateway: %w", err)
+		return "", fmt.Errorf("versitygw has not been built: make versitygw: %w", err)
 	}
 	return program, nil
 }
