@@ -31,6 +31,7 @@ func newOIDCUnmap(a *app) *cobra.Command {
 	return a.changeMapping(v1.UnmapGroup, "unmapped", "from", &cobra.Command{
 		Use:     "unmap URL VALUE --group NAME",
 		Short:   "Remove a mapping, and with it the memberships of its SSO users",
+		Long:    "Remove a mapping. Its SSO users lose the permissions of the group, and its Deny statements no longer apply to them.",
 		Example: `  doorward oidc unmap https://login.example.com /proj-a --group proj-a`,
 	})
 }
