@@ -79,6 +79,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.fill("Role name", "people")
 	b.check("auditor")
 	b.photograph("provider-group")
+	b.photographAll("mapping-role")
 	b.press("Map the group")
 	b.see("groups: staff")
 	b.visit("#/providers")
@@ -136,6 +137,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.press("Create")
 	b.see("shown only once")
 	b.see("a sign-in extends it")
+	b.review("sso-key")
 	program, key := s, b.run(`return [...document.querySelectorAll("dialog code")].map((c) => c.innerText)`).([]any)
 	program.AccessKeyID, program.SecretAccessKey = key[0].(string), key[1].(string)
 	program.has(t, "assumed-role/people/ann", "whoami")
@@ -151,6 +153,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.see("Unless you sign in again, these service accounts expire")
 	b.inspect("my account, of somebody who signs in with a provider")
 	b.photograph("people-provider")
+	b.photographAll("sso-account")
 	b.press("Sign out")
 	b.see("Sign in with Example Inc.")
 
@@ -160,6 +163,7 @@ func TestInANetworkOfItsOwn(t *testing.T) {
 	b.see("Needs attention")
 	b.visit("#/keys")
 	b.see("a sign-in extends it")
+	b.review("sso-keys")
 	exported := b.run(`const { csv } = await import(new URL("table.js", document.querySelector("script[type=module]").src));
 		return new Blob([csv(Array(8).fill("column"), document.querySelector("table"))]).text()`).(string)
 	if !strings.Contains(exported, program.AccessKeyID) || strings.Contains(exported, "sign-in") {

@@ -22,6 +22,7 @@ func TestTheButtonsOfADialogDoNotHideItsError(t *testing.T) {
 				if (!error.contains(document.elementFromPoint(box.left + 20, y))) throw new Error("hidden: " + error.innerText)
 			}`)
 	}
+	b.photographAll("provider-error")
 }
 
 func TestLinksInTheTextOfATableAreUnderlined(t *testing.T) {
