@@ -260,6 +260,7 @@ export function effectsOf({ action = "", effects }) {
  */
 const precedence = [
   ({ of, what }) => !what && kindOf(of) === "account",
+  ({ what }) => what === "SSO mapping", // the first mapping also creates its role
   ({ what }) => !what,
   ({ what, after }) => what === "access key" && after === "Quarantined",
   ({ what }) => what === "name",

@@ -32,8 +32,6 @@ const purposes = {
   "POST /v1/access-requests/{id}/approve": "approved an access request",
   "POST /v1/policies/detach": "detached a policy from all users, groups and roles",
   "DELETE /v1/groups/{name}/members": "removed all members of a group",
-  "POST /v1/groups/{name}/map": "added an SSO mapping to a group",
-  "POST /v1/groups/{name}/unmap": "removed an SSO mapping of a group",
   RecordClaims: "changed groups after a rejected token",
   "POST /v1/accounts/{account}/root-key": "replaced the root key of an account",
   "POST /v1/identity-providers/ldap/check": "checked the LDAP users",
@@ -70,6 +68,8 @@ const sentences = {
   "DELETE /v1/sessions/{key}": (p, call) =>
     (p.AccessKeyId === call.access_key ? "signed out" : `revoked session ${p.AccessKeyId || ""}`),
   "POST /v1/sessions/revoke": (p) => `revoked the sessions of ${subjectOf(p) || "the caller"}`,
+  "POST /v1/groups/{name}/map": (p) => `added an SSO mapping to ${subjectOf(p) || "a group"}`,
+  "POST /v1/groups/{name}/unmap": (p) => `removed an SSO mapping from ${subjectOf(p) || "a group"}`,
   "POST /v1/backends": (p) => `added S3 server ${p.name || ""}`,
   "DELETE /v1/backends/{name}": (p) => `removed S3 server ${p.Backend || ""}`,
   "POST /v1/buckets/{name}/preparation": (p) => `prepared the move of ${subjectOf(p) || "a bucket"}`,
