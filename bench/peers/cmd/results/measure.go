@@ -18,7 +18,7 @@ import (
 )
 
 // A part is canceled after partTimeout, and killed if it has not stopped its servers after stopTimeout.
-const partTimeout, stopTimeout = 8 * time.Minute, 30 * time.Second
+const partTimeout, stopTimeout = 20 * time.Minute, 30 * time.Second
 
 // measureParts runs program once for each part. Afterwards each part has a saved file, with its error if it failed.
 func (o options) measureParts(ctx context.Context, program string, run report.Run, names []string) error {
