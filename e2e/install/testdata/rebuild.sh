@@ -48,6 +48,7 @@ lose_host() {
 # put_back PATH... copies kept files, without their owners and times.
 put_back() { tar --xattrs --no-same-owner --touch -xf kept.tar -C / "$@"; }
 fingerprint() { find /etc/doorward /var/lib/doorward{,-backup} -printf '%p %u %s %T@\n'; }
+is_group_gone() { ! kill -0 -- "-$1"; }
 is_healthy() {
 	doorward status
 	doorward status --output json | grep '^  "state": "ok"'
@@ -142,6 +143,7 @@ setsid $restore --replace-store 2>progress &
 grep -m 1 '^Restore the store' <progress
 kill -KILL -- -$! || true
 wait $! || true
+eventually is_group_gone $! # until its exec, a child shares the lock of setup
 $restore --replace-store
 rejected later doorward user show later
 former=(/var/lib/doorward/former-*)

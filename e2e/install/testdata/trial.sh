@@ -61,6 +61,7 @@ for step in Write Copy 'Start the file' 'Start the store' Create 'Start the gate
 	grep -m 1 -E "^($step|Start the gateway)" <&3 # a late kill lets the previous run get further
 	kill -KILL -- -$! || true
 	wait $! || test $? = 137
+	until_ refused kill -0 -- -$! # until its exec, a child shares the lock of setup
 	exec 3<&-
 done
 follow 1
