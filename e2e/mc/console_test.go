@@ -110,6 +110,7 @@ func TestAConsolesSession(t *testing.T) {
 	}
 	must(administers.AddUser(t.Context(), "alice", "Alice-secret-1"))
 	must(administers.AddCannedPolicy(t.Context(), "photos", []byte(readsPhotos)))
+	//lint:ignore SA1019 older clients still make this call
 	must(administers.SetPolicy(t.Context(), "photos", "alice", false))
 	must(administers.UpdateGroupMembers(t.Context(), madmin.GroupAddRemove{Group: "devs", Members: []string{"alice"}}))
 
