@@ -34,6 +34,34 @@ func TestADeletedRoleDoesNotBlockOffboarding(t *testing.T) {
 	}
 }
 
+// The deletion of a role suspends its users, but not a disabled one, who is active once enabled.
+func TestAnActiveUserOfADeletedRoleDoesNotBlockOffboarding(t *testing.T) {
+	t.Parallel()
+	for name, offboard := range map[string]func(*tenant){
+		"SCIM deactivates the user":          func(n *tenant) { n.deactivate(n.provision("ann", "ann")) },
+		"SCIM deletes the user":              func(n *tenant) { n.scim("DELETE "+n.provision("ann", "ann"), "") },
+		"an administrator disables the user": func(n *tenant) { n.setStatus(n.userIn("staff"), "Inactive") },
+	} {
+		t.Run(name, func(t *testing.T) {
+			n := newSite(t).newTenant("")
+			provider := n.startProvider()
+			provider.register(n, "")
+			former := n.serviceAccount(n.must(provider.signInAs(n, "ann", "guests")).credential())
+			guest := n.userIn("guests")
+			n.setStatus(guest, "Inactive")
+			deletion := n.v1(n.admin, "DELETE /v1/roles/guests?cascade=true", "")
+			n.setStatus(guest, "Active")
+			program := n.serviceAccount(n.must(provider.signInAs(n, "ann", "staff")).credential())
+			n.wantReads(true, program)
+
+			offboard(n)
+			n.wantReads(false, former, program)
+			n.undo(n.admin, deletion)
+			n.wantReads(false, former, program)
+		})
+	}
+}
+
 func TestUndoRestoresNoAccessOfALeaver(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
