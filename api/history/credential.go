@@ -91,7 +91,9 @@ func (c *credentials) skipReason(r *iam.Changed, t *target) string {
 	actor, key := c.entry.Actor, c.keys[id]
 	later := c.later[recordKey{iam.TableAccessKeys, "", string(id)}] // service accounts have an access key record too
 	now, exists := c.View.AccessKey(id)
-	byUser := actor.Account() == parent.Account && iam.Fold(entity.UserOf(actor)) == iam.Fold(parent.Name) && !c.freed[recordKey{iam.TableUsers, parent.Account, iam.Fold(parent.Name)}]
+	owner := recordKey{iam.TableUsers, parent.Account, iam.Fold(parent.Name)}
+	departedIn := c.departures.findChange(c.planned(owner).User)
+	byUser := actor.Account() == parent.Account && iam.Fold(entity.UserOf(actor)) == iam.Fold(parent.Name) && !c.freed[owner]
 	switch {
 	case sa != nil && sa.IsLink() && key != nil && c.revokes(key) && (key.Is.AccessKey == nil || !key.Is.AccessKey.Quarantined):
 		return formatSkipReason(what, id, "it belongs to a link, and a revoked link cannot be restored.")
@@ -101,6 +103,8 @@ func (c *credentials) skipReason(r *iam.Changed, t *target) string {
 		return formatSkipReason(what, id, fmt.Sprintf("it was changed or quarantined again later: see %s. Undo overlapping quarantines in one command.", formatChanges(later)))
 	case len(later) > 0:
 		return formatSkipReason(what, id, fmt.Sprintf("it was changed separately later: see %s.", formatChanges(later)))
+	case departedIn != "" && key != nil && key.Is.AccessKey != nil && c.revokes(key):
+		return formatSkipReason(what, id, fmt.Sprintf("SCIM has deactivated its user since: see change %s.", departedIn))
 	case key != nil && c.removesSecret(key) && !c.canDecrypt(key.Was.AccessKey):
 		return formatSkipReason(what, id, "its secret was encrypted with an encryption key that the store no longer has.")
 	case byUser && (c.Caller.Account != parent.Account || !c.Caller.Is(parent.Name)):

@@ -81,6 +81,33 @@ func TestUndoRestoresNoAccessOfALeaver(t *testing.T) {
 	}
 }
 
+// Offboarding does not write the keys that are already disabled, so the history has no later change of them.
+func TestUndoEnablesNoKeyFromBeforeAnOffboarding(t *testing.T) {
+	t.Parallel()
+	n := newSite(t).newTenant("")
+	provider := n.startProvider()
+	provider.register(n, "")
+	for name, hasLeft := range map[string]bool{"ann": true, "bob": false} {
+		path := n.provision(name, name)
+		n.query(n.admin, "PutUserPolicy", "UserName", name, "PolicyName", "p", "PolicyDocument", allow("", "s3:*"))
+		key := n.keyFor(name, n.admin)
+		session := n.must(provider.signInAs(n, name, "staff")).credential()
+		program := n.serviceAccount(session)
+		disabling := n.query(n.admin, "UpdateAccessKey", "UserName", name, "AccessKeyId", key.id, "Status", "Inactive")
+		quarantine := n.v1(n.admin, "POST /v1/access-keys/"+session.id+"/quarantine", `{}`)
+		if !hasLeft {
+			path = n.provision("colleague", "colleague")
+		}
+		n.deactivate(path)
+		n.scim("PATCH "+path, `{"Operations":[{"op":"replace","path":"active","value":true}]}`)
+		n.must(provider.signInAs(n, name, "staff"))
+
+		n.undo(n.admin, disabling)
+		n.undo(n.admin, quarantine)
+		n.wantReads(!hasLeft, key, program)
+	}
+}
+
 // unchangeableServiceAccount returns a service account whose policy exceeds a limit that was lowered later.
 func (n *tenant) unchangeableServiceAccount(by credential) credential {
 	policy := allow(`"StringNotEquals":{"aws:UserAgent":"`+strings.Repeat("x", 1000)+`"}`, "s3:*", "sts:*")

@@ -1,0 +1,46 @@
+package history
+
+import (
+	"github.com/doorward/doorward/api/ancestry"
+	"github.com/doorward/doorward/iam"
+)
+
+// The keys of a user whom SCIM has deactivated stay disabled if the user returns. The deactivation does not write a key that is already
+// disabled, so the undo of that earlier change finds no later change of the key.
+
+// departure is a change in which SCIM has deactivated a user. A deletion by SCIM begins with one.
+type departure struct {
+	user   *iam.User
+	change string
+}
+
+// departures are indexed by the identifiers of their users.
+type departures map[string][]departure
+
+// addFrom adds the departure that a changed record shows, if any.
+func (d departures) addFrom(e *iam.HistoryEntry, r *iam.Changed) {
+	if !hasDeparted(r.Is.User) || hasDeparted(r.Was.User) {
+		return
+	}
+	for _, id := range r.Is.User.Identifiers() {
+		d[id] = append(d[id], departure{r.Is.User, idOf(e)})
+	}
+}
+
+func hasDeparted(u *iam.User) bool { return u != nil && u.SCIM != nil && u.SCIM.Disabled }
+
+// findChange returns the ID of a change in which the person that a user represents has departed, or "". The user may be nil.
+func (d departures) findChange(u *iam.User) string {
+	if u == nil {
+		return ""
+	}
+	holder := ancestry.HolderOfUser(u)
+	for _, id := range holder.Identifiers() {
+		for _, x := range d[id] {
+			if ancestry.BelongsTo(&holder, x.user) {
+				return x.change
+			}
+		}
+	}
+	return ""
+}
