@@ -27,9 +27,12 @@ var gatewaysOwn = []string{"Authorization", "Content-Length", "X-Amz-Content-Sha
 // healthHeader marks the gateway's own query for the conditions of the file server, which it cannot tell from versitygw.
 const healthHeader = "X-Amz-Doorward-Health"
 
+// sizeParameter marks the gateway's own query for the size of a bucket at Ceph.
+const sizeParameter = "read-stats"
+
 // watched returns the address of a server behind which each request is held against the table of
 // what S3 has. Closed are the names at which the server has its administration. wasPolled reports whether
-// the gateway has queried the server's conditions.
+// the gateway has sent one of these periodic queries.
 func watched(t *testing.T, server string, closed ...string) (address string, wasPolled func() bool) {
 	var polled atomic.Bool
 	at, err := url.Parse(server)
@@ -46,7 +49,8 @@ func watched(t *testing.T, server string, closed ...string) (address string, was
 		if r.Header["X-Auth-Principal"] != nil && slices.Contains(closed, name) { // the gateway itself may look whether it is there
 			t.Errorf("%s %s: somebody reached the administration of the server", r.Method, r.RequestURI)
 		}
-		isPoll := r.Header[healthHeader] != nil && r.Header["X-Forwarded-For"] == nil // not on behalf of a client
+		isForClient := r.Header["X-Forwarded-For"] != nil
+		isPoll := !isForClient && (r.Header[healthHeader] != nil || r.URL.Query().Has(sizeParameter))
 		if isPoll {
 			defer polled.Store(true)
 		}
@@ -56,7 +60,7 @@ func watched(t *testing.T, server string, closed ...string) (address string, was
 			}
 		}
 		for name := range r.URL.Query() {
-			if !s3.SendsParameter(name) {
+			if !s3.SendsParameter(name) && !(isPoll && name == sizeParameter) {
 				t.Errorf("%s %s: the server gets the parameter %s", r.Method, r.RequestURI, name)
 			}
 		}
@@ -111,9 +115,10 @@ func TestTheServersKeyServesNothingButS3(t *testing.T) {
 				}
 			}
 
-			if behind.name == "versitygw" {
-				wait.Until(t, "the gateway queries the server's conditions", wasPolled)
+			if behind.name != "minio" {
+				wait.Until(t, "the gateway queries the server's conditions or a bucket's size", wasPolled)
 			}
+			send(t, where, as, http.MethodHead, "/"+bucket+"?"+sizeParameter+"=true", "") // the server must not get a client's parameter
 			put(t, where, as, "/"+bucket+"/kept", "content", http.StatusOK, healthHeader, "true")
 			put(t, where, as, "/"+bucket+"/a.tar", "no archive", http.StatusBadRequest, "X-Amz-Meta-Snowball-Auto-Extract", "true")
 			for _, size := range []int{1, 100_000, 5_000_000} { // A server may refuse them before it has read them.
