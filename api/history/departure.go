@@ -2,6 +2,7 @@ package history
 
 import (
 	"github.com/doorward/doorward/api/ancestry"
+	"github.com/doorward/doorward/api/settle"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -19,15 +20,13 @@ type departures map[string][]departure
 
 // addFrom adds the departure that a changed record shows, if any.
 func (d departures) addFrom(e *iam.HistoryEntry, r *iam.Changed) {
-	if !hasDeparted(r.Is.User) || hasDeparted(r.Was.User) {
+	if !settle.HasDeparted(r.Is.User) || settle.HasDeparted(r.Was.User) {
 		return
 	}
 	for _, id := range r.Is.User.Identifiers() {
 		d[id] = append(d[id], departure{r.Is.User, idOf(e)})
 	}
 }
-
-func hasDeparted(u *iam.User) bool { return u != nil && u.SCIM != nil && u.SCIM.Disabled }
 
 // findChange returns the ID of a change in which the person that a user represents has departed, or "". The user may be nil.
 func (d departures) findChange(u *iam.User) string {
