@@ -26,8 +26,12 @@ var (
 
 // authorizeRoot returns the verdict on a change by the root user, whom policies allow everything.
 func authorizeRoot(basis Basis, changes ...iam.Change) error {
+	return authorizeRootIn(before, basis, changes...)
+}
+
+func authorizeRootIn(before *state.View, basis Basis, changes ...iam.Change) error {
 	root, _ := authz.Resolve(before, "AKIAROOT")
-	after := before.Apply(2, changes)
+	after := before.Apply(before.Index()+1, changes)
 	_, err := Authorize(Input{Basis: basis, Command: iam.Restore{}, After: after, Request: Request{
 		Caller: Caller{KeyID: "AKIAROOT", Account: account, ARN: account.Root(), Identity: root}, Signer: root, View: before, Now: 1,
 		Parse: func(kind policy.Kind, text string) *policy.Document { return policy.ParseStored([]byte(text), kind) },
