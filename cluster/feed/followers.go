@@ -2,7 +2,6 @@ package feed
 
 import (
 	"cmp"
-	"context"
 	"crypto/sha256"
 	"net"
 	"slices"
@@ -104,13 +103,19 @@ type followers struct {
 	gone     []Follower          // oldest first
 	rejected map[string]Follower // by enrolment
 	changed  chan struct{}       // closed and replaced when one moves or leaves; nil if nobody waits
+
+	// connections indexes all. An instance has several if it reconnects before the node notices the loss.
+	connections map[instanceKey][]*follower
 }
 
 // maxGone bounds how many that have left are remembered.
 const maxGone = 1 << 16
 
 func newFollowers(now func() time.Time) *followers {
-	return &followers{now: now, since: now(), all: make(map[*follower]struct{}), rejected: make(map[string]Follower)}
+	return &followers{
+		now: now, since: now(), all: make(map[*follower]struct{}), rejected: make(map[string]Follower),
+		connections: make(map[instanceKey][]*follower),
+	}
 }
 
 func (g *followers) join(who Follower) *follower {
@@ -119,6 +124,7 @@ func (g *followers) join(who Follower) *follower {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	g.all[m] = struct{}{}
+	g.connections[m.key()] = append(g.connections[m.key()], m)
 	return m
 }
 
@@ -126,6 +132,11 @@ func (g *followers) leave(m *follower) {
 	g.mu.Lock()
 	defer g.mu.Unlock()
 	delete(g.all, m)
+	key := m.key()
+	g.connections[key] = slices.DeleteFunc(g.connections[key], func(other *follower) bool { return other == m })
+	if len(g.connections[key]) == 0 {
+		delete(g.connections, key)
+	}
 	if m.Left = g.now(); !m.Serves {
 		g.wakeLocked()
 		return
@@ -227,17 +238,15 @@ func (g *followers) wakeLocked() {
 }
 
 // list returns those who read, then those who have left and not come back.
-func (g *followers) list() (all []Follower, changed <-chan struct{}) {
+func (g *followers) list() []Follower {
 	g.mu.Lock()
-	defer g.mu.Unlock()
+	all := make([]Follower, 0, len(g.all)+len(g.gone))
 	for m := range g.all {
 		all = append(all, m.Follower)
 	}
-	all = Latest(append(all, g.gone...))
-	if g.changed == nil {
-		g.changed = make(chan struct{})
-	}
-	return all, g.changed
+	all = append(all, g.gone...)
+	g.mu.Unlock()
+	return Latest(all) // without the lock, which every report of a follower needs
 }
 
 // Latest sorts followers by name. Of several entries for one instance it keeps the
@@ -247,13 +256,27 @@ func Latest(all []Follower) []Follower {
 	slices.SortFunc(all, func(a, b Follower) int {
 		return cmp.Or(cmp.Compare(a.Name, b.Name), cmp.Compare(b.Index, a.Index), b.Since.Compare(a.Since))
 	})
-	var kept []Follower
-	for _, f := range all {
-		if !slices.ContainsFunc(all, f.replacedBy) && !slices.ContainsFunc(kept, f.sameAs) {
-			kept = append(kept, f)
+	var kept, namesakes []Follower
+	isKept := make(map[instanceKey]bool, len(all))
+	for i, f := range all {
+		if i == 0 || f.Name != all[i-1].Name {
+			namesakes = leadingNamesakes(all[i:])
 		}
+		if isKept[f.key()] || !f.Left.IsZero() && slices.ContainsFunc(namesakes, f.replacedBy) {
+			continue
+		}
+		isKept[f.key()] = true
+		kept = append(kept, f)
 	}
 	return kept
+}
+
+// leadingNamesakes returns the followers that have the name of the first.
+func leadingNamesakes(sorted []Follower) []Follower {
+	if end := slices.IndexFunc(sorted, func(f Follower) bool { return f.Name != sorted[0].Name }); end >= 0 {
+		return sorted[:end]
+	}
+	return sorted
 }
 
 // forgotten are the members who may have followed this node before it started, and may
@@ -277,15 +300,25 @@ func (f *Feed) forgotten() (all []Follower) {
 	return all
 }
 
-func (f Follower) sameAs(other Follower) bool {
-	return f.Name == other.Name && f.Instance == other.Instance && (f.Instance != 0 || f.Enrolment == other.Enrolment)
+// instanceKey is equal for all entries of one sidecar process.
+type instanceKey struct {
+	name      string
+	instance  uint64
+	enrolment string // only if the instance is unknown
+}
+
+func (f Follower) key() instanceKey {
+	if f.Instance == 0 {
+		return instanceKey{name: f.Name, enrolment: f.Enrolment}
+	}
+	return instanceKey{name: f.Name, instance: f.Instance}
 }
 
 // replacedBy reports whether f left and other is the same sidecar, started again after that or, if f is only what a
 // node may have forgotten, there after that. Another host may have a sidecar of the same name, or the same certificate:
 // f may serve on then.
 func (f Follower) replacedBy(other Follower) bool {
-	if f.Name != other.Name || f.Left.IsZero() || f.sameAs(other) {
+	if f.Name != other.Name || f.Left.IsZero() || f.key() == other.key() {
 		return false
 	}
 	if f.Rejected { // it has joined again, or the node that rejected it is behind
@@ -324,34 +357,11 @@ func hostOf(address string) string {
 // and may still serve.
 func (f *Feed) Followers() []Follower {
 	f.followers.forget(f.cfg.Now(), f.limitOf)
-	all, _ := f.followers.list()
-	all = Latest(slices.Concat(all, f.forgotten(), f.listRejected()))
+	all := Latest(slices.Concat(f.followers.list(), f.forgotten(), f.listRejected()))
 	for i := range all {
 		if all[i].Limit == 0 {
 			all[i].Limit = f.limitOf(all[i])
 		}
 	}
 	return all
-}
-
-// Fence waits until every follower that is connected and serves has applied index, or until
-// ctx is done, and returns them all: those whose Index is lower have not, and serve
-// until Proved and the store's max staleness. Those that left are among them and not
-// waited for.
-func (f *Feed) Fence(ctx context.Context, index iam.Index) []Follower {
-	for {
-		all, changed := f.followers.list()
-		behind := slices.ContainsFunc(all, func(m Follower) bool { return m.Serves && m.Left.IsZero() && m.Index < index })
-		if !behind || ctx.Err() != nil {
-			all = f.Followers()
-			for i := 0; index != 0 && i < len(all); i++ {
-				all[i].Status = iam.SidecarStatus{} // every revocation would transfer it between the nodes
-			}
-			return all
-		}
-		select {
-		case <-changed:
-		case <-ctx.Done():
-		}
-	}
 }
