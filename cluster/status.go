@@ -29,3 +29,6 @@ func (n *Node) Status() Status {
 	}
 	return s
 }
+
+// LogStatus returns [Status.Log] without the cost of listing the sidecars.
+func (n *Node) LogStatus() raft.Status { return n.raft.Status() }

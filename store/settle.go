@@ -43,6 +43,6 @@ func whileLeading(ctx context.Context, ticks <-chan time.Time, leads func() bool
 }
 
 func isLeader(node *cluster.Node) bool {
-	status := node.Status().Log
+	status := node.LogStatus()
 	return status.ID != "" && status.Leader == status.ID
 }
