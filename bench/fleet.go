@@ -7,12 +7,14 @@ import (
 	"math/rand/v2"
 	"net"
 	"runtime"
+	"slices"
 	"sync"
 	"sync/atomic"
 	"time"
 
 	"github.com/HdrHistogram/hdrhistogram-go"
 
+	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/bench/report"
 	"github.com/doorward/doorward/bench/stores"
@@ -66,6 +68,11 @@ func (b Fleet) Run(ctx context.Context, to *report.Report) (err error) {
 		if err != nil {
 			return err
 		}
+		revocation, err := f.revoke(ctx)
+		if err != nil {
+			return err
+		}
+		cost = append(cost, report.Figure{Name: "revocation", Unit: report.Nanoseconds, Value: float64(revocation)})
 		table.Row(fmt.Sprintf("%d sidecars", n), append([]report.Figure{
 			at("each, p50", each, 50), at("each, p99", each, 99), at("the last, p50", last, 50), at("the last, p99", last, 99),
 		}, cost...)...)
@@ -321,6 +328,40 @@ func (f *fleet) write(ctx context.Context) (iam.Index, time.Time, error) {
 			return 0, time.Time{}, fmt.Errorf("write: %w", errors.Join(err, ctx.Err()))
 		}
 	}
+}
+
+// revoke returns the median time of an API call that waits for all subscribers.
+func (f *fleet) revoke(ctx context.Context) (time.Duration, error) {
+	root, err := f.store.Client(0)
+	if err != nil {
+		return 0, err
+	}
+	group := f.names()
+	if _, _, err := root.CreateGroup(ctx, group, "/"); err != nil {
+		return 0, err
+	}
+	const readOnly = "arn:aws:iam::aws:policy/AmazonS3ReadOnlyAccess"
+	times := make([]time.Duration, 5)
+	for i := range times {
+		attached, err := root.AttachPolicy(ctx, client.GroupNamed(group), readOnly)
+		if err != nil {
+			return 0, err
+		}
+		if err := f.await(ctx, attached.Index); err != nil {
+			return 0, err
+		}
+		began := time.Now()
+		detached, err := root.DetachPolicy(ctx, client.GroupNamed(group), readOnly)
+		if err != nil {
+			return 0, err
+		}
+		times[i] = time.Since(began)
+		if detached.Fence == nil || detached.Fence.Applied < len(f.sidecars) {
+			return 0, fmt.Errorf("a revocation returned after %v, before all %d sidecars had confirmed it", times[i], len(f.sidecars))
+		}
+	}
+	slices.Sort(times)
+	return times[len(times)/2], nil
 }
 
 // await waits until every subscriber has index.
