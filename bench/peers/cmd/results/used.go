@@ -67,7 +67,9 @@ func (p *page) addUsedTables(usual, large *used.Result) {
 		}
 	}
 	addBytes := func(name string, of func(*used.Result) uint64) {
-		add(name, report.ByteCount, float64(of(usual)), float64(of(large)))
+		if of(usual) > 0 && of(large) > 0 {
+			add(name, report.ByteCount, float64(of(usual)), float64(of(large)))
+		}
 	}
 
 	addTime(slowestPage, func(r *used.Result) time.Duration { return highestCPUTime(r.Pages, "") })
