@@ -2,9 +2,13 @@ package feed
 
 import (
 	"context"
+	"time"
 
 	"github.com/doorward/doorward/iam"
 )
+
+// relistInterval is how often a waiting fence lists the followers again. Only the list shows an acknowledgment on a connection that has closed.
+const relistInterval = 250 * time.Millisecond
 
 // Fence waits until every follower that is connected and serves has applied index, or until
 // ctx is done, and returns them all: those whose Index is lower have not, and serve
@@ -16,9 +20,11 @@ func (f *Feed) Fence(ctx context.Context, index iam.Index) []Follower {
 		if len(behind) == 0 {
 			break
 		}
+		round, cancel := context.WithTimeout(ctx, relistInterval)
 		for _, key := range behind {
-			f.followers.await(ctx, key, index)
+			f.followers.await(round, key, index)
 		}
+		cancel()
 	}
 	all := f.Followers()
 	for i := 0; index != 0 && i < len(all); i++ {

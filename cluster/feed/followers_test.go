@@ -128,3 +128,19 @@ func TestAFenceFollowsTheConnectionsOfASidecar(t *testing.T) {
 		})
 	}
 }
+
+func TestAFenceEndsAfterAnAcknowledgmentOnAConnectionThatHasClosed(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		w := newWorld(t, 0)
+		w.followers.join(Follower{Name: "s", Instance: 1, Serves: true}) // lost, which the node has not noticed
+		hasEnded := w.startFence(t, 2)
+		if hasEnded() {
+			t.Fatal("the fence did not wait")
+		}
+		w.followers.leave(w.followers.join(Follower{Name: "s", Instance: 1, Serves: true, Index: 2}))
+		time.Sleep(time.Second)
+		if !hasEnded() {
+			t.Error("the fence waits for the lost connection")
+		}
+	})
+}
