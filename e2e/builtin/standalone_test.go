@@ -55,9 +55,12 @@ func (s *standalone) expect(want, got string) {
 }
 
 func (s *standalone) stop() {
-	if s.running != nil {
-		s.running.Process.Signal(os.Interrupt)
-		s.running.Wait()
+	if s.running == nil || s.running.ProcessState != nil {
+		return
+	}
+	s.running.Process.Signal(os.Interrupt)
+	if err := s.running.Wait(); err != nil {
+		s.Errorf("the stop failed: %v", err)
 	}
 }
 

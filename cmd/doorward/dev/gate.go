@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"net"
+	"sync"
 )
 
 // gate is a listener whose clients wait in the backlog until it is opened, so that none is served with a former secret or before
@@ -13,7 +14,7 @@ type gate struct {
 	local    net.Listener
 	accepted chan acceptance
 	closed   <-chan struct{}
-	stop     func()
+	close    func() error
 }
 
 type acceptance struct {
@@ -27,7 +28,11 @@ func newGate(public net.Listener) (net.Listener, error) {
 		return nil, errors.Join(err, public.Close())
 	}
 	ctx, stop := context.WithCancel(context.Background())
-	g := &gate{Listener: public, local: local, accepted: make(chan acceptance), closed: ctx.Done(), stop: stop}
+	g := &gate{Listener: public, local: local, accepted: make(chan acceptance), closed: ctx.Done()}
+	g.close = sync.OnceValue(func() error {
+		stop()
+		return errors.Join(public.Close(), local.Close())
+	})
 	go g.acceptFrom(local)
 	return g, nil
 }
@@ -57,10 +62,8 @@ func (g *gate) Accept() (net.Conn, error) {
 	}
 }
 
-func (g *gate) Close() error {
-	g.stop()
-	return errors.Join(g.Listener.Close(), g.local.Close())
-}
+// Close can be called concurrently, because http.Server also calls it as soon as Accept fails.
+func (g *gate) Close() error { return g.close() }
 
 // localAddress returns the address at which this process reaches its own listener.
 func localAddress(listener net.Listener) net.Addr {
