@@ -90,6 +90,7 @@ func TestAnSSOUserSeesTheBucketsOfAllHerGroups(t *testing.T) {
 	b.visit("#/groups/staff")
 	b.see("groups: staff")
 	b.see("ann-")
+	b.gone("Remove all")
 	b.inspect("a mapped group")
 	b.photographAll("mapping-group")
 	b.press("Unmap")
@@ -99,4 +100,5 @@ func TestAnSSOUserSeesTheBucketsOfAllHerGroups(t *testing.T) {
 	b.photographAll("mapping-suspend")
 	b.press("Suspend")
 	b.see("No members yet")
+	b.see("Remove all")
 }

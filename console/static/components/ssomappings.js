@@ -46,9 +46,11 @@ export const mappingTable = (mappings, column, again) =>
 /**
  * groupMappings is the section of a group's page. A group without mappings has none.
  * @param {string} name
+ * @param {(isMapped: boolean) => unknown} onLoad
  */
-export const groupMappings = (name) => section("SSO mappings", async () => {
+export const groupMappings = (name, onLoad) => section("SSO mappings", async () => {
   const { mappings } = await v1("GET", ["groups", name, "sso-mappings"]);
+  onLoad(mappings.length > 0);
   if (!mappings.length) return;
   return [
     note("SSO users are members while their newest token has one of these values. Manage them at the provider."),

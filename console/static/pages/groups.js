@@ -56,10 +56,22 @@ const reach = "These permissions apply to the members' access keys and service a
 export const group = (GroupName, tab) => [
   head(["groups", "Groups"], face(GroupName, "group"), GroupName, "Members inherit the permissions of the group", might("iam:PutGroupPolicy") && button("Grant access", () => give({ kind: "group", name: GroupName }), "main", "plus"),
     menu("More", groupHomeFolders(GroupName, renew), might("iam:UpdateGroup") && button("Rename", () => rename(GroupName)), might("iam:DeleteGroup") && revoking(removal(GroupName), "Delete", GroupName, loss, () => remove(GroupName), () => go("groups")))),
-  tabs(["groups", GroupName], { ...(might("iam:GetGroup") && { Members: () => [groupMappings(GroupName), members(GroupName)] }), Access: () => [note(reach), may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "group", GroupName), asPolicies(() => permissions("Group", GroupName))], ...changesTab("group/" + GroupName) }, { policies: "access" }[tab] || tab),
+  tabs(["groups", GroupName], { ...(might("iam:GetGroup") && { Members: () => membersTab(GroupName) }), Access: () => [note(reach), may("iam:SimulatePrincipalPolicy") && buckets("Bucket access", "group", GroupName), asPolicies(() => permissions("Group", GroupName))], ...changesTab("group/" + GroupName) }, { policies: "access" }[tab] || tab),
 ];
 
-const members = (GroupName) => section("Members", async () => finder({
+/**
+ * membersTab offers "Remove all" only without SSO mappings, because the store does not empty a mapped group.
+ * @param {string} GroupName
+ */
+function membersTab(GroupName) {
+  const removeAll = might("iam:RemoveUserFromGroup") && revoking(
+    { action: "DELETE /v1/groups/{name}/members", parameters: { GroupName } },
+    "Remove all", `members of ${GroupName}`, "They immediately lose the permissions that only this group grants. The group and its policies stay.",
+    () => v1("DELETE", ["groups", GroupName, "members"]), renew, GroupName);
+  return [groupMappings(GroupName, (isMapped) => removeAll && removeAll.toggleAttribute("hidden", isMapped)), members(GroupName, removeAll)];
+}
+
+const members = (GroupName, removeAll) => section("Members", async () => finder({
   titles: ["Name", "Expires"], records: () => each("GetGroup", "Users", { GroupName }), name: (u) => u.UserName,
   cells: (u) => [named(face(u.UserName, u.Path.startsWith("/applications/") ? "app" : "user"), link(u.UserName, "users", u.UserName)), when(u.Expires) || ""],
   actions: [{
@@ -74,7 +86,4 @@ const members = (GroupName) => section("Members", async () => finder({
   run: async ({ users }) => {
     for (const UserName of Array.isArray(users) ? users : users.trim().split(/\s+/)) await query("AddUserToGroup", { GroupName, UserName });
   },
-})), (again) => might("iam:RemoveUserFromGroup") && revoking(
-  { action: "DELETE /v1/groups/{name}/members", parameters: { GroupName } },
-  "Remove all", `members of ${GroupName}`, "They immediately lose the permissions that only this group grants. The group and its policies stay.",
-  () => v1("DELETE", ["groups", GroupName, "members"]), again, GroupName));
+})), () => removeAll);
