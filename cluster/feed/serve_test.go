@@ -198,6 +198,25 @@ func TestFollowerWithOtherChangesIsTold(t *testing.T) {
 	})
 }
 
+// A node publishes a view before the step that led to it.
+func TestAFollowerThatConnectsBetweenAViewAndItsStepIsCompared(t *testing.T) {
+	for change, wantLoss := range map[string]bool{"stored": false, "lost": true} {
+		bubble(t, 0, func(t *testing.T, w *world, c *caller) {
+			isLossReported := false
+			w.cfg.Ahead = func(string, iam.Index, iam.Index) { isLossReported = true }
+			before, changes := w.view.Load(), []iam.Change{user("stored")}
+			after := before.Apply(before.Index()+1, changes)
+			w.view.Store(after)
+			c.say(wire.Subscribe{Name: "s1", From: wire.PositionOf(before.Apply(after.Index(), []iam.Change{user(change)})), Serves: true})
+			synctest.Wait()
+			w.Publish([]Step{{Prev: before.Index(), Index: after.Index(), Sum: after.Sum(), Changes: changes}})
+			if h := hear[wire.History](c); h.Continues == wantLoss || isLossReported != wantLoss {
+				t.Errorf("with the %s change, the follower continues: %v; a loss is reported: %v", change, h.Continues, isLossReported)
+			}
+		})
+	}
+}
+
 func canceled(t *testing.T) context.Context {
 	ctx, cancel := context.WithCancel(t.Context())
 	cancel()
