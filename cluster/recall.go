@@ -98,7 +98,8 @@ func (n *selfCheck) dataLossLoop(ctx context.Context) error {
 func (n *selfCheck) checkDataLoss(was lineage.Place) {
 	at, _ := n.feed.Head()
 	sum, known := n.feed.SumAt(was.Index)
-	if was.Epoch == n.past.Get().Epoch && (at < was.Index || known && sum.String() != was.Sum) {
+	isMissing := !known && was.Index > n.feed.Floor() // the log ends earlier, or an election has taken that index
+	if was.Epoch == n.past.Get().Epoch && (isMissing || known && sum.String() != was.Sum) {
 		n.past.RecordLostChanges("node "+n.ID(), was.Index, at)
 	}
 }

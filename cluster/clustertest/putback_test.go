@@ -329,3 +329,37 @@ func TestNobodyLeadsInATermOfWhichAnotherNodeHasEntries(t *testing.T) {
 		}
 	})
 }
+
+// A new leader's first entry is no command, so the store has no state at that index to compare with.
+func TestANodeReportsALostChangeWhoseIndexAnElectionHasTaken(t *testing.T) {
+	within(t, 3, nil, func(t *testing.T, w *World) {
+		time.Sleep(noticed)
+		intact := w.Leader()
+		copies := map[*Node]string{}
+		for _, n := range w.Others(intact) {
+			n.Stop()
+			copies[n] = n.Copy()
+			n.Restart()
+			time.Sleep(noticed)
+		}
+		intact.MustCreate("lost")
+		w.Isolate(intact) // or it would hand over
+		for _, n := range w.nodes {
+			n.Stop()
+		}
+		w.Heal()
+		for n, copied := range copies {
+			n.PutBack(copied)
+			n.start()
+		}
+		w.Leader().MustCreate("afterwards")
+		intact.Restart()
+		time.Sleep(noticed)
+		if _, exists := intact.View().User(iam.FirstAccount, "lost"); exists {
+			t.Fatal("the scenario has lost no change")
+		}
+		if !w.tellsLoss() {
+			t.Error("the status does not report the loss")
+		}
+	})
+}
