@@ -236,8 +236,9 @@ func (n *nights) recoveredBesideTheOthers() {
 func (n *nights) restoredBesideTheOthers(passphrase string) {
 	n.t.Helper()
 	backup := filepath.Join(n.dir, "store.age")
+	var billed int
 	until(n.t, func() error {
-		if billed, _ := n.isBilled(2); !billed {
+		if billed, _ = n.countBilled(2); billed == 0 {
 			return errors.New("the tenant's usage is not recorded")
 		}
 		return nil
@@ -252,7 +253,7 @@ func (n *nights) restoredBesideTheOthers(passphrase string) {
 	n.must(os.Rename(n.data(2), n.data(2)+".old"))
 	n.offline(2, "cluster", "snapshot", "restore", backup, "--passphrase-file", passphrase)
 	n.start(2)
-	n.completeChecklist(2, lost)
+	n.completeChecklist(2, lost, billed)
 	n.warns(0, "restored or recovered", "DoorwardTwoStores")
 
 	// What the status asks for ends it.
@@ -285,7 +286,7 @@ func (n *nights) takenOver() {
 	n.stop(0, 1)
 	n.offline(2, "cluster", "takeover", "--yes")
 	n.tenantWorks()
-	if billed, _ := n.isBilled(2); !billed {
+	if billed, _ := n.countBilled(2); billed == 0 {
 		n.t.Error("the takeover has lost the tenant's usage")
 	}
 	n.start(0, 1)

@@ -1,6 +1,7 @@
 package fleet
 
 import (
+	"encoding/json"
 	"fmt"
 	"io/fs"
 	"net/http"
@@ -10,6 +11,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
@@ -90,15 +92,23 @@ func (n *nights) tenantWorks() (bucket string) {
 	return bucket
 }
 
-// isBilled reports whether a node's usage has the tenant's first bucket, and whether it warns of incomplete usage.
-func (n *nights) isBilled(node int) (billed, warns bool) {
+// countBilled returns the requests to the tenant's first bucket in a node's usage, and whether the report warns of incomplete usage.
+// The bucket's name alone proves no request, because its size also has a row.
+func (n *nights) countBilled(node int) (requests int, warns bool) {
 	n.t.Helper()
-	report := n.doorward(node, "usage", "--from", "2020-01-01")
-	return strings.Contains(report, " lab "), strings.Contains(report, "may be incomplete")
+	yesterday := time.Now().UTC().AddDate(0, 0, -1).Format(time.DateOnly) // a day before the retention would always cause the warning
+	report := n.doorward(node, "usage", "--from", yesterday, "--bucket", "lab", "--output", "json")
+	var rows []struct{ Requests int }
+	n.must(json.NewDecoder(strings.NewReader(report)).Decode(&rows))
+	for _, row := range rows {
+		requests += row.Requests
+	}
+	return requests, strings.Contains(report, "may be incomplete")
 }
 
-// completeChecklist checks what the checklist of a restore is about. Lost is a bucket that the tenant created after the backup.
-func (n *nights) completeChecklist(node int, lost string) {
+// completeChecklist checks what the checklist of a restore is about. Lost is a bucket that the tenant created after the backup,
+// and billed is the number of requests before it.
+func (n *nights) completeChecklist(node int, lost string, billed int) {
 	n.t.Helper()
 	n.tenantWorks()
 	for who, c := range map[string]*s3.Client{"operator": clientOf(n.tenant.gateway, n.AccessKey, n.SecretKey), "tenant": n.tenant.Client} {
@@ -108,8 +118,8 @@ func (n *nights) completeChecklist(node int, lost string) {
 	}
 	n.doorward(node, "bucket", "assign", lost, "physics")
 	until(n.t, func() error { return n.upload(n.tenant.Client, lost) })
-	if billed, warns := n.isBilled(node); !billed || !warns {
-		n.t.Errorf("the usage from before the backup is billed: %v; the report warns of the rest: %v", billed, warns)
+	if restored, warns := n.countBilled(node); restored < billed || !warns {
+		n.t.Errorf("%d of %d requests from before the backup are billed; the report warns of the rest: %v", restored, billed, warns)
 	}
 	n.finishRecovery(node)
 }
