@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/aws/aws-sdk-go-v2/aws"
+	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/credentials"
 	"github.com/aws/aws-sdk-go-v2/service/iam"
 	"github.com/aws/aws-sdk-go-v2/service/sts"
@@ -96,7 +97,7 @@ func (s *store) filled(params p) []byte {
 func (s *store) goSDK(ctx context.Context, st step) result {
 	who := s.Credentials[st.As]
 	config := aws.Config{
-		Region: "us-east-1", BaseEndpoint: &s.Endpoint, RetryMaxAttempts: 1,
+		Region: "us-east-1", BaseEndpoint: &s.Endpoint, RetryMaxAttempts: 1, HTTPClient: withoutWriteTo{awshttp.NewBuildableClient()},
 		Credentials: credentials.NewStaticCredentialsProvider(who[0], who[1], who[2]),
 	}
 	client := reflect.ValueOf(iam.NewFromConfig(config))
