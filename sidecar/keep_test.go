@@ -60,6 +60,11 @@ func (k *kept) now() Moment {
 // start starts a sidecar with what was kept. It returns when that is in effect.
 func (k *kept) start(change ...func(*Config)) (a *Authorizer, stop func()) {
 	k.t.Helper()
+	return k.startWithSource(k.store, change...)
+}
+
+func (k *kept) startWithSource(source Source, change ...func(*Config)) (a *Authorizer, stop func()) {
+	k.t.Helper()
 	config := DefaultConfig()
 	config.Now, config.ConfirmGap, config.Prove = k.world.now, time.Millisecond, 20*time.Millisecond
 	config.Callers = 1 << 10
@@ -69,7 +74,7 @@ func (k *kept) start(change ...func(*Config)) (a *Authorizer, stop func()) {
 	for _, c := range change {
 		c(&config)
 	}
-	a, err := New(config, k.store)
+	a, err := New(config, source)
 	if err != nil {
 		k.t.Fatal(err)
 	}

@@ -23,7 +23,8 @@ const keyExpiry = time.Hour
 // Run starts from what was saved, and then follows the source until ctx is done. It
 // leaves nothing running and returns ctx's error.
 func (r *Replica) Run(ctx context.Context) error {
-	ctx, cancel := context.WithCancel(ctx)
+	// The keeper stops after the feed, which acknowledges changes until it has ended. Settle would delete a file that is already closed.
+	saving, stopSaving := context.WithCancel(context.WithoutCancel(ctx))
 	var parts sync.WaitGroup
 	if k := r.keeper; k != nil {
 		err := r.Restore()
@@ -31,13 +32,13 @@ func (r *Replica) Run(ctx context.Context) error {
 			age, _ := r.staleness(r.config.Now()) // zero without a view
 			r.config.Events.Kept(r.index(), age, err)
 		}
-		parts.Go(func() { k.run(ctx) }) // ends with ctx
+		parts.Go(func() { k.run(saving) })
 	}
 	// Both end with ctx.
 	parts.Go(func() { r.confirmer.run(ctx, r.proved) })
 	parts.Go(func() { r.keys.run(ctx) })
 	err := r.follow(ctx)
-	cancel()
+	stopSaving()
 	parts.Wait()
 	return err
 }
