@@ -1,19 +1,15 @@
 package quick
 
 import (
-	"bytes"
 	"cmp"
 	"encoding/json"
 	"errors"
 	"fmt"
 	"io"
-	"math"
 	"os"
 	"os/exec"
-	"regexp"
 	"runtime"
 	"slices"
-	"strconv"
 	"strings"
 )
 
@@ -91,50 +87,6 @@ func Count() (Counted, error) {
 		c.Works[name] = costs
 	}
 	return c, nil
-}
-
-// attempts is how often a work is counted; the least counts, because what else the
-// runtime does only adds.
-const attempts = 2
-
-// instructions are those of doing a work once.
-func instructions(valgrind, name string) (float64, error) {
-	var least [2]float64
-	for range attempts {
-		for i, n := range []int{0, times(name)} {
-			counted, err := callgrind(valgrind, name, n)
-			if err != nil {
-				return 0, err
-			}
-			if least[i] == 0 || counted < least[i] {
-				least[i] = counted
-			}
-		}
-	}
-	return math.Round((least[1] - least[0]) / float64(times(name))), nil
-}
-
-var collected = regexp.MustCompile(`Collected : (\d+)`)
-
-// callgrind counts the instructions of a program that does a work n times.
-func callgrind(valgrind, name string, n int) (float64, error) {
-	self, err := os.Executable()
-	if err != nil {
-		return 0, err
-	}
-	cmd := exec.Command(valgrind, "--tool=callgrind", "--callgrind-out-file=/dev/null", self, "-work", name, "-times", strconv.Itoa(n))
-	// The runtime's signals to itself are more than callgrind can follow.
-	cmd.Env = append(os.Environ(), "GODEBUG=cpu.all=off,asyncpreemptoff=1", "GOGC=off", "GOMAXPROCS=1")
-	var out bytes.Buffer
-	cmd.Stderr = &out
-	if err := cmd.Run(); err != nil {
-		return 0, fmt.Errorf("valgrind: %w: %s", err, out.Bytes()[max(0, out.Len()-2000):])
-	}
-	found := collected.FindSubmatch(out.Bytes())
-	if found == nil {
-		return 0, fmt.Errorf("valgrind has counted nothing: %s", out.Bytes())
-	}
-	return strconv.ParseFloat(string(found[1]), 64)
 }
 
 // Read reads what was recorded.

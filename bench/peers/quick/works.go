@@ -97,14 +97,18 @@ func prepare(name string) (work measure.Work, end func() error, err error) {
 	return works[3], end, nil
 }
 
-// Do does a work so many times. Its first rounds, which fill caches, are always done.
+// Do warms up the caches of a work, and then does it so many times in each of the batches that callgrind counts.
 func Do(name string, times int) error {
 	work, end, err := prepare(name)
 	if err != nil {
 		return err
 	}
 	work.Do(64)
-	work.Do(times)
+	endBatch()
+	for range batches {
+		work.Do(times)
+		endBatch()
+	}
 	return end()
 }
 

@@ -2,8 +2,8 @@
 // them with the recorded ones, in recorded.json. Times differ between machines and
 // moments; these numbers hardly do. With -record it writes them instead.
 //
-// Instructions are counted by valgrind's callgrind, as the difference between doing a
-// work many times and not at all, with every optional feature of the processor
+// Instructions are counted by valgrind's callgrind, in batches that repeat a
+// work many times after a warm-up, with every optional feature of the processor
 // switched off (GODEBUG=cpu.all=off): then all machines of an architecture run the
 // same code. The cryptography in a work, counted alike, is taken off. What was recorded with another Go is not compared.
 package main
@@ -18,7 +18,7 @@ import (
 
 func main() {
 	work := flag.String("work", "", "do one `work`, under callgrind")
-	times := flag.Int("times", 0, "do it so many `times`")
+	times := flag.Int("times", 0, "do it so many `times` in each batch")
 	record := flag.Bool("record", false, "record what is counted")
 	file := flag.String("file", "quick/recorded.json", "`FILE` of what was recorded")
 	flag.Parse()
