@@ -11,7 +11,7 @@ import (
 	smithyhttp "github.com/aws/smithy-go/transport/http"
 )
 
-// withoutWriteTo avoids a race in smithy-go 1.28, which matters because the tests do not retry. The SDK closes a request's body when the
+// withoutWriteTo avoids a race in smithy-go before 1.31.2, which matters because the tests do not retry. The SDK closes a request's body when the
 // response begins, and WriteTo then fails with io.EOF. If net/http is still checking the body's length, it closes the connection.
 type withoutWriteTo struct{ aws.HTTPClient }
 
