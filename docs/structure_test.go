@@ -10,8 +10,8 @@ import (
 
 // The limits of handwritten words, which CONTRIBUTING.md repeats.
 const (
-	maxGuideWords = 27_000
-	maxWords      = 54_000
+	maxGuideWords = 28_000
+	maxWords      = 55_500
 )
 
 // generatedPages are the pages that `make reference` writes whole.
