@@ -1,0 +1,1 @@
+../../../internal/tier/tier.go
