@@ -58,7 +58,7 @@ func pages(t *testing.T) []string { return files(t, ".md") }
 func sources(t *testing.T) []string {
 	return slices.DeleteFunc(files(t, ".go"), func(name string) bool {
 		folder, own := strings.Split(name, string(filepath.Separator))[1], filepath.Base(filepath.Dir(name))
-		return strings.HasSuffix(name, "_test.go") || strings.HasSuffix(own, "test") || slices.Contains([]string{"e2e", "bench", "policyoracle", "tools"}, folder)
+		return strings.HasSuffix(name, "_test.go") || strings.HasSuffix(own, "test") || slices.Contains([]string{"e2e", "bench", "tools"}, folder)
 	})
 }
 

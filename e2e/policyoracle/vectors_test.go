@@ -24,7 +24,7 @@ type vector struct {
 
 // vectors reads the rows on which identity policies alone decide.
 func vectors(t *testing.T) (questions []question, expected []string) {
-	f, err := os.Open("../authz/testdata/policy-eval.jsonl.gz")
+	f, err := os.Open("../../authz/testdata/policy-eval.jsonl.gz")
 	if err != nil {
 		t.Fatal(err)
 	}
