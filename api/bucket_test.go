@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // newBucketWorld knows the host name of an S3 server.
@@ -65,6 +66,7 @@ var bucketMatrix = map[string]struct{ Method, Path, Body, Permission string }{
 // one, with its own on another bucket, and with exactly its own, by the caller's policies and
 // by the bucket's.
 func TestEachCallOnABucketNeedsExactlyItsPermission(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for name := range bucket.Operations {
 		if bucketMatrix[name].Method == "" {

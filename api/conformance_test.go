@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/oidc"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // deviations are the cases of versitygw's conformance client in which Doorward
@@ -117,6 +118,7 @@ var unordered = []string{"IAMListUsers_", "IAMListRoles_", "IAMListAccessKeys_"}
 // by DOORWARD_VERSITYGW, against the API. Source: https://github.com/versity/versitygw,
 // "versitygw test iam".
 func TestConformance(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	client := os.Getenv("DOORWARD_VERSITYGW")
 	if client == "" {

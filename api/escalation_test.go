@@ -20,6 +20,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // teamLimit is what the team may do at most: its bucket, and to make users and roles of
@@ -441,6 +442,7 @@ func (e *escalation) hold() {
 // within its own limit try everything else, in any order, with every credential that
 // it gets hold of. Run it again with -rapid.seed as it says.
 func TestNobodyEndsWithMoreThanTheirMakerMayGrant(t *testing.T) {
+	tier.CI(t)
 	checks(t, "60")
 	done := 0
 	rapid.Check(t, func(rt *rapid.T) {

@@ -5,11 +5,14 @@ import (
 	"maps"
 	"slices"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestRefusalsDoNotTellWhatExists makes every call without a right to it, in a store that has
 // what the call is about and in one that does not.
 func TestRefusalsDoNotTellWhatExists(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	full, empty := newWorld(t), newWorld(t)
 	makeTargets(full)

@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/subprocess"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/turn"
 )
 
@@ -153,6 +154,7 @@ func (r *deadlineRecorder) SetWriteDeadline(at time.Time) error { r.deadline = a
 
 // TestALongUndoDoesNotTimeOut runs on a fake clock. The plan takes longer than the node's timeout, and so do the commits together.
 func TestALongUndoDoesNotTimeOut(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for name, deletions := range map[string]int{"one log entry": 1, "several log entries": 400} {
 		w := newWorld(t)

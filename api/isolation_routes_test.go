@@ -23,6 +23,7 @@ import (
 	"github.com/doorward/doorward/api/provision"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestEveryRouteIsolatesTenants sends the same requests to two stores, of which only one has a second tenant. The responses must be
@@ -31,6 +32,7 @@ import (
 // Each route first gets a sample request for the caller's own records, which must succeed. This proves that the other requests reach
 // the handler, because they differ from the sample only in the names of records.
 func TestEveryRouteIsolatesTenants(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	stores := newStorePair(t)
 	stores.shared.checkNodeData(t)

@@ -19,6 +19,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 const (
@@ -224,6 +225,7 @@ var unlike = regexp.MustCompile(`"timestamp":"[^"]*"|<SessionToken>[^<]*`)
 // there is a second tenant. Every answer has to be the same, so no call reads, counts or
 // mentions anything of it, and what the tenant and the operator have has to stay as it is.
 func TestNoAccountLearnsOfAnother(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for seed := range uint64(3) {
 		with, without := newNeighbourhood(t, seed, true), newNeighbourhood(t, seed, false)

@@ -16,6 +16,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // These are the laws of laws_test.go that are about two accounts: the operator's, and that of a tenant.
@@ -36,6 +37,7 @@ var limiting = []func(e *escalation) []string{
 // TestAnImportGivesNobodyMore exports what random calls have made of an account, and imports it into another one. There, nobody may
 // do what their original may not, also after the first ends; and the originals gain nothing there that strangers have not.
 func TestAnImportGivesNobodyMore(t *testing.T) {
+	tier.CI(t)
 	lawful(t, 20, func(rt *rapid.T) {
 		e := newLaws(t, rt)
 		defer e.http.Close()

@@ -22,6 +22,7 @@ import (
 	"github.com/doorward/doorward/api/provision"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // play draws one call: an action and its parameters, or a method, a path and a body.
@@ -137,6 +138,7 @@ func (w *world) routeOfCall(asked []string) string {
 // TestTheRandomTestsPlayEveryChangingRoute fails for a new route until one of the plays changes something through it. It checks the
 // properties of undo for each such call, because a quick run of the random sequences misses some routes.
 func TestTheRandomTestsPlayEveryChangingRoute(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	e := newFullWorld(t, nil, newIdentityProvider(t), true)
 	played, last := map[string]bool{}, map[string]string{}

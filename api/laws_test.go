@@ -24,17 +24,21 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // These tests hold the laws of docs/reference/guarantees.md, whatever calls there are: random sequences of calls by random callers, through
-// every way in that changes identities. A sequence that breaks a law is made as short as it gets. `make chaos` runs more of them.
+// every way in that changes identities. A sequence that breaks a law is made as short as it gets. The suite chaos runs more of them.
 
-// lawful draws sequences from a fixed seed, n of them, or as many times more as DOORWARD_SEQUENCES says from a random one.
+// lawful draws n sequences from a fixed seed. The suite chaos draws 20 times more from a random seed, and DOORWARD_SEQUENCES sets
+// another factor.
 func lawful(t *testing.T, n int, check func(*rapid.T)) {
 	t.Helper()
 	seed := flag.Lookup("rapid.seed")
 	if times, err := strconv.Atoi(os.Getenv("DOORWARD_SEQUENCES")); err == nil {
 		n *= times
+	} else if tier.IsSelected(t, tier.Chaos) {
+		n *= 20
 	} else if seed.Value.String() == "0" {
 		flag.Set("rapid.seed", "1")
 		t.Cleanup(func() { flag.Set("rapid.seed", "0") })
@@ -271,6 +275,7 @@ func entityOf(v *state.View, id string) (e entity.Holder, ok bool) {
 
 // TestNobodyBringsAboutWhatIsDenied has somebody call who may do everything but some things: then none of them happens.
 func TestNobodyBringsAboutWhatIsDenied(t *testing.T) {
+	tier.CI(t)
 	done := 0
 	lawful(t, 40, func(rt *rapid.T) {
 		e := newLaws(t, rt)
@@ -346,6 +351,7 @@ func merged(a, b map[owned]iam.Time) map[owned]iam.Time {
 // TestNobodyKeepsAnythingBeyondAnEnd has somebody administer for two hours who may read one bucket for good, and asks what is
 // left an hour later.
 func TestNobodyKeepsAnythingBeyondAnEnd(t *testing.T) {
+	tier.CI(t)
 	done := 0
 	lawful(t, 40, func(rt *rapid.T) {
 		e := newLaws(t, rt)
@@ -428,6 +434,7 @@ func (e *escalation) reached(v *state.View) map[string]bool {
 // TestAnEndedKeyLeavesNothing has a user with all rights call by a key that ends in two hours: then every credential of the
 // user's own that came of it is refused.
 func TestAnEndedKeyLeavesNothing(t *testing.T) {
+	tier.CI(t)
 	lawful(t, 20, func(rt *rapid.T) {
 		e := newLaws(t, rt)
 		defer e.http.Close()
@@ -452,6 +459,7 @@ func TestAnEndedKeyLeavesNothing(t *testing.T) {
 // TestAccountsChangeNothingOfOthers compares the records of the operator's account before and after calls of a tenant's
 // administrator, who has roles in both.
 func TestAccountsChangeNothingOfOthers(t *testing.T) {
+	tier.CI(t)
 	lawful(t, 20, func(rt *rapid.T) {
 		e := newLaws(t, rt)
 		defer e.http.Close()

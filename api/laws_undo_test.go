@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // playedCall is a call that added to the history.
@@ -60,10 +61,12 @@ func checkEachChange(t *testing.T, property func(*escalation, playedCall) string
 }
 
 func TestUndoingACallGivesTheStateBeforeIt(t *testing.T) {
+	tier.CI(t)
 	checkEachChange(t, (*escalation).undoRestores)
 }
 
 func TestACallerWhoCanUndoCouldMakeEachEffectByHand(t *testing.T) {
+	tier.CI(t)
 	checkEachChange(t, (*escalation).undoGrantsNothing)
 }
 

@@ -5,6 +5,8 @@ import (
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // matrixRow is a call of the matrix: its parameters, and the resources that it is
@@ -211,6 +213,7 @@ var holders = []holder{
 // permission but its own, with its own on another resource, with its own in another
 // account, and with exactly its own, through every way to hold permissions.
 func TestEachCallNeedsExactlyItsAction(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	// GetFederationToken works with a user's own key alone.
 	ownKeyOnly := map[string]bool{"GetFederationToken": true}

@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/api/minio"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // minioRow is a call of MinIO's admin API.
@@ -86,6 +87,7 @@ func (r *minioRow) statements(effect string) (all []string) {
 // TestMinIOsCallsKeepIAMsLaws makes each call of MinIO's admin API as those who may not make the IAM call that does the
 // same, who look at the same name from another account, or whose credentials have ended; and then with just its permissions.
 func TestMinIOsCallsKeepIAMsLaws(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w, _ := audited(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)

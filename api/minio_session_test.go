@@ -11,6 +11,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestMinIOTellsNothingOfSessionsElsewhere asks for sessions of two users of another account, as somebody who may ask
@@ -124,6 +125,7 @@ func TestSignInsDoNotWaitForAllNodes(t *testing.T) {
 // TestAPolicyWithoutStatementsAllowsNothing: programs write one when they have found nothing to allow. The service account
 // must not do what its user may.
 func TestAPolicyWithoutStatementsAllowsNothing(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	ada := w.user("ada", allow("s3:*", "*"))
@@ -139,6 +141,7 @@ func TestAPolicyWithoutStatementsAllowsNothing(t *testing.T) {
 
 // TestPeopleOfADirectoryInMinIOsConsoles get a token that these read, and manage service accounts with it: they have no other keys.
 func TestPeopleOfADirectoryInMinIOsConsoles(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorldAs(t, call.Config{Directories: inFirst(people{"ann": {DN: "uid=ann", Name: "ann", Policies: []string{"auditor"}}})})
 	ann := w.signIn("ann")

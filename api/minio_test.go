@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/api/minio"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // admin makes a call of MinIO's admin API as its clients do. Bodies that are no text are
@@ -94,6 +95,7 @@ const logsPolicy = `{
 // TestTerraformForMinIO plays the calls of the provider aminueza/minio: create, read, a plan
 // without differences, update and destroy.
 func TestTerraformForMinIO(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)
@@ -183,6 +185,7 @@ func TestReplacedPoliciesDoNotCount(t *testing.T) {
 // TestWhatHasEndedStaysSo when MinIO's tools give a user another policy: Terraform and consoles then name all that there were.
 // Whoever asks for the one alone gets it anew.
 func TestWhatHasEndedStaysSo(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	for _, row := range []struct {
@@ -304,6 +307,7 @@ func TestNobodyAdministersByMinIOsPolicies(t *testing.T) {
 
 // TestWhatOnlyMinIOKnowsDeniesNobody here, so no policy that asks for it is taken.
 func TestWhatOnlyMinIOKnowsDeniesNobody(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	ada := w.user("ada", allow("s3:*", "*"))
@@ -324,6 +328,7 @@ func TestWhatOnlyMinIOKnowsDeniesNobody(t *testing.T) {
 
 // TestRefusalsOfMinIOsCalls holds the codes by which clients decide what to do.
 func TestRefusalsOfMinIOsCalls(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice")
@@ -404,6 +409,7 @@ func TestWhatHasNoCounterpartNamesWhatHelps(t *testing.T) {
 
 // TestSignaturesOfMinIOsClients holds who gets in with a region that is empty.
 func TestSignaturesOfMinIOsClients(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	w.want(w.admin(credentials{w.root.id, "another secret", ""}, "GET", "groups", nil), 403, "SignatureDoesNotMatch")
@@ -476,6 +482,7 @@ func TestSignaturesOfMinIOsClients(t *testing.T) {
 // TestMinIOsCallsAreInTheAuditLog looks for the caller, the target and what was asked of it,
 // and for no secret.
 func TestMinIOsCallsAreInTheAuditLog(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w, dir := audited(t)
 	bob := w.user("bob")
@@ -574,6 +581,7 @@ func TestAGroupIsDisabledByTheRightPolicy(t *testing.T) {
 // TestAPolicyIsTakenAwayAsTerraformDoes sends the document without version and statements, which stands for none. Without the
 // field, the policy stays, and nobody gains by it.
 func TestAPolicyIsTakenAwayAsTerraformDoes(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	w.mustJSON(w.root, "PATCH", "/v1/settings", `{"manage_service_accounts":true}`)

@@ -11,11 +11,13 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/subprocess"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAPageCostsWhatItShows reads short pages at the beginning and at the end of long lists. The memory
 // that they take depends on neither their place nor how much there is.
 func TestAPageCostsWhatItShows(t *testing.T) {
+	tier.CI(t)
 	if subprocess.Delegate(t) {
 		return
 	}

@@ -11,6 +11,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // town is a store in which the operator and a tenant both have users who sign with a secret key
@@ -91,6 +92,7 @@ func TestASecondUserOfANameGetsAGeneratedID(t *testing.T) {
 // TestUsersOfOneNameKeepTheirOwnSecrets changes the secret of one account's user ann in every way, while another account's ann has
 // the name as her access key ID. The first ann had that ID earlier, so her history and her backup refer to it.
 func TestUsersOfOneNameKeepTheirOwnSecrets(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for _, acting := range []iam.AccountID{account, tenantID} {
 		w := newSharedTown(t)

@@ -8,6 +8,7 @@ import (
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func (w *world) wantQuarantined(id string) {
@@ -25,6 +26,7 @@ func (w *world) wantText(a answer, text string) {
 }
 
 func TestMinIOsAPIDoesNotLiftAQuarantine(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	alice := w.user("alice", allow("*", "*"))

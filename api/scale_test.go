@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/authz/access"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/subprocess"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // The tests in this file guard the cost of pages in a large store. They count allocations, which follow the work.
@@ -128,6 +129,7 @@ func TestUsersWithTheSameGroupsAreEvaluatedOnce(t *testing.T) {
 
 // TestSkippingChangesNoAccess compares the lists with an evaluation of every policy of every user for every bucket.
 func TestSkippingChangesNoAccess(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	buckets := []string{"photos", "photos-u1", "videos"}
 	for seed := range uint64(30) {

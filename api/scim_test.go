@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // pushed is an account to which an identity provider pushes.
@@ -424,6 +425,7 @@ func TestWhoLeavesWhileSigningInGetsNothing(t *testing.T) {
 // TestTenThousandUsersAtOnce pushes them from several connections, each after a search, as providers do, and
 // then makes all of them members of a group and empties it.
 func TestTenThousandUsersAtOnce(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	const users, connections, part = 10_000, 16, 1000
 	p := newPushed(t)

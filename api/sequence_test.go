@@ -19,6 +19,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // This test has callers with random policies make up to three permitted calls, and then asks
@@ -317,6 +318,7 @@ func (w *world) tenantOfNamesakes() {
 }
 
 func TestNoSequenceOfPermittedCallsGivesARight(t *testing.T) {
+	tier.CI(t)
 	checks(t, "150")
 	done := map[int]int{} // sequences, by how many calls were permitted
 	rapid.Check(t, func(rt *rapid.T) {

@@ -14,6 +14,7 @@ import (
 	"github.com/doorward/doorward/authz/compare"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // randomTraffic is a store with random policies, and the requests that they allowed.
@@ -159,6 +160,7 @@ func (w *randomTraffic) isAbout(f v1.ReplayFinding, q s3Request) bool {
 
 // A request without a finding is allowed after saving, and a finding that is denied has a request that is.
 func TestReplayPredictsWhatSavingDoes(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	counts := map[string]int{}
 	for seed := range trafficCases() {
@@ -197,6 +199,7 @@ func TestReplayPredictsWhatSavingDoes(t *testing.T) {
 
 // Under its suggested policy, a principal can repeat every request, and can do nothing that it could not do before.
 func TestAWorkloadIsAllowedUnderItsSuggestedPolicy(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	repeated, narrowed := 0, 0
 	for seed := range trafficCases() {

@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 const administratorARN = "arn:aws:iam::aws:policy/administrator"
@@ -22,6 +23,7 @@ func newTemporary(t *testing.T) (w *world, at func(hours int) string) {
 // TestNobodyOutlastsAPermissionThatEnds has an administrator until in two hours, by a group or by an
 // attached policy, try to stay one, at every interface.
 func TestNobodyOutlastsAPermissionThatEnds(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for _, by := range []string{"group", "policy"} {
 		t.Run(by, func(t *testing.T) {
@@ -229,6 +231,7 @@ func TestImportsLiftNoEnd(t *testing.T) {
 
 // TestMinIOKnowsWhatHasEnded attaches a policy that has ended, enables a group and removes it as clients of MinIO do.
 func TestMinIOKnowsWhatHasEnded(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w, at := newTemporary(t)
 	ann := w.user("ann")

@@ -10,6 +10,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestAGroupGoesWithItsMembersAndPolicies(t *testing.T) {
@@ -96,6 +97,7 @@ const readonly = iam.ARN("arn:aws:iam::000000000000:policy/readonly")
 
 // TestManyAreChangedAtOnce: what the groups and policies of large sites need is one change in the log.
 func TestManyAreChangedAtOnce(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	w.must(w.root, "CreateGroup", "GroupName", "people")

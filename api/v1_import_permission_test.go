@@ -11,6 +11,7 @@ import (
 
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAnImportTellsStrangersNothing has somebody who may only import ask about what is
@@ -114,6 +115,7 @@ func randomRights(t *rapid.T) string {
 // TestAnImportAsksWhatTheCallsAsk compares an import with the calls that do the same, for
 // random callers: one is refused if and only if the other is.
 func TestAnImportAsksWhatTheCallsAsk(t *testing.T) {
+	tier.CI(t)
 	checks(t, "400")
 	outcomes := map[bool]int{}
 	rapid.Check(t, func(rt *rapid.T) {

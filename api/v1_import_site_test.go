@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // rule is a statement of another system, without conditions.
@@ -327,6 +328,7 @@ func (w *world) whoIs(s *oldSite, u *oldUser) *authz.Identity {
 // that has identities of its own. Names clash in every way that is known. Nobody may do
 // anything that they might not do before, in the terms of the system that they come from.
 func TestNobodyMayMoreAfterAnImport(t *testing.T) {
+	tier.CI(t)
 	checks(t, "100")
 	allowed := 0
 	rapid.Check(t, func(rt *rapid.T) {

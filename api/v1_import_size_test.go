@@ -3,9 +3,12 @@ package api
 import (
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestAnImportHasABoundInMemory(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	for name, row := range map[string]struct{ item, more string }{

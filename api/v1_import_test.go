@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/api/portable"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // imported sends a document and returns the plan, or the refusal.
@@ -229,6 +230,7 @@ func TestAnExportOfAnEarlierReleaseOpensWhole(t *testing.T) {
 }
 
 func TestAnImportIsBounded(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newWorld(t)
 	var d portable.Document

@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // v1Row is a call of /v1 that needs one permission: how to make it, and the resource
@@ -198,6 +199,7 @@ func TestEveryPermissionIsKnownToPolicies(t *testing.T) {
 // one, with its own on another resource and in another account, and with exactly its
 // own, through every way to hold permissions.
 func TestEachCallOfV1NeedsExactlyItsPermission(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for _, h := range holders {
 		t.Run(h.name, func(t *testing.T) {

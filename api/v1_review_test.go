@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // countedAudit counts the records that are read.
@@ -106,6 +107,7 @@ func TestAReviewBelievesTheLogThatCounts(t *testing.T) {
 
 // TestAReviewTellsWhoGaveSomethingByMinIOsTools looks for it in the audit log.
 func TestAReviewTellsWhoGaveSomethingByMinIOsTools(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w, _ := audited(t)
 	boss := w.user("boss", allow("*", "*"))

@@ -7,6 +7,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // engines is one caller's policies in both engines.
@@ -117,6 +118,7 @@ func describe(p Policies, r *Request) string {
 // normal tests it runs 100,000 cases; DOORWARD_CASES asks for another number and
 // DOORWARD_SEED for another beginning.
 func TestEnginesAgree(t *testing.T) {
+	tier.CI(t)
 	cases, seed := 100_000, uint64(1)
 	if n, err := strconv.Atoi(os.Getenv("DOORWARD_CASES")); err == nil {
 		cases = n

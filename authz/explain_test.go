@@ -6,6 +6,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 const readReports = `{
@@ -187,6 +188,7 @@ func TestExplanationsMarshal(t *testing.T) {
 // deciding layer says the same, and a statement misses an element if and only if
 // it does not apply.
 func TestExplanationsAgreeWithTheReference(t *testing.T) {
+	tier.CI(t)
 	for seed := range uint64(1500) {
 		g := newGenerator(seed)
 		r := g.newRequest()

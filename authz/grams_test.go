@@ -8,10 +8,12 @@ import (
 
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // A small alphabet makes texts that nearly match, and grams that patterns share.
 func TestManyPatternsUnderOnePrefixAgreeWithTheReference(t *testing.T) {
+	tier.CI(t)
 	for _, prefix := range []string{"", "b", "bucket/", "bucket/home/"} {
 		t.Run("prefix "+prefix, func(t *testing.T) {
 			hits := map[Effect]int{}

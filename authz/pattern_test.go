@@ -7,12 +7,14 @@ import (
 	"pgregory.net/rapid"
 
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestPatternsMatchAsTheReferenceDoes compares the two matchers on texts and
 // patterns from few characters, so that nearly everything nearly matches, some
 // long enough for machines of several words.
 func TestPatternsMatchAsTheReferenceDoes(t *testing.T) {
+	tier.CI(t)
 	const cases = 100_000
 	g := newGenerator(7)
 	long := strings.Repeat("a", 36)

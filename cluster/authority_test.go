@@ -7,11 +7,14 @@ import (
 	"slices"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestANodeBelievesItsFilesMoreThanAnOldSnapshot restarts a node, alone, whose snapshot is
 // from before the authority was replaced. What it knows then would cut it off for good.
 func TestANodeBelievesItsFilesMoreThanAnOldSnapshot(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newTown(t)
 	first, _ := newStore(t, w.ownTLS(0))

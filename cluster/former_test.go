@@ -10,12 +10,14 @@ import (
 	"github.com/doorward/doorward/cluster/takeover"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/test/tenanttest"
 )
 
 // TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept recovers one node while the other two are away, which then come back
 // with their majority.
 func TestAStoreThatAnotherHasReplacedTakesNoChangesUntilItIsKept(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)

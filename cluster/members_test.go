@@ -20,6 +20,7 @@ import (
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/internal/seal"
+	"github.com/doorward/doorward/internal/tier"
 	poll "github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/raft"
 )
@@ -366,6 +367,7 @@ func TestMemberComesBackAtANewAddress(t *testing.T) {
 }
 
 func TestWholeClusterMovesAtOnce(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newTown(t)
 	w.cluster(3)
@@ -419,6 +421,7 @@ func TestJoinRefusals(t *testing.T) {
 // TestInitAndJoinAtOnceMakeAMemberOrAnotherStore has people start a node in both ways, twice
 // each, at the same moment.
 func TestInitAndJoinAtOnceMakeAMemberOrAnotherStore(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newTown(t)
 	w.cluster(1)

@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/seal"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/test/tenanttest"
 )
 
@@ -63,6 +64,7 @@ const dependsOn = "the encryption key depends on how the passphrase was saved"
 
 // TestAPassphraseIsTheSameInEveryForm for a new store, and without a warning.
 func TestAPassphraseIsTheSameInEveryForm(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c := fast(t, t.TempDir())
 	c.Root = passphraseIn(t, filepath.Join(t.TempDir(), "notepad"), mark+phrase+"\r\n")
@@ -78,6 +80,7 @@ func TestAPassphraseIsTheSameInEveryForm(t *testing.T) {
 
 // TestAStoreOfTheFirstReleasesGoesOn with the file that it was made with, and with the passphrase typed again.
 func TestAStoreOfTheFirstReleasesGoesOn(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	dir := t.TempDir()
 	c, saved, tenant := firstRelease(t, dir)
@@ -101,6 +104,7 @@ func TestAStoreOfTheFirstReleasesGoesOn(t *testing.T) {
 
 // TestATypedPassphraseIsFoundOutFromTheSecrets where the directory does not say which key it has.
 func TestATypedPassphraseIsFoundOutFromTheSecrets(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c, _, _ := firstRelease(t, t.TempDir())
 	c.Root = passphraseIn(t, filepath.Join(t.TempDir(), "typed"), phrase+"\n")
@@ -109,6 +113,7 @@ func TestATypedPassphraseIsFoundOutFromTheSecrets(t *testing.T) {
 
 // TestTheKeyOfTheFirstReleasesCanBeReplaced by that of the same passphrase, typed again.
 func TestTheKeyOfTheFirstReleasesCanBeReplaced(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	c, _, _ := firstRelease(t, t.TempDir())
 	old := passphraseIn(t, filepath.Join(t.TempDir(), "old"), mark+phrase+"\r\n")

@@ -8,9 +8,11 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/seal"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestAFormerRootKeyIsNeededNoLongerOnceAllIsSealedAnew(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newTown(t)
 	old, fresh := seal.Source{File: filepath.Join(w.dir, "root.key")}, seal.Source{File: filepath.Join(w.dir, "new.key")}

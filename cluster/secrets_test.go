@@ -19,6 +19,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/seal"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // rootKey makes an encryption key in a file.
@@ -93,6 +94,7 @@ func (w *town) follow(s *started) (net.Conn, error) {
 // TestANodeWithoutTheNewestRootKeyLeavesServiceToTheOthers replaces the encryption key in the
 // wrong order: one node has not got the new key when another begins to seal with it.
 func TestANodeWithoutTheNewestRootKeyLeavesServiceToTheOthers(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	w := newTown(t)
 	var log lines

@@ -6,9 +6,11 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestLimitsOfMappings(t *testing.T) {
+	tier.CI(t)
 	role := &iam.Role{Account: iam.FirstAccount, Name: "sso", Path: "/", ID: "AROA"}
 	mapping := iam.SSOMapping{Role: role.ARN(), Provider: "idp", Claim: "groups", Value: "all"}
 	claims := []iam.Claim{{Name: "groups", Values: []string{"all"}}}

@@ -14,6 +14,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/internal/race"
 	"github.com/doorward/doorward/internal/subprocess"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // zeros are the content of a large object.
@@ -24,6 +25,7 @@ func (zeros) Read(b []byte) (int, error) { clear(b); return len(b), nil }
 // TestMemoryDoesNotGrowWithTheObject counts what client, gateway and server allocate for an
 // object that is many times as large.
 func TestMemoryDoesNotGrowWithTheObject(t *testing.T) {
+	tier.CI(t)
 	if subprocess.Delegate(t) {
 		return
 	}

@@ -16,6 +16,8 @@ import (
 	"syscall"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestMain lets the test binary play the process that is killed.
@@ -181,15 +183,8 @@ func dropNewestSnapshot(t *testing.T, dir string) {
 	}
 }
 
-// crashRounds is 50, fewer with -short.
-func crashRounds() int {
-	if testing.Short() {
-		return 5
-	}
-	return 50
-}
-
 func TestKilledAnywhereNothingAcknowledgedIsLost(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	eachLog(t, killedAnywhere)
 }
@@ -199,21 +194,22 @@ func killedAnywhere(t *testing.T, kind string) {
 	random := rand.New(rand.NewPCG(1, 2))
 	var acked []string
 	lives := 0
-	for round := range crashRounds() {
+	rounds := tier.Rounds(t, 10, 50)
+	for round := range rounds {
 		after := random.IntN(60)
 		got := crash(t, dir, round, func(n int) bool { return n > after }, "DOORWARD_CRASH_LOG="+kind)
 		acked = append(acked, got...)
 		if len(got) > 0 {
 			lives++
 		}
-		if round%10 == 9 || round == crashRounds()-1 {
+		if round%10 == 9 || round == rounds-1 {
 			verify(t, dir, acked)
 		}
 	}
-	if lives < crashRounds()/2 {
-		t.Errorf("only %d of %d lives acknowledged anything", lives, crashRounds())
+	if lives < rounds/2 {
+		t.Errorf("only %d of %d lives acknowledged anything", lives, rounds)
 	}
-	t.Logf("%d acknowledged commands over %d kills", len(acked), crashRounds())
+	t.Logf("%d acknowledged commands over %d kills", len(acked), rounds)
 }
 
 func TestKilledAtEachPersistenceStepNothingAcknowledgedIsLost(t *testing.T) {

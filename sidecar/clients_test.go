@@ -6,11 +6,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestClientsInOtherLanguages runs the clients of folder clients against a sidecar,
 // those whose tools are installed.
 func TestClientsInOtherLanguages(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	s := serve(t)
 	q := s.question(cred("AKIAALICE"), "GET", "/bucket/x")

@@ -7,9 +7,11 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestGatewayReportsAreBoundedAndAge(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	now := time.Now()
 	a := &Authorizer{config: Config{Now: func() time.Time { return now }}}

@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/subprocess"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 var million = flag.Bool("million", false, "also measure a million identities, which takes a minute and 2 GB")
@@ -237,6 +238,7 @@ func runUntil(b testing.TB, config Config, source Source, do func(*Authorizer)) 
 // TestAccountsCostASidecarNoMore compares what a sidecar keeps of 100,000 users in one account and
 // in a thousand. What each account has beside its users is its root user's key and its limits.
 func TestAccountsCostASidecarNoMore(t *testing.T) {
+	tier.CI(t)
 	if subprocess.Delegate(t) {
 		return
 	}

@@ -8,11 +8,13 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/subprocess"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestASidecarReleasesExpiredSessions compares sessions that signed a request with sessions that did not, because the test's store
 // retains every change in the same process. Each session has a policy of its own.
 func TestASidecarReleasesExpiredSessions(t *testing.T) {
+	tier.CI(t)
 	if subprocess.Delegate(t) {
 		return
 	}

@@ -45,7 +45,7 @@ jobs:
         with:
           fetch-depth: 0 # the upgrade tests build earlier releases
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: make ci
+      - run: .ci/run
 
   vulnerabilities:
     runs-on: ubuntu-latest

@@ -11,8 +11,11 @@ jobs:
   test:
     uses: ./.github/workflows/ci.yml
 
+  long:
+    uses: ./.github/workflows/weekly.yml
+
   release:
-    needs: test
+    needs: [test, long]
     runs-on: ubuntu-latest
     timeout-minutes: 60
     permissions:

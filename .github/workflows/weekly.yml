@@ -5,6 +5,7 @@ on:
   schedule:
     - cron: "17 3 * * 1"
   workflow_dispatch:
+  workflow_call: # by release.yml
 
 permissions:
   contents: read
@@ -17,12 +18,30 @@ jobs:
     strategy:
       fail-fast: false
       matrix:
-        target: [test-long, test-tools, chaos, fuzz, test-servers, test-minio, test-mc, vulncheck]
+        target:
+          - test-long SUITE=chaos
+          - test-long SUITE=clients
+          - test-long SUITE=console
+          - test-long SUITE=deploy
+          - test-long SUITE=files
+          - test-long SUITE=fleet
+          - test-long SUITE=nfs
+          - test-long SUITE=properties
+          - test-long SUITE=race ALL=1
+          - test-long SUITE=random
+          - test-long SUITE=servers
+          - test-long SUITE=site
+          - test-long SUITE=speed
+          - test-tools
+          - lint
+          - fuzz
+          - vulncheck
     # .ci/packages names packages of this Debian release. Tests create network and mount namespaces.
     container:
       image: golang:1.26-bookworm
       options: --privileged --init --shm-size 4g
     env:
+      DOORWARD_REQUIRE_CLIENTS: "1" # a missing program is a failure, not a skip
       RAPID_SEED: "0" # random; a failed test prints its seed
       DOORWARD_SEED: ${{ github.run_id }}
     steps:
@@ -30,7 +49,7 @@ jobs:
         with:
           fetch-depth: 0 # the upgrade tests build earlier releases
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: apt-get update -q && grep -v '^#' .ci/packages | DEBIAN_FRONTEND=noninteractive xargs apt-get install -y -q --no-install-recommends
+      - run: .ci/install all
       - if: matrix.target == 'test-tools'
         name: Install the installers of e2e/tools
         run: |

@@ -8,10 +8,12 @@ import (
 	"testing"
 
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // The export of some 190,000 users has more than 64 MiB.
 func TestALongExportArrivesWhole(t *testing.T) {
+	tier.CI(t)
 	const size = 65 << 20
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
 		w.Header().Set(requestID, "r")

@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 const home iam.AccountID = "000000000000"
@@ -127,6 +128,7 @@ func TestEachDocumentIsReadOnce(t *testing.T) {
 
 // A user may ask for this without any permission.
 func TestTheWorkGrowsWithTheBucketsAndNotWithTheirSquare(t *testing.T) {
+	tier.CI(t)
 	work := func(buckets int) float64 {
 		who := manyBuckets(t, buckets)
 		return testing.AllocsPerRun(1, func() {
@@ -147,6 +149,7 @@ func TestTheWorkGrowsWithTheBucketsAndNotWithTheirSquare(t *testing.T) {
 // TestAnswersAgreeWithDecisions holds answers to what the decision engine says about random objects and
 // requests.
 func TestAnswersAgreeWithDecisions(t *testing.T) {
+	tier.CI(t)
 	seen := map[Reach]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		g := rand.New(rand.NewPCG(rapid.Uint64().Draw(t, "seed"), 1))

@@ -9,6 +9,7 @@ import (
 
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // document reads statements as a policy of the kind; single quotes stand for
@@ -332,6 +333,7 @@ func TestWhatCannotBeComparedIsUnknown(t *testing.T) {
 }
 
 func TestABoundThatIsHitClaimsNothing(t *testing.T) {
+	tier.CI(t)
 	var patterns []string
 	for i := range 18 {
 		patterns = append(patterns, "'arn:aws:s3:::*"+string(rune('a'+i))+"*"+string(rune('b'+i))+"*'")
@@ -345,6 +347,7 @@ func TestABoundThatIsHitClaimsNothing(t *testing.T) {
 }
 
 func TestALargePolicyIsDecidedWithinTheBound(t *testing.T) {
+	tier.CI(t)
 	statements := func(n int) string {
 		var list []string
 		for i := range n {

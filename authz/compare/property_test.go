@@ -3,6 +3,7 @@ package compare
 import (
 	"flag"
 	"fmt"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -10,15 +11,13 @@ import (
 
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/policy"
+	"github.com/doorward/doorward/internal/tier"
 )
 
-// cases is how many pairs of documents a property is tried on.
-func cases(t *testing.T, n string) {
+// cases sets how many pairs of documents a property is tried on in the suite random. CI tries 200.
+func cases(t *testing.T, n int) {
 	before := flag.Lookup("rapid.checks").Value.String()
-	if testing.Short() {
-		n = "200"
-	}
-	flag.Set("rapid.checks", n)
+	flag.Set("rapid.checks", strconv.Itoa(tier.Rounds(t, 200, n)))
 	t.Cleanup(func() { flag.Set("rapid.checks", before) })
 }
 
@@ -212,7 +211,8 @@ func holdToTrying(t *rapid.T, old, new *policy.Document) Result {
 }
 
 func TestVerdictsAgreeWithTrying(t *testing.T) {
-	cases(t, "1500")
+	tier.CI(t)
+	cases(t, 1500)
 	seen := map[Verdict]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawPair(t, false)
@@ -232,7 +232,8 @@ func TestVerdictsAgreeWithTrying(t *testing.T) {
 }
 
 func TestVerdictsWithVariablesAgreeWithTrying(t *testing.T) {
-	cases(t, "500")
+	tier.CI(t)
+	cases(t, 500)
 	seen := map[Verdict]int{}
 	rapid.Check(t, func(t *rapid.T) {
 		a, b := drawPair(t, true)

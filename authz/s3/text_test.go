@@ -5,6 +5,8 @@ import (
 	"math/rand/v2"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestAPlainPathStandsForItself(t *testing.T) {
@@ -27,6 +29,7 @@ func TestAPlainPathStandsForItself(t *testing.T) {
 // TestAPlainPathIsReadAsAnyOther compares the short way to bucket and key with the
 // one for any path.
 func TestAPlainPathIsReadAsAnyOther(t *testing.T) {
+	tier.CI(t)
 	r := rand.New(rand.NewPCG(3, 4))
 	pieces := []string{"a", "B_1", ".", "..", "-", "~", "*", ":", "+", "&", "=", strings.Repeat("x", 251), strings.Repeat("k", 1020)}
 	some := func() (s string) {

@@ -7,6 +7,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func alice(action string, day iam.Day) iam.ActionUse {
@@ -103,6 +104,7 @@ func FuzzDecode(f *testing.F) {
 
 // TestNoAccountTakesTheRoomOfAnother: only the one that has most notices that the table is full.
 func TestNoAccountTakesTheRoomOfAnother(t *testing.T) {
+	tier.CI(t)
 	const today = 100
 	table := New(today)
 	use := func(account iam.AccountID, name string, action int) iam.ActionUse {

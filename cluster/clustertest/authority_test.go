@@ -19,6 +19,7 @@ import (
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar"
 )
 
@@ -110,6 +111,7 @@ var steps = []struct {
 // TestAuthorityIsReplacedUnderLoadAndNobodyNotices asks for decisions all the time, with
 // credentials that were made the moment before among others, and writes at all nodes.
 func TestAuthorityIsReplacedUnderLoadAndNobodyNotices(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		s := newStorm(w, 10*credentialsPerUser)
 		var hosts []*member
@@ -177,6 +179,7 @@ func TestAuthorityIsReplacedUnderLoadAndNobodyNotices(t *testing.T) {
 // step, some of them before all have made it, and checks at the end that the old authority
 // is of no use to anybody: not to a sidecar that slept through it, until it joins anew.
 func TestWhoIsRestartedAtAnyStepComesBack(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		s := newStorm(w, credentialsPerUser)
 		awake, sleeper := w.member("awake", w.Node(0)), w.member("sleeper", w.Node(1))

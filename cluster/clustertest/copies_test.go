@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/raft"
 	"github.com/doorward/doorward/test/tenanttest"
 )
@@ -32,11 +33,8 @@ type copies struct {
 // store is recovered from one node or restored from a backup, among other faults. Changes may be
 // lost then, but not without a warning, and a sidecar allows what the store allows.
 func TestRandomFaultsWithOldCopies(t *testing.T) {
-	count := uint64(5)
-	if testing.Short() {
-		count = 1
-	}
-	count = fromEnvironment(t, "DOORWARD_SCHEDULES", count)
+	tier.CI(t)
+	count := fromEnvironment(t, "DOORWARD_SCHEDULES", tier.Rounds[uint64](t, 2, 5))
 	first := fromEnvironment(t, "DOORWARD_SEED", 1)
 	for seed := first; seed < first+count; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {

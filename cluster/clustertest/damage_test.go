@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // faultsOf returns the faults of a member, as another node reports them.
@@ -26,6 +27,7 @@ func (n *Node) faultsOf(member *Node) peer.Faults {
 }
 
 func TestAStalledNodeIsNotReadyAndResumes(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for role, choose := range map[string]func(*World) *Node{"leader": (*World).Leader, "follower": (*World).Follower} {
 		t.Run(role, func(t *testing.T) {
@@ -197,6 +199,7 @@ func TestALeaderReplacesItsDamagedSnapshot(t *testing.T) {
 
 // TestANodeWithAMissingOrEmptyFileWorksOrNamesTheRemedy tries every file of a data directory.
 func TestANodeWithAMissingOrEmptyFileWorksOrNamesTheRemedy(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := New(t, 1, func(c *cluster.Config) {

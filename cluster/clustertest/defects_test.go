@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/peer"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAnInterruptedTransferRefusesNoWritesForGood is hashicorp/raft#696: a leader that
@@ -73,6 +74,7 @@ func TestMembersWithoutAVoteProveNoLeader(t *testing.T) {
 // TestAFollowerThatRefusesEntriesForAWhileIsReplicatedToAgain is hashicorp/raft#612: a
 // pipeline to a follower that refuses may wedge, and only heartbeats arrive from then on.
 func TestAFollowerThatRefusesEntriesForAWhileIsReplicatedToAgain(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		leader, full := w.Leader(), w.Follower()

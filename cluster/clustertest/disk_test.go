@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -73,6 +74,7 @@ func crashAt(w *World, step raft.DiskOp, done bool) {
 // TestNodeWithAFlippedBitDoesNotStartAndIsReplaced damages what a follower has of a user,
 // in its log and in its snapshot.
 func TestNodeWithAFlippedBitDoesNotStartAndIsReplaced(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for _, where := range []string{"log", "snapshot"} {
 		t.Run(where, func(t *testing.T) {

@@ -11,9 +11,11 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestASidecarThatJoinedAfterTheBackupIsNamed(t *testing.T) {
+	tier.CI(t)
 	within(t, 1, ownTLS, func(t *testing.T, w *World) {
 		n := w.Node(0)
 		tenant := n.startTenant()

@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/seal"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar/remote"
 )
 
@@ -130,10 +131,8 @@ func (f *fleet) write(tb testing.TB, i int) iam.Index {
 }
 
 func TestThousandSubscribersAllGetEveryChange(t *testing.T) {
-	n := 1000
-	if testing.Short() {
-		n = 100
-	}
+	tier.CI(t)
+	n := tier.Rounds(t, 100, 1000)
 	f := newFleet(t, n)
 	defer f.stop()
 	f.all(t, f.node.View().Index())

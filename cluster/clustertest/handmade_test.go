@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/embed"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // issuer is who makes certificates by hand, as doorward tls does.
@@ -69,6 +70,7 @@ func (i issuer) write(path string, text []byte) {
 // TestAuthorityOfHandMadeCertificatesIsReplacedAndNobodyNotices does what docs/certificates.md
 // says of a store that has no others, while everybody asks and writes.
 func TestAuthorityOfHandMadeCertificatesIsReplacedAndNobodyNotices(t *testing.T) {
+	tier.CI(t)
 	hand := issuer{t, t.TempDir()}
 	var old *pki.Authority
 	byHand := func(c *cluster.Config) {

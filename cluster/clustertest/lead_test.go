@@ -8,6 +8,7 @@ import (
 
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestWhatALeaderDecidedInAnEarlierTermIsRefused has a node lead again after another one has
@@ -38,6 +39,7 @@ func TestWhatALeaderDecidedInAnEarlierTermIsRefused(t *testing.T) {
 // TestAnswersOfBeforeAnElectionProveNothing holds back what the others answer a leader until
 // there is another one, as a leader meets it whose process was paused.
 func TestAnswersOfBeforeAnElectionProveNothing(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		unaware := 0

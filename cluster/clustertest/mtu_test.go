@@ -6,9 +6,11 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestALeaderWhoseLargePacketsAreLostStepsDown(t *testing.T) {
+	tier.CI(t)
 	large := createUser("large").(iam.CreateUser)
 	large.User.Inline = []iam.InlinePolicy{{Name: "p", Document: strings.Repeat(" ", 2000) + "{}"}}
 	for name, row := range map[string]struct {

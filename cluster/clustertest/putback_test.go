@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // Copy returns a copy of the disk of a node that has ended.
@@ -109,6 +110,7 @@ func (n *Node) Recover() {
 // TestRecoveredStoreAndTheOneBeforeRefuseEachOther recovers a node that was only cut off. Once the
 // network heals there are two stores, and neither takes anything from the other.
 func TestRecoveredStoreAndTheOneBeforeRefuseEachOther(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		recovered := w.Follower()
 		old := w.Others(recovered)
@@ -184,6 +186,7 @@ func TestSidecarsStayWithTheRecoveredStore(t *testing.T) {
 // TestChangesThatAPutBackDiskForgotAreMissed has two nodes confirm changes. One gets an older copy
 // of its disk, and goes on with the third, which never heard of them, until the other comes back.
 func TestChangesThatAPutBackDiskForgotAreMissed(t *testing.T) {
+	tier.CI(t)
 	for name, off := range map[string]bool{"the other was off": true, "the other was cut off": false} {
 		t.Run(name, func(t *testing.T) {
 			within(t, 3, nil, func(t *testing.T, w *World) {
@@ -255,6 +258,7 @@ func TestChangesThatAPutBackDiskForgotAreMissed(t *testing.T) {
 // off. Then all start anew, one of the two with an older copy of its disk, and the third, which can
 // reach it alone, is the first to stand for election.
 func TestAPutBackDiskDoesNotElectANodeThatLacksChanges(t *testing.T) {
+	tier.CI(t)
 	for name, present := range map[string]bool{"with the third": true, "without it": false} {
 		t.Run(name, func(t *testing.T) {
 			within(t, 3, nil, func(t *testing.T, w *World) {
@@ -332,6 +336,7 @@ func TestNobodyLeadsInATermOfWhichAnotherNodeHasEntries(t *testing.T) {
 
 // A new leader's first entry is no command, so the store has no state at that index to compare with.
 func TestANodeReportsALostChangeWhoseIndexAnElectionHasTaken(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		time.Sleep(noticed)
 		intact := w.Leader()

@@ -6,6 +6,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // reaping lets nodes gossip, and dead ones be removed after half a minute.
@@ -71,6 +72,7 @@ func TestDeadVoterGivesItsPlaceToOneThatStandsBy(t *testing.T) {
 }
 
 func TestDeadVoterOfThreeStaysWhileNobodyStandsBy(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, reaping, func(t *testing.T, w *World) {
 		w.awaitGossip()
@@ -86,6 +88,7 @@ func TestDeadVoterOfThreeStaysWhileNobodyStandsBy(t *testing.T) {
 }
 
 func TestDeadVotersOfFiveGoOneByOneAndLeaveThree(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 5, reaping, func(t *testing.T, w *World) {
 		w.awaitGossip()
@@ -116,6 +119,7 @@ func TestDeadVotersOfFiveGoOneByOneAndLeaveThree(t *testing.T) {
 }
 
 func TestNobodyIsRemovedWithoutAMajority(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 5, reaping, func(t *testing.T, w *World) {
 		w.awaitGossip()
@@ -137,6 +141,7 @@ func TestNobodyIsRemovedWithoutAMajority(t *testing.T) {
 }
 
 func TestAVoterThatTheLeaderAloneDoesNotReachStays(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, reaping, func(t *testing.T, w *World) {
 		w.join()
@@ -152,6 +157,7 @@ func TestAVoterThatTheLeaderAloneDoesNotReachStays(t *testing.T) {
 }
 
 func TestNobodyIsRemovedByALeaderWhoseGossipIsMute(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, reaping, func(t *testing.T, w *World) {
 		w.join()
@@ -169,6 +175,7 @@ func TestNobodyIsRemovedByALeaderWhoseGossipIsMute(t *testing.T) {
 }
 
 func TestNobodyIsRemovedWhenRemovalIsOff(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, func(c *cluster.Config) { reaping(c); c.RemoveDeadAfter = 0 }, func(t *testing.T, w *World) {
 		w.join()

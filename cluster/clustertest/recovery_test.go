@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/cluster/recovery"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func (n *Node) backup() []byte {
@@ -110,6 +111,7 @@ func TestRestoreAndRecoverStopIfAQuorumResponds(t *testing.T) {
 
 // TestALiveQuorumWins restores a backup on a host that is partitioned, so the restore cannot find the quorum.
 func TestALiveQuorumWins(t *testing.T) {
+	tier.CI(t)
 	for _, kept := range []string{"quorum", "restored"} {
 		t.Run("the operator keeps the "+kept+" store", func(t *testing.T) {
 			within(t, 3, nil, func(t *testing.T, w *World) {

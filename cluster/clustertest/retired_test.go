@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/cluster/recovery"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // retire stops a follower and removes it, and waits until its certificate is revoked.
@@ -37,6 +38,7 @@ func (w *World) cutHost(host string, nodes ...*Node) {
 }
 
 func TestADrillIsIsolatedWhateverItsSettings(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		backup := w.Leader().backup() // it lists the retired host as a member
 		retired := w.retire()
@@ -71,6 +73,7 @@ func TestADrillIsIsolatedWhateverItsSettings(t *testing.T) {
 
 // TestASidecarStaysWithAStoreThatHasALeader restores a backup on a retired host that cannot reach the store, and that the sidecar lists.
 func TestASidecarStaysWithAStoreThatHasALeader(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		retired := w.retire()
 		store := w.Others(retired)
@@ -126,6 +129,7 @@ func TestASidecarStaysWithAStoreThatHasALeader(t *testing.T) {
 }
 
 func TestARestoredNodeFindsTheStoreAfterAPartition(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		retired := w.retire()
 		store := w.Leader()
@@ -166,6 +170,7 @@ func TestABackupFromBeforeANewAuthorityFindsTheQuorum(t *testing.T) {
 
 // TestOnlyReplacedNodesRaiseTheAlarm recovers twice, and then starts a node that was removed before and one that was dropped.
 func TestOnlyReplacedNodesRaiseTheAlarm(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		tenant := w.Leader().startTenant()
 		retired := w.retire()

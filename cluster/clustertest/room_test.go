@@ -7,6 +7,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // fewBytes is what a disk has left that is full.
@@ -41,6 +42,7 @@ func TestLeaderWithAFullDiskHandsOverAtOnceAndTakesPartAgain(t *testing.T) {
 // TestSidecarsMoveToANodeThatFollows fills the disk of the node that a sidecar follows, and
 // in another store slows one down until it no longer keeps up.
 func TestSidecarsMoveToANodeThatFollows(t *testing.T) {
+	tier.CI(t)
 	for name, harm := range map[string]func(*Node){
 		"a full disk": func(n *Node) { n.FillDisk(fewBytes) },
 		"a disk that is too slow": func(n *Node) {

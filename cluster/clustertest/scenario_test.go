@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -43,6 +44,7 @@ func writesAgain(t *testing.T, n *Node, name string) time.Duration {
 // TestKilledLeaderIsReplacedWithinASecond kills so fast that one of the others may not have
 // the last entries yet, and so cannot win.
 func TestKilledLeaderIsReplacedWithinASecond(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for _, nodes := range []int{3, 5} {
 		t.Run(fmt.Sprint(nodes, " nodes"), func(t *testing.T) {
@@ -67,6 +69,7 @@ func TestKilledLeaderIsReplacedWithinASecond(t *testing.T) {
 // TestTheFirstWhoMissesTheLeaderIsElected: nobody has to miss it by himself first. Of five,
 // the third to do so would come 750 ms after the leader at the earliest.
 func TestTheFirstWhoMissesTheLeaderIsElected(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	synctest.Test(t, func(t *testing.T) {
 		w := New(t, 5, nil)
@@ -156,6 +159,7 @@ func TestLeaderThatHearsNobodyStepsDown(t *testing.T) {
 }
 
 func TestOneLinkBetweenTwoNodesIsNotMissed(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		w.Cut(w.Node(0), w.Node(1))
@@ -170,6 +174,7 @@ func TestOneLinkBetweenTwoNodesIsNotMissed(t *testing.T) {
 }
 
 func TestFlappingLinkDoesNotTurnLeadersOver(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		shaky, before := w.Follower(), w.Leader().Status().Log.Term
@@ -231,6 +236,7 @@ func TestLeaderThatIsStoppedWhileItsDiskHangsEndsAndIsReplaced(t *testing.T) {
 }
 
 func TestLeaderThatIsStoppedWhileASnapshotHangsEnds(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, shortLogs, func(t *testing.T, w *World) {
 		hung := w.Leader()
@@ -351,6 +357,7 @@ func TestWriteThatIsRetriedAcrossTheLossOfItsLeaderTakesEffectOnce(t *testing.T)
 }
 
 func TestSlowDisksDoNotTurnLeadersOver(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		before := w.Leader().Status().Log.Term
@@ -367,6 +374,7 @@ func TestSlowDisksDoNotTurnLeadersOver(t *testing.T) {
 // TestALeaderWhoseClockIsWrongHandsOver, since it would end sessions that are valid. Smaller
 // differences do not matter.
 func TestALeaderWhoseClockIsWrongHandsOver(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, nil, func(t *testing.T, w *World) {
 		for _, jump := range []time.Duration{time.Hour, -time.Hour} {
@@ -522,6 +530,7 @@ func TestEntriesSentTwiceRightBehindASnapshotAreTakenOnce(t *testing.T) {
 // TestFollowerWithoutRoomBehindASnapshotCatchesUpOnceItHasSome lets a follower refuse
 // entries until the leader has gone back to before the follower's snapshot.
 func TestFollowerWithoutRoomBehindASnapshotCatchesUpOnceItHasSome(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, shortLogs, func(t *testing.T, w *World) {
 		away := w.Follower()
@@ -550,6 +559,7 @@ func TestFollowerWithoutRoomBehindASnapshotCatchesUpOnceItHasSome(t *testing.T) 
 }
 
 func TestSnapshotThatIsCutOffAgainAndAgainArrivesInTheEnd(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 3, shortLogs, func(t *testing.T, w *World) {
 		away := w.Follower()
@@ -599,10 +609,11 @@ func TestTwoStoresNeverBecomeOne(t *testing.T) {
 // many, DOORWARD_SEED where to begin: a seed that failed is run again by naming it, with
 // one schedule.
 func TestRandomFaults(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
-	count := uint64(25)
-	if testing.Short() {
-		count = 3
+	count := tier.Rounds[uint64](t, 5, 25)
+	if tier.IsSelected(t, tier.Chaos) {
+		count = 500
 	}
 	count = fromEnvironment(t, "DOORWARD_SCHEDULES", count)
 	first := fromEnvironment(t, "DOORWARD_SEED", 1)
@@ -756,6 +767,7 @@ func TestCommandsBeyondTheLimitAreRefusedAndNeverLost(t *testing.T) {
 // TestRemovalsAtTheSameTimeLeaveAStoreThatWrites removes three of five voters, one of which
 // is down, at once: each is judged by what the others have left.
 func TestRemovalsAtTheSameTimeLeaveAStoreThatWrites(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	in(t, 5, nil, func(t *testing.T, w *World) {
 		leader := w.Leader()

@@ -20,6 +20,7 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/protocol"
 	"github.com/doorward/doorward/sidecar/remote"
@@ -253,6 +254,7 @@ func TestAnyNodeTellsWhatTheSidecarsOfAllNodesRefused(t *testing.T) {
 }
 
 func TestFenceWaitsForSidecarsOfAllNodesAndNamesThoseThatDoNotFollow(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		var hosts []*host
 		for i := range 8 {
@@ -320,6 +322,7 @@ func TestFenceWaitsForSidecarsOfAllNodesAndNamesThoseThatDoNotFollow(t *testing.
 }
 
 func TestSidecarThatIsTakenOutIsSentAwayAndNotLetInAgain(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		stays, goes := w.member("stays", w.Node(0)), w.member("goes", w.Node(1))
 		for _, m := range []*member{stays, goes} {
@@ -360,6 +363,7 @@ func TestSidecarThatIsTakenOutIsSentAwayAndNotLetInAgain(t *testing.T) {
 
 // TestASidecarAcceptsNoRemovedNode has somebody with its certificate at the address of a node that was removed.
 func TestASidecarAcceptsNoRemovedNode(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		gone := w.Follower()
 		follower := w.member("s3", gone)
@@ -413,6 +417,7 @@ func TestASidecarAcceptsNoRemovedNode(t *testing.T) {
 // TestFenceNamesASidecarThatIsCutOffThoughItsNodeRestarts: the node that it followed knows
 // nothing of it any more, but that it is a member.
 func TestFenceNamesASidecarThatIsCutOffThoughItsNodeRestarts(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, ownTLS, func(t *testing.T, w *World) {
 		const serves = time.Minute
 		if _, err := w.Leader().Do(t.Context(), iam.PutSettings{Settings: iam.Settings{MaxStaleness: uint32(serves.Seconds())}}); err != nil {

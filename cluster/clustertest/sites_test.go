@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/cluster/takeover"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // distance is how long a byte takes from one site to another.
@@ -145,6 +146,7 @@ func votes(n *Node) bool {
 func warningsOf(n *Node) string { return strings.Join(n.Survey(n.world.t.Context()).Warnings, "\n") }
 
 func TestNodesThatNeverVoteServeAndGetNoVote(t *testing.T) {
+	tier.CI(t)
 	atSites(t, threeAndReaders, func(t *testing.T, s *sites) {
 		reader := s.at["west"][0]
 		reader.MustCreate("alice")
@@ -177,6 +179,7 @@ func TestNodesThatNeverVoteServeAndGetNoVote(t *testing.T) {
 }
 
 func TestALeaderThatIsToHaveNoVoteHandsOverAndLosesIt(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		n := w.Leader()
 		n.Stop()
@@ -223,6 +226,7 @@ func TestNeverVotingIsRefusedUntilEveryNodeKnowsIt(t *testing.T) {
 }
 
 func TestLeadershipReturnsToThePreferredSite(t *testing.T) {
+	tier.CI(t)
 	atSites(t, twoTwoOne, func(t *testing.T, s *sites) {
 		s.lose("east")
 		s.at["west"][0].MustCreate("meanwhile")
@@ -239,6 +243,7 @@ func TestLeadershipReturnsToThePreferredSite(t *testing.T) {
 }
 
 func TestNodesThatPreferDifferentSitesDoNotPassLeadershipToAndFro(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, func(c *cluster.Config) { c.Site, c.LeaderSite = c.Listen, c.Listen }, func(t *testing.T, w *World) {
 		term := w.Leader().Status().Log.Term
 		time.Sleep(time.Minute)
@@ -249,6 +254,7 @@ func TestNodesThatPreferDifferentSitesDoNotPassLeadershipToAndFro(t *testing.T) 
 }
 
 func TestSidecarsFollowANodeOfTheirSiteWhileOneCanServe(t *testing.T) {
+	tier.CI(t)
 	tune := func(c *cluster.Config) { c.Site = map[bool]string{false: "east", true: "west"}[c.Listen == "host2"] }
 	within(t, 3, tune, func(t *testing.T, w *World) {
 		near := w.Node(2)
@@ -277,6 +283,7 @@ func TestSidecarsFollowANodeOfTheirSiteWhileOneCanServe(t *testing.T) {
 
 // TestTimesOfTwoSites measures the table of docs/sites.md: go test -v shows it. Processors and disks take no time here.
 func TestTimesOfTwoSites(t *testing.T) {
+	tier.CI(t)
 	for name, l := range map[string]layout{"2+2+1": twoTwoOne, "3+2": threeAndTwo, "3+readers": threeAndReaders} {
 		t.Run(name, func(t *testing.T) {
 			atSites(t, l, func(t *testing.T, s *sites) {
@@ -309,6 +316,7 @@ func median(do func(int)) time.Duration {
 }
 
 func TestASiteTakesOverAndTheOtherComesBack(t *testing.T) {
+	tier.CI(t)
 	for name, l := range map[string]layout{"3+2": threeAndTwo, "3+readers": threeAndReaders} {
 		t.Run(name, func(t *testing.T) {
 			atSites(t, l, func(t *testing.T, s *sites) {
@@ -376,6 +384,7 @@ func TestASiteTakesOverAndTheOtherComesBack(t *testing.T) {
 }
 
 func TestNobodyTakesOverFromAStoreThatWorks(t *testing.T) {
+	tier.CI(t)
 	atSites(t, threeAndTwo, func(t *testing.T, s *sites) {
 		refused := func(n *Node, want string) {
 			t.Helper()
@@ -404,6 +413,7 @@ func TestNobodyTakesOverFromAStoreThatWorks(t *testing.T) {
 
 // TestNodesKeepAllUntilTheFirstHasTakenOver loses that one before it has begun, and then the power of another while it moves its files.
 func TestNodesKeepAllUntilTheFirstHasTakenOver(t *testing.T) {
+	tier.CI(t)
 	atSites(t, threeAndTwo, func(t *testing.T, s *sites) {
 		first, other := s.at["west"][0], s.at["west"][1]
 		tenant := first.startTenant()
@@ -476,6 +486,7 @@ func TestSidecarsLeaveAStoreThatAnotherHasReplaced(t *testing.T) {
 // TestAMistakenTakeoverIsTakenBack has west take over while east is only cut off, and the sidecar of east stay there. West has
 // revoked the certificates of east by then, and knows its nodes only as those that call.
 func TestAMistakenTakeoverIsTakenBack(t *testing.T) {
+	tier.CI(t)
 	atSites(t, threeAndTwo, func(t *testing.T, s *sites) {
 		east, west := s.at["east"], s.at["west"]
 		tenant := east[0].startTenant()
@@ -527,6 +538,7 @@ func TestAMistakenTakeoverIsTakenBack(t *testing.T) {
 }
 
 func TestSitesThatHaveBothTakenOverFindEachOther(t *testing.T) {
+	tier.CI(t)
 	atSites(t, twoTwoOne, func(t *testing.T, s *sites) {
 		east, west := s.at["east"], s.at["west"]
 		tenant := west[0].startTenant()

@@ -5,6 +5,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 const shortStaleness = 30 * time.Second
@@ -17,6 +18,7 @@ func (w *World) shortenStaleness() {
 }
 
 func TestANodeThatIsBehindForMaxStalenessIsStale(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		w.shortenStaleness()
 		for name, harm := range map[string]func(*Node){"partitioned": w.Isolate, "with a full disk": func(n *Node) { n.FillDisk(fewBytes) }} {
@@ -39,6 +41,7 @@ func TestANodeThatIsBehindForMaxStalenessIsStale(t *testing.T) {
 
 // TestSidecarsOfASilentNodeMayServeForMaxStaleness also after that node is removed, at the leader and at a follower.
 func TestSidecarsOfASilentNodeMayServeForMaxStaleness(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		far := w.Follower()
 		servesUntil := func(n *Node) time.Time {

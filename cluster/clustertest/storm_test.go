@@ -20,6 +20,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
@@ -124,6 +125,7 @@ func (s *storm) hosts(n int, change ...func(*sidecar.Config)) (hosts []*host) {
 }
 
 func TestFreshCredentialsWorkAtOnceAtEverySidecar(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		size := stormSize(t)
 		s := newStorm(w, size)
@@ -203,6 +205,7 @@ func seenBy(host int, history []porcupine.Operation) (seen []porcupine.Operation
 }
 
 func TestAfterAFencedRevocationNobodyIsAllowedAnywhere(t *testing.T) {
+	tier.CI(t)
 	within(t, 3, nil, func(t *testing.T, w *World) {
 		s := newStorm(w, 1)
 		dir := t.TempDir()

@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/authz/summary"
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/remote"
 )
@@ -110,6 +111,7 @@ func (n *Node) crashWithoutSaving() {
 // Every request that was allowed before a query is in its result, or in the period of an unreported process. Without crashes and
 // partitions, no process is unreported.
 func TestEveryRequestIsInTheSummaryOrInANamedGap(t *testing.T) {
+	tier.CI(t)
 	type request struct {
 		user, sidecar string
 		at            iam.Time

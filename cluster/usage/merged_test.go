@@ -6,9 +6,11 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/usagerows"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestTheBucketsOfABusyAccountAddUp(t *testing.T) {
+	tier.CI(t)
 	const buckets, users, rowsOfBucket = 8, 100, 100 * 4 * 24 // 76,800 rows in all
 	start := noon.Hour() - 12
 	late := (start + 23).Time()

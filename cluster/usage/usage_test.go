@@ -13,6 +13,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/usagerows"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 const dayLength = iam.Time(24 * 60 * 60 * 1000)
@@ -117,6 +118,7 @@ func TestAFloodOfNamesIsBounded(t *testing.T) {
 }
 
 func TestAnAnswerIsBounded(t *testing.T) {
+	tier.CI(t)
 	all := make([]iam.Usage, maxResponseRows+1)
 	for i := range all {
 		all[i] = row(iam.Hour(i), "1", 1)

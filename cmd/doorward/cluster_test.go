@@ -7,6 +7,8 @@ import (
 	"regexp"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // severalHosts lets one machine be all nodes of docs/reference/manual-setup.md: each is a folder, named
@@ -41,6 +43,7 @@ var (
 
 // TestClusterPageIsRun runs the steps by hand for several nodes in their order, each on its hosts.
 func TestClusterPageIsRun(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	top, ports := t.TempDir(), freeHundred(t)
 	units, err := filepath.Abs("../../deploy/systemd")

@@ -10,11 +10,13 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestOperatePageIsRun runs testdata/operate.sh at other ports. The script follows the guides to replacing a node, recovery, the
 // audit log, certificates and a lost root key, without the package and without root.
 func TestOperatePageIsRun(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	docs, err := filepath.Abs("../../docs")
 	if err != nil {

@@ -22,6 +22,7 @@ import (
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/protocol"
@@ -30,6 +31,7 @@ import (
 // TestNobodyIsRefusedWhileASidecarStartsAnew has S3 servers, a gateway and proxies ask
 // without a pause, while the sidecar starts anew five times.
 func TestNobodyIsRefusedWhileASidecarStartsAnew(t *testing.T) {
+	tier.CI(t)
 	for _, way := range []struct {
 		name  string
 		start func(*doors, *testing.T) *exec.Cmd

@@ -9,11 +9,13 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestServersAskAsDocumented runs the commands of examples/README.md at other ports, and
 // asks that each answer is the one behind its question.
 func TestServersAskAsDocumented(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for _, program := range []string{"curl", "python3", "cc", "nginx"} {
 		if _, err := exec.LookPath(program); err != nil {

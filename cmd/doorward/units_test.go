@@ -6,11 +6,14 @@ import (
 	"path/filepath"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestUnitsAreCleanForSystemd has systemd read the units of deploy/systemd, with this
 // program in the place of the installed one.
 func TestUnitsAreCleanForSystemd(t *testing.T) {
+	tier.CI(t)
 	analyze, err := exec.LookPath("systemd-analyze")
 	if err != nil {
 		if os.Getenv("DOORWARD_REQUIRE_CLIENTS") != "" {

@@ -22,6 +22,7 @@ import (
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/e2e/clients"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -161,6 +162,7 @@ func (s *site) checkSIEM(gateway clients.Site, want int64) {
 
 // TestAReleasedStoreAndSidecarSupportTheLog has only the gateway and the command upgraded.
 func TestAReleasedStoreAndSidecarSupportTheLog(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
 	const released = "previous-11-1bbb8c3f"
 	requirePrograms(t, program(released))

@@ -53,7 +53,7 @@ func (s *site) start(ready string, env []string, name string, args ...string) *p
 	s.Helper()
 	p, err := process.Start(s.Context(), filepath.Join(s.TempDir(), "log"), env, program(name), args...)
 	if err != nil {
-		s.Fatalf("%v (make test-e2e builds the programs)", err)
+		s.Fatalf("%v (make test-all builds the programs)", err)
 	}
 	s.Cleanup(func() { p.Stop() })
 	if err := p.Until(s.Context(), func() error {

@@ -17,6 +17,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -75,17 +76,17 @@ func (w *writer) run(ctx context.Context, t *testing.T) {
 }
 
 // TestLeavingAServerLosesNoWrite runs the commands of the guides, with writers at two gateways. The first server is MinIO
-// under `make test-servers`, and otherwise versitygw.
+// in the suite servers, and otherwise versitygw.
 func TestLeavingAServerLosesNoWrite(t *testing.T) {
 	t.Parallel()
 	stage.Require(t, "/usr/bin/rclone")
-	isMinIO, dir := os.Getenv("DOORWARD_MINIO") != "", shortTempDir(t)
-	start, program := stage.StartVersitygw, program(t, "versitygw")
+	isMinIO, dir := tier.IsSelected(t, tier.Servers), shortTempDir(t)
+	start, name := stage.StartVersitygw, "versitygw"
 	if isMinIO {
-		start, program = stage.StartMinIO, os.Getenv("DOORWARD_MINIO")
+		start, name = stage.StartMinIO, "minio"
 	}
 	key := newBackendKey()
-	old, err := start(context.Background(), program, dir, key)
+	old, err := start(context.Background(), program(t, name), dir, key)
 	must(t, err)
 	t.Cleanup(func() { _ = old.Kill() })
 	m := startMove(t, endpoint{old.URL, key})

@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // site is an S3 server with a gateway and an identity store.
@@ -32,15 +33,12 @@ var servers = map[string]func(t *testing.T, dir string, key sigv4.Credentials) (
 	"built-in":  nil,
 	"versitygw": func(t *testing.T, dir string, key sigv4.Credentials) string { return startVersitygw(t, dir, key).URL },
 	"ceph":      startCeph,
-	"minio":     startOptional("DOORWARD_MINIO", stage.StartMinIO),
-	"seaweedfs": startOptional("DOORWARD_SEAWEEDFS", stage.StartSeaweedFS),
+	"minio":     startOptional("minio", stage.StartMinIO),
+	"seaweedfs": startOptional("weed", stage.StartSeaweedFS),
 }
 
 func TestServers(t *testing.T) {
 	for name, start := range servers {
-		if variable := map[string]string{"minio": "DOORWARD_MINIO", "seaweedfs": "DOORWARD_SEAWEEDFS"}[name]; variable != "" && os.Getenv(variable) == "" {
-			continue
-		}
 		t.Run(name, func(t *testing.T) {
 			t.Parallel()
 			dir, key := shortTempDir(t), newBackendKey()
@@ -99,10 +97,11 @@ func startVersitygw(t *testing.T, dir string, key sigv4.Credentials) *stage.Serv
 	return server
 }
 
-// startOptional returns a function that starts the program which an environment variable names.
-func startOptional(variable string, start func(context.Context, string, string, sigv4.Credentials) (*stage.Server, error)) func(*testing.T, string, sigv4.Credentials) string {
+// startOptional returns a function that starts a program of the suite servers.
+func startOptional(name string, start func(context.Context, string, string, sigv4.Credentials) (*stage.Server, error)) func(*testing.T, string, sigv4.Credentials) string {
 	return func(t *testing.T, dir string, key sigv4.Credentials) string {
-		server, err := start(context.Background(), os.Getenv(variable), dir, key)
+		tier.Long(t, tier.Servers)
+		server, err := start(context.Background(), program(t, name), dir, key)
 		must(t, err)
 		t.Cleanup(func() {
 			if err := server.Ended(); err != nil {
@@ -115,6 +114,7 @@ func startOptional(variable string, start func(context.Context, string, string, 
 }
 
 func startCeph(t *testing.T, dir string, key sigv4.Credentials) string {
+	tier.Long(t, tier.Servers)
 	stage.Require(t, stage.CephPrograms...)
 	ceph, err := stage.StartCeph(context.Background(), dir, "")
 	must(t, err)
@@ -137,7 +137,7 @@ func startGateway(t *testing.T, url string, key sigv4.Credentials) *site {
 func startSite(t *testing.T, flags ...string) *site {
 	dev, err := stage.StartDev(context.Background(), stage.Config{Doorward: program(t, "doorward"), Dir: shortTempDir(t)}, flags...)
 	if err != nil {
-		t.Fatalf("%v (make test-e2e builds the programs)", err)
+		t.Fatalf("%v (make test-all builds the programs)", err)
 	}
 	t.Cleanup(func() {
 		if err := dev.Close(); err != nil {

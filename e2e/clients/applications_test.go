@@ -11,6 +11,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/e2e/clients"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // application is a real program with the permissions that its manual names.
@@ -47,6 +48,7 @@ var applications = map[string]application{
 }
 
 func TestRealApplicationsWorkThroughTheGateway(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	site, root := startDevGateway(t)
 	for name, app := range applications {
 		t.Run(name+"/manual", func(t *testing.T) {

@@ -21,6 +21,7 @@ import (
 	"github.com/doorward/doorward/e2e/plain"
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar"
 )
 
@@ -83,7 +84,7 @@ func play(m *testing.M) (code int, err error) {
 	config := stage.Config{Doorward: doorward, Gateway: filepath.Join(bin, "versitygw"), Dir: filepath.Join(dir, "gateway")}
 	s, err := stage.Start(context.Background(), config)
 	if err != nil {
-		return 1, fmt.Errorf("%w (make test-e2e builds the binaries)", err)
+		return 1, fmt.Errorf("%w (make test-all builds the programs)", err)
 	}
 	defer func() { err = errors.Join(err, s.Close()) }()
 	gateway = theatre{name: "versitygw", expired: "InvalidToken",
@@ -103,10 +104,11 @@ func play(m *testing.M) (code int, err error) {
 }
 
 func TestRealClientsGetWhatTheirPoliciesAllow(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	requireAll(t)
 	eachFront(t, func(t *testing.T, where theatre) {
 		must(t, clients.MakeBucket(t.Context(), where.Site, where.root, "reports"))
-		for _, c := range clientsAt(where) {
+		for _, c := range clientsAt(t, where) {
 			t.Run(c.Name, func(t *testing.T) { playOut(t, where, c, "user-"+c.Name+"-"+where.name) })
 		}
 	})
@@ -137,14 +139,14 @@ func eachFront(t *testing.T, play func(*testing.T, theatre)) {
 }
 
 // clientsAt are the clients that play at a front: all of them where they matter most, and
-// one at each proxy, in turns, unless DOORWARD_FRONTS is set: they take a second a step.
-func clientsAt(where theatre) []clients.Client {
+// one at each proxy, in turns, except in the suite clients: they take a second a step.
+func clientsAt(t *testing.T, where theatre) []clients.Client {
 	all := clients.All()
 	if where.name == "traefik" { // it asks without Content-Length, which rclone signs
 		all = slices.DeleteFunc(slices.Clone(all), func(c clients.Client) bool { return c.Name == "rclone" })
 	}
 	at := slices.IndexFunc(fronts, func(p proxy) bool { return p.name == where.name })
-	if at < 0 || os.Getenv("DOORWARD_FRONTS") != "" {
+	if at < 0 || tier.IsSelected(t, tier.Clients) {
 		return all
 	}
 	return all[at%len(all) : at%len(all)+1]

@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/e2e/clients"
 	front "github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // family is an S3 service or server that cannot run here. A versitygw plays it, behind what refuses
@@ -103,6 +104,7 @@ func (f family) play(address string) http.Handler {
 
 // TestEveryFamilyOfServersTakesWhatClientsSend by default: lists, uploads, downloads, copies, parts and deletions.
 func TestEveryFamilyOfServersTakesWhatClientsSend(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	key := clients.Credential{AccessKey: "gateway", Secret: rand.Text()}
 	for _, f := range families {
 		t.Run(f.name, func(t *testing.T) {

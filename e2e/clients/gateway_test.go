@@ -22,6 +22,7 @@ import (
 
 	"github.com/doorward/doorward/e2e/clients"
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar"
 )
 
@@ -55,8 +56,7 @@ func startGateway(t *testing.T, backend string, key clients.Credential, flags ..
 }
 
 // TestRoundTripsThroughTheGateway sends every client, and then a browser, through the gateway to
-// real S3 servers that know nothing but the gateway's access key. MinIO is for `make test-minio`,
-// which builds it.
+// real S3 servers that know nothing but the gateway's access key.
 func TestRoundTripsThroughTheGateway(t *testing.T) {
 	key := clients.Credential{AccessKey: "gateway", Secret: rand.Text()}
 	for _, behind := range []struct {
@@ -66,9 +66,6 @@ func TestRoundTripsThroughTheGateway(t *testing.T) {
 	}{
 		{"versitygw", true, startVersitygw}, {"radosgw", false, startRadosgw}, {"minio", true, startMinIO},
 	} {
-		if behind.name == "minio" && os.Getenv("DOORWARD_MINIO") == "" {
-			continue
-		}
 		t.Run(behind.name, func(t *testing.T) {
 			t.Parallel()
 			where := inside
@@ -99,7 +96,8 @@ func startVersitygw(t *testing.T, key clients.Credential) string {
 
 func startMinIO(t *testing.T, key clients.Credential) string {
 	t.Helper()
-	server, err := stage.StartMinIO(context.Background(), os.Getenv("DOORWARD_MINIO"), t.TempDir(), signer(key))
+	tier.Long(t, tier.Servers)
+	server, err := stage.StartMinIO(context.Background(), filepath.Join(filepath.Dir(inside.Doorward), "minio"), t.TempDir(), signer(key))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -119,6 +117,7 @@ func startRadosgw(t *testing.T, key clients.Credential) string {
 // startCeph starts a radosgw with further settings.
 func startCeph(t *testing.T, settings string) *stage.Ceph {
 	t.Helper()
+	tier.Long(t, tier.Clients)
 	for _, program := range stage.CephPrograms {
 		require(t, program)
 	}

@@ -140,9 +140,6 @@ func TestNoFieldIsIgnored(t *testing.T) {
 		name  string
 		start func(*testing.T, clients.Credential) string
 	}{{"versitygw", startVersitygw}, {"radosgw", startEncryptingRadosgw}, {"minio", startMinIO}} {
-		if behind.name == "minio" && os.Getenv("DOORWARD_MINIO") == "" {
-			continue
-		}
 		t.Run(behind.name, func(t *testing.T) {
 			t.Parallel()
 			direct := inside

@@ -149,7 +149,7 @@ func TestRealClientsNameHostileKeys(t *testing.T) {
 			t.Fatal(err)
 		}
 		own := keeper(t, where, bucket, bucket)
-		for _, c := range clientsAt(where) {
+		for _, c := range clientsAt(t, where) {
 			t.Run(c.Name, func(t *testing.T) {
 				keys := slices.Clone(names[c.Name])
 				if keys == nil {
@@ -180,7 +180,7 @@ func TestRealClientsNameHostileKeys(t *testing.T) {
 				}
 			})
 		}
-		if !slices.ContainsFunc(clientsAt(where), func(c clients.Client) bool { return c.Name == "restic" }) {
+		if !slices.ContainsFunc(clientsAt(t, where), func(c clients.Client) bool { return c.Name == "restic" }) {
 			return
 		}
 		t.Run("restic backs up and restores", func(t *testing.T) {

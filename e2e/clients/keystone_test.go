@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/e2e/clients"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar/frontend"
 )
 
@@ -22,6 +23,7 @@ import (
 // docs/reference/keystone.md, behind nginx as deploy has it. Nginx asks whether a request is allowed; the
 // servers ask who signed it, and serve whoever reaches them.
 func TestServersThatAskKeystone(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	call(t, inside, inside.root, nil, "iam", "CreateUser", input{"UserName": "ceph-reader"})
 	call(t, inside, inside.root, nil, "iam", "AttachUserPolicy", input{"UserName": "ceph-reader", "PolicyArn": readonly})
 	key := createKey(t, inside, "ceph-reader")

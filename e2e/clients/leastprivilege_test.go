@@ -11,11 +11,13 @@ import (
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/e2e/clients"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestRealWorkloadsRunUnderTheirSuggestedPolicy runs awscli, rclone and restic twice with full access, and then with other files
 // under the policy that was suggested. Replay must predict the effect of that change and of a further restriction.
 func TestRealWorkloadsRunUnderTheirSuggestedPolicy(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	requireAll(t)
 	t.Parallel()
 	site, root := startDevGateway(t)

@@ -14,6 +14,7 @@ import (
 
 	"github.com/doorward/doorward/e2e/clients"
 	front "github.com/doorward/doorward/gateway"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
@@ -55,6 +56,7 @@ var botoAtALimit string
 
 // TestClientsWorkAtALimit: they get slower, and see no error. None of them tries a second time.
 func TestClientsWorkAtALimit(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	requireAll(t)
 	full := t.TempDir()
 	large := make([]byte, 30e6)

@@ -4,6 +4,8 @@ import (
 	"os"
 	"path/filepath"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAServerWithoutAuthenticationIsGoverned sends every client through nginx, as it ships, to
@@ -11,6 +13,7 @@ import (
 // off by itself. boto3 deletes a list of which one object is kept, and nginx lets no part of it
 // pass.
 func TestAServerWithoutAuthenticationIsGoverned(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	rclone := filepath.Join(filepath.Dir(inside.Doorward), "rclone")
 	require(t, rclone)
 	where := inside

@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/e2e/clients"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 //go:embed refresh.py
@@ -21,6 +22,7 @@ var refresh string
 // TestClientsOutliveTheirCredentials has each way to get temporary credentials go on
 // when they have ended: boto3 with one client object, awscli from command to command.
 func TestClientsOutliveTheirCredentials(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	requireAll(t)
 	must(t, clients.Doorward(t.Context(), inside.Site, inside.root, "settings", "set", "min_session=1"))
 	must(t, clients.MakeBucket(t.Context(), inside.Site, inside.root, "shift"))

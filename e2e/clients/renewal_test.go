@@ -18,6 +18,8 @@ import (
 	awshttp "github.com/aws/aws-sdk-go-v2/aws/transport/http"
 	"github.com/aws/aws-sdk-go-v2/config"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 //go:embed renewal.py
@@ -28,6 +30,7 @@ type profileFiles struct{ config, credentials, proxy string }
 
 // TestTheGuidesProfileRenewsCredentials runs the first example of the guide. A proxy rejects every request for another host.
 func TestTheGuidesProfileRenewsCredentials(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	t.Parallel()
 	where := startGatedVersitygw(t)
 	root, check := sdkOf(where, where.root), failOnError(t)

@@ -7,7 +7,6 @@ import (
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
-	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -85,9 +84,6 @@ func TestTheServersKeyServesNothingButS3(t *testing.T) {
 		{"versitygw", nil, startVersitygw, nil},
 		{"minio", []string{"minio"}, startMinIO, nil},
 	} {
-		if behind.name == "minio" && os.Getenv("DOORWARD_MINIO") == "" {
-			continue
-		}
 		t.Run(behind.name, func(t *testing.T) {
 			t.Parallel()
 			where := inside

@@ -20,6 +20,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/doorward/doorward/e2e/clients"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // awkward are keys that somebody on the way to an object could take for another.
@@ -71,7 +72,10 @@ const largeSize = 24 << 20
 // TestRoundTrips: what real clients store through the server of package plain, and
 // what they fetch, is the same bytes under the same key; the key is compared with
 // what another client, aws-sdk-go-v2, sees in the bucket.
-func TestRoundTrips(t *testing.T) { travel(t, inside, server{}) }
+func TestRoundTrips(t *testing.T) {
+	tier.Long(t, tier.Clients)
+	travel(t, inside, server{})
+}
 
 // travel sends each client on its journey, with an access key of the user, a session or a
 // service account.

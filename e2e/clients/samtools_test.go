@@ -6,10 +6,12 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/e2e/clients"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // samtools searches responses for S3's spelling of ETag. Without it, it stores nothing and can still exit with 0.
 func TestSamtoolsSortsIntoABucketThroughTheGateway(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	requireProgram(t, "/usr/bin/samtools")
 	site, root := startDevGateway(t)
 	d := deploy(t, site, root, "reads")

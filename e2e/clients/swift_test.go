@@ -5,6 +5,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/e2e/clients"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 const swiftWithItsOwnUser = `[pipeline:main]
@@ -16,6 +17,7 @@ user_test_tester = server-secret-1 .admin
 
 // Swift's access keys have the form ACCOUNT:USER.
 func TestAGatewaySignsWithAKeyOfSwift(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	t.Parallel()
 	key := clients.Credential{AccessKey: "test:tester", Secret: "server-secret-1"}
 	swift := startSwift(t, swiftWithItsOwnUser)

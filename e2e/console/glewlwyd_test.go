@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -175,6 +176,7 @@ func (g glewlwyd) signOut(b *browser, console string) {
 }
 
 func TestAUsersTimeAtGlewlwyd(t *testing.T) {
+	tier.Long(t, tier.Console)
 	requirePrograms(t, "glewlwyd", "sqlite3")
 	s := startBuiltIn(t)
 	console := s.Endpoint + "/console/"

@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -240,6 +241,7 @@ func useFolders(t *testing.T, s store) {
 func TestDeletedObjectsComeBack(t *testing.T) { restoreObjects(t, before(t, versitygw(t))) }
 
 func TestObjectsOfACeph(t *testing.T) {
+	tier.Long(t, tier.Console)
 	s := before(t, radosgw(t))
 	useFolders(t, s)
 	restoreObjects(t, s)

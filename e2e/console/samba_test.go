@@ -13,6 +13,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -154,7 +155,8 @@ func (s store) awaits(t *testing.T, succeeds bool, args ...string) {
 }
 
 func TestAUsersTimeAtActiveDirectory(t *testing.T) {
-	requirePrograms(t, "/usr/sbin/samba", "samba-tool", "ldapmodify", "openssl", "ip", "chromium")
+	tier.Long(t, tier.Console)
+	requirePrograms(t, "/usr/sbin/samba", "samba-tool", "ldapmodify", "openssl", "ip")
 	if !inOwnNetwork(t) { // Samba's ports are fixed
 		return
 	}

@@ -12,12 +12,14 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestDataOfEveryReleaseOpens stops a cluster of each release that holds every kind of record, and
 // starts this build on its data directories.
 func TestDataOfEveryReleaseOpens(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	for _, release := range allReleases(t) {
 		t.Run(filepath.Base(release), func(t *testing.T) {
 			t.Parallel()
@@ -59,6 +61,9 @@ func checkRecordsRetained(t *testing.T, before, after *state.View) {
 	t.Helper()
 	if _, ok := after.User(iam.FirstAccount, "in-the-log"); !ok {
 		t.Error("the user in the log is missing")
+	}
+	if u, ok := after.User(iam.FirstAccount, "mapped-person"); before.Level() >= iam.MappingLevel && !(ok && slices.Contains(u.Groups, "mapped")) {
+		t.Errorf("the SSO user is not in its mapped group: %+v", u)
 	}
 	for account := range before.Accounts("") {
 		checkRetained(t, before.Users(account.ID, ""), after.Users(account.ID, ""))

@@ -5,11 +5,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAStoreWithoutDNSElectsALeader runs testdata/dns.sh. It needs root, for a network and an /etc
 // of its own.
 func TestAStoreWithoutDNSElectsALeader(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	if _, err := exec.LookPath("ip"); err != nil || os.Getuid() != 0 {
 		t.Skip("NOT TESTED: this needs root and the program ip")
 	}

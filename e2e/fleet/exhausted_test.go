@@ -18,6 +18,7 @@ import (
 	"golang.org/x/sys/unix"
 
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // shortage takes something from the node that leads, and gives it back.
@@ -31,6 +32,7 @@ type shortage struct {
 // machine can run out of. Objects are written all the while, and so are users, at the other
 // nodes; in the end every node has all that were acknowledged.
 func TestAFleetServesThoughItsLeaderRunsOut(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	if os.Getuid() != 0 {
 		t.Skip("NOT TESTED: this needs root, for disks of its own")
 	}
@@ -85,6 +87,7 @@ func TestAFleetServesThoughItsLeaderRunsOut(t *testing.T) {
 
 // TestASidecarThatRunsOutOfMemoryComesBack, and decides as before.
 func TestASidecarThatRunsOutOfMemoryComesBack(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	f, _ := open(t)
 	alice := writer(t, f)
 	confine(t, f.SidecarProcess())

@@ -41,7 +41,7 @@ func openOn(t *testing.T, doorward string, prepare func(t *testing.T, dir string
 	prepare(t, dir)
 	f, err = stage.StartFleet(context.Background(), stage.Config{Doorward: binary(t, doorward), Gateway: binary(t, "versitygw"), Dir: dir})
 	if err != nil {
-		t.Fatalf("%v (make test-e2e builds the binaries)", err)
+		t.Fatalf("%v (make test-all builds the programs)", err)
 	}
 	t.Cleanup(func() {
 		if err := f.Close(); err != nil {

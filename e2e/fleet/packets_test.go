@@ -5,10 +5,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestPartialNetworkFailuresAreReportedAndSurvived runs testdata/packets.sh. It needs root, for network namespaces of its own.
 func TestPartialNetworkFailuresAreReportedAndSurvived(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
 	if _, err := exec.LookPath("nft"); err != nil || os.Getuid() != 0 {
 		t.Skip("NOT TESTED: this needs root and the program nft")

@@ -2,7 +2,6 @@ package fleet
 
 import (
 	"bytes"
-	"cmp"
 	"errors"
 	"fmt"
 	"io"
@@ -25,6 +24,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // Released builds know accounts, limits, ends, shared buckets, deleted people and the roles of people in the form of
@@ -59,10 +59,12 @@ func TestSidecarsOfReleasesFollowAStoreWithAllRecords(t *testing.T) {
 	}
 }
 
-// releases returns the programs that rolling upgrades start from: the release whose commit is in
-// DOORWARD_UPGRADE_FROM, or all.
+// releases returns the programs that rolling upgrades start from: the latest release, or all in the suite fleet.
 func releases(t *testing.T) []string {
-	return findReleases(t, cmp.Or(os.Getenv("DOORWARD_UPGRADE_FROM"), "*"))
+	if tier.IsSelected(t, tier.Fleet) {
+		return allReleases(t)
+	}
+	return findReleases(t, stage.LatestRelease(t))
 }
 
 func allReleases(t *testing.T) []string { return findReleases(t, "*") }
@@ -108,7 +110,11 @@ func openFilled(t *testing.T, program string, level uint16, rounds int) *filled 
 		return err
 	})
 	for round := range rounds {
-		backup.View = s.fill(backup.View, round)
+		backup.View = s.fill(backup.View, slices.Concat(records(backup.View, 2*round), records(backup.View, 2*round+1)))
+	}
+	// The store of this build has no mappings, because it would reject the sidecars of earlier releases.
+	if level >= iam.MappingLevel && program != binary(t, "doorward") {
+		backup.View = s.fill(backup.View, mappedRecords(backup.View))
 	}
 	s.restore(backup)
 	s.must(s.Join(t.Context(), 0, 1, 2))
@@ -161,10 +167,10 @@ const (
 	farAway  = 4102444800000 // the year 2100
 )
 
-// fill adds what one round changes, and the same again to stay.
-func (s *filled) fill(v *state.View, round int) *state.View {
+// fill applies the commands that the cluster version has.
+func (s *filled) fill(v *state.View, commands []iam.Command) *state.View {
 	r := fsm.Rehearse(v, iam.At(time.Now()))
-	for _, command := range slices.Concat(records(v, 2*round), records(v, 2*round+1)) {
+	for _, command := range commands {
 		entry, err := wire.AppendEntry(nil, iam.Envelope{Command: command})
 		s.must(err)
 		if wire.EntryLevel(entry) > s.level {
@@ -181,7 +187,27 @@ func (s *filled) fill(v *state.View, round int) *state.View {
 	return v.Apply(v.Index(), changes)
 }
 
-// records are commands that make one of each, with a number in their names.
+// mappedRecords are commands that map a claim to the group "mapped", and make the SSO user "mapped-person" its member.
+func mappedRecords(v *state.View) []iam.Command {
+	home := v.Store().Account
+	role := iam.Role{Account: home, Name: "sso", Path: "/", ID: "AROAsso", Trust: trustAll, MaxSession: 3600}
+	group := iam.Group{Account: home, Name: "mapped", Path: "/", ID: "AGPAmapped"}
+	mapping := iam.SSOMapping{Role: role.ARN(), Provider: "idp", Claim: "groups", Value: "staff"}
+	person := iam.User{
+		Account: home, Name: "mapped-person", Path: "/", ID: role.ID + ":person", Role: role.ARN(),
+		Person: iam.Person{Provider: "idp", Subject: "mapped-person"}, TokenIssued: iam.At(time.Now()),
+		Claims: []iam.Claim{{Name: "groups", Values: []string{"staff"}}},
+	}
+	return []iam.Command{
+		iam.CreateRole{Role: role},
+		iam.CreateGroup{Group: group},
+		iam.AttachPolicy{To: group.Ref(), Policy: (&iam.Policy{Account: home, Name: "readonly"}).ARN()},
+		iam.MapGroups{Add: []iam.GroupMapping{{Group: group.Name, Mapping: mapping}}},
+		iam.KeepPerson{User: person},
+	}
+}
+
+// records are commands that make one of each, with a number in their names. A round changes those with an even number.
 func records(v *state.View, n int) []iam.Command {
 	home := v.Store().Account
 	name := func(kind string) string { return fmt.Sprint(kind, "-", n) }

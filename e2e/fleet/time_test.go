@@ -11,12 +11,14 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAFleetThatWasOffForAYearComesBack makes a store with a sidecar by clocks that are a year
 // behind, and starts it again by the right time: every certificate has expired. Then single
 // clocks go wrong.
 func TestAFleetThatWasOffForAYearComesBack(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	doorward, set := withClock(t, binary(t, "doorward"))
 	node, setNode := withClock(t, binary(t, "doorward"))
 	set(-366 * 24 * time.Hour)

@@ -22,6 +22,7 @@ import (
 
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // The backup is encrypted for a key, because a passphrase takes a second of CPU time.
@@ -53,6 +54,7 @@ type machine struct {
 
 // TestAnOperatorsBadWeek plays every step once, in an order that depends on RAPID_SEED, and revokes a user after each.
 func TestAnOperatorsBadWeek(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
 	seed, _ := strconv.ParseUint(os.Getenv("RAPID_SEED"), 10, 64)
 	seed = cmp.Or(seed, rand.Uint64())

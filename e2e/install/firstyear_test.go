@@ -6,14 +6,15 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestASitesFirstYear sets up the last release, and then upgrades, grows, loses and restores the site.
 func TestASitesFirstYear(t *testing.T) {
-	release := os.Getenv("DOORWARD_FIRST_YEAR_FROM")
-	if release == "" {
-		t.Skip("`make test-first-year` runs this test")
-	}
+	tier.Long(t, tier.Site)
+	release := stage.LatestRelease(t)
 	if _, err := os.Stat("/lib/systemd/systemd"); err != nil || os.Getuid() != 0 {
 		t.Fatal("this needs root and systemd")
 	}

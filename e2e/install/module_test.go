@@ -4,10 +4,13 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestTheModuleIsInstalledAndImportedFromGit runs testdata/module.sh: go install, and programs outside of the checkout that import the released packages.
 func TestTheModuleIsInstalledAndImportedFromGit(t *testing.T) {
+	tier.Long(t, tier.Deploy)
 	t.Parallel()
 	for _, program := range []string{"curl", "python3"} {
 		if _, err := exec.LookPath(program); err != nil {

@@ -9,6 +9,8 @@ import (
 	"strings"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestThePackageWorksOnDebian has a systemd, in namespaces of its own and over a copy of this
@@ -131,6 +133,7 @@ func TestTheRPMHoldsWhatTheDebHolds(t *testing.T) {
 // TestTheSameCommitGivesTheSameBytes builds the packages again from a copy of the checkout, whose
 // path and times are others.
 func TestTheSameCommitGivesTheSameBytes(t *testing.T) {
+	tier.Long(t, tier.Deploy)
 	t.Parallel()
 	root, err := filepath.Abs("../..")
 	if err != nil {

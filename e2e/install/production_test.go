@@ -6,12 +6,15 @@ import (
 	"os/exec"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAProductionDeployment follows docs/install.md, s3-servers.md, cluster.md and load-balancer.md
 // on hosts that each run their own systemd and install the .deb. The hosts share a private
 // network. testdata/production.sh has the steps, and testdata/hosts.sh the hosts.
 func TestAProductionDeployment(t *testing.T) {
+	tier.Long(t, tier.Deploy)
 	t.Parallel()
 	if _, err := os.Stat("/lib/systemd/systemd"); err != nil || os.Getuid() != 0 {
 		skip(t, "this needs root and systemd")

@@ -1,14 +1,13 @@
 package install
 
 import (
-	"os"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestALostHostIsRebuilt follows docs/certificates.md and backups.md on a host with systemd: testdata/rebuild.sh.
 func TestALostHostIsRebuilt(t *testing.T) {
-	if os.Getenv("DOORWARD_REBUILD") == "" {
-		t.Skip("`make test-rebuild` runs this test")
-	}
+	tier.Long(t, tier.Site)
 	runOnSystemd(t, []string{"dpkg", "curl", "openssl", "script"}, "testdata/rebuild.sh", "../../docs/backups.md", "../../docs/certificates.md")
 }

@@ -5,11 +5,14 @@ import (
 	"os/exec"
 	"path/filepath"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAnUpgradeTakesEffectInEveryUnit upgrades the package of release c7902439 under traffic, and then follows docs/upgrade.md
 // and docs/backups.md: testdata/upgrade.sh.
 func TestAnUpgradeTakesEffectInEveryUnit(t *testing.T) {
+	tier.Long(t, tier.Deploy)
 	programs := []string{"../../bin/previous-13-c7902439", "../../bin/s3-server-c7902439"}
 	for _, program := range programs {
 		if _, err := os.Stat(program); err != nil {
@@ -25,6 +28,7 @@ func TestAnUpgradeTakesEffectInEveryUnit(t *testing.T) {
 
 // TestAnUpgradeKeepsEditedSettings starts from release c620e331, whose settings are conffiles: testdata/settings.sh.
 func TestAnUpgradeKeepsEditedSettings(t *testing.T) {
+	tier.Long(t, tier.Deploy)
 	t.Parallel()
 	if err := exec.Command("git", "cat-file", "-e", "c620e331").Run(); err != nil {
 		skip(t, "this clone lacks release c620e331")

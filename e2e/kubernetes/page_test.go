@@ -11,12 +11,14 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestPagesAreFollowed runs the commands of the pages in their order, on a cluster that Docker plays, and
 // then a script of testdata. The resources of docs/kubernetes-access.md need a real API server, so package controller tests them.
 func TestPagesAreFollowed(t *testing.T) {
+	tier.Long(t, tier.Deploy)
 	if _, err := docker("info"); err != nil {
 		t.Skip("NOT TESTED: THERE IS NO DOCKER ENGINE HERE")
 	}

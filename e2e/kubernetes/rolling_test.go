@@ -17,11 +17,14 @@ import (
 
 	"github.com/aws/aws-sdk-go-v2/aws"
 	v4 "github.com/aws/aws-sdk-go-v2/aws/signer/v4"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestARollingUpgradeLosesNoRequest changes the settings of each workload of the chart while clients write. They
 // repeat nothing that was answered, nor any request on a fresh connection.
 func TestARollingUpgradeLosesNoRequest(t *testing.T) {
+	tier.Long(t, tier.Deploy)
 	if _, err := docker("info"); err != nil {
 		t.Skip("NOT TESTED: THERE IS NO DOCKER ENGINE HERE")
 	}

@@ -5,10 +5,13 @@ import (
 	"os/exec"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAnsible plays ansible.yml with the collections of Debian's package.
 func TestAnsible(t *testing.T) {
+	tier.Long(t, tier.Clients)
 	const program = "/usr/bin/ansible-playbook"
 	if _, err := os.Stat(program); err != nil {
 		if os.Getenv("DOORWARD_REQUIRE_CLIENTS") != "" {

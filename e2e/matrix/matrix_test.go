@@ -20,6 +20,7 @@ import (
 	"github.com/aws/smithy-go"
 
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // store is a running store with two users: the root, and one who may do nothing.
@@ -193,8 +194,12 @@ func TestGo(t *testing.T) {
 //go:embed matrix.py
 var python string
 
-func TestBoto3(t *testing.T)  { t.Parallel(); inPython(t, "boto3") }
-func TestAWSCLI(t *testing.T) { t.Parallel(); inPython(t, "awscli") }
+func TestBoto3(t *testing.T) { t.Parallel(); inPython(t, "boto3") }
+func TestAWSCLI(t *testing.T) {
+	tier.Long(t, tier.Clients)
+	t.Parallel()
+	inPython(t, "awscli")
+}
 
 // inPython plays the steps with a client that is written in Python, in one process: the
 // AWS command line takes a second to start, and 50 ms for a command.

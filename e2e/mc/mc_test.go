@@ -19,7 +19,7 @@ import (
 	"github.com/doorward/doorward/e2e/mc/internal/wait"
 )
 
-// The programs that `make test-mc` has built.
+// The programs that `make test-long SUITE=servers` has built.
 const (
 	mcProgram        = "../../bin/mc"
 	doorwardProgram  = "../../bin/doorward"
@@ -75,7 +75,7 @@ func start(t *testing.T, env []string, program string, args ...string) {
 	cmd := exec.Command(program, args...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), &out, &out
 	if err := cmd.Start(); err != nil {
-		t.Fatalf("%v: `make test-mc` builds it", err)
+		t.Fatalf("%v: `make test-long SUITE=servers` builds it", err)
 	}
 	t.Cleanup(func() {
 		_ = cmd.Process.Signal(syscall.SIGTERM)

@@ -22,7 +22,7 @@ import (
 	"github.com/doorward/doorward/e2e/minio/internal/wait"
 )
 
-// The programs that `make test-minio` has built.
+// The programs that `make test-long SUITE=servers` has built.
 const (
 	minioProgram    = "../../bin/minio"
 	doorwardProgram = "../../bin/doorward"
@@ -49,7 +49,7 @@ func start(t *testing.T, env []string, program string, args ...string) {
 	cmd := exec.Command(path, args...)
 	cmd.Env, cmd.Stdout, cmd.Stderr = append(os.Environ(), env...), &out, &out
 	if err := cmd.Start(); err != nil {
-		t.Fatalf("%v: `make test-minio` builds it", err)
+		t.Fatalf("%v: `make test-long SUITE=servers` builds it", err)
 	}
 	t.Cleanup(func() {
 		cmd.Process.Signal(syscall.SIGTERM)

@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // edit replaces the first match of a pattern in a file of the root module.
@@ -28,6 +29,7 @@ func addField(record, name, use string) []edit {
 }
 
 func TestAReplicatedFieldCanBeAdded(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	root, err := filepath.Abs("../..")
 	if err != nil {
 		t.Fatal(err)

@@ -1,3 +1,3 @@
-// Package seaweedfs pins the SeaweedFS that `make test-servers` builds and runs behind the gateway. It is a separate
+// Package seaweedfs pins the SeaweedFS that `make test-long SUITE=servers` builds and runs behind the gateway. It is a separate
 // module, so that nothing else depends on SeaweedFS.
 package seaweedfs

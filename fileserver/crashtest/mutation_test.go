@@ -7,11 +7,12 @@ import (
 	"go/ast"
 	"go/parser"
 	"go/token"
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/fileserver/internal/tier"
 )
 
 // exemption starts the comment above a sync whose removal the crash test cannot detect.
@@ -31,9 +32,7 @@ func TestTheCrashTestNeedsSyncs(t *testing.T) {
 
 // TestEachSyncIsNeeded removes each sync in turn, and expects the crash test to fail.
 func TestEachSyncIsNeeded(t *testing.T) {
-	if os.Getenv("DOORWARD_MUTATE") == "" {
-		t.Skip("make test-syncs runs this test")
-	}
+	tier.Long(t, tier.Files)
 	sites := findSyncs(t)
 	if len(sites) < 20 {
 		t.Fatalf("found only %v", sites)

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
 
 	"github.com/doorward/doorward/fileserver/durable"
+	"github.com/doorward/doorward/fileserver/internal/tier"
 	"github.com/doorward/doorward/fileserver/internal/wait"
 )
 
@@ -167,6 +168,7 @@ func TestAFolderIgnoresThePendingRecordOfAFileWithItsInode(t *testing.T) {
 }
 
 func TestWritesOfCollidingKeysOverlap(t *testing.T) {
+	tier.CI(t)
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startWithBucket(t, dirs)
 		var clients sync.WaitGroup
@@ -235,6 +237,7 @@ func TestTheSearchOfAFolderExcludesRenames(t *testing.T) {
 }
 
 func TestNoReadOrListingMissesAFileThatIsBeingSetAside(t *testing.T) {
+	tier.CI(t)
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startWithBucket(t, dirs)
 		const count = 150

@@ -10,6 +10,8 @@ import (
 	"github.com/aws/aws-sdk-go-v2/aws"
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/aws-sdk-go-v2/service/s3/types"
+
+	"github.com/doorward/doorward/fileserver/internal/tier"
 )
 
 func TestCopies(t *testing.T) {
@@ -197,6 +199,7 @@ func TestLargeTagsAndMetadata(t *testing.T) {
 // TestStoresAgree runs the same random requests against both stores, and compares every version
 // of the changed key after each request.
 func TestStoresAgree(t *testing.T) {
+	tier.CI(t)
 	for seed := range uint64(3) {
 		var transcripts [2][]string
 		for i, store := range []string{withXattrs, withoutXattrs} {

@@ -10,11 +10,15 @@ import (
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/modeltest"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/fileserver/internal/tier"
 )
 
 func TestConformance(t *testing.T) {
 	for _, store := range []string{withXattrs, withoutXattrs} {
 		t.Run(store, func(t *testing.T) {
+			if store == withoutXattrs {
+				tier.CI(t)
+			}
 			servertest.Conformance(t, func(t *testing.T, disk durable.Syncer, log io.Writer) (fileserver.Backend, string, string) {
 				dirs := newLayout(t, store)
 				return openIn(t, dirs, disk, log), filepath.Dir(dirs.objects), dirs.objects
@@ -24,6 +28,7 @@ func TestConformance(t *testing.T) {
 }
 
 func TestModel(t *testing.T) {
+	tier.CI(t)
 	forEachStore(t, func(t *testing.T, dirs layout) {
 		s := startWithClock(t, dirs)
 		expire := func(bucket string, age time.Duration) { s.in(bucket).expire(age) }

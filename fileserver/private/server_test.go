@@ -18,6 +18,7 @@ import (
 
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/fileserver/internal/tier"
 )
 
 // The two ways to store attributes.
@@ -44,6 +45,9 @@ func newLayout(t *testing.T, store string) layout {
 func forEachStore(t *testing.T, test func(*testing.T, layout)) {
 	for _, store := range []string{withXattrs, withoutXattrs} {
 		t.Run(store, func(t *testing.T) {
+			if store == withoutXattrs {
+				tier.CI(t)
+			}
 			dirs := newLayout(t, store)
 			test(t, dirs)
 			if usedFiles := exists(dirs.attributeFiles()); usedFiles != (store == withoutXattrs) {

@@ -16,6 +16,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/fileserver/internal/tier"
 )
 
 func (s *site) touch(keys ...string) {
@@ -85,6 +86,7 @@ func listNaively(keys []string, prefix, delimiter, after string) []string {
 }
 
 func TestListingsMatchTheirDefinitionWithAnyWindow(t *testing.T) {
+	tier.CI(t)
 	random := rand.New(rand.NewPCG(1, 0))
 	word := func() (text string) {
 		for range 1 + random.IntN(2) {

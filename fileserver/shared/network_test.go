@@ -36,7 +36,7 @@ type network struct {
 func joinNetwork(t *testing.T) *network {
 	words := strings.Fields(os.Getenv("DOORWARD_NETWORK"))
 	if len(words) == 0 {
-		t.Skip("the targets test-nfs and test-cephfs run this test")
+		t.Skip("the suite nfs runs this test")
 	}
 	setIDs := func(id uintptr) {
 		for _, call := range []uintptr{unix.SYS_SETFSGID, unix.SYS_SETFSUID} {

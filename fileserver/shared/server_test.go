@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/fileserver/durable"
 	"github.com/doorward/doorward/fileserver/internal/modeltest"
 	"github.com/doorward/doorward/fileserver/internal/servertest"
+	"github.com/doorward/doorward/fileserver/internal/tier"
 )
 
 const alice, bob, users = 61001, 61002, 61000
@@ -82,6 +83,7 @@ func TestConformance(t *testing.T) {
 }
 
 func TestModel(t *testing.T) {
+	tier.CI(t)
 	files := openWithoutRoot(t, Config{Dir: t.TempDir(), Disk: durable.Off, Log: t.Output()})
 	client, _ := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
 	modeltest.Run(t, modeltest.Server{Client: client})

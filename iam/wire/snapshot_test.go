@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/record"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func sprintf(format string, args ...any) string { return fmt.Sprintf(format, args...) }
@@ -148,6 +149,7 @@ func manyUsers(n int) *state.View {
 }
 
 func TestDamagedSnapshotsAreRefused(t *testing.T) {
+	tier.CI(t)
 	good := writeSnapshot(t, fullView(), someRequests())
 	for i := range good {
 		bad := slices.Clone(good)

@@ -17,6 +17,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/textfile/textfiletest"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 var someRecord = Record{Cluster: "c1", Table: "access-keys", Key: "AKIAEXAMPLE"}
@@ -251,6 +252,7 @@ func TestARootFileInEveryFormIsRead(t *testing.T) {
 }
 
 func TestAPassphraseInEveryFormGivesOneKey(t *testing.T) {
+	tier.CI(t)
 	want := ""
 	textfiletest.Each(t, "correct hörse battery staple\nbelow it\n", func(t *testing.T, file string) {
 		root, err := LoadRoot(Source{Passphrase: file}, "cluster")

@@ -11,6 +11,8 @@ import (
 	"testing"
 
 	hraft "github.com/hashicorp/raft"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // small is the size of segments that a few appends fill.
@@ -87,6 +89,7 @@ func (m model) verify(t testing.TB, l *Log) {
 
 // TestLogIsWhatWasDoneToIt does at random what the library does, and compares.
 func TestLogIsWhatWasDoneToIt(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	for seed := range uint64(40) {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
@@ -233,6 +236,7 @@ func damaged(t *testing.T, damage func(text []byte, try func(changed []byte, wha
 }
 
 func TestEveryBitThatFlipsIsNoticed(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	damaged(t, func(text []byte, try func([]byte, string)) {
 		for bit := range 8 * len(text) {

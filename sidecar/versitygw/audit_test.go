@@ -8,6 +8,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar/frontend"
 )
@@ -15,6 +16,7 @@ import (
 // TestAStockGatewayTellsWhichBucketsItMade has the binary named by DOORWARD_VERSITYGW send its audit log, as
 // docs/reference/buckets.md says.
 func TestAStockGatewayTellsWhichBucketsItMade(t *testing.T) {
+	tier.CI(t)
 	binary := os.Getenv("DOORWARD_VERSITYGW")
 	if binary == "" {
 		t.Skip("DOORWARD_VERSITYGW names no versitygw binary")

@@ -16,12 +16,14 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
 // TestStockGateway starts the versitygw binary named by DOORWARD_VERSITYGW and lets
-// it ask on every request. make test-e2e sets it.
+// it ask on every request. make test-all sets it.
 func TestStockGateway(t *testing.T) {
+	tier.CI(t)
 	binary := os.Getenv("DOORWARD_VERSITYGW")
 	if binary == "" {
 		t.Skip("DOORWARD_VERSITYGW names no versitygw binary")

@@ -5,6 +5,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"regexp"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -28,17 +29,38 @@ func runScript(t *testing.T, stubs map[string]string, script string) (output str
 	return string(out), err
 }
 
-func TestCIFailsWithAnyOfItsSteps(t *testing.T) {
-	stubs := map[string]string{"make": `test "$1" != "$FAILING"`, "go": "", "apt-get": "", "dpkg": "", "sudo": "", "docker": ""}
-	if out, err := runScript(t, stubs, ".ci/run"); err != nil || !strings.Contains(out, " s of CPU  test-e2e\n") {
-		t.Fatalf("without a failure: %v\n%s", err, out)
-	}
-	rule := findInFile(t, "Makefile", `(?m)^test-rest:(.*\n.*)`)
-	targets := regexp.MustCompile(`\w+-[\w-]+`).FindAllString(regexp.MustCompile(`#.*`).ReplaceAllString(rule, ""), -1)
-	for _, target := range append(targets, "test", "check-api", "lint-changes") {
-		out, err := runScript(t, stubs, "FAILING="+target+" .ci/run")
-		if err == nil || !regexp.MustCompile(target+`.*: FAILED`).MatchString(out) {
-			t.Errorf("make %s fails, but CI returns %v:\n%s", target, err, out)
+// stubbedSteps fail if their arguments match the pattern in FAILING. `make` runs the real scripts of the tiers.
+var stubbedSteps = map[string]string{
+	"make":   `case $1 in test-all) exec .ci/test-all;; esac; exec tested make "$@"`,
+	"tested": `! echo "$*" | grep -qE -e "${FAILING:-^$}"`,
+	"go":     "", "apt-get": "", "dpkg": "", "sudo": "", "docker": "",
+}
+
+// stubbedClone prepares the directory of [runScript] for the scripts of the tiers.
+const stubbedClone = `git init -q -b main
+	mkdir -p bin e2e/mc new/module/sub
+	cp tested bin
+	touch go.mod e2e/go.mod e2e/mc/go.mod new/module/go.mod
+	echo 'func TestA' | tee e2e/mc/a_test.go >new/module/sub/a_test.go
+`
+
+func TestCIRunsEveryStepAndListsAllThatHaveFailed(t *testing.T) {
+	t.Parallel()
+	steps := []string{"package", "lint", "recent-releases", "test ALL=1", "-C e2e ", "check-api", "-C new/module", "test-containers", "race"}
+	for _, failing := range append(steps, "", "test ALL=1|check-api") {
+		out, err := runScript(t, stubbedSteps, stubbedClone+"FAILING='"+failing+"' .ci/run")
+		_, summary, _ := strings.Cut(out, "slowest first")
+		if (err == nil) != (failing == "") || strings.Contains(summary, "e2e/mc") {
+			t.Errorf("%q fails, and CI returns %v:\n%s", failing, err, out)
+		}
+		for _, step := range steps {
+			want := "ok"
+			if slices.Contains(strings.Split(failing, "|"), step) {
+				want = "FAILED"
+			}
+			if !regexp.MustCompile(`step: ` + want + ` .*` + step).MatchString(summary) {
+				t.Errorf("%q fails, and %q is not listed as %s:\n%s", failing, step, want, summary)
+			}
 		}
 	}
 }

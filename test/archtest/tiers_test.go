@@ -1,61 +1,85 @@
 package archtest
 
 import (
-	"io/fs"
+	"fmt"
 	"os"
-	"path/filepath"
+	"os/exec"
 	"regexp"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
-// testPackages returns, for each top-level test of the root module, the packages that declare it, such as ./api.
-func testPackages(t *testing.T, root string) map[string][]string {
+// findAll returns the first group of each match of a pattern in a file of the repository, sorted.
+func findAll(t *testing.T, path, pattern string) []string {
 	t.Helper()
-	declaration := regexp.MustCompile(`(?m)^func (Test\w*)\(`)
-	packages := map[string][]string{}
-	err := filepath.WalkDir(root, func(path string, d fs.DirEntry, err error) error {
-		switch {
-		case err != nil:
-			return err
-		case d.IsDir():
-			return skip(root, path, d.Name())
-		case !strings.HasSuffix(path, "_test.go"):
-			return nil
-		}
-		source, err := os.ReadFile(path)
-		for _, match := range declaration.FindAllStringSubmatch(string(source), -1) {
-			packages[match[1]] = append(packages[match[1]], "."+filepath.ToSlash(strings.TrimPrefix(filepath.Dir(path), root)))
-		}
-		return err
-	})
-	if err != nil {
-		t.Fatal(err)
+	text, err := os.ReadFile("../../" + path)
+	var found []string
+	for _, match := range regexp.MustCompile(pattern).FindAllSubmatch(text, -1) {
+		found = append(found, string(match[1]))
 	}
-	return packages
+	if len(found) == 0 {
+		t.Fatalf("%s has no %s: %v", path, pattern, err)
+	}
+	return slices.Sorted(slices.Values(found))
 }
 
-// `make test` skips a slow test by name in every package, and `make test-slow` runs it only in the listed packages.
-// A test of the same name in another package would run in neither.
-func TestEverySlowTestRunsInTheSecondTier(t *testing.T) {
-	root := filepath.Join("..", "..")
-	list, err := os.ReadFile(filepath.Join(root, ".ci", "slow-tests"))
-	if err != nil {
-		t.Fatal(err)
+// CI skips the tests of a suite, so a suite that is missing in one of these places would run nowhere.
+func TestEverySuiteIsDocumentedAndRunsBeforeARelease(t *testing.T) {
+	suites := findAll(t, ".ci/test-long", `(?m)^suite_(\w+)\(\)`)
+	for path, pattern := range map[string]string{"CONTRIBUTING.md": "(?m)^\\| `(\\w+)` \\|", ".github/workflows/weekly.yml": `(?m)- test-long SUITE=(\w+)`} {
+		if listed := findAll(t, path, pattern); !slices.Equal(listed, suites) {
+			t.Errorf("%s lists %v, but .ci/test-long has %v", path, listed, suites)
+		}
 	}
-	packages := testPackages(t, root)
-	for line := range strings.Lines(string(list)) {
-		if strings.HasPrefix(line, "#") {
-			continue
+	jobs := readWorkflow(t, "../../.github/workflows/release.yml").Jobs
+	if needs := fmt.Sprint(jobs["release"].Needs); jobs["long"].Uses != "./.github/workflows/weekly.yml" || needs != "[test long]" {
+		t.Errorf("a release needs %s, and the job long uses %q", needs, jobs["long"].Uses)
+	}
+}
+
+func TestASuiteRunsEveryPackageThatNamesIt(t *testing.T) {
+	t.Parallel()
+	stubs := map[string]string{"make": "", "tested": `shift; echo "$DOORWARD_LONG: $*" >>ran`}
+	for _, suite := range tier.Suites {
+		call := "tier." + strings.ToUpper(string(suite[:1])) + string(suite[1:])
+		out, err := runScript(t, stubs, stubbedClone+`
+			mkdir -p one two/testdata unmarked
+			echo 'tier.Long(t, `+call+`)' | tee one/a_test.go two/a_test.go two/testdata/a_test.go new/module/{,sub/}b_test.go >/dev/null
+			echo 'tier.Long(t, `+call+`Other)' >unmarked/a_test.go
+			.ci/test-long `+string(suite)+` >/dev/null
+			grep '^`+string(suite)+`:' ran`)
+		if want := fmt.Sprintf("%s: -C . -count=1 -timeout 2h ./one ./two\n%[1]s: -C new/module -count=1 -timeout 2h . ./sub\n", suite); err != nil || out != want {
+			t.Errorf("got %q, %v; want %q", out, err, want)
 		}
-		pkg, name, _ := strings.Cut(strings.TrimSpace(line), " ")
-		test, script, isScript := strings.Cut(name, "/")
-		if !slices.Equal(packages[test], []string{pkg}) {
-			t.Errorf("%s is declared in %v, want only in %s", test, packages[test], pkg)
+	}
+}
+
+func TestASuiteThatRunsNothingOrHasAFailedStepFails(t *testing.T) {
+	t.Parallel()
+	for script, want := range map[string]string{
+		".ci/test-long speed,feet":                "There is no suite \"feet\"",
+		".ci/test-long fleet":                     "FAILED .* find tests",
+		"FAILING=bench-quick .ci/test-long speed": "(?s)ok .* bench/peers.*FAILED .* bench-quick",
+	} {
+		if out, err := runScript(t, stubbedSteps, stubbedClone+script); err == nil || !regexp.MustCompile(want).MatchString(out) {
+			t.Errorf("%s returns %v, want a failure with %s:\n%s", script, err, want, out)
 		}
-		if _, err := os.Stat(filepath.Join(root, pkg, "testdata", script+".txt")); isScript && err != nil {
-			t.Errorf("%s: %v", name, err)
+	}
+}
+
+// .ci/test-long searches only test files, and only for the names of the constants.
+func TestOnlyTestFilesNameASuite(t *testing.T) {
+	out, _ := exec.Command("git", "-C", "../..", "grep", "-nE", "--untracked", `tier\.(Long|IsSelected|Rounds)[[(]`, "--", "*.go", ":!test/archtest").Output()
+	valid := regexp.MustCompile(`^\S+_test\.go:.*tier\.(Rounds|\w+\(t, tier\.[A-Z]\w+\))`)
+	if len(out) == 0 {
+		t.Fatal("no test names a suite")
+	}
+	for line := range strings.Lines(string(out)) {
+		if !valid.MatchString(line) {
+			t.Errorf("name the suite in a test file, by its constant: %s", line)
 		}
 	}
 }

@@ -14,6 +14,7 @@ import (
 type workflow struct {
 	Jobs map[string]struct {
 		Uses        string
+		Needs       any
 		Permissions map[string]string
 		Steps       []workflowStep
 	}

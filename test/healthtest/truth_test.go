@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/internal/race"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // row is an accident.
@@ -62,6 +63,7 @@ func TestEveryConditionHasARow(t *testing.T) {
 }
 
 func TestStatusNamesTheCauseOfEachAccident(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	for _, r := range rows {
 		t.Run(r.name, func(t *testing.T) {
 			t.Parallel()

@@ -19,6 +19,7 @@ import (
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // mapped is an account whose role sso has three mapped groups: readers and others can each read one of its two buckets, and blocked
@@ -471,6 +472,7 @@ func (f followers) Sidecars(ctx context.Context) (all nodeapi.Sidecars) {
 }
 
 func TestNoMappingWhileAnOlderSidecarIsConnected(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.MappingLevel-1))
 	if len(programs) == 0 {

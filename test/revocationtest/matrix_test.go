@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/api/ldap/slapdtest"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // A column is a path from the source, "src": the key of a local user, or the session of a sign-in. Each letter is a credential that
@@ -249,6 +250,7 @@ func (p *person) loseGroup() {
 }
 
 func TestRevocationMatrix(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	playMatrix(t, newSite(t), rows)
 }

@@ -10,6 +10,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // newerKeyDenies are the parts of Deny statements that match a caller's request for an object in the caller's home folder.
@@ -29,6 +30,7 @@ var newerKeyDenies = []struct {
 // TestOlderSidecarsSkipADenyThatTestsANewerKey verifies the table in docs/reference/upgrades.md. The keys derive from Session.Subject
 // and User.UUID, which older sidecars skip. The local user has neither field, so declaring them as Restricts would not close the gap.
 func TestOlderSidecarsSkipADenyThatTestsANewerKey(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.BaseLevel))
 	if len(programs) == 0 {

@@ -13,6 +13,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -174,6 +175,7 @@ func (m *model) revoke() string {
 }
 
 func TestRandomChainsEndWithTheirSources(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	s := newSite(t)
 	for seed := range uint64(4) {

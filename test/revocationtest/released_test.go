@@ -14,12 +14,14 @@ import (
 
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar/client"
 )
 
 // TestRevocationMatrixAtAReleasedSidecar omits the rows that advance the site's clock, which another process does not follow.
 func TestRevocationMatrixAtAReleasedSidecar(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.BaseLevel))
 	if len(programs) == 0 {

@@ -14,6 +14,7 @@ import (
 	"github.com/doorward/doorward/api/ldap/slapdtest"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 var (
@@ -30,7 +31,12 @@ func TestEndedAccessStaysEnded(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
 	provider, d := s.startProvider(), s.startDirectory()
-	for seed := *firstSeed; seed < *firstSeed+*sequences; seed++ {
+	first, count := *firstSeed, *sequences
+	if tier.IsSelected(t, tier.Chaos) {
+		first = uint64(time.Now().Unix())
+		count = 150
+	}
+	for seed := first; seed < first+count; seed++ {
 		t.Run(fmt.Sprint("seed ", seed), func(t *testing.T) {
 			defer func(outer testing.TB) { s.t = outer }(s.t)
 			s.t = t

@@ -23,6 +23,7 @@ import (
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 const module = "../../.."
@@ -41,6 +42,7 @@ var (
 // TestHintsLeadWhereTheySay reads every text in the code of the product, and asks for each command, flag,
 // variable, setting and page that it names.
 func TestHintsLeadWhereTheySay(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	flags, variables := known()
 	for _, name := range config.StandaloneVariables {

@@ -9,6 +9,7 @@ import (
 	"github.com/spf13/cobra"
 
 	"github.com/doorward/doorward/internal/manual"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestReferenceIsCurrent holds docs/reference/cli.md to what the commands say.
@@ -32,6 +33,7 @@ func TestEveryCommandHasAnExampleThatNamesIt(t *testing.T) {
 
 // TestExamplesAreCommandLines has each example read as a shell and the command would.
 func TestExamplesAreCommandLines(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	read := 0
 	walk(newRoot(&app{Process: Process{Getenv: func(string) string { return "" }}}), func(cmd *cobra.Command) {

@@ -49,7 +49,7 @@ func program(t *testing.T, name string) string {
 		_, err = os.Stat(path)
 	}
 	if err != nil {
-		t.Fatalf("%v: `make test-controller` makes it", err)
+		t.Fatalf("%v: `make test-long SUITE=deploy` builds it", err)
 	}
 	return path
 }

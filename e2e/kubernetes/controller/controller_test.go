@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	secrets "github.com/doorward/doorward/kubernetes"
 	"github.com/doorward/doorward/kubernetes/identities"
 )
@@ -25,6 +26,7 @@ const document = `{Version: "2012-10-17", Statement: [{Effect: Allow, Action: "s
 
 // TestController follows two namespaces, each with an account of its own, through a life of their resources.
 func TestController(t *testing.T) {
+	tier.Long(t, tier.Deploy)
 	r := install(t, `{identities: {namespaces: {photos: doorward-root, videos: videos}, s3Url: "http://s3.example.org"}}`)
 	videos := r.tenant("videos")
 	trust := `{Version: "2012-10-17", Statement: [{Effect: Allow, Principal: {AWS: "arn:aws:iam::000000000000:user/ann"}, Action: "sts:AssumeRole"}]}`

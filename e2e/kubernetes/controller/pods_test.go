@@ -12,11 +12,14 @@ import (
 	v1 "k8s.io/apimachinery/pkg/apis/meta/v1"
 	"k8s.io/apimachinery/pkg/runtime"
 	"k8s.io/apimachinery/pkg/runtime/schema"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // TestAPodWithARoleUploads has an application use what the API server adds to its pod, as
 // docs/kubernetes-access.md says.
 func TestAPodWithARoleUploads(t *testing.T) {
+	tier.Long(t, tier.Deploy)
 	r := install(t, `{identities: {namespaces: {photos: doorward-root}, pods: {enabled: true, authority: from the store}}}`)
 	r.serveS3()
 	if _, _, err := r.root.CreateProvider(t.Context(), "https://"+issuer, []string{"doorward"}, nil); err != nil {

@@ -11,6 +11,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/fileserver"
+	"github.com/doorward/doorward/fileserver/internal/tier"
 	"github.com/doorward/doorward/fileserver/internal/wait"
 )
 
@@ -92,7 +93,8 @@ func Await(t testing.TB, socket string, ended <-chan error) {
 // RequireRoot skips a test that mounts file systems or acts as other users.
 func RequireRoot(t testing.TB) {
 	t.Helper()
-	if os.Geteuid() != 0 || os.Getenv("DOORWARD_UNPRIVILEGED") != "" {
+	tier.CI(t) // root cannot do that in a container, where `make test` has to pass
+	if os.Geteuid() != 0 {
 		t.Skip("NOT TESTED: only root can mount file systems and act as other users")
 	}
 }

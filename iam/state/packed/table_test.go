@@ -14,6 +14,8 @@ import (
 
 	"github.com/cespare/xxhash/v2"
 	"pgregory.net/rapid"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // hashes are the table's own, and some that make everything collide.
@@ -29,6 +31,7 @@ var hashes = map[string]func([]byte) uint64{
 // copied at its time, also after later versions were made, and after one of them was
 // continued that is not the newest.
 func TestAgreesWithAMap(t *testing.T) {
+	tier.CI(t)
 	for name, hash := range hashes {
 		t.Run(name, func(t *testing.T) {
 			rapid.Check(t, func(t *rapid.T) { writeAtRandom(t, hash) })

@@ -25,6 +25,7 @@ import (
 	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/frontend"
@@ -104,6 +105,7 @@ var worlds = flag.Int("worlds", 6, "how many `worlds` are tried")
 // TestEachInterfaceAnswersAsTheReference puts the same requests to all interfaces. None allows what the reference engine
 // refuses, and none refuses what that allows unless a policy depends on what is not known there.
 func TestEachInterfaceAnswersAsTheReference(t *testing.T) {
+	tier.CI(t)
 	kinds := map[string]int{} // of requests that are allowed
 	for seed := range *worlds {
 		w, err := matrix.New(t.Context(), uint64(seed))
@@ -153,6 +155,7 @@ func kind(c *matrix.Case) string {
 // its policies, and in what it asked for. All that the callers of the others get back has to be the same, and what their
 // account reads of refused requests.
 func TestNoInterfaceTellsATenantOfAnother(t *testing.T) {
+	tier.CI(t)
 	const own, other = iam.AccountID("111111111111"), iam.AccountID("222222222222")
 	for seed := range uint64(3) {
 		var worlds [2]*matrix.World

@@ -5,12 +5,14 @@ import (
 	"sync/atomic"
 	"testing"
 
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/sidecar/internal/matrix"
 )
 
 // TestEachInterfaceAnswersAsTheReferenceUnderLoad is TestEachInterfaceAnswersAsTheReference in a world ten times
 // as large, with many clients at once at each interface.
 func TestEachInterfaceAnswersAsTheReferenceUnderLoad(t *testing.T) {
+	tier.CI(t)
 	w, err := matrix.New(t.Context(), 38)
 	if err == nil {
 		err = w.Grow(t.Context(), 10)
