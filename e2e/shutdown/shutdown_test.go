@@ -32,7 +32,7 @@ var scenarios = map[string]scenario{
 	},
 	"sidecar": func(s *site) (stopped, node *service) {
 		node = s.startNode()
-		stopped = s.startFollower("sidecar", "--socket", s.path("socket"))
+		stopped = s.startFollower("sidecar", "--socket", s.path("socket"), "--versitygw-socket", s.path("versitygw"))
 		health := s.reserveAddress()
 		s.startService(health, nil, append([]string{"gateway", "--sidecar-socket", s.path("socket"), "--state", s.path("gateway"), "--http", health}, s.startBackend()...)...)
 		return stopped, node
@@ -92,7 +92,7 @@ func (s *site) restartDuringChanges(round int, stopped, node *service) {
 	}
 	stopped.start()
 	s.waitForStatus(http.StatusOK, "alice", "HEAD", "/bucket")
-	// A follower that cannot confirm a denial with the store returns 503.
+	// A follower confirms the denial of a new key with the store, and returns 503 if it cannot.
 	if status, _, err := s.send(s.Context(), revoked, "HEAD", "/bucket", ""); status != http.StatusForbidden && status != http.StatusServiceUnavailable {
 		s.Fatalf("round %d: a revoked user gets %d, %v; the fence was %+v", round, status, err, meta.Fence)
 	}
