@@ -60,7 +60,10 @@ func TestASuiteRunsEveryPackageThatNamesIt(t *testing.T) {
 func TestASuiteThatRunsNothingOrHasAFailedStepFails(t *testing.T) {
 	t.Parallel()
 	for script, want := range map[string]string{
-		".ci/test-long speed,feet":                "There is no suite \"feet\"",
+		".ci/test-long speed,feet": "There is no suite \"feet\"",
+		".ci/test-long ,":          "There is no suite",
+		`sed -i 's/test_marked site/test_marked $typo/' .ci/test-long; .ci/test-long site`: "FAILED .* aborted",
+		"GIT_DIR=missing .ci/test-all":            "FAILED .* find the modules",
 		".ci/test-long fleet":                     "FAILED .* find tests",
 		"FAILING=bench-quick .ci/test-long speed": "(?s)ok .* bench/peers.*FAILED .* bench-quick",
 	} {
