@@ -94,7 +94,7 @@ var replays = map[string][]step{
 
 var keyCommand = regexp.MustCompile(`(?m)^doorward (user create (\S+) --generate --bucket (\S+)(?: --prefix (\S+))? .*)$`)
 
-var programsThatRun = regexp.MustCompile(`.*\| tested in CI \|`)
+var programsThatRun = regexp.MustCompile(`.*\| tested weekly \|`)
 
 // The commands of the page create the keys, and the manual reports truthfully how each application is tested.
 func TestTheApplicationsPageCreatesWorkingKeys(t *testing.T) {
@@ -122,7 +122,7 @@ func TestTheApplicationsPageCreatesWorkingKeys(t *testing.T) {
 			t.Errorf("%s has no test", name)
 		}
 		if isListed := strings.Contains(strings.ToLower(string(programsThatRun.Find(table))), name+" "); isListed != isRun {
-			t.Errorf("tested-programs.md says that CI runs %s: %t, want %t", name, isListed, isRun)
+			t.Errorf("tested-programs.md says that a test runs %s: %t, want %t", name, isListed, isRun)
 		}
 		replay(t, d, replays[name])
 	}

@@ -55,7 +55,7 @@ var (
 	tableRow       = regexp.MustCompile(`(?m)^\| (.+?) \| (.+?) \|`)
 	testedBy       = regexp.MustCompile("^tested by `(.+)`$")
 	packageVersion = regexp.MustCompile("^[^`]*`([^`]+)` (\\d+\\.[\\d.]+)$")
-	otherStatuses  = []string{"tested in CI", "tried once", "not run"}
+	otherStatuses  = []string{"tested weekly", "tried once", "not run"}
 )
 
 func TestTheManualListsThePinnedVersions(t *testing.T) {
