@@ -104,12 +104,16 @@ func play(m *testing.M) (code int, err error) {
 }
 
 func TestRealClientsGetWhatTheirPoliciesAllow(t *testing.T) {
-	tier.Long(t, tier.Clients)
 	requireAll(t)
 	eachFront(t, func(t *testing.T, where theatre) {
 		must(t, clients.MakeBucket(t.Context(), where.Site, where.root, "reports"))
-		for _, c := range clientsAt(t, where) {
-			t.Run(c.Name, func(t *testing.T) { playOut(t, where, c, "user-"+c.Name+"-"+where.name) })
+		for i, c := range clientsAt(t, where) {
+			t.Run(c.Name, func(t *testing.T) {
+				if i > 0 {
+					tier.Long(t, tier.Clients)
+				}
+				playOut(t, where, c, "user-"+c.Name+"-"+where.name)
+			})
 		}
 	})
 }
