@@ -118,6 +118,7 @@ var aboutTheTenant = []func(e *escalation) []string{
 // TestAnAccountsLogHasWhatConcernedIt has the operator's administrator work in both accounts: what changes the tenant's is in its log,
 // and what is about the operator's alone is not.
 func TestAnAccountsLogHasWhatConcernedIt(t *testing.T) {
+	tier.CI(t) // with -short, rapid draws too few cases
 	concerned, apart := 0, 0
 	lawful(t, 10, func(rt *rapid.T) {
 		w, _ := audited(t)

@@ -26,7 +26,6 @@ jobs:
           - test-long SUITE=files
           - test-long SUITE=fleet
           - test-long SUITE=nfs
-          - test-long SUITE=properties
           - test-long SUITE=race ALL=1
           - test-long SUITE=random
           - test-long SUITE=servers

@@ -8,6 +8,8 @@ import (
 	"testing"
 
 	"pgregory.net/rapid"
+
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // This file holds a second mapper that is as plain as can be: maps of strings, a
@@ -403,6 +405,7 @@ func testMapper(t interface{ Fatal(...any) }) *Mapper {
 }
 
 func TestMapAgreesWithTheNaiveMapper(t *testing.T) {
+	tier.CI(t) // with -short, rapid draws too few cases
 	m := testMapper(t)
 	var res Result // used again and again
 	seen := map[string]int{}
