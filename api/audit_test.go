@@ -226,8 +226,8 @@ func TestSecretsAreNotRecorded(t *testing.T) {
 }
 
 // TestACallKeepsOnlyWhatItSays adds a call whose field has a name that many others keep, and says nothing of it.
+// It is not parallel, because all servers of the process read v1Routes.
 func TestACallKeepsOnlyWhatItSays(t *testing.T) {
-	t.Parallel()
 	type login struct {
 		User string `json:"user" audit:"kept"`
 		Name string `json:"name"`
