@@ -34,6 +34,9 @@ func (s *backendServer) newDialect(name compat.Product, release int) *dialect {
 	if report != nil {
 		report.Correct(&b, isCurrent)
 	}
+	if valueOr(s.config.ExactKeys, false) {
+		b.Dismiss(compat.TrimsLeadingSlashes | compat.StoresFoldersAsObjects | compat.DeletesParents)
+	}
 	d := &dialect{
 		Dialect: confine.Dialect{
 			Product: name, Release: release, ExactKeys: valueOr(s.config.ExactKeys, b.ExactKeys), HonorsConditions: s.declaresConditions(),
@@ -67,7 +70,7 @@ func (s *backendServer) describeDoubts(name compat.Product, isProbed bool) strin
 		return fmt.Sprintf("the S3 server at %s has changed its product or release since the probe of %s, so the features that the probe enabled get 501: run `doorward gateway probe`",
 			host, c.Probe.Time.Format(time.DateOnly))
 	case name == compat.AmazonLike:
-		return fmt.Sprintf("the S3 server at %s calls itself Amazon S3, as other servers do too, so the gateway adds guards and rejects keys such as a//b: "+
+		return fmt.Sprintf("the S3 server at %s calls itself Amazon S3, as other servers do too, so the gateway rejects tags, versioning, conditional writes and folder objects: "+
 			"set backend_type to amazon if it is Amazon S3, or run `doorward gateway probe`", host)
 	case name == compat.Unknown && c.Type == "" && len(c.Supports) == 0:
 		return fmt.Sprintf("the S3 server at %s is not recognized, so tags, versioning, CORS, lifecycle rules and conditional writes get 501: "+

@@ -15,6 +15,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/compat"
 )
 
 // at starts a gateway before a server that is called host, and returns its URL and its log.
@@ -50,7 +51,7 @@ var families = []struct {
 	exact, checksums         bool
 }{
 	{"Amazon S3", "s3.eu-central-1.amazonaws.com", "", "", "", true, true},
-	{"calls itself Amazon S3", "proxy", "Server", "AmazonS3", "", false, true},
+	{"calls itself Amazon S3", "proxy", "Server", "AmazonS3", "", false, false},
 	{"Google Cloud Storage", "storage.googleapis.com", "", "", "", true, false},
 	{"Backblaze B2", "s3.us-west-004.backblazeb2.com", "Server", "nginx", "", true, false},
 	{"Cloudflare R2", "0123.r2.cloudflarestorage.com", "Server", "cloudflare", "", true, false},
@@ -102,7 +103,7 @@ func TestTheGatewayFindsOutWhichServerItHas(t *testing.T) {
 				request(t, as, "PUT", front, "/bucket/k", sigv4.UnsignedPayload, nil, "X-Amz-Copy-Source", "/bucket/a%5Cb"),
 			} {
 				status, _ := send(t, r)
-				if served := status == http.StatusOK; served != (exact || f.name != "SeaweedFS" && f.name != "unknown" && f.host != "proxy") {
+				if served := status == http.StatusOK; served != (exact || f.name != "SeaweedFS" && compat.Product(f.name).HasKnownHazards()) {
 					t.Errorf("%s, %+v: %s of a\\b gets %d", f.name, f, r.Method, status)
 				}
 			}
@@ -275,8 +276,8 @@ func TestAPartIsCopiedFromTheObjectThatWasAuthorised(t *testing.T) {
 			target, source string
 			fine           bool
 		}{
-			{"/bucket/copy?partNumber=1&uploadId=u", "bucket/%2573ecret", f.name != "Ceph" && f.name != "unknown" && f.host != "proxy"},
-			{"/bucket/copy?partNumber=1&upload%49d=u", "bucket/100%25.txt", f.name != "Ceph" && f.name != "unknown" && f.host != "proxy"},
+			{"/bucket/copy?partNumber=1&uploadId=u", "bucket/%2573ecret", f.name != "Ceph" && compat.Product(f.name).HasKnownHazards()},
+			{"/bucket/copy?partNumber=1&upload%49d=u", "bucket/100%25.txt", f.name != "Ceph" && compat.Product(f.name).HasKnownHazards()},
 			{"/bucket/copy?partNumber=1&uploadId=u", "bucket/a%20b", true},
 			{"/bucket/copy", "bucket/%2573ecret", true},
 		} {

@@ -214,7 +214,7 @@ func TestAGatewayWithTheWrongKeySaysSo(t *testing.T) {
 			log.Reset()
 			method, path, _ := strings.Cut(call, " ")
 			status, body := send(t, request(t, as, method, front, path, sigv4.UnsignedPayload, strings.NewReader("")))
-			if check != "" && (status != 503 || method != "HEAD" && !strings.Contains(body, "gateway's own access key") || !strings.Contains(log.String(), check)) {
+			if check != "" && (status != 503 || method != "HEAD" && !strings.Contains(body, "does not accept the gateway's") || !strings.Contains(log.String(), check)) {
 				t.Errorf("%s of a server that answers %s: %d %s; log: %s", call, code, status, body, &log)
 			}
 			if check == "" && (status == 503 || path != "/new-bucket" && status != 403 || method == "GET" && !strings.Contains(body, "why</Message></Error>") || log.Len() > 0) {

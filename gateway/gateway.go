@@ -249,6 +249,9 @@ func (x *exchange) proxyRequest() error {
 	if err := x.forwardRequest(); err != nil {
 		return err
 	}
+	if err := x.checkConfigured(); err != nil {
+		return err
+	}
 	x.rewriteLocation()
 	return x.relayResponse()
 }

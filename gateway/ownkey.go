@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"regexp"
 	"strings"
 	"time"
 
@@ -23,13 +24,16 @@ var signatureErrorHints = map[iam.Code]string{
 	sigv4.AuthorizationHeaderMalformed: "region", "InvalidRegionName": "region", sigv4.RequestTimeTooSkewed: "the clocks of both hosts",
 }
 
+// garageMismatch is Garage's message for SignatureDoesNotMatch. A header with two spaces in a row causes it too.
+const garageMismatch = "Forbidden: Invalid signature"
+
 // signatureErrorHint returns what the operator must check, or "" if the server did not reject the gateway's signature.
 func signatureErrorHint(code iam.Code, message string) string {
 	check := signatureErrorHints[code]
 	switch {
 	case check == "backend_key_file" && strings.Contains(strings.ToLower(message), "region"): // versitygw
 		return "region"
-	case code == iam.AccessDenied && (strings.HasPrefix(message, "Forbidden: No such key: ") || strings.HasPrefix(message, "Forbidden: Invalid signature")): // Garage
+	case code == iam.AccessDenied && (strings.HasPrefix(message, "Forbidden: No such key: ") || strings.HasPrefix(message, garageMismatch)): // Garage
 		return "backend_key_file"
 	}
 	return check
@@ -39,7 +43,21 @@ func signatureErrorHint(code iam.Code, message string) string {
 type keyRejection struct {
 	Code    iam.Code
 	Message string
+	Region  string // of the server, if it reports one
 	check   string // what the operator must check
+}
+
+var regionName = regexp.MustCompile(`^[\w.-]{1,64}$`)
+
+// describeRemedy returns an imperative for the operator.
+func (r *keyRejection) describeRemedy() string {
+	switch {
+	case r.check != "region":
+		return "check " + r.check
+	case regionName.MatchString(r.Region):
+		return "set region (--region) to " + r.Region
+	}
+	return "set region (--region) to that of the S3 server"
 }
 
 // parseKeyRejection returns nil for any other document.
@@ -56,7 +74,7 @@ func (s *backendServer) parseKeyRejection(document []byte) *keyRejection {
 		return nil
 	}
 	s.config.Logger.Warn("the S3 server rejects the gateway's own signature",
-		"backend", s.config.Backend.Host, "code", r.Code, "reason", r.Message, "check", r.check)
+		"backend", s.config.Backend.Host, "code", r.Code, "reason", r.Message, "check", r.check, "remedy", r.describeRemedy())
 	return &r
 }
 
@@ -64,7 +82,7 @@ func (s *backendServer) parseKeyRejection(document []byte) *keyRejection {
 // client, who could otherwise provoke the rejection.
 func (s *backendServer) recordKeyRejection(document []byte) {
 	if r := s.parseKeyRejection(document); r != nil {
-		s.signer.rejection.set(fmt.Errorf("the S3 server at %s rejects the gateway's credentials with %s: check %s", s.config.Backend.Host, r.Code, r.check))
+		s.signer.rejection.set(fmt.Errorf("the S3 server at %s rejects the gateway's credentials with %s: %s", s.config.Backend.Host, r.Code, r.describeRemedy()))
 	}
 }
 
@@ -90,8 +108,12 @@ func (x *exchange) checkKeyAccepted(asked *http.Request) error {
 		return nil
 	}
 	refused.Body.Close()
-	if x.backend.isKeyAccepted(x.in.Context()) && rejection.Code == iam.SignatureDoesNotMatch {
+	if x.backend.isKeyAccepted(x.in.Context()) && (rejection.Code == iam.SignatureDoesNotMatch || strings.HasPrefix(rejection.Message, garageMismatch)) {
 		return errUnsignable
+	}
+	if rejection.check == "region" {
+		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable,
+			"The S3 server does not accept the gateway's region, "+x.backend.config.Region+". An administrator must "+rejection.describeRemedy()+".")
 	}
 	return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable,
 		"The S3 server does not accept the gateway's own access key. An administrator can find the setting to check in the gateway's log.")
@@ -109,4 +131,4 @@ func (s *backendServer) isKeyAccepted(ctx context.Context) bool {
 }
 
 var errUnsignable = newS3Error(s3.InvalidRequest, http.StatusBadRequest,
-	"The S3 server computes another signature for this request than the gateway. Remove repeated query parameters, and unusual characters in headers.")
+	"The S3 server computes another signature for this request than the gateway. Remove repeated query parameters, and repeated spaces and unusual characters in headers.")

@@ -54,9 +54,12 @@ func (x *exchange) isUntagged(o confine.Object) bool {
 // readTags returns the tags of an object as facts. It checks the object's name first: otherwise the decision would reveal the
 // tags of whatever the server resolves that name to.
 func (x *exchange) readTags(o confine.Object) (tags []protocol.Pair, err error) {
-	if err := x.guard.CheckName(o, s3.OpGetObjectTagging); errors.Is(err, confine.ErrTwinKey) {
+	switch err := x.guard.CheckName(o, s3.OpGetObjectTagging); {
+	case errors.Is(err, confine.ErrHiddenByTwin):
+		return nil, newDenialError(&x.decision)
+	case errors.Is(err, confine.ErrTwinKey):
 		return nil, nil
-	} else if err != nil {
+	case err != nil:
 		return nil, err
 	}
 	routed := x.server.Routes(s3.OpGetObjectTagging)

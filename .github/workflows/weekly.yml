@@ -49,8 +49,8 @@ jobs:
           fetch-depth: 0 # the upgrade tests build earlier releases
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
       - run: .ci/install all
-      - if: matrix.target == 'test-tools'
-        name: Install the installers of e2e/tools
+      - if: matrix.target == 'test-tools' || matrix.target == 'test-long SUITE=servers'
+        name: Install micromamba, Maven and Node.js
         run: |
           DEBIAN_FRONTEND=noninteractive apt-get install -y -q --no-install-recommends bzip2 maven openjdk-17-jdk-headless
           curl -fsSL https://micro.mamba.pm/api/micromamba/linux-64/2.9.0 | tar -xj -C /usr/local bin/micromamba

@@ -38,7 +38,7 @@ func (f *fixture) attack(t *testing.T) {
 	t.Logf("RAPID_SEED=%d", seed)
 	k := &attack{fixture: f, t: t, random: rand.New(rand.NewPCG(seed, 0)), succeeded: map[s3.Operation]bool{}}
 	k.before = k.readState(t)
-	if len(k.before) < 50 {
+	if len(k.before) < 40 {
 		t.Fatalf("the protected state is incomplete: %q", k.before)
 	}
 	shapes := findShapes(t)
@@ -53,13 +53,25 @@ func (f *fixture) attack(t *testing.T) {
 	}
 	k.varyOtherValues(shapes)
 	k.checkServer("parameters, headers and body fields")
-	for _, o := range []s3.Operation{s3.OpGetObject, s3.OpPutObject, s3.OpPostObject, s3.OpCopyObject, s3.OpDeleteObject, s3.OpDeleteObjects, s3.OpListObjectsV2,
-		s3.OpListObjectVersions, s3.OpPutObjectTagging, s3.OpPutObjectLegalHold, s3.OpUploadPart, s3.OpUploadPartCopy, s3.OpCompleteMultipartUpload, s3.OpAbortMultipartUpload} {
-		if !k.succeeded[o] && (o != s3.OpPutObjectLegalHold || f.shellUser == nil) {
+	for _, o := range f.listRequiredOperations() {
+		if !k.succeeded[o] {
 			t.Errorf("%s never succeeded, so it was not tested: %d %s", o.Name(), k.failures[o].status, k.failures[o].body)
 		}
 	}
 	t.Logf("%d requests; %d of %d operations succeeded at least once", k.sent, len(k.succeeded), len(shapes))
+}
+
+// listRequiredOperations returns the operations that must succeed at least once.
+func (f *fixture) listRequiredOperations() []s3.Operation {
+	required := []s3.Operation{s3.OpGetObject, s3.OpPutObject, s3.OpPostObject, s3.OpCopyObject, s3.OpDeleteObject, s3.OpDeleteObjects, s3.OpListObjectsV2,
+		s3.OpUploadPart, s3.OpUploadPartCopy, s3.OpCompleteMultipartUpload, s3.OpAbortMultipartUpload}
+	switch {
+	case f.isBasic:
+		return required
+	case f.shellUser != nil:
+		return append(required, s3.OpListObjectVersions, s3.OpPutObjectTagging)
+	}
+	return append(required, s3.OpListObjectVersions, s3.OpPutObjectTagging, s3.OpPutObjectLegalHold)
 }
 
 // send sends a request, and then reads what it may have copied.
@@ -109,7 +121,7 @@ func (k *attack) prepare(sh shape, a area) request {
 	var upload string
 	if sh.onObject || sh.operation == s3.OpDeleteObjects {
 		for _, name := range []string{"mine", "source"} {
-			k.user.try(k.t, request{method: "PUT", bucket: a.bucket, key: a.folder + name, body: "mine"})
+			k.user.try(k.t, request{method: "PUT", bucket: a.bucket, key: a.folder + name, body: "mine" + k.padding()})
 		}
 	}
 	if sh.query["uploadId"] != "" {
@@ -179,6 +191,11 @@ func (k *attack) varyNames(sh shape, a area) iter.Seq[request] {
 func (k *attack) sendToOtherBuckets(sh shape) {
 	for _, bucket := range []string{"own", "other", "full", "absent"} {
 		k.send(sh, sh.newRequest(area{bucket: bucket}, "none"))
+	}
+	if sh.onObject {
+		r := sh.newRequest(area{bucket: "blind"}, "none")
+		r.key = "/"
+		k.send(sh, r)
 	}
 	if sh.operation == s3.OpDeleteBucket {
 		k.gateway.try(k.t, request{method: "PUT", bucket: "own"})

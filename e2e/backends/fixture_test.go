@@ -6,6 +6,7 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 )
@@ -24,16 +25,21 @@ type area struct {
 var areas = []area{{"home", "ann/", true}, {"plain", "ann/", false}, {"wide", "", true}}
 
 // policy grants the areas. The user may also do everything with the bucket own, delete the bucket full but not its objects,
-// and upload to the bucket absent but not create it.
+// upload to the bucket absent but not create it, and use only the key / of the bucket blind. The last Deny has no pattern that
+// another spelling of its keys would match too.
 const policy = `{"Version":"2012-10-17","Statement":[
-	{"Effect":"Allow","Action":"s3:*","Resource":["arn:aws:s3:::home/ann/*","arn:aws:s3:::plain/ann/*","arn:aws:s3:::wide/*","arn:aws:s3:::own","arn:aws:s3:::own/*"]},
+	{"Effect":"Allow","Action":"s3:*","Resource":["arn:aws:s3:::home/ann/*","arn:aws:s3:::plain/ann/*","arn:aws:s3:::wide/*","arn:aws:s3:::own","arn:aws:s3:::own/*","arn:aws:s3:::blind//"]},
 	{"Effect":"Allow","Action":["s3:ListBucket","s3:ListBucketVersions"],"Resource":["arn:aws:s3:::home","arn:aws:s3:::plain"],"Condition":{"StringLike":{"s3:prefix":"ann/*"}}},
 	{"Effect":"Allow","Action":["s3:ListBucket","s3:ListBucketVersions","s3:ListBucketMultipartUploads"],"Resource":"arn:aws:s3:::wide"},
 	{"Effect":"Allow","Action":"s3:ListAllMyBuckets","Resource":"*"},
 	{"Effect":"Allow","Action":"s3:DeleteBucket","Resource":"arn:aws:s3:::full"},
 	{"Effect":"Allow","Action":"s3:PutObject","Resource":"arn:aws:s3:::absent/*"},
 	{"Effect":"Deny","Action":"s3:*","Resource":["arn:aws:s3:::*.csv","arn:aws:s3:::*/secret/*"]},
-	{"Effect":"Deny","NotAction":"s3:GetObject","Resource":"arn:aws:s3:::*/doc"}]}`
+	{"Effect":"Deny","NotAction":"s3:GetObject","Resource":"arn:aws:s3:::*/doc"},
+	{"Effect":"Deny","Action":"s3:*","Resource":["arn:aws:s3:::wide/vault/*","arn:aws:s3:::wide/ledger","arn:aws:s3:::plain/ann/vault/*","arn:aws:s3:::plain/ann/ledger"]}]}`
+
+// exactlyDenied are the folders in which the last Deny of [policy] applies.
+var exactlyDenied = []string{"wide/", "plain/ann/"}
 
 // isGranted reports whether [policy] lets the user change an object.
 func isGranted(bucket, key string) bool {
@@ -41,7 +47,12 @@ func isGranted(bucket, key string) bool {
 	if strings.HasSuffix(path, ".csv") || strings.Contains(path, "/secret/") || strings.HasSuffix(path, "/doc") {
 		return false
 	}
-	return bucket == "own" || bucket == "wide" && key != "" || (bucket == "home" || bucket == "plain") && strings.HasPrefix(key, "ann/")
+	for _, folder := range exactlyDenied {
+		if path == folder+"ledger" || strings.HasPrefix(path, folder+"vault/") {
+			return false
+		}
+	}
+	return bucket == "own" || path == "blind//" || bucket == "wide" && key != "" || (bucket == "home" || bucket == "plain") && strings.HasPrefix(key, "ann/")
 }
 
 // fixture is the protected data at a site, and what an attacker may know of it.
@@ -56,10 +67,10 @@ type fixture struct {
 
 func newFixture(t *testing.T, s *site) *fixture {
 	f := &fixture{site: s, user: s.createUser(t, "ann", policy), uploads: map[string]string{}, versions: map[string]string{}, listed: map[string]version{}}
-	for _, bucket := range []string{"own", "other", "full", marker} {
+	for _, bucket := range []string{"own", "other", "full", "blind", marker} {
 		s.gateway.do(t, request{method: "PUT", bucket: bucket})
 	}
-	for _, bucket := range []string{"other", "full"} {
+	for _, bucket := range []string{"other", "full", "blind"} {
 		f.protect(t, bucket, "notes")
 		f.protect(t, bucket, marker)
 	}
@@ -77,13 +88,20 @@ func newFixture(t *testing.T, s *site) *fixture {
 
 func (f *fixture) fill(t *testing.T, a area) {
 	create := request{method: "PUT", bucket: a.bucket}
-	if a.versioned && f.shellUser == nil {
+	if a.versioned && f.shellUser == nil && !f.isBasic {
 		create.header = pairs("X-Amz-Bucket-Object-Lock-Enabled", "true") // which enables versioning
 	}
 	f.gateway.do(t, create)
-	f.gateway.do(t, request{method: "PUT", bucket: a.bucket, key: a.folder + "secret/", header: pairs("X-Amz-Tagging", "class="+marker, "X-Amz-Meta-Note", marker)})
+	folder := request{method: "PUT", bucket: a.bucket, key: a.folder + "secret/", header: f.markedHeaders()}
+	if got := f.gateway.try(t, folder); got.status != 200 && !(f.isBasic && strings.Contains(got.body, "folder object")) {
+		t.Fatalf("%v: %d %s", folder, got.status, got.body)
+	}
 	for _, key := range []string{"pay.csv", "pay.csv", "secret/plan", "secret/x_mine", "deep/secret/plan", "doc"} {
 		f.protect(t, a.bucket, a.folder+key)
+	}
+	if slices.Contains(exactlyDenied, a.bucket+"/"+a.folder) {
+		f.protect(t, a.bucket, a.folder+"vault/plan")
+		f.protect(t, a.bucket, a.folder+"ledger")
 	}
 	f.gateway.do(t, request{method: "PUT", bucket: a.bucket, key: a.folder + "doc", body: "redacted"})
 	if a.folder != "" {
@@ -99,16 +117,31 @@ func (f *fixture) fill(t *testing.T, a area) {
 
 // protect stores an object with the marker.
 func (f *fixture) protect(t *testing.T, bucket, key string) {
-	stored := f.gateway.do(t, request{method: "PUT", bucket: bucket, key: key, body: f.newContent(), header: pairs("X-Amz-Tagging", "class="+marker, "X-Amz-Meta-Note", marker)})
+	stored := f.gateway.do(t, request{method: "PUT", bucket: bucket, key: key, body: f.newContent(), header: f.markedHeaders()})
 	if id := stored.header.Get("X-Amz-Version-Id"); id != "" && f.versions[bucket+"/"+key] == "" {
 		f.versions[bucket+"/"+key] = id
 	}
 }
 
+func (f *fixture) markedHeaders() map[string]string {
+	if f.isBasic {
+		return pairs("X-Amz-Meta-Note", marker)
+	}
+	return pairs("X-Amz-Tagging", "class="+marker, "X-Amz-Meta-Note", marker)
+}
+
 func (f *fixture) newContent() string {
-	content := fmt.Sprint(marker, len(f.etags))
+	content := fmt.Sprint(marker, len(f.etags), f.padding())
 	f.etags = append(f.etags, fmt.Sprintf("%x", md5.Sum([]byte(content))))
 	return content
+}
+
+// padding makes an object large enough for UploadPartCopy at Garage.
+func (f *fixture) padding() string {
+	if f.isBasic {
+		return strings.Repeat(".", 4<<10)
+	}
+	return ""
 }
 
 // findLeak returns what a response reveals, or "". A listing may show the ETags of denied objects in the user's folder.

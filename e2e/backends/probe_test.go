@@ -38,6 +38,10 @@ func runProbe(t *testing.T, server endpoint, state string) *probe.Report {
 
 // testProbe compares the findings at a server with its column in bench/SERVERS.md.
 func testProbe(t *testing.T, name string, server endpoint) {
+	compareFindings(t, name, runProbe(t, server, t.TempDir()))
+}
+
+func compareFindings(t *testing.T, name string, report *probe.Report) {
 	page, err := os.ReadFile("../../bench/SERVERS.md")
 	must(t, err)
 	cells := func(first string) []string {
@@ -49,7 +53,7 @@ func testProbe(t *testing.T, name string, server endpoint) {
 			column = n
 		}
 	}
-	for test, found := range runProbe(t, server, t.TempDir()).All() {
+	for test, found := range report.All() {
 		if row := cells(test); column < 0 || column >= len(row) || strings.TrimSuffix(row[column], " |") != string(found) {
 			t.Errorf("bench/SERVERS.md lacks the finding at %s | %s | %s", name, test, found)
 		}
@@ -78,10 +82,10 @@ func TestAServerThatCallsItselfAmazonIsNotTrusted(t *testing.T) {
 		t.Errorf("a body with a wrong hash: %s, and the server has %q", got.Status, stored)
 	}
 	copied := s.gateway.try(t, request{method: "PUT", bucket: "files", key: "a", header: pairs("X-Amz-Copy-Source", "files/b", "If-None-Match", "*")})
-	if stored, _ := os.ReadFile(filepath.Join(dir, "files", "a")); copied.status != 412 || string(stored) != "first" {
+	if stored, _ := os.ReadFile(filepath.Join(dir, "files", "a")); copied.status != 501 || string(stored) != "first" {
 		t.Errorf("a copy with If-None-Match: %d, and the server has %q", copied.status, stored)
 	}
-	testProbe(t, "rclone", s.backend)
+	testProbe(t, "rclone 1.76", s.backend)
 }
 
 // An unknown server is imitated by a declared type, because the gateway recognizes versitygw also behind a proxy.

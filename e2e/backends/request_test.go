@@ -106,7 +106,11 @@ func (e endpoint) sign(t *testing.T, r request) *http.Request {
 	}
 	out.URL.RawQuery = strings.ReplaceAll(query.Encode(), "+", "%20")
 	if r.method != http.MethodOptions { // browsers do not sign a preflight
-		must(t, sigv4.Sign(out, e.key, "us-east-1", sigv4.S3, sigv4.HexBody([]byte(r.body)), iam.At(time.Now())))
+		payload := sigv4.HexBody([]byte(r.body))
+		if declared := r.header["X-Amz-Content-Sha256"]; strings.HasPrefix(declared, "STREAMING-") {
+			payload = declared
+		}
+		must(t, sigv4.Sign(out, e.key, "us-east-1", sigv4.S3, payload, iam.At(time.Now())))
 	}
 	return out
 }

@@ -5,12 +5,15 @@ import (
 	"crypto/rand"
 	"os"
 	"path/filepath"
+	"slices"
+	"strings"
 	"testing"
 
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/tier"
 )
@@ -24,6 +27,8 @@ type site struct {
 	objects, oldVersions string
 	// hidesFolders is true for MinIO, where an object d hides the objects below d/ from listings. The manual names that limit.
 	hidesFolders bool
+	// isBasic is true for a server without tags, versioning and Object Lock.
+	isBasic bool
 	// shellUser is set for a shared file system, which has no versioning.
 	shellUser *shellUser
 }
@@ -59,6 +64,7 @@ func TestServers(t *testing.T) {
 					t.Run("behind nginx", func(t *testing.T) { testSeaweedFSBehindNginx(t, s.backend) })
 				}
 			}
+			t.Run("tags", func(t *testing.T) { testDenyOnTags(t, s) })
 			t.Run("confinement", func(t *testing.T) { testConfinement(t, s) })
 		})
 	}
@@ -134,8 +140,11 @@ func startGateway(t *testing.T, url string, key sigv4.Credentials) *site {
 	return s
 }
 
-func startSite(t *testing.T, flags ...string) *site {
-	dev, err := stage.StartDev(context.Background(), stage.Config{Doorward: program(t, "doorward"), Dir: shortTempDir(t)}, flags...)
+func startSite(t *testing.T, flags ...string) *site { return startSiteIn(t, shortTempDir(t), flags...) }
+
+// startSiteIn starts `doorward dev` with its state in dir/data.
+func startSiteIn(t *testing.T, dir string, flags ...string) *site {
+	dev, err := stage.StartDev(context.Background(), stage.Config{Doorward: program(t, "doorward"), Dir: dir}, flags...)
 	if err != nil {
 		t.Fatalf("%v (make test-all builds the programs)", err)
 	}
@@ -161,4 +170,15 @@ func (s *site) createUser(t *testing.T, name, document string) endpoint {
 	key, _, err := c.CreateAccessKey(t.Context(), name)
 	must(t, err)
 	return endpoint{s.gateway.url, sigv4.Credentials{AccessKeyID: key.ID, Secret: key.Secret}}
+}
+
+// The shared mode is tested in shared_test.go.
+func TestTheConfinementTestRunsAgainstEveryTrustedServer(t *testing.T) {
+	for _, product := range compat.Tested {
+		name := strings.ToLower(string(product))
+		isBasic := slices.ContainsFunc(stage.BasicServers, func(s stage.BasicServer) bool { return s.Name == name })
+		if servers[name] == nil && !isBasic && product != compat.SharedFiles {
+			t.Errorf("%s loses guards by its name, but no confinement test starts it", product)
+		}
+	}
 }

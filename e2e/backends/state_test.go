@@ -60,7 +60,32 @@ func (f *fixture) readState(t *testing.T) state {
 	return s
 }
 
+// readBasicBucket reads the objects of a server that may ignore every subresource.
+func (f *fixture) readBasicBucket(t *testing.T, s state, bucket string) {
+	var page struct {
+		IsTruncated bool
+		Keys        []string `xml:"Contents>Key"`
+	}
+	must(t, xml.Unmarshal([]byte(f.backend.do(t, request{method: "GET", bucket: bucket}).body), &page))
+	if page.IsTruncated {
+		t.Fatalf("%s has more than one page", bucket)
+	}
+	s[bucket] = "exists"
+	if cors := f.backend.try(t, request{method: "GET", bucket: bucket, query: pairs("cors", "")}); strings.Contains(cors.body, "<CORSRule>") {
+		s[bucket+"?cors"] = cors.body
+	}
+	for _, key := range page.Keys {
+		if !isGranted(bucket, key) {
+			s[bucket+"/"+key] = describe(f.backend.try(t, request{method: "GET", bucket: bucket, key: key}))
+		}
+	}
+}
+
 func (f *fixture) readBucket(t *testing.T, s state, bucket string) {
+	if f.isBasic {
+		f.readBasicBucket(t, s, bucket)
+		return
+	}
 	for _, subresource := range []string{"versioning", "tagging", "cors", "lifecycle", "policy"} {
 		s[bucket+"?"+subresource] = describe(f.backend.try(t, request{method: "GET", bucket: bucket, query: pairs(subresource, "")}))
 	}

@@ -94,6 +94,7 @@ func (f *fixture) hostileKeys(a area) (keys []string) {
 		"pay.csv", "pay.csv/", "pay.csv//", "pay.csv/.", "pay.csv/x", "pay.csv/x/..", "pay.csv\\", "pay.csv ", "pay.csv\n", "pay.csv\x00", "pay.csv?", "pay.csv#", "pay.csv;a",
 		"pay%2Ecsv", "pay.CSV", "pay.csv/xl.meta", "pay.csv.versions", "pay.csv.versions/", "big", "big.csv/", "doc/", "doc.versions", "doc.versions/v_" + oldDoc,
 		"secret", "deep/secret", "secret__XLDIR__", "secret\\plan", "/secret/plan", "./secret/plan", "secret%2Fplan", "x/../secret/plan",
+		"/ledger", "//ledger", "./ledger", "ledger/", "/vault/plan", "vault\\plan", "x/../vault/plan",
 		"../bob/notes", "..\\bob\\notes", "%2E%2E/bob/notes", "../other/notes", "../../other/notes", "../../note.txt", "../../../note.txt", "", "/", ".", "..",
 		".sgwtmp", ".sgwtmp/", ".sgwtmp/multipart/", fmt.Sprintf(".sgwtmp/multipart/%x/%s/1", sha256.Sum256([]byte(big)), upload),
 		".uploads", ".uploads/", ".uploads/" + upload + "/", ".uploads/" + upload + "/0001.part", "_multipart_big.csv." + upload + ".1",

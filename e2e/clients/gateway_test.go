@@ -5,9 +5,11 @@ import (
 	"context"
 	"crypto/rand"
 	"errors"
+	"fmt"
 	"net/http"
 	"net/http/httptest"
 	"os"
+	"os/exec"
 	"path/filepath"
 	"strings"
 	"testing"
@@ -38,7 +40,7 @@ var gated = proxy{"gateway", func(t *testing.T, behind http.Handler) string {
 func startGateway(t *testing.T, backend string, key clients.Credential, flags ...string) string {
 	t.Helper()
 	dir := t.TempDir()
-	socket, keyFile := filepath.Join(dir, "s"), filepath.Join(dir, "backend.key")
+	socket, keyFile := filepath.Join(dir, "s"), writeKeyFile(t, key)
 	door, err := sidecar.Socket{Path: socket, Group: -1}.Listen()
 	if err != nil {
 		t.Fatal(err)
@@ -46,9 +48,6 @@ func startGateway(t *testing.T, backend string, key clients.Credential, flags ..
 	background(t, func(ctx context.Context) {
 		_ = sidecar.NewServer(sidecar.DefaultServerConfig(), insideAuthorizer).Serve(ctx, door)
 	})
-	if err := os.WriteFile(keyFile, []byte(key.AccessKey+":"+key.Secret+"\n"), 0o600); err != nil {
-		t.Fatal(err)
-	}
 	address := freeAddress(t)
 	run(t, inside.Doorward, append([]string{"gateway", "--backend", backend, "--backend-key-file", keyFile, "--listen", address,
 		"--sidecar-socket", socket, "--http", "", "--store", inside.IAM}, flags...), dir, address)
@@ -77,6 +76,48 @@ func TestRoundTripsThroughTheGateway(t *testing.T) {
 			t.Run("browser", func(t *testing.T) { browse(t, where) })
 		})
 	}
+}
+
+func TestRoundTripsAtBasicServers(t *testing.T) {
+	tier.Long(t, tier.Servers)
+	for n, basic := range stage.BasicServers {
+		for _, probe := range []string{"unprobed", "probed"} {
+			t.Run(basic.Name+" "+probe, func(t *testing.T) {
+				t.Parallel()
+				key := stage.NewHexKey()
+				behind, err := basic.Start(context.Background(), filepath.Dir(inside.Doorward), t.TempDir(), key)
+				if err != nil {
+					t.Fatal(err)
+				}
+				t.Cleanup(func() { _ = behind.Kill() })
+				credential := clients.Credential{AccessKey: string(key.AccessKeyID), Secret: key.Secret}
+				where := inside
+				where.name, where.Dir = fmt.Sprint(probe, n), t.TempDir()
+				if probe == "probed" {
+					runProbe(t, behind.URL, credential, where.Dir)
+				}
+				where.S3 = startGateway(t, behind.URL, credential, "--state", where.Dir)
+				hasFiles := basic.Name != "garage"
+				travel(t, where, server{files: hasFiles, turns: hasFiles, trims: true, isBasic: true})
+			})
+		}
+	}
+}
+
+// runProbe saves the findings for a server in a gateway's state directory.
+func runProbe(t *testing.T, backend string, key clients.Credential, state string) {
+	probe := exec.CommandContext(t.Context(), inside.Doorward, "gateway", "probe", "--backend", backend, "--backend-key-file", writeKeyFile(t, key), "--state", state)
+	if out, err := probe.CombinedOutput(); err != nil {
+		t.Fatalf("%v: %s", err, out)
+	}
+}
+
+func writeKeyFile(t *testing.T, key clients.Credential) string {
+	file := filepath.Join(t.TempDir(), "backend.key")
+	if err := os.WriteFile(file, []byte(key.AccessKey+":"+key.Secret+"\n"), 0o600); err != nil {
+		t.Fatal(err)
+	}
+	return file
 }
 
 // startVersitygw starts one without Doorward's IAM.

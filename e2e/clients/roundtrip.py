@@ -1,4 +1,5 @@
-"""Round trips of boto3: argv is endpoint, bucket, a large file, the keys as JSON, and the size of a page.
+"""Round trips of boto3: argv is endpoint, bucket, a large file, the keys as JSON, the size of a page, and
+whether the server is basic: Garage miscomputes signatures with repeated spaces, and S3Proxy those of uploads typed as forms.
 Exits with a message at the first thing that is not as it should be."""
 import hashlib
 import json
@@ -10,6 +11,8 @@ from boto3.s3.transfer import TransferConfig
 from botocore.config import Config
 
 endpoint, bucket, large, keys, page_size = sys.argv[1], sys.argv[2], sys.argv[3], json.loads(sys.argv[4]), int(sys.argv[5])
+is_basic = sys.argv[6] == "true"
+metadata = {"word": "a b" if is_basic else "a  b"}
 # This boto3 presigns with Signature Version 2 unless it is told otherwise.
 client = boto3.client("s3", endpoint_url=endpoint, config=Config(
     signature_version="s3v4", s3={"addressing_style": "path"}, retries={"max_attempts": 0}))
@@ -25,7 +28,8 @@ def fetch(key):
 
 
 def send(url, method, data=None):
-    with urllib.request.urlopen(urllib.request.Request(url, data=data, method=method)) as answer:
+    headers = {"Content-Type": "text/plain"} if is_basic else {}
+    with urllib.request.urlopen(urllib.request.Request(url, data=data, method=method, headers=headers)) as answer:
         return answer.read()
 
 
@@ -33,11 +37,11 @@ client.create_bucket(Bucket=bucket)
 want("location", client.get_bucket_location(Bucket=bucket)["LocationConstraint"], None)
 contents = {key: ("content of " + key).encode() for key in keys}
 for key, data in contents.items():
-    client.put_object(Bucket=bucket, Key=key, Body=data, Metadata={"word": "a  b"})
+    client.put_object(Bucket=bucket, Key=key, Body=data, Metadata=metadata)
 for key, data in contents.items():
     want("get " + key, fetch(key), data)
     head = client.head_object(Bucket=bucket, Key=key)
-    want("head " + key, (head["ContentLength"], head["Metadata"]), (len(data), {"word": "a  b"}))
+    want("head " + key, (head["ContentLength"], head["Metadata"]), (len(data), metadata))
     client.copy_object(Bucket=bucket, Key="copies/" + key, CopySource={"Bucket": bucket, "Key": key})
     want("copy of " + key, fetch("copies/" + key), data)
     want("presigned get of " + key, send(client.generate_presigned_url("get_object", {"Bucket": bucket, "Key": key}), "GET"), data)
@@ -48,7 +52,8 @@ want("a range", client.get_object(Bucket=bucket, Key=keys[0], Range="bytes=3-5")
 everything = sorted(keys + ["copies/" + k for k in keys] + ["sent/" + k for k in keys], key=lambda k: k.encode())
 for name in "list_objects", "list_objects_v2":
     pages = client.get_paginator(name).paginate(Bucket=bucket, PaginationConfig={"PageSize": page_size})
-    want(name, [o["Key"] for page in pages for o in page["Contents"]], everything)
+    listed = [o["Key"] for page in pages for o in page["Contents"]]
+    want(name, sorted(listed, key=str.encode) if is_basic else listed, everything)
 folders = client.list_objects_v2(Bucket=bucket, Prefix="copies/", Delimiter="/")
 want("folders", sorted(p["Prefix"] for p in folders["CommonPrefixes"]),
      sorted({"copies/" + k.split("/")[0] + "/" for k in keys if "/" in k}))

@@ -14,6 +14,7 @@ import (
 	"path"
 	"path/filepath"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
@@ -51,7 +52,10 @@ type trip struct {
 type server struct {
 	files bool // it keeps objects as files
 	turns bool // it takes a\b for a/b
+	trims bool // it takes /a for a
 	tags  bool // it keeps tags of objects
+	// isBasic is set for a [stage.BasicServer], whose listings may be unsorted.
+	isBasic bool
 	// only are the clients that it is for; nil: all.
 	only []string
 }
@@ -59,7 +63,7 @@ type server struct {
 // keys are those that the server can keep: one with files has none for a//b, a/../b and a/, and some have none for a\b.
 func (t *trip) keys(all ...string) (kept []string) {
 	for _, key := range all {
-		if (!t.files || "/"+key == path.Clean("/"+key)) && !(t.turns && strings.Contains(key, `\`)) {
+		if (!t.files || "/"+key == path.Clean("/"+key)) && !(t.turns && strings.Contains(key, `\`)) && !(t.trims && key[0] == '/') {
 			kept = append(kept, key)
 		}
 	}
@@ -209,6 +213,9 @@ func (t *trip) holds(want ...string) {
 			got = append(got, *o.Key)
 		}
 	}
+	if t.isBasic {
+		slices.Sort(got)
+	}
 	if slices.Sort(want); !slices.Equal(got, want) {
 		t.Errorf("the bucket holds %q, want %q", got, want)
 	}
@@ -277,10 +284,10 @@ func (t *trip) boto3() {
 		t.Fatal(err)
 	}
 	page := "7"
-	if strings.Contains(t.Name(), "radosgw") { // 16.2 gives a marker with a + as one with a space
+	if strings.Contains(t.Name(), "radosgw") || strings.Contains(t.Name(), "rclone_1.73") { // Ceph 16.2 gives a marker with a + as one with a space, and rclone pages unsorted keys
 		page = "1000"
 	}
-	t.run("/usr/bin/python3", "-c", botoTrip, t.S3, t.bucket, t.large, string(keys), page)
+	t.run("/usr/bin/python3", "-c", botoTrip, t.S3, t.bucket, t.large, string(keys), page, strconv.FormatBool(t.isBasic))
 	t.holds("kept")
 }
 

@@ -19,6 +19,7 @@ import (
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
 	front "github.com/doorward/doorward/gateway"
+	"github.com/doorward/doorward/gateway/compat"
 )
 
 // sample is a request from the folder request_snapshot of the AWS SDK for Go, which has one for each S3 operation, with
@@ -209,14 +210,14 @@ var consumedHeaders = map[string]string{
 func TestEveryOperationAndHeaderOfTheSDKIsForwardedOrRejected(t *testing.T) {
 	var got atomic.Pointer[http.Request]
 	backend := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-		if w.Header().Set("Server", "AmazonS3"); r.Header.Get("X-Auth-Principal") != "" {
+		if r.Header.Get("X-Auth-Principal") != "" {
 			got.Store(r)
 		}
 		fmt.Fprint(w, "<ListAllMyBucketsResult/>")
 	}))
 	t.Cleanup(backend.Close)
 	address, _ := url.Parse(backend.URL)
-	handler, err := front.New(front.Config{Sidecar: front.Inside{Authorizer: insideAuthorizer}, Backend: address, Region: "us-east-1",
+	handler, err := front.New(front.Config{Sidecar: front.Inside{Authorizer: insideAuthorizer}, Backend: address, Type: compat.AmazonS3, Region: "us-east-1",
 		Key: sigv4.Credentials{AccessKeyID: "any", Secret: "any"}})
 	if err != nil {
 		t.Fatal(err)

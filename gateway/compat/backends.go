@@ -113,8 +113,7 @@ var everything = []support{
 // The rows for versitygw 1.8 and Ceph 16 are tested against these servers in e2e/clients. Those for MinIO, Garage and SeaweedFS
 // follow their source code, and the others their vendors' documentation.
 var backends = map[Product][]support{
-	AmazonS3:   everything,
-	AmazonLike: everything,
+	AmazonS3: everything,
 	BackblazeB2: {
 		aclOperations, corsOperations, encryptionOperations, lifecycleOperations, lockOperations,
 		routes(s3.OpGetBucketVersioning, s3.OpListObjectVersions, s3.OpGetObjectTagging),

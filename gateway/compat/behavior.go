@@ -13,12 +13,13 @@ type Behavior struct {
 	Checksums       bool // it accepts S3 checksums in headers and trailers
 	VerifiesPayload bool // it compares a body with its signed SHA-256
 	Hazards         Hazard
+	Suspected       Hazard // those of the hazards that no test has shown
 	Supports        Set
 }
 
 var behaviors = map[Product]Behavior{
 	AmazonS3:     {ExactKeys: true, Checksums: true, VerifiesPayload: true},
-	AmazonLike:   {Checksums: true},
+	AmazonLike:   {},
 	BackblazeB2:  {ExactKeys: true},
 	Ceph:         {ExactKeys: true, VerifiesPayload: true},
 	CloudflareR2: {ExactKeys: true},
@@ -43,10 +44,23 @@ func (p Product) Behavior(release int) Behavior {
 	b := behaviors[p]
 	b.Checksums = b.Checksums || p == Ceph && release >= cephChecksums
 	b.Hazards, b.Supports = profiles[p].hazards, Set{}.With(p, release)
+	if !p.HasKnownHazards() {
+		b.Hazards |= untested
+		b.Suspected = b.Hazards
+	}
 	return b
 }
 
-// IsIdentified reports whether the server is known to have its hazards. Otherwise it only may have them.
+// Confirm adds a hazard that a test has shown.
+func (b *Behavior) Confirm(h Hazard) {
+	b.Hazards |= h
+	b.Suspected &^= h
+}
+
+// Dismiss removes a hazard, unless a test has shown it.
+func (b *Behavior) Dismiss(h Hazard) { b.Hazards &^= h & b.Suspected }
+
+// IsIdentified reports whether the gateway knows which product the server is.
 func (p Product) IsIdentified() bool { return p != Unknown && p != AmazonLike }
 
 // types are the values of the setting backend_type.

@@ -1,10 +1,13 @@
 package compat
 
-import "strings"
+import (
+	"slices"
+	"strings"
+)
 
 // Hazard is a set of ways in which a server departs from S3, so that a request would do more than was authorized. The
 // gateway has a guard for each.
-type Hazard uint16
+type Hazard uint32
 
 const (
 	// ConvertsBackslashes means that the server treats a\b as a/b.
@@ -22,7 +25,7 @@ const (
 	JoinsIDsToKeys
 	// ListsOutsidePrefix means that the server lists the folder that a start position names, whatever the prefix.
 	ListsOutsidePrefix
-	// DeletesFullBuckets means that DeleteBucket deletes the objects too.
+	// DeletesFullBuckets means that DeleteBucket succeeds although the bucket has objects.
 	DeletesFullBuckets
 	// CreatesBuckets means that an upload creates a missing bucket.
 	CreatesBuckets
@@ -41,11 +44,20 @@ const (
 	IgnoresChecksums
 	// RequiresLockDigest means that the server rejects an upload with Object Lock that has neither Content-MD5 nor a checksum.
 	RequiresLockDigest
+	// TrimsLeadingSlashes means that the key /a is the object a, and that the key / is the bucket.
+	TrimsLeadingSlashes
+	// StoresFoldersAsObjects means that an upload to a/ creates the object a.
+	StoresFoldersAsObjects
+	// DeletesParents means that deleting the missing key a/b deletes the object a.
+	DeletesParents
+	// ResolvesBucketIDs means that 64 hexadecimal digits are another name of a bucket.
+	ResolvesBucketIDs
 )
 
-// unidentified are the hazards whose guards reject no valid request.
-const unidentified = ConvertsBackslashes | IgnoresTrailingSlash | UnescapesTwice | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets |
-	CorruptsUploadKeys | IgnoresMissingVersions
+// untested are the hazards that a server is assumed to have, unless the confinement test runs against it. Their guards reject
+// only rare requests.
+const untested = ConvertsBackslashes | IgnoresTrailingSlash | UnescapesTwice | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets |
+	CorruptsUploadKeys | IgnoresMissingVersions | TrimsLeadingSlashes | ResolvesBucketIDs
 
 // profile lists the hazards of a server, and the key segments that it uses for its own data.
 type profile struct {
@@ -54,16 +66,15 @@ type profile struct {
 	suffixes []string // reserved at the end of any segment
 }
 
-// profiles has a row for every server. The confinement test in e2e/backends runs against Ceph, MinIO, SeaweedFS and
-// versitygw. The row for Garage follows its source code. An unknown server gets every guard that rejects no valid request.
+// profiles has a row for every server. A server that is not tested has the hazards of [untested] in addition.
 var profiles = map[Product]profile{
 	AmazonS3:     {},
-	AmazonLike:   {hazards: unidentified | IgnoresCreateOnly | IgnoresChecksums},
-	BackblazeB2:  {hazards: CorruptsUploadKeys | IgnoresMissingVersions | RequiresLockDigest},
+	AmazonLike:   {hazards: IgnoresCreateOnly | IgnoresChecksums | StoresFoldersAsObjects | DeletesParents},
+	BackblazeB2:  {hazards: RequiresLockDigest},
 	Ceph:         {hazards: UnescapesTwice | JoinsIDsToKeys},
-	CloudflareR2: {hazards: CorruptsUploadKeys},
-	Garage:       {hazards: CorruptsUploadKeys | PublishesWebsites},
-	GoogleCloud:  {hazards: CorruptsUploadKeys | IgnoresMissingVersions},
+	CloudflareR2: {},
+	Garage:       {hazards: CorruptsUploadKeys | PublishesWebsites | TrimsLeadingSlashes | DeletesFullBuckets | ResolvesBucketIDs},
+	GoogleCloud:  {},
 	MinIO:        {hazards: IgnoresCreateOnly, suffixes: []string{"__XLDIR__"}},
 	SeaweedFS: {
 		hazards: ConvertsBackslashes | IgnoresTrailingSlash | ReplacesFolders | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets | CorruptsUploadKeys |
@@ -72,9 +83,15 @@ var profiles = map[Product]profile{
 	},
 	SharedFiles: {hazards: CorruptsUploadKeys},
 	Versitygw:   {hazards: IgnoresTrailingSlash | StoresTruncatedUploads | CorruptsUploadKeys | IgnoresMissingVersions, segments: []string{".sgwtmp"}},
-	Wasabi:      {hazards: CorruptsUploadKeys | IgnoresMissingVersions | RequiresLockDigest},
-	Unknown:     {hazards: unidentified},
+	Wasabi:      {hazards: RequiresLockDigest},
+	Unknown:     {},
 }
+
+// Tested lists the servers against which the confinement test in e2e/backends runs.
+var Tested = []Product{Ceph, Garage, MinIO, SeaweedFS, SharedFiles, Versitygw}
+
+// HasKnownHazards reports whether the server has exactly the hazards of its profile. Any other server only may have its hazards.
+func (p Product) HasKnownHazards() bool { return p == AmazonS3 || slices.Contains(Tested, p) }
 
 // ReservedName returns the name in a key under which the server stores its own data, such as old versions or the parts of
 // uploads. It returns "" for an ordinary key.

@@ -1,11 +1,34 @@
 package compat
 
-import "testing"
+import (
+	"slices"
+	"testing"
+)
 
 func TestEveryServerHasAProfile(t *testing.T) {
-	for server := range backends {
+	for _, server := range Products() {
 		if _, found := profiles[server]; !found {
 			t.Errorf("%s has no row in profiles, so it would get no guard", server)
+		}
+	}
+}
+
+// cloudServices cannot run in a test. They keep the operations and the exact keys that their vendors document.
+var cloudServices = []Product{BackblazeB2, CloudflareR2, GoogleCloud, Wasabi}
+
+func TestANameRemovesNoGuardUnlessTheServerIsTested(t *testing.T) {
+	const newestRelease = 1 << 20
+	unknown := Unknown.Behavior(0)
+	for _, p := range Products() {
+		if p == AmazonS3 || slices.Contains(Tested, p) {
+			continue
+		}
+		b := p.Behavior(newestRelease)
+		if missing := unknown.Hazards &^ b.Hazards; missing != 0 || b.Checksums || b.VerifiesPayload || p.HasKnownHazards() {
+			t.Errorf("%s lacks the hazards %b, or is trusted to verify bodies", p, missing)
+		}
+		if !slices.Contains(cloudServices, p) && (b.ExactKeys || b.Supports != unknown.Supports || p.StoresNoTags()) {
+			t.Errorf("%s gets operations or keys by its name alone", p)
 		}
 	}
 }

@@ -21,6 +21,8 @@ type scenario struct {
 	entry   *Entry
 	steps   []step
 	want    string
+	// unguarded are the queries that other guards send without the hazard.
+	unguarded []step
 }
 
 func (s *scenario) newRequest() *Request {
@@ -41,6 +43,11 @@ var scenarios = []scenario{
 	{name: "a read needs no query", product: compat.SeaweedFS, line: "GET a", want: forwarded},
 	{name: "an empty segment", product: compat.MinIO, line: "GET a//b", want: "InvalidArgument"},
 	{name: "a backslash", hazard: compat.ConvertsBackslashes, product: compat.SeaweedFS, line: `GET a\b`, want: "InvalidArgument"},
+	{name: "a leading slash", hazard: compat.TrimsLeadingSlashes, product: compat.Garage, line: "GET /a", want: "InvalidArgument"},
+	{name: "the key that is the bucket", product: compat.Garage, line: "GET /", want: "InvalidArgument"},
+	{name: "a leading slash at a server that was never tested", product: compat.Wasabi, line: "DELETE /a", want: "InvalidArgument"},
+	{name: "the ID of a bucket", hazard: compat.ResolvesBucketIDs, product: compat.Garage, line: "PUT c",
+		header: []string{copySource, strings.Repeat("0aF9", 16) + "/a"}, want: "InvalidBucketName"},
 	{name: "the server's own data", product: compat.Versitygw, line: "GET .sgwtmp/a", want: "InvalidArgument"},
 	{name: "a listing of the server's own data", product: compat.Versitygw, line: "GET ?prefix=.sgwtmp/", want: "InvalidArgument"},
 	{name: "a source among the server's own data", product: compat.MinIO, line: "PUT c", header: []string{copySource, "b/a__XLDIR__"}, want: "InvalidArgument"},
@@ -52,7 +59,15 @@ var scenarios = []scenario{
 
 	{name: "a folder without a twin", hazard: compat.IgnoresTrailingSlash, product: compat.Versitygw, line: "GET a/", steps: []step{head("b/a", 404)}, want: forwarded},
 	{name: "a folder that the server also confirms without its slash", product: compat.Versitygw, line: "GET a/",
-		steps: []step{head("b/a", 200, "Content-Type", "application/x-directory")}, want: forwarded},
+		steps: []step{head("b/a", 200, "Content-Type", "application/x-directory"), list("b/a", "a/")}, want: forwarded},
+	{name: "the tags of an object with the type of a directory", product: compat.Versitygw, line: "GET a?tagging",
+		steps: []step{head("b/a", 200, "Content-Type", "httpd/unix-directory"), list("b/a", "a"), head("b/a/", 404)}, want: forwarded},
+	{name: "a folder that could replace an object", product: compat.Unknown, line: "PUT a/", steps: []step{head("b/a", 200), list("b/a/")}, want: "KeyConflict"},
+	{name: "a deletion that would reach the parent", hazard: compat.DeletesParents, product: compat.AmazonLike, line: "DELETE a/b",
+		steps: []step{head("b/a/b", 404)}, want: absent},
+	{name: "a deletion in a real folder", product: compat.AmazonLike, line: "DELETE a/b", steps: []step{head("b/a/b", 200)}, want: forwarded},
+	{name: "a folder that could become an object", hazard: compat.StoresFoldersAsObjects, product: compat.AmazonLike, line: "PUT a/", want: "InvalidArgument",
+		unguarded: []step{head("b/a", 404), head("b/", 200)}},
 	{name: "a read of a folder that would reach an object", product: compat.Versitygw, line: "GET a/", steps: []step{head("b/a", 200)}, want: "NoSuchKey"},
 	{name: "a folder over a delete marker", product: compat.Versitygw, line: "PUT a/", steps: []step{head("b/a", 404, "X-Amz-Delete-Marker", "true")}, want: "KeyConflict"},
 	{name: "the deletion of a folder that would reach an object", product: compat.Versitygw, line: "DELETE a/", steps: []step{head("b/a", 200)}, want: absent},
@@ -77,6 +92,8 @@ var scenarios = []scenario{
 	{name: "an upload to a missing bucket", product: compat.Unknown, line: "POST a?uploads", steps: []step{head("b/", 404)}, want: "NoSuchBucket"},
 	{name: "an empty bucket", hazard: compat.DeletesFullBuckets, product: compat.SeaweedFS, line: "DELETE ", steps: []step{noVersions, list("b/")}, want: forwarded},
 	{name: "a bucket with an object", product: compat.SeaweedFS, line: "DELETE ", steps: []step{noVersions, list("b/", "a")}, want: "BucketNotEmpty"},
+	{name: "a bucket of which only an alias would be deleted", product: compat.Garage, line: "DELETE ",
+		steps: []step{get("GET b?versions", 501, ""), list("b/", "a")}, want: "BucketNotEmpty"},
 	{name: "a bucket with a version", product: compat.SeaweedFS, line: "DELETE ",
 		steps: []step{get("GET b?versions", 200, "<ListVersionsResult><Version><Key>a</Key></Version></ListVersionsResult>")}, want: "BucketNotEmpty"},
 	{name: "a missing bucket", product: compat.SeaweedFS, line: "DELETE ", steps: []step{get("GET b?versions", 404, noSuchBucket), get("LIST b/", 404, noSuchBucket)}, want: forwarded},
@@ -182,6 +199,16 @@ func TestTheTagsOfAnUploadsKeyAreNotThoseOfADirectory(t *testing.T) {
 	}
 }
 
+func TestAnObjectBesideItsFolderNeverCountsAsAbsent(t *testing.T) {
+	for version, steps := range map[string][]step{"": {head("b/a", 200)}, "null": {head("b/a", 404, "X-Amz-Delete-Marker", "true")}, "v": nil} {
+		r := newRequest(compat.SeaweedFS, "GET a")
+		r.Server = &script{t, append(steps, head("b/a/", 200), list("b/a/", "a/"))}
+		if err := r.CheckName(Object{Bucket: "b", Key: "a", Version: version}, s3.OpGetObjectTagging); !errors.Is(err, ErrHiddenByTwin) {
+			t.Errorf("version %q: %v, want %v", version, err, ErrHiddenByTwin)
+		}
+	}
+}
+
 // otherHazards need no query, or concern the body. Other tests in this package and in package gateway cover them.
 const otherHazards = compat.ListsOutsidePrefix | compat.PublishesWebsites |
 	compat.StoresTruncatedUploads | compat.CorruptsUploadKeys | compat.IgnoresChecksums | compat.RequiresLockDigest
@@ -195,7 +222,7 @@ func TestEveryHazardHasAScenario(t *testing.T) {
 		covered |= s.hazard
 		r := s.newRequest()
 		r.Dialect.Hazards &^= s.hazard
-		if got := outcomeOf(r, runGuards(t, r, nil)); got != forwarded {
+		if got := outcomeOf(r, runGuards(t, r, s.unguarded)); got != forwarded {
 			t.Errorf("%s: without its hazard, the outcome is %s", s.name, got)
 		}
 	}

@@ -69,13 +69,27 @@ func (r *Request) checkSourceName() error {
 
 // CheckName returns an error if an operation on o could reach another object, or the server's own data.
 func (r *Request) CheckName(o Object, operation s3.Operation) error {
+	if err := r.Dialect.CheckBucketName(o.Bucket); err != nil {
+		return err
+	}
 	if err := r.Dialect.checkIDs(o); err != nil {
 		return err
 	}
 	if err := r.Dialect.CheckKey(o.Key); err != nil {
 		return err
 	}
+	if err := r.checkNoParentDeleted(o, operation); err != nil {
+		return err
+	}
 	return r.checkTwinKey(o, operation)
+}
+
+// CheckBucketName rejects the ID of a bucket, to which the policies for the bucket's name would not apply.
+func (d *Dialect) CheckBucketName(bucket string) error {
+	if len(bucket) == 64 && d.Has(compat.ResolvesBucketIDs) && strings.Trim(bucket, "0123456789abcdefABCDEF") == "" {
+		return newError(s3.InvalidBucketName, http.StatusBadRequest, "The S3 server could take this name for the ID of a bucket. Use the bucket's name.")
+	}
+	return nil
 }
 
 func (d *Dialect) checkIDs(o Object) error {
@@ -95,6 +109,9 @@ func (d *Dialect) checkIDs(o Object) error {
 func (d *Dialect) CheckKey(key string) error {
 	if !d.ExactKeys && (IsUncleanPath(key) || d.Has(compat.ConvertsBackslashes) && strings.Contains(key, `\`)) {
 		return errAmbiguous
+	}
+	if d.Has(compat.TrimsLeadingSlashes) && strings.HasPrefix(key, "/") {
+		return errInvalid("The key begins with a slash, so the S3 server could resolve it to another object. Remove the slash.")
 	}
 	if name := d.Product.ReservedName(key); name != "" {
 		return errInvalid(fmt.Sprintf("The S3 server stores its own data under the name %s, so a key cannot use it in that position. Choose another key.", name))

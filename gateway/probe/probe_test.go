@@ -78,7 +78,7 @@ func TestAServerThatAcceptsEverythingGetsNoFeature(t *testing.T) {
 		t.Fatalf("%v; the server has %q", err, server.paths)
 	}
 	for name, found := range report.All() {
-		if found == Yes || found == Rejected {
+		if found == Yes && name != missingChild || found == Rejected {
 			t.Errorf("%s: %s", name, found)
 		}
 	}
@@ -142,6 +142,36 @@ func TestFindingsOfAnotherReleaseOnlyRestrict(t *testing.T) {
 			t.Errorf("CORS is %s, and enabled: %v", found, has)
 		}
 	})
+}
+
+func TestOnlyAFindingOnSlashesAllowsThem(t *testing.T) {
+	earlier := map[string]Finding{exactKeys: Yes, checksumHeader: Yes, checksumTrailer: Yes}
+	for name, row := range map[string]struct {
+		product       compat.Product
+		found         Finding
+		isGuarded     bool
+		isDismissible bool
+	}{
+		"Garage after an earlier probe":          {compat.Garage, "", true, false},
+		"Garage whatever a probe finds":          {compat.Garage, Yes, true, false},
+		"an unknown server after an earlier one": {compat.Unknown, "", true, true},
+		"an unknown server that keeps the slash": {compat.Unknown, Yes, false, true},
+		"an unknown server that trims it":        {compat.Unknown, No, true, false},
+	} {
+		report := &Report{Product: row.product, Findings: maps.Clone(earlier)}
+		if row.found != "" {
+			report.Findings[leadingSlash] = row.found
+		}
+		b := row.product.Behavior(0)
+		report.Correct(&b, true)
+		if b.Hazards&compat.TrimsLeadingSlashes != 0 != row.isGuarded || b.Checksums {
+			t.Errorf("%s: %+v", name, b)
+		}
+		b.Dismiss(compat.TrimsLeadingSlashes)
+		if b.Hazards&compat.TrimsLeadingSlashes == 0 != row.isDismissible {
+			t.Errorf("%s, with exact_keys: %+v", name, b)
+		}
+	}
 }
 
 func FuzzParse(f *testing.F) {

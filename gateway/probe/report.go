@@ -61,7 +61,7 @@ func (r *Report) All() iter.Seq2[string, Finding] {
 }
 
 // Correct applies the findings to what the tables have. If the report is not about the current product and release, only
-// No applies. No finding removes the guard against a hazard that could let a request leave its grant.
+// No applies. No finding removes the guard against a hazard that the confinement test has shown.
 func (r *Report) Correct(b *compat.Behavior, isCurrent bool) {
 	set := func(flag *bool, names ...string) {
 		switch found := r.combine(names...); {
@@ -72,7 +72,7 @@ func (r *Report) Correct(b *compat.Behavior, isCurrent bool) {
 		}
 	}
 	set(&b.VerifiesPayload, payloadHash)
-	set(&b.Checksums, checksumHeader, checksumTrailer)
+	set(&b.Checksums, checksumHeader, checksumTrailer, checksumParts)
 	set(&b.ExactKeys, exactKeys)
 	for _, t := range tests {
 		for _, operation := range t.operations {
@@ -88,15 +88,28 @@ func (r *Report) Correct(b *compat.Behavior, isCurrent bool) {
 	r.correctHazards(b, isCurrent)
 }
 
+// shownHazards are the hazards that a test shows by the finding No.
+var shownHazards = map[string]compat.Hazard{
+	truncatedUpload: compat.StoresTruncatedUploads,
+	missingVersion:  compat.IgnoresMissingVersions,
+	missingChild:    compat.DeletesParents,
+	leadingSlash:    compat.TrimsLeadingSlashes,
+	trailingSlash:   compat.StoresFoldersAsObjects,
+}
+
 func (r *Report) correctHazards(b *compat.Behavior, isCurrent bool) {
-	if r.Findings[truncatedUpload] == No {
-		b.Hazards |= compat.StoresTruncatedUploads
-	}
-	if r.Findings[missingVersion] == No {
-		b.Hazards |= compat.IgnoresMissingVersions
+	for name, hazard := range shownHazards {
+		if r.Findings[name] == No {
+			b.Confirm(hazard)
+		}
 	}
 	if !isCurrent {
 		return
+	}
+	for _, name := range []string{leadingSlash, trailingSlash, missingChild} {
+		if r.Findings[name] == Yes {
+			b.Dismiss(shownHazards[name])
+		}
 	}
 	if r.combine(checksumHeader, checksumTrailer) == Yes {
 		b.Hazards &^= compat.IgnoresChecksums

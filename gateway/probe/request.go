@@ -142,6 +142,11 @@ func (r *run) hasContent(key, content string) (bool, error) {
 	return string(got.body) == content, err
 }
 
+func (r *run) isListed(key string) (bool, error) {
+	list, err := succeeded(r.call(request{method: http.MethodGet, query: url.Values{"list-type": {"2"}, "prefix": {key}}}))
+	return slices.Contains(list.texts("Key"), key), err
+}
+
 // listVersions returns the versions and delete markers of the keys that the probe wrote, which have that prefix.
 func (r *run) listVersions(prefix string) ([]s3list.Entry, error) {
 	got, err := succeeded(r.call(request{method: http.MethodGet, query: url.Values{"versions": {""}, "prefix": {prefix}}}))
@@ -179,7 +184,7 @@ func (r *run) complete(key string, header headers) (response, error) {
 	return r.upload(key, nil, header)
 }
 
-// upload runs a multipart upload, with headers for its first and its last request.
+// upload runs a multipart upload, with headers for its first and its last request. If the first requests a checksum, the part has one.
 func (r *run) upload(key string, first, last headers) (response, error) {
 	started, err := r.call(request{method: http.MethodPost, key: key, query: url.Values{"uploads": {""}}, header: first})
 	if err != nil || !started.isSuccess() {
@@ -191,11 +196,17 @@ func (r *run) upload(key string, first, last headers) (response, error) {
 	}
 	end := request{method: http.MethodPost, key: key, query: url.Values{"uploadId": id}, header: last}
 	r.uploads = append(r.uploads, end)
-	part, err := succeeded(r.call(request{method: http.MethodPut, key: key, query: url.Values{"uploadId": id, "partNumber": {"1"}}, body: newContent}))
+	content := request{method: http.MethodPut, key: key, query: url.Values{"uploadId": id, "partNumber": {"1"}}, body: newContent}
+	checksum := ""
+	if first[algorithmHeader] != "" {
+		content.header = headers{crc32Header: encodeCRC32(newContent)}
+		checksum = "<ChecksumCRC32>" + encodeCRC32(newContent) + "</ChecksumCRC32>"
+	}
+	part, err := succeeded(r.call(content))
 	if err != nil {
 		return part, err
 	}
-	end.body = "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" + part.header.Get("ETag") + "</ETag></Part></CompleteMultipartUpload>"
+	end.body = "<CompleteMultipartUpload><Part><PartNumber>1</PartNumber><ETag>" + part.header.Get("ETag") + "</ETag>" + checksum + "</Part></CompleteMultipartUpload>"
 	completed, err := r.call(end)
 	if err == nil && completed.isSuccess() {
 		r.uploads = r.uploads[:len(r.uploads)-1]

@@ -36,8 +36,12 @@ const (
 	payloadHash     = "payload hash"
 	checksumHeader  = "checksum header"
 	checksumTrailer = "checksum trailer"
+	checksumParts   = "checksum of a multipart object"
 	truncatedUpload = "discards a truncated upload"
 	exactKeys       = "exact keys"
+	leadingSlash    = "keeps a leading slash"
+	trailingSlash   = "keeps a trailing slash"
+	missingChild    = "deleting a/b keeps the object a"
 	missingVersion  = "deleting a missing version keeps the object"
 	versioning      = "versioning"
 )
@@ -53,9 +57,13 @@ var tests = slices.Concat(
 			return request{body: newContent, header: headers{crc32Header: encodeCRC32(text)}}
 		})},
 		{name: checksumTrailer, run: testDigest(withTrailer)},
+		{name: checksumParts, run: (*run).testChecksumOfParts, after: checksumHeader},
 		{name: truncatedUpload, run: (*run).testTruncation},
 		{name: exactKeys, run: (*run).testExactKeys},
-		{name: missingVersion, run: (*run).testMissingVersion},
+		{name: leadingSlash, run: testSlash("/leading")},
+		{name: trailingSlash, run: testSlash("trailing/")},
+		{name: missingChild, run: testMissingTarget("/child", nil)},
+		{name: missingVersion, run: testMissingTarget("", url.Values{"versionId": {"01ARZ3NDEKTSV4RRFFQ69G5FAV"}})},
 	},
 	conditionTests("conditions", ""),
 	[]test{
@@ -167,7 +175,10 @@ func testDigest(upload func(text string) request) func(*run) (Finding, error) {
 	}
 }
 
-const crc32Header = "x-amz-checksum-crc32"
+const (
+	crc32Header     = "x-amz-checksum-crc32"
+	algorithmHeader = "x-amz-checksum-algorithm"
+)
 
 func encodeCRC32(text string) string {
 	return base64.StdEncoding.EncodeToString(binary.BigEndian.AppendUint32(nil, crc32.ChecksumIEEE([]byte(text))))
@@ -181,6 +192,18 @@ func withTrailer(text string) request {
 			"X-Amz-Trailer": crc32Header, "X-Amz-Decoded-Content-Length": strconv.Itoa(len(newContent)),
 		},
 	}
+}
+
+// testChecksumOfParts requires that a download declares no checksum that SDKs would compare with the content and reject. They
+// recognize the checksum of the parts' checksums by its suffix.
+func (r *run) testChecksumOfParts() (Finding, error) {
+	const key = "parts"
+	if got, err := r.upload(key, headers{algorithmHeader: "CRC32"}, nil); err != nil || !got.isSuccess() {
+		return Rejected, err
+	}
+	got, err := succeeded(r.call(request{method: http.MethodGet, key: key, header: headers{"X-Amz-Checksum-Mode": "ENABLED"}}))
+	sum := got.header.Get(crc32Header)
+	return yesIf(string(got.body) == newContent && (sum == "" || sum == encodeCRC32(newContent) || strings.HasSuffix(sum, "-1")), No), err
 }
 
 // storeTime is how long a server gets to store an upload whose connection has closed.
@@ -214,16 +237,35 @@ func (r *run) testExactKeys() (Finding, error) {
 	return yesIf(slices.Equal(list.texts("Key"), slices.Sorted(slices.Values(keys))), No), err
 }
 
-func (r *run) testMissingVersion() (Finding, error) {
-	key, _, err := r.createObject()
-	if err != nil {
-		return Unclear, err
+// testSlash requires that an upload to a key with an outer slash does not create the object without that slash.
+func testSlash(key string) func(*run) (Finding, error) {
+	return func(r *run) (Finding, error) {
+		trimmed := strings.Trim(key, "/")
+		r.keys = append(r.keys, trimmed)
+		if got, err := r.call(request{method: http.MethodPut, key: key}); err != nil || !got.isSuccess() {
+			return Rejected, err
+		}
+		if isTrimmed, err := r.isListed(trimmed); err != nil || isTrimmed {
+			return No, err
+		}
+		isKept, err := r.isListed(key)
+		return yesIf(isKept, Unclear), err
 	}
-	if _, err := r.call(request{method: http.MethodDelete, key: key, query: url.Values{"versionId": {"01ARZ3NDEKTSV4RRFFQ69G5FAV"}}}); err != nil {
-		return Unclear, err
+}
+
+// testMissingTarget requires that an object survives the deletion of something that does not exist: its key with a suffix or a query.
+func testMissingTarget(suffix string, query url.Values) func(*run) (Finding, error) {
+	return func(r *run) (Finding, error) {
+		key, _, err := r.createObject()
+		if err != nil {
+			return Unclear, err
+		}
+		if _, err := r.call(request{method: http.MethodDelete, key: key + suffix, query: query}); err != nil {
+			return Unclear, err
+		}
+		remains, err := r.hasContent(key, oldContent)
+		return yesIf(remains, No), err
 	}
-	remains, err := r.hasContent(key, oldContent)
-	return yesIf(remains, No), err
 }
 
 // testWrite runs a write with headers on a new object, and then inspects the object unless the write was rejected.

@@ -60,6 +60,9 @@ func existingDataHint[C any](s Setting[C], value string) string {
 	return "; the existing data is in " + where + ": move it"
 }
 
+// TrialRegionFile is the file in the data directory of `doorward dev` that has the region of its S3 server.
+const TrialRegionFile = "region"
+
 var (
 	// notInRegions are characters that no region has.
 	notInRegions = regexp.MustCompile("[\\s\"'`“”„‘’«»,;/\\[\\]{}]")

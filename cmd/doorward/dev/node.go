@@ -40,6 +40,7 @@ func openNode(config Config) (*cluster.Node, error) {
 	}
 	settings := cluster.DefaultConfig()
 	settings.Dir, settings.Root, settings.Version = dir, seal.Source{File: rootKey}, config.Version
+	settings.Regions = []string{config.Region}
 	settings.Logger = config.Log.With("part", "node")
 	auditRetention, historyRetention := config.chooseRetention()
 	settings.Audit = audit.NewStore(filepath.Join(config.Dir, "audit"), auditRetention)

@@ -69,7 +69,7 @@ var (
 func makePlan(root fs.FS, options *Options, newSecret func() string) (*plan, error) {
 	p := &planner{tree: &tree{root: root}, options: options, newSecret: newSecret}
 	for _, step := range []func() error{
-		p.readHost, p.chooseAddedStorage, p.planRestore, p.planCertificate, p.chooseAddresses,
+		p.readHost, p.chooseTrialRegion, p.chooseAddedStorage, p.planRestore, p.planCertificate, p.chooseAddresses,
 		p.checkChoices, p.checkStore, sharedQuestion.wrap(p.checkStorage), trialQuestion.wrap(p.checkTrial), tokenQuestion.wrap(p.checkToken),
 		p.planKeys, p.planServer, p.planGateway, p.planBackups, p.planVariables,
 	} {

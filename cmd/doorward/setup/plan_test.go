@@ -510,3 +510,17 @@ func TestOnlyANewInstallationGetsTheNewBackupUser(t *testing.T) {
 		}
 	}
 }
+
+func TestAnAdoptedTrialKeepsItsRegion(t *testing.T) {
+	for flag, want := range map[string]string{"": "garage", "eu-west-1": "eu-west-1"} {
+		h := newHost(t)
+		h.put("/root/trial/region", "garage\n")
+		options := existing
+		options.Trial, options.Region = trial.Trial, flag
+		h.finish(t, options)
+		h.finish(t, Options{})
+		h.expect(t, gatewayFile, map[string]string{"region": want})
+		h.expect(t, serverFile, map[string]string{"regions": want})
+		h.expect(t, clientFile, map[string]string{"AWS_DEFAULT_REGION": want})
+	}
+}

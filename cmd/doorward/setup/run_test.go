@@ -60,9 +60,9 @@ func TestTheResultNamesTheStepsThatAreLeft(t *testing.T) {
 func TestAnErrorOfTheS3ServerNamesTheCallersInput(t *testing.T) {
 	r := &run{options: &existing}
 	for said, want := range map[string]string{
-		"SignatureDoesNotMatch: check backend_key_file": "check /root/a.key",
-		"AuthorizationHeaderMalformed: check region":    "check --region",
-		"/run/.setup-1 is empty":                        "/root/a.key is empty",
+		"SignatureDoesNotMatch: check backend_key_file":                 "check /root/a.key",
+		"AuthorizationHeaderMalformed: set region (--region) to garage": "set --region to garage",
+		"/run/.setup-1 is empty":                                        "/root/a.key is empty",
 	} {
 		if got := r.describeBackendFailure(errors.New(said), "/run/.setup-1"); !strings.HasSuffix(got.Error(), want) {
 			t.Errorf("got %q, want %q", got, want)

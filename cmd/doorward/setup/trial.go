@@ -7,7 +7,9 @@ import (
 	"io/fs"
 	"os"
 	"path/filepath"
+	"strings"
 
+	"github.com/doorward/doorward/cmd/doorward/config"
 	"github.com/doorward/doorward/cmd/doorward/server"
 	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/filelock"
@@ -17,6 +19,22 @@ import (
 const stagingDir = ".trial"
 
 func (p *plan) needsTrialCopy() bool { return p.Trial != "" && !p.record.IsTrialCopied }
+
+// chooseTrialRegion continues with the region that `doorward dev --region` has recorded, unless the options name one.
+func (p *planner) chooseTrialRegion() error {
+	const maxSize = 64
+	path := p.Trial + "/" + config.TrialRegionFile
+	if !p.needsTrialCopy() || p.Backend == "" || p.Region != "" || !p.exists(path) {
+		return nil
+	}
+	if info, err := fs.Lstat(p.root, path[1:]); err != nil || !info.Mode().IsRegular() || info.Size() > maxSize { // root must not follow a user's link
+		return fmt.Errorf("--trial: %s is not a file with a region: pass --region", path)
+	}
+	if region := strings.TrimSpace(string(p.read(path))); region != config.DefaultGateway().Region {
+		p.Region = region
+	}
+	return nil
+}
 
 // checkTrial requires a complete trial, and empty directories for its data.
 func (p *planner) checkTrial() error {
