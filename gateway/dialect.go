@@ -37,6 +37,9 @@ func (s *backendServer) newDialect(name compat.Product, release int) *dialect {
 	if valueOr(s.config.ExactKeys, false) {
 		b.Dismiss(compat.TrimsLeadingSlashes | compat.StoresFoldersAsObjects | compat.DeletesParents)
 	}
+	if s.config.FolderObjects {
+		b.Dismiss(compat.StoresFoldersAsObjects)
+	}
 	d := &dialect{
 		Dialect: confine.Dialect{
 			Product: name, Release: release, ExactKeys: valueOr(s.config.ExactKeys, b.ExactKeys), HonorsConditions: s.declaresConditions(),

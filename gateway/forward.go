@@ -52,7 +52,11 @@ func (x *exchange) buildRequest() (*http.Request, error) {
 // newBackendRequest returns an unsigned request for a bucket or an object, on behalf of the caller.
 func (x *exchange) newBackendRequest(method, bucket, key string, header http.Header, query string) *http.Request {
 	x.setOwner(header)
-	return x.backend.newBackendRequest(x.in.Context(), method, bucket, key, header, query)
+	ctx := x.in.Context()
+	if withCaller := x.gateway.config.WithCaller; withCaller != nil {
+		ctx = withCaller(ctx, &x.decision)
+	}
+	return x.backend.newBackendRequest(ctx, method, bucket, key, header, query)
 }
 
 func (s *backendServer) newBackendRequest(ctx context.Context, method, bucket, key string, header http.Header, query string) *http.Request {

@@ -72,6 +72,8 @@ type Config struct {
 	// ExactKeys declares whether the server treats a//b and x/../b as different keys from a/b and b. Otherwise such keys
 	// are rejected. If nil, it depends on the detected server.
 	ExactKeys *bool
+	// FolderObjects declares that the server does not store an upload to a/ as the object a.
+	FolderObjects bool
 	// Trailers declares whether the server accepts S3 checksums in headers and trailers. Otherwise the gateway verifies
 	// them and does not forward them. If nil, it depends on the detected server.
 	Trailers *bool
@@ -113,6 +115,8 @@ type Config struct {
 	ProxyProtocol bool
 	// AccessLog configures the access log and the request log.
 	AccessLog accesslog.Config
+	// WithCaller, if set, derives the context of each request that is sent to the S3 server on behalf of a caller.
+	WithCaller func(context.Context, *sidecar.Decision) context.Context
 	// Observe, if set, is called after each request.
 	Observe func(*Record)
 	// Logger, if set, receives the problems that an operator can fix.

@@ -44,6 +44,9 @@ type GatewayStatus struct {
 	Settings string `since:"15"`
 }
 
+// MiddlewareBackend is the [GatewayStatus.Backend] of an S3 server that uses package middleware.
+const MiddlewareBackend = "middleware"
+
 // The limits of a [SidecarStatus]: the number of gateways, and the bytes of each text.
 const (
 	MaxGateways   = 16

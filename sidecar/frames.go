@@ -44,6 +44,7 @@ type frameWork struct {
 	attested Attested
 	decision Decision
 	reply    protocol.Answer
+	object   protocol.Object
 	hex      [64]byte
 	each     func(*Decision)
 	err      error
@@ -351,6 +352,9 @@ func (w *frameWork) append(d *Decision) {
 		a.Object.Cutoff, a.Object.SourceCutoff = uint64(d.BucketCutoff), uint64(d.SourceCutoff)
 		a.Object.HasBackends, a.Object.Backend, a.Object.Frozen = d.Placement.IsNamed, d.Placement.Backend, d.Placement.Frozen
 		a.Object.IsPublic, a.Object.IsReadable = d.IsPublic, d.IsReadable
+	} else if !w.brief && w.header.Type == protocol.TypeCheck && d.Bucket != "" {
+		w.object = protocol.Object{Bucket: d.Bucket, Key: d.Key}
+		a.Object = &w.object
 	}
 	if !w.brief {
 		a.Message, a.Principal, a.Account = clip(d.Message()), string(d.Principal), string(d.Account)

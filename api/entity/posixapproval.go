@@ -1,7 +1,6 @@
 package entity
 
 import (
-	"context"
 	"slices"
 
 	"github.com/doorward/doorward/api/call"
@@ -47,9 +46,5 @@ func warnOfUnapprovedPOSIX(c *call.Call, ids *iam.POSIX, approved bool) {
 
 // IsSharedFileSystemServed reports whether a connected gateway serves a shared file system. It queries the other nodes.
 func IsSharedFileSystemServed(c *call.Call) bool {
-	ctx, cancel := context.WithTimeout(c.Context, call.FenceTime)
-	defer cancel()
-	return slices.ContainsFunc(c.Node.Sidecars.Sidecars(ctx).Sidecars, func(s nodeapi.Sidecar) bool {
-		return s.Connected && slices.ContainsFunc(s.Status.Gateways, func(g iam.GatewayStatus) bool { return g.Backend == iam.SharedFilesBackend })
-	})
+	return slices.ContainsFunc(c.FindSidecars(iam.SharedFilesBackend), func(s nodeapi.Sidecar) bool { return s.Connected })
 }

@@ -12,7 +12,7 @@ import (
 
 // listLogNotes returns what the store knows about requests that a search of the access log cannot find.
 func listLogNotes(c *call.Call, q *v1.AccessLogQuery) []string {
-	notes := []string{describeOtherAccounts(c, q), describeLogKey(c, q)}
+	notes := []string{describeOtherAccounts(c, q), describeLogKey(c, q), describeUnloggedServers(c)}
 	if q.User != "" && q.UserID == "" {
 		notes = append(notes, fmt.Sprintf("The user %s does not exist now, so events are matched by that name. Search for a renamed user by its current name.", q.User))
 	}
@@ -20,6 +20,14 @@ func listLogNotes(c *call.Call, q *v1.AccessLogQuery) []string {
 		notes = append(notes, "Requests with an unknown or deleted access key are not logged. The operator can list the newest with `doorward denied`.")
 	}
 	return slices.DeleteFunc(notes, func(note string) bool { return note == "" })
+}
+
+// describeUnloggedServers returns a note if an S3 server has reported that it uses the middleware.
+func describeUnloggedServers(c *call.Call) string {
+	if c.Form[v1.Marker.Name] != "" || len(c.FindSidecars(iam.MiddlewareBackend)) == 0 { // only the first page has notes
+		return ""
+	}
+	return "An S3 server uses the middleware, which has no access log. Requests to that server are not logged."
 }
 
 // describeOtherAccounts returns a note about the logs of other accounts. Only the operator learns which account owns a bucket or key.

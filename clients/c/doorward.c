@@ -2,18 +2,22 @@
 #include "doorward.h"
 
 #include <errno.h>
+#include <fcntl.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/time.h>
 #include <sys/un.h>
+#include <time.h>
 #include <unistd.h>
 
 #ifndef MSG_NOSIGNAL
 #define MSG_NOSIGNAL 0
 #endif
 
-enum { header_size = 12, max_request = 1 << 20, max_answer = 16 << 20, max_pairs = 256, max_buckets = 16 };
+enum { header_size = 12, max_request = 8 << 20, max_answer = 16 << 20, max_pairs = 256, max_buckets = 16 };
+enum { feature_long_requests = 4 };
 enum { type_hello = 0x01, type_check = 0x02, type_welcome = 0x81, type_check_answer = 0x82 };
 
 /* A buffer that grows; failed is set when it could not or when a field exceeds its
@@ -30,6 +34,7 @@ struct doorward {
 	int timeout, fd;
 	pid_t process; /* that connected */
 	uint32_t id;
+	int64_t deadline; /* of the current check, in milliseconds */
 	struct buffer out, in;
 };
 
@@ -148,6 +153,28 @@ static void encode_check(struct buffer *b, const struct doorward_question *q)
 	patch_length(b, item, b->length - item - 4);
 }
 
+static int64_t now(void)
+{
+	struct timespec t;
+	clock_gettime(CLOCK_MONOTONIC, &t);
+	return (int64_t)t.tv_sec * 1000 + t.tv_nsec / 1000000;
+}
+
+/* can_resume follows a failed call on the socket. If that was interrupted or would have blocked, it waits for the events
+ * until the deadline, after which errno is EAGAIN. */
+static int can_resume(const struct doorward *d, short events)
+{
+	struct pollfd ready = {d->fd, events, 0};
+	int64_t remaining = d->deadline - now();
+	if (errno != EINTR && errno != EAGAIN)
+		return 0;
+	if (d->timeout > 0 && remaining <= 0) {
+		errno = EAGAIN;
+		return 0;
+	}
+	return poll(&ready, 1, d->timeout > 0 ? (int)remaining : -1) >= 0 || errno == EINTR;
+}
+
 static int send_frame(struct doorward *d)
 {
 	struct buffer *b = &d->out;
@@ -158,7 +185,7 @@ static int send_frame(struct doorward *d)
 	patch_length(b, 0, b->length - header_size);
 	for (size_t sent = 0; sent < b->length;) {
 		ssize_t n = send(d->fd, b->data + sent, b->length - sent, MSG_NOSIGNAL);
-		if (n < 0 && errno == EINTR)
+		if (n < 0 && can_resume(d, POLLOUT))
 			continue;
 		if (n <= 0)
 			return -1;
@@ -176,7 +203,7 @@ static int receive(struct doorward *d, size_t n)
 	}
 	while (n) {
 		ssize_t got = recv(d->fd, at, n, 0);
-		if (got < 0 && errno == EINTR)
+		if (got < 0 && can_resume(d, POLLIN))
 			continue;
 		if (got == 0)
 			errno = ECONNRESET;
@@ -218,21 +245,25 @@ static void hang_up(struct doorward *d)
 
 static int connect_now(struct doorward *d)
 {
-	struct timeval t = {d->timeout / 1000, d->timeout % 1000 * 1000};
+	int64_t remaining = d->deadline - now();
 	struct doorward_text name = {d->name, strlen(d->name)};
 	d->process = getpid();
 	d->fd = socket(AF_UNIX, SOCK_STREAM, 0);
 	if (d->fd < 0)
 		return -1;
-	if (setsockopt(d->fd, SOL_SOCKET, SO_RCVTIMEO, &t, sizeof t) ||
-	    setsockopt(d->fd, SOL_SOCKET, SO_SNDTIMEO, &t, sizeof t) ||
-	    connect(d->fd, (struct sockaddr *)&d->address, sizeof d->address))
+	if (remaining < 1)
+		remaining = 1;
+	struct timeval t = {(time_t)(remaining / 1000), (suseconds_t)(remaining % 1000 * 1000)};
+	if (fcntl(d->fd, F_SETFD, FD_CLOEXEC) ||
+	    (d->timeout > 0 && setsockopt(d->fd, SOL_SOCKET, SO_SNDTIMEO, &t, sizeof t)) || /* limits connect */
+	    connect(d->fd, (struct sockaddr *)&d->address, sizeof d->address) ||
+	    fcntl(d->fd, F_SETFL, O_NONBLOCK))
 		return -1;
 	begin_frame(&d->out, type_hello, 0, 0);
 	put_bytes(&d->out, "DWRD", 4);
 	put(&d->out, 1, 2);
 	put(&d->out, 1, 2);
-	put(&d->out, 0, 8);
+	put(&d->out, feature_long_requests, 8);
 	put_text(&d->out, name);
 	if (send_frame(d) || receive_frame(d, 0))
 		return -1;
@@ -269,6 +300,8 @@ static int decode_answer(const struct buffer *in, struct doorward_answer *a)
 	end = at + item;
 	a->decision = at[0];
 	a->has_posix = at[1] & 1;
+	a->posix_approved = at[1] >> 6 & 1;
+	int has_object = at[1] & 4;
 	a->status = (uint16_t)number(at + 2, 2);
 	a->index = number(at + 4, 8);
 	a->staleness = (uint32_t)number(at + 12, 4);
@@ -282,6 +315,8 @@ static int decode_answer(const struct buffer *in, struct doorward_answer *a)
 	for (size_t i = 0; i < sizeof texts / sizeof *texts && (i == 0 || at < end); i++)
 		if (get_text(&at, end, texts[i]))
 			return -1;
+	if (has_object && (get_text(&at, end, &a->bucket) || get_text(&at, end, &a->key)))
+		return -1;
 	return 0;
 }
 
@@ -337,6 +372,7 @@ struct doorward *doorward_open(const char *path, const char *name, int timeout)
 
 int doorward_check(struct doorward *d, const struct doorward_question *q, struct doorward_answer *a)
 {
+	d->deadline = now() + d->timeout;
 	/* The sidecar may have been restarted; to ask again changes nothing. */
 	for (int tries = 0; tries < 2; tries++) {
 		if (attempt(d, q, a) == 0)

@@ -74,12 +74,14 @@ struct doorward_answer {
 	struct doorward_text code, message, principal, account, user, access_key, session;
 	struct doorward_text action, resource, policy, statement, needs;
 	struct doorward_text region; /* the right one, if the request was signed for another */
+	struct doorward_text bucket, key; /* of the request; for a copy, resource is the source. Older sidecars omit both */
+	int posix_approved; /* access files with uid and gid only if this is set */
 };
 
 struct doorward;
 
 /* doorward_open makes a connection object; it connects with the first question.
- * timeout is in milliseconds. Returns NULL without memory or for a path that is
+ * timeout limits each check, in milliseconds; 0 is no limit. Returns NULL without memory or for a path that is
  * too long. */
 struct doorward *doorward_open(const char *path, const char *name, int timeout);
 

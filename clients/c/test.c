@@ -3,6 +3,7 @@
  */
 #include "doorward.c"
 
+#include <signal.h>
 #include <stdio.h>
 #include <sys/wait.h>
 
@@ -117,8 +118,7 @@ static void test_fork(void)
 	int pair[2], status = 1;
 	char byte;
 	expect(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == 0, "a connection");
-	struct timeval second = {1, 0};
-	setsockopt(pair[0], SOL_SOCKET, SO_RCVTIMEO, &second, sizeof second);
+	fcntl(pair[0], F_SETFL, O_NONBLOCK);
 	d->fd = pair[0];
 	d->process = getpid();
 	pid_t child = fork();
@@ -126,6 +126,31 @@ static void test_fork(void)
 		_exit(doorward_check(d, &q, &a) != -1);
 	expect(waitpid(child, &status, 0) == child && status == 0, "a fork connects anew");
 	expect(recv(pair[1], &byte, 1, MSG_DONTWAIT) == -1 && errno == EAGAIN, "a fork asks nothing on its parent's connection");
+	close(pair[1]);
+	doorward_close(d);
+}
+
+static void ignore_signal(int number)
+{
+	(void)number;
+}
+
+/* It would never return if each signal restarted the timeout. */
+static void test_signals(void)
+{
+	struct doorward *d = doorward_open("/nonexistent", "test", 200);
+	struct doorward_question q = {.method = doorward_string("GET"), .target = doorward_string("/")};
+	struct doorward_answer a;
+	struct sigaction action = {.sa_handler = ignore_signal};
+	struct itimerval often = {{0, 10000}, {0, 10000}}, never = {{0, 0}, {0, 0}};
+	int pair[2];
+	expect(socketpair(AF_UNIX, SOCK_STREAM, 0, pair) == 0 && fcntl(pair[0], F_SETFL, O_NONBLOCK) == 0, "a connection");
+	d->fd = pair[0];
+	d->process = getpid();
+	sigaction(SIGALRM, &action, NULL);
+	setitimer(ITIMER_REAL, &often, NULL);
+	expect(doorward_check(d, &q, &a) == -1 && errno == EAGAIN && a.status == 503, "signals do not prolong the timeout");
+	setitimer(ITIMER_REAL, &never, NULL);
 	close(pair[1]);
 	doorward_close(d);
 }
@@ -159,6 +184,7 @@ int main(int argc, char **argv)
 	test_answer();
 	test_nobody();
 	test_fork();
+	test_signals();
 	if (argc > 2)
 		test_live(argc, argv);
 	if (!failures)

@@ -10,10 +10,12 @@ each has a connection of its own, which is made when it is needed. Errors are ex
 them is an allow.
 """
 
+import hashlib
 import os
 import socket
 import struct
 import threading
+import time
 
 MAGIC = b"DWRD"
 VERSION = 1
@@ -29,6 +31,8 @@ _TEXTS = ("message", "principal", "account", "user", "access_key", "session",
           "action", "resource", "policy", "statement", "needs", "region")
 _MAX_ANSWER = 16 << 20
 _MAX_ITEMS = 1024
+_MAX_TEXT = 0xFFFF
+_LONG_REQUESTS = 4  # the feature for lists of deletions above 1 MiB
 
 
 class SidecarError(Exception):
@@ -38,12 +42,13 @@ class SidecarError(Exception):
 class Answer:
     """A decision and its reason; see sidecar/protocol/README.md for the fields."""
 
-    __slots__ = ("decision", "status", "index", "staleness", "each", "posix", "code") + _TEXTS
+    __slots__ = ("decision", "status", "index", "staleness", "each", "posix", "posix_approved", "bucket", "key", "code") + _TEXTS
 
     def __init__(self, item):
         decision, flags, status, index, staleness, uid, gid = _FIXED.unpack_from(item)
         self.decision, self.status, self.index, self.staleness = decision, status, index, staleness
         self.posix = (uid, gid) if flags & 1 else None
+        self.posix_approved = bool(flags & 64)  # access files only with approved IDs
         self.each = bool(flags & 2)  # about one object of a list, see check_each
         self.code, at = _text(item, _FIXED.size)
         for name in _TEXTS:
@@ -51,10 +56,17 @@ class Answer:
             if at < len(item):
                 value, at = _text(item, at)
             setattr(self, name, value)
+        self.bucket = self.key = None  # of the request; for a copy, resource is the source
+        if flags & 4:
+            self.bucket, at = _text(item, at)
+            self.key, at = _text(item, at)
 
     @property
     def allowed(self):
         return self.decision == ALLOW
+
+    def __bool__(self) -> bool:
+        return self.allowed
 
     def __repr__(self):
         word = {ALLOW: "ALLOW", DENY: "DENY", NEED: "NEED"}.get(self.decision, "invalid")
@@ -64,7 +76,7 @@ class Answer:
 class _Connection(threading.local):
     """That of one thread. The same numbers name the questions of another, or of a fork."""
 
-    socket, id, process = None, 0, 0
+    socket, id, process, deadline = None, 0, 0, None
 
 
 class Sidecar:
@@ -109,10 +121,12 @@ class Sidecar:
         its order, whose each is true. If the request is refused as a whole, there is
         one answer whose each is false; it stands for all objects.
         """
+        more.setdefault("body_sum", hashlib.sha256(body).digest())  # older sidecars do not compute it
         return self._ask([encode_check(method, target, headers, body=body, each=True, **more)])
 
     def _ask(self, questions):
         body = b"".join(questions)
+        self._own.deadline = None if self._timeout is None else time.monotonic() + self._timeout
         try:
             kind, items, answer = self._round(CHECK, len(questions), body)
         except (OSError, SidecarError):
@@ -138,7 +152,7 @@ class Sidecar:
             if own.socket is None or own.process != os.getpid():
                 self._connect()
             own.id = (own.id + 1) & 0xFFFFFFFF
-            own.socket.sendall(_HEADER.pack(len(body), kind, 0, items, own.id) + body)
+            self._timed_socket().sendall(_HEADER.pack(len(body), kind, 0, items, own.id) + body)
             while True:
                 got, items, ident, answer = self._read()
                 if ident == own.id:
@@ -151,13 +165,22 @@ class Sidecar:
         self.close()
         self._own.process = os.getpid()
         self._own.socket = socket.socket(socket.AF_UNIX, socket.SOCK_STREAM)
-        self._own.socket.settimeout(self._timeout)
-        self._own.socket.connect(self._path)
-        hello = MAGIC + struct.pack(">HHQ", VERSION, VERSION, 0) + _string(self._name)
-        self._own.socket.sendall(_HEADER.pack(len(hello), HELLO, 0, 0, 0) + hello)
+        self._timed_socket().connect(self._path)
+        hello = MAGIC + struct.pack(">HHQ", VERSION, VERSION, _LONG_REQUESTS) + _string(self._name)
+        self._timed_socket().sendall(_HEADER.pack(len(hello), HELLO, 0, 0, 0) + hello)
         kind, _, _, answer = self._read()
         if kind != WELCOME:
             raise SidecarError("sidecar does not speak version %d" % VERSION)
+
+    def _timed_socket(self) -> socket.socket:
+        """Returns the socket, with the time that remains of the check as its timeout."""
+        own = self._own
+        if own.deadline is not None:
+            remaining = own.deadline - time.monotonic()
+            if remaining <= 0:
+                raise socket.timeout("timed out")
+            own.socket.settimeout(remaining)
+        return own.socket
 
     def _read(self):
         length, kind, _, items, ident = _HEADER.unpack(self._exactly(_HEADER.size))
@@ -168,7 +191,7 @@ class Sidecar:
     def _exactly(self, count):
         parts = []
         while count:
-            part = self._own.socket.recv(min(count, 1 << 16))
+            part = self._timed_socket().recv(min(count, 1 << 16))
             if not part:
                 raise SidecarError("sidecar closed the connection")
             parts.append(part)
@@ -183,13 +206,14 @@ def encode_check(method, target, headers, remote="", tls=0, min_index=0, body_su
     remote is the client's address as the server sees it; tls is 0 for plain
     HTTP, 12, 13, or 1 for another version. body_sum is the SHA-256 of a body that
     has been read, body the body itself where its content matters (DeleteObjects).
+    A target or header that is a str stands for its latin-1 bytes; other texts are sent as UTF-8.
     buckets are the others that the request reads (the source's of a copy), each a
     (name, account, policy); an empty policy says that the bucket has none.
     """
     flags = (1 if body_sum is not None else 0) | (2 if body is not None else 0) | (4 if each else 0)
     item = b"".join((
         struct.pack(">QBB", min_index, tls, flags), body_sum or bytes(32),
-        _string(method), _string(target), _string(remote), _pairs(headers),
+        _string(method), _string(_bytes(target)), _string(remote), _pairs((_bytes(n), _bytes(v)) for n, v in headers),
         _string(bucket_account), _string(bucket_policy), _pairs(facts),
         struct.pack(">I", len(body or b"")), body or b"",
         struct.pack(">H", len(buckets)) if buckets else b"", *(_string(text) for bucket in buckets for text in bucket),
@@ -203,12 +227,16 @@ def _bytes(value):
 
 
 def _string(value):
-    raw = _bytes(value)
+    raw = value if isinstance(value, bytes) else value.encode()
+    if len(raw) > _MAX_TEXT:
+        raise SidecarError("a text has %d bytes; the limit is %d" % (len(raw), _MAX_TEXT))
     return struct.pack(">H", len(raw)) + raw
 
 
 def _pairs(pairs):
     pairs = list(pairs)
+    if len(pairs) > _MAX_TEXT:
+        raise SidecarError("a list has %d pairs" % len(pairs))
     return struct.pack(">H", len(pairs)) + b"".join(_string(n) + _string(v) for n, v in pairs)
 
 

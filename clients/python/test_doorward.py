@@ -59,6 +59,11 @@ class Bytes(unittest.TestCase):
             with self.assertRaises((IndexError, doorward.struct.error)):
                 list(doorward._answers(body[:cut], 1))
 
+    def test_the_package_has_the_version_of_the_release(self):
+        here = pathlib.Path(__file__).parent
+        version = (here.parents[1] / "internal" / "version" / "VERSION").read_text().strip()
+        self.assertIn('version = "%s"' % version, (here / "pyproject.toml").read_text())
+
     def test_a_sidecar_that_is_not_there_allows_nothing(self):
         with self.assertRaises(doorward.SidecarError):
             doorward.Sidecar("/nonexistent").check("GET", "/", [])
@@ -127,6 +132,15 @@ class Shared(unittest.TestCase):
                 os._exit(min(status, 99))
         self.assertEqual(self.wrong("parent"), 0)
         self.assertEqual(os.waitstatus_to_exitcode(os.waitpid(child, 0)[1]), 0)
+
+    def test_only_an_allow_is_true(self):
+        self.assertEqual([bool(self.sidecar.check("GET", t, [])) for t in ("/public/a", "/secret/a")], [True, False])
+
+    def test_a_timeout_is_not_repeated(self):
+        self.fake.late.add("/public/slow")
+        with self.assertRaises(doorward.SidecarError), doorward.Sidecar(self.fake.path, timeout=1.0) as sidecar:
+            sidecar.check("GET", "/public/slow", [])
+        self.assertEqual(self.fake.connections, 1)
 
     def test_after_a_signal_in_the_middle_of_an_answer(self) -> None:
         class Late(BaseException):

@@ -17,7 +17,7 @@ import (
 func TestServersAskAsDocumented(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	for _, program := range []string{"curl", "python3", "cc", "nginx"} {
+	for _, program := range []string{"curl", "python3", "cc", "nginx", "aws"} {
 		if _, err := exec.LookPath(program); err != nil {
 			if os.Getenv("DOORWARD_REQUIRE_CLIENTS") != "" {
 				t.Fatal(err)
@@ -50,7 +50,7 @@ func TestServersAskAsDocumented(t *testing.T) {
 			script += line
 		}
 	}
-	if questions != 12 {
+	if questions != 14 {
 		t.Fatalf("%d questions", questions)
 	}
 	script = strings.NewReplacer(
@@ -66,16 +66,17 @@ func TestServersAskAsDocumented(t *testing.T) {
 		t.Fatal(err)
 	}
 	run := exec.Command("bash", "-xc", script)
-	run.Env = append(os.Environ(), "DOORWARD="+repository, "DOORWARD_ENDPOINT=http://"+at["8470"], "PYTHONDONTWRITEBYTECODE=1")
+	run.Env = append(os.Environ(), "DOORWARD="+repository, "DOORWARD_ENDPOINT=http://"+at["8470"], "PYTHONDONTWRITEBYTECODE=1",
+		"AWS_EC2_METADATA_DISABLED=true", "AWS_DEFAULT_REGION=us-east-1")
 	runIn(t, dir, run)
 }
 
-// TestExampleOfThePageIsThatOfTheServer holds the Go code of examples/README.md to examples/go.
-func TestExampleOfThePageIsThatOfTheServer(t *testing.T) {
-	_, code, _ := strings.Cut(read(t, "../../examples/README.md"), "```go\n")
+// TestTheGuidesCodeIsThatOfTheExample compares the guide with the example of package middleware, which is compiled.
+func TestTheGuidesCodeIsThatOfTheExample(t *testing.T) {
+	_, code, _ := strings.Cut(read(t, "../../docs/own-server.md"), "```go\n")
 	code, _, found := strings.Cut(code, "```")
-	if !found || !strings.Contains(read(t, "../../examples/go/main.go"), code) {
-		t.Errorf("the Go code of the page is not that of examples/go:\n%s", code)
+	if !found || !strings.Contains(strings.ReplaceAll(read(t, "../../middleware/example_test.go"), "\n\t", "\n"), code) {
+		t.Errorf("the Go code of the guide is not that of middleware/example_test.go:\n%s", code)
 	}
 }
 

@@ -46,6 +46,8 @@ type Site struct {
 	S3  string // e.g. http://127.0.0.1:7070
 	IAM string
 	Dir string // for files; removed by its owner
+	// Authority is the file with the certificate of an S3 endpoint with TLS.
+	Authority string
 	// Doorward is the path of the doorward binary.
 	Doorward string
 }
@@ -191,6 +193,12 @@ func sample(site Site) string {
 // that could give it another.
 func Run(ctx context.Context, site Site, cred Credential, program string, args ...string) Outcome {
 	env := environment(site.Dir, cred)
+	if site.Authority != "" {
+		env = append(env, "SSL_CERT_FILE="+site.Authority)
+	}
+	if site.Authority != "" && program != "/usr/bin/rclone" { // rclone 1.60 fails with this variable
+		env = append(env, "AWS_CA_BUNDLE="+site.Authority)
+	}
 	switch program {
 	case "/usr/bin/aws", "/usr/bin/s3cmd":
 		return runPython(ctx, site.Dir, env, append([]string{program}, args...)...)

@@ -39,8 +39,17 @@ var gated = proxy{"gateway", func(t *testing.T, behind http.Handler) string {
 // of the store inside decides.
 func startGateway(t *testing.T, backend string, key clients.Credential, flags ...string) string {
 	t.Helper()
-	dir := t.TempDir()
-	socket, keyFile := filepath.Join(dir, "s"), writeKeyFile(t, key)
+	dir, socket, keyFile := t.TempDir(), serveSocket(t), writeKeyFile(t, key)
+	address := freeAddress(t)
+	run(t, inside.Doorward, append([]string{"gateway", "--backend", backend, "--backend-key-file", keyFile, "--listen", address,
+		"--sidecar-socket", socket, "--http", "", "--store", inside.IAM}, flags...), dir, address)
+	return "http://" + address
+}
+
+// serveSocket returns the path of a socket of the sidecar inside.
+func serveSocket(t *testing.T) string {
+	t.Helper()
+	socket := filepath.Join(t.TempDir(), "s")
 	door, err := sidecar.Socket{Path: socket, Group: -1}.Listen()
 	if err != nil {
 		t.Fatal(err)
@@ -48,10 +57,7 @@ func startGateway(t *testing.T, backend string, key clients.Credential, flags ..
 	background(t, func(ctx context.Context) {
 		_ = sidecar.NewServer(sidecar.DefaultServerConfig(), insideAuthorizer).Serve(ctx, door)
 	})
-	address := freeAddress(t)
-	run(t, inside.Doorward, append([]string{"gateway", "--backend", backend, "--backend-key-file", keyFile, "--listen", address,
-		"--sidecar-socket", socket, "--http", "", "--store", inside.IAM}, flags...), dir, address)
-	return "http://" + address
+	return socket
 }
 
 // TestRoundTripsThroughTheGateway sends every client, and then a browser, through the gateway to

@@ -1,5 +1,6 @@
 """Round trips of boto3: argv is endpoint, bucket, a large file, the keys as JSON, the size of a page, and
 whether the server is basic: Garage miscomputes signatures with repeated spaces, and S3Proxy those of uploads typed as forms.
+The last argument is whether it lacks UploadPartCopy.
 Exits with a message at the first thing that is not as it should be."""
 import hashlib
 import json
@@ -60,7 +61,8 @@ want("folders", sorted(p["Prefix"] for p in folders["CommonPrefixes"]),
 
 parts = TransferConfig(multipart_threshold=8 << 20, multipart_chunksize=8 << 20, max_concurrency=2)
 client.upload_file(large, bucket, "large", Config=parts)
-client.copy({"Bucket": bucket, "Key": "large"}, bucket, "large copy", Config=parts)
+whole = TransferConfig(multipart_threshold=1 << 30)
+client.copy({"Bucket": bucket, "Key": "large"}, bucket, "large copy", Config=whole if sys.argv[7] == "true" else parts)
 client.download_file(bucket, "large copy", large + ".boto3", Config=parts)
 sums = [hashlib.sha256(open(name, "rb").read()).hexdigest() for name in (large, large + ".boto3")]
 want("a large file in parts, copied in parts", sums[1], sums[0])

@@ -2,6 +2,7 @@ package clients_test
 
 import (
 	"bytes"
+	"cmp"
 	"crypto/sha256"
 	_ "embed"
 	"encoding/json"
@@ -56,6 +57,10 @@ type server struct {
 	tags  bool // it keeps tags of objects
 	// isBasic is set for a [stage.BasicServer], whose listings may be unsorted.
 	isBasic bool
+	// lacksPartCopy is set for gofakes3.
+	lacksPartCopy bool
+	// client, if set, trusts the server's certificate.
+	client *http.Client
 	// only are the clients that it is for; nil: all.
 	only []string
 }
@@ -100,7 +105,8 @@ func travel(t *testing.T, where theatre, at server) {
 		{"Effect":"Allow","Action":"s3:*","Resource":"*"},
 		{"Effect":"Deny","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::*/kept"}]}`})
 	cred := createKey(t, where, "traveller-"+where.name)
-	sdk := sdkOf(where, cred)
+	at.client = cmp.Or(at.client, http.DefaultClient)
+	sdk := s3.New(sdkOf(where, cred).Options(), func(o *s3.Options) { o.HTTPClient = at.client })
 	session, service := assume(t, where, cred, wide), createServiceAccount(t, where, cred)
 	for _, c := range []struct {
 		name, program string
@@ -224,7 +230,7 @@ func (t *trip) holds(want ...string) {
 // get fetches a presigned URL.
 func (t *trip) get(what, url, file string) {
 	t.Helper()
-	answer, err := http.Get(strings.TrimSpace(url))
+	answer, err := cmp.Or(t.client, http.DefaultClient).Get(strings.TrimSpace(url))
 	if err != nil {
 		t.Fatal(err)
 	}
@@ -287,7 +293,7 @@ func (t *trip) boto3() {
 	if strings.Contains(t.Name(), "radosgw") || strings.Contains(t.Name(), "rclone_1.73") { // Ceph 16.2 gives a marker with a + as one with a space, and rclone pages unsorted keys
 		page = "1000"
 	}
-	t.run("/usr/bin/python3", "-c", botoTrip, t.S3, t.bucket, t.large, string(keys), page, strconv.FormatBool(t.isBasic))
+	t.run("/usr/bin/python3", "-c", botoTrip, t.S3, t.bucket, t.large, string(keys), page, strconv.FormatBool(t.isBasic), strconv.FormatBool(t.lacksPartCopy))
 	t.holds("kept")
 }
 

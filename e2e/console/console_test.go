@@ -22,6 +22,7 @@ type store struct {
 	Endpoint        string
 	HTTP            string // where proxies ask the sidecar
 	Gateway         string // URL for S3 clients, if there is one
+	Data            string
 	AccessKeyID     string
 	SecretAccessKey string
 }
@@ -34,7 +35,7 @@ func start(t *testing.T, flags ...string) store {
 		t.Fatal(err)
 	}
 	dev := process.StartDevFor(t, binary, t.TempDir(), flags...)
-	return store{Endpoint: dev.Endpoint, HTTP: dev.HTTP, Gateway: dev.Gateway, AccessKeyID: dev.AccessKeyID, SecretAccessKey: dev.SecretAccessKey}
+	return store{Endpoint: dev.Endpoint, HTTP: dev.HTTP, Gateway: dev.Gateway, Data: dev.Data, AccessKeyID: dev.AccessKeyID, SecretAccessKey: dev.SecretAccessKey}
 }
 
 // file holds a text for a command.

@@ -1,6 +1,4 @@
-// Package plain is a small S3 server on net/http with Doorward inside: the store,
-// the API and the authorizer in the same process, objects in plain files. It shows
-// what an S3 server written in Go does with the packages (serve.go: prove, name, ask,
-// act), and gives the client tests a server whose every error code is Doorward's own
-// and which stores exactly the bytes and keys that were verified.
+// Package plain is a small S3 server that tests the released packages sidecar and sigv4 with real clients. It has the store, the
+// API and the authorizer in its process, and stores exactly the bytes and keys that were verified. A real server uses package
+// middleware instead.
 package plain

@@ -1,5 +1,5 @@
 /* server SOCKET PORT: an S3 server that asks the sidecar about each request. Where it would
- * serve one, it says who may do what. It needs clients/c/doorward.c and .h. */
+ * serve one, it prints the caller, the bucket and the key. It needs clients/c/doorward.c and .h. */
 #define _POSIX_C_SOURCE 200809L
 #include <arpa/inet.h>
 #include <stdio.h>
@@ -35,7 +35,7 @@ static void answer(struct doorward *sidecar, int client, char *head)
 		dprintf(client, "HTTP/1.0 %d Refused\r\n\r\n%.*s\n", a.status, (int)a.code.length, a.code.data);
 	else /* serve the request */
 		dprintf(client, "HTTP/1.0 200 OK\r\n\r\n%.*s %.*s %.*s\n", (int)a.principal.length, a.principal.data,
-			(int)a.action.length, a.action.data, (int)a.resource.length, a.resource.data);
+			(int)a.bucket.length, a.bucket.data, (int)a.key.length, a.key.data);
 }
 
 int main(int argc, char **argv)

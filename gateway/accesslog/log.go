@@ -27,6 +27,8 @@ const (
 type Config struct {
 	// Bucket is the name of the log's bucket. If it is empty, there is no access log.
 	Bucket string
+	// IsUnsupported is set for the middleware, which never has a bucket.
+	IsUnsupported bool
 	// Reads are the buckets whose reads are logged. "*" is every bucket.
 	Reads []string
 	// KeepDays is the retention. Zero retains all events.

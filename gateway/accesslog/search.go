@@ -80,8 +80,14 @@ type search struct {
 
 var errDisabled = iam.Errorf(v1.AccessLogDisabled, "The access log is off at this gateway. The operator can turn it on with: doorward activity enable")
 
+var errUnsupported = iam.Errorf(v1.AccessLogDisabled, "Requests to this S3 server are not logged, because it uses the middleware, which has no access log. "+
+	"`doorward denied` lists the newest denied requests.")
+
 // Search returns one page of the events that match an authorized query, newest first. It includes this gateway's buffer.
 func (l *Log) Search(ctx context.Context, q v1.AccessLogQuery) (*v1.AccessLogPage, error) {
+	if l.config.IsUnsupported {
+		return nil, errUnsupported
+	}
 	s, err := l.newSearch(&q)
 	if err != nil {
 		return nil, err

@@ -17,6 +17,7 @@ const (
 	CloudflareR2 Product = "Cloudflare R2"
 	Garage       Product = "Garage"
 	GoogleCloud  Product = "Google Cloud Storage"
+	Middleware   Product = "a handler behind the middleware"
 	MinIO        Product = "MinIO"
 	SeaweedFS    Product = "SeaweedFS"
 	SharedFiles  Product = "doorward-s3 --shared"

@@ -25,6 +25,7 @@ var behaviors = map[Product]Behavior{
 	CloudflareR2: {ExactKeys: true},
 	Garage:       {ExactKeys: true, VerifiesPayload: true},
 	GoogleCloud:  {ExactKeys: true},
+	Middleware:   {},
 	MinIO:        {Checksums: true, VerifiesPayload: true},
 	SeaweedFS:    {},
 	SharedFiles:  {Checksums: true, VerifiesPayload: true},
@@ -61,7 +62,7 @@ func (b *Behavior) Confirm(h Hazard) {
 func (b *Behavior) Dismiss(h Hazard) { b.Hazards &^= h & b.Suspected }
 
 // IsIdentified reports whether the gateway knows which product the server is.
-func (p Product) IsIdentified() bool { return p != Unknown && p != AmazonLike }
+func (p Product) IsIdentified() bool { return p != Unknown && p != AmazonLike && p != Middleware }
 
 // types are the values of the setting backend_type.
 var types = map[string]Product{

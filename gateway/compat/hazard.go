@@ -75,6 +75,7 @@ var profiles = map[Product]profile{
 	CloudflareR2: {},
 	Garage:       {hazards: CorruptsUploadKeys | PublishesWebsites | TrimsLeadingSlashes | DeletesFullBuckets | ResolvesBucketIDs},
 	GoogleCloud:  {},
+	Middleware:   {hazards: StoresFoldersAsObjects},
 	MinIO:        {hazards: IgnoresCreateOnly, suffixes: []string{"__XLDIR__"}},
 	SeaweedFS: {
 		hazards: ConvertsBackslashes | IgnoresTrailingSlash | ReplacesFolders | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets | CorruptsUploadKeys |

@@ -72,7 +72,7 @@ func (r *Request) checkCephPutConditions() error {
 	}
 	status, err := parseVersioning(response)
 	if status == "Enabled" {
-		return errIgnored(given, r.Operation.Name()+" in a bucket with versioning", compat.Preconditions)
+		return r.Dialect.errIgnored(given, r.Operation.Name()+" in a bucket with versioning", compat.Preconditions)
 	}
 	return err
 }

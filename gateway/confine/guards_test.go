@@ -63,6 +63,7 @@ var scenarios = []scenario{
 	{name: "the tags of an object with the type of a directory", product: compat.Versitygw, line: "GET a?tagging",
 		steps: []step{head("b/a", 200, "Content-Type", "httpd/unix-directory"), list("b/a", "a"), head("b/a/", 404)}, want: forwarded},
 	{name: "a folder that could replace an object", product: compat.Unknown, line: "PUT a/", steps: []step{head("b/a", 200), list("b/a/")}, want: "KeyConflict"},
+	{name: "a folder that would reach the upload of an object", product: compat.AmazonLike, line: "DELETE a/?uploadId=u", want: "InvalidArgument"},
 	{name: "a deletion that would reach the parent", hazard: compat.DeletesParents, product: compat.AmazonLike, line: "DELETE a/b",
 		steps: []step{head("b/a/b", 404)}, want: absent},
 	{name: "a deletion in a real folder", product: compat.AmazonLike, line: "DELETE a/b", steps: []step{head("b/a/b", 200)}, want: forwarded},

@@ -108,7 +108,7 @@ func (d *Dialect) checkIDs(o Object) error {
 // CheckKey rejects a key that the server may normalize to another key, or under which it stores its own data.
 func (d *Dialect) CheckKey(key string) error {
 	if !d.ExactKeys && (IsUncleanPath(key) || d.Has(compat.ConvertsBackslashes) && strings.Contains(key, `\`)) {
-		return errAmbiguous
+		return d.errAmbiguous()
 	}
 	if d.Has(compat.TrimsLeadingSlashes) && strings.HasPrefix(key, "/") {
 		return errInvalid("The key begins with a slash, so the S3 server could resolve it to another object. Remove the slash.")
@@ -119,8 +119,10 @@ func (d *Dialect) CheckKey(key string) error {
 	return nil
 }
 
-var errAmbiguous = errInvalid(
-	"The key has a backslash, an empty segment, or a . or .. segment, so the S3 server could resolve it to another object. If the server does not normalize keys, the gateway's setting exact_keys allows such keys.")
+func (d *Dialect) errAmbiguous() error {
+	return errInvalid("The key has a backslash, an empty segment, or a . or .. segment, so the S3 server could resolve it to another object. " +
+		"If the server does not normalize keys, the operator can " + d.Product.DescribeRemedy(compat.ExactKeys) + ".")
+}
 
 var errDoubleUnescape = errInvalid(
 	"The key of the copy source has a percent sign, so the S3 server could resolve it to another object. Copy the object in a single request, or download it and upload it in parts.")

@@ -20,7 +20,7 @@ func (r *Request) checkListingNames() error {
 		return nil
 	}
 	if !r.Dialect.ExactKeys && s3.ListsDotted(r.URI) {
-		return errAmbiguous
+		return r.Dialect.errAmbiguous()
 	}
 	for name, value := range r.Fields.Parameters() {
 		if name != "prefix" && !slices.Contains(positions, name) {

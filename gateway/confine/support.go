@@ -1,6 +1,7 @@
 package confine
 
 import (
+	"cmp"
 	"fmt"
 	"net/http"
 	"slices"
@@ -18,7 +19,7 @@ func (r *Request) CheckOperation() error {
 		return errNotImplemented("The S3 server would publish all objects of the bucket, whatever the policies allow. " +
 			"If that is acceptable, the operator can add PutBucketWebsite to the gateway's setting backend_supports.")
 	}
-	return errUnsupported(r.Operation.Name(), r.Operation.Name())
+	return r.Dialect.errUnsupported(r.Operation.Name(), r.Operation.Name())
 }
 
 // eventHoldYears is rejected everywhere: policies limit the duration of a hold in days.
@@ -46,7 +47,7 @@ func (r *Request) CheckFeature(f compat.Feature, name string) error {
 	if r.Dialect.Capabilities.Has(r.Operation, f) {
 		return nil
 	}
-	return errIgnored(name, r.Operation.Name(), f)
+	return r.Dialect.errIgnored(name, r.Operation.Name(), f)
 }
 
 // CheckConditions rejects a write whose version ID, preconditions or copy source the server would get wrong.
@@ -66,18 +67,13 @@ func (r *Request) CheckConditions() error {
 	return r.checkCephCopyConditions()
 }
 
-func errUnsupported(what, capability string) error {
-	return errNotImplemented(fmt.Sprintf("The S3 server is not known to support %s. If it does, the operator can add %s to the gateway's setting backend_supports.",
-		what, capability))
+func (d *Dialect) errUnsupported(what, capability string) error {
+	return errNotImplemented(fmt.Sprintf("The S3 server is not known to support %s. If it does, the operator can %s.", what, d.Product.DescribeRemedy(capability)))
 }
 
-func errIgnored(name, operation string, f compat.Feature) error {
-	remedy := "set the gateway's conditional_writes"
-	if group := f.Group(); group != "" {
-		remedy = "add " + group + " to the gateway's setting backend_supports"
-	}
+func (d *Dialect) errIgnored(name, operation string, f compat.Feature) error {
 	return errNotImplemented(fmt.Sprintf("The S3 server is not known to honor %s in %s, and could execute the request without it. Omit it if that is acceptable. "+
-		"If the S3 server honors it, the operator can %s.", name, operation, remedy))
+		"If the S3 server honors it, the operator can %s.", name, operation, d.Product.DescribeRemedy(cmp.Or(f.Group(), compat.ConditionalWrites))))
 }
 
 func errNotImplemented(message string) error {

@@ -55,7 +55,7 @@ var errVersion = errInvalid("Invalid version id specified: the bucket has no ver
 // checkVersionDeletion rejects the deletion of a version where the server would delete the object itself.
 func (r *Request) checkVersionDeletion() error {
 	if !r.Dialect.Routes(s3.OpListObjectVersions) {
-		return errUnsupported("versionId in a deletion", "versioning")
+		return r.Dialect.errUnsupported("versionId in a deletion", "versioning")
 	}
 	if !r.Dialect.Has(compat.IgnoresMissingVersions) {
 		return nil

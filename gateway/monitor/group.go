@@ -2,7 +2,6 @@ package monitor
 
 import (
 	"context"
-	"net"
 	"sync"
 
 	"github.com/doorward/doorward/gateway"
@@ -31,7 +30,7 @@ func (all Group) Observe(r *gateway.Record) {
 }
 
 // Start reports periodically, and runs the store's tasks, until the returned part is stopped. clients accepts the S3 clients.
-func (all Group) Start(g *gateway.Gateway, clients net.Listener) *service.Part {
+func (all Group) Start(g *gateway.Gateway, clients Listener) *service.Part {
 	return service.Start("gateway status", func(ctx context.Context) error {
 		var running sync.WaitGroup
 		running.Go(func() { g.ServeTasks(ctx, clients.Addr().String()) })

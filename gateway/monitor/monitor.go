@@ -38,10 +38,13 @@ type Gateway interface {
 	DescribeDisk(*iam.GatewayStatus)
 }
 
+// Listener is the part of [net.Listener] that identifies a gateway.
+type Listener interface{ Addr() net.Addr }
+
 // Monitor counts a gateway's requests to one S3 server, and reports the status of both.
 type Monitor struct {
 	// Clients accepts the S3 clients. If it has a method Expiry, that is the expiration of its certificate.
-	Clients net.Listener
+	Clients Listener
 	// Name and Backend are the name and the HOST:PORT of the S3 server.
 	Name, Backend string
 	// Report delivers a report. A lost report is superseded by the next one.

@@ -285,6 +285,9 @@ func FromHTTP(r *http.Request) protocol.Check {
 	if r.ContentLength >= 0 && r.Header.Get("Content-Length") == "" && (r.ContentLength > 0 || r.Method == http.MethodPut || r.Method == http.MethodPost) {
 		q.Headers = append(q.Headers, protocol.Pair{Name: "Content-Length", Value: strconv.FormatInt(r.ContentLength, 10)})
 	}
+	for _, coding := range r.TransferEncoding { // net/http removes it from the header, but clients can sign it
+		q.Headers = append(q.Headers, protocol.Pair{Name: "Transfer-Encoding", Value: coding})
+	}
 	if r.TLS != nil {
 		switch q.TLS = protocol.TLSUnknown; r.TLS.Version {
 		case tls.VersionTLS12:

@@ -52,8 +52,8 @@ type Answer struct {
 	// Region is the right one, if the request was signed for another: the S3 error document
 	// has it in an element of that name, which clients follow. It is in brief answers too.
 	Region string
-	// Object is what the server behind a proxy has to be asked for; nil unless the check has
-	// Forwards. It is in brief answers too.
+	// Object has the bucket and key of a check. For a copy, they are its target, while Resource is its source. It is nil in
+	// brief answers and from older sidecars. A check with Forwards always gets it, with all that a proxy needs.
 	Object *Object
 	// Limited says that the request counts against limits, for which it has to wait if the check has TakesTurns.
 	Limited bool

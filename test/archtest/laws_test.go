@@ -26,6 +26,7 @@ var floors = [][]string{
 	{"authz", "fsm", "raft", "sidecar/client"},
 	{"api", "cluster", "sidecar", "console"},
 	{"embed", "store", "gateway"},
+	{"middleware"},
 	{"bench", "test/healthtest", "test/tenanttest", "test/revocationtest"},
 	{"cmd", "examples"},
 }

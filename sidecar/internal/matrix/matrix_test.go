@@ -49,7 +49,7 @@ func interfaces(t *testing.T, w *matrix.World) []*matrix.Interface {
 	list := []*matrix.Interface{
 		{Name: "the process of a server", Allows: func(c *matrix.Case) (bool, string) { return inside(w.Sidecar, c) }},
 		{Name: "a program with embed.Open", Allows: func(c *matrix.Case) (bool, string) { return inside(embedded, c) }},
-		{Name: "a function call as in examples/embed", Blind: storedTags, Bodiless: true, Allows: func(c *matrix.Case) (bool, string) {
+		{Name: "a function call as in the example of package embed", Blind: storedTags, Bodiless: true, Allows: func(c *matrix.Case) (bool, string) {
 			q, d := sidecar.FromHTTP(c.Received()), sidecar.Decision{}
 			w.Sidecar.Authorize(t.Context(), &q, &d)
 			return d.Allowed(), d.Message()
