@@ -23,6 +23,9 @@ const (
 // lengthHeader is in each response to ListBuckets. It declares that this server, unlike versitygw, rejects a truncated upload.
 const lengthHeader = "X-Doorward-Verifies-Length"
 
+// twinsHeader is in each such response too. It declares that this server never takes the key a for a/, or the reverse.
+const twinsHeader = "X-Doorward-Distinguishes-Folders"
+
 // The codes of the health conditions that the file server detects. The gateway declares them.
 const (
 	DirectoryUnavailable = "directory_unavailable"
@@ -63,6 +66,7 @@ func (f Findings) encode() string {
 func (b s3Responses) ListBuckets(ctx context.Context, in s3response.ListBucketsInput) (s3response.ListAllMyBucketsResult, error) {
 	request := ctx.(*fasthttp.RequestCtx)
 	request.Response.Header.Set(lengthHeader, "true")
+	request.Response.Header.Set(twinsHeader, "true")
 	if len(request.Request.Header.Peek(healthHeader)) == 0 {
 		return b.Backend.ListBuckets(ctx, in)
 	}

@@ -24,6 +24,9 @@ const (
 // lengthHeader is in the response of doorward-s3 to ListBuckets, and sets [dialect.verifiesLength].
 const lengthHeader = "X-Doorward-Verifies-Length"
 
+// twinsHeader is in that response since release 0.17, and ends the guard against [compat.IgnoresTrailingSlash].
+const twinsHeader = "X-Doorward-Distinguishes-Folders"
+
 const (
 	findingsInterval = 10 * time.Second
 	// findingsTimeout exceeds the time that the file server waits for a hung mount.

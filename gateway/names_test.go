@@ -79,3 +79,22 @@ func TestGaragesErrorsNameTheirCause(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyTheNewBuiltInServerLosesTheGuardForFolders(t *testing.T) {
+	t.Parallel()
+	as := user(t, "uploader", everything)
+	for _, row := range []struct {
+		declared []string
+		status   int
+	}{{nil, http.StatusConflict}, {[]string{lengthHeader}, http.StatusConflict}, {[]string{lengthHeader, twinsHeader}, http.StatusOK}} {
+		url, _ := at(t, "own", http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			w.Header().Set("Server", "VERSITYGW")
+			for _, name := range row.declared {
+				w.Header().Set(name, "true")
+			}
+		}))
+		if status, text := send(t, request(t, as, "PUT", url, "/bucket/a/", sigv4.UnsignedPayload, nil)); status != row.status {
+			t.Errorf("a folder beside an object, with %q: %d %s", row.declared, status, text)
+		}
+	}
+}

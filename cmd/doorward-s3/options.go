@@ -24,7 +24,7 @@ const usage = `Usage:
   doorward-s3 --service [OPTIONS] ADDRESS DIR     for the objects of ` + "`doorward dev --s3`" + `, with ACCESSKEY:SECRET on standard input
   doorward-s3 --volume [OPTIONS] ADDRESS DIR      as the Helm chart starts it, with ACCESSKEY:SECRET in DOORWARD_S3_KEY
   doorward-s3 --shared [OPTIONS] SOCKET DIR       for a directory in which users also work from a shell
-  doorward-s3 --verify DIR                        check all objects and versions in the DIR of --service, or in a copy of it
+  doorward-s3 --verify [--strict] DIR             check all objects and versions in the DIR of --service, or in a copy of it
   doorward-s3 --version
 `
 

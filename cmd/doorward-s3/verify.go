@@ -22,8 +22,12 @@ const (
 
 // verify writes its findings and a summary to out, and its progress to terminal.
 func verify(args []string, out, terminal io.Writer) error {
+	isStrict := len(args) > 0 && args[0] == "--strict"
+	if isStrict {
+		args = args[1:]
+	}
 	if len(args) != 1 || strings.HasPrefix(args[0], "-") {
-		return fmt.Errorf("%w: want --verify DIR, where DIR is /var/lib/doorward-objects or a copy of it", errUsage)
+		return fmt.Errorf("%w: want --verify [--strict] DIR, where DIR is /var/lib/doorward-objects or a copy of it", errUsage)
 	}
 	var v private.Verifier
 	var screen sync.Mutex
@@ -47,12 +51,22 @@ func verify(args []string, out, terminal io.Writer) error {
 	if err != nil {
 		return err
 	}
+	if v.Retimed > 0 {
+		fmt.Fprintf(out, "The modification times of %d intact files differ from those of their uploads, so the server would give them other ETags. "+
+			"Copy with rsync -aX to a file system with times in nanoseconds.\n", v.Retimed)
+	}
 	fmt.Fprintln(out, summarize(&v))
+	return checkCounts(&v, isStrict)
+}
+
+func checkCounts(v *private.Verifier, isStrict bool) error {
 	switch {
 	case v.Counts[private.Damaged].Load() > 0:
 		return errors.New("the directory has damaged objects: restore them from an intact copy, as docs/backups.md describes")
 	case v.Counts[private.Unreadable].Load() > 0:
 		return errors.New("some files cannot be read: run the command as root")
+	case isStrict && v.Counts[private.Unchecked].Load()+v.Retimed > 0:
+		return errors.New("some files are unchecked or have other times: if you add or change files in a shell, omit --strict")
 	}
 	return nil
 }

@@ -28,6 +28,9 @@ func TestVerifyFailsOnlyForDamage(t *testing.T) {
 		if !strings.Contains(fmt.Sprint(err), row.err) || !strings.Contains(out.String(), row.summary) || strings.Count(out.String(), "unchecked:") != maxNamedUnchecked {
 			t.Errorf("with %s: %v\n%s", extra, err, &out)
 		}
+		if err := verify([]string{"--strict", dir}, io.Discard, io.Discard); err == nil {
+			t.Errorf("with %s, --strict succeeds", extra)
+		}
 		if !strings.Contains(terminal.String(), "MiB read") || strings.Contains(out.String(), eraseLine) {
 			t.Errorf("the progress is %q", &terminal)
 		}

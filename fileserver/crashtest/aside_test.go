@@ -6,7 +6,7 @@ import "testing"
 
 // collide uploads a key after another, of which one is a folder of the other. The shared mode gets an ordinary upload.
 func (w *worker) collide(first, second string) change {
-	for _, key := range []string{"both", "both/deep/file", "both/deep/"} {
+	for _, key := range []string{"both", "both/deep/file", "both/deep/", "both/"} {
 		for len(w.acknowledged.objects[key]) > 0 {
 			w.do(w.removeVersionOf(key, 0))
 		}
@@ -22,6 +22,8 @@ var collisions = []operation{
 	{"upload below a file", func(w *worker) change { return w.collide("both", "both/deep/file") }},
 	{"upload beside a folder", func(w *worker) change { return w.collide("both/deep/file", "both") }},
 	{"new folder below a file", func(w *worker) change { return w.collide("both", "both/deep/") }},
+	{"folder object with the name of a file", func(w *worker) change { return w.collide("both", "both/") }},
+	{"file with the name of a folder object", func(w *worker) change { return w.collide("both/", "both") }},
 	{"overwrite beside a folder", func(w *worker) change {
 		w.do(w.collide("both", "both/deep/file"))
 		return w.put("both", false)

@@ -48,7 +48,8 @@ func TestOnlyACollidingFileGetsAnotherName(t *testing.T) {
 		for _, key := range []string{"a", "b"} {
 			s.remove(key+"/x", "")
 			s.want(key, "", key+" [k=v] map[note:k=v]")
-			s.simple.WantCode(s.simple.Put(key+"/", ""), "ObjectParentIsFile")
+			must(t, s.simple.Put(key+"/", ""))
+			s.remove(key+"/", "")
 			s.put(key, "overwritten", "")
 		}
 		s.remove("c", "")
@@ -189,17 +190,17 @@ func TestWritesOfCollidingKeysOverlap(t *testing.T) {
 	})
 }
 
-func TestAKeyAndItsFolderObjectHaveOneWinner(t *testing.T) {
+func TestAKeyAndItsFolderObjectAreBothStored(t *testing.T) {
 	s := startWithBucket(t, newLayout(t, withXattrs))
 	const rounds = 50
 	for n := range rounds {
 		var clients sync.WaitGroup
 		for _, end := range []string{"", "/", "/b"} {
-			clients.Go(func() { _ = s.simple.Put(fmt.Sprint(n, end), "") })
+			clients.Go(func() { s.simple.WantCode(s.simple.Put(fmt.Sprint(n, end), ""), "") })
 		}
 		clients.Wait()
 	}
-	if keys := s.simple.List(""); len(strings.Fields(keys)) != 2*rounds || strings.Count(keys, "/b") != rounds {
+	if keys := s.simple.List(""); len(strings.Fields(keys)) != 3*rounds || strings.Count(keys, "/b") != rounds {
 		t.Errorf("the bucket has %s", keys)
 	}
 }

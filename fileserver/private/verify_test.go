@@ -10,6 +10,7 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
 	"golang.org/x/sys/unix"
 
@@ -170,4 +171,85 @@ func FuzzOnlyTheUploadedPartsMatchTheirETag(f *testing.F) {
 			t.Errorf("got %v", err)
 		}
 	})
+}
+
+// forEachFile changes each object and version of a copy.
+func forEachFile(t *testing.T, dirs layout, change func(path string, info fs.FileInfo)) {
+	for _, root := range []string{dirs.objects, dirs.versions()} {
+		must(t, filepath.Walk(root, func(path string, info fs.FileInfo, err error) error {
+			if err == nil && info.Mode().IsRegular() {
+				change(path, info)
+			}
+			return err
+		}))
+	}
+}
+
+func TestVerifyReadsACopyWithOtherTimes(t *testing.T) {
+	for name, retime := range map[string]func(time.Time) time.Time{
+		"whole seconds": func(at time.Time) time.Time { return at.Truncate(time.Second) },
+		"rounded up":    func(at time.Time) time.Time { return at.Truncate(2 * time.Second).Add(2 * time.Second) },
+		"lost":          func(at time.Time) time.Time { return at.Add(time.Hour) },
+	} {
+		t.Run(name, func(t *testing.T) {
+			dirs := newLayout(t, withXattrs)
+			s := startWithBucket(t, dirs)
+			s.put("rotten", "content", "")
+			must(t, s.files.PutBucketVersioning(s.ctx, "bucket", "Enabled"))
+			s.put("sound", "old", "")
+			must(t, s.simple.Begin("sound").SendAll("parts").Complete(1))
+			forEachFile(t, dirs, func(path string, info fs.FileInfo) { must(t, os.Chtimes(path, time.Time{}, retime(info.ModTime()))) })
+			if v, reports, err := verify(t, dirs); err != nil || len(reports) > 0 || v.Counts[Intact].Load() != 3 || v.Retimed != 3 {
+				t.Errorf("%d intact, %d of them with other times, %q, %v", v.Counts[Intact].Load(), v.Retimed, reports, err)
+			}
+			damage(t, "bucket/rotten", "cXntent")
+			verdict := Damaged
+			if name == "lost" { // which looks like an edit
+				verdict = Unchecked
+			}
+			wantVerdicts(t, dirs, 2, verdict.String()+`: bucket bucket, key "rotten", version null`)
+		})
+	}
+}
+
+func TestVerifyNamesTheFileOfADamagedVersion(t *testing.T) {
+	dirs := newLayout(t, withXattrs)
+	s := startVersioned(t, dirs)
+	old := dirs.versionsOf(location{"bucket", "a"}).child(s.put("a", "old", "")).path()
+	s.put("a", "new", "")
+	paths := []string{filepath.Join(dirs.objects, "bucket/a"), old}
+	for _, path := range paths {
+		damage(t, path, "bad")
+	}
+	t.Chdir(".")
+	var causes []string
+	v := &Verifier{Report: func(_ Verdict, _ string, cause error) { causes = append(causes, cause.Error()) }}
+	must(t, v.Run(Config{Objects: dirs.objects, Metadata: dirs.metadata}))
+	if !slices.EqualFunc(causes, paths, func(cause, path string) bool { return strings.HasSuffix(cause, fmt.Sprintf("(file %q)", path)) }) {
+		t.Errorf("got %q, want the files %q", causes, paths)
+	}
+}
+
+func TestTagsSurviveACopyWithAttributeNamesInLowerCase(t *testing.T) {
+	dirs := newLayout(t, withXattrs)
+	s := startWithBucket(t, dirs)
+	for _, key := range []string{"replaced", "deleted"} {
+		s.put(key, "content", "k=v")
+	}
+	forEachFile(t, dirs, func(path string, _ fs.FileInfo) {
+		names, err := xattrStore{}.listNames(path, make([]byte, 1<<10))
+		must(t, err)
+		for _, name := range names {
+			value := make([]byte, 1<<10)
+			size, err := unix.Getxattr(path, xattrPrefix+name, value)
+			must(t, err)
+			must(t, unix.Removexattr(path, xattrPrefix+name))
+			must(t, unix.Setxattr(path, xattrPrefix+strings.ToLower(name), value[:size], 0))
+		}
+	})
+	s.want("replaced", "", "content [k=v] map[note:k=v]")
+	must(t, s.files.PutObjectTagging(s.ctx, "bucket", "replaced", "", map[string]string{"k": "new"}))
+	must(t, s.files.DeleteObjectTagging(s.ctx, "bucket", "deleted", ""))
+	s.want("replaced", "", "content [k=new] map[note:k=v]")
+	s.want("deleted", "", "content [] map[note:k=v]")
 }

@@ -120,8 +120,8 @@ func (d *Dialect) CheckKey(key string) error {
 }
 
 func (d *Dialect) errAmbiguous() error {
-	return errInvalid("The key has a backslash, an empty segment, or a . or .. segment, so the S3 server could resolve it to another object. " +
-		"If the server does not normalize keys, the operator can " + d.Product.DescribeRemedy(compat.ExactKeys) + ".")
+	return errInvalid("The key has a backslash, an empty segment, or a . or .. segment, so the S3 server could resolve it to another object." +
+		d.advise("the server does not normalize keys", compat.ExactKeys))
 }
 
 var errDoubleUnescape = errInvalid(

@@ -69,7 +69,9 @@ type Dialect struct {
 	ExactKeys bool
 	// HonorsConditions reports that the operator has declared that the server honors all preconditions.
 	HonorsConditions bool
-	Hazards          compat.Hazard
+	// IsBuiltIn reports that the server is doorward-s3, to which no setting adds a feature.
+	IsBuiltIn bool
+	Hazards   compat.Hazard
 	// Capabilities are what the server supports beyond the core operations.
 	Capabilities compat.Set
 }
@@ -80,6 +82,14 @@ func (d *Dialect) Has(h compat.Hazard) bool { return d.Hazards&h != 0 }
 // Routes reports whether the server distinguishes the operation from others.
 func (d *Dialect) Routes(operation s3.Operation) bool {
 	return d.Capabilities.Has(operation, compat.Routing)
+}
+
+// advise returns a sentence on how the operator declares a feature under a condition, or "" if that cannot help.
+func (d *Dialect) advise(condition, name string) string {
+	if d.IsBuiltIn {
+		return ""
+	}
+	return " If " + condition + ", the operator can " + d.Product.DescribeRemedy(name) + "."
 }
 
 // The errors of S3 for what does not exist.

@@ -68,12 +68,12 @@ func (r *Request) CheckConditions() error {
 }
 
 func (d *Dialect) errUnsupported(what, capability string) error {
-	return errNotImplemented(fmt.Sprintf("The S3 server is not known to support %s. If it does, the operator can %s.", what, d.Product.DescribeRemedy(capability)))
+	return errNotImplemented("The S3 server is not known to support " + what + "." + d.advise("it does", capability))
 }
 
 func (d *Dialect) errIgnored(name, operation string, f compat.Feature) error {
-	return errNotImplemented(fmt.Sprintf("The S3 server is not known to honor %s in %s, and could execute the request without it. Omit it if that is acceptable. "+
-		"If the S3 server honors it, the operator can %s.", name, operation, d.Product.DescribeRemedy(cmp.Or(f.Group(), compat.ConditionalWrites))))
+	return errNotImplemented(fmt.Sprintf("The S3 server is not known to honor %s in %s, and could execute the request without it. Omit it if that is acceptable.%s",
+		name, operation, d.advise("the S3 server honors it", cmp.Or(f.Group(), compat.ConditionalWrites))))
 }
 
 func errNotImplemented(message string) error {

@@ -67,6 +67,7 @@ export function quotaTable(account, names) {
         "Measured ",
         when(now.measured),
         now.unmeasured > 0 && `; not yet measured: ${many(now.unmeasured, "new bucket")}`,
+        ". Old versions are omitted, except at Ceph.",
       ),
     ],
     quota in now && [

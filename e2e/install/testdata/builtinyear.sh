@@ -66,23 +66,41 @@ begin 'back up the objects during writes'
 eventually grep dump acknowledged
 on store-1 "doorward-s3 --verify $data"
 test ! -e writer-stopped
-# The first pass can fail, as the guide says. The server stays stopped until the writer has noticed, so the copy must have every write.
-on store-1 "set +e
+# The server stays stopped until the writer has noticed, so the copy must have every write.
+block backups.md '#!/bin/bash' >copy-objects
+on store-1 "mkdir /mnt/backup/objects; echo mirror >/mnt/backup/objects/kept
 	systemctl() { command systemctl \"\$@\" && timeout 120 sh -c 'until test -e /run/test/writer-stopped; do sleep 0.1; done'; }
-	$(block backups.md 'copy_objects()')"
+	(export -f systemctl; bash /run/test/copy-objects)" | grep ' 0 unchecked, 0 unreadable, 0 damaged'
 wait $!
 eventually objects check_locks photos
 objects describe ledger photos >expected
 fails grep -vxFf expected acknowledged
+latest=/mnt/backup/copies/latest
+first_copy=$(readlink vault/copies/latest)
+
+begin 'damage a file, fail to back it up, and restore only that file'
+objects fill later
+objects describe later >expected-later
+on store-1 "truncate -s 4096 $data/s3/photos/large; touch -r $latest/s3/photos/large $data/s3/photos/large"
+rejected '(file ".*/s3/photos/large")' on store-1 'bash /run/test/copy-objects'
+test "$(readlink vault/copies/latest)" = "$first_copy"
+on store-1 'systemctl is-active doorward-objects; systemctl stop doorward-objects'
+follow store-1 backups.md 'cp --preserve'
+check_objects
+objects describe later | diff expected-later -
+on store-1 'bash /run/test/copy-objects'
+test "$(readlink vault/copies/latest)" != "$first_copy"
+grep mirror vault/objects/kept
+
 on store-1 "mount -o remount,bind,ro /mnt/backup
 	systemctl start doorward-backup
 	sed -i 's/keep_days: 400/keep_days: 90/' /etc/doorward/gateway.yaml # as in an older copy
 	tar -cf /run/test/kept.tar /etc/doorward /var/lib/doorward/encryption.key /var/lib/doorward-backup"
-follow store-1 backups.md 'doorward-s3 --verify' | grep ' 0 unchecked, 0 unreadable, 0 damaged'
+on store-1 "doorward-s3 --verify --strict $latest"
 
 begin 'damage a file, and restore its bucket'
 on store-1 "dd if=/dev/zero of=$data/s3/photos/large bs=4096 seek=2100 count=1 conv=notrunc
-	touch -r /mnt/backup/objects/s3/photos/large $data/s3/photos/large"
+	touch -r $latest/s3/photos/large $data/s3/photos/large"
 rejected 'damaged: bucket photos, key "large"' on store-1 "doorward-s3 --verify $data"
 on store-1 "systemctl stop doorward-objects; rm -r $data/{s3,backend/versions}/photos"
 follow store-1 backups.md 'rsync -aXR'
@@ -91,7 +109,7 @@ check_objects
 begin 'lose the disk, and restore it, at first without attributes'
 on store-1 "systemctl stop doorward-objects; rm -r $data/*"
 stays_stopped
-on store-1 "rsync -a /mnt/backup/objects/ $data/"
+on store-1 "rsync -a $latest/ $data/"
 stays_stopped
 rejected 'rsync -aX' on store-1 "doorward-s3 --verify $data"
 follow store-1 backups.md 'rsync -aX /mnt'
@@ -115,7 +133,7 @@ begin 'lose all hosts, and restore a copy that lacks a bucket'
 lose store-2
 lose store-3
 replace_first_host s3-2
-on $first "rsync -aX --exclude photos /mnt/backup/objects/ $data/"
+on $first "rsync -aX --exclude photos $latest/ $data/"
 rejected 'photos: the S3 server main does not have it' on $first "$(block backups.md 'doorward setup --restore')"
 grep 'is now 400 instead of 90' output
 fails grep -e 'Doorward is running' -e ledger output
