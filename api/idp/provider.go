@@ -133,7 +133,7 @@ func checkThumbprints(list []string) ([]string, error) {
 
 const pinWarning = "No trusted certificate authority vouches for this provider, so the certificate %.100q of the issuer %.100q is pinned without verification. " +
 	"Compare its SHA-1 thumbprint %s with that at the provider. Sign-in fails when the certificate is replaced, at the latest on %s. " +
-	"To prevent that, add the certificate authority to the nodes' setting oidc.authorities."
+	"To prevent that, add the certificate authority to the nodes' setting oidc.authorities, or to their SSL_CERT_FILE."
 
 func CreateProvider(c *call.Call) (any, error) {
 	address, plain := providerAddress(c)

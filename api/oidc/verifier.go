@@ -260,7 +260,7 @@ func (v *Verifier) verifyChain(chain []*x509.Certificate, host string, thumbprin
 		}
 	}
 	if _, isUnknown := errors.AsType[x509.UnknownAuthorityError](err); isUnknown {
-		return fmt.Errorf("%w: add the certificate authority to the nodes' setting oidc.authorities, or update the provider's thumbprint", err)
+		return fmt.Errorf("%w: add the certificate authority to the nodes' setting oidc.authorities or to their SSL_CERT_FILE, or update the provider's thumbprint", err)
 	}
 	return err
 }

@@ -7,6 +7,7 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -23,11 +24,13 @@ type standalone struct {
 	dir, api, s3 string
 	user, secret string
 	running      *exec.Cmd
+	command      []string // that precedes the word standalone
+	log          string   // the file with the warnings of the last start
 }
 
 func newStandalone(t *testing.T) *standalone {
 	t.Parallel()
-	s := &standalone{T: t, user: "minioadmin", secret: "minioadmin"}
+	s := &standalone{T: t, user: "minioadmin", secret: "minioadmin", command: []string{"../../bin/doorward"}, log: filepath.Join(t.TempDir(), "log")}
 	addresses, err := freeport.Addresses(2)
 	s.must(err)
 	s.api, s.s3 = addresses[0], addresses[1]
@@ -35,6 +38,7 @@ func newStandalone(t *testing.T) *standalone {
 	s.must(err)
 	t.Cleanup(func() {
 		s.stop()
+		t.Log(s.readLog())
 		os.RemoveAll(s.dir)
 	})
 	return s
@@ -66,19 +70,27 @@ func (s *standalone) stop() {
 
 func (s *standalone) prepare(variables []string) {
 	s.stop()
-	s.running = exec.Command("../../bin/doorward", "standalone", "--data", s.dir, "--listen", s.api, "--gateway", s.s3)
+	s.running = exec.Command(s.command[0], slices.Concat(s.command[1:], []string{"standalone", "--data", s.dir, "--listen", s.api, "--gateway", s.s3})...)
 	s.running.Env = append([]string{"DOORWARD_ADMIN_USER=" + s.user, "DOORWARD_ADMIN_SECRET=" + s.secret}, variables...)
 }
 
 // start returns as soon as the port accepts connections, so that the next request arrives during the start.
 func (s *standalone) start(variables ...string) {
 	s.prepare(variables)
-	s.running.Stderr = s.Output()
+	log, err := os.Create(s.log)
+	s.must(err)
+	defer log.Close()
+	s.running.Stderr = log
 	s.must(s.running.Start())
 	wait.Until(s.T, "the port is open", func() bool {
 		conn, err := net.Dial("tcp", s.s3)
 		return err == nil && conn.Close() == nil
 	})
+}
+
+func (s *standalone) readLog() string {
+	text, _ := os.ReadFile(s.log) // there is none before the first start
+	return string(text)
 }
 
 func (s *standalone) failToStart(variables ...string) string {
@@ -98,12 +110,16 @@ func (s *standalone) run(words string) string {
 	return string(output) + command.ProcessState.String()
 }
 
-// send returns the status and body of a request that claims to be forwarded.
+// send returns the status and body of a request that claims to be forwarded. The target can begin with HOST@.
 func (s *standalone) send(service sigv4.Service, method, target, body string) string {
 	s.Helper()
 	request, err := http.NewRequest(method, "http://"+target, strings.NewReader(body))
 	s.must(err)
 	request.Close = true
+	if host, address, isVirtual := strings.Cut(target, "@"); isVirtual {
+		request.URL.User = nil
+		request.Host = host + address[strings.IndexByte(address, ':'):strings.IndexByte(address, '/')]
+	}
 	key := sigv4.Credentials{AccessKeyID: iam.AccessKeyID(s.user), Secret: s.secret}
 	s.must(sigv4.Sign(request, key, "us-east-1", service, sigv4.HexBody([]byte(body)), iam.At(time.Now())))
 	request.Header.Set("X-Forwarded-For", "192.0.2.7")
@@ -147,6 +163,7 @@ func TestStandaloneNeedsARenameForAnotherAdministrator(t *testing.T) {
 	deputy.user, deputy.secret = "deputy", "Correct-Horse-1"
 	s.expect("status 0", deputy.run("user update chief --new-name former"))
 	s.expect("status 0", deputy.run("user create chief"))
+	s.secret = "secondsecret"
 	s.start()
 	s.expect("AccessDenied", s.send("iam", "GET", s.api+"/?Action=ListUsers&Version=2010-05-08", ""))
 }

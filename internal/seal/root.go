@@ -127,6 +127,14 @@ func CreateRootFile(path string) (*Root, error) {
 	return root, nil
 }
 
+// RepairMode removes the group's access from a key that this program has created in its own state directory. Kubernetes adds
+// that access at each mount of a volume with fsGroup. [LoadRoot] reports a file that remains readable.
+func RepairMode(path string) {
+	if info, err := os.Lstat(path); err == nil && info.Mode().IsRegular() && info.Mode()&0o070 != 0 {
+		_ = os.Chmod(path, info.Mode().Perm()&^0o070)
+	}
+}
+
 func rootFromFile(path string, forbidden fs.FileMode) (*Root, error) {
 	text, err := readPrivate(path, forbidden)
 	if err != nil {

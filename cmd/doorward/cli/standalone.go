@@ -2,6 +2,7 @@ package cli
 
 import (
 	"errors"
+	"fmt"
 	"log/slog"
 	"time"
 
@@ -25,16 +26,23 @@ these variables before it serves any client:
   DOORWARD_ADMIN_SECRET_FILE  a file with that secret instead
   DOORWARD_ADMIN_USER         the administrator's name and access key ID (default admin)
   DOORWARD_BUCKETS            comma-separated buckets to create; none is ever deleted
+  DOORWARD_DOMAIN             comma-separated host names for virtual-hosted-style requests
+  DOORWARD_EXPIRE_VERSIONS    remove versions that were replaced this long ago, such as 90d
+  DOORWARD_AES256_REQUESTS    the gateway's setting aes256_requests
   DOORWARD_S3_URL             S3 as browsers reach it (default http://localhost:9000)
   DOORWARD_CONSOLE_URL        the console as browsers reach it (default http://localhost:8470)
   DOORWARD_TRUSTED_PROXIES    comma-separated addresses or networks of reverse proxies
 
-A deleted administrator is created again, and a disabled one stays disabled. Commands in the
-container sign as the administrator, unless they have other credentials or another endpoint.
+The secret is applied only when its variable has changed. A deleted administrator is then created
+again, and a disabled one stays disabled. Commands in the container sign with that variable,
+unless they have other credentials or another endpoint.
 Multipart uploads expire after 7 days without a new part. See docs/container.md.`,
 		Example: `  doorward standalone
   doorward standalone --data ./data --gateway 127.0.0.1:9000 --listen 127.0.0.1:8470`,
 		RunE: func(cmd *cobra.Command, _ []string) (err error) {
+			for _, line := range config.DescribeMinIOVariables(a.Environ) {
+				fmt.Fprintln(a.Err, "doorward: warning:", line)
+			}
 			if settings.Standalone, err = config.LoadStandalone(a.Getenv, a.Environ); err != nil {
 				return err
 			}

@@ -22,13 +22,17 @@ import (
 
 // newAuthorizer returns an authorizer that follows the node in this process.
 // The counters see its decisions. What it refuses is kept in the data directory, under the key of the store.
-func newAuthorizer(dir, region string, node *cluster.Node, log *sidecar.DecisionLog, counters *metrics.Metrics) (*sidecar.Authorizer, error) {
+func newAuthorizer(config *Config, node *cluster.Node, log *sidecar.DecisionLog, counters *metrics.Metrics) (*sidecar.Authorizer, error) {
+	dir := config.Dir
 	key, err := seal.LoadRoot(seal.Source{File: filepath.Join(dir, "root.key")}, "sidecar")
 	if err != nil {
 		return nil, err
 	}
 	settings := sidecar.DefaultConfig()
-	settings.Region = region
+	settings.Region = config.Region
+	if config.Standalone != nil {
+		settings.Endpoints = config.Standalone.Domains
+	}
 	settings.AnyRegion, settings.Refused = true, &sidecar.KeepConfig{Path: filepath.Join(dir, "refused"), Key: key}
 	if log != nil {
 		settings.Events.Decided = log.Record

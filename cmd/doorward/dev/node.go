@@ -38,6 +38,7 @@ func openNode(config Config) (*cluster.Node, error) {
 	case err != nil:
 		return nil, err
 	}
+	seal.RepairMode(rootKey)
 	settings := cluster.DefaultConfig()
 	settings.Dir, settings.Root, settings.Version = dir, seal.Source{File: rootKey}, config.Version
 	settings.Regions = []string{config.Region}

@@ -1,6 +1,7 @@
 package dev
 
 import (
+	"cmp"
 	"context"
 	"crypto/rand"
 	"errors"
@@ -45,7 +46,7 @@ func startS3(config Config) (*s3Server, error) {
 	if err := os.Chmod(dir, 0o700); err != nil { // it may already exist, with another mode or owner
 		return nil, err
 	}
-	s := &s3Server{socket: filepath.Join(dir, "s3.sock")}
+	s := &s3Server{socket: filepath.Join(cmp.Or(config.socketDir, dir), "s3.sock")}
 	s.backend = gateway.Config{Key: sigv4.Credentials{AccessKeyID: "gateway", Secret: rand.Text()}, Region: "us-east-1"}
 	if len(s.socket) > maxSocket || strings.Contains(s.socket, ":") {
 		return nil, fmt.Errorf("the S3 server cannot create its socket at %s: choose a shorter path without a colon with --data", s.socket)
@@ -143,6 +144,9 @@ func (c *Config) serverOptions() (options []string) {
 	}
 	if c.UploadExpiry != 0 {
 		options = append(options, "--expire-uploads", c.UploadExpiry.String())
+	}
+	if s := c.Standalone; s != nil && s.ExpireVersions != "" {
+		options = append(options, "--expire-versions", s.ExpireVersions, "--expire-versions-in", "*")
 	}
 	return options
 }

@@ -8,6 +8,7 @@ import (
 	"path"
 	"slices"
 	"strings"
+	"time"
 
 	"github.com/doorward/doorward/api/client"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -121,7 +122,7 @@ func (r *run) checkOnlyGateway(ctx context.Context, store *client.Client) error 
 	if !r.Added.Builtin {
 		return nil
 	}
-	list, err := client.Get(ctx, store, v1.ListSidecars)
+	list, err := awaitReports(ctx, time.Second, func() (v1.Sidecars, error) { return client.Get(ctx, store, v1.ListSidecars) })
 	if err != nil {
 		return err
 	}
@@ -139,4 +140,22 @@ func (r *run) checkOnlyGateway(ctx context.Context, store *client.Client) error 
 			"remove those of the other hosts, or use --shared", strings.Join(names, ", "))
 	}
 	return nil
+}
+
+// reportPolls is the number of seconds within which a gateway that has just joined reports itself.
+const reportPolls = 15
+
+// awaitReports lists the hosts. Until its first report, a gateway looks like a sidecar, so it polls while there is such a host.
+func awaitReports(ctx context.Context, interval time.Duration, listHosts func() (v1.Sidecars, error)) (v1.Sidecars, error) {
+	for polls := 0; ; polls++ {
+		list, err := listHosts()
+		if err != nil || polls == reportPolls || !slices.ContainsFunc(list.Sidecars, func(s v1.Sidecar) bool { return s.Connected && !s.HasGateway }) {
+			return list, err
+		}
+		select {
+		case <-ctx.Done():
+			return list, ctx.Err()
+		case <-time.After(interval):
+		}
+	}
 }

@@ -3,6 +3,8 @@ package setup
 import (
 	"strings"
 	"testing"
+
+	v1 "github.com/doorward/doorward/api/v1"
 )
 
 var removeOld = Options{RemoveOldStorage: true}
@@ -55,5 +57,19 @@ func TestTheTraitsOfTheOldServerDoNotPassToTheNewOne(t *testing.T) {
 	h.put(gatewayFile, h.get(gatewayFile)+"exact_keys: true\n")
 	if _, err := h.tryPlan(removeOld); err == nil || !strings.Contains(err.Error(), "exact_keys describes the old") {
 		t.Errorf("got %v", err)
+	}
+}
+
+func TestAGatewayThatHasJustJoinedIsAwaited(t *testing.T) {
+	for reportsAt, wantPolls := range map[int]int{0: 1, 3: 4, 1000: reportPolls + 1} {
+		polls := 0
+		list, err := awaitReports(t.Context(), 0, func() (v1.Sidecars, error) {
+			hosts := []v1.Sidecar{{Connected: true, HasGateway: true}, {Connected: true, HasGateway: polls >= reportsAt}, {Name: "gone"}}
+			polls++
+			return v1.Sidecars{Sidecars: hosts}, nil
+		})
+		if err != nil || polls != wantPolls || list.Sidecars[1].HasGateway != (reportsAt < reportPolls) {
+			t.Errorf("a report at poll %d: %d polls, %+v, %v", reportsAt, polls, list, err)
+		}
 	}
 }

@@ -71,6 +71,9 @@ func (r *run) lockTrial() (*filelock.Lock, error) {
 	return lock, err
 }
 
+const regionAdvice = "The trial accepted every region, and this host accepts %s. If clients sign for another, such as auto, add it to regions in " +
+	gatewayFile + " and " + serverFile + ". The gateway's any_region accepts all, but a key's first request for another region then fails while the store is down."
+
 // adoptTrial copies the trial into the staging directories, and then moves their entries into place.
 func (r *run) adoptTrial(ctx context.Context) error {
 	if r.needsTrialCopy() {
@@ -78,6 +81,7 @@ func (r *run) adoptTrial(ctx context.Context) error {
 			return err
 		}
 		r.record.IsTrialCopied = true
+		r.result.Advice = append(r.result.Advice, fmt.Sprintf(regionAdvice, r.gateway.Region))
 		if err := r.saveRecord(); err != nil {
 			return err
 		}
