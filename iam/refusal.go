@@ -27,6 +27,8 @@ type RefusedRequest struct {
 	External bool `since:"13"`
 	// HasSessionPolicy is set if a session policy limited the caller.
 	HasSessionPolicy bool `since:"13"`
+	// User is the name of the SSO or LDAP user who owns the session or key.
+	User string `since:"16"`
 }
 
 // Conditions holds condition keys with their values: one line for each key, in which a tab precedes each value. A key without values

@@ -1,6 +1,8 @@
 package sidecar
 
 import (
+	"cmp"
+	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -111,12 +113,15 @@ const maxSessionChain = 16
 
 // userLimitsName returns the name of the calling user's limits. For a role session, that is the user whose key or session assumed the role.
 func (i *inquiry) userLimitsName() (limits string) {
-	if u := i.who.identity.User; u != nil {
+	if u := cmp.Or(i.who.identity.User, i.who.identity.Representative); u != nil {
 		return u.LimitsName()
 	}
 	s := i.who.identity.Session
 	if limits = s.Tag(iam.LimitsTag); limits != "" || s == nil {
 		return limits
+	}
+	if o := s.Origin; o != nil && strings.Contains(string(o.ID), ":") { // an SSO user
+		return (&iam.User{Account: o.ARN.Account(), Name: path.Base(string(o.ARN)), ID: o.ID}).LimitsName()
 	}
 	issuer := s.Issuer
 	for range maxSessionChain {

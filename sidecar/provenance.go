@@ -22,11 +22,11 @@ func provenanceOf(who *authz.Identity) protocol.Credential {
 	default:
 		c.PrincipalID = string(ownerOf(who).Account)
 	}
-	switch s := who.Session; {
+	switch s, u := who.Session, who.FederatedUser(); {
 	case s != nil && s.Origin != nil:
 		c.Origin, c.OriginID = string(s.Origin.ARN), string(s.Origin.ID)
-	case who.Role != nil && who.User != nil:
-		c.Origin, c.OriginID = string(who.User.ARN()), string(who.User.ID)
+	case who.Role != nil && u != nil:
+		c.Origin, c.OriginID = string(u.ARN()), string(u.ID)
 	}
 	switch s := who.Session; {
 	case s == nil:

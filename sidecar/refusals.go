@@ -47,7 +47,7 @@ type denialRows struct {
 }
 
 func sizeOf(r *iam.RefusedRequest) int {
-	return denialRowSize + len(r.Principal) + len(r.Parent) + len(r.AccessKey) + len(r.Action) + len(r.Resource) + len(r.Client) + len(r.RequestID) + len(r.Reason) + len(r.Policy) + len(r.Statement) + len(r.Conditions)
+	return denialRowSize + len(r.Principal) + len(r.Parent) + len(r.AccessKey) + len(r.Action) + len(r.Resource) + len(r.Client) + len(r.RequestID) + len(r.Reason) + len(r.Policy) + len(r.Statement) + len(r.Conditions) + len(r.User)
 }
 
 func (l *refusals) add(r iam.RefusedRequest, to ...share) {
@@ -172,6 +172,9 @@ func (i *inquiry) recordDenial() {
 	r := newDenial(i.decision, i.request, i.connection.remote, i.now)
 	if r.AccessKey == "" && i.view != nil {
 		r.AccessKey = cloneTruncated(i.claim.AccessKeyID())
+	}
+	if i.who != nil && i.who.identity.FederatedUser() != nil {
+		r.User = i.who.identity.FederatedUser().Name
 	}
 	i.describeEvaluation(&r)
 	to := []share{{i.authorizer.reader(r.Account), r.Account == ""}}

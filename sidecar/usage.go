@@ -88,6 +88,9 @@ func (i *inquiry) recordUsage(t *protocol.Traffic) {
 	if i.who != nil {
 		p := &i.who.identity.Principal
 		row.Account, row.Principal = p.Account, cmp.Or(p.RoleARN, p.UserARN, p.ARN)
+		if u := i.who.identity.FederatedUser(); u != nil && u.Role != "" && len(u.Groups) > 0 { // the members of all mapped groups share a role
+			row.Principal = u.ARN()
+		}
 	}
 	if !t.Refused && t.Bucket != "" {
 		row.Bucket = strings.Clone(t.Bucket)

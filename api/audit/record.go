@@ -24,6 +24,8 @@ type Record struct {
 	// Caller and AccessKey are empty if nobody was authenticated.
 	Caller    iam.ARN         `json:"caller,omitempty"`
 	AccessKey iam.AccessKeyID `json:"access_key,omitempty"`
+	// User is the SSO or LDAP user who owns AccessKey.
+	User string `json:"user,omitempty"`
 	// IssuedBy are the credentials through which AccessKey was issued, the oldest first.
 	IssuedBy []iam.AccessKeyID `json:"issued_by,omitempty"`
 	// Issued are the first sessions and access keys whose secret the call has set.

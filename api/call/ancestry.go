@@ -21,6 +21,8 @@ func (c *Request) Origin() *iam.Origin {
 		return who.Session.Origin
 	case who.User != nil:
 		return &iam.Origin{ARN: who.User.ARN(), ID: who.User.ID}
+	case who.Role != nil && who.Representative != nil:
+		return &iam.Origin{ARN: who.Representative.ARN(), ID: who.Representative.ID}
 	case who.Role != nil:
 		return &iam.Origin{ARN: who.Principal.ARN, ID: who.Role.ID}
 	case who.Principal.ARN != "":

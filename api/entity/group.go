@@ -2,9 +2,12 @@ package entity
 
 import (
 	"iter"
+	"slices"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -139,4 +142,9 @@ func checkGroupAndUser(c *call.Call) error {
 	}
 	_, err := UserNamed(c, c.Form["UserName"])
 	return err
+}
+
+// HasDeny reports whether a policy of a group has a Deny statement.
+func HasDeny(c *call.Call, g *iam.Group) bool {
+	return slices.ContainsFunc(PoliciesOfGroup(c, OfGroup(g)), func(p authz.Policy) bool { return c.Node.Document(policy.Identity, p.Document).Denies() })
 }

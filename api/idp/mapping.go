@@ -30,6 +30,9 @@ func MapGroup(c *call.Call, in *v1.MappingChange) (*v1.MappingResult, error) {
 	if err := c.Need("iam:UpdateAssumeRolePolicy", entity.TargetOf(entity.OfRole(role))); err != nil {
 		return nil, err
 	}
+	if err := CheckClaimName(c, m.Claim); err != nil {
+		return nil, err
+	}
 	p, err := findMappable(c, m.Provider)
 	if err != nil {
 		return nil, err
@@ -84,6 +87,18 @@ func readMapping(c *call.Call, in *v1.MappingChange) (g *iam.Group, role *iam.Ro
 func NewMapping(role *iam.Role, provider, claim, value string) iam.SSOMapping {
 	provider = strings.TrimPrefix(strings.TrimPrefix(provider, "https://"), "http://")
 	return iam.SSOMapping{Role: role.ARN(), Provider: provider, Claim: strings.ToLower(cmp.Or(claim, v1.DefaultMappedClaim)), Value: value}
+}
+
+// CheckClaimName rejects the claim of a new mapping if it is mistyped, and warns if no token can have it.
+func CheckClaimName(c *call.Call, name string) error {
+	if name != strings.TrimSpace(name) {
+		return iam.Errorf(iam.InvalidInput, "The claim %q begins or ends with a space, so every token would lack it. Remove the space.", name)
+	}
+	warning := fmt.Sprintf("Nested claims are ignored, so tokens lack the claim %s. Map the roles to a top-level claim at the provider.", name)
+	if policy.IsNestedClaim(":"+name) && !slices.Contains(c.Warnings, warning) {
+		c.Warnings = append(c.Warnings, warning)
+	}
+	return nil
 }
 
 // CheckMappable rejects a mapping for a role that does not trust the console's client of a provider. Each console sign-in would

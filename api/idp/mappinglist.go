@@ -7,8 +7,6 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
-	"github.com/doorward/doorward/authz"
-	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -81,8 +79,7 @@ func warnOfEscapes(c *call.Call, p *iam.Provider, role *iam.Role, added iam.Grou
 func warnOfEscape(c *call.Call, role *iam.Role, m iam.GroupMapping) {
 	g, _ := c.View.Group(role.Account, m.Group)
 	m.Mapping.Role = role.ARN()
-	hasDeny := func(p authz.Policy) bool { return c.Node.Document(policy.Identity, p.Document).Denies() }
-	if slices.Contains(g.SSO, m.Mapping) || !slices.ContainsFunc(entity.PoliciesOfGroup(c, entity.OfGroup(g)), hasDeny) {
+	if slices.Contains(g.SSO, m.Mapping) || !entity.HasDeny(c, g) {
 		return
 	}
 	warning := "Users may escape a group's Deny by signing in with another role. You are not allowed to read that group or role."

@@ -44,7 +44,7 @@ func (w *plannedItem) mapGroups(ref iam.Ref, r portable.Role) {
 		}
 		w.meant(iam.KindGroup, in.Group, existing{g.Name, g.Origin})
 		m := iam.GroupMapping{Group: g.Name, Mapping: idp.NewMapping(role, in.Provider, in.Claim, in.Value)}
-		if !listed[m] && !slices.Contains(g.SSO, m.Mapping) && w.check(idp.CheckMappable(w.Call, role, m.Mapping.Provider)) {
+		if !listed[m] && !slices.Contains(g.SSO, m.Mapping) && w.check(idp.CheckClaimName(w.Call, m.Mapping.Claim)) && w.check(idp.CheckMappable(w.Call, role, m.Mapping.Provider)) {
 			cmd.Add = append(cmd.Add, m)
 		}
 		listed[m] = true
@@ -56,6 +56,9 @@ func (w *plannedItem) mapGroups(ref iam.Ref, r portable.Role) {
 	w.changeMappings(cmd)
 	if n := active - countActiveUsers(w.View, role); n > 0 {
 		w.note(fmt.Sprintf("suspends SSO users: %d", n))
+		if n == active || n > 10 && 5*n > active {
+			w.item.MassSuspensions = n
+		}
 	}
 }
 

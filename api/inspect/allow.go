@@ -5,6 +5,7 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
@@ -31,6 +32,30 @@ func suggestPolicy(c *call.Call, r *nodeapi.Refusal, x *v1.RefusedRequest) (_ js
 		return nil, nil
 	}
 	return document, result.Missing
+}
+
+// findSharedRole returns the name of a denied request's role if that role has mappings, or "".
+func findSharedRole(c *call.Call, r *nodeapi.Refusal) string {
+	if role, ok := c.View.Role(r.Account, entity.RoleOf(r.Parent)); ok && (role.MappedOnly || len(c.View.MappingsOf(role)) > 0) {
+		return role.Name
+	}
+	return ""
+}
+
+// listGroupSizes returns the groups of a user, if the caller is allowed to list them.
+func listGroupSizes(c *call.Call, user string) (all []v1.GroupSize) {
+	u, ok := c.View.User(c.Caller.Account, user)
+	if !ok || !c.DecideUse("iam:ListGroupsForUser", entity.TargetOf(entity.OfUser(u)), nil).Allowed() {
+		return nil
+	}
+	for _, name := range u.Groups {
+		group := v1.GroupSize{Name: name}
+		for range c.View.MembersOf(u.Account, name) {
+			group.Members++
+		}
+		all = append(all, group)
+	}
+	return all
 }
 
 // newAllowPolicy returns a policy with one Allow statement. For a listing with a prefix, it allows only that prefix.

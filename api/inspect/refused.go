@@ -47,6 +47,9 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 				continue
 			}
 			x := describeDenial(c, &r)
+			if id != "" && x.SharedRole != "" {
+				x.Groups = listGroupSizes(c, x.User)
+			}
 			reevaluate(&x, evaluate)
 			answer.Requests = append(answer.Requests, x)
 		case r.Account == c.Caller.Account: // requests of other accounts must not affect the time
@@ -119,7 +122,7 @@ func withoutTime(q v1.Question) *v1.Question {
 // requests that belong to no account.
 func isDenialListed(c *call.Call, r *nodeapi.Refusal) bool {
 	bucket := entity.BucketOf(r.Resource)
-	if user := c.Form["user"]; user != "" && entity.UserOf(r.Principal) != user && entity.UserOf(r.Parent) != user {
+	if user := c.Form["user"]; user != "" && entity.UserOf(r.Principal) != user && entity.UserOf(r.Parent) != user && federatedUserOf(c, r) != user {
 		return false
 	}
 	if asked := strings.TrimPrefix(c.Form["bucket"], "s3://"); asked != "" && bucket != asked {
@@ -130,6 +133,20 @@ func isDenialListed(c *call.Call, r *nodeapi.Refusal) bool {
 	}
 	record, ok := c.View.Bucket(bucket)
 	return ok && record.Account == c.Caller.Account
+}
+
+// federatedUserOf returns the name of the account's SSO or LDAP user whose credential was denied, or "". Older sidecars do not record it.
+func federatedUserOf(c *call.Call, r *nodeapi.Refusal) string {
+	if r.Account != c.Caller.Account {
+		return ""
+	}
+	if r.User != "" {
+		return r.User
+	}
+	if who, ok := resolveDenied(c, r); ok && who.FederatedUser() != nil {
+		return who.FederatedUser().Name
+	}
+	return ""
 }
 
 func utc(t iam.Time) string { return t.Go().UTC().Format("2006-01-02T15:04:05.000Z") }
@@ -144,6 +161,7 @@ func describeDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 		Principal: r.Principal, AccessKey: toValidUTF8(r.AccessKey), Action: toValidUTF8(r.Action), Resource: toValidUTF8(r.Resource),
 		Client: toValidUTF8(r.Client), RequestID: toValidUTF8(r.RequestID), Code: r.Code, Reason: toValidUTF8(r.Reason), Policy: toValidUTF8(r.Policy), Statement: toValidUTF8(r.Statement),
 	}
+	x.User = toValidUTF8(federatedUserOf(c, r))
 	if s := findSuspension(c, r); s != nil {
 		x.Reason = "the user is suspended " + s.String()
 	}
@@ -156,6 +174,7 @@ func describeDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	x.Explain = explainQuery(c, r, &x)
 	if r.NoAllow {
 		x.Allow, x.Undetermined = suggestPolicy(c, r, &x)
+		x.SharedRole = findSharedRole(c, r)
 	}
 	return x
 }

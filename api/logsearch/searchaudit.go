@@ -64,7 +64,7 @@ func (s *auditSearch) isMatch(r *audit.Record) bool {
 		show == "changes" && !r.Changes(),
 		show == "refused" && r.Outcome == "ok",
 		by != "" && string(r.Caller) != by && !strings.HasSuffix(string(r.Caller), "/"+by) && !strings.HasSuffix(string(r.Caller), ":"+by),
-		user != "" && entity.UserOf(r.Caller) != user && !slices.Contains(slices.Collect(maps.Values(r.Parameters)), user):
+		user != "" && entity.UserOf(r.Caller) != user && r.User != user && !slices.Contains(slices.Collect(maps.Values(r.Parameters)), user):
 		return false
 	}
 	return s.Form["search"] == "" || s.Matches(string(r.Caller), string(r.AccessKey), r.Source, r.Agent, r.Action, r.Outcome, r.Node, r.Request) ||

@@ -39,6 +39,9 @@ func Suggest(kind iam.Kind) func(*call.Call) (*v1.Suggestion, error) {
 		if err != nil {
 			return nil, iam.Errorf(iam.ValidationError, "No policy can be suggested: %w.", err)
 		}
+		if who.Role != nil && len(c.View.MappingsOf(who.Role)) > 0 {
+			s.Warnings = append(s.Warnings, "The requests that mapped groups allow are omitted, because a policy of this role applies to all its SSO users.")
+		}
 		answer := &v1.Suggestion{Documents: append([]string{}, s.Documents...), Current: s.Current, Access: []v1.SuggestedAccess{}, Warnings: s.Warnings, Observation: o.Observation}
 		for _, n := range s.Needs {
 			if n.IsCovered || !n.IsImplied && n.Target != 0 { // some IAM and STS calls need no Allow
@@ -60,7 +63,7 @@ func findIdentity(c *call.Call, kind iam.Kind) (*authz.Identity, error) {
 	case !exists || who.Refused(c.Now) != authz.NoFault:
 		return nil, iam.Errorf(iam.ValidationError, "The %s %s is disabled and has no permissions to narrow. Enable it first.", kind, holder.Ref.Name)
 	case kind == iam.KindUser && who.Role != nil:
-		return nil, iam.Errorf(iam.ValidationError, "The user %s has the permissions of the role %s. Request a suggestion for that role.", holder.Ref.Name, who.Role.Name)
+		return nil, iam.Errorf(iam.ValidationError, "The requests of SSO user %s are recorded with those of all users of the role %s. Request a suggestion for that role.", holder.Ref.Name, who.Role.Name)
 	}
 	return who, nil
 }

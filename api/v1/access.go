@@ -182,6 +182,18 @@ type RefusedRequest struct {
 	Conditions map[string][]string `json:"conditions,omitempty"`
 	// Undetermined lists what is not recorded, if it decides whether the request is allowed now or would be with Allow.
 	Undetermined []string `json:"undetermined,omitempty"`
+	// User is the SSO or LDAP user who owns the credential.
+	User string `json:"user,omitempty"`
+	// SharedRole is the caller's role if it has mapped groups. Allow then belongs on a group, because all SSO users share the role.
+	SharedRole string `json:"shared_role,omitempty"`
+	// Groups are those of User in a SharedRole. Only a request with the parameter id returns them.
+	Groups []GroupSize `json:"groups,omitempty"`
+}
+
+// GroupSize is a group with the number of its members.
+type GroupSize struct {
+	Name    string `json:"name"`
+	Members int    `json:"members"`
 }
 
 // Refused lists the newest denied requests, and the nodes and sidecars that could not be queried.

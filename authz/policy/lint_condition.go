@@ -13,7 +13,7 @@ func (l *linter) condition(c *Condition) {
 	switch {
 	case hasPlaceholder(c.Key.Value):
 		l.warn("unknown-key", path, c.Key.Pos, "replace the placeholder with its value, such as the name of a tag", "no request carries the key %q, which contains a placeholder%s", c.Key.Value, l.withoutKey(c))
-	case isNestedClaim(c.Key.Value):
+	case IsNestedClaim(c.Key.Value):
 		l.warn("unknown-key", path, c.Key.Pos, "map the roles to a top-level claim at the provider", "nested claims are ignored: no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
 	case l.st.NeedsBucketTags(c):
 		l.warn("unknown-key", path, c.Key.Pos, "list the buckets by name in Resource", "bucket tags are not evaluated here: for S3, no request carries the key %q%s", c.Key.Value, l.withoutKey(c))
@@ -40,8 +40,8 @@ func (l *linter) condition(c *Condition) {
 	}
 }
 
-// isNestedClaim reports whether a condition key names a part of the objects in which Keycloak sends roles.
-func isNestedClaim(key string) bool {
+// IsNestedClaim reports whether a condition key names a part of the objects in which Keycloak sends roles.
+func IsNestedClaim(key string) bool {
 	key = strings.ToLower(key)
 	return strings.Contains(key, ":realm_access.") || strings.Contains(key, ":resource_access.")
 }

@@ -14,7 +14,7 @@ import (
 var endSecret = map[string]struct{ command, remedy string }{
 	"replaced":    {"user secret minioadmin --generate", "new value"},
 	"deleted":     {"user delete minioadmin --cascade --yes", "new value"},
-	"quarantined": {"access-key quarantine minioadmin --since 0s", "no longer works"},
+	"quarantined": {"access-key quarantine minioadmin --since 2100-01-01", "no longer works"},
 	"disabled":    {"user disable minioadmin", "user enable"},
 }
 

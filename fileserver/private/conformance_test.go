@@ -19,7 +19,7 @@ func TestConformance(t *testing.T) {
 			if store == withoutXattrs {
 				tier.CI(t)
 			}
-			servertest.Conformance(t, func(t *testing.T, disk durable.Syncer, log io.Writer) (fileserver.Backend, string, string) {
+			servertest.Conformance(t, true, func(t *testing.T, disk durable.Syncer, log io.Writer) (fileserver.Backend, string, string) {
 				dirs := newLayout(t, store)
 				return openIn(t, dirs, disk, log), filepath.Dir(dirs.objects), dirs.objects
 			})

@@ -76,7 +76,7 @@ func startSite(t *testing.T, dir string, open func(*testing.T, Config) *server) 
 func (s *site) path(names ...string) string { return filepath.Join(s.folder, filepath.Join(names...)) }
 
 func TestConformance(t *testing.T) {
-	servertest.Conformance(t, func(t *testing.T, disk durable.Syncer, log io.Writer) (fileserver.Backend, string, string) {
+	servertest.Conformance(t, false, func(t *testing.T, disk durable.Syncer, log io.Writer) (fileserver.Backend, string, string) {
 		dir := t.TempDir()
 		return openWithoutRoot(t, Config{Dir: dir, Disk: disk, Log: log}), dir, dir
 	})

@@ -91,6 +91,8 @@ func (f *filter) matchesUser(line []byte) (ok bool, doubt string) {
 		ok = bytes.Equal(principal, f.principal) || bytes.Equal(parent, f.principal) || bytes.Equal(origin, f.principal)
 	case len(f.principal) > 0 && (bytes.Equal(origin, f.principal) || origin == nil && bytes.Equal(principal, f.principal)):
 		ok = true // a sign-in. A session with another origin has only chosen the same name
+	case bytes.ContainsRune(f.userID, ':'): // the ID of an SSO user contains a session name, which is not unique
+		ok = f.isUser(origin)
 	case len(f.userID) == 0:
 		ok = isNamed
 	case isOld:

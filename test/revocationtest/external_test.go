@@ -25,22 +25,33 @@ type provider struct {
 	key  *rsa.PrivateKey
 	host string
 	next string // the token for the next authorization code
+	info string // the next response of UserInfo, for a provider that has that endpoint
 }
 
 var encode = base64.RawURLEncoding.EncodeToString
 
-func (s *site) startProvider() *provider {
+func (s *site) startProvider() *provider { return s.startProviderWith("") }
+
+// startProviderWith starts a provider that has a UserInfo endpoint if info is not empty.
+func (s *site) startProviderWith(info string) *provider {
 	key, err := rsa.GenerateKey(rand.Reader, 2048)
 	s.check(err)
-	p := &provider{key: key}
+	p := &provider{key: key, info: info}
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
 		switch r.URL.Path {
 		case "/keys":
 			fmt.Fprintf(w, `{"keys":[{"kty":"RSA","kid":"1","n":%q,"e":"AQAB"}]}`, encode(key.N.Bytes()))
 		case "/token":
-			fmt.Fprintf(w, `{"id_token":%q}`, p.next)
+			fmt.Fprintf(w, `{"id_token":%q,"access_token":"a","token_type":"Bearer"}`, p.next)
+		case "/userinfo":
+			w.Header().Set("Content-Type", "application/json")
+			fmt.Fprint(w, p.info)
 		default:
-			fmt.Fprintf(w, `{"issuer":"http://%s","jwks_uri":"http://%[1]s/keys","token_endpoint":"http://%[1]s/token","authorization_endpoint":"http://%[1]s/"}`, r.Host)
+			fmt.Fprintf(w, `{"issuer":"http://%s","jwks_uri":"http://%[1]s/keys","token_endpoint":"http://%[1]s/token","authorization_endpoint":"http://%[1]s/"`, r.Host)
+			if info != "" {
+				fmt.Fprintf(w, `,"userinfo_endpoint":"http://%s/userinfo"`, r.Host)
+			}
+			fmt.Fprint(w, "}")
 		}
 	}))
 	s.t.Cleanup(server.Close)

@@ -55,6 +55,7 @@ func TestLDAPUsers(t *testing.T) {
 		"lose access with the lease":             loseAccessWithTheLease,
 		"keep the Deny of a moved group":         keepTheDenyOfAMovedGroup,
 		"stay the same when they are moved":      stayTheSameWhenMoved,
+		"sign in again without a change":         signInWithoutAChange,
 		"are locked":                             areLocked,
 		"end when their name is reused":          endWhenTheirNameIsReused,
 		"are disabled under all their names":     areDisabledUnderAllTheirNames,
@@ -230,5 +231,15 @@ func areLocked(n *tenant, d *directory, ann, _ string) {
 			n.t.Errorf("with %s %s, the service account works: %v", row.attribute, row.value, !row.works)
 		}
 		d.replace(userDN(ann), row.attribute)
+	}
+}
+
+func signInWithoutAChange(n *tenant, _ *directory, ann, _ string) {
+	n.login(ann)
+	before := n.countChanges()
+	n.pass(time.Minute)
+	n.login(ann)
+	if now := n.countChanges(); now != before || before == 0 {
+		n.t.Errorf("the history had %d changes, and now has %d", before, now)
 	}
 }

@@ -122,7 +122,7 @@ var userSources = []userSource{
 		(*sequence).leakWhileDisabled, (*sequence).leakWhileErased}},
 	{(*sequence).setUpSSO, []event{(*sequence).deprovision, (*sequence).deleteRole, (*sequence).deleteProvider, (*sequence).distrust, (*sequence).deleteAtProvider}},
 	{(*sequence).setUpLDAP, []event{(*sequence).expireEntry, (*sequence).leaveGroup, (*sequence).replaceEntry}},
-	{(*sequence).setUpMapped, []event{(*sequence).unmapGroup, (*sequence).mapDeny, (*sequence).changeClaims, (*sequence).changeClaims, (*sequence).deprovision}},
+	{(*sequence).setUpMapped, []event{(*sequence).unmapGroup, (*sequence).mapDeny, (*sequence).runProgram, (*sequence).runProgram, (*sequence).changeClaims, (*sequence).changeClaims, (*sequence).deprovision}},
 }
 
 func (q *sequence) setUpLocal() {

@@ -2,7 +2,11 @@ package revocationtest
 
 // The events for people with mapped groups. Each person has a value for a group that allows, and one for a group that denies.
 
-import "time"
+import (
+	"fmt"
+	"net/http"
+	"time"
+)
 
 const (
 	isUnmapped     = " has no mapped group"
@@ -13,6 +17,9 @@ const (
 func (q *sequence) mapped() *mapped { return &mapped{q.tenant, q.provider} }
 
 func (q *sequence) setUpMapped() {
+	if q.random.IntN(2) == 0 {
+		q.provider = q.startProviderWith("{}")
+	}
 	q.provider.register(q.tenant, "")
 	for _, person := range q.people {
 		q.paths[person] = q.provision(person, person)
@@ -21,6 +28,7 @@ func (q *sequence) setUpMapped() {
 		q.changeMapping("map", person)
 		q.signIn(q.add(&access{kind: 'P', person: person, role: "sso"}))
 	}
+	q.mapped().trustClients("sso", `"console","app"`)
 	q.query(q.admin, "PutRolePolicy", "RoleName", "sso", "PolicyName", "p", "PolicyDocument", allow("", "sts:*", choose(q, []string{"s3:*", "s3:PutObject"})))
 }
 
@@ -35,7 +43,24 @@ func (q *sequence) newToken(of *access) string {
 		claims = choose(q, []string{groupsClaim("chess"), `"name":"no groups"`})
 	}
 	q.pass(time.Second)
+	if q.provider.info != "" { // the groups come only from UserInfo
+		q.provider.info = fmt.Sprintf(`{"sub":%q,%s}`, of.person, claims)
+		if r := q.mapped().finishSignIn(q.provider.tokenOf(q.tenant, of.person, `"name":"no groups"`)); r.status == http.StatusOK {
+			return r.text("token")
+		}
+	}
 	return q.provider.tokenOf(q.tenant, of.person, claims)
+}
+
+// runProgram presents the token of a second client, which does not receive the value that denies. It must lift nothing.
+func (q *sequence) runProgram(of *access) {
+	if q.nameOf(of) == "" || len(of.causes) > 0 || q.reversals[of.person+hasMappedDeny] == nil {
+		return
+	}
+	q.signIn(of)
+	q.pass(time.Second)
+	token := q.provider.tokenOf(q.tenant, of.person, groupsClaim(of.person)+`,"aud":"app"`)
+	q.mapped().wantError(q.presentToken(of, token), "which has a Deny")
 }
 
 func (q *sequence) presentToken(of *access, token string) response {

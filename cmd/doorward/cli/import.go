@@ -33,6 +33,7 @@ type importFlags struct {
 	adopt             []string
 	administrators    bool
 	raise             bool
+	suspensions       int
 }
 
 func newImport(a *app) *cobra.Command {
@@ -119,6 +120,7 @@ func (a *app) newImporter(use, short, long, example string, read reader) *cobra.
 	case "aws":
 		f.BoolVar(&flags.administrators, "allow-administrators", false, "let users and roles keep the administrative permissions that they had in the source system")
 	case "doorward":
+		f.IntVar(&flags.suspensions, "suspensions", 0, suspensionsUsage)
 		f.StringVar(&flags.identity, "identity", "", "age identity `FILE` to decrypt with")
 	default:
 		f.StringVar(&flags.site, "site", "", "`NAME` of the source site, if you import from several sites")

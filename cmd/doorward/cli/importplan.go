@@ -78,6 +78,9 @@ func (a *app) importResult(ctx context.Context, c *client.Client, result *migrat
 		a.say("There is nothing to do.")
 		return a.imported(plan)
 	}
+	if err := checkSuspensions(plan.Items, flags.suspensions); err != nil {
+		return err
+	}
 	if !flags.yes {
 		if err := a.confirmImport(ctx, todo); err != nil {
 			return err

@@ -28,9 +28,10 @@ const nameOf = (arn) => arn.split("/").pop();
 
 /**
  * caller names somebody of another account with it: both accounts may have an alice.
- * @param {{principal?: string, access_key_id?: string}} record
+ * @param {{principal?: string, access_key_id?: string, user?: string}} record
  */
-const caller = ({ principal = "", access_key_id: key }) => {
+const caller = ({ principal = "", access_key_id: key, user }) => {
+  if (user) return user;
   const account = principal.split(":")[4];
   return principal
     ? (/:root$/.test(principal) ? "The root user" : nameOf(principal))
@@ -54,7 +55,7 @@ export function together(refused) {
   for (const r of refused) {
     const key = [
       r.principal || r.access_key_id, r.action || r.code, placeOf(r.resource).split("/")[0], r.reason, r.allowed_now,
-      r.undetermined, prefixOf(r),
+      r.undetermined, prefixOf(r), r.user,
     ].join(" ");
     if (!groups.has(key)) groups.set(key, { ...r, times: 0, places: new Set() });
     const group = groups.get(key);
@@ -88,7 +89,7 @@ const wish = (r, name) => {
 };
 
 /** @param {Record<string, any>} r */
-const own = (r) => r.principal?.split(":")[4] === who.account && /:user\//.test(r.principal);
+const own = (r) => r.user || r.principal?.split(":")[4] === who.account && /:user\//.test(r.principal);
 
 /**
  * @param {any} r
@@ -97,7 +98,7 @@ const own = (r) => r.principal?.split(":")[4] === who.account && /:user\//.test(
  */
 export const entry = (r, whose, more) => {
   const name = caller(r), isApp = /:user\/applications\//.test(r.principal || "");
-  const shown = own(r) && !whose ? link(name, "users", nameOf(r.principal)) : element("strong", {}, name);
+  const shown = own(r) && !whose ? link(name, "users", r.user || nameOf(r.principal)) : element("strong", {}, name);
   return named(
     face(r.principal ? name : "", isApp ? "app" : r.principal ? "user" : r.access_key_id ? "key" : "world"),
     element("span", {}, wish(r, shown)),
@@ -227,6 +228,25 @@ export const words = {
 };
 
 /**
+ * Returns the principals that can get a policy for a denied request, as tiles. A role that SSO users share is not among them.
+ * @param {any} r
+ * @returns {Promise<string[][]>}
+ */
+async function listReceivers(r) {
+  if (r.shared_role) {
+    const { refused: [found] } = await newest(1, { id: r.id });
+    return (found?.groups || []).map((g) => [`group ${g.name}`, `Group ${g.name}`, many(g.members, "member")]);
+  }
+  const [, role] = /:(?:assumed-role|role)\/(?:.*\/)?([^/]+)/.exec(
+    r.principal.replace(/(:assumed-role\/[^/]+)\/.*/, "$1"),
+  ) || [];
+  if (role) return [[`role ${role}`, `Role ${role}`]];
+  const name = nameOf(r.principal);
+  const groups = may("iam:ListGroupsForUser") ? await all(each("ListGroupsForUser", "Groups", { UserName: name })) : [];
+  return [[`user ${name}`, name], ...groups.map((g) => [`group ${g.GroupName}`, `Group ${g.GroupName}`])];
+}
+
+/**
  * allow gives what was refused to the caller or one of its groups, unless it was allowed meanwhile.
  * @param {any} r
  * @param {() => void} again
@@ -234,17 +254,15 @@ export const words = {
 async function allow(r, again) {
   const now = r.explain && may("iam:SimulatePrincipalPolicy") ? await ask(r) : {};
   if (now.effect === "ALLOW") return tellWhy("The request is now allowed", caller(r), now).then(again);
-  const [, role] = /:(?:assumed-role|role)\/(?:.*\/)?([^/]+)/.exec(
-    r.principal.replace(/(:assumed-role\/[^/]+)\/.*/, "$1"),
-  ) || [];
-  const name = role || nameOf(r.principal);
-  const groups = !role && may("iam:ListGroupsForUser")
-    ? await all(each("ListGroupsForUser", "Groups", { UserName: name }))
-    : [];
-  const receivers = [
-    [(role ? "role " : "user ") + name, name],
-    ...groups.map((g) => ["group " + g.GroupName, `Group ${g.GroupName}`]),
-  ];
+  const name = caller(r), receivers = await listReceivers(r);
+  if (!receivers.length) {
+    return dialog({
+      title: `No group of ${name} is available`, verb: "Close", run: () => {},
+      text: `A policy of the role ${r.shared_role} would apply to all its SSO users. Grant access to a mapped group instead.`,
+    });
+  }
+  const receiverIn = (value) => (value || (r.shared_role ? "" : receivers[0][0])).split(" ");
+  const checkedReceiver = (form) => form.querySelector("[name=receiver]:checked")?.value;
   const places = placesOf(r), isListing = listings.includes(r.action) && !prefixOf(r);
   const bucket = placeOf(r.resource).split("/")[0];
   const told = element("div", { class: "tell", "aria-live": "polite" });
@@ -256,10 +274,11 @@ async function allow(r, again) {
   const show = soon(() => {
     const form = told.closest("form");
     if (!form) return;
-    const { place, end } = chosen(form), [, ...whom] = (form.elements.receiver?.value || receivers[0][0]).split(" ");
+    const { place, end } = chosen(form), [kind, ...whom] = receiverIn(checkedReceiver(form));
     told.replaceChildren(
       element("p", {},
-        element("strong", {}, whom.join(" ")),
+        kind === "role" && "Every session of the role ",
+        element("strong", {}, whom.join(" ") || "The members of the chosen group"),
         ` will be able to ${place.folder === undefined ? deed(r.action) : given[words[r.action]] || deed(r.action)} `,
         element("strong", {}, place.path),
         untilWhen(end)),
@@ -274,11 +293,12 @@ async function allow(r, again) {
   show();
   const more = button(isListing ? "Grant read access to one folder instead" : "Grant more permissions", () => {
     const form = told.closest("form"), { place } = chosen(form), days = form.elements.days.value;
+    const [kind, ...whom] = receiverIn(checkedReceiver(form));
     form.closest("dialog").close();
     return give(
       {
-        kind: role ? "role" : "user",
-        name,
+        kind: kind || "group",
+        name: whom.join(" "),
         bucket,
         folder: place.folder || place.path.slice(bucket.length + 1).replace(/[^/]*$/, ""),
         days,
@@ -308,14 +328,17 @@ async function allow(r, again) {
           },
         ]
         : []),
-      ...(receivers.length > 1 ? [{ name: "receiver", label: "Principal", tiles: receivers, oninput: show }] : []),
+      (receivers.length > 1 || r.shared_role) && {
+        name: "receiver", label: "Principal", tiles: receivers, oninput: show, chosen: receiverIn().join(" "),
+      },
       ...lasting(show),
       { part: told },
       { ...editor, folded: "Policy document" },
       bucket && { part: element("div", {}, more) },
     ].filter(Boolean),
     run: async ({ place = "0", receiver, policyDocument, ...time }) => {
-      const [kind, ...rest] = (receiver || receivers[0][0]).split(" ");
+      const [kind, ...rest] = receiverIn(receiver);
+      if (!kind) throw new Error("Choose a group. All its members get the access.");
       const whose = rest.join(" ");
       const at = places[place];
       const end = endOf(time);

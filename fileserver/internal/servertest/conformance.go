@@ -27,6 +27,7 @@ type site struct {
 	log          *Log
 	network      *Network // nil on a local disk
 	firstHost    *Client  // of a network
+	storesTwins  bool     // the mode stores the key a beside the folder object a/
 	onSync       atomic.Pointer[func() error]
 }
 
@@ -49,8 +50,9 @@ func (l *Log) String() string {
 }
 
 // Conformance runs the tests of the behavior that all modes have. They need no root.
-func Conformance(t *testing.T, open Mode) {
+func Conformance(t *testing.T, storesTwins bool, open Mode) {
 	runSuite(t, func(s *site, options fileserver.Config) {
+		s.storesTwins = storesTwins
 		var buckets string
 		s.files, s.root, buckets = open(s.t, s.intercept, s.log)
 		s.folder = filepath.Join(buckets, "bucket")

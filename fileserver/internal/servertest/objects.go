@@ -105,8 +105,15 @@ func testFolders(s *site) {
 		s.must(s.Put(key, ""))
 	}
 	s.wantListing("", "file implied/deep/a marked/ marked/a")
-	s.WantCode(s.Put("marked", "x"), "ExistingObjectIsDirectory")
-	s.WantCode(s.Put("file/", ""), "ObjectParentIsFile")
+	for key, code := range map[string]string{"marked": "ExistingObjectIsDirectory", "file/": "ObjectParentIsFile"} {
+		if s.storesTwins {
+			code = ""
+		}
+		s.WantCode(s.Put(key, ""), code)
+		if code == "" {
+			s.must(s.Delete(key))
+		}
+	}
 	s.WantCode(s.Put("new/"+strings.Repeat("n", 256), "x"), "KeyTooLongError")
 	for range 2 {
 		s.must(s.Put(strings.Repeat("n", 255), "x"))

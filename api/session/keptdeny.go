@@ -1,0 +1,72 @@
+package session
+
+import (
+	"slices"
+
+	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
+	"github.com/doorward/doorward/iam"
+)
+
+// Providers choose the claims for each client, so a group that a program's token lacks may only be filtered out. Such a token therefore
+// lifts no Deny, and removes no POSIX IDs.
+
+// isComplete reports whether a token counts as having all claims of a user.
+func isComplete(id webIdentity, p *iam.Provider, u *iam.User) bool {
+	return isForConsole(id, p) || u.OwnClient != "" && u.OwnClient == id.audience
+}
+
+// ownClientAfter returns the [iam.User.OwnClient] that follows from a token. stored is nil for a new user.
+func ownClientAfter(c *call.Call, id webIdentity, p *iam.Provider, stored *iam.User) string {
+	followsConsole := func(u *iam.User) bool { return u.OwnClient == "" }
+	switch {
+	case isForConsole(id, p) || c.View.Level() < iam.OwnClientLevel:
+		return ""
+	case stored != nil:
+		return stored.OwnClient
+	case slices.ContainsFunc(usersOf(c, holderOfToken(p, id)), followsConsole):
+		return ""
+	}
+	return id.audience
+}
+
+// keepDenies returns a token's claims with the stored values whose loss would lift a Deny, and the group of one such value. A claim
+// that is missing in the stored claims stays missing, because it may have had any of them.
+func keepDenies(c *call.Call, role *iam.Role, claims []iam.Claim, stored *iam.User) (kept []iam.Claim, group string) {
+	kept = slices.Clone(claims)
+	groups, _ := c.View.Mappings(role).Evaluate(stored.Person.Provider, claims)
+	for _, mapped := range c.View.MappingsOf(role) {
+		m := mapped.Mapping
+		values := iam.ClaimValues(stored.Claims, m.Claim)
+		mayHaveHad := m.Provider == stored.Person.Provider && (len(values) == 0 || slices.Contains(values, m.Value))
+		if !mayHaveHad || slices.Contains(groups, mapped.Group) || slices.Contains(iam.ClaimValues(claims, m.Claim), m.Value) {
+			continue
+		}
+		if g, ok := c.View.Group(role.Account, mapped.Group); !ok || !entity.HasDeny(c, g) {
+			continue
+		}
+		group = mapped.Group
+		switch i := slices.IndexFunc(kept, func(claim iam.Claim) bool { return claim.Name == m.Claim }); {
+		case i < 0: // the provider has left the claim out, so the token is not recorded
+		case len(values) == 0:
+			kept[i].Values = nil
+		case !slices.Contains(kept[i].Values, m.Value):
+			kept[i].Values = append(slices.Clip(kept[i].Values), m.Value)
+		}
+	}
+	return kept, group
+}
+
+// checkDeniesKept rejects a program's token that would lift a Deny. An older token changes no group.
+func checkDeniesKept(c *call.Call, role *iam.Role, id webIdentity, p *iam.Provider) error {
+	for _, u := range usersOf(c, holderOfToken(p, id)) {
+		if u.Role != role.ARN() || isComplete(id, p, u) || u.TokenIssued > issuedAt(c, id) {
+			continue
+		}
+		if _, group := keepDenies(c, role, claimsFor(c, role, id), u); group != "" {
+			return iam.Errorf(iam.AccessDenied, "The token lacks the group %s, which has a Deny. If you are not a member, sign in to the console once. "+
+				"Otherwise, an administrator must make the provider send client %s the same groups as the console.", group, id.audience)
+		}
+	}
+	return nil
+}

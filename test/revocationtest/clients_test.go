@@ -1,0 +1,118 @@
+package revocationtest
+
+import (
+	"net/url"
+	"strings"
+	"testing"
+
+	"github.com/doorward/doorward/iam/released"
+)
+
+// runAs presents a token of another client than the console's.
+func (m *mapped) runAs(client string, groups ...string) response {
+	return m.present("sso", m.token(groupsClaim(groups...)+`,"aud":"`+client+`"`))
+}
+
+func (n *tenant) countChanges() int {
+	return strings.Count(n.v1(n.admin, "GET /v1/history", "").body, `"request"`)
+}
+
+var clientRules = []struct {
+	name string
+	test func(m *mapped)
+}{
+	{"a program lifts no Deny, but removes the other groups", func(m *mapped) {
+		session := m.enter("readers", "others", "blocked")
+		all := []credential{session, m.serviceAccount(session)}
+		m.wantError(m.runAs("app", "readers"), "sign in to the console")
+		m.wantReads(false, all...)
+		if m.reads(session, m.second()) {
+			m.t.Error("the group without a Deny was kept")
+		}
+		m.enter("readers")
+		m.wantReads(true, append(all, m.must(m.runAs("app", "readers")).credential())...)
+	}},
+	{"a Deny outlasts a program's token without any mapped value", func(m *mapped) {
+		session := m.enter("readers", "blocked")
+		m.wantError(m.runAs("app", "chess"), "")
+		m.wantError(m.runAs("app", "readers"), "group blocked")
+		m.wantReads(false, session)
+	}},
+	{"a Deny outlasts a suspension for a missing claim", func(m *mapped) {
+		session := m.enter("readers", "blocked")
+		m.wantError(m.finishSignIn(m.token(`"_claim_names":{"groups":"overage"}`)), "claim groups")
+		for range 2 {
+			m.wantError(m.runAs("app", "readers"), "group blocked")
+		}
+		if !m.ann().Left {
+			m.t.Error("a rejected token has ended the suspension")
+		}
+		m.wantReads(false, session, m.must(m.runAs("app", "readers", "blocked")).credential())
+	}},
+	{"a user without a console token follows only her own client", func(m *mapped) {
+		session := m.must(m.runAs("app", "readers", "blocked")).credential()
+		m.wantError(m.runAs("second-app", "readers"), "group blocked")
+		m.wantReads(false, session)
+		m.must(m.runAs("app", "readers"))
+		m.wantReads(true, session)
+		m.must(m.finishSignIn(m.token(groupsClaim("readers", "blocked"))))
+		m.wantError(m.runAs("app", "readers"), "group blocked")
+		m.wantReads(false, session)
+	}},
+	{"only the console removes POSIX IDs", func(m *mapped) {
+		provider := url.PathEscape(m.arn("oidc-provider/" + m.p.host))
+		operator := m.root
+		operator.in = m.id
+		m.v1(operator, "PUT /v1/identity-providers/"+provider+"/posix", `{"uids":"1000-2000","gids":"1000-2000"}`)
+		m.must(m.present("sso", m.token(groupsClaim("readers")+`,"uidNumber":1001,"gidNumber":1002`)))
+		m.must(m.runAs("app", "readers"))
+		if ids := released.POSIX(new(m.ann())); ids == nil || ids.UID != 1001 {
+			m.t.Errorf("after the program's token, the IDs are %v", ids)
+		}
+		m.enter("readers")
+		if ids := released.POSIX(new(m.ann())); ids != nil {
+			m.t.Errorf("after the console's token, the IDs are %v", ids)
+		}
+	}},
+	{"the history has only the sign-ins that change something", func(m *mapped) {
+		m.enter("readers")
+		before := m.countChanges()
+		m.must(m.runAs("app", "readers", "chess"))
+		m.must(m.finishSignIn(m.token(groupsClaim("readers"))))
+		m.must(m.present("sso", m.token(groupsClaim("readers")), "RoleSessionName", "renamed"))
+		m.enter("others")
+		if n := m.countChanges() - before; n != 1 {
+			m.t.Errorf("the history has %d new changes, want 1", n)
+		}
+	}},
+	{"a search finds the user that Entra ID's other subject creates", func(m *mapped) {
+		const claims = `"preferred_username":"ann@example.org","groups":["readers"]`
+		m.must(m.present("sso", m.p.tokenOf(m.tenant, "one", claims), "RoleSessionName", "ann@example.org"))
+		m.must(m.present("sso", m.p.tokenOf(m.tenant, "two", claims+`,"aud":"app"`), "RoleSessionName", "botocore-session-1"))
+		if found := m.v1(m.admin, "GET /v1/users?search=ann@", "").body; strings.Count(found, `"arn"`) != 2 {
+			m.t.Errorf("the search finds %s", found)
+		}
+	}},
+	{"a mistyped or nested claim is reported", func(m *mapped) {
+		m.wantError(m.change(m.admin, "map", "readers", "sso", `"claim":"groups ",`), "space")
+		m.wantError(m.tryV1(m.admin, "POST /v1/import", strings.Replace(m.export(), `"groups",`, `" groups",`, 1)), "space")
+		m.wantText(m.must(m.change(m.admin, "map", "readers", "sso", `"claim":"realm_access.roles",`)).warning, "Nested claims")
+		m.wantError(m.finishSignIn(m.token(groupsClaim("readers"))), "the claim realm_access.roles.")
+	}},
+}
+
+func TestClientsWithOtherClaims(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	p := s.startProvider()
+	for _, rule := range clientRules {
+		t.Run(rule.name, func(t *testing.T) {
+			defer func(outer testing.TB) { s.t = outer }(s.t)
+			s.t = t
+			m := newMapped(s, p)
+			m.trustClients("sso", `"console","app","second-app"`)
+			m.query(m.admin, "AddClientIDToOpenIDConnectProvider", "OpenIDConnectProviderArn", m.arn("oidc-provider/"+p.host), "ClientID", "second-app")
+			rule.test(m)
+		})
+	}
+}
