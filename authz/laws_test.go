@@ -138,7 +138,7 @@ func TestSuppliedFactsSettleANeed(t *testing.T) {
 			t.Fatalf("%v was decided without asking and became %v\n%s", before.Effect, after.Effect, describe(p, g.request))
 		}
 	}
-	for range 10 { // few cases are open
+	for range 100 { // few cases are open
 		if rapid.Check(t, settle); needs > 5 {
 			return
 		}

@@ -22,11 +22,12 @@ func (n *membership) reap(ctx context.Context, members []raft.Member) {
 		return
 	}
 	n.reaped = time.Now()
+	silence := time.Since(n.health.get(id).silentSince).Round(time.Second)
 	if err := n.Change(ctx, peer.Change{Op: peer.Remove, ID: id}); err != nil {
 		n.log.Warn("cannot remove a dead node", "node", id, "error", err)
 		return
 	}
-	n.log.Warn("dead node removed", "node", id, "silent_for", n.cfg.RemoveDeadAfter.String())
+	n.log.Warn("dead node removed", "node", id, "silent_for", silence.String())
 }
 
 // deadMember returns a member that should be removed now, empty if there is none: one
@@ -43,7 +44,7 @@ func (n *membership) deadMember(members []raft.Member) string {
 	dead := ""
 	for _, m := range members {
 		switch {
-		case m.ID == n.ID() || !n.isDead(m, heard[m.ID]):
+		case m.ID == n.ID() || !n.isDead(m, heard[m.ID], n.maxSilence(m, members)):
 		case !m.Voter:
 			return m.ID
 		case dead == "" && n.dispensable(m, members):
@@ -53,12 +54,23 @@ func (n *membership) deadMember(members []raft.Member) string {
 	return dead
 }
 
+// maxSilence returns how long a member can be silent before it is removed. A member cannot return while a new member, which waits for a
+// vote, has its address. A voter at that address proves nothing, because two voters may have exchanged their addresses.
+func (n *membership) maxSilence(m raft.Member, members []raft.Member) time.Duration {
+	for _, other := range members {
+		if h := n.health.get(other.ID); other.ID != m.ID && other.Address == m.Address && !other.Voter && h.stableFor(n.cfg.Stable) {
+			return min(n.cfg.Stable, n.cfg.RemoveDeadAfter)
+		}
+	}
+	return n.cfg.RemoveDeadAfter
+}
+
 // isDead reports whether a member has been silent to the log and to questions of this
 // leader for long enough. The gossip may object: it hears from those that the leader
 // alone does not reach.
-func (n *membership) isDead(m raft.Member, heard gossip.State) bool {
+func (n *membership) isDead(m raft.Member, heard gossip.State, maxSilence time.Duration) bool {
 	since := n.health.get(m.ID).silentSince
-	silent := !since.IsZero() && time.Since(since) >= n.cfg.RemoveDeadAfter && m.Silent >= n.cfg.RemoveDeadAfter
+	silent := !since.IsZero() && time.Since(since) >= maxSilence && m.Silent >= maxSilence
 	return silent && heard != gossip.Alive && heard != gossip.Suspect
 }
 

@@ -171,7 +171,7 @@ func (h *Host) open() (err error) {
 		Tried:       func() []iam.Tried { return h.authorizer.Tried() },
 		Share:       func(all []iam.Tried) { h.authorizer.Share(all) },
 		Settle:      h.settle, Trust: h.trusted,
-		Unreported: h.markUnreported(),
+		Unreported: h.markUnreported(), Stopped: h.loadStopped(),
 		Connected: func(node, address string) {
 			h.markReported()
 			c.Logger.Info("following", "node", node, "address", address)
@@ -225,6 +225,7 @@ func (h *Host) Run(ctx context.Context) error {
 	err := h.authorizer.Run(ctx)
 	cancel()
 	wg.Wait()
+	h.recordStop()
 	return errors.Join(unlessDone(err), unlessDone(renewal))
 }
 

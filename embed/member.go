@@ -167,8 +167,12 @@ func (h *Host) keep() (*sidecar.KeepConfig, error) {
 	if key.None {
 		return nil, nil
 	}
+	own := filepath.Join(h.config.State, "snapshot.key")
 	if key.File == "" && key.Credential == "" {
-		key.File = filepath.Join(h.config.State, "snapshot.key")
+		key.File = own
+	}
+	if key.File == own {
+		seal.RepairMode(own)
 	}
 	if key.File != "" {
 		if _, err := seal.CreateRootFile(key.File); err != nil && !errors.Is(err, fs.ErrExist) {

@@ -12,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -63,6 +64,9 @@ func (r *keyRejection) describeRemedy() string {
 // parseKeyRejection returns nil for any other document.
 func (s *backendServer) parseKeyRejection(document []byte) *keyRejection {
 	var r keyRejection
+	if s.config.Type == compat.Middleware { // a handler checks no signature, and can use the same codes for other errors
+		return nil
+	}
 	if err := xml.Unmarshal(document, &r); err != nil {
 		return nil
 	}

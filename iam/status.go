@@ -26,7 +26,7 @@ type GatewayStatus struct {
 
 	// Name is that of the S3 server. A gateway with several servers sends a report for each. Empty: [MainBackend].
 	Name string `since:"13"`
-	// Buckets is a digest of the names of the server's buckets; zero if unknown. Every listing from BucketsSince to BucketsUntil
+	// Buckets is 1 plus the sum of the xxHash of each bucket's name; zero if unknown. Every listing from BucketsSince to BucketsUntil
 	// seconds before the report had it.
 	Buckets      uint64 `since:"13"`
 	BucketsSince uint32 `since:"13"`

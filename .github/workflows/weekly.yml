@@ -57,3 +57,24 @@ jobs:
           micromamba create -y -q -p /opt/node --override-channels -c conda-forge nodejs=20
           echo /opt/node/bin >>"$GITHUB_PATH"
       - run: make ${{ matrix.target }}
+
+  # The runner has kind, kubectl, Helm and the AWS CLI. It has cgroup v2, on which the confined cluster does not start.
+  kubernetes:
+    runs-on: ubuntu-latest
+    timeout-minutes: 90
+    strategy:
+      matrix:
+        target:
+          - test-long SUITE=kubernetes
+    env:
+      DOORWARD_KIND: doorward
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+        with:
+          fetch-depth: 0 # the upgrade test builds an earlier release
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with:
+          go-version: stable
+          cache-dependency-path: "**/go.sum"
+      - run: kind create cluster --name "$DOORWARD_KIND"
+      - run: make ${{ matrix.target }}

@@ -14,21 +14,22 @@ import (
 
 // facts is the input of [checkService].
 type facts struct {
-	now, created    time.Time
-	cluster         nodeapi.Diagnosis
-	maxStaleness    time.Duration
-	hosts           *nodeapi.Sidecars // nil if the caller is not allowed to list them
-	enrolled        []*iam.Enrolment  // of hosts
-	apiExpires      time.Time         // zero without TLS
-	caExpires       time.Time         // zero if certificates are issued manually
-	backends        []string          // the names of the S3 servers
-	frozen          []*iam.Bucket
-	findBucket      func(name string) (*iam.Bucket, bool)
-	pendingRequests int
-	directories     []directoryFacts
-	providers       []health.Finding
-	rejectedSteps   []error
-	unmatchedSCIM   []iam.AccountID
+	now, created       time.Time
+	cluster            nodeapi.Diagnosis
+	maxStaleness       time.Duration
+	hosts              *nodeapi.Sidecars // nil if the caller is not allowed to list them
+	enrolled           []*iam.Enrolment  // of hosts
+	apiExpires         time.Time         // zero without TLS
+	caExpires          time.Time         // zero if certificates are issued manually
+	backends           []string          // the names of the S3 servers
+	frozen             []*iam.Bucket
+	findBucket         func(name string) (*iam.Bucket, bool)
+	listRecordedBefore func(server string, before time.Time) []string
+	pendingRequests    int
+	directories        []directoryFacts
+	providers          []health.Finding
+	rejectedSteps      []error
+	unmatchedSCIM      []iam.AccountID
 }
 
 func gatherFacts(ctx context.Context, n *call.Node, v *state.View, withHosts bool) *facts {
@@ -41,6 +42,7 @@ func gatherFacts(ctx context.Context, n *call.Node, v *state.View, withHosts boo
 		cluster:      n.Cluster.Diagnose(ctx),
 		maxStaleness: time.Duration(iam.Or(v.Settings().MaxStaleness, iam.DefaultMaxStaleness)) * time.Second,
 	}
+	f.listRecordedBefore = func(server string, before time.Time) []string { return listRecordedBefore(n, v, server, before) }
 	f.providers = findFailingProviders(n, v)
 	f.rejectedSteps = n.FindRejectedSteps()
 	f.unmatchedSCIM = listUnmatchedSCIM(v)

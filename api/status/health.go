@@ -51,6 +51,7 @@ func checkService(f *facts) *checker {
 	c.checkHosts()
 	c.checkGateways()
 	c.checkBackendNames()
+	c.checkLostBuckets()
 	c.checkGatewayServers()
 	c.checkSiteWideSettings()
 	c.checkFrozenBuckets()

@@ -2,11 +2,14 @@ package clustertest
 
 import (
 	"errors"
+	"slices"
 	"testing"
 	"time"
 
 	"github.com/doorward/doorward/cluster"
+	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/internal/tier"
+	"github.com/doorward/doorward/raft"
 )
 
 // reaping lets nodes gossip, and dead ones be removed after half a minute.
@@ -184,6 +187,48 @@ func TestNobodyIsRemovedWhenRemovalIsOff(t *testing.T) {
 		w.Isolate(dead)
 		w.pass(3 * time.Minute)
 		if !w.isMember(dead) {
+			t.Error("it was removed")
+		}
+		w.Heal()
+	})
+}
+
+func TestAReplacedVoterIsRemovedOnceItsSuccessorIsStable(t *testing.T) {
+	t.Parallel()
+	for _, limit := range []time.Duration{72 * time.Hour, 0} {
+		in(t, 3, func(c *cluster.Config) {
+			Gossiping(c)
+			c.RemoveDeadAfter = limit
+		}, func(t *testing.T, w *World) {
+			w.awaitGossip()
+			w.settle()
+			n := w.Follower()
+			former := n.ID()
+			n.Crash()
+			n.Wipe()
+			w.Join(n)
+			time.Sleep(time.Minute)
+			members := w.Leader().Status().Log.Members
+			if isKept := slices.ContainsFunc(members, func(m raft.Member) bool { return m.ID == former }); isKept != (limit == 0) {
+				t.Errorf("with the limit %v, the members are %v", limit, members)
+			}
+			if limit == 0 {
+				_ = w.Leader().Change(t.Context(), peer.Change{Op: peer.Remove, ID: former}) // AwaitVoters reports a failure
+			}
+			w.AwaitVoters(3)
+		})
+	}
+}
+
+func TestAPartitionedVoterStaysBesideAStandby(t *testing.T) {
+	t.Parallel()
+	in(t, 3, Gossiping, func(t *testing.T, w *World) {
+		w.join()
+		w.awaitGossip()
+		living := w.Follower()
+		w.Isolate(living)
+		w.pass(2 * time.Minute)
+		if !w.isMember(living) {
 			t.Error("it was removed")
 		}
 		w.Heal()

@@ -66,6 +66,9 @@ type Follower struct {
 	// Enrolment is that by which it became a member, empty if its certificate was issued by hand or it has shown none.
 	Enrolment string
 
+	// Stopped has the instances of its predecessors that have stopped in order.
+	Stopped []uint64
+
 	// Status is its last report on its certificate and gateways. Older builds send none.
 	Status iam.SidecarStatus
 }
@@ -107,6 +110,9 @@ type followers struct {
 	// connections indexes all. An instance has several if it reconnects before the node notices the loss.
 	connections map[instanceKey][]*follower
 }
+
+// maxStopped bounds Follower.Stopped.
+const maxStopped = 16
 
 // maxGone bounds how many that have left are remembered.
 const maxGone = 1 << 16
@@ -320,6 +326,9 @@ func (f Follower) key() instanceKey {
 func (f Follower) replacedBy(other Follower) bool {
 	if f.Name != other.Name || f.Left.IsZero() || f.key() == other.key() {
 		return false
+	}
+	if f.Instance != 0 && slices.Contains(other.Stopped, f.Instance) {
+		return true
 	}
 	if f.Rejected { // it has joined again, or the node that rejected it is behind
 		return !other.Rejected && (other.Since.After(f.Left) || other.Left.IsZero() && other.Enrolment == f.Enrolment)

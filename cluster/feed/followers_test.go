@@ -144,3 +144,20 @@ func TestAFenceEndsAfterAnAcknowledgmentOnAConnectionThatHasClosed(t *testing.T)
 		}
 	})
 }
+
+func TestOnlyAStoppedProcessIsReplacedFromAnotherAddress(t *testing.T) {
+	left := Follower{Name: "s3-0", Instance: 1, Address: "10.0.0.1:1", Since: noon, Left: noon.Add(time.Minute)}
+	for name, row := range map[string]struct {
+		next Follower
+		want int
+	}{
+		"it has stopped":          {Follower{Name: "s3-0", Stopped: []uint64{7, 1}}, 1},
+		"it may still serve":      {Follower{Name: "s3-0", Stopped: []uint64{7}}, 2},
+		"another host reports it": {Follower{Name: "s3-1", Stopped: []uint64{1}}, 2},
+	} {
+		row.next.Instance, row.next.Address, row.next.Since = 2, "10.0.0.2:1", noon.Add(time.Hour)
+		if got := Latest([]Follower{left, row.next}); len(got) != row.want {
+			t.Errorf("%s: the followers are %v", name, got)
+		}
+	}
+}

@@ -66,6 +66,8 @@ func (f *fixture) listRequiredOperations() []s3.Operation {
 	required := []s3.Operation{s3.OpGetObject, s3.OpPutObject, s3.OpPostObject, s3.OpCopyObject, s3.OpDeleteObject, s3.OpDeleteObjects, s3.OpListObjectsV2,
 		s3.OpUploadPart, s3.OpUploadPartCopy, s3.OpCompleteMultipartUpload, s3.OpAbortMultipartUpload}
 	switch {
+	case f.lacksPartCopy:
+		return slices.DeleteFunc(required, func(o s3.Operation) bool { return o == s3.OpUploadPartCopy })
 	case f.isBasic:
 		return required
 	case f.shellUser != nil:

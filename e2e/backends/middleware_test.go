@@ -40,7 +40,7 @@ func startMiddleware(t *testing.T) *site {
 	root := sigv4.Credentials{AccessKeyID: iam.AccessKeyID(dev.AccessKeyID), Secret: dev.SecretAccessKey}
 	return &site{
 		dev:     &stage.BuiltIn{Endpoint: dev.Endpoint, S3: url, Data: dev.Data, AccessKey: dev.AccessKeyID, SecretKey: dev.SecretAccessKey},
-		gateway: endpoint{url, root}, backend: endpoint{direct.URL, root}, isBasic: true,
+		gateway: endpoint{url, root}, backend: endpoint{direct.URL, root}, isBasic: true, lacksPartCopy: true,
 	}
 }
 

@@ -29,6 +29,8 @@ type site struct {
 	hidesFolders bool
 	// isBasic is true for a server without tags, versioning and Object Lock.
 	isBasic bool
+	// lacksPartCopy is true for a server without UploadPartCopy.
+	lacksPartCopy bool
 	// shellUser is set for a shared file system, which has no versioning.
 	shellUser *shellUser
 }

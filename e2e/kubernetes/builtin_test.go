@@ -27,6 +27,7 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -98,14 +99,16 @@ func serverCommand(t *testing.T, c core.Container, address, volume string) *exec
 	}
 	environment := map[string]string{}
 	for _, v := range c.Env {
-		environment[v.Name] = expand(cmp.Or(v.Value, "root-secret"), environment)
+		environment[v.Name] = strings.ReplaceAll(cmp.Or(v.Value, "root-secret"), "$(ROOT_SECRET_KEY)", environment["ROOT_SECRET_KEY"])
 		command.Env = append(command.Env, v.Name+"="+environment[v.Name])
 	}
 	return command
 }
 
 func TestChartSwitchesAVolumeFromVersitygwToTheBuiltInServer(t *testing.T) {
-	volume, address := t.TempDir(), "127.0.0.1:"+freePort(t)
+	volume := t.TempDir()
+	address, err := freeport.Address()
+	requireNoError(t, err)
 	server := func(s3 string) *exec.Cmd {
 		spec, _ := renderS3(t, s3)
 		return serverCommand(t, spec.Template.Spec.InitContainers[0], address, volume)

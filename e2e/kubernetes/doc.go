@@ -1,3 +1,3 @@
-// Package kubernetes tests deploy/kubernetes and docs/kubernetes.md. It parses the manifests as Kubernetes does, and runs the
-// guide's commands on a cluster that is simulated with Docker.
+// Package kubernetes tests the Helm chart, the manifests and their guides. The quick tests render the chart. The long suite runs the
+// guides on a real cluster: a confined one that the scripts in the folder cluster start, or the kind cluster that DOORWARD_KIND names.
 package kubernetes

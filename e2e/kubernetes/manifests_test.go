@@ -7,12 +7,14 @@ import (
 	"path/filepath"
 	"regexp"
 	"slices"
+	"strconv"
 	"strings"
 	"testing"
 
 	apps "k8s.io/api/apps/v1"
 	core "k8s.io/api/core/v1"
 	meta "k8s.io/apimachinery/pkg/apis/meta/v1"
+	"k8s.io/apimachinery/pkg/util/intstr"
 	"sigs.k8s.io/yaml"
 )
 
@@ -64,7 +66,7 @@ func TestManifestsAreWhole(t *testing.T) {
 				}
 				selects(t, service.Name, &meta.LabelSelector{MatchLabels: service.Spec.Selector}, target.Labels)
 				for _, port := range service.Spec.Ports {
-					if Port(port.TargetPort, ports(target.Spec)) == "" {
+					if findPort(port.TargetPort, ports(target.Spec)) == "" {
 						t.Errorf("service %s: no container has the port %s", service.Name, port.TargetPort.String())
 					}
 				}
@@ -170,7 +172,7 @@ func checkPod(t *testing.T, m *Manifests, pod core.PodSpec) {
 			}
 		}
 		for _, probe := range []*core.Probe{one.StartupProbe, one.LivenessProbe, one.ReadinessProbe} {
-			if probe != nil && probe.HTTPGet != nil && Port(probe.HTTPGet.Port, one.Ports) == "" {
+			if probe != nil && probe.HTTPGet != nil && findPort(probe.HTTPGet.Port, one.Ports) == "" {
 				t.Errorf("%s: there is no port %s", one.Name, probe.HTTPGet.Port.String())
 			}
 		}
@@ -199,7 +201,7 @@ func checkSettings(t *testing.T, one core.Container) {
 			command = append(command, arg)
 		}
 	}
-	if slices.Contains(command, "restore") { // it takes the settings of a node, which its help does not repeat
+	if slices.Contains(command, "restore") || slices.Contains(one.Args, "set-aside") { // they take the settings of a node, which their help does not repeat
 		command = []string{"server"}
 	}
 	help, err := exec.Command("../../bin/doorward", append(command, "--help")...).Output()
@@ -215,4 +217,17 @@ func checkSettings(t *testing.T, one core.Container) {
 			t.Errorf("%s knows no variable %s", strings.Join(command, " "), v.Name)
 		}
 	}
+}
+
+// findPort returns the number of a port, which may be given by name. It returns "" if no port has that name.
+func findPort(port intstr.IntOrString, ports []core.ContainerPort) string {
+	if port.Type == intstr.Int {
+		return port.String()
+	}
+	for _, one := range ports {
+		if one.Name == port.StrVal {
+			return strconv.Itoa(int(one.ContainerPort))
+		}
+	}
+	return ""
 }

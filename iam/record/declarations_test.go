@@ -71,7 +71,8 @@ func findProblem(record reflect.Type, earlier []Declaration, d Declaration) stri
 	case !isNew && d.code != nil:
 		return "has a released level: use the level that is not yet released, see iam/wire/version.go"
 	case isNew && !isShared && slices.ContainsFunc(earlier, func(e Declaration) bool {
-		return e.Aspect == d.Aspect && sharesAspectWith[record.Name()+"."+d.Name] != e.Name
+		shared := sharesAspectWith[record.Name()+"."+d.Name]
+		return e.Aspect == d.Aspect && shared != e.Name && (shared == "" || shared != sharesAspectWith[record.Name()+"."+e.Name])
 	}):
 		return "has the aspect of another field, whose rule does not check it: add an aspect, with a rule in api/guard"
 	case isNew && d.Sidecar != Hidden && !slices.ContainsFunc(earlier, func(e Declaration) bool { return e.Sidecar != Hidden }):
@@ -83,7 +84,7 @@ func findProblem(record reflect.Type, earlier []Declaration, d Declaration) stri
 }
 
 // sharesAspectWith lists the fields that one rule checks together with an earlier field.
-var sharesAspectWith = map[string]string{"User.UUID": "Claims"}
+var sharesAspectWith = map[string]string{"User.UUID": "Claims", "User.OwnClient": "Claims"}
 
 var encodedAsOthers = []reflect.Type{reflect.TypeFor[iam.Controls](), reflect.TypeFor[iam.Limited](), reflect.TypeFor[iam.DeletedUser]()}
 

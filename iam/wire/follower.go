@@ -15,6 +15,8 @@ type Subscribe struct {
 	Serves   bool // it decides by what it has until there is more; else it decides nothing
 
 	Level uint16 `since:"13"` // the feature level of its build; zero from builds that do not report it
+	// Stopped has the Instance of earlier processes with this state directory that no longer serve.
+	Stopped []uint64 `since:"16"`
 }
 
 // Progress says what a follower has in effect and how it is doing.

@@ -127,6 +127,12 @@ var (
 		Summary: "The S3 server returns errors to one or more clients.",
 		Remedy:  "Find the cause in the log of the S3 server.",
 	})
+	BucketsMissing = declare(Condition{
+		Code: "buckets_missing", Component: S3Server, Severity: Warning,
+		Title:   "An S3 server has none of its buckets",
+		Summary: "Its volume may be lost or not mounted.",
+		Remedy:  "Mount or restore the volume. If the buckets are lost, create them again.",
+	})
 	ServerNameShared = declare(Condition{
 		Code: "server_name_shared", Component: S3Server, Severity: Warning,
 		Title:   "Two S3 servers share a name",

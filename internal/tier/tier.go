@@ -16,19 +16,20 @@ type Suite string
 
 // The suites. CONTRIBUTING.md says after which changes to run each.
 const (
-	Chaos   Suite = "chaos"
-	Clients Suite = "clients"
-	Console Suite = "console"
-	Deploy  Suite = "deploy"
-	Files   Suite = "files"
-	Fleet   Suite = "fleet"
-	Random  Suite = "random"
-	Servers Suite = "servers"
-	Site    Suite = "site"
+	Chaos      Suite = "chaos"
+	Clients    Suite = "clients"
+	Console    Suite = "console"
+	Deploy     Suite = "deploy"
+	Files      Suite = "files"
+	Fleet      Suite = "fleet"
+	Kubernetes Suite = "kubernetes"
+	Random     Suite = "random"
+	Servers    Suite = "servers"
+	Site       Suite = "site"
 )
 
 // Suites lists the suites that have tests of their own.
-var Suites = []Suite{Chaos, Clients, Console, Deploy, Files, Fleet, Random, Servers, Site}
+var Suites = []Suite{Chaos, Clients, Console, Deploy, Files, Fleet, Kubernetes, Random, Servers, Site}
 
 // Variable is the environment variable that selects suites: their names, separated by commas, or "all".
 const Variable = "DOORWARD_LONG"

@@ -61,7 +61,7 @@ func (c *session) subscribe(from wire.Position) error {
 	serves := s.serves
 	s.mu.Unlock()
 	c.at = from
-	if err := c.write(wire.Subscribe{Name: s.config.Name, Version: s.config.Version, Instance: s.instance, From: from, Serves: serves, Level: wire.FeatureLevel}); err != nil {
+	if err := c.write(wire.Subscribe{Name: s.config.Name, Version: s.config.Version, Instance: s.instance, From: from, Serves: serves, Level: wire.FeatureLevel, Stopped: s.config.Stopped}); err != nil {
 		return err
 	}
 	if trust, changed := c.trust(); changed {

@@ -17,6 +17,9 @@ import (
 
 // Config says whom to follow, and as whom.
 type Config struct {
+	// Stopped has the [Source.Instance] of earlier processes of this sidecar that have stopped in order.
+	Stopped []uint64
+
 	// Nodes are addresses of nodes. One will do: a node tells the others.
 	Nodes []string
 	// Remembered are the nodes that an earlier process has discovered. They are tried after Nodes, and verified in the same way.
@@ -387,3 +390,6 @@ func (s *Source) hasMoved(from *session) bool {
 	defer s.mu.Unlock()
 	return from.next != nil
 }
+
+// Instance identifies this process to the nodes.
+func (s *Source) Instance() uint64 { return s.instance }

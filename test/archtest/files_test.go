@@ -21,6 +21,7 @@ var ownFiles = map[string]string{
 	"api/client/profileedit.go":      "edited, so every other byte must be preserved",
 	"api/fileset/read.go":            "opened for textfile.ReadFrom",
 	"bench":                          "results of measurements",
+	"embed/stopped.go":               "written by the host",
 	"cluster/activity":               "written by the node",
 	"cluster/backedup.go":            "written by the node",
 	"cluster/changes":                "written by the node",

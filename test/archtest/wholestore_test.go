@@ -21,6 +21,7 @@ var wholeStoreReaders = map[string]string{
 	"status.listUnmatchedSCIM ListSCIMUsers":   "likewise",
 	"status.findFailingProviders AllProviders": "likewise",
 	"status.listFrozen Buckets":                "likewise",
+	"status.listRecordedBefore Buckets":        "likewise",
 	"status.readDirectories Table":             "likewise",
 
 	"call.Request.AccountNamed Accounts":       "returns only the account of that name; its callers authorize",

@@ -78,6 +78,7 @@ var clusterRows = []row{{
 	want: conditions{health.ClusterShrunk},
 }, {
 	name: "a node joins again with an empty disk", nodes: 3,
+	tune: func(c *cluster.Config) { c.RemoveDeadAfter = 0 },
 	cause: func(s *site) func() {
 		former := s.Node(2).ID()
 		s.stop(2)

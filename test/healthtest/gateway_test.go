@@ -157,6 +157,19 @@ var gatewayRows = []row{{
 		}
 	},
 	want: conditions{health.ServerNameShared},
+}, {
+	name: "the S3 server loses its volume",
+	cause: func(s *site) func() {
+		s.administer("PUT /v1/buckets/data", v1.Owner{Account: iam.FirstAccount}, nil)
+		time.Sleep(time.Minute)
+		s.servers[0].setBuckets()
+		s.gateways[0].reconfigure(func(*gatewayHost) {})
+		return func() {
+			s.servers[0].setBuckets("data")
+			s.gateways[0].reconfigure(func(*gatewayHost) {})
+		}
+	},
+	want: conditions{health.BucketsMissing},
 }}
 
 // failReads makes one in n reads of an object fail.

@@ -13,6 +13,7 @@ import (
 func TestAnExportDropsNoFieldOfANewerStore(t *testing.T) {
 	t.Parallel()
 	node := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+		w.Header().Set("X-Amzn-Requestid", "1")
 		_, _ = io.WriteString(w, `{"format":"doorward/1","roles":[{"name":"sso","from_the_future":true}]}`)
 	}))
 	defer node.Close()

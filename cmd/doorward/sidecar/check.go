@@ -46,6 +46,9 @@ func CheckFollower(s *config.Sidecar, p Process) error {
 	if err := service.WritableDirectory(s.State); err != nil {
 		return fmt.Errorf("state: %w", err)
 	}
+	if s.SnapshotKey.File == filepath.Join(s.State, "snapshot.key") {
+		seal.RepairMode(s.SnapshotKey.File)
+	}
 	// Systemd passes credentials to the service alone, not to a shell, nor does each version to ExecReload=.
 	if service.Offered(p.Getenv) != nil || s.SnapshotKey.Credential == "" || p.Getenv("CREDENTIALS_DIRECTORY") != "" {
 		if err := checkSnapshotKey(s.SnapshotKey); err != nil {

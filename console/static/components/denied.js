@@ -228,7 +228,8 @@ export const words = {
 };
 
 /**
- * Returns the principals that can get a policy for a denied request, as tiles. A role that SSO users share is not among them.
+ * Returns the principals that can get a policy for a denied request, as tiles.
+ * A role that SSO users share is not among them.
  * @param {any} r
  * @returns {Promise<string[][]>}
  */
@@ -242,7 +243,9 @@ async function listReceivers(r) {
   ) || [];
   if (role) return [[`role ${role}`, `Role ${role}`]];
   const name = nameOf(r.principal);
-  const groups = may("iam:ListGroupsForUser") ? await all(each("ListGroupsForUser", "Groups", { UserName: name })) : [];
+  const groups = may("iam:ListGroupsForUser")
+    ? await all(each("ListGroupsForUser", "Groups", { UserName: name }))
+    : [];
   return [[`user ${name}`, name], ...groups.map((g) => [`group ${g.GroupName}`, `Group ${g.GroupName}`])];
 }
 
@@ -258,7 +261,7 @@ async function allow(r, again) {
   if (!receivers.length) {
     return dialog({
       title: `No group of ${name} is available`, verb: "Close", run: () => {},
-      text: `A policy of the role ${r.shared_role} would apply to all its SSO users. Grant access to a mapped group instead.`,
+      text: `A policy of the role ${r.shared_role} would apply to all its SSO users. Grant access to a mapped group.`,
     });
   }
   const receiverIn = (value) => (value || (r.shared_role ? "" : receivers[0][0])).split(" ");

@@ -39,6 +39,7 @@ apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ $name }}-backups
+  annotations: {helm.sh/resource-policy: keep}
 spec:
   {{- include "doorward.claim" .Values.backup.storage | nindent 2 }}
 {{- end }}

@@ -1,11 +1,16 @@
 {{- if .Values.backup.enabled }}
 {{- $name := include "doorward.name" . }}
 {{- $secret := .Values.backup.existingSecret | default (printf "%s-backup" $name) }}
-# Restores the newest backup into the volume of pod {{ $name }}-0, when somebody makes a job of it: deploy/kubernetes/README.md.
+# The templates of the jobs of a restore, one for each volume of the store: docs/kubernetes-backups.md.
+{{- range $i := until (int .Values.store.replicas) }}
+{{- with $ }}
+{{- if $i }}
+---
+{{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name }}-restore
+  name: {{ $name }}-{{ if $i }}set-aside-{{ $i }}{{ else }}restore{{ end }}
 spec:
   suspend: true
   schedule: "0 0 1 1 *" # one is needed, and never used
@@ -19,12 +24,17 @@ spec:
           containers:
             - name: restore
               {{- include "doorward.container" . | nindent 14 }}
-              args: [cluster, snapshot, restore, /backups, --passphrase-file, /backup/passphrase]
+              {{- if $i }}
+              args: [cluster, set-aside]
+              {{- else }}
+              args: [cluster, snapshot, restore, /backups, --replace-store, --passphrase-file, /backup/passphrase]
+              {{- end }}
               env:
                 - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
-                - {name: DOORWARD_DATA, value: /data/restored}
+                - {name: DOORWARD_DATA, value: /data/store}
+                - {name: DOORWARD_LISTEN, value: "127.0.0.1:8470"}
                 - {name: DOORWARD_PEER_LISTEN, value: ":8471"}
-                - {name: DOORWARD_PEER_ADVERTISE, value: "{{ $name }}-0.{{ $name }}-nodes.$(POD_NAMESPACE).svc:8471"}
+                - {name: DOORWARD_PEER_ADVERTISE, value: "{{ $name }}-{{ $i }}.{{ $name }}-nodes.$(POD_NAMESPACE).svc:8471"}
                 - {name: DOORWARD_PEER_CERTIFICATE, value: /secrets/node.crt}
                 - {name: DOORWARD_PEER_KEY, value: /secrets/node.key}
                 - {name: DOORWARD_PEER_AUTHORITY, value: /secrets/ca.crt}
@@ -32,17 +42,23 @@ spec:
               {{- include "doorward.restricted" . | nindent 14 }}
               volumeMounts:
                 - {name: data, mountPath: /data}
+                {{- if not $i }}
                 - {name: backups, mountPath: /backups, readOnly: true}
                 - {name: backup, mountPath: /backup, readOnly: true}
+                {{- end }}
                 - {name: secrets, mountPath: /secrets, readOnly: true}
           volumes:
-            - {name: data, persistentVolumeClaim: {claimName: data-{{ $name }}-0}}
+            - {name: data, persistentVolumeClaim: {claimName: data-{{ $name }}-{{ $i }}}}
+            {{- if not $i }}
             - {name: backups, persistentVolumeClaim: {claimName: {{ $name }}-backups}}
             - {name: backup, secret: {secretName: {{ $secret }}, defaultMode: 0440}}
+            {{- end }}
             {{- if .Values.store.existingSecret }}
             - {name: secrets, secret: {secretName: {{ .Values.store.existingSecret }}, defaultMode: 0440}}
             {{- else }}
             - name: secrets
               {{- include "doorward.nodeSecrets" . | nindent 14 }}
             {{- end }}
+{{- end }}
+{{- end }}
 {{- end }}

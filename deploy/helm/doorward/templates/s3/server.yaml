@@ -3,6 +3,7 @@
 {{- $s3 := .Values.s3 }}
 {{- $builtin := include "doorward.s3IsBuiltin" . }}
 {{- include "doorward.checkClaims" . }}
+{{- include "doorward.checkReplicas" . }}
 apiVersion: apps/v1
 kind: StatefulSet
 metadata:

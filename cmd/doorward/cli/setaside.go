@@ -1,0 +1,39 @@
+package cli
+
+import (
+	"github.com/spf13/cobra"
+
+	"github.com/doorward/doorward/cmd/doorward/setup"
+)
+
+func newSetAside(a *app) *cobra.Command {
+	var flags serverFlags
+	cmd := &cobra.Command{
+		Use:   "set-aside",
+		Short: "Move the store of a stopped node aside, so that the node can join as a new one",
+		Long: `Move the store of a stopped node into a folder former-TIME in its data directory. Nothing is
+deleted, and the files that the settings name stay. After a restore on one node, run this
+on each other node before it starts.`,
+		Example: `  doorward cluster set-aside --config /etc/doorward/server.yaml`,
+		RunE: func(cmd *cobra.Command, _ []string) error {
+			loaded, err := flags.load(a, cmd)
+			if err != nil {
+				return err
+			}
+			aside, err := setup.SetStoreAside(&loaded.Server, flags.file)
+			if err == nil && aside == "" {
+				a.say("%s has no store, so nothing was changed.", loaded.Data)
+			}
+			a.sayAside(aside)
+			return err
+		},
+	}
+	flags.add(a, cmd)
+	return cmd
+}
+
+func (a *app) sayAside(folder string) {
+	if folder != "" {
+		a.say("The former store is in %s.", folder)
+	}
+}

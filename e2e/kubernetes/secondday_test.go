@@ -1,0 +1,80 @@
+package kubernetes
+
+import (
+	"slices"
+	"strings"
+	"testing"
+
+	"helm.sh/helm/v4/pkg/chart/common"
+	"helm.sh/helm/v4/pkg/chart/common/util"
+	"helm.sh/helm/v4/pkg/chart/v2/loader"
+	"helm.sh/helm/v4/pkg/engine"
+	core "k8s.io/api/core/v1"
+)
+
+// renderPods returns the objects of a release that has all workloads, and their pods.
+func renderPods(t *testing.T, more string) (m *Manifests, pods []core.PodSpec) {
+	texts, err := Render(chart, "doorward", "doorward", values(t, `{backup: {enabled: true}, gateway: {enabled: true, backend: "http://a", backendSecret: a}, `+more+`}`))
+	requireNoError(t, err)
+	m, err = Objects(texts)
+	requireNoError(t, err)
+	for _, set := range m.StatefulSets {
+		pods = append(pods, set.Spec.Template.Spec)
+	}
+	for _, job := range m.CronJobs {
+		pods = append(pods, job.Spec.JobTemplate.Spec.Template.Spec)
+	}
+	return m, append(pods, m.Deployments[0].Spec.Template.Spec)
+}
+
+func TestOneValueSetsTheSecurityContextOfAllPods(t *testing.T) {
+	_, pods := renderPods(t, `podSecurityContext: {runAsUser: 1000}`)
+	for _, pod := range pods {
+		if c := pod.SecurityContext; *c.RunAsUser != 1000 || !*c.RunAsNonRoot || c.SeccompProfile == nil {
+			t.Errorf("%s has %v", pod.Containers[0].Name, c)
+		}
+	}
+}
+
+func TestOnlyAnImageWithoutAFixedTagIsPulledAtEachStart(t *testing.T) {
+	for tag, want := range map[string]core.PullPolicy{`""`: "", "latest": "", "v1": core.PullIfNotPresent} {
+		_, pods := renderPods(t, `s3: {server: builtin}, image: {tag: `+tag+`}`)
+		for _, pod := range pods {
+			if got := pod.Containers[0].ImagePullPolicy; got != want {
+				t.Errorf("with the tag %s, %s has the policy %q", tag, pod.Containers[0].Name, got)
+			}
+		}
+	}
+}
+
+func TestEachVolumeOfTheStoreHasAJobAndBackupsAreKept(t *testing.T) {
+	m, pods := renderPods(t, `store: {replicas: 5}`)
+	if len(m.Claims) != 1 || m.Claims[0].Annotations["helm.sh/resource-policy"] != "keep" {
+		t.Errorf("uninstalling would delete a claim: %v", m.Claims)
+	}
+	var claims []string
+	for _, pod := range pods {
+		isStoreDir := func(v core.EnvVar) bool { return v.Name == "DOORWARD_DATA" && v.Value == "/data/store" }
+		if pod.RestartPolicy == core.RestartPolicyNever && slices.ContainsFunc(pod.Containers[0].Env, isStoreDir) {
+			claims = append(claims, strings.TrimPrefix(pod.Volumes[0].PersistentVolumeClaim.ClaimName, "data-doorward-"))
+		}
+	}
+	if got := strings.Join(claims, ""); got != "01234" {
+		t.Errorf("the jobs write to the stores of the pods %s", got)
+	}
+}
+
+func TestASecondS3PodIsRejectedOnlyInANewInstallation(t *testing.T) {
+	c, err := loader.Load(chart)
+	requireNoError(t, err)
+	for _, isInstall := range []bool{true, false} {
+		options := common.ReleaseOptions{Name: "doorward", Namespace: "doorward", IsInstall: isInstall, IsUpgrade: !isInstall}
+		all, err := util.ToRenderValues(c, values(t, `s3: {server: builtin, replicas: 2}`), options, common.DefaultCapabilities)
+		requireNoError(t, err)
+		texts, err := engine.Render(c, all)
+		isKept := strings.Contains(texts["doorward/templates/s3/server.yaml"], "replicas: 2") && strings.Contains(texts["doorward/templates/NOTES.txt"], "its own objects")
+		if isInstall && (err == nil || !strings.Contains(err.Error(), "s3.replicas=1")) || !isInstall && !isKept {
+			t.Errorf("an installation: %v; the error: %v", isInstall, err)
+		}
+	}
+}

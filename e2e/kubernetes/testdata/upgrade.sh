@@ -1,0 +1,50 @@
+# The chart of 0.16 is upgraded. Then two gateways in front of another S3 server restart, and lose no request.
+mkdir released
+git -c safe.directory="$checkout" -C "$checkout" archive e51e680a deploy/helm | tar -x -C released
+kubectl create namespace doorward
+helm install doorward released/deploy/helm/doorward --namespace doorward --set image.repository=registry.example.org/doorward,image.tag=0.16 --set s3.server=builtin >/dev/null
+k rollout status statefulset/doorward-s3
+block install 2
+block install 3
+s3 s3 cp ca.crt s3://photos/a
+ready
+upgrade --set image.tag=test
+ready
+await eval 's3 s3 cp s3://photos/a - | cmp - ca.crt'
+await has 'cluster version 16' doorward cluster status
+doorward user show alice
+
+k create secret generic backend --from-literal=credentials=server:server-secret
+k apply -f - <<'END'
+apiVersion: v1
+kind: Pod
+metadata: {name: backend, labels: {app: backend}}
+spec:
+  securityContext: {runAsNonRoot: true, runAsUser: 65532, seccompProfile: {type: RuntimeDefault}}
+  containers:
+    - name: server
+      image: versity/versitygw:v1.8.0
+      args: [--access, server, --secret, server-secret, --port, ":7070", posix, /objects]
+      securityContext: &restricted {allowPrivilegeEscalation: false, capabilities: {drop: [ALL]}}
+      volumeMounts: [{name: objects, mountPath: /objects}]
+    - {name: client, image: "busybox:1.37", command: [sleep, 1d], securityContext: *restricted}
+  volumes: [{name: objects, emptyDir: {}}]
+  terminationGracePeriodSeconds: 1
+END
+k expose pod backend --port 7070
+upgrade --set s3.enabled=false,gateway.enabled=true,gateway.backend=http://backend:7070,gateway.backendSecret=backend
+ready
+k port-forward service/doorward-gateway 8080:8080 >gateway.log &
+await aws --endpoint-url http://localhost:8080 s3 mb s3://public
+echo content | aws --endpoint-url http://localhost:8080 s3 cp - s3://public/a
+aws --endpoint-url http://localhost:8080 s3api put-bucket-policy --bucket public \
+	--policy '{"Version":"2012-10-17","Statement":{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::public/*"}}'
+url=http://doorward-gateway:8080/public/a
+await k exec backend -c client -- wget -qO- $url
+before=$(k get pods --selector app=doorward-gateway -o 'jsonpath={.items[*].metadata.uid}')
+k exec backend -c client -- sh -c 'while :; do wget -qO- -T 20 "$0" || echo failed; usleep 50000; done' "$url" >reads 2>&1 &
+await grep -q content reads
+upgrade --set gateway.settings.log_level=debug,store.settings.log_level=debug
+ready
+for uid in $before; do fails has "$uid" k get pods -o yaml; done
+[ "$(sort -u reads)" = content ]
