@@ -6,8 +6,7 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 )
 
-// The hint [Request.Place] saves less than 2 % on mixed traffic, but 13 % of the time of a decision by one statement, which
-// the target of ten times the fastest other engine needs (bench/RESULTS.md).
+// The hint [Request.Place] saves less than 2 % on mixed traffic, but 13 % of the time of a decision by one statement.
 
 // query is a request made ready for the indexes: what each of them asks for is
 // worked out once.

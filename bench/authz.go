@@ -103,11 +103,26 @@ func (b Authz) Run(ctx context.Context, to *report.Report) error {
 		if err := b.rates(ctx, to, door, sustained[i], settings); err != nil {
 			return err
 		}
+		raiseRate(&saturation.Rows[i], to.Find("authz/"+door.Name))
 	}
 	return nil
 }
 
-// saturate warms a door up with every question once, and then keeps workers busy.
+// raiseRate sets the maximum rate to the highest rate of a table, because the speed of a shared machine varies.
+func raiseRate(maximum *report.Row, steps *report.Table) {
+	rate := &maximum.Figures[slices.IndexFunc(maximum.Figures, func(f report.Figure) bool { return f.Name == "rate" })]
+	for _, step := range steps.Rows {
+		rate.Value = max(rate.Value, step.Get("rate"))
+	}
+}
+
+// The search for the maximum rate ends after a round that gains less than minGain, or after maxSaturations rounds.
+const (
+	minGain        = 1.05
+	maxSaturations = 6
+)
+
+// saturate warms a door up with every question once, and then keeps workers busy until the rate stops growing. It returns the best round.
 func (b Authz) saturate(ctx context.Context, door Door, workers int) (*load.Result, error) {
 	what := fmt.Sprintf("authz %s, %d workers", door.Name, workers)
 	warm := load.Plan{Workers: door.Workers, For: time.Minute, Calls: uint64(b.Traffic.Requests / door.Each), Apart: door.Forged}.Run(ctx, door.Ask)
@@ -115,8 +130,21 @@ func (b Authz) saturate(ctx context.Context, door Door, workers int) (*load.Resu
 		return nil, err
 	}
 	b.Progress.Step("%s", what)
-	r := load.Plan{Workers: workers, For: b.For, Apart: door.Forged, Seen: b.Progress.seen(what)}.Run(ctx, door.Ask)
-	return r, failure(what, r)
+	var best *load.Result
+	for range maxSaturations {
+		r := load.Plan{Workers: workers, For: b.For, Apart: door.Forged, Seen: b.Progress.seen(what)}.Run(ctx, door.Ask)
+		if err := failure(what, r); err != nil {
+			return nil, err
+		}
+		isLevel := best != nil && r.PerSecond() < minGain*best.PerSecond()
+		if best == nil || r.PerSecond() > best.PerSecond() {
+			best = r
+		}
+		if isLevel {
+			break
+		}
+	}
+	return best, nil
 }
 
 // rates asks at fixed shares of what a door can answer.
@@ -227,7 +255,7 @@ func askSocket(c *client.Client, requests []workload.Request) (Door, error) {
 
 // askBatches leaves forged requests out: a frame is answered with its last item.
 func (b Authz) askBatches(c *client.Client, requests []workload.Request) (Door, error) {
-	workers := 2 * runtime.GOMAXPROCS(0)
+	workers := 8 * runtime.GOMAXPROCS(0) // several for each connection, so that none is idle while its worker checks a response
 	s, err := newScript(slices.DeleteFunc(slices.Clone(requests), isForged))
 	size := min(b.Batch, len(s.questions))
 	answers := make([][]protocol.Answer, workers)

@@ -12,7 +12,7 @@ import (
 
 func TestEveryDoorIsMeasuredAndItsAnswersAreHeldAgainstWhatTheyHaveToBe(t *testing.T) {
 	b := DefaultAuthz()
-	b.Workload.Keys, b.Traffic.Requests, b.Batch, b.For, b.Shares = 200, 512, 16, 300*time.Millisecond, []float64{0.5}
+	b.Workload.Keys, b.Traffic.Requests, b.Batch, b.For, b.Shares = 200, 512, 16, 300*time.Millisecond, []float64{0.5, 1.5}
 	r := report.New(report.NewRun(""))
 	if err := b.Run(t.Context(), r); err != nil {
 		t.Fatal(err)
@@ -24,6 +24,9 @@ func TestEveryDoorIsMeasuredAndItsAnswersAreHeldAgainstWhatTheyHaveToBe(t *testi
 	for _, row := range saturation.Rows {
 		if row.Get("rate") <= 0 || row.Get("p50") <= 0 || row.Get("failed") != 0 {
 			t.Errorf("%+v", row)
+		}
+		if steps := r.Find("authz/" + row.Name); steps != nil && steps.Rows[1].Get("rate") > row.Get("rate") {
+			t.Errorf("%s has served more than its maximum: %+v", row.Name, steps.Rows[1])
 		}
 	}
 	var text bytes.Buffer

@@ -27,14 +27,16 @@ const (
 // ErrInUse: another process works with the data directory.
 var ErrInUse = errors.New("raft: data directory is in use by another process")
 
-// LockExisting keeps nodes from using a data directory until the lock is closed. It also returns the path of the lock's file. The lock is
-// nil if the directory does not exist.
-func LockExisting(dir string) (lock *filelock.Lock, path string, err error) {
-	if _, err = os.Stat(dir); errors.Is(err, fs.ErrNotExist) {
-		return nil, "", nil
-	}
+// LockDirectory keeps nodes from using a data directory until the lock is closed. It also returns the path of the lock's file.
+func LockDirectory(dir string) (lock *filelock.Lock, path string, err error) {
 	lock, err = lockDirectory(dir)
 	return lock, filepath.Join(dir, lockFile), err
+}
+
+// IsDataDirectory reports whether a node has used a directory.
+func IsDataDirectory(dir string) bool {
+	_, err := os.Stat(filepath.Join(dir, idFile))
+	return !errors.Is(err, fs.ErrNotExist)
 }
 
 // lockDirectory makes this process the only one to use dir until the lock is

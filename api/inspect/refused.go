@@ -31,6 +31,11 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 	all := c.Node.Sidecars.Refusals(ctx, c.Caller.Account, maxDenialsScanned)
 	answer := &v1.Refused{Requests: []v1.RefusedRequest{}, SilentNodes: c.NodeIDs(all.SilentNodes), SilentSidecars: allToValidUTF8(all.Silent), Hours: map[string]int{}}
 	known := len(all.SilentNodes)+len(all.Silent) == 0 && 0 < all.Since && all.Since <= c.Now
+	if name := c.Form["user"]; name != "" && c.DecideUse("iam:ListUsers", call.Target{ARN: "*"}, nil).Allowed() {
+		if _, exists := c.View.User(c.Caller.Account, name); !exists {
+			c.Warnings = append(c.Warnings, fmt.Sprintf("No user has the name %.64q. The name of an SSO user has a suffix: find it with `doorward user list --search`.", name))
+		}
+	}
 	alike, evaluate := map[nodeapi.Refusal]uint64{}, evaluateNow(c)
 	for _, r := range all.Requests {
 		sees := isDenialListed(c, &r)

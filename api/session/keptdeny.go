@@ -57,6 +57,18 @@ func keepDenies(c *call.Call, role *iam.Role, claims []iam.Claim, stored *iam.Us
 	return kept, group
 }
 
+// limitToRemovals returns the claims to store for a program's token. One that would lift a Deny is rejected, so it adds no group either.
+func limitToRemovals(c *call.Call, role *iam.Role, claims []iam.Claim, stored *iam.User) []iam.Claim {
+	kept, group := keepDenies(c, role, claims, stored)
+	for i, claim := range kept {
+		if group != "" && slices.Contains(c.View.Mappings(role).Claims(stored.Person.Provider), claim.Name) {
+			isNew := func(value string) bool { return !slices.Contains(iam.ClaimValues(stored.Claims, claim.Name), value) }
+			kept[i].Values = slices.DeleteFunc(slices.Clone(claim.Values), isNew)
+		}
+	}
+	return kept
+}
+
 // checkDeniesKept rejects a program's token that would lift a Deny. An older token changes no group.
 func checkDeniesKept(c *call.Call, role *iam.Role, id webIdentity, p *iam.Provider) error {
 	for _, u := range usersOf(c, holderOfToken(p, id)) {

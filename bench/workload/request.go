@@ -79,6 +79,15 @@ func (p *Population) Requests(t Traffic, now time.Time) ([]Request, error) {
 	return requests, nil
 }
 
+// Sign returns the request that asks a question about some statements.
+func (q Question) Sign(c sigv4.Credentials, statements []Statement, now time.Time) (r Request, err error) {
+	if !Allowed(statements, q) {
+		r.Code = iam.AccessDenied
+	}
+	err = r.sign(c, q, netip.MustParseAddr(q.SourceIP), now, false)
+	return r, err
+}
+
 // triesForAQuestion bounds the search for one that is decided as it should be.
 const triesForAQuestion = 1000
 

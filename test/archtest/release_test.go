@@ -19,7 +19,7 @@ func TestEveryReleaseHasAManifestAndIsCompared(t *testing.T) {
 	slices.Sort(manifests)
 	list := findInFile(t, "Makefile", `(?m)^PREVIOUS \?= (.*)`)
 	if releases := slices.Sorted(strings.FieldsSeq(list)); !slices.Equal(releases, manifests) {
-		t.Errorf("the Makefile lists the releases %v, but iam/wire/testdata/released has %v: see CONTRIBUTING.md", releases, manifests)
+		t.Errorf("the Makefile lists the releases %v, but iam/wire/testdata/released has %v: see RELEASING.md", releases, manifests)
 	}
 }
 

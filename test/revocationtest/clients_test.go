@@ -32,6 +32,16 @@ var clientRules = []struct {
 		m.enter("readers")
 		m.wantReads(true, append(all, m.must(m.runAs("app", "readers")).credential())...)
 	}},
+	{"a rejected token adds no group, and an empty list removes none", func(m *mapped) {
+		session := m.enter("blocked")
+		m.wantError(m.runAs("app", "others"), "group blocked")
+		if m.reads(session, m.second()) {
+			m.t.Error("the rejected token has added a group")
+		}
+		m.enter("readers")
+		m.wantError(m.runAs("app"), "claim groups")
+		m.wantReads(true, session)
+	}},
 	{"a Deny outlasts a program's token without any mapped value", func(m *mapped) {
 		session := m.enter("readers", "blocked")
 		m.wantError(m.runAs("app", "chess"), "")

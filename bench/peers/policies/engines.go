@@ -119,19 +119,12 @@ func cedarPolicy(s workload.Statement) string {
 // NewOPA gives each statement to OPA as one rule whose equalities its rule index
 // can use, in a prepared query.
 func NewOPA(statements []workload.Statement) (Engine, error) {
-	var text strings.Builder
-	text.WriteString("package mix\n\ndefault allowed := false\n\nallowed if { permit; not forbid }\n\n")
-	for _, s := range statements {
-		text.WriteString(regoRules(s))
-	}
-	text.WriteString("default permit := false\n\ndefault forbid := false\n")
-	prepared, err := rego.New(rego.Query("data.mix.allowed"), rego.Module("mix.rego", text.String())).PrepareForEval(context.Background())
+	prepared, err := rego.New(rego.Query("data.mix.allowed"), rego.Module("mix.rego", RegoModule(statements))).PrepareForEval(context.Background())
 	if err != nil {
 		return Engine{}, fmt.Errorf("opa: %w", err)
 	}
 	return Engine{"OPA", func(q workload.Question) func() bool {
-		input, err := ast.InterfaceToValue(map[string]any{
-			"action": q.Action, "bucket": q.Bucket, "key": q.Key, "whole": q.Key == "", "source": q.SourceIP, "prefix": q.Prefix})
+		input, err := ast.InterfaceToValue(RegoInput(q))
 		if err != nil {
 			panic(err)
 		}
@@ -140,6 +133,21 @@ func NewOPA(statements []workload.Statement) (Engine, error) {
 			return err == nil && results.Allowed()
 		}
 	}}, nil
+}
+
+// RegoModule returns the statements as the Rego package mix, whose rule allowed decides.
+func RegoModule(statements []workload.Statement) string {
+	var text strings.Builder
+	text.WriteString("package mix\n\ndefault allowed := false\n\nallowed if { permit; not forbid }\n\n")
+	for _, s := range statements {
+		text.WriteString(regoRules(s))
+	}
+	return text.String() + "default permit := false\n\ndefault forbid := false\n"
+}
+
+// RegoInput returns the input for a [RegoModule].
+func RegoInput(q workload.Question) map[string]any {
+	return map[string]any{"action": q.Action, "bucket": q.Bucket, "key": q.Key, "whole": q.Key == "", "source": q.SourceIP, "prefix": q.Prefix}
 }
 
 func regoRules(s workload.Statement) string {

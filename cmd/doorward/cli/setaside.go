@@ -1,6 +1,8 @@
 package cli
 
 import (
+	"path/filepath"
+
 	"github.com/spf13/cobra"
 
 	"github.com/doorward/doorward/cmd/doorward/setup"
@@ -13,7 +15,8 @@ func newSetAside(a *app) *cobra.Command {
 		Short: "Move the store of a stopped node aside, so that the node can join as a new one",
 		Long: `Move the store of a stopped node into a folder former-TIME in its data directory. Nothing is
 deleted, and the files that the settings name stay. After a restore on one node, run this
-on each other node before it starts.`,
+on each other node before it starts. Start that node without the setting init, which would
+create a new store.`,
 		Example: `  doorward cluster set-aside --config /etc/doorward/server.yaml`,
 		RunE: func(cmd *cobra.Command, _ []string) error {
 			loaded, err := flags.load(a, cmd)
@@ -22,7 +25,8 @@ on each other node before it starts.`,
 			}
 			aside, err := setup.SetStoreAside(&loaded.Server, flags.file)
 			if err == nil && aside == "" {
-				a.say("%s has no store, so nothing was changed.", loaded.Data)
+				dir, _ := filepath.Abs(loaded.Data) // it is only shown
+				a.say("Warning: %s has no store, so nothing was changed. Check the setting data.", dir)
 			}
 			a.sayAside(aside)
 			return err

@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"io"
 	"log/slog"
+	"os"
 	"path/filepath"
 	"slices"
 	"strings"
@@ -16,9 +17,12 @@ import (
 )
 
 // SetStoreAside moves the store of a stopped node into a folder of its data directory, and returns that folder or "". The files that
-// the settings name stay, and so do those in kept.
+// the settings name stay, and so do root.json and those in kept.
 func SetStoreAside(settings *config.Server, kept ...string) (string, error) {
-	lock, lockPath, err := raft.LockExisting(settings.Data)
+	if _, err := os.Stat(filepath.Join(settings.Data, incompleteAside)); err != nil && !raft.IsDataDirectory(settings.Data) {
+		return "", nil // the directory may belong to something else
+	}
+	lock, lockPath, err := raft.LockDirectory(settings.Data)
 	if err != nil {
 		return "", fmt.Errorf("%w: stop the node first", err)
 	}
@@ -26,7 +30,7 @@ func SetStoreAside(settings *config.Server, kept ...string) (string, error) {
 	for _, s := range config.Settings {
 		kept = append(kept, s.Value(settings))
 	}
-	kept = slices.DeleteFunc(append(kept, lockPath), func(path string) bool { return path == "" })
+	kept = slices.DeleteFunc(append(kept, lockPath, filepath.Join(settings.Data, filepath.Base(rootKeyFile))), func(path string) bool { return path == "" })
 	for i := range kept {
 		if kept[i], err = filepath.Abs(kept[i]); err != nil {
 			return "", err

@@ -13,6 +13,7 @@ ready
 await eval 's3 s3 cp s3://photos/a - | cmp - ca.crt'
 await has 'cluster version 16' doorward cluster status
 doorward user show alice
+has "set s3.replicas=1" upgrade --set s3.replicas=2
 
 k create secret generic backend --from-literal=credentials=server:server-secret
 k apply -f - <<'END'
@@ -42,9 +43,11 @@ aws --endpoint-url http://localhost:8080 s3api put-bucket-policy --bucket public
 url=http://doorward-gateway:8080/public/a
 await k exec backend -c client -- wget -qO- $url
 before=$(k get pods --selector app=doorward-gateway -o 'jsonpath={.items[*].metadata.uid}')
-k exec backend -c client -- sh -c 'while :; do wget -qO- -T 20 "$0" || echo failed; usleep 50000; done' "$url" >reads 2>&1 &
+k exec backend -c client -- sh -c 'while :; do wget -qO- "$0" 2>&1 || echo failed; sleep 0.05; done' "$url" >reads &
 await grep -q content reads
 upgrade --set gateway.settings.log_level=debug,store.settings.log_level=debug
 ready
 for uid in $before; do fails has "$uid" k get pods -o yaml; done
 [ "$(sort -u reads)" = content ]
+count=$(wc -l <reads)
+await eval '(($(wc -l <reads) > count))' # the client has not hung

@@ -16,7 +16,7 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// The tables, rows and columns that targets refer to.
+// The tables, rows and columns of the section.
 const (
 	peersTable, limitTable = "datapath", "datapath/limit"
 

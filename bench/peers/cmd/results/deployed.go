@@ -5,7 +5,7 @@ import (
 	"github.com/doorward/doorward/bench/report"
 )
 
-// The tables, rows and columns that targets refer to.
+// The tables, rows and columns of the section.
 const (
 	smallTable, secureTable = "deployed", "deployed/https"
 

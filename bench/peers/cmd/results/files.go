@@ -30,13 +30,6 @@ var fileRequests = []fileRequest{
 	{"listing of 1,000 objects", http.MethodGet, "?list-type=2&prefix=many/", 0, 8},
 }
 
-func fileTargets() (all []target) {
-	for _, r := range fileRequests {
-		all = append(all, target{"file server, " + r.name, "≤ 1.15× versitygw's CPU time", atMost(1.15, report.Ratio, filesTable, r.name, overVersitygw)})
-	}
-	return all
-}
-
 // filesSection compares the CPU time of the server for shared file systems with that of stock versitygw.
 func filesSection(p *page) (err error) {
 	versitygw, err := p.versitygw()

@@ -15,13 +15,6 @@ const (
 	coreShare     = "% of one core"
 )
 
-func idleTargets() []target {
-	return []target{
-		{"idle site", "≤ 3% of one core", atMost(3, report.Count, "idle", idleRow, coreShare)},
-		{"idle site with quotas", "≤ 7% of one core", atMost(7, report.Count, "idle", idleQuotasRow, coreShare)},
-	}
-}
-
 // reading is the CPU time that a service has used until a time.
 type reading struct {
 	at   time.Time

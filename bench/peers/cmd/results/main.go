@@ -2,8 +2,8 @@
 // current folder.
 //
 // Each part is measured in its own process and saved as a file, so a part that fails, crashes or hangs does not
-// affect the others. The page is written from these files and the templates in text/. With -saved, it is written
-// again without measuring, and a part without a file keeps its published figures.
+// affect the others. The page is written from these files, which are committed, and the templates in text/. With
+// -saved, it is written again without measuring.
 package main
 
 import (
@@ -30,9 +30,10 @@ type part struct {
 
 // parts are in the order of the page.
 var parts = []part{
-	{"waits", waitSection}, {"used", usedSection}, {"policies", policySection}, {"requests", requestSection}, {"authz", authzSection}, {"doors", doorSection},
-	{"auth", authSection}, {"gateway", gatewaySection}, {"front", frontSection}, {"datapath", dataPathSection}, {"deployed", deployedSection},
-	{"stack", stackSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection}, {"flood", floodSection}, {"tenfold", tenfoldSection},
+	{"decision", decisionSection}, {"policies", policySection}, {"requests", requestSection}, {"authz", authzSection},
+	{"datapath", dataPathSection}, {"deployed", deployedSection}, {"flood", floodSection},
+	{"stack", stackSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection},
+	{"waits", waitSection}, {"used", usedSection}, {"tenfold", tenfoldSection},
 	{"write", writeSection}, {"overload", overloadSection}, {"failover", failoverSection}, {"fleet", fleetSection}, {"scale", scaleSection},
 }
 
@@ -67,7 +68,7 @@ func main() {
 	flag.BoolVar(&o.short, "short", false, "dry run: measure briefly, and print the page instead of writing it")
 	flag.BoolVar(&o.saved, "saved", false, "write the page from the saved measurements; with -only, measure those parts again first")
 	flag.StringVar(&o.doorward, "doorward", "../bin/doorward", "`program` to measure")
-	flag.StringVar(&o.figures, "figures", "../bin/figures", "`folder` of the saved measurements")
+	flag.StringVar(&o.figures, "figures", "measurements", "`folder` of the saved measurements")
 	flag.StringVar(&o.runID, "part-of", "", "internal: measure one part of the run with this `ID`, and save it")
 	flag.Parse()
 	o.only = strings.FieldsFunc(*only, func(r rune) bool { return r == ',' })
@@ -102,10 +103,6 @@ func (o options) run(ctx context.Context) (err error) {
 		if o.figures, err = os.MkdirTemp("", "doorward-results-"); err != nil {
 			return err
 		}
-	case !o.saved:
-		if err := clearSaved(o.figures); err != nil {
-			return err
-		}
 	}
 	if err := os.MkdirAll(o.figures, 0o755); err != nil {
 		return err
@@ -124,4 +121,13 @@ func (o options) run(ctx context.Context) (err error) {
 		return err
 	}
 	return writePage(o.figures)
+}
+
+// writePage leaves RESULTS.md unchanged if a part has failed or is missing.
+func writePage(figures string) error {
+	text, err := render(figures, ".", names())
+	if err != nil {
+		return fmt.Errorf("RESULTS.md is unchanged: %w", err)
+	}
+	return os.WriteFile("RESULTS.md", []byte(text), 0o644)
 }

@@ -55,7 +55,7 @@ func (p *page) authPastSaturation() error {
 		step = 100 * time.Millisecond
 	}
 	var best, more, ratio []float64
-	for range authTurns {
+	for range overloadRounds {
 		r := load.Plan{Workers: door.Workers, For: step}.Run(p.ctx, door.Ask)
 		over := load.Plan{Workers: door.Workers, For: step, Rate: 1.5 * r.PerSecond()}.Run(p.ctx, door.Ask)
 		if err := errors.Join(r.Err, over.Err); err != nil {
@@ -63,7 +63,7 @@ func (p *page) authPastSaturation() error {
 		}
 		best, more, ratio = append(best, r.PerSecond()), append(more, over.PerSecond()), append(ratio, over.PerSecond()/r.PerSecond())
 	}
-	table := p.figures.Add("overload/auth", "clients", door.Workers, "rounds", authTurns)
+	table := p.figures.Add("overload/auth", "clients", door.Workers, "rounds", overloadRounds)
 	row := func(name string, rates []float64, share float64) {
 		table.Row(name, report.Figure{Name: "rate", Unit: report.PerSecond, Value: measure.Median(rates)}, report.Figure{Name: "÷ its best rate", Unit: report.Ratio, Value: share})
 	}
@@ -154,3 +154,6 @@ func (o *overload) measureRound(ctx context.Context, clients int, long time.Dura
 	o.took = append(o.took, measure.Median(refusals))
 	return r.Err
 }
+
+// overloadRounds is the number of rounds at /auth.
+const overloadRounds = 5

@@ -27,9 +27,8 @@ type page struct {
 
 	// While writing:
 	pictures string            // the folder for plots
-	took     time.Duration     // all parts together
 	failed   map[string]string // errors by part
-	repeated []string          // the parts that were measured again after the run
+	repeated []string          // the parts of later runs
 }
 
 //go:embed text/*.tmpl
@@ -44,7 +43,7 @@ func render(dir, pictures string, names []string) (string, error) {
 	}
 	p.pictures = pictures
 	templates, err := template.New("").Funcs(template.FuncMap{
-		"table": p.table, "picture": p.picture, "summary": p.summary, "targets": p.targets, "overheads": p.overheads, "run": p.describeRun,
+		"table": p.table, "picture": p.picture, "summary": p.summary, "run": p.describeRun,
 		"rounds": func() int { return p.rounds },
 	}).ParseFS(texts, "text/*.tmpl")
 	if err != nil {
@@ -81,56 +80,57 @@ func loadPage(dir string, names []string) (*page, error) {
 			return nil, err
 		}
 		all := p.figures
-		if runs[name] = s.Report.Run; all.Run.ID == "" || s.Report.Run.Started.Before(all.Run.Started) {
+		runs[name] = s.Report.Run
+		if all.Run.ID == "" || s.Report.Run.Started.Before(all.Run.Started) {
 			all.Run, p.rounds = s.Report.Run, s.Rounds
 		}
 		all.Tables, all.Curves = append(all.Tables, s.Report.Tables...), append(all.Curves, s.Report.Curves...)
-		p.took, p.failed[name] = p.took+s.Took, s.Error
+		p.failed[name] = s.Error
 	}
 	if len(runs) == 0 {
 		return nil, fmt.Errorf("%s has no saved measurements: run make bench first", dir)
 	}
 	for _, name := range names {
 		if run, ok := runs[name]; ok && run.ID != p.figures.Run.ID {
-			p.repeated = append(p.repeated, fmt.Sprintf("`%s` (commit %s)", name, run.Commit))
+			p.repeated = append(p.repeated, fmt.Sprintf("`%s` (%s, commit %s)", name, run.Started.Format(time.DateOnly), run.Commit))
 		}
 	}
 	return p, nil
 }
 
 func (p *page) describeRun() string {
-	text := fmt.Sprintf("Measured by `make bench` in %v on %s.", p.took.Round(time.Second), p.figures.Run)
+	text := fmt.Sprintf("Measured by `make bench` on %s.", p.figures.Run)
 	if len(p.repeated) > 0 {
-		text += " These parts were measured again after that run: " + strings.Join(p.repeated, ", ") + "."
+		text += " These parts are from later runs: " + strings.Join(p.repeated, ", ") + "."
 	}
 	return text
 }
 
-// table returns a table as Markdown, or nothing if it was not measured. heading is that of the first column.
-func (p *page) table(name string, heading ...string) string {
+// details are the columns that only the saved measurements have.
+var details = []string{"lower quartile", "upper quartile", "p90", "p99.9", "max", "allocs", "failed"}
+
+// table returns a table as Markdown, or nothing if it was not measured. With texts, it has only the rows whose names contain one.
+func (p *page) table(name string, texts ...string) string {
 	t := p.figures.Find(name)
 	if t == nil || len(t.Rows) == 0 {
 		return ""
 	}
+	isDetail := func(f report.Figure) bool { return slices.Contains(details, f.Name) }
+	columns := slices.DeleteFunc(slices.Clone(t.Rows[0].Figures), isDetail)
 	var b strings.Builder
-	if len(t.Settings) > 0 {
-		var settings []string
-		for _, s := range t.Settings {
-			settings = append(settings, label(s.Name)+" "+s.Value)
-		}
-		fmt.Fprintf(&b, "`%s`: %s.\n\n", name, strings.Join(settings, ", "))
-	}
-	columns := t.Rows[0].Figures
-	b.WriteString(strings.Join(slices.Concat([]string{"|"}, heading, []string{"|"}), " "))
+	b.WriteString("| |")
 	for _, f := range columns {
 		fmt.Fprintf(&b, " %s |", label(f.Name))
 	}
 	b.WriteString("\n|---|" + strings.Repeat("--:|", len(columns)) + "\n")
 	for _, row := range t.Rows {
+		if len(texts) > 0 && !slices.ContainsFunc(texts, func(text string) bool { return strings.Contains(label(row.Name), text) }) {
+			continue
+		}
 		fmt.Fprintf(&b, "| %s |", label(row.Name))
-		for i := range columns {
-			if i < len(row.Figures) && row.Figures[i].Unit != "" {
-				fmt.Fprintf(&b, " %s", row.Figures[i])
+		for _, column := range columns {
+			if f, ok := p.find(place{name, row.Name, column.Name}); ok {
+				fmt.Fprintf(&b, " %s", f)
 			}
 			b.WriteString(" |")
 		}
@@ -147,16 +147,11 @@ func (p *page) find(at place) (report.Figure, bool) {
 	if t := p.figures.Find(at.table); t != nil {
 		for _, row := range t.Rows {
 			for _, f := range row.Figures {
-				if row.Name == at.row && f.Name == at.figure && f.Unit != "" {
+				if label(row.Name) == label(at.row) && label(f.Name) == label(at.figure) && f.Unit != "" {
 					return f, true
 				}
 			}
 		}
 	}
 	return report.Figure{}, false
-}
-
-func (p *page) figure(table, row, name string) (float64, bool) {
-	f, ok := p.find(place{table, row, name})
-	return f.Value, ok
 }

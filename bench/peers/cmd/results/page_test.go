@@ -18,11 +18,11 @@ func addRate(p *page, table string, value float64) {
 func TestAFailingPartLosesNoOtherFigures(t *testing.T) {
 	o := options{figures: t.TempDir(), runID: "run"}
 	for _, part := range []part{
-		{"doors", func(p *page) error { addRate(p, "doors", 1001); return errors.New("wrk is missing") }},
-		{"auth", func(p *page) error { addRate(p, "auth", 1002); panic("a bug") }},
+		{"idle", func(p *page) error { addRate(p, "idle", 1001); return errors.New("MinIO is missing") }},
+		{"tenfold", func(p *page) error { addRate(p, "tenfold", 1002); panic("a bug") }},
 		{"overload", func(p *page) error { addRate(p, "overload", math.NaN()); addRate(p, "overload/auth", 1003); return nil }},
 		{"write", func(p *page) error {
-			addRate(p, "write", 1004)
+			p.figures.Add("write").Row("Doorward, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 1004})
 			p.addCurves("writes", []report.Curve{{Name: "Doorward", Points: [][2]float64{{1, 1}, {10, 5}}}})
 			return nil
 		}},
@@ -41,8 +41,8 @@ func TestAFailingPartLosesNoOtherFigures(t *testing.T) {
 	}
 	for _, want := range []string{
 		"| | offered rate |\n|---|--:|\n| 1 writer | 1,001/s |", "1,002/s", "1,003/s", "1,004/s", "](writes.svg)",
-		"incomplete:** wrk is missing", "incomplete:** panic: a bug", "asked is NaN", "saved nothing: exit status 1", "incomplete:** it was not measured",
-		"after that run: `fleet` (commit abc), `scale` (commit abc).",
+		"incomplete:** MinIO is missing", "incomplete:** panic: a bug", "asked is NaN", "saved nothing: exit status 1", "incomplete:** it was not measured",
+		"later runs: `fleet` (", "commit abc).",
 	} {
 		if !strings.Contains(text, want) {
 			t.Errorf("the page lacks %q", want)
@@ -53,62 +53,35 @@ func TestAFailingPartLosesNoOtherFigures(t *testing.T) {
 	}
 }
 
-func TestThePageIsWrittenAgainFromSavedMeasurements(t *testing.T) {
-	t.Chdir(t.TempDir())
-	o := options{figures: t.TempDir(), saved: true}
-	if err := o.run(t.Context()); err == nil {
-		t.Error("no error without measurements")
-	}
-	if _, err := os.Stat("RESULTS.md"); err == nil {
-		t.Fatal("the page was replaced without measurements")
-	}
-	for _, name := range names() {
-		s := saved{Report: report.New(report.NewRun("run"))}
-		if name == "scale" {
-			s.Report.Add("scale/store").Row("1000000 keys", report.Figure{Name: "store, restore", Unit: report.Nanoseconds, Value: 6e9})
-		}
-		if err := s.write(o.figures, name); err != nil {
+func TestThePageIsWrittenFromTheCommittedMeasurements(t *testing.T) {
+	const maxWords = 5000
+	pictures := t.TempDir()
+	plots, _ := filepath.Glob("../../../*.svg")
+	for _, plot := range plots {
+		if err := os.WriteFile(filepath.Join(pictures, filepath.Base(plot)), nil, 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}
-	if err := o.run(t.Context()); err != nil {
-		t.Fatal(err)
+	text, err := render("../../../measurements", pictures, names())
+	if err != nil || strings.Contains(text, "not measured") || strings.Contains(text, "not compared") {
+		t.Fatalf("%v\n%s", err, text)
 	}
-	if text, err := os.ReadFile("RESULTS.md"); err != nil || !strings.Contains(string(text), "6 s instead of ≤ 5 s. "+reasons["restore, 1,000,000 keys"]) {
-		t.Errorf("the page lacks the miss and its reason: %v\n%s", err, text)
+	if published, err := os.ReadFile("../../../RESULTS.md"); err != nil || string(published) != text {
+		t.Errorf("RESULTS.md is outdated (%v): run make bench SAVED=1", err)
+	}
+	if words := len(strings.Fields(strings.ReplaceAll(text, "|", " "))); words > maxWords {
+		t.Errorf("the page has %d words; the limit is %d", words, maxWords)
 	}
 }
 
-func TestPartsWithoutSavedMeasurementsKeepTheirPublishedFigures(t *testing.T) {
+func TestAMissingPartLeavesThePageUnchanged(t *testing.T) {
 	t.Chdir(t.TempDir())
-	publish := func(parts []string, commit string, value float64, failure string) (string, error) {
-		dir := t.TempDir()
-		for _, name := range parts {
-			s := saved{Report: report.New(report.Run{ID: commit, Commit: commit}), Error: failure}
-			switch name {
-			case "scale":
-				s.Report.Add("scale/store").Row("1000000 keys", report.Figure{Name: "store, restore", Unit: report.Nanoseconds, Value: 6e9})
-			case "idle":
-				s.Report.Add("idle").Row(idleRow, report.Figure{Name: coreShare, Unit: report.Count, Value: value})
-			}
-			if err := s.write(dir, name); err != nil {
-				t.Fatal(err)
-			}
-		}
-		failed := writePage(dir)
-		text, err := os.ReadFile("RESULTS.md")
-		return string(text), errors.Join(failed, err)
-	}
-	first, err1 := publish(names(), "first", 777, "")
-	second, err2 := publish([]string{"idle"}, "second", 888, "")
-	if err := errors.Join(err1, err2); err != nil {
+	o := options{figures: t.TempDir(), saved: true}
+	if err := (saved{Report: report.New(report.NewRun("run"))}).write(o.figures, "idle"); err != nil {
 		t.Fatal(err)
 	}
-	run := "\nMeasured on " + report.Run{Commit: "second"}.String() + ".\n"
-	if undone := strings.NewReplacer("888", "777", laterRuns, "", run, "").Replace(second); undone != first || strings.Contains(second, "777") || !strings.Contains(second, run) {
-		t.Errorf("the page is\n%s\nafter\n%s", second, first)
-	}
-	if third, err := publish([]string{"idle"}, "third", 999, "no MinIO"); err == nil || third != second {
-		t.Errorf("a failed part has changed the page: %v", err)
+	err := o.run(t.Context())
+	if _, missing := os.Stat("RESULTS.md"); err == nil || missing == nil {
+		t.Errorf("the page was written from one part: %v", err)
 	}
 }

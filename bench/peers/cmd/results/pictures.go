@@ -2,6 +2,7 @@ package main
 
 import (
 	"fmt"
+	"os"
 	"path/filepath"
 )
 
@@ -20,7 +21,7 @@ var pictures = map[string]struct {
 	"sessions":   {"Memory while sessions are issued and expire", axis{label: "sessions issued"}, axis{label: "MiB"}},
 }
 
-// picture draws a plot and returns its Markdown, or nothing if it was not measured.
+// picture draws a plot and returns its Markdown, or nothing if it was not measured. A measurement without curves keeps its plot.
 func (p *page) picture(name string) (string, error) {
 	picture, known := pictures[name]
 	if !known {
@@ -37,8 +38,12 @@ func (p *page) picture(name string) (string, error) {
 		}
 		lines = append(lines, l)
 	}
+	link, file := fmt.Sprintf("![%s](%s.svg)", picture.title, name), filepath.Join(p.pictures, name+".svg")
 	if len(lines) == 0 {
-		return "", nil
+		if _, err := os.Stat(file); err != nil {
+			link = ""
+		}
+		return link, nil
 	}
-	return fmt.Sprintf("![%s](%s.svg)", picture.title, name), plotLines(filepath.Join(p.pictures, name+".svg"), picture.title, picture.x, picture.y, lines)
+	return link, plotLines(file, picture.title, picture.x, picture.y, lines)
 }

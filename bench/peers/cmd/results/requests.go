@@ -63,10 +63,7 @@ func requestSection(page *page) error {
 	if err := verify.Mixed(ctx, page.figures); err != nil {
 		return err
 	}
-	if err := page.method(turns); err != nil {
-		return err
-	}
-	return page.profile(works[wholeAnswer])
+	return page.method(turns)
 }
 
 // method says how far the ratios can be trusted.
@@ -84,6 +81,3 @@ func (p *page) method(turns int) error {
 	}
 	return nil
 }
-
-// wholeAnswer is the work whose profile is shown.
-const wholeAnswer = 7

@@ -38,21 +38,11 @@ func readSaved(dir, part string) (s saved, err error) {
 }
 
 func (s saved) write(dir, part string) error {
-	text, err := json.MarshalIndent(s, "", " ")
+	text, err := json.Marshal(s)
 	if err != nil {
 		return err
 	}
-	return os.WriteFile(savedFile(dir, part), text, 0o644)
-}
-
-// clearSaved prepares dir for a new run.
-func clearSaved(dir string) error {
-	for _, part := range names() {
-		if err := os.Remove(savedFile(dir, part)); err != nil && !errors.Is(err, os.ErrNotExist) {
-			return err
-		}
-	}
-	return nil
+	return os.WriteFile(savedFile(dir, part), append(text, '\n'), 0o644)
 }
 
 // dropNonFinite removes the rows and points that JSON cannot hold, and returns an error that names the rows.

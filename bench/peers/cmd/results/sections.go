@@ -10,10 +10,8 @@ import (
 
 	"github.com/doorward/doorward/bench"
 	"github.com/doorward/doorward/bench/load"
-	"github.com/doorward/doorward/bench/peers/doors"
 	"github.com/doorward/doorward/bench/peers/etcd"
 	"github.com/doorward/doorward/bench/report"
-	"github.com/doorward/doorward/bench/workload"
 )
 
 // seconds is how long a step takes.
@@ -27,66 +25,6 @@ func (p *page) seconds(long float64) string {
 // authzSection loads the interfaces of a sidecar.
 func authzSection(p *page) error {
 	return p.run("authz", "--seconds", p.seconds(1))
-}
-
-// The doors take many short turns, so that each meets the machine in the same states.
-const (
-	doorTurns = 11
-	doorTime  = 150 * time.Millisecond
-)
-
-// doorSection compares the interfaces for proxies.
-func doorSection(p *page) error {
-	c, traffic := workload.DefaultConfig(), workload.DefaultTraffic()
-	c.Keys, traffic.Requests, traffic.Forged = 1000, 4096, 0
-	population, host, err := bench.Inhabit(p.ctx, c)
-	if err != nil {
-		return err
-	}
-	defer host.Close()
-	requests, err := population.Requests(traffic, time.Now())
-	if err != nil {
-		return err
-	}
-	envoy, end, err := doors.AskEnvoy(host.Socket, requests, 32)
-	if err != nil {
-		return err
-	}
-	defer end()
-	bare, endBare, err := doors.AskBare(requests, 32)
-	if err != nil {
-		return err
-	}
-	defer endBare()
-	socket, closing, err := bench.Socket(host.Socket, requests)
-	if err != nil {
-		return err
-	}
-	defer closing()
-	turns := doorTurns
-	if p.short {
-		turns = 3
-	}
-	table := p.figures.Add("doors", "rounds", turns)
-	all := []bench.Door{socket, bench.AskHTTP(host.HTTP, requests), envoy, bare}
-	for _, workers := range []int{1, 32} {
-		seen := make([][]*load.Result, len(all))
-		for range turns {
-			for i, door := range all {
-				r := load.Plan{Workers: workers, For: doorTime}.Run(p.ctx, door.Ask)
-				if err := checkLoad(r); err != nil {
-					return fmt.Errorf("%s: %w", door.Name, err)
-				}
-				seen[i] = append(seen[i], r)
-			}
-		}
-		for i := range all {
-			r := medianTurn(seen[i])
-			table.Row(fmt.Sprintf("%s, %d clients", all[i].Name, workers), append([]report.Figure{{Name: "rate", Unit: report.PerSecond, Value: r.PerSecond()}},
-				report.Percentiles(r.Latency)...)...)
-		}
-	}
-	return nil
 }
 
 // writeSection writes into Doorward and etcd in turns.

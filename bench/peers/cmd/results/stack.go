@@ -33,29 +33,6 @@ func (r stackRequest) tableIn(base string) string {
 	return base
 }
 
-func stackTarget(mode, row string) string {
-	return fmt.Sprintf("gateway and %s file server, %s", mode, row)
-}
-
-func stackTargets() (all []target) {
-	for _, mode := range stackModes {
-		for _, r := range stackRequests {
-			clients, goal := files.MaxClients, "≤ MinIO's CPU time, with 32 clients"
-			if r.isLarge {
-				clients, goal = 1, "≤ MinIO's CPU time"
-			}
-			limit := 1.0
-			if r.hasNewKey {
-				limit, goal = 0.9, "≤ 0.9× MinIO's CPU time, with 32 clients"
-			}
-			if !r.isVersioned || mode == builtInStack {
-				all = append(all, target{stackTarget(mode, r.name), goal, atMost(limit, report.Ratio, r.tableIn(stackTable(clients)), r.name, mode+" "+overMinIO)})
-			}
-		}
-	}
-	return all
-}
-
 // stack is a running S3 service.
 type stack struct {
 	name             string

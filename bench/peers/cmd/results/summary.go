@@ -22,19 +22,28 @@ type peer struct {
 	place
 }
 
-// summary has wins and losses, and fits on one screen.
+// summary has the main wins, and every kind of loss against a peer.
 var summary = []comparison{
+	{"one decision over a Unix socket, the server's CPU time", place{decisionTable, ourSidecar, cpuTime}, []peer{{opaServer, place{decisionTable, opaServer, cpuTime}}}},
+	{"the same, median latency", place{decisionTable, ourSidecar, "p50"}, []peer{{opaServer, place{decisionTable, opaServer, "p50"}}}},
 	{"policy decision, 1,000 statements", place{"policies", "1000", "Doorward"}, otherEngines("1000")},
 	{"signed request, verified and authorized", place{"requests", "end to end; 1000 statements", cpuTime},
 		[]peer{{"MinIO's signer and policy engine", place{"requests", "minio-go signer, then minio/pkg policy; 1000 statements", cpuTime}}}},
-	compareProxies("gateway CPU time per GET of 4 KiB, with TLS and the access log", smallTable, smallGet),
-	compareProxies("gateway CPU time per PUT of 4 KiB, with TLS and the access log", smallTable, smallPut),
-	compareProxies("gateway CPU time per GiB, TLS download", peersTable, tlsGet),
-	compareProxies("gateway CPU time per GiB, TLS download from an HTTPS server", secureTable, secureGet),
-	compareProxies("gateway CPU time per GiB, TLS upload with a CRC32 trailer", peersTable, tlsPutTrailer),
-	compareProxies("gateway CPU time per GiB, download without TLS", peersTable, plainGet),
-	{"console, first page, 5,000 users and 2,000 buckets", place{"waits", firstPage, "median"}, nil},
-	{"console, node CPU time of the slowest page in a store in use", place{"used/summary", slowestPage, "usual"}, nil},
+	compareProxies("gateway, GET of 4 KiB with TLS and the access log", smallTable, smallGet),
+	compareProxies("gateway, PUT of 4 KiB with TLS and the access log", smallTable, smallPut),
+	compareProxies("gateway, GET of 4 KiB without TLS", peersTable, plainGetSmall),
+	compareProxies("gateway, 1 GiB, TLS download", peersTable, tlsGet),
+	compareProxies("gateway, 1 GiB, TLS upload", peersTable, tlsPutUnsigned),
+	compareProxies("gateway, 1 GiB, TLS upload with a CRC32 trailer", peersTable, tlsPutTrailer),
+	compareProxies("gateway, 1 GiB, download without TLS", peersTable, plainGet),
+	compareProxies("gateway, 1 GiB, upload with a CRC32 trailer, without TLS", peersTable, plainPut),
+	compareServers("whole stack, ", "stack/32", "GET of 4 KiB", builtInStack, minioServer),
+	compareServers("whole stack, ", "stack/32", "PUT of 4 KiB to a new key", builtInStack, minioServer),
+	compareServers("whole stack, ", "stack/32"+versionedSuffix, "versioned overwrite of 4 KiB", builtInStack, minioServer),
+	compareServers("whole stack, ", "stack/32"+versionedSuffix, "versioned DELETE of 4 KiB", builtInStack, minioServer),
+	compareServers("whole stack without syncs, ", "stack/versitygw", "GET of 4 KiB", builtInStack+unsynced, versitygwStack),
+	compareServers("whole stack without syncs, ", "stack/versitygw", "overwrite of 4 KiB", builtInStack+unsynced, versitygwStack),
+	compareServers("shared file server, ", filesTable, "PUT of 4 KiB", "doorward-s3", versitygwStack),
 	{"failover, median time until the next write", place{"failover", leaderKilled, "p50"}, []peer{{"etcd", place{etcdFailover, etcdKilled, "p50"}}}},
 	{"IAM API changes, 128 clients", place{"write", "Doorward API, 128 writers", "rate"}, []peer{{"etcd, unauthenticated puts", place{"write", "etcd, 128 writers", "rate"}}}},
 }
@@ -55,6 +64,10 @@ func compareProxies(name, table, row string) comparison {
 	}}
 }
 
+func compareServers(prefix, table, row, ours, theirs string) comparison {
+	return comparison{prefix + row, place{table, row, ours}, []peer{{theirs, place{table, row, theirs}}}}
+}
+
 // summary returns the first table.
 func (p *page) summary() string {
 	var b strings.Builder
@@ -69,9 +82,6 @@ func (c comparison) cells(p *page) string {
 	ours, measured := p.find(c.ours)
 	if !measured || ours.Value == 0 {
 		return "| | | not measured" + p.describeFailure(c.ours.table)
-	}
-	if len(c.peers) == 0 {
-		return fmt.Sprintf("%s | none: no other console is run | |", ours)
 	}
 	name, theirs, found := p.findBest(c.peers)
 	if !found {

@@ -15,20 +15,15 @@ func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
 	}
 	p.figures.Add("policies").Row("1000", ns("Doorward", 120), ns("MinIO", 90_000), ns("OPA", 30_000), report.Figure{Name: "Casbin"})
 	p.figures.Add(peersTable).Row(tlsGet, ns("gateway", 102), ns("HAProxy", 100), ns("nginx", 200))
-	p.figures.Add("waits").Row(firstPage, ns("median", 250e6))
 	p.figures.Add("failover").Row(leaderKilled, ns("p50", 600e6))
 	write := p.figures.Add("write")
 	write.Row("Doorward API, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 2000})
 	write.Row("etcd, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 4000})
 	table := p.summary()
-	if lines := strings.Count(table, "\n"); lines != 14 {
-		t.Errorf("the table has %d lines, want 14", lines)
-	}
 	for _, want := range []string{
 		"| policy decision, 1,000 statements | 120 ns | OPA | 30 µs | 250× better |",
 		"TLS download | 102 ns | HAProxy | 100 ns | level |",
-		"download without TLS | | | | not measured: nginx is not installed |",
-		"2,000 buckets | 250 ms | none: no other console is run | | |",
+		"1 GiB, download without TLS | | | | not measured: nginx is not installed |",
 		"until the next write | 600 ms | | | not compared: no etcd |",
 		"| IAM API changes, 128 clients | 2,000/s | etcd, unauthenticated puts | 4,000/s | **2.0× worse** |",
 	} {

@@ -24,16 +24,6 @@ const (
 	minioServer    = "MinIO"
 )
 
-func syncedTargets() (all []target) {
-	for _, mode := range []string{sharedMode, privateMode} {
-		name := mode + ", synced PUT of 4 KiB, 32 clients"
-		all = append(all,
-			target{name, "≥ MinIO's rate", atLeast(1, report.Ratio, syncedTable, mode, overMinIO)},
-			target{name, "≤ 0.9× MinIO's CPU time", atMost(0.9, report.Ratio, syncedCPUTable, mode, overMinIO)})
-	}
-	return all
-}
-
 // syncedServer is a server with the uploads per second and the CPU time per upload of each round.
 type syncedServer struct {
 	*files.Server

@@ -24,7 +24,7 @@ const (
 	manyClients  = 32
 )
 
-// The rows that targets refer to.
+// The rows of the section.
 const (
 	directly       = "ListBuckets at versitygw"
 	throughGateway = "ListBuckets through the gateway"
@@ -153,9 +153,4 @@ func (p *page) tenfold(sites ...*sizedSite) (err error) {
 			report.Figure{Name: "tenfold size", Unit: report.Nanoseconds, Value: large}, report.Figure{Name: "growth", Unit: report.Ratio, Value: large / usual})
 	}
 	return nil
-}
-
-// tenfold is the target for listing many buckets, relative to the S3 server's own time.
-func tenfold(list, clients string) func(*page) (string, bool, bool) {
-	return slower(1.5, place{"tenfold", list + clients, "tenfold size"}, place{"tenfold", directly + clients, "tenfold size"})
 }

@@ -3,7 +3,6 @@ package main
 import (
 	"cmp"
 	"errors"
-	"fmt"
 	"slices"
 	"time"
 
@@ -27,12 +26,6 @@ const (
 
 // costliestRows is the number of pages and of commands that are shown for each column.
 const costliestRows = 5
-
-var usedTargets = []target{
-	{"console in a store that is in use, the costliest page", "≤ 200 ms of the node's CPU, 500 kB", costliestPage(usualCPU, 200*time.Millisecond, usualBytes, 500e3)},
-	{"the same at ten times the size", "≤ 1 s of the node's CPU, 1 MB", costliestPage(tenfoldCPU, time.Second, tenfoldBytes, 1e6)},
-	{"restart of that store just before a snapshot, at both sizes", "≤ 2× a restart that only loads the state", limitRestart(2)},
-}
 
 // usedSection measures every console page and list command in a store that is in use, at two sizes.
 func usedSection(p *page) error {
@@ -123,32 +116,4 @@ func (p *page) addCostTable(name string, usual, large []used.Cost) {
 		}
 	}
 	table.Rows = slices.DeleteFunc(rows, func(row report.Row) bool { return !shown[row.Name] })
-}
-
-// costliestPage is a target for the CPU time and the bytes of every page at one size.
-func costliestPage(cpu string, maxCPU time.Duration, bytes string, maxBytes float64) func(*page) (string, bool, bool) {
-	return func(p *page) (string, bool, bool) {
-		t := p.figures.Find("used/pages")
-		if t == nil || len(t.Rows) == 0 {
-			return "", false, false
-		}
-		most := func(column string) report.Row {
-			return slices.MaxFunc(t.Rows, func(a, b report.Row) int { return cmp.Compare(a.Get(column), b.Get(column)) })
-		}
-		slowest, largest := most(cpu), most(bytes)
-		text := fmt.Sprintf("%s (%s); %s", report.Duration(slowest.Get(cpu)), slowest.Name, report.Bytes(largest.Get(bytes)))
-		return text, slowest.Get(cpu) <= float64(maxCPU) && largest.Get(bytes) <= maxBytes, true
-	}
-}
-
-// limitRestart is a target for the slowest restart, relative to loading the state.
-func limitRestart(most float64) func(*page) (string, bool, bool) {
-	return func(p *page) (string, bool, bool) {
-		at := func(size string) (string, bool, bool) {
-			return slower(most, place{"used/summary", worstRestart, size}, place{"used/summary", loadingState, size})(p)
-		}
-		usual, usualMet, measured := at("usual")
-		large, largeMet, _ := at("tenfold")
-		return usual + "; " + large, usualMet && largeMet, measured
-	}
 }

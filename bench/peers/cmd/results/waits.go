@@ -29,7 +29,7 @@ const (
 	waitTurns   = 5
 )
 
-// The rows that targets refer to.
+// The rows of the section.
 const (
 	signInPage   = "console: sign-in page, with an empty cache"
 	firstPage    = "console: from sign-in until the first page has loaded"
@@ -167,23 +167,6 @@ func (w waits) commands(site *front.Site) (err error) {
 		}))
 	}
 	return err
-}
-
-// slowestCommand is the target that every command must meet.
-func slowestCommand(limit time.Duration) func(*page) (string, bool, bool) {
-	return func(p *page) (text string, met, ok bool) {
-		var most float64
-		for _, command := range commands {
-			took, measured := p.find(place{"waits", commandRow(command), "median"})
-			if !measured {
-				return "", false, false
-			}
-			if took.Value > most {
-				most, text = took.Value, took.String()+", "+commandRow(command)
-			}
-		}
-		return text, most <= float64(limit), true
-	}
 }
 
 func (w waits) sync(site *front.Site) error {

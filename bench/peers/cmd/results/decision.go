@@ -1,0 +1,172 @@
+package main
+
+import (
+	"bufio"
+	"bytes"
+	"encoding/json"
+	"errors"
+	"fmt"
+	"io"
+	"net"
+	"net/http"
+	"os"
+	"path/filepath"
+	"time"
+
+	"github.com/doorward/doorward/api/client"
+	"github.com/doorward/doorward/api/portable"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/bench"
+	"github.com/doorward/doorward/bench/load"
+	"github.com/doorward/doorward/bench/measure"
+	"github.com/doorward/doorward/bench/peers/policies"
+	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/bench/report"
+	"github.com/doorward/doorward/bench/workload"
+	"github.com/doorward/doorward/iam"
+)
+
+const (
+	decisionTable         = "decision"
+	ourSidecar, opaServer = "Doorward's sidecar", "OPA's server"
+	decisionStatements    = 100
+)
+
+// decider is a server in its own process. ask sends a question, and checks the response.
+type decider struct {
+	*process.Process
+	ask func(worker int, question uint64) error
+}
+
+// decisionSection measures what an S3 server pays for one decision.
+func decisionSection(p *page) (err error) {
+	dir, err := os.MkdirTemp("", "doorward-bench-")
+	if err != nil {
+		return err
+	}
+	defer os.RemoveAll(dir)
+	statements := workload.Mix(decisionStatements)
+	questions := workload.Ask(statements, questionsAsked, seed)
+	var ours, theirs decider
+	defer func() { err = errors.Join(err, ours.Stop(), theirs.Stop()) }()
+	if err := p.startSidecar(&ours, dir, statements, questions); err != nil {
+		return err
+	}
+	if err := p.startOPA(&theirs, dir, statements, questions); err != nil {
+		return err
+	}
+	return p.compareDeciders(ours, theirs)
+}
+
+func (p *page) compareDeciders(servers ...decider) error {
+	cpu, median, tail := make([]measure.Cost, len(servers)), make([]measure.Cost, len(servers)), make([]measure.Cost, len(servers))
+	for round := range p.rounds + 1 {
+		for i, server := range servers {
+			before, err := server.ReadCPUTime()
+			if err != nil {
+				return err
+			}
+			r := load.Plan{Workers: 1, For: 500 * time.Millisecond}.Run(p.ctx, server.ask)
+			after, err := server.ReadCPUTime()
+			if err := errors.Join(err, checkLoad(r)); err != nil {
+				return err
+			}
+			if round > 0 { // the first round warms up
+				cpu[i].Rounds = append(cpu[i].Rounds, float64(after-before)/float64(r.Done))
+				median[i].Rounds = append(median[i].Rounds, float64(r.Latency.ValueAtPercentile(50)))
+				tail[i].Rounds = append(tail[i].Rounds, float64(r.Latency.ValueAtPercentile(99)))
+			}
+		}
+	}
+	toFigure := func(name string, c measure.Cost) report.Figure {
+		return report.Figure{Name: name, Unit: report.Nanoseconds, Value: measure.Median(c.Rounds)}
+	}
+	table := p.figures.Add(decisionTable, "statements", decisionStatements, "rounds", p.rounds)
+	for i, name := range []string{ourSidecar, opaServer} {
+		ratio := report.Figure{Name: "CPU time ÷ OPA's", Unit: report.Ratio, Value: cpu[i].Over(cpu[1]).Median}
+		table.Row(name, toFigure("p50", median[i]), toFigure("p99", tail[i]), toFigure(cpuTime, cpu[i]), ratio)
+	}
+	return nil
+}
+
+func (p *page) startSidecar(d *decider, dir string, statements []workload.Statement, questions []workload.Question) error {
+	dev, err := process.StartDev(p.ctx, p.doorward, dir)
+	if err != nil {
+		return err
+	}
+	d.Process = dev.Process
+	store, err := client.New(client.Config{Endpoint: dev.Endpoint, Credentials: client.Credentials{AccessKeyID: dev.AccessKeyID, SecretAccessKey: dev.SecretAccessKey}})
+	if err != nil {
+		return err
+	}
+	key := sigv4.Credentials{AccessKeyID: iam.AccessKeyID("alice"), Secret: bench.Secret}
+	identities := portable.Document{
+		Format:   portable.Format,
+		Policies: []portable.Policy{{Name: "mix", Document: portable.Text(workload.Document(statements))}},
+		Users:    []portable.User{{Name: string(key.AccessKeyID), Secret: key.Secret, Policies: []string{"mix"}}},
+	}
+	if _, err := client.Change(p.ctx, store, v1.Import, portable.Import{Document: identities, RaiseLimits: true}); err != nil {
+		return err
+	}
+	requests := make([]workload.Request, len(questions))
+	for i, q := range questions {
+		if requests[i], err = q.Sign(key, statements, time.Now()); err != nil {
+			return err
+		}
+	}
+	door, _, err := bench.Socket(filepath.Join(dev.Data, "sidecar.sock"), requests) // the connection ends with the server
+	d.ask = door.Ask
+	return err
+}
+
+func (p *page) startOPA(d *decider, dir string, statements []workload.Statement, questions []workload.Question) error {
+	program, err := p.findProgram("opa")
+	if err != nil {
+		return err
+	}
+	module, socket := filepath.Join(dir, "mix.rego"), filepath.Join(dir, "opa.sock")
+	if err := os.WriteFile(module, []byte(policies.RegoModule(statements)), 0o600); err != nil {
+		return err
+	}
+	d.Process, err = process.Start(p.ctx, filepath.Join(dir, "opa.log"), nil, program,
+		"run", "--server", "--addr", "unix://"+socket, "--log-level", "error", "--skip-version-check", module)
+	if err != nil {
+		return err
+	}
+	var conn net.Conn // it ends with the server
+	if err := d.Until(p.ctx, func() (err error) {
+		conn, err = net.Dial("unix", socket)
+		return err
+	}); err != nil {
+		return err
+	}
+	requests, wanted := make([][]byte, len(questions)), make([]string, len(questions))
+	for i, q := range questions {
+		input, _ := json.Marshal(policies.RegoInput(q)) // strings can always be encoded
+		requests[i] = fmt.Appendf(nil, "POST /v0/data/mix/allowed HTTP/1.1\r\nHost: opa\r\nContent-Length: %d\r\n\r\n%s", len(input), input)
+		wanted[i] = fmt.Sprint(workload.Allowed(statements, q))
+	}
+	responses := bufio.NewReader(conn)
+	d.ask = func(_ int, n uint64) error {
+		at := n % uint64(len(requests))
+		if _, err := conn.Write(requests[at]); err != nil {
+			return err
+		}
+		return checkDecision(responses, wanted[at])
+	}
+	return nil
+}
+
+func checkDecision(responses *bufio.Reader, want string) error {
+	response, err := http.ReadResponse(responses, nil)
+	if err != nil {
+		return err
+	}
+	defer response.Body.Close()
+	body, err := io.ReadAll(response.Body)
+	if err == nil && string(bytes.TrimSpace(body)) != want {
+		return fmt.Errorf("OPA responds %s, want %s", body, want)
+	}
+	return err
+}
