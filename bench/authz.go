@@ -255,7 +255,7 @@ func askSocket(c *client.Client, requests []workload.Request) (Door, error) {
 
 // askBatches leaves forged requests out: a frame is answered with its last item.
 func (b Authz) askBatches(c *client.Client, requests []workload.Request) (Door, error) {
-	workers := 8 * runtime.GOMAXPROCS(0) // several for each connection, so that none is idle while its worker checks a response
+	workers := 2 * runtime.GOMAXPROCS(0)
 	s, err := newScript(slices.DeleteFunc(slices.Clone(requests), isForged))
 	size := min(b.Batch, len(s.questions))
 	answers := make([][]protocol.Answer, workers)

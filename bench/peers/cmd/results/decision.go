@@ -23,6 +23,7 @@ import (
 	"github.com/doorward/doorward/bench/peers/policies"
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/bench/report"
+	"github.com/doorward/doorward/bench/stores"
 	"github.com/doorward/doorward/bench/workload"
 	"github.com/doorward/doorward/iam"
 )
@@ -31,12 +32,15 @@ const (
 	decisionTable         = "decision"
 	ourSidecar, opaServer = "Doorward's sidecar", "OPA's server"
 	decisionStatements    = 100
+
+	// newKeyPeriod is how long a sidecar checks with its node before it denies a request of a new key.
+	newKeyPeriod = 15 * time.Second
 )
 
 // decider is a server in its own process. ask sends a question, and checks the response.
 type decider struct {
-	*process.Process
-	ask func(worker int, question uint64) error
+	readCPUTime func() (time.Duration, error)
+	ask         func(worker int, question uint64) error
 }
 
 // decisionSection measures what an S3 server pays for one decision.
@@ -48,14 +52,25 @@ func decisionSection(p *page) (err error) {
 	defer os.RemoveAll(dir)
 	statements := workload.Mix(decisionStatements)
 	questions := workload.Ask(statements, questionsAsked, seed)
-	var ours, theirs decider
-	defer func() { err = errors.Join(err, ours.Stop(), theirs.Stop()) }()
-	if err := p.startSidecar(&ours, dir, statements, questions); err != nil {
+	store, stop, err := bench.Write{Program: p.doorward, Nodes: 1}.Store(p.ctx)
+	if err != nil {
 		return err
 	}
-	if err := p.startOPA(&theirs, dir, statements, questions); err != nil {
+	defer func() { err = errors.Join(err, stop()) }()
+	ours, err := p.startSidecar(store, statements, questions)
+	if err != nil {
 		return err
 	}
+	opa, err := p.startOPA(dir, statements)
+	if err != nil {
+		return err
+	}
+	defer func() { err = errors.Join(err, opa.Stop()) }()
+	theirs, err := p.connectOPA(opa, dir, statements, questions)
+	if err != nil {
+		return err
+	}
+	time.Sleep(newKeyPeriod)
 	return p.compareDeciders(ours, theirs)
 }
 
@@ -63,12 +78,12 @@ func (p *page) compareDeciders(servers ...decider) error {
 	cpu, median, tail := make([]measure.Cost, len(servers)), make([]measure.Cost, len(servers)), make([]measure.Cost, len(servers))
 	for round := range p.rounds + 1 {
 		for i, server := range servers {
-			before, err := server.ReadCPUTime()
+			before, err := server.readCPUTime()
 			if err != nil {
 				return err
 			}
 			r := load.Plan{Workers: 1, For: 500 * time.Millisecond}.Run(p.ctx, server.ask)
-			after, err := server.ReadCPUTime()
+			after, err := server.readCPUTime()
 			if err := errors.Join(err, checkLoad(r)); err != nil {
 				return err
 			}
@@ -90,15 +105,10 @@ func (p *page) compareDeciders(servers ...decider) error {
 	return nil
 }
 
-func (p *page) startSidecar(d *decider, dir string, statements []workload.Statement, questions []workload.Question) error {
-	dev, err := process.StartDev(p.ctx, p.doorward, dir)
+func (p *page) startSidecar(store *stores.Store, statements []workload.Statement, questions []workload.Question) (d decider, err error) {
+	admin, err := store.Client(0)
 	if err != nil {
-		return err
-	}
-	d.Process = dev.Process
-	store, err := client.New(client.Config{Endpoint: dev.Endpoint, Credentials: client.Credentials{AccessKeyID: dev.AccessKeyID, SecretAccessKey: dev.SecretAccessKey}})
-	if err != nil {
-		return err
+		return d, err
 	}
 	key := sigv4.Credentials{AccessKeyID: iam.AccessKeyID("alice"), Secret: bench.Secret}
 	identities := portable.Document{
@@ -106,41 +116,46 @@ func (p *page) startSidecar(d *decider, dir string, statements []workload.Statem
 		Policies: []portable.Policy{{Name: "mix", Document: portable.Text(workload.Document(statements))}},
 		Users:    []portable.User{{Name: string(key.AccessKeyID), Secret: key.Secret, Policies: []string{"mix"}}},
 	}
-	if _, err := client.Change(p.ctx, store, v1.Import, portable.Import{Document: identities, RaiseLimits: true}); err != nil {
-		return err
+	if _, err := client.Change(p.ctx, admin, v1.Import, portable.Import{Document: identities, RaiseLimits: true}); err != nil {
+		return d, err
 	}
 	requests := make([]workload.Request, len(questions))
 	for i, q := range questions {
 		if requests[i], err = q.Sign(key, statements, time.Now()); err != nil {
-			return err
+			return d, err
 		}
 	}
-	door, _, err := bench.Socket(filepath.Join(dev.Data, "sidecar.sock"), requests) // the connection ends with the server
-	d.ask = door.Ask
-	return err
+	socket, err := store.StartSidecar(p.ctx)
+	if err != nil {
+		return d, err
+	}
+	door, _, err := bench.Socket(socket, requests) // the connection ends with the server
+	return decider{store.ReadSidecarCPUTime, door.Ask}, err
 }
 
-func (p *page) startOPA(d *decider, dir string, statements []workload.Statement, questions []workload.Question) error {
+func (p *page) startOPA(dir string, statements []workload.Statement) (*process.Process, error) {
 	program, err := p.findProgram("opa")
 	if err != nil {
-		return err
+		return nil, err
 	}
-	module, socket := filepath.Join(dir, "mix.rego"), filepath.Join(dir, "opa.sock")
+	module := filepath.Join(dir, "mix.rego")
 	if err := os.WriteFile(module, []byte(policies.RegoModule(statements)), 0o600); err != nil {
-		return err
+		return nil, err
 	}
-	d.Process, err = process.Start(p.ctx, filepath.Join(dir, "opa.log"), nil, program,
-		"run", "--server", "--addr", "unix://"+socket, "--log-level", "error", "--skip-version-check", module)
-	if err != nil {
-		return err
-	}
+	return process.Start(p.ctx, filepath.Join(dir, "opa.log"), nil, program,
+		"run", "--server", "--addr", "unix://"+filepath.Join(dir, "opa.sock"), "--log-level", "error", "--skip-version-check", module)
+}
+
+func (p *page) connectOPA(opa *process.Process, dir string, statements []workload.Statement, questions []workload.Question) (d decider, err error) {
 	var conn net.Conn // it ends with the server
-	if err := d.Until(p.ctx, func() (err error) {
-		conn, err = net.Dial("unix", socket)
+	err = opa.Until(p.ctx, func() (err error) {
+		conn, err = net.Dial("unix", filepath.Join(dir, "opa.sock"))
 		return err
-	}); err != nil {
-		return err
+	})
+	if err != nil {
+		return d, err
 	}
+	d.readCPUTime = opa.ReadCPUTime
 	requests, wanted := make([][]byte, len(questions)), make([]string, len(questions))
 	for i, q := range questions {
 		input, _ := json.Marshal(policies.RegoInput(q)) // strings can always be encoded
@@ -155,7 +170,7 @@ func (p *page) startOPA(d *decider, dir string, statements []workload.Statement,
 		}
 		return checkDecision(responses, wanted[at])
 	}
-	return nil
+	return d, nil
 }
 
 func checkDecision(responses *bufio.Reader, want string) error {
