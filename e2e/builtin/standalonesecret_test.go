@@ -14,7 +14,7 @@ import (
 var endSecret = map[string]struct{ command, remedy string }{
 	"replaced":    {"user secret minioadmin --generate", "new value"},
 	"deleted":     {"user delete minioadmin --cascade --yes", "new value"},
-	"quarantined": {"access-key quarantine minioadmin --since 2100-01-01", "no longer works"},
+	"quarantined": {"access-key quarantine minioadmin", "no longer works"},
 	"disabled":    {"user disable minioadmin", "user enable"},
 }
 
@@ -27,7 +27,11 @@ func testEndedSecret(t *testing.T, way, program string) {
 	s.expect("status 0", s.run("user create deputy --secret-key Correct-Horse-1 --policy administrator"))
 	deputy := *s
 	deputy.user, deputy.secret = "deputy", "Correct-Horse-1"
-	s.expect("status 0", deputy.run(endSecret[way].command))
+	status := "status 0"
+	if way == "quarantined" {
+		status = "status 1" // the deputy, whom the leaked key has created, still works
+	}
+	s.expect(status, deputy.run(endSecret[way].command))
 
 	s.command = present
 	for range 2 {

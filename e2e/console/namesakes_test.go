@@ -1,6 +1,7 @@
 package console
 
 import (
+	"context"
 	"crypto/ecdsa"
 	"crypto/elliptic"
 	"crypto/rand"
@@ -17,6 +18,7 @@ import (
 	"regexp"
 	"slices"
 	"strings"
+	"sync"
 	"testing"
 	"time"
 
@@ -183,6 +185,26 @@ func (n *namesakes) wantStatus(p *ssoPerson, kinds, path string, want ...int) {
 	}
 }
 
+// isThrottled reports whether one request of a burst is rejected. A limit only delays a client that waits for each response.
+func (n *namesakes) isThrottled(key sigv4.Credentials) bool {
+	ctx, cancel := context.WithCancel(n.t.Context())
+	defer cancel()
+	var clients sync.WaitGroup
+	for range 40 {
+		r, err := http.NewRequestWithContext(ctx, http.MethodGet, n.Gateway+"/lab/x", nil)
+		n.must(err)
+		n.must(sigv4.Sign(r, key, "us-east-1", sigv4.S3, sigv4.UnsignedPayload, iam.At(time.Now())))
+		clients.Go(func() {
+			response, err := http.DefaultClient.Do(r)
+			if err == nil && response.Body.Close() == nil && response.StatusCode == http.StatusServiceUnavailable {
+				cancel() // the others would wait for their turns
+			}
+		})
+	}
+	clients.Wait()
+	return ctx.Err() != nil
+}
+
 const (
 	ownKinds = "console program script key"
 	allKinds = ownKinds + " role"
@@ -240,12 +262,10 @@ func TestCommandsTellSSOUsersWithOneSessionNameApart(t *testing.T) {
 	n.allowInConsole(ann, bob)
 
 	n.run("user limit", ann.user, "--requests-per-second 1")
-	n.wantStatus(ann, allKinds, "lab/x", http.StatusServiceUnavailable)
-	for range 5 {
-		for kind, key := range bob.keys {
-			if status := n.s3(key, "GET", "lab/x"); status != http.StatusOK {
-				t.Errorf("with ann's limit, the %s of bob gets %d", kind, status)
-			}
+	for kind := range ann.keys {
+		wait.Until(t, "the "+kind+" of ann is throttled", func() bool { return n.isThrottled(ann.keys[kind]) })
+		if n.isThrottled(bob.keys[kind]) {
+			t.Errorf("ann's limit throttles the %s of bob", kind)
 		}
 	}
 	n.run("user limit", ann.user, "--requests-per-second 0")
@@ -288,7 +308,7 @@ func (n *namesakes) allowInConsole(own, other *ssoPerson) {
 func (n *namesakes) checkReviewAndApply(p *ssoPerson) {
 	t := n.t
 	n.run("user create eve --policy readonly")
-	rows := "KIND,NAME,HAS,WHAT,DECISION\nuser," + p.user + ",group,staff,revoke\nuser,eve,policy,arn:aws:iam::aws:policy/readonly,revoke\n"
+	rows := "KIND,NAME,HAS,WHAT,DECISION\nuser," + p.user + ",group,staff,revoke\nuser,eve,policy,arn:aws:iam::000000000000:policy/readonly,revoke\n"
 	if out, err := n.try("review", "--decided", n.file(t, rows)); err == nil || !strings.Contains(out, "Cannot revoke staff") || !strings.Contains(out, "1 revoked") {
 		t.Errorf("the review: %v: %s", err, out)
 	}

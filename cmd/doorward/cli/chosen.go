@@ -33,7 +33,7 @@ var commandsByTarget = map[commandTarget][]string{
 		// The endpoint of these commands decides which store or node remains, so the operator must choose it.
 		"cluster keep", "cluster leave",
 		// These commands work on the local host, or choose their own store.
-		"cluster rejoin", "cluster takeover", "cluster recover", "cluster snapshot", "backup", "policy lint", "operator", "login", "logout",
+		"cluster rejoin", "cluster takeover", "cluster recover", "cluster set-aside", "cluster snapshot", "backup", "policy lint", "operator", "login", "logout",
 		"creds", "env", "exec", "context", "setup", "dev", "standalone", "server", "sidecar", "gateway", "init", "join", "tls", "config", "bench",
 		"version", "completion", "help",
 	},
