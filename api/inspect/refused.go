@@ -33,7 +33,7 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 	known := len(all.SilentNodes)+len(all.Silent) == 0 && 0 < all.Since && all.Since <= c.Now
 	if name := c.Form["user"]; name != "" && c.DecideUse("iam:ListUsers", call.Target{ARN: "*"}, nil).Allowed() {
 		if _, exists := c.View.User(c.Caller.Account, name); !exists {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("No user has the name %.64q. The name of an SSO user has a suffix: find it with `doorward user list --search`.", name))
+			c.Warnings = append(c.Warnings, fmt.Sprintf("No user has the name %.64q. The name of an SSO user has a suffix: find it with `doorward user list --search NAME`.", name))
 		}
 	}
 	alike, evaluate := map[nodeapi.Refusal]uint64{}, evaluateNow(c)
