@@ -19,7 +19,7 @@ func TestAFailingPartLosesNoOtherFigures(t *testing.T) {
 	o := options{figures: t.TempDir(), runID: "run"}
 	for _, part := range []part{
 		{"idle", func(p *page) error { addRate(p, "idle", 1001); return errors.New("MinIO is missing") }},
-		{"tenfold", func(p *page) error { addRate(p, "tenfold", 1002); panic("a bug") }},
+		{"flood", func(p *page) error { addRate(p, "flood", 1002); panic("a bug") }},
 		{"overload", func(p *page) error { addRate(p, "overload", math.NaN()); addRate(p, "overload/auth", 1003); return nil }},
 		{"write", func(p *page) error {
 			p.figures.Add("write").Row("Doorward, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 1004})
