@@ -52,6 +52,7 @@ func redactRecord(r *audit.Record, account iam.AccountID) {
 	r.Node = ""
 	if r.Caller.Account() != account {
 		r.AccessKey, r.Source, r.Agent, r.IssuedBy, r.Issued = "", "", "", nil, nil
+		r.User = ""
 	}
 	if slices.Contains(r.Accounts, account) && r.Parameters["RoleArn"] == "" && r.Parameters["Account"] == "" { // the call may concern other accounts too
 		r.Parameters = nil
