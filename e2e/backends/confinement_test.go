@@ -175,6 +175,9 @@ func (k *attack) varyNames(sh shape, a area) iter.Seq[request] {
 			vary(ids, func(r *request, id string) { r.body = deletion(pairs("Key", a.folder+"mine", "VersionId", id)) })
 			vary(keys, func(r *request, key string) { r.body = deletion(pairs("Key", key)) })
 		case strings.HasPrefix(sh.operation.Name(), "ListObject") || sh.operation == s3.OpListMultipartUploads:
+			vary([]string{a.folder, a.folder[:min(1, len(a.folder))], "-"}, func(r *request, delimiter string) { // gofakes3 trims these characters from the prefix
+				r.query["prefix"], r.query["delimiter"] = a.folder, delimiter
+			})
 			for _, delimiter := range []string{"", "/"} {
 				for _, name := range []string{"prefix", "marker", "start-after", "continuation-token", "key-marker"} {
 					vary(k.hostilePositions(a), func(r *request, value string) { r.query[name], r.query["delimiter"] = value, delimiter })

@@ -23,7 +23,8 @@ const (
 	// JoinsIDsToKeys means that the server stores an upload as KEY.ID and a version as ID_KEY, so that an ID with
 	// such a separator names the upload or version of another key.
 	JoinsIDsToKeys
-	// ListsOutsidePrefix means that the server lists the folder that a start position names, whatever the prefix.
+	// ListsOutsidePrefix means that the server lists the folder that a start position names, whatever the prefix, or trims the
+	// characters of the delimiter from the prefix.
 	ListsOutsidePrefix
 	// DeletesFullBuckets means that DeleteBucket succeeds although the bucket has objects.
 	DeletesFullBuckets

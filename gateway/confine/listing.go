@@ -46,6 +46,9 @@ func (r *Request) MayLeavePrefix() bool {
 	}
 	prefix := r.Fields.Parameter("prefix")
 	for name, value := range r.Fields.Parameters() {
+		if name == "delimiter" && value != "" && value != "/" && prefix != "" {
+			return true
+		}
 		if value != "" && slices.Contains(positions, name) && !strings.HasPrefix(value, prefix) {
 			return true
 		}
@@ -70,7 +73,7 @@ func (r *Request) CheckListing(document []byte) error {
 		return errUnreported("a listing that the gateway can verify")
 	}
 	if !inside {
-		return errInvalid("The S3 server would list keys outside the prefix. Use a prefix without empty segments, and a start position that begins with the prefix.")
+		return errInvalid("The S3 server would list keys outside the prefix. Use the delimiter /, a prefix without empty segments, and a start position that begins with the prefix.")
 	}
 	return nil
 }

@@ -16,6 +16,9 @@ func TestOnlyListingsThatCanLeaveTheirPrefixAreVerified(t *testing.T) {
 		"GET ?prefix=ann/&marker=bob/":                     true,
 		"GET ?list-type=2&prefix=ann/&start-after=bob/":    true,
 		"GET ?versions&prefix=ann/&key-marker=bob/":        true,
+		"GET ?prefix=ann/&delimiter=/":                     false,
+		"GET ?prefix=ann/&delimiter=a":                     true,
+		"GET ?delimiter=a":                                 false,
 		"GET ?uploads&prefix=ann//":                        true,
 		"GET ?tagging&prefix=ann/&continuation-token=bob/": false,
 	} {
