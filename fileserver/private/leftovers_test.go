@@ -75,12 +75,11 @@ func TestASecondServerWaitsForTheFirst(t *testing.T) {
 	dirs := newLayout(t, withoutXattrs)
 	first := startServer(t, dirs)
 	log, opened := new(servertest.Log), make(chan error, 1)
+	var second *Backend
 	go func() {
-		second, err := Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Log: log})
+		var err error
+		second, err = Open(Config{Objects: dirs.objects, Metadata: dirs.metadata, Log: log})
 		opened <- err
-		if err == nil {
-			second.Shutdown()
-		}
 	}()
 	wait.Until(t, "the second server reports that it waits", func() bool { return strings.Contains(log.String(), "waiting for another process") })
 	if len(opened) > 0 {
@@ -88,4 +87,5 @@ func TestASecondServerWaitsForTheFirst(t *testing.T) {
 	}
 	first.stop()
 	must(t, <-opened)
+	second.Shutdown()
 }
