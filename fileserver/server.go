@@ -52,9 +52,9 @@ const heapBallast = 16 << 20
 // Serve serves files until ctx is done.
 func Serve(ctx context.Context, files Backend, config Config) error {
 	defer runtime.KeepAlive(make([]byte, heapBallast))
+	defer files.Shutdown() // after the expiry has ended, because the next server can then open the directory
 	var expiry sync.WaitGroup
 	defer expiry.Wait()
-	defer files.Shutdown()
 	ctx, stop := context.WithCancel(ctx)
 	defer stop()
 	server, err := newHTTPServer(files, config)
