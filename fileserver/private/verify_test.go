@@ -225,7 +225,7 @@ func TestVerifyNamesTheFileOfADamagedVersion(t *testing.T) {
 	var causes []string
 	v := &Verifier{Report: func(_ Verdict, _ string, cause error) { causes = append(causes, cause.Error()) }}
 	must(t, v.Run(Config{Objects: dirs.objects, Metadata: dirs.metadata}))
-	if !slices.EqualFunc(causes, paths, func(cause, path string) bool { return strings.HasSuffix(cause, fmt.Sprintf("(file %q)", path)) }) {
+	if !slices.EqualFunc(causes, paths, func(cause, path string) bool { return strings.HasSuffix(cause, fmt.Sprintf("(file '%s')", path)) }) {
 		t.Errorf("got %q, want the files %q", causes, paths)
 	}
 }

@@ -82,7 +82,7 @@ begin 'damage a file, fail to back it up, and restore only that file'
 objects fill later
 objects describe later >expected-later
 on store-1 "truncate -s 4096 $data/s3/photos/large; touch -r $latest/s3/photos/large $data/s3/photos/large"
-rejected '(file ".*/s3/photos/large")' on store-1 'bash /run/test/copy-objects'
+rejected "(file '.*/s3/photos/large')" on store-1 'bash /run/test/copy-objects'
 test "$(readlink vault/copies/latest)" = "$first_copy"
 on store-1 'systemctl is-active doorward-objects; systemctl stop doorward-objects'
 follow store-1 backups.md 'cp --preserve'
