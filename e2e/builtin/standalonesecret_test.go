@@ -12,10 +12,11 @@ import (
 
 // endSecret has the ways in which an administrator ends a leaked secret, and the remedy that the next start must name.
 var endSecret = map[string]struct{ command, remedy string }{
-	"replaced":    {"user secret minioadmin --generate", "new value"},
-	"deleted":     {"user delete minioadmin --cascade --yes", "new value"},
-	"quarantined": {"access-key quarantine minioadmin", "no longer works"},
-	"disabled":    {"user disable minioadmin", "user enable"},
+	"replaced":     {"user secret minioadmin --generate", "new value"},
+	"deleted":      {"user delete minioadmin --cascade --yes", "new value"},
+	"quarantined":  {"access-key quarantine minioadmin", "no longer works"},
+	"disabled":     {"user disable minioadmin", "user enable"},
+	"key disabled": {"access-key disable minioadmin minioadmin", "access-key enable minioadmin minioadmin"},
 }
 
 // testEndedSecret ends the secret under one program, and restarts with the present one.
@@ -43,11 +44,18 @@ func testEndedSecret(t *testing.T, way, program string) {
 		t.Errorf("the record is %q: %v", record, err)
 	}
 
+	former := s.secret
 	s.secret = "secondsecret"
 	s.start()
 	s.expect("200 OK", deputy.send("s3", "GET", s.s3+"/app", ""))
 	if endSecret[way].remedy == "new value" {
 		s.expect("200 OK", s.send("s3", "GET", s.s3+"/app", ""))
+	}
+	if way == "quarantined" { // as after a rollback of a compose file
+		s.secret = former
+		s.start()
+		s.expect("403", s.send("s3", "GET", s.s3+"/app", "")[:3])
+		s.expect("has leaked", s.readLog())
 	}
 }
 
