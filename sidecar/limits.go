@@ -2,7 +2,6 @@ package sidecar
 
 import (
 	"cmp"
-	"path"
 	"slices"
 	"strconv"
 	"strings"
@@ -120,8 +119,8 @@ func (i *inquiry) userLimitsName() (limits string) {
 	if limits = s.Tag(iam.LimitsTag); limits != "" || s == nil {
 		return limits
 	}
-	if o := s.Origin; o != nil && strings.Contains(string(o.ID), ":") { // an SSO user
-		return (&iam.User{Account: o.ARN.Account(), Name: path.Base(string(o.ARN)), ID: o.ID}).LimitsName()
+	if u := s.Origin.SSOUser(); u != nil {
+		return u.LimitsName()
 	}
 	issuer := s.Issuer
 	for range maxSessionChain {

@@ -173,8 +173,8 @@ func (i *inquiry) recordDenial() {
 	if r.AccessKey == "" && i.view != nil {
 		r.AccessKey = cloneTruncated(i.claim.AccessKeyID())
 	}
-	if i.who != nil && i.who.identity.FederatedUser() != nil {
-		r.User = i.who.identity.FederatedUser().Name
+	if i.who != nil {
+		r.User = i.who.identity.FederatedName()
 	}
 	i.describeEvaluation(&r)
 	to := []share{{i.authorizer.reader(r.Account), r.Account == ""}}

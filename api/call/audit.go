@@ -72,8 +72,8 @@ func (c *Call) entry(label string, code iam.Code) audit.Record {
 		r.Issued = c.issued
 	}
 	r.IssuedBy = c.issuers()
-	if who := c.signer.Identity; who != nil && who.FederatedUser() != nil {
-		r.User = who.FederatedUser().Name
+	if who := c.signer.Identity; who != nil {
+		r.User = who.FederatedName()
 	}
 	if c.Caller.Account != c.Node.Store.View().Store().Account {
 		r.Account = c.Caller.Account

@@ -148,8 +148,8 @@ func federatedUserOf(c *call.Call, r *nodeapi.Refusal) string {
 	if r.User != "" {
 		return r.User
 	}
-	if who, ok := resolveDenied(c, r); ok && who.FederatedUser() != nil {
-		return who.FederatedUser().Name
+	if who, ok := resolveDenied(c, r); ok {
+		return who.FederatedName()
 	}
 	return ""
 }

@@ -157,7 +157,7 @@ func linkOwner(c *call.Call) (*iam.User, error) {
 	case entity.Self(c) != nil:
 		return entity.Self(c), nil
 	}
-	return nil, iam.Errorf(iam.AccessDenied, "A link belongs to a user, and %s is not a user. Sign in as a user.", c.Caller.ARN)
+	return nil, iam.Errorf(iam.AccessDenied, "A link belongs to a user, and %s is not a user. Sign in as a user, or with SSO in the console or `doorward login`.", c.Caller.ARN)
 }
 
 // addLink stores a link and deletes the expired links of the same user.

@@ -224,12 +224,14 @@ func TestCommandsTellSSOUsersWithOneSessionNameApart(t *testing.T) {
 			}
 			n.runAs(key, "whoami")
 		}
+		n.wantStatus(p, "role", "doorward-access-log/x", http.StatusForbidden)
+		n.call(p.keys["role"], sigv4.IAM, "GET", n.Endpoint+"/?Action=CreateUser&Version=2010-05-08&UserName=denied")
 	}
 
 	n.wantKeys(n.run("session list --user", ann.user), ann, bob, "console program script")
-	n.wantKeys(n.run("denied --user", ann.user), ann, bob, ownKinds)
+	n.wantKeys(n.run("denied --user", ann.user), ann, bob, allKinds)
 	_, calls := n.call(sigv4.Credentials{AccessKeyID: iam.AccessKeyID(n.AccessKeyID), Secret: n.SecretAccessKey}, sigv4.IAM, "GET", n.Endpoint+"/v1/audit?user="+ann.user)
-	n.wantKeys(calls, ann, bob, "console")
+	n.wantKeys(calls, ann, bob, "console role")
 	n.wantKeys(n.run("access-key quarantine --sign-ins --dry-run", ann.user), ann, bob, allKinds)
 	n.wantKeys(n.runAs(ann.keys["console"], "service-account list"), ann, bob, "key")
 	wait.Until(t, "the events are stored", func() bool { return strings.Count(n.run("activity --type write --gateway", n.Gateway), `"role"`) >= 2 })
