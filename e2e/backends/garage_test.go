@@ -145,6 +145,7 @@ func TestTheGarageGuideRuns(t *testing.T) {
 	}
 
 	oldKey, _, _ := strings.Cut(run("cat backend.key"), ":")
+	run(aws + "mb s3://reports-2026") // whose name begins like that of another bucket
 	run(blocks[3])
 	s.run(t, "key", "delete", "--yes", oldKey)
 	if got := run("for key in photos/private reports/a; do AWS_MAX_ATTEMPTS=8 " + aws + "cp s3://$key -; done"); got != "content\ncontent\n" {
