@@ -83,7 +83,7 @@ class Sidecar:
     """The sidecar of this host."""
 
     def __init__(self, path=DEFAULT_SOCKET, name="python", timeout=5.0):
-        self._path, self._name, self._timeout = path, name, timeout
+        self._path, self._name, self._timeout = os.fspath(path), name, timeout
         self._own = _Connection()
 
     def __enter__(self):

@@ -5,6 +5,7 @@ import concurrent.futures
 import json
 import os
 import pathlib
+import pathlib
 import re
 import signal
 import socket
@@ -116,6 +117,10 @@ class Shared(unittest.TestCase):
         targets = ["/%s/%s/%d" % ("public" if n % 2 else "secret", who, n) for n in range(200)]
         answers = [(target, self.sidecar.check("GET", target, [])) for target in targets]
         return sum(a.resource != target or a.allowed != target.startswith("/public/") for target, a in answers)
+
+    def test_the_socket_can_be_a_path(self) -> None:
+        with doorward.Sidecar(pathlib.Path(self.fake.path)) as sidecar:
+            self.assertTrue(sidecar.check("GET", "/public/a", []))
 
     def test_by_threads(self) -> None:
         with concurrent.futures.ThreadPoolExecutor(4) as pool:
