@@ -34,6 +34,10 @@ var expectedFailures = []expectedFailure{
 		reason: "the test expects a repeated abort to succeed, but the server has forgotten the upload",
 	},
 	{
+		tool: "hadoop", test: "MultipartUploader.testDirectoryInTheWay", targets: []targetKind{plainBucket, versionedBucket}, output: "IOException to be thrown",
+		reason: "S3 allows a key beside the folder object of its name, so S3A's own suite skips this test",
+	},
+	{
 		tool: "hadoop", test: "RootDirectory.testRmNonEmptyRootDirNonRecursive", targets: wholeBuckets, output: "should have raised",
 		reason: "S3A returns false where HDFS throws an exception",
 	},
