@@ -146,8 +146,8 @@ func eachFront(t *testing.T, play func(*testing.T, theatre)) {
 // one at each proxy, in turns, except in the suite clients: they take a second a step.
 func clientsAt(t *testing.T, where theatre) []clients.Client {
 	all := clients.All()
-	if where.name == "traefik" { // it asks without Content-Length, which rclone signs
-		all = slices.DeleteFunc(slices.Clone(all), func(c clients.Client) bool { return c.Name == "rclone" })
+	if where.name == "traefik" { // it asks without Content-Length, which these clients sign
+		all = slices.DeleteFunc(slices.Clone(all), func(c clients.Client) bool { return c.Name == "rclone" || c.Name == "s3cmd" })
 	}
 	at := slices.IndexFunc(fronts, func(p proxy) bool { return p.name == where.name })
 	if at < 0 || tier.IsSelected(t, tier.Clients) {
