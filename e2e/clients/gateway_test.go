@@ -104,7 +104,7 @@ func TestRoundTripsAtBasicServers(t *testing.T) {
 				}
 				where.S3 = startGateway(t, behind.URL, credential, "--state", where.Dir)
 				hasFiles := basic.Name != "garage"
-				travel(t, where, server{files: hasFiles, turns: hasFiles, trims: true, isBasic: true})
+				travel(t, where, server{files: hasFiles, turns: hasFiles, trims: true, isBasic: true, lacksPartCopy: basic.Name == "rclone 1.73"})
 			})
 		}
 	}

@@ -57,7 +57,7 @@ type server struct {
 	tags  bool // it keeps tags of objects
 	// isBasic is set for a [stage.BasicServer], whose listings may be unsorted.
 	isBasic bool
-	// lacksPartCopy is set for gofakes3.
+	// lacksPartCopy is set for gofakes3 and rclone 1.73.
 	lacksPartCopy bool
 	// client, if set, trusts the server's certificate.
 	client *http.Client
