@@ -274,9 +274,22 @@ func (n *membership) joinAt(ctx context.Context, address string) error {
 		}
 		c.Enrolment = id.OfNode()
 	}
-	for {
-		err := n.pool.Change(ctx, card.ID, address, c)
-		if !errors.Is(err, raft.ErrNotLeader) || !wait(ctx, nil) {
+	return n.requestJoin(ctx, card.ID, address, c)
+}
+
+// requestJoin repeats the request during an election. Like [membership.Change], it also repeats one that has lost the shared
+// connection, but only a few times, because another address may work.
+func (n *membership) requestJoin(ctx context.Context, id, address string, c peer.Change) error {
+	const maxLost = 5
+	for lost := 0; ; {
+		err := n.pool.Change(ctx, id, address, c)
+		switch {
+		case errors.Is(err, peer.ErrNoAnswer), errors.Is(err, peer.ErrUnreachable):
+			lost++
+		case !errors.Is(err, raft.ErrNotLeader):
+			return err
+		}
+		if lost == maxLost || !wait(ctx, nil) {
 			return err
 		}
 	}

@@ -1,0 +1,35 @@
+package cluster
+
+import (
+	"context"
+	"testing"
+	"time"
+
+	"github.com/doorward/doorward/cluster/peer"
+	"github.com/doorward/doorward/internal/tier"
+)
+
+func TestAJoinSurvivesTheTimeoutOfAnotherRequest(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	w := newTown(t)
+	w.cluster(1)
+	leader, joiner := w.nodes[0], start(t, w.config(1))
+	leader.changing <- struct{}{} // all changes of the membership now wait
+	joined := make(chan error, 1)
+	go func() { joined <- joiner.Join(t.Context(), []string{leader.Address()}) }()
+	w.until("the node has met the leader", func() bool { return joiner.clusterID() != "" })
+
+	ctx, cancel := context.WithTimeout(t.Context(), 300*time.Millisecond)
+	defer cancel()
+	if err := joiner.pool.Change(ctx, leader.ID(), leader.Address(), peer.Change{Op: peer.Announce}); err == nil {
+		t.Error("the other request has not timed out")
+	}
+	<-leader.changing
+	if err := <-joined; err != nil {
+		t.Fatal(err)
+	}
+	if members, _ := leader.raft.Configuration(); len(members) != 2 {
+		t.Errorf("the members are %v", members)
+	}
+}
