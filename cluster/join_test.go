@@ -2,6 +2,7 @@ package cluster
 
 import (
 	"context"
+	"errors"
 	"testing"
 	"time"
 
@@ -31,5 +32,19 @@ func TestAJoinSurvivesTheTimeoutOfAnotherRequest(t *testing.T) {
 	}
 	if members, _ := leader.raft.Configuration(); len(members) != 2 {
 		t.Errorf("the members are %v", members)
+	}
+}
+
+// The next address of the list would otherwise never be tried.
+func TestAJoinStopsAskingAMemberThatIsGone(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	w := newTown(t)
+	joiner := start(t, w.config(0))
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	err := joiner.requestJoin(ctx, "gone", w.newAddress(), peer.Change{Op: peer.Join})
+	if !errors.Is(err, peer.ErrUnreachable) || ctx.Err() != nil {
+		t.Errorf("the request ends with %v, and its context with %v", err, ctx.Err())
 	}
 }
