@@ -60,8 +60,10 @@ func startNamesakes(t *testing.T) *namesakes {
 	n.doorward(t, "oidc", "sign-in", n.issuer, "--client-id", "console", "--address", n.Endpoint+"/console/")
 	n.doorward(t, "role", "create", "sso", "--trust", n.file(t, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRoleWithWebIdentity",
 		"Principal":{"Federated":"arn:aws:iam::000000000000:oidc-provider/`+server.Listener.Addr().String()+`"}}}`))
-	n.doorward(t, "role", "create", "job", "--policy", "readwrite", "--trust", n.file(t, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole",
-		"Principal":{"AWS":"arn:aws:iam::000000000000:role/sso"}}}`))
+	trust := n.file(t, `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole",
+		"Principal":{"AWS":"arn:aws:iam::000000000000:role/sso"}}}`)
+	n.doorward(t, "role", "create", "job", "--policy", "readwrite", "--trust", trust)
+	n.doorward(t, "role", "create", "idle", "--trust", trust)
 	for _, bucket := range []string{"lab", "payroll", "archive", "home"} {
 		n.send(t, "PUT", bucket, "", "")
 		n.send(t, "PUT", bucket+"/x", "", "x")
@@ -262,6 +264,9 @@ func TestCommandsTellSSOUsersWithOneSessionNameApart(t *testing.T) {
 	advice := n.doorward(t, "denied", "--allow", n.find(n.run("denied --bucket payroll --user", ann.user), `"id": "(.*?)"`))
 	n.find(advice, `(?s)(would apply to all its SSO users.*of-ann, members: 1.*staff, members: 2)`)
 	n.allowInConsole(ann, bob)
+	n.s3(n.assume(ann.keys["console"], "AssumeRole", "idle", "pat", ""), "GET", "reports/x")
+	advice = n.doorward(t, "denied", "--allow", n.find(n.run("denied --bucket reports --user", ann.user), `"id": "(.*?)"`))
+	n.find(advice, `(made the request as \S+:assumed-role/idle/pat\. A policy of that role)`)
 
 	n.run("user limit", ann.user, "--requests-per-second 1")
 	for kind := range ann.keys {
