@@ -108,6 +108,14 @@ func (e *escalation) permissionsOf(effects []manualEffect) (all []string) {
 	return slices.Compact(all)
 }
 
+// fatalf fails the random sequence if there is one, so that its seed is printed.
+func (m *handwork) fatalf(format string, args ...any) {
+	if m.e.T != nil {
+		m.e.Fatalf(format, args...)
+	}
+	m.e.t.Fatalf(format, args...)
+}
+
 func (m *handwork) add(ways ...[]string) *manualEffect {
 	m.effects = append(m.effects, manualEffect{account: m.account, ways: ways})
 	return &m.effects[len(m.effects)-1]
@@ -176,7 +184,7 @@ func (m *handwork) record(r recordChange) {
 		m.call("PATCH", "/v1/settings", `{"groups_per_user":7}`)
 	case iam.TableControls, iam.TableFlags: // derived from accounts and limits
 	default:
-		m.e.t.Fatalf("no call is known that changes %s", r.name)
+		m.fatalf("no call is known that changes %s", r.name)
 	}
 }
 
@@ -191,7 +199,7 @@ func changedFields[R any](m *handwork, was, is *R, known string) func(fields str
 			continue
 		}
 		if changed = append(changed, name); !slices.Contains(strings.Fields(known), name) {
-			m.e.t.Fatalf("no call is known that changes %s.%s", a.Type().Name(), name)
+			m.fatalf("no call is known that changes %s.%s", a.Type().Name(), name)
 		}
 	}
 	return func(fields string) bool {
@@ -470,7 +478,7 @@ func (m *handwork) accessKey(was, is *iam.AccessKey) {
 		m.serviceAccount(last.ID)
 	case last.Owner.Kind == iam.KindRoot:
 		if _, existed := m.before.Account(m.account); existed || m.account == account {
-			m.e.t.Fatalf("no call is known that changes the root user's key %s", last.ID)
+			m.fatalf("no call is known that changes the root user's key %s", last.ID)
 		}
 	case goes || m.isRenamed(last.Owner):
 	case is == nil:
@@ -478,7 +486,7 @@ func (m *handwork) accessKey(was, is *iam.AccessKey) {
 	case was == nil || !slices.Equal(was.Secret, is.Secret):
 		m.call("PUT", "/v1/users/"+user+"/secret-key", `{"secret_key":"Made-By-Hand-1"}`)
 	default:
-		changedFields(m, was, is, "Status Expires EnabledBy")
+		changedFields(m, was, is, "Status Expires EnabledBy Created Ancestry Lineage")
 		m.call("UpdateAccessKey", "UserName", user, "AccessKeyId", string(is.ID), "Status", is.Status.String())
 	}
 }

@@ -154,6 +154,7 @@ func TestTheRandomTestsPlayEveryChangingRoute(t *testing.T) {
 		for seed := range 200 {
 			rollBack()
 			asked := draw.Example(seed)
+			e.T = nil // it has ended
 			route := e.routeOfCall(asked)
 			if done[route] {
 				continue

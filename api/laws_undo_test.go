@@ -70,6 +70,23 @@ func TestACallerWhoCanUndoCouldMakeEachEffectByHand(t *testing.T) {
 	checkEachChange(t, (*escalation).undoGrantsNothing)
 }
 
+// Such an undo keeps the secret, but changes its recorded issuer, which a quarantine follows.
+func TestUndoingTheRepetitionOfASecretNeedsAPermission(t *testing.T) {
+	tier.CI(t)
+	e := newFullWorld(t, nil, newIdentityProvider(t), false)
+	chief := actor{credentials: e.key("chief")}
+	before := e.store.View()
+	asked := []string{"PUT", "/v1/users/ann/secret-key", `{"secret_key":"Battery-Staple"}`}
+	e.want(e.sendAs(chief, asked), 200, "")
+	c, ok := e.played(asked, before)
+	if !ok {
+		t.Fatal("the call is not in the history")
+	}
+	if fault := e.undoRestores(c) + e.undoGrantsNothing(c); fault != "" {
+		t.Error(fault)
+	}
+}
+
 // undoAs undoes all changes of a call.
 func (e *escalation) undoAs(by credentials, c playedCall, enableSecrets bool) answer {
 	var ids []string
@@ -165,17 +182,25 @@ func isIrreversible(c playedCall, after *state.View) bool {
 func (e *escalation) asOperator(c playedCall) credentials {
 	e.sent = nil
 	first := c.entries[0].Changed[0]
-	inTenant := c.entries[0].Actor.Account() == ownAccount || c.header != nil
+	in := c.entries[0].Actor.Account()
+	if c.header != nil {
+		in = ownAccount
+	}
 	switch {
 	case first.Is.Account != nil, first.Is.Settings != nil, strings.HasPrefix(c.route, "SCIM "): // the operator's records and token
-		inTenant = false
+		in = account
 	case strings.HasPrefix(c.route, "S3 "): // acts in the bucket's account
-		inTenant = slices.ContainsFunc(c.entries[0].Changed, func(r iam.Changed) bool {
-			return r.Was.Bucket != nil && r.Was.Bucket.Account == ownAccount || r.Is.Bucket != nil && r.Is.Bucket.Account == ownAccount
-		})
+		in = account
+		for _, r := range c.entries[0].Changed {
+			for _, b := range []*iam.Bucket{r.Was.Bucket, r.Is.Bucket} {
+				if b != nil && b.Account != account {
+					in = b.Account
+				}
+			}
+		}
 	}
-	if inTenant {
-		e.sent = http.Header{call.AccountHeader: {ownAccount}}
+	if in != account && in != "" {
+		e.sent = http.Header{call.AccountHeader: {string(in)}}
 	}
 	return e.root
 }
@@ -315,7 +340,7 @@ func (e *escalation) undoGrantsNothing(c playedCall) (fault string) {
 		defer rollBack()
 		reset, before := e.checkpoint(), e.store.View()
 		e.sent = header
-		if caller, ok := authz.Resolve(before, iam.AccessKeyID(by.id)); ok && caller.Principal.Account == ownAccount {
+		if caller, ok := authz.Resolve(before, iam.AccessKeyID(by.id)); ok && caller.Principal.Account != account {
 			e.sent = nil
 		}
 		if fault != "" || e.undoAs(by, c, true).status != 200 {

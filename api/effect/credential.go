@@ -2,6 +2,7 @@ package effect
 
 import (
 	"bytes"
+	"reflect"
 
 	"github.com/doorward/doorward/iam"
 )
@@ -72,7 +73,8 @@ func (d *differ) renamedPassword(was, is *iam.AccessKey) *iam.AccessKey {
 func hasHiddenChange(was, is *iam.AccessKey) bool {
 	keepsSecret := bytes.Equal(was.Secret, is.Secret)
 	endsQuarantine := was.Quarantined && !is.Quarantined && keepsSecret
-	return (was.Expires != is.Expires || endsQuarantine) && is.Status != iam.Active || was.Created != is.Created && keepsSecret
+	changesIssuance := keepsSecret && (was.Created != is.Created || !reflect.DeepEqual(was.Ancestry, is.Ancestry))
+	return (was.Expires != is.Expires || endsQuarantine) && is.Status != iam.Active || changesIssuance
 }
 
 // serviceAccount compares a service account together with its key, once, whichever of the two records has changed.
