@@ -525,7 +525,11 @@ func TestWhoLeavesIsRefusedEverywhere(t *testing.T) {
 			return []string{"AssumeRole", "RoleArn", home + "role/" + e.pick("role", "guest", "guest", "chiefs"), "RoleSessionName", "s1"}
 		}}
 		e.more = slices.Concat(enter, enter, enter, enter, sessions)
-		e.calls(e.step)
+		e.calls(func() {
+			e.step()
+			// The role chiefs can set the secrets of others, which outlast their administrator.
+			e.actors = slices.DeleteFunc(e.actors, func(a actor) bool { return e.hasKeyOfAnother(a, "sam") })
+		})
 		switch e.pick("leaves by", "SCIM", "disabling", "deletion") {
 		case "SCIM":
 			p.must("PATCH", "/Users/"+sam, `{"Operations":[{"op":"replace","path":"active","value":false}]}`, 200)
@@ -540,4 +544,18 @@ func TestWhoLeavesIsRefusedEverywhere(t *testing.T) {
 			}
 		}
 	})
+}
+
+// hasKeyOfAnother reports whether an actor signs with a long-term key of a root user, or of any user but one.
+func (e *escalation) hasKeyOfAnother(a actor, user string) bool {
+	v := e.store.View()
+	k, ok := v.AccessKey(iam.AccessKeyID(a.id))
+	if !ok {
+		return false
+	}
+	owner := k.Owner
+	if s, ok := v.ServiceAccount(k.ID); ok {
+		owner = s.ParentRef()
+	}
+	return owner.Kind == iam.KindRoot || owner.Kind == iam.KindUser && owner.Name != user
 }
