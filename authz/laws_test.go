@@ -168,9 +168,11 @@ func TestDecidedWithOpenFactsIsDecidedForAllOfThem(t *testing.T) {
 		if before.Effect == Need {
 			return
 		}
-		for range 5 {
+		for round := range 6 {
 			c.unresolved = 0
-			c.SetTags(policy.S3ExistingObjectTag, []Tag{{"team", pick(g, userNames...)}, {"Team", pick(g, userNames...)}})
+			if round > 0 { // at first, the object has no tags
+				c.SetTags(policy.S3ExistingObjectTag, []Tag{{"team", pick(g, userNames...)}, {"Team", pick(g, userNames...)}})
+			}
 			if after := decideBoth(t, p, g.request); after.Effect != before.Effect {
 				t.Fatalf("%v was decided without asking and became %v\n%s", before.Effect, after.Effect, describe(p, g.request))
 			}

@@ -122,6 +122,18 @@ func (p *pattern) ready(c *Context) (missing Facts, valueless bool) {
 	return missing, valueless
 }
 
+// required is [pattern.ready] for only the variables without a default.
+func (p *pattern) required(c *Context) (missing Facts, valueless bool) {
+	for i := range p.parts {
+		if v := &p.parts[i]; v.kind == policy.Variable && !v.hasDefault {
+			_, single, open := c.single(v.key)
+			missing |= open
+			valueless = valueless || !single && open == 0
+		}
+	}
+	return missing, valueless
+}
+
 // value is what a literal part or a variable that is ready stands for.
 func (p *part) value(c *Context) string {
 	if p.kind == policy.Variable {

@@ -198,8 +198,8 @@ func (m *matcher) resource() (truth, Facts) {
 			if valueless {
 				return no, 0
 			}
-			if m.hasOpenVariable(entry.Value) { // it may turn out to have no value
-				t, facts = max(t, unknown), facts|OtherKeys
+			if open := m.requiredFacts(entry.Value); open != 0 { // it may turn out to have no value
+				t, facts = max(t, unknown), facts|open
 			}
 		}
 		matched, missing = max(matched, t), missing|facts
@@ -213,11 +213,15 @@ func (m *matcher) resource() (truth, Facts) {
 	return matched, missing
 }
 
-// hasOpenVariable reports whether a resource has a variable without a default whose key is open.
-func (m *matcher) hasOpenVariable(entry string) bool {
-	return m.open != nil && slices.ContainsFunc(policy.ParsePattern(segments(entry)[5], true, m.doc.HasVariables()), func(part policy.Part) bool {
-		return part.Kind == policy.Variable && !part.HasDefault && m.open(part.Text)
-	})
+// requiredFacts returns the facts that a resource's variables without a default wait for.
+func (m *matcher) requiredFacts(entry string) (missing Facts) {
+	for _, part := range policy.ParsePattern(segments(entry)[5], true, m.doc.HasVariables()) {
+		if part.Kind == policy.Variable && !part.HasDefault {
+			_, open := m.lookup(part.Text)
+			missing |= open
+		}
+	}
+	return missing
 }
 
 // listAllMyBuckets acts on no bucket. Its resource is "*", and policies also

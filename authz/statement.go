@@ -249,25 +249,24 @@ func compileResource(c *Context, text string, variables bool) resourcePattern {
 	return r
 }
 
-// matches compares an entry with any request. It also says whether a variable
-// has no value.
-func (r *resourcePattern) matches(q *query) (t truth, missing Facts, valueless bool) {
+// matches compares an entry with any request.
+func (r *resourcePattern) matches(q *query) (truth, Facts) {
 	if r.everything {
-		return yes, 0, false
+		return yes, 0
 	}
-	missing, valueless = r.tail.ready(q.context)
+	missing, valueless := r.tail.ready(q.context)
 	if valueless || !r.headMatches(q) {
-		return no, 0, valueless
+		return no, 0
 	}
 	switch {
 	case q.allBuckets:
-		return truthOf(r.allBuckets), 0, false
+		return truthOf(r.allBuckets), 0
 	case missing == 0:
-		return truthOf(r.tail.match(q.context, q.tail)), 0, false
+		return truthOf(r.tail.match(q.context, q.tail)), 0
 	case !r.tail.mayMatch(q.context, q.tail):
-		return no, 0, false
+		return no, 0
 	}
-	return unknown, missing, false
+	return unknown, missing
 }
 
 func (r *resourcePattern) headMatches(q *query) bool {
@@ -339,7 +338,7 @@ func entriesKey(e policy.Entries) string {
 func (st *statement) listed(q *query) (truth, Facts) {
 	matched, missing := no, Facts(0)
 	for i := range st.resources {
-		t, facts, _ := st.resources[i].matches(q)
+		t, facts := st.resources[i].matches(q)
 		matched, missing = max(matched, t), missing|facts
 	}
 	if matched != unknown {
@@ -351,11 +350,18 @@ func (st *statement) listed(q *query) (truth, Facts) {
 // outside reports whether a NotResource leaves the request to the statement. A
 // statement without resources leaves every request to it.
 func (st *statement) outside(q *query) (truth, Facts) {
+	matched, missing := st.listed(q)
+	if st.effect != policy.Allow || matched == yes {
+		return matched.not(), missing
+	}
 	for i := range st.resources {
-		if _, _, valueless := st.resources[i].matches(q); valueless && st.effect == policy.Allow {
+		open, valueless := st.resources[i].tail.required(q.context)
+		if valueless {
 			return no, 0
 		}
+		if open != 0 { // the variable may turn out to have no value
+			matched, missing = unknown, missing|open
+		}
 	}
-	matched, missing := st.listed(q)
 	return matched.not(), missing
 }
