@@ -208,7 +208,7 @@ func overSocket(t testing.TB) Sidecar {
 		t.Fatal(err)
 	}
 	part := daemon.Sockets{Frames: listener, Server: sidecar.DefaultServerConfig(), Log: slog.New(slog.DiscardHandler)}.Open(worldOf(t).authorizer)
-	asker, err := asks.New(asks.Config{Socket: socket})
+	asker, err := asks.New(asks.Config{Socket: socket, Timeout: time.Minute}) // the race detector parses a large body for seconds
 	if err != nil {
 		t.Fatal(err)
 	}
