@@ -27,10 +27,13 @@ type set struct {
 	// parts are evaluated in order. A small set has one part per document, so that sets can share parts. A large set has one
 	// part for all documents.
 	parts []setPart
+	// onlyPart is the memory of parts in most sets, so that a decision need not wait for another allocation.
+	onlyPart [1]setPart
 }
 
 type setPart struct {
-	index *index
+	// index is a shallow copy. Among 20,000 bucket policies, a pointer made a decision 10% slower.
+	index index
 	// first is the position in the set of the part's first document.
 	first int32
 }

@@ -106,18 +106,19 @@ func (c *Compiler) set(kind policy.Kind, p PolicySet) *set {
 	return c.sets.get(string(key), func() *set {
 		c.serial++
 		s := &set{serial: c.serial, documents: docs}
+		s.parts = s.onlyPart[:0]
 		for i := range p {
 			s.names = append(s.names, p[i].Name)
 		}
 		if len(docs) > fewDocuments {
-			s.parts = []setPart{{index: merge(docs)}}
+			s.parts = append(s.parts, setPart{index: *merge(docs)})
 			return s
 		}
 		for i, d := range docs {
 			if d.index == nil {
 				d.index = merge([]*document{d})
 			}
-			s.parts = append(s.parts, setPart{index: d.index, first: int32(i)})
+			s.parts = append(s.parts, setPart{index: *d.index, first: int32(i)})
 		}
 		return s
 	})

@@ -149,7 +149,7 @@ func (r *ref) rank() int {
 
 // fewEntries is the number of refs up to which comparing the prefix of each costs less
 // than looking prefixes up.
-const fewEntries = 8
+const fewEntries = 16
 
 // finish returns the index, packed: what is asked together comes to lie together, because
 // a decision among many statements spends most of its time waiting for memory.

@@ -54,7 +54,7 @@ func TestDocumentsOfAMergedIndexHaveNoneOfTheirOwn(t *testing.T) {
 		t.Error("a document is filed twice")
 	}
 	alone := c.Compile(Policies{Identity: set[:1]}).identity
-	if alone.documents[0] != merged.documents[0] || alone.parts[0].index == nil {
+	if alone.documents[0] != merged.documents[0] || alone.documents[0].index == nil {
 		t.Error("a document that is asked by itself has no index")
 	}
 }
