@@ -72,8 +72,8 @@ func (i *inquiry) bucketOf(name string, owner iam.AccountID, document string, st
 			owner = i.view.Account
 		}
 	}
-	if document == "" {
-		document = record.Policy
+	if document == "" && record.Policy != "" {
+		return bucket{name: name, owner: owner, policy: bucketPoliciesOf(i.view).findStored(record)}
 	}
 	return bucket{name: name, owner: owner, policy: i.compiled(document)}
 }
@@ -170,7 +170,7 @@ func (i *inquiry) compiled(document string) *authz.BucketPolicy {
 	if document == "" {
 		return nil
 	}
-	return callersOf(i.view).compile.bucket(document)
+	return bucketPoliciesOf(i.view).findStated(document)
 }
 
 // doubt leaves of an answer what holds if the bucket's policy is not known, or if the need

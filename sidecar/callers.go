@@ -1,7 +1,6 @@
 package sidecar
 
 import (
-	"hash/maphash"
 	"slices"
 	"sync"
 	"sync/atomic"
@@ -9,7 +8,7 @@ import (
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
-	"github.com/doorward/doorward/sidecar/replica"
+	"github.com/doorward/doorward/internal/cache"
 )
 
 // waysPerSet is how many callers share a place in the table.
@@ -26,7 +25,7 @@ const waysPerSet = 8
 // in making a caller must not add it if the follower has meanwhile changed what it
 // was made from: add compares with the recent changes, under the lock.
 type callers struct {
-	seed    maphash.Seed
+	seed    cache.Seed
 	mask    uint64
 	ways    []atomic.Pointer[caller] // sets of waysPerSet
 	compile *compiler
@@ -56,12 +55,9 @@ type change struct {
 	record authz.Record
 }
 
-// callersOf returns the callers of a view.
-func callersOf(v *replica.View) *callers { return v.Prepared.(*callers) }
-
 func newCallers(floor iam.Index, size int) *callers {
 	return &callers{
-		seed:    maphash.MakeSeed(),
+		seed:    cache.NewSeed(),
 		mask:    uint64(size/waysPerSet - 1),
 		ways:    make([]atomic.Pointer[caller], size),
 		floor:   floor,
@@ -88,7 +84,7 @@ func (t *callers) find(v *state.View, id iam.AccessKeyID) *caller {
 // set returns the places in which a caller may be, and at which of them to look first, so that
 // few others are looked at.
 func (t *callers) set(id iam.AccessKeyID) (set *[waysPerSet]atomic.Pointer[caller], first uint) {
-	hash := maphash.String(t.seed, string(id))
+	hash := t.seed.Hash(string(id))
 	at := (hash & t.mask) * waysPerSet
 	return (*[waysPerSet]atomic.Pointer[caller])(t.ways[at:]), uint(hash>>32) % waysPerSet
 }

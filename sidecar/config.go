@@ -7,7 +7,6 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/lockout"
 	"github.com/doorward/doorward/sidecar/replica"
 )
@@ -49,6 +48,8 @@ type Config struct {
 	Callers int
 	// Keys is how many signing keys asked for on demand are kept.
 	Keys int
+	// BucketPolicyBytes is the maximum memory of compiled bucket policies. Zero means 128 MiB.
+	BucketPolicyBytes int
 
 	// Keep says where the sidecar keeps what it needs to start without the store; nil:
 	// nowhere.
@@ -93,6 +94,8 @@ func (c *Config) Validate() error {
 		return errors.New("sidecar: Prove, ConfirmGap and Patience must be positive")
 	case c.MaxWaiting <= 0 || c.Keys <= 0:
 		return errors.New("sidecar: MaxWaiting and Keys must be positive")
+	case c.BucketPolicyBytes < 0:
+		return fmt.Errorf("sidecar: BucketPolicyBytes is %d: want a positive number, or 0 for the default", c.BucketPolicyBytes)
 	case c.Callers < waysPerSet || c.Callers&(c.Callers-1) != 0:
 		return fmt.Errorf("sidecar: Callers is %d: want a power of two of at least %d", c.Callers, waysPerSet)
 	}
@@ -103,7 +106,7 @@ func (c *Config) replica() replica.Config {
 	e := &c.Events
 	return replica.Config{
 		Prove: c.Prove, ConfirmGap: c.ConfirmGap, Patience: c.Patience, MaxWaiting: c.MaxWaiting, Keys: c.Keys, Keep: c.Keep, Now: c.Now,
-		Prepare: func(floor iam.Index) replica.Prepared { return newCallers(floor, c.Callers) },
+		Prepare: c.prepare,
 		Events: replica.Events{
 			Applied: e.Applied, Restored: e.Restored, SourceLost: e.SourceLost, Diverged: e.Diverged,
 			Kept: e.Kept, KeepFailed: e.KeepFailed, Confirmed: e.Confirmed, KeyFetched: e.KeyFetched,

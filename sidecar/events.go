@@ -30,4 +30,6 @@ type Events struct {
 	Confirmed func(took time.Duration, err error)
 	// KeyFetched is called for every signing key that was asked for on demand.
 	KeyFetched func(took time.Duration, err error)
+	// BucketPolicyCompiled is called for every bucket policy that was not in the cache.
+	BucketPolicyCompiled func()
 }

@@ -1,11 +1,7 @@
 package sidecar
 
 import (
-	"strings"
 	"sync"
-	"sync/atomic"
-
-	"github.com/cespare/xxhash/v2"
 
 	"github.com/doorward/doorward/authz"
 )
@@ -26,14 +22,6 @@ var noPolicies = new(authz.CompiledPolicies)
 type compiler struct {
 	mu    sync.Mutex
 	authz *authz.Compiler
-	// buckets are recently used bucket policies, each at the place that its text's
-	// hash says.
-	buckets [256]atomic.Pointer[bucketPolicy]
-}
-
-type bucketPolicy struct {
-	document string
-	compiled *authz.BucketPolicy
 }
 
 func newCompiler() *compiler { return &compiler{authz: authz.NewCompiler()} }
@@ -76,17 +64,3 @@ func halves(own authz.Policies, kind authz.PrincipalType) (_, limit authz.Polici
 }
 
 const everything = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Action":"*","Resource":"*"}]}`
-
-// bucket returns a compiled bucket policy. It keeps no reference to document.
-func (c *compiler) bucket(document string) *authz.BucketPolicy {
-	place := &c.buckets[xxhash.Sum64String(document)%uint64(len(c.buckets))]
-	if known := place.Load(); known != nil && known.document == document {
-		return known.compiled
-	}
-	document = strings.Clone(document)
-	c.mu.Lock()
-	compiled := c.authz.Bucket(authz.Policy{Name: "bucket policy", Document: document})
-	c.mu.Unlock()
-	place.Store(&bucketPolicy{document, compiled})
-	return compiled
-}

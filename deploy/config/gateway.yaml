@@ -60,6 +60,7 @@ backend_key_file: /etc/doorward/backend.key
 #domain: []
 #regions: []
 #any_region: false
+#bucket_policy_cache_mib: 0
 #name: ""
 #state: /var/lib/doorward-gateway
 #certificate: ""

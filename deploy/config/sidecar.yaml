@@ -28,6 +28,9 @@ nodes: ["127.0.0.1:8471"]
 # the buckets of all accounts.
 #hide_buckets: false
 
+# The maximum memory of compiled bucket policies; 0 is the default of 128 MiB.
+#bucket_policy_cache_mib: 0
+
 # Local users whose S3 servers may connect, such as [versitygw], in addition to doorward. Empty: root.
 users: []
 # Restrict each kind of query to some of these users.

@@ -32,6 +32,7 @@ var (
 	diverged   = describe("diverged_total", "Times that the state differed from the store's.")
 	confirmed  = describe("confirmations_total", "Queries to the store for its current index, by outcome.", "outcome")
 	fetched    = describe("signing_keys_fetched_total", "Signing keys fetched on demand, by outcome.", "outcome")
+	compiled   = describe("bucket_policies_compiled_total", "Bucket policies compiled, because they were not in the cache.")
 	certified  = describe("certificate_expiry_timestamp_seconds", "Expiry of the sidecar's certificate.")
 	logDropped = describe("decision_log_dropped_total", "Decisions dropped from the decision log, because its queue or its disk was full.")
 	logWritten = describe("decision_log_written_total", "Decisions written to the decision log.")
@@ -61,8 +62,8 @@ type Metrics struct {
 	inBucket        [32]atomic.Uint64             // of buckets, slower ones at len(buckets)
 	nanoseconds     atomic.Uint64
 
-	applied, restored, lost, diverged atomic.Uint64
-	confirmed, fetched                outcomes
+	applied, restored, lost, diverged, compiled atomic.Uint64
+	confirmed, fetched                          outcomes
 }
 
 // codes are the refusals that are counted by name. The list is short so that a
@@ -134,6 +135,12 @@ func (m *Metrics) Listen(events *sidecar.Events) {
 			before.KeyFetched(took, err)
 		}
 	}
+	events.BucketPolicyCompiled = func() {
+		m.compiled.Add(1)
+		if before.BucketPolicyCompiled != nil {
+			before.BucketPolicyCompiled()
+		}
+	}
 }
 
 func (m *Metrics) decided(d *sidecar.Decision) {
@@ -189,7 +196,7 @@ func (m *Metrics) Collect(out chan<- prometheus.Metric) {
 	}
 	counter(decisions, m.denied[len(codes)].Load(), "deny", "other")
 	out <- m.histogram()
-	for of, n := range map[*prometheus.Desc]*atomic.Uint64{applied: &m.applied, restored: &m.restored, lost: &m.lost, diverged: &m.diverged} {
+	for of, n := range map[*prometheus.Desc]*atomic.Uint64{applied: &m.applied, restored: &m.restored, lost: &m.lost, diverged: &m.diverged, compiled: &m.compiled} {
 		counter(of, n.Load())
 	}
 	for of, n := range map[*prometheus.Desc]*outcomes{confirmed: &m.confirmed, fetched: &m.fetched} {

@@ -49,6 +49,8 @@ type Sidecar struct {
 	Endpoints []string `yaml:"endpoints"`
 	// HideBuckets has only the store's first account list buckets.
 	HideBuckets bool `yaml:"hide_buckets"`
+	// BucketPolicyCacheMiB is the maximum memory of compiled bucket policies; 0: the default.
+	BucketPolicyCacheMiB int `yaml:"bucket_policy_cache_mib"`
 
 	// Socket is the path of the socket with frames, Gateway that of versitygw's
 	// protocol; HTTP is the loopback address of the HTTP doors; at Metrics other hosts get
@@ -86,6 +88,9 @@ type Sidecar struct {
 	LogFormat string `yaml:"log_format"`
 }
 
+// maxCacheMiB rejects a size that was given in bytes.
+const maxCacheMiB = 1 << 18
+
 // proxies are the kinds of proxy that can ask.
 var proxies = []string{"caddy", "haproxy", "nginx", "traefik"}
 
@@ -115,6 +120,7 @@ var SidecarSettings = []Setting[Sidecar]{
 	{"any_region", "`BOOL`: accept signatures for every region, except an empty one", func(s *Sidecar) any { return &s.AnyRegion }},
 	{"endpoints", "`HOSTS` of the S3 server, for virtual-hosted-style requests", func(s *Sidecar) any { return &s.Endpoints }},
 	{"hide_buckets", "`BOOL`: only the store's first account may list buckets, because versitygw, and S3 servers behind a proxy or Envoy, list the buckets of all accounts. Not for the sidecar of a gateway", func(s *Sidecar) any { return &s.HideBuckets }},
+	{"bucket_policy_cache_mib", "maximum `MIB` of memory for compiled bucket policies, used on demand; 0: the default of 128", func(s *Sidecar) any { return &s.BucketPolicyCacheMiB }},
 	{"socket", "`PATH` of the socket for S3 servers (docs/reference/protocol.md)", func(s *Sidecar) any { return &s.Socket }},
 	{"versitygw_socket", "`PATH` of the socket for versitygw", func(s *Sidecar) any { return &s.Gateway }},
 	{"http", "loopback `ADDRESS` of /auth, /minio/authz, /rustfs/authz, Keystone's /v3, health and metrics", func(s *Sidecar) any { return &s.HTTP }},
@@ -184,6 +190,8 @@ func (s *Sidecar) Validate() error {
 		return fmt.Errorf("socket and versitygw_socket are both %q: each needs a path of its own", s.Socket)
 	case s.Region == "":
 		return errors.New("region is empty: set it to the region of the S3 server, such as us-east-1")
+	case s.BucketPolicyCacheMiB < 0 || s.BucketPolicyCacheMiB > maxCacheMiB:
+		return fmt.Errorf("bucket_policy_cache_mib is %d: want 1 to %d MiB, or 0 for the default", s.BucketPolicyCacheMiB, maxCacheMiB)
 	case s.Allows < 1:
 		return fmt.Errorf("decision_log_allows is %d: want 1 or more", s.Allows)
 	case s.SnapshotKey.None && (s.SnapshotKey.File != "" || s.SnapshotKey.Credential != ""), s.SnapshotKey.File != "" && s.SnapshotKey.Credential != "":

@@ -121,6 +121,7 @@ func Embedding(s *config.Sidecar, p Process, counters *metrics.Metrics, decision
 	rules.Region, rules.Regions, rules.AnyRegion, rules.Endpoints = s.Region, s.Regions, s.AnyRegion, s.Endpoints
 	rules.Backend = s.BackendName
 	rules.HideBuckets = s.HideBuckets
+	rules.BucketPolicyBytes = s.BucketPolicyCacheMiB << 20
 	rules.Events = embed.Log(p.Log)
 	if decisions != nil {
 		rules.Events.Decided = decisions.Record
