@@ -124,18 +124,6 @@ func (c *Authorization) NoteUse(permission string) {
 	}
 }
 
-// documentKey is the cache key of a parsed policy: its kind and stored text.
-type documentKey struct {
-	kind   policy.Kind
-	source string
-}
-
-// Document parses a stored policy, or returns it from the cache.
-func (n *Node) Document(kind policy.Kind, source string) *policy.Document {
-	d, _ := n.documents.Get(documentKey{kind, source}, func() (*policy.Document, error) { return policy.ParseStored([]byte(source), kind), nil })
-	return d
-}
-
 // Denied returns a denial in AWS's wording, which names the policy type that did not allow the action.
 func (c *Authorization) Denied(permission string, d authz.Decision) error {
 	return c.Caller.Denied(permission, d)

@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/cache"
 	"github.com/doorward/doorward/internal/forwarded"
 	"github.com/doorward/doorward/internal/lockout"
 )
@@ -30,7 +31,7 @@ type Node struct {
 
 	rules map[sigv4.Service]*sigv4.Rules
 
-	documents   *hashCache[documentKey, *policy.Document]
+	documents   *cache.Cache[*policy.Document]
 	signingKeys *hashCache[secretKey, *sigv4.SigningKey]
 	uses        useCache
 	denials     denialCache
@@ -53,7 +54,7 @@ func NewNode(c Config, recordable func(call, name string) bool) (*Node, error) {
 	}
 	n := &Node{
 		Config: c, limiter: &limiter{limits: c.Limits, sources: newSources()}, Lockout: lockout.New(c.Limits.Lockout),
-		documents: NewHashCache[documentKey, *policy.Document](), signingKeys: NewHashCache[secretKey, *sigv4.SigningKey](),
+		documents: cache.New[*policy.Document](documentBytes), signingKeys: NewHashCache[secretKey, *sigv4.SigningKey](),
 		rules: map[sigv4.Service]*sigv4.Rules{}, recordable: recordable, Proxies: forwarded.New(c.TrustedProxies, c.Log),
 	}
 	for _, service := range []sigv4.Service{sigv4.IAM, sigv4.STS, sigv4.S3} {
