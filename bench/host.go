@@ -31,7 +31,7 @@ type Host struct {
 }
 
 // NewHost starts a host and waits until it decides.
-func NewHost(ctx context.Context, source sidecar.Source) (h *Host, err error) {
+func NewHost(ctx context.Context, source sidecar.Source, changes ...func(*sidecar.Config)) (h *Host, err error) {
 	h = &Host{}
 	defer func() {
 		if err != nil {
@@ -45,6 +45,9 @@ func NewHost(ctx context.Context, source sidecar.Source) (h *Host, err error) {
 	// Forged requests come from everywhere, so that none is answered by a lock; but a
 	// sample that is sent again and again would be.
 	config.Lockout = lockout.Config{Attempts: -1}
+	for _, change := range changes {
+		change(&config)
+	}
 	if h.Authorizer, err = sidecar.New(config, source); err != nil {
 		return h, err
 	}

@@ -91,3 +91,14 @@ func text(t *testing.T, name string) string {
 	}
 	return string(content)
 }
+
+// TestReferenceFiguresOfCaches copies the memory of cached policies from the measurements.
+func TestReferenceFiguresOfCaches(t *testing.T) {
+	table := "| in use at the host | live heap |\n|---|--:|\n"
+	for _, row := range []string{
+		"a bucket policy of ten statements", "a user in 2 groups", "a user in 20 groups", "a user in 200 groups", "a session with its own policy",
+	} {
+		table += fmt.Sprintf("| %s | %s |\n", row, cell{"caches/memory", row, "memory"}.read(t))
+	}
+	manual.Part(t, "sizing.md", "caches", table)
+}

@@ -8,6 +8,7 @@ import (
 	"iter"
 	"slices"
 	"strconv"
+	"sync/atomic"
 	"time"
 
 	"github.com/doorward/doorward/cluster/feed"
@@ -52,7 +53,7 @@ const firstIndex = 1
 type Population struct {
 	*feed.Feed
 	Config Config
-	view   *state.View
+	view   atomic.Pointer[state.View]
 	tokens *token.Keyring
 	sealed map[iam.AccessKeyID]string // session tokens that were given
 	mixes  map[int][][]Statement      // by size and variant
@@ -88,20 +89,20 @@ func New(c Config, now time.Time) (*Population, error) {
 	for i := range c.Keys {
 		b.Add(p.identity(i, now))
 	}
-	p.view = b.View(firstIndex)
+	p.view.Store(b.View(firstIndex))
 	p.Feed = feed.New(feed.Config{
 		Node: "bench", View: p.View, TokenKeys: tokens.Export, Confirm: p.Confirm,
 		OpenSecret: func(id iam.AccessKeyID, _ iam.Sealed) ([]byte, error) { return []byte(p.Secret(id)), nil },
 	})
-	p.Reset(p.view)
+	p.Reset(p.View())
 	return p, nil
 }
 
 // View returns all identities.
-func (p *Population) View() *state.View { return p.view }
+func (p *Population) View() *state.View { return p.view.Load() }
 
-// Confirm implements sidecar.Source: nothing is written.
-func (p *Population) Confirm(context.Context) (iam.Index, error) { return p.view.Index(), nil }
+// Confirm implements sidecar.Source.
+func (p *Population) Confirm(context.Context) (iam.Index, error) { return p.View().Index(), nil }
 
 // statementsPerDocument keeps each document within 20,480 characters, the largest
 // that a store can be set to accept.

@@ -105,7 +105,7 @@ func (p *Population) question(i int, allowed bool, r *rand.Rand) (Question, erro
 
 func (p *Population) credentials(i int, secret string) sigv4.Credentials {
 	c := sigv4.Credentials{AccessKeyID: p.Key(i), Secret: secret}
-	if s, ok := p.view.Session(c.AccessKeyID); ok {
+	if s, ok := p.View().Session(c.AccessKeyID); ok {
 		if p.sealed[s.Key] == "" { // a client keeps its token for as long as the session lasts
 			p.sealed[s.Key] = p.tokens.Seal(token.Token{Key: s.Key, Index: firstIndex, Expires: s.Expires})
 		}

@@ -15,7 +15,7 @@ import (
 )
 
 // names are the works, in the order of the table.
-var names = []string{"verify", "chain/1000", "answer/1", "answer/1000", "clients", "auth", "buckets", "decide/1", "decide/100", "decide/1000",
+var names = []string{"verify", "chain/1000", "answer/1", "answer/1000", "clients", "site", "auth", "buckets", "decide/1", "decide/100", "decide/1000",
 	"gateway/GET", "gateway/PUT", "logged/PUT", "limited/GET", "limited/PUT", "routed/GET", change}
 
 // floor is the cryptography in a verification by a key that has verified others of the same second,
@@ -61,6 +61,8 @@ func prepare(name string) (work measure.Work, end func() error, err error) {
 	switch name {
 	case "clients", clientsFloor:
 		return newClientsWork(name == clientsFloor)
+	case "site":
+		return newSiteWork()
 	case change:
 		return newChangeWork()
 	case "auth":

@@ -93,7 +93,10 @@ func (a *app) show(r *report.Report) error {
 	if a.output == outputJSON {
 		return a.json(r)
 	}
-	return r.Write(a.Out)
+	if err := r.Write(a.Out); err != nil {
+		return err
+	}
+	return bench.WriteAuthzSummary(a.Out, r)
 }
 
 // addSeconds adds the flag for the time of a step. Benchmarks are bounded in time.

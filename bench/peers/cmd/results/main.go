@@ -30,7 +30,7 @@ type part struct {
 
 // parts are in the order of the page.
 var parts = []part{
-	{"decision", decisionSection}, {"policies", policySection}, {"requests", requestSection}, {"authz", authzSection},
+	{"decision", decisionSection}, {"policies", policySection}, {"requests", requestSection}, {"caches", cacheSection}, {"authz", authzSection},
 	{"datapath", dataPathSection}, {"deployed", deployedSection}, {"flood", floodSection},
 	{"stack", stackSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection},
 	{"waits", waitSection}, {"used", usedSection}, {"tenfold", tenfoldSection},

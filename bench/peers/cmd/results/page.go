@@ -107,7 +107,7 @@ func (p *page) describeRun() string {
 }
 
 // details are the columns that only the saved measurements have.
-var details = []string{"lower quartile", "upper quartile", "p90", "p99.9", "max", "allocs", "failed"}
+var details = []string{"lower quartile", "upper quartile", "p90", "p99.9", "max", "allocs", "failed", "wrong signature, p50"}
 
 // table returns a table as Markdown, or nothing if it was not measured. With texts, it has only the rows whose names contain one.
 func (p *page) table(name string, texts ...string) string {
