@@ -14,6 +14,7 @@ import (
 var hostSettings = strings.Fields(`
 	listen http metrics tls.certificate tls.key site region regions any_region trusted_proxies log_level log_format
 	nodes name state certificate key authority plain snapshot_key.file snapshot_key.credential snapshot_key.none backend_name
+	bucket_policy_cache_mib
 
 	data init join root_access_key_file log_store plain_http audit.forward.authorities
 	encryption_key.file encryption_key.env encryption_key.credential encryption_key.passphrase encryption_key.command
