@@ -5,8 +5,10 @@ import (
 	"cmp"
 	"encoding/json"
 	"encoding/xml"
+	"errors"
 	"fmt"
 	"net/http"
+	"strings"
 	"time"
 
 	"github.com/doorward/doorward/iam"
@@ -53,6 +55,14 @@ func (e *Unavailable) Error() string {
 
 // Unwrap returns the cause.
 func (e *Unavailable) Unwrap() error { return e.Cause }
+
+// AsRejection returns the store's own rejection of a call. An outage is none, although [Unavailable] can wrap an [Error], and neither
+// is the error page of a proxy, whose code begins with HTTP.
+func AsRejection(err error) (*Error, bool) {
+	_, isOutage := errors.AsType[*Unavailable](err)
+	rejection, ok := errors.AsType[*Error](err)
+	return rejection, ok && !isOutage && !strings.HasPrefix(string(rejection.Code), "HTTP")
+}
 
 // NotReady is why a node that answers does not serve, in its own words.
 type NotReady string

@@ -106,7 +106,7 @@ func endOwn(ctx context.Context, store *client.Client, o *unstructured.Unstructu
 }
 
 func verdictOf(err error) verdict {
-	if refusal, ok := errors.AsType[*client.Error](err); ok {
+	if refusal, ok := client.AsRejection(err); ok {
 		return verdict{rejected, refusal.Error()}
 	}
 	return verdict{"Failed", err.Error()}

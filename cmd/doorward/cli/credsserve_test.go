@@ -34,7 +34,7 @@ func TestTheSessionIsKeptFresh(t *testing.T) {
 		fetched := 0
 		revoked := false
 		d := &dispenser{
-			token: token, log: slog.New(slog.DiscardHandler),
+			token: token, log: slog.New(slog.DiscardHandler), renewing: make(chan struct{}, 1),
 			fetch: func(context.Context) (client.Session, error) {
 				mu.Lock()
 				defer mu.Unlock()
@@ -105,5 +105,48 @@ func TestASessionThatIsOverIsNotServed(t *testing.T) {
 	}}
 	if err := d.renew(t.Context()); !errors.Is(err, errOver) || d.held.Load() != nil {
 		t.Errorf("got %v, holding %v", err, d.held.Load())
+	}
+}
+
+func TestASessionIsServedInEveryFormOfOutage(t *testing.T) {
+	t.Parallel()
+	for name, outage := range map[string]error{
+		"503":               &client.Unavailable{Cause: &client.Error{Status: 503, Code: "ServiceUnavailable"}},
+		"throttling":        &client.Unavailable{Cause: &client.Error{Status: 400, Code: "Throttling"}},
+		"a proxy's own 404": &client.Error{Status: 404, Code: "HTTP404"},
+		"silence":           nil,
+	} {
+		synctest.Test(t, func(t *testing.T) {
+			fail := func(ctx context.Context) error {
+				if outage == nil {
+					<-ctx.Done()
+					return ctx.Err()
+				}
+				return outage
+			}
+			d := &dispenser{
+				log: slog.New(slog.DiscardHandler), renewing: make(chan struct{}, 1),
+				fetch:   func(ctx context.Context) (client.Session, error) { return client.Session{}, fail(ctx) },
+				honours: func(ctx context.Context, _ client.Session) error { return fail(ctx) },
+			}
+			go d.keep(t.Context())
+			for _, renewsIn := range []time.Duration{time.Second, 30 * time.Minute} {
+				held := &heldSession{ends: time.Now().Add(time.Hour), renews: time.Now().Add(renewsIn)}
+				d.held.Store(held)
+				d.isStoreDown.Store(false)
+				var waited time.Duration // on the virtual clock
+				for range 59 {
+					time.Sleep(time.Minute)
+					began := time.Now()
+					if d.current(t.Context()) != held {
+						t.Fatalf("%s: the session was discarded", name)
+					}
+					waited += time.Since(began)
+				}
+				if waited > askWithin {
+					t.Errorf("%s: applications have waited for %v, but only the first may wait", name, waited)
+				}
+			}
+		})
 	}
 }
