@@ -63,6 +63,11 @@ func (n *feedServer) followed(ctx context.Context, conn net.Conn) {
 	n.log.Info("sidecar disconnected", "sidecar", who.Name, "reason", err)
 }
 
+// unenrolledLoop records the names of the sidecars that have no join token.
+func (n *feedServer) unenrolledLoop(ctx context.Context) error {
+	return n.feed.RecordUnenrolled(ctx, n.command)
+}
+
 // feedNodes returns where the feed can be had, this node first.
 func (n *feedServer) feedNodes() []string {
 	if n.mesh == nil || n.raft == nil {

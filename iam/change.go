@@ -33,6 +33,7 @@ type Change struct {
 	Grantor         *Grantor
 	DirectoryCheck  *DirectoryCheck
 	LeakedSecret    *LeakedSecret
+	Follower        *Follower
 	Delete          *Deletion
 }
 
@@ -97,6 +98,8 @@ func (c *Change) Record() (Table, any) {
 		return TableDirectoryChecks, c.DirectoryCheck
 	case c.LeakedSecret != nil:
 		return TableLeakedSecrets, c.LeakedSecret
+	case c.Follower != nil:
+		return TableFollowers, c.Follower
 	case c.Delete != nil:
 		return c.Delete.Table, nil
 	}
@@ -134,10 +137,11 @@ const (
 	TableGrantors        Table = 24 // not replicated to sidecars
 	TableDirectoryChecks Table = 25 // not replicated to sidecars
 	TableLeakedSecrets   Table = 26 // not replicated to sidecars
+	TableFollowers       Table = 27 // not replicated to sidecars
 )
 
 // LastTable is the table with the greatest number.
-const LastTable = TableLeakedSecrets
+const LastTable = TableFollowers
 
 var tableNames = [LastTable + 1]string{
 	TableUsers: "user", TableGroups: "group", TableRoles: "role", TablePolicies: "policy", TableAccessKeys: "access key",
@@ -145,7 +149,7 @@ var tableNames = [LastTable + 1]string{
 	TableStore: "store", TableProviders: "provider", TableEnrolments: "enrolment", TableAuthorities: "authority", TableLevels: "level",
 	TableProfiles: "instance profile", TableAccounts: "account", TableAccessRequests: "access request", TableApprovers: "approvers",
 	TableNodes: "node", TableControls: "controls", TableLimits: "limits", TableFlags: "flag", TableDeletedUsers: "deleted user",
-	TableGrantors: "grantor", TableDirectoryChecks: "directory check", TableLeakedSecrets: "leaked secret",
+	TableGrantors: "grantor", TableDirectoryChecks: "directory check", TableLeakedSecrets: "leaked secret", TableFollowers: "follower",
 }
 
 // Noun returns what messages call a record of the table.

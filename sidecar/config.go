@@ -46,7 +46,8 @@ type Config struct {
 	// Callers is how many access keys are kept ready to decide; the others are made
 	// ready again when they come. A power of two.
 	Callers int
-	// Keys is how many signing keys asked for on demand are kept.
+	// Keys is how many access keys have today's and tomorrow's signing keys for Region and Regions. It is also the total number of
+	// signing keys for past days and other regions.
 	Keys int
 	// BucketPolicyBytes is the maximum memory of compiled bucket policies. Zero means 128 MiB.
 	BucketPolicyBytes int
@@ -106,7 +107,7 @@ func (c *Config) replica() replica.Config {
 	e := &c.Events
 	return replica.Config{
 		Prove: c.Prove, ConfirmGap: c.ConfirmGap, Patience: c.Patience, MaxWaiting: c.MaxWaiting, Keys: c.Keys, Keep: c.Keep, Now: c.Now,
-		Prepare: c.prepare,
+		Regions: c.rules().Regions, Prepare: c.prepare,
 		Events: replica.Events{
 			Applied: e.Applied, Restored: e.Restored, SourceLost: e.SourceLost, Diverged: e.Diverged,
 			Kept: e.Kept, KeepFailed: e.KeepFailed, Confirmed: e.Confirmed, KeyFetched: e.KeyFetched,

@@ -23,6 +23,7 @@ func (f sidecarSource) Fence(ctx context.Context, index iam.Index, limit time.Du
 	unseenUntil := f.node.Feed().ServesUntil(f.node.LastUnseenContact(ctx, all.Silent))
 	sidecars := convertSidecars(all, f.node.MaxStaleness(), unseenUntil)
 	if unseenUntil.After(time.Now()) {
+		sidecars = appendUnenrolled(sidecars, f.node.View().Followers(), unseenUntil)
 		sidecars = appendUnseen(sidecars, f.node.View().Enrolments(), unseenUntil)
 	}
 	return nodeapi.Sidecars{Sidecars: sidecars, Silent: all.Silent}
@@ -60,6 +61,20 @@ func appendUnseen(sidecars []nodeapi.Sidecar, enrolled iter.Seq[*iam.Enrolment],
 		}
 	}
 	slices.SortStableFunc(sidecars, func(a, b nodeapi.Sidecar) int { return strings.Compare(a.Name, b.Name) })
+	return sidecars
+}
+
+// appendUnenrolled does the same for the sidecars whose names the store has recorded.
+func appendUnenrolled(sidecars []nodeapi.Sidecar, recorded iter.Seq[*iam.Follower], until time.Time) []nodeapi.Sidecar {
+	names := map[string]bool{}
+	for _, s := range sidecars {
+		names[s.Name] = true
+	}
+	for record := range recorded {
+		if !names[record.Name] {
+			sidecars = append(sidecars, nodeapi.Sidecar{Name: record.Name, Serves: true, Until: until})
+		}
+	}
 	return sidecars
 }
 

@@ -98,6 +98,7 @@ var commands = map[reflect.Type]commandRule{
 	reflect.TypeFor[iam.PutNode]():           internal,
 	reflect.TypeFor[iam.PutRecords]():        internal,
 	reflect.TypeFor[iam.RaiseLevel]():        internal,
+	reflect.TypeFor[iam.RecordFollowers]():   internal,
 	reflect.TypeFor[iam.RecordLastUsed]():    internal,
 	reflect.TypeFor[iam.Recorded]():          internal,
 	reflect.TypeFor[iam.RenewEnrolment]():    internal,

@@ -87,7 +87,7 @@ type undeclared struct{ iam.CreateUser }
 func TestInternalAndUndeclaredCommandsAreDeniedEvenToTheRootUser(t *testing.T) {
 	denied := []iam.Command{
 		nil, undeclared{}, &iam.CreateUser{},
-		iam.SkipIndexes{To: 1 << 40}, iam.PutRecords{}, iam.PutForwarded{}, iam.RecordLastUsed{}, iam.RaiseLevel{}, iam.Recorded{Command: iam.CreateUser{}},
+		iam.SkipIndexes{To: 1 << 40}, iam.PutRecords{}, iam.PutForwarded{}, iam.RecordLastUsed{}, iam.RecordFollowers{}, iam.RaiseLevel{}, iam.Recorded{Command: iam.CreateUser{}},
 	}
 	for command, rule := range commands {
 		if rule == internal {

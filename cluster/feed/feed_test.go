@@ -277,15 +277,19 @@ func TestFollowerAheadOfTheNodeIsSentAwayAfterAWhile(t *testing.T) {
 	})
 }
 
-func TestStepsBringTheSigningKeysOfNewCredentials(t *testing.T) {
+func TestStepsBringTheSigningKeysOfChangedCredentials(t *testing.T) {
 	w := newWorld(t, 0)
 	r := &replica{}
+	w.deriving <- struct{}{} // no renewal
 	w.follow(t, r, 1)
-	w.step(key("AKIA1", "s1"))
+	w.step(key("AKIA1", "replaced before the follower returns"))
+	used, root := key("AKIA1", "s1"), key("AKIA2", "root")
+	used.AccessKey.LastUsed, root.AccessKey.Owner.Kind = iam.At(noon), iam.KindRoot
+	w.step(used, root)
 	w.step(user("next"))
-	w.follow(t, r, 3)
+	w.follow(t, r, 4)
 	want := map[wire.Scope]bool{}
-	for _, day := range []string{"20260303", "20260304", "20260305"} {
+	for _, day := range []string{"20260304", "20260305"} {
 		for _, region := range []string{"us-east-1", "eu-west-1"} {
 			want[wire.Scope{Date: day, Region: region, Service: "s3"}] = true
 		}
@@ -337,79 +341,6 @@ func TestSigningKeysOnDemand(t *testing.T) {
 			t.Errorf("%s: %v, want %s", row.name, err, row.code)
 		}
 	}
-}
-
-func TestTomorrowsKeysComeBeforeMidnight(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 0)
-		start := time.Now()
-		w.cfg.Now = func() time.Time { return noon.Add(time.Since(start)) }
-		w.step(key("AKIA1", "s1"), key("AKIA2", "s2"))
-		if _, err := w.SigningKey(t.Context(), "AKIA2", wire.Scope{Date: "20260304", Region: "us-east-1", Service: "s3"}); err != nil {
-			t.Fatal(err)
-		}
-		ctx, cancel := context.WithCancel(t.Context())
-		r := &replica{t: t}
-		done := make(chan error, 2)
-		from := wire.PositionOf(w.view.Load())
-		r.view = w.view.Load()
-		go func() { done <- w.Follow(ctx, from, r.take) }()
-		go func() { done <- w.Run(ctx) }()
-		time.Sleep(11 * time.Hour)
-		synctest.Wait()
-		if keys := r.got(); len(keys) != 0 {
-			t.Errorf("%d keys at 23:00", len(keys))
-		}
-		time.Sleep(45 * time.Minute)
-		synctest.Wait()
-		keys := r.got()
-		if len(keys) != 2 {
-			t.Errorf("%d keys at 23:45, want those of AKIA2 in two regions", len(keys))
-		}
-		for _, k := range keys {
-			if k.AccessKey != "AKIA2" || k.Scope.Date != "20260305" {
-				t.Errorf("key %s for %+v", k.AccessKey, k.Scope)
-			}
-		}
-		cancel()
-		<-done
-		<-done
-	})
-}
-
-// TestNoKeyOfAFormerSecretFollowsTheNextOne has a follower stand still while tomorrow's keys come, and a secret is
-// replaced.
-func TestNoKeyOfAFormerSecretFollowsTheNextOne(t *testing.T) {
-	synctest.Test(t, func(t *testing.T) {
-		w := newWorld(t, 0)
-		w.step(key("AKIA1", "former"))
-		r := &replica{t: t, view: w.view.Load(), block: make(chan struct{})}
-		ctx, cancel := context.WithCancel(t.Context())
-		done := make(chan error, 1)
-		go func() { done <- w.Follow(ctx, wire.PositionOf(w.view.Load()), r.take) }()
-		r.block <- struct{}{} // history
-		r.block <- struct{}{} // hello
-		synctest.Wait()
-		w.step(user("alice"))
-		synctest.Wait()
-		w.recent.use("AKIA1")
-		if err := w.rollOver(ctx, noon.AddDate(0, 0, 1)); err != nil {
-			t.Fatal(err)
-		}
-		w.step(key("AKIA1", "next"))
-		close(r.block)
-		synctest.Wait()
-		held := map[wire.Scope]wire.DerivedKey{}
-		for _, k := range r.got() {
-			held[k.Scope] = k.Key
-		}
-		tomorrow := wire.Scope{Date: "20260305", Region: "us-east-1", Service: "s3"}
-		if want := derive("AKIA1", "next", tomorrow); held[tomorrow] != want.Key {
-			t.Error("the follower has no key of the newest secret for tomorrow")
-		}
-		cancel()
-		<-done
-	})
 }
 
 func TestFenceWaitsForEveryFollower(t *testing.T) {

@@ -67,7 +67,8 @@ type Follower struct {
 	Enrolment string
 
 	// Stopped has the instances of its predecessors that have stopped in order.
-	Stopped []uint64
+	Stopped    []uint64
+	hasStopped bool // it has announced its own stop
 
 	// Status is its last report on its certificate and gateways. Older builds send none.
 	Status iam.SidecarStatus
@@ -105,6 +106,7 @@ type followers struct {
 	all      map[*follower]struct{}
 	gone     []Follower          // oldest first
 	rejected map[string]Follower // by enrolment
+	stopped  map[string]bool     // see takeUnenrolled
 	changed  chan struct{}       // closed and replaced when one moves or leaves; nil if nobody waits
 
 	// connections indexes all. An instance has several if it reconnects before the node notices the loss.
@@ -120,7 +122,7 @@ const maxGone = 1 << 16
 func newFollowers(now func() time.Time) *followers {
 	return &followers{
 		now: now, since: now(), all: make(map[*follower]struct{}), rejected: make(map[string]Follower),
-		connections: make(map[instanceKey][]*follower),
+		connections: make(map[instanceKey][]*follower), stopped: make(map[string]bool),
 	}
 }
 
@@ -301,6 +303,11 @@ func (f *Feed) forgotten() (all []Follower) {
 			all = append(all, Follower{
 				Name: e.Name, Enrolment: id, Since: since, Proved: since, Left: since, Serves: true, Limit: f.MaxStaleness(),
 			})
+		}
+	}
+	for record := range f.cfg.View().Followers() {
+		if record.Expires > iam.At(f.cfg.Now()) {
+			all = append(all, Follower{Name: record.Name, Since: since, Proved: since, Left: since, Serves: true, Limit: f.MaxStaleness()})
 		}
 	}
 	return all

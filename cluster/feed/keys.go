@@ -1,11 +1,11 @@
 package feed
 
 import (
+	"bytes"
 	"context"
 	"crypto/sha256"
 	"encoding/hex"
 	"strings"
-	"sync"
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
@@ -43,7 +43,6 @@ func (f *Feed) SigningKey(_ context.Context, id iam.AccessKeyID, scope wire.Scop
 		return wire.SigningKey{}, err
 	}
 	defer clear(secret)
-	f.recent.use(id)
 	return derive(id, string(secret), scope), nil
 }
 
@@ -98,16 +97,16 @@ func derive(id iam.AccessKeyID, secret string, s wire.Scope) wire.SigningKey {
 	return wire.SigningKey{AccessKey: id, Scope: s, Key: wire.DerivedKey(key), IsStrong: len(secret) >= wire.StrongSecretLength}
 }
 
-// keysOf returns the signing keys that go with a step: a credential that was just
-// made is likely to be used soon. They are derived once for all followers.
+// keysOf returns the signing keys that go with a step: a follower drops those of a changed
+// credential, and may lack those of one that is new or was idle. They are derived once for all followers.
 func (f *Feed) keysOf(s *step) []wire.SigningKey {
 	if len(s.secrets) == 0 {
 		return nil
 	}
 	s.keysOnce.Do(func() {
-		today := f.cfg.Now().UTC()
+		first, last := wire.CurrentDays(iam.At(f.cfg.Now()))
 		for _, secret := range s.secrets {
-			s.keys = append(s.keys, f.keysFor(secret, today.AddDate(0, 0, -1), today, today.AddDate(0, 0, 1))...)
+			s.keys = append(s.keys, f.derived(secret, first, last)...)
 		}
 	})
 	return s.keys
@@ -124,160 +123,26 @@ func (f *Feed) encodedKeys(s *step) ([]byte, error) {
 	return s.keyBytes, s.keyBytesErr
 }
 
-// keysFor derives the keys of a secret that is in use.
-func (f *Feed) keysFor(s secret, days ...time.Time) []wire.SigningKey {
-	keys := f.derived(s, days...)
-	if len(keys) > 0 {
-		f.recent.use(s.id)
-	}
-	return keys
-}
-
 // derived returns the keys of a secret for some days in all regions. A secret that
-// does not open gives none: whoever needs it asks and is told why.
-func (f *Feed) derived(s secret, days ...time.Time) []wire.SigningKey {
+// does not open gives none: whoever needs it asks and is told why. Neither does a replaced
+// secret, whose keys a follower would take for those of the newest.
+func (f *Feed) derived(s secret, first, last iam.Day) []wire.SigningKey {
+	if newest, ok := f.secretOf(s.id); !ok || !bytes.Equal(newest, s.sealed) {
+		return nil
+	}
 	text, err := f.cfg.OpenSecret(s.id, s.sealed)
 	if err != nil {
 		return nil
 	}
 	defer clear(text)
 	var keys []wire.SigningKey
-	for _, day := range days {
+	for day := first; day <= last; day++ {
+		date := day.Time().Go().UTC().Format(dateForm)
 		for _, region := range f.cfg.Regions {
-			if scope := (wire.Scope{Date: day.Format(dateForm), Region: region, Service: string(sigv4.S3)}); f.checkScope(scope) == nil {
+			if scope := (wire.Scope{Date: date, Region: region, Service: string(sigv4.S3)}); f.checkScope(scope) == nil {
 				keys = append(keys, derive(s.id, string(text), scope))
 			}
 		}
 	}
 	return keys
-}
-
-// How tomorrow's keys are brought: in the last half hour of a day, in batches.
-const (
-	rolloverBefore = 30 * time.Minute
-	rolloverBatch  = 256
-	rolloverPause  = 250 * time.Millisecond
-)
-
-// Run brings the keys of the next day shortly before midnight UTC, for the access
-// keys that were in use lately, a batch at a time, so that followers do not all ask
-// at once when the day begins. It returns when ctx is done.
-func (f *Feed) Run(ctx context.Context) error {
-	done := "" // the day whose keys were brought
-	for {
-		now := f.cfg.Now().UTC()
-		midnight := now.Truncate(24*time.Hour).AddDate(0, 0, 1)
-		if tomorrow := midnight.Format(dateForm); done != tomorrow && midnight.Sub(now) <= rolloverBefore {
-			done = tomorrow
-			if err := f.rollOver(ctx, midnight); err != nil {
-				return err
-			}
-		}
-		// The clock may be set, so it is looked at often.
-		if err := pause(ctx, min(time.Minute, max(time.Second, midnight.Sub(now)-rolloverBefore))); err != nil {
-			return err
-		}
-	}
-}
-
-func (f *Feed) rollOver(ctx context.Context, day time.Time) error {
-	batch := keyBatch{replaced: f.replaced.Load()}
-	for _, id := range f.recent.take() {
-		if sealed, ok := f.secretOf(id); ok {
-			batch.keys = append(batch.keys, f.keysFor(secret{id, sealed}, day)...)
-		}
-		if len(batch.keys) >= rolloverBatch {
-			f.recent.send(batch)
-			if err := pause(ctx, rolloverPause); err != nil {
-				return err
-			}
-			batch = keyBatch{replaced: f.replaced.Load()}
-		}
-	}
-	if len(batch.keys) > 0 {
-		f.recent.send(batch)
-	}
-	return nil
-}
-
-func pause(ctx context.Context, d time.Duration) error {
-	t := time.NewTimer(d)
-	defer t.Stop()
-	select {
-	case <-t.C:
-		return nil
-	case <-ctx.Done():
-		return ctx.Err()
-	}
-}
-
-// recentKeys is how many access keys are remembered as in use; what a sidecar
-// holds by default.
-const recentKeys = 1 << 16
-
-// keyBatch is signing keys that were derived when Feed.replaced had that value. After a secret was replaced,
-// a follower would take those of the former one for the newest.
-type keyBatch struct {
-	keys     []wire.SigningKey
-	replaced uint64
-}
-
-// recent remembers which access keys are in use, and reaches the followers that
-// want their next keys.
-type recent struct {
-	mu        sync.Mutex
-	used      map[iam.AccessKeyID]struct{}
-	receivers map[chan keyBatch]struct{}
-}
-
-func newRecent() *recent {
-	return &recent{used: make(map[iam.AccessKeyID]struct{}), receivers: make(map[chan keyBatch]struct{})}
-}
-
-func (r *recent) use(id iam.AccessKeyID) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	if len(r.used) < recentKeys {
-		r.used[id] = struct{}{}
-	}
-}
-
-// take returns the keys in use and forgets them, so that what is not used for a day
-// falls away.
-func (r *recent) take() []iam.AccessKeyID {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	ids := make([]iam.AccessKeyID, 0, len(r.used))
-	for id := range r.used {
-		ids = append(ids, id)
-	}
-	clear(r.used)
-	return ids
-}
-
-func (r *recent) subscribe() chan keyBatch {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	c := make(chan keyBatch, 1)
-	r.receivers[c] = struct{}{}
-	return c
-}
-
-func (r *recent) unsubscribe(c chan keyBatch) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	delete(r.receivers, c)
-}
-
-// send gives keys to every follower that is ready for them. One that is not asks
-// for what it needs later.
-func (r *recent) send(batch keyBatch) {
-	r.mu.Lock()
-	defer r.mu.Unlock()
-	for c := range r.receivers {
-		select {
-		case c <- batch:
-		default:
-		}
-	}
 }

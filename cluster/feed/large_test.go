@@ -20,6 +20,7 @@ func TestAStepThatExceedsAFrameArrivesAsASnapshot(t *testing.T) {
 			left -= len(hear[wire.SnapshotChunk](c).Changes)
 		}
 		at := hear[wire.SnapshotEnd](c).Position
+		hear[wire.SigningKeys](c)
 		w.step(user("eve"))
 		if d := hear[wire.Delta](c); d.Prev != at.Index {
 			t.Errorf("after the snapshot at %d, the feed continues from %d", at.Index, d.Prev)

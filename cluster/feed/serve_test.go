@@ -68,7 +68,9 @@ func (c *caller) connected() wire.Position {
 	hear[wire.Hello](c)
 	hear[wire.SnapshotBegin](c)
 	hear[wire.SnapshotChunk](c)
-	return hear[wire.SnapshotEnd](c).Position
+	end := hear[wire.SnapshotEnd](c)
+	hear[wire.SigningKeys](c)
+	return end.Position
 }
 
 // bubble runs a test with a feed that is served, in virtual time.
@@ -92,7 +94,7 @@ func TestServedFollowerGetsStepsKeysAndAnswers(t *testing.T) {
 		if d := hear[wire.Delta](c); d.Prev != at.Index || d.Changes[0].AccessKey.Secret != nil {
 			t.Errorf("%+v after %d", d, at.Index)
 		}
-		if keys := hear[wire.SigningKeys](c).Keys; len(keys) != 6 { // three days, two regions
+		if keys := hear[wire.SigningKeys](c).Keys; len(keys) != 4 { // two days, two regions
 			t.Errorf("%d keys came with a new access key", len(keys))
 		}
 		scope := wire.Scope{Date: noon.Format(dateForm), Region: "us-east-1", Service: "s3"}

@@ -126,6 +126,7 @@ func (f *Feed) receiveEndOfReport(n *network, end wire.AccessReported) {
 	r := f.describeReporter(n.member)
 	if r.Reported = r.Seen; end.IsLast {
 		r.Ended = r.Seen
+		f.followers.recordStop(n.member)
 	}
 	f.recordReporter(r)
 	f.flushes.recordResponse(n, end.Nonce)

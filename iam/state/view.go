@@ -21,29 +21,29 @@ type View struct {
 	store    iam.Store
 	settings iam.Settings
 
-	users                          records
-	groups                         records
-	roles                          records
-	policies                       records
-	accessKeys                     records
-	serviceAccounts                records
-	sessions                       records
-	buckets                        records
-	providers                      records
-	enrolments                     records
-	authorities                    records
-	levels                         records
-	profiles                       records
-	accounts                       records
-	accessRequests                 records
-	approvers                      records
-	nodes                          records
-	controls                       records
-	limits                         records
-	flags                          records
-	deletedUsers                   records
-	grantors                       records
-	directoryChecks, leakedSecrets records
+	users                                     records
+	groups                                    records
+	roles                                     records
+	policies                                  records
+	accessKeys                                records
+	serviceAccounts                           records
+	sessions                                  records
+	buckets                                   records
+	providers                                 records
+	enrolments                                records
+	authorities                               records
+	levels                                    records
+	profiles                                  records
+	accounts                                  records
+	accessRequests                            records
+	approvers                                 records
+	nodes                                     records
+	controls                                  records
+	limits                                    records
+	flags                                     records
+	deletedUsers                              records
+	grantors                                  records
+	directoryChecks, leakedSecrets, followers records
 
 	narrow bool
 
@@ -154,6 +154,14 @@ func (v *View) Enrolment(id string) (*iam.Enrolment, bool) {
 
 // Enrolments yields the enrolments, by id.
 func (v *View) Enrolments() iter.Seq[*iam.Enrolment] { return every[iam.Enrolment](v.enrolments) }
+
+// Follower returns the record of the sidecars that have a name and no enrolment.
+func (v *View) Follower(name string) (*iam.Follower, bool) {
+	return get[iam.Follower](v.followers, "", name)
+}
+
+// Followers yields those records, by name.
+func (v *View) Followers() iter.Seq[*iam.Follower] { return every[iam.Follower](v.followers) }
 
 // Node returns the record of a node, which has nothing but the id if the store has none.
 func (v *View) Node(id string) iam.Node {

@@ -97,7 +97,11 @@ type Pong struct {
 type Members struct{ Nodes []string }
 
 // SigningKeys brings signing keys before they are needed.
-type SigningKeys struct{ Keys []SigningKey }
+type SigningKeys struct {
+	Keys []SigningKey
+	// Complete, if not zero, is the last day for which the follower now has all keys that are sent in advance.
+	Complete iam.Day `since:"17"`
+}
 
 // GoAway asks the follower to leave and follow another node.
 type GoAway struct {

@@ -17,6 +17,8 @@ type Subscribe struct {
 	Level uint16 `since:"13"` // the feature level of its build; zero from builds that do not report it
 	// Stopped has the Instance of earlier processes with this state directory that no longer serve.
 	Stopped []uint64 `since:"16"`
+	// KeysComplete is the last [SigningKeys.Complete] that this process has received since its last snapshot.
+	KeysComplete iam.Day `since:"17"`
 }
 
 // Progress says what a follower has in effect and how it is doing.

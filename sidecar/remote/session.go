@@ -1,6 +1,7 @@
 package remote
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"math"
@@ -61,7 +62,11 @@ func (c *session) subscribe(from wire.Position) error {
 	serves := s.serves
 	s.mu.Unlock()
 	c.at = from
-	if err := c.write(wire.Subscribe{Name: s.config.Name, Version: s.config.Version, Instance: s.instance, From: from, Serves: serves, Level: wire.FeatureLevel, Stopped: s.config.Stopped}); err != nil {
+	hello := wire.Subscribe{
+		Name: s.config.Name, Version: s.config.Version, Instance: s.instance, From: from, Serves: serves, Level: wire.FeatureLevel,
+		Stopped: s.config.Stopped, KeysComplete: s.keysComplete,
+	}
+	if err := c.write(hello); err != nil {
 		return err
 	}
 	if trust, changed := c.trust(); changed {
@@ -239,7 +244,10 @@ func (c *session) take(frame wire.Frame, sink func(wire.Frame) error) error {
 		if c.source.config.Connected != nil {
 			c.source.config.Connected(f.Node, c.address)
 		}
+	case wire.SigningKeys:
+		c.source.keysComplete = cmp.Or(f.Complete, c.source.keysComplete)
 	case wire.SnapshotEnd:
+		c.source.keysComplete = 0
 		c.at = f.Position
 		c.reached(f.Position.Index)
 	case wire.Delta:

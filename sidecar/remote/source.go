@@ -109,6 +109,8 @@ type Source struct {
 
 	toldUses atomic.Int64 // when actions were told last, nanoseconds since 1970
 
+	keysComplete iam.Day // see [wire.Subscribe]; only Follow uses it
+
 	mu      sync.Mutex
 	nodes   []string // to try, next first; configured ones always among them
 	members []string // as the store has listed them

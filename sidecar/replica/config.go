@@ -17,8 +17,9 @@ type Config struct {
 	Patience time.Duration
 	// MaxWaiting is how many requests may wait for an index at once.
 	MaxWaiting int
-	// Keys is how many signing keys asked for on demand are kept.
-	Keys int
+	// Keys is how many access keys have today's and tomorrow's signing keys for Regions. As many other signing keys are kept.
+	Keys    int
+	Regions []string
 	// Keep says where the view is saved; nil: nowhere.
 	Keep *KeepConfig
 	// Now is the clock.

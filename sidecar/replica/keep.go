@@ -329,15 +329,7 @@ func (k *keeper) everything() error {
 	if err := errors.Join(frame(wire.SnapshotChunk{Changes: chunk}), k.packed(v.View), frame(wire.SnapshotEnd{Position: at})); err != nil {
 		return err
 	}
-	held := r.keys.all()
-	for len(held) > 0 {
-		n := min(len(held), keptChunk)
-		if err := frame(wire.SigningKeys{Keys: held[:n]}); err != nil {
-			return err
-		}
-		held = held[n:]
-	}
-	return nil
+	return r.keys.save(frame)
 }
 
 // packed writes the packed records of a view as they are in memory, so that a start does

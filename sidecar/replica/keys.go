@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
@@ -20,13 +19,10 @@ type keys struct {
 	config *Config
 	keeper *keeper
 
-	mu    sync.Mutex
-	held  map[iam.AccessKeyID][]wire.SigningKey
-	count int
-	// forgotten counts calls of forget and clear, so that an answer that was under
-	// way meanwhile is used once but not kept.
-	forgotten uint64
-	asking    map[keyName]*fetch
+	mu   sync.Mutex
+	held keyTable
+	// asking has the running fetches. The result of one that was removed is used once, but not kept.
+	asking map[keyName]*fetch
 }
 
 type keyName struct {
@@ -41,29 +37,28 @@ type fetch struct {
 	err  error
 }
 
-func newKeys(source Source, config *Config) *keys {
-	return &keys{
-		source: source, config: config,
-		held: make(map[iam.AccessKeyID][]wire.SigningKey), asking: make(map[keyName]*fetch),
-	}
+func newKeys(source Source, config *Config, view func() *View) *keys {
+	k := &keys{source: source, config: config, held: keyTable{config: config, view: view}, asking: make(map[keyName]*fetch)}
+	k.held.clear()
+	return k
 }
 
 // get returns the key of id for scope, asking the source if it is not held. The
 // strings of id and scope are not kept.
 func (k *keys) get(ctx context.Context, id iam.AccessKeyID, scope wire.Scope) (wire.SigningKey, error) {
+	id = iam.AccessKeyID(strings.Clone(string(id)))
 	k.mu.Lock()
-	for _, key := range k.held[id] {
-		if key.Scope == scope {
-			k.mu.Unlock()
-			return key, nil
-		}
+	if key, ok := k.held.find(id, scope); ok {
+		k.held.markUsed(id)
+		k.mu.Unlock()
+		return key, nil
 	}
 	if ctx == Impatient {
 		k.mu.Unlock()
 		return wire.SigningKey{}, ErrImpatient
 	}
 	name := keyName{
-		iam.AccessKeyID(strings.Clone(string(id))),
+		id,
 		wire.Scope{Date: strings.Clone(scope.Date), Region: strings.Clone(scope.Region), Service: strings.Clone(scope.Service)},
 	}
 	f, ok := k.asking[name]
@@ -71,7 +66,7 @@ func (k *keys) get(ctx context.Context, id iam.AccessKeyID, scope wire.Scope) (w
 		f = &fetch{done: make(chan struct{})}
 		k.asking[name] = f
 		// Ends with the source's answer or after Patience.
-		go k.fetch(context.WithoutCancel(ctx), name, f, k.forgotten)
+		go k.fetch(context.WithoutCancel(ctx), name, f)
 	}
 	k.mu.Unlock()
 	select {
@@ -82,7 +77,7 @@ func (k *keys) get(ctx context.Context, id iam.AccessKeyID, scope wire.Scope) (w
 	}
 }
 
-func (k *keys) fetch(ctx context.Context, name keyName, f *fetch, forgotten uint64) {
+func (k *keys) fetch(ctx context.Context, name keyName, f *fetch) {
 	ctx, cancel := context.WithTimeout(ctx, k.config.Patience)
 	defer cancel()
 	asked := k.config.Now()
@@ -102,10 +97,11 @@ func (k *keys) fetch(ctx context.Context, name keyName, f *fetch, forgotten uint
 	k.mu.Lock()
 	if k.asking[name] == f {
 		delete(k.asking, name)
-	}
-	if f.err == nil && forgotten == k.forgotten {
-		k.keepLocked(f.key)
-		k.keeper.key(f.key)
+		if f.err == nil {
+			k.held.add(f.key)
+			k.held.markUsed(name.id)
+			k.keeper.key(f.key)
+		}
 	}
 	k.mu.Unlock()
 	close(f.done)
@@ -121,45 +117,35 @@ func definite(err error) bool {
 func (k *keys) push(keys []wire.SigningKey) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	var scope wire.Scope
-	for _, key := range keys {
-		if key.Scope == scope {
-			key.Scope = scope // the same text, once in memory
-		}
-		scope = key.Scope
-		k.keepLocked(key)
-	}
+	k.held.add(keys...)
 }
 
-// keepLocked adds a key, in the place of one for the same scope. At the limit, any
-// other access key's keys make room: they can be asked for again.
-func (k *keys) keepLocked(key wire.SigningKey) {
-	held := k.held[key.AccessKey]
-	for i := range held {
-		if held[i].Scope == key.Scope {
-			held[i] = key
-			return
-		}
-	}
-	for id := range k.held {
-		if k.count < k.config.Keys {
-			break
-		}
-		k.count -= len(k.held[id])
-		delete(k.held, id)
-	}
-	k.held[key.AccessKey] = append(k.held[key.AccessKey], key)
-	k.count++
-}
-
-// all returns every key that is held.
-func (k *keys) all() (all []wire.SigningKey) {
+// save passes all keys to write, in batches. It does not hold the lock during a write, so it can omit a key that is added meanwhile.
+func (k *keys) save(write func(wire.Frame) error) error {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for _, held := range k.held {
-		all = append(all, held...)
+	var batch []wire.SigningKey
+	flush := func() error {
+		k.mu.Unlock()
+		defer k.mu.Lock()
+		err := write(wire.SigningKeys{Keys: batch})
+		batch = batch[:0]
+		return err
 	}
-	return all
+	for _, part := range []map[iam.AccessKeyID]credentialKeys{k.held.current, k.held.other} {
+		for id, c := range part {
+			for _, held := range c.keys {
+				batch = append(batch, held.expand(id))
+			}
+			if len(batch) < keptChunk {
+				continue
+			}
+			if err := flush(); err != nil {
+				return err
+			}
+		}
+	}
+	return flush()
 }
 
 // forget drops the keys of an access key whose secret may have changed. Whoever
@@ -167,42 +153,24 @@ func (k *keys) all() (all []wire.SigningKey) {
 func (k *keys) forget(id iam.AccessKeyID) {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.forgotten++
 	for name := range k.asking {
 		if name.id == id {
 			delete(k.asking, name)
 		}
 	}
-	k.count -= len(k.held[id])
-	delete(k.held, id)
+	k.held.delete(id)
 }
 
 // clear drops all keys.
 func (k *keys) clear() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	k.forgotten++
-	k.count = 0
-	clear(k.held)
+	k.held.clear()
 	clear(k.asking)
 }
 
-// expire drops keys of days that a signature can no longer be made on: presigned
-// URLs live for seven days.
-func (k *keys) expire(now time.Time) {
-	oldest := now.UTC().AddDate(0, 0, -8).Format("20060102")
+func (k *keys) expire() {
 	k.mu.Lock()
 	defer k.mu.Unlock()
-	for id, held := range k.held {
-		kept := held[:0]
-		for _, key := range held {
-			if key.Scope.Date >= oldest {
-				kept = append(kept, key)
-			}
-		}
-		k.count -= len(held) - len(kept)
-		if k.held[id] = kept; len(kept) == 0 {
-			delete(k.held, id)
-		}
-	}
+	k.held.expire()
 }

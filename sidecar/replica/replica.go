@@ -94,7 +94,7 @@ var errGoAway = errors.New("source requested a disconnect")
 // [Replica.Run] has received one.
 func New(config Config, source Source) *Replica {
 	r := &Replica{config: config, source: source}
-	r.keys = newKeys(source, &r.config)
+	r.keys = newKeys(source, &r.config, r.Current)
 	r.confirmer = newConfirmer(source, &r.config)
 	if config.Keep != nil {
 		r.keeper = newKeeper(*config.Keep, r)

@@ -103,7 +103,7 @@ func (k *keys) run(ctx context.Context) {
 	for {
 		select {
 		case <-tick.C:
-			k.expire(k.config.Now())
+			k.expire()
 		case <-ctx.Done():
 			return
 		}
