@@ -128,16 +128,11 @@ func newS3Error(code iam.Code, status int, message string) *sigv4.Error {
 func (x *exchange) requestDecision() {
 	x.authzRequest = sidecar.FromHTTP(x.in)
 	q := &x.authzRequest
-	q.MinIndex, q.SourceRewritten, q.QueryFiltered, q.Routes = iam.Index(x.gateway.minIndex.Load()), true, true, true
+	q.SourceRewritten, q.QueryFiltered, q.Routes = true, true, true
 	q.Counts, q.TakesTurns, q.FiltersBuckets = x.in.Method != http.MethodOptions, true, true
 	q.ScreensACLs = true
 	x.signedRequest = sigv4.Request{Method: q.Method, Target: q.Target, Headers: q.Headers}
 	x.decide()
-	if refusal := x.decision.Refusal; refusal != nil && q.MinIndex != 0 && refusal.Reason == iam.ReasonIndexNotReached &&
-		x.gateway.lowerMinIndex(x.in.Context(), q.MinIndex) {
-		q.MinIndex, x.listed = iam.Index(x.gateway.minIndex.Load()), nil
-		x.decide()
-	}
 }
 
 func (x *exchange) decide() {

@@ -30,10 +30,16 @@ func TestASilentSidecarIsLogged(t *testing.T) {
 	}
 	defer asker.Close()
 	behind := &server{}
-	front := front(t, behind, func(c *Config) { c.Sidecar = Socket{asker, slog.New(slog.NewTextHandler(&log, nil))} })
+	front := front(t, behind, func(c *Config) { c.Sidecar = NewSocket(asker, slog.New(slog.NewTextHandler(&log, nil))) })
 	status, body := send(t, request(t, user(t, "early", everything), "GET", front, "/bucket/k", sigv4.UnsignedPayload, nil))
 	if status != 503 || len(behind.got) > 0 || !strings.Contains(log.String(), "sidecar_socket") || !strings.Contains(log.String(), "no such file") {
 		t.Errorf("%d %s, the server got %v, the log says %s", status, body, behind.got, &log)
+	}
+	for range 5 {
+		send(t, request(t, sigv4.Credentials{}, "GET", front, "/bucket/k", "", nil))
+	}
+	if strings.Count(log.String(), "\n") != 1 || strings.Contains(body, "/none") {
+		t.Errorf("want one warning, and no path for clients: %s\n%s", body, &log)
 	}
 }
 

@@ -133,10 +133,10 @@ type Gateway struct {
 	nodes     *failover.Transport
 	store     http.Handler
 	accessLog *accesslog.Log
-	minIndex  atomic.Uint64                // index of the latest change made through this gateway
 	proof     atomic.Pointer[gatewayProof] // see [Gateway.renewProof]
 
-	isSidecarOutdated atomic.Bool // see [Gateway.findOutdatedSidecar]
+	storeWarning      rate.Sometimes // see [Gateway.warnOfStore]
+	isSidecarOutdated atomic.Bool    // see [Gateway.findOutdatedSidecar]
 
 	traffic      traffic
 	drainLimiter *rate.Limiter // limits the draining of uploads after their response
@@ -157,7 +157,7 @@ func New(config Config) (_ *Gateway, err error) {
 	if config.Logger == nil {
 		config.Logger = slog.New(slog.DiscardHandler)
 	}
-	g := &Gateway{config: config, drainLimiter: newDrainLimiter()}
+	g := &Gateway{config: config, drainLimiter: newDrainLimiter(), storeWarning: rate.Sometimes{Interval: warningInterval}}
 	if g.router, err = newRouter(&config); err != nil {
 		return nil, fmt.Errorf("gateway: %w", err)
 	}
@@ -189,7 +189,9 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 	continueEmpty(w, r)
 	r = g.resolveClient(r)
 	if isStoreRequest(r) || isCephUsageRequest(r) {
-		g.store.ServeHTTP(w, r)
+		if !g.serveMinIOHealth(w, r) {
+			g.store.ServeHTTP(w, r)
+		}
 		return
 	}
 	if isS3ControlRequest(r) {

@@ -5,50 +5,61 @@ import (
 	"fmt"
 	"strings"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar"
 )
 
-// noting keeps what the last question wants to see.
-type noting struct {
-	Sidecar
-	least iam.Index
+// laggingSource delays each change on its way to the sidecar.
+type laggingSource struct{ sidecar.Source }
+
+func (s laggingSource) Follow(ctx context.Context, from wire.Position, sink func(wire.Frame) error) error {
+	return s.Source.Follow(ctx, from, func(f wire.Frame) error {
+		if _, isChange := f.(wire.Delta); isChange {
+			time.Sleep(50 * time.Millisecond)
+		}
+		return sink(f)
+	})
 }
 
-func (n *noting) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
-	n.least = q.MinIndex
-	n.Sidecar.AuthorizeObjects(ctx, q, d, each)
-}
-
-// TestTenantsReadTheirOwnChanges has a tenant, who is told no index, change a policy through the gateway: requests
-// that follow are decided with it, and only the request that made the change asks the store.
-func TestTenantsReadTheirOwnChanges(t *testing.T) {
+// TestCallersReadTheirOwnChanges includes a tenant, who receives no index.
+func TestCallersReadTheirOwnChanges(t *testing.T) {
 	t.Parallel()
 	_, member, _ := tenant(t, "readers")
-	for name, over := range map[string]Sidecar{"inside": Inside{worldOf(t).authorizer}, "socket": overSocket(t)} {
-		asked := &noting{Sidecar: over}
-		s := &shelf{buckets: map[string]bool{}}
-		front := front(t, &server{answer: s.answer}, withStore(t), func(c *Config) { c.Sidecar = asked })
-		ask := func(method, path, body string) {
-			t.Helper()
-			if status, text := send(t, request(t, member, method, front, path, sigv4.HexBody([]byte(body)), strings.NewReader(body))); status >= 300 {
-				t.Fatalf("%s: %s %s: %d %s", name, method, path, status, text)
+	w, config := worldOf(t), sidecar.DefaultConfig()
+	config.Patience = time.Minute
+	lagging, err := sidecar.New(config, laggingSource{w.node.Feed()})
+	if err != nil {
+		t.Fatal(err)
+	}
+	defer service.Start("sidecar", lagging.Run).Stop()
+	if err := lagging.Wait(t.Context(), w.node.View().Index()); err != nil {
+		t.Fatal(err)
+	}
+	w.authorizer = lagging
+	for name, over := range map[string]Sidecar{"inside": Inside{lagging}, "socket": overSocket(t)} {
+		for account, as := range map[string]sigv4.Credentials{"tenant": member, "operator": w.root} {
+			s := &shelf{buckets: map[string]bool{}}
+			front := front(t, &server{answer: s.answer}, withStore(t), func(c *Config) { c.Sidecar = over })
+			bucket, refused := "readers-"+account+"-"+name, w.refusals()
+			want := func(status int, as sigv4.Credentials, method, path, body string) {
+				t.Helper()
+				r := request(t, as, method, front, "/"+bucket+path, sigv4.HexBody([]byte(body)), strings.NewReader(body), "X-Doorward-Wait", "0")
+				if got, text := send(t, r); got != status {
+					t.Fatalf("%s %s%s: %d %s", method, bucket, path, got, text)
+				}
 			}
-		}
-		bucket := "readers-" + name
-		ask("PUT", "/"+bucket, "")
-		refused := worldOf(t).refusals()
-		before := worldOf(t).node.View().Index()
-		ask("PUT", "/"+bucket+"?policy", fmt.Sprintf(publicRead, bucket))
-		after := worldOf(t).node.View().Index() // the audit records of earlier reads can follow the change
-		ask("GET", "/"+bucket+"?policy", "")
-		if asked.least <= before || asked.least > after {
-			t.Errorf("%s: the next request is decided at %d or later, want %d to %d", name, asked.least, before+1, after)
-		}
-		if worldOf(t).refusals() != refused {
-			t.Errorf("%s: what the gateway asks itself counts as a refused request: %+v", name, worldOf(t).authorizer.Refusals(1))
+			want(200, as, "PUT", "", "")
+			want(204, as, "PUT", "?policy", fmt.Sprintf(publicRead, bucket))
+			want(404, sigv4.Credentials{}, "GET", "/a", "")
+			if w.refusals() != refused {
+				t.Errorf("%s: the gateway's own query counts as a denied request: %+v", name, lagging.Refusals(1))
+			}
+			want(204, as, "DELETE", "?policy", "")
+			want(403, sigv4.Credentials{}, "GET", "/a", "")
 		}
 	}
 }

@@ -2,6 +2,7 @@ package gateway
 
 import (
 	"context"
+	"fmt"
 	"net/http"
 	"time"
 
@@ -62,7 +63,7 @@ func (g *Gateway) awaitProof(ctx context.Context) bool {
 		}
 		select {
 		case <-ctx.Done():
-			g.config.Logger.Warn("the store is not responding", "store", g.config.Store.Host, "reason", "the gateway has no connection to a node's peer port: "+err.Error())
+			g.warnOfStore(fmt.Errorf("the gateway has no connection to a node's peer port: %w", err))
 			return false
 		case <-time.After(proofRetry):
 		}

@@ -10,6 +10,8 @@ import (
 	"strings"
 	"time"
 
+	"golang.org/x/time/rate"
+
 	"github.com/doorward/doorward/authz"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
@@ -20,10 +22,20 @@ import (
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
-// Socket is a [Sidecar] that is reached over its socket.
+// Socket is a [Sidecar] that is reached over its socket. [NewSocket] creates it.
 type Socket struct {
 	Client *client.Client
-	Logger *slog.Logger // receives a warning when the sidecar does not respond
+
+	logger  *slog.Logger
+	warning *rate.Sometimes
+}
+
+// warningInterval limits a warning that every request would log during an outage.
+const warningInterval = time.Minute
+
+// NewSocket returns a Socket that logs a warning while the sidecar does not respond.
+func NewSocket(c *client.Client, logger *slog.Logger) Socket {
+	return Socket{c, logger, &rate.Sometimes{Interval: warningInterval}}
 }
 
 // AuthorizeObjects implements [Sidecar].
@@ -85,12 +97,18 @@ func (s Socket) mapSidecarError(ctx context.Context, err error) *sigv4.Error {
 		return newS3Error("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too large for the sidecar. If it is older than the gateway, update it; otherwise specify fewer objects per request.")
 	}
 	if errors.Is(err, client.ErrBusy) {
-		return newS3Error(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: "+err.Error()+".")
+		return newS3Error(sigv4.SlowDown, http.StatusServiceUnavailable, "Please reduce your request rate: "+client.ErrBusy.Error()+".")
 	}
 	if ctx.Err() == nil { // otherwise the client has disconnected
-		s.Logger.Warn("the sidecar is not responding: start it, or correct the setting sidecar_socket", "reason", err)
+		s.warn(err)
 	}
-	return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar is not responding: "+err.Error())
+	return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The sidecar is not responding. Please try again.")
+}
+
+func (s Socket) warn(err error) {
+	s.warning.Do(func() {
+		s.logger.Warn("the sidecar is not responding: start it, or correct the setting sidecar_socket", "reason", err)
+	})
 }
 
 func tlsOf(secure bool, version string) protocol.TLS {

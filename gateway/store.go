@@ -4,6 +4,7 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
+	"encoding/xml"
 	"errors"
 	"io"
 	"net/http"
@@ -17,12 +18,11 @@ import (
 	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/failover"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/iam/released"
 	"github.com/doorward/doorward/internal/forwarded"
 	"github.com/doorward/doorward/sidecar"
 )
 
-// The path prefixes of MinIO's admin API, up to its version number, and of its health checks. The store serves both.
+// The path prefixes of MinIO's admin API, up to its version number, and of its health checks.
 const (
 	minioAdmin  = "/minio/admin/v"
 	minioHealth = "/minio/health/"
@@ -69,7 +69,7 @@ func (c *Config) storeNodes() *failover.Transport {
 func (c *Config) CheckStore(ctx context.Context) error { return c.storeNodes().CheckSettings(ctx) }
 
 // newStore returns a reverse proxy that forwards requests to the store's API with the client's signature. It calls
-// [Gateway.raiseMinIndex] with the index of each change.
+// [Gateway.awaitIndex] with the index of each change.
 func (g *Gateway) newStore(transport http.RoundTripper) http.Handler {
 	config := &g.config
 	if config.Store == nil {
@@ -81,11 +81,11 @@ func (g *Gateway) newStore(transport http.RoundTripper) http.Handler {
 		Transport: transport,
 		Rewrite:   func(r *httputil.ProxyRequest) { g.redirectToStore(r.Out, r.In) },
 		ModifyResponse: func(r *http.Response) error {
-			g.raiseMinIndex(r.Request.Context(), r.Header.Get("X-Doorward-Index"))
+			g.awaitIndex(r.Request.Context(), r.Header.Get("X-Doorward-Index"))
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
-			config.Logger.Warn("the store is not responding", "store", config.Store.Host, "reason", err)
+			g.warnOfStore(err)
 			if errors.Is(err, failover.ErrUnconfirmed) {
 				writeQueryError(w, errStoreUnconfirmed)
 				return
@@ -99,6 +99,12 @@ func (g *Gateway) newStore(transport http.RoundTripper) http.Handler {
 			return
 		}
 		proxy.ServeHTTP(w, r)
+	})
+}
+
+func (g *Gateway) warnOfStore(err error) {
+	g.storeWarning.Do(func() {
+		g.config.Logger.Warn("the store is not responding", "store", g.config.Store.Host, "reason", err)
 	})
 }
 
@@ -194,54 +200,33 @@ func (x *exchange) sendToStore(state string) (*http.Response, error) {
 	}
 	response, err := g.nodes.RoundTrip(out)
 	if err != nil {
-		g.config.Logger.Warn("the store is not responding", "store", g.config.Store.Host, "reason", err)
+		g.warnOfStore(err)
 		if errors.Is(err, failover.ErrUnconfirmed) {
 			x.outcomeUnknown = true
 			return nil, errStoreUnconfirmed
 		}
 		return nil, errStoreUnreachable
 	}
-	g.raiseMinIndex(x.in.Context(), response.Header.Get("X-Doorward-Index"))
+	g.awaitIndex(x.in.Context(), response.Header.Get("X-Doorward-Index"))
 	return response, nil
 }
 
-// raiseMinIndex records the index of a change that later requests must observe (read-your-writes). Tenants receive a
-// placeholder instead of the index; the sidecar then catches up with the store and reports its own index. If it cannot
-// catch up, requests are evaluated against its current state, as during a disconnection.
-func (g *Gateway) raiseMinIndex(ctx context.Context, index string) {
-	at, err := strconv.ParseUint(index, 10, 64)
-	if err != nil {
-		return
-	}
-	if released.ReadIndex(iam.Index(at)).Newest {
-		at = uint64(g.fetchNewestIndex(ctx))
-	}
-	for {
-		least := g.minIndex.Load()
-		if at <= least || g.minIndex.CompareAndSwap(least, at) {
-			return
-		}
+// awaitIndex delays the response to a change until the sidecar has it, so that later requests observe it (read-your-writes). Tenants
+// receive a placeholder, which means the newest index. If the sidecar cannot catch up in time, requests are evaluated against its
+// current state, as during any disconnection.
+func (g *Gateway) awaitIndex(ctx context.Context, index string) {
+	if at, err := strconv.ParseUint(index, 10, 64); err == nil {
+		g.canAuthorize(ctx, iam.Index(at))
 	}
 }
 
-// lowerMinIndex drops an index that the store has not reached, and reports whether it did. Such an index comes from a store that
-// was abandoned after a split brain, or whose disks were rolled back, and the sidecar would never catch up with it.
-func (g *Gateway) lowerMinIndex(ctx context.Context, awaited iam.Index) bool {
-	newest := g.fetchNewestIndex(ctx)
-	if newest == 0 || newest >= awaited {
-		return false
-	}
-	g.minIndex.CompareAndSwap(uint64(awaited), uint64(newest))
-	return true
-}
-
-// fetchNewestIndex has the sidecar catch up with the store, and returns its index. It returns zero if the sidecar cannot catch up.
-func (g *Gateway) fetchNewestIndex(ctx context.Context) iam.Index {
+// canAuthorize reports whether the sidecar has a usable state at an index or later. It waits briefly for that index.
+func (g *Gateway) canAuthorize(ctx context.Context, at iam.Index) bool {
 	q := sidecar.FromHTTP(&http.Request{Method: http.MethodOptions, Host: "any", RequestURI: "/any/any"}) // a preflight does not count as a client request
-	q.SourceRewritten, q.MinIndex = true, released.Index(iam.Freshness{Newest: true})
+	q.SourceRewritten, q.MinIndex = true, at
 	var d sidecar.Decision
 	g.config.Sidecar.AuthorizeObjects(ctx, &q, &d, func(*sidecar.Decision) {})
-	return d.Index
+	return d.Refusal == nil || d.Refusal.Status < http.StatusInternalServerError
 }
 
 // bucketCalls are the operations that read or change the store's record of a bucket, by their required action.
@@ -291,19 +276,18 @@ func (x *exchange) createBucket() (err error) {
 	if err := x.translateRegion(); err != nil {
 		return err
 	}
-	state := ""
 	switch exists, err := x.bucketExists(); {
 	case err != nil:
 		return err
 	case exists && x.decision.Placement == sidecar.Placement{IsNamed: true}:
 		return errNameInUse
 	case exists:
-		state = "exists"
+		return x.createExistingBucket()
 	}
 	if err := x.fetchWitness(); err != nil {
 		return err
 	}
-	if x.response, err = x.sendToStore(state); err != nil {
+	if x.response, err = x.sendToStore(""); err != nil {
 		return err
 	}
 	if x.response.StatusCode != http.StatusOK {
@@ -325,6 +309,30 @@ func (x *exchange) createBucket() (err error) {
 	}
 	if !undone {
 		refused.Header.Del("Retry-After")
+	}
+	return x.relayResponse()
+}
+
+// createExistingBucket changes nothing. Clients such as rclone send it before each upload, so the gateway itself responds to the
+// bucket's owner if the store does not.
+func (x *exchange) createExistingBucket() (err error) {
+	x.response, err = x.sendToStore("exists")
+	x.outcomeUnknown = false
+	isOwner := x.decision.Account != "" && x.decision.Account == x.decision.BucketAccount
+	switch {
+	case err != nil && !isOwner:
+		return errStoreUnreachable
+	case err != nil:
+	case x.response.StatusCode < http.StatusInternalServerError || !isOwner:
+		return x.relayResponse()
+	default:
+		x.response.Body.Close()
+	}
+	const owned = xml.Header + "<Error><Code>BucketAlreadyOwnedByYou</Code>" +
+		"<Message>Your previous request to create the named bucket succeeded and you already own it.</Message></Error>"
+	x.response = &http.Response{
+		StatusCode: http.StatusConflict, Header: http.Header{"Content-Type": {"application/xml"}},
+		Body: io.NopCloser(strings.NewReader(owned)), ContentLength: int64(len(owned)),
 	}
 	return x.relayResponse()
 }

@@ -133,7 +133,7 @@ func (s Inside) Traffic(all []protocol.Traffic) error {
 func (s Socket) Traffic(all []protocol.Traffic) error {
 	err := s.Client.Traffic(context.Background(), all)
 	if refused, ok := errors.AsType[*protocol.Refusal](err); err != nil && !(ok && refused.Reason == protocol.ReasonUnknownType) {
-		s.Logger.Warn("cannot report traffic to the sidecar yet", "reason", err)
+		s.warn(err)
 		return err
 	}
 	return nil

@@ -213,7 +213,7 @@ func overSocket(t testing.TB) Sidecar {
 		t.Fatal(err)
 	}
 	t.Cleanup(func() { asker.Close(); part.Stop() })
-	return Socket{asker, slog.New(slog.DiscardHandler)}
+	return NewSocket(asker, slog.New(slog.DiscardHandler))
 }
 
 func now() iam.Time { return iam.At(time.Now()) }

@@ -35,7 +35,7 @@ func newDecider(config *Config) (*decider, error) {
 		return nil, err
 	}
 	return &decider{
-		sidecar: gateway.Socket{Client: socket, Logger: slog.Default()},
+		sidecar: gateway.NewSocket(socket, slog.Default()),
 		report: func(ctx context.Context, s iam.GatewayStatus) {
 			_ = socket.ReportGateway(ctx, (*protocol.GatewayStatus)(&s)) // the status shows a missing report
 		},

@@ -22,7 +22,8 @@
 // CreateBucket: check whether the S3 server has the bucket (HEAD).
 //
 //  1. If it does, send the request with "X-Doorward-Bucket: exists". The response is
-//     BucketAlreadyOwnedByYou or BucketAlreadyExists, and nothing changes.
+//     BucketAlreadyOwnedByYou or BucketAlreadyExists, and nothing changes. If the store is unavailable,
+//     the gateway responds to the owning account itself.
 //  2. If not, send the request without that header. 200 means that the record exists. Create the
 //     bucket. The request is idempotent: a retry after a lost response gets the same response.
 //  3. If the S3 server rejects the request and still does not have the bucket, roll back: send the same

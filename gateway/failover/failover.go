@@ -182,9 +182,19 @@ func (n *Transport) recheck(ctx context.Context) {
 
 // sendToFirst sends r to the first node that accepts a connection, and returns that node too.
 func (n *Transport) sendToFirst(r *http.Request) (*http.Response, endpoint, error) {
+	var connected atomic.Pointer[endpoint]
+	if !isLongChange(r) {
+		call, abort := context.WithCancelCause(r.Context()) // it must outlast this function, for the response's body
+		waiting, stop := context.WithCancel(call)
+		defer stop()
+		go n.abortIfSilent(waiting, &connected, abort)
+		r = r.WithContext(call)
+	}
 	var failures []error
 	for node := range n.candidates(r.Context()) {
-		response, sent, err := node.send(r)
+		trace := &httptrace.ClientTrace{GotConn: func(httptrace.GotConnInfo) { connected.Store(&node) }}
+		response, sent, err := node.send(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
+		connected.Store(nil)
 		if err == nil {
 			if failures != nil {
 				n.preferred.Store(&node)

@@ -99,7 +99,7 @@ var hostRows = []row{{
 	cause: func(s *site) func() {
 		asker, err := client.New(client.Config{Socket: filepath.Join(s.t.TempDir(), "s")})
 		s.must(err)
-		undo := s.gateways[0].reconfigure(func(g *gatewayHost) { g.socket = &gateway.Socket{Client: asker, Logger: s.logger(g.name)} })
+		undo := s.gateways[0].reconfigure(func(g *gatewayHost) { g.socket = new(gateway.NewSocket(asker, s.logger(g.name))) })
 		return func() {
 			undo()
 			s.must(asker.Close())

@@ -54,5 +54,5 @@ func (s *site) startSidecar(program string) gateway.Sidecar {
 			return nil
 		})
 	}
-	return gateway.Socket{Client: asker, Logger: slog.New(slog.DiscardHandler)}
+	return gateway.NewSocket(asker, slog.New(slog.DiscardHandler))
 }

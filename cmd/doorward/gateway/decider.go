@@ -44,7 +44,7 @@ func newSocketDecider(s *config.Gateway, log *slog.Logger) (*decider, error) {
 	if err != nil {
 		return nil, err
 	}
-	socket := gateway.Socket{Client: asker, Logger: log}
+	socket := gateway.NewSocket(asker, log)
 	return &decider{
 		Sidecar: socket, findings: socket.Diagnose, while: context.WithCancel, stop: asker.Close,
 		report: func(ctx context.Context, s iam.GatewayStatus) {

@@ -1,0 +1,66 @@
+package failover
+
+import (
+	"context"
+	"errors"
+	"net/http"
+	"net/url"
+	"slices"
+	"strings"
+	"sync"
+	"sync/atomic"
+	"time"
+)
+
+// A call that has waited for silenceInterval fails if its node then ignores a liveness check for silenceTimeout.
+const (
+	silenceInterval = 2 * time.Second
+	silenceTimeout  = 4 * time.Second
+)
+
+var errSilent = errors.New("it does not respond to a liveness check")
+
+// isLongChange reports whether r can be an import, a restore or a similar change, which may keep a node too busy for a liveness check.
+func isLongChange(r *http.Request) bool {
+	target := r.URL.RequestURI()
+	return r.Method != http.MethodGet && (strings.HasPrefix(target, "/v1/") || strings.HasPrefix(target, "/minio/admin/"))
+}
+
+// abortIfSilent watches a call until ctx is done. It checks the node that has the call, or all nodes while none has. So a slow call
+// has no time limit while its node responds.
+func (n *Transport) abortIfSilent(ctx context.Context, connected *atomic.Pointer[endpoint], abort context.CancelCauseFunc) {
+	for {
+		select {
+		case <-ctx.Done():
+			return
+		case <-time.After(silenceInterval):
+		}
+		var nodes []endpoint
+		if node := connected.Load(); node != nil {
+			nodes = []endpoint{*node}
+		} else {
+			nodes = slices.Collect(n.candidates(ctx))
+		}
+		if areSilent(ctx, nodes) && ctx.Err() == nil {
+			abort(errSilent)
+		}
+	}
+}
+
+// areSilent requires a timeout, because a node that shuts down refuses new connections while it finishes its calls.
+func areSilent(ctx context.Context, nodes []endpoint) bool {
+	ctx, cancel := context.WithTimeout(ctx, silenceTimeout)
+	defer cancel()
+	var checks sync.WaitGroup
+	for _, node := range nodes {
+		checks.Go(func() {
+			request := &http.Request{Method: http.MethodGet, URL: &url.URL{Path: "/livez"}, Header: http.Header{}}
+			if response, _, err := node.send(request.WithContext(ctx)); err == nil {
+				response.Body.Close()
+				cancel()
+			}
+		})
+	}
+	checks.Wait()
+	return errors.Is(ctx.Err(), context.DeadlineExceeded)
+}
