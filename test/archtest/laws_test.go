@@ -27,7 +27,7 @@ var floors = [][]string{
 	{"api", "cluster", "sidecar", "console"},
 	{"embed", "store", "gateway"},
 	{"middleware"},
-	{"bench", "test/healthtest", "test/tenanttest", "test/revocationtest"},
+	{"bench", "test/healthtest", "test/outagetest", "test/tenanttest", "test/revocationtest"},
 	{"cmd", "examples"},
 }
 
