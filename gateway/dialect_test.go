@@ -63,6 +63,7 @@ var families = []struct {
 	{"Ceph", "rgw", "Server", "traefik", "", true, false}, // with such an id
 	{"MinIO", "minio", "Server", "MinIO", "", false, true},
 	{"versitygw", "versity", "Server", "VERSITYGW", "", false, true},
+	{"versitygw", "s3-x.eu-west-1.elb.amazonaws.com", "Server", "VERSITYGW", "", false, true},
 	{"SeaweedFS", "weed", "Server", "SeaweedFS 30GB 3.97", "", false, false},
 	{"Garage", "garage", "", "", "<Error><Code>AccessDenied</Code><Message>Forbidden: Garage does not support anonymous access yet</Message></Error>", true, false},
 	{"unknown", "own", "Server", "nginx", "", false, false},

@@ -238,6 +238,8 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		err = call(x)
 	case x.isACLCall():
 		err = x.serveACLCall()
+	case x.readsEmptyTags():
+		err = x.serveEmptyTags()
 	case len(x.listed) > 0:
 		err = x.deleteAllowed()
 	case x.form != nil:

@@ -35,7 +35,7 @@ func (x *exchange) detectServer() (err error) {
 // checkBackendSupport rejects a request that the backend would mistake for another operation, or execute without a
 // feature that the request demands.
 func (x *exchange) checkBackendSupport() error {
-	if err := x.guard.CheckOperation(); err != nil && x.bucketCall() == nil && !x.isACLCall() { // these need no support from the backend
+	if err := x.guard.CheckOperation(); err != nil && x.bucketCall() == nil && !x.isACLCall() && !x.readsEmptyTags() { // these need no support from the backend
 		return err
 	}
 	if x.operation.Has(s3.Reads) {

@@ -8,7 +8,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/iam/wire"
+	feed "github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -16,9 +16,9 @@ import (
 // laggingSource delays each change on its way to the sidecar.
 type laggingSource struct{ sidecar.Source }
 
-func (s laggingSource) Follow(ctx context.Context, from wire.Position, sink func(wire.Frame) error) error {
-	return s.Source.Follow(ctx, from, func(f wire.Frame) error {
-		if _, isChange := f.(wire.Delta); isChange {
+func (s laggingSource) Follow(ctx context.Context, from feed.Position, sink func(feed.Frame) error) error {
+	return s.Source.Follow(ctx, from, func(f feed.Frame) error {
+		if _, isChange := f.(feed.Delta); isChange {
 			time.Sleep(50 * time.Millisecond)
 		}
 		return sink(f)

@@ -49,6 +49,9 @@ func (p Product) Behavior(release int) Behavior {
 		b.Hazards |= untested
 		b.Suspected = b.Hazards
 	}
+	if p.IsIdentified() { // at a cloud service, these guards would add a request to uploads, and reject valid listings
+		b.Dismiss(CreatesBuckets | ListsOutsidePrefix)
+	}
 	return b
 }
 

@@ -24,7 +24,11 @@ func TestANameRemovesNoGuardUnlessTheServerIsTested(t *testing.T) {
 			continue
 		}
 		b := p.Behavior(newestRelease)
-		if missing := unknown.Hazards &^ b.Hazards; missing != 0 || b.Checksums || b.VerifiesPayload || p.HasKnownHazards() {
+		var dropped Hazard
+		if slices.Contains(cloudServices, p) {
+			dropped = CreatesBuckets | ListsOutsidePrefix
+		}
+		if missing := unknown.Hazards &^ b.Hazards; missing != dropped || b.Checksums || b.VerifiesPayload || p.HasKnownHazards() {
 			t.Errorf("%s lacks the hazards %b, or is trusted to verify bodies", p, missing)
 		}
 		if !slices.Contains(cloudServices, p) && (b.ExactKeys || b.Supports != unknown.Supports || p.StoresNoTags()) {

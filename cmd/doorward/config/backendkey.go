@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/textfile"
 )
@@ -43,10 +44,8 @@ type BackendKey struct {
 // NewBackendKey returns the source of a gateway's credentials for its S3 server.
 func NewBackendKey(file string, backend *url.URL, region string) *BackendKey {
 	sts := backend.String() // MinIO and Ceph serve STS beside S3
-	for _, domain := range []string{".amazonaws.com", ".amazonaws.com.cn"} {
-		if strings.HasSuffix(backend.Hostname(), domain) {
-			sts = "https://sts." + region + domain
-		}
+	if domain := compat.AmazonDomain(backend.Hostname()); domain != "" {
+		sts = "https://sts." + region + "." + domain
 	}
 	return &BackendKey{file: file, sts: sts, region: region, backend: backend, now: time.Now}
 }

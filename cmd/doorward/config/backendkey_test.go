@@ -99,8 +99,14 @@ func TestAWebIdentityTokenIsExchangedAndReread(t *testing.T) {
 		f.write("token", "second")
 		f.expect(fetchInterval, false, "SECOND")
 	}
-	if got := newKeyFixture(t, "https://s3.eu-west-1.amazonaws.com").sts; got != "https://sts.eu-west-1.amazonaws.com" {
-		t.Errorf("STS for Amazon S3 is at %s", got)
+	for backend, want := range map[string]string{
+		"https://s3.eu-west-1.amazonaws.com":       "https://sts.eu-west-1.amazonaws.com",
+		"https://s3.eu-west-1.amazonaws.eu":        "https://sts.eu-west-1.amazonaws.eu",
+		"https://s3-x.eu-west-1.elb.amazonaws.com": "https://s3-x.eu-west-1.elb.amazonaws.com",
+	} {
+		if got := newKeyFixture(t, backend).sts; got != want {
+			t.Errorf("STS for %s is at %s", backend, got)
+		}
 	}
 }
 
