@@ -20,11 +20,11 @@ func TestPreflightsAreTheServersToAnswer(t *testing.T) {
 		want         string // target at the server; empty: it is not asked
 		code         string
 	}{
-		{"an object", "/bucket/a%20b", "/bucket/a%20b", ""},
+		{"an object", "/bucket/a%20b", "/bucket", ""},
 		{"a bucket", "/bucket?uploads", "/bucket", ""},
-		{"a presigned URL", "/bucket/k" + presigned, "/bucket/k", ""},
+		{"a presigned URL", "/bucket/k" + presigned, "/bucket", ""},
 		{"the service", "/", "", "MethodNotAllowed"},
-		{"a key that the server could take for another", "/bucket/a/../b", "", "InvalidArgument"},
+		{"a key that the server could take for another", "/bucket/a/../b", "/bucket", ""},
 	} {
 		for _, over := range []string{"inside", "socket"} {
 			var got *http.Request
@@ -61,6 +61,30 @@ func TestPreflightsAreTheServersToAnswer(t *testing.T) {
 			if response.Header.Get("Access-Control-Allow-Origin") == "" {
 				t.Errorf("%s, %s: the server's answer is lost: %v", row.name, over, response.Header)
 			}
+		}
+	}
+}
+
+func TestAPreflightRelaysOnlyTheStatusAndCORSHeaders(t *testing.T) {
+	t.Parallel()
+	for _, status := range []int{http.StatusOK, http.StatusMovedPermanently, http.StatusForbidden} {
+		front := front(t, http.HandlerFunc(func(w http.ResponseWriter, _ *http.Request) {
+			for _, name := range []string{"Access-Control-Max-Age", "Vary", "Etag", "Last-Modified", "Location", "X-Amz-Meta-Owner"} {
+				w.Header().Set(name, "1")
+			}
+			w.WriteHeader(status)
+			_, _ = io.WriteString(w, "the names of all objects")
+		}))
+		response, err := http.DefaultClient.Do(request(t, sigv4.Credentials{}, "OPTIONS", front, "/bucket/k", "", nil))
+		if err != nil {
+			t.Fatal(err)
+		}
+		response.Body.Close()
+		response.Header.Del("Date")
+		response.Header.Del("X-Amz-Request-Id")
+		want := http.Header{"Access-Control-Max-Age": {"1"}, "Vary": {"1"}, "Content-Length": {"0"}}
+		if response.StatusCode != status || fmt.Sprint(response.Header) != fmt.Sprint(want) {
+			t.Errorf("%s with %v, want %d with %v", response.Status, response.Header, status, want)
 		}
 	}
 }

@@ -38,6 +38,7 @@ func TestBasicServers(t *testing.T) {
 				t.Parallel()
 				s, _ := startBasic(t, server, isProbed)
 				t.Run("checksums", func(t *testing.T) { testChecksums(t, s) })
+				t.Run("preflights", func(t *testing.T) { testPreflights(t, s) })
 				t.Run("confinement", func(t *testing.T) { testConfinement(t, s) })
 			})
 		}

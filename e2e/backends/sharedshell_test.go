@@ -19,6 +19,7 @@ func TestSharedFileSystemConfinesRequests(t *testing.T) {
 	stage.Require(t, "setfacl")
 	s := serveShared(t, newSharedDir(t, ""), "--s3-read-links")
 	s.shell(0, "setfacl -dm u:1001:rwx,u:65534:rwx . && setfacl -m u:1001:rwx .")
+	testPreflights(t, s.site)
 	s.shellUser = &shellUser{site: s}
 	testConfinement(t, s.site)
 	if s.shellUser.uploads < 4 {
