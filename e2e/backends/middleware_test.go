@@ -50,10 +50,23 @@ func TestTheMiddlewareConfinesGofakes3(t *testing.T) {
 	testConfinement(t, startMiddleware(t))
 }
 
+// gofakes3 returns 404 for the uploads of a bucket that never had any.
+func TestAQuotaCountsTheObjectsThatGofakes3AlreadyHas(t *testing.T) {
+	t.Parallel()
+	s := startMiddleware(t)
+	s.gateway.do(t, request{method: "PUT", bucket: "docs"})
+	s.backend.do(t, request{method: "PUT", bucket: "docs", key: "large", body: strings.Repeat("x", 1_500_000)})
+	s.command(t, "bucket limit docs --storage 1MB")
+	wait.Until(t, "the quota applies", func() bool {
+		return s.gateway.try(t, request{method: "PUT", bucket: "docs", key: "small", body: "x"}).element("Code") == "QuotaExceeded"
+	})
+}
+
 func TestTheMiddlewareIsAWholeGateway(t *testing.T) {
 	t.Parallel()
 	s := startMiddleware(t)
 	testChecksums(t, s)
+	testPreflights(t, s)
 	s.gateway.do(t, request{method: "PUT", bucket: "docs"})
 	s.gateway.do(t, request{method: "PUT", bucket: "docs", key: "a", body: "content"})
 	await := func(line, want string) {

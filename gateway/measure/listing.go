@@ -102,7 +102,7 @@ func (l *listing) readUploads(ctx context.Context, s Server) error {
 		query.Set("upload-id-marker", l.uploadMarker)
 	}
 	var page s3list.Page
-	if err := s.Get(ctx, l.bucket, "", query, &page); err != nil {
+	if err := s.Get(ctx, l.bucket, "", query, &page); err != nil && !errors.Is(err, ErrNotFound) { // gofakes3 returns 404 for no uploads
 		return fmt.Errorf("list multipart uploads: %w", err)
 	}
 	next := s3list.Entry{Key: page.NextKeyMarker, UploadID: page.NextUploadID}
