@@ -16,10 +16,15 @@ require (
 	github.com/doorward/doorward/sidecar/extauthz v0.0.0
 	github.com/envoyproxy/go-control-plane/envoy v1.40.0
 	github.com/getkin/kin-openapi v0.153.0
+	github.com/go-chi/chi v4.1.2+incompatible
+	github.com/go-chi/chi/v5 v5.5.0
+	github.com/gorilla/mux v1.8.1
 	github.com/johannesboyne/gofakes3 v1.2.0
+	github.com/julienschmidt/httprouter v1.3.0
 	github.com/minio/minio-go/v7 v7.4.1
 	github.com/oauth2-proxy/mockoidc v0.0.0-20261103160011-e06ed0b7cb7f
 	go.yaml.in/yaml/v3 v3.0.6
+	goji.io v2.0.2+incompatible
 	golang.org/x/sys v0.51.0
 	google.golang.org/grpc v1.85.0
 )

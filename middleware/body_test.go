@@ -5,9 +5,11 @@ import (
 	"crypto/hmac"
 	"crypto/sha256"
 	"encoding/base64"
+	"errors"
 	"fmt"
 	"io"
 	"mime/multipart"
+	"net"
 	"net/http"
 	"slices"
 	"strings"
@@ -125,4 +127,38 @@ func TestAFormArrivesAsPutObject(t *testing.T) {
 		s.expect(s.newForm(content+"!"), http.StatusBadRequest, "EntityTooLarge")
 		s.expectContent("docs/form", content)
 	})
+}
+
+// A loop of io.ReadFull takes both io.EOF and io.ErrUnexpectedEOF for the end of the body.
+func TestAnInterruptedBodyDoesNotLookLikeItsLastBlock(t *testing.T) {
+	t.Parallel()
+	s := startSite(t, true)
+	read := make(chan error, 1)
+	s.serveObjectsWith(func(_ http.ResponseWriter, r *http.Request) {
+		var err error
+		for err == nil {
+			_, err = io.ReadFull(r.Body, make([]byte, 4))
+		}
+		if r.Method == http.MethodPut {
+			read <- err
+		}
+	})
+	for _, received := range []string{"hello wo", "hello worl"} {
+		uploads := s.newUploads(strings.Clone)
+		uploads["no hash"] = s.newRequest(s.Root, "PUT /docs/a", strings.Repeat(".", 1<<20)+content, "X-Amz-Content-Sha256", sigv4.UnsignedPayload)
+		for name, r := range uploads {
+			var whole strings.Builder
+			must(t, r.Write(&whole))
+			before, _, _ := strings.Cut(whole.String(), content)
+			conn, err := net.Dial("tcp", r.URL.Host)
+			must(t, err)
+			_, err = io.WriteString(conn, before+received)
+			must(t, err)
+			must(t, conn.(*net.TCPConn).CloseWrite())
+			if err := <-read; errors.Is(err, io.EOF) || errors.Is(err, io.ErrUnexpectedEOF) {
+				t.Errorf("%s: after %q, the handler gets %v", name, received, err)
+			}
+			must(t, conn.Close())
+		}
+	}
 }

@@ -39,15 +39,18 @@ func (t transport) RoundTrip(out *http.Request) (*http.Response, error) {
 	return &w.response, nil
 }
 
-func toServerRequest(out *http.Request) (in *http.Request, err error) {
-	in = out.WithContext(out.Context())
-	in.RequestURI = out.URL.RequestURI()
-	if in.URL, err = url.ParseRequestURI(in.RequestURI); err != nil {
+func toServerRequest(out *http.Request) (*http.Request, error) {
+	target := out.URL.RequestURI()
+	parsed, err := url.ParseRequestURI(target)
+	if err != nil {
 		return nil, err
 	}
+	in := out.WithContext(unroutedContext{out.Context(), parsed.EscapedPath()})
+	in.RequestURI, in.URL = target, parsed
 	in.Body = cmp.Or[io.ReadCloser](out.Body, http.NoBody)
 	in.Header = canonicalize(out.Header)
 	delete(in.Header, "Authorization")
+	restoreClientInfo(in)
 	if in.ContentLength > 0 || in.ContentLength == 0 && in.Method == http.MethodPut {
 		in.Header.Set("Content-Length", strconv.FormatInt(in.ContentLength, 10))
 	}
@@ -75,8 +78,15 @@ func (b requestBody) Read(p []byte) (int, error) {
 	if b.hasResponded.Load() {
 		return 0, http.ErrBodyReadAfterClose
 	}
-	return b.ReadCloser.Read(p)
+	n, err := b.ReadCloser.Read(p)
+	if errors.Is(err, io.ErrUnexpectedEOF) {
+		return n, errIncompleteBody
+	}
+	return n, err
 }
+
+// errIncompleteBody replaces [io.ErrUnexpectedEOF], which a loop of [io.ReadFull] takes for the last block of a complete body.
+var errIncompleteBody = errors.New("the request body is incomplete")
 
 // maxBuffered is the size up to which a response is passed on as a whole, when the handler has returned.
 const maxBuffered = 16 << 10

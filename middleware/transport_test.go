@@ -3,6 +3,7 @@ package middleware
 import (
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"runtime"
 	"runtime/pprof"
 	"strconv"
@@ -105,5 +106,25 @@ func TestMemoryDoesNotGrowWithAnObject(t *testing.T) {
 	runtime.ReadMemStats(&after)
 	if allocated := after.TotalAlloc - before.TotalAlloc; err != nil || n != size || allocated > size/16 {
 		t.Errorf("%d bytes downloaded, %v; %d bytes allocated", n, err, allocated)
+	}
+}
+
+func TestTheHandlerGetsTheClientsAddressAndTrace(t *testing.T) {
+	t.Parallel()
+	const trace = "00-4bf92f3577b34da6a3ce929d0e0e4736-00f067aa0ba902b7-01"
+	s := startSite(t, true)
+	for name, r := range map[string]*http.Request{"an upload": s.newRequest(s.Root, "PUT /docs/a", content), "a form": s.newForm(content)} {
+		r.Header.Set("Traceparent", trace)
+		r.Header.Set("Tracestate", "a=b")
+		r.Header.Set("X-Forwarded-For", "192.0.2.1")
+		r.Header.Set("X-Http-Method-Override", "DELETE")
+		var address string
+		ctx := httptrace.WithClientTrace(t.Context(), &httptrace.ClientTrace{GotConn: func(c httptrace.GotConnInfo) { address = c.Conn.LocalAddr().String() }})
+		_, _, err := send(http.DefaultClient, r.WithContext(ctx))
+		must(t, err)
+		got := s.objects.lastWrite()
+		if got.RemoteAddr != address || got.Header.Get("Traceparent") != trace || got.Header.Get("Tracestate") != "a=b" || got.Header.Get("X-Http-Method-Override") != "" {
+			t.Errorf("%s from %s arrives from %q with %v", name, address, got.RemoteAddr, got.Header)
+		}
 	}
 }
