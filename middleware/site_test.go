@@ -120,6 +120,8 @@ type site struct {
 	authorizer *sidecar.Authorizer
 	sidecar    *service.Part // nil if the authorizer is embedded
 	url        string
+	ctx        context.Context // of each middleware
+	cancel     context.CancelFunc
 }
 
 // forEachDecider runs a test with the sidecar's socket, and with an embedded authorizer.
@@ -132,6 +134,7 @@ func forEachDecider(t *testing.T, test func(*testing.T, *site), supports ...stri
 
 func startSite(t *testing.T, isEmbedded bool, supports ...string) *site {
 	s := &site{t: t, objects: &memory{contents: map[string]string{}, tags: map[string]string{}}}
+	s.ctx, s.cancel = context.WithCancel(t.Context())
 	s.Store = storetest.New(t, storetest.Config{API: store.Clients{Endpoints: []string{"s3.example.org"}, S3: "http://s3.example.org"}})
 	settings := sidecar.DefaultConfig()
 	settings.Endpoints, settings.Regions = []string{"s3.example.org", "127.0.0.1"}, []string{"garage"}
@@ -158,9 +161,7 @@ func (s *site) startSocket() {
 
 // wrap puts the middleware in front of a handler.
 func (s *site) wrap(next http.Handler) http.Handler {
-	ctx, cancel := context.WithCancel(context.Background())
-	s.t.Cleanup(cancel)
-	handler, err := New(ctx, next, s.config)
+	handler, err := New(s.ctx, next, s.config)
 	must(s.t, err)
 	return handler
 }
