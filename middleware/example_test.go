@@ -18,3 +18,14 @@ func Example() {
 	}
 	log.Fatal(http.ListenAndServe(":9000", handler))
 }
+
+func Example_otherRoutes() {
+	handler, err := middleware.New(context.Background(), s3, middleware.Config{Store: "https://store-1:8470"})
+	if err != nil {
+		log.Fatal(err)
+	}
+	site := http.NewServeMux()
+	site.HandleFunc("GET /healthz", func(http.ResponseWriter, *http.Request) {})
+	site.Handle("/", handler)
+	log.Fatal(http.ListenAndServe(":9000", site))
+}

@@ -73,10 +73,15 @@ func TestServersAskAsDocumented(t *testing.T) {
 
 // TestTheGuidesCodeIsThatOfTheExample compares the guide with the example of package middleware, which is compiled.
 func TestTheGuidesCodeIsThatOfTheExample(t *testing.T) {
-	_, code, _ := strings.Cut(read(t, "../../docs/own-server.md"), "```go\n")
-	code, _, found := strings.Cut(code, "```")
-	if !found || !strings.Contains(strings.ReplaceAll(read(t, "../../middleware/example_test.go"), "\n\t", "\n"), code) {
-		t.Errorf("the Go code of the guide is not that of middleware/example_test.go:\n%s", code)
+	blocks := strings.Split(read(t, "../../docs/own-server.md"), "```go\n")[1:]
+	if len(blocks) == 0 {
+		t.Error("the guide has no Go code")
+	}
+	for _, code := range blocks {
+		code, _, found := strings.Cut(code, "```")
+		if !found || !strings.Contains(strings.ReplaceAll(read(t, "../../middleware/example_test.go"), "\n\t", "\n"), code) {
+			t.Errorf("the Go code of the guide is not that of middleware/example_test.go:\n%s", code)
+		}
 	}
 }
 
