@@ -27,6 +27,9 @@ func startBasic(t *testing.T, server stage.BasicServer, isProbed bool) (s *site,
 	}
 	s = startSiteIn(t, dir, "--backend", backend.url, "--backend-key-file", writeKey(t, key))
 	s.backend, s.isBasic = backend, true
+	if server.Name == "garage" {
+		s.createGlobalBucket = garageSite{s, stage.GarageIn(program(t, ""), serverDir)}.createBucket
+	}
 	return s, serverDir
 }
 

@@ -34,6 +34,11 @@ func (s garageSite) run(t *testing.T, args ...string) string {
 	return out
 }
 
+func (s garageSite) createBucket(t *testing.T, name string) {
+	s.run(t, "bucket", "create", name)
+	s.run(t, "bucket", "allow", "--read", "--write", "--owner", name, "--key", "gateway")
+}
+
 // findOnlyBucketID returns the full ID of the only bucket.
 func (s garageSite) findOnlyBucketID(t *testing.T) string {
 	prefix := regexp.MustCompile(`[0-9a-f]{16}`).FindString(s.run(t, "bucket", "list"))

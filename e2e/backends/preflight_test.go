@@ -12,7 +12,11 @@ const allowedOrigin, otherOrigin = "https://app.example.org", "https://other.exa
 // without such rules, a browser must get the same verdict as without the gateway.
 func testPreflights(t *testing.T, s *site) {
 	const bucket = workloadBucket + "preflights"
-	s.gateway.do(t, request{method: "PUT", bucket: bucket})
+	if s.createGlobalBucket != nil {
+		s.createGlobalBucket(t, bucket)
+	} else {
+		s.gateway.do(t, request{method: "PUT", bucket: bucket})
+	}
 	s.gateway.do(t, request{method: "PUT", bucket: bucket, key: "a/b", body: "private"})
 	rules := s.gateway.try(t, request{method: "PUT", bucket: bucket, query: pairs("cors", ""), body: "<CORSConfiguration><CORSRule><AllowedOrigin>" +
 		allowedOrigin + "</AllowedOrigin><AllowedMethod>PUT</AllowedMethod><AllowedHeader>*</AllowedHeader></CORSRule></CORSConfiguration>"})

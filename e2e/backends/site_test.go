@@ -31,6 +31,8 @@ type site struct {
 	isBasic bool
 	// lacksPartCopy is true for a server without UploadPartCopy.
 	lacksPartCopy bool
+	// createGlobalBucket is set for Garage, whose preflights ignore the CORS rules of a bucket without a global alias.
+	createGlobalBucket func(t *testing.T, name string)
 	// shellUser is set for a shared file system, which has no versioning.
 	shellUser *shellUser
 }
