@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/http/httptest"
 	"strings"
 	"testing"
 
@@ -85,6 +86,35 @@ func TestAPreflightRelaysOnlyTheStatusAndCORSHeaders(t *testing.T) {
 		want := http.Header{"Access-Control-Max-Age": {"1"}, "Vary": {"1"}, "Content-Length": {"0"}}
 		if response.StatusCode != status || fmt.Sprint(response.Header) != fmt.Sprint(want) {
 			t.Errorf("%s with %v, want %d with %v", response.Status, response.Header, status, want)
+		}
+	}
+}
+
+// SeaweedFS 4.18 allows every origin if the path of a preflight ends with the bucket's name.
+func TestPreflightsReachTheCORSRulesOfSeaweedFS(t *testing.T) {
+	t.Parallel()
+	seaweed := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		w.Header().Set("Server", "SeaweedFS 30GB 4.18")
+		w.Header().Set("Access-Control-Allow-Origin", "*")
+		if r.URL.Path == "/bucket/" {
+			w.Header().Set("Access-Control-Allow-Origin", "https://app.example")
+		}
+	}))
+	defer seaweed.Close()
+	g, err := New(Config{Sidecar: Inside{worldOf(t).authorizer}, Backend: backend(seaweed.Listener.Addr().String()), Key: sigv4.Credentials{AccessKeyID: "key"}})
+	if err != nil {
+		t.Fatal(err)
+	}
+	front := httptest.NewServer(g)
+	defer front.Close()
+	for _, method := range []string{"DELETE", "OPTIONS"} { // the denial gets its headers from a preflight
+		response, err := http.DefaultClient.Do(request(t, sigv4.Credentials{}, method, front.URL, "/bucket/k", "", nil, "Origin", "https://app.example"))
+		if err != nil {
+			t.Fatal(err)
+		}
+		response.Body.Close()
+		if got := response.Header.Get("Access-Control-Allow-Origin"); got != "https://app.example" {
+			t.Errorf("%s allows the origin %q", method, got)
 		}
 	}
 }

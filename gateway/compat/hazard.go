@@ -53,6 +53,8 @@ const (
 	DeletesParents
 	// ResolvesBucketIDs means that 64 hexadecimal digits are another name of a bucket.
 	ResolvesBucketIDs
+	// NeedsPreflightSlash means that some releases apply a bucket's CORS rules to OPTIONS /bucket/, but allow every origin for OPTIONS /bucket.
+	NeedsPreflightSlash
 )
 
 // untested are the hazards that a server is assumed to have, unless the confinement test runs against it. Their guards reject
@@ -80,7 +82,7 @@ var profiles = map[Product]profile{
 	MinIO:        {hazards: IgnoresCreateOnly, suffixes: []string{"__XLDIR__"}},
 	SeaweedFS: {
 		hazards: ConvertsBackslashes | IgnoresTrailingSlash | ReplacesFolders | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets | CorruptsUploadKeys |
-			IgnoresMissingVersions,
+			IgnoresMissingVersions | NeedsPreflightSlash,
 		segments: []string{".uploads"}, suffixes: []string{".versions"},
 	},
 	SharedFiles: {hazards: CorruptsUploadKeys},

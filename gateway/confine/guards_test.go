@@ -211,7 +211,7 @@ func TestAnObjectBesideItsFolderNeverCountsAsAbsent(t *testing.T) {
 }
 
 // otherHazards need no query, or concern the body. Other tests in this package and in package gateway cover them.
-const otherHazards = compat.ListsOutsidePrefix | compat.PublishesWebsites |
+const otherHazards = compat.ListsOutsidePrefix | compat.PublishesWebsites | compat.NeedsPreflightSlash |
 	compat.StoresTruncatedUploads | compat.CorruptsUploadKeys | compat.IgnoresChecksums | compat.RequiresLockDigest
 
 func TestEveryHazardHasAScenario(t *testing.T) {
