@@ -22,8 +22,6 @@ import (
 
 const secret, uploaded = "the private content", "the uploaded content"
 
-var anonymous sigv4.Credentials
-
 // attempt is a request and its expected outcome.
 type attempt struct {
 	name            string
