@@ -63,7 +63,7 @@ func serveAsRoot(t *testing.T, g *Gateway, method, target string) int {
 
 func readyz(g *Gateway, needsBackend bool) (int, string) {
 	w := httptest.NewRecorder()
-	g.Health(func() []health.Finding { return nil }, needsBackend).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz", nil))
+	g.Health(func() []health.Finding { return nil }, needsBackend, http.NotFoundHandler()).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz", nil))
 	return w.Code, w.Body.String()
 }
 

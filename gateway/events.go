@@ -56,3 +56,6 @@ func (x *exchange) recordEvents() {
 	}
 	x.gateway.accessLog.Record(&finished)
 }
+
+// DroppedEvents returns the number of events that the access log has dropped because its buffer was full.
+func (g *Gateway) DroppedEvents() uint64 { return g.accessLog.Dropped() }

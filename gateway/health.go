@@ -4,27 +4,15 @@ import (
 	"net/http"
 	"slices"
 	"strings"
-	"time"
-
-	"github.com/prometheus/client_golang/prometheus"
-	"github.com/prometheus/client_golang/prometheus/collectors"
-	"github.com/prometheus/client_golang/prometheus/promhttp"
 
 	"github.com/doorward/doorward/internal/health"
-	"github.com/doorward/doorward/internal/health/gauge"
 )
 
 // Health serves /livez, /readyz and /metrics. findHost returns the conditions of the gateway's authorizer. Other gateways may use the
 // same S3 servers, so /readyz fails because of the servers only if needsServer is set, and none of them can be used.
-func (g *Gateway) Health(findHost func() []health.Finding, needsServer bool, counters ...prometheus.Collector) http.Handler {
-	registry := prometheus.NewRegistry()
-	registry.MustRegister(counters...)
-	registry.MustRegister(collectors.NewGoCollector(), collectors.NewProcessCollector(collectors.ProcessCollectorOpts{}), gauge.Gauge{
-		Conditions: health.All(health.Host, health.Gateway, health.Process, health.S3Server),
-		Find:       func() []health.Finding { return append(findHost(), g.Findings()...) },
-	})
+func (g *Gateway) Health(findHost func() []health.Finding, needsServer bool, metrics http.Handler) http.Handler {
 	mux := http.NewServeMux()
-	mux.Handle("/metrics", promhttp.HandlerFor(registry, promhttp.HandlerOpts{Timeout: 10 * time.Second}))
+	mux.Handle("/metrics", metrics)
 	mux.HandleFunc("/livez", func(http.ResponseWriter, *http.Request) {})
 	mux.HandleFunc("/readyz", func(w http.ResponseWriter, r *http.Request) {
 		host := findHost()

@@ -30,7 +30,7 @@ func TestReadyzNamesAnS3ServerThatDoesNotAnswer(t *testing.T) {
 	want := func(when string, needsServer bool, code int, names bool) {
 		t.Helper()
 		w := httptest.NewRecorder()
-		g.Health(func() []health.Finding { return nil }, needsServer).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz", nil))
+		g.Health(func() []health.Finding { return nil }, needsServer, http.NotFoundHandler()).ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/readyz", nil))
 		if w.Code != code || strings.Contains(w.Body.String(), backend.Host) != names {
 			t.Errorf("%s, /readyz answers %d %q; it needs the server: %v", when, w.Code, w.Body, needsServer)
 		}

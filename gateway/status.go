@@ -93,6 +93,12 @@ func (b Backend) Findings() []health.Finding {
 	return all
 }
 
+// Name returns the name of the server in the store.
+func (b Backend) Name() string { return b.server.config.Name }
+
+// IsRenewalFailing reports whether the last renewal of the gateway's credentials for the server has failed.
+func (b Backend) IsRenewalFailing() bool { return b.server.signer.renewal.get() != nil }
+
 // DescribeBuckets adds the digest of the server's buckets, and its copies, to a report.
 func (b Backend) DescribeBuckets(s *iam.GatewayStatus) { b.server.inventory.describe(s, time.Now()) }
 

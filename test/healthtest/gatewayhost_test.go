@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/gateway/accesslog"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/metrics"
 	"github.com/doorward/doorward/gateway/monitor"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/health"
@@ -110,7 +111,7 @@ func (g *gatewayHost) start() {
 	s.must(err)
 	g.reporting = monitors.Start(handler, clients)
 	g.parts = append(g.parts, service.Start("gateway", handler.Run), g.reporting,
-		s.serveHTTP(handler, clients), s.serveHTTP(handler.Health(findHost, false, handler.Collectors()...), s.listen(g.name+":8476")))
+		s.serveHTTP(handler, clients), s.serveHTTP(handler.Health(findHost, false, metrics.Handler(handler, findHost)), s.listen(g.name+":8476")))
 }
 
 type oldSidecar struct{ gateway.Sidecar }

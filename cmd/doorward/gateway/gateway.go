@@ -18,6 +18,7 @@ import (
 	"github.com/doorward/doorward/cmd/doorward/server"
 	follow "github.com/doorward/doorward/cmd/doorward/sidecar"
 	"github.com/doorward/doorward/gateway"
+	"github.com/doorward/doorward/gateway/metrics"
 	"github.com/doorward/doorward/gateway/monitor"
 	"github.com/doorward/doorward/gateway/proxyprotocol"
 	"github.com/doorward/doorward/gateway/transfer"
@@ -137,7 +138,7 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 		return false, err
 	}
 	defer closing(closeLog)
-	counters := gateway.NewMetrics()
+	counters := metrics.New()
 	settings.Sidecar, settings.FetchProof = decider, decider.proof
 	settings.FindDrift = p.Drift.Findings
 	status := monitor.NewGroup(&settings, func(ctx context.Context, report iam.GatewayStatus) {
@@ -151,8 +152,8 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	}
 	ctx, cancel := decider.while(ctx)
 	defer cancel()
-	collectors := append(handler.Collectors(), counters)
-	about := handler.Health(decider.findings, s.ReadyNeedsBackend, append(decider.counters, collectors...)...)
+	exporter := metrics.Handler(handler, decider.findings, append(decider.counters, counters)...)
+	about := handler.Health(decider.findings, s.ReadyNeedsBackend, exporter)
 	debugsocket.Publish(ctx, debugsocket.Gateway, about)
 	if sockets.health != nil {
 		part := Serve(about, sockets.health, p.Log)

@@ -1,4 +1,4 @@
-package gateway
+package metrics
 
 import (
 	"fmt"
@@ -6,6 +6,7 @@ import (
 
 	"github.com/prometheus/client_golang/prometheus"
 
+	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -29,9 +30,9 @@ func series(t *testing.T, of prometheus.Collector) map[[2]string]float64 {
 func TestMetricsByAccountAreBounded(t *testing.T) {
 	t.Parallel()
 	p := newPayers()
-	p.observe(&Record{Bucket: "b", Status: 403}) // nobody pays
+	p.observe(&gateway.Record{Bucket: "b", Status: 403}) // nobody pays
 	for n := range maxPayers + 5 {
-		p.observe(&Record{Account: "111111111111", Bucket: fmt.Sprint("bucket-", n), Sent: 2})
+		p.observe(&gateway.Record{Account: "111111111111", Bucket: fmt.Sprint("bucket-", n), Sent: 2})
 	}
 	if n := len(series(t, p.requests)); n != maxPayers+1 {
 		t.Errorf("%d series for the buckets of an account", n)
@@ -40,12 +41,12 @@ func TestMetricsByAccountAreBounded(t *testing.T) {
 		t.Errorf("%v bytes of other buckets, want 10", n)
 	}
 	for n := range 2 * maxPayers {
-		p.observe(&Record{Account: iam.AccountID(fmt.Sprint(n)), Bucket: "b"})
+		p.observe(&gateway.Record{Account: iam.AccountID(fmt.Sprint(n)), Bucket: "b"})
 	}
 	if n := len(series(t, p.requests)); n > 2*maxPayers+1 {
 		t.Errorf("%d series for many accounts", n)
 	}
-	p.observe(&Record{Account: "111111111111", Bucket: "bucket-1", Refused: true})
+	p.observe(&gateway.Record{Account: "111111111111", Bucket: "bucket-1", Refused: true})
 	if n := series(t, p.requests)[[2]string{"111111111111", "bucket-1"}]; n != 1 {
 		t.Errorf("a refused request counts for the bucket: %v", n)
 	}

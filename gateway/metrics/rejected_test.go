@@ -1,19 +1,22 @@
-package gateway
+package metrics
 
 import (
 	"net/http/httptest"
 	"strings"
 	"testing"
 
+	"github.com/prometheus/client_golang/prometheus"
+	"github.com/prometheus/client_golang/prometheus/promhttp"
+
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/internal/health"
 )
 
 func TestOnlyThrottledAndUnsupportedRequestsCountAsRejected(t *testing.T) {
 	t.Parallel()
-	m := NewMetrics()
-	for _, r := range []Record{
+	m := New()
+	for _, r := range []gateway.Record{
 		{Status: 503, Code: sigv4.SlowDown, Refused: true},
 		{Status: 503, Code: iam.ServiceUnavailable, Refused: true}, // the sidecar is stale
 		{Status: 503}, // from the S3 server
@@ -22,7 +25,9 @@ func TestOnlyThrottledAndUnsupportedRequestsCountAsRejected(t *testing.T) {
 		m.Observe(&r)
 	}
 	response := httptest.NewRecorder()
-	new(Gateway).Health(func() []health.Finding { return nil }, false, m).ServeHTTP(response, httptest.NewRequest("GET", "/metrics", nil))
+	registry := prometheus.NewRegistry()
+	registry.MustRegister(m)
+	promhttp.HandlerFor(registry, promhttp.HandlerOpts{}).ServeHTTP(response, httptest.NewRequest("GET", "/metrics", nil))
 	for _, want := range []string{`{status="5xx"} 4`, `{reason="throttled"} 1`, `{reason="unsupported"} 1`} {
 		if !strings.Contains(response.Body.String(), want+"\n") {
 			t.Errorf("the metrics lack %s", want)

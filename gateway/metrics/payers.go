@@ -1,9 +1,11 @@
-package gateway
+package metrics
 
 import (
 	"sync"
 
 	"github.com/prometheus/client_golang/prometheus"
+
+	"github.com/doorward/doorward/gateway"
 )
 
 // maxPayers limits the cardinality of the account and bucket labels: a tenant can create any number of buckets, and
@@ -37,7 +39,7 @@ func newPayers() *payers {
 	}
 }
 
-func (p *payers) observe(r *Record) {
+func (p *payers) observe(r *gateway.Record) {
 	if r.Account == "" {
 		return
 	}

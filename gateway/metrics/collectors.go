@@ -1,15 +1,20 @@
-package gateway
+package metrics
 
-import "github.com/prometheus/client_golang/prometheus"
+import (
+	"github.com/prometheus/client_golang/prometheus"
 
-// Collectors returns the metrics of the gateway's background work, whose failures no request shows.
-func (g *Gateway) Collectors() []prometheus.Collector {
+	"github.com/doorward/doorward/gateway"
+	"github.com/doorward/doorward/iam"
+)
+
+// newBackgroundCollectors returns the metrics of the gateway's background work, whose failures no request shows.
+func newBackgroundCollectors(g *gateway.Gateway) []prometheus.Collector {
 	return []prometheus.Collector{
 		prometheus.NewGaugeFunc(prometheus.GaugeOpts{
 			Name: "doorward_gateway_backend_credentials_renewal_failing", Help: "1 while the gateway cannot renew its credentials for an S3 server.",
 		}, func() float64 {
-			for _, s := range g.all {
-				if s.signer.renewal.get() != nil {
+			for _, b := range g.Backends() {
+				if b.IsRenewalFailing() {
 					return 1
 				}
 			}
@@ -17,7 +22,7 @@ func (g *Gateway) Collectors() []prometheus.Collector {
 		}),
 		prometheus.NewCounterFunc(prometheus.CounterOpts{
 			Name: "doorward_gateway_access_log_dropped_events_total", Help: "Access log events dropped because the buffer was full. Denials over their limit do not count.",
-		}, func() float64 { return float64(g.accessLog.Dropped()) }),
+		}, func() float64 { return float64(g.DroppedEvents()) }),
 		diskCollector{g},
 	}
 }
@@ -28,17 +33,19 @@ func describeMetric(name, help string, labels ...string) *prometheus.Desc {
 	return prometheus.NewDesc("doorward_gateway_"+name, help, labels, nil)
 }
 
-type diskCollector struct{ gateway *Gateway }
+type diskCollector struct{ gateway *gateway.Gateway }
 
 // Describe implements [prometheus.Collector].
 func (diskCollector) Describe(to chan<- *prometheus.Desc) { to <- diskBytes }
 
 // Collect implements [prometheus.Collector].
 func (c diskCollector) Collect(to chan<- prometheus.Metric) {
-	for _, s := range c.gateway.all {
-		if space := s.lastReport().space; space != (diskSpace{}) {
-			to <- prometheus.MustNewConstMetric(diskBytes, prometheus.GaugeValue, float64(space.used), s.config.Name, "used")
-			to <- prometheus.MustNewConstMetric(diskBytes, prometheus.GaugeValue, float64(space.free), s.config.Name, "free")
+	for _, b := range c.gateway.Backends() {
+		var s iam.GatewayStatus
+		b.DescribeDisk(&s)
+		if s.DiskUsed != 0 || s.DiskFree != 0 {
+			to <- prometheus.MustNewConstMetric(diskBytes, prometheus.GaugeValue, float64(s.DiskUsed), b.Name(), "used")
+			to <- prometheus.MustNewConstMetric(diskBytes, prometheus.GaugeValue, float64(s.DiskFree), b.Name(), "free")
 		}
 	}
 }

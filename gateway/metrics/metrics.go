@@ -1,4 +1,4 @@
-package gateway
+package metrics
 
 import (
 	"net/http"
@@ -7,6 +7,7 @@ import (
 	"github.com/prometheus/client_golang/prometheus"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway"
 )
 
 // Metrics is a Prometheus collector of request metrics.
@@ -20,8 +21,8 @@ type Metrics struct {
 	all                    []prometheus.Collector
 }
 
-// NewMetrics returns a Metrics with all counters at zero.
-func NewMetrics() *Metrics {
+// New returns a Metrics with all counters at zero.
+func New() *Metrics {
 	requests := prometheus.NewCounterVec(prometheus.CounterOpts{
 		Name: "doorward_gateway_requests_total", Help: "Requests from S3 clients, by HTTP status class.",
 	}, []string{"status"})
@@ -49,8 +50,8 @@ func NewMetrics() *Metrics {
 	return m
 }
 
-// Observe records a finished request. Use it as [Config.Observe].
-func (m *Metrics) Observe(r *Record) {
+// Observe records a finished request. Use it as [gateway.Config.Observe].
+func (m *Metrics) Observe(r *gateway.Record) {
 	m.requests[min(r.Status/100, len(m.requests)-1)].Inc()
 	m.took.Observe(r.Took.Seconds())
 	m.received.Add(float64(r.Received))
