@@ -107,6 +107,8 @@ type Config struct {
 	MoreStores []*url.URL
 	// StoreTransport connects to the store. The default is [NewTransport].
 	StoreTransport *http.Transport
+	// StoreSettings, if set, has the names by which the operator configures Store and its certificate authorities.
+	StoreSettings failover.SettingNames
 	// Console lists the origins of the web console, in the form of [Origin]. They bypass the CORS rules of buckets.
 	Console []string
 	// TrustedProxies are the load balancers whose X-Forwarded-For and X-Forwarded-Proto are trusted.

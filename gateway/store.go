@@ -59,6 +59,7 @@ func isStoreRequest(r *http.Request) bool {
 
 func (c *Config) storeNodes() *failover.Transport {
 	nodes := failover.Config{Transport: c.StoreTransport, Logger: c.Logger, Followed: func(ctx context.Context) string { return c.Sidecar.StoreAPI(ctx) }}
+	nodes.Settings = c.StoreSettings
 	if c.Store != nil {
 		nodes.URLs = append([]*url.URL{c.Store}, c.MoreStores...)
 	}

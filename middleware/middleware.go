@@ -21,6 +21,7 @@ import (
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/gateway/compat"
+	"github.com/doorward/doorward/gateway/failover"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/sidecar"
 )
@@ -91,6 +92,7 @@ func (config *Config) forGateway(next http.Handler) (gateway.Config, error) {
 		WithCaller: withCaller, Logger: slog.Default(),
 	}
 	c.StoreTransport.TLSClientConfig = config.StoreTLS
+	c.StoreSettings = failover.SettingNames{Store: "Config.Store", Authorities: "Config.StoreTLS"}
 	c.AccessLog.IsUnsupported = true
 	for _, name := range config.Supports {
 		switch name {

@@ -233,6 +233,33 @@ func TestHTTP2WithAPrivateAuthorityAndAnotherRegion(t *testing.T) {
 	}
 }
 
+func TestTheStatusNamesTheMiddlewaresOwnSettings(t *testing.T) {
+	t.Parallel()
+	secure, plain := httptest.NewTLSServer(http.NotFoundHandler()), httptest.NewServer(http.NotFoundHandler())
+	defer secure.Close()
+	defer plain.Close()
+	for store, want := range map[string]string{
+		secure.URL: "Config.StoreTLS to its CA",
+		"http://" + secure.Listener.Addr().String(): "set Config.StoreTLS if",
+		"https://" + plain.Listener.Addr().String(): "Config.Store to http://",
+		plain.URL: "Config.Store to the address",
+	} {
+		config, err := (&Config{Store: store}).forGateway(nil)
+		must(t, err)
+		if err := config.CheckStore(t.Context()); err == nil || !strings.Contains(err.Error(), want) {
+			t.Errorf("%s: %v, want %q", store, err, want)
+		}
+	}
+	s := startSite(t, true)
+	s.cancel() // the report of its middleware has the same name
+	_, err := New(t.Context(), s.objects, Config{Store: secure.URL, Authorizer: s.authorizer})
+	must(t, err)
+	wait.Until(t, "the report names StoreTLS", func() bool {
+		reports := s.authorizer.Gateways()
+		return len(reports) == 1 && strings.Contains(reports[0].Warning, "StoreTLS")
+	})
+}
+
 func TestAWrongConfigIsRejected(t *testing.T) {
 	for _, row := range []struct {
 		config Config

@@ -3,6 +3,7 @@ package failover
 
 import (
 	"bytes"
+	"cmp"
 	"context"
 	"crypto/tls"
 	"errors"
@@ -32,7 +33,11 @@ const (
 type endpoint struct {
 	url       *url.URL
 	transport *http.Transport
+	settings  SettingNames
 }
+
+// SettingNames has the names of the settings that error messages recommend.
+type SettingNames struct{ Store, Authorities string }
 
 // Transport is an [http.RoundTripper] that fails over between the nodes of the store: those that
 // are configured, then the one that the sidecar follows.
@@ -58,13 +63,16 @@ type Config struct {
 	// Followed returns the HOST:PORT of the API of the node that the sidecar follows, or "".
 	Followed func(context.Context) string
 	Logger   *slog.Logger
+	// Settings defaults to the names in the configuration of `doorward gateway`.
+	Settings SettingNames
 }
 
 // New returns a transport to the store. It starts nothing.
 func New(config Config) *Transport {
 	n := &Transport{followedAPI: config.Followed, log: config.Logger}
+	settings := cmp.Or(config.Settings, SettingNames{Store: "store", Authorities: "store_authorities"})
 	for _, address := range config.URLs {
-		n.configured = append(n.configured, endpoint{address, config.Transport})
+		n.configured = append(n.configured, endpoint{address, config.Transport, settings})
 	}
 	if len(config.URLs) > 0 && config.URLs[0].Scheme == "https" {
 		n.shared = config.Transport.Clone()
@@ -92,9 +100,9 @@ func (n *Transport) followed(ctx context.Context) []endpoint {
 	first := n.configured[0]
 	at := &url.URL{Scheme: first.url.Scheme, Host: address}
 	if n.shared == nil {
-		return []endpoint{{at, first.transport}}
+		return []endpoint{{at, first.transport, first.settings}}
 	}
-	return []endpoint{{at, first.transport}, {at, n.shared}}
+	return []endpoint{{at, first.transport, first.settings}, {at, n.shared, first.settings}}
 }
 
 // candidates yields each node once, the preferred one first.
@@ -226,7 +234,8 @@ func (node endpoint) send(r *http.Request) (_ *http.Response, sent bool, _ error
 	response, err := node.transport.RoundTrip(out)
 	if err == nil && isHTTPSRequired(response) {
 		response.Body.Close()
-		return nil, true, &misconfigured{fmt.Errorf("the store at %s requires TLS: change the setting store to https://%[1]s, and set store_authorities if its certificate is private", node.url.Host)}
+		return nil, true, &misconfigured{fmt.Errorf("the store at %s requires TLS: change the setting %s to https://%[1]s, and set %[3]s if its certificate is private",
+			node.url.Host, node.settings.Store, node.settings.Authorities)}
 	}
 	if err != nil {
 		return nil, connected.Load(), node.explain(err)
@@ -245,10 +254,11 @@ type misconfigured struct{ error }
 // explain adds the node and the remedy to an error of the transport.
 func (node endpoint) explain(err error) error {
 	if _, ok := errors.AsType[*tls.CertificateVerificationError](err); ok {
-		return &misconfigured{fmt.Errorf("the certificate of the store at %s is not accepted (%w): set store to a host name in the certificate, and store_authorities to its CA", node.url.Host, err)}
+		return &misconfigured{fmt.Errorf("the certificate of the store at %s is not accepted (%w): set %s to a host name in the certificate, and %s to its CA",
+			node.url.Host, err, node.settings.Store, node.settings.Authorities)}
 	}
 	if header, ok := errors.AsType[tls.RecordHeaderError](err); ok && string(header.RecordHeader[:]) == "HTTP/" {
-		return &misconfigured{fmt.Errorf("the store at %s does not use TLS: change the setting store to http://%[1]s, or give the node a certificate", node.url.Host)}
+		return &misconfigured{fmt.Errorf("the store at %s does not use TLS: change the setting %s to http://%[1]s, or give the node a certificate", node.url.Host, node.settings.Store)}
 	}
 	if failed, ok := errors.AsType[*net.OpError](err); ok {
 		err = failed.Err // without the local port, so that the same failure has the same text
@@ -271,7 +281,7 @@ func (node endpoint) probe(ctx context.Context) error {
 	defer response.Body.Close()
 	_, _ = io.CopyN(io.Discard, response.Body, 4096)                                                           // so that the connection is reused
 	if response.Header.Get("X-Amzn-Requestid") == "" && response.StatusCode < http.StatusInternalServerError { // a proxy may return 502
-		return &misconfigured{fmt.Errorf("the server at %s is not a Doorward node: set store to the address of a node's API, such as port 8470", node.url.Host)}
+		return &misconfigured{fmt.Errorf("the server at %s is not a Doorward node: set %s to the address of a node's API, such as port 8470", node.url.Host, node.settings.Store)}
 	}
 	if response.StatusCode != http.StatusOK {
 		return fmt.Errorf("the store at %s is not ready: its /readyz returns %d", node.url.Host, response.StatusCode)
