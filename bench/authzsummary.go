@@ -4,6 +4,7 @@ import (
 	"cmp"
 	"fmt"
 	"io"
+	"math"
 	"slices"
 
 	"github.com/doorward/doorward/bench/report"
@@ -16,7 +17,7 @@ func WriteAuthzSummary(to io.Writer, r *report.Report) error {
 		return nil
 	}
 	fastest := slices.MaxFunc(saturation.Rows, func(a, b report.Row) int { return cmp.Compare(a.Get("rate"), b.Get("rate")) })
-	rate := report.Figure{Unit: report.Count, Value: float64(int(fastest.Get("rate")))}
+	rate := report.Figure{Unit: report.Count, Value: math.Round(fastest.Get("rate"))}
 	latency := "was not measured"
 	if echo := r.Find("authz/echo"); echo != nil && len(echo.Rows) == 2 {
 		latency = "takes " + report.Duration(echo.Rows[1].Get("p50, best of turns"))

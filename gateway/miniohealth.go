@@ -11,7 +11,7 @@ import (
 func (g *Gateway) serveMinIOHealth(w http.ResponseWriter, r *http.Request) (served bool) {
 	switch strings.TrimPrefix(r.URL.Path, minioHealth) {
 	case "live", "ready", "cluster/read":
-		if !g.canAuthorize(r.Context(), 0) {
+		if checkReady(r.Context(), g.config.Sidecar, 0) != nil {
 			w.WriteHeader(http.StatusServiceUnavailable)
 		}
 		return true

@@ -214,5 +214,9 @@ func reasonOf(a *protocol.Answer) iam.Reason {
 func (s Socket) Diagnose() []health.Finding {
 	ctx, cancel := context.WithTimeout(context.Background(), time.Second)
 	defer cancel()
-	return health.FromError(s.Client.Ping(ctx), health.SidecarUnavailable)
+	err := s.Client.Ping(ctx) // its error names the socket
+	if err == nil {
+		err = checkReady(ctx, s, 0)
+	}
+	return health.FromError(err, health.SidecarUnavailable)
 }

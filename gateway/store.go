@@ -217,17 +217,8 @@ func (x *exchange) sendToStore(state string) (*http.Response, error) {
 // current state, as during any disconnection.
 func (g *Gateway) awaitIndex(ctx context.Context, index string) {
 	if at, err := strconv.ParseUint(index, 10, 64); err == nil {
-		g.canAuthorize(ctx, iam.Index(at))
+		_ = checkReady(ctx, g.config.Sidecar, iam.Index(at))
 	}
-}
-
-// canAuthorize reports whether the sidecar has a usable state at an index or later. It waits briefly for that index.
-func (g *Gateway) canAuthorize(ctx context.Context, at iam.Index) bool {
-	q := sidecar.FromHTTP(&http.Request{Method: http.MethodOptions, Host: "any", RequestURI: "/any/any"}) // a preflight does not count as a client request
-	q.SourceRewritten, q.MinIndex = true, at
-	var d sidecar.Decision
-	g.config.Sidecar.AuthorizeObjects(ctx, &q, &d, func(*sidecar.Decision) {})
-	return d.Refusal == nil || d.Refusal.Status < http.StatusInternalServerError
 }
 
 // bucketCalls are the operations that read or change the store's record of a bucket, by their required action.

@@ -19,7 +19,7 @@ var (
 		Code: "sidecar_unavailable", Component: Gateway, Severity: Outage, Readiness: Stops,
 		Title:   "The sidecar of a gateway does not serve",
 		Summary: "S3 requests to the gateway fail.",
-		Remedy:  "Start the sidecar, or correct the setting sidecar_socket.",
+		Remedy:  "Start the sidecar, restore its connection to the store, or correct the setting sidecar_socket.",
 		Command: "systemctl start doorward-sidecar",
 	})
 	StoreAPIUnavailable = declare(Condition{

@@ -198,7 +198,7 @@ func (s *servedSite) wantHealth(want int) {
 	}
 }
 
-func TestMinIOsChecksFailWhileTheGatewayCannotAuthorize(t *testing.T) {
+func TestHealthChecksFailWhileTheGatewayCannotAuthorize(t *testing.T) {
 	t.Parallel()
 	s := newServedSite(t)
 	path := filepath.Join(s.state, "s")
@@ -214,6 +214,9 @@ func TestMinIOsChecksFailWhileTheGatewayCannotAuthorize(t *testing.T) {
 		for _, way := range []gateway.Sidecar{gateway.Inside{Authorizer: s.sidecar}, gateway.NewSocket(socket, discard)} {
 			s.useSidecar(way)
 			s.wantHealth(want)
+		}
+		if found := gateway.NewSocket(socket, discard).Diagnose(); (len(found) == 0) != (want == http.StatusOK) {
+			t.Errorf("/readyz should return %d, but has the conditions %v", want, found)
 		}
 		s.advance(time.Hour)
 	}
