@@ -106,6 +106,17 @@ func TestACachedBucketPolicyDoesNotAllocate(t *testing.T) {
 	}
 }
 
+// hasEvicted reports whether any of the first few of n numbered buckets has lost its compiled policy.
+func hasEvicted(p *bucketPolicies, policy string, n int) bool {
+	for i := range min(n, 8) {
+		b := numberedBucket(i, policy)
+		if _, ok := p.compiled.Get(p.seed.Hash(b.Name), b.Policy); !ok {
+			return true
+		}
+	}
+	return false
+}
+
 func TestBucketPoliciesOfEveryShapeStayWithinTheBudget(t *testing.T) {
 	tier.CI(t)
 	if subprocess.Delegate(t) {
@@ -117,7 +128,7 @@ func TestBucketPoliciesOfEveryShapeStayWithinTheBudget(t *testing.T) {
 		letters[n] = rune(0x4e00 + n)
 	}
 	withCondition := func(operator, key, values string) string {
-		return document(publicGet + `"Resource":"arn:aws:s3:::NAME/*","Condition":{"` + operator + `":{"` + key + `":[` + values + `]}}}`)
+		return document(publicGet + `"Resource":"arn:aws:s3:::NAME/*","Condition":{"StringEquals":{"aws:UserAgent":"NAME"},"` + operator + `":{"` + key + `":[` + values + `]}}}`)
 	}
 	for name, policy := range map[string]string{
 		"one statement":  document(publicGet + `"Resource":"arn:aws:s3:::NAME/*"}`),
@@ -133,10 +144,11 @@ func TestBucketPoliciesOfEveryShapeStayWithinTheBudget(t *testing.T) {
 		"spaces":         teamsPolicy(2) + strings.Repeat(" ", 20_000),
 	} {
 		policies, before := newBucketPolicies(&Config{BucketPolicyBytes: budget}), heap()
-		policies.findStored(numberedBucket(0, policy))
-		each := max(int(heap()-before), 2*len(policy), 1000)
-		for n := range 3 * budget / each {
+		for n := 0; !hasEvicted(policies, policy, n); n++ {
 			policies.findStored(numberedBucket(n, policy))
+			if n&(n-1) == 0 && heap()-before > 2*budget {
+				break
+			}
 		}
 		used := heap() - before
 		t.Logf("%s: %d%% of the budget", name, 100*used/budget)

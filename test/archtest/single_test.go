@@ -35,6 +35,7 @@ var ofTests = []mechanism{
 	{"store/storetest", `cluster\.Open\(`, map[string]string{
 		"store/storetest":               "one node",
 		"cluster/clustertest":           "several nodes, with faults",
+		"test/outagetest":               "one node that restarts, on a clock that skips days",
 		"cmd/doorward/dev/node.go":      "the product",
 		"cmd/doorward/server/server.go": "the product",
 	}},

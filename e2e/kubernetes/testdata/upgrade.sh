@@ -11,7 +11,7 @@ ready
 upgrade --set image.tag=test
 ready
 await eval 's3 s3 cp s3://photos/a - | cmp - ca.crt'
-await has 'cluster version 16' doorward cluster status
+await has 'cluster version 17' doorward cluster status
 doorward user show alice
 has "set s3.replicas=1" upgrade --set s3.replicas=2
 
