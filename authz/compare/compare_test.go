@@ -45,6 +45,8 @@ var comparisons = []struct {
 	want           Verdict
 }{
 	{"the same document is equal", allowRead, allowRead, Equal},
+	{"the case of an object's tag matters in a variable", readOn(`'arn:aws:s3:::b/${s3:ExistingObjectTag/Team}'`), readOn(`'arn:aws:s3:::b/${s3:ExistingObjectTag/team}'`), Incomparable},
+	{"the case of a principal's tag does not", readOn(`'arn:aws:s3:::b/${aws:PrincipalTag/Team}'`), readOn(`'arn:aws:s3:::b/${aws:principaltag/team}'`), Equal},
 	{"an action more is wider", allowRead, allowTwo, Wider},
 	{"an action less is narrower", allowTwo, allowRead, Narrower},
 	{"one action for another is incomparable", allowRead, allowWrite, Incomparable},

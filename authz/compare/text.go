@@ -42,7 +42,7 @@ type expr struct {
 type symbols map[policy.Part]rune
 
 func (s symbols) of(p policy.Part) rune {
-	p.Text = strings.ToLower(p.Text)
+	p.Text = canonicalKey(p.Text)
 	if _, ok := s[p]; !ok {
 		s[p] = rune(-1 - len(s))
 	}
