@@ -59,7 +59,9 @@ func grantAccess(c *call.Call, in *v1.NewGrant) (*v1.Granted, error) {
 	t := c.NewPlan()
 	given, err := putGrant(innerCaller{c, t}, to, &in.Grant)
 	if err == nil {
-		entity.WarnOfGroupReach(c, iam.Ref{Account: c.Caller.Account, Kind: to.kind, Name: to.name})
+		holder := iam.Ref{Account: c.Caller.Account, Kind: to.kind, Name: to.name}
+		entity.WarnOfGroupReach(c, holder)
+		entity.WarnOfLDAPReach(c, holder)
 		err = t.Commit(c, call.Options{})
 	}
 	return &v1.Granted{Given: given}, err

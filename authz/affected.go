@@ -54,7 +54,7 @@ func (a *affected) user(account iam.AccountID, name string) bool {
 			return false
 		}
 	}
-	if u, ok := a.view.User(account, name); ok && (hasApprovedAccess(u) || u.Role != "") { // the sessions of an SSO or LDAP user have that access too
+	if u, ok := a.view.User(account, name); ok && (u.DN != "" || u.Role != "") { // the sessions of an SSO or LDAP user depend on the user too
 		if role, _, _ := u.SignInRole(); role.Name != "" && !a.sessionsOf(role) || u.DN != "" && !a.sessionsOf(iam.Ref{Account: account, Kind: iam.KindRoot}) {
 			return false
 		}

@@ -47,7 +47,7 @@ type Principal struct {
 	RoleARN iam.ARN
 	// UserARN is, for FederatedUser, the user who made the session.
 	UserARN iam.ARN
-	// SignInARN is, for the keys of an LDAP user, the ARN of that user's sessions. A Deny that names it applies to the keys too.
+	// SignInARN is the other ARN of an LDAP user: for a key that of the sessions, and for a session that of the user. Only a Deny matches it.
 	SignInARN iam.ARN
 	// Canonical is the account's canonical user id in S3, empty if it has none.
 	Canonical string

@@ -125,6 +125,7 @@ func AddUserToGroup(c *call.Call) (any, error) {
 	if err != nil {
 		return nil, err
 	}
+	WarnOfLDAPReach(c, ref(c, iam.KindUser))
 	return nil, c.Propose(iam.AddUserToGroup{User: ref(c, iam.KindUser), Group: ref(c, iam.KindGroup), SetExpires: set, Expires: expires})
 }
 

@@ -28,6 +28,7 @@ func PutInline(k iam.Kind) func(*call.Call) (any, error) {
 		}
 		c.Lint(policy.Identity, document)
 		WarnOfGroupReach(c, e.Ref)
+		WarnOfLDAPReach(c, e.Ref)
 		return nil, c.Propose(iam.PutInlinePolicy{On: e.Ref, Policy: iam.InlinePolicy{Name: c.Form["PolicyName"], Document: document}})
 	}
 }

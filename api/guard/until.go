@@ -262,7 +262,7 @@ func (o *expiryCheck) isNamed(arn iam.ARN) bool {
 	kind, name, _ := strings.Cut(arn.Resource(), "/")
 	switch kind {
 	case "user":
-		u, ok := o.after.view.User(o.user().Account, o.user().Name)
+		u, ok := o.after.findUser()
 		return ok && u.ARN() == arn
 	case "assumed-role":
 		name, _, _ = strings.Cut(name, "/")
