@@ -27,6 +27,7 @@ const (
 	ProviderRemoved Cause = "provider-removed"
 	RoleDeleted     Cause = "role-deleted"
 	SignInTooOld    Cause = "sign-in-too-old"
+	GroupMissing    Cause = "group-missing"
 	PersonDisabled  Cause = "person-disabled"
 )
 

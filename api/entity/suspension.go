@@ -36,6 +36,8 @@ var causes = map[iam.Cause]struct{ reason, remedy string }{
 		"It ends when one of the user's groups is mapped, or when the user signs in with a mapped group."},
 	iam.TooManyGroups: {"the last sign-in matches more than 1,000 groups",
 		"It ends when fewer groups are mapped, or when the user signs in with fewer groups."},
+	iam.GroupMissing: {"a program's token lacks one of the user's groups that has a Deny",
+		"It ends when the user signs in to the console, or when a program presents a new token that has the group."},
 	iam.ProviderRemoved: {"the identity provider was deleted, or its sign-in was disabled",
 		"It ends within five minutes after the provider and its sign-in are restored."},
 	iam.RoleDeleted: {"the role was deleted",

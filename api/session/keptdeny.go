@@ -3,6 +3,7 @@ package session
 import (
 	"slices"
 
+	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/iam"
@@ -69,10 +70,29 @@ func limitToRemovals(c *call.Call, role *iam.Role, claims []iam.Claim, stored *i
 	return kept
 }
 
+// suspendForKeptGroup suspends u if its new claims lack a group that keepDenies retains. The user may have left that group, and must
+// not retain its Allows. All tokens that were issued so far then count as older, so none of them resumes the user.
+func suspendForKeptGroup(c *call.Call, role *iam.Role, u, stored *iam.User) {
+	mayBeActive := stored.Status == iam.Active || stored.SuspendedFor() == iam.NotTrusted // the new claims can end that suspension
+	if _, group := keepDenies(c, role, u.Claims, stored); group == "" || !mayBeActive || c.View.Level() < iam.GroupMissingLevel {
+		return
+	}
+	*u = u.Suspended(iam.GroupMissing, c.View.Level())
+	u.TokenIssued = max(u.TokenIssued+1, c.Now)
+}
+
+// resumeWithKnownGroups reverses suspendForKeptGroup for a user with the claims of the console's token.
+func resumeWithKnownGroups(c *call.Call, u *iam.User) {
+	if u.SuspendedFor() == iam.GroupMissing && !ancestry.IsPersonDisabled(c.View, u) && c.Now < ancestry.SignInExpiry(c.View, u) {
+		u.Status, u.Left, u.Suspension = iam.Active, false, nil
+	}
+}
+
 // checkDeniesKept rejects a program's token that would lift a Deny. An older token changes no group.
 func checkDeniesKept(c *call.Call, role *iam.Role, id webIdentity, p *iam.Provider) error {
 	for _, u := range usersOf(c, holderOfToken(p, id)) {
-		if u.Role != role.ARN() || isComplete(id, p, u) || u.TokenIssued > issuedAt(c, id) {
+		getsPresentGroups := u.TokenIssued > issuedAt(c, id) && u.SuspendedFor() != iam.GroupMissing
+		if u.Role != role.ARN() || isComplete(id, p, u) || getsPresentGroups {
 			continue
 		}
 		if _, group := keepDenies(c, role, claimsFor(c, role, id), u); group != "" {
