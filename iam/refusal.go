@@ -29,6 +29,8 @@ type RefusedRequest struct {
 	HasSessionPolicy bool `since:"13"`
 	// User is the name of the SSO or LDAP user who owns the session or key.
 	User string `since:"16"`
+	// Bucket is the bucket that the request names, if Action is empty. It must not decide which account reads the record.
+	Bucket string `since:"17"`
 }
 
 // Conditions holds condition keys with their values: one line for each key, in which a tab precedes each value. A key without values

@@ -47,7 +47,7 @@ type denialRows struct {
 }
 
 func sizeOf(r *iam.RefusedRequest) int {
-	return denialRowSize + len(r.Principal) + len(r.Parent) + len(r.AccessKey) + len(r.Action) + len(r.Resource) + len(r.Client) + len(r.RequestID) + len(r.Reason) + len(r.Policy) + len(r.Statement) + len(r.Conditions) + len(r.User)
+	return denialRowSize + len(r.Principal) + len(r.Parent) + len(r.AccessKey) + len(r.Action) + len(r.Resource) + len(r.Client) + len(r.RequestID) + len(r.Reason) + len(r.Policy) + len(r.Statement) + len(r.Conditions) + len(r.User) + len(r.Bucket)
 }
 
 func (l *refusals) add(r iam.RefusedRequest, to ...share) {
@@ -175,6 +175,10 @@ func (i *inquiry) recordDenial() {
 	}
 	if i.who != nil {
 		r.User = i.who.identity.FederatedName()
+	}
+	if r.Action == "" {
+		bucket, _ := i.findTarget()
+		r.Bucket = cloneTruncated(bucket)
 	}
 	i.describeEvaluation(&r)
 	to := []share{{i.authorizer.reader(r.Account), r.Account == ""}}

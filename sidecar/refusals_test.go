@@ -39,8 +39,8 @@ func TestRefusedRequestsAreRemembered(t *testing.T) {
 	now, arn := iam.At(noon), alice.ARN()
 	want := []iam.RefusedRequest{
 		{Number: 5, Time: now, Action: "s3:GetObject", Resource: "arn:aws:s3:::bucket/report", Reason: "no resource policy allows", Code: iam.AccessDenied},
-		{Number: 4, Time: now, AccessKey: "AKIANOBODY", Resource: "GET /bucket/report", Code: sigv4.InvalidAccessKeyID},
-		{Number: 3, Time: now, Account: iam.FirstAccount, Principal: arn, AccessKey: "AKIAALICE", Resource: "GET /bucket/report", Code: iam.SignatureDoesNotMatch},
+		{Number: 4, Time: now, AccessKey: "AKIANOBODY", Resource: "GET /bucket/report", Bucket: "bucket", Code: sigv4.InvalidAccessKeyID},
+		{Number: 3, Time: now, Account: iam.FirstAccount, Principal: arn, AccessKey: "AKIAALICE", Resource: "GET /bucket/report", Bucket: "bucket", Code: iam.SignatureDoesNotMatch},
 		{Number: 2, Time: now, Account: iam.FirstAccount, Principal: arn, AccessKey: "AKIAALICE", Action: "s3:GetObject", Resource: "arn:aws:s3:::bucket/secret/x",
 			Code: iam.AccessDenied, Reason: "explicit deny", Policy: "p1", Statement: "NoSecret"},
 		{Number: 1, Time: now, Account: iam.FirstAccount, Principal: arn, AccessKey: "AKIAALICE", Action: "s3:PutObject", Resource: "arn:aws:s3:::bucket/a b",
@@ -265,5 +265,16 @@ func TestRefusedRequestsOutlastARestart(t *testing.T) {
 	a, _ = k.start(where)
 	if all, since := a.RefusalsOf("", 10); len(all) != 1 || since != iam.At(k.world.now()) {
 		t.Errorf("after a crash: %d since %v, want 1 since the start at %v", len(all), since, iam.At(k.world.now()))
+	}
+}
+
+func TestARejectedRequestRecordsTheBucketInItsHost(t *testing.T) {
+	t.Parallel()
+	w := newWorld(t)
+	a := w.sidecar(func(c *Config) { c.Endpoints = []string{"s3.example.org"} })
+	headers := []protocol.Pair{{Name: "Host", Value: "photos.s3.example.org"}, {Name: "Authorization", Value: "AWS4-HMAC-SHA256 wrong"}}
+	a.Authorize(t.Context(), &Request{Method: "GET", Target: "/2026/a", Headers: headers}, new(Decision))
+	if all := a.Refusals(10); len(all) != 1 || all[0].Bucket != "photos" {
+		t.Errorf("the records are %+v", all)
 	}
 }

@@ -437,7 +437,7 @@ func fitting(all []iam.RefusedRequest, since iam.Time) ([]iam.RefusedRequest, ia
 	size := 0
 	for i, r := range all {
 		texts := len(r.Account) + len(r.Principal) + len(r.Parent) + len(r.AccessKey) + len(r.Action) + len(r.Resource) +
-			len(r.Client) + len(r.RequestID) + len(r.Code) + len(r.Reason) + len(r.Policy) + len(r.Statement) + len(r.Conditions)
+			len(r.Client) + len(r.RequestID) + len(r.Code) + len(r.Reason) + len(r.Policy) + len(r.Statement) + len(r.Conditions) + len(r.User) + len(r.Bucket)
 		if size += refusalFrame + texts; size > wire.MaxFollowerFrame {
 			return all[:i], max(since, r.Time)
 		}
