@@ -88,7 +88,7 @@ func TestRefusedRequests(t *testing.T) {
 	if again := ask("").Refused[0].ID; first.ID == all.Refused[1].ID || first.ID != again {
 		t.Errorf("ids %s, later %s, and of another refusal %s", first.ID, again, all.Refused[1].ID)
 	}
-	for query, want := range map[string]int{"?limit=1": 1, "?user=alice": 1, "?user=al": 0, "?bucket=photos": 2, "?bucket=s3://photos": 2, "?bucket=phot": 0} {
+	for query, want := range map[string]int{"?limit=1": 1, "?user=alice": 1, "?user=al": 0, "?bucket=photos": 3, "?bucket=s3://photos": 3, "?bucket=phot": 0} {
 		if got := len(ask(query).Refused); got != want {
 			t.Errorf("%s: %d refusals, want %d", query, got, want)
 		}

@@ -111,6 +111,9 @@ func (a *audience) relateUser(u *iam.User) (r relation) {
 	}
 	role, _, _ := u.SignInRole()
 	r.direct = own.allows || role.Name != "" || len(a.named) > 0 && a.named[u.ARN()]
+	if u.DN != "" && a.named[iam.ARN("arn:aws:sts::"+string(u.Account)+":federated-user/"+u.Name)] {
+		r.direct = true
+	}
 	r.hasClass = a.uniform && !r.direct && !own.covers && u.Boundary == "" && u.Status == iam.Active
 	a.key = a.key[:0]
 	for _, name := range u.MemberOf() {

@@ -8,6 +8,7 @@ import (
 	"github.com/doorward/doorward/api/entity"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/authz/access"
 	"github.com/doorward/doorward/authz/policy"
 	"github.com/doorward/doorward/iam"
 )
@@ -40,7 +41,7 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 	if err := checkInquiry(c, asked); err != nil {
 		return nil, err
 	}
-	who, at, found, err := subject(c, in.User, in.Role, in.AccessKeyID)
+	who, at, found, err := findExplained(c, in)
 	if err != nil {
 		return nil, err
 	}
@@ -50,7 +51,56 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 	if !found || who.ServiceAccount != nil && !shown(c, who.ServiceAccount) {
 		return nil, iam.Errorf(iam.NoSuchEntity, "There is no such user, role or access key in account %s, or the key belongs to another user's service account. Only that user can explain its requests, unless the setting manage_service_accounts is true.", c.Caller.Account)
 	}
-	return answerTo(c, who, asked), nil
+	if err := addSupplied(&who.Policies, in.Policies, in.BucketPolicy); err != nil {
+		return nil, err
+	}
+	x := answerTo(c, who, asked)
+	policies, r, _ := prepareRequest(c, who, asked)
+	x.MissingContext = missingKeys(policies, r)
+	if x.Effect == authz.Deny.String() && len(in.Unknown) == 0 {
+		if missing := findSessionFacts(who, policies, *r, *asked); len(missing) > 0 {
+			x.Explanation = leaveOpen(x.Explanation, missing...)
+		}
+	}
+	if x.By != nil {
+		x.PolicyType = policyTypes[x.Decision.Layer]
+	}
+	return x, nil
+}
+
+// findExplained is subject for a question that can also name a group.
+func findExplained(c *call.Call, in *v1.Question) (who *authz.Identity, at call.Target, found bool, err error) {
+	switch {
+	case in.AccessKeyID != "" && (len(in.Policies) > 0 || in.BucketPolicy != ""):
+		return nil, at, false, iam.Errorf(iam.InvalidParameterCombination, "The fields policies and bucket_policy need a user, group or role.")
+	case in.Group == "":
+		return subject(c, in.User, in.Role, in.AccessKeyID)
+	case in.User != "" || in.Role != "" || in.AccessKeyID != "":
+		return nil, at, false, iam.Errorf(iam.InvalidParameterCombination, "Specify exactly one of user, group, role and access_key_id.")
+	}
+	g, found := c.View.Group(c.Caller.Account, in.Group)
+	if found {
+		who = groupIdentity(c, entity.OfGroup(g))
+		who.User = &iam.User{} // a member without a name
+	}
+	return who, entity.RefTarget(c, iam.Ref{Account: c.Caller.Account, Kind: iam.KindGroup, Name: in.Group}), found, nil
+}
+
+// findSessionFacts returns what could allow a denied request in a session of the role or LDAP user: the session's tags, or its name.
+func findSessionFacts(who *authz.Identity, policies authz.Policies, r authz.Request, in v1.Inquiry) (missing []string) {
+	if access.HasSessionTags(who) {
+		in.Unknown = []string{v1.UnknownSession}
+		missing = authz.ExplainPartial(policies, &r, findUnknown(&in)).Missing
+	}
+	if policies.Resource == nil {
+		return missing
+	}
+	for _, r.Principal = range access.FindSessions(who, access.ScopeOf(policy.Resource, policies.Resource.Document).Sessions) {
+		if authz.ExplainPartial(policies, &r, findUnknown(&in)).Decision.Effect != authz.Deny {
+			missing = append(missing, "whether the caller is "+string(r.Principal.ARN))
+		}
+	}
+	return missing
 }
 
 // shown reports whether the caller sees the policy of a service account.
@@ -60,15 +110,26 @@ func shown(c *call.Call, s *iam.ServiceAccount) bool {
 
 // answerTo explains how a request of somebody is decided.
 func answerTo(c *call.Call, who *authz.Identity, in *v1.Inquiry) *v1.Explanation {
-	r := &authz.Request{Principal: who.Principal, Action: in.Action, Resource: in.Resource, Context: &authz.Context{}}
-	policies, hidden := who.Policies, false
+	policies, r, hidden := prepareRequest(c, who, in)
+	if r.ResourceAccount != "" && r.ResourceAccount != c.Caller.Account {
+		c.Warnings = append(c.Warnings, fmt.Sprintf("The bucket %s is not in account %s, so its bucket policy must also allow the request. The cluster operator assigns buckets to accounts.", entity.BucketOf(in.Resource), c.Caller.Account))
+	}
+	fault := ""
+	if why := who.Refused(c.Now); why != authz.NoFault {
+		fault = why.String()
+	}
+	return &v1.Explanation{Explanation: explainRequest(c, policies, r, hidden, findUnknown(in)), Fault: fault, Index: c.ResponseIndex()}
+}
+
+// prepareRequest returns the request of a query with its policies. The stored bucket policy applies unless the identity has another.
+// hidden is set if the caller cannot see the stored one.
+func prepareRequest(c *call.Call, who *authz.Identity, in *v1.Inquiry) (policies authz.Policies, r *authz.Request, hidden bool) {
+	r = &authz.Request{Principal: who.Principal, Action: in.Action, Resource: in.Resource, Context: &authz.Context{}}
+	policies = who.Policies
 	if record := bucket.VisibleBucket(c, in.Resource); record != nil {
 		r.ResourceAccount = record.Account
-		hidden = !bucket.SeesBucket(c, record)
-		if record.Account != c.Caller.Account {
-			c.Warnings = append(c.Warnings, fmt.Sprintf("The bucket %s is not in account %s, so its bucket policy must also allow the request. The cluster operator assigns buckets to accounts.", record.Name, c.Caller.Account))
-		}
-		if record.Policy != "" {
+		hidden = policies.Resource == nil && !bucket.SeesBucket(c, record)
+		if policies.Resource == nil && record.Policy != "" {
 			policies.Resource = &authz.Policy{Name: "policy of bucket " + record.Name, Document: record.Policy}
 		}
 	}
@@ -81,11 +142,7 @@ func answerTo(c *call.Call, who *authz.Identity, in *v1.Inquiry) *v1.Explanation
 			r.Context.SetNamedList(name, values)
 		}
 	}
-	fault := ""
-	if why := who.Refused(c.Now); why != authz.NoFault {
-		fault = why.String()
-	}
-	return &v1.Explanation{Explanation: explainRequest(c, policies, r, hidden, findUnknown(in)), Fault: fault, Index: c.ResponseIndex()}
+	return policies, r, hidden
 }
 
 // supposed sets the condition keys of a request that is not said to be another: it is made now, and the

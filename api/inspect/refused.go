@@ -1,6 +1,7 @@
 package inspect
 
 import (
+	"cmp"
 	"context"
 	"fmt"
 	"maps"
@@ -127,10 +128,10 @@ func withoutTime(q v1.Question) *v1.Question {
 // requests that belong to no account.
 func isDenialListed(c *call.Call, r *nodeapi.Refusal) bool {
 	bucket := entity.BucketOf(r.Resource)
-	if user := c.Form["user"]; user != "" && entity.UserOf(r.Principal) != user && entity.UserOf(r.Parent) != user && federatedUserOf(c, r) != user {
+	if user := c.Form["user"]; user != "" && entity.UserOf(r.Principal) != user && entity.UserOf(r.Parent) != user && findKeyUser(c, r) != user {
 		return false
 	}
-	if asked := strings.TrimPrefix(c.Form["bucket"], "s3://"); asked != "" && bucket != asked {
+	if asked := strings.TrimPrefix(c.Form["bucket"], "s3://"); asked != "" && findNamedBucket(r) != asked {
 		return false
 	}
 	if r.Account == c.Caller.Account || r.Account == "" && c.Caller.Account == c.View.Store().Account {
@@ -138,6 +139,30 @@ func isDenialListed(c *call.Call, r *nodeapi.Refusal) bool {
 	}
 	record, ok := c.View.Bucket(bucket)
 	return ok && record.Account == c.Caller.Account
+}
+
+// findNamedBucket returns the bucket of a denied request, or "". If the sidecar has recorded only the path, as older ones do, the
+// request is taken to be path-style.
+func findNamedBucket(r *nodeapi.Refusal) string {
+	if r.Action != "" {
+		return entity.BucketOf(r.Resource)
+	}
+	_, path, _ := strings.Cut(r.Resource, "/")
+	first, _, _ := strings.Cut(path, "/")
+	return cmp.Or(r.Bucket, first)
+}
+
+// findKeyUser is federatedUserOf, but also finds the account's user of an expired or disabled credential, whose record has no principal.
+func findKeyUser(c *call.Call, r *nodeapi.Refusal) string {
+	if r.Account != "" {
+		return federatedUserOf(c, r)
+	}
+	if who, ok := resolveDenied(c, r); ok {
+		if u := cmp.Or(who.User, who.Representative); u != nil && u.Account == c.Caller.Account {
+			return u.Name
+		}
+	}
+	return ""
 }
 
 // federatedUserOf returns the name of the account's SSO or LDAP user whose credential was denied, or "". Older sidecars do not record it.
@@ -166,6 +191,7 @@ func describeDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 		Principal: r.Principal, AccessKey: toValidUTF8(r.AccessKey), Action: toValidUTF8(r.Action), Resource: toValidUTF8(r.Resource),
 		Client: toValidUTF8(r.Client), RequestID: toValidUTF8(r.RequestID), Code: r.Code, Reason: toValidUTF8(r.Reason), Policy: toValidUTF8(r.Policy), Statement: toValidUTF8(r.Statement),
 	}
+	x.Bucket = toValidUTF8(findNamedBucket(r))
 	x.User = toValidUTF8(federatedUserOf(c, r))
 	if s := findSuspension(c, r); s != nil {
 		x.Reason = "the user is suspended " + s.String()

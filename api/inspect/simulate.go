@@ -182,25 +182,28 @@ func simulatedResources(c *call.Call) ([]string, error) {
 
 // simulatedPolicies adds the policies that the call brings along.
 func simulatedPolicies(c *call.Call, policies *authz.Policies) error {
-	for i, text := range c.Form.List("PolicyInputList") {
-		if err := entity.CheckSyntax(policy.Identity, text); err != nil {
-			return err
-		}
-		policies.Identity = append(slices.Clip(policies.Identity), authz.Policy{Name: "PolicyInputList." + strconv.Itoa(i+1), Document: text})
-	}
 	for i, text := range c.Form.List("PermissionsBoundaryPolicyInputList") {
 		if err := entity.CheckSyntax(policy.Boundary, text); err != nil {
 			return err
 		}
 		policies.Boundary = &authz.Policy{Name: "PermissionsBoundaryPolicyInputList." + strconv.Itoa(i+1), Document: text}
 	}
-	if text := c.Form["ResourcePolicy"]; text != "" {
-		if err := entity.CheckSyntax(policy.Resource, text); err != nil {
+	return addSupplied(policies, c.Form.List("PolicyInputList"), c.Form["ResourcePolicy"])
+}
+
+// addSupplied adds identity policies, and a resource policy unless it is empty.
+func addSupplied(policies *authz.Policies, identity []string, resource string) error {
+	for i, text := range identity {
+		if err := entity.CheckSyntax(policy.Identity, text); err != nil {
 			return err
 		}
-		policies.Resource = &authz.Policy{Name: "ResourcePolicy", Document: text}
+		policies.Identity = append(slices.Clip(policies.Identity), authz.Policy{Name: "PolicyInputList." + strconv.Itoa(i+1), Document: text})
 	}
-	return nil
+	if resource == "" {
+		return nil
+	}
+	policies.Resource = &authz.Policy{Name: "ResourcePolicy", Document: resource}
+	return entity.CheckSyntax(policy.Resource, resource)
 }
 
 func evaluate(c *call.Call, policies authz.Policies, principal authz.Principal, q question) evaluationXML {

@@ -19,7 +19,7 @@ var (
 	ExplainCaller = Call[Inquiry, Explanation]{question("POST /v1/caller/explain", "",
 		"explain the decision for a request by the caller: `action`, `resource`, and in `context` the condition keys that describe the request")}
 	Explain = Call[Question, Explanation]{question("POST /v1/explain", "iam:SimulatePrincipalPolicy",
-		"explain the decision for a request: `user`, `role` or `access_key_id`, and `action`, `resource`, `context`")}
+		"explain the decision for a request: `user`, `group`, `role` or `access_key_id`, and `action`, `resource`, `context`. `policies` count as attached, and `bucket_policy` replaces the stored one")}
 	ListAccess = Call[None, Access]{list("GET /v1/access", "iam:SimulatePrincipalPolicy",
 		"list who can read, write, delete, list and administer `resource`: `s3://BUCKET`, `s3://BUCKET/PREFIX/` or one object. Each entry has `reach` (`all`, `part`, `conditional`, `no`), `allowed_by`, `denied_by` or `limited_by`, and the deciding condition keys. `sources` lists everything that grants the access: the items of an access review, and the bucket policy, each with its own `access` and `places`; `grant` marks the sources that `DELETE /v1/grants` revokes. Links have the `kind` `link` and lead to `resource`; `kind=` lists only one kind. `show=direct` omits the users who have access only through groups, with their service accounts, and the principals that have only public access; groups then have their first `members` and a `member_count`; accepts `search`, which also matches the user of a service account", Resource, KindOfHolder, ShowHolders)}
 	ReviewAccess = Call[None, Review]{route("GET /v1/access-review", "iam:GetAccountAuthorizationDetails",
@@ -54,8 +54,8 @@ type Caller struct {
 
 // Accessor is a principal that a policy allows, or would allow, to access a bucket.
 type Accessor struct {
-	// Kind is everyone (anonymous requests), root, user, group, role, service account, link, or other account (a principal of another
-	// account that the bucket policy allows).
+	// Kind is everyone (anonymous requests), root, user, group, role, service account, link, session (which the bucket policy names), or
+	// other account (a principal of another account that the bucket policy allows; the name * stands for any account).
 	Kind        string           `json:"kind"`
 	Name        string           `json:"name,omitempty"`
 	User        string           `json:"user,omitempty"`        // of a service account or link
@@ -139,7 +139,7 @@ const (
 	UnknownSession = "session" // such as the session's name and tags
 )
 
-// Question is a request by any principal that is to be explained. One of User, Role and AccessKeyID is set.
+// Question is a request by any principal that is to be explained. One of User, Group, Role and AccessKeyID is set.
 type Question struct {
 	User        string              `json:"user,omitempty" audit:"kept"`
 	Role        string              `json:"role,omitempty" audit:"kept"`
@@ -148,6 +148,11 @@ type Question struct {
 	Resource    string              `json:"resource" audit:"kept"`
 	Context     map[string][]string `json:"context,omitempty" audit:"kept"`
 	Unknown     []string            `json:"unknown,omitempty" audit:"kept"` // as in [Inquiry]
+
+	Group string `json:"group,omitempty" audit:"kept"` // stands for a member without other policies
+	// Policies are documents that count as attached, and BucketPolicy replaces the stored one. Neither can be combined with AccessKeyID.
+	Policies     []string `json:"policies,omitempty" audit:"kept"`
+	BucketPolicy string   `json:"bucket_policy,omitempty" audit:"kept"`
 }
 
 // Explanation explains the decision for a request.
@@ -157,6 +162,10 @@ type Explanation struct {
 	Fault string `json:"fault,omitempty"`
 	// Index is the log index of the view that was queried.
 	Index iam.Index `json:"index"`
+	// PolicyType is the type of the deciding policy, as SimulatePrincipalPolicy names it.
+	PolicyType string `json:"policy_type,omitempty"`
+	// MissingContext lists the condition keys of the policies that had no value. Only [Explain] sets it.
+	MissingContext []string `json:"missing_context,omitempty"`
 }
 
 // RefusedRequest is a request that a sidecar denied.
@@ -184,6 +193,8 @@ type RefusedRequest struct {
 	Undetermined []string `json:"undetermined,omitempty"`
 	// User is the SSO or LDAP user who owns the credential.
 	User string `json:"user,omitempty"`
+	// Bucket is the bucket that the request names, if any.
+	Bucket string `json:"bucket,omitempty"`
 	// SharedRole is the caller's role if it has mapped groups. Allow then belongs on a group, because all SSO users share the role.
 	SharedRole string `json:"shared_role,omitempty"`
 	// Groups are those of User in a SharedRole. Only a request with the parameter id returns them.

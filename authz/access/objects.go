@@ -9,7 +9,7 @@ import (
 // Objects returns sample objects for the question: one for each class of objects that the policies of the caller and the
 // bucket distinguish for an action. It returns false if there may be more classes.
 func (q *Question) Objects(who *authz.Identity, action string) (resources []string, complete bool) {
-	q.differs, q.action, q.asked = nil, action, nil
+	q.unknown, q.action, q.asked = 0, action, nil
 	q.reader.Open = q.isOpen
 	q.context.Reset()
 	who.Describe(&q.context)

@@ -16,6 +16,8 @@ type Scope struct {
 	Uniform bool
 	// Principals are the users, roles and sessions that a bucket policy names.
 	Principals []iam.ARN
+	// Sessions are the sessions among them.
+	Sessions []iam.ARN
 	// Open is set if a bucket policy has an Allow for principals that it does not name.
 	Open bool
 	// General is set if a bucket policy has any statement for principals that it does not name, or for a whole account.
@@ -107,6 +109,9 @@ func (s *Scope) addPrincipals(st *policy.Statement) {
 		}
 		if !slices.Contains(s.Principals, arn) {
 			s.Principals = append(s.Principals, arn)
+			if strings.HasPrefix(p.Value, "arn:aws:sts:") {
+				s.Sessions = append(s.Sessions, arn)
+			}
 		}
 	}
 	s.Open, s.General = s.Open || anyone && st.Effect == policy.Allow, s.General || anyone

@@ -15,8 +15,8 @@ import (
 
 // callerGroup identifies callers whose answers differ only by condition keys.
 type callerGroup struct {
-	set     int             // of policies
-	differs int             // see Question.differs
+	set     int // of policies
+	unknown callerFacts
 	who     authz.Principal // without ARNs that the bucket's policy does not name
 }
 
@@ -28,7 +28,7 @@ type shared struct {
 
 // answerShared returns a memoized answer, or computes and stores one.
 func (q *Question) answerShared(who authz.Principal, own authz.Bundle, find func() [Kinds]Answer) [Kinds]Answer {
-	group := callerGroup{own.Set(), len(q.differs), q.reducePrincipal(who)}
+	group := callerGroup{own.Set(), q.unknown, q.reducePrincipal(who)}
 	s := q.shared[group]
 	if s == nil {
 		s = &shared{answers: map[string][Kinds]Answer{}}

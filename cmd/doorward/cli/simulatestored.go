@@ -1,0 +1,55 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/iam"
+)
+
+// undetermined is the decision that meets neither value of --expect.
+const undetermined = "undetermined"
+
+// applyStored replaces the simulator's answers with the store's explanations. As in AWS, the simulator ignores the stored bucket policy
+// and the principal's tags.
+func (a *app) applyStored(ctx context.Context, c *client.Client, q v1.Question, answers []client.Simulated) error {
+	for i := range answers {
+		q.Action, q.Resource = answers[i].Action, answers[i].Resource
+		x, _, err := client.Do(ctx, c, v1.Explain, q)
+		if errors.Is(err, &client.Error{Code: iam.InvalidInput}) { // the simulator has accepted the input, so the node lacks a field
+			a.say("Warning: the decisions ignore the stored bucket policy and tags, because the store cannot combine them with these flags. Upgrade the nodes.")
+			return nil
+		}
+		if err != nil {
+			return err
+		}
+		answers[i] = a.summarizeExplanation(&x)
+	}
+	return nil
+}
+
+func (a *app) summarizeExplanation(x *v1.Explanation) client.Simulated {
+	answer := client.Simulated{Action: x.Action, Resource: x.Resource, Decision: "implicitDeny", Missing: x.MissingContext}
+	switch {
+	case x.Fault != "":
+		a.say("The credential itself is rejected (%s), regardless of the policies.", x.Fault)
+		return answer
+	case x.Effect == authz.Need.String():
+		a.say("%s on %s: the decision depends on %s", x.Action, x.Resource, strings.Join(x.Missing, ", "))
+		answer.Decision = undetermined
+	case x.Effect == authz.Allow.String():
+		answer.Decision = "allowed"
+	case x.Explicit:
+		answer.Decision = "explicitDeny"
+	}
+	if x.By != nil {
+		answer.By = slices.Grow(answer.By, 1)[:1] // the element's type has no name
+		answer.By[0].Policy, answer.By[0].Type = x.By.Policy, x.PolicyType
+	}
+	return answer
+}
