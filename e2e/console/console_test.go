@@ -535,7 +535,7 @@ func TestARefusedRequestIsAllowed(t *testing.T) {
 		t.Fatalf("a listing that nothing allows: status %d", status)
 	}
 	b.check("Auto-refresh") // a node caches its list for a second
-	b.see("alice tried to list reports")
+	b.see("alice tried to list reports/2026/")
 	b.inRow("alice tried to list reports", "Allow this")
 	b.see("alice will be able to list reports/2026/")
 	b.press("Allow")
@@ -543,6 +543,10 @@ func TestARefusedRequestIsAllowed(t *testing.T) {
 	if status := s.get(t, "alice", password, wholeBucket); status != http.StatusForbidden {
 		t.Errorf("a listing of the whole bucket: status %d", status)
 	}
+
+	s.get(t, "alice", "a wrong secret", "/papers/a")
+	b.visit("#/buckets/papers/access")
+	b.see("The secret key is wrong.")
 }
 
 // TestUnusedAccessIsTakenAway: what was used stays in the copy.

@@ -46,3 +46,25 @@ func TestAccessIsCompleteBehindALargeGroup(t *testing.T) {
 	b.press("Show more")
 	shown("user-0300", "The list is incomplete")
 }
+
+func TestAccessShowsSessionsOutsidersAndExcludedBuckets(t *testing.T) {
+	s := start(t)
+	s.doorward(t, "policy", "create", "most", s.file(t, `{"Version":"2012-10-17","Statement":
+		{"Effect":"Allow","Action":"s3:*","NotResource":["arn:aws:s3:::payroll","arn:aws:s3:::payroll/*"]}}`))
+	s.doorward(t, "user", "create", "zoe", "--policy", "most")
+	const read = `"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::photos/*"`
+	s.doorward(t, "bucket", "policy", "put", "photos", s.file(t, `{"Version":"2012-10-17","Statement":[
+		{`+read+`,"Principal":{"AWS":"arn:aws:sts::000000000000:federated-user/lee"}},
+		{`+read+`,"Principal":"*","Condition":{"StringEquals":{"aws:PrincipalTag/team":"red"}}}]}`))
+	b := open(t, s.Endpoint+"/console/#/roles")
+	b.signIn(s.AccessKeyID, s.SecretAccessKey)
+	for page, texts := range map[string][]string{
+		"#/buckets/photos/access": {"Any account", "federated-user/lee"},
+		"#/users/zoe":             {"All other buckets", "payroll"},
+	} {
+		b.visit(page)
+		for _, text := range texts {
+			b.run(`await patiently("text", () => top().innerText.includes(%s))`, text)
+		}
+	}
+}

@@ -20,12 +20,15 @@ export const buckets = (title, kind, name) => section(title, async (again) => {
   const path = kind ? [kind + "s", name, "buckets"] : ["caller", "buckets"];
   /** @type {string | undefined} */
   let Marker;
-  // read returns the next buckets to which there is some access.
+  let hasAll = false;
+  // read returns the next buckets to which there is some access, and the exceptions from access to all buckets.
   const read = async () => {
     const found = [];
     do {
       const page = await v1("GET", path, { parameters: { MaxItems: pageSize, Marker } });
-      found.push(...page.buckets.filter(({ access }) => Object.keys(ways).some((way) => reaches(access, way))));
+      const accessible = page.buckets.filter(({ access }) => Object.keys(ways).some((way) => reaches(access, way)));
+      hasAll ||= accessible.some(({ bucket }) => bucket === "*");
+      found.push(...(hasAll ? page.buckets : accessible));
       Marker = page.marker;
     } while (Marker && !found.length);
     return found;

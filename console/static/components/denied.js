@@ -55,7 +55,7 @@ export function together(refused) {
   for (const r of refused) {
     const key = [
       r.principal || r.access_key_id, r.action || r.code, placeOf(r.resource).split("/")[0], r.reason, r.allowed_now,
-      r.undetermined, prefixOf(r), r.user,
+      r.undetermined, prefixOf(r), r.user, r.bucket,
     ].join(" ");
     if (!groups.has(key)) groups.set(key, { ...r, times: 0, places: new Set() });
     const group = groups.get(key);

@@ -12,7 +12,7 @@ import {
 import { give } from "./give.js";
 import { findFolder } from "./pickers.js";
 
-const order = ["everyone", "link", "other account", "group", "user", "service account", "role", "root"];
+const order = ["everyone", "link", "other account", "group", "user", "service account", "role", "session", "root"];
 const pages = { user: "users", group: "groups", role: "roles" };
 const pageSize = 200; // principals that are read at once
 const mostNamed = 4; // members of a group
@@ -96,9 +96,12 @@ export function holders(bucket, folder = "", address = undefined) {
       }
       if (kind === "other account") {
         return cells(
-          named(face("", "tenant"), element("strong", {}, name), "another account"),
+          named(face("", "tenant"), element("strong", {}, name === "*" ? "Any account" : name), "another account"),
           "Bucket policy",
         );
+      }
+      if (kind === "session") {
+        return cells(named(face("", "role"), element("strong", {}, name.split(":").pop()), "Session"), "Bucket policy");
       }
       if (kind === "link") {
         return cells(
