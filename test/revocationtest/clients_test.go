@@ -2,6 +2,7 @@ package revocationtest
 
 import (
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
@@ -11,6 +12,12 @@ import (
 // runAs presents a token of another client than the console's.
 func (m *mapped) runAs(client string, groups ...string) response {
 	return m.present("sso", m.token(groupsClaim(groups...)+`,"aud":"`+client+`"`))
+}
+
+// equippedWithDeny returns the credentials of a member of readers, after it has added an unrelated Deny to that group.
+func (m *mapped) equippedWithDeny() []credential {
+	m.query(m.admin, "PutGroupPolicy", "GroupName", "readers", "PolicyName", "keep", "PolicyDocument", policyOf(`{"Effect":"Deny","Action":"s3:DeleteObject","Resource":"*"}`))
+	return m.equipped("readers")
 }
 
 func (n *tenant) countChanges() int {
@@ -26,7 +33,7 @@ var clientRules = []struct {
 		all := []credential{session, m.serviceAccount(session)}
 		m.wantError(m.runAs("app", "readers"), "sign in to the console")
 		m.wantReads(false, all...)
-		if m.reads(session, m.second()) {
+		if slices.Contains(m.ann().Groups, "others") {
 			m.t.Error("the group without a Deny was kept")
 		}
 		m.enter("readers")
@@ -35,7 +42,7 @@ var clientRules = []struct {
 	{"a rejected token adds no group, and an empty list removes none", func(m *mapped) {
 		session := m.enter("blocked")
 		m.wantError(m.runAs("app", "others"), "group blocked")
-		if m.reads(session, m.second()) {
+		if slices.Contains(m.ann().Groups, "others") {
 			m.t.Error("the rejected token has added a group")
 		}
 		m.enter("readers")
@@ -68,6 +75,85 @@ var clientRules = []struct {
 		m.must(m.finishSignIn(m.token(groupsClaim("readers", "blocked"))))
 		m.wantError(m.runAs("app", "readers"), "group blocked")
 		m.wantReads(false, session)
+	}},
+	{"a user who may have left a group with a Deny loses its Allows", func(m *mapped) {
+		all := m.equippedWithDeny()
+		for _, resume := range []func(){
+			func() { m.enter("readers") },
+			func() { m.must(m.finishSignIn(m.token(groupsClaim("readers")))) },
+			func() { m.must(m.runAs("app", "readers")) },
+		} {
+			filtered := m.token(groupsClaim("others") + `,"aud":"app"`)
+			for range 2 {
+				m.wantError(m.present("sso", filtered), "group readers")
+				m.wantReads(false, all...)
+			}
+			m.wantText(m.v1(m.admin, "GET /v1/users/"+m.ann().Name, "").text("cause"), "group-missing")
+			m.must(m.change(m.admin, "unmap", "blocked", "sso"))
+			m.must(m.change(m.admin, "map", "blocked", "sso"))
+			m.wantReads(false, all...)
+			resume()
+			m.must(m.present("sso", filtered)) // it is older now
+			m.wantReads(true, all...)
+		}
+	}},
+	{"no token from before the suspension resumes a user", func(m *mapped) {
+		all := m.equippedWithDeny()
+		member := groupsClaim("readers")
+		earlier := m.token(member)
+		filtered := m.token(groupsClaim("chess") + `,"aud":"app"`)
+		sameSecond := m.p.tokenOf(m.tenant, "ann", member)
+		tokens := []string{earlier, sameSecond, m.token(member), m.token(member + `,"aud":"app"`)}
+		m.wantError(m.present("sso", filtered), "")
+		for _, token := range tokens {
+			m.finishSignIn(token)
+			m.wantError(m.present("sso", token), "Sign in again")
+			m.wantReads(false, all...)
+		}
+	}},
+	{"the console confirms that a suspended user has left", func(m *mapped) {
+		all := m.equippedWithDeny()
+		m.wantError(m.runAs("app", "chess"), "")
+		m.finishSignIn(m.token(groupsClaim("chess")))
+		m.wantText(string(new(m.ann()).SuspendedFor()), "no-mapped-group")
+		m.enter("others")
+		m.wantReads(false, all...)
+	}},
+	{"a filtered token does not restore the trust in a user", func(m *mapped) {
+		all := m.equippedWithDeny()
+		m.trustClients("sso", `"app"`)
+		m.finishSignIn(m.token(groupsClaim("readers")))
+		m.wantText(string(new(m.ann()).SuspendedFor()), "not-trusted")
+		m.wantError(m.runAs("app", "others"), "group readers")
+		m.wantText(string(new(m.ann()).SuspendedFor()), "group-missing")
+		m.wantReads(false, all...)
+	}},
+	{"the console does not resume a disabled person", func(m *mapped) {
+		all := m.equippedWithDeny()
+		m.must(m.present("staff", m.token(groupsClaim("readers", "staff"))))
+		m.wantError(m.runAs("app", "others"), "group readers")
+		m.setStatus(m.userIn("staff"), "Inactive")
+		m.wantError(m.present("sso", m.token(groupsClaim("chess"))), "")
+		m.must(m.change(m.admin, "unmap", "blocked", "sso"))
+		m.wantText(string(new(m.ann()).SuspendedFor()), "group-missing")
+		m.wantReads(false, all...)
+	}},
+	{"a token without the claim suspends no user", func(m *mapped) {
+		all := m.equippedWithDeny()
+		m.wantError(m.runAs("app"), "claim groups")
+		m.wantError(m.present("sso", m.token(`"aud":"app"`)), "claim groups")
+		m.wantReads(true, all...)
+	}},
+	{"a user's own client does not suspend her for a group with a Deny", func(m *mapped) {
+		session := m.must(m.runAs("app", "readers", "blocked")).credential()
+		m.must(m.runAs("app", "readers"))
+		m.wantReads(true, session)
+	}},
+	{"deleting a machine's user lets it leave a group with a Deny", func(m *mapped) {
+		m.enter("readers", "blocked")
+		m.wantError(m.runAs("app", "readers"), "group blocked")
+		m.v1(m.admin, "DELETE /v1/users/"+m.ann().Name+"?cascade=true", "")
+		m.wantReads(true, m.must(m.runAs("app", "readers")).credential())
 	}},
 	{"only the console removes POSIX IDs", func(m *mapped) {
 		provider := url.PathEscape(m.arn("oidc-provider/" + m.p.host))

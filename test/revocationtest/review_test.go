@@ -1,0 +1,134 @@
+package revocationtest
+
+import (
+	"fmt"
+	"maps"
+	"net/http"
+	"slices"
+	"strings"
+	"testing"
+	"time"
+
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz"
+	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/iam"
+)
+
+func TestAccessListsOnlyTheOutsidersThatAPolicyAdmits(t *testing.T) {
+	t.Parallel()
+	x := newSubject(newSite(t), "role")
+	other := string(x.newTenant("").id)
+	when := func(operator, key, value string) string {
+		return fmt.Sprintf(`,"Condition":{%q:{%q:%q}}`, operator, key, value)
+	}
+	for elements, want := range map[string]map[string]string{
+		everyone: nil,
+		everyone + when("IpAddress", "aws:SourceIp", "10.0.0.0/8"):                                              nil,
+		everyone + when("StringEquals", "aws:PrincipalAccount", string(x.id)):                                   nil,
+		everyone + when("StringEquals", "aws:PrincipalAccount", other):                                          {"other account " + other: "all"},
+		everyone + when("StringEquals", "aws:PrincipalTag/team", "red"):                                         {"other account *": "conditional"},
+		`"Principal":{"AWS":"` + other + `"}` + when("ArnLike", "aws:PrincipalArn", "arn:aws:iam::*:user/etl*"): {"other account " + other: "conditional"},
+		`"Principal":{"AWS":"` + x.sessionARN + `"}`:                                                            {"session " + x.sessionARN: "all"},
+	} {
+		x.must(x.setBucketPolicy(x.bucketStatement("Allow", elements)))
+		got := x.listReaders()
+		maps.DeleteFunc(got, func(row, _ string) bool {
+			return !strings.HasPrefix(row, "other ") && !strings.HasPrefix(row, "session ")
+		})
+		if !maps.Equal(got, want) {
+			t.Errorf("%s: %v, want %v", elements, got, want)
+		}
+	}
+	x.query(x.admin, "DeleteRolePolicy", "RoleName", "work", "PolicyName", "p")
+	x.must(x.setBucketPolicy(x.bucketStatement("Allow", `"Principal":{"AWS":"`+x.sessionARN+`"}`)))
+	if x.listReaders()["role work"] != "" || x.explain(v1.Question{Role: "work"}) != "DENY" {
+		t.Error("a role has the access of another role's session")
+	}
+}
+
+func TestAccessListsAnExcludedBucketAsInaccessible(t *testing.T) {
+	t.Parallel()
+	x := newSubject(newSite(t), "local")
+	x.setManaged("base", policyOf(readStatement("Allow", `"NotResource":"arn:aws:s3:::secret/*"`)))
+	got := map[string]bool{}
+	for _, b := range decode[v1.OwnBuckets](x.tenant, x.v1(x.admin, "GET /v1/users/ann/buckets", "")).Buckets {
+		got[b.Bucket] = mayRead(b.Access)
+	}
+	if !maps.Equal(got, map[string]bool{"*": true, "secret": false}) {
+		t.Errorf("the readable buckets are %v", got)
+	}
+}
+
+func TestExplainGuardsGroupsAndSuppliedPolicies(t *testing.T) {
+	t.Parallel()
+	x := newSubject(newSite(t), "local")
+	for fields, want := range map[string]string{
+		`"group":"team"`:              "AccessDenied",
+		`"group":"absent"`:            "AccessDenied",
+		`"group":"team","user":"ann"`: "InvalidParameterCombination",
+		fmt.Sprintf(`"access_key_id":%q,"policies":[%q]`, x.credentials["service account"].id, reader): "InvalidParameterCombination",
+	} {
+		if r := x.tryV1(x.credentials["key"], "POST /v1/explain", `{"action":"s3:GetObject","resource":"*",`+fields+`}`); r.text("code") != want {
+			t.Errorf("%s: %s, want %s", fields, r.body, want)
+		}
+	}
+}
+
+func TestAGrantToAnLDAPUserNamesItsReach(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	for _, kind := range []string{"LDAP", "local"} {
+		x := newSubject(s, kind)
+		for i, r := range []response{
+			x.v1(x.admin, "POST /v1/grants", fmt.Sprintf(`{"user":%q,"bucket":%q,"access":["read"]}`, x.user, x.bucket())),
+			x.query(x.admin, "PutUserPolicy", "UserName", x.user, "PolicyName", "p", "PolicyDocument", reader),
+			x.query(x.admin, "AddUserToGroup", "UserName", x.user, "GroupName", x.group),
+		} {
+			if strings.Contains(r.warning, "service accounts") != (kind == "LDAP") {
+				t.Errorf("%s, call %d: the warning is %q", kind, i, r.warning)
+			}
+		}
+	}
+}
+
+func TestATemporaryLDAPAdministratorCannotLiftHerDeny(t *testing.T) {
+	t.Parallel()
+	x := newSubject(newSite(t), "LDAP")
+	session, deny := x.credentials["session"], policyOf(readStatement("Deny", allResources))
+	x.setManaged("base", allow(fmt.Sprintf(`"DateLessThan":{"aws:CurrentTime":%q}`, x.now().Add(30*time.Minute).UTC().Format(time.RFC3339)), "*"))
+	x.setManaged("extra", deny)
+	x.query(x.admin, "AttachGroupPolicy", "GroupName", "team", "PolicyArn", x.arn("policy/extra"))
+	x.query(x.admin, "PutGroupPolicy", "GroupName", "team", "PolicyName", "p", "PolicyDocument", deny)
+	x.query(x.admin, "PutUserPolicy", "UserName", "lee", "PolicyName", "p", "PolicyDocument", deny)
+	x.query(x.admin, "PutUserPermissionsBoundary", "UserName", "lee", "PermissionsBoundary", x.arn("policy/base"))
+	x.must(x.setBucketPolicy(x.bucketStatement("Deny", `"Principal":{"AWS":"`+x.ownARN()+`"}`)))
+	for i, r := range []response{
+		x.tryQuery(session, "DeleteGroupPolicy", "GroupName", "team", "PolicyName", "p"),
+		x.tryQuery(session, "CreatePolicyVersion", "PolicyArn", x.arn("policy/extra"), "PolicyDocument", reader, "SetAsDefault", "true"),
+		x.tryQuery(session, "DetachGroupPolicy", "GroupName", "team", "PolicyArn", x.arn("policy/extra")),
+		x.tryQuery(session, "PutGroupPolicy", "GroupName", "team", "PolicyName", "more", "PolicyDocument", administrator),
+		x.tryQuery(session, "RemoveUserFromGroup", "GroupName", "team", "UserName", "lee"),
+		x.tryQuery(session, "DeleteUserPolicy", "UserName", "lee", "PolicyName", "p"),
+		x.tryQuery(session, "DeleteUserPermissionsBoundary", "UserName", "lee"),
+		x.send(session, sigv4.S3, "DELETE /"+x.bucket()+"?policy", "", ""),
+		x.tryV1(session, "DELETE /v1/users/lee?cascade=true", ""),
+	} {
+		if r.status != http.StatusForbidden || !strings.Contains(r.body, "expires at") {
+			t.Errorf("call %d: %d %s", i, r.status, r.body)
+		}
+	}
+	x.wantReads(false, session)
+	x.query(session, "CreateGroup", "GroupName", "others")
+	x.query(session, "PutGroupPolicy", "GroupName", "others", "PolicyName", "p", "PolicyDocument", reader)
+}
+
+func TestALocalGroupAffectsLDAPSessions(t *testing.T) {
+	t.Parallel()
+	x := newSubject(newSite(t), "LDAP")
+	group, _ := x.node.View().Group(x.id, x.group)
+	keys, _ := authz.Affected(x.node.View(), iam.Change{Group: group})
+	if !slices.Contains(slices.Collect(keys), iam.AccessKeyID(x.credentials["session"].id)) {
+		t.Error("the session is not affected")
+	}
+}
