@@ -61,6 +61,9 @@ func (q *sequence) runProgram(of *access) {
 	q.pass(time.Second)
 	token := q.provider.tokenOf(q.tenant, of.person, groupsClaim(of.person)+`,"aud":"app"`)
 	q.mapped().wantError(q.presentToken(of, token), "which has a Deny")
+	q.pause(of.person+hasMappedDeny, q.credentialsOf(of), nil)
+	q.verify()
+	q.signIn(of) // the token has suspended the user
 }
 
 func (q *sequence) presentToken(of *access, token string) response {
