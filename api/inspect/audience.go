@@ -162,6 +162,9 @@ func (a *audience) evaluate(x *accessor, r relation) (evaluated bool) {
 	if evaluated = x.evaluation == nil; evaluated {
 		answers := a.answer(x.ref)
 		x.evaluation = &evaluation{access: describeAccess(answers), answers: answers}
+		if a.record != nil && !bucket.SeesBucket(a.Call, a.record) {
+			leaveToHiddenPolicy(x.evaluation.access)
+		}
 	}
 	if evaluated && r.hasClass {
 		a.classes[string(a.key)] = x.evaluation

@@ -2,6 +2,7 @@ package inspect
 
 import (
 	"fmt"
+	"slices"
 
 	"github.com/doorward/doorward/api/bucket"
 	"github.com/doorward/doorward/api/call"
@@ -58,7 +59,11 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 	policies, r, _ := prepareRequest(c, who, asked)
 	x.MissingContext = missingKeys(policies, r)
 	if x.Effect == authz.Deny.String() && len(in.Unknown) == 0 {
-		if missing := findSessionFacts(who, policies, *r, *asked); len(missing) > 0 {
+		missing := findSessionFacts(who, policies, *r, *asked)
+		if in.Role != "" {
+			missing = append(missing, findAllowingGroups(c, who.Role, policies, r)...)
+		}
+		if len(missing) > 0 {
 			x.Explanation = leaveOpen(x.Explanation, missing...)
 		}
 	}
@@ -101,6 +106,21 @@ func findSessionFacts(who *authz.Identity, policies authz.Policies, r authz.Requ
 		}
 	}
 	return missing
+}
+
+// findAllowingGroups returns a fact if a mapped group would allow a denied request in a session of the role. It names no group,
+// because the caller may lack the permission to inspect groups.
+func findAllowingGroups(c *call.Call, role *iam.Role, policies authz.Policies, r *authz.Request) []string {
+	own := policies.Identity
+	for _, mapped := range c.View.MappingsOf(role) {
+		if g, ok := c.View.Group(role.Account, mapped.Group); ok {
+			policies.Identity = slices.Concat(own, entity.PoliciesOfGroup(c, entity.OfGroup(g)).At(c.Now))
+			if authz.ReferenceBy(c.Node.Document, policies, r).Effect != authz.Deny {
+				return []string{"the mapped groups of the SSO user"}
+			}
+		}
+	}
+	return nil
 }
 
 // shown reports whether the caller sees the policy of a service account.

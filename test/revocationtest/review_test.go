@@ -132,3 +132,27 @@ func TestALocalGroupAffectsLDAPSessions(t *testing.T) {
 		t.Error("the session is not affected")
 	}
 }
+
+func TestAccessLeavesAnotherAccountsBucketOpen(t *testing.T) {
+	t.Parallel()
+	x := newSubject(newSite(t), "local")
+	x.setManaged("base", reader)
+	for _, name := range []string{"bucket-" + string(x.newTenant("").id), "absent"} {
+		all := decode[v1.Access](x.tenant, x.v1(x.admin, "GET /v1/access?kind=user&search=ann&resource=s3://"+name, "")).Principals
+		if len(all) != 1 || all[0].Access["read"].Reach != "conditional" {
+			t.Errorf("%s: %+v", name, all)
+		}
+	}
+}
+
+func TestExplainLeavesTheMappedGroupsOfARoleOpen(t *testing.T) {
+	t.Parallel()
+	s := newSite(t)
+	m := newMapped(s, s.newProvider())
+	for resource, want := range map[string]string{"bucket-" + string(m.id) + "/a": "NEED", "bucket-" + string(m.id): "DENY"} {
+		question := fmt.Sprintf(`{"role":"sso","action":"s3:GetObject","resource":"arn:aws:s3:::%s"}`, resource)
+		if got := decode[v1.Explanation](m.tenant, m.v1(m.admin, "POST /v1/explain", question)).Effect; got != want {
+			t.Errorf("%s: %s, want %s", resource, got, want)
+		}
+	}
+}
