@@ -148,7 +148,7 @@ func TestAccessLeavesAnotherAccountsBucketOpen(t *testing.T) {
 func TestExplainLeavesTheMappedGroupsOfARoleOpen(t *testing.T) {
 	t.Parallel()
 	s := newSite(t)
-	m := newMapped(s, s.newProvider())
+	m := newMapped(s, s.startProvider())
 	for resource, want := range map[string]string{"bucket-" + string(m.id) + "/a": "NEED", "bucket-" + string(m.id): "DENY"} {
 		question := fmt.Sprintf(`{"role":"sso","action":"s3:GetObject","resource":"arn:aws:s3:::%s"}`, resource)
 		if got := decode[v1.Explanation](m.tenant, m.v1(m.admin, "POST /v1/explain", question)).Effect; got != want {
