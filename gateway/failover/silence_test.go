@@ -15,7 +15,7 @@ import (
 )
 
 // dialByName connects to nodes whose host names describe them. Those that accept a call respond after a minute.
-func dialByName(t *testing.T) func(context.Context, string, string) (net.Conn, error) {
+func dialByName() func(context.Context, string, string) (net.Conn, error) {
 	began := time.Now()
 	return func(_ context.Context, _, address string) (net.Conn, error) {
 		switch {
@@ -29,8 +29,7 @@ func dialByName(t *testing.T) func(context.Context, string, string) (net.Conn, e
 		go func() {
 			defer far.Close()
 			r, err := http.ReadRequest(bufio.NewReader(far))
-			if err != nil {
-				t.Error(err)
+			if err != nil { // the check was canceled
 				return
 			}
 			if r.URL.Path != "/livez" || strings.HasPrefix(address, "silent") {
@@ -58,7 +57,8 @@ func TestOnlyASilentNodeAbortsACall(t *testing.T) {
 	} {
 		synctest.Test(t, func(t *testing.T) {
 			config := storeConfig(nil, "", strings.Fields(strings.ReplaceAll(" "+row.nodes, " ", " http://"))...)
-			config.Transport.DialContext = dialByName(t)
+			config.Transport.DialContext = dialByName()
+			defer config.Transport.CloseIdleConnections()
 			r, _ := http.NewRequestWithContext(t.Context(), row.method, "http://store"+row.path, nil)
 			began := time.Now() // on the virtual clock
 			response, err := New(config).RoundTrip(r)
