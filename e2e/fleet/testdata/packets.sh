@@ -41,7 +41,9 @@ for i in 2 3; do
 	DOORWARD_JOIN_TOKEN=$(at 1 cluster token create --kind node --output table 2>/dev/null) start $i --join 192.0.2.1:8471
 	eventually at 1 cluster promote --force 192.0.2.$i:8471
 done
-eventually reports 1 '3 of 3 voting nodes are healthy'
+for i in 1 2 3; do # a node that is cut off before it has confirmed any state authenticates no caller
+	eventually reports $i '3 of 3 voting nodes are healthy'
+done
 
 echo "packets between the leader and one follower are dropped"
 leader=$(leader_at 1)
