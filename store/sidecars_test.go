@@ -28,3 +28,11 @@ func TestEnrolledSidecarsThatNoNodeReportsAreNamed(t *testing.T) {
 		t.Errorf("got %q, want %q", got, want)
 	}
 }
+
+func TestRecordedSidecarsThatNoNodeReportsAreNamed(t *testing.T) {
+	recorded, until := []*iam.Follower{{Name: "far"}, {Name: "near"}}, time.Unix(1000, 0)
+	got := appendUnenrolled([]nodeapi.Sidecar{{Name: "near"}}, slices.Values(recorded), until)
+	if len(got) != 2 || got[1].Name != "far" || !got[1].Serves || !got[1].Until.Equal(until) {
+		t.Errorf("got %+v, want near once, and far as serving", got)
+	}
+}
