@@ -8,8 +8,8 @@
 // signing keys, the only secrets here, each good for one day.
 //
 // Its memory grows with the identities of the store by some 200 bytes each, which the
-// garbage collector does not look into (iam/state/packed), and with the access keys that
-// are in use on this host by some 2 KB each, 65,536 of them at most ([Config.Callers]).
+// garbage collector does not look into (iam/state/packed), and with the callers, bucket
+// policies and signing keys in its caches, whose bounds are in DESIGN.md.
 //
 // S3 servers ask through packages of their own: sidecar/server (frames of
 // sidecar/protocol on a unix socket), sidecar/versitygw (its private IAM protocol),
