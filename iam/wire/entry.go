@@ -92,11 +92,15 @@ func AppendEntry(b []byte, e iam.Envelope) ([]byte, error) {
 	if size > MaxEntry || len(e.Actor) > MaxActor {
 		return b, fmt.Errorf("%w: %T of %d bytes", ErrTooLarge, e.Command, size)
 	}
+	level := max(k.level, c.Newest)
+	if raise, ok := e.Command.(iam.RaiseLevel); ok && raise.Level >= iam.MarkedRaiseLevel {
+		level = raise.Level
+	}
 	start := len(b)
 	b = append(slices.Grow(b, size), entryFormat, 0)
 	b = binary.BigEndian.AppendUint16(b, k.number)
 	b = binary.BigEndian.AppendUint16(b, kindVersion)
-	b = binary.BigEndian.AppendUint16(b, max(k.level, c.Newest))
+	b = binary.BigEndian.AppendUint16(b, level)
 	b = binary.BigEndian.AppendUint64(b, uint64(e.Time))
 	b = append(b, e.Request[:]...)
 	b = binary.BigEndian.AppendUint16(b, uint16(len(e.Actor)))
@@ -110,7 +114,7 @@ func AppendEntry(b []byte, e iam.Envelope) ([]byte, error) {
 }
 
 // EntryLevel returns the feature level that a store has to be at before an entry of
-// [AppendEntry] may be proposed.
+// [AppendEntry] may be proposed, unless the entry raises the level.
 func EntryLevel(entry []byte) uint16 { return binary.BigEndian.Uint16(entry[6:]) }
 
 // DecodeEntry reads the first entry of b and returns what follows it. The error

@@ -1,0 +1,39 @@
+package fleet
+
+import (
+	"context"
+	"fmt"
+	"strings"
+	"testing"
+	"time"
+
+	"github.com/doorward/doorward/iam/wire"
+)
+
+func TestTheFormerReleaseStopsOnceTheClusterVersionHasIncreased(t *testing.T) {
+	release := findReleases(t, "55d7e3cf")[0]
+	t.Parallel()
+	s := openFilled(t, release, 16, 0)
+	for node := range 3 {
+		s.must(s.ReplaceNode(t.Context(), node, binary(t, "doorward")))
+	}
+	raised := fmt.Sprint("cluster version ", wire.FeatureLevel)
+	until(t, func() error {
+		if status, err := s.Doorward(t.Context(), 2, "cluster", "status"); !strings.Contains(status, raised) {
+			return fmt.Errorf("%s: %v", status, err)
+		}
+		return nil
+	})
+	s.must(s.StopNode(2))
+
+	// Offline runs the program with which the fleet began.
+	ctx, cancel := context.WithTimeout(t.Context(), time.Minute)
+	defer cancel()
+	out, err := s.Offline(ctx, 2, "server")
+	if ctx.Err() != nil || !strings.Contains(fmt.Sprint(out, err), raised) {
+		t.Errorf("the former release has not stopped at the new version: %v\n%s", err, out)
+	}
+	s.must(s.StartNode(t.Context(), 2))
+	_, err = s.Doorward(t.Context(), 2, "user", "create", "upgraded-again")
+	s.must(err)
+}
