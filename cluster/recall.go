@@ -5,9 +5,11 @@ package cluster
 
 import (
 	"context"
+	"net"
 	"time"
 
 	"github.com/doorward/doorward/cluster/lineage"
+	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/raft"
 )
@@ -31,9 +33,11 @@ func (n *store) memberPositions() map[string]raft.Position {
 	return n.past.Positions(n.raft.Status().Members)
 }
 
+// recallTimeout is how long a starting node delays its vote for a member that has accepted the connection.
+const recallTimeout = 2 * time.Second
+
 // previousPosition implements raft.Config.Recall. A node that has lost entries votes only for a candidate that has every
-// entry known now, because the others may have advanced since they last saw this node. It waits for responses
-// for half the heartbeat timeout, before any node can time out on the leader. No node votes in a term for which
+// entry known now, because the others may have advanced since they last saw this node. No node votes in a term for which
 // another node has entries: that term already had a leader, even if the votes were lost.
 func (n *store) previousPosition(ctx context.Context) (was raft.Position) {
 	is := n.raft.Position()
@@ -42,7 +46,7 @@ func (n *store) previousPosition(ctx context.Context) (was raft.Position) {
 	}
 	var others raft.Position
 	var led uint64
-	for _, r := range peer.QueryAll(ctx, n.others(), n.cfg.Raft.Heartbeat/2, n.waitForHealth) {
+	for _, r := range peer.QueryAll(ctx, n.others(), recallTimeout, n.waitForHealth) {
 		h, id := r.Value, r.Member.ID // h is empty if the member did not respond
 		was, others = was.Furthest(h.Nodes[n.ID()]), others.Furthest(h.Nodes[id])
 		if epoch := n.past.Get().Epoch; epoch == 0 || epoch == h.Epoch { // a recovered cluster's terms are not comparable
@@ -56,11 +60,18 @@ func (n *store) previousPosition(ctx context.Context) (was raft.Position) {
 	return was.Furthest(others)
 }
 
-// waitForHealth queries a member until it is running.
+// waitForHealth queries a member until it is running. A member that is down must not delay an election, so it has only half the
+// heartbeat timeout to accept the connection. The node's pool could be waiting for another caller's connection.
 func (n *store) waitForHealth(ctx context.Context, m raft.Member) (peer.Health, error) {
+	deadline := time.Now().Add(n.cfg.Raft.Heartbeat / 2)
+	pool := peer.NewPool(func(ctx context.Context, id, address string) (net.Conn, error) {
+		return n.mesh.DialBy(ctx, deadline, mesh.RPC, id, n.book.Lookup(id, address))
+	})
+	defer pool.Close()
 	for {
-		if h, err := n.pool.Health(ctx, m.ID, m.Address); err == nil && h.Term > 0 {
-			return h, nil
+		h, err := pool.Health(ctx, m.ID, m.Address)
+		if h.Term > 0 || err != nil && !time.Now().Before(deadline) {
+			return h, err
 		}
 		select {
 		case <-time.After(n.cfg.Raft.Heartbeat / 20):

@@ -511,9 +511,16 @@ func (m *Mesh) check(h hello, role pki.Role, name, negotiated string) error {
 // Dial connects to a member. With an id, it connects to that node or to none; the
 // error is then [ErrRefused].
 func (m *Mesh) Dial(ctx context.Context, p Protocol, id, address string) (*Conn, error) {
+	return m.DialBy(ctx, time.Now().Add(greetingTime), p, id, address)
+}
+
+// DialBy is [Mesh.Dial] with a deadline for the other host to accept the connection. The handshake may take longer.
+func (m *Mesh) DialBy(ctx context.Context, deadline time.Time, p Protocol, id, address string) (*Conn, error) {
 	ctx, cancel := context.WithTimeout(ctx, greetingTime)
 	defer cancel()
-	raw, err := m.cfg.dial(ctx, address)
+	connecting, stop := context.WithDeadline(ctx, deadline)
+	defer stop()
+	raw, err := m.cfg.dial(connecting, address)
 	if err != nil {
 		return nil, err
 	}
