@@ -192,6 +192,9 @@ type seed struct {
 
 // WriteTo is called after the directory has been verified to be empty.
 func (s seed) WriteTo(w io.Writer) (int64, error) {
+	if err := recovery.MarkRestore(s.cfg.Dir); err != nil {
+		return 0, err
+	}
 	s.machine.Load(s.backup)
 	s.machine.BeginEpoch(newEpoch(), iam.At(s.cfg.Now()))
 	s.machine.SkipTo(s.first)

@@ -52,7 +52,7 @@ func (h handler) ReadIndex() (uint64, error) {
 
 // Meet says which cluster this is.
 func (h handler) Meet() peer.Card {
-	card := peer.Card{ID: h.node.ID(), Level: h.node.View().Level(), Began: h.node.past.Get().Began}
+	card := peer.Card{ID: h.node.ID(), Address: h.node.Address(), Level: h.node.View().Level(), Began: h.node.past.Get().Began}
 	if k := h.node.keys.Load(); k != nil {
 		card.Cluster, card.SealKey = k.cluster, k.seal.ID()
 	}

@@ -38,6 +38,16 @@ type clusterRecord struct {
 	SealKey string `json:"seal_key,omitempty"` // id of the encryption key, if a passphrase makes it
 	Removed bool   `json:"removed,omitempty"`  // the node left, or was taken out
 	Drill   bool   `json:"drill,omitempty"`    // see Config.Drill
+
+	Duplicate bool `json:"duplicate,omitempty"` // with Removed: the directory is a copy of a running node's
+}
+
+// describeRemoval returns why the node of a record with Removed must not run.
+func (r clusterRecord) describeRemoval() error {
+	if r.Duplicate {
+		return errDuplicate
+	}
+	return ErrRemoved
 }
 
 var errDamagedRecord = errors.New("is damaged")
@@ -56,7 +66,7 @@ func readCluster(dir string) (clusterRecord, error) {
 		return clusterRecord{}, fmt.Errorf("cluster: %s %w; it must contain {\"cluster\": ID}, and doorward cluster status on another node shows the ID", filepath.Join(dir, clusterFile), errDamagedRecord)
 	}
 	if r.Removed {
-		return clusterRecord{}, ErrRemoved
+		return clusterRecord{}, r.describeRemoval()
 	}
 	return r, nil
 }
@@ -114,8 +124,14 @@ func (n *store) writeRecord(r clusterRecord) error {
 // member that comes back under its old id could be counted for what another has
 // acknowledged.
 func (n *store) markRemoved() error {
+	return n.retire(clusterRecord{Cluster: n.clusterID(), Removed: true})
+}
+
+// retire writes the last record of the data directory, and stops the node.
+func (n *store) retire(last clusterRecord) error {
 	n.removing.Do(func() {
-		n.removeErr = n.writeRecord(clusterRecord{Cluster: n.clusterID(), Removed: true})
+		n.removeErr = n.writeRecord(last)
+		n.removal = last.describeRemoval()
 		close(n.removed)
 	})
 	return n.removeErr

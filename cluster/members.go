@@ -164,6 +164,9 @@ func (n *membership) moved(ctx context.Context, m raft.Member, address string, c
 	switch {
 	case m.Address == address:
 		return nil
+	case n.isDuplicate(ctx, m, address):
+		n.log.Error("a copy of a running node was rejected", "node", m.ID, "address", m.Address, "copy", address)
+		return fmt.Errorf("%w: %s responds at %s", peer.ErrDuplicate, m.ID, m.Address)
 	case m.Voter:
 		return n.raft.Promote(ctx, m.ID, address, configuration)
 	}

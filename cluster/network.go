@@ -120,6 +120,7 @@ func (n *membership) meetPeers(ctx context.Context) {
 			continue // not let in yet
 		}
 		err = n.pool.Change(ctx, card.ID, address, peer.Change{Op: peer.Announce, ID: n.ID(), Address: n.mesh.Address()})
+		n.stopIfDuplicate(err)
 		if isNoMember(err, n.ID()) {
 			n.wasRemoved(card.ID)
 			return
@@ -144,6 +145,7 @@ func (n *membership) announce(ctx context.Context) error {
 		}
 		err := n.Change(ctx, peer.Change{Op: peer.Announce, ID: n.ID(), Address: n.mesh.Address()})
 		if err != nil {
+			n.stopIfDuplicate(err)
 			return fmt.Errorf("cluster: announce: %w", err)
 		}
 		n.log.Info("address changed", "node", n.ID(), "from", m.Address, "to", n.mesh.Address())

@@ -12,6 +12,7 @@ import (
 	"github.com/doorward/doorward/cluster/feed"
 	"github.com/doorward/doorward/cluster/mesh"
 	"github.com/doorward/doorward/cluster/peer"
+	"github.com/doorward/doorward/cluster/recovery"
 	"github.com/doorward/doorward/cluster/takeover"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
@@ -43,6 +44,9 @@ type Node struct {
 // starts nothing; a node that is not run has to be closed.
 func Open(cfg Config) (*Node, error) {
 	if err := cfg.Validate(); err != nil {
+		return nil, err
+	}
+	if err := recovery.CheckNotHalfMoved(cfg.Dir); err != nil {
 		return nil, err
 	}
 	begun, err := takeover.ExecuteOrder(cfg.Dir, cfg.Records, func() error {
@@ -80,7 +84,7 @@ func Open(cfg Config) (*Node, error) {
 		}
 		return nil, err
 	}
-	if err := errors.Join(n.checkRecordNotLost(damage), n.checkCertificateFiles()); err != nil {
+	if err := errors.Join(recovery.ConfirmRestore(cfg.Dir, n.raft.HasState), n.checkRecordNotLost(damage), n.checkCertificateFiles()); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}
 	if k := n.keys.Load(); k != nil && n.recordOf(k) != record {
@@ -144,7 +148,7 @@ func (n *Node) Run(ctx context.Context) error {
 		}
 		cancel()
 	case <-n.removed:
-		err = ErrRemoved
+		err = n.removal
 	case <-n.Takeover.Reopen():
 		err = ErrReopen
 	case <-log.done:

@@ -48,6 +48,7 @@ type store struct {
 	removed    chan struct{}                    // closed when the node is no member any longer
 	removing   sync.Once
 	removeErr  error // of removing
+	removal    error // why the node stops; set before removed is closed
 }
 
 func storeOf(cfg Config) *store {

@@ -79,7 +79,12 @@ type Card struct {
 
 	Level uint16   // feature level of its store; builds below level 11 do not say
 	Began iam.Time // its history
+
+	Address string // that it advertises; builds below level 17 send none
 }
+
+// ErrDuplicate rejects a new address of a member that still responds at its present address.
+var ErrDuplicate = errors.New("another node with the same ID is running, so this data directory is a copy of that node's")
 
 // Op is a change of membership.
 type Op string
@@ -216,6 +221,7 @@ var faults = map[string]error{
 	"unknown outcome": raft.ErrUnknownOutcome,
 	"cancelled":       raft.ErrCancelled,
 	"member":          raft.ErrMember,
+	"duplicate":       ErrDuplicate,
 }
 
 func toFault(err error) fault {

@@ -12,6 +12,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cluster/changes"
+	"github.com/doorward/doorward/cluster/recovery"
 	"github.com/doorward/doorward/internal/durable"
 )
 
@@ -20,9 +21,6 @@ func newAsideName() string {
 	return changes.AsidePrefix + time.Now().UTC().Format("20060102-150405.000")
 }
 
-// incompleteAside is the folder of a move that has not finished.
-const incompleteAside = changes.AsidePrefix + "incomplete"
-
 // moveAside moves the entries of a directory, which may be a mount point, into a new folder in it, and returns that folder
 // or "". The paths in kept stay. After an interruption, it continues with the same folder.
 func moveAside(dir string, kept ...string) (string, error) {
@@ -30,7 +28,7 @@ func moveAside(dir string, kept ...string) (string, error) {
 	if err != nil && !errors.Is(err, fs.ErrNotExist) {
 		return "", err
 	}
-	draft := filepath.Join(dir, incompleteAside)
+	draft := filepath.Join(dir, recovery.IncompleteAside)
 	for _, entry := range entries {
 		name, path := entry.Name(), filepath.Join(dir, entry.Name())
 		isKept := slices.ContainsFunc(kept, func(k string) bool { return strings.HasPrefix(k+"/", path+"/") })

@@ -1,0 +1,61 @@
+package cluster
+
+import (
+	"bytes"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"strings"
+	"testing"
+
+	"github.com/doorward/doorward/cluster/recovery"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/raft"
+)
+
+func TestANodeDoesNotStartUntilAnInterruptedRestoreIsRepeated(t *testing.T) {
+	t.Parallel()
+	w := newTown(t)
+	s, _ := newStore(t, w.config(0))
+	s.do(t, createUser("alice"))
+	saved := backup(t, s.Node)
+	s.stop(t)
+
+	c, failing := w.config(1), w.config(1)
+	failing.Raft.Disk = func(raft.DiskOp) error {
+		if _, err := os.Stat(filepath.Join(c.Dir, clusterFile)); err == nil {
+			return errors.New("the disk is full")
+		}
+		return nil
+	}
+	if _, err := Restore(failing, bytes.NewReader(saved)); err == nil {
+		t.Fatal("the restore was not interrupted")
+	}
+	if _, err := Open(c); !strings.Contains(fmt.Sprint(err), "repeat `doorward backup restore`") {
+		t.Fatalf("the start returns %v", err)
+	}
+	if _, err := Restore(c, bytes.NewReader(saved)); err != nil {
+		t.Fatal(err)
+	}
+	if _, exists := start(t, c).View().User(iam.FirstAccount, "alice"); !exists {
+		t.Error("the repeated restore lacks a user")
+	}
+	if _, err := os.Stat(filepath.Join(c.Dir, recovery.Marker)); err == nil {
+		t.Error("the marker remains, and would block a later rejoin")
+	}
+}
+
+func TestANodeCreatesNothingBesideAHalfMovedStore(t *testing.T) {
+	t.Parallel()
+	c := newTown(t).config(0)
+	if err := os.MkdirAll(filepath.Join(c.Dir, recovery.IncompleteAside, "log"), 0o700); err != nil {
+		t.Fatal(err)
+	}
+	if _, err := Open(c); !strings.Contains(fmt.Sprint(err), "--replace-store") {
+		t.Errorf("the start returns %v", err)
+	}
+	if entries, err := os.ReadDir(c.Dir); err != nil || len(entries) != 1 {
+		t.Errorf("the directory has %v, %v", entries, err)
+	}
+}

@@ -1,0 +1,47 @@
+package recovery
+
+import (
+	"fmt"
+	"os"
+	"path/filepath"
+
+	"github.com/doorward/doorward/cluster/changes"
+	"github.com/doorward/doorward/internal/durable"
+)
+
+const (
+	// IncompleteAside is the folder of a data directory to which its store is being moved.
+	IncompleteAside = changes.AsidePrefix + "incomplete"
+	// Marker is a file of a data directory, from the first change of a restore until its node has started.
+	Marker = "restoring"
+)
+
+// MarkRestore records that a restore begins. The caller has locked the directory.
+func MarkRestore(dir string) error { return durable.Write(filepath.Join(dir, Marker), nil) }
+
+// CheckNotHalfMoved fails if a part of a store has been moved aside. The files that a node creates would collide with that part.
+func CheckNotHalfMoved(dir string) error {
+	folder := filepath.Join(dir, IncompleteAside)
+	if _, err := os.Lstat(folder); err != nil {
+		return nil
+	}
+	return fmt.Errorf("a part of the store is in %s: repeat the interrupted command, which is `doorward backup restore --replace-store`, "+
+		"`doorward setup --restore` or `doorward cluster set-aside`", folder)
+}
+
+// ConfirmRestore fails if a restore has begun, but has not written its state. Otherwise it removes the [Marker].
+func ConfirmRestore(dir string, hasState func() (bool, error)) error {
+	marker := filepath.Join(dir, Marker)
+	if _, err := os.Lstat(marker); err != nil {
+		return nil
+	}
+	isComplete, err := hasState()
+	if err != nil {
+		return err
+	}
+	if !isComplete {
+		return fmt.Errorf("a restore into %s was interrupted: repeat `doorward backup restore` or `doorward setup --restore`. "+
+			"To abandon the restore, run `doorward cluster set-aside`", dir)
+	}
+	return durable.Remove(marker)
+}
