@@ -25,7 +25,7 @@ func viewWithUser(name string) *iamstate.View {
 }
 
 // plainBackup writes a backup of v with the MACs of signed, or without MACs if signed is nil.
-func plainBackup(t *testing.T, v, signed *iamstate.View) []byte {
+func plainBackup(t *testing.T, v, signed *iamstate.View, at iam.Time) []byte {
 	t.Helper()
 	ring, err := seal.NewKeyring(seal.NewRoot())
 	if err != nil {
@@ -36,13 +36,13 @@ func plainBackup(t *testing.T, v, signed *iamstate.View) []byte {
 		signer = backupitem.Keys{Ring: ring}.Signer(signed, 0)
 	}
 	var b bytes.Buffer
-	if err := wire.WriteBackup(&b, wire.Header{}, v, 0, slices.Values([]wire.Request{}), signer, nil); err != nil {
+	if err := wire.WriteBackup(&b, wire.Header{Time: at}, v, 0, slices.Values([]wire.Request{}), signer, nil); err != nil {
 		t.Fatal(err)
 	}
 	return b.Bytes()
 }
 
-func TestAFolderWithAuthenticatedBackupsNeverYieldsAnotherKind(t *testing.T) {
+func TestAFolderYieldsItsNewestBackupWithAMAC(t *testing.T) {
 	t.Parallel()
 	key, err := age.GenerateX25519Identity()
 	keyFile := filepath.Join(t.TempDir(), "key")
@@ -50,9 +50,18 @@ func TestAFolderWithAuthenticatedBackupsNeverYieldsAnotherKind(t *testing.T) {
 		t.Fatal(err)
 	}
 	v := viewWithUser("alice")
-	contents := map[rune][]byte{'M': plainBackup(t, v, v), '-': plainBackup(t, v, nil), 'x': []byte("an export, not a backup")}
-	// Files are listed from the newest on: M has a MAC, - has none, x is no backup.
-	for files, want := range map[string]string{"M-M": "0", "--M-M": "2", "-xM": "2", "--": "0", "-x": "0", "xM": "0", "-": "0"} {
+	// Files are listed from the latest modification on. A, B and C have a MAC, and increasing times in their headers.
+	// a, b and c have no MAC, and x is no backup.
+	contents := map[rune][]byte{'x': []byte("an export, not a backup")}
+	for i := range rune(3) {
+		contents['A'+i] = plainBackup(t, v, v, iam.Time(i))
+		contents['a'+i] = plainBackup(t, v, nil, iam.Time(i))
+	}
+	for files, want := range map[string]struct{ file, warning string }{
+		"CBA": {"0", ""}, "ACB": {"1", ""}, "ABC": {"2", ""}, "AA": {"0", ""}, "aB": {"1", ""}, "acb": {"1", ""}, "a": {"0", ""},
+		"cbA": {"2", "skipping 2 newer"}, "BAc": {"0", "skipping 1 newer"}, "Ax": {"0", "cannot be read"},
+		"xA": {}, "AxB": {}, "x": {},
+	} {
 		dir := t.TempDir()
 		for i, kind := range files {
 			var sealed bytes.Buffer
@@ -68,15 +77,18 @@ func TestAFolderWithAuthenticatedBackupsNeverYieldsAnotherKind(t *testing.T) {
 		}
 		var said strings.Builder
 		plain, file, err := (&backupKeys{identity: keyFile}).open(&app{Process: Process{Err: &said}}, dir)
-		if err != nil {
-			t.Fatal(err)
+		if (err != nil) != (want.file == "") {
+			t.Errorf("%s: the error is %v", files, err)
+		}
+		if err != nil || want.file == "" {
+			continue
 		}
 		got, err := io.ReadAll(plain)
 		file.Close()
-		if err != nil || !bytes.Equal(got, contents[rune(files[want[0]-'0'])]) || !strings.Contains(said.String(), " is "+filepath.Join(dir, want)) {
-			t.Errorf("%s: want file %s: %v\n%s", files, want, err, &said)
+		if err != nil || !bytes.Equal(got, contents[rune(files[want.file[0]-'0'])]) || file.Name() != filepath.Join(dir, want.file) || !strings.Contains(said.String(), " is "+file.Name()) {
+			t.Errorf("%s: want file %s: %v\n%s", files, want.file, err, &said)
 		}
-		if warned := strings.Contains(said.String(), "Warning: skipping "+want); warned != (want != "0") {
+		if strings.Contains(said.String(), "Warning") != (want.warning != "") || !strings.Contains(said.String(), want.warning) {
 			t.Errorf("%s: %s", files, &said)
 		}
 	}
@@ -96,7 +108,7 @@ func TestRestoreOnlySendsTheMACOrNeedsTheFlag(t *testing.T) {
 		"no MAC, with the flag":        {nil, true, ""},
 		"altered, with the flag":       {viewWithUser("bob"), true, "was altered"},
 	} {
-		s, err := wire.ReadSnapshot(bytes.NewReader(plainBackup(t, v, c.signed)), iamstate.InTurn)
+		s, err := wire.ReadSnapshot(bytes.NewReader(plainBackup(t, v, c.signed, 0)), iamstate.InTurn)
 		if err != nil {
 			t.Fatal(err)
 		}

@@ -1,7 +1,6 @@
 package cli
 
 import (
-	"io"
 	"os"
 	"path/filepath"
 	"slices"
@@ -22,9 +21,8 @@ func TestTheNewestBackupIsAWholeOne(t *testing.T) {
 			t.Fatal(err)
 		}
 	}
-	a := &app{Process: Process{Err: io.Discard}}
-	if got, err := a.newest(dir, forRecipients, func(string) (bool, error) { return true, nil }); err != nil || filepath.Base(got) != "tuesday.age" {
-		t.Errorf("%s, %v", got, err)
+	if got, err := backupsIn(dir, forRecipients); err != nil || got[0].Name() != "tuesday.age" {
+		t.Errorf("%v, %v", got, err)
 	}
 }
 
@@ -79,5 +77,29 @@ func TestCopiesOfNightlyBackupsKeepTheirOrder(t *testing.T) {
 	}
 	if backups, err := backupsIn(dir, forPassphrase); err != nil || backups[0].Name() != names[0] {
 		t.Errorf("got %v, %v", backups, err)
+	}
+}
+
+func TestKeepReadsTheTimeInTheNamesOfTheChart(t *testing.T) {
+	t.Parallel()
+	dir := t.TempDir()
+	// The newest is first. The second is from a job that was created by hand, with a date in its name.
+	var paths []string
+	for n, name := range []string{"29981700-q4m8z", "20270101-bbbbb", "29978820-x7k2p", "29977380-zzzzz"} {
+		paths = append(paths, filepath.Join(dir, "doorward-backup-"+name+".age"))
+		if err := os.WriteFile(paths[n], []byte(ageBegin+passphraseBegin), 0o600); err != nil {
+			t.Fatal(err)
+		}
+		if err := os.Chtimes(paths[n], time.Time{}, time.Unix(int64(60*29980000+n), 0)); err != nil {
+			t.Fatal(err)
+		}
+	}
+	if err := prune(paths[0], 3); err != nil {
+		t.Fatal(err)
+	}
+	for n, path := range paths {
+		if _, err := os.Stat(path); (err == nil) != (n < 3) {
+			t.Errorf("%s: %v", path, err)
+		}
 	}
 }

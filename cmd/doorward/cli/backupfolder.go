@@ -1,0 +1,170 @@
+package cli
+
+import (
+	"cmp"
+	"errors"
+	"fmt"
+	"os"
+	"path/filepath"
+	"regexp"
+	"slices"
+	"strconv"
+	"strings"
+	"time"
+
+	"filippo.io/age"
+
+	"github.com/doorward/doorward/iam/wire"
+)
+
+// prune removes the oldest backups beside path until keep are left with it, for 0 none.
+func prune(path string, keep int) error {
+	if keep == 0 {
+		return nil
+	}
+	encryption, err := encryptionOf(path)
+	if err != nil {
+		return err
+	}
+	backups, err := backupsIn(filepath.Dir(path), encryption)
+	if err != nil {
+		return err
+	}
+	older := slices.DeleteFunc(backups, func(f os.FileInfo) bool {
+		// The new one stays, even if the clock was set back.
+		return f.Name() == filepath.Base(path) || nameWithoutDate(f.Name()) != nameWithoutDate(path)
+	})
+	for _, old := range older[min(keep-1, len(older)):] {
+		err = errors.Join(err, os.Remove(filepath.Join(filepath.Dir(path), old.Name())))
+	}
+	return err
+}
+
+// nameWithoutDate returns what the names of backups have in common that differ by date or number.
+func nameWithoutDate(path string) string {
+	name, ending := filepath.Base(path), filepath.Ext(path)
+	if digit := strings.IndexAny(strings.TrimSuffix(name, ending), "0123456789"); digit >= 0 {
+		return name[:digit] + "0" + ending
+	}
+	return name
+}
+
+// backupsIn returns the files of a folder that are encrypted so, the newest first by [findSaveTime].
+func backupsIn(dir, encryption string) ([]os.FileInfo, error) {
+	entries, err := os.ReadDir(dir)
+	if err != nil {
+		return nil, err
+	}
+	var backups []os.FileInfo
+	for _, entry := range entries {
+		info, err := entry.Info()
+		if err != nil || entry.Name()[0] == '.' || !info.Mode().IsRegular() {
+			continue
+		}
+		if its, err := encryptionOf(filepath.Join(dir, entry.Name())); err == nil && its == encryption {
+			backups = append(backups, info)
+		}
+	}
+	slices.SortFunc(backups, func(a, b os.FileInfo) int { return findSaveTime(b).Compare(findSaveTime(a)) })
+	return backups, nil
+}
+
+// chartBackupName matches the pod of a CronJob, which has its scheduled time in minutes since 1970. A smaller number is a date
+// in the name of a job that was created by hand.
+var chartBackupName = regexp.MustCompile(`-backup-((?:29|[3-9]\d)\d{6})-[a-z0-9]{5}\.age$`)
+
+// findSaveTime prefers the time in the name of a nightly backup, because a copy may have a new modification time.
+func findSaveTime(f os.FileInfo) time.Time {
+	if named, err := time.Parse("2006-01-02T150405Z.age", f.Name()); err == nil {
+		return named
+	}
+	if found := chartBackupName.FindStringSubmatch(f.Name()); found != nil {
+		minutes, _ := strconv.ParseInt(found[1], 10, 64) // eight digits
+		return time.Unix(60*minutes, 0)
+	}
+	return f.ModTime()
+}
+
+// folderBackup is a file of a folder of backups.
+type folderBackup struct {
+	path   string
+	header wire.Header
+	err    error // why the header cannot be read
+}
+
+// reject reports a file that cannot be read, so that no older backup silently takes its place.
+func (f *folderBackup) reject() error {
+	return withHint(fmt.Errorf("%s: %w", f.path, f.err), "That file may be the newest backup. To use another one, name its file instead of the folder.")
+}
+
+// chooseBackup returns path, or if it is a folder, its newest backup by the time in the header. Anyone who can encrypt can forge
+// a backup without a MAC, so those count only if no backup has one.
+func (a *app) chooseBackup(path, encryption string, identities []age.Identity) (string, error) {
+	if about, err := os.Stat(path); err != nil || !about.IsDir() {
+		return path, err
+	}
+	files, err := a.readBackupHeaders(path, encryption, identities)
+	if err != nil {
+		return "", err
+	}
+	readable := slices.DeleteFunc(slices.Clone(files), func(f *folderBackup) bool { return f.err != nil })
+	if len(readable) == 0 {
+		return "", files[0].reject()
+	}
+	slices.SortStableFunc(readable, func(a, b *folderBackup) int {
+		return cmp.Or(cmp.Compare(b.header.Time, a.header.Time), cmp.Compare(b.header.Index, a.header.Index))
+	})
+	skipped := max(0, slices.IndexFunc(readable, func(f *folderBackup) bool { return f.header.HasMAC() }))
+	chosen := readable[skipped]
+	for i, f := range files {
+		if f.err != nil && i < slices.Index(files, chosen) {
+			return "", f.reject()
+		}
+		if f.err != nil {
+			a.say("Warning: skipping %s, which seems older, and cannot be read: %v", f.path, f.err)
+		}
+	}
+	if skipped > 0 {
+		a.say("Warning: skipping %d newer file(s) without a readable MAC, such as %s. Name a file to use it anyway.", skipped, readable[0].path)
+		a.say("The newest backup with a MAC is %s.", chosen.path)
+	} else {
+		a.say("The newest backup is %s.", chosen.path)
+	}
+	return chosen.path, nil
+}
+
+// readBackupHeaders returns at least one file, in the order of [backupsIn].
+func (a *app) readBackupHeaders(dir, encryption string, identities []age.Identity) (files []*folderBackup, _ error) {
+	backups, err := backupsIn(dir, encryption)
+	if err != nil {
+		return nil, err
+	}
+	if len(backups) == 0 {
+		return nil, fmt.Errorf("there is no backup in %s that is encrypted for %s", dir, encryption)
+	}
+	if encryption == forPassphrase && len(backups) > 5 {
+		a.say("Comparing %d backups, which takes about a second for each. Name a file to skip this.", len(backups))
+	}
+	for _, info := range backups {
+		f := &folderBackup{path: filepath.Join(dir, info.Name())}
+		f.header, f.err = readBackupHeader(f.path, identities)
+		files = append(files, f)
+		if files[0].err != nil { // no other file can be chosen, so a wrong passphrase fails at once
+			break
+		}
+	}
+	return files, nil
+}
+
+func readBackupHeader(path string, identities []age.Identity) (wire.Header, error) {
+	file, err := os.Open(path)
+	if err != nil {
+		return wire.Header{}, err
+	}
+	defer file.Close()
+	plain, err := decryptBackup(file, identities)
+	if err != nil {
+		return wire.Header{}, err
+	}
+	return wire.ReadSnapshotHeader(plain)
+}
