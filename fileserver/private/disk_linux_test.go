@@ -1,6 +1,7 @@
 package private
 
 import (
+	"errors"
 	"fmt"
 	"maps"
 	"os"
@@ -161,4 +162,17 @@ func TestDeletionsThatCopyLeaveHalfOfTheReserve(t *testing.T) {
 	s.remove("a", "")
 	s.simple.WantCode(s.simple.Delete("b"), "InsufficientStorage")
 	s.simple.Want("b", content)
+}
+
+func TestAFailedDiskIsNotTakenForACopyWithoutAttributes(t *testing.T) {
+	s := startOnDisk(t)
+	s.put("a", "content", "")
+	s.stop()
+	s.disk.CutPower(true)
+	_, _, verified := verify(t, s.dirs)
+	for name, err := range map[string]error{"the check": checkMarkers(s.dirs), "the start": tryStart(s.dirs), "the verification": verified} {
+		if !errors.Is(err, unix.EIO) || errors.Is(err, ErrLostAttributes) {
+			t.Errorf("%s returns %v", name, err)
+		}
+	}
 }

@@ -6,7 +6,6 @@ import (
 	"fmt"
 	"os"
 	"path/filepath"
-	"slices"
 	"strings"
 
 	"github.com/versity/versitygw/backend/meta"
@@ -29,9 +28,16 @@ const markerAttribute = "doorward"
 // into them, but the copy brings its own witness.
 const witnessPrefix = "witness-"
 
-func lacksMarker(path string) bool {
+// checkMarker returns lost if a file lacks its marker. A failed disk says nothing about the marker, and must not be moved away.
+func checkMarker(path string, lost error) error {
 	_, err := meta.XattrMeta{}.RetrieveAttribute(nil, path, "", markerAttribute)
-	return err != nil && !errors.Is(err, os.ErrPermission) && exists(path)
+	switch {
+	case err == nil, errors.Is(err, os.ErrPermission), !exists(path):
+		return nil
+	case errors.Is(err, meta.ErrNoSuchKey), errors.Is(err, errors.ErrUnsupported):
+		return lost
+	}
+	return fmt.Errorf("%w: check the disk and the kernel's log, and mount the disk again", err)
 }
 
 func listWitnesses(dirs layout) (paths []string) {
@@ -47,12 +53,19 @@ func listWitnesses(dirs layout) (paths []string) {
 // checkMarkers fails if a witness, or a directory that has been served with extended attributes, lacks its marker.
 func checkMarkers(dirs layout) error {
 	isMarked := exists(dirs.largeValues()) && !exists(dirs.attributeFiles())
-	if isMarked && lacksMarker(dirs.versions()) {
-		return newLostAttributesError(dirs.versions(), dirs.largeValues())
+	if isMarked {
+		if err := checkMarker(dirs.versions(), newLostAttributesError(dirs.versions(), dirs.largeValues())); err != nil {
+			return err
+		}
 	}
-	locks := filepath.Join(dirs.objects, lockDir)
-	if isMarked && exists(locks) && lacksMarker(dirs.objects) || slices.ContainsFunc(listWitnesses(dirs), lacksMarker) {
-		return newLostAttributesError(dirs.objects, locks)
+	marked, locks := listWitnesses(dirs), filepath.Join(dirs.objects, lockDir)
+	if isMarked && exists(locks) {
+		marked = append(marked, dirs.objects)
+	}
+	for _, path := range marked {
+		if err := checkMarker(path, newLostAttributesError(dirs.objects, locks)); err != nil {
+			return err
+		}
 	}
 	return nil
 }
