@@ -44,6 +44,7 @@ const expiryCommand = -1
 func TestMain(m *testing.M) {
 	text := os.Getenv(childVariable)
 	if text == "" {
+		servertest.EnterMountNamespace()
 		m.Run()
 		return
 	}
