@@ -2,11 +2,9 @@ package kubernetes
 
 import (
 	"cmp"
-	"encoding/json"
 	"io"
 	"net"
 	"net/http"
-	"net/http/httptest"
 	"os"
 	"os/exec"
 	"path"
@@ -15,14 +13,9 @@ import (
 	"testing"
 	"time"
 
-	"helm.sh/helm/v4/pkg/chart/common"
-	"helm.sh/helm/v4/pkg/chart/common/util"
-	"helm.sh/helm/v4/pkg/chart/v2/loader"
-	"helm.sh/helm/v4/pkg/engine"
 	apps "k8s.io/api/apps/v1"
 	batch "k8s.io/api/batch/v1"
 	core "k8s.io/api/core/v1"
-	"k8s.io/client-go/rest"
 	"sigs.k8s.io/yaml"
 
 	"github.com/doorward/doorward/authz/sigv4"
@@ -56,37 +49,6 @@ func TestChartChangesTheImmutableClaimsOnlyWithTheServer(t *testing.T) {
 		}
 		if warns := strings.Contains(notes, "lose acknowledged uploads"); warns != isVersitygw {
 			t.Errorf("%s: the notes warn of lost uploads: %v", s3, warns)
-		}
-	}
-}
-
-func TestChartIsNotReinstalledOnAVolumeOfTheOtherServer(t *testing.T) {
-	servers := map[string]string{"versitygw": `{}`, "builtin": `{server: builtin}`}
-	for name, before := range servers {
-		spec, _ := renderS3(t, before)
-		claim := spec.VolumeClaimTemplates[0]
-		claim.APIVersion, claim.Kind = "v1", "PersistentVolumeClaim"
-		api := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
-			w.Header().Set("Content-Type", "application/json")
-			switch r.URL.Path {
-			case "/api/v1":
-				io.WriteString(w, `{"groupVersion":"v1","resources":[{"name":"persistentvolumeclaims","kind":"PersistentVolumeClaim","namespaced":true}]}`)
-			case "/api/v1/namespaces/doorward/persistentvolumeclaims/objects-doorward-s3-0":
-				json.NewEncoder(w).Encode(claim)
-			default:
-				http.NotFound(w, r)
-			}
-		}))
-		defer api.Close()
-		c, err := loader.Load(chart)
-		requireNoError(t, err)
-		for _, after := range servers {
-			all, err := util.ToRenderValues(c, values(t, "s3: "+after), common.ReleaseOptions{Name: "doorward", Namespace: "doorward"}, common.DefaultCapabilities)
-			requireNoError(t, err)
-			_, err = engine.New(&rest.Config{Host: api.URL}).RenderWithContext(t.Context(), c, all)
-			if (err == nil) != (before == after) || err != nil && !strings.Contains(err.Error(), "set s3.server="+name) {
-				t.Errorf("%s after %s: %v", after, before, err)
-			}
 		}
 	}
 }

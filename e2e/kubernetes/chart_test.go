@@ -131,7 +131,7 @@ func TestChart(t *testing.T) {
 gateway: {enabled: true, backend: "http://minio.minio.svc:9000", backendSecret: minio}, backup: {enabled: true}, networkPolicy: {enabled: true}, podMonitor: {enabled: true}, httpRoute: {enabled: true, parentRefs: [{name: public}], hostnames: [s3.example.org]},
 ingress: {enabled: true, className: nginx, host: s3.example.org, tlsSecret: s3-tls, annotations: {a: b}}}`,
 			apis: []string{"cert-manager.io/v1"},
-			want: "Certificate doorward-gateway-0, Certificate doorward-gateway-1, Certificate doorward-node, Certificate doorward-s3-0, CronJob doorward-backup, CronJob doorward-restore, CronJob doorward-set-aside-1, CronJob doorward-set-aside-2, Deployment doorward-controller, HTTPRoute doorward-gateway, Ingress doorward-gateway, Issuer doorward, PodMonitor doorward, PodMonitor doorward-gateway, PodMonitor doorward-s3, StatefulSet doorward, StatefulSet doorward-gateway, StatefulSet doorward-s3",
+			want: "Certificate doorward-gateway-0, Certificate doorward-gateway-1, Certificate doorward-node, Certificate doorward-s3-0, CronJob doorward-backup, CronJob doorward-load-backup, CronJob doorward-restore, CronJob doorward-set-aside-1, CronJob doorward-set-aside-2, Deployment doorward-controller, HTTPRoute doorward-gateway, Ingress doorward-gateway, Issuer doorward, PodMonitor doorward, PodMonitor doorward-gateway, PodMonitor doorward-s3, StatefulSet doorward, StatefulSet doorward-gateway, StatefulSet doorward-s3",
 		},
 		"resources of two namespaces": {
 			values: `{identities: {namespaces: {photos: doorward-root, videos: minio}}}`,

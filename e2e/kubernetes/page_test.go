@@ -56,7 +56,7 @@ func TestGuidesOnARealCluster(t *testing.T) {
 	c := startCluster(t)
 	const repository = "registry.example.org/doorward"
 	c.loadImage(repository+":test", "doorward", "doorward-s3", "doorward-kubernetes")
-	c.loadImage(repository+":0.16", "doorward=previous-15-e51e680a", "doorward-s3=s3-server-e51e680a", "doorward-kubernetes")
+	c.loadImage(repository+":0.17", "doorward=previous-16-55d7e3cf", "doorward-s3=s3-server-55d7e3cf", "doorward-kubernetes")
 	c.loadImage("versity/versitygw:v1.8.0", "versitygw")
 	c.loadImage("uploader:test", "uploader")
 	for name, reason := range skipped {

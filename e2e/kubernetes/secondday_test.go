@@ -48,7 +48,7 @@ func TestOnlyAnImageWithoutAFixedTagIsPulledAtEachStart(t *testing.T) {
 }
 
 func TestEachVolumeOfTheStoreHasAJobAndBackupsAreKept(t *testing.T) {
-	m, pods := renderPods(t, `store: {replicas: 5}`)
+	m, pods := renderPods(t, `store: {replicas: 5, pod: {tolerations: [{key: dedicated, operator: Exists}]}}`)
 	if len(m.Claims) != 1 || m.Claims[0].Annotations["helm.sh/resource-policy"] != "keep" {
 		t.Errorf("uninstalling would delete a claim: %v", m.Claims)
 	}
@@ -56,11 +56,18 @@ func TestEachVolumeOfTheStoreHasAJobAndBackupsAreKept(t *testing.T) {
 	for _, pod := range pods {
 		isStoreDir := func(v core.EnvVar) bool { return v.Name == "DOORWARD_DATA" && v.Value == "/data/store" }
 		if pod.RestartPolicy == core.RestartPolicyNever && slices.ContainsFunc(pod.Containers[0].Env, isStoreDir) {
-			claims = append(claims, strings.TrimPrefix(pod.Volumes[0].PersistentVolumeClaim.ClaimName, "data-doorward-"))
+			for _, volume := range pod.Volumes {
+				if claim := volume.PersistentVolumeClaim; claim != nil {
+					claims = append(claims, strings.TrimPrefix(claim.ClaimName, "data-doorward-"))
+				}
+			}
+			if len(pod.Tolerations) != 1 {
+				t.Errorf("the job %q has the tolerations %v", pod.Containers[0].Args, pod.Tolerations)
+			}
 		}
 	}
-	if got := strings.Join(claims, ""); got != "01234" {
-		t.Errorf("the jobs write to the stores of the pods %s", got)
+	if got := strings.Join(claims, " "); got != "0 0 doorward-backups 1 2 3 4" {
+		t.Errorf("the jobs mount the claims %s", got)
 	}
 }
 

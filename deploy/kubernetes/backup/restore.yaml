@@ -1,4 +1,55 @@
-# The templates of the jobs of a restore, one for each volume of the store: docs/kubernetes-backups.md.
+# The templates of the jobs of a restore: docs/kubernetes-backups.md. load-backup reads a backup from standard input.
+# restore reads the claim of the backups instead, so it needs a node that can mount both claims.
+apiVersion: batch/v1
+kind: CronJob
+metadata:
+  name: doorward-load-backup
+spec:
+  suspend: true
+  schedule: "0 0 1 1 *" # one is needed, and never used
+  jobTemplate:
+    spec:
+      backoffLimit: 0
+      template:
+        spec:
+          restartPolicy: Never
+          # Kubernetes would set variables such as DOORWARD_PORT.
+          enableServiceLinks: false
+          automountServiceAccountToken: false
+          securityContext:
+            fsGroup: 65532
+            fsGroupChangePolicy: OnRootMismatch
+            runAsGroup: 65532
+            runAsNonRoot: true
+            runAsUser: 65532
+            seccompProfile:
+              type: RuntimeDefault
+          containers:
+            - name: restore
+              image: doorward
+              args: [cluster, snapshot, restore, /dev/stdin, --replace-store, --passphrase-file, /backup/passphrase]
+              stdin: true
+              stdinOnce: true
+              env:
+                - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+                - {name: DOORWARD_DATA, value: /data/store}
+                - {name: DOORWARD_LISTEN, value: "127.0.0.1:8470"}
+                - {name: DOORWARD_PEER_LISTEN, value: ":8471"}
+                - {name: DOORWARD_PEER_ADVERTISE, value: "doorward-0.doorward-nodes.$(POD_NAMESPACE).svc:8471"}
+                - {name: DOORWARD_PEER_CERTIFICATE, value: /secrets/node.crt}
+                - {name: DOORWARD_PEER_KEY, value: /secrets/node.key}
+                - {name: DOORWARD_PEER_AUTHORITY, value: /secrets/ca.crt}
+                - {name: DOORWARD_ENCRYPTION_KEY_FILE, value: /secrets/encryption.key}
+              securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+              volumeMounts:
+                - {name: data, mountPath: /data}
+                - {name: backup, mountPath: /backup, readOnly: true}
+                - {name: secrets, mountPath: /secrets, readOnly: true}
+          volumes:
+            - {name: data, persistentVolumeClaim: {claimName: data-doorward-0}}
+            - {name: backup, secret: {secretName: doorward-backup, defaultMode: 0440}}
+            - {name: secrets, secret: {secretName: doorward, defaultMode: 0440}}
+---
 apiVersion: batch/v1
 kind: CronJob
 metadata:

@@ -1,6 +1,8 @@
 # The guides of the Helm chart, and the second day.
 kubectl create namespace doorward
+sed -i 's/ --set s3.server=builtin//' install-1 # the default
 block install 1
+[ "$(k get pvc --selector doorward.io/s3-server=builtin -o name)" = persistentvolumeclaim/objects-doorward-s3-0 ]
 block install 2
 block install 3
 s3 s3 cp ca.crt s3://photos/2026/a
@@ -45,7 +47,7 @@ kubectl -n photos delete accesskeys.doorward.io ann
 kubectl -n photos delete accesskeys.doorward.io,roles.doorward.io,users.doorward.io,groups.doorward.io,policies.doorward.io --all --timeout=3m
 
 # Each volume of the store is lost in turn.
-block backups 6
+block backups 8
 for n in 1 0; do
 	k delete pvc data-doorward-$n --wait=false
 	k delete pod doorward-$n
@@ -54,26 +56,38 @@ done
 await is_quiet address_reused
 await is_intact
 
-# A restore. The job of a running node changes nothing.
+# A restore from three backups, whose names and modification times mislead. The job of a running node changes nothing.
+back_up() {
+	k create job --from=cronjob/doorward-backup "$1"
+	k wait --for=condition=complete "job/$1" --timeout=5m
+}
+doorward user create leaver
 block backups 1
+back_up a-second
+doorward user delete leaver
+back_up b-third
 block backups 2
+block backups 3
+[ "$(ls backups/*.age | wc -l)" = 3 ]
+touch backups/first-backup-*
 doorward user create later
 for job in restore set-aside-1; do
 	k create job --from=cronjob/doorward-$job $job
 	k wait --for=condition=failed job/$job --timeout=3m
 done
 doorward user show later
-block backups 3
-has former- k logs job/set-aside-2
 block backups 4
-is_restored() { await has 'cannot be found' doorward user show later; }
+block backups 5
+has former- k logs job/set-aside-2
+block backups 6
+is_restored() { await has 'cannot be found' doorward user show later && await has 'cannot be found' doorward user show leaver; }
 is_restored
 await is_intact
 upgrade --set store.settings.log_level=debug
 ready
 is_restored
 
-# A restore that forgets two volumes is reported, and the remaining jobs repair it.
+# A restore from the claim of the backups. It forgets two volumes, which is reported, and the remaining jobs repair it.
 doorward user create later
 run_jobs() {
 	k scale statefulset/doorward --replicas=0
@@ -98,7 +112,7 @@ claims=$(k get pvc -o name)
 helm uninstall doorward --namespace doorward --cascade foreground --wait
 [ "$(k get pvc -o name)" = "$claims" ]
 helm install doorward deploy/helm/doorward --namespace doorward --set image.repository=registry.example.org/doorward,image.tag=test \
-	--set s3.server=builtin,backup.enabled=true,podSecurityContext.fsGroup=2000 >/dev/null
+	--set backup.enabled=true,podSecurityContext.fsGroup=2000 >/dev/null
 ready
 await is_intact
 
@@ -107,15 +121,16 @@ stop_forwarding
 helm uninstall doorward --namespace doorward
 kubectl delete namespace doorward
 namespace=rescue
+block backups 7
+block backups 4
 block backups 5
-block backups 3
 k port-forward service/doorward 8470:8470 >api.log &
 k port-forward service/doorward-s3 7070:7070 >s3.log &
-block backups 4
+block backups 6
 doorward user show alice
+is_restored
 upgrade --set s3.enabled=true
 ready
 await has buckets_missing doorward status --output json
 await s3 s3 mb s3://new
-k create job --from=cronjob/doorward-backup again
-k wait --for=condition=complete job/again --timeout=5m
+back_up again

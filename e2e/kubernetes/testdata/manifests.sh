@@ -14,8 +14,12 @@ await has 'a photo' s3 s3 cp s3://photos/first.jpg -
 
 block manifests 7
 doorward user create later
-block backups 3
+cd ../..
+block backups 2
 block backups 4
+block backups 5
+block backups 6
+cd deploy/kubernetes
 has 'cannot be found' doorward user show later
 
 # A new setting restarts the nodes, and the restored store stays.

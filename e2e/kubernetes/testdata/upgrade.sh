@@ -1,18 +1,29 @@
-# The chart of 0.16 is upgraded. Then two gateways in front of another S3 server restart, and lose no request.
+# The chart of 0.17 is upgraded, with each S3 server. Then two gateways in front of another S3 server restart, and lose no request.
 mkdir released
-git -c safe.directory="$checkout" -C "$checkout" archive e51e680a deploy/helm | tar -x -C released
-kubectl create namespace doorward
-helm install doorward released/deploy/helm/doorward --namespace doorward --set image.repository=registry.example.org/doorward,image.tag=0.16 --set s3.server=builtin >/dev/null
-k rollout status statefulset/doorward-s3
-block install 2
-block install 3
-s3 s3 cp ca.crt s3://photos/a
-ready
-upgrade --set image.tag=test
-ready
-await eval 's3 s3 cp s3://photos/a - | cmp - ca.crt'
-await has 'cluster version 17' doorward cluster status
-doorward user show alice
+git -c safe.directory="$checkout" -C "$checkout" archive 55d7e3cf deploy/helm | tar -x -C released
+image=image.repository=registry.example.org/doorward,image.tag
+install_and_upgrade() {
+	kubectl create namespace $namespace
+	helm install doorward released/deploy/helm/doorward --namespace $namespace --set $image=0.17 "$@" >/dev/null
+	k rollout status statefulset/doorward-s3
+	block install 2
+	block install 3
+	s3 s3 cp ca.crt s3://photos/a
+	ready
+	# Without the earlier values, only the cluster shows which server it has.
+	helm upgrade doorward deploy/helm/doorward --namespace $namespace --reset-values --set $image=test >/dev/null
+	ready
+	await eval 's3 s3 cp s3://photos/a - | cmp - ca.crt'
+	await has 'cluster version 17' doorward cluster status
+	doorward user show alice
+}
+namespace=rescue
+install_and_upgrade
+has versity/versitygw k get pod doorward-s3-0 -o yaml
+stop_forwarding
+helm uninstall doorward --namespace rescue
+namespace=doorward
+install_and_upgrade --set s3.server=builtin
 has "set s3.replicas=1" upgrade --set s3.replicas=2
 
 k create secret generic backend --from-literal=credentials=server:server-secret

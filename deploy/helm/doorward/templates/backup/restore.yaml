@@ -1,16 +1,19 @@
 {{- if .Values.backup.enabled }}
 {{- $name := include "doorward.name" . }}
 {{- $secret := .Values.backup.existingSecret | default (printf "%s-backup" $name) }}
-# The templates of the jobs of a restore, one for each volume of the store: docs/kubernetes-backups.md.
-{{- range $i := until (int .Values.store.replicas) }}
+# The templates of the jobs of a restore: docs/kubernetes-backups.md. load-backup reads a backup from standard input.
+# restore reads the claim of the backups instead, so it needs a node that can mount both claims.
+{{- $jobs := dict "load-backup" 0 "restore" 0 }}
+{{- range $i := untilStep 1 (int .Values.store.replicas) 1 }}{{ $_ := set $jobs (printf "set-aside-%d" $i) $i }}{{ end }}
+{{- range $job, $i := $jobs }}
 {{- with $ }}
-{{- if $i }}
+{{- if ne $job "load-backup" }}
 ---
 {{- end }}
 apiVersion: batch/v1
 kind: CronJob
 metadata:
-  name: {{ $name }}-{{ if $i }}set-aside-{{ $i }}{{ else }}restore{{ end }}
+  name: {{ $name }}-{{ $job }}
 spec:
   suspend: true
   schedule: "0 0 1 1 *" # one is needed, and never used
@@ -21,11 +24,18 @@ spec:
         spec:
           restartPolicy: Never
           {{- include "doorward.pod" . | nindent 10 }}
+          {{- with (.Values.store.pod).tolerations }}
+          tolerations: {{ toJson . }}
+          {{- end }}
           containers:
             - name: restore
               {{- include "doorward.container" . | nindent 14 }}
               {{- if $i }}
               args: [cluster, set-aside]
+              {{- else if eq $job "load-backup" }}
+              args: [cluster, snapshot, restore, /dev/stdin, --replace-store, --passphrase-file, /backup/passphrase]
+              stdin: true
+              stdinOnce: true
               {{- else }}
               args: [cluster, snapshot, restore, /backups, --replace-store, --passphrase-file, /backup/passphrase]
               {{- end }}
@@ -42,15 +52,19 @@ spec:
               {{- include "doorward.restricted" . | nindent 14 }}
               volumeMounts:
                 - {name: data, mountPath: /data}
-                {{- if not $i }}
+                {{- if eq $job "restore" }}
                 - {name: backups, mountPath: /backups, readOnly: true}
+                {{- end }}
+                {{- if not $i }}
                 - {name: backup, mountPath: /backup, readOnly: true}
                 {{- end }}
                 - {name: secrets, mountPath: /secrets, readOnly: true}
           volumes:
             - {name: data, persistentVolumeClaim: {claimName: data-{{ $name }}-{{ $i }}}}
-            {{- if not $i }}
+            {{- if eq $job "restore" }}
             - {name: backups, persistentVolumeClaim: {claimName: {{ $name }}-backups}}
+            {{- end }}
+            {{- if not $i }}
             - {name: backup, secret: {secretName: {{ $secret }}, defaultMode: 0440}}
             {{- end }}
             {{- if .Values.store.existingSecret }}
