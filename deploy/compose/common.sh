@@ -46,3 +46,6 @@ s3() {
 	curl -sS -m 120 -w ' status %{http_code}' --aws-sigv4 aws:amz:us-east-1:s3 --user "$key" \
 		-H 'x-amz-content-sha256: UNSIGNED-PAYLOAD' -X "$1" "$s3_url$2" "${@:3}"
 }
+
+# block PAGE TEXT prints the commands of a guide that begin with a text.
+block() { awk -v text="$2" 'BEGIN { RS = "```" } sub(/^sh\n/, "") && index($0, text) == 1' "$(dirname "$0")/../../docs/$1"; }

@@ -88,8 +88,15 @@ func TestTheGuidesBackupKeepsTheLastGoodCopy(t *testing.T) {
 			t.Errorf("with %s, the script has succeeded or replaced the latest copy: %s", fault, out)
 		}
 		c.expect("content", c.inspect("cat copies/latest/s3/photos/large"))
-		c.inspect("systemctl() { :; }; rm -f " + live + "shell\n" + c.readBlock("cp --preserve"))
+		c.inspect("rm -f " + live + "shell\n" + c.readBlock("cp --preserve"))
 	}
+
+	const units = `systemctl() { echo "unit $1"; }; flock() { command flock "$1" ${2:+true} && "${@:2}"; }` + "\n"
+	c.expect("unit stop", c.inspect(units+c.readBlock("touch ")))
+	if out, err := c.shell(units + c.readBlock("#!/bin/bash")); err == nil || strings.Contains(out, "unit start") || !strings.Contains(out, c.dir+".restoring") {
+		t.Errorf("during a restore, the script returns %v: %s", err, out)
+	}
+	c.expect("unit start", c.inspect(units+c.readBlock("rm ")))
 	last := succeed(":")
 
 	c.inspect("cd copies; for n in $(seq 10 49); do mkdir 2000-01-${n}T000000 2999-01-${n}T000000; done")

@@ -84,8 +84,12 @@ objects describe later >expected-later
 on store-1 "truncate -s 4096 $data/s3/photos/large; touch -r $latest/s3/photos/large $data/s3/photos/large"
 rejected "(file '.*/s3/photos/large')" on store-1 'bash /run/test/copy-objects'
 test "$(readlink vault/copies/latest)" = "$first_copy"
-on store-1 'systemctl is-active doorward-objects; systemctl stop doorward-objects'
+on store-1 'systemctl is-active doorward-objects'
+follow store-1 backups.md 'touch /var'
+rejected $data.restoring on store-1 'bash /run/test/copy-objects'
+fails on store-1 'systemctl is-active doorward-objects'
 follow store-1 backups.md 'cp --preserve'
+follow store-1 backups.md 'rm /var'
 check_objects
 objects describe later | diff expected-later -
 on store-1 'bash /run/test/copy-objects'
@@ -102,8 +106,10 @@ begin 'damage a file, and restore its bucket'
 on store-1 "dd if=/dev/zero of=$data/s3/photos/large bs=4096 seek=2100 count=1 conv=notrunc
 	touch -r $latest/s3/photos/large $data/s3/photos/large"
 rejected 'damaged: bucket photos, key "large"' on store-1 "doorward-s3 --verify $data"
-on store-1 "systemctl stop doorward-objects; rm -r $data/{s3,backend/versions}/photos"
+follow store-1 backups.md 'touch /var'
+on store-1 "rm -r $data/{s3,backend/versions}/photos"
 follow store-1 backups.md 'rsync -aXR'
+follow store-1 backups.md 'rm /var'
 check_objects
 
 begin 'lose the disk, and restore it, at first without attributes'
@@ -139,8 +145,9 @@ grep 'is now 400 instead of 90' output
 fails grep -e 'Doorward is running' -e ledger output
 on $first 'grep "keep_days:.*400" /etc/doorward/gateway.yaml'
 rejected --without-objects on $first 'doorward setup'
-on $first 'systemctl stop doorward-objects'
+follow $first backups.md 'touch /var'
 follow $first backups.md 'rsync -aXR'
+follow $first backups.md 'rm /var'
 on $first 'doorward setup' | grep 'Doorward is running'
 check_objects
 grep -r 400 disk-s3-2/s3/doorward-access-log/retention
