@@ -43,14 +43,15 @@ const defaultSnapshotFolders = ".snap,.snapshot,.snapshots,.zfs"
 
 // options are the arguments of the command.
 type options struct {
-	server   fileserver.Config
-	isShared bool
-	private  private.Config
-	shared   shared.Config
-	keyFile  string
-	volume   string
-	noSync   bool
-	umask    uint32
+	server       fileserver.Config
+	isShared     bool
+	private      private.Config
+	shared       shared.Config
+	keyFile      string
+	volume       string
+	generatedKey string // a file
+	noSync       bool
+	umask        uint32
 }
 
 // parseOptions writes the usage to log if it is requested, or if the arguments are invalid.
@@ -77,6 +78,7 @@ func parseOptions(args []string, log io.Writer) (*options, error) {
 	case len(args) > 0 && args[0] == "--volume":
 		args = args[1:]
 		count, setArguments = 2, o.setVolume
+		flags.StringVar(&o.generatedKey, "generate-key", "", "`FILE` with the access key, which is generated if it is missing. ADDRESS can then be on a private network of containers")
 		o.addPrivateFlags(flags)
 	default:
 		o.addPrivateFlags(flags)
@@ -191,9 +193,9 @@ func (o *options) setPrivate(args []string) error {
 }
 
 // setService takes a directory with the folders s3 and backend, as the data directory of `doorward dev --s3` has them.
-// The server has no TLS, so its address must be a loopback address.
+// The server has no TLS, so its address must be a loopback address. Containers that share a generated key have their own network.
 func (o *options) setService(args []string) error {
-	if parsed, err := netip.ParseAddrPort(args[0]); err != nil || !parsed.Addr().IsLoopback() {
+	if parsed, err := netip.ParseAddrPort(args[0]); err != nil || !parsed.Addr().IsLoopback() && o.generatedKey == "" {
 		return fmt.Errorf("address %q: want a loopback address with a port, such as 127.0.0.1:9000", args[0])
 	}
 	o.server.Address = args[0]

@@ -1,6 +1,8 @@
 package main
 
 import (
+	"bytes"
+	"crypto/rand"
 	"errors"
 	"fmt"
 	"io"
@@ -8,6 +10,8 @@ import (
 	"os"
 	"path/filepath"
 	"strings"
+
+	"github.com/doorward/doorward/internal/durable"
 )
 
 // keyVariable has ACCESSKEY:SECRET with --volume, because a pod cannot connect a Secret to standard input.
@@ -20,12 +24,28 @@ func (o *options) setVolume(args []string) error {
 }
 
 // openVolume checks the volume before anything is written to it, and returns a reader of the access key.
-func openVolume(dir string) (io.Reader, error) {
+func openVolume(dir, generatedKey string) (io.Reader, error) {
+	if err := checkVolume(dir); err != nil {
+		return nil, err
+	}
+	if generatedKey != "" {
+		return ensureKey(generatedKey)
+	}
 	key := os.Getenv(keyVariable)
 	if key == "" {
 		return nil, errors.New("set " + keyVariable + " to ACCESSKEY:SECRET")
 	}
-	return strings.NewReader(key), checkVolume(dir)
+	return strings.NewReader(key), nil
+}
+
+// ensureKey returns a reader of the access key in a file, which only its owner can read. It generates a missing key.
+func ensureKey(path string) (io.Reader, error) {
+	key, err := os.ReadFile(path)
+	if errors.Is(err, fs.ErrNotExist) {
+		key = []byte("gateway:" + rand.Text() + "\n")
+		err = durable.Write(path, key)
+	}
+	return bytes.NewReader(key), err
 }
 
 // checkVolume rejects a volume with buckets at its root, as versitygw stores them. Clients would find none of their objects.
