@@ -23,8 +23,9 @@ var (
 	LetterCaseIgnored = declare(Condition{
 		Code: "letter_case_ignored", Component: Gateway, Severity: Warning,
 		Title:   "The file system of a bucket ignores letter case",
-		Summary: "The key Embargo/a bypasses a Deny on embargo/*.",
-		Remedy:  "Move the bucket to a case-sensitive file system. Until then, protect its folders with file permissions instead of a Deny.",
+		Summary: "An upload of Report.txt overwrites report.txt, and the key Private/a bypasses a Deny on private/*.",
+		Remedy: "Move the data to a case-sensitive file system: on a Mac, add a volume of the format APFS (Case-sensitive); with Docker, use a named volume. " +
+			"Until then, put private objects in a bucket of their own.",
 	})
 	DirectoriesUnserved = declare(Condition{
 		Code: "directories_unserved", Component: Gateway, Severity: Note,

@@ -59,6 +59,21 @@ func NewDisk(t testing.TB, fileSystem, dir string) *Disk {
 	return d
 }
 
+// MountIgnoringCase mounts a new exFAT at dir until the test ends.
+func MountIgnoringCase(t testing.TB, dir string) {
+	RequireRoot(t)
+	if _, err := exec.LookPath("mount.exfat-fuse"); err != nil && os.Getenv("DOORWARD_REQUIRE_CLIENTS") == "" {
+		t.Skip("NOT TESTED: exfat-fuse is not installed")
+	}
+	d, image := &Disk{t: t}, filepath.Join(t.TempDir(), "image")
+	d.run("truncate", "--size", "16M", image)
+	d.run("mkfs.exfat", image)
+	device := d.run("losetup", "--find", "--show", image)
+	t.Cleanup(func() { d.run("losetup", "--detach", device) })
+	d.run("mount.exfat-fuse", device, dir)
+	t.Cleanup(func() { d.run("umount", "--lazy", dir) })
+}
+
 func (d *Disk) run(program string, args ...string) string {
 	d.t.Helper()
 	out, err := exec.Command(program, args...).CombinedOutput()
