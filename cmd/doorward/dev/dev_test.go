@@ -118,7 +118,7 @@ func TestReadyFileIsPrivateAndWhole(t *testing.T) {
 }
 
 func TestALongSocketPathIsRefusedWithAWayOut(t *testing.T) {
-	c := Config{Dir: filepath.Join(t.TempDir(), strings.Repeat("d", maxSocket))}
+	c := Config{Socket: filepath.Join(t.TempDir(), strings.Repeat("d", maxSocket))}
 	if err := c.complete(); err == nil || !strings.Contains(err.Error(), "--socket") {
 		t.Errorf("error %v, want one that names --socket", err)
 	}

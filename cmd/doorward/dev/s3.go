@@ -11,7 +11,6 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
-	"strings"
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
@@ -48,9 +47,6 @@ func startS3(config Config) (*s3Server, error) {
 	}
 	s := &s3Server{socket: filepath.Join(cmp.Or(config.socketDir, dir), "s3.sock")}
 	s.backend = gateway.Config{Key: sigv4.Credentials{AccessKeyID: "gateway", Secret: rand.Text()}, Region: "us-east-1"}
-	if len(s.socket) > maxSocket || strings.Contains(s.socket, ":") {
-		return nil, fmt.Errorf("the S3 server cannot create its socket at %s: choose a shorter path without a colon with --data", s.socket)
-	}
 	transport, args := gateway.NewTransport(), append(config.serverOptions(), s.socket, config.Objects, dir)
 	if config.Shared {
 		transport, args = s.backend.UseSharedFiles(s.socket), append(config.serverOptions(), s.socket, config.Objects)

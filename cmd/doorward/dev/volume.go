@@ -1,11 +1,9 @@
 package dev
 
 import (
-	"crypto/rand"
 	"errors"
 	"fmt"
 	"io/fs"
-	"net"
 	"os"
 	"path/filepath"
 	"regexp"
@@ -40,34 +38,4 @@ func (p *parts) ensureTempDir() error {
 		return os.Setenv("TMPDIR", p.Dir)
 	}
 	return os.Remove(probe)
-}
-
-// chooseSocketDir moves the sockets out of a volume that cannot have them, such as some shared folders of a laptop.
-func (p *parts) chooseSocketDir() error {
-	cause := checkSockets(p.Dir)
-	if cause == nil {
-		return nil
-	}
-	for _, parent := range []string{os.TempDir(), "/dev/shm"} {
-		if checkSockets(parent) != nil {
-			continue
-		}
-		dir, err := os.MkdirTemp(parent, "doorward-")
-		if err != nil {
-			return err
-		}
-		p.stops = append(p.stops, func() error { return os.RemoveAll(dir) })
-		p.socketDir = dir
-		p.Socket, p.Frames = filepath.Join(dir, filepath.Base(p.Socket)), filepath.Join(dir, filepath.Base(p.Frames))
-		return nil
-	}
-	return fmt.Errorf("the volume cannot have Unix sockets: %w: mount a tmpfs at /tmp", cause)
-}
-
-func checkSockets(dir string) error {
-	probe, err := net.Listen("unix", filepath.Join(dir, "."+rand.Text()[:8]))
-	if err != nil {
-		return err
-	}
-	return probe.Close()
 }
