@@ -125,7 +125,7 @@ func checkVoterCount(voters int) (all []health.Finding) {
 	case voters == 2:
 		all = append(all, health.EvenVoters.New("2 nodes vote, so writes stop when either of them fails"))
 	case voters > 0 && voters%2 == 0:
-		all = append(all, health.EvenVoters.New("%d nodes vote, which tolerates no more failures than %d", voters, voters-1))
+		all = append(all, health.EvenVoters.New("%d nodes vote, so the cluster tolerates the loss of %d of them", voters, (voters-1)/2))
 	}
 	return all
 }

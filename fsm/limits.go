@@ -151,10 +151,10 @@ func checkDocumentSize(document string, limit int) *iam.Error {
 		return iam.Errorf(iam.MalformedPolicyDocument, "The policy document is empty.")
 	}
 	if len(document) > maxDocument {
-		return iam.Errorf(iam.LimitExceeded, "The policy document has %d bytes including white space; the maximum is %d.", len(document), maxDocument)
+		return iam.Errorf(iam.LimitExceeded, "The policy document has %d bytes including white space; the maximum is %d.", len(document), maxDocument).WithReason(iam.ReasonPolicyTooLarge)
 	}
 	if n := policy.Size([]byte(document)); n > limit {
-		return iam.Errorf(iam.LimitExceeded, "Cannot exceed quota for PolicySize: %d. The policy document has %d characters without white space.", limit, n)
+		return iam.Errorf(iam.LimitExceeded, "Cannot exceed quota for PolicySize: %d. The policy document has %d characters without white space.", limit, n).WithReason(iam.ReasonPolicyTooLarge)
 	}
 	return nil
 }

@@ -20,8 +20,9 @@ const (
 	ReasonOperatorOnly       Reason = "OperatorOnly"
 	ReasonOwnerOnly          Reason = "OwnerOnly"         // only its owner can quarantine the credential
 	ReasonPolicyHasVersions  Reason = "PolicyHasVersions" // only its previous versions prevent the deletion of a policy
-	ReasonQuarantined        Reason = "Quarantined"       // the call would make a leaked secret work again
-	ReasonRequestExpired     Reason = "RequestExpired"    // a presigned URL
+	ReasonPolicyTooLarge     Reason = "PolicyTooLarge"
+	ReasonQuarantined        Reason = "Quarantined"    // the call would make a leaked secret work again
+	ReasonRequestExpired     Reason = "RequestExpired" // a presigned URL
 	ReasonUnknownField       Reason = "UnknownField"
 	ReasonVersionLimit       Reason = "VersionLimit" // a policy has the maximum number of versions
 )

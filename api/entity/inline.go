@@ -24,7 +24,7 @@ func PutInline(k iam.Kind) func(*call.Call) (any, error) {
 			return nil, err
 		}
 		if size := policy.Size([]byte(document)); size > PolicySize(c) {
-			return nil, iam.Errorf(iam.LimitExceeded, "Maximum policy size of %d bytes exceeded for %s %s. The document has %d without white space; the setting policy_size can raise the limit.", PolicySize(c), k, e.Ref.Name, size)
+			return nil, iam.Errorf(iam.LimitExceeded, "Maximum policy size of %d bytes exceeded for %s %s. The document has %d without white space; the setting policy_size can raise the limit.", PolicySize(c), k, e.Ref.Name, size).WithReason(iam.ReasonPolicyTooLarge)
 		}
 		c.Lint(policy.Identity, document)
 		WarnOfGroupReach(c, e.Ref)

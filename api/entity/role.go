@@ -80,7 +80,7 @@ func CheckTrust(c *call.Call, document string) error {
 		return err
 	}
 	if policy.Size([]byte(document)) > MaxTrust {
-		return iam.Errorf(iam.LimitExceeded, "Cannot exceed quota for ACLSizePerRole: %d", MaxTrust)
+		return iam.Errorf(iam.LimitExceeded, "Cannot exceed quota for ACLSizePerRole: %d", MaxTrust).WithReason(iam.ReasonPolicyTooLarge)
 	}
 	return nil
 }

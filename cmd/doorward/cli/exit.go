@@ -150,6 +150,10 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 			if refused.Reason == iam.ReasonClockSkew {
 				return describeClockSkew(refused.Date)
 			}
+		case iam.LimitExceeded:
+			if refused.Reason == iam.ReasonPolicyTooLarge {
+				return "Shorten the policy. If the message names a setting, the operator can raise it instead, as in `doorward settings set policy_size=6144`."
+			}
 		case iam.NoSuchEntity:
 			return missing(cmd, refused.Reason)
 		case iam.EntityAlreadyExists:

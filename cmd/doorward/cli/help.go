@@ -10,7 +10,7 @@ import (
 
 // everydayCommands are the commands that `doorward --help` lists.
 var everydayCommands = strings.Fields(`user group role access-key service-account account policy bucket link access denied explain whoami
-	oidc login activity history undo usage import setup dev status cluster backup`)
+	oidc login sts activity history undo usage import setup dev sidecar join status cluster backup bench`)
 
 // addHelp makes the help of root list the everyday commands, and adds `help --all` for the others.
 func addHelp(root *cobra.Command) {
