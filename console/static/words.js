@@ -16,15 +16,17 @@ const faults = {
   SignatureDoesNotMatch: "The secret key is wrong.", InvalidAccessKeyId: "The access key does not exist or is disabled.", ExpiredToken: "The session had expired.", InvalidClientTokenId: "The session no longer exists.",
   RequestTimeTooSkewed: "The clock of the client is wrong.", InvalidToken: "The session token is wrong.", QuotaExceeded: "The bucket or its account is full.", SlowDown: "Too many requests at once.",
 };
-const limits = { "service-control": "A service control policy does not allow this.", boundary: "The permissions boundary does not allow this.", session: "The session policy does not allow this.", parent: "The policies of the key's owner do not allow this." };
+const limits = { identity: "No policy allows this.", "service-control": "A service control policy does not allow this.", boundary: "The permissions boundary does not allow this.", session: "The session policy does not allow this.", parent: "The policies of the key's owner do not allow this." };
+
+/** @param {string} layer the kind of policy that lacks an Allow */
+export const describeImplicitDeny = (layer) => limits[layer] || "The bucket policy does not allow this.";
 
 // reason says why a request was refused.
 export function reason({ reason: text = "", policy, code, principal, access_key_id: key }) {
   const [, layer] = /^no (\S+) policy allows/.exec(text) || [];
   if (/^explicit deny/.test(text)) return `A policy explicitly denies this${policy ? `: ${policy}` : ""}.`;
-  if (layer === "identity") return "No policy allows this.";
   if (layer === "resource" && !principal && !key) return "The request is anonymous, and no bucket policy allows it.";
-  if (layer) return limits[layer] || "The bucket policy does not allow this.";
+  if (layer) return describeImplicitDeny(layer);
   return faults[code] || text || code;
 }
 

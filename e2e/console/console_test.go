@@ -215,7 +215,7 @@ func TestAPolicyIsEdited(t *testing.T) {
 	s.doorward(t, "policy", "create", "inbox", "--document", s.file(t, inbox))
 	b := open(t, s.Endpoint)
 	b.signIn(s.AccessKeyID, s.SecretAccessKey)
-	b.see("1 policy never applies")
+	b.see("1 policy is not attached, or matches no request")
 	b.visit("#/policies?show=idle")
 	b.press("inbox")
 	b.press("Edit")

@@ -3,7 +3,7 @@
 import { dialog } from "../form.js";
 import { table } from "../table.js";
 import { badge, code, element, note } from "../view.js";
-import { deed, given, grantOf, placeOf } from "../words.js";
+import { deed, describeImplicitDeny, given, grantOf, placeOf } from "../words.js";
 
 /** @type {Record<string, string>} */
 export const layers = {
@@ -64,7 +64,7 @@ export function explained(x, name = "This caller") {
     : x.missing ? ["The result depends on ", code(x.missing.join(", ")), ". Enter the missing values."]
       : x.by
         ? [x.effect === "DENY" ? "Explicitly denied by " : "Allowed by ", statement(x.by), "."]
-        : x.effect === "DENY" ? `No policy allows this${x.layer === "identity" ? "" : `: ${layers[x.layer]}`}.` : "";
+        : x.effect === "DENY" ? describeImplicitDeny(x.layer) : "";
   return element("div", { class: "verdict" },
     element("p", {},
       badge(word, mood),

@@ -16,7 +16,7 @@ const remove = (name) => v1("DELETE", ["policies", name], { parameters: { cascad
 const removal = (PolicyName) => ({ action: "DELETE /v1/policies/{name}", parameters: { PolicyName, cascade: "true" } });
 const loss = "The policy is detached from all users, groups and roles. They immediately lose the permissions that only this policy grants. Its versions are deleted too. You can undo this under Logs, Changes.";
 
-const kinds = { all: ["All"], custom: ["Custom"], warnings: ["With warnings"], idle: ["Never applicable"] };
+const kinds = { all: ["All"], custom: ["Custom"], warnings: ["With warnings"], idle: ["Without effect"] };
 
 export const policies = () => [
   title("Access", might("iam:CreatePolicy") && button("Create a policy", () => go("policies", "new"), "main", "plus")),
