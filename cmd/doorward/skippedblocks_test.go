@@ -46,7 +46,7 @@ var neverRun = []skippedBlocks{
 // runElsewhere lists the blocks that another test reads from the page and runs.
 var runElsewhere = []skippedBlocks{
 	{"README.md", "make test", 1, ".ci/test-all"},
-	{"README.md", "", 3, "e2e/install/testdata/readme.sh"},
+	{"README.md", "", 4, "e2e/install/testdata/readme.sh"},
 	{"docs/audit.md", "", 2, "testdata/operate.sh"},
 	{"docs/backups.md", "cd /mnt/backup/copies ", 1, "e2e/builtin/copies_test.go"},
 	{"docs/backups.md", "doorward backup inspect ", 1, "e2e/install/testdata/upgrade.sh"},

@@ -25,7 +25,7 @@ func TestTheFirstScreenWorksAsItStands(t *testing.T) {
 	}
 	dir := t.TempDir()
 	for i, block := range commands.FindAllStringSubmatch(string(text), -1) {
-		if err := os.WriteFile(filepath.Join(dir, []string{"run", "aws", "before", "test", "more"}[i]), []byte(block[1]), 0o600); err != nil {
+		if err := os.WriteFile(filepath.Join(dir, []string{"run", "user", "credentials", "before", "test", "more"}[i]), []byte(block[1]), 0o600); err != nil {
 			t.Fatal(err)
 		}
 	}

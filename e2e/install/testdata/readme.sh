@@ -1,4 +1,4 @@
-# Follows the first screen of the README, whose commands are in the files run, aws and before of this empty
+# Follows the first screen of the README, whose commands are in the files run, user, credentials and before of this empty
 # folder, in a new clone of what the checkout $1 has. There is no network but loopback: Go finds modules in
 # its cache, and what it has compiled before, so that this does not take minutes each time.
 set -eu -o pipefail
@@ -17,7 +17,8 @@ git config --global safe.directory '*'
 git init -q --bare repository
 git --git-dir repository --work-tree "$1" add -A
 GIT_AUTHOR_DATE=2026-01-01T00:00:00Z GIT_COMMITTER_DATE=2026-01-01T00:00:00Z git --git-dir repository --work-tree "$1" commit -qm checkout
-git clone -q repository doorward
+clone="Next year's évaluations of object storage (R&D), in a folder whose path is too long for a socket"
+git clone -q repository "$clone"
 rm home/.gitconfig
 
 # The programs of every Debian, and those that the README names.
@@ -29,15 +30,16 @@ for package in $(dpkg-query -W -f '${Essential} ${Package}\n' | sed -n 's/^yes /
 done
 for program in awk sh aws ip ss; do ln -sf "$(command -v $program)" programs; done # alternatives, and what this script needs
 ln -s "$go/bin/go" "$go/bin/gofmt" programs
-export PATH=$PWD/programs
+programs=$PWD/programs
+export PATH=$programs
 for variable in ${!AWS_@} ${!DOORWARD_@} ${!XDG_@}; do unset $variable; done
-cd doorward
+cd "$clone"
 set -x
 
 # Each program that runs until it is stopped has a terminal, which a Ctrl-C reaches as a whole.
 set -m
 start() { # FILE SAID: runs the commands of FILE until they say that they serve
-	bash -eu "$1" >"$2" 2>&1 &
+	PATH=$programs bash -eu "$1" >"$2" 2>&1 &
 	terminal=$!
 	{ set +x; } 2>/dev/null
 	until grep -q 'Ctrl-C stops it' "$2"; do
@@ -45,7 +47,7 @@ start() { # FILE SAID: runs the commands of FILE until they say that they serve
 		sleep 0.1
 	done
 	set -x
-	eval "$(grep '^ *export ' "$2")"
+	eval "$(grep -E '^ *(export|unset) ' "$2")"
 }
 stop() {
 	kill -INT -- -$terminal
@@ -54,8 +56,15 @@ stop() {
 }
 trap 'kill -KILL -- -$terminal 2>/dev/null || true' EXIT
 
+export AWS_SESSION_TOKEN=stale AWS_PROFILE=work AWS_REGION=eu-west-1
 start ../run ../first
-bash -eu ../aws
+bash -euc '. ../user; . ../credentials' 2>&1 | tee ../contract
+test "$(grep -oE '\(AccessDenied\) when calling the \w+|^denied$' ../contract | awk '{ print $NF }' | xargs)" = 'ListObjectsV2 denied DeleteObject denied'
+grep -x hello .doorward/s3/photos/carol.txt
+doorward user show carol | grep '1001.*1001'
+AWS_ACCESS_KEY_ID=$(awk 'tolower($0) ~ /^access key/ { id = $NF } END { print id }' ../contract) \
+	AWS_SECRET_ACCESS_KEY=$(awk '/^Secret/ { secret = $NF } END { print secret }' ../contract) \
+	aws --endpoint-url http://127.0.0.1:8080 s3 cp s3://photos/carol.txt - | grep -x hello
 test -s mountains.jpg
 eval "$(grep '^ *echo hello | aws ' ../first)"
 bin/doorward user list | grep '^alice '
@@ -66,9 +75,10 @@ secret=$AWS_SECRET_ACCESS_KEY
 ss -Hltn >../listening
 grep -F 127.0.0.1:8080 ../listening
 test -z "$(awk '{ print $4 }' ../listening | grep -v '^127\.0\.0\.1:')"
-test "$(stat -c %a .doorward .doorward/backend .doorward/backend/s3.sock | xargs)" = '700 700 600'
+socket=$(ss -Hlx | grep -o '/[^ ]*/s3.sock')
+test "$(stat -c %a .doorward .doorward/backend "${socket%/*}" "$socket" | xargs)" = '700 700 700 600'
 if grep -r -a -F -e "$secret" .doorward; then exit 1; fi
-test -z "$(git status --porcelain | grep -v mountains.jpg)"
+test -z "$(git status --porcelain | grep -v -e mountains.jpg -e read.json)"
 stop ../first
 
 # The same again, with the same data.
@@ -86,7 +96,7 @@ export AWS_SECRET_ACCESS_KEY=Chosen-by-a-person-1
 bin/doorward user grant alice --bucket photos --access delete
 stop ../chosen
 start ../run ../allowed
-test "$(bin/doorward refused --output csv | grep -c 's3:DeleteObject')" = 1
+test "$(bin/doorward refused --user alice --output csv | grep -c 's3:DeleteObject')" = 1
 aws --endpoint-url http://127.0.0.1:8080 s3 ls s3://photos/mountains.jpg
 stop ../allowed
 
