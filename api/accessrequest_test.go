@@ -306,7 +306,8 @@ func TestLookingAtRequestsIsNoUse(t *testing.T) {
 	if seen := w.json(boss, "GET", "/v1/access-requests", "").body; !strings.Contains(seen, id) || len(used.all) > 0 {
 		t.Errorf("to look at %s is a use of %v", seen, used.all)
 	}
-	if w.mustJSON(boss, "POST", "/v1/access-requests/"+id+"/approve", `{}`); !slices.Contains(used.all, "iam:PutUserPolicy") {
+	w.mustJSON(boss, "POST", "/v1/access-requests/"+id+"/approve", `{}`)
+	if !slices.Contains(used.all, "iam:PutUserPolicy") {
 		t.Errorf("to agree is a use of %v", used.all)
 	}
 }

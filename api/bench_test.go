@@ -48,7 +48,8 @@ func BenchmarkChange(b *testing.B) {
 			b.ResetTimer()
 			for _, r := range requests {
 				answer := discarded{header: http.Header{}}
-				if w.server.ServeHTTP(&answer, r); answer.status != http.StatusOK {
+				w.server.ServeHTTP(&answer, r)
+				if answer.status != http.StatusOK {
 					b.Fatal(answer.status)
 				}
 			}

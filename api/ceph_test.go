@@ -77,7 +77,8 @@ func TestBillingScriptsOfCephWork(t *testing.T) {
 			t.Errorf("%s: %d %s, want %d %s", row.name, a.status, text, row.status, row.want)
 		}
 	}
-	if ask(root, "GET", "?start=2026-05-10%2008:00:00&end=2026-05-10T09:30:00Z"); asked != (iam.UsageOf{From: 494_000, To: 494_002, Per: iam.PerHour, Account: tenant}) {
+	ask(root, "GET", "?start=2026-05-10%2008:00:00&end=2026-05-10T09:30:00Z")
+	if asked != (iam.UsageOf{From: 494_000, To: 494_002, Per: iam.PerHour, Account: tenant}) {
 		t.Errorf("the nodes are asked for %+v", asked)
 	}
 	if a := w.json(w.root, "GET", "/admin/usage", ""); a.status == 200 {

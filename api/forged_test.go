@@ -285,7 +285,8 @@ func TestAKeyOfABackupSignsForNobodyElse(t *testing.T) {
 	w.mustJSON(w.root, "DELETE", "/v1/users/ann?cascade=true", "")
 	w.forget()
 	a := w.restore(w.user("clerk", allow("doorward:RestoreSnapshot", "*"), allow("iam:*", arnOf+"ann")), from)
-	if w.want(a, 400, "ValidationError"); a.status == 200 {
+	w.want(a, 400, "ValidationError")
+	if a.status == 200 {
 		w.must(w.root, "UpdateAccessKey", "UserName", "ann", "AccessKeyId", ann.id, "Status", "Active")
 		w.mustJSON(ann, "PATCH", "/v1/service-accounts/"+service.id, `{"status":"Active"}`)
 		t.Errorf("the key signs as %q", w.arnOf(service))

@@ -89,7 +89,8 @@ func TestForgettingANamesakeOfAUniqueIDSparesItsUser(t *testing.T) {
 	w.must(w.root, "CreateUser", "UserName", id)
 	w.setPassword(id, "Battery-Staple-1")
 	w.mustJSON(w.root, "DELETE", "/v1/users/"+id+"?cascade=true", "")
-	if w.want(w.forgetOf(w.root, "user/"+id), 200, ""); w.forgotten()[iam.Forgotten{Account: account, Digest: iam.DigestOf(id)}] {
+	w.want(w.forgetOf(w.root, "user/"+id), 200, "")
+	if w.forgotten()[iam.Forgotten{Account: account, Digest: iam.DigestOf(id)}] {
 		t.Error("alice is to be forgotten")
 	}
 }

@@ -64,7 +64,8 @@ func TestNobodyGainsByGrants(t *testing.T) {
 	desk := w.user("desk", allow("iam:PutUserPolicy", alice), allow("sts:AssumeRole", "*"))
 	w.mustJSON(desk, "POST", "/v1/grants", give("alice"))
 	there, none := w.json(desk, "POST", "/v1/grants", give("carol")), w.json(desk, "POST", "/v1/grants", give("nobody"))
-	if w.want(there, 403, "AccessDenied"); none.code != there.code {
+	w.want(there, 403, "AccessDenied")
+	if none.code != there.code {
 		t.Errorf("who may not give learns who there is: %s, %s", there.body, none.body)
 	}
 	w.want(w.json(desk, "DELETE", "/v1/grants?user=alice&bucket=photos", ""), 403, "AccessDenied")

@@ -29,7 +29,8 @@ func TestAStepSpendsLittleOnWhatEarlierStepsPlanned(t *testing.T) {
 	}
 	planned := work(portable.Import{DryRun: true, Document: teams})
 	given := work(portable.Import{DryRun: true, Document: portable.Document{Format: portable.Format}, Given: &teams})
-	if t.Logf("%.0f allocations as items, %.0f as given", planned, given); given > 0.6*planned {
+	t.Logf("%.0f allocations as items, %.0f as given", planned, given)
+	if given > 0.6*planned {
 		t.Error("what is given costs nearly as much as what is planned")
 	}
 }

@@ -292,7 +292,8 @@ func TestTenantsAreToldNoIndex(t *testing.T) {
 	}
 	for _, caller := range []credentials{n.callers[0], n.root} {
 		for _, pattern := range slices.Sorted(maps.Keys(v1Matrix)) {
-			if row := v1Matrix[pattern]; !strings.Contains(pattern, "/v1/cluster") {
+			row := v1Matrix[pattern]
+			if !strings.Contains(pattern, "/v1/cluster") {
 				n.next()
 				check(pattern, n.json(caller, row.method, row.path, row.body), caller == n.root)
 			}
@@ -387,7 +388,8 @@ func TestAccountsWaitForTheLastNode(t *testing.T) {
 	t.Parallel()
 	w := newWorldAt(t, iam.AccountLevel-1, call.Config{})
 	a := w.json(w.root, "POST", "/v1/accounts", `{"name":"physics"}`)
-	if w.want(a, 503, "ServiceUnavailable"); !strings.Contains(a.message, "upgrade every node first") {
+	w.want(a, 503, "ServiceUnavailable")
+	if !strings.Contains(a.message, "upgrade every node first") {
 		t.Errorf("the refusal does not help: %s", a.message)
 	}
 }

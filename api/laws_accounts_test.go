@@ -86,7 +86,8 @@ func (e *escalation) mayIn(id, other iam.AccountID) map[string]bool {
 				note("sts:AssumeRole", r.Name, j.may(who, "sts:AssumeRole", entity.TargetOf(entity.OfRole(r)), &authz.Policy{Document: r.Trust}))
 			}
 			for _, p := range probes {
-				if on := strings.Replace(p[1], home, "arn:aws:iam::"+string(id)+":", 1); of == id && !strings.HasPrefix(p[1], tenants) && p[1] != enterable {
+				on := strings.Replace(p[1], home, "arn:aws:iam::"+string(id)+":", 1)
+				if of == id && !strings.HasPrefix(p[1], tenants) && p[1] != enterable {
 					note(p[0], p[1], j.may(who, p[0], call.Target{ARN: iam.ARN(on)}, nil))
 				}
 			}

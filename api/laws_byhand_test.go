@@ -198,7 +198,8 @@ func changedFields[R any](m *handwork, was, is *R, known string) func(fields str
 		if gocmp.Equal(a.Field(i).Interface(), b.Field(i).Interface(), ignoredByUndo) {
 			continue
 		}
-		if changed = append(changed, name); !slices.Contains(strings.Fields(known), name) {
+		changed = append(changed, name)
+		if !slices.Contains(strings.Fields(known), name) {
 			m.fatalf("no call is known that changes %s.%s", a.Type().Name(), name)
 		}
 	}
@@ -631,7 +632,8 @@ func (m *handwork) tenant(was, is *iam.Account) {
 		if changed("Name Email Status Quotas ServiceControl") {
 			m.call("PATCH", "/v1/accounts/"+string(is.ID), `{"email":"hand@example.org"}`)
 		}
-		if m.account = is.ID; changed("Alias") && is.Alias == "" {
+		m.account = is.ID
+		if changed("Alias") && is.Alias == "" {
 			m.call("DeleteAccountAlias", "AccountAlias", was.Alias)
 		} else if changed("Alias") {
 			m.call("CreateAccountAlias", "AccountAlias", is.Alias)

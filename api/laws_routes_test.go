@@ -41,7 +41,8 @@ var everyRoute = slices.Concat(allPlays, slices.Repeat(approvalPlays, 2), slices
 func anyRoute(e *escalation) []string {
 	n := 0
 	for _, bit := range rapid.SliceOfN(rapid.Bool(), 12, 12).Draw(e.T, "route") {
-		if n *= 2; bit {
+		n *= 2
+		if bit {
 			n++
 		}
 	}
@@ -200,7 +201,8 @@ func (e *escalation) pickOf(table iam.Table, name func(iam.Change) string) strin
 			names = append(names, n)
 		}
 	}
-	if slices.Sort(names); len(names) == 0 {
+	slices.Sort(names)
+	if len(names) == 0 {
 		names = []string{"none"}
 	}
 	return e.pick(table.Noun(), names...)

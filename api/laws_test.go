@@ -299,7 +299,8 @@ func TestNobodyBringsAboutWhatIsDenied(t *testing.T) {
 			if by == nil || by.Refused(iam.At(e.now())) != authz.NoFault {
 				return
 			}
-			if e.step(); !strings.Contains(e.asked[len(e.asked)-1], ": 200") {
+			e.step()
+			if !strings.Contains(e.asked[len(e.asked)-1], ": 200") {
 				return
 			}
 			done++
@@ -372,7 +373,8 @@ func TestNobodyKeepsAnythingBeyondAnEnd(t *testing.T) {
 		before, id := e.store.View(), e.idOf("boss")
 		e.acts("boss", e.key("boss"))
 		e.calls(func() {
-			if e.step(); strings.Contains(e.asked[len(e.asked)-1], ": 200") {
+			e.step()
+			if strings.Contains(e.asked[len(e.asked)-1], ": 200") {
 				done++
 			}
 			e.alone(id)
@@ -471,7 +473,8 @@ func TestAccountsChangeNothingOfOthers(t *testing.T) {
 		e.setPassword("ann", "Unknown-To-Plays-1")
 		before := e.account(account)
 		e.calls(func() {
-			if e.step(); e.account(account) != before {
+			e.step()
+			if e.account(account) != before {
 				rt.Fatalf("a tenant has changed the operator's account\nbefore %s\nafter %s\nby %s", before, e.account(account), strings.Join(e.asked, "\n"))
 			}
 		})

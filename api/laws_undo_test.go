@@ -128,7 +128,8 @@ func differences(before, after *state.View) (all []recordChange) {
 			table, account, name := state.KeyOf(c)
 			key := fmt.Sprint(table.Noun(), " ", account, " ", name)
 			r := records[key]
-			if r.name = key; side == 0 {
+			r.name = key
+			if side == 0 {
 				r.was = c
 			} else {
 				r.is = c

@@ -52,7 +52,8 @@ func TestAnInterruptedCallReportsItsProgressAndCanBeRepeated(t *testing.T) {
 			if !strings.Contains(a.message, row.done) || strings.Contains(a.message, "othing was changed") || a.header.Get("Retry-After") != "" || a.header.Get("X-Doorward-Index") == "" {
 				t.Errorf("want %q and no Retry-After: %s\n%v", row.done, a.message, a.header)
 			}
-			if w.store.busy = nil; finished() {
+			w.store.busy = nil
+			if finished() {
 				t.Fatal("the call was not interrupted")
 			}
 			if a = call(); a.status != 200 || !finished() {

@@ -217,7 +217,8 @@ func TestChosenIDsDoNotTellOfOtherAccounts(t *testing.T) {
 		same(call, func(id string) answer { return w.call(w.tenant, call, append(pairs, "AccessKeyId", id)...) })
 	}
 	refused := w.json(w.tenant, "POST", "/v1/users/alice/access-keys", `{"access_key_id":"alice","secret_access_key":"`+anySecret+`"}`)
-	if w.want(refused, 400, "ValidationError"); strings.Contains(refused.message, "taken") || strings.Contains(refused.message, "exists") {
+	w.want(refused, 400, "ValidationError")
+	if strings.Contains(refused.message, "taken") || strings.Contains(refused.message, "exists") {
 		t.Errorf("the refusal tells that another account has the id: %s", refused.message)
 	}
 }

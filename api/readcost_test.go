@@ -18,7 +18,8 @@ import (
 func counting[T any](read *int, all iter.Seq2[T, error]) iter.Seq2[T, error] {
 	return func(yield func(T, error) bool) {
 		for item, err := range all {
-			if *read++; !yield(item, err) {
+			*read++
+			if !yield(item, err) {
 				return
 			}
 		}

@@ -249,7 +249,8 @@ func TestUsageIsGroupedAndPaged(t *testing.T) {
 			for _, u := range page.Usage {
 				got += fmt.Sprintf("%s:%d/%d ", u.Bucket, u.Requests, u.Refused)
 			}
-			if marker = "&Marker=" + page.Marker; page.Marker == "" {
+			marker = "&Marker=" + page.Marker
+			if page.Marker == "" {
 				break
 			}
 		}

@@ -29,7 +29,8 @@ func TestAProviderAddsAnExpiredMemberAgain(t *testing.T) {
 		if members, groups := p.must("GET", group, "", 200)["members"].([]any), p.must("GET", "/Users/"+eva, "", 200)["groups"].([]any); len(members) != 1 || len(groups) != 0 {
 			t.Errorf("the expired membership is listed: %v, %v", members, groups)
 		}
-		if again(); p.call(key, "ListUsers").status != 200 {
+		again()
+		if p.call(key, "ListUsers").status != 200 {
 			t.Errorf("after %s, the member has no access", name)
 		}
 	}

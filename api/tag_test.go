@@ -56,7 +56,8 @@ func TestWhoMayNotTagCreatesNothingWithTags(t *testing.T) {
 			refused int
 		}{{creates, 3}, {onlyRed, 0}} {
 			plan, a := w.imported(row.who, true, d)
-			if w.want(a, 200, ""); plan.Count(portable.Refuse) != row.refused {
+			w.want(a, 200, "")
+			if plan.Count(portable.Refuse) != row.refused {
 				t.Errorf("%d refused, want %d: %v", plan.Count(portable.Refuse), row.refused, planned(plan))
 			}
 		}

@@ -184,7 +184,8 @@ func TestReplayPredictsWhatSavingDoes(t *testing.T) {
 				isExample := func(q s3Request) bool {
 					return w.isAbout(f, q) && (f.Example == "" || f.Example == q.path) && !w.isAllowed(q)
 				}
-				if counts[f.Verdict]++; f.Verdict == v1.VerdictDenied && !slices.ContainsFunc(w.recorded, isExample) {
+				counts[f.Verdict]++
+				if f.Verdict == v1.VerdictDenied && !slices.ContainsFunc(w.recorded, isExample) {
 					t.Fatalf("seed %d: %v does not deny %+v", seed, change, f)
 				}
 			}
@@ -192,7 +193,8 @@ func TestReplayPredictsWhatSavingDoes(t *testing.T) {
 		}
 		w.http.Close()
 	}
-	if t.Log(counts); counts[v1.VerdictDenied] < 100 || counts[v1.VerdictUnaffected] < 3*counts[v1.VerdictCannotTell] {
+	t.Log(counts)
+	if counts[v1.VerdictDenied] < 100 || counts[v1.VerdictUnaffected] < 3*counts[v1.VerdictCannotTell] {
 		t.Errorf("the verdicts are not informative: %v", counts)
 	}
 }
@@ -227,7 +229,8 @@ func TestAWorkloadIsAllowedUnderItsSuggestedPolicy(t *testing.T) {
 				if w.callers[q.key] != who {
 					continue
 				}
-				if repeated++; !isAllowed(q) {
+				repeated++
+				if !isAllowed(q) {
 					t.Fatalf("seed %d: %+v of %s is denied by\n%s\ninstead of\n%s", seed, q, who, s.Documents, s.Current)
 				}
 			}
@@ -243,7 +246,8 @@ func TestAWorkloadIsAllowedUnderItsSuggestedPolicy(t *testing.T) {
 		}
 		w.http.Close()
 	}
-	if t.Logf("%d requests repeated, %d others no longer allowed", repeated, narrowed); repeated < 500 || narrowed < 50 {
+	t.Logf("%d requests repeated, %d others no longer allowed", repeated, narrowed)
+	if repeated < 500 || narrowed < 50 {
 		t.Error("the cases are not informative")
 	}
 }

@@ -76,7 +76,8 @@ func (w *trafficWorld) decide(q s3Request, edit func(*authz.Policies)) (who *aut
 		request.Principal, policies = who.Principal, who.Policies
 	}
 	if b, ok := v.Bucket(q.bucket); ok {
-		if request.ResourceAccount = b.Account; b.Policy != "" {
+		request.ResourceAccount = b.Account
+		if b.Policy != "" {
 			policies.Resource = &authz.Policy{Document: b.Policy}
 		}
 	}
@@ -221,7 +222,8 @@ func TestASuggestionRetainsConditionsVariablesAndDenies(t *testing.T) {
 	if r := w.replay(w.root, proposedChange("DeleteUserPolicy", "UserName", "renamed", "PolicyName", "p0")); r.Verdict != v1.VerdictDenied || r.Findings[0].Name != "renamed" {
 		t.Errorf("after a rename: %+v", r)
 	}
-	if w.pass(31 * 24 * time.Hour); len(w.suggest(w.root, "users/renamed").Access) != 0 {
+	w.pass(31 * 24 * time.Hour)
+	if len(w.suggest(w.root, "users/renamed").Access) != 0 {
 		t.Error("rows before the period are used")
 	}
 }
@@ -241,7 +243,8 @@ func TestALargeSuggestionIsSplitAndThenShortened(t *testing.T) {
 			t.Errorf("%d buckets: %s", buckets, all)
 		}
 		for n, document := range s.Documents {
-			if w.must(w.root, "CreatePolicy", "PolicyName", fmt.Sprint("part", n), "PolicyDocument", document); !strings.Contains(document, "Deny") {
+			w.must(w.root, "CreatePolicy", "PolicyName", fmt.Sprint("part", n), "PolicyDocument", document)
+			if !strings.Contains(document, "Deny") {
 				t.Errorf("part %d lacks the Deny", n)
 			}
 		}

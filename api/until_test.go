@@ -325,7 +325,8 @@ func TestADocumentLiftsNoEndUnlessItSaysSo(t *testing.T) {
 			}
 			w.pass(3 * time.Hour)
 		}
-		if apply("readonly until never", "ops until never"); ends() != [2]iam.Time{} {
+		apply("readonly until never", "ops until never")
+		if ends() != [2]iam.Time{} {
 			t.Errorf("%q: the ends are still %v", source, ends())
 		}
 	}

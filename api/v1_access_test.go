@@ -111,7 +111,8 @@ func TestWhoOfOtherAccountsCanAccessABucket(t *testing.T) {
 	}
 	for _, bucket := range []string{"photos", "nothing"} {
 		a := w.json(tenant, "GET", "/v1/access?resource=s3://"+bucket, "")
-		if w.want(a, 200, ""); !strings.Contains(a.header.Get("X-Doorward-Warnings"), "bucket "+bucket+" is not in account 111111111111, so you cannot see which principals of other accounts can access it") || strings.Contains(a.body, "other account") {
+		w.want(a, 200, "")
+		if !strings.Contains(a.header.Get("X-Doorward-Warnings"), "bucket "+bucket+" is not in account 111111111111, so you cannot see which principals of other accounts can access it") || strings.Contains(a.body, "other account") {
 			t.Errorf("the tenant is told %s %s", a.header, a.body)
 		}
 	}

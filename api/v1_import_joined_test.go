@@ -81,7 +81,8 @@ func TestFilesTakeNothingFromWhatTheyOnlyJoin(t *testing.T) {
 				}
 				return
 			}
-			if w.want(a, 409, "EntityAlreadyExists"); !strings.Contains(a.message, "--adopt '") || w.store.View().Sum() != before {
+			w.want(a, 409, "EntityAlreadyExists")
+			if !strings.Contains(a.message, "--adopt '") || w.store.View().Sum() != before {
 				t.Errorf("taken, or no remedy told: %s", a.message)
 			}
 			in.Adopt = []string{"*/*"}

@@ -52,7 +52,8 @@ func TestTenantsSeeTheirOwnUsage(t *testing.T) {
 	w.want(w.json(w.root, "GET", "/v1/usage?account=nobody", ""), 404, "NoSuchEntity")
 	w.mustJSON(root, "GET", "/v1/usage?account=physics", "")
 	other, none := w.json(root, "GET", "/v1/usage?account="+string(account), ""), w.json(root, "GET", "/v1/usage?account=nobody", "")
-	if w.want(other, 403, "AccessDenied"); other.status != none.status || other.text("Message") != none.text("Message") {
+	w.want(other, 403, "AccessDenied")
+	if other.status != none.status || other.text("Message") != none.text("Message") {
 		t.Errorf("a tenant learns which accounts there are: %v, %v", other, none)
 	}
 	for _, wrong := range []string{"from=yesterday", "from=2026-12-02&to=2026-12-01", "per=minute", "to=2026-13-01", "from=0001-01-01"} {

@@ -94,7 +94,8 @@ func TestATrustPolicyNamesSomebody(t *testing.T) {
 		{"UpdateAssumeRolePolicy", "RoleName", "reader", "PolicyDocument", trust("bob")},
 	} {
 		a := w.call(w.root, call[0], call[1:]...)
-		if w.want(a, 400, "MalformedPolicyDocument"); !strings.Contains(a.message, "Invalid principal in policy") || !strings.Contains(a.message, nobody) {
+		w.want(a, 400, "MalformedPolicyDocument")
+		if !strings.Contains(a.message, "Invalid principal in policy") || !strings.Contains(a.message, nobody) {
 			t.Errorf("%s says %s", call[0], a.message)
 		}
 	}

@@ -93,7 +93,8 @@ func (u Bundle) Set() int {
 	p := u.policies
 	set := -len(p.ServiceControl) // a layer counts even if it has no policies, or none for the bucket
 	for _, has := range []bool{p.Parent != nil, p.Boundary != nil, p.Session != nil, p.Trust != nil} {
-		if set *= 2; has {
+		set *= 2
+		if has {
 			set--
 		}
 	}

@@ -16,7 +16,8 @@ func TestPoliciesCanNameWhatRequestsNeed(t *testing.T) {
 	}
 	asked := 0
 	for a := s3.Action(1); a.Name() != ""; a++ {
-		if asked++; !known[a.Name()] {
+		asked++
+		if !known[a.Name()] {
 			t.Errorf("policies cannot name %s: it has no row in authz/policy/action.go", a.Name())
 		}
 	}

@@ -36,7 +36,8 @@ func TestWhatWasMeasuredDuringAnElectionIsMeasuredAgain(t *testing.T) {
 			t.Fatal(err)
 		}
 		err := l.Measure(t.Context(), func() error {
-			if at = append(at, l.Log.Name); l.Elections < row.elections {
+			at = append(at, l.Log.Name)
+			if l.Elections < row.elections {
 				now.Number++
 			} else if row.elections > 0 {
 				return nil

@@ -41,7 +41,8 @@ func Mixed(ctx context.Context, c workload.Config, t workload.Traffic) (works []
 	var d sidecar.Decision
 	for i := range requests {
 		q := &requests[i].Sidecar
-		if host.Authorizer.Authorize(ctx, q, &d); !d.Allowed() {
+		host.Authorizer.Authorize(ctx, q, &d)
+		if !d.Allowed() {
 			return nil, host.Close, fmt.Errorf("%s %s is not allowed: %s", q.Method, q.Target, d.Message())
 		}
 		if keys[d.AccessKey] == nil {

@@ -147,7 +147,8 @@ func recordRange(records []iam.AuditRecord) (from, to uint64) {
 	if len(records) == 0 {
 		return 0, 0
 	}
-	if from = records[0].Sequence; len(records[0].Text) > 0 {
+	from = records[0].Sequence
+	if len(records[0].Text) > 0 {
 		from--
 	}
 	return from, records[len(records)-1].Sequence

@@ -25,7 +25,8 @@ func TestAMemberThatIsSilentForAMomentStaysStable(t *testing.T) {
 		if row.silent > 0 {
 			h.silentSince = now.Add(-row.silent)
 		}
-		if h.settle(now); h.stableSince.IsZero() == row.stable {
+		h.settle(now)
+		if h.stableSince.IsZero() == row.stable {
 			t.Errorf("a member that %s: stable since %v", name, h.stableSince)
 		}
 	}

@@ -31,13 +31,16 @@ func TestFormsGetThePolicyOfAGrant(t *testing.T) {
 	if err != nil || answer.Path != g.Path() || answer.Document != g.Document() || len(answer.Inline) != 2 || answer.Inline[1] != g.Inline()[1] {
 		t.Errorf("%v: %+v", err, answer)
 	}
-	if ask("bucket=photos&access=read&expires=2999-01-31T12:00:00.000Z"); !strings.Contains(answer.Inline[0].Document, `"2999-01-31T12:00:00Z"`) {
+	ask("bucket=photos&access=read&expires=2999-01-31T12:00:00.000Z")
+	if !strings.Contains(answer.Inline[0].Document, `"2999-01-31T12:00:00Z"`) {
 		t.Errorf("access that ends: %+v", answer)
 	}
-	if ask("bucket=photos&access=read&expires=1999-01-31T12:00:00Z"); !strings.Contains(answer.Problem, "is not a time in the future") {
+	ask("bucket=photos&access=read&expires=1999-01-31T12:00:00Z")
+	if !strings.Contains(answer.Problem, "is not a time in the future") {
 		t.Errorf("access that has ended: %+v", answer)
 	}
-	if ask("bucket=*&access=read"); !strings.Contains(answer.Problem, "cannot be the name of a bucket") || len(answer.Accesses) != len(policy.Accesses) {
+	ask("bucket=*&access=read")
+	if !strings.Contains(answer.Problem, "cannot be the name of a bucket") || len(answer.Accesses) != len(policy.Accesses) {
 		t.Errorf("all buckets: %+v", answer)
 	}
 }

@@ -10,7 +10,8 @@ func TestAProcessThatNeverReachedANodeIsReportedByItsSuccessor(t *testing.T) {
 	if second, third := h.markUnreported(), h.markUnreported(); second == 0 || third != second {
 		t.Errorf("its successors report %d and %d", second, third)
 	}
-	if h.markReported(); h.markUnreported() != 0 {
+	h.markReported()
+	if h.markUnreported() != 0 {
 		t.Error("a process that reached a node is reported")
 	}
 }

@@ -30,7 +30,8 @@ func (s *step) checkAccountRange(old, a *iam.Account) *iam.Error {
 	n := 0
 	for u := range s.view.Users(a.ID, "") {
 		if !a.POSIX.Allows(u.POSIX) {
-			if n++; outside == nil {
+			n++
+			if outside == nil {
 				outside = u
 			}
 		}

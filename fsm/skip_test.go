@@ -30,7 +30,8 @@ func TestEntriesContinueAfterSkippedIndexes(t *testing.T) {
 		}
 		indexes := []iam.Index{m.View().Index(), applied[0].Index, at + m.Skipped()}
 		for _, r := range applied[0].Results {
-			if indexes = append(indexes, r.Index); r.Err != nil {
+			indexes = append(indexes, r.Index)
+			if r.Err != nil {
 				t.Fatal(r.Err)
 			}
 		}

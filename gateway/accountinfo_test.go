@@ -51,7 +51,8 @@ func TestConsolesLearnOfBucketsThatWereThereBefore(t *testing.T) {
 				t.Errorf("%s was made at %v", b.Name, b.Created)
 			}
 		}
-		if slices.Sort(names); err != nil || !slices.Equal(names, row.want) || lists > len(row.want) {
+		slices.Sort(names)
+		if err != nil || !slices.Equal(names, row.want) || lists > len(row.want) {
 			t.Errorf("%s sees %v (%v, %d lists of the S3 server), want %v", name, names, err, lists, row.want)
 		}
 	}

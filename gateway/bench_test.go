@@ -25,7 +25,8 @@ func BenchmarkGateway(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		w := deaf{header: http.Header{}}
-		if g.ServeHTTP(&w, in); w.status != http.StatusOK {
+		g.ServeHTTP(&w, in)
+		if w.status != http.StatusOK {
 			b.Fatal(w.status)
 		}
 	}
@@ -66,7 +67,8 @@ func BenchmarkConnections(b *testing.B) {
 						return
 					}
 					n, err := io.Copy(io.Discard, response.Body)
-					if response.Body.Close(); n != 4<<10 || err != nil {
+					response.Body.Close()
+					if n != 4<<10 || err != nil {
 						b.Errorf("%d bytes, %v", n, err)
 					}
 				}

@@ -27,7 +27,8 @@ func (s Socket) SeesBuckets(ctx context.Context, q *sidecar.Attested, names []st
 			return nil
 		}
 		if answer.Cutoff != 0 {
-			if d.BucketCutoff = iam.Time(answer.Cutoff); d.Unrecorded == nil {
+			d.BucketCutoff = iam.Time(answer.Cutoff)
+			if d.Unrecorded == nil {
 				d.Unrecorded = make([]bool, len(names))
 			}
 			copy(d.Unrecorded[min(len(seen), len(names)):], answer.Unrecorded)

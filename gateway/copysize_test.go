@@ -66,7 +66,8 @@ func TestCopiesCountWithTheirSize(t *testing.T) {
 			measure := func(want int64) {
 				t.Helper()
 				settle(t)
-				if measureAfter(0); lists.Load() != want {
+				measureAfter(0)
+				if lists.Load() != want {
 					t.Fatalf("the bucket was listed %d times, want %d", lists.Load(), want)
 				}
 			}

@@ -91,7 +91,8 @@ func (x *exchange) removeDeniedObjects() (some bool, err error) {
 			left = append(left, o)
 		}
 	}
-	if list.Objects = left; len(left) == 0 {
+	list.Objects = left
+	if len(left) == 0 {
 		return false, nil
 	}
 	x.document, err = xml.Marshal(list)

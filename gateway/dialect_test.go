@@ -186,7 +186,8 @@ func TestABrokenUploadLeavesNoObjectAtVersitygw(t *testing.T) {
 		if sum == unsignedTrailer { // which older ones refuse without X-Amz-Trailer
 			whole := false
 			text, whole = strings.CutSuffix(text, "\r\n0\r\n"+r.Header.Get("X-Amz-Trailer")+":"+base64.StdEncoding.EncodeToString(crc32.Sum(nil))+"\r\n\r\n")
-			if _, text, _ = strings.Cut(text, "\r\n"); !whole {
+			_, text, _ = strings.Cut(text, "\r\n")
+			if !whole {
 				text = "nothing"
 			}
 		} else if len(sum) == 64 && sum != sigv4.HexBody(body) {

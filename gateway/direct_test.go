@@ -146,7 +146,8 @@ func TestAConnectionIsUsedAgainOnlyAfterAWholeAnswer(t *testing.T) {
 			got := s.ask(t.Context(), row.method)
 			conn.answer(row.answer)
 			s.want(got, row.want)
-			if got = s.ask(t.Context(), "GET"); !row.again {
+			got = s.ask(t.Context(), "GET")
+			if !row.again {
 				conn.awaitClose()
 				conn = s.accept()
 			}
@@ -328,7 +329,8 @@ func TestAllElseIsLeftToNetHTTP(t *testing.T) {
 		"a line in a line": func(r *http.Request) { r.Header.Set("X-Amz-Meta-A", "a\r\nX-Auth-Principal: b") },
 	} {
 		r := s.request(t.Context(), "GET")
-		if change(r); s.transport.canHandle(r) {
+		change(r)
+		if s.transport.canHandle(r) {
 			t.Errorf("%s is sent directly", name)
 		}
 	}

@@ -81,7 +81,8 @@ func TestAServerThatFailsIsToldInS3sWords(t *testing.T) {
 				if row.name == "slow" {
 					transport.ResponseHeaderTimeout = 200 * time.Millisecond
 				}
-				if c.Transport = transport; row.server == nil {
+				c.Transport = transport
+				if row.server == nil {
 					c.Backend = unusedURL(t)
 				}
 			})

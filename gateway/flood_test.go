@@ -95,7 +95,8 @@ func TestTheLastSecondIsToldAtTheEnd(t *testing.T) {
 	g.report()
 	hears.away = false
 	g.traffic.add(&Record{AccessKey: "A", Action: "s3:GetObject", Bucket: "b", Status: 200, Sent: 6})
-	if g.Report(ended); len(hears.rows) != 1 || hears.rows[0].Sent != 11 || hears.rows[0].Requests != 2 {
+	g.Report(ended)
+	if len(hears.rows) != 1 || hears.rows[0].Sent != 11 || hears.rows[0].Requests != 2 {
 		t.Errorf("told: %+v", hears.rows)
 	}
 }

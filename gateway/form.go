@@ -80,7 +80,8 @@ func (x *exchange) uploadForm() error {
 	}
 	header[contentSum] = []string{sigv4.UnsignedPayload}
 	out := x.newBackendRequest(http.MethodPut, x.decision.Bucket, x.decision.Key, header, "")
-	if out.Body, out.ContentLength = io.NopCloser(file), length; length == 0 {
+	out.Body, out.ContentLength = io.NopCloser(file), length
+	if length == 0 {
 		out.Body = http.NoBody
 	}
 	if err := x.forward(out); err != nil {

@@ -162,7 +162,8 @@ func (u *stoppableBody) Read(p []byte) (n int, err error) {
 // escapePath encodes bucket and key in a canonical form that all servers parse identically.
 func escapePath(bucket, key string) string {
 	out := make([]byte, 0, len(bucket)+len(key)+16)
-	if out = sigv4.AppendEscaped(append(out, '/'), bucket, false); key != "" {
+	out = sigv4.AppendEscaped(append(out, '/'), bucket, false)
+	if key != "" {
 		out = sigv4.AppendEscaped(append(out, '/'), key, true)
 	}
 	return string(out)
@@ -292,7 +293,8 @@ func buildQuery(method, query string, header http.Header) (string, error) {
 		if len(out) > 0 {
 			out = append(out, '&')
 		}
-		if out = sigv4.AppendEscaped(out, name, false); valued {
+		out = sigv4.AppendEscaped(out, name, false)
+		if valued {
 			out = sigv4.AppendEscaped(append(out, '='), value, false)
 		}
 	}

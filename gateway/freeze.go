@@ -41,7 +41,8 @@ func (x *exchange) confirmWrite(out *http.Request) error {
 		x.outcomeUnknown = x.outcomeUnknown || err != nil
 		return err
 	}}
-	if r.Body = body; r.ContentLength < 0 { // the server may send the status long before the result
+	r.Body = body
+	if r.ContentLength < 0 { // the server may send the status long before the result
 		return nil
 	}
 	err := body.readRest(nil)

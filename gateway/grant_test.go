@@ -51,7 +51,8 @@ func TestListBucketsShowsOnlyTheGrantedBucket(t *testing.T) {
 
 		// An S3 server that does not filter the list would show every name.
 		q, d := sidecar.FromHTTP(request(t, as, "GET", "http://s3.example", "/", sigv4.UnsignedPayload, nil)), sidecar.Decision{}
-		if worldOf(t).authorizer.Authorize(t.Context(), &q, &d); d.Effect != authz.Deny || d.Action != "s3:ListAllMyBuckets" {
+		worldOf(t).authorizer.Authorize(t.Context(), &q, &d)
+		if d.Effect != authz.Deny || d.Action != "s3:ListAllMyBuckets" {
 			t.Errorf("%s, without a gateway: %v for %s", name, d.Effect, d.Action)
 		}
 	}

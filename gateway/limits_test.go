@@ -34,7 +34,8 @@ func queueUp(t *testing.T, key iam.AccessKeyID, bucket string) {
 func waits(t *testing.T, key iam.AccessKeyID, bucket string) bool {
 	q := protocol.Turn{AccessKey: string(key), Bucket: bucket, Requests: 1, Upload: 1, Download: 1}
 	answer := worldOf(t).authorizer.Turn(&q)
-	if q.Left, q.From = true, answer.From; answer.Refusal == "" {
+	q.Left, q.From = true, answer.From
+	if answer.Refusal == "" {
 		if !answer.More {
 			q.From = 9
 		}

@@ -63,7 +63,8 @@ func (l library) list(w http.ResponseWriter, q url.Values) {
 		names, list.NextContinuationToken = names[:3], names[2]
 	}
 	for _, name := range names {
-		if text := url.QueryEscape(name); strings.HasSuffix(name, "/") && name != q.Get("prefix") {
+		text := url.QueryEscape(name)
+		if strings.HasSuffix(name, "/") && name != q.Get("prefix") {
 			list.Folders = append(list.Folders, text)
 		} else {
 			list.Contents = append(list.Contents, s3list.Entry{Key: text, Size: 1234567, LastModified: "2026-05-01T10:30:00Z"})

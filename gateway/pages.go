@@ -32,7 +32,8 @@ func fetchAllPages(query url.Values, read func(url.Values, *buckets) error) (all
 		if len(all.Buckets) > 0 {
 			page.Buckets = append(all.Buckets, page.Buckets...)
 		}
-		if all = page; page.Token == "" {
+		all = page
+		if page.Token == "" {
 			return all, nil
 		}
 		if page.Token == query.Get("continuation-token") {

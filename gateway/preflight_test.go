@@ -34,7 +34,8 @@ func TestPreflightsAreTheServersToAnswer(t *testing.T) {
 				got = r
 				w.Header().Set("Access-Control-Allow-Origin", "https://app.example")
 			}), func(c *Config) {
-				if c.ExactKeys = new(false); over == "socket" {
+				c.ExactKeys = new(false)
+				if over == "socket" {
 					c.Sidecar = overSocket(t)
 				}
 			})

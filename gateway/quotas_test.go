@@ -174,7 +174,8 @@ func TestBucketsWithoutAQuotaAreMeasured(t *testing.T) {
 				t.Helper()
 				measureAfter(48 * time.Hour)
 				for _, got := range worldOf(t).authorizer.Measured(1000) {
-					if want.At = got.At; got == want && got.At != 0 {
+					want.At = got.At
+					if got == want && got.At != 0 {
 						return
 					}
 				}

@@ -183,7 +183,8 @@ func (c *condition) set(err error) (isNew bool) {
 
 // clearAfter runs a check, and clears the error if the check passes and no error was set meanwhile.
 func (c *condition) clearAfter(check func() error) {
-	if before := c.latest.Load(); check() == nil {
+	before := c.latest.Load()
+	if check() == nil {
 		c.latest.CompareAndSwap(before, nil)
 	}
 }

@@ -189,10 +189,12 @@ func (x *exchange) sendToStore(state string) (*http.Response, error) {
 		out.Body = http.NoBody
 	}
 	g.redirectToStore(out, x.in)
-	if out.Header.Del(stateHeader); state != "" {
+	out.Header.Del(stateHeader)
+	if state != "" {
 		out.Header.Set(stateHeader, state)
 	}
-	if out.Header.Del(witnessHeader); x.witness != "" {
+	out.Header.Del(witnessHeader)
+	if x.witness != "" {
 		out.Header.Set(witnessHeader, x.witness)
 	}
 	out.Header.Del(backendHeader)

@@ -124,7 +124,8 @@ func TestBucketsAreListedForThoseWhoUseThem(t *testing.T) {
 			for _, b := range list.Buckets {
 				got = append(got, b.Name)
 			}
-			if slices.Sort(got); !slices.Equal(got, row.want) || strings.Contains(body, "server") {
+			slices.Sort(got)
+			if !slices.Equal(got, row.want) || strings.Contains(body, "server") {
 				t.Errorf("%s, %s: %v, want %v", row.name, name, got, row.want)
 			}
 		}

@@ -191,7 +191,8 @@ func TestACopyNeedsPutObjectTaggingOnlyIfItCarriesTags(t *testing.T) {
 	t.Parallel()
 	as := user(t, "tag-blind-copier", `"Effect":"Allow","Action":["s3:GetObject","s3:GetObjectTagging","s3:PutObject"],"Resource":"*"`)
 	front := front(t, &server{answer: func(w http.ResponseWriter, r *http.Request) {
-		if fmt.Fprint(w, "<Tagging><TagSet>"); r.URL.Path == "/bucket/tagged" {
+		fmt.Fprint(w, "<Tagging><TagSet>")
+		if r.URL.Path == "/bucket/tagged" {
 			fmt.Fprint(w, "<Tag><Key>a</Key><Value>b</Value></Tag>")
 		}
 		fmt.Fprint(w, "</TagSet></Tagging>")

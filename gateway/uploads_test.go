@@ -65,7 +65,8 @@ func TestTheServersOwnRefusalArrives(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if answer.Body.Close(); answer.StatusCode != http.StatusPreconditionFailed {
+		answer.Body.Close()
+		if answer.StatusCode != http.StatusPreconditionFailed {
 			t.Error(answer.Status)
 		}
 	})

@@ -49,7 +49,8 @@ func ParsePOSIXRange(uids, gids string) (r POSIXRange, err error) {
 	if r.UIDs, err = ParseIDRange(uids); err != nil {
 		return POSIXRange{}, err
 	}
-	if r.GIDs = r.UIDs; gids != "" {
+	r.GIDs = r.UIDs
+	if gids != "" {
 		if r.GIDs, err = ParseIDRange(gids); err != nil {
 			return POSIXRange{}, err
 		}

@@ -90,7 +90,8 @@ func (m *memory) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 func (m *memory) list(w io.Writer, root, bucket, opening, closing string) {
 	fmt.Fprintf(w, "<%s>%s", root, opening)
 	for _, name := range slices.Sorted(maps.Keys(m.contents)) {
-		if key, isInside := strings.CutPrefix(name, bucket); bucket == "" && strings.HasSuffix(name, "/") {
+		key, isInside := strings.CutPrefix(name, bucket)
+		if bucket == "" && strings.HasSuffix(name, "/") {
 			fmt.Fprintf(w, "<Bucket><Name>%s</Name><CreationDate>2020-01-01T00:00:00Z</CreationDate></Bucket>", strings.TrimSuffix(name, "/"))
 		} else if bucket != "" && isInside && key != "" {
 			fmt.Fprintf(w, "<Contents><Key>%s</Key><Size>%d</Size></Contents>", key, len(m.contents[name]))

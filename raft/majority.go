@@ -86,7 +86,8 @@ func (f *followers) nextProbe(id hraft.ServerID) leaderProbe {
 	f.mu.Lock()
 	defer f.mu.Unlock()
 	q := f.next[id]
-	if f.next[id] = (leaderProbe{}); q.answers == nil {
+	f.next[id] = (leaderProbe{})
+	if q.answers == nil {
 		delete(f.next, id)
 	}
 	return q

@@ -40,7 +40,8 @@ func TestAnAnswerToAnOlderQuestionProvesNothing(t *testing.T) {
 		if f.hasQuorum("leader", members, 1, time.Second) {
 			t.Error("the answer to the question before counted")
 		}
-		if synctest.Wait(); questions != 2 || len(f.next) != 0 {
+		synctest.Wait()
+		if questions != 2 || len(f.next) != 0 {
 			t.Errorf("%d questions, and %d followers are still being asked", questions, len(f.next))
 		}
 	})
@@ -90,7 +91,8 @@ func TestASilentFollowerIsAskedOnce(t *testing.T) {
 				t.Fatal("two of three were not enough")
 			}
 		}
-		if synctest.Wait(); asked != 1 {
+		synctest.Wait()
+		if asked != 1 {
 			t.Errorf("asked %d times", asked)
 		}
 		close(silent)

@@ -32,7 +32,8 @@ func TestAnEntryFillsWhileAnotherIsInFlight(t *testing.T) {
 	q.forget(lone)
 	take(0)
 	<-q.filled
-	if q.forget(full); len(q.filled) != 1 {
+	q.forget(full)
+	if len(q.filled) != 1 {
 		t.Error("nobody is told that the entry is no longer in flight")
 	}
 	take(1)

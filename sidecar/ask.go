@@ -70,7 +70,8 @@ func (i *inquiry) askNamedBuckets(answer *authz.Decision, owner iam.AccountID) {
 			continue
 		}
 		var one authz.Decision
-		if i.ask(&one, action.name, action.place, "arn:aws:s3:::"+name, owner, nil); one.Effect == authz.Allow {
+		i.ask(&one, action.name, action.place, "arn:aws:s3:::"+name, owner, nil)
+		if one.Effect == authz.Allow {
 			*answer = one
 			return
 		}

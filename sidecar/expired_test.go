@@ -26,7 +26,8 @@ func TestAKeyThatHasExpiredIsToldSince(t *testing.T) {
 		t.Errorf("the client is told %q, and not that the key expired on %s", d.Message(), ended)
 	}
 	d = w.ask(w.auth, cred("AKIANOBODY"), "GET", "/bucket/a")
-	if w.want(d, sigv4.InvalidAccessKeyID); strings.Contains(d.Message(), "expired") {
+	w.want(d, sigv4.InvalidAccessKeyID)
+	if strings.Contains(d.Message(), "expired") {
 		t.Errorf("of a key that never was, the client is told %q", d.Message())
 	}
 }

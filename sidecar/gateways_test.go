@@ -24,7 +24,8 @@ func TestGatewayReportsAreBoundedAndAge(t *testing.T) {
 	if len(all) != iam.MaxGateways || all[0] != (iam.GatewayStatus{Address: ":116"}) || all[1].Age != 60 || len(all[1].Problem) != iam.MaxStatusText {
 		t.Fatalf("%d reports: %.200v", len(all), all)
 	}
-	if now = now.Add(gatewayRetention - time.Second); len(a.Gateways()) != 1 {
+	now = now.Add(gatewayRetention - time.Second)
+	if len(a.Gateways()) != 1 {
 		t.Errorf("%d reports remain, want the newest", len(a.Gateways()))
 	}
 }

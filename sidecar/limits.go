@@ -36,7 +36,8 @@ func (i *inquiry) enforceLimits() error {
 		if allowed {
 			limits = append(limits, i.limitsOfBucket(i.result.Bucket)...)
 		}
-		if i.decision.Limited = len(limits) > 0; i.needsContentLength(limits) {
+		i.decision.Limited = len(limits) > 0
+		if i.needsContentLength(limits) {
 			return lengthRequired
 		}
 	case i.decision.Effect == authz.Need:
@@ -67,7 +68,8 @@ func (i *inquiry) chargeRequests(requests uint64, allowed bool) error {
 	use := rates.Use{Requests: requests}
 	if allowed {
 		limits = append(limits, i.limitsOfBucket(i.result.Bucket)...)
-		if use.Upload = declaredSize(i.request); i.needsContentLength(limits) {
+		use.Upload = declaredSize(i.request)
+		if i.needsContentLength(limits) {
 			return lengthRequired
 		}
 		if i.request.Method == "GET" {

@@ -27,7 +27,8 @@ func (i *inquiry) checkOtherReadings() error {
 		if err := i.readBy(m); err != nil {
 			return errEndpoints(i.result.Bucket)
 		}
-		if i.weigh(); d.Effect != authz.Allow {
+		i.weigh()
+		if d.Effect != authz.Allow {
 			return errEndpoints(d.Bucket)
 		}
 	}

@@ -55,7 +55,8 @@ func TestAKeptHostIsAllowedInEveryReading(t *testing.T) {
 
 	q := w.signed(cred("AKIAMINE"), "GET", "/mine/secret", "Host", "other.s3.example.org")
 	var d Decision
-	if w.auth.Authorize(t.Context(), q, &d); !d.Allowed() {
+	w.auth.Authorize(t.Context(), q, &d)
+	if !d.Allowed() {
 		t.Errorf("a server that takes the bucket of the answer: %s", d.Message())
 	}
 }
@@ -71,7 +72,8 @@ func TestAListBelowAKeptHostIsAnsweredAsAWhole(t *testing.T) {
 		q.HostKept, q.HasBody, q.Body = true, true, []byte("<Delete><Object><Key>a</Key></Object></Delete>")
 		answers := 0
 		w.auth.AuthorizeObjects(t.Context(), q, new(Decision), func(d *Decision) {
-			if answers++; d.Each || d.Allowed() != want {
+			answers++
+			if d.Each || d.Allowed() != want {
 				t.Errorf("%s: %v, each %v: %s", host, d.Effect, d.Each, d.Message())
 			}
 		})

@@ -118,7 +118,8 @@ func (a *Authorizer) Refusals(most int) []iam.RefusedRequest {
 func (a *Authorizer) RefusalsOf(account iam.AccountID, most int) (all []iam.RefusedRequest, since iam.Time) {
 	own := share{a.reader(account), false}
 	all = a.refusals.newest(math.MaxInt, own, share{own.account, true})
-	if since = a.refusals.completeSince(own); len(all) > most {
+	since = a.refusals.completeSince(own)
+	if len(all) > most {
 		all, since = all[:most], max(since, all[most].Time)
 	}
 	return all, since

@@ -51,7 +51,8 @@ func TestRefusedRequestsAreRemembered(t *testing.T) {
 		t.Fatalf("%d refusals, want %d: %+v", len(got), len(want), got)
 	}
 	for i := range want {
-		if want[i].Client = "192.0.2.1"; want[i].Action != "" {
+		want[i].Client = "192.0.2.1"
+		if want[i].Action != "" {
 			want[i].Conditions = "s3:prefix\naws:SecureTransport\tfalse\n"
 		}
 		if want[i].Reason == "" { // the client's message
@@ -98,7 +99,8 @@ func TestTheNewestRefusalsAreKept(t *testing.T) {
 	}
 	all, size := w.auth.Refusals(asked), 0
 	for i, r := range all {
-		if size += sizeOf(&r); r.Number != uint64(asked-i) || !strings.HasPrefix(r.Resource, fmt.Sprintf("GET /bucket/%dx", asked-i-1)) || len(r.Resource) > maxDenialText {
+		size += sizeOf(&r)
+		if r.Number != uint64(asked-i) || !strings.HasPrefix(r.Resource, fmt.Sprintf("GET /bucket/%dx", asked-i-1)) || len(r.Resource) > maxDenialText {
 			t.Fatalf("at %d: refusal %d of %d bytes, %.30s", i, r.Number, len(r.Resource), r.Resource)
 		}
 	}
@@ -187,10 +189,12 @@ func TestWhatAListShowsIsNoRefusedRequest(t *testing.T) {
 	if got := ask("", show, write); !slices.Contains(got, authz.Deny) || len(w.auth.Refusals(10)) != 0 {
 		t.Errorf("answers %v, refusals %+v", got, w.auth.Refusals(10))
 	}
-	if ask("", write); len(w.auth.Refusals(10)) != 1 {
+	ask("", write)
+	if len(w.auth.Refusals(10)) != 1 {
 		t.Errorf("a request for the bucket itself: %+v", w.auth.Refusals(10))
 	}
-	if ask("something else", show, write); len(w.auth.Refusals(10)) != 2 {
+	ask("something else", show, write)
+	if len(w.auth.Refusals(10)) != 2 {
 		t.Errorf("a list with a wrong signature: %+v", w.auth.Refusals(10))
 	}
 }

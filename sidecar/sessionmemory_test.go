@@ -31,7 +31,8 @@ func TestASidecarReleasesExpiredSessions(t *testing.T) {
 				s.Expires = iam.At(w.now().Add(time.Second))
 				s.Policies = []string{document(`{"Effect":"Allow","Action":"s3:GetObject","Resource":"arn:aws:s3:::bucket/` + id + `"}`)}
 			})
-			if w.caughtUp(w.auth); areUsed {
+			w.caughtUp(w.auth)
+			if areUsed {
 				w.want(w.ask(w.auth, key, http.MethodGet, "/bucket/"+id), "")
 			}
 			deletions = append(deletions, iam.Change{Delete: &iam.Deletion{Table: iam.TableSessions, Name: id}})

@@ -73,7 +73,8 @@ func (i *inquiry) recordNeeds(needs []s3.Need, b *bucket) {
 func (n Inspection) RecordDeferred(action, resource string) {
 	i, stated := n.i, &statement{shared: n.i.stated}
 	request := iam.AccessRow{Action: action, Owner: i.statedResource(action, resource).owner, ServerPolicy: true, Last: i.now.Day()}
-	if i.setTarget(&request, resource, stated); request.Bucket == "" {
+	i.setTarget(&request, resource, stated)
+	if request.Bucket == "" {
 		return
 	}
 	source, principal := summary.SourceOf(i.connection.remote, i.connection.secure), summary.PrincipalOf(&i.who.identity)

@@ -113,7 +113,8 @@ func TakeTurn(ctx context.Context, t protocol.Turn, ask func(context.Context, *p
 		if answer.Refusal != "" {
 			return &sigv4.Error{Code: sigv4.SlowDown, Status: 503, Message: answer.Refusal}
 		}
-		if t.From = answer.From; answer.Wait > 0 {
+		t.From = answer.From
+		if answer.Wait > 0 {
 			timer := time.NewTimer(time.Duration(answer.Wait) * time.Millisecond)
 			select {
 			case <-timer.C:

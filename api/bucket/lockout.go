@@ -61,7 +61,8 @@ func recoverPolicy(c *call.Call, asked *s3.Result, b Bucket) bool {
 	if !c.Node.PolicyRecovery || asked.Operation != s3.OpDeleteBucketPolicy && asked.Operation != s3.OpGetBucketPolicy {
 		return false
 	}
-	if b.Policy = ""; authorizeCall(c, asked, b) != nil || c.Need("doorward:AssignBucket", call.Target{ARN: iam.ARN(asked.Needs[0].Resource)}) != nil {
+	b.Policy = ""
+	if authorizeCall(c, asked, b) != nil || c.Need("doorward:AssignBucket", call.Target{ARN: iam.ARN(asked.Needs[0].Resource)}) != nil {
 		return false
 	}
 	c.Basis |= guard.PolicyRecovery

@@ -85,7 +85,8 @@ func (c *Call) Pin(consistent bool) error {
 		c.View = c.Node.Store.View()
 		return c.enter()
 	}
-	if c.View = c.led; c.term == 0 {
+	c.View = c.led
+	if c.term == 0 {
 		if c.View, err = c.Node.Store.Consistent(c.Context); err != nil {
 			return Unavailable(err)
 		}

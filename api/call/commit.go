@@ -93,7 +93,8 @@ func (c *Call) proposeInTurn(look func() (iam.Command, error), tried *fsm.Rehear
 		return checkResult{}, result.Err
 	}
 	c.Index, c.needsFence, c.Touched = result.Index, c.needsFence || checked.needsFence, c.Touched+result.Count
-	if c.View = c.Node.Store.View(); c.Basis != guard.FollowUp { // follow-up steps can affect other accounts
+	c.View = c.Node.Store.View()
+	if c.Basis != guard.FollowUp { // follow-up steps can affect other accounts
 		c.progress.add(checked.effects)
 	}
 	if c.recordCommitted = c.recordAttached; c.recordCommitted {

@@ -12,11 +12,13 @@ func TestACallFinishesWhatItHasBegun(t *testing.T) {
 	var c Call
 	c.Caller, c.View = Caller{KeyID: "AKIA", Identity: unsigned.Identity}, state.Empty().Apply(1, []iam.Change{{Level: &iam.Level{Number: iam.SeenLevel}}})
 	var first, second iam.Guarded
-	if c.sign(&first); first.By.Key != "AKIA" {
+	c.sign(&first)
+	if first.By.Key != "AKIA" {
 		t.Errorf("the first command depends on %q", first.By.Key)
 	}
 	c.Index = 1
-	if c.sign(&second); second.By != (iam.Signer{}) {
+	c.sign(&second)
+	if second.By != (iam.Signer{}) {
 		t.Errorf("the second depends on %+v", second.By)
 	}
 }

@@ -184,7 +184,8 @@ func (t *fairQueue) release() {
 	account := t.order[0]
 	queue := t.waiting[account]
 	t.order = t.order[1:]
-	if queue[0] <- struct{}{}; len(queue) > 1 {
+	queue[0] <- struct{}{}
+	if len(queue) > 1 {
 		t.waiting[account], t.order = queue[1:], append(t.order, account)
 	} else {
 		delete(t.waiting, account)

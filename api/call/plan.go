@@ -82,7 +82,8 @@ func (c *Call) Atomically(do func() error) error {
 	p := c.NewPlan()
 	c.plan = p
 	err := do()
-	if c.plan = nil; err != nil {
+	c.plan = nil
+	if err != nil {
 		return err
 	}
 	return p.Commit(c, Options{})
@@ -91,7 +92,8 @@ func (c *Call) Atomically(do func() error) error {
 // Commit authorizes the plan, proposes it and runs the follow-up steps. It fails if a record that the plan changes was changed
 // concurrently, because that update would be lost. A plan of one [iam.Restore] is always concurrent, and may take several log entries.
 func (p *Plan) Commit(c *Call, o Options) error {
-	if c.View = p.from; len(p.commands) == 0 {
+	c.View = p.from
+	if len(p.commands) == 0 {
 		return nil
 	}
 	cmd := p.commands[0]

@@ -34,7 +34,8 @@ func walk(v reflect.Value, path string, visit func(string, reflect.Value)) {
 func sample(slot reflect.StructField, n int, other string) (c iam.Change, paths []string) {
 	walk(reflect.ValueOf(&c).Elem().FieldByIndex(slot.Index), slot.Name, func(path string, v reflect.Value) {
 		m := n
-		if paths = append(paths, path); path == other {
+		paths = append(paths, path)
+		if path == other {
 			m = n%2 + 1
 		}
 		switch {
@@ -72,7 +73,8 @@ func TestEveryLeafHasAnEffect(t *testing.T) {
 					continue
 				}
 				is, _ := sample(slot, int(status), path)
-				if leaves++; len(effectsOf(was, is)) == 0 {
+				leaves++
+				if len(effectsOf(was, is)) == 0 {
 					t.Errorf("%s has no effect in a record that is %s", path, status)
 				}
 			}

@@ -26,7 +26,8 @@ func (d *differ) bucket(was, is *iam.Bucket) {
 
 func (d *differ) provider(was, is *iam.Provider) {
 	old, new, last := orZero(was, is)
-	if d.beginSubject(last.Ref(), "", was != nil, is != nil); is == nil {
+	d.beginSubject(last.Ref(), "", was != nil, is != nil)
+	if is == nil {
 		return
 	}
 	compare(d, Client, grants[string]{lasting: old.ClientIDs}, grants[string]{lasting: new.ClientIDs})
@@ -57,7 +58,8 @@ func (d *differ) exactTags(was, is []iam.Tag) {
 
 func (d *differ) profile(was, is *iam.InstanceProfile) {
 	old, new, last := orZero(was, is)
-	if d.beginSubject(last.Ref(), last.ID, was != nil, is != nil); is != nil {
+	d.beginSubject(last.Ref(), last.ID, was != nil, is != nil)
+	if is != nil {
 		d.addValue(Role, old.Role, new.Role)
 		d.tags(old.Tags, new.Tags)
 	}

@@ -67,7 +67,8 @@ func resolve(table iam.Table, account iam.AccountID, name string) (Reference, bo
 	}
 	arn := iam.ARN(name)
 	if table == record.Principals {
-		if table = iam.TableUsers; strings.HasPrefix(arn.Resource(), "role/") {
+		table = iam.TableUsers
+		if strings.HasPrefix(arn.Resource(), "role/") {
 			table = iam.TableRoles
 		}
 	}

@@ -116,7 +116,8 @@ func summarize(c *call.Call, x *v1.UserSummary, u *iam.User) {
 	var oldest iam.Time
 	used := u.SignedIn
 	for key := range c.View.KeysOf(u.Ref()) {
-		if used = max(used, key.LastUsed); oldest == 0 || key.Created < oldest {
+		used = max(used, key.LastUsed)
+		if oldest == 0 || key.Created < oldest {
 			oldest = key.Created
 		}
 	}

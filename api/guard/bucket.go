@@ -70,7 +70,8 @@ func (g *guard) bucketChanges(was, is *iam.Bucket) bucketChanges {
 // bucketPolicy authorizes the changes to the owner's policy and to the public access block, which have different permissions.
 func (g *guard) bucketPolicy(was, is *iam.Bucket, namesChange bool) error {
 	changes := g.bucketChanges(was, is)
-	if changes.policy = changes.policy || namesChange; changes == (bucketChanges{}) {
+	changes.policy = changes.policy || namesChange
+	if changes == (bucketChanges{}) {
 		return nil
 	}
 	if was.Account != g.Caller.Account && is.Account != g.Caller.Account {

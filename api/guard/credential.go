@@ -50,7 +50,8 @@ func (g *guard) changeKey(e *effect.Effect, key *iam.AccessKey) error {
 		return g.need(g.onOwner("iam:DeleteAccessKey", e.Subject)...)
 	case e.OldValue == "":
 		questions := g.onOwner("iam:CreateAccessKey", e.Subject)
-		if on := targetIn(g.After, e.Subject); e.Created && key.Password { // one call creates both, and has the tags as request tags
+		on := targetIn(g.After, e.Subject)
+		if e.Created && key.Password { // one call creates both, and has the tags as request tags
 			questions = append(questions, query{permission: "iam:CreateAccessKey", on: Target{ARN: on.ARN}, with: Parameters{Tags: on.Tags}})
 		}
 		return g.need(questions...)

@@ -137,7 +137,8 @@ func (g *guard) need(anyOf ...query) error {
 		}
 		err := g.check(q)
 		if err == nil {
-			if g.use(q); cacheable && len(g.allowed) < maxCached {
+			g.use(q)
+			if cacheable && len(g.allowed) < maxCached {
 				g.allowed[key] = true
 			}
 			return nil

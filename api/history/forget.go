@@ -97,7 +97,8 @@ func (f *eraser) planUser(name string) error {
 				if u == nil || u.Account != f.Caller.Account {
 					continue
 				}
-				if f.allIDs[u.ID] = true; iam.Fold(u.Name) == iam.Fold(name) {
+				f.allIDs[u.ID] = true
+				if iam.Fold(u.Name) == iam.Fold(name) {
 					f.ids[u.ID] = true
 				}
 			}

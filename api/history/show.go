@@ -108,7 +108,8 @@ func (s *viewer) showCredential(r *iam.Changed, before, after *state.View) (all 
 	x := v1.Effect{Of: nameOf(key.Owner), What: "access key", Name: string(key.ID)}
 	for _, v := range []*state.View{after, before, s.View} {
 		if sa, ok := v.ServiceAccount(key.ID); ok && sa.Ref() == key.Owner {
-			if x.Of, x.What = nameOf(sa.ParentRef()), "service account"; sa.IsLink() {
+			x.Of, x.What = nameOf(sa.ParentRef()), "service account"
+			if sa.IsLink() {
 				x.What = "link"
 			}
 			break
@@ -122,7 +123,8 @@ func (s *viewer) showCredential(r *iam.Changed, before, after *state.View) (all 
 		x.Change = "removed"
 		return []v1.Effect{x}
 	case was == nil:
-		if x.Change = "added"; is.Status != iam.Active {
+		x.Change = "added"
+		if is.Status != iam.Active {
 			x.After = keyStatus(is)
 		}
 		if is.Expires != 0 {

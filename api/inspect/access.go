@@ -46,7 +46,8 @@ func ListAccess(c *call.Call) (*v1.Access, error) {
 				setExpiry(x.evaluation.access, policiesWithExpiry(c, x.ref))
 			}
 		}
-		if x.Sources = x.evaluation.sources; x.ref.Kind == iam.KindGroup && c.Form["show"] == "direct" {
+		x.Sources = x.evaluation.sources
+		if x.ref.Kind == iam.KindGroup && c.Form["show"] == "direct" {
 			x.Members, x.MemberCount = a.listMembers(x.Name)
 		}
 		answer.Principals = append(answer.Principals, x.Accessor)
@@ -137,7 +138,8 @@ func newAccessor(c *call.Call, ref iam.Ref) accessor {
 		if !ok {
 			break
 		}
-		if a.serviceAccount, a.User = s, s.Parent; !s.IsLink() {
+		a.serviceAccount, a.User = s, s.Parent
+		if !s.IsLink() {
 			break
 		}
 		if path, leads := policy.LinkedBy(s.Policy); leads {

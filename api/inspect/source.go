@@ -59,11 +59,13 @@ func (s *sources) list(ref iam.Ref, who *authz.Identity) []v1.Source {
 		}
 		for n, document := range r.documents {
 			places, alone := entity.PlacesIn(s.Node.Document(policy.Identity, document), s.bucket)
-			if x.Grant = alone && r.Has == "inline policy"; len(places) == 0 && (alone || len(r.documents) == 1) {
+			x.Grant = alone && r.Has == "inline policy"
+			if len(places) == 0 && (alone || len(r.documents) == 1) {
 				x.Places = nil // the whole bucket
 				break
 			}
-			if x.Places = append(x.Places, places...); n > 0 {
+			x.Places = append(x.Places, places...)
+			if n > 0 {
 				x.Grant = false
 			}
 		}

@@ -56,7 +56,8 @@ func CreateLink(c *call.Call, in *v1.NewLink) (*v1.Link, error) {
 	if in.Gateway || strings.HasSuffix(path, "/") || in.Seconds > sigv4.MaxExpires {
 		var begins string
 		begins, secret = linkpath.New(s.Key, [linkpath.Entropy]byte(c.Random(linkpath.Entropy)))
-		if url = c.Node.S3 + begins + escapePath(path); in.Download {
+		url = c.Node.S3 + begins + escapePath(path)
+		if in.Download {
 			url += "?download"
 		}
 	} else if url, err = presignGet(c, path, sigv4.Credentials{AccessKeyID: s.Key, Secret: secret}, in.Seconds, in.Download); err != nil {

@@ -41,8 +41,10 @@ func AuthorizeLogSearch(c *call.Call) (*v1.AccessLogPage, error) {
 	if err != nil {
 		return nil, err
 	}
-	if q.Since = since.UTC().Format(time.RFC3339Nano); c.Form[v1.UntilTime.Name] != "" {
-		if q.Until = until.UTC().Format(time.RFC3339Nano); !since.Before(until) {
+	q.Since = since.UTC().Format(time.RFC3339Nano)
+	if c.Form[v1.UntilTime.Name] != "" {
+		q.Until = until.UTC().Format(time.RFC3339Nano)
+		if !since.Before(until) {
 			return nil, iam.Errorf(iam.ValidationError, "The period is empty: since (%s) must be before until (%s).", q.Since, q.Until)
 		}
 	}

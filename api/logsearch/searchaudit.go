@@ -90,7 +90,8 @@ func (s *auditSearch) readBefore(end uint64) (found []audit.Entry, next uint64, 
 			if err != nil {
 				return nil, 0, fmt.Errorf("read the audit log: %w", err)
 			}
-			if s.hide(&r); s.isMatch(&r) {
+			s.hide(&r)
+			if s.isMatch(&r) {
 				found = append(found, e)
 			}
 		}

@@ -133,7 +133,8 @@ func (r *Request) addKeys(all map[string]*userKeys, kind string, of Parameters) 
 		keysOf(user)
 	}
 	for _, a := range accounts {
-		if keys := keysOf(a.Parent); kind == "all" || kind == "svcacc-only" {
+		keys := keysOf(a.Parent)
+		if kind == "all" || kind == "svcacc-only" {
 			keys.ServiceAccounts = append(keys.ServiceAccounts, r.describeKey(&a))
 		}
 	}

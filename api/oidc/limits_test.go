@@ -14,7 +14,8 @@ import (
 func tokenWith(claims string) *Token {
 	var token Token
 	d := json.NewDecoder(strings.NewReader(strings.ReplaceAll(claims, "~", awsPrefix)))
-	if d.UseNumber(); d.Decode(&token.Claims) != nil {
+	d.UseNumber()
+	if d.Decode(&token.Claims) != nil {
 		return nil
 	}
 	return &token

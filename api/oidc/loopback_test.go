@@ -39,7 +39,8 @@ func TestOnlyDevelopmentConnectsToLoopback(t *testing.T) {
 	if err := new(Verifier).Try(t.Context(), issuer, time.Now()); err == nil || !strings.Contains(err.Error(), "is an address of this host") {
 		t.Errorf("a server: %v", err)
 	}
-	if err := (&Verifier{Loopback: true}).Try(t.Context(), issuer, time.Now()); requests.Load() != 1 {
+	err := (&Verifier{Loopback: true}).Try(t.Context(), issuer, time.Now())
+	if requests.Load() != 1 {
 		t.Errorf("%d requests in development: %v", requests.Load(), err)
 	}
 }

@@ -120,7 +120,8 @@ func (r Resource) change(path Path, op Operation) error {
 		return changeMatching(o, name, path, op)
 	case path.Sub != "":
 		inner := mergeObjects(asObject(old), nil)
-		if set(inner, findKey(inner, path.Sub), op); len(inner) == 0 {
+		set(inner, findKey(inner, path.Sub), op)
+		if len(inner) == 0 {
 			delete(o, name)
 			return nil
 		}
@@ -154,7 +155,8 @@ func changeMatching(o map[string]any, name string, path Path, op Operation) erro
 			all = append(all, item)
 			continue
 		}
-		if found = true; path.Sub == "" && op.Op == "remove" {
+		found = true
+		if path.Sub == "" && op.Op == "remove" {
 			continue
 		}
 		all = append(all, changeValue(value, path, op))

@@ -187,7 +187,8 @@ func TestAnswersAgreeWithDecisions(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if other.Policies.ServiceControl = who.Policies.ServiceControl; g.IntN(2) == 0 {
+		other.Policies.ServiceControl = who.Policies.ServiceControl
+		if g.IntN(2) == 0 {
 			other.Policies.Boundary = who.Policies.Boundary
 		}
 		q.Of(other) // whose answer serves for who only if they are alike

@@ -71,7 +71,8 @@ func TestGrantsAllowOnlyTheseActionsOnTheirOwnBucket(t *testing.T) {
 			}
 		}
 		slices.Sort(got)
-		if slices.Sort(want); !slices.Equal(got, want) {
+		slices.Sort(want)
+		if !slices.Equal(got, want) {
 			t.Errorf("prefix %q: got %v, want %v", prefix, got, want)
 		}
 	}

@@ -5,7 +5,8 @@ import "strings"
 // LinkDocument returns the policy that allows only the download of the object at a path such as photos/2026/a.jpg. A path
 // with a trailing slash is a folder, whose objects can be downloaded and listed.
 func LinkDocument(path string) string {
-	if bucket, prefix, _ := strings.Cut(path, "/"); strings.HasSuffix(path, "/") {
+	bucket, prefix, _ := strings.Cut(path, "/")
+	if strings.HasSuffix(path, "/") {
 		return Grant{Bucket: bucket, Prefix: prefix, Access: []string{"read"}}.render(legacyPermissions)
 	}
 	statement := newAllow("Link", bucketARN+Quote(path), "s3:GetObject")

@@ -32,7 +32,8 @@ func WithoutUnused(d *Document, used func(action string) bool) (unused []EntryUs
 					left = append(left, Text{Value: action})
 				}
 			}
-			if s.Actions.List = left; len(left) == 0 {
+			s.Actions.List = left
+			if len(left) == 0 {
 				continue
 			}
 		}

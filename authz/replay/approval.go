@@ -55,7 +55,8 @@ func (r *run) addApprovedVariants(c *caller, p *iam.AccessPrincipal) {
 	}
 	for _, v := range c.variants {
 		v.assumption = source + " may have allowed it, and the user who signed in is not recorded"
-		if approve(&v.before); !isChanged {
+		approve(&v.before)
+		if !isChanged {
 			approve(&v.after)
 		}
 		c.variants = append(c.variants, v)

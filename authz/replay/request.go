@@ -93,7 +93,8 @@ func (e *evaluation) weigh(policies authz.Bundle) authz.Balance {
 				name += "*"
 			}
 		}
-		if named.Resource = bucketARN + name; name == "" || strings.Contains(name, "/") {
+		named.Resource = bucketARN + name
+		if name == "" || strings.Contains(name, "/") {
 			continue
 		}
 		if one := policies.Weigh(&named); one.Effect == authz.Allow {

@@ -47,7 +47,8 @@ func (r *run) evaluateRow(c *caller, row *iam.AccessRow) Finding {
 				before, after := e.weigh(pair.before), e.weigh(pair.after)
 				isAlwaysDenied = isAlwaysDenied && e.isDenial(after)
 				if one, why := e.compare(pair, before, after); one > verdict {
-					if verdict, reason = one, why; i > 0 && one == CannotTell {
+					verdict, reason = one, why
+					if i > 0 && one == CannotTell {
 						reason = cmp.Or(v.assumption, "the inline session policy is not recorded")
 					}
 				}
@@ -76,7 +77,8 @@ func (e *evaluation) isInChangedStatement(paths []string) bool {
 		removed, added := x.asPolicies()
 		p := &pair{restrictions: &x, removed: e.read(removed), added: e.read(added)}
 		for _, path := range paths {
-			if e.describe(path, iam.AccessSource{}, false); e.mayBeRestricted(p) {
+			e.describe(path, iam.AccessSource{}, false)
+			if e.mayBeRestricted(p) {
 				return true
 			}
 		}

@@ -133,7 +133,8 @@ func (x *intersector) intersectPattern(pattern policy.Pattern, path string, isPr
 	seen := map[state]bool{}
 	for pending := []state{{}}; len(pending) > 0; {
 		s := pending[len(pending)-1]
-		if pending = pending[:len(pending)-1]; seen[s] {
+		pending = pending[:len(pending)-1]
+		if seen[s] {
 			continue
 		}
 		seen[s] = true

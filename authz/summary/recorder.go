@@ -65,7 +65,8 @@ func (r *Recorder) Record(p iam.AccessPrincipal, request *iam.AccessRow, source 
 	if row, ok := NewRow(request, source); !ok || !next.record(row, p.Ref.Name) {
 		next.dropped = day
 	}
-	if r.publishLocked(set, &next); r.size > r.limit {
+	r.publishLocked(set, &next)
+	if r.size > r.limit {
 		r.sweepLocked(day)
 		r.evictLocked()
 	}

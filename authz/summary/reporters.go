@@ -29,7 +29,8 @@ func (t *Table) mergeReporterLocked(r iam.AccessReporter) {
 		r.Started, r.Seen, r.Limit = min(r.Started, known.Started), max(r.Seen, known.Seen), max(r.Limit, known.Limit)
 		r.Reported, r.Ended = max(r.Reported, known.Reported), max(r.Ended, known.Ended)
 	}
-	if t.reporters[key] = r; len(t.reporters) > maxReporters {
+	t.reporters[key] = r
+	if len(t.reporters) > maxReporters {
 		t.evictReportersLocked()
 	}
 }
@@ -40,7 +41,8 @@ func (t *Table) evictReportersLocked() {
 		return cmp.Or(compareFlags(hasEnded(b), hasEnded(a)), cmp.Compare(a.Seen, b.Seen))
 	})
 	for _, r := range all[:maxReporters/8] {
-		if delete(t.reporters, reporterKey{r.Name, r.Instance}); !hasEnded(r) {
+		delete(t.reporters, reporterKey{r.Name, r.Instance})
+		if !hasEnded(r) {
 			t.markDroppedLocked("", r.Limit.Day())
 		}
 	}

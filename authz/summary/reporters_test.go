@@ -55,7 +55,8 @@ func TestRowsOfAnEarlierDayAreRetainedUntilAConnectionHasOutlastedTheirReport(t 
 	for range 2 { // each connection breaks right after its report
 		now += 2 * deliveryTime
 		count, cursor := report(0, now)
-		if report(cursor, now); count != 1 {
+		report(cursor, now)
+		if count != 1 {
 			t.Fatal("the rows are lost")
 		}
 	}

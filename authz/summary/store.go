@@ -100,7 +100,8 @@ func (s *store) resizeLocked(set *Set, size int) {
 		s.accounts[id] = a
 	}
 	s.size, a.size, set.size = s.size+size-set.size, a.size+size-set.size, size
-	if a.sets[set] = struct{}{}; size == 0 {
+	a.sets[set] = struct{}{}
+	if size == 0 {
 		delete(a.sets, set)
 	}
 	if a.size == 0 {

@@ -106,10 +106,12 @@ func TestAWideRowAgesOut(t *testing.T) {
 	if got := listPaths(selectAll(table, today)); !slices.Equal(got, []string{"*", "x/y"}) {
 		t.Errorf("both days: %q", got)
 	}
-	if table.Expire(today + RetentionDays + 1); !slices.Equal(listPaths(selectAll(table, 0)), []string{"x/y"}) {
+	table.Expire(today + RetentionDays + 1)
+	if !slices.Equal(listPaths(selectAll(table, 0)), []string{"x/y"}) {
 		t.Errorf("after the retention period: %q", listPaths(selectAll(table, 0)))
 	}
-	if table.Expire(today + RetentionDays + 2); table.size != 0 || len(table.sets) != 0 {
+	table.Expire(today + RetentionDays + 2)
+	if table.size != 0 || len(table.sets) != 0 {
 		t.Errorf("an expired table has %d bytes in %d sets", table.size, len(table.sets))
 	}
 }
@@ -146,7 +148,8 @@ func TestNoRequestIsLostSilently(t *testing.T) {
 			if set := recorders[at].Record(one.by, one.row, one.source); !set.Has(one.row, &one.source) {
 				t.Fatalf("seed %d: %+v would be recorded again", seed, one.row)
 			}
-			if all = append(all, one); n%200 == 0 {
+			all = append(all, one)
+			if n%200 == 0 {
 				cursors[at] = deliver(&recorders[at], cursors[at], tables[at], day)
 			}
 		}
@@ -192,7 +195,8 @@ func TestMergingTwiceChangesNothing(t *testing.T) {
 	before, sequence := selectAll(table, 0), table.sequence
 	deliver(&r, 0, table, today+1)
 	own, _ := table.ChangedAfter(0)
-	if table.Merge(own, today+1); table.sequence != sequence || !reflect.DeepEqual(selectAll(table, 0), before) {
+	table.Merge(own, today+1)
+	if table.sequence != sequence || !reflect.DeepEqual(selectAll(table, 0), before) {
 		t.Errorf("%d more changes", table.sequence-sequence)
 	}
 }

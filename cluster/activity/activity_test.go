@@ -69,10 +69,12 @@ func TestAFileOfAnOlderBuildSaysNothingOfPeople(t *testing.T) {
 	if err != nil || table.LDAPSince() != 101 {
 		t.Fatalf("since %d, %v", table.LDAPSince(), err)
 	}
-	if table.ExtendCoverage(80, 0); table.LDAPSince() != 101 {
+	table.ExtendCoverage(80, 0)
+	if table.LDAPSince() != 101 {
 		t.Errorf("a node of that build moved the day to %d", table.LDAPSince())
 	}
-	if table.ExtendCoverage(80, 95); table.LDAPSince() != 95 {
+	table.ExtendCoverage(80, 95)
+	if table.LDAPSince() != 95 {
 		t.Errorf("since %d, but another node knows since 95", table.LDAPSince())
 	}
 }

@@ -160,7 +160,8 @@ func (s *Service) pullActions(ctx context.Context, m raft.Member) (peer.ActionsA
 		s.table.ExtendCoverage(part.Since, part.People)
 		s.table.Add(part.Uses, s.today())
 		cursor = part.To
-		if s.actionCursors.Store(m.ID, cursor); len(part.Uses) < maxActionsPerResponse {
+		s.actionCursors.Store(m.ID, cursor)
+		if len(part.Uses) < maxActionsPerResponse {
 			return cursor, nil
 		}
 	}
@@ -179,7 +180,8 @@ func (s *Service) pullSummary(ctx context.Context, m raft.Member) (peer.ActionsA
 		}
 		s.summary.Merge(part.Summary, s.today())
 		cursor = part.To
-		if s.summaryCursors.Store(m.ID, cursor); len(part.Summary.Principals) == 0 {
+		s.summaryCursors.Store(m.ID, cursor)
+		if len(part.Summary.Principals) == 0 {
 			return cursor, nil
 		}
 	}
@@ -224,7 +226,8 @@ func (s *Service) Run(ctx context.Context) error {
 		select {
 		case <-actions.C:
 			s.ActionsUsed(ctx)
-			if began := now(); s.saveActions() {
+			began := now()
+			if s.saveActions() {
 				self.Reported = began
 			}
 			s.summary.Expire(s.today())

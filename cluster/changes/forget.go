@@ -124,7 +124,8 @@ func (w erasures) collect(e *iam.HistoryEntry) {
 			continue
 		}
 		until, owner := w.erasedBefore(u.Account, string(u.ID)), iam.Ref{Account: u.Account, Name: iam.Fold(u.Name)}
-		if name := iam.Fold(u.LimitsName()); e.Index < until {
+		name := iam.Fold(u.LimitsName())
+		if e.Index < until {
 			w.limits[name] = max(w.limits[name], until)
 		} else if r.Is.User != nil {
 			for _, k := range w.unclear[owner] {
@@ -152,7 +153,8 @@ func (w erasures) applyTo(e *iam.HistoryEntry) (changed bool) {
 		case moved:
 			r.Is = iam.Change{Delete: &iam.Deletion{Table: iam.TableBuckets, Name: r.Was.Bucket.Name}}
 		}
-		if changed = changed || was || is; moved || !was && !is {
+		changed = changed || was || is
+		if moved || !was && !is {
 			left = append(left, r)
 		}
 	}

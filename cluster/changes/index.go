@@ -196,7 +196,8 @@ func (l *Log) openIndexed(ctx context.Context, behind iam.Index) (snapshot, inde
 		return s, x, s.err
 	}
 	b, err := l.readRange(ctx, s, x.size(), s.size)
-	if x.entries, x.hashes = slices.Clip(x.entries), slices.Clip(x.hashes); err == nil {
+	x.entries, x.hashes = slices.Clip(x.entries), slices.Clip(x.hashes)
+	if err == nil {
 		err = x.addEncoded(b)
 	}
 	l.mu.Lock()
@@ -229,7 +230,8 @@ func (l *Log) buildIndexes() {
 func (l *Log) Oldest() iam.Time {
 	for _, behind := range l.listFiles() {
 		s, x, _ := l.openIndexed(context.Background(), behind)
-		if s.close(); len(x.entries) > 0 {
+		s.close()
+		if len(x.entries) > 0 {
 			return x.first
 		}
 	}

@@ -150,7 +150,8 @@ func (l *Log) recoverTail() error {
 		if f.size == 0 {
 			f.first = e.Time.Go()
 		}
-		if l.lastIndex = e.Index; len(e.Changed) > 0 {
+		l.lastIndex = e.Index
+		if len(e.Changed) > 0 {
 			f.size, f.last = int64(len(b)-len(next)), e.Time.Go()
 		}
 		rest = next
@@ -206,7 +207,8 @@ func (l *Log) Append(behind, to iam.Index, entries []iam.HistoryEntry) error {
 			return err
 		}
 		sizes[i] = len(b) - start
-		if last = e.Time; first == 0 {
+		last = e.Time
+		if first == 0 {
 			first = e.Time
 		}
 	}

@@ -68,7 +68,8 @@ func (s snapshot) edit(edit func(*iam.HistoryEntry) bool) (b []byte, used usage,
 			changed = true
 			continue
 		}
-		if changed = edit(e) || changed; len(e.Changed) > 0 {
+		changed = edit(e) || changed
+		if len(e.Changed) > 0 {
 			b, err = used.appendEntry(b, e)
 		}
 	}

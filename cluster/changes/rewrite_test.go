@@ -52,7 +52,8 @@ func TestRewriteDoesNotRestoreRewoundEntries(t *testing.T) {
 	rewound := false
 	if err := l.Rewrite(func(e *iam.HistoryEntry) bool {
 		if !rewound {
-			if rewound = true; l.TruncateAfter(5) != nil {
+			rewound = true
+			if l.TruncateAfter(5) != nil {
 				t.Error("the log cannot be rewound")
 			}
 		}
@@ -68,7 +69,8 @@ func TestAReaderSeesWholeEntriesDuringARewrite(t *testing.T) {
 	fill(t, l, 1, 14)
 	read := 0
 	for e, err := range l.Backward(^iam.Index(0)) {
-		if read++; err != nil {
+		read++
+		if err != nil {
 			t.Fatal(err)
 		}
 		if e.Index == 14 && l.Rewrite(func(e *iam.HistoryEntry) bool { e.Changed[0].Is.Bucket.Policy += "longer"; return true }) != nil {

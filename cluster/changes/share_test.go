@@ -75,7 +75,8 @@ func TestAnAccountDisplacesOnlyItsOwnEntries(t *testing.T) {
 			l = open(t, dir, Retention{Size: sharedSize}, c)
 		}
 		if i%25 == 24 {
-			if syncLog(t, l); sizeOnDisk(t, l) > sharedSize {
+			syncLog(t, l)
+			if sizeOnDisk(t, l) > sharedSize {
 				t.Fatalf("after %d entries, the files have %d bytes", i, sizeOnDisk(t, l))
 			}
 		}

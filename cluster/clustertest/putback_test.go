@@ -215,7 +215,8 @@ func TestChangesThatAPutBackDiskForgotAreMissed(t *testing.T) {
 					}
 					time.Sleep(10 * time.Second)
 				}
-				if w.Isolate(knows); off {
+				w.Isolate(knows)
+				if off {
 					knows.Stop()
 				}
 				put.Stop()
@@ -288,7 +289,8 @@ func TestAPutBackDiskDoesNotElectANodeThatLacksChanges(t *testing.T) {
 						t.Fatalf("confirmed%d is lost", i)
 					}
 				}
-				if w.Heal(); !present {
+				w.Heal()
+				if !present {
 					late.Restart()
 				}
 				w.AwaitVoters(3)

@@ -242,7 +242,8 @@ func TestAKeptStoreContinuesAboveTheAbandonedOne(t *testing.T) {
 				follower.Recover()
 				follower.start()
 				grows("after a recovery", follower)
-				if follower.Stop(); skew == 0 { // a restore relies on the clock
+				follower.Stop()
+				if skew == 0 { // a restore relies on the clock
 					follower.mustRestore(backup)
 					grows("after a restore", follower)
 				}

@@ -58,7 +58,8 @@ func atSites(t *testing.T, l layout, scenario func(*testing.T, *sites)) {
 			}
 			n := w.Node(i)
 			s.at[n.cfg.Site] = append(s.at[n.cfg.Site], n)
-			if s.place(n.host, n.cfg.Site); !n.cfg.NeverVotes {
+			s.place(n.host, n.cfg.Site)
+			if !n.cfg.NeverVotes {
 				voters++
 			}
 		}
@@ -272,7 +273,8 @@ func TestSidecarsFollowANodeOfTheirSiteWhileOneCanServe(t *testing.T) {
 		w.Isolate(near)
 		follows("it has left the node that is cut off", false)
 		for range 60 {
-			if time.Sleep(time.Second); h.source.Node() == near.host {
+			time.Sleep(time.Second)
+			if h.source.Node() == near.host {
 				t.Fatal("it has gone back to the node that is cut off")
 			}
 		}

@@ -26,10 +26,12 @@ func TestANodeThatIsBehindForMaxStalenessIsStale(t *testing.T) {
 			harm(behind)
 			time.Sleep(2 * time.Second)
 			w.Leader().MustCreate(name[:4])
-			if time.Sleep(shortStaleness / 2); behind.Stale() != nil {
+			time.Sleep(shortStaleness / 2)
+			if behind.Stale() != nil {
 				t.Errorf("%s, before max_staleness: %v", name, behind.Stale())
 			}
-			if time.Sleep(shortStaleness); behind.Stale() == nil || w.Leader().Stale() != nil {
+			time.Sleep(shortStaleness)
+			if behind.Stale() == nil || w.Leader().Stale() != nil {
 				t.Errorf("%s, after max_staleness: %v; the leader: %v", name, behind.Stale(), w.Leader().Stale())
 			}
 			w.Heal()

@@ -103,7 +103,8 @@ func (w *World) startRecordingHost(name string, knows *Node, change func(*remote
 func (n *Node) crashWithoutSaving() {
 	path := filepath.Join(n.cfg.Dir, "access-summary")
 	saved, err := os.ReadFile(path)
-	if n.Crash(); err != nil || os.WriteFile(path, saved, 0o600) != nil {
+	n.Crash()
+	if err != nil || os.WriteFile(path, saved, 0o600) != nil {
 		n.world.t.Fatal("cannot put the file back: ", err)
 	}
 }
@@ -168,7 +169,8 @@ func TestEveryRequestIsInTheSummaryOrInANamedGap(t *testing.T) {
 						continue
 					}
 					const transit = 100 // Reported is when the report arrived
-					if missing++; !slices.ContainsFunc(unreported, func(u iam.AccessReporter) bool {
+					missing++
+					if !slices.ContainsFunc(unreported, func(u iam.AccessReporter) bool {
 						return (u.Name == q.sidecar || u.Kind == iam.ReporterNode) && u.Reported-transit <= q.at && q.at <= u.Limit
 					}) {
 						t.Fatalf("seed %d, step %d: %+v is missing, and not in %+v", seed, step, q, unreported)

@@ -82,7 +82,8 @@ func (l *limits) since(index iam.Index) (most time.Duration) {
 	l.mu.Lock()
 	defer l.mu.Unlock()
 	for i := len(l.all) - 1; i >= 0; i-- {
-		if most = max(most, l.all[i].staleness); l.all[i].from <= index {
+		most = max(most, l.all[i].staleness)
+		if l.all[i].from <= index {
 			break
 		}
 	}

@@ -99,7 +99,8 @@ func (l *flushes) recordResponse(n *network, newest uint64) {
 
 func (q *flush) stopWaiting(n *network) (wasWaiting bool) {
 	_, wasWaiting = q.waiting[n]
-	if delete(q.waiting, n); wasWaiting && len(q.waiting) == 0 {
+	delete(q.waiting, n)
+	if wasWaiting && len(q.waiting) == 0 {
 		close(q.done)
 	}
 	return wasWaiting
@@ -110,7 +111,8 @@ func (f *Feed) receiveSummary(n *network, part wire.AccessSummary) {
 	if !n.member.Summarizes { // only this goroutine writes the field
 		f.followers.summarizes(n.member)
 		r := f.describeReporter(n.member)
-		if f.recordReporter(r); part.Unreported != 0 {
+		f.recordReporter(r)
+		if part.Unreported != 0 {
 			began := min(part.Unreported, r.Started)
 			r.Instance, r.Started, r.Seen, r.Reported, r.Limit = uint64(part.Unreported), began, began, began, r.Seen
 			f.recordReporter(r)
@@ -124,7 +126,8 @@ func (f *Feed) receiveSummary(n *network, part wire.AccessSummary) {
 
 func (f *Feed) receiveEndOfReport(n *network, end wire.AccessReported) {
 	r := f.describeReporter(n.member)
-	if r.Reported = r.Seen; end.IsLast {
+	r.Reported = r.Seen
+	if end.IsLast {
 		r.Ended = r.Seen
 		f.followers.recordStop(n.member)
 	}

@@ -98,7 +98,8 @@ func (h *History) Get() mesh.History {
 	history := has.History
 	h.mu.Lock()
 	defer h.mu.Unlock()
-	if history.Led = h.led; has.Successor != nil {
+	history.Led = h.led
+	if has.Successor != nil {
 		history.Led = nil
 	}
 	return history

@@ -194,7 +194,8 @@ func (n *Meter) syncTotalsWith(ctx context.Context, m raft.Member) (source strin
 
 // ExportUsage returns the daily totals of all nodes for a backup. If local is set, it does not query other nodes first.
 func (n *Meter) ExportUsage(ctx context.Context, local bool) []usage.Update {
-	if n.save(ctx, false); !local {
+	n.save(ctx, false)
+	if !local {
 		n.syncTotals(ctx, briefSyncTimeout)
 	}
 	return n.totals.Export()

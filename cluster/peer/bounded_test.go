@@ -105,7 +105,8 @@ func TestANodeThatNeverReadsItsAnswersIsLeft(t *testing.T) {
 		time.Sleep(writeTime)
 		synctest.Wait()
 		close(client.read)
-		if <-call.Done; call.Error == nil || time.Since(began) != writeTime {
+		<-call.Done
+		if call.Error == nil || time.Since(began) != writeTime {
 			t.Errorf("after %v: %v", time.Since(began), call.Error)
 		}
 		c.Close()

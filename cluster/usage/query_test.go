@@ -20,7 +20,8 @@ func fillDays(t *testing.T, dir string, days int, rowsOf func(first iam.Hour) []
 		end := (noon.Day() - iam.Day(ago) + 1).Time() - 1
 		day := rowsOf(end.Day().Time().Hour())
 		table.Add(day, end, "1")
-		if all = append(all, day...); table.Save(end) != nil {
+		all = append(all, day...)
+		if table.Save(end) != nil {
 			t.Fatal("cannot save")
 		}
 	}

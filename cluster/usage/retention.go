@@ -33,7 +33,8 @@ func (t *Table) applyRetention(now iam.Time) (failed error) {
 			failed = errors.Join(failed, os.Remove(t.file(d)))
 		case done < d && d <= due:
 			known, err := t.read(d, "")
-			if failed = errors.Join(failed, err); err != nil {
+			failed = errors.Join(failed, err)
+			if err != nil {
 				continue
 			}
 			if err := t.rollUp(d, known); err != nil {

@@ -104,7 +104,8 @@ func (t *Totals) loadOwnID() error {
 	if t.own = string(text); err == nil && isSourceID(t.own) {
 		return nil
 	}
-	if t.own = rand.Text(); errors.Is(err, fs.ErrNotExist) {
+	t.own = rand.Text()
+	if errors.Is(err, fs.ErrNotExist) {
 		return durable.Write(path, []byte(t.own))
 	}
 	return fmt.Errorf("%s is damaged, so this node's usage may be counted twice: write the name of its folder in %s into the file", path, t.dir)

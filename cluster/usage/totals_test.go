@@ -52,7 +52,8 @@ func copiedRequests(t *testing.T, totals *Totals) (requests uint64) {
 		t.Fatal(err)
 	}
 	for _, one := range all {
-		if requests += one.Requests; one.Principal != UnknownPrincipal || one.Bucket != "photos" {
+		requests += one.Requests
+		if one.Principal != UnknownPrincipal || one.Bucket != "photos" {
 			t.Errorf("row %+v", one)
 		}
 	}

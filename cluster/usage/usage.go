@@ -226,7 +226,8 @@ func Sum(answers ...[]iam.Usage) ([]iam.Usage, error) {
 	sum := rows{}
 	for _, all := range answers {
 		for i := range all {
-			if sum.add(&all[i]); len(sum) > maxResponseRows {
+			sum.add(&all[i])
+			if len(sum) > maxResponseRows {
 				return nil, ErrTooManyRows
 			}
 		}

@@ -126,7 +126,8 @@ func BenchmarkSmallUploads(b *testing.B) {
 					r.Header.Set("User-Agent", userAgent)
 					key := sigv4.Credentials{AccessKeyID: iam.AccessKeyID(s.root.AccessKey), Secret: s.root.Secret}
 					response := must(client.Do(must(r, sigv4.Sign(r, key, "us-east-1", sigv4.S3, sigv4.UnsignedPayload, iam.At(time.Now())))))
-					if response.Body.Close(); response.StatusCode != http.StatusOK {
+					response.Body.Close()
+					if response.StatusCode != http.StatusOK {
 						b.Error(response.Status)
 					}
 				}
@@ -149,7 +150,8 @@ func BenchmarkSmallUploads(b *testing.B) {
 			ratios, rates = append(ratios, elapsed[0].Seconds()/elapsed[1].Seconds()), append(rates, 2*uploads/elapsed[0].Seconds())
 		}
 	}
-	if gateways[1].Stop(); logged.Load() == 0 {
+	gateways[1].Stop()
+	if logged.Load() == 0 {
 		b.Fatal("nothing was logged")
 	}
 	sent := float64(len(ratios) * 2 * uploads) // to each gateway

@@ -61,7 +61,8 @@ func (s *site) start(ready string, env []string, name string, args ...string) *p
 		if err != nil {
 			return err
 		}
-		if response.Body.Close(); response.StatusCode != http.StatusOK {
+		response.Body.Close()
+		if response.StatusCode != http.StatusOK {
 			return errors.New(response.Status)
 		}
 		return nil

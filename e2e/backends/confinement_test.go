@@ -164,7 +164,8 @@ func (k *attack) varyNames(sh shape, a area) iter.Seq[request] {
 		case sh.onObject:
 			vary(ids, func(r *request, id string) { r.query["versionId"] = id })
 			vary(keys, func(r *request, key string) {
-				if r.key = key; sh.operation == s3.OpPutObject && strings.HasSuffix(key, "/") {
+				r.key = key
+				if sh.operation == s3.OpPutObject && strings.HasSuffix(key, "/") {
 					r.body = "" // servers accept only empty folder objects
 				}
 			})
@@ -236,7 +237,8 @@ func (k *attack) varyOtherValues(shapes []shape) {
 	}
 	for _, name := range slices.Sorted(maps.Keys(ordinaryHeaders)) {
 		vary(working, ordinaryHeaders[name], func(r *request, _ area, value string) {
-			if r.header[name] = value; r.form != nil {
+			r.header[name] = value
+			if r.form != nil {
 				r.form[strings.ToLower(name)] = value
 			}
 		})

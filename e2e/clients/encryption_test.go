@@ -51,7 +51,8 @@ func (s *shelf) checkEncryption() {
 			case "UploadPartCopy":
 				status, text = s.uploadOnePart(key, "", kind.create, append(source, kind.repeat...))
 			}
-			if s.Logf("%s: %d %s", key, status, code(text)); status >= 300 {
+			s.Logf("%s: %d %s", key, status, code(text))
+			if status >= 300 {
 				continue
 			}
 			if status, header, text := s.do("GET", "/"+key, "", kind.repeat...); text != "0123456789" || header.Get(kind.reported) == "" {
@@ -82,14 +83,16 @@ func (s *shelf) checkBucketTags() {
 	tagged := *s
 	tagged.bucket += "-tagged"
 	status, _, text := tagged.do("PUT", "", "<CreateBucketConfiguration><Tags><Tag><Key>team</Key><Value>red</Value></Tag></Tags></CreateBucketConfiguration>")
-	if s.Logf("CreateBucket with tags: %d %s", status, code(text)); status < 300 && tagged.lacks("?tagging=", "red") {
+	s.Logf("CreateBucket with tags: %d %s", status, code(text))
+	if status < 300 && tagged.lacks("?tagging=", "red") {
 		s.Error("the tags of CreateBucket are ignored")
 	}
 }
 
 func (s *shelf) checkConditionalAbort() {
 	status, _, text := s.do("DELETE", "/old?uploadId="+s.begin("old"), "", "X-Amz-If-Match-Initiated-Time", before)
-	if s.Logf("AbortMultipartUpload x-amz-if-match-initiated-time: %d %s", status, code(text)); status < 300 {
+	s.Logf("AbortMultipartUpload x-amz-if-match-initiated-time: %d %s", status, code(text))
+	if status < 300 {
 		s.Error("x-amz-if-match-initiated-time is ignored")
 	}
 }

@@ -76,7 +76,8 @@ func (f family) play(address string) http.Handler {
 			r.Out.URL.Scheme, r.Out.URL.Host, r.Out.Host = "http", address, r.In.Host // which is signed
 		},
 		ModifyResponse: func(r *http.Response) error {
-			if r.Header.Del("Server"); f.server != "" {
+			r.Header.Del("Server")
+			if f.server != "" {
 				r.Header.Set("Server", f.server)
 			}
 			if f.name != "google" || r.Request.URL.Path != "/" {

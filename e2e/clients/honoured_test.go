@@ -229,7 +229,8 @@ func (s *shelf) versions() {
 		return
 	}
 	kept.must("PUT", "/old", "precious")
-	if status, _, text := kept.do("PUT", "/old", "evil", "If-None-Match", "*"); kept.lost() {
+	status, _, text := kept.do("PUT", "/old", "evil", "If-None-Match", "*")
+	if kept.lost() {
 		s.Errorf("PutObject If-None-Match * is ignored where there are versions: %d %.300s", status, text)
 	}
 }

@@ -74,13 +74,15 @@ func TestRealWorkloadsRunUnderTheirSuggestedPolicy(t *testing.T) {
 	}
 	t.Log(s.Documents[0])
 	var report v1.ReplayReport
-	if doorward(&report, "policy", "update", "job", write("narrow.json", s.Documents[0]), "--replay"); report.Verdict != v1.VerdictUnaffected || report.Unaffected == 0 {
+	doorward(&report, "policy", "update", "job", write("narrow.json", s.Documents[0]), "--replay")
+	if report.Verdict != v1.VerdictUnaffected || report.Unaffected == 0 {
 		t.Errorf("the replay of the suggestion: %+v", report)
 	}
 	doorward(new(any), "policy", "update", "job", "narrow.json")
 	workload(2)
 	var denied v1.Refused
-	if doorward(&denied, "denied"); len(denied.Requests) > 0 { // including requests whose denial a client ignores
+	doorward(&denied, "denied")
+	if len(denied.Requests) > 0 { // including requests whose denial a client ignores
 		t.Errorf("denied under the suggested policy: %+v", denied.Requests)
 	}
 	if out := aws("cp", "wide.json", "s3://work/elsewhere/"); out.OK {

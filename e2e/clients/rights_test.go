@@ -156,7 +156,8 @@ func publicAsItsOwnerSays(t *testing.T, where theatre, as sigv4.Credentials, buc
 		if err != nil {
 			t.Fatal(err)
 		}
-		if stranger.Body.Close(); stranger.StatusCode != step.stranger {
+		stranger.Body.Close()
+		if stranger.StatusCode != step.stranger {
 			t.Errorf("after %s %s a stranger gets %d, want %d", step.method, step.target, stranger.StatusCode, step.stranger)
 		}
 		if step.stranger == http.StatusOK {

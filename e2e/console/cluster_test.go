@@ -62,7 +62,8 @@ func TestAClusterIsRun(t *testing.T) {
 	b.see("s3-eu-1")
 	type token struct{ Name string }
 	var tokens []token
-	if ask(&tokens, "cluster", "token", "list"); len(tokens) != 3 || !slices.Contains(tokens, token{"s3-eu-1"}) {
+	ask(&tokens, "cluster", "token", "list")
+	if len(tokens) != 3 || !slices.Contains(tokens, token{"s3-eu-1"}) {
 		t.Errorf("join tokens: %+v", tokens)
 	}
 
@@ -105,7 +106,8 @@ func TestAClusterIsRun(t *testing.T) {
 		t.Errorf("after a backup and a change of the leader to %v: %+v", other, now)
 	}
 	removed := b.run(rows + `use("Remove"); await press("Remove"); await patiently("two nodes", () => !rows().some((r) => r.id === id)); return id`)
-	if ask(&now, "cluster", "status"); len(now.Members) != 2 || now.Members[0].ID == removed || now.Members[1].ID == removed {
+	ask(&now, "cluster", "status")
+	if len(now.Members) != 2 || now.Members[0].ID == removed || now.Members[1].ID == removed {
 		t.Errorf("after %v was removed: %+v", removed, now)
 	}
 }

@@ -86,7 +86,8 @@ func (l laptop) startLogin(env []string, args ...string) (w waitingLogin) {
 	messages, seen := bufio.NewReader(stderr), ""
 	for w.code == "" {
 		line, err := messages.ReadString('\n')
-		if seen += line; err != nil {
+		seen += line
+		if err != nil {
 			l.Fatalf("doorward login: %s", seen)
 		}
 		w.code = strings.TrimPrefix(regexp.MustCompile(`code \w{4}-\w{4}`).FindString(line), "code ")

@@ -40,7 +40,8 @@ func (n *nights) startTenant() {
 		n.must(p.Until(n.t.Context(), func() error {
 			response, err := http.Get(ready)
 			if err == nil {
-				if response.Body.Close(); response.StatusCode != http.StatusOK {
+				response.Body.Close()
+				if response.StatusCode != http.StatusOK {
 					err = fmt.Errorf("%s: %s", ready, response.Status)
 				}
 			}

@@ -92,7 +92,8 @@ networkPolicy: {enabled: true, metrics: [{namespaceSelector: {matchLabels: {kube
 				if port.Port.StrVal != "metrics" {
 					continue
 				}
-				if found++; len(rule.From) != 1 {
+				found++
+				if len(rule.From) != 1 {
 					t.Errorf("%s lets %v read them", p.Name, rule.From)
 				}
 			}

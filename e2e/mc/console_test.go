@@ -87,7 +87,8 @@ func TestWhatConsolesBeginWith(t *testing.T) {
 			}
 			sees = append(sees, b.Name+" "+access)
 		}
-		if slices.Sort(sees); !slices.Equal(sees, row.sees) {
+		slices.Sort(sees)
+		if !slices.Equal(sees, row.sees) {
 			t.Errorf("%s sees %q, want %q", row.who, sees, row.sees)
 		}
 	}

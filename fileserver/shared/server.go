@@ -86,7 +86,8 @@ func (s *server) checkProcess() error {
 	}
 	groups, err := unix.Getgroups()
 	s.own = identity{os.Geteuid(), os.Getegid(), groups}
-	if s.anonymous = (identity{uid: s.own.uid, gid: s.own.gid}); s.own.uid == 0 || s.own.gid == 0 {
+	s.anonymous = (identity{uid: s.own.uid, gid: s.own.gid})
+	if s.own.uid == 0 || s.own.gid == 0 {
 		s.anonymous = identity{uid: nobody, gid: nobody}
 	}
 	return err

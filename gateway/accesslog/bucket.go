@@ -60,7 +60,8 @@ func (b *Bucket) Owner(ctx context.Context) (iam.AccountID, error) {
 	q := sidecar.FromHTTP(&http.Request{Method: http.MethodOptions, Host: "127.0.0.1", RequestURI: "/" + b.Name + "/" + beganKey})
 	q.SourceRewritten = true
 	var d sidecar.Decision
-	if b.Authorize(ctx, &q, &d, func(*sidecar.Decision) {}); d.Bucket != b.Name {
+	b.Authorize(ctx, &q, &d, func(*sidecar.Decision) {})
+	if d.Bucket != b.Name {
 		return "", fmt.Errorf("the sidecar did not report the bucket's owner: %s", d.Message())
 	}
 	return d.BucketAccount, nil

@@ -88,7 +88,8 @@ func (b *buffer) add(account iam.AccountID, kind string, at time.Time, line []by
 	b.mu.Lock()
 	defer b.mu.Unlock()
 	use := b.useLocked(account)
-	if account = use.id; kind == v1.EventDenied {
+	account = use.id
+	if kind == v1.EventDenied {
 		if use.denials++; use.denials > b.limits.denials {
 			b.dropLocked(lossKey{account, kind, v1.GapDenialLimit}, at)
 			return false
@@ -185,7 +186,8 @@ func (b *buffer) dropLocked(key lossKey, at time.Time) {
 		l = &loss{from: at, to: at}
 		b.losses[key] = l
 	}
-	if l.events++; at.After(l.to) {
+	l.events++
+	if at.After(l.to) {
 		l.to = at
 	} else if at.Before(l.from) {
 		l.from = at
@@ -215,7 +217,8 @@ func (b *buffer) sealAll() (dropped int64) {
 	clear(b.losses)
 	clear(b.open)
 	for account, use := range b.accounts {
-		if use.denials = 0; use.memory == 0 {
+		use.denials = 0
+		if use.memory == 0 {
 			delete(b.accounts, account)
 		}
 	}

@@ -223,7 +223,8 @@ func (l *Log) open(ctx context.Context) error {
 		l.buffer.discard()
 		return errOff
 	}
-	if l.wasOn = true; l.off.Swap(false) {
+	l.wasOn = true
+	if l.off.Swap(false) {
 		l.storedTo = l.config.Now()
 		l.onSince.Store(new(l.storedTo))
 	}

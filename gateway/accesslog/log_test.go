@@ -258,7 +258,8 @@ func TestEveryEventThatACrashLosesIsInAGap(t *testing.T) {
 				}
 				return gap.Gateway == g.gateway && (gap.Type == "" || gap.Type == g.kind) && gap.From <= formatTime(from) && (gap.To == "" || gap.To >= formatTime(to))
 			}
-			if lost++; g.account == physics && !slices.ContainsFunc(gaps, covers) {
+			lost++
+			if g.account == physics && !slices.ContainsFunc(gaps, covers) {
 				t.Fatalf("seed %d: %s is missing without a gap: %+v, gaps %+v", seed, key, g, gaps)
 			}
 		}
@@ -352,7 +353,8 @@ func TestAFloodDoesNotDisplaceOtherDeletions(t *testing.T) {
 	if events, gaps := searchAll(t, l, everything(chemistry, 10)); len(events) != 1 || len(gaps) != 0 {
 		t.Errorf("the other account has %+v and the gaps %+v", events, gaps)
 	}
-	if mustFlush(t, l); l.buffer.memory != 0 {
+	mustFlush(t, l)
+	if l.buffer.memory != 0 {
 		t.Errorf("%d bytes after a flush", l.buffer.memory)
 	}
 }

@@ -131,7 +131,8 @@ func (r *Request) describe() v1.AccessEvent {
 		e.TLS = cmp.Or(r.Question.TLSVersion, "unknown")
 	}
 	operation := r.identify()
-	if e.Operation = operation.Name(); d.Bucket == "" || operation == s3.OpCreateBucket {
+	e.Operation = operation.Name()
+	if d.Bucket == "" || operation == s3.OpCreateBucket {
 		e.Owner = d.Account
 	}
 	r.describeCredential(&e)

@@ -58,7 +58,8 @@ func (t searchTransport) RoundTrip(r *http.Request) (*http.Response, error) {
 	}
 	authorized := indexedPage{AccessLogPage: new(v1.AccessLogPage)}
 	err = json.NewDecoder(io.LimitReader(response.Body, maxResponse)).Decode(&authorized)
-	if response.Body.Close(); err != nil {
+	response.Body.Close()
+	if err != nil {
 		return nil, err
 	}
 	var result any

@@ -217,7 +217,8 @@ func (s *search) listSources(ctx context.Context, kind, prefix, date string) (so
 	}
 	buffered := map[string]bool{}
 	for _, o := range s.buffered[kind] {
-		if buffered[o.id] = true; strings.HasPrefix(o.newest, date) {
+		buffered[o.id] = true
+		if strings.HasPrefix(o.newest, date) {
 			sources = append(sources, o)
 		}
 	}

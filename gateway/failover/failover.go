@@ -209,7 +209,8 @@ func (n *Transport) sendToFirst(r *http.Request) (*http.Response, endpoint, erro
 			}
 			return response, node, nil
 		}
-		if failures = append(failures, err); sent {
+		failures = append(failures, err)
+		if sent {
 			return nil, node, errors.Join(append(failures, ErrUnconfirmed)...)
 		}
 		if r.Context().Err() != nil {

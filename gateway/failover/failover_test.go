@@ -43,7 +43,8 @@ func newFakeNode(t *testing.T, name string, secure bool) *fakeNode {
 			io.WriteString(w, name+" "+string(body))
 		}
 	}))
-	if n.Config.ErrorLog = log.New(io.Discard, "", 0); secure {
+	n.Config.ErrorLog = log.New(io.Discard, "", 0)
+	if secure {
 		n.StartTLS()
 	} else {
 		n.Start()

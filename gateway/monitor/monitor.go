@@ -76,7 +76,8 @@ func (m *Monitor) run(ctx context.Context, g Gateway) {
 	tick := time.NewTicker(interval)
 	defer tick.Stop()
 	for {
-		if status := m.endInterval(ctx, g); ctx.Err() == nil {
+		status := m.endInterval(ctx, g)
+		if ctx.Err() == nil {
 			sending, cancel := context.WithTimeout(ctx, interval)
 			m.Report(sending, status)
 			cancel()

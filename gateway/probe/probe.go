@@ -62,7 +62,8 @@ func Run(ctx context.Context, server Server) (*Report, error) {
 	cleanup, cancel := context.WithTimeout(context.WithoutCancel(ctx), cleanupTimeout)
 	defer cancel()
 	var remains error
-	if r.ctx = cleanup; !r.removeBucket() {
+	r.ctx = cleanup
+	if !r.removeBucket() {
 		remains = fmt.Errorf("%w: delete %s at the S3 server", ErrBucketRemains, r.bucket)
 	}
 	if err != nil {

@@ -36,7 +36,8 @@ func Copy(to io.Writer, from io.Reader, isBulk func() bool) (total int64, err er
 		var n int
 		if n, err = from.Read(*buffer); n > 0 {
 			written, failed := to.Write((*buffer)[:n])
-			if total += int64(written); failed != nil {
+			total += int64(written)
+			if failed != nil {
 				pool.Put(buffer)
 				return total, failed
 			}

@@ -374,7 +374,8 @@ func readList[T any](c *Codec, items *[]T, item func(*T)) {
 	for range n {
 		read = append(read, *new(T))
 		c.left = 1
-		if item(&read[len(read)-1]); c.err != nil {
+		item(&read[len(read)-1])
+		if c.err != nil {
 			return
 		}
 	}

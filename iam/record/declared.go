@@ -184,7 +184,8 @@ func (d *declared) written(c *Codec) int {
 		for _, code := range d.fields[first:n] {
 			code(c)
 		}
-		if c.form = writing; c.set {
+		c.form = writing
+		if c.set {
 			c.Newest = max(c.Newest, level)
 			return n
 		}

@@ -394,7 +394,8 @@ func (c *Codec) boundary(u *iam.User) {
 	if !ok && c.form == writing {
 		c.Fail("user %s has the role %q and the permissions boundary %q", u.Name, u.Role, u.Boundary)
 	}
-	if Common(c, &arn); c.form == reading || c.form == unpacking {
+	Common(c, &arn)
+	if c.form == reading || c.form == unpacking {
 		u.Boundary, u.Role = released.ReadBoundary(arn)
 	}
 }

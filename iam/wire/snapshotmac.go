@@ -49,7 +49,8 @@ func (s *Signer) sections() []Section {
 
 func (w *snapshotWriter) writeMACs(s *Signer) {
 	for item := range s.Items {
-		if w.record(sectionItemMACs, func() { codeItemMAC(w.c, &item) }); w.err != nil {
+		w.record(sectionItemMACs, func() { codeItemMAC(w.c, &item) })
+		if w.err != nil {
 			return
 		}
 	}

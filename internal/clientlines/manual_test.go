@@ -36,7 +36,8 @@ func TestTheManualPrintsTheSameConfiguration(t *testing.T) {
 			if !configures.MatchString(block[1]) {
 				continue
 			}
-			if found++; !slices.Contains(printed, block[1]) {
+			found++
+			if !slices.Contains(printed, block[1]) {
 				t.Errorf("%s has\n%s\n\nwant one of\n%s", page, block[1], strings.Join(printed, "\n\n"))
 			}
 		}

@@ -81,12 +81,14 @@ func (p *Proxies) ResolveFrom(r *http.Request, isGateway bool) *http.Request {
 	if addresses != nil {
 		var client netip.Addr
 		client, hops = p.client(entries(addresses))
-		if r.RemoteAddr = ""; client.IsValid() {
+		r.RemoteAddr = ""
+		if client.IsValid() {
 			r.RemoteAddr = client.String()
 		}
 	}
 	if schemes != nil {
-		if r.TLS = nil; isHTTPS(entries(schemes), hops) {
+		r.TLS = nil
+		if isHTTPS(entries(schemes), hops) {
 			r.TLS = &tls.ConnectionState{} // of an unknown version
 		}
 	}

@@ -30,11 +30,13 @@ func TestAServerThatStopsWaitsForClientsThatAsk(t *testing.T) {
 			}
 			asking.Store(false)
 		}()
-		if open.linger(time.Minute); asking.Load() {
+		open.linger(time.Minute)
+		if asking.Load() {
 			t.Error("the connection was given up while a client used it")
 		}
 		began := time.Now()
-		if open.linger(lingerTime / 5); time.Since(began) > lingerTime {
+		open.linger(lingerTime / 5)
+		if time.Since(began) > lingerTime {
 			t.Error("the limit does not hold")
 		}
 	})

@@ -45,7 +45,8 @@ func TestServersTellWhichBucketsTheyMade(t *testing.T) {
 	store.Stop()
 	w, r := httptest.NewRecorder(), httptest.NewRequest(http.MethodPost, "/minio/audit", strings.NewReader(`{"api":{"name":"PutBucket","bucket":"one","statusCode":200},"requestHeader":{"Host":"s3"},"accessKey":"alice"}`))
 	r.Header.Set("Authorization", "Bearer hook")
-	if h.ServeHTTP(w, r); w.Code != http.StatusServiceUnavailable {
+	h.ServeHTTP(w, r)
+	if w.Code != http.StatusServiceUnavailable {
 		t.Errorf("with the store away: %d, want a code that has the server try again", w.Code)
 	}
 }

@@ -23,7 +23,8 @@ func BenchmarkAuth(b *testing.B) {
 	b.ReportAllocs()
 	for b.Loop() {
 		clear(answer.header)
-		if h.ServeHTTP(answer, r); answer.status != http.StatusOK {
+		h.ServeHTTP(answer, r)
+		if answer.status != http.StatusOK {
 			b.Fatal(answer.status)
 		}
 	}

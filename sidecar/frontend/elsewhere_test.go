@@ -30,7 +30,8 @@ func TestTheServerWritesNowhereElse(t *testing.T) {
 			"/own?tagging": 200, "/own/key": 200,
 		} {
 			w := httptest.NewRecorder()
-			if h.ServeHTTP(w, asked(t, "secret-alice", "PUT", target)); w.Code != want {
+			h.ServeHTTP(w, asked(t, "secret-alice", "PUT", target))
+			if w.Code != want {
 				t.Errorf("account %s, PUT %s: %d %s, want %d", account, target, w.Code, w.Header().Get("X-Doorward-Message"), want)
 			}
 		}
@@ -41,7 +42,8 @@ func TestTheServerWritesNowhereElse(t *testing.T) {
 			r := asked(t, "secret-alice", "POST", "/own/key?restore")
 			r.Method, r.Body, r.ContentLength = "POST", io.NopCloser(strings.NewReader(body)), int64(len(body))
 			w := httptest.NewRecorder()
-			if h.ServeHTTP(w, r); w.Code != want {
+			h.ServeHTTP(w, r)
+			if w.Code != want {
 				t.Errorf("account %s, %s: %d %s, want %d", account, body, w.Code, w.Header().Get("X-Doorward-Message"), want)
 			}
 		}

@@ -78,7 +78,8 @@ func TestKeystoneTellsWhoSigned(t *testing.T) {
 		t.Errorf("a token for the server: %d %s", w.Code, w.Body)
 	}
 	w := httptest.NewRecorder()
-	if h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v3/users/alice/credentials/OS-EC2/alice", nil)); w.Code != 404 {
+	h.ServeHTTP(w, httptest.NewRequest(http.MethodGet, "/v3/users/alice/credentials/OS-EC2/alice", nil))
+	if w.Code != 404 {
 		t.Errorf("the secret: %d %s", w.Code, w.Body)
 	}
 	store.Stop()

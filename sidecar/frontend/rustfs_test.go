@@ -35,7 +35,8 @@ func TestRustFSWebhook(t *testing.T) {
 		r := httptest.NewRequest(http.MethodPost, "/rustfs/authz", strings.NewReader(row.body))
 		r.Header.Set("Authorization", row.token)
 		w := httptest.NewRecorder()
-		if h.ServeHTTP(w, r); w.Code != row.status || (w.Body.String() == `{"result":true}`) != row.allowed {
+		h.ServeHTTP(w, r)
+		if w.Code != row.status || (w.Body.String() == `{"result":true}`) != row.allowed {
 			t.Errorf("%s: %d %s", row.name, w.Code, w.Body)
 		}
 	}
@@ -59,7 +60,8 @@ func TestWhoSharesAtRustFSNeedsThePermission(t *testing.T) {
 				r := httptest.NewRequest(http.MethodPost, "/rustfs/authz", strings.NewReader(`{"input":{"identity":{"account":"`+who+`"},"action":`+what+`,"context":{"conditions":{`+conditions+`}}}}`))
 				r.Header.Set("Authorization", "Bearer secret")
 				w := httptest.NewRecorder()
-				if h.ServeHTTP(w, r); (w.Body.String() == `{"result":true}`) != want {
+				h.ServeHTTP(w, r)
+				if (w.Body.String() == `{"result":true}`) != want {
 					t.Errorf("%s, %s with %s: %s", who, what, conditions, w.Body)
 				}
 			}

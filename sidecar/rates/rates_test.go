@@ -64,17 +64,20 @@ func TestWhatIsKnownLaterIsADebt(t *testing.T) {
 		t.Fatal("the first is refused")
 	}
 	table.Spend(now, limits, Use{Download: 1099}) // ten seconds' worth beyond the first
-	if now += 9_900; read() {
+	now += 9_900
+	if read() {
 		t.Error("let through before the debt is paid")
 	}
 	if take(table, now, limits, Use{Requests: 1, Upload: 5}) >= 0 {
 		t.Error("an upload pays for downloads")
 	}
-	if now += 200; !read() {
+	now += 200
+	if !read() {
 		t.Error("refused although the debt is paid")
 	}
 	table.Spend(now, limits, Use{Download: 1 << 60})
-	if now += maxDebt*1000 + 10; !read() {
+	now += maxDebt*1000 + 10
+	if !read() {
 		t.Error("shut out for longer than the longest debt")
 	}
 }
@@ -159,7 +162,8 @@ func TestAnAccountCostsLittle(t *testing.T) {
 	if n := len(table.Report(now)); n != accounts {
 		t.Errorf("%d accounts in the report", n)
 	}
-	if table.Report(now + idle + 1); len(table.meters) != 0 {
+	table.Report(now + idle + 1)
+	if len(table.meters) != 0 {
 		t.Errorf("%d idle accounts are remembered", len(table.meters))
 	}
 }
@@ -181,7 +185,8 @@ func TestRequestsTakeTurns(t *testing.T) {
 		if full != None {
 			continue
 		}
-		if passed++; wait < last || wait > maxWait*1000 {
+		passed++
+		if wait < last || wait > maxWait*1000 {
 			t.Fatalf("number %d waits %d ms, the one before %d", passed, wait, last)
 		}
 		last = wait
@@ -222,7 +227,8 @@ func TestBodiesFlowAtTheLimit(t *testing.T) {
 			for n := range next {
 				if now >= next[n] {
 					rest := table.Flow(now, alice, Use{Upload: piece})
-					if moved += piece; rest > 10_000 {
+					moved += piece
+					if rest > 10_000 {
 						t.Fatalf("one of %d bodies rests for %d ms: clients give up", bodies, rest)
 					}
 					next[n] = now + max(rest, 1)

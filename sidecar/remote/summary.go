@@ -38,7 +38,8 @@ func (c *session) sendChanges(cursor *uint64) bool {
 		if len(part.Principals) == 0 {
 			return true
 		}
-		if *cursor = next; !c.say(wire.AccessSummary(part)) {
+		*cursor = next
+		if !c.say(wire.AccessSummary(part)) {
 			return false
 		}
 	}

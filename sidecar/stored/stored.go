@@ -174,7 +174,8 @@ func (t *Table) dropLocked(name string) {
 	}
 	delete(t.buckets, name)
 	all := t.accounts[b.owner]
-	if all.sub(b.Size); all == (Size{}) {
+	all.sub(b.Size)
+	if all == (Size{}) {
 		delete(t.accounts, b.owner)
 		return
 	}

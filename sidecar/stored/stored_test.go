@@ -62,7 +62,8 @@ func TestWhatTheStoreKnowsCountsUntilABucketIsMeasured(t *testing.T) {
 		t.Helper()
 		name := []byte(bucket)
 		got := table.Add(unsafe.String(&name[0], len(name)), "1", more, iam.Limits{}, quota)
-		if clear(name); got != want { // as the memory of a request is used again
+		clear(name)
+		if got != want { // as the memory of a request is used again
 			t.Errorf("%s: %v, want %v", step, got, want)
 		}
 	}

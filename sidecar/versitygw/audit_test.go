@@ -40,7 +40,8 @@ func TestAStockGatewayTellsWhichBucketsItMade(t *testing.T) {
 		if err != nil {
 			t.Fatal(err)
 		}
-		if response.Body.Close(); response.StatusCode != step.status {
+		response.Body.Close()
+		if response.StatusCode != step.status {
 			t.Errorf("%s %s: %s, want %d", step.method, step.path, response.Status, step.status)
 		}
 	}

@@ -24,7 +24,8 @@ func TestAGatewayDescribesRequestsAsTheSidecarDoes(t *testing.T) {
 				if n.Sel.Name != "FromHTTP" {
 					break
 				}
-				if described++; types.ExprString(n) != "sidecar.FromHTTP" {
+				described++
+				if types.ExprString(n) != "sidecar.FromHTTP" {
 					t.Errorf("%s: uses %s; requests are described by sidecar.FromHTTP", f.path, types.ExprString(n))
 				}
 			}

@@ -18,7 +18,8 @@ func TestThePermissionsInUseAreThoseDeclared(t *testing.T) {
 		ast.Inspect(f.syntax, func(n ast.Node) bool {
 			if text, ok := n.(*ast.BasicLit); ok && literal.MatchString(text.Value) {
 				permission := strings.Trim(text.Value, `"`)
-				if used[permission] = true; policy.ScopeOf(permission) == policy.Undeclared {
+				used[permission] = true
+				if policy.ScopeOf(permission) == policy.Undeclared {
 					t.Errorf("%s: add %s to authz/policy/permission.go, with OperatorScope if it affects more than the caller's account, and otherwise with AccountScope", f.path, permission)
 				}
 			}

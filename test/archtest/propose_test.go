@@ -36,7 +36,8 @@ func TestOnlyListedFunctionsBypassTheGuard(t *testing.T) {
 			}
 			ast.Inspect(decl, func(n ast.Node) bool {
 				if proposesDirectly(n) {
-					if seen[name] = true; unguarded[name] == "" {
+					seen[name] = true
+					if unguarded[name] == "" {
 						t.Errorf("%s: %s proposes a command that package guard has not authorized", f.path, name)
 					}
 				}

@@ -37,7 +37,8 @@ func TestNoOtherAccountOrIndexIsSpecial(t *testing.T) {
 			}
 		}
 	}
-	if slices.Sort(found); !slices.Equal(found, special) {
+	slices.Sort(found)
+	if !slices.Equal(found, special) {
 		t.Errorf("the special accounts and indexes are %v, want %v: give what is new a type or a field of its own", found, special)
 	}
 }

@@ -104,7 +104,8 @@ func (q *sequence) unmapGroup(of *access) {
 }
 
 func (q *sequence) mapDeny(of *access) {
-	if group := "not-" + of.person; !q.hasChangedMappings(of) {
+	group := "not-" + of.person
+	if !q.hasChangedMappings(of) {
 		q.pause(of.person+hasMappedDeny, q.credentialsOf(of), q.reverseMapping(q.changeMapping("map", group), "unmap", group))
 	}
 }

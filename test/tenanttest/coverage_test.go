@@ -42,7 +42,8 @@ func TestEveryRecoveryTestChecksATenant(t *testing.T) {
 		if !recovers.MatchString(recovery) {
 			return
 		}
-		if found[name] = true; exempt[name] == "" && !checksTenant.MatchString(scope) {
+		found[name] = true
+		if exempt[name] == "" && !checksTenant.MatchString(scope) {
 			t.Errorf("%s recovers a store without a tenant: start one before the recovery, and check it afterwards", name)
 		}
 	}

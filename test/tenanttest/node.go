@@ -101,7 +101,8 @@ type switchingSource struct {
 func (s *switchingSource) switchTo(feed replica.Source) {
 	s.mu.Lock()
 	defer s.mu.Unlock()
-	if s.feed = feed; s.disconnect != nil {
+	s.feed = feed
+	if s.disconnect != nil {
 		s.disconnect()
 	}
 }

@@ -73,7 +73,8 @@ func (w *workload) serve(authorizer *sidecar.Authorizer, follow func(context.Con
 	var running sync.WaitGroup
 	for _, run := range []func(context.Context) error{follow, g.Run} {
 		running.Go(func() {
-			if err := run(ctx); ctx.Err() == nil {
+			err := run(ctx)
+			if ctx.Err() == nil {
 				w.t.Errorf("the tenant's gateway or sidecar has stopped: %v", err)
 			}
 		})

@@ -208,7 +208,8 @@ func TestSyslogKeepsAConnectionUntilTheServerClosesIt(t *testing.T) {
 				t.Fatal(err)
 			}
 			late := &lateConn{TCPConn: near.(*net.TCPConn)}
-			if s.conn = late; s.secure != nil {
+			s.conn = late
+			if s.secure != nil {
 				client, server := tls.Client(late, trust), tls.Server(far, &tls.Config{Certificates: certificates.TLS.Certificates, ClientAuth: tls.RequestClientCert})
 				accepted := make(chan error, 1)
 				go func() { accepted <- server.Handshake() }()
@@ -222,7 +223,8 @@ func TestSyslogKeepsAConnectionUntilTheServerClosesIt(t *testing.T) {
 			}
 			far.Close()
 			wait.Until(t, "the end of the connection arrives", func() bool { return hasInput(s.conn) })
-			if late.missed = false; s.isOpen() {
+			late.missed = false
+			if s.isOpen() {
 				t.Error("a closed connection is used again")
 			}
 		})

@@ -71,7 +71,8 @@ func newGatewayWork(method, kind string) (work measure.Work, end func() error, e
 		if method == http.MethodPut {
 			in.Body, in.ContentLength = io.NopCloser(strings.NewReader(content)), int64(len(content))
 		}
-		if g.ServeHTTP(&out, &in); out.status != http.StatusOK {
+		g.ServeHTTP(&out, &in)
+		if out.status != http.StatusOK {
 			return fmt.Errorf("the gateway answers %d: %s", out.status, out.text)
 		}
 		return nil
@@ -105,7 +106,8 @@ func newGatewayWork(method, kind string) (work measure.Work, end func() error, e
 type loggingSidecar struct{ gateway.Sidecar }
 
 func (s loggingSidecar) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
-	if s.Sidecar.AuthorizeObjects(ctx, q, d, each); q.Method == http.MethodOptions {
+	s.Sidecar.AuthorizeObjects(ctx, q, d, each)
+	if q.Method == http.MethodOptions {
 		d.BucketAccount = v1.AccessLogAccounts + "0"
 	}
 }
@@ -114,7 +116,8 @@ func (s loggingSidecar) AuthorizeObjects(ctx context.Context, q *sidecar.Request
 type stubBackend struct{ last *http.Request }
 
 func (a *stubBackend) RoundTrip(r *http.Request) (*http.Response, error) {
-	if a.last = r; strings.HasPrefix(r.URL.RawQuery, "list-type=") {
+	a.last = r
+	if strings.HasPrefix(r.URL.RawQuery, "list-type=") {
 		return &http.Response{StatusCode: http.StatusOK, Body: io.NopCloser(strings.NewReader("<ListBucketResult/>"))}, nil
 	}
 	if r.Body != nil {

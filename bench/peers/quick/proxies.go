@@ -28,7 +28,8 @@ func prepareAuth() (work measure.Work, end func() error, err error) {
 	work.Do = func(n int) {
 		for range n {
 			clear(out.header)
-			if handler.ServeHTTP(out, in); out.status != http.StatusOK {
+			handler.ServeHTTP(out, in)
+			if out.status != http.StatusOK {
 				panic(fmt.Sprintf("/auth returned %d: %s", out.status, out.text))
 			}
 		}

@@ -83,7 +83,8 @@ func (r *run) addTenants() error {
 			return err
 		}
 		key := client.Credentials{AccessKeyID: string(made.Key), SecretAccessKey: made.Secret}
-		if r.tenants = append(r.tenants, made.ID); name == smallTenant {
+		r.tenants = append(r.tenants, made.ID)
+		if name == smallTenant {
 			r.keys[tenant] = key
 		}
 		d.Users = nil

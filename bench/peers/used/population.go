@@ -99,7 +99,8 @@ func (s Size) identities() portable.Document {
 		if u.Name == storageAdmin {
 			u.Policies = []string{"readwrite"}
 		}
-		if d.Users = append(d.Users, u); n%50 == 0 {
+		d.Users = append(d.Users, u)
+		if n%50 == 0 {
 			d.ServiceAccounts = append(d.ServiceAccounts, portable.ServiceAccount{ID: fmt.Sprintf("service%06d", n), Secret: secret, Parent: u.Name})
 		}
 	}

@@ -159,7 +159,8 @@ func (a *app) searchActivity(ctx context.Context, store *client.Client, s *activ
 		}
 		if marker == "" {
 			result.query, result.Begins, result.Reads = page.Query, page.Begins, page.Reads
-			if result.Notes = page.Notes; page.Notes == nil {
+			result.Notes = page.Notes
+			if page.Notes == nil {
 				result.Notes = []string{"The gateway is an older release. It does not find renamed users or issued credentials, and does not report every gap."}
 			}
 			query = append(query, v1.SinceTime.Is(page.Query.Since)) // the default must not move from page to page
@@ -168,7 +169,8 @@ func (a *app) searchActivity(ctx context.Context, store *client.Client, s *activ
 			return err
 		}
 		found, marker = found+len(page.Events), page.Marker
-		if result.Truncated = marker != ""; marker == "" || found == s.limit && s.limit > 0 {
+		result.Truncated = marker != ""
+		if marker == "" || found == s.limit && s.limit > 0 {
 			return a.finishActivity(result)
 		}
 	}

@@ -35,7 +35,8 @@ func TestCommandsInMessagesAskTheSameStore(t *testing.T) {
 				t.Fatal(err)
 			}
 			a.recordTargetFlags(root.Flags())
-			if a.say("%s", row.message); strings.TrimSpace(said.String()) != row.want {
+			a.say("%s", row.message)
+			if strings.TrimSpace(said.String()) != row.want {
 				t.Errorf("got %s\nwant %s", &said, row.want)
 			}
 		})
@@ -66,7 +67,8 @@ func TestNoMessageHasAKeepCommandThatCanBePasted(t *testing.T) {
 			if !strings.Contains(command, "cluster keep") && !strings.Contains(command, "cluster leave") {
 				continue
 			}
-			if found++; !strings.HasSuffix(command, "_URL") {
+			found++
+			if !strings.HasSuffix(command, "_URL") {
 				t.Errorf("%s suggests %s without a placeholder for the endpoint", at, command)
 			}
 		}

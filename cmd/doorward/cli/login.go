@@ -74,7 +74,8 @@ func (l *pendingLogin) resolve(address string) (err error) {
 		return err
 	}
 	address = cmp.Or(address, l.endpoint)
-	if l.name = cmp.Or(l.profile, defaultLogin); address == "" {
+	l.name = cmp.Or(l.profile, defaultLogin)
+	if address == "" {
 		l.name = l.currentLogin(l.dir)
 	}
 	previous, err := l.dir.Read(l.name)

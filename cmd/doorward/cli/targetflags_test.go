@@ -46,7 +46,8 @@ func visitCommands(cmd *cobra.Command, visit func(name string, cmd *cobra.Comman
 	for _, child := range cmd.Commands() {
 		visitCommands(child, visit)
 	}
-	if name := strings.TrimPrefix(cmd.CommandPath(), "doorward "); cmd.HasParent() && !strings.HasSuffix(cmd.Use, " COMMAND") {
+	name := strings.TrimPrefix(cmd.CommandPath(), "doorward ")
+	if cmd.HasParent() && !strings.HasSuffix(cmd.Use, " COMMAND") {
 		visit(name, cmd)
 	}
 }

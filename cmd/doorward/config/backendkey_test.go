@@ -54,7 +54,8 @@ func TestTheKeyFileIsRereadWhenItChanges(t *testing.T) {
 	f.write("key", "")
 	f.expect(0, false, "contains no access key")
 	f.write("key", "# rotated daily\n[default]\naws_access_key_id = SECOND\naws_secret_access_key = secret\naws_session_token = token\n")
-	if f.expect(0, false, "SECOND"); f.key.Token != "token" {
+	f.expect(0, false, "SECOND")
+	if f.key.Token != "token" {
 		t.Errorf("the session token is %q", f.key.Token)
 	}
 }

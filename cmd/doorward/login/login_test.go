@@ -78,7 +78,8 @@ func TestTheListenerWaitsForItsOwnPage(t *testing.T) {
 			if err != nil {
 				t.Fatal(err)
 			}
-			if response.Body.Close(); response.StatusCode != want {
+			response.Body.Close()
+			if response.StatusCode != want {
 				t.Errorf("%v: %s", form, response.Status)
 			}
 		}
@@ -127,7 +128,8 @@ func TestConcurrentLoginsLoseNoSession(t *testing.T) {
 	if info, _ := os.Stat(dir.File("work")); err != nil || len(saved.Sessions) != 8 || info.Mode().Perm() != 0o600 {
 		t.Fatalf("%d sessions, %v", len(saved.Sessions), err)
 	}
-	if saved.Add(sample, sample.Expires); len(saved.Sessions) != 1 {
+	saved.Add(sample, sample.Expires)
+	if len(saved.Sessions) != 1 {
 		t.Errorf("%d sessions remain after the others expired", len(saved.Sessions))
 	}
 	if _, err := dir.Read("../work"); err == nil {

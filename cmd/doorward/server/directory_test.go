@@ -74,7 +74,8 @@ func TestDirectoriesFollowTheirFiles(t *testing.T) {
 	write("policies.json", `{"cn=staff": ["auditor"]}`)
 	want("auditor", physics)
 	write("policies.json", `{"cn=staff": ["readonly"]}`)
-	if d.looked = time.Now().Add(time.Hour); !slices.Equal(d.get()[physics].Mapping()["cn=staff"], []string{"auditor"}) {
+	d.looked = time.Now().Add(time.Hour)
+	if !slices.Equal(d.get()[physics].Mapping()["cn=staff"], []string{"auditor"}) {
 		t.Error("the files are looked at again at once")
 	}
 

@@ -359,7 +359,8 @@ func TestOnlyANewFileServerGetsOptions(t *testing.T) {
 		if row.isEnabled {
 			h.put(enabledUnitsDir+"doorward-s3@srv-other.service", "")
 		}
-		if h.finish(t, row.options); h.get(row.path) != row.is {
+		h.finish(t, row.options)
+		if h.get(row.path) != row.is {
 			t.Errorf("%+v: got %q", row, h.get(row.path))
 		}
 	}

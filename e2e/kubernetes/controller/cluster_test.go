@@ -73,7 +73,8 @@ func start(t *testing.T, path string, args []string, environment ...string) (sto
 		stopped = true
 		_ = run.Process.Kill() // an API server that is asked to end waits a minute for its watches
 		<-ended
-		if text := said.String(); t.Failed() {
+		text := said.String()
+		if t.Failed() {
 			t.Logf("%s:\n%s", filepath.Base(path), text[max(0, len(text)-8000):])
 		}
 	}

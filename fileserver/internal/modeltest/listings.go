@@ -87,7 +87,8 @@ func (s *sequence) list() {
 func (s *sequence) compareListing(newPager func(query) pager, hasVersions bool, q query) {
 	var folders []string
 	for key := range s.uploads {
-		if folder, _ := path.Split(key); s.run.isShared() {
+		folder, _ := path.Split(key)
+		if s.run.isShared() {
 			folders = append(folders, folder)
 		}
 	}

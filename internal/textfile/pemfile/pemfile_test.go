@@ -67,7 +67,8 @@ func TestCertificatesInEveryFormAreRead(t *testing.T) {
 		want := x509.NewCertPool()
 		want.AddCert(first)
 		second, _ := x509.ParseCertificate(other)
-		if want.AddCert(second); !pool.Equal(want) {
+		want.AddCert(second)
+		if !pool.Equal(want) {
 			t.Error("one of the two authorities is missing")
 		}
 	})

@@ -50,7 +50,8 @@ func run(ctx context.Context, args []string, log *slog.Logger) error {
 	accounts := map[string]string{}
 	flags.Func("account", "`NAMESPACE=SECRET`: synchronize the resources of the namespace to the account whose access key is in the Secret; may be repeated", func(text string) error {
 		name, secret, ok := strings.Cut(text, "=")
-		if accounts[name] = secret; !ok || name == "" || secret == "" {
+		accounts[name] = secret
+		if !ok || name == "" || secret == "" {
 			return errors.New("want NAMESPACE=SECRET")
 		}
 		return nil

@@ -518,7 +518,8 @@ func webhook(t *testing.T, h http.Handler, path string, c *matrix.Case) (bool, s
 		asked := httptest.NewRequest(http.MethodPost, path, strings.NewReader(string(body)))
 		asked.Header.Set("Authorization", "token")
 		answer := httptest.NewRecorder()
-		if h.ServeHTTP(answer, asked); answer.Body.String() != `{"result":true}` {
+		h.ServeHTTP(answer, asked)
+		if answer.Body.String() != `{"result":true}` {
 			return false, answer.Body.String()
 		}
 	}

@@ -46,7 +46,8 @@ func TestEachInterfaceAnswersAsTheReferenceUnderLoad(t *testing.T) {
 				}
 			})
 		}
-		if clients.Wait(); asked.Load() == 0 {
+		clients.Wait()
+		if asked.Load() == 0 {
 			t.Errorf("%s was not asked", i.Name)
 		}
 	}

@@ -76,7 +76,8 @@ func (p *page) authPastSaturation() error {
 func (p *page) apiPastSaturation() (err error) {
 	b := bench.DefaultWrite()
 	b.Program, b.Writers = p.doorward, []int{overloading}
-	if b.For = 3 * time.Second; p.short {
+	b.For = 3 * time.Second
+	if p.short {
 		b.For = 300 * time.Millisecond
 	}
 	store, done, err := b.Store(p.ctx)

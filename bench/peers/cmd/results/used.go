@@ -40,7 +40,8 @@ func usedSection(p *page) error {
 	var results [2]*used.Result
 	for i, size := range sizes {
 		result, err := used.Measure(p.ctx, used.Programs{Doorward: p.doorward, Versitygw: versitygw}, size, p.say)
-		if failed = errors.Join(failed, err); result == nil {
+		failed = errors.Join(failed, err)
+		if result == nil {
 			return failed
 		}
 		results[i] = result
