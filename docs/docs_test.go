@@ -66,7 +66,7 @@ func sources(t *testing.T) []string {
 func files(t *testing.T, extension string) (names []string) {
 	t.Helper()
 	err := filepath.WalkDir("..", func(path string, entry fs.DirEntry, err error) error {
-		if entry.IsDir() && len(entry.Name()) > 2 && strings.HasPrefix(entry.Name(), ".") {
+		if entry.IsDir() && len(entry.Name()) > 2 && strings.HasPrefix(entry.Name(), ".") || path == "../bin" {
 			return fs.SkipDir
 		}
 		if filepath.Ext(path) == extension {
