@@ -115,6 +115,11 @@ func Restore(cfg Config, backup io.Reader) (wire.Header, error) {
 	if err != nil {
 		return wire.Header{}, err
 	}
+	if !raft.IsDataDirectory(cfg.Dir) { // a used directory is marked once it is locked, and known to be empty
+		if err := recovery.MarkRestore(cfg.Dir); err != nil {
+			return wire.Header{}, err
+		}
+	}
 	first, term := recovery.FirstIndex(s.Header.Index, iam.At(cfg.Now())), max(s.Header.Term, 1)
 	if err := raft.Seed(cfg.Raft, &recovering{machine: fsm.New()}, cfg.reachable(), uint64(first), term, seed{n, s, attached, first}); err != nil {
 		return wire.Header{}, err

@@ -11,7 +11,8 @@ import (
 	"github.com/doorward/doorward/raft"
 )
 
-var errDuplicate = fmt.Errorf("cluster: %w: to add this host as a new node, run `doorward cluster set-aside`, and join again", peer.ErrDuplicate)
+var errDuplicate = fmt.Errorf("cluster: %w: to add this host as a new node, run `doorward cluster set-aside` with its settings, "+
+	"remove the setting init, and join with a new token", peer.ErrDuplicate)
 
 // isDuplicate reports whether a member still responds at its address, while another process claims a new address for it. A member
 // that only has a new name responds at both, and advertises the new one.
@@ -31,7 +32,7 @@ func (n *membership) stopIfDuplicate(response error) {
 	if !errors.Is(response, peer.ErrDuplicate) {
 		return
 	}
-	n.log.Error("this node is a copy of a running node", "error", response)
+	n.log.Error("this node is a copy of a running node", "node", n.ID())
 	if err := n.retire(clusterRecord{Cluster: n.clusterID(), Removed: true, Duplicate: true}); err != nil {
 		n.log.Error("cannot record that the node was removed", "error", err)
 	}

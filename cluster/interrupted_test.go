@@ -15,6 +15,12 @@ import (
 )
 
 func TestANodeDoesNotStartUntilAnInterruptedRestoreIsRepeated(t *testing.T) {
+	t.Run("at the first write to a new directory", func(t *testing.T) { interruptRestore(t, false, ".") })
+	t.Run("in the directory of an uninitialized node", func(t *testing.T) { interruptRestore(t, true, clusterFile) })
+}
+
+// interruptRestore makes the disk fail as soon as a file exists.
+func interruptRestore(t *testing.T, isUsed bool, file string) {
 	t.Parallel()
 	w := newTown(t)
 	s, _ := newStore(t, w.config(0))
@@ -23,8 +29,11 @@ func TestANodeDoesNotStartUntilAnInterruptedRestoreIsRepeated(t *testing.T) {
 	s.stop(t)
 
 	c, failing := w.config(1), w.config(1)
+	if isUsed {
+		start(t, c).stop(t)
+	}
 	failing.Raft.Disk = func(raft.DiskOp) error {
-		if _, err := os.Stat(filepath.Join(c.Dir, clusterFile)); err == nil {
+		if _, err := os.Stat(filepath.Join(c.Dir, file)); err == nil {
 			return errors.New("the disk is full")
 		}
 		return nil

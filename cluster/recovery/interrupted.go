@@ -16,8 +16,13 @@ const (
 	Marker = "restoring"
 )
 
-// MarkRestore records that a restore begins. The caller has locked the directory.
-func MarkRestore(dir string) error { return durable.Write(filepath.Join(dir, Marker), nil) }
+// MarkRestore records that a restore begins. No node must be using the directory.
+func MarkRestore(dir string) error {
+	if err := os.MkdirAll(dir, 0o700); err != nil {
+		return err
+	}
+	return durable.Write(filepath.Join(dir, Marker), nil)
+}
 
 // CheckNotHalfMoved fails if a part of a store has been moved aside. The files that a node creates would collide with that part.
 func CheckNotHalfMoved(dir string) error {
@@ -41,7 +46,7 @@ func ConfirmRestore(dir string, hasState func() (bool, error)) error {
 	}
 	if !isComplete {
 		return fmt.Errorf("a restore into %s was interrupted: repeat `doorward backup restore` or `doorward setup --restore`. "+
-			"To abandon the restore, run `doorward cluster set-aside`", dir)
+			"To join another store instead, run `doorward cluster set-aside`", dir)
 	}
 	return durable.Remove(marker)
 }
