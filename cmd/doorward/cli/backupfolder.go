@@ -49,8 +49,11 @@ func nameWithoutDate(path string) string {
 	return name
 }
 
-// backupsIn returns the files of a folder that are encrypted so, the newest first by [findSaveTime].
-func backupsIn(dir, encryption string) ([]os.FileInfo, error) {
+// damaged stands for the encryption of a file that is named like a backup, but does not begin like one.
+const damaged = "damaged"
+
+// backupsIn returns the files of a folder that have one of the encryptions, the newest first by [findSaveTime].
+func backupsIn(dir string, encryptions ...string) ([]os.FileInfo, error) {
 	entries, err := os.ReadDir(dir)
 	if err != nil {
 		return nil, err
@@ -61,7 +64,11 @@ func backupsIn(dir, encryption string) ([]os.FileInfo, error) {
 		if err != nil || entry.Name()[0] == '.' || !info.Mode().IsRegular() {
 			continue
 		}
-		if its, err := encryptionOf(filepath.Join(dir, entry.Name())); err == nil && its == encryption {
+		encryption, err := encryptionOf(filepath.Join(dir, entry.Name()))
+		if err != nil && filepath.Ext(entry.Name()) == ".age" {
+			encryption = damaged
+		}
+		if slices.Contains(encryptions, encryption) {
 			backups = append(backups, info)
 		}
 	}
@@ -135,7 +142,7 @@ func (a *app) chooseBackup(path, encryption string, identities []age.Identity) (
 
 // readBackupHeaders returns at least one file, in the order of [backupsIn].
 func (a *app) readBackupHeaders(dir, encryption string, identities []age.Identity) (files []*folderBackup, _ error) {
-	backups, err := backupsIn(dir, encryption)
+	backups, err := backupsIn(dir, encryption, damaged)
 	if err != nil {
 		return nil, err
 	}
@@ -157,6 +164,9 @@ func (a *app) readBackupHeaders(dir, encryption string, identities []age.Identit
 }
 
 func readBackupHeader(path string, identities []age.Identity) (wire.Header, error) {
+	if _, err := encryptionOf(path); err != nil { // the error of age would quote the file
+		return wire.Header{}, err
+	}
 	file, err := os.Open(path)
 	if err != nil {
 		return wire.Header{}, err

@@ -51,7 +51,7 @@ func TestAFolderYieldsItsNewestBackupWithAMAC(t *testing.T) {
 	}
 	v := viewWithUser("alice")
 	// Files are listed from the latest modification on. A, B and C have a MAC, and increasing times in their headers.
-	// a, b and c have no MAC, and x is no backup.
+	// a, b and c have no MAC, x is no backup, and 0 is an empty file.
 	contents := map[rune][]byte{'x': []byte("an export, not a backup")}
 	for i := range rune(3) {
 		contents['A'+i] = plainBackup(t, v, v, iam.Time(i))
@@ -60,7 +60,7 @@ func TestAFolderYieldsItsNewestBackupWithAMAC(t *testing.T) {
 	for files, want := range map[string]struct{ file, warning string }{
 		"CBA": {"0", ""}, "ACB": {"1", ""}, "ABC": {"2", ""}, "AA": {"0", ""}, "aB": {"1", ""}, "acb": {"1", ""}, "a": {"0", ""},
 		"cbA": {"2", "skipping 2 newer"}, "BAc": {"0", "skipping 1 newer"}, "Ax": {"0", "cannot be read"},
-		"xA": {}, "AxB": {}, "x": {},
+		"xA": {}, "AxB": {}, "x": {}, "0A": {}, "A0": {"0", "cannot be read"},
 	} {
 		dir := t.TempDir()
 		for i, kind := range files {
@@ -73,6 +73,11 @@ func TestAFolderYieldsItsNewestBackupWithAMAC(t *testing.T) {
 			path, at := filepath.Join(dir, string(rune('0'+i))), time.Unix(int64(1e9-i), 0)
 			if err = errors.Join(err, w.Close(), os.WriteFile(path, sealed.Bytes(), 0o600), os.Chtimes(path, at, at)); err != nil {
 				t.Fatal(err)
+			}
+			if kind == '0' {
+				if err := errors.Join(os.Truncate(path, 0), os.Chtimes(path, at, at), os.Rename(path, path+".age")); err != nil {
+					t.Fatal(err)
+				}
 			}
 		}
 		var said strings.Builder

@@ -152,7 +152,7 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 			}
 		case iam.LimitExceeded:
 			if refused.Reason == iam.ReasonPolicyTooLarge {
-				return "Shorten the policy. If the message names a setting, the operator can raise it instead, as in `doorward settings set policy_size=6144`."
+				return "Shorten the policy. Except for trust and session policies, the operator can also raise the limit, as in `doorward settings set policy_size=6144`."
 			}
 		case iam.NoSuchEntity:
 			return missing(cmd, refused.Reason)

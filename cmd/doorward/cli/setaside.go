@@ -1,10 +1,14 @@
 package cli
 
 import (
+	"io/fs"
+	"os"
 	"path/filepath"
+	"strings"
 
 	"github.com/spf13/cobra"
 
+	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/cmd/doorward/setup"
 )
 
@@ -37,7 +41,13 @@ create a new store.`,
 }
 
 func (a *app) sayAside(folder string) {
-	if folder != "" {
-		a.say("The former store is in %s.", folder)
+	if folder == "" {
+		return
+	}
+	a.say("The former store is in %s.", folder)
+	dir := filepath.Dir(folder)
+	earlier, _ := fs.Glob(os.DirFS(dir), changes.AsidePrefix+"*") // the pattern is valid
+	if len(earlier) > 1 {
+		a.say("If a restore was interrupted, the original store is in an earlier folder. %s has %s.", dir, strings.Join(earlier, ", "))
 	}
 }

@@ -4,6 +4,7 @@ import (
 	"os"
 	"path/filepath"
 	"slices"
+	"strings"
 	"testing"
 	"time"
 )
@@ -100,6 +101,20 @@ func TestKeepReadsTheTimeInTheNamesOfTheChart(t *testing.T) {
 	for n, path := range paths {
 		if _, err := os.Stat(path); (err == nil) != (n < 3) {
 			t.Errorf("%s: %v", path, err)
+		}
+	}
+}
+
+func TestARepeatedRestoreAlsoNamesTheFolderOfTheFirstAttempt(t *testing.T) {
+	dir := t.TempDir()
+	for _, name := range []string{"former-1", "former-2"} {
+		if err := os.Mkdir(filepath.Join(dir, name), 0o700); err != nil {
+			t.Fatal(err)
+		}
+		var said strings.Builder
+		(&app{Process: Process{Err: &said}}).sayAside(filepath.Join(dir, name))
+		if strings.Count(said.String(), "former-1") != 1 {
+			t.Errorf("%s: %s", name, &said)
 		}
 	}
 }
