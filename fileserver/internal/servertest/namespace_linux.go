@@ -14,7 +14,7 @@ func EnterMountNamespace() {
 	const variable = "DOORWARD_TEST_HAS_MOUNT_NAMESPACE"
 	runtime.LockOSThread() // only this thread enters the namespace
 	defer runtime.UnlockOSThread()
-	if os.Getenv(variable) != "" || unix.Unshare(unix.CLONE_NEWNS) != nil {
+	if _, isInside := os.LookupEnv(variable); isInside || unix.Unshare(unix.CLONE_NEWNS) != nil {
 		return
 	}
 	if err := unix.Mount("", "/", "", unix.MS_REC|unix.MS_PRIVATE, ""); err != nil {
