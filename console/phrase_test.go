@@ -206,3 +206,16 @@ func TestADateInAnotherYearHasItsYear(t *testing.T) {
 		t.Errorf("this year and the next have their year: %s", out)
 	}
 }
+
+func TestADenialNamesThePolicyThatLacksAnAllow(t *testing.T) {
+	t.Parallel()
+	wantWordings(t, `(text) => reason({ reason: text, principal: "anna" })`, map[string]string{
+		"No policy allows this.":                             "no identity policy allows",
+		"The session policy does not allow this.":            "no session policy allows",
+		"The permissions boundary does not allow this.":      "no boundary policy allows",
+		"A service control policy does not allow this.":      "no service-control policy allows",
+		"The bucket policy does not allow this.":             "no resource policy allows",
+		"The service account's policy does not allow this.":  "no policy of the service account allows",
+		"The policies of the key's owner do not allow this.": "no identity policy of the user allows",
+	})
+}

@@ -26,6 +26,8 @@ export function reason({ reason: text = "", policy, code, principal, access_key_
   const [, layer] = /^no (\S+) policy allows/.exec(text) || [];
   if (/^explicit deny/.test(text)) return `A policy explicitly denies this${policy ? `: ${policy}` : ""}.`;
   if (layer === "resource" && !principal && !key) return "The request is anonymous, and no bucket policy allows it.";
+  if (text === "no policy of the service account allows") return "The service account's policy does not allow this.";
+  if (text === "no identity policy of the user allows") return limits.parent;
   if (layer) return describeImplicitDeny(layer);
   return faults[code] || text || code;
 }
