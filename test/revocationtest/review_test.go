@@ -1,6 +1,7 @@
 package revocationtest
 
 import (
+	"cmp"
 	"fmt"
 	"maps"
 	"net/http"
@@ -163,9 +164,9 @@ func TestATemporaryLDAPAdministratorCannotExtendARoleThatSheCanAssume(t *testing
 	session := x.credentials["session"]
 	x.setManaged("base", allow(fmt.Sprintf(`"DateLessThan":{"aws:CurrentTime":%q}`, x.now().Add(30*time.Minute).UTC().Format(time.RFC3339)), "*"))
 	const trust = `{"Version":"2012-10-17","Statement":{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":%q}}}`
-	for role, principal := range map[string]string{"everyone": "*", "user": x.ownARN(), "account": x.arn("root")} {
+	for role, principal := range map[string]string{"session": "arn:aws:sts::" + string(x.id) + ":federated-user/lee", "key": x.ownARN(), "account": x.arn("root")} {
 		x.query(x.admin, "CreateRole", "RoleName", role, "AssumeRolePolicyDocument", fmt.Sprintf(trust, principal))
-		x.query(x.credentials["service account"], "AssumeRole", "RoleArn", x.arn("role/"+role), "RoleSessionName", "test")
+		x.query(cmp.Or(x.credentials[role], session), "AssumeRole", "RoleArn", x.arn("role/"+role), "RoleSessionName", "test")
 		// The account's role needs a permission, which expires.
 		r := x.tryQuery(session, "PutRolePolicy", "RoleName", role, "PolicyName", "more", "PolicyDocument", administrator)
 		if isDenied := strings.Contains(r.body, "expires at"); isDenied != (role != "account") || isDenied == (r.status == http.StatusOK) {
