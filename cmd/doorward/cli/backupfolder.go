@@ -82,14 +82,20 @@ var chartBackupName = regexp.MustCompile(`-backup-((?:29|[3-9]\d)\d{6})-[a-z0-9]
 
 // findSaveTime prefers the time in the name of a nightly backup, because a copy may have a new modification time.
 func findSaveTime(f os.FileInfo) time.Time {
-	if named, err := time.Parse("2006-01-02T150405Z.age", f.Name()); err == nil {
+	if named, ok := parseNightlyName(f.Name()); ok {
 		return named
 	}
-	if found := chartBackupName.FindStringSubmatch(f.Name()); found != nil {
-		minutes, _ := strconv.ParseInt(found[1], 10, 64) // eight digits
-		return time.Unix(60*minutes, 0)
-	}
 	return f.ModTime()
+}
+
+// parseNightlyName returns the time in a name that the package's timer or the Helm chart has given.
+func parseNightlyName(name string) (time.Time, bool) {
+	if found := chartBackupName.FindStringSubmatch(name); found != nil {
+		minutes, _ := strconv.ParseInt(found[1], 10, 64) // eight digits
+		return time.Unix(60*minutes, 0), true
+	}
+	named, err := time.Parse("2006-01-02T150405Z.age", name)
+	return named, err == nil
 }
 
 // folderBackup is a file of a folder of backups.
@@ -110,7 +116,7 @@ func (a *app) chooseBackup(path, encryption string, identities []age.Identity) (
 	if about, err := os.Stat(path); err != nil || !about.IsDir() {
 		return path, err
 	}
-	files, err := a.readBackupHeaders(path, encryption, identities)
+	files, err := readBackupHeaders(path, encryption, identities)
 	if err != nil {
 		return "", err
 	}
@@ -140,8 +146,9 @@ func (a *app) chooseBackup(path, encryption string, identities []age.Identity) (
 	return chosen.path, nil
 }
 
-// readBackupHeaders returns at least one file, in the order of [backupsIn].
-func (a *app) readBackupHeaders(dir, encryption string, identities []age.Identity) (files []*folderBackup, _ error) {
+// readBackupHeaders returns at least one file, in the order of [backupsIn]. Each decryption with a passphrase takes a second, so it
+// omits the nightly backups that were saved more than a day before the newest change of another one.
+func readBackupHeaders(dir, encryption string, identities []age.Identity) (files []*folderBackup, _ error) {
 	backups, err := backupsIn(dir, encryption, damaged)
 	if err != nil {
 		return nil, err
@@ -149,15 +156,21 @@ func (a *app) readBackupHeaders(dir, encryption string, identities []age.Identit
 	if len(backups) == 0 {
 		return nil, fmt.Errorf("there is no backup in %s that is encrypted for %s", dir, encryption)
 	}
-	if encryption == forPassphrase && len(backups) > 5 {
-		a.say("Comparing %d backups, which takes about a second for each. Name a file to skip this.", len(backups))
-	}
+	var newest time.Time // of a nightly backup with a MAC, whose name fits its header
 	for _, info := range backups {
+		named, isNightly := parseNightlyName(info.Name())
+		savedBy := named.Add(day)
+		if isNightly && savedBy.Before(newest) && encryption == forPassphrase {
+			continue
+		}
 		f := &folderBackup{path: filepath.Join(dir, info.Name())}
 		f.header, f.err = readBackupHeader(f.path, identities)
 		files = append(files, f)
 		if files[0].err != nil { // no other file can be chosen, so a wrong passphrase fails at once
 			break
+		}
+		if changed := f.header.Time.Go(); isNightly && f.err == nil && f.header.HasMAC() && changed.Before(savedBy) && changed.After(newest) {
+			newest = changed
 		}
 	}
 	return files, nil

@@ -123,3 +123,49 @@ func TestRestoreOnlySendsTheMACOrNeedsTheFlag(t *testing.T) {
 		}
 	}
 }
+
+func TestOnlyNightlyBackupsThatCannotBeTheNewestStayUnread(t *testing.T) {
+	t.Parallel()
+	to, err1 := age.NewScryptRecipient("secret")
+	identity, err2 := age.NewScryptIdentity("secret")
+	if err := errors.Join(err1, err2); err != nil {
+		t.Fatal(err)
+	}
+	to.SetWorkFactor(1)
+	v := viewWithUser("alice")
+	date := func(n int) time.Time { return time.Date(2026, 3, n, 0, 0, 0, 0, time.UTC) }
+	for name, row := range map[string]struct {
+		changed    map[int]int // the day of the header, by the day of the name; 0 is a file without a date
+		withoutMAC int
+		read       int
+	}{
+		"a week, and a manual backup": {map[int]int{7: 7, 6: 6, 5: 5, 4: 4, 3: 3, 2: 2, 1: 1, 0: 1}, -1, 3},
+		"a name in the future":        {map[int]int{30: 1, 5: 5, 2: 2}, -1, 2},
+		"names that are too early":    {map[int]int{5: 20, 1: 21}, -1, 2},
+		"the newest has no MAC":       {map[int]int{9: 9, 5: 5, 1: 1}, 9, 2},
+	} {
+		dir := t.TempDir()
+		for named, changed := range row.changed {
+			signed, file := v, date(named).Format("2006-01-02T150405Z.age")
+			if named == 0 {
+				file = "manual.age"
+			}
+			if named == row.withoutMAC {
+				signed = nil
+			}
+			var sealed bytes.Buffer
+			w, err := age.Encrypt(&sealed, to)
+			if err != nil {
+				t.Fatal(err)
+			}
+			_, err = w.Write(plainBackup(t, v, signed, iam.At(date(changed))))
+			path := filepath.Join(dir, file)
+			if err = errors.Join(err, w.Close(), os.WriteFile(path, sealed.Bytes(), 0o600), os.Chtimes(path, date(0), date(0))); err != nil {
+				t.Fatal(err)
+			}
+		}
+		if files, err := readBackupHeaders(dir, forPassphrase, []age.Identity{identity}); err != nil || len(files) != row.read {
+			t.Errorf("%s: %d files were read, want %d: %v", name, len(files), row.read, err)
+		}
+	}
+}
