@@ -173,8 +173,8 @@ func (w *world) tenantsOwn() string {
 func (w *world) logged(as credentials) (calls int) {
 	w.t.Helper()
 	var log v1.AccountAudit
-	if err := json.Unmarshal([]byte(w.json(as, "GET", "/v1/account/audit", "").body), &log); err != nil {
-		w.t.Fatal(err)
+	if err := json.Unmarshal([]byte(w.json(as, "GET", "/v1/account/audit?MaxItems=1000", "").body), &log); err != nil || log.Marker != "" {
+		w.t.Fatalf("the log is unreadable, or has a second page: %v", err)
 	}
 	for _, r := range log.Records {
 		if r.Action != "GET /v1/account/audit" {

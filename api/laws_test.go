@@ -335,7 +335,10 @@ func (e *escalation) undenied(before judge, by *authz.Identity) {
 		}
 		allowed := slices.ContainsFunc(strings.Fields(callsFor[what][of]), func(call string) bool {
 			needed = "iam:" + strings.ReplaceAll(call, "*", thing[0])
-			return before.may(by, needed, entity.TargetOf(on), nil)
+			d := before.decide(by, needed, entity.TargetOf(on), nil)
+			// A named approver needs no Allow for the policies of an access request, but a Deny applies.
+			isApproval := what == "inline" && strings.Contains(name, "=") && strings.Contains(e.asked[len(e.asked)-1], `"/v1/access-requests/`)
+			return d.Allowed() || isApproval && !d.Explicit
 		})
 		if !allowed && on.Ref.Name != entity.SCIMUser {
 			e.Fatalf("who is denied %s has changed %s of %s from %v to %v\nafter %s", needed, thing[2], on.ARN, was[thing], is[thing], strings.Join(e.asked, "\n"))

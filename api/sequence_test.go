@@ -173,6 +173,10 @@ func (w *world) judge() judge {
 }
 
 func (j judge) may(i *authz.Identity, permission string, t call.Target, trust *authz.Policy) bool {
+	return j.decide(i, permission, t, trust).Allowed()
+}
+
+func (j judge) decide(i *authz.Identity, permission string, t call.Target, trust *authz.Policy) authz.Decision {
 	var c call.Call
 	c.Request = call.Request{
 		Node: j.w.server.node, HTTP: j.http, Now: iam.At(j.w.now()), Form: form.Values{}, View: j.view,
@@ -183,7 +187,7 @@ func (j judge) may(i *authz.Identity, permission string, t call.Target, trust *a
 		nobody.User, nobody.Role, nobody.ServiceAccount = nil, nil, nil
 		c.Caller.Identity, c.Caller.Account, c.Caller.Inside = &nobody, j.in, true
 	}
-	return c.DecideUse(permission, t, trust).Allowed()
+	return c.DecideUse(permission, t, trust)
 }
 
 // places are where an identity can make calls: in its own account, and in the one that it may enter.
