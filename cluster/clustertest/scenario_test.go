@@ -60,6 +60,7 @@ func TestKilledLeaderIsReplacedWithinASecond(t *testing.T) {
 					}
 					leader.Crash()
 					leader.Restart()
+					time.Sleep(10 * latency) // a starting node waits for a peer that fails in the middle of its query
 				}
 			})
 		})

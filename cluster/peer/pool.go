@@ -81,7 +81,7 @@ func (c *client) close() {
 }
 
 // client returns the connection to a node, making it if there is none.
-func (p *Pool) client(ctx context.Context, id, address string) (*client, error) {
+func (p *Pool) client(ctx context.Context, giveUp <-chan struct{}, id, address string) (*client, error) {
 	key := id + "@" + address
 	p.mu.Lock()
 	if p.closed {
@@ -94,23 +94,33 @@ func (p *Pool) client(ctx context.Context, id, address string) (*client, error) 
 		p.clients[key] = c
 	}
 	p.mu.Unlock()
+	canceled := ctx.Done()
 	if !ok {
-		conn, err := p.dial(ctx, id, address)
-		if err == nil {
-			c.rpc = rpc.NewClient(watched{bounded{conn}, &c.dead})
-		}
-		c.err = err
-		close(c.ready)
-		if err != nil {
-			p.drop(key, c)
-		}
+		go p.connect(ctx, id, address, c)
+		canceled = nil // connect ends with ctx, and its error names the cause
 	}
 	select {
 	case <-c.ready:
 		return c, c.err
-	case <-ctx.Done():
+	case <-giveUp:
+		return nil, errLeaderChanged
+	case <-canceled:
 		return nil, ctx.Err()
 	}
+}
+
+var errLeaderChanged = errors.New("the node is no longer the leader")
+
+// connect makes a new client ready.
+func (p *Pool) connect(ctx context.Context, id, address string, c *client) {
+	defer close(c.ready)
+	conn, err := p.dial(ctx, id, address)
+	if err != nil {
+		c.err = err
+		p.drop(id+"@"+address, c)
+		return
+	}
+	c.rpc = rpc.NewClient(watched{bounded{conn}, &c.dead})
 }
 
 // drop forgets a connection that is of no use.
@@ -128,7 +138,7 @@ func (p *Pool) drop(key string, c *client) {
 
 // call asks a question. GiveUp ends the wait early.
 func (p *Pool) call(ctx context.Context, giveUp <-chan struct{}, id, address, question string, args, reply any) error {
-	c, err := p.alive(ctx, id, address)
+	c, err := p.alive(ctx, giveUp, id, address)
 	if err != nil {
 		return err
 	}
@@ -149,11 +159,11 @@ func (p *Pool) call(ctx context.Context, giveUp <-chan struct{}, id, address, qu
 
 // alive returns a connection to a node that has not ended as far as is known. The error
 // is [ErrUnreachable].
-func (p *Pool) alive(ctx context.Context, id, address string) (*client, error) {
-	c, err := p.client(ctx, id, address)
+func (p *Pool) alive(ctx context.Context, giveUp <-chan struct{}, id, address string) (*client, error) {
+	c, err := p.client(ctx, giveUp, id, address)
 	if err == nil && c.dead.Load() {
 		p.drop(id+"@"+address, c)
-		c, err = p.client(ctx, id, address)
+		c, err = p.client(ctx, giveUp, id, address)
 	}
 	if err != nil {
 		return nil, fmt.Errorf("%w: %w", ErrUnreachable, err)
@@ -166,7 +176,7 @@ func (p *Pool) alive(ctx context.Context, id, address string) (*client, error) {
 func (p *Pool) leave(ctx context.Context, id, address string, c *client) error {
 	err := ctx.Err()
 	if err == nil {
-		err = errors.New("the node is no longer the leader")
+		err = errLeaderChanged
 	}
 	// Too slow an answer may mean that the connection leads nowhere.
 	if !errors.Is(err, context.Canceled) {
@@ -180,7 +190,7 @@ func (p *Pool) leave(ctx context.Context, id, address string, c *client) error {
 // not be changed any more, whatever comes of it. Commands that are proposed at the same
 // time share messages.
 func (p *Pool) Propose(ctx context.Context, giveUp <-chan struct{}, id, address string, command []byte) (iam.Result, error) {
-	c, err := p.alive(ctx, id, address)
+	c, err := p.alive(ctx, giveUp, id, address)
 	if err != nil {
 		return iam.Result{}, err
 	}
