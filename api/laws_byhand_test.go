@@ -533,6 +533,9 @@ func (m *handwork) bucket(was, is *iam.Bucket) {
 	last := cmp.Or(is, was)
 	path, assign := "/s3/"+last.Name, []string{"PUT", "/v1/buckets/" + last.Name, fmt.Sprintf(`{"account":%q}`, last.Account)}
 	switch {
+	case is == nil && was.CreateRequest == "": // the bucket was only assigned, and belongs to the operator again
+		m.add([]string{"DELETE", path, ""}, []string{"PUT", "/v1/buckets/" + last.Name, fmt.Sprintf(`{"account":%q}`, account)})
+		return
 	case is == nil:
 		m.call("DELETE", path, "")
 		return
