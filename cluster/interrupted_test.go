@@ -10,8 +10,8 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/cluster/recovery"
-	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/raft"
+	"github.com/doorward/doorward/test/tenanttest"
 )
 
 func TestANodeDoesNotStartUntilAnInterruptedRestoreIsRepeated(t *testing.T) {
@@ -24,7 +24,7 @@ func interruptRestore(t *testing.T, isUsed bool, file string) {
 	t.Parallel()
 	w := newTown(t)
 	s, _ := newStore(t, w.config(0))
-	s.do(t, createUser("alice"))
+	tenant := tenanttest.Start(t, s.forTenant())
 	saved := backup(t, s.Node)
 	s.stop(t)
 
@@ -47,9 +47,7 @@ func interruptRestore(t *testing.T, isUsed bool, file string) {
 	if _, err := Restore(c, bytes.NewReader(saved)); err != nil {
 		t.Fatal(err)
 	}
-	if _, exists := start(t, c).View().User(iam.FirstAccount, "alice"); !exists {
-		t.Error("the repeated restore lacks a user")
-	}
+	tenant.Check(start(t, c).forTenant())
 	if _, err := os.Stat(filepath.Join(c.Dir, recovery.Marker)); err == nil {
 		t.Error("the marker remains, and would block a later rejoin")
 	}

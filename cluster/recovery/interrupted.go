@@ -31,7 +31,7 @@ func CheckNotHalfMoved(dir string) error {
 		return nil
 	}
 	return fmt.Errorf("a part of the store is in %s: repeat the interrupted command, which is `doorward backup restore --replace-store`, "+
-		"`doorward setup --restore` or `doorward cluster set-aside`", folder)
+		"`doorward setup --restore PATH` or `doorward cluster set-aside`", folder)
 }
 
 // ConfirmRestore fails if a restore has begun, but has not written its state. Otherwise it removes the [Marker].
@@ -45,7 +45,7 @@ func ConfirmRestore(dir string, hasState func() (bool, error)) error {
 		return err
 	}
 	if !isComplete {
-		return fmt.Errorf("a restore into %s was interrupted: repeat `doorward backup restore` or `doorward setup --restore`. "+
+		return fmt.Errorf("a restore into %s was interrupted: repeat `doorward backup restore` or `doorward setup --restore PATH`. "+
 			"To join another store instead, run `doorward cluster set-aside`", dir)
 	}
 	return durable.Remove(marker)
