@@ -64,7 +64,12 @@ func TestASecondStartWithTheSameDataSaysWhoHasIt(t *testing.T) {
 		if err := c.complete(); err != nil {
 			t.Fatal(err)
 		}
-		return c
+		p := &parts{Config: *c}
+		t.Cleanup(func() { _ = p.stop() })
+		if err := p.placeSockets(); err != nil {
+			t.Fatal(err)
+		}
+		return &p.Config
 	}
 	first := config()
 	sockets, err := takeSockets(first)
