@@ -50,6 +50,7 @@ type Transport struct {
 	log         *slog.Logger
 	preferred   atomic.Pointer[endpoint] // the node that was ready last
 	problem     atomic.Value             // string: the result of the last check
+	responded   sync.Map                 // by host: the time.Time of its latest response to a call
 
 	rechecking sync.Mutex    // one check at a time is started by failed requests
 	rechecks   atomic.Uint64 // how many have begun
@@ -204,6 +205,7 @@ func (n *Transport) sendToFirst(r *http.Request) (*http.Response, endpoint, erro
 		response, sent, err := node.send(r.WithContext(httptrace.WithClientTrace(r.Context(), trace)))
 		connected.Store(nil)
 		if err == nil {
+			n.responded.Store(node.url.Host, time.Now())
 			if failures != nil {
 				n.preferred.Store(&node)
 			}

@@ -41,10 +41,16 @@ func (n *Transport) abortIfSilent(ctx context.Context, connected *atomic.Pointer
 		} else {
 			nodes = slices.Collect(n.candidates(ctx))
 		}
-		if areSilent(ctx, nodes) && ctx.Err() == nil {
+		if areSilent(ctx, nodes) && !slices.ContainsFunc(nodes, n.isBusy) && ctx.Err() == nil {
 			abort(errSilent)
 		}
 	}
+}
+
+// isBusy reports whether a node has responded to a call during a liveness check. In a burst, the check waits behind the calls.
+func (n *Transport) isBusy(node endpoint) bool {
+	at, ok := n.responded.Load(node.url.Host)
+	return ok && time.Since(at.(time.Time)) < silenceTimeout
 }
 
 // areSilent requires a timeout, because a node that shuts down refuses new connections while it finishes its calls.

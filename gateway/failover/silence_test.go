@@ -72,3 +72,31 @@ func TestOnlyASilentNodeAbortsACall(t *testing.T) {
 		})
 	}
 }
+
+func TestANodeThatRespondsToOtherCallsIsNotSilent(t *testing.T) {
+	synctest.Test(t, func(t *testing.T) {
+		config := storeConfig(nil, "", "http://silent")
+		config.Transport.DialContext = dialByName()
+		defer config.Transport.CloseIdleConnections()
+		transport := New(config)
+		call := func(path string) error {
+			r, _ := http.NewRequestWithContext(t.Context(), "POST", "http://store"+path, nil)
+			response, err := transport.RoundTrip(r)
+			if err == nil {
+				response.Body.Close()
+			}
+			return err
+		}
+		for range 60 { // so one call ends in each second of the next minute
+			go call("/v1/import")
+			time.Sleep(time.Second)
+		}
+		if err := call("/"); err != nil {
+			t.Errorf("at a busy node: %v", err)
+		}
+		if err := call("/"); err == nil {
+			t.Error("a call waits although the node no longer responds")
+		}
+		time.Sleep(2 * time.Minute) // the node finishes
+	})
+}
