@@ -81,8 +81,10 @@ func (e *escalation) firstDenied(by credentials, effects []manualEffect) string 
 		if !isAllowed {
 			return fault
 		}
-		if effect.creates {
-			try(e.root, effect.account, effect.ways[0])
+		for _, way := range effect.ways {
+			if !effect.creates || try(e.root, effect.account, way).status == 200 {
+				break
+			}
 		}
 	}
 	return ""
@@ -402,7 +404,12 @@ func (m *handwork) role(was, is *iam.Role) {
 		m.call("DELETE", "/v1/roles/"+was.Name+"?cascade=true", "")
 		return
 	case was == nil:
-		m.call(with([]string{"CreateRole", "RoleName", is.Name, "Path", is.Path, "AssumeRolePolicyDocument", trustIn("*")}, "PermissionsBoundary", string(is.Boundary))...).creates = true
+		create := func(trust string) []string {
+			return with([]string{"CreateRole", "RoleName", is.Name, "Path", is.Path, "AssumeRolePolicyDocument", trust}, "PermissionsBoundary", string(is.Boundary))
+		}
+		// The real trust policy can name a principal that does not exist yet. The other one also trusts the caller.
+		ways := [][]string{create(asWritten(is.Trust, is.Named)), create(trustIn("*"))}
+		m.add(ways...).creates = true
 		bare := *is
 		bare.Tags, bare.Attached, bare.AttachedUntil, bare.Inline = nil, nil, nil, nil
 		was = &bare
