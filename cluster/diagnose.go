@@ -5,6 +5,7 @@ import (
 	"fmt"
 	"maps"
 	"slices"
+	"time"
 
 	"github.com/doorward/doorward/cluster/gossip"
 	"github.com/doorward/doorward/cluster/lineage"
@@ -64,8 +65,11 @@ func (m *MemberState) Diagnose() []health.Finding {
 	return health.NodeCutOff.When(m.Link)
 }
 
-// DiagnoseFiles reports the damaged, replaced or rejected files of a member, which do not make it unhealthy.
+// DiagnoseFiles reports the problems of a member's disk, files and process that do not make it unhealthy.
 func (m *MemberState) DiagnoseFiles() (all []health.Finding) {
+	if average := m.Faults.SlowAppend; average > 0 && !m.Faults.StopsLog() {
+		all = append(all, health.DiskSlow.New("in the last minute, a write to its Raft log took %v on average", average.Round(10*time.Millisecond)))
+	}
 	if folder := m.Faults.DamagedSnapshot; folder != "" {
 		all = append(all, health.SnapshotDamaged.New("the snapshot %s is damaged, and has not been replaced", folder))
 	}

@@ -1,16 +1,24 @@
 package cluster
 
 import (
+	"time"
+
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/health"
 )
+
+// maxAverageAppend is the average duration of appends above which a disk is reported as slow.
+const maxAverageAppend = time.Second
 
 // Faults returns the problems of this node's disk and files. It does not access the disk, or wait for anything that does.
 func (n *store) Faults() peer.Faults {
 	f := peer.Faults{StalledSince: n.raft.StalledSince(), DamagedSnapshot: n.raft.DamagedSnapshot()}
 	if err := n.raft.Err(); err != nil {
 		f.LogError = err.Error()
+	}
+	if average := n.raft.AverageAppend(); average > maxAverageAppend {
+		f.SlowAppend = average
 	}
 	if n.cfg.History != nil {
 		f.DamagedHistory = n.cfg.History.Damage()

@@ -84,6 +84,7 @@ func Open(cfg Config) (*Node, error) {
 		}
 		return nil, err
 	}
+	n.replica.raft = n.raft
 	if err := errors.Join(recovery.ConfirmRestore(cfg.Dir, n.raft.HasState), n.checkRecordNotLost(damage), n.checkCertificateFiles()); err != nil {
 		return nil, errors.Join(err, n.Close())
 	}

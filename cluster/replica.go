@@ -17,6 +17,7 @@ import (
 // replica joins the log to the state machine, and the state machine to the feed.
 type replica struct {
 	machine *fsm.Machine
+	raft    *raft.Node
 	feed    *feed.Feed
 	log     *slog.Logger
 	secrets *secrets                     // of the node
@@ -42,8 +43,8 @@ func (r *replica) Apply(entries []raft.Entry) ([][]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.record(behind, applied)
-	r.Record(applied)
+	r.raft.TimeWrite("audit log", func() { r.record(behind, applied) }, nil)
+	r.raft.TimeWrite("history", func() { r.Record(applied) }, r.History.IsComputing)
 	results := make([][]any, len(applied))
 	steps := make([]feed.Step, len(applied))
 	for i, a := range applied {
@@ -58,10 +59,15 @@ func (r *replica) Apply(entries []raft.Entry) ([][]any, error) {
 		}
 	}
 	r.latest.Store(r.machine.Snapshot())
-	r.past.Follow(r.machine.View().Store())
+	r.recordEpoch()
 	r.feed.Publish(steps)
 	r.skipped.Store(uint64(r.machine.Skipped()))
 	return results, nil
+}
+
+// recordEpoch writes a file if the state has a new epoch.
+func (r *replica) recordEpoch() {
+	r.raft.TimeWrite("epoch", func() { r.past.Follow(r.machine.View().Store()) }, nil)
 }
 
 func size(e raft.Entry) (n int) {
@@ -84,7 +90,7 @@ func (r *replica) Restore(in io.Reader) (uint64, error) {
 	r.secrets.doubts.Add(1)
 	v := r.machine.View()
 	r.latest.Store(r.machine.Snapshot())
-	r.past.Follow(v.Store())
+	r.recordEpoch()
 	r.feed.Reset(v)
 	r.skipped.Store(uint64(r.machine.Skipped()))
 	return uint64(v.Index() - r.machine.Skipped()), nil

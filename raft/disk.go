@@ -17,6 +17,7 @@ type disk struct {
 	room *room
 
 	latency atomic.Int64 // of writes to the log, a moving average in nanoseconds
+	appends recentAppends
 	failed  atomic.Bool
 	running atomic.Bool // the library's goroutines exist
 	ending  atomic.Bool // the node is being stopped
@@ -30,6 +31,8 @@ type operation struct {
 	op     DiskOp
 	began  time.Time
 	warned bool
+
+	isComputing func() bool // see [Node.TimeWrite]; may be nil
 }
 
 func newDisk(hook func(DiskOp) error, room *room, fail func(error)) *disk {
@@ -52,13 +55,12 @@ func (d *disk) do(op DiskOp, f func() error) error {
 // timed carries an operation out that may fail without consequence.
 func (d *disk) timed(op DiskOp, f func() error) error {
 	o := &operation{op: op, began: time.Now()}
-	d.mu.Lock()
-	d.pending[o] = struct{}{}
-	d.mu.Unlock()
+	d.begin(o)
 	defer func() {
-		d.mu.Lock()
-		delete(d.pending, o)
-		d.mu.Unlock()
+		d.end(o)
+		if op == OpAppend {
+			d.appends.add(time.Since(o.began))
+		}
 		if op == OpAppend || op == OpVote {
 			d.measure(time.Since(o.began))
 		}
@@ -69,6 +71,18 @@ func (d *disk) timed(op DiskOp, f func() error) error {
 		}
 	}
 	return f()
+}
+
+func (d *disk) begin(o *operation) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	d.pending[o] = struct{}{}
+}
+
+func (d *disk) end(o *operation) {
+	d.mu.Lock()
+	defer d.mu.Unlock()
+	delete(d.pending, o)
 }
 
 // measure lets the latest operation count for an eighth. Two at the same time may
@@ -90,6 +104,9 @@ func (d *disk) slow(now time.Time) (worst *operation, waited time.Duration) {
 	for o := range d.pending {
 		if (o.op == OpSnapshotWrite || o.op == OpSnapshotClose) && !d.ending.Load() {
 			continue
+		}
+		if o.isComputing != nil && o.isComputing() {
+			o.began = now
 		}
 		if age := now.Sub(o.began); age > waited {
 			worst, waited = o, age

@@ -204,12 +204,14 @@ func (l *Log) repairLocked(d Damage, parts []Part) error {
 	var b []byte
 	used := usage{}
 	for _, p := range parts {
+		l.computing.begin()
 		all, _, err := wire.ReadHistory(p.Entries)
 		for i := 0; i < len(all) && err == nil; i++ {
 			if e := &all[i]; d.After < e.Index && e.Index <= d.Through && len(e.Changed) > 0 {
 				b, err = used.appendEntry(b, e)
 			}
 		}
+		l.computing.end()
 		if err != nil {
 			return fmt.Errorf("history of another node: %w", err)
 		}

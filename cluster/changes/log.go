@@ -59,6 +59,7 @@ type Log struct {
 	scrubs      int
 	damage      atomic.Pointer[[]Damage] // for readers that must not wait for the disk
 
+	computing      computations
 	erasurePending atomic.Bool  // the log may contain an erasure request that has not been applied
 	bytesRead      atomic.Int64 // bytes read to build indexes and by [Log.Select]; for tests
 }
@@ -203,7 +204,10 @@ func (l *Log) Append(behind, to iam.Index, entries []iam.HistoryEntry) error {
 			continue
 		}
 		start := len(b)
-		if b, err = l.added.appendEntry(b, &e); err != nil {
+		l.computing.begin()
+		b, err = l.added.appendEntry(b, &e)
+		l.computing.end()
+		if err != nil {
 			return err
 		}
 		sizes[i] = len(b) - start
@@ -221,7 +225,9 @@ func (l *Log) Append(behind, to iam.Index, entries []iam.HistoryEntry) error {
 		}
 		f := &l.segments[len(l.segments)-1]
 		f.usage.add(l.added)
+		l.computing.begin()
 		f.extendIndex(entries, sizes, len(b))
+		l.computing.end()
 	}
 	l.lastIndex = to
 	if slices.ContainsFunc(entries, isErasure) {
@@ -453,6 +459,8 @@ func (l *Log) TruncateAfter(to iam.Index) error {
 // sizeThrough returns the size of a segment's entries up to an index, and whether all of them can be read.
 func (l *Log) sizeThrough(f *segment, to iam.Index) (size int64, isIntact bool) {
 	b, _ := os.ReadFile(l.segmentPath(f.prevIndex)) // a missing part fails to decode
+	l.computing.begin()
+	defer l.computing.end()
 	for size < f.size {
 		e, rest, err := wire.DecodeHistory(b[size:])
 		if err != nil {

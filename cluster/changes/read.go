@@ -73,11 +73,13 @@ type snapshot struct {
 	err     error // of opening the file
 	size    int64
 	trimmed map[iam.AccountID]Trim
+
+	computing *computations
 }
 
 func (l *Log) snapshotLocked(n int) snapshot {
 	if d := l.segments[n].damage; d != nil {
-		return snapshot{err: d.err()}
+		return snapshot{err: d.err(), computing: &l.computing}
 	}
 	return l.openLocked(n)
 }
@@ -85,10 +87,10 @@ func (l *Log) snapshotLocked(n int) snapshot {
 // openLocked is snapshotLocked for a file that may be damaged. A file without entries need not exist.
 func (l *Log) openLocked(n int) snapshot {
 	if l.segments[n].size == 0 {
-		return snapshot{trimmed: l.trimmed}
+		return snapshot{trimmed: l.trimmed, computing: &l.computing}
 	}
 	in, err := os.Open(l.segmentPath(l.segments[n].prevIndex))
-	return snapshot{in, err, l.segments[n].size, l.trimmed}
+	return snapshot{in, err, l.segments[n].size, l.trimmed, &l.computing}
 }
 
 func (s snapshot) bytes() ([]byte, error) {
@@ -111,6 +113,8 @@ func (s snapshot) entries() ([]iam.HistoryEntry, error) {
 	if err != nil {
 		return nil, err
 	}
+	s.computing.begin()
+	defer s.computing.end()
 	all, _, err := wire.ReadHistory(b)
 	if err != nil {
 		return nil, fmt.Errorf("history: %s: %w", s.in.Name(), err)

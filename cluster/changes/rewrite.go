@@ -61,6 +61,8 @@ func (l *Log) rewriteFile(behind iam.Index, edit func(*iam.HistoryEntry) bool) e
 // for no account, so that it is removed when it is the oldest file of a full log.
 func (s snapshot) edit(edit func(*iam.HistoryEntry) bool) (b []byte, used usage, changed bool, err error) {
 	all, err := s.entries()
+	s.computing.begin()
+	defer s.computing.end()
 	used = usage{}
 	for i := 0; i < len(all) && err == nil; i++ {
 		e := &all[i]

@@ -8,15 +8,17 @@ import (
 
 // Faults are the problems of a node's disk and files. The zero value means none, or a build that does not report them.
 type Faults struct {
-	// StalledSince is when a write to the Raft log began that has not completed in time.
+	// StalledSince is when a write began that the Raft log waits for, and that has not completed in time.
 	StalledSince time.Time
+	// SlowAppend is the average duration of the last minute's appends to the Raft log, if that is too long.
+	SlowAppend time.Duration
 	// LogError is why the Raft log has stopped permanently. The process is about to exit, unless its disk hangs.
 	LogError string
 	// DamagedSnapshot is the folder of the newest snapshot, if it is damaged or missing and has not been replaced yet.
 	DamagedSnapshot string
 	// DamagedHistory lists the history files that are damaged or missing and have not been repaired yet, oldest first.
 	DamagedHistory []changes.Damage
-	// Drift reports a replaced binary or rejected settings, with one line "CODE: CAUSE" for each health condition.
+	// Drift reports the conditions of the process, such as a replaced binary, with one line "CODE: CAUSE" for each health condition.
 	Drift string
 }
 

@@ -54,6 +54,12 @@ var (
 		Remedy:  "Check the disk in the kernel's log. The node continues when the write completes.",
 		Command: "journalctl --dmesg --since -1h",
 	})
+	DiskSlow = declare(Condition{
+		Code: "disk_slow", Component: Node, Severity: Warning,
+		Title:   "The disk of a node is slow",
+		Summary: "Changes and new sessions take seconds at this node, and at the gateways that use it.",
+		Remedy:  "Check the disk and the other programs that use it, or move the data directory to a faster disk.",
+	})
 	LogStopped = declare(Condition{
 		Code: "log_stopped", Component: Node, Severity: Warning, Readiness: Stops, Alert: "DoorwardNodeUnfit",
 		Title:   "The Raft log of a node has stopped",
