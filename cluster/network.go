@@ -69,7 +69,7 @@ func (n *membership) meetLoop(ctx context.Context) error {
 		} else if err := n.announce(ctx); err != nil && ctx.Err() == nil {
 			n.log.Warn("cannot report this node's address to the leader", "error", err)
 		}
-		n.mesh.Remember(ctx, n.memberAddresses())
+		n.mesh.Remember(n.memberAddresses())
 		pause := time.NewTimer(n.cfg.MeetEvery)
 		select {
 		case <-changed:

@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/cluster/pki"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/filelock"
 	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/sidecar"
@@ -81,6 +82,8 @@ type Host struct {
 	wake       chan struct{} // capacity 1: the store's authorities may be others
 	heeded     pki.Trust     // those that it was said of last
 
+	nodesWriter, unreportedWriter durable.Background
+
 	counted atomic.Uint64 // decisions at the last report
 	at      atomic.Int64  // when that was, nanoseconds since 1970
 }
@@ -142,7 +145,7 @@ func (h *Host) open() (err error) {
 	c := &h.config
 	h.source, err = remote.New(remote.Config{
 		Nodes: c.Nodes, Name: c.Name, Version: c.Version, Dial: mesh.SidecarDialer(c.Name, h.files, c.Carrier),
-		Remembered: h.loadNodes(), Remember: h.saveNodes,
+		Remembered: h.loadNodes(), Remember: h.rememberNodes,
 		Near: mesh.AtSite(c.Site),
 		Far: func(following string) {
 			c.Logger.Warn("no node at this site is available", "site", c.Site, "following", following)
@@ -173,7 +176,7 @@ func (h *Host) open() (err error) {
 		Settle:      h.settle, Trust: h.trusted,
 		Unreported: h.markUnreported(), Stopped: h.loadStopped(),
 		Connected: func(node, address string) {
-			h.markReported()
+			h.unreportedWriter.Run(h.markReported)
 			c.Logger.Info("following", "node", node, "address", address)
 		},
 	})
@@ -262,7 +265,7 @@ func (h *Host) checkClock() (wrong []health.Finding) {
 // report is what the node is told now and then.
 func (h *Host) report() wire.Progress {
 	p := wire.Progress{Staleness: uint32(h.authorizer.Status().Staleness.Milliseconds()), Used: h.authorizer.Used(wire.MaxUses)}
-	findings := h.checkClock()
+	findings := append(h.checkClock(), health.HostDiskStalled.When(h.authorizer.DescribeStall())...)
 	if h.config.ReportDrift != nil {
 		findings = append(findings, health.Decode(h.config.ReportDrift(), health.Unrecognized)...)
 	}

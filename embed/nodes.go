@@ -5,6 +5,7 @@ import (
 	"path/filepath"
 	"slices"
 
+	"github.com/doorward/doorward/internal/dnscache"
 	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/textfile"
 )
@@ -29,6 +30,14 @@ func (h *Host) loadNodes() []string {
 		return nil
 	}
 	return saved.Discovered
+}
+
+// rememberNodes prepares for a restart, and for a failure of DNS.
+func (h *Host) rememberNodes(discovered []string) {
+	if h.config.Carrier == nil {
+		dnscache.Prefetch(discovered)
+	}
+	h.nodesWriter.Run(func() { h.saveNodes(discovered) })
 }
 
 func (h *Host) saveNodes(discovered []string) {

@@ -45,6 +45,7 @@ var fileServerConditions = map[string]*health.Condition{
 	health.PartsNotRemoved.Code:      health.PartsNotRemoved,
 	health.StateOnOtherMount.Code:    health.StateOnOtherMount,
 	health.BinaryReplaced.Code:       health.BinaryReplaced,
+	health.LogBlocked.Code:           health.LogBlocked,
 
 	"disk_space_low": health.ObjectDiskLow,
 	"disk_full":      health.ObjectDiskFull,

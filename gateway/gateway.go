@@ -151,7 +151,7 @@ func New(config Config) (_ *Gateway, err error) {
 		return nil, errors.New("gateway: Sidecar is required")
 	}
 	if config.StoreTransport == nil {
-		config.StoreTransport = NewTransport()
+		config.StoreTransport = NewStoreTransport(config.Store)
 	}
 	if config.Observe == nil {
 		config.Observe = func(*Record) {}

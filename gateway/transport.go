@@ -2,17 +2,46 @@ package gateway
 
 import (
 	"context"
-	"io"
 	"net"
 	"net/http"
+	"net/url"
+	"syscall"
 	"time"
 
 	"github.com/doorward/doorward/gateway/transfer"
+	"github.com/doorward/doorward/internal/dnscache"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 // NewTransport returns a transport for backend servers, with a large pool of idle connections.
-func NewTransport() *http.Transport {
-	dialer := &net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}
+func NewTransport() *http.Transport { return NewTransportTo(nil) }
+
+// NewTransportTo is [NewTransport] for the requests to one server. While DNS fails, a transport uses the last addresses of a name for
+// an hour. If the server's URL has TLS, there is no such limit.
+func NewTransportTo(server *url.URL) *http.Transport { return newTransport(newDialer(server)) }
+
+// storeUserTimeout ends a pooled connection that a firewall has forgotten. It would also end a connection whose peer does not read for
+// that long, which an S3 server may do during an upload.
+const storeUserTimeout = 30 * time.Second
+
+// NewStoreTransport returns a transport for the store's API at a URL, and at others with the same scheme.
+func NewStoreTransport(store *url.URL) *http.Transport {
+	dialer := newDialer(store)
+	dialer.Net.Control = func(_, _ string, socket syscall.RawConn) error {
+		return socket.Control(func(fd uintptr) { platform.SetUserTimeout(fd, storeUserTimeout) })
+	}
+	return newTransport(dialer)
+}
+
+func newDialer(server *url.URL) *dnscache.Dialer {
+	dialer := &dnscache.Dialer{Net: net.Dialer{Timeout: 5 * time.Second, KeepAlive: 15 * time.Second}}
+	if server != nil && server.Scheme == "https" {
+		dialer.Security = dnscache.TLS
+	}
+	return dialer
+}
+
+func newTransport(dialer *dnscache.Dialer) *http.Transport {
 	return &http.Transport{
 		DialContext: func(ctx context.Context, network, address string) (net.Conn, error) {
 			conn, err := dialer.DialContext(ctx, network, address)
@@ -30,62 +59,4 @@ func NewTransport() *http.Transport {
 		WriteBufferSize:       transfer.SmallBuffer,
 		ReadBufferSize:        transfer.SmallBuffer,
 	}
-}
-
-// bulkConn is a connection that writes large bodies in large blocks. [http.Transport] passes it whatever does not fit
-// into the transport's own buffer.
-//
-// A server that rejects an upload early closes the connection, so a write fails while the response is still unread.
-// The transport would then discard the response, so a failed write blocks until nothing more can be read.
-type bulkConn struct {
-	net.Conn
-	ended context.Context // canceled by Close or by a failed read
-	end   context.CancelFunc
-}
-
-// earlyResponseTimeout limits that wait. Nothing else would unblock the alert that TLS writes before it closes a
-// connection.
-const earlyResponseTimeout = 3 * time.Second
-
-func newBulkConn(conn net.Conn) *bulkConn {
-	ended, end := context.WithCancel(context.Background())
-	return &bulkConn{conn, ended, end}
-}
-
-// Read implements [net.Conn].
-func (c *bulkConn) Read(b []byte) (int, error) {
-	n, err := c.Conn.Read(b)
-	if err != nil {
-		c.end()
-	}
-	return n, err
-}
-
-// Write implements [net.Conn].
-func (c *bulkConn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
-	if err != nil {
-		select {
-		case <-c.ended.Done():
-		case <-time.After(earlyResponseTimeout):
-		}
-	}
-	return n, err
-}
-
-// ReadFrom implements [io.ReaderFrom].
-func (c *bulkConn) ReadFrom(from io.Reader) (int64, error) {
-	var limit *flow
-	if body, is := from.(*io.LimitedReader); is { // the transport wraps request bodies in one
-		if body, is := body.R.(*stoppableBody); is {
-			limit = body.flow
-		}
-	}
-	return transfer.Copy(c, from, limit.isFast)
-}
-
-// Close implements [net.Conn].
-func (c *bulkConn) Close() error {
-	c.end()
-	return c.Conn.Close()
 }

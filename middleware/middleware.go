@@ -88,7 +88,7 @@ func (config *Config) forGateway(next http.Handler) (gateway.Config, error) {
 	c := gateway.Config{
 		Backend: &url.URL{Scheme: "http", Host: iam.MiddlewareBackend}, Type: compat.Middleware, Transport: transport{next},
 		Key: sigv4.Credentials{AccessKeyID: "unused"}, Region: cmp.Or(config.Region, "us-east-1"), MeasureQuotasOnly: true,
-		Store: store, StoreTransport: gateway.NewTransport(), Console: []string{gateway.Origin(store)},
+		Store: store, StoreTransport: gateway.NewStoreTransport(store), Console: []string{gateway.Origin(store)},
 		WithCaller: withCaller, Logger: slog.Default(),
 	}
 	c.StoreTransport.TLSClientConfig = config.StoreTLS

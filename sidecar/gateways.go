@@ -26,7 +26,9 @@ const backendRetention = 20 * time.Second
 type gateways struct {
 	mu      sync.Mutex
 	reports []gatewayReport
-	saved   []string // the addresses in the state directory
+
+	writer durable.Background
+	saved  []string // the addresses in the state directory; only the writer uses it
 }
 
 type gatewayReport struct {
@@ -68,7 +70,7 @@ func (w *frameWork) recordGateway() (more bool, err error) {
 	var s protocol.GatewayStatus
 	if more, err = w.left.NextGatewayStatus(&s); more && err == nil {
 		w.authorizer.RecordGateway(iam.GatewayStatus(s))
-		w.authorizer.saveGateways()
+		w.authorizer.gateways.writer.Run(w.authorizer.saveGateways)
 	}
 	return more, err
 }
@@ -83,8 +85,6 @@ func (a *Authorizer) saveGateways() {
 		addresses = append(addresses, s.Address)
 	}
 	g := &a.gateways
-	g.mu.Lock()
-	defer g.mu.Unlock()
 	if a.config.State == "" || slices.Equal(addresses, g.saved) {
 		return
 	}

@@ -8,6 +8,7 @@ import (
 	"sync/atomic"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/sidecar/protocol"
 )
 
@@ -43,9 +44,11 @@ func (k *keeper) markKnown() {
 	if k.known.Swap(true) || k.path == "" {
 		return
 	}
-	if err := os.WriteFile(k.path, nil, 0o600); err != nil && k.failed != nil {
-		k.failed(err)
-	}
+	new(durable.Background).Run(func() {
+		if err := os.WriteFile(k.path, nil, 0o600); err != nil && k.failed != nil {
+			k.failed(err)
+		}
+	})
 }
 
 // keeperOf returns the client's keeper, or the authorizer's default if client is nil.

@@ -27,6 +27,9 @@ func (a *Authorizer) Run(ctx context.Context) error {
 // that an older state is on disk which cannot be removed.
 func (a *Authorizer) Settle() error { return a.replica.Settle() }
 
+// DescribeStall returns a message if the disk of the saved state hangs, and otherwise "". It does not access the disk.
+func (a *Authorizer) DescribeStall() string { return a.replica.DescribeStall() }
+
 // Status is how a sidecar is doing.
 type Status struct {
 	Cluster   string

@@ -149,6 +149,11 @@ func (g *followers) leave(m *follower) {
 		g.wakeLocked()
 		return
 	}
+	for _, a := range m.asked {
+		if uint64(a.index) <= m.sent.Load() { // with a hung disk, it has applied the index without confirming it
+			m.Proved = a.at
+		}
+	}
 	if len(g.gone) == maxGone {
 		g.gone = g.gone[1:]
 	}

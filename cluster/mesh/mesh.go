@@ -15,6 +15,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/internal/dnscache"
 )
 
 // greetingTime bounds the exchange of certificates and greetings.
@@ -34,51 +35,13 @@ func (TCP) Listen(address string) (net.Listener, error) { return net.Listen("tcp
 
 // Dial connects to a TCP address.
 func (TCP) Dial(ctx context.Context, address string) (net.Conn, error) {
-	at := address
-	if last, known := reached.Load(address); known && !resolves(ctx, address) {
-		at = last.(string)
-	}
-	conn, err := (&net.Dialer{}).DialContext(ctx, "tcp", at)
-	if err == nil {
-		reached.Store(address, conn.RemoteAddr().String())
-	}
-	return conn, err
-}
-
-// reached is where each address was found last. While no host name can be looked up, members
-// are still there: without this, a store could elect no leader. Whoever answers there has to prove
-// who it is, as always.
-var reached sync.Map
-
-// lookupTime is how long a name that was reached before may take to be found.
-const lookupTime = time.Second
-
-func resolves(ctx context.Context, address string) bool {
-	host, _, err := net.SplitHostPort(address)
-	if err != nil {
-		return true // for Dial to say
-	}
-	ctx, cancel := context.WithTimeout(ctx, lookupTime)
-	defer cancel()
-	_, err = net.DefaultResolver.LookupHost(ctx, host)
-	return err == nil
+	return (&dnscache.Dialer{Security: dnscache.MutualTLS}).DialContext(ctx, "tcp", address)
 }
 
 // Remember looks members up that this one may have to reach later, when no name can be.
-func (m *Mesh) Remember(ctx context.Context, addresses []string) {
-	if m.cfg.Carrier != (TCP{}) {
-		return
-	}
-	for _, address := range addresses {
-		host, port, err := net.SplitHostPort(address)
-		if err != nil || net.ParseIP(host) != nil {
-			continue
-		}
-		looking, cancel := context.WithTimeout(ctx, lookupTime)
-		if found, err := net.DefaultResolver.LookupHost(looking, host); err == nil {
-			reached.Store(address, net.JoinHostPort(found[0], port))
-		}
-		cancel()
+func (m *Mesh) Remember(addresses []string) {
+	if m.cfg.Carrier == (TCP{}) {
+		dnscache.Prefetch(addresses)
 	}
 }
 

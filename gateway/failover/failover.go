@@ -139,10 +139,12 @@ func (n *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
+	mustFinish := false
 	if repeat != nil {
+		mustFinish = createsKey(repeat())
 		r = repeat()
 	}
-	response, used, err := n.sendToFirst(r)
+	response, used, err := n.sendToFirst(r, mustFinish)
 	if err != nil || response.StatusCode != http.StatusServiceUnavailable || !isUnapplied(response) {
 		return response, err
 	}
@@ -151,7 +153,7 @@ func (n *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return response, nil
 	}
 	response.Body.Close()
-	response, _, err = n.sendToFirst(repeat())
+	response, _, err = n.sendToFirst(repeat(), mustFinish)
 	return response, err
 }
 
@@ -189,14 +191,19 @@ func (n *Transport) recheck(ctx context.Context) {
 	}
 }
 
-// sendToFirst sends r to the first node that accepts a connection, and returns that node too.
-func (n *Transport) sendToFirst(r *http.Request) (*http.Response, endpoint, error) {
+// sendToFirst sends r to the first node that accepts a connection, and returns that node too. With mustFinish, a request that has
+// reached a node is not aborted.
+func (n *Transport) sendToFirst(r *http.Request, mustFinish bool) (*http.Response, endpoint, error) {
 	var connected atomic.Pointer[endpoint]
 	if !isLongChange(r) {
 		call, abort := context.WithCancelCause(r.Context()) // it must outlast this function, for the response's body
 		waiting, stop := context.WithCancel(call)
 		defer stop()
-		go n.abortIfSilent(waiting, &connected, abort)
+		go n.abortIfSilent(waiting, &connected, func(cause error) {
+			if !mustFinish || connected.Load() == nil {
+				abort(cause)
+			}
+		})
 		r = r.WithContext(call)
 	}
 	var failures []error

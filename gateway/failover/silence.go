@@ -26,6 +26,14 @@ func isLongChange(r *http.Request) bool {
 	return r.Method != http.MethodGet && (strings.HasPrefix(target, "/v1/") || strings.HasPrefix(target, "/minio/admin/"))
 }
 
+// createsKey reports whether r is a call of CreateAccessKey, and consumes its body. After a 503, an SDK would repeat that call, and
+// leave an active key whose secret no client has received.
+func createsKey(r *http.Request) bool {
+	parsed := *r
+	_ = parsed.ParseForm() // the node rejects a malformed call
+	return slices.Contains(parsed.Form["Action"], "CreateAccessKey")
+}
+
 // abortIfSilent watches a call until ctx is done. It checks the node that has the call, or all nodes while none has. So a slow call
 // has no time limit while its node responds.
 func (n *Transport) abortIfSilent(ctx context.Context, connected *atomic.Pointer[endpoint], abort context.CancelCauseFunc) {

@@ -40,6 +40,13 @@ var (
 		Summary: "S3 requests to it fail.",
 		Remedy:  "Restore the store's quorum, or the host's network to it.",
 	})
+	HostDiskStalled = declare(Condition{
+		Code: "host_disk_stalled", Component: Host, Severity: Warning,
+		Title:   "The disk of an S3 host hangs",
+		Summary: "It applies changes in memory, but cannot confirm them, so each revocation waits for its timeout.",
+		Remedy:  "Check the disk in the kernel's log of that host. The host confirms the changes when the write completes.",
+		Command: "journalctl --dmesg --since -1h",
+	})
 	HostClockWrong = declare(Condition{
 		Code: "host_clock_wrong", Component: Host, Severity: Outage, Readiness: Stops,
 		Title:   "The clock of an S3 host is wrong",

@@ -15,3 +15,11 @@ var (
 		Remedy:  "Correct the error that the log of the process reports. If a reload has failed, repeat the reload.",
 	})
 )
+
+// LogBlocked is the condition of a process that cannot write one of its logs. Package logwriter detects it.
+var LogBlocked = declare(Condition{
+	Code: "log_blocked", Component: Process, Severity: Warning,
+	Title:   "The log of a process is blocked",
+	Summary: "The process continues, and drops log lines when its buffer is full.",
+	Remedy:  "Check the disk of the log file, or the program that reads the log, such as journald.",
+})

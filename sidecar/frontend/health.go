@@ -20,7 +20,7 @@ func Diagnose(a *sidecar.Authorizer, ready func() error) []health.Finding {
 	case err != nil:
 		return health.FromError(err, health.HostLoading)
 	}
-	return health.HostLagging.When(a.Status().Trouble())
+	return append(health.HostLagging.When(a.Status().Trouble()), health.HostDiskStalled.When(a.DescribeStall())...)
 }
 
 // NewGauge returns the gauge of the conditions that [Diagnose] and findDrift report.

@@ -31,6 +31,7 @@ type session struct {
 	trusts  []string        // that the node was told of; of acknowledge, once there is one
 	next    *session        // takes this one's place; guarded by source.mu
 
+	hasApplied   atomic.Bool   // an index of this session is in effect, at least in memory
 	acknowledged atomic.Uint64 // the newest index that acknowledge has reported
 
 	flushes  chan uint64   // capacity 1: the nonce of the newest request for a report of the access summary
@@ -264,6 +265,7 @@ func (c *session) reached(index iam.Index) {
 	c.source.mu.Lock()
 	c.source.serves = true
 	c.source.mu.Unlock()
+	c.hasApplied.Store(true)
 	select {
 	case c.serving <- struct{}{}:
 	default:
@@ -281,15 +283,17 @@ func (c *session) reached(index iam.Index) {
 func (c *session) acknowledge() {
 	tick := time.NewTicker(reportEvery)
 	defer tick.Stop()
+	saved := c.applied
+	if c.source.config.Settle != nil {
+		saved = make(chan iam.Index)
+		go c.saveChanges(saved) // nothing waits for it: a hung disk must stop neither the reports nor the next connection
+	}
 	var p wire.Progress
 	for {
 		select {
 		case <-c.done:
 			return
-		case index := <-c.applied:
-			if settle := c.source.config.Settle; settle != nil && settle() != nil {
-				continue
-			}
+		case index := <-saved:
 			p.Index = index
 			c.acknowledged.Store(uint64(index))
 		case <-tick.C:
@@ -299,7 +303,7 @@ func (c *session) acknowledge() {
 			if trust, changed := c.trust(); changed && !c.say(trust) {
 				return
 			}
-			if p.Index == 0 {
+			if !c.hasApplied.Load() {
 				continue
 			}
 			at := p.Index
@@ -310,6 +314,37 @@ func (c *session) acknowledge() {
 			return
 		}
 		p.Used, p.Status = nil, nil // each is told once
+	}
+}
+
+// saveChanges passes on each applied index after a successful call of Config.Settle, until the session ends.
+func (c *session) saveChanges(saved chan<- iam.Index) {
+	for {
+		var index iam.Index
+		select {
+		case index = <-c.applied:
+		case <-c.done:
+			return
+		}
+		if c.settle() != nil {
+			continue
+		}
+		select {
+		case saved <- index:
+		case <-c.done:
+			return
+		}
+	}
+}
+
+// settle calls Config.Settle, after the call of an earlier session has returned.
+func (c *session) settle() error {
+	select {
+	case c.source.settling <- struct{}{}:
+		defer func() { <-c.source.settling }()
+		return c.source.config.Settle()
+	case <-c.done:
+		return ErrLost
 	}
 }
 

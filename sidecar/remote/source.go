@@ -70,6 +70,7 @@ type Config struct {
 	Trust func() []string
 	// Settle returns once what is in effect would be so after a restart of the sidecar
 	// too; a node is told of it after that, and never if there is an error. Nil: at once.
+	// Calls do not overlap, but one can outlast [Source.Follow].
 	Settle func() error
 	// Connected is called when a node has been found, and Lost when it is left; nil:
 	// nobody.
@@ -111,6 +112,8 @@ type Source struct {
 
 	keysComplete iam.Day // see [wire.Subscribe]; only Follow uses it
 
+	settling chan struct{} // a semaphore, held during Config.Settle
+
 	mu      sync.Mutex
 	nodes   []string // to try, next first; configured ones always among them
 	members []string // as the store has listed them
@@ -128,7 +131,7 @@ func New(config Config) (*Source, error) {
 	}
 	nodes := slices.Clone(config.Nodes)
 	shuffle(nodes)
-	return &Source{config: config, instance: rand.Uint64(), nodes: appendNodes(nodes, config.Remembered)}, nil
+	return &Source{config: config, instance: rand.Uint64(), settling: make(chan struct{}, 1), nodes: appendNodes(nodes, config.Remembered)}, nil
 }
 
 // shuffle keeps a fleet with one configuration from going to one node.

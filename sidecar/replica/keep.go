@@ -11,6 +11,7 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
+	"sync/atomic"
 	"time"
 
 	"github.com/doorward/doorward/iam"
@@ -49,10 +50,13 @@ type keeper struct {
 	begin   bool      // the file does not lead to pending: a new one is needed
 	reached iam.Index // of the file with pending
 
+	waitingSince atomic.Pointer[time.Time] // for the disk; nil: nothing is being written
+
 	writing  sync.Mutex // held while the file changes; guards the rest
 	file     *os.File   // nil: there is none that can be appended to
 	out      *sealedfile.Writer
 	there    bool  // something may be at the path
+	stopped  bool  // the file is complete and closed
 	base     int64 // size of the file when it began
 	size     int64
 	written  position  // of the file
@@ -149,6 +153,7 @@ func (k *keeper) run(ctx context.Context) {
 			k.write(true)
 			k.writing.Lock()
 			k.end()
+			k.stopped = true
 			k.writing.Unlock()
 			return
 		}
@@ -158,8 +163,11 @@ func (k *keeper) run(ctx context.Context) {
 // settle returns once every step that is in effect is on the disk, or nothing is. The
 // error says that the disk has something older which cannot be removed.
 func (k *keeper) settle() error {
-	k.writing.Lock()
-	defer k.writing.Unlock()
+	k.beginWriting()
+	defer k.endWriting()
+	if k.stopped { // a call that outlasts its connection must not remove the file
+		return fs.ErrClosed
+	}
 	frames, begin := k.take()
 	if !begin && k.out != nil {
 		err := k.appendFrames(frames)
@@ -210,8 +218,8 @@ func (k *keeper) failed(err error) {
 
 // write brings the file up to date.
 func (k *keeper) write(last bool) {
-	k.writing.Lock()
-	defer k.writing.Unlock()
+	k.beginWriting()
+	defer k.endWriting()
 	moment := k.config.Moment()
 	if moment.Wall.Sub(k.broken) < keepRetry && !last {
 		return
@@ -256,6 +264,7 @@ func (k *keeper) appendFrames(frames []byte) error {
 func (k *keeper) append(chunk []byte) error {
 	n, err := k.out.Append(chunk)
 	k.size += int64(n)
+	k.recordProgress()
 	return err
 }
 

@@ -23,7 +23,7 @@ const keyExpiry = time.Hour
 // Run starts from what was saved, and then follows the source until ctx is done. It
 // leaves nothing running and returns ctx's error.
 func (r *Replica) Run(ctx context.Context) error {
-	// The keeper stops after the feed, which acknowledges changes until it has ended. Settle would delete a file that is already closed.
+	// The keeper stops after the feed, which acknowledges changes until it has ended.
 	saving, stopSaving := context.WithCancel(context.WithoutCancel(ctx))
 	var parts sync.WaitGroup
 	if k := r.keeper; k != nil {

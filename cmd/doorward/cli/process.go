@@ -85,9 +85,9 @@ func findGroups(account *user.User) (primary int, all []int) {
 	return primary, all
 }
 
-// newMonitor returns the monitor of this process's binary.
-func newMonitor(role debugsocket.Role) *drift.Monitor {
-	return drift.New("the "+string(role), drift.FindBinary())
+// newMonitor returns the monitor of this process's binary and log.
+func (a *app) newMonitor(role debugsocket.Role) *drift.Monitor {
+	return drift.New("the "+string(role), drift.FindBinary(), a.serverLog.Findings)
 }
 
 // startMonitor runs a monitor until stop is called.

@@ -3,7 +3,6 @@ package cli
 import (
 	"errors"
 	"fmt"
-	"log/slog"
 	"time"
 
 	"github.com/spf13/cobra"
@@ -46,8 +45,9 @@ Multipart uploads expire after 7 days without a new part. See docs/container.md.
 			if settings.Standalone, err = config.LoadStandalone(a.Getenv, a.Environ); err != nil {
 				return err
 			}
-			settings.Log = slog.New(slog.NewTextHandler(a.Err, &slog.HandlerOptions{Level: slog.LevelWarn}))
-			settings.Out, settings.Err = a.Out, a.Err
+			settings.Log = a.logger("warn", "text")
+			settings.FindDrift = a.serverLog.Findings
+			settings.Out, settings.Err = a.Out, a.serverLog
 			settings.Version = buildVersion()
 			ctx, stop := startDebugSocket(cmd, debugsocket.Dev, discloseFlags(cmd), settings.Log)
 			defer stop()

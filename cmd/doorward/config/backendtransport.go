@@ -4,14 +4,15 @@ import (
 	"crypto/tls"
 	"fmt"
 	"net/http"
+	"net/url"
 
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/internal/textfile/pemfile"
 )
 
 // NewBackendTransport returns a transport that trusts the system's certificate authorities, and those in a file if one is named.
-func NewBackendTransport(authorities string) (*http.Transport, error) {
-	transport := gateway.NewTransport()
+func NewBackendTransport(server *url.URL, authorities string) (*http.Transport, error) {
+	transport := gateway.NewTransportTo(server)
 	if authorities == "" {
 		return transport, nil
 	}

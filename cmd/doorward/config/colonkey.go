@@ -37,7 +37,7 @@ func (b *BackendKey) listBuckets(ctx context.Context, key sigv4.Credentials) int
 		return 0
 	}
 	r.Close = true
-	transport, err := NewBackendTransport(b.Authorities)
+	transport, err := NewBackendTransport(r.URL, b.Authorities)
 	if err != nil {
 		return 0
 	}

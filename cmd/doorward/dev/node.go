@@ -43,6 +43,7 @@ func openNode(config Config) (*cluster.Node, error) {
 	settings.Dir, settings.Root, settings.Version = dir, seal.Source{File: rootKey}, config.Version
 	settings.Regions = []string{config.Region}
 	settings.Logger = config.Log.With("part", "node")
+	settings.FindDrift = config.FindDrift
 	auditRetention, historyRetention := config.chooseRetention()
 	settings.Audit = audit.NewStore(filepath.Join(config.Dir, "audit"), auditRetention)
 	settings.History = changes.New(filepath.Join(config.Dir, "history"), historyRetention)

@@ -50,13 +50,15 @@ func backendConfig(ctx context.Context, s *config.Gateway) (c gateway.Config, er
 	if c.Type, err = compat.ParseType(s.BackendType); err != nil {
 		return c, fmt.Errorf("backend_type: %w", err)
 	}
-	if c.Transport, err = config.NewBackendTransport(s.BackendAuthorities); err != nil {
+	socket := s.SharedSocket()
+	if c.Backend, err = url.Parse(s.Backend); err != nil && socket == "" {
+		return c, fmt.Errorf("backend: %w", err)
+	}
+	if c.Transport, err = config.NewBackendTransport(c.Backend, s.BackendAuthorities); err != nil {
 		return c, err
 	}
-	if socket := s.SharedSocket(); socket != "" {
+	if socket != "" {
 		c.UseSharedFiles(socket)
-	} else if c.Backend, err = url.Parse(s.Backend); err != nil {
-		return c, fmt.Errorf("backend: %w", err)
 	}
 	key := config.NewBackendKey(s.BackendKey, c.Backend, s.Region)
 	key.Authorities = s.BackendAuthorities

@@ -25,6 +25,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/debugsocket"
 	"github.com/doorward/doorward/internal/forwarded"
+	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/internal/textfile/pemfile"
@@ -108,6 +109,7 @@ func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 	if err != nil {
 		p.Log.Error("error while stopping for a reload", "error", err)
 	}
+	p.LogWriter.Flush()
 	return renewal.Begin()
 }
 
@@ -138,14 +140,21 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 		return false, err
 	}
 	defer closing(closeLog)
+	defer log.Flush()
+	if log != nil {
+		settings.AccessLog.RequestLog = log
+	}
 	counters := metrics.New()
 	settings.Sidecar, settings.FetchProof = decider, decider.proof
-	settings.FindDrift = p.Drift.Findings
+	settings.FindDrift = func() []health.Finding { return append(p.Drift.Findings(), log.Findings()...) }
 	status := monitor.NewGroup(&settings, func(ctx context.Context, report iam.GatewayStatus) {
 		report.Settings = s.ReportSiteWide()
 		decider.report(ctx, report)
 	})
-	settings.Observe, settings.AccessLog.RequestLog = func(r *gateway.Record) { counters.Observe(r); status.Observe(r) }, log
+	settings.Observe = func(r *gateway.Record) {
+		counters.Observe(r)
+		status.Observe(r)
+	}
 	handler, err := gateway.New(settings)
 	if err != nil {
 		return false, err
@@ -234,13 +243,13 @@ func Settings(ctx context.Context, s *config.Gateway, log *slog.Logger) (c gatew
 		return c, err
 	}
 	c.Store, c.MoreStores = stores[0], stores[1:]
-	c.StoreTransport, err = newStoreTransport(s.Authorities)
+	c.StoreTransport, err = newStoreTransport(c.Store, s.Authorities)
 	return c, err
 }
 
 // newStoreTransport returns a transport for the store's API that trusts the certificates in the given file, if any.
-func newStoreTransport(authorities string) (*http.Transport, error) {
-	transport := gateway.NewTransport()
+func newStoreTransport(store *url.URL, authorities string) (*http.Transport, error) {
+	transport := gateway.NewStoreTransport(store)
 	if authorities == "" {
 		return transport, nil
 	}

@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/internal/debugsocket"
 	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/internal/health/drift"
+	"github.com/doorward/doorward/internal/logwriter"
 	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar"
@@ -32,6 +33,8 @@ type Process struct {
 	Token   string   // to join with, if there is no certificate yet
 	Args    []string // that it was started with, without its name
 	Drift   *drift.Monitor
+
+	LogWriter *logwriter.Writer // of Log, to flush it before a reload; may be nil
 }
 
 // CheckFlag has the command say whether it could start, and no more.
@@ -63,6 +66,7 @@ func Run(ctx context.Context, settings *config.Sidecar, p Process) error {
 	if err != nil {
 		p.Log.Error("error while stopping for a reload", "error", err)
 	}
+	p.LogWriter.Flush()
 	return renewal.Begin()
 }
 

@@ -23,15 +23,16 @@ const interval = 2 * time.Second
 type Monitor struct {
 	subject string
 	checks  []func()
+	others  []func() []health.Finding
 
 	mu       sync.Mutex
 	findings map[string]health.Finding // by file or kind of settings
 }
 
 // New returns a monitor of the binary at a path, which this process has just started from. The subject is the name of the
-// process in a sentence, such as "the gateway".
-func New(subject, binary string) *Monitor {
-	m := &Monitor{subject: subject, findings: map[string]health.Finding{}}
+// process in a sentence, such as "the gateway". The functions return other conditions of the process, and must not block.
+func New(subject, binary string, others ...func() []health.Finding) *Monitor {
+	m := &Monitor{subject: subject, others: others, findings: map[string]health.Finding{}}
 	started, err := os.Stat(binary)
 	if err != nil { // the process cannot see its binary, so it cannot see a replacement either
 		return m
@@ -132,6 +133,9 @@ func (m *Monitor) Findings() (all []health.Finding) {
 	defer m.mu.Unlock()
 	for _, key := range slices.Sorted(maps.Keys(m.findings)) {
 		all = append(all, m.findings[key])
+	}
+	for _, find := range m.others {
+		all = append(all, find()...)
 	}
 	return all
 }

@@ -19,6 +19,7 @@ import (
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/cluster/pki"
+	"github.com/doorward/doorward/internal/logwriter"
 	"github.com/doorward/doorward/internal/version"
 	"github.com/doorward/doorward/kubernetes"
 	"github.com/doorward/doorward/kubernetes/identities"
@@ -29,11 +30,14 @@ func main() {
 		fmt.Println(version.String())
 		return
 	}
-	log := slog.New(slog.NewJSONHandler(os.Stderr, nil))
+	out := logwriter.New("standard error", os.Stderr, logwriter.JSON)
+	defer out.Flush()
+	log := slog.New(slog.NewJSONHandler(out, nil))
 	ctx, stop := signal.NotifyContext(context.Background(), os.Interrupt, syscall.SIGTERM)
 	defer stop()
 	if err := run(ctx, os.Args[1:], log); err != nil && ctx.Err() == nil {
 		log.Error("ended", "error", err)
+		out.Flush()
 		os.Exit(1)
 	}
 }

@@ -19,6 +19,7 @@ import (
 
 	"google.golang.org/grpc"
 
+	"github.com/doorward/doorward/internal/logwriter"
 	"github.com/doorward/doorward/sidecar"
 	"github.com/doorward/doorward/sidecar/client"
 	"github.com/doorward/doorward/sidecar/extauthz"
@@ -47,7 +48,9 @@ func run(ctx context.Context, args []string) error {
 	if flags.NArg() != 0 {
 		return fmt.Errorf("argument %q is not known; see --help", flags.Arg(0))
 	}
-	log := slog.New(slog.NewTextHandler(os.Stderr, nil))
+	out := logwriter.New("standard error", os.Stderr, logwriter.Text)
+	defer out.Flush()
+	log := slog.New(slog.NewTextHandler(out, nil))
 	asked, err := client.New(client.Config{Socket: *socket, Name: "envoy"})
 	if err != nil {
 		return err
