@@ -199,7 +199,9 @@ func (s seed) WriteTo(w io.Writer) (int64, error) {
 	s.machine.Load(s.backup)
 	s.machine.BeginEpoch(newEpoch(), iam.At(s.cfg.Now()))
 	s.machine.SkipTo(s.first)
-	s.usages.open()
+	if err := s.usages.open(); err != nil {
+		return 0, err
+	}
 	if err := s.RestoreUsage(&s.attached, s.backup.View.Store().Created); err != nil {
 		return 0, err
 	}

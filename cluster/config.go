@@ -46,6 +46,8 @@ type Config struct {
 	SiteWideSettings string
 	// FindDrift, if set, returns the health conditions of the node's process. It must not block.
 	FindDrift func() []health.Finding
+	// ProbeDescriptors, if set, replaces the attempt to open a file, for tests with several nodes in one process.
+	ProbeDescriptors func() error
 
 	// TLS is the node's certificate; nil: none, on loopback addresses only.
 	TLS *pki.Files

@@ -26,8 +26,14 @@ func (n *store) Faults() peer.Faults {
 	if n.cfg.FindDrift != nil {
 		f.Drift = health.Encode(n.cfg.FindDrift(), iam.MaxStatusText)
 	}
+	if isFailing := n.isForwardingFailing.Load(); isFailing != nil {
+		f.ForwardingFails = (*isFailing)()
+	}
 	return f
 }
+
+// WatchForwarding adds the state of the audit log's forwarder to [store.Faults]. isFailing must not block.
+func (n *store) WatchForwarding(isFailing func() bool) { n.isForwardingFailing.Store(&isFailing) }
 
 // checkLog returns why the Raft log cannot be written. Anonymous callers can read the cause.
 func (n *store) checkLog() []health.Finding {

@@ -102,7 +102,9 @@ func Open(cfg Config) (*Node, error) {
 		}
 	}
 	n.usedActions = n.openActivity()
-	n.usages.open()
+	if err := n.usages.open(); err != nil {
+		return nil, errors.Join(err, n.Close())
+	}
 	n.noteCertificate() // one that is about to join has had it from another node
 	n.feed = feed.New(feed.Config{
 		Node: n.raft.ID(), View: n.machine.View, TokenKeys: n.tokenKeys, OpenSecret: n.OpenSecret, Witness: n.Witness, BucketChanged: n.BucketChanged,
@@ -184,7 +186,7 @@ func (n *Node) portLoops() []func(context.Context) error {
 
 // workLoops are what a node does by itself.
 func (n *Node) workLoops() []func(context.Context) error {
-	loops := []func(context.Context) error{n.unenrolledLoop, n.expireLoop, n.useLoop, n.usedActions.Run, n.demandLoop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.informLoop, n.dataLossLoop}
+	loops := []func(context.Context) error{n.unenrolledLoop, n.expireLoop, n.useLoop, n.usedActions.Run, n.demandLoop, n.usages.loop, n.upkeepLoop, n.yieldLoop, n.followLoop, n.informLoop, n.dataLossLoop, n.descriptorLoop}
 	if n.mesh != nil {
 		loops = append(loops, n.meetLoop, n.reconcileLoop, n.compareLoop, n.Takeover.Run, n.Takeover.Watch)
 	}

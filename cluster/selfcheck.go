@@ -26,6 +26,8 @@ type selfCheck struct {
 	confirmed atomic.Pointer[time.Time] // when the state was last known to be current; nil until the node is informed
 	started   time.Time
 	roster    peer.Roster
+
+	lacksDescriptors atomic.Bool // see descriptorLoop
 }
 
 // Ailment returns why the node is unhealthy, or the zero value if it is healthy.
@@ -48,6 +50,9 @@ func (n *selfCheck) Ailment() health.Finding {
 	}
 	if full := n.raft.DiskFull(); full != "" {
 		return health.DiskFull.New("%s", full)
+	}
+	if n.lacksDescriptors.Load() {
+		return health.FileDescriptorsExhausted.New("this node has too many open files")
 	}
 	if reason := n.unrecorded.Load(); reason != nil { // its folder may have a disk of its own
 		return health.AuditLogUnwritable.New("the audit log of this node cannot be written: %s", *reason)

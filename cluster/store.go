@@ -41,6 +41,8 @@ type store struct {
 	site     func() string            // that sidecars are told
 	was      string                   // the id that it had in a former store, if it is to join the later one
 
+	isForwardingFailing atomic.Pointer[func() bool] // nil until the API runs
+
 	refusal    atomic.Pointer[[]health.Finding] // why writes fail, through any node; see selfCheck
 	unrecorded atomic.Pointer[string]           // why the audit log cannot be written; see auditLoop
 	diverged   atomic.Bool                      // its state is not that of the others

@@ -21,12 +21,16 @@ type usages struct {
 	buckets    *usage.Buckets
 }
 
-func (n *usages) open() {
-	n.Meter = metering.Open(metering.Config{
+func (n *usages) open() (err error) {
+	n.Meter, err = metering.Open(metering.Config{
 		Dir: filepath.Join(n.cfg.Dir, usageDir), ID: n.ID, View: n.View, Pool: n.pool, Now: n.cfg.Now, Logger: n.log,
 		Members: func() []raft.Member { return n.raft.Status().Members }, Others: n.others,
 	})
+	if err != nil {
+		return err
+	}
 	n.usageTable, n.totals, n.buckets = n.Tables()
+	return nil
 }
 
 func (n *usages) loop(ctx context.Context) error { return n.RunMeter(ctx) }

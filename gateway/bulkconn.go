@@ -2,8 +2,11 @@ package gateway
 
 import (
 	"context"
+	"errors"
 	"io"
 	"net"
+	"os"
+	"sync/atomic"
 	"time"
 
 	"github.com/doorward/doorward/gateway/transfer"
@@ -18,6 +21,10 @@ type bulkConn struct {
 	net.Conn
 	ended context.Context // canceled by Close or by a failed read
 	end   context.CancelFunc
+
+	hasTimedOut atomic.Bool
+	hasDeadline atomic.Bool                  // the caller has set one for writes, as TLS does before it closes the connection
+	blocked     atomic.Pointer[atomic.Int64] // counts the blocked uploads to this server
 }
 
 // earlyResponseTimeout limits that wait. Nothing else would unblock the alert that TLS writes before it closes a
@@ -26,7 +33,9 @@ const earlyResponseTimeout = 3 * time.Second
 
 func newBulkConn(conn net.Conn) *bulkConn {
 	ended, end := context.WithCancel(context.Background())
-	return &bulkConn{conn, ended, end}
+	c := &bulkConn{Conn: conn, ended: ended, end: end}
+	c.blocked.Store(new(atomic.Int64)) // until an upload names its server
+	return c
 }
 
 // Read implements [net.Conn].
@@ -40,14 +49,58 @@ func (c *bulkConn) Read(b []byte) (int, error) {
 
 // Write implements [net.Conn].
 func (c *bulkConn) Write(b []byte) (int, error) {
-	n, err := c.Conn.Write(b)
-	if err != nil {
+	if c.hasTimedOut.Load() { // so that the last alert of TLS does not wait again
+		return 0, os.ErrDeadlineExceeded
+	}
+	n, err := c.writeWhileAccepted(b)
+	if errors.Is(err, os.ErrDeadlineExceeded) {
+		c.hasTimedOut.Store(true)
+	} else if err != nil {
 		select {
 		case <-c.ended.Done():
 		case <-time.After(earlyResponseTimeout):
 		}
 	}
 	return n, err
+}
+
+// writeWhileAccepted fails when the server has accepted no byte for serverTimeout. The transport's own timeout begins only after the body.
+func (c *bulkConn) writeWhileAccepted(b []byte) (total int, err error) {
+	if c.hasDeadline.Load() {
+		return c.Conn.Write(b)
+	}
+	for idle := time.Duration(0); idle < serverTimeout; {
+		var n int
+		n, err = c.writeBriefly(b[total:], idle >= blockedAfter)
+		total += n
+		if !errors.Is(err, os.ErrDeadlineExceeded) {
+			break
+		}
+		idle += progressInterval
+		if n > 0 {
+			idle = 0
+		}
+	}
+	return total, err
+}
+
+// progressInterval is how often a blocked write checks whether the server has accepted some of its bytes.
+const progressInterval = 500 * time.Millisecond
+
+func (c *bulkConn) writeBriefly(b []byte, isBlocked bool) (int, error) {
+	if isBlocked {
+		count := c.blocked.Load()
+		count.Add(1)
+		defer count.Add(-1)
+	}
+	_ = c.Conn.SetWriteDeadline(time.Now().Add(progressInterval)) // if the connection is closed, the write reports that
+	return c.Conn.Write(b)
+}
+
+// SetWriteDeadline implements [net.Conn].
+func (c *bulkConn) SetWriteDeadline(t time.Time) error {
+	c.hasDeadline.Store(!t.IsZero())
+	return c.Conn.SetWriteDeadline(t)
 }
 
 // ReadFrom implements [io.ReaderFrom].

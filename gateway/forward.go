@@ -105,6 +105,9 @@ func (x *exchange) send(out *http.Request) (err error) {
 	}
 	if _, isSmall := out.Body.(*smallUpload); out.Body != nil && out.Body != http.NoBody && !isSmall {
 		out.Body = stoppable(out.Body)
+		if out, err = x.backend.admitUpload(out); err != nil {
+			return err
+		}
 	}
 	if reopen := out.GetBody; reopen != nil {
 		out.Header["Idempotency-Key"] = nil // not sent; net/http then retries if the server has closed an idle connection

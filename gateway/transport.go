@@ -13,6 +13,9 @@ import (
 	"github.com/doorward/doorward/internal/platform"
 )
 
+// serverTimeout is how long a server may stay silent. A large copy or upload takes long to complete.
+const serverTimeout = 5 * time.Minute
+
 // NewTransport returns a transport for backend servers, with a large pool of idle connections.
 func NewTransport() *http.Transport { return NewTransportTo(nil) }
 
@@ -54,7 +57,7 @@ func newTransport(dialer *dnscache.Dialer) *http.Transport {
 		IdleConnTimeout:       time.Minute,
 		TLSHandshakeTimeout:   5 * time.Second,
 		ExpectContinueTimeout: 2 * time.Second,
-		ResponseHeaderTimeout: 5 * time.Minute, // a large copy or upload takes long to complete
+		ResponseHeaderTimeout: serverTimeout,
 		DisableCompression:    true,
 		WriteBufferSize:       transfer.SmallBuffer,
 		ReadBufferSize:        transfer.SmallBuffer,

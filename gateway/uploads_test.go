@@ -45,6 +45,8 @@ func (c *hastyConn) Read(b []byte) (int, error) {
 	return c.answer.Read(b)
 }
 
+func (c *hastyConn) SetWriteDeadline(time.Time) error { return nil }
+
 func (c *hastyConn) Close() error { c.close(); return nil }
 
 // TestTheServersOwnRefusalArrives: versitygw answers an upload that it refuses before it has read it, and closes the

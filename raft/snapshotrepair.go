@@ -16,6 +16,7 @@ import (
 	hraft "github.com/hashicorp/raft"
 
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 const (
@@ -72,7 +73,7 @@ func (s *snapshotStore) checkFiles(id string) error {
 
 // recordDamage returns err. An older snapshot does not count: the library may just have removed it.
 func (s *snapshotStore) recordDamage(id string, err error) error {
-	if err != nil && id == s.newestID() {
+	if err != nil && !platform.IsShortage(err) && id == s.newestID() {
 		s.damage.CompareAndSwap(nil, &snapshotDamage{id, err})
 	}
 	return err

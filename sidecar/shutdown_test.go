@@ -43,6 +43,9 @@ func TestAChangeThatIsAcknowledgedDuringShutdownIsSaved(t *testing.T) {
 		k.want(k.ask(a, cred("AKIAALICE"), "GET", "/bucket/x"), "")
 		k.want(k.ask(a, cred("AKIABOB"), "GET", "/bucket/x"), "")
 		stop()
+		if a.Settle() == nil {
+			t.Error("a call that has outlasted the shutdown confirms a change")
+		}
 
 		k.store.Stop()
 		a, _ = k.start()

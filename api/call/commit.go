@@ -19,7 +19,7 @@ func (c *Call) Lead() { c.led, c.term = c.Node.Store.Leading(c.Context) }
 // if the call used an unconfirmed leader's view, for example because it was denied or the leader changed, or if it conflicted with a
 // concurrent change. A call that failed because the queue is full is not repeated.
 func (c *Call) ShouldRetry(err error) bool {
-	if c.term == 0 && !c.retryConflict(err) || errors.Is(err, errQueueFull) {
+	if c.term == 0 && !c.retryConflict(err) || errors.Is(err, errQueueFull) || c.hasTimedOutElsewhere(err) {
 		return false
 	}
 	c.Caller, c.seen, c.Warnings, c.term, c.until = c.signer, 0, nil, 0, 0

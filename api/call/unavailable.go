@@ -43,3 +43,10 @@ func (c *Call) canDescribeCluster() bool {
 	}
 	return probe.decideFor(c.Caller.Identity, v1.DescribeCluster.Permission, Target{ARN: "*"}, nil).Allowed()
 }
+
+// hasTimedOutElsewhere reports whether a service other than the store, such as a directory, has used up the call's time. A retry would
+// fail at once, and blame the store.
+func (c *Call) hasTimedOutElsewhere(err error) bool {
+	_, isOfStore := errors.AsType[clusterDetail](err)
+	return c.Context.Err() != nil && !isOfStore && errors.Is(err, &iam.Error{Code: iam.ServiceUnavailable})
+}

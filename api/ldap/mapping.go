@@ -31,7 +31,7 @@ func (d *Directory) Mapping() map[string][]string { return d.config.Policies }
 func (d *Directory) Check(ctx context.Context, more ...string) (missing []string, err error) {
 	ctx, cancel := context.WithTimeout(ctx, d.config.Timeout)
 	defer cancel()
-	conn, err := d.query(ctx, func(*ldap.Conn) error { return nil })
+	conn, _, err := d.query(ctx, func(*ldap.Conn) error { return nil })
 	if err != nil {
 		return nil, err
 	}

@@ -50,8 +50,9 @@ func parseServers(c Config) (servers []server, err error) {
 }
 
 // query runs read as the lookup account. While the error is [ErrUnreachable], it fails over to the next server, and later queries
-// start there. If read succeeds, query returns the connection, which the caller must close. ctx must have a deadline.
-func (d *Directory) query(ctx context.Context, read func(*ldap.Conn) error) (*ldap.Conn, error) {
+// start there. If read succeeds, query returns the connection, which the caller must close, and the number of its server. ctx must
+// have a deadline.
+func (d *Directory) query(ctx context.Context, read func(*ldap.Conn) error) (*ldap.Conn, int, error) {
 	deadline, _ := ctx.Deadline()
 	first := int(d.current.Load())
 	var failures error
@@ -60,8 +61,8 @@ func (d *Directory) query(ctx context.Context, read func(*ldap.Conn) error) (*ld
 		share := time.Until(deadline) / time.Duration(len(d.servers)-tried) // a server that hangs leaves time for the others
 		conn, err := d.queryServer(ctx, d.servers[i], share, read)
 		if !errors.Is(err, ErrUnreachable) {
-			d.current.Store(int32(i))
-			return conn, err
+			d.current.CompareAndSwap(int32(first), int32(i)) // a concurrent sign-in may have left this server
+			return conn, i, err
 		}
 		if len(d.servers) > 1 {
 			err = fmt.Errorf("%s: %w", d.servers[i].url, err)
@@ -71,7 +72,15 @@ func (d *Directory) query(ctx context.Context, read func(*ldap.Conn) error) (*ld
 		}
 		failures = err
 	}
-	return nil, failures
+	return nil, 0, failures
+}
+
+// leaveServer makes later queries start after a server that has not responded to a password within some time. The server is not at
+// fault if the client has disconnected, or if the sign-in had spent its time in a queue.
+func (d *Directory) leaveServer(ctx context.Context, i int, waited time.Duration) {
+	if ctx.Err() == nil || errors.Is(ctx.Err(), context.DeadlineExceeded) && waited >= d.config.Timeout/10 {
+		d.current.CompareAndSwap(int32(i), int32((i+1)%len(d.servers)))
+	}
 }
 
 // queryServer is [Directory.query] for one server, with a time limit.

@@ -29,13 +29,11 @@ type Endpoints struct {
 
 // Discover returns the endpoints of an issuer. They are fetched and cached together with its keys.
 func (v *Verifier) Discover(ctx context.Context, issuer Issuer, now time.Time) (Endpoints, error) {
-	if _, err := v.keysOf(ctx, issuer, now, false); err != nil {
+	set, err := v.keysOf(ctx, issuer, now, false)
+	if err != nil {
 		return Endpoints{}, err
 	}
-	kept := v.entry(issuer)
-	kept.mu.Lock()
-	defer kept.mu.Unlock()
-	return kept.endpoints, nil
+	return set.endpoints, nil
 }
 
 func discover(ctx context.Context, client *http.Client, issuer string) (e Endpoints, err error) {

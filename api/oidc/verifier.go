@@ -16,6 +16,7 @@ import (
 	"slices"
 	"strings"
 	"sync"
+	"sync/atomic"
 	"syscall"
 	"time"
 
@@ -79,14 +80,18 @@ func trustOf(issuer Issuer) trust { return trust{issuer.URL, strings.Join(issuer
 // issuerKeys are the keys of one issuer. Its lock is held while they are fetched,
 // so that one fetch serves all who wait.
 type issuerKeys struct {
-	mu   sync.Mutex
-	keys []jose.JSONWebKey
-	// endpoints are those that the issuer had when it gave the keys.
-	endpoints Endpoints
-	fetched   time.Time // when the issuer gave them
-	asked     time.Time // when it was asked last, with or without success
+	mu     sync.Mutex
+	asked  time.Time              // when it was asked last, with or without success
+	newest atomic.Pointer[keySet] // nil until a fetch has succeeded; it is read without the lock
 
 	state State // guarded by the lock of the Verifier, which is not held during a fetch
+}
+
+// keySet is the result of a fetch.
+type keySet struct {
+	keys      []jose.JSONWebKey
+	endpoints Endpoints
+	fetched   time.Time
 }
 
 // Verify proves that issuer signed the token and that it is within its life.
@@ -102,16 +107,16 @@ func (v *Verifier) VerifySignature(ctx context.Context, t *Token, issuer Issuer,
 	if t.Text("iss") != v.Address(issuer) {
 		return fmt.Errorf("%w: the issuer does not match", ErrRefused)
 	}
-	keys, err := v.keysOf(ctx, issuer, now, false)
+	set, err := v.keysOf(ctx, issuer, now, false)
 	if err != nil {
 		return err
 	}
-	if !t.signedBy(keys) {
+	if !t.signedBy(set.keys) {
 		// The issuer may have a new key since.
-		if keys, err = v.keysOf(ctx, issuer, now, true); err != nil {
+		if set, err = v.keysOf(ctx, issuer, now, true); err != nil {
 			return err
 		}
-		if !t.signedBy(keys) {
+		if !t.signedBy(set.keys) {
 			return fmt.Errorf("%w: the signature matches no key of the issuer", ErrRefused)
 		}
 	}
@@ -120,32 +125,42 @@ func (v *Verifier) VerifySignature(ctx context.Context, t *Token, issuer Issuer,
 
 // keysOf returns the issuer's keys, fetched if there are none, they are older than
 // keysLive, or the caller wants fresher ones. None are older than keysGrace.
-func (v *Verifier) keysOf(ctx context.Context, issuer Issuer, now time.Time, fresh bool) ([]jose.JSONWebKey, error) {
+// While the issuer fails, a caller who has usable keys waits for no other caller's fetch.
+func (v *Verifier) keysOf(ctx context.Context, issuer Issuer, now time.Time, fresh bool) (*keySet, error) {
 	kept := v.entry(issuer)
-	kept.mu.Lock()
+	set := kept.newest.Load()
+	if !fresh && set.within(keysLive, now) {
+		return set, nil
+	}
+	if !kept.mu.TryLock() {
+		if !fresh && set.within(keysGrace, now) && v.State(issuer).Error != "" {
+			return set, nil
+		}
+		kept.mu.Lock()
+	}
 	defer kept.mu.Unlock()
+	set = kept.newest.Load()
 	reason := errors.New("the last attempt to fetch the keys was too recent to retry")
-	if since := now.Sub(kept.asked); (fresh || !kept.within(keysLive, now)) && (since < 0 || since >= refreshAfter) {
+	if since := now.Sub(kept.asked); (fresh || !set.within(keysLive, now)) && (since < 0 || since >= refreshAfter) {
 		kept.asked = now
-		var keys []jose.JSONWebKey
-		var endpoints Endpoints
+		next := &keySet{fetched: now}
 		// The result counts for all callers, so the one that starts the fetch cannot cancel it.
-		if endpoints, keys, reason = v.fetchKeys(context.WithoutCancel(ctx), issuer); reason == nil {
-			kept.keys, kept.endpoints, kept.fetched = keys, endpoints, now
+		if next.endpoints, next.keys, reason = v.fetchKeys(context.WithoutCancel(ctx), issuer); reason == nil {
+			set = next
+			kept.newest.Store(set)
 		}
 		v.recordFetch(kept, reason, now)
 	}
-	if !kept.within(keysGrace, now) {
+	if !set.within(keysGrace, now) {
 		return nil, fmt.Errorf("%w: %s: %w", ErrUnreachable, v.Address(issuer), reason)
 	}
-	return kept.keys, nil
+	return set, nil
 }
 
 // within reports whether there are keys of at most an age. A clock that was set back says
 // nothing about it.
-func (k *issuerKeys) within(age time.Duration, now time.Time) bool {
-	since := now.Sub(k.fetched)
-	return len(k.keys) > 0 && since >= 0 && since <= age
+func (k *keySet) within(age time.Duration, now time.Time) bool {
+	return k != nil && len(k.keys) > 0 && !now.Before(k.fetched) && now.Sub(k.fetched) <= age
 }
 
 func (v *Verifier) entry(issuer Issuer) *issuerKeys {

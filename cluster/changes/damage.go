@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 const (
@@ -96,7 +97,7 @@ func (l *Log) clearDamageLocked(n int) {
 // checkSizeLocked records whether a file is missing or short, and reports whether it is known to be damaged.
 func (l *Log) checkSizeLocked(n int) (isDamaged bool) {
 	f := &l.segments[n]
-	if info, err := os.Stat(l.segmentPath(f.prevIndex)); f.size > 0 && (err != nil || info.Size() < f.size) {
+	if info, err := os.Stat(l.segmentPath(f.prevIndex)); f.size > 0 && !platform.IsShortage(err) && (err != nil || info.Size() < f.size) {
 		l.markDamagedLocked(n)
 	}
 	return f.damage != nil
@@ -104,7 +105,11 @@ func (l *Log) checkSizeLocked(n int) (isDamaged bool) {
 
 // verifyLocked reads a file, and records and reports whether it is damaged.
 func (l *Log) verifyLocked(n int) (isDamaged bool) {
-	if _, err := l.openLocked(n).entries(); err != nil {
+	_, err := l.openLocked(n).entries()
+	if platform.IsShortage(err) {
+		return l.segments[n].damage != nil
+	}
+	if err != nil {
 		l.markDamagedLocked(n)
 		return true
 	}
@@ -250,6 +255,9 @@ func (l *Log) keepCopy(behind iam.Index) error {
 	b, unreadable := os.ReadFile(path)
 	if errors.Is(unreadable, fs.ErrNotExist) {
 		return nil
+	}
+	if platform.IsShortage(unreadable) {
+		return fmt.Errorf("history: %w", unreadable)
 	}
 	kept := filepath.Join(l.dir, copiesDir, fmt.Sprintf("%s.%d", filepath.Base(path), l.now().Unix()))
 	if err := os.MkdirAll(filepath.Dir(kept), 0o700); err != nil {

@@ -19,6 +19,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 // Retention limits the age of entries and the total size of all files, in bytes. A zero field means no limit.
@@ -120,8 +121,13 @@ func (l *Log) Open() error {
 		f.synced = f.size
 		l.segments = append(l.segments, f)
 	}
-	l.applyManifest()
+	if err := l.applyManifest(); err != nil {
+		return fmt.Errorf("history: %w", err)
+	}
 	err = errors.Join(l.recoverTail(), l.loadTrimmed())
+	if platform.IsShortage(err) {
+		return err
+	}
 	for n := range l.segments {
 		l.checkSizeLocked(n)
 	}
@@ -420,6 +426,10 @@ func (l *Log) TruncateAfter(to iam.Index) error {
 	if l.lastIndex <= to {
 		return nil
 	}
+	size, unreadable := l.sizeThrough(to)
+	if platform.IsShortage(unreadable) {
+		return fmt.Errorf("history: %w", unreadable)
+	}
 	l.edits++
 	if err := errors.Join(l.close(), l.rewindTrimmed(to)); err != nil {
 		return err
@@ -436,8 +446,7 @@ func (l *Log) TruncateAfter(to iam.Index) error {
 	}
 	n := len(l.segments) - 1
 	f := &l.segments[n]
-	size, isIntact := l.sizeThrough(f, to)
-	if !isIntact {
+	if unreadable != nil {
 		l.markDamagedLocked(n)
 		return l.saveManifest()
 	}
@@ -456,22 +465,27 @@ func (l *Log) TruncateAfter(to iam.Index) error {
 	return saved
 }
 
-// sizeThrough returns the size of a segment's entries up to an index, and whether all of them can be read.
-func (l *Log) sizeThrough(f *segment, to iam.Index) (size int64, isIntact bool) {
-	b, _ := os.ReadFile(l.segmentPath(f.prevIndex)) // a missing part fails to decode
+// sizeThrough returns the size of the entries up to an index in the segment of that index. It fails unless all of them can be read.
+func (l *Log) sizeThrough(to iam.Index) (size int64, err error) {
+	next, _ := l.findLocked(to)
+	if next == 0 {
+		return 0, nil
+	}
+	f := &l.segments[next-1]
+	b, unreadable := os.ReadFile(l.segmentPath(f.prevIndex)) // a missing part fails to decode
 	l.computing.begin()
 	defer l.computing.end()
 	for size < f.size {
 		e, rest, err := wire.DecodeHistory(b[size:])
 		if err != nil {
-			return size, false
+			return size, errors.Join(unreadable, err)
 		}
 		if e.Index > to {
 			break
 		}
 		size = int64(len(b) - len(rest))
 	}
-	return size, true
+	return size, nil
 }
 
 // remove deletes a segment. The manifest changes first, so that a crash leaves no file that seems to be missing. A failure to write

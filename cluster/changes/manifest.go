@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 // manifest lists the files of a log. Without it, a file that was deleted or cut would look like a period without changes.
@@ -53,11 +54,14 @@ func (l *Log) saveManifest() error {
 
 // applyManifest adds the listed files that were not found to the segments, and gives short files their listed size. It ignores a
 // manifest that is unreadable or omits a file: an earlier release, which writes none, may have changed the folder since.
-func (l *Log) applyManifest() {
+func (l *Log) applyManifest() error {
 	var m manifest
 	b, err := os.ReadFile(l.manifestPath())
+	if platform.IsShortage(err) {
+		return err
+	}
 	if err != nil || json.Unmarshal(b, &m) != nil || !m.isValid() {
-		return
+		return nil
 	}
 	l.erased = m.Erased
 	all := make([]segment, len(m.Files))
@@ -80,6 +84,7 @@ func (l *Log) applyManifest() {
 	if found == len(l.segments) {
 		l.segments, l.syncedIndex, l.saved = all, m.Through, b
 	}
+	return nil
 }
 
 // maxListedSize bounds the memory that a damaged manifest can make a reader allocate.

@@ -8,6 +8,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 // Rewrite calls edit for every entry, oldest first, and replaces the files in which edit changed one. Entries that are left
@@ -45,6 +46,9 @@ func (l *Log) rewriteFile(behind iam.Index, edit func(*iam.HistoryEntry) bool) e
 		}
 		if n, exists = l.findLocked(behind); !exists || l.edits != edits {
 			continue
+		}
+		if platform.IsShortage(err) { // the file keeps its share, or it would be removed
+			return err
 		}
 		if err == nil && changed {
 			return l.replaceLocked(n, b, used)

@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 // The accounts share the size of a log by max-min fairness. A full log loses the oldest entries of the accounts that use the most,
@@ -174,6 +175,9 @@ func (l *Log) chooseTrims() (files []iam.Index, err error) {
 		l.mu.Unlock()
 		failed := s.chooseTrims(excess, trims)
 		l.mu.Lock()
+		if platform.IsShortage(failed) { // a trim in a later file would remove this file's entries without counting them
+			return nil, failed
+		}
 		files, err = append(files, f.prevIndex), errors.Join(err, failed)
 	}
 	if l.edits != edits { // the indexes may be those of other entries now

@@ -4,6 +4,7 @@ package metering
 import (
 	"context"
 	"errors"
+	"fmt"
 	"log/slog"
 	"slices"
 	"time"
@@ -13,6 +14,7 @@ import (
 	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/turn"
 	"github.com/doorward/doorward/raft"
 )
@@ -51,17 +53,21 @@ const (
 	briefSyncTimeout = 500 * time.Millisecond
 )
 
-// Open loads a node's usage. Files that cannot be read are logged and skipped.
-func Open(node Config) *Meter {
+// Open loads a node's usage. Files that cannot be read are logged and skipped, unless the process lacks the resources to read them.
+func Open(node Config) (*Meter, error) {
 	n, now := &Meter{node: node}, iam.At(node.Now())
 	var failed [3]error
 	n.table, failed[0] = usage.Open(node.Dir, now)
 	n.totals, failed[1] = usage.OpenTotals(n.table, now)
 	n.buckets, failed[2] = usage.OpenBuckets(node.Dir, now)
-	if err := errors.Join(failed[:]...); err != nil {
+	err := errors.Join(failed[:]...)
+	if platform.IsShortage(err) {
+		return nil, fmt.Errorf("read the usage data: %w", err)
+	}
+	if err != nil {
 		node.Logger.Warn("some usage data cannot be read", "error", err)
 	}
-	return n
+	return n, nil
 }
 
 // Tables returns the data from which the node responds to other nodes.

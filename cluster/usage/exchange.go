@@ -10,6 +10,7 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 const (
@@ -103,6 +104,10 @@ func (t *Totals) updatesFor(has map[string]uint64, room int) (updates []Update) 
 				break
 			}
 			rows, err := os.ReadFile(t.file(id, d))
+			if platform.IsShortage(err) && has != nil { // the next exchange continues here, but a backup has to record the gap
+				u.Source = Source{ID: id}
+				break
+			}
 			if err != nil {
 				u.addGap(Gap{d.Time(), (d + 1).Time()})
 				continue

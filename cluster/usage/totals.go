@@ -23,6 +23,7 @@ import (
 	"github.com/doorward/doorward/iam/usagerows"
 	"github.com/doorward/doorward/iam/wire"
 	"github.com/doorward/doorward/internal/durable"
+	"github.com/doorward/doorward/internal/platform"
 )
 
 const (
@@ -104,6 +105,9 @@ func (t *Totals) loadOwnID() error {
 	if t.own = string(text); err == nil && isSourceID(t.own) {
 		return nil
 	}
+	if platform.IsShortage(err) {
+		return err
+	}
 	t.own = rand.Text()
 	if errors.Is(err, fs.ErrNotExist) {
 		return durable.Write(path, []byte(t.own))
@@ -116,6 +120,9 @@ func (t *Totals) loadIndex(id string) error {
 	text, err := os.ReadFile(path)
 	if errors.Is(err, fs.ErrNotExist) {
 		return nil
+	}
+	if platform.IsShortage(err) {
+		return err
 	}
 	var s index
 	if err == nil {
@@ -328,6 +335,8 @@ func (t *Totals) Query(ctx context.Context, q iam.UsageOf, live []string) ([]iam
 			})
 		}
 		switch {
+		case platform.IsShortage(err):
+			return nil, err
 		case err != nil:
 			return nil, fmt.Errorf("usage totals in %s: %w; stop the node and delete that folder, which other nodes then replace", filepath.Dir(path), err)
 		case len(sum) > maxResponseRows:

@@ -32,6 +32,7 @@ func dialByName() func(context.Context, string, string) (net.Conn, error) {
 			if err != nil { // the check was canceled
 				return
 			}
+			io.Copy(io.Discard, r.Body)
 			if r.URL.Path != "/livez" || strings.HasPrefix(address, "silent") {
 				time.Sleep(time.Minute)
 			}
@@ -52,6 +53,11 @@ func TestOnlyASilentNodeAbortsACall(t *testing.T) {
 		{"unreachable1 unreachable2 slow", "POST", "/", false, false},
 		{"slow", "GET", "/v1/export", false, false},
 		{"stopping", "POST", "/", false, false},
+		{"silent", "GET", "/?Action=CreateAccessKey", false, false},
+		{"silent", "POST", "/ Version=2010-05-08&Action=CreateAccessKey", false, false},
+		{"silent", "POST", "/ Action=GetUser&UserName=CreateAccessKey", true, true},
+		{"unreachable1 silent", "POST", "/ Action=CreateAccessKey", false, false},
+		{"unreachable1 unreachable2 unreachable3", "POST", "/ Action=CreateAccessKey", true, false},
 		{"silent", "POST", "/v1/import", false, false},
 		{"silent", "PUT", "/minio/admin/v3/import-iam", false, false},
 	} {
@@ -59,7 +65,9 @@ func TestOnlyASilentNodeAbortsACall(t *testing.T) {
 			config := storeConfig(nil, "", strings.Fields(strings.ReplaceAll(" "+row.nodes, " ", " http://"))...)
 			config.Transport.DialContext = dialByName()
 			defer config.Transport.CloseIdleConnections()
-			r, _ := http.NewRequestWithContext(t.Context(), row.method, "http://store"+row.path, nil)
+			path, form, _ := strings.Cut(row.path, " ")
+			r, _ := http.NewRequestWithContext(t.Context(), row.method, "http://store"+path, strings.NewReader(form))
+			r.Header.Set("Content-Type", "application/x-www-form-urlencoded; charset=utf-8")
 			began := time.Now() // on the virtual clock
 			response, err := New(config).RoundTrip(r)
 			if err == nil {

@@ -84,6 +84,18 @@ var (
 		Summary: "Changes fail at this node, or are missing from its audit log.",
 		Remedy:  "Fix the disk or the audit directory, and restart the node if the message asks for that.",
 	})
+	AuditForwardingFailing = declare(Condition{
+		Code: "audit_forwarding_failing", Component: Node, Severity: Warning, Alert: "DoorwardAuditNotForwarded",
+		Title:   "The audit log is not forwarded",
+		Summary: "The receiver lacks the newest records. They are sent later, unless their retention ends first.",
+		Remedy:  "Fix the receiver, or the network to it. The log of this node has the error.",
+	})
+	FileDescriptorsExhausted = declare(Condition{
+		Code: "file_descriptors_exhausted", Component: Node, Severity: Warning, Readiness: Degrades, Alert: "DoorwardNodeUnfit",
+		Title:   "A node has run out of file descriptors",
+		Summary: "It accepts no new connections, and leaves its work to the others.",
+		Remedy:  "Find the client that holds the connections, or raise LimitNOFILE. The condition ends 30 seconds after the last failure.",
+	})
 	NodeLagging = declare(Condition{
 		Code: "node_lagging", Component: Node, Severity: Warning, Readiness: Degrades, Alert: "DoorwardNodeUnfit",
 		Title:   "A node lags behind the leader",

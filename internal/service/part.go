@@ -4,6 +4,7 @@ import (
 	"context"
 	"errors"
 	"fmt"
+	"time"
 )
 
 // Part is something that works in the background until it is stopped.
@@ -34,6 +35,20 @@ func (p *Part) Stop() error {
 	p.cancel()
 	<-p.ended.Done()
 	return p.failure()
+}
+
+// abandonAfter is how long [Part.StopOrAbandon] waits.
+const abandonAfter = 2 * time.Second
+
+// StopOrAbandon is [Part.Stop] for a part that can hang in a write, which no context interrupts. It returns nil if it gives up.
+func (p *Part) StopOrAbandon() error {
+	p.cancel()
+	select {
+	case <-p.ended.Done():
+		return p.failure()
+	case <-time.After(abandonAfter):
+		return nil
+	}
 }
 
 // Ended is closed when the part has ended, told to or not.

@@ -54,12 +54,12 @@ func (d *Decisions) While(ctx context.Context) (context.Context, context.CancelF
 	return d.writer.While(ctx)
 }
 
-// Stop writes what waits.
+// Stop writes what waits, unless the destination hangs.
 func (d *Decisions) Stop() error {
 	if d.writer == nil {
 		return nil
 	}
-	err := d.writer.Stop()
+	err := d.writer.StopOrAbandon()
 	if d.file != nil {
 		if closed := d.file.Close(); err == nil {
 			err = closed

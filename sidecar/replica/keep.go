@@ -52,8 +52,8 @@ type keeper struct {
 
 	waitingSince atomic.Pointer[time.Time] // for the disk; nil: nothing is being written
 
-	writing  sync.Mutex // held while the file changes; guards the rest
-	file     *os.File   // nil: there is none that can be appended to
+	writing  chan struct{} // a semaphore, held while the file changes; guards the rest
+	file     *os.File      // nil: there is none that can be appended to
 	out      *sealedfile.Writer
 	there    bool  // something may be at the path
 	stopped  bool  // the file is complete and closed
@@ -88,7 +88,7 @@ func newKeeper(config KeepConfig, r *Replica) *keeper {
 	if config.Moment == nil {
 		config.Moment = now
 	}
-	return &keeper{config: config, replica: r, begin: true, there: true}
+	return &keeper{config: config, replica: r, begin: true, there: true, writing: make(chan struct{}, 1)}
 }
 
 // took records a frame that is in effect.
@@ -151,10 +151,10 @@ func (k *keeper) run(ctx context.Context) {
 			k.write(false)
 		case <-ctx.Done():
 			k.write(true)
-			k.writing.Lock()
+			k.beginWriting()
 			k.end()
 			k.stopped = true
-			k.writing.Unlock()
+			k.endWriting()
 			return
 		}
 	}

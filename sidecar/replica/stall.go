@@ -10,7 +10,7 @@ const stallLimit = 5 * time.Second
 
 // beginWriting takes k.writing, and starts to time the disk.
 func (k *keeper) beginWriting() {
-	k.writing.Lock()
+	k.writing <- struct{}{}
 	k.recordProgress()
 }
 
@@ -19,7 +19,7 @@ func (k *keeper) recordProgress() { k.waitingSince.Store(new(time.Now())) }
 
 func (k *keeper) endWriting() {
 	k.waitingSince.Store(nil)
-	k.writing.Unlock()
+	<-k.writing
 }
 
 // DescribeStall returns a message if the disk of the saved state hangs, and otherwise "".

@@ -16,6 +16,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/api/audit"
+	"github.com/doorward/doorward/api/audit/forward"
 	"github.com/doorward/doorward/api/nodeapi"
 	"github.com/doorward/doorward/api/oidc"
 	v1 "github.com/doorward/doorward/api/v1"
@@ -40,6 +41,8 @@ type site struct {
 	servers   []*s3Server
 	directory *directory   // nil: the nodes have no LDAP settings
 	lacksLDAP map[int]bool // the nodes that have none anyway
+
+	receiver forward.Receiver // of the audit log; nil: none
 
 	trusted   *x509.CertPool // by clients
 	root, ann sigv4.Credentials
@@ -137,7 +140,7 @@ func (s *site) serve(node int) {
 			return map[iam.AccountID]nodeapi.Directory{iam.FirstAccount: d}
 		}
 	}
-	records := store.Records{Dir: filepath.Join(n.Config().Dir, "audit"), ChangesOnly: true}
+	records := store.Records{Dir: filepath.Join(n.Config().Dir, "audit"), ChangesOnly: true, Forward: s.receiver}
 	part, err := store.Serve(n.Node, s.listen(strings.TrimPrefix(s.api(node), "http://")), records, clients, s.logger(n.Host()))
 	s.must(err)
 	s.apis[node] = part

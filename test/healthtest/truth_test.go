@@ -45,7 +45,7 @@ type row struct {
 
 type conditions = []*health.Condition
 
-var rows = slices.Concat(clusterRows, nodeRows, diskRows, recoveryRows, hostRows, gatewayRows, fileServerRows, serviceRows, providerRows, offboardingRows, moveRows, driftRows, siteWideRows)
+var rows = slices.Concat(clusterRows, nodeRows, diskRows, hangRows, recoveryRows, hostRows, gatewayRows, fileServerRows, serviceRows, providerRows, offboardingRows, moveRows, driftRows, siteWideRows)
 
 func TestMain(m *testing.M) {
 	if race.Enabled { // see package clustertest

@@ -45,7 +45,7 @@ type Forwarder struct {
 	failing atomic.Bool
 }
 
-// Failing reports whether this node is the leader and its latest attempt to forward failed.
+// Failing reports whether this node is the leader and its latest attempt to forward has failed, or hangs.
 func (f *Forwarder) Failing() bool { return f.failing.Load() && f.IsLeader() }
 
 // Run forwards until ctx is done.
@@ -144,6 +144,12 @@ func (f *Forwarder) send(ctx context.Context, entries []audit.Entry) (done int, 
 func (f *Forwarder) sendOnce(ctx context.Context, entries []audit.Entry) error {
 	ctx, cancel := context.WithTimeout(ctx, sendTimeout)
 	defer cancel()
+	overdue := time.AfterFunc(sendTimeout, func() { // a write to a file ignores ctx
+		if !f.failing.Swap(true) {
+			f.Logger.Warn("audit records cannot be forwarded", "error", "the receiver has not accepted them within "+sendTimeout.String())
+		}
+	})
+	defer overdue.Stop()
 	return f.Receiver.Send(ctx, entries)
 }
 

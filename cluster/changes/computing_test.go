@@ -1,0 +1,28 @@
+package changes
+
+import (
+	"testing"
+	"time"
+
+	"github.com/doorward/doorward/iam"
+)
+
+func TestAKeyRotationComputesButAWaitForTheDiskDoesNot(t *testing.T) {
+	c := &clock{time.Now()}
+	l := threeFiles(t, c)
+	l.now = func() time.Time { // it is called between the writes
+		if l.IsComputing() {
+			t.Error("a hung write would not be a stall")
+		}
+		return c.now
+	}
+	must(t, l.Rewrite(func(*iam.HistoryEntry) bool {
+		if !l.IsComputing() {
+			t.Error("a long edit would be a stall")
+		}
+		return true
+	}))
+	put(t, l, 10, 11, c.now.Add(2*day))
+	must(t, l.TruncateAfter(10))
+	must(t, l.Checkpoint())
+}
