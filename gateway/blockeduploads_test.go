@@ -29,7 +29,11 @@ type pacedReader struct {
 
 func (r pacedReader) Read(b []byte) (int, error) {
 	time.Sleep(r.pause)
-	return r.Reader.Read(b[:min(len(b), 32<<10)])
+	n, err := io.ReadFull(r.Reader, b[:min(len(b), 32<<10)])
+	if n > 0 {
+		return n, nil
+	}
+	return 0, err
 }
 
 func TestOnlyAnUploadThatTheServerDoesNotAcceptTimesOut(t *testing.T) {
@@ -57,7 +61,7 @@ func TestOnlyAnUploadThatTheServerDoesNotAcceptTimesOut(t *testing.T) {
 					}
 					go func() {
 						if r, err := http.ReadRequest(bufio.NewReader(far)); err == nil {
-							io.CopyN(io.Discard, pacedReader{r.Body, row.server}, size/2)
+							io.CopyN(struct{ io.Writer }{io.Discard}, pacedReader{r.Body, row.server}, size/2)
 							io.Copy(io.Discard, r.Body)
 							io.WriteString(far, "HTTP/1.1 204 No Content\r\n\r\n")
 						}
