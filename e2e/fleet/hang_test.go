@@ -75,6 +75,9 @@ func TestTheServiceContinuesWhileOnePartHangs(t *testing.T) {
 	}
 	accidents = append(accidents, slices.Repeat([]accident{{"the only disk of a leader", func(t *testing.T) {
 		s.elect(t, follower)
+		for range 10 { // until the load has resumed
+			until(t, func() error { return assumeRole(gateway) })
+		}
 		follower.disk.freeze(t)
 	}, follower, []string{"disk_stalled"}}}, rounds)...)
 	for i, a := range accidents {
@@ -146,7 +149,9 @@ func (s *hangSite) startLoad(t *testing.T) (stop func()) {
 	repeat := func(call func()) {
 		clients.Go(func() {
 			for ctx.Err() == nil {
-				call()
+				if !s.isElecting.Load() {
+					call()
+				}
 				time.Sleep(40 * time.Millisecond)
 			}
 		})

@@ -11,6 +11,7 @@ import (
 	"os/exec"
 	"path/filepath"
 	"strings"
+	"sync/atomic"
 	"syscall"
 	"testing"
 	"time"
@@ -25,6 +26,7 @@ type hangSite struct {
 	dns          *nameServer
 	nodes        []*hangHost
 	gateways     []*hangHost
+	isElecting   atomic.Bool // the load pauses, because a transfer that fails under load blocks the next one for 30 seconds
 	root         struct {
 		ID     string `json:"access_key_id"`
 		Secret string `json:"secret_access_key"`
@@ -192,6 +194,8 @@ func (h *hangHost) isLeader() bool {
 
 func (s *hangSite) elect(t *testing.T, h *hangHost) {
 	t.Helper()
+	s.isElecting.Store(true)
+	defer s.isElecting.Store(false)
 	until(t, func() error {
 		if h.isLeader() {
 			return nil
