@@ -62,6 +62,7 @@ func current(ctx context.Context, authorizer *sidecar.Authorizer, node *cluster.
 // takeSockets makes the sockets where S3 servers ask.
 func takeSockets(config *Config) (sockets daemon.Sockets, err error) {
 	sockets = daemon.Sockets{Server: sidecar.DefaultServerConfig(), Version: config.Version, Log: config.Log}
+	sockets.Server.Logger = config.Log.With("part", "socket")
 	sockets.Server.Name = "doorward " + config.Version
 	var inUse error // one, for whoever has a socket in the data directory has all that is there
 	take := func(path, flag string) net.Listener {
