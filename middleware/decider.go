@@ -28,7 +28,7 @@ func newDecider(config *Config) (*decider, error) {
 			report: func(_ context.Context, s iam.GatewayStatus) { a.RecordGateway(s) },
 		}, nil
 	}
-	socket, err := client.New(client.Config{Socket: config.Socket, Name: "middleware"}) // it connects on first use
+	socket, err := client.New(client.Config{Socket: config.Socket, Name: "middleware", Connections: client.ScaleConnections()}) // it connects on first use
 	if err != nil {
 		return nil, err
 	}

@@ -6,6 +6,7 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
+	"runtime"
 	"strconv"
 	"sync"
 	"sync/atomic"
@@ -30,6 +31,10 @@ type Config struct {
 	// only need to know whether a request may pass.
 	Brief bool
 }
+
+// ScaleConnections returns [Config.Connections] for a client that carries all requests of its host: one for every four cores, and at
+// least two. The sidecar decides the requests of one connection on one core.
+func ScaleConnections() int { return max(2, runtime.GOMAXPROCS(0)/4) }
 
 // DefaultSocket is where a sidecar listens unless it is told otherwise.
 const DefaultSocket = "/run/doorward/sidecar.sock"

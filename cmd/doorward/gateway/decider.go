@@ -40,7 +40,7 @@ func newDecider(ctx context.Context, s *config.Gateway, p follow.Process) (*deci
 }
 
 func newSocketDecider(s *config.Gateway, log *slog.Logger) (*decider, error) {
-	asker, err := client.New(client.Config{Socket: s.Socket, Name: "doorward gateway"})
+	asker, err := client.New(client.Config{Socket: s.Socket, Name: "doorward gateway", Connections: client.ScaleConnections()})
 	if err != nil {
 		return nil, err
 	}

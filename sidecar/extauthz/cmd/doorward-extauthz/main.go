@@ -51,7 +51,7 @@ func run(ctx context.Context, args []string) error {
 	out := logwriter.New("standard error", os.Stderr, logwriter.Text)
 	defer out.Flush()
 	log := slog.New(slog.NewTextHandler(out, nil))
-	asked, err := client.New(client.Config{Socket: *socket, Name: "envoy"})
+	asked, err := client.New(client.Config{Socket: *socket, Name: "envoy", Connections: client.ScaleConnections()})
 	if err != nil {
 		return err
 	}
