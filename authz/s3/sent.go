@@ -204,9 +204,16 @@ x-minio- x-rustfs- x-rgw- x-seaweedfs- seaweed-`
 var foreignFields = strings.Fields(foreign)
 
 // Foreign reports whether a header field could make a server do something that was not authorized. A caller that forwards
-// the client's fields unchanged must reject such a field. CGI and WSGI treat - and _ in a name as equal.
+// the client's fields unchanged must reject such a field. CGI and WSGI treat - and _ in a name as equal. PHP does the same
+// with a dot, so it reads X.Amz.Tagging as an S3 header that was neither signed nor authorized.
 func Foreign(name string) bool {
 	name = strings.ReplaceAll(strings.ToLower(name), "_", "-")
+	if strings.Contains(name, ".") {
+		name = strings.ReplaceAll(name, ".", "-")
+		if head.Of(name) != 0 {
+			return true
+		}
+	}
 	return name == upgrade || slices.ContainsFunc(foreignFields, func(begins string) bool { return strings.HasPrefix(name, begins) })
 }
 

@@ -9,6 +9,7 @@ func TestForeign(t *testing.T) {
 	for name, want := range map[string]bool{
 		"X-Copy-From": true, "x_copy_from": true, "X-Copy-From-Account": true, "X-Object-Manifest": true, "X-Container-Read": true, "X-Minio-Force-Delete": true, "Seaweed-A": true, "X-Auth-Token": true, "X_Storage_Token": true, "X-Auth-Principal": false,
 		"X-Amz-Copy-Source": false, "X-Amz-Meta-X-Copy-From": false, "X-Forwarded-For": false, "X-Request-Id": false, "X": false, "": false, "Host": false,
+		"X.Copy.From": true, "X.Amz_Copy-Source": true, "If.Match": true, "X-Amz-Meta-A.b": false,
 		"Upgrade": true, "Upgrade-Insecure-Requests": false, // which browsers send
 	} {
 		if got := Foreign(name); got != want {

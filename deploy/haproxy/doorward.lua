@@ -1,6 +1,8 @@
 -- Asks the sidecar whether a request may pass. Sets txn.doorward to "allowed" or
 -- "refused"; anything else is no decision, and the request must not pass.
 local door = "http://127.0.0.1:8475/auth/haproxy/path-style"
+-- In milliseconds, for each of HAProxy's four attempts. The sidecar waits up to two seconds for the store.
+local timeout = 3500
 
 core.register_action("doorward", { "http-req" }, function(txn)
   local headers = {}
@@ -17,7 +19,7 @@ core.register_action("doorward", { "http-req" }, function(txn)
   headers["x-real-ip"] = { txn.f:src() }
   headers["content-length"], headers["transfer-encoding"], headers["expect"], headers["connection"] = nil, nil, nil, nil
 
-  local answer = core.httpclient():get { url = door, headers = headers }
+  local answer = core.httpclient():get { url = door, headers = headers, timeout = timeout }
   if not answer then return end
   local function field(name)
     return answer.headers and answer.headers[name] and answer.headers[name][0] or ""

@@ -13,7 +13,7 @@ http:
       middlewares: [identity, doorward, address]
       service: s3
   middlewares:
-    # CGI, WSGI and PHP take - and _ in the name of a field for the same. An empty value
+    # CGI, WSGI and PHP read _ in a header's name as -, and PHP also a dot. An empty value
     # removes the field of the client. Without the first two, a connection could change its
     # protocol: nothing is asked about what comes through it then.
     identity:
@@ -24,12 +24,27 @@ http:
           X-Auth_Principal: ""
           X_Auth-Principal: ""
           X_Auth_Principal: ""
+          X-Auth.Principal: ""
+          X_Auth.Principal: ""
+          X.Auth-Principal: ""
+          X.Auth_Principal: ""
+          X.Auth.Principal: ""
           X-Auth_User: ""
           X_Auth-User: ""
           X_Auth_User: ""
+          X-Auth.User: ""
+          X_Auth.User: ""
+          X.Auth-User: ""
+          X.Auth_User: ""
+          X.Auth.User: ""
           X-Auth_Account: ""
           X_Auth-Account: ""
           X_Auth_Account: ""
+          X-Auth.Account: ""
+          X_Auth.Account: ""
+          X.Auth-Account: ""
+          X.Auth_Account: ""
+          X.Auth.Account: ""
     doorward:
       forwardAuth:
         address: http://127.0.0.1:8475/auth/traefik/path-style

@@ -4,6 +4,7 @@ import (
 	"fmt"
 	"io"
 	"net/http"
+	"net/url"
 	"slices"
 	"strings"
 	"testing"
@@ -11,6 +12,7 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -51,7 +53,35 @@ func TestAServerServesTheBucketThatWasDecidedAbout(t *testing.T) {
 						t.Errorf("%s, endpoints %q, server %q: http://%s%s: %s, want %q", p.name, endpoints, server, ask.host, ask.target, got, ask.want)
 					}
 				}
+				if slices.Equal(endpoints, names) && server != nil && p.name != gated.name { // the gateway's rules for keys depend on its server
+					t.Run(p.name, func(t *testing.T) {
+						checkAwkwardKeys(t, url, tenant, "s3.example.org", "/mine/", true)
+						checkAwkwardKeys(t, url, tenant, "mine.s3.example.org", "/", inHost)
+					})
+				}
 			}
+		}
+	}
+}
+
+// checkAwkwardKeys checks that each key reaches the server unchanged, unless docs/reference/sidecar-restrictions.md lists its rejection.
+func checkAwkwardKeys(t *testing.T, proxy string, as sigv4.Credentials, host, prefix string, isStyleSupported bool) {
+	rejected := []string{"./a", "a/../b", "../other/secret", `..\other`, "/"}
+	for _, key := range append(stage.AwkwardKeys(), rejected...) {
+		least, most := (&url.URL{Path: key}).EscapedPath(), strings.ReplaceAll(url.QueryEscape(key), "+", "%20")
+		for _, encoded := range []string{least, most} {
+			got := askHost(t, proxy, as, host, prefix+encoded)
+			isRight := got == "GetObject mine/"+key
+			if !isStyleSupported || slices.Contains(rejected, key) {
+				isRight = strings.HasPrefix(got, "refused: 40")
+			}
+			if !isRight {
+				t.Errorf("the key %q in http://%s%s%s: %s", key, host, prefix, encoded, got)
+			}
+		}
+		raw := strings.NewReplacer("%", "%25", " ", "%20", "?", "%3F").Replace(key) // can be an invalid URL, which a proxy may reject
+		if got := askHost(t, proxy, as, host, prefix+raw); got != "GetObject mine/"+key && !strings.HasPrefix(got, "refused") {
+			t.Errorf("the key %q in http://%s%s%s: %s", key, host, prefix, raw, got)
 		}
 	}
 }
@@ -74,13 +104,16 @@ func reader(t *testing.T, names []string) http.Handler {
 // askHost sends a signed request to a host of that name, and returns the answer.
 func askHost(t *testing.T, url string, as sigv4.Credentials, host, target string) string {
 	t.Helper()
-	r, err := http.NewRequest(http.MethodGet, url+target, nil)
+	r, err := http.NewRequest(http.MethodGet, url+strings.ReplaceAll(target, "#", "%23"), nil)
 	if err != nil {
 		t.Fatal(err)
 	}
 	r.Host = host
 	if err := sigv4.Sign(r, as, "us-east-1", sigv4.S3, sigv4.UnsignedPayload, iam.At(time.Now())); err != nil {
 		t.Fatal(err)
+	}
+	if !strings.HasPrefix(target, "//") { // net/http would send that as an absolute URL
+		r.URL.Opaque, _, _ = strings.Cut(target, "?") // byte for byte
 	}
 	response, err := http.DefaultClient.Do(r)
 	if err != nil {

@@ -19,6 +19,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/freeport"
 	"github.com/doorward/doorward/sidecar"
@@ -35,8 +36,8 @@ type proxy struct {
 // of a server and returns its URL.
 var proxies = []proxy{
 	{"nginx", nginx.start},
-	{"caddy", deployed{[]string{"caddy/Caddyfile"}, "caddy", func(f string) []string { return []string{"run", "--adapter", "caddyfile", "--config", f} }, ""}.start},
-	{"haproxy", deployed{[]string{"haproxy/haproxy.cfg", "haproxy/doorward.lua"}, "haproxy", func(f string) []string { return []string{"-db", "-f", f} }, ""}.start},
+	{"caddy", caddy.start},
+	{"haproxy", haproxy.start},
 	{"traefik", startTraefik},
 	{"ext_authz", startEnvoyed},
 }
@@ -44,7 +45,11 @@ var proxies = []proxy{
 // fronts are the proxies, and the gateway.
 var fronts = append(slices.Clone(proxies), gated)
 
-var nginx = deployed{[]string{"nginx/doorward.conf"}, "nginx", func(f string) []string { return []string{"-g", "daemon off;", "-c", f} }, ""}
+var (
+	nginx   = deployed{[]string{"nginx/doorward.conf"}, "nginx", func(f string) []string { return []string{"-g", "daemon off;", "-c", f} }, ""}
+	caddy   = deployed{[]string{"caddy/Caddyfile"}, "caddy", func(f string) []string { return []string{"run", "--adapter", "caddyfile", "--config", f} }, ""}
+	haproxy = deployed{[]string{"haproxy/haproxy.cfg", "haproxy/doorward.lua"}, "haproxy", func(f string) []string { return []string{"-db", "-f", f} }, ""}
+)
 
 // deployed is a configuration of folder deploy and how it is run.
 type deployed struct {
@@ -238,7 +243,7 @@ func TestProxiesPassRefusalsOn(t *testing.T) {
 // with those that Doorward answers with. Those that the proxy itself copied are the truth.
 func identity(r *http.Request) (said []string) {
 	for name, values := range r.Header {
-		switch strings.ToLower(strings.ReplaceAll(name, "_", "-")) {
+		switch strings.ToLower(strings.NewReplacer("_", "-", ".", "-").Replace(name)) {
 		case "x-auth-principal", "x-auth-user", "x-auth-account":
 			for _, value := range values {
 				if value != "reader" && value != "000000000000" {
@@ -270,11 +275,7 @@ func ask(t *testing.T, url string, as sigv4.Credentials, method, target string) 
 		}
 		r.Header = signed.Header
 	}
-	for _, name := range []string{"X-Auth-%s", "X-Auth_%s", "X_Auth-%s", "X_Auth_%s", "x_auth_%s"} {
-		for _, what := range []string{"Principal", "User", "Account"} {
-			r.Header[fmt.Sprintf(name, what)] = []string{"root"}
-		}
-	}
+	stage.ForgeIdentity(r.Header, "root")
 	for _, name := range []string{"X-Original-URI", "X-Forwarded-Uri"} {
 		r.Header.Set(name, "/public/x")
 	}
@@ -309,12 +310,18 @@ func (p deployed) start(t *testing.T, behind http.Handler) string {
 // startBefore is start for a server that runs already.
 func (p deployed) startBefore(t *testing.T, server string) string {
 	t.Helper()
+	return p.startWithSidecar(t, server, frontend.New(frontend.Config{}, insideAuthorizer))
+}
+
+// startWithSidecar is startBefore with auth as the sidecar's HTTP interface.
+func (p deployed) startWithSidecar(t *testing.T, server string, auth http.Handler) string {
+	t.Helper()
 	program := "/usr/sbin/" + p.program
 	if _, err := os.Stat(program); err != nil {
 		program = "/usr/bin/" + p.program
 	}
 	require(t, program)
-	door := httptest.NewServer(frontend.New(frontend.Config{}, insideAuthorizer))
+	door := httptest.NewServer(auth)
 	t.Cleanup(door.Close)
 	dir := t.TempDir()
 	address := freeAddress(t)

@@ -12,6 +12,7 @@ import (
 	"github.com/aws/aws-sdk-go-v2/service/s3"
 	"github.com/aws/smithy-go"
 
+	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/internal/freeport"
 )
 
@@ -92,6 +93,9 @@ func testTraefikBeforeAGateway(t *testing.T) {
 // testTraefikWithASidecar runs deploy/traefik before a server that returns the path and the user that it has received.
 func testTraefikWithASidecar(t *testing.T) {
 	server := httptest.NewServer(http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.Contains(fmt.Sprint(r.Header), "forged") {
+			t.Errorf("the server received a forged identity: %v", r.Header)
+		}
 		fmt.Fprint(w, r.URL.Path, " ", r.Header.Get("X-Auth-User"))
 	}))
 	defer server.Close()
@@ -106,12 +110,24 @@ func testTraefikWithASidecar(t *testing.T) {
 	_, endpoint := startTraefik(t, s, read("traefik.yml"), read("doorward.yml"))
 	printed := s.createApplication(t, "doorward user create app --generate --bucket photos --prefix own/ --access read --application")
 	client := newS3Client(endpoint, strings.Fields(printed.section(t, ".env")))
-	for _, key := range keysThatProxiesChange {
+	for _, key := range append(stage.AwkwardKeys(), keysThatProxiesChange...) {
 		if got, want := readPhoto(t, client, "own/"+key), "/photos/own/"+key+" app"; got != want {
 			t.Errorf("the server received %q, want %q", got, want)
 		}
 	}
 	if got := readPhoto(t, client, "other/a"); got != "AccessDenied" {
 		t.Errorf("a key outside the grant returns %q", got)
+	}
+
+	download, err := s3.NewPresignClient(client).PresignGetObject(t.Context(), &s3.GetObjectInput{Bucket: new("photos"), Key: new("own/a")})
+	check(t, err)
+	r, err := http.NewRequest(http.MethodGet, download.URL, nil)
+	check(t, err)
+	stage.ForgeIdentity(r.Header, "forged")
+	response, err := http.DefaultClient.Do(r)
+	check(t, err)
+	defer response.Body.Close()
+	if response.StatusCode != http.StatusOK {
+		t.Errorf("a request with a forged identity got %s", response.Status)
 	}
 }

@@ -21,6 +21,9 @@ var misspelt = []string{
 	"x-auth_principal", "x_auth-principal", "x_auth_principal",
 	"x-auth_account", "x_auth-account", "x_auth_account",
 	"x-auth_user", "x_auth-user", "x_auth_user",
+	"x-auth.principal", "x_auth.principal", "x.auth-principal", "x.auth_principal", "x.auth.principal",
+	"x-auth.account", "x_auth.account", "x.auth-account", "x.auth_account", "x.auth.account",
+	"x-auth.user", "x_auth.user", "x.auth-user", "x.auth_user", "x.auth.user",
 }
 
 // anyHost is the Host that the S3 server gets. It finds the bucket in the path then, whatever
