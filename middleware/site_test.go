@@ -79,6 +79,8 @@ func (m *memory) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		io.WriteString(w, "<ListMultipartUploadsResult/>")
 	case key == "":
 		m.list(w, "ListBucketResult", name, "", "")
+	case r.URL.Query().Has("tagging") && m.tags[name] == "":
+		io.WriteString(w, "<Tagging><TagSet/></Tagging>")
 	case r.URL.Query().Has("tagging"):
 		tag, value, _ := strings.Cut(m.tags[name], "=")
 		fmt.Fprintf(w, "<Tagging><TagSet><Tag><Key>%s</Key><Value>%s</Value></Tag></TagSet></Tagging>", tag, value)

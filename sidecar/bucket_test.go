@@ -99,9 +99,9 @@ func TestACopySourceWithAPlusSign(t *testing.T) {
 		want      iam.Code
 		sentOn    string
 	}{
-		{"/b/annual+plan.pdf", false, iam.AccessDenied, ""},
-		{"/b/annual%2Bplan.pdf", false, "", ""},
-		{"/b/other+plan.pdf", false, "", ""},
+		{"/b/annual+plan.pdf", false, iam.AccessDenied, "b/annual%2Bplan.pdf"},
+		{"/b/annual%2Bplan.pdf", false, "", "b/annual%2Bplan.pdf"},
+		{"/b/other+plan.pdf", false, "", "b/other%2Bplan.pdf"},
 		{"/b/annual+plan.pdf", true, iam.AccessDenied, "b/annual%20plan.pdf"},
 		{"/b/annual%2Bplan.pdf", true, "", "b/annual%2Bplan.pdf"},
 	} {

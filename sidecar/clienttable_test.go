@@ -39,8 +39,8 @@ var longKey = strings.Repeat("k", 1024)
 var clientCases = []clientCase{
 	{name: "a read", line: "GET /bucket/a%20b", want: "allow  bucket/a b approved=1"},
 	{name: "a denial", line: "GET /bucket/secret/a", want: "deny AccessDenied bucket/secret/a approved=1"},
-	{name: "a copy names its target", line: "PUT /bucket/target", header: []string{"X-Amz-Copy-Source", "other/source", "X-Amz-Tagging-Directive", "REPLACE"},
-		want: "allow  bucket/target approved=1"},
+	{name: "a copy names its target and source", line: "PUT /bucket/target", header: []string{"X-Amz-Copy-Source", "/other/a%20b?versionId=1", "X-Amz-Tagging-Directive", "REPLACE"},
+		want: "allow  bucket/target approved=1 from other/a%20b?versionId=1"},
 	{name: "IDs that no operator has approved", key: "AKIAEVE", line: "GET /bucket/a", want: "allow  bucket/a approved=0"},
 	{name: "a header with an accent", line: "PUT /bucket/a", header: []string{"X-Amz-Meta-Town", "Zürich"}, want: "allow  bucket/a approved=1"},
 	{name: "a tag with an accent", key: "AKIATAGS", line: "GET /bucket/a", facts: []string{"s3:ExistingObjectTag/*", "", "s3:ExistingObjectTag/class", "privé"},
@@ -110,7 +110,11 @@ func askInGo(t *testing.T, s *served, c *clientCase) string {
 	if a.POSIXApproved {
 		approved = 1
 	}
-	return fmt.Sprintf("%s %s %s/%s approved=%d", decision, a.Code, object.Bucket, object.Key, approved)
+	text := fmt.Sprintf("%s %s %s/%s approved=%d", decision, a.Code, object.Bucket, object.Key, approved)
+	if object.CopySource != "" {
+		text += " from " + object.CopySource
+	}
+	return text
 }
 
 // askWith returns a function that checks a case with a program of testdata.

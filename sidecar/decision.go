@@ -51,8 +51,8 @@ type Decision struct {
 	Bucket, Key      string
 	InHost           bool // the bucket stood in Host, not in the path
 	Reason           authz.Decision
-	// CopySource is the object that a copy reads, as the x-amz-copy-source to send on; only
-	// if the question has SourceRewritten.
+	// CopySource is the object that a copy reads, as the x-amz-copy-source to send on. A raw + in the
+	// client's header is a space if the question has SourceRewritten, and otherwise a plus sign.
 	CopySource string
 	// BucketAccount and SourceAccount own the bucket and that of the copy's source; only if the
 	// question has SourceRewritten.

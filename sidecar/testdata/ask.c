@@ -33,4 +33,6 @@ int main(int argc, char **argv)
 	else
 		printf("%s %.*s %.*s/%.*s approved=%d", a.decision == DOORWARD_ALLOW ? "allow" : "deny", (int)a.code.length, a.code.data,
 		       (int)a.bucket.length, a.bucket.data, (int)a.key.length, a.key.data, a.posix_approved);
+	if (a.copy_source.length > 0)
+		printf(" from %.*s", (int)a.copy_source.length, a.copy_source.data);
 }

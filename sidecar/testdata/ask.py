@@ -14,3 +14,5 @@ except doorward.SidecarError:
     print("error", end="")
 else:
     print("%s %s %s/%s approved=%d" % ("allow" if a else "deny", a.code, a.bucket or "", a.key or "", a.posix_approved), end="")
+    if a.copy_source:
+        print(" from " + a.copy_source, end="")
