@@ -18,6 +18,11 @@ func SignInExpiry(v *state.View, u *iam.User) iam.Time {
 	return u.SignedIn + 1000*iam.Time(iam.Or(v.Settings().MaxSignInAge, DefaultSignInAge))
 }
 
+// IsSuspendedEarly reports whether a clock that was ahead has suspended a user whose sign-in is still recent.
+func IsSuspendedEarly(v *state.View, u *iam.User, now iam.Time) bool {
+	return u.SuspendedFor() == iam.SignInTooOld && now < u.SuspendedSince() && now < SignInExpiry(v, u)
+}
+
 // ProviderTags returns the tags that record a shadow user's provider and source identity.
 func ProviderTags(u *iam.User) []iam.Tag {
 	provider := iam.Provider{Account: u.Account, URL: u.Person.Provider}

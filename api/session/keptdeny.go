@@ -73,7 +73,8 @@ func limitToRemovals(c *call.Call, role *iam.Role, claims []iam.Claim, stored *i
 // suspendForKeptGroup suspends u if its new claims lack a group that keepDenies retains. The user may have left that group, and must
 // not retain its Allows. All tokens that were issued so far then count as older, so none of them resumes the user.
 func suspendForKeptGroup(c *call.Call, role *iam.Role, u, stored *iam.User) {
-	mayBeActive := stored.Status == iam.Active || stored.SuspendedFor() == iam.NotTrusted // the new claims can end that suspension
+	mayBeActive := stored.Status == iam.Active || stored.SuspendedFor() == iam.NotTrusted || // the new claims can end that suspension
+		ancestry.IsSuspendedEarly(c.View, stored, c.Now)
 	if _, group := keepDenies(c, role, u.Claims, stored); group == "" || !mayBeActive || c.View.Level() < iam.GroupMissingLevel {
 		return
 	}

@@ -5,7 +5,9 @@ import (
 	"slices"
 	"strings"
 	"testing"
+	"time"
 
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
 )
 
@@ -124,6 +126,15 @@ var clientRules = []struct {
 		m.trustClients("sso", `"app"`)
 		m.finishSignIn(m.token(groupsClaim("readers")))
 		m.wantText(string(new(m.ann()).SuspendedFor()), "not-trusted")
+		m.wantError(m.runAs("app", "others"), "group readers")
+		m.wantText(string(new(m.ann()).SuspendedFor()), "group-missing")
+		m.wantReads(false, all...)
+	}},
+	{"a corrected clock does not return a group that a token has lacked since", func(m *mapped) {
+		all := m.equippedWithDeny()
+		m.skip(40 * 24 * time.Hour)
+		m.mustCommit(iam.KeepPerson{User: new(m.ann()).Suspended(iam.SignInTooOld, m.node.View().Level())})
+		m.skip(-40 * 24 * time.Hour)
 		m.wantError(m.runAs("app", "others"), "group readers")
 		m.wantText(string(new(m.ann()).SuspendedFor()), "group-missing")
 		m.wantReads(false, all...)
