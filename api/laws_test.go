@@ -59,7 +59,8 @@ func (e *escalation) calls(each func()) {
 }
 
 // newLaws is a store with people who make calls in it: the team of escalation_test.go, whose boss is the first to.
-// Half of the sequences play every route; the others concentrate on policies and expirations.
+// Half of the sequences play every route; the others concentrate on policies and expirations. In half of each kind, the store's
+// time is past all those expirations.
 func newLaws(t *testing.T, rt *rapid.T) *escalation {
 	offline := &oidc.Verifier{Dial: func(context.Context, string, string) (net.Conn, error) { return nil, net.ErrClosed }}
 	w := newWorldAs(t, call.Config{Cluster: tokens{}, S3: "https://s3.example.org", Identity: offline})
@@ -67,6 +68,9 @@ func newLaws(t *testing.T, rt *rapid.T) *escalation {
 	e := w.team(rt)
 	if rapid.Bool().Draw(rt, "plays every route") {
 		e.furnish()
+	}
+	if rapid.Bool().Draw(rt, "the store's time is ahead") {
+		w.advanceStoreTime(8 * time.Hour)
 	}
 	return e
 }
@@ -362,6 +366,7 @@ func TestNobodyKeepsAnythingBeyondAnEnd(t *testing.T) {
 		defer e.http.Close()
 		end := []string{"Expires", e.now().Add(2 * time.Hour).Format(time.RFC3339)}
 		e.must(e.root, "PutUserPolicy", "UserName", "boss", "PolicyName", "lasting", "PolicyDocument", allow("s3:GetObject", "arn:aws:s3:::team/x"))
+		e.more = append(e.more, slices.Repeat([]play{repeatOwnGrant}, 1+len(e.more)/4)...)
 		switch e.pick("administers by", "a policy", "a group", "a role") {
 		case "a policy":
 			e.must(e.root, "AttachUserPolicy", append(end, "UserName", "boss", "PolicyArn", administratorARN)...)
@@ -398,6 +403,14 @@ func TestNobodyKeepsAnythingBeyondAnEnd(t *testing.T) {
 	if done < 20 {
 		t.Errorf("only %d calls did anything", done)
 	}
+}
+
+// repeatOwnGrant repeats a temporary grant of the user boss, without an expiration.
+func repeatOwnGrant(e *escalation) []string {
+	if e.pick("grant", "policy", "group") == "policy" {
+		return []string{"AttachUserPolicy", "UserName", "boss", "PolicyArn", administratorARN}
+	}
+	return []string{"AddUserToGroup", "UserName", "boss", "GroupName", "admins"}
 }
 
 // reached are the rights of the user boss now, by its own policies, by those of buckets, and by roles that it can assume one by

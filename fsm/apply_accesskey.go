@@ -138,7 +138,7 @@ func (s *step) renew(k *iam.AccessKey, secret iam.Sealed) {
 	k.Secret, k.EnabledBy = secret, nil
 	k.Ancestry, k.Lineage = s.ancestry, s.lineage
 	if s.view.Level() >= iam.RenewLevel {
-		k.Created = s.now
+		k.Created = s.clock()
 	}
 }
 

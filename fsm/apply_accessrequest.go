@@ -57,10 +57,10 @@ func (s *step) makeRoomFor(r *iam.AccessRequest) *iam.Error {
 	var oldest *iam.AccessRequest
 	for old := range s.requestsOf(r.Account, r.UserID) {
 		all++
-		if old.Status == iam.RequestPending || old.Status == iam.RequestWithdrawn && old.Changed > s.now.Add(-24*time.Hour) {
+		if old.Status == iam.RequestPending || old.Status == iam.RequestWithdrawn && old.Changed > s.clock().Add(-24*time.Hour) {
 			unanswered++
 		}
-		if old.Status != iam.RequestPending && !old.Gives(s.now) && (oldest == nil || old.Created < oldest.Created) {
+		if old.Status != iam.RequestPending && !old.Gives(s.clock()) && (oldest == nil || old.Created < oldest.Created) {
 			oldest = old
 		}
 	}

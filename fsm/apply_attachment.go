@@ -53,7 +53,7 @@ func (s *step) attachPolicy(c iam.AttachPolicy) *iam.Error {
 	if err != nil {
 		return err
 	}
-	after, changed := h.policies().grant(c.Policy, c.SetExpires, c.Expires, s.now)
+	after, changed := h.policies().grant(c.Policy, c.SetExpires, c.Expires, s.clock())
 	if !changed {
 		return nil
 	}

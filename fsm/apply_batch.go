@@ -20,7 +20,7 @@ func (s *step) batch(c iam.Batch) *iam.Error {
 		case iam.Batch, iam.Initialize, iam.Recorded, iam.PutRecords, iam.PutForwarded:
 			return iam.Errorf(iam.InvalidInput, "A batch cannot contain the command %T.", command)
 		}
-		inner := &step{view: next.Peek(), now: s.now, ancestry: s.ancestry, lineage: s.lineage}
+		inner := &step{view: next.Peek(), now: s.now, proposed: s.proposed, ancestry: s.ancestry, lineage: s.lineage}
 		if err := inner.do(command); err != nil {
 			return iam.Errorf(err.Code, "Command %d of %d: %s", i+1, len(c.Commands), err.Message).WithReason(err.Reason)
 		}

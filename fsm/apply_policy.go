@@ -96,7 +96,7 @@ func (s *step) setDefaultPolicyVersion(c iam.SetDefaultPolicyVersion) *iam.Error
 		return err
 	}
 	p := clone(old)
-	p.Default, p.Updated = c.Number, max(old.Updated, s.now)
+	p.Default, p.Updated = c.Number, max(old.Updated, s.clock())
 	s.put(iam.Change{Policy: p})
 	return nil
 }

@@ -19,7 +19,7 @@ const maxMFAMethods = 20
 
 func (s *step) createProvider(c iam.CreateProvider) *iam.Error {
 	p := clone(&c.Provider)
-	p.Created = s.now
+	p.Created = s.clock()
 	if err := first(
 		s.checkAccount(p.Account),
 		checkLength("The provider URL", p.URL, 1, maxProviderURL),

@@ -30,6 +30,15 @@ type step struct {
 	forwarded uint64        // sequence up to which the audit log was forwarded
 }
 
+// clock returns the time with which the proposer has dry-run the command. The store's time is only for tombstones and for ordering,
+// where a later time is safe: one wrong clock can leave it years ahead.
+func (s *step) clock() iam.Time {
+	if s.view.Level() >= iam.ProposerClockLevel {
+		return s.proposed
+	}
+	return s.now
+}
+
 func (s *step) put(c ...iam.Change) { s.changes = append(s.changes, c...) }
 
 // applyTo applies the changes to the builder that the step has read. A batch has already applied most of them to a copy of that

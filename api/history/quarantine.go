@@ -49,15 +49,16 @@ func (u *undoer) hasLeakedSecret(k *iam.AccessKey, isFalseAlarm bool) bool {
 func (u *undoer) hasLeakedIssuer(t *target, a *iam.Ancestry) bool {
 	return a != nil && slices.ContainsFunc(a.Issuers, func(i iam.Issuer) bool {
 		at := recordKey{iam.TableAccessKeys, "", string(i.Key)}
+		retired := u.View.LastLeak(i.Account, i.Key) // by the store's time; a slow clock dates the next secret earlier
 		switch k := u.planned(at).AccessKey; {
 		case u.targets[at] != nil && u.targets[at].isLeaked:
 			return true
 		case slices.Contains(t.clearedIssuers, i.Key):
 			return false
-		case k != nil && k.Owner.Account == i.Account && (k.Quarantined || k.Created <= i.At):
+		case k != nil && k.Owner.Account == i.Account && (k.Quarantined || retired <= k.Created && k.Created <= i.At):
 			return k.Quarantined
 		}
-		return u.View.LastLeak(i.Account, i.Key) >= i.At
+		return retired >= i.At
 	})
 }
 
