@@ -52,7 +52,7 @@ func (s *search) findBeginning(ctx context.Context, page *v1.AccessLogPage) erro
 	began := formatTime(b.Time)
 	page.Begins = began
 	if c := &s.log.config; !c.InheritsRetention {
-		page.Begins = max(began, formatTime(s.log.retentionCutoff(c.KeepDays)))
+		page.Begins = max(began, formatTime(retentionCutoff(c.Now(), c.KeepDays)))
 	} else if unrecorded := s.log.expired.Load(); unrecorded != nil {
 		dates = append(dates, *unrecorded)
 	}

@@ -7,31 +7,38 @@ import (
 	"time"
 
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/internal/clockguard"
 )
 
 // expireInterval is how often a gateway deletes expired events. Every gateway does so; deletions are idempotent.
 const expireInterval = 6 * time.Hour
 
-// expireRetry is the interval after a failure.
+// expireRetry is the interval after a failure, and while deletion is postponed.
 const expireRetry = 5 * time.Minute
 
 // retentionCutoff returns the start of the oldest day that is retained, or zero if all are.
-func (l *Log) retentionCutoff(days int) time.Time {
+func retentionCutoff(now time.Time, days int) time.Time {
 	if days == 0 {
 		return time.Time{}
 	}
-	return l.config.Now().UTC().Truncate(24*time.Hour).AddDate(0, 0, -days)
+	return now.UTC().Truncate(24*time.Hour).AddDate(0, 0, -days)
 }
 
 func (l *Log) runExpiration(ctx context.Context) {
-	for pause := time.Minute; l.config.KeepDays > 0; {
+	guard := clockguard.New(l.config.Now, l.config.IsClockWrong)
+	for pause := expireRetry; l.config.KeepDays > 0; {
 		select {
 		case <-time.After(pause):
 		case <-ctx.Done():
 			return
 		}
+		now := l.config.Now()
+		if !guard.AllowsDeletion() {
+			pause = expireRetry
+			continue
+		}
 		pause = expireInterval
-		if err := l.Expire(ctx); err != nil && ctx.Err() == nil {
+		if err := l.expireAt(ctx, now); err != nil && ctx.Err() == nil {
 			l.logger.Warn("cannot delete expired access log events", "bucket", l.config.Bucket, "reason", err)
 			pause = expireRetry
 		}
@@ -40,7 +47,9 @@ func (l *Log) runExpiration(ctx context.Context) {
 
 // Expire deletes the events and status objects from before the retention period, and records that in the bucket. It leaves objects of
 // other names alone. It needs no free space: the record is then written as soon as there is some.
-func (l *Log) Expire(ctx context.Context) error {
+func (l *Log) Expire(ctx context.Context) error { return l.expireAt(ctx, l.config.Now()) }
+
+func (l *Log) expireAt(ctx context.Context, now time.Time) error {
 	if owner, err := l.objects.Owner(ctx); err != nil || !v1.IsAccessLogAccount(owner) {
 		return err
 	}
@@ -48,7 +57,7 @@ func (l *Log) Expire(ctx context.Context) error {
 	if err != nil || days == 0 {
 		return ignoreNotFound(err) // the bucket does not exist yet
 	}
-	cutoff := l.retentionCutoff(days)
+	cutoff := retentionCutoff(now, days)
 	date := cutoff.Format(time.DateOnly)
 	b, err := l.readBegan(ctx)
 	if ignoreNotFound(err) != nil {

@@ -41,6 +41,8 @@ type Config struct {
 	Gateway, Address string
 	// RequestLog, if set, receives every event as a line, whether or not the access log is on.
 	RequestLog io.Writer
+	// IsClockWrong, if set, reports whether the clock differs from the store's. No events expire while it does.
+	IsClockWrong func() bool
 	// Now replaces the clock.
 	Now func() time.Time
 }

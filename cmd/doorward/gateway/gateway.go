@@ -147,6 +147,7 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 	counters := metrics.New()
 	settings.Sidecar, settings.FetchProof = decider, decider.proof
 	settings.FindDrift = func() []health.Finding { return append(p.Drift.Findings(), log.Findings()...) }
+	settings.AccessLog.IsClockWrong = func() bool { return health.Has(decider.findings(), health.HostClockWrong) }
 	status := monitor.NewGroup(&settings, func(ctx context.Context, report iam.GatewayStatus) {
 		report.Settings = s.ReportSiteWide()
 		decider.report(ctx, report)

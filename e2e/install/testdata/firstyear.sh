@@ -36,14 +36,9 @@ backdate() {
 	zcat "$first_event" | sed -E "s/(\"time\":\")[0-9-]+/\1$1/" | gzip >"$folder/${first_event##*/}"
 }
 
-# A gateway deletes expired events a minute after its start, and then not for hours. It records the cutoff before it deletes.
-prepare_expiration() {
-	rm -rf $log/expired
-	backdate "$expired_day"
-}
-await_expiration() {
-	eventually fails compgen -G "$log/*/*/date=$expired_day/*.gz"
-	[[ $(ls $log/expired) < $(days_ago 399) ]]
+# A gateway deletes no events in its first hour. Then it applies its own retention, or else the longest that is recorded.
+check_retention() {
+	test "$(cat $log/retention/*.json | grep -oE '[0-9]+' | sort -u)" = 400
 }
 
 cat >server.settings <<'END'
@@ -139,7 +134,6 @@ on store-1 'doorward setup --tls-certificate /run/test/renewed/store-1.crt --tls
 on store-1 'sha256sum --check settings'
 serves_renewed() { curl -s -o /dev/null -w '%{certs}' --cacert ca/ca.crt "https://store-1:$1" | grep -F -- "$(sed -n 2p renewed/store-1.crt)"; }
 for port in 443 8470; do eventually serves_renewed $port; done
-prepare_expiration
 on store-1 'systemctl reload doorward-gateway'
 check_site
 
@@ -154,11 +148,10 @@ for host in store-2 store-3; do
 	configure_node $host
 done
 admin cluster wait --voters 3
-await_expiration
+eventually check_retention
 check_site
 
 begin 'add a gateway, and set no retention there'
-prepare_expiration
 admin cluster token create --kind gateway >join.token
 on s3-1 "doorward setup $(tls_flags s3-1) $storage --join store-1 --token-file /run/test/join.token" | tee joined
 gateways+=(s3-1)
@@ -166,7 +159,7 @@ names_settings gateway.settings joined
 eventually reports log_settings_differ
 grep -v keep_days gateway.settings | configure s3-1 gateway.yaml
 on s3-1 'systemctl reload doorward-gateway'
-await_expiration
+eventually check_retention
 check_site
 
 begin 'lose the first host, and restart the gateway that is set to it'
@@ -187,9 +180,8 @@ lose store-3
 eventually is_restore_rejected recovery.md
 lose store-2
 lose s3-1
-prepare_expiration
 restore
 node=store-1 gateways=(store-1)
 serves_renewed 443
-await_expiration
+eventually check_retention
 check_site recovery_unfinished usage_missing cluster_shrunk host_disconnected:s3-1
