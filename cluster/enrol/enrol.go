@@ -154,11 +154,12 @@ func Renew(ctx context.Context, cfg Config) error {
 	return files.Keep(a.Certificate, key, a.Authorities)
 }
 
-// checkEvery is how often a member looks whether its certificate wants renewal, and
-// firstRetry when it tries again after a failure, doubled with each.
+// checkEvery is how often a member checks its certificate, which the correction of a clock can invalidate at any time.
+// firstRetry and maxRetry bound the backoff between requests. All are far below the time for which a disconnected host serves.
 const (
-	checkEvery = time.Hour
+	checkEvery = 10 * time.Second
 	firstRetry = 2 * time.Second
+	maxRetry   = time.Minute
 )
 
 // spread is how long a member waits at most when it is woken: many are, at once.
@@ -179,10 +180,14 @@ func Keep(ctx context.Context, cfg Config) error {
 	for {
 		// Members that began together, or hear of something together, do not ask together.
 		pause := checkEvery/2 + rand.N(checkEvery)
-		if renewed, err := cfg.keep(ctx); err != nil && ctx.Err() == nil {
+		renewed, err := cfg.keep(ctx)
+		if err != nil && ctx.Err() == nil {
 			cfg.Logger.Warn("cannot renew the certificate", "error", err)
-			pause, retry = min(pause, retry+rand.N(retry)), min(2*retry, checkEvery)
-		} else if renewed {
+		}
+		if renewed || err != nil { // a new certificate is due too while a clock is wrong
+			pause = retry + rand.N(retry)
+			retry = min(2*retry, maxRetry)
+		} else {
 			retry = firstRetry
 		}
 		again := time.NewTimer(pause)
