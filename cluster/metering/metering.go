@@ -14,6 +14,7 @@ import (
 	"github.com/doorward/doorward/cluster/usage"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/clockguard"
 	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/turn"
 	"github.com/doorward/doorward/raft"
@@ -28,6 +29,7 @@ type Config struct {
 	Others  func() []raft.Member // the members that Pool reaches
 	Pool    *peer.Pool
 	Now     func() time.Time
+	Guard   *clockguard.Guard
 	Logger  *slog.Logger
 }
 
@@ -60,6 +62,7 @@ func Open(node Config) (*Meter, error) {
 	n.table, failed[0] = usage.Open(node.Dir, now)
 	n.totals, failed[1] = usage.OpenTotals(n.table, now)
 	n.buckets, failed[2] = usage.OpenBuckets(node.Dir, now)
+	n.table.Guard, n.buckets.Guard = node.Guard, node.Guard
 	err := errors.Join(failed[:]...)
 	if platform.IsShortage(err) {
 		return nil, fmt.Errorf("read the usage data: %w", err)

@@ -18,6 +18,9 @@ const rolledUpFile = "rolled-up"
 // applyRetention rolls up the days older than hourlyRetentionDays and deletes the files older than dailyRetentionDays. A file that
 // cannot be read is reported once, and keeps its hours.
 func (t *Table) applyRetention(now iam.Time) (failed error) {
+	if !t.Guard.AllowsDeletion() {
+		return nil
+	}
 	files, err := os.ReadDir(t.dir)
 	if err != nil {
 		return err

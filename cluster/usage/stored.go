@@ -10,6 +10,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/clockguard"
 	"github.com/doorward/doorward/internal/durable"
 )
 
@@ -23,6 +24,9 @@ const (
 
 // Buckets holds the latest size of each bucket, as measured on any host. Its methods are safe for concurrent use.
 type Buckets struct {
+	// Guard, if set before the first use, postpones deletion by age.
+	Guard *clockguard.Guard
+
 	Daily DailySizes // each save replaces the sizes of its day
 	file  string
 
@@ -30,6 +34,7 @@ type Buckets struct {
 	of      map[string]measurement
 	changed bool
 	saved   iam.Day // the day of the last save
+	pruned  iam.Day // the last day on which expired daily sizes were deleted
 }
 
 type measurement struct {
@@ -87,17 +92,22 @@ func (b *Buckets) Since(at iam.Time) (all []iam.Stored) {
 
 // Save drops expired measurements and writes the rest if anything has changed.
 func (b *Buckets) Save(now iam.Time) error {
+	canDelete := b.Guard.AllowsDeletion()
 	b.mu.Lock()
 	for name, m := range b.of {
-		if m.At.Day()+sizeRetentionDays < now.Day() {
+		if canDelete && m.At.Day()+sizeRetentionDays < now.Day() {
 			delete(b.of, name)
 			b.changed = true
 		}
 	}
 	changed, isNewDay := b.changed, b.saved != now.Day()
 	b.changed, b.saved = false, now.Day()
+	needsPruning := canDelete && b.pruned != now.Day()
+	if needsPruning {
+		b.pruned = now.Day()
+	}
 	b.mu.Unlock()
-	if !changed && !isNewDay {
+	if !changed && !isNewDay && !needsPruning {
 		return nil
 	}
 	var content []byte
@@ -110,7 +120,7 @@ func (b *Buckets) Save(now iam.Time) error {
 	if changed {
 		err = durable.Write(b.file, content)
 	}
-	if isNewDay {
+	if needsPruning {
 		err = errors.Join(err, b.Daily.deleteExpired(now))
 	}
 	if err = errors.Join(err, b.Daily.write(now.Day(), content)); err != nil {

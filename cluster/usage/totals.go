@@ -303,6 +303,9 @@ func isExpired(d iam.Day, now iam.Time) bool { return d+dailyRetentionDays < now
 
 // expireLocked deletes the totals that are older than dailyRetentionDays, and the sources that have recorded nothing since.
 func (t *Totals) expireLocked(now iam.Time) (err error) {
+	if !t.table.Guard.AllowsDeletion() {
+		return nil
+	}
 	for id, s := range t.sources {
 		if s.Until != 0 && isExpired(s.Until.Day(), now) {
 			delete(t.sources, id)

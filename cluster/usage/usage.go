@@ -23,6 +23,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/usagerows"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/clockguard"
 	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/platform"
 )
@@ -43,6 +44,9 @@ var ErrTooManyRows = iam.Errorf(iam.LimitExceeded, "The result has more than %d 
 
 // Table holds the usage that one node has recorded. Its methods are safe for concurrent use.
 type Table struct {
+	// Guard, if set before the first use, postpones deletion by age.
+	Guard *clockguard.Guard
+
 	dir         string
 	first, each int // firstRows, eachRows
 
@@ -111,7 +115,8 @@ func (t *Table) Add(told []iam.Usage, now iam.Time, first iam.AccountID) {
 		}
 		of := t.days[d]
 		if of == nil {
-			of = newDay(accounts{})
+			known, _ := t.read(d, "") // a new day has no file, but a corrected clock returns to a day that has one
+			of = newDay(known)
 			t.days[d] = of
 		}
 		most := t.each
