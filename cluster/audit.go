@@ -37,6 +37,8 @@ type AuditLog interface {
 	Since(after uint64, size int) ([]iam.AuditRecord, error)
 	// Newest returns about size bytes of the newest records. If older ones are omitted, the first has no text.
 	Newest(size int64) ([]iam.AuditRecord, error)
+	// Expire deletes the files that exceed the age limit.
+	Expire(now time.Time) error
 	Close() error
 }
 
@@ -123,6 +125,24 @@ func (n *upkeep) auditLoop(ctx context.Context) error {
 			n.log.Warn("the audit log of this node is not complete yet", "error", err)
 		}
 		failed = err != nil
+	}
+}
+
+// auditRetentionLoop deletes the audit log's files by age. A failure rejects no changes.
+func (n *upkeep) auditRetentionLoop(ctx context.Context) error {
+	for {
+		select {
+		case <-time.After(time.Minute):
+		case <-ctx.Done():
+			return ctx.Err()
+		}
+		now := n.cfg.Now()
+		if !n.clockGuard.AllowsDeletion() {
+			continue
+		}
+		if err := n.cfg.Audit.Expire(now); err != nil {
+			n.log.Warn("cannot delete expired audit log files", "error", err)
+		}
 	}
 }
 

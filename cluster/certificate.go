@@ -377,6 +377,9 @@ func (i issuer) grant(v *state.View, enrolment string, hosts []string, r pki.Req
 	if !ok || e.Kind == iam.MemberRemoved {
 		return enrol.Grant{}, fmt.Errorf("%w: the enrolment was deleted", enrol.ErrRefused)
 	}
+	if err := i.node.checkClock(); err != nil {
+		return enrol.Grant{}, err
+	}
 	certificate, err := i.node.sign(v, r, pki.Identity{Role: roles[e.Kind], Name: e.Name, Enrolment: e.ID, Hosts: hosts})
 	if err != nil {
 		return enrol.Grant{}, err

@@ -52,6 +52,17 @@ func (n *selfCheck) compareClock(leader peer.Health) {
 	n.ahead.Store(int64(ahead))
 }
 
+func (n *selfCheck) isClockWrong() bool { return n.ahead.Load() != 0 }
+
+// rejectWrongClock returns [ErrClockWrong] if this node's clock is wrong and another node is healthy. The time in a command or a
+// certificate would outlast the correction of the clock.
+func (n *selfCheck) rejectWrongClock() error {
+	if skew := n.describeClockSkew(); skew != "" && n.IsReplaceable() {
+		return fmt.Errorf("%w: %s, or use another node", ErrClockWrong, skew)
+	}
+	return nil
+}
+
 // describeClockSkew describes this node's clock skew, or returns "" if the skew is within the limit.
 func (n *selfCheck) describeClockSkew() string {
 	ahead, which := time.Duration(n.ahead.Load()), "ahead of"

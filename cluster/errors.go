@@ -35,6 +35,9 @@ var (
 	// ask another node, and see Node.Trouble.
 	ErrDiverged = errors.New("cluster: the state of this node differs from that of the others; use another node")
 
+	// ErrClockWrong: the clock of this node differs from those of the others. Nothing happened; use another node.
+	ErrClockWrong = fmt.Errorf("cluster: this node accepts no changes; %w", iam.ErrUnchanged)
+
 	// ErrFormer: another store has taken the place of this one, and the change would be lost. Nothing happened.
 	ErrFormer = fmt.Errorf("cluster: this store accepts no changes; %w", iam.ErrUnchanged)
 

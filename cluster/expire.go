@@ -23,10 +23,13 @@ func (n *upkeep) expireLoop(ctx context.Context) error {
 }
 
 // expire proposes batches until nothing is left that is over by the clock of this
-// node. A failure waits for the next tick.
+// node and by the majority's. A failure waits for the next tick.
 func (n *upkeep) expire(ctx context.Context) {
 	for n.raft.IsLeader() {
 		now := iam.At(n.cfg.Now())
+		if common := n.members.health.time(); !common.IsZero() { // this clock may have jumped since the last comparison
+			now = min(now, iam.At(common))
+		}
 		if !anyExpired(n.View(), now) {
 			return
 		}

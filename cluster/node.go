@@ -16,6 +16,7 @@ import (
 	"github.com/doorward/doorward/cluster/takeover"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/clockguard"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -131,6 +132,11 @@ func assemble(s *store) *Node {
 	n.selfCheck = &selfCheck{store: s, members: n.membership, sidecars: n.feedServer, certificates: n.certificates, started: time.Now()}
 	n.upkeep = &upkeep{store: s, members: n.membership, certificates: n.certificates, gossip: n.gossiper}
 	s.admitted, s.site = n.certificates.admitted, n.nearSite
+	s.checkClock = n.selfCheck.rejectWrongClock
+	s.clockGuard = clockguard.New(s.cfg.Now, n.selfCheck.isClockWrong)
+	if s.cfg.History != nil {
+		s.cfg.History.Guard = s.clockGuard
+	}
 	return n
 }
 
@@ -194,7 +200,7 @@ func (n *Node) workLoops() []func(context.Context) error {
 		loops = append(loops, n.gossipLoop)
 	}
 	if n.cfg.Audit != nil {
-		loops = append(loops, n.auditLoop)
+		loops = append(loops, n.auditLoop, n.auditRetentionLoop)
 	}
 	if n.cfg.History != nil {
 		loops = append(loops, n.historyLoop)

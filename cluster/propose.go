@@ -20,7 +20,7 @@ const retryPause = 50 * time.Millisecond
 // waits for one, up to Config.Timeout.
 //
 // A refused command is a Result with Err set. The error is [ErrUnavailable],
-// [ErrOverloaded], [ErrDiskFull], [ErrTooLarge], [ErrLevel] or [ErrStopped], all of
+// [ErrOverloaded], [ErrDiskFull], [ErrTooLarge], [ErrLevel], [ErrClockWrong] or [ErrStopped], all of
 // which say that nothing happened, or [ErrUnknownOutcome]. A command with a request id is
 // tried again by itself where its outcome is not known, because it cannot take
 // effect twice.
@@ -196,6 +196,9 @@ func (n *store) spoken(c iam.Command) iam.Command {
 func (n *store) mayPropose(c iam.Command, level uint16) error {
 	if n.diverged.Load() {
 		return ErrDiverged
+	}
+	if err := n.checkClock(); err != nil {
+		return err
 	}
 	switch c.(type) {
 	case iam.RaiseLevel, iam.Initialize: // a new store has no other nodes

@@ -17,6 +17,7 @@ import (
 	"github.com/doorward/doorward/fsm"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/clockguard"
 	"github.com/doorward/doorward/internal/health"
 	"github.com/doorward/doorward/raft"
 )
@@ -42,6 +43,8 @@ type store struct {
 	was      string                   // the id that it had in a former store, if it is to join the later one
 
 	isForwardingFailing atomic.Pointer[func() bool] // nil until the API runs
+	checkClock          func() error                // see [selfCheck.rejectWrongClock]
+	clockGuard          *clockguard.Guard
 
 	refusal    atomic.Pointer[[]health.Finding] // why writes fail, through any node; see selfCheck
 	unrecorded atomic.Pointer[string]           // why the audit log cannot be written; see auditLoop

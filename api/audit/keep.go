@@ -44,6 +44,20 @@ func readBeginning(dir string) (b beginning, head Hash, err error) {
 	return b, head, nil
 }
 
+// Expire removes the files that are older than [Keep.Age]. No other method deletes by age, so that the caller can wait for a
+// reliable clock.
+func (s *Store) Expire(now time.Time) error {
+	if s.keep.Age <= 0 {
+		return nil
+	}
+	s.log.disk.Lock()
+	defer s.log.disk.Unlock()
+	return errors.Join(s.keep.prune(filepath.Dir(s.dir), now), s.keep.prune(s.dir, now))
+}
+
+// limitSize removes the oldest files that exceed [Keep.Size].
+func (k Keep) limitSize(dir string) error { return Keep{Size: k.Size}.prune(dir, time.Time{}) }
+
 // prune removes the oldest files that are beyond the limits.
 func (k Keep) prune(dir string, now time.Time) error {
 	names, err := segments(dir)

@@ -10,7 +10,6 @@ import (
 	"slices"
 	"strings"
 	"sync"
-	"time"
 
 	"github.com/doorward/doorward/internal/durable"
 )
@@ -64,7 +63,7 @@ func Open(dir, node string, keep Keep) (*Log, error) {
 	}
 	l := &Log{dir: dir, node: node, keep: keep}
 	if len(names) > 0 {
-		if err := keep.prune(dir, time.Now()); err != nil {
+		if err := keep.limitSize(dir); err != nil {
 			return nil, err
 		}
 	}
@@ -206,7 +205,7 @@ func (l *Log) write(text []byte, durable bool) (left []byte, err error) {
 			if err := l.begin(l.flushed + 1); err != nil {
 				return text, err
 			}
-			if err := l.keep.prune(l.dir, time.Now()); err != nil {
+			if err := l.keep.limitSize(l.dir); err != nil {
 				return text, err
 			}
 		}

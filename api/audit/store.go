@@ -7,7 +7,6 @@ import (
 	"os"
 	"path/filepath"
 	"sync"
-	"time"
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/durable"
@@ -53,7 +52,7 @@ func (s *Store) Open() error {
 			return err
 		}
 	}
-	if err := s.keep.prune(filepath.Dir(s.dir), time.Now()); err != nil { // the node's earlier local log
+	if err := s.keep.limitSize(filepath.Dir(s.dir)); err != nil { // the node's earlier local log
 		return err
 	}
 	if s.log, err = Open(s.dir, "", s.keep); err != nil {

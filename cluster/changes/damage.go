@@ -273,7 +273,7 @@ func (l *Log) keepCopy(behind iam.Index) error {
 func (l *Log) expireCopies() (err error) {
 	copies, _ := os.ReadDir(filepath.Join(l.dir, copiesDir)) // usually missing
 	for _, c := range copies {
-		if info, failed := c.Info(); failed == nil && l.retention.Age > 0 && l.now().Sub(info.ModTime()) > l.retention.Age {
+		if info, failed := c.Info(); failed == nil && l.isExpired(info.ModTime()) {
 			err = errors.Join(err, os.Remove(filepath.Join(l.dir, copiesDir, c.Name())))
 		}
 	}

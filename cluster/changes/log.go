@@ -19,6 +19,7 @@ import (
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/clockguard"
 	"github.com/doorward/doorward/internal/platform"
 )
 
@@ -37,6 +38,9 @@ const (
 
 // Log is the history of a node. Its methods are safe for concurrent use.
 type Log struct {
+	// Guard, if set before the first use, postpones deletion by age.
+	Guard *clockguard.Guard
+
 	dir       string
 	retention Retention
 	fileSize  int64 // at which a new segment starts
@@ -330,12 +334,17 @@ func (l *Log) close() error {
 	return nil
 }
 
+// isExpired reports whether data that was written at a time can be deleted for its age.
+func (l *Log) isExpired(written time.Time) bool {
+	return l.retention.Age > 0 && l.now().Sub(written) > l.retention.Age && l.Guard.AllowsDeletion()
+}
+
 // prune removes the oldest files while they have expired, or hold only entries that exceed the shares of their accounts. The
 // newest file stays.
 func (l *Log) prune() error {
 	for len(l.segments) > 1 {
 		f := l.segments[0]
-		if expired := l.retention.Age > 0 && l.now().Sub(f.last) > l.retention.Age; !expired && !l.excess().covers(f.usage) {
+		if !l.isExpired(f.last) && !l.excess().covers(f.usage) {
 			return nil
 		}
 		if err := l.remove(0); err != nil {
@@ -354,7 +363,7 @@ func (l *Log) Sync() error {
 func (l *Log) flush() error {
 	l.mu.Lock()
 	defer l.mu.Unlock()
-	if n := len(l.segments); n > 0 && l.retention.Age > 0 && l.segments[n-1].size > 0 && l.now().Sub(l.segments[n-1].last) > l.retention.Age {
+	if n := len(l.segments); n > 0 && l.segments[n-1].size > 0 && l.isExpired(l.segments[n-1].last) {
 		if err := l.rotate(); err != nil {
 			return err
 		}
