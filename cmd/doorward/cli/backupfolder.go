@@ -137,6 +137,9 @@ func (a *app) chooseBackup(path, encryption string, identities []age.Identity) (
 			a.say("Warning: skipping %s, which seems older, and cannot be read: %v", f.path, f.err)
 		}
 	}
+	if other := findOtherCandidate(files, chosen); other != nil {
+		a.say("Warning: the time in %s may come from a wrong clock, so %s may be newer. Name a file to choose.", chosen.path, other.path)
+	}
 	if skipped > 0 {
 		a.say("Warning: skipping %d newer file(s) without a readable MAC, such as %s. Name a file to use it anyway.", skipped, readable[0].path)
 		a.say("The newest backup with a MAC is %s.", chosen.path)
@@ -144,6 +147,19 @@ func (a *app) chooseBackup(path, encryption string, identities []age.Identity) (
 		a.say("The newest backup is %s.", chosen.path)
 	}
 	return chosen.path, nil
+}
+
+// findOtherCandidate returns a backup that may be newer than the chosen one despite an earlier time, or nil. After a clock was
+// ahead, all backups have its time until a restore, which also raises the index.
+func findOtherCandidate(files []*folderBackup, chosen *folderBackup) *folderBackup {
+	isFromFuture := chosen.header.Time.Go().After(time.Now())
+	for i, f := range files {
+		isEarlier := f.err == nil && f.header.HasMAC() == chosen.header.HasMAC() && f.header.Time < chosen.header.Time
+		if isEarlier && (f.header.Index > chosen.header.Index || isFromFuture && i < slices.Index(files, chosen)) {
+			return f
+		}
+	}
+	return nil
 }
 
 // readBackupHeaders returns at least one file, in the order of [backupsIn]. Each decryption with a passphrase takes a second, so it
@@ -169,7 +185,8 @@ func readBackupHeaders(dir, encryption string, identities []age.Identity) (files
 		if files[0].err != nil { // no other file can be chosen, so a wrong passphrase fails at once
 			break
 		}
-		if changed := f.header.Time.Go(); isNightly && f.err == nil && f.header.HasMAC() && changed.Before(savedBy) && changed.After(newest) {
+		changed := f.header.Time.Go()
+		if isNightly && f.err == nil && f.header.HasMAC() && changed.Before(savedBy) && changed.Before(time.Now()) && changed.After(newest) {
 			newest = changed
 		}
 	}
