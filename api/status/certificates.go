@@ -14,12 +14,17 @@ import (
 // certificateNotice equals the threshold of the alerts about certificates.
 const certificateNotice = 14 * 24 * time.Hour
 
+// authorityNotice is longer, because no leader is elected once the certificate authority has expired.
+const authorityNotice = 365 * 24 * time.Hour
+
+const authorityName = "certificate authority"
+
 type certificate struct {
 	name    string
 	expires time.Time
 }
 
-// checkCertificates lists the certificates that expire soon, or else the next expiration.
+// checkCertificates lists the certificates that expire soon, and the next expiration unless it is within certificateNotice.
 func (c *checker) checkCertificates() {
 	all := c.listCertificates()
 	if len(all) == 0 {
@@ -29,6 +34,8 @@ func (c *checker) checkCertificates() {
 		switch left, at := x.expires.Sub(c.now), iam.At(x.expires).ISO(); {
 		case left <= 0:
 			c.raise(health.CertificateExpired.New("expired at %s", at).Named(x.name))
+		case x.name == authorityName && left < authorityNotice:
+			c.raise(health.CertificateExpiring.New("expires in %s, at %s: run doorward cluster authority rotate", formatAge(left), at).Named(x.name))
 		case left < certificateNotice:
 			c.raise(health.CertificateExpiring.New("expires in %s, at %s", formatAge(left), at).Named(x.name))
 		}
@@ -44,7 +51,7 @@ func (c *checker) checkCertificates() {
 }
 
 func (c *checker) listCertificates() []certificate {
-	all := []certificate{{"API", c.apiExpires}, {"certificate authority", c.caExpires}}
+	all := []certificate{{"API", c.apiExpires}, {authorityName, c.caExpires}}
 	for _, m := range c.cluster.Members {
 		expires, _ := time.Parse(time.RFC3339, m.CertExpires) // zero if it has none
 		all = append(all, certificate{"node " + nameOfNode(&m), expires})

@@ -94,6 +94,8 @@ func TestOnlyFailingRequestsAreAnOutage(t *testing.T) {
 			f.cluster.Members[0].CertExpires = soon.ISO()
 			host(f, 0).Status.CertificateExpires = soon
 		}, []string{"warning certificate_expiring node n1:8471", "warning certificate_expiring gateway s1 (mutual TLS)"}},
+		"the CA expires in 11 months":       {func(f *facts) { f.caExpires = f.now.AddDate(0, 11, 0) }, []string{"warning certificate_expiring certificate authority"}},
+		"the CA expires in 13 months":       {func(f *facts) { f.caExpires = f.now.AddDate(0, 13, 0) }, nil},
 		"the API's certificate has expired": {func(f *facts) { f.apiExpires = f.now }, []string{"outage certificate_expired API"}},
 	} {
 		f := healthyService()
