@@ -12,6 +12,7 @@ import (
 	"net/url"
 	"os"
 	"strings"
+	"syscall"
 
 	"github.com/doorward/doorward/api/audit"
 	"github.com/doorward/doorward/internal/textfile"
@@ -116,8 +117,8 @@ func (w *webhookReceiver) Send(ctx context.Context, entries []audit.Entry) error
 		r.Header.Set("Authorization", "Bearer "+token)
 	}
 	answer, err := w.client.Do(r)
-	if err != nil {
-		return err
+	if err != nil { // a url.Error, whose path or query can be a secret
+		return fmt.Errorf("the webhook at %s: %w", r.URL.Host, errors.Unwrap(err))
 	}
 	defer answer.Body.Close()
 	_, _ = io.CopyN(io.Discard, answer.Body, 64<<10) // so that the connection can be used again
@@ -163,7 +164,10 @@ func (f *fileReceiver) Send(_ context.Context, entries []audit.Entry) error {
 	if n > 0 {
 		f.torn = n < len(text)
 	}
-	return errors.Join(err, file.Sync(), file.Close())
+	if unsynced := file.Sync(); !errors.Is(unsynced, syscall.EINVAL) { // a pipe cannot be synced
+		err = errors.Join(err, unsynced)
+	}
+	return errors.Join(err, file.Close())
 }
 
 func (f *fileReceiver) Close() {}
