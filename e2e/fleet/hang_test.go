@@ -57,7 +57,9 @@ func TestTheServiceContinuesWhileOnePartHangs(t *testing.T) {
 			gateway.disk.freeze(t)
 			s.restartNodes(t)
 			s.checkUnconfirmed(t, gateway)
-		}, gateway, []string{"host_disk_stalled"}},
+			s.awaitCondition(t, gateway, "host_disk_stalled")
+			must(t, gateway.cmd.Process.Signal(syscall.SIGUSR2)) // a reload could not complete
+		}, gateway, []string{"settings_rejected"}},
 		{"a gateway's logs", func(t *testing.T) {
 			gateway.log.block(t)
 			s.restartNodes(t)
@@ -99,6 +101,7 @@ func TestTheServiceContinuesWhileOnePartHangs(t *testing.T) {
 			t.Log("sessions work after", time.Since(began))
 			until(t, func() error { return s.setKeyStatus(s.gateways[1], victim, "Inactive") })
 			s.awaitReads(t, victim, "InvalidAccessKeyId")
+			s.awaitReads(t, "app", "")
 		})
 	}
 	s.awaitRecovery(t)

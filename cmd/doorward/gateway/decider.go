@@ -30,6 +30,14 @@ type decider struct {
 	counters []prometheus.Collector
 	while    func(context.Context) (context.Context, context.CancelFunc) // derives a context that is canceled when the decider stops
 	stop     func() error
+	host     *embed.Host // nil for a separate sidecar
+}
+
+func (d *decider) checkDisk() error {
+	if d.host == nil {
+		return nil
+	}
+	return follow.CheckDisk(d.host)
 }
 
 func newDecider(ctx context.Context, s *config.Gateway, p follow.Process) (*decider, error) {
@@ -75,6 +83,6 @@ func newEmbeddedDecider(ctx context.Context, s *config.Gateway, p follow.Process
 		Sidecar: gateway.Inside{Authorizer: host.Authorizer()}, proof: host.Authorizer().GatewayProof,
 		findings: func() []health.Finding { return frontend.Diagnose(host.Authorizer(), host.Ready) },
 		report:   func(_ context.Context, s iam.GatewayStatus) { host.Authorizer().RecordGateway(s) },
-		counters: []prometheus.Collector{counters}, while: part.While, stop: part.Stop,
+		counters: []prometheus.Collector{counters}, while: part.While, stop: part.Stop, host: host,
 	}, nil
 }

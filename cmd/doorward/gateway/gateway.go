@@ -73,16 +73,20 @@ func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 	if err != nil {
 		return err
 	}
-	renewing, err := run(ctx, s, p, func(working context.Context, sockets *sockets, requests *inFlight) bool {
+	renewing, err := run(ctx, s, p, func(working context.Context, sockets *sockets, requests *inFlight, decider *decider) bool {
+		check := func() error {
+			if err := decider.checkDisk(); err != nil {
+				return err
+			}
+			return renewal.Check(ctx, follow.CheckFlag, sockets.ownAddresses())
+		}
 		for {
 			select {
 			case <-told:
-				err := renewal.Check(ctx, follow.CheckFlag, sockets.ownAddresses())
+				err := check()
 				if err == nil {
 					p.Log.Info("waiting for long transfers to finish before the reload")
-					err = requests.settle(working, told, func() error {
-						return renewal.Check(ctx, follow.CheckFlag, sockets.ownAddresses()) // the program or settings may have changed
-					})
+					err = requests.settle(working, told, check) // the program or settings may have changed
 				}
 				if working.Err() != nil {
 					return false
@@ -115,7 +119,7 @@ func Run(ctx context.Context, s *config.Gateway, p follow.Process) (err error) {
 
 // run serves until wait returns, and returns its result. The context of wait is canceled with ctx, or when a part
 // fails.
-func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(context.Context, *sockets, *inFlight) bool) (renewing bool, err error) {
+func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(context.Context, *sockets, *inFlight, *decider) bool) (renewing bool, err error) {
 	closing := func(close func() error) { err = errors.Join(err, close()) }
 
 	// Bind the addresses first, so that a second gateway fails before it changes anything.
@@ -190,7 +194,7 @@ func run(ctx context.Context, s *config.Gateway, p follow.Process, wait func(con
 
 	p.Log.Info("serving", "listen", sockets.clients.Addr().String(), "backend", s.Backend, "version", p.Version)
 	p.ReportServing(ctx)
-	if renewing = wait(ctx, sockets, requests); !renewing {
+	if renewing = wait(ctx, sockets, requests, decider); !renewing {
 		p.Log.Info("stopping")
 		_ = service.Tell(p.Getenv, "STOPPING=1") // a lost notification is harmless
 	}

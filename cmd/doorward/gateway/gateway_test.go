@@ -32,7 +32,7 @@ func serving(t *testing.T, use func(address string), change func(*config.Gateway
 	s.Backend, s.BackendKey, s.Listen, s.HTTP, s.Socket = "http://127.0.0.1:1", key, "127.0.0.1:0", "", filepath.Join(dir, "none")
 	change(&s)
 	p := follow.Process{Out: io.Discard, Log: slog.New(slog.DiscardHandler), Getenv: func(string) string { return "" }}
-	_, err := run(t.Context(), &s, p, func(_ context.Context, open *sockets, _ *inFlight) bool {
+	_, err := run(t.Context(), &s, p, func(_ context.Context, open *sockets, _ *inFlight, _ *decider) bool {
 		use(open.clients.Addr().String())
 		return false
 	})

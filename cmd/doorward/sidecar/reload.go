@@ -2,9 +2,11 @@ package sidecar
 
 import (
 	"context"
+	"errors"
 	"os"
 
 	"github.com/doorward/doorward/cmd/doorward/config"
+	"github.com/doorward/doorward/embed"
 	"github.com/doorward/doorward/internal/debugsocket"
 	"github.com/doorward/doorward/internal/service"
 	"github.com/doorward/doorward/sidecar/daemon"
@@ -17,6 +19,7 @@ type reload struct {
 	signals  <-chan os.Signal
 	renewal  *service.Renewal
 	held     service.Inherited
+	host     *embed.Host
 }
 
 // wait returns false when ctx is done or a part has stopped, and true when a new program is ready to take over.
@@ -48,11 +51,22 @@ func (r *reload) wait(ctx context.Context, sockets daemon.Sockets, follower, ope
 
 // prepare checks that the new program could start, and hands the sockets over to it.
 func (r *reload) prepare(ctx context.Context, sockets daemon.Sockets) error {
+	if err := CheckDisk(r.host); err != nil {
+		return err
+	}
 	own := ownAddresses(r.settings, sockets, r.held)
 	if err := r.renewal.Check(ctx, CheckFlag, own); err != nil {
 		return err
 	}
 	return hold(r.renewal, sockets, own)
+}
+
+// CheckDisk rejects a reload while the disk of the state directory hangs: the old program would stop, and the new one could not start.
+func CheckDisk(host *embed.Host) error {
+	if stall := host.Authorizer().DescribeStall(); stall != "" {
+		return errors.New(stall + ": repeat the reload when the disk works")
+	}
+	return nil
 }
 
 // ReportServing notifies systemd, and the command that waits for a reload.

@@ -98,6 +98,7 @@ func serve(ctx context.Context, settings *config.Sidecar, p Process, r *reload) 
 	if err != nil {
 		return false, err
 	}
+	r.host = host
 	counters.Of(host.Authorizer())
 	counters.Certified = host.Certified
 	follower := service.Start("authorizer", host.Run)
