@@ -41,6 +41,7 @@ var ownFiles = map[string]string{
 	"cmd/doorward/debug":               "files of the kernel",
 	"cmd/doorward/server/member.go":    "the key that the node has written, to compare it",
 	"cmd/doorward/server/memory.go":    "written by the node",
+	"cluster/descriptors.go":           "the null device, as a probe",
 	"internal/debugsocket":             "files of the kernel",
 	"internal/manual":                  "the pages of the documentation",
 	"internal/platform":                "directories, to sync them",
