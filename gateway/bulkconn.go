@@ -23,6 +23,7 @@ type bulkConn struct {
 	end   context.CancelFunc
 
 	hasTimedOut atomic.Bool
+	isArmed     atomic.Bool                  // an earlier write has left its deadline
 	hasDeadline atomic.Bool                  // the caller has set one for writes, as TLS does before it closes the connection
 	blocked     atomic.Pointer[atomic.Int64] // counts the blocked uploads to this server
 }
@@ -69,6 +70,11 @@ func (c *bulkConn) writeWhileAccepted(b []byte) (total int, err error) {
 	if c.hasDeadline.Load() {
 		return c.Conn.Write(b)
 	}
+	if c.isArmed.Swap(true) { // TLS writes 16 KiB at a time, so the last deadline is used until it passes
+		if total, err = c.Conn.Write(b); !errors.Is(err, os.ErrDeadlineExceeded) {
+			return total, err
+		}
+	}
 	for idle := time.Duration(0); idle < serverTimeout; {
 		var n int
 		n, err = c.writeBriefly(b[total:], idle >= blockedAfter)
@@ -100,6 +106,7 @@ func (c *bulkConn) writeBriefly(b []byte, isBlocked bool) (int, error) {
 // SetWriteDeadline implements [net.Conn].
 func (c *bulkConn) SetWriteDeadline(t time.Time) error {
 	c.hasDeadline.Store(!t.IsZero())
+	c.isArmed.Store(false)
 	return c.Conn.SetWriteDeadline(t)
 }
 
