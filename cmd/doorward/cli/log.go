@@ -21,6 +21,13 @@ func (a *app) logger(named, format string) *slog.Logger {
 	return logwriter.Format(format).NewLogger(a.serverLog, level)
 }
 
+// bufferMessages sends the remaining messages of a server through its log, so that its last error cannot block the exit.
+func (a *app) bufferMessages() {
+	if a.serverLog != nil {
+		a.Err = a.serverLog
+	}
+}
+
 // quietLogger logs errors only, for nodes that run briefly.
 func (a *app) quietLogger() *slog.Logger {
 	return logwriter.Text.NewLogger(a.Err, slog.LevelError)
