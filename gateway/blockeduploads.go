@@ -16,12 +16,13 @@ const (
 	maxBlockedUploads = 32
 )
 
-// admitUpload rejects a streamed upload to a server that hangs. Otherwise it returns a request that is counted while it is blocked.
-func (s *backendServer) admitUpload(out *http.Request) (*http.Request, error) {
+// admitUpload rejects a streamed upload to a server that hangs. Otherwise it changes out so that it is counted while it is blocked.
+func (s *backendServer) admitUpload(out *http.Request) error {
 	if s.blockedUploads.Load() >= maxBlockedUploads && s.unreachable.get() != nil {
-		return nil, newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server is unavailable. Please try again.")
+		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server is unavailable. Please try again.")
 	}
-	return out.WithContext(httptrace.WithClientTrace(out.Context(), &httptrace.ClientTrace{GotConn: s.watchConn})), nil
+	*out = *out.WithContext(httptrace.WithClientTrace(out.Context(), &httptrace.ClientTrace{GotConn: s.gotConn}))
+	return nil
 }
 
 func (s *backendServer) watchConn(got httptrace.GotConnInfo) {

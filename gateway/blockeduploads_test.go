@@ -7,7 +7,6 @@ import (
 	"crypto/tls"
 	"errors"
 	"io"
-	"log/slog"
 	"net"
 	"net/http"
 	"net/http/httptest"
@@ -71,8 +70,8 @@ func TestOnlyAnUploadThatTheServerDoesNotAcceptTimesOut(t *testing.T) {
 					transport.DialContext = func(context.Context, string, string) (net.Conn, error) { return newBulkConn(near), nil }
 					r, _ := http.NewRequest("PUT", scheme+"://127.0.0.1/b/k", pacedReader{bytes.NewReader(make([]byte, size)), row.client})
 					r.ContentLength = size
-					s := &backendServer{config: Config{Backend: r.URL, Logger: slog.New(slog.DiscardHandler)}}
-					r, _ = s.admitUpload(r)
+					s, _ := newBackendServer(Config{Backend: r.URL, Key: sigv4.Credentials{AccessKeyID: backendKey}})
+					_ = s.admitUpload(r)
 					time.AfterFunc(4200*time.Millisecond, func() {
 						if got := s.blockedUploads.Load(); (got == 1) != row.isBlocked {
 							t.Errorf("%d uploads count as blocked", got)

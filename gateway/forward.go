@@ -105,7 +105,7 @@ func (x *exchange) send(out *http.Request) (err error) {
 	}
 	if _, isSmall := out.Body.(*smallUpload); out.Body != nil && out.Body != http.NoBody && !isSmall {
 		out.Body = stoppable(out.Body)
-		if out, err = x.backend.admitUpload(out); err != nil {
+		if err := x.backend.admitUpload(out); err != nil {
 			return err
 		}
 	}
