@@ -7,6 +7,8 @@ import (
 	"path/filepath"
 	"testing"
 	"time"
+
+	"github.com/doorward/doorward/iam/wire"
 )
 
 func TestARevokedKeyStaysRevokedAfterSettleAndACrash(t *testing.T) {
@@ -100,5 +102,17 @@ func TestAReplayedDeltaDropsTheSigningKeyOfAFormerSecret(t *testing.T) {
 	f.must(f.restart())
 	if f.index() != rotation.Index || f.hasSigningKey("AKIAANN") {
 		t.Errorf("started at index %d, want %d; has the signing key: %t", f.index(), rotation.Index, f.hasSigningKey("AKIAANN"))
+	}
+}
+
+func TestTheTimeOfARestoreIsSaved(t *testing.T) {
+	t.Parallel()
+	f := newFixture(t)
+	f.Save()
+	f.must(f.deliver(wire.History{Epoch: 1, Began: 100, Continues: true, Forked: 50}))
+	f.Save()
+	f.must(f.restart())
+	if v := f.Current(); v.Began != 100 || v.Forked != 50 {
+		t.Errorf("Began is %d and Forked is %d, want 100 and 50", v.Began, v.Forked)
 	}
 }
