@@ -45,6 +45,7 @@ func formatForm(key string) string {
 
 const (
 	readWrite = `{"Effect":"Allow","Action":["s3:GetObject","s3:PutObject"],"Resource":"*"}`
+	readTags  = `,{"Effect":"Allow","Action":"s3:GetObjectTagging","Resource":"*"}`
 	// inboxPolicy lets any caller upload and tag, except over a secret object.
 	inboxPolicy = `{"Version":"2012-10-17","Statement":[{"Effect":"Allow","Principal":"*","Action":["s3:PutObject","s3:PutObjectTagging"],
 		"Resource":"arn:aws:s3:::inbox/*","Condition":{"StringNotEquals":{"s3:ExistingObjectTag/class":"secret"}}}]}`
@@ -66,6 +67,13 @@ var needCases = []needCase{
 	{name: "a copy without tags", policy: readWrite, line: "PUT /docs/new", header: copyOf("/docs/a%20b"), want: protocol.Allow},
 	{name: "a copy of tags without the permissions", policy: readWrite, line: "PUT /docs/new", header: copyOf("docs/public"), want: protocol.Deny},
 	{name: "a copy without tags onto a tagged target", policy: readWrite, line: "PUT /docs/secret", header: copyOf("docs/plain"), want: protocol.Allow},
+	{name: "the same with one more permission", policy: readWrite + readTags, line: "PUT /docs/secret", header: copyOf("docs/plain"), want: protocol.Allow},
+	{name: "a copy of tags with only that permission", policy: readWrite + readTags, line: "PUT /docs/new", header: copyOf("docs/public"), want: protocol.Need},
+	{name: "a copy without tags onto a secret", policy: allowAll + noSecretRetag, line: "PUT /docs/secret", header: copyOf("docs/plain"), want: protocol.Allow},
+	{name: "a copy that compares a secret", policy: readWrite + readTags + strings.Replace(noSecretRead, `"*"`, `"arn:aws:s3:::docs/s*"`, 1),
+		line: "PUT /docs/secret", header: copyOf("docs/plain", "If-Match", `"e"`), want: protocol.Deny},
+	{name: "a copy that tags a new object", policy: allowAll + noSecretRetag, line: "PUT /docs/new",
+		header: copyOf("docs/plain", "X-Amz-Tagging-Directive", "REPLACE", "X-Amz-Tagging", "a=1"), want: protocol.Allow},
 	{name: "a copy of a secret", policy: allowAll + noSecretRead, line: "PUT /docs/public", header: copyOf("docs/secret"), want: protocol.Deny},
 	{name: "a copy that retags its target", policy: allowAll + noSecretRetag, line: "PUT /docs/public", header: copyOf("docs/secret"), want: protocol.Allow},
 	{name: "a copy that retags a secret", policy: allowAll + noSecretRetag, line: "PUT /docs/secret", header: copyOf("docs/public"), want: protocol.Need},
@@ -101,6 +109,7 @@ var needCases = []needCase{
 
 	// These are last, because the sidecar remembers that a server stores bucket policies.
 	{name: "a copy from another bucket", policy: readWrite, line: "PUT /inbox/new", header: copyOf("docs/plain"), bucketPolicy: inboxPolicy, want: protocol.Allow},
+	{name: "a copy from another bucket onto a secret", policy: readWrite + readTags, line: "PUT /inbox/secret", header: copyOf("docs/plain"), bucketPolicy: inboxPolicy, want: protocol.Allow},
 	{name: "a copy of tags from another bucket", policy: allowAll + noSecretRetag, line: "PUT /inbox/new", header: copyOf("docs/secret"), bucketPolicy: inboxPolicy, want: protocol.Allow},
 }
 
@@ -142,7 +151,7 @@ func testNeeds(t *testing.T, isBrief bool) {
 		s.objects.storeTaggedObjects()
 		server := plainServer{site: s, client: socket}
 		got, rounds := server.authorize(s.newRequest(key, c.line, c.body, c.header...), c.bucketPolicy)
-		if got != c.want || rounds > 3 || len(server.needs) == 0 {
+		if got != c.want || rounds > 4 || len(server.needs) == 0 {
 			t.Errorf("%s: %v after %d queries and the needs %q, want %v", c.name, got, rounds, server.needs, c.want)
 		}
 		answered = append(answered, server.needs...)

@@ -57,7 +57,7 @@ func (p *plainServer) answerAll(result *protocol.Answer) bool {
 	}
 	for _, need := range needs {
 		if slices.Contains(p.needs, need) {
-			return false
+			return need == objectTags && p.replaceTargetTags(result.Object.CopySource)
 		}
 		p.needs = append(p.needs, need)
 		if !p.answer(need, result) {
@@ -94,7 +94,7 @@ func (p *plainServer) addObjectTags(result *protocol.Answer) bool {
 	if resource != source && resource != target {
 		return false
 	}
-	if resource != source && p.readTag(source)+p.readTag(target) != "" {
+	if resource != source {
 		marker = ""
 	}
 	p.addTag("s3:ExistingObjectTag/", resource)
@@ -118,4 +118,15 @@ func (p *plainServer) readTag(resource string) string {
 	p.objects.mu.Lock()
 	defer p.objects.mu.Unlock()
 	return p.objects.tags[resource]
+}
+
+func (p *plainServer) replaceTargetTags(copySource string) bool {
+	source, err := url.PathUnescape(copySource)
+	must(p.t, err)
+	marker := protocol.Pair{Name: objectTags, Value: copySource}
+	if slices.Contains(p.check.Facts, marker) || p.readTag(source) != "" {
+		return false
+	}
+	p.check.Facts = []protocol.Pair{marker}
+	return true
 }
