@@ -40,6 +40,12 @@ func TestOnlyListedOperationsAndFeaturesReachTheBackend(t *testing.T) {
 	as := user(t, "listed", everything)
 	const ssec, kms, source = encryptionHeader + "-Customer-Algorithm", "aws:kms", "X-Amz-Copy-Source"
 	const tagged = "<CreateBucketConfiguration><Tags><Tag><Key>a</Key><Value>b</Value></Tag></Tags></CreateBucketConfiguration>"
+	const (
+		latin1      = `<?xml version="1.0" encoding="ISO-8859-1"?>`
+		eventHold   = `<Retention xmlns="http://s3.amazonaws.com/doc/2006-03-01/"><EventHold>ON</EventHold></Retention>`
+		lockRule    = "<ObjectLockConfiguration><Rule><DefaultRetention>%s</DefaultRetention></Rule></ObjectLockConfiguration>"
+		defaultHold = "<DefaultEventHold><Years>7</Years></DefaultEventHold>"
+	)
 	for _, row := range []struct {
 		server, request string
 		fields          []string
@@ -92,6 +98,17 @@ func TestOnlyListedOperationsAndFeaturesReachTheBackend(t *testing.T) {
 		{server: "other", request: "PUT /b1", fields: []string{"X-Amz-Bucket-Object-Lock-Enabled", "False"}},
 		{server: "MinIO", request: "PUT /b1/k", fields: []string{"X-Amz-Object-Lock-Event-Hold", "ON"}, rejected: "event-hold"},
 		{server: "AmazonS3", request: "PUT /b1/k", fields: []string{"X-Amz-Object-Lock-Event-Hold-Duration-Years", "1"}, rejected: "in days"},
+		{server: "MinIO", request: "PUT /b1/k?retention", body: eventHold, rejected: "event-hold"},
+		{server: "MinIO", request: "PUT /b1/k?retention", body: eventHold, supports: []string{"event-hold"}},
+		{server: pacific, request: "PUT /b1/k?retention", body: latin1 + eventHold, rejected: "event-hold"},
+		{server: pacific, request: "PUT /b1/k?retention", body: latin1 + "<Retention/>"},
+		{server: "MinIO", request: "PUT /b1/k?retention", body: "<Retention><EventHold>OFF</EventHold></Retention>"},
+		{server: "MinIO", request: "PUT /b1/k?retention", body: "<Retention><EventHold>on</EventHold><EventHold>OFF</EventHold></Retention>", rejected: "event-hold"},
+		{server: "MinIO", request: "PUT /b1/k?retention", body: "<Retention><EventHoldDuration><Days>1</Days></EventHoldDuration></Retention>", rejected: "event-hold"},
+		{server: "MinIO", request: "PUT /b1?object-lock", body: fmt.Sprintf(lockRule, "<Days>1</Days>")},
+		{server: "MinIO", request: "PUT /b1?object-lock", body: fmt.Sprintf(lockRule, defaultHold), rejected: "event-hold"},
+		{server: "MinIO", request: "PUT /b1?object-lock", body: fmt.Sprintf(lockRule, defaultHold), supports: []string{"event-hold"}},
+		{server: "MinIO", request: "PUT /b1/k", body: eventHold},
 
 		{server: reef, request: "DELETE /b1/k", fields: []string{"If-Match", `"e"`}, rejected: "conditional_writes"},
 		{server: tentacle, request: "DELETE /b1/k", fields: []string{"If-Match", `"e"`}},

@@ -71,7 +71,7 @@ var (
 var (
 	allAppends       = honors(Appends, uploads...)
 	allBucketTags    = honors(BucketTags, s3.OpCreateBucket)
-	allEventHolds    = honors(EventHolds, creations...)
+	allEventHolds    = honors(EventHolds, append([]s3.Operation{s3.OpPutObjectRetention, s3.OpPutObjectLockConfiguration}, creations...)...)
 	allLocks         = honors(ObjectLock, Forwarded(s3.StoresMetadata|s3.CreatesBucket)...)
 	allPreconditions = honors(Preconditions, append(Forwarded(s3.StoresObject), s3.OpDeleteObject, s3.OpDeleteObjects)...)
 	allSizeAndTime   = honors(SizeAndTime, s3.OpDeleteObject, s3.OpAbortMultipartUpload)
