@@ -238,3 +238,16 @@ func TestTheTagsOfACopysDestinationAreNotTakenForThoseOfItsSource(t *testing.T) 
 		}
 	}
 }
+
+func TestAnEventHoldInABodyDoesNotBypassAPolicysLimit(t *testing.T) {
+	t.Parallel()
+	as := user(t, "short-holder", everything+`},
+		{"Effect":"Deny","Action":"s3:PutObjectRetention","Resource":"*","Condition":{"NumericGreaterThan":{"s3:object-lock-event-hold-duration-days":"30"}}`)
+	behind := named("MinIO")
+	front, _ := at(t, "own", behind, func(c *Config) { c.Supports = []string{"event-hold"} })
+	const body = "<Retention><EventHold>ON</EventHold><EventHoldDuration><Years>7</Years></EventHoldDuration></Retention>"
+	status, text := send(t, request(t, as, "PUT", front, "/b1/k?retention", sigv4.HexBody([]byte(body)), strings.NewReader(body)))
+	if status != http.StatusBadRequest || !strings.Contains(text, "MalformedXML") || behind.forwarded() != 0 {
+		t.Errorf("%d %s; %d requests were forwarded", status, text, behind.forwarded())
+	}
+}
