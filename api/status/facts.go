@@ -26,6 +26,7 @@ type facts struct {
 	findBucket         func(name string) (*iam.Bucket, bool)
 	listRecordedBefore func(server string, before time.Time) []string
 	pendingRequests    int
+	withDeadDenies     []string // buckets of the caller's account
 	directories        []directoryFacts
 	providers          []health.Finding
 	rejectedSteps      []error

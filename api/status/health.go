@@ -16,6 +16,7 @@ import (
 
 // GetHealthWith returns the handler that reports the status of the service.
 func GetHealthWith(listRequests func(*call.Call) (*v1.AccessRequests, error)) func(*call.Call) (*v1.Health, error) {
+	var denies denyLinter
 	return func(c *call.Call) (*v1.Health, error) {
 		c.Form["show"] = "pending"
 		requests, err := listRequests(c)
@@ -27,6 +28,9 @@ func GetHealthWith(listRequests func(*call.Call) (*v1.AccessRequests, error)) fu
 		f := gatherFacts(c.Context, c.Node, c.View, canListHosts)
 		f.directories = readDirectories(c.Context, c.Node, c.View, false)
 		f.pendingRequests = requests.Pending
+		if c.Need(v1.ListBuckets.Permission, call.Target{ARN: "*"}) == nil {
+			f.withDeadDenies = denies.listBuckets(c.View, c.Caller.Account, hasDeadDeny)
+		}
 		return checkService(f).summarize(), nil
 	}
 }
@@ -60,6 +64,7 @@ func checkService(f *facts) *checker {
 	c.checkDirectories()
 	c.raise(c.providers...)
 	c.checkOffboarding()
+	c.checkBucketPolicies()
 	c.checkAccessRequests()
 	c.nameHosts()
 	return c

@@ -32,6 +32,8 @@ type Bucket struct {
 	Unrecorded bool     `json:"unrecorded,omitempty"`
 	Policy     string   `json:"policy,omitempty"`
 	Public     []string `json:"public,omitempty"` // the kinds of anonymous access
+	// PolicyWarnings describes the Deny statements of Policy that cannot match. Only [GetBucket] sets it.
+	PolicyWarnings []string `json:"policy_warnings,omitempty"`
 
 	Backend string `json:"backend,omitempty"` // the S3 server, if the store's servers have names
 	Frozen  bool   `json:"frozen,omitempty"`

@@ -57,6 +57,7 @@ const (
 	Directory      Component = "LDAP directory"
 	Provider       Component = "identity provider"
 	Offboarding    Component = "offboarding"
+	BucketPolicies Component = "bucket policies"
 	AccessRequests Component = "access requests"
 )
 

@@ -1,6 +1,6 @@
 package health
 
-// The conditions of certificates, directories, identity providers, offboarding and access requests.
+// The conditions of certificates, directories, identity providers, offboarding, bucket policies and access requests.
 var (
 	CertificateExpiring = declare(Condition{
 		Code: "certificate_expiring", Component: Certificate, Severity: Warning,
@@ -77,6 +77,13 @@ var (
 		Title:   "SCIM ends no SSO access",
 		Summary: "Users whom the identity provider disables keep their sessions and service accounts.",
 		Remedy:  "At the identity provider, map externalId to the claim sub of the user's tokens, or to objectId in Entra ID.",
+	})
+	DenyCannotMatch = declare(Condition{
+		Code: "deny_cannot_match", Component: BucketPolicies, Severity: Note, IsPerCaller: true,
+		Title:   "A Deny in a bucket policy cannot match",
+		Summary: "Requests that it should deny may be allowed.",
+		Remedy:  "Show the warnings of each bucket, and correct its policy.",
+		Command: "doorward bucket show {arg}",
 	})
 	AccessRequestsWaiting = declare(Condition{
 		Code: "access_requests_waiting", Component: AccessRequests, Severity: Warning, IsPerCaller: true,

@@ -18,6 +18,7 @@ import (
 
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cmd/doorward/config"
+	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/health"
 )
 
@@ -135,6 +136,17 @@ var serviceRows = []row{{
 	},
 	harm: (*site).read,
 	want: conditions{health.AccessRequestsWaiting},
+}, {
+	name: "a bucket policy denies the deletion of objects on the ARN of the bucket",
+	cause: func(s *site) func() {
+		deny := func(resource string) {
+			document := `{"Statement":{"Effect":"Deny","Principal":"*","Action":"s3:DeleteObject","Resource":"arn:aws:s3:::` + resource + `"}}`
+			s.commit(iam.PutBucket{Bucket: iam.Bucket{Name: "data", Account: s.Node(0).View().Store().Account, Policy: document}})
+		}
+		deny("data")
+		return func() { deny("data/*") }
+	},
+	want: conditions{health.DenyCannotMatch},
 }}
 
 func TestScrapesFindAFailingDirectoryButDoNotLockItsLookupAccount(t *testing.T) {

@@ -22,6 +22,13 @@ const forReading = (bucket) => JSON.stringify({
   ],
 }, null, 2);
 
+/**
+ * Shows a warning without its position, because the page may have reformatted the policy.
+ * @param {string} warning
+ */
+const deadDeny = (warning) => element("p", { class: "warning" },
+  element("strong", {}, "A Deny cannot match: "), warning.replace(/, line \d+, column \d+/, ""));
+
 /** @param {string} name */
 export const bucketRecord = (name) => [
   section("Bucket policy", async (again) => {
@@ -39,6 +46,7 @@ export const bucketRecord = (name) => [
     return [
       unknown,
       known.account && facts({ Account: (await accountNames())(known.account), "Public access": openTo(known) }),
+      (known.policy_warnings || []).map(deadDeny),
       text
         ? policyView("Bucket policy", text)
         : note(
