@@ -33,6 +33,26 @@ func (l lifetime) Set(text string) (err error) {
 	return err
 }
 
+// period is a duration flag that needs a unit, which can be d for days.
+type period struct{ lifetime }
+
+func periodVar(flags *pflag.FlagSet, d *time.Duration, name string, value time.Duration, usage string) {
+	*d = value
+	flags.Var(period{lifetime{d}}, name, usage)
+}
+
+// Set implements [pflag.Value].
+func (p period) Set(text string) (err error) {
+	parse := time.ParseDuration
+	if strings.Contains(text, "d") {
+		parse = parseLifetime
+	}
+	if *p.d, err = parse(text); err != nil {
+		return fmt.Errorf("%q is not a duration with a unit, such as 15m, 12h or 7d", text)
+	}
+	return nil
+}
+
 const day = 24 * time.Hour
 
 func parseLifetime(text string) (time.Duration, error) {
