@@ -104,7 +104,8 @@ func (p *Plan) Commit(c *Call, o Options) error {
 	c.calls, c.until, c.Basis = p.calls, guard.Earlier(c.until, p.until), c.Basis|p.basis
 	if o.DryRun {
 		c.RevokesNothing = true
-		_, err := c.checkCommand(cmd, p.trial)
+		checked, err := c.checkCommand(cmd, p.trial)
+		c.warnOfAgedKeys(c.View, checked.changes)
 		return err
 	}
 	if restore, ok := cmd.(iam.Restore); ok {

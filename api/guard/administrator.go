@@ -15,6 +15,9 @@ import (
 // Others may change what it has looked at before the command is in effect. So it returns the records that make somebody an
 // administrator who stays one; nil if the caller is none.
 func (c *Request) KeepsAdministrator(after *state.View) ([]authz.Record, error) {
+	if c.Caller.Principal.Type != authz.Root && LowersKeyMaxAge(c.View.Settings(), after.Settings()) {
+		return c.checkKeyMaxAge(after)
+	}
 	if c.Caller.User == nil {
 		return nil, nil
 	}
@@ -25,14 +28,38 @@ func (c *Request) KeepsAdministrator(after *state.View) ([]authz.Record, error) 
 	if why := c.administers(after, self); why != nil {
 		return why, nil
 	}
-	for u := range after.Users(c.Caller.Account, "") {
-		if why := c.administers(after, u.Ref()); why != nil {
-			return why, nil
-		}
+	if why := c.findAdministrator(after); why != nil {
+		return why, nil
 	}
 	return nil, iam.Errorf(iam.UnmodifiableEntity,
 		"This would leave the account without an administrator: %s is the last user who has an access key and permission to manage users and their policies. Create another administrator first, or use the root user's access key.",
 		c.Caller.ARN).WithReason(iam.ReasonLastAdministrator)
+}
+
+// LowersKeyMaxAge reports whether a change sets or lowers the maximum age of access keys.
+func LowersKeyMaxAge(before, after iam.Settings) bool {
+	return after.KeyMaxAge != 0 && (before.KeyMaxAge == 0 || after.KeyMaxAge < before.KeyMaxAge)
+}
+
+// checkKeyMaxAge is KeepsAdministrator for a change that can expire the keys of all administrators at once. It also applies to a
+// caller who is not one of them.
+func (c *Request) checkKeyMaxAge(after *state.View) ([]authz.Record, error) {
+	if why := c.findAdministrator(after); why != nil || c.findAdministrator(c.View) == nil {
+		return why, nil
+	}
+	return nil, iam.Errorf(iam.UnmodifiableEntity,
+		"This would leave the account without an administrator: with a key_max_age of %d seconds, none has a working access key. Choose a higher age, or create a new access key for an administrator first.",
+		after.Settings().KeyMaxAge).WithReason(iam.ReasonLastAdministrator)
+}
+
+// findAdministrator returns the records of any administrator of the caller's own account, or nil if there is none.
+func (c *Request) findAdministrator(v *state.View) []authz.Record {
+	for u := range v.Users(c.Caller.Principal.Account, "") {
+		if why := c.administers(v, u.Ref()); why != nil {
+			return why
+		}
+	}
+	return nil
 }
 
 // administration are the permissions that make an administrator: who has them can give
@@ -72,7 +99,7 @@ func (c *Request) administers(v *state.View, user iam.Ref) []authz.Record {
 // usable returns a key of a user that is in use, and that the call does not end sooner; nil if there is none.
 func (c *Request) usable(v *state.View, user iam.Ref) *iam.AccessKey {
 	for key := range v.KeysOf(user) {
-		if key.Status != iam.Active || key.Expires != 0 && key.Expires <= c.Now {
+		if expires := authz.KeyExpires(key, v.Settings()); key.Status != iam.Active || expires != 0 && expires <= c.Now {
 			continue
 		}
 		if was, known := c.View.AccessKey(key.ID); !known || key.Expires == 0 || was.Expires != 0 && was.Expires <= key.Expires {

@@ -51,7 +51,10 @@ async function undo(id, again) {
   if (!plan.effects.length) throw new Error(["There is nothing to undo.", ...stays].join(" "));
   return dialog({
     title: "Undo this change?", verb: "Undo", done: "Change undone.", again,
-    text: ["The log will then show:", lines({ ...plan, action: "POST /v1/undo" }), ...stays],
+    text: [
+      "The log will then show:", lines({ ...plan, action: "POST /v1/undo" }), ...stays,
+      ...(plan.told ? [element("p", { class: "warning" }, plan.told)] : []),
+    ],
     fields: plan.disabled?.length
       ? [
         {

@@ -17,7 +17,7 @@ const known = {
     unknown_role_is_self: ["MinIO clients send a placeholder role; the session gets the caller's own permissions."],
   },
   "Access keys": {
-    key_max_age: ["Keys expire at this age, except the root user's keys. Leave empty for no limit.", seconds],
+    key_max_age: ["Keys expire at this age, except the root user's keys. Older keys stop working as soon as you save. Leave empty for no limit.", seconds],
     keys_per_user: ["Counts generated keys only, not the secret key that belongs to the user name.", count],
     service_accounts: ["A service account is an access key for one application.", count],
     max_sign_in_age: ["Service accounts of SSO users expire this long after the user's last sign-in. A user who was removed at the identity provider can use them until then.", seconds],
@@ -50,11 +50,12 @@ const group = (about, settings) => section(about, async (_, again) => {
     fields: names.map((name) => field(name, current[name], settings[name])), verb: "Save",
     run: async (given) => {
       const changed = names.filter((name) => String(given[name] || 0) !== String(current[name] || 0)), of = (now) => changed.map((name) => now[name]);
+      let saved;
       if (changed.length) {
         const seen = await asSeen(of(current), () => v1("GET", ["settings"]), of);
-        await v1("PATCH", ["settings"], { seen, body: Object.fromEntries(changed.map((name) => [name, JSON.parse(given[name] || "0")])) });
+        saved = await v1("PATCH", ["settings"], { seen, body: Object.fromEntries(changed.map((name) => [name, JSON.parse(given[name] || "0")])) });
       }
-      tell("Saved. It applies to all nodes and gateways.");
+      tell(["Saved. It applies to all nodes and gateways.", saved?.told].filter(Boolean).join(" "));
       again();
     },
   });
