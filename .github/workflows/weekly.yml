@@ -58,6 +58,17 @@ jobs:
           echo /opt/node/bin >>"$GITHUB_PATH"
       - run: make ${{ matrix.target }}
 
+  arm64:
+    runs-on: ubuntu-24.04-arm
+    timeout-minutes: 30
+    steps:
+      - uses: actions/checkout@fbc6f3992d24b796d5a048ff273f7fcc4a7b6c09 # v5.1.0
+      - uses: actions/setup-go@924ae3a1cded613372ab5595356fb5720e22ba16 # v6.5.0
+        with:
+          go-version: stable
+          cache-dependency-path: "**/go.sum"
+      - run: make test
+
   # The runner has kind, kubectl, Helm and the AWS CLI. It has cgroup v2, on which the confined cluster does not start.
   kubernetes:
     runs-on: ubuntu-latest
