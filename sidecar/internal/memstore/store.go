@@ -163,6 +163,11 @@ func (s *Store) Follow(ctx context.Context, from wire.Position, sink func(wire.F
 	}
 	for {
 		next, moved := s.after(at)
+		select {
+		case <-lost: // next may have been written after Stop
+			return ErrDown
+		default:
+		}
 		if next != nil {
 			if err := sink(*next); err != nil {
 				return err
