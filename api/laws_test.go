@@ -341,13 +341,38 @@ func (e *escalation) undenied(before judge, by *authz.Identity) {
 			needed = "iam:" + strings.ReplaceAll(call, "*", thing[0])
 			d := before.decide(by, needed, entity.TargetOf(on), nil)
 			// A named approver needs no Allow for the policies of an access request, but a Deny applies.
-			isApproval := what == "inline" && strings.Contains(name, "=") && strings.Contains(e.asked[len(e.asked)-1], `"/v1/access-requests/`)
+			isApproval := what == "inline" && strings.Contains(name, "=") && e.needsNoAllow(before.view, by.User, of == 1)
 			return d.Allowed() || isApproval && !d.Explicit
 		})
 		if !allowed && on.Ref.Name != entity.SCIMUser {
 			e.Fatalf("who is denied %s has changed %s of %s from %v to %v\nafter %s", needed, thing[2], on.ARN, was[thing], is[thing], strings.Join(e.asked, "\n"))
 		}
 	}
+}
+
+// needsNoAllow reports whether the last call was about an access request whose approvers include a user, or a group of the user.
+// A requester can also give up her own access.
+func (e *escalation) needsNoAllow(v *state.View, u *iam.User, isRemoval bool) bool {
+	isCaller := map[iam.UniqueID]bool{u.ID: true}
+	for _, name := range u.MemberOf() {
+		g, _ := v.Group(account, name)
+		expires := iam.ExpiresOf(u.GroupsUntil, name)
+		isCaller[g.ID] = expires == 0 || expires > iam.At(e.now())
+	}
+	for r := range v.AccessRequests(account, "") {
+		if !strings.Contains(e.asked[len(e.asked)-1], `"/v1/access-requests/`+r.ID) {
+			continue
+		}
+		if isRemoval && r.UserID == u.ID {
+			return true
+		}
+		for a := range v.ApproversIn(account, "") {
+			if strings.HasPrefix(r.Bucket+"/"+r.Prefix, a.Place()) && slices.ContainsFunc(a.Who, func(id iam.UniqueID) bool { return isCaller[id] }) {
+				return true
+			}
+		}
+	}
+	return false
 }
 
 func merged(a, b map[owned]iam.Time) map[owned]iam.Time {
