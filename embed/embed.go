@@ -109,6 +109,7 @@ func Open(ctx context.Context, config Config) (*Host, error) {
 	if err != nil {
 		return nil, fmt.Errorf("state directory: %w", err)
 	}
+	removeLeftovers(config.State)
 	h := &Host{config: config, lock: lock, wake: make(chan struct{}, 1)}
 	if err = h.join(ctx); err == nil {
 		err = h.open()

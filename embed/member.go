@@ -187,10 +187,5 @@ func (h *Host) keep() (*sidecar.KeepConfig, error) {
 		return nil, fmt.Errorf("snapshot_key: %w", err)
 	}
 	path := filepath.Join(h.config.State, "snapshot")
-	if leftovers, err := filepath.Glob(path + ".new-*"); err == nil {
-		for _, name := range leftovers { // of a sidecar that was killed while it wrote
-			_ = os.Remove(name)
-		}
-	}
 	return &sidecar.KeepConfig{Path: path, Key: root}, nil
 }
