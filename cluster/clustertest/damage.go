@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/cluster"
 	"github.com/doorward/doorward/cluster/changes"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/glob"
 	"github.com/doorward/doorward/raft"
 )
 
@@ -128,7 +129,7 @@ func (n *Node) FailSnapshots() (release func()) {
 
 // files returns the paths in the data directory that match a pattern.
 func (n *Node) files(pattern string) []string {
-	paths, err := filepath.Glob(filepath.Join(n.cfg.Dir, pattern))
+	paths, err := glob.In(n.cfg.Dir, pattern)
 	n.must(err)
 	return paths
 }

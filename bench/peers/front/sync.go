@@ -6,6 +6,8 @@ import (
 	"os"
 	"os/exec"
 	"path/filepath"
+
+	"github.com/doorward/doorward/internal/glob"
 )
 
 // Files creates a directory with count files of 1 KiB, 100 per subdirectory.
@@ -35,7 +37,7 @@ func (s *Site) Sync(ctx context.Context, way Route, folder string) error {
 
 // Synced returns the number of [Site.Files] that have arrived through a route.
 func (s *Site) CountSynced(way Route) (int, error) {
-	found, err := filepath.Glob(filepath.Join(s.dir, "data", "bucket", way.Name, "*", "*"))
+	found, err := glob.In(filepath.Join(s.dir, "data", "bucket", way.Name), "*/*")
 	return len(found), err
 }
 

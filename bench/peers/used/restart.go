@@ -4,9 +4,10 @@ import (
 	"errors"
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"time"
+
+	"github.com/doorward/doorward/internal/glob"
 )
 
 const (
@@ -77,6 +78,6 @@ func (r *run) shortestRestart(meanwhile func() error) (_ time.Duration, err erro
 
 // snapshotsOtherThan returns the directories of the node's complete snapshots, except those in old.
 func (r *run) snapshotsOtherThan(old []string) []string {
-	all, _ := filepath.Glob(filepath.Join(r.store.DataDir(0), "snapshots", "*[0-9]")) // the pattern is valid
+	all, _ := glob.In(r.store.DataDir(0), "snapshots/*[0-9]") // the pattern is valid
 	return slices.DeleteFunc(all, func(dir string) bool { return slices.Contains(old, dir) })
 }

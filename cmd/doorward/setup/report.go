@@ -3,12 +3,13 @@ package setup
 import (
 	"fmt"
 	"os"
-	"path/filepath"
 	"slices"
 	"strings"
 	"text/tabwriter"
 
 	"github.com/doorward/doorward/cluster/changes"
+	"github.com/doorward/doorward/internal/glob"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 // Result describes a host after a run.
@@ -73,9 +74,12 @@ func (c *choices) listAdvice(result *Result) (advice []string) {
 
 // describeFormerStores names every store that was moved aside: after a repeated restore, the newest has no lost changes.
 func describeFormerStores(data string) []string {
-	stores, _ := filepath.Glob(filepath.Join(data, changes.AsidePrefix+"*"))
+	stores, _ := glob.In(data, changes.AsidePrefix+"*")
 	if len(stores) == 0 {
 		return nil
+	}
+	for i, store := range stores {
+		stores[i] = printable.ShellWord(store)
 	}
 	const command = "\n  doorward cluster lost-changes "
 	return []string{"To list the lost changes of each store that was moved aside, run:\n" + command + strings.Join(stores, command)}

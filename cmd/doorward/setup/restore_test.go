@@ -144,11 +144,11 @@ func TestAnInterruptedMoveEndsInOneFolder(t *testing.T) {
 
 func TestARepeatedRestoreNamesTheOriginalStore(t *testing.T) {
 	r := &run{plan: newHost(t).plan(t, builtin), result: Result{RestoredTo: "2026-01-01T00:00:00Z"}}
-	r.server.Data = t.TempDir()
+	r.server.Data = t.TempDir() + "/[prod] store"
 	if err := os.CopyFS(r.server.Data, fstest.MapFS{"former-1/log": {}, "former-2/log": {}}); err != nil {
 		t.Fatal(err)
 	}
-	if got := r.completeResult().String(); !strings.Contains(got, "lost-changes "+r.server.Data+"/former-1\n") {
+	if got := r.completeResult().String(); !strings.Contains(got, "lost-changes '"+r.server.Data+"/former-1'\n") {
 		t.Error(got)
 	}
 }

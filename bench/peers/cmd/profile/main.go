@@ -15,6 +15,7 @@ import (
 	"github.com/doorward/doorward/bench/measure"
 	"github.com/doorward/doorward/bench/report"
 	"github.com/doorward/doorward/cmd/doorward/cli"
+	"github.com/doorward/doorward/internal/glob"
 )
 
 // profiles names, to the nodes of the store that is measured, the directory for their profiles.
@@ -73,7 +74,7 @@ func run(ctx context.Context) error {
 	if err := loadGateway(ctx, self, long); err != nil {
 		return err
 	}
-	files, err := filepath.Glob(filepath.Join(dir, "*"))
+	files, err := glob.In(dir, "*")
 	if err != nil {
 		return err
 	}
