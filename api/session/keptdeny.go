@@ -97,7 +97,8 @@ func checkDeniesKept(c *call.Call, role *iam.Role, id webIdentity, p *iam.Provid
 			continue
 		}
 		if _, group := keepDenies(c, role, claimsFor(c, role, id), u); group != "" {
-			return iam.Errorf(iam.AccessDenied, "The token lacks the group %s, which has a Deny. If you are not a member, sign in to the console once. "+
+			return iam.Errorf(iam.AccessDenied, "The token lacks the group %s, which has a Deny. "+
+				"If you are not a member, sign in to the console once, and then sign in to this program again. "+
 				"Otherwise, an administrator must make the provider send client %s the same groups as the console.", group, id.audience)
 		}
 	}

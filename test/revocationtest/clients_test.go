@@ -99,6 +99,31 @@ var clientRules = []struct {
 			m.wantReads(true, all...)
 		}
 	}},
+	{"an administrator who ends the suspension is warned of the group", func(m *mapped) {
+		all := m.equippedWithDeny()
+		update := func(body string) response { return m.v1(m.admin, "PATCH /v1/users/"+m.ann().Name, body) }
+		m.wantError(m.runAs("app", "others"), "group readers")
+		m.wantWarning(update(`{"status":"Active"}`), "regains a group")
+		m.wantReads(true, all...)
+		m.wantError(m.runAs("app", "others"), "group readers")
+		m.wantWarning(update(`{"status":"Inactive"}`), "regains a group") // the next call cannot see the cause
+	}},
+	{"a user who follows her error gets a session without the group, and no warning", func(m *mapped) {
+		m.equippedWithDeny()
+		m.wantError(m.runAs("app", "others"), "then sign in to this program again")
+		for _, r := range []response{
+			m.query(m.admin, "TagUser", "UserName", m.ann().Name, "Tags.member.1.Key", "a", "Tags.member.1.Value", "b"),
+			m.must(m.finishSignIn(m.token(groupsClaim("others")))),
+			m.must(m.runAs("app", "others")),
+		} {
+			if r.warning != "" {
+				m.t.Error(r.warning)
+			}
+		}
+		if slices.Contains(m.ann().Groups, "readers") {
+			m.t.Error("the group was kept")
+		}
+	}},
 	{"no token from before the suspension resumes a user", func(m *mapped) {
 		all := m.equippedWithDeny()
 		member := groupsClaim("readers")
