@@ -8,6 +8,7 @@ import (
 	"fmt"
 	"os"
 	"os/exec"
+	"runtime"
 	"strings"
 	"time"
 )
@@ -19,7 +20,7 @@ func runProcess(ctx context.Context, command, source string) (Credentials, error
 	failed := func(err error) (Credentials, error) {
 		return Credentials{}, fmt.Errorf("%w: credential_process of %s: %w", ErrNoCredentials, source, err)
 	}
-	words, err := splitWords(command)
+	words, err := splitCommand(command, runtime.GOOS)
 	if err != nil {
 		return failed(err)
 	}
@@ -58,12 +59,18 @@ func stderrError(complaint string) error {
 }
 
 // splitWords splits a command as a POSIX shell does, and expands nothing.
-func splitWords(command string) (words []string, err error) {
+func splitWords(command string) ([]string, error) { return splitCommand(command, "linux") }
+
+// splitCommand splits a command as the AWS CLI does on an operating system.
+func splitCommand(command, system string) (words []string, err error) {
 	var word strings.Builder
 	begun, quote := false, rune(0)
 	text := []rune(command)
 	for i := 0; i < len(text); i++ {
 		switch r := text[i]; {
+		case system == "windows" && isLiteralOnWindows(string(text[i:])):
+			word.WriteRune(r)
+			begun = true
 		case r == '\\' && quote != '\'':
 			if i++; i == len(text) {
 				return nil, errors.New("the command ends with a backslash")
@@ -98,4 +105,10 @@ func splitWords(command string) (words []string, err error) {
 		return nil, errors.New("the command is empty")
 	}
 	return words, nil
+}
+
+// isLiteralOnWindows reports whether text starts with a character that only a POSIX shell interprets: an apostrophe, or a backslash
+// unless only backslashes separate it from a double quote.
+func isLiteralOnWindows(text string) bool {
+	return text[0] == '\'' || text[0] == '\\' && !strings.HasPrefix(strings.TrimLeft(text, `\`), `"`)
 }

@@ -57,6 +57,20 @@ func TestWordsAreSplitAsAShellDoes(t *testing.T) {
 	}
 }
 
+func TestCommandsAreSplitAsTheAWSCLIDoesOnWindows(t *testing.T) {
+	for command, want := range map[string][]string{
+		`C:\Users\ann\doorward.exe creds`: {`C:\Users\ann\doorward.exe`, "creds"},
+		`C:\Users\o'neil\d.exe 'a b'`:     {`C:\Users\o'neil\d.exe`, "'a", "b'"},
+		`"\\host\my share\d.exe" ""`:      {`\\host\my share\d.exe`, ""},
+		`d a\"b "c\\" e\\\"f g\ h\`:       {"d", `a"b`, `c\`, `e\"f`, `g\`, `h\`},
+		`"C:\open\"`:                      nil,
+	} {
+		if got, err := splitCommand(command, "windows"); (err != nil) != (want == nil) || !slices.Equal(got, want) {
+			t.Errorf("%s: got %q, %v; want %q", command, got, err, want)
+		}
+	}
+}
+
 func TestQuotedWordsComeBack(t *testing.T) {
 	rapid.Check(t, func(t *rapid.T) {
 		words := rapid.SliceOfN(rapid.String(), 1, 5).Draw(t, "words")

@@ -97,3 +97,6 @@ func Peek(fd uintptr) error {
 	_, _, err := syscall.Recvfrom(int(fd), make([]byte, 1), syscall.MSG_PEEK)
 	return err
 }
+
+// ShortPath returns the short (8.3) form of a path on Windows, or the path itself if it has none.
+func ShortPath(path string) string { return path }

@@ -79,3 +79,16 @@ func FreeSpace(string) (bytes, files, allFiles uint64, err error) {
 }
 
 func Peek(uintptr) error { return errors.ErrUnsupported }
+
+func ShortPath(path string) string {
+	long, err := windows.UTF16PtrFromString(path)
+	if err != nil {
+		return path
+	}
+	short := make([]uint16, windows.MAX_LONG_PATH)
+	n, err := windows.GetShortPathName(long, &short[0], windows.MAX_LONG_PATH)
+	if err != nil || n >= windows.MAX_LONG_PATH {
+		return path
+	}
+	return windows.UTF16ToString(short[:n])
+}

@@ -13,6 +13,7 @@ import (
 	"runtime"
 	"strings"
 	"time"
+	"unicode"
 
 	"github.com/spf13/cobra"
 
@@ -20,6 +21,7 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/cmd/doorward/login"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/printable"
 )
 
@@ -29,11 +31,12 @@ const loginTimeout = 15 * time.Minute
 // pendingLogin is a run of the command login.
 type pendingLogin struct {
 	*app
-	dir    login.Dir
-	name   string      // of the login, its profile and its context
-	target login.Saved // without sessions
-	s3     string      // from --s3-url
-	paste  bool
+	dir     login.Dir
+	name    string      // of the login, its profile and its context
+	target  login.Saved // without sessions
+	s3      string      // from --s3-url
+	program string      // the first word of the credential_process
+	paste   bool
 }
 
 func newLogin(a *app) *cobra.Command {
@@ -68,9 +71,12 @@ open on another machine, and reads the text that the page shows.`,
 	return cmd
 }
 
-// resolve determines the login's name and store.
+// resolve determines the login's name, store and program.
 func (l *pendingLogin) resolve(address string) (err error) {
 	if l.dir, err = l.loginDir(); err != nil {
+		return err
+	}
+	if l.program, err = quoteProgram(ownPath(), runtime.GOOS, platform.ShortPath); err != nil {
 		return err
 	}
 	address = cmp.Or(address, l.endpoint)
@@ -170,18 +176,28 @@ func (l *pendingLogin) checkName() (login.Saved, error) {
 }
 
 func (l *pendingLogin) awsProfile() client.ProcessProfile {
-	return client.ProcessProfile{Name: l.name, Program: quoteProgram(ownPath()), Arguments: loginArguments(l.name)}
+	return client.ProcessProfile{Name: l.name, Program: l.program, Arguments: loginArguments(l.name)}
 }
 
-// quoteProgram quotes a path for credential_process. On Windows, the AWS tools accept only double quotes, which no path contains.
-func quoteProgram(path string) string {
-	switch {
-	case runtime.GOOS != "windows":
-		return printable.ShellWord(path)
-	case strings.ContainsAny(path, " &()^,;="):
-		return `"` + path + `"`
+// quoteProgram returns a path as a word of credential_process. On Windows, the AWS tools accept only double quotes, which no path
+// contains. They also decode their config file with the system's code page, so one character outside ASCII can break all profiles.
+func quoteProgram(path, system string, shorten func(string) string) (string, error) {
+	if system != "windows" {
+		return printable.ShellWord(path), nil
 	}
-	return path
+	isOutsideASCII := func(r rune) bool { return r > unicode.MaxASCII }
+	word := path
+	if strings.ContainsFunc(word, isOutsideASCII) {
+		word = shorten(path)
+	}
+	switch {
+	case strings.ContainsFunc(word, isOutsideASCII):
+		return "", withHint(fmt.Errorf("the AWS tools cannot read a profile with the path %s, which has characters outside ASCII", path),
+			"Move doorward.exe to a folder whose path has only ASCII characters, and run the command from there.")
+	case strings.ContainsAny(word, " &()^,;="):
+		return `"` + word + `"`, nil
+	}
+	return word, nil
 }
 
 // ownPath returns the absolute path of this program. It prefers the entry in PATH, which may be a link that outlasts upgrades.
