@@ -66,10 +66,7 @@ func (a *app) streamDebugArchive(ctx context.Context, options debug.Options) err
 }
 
 func isTerminalOutput(w io.Writer) bool {
-	if wrapped, ok := w.(*output); ok {
-		w = wrapped.Writer
-	}
-	file, ok := w.(*os.File)
+	file, ok := unwrapFile(w)
 	return ok && term.IsTerminal(int(file.Fd()))
 }
 

@@ -34,6 +34,9 @@ too, if one of these sources contains it.`,
 			if err != nil {
 				return err
 			}
+			if key.SessionToken == "" {
+				a.warnReadableOutput()
+			}
 			return a.text(a.formatVariables(key, plain))
 		},
 	}

@@ -6,6 +6,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"io"
+	"os"
 	"slices"
 	"strings"
 	"sync/atomic"
@@ -14,6 +15,7 @@ import (
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/released"
+	"github.com/doorward/doorward/internal/platform"
 	"github.com/doorward/doorward/internal/printable"
 )
 
@@ -293,4 +295,33 @@ func (a *app) say(format string, args ...any) {
 func (a *app) complain(err error) {
 	text := printable.Lines(strings.TrimPrefix(err.Error(), "doorward ")) // usage errors begin with the command
 	fmt.Fprintf(a.Err, "doorward: %s\n", strings.ReplaceAll(text, "\n", "\n    "))
+}
+
+// readableOutputWarning returns the warning for printing a long-term secret. It is empty unless standard output is a regular file
+// that all users can read.
+func (a *app) readableOutputWarning() string {
+	file, ok := unwrapFile(a.Out)
+	if !ok {
+		return ""
+	}
+	info, err := file.Stat()
+	if err != nil || !info.Mode().IsRegular() || platform.SharedMode(info)&0o004 == 0 {
+		return ""
+	}
+	return "Warning: the output file contains a secret, and is readable by other users. Restrict it with chmod 600."
+}
+
+// warnReadableOutput accompanies the output of a long-term secret.
+func (a *app) warnReadableOutput() {
+	if warning := a.readableOutputWarning(); warning != "" {
+		a.say("%s", warning)
+	}
+}
+
+func unwrapFile(w io.Writer) (*os.File, bool) {
+	if wrapped, ok := w.(*output); ok {
+		w = wrapped.Writer
+	}
+	file, ok := w.(*os.File)
+	return file, ok
 }
