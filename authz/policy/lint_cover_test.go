@@ -1,6 +1,8 @@
 package policy
 
 import (
+	"slices"
+	"strings"
 	"testing"
 
 	"pgregory.net/rapid"
@@ -36,5 +38,24 @@ func TestLintComparesWithoutAllocating(t *testing.T) {
 	}
 	if n := testing.AllocsPerRun(10, func() { coversResource("arn:aws:s3:::a/*", "arn:aws:s3:::b/*") }); n > 0 {
 		t.Errorf("%.0f allocations to compare two resources", n)
+	}
+}
+
+// TestMatchedFindsTheActionsThatAnEntryCovers compares the shortcuts of matched with a search of all actions.
+func TestMatchedFindsTheActionsThatAnEntryCovers(t *testing.T) {
+	for service, names := range knownActions {
+		for _, name := range names {
+			for _, pattern := range []string{name, strings.ToUpper(name), name + "*", name[:3] + "*", name[:len(name)-1] + "?", name[1:], name + "${*}"} {
+				var want []string
+				for i, folded := range foldedKnown[service] {
+					if covers(strings.ToLower(pattern), folded) {
+						want = append(want, service+":"+names[i])
+					}
+				}
+				if got, known := matched(service + ":" + pattern); !known || !slices.Equal(got, want) {
+					t.Errorf("%s:%s matches %q, want %q", service, pattern, got, want)
+				}
+			}
+		}
 	}
 }
