@@ -66,7 +66,6 @@ func TestParseRefusesWhatAWSRefuses(t *testing.T) {
 		{"a statement that is a string", Identity, `{"Statement":["x"]}`, `statement 1, Statement, line 1, column 15: the statement is a string; use an object`},
 		{"an unknown version", Identity, `{"Version":"2012-10-18","Statement":[{` + rest + `}]}`, `Version, line 1, column 12: the version "2012-10-18" does not exist; use "2012-10-17" or "2008-10-17"`},
 		{"a version that is a number", Identity, `{"Version":2012,"Statement":[{` + rest + `}]}`, `Version, line 1, column 12: the version "2012" does not exist; use "2012-10-17" or "2008-10-17"`},
-		{"an Id in an identity policy", Identity, `{"Id":"x","Statement":[{` + rest + `}]}`, `Id, line 1, column 2: an identity policy has no Id; only bucket and trust policies do`},
 		{"an Id that is a number", Resource, `{"Id":1,"Statement":[{"Principal":"*",` + rest + `}]}`, `Id, line 1, column 7: Id is a number; use a string`},
 		{"an element in the wrong case", Identity, identity(`"effect":"Allow",` + rest), `statement 1, effect, line 1, column 39: "effect" is not an element here; elements are Sid, Effect, Principal, NotPrincipal, Action, NotAction, Resource, NotResource, Condition (case-sensitive)`},
 		{"an element twice", Identity, identity(`"Effect":"Deny",` + rest), `statement 1, Effect, line 1, column 55: "Effect" appears twice; use each element only once`},
@@ -311,6 +310,50 @@ func TestParseStoredKeepsWhatIsOnlyAgainstTheRules(t *testing.T) {
 	if doc.Unknown != nil || doc.Statements[0].Unknown != nil {
 		t.Errorf("a stored document whose meaning is clear was not understood: %v", doc.Statements[0].Unknown)
 	}
+}
+
+func TestEveryKindOfPolicyAcceptsAnId(t *testing.T) {
+	for kind := Identity; kind <= ServiceControl; kind++ {
+		statement := `"Effect":"Deny","Action":"sts:AssumeRole"`
+		if kind.HasPrincipal() {
+			statement += `,"Principal":{"AWS":"111122223333"}`
+		}
+		if kind.HasResource() {
+			statement += `,"Resource":"*"`
+		}
+		doc, err := Parse([]byte(`{"Id":"lake reader-1","Statement":{`+statement+`}}`), kind)
+		if err != nil || doc.ID.Value != "lake reader-1" {
+			t.Errorf("%s policy: %+v, %v", kind, doc, err)
+			continue
+		}
+		checkRoundTrip(t, doc)
+	}
+}
+
+// FuzzStoredSessionPoliciesReadLikeIdentityPolicies protects the compiler, which compiles a document once for both kinds.
+func FuzzStoredSessionPoliciesReadLikeIdentityPolicies(f *testing.F) {
+	f.Add(`{"Id":"x","Statement":[{"Sid":"a b",` + rest + `},{"Sid":"a b",` + rest + `}]}`)
+	f.Add(identity(`"Effect":"Allow","NotAction":"s3:Put*","NotResource":"arn:aws:s3:::b/\u20ac/€/${aws:username}"`))
+	f.Add(identity(rest + `,"Principal":"*"`))
+	f.Add(identity(rest + `,"Condition":{"StringLike":{"s3:prefix":"€*"},"Unknown":{"a":"b"}}`))
+	f.Add(identity(`"Effect":"Deny","Action":"sts:AssumeRole"`))
+	f.Add(Until(Ended, identity(rest)))
+	f.Add(`{}`)
+	f.Fuzz(func(t *testing.T, src string) {
+		read := func(kind Kind) *Document {
+			doc := ParseStored([]byte(src), kind)
+			doc.Kind = Identity
+			for _, st := range doc.Statements {
+				if st.Unknown != nil {
+					st.Unknown.Wrong = "" // it can name the kind
+				}
+			}
+			return doc
+		}
+		if session, identity := read(Session), read(Identity); !reflect.DeepEqual(session, identity) {
+			t.Errorf("as a session policy:\n%+v\nas an identity policy:\n%+v", session, identity)
+		}
+	})
 }
 
 func TestSizeLeavesWhiteSpaceOut(t *testing.T) {

@@ -1,0 +1,49 @@
+package revocationtest
+
+import (
+	"fmt"
+	"path/filepath"
+	"testing"
+
+	"github.com/doorward/doorward/gateway"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
+)
+
+// TestAPolicyWithAnIdAppliesAtOlderSidecars shows that an Id needs no feature level, although their releases reject it in a new policy.
+func TestAPolicyWithAnIdAppliesAtOlderSidecars(t *testing.T) {
+	tier.CI(t)
+	t.Parallel()
+	t.Run("current", func(t *testing.T) { checkPoliciesWithID(newSite(t)) })
+	for _, level := range []int{iam.BaseLevel, iam.FollowerRecordLevel} {
+		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
+			programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", level))
+			if len(programs) == 0 {
+				t.Skip("RELEASED SIDECARS ARE NOT TESTED: make old-releases builds the releases")
+			}
+			checkPoliciesWithID(newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(programs[0]) }))
+		})
+	}
+}
+
+func checkPoliciesWithID(s *site) {
+	const document = `{"Version":"2012-10-17","Id":"lake-reader","Statement":[
+		{"Effect":"Allow","Action":"s3:GetObject","Resource":"*"},
+		{"Effect":"Deny","Action":"s3:GetObject","Resource":"arn:aws:s3:::*/private/*"}]}`
+	n := s.newTenant("")
+	parent := n.createUser("bob", allow("", "s3:*", "sts:AssumeRole"))
+	if !n.readsIn(parent, "private") {
+		s.t.Fatal("the session's user is denied without a Deny")
+	}
+	for kind, caller := range map[string]credential{
+		"identity": n.createUser("ann", document),
+		"session":  n.query(parent, "AssumeRole", "RoleSessionName", "job", "Policy", document).credential(),
+	} {
+		if !n.readsIn(caller, "shared") {
+			s.t.Errorf("the Allow of the %s policy does not apply", kind)
+		}
+		if n.readsIn(caller, "private") {
+			s.t.Errorf("the Deny of the %s policy does not apply", kind)
+		}
+	}
+}
