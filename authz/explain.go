@@ -14,7 +14,7 @@ import (
 // value for people and programs: String is its text form, and it marshals to
 // JSON.
 type Explanation struct {
-	// Principal is the caller's ARN, empty if anonymous.
+	// Principal is the caller's ARN, or that of the role if no session is named. It is empty if anonymous.
 	Principal string `json:"principal,omitempty"`
 	Action    string `json:"action"`
 	Resource  string `json:"resource"`
@@ -121,7 +121,7 @@ func ExplainPartial(p Policies, r *Request, isUnknown func(key string) bool) Exp
 	e := evaluateOpen(read(p), r, isUnknown)
 	d := e.decide()
 	x := Explanation{
-		Principal: string(r.Principal.ARN), Action: r.Action, Resource: r.Resource,
+		Principal: string(cmp.Or(r.Principal.ARN, r.Principal.RoleARN)), Action: r.Action, Resource: r.Resource,
 		Effect: d.Effect.String(), Explicit: d.Explicit, Layer: d.Layer.String(), Missing: d.Missing.Keys(),
 		Decision: d,
 	}

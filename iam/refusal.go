@@ -25,7 +25,7 @@ type RefusedRequest struct {
 	Conditions Conditions `since:"13"`
 	// External is set if the store's policies did not decide, but a bucket policy in the S3 server or a rule of the sidecar.
 	External bool `since:"13"`
-	// HasSessionPolicy is set if a session policy limited the caller.
+	// HasSessionPolicy is set if a session policy limited the caller. Since 0.19, that includes the policy of a service account.
 	HasSessionPolicy bool `since:"13"`
 	// User is the name of the SSO or LDAP user who owns the session or key.
 	User string `since:"16"`

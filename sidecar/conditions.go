@@ -16,7 +16,7 @@ func (i *inquiry) describeEvaluation(r *iam.RefusedRequest) {
 	if d.Action == "" || r.External {
 		return
 	}
-	r.HasSessionPolicy = i.who != nil && i.who.identity.Policies.Session != nil
+	r.HasSessionPolicy = d.narrowed || i.who != nil && i.who.identity.Policies.Session != nil
 	r.External = d.Reason.Layer == authz.ResourceLayer && i.keeper != nil && i.keeper.known.Load()
 	keys := []string{policy.S3Prefix.String(), policy.SecureTransport.String()} // a policy that allows the request often tests these
 	if !d.foreign {                                                             // the other keys would reveal another account's policy and tags

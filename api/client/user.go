@@ -18,3 +18,8 @@ func (c *Client) SetSecret(ctx context.Context, name, secret string) (id string,
 	answer, meta, err := Do(ctx, c, v1.SetSecretKey, v1.SecretKey{SecretKey: secret}, v1.UserName.Is(name))
 	return cmp.Or(string(answer.ID), name), meta, err // a node of an older build tells none
 }
+
+// ChangePassword replaces the secret key that goes with the caller's user name.
+func (c *Client) ChangePassword(ctx context.Context, oldPassword, newPassword string) (Meta, error) {
+	return c.query(ctx, iamService, "ChangePassword", form("OldPassword", oldPassword, "NewPassword", newPassword), nil)
+}

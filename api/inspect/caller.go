@@ -28,6 +28,9 @@ func GetCaller(c *call.Call) (*v1.Caller, error) {
 	case c.Caller.Person():
 		answer.Kind = "directory user"
 	}
+	if key := c.Caller.Key; key != nil {
+		answer.SecretExpires = authz.KeyExpires(key, c.View.Settings()) != key.Expires
+	}
 	answer.HomeFolders = listHomeFolders(c)
 	own := authz.NewReader().Read(c.Caller.Policies)
 	answer.Manages = entity.Self(c) != nil && c.HasNoDeny(own, "doorward:CreateServiceAccount")

@@ -56,6 +56,11 @@ func Explain(c *call.Call, in *v1.Question) (*v1.Explanation, error) {
 		return nil, err
 	}
 	x := answerTo(c, who, asked)
+	x.Credential = entity.DescribeCredential(c, who)
+	if x.Fault != "" {
+		denyRejected(x, who)
+		return x, nil
+	}
 	policies, r, _ := prepareRequest(c, who, asked)
 	x.MissingContext = missingKeys(policies, r)
 	if x.Effect == authz.Deny.String() && len(in.Unknown) == 0 {

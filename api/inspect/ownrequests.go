@@ -6,6 +6,7 @@ import (
 
 	"github.com/doorward/doorward/api/ancestry"
 	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/nodeapi"
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz"
@@ -27,6 +28,7 @@ func ExplainCaller(c *call.Call, in *v1.Inquiry) (*v1.Explanation, error) {
 		}
 	}
 	x := answerTo(c, c.Caller.Identity, in)
+	x.Credential = entity.DescribeCredential(c, c.Caller.Identity)
 	for i := range x.Layers {
 		if l := &x.Layers[i]; l.Layer == authz.ResourceLayer.String() {
 			l.Near, l.More, l.Statements = nil, 0, 0
@@ -82,8 +84,7 @@ func describeOwnDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	if x.Explain == nil {
 		return x
 	}
-	s, ok := c.View.ServiceAccount(r.AccessKey)
-	if ok && s.Policy != "" || r.HasSessionPolicy && r.AccessKey != c.Caller.KeyID { // the caller's own policies do not explain it
+	if r.AccessKey != c.Caller.KeyID && !hasCallersPermissions(c, x.Credential) {
 		x.Explain = nil
 		return x
 	}
@@ -93,6 +94,14 @@ func describeOwnDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	maps.DeleteFunc(x.Explain.Context, isStoredTag)
 	x.Explain.User, x.Explain.Role, x.Explain.AccessKeyID = "", "", ""
 	return x
+}
+
+// hasCallersPermissions reports whether the caller's policies explain a request with another credential of the same user.
+func hasCallersPermissions(c *call.Call, other *v1.Credential) bool {
+	if other == nil || other.Restricted || entity.IsRestricted(c.Caller.Identity) {
+		return false
+	}
+	return other.State == v1.CredentialActive || other.State == v1.CredentialDeleted
 }
 
 // isStoredTag reports whether a condition is a tag of an object or bucket, which a denied caller may not be allowed to read.

@@ -193,6 +193,8 @@ func describeDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	}
 	x.Bucket = toValidUTF8(findNamedBucket(r))
 	x.User = toValidUTF8(federatedUserOf(c, r))
+	x.Credential = describeSigner(c, r)
+	x.DeniedByOwnPolicy = x.Credential != nil && isDeniedByOwnPolicy(c, r)
 	if s := findSuspension(c, r); s != nil {
 		x.Reason = "the user is suspended " + s.String()
 	}
@@ -233,16 +235,17 @@ func recordedQuery(x *v1.RefusedRequest) *v1.Question {
 }
 
 // explainQuery returns the query that explains a denied request, or nil if the caller's policies are not available: those of a deleted
-// user, of an expired session, or of another user's service account. It names the access key if its user or role would not suffice.
+// user, of a restricted credential that is gone, or of another user's service account. It names the access key if its user or role
+// would not suffice.
 func explainQuery(c *call.Call, r *nodeapi.Refusal, x *v1.RefusedRequest) *v1.Question {
 	q, isSession := recordedQuery(x), ancestry.IsSession(r.AccessKey)
 	who, exists := resolveDenied(c, r)
-	switch s, _ := c.View.ServiceAccount(r.AccessKey); {
-	case s != nil && s.Policy != "" && !entity.Owns(c, s), !exists && r.HasSessionPolicy:
-		return nil
-	case exists && who.User != nil && !isSession && (s == nil || s.Policy == ""):
+	switch {
+	case exists && who.User != nil && !isSession && !entity.IsRestricted(who) && who.Refused(c.Now) == authz.NoFault:
 		q.User = who.User.Name // the user may have been renamed
 		return q
+	case exists && who.ServiceAccount != nil && !shown(c, who.ServiceAccount), !exists && wasRestricted(r):
+		return nil
 	case exists:
 		q.AccessKeyID = x.AccessKey
 		return q

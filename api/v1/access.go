@@ -27,7 +27,7 @@ var (
 	ListUnusedAccess = Call[None, Unused]{list("GET /v1/unused-access", "doorward:ListUnusedAccess",
 		"list the policies in use that have permissions which were not used in `days` (default 90), or only one `policy`; an inline policy names its `user`, `group` or `role`. Each entry has the unused `actions`, and `document`, the policy without them. `complete` reports whether all usage in that period is known; accepts `search`", UnusedFor, OfPolicy)}
 	ListRefused = Call[None, Refused]{route("GET /v1/refused-requests", "doorward:ListRefusedRequests",
-		"list the newest requests that the sidecars denied, at most `limit`, optionally filtered by `user`, `bucket` and `id`. Each entry has `explain`, the body for `POST /v1/explain`, and `allow`, a policy that allows the request; `allowed_now` marks requests that would now be allowed with their recorded `conditions`, and `undetermined` lists what is not recorded if the result depends on it. After the time `complete_since`, the list has every request by the account's own users that a connected sidecar denied. If that field is absent, completeness is unknown. `by_hour` counts the denied requests of the last 24 hours", Limit, OfUser, OfBucket, OfID)}
+		"list the newest requests that the sidecars denied, at most `limit`, optionally filtered by `user`, `bucket` and `id`. Each entry has `explain`, the body for `POST /v1/explain`, and `allow`, a policy that allows the request; `allowed_now` marks requests that would now be allowed with their recorded `conditions`, and `undetermined` lists what is not recorded if the result depends on it. After the time `complete_since`, the list has every request by the account's own users that a connected sidecar denied. If that field is absent, completeness is unknown. For a key of the caller's account, `credential` has its `kind`, `owner` and present `state`, and `denied_by_own_policy` marks a denial by the policy of the service account or session. `by_hour` counts the denied requests of the last 24 hours", Limit, OfUser, OfBucket, OfID)}
 )
 
 // Caller describes the caller and the administrative actions that it is allowed to perform.
@@ -50,6 +50,8 @@ type Caller struct {
 	POSIX       *POSIX   `json:"posix,omitempty"`           // the owner of the files that the caller writes
 	HomeFolder  string   `json:"home_folder,omitempty"`     // the value of doorward:HomeFolder
 	HomeFolders []string `json:"home_folders,omitempty"`    // as BUCKET/FOLDER/, from the caller's policies that name that key
+
+	SecretExpires bool `json:"secret_expires,omitempty"` // the signing key expires because of key_max_age, so a new secret extends it
 }
 
 // Accessor is a principal that a policy allows, or would allow, to access a bucket.
@@ -166,6 +168,8 @@ type Explanation struct {
 	PolicyType string `json:"policy_type,omitempty"`
 	// MissingContext lists the condition keys of the policies that had no value. Only [Explain] sets it.
 	MissingContext []string `json:"missing_context,omitempty"`
+	// Credential is the access key that was evaluated. It is nil for a user, group or role.
+	Credential *Credential `json:"credential,omitempty"`
 }
 
 // RefusedRequest is a request that a sidecar denied.
@@ -199,6 +203,10 @@ type RefusedRequest struct {
 	SharedRole string `json:"shared_role,omitempty"`
 	// Groups are those of User in a SharedRole. Only a request with the parameter id returns them.
 	Groups []GroupSize `json:"groups,omitempty"`
+	// Credential describes AccessKey. It is nil unless the key is known to belong to the caller's account.
+	Credential *Credential `json:"credential,omitempty"`
+	// DeniedByOwnPolicy is set if the policy of that service account or session denied the request, so that no grant to its owner helps.
+	DeniedByOwnPolicy bool `json:"denied_by_own_policy,omitempty"`
 }
 
 // GroupSize is a group with the number of its members.
