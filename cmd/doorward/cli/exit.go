@@ -132,6 +132,9 @@ func (a *app) hintFor(cmd *cobra.Command, err error) string {
 		return hint
 	}
 	if refused, ok := errors.AsType[*client.Error](err); ok {
+		if hint := a.adviseServiceAccounts(cmd, refused); hint != "" {
+			return hint
+		}
 		if group := cmd.Parent(); group != nil && group.Annotations[string(refused.Code)] != "" {
 			return group.Annotations[string(refused.Code)]
 		}

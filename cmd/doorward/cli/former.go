@@ -64,8 +64,8 @@ func addSimulation(a *app, explain *cobra.Command) {
 The command prints one line per decision instead if --action lists several actions, or with
 --group or --expect. It also does so if you combine --user, --group or --role with --policy or
 --bucket-policy. --policy then adds to the stored policies, and --bucket-policy replaces the
-stored bucket policy. The decision "undetermined" fails each --expect. Such a list needs
---user, --group or --role.`
+stored bucket policy. The decision "undetermined" fails each --expect. Such a list is not
+available with --access-key or --principal.`
 	explain.Example += `
   doorward explain --user alice --action s3:GetObject,s3:PutObject --resource reports/x --policy more.json
   doorward explain --role backup --action s3:PutObject --resource 'backups/*' --expect allowed`
@@ -85,6 +85,7 @@ stored bucket policy. The decision "undetermined" fails each --expect. Such a li
 		s.actions = strings.FieldsFunc(text("action"), func(r rune) bool { return r == ',' })
 		s.policies, _ = flags.GetStringArray("policy")
 		s.context, _ = flags.GetStringArray("context")
+		s.canBeCaller = !isOffline(cmd) && s.group+s.role+text("access-key") == ""
 		addsFiles := s.user+s.role != "" && (len(s.policies) > 0 || s.bucket != "")
 		if addsFiles || len(s.actions) > 1 || s.group+s.expect != "" {
 			return a.simulate(cmd, s)

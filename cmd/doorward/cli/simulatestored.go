@@ -15,6 +15,40 @@ import (
 // undetermined is the decision that meets neither value of --expect.
 const undetermined = "undetermined"
 
+// decideAll returns the decision for each action on each resource.
+func (a *app) decideAll(ctx context.Context, c *client.Client, flags simulation, wanted client.Simulation) (answers []client.Simulated, err error) {
+	q := v1.Question{User: flags.user, Group: flags.group, Role: flags.role, Policies: wanted.Policies, BucketPolicy: wanted.Bucket}
+	if q.Context, err = contextValues(flags.context); err != nil {
+		return nil, err
+	}
+	if flags.canBeCaller && flags.user == "" {
+		return a.decideOwn(ctx, c, wanted, q.Context)
+	}
+	err = flags.source(ctx, c, &wanted)
+	if err == nil {
+		answers, err = c.Simulate(ctx, wanted)
+	}
+	if flags.canBeCaller && isDenied(err) && a.signsAs(ctx, c, flags.user) {
+		return a.decideOwn(ctx, c, wanted, q.Context)
+	}
+	if err != nil {
+		return nil, err
+	}
+	return answers, a.applyStored(ctx, c, q, answers)
+}
+
+// decideOwn is decideAll for the signing credential and one resource.
+func (a *app) decideOwn(ctx context.Context, c *client.Client, wanted client.Simulation, conditions map[string][]string) (answers []client.Simulated, _ error) {
+	for _, action := range wanted.Actions {
+		x, err := a.requestExplanation(ctx, c, v1.Question{Action: action, Resource: wanted.Resources[0], Context: conditions})
+		if err != nil {
+			return nil, err
+		}
+		answers = append(answers, a.summarizeExplanation(&x))
+	}
+	return answers, nil
+}
+
 // applyStored replaces the simulator's answers with the store's explanations. As in AWS, the simulator ignores the stored bucket policy
 // and the principal's tags.
 func (a *app) applyStored(ctx context.Context, c *client.Client, q v1.Question, answers []client.Simulated) error {

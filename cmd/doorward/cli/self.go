@@ -1,0 +1,108 @@
+package cli
+
+import (
+	"context"
+	"errors"
+	"slices"
+	"strings"
+
+	"github.com/doorward/doorward/api/client"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+)
+
+// The functions of this file let callers without administrative permissions use the commands on themselves.
+
+func isDenied(err error) bool { return errors.Is(err, &client.Error{Code: iam.AccessDenied}) }
+
+// findCaller describes the caller. The result is zero if that fails, and the command's own call then reports the error.
+func findCaller(ctx context.Context, c *client.Client) *v1.Caller {
+	caller, _ := client.Get(ctx, c, v1.GetCaller)
+	return &caller
+}
+
+// hasPermission reports whether the caller has a permission on any resource.
+func hasPermission(caller *v1.Caller, action string) bool {
+	return slices.Contains(caller.Permissions, action) || slices.Contains(caller.Partial, action)
+}
+
+func isUser(caller *v1.Caller, name string) bool {
+	return name != "" && iam.Fold(caller.User) == iam.Fold(name)
+}
+
+// seesOnlyOwnDenials reports whether the caller is known to lack the permission for the account's denied requests.
+func seesOnlyOwnDenials(caller *v1.Caller) bool {
+	return caller.ARN != "" && !slices.Contains(caller.Permissions, "doorward:ListRefusedRequests")
+}
+
+// listOwnDenied prints the caller's denied requests, optionally those for one bucket.
+func (a *app) listOwnDenied(ctx context.Context, c *client.Client, bucket string, limit int) error {
+	requested := limit
+	if bucket != "" && limit > 0 { // the route has no filter
+		requested = max(limit, maxDeniedRequests)
+	}
+	own, err := client.Get(ctx, c, v1.ListCallerRefused, v1.Limit.Is(requested))
+	if err != nil {
+		return err
+	}
+	requests := slices.DeleteFunc(own.Requests, func(r v1.RefusedRequest) bool {
+		return bucket != "" && r.Bucket != strings.TrimPrefix(bucket, "s3://")
+	})
+	if limit > 0 {
+		requests = requests[:min(len(requests), limit)]
+	}
+	a.say("You see only your own recent requests, without those of disabled, expired or unknown keys.")
+	if !own.Complete {
+		a.say("Requests may be missing, because a node or sidecar did not respond.")
+	}
+	return a.listDenied(v1.Refused{Requests: requests})
+}
+
+// requestExplanation explains a request of the principal that q names. It explains the signing credential if q names no principal, or
+// names the caller, who is not allowed to simulate policies.
+func (a *app) requestExplanation(ctx context.Context, c *client.Client, q v1.Question) (v1.Explanation, error) {
+	if q.User+q.Role+string(q.AccessKeyID) != "" {
+		x, _, err := client.Do(ctx, c, v1.Explain, q)
+		if !isDenied(err) || string(q.AccessKeyID) != a.signer.AccessKeyID && !a.signsAs(ctx, c, q.User) {
+			return x, hintOn(iam.AccessDenied, err, "Without --user, --role and --access-key, the command explains your own request, and needs no permission.")
+		}
+	}
+	x, _, err := client.Do(ctx, c, v1.ExplainCaller, v1.Inquiry{Action: q.Action, Resource: q.Resource, Context: q.Context, Unknown: q.Unknown})
+	return x, err
+}
+
+// signsAs reports whether the signing credential belongs to a user. It warns if the credential can have fewer permissions than the user.
+func (a *app) signsAs(ctx context.Context, c *client.Client, user string) bool {
+	caller := findCaller(ctx, c)
+	if !isUser(caller, user) {
+		return false
+	}
+	if a.signer.SessionToken != "" || caller.Kind != iam.KindUser.String() {
+		a.say("Warning: --user is ignored. The result is that of the signing key %s, which can have fewer permissions than its user.", a.signer.AccessKeyID)
+	}
+	return true
+}
+
+// changeOwnPassword calls ChangePassword if the user is the caller, and returns the access key ID. Otherwise it returns denial.
+func (a *app) changeOwnPassword(ctx context.Context, c *client.Client, user, secret string, denial error) (id string, meta client.Meta, err error) {
+	caller := findCaller(ctx, c)
+	if !isUser(caller, user) || caller.SecretKeyID == "" {
+		return "", meta, denial
+	}
+	if !hasPermission(caller, "iam:ChangePassword") {
+		return "", meta, withHint(denial, "To change your own secret key, ask an administrator for the policy IAMUserChangePassword.")
+	}
+	id = string(caller.SecretKeyID)
+	old := a.signer.SecretAccessKey
+	switch {
+	case a.signer.SessionToken != "", !a.isTerminal() && a.signer.AccessKeyID != id:
+		return "", meta, withHint(denial, "To change your own secret key, sign with the access key %s and its current secret.", id)
+	case a.isTerminal():
+		old, err = a.ask(ctx, "Old secret key: ", false)
+		if err != nil {
+			return "", meta, err
+		}
+	}
+	meta, err = c.ChangePassword(ctx, old, secret)
+	return id, meta, hintOn(iam.AccessDenied, err, "The secret key was not changed.")
+}
