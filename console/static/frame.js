@@ -27,7 +27,7 @@ export function frame(sections, current, leave) {
   } }, icon("more"), "More");
   const name = who.user || who.arn.split(/[:/]/).pop();
   const me = element("div", { id: "who" }, indicator, helpLink(), element("div", { class: "me" },
-    element("a", { href: "#/account", title: who.arn, "aria-current": current === "account" && "page" }, face(name, who.kind === "root" ? "root" : "user"), element("span", {}, name)), button("Sign out", leave, "plain", "leave")));
+    element("a", { href: "#/account", title: who.arn, "aria-current": current === "account" && "page" }, face(name, who.kind === "root" ? "root" : "user"), element("span", {}, name, element("small", {}, "My access"))), button("Sign out", leave, "plain", "leave")));
   const menu = element("div", { id: "menu" }, element("nav", { "aria-label": "Pages" }, shown.filter(({ own }) => !own).map(item), rest), me);
   const find = element("button", { type: "button", id: "find", "aria-keyshortcuts": "/", "aria-label": "Search", onclick: () => search(shown.flatMap(({ pages }) => pages)) }, icon("search"), element("span", {}, "Search"), element("kbd", {}, "/"));
   side.replaceChildren(...[account(), find, menu].filter(Boolean));

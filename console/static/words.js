@@ -13,8 +13,8 @@ export const deed = (action) => deeds[action] || `${action.replace(/^\w+:/, "").
 export const placeOf = (resource = "") => resource.replace(/^arn:aws:s3:::/, "").replace(/^\*$/, "");
 
 const faults = {
-  SignatureDoesNotMatch: "The secret key is wrong.", InvalidAccessKeyId: "The access key does not exist or is disabled.", ExpiredToken: "The session had expired.", InvalidClientTokenId: "The session no longer exists.",
-  RequestTimeTooSkewed: "The clock of the client is wrong.", InvalidToken: "The session token is wrong.", QuotaExceeded: "The bucket or its account is full.", SlowDown: "Too many requests at once.",
+  SignatureDoesNotMatch: "The secret key is wrong.", InvalidAccessKeyId: "The access key is unknown, disabled or expired.", ExpiredToken: "The session had expired.", InvalidClientTokenId: "The session no longer exists.",
+  RequestTimeTooSkewed: "The clock of the client is wrong.", InvalidToken: "The session has ended, or its token is wrong.", QuotaExceeded: "The bucket or its account is full.", SlowDown: "Too many requests at once.",
 };
 const limits = { identity: "No policy allows this.", "service-control": "A service control policy does not allow this.", boundary: "The permissions boundary does not allow this.", session: "The session policy does not allow this.", parent: "The policies of the key's owner do not allow this." };
 
@@ -22,8 +22,10 @@ const limits = { identity: "No policy allows this.", "service-control": "A servi
 export const describeImplicitDeny = (layer) => limits[layer] || "The bucket policy does not allow this.";
 
 // reason says why a request was refused.
-export function reason({ reason: text = "", policy, code, principal, access_key_id: key }) {
+export function reason({ reason: text = "", policy, code, principal, access_key_id: key, credential, denied_by_own_policy: isOwn }) {
   const [, layer] = /^no (\S+) policy allows/.exec(text) || [];
+  if (credential && code === "InvalidAccessKeyId") return "The access key was rejected.";
+  if (isOwn && /^explicit deny/.test(text)) return `The ${credential.kind}'s own policy explicitly denies this.`;
   if (/^explicit deny/.test(text)) return `A policy explicitly denies this${policy ? `: ${policy}` : ""}.`;
   if (layer === "resource" && !principal && !key) return "The request is anonymous, and no bucket policy allows it.";
   if (text === "no policy of the service account allows") return "The service account's policy does not allow this.";

@@ -6,6 +6,7 @@ import { face } from "../icons.js";
 import { badge, button, code, element, link, many, named, section, since, soon } from "../view.js";
 import { deed, given, placeOf, reason } from "../words.js";
 import { accountNames } from "./accountnames.js";
+import { describeSigner } from "./credential.js";
 import { endOf, lasting, untilWhen } from "./expiration.js";
 import { explained, tellWhy } from "./explanation.js";
 import { give } from "./give.js";
@@ -55,7 +56,8 @@ export function together(refused) {
   for (const r of refused) {
     const key = [
       r.principal || r.access_key_id, r.action || r.code, placeOf(r.resource).split("/")[0], r.reason, r.allowed_now,
-      r.undetermined, prefixOf(r), r.user, r.bucket,
+      r.undetermined, prefixOf(r), r.user, r.bucket, r.denied_by_own_policy,
+      r.credential?.kind === "session" ? r.credential.restricted : r.access_key_id, // programs begin many sessions
     ].join(" ");
     if (!groups.has(key)) groups.set(key, { ...r, times: 0, places: new Set() });
     const group = groups.get(key);
@@ -103,6 +105,7 @@ export const entry = (r, whose, more) => {
     face(r.principal ? name : "", isApp ? "app" : r.principal ? "user" : r.access_key_id ? "key" : "world"),
     element("span", {}, wish(r, shown)),
     reason(r),
+    describeSigner(r),
     more,
   );
 };
@@ -115,6 +118,7 @@ export const entryOf = (r) => named(
   face(r.principal ? nameOf(r.principal) : "", r.principal ? "user" : "key"),
   element("span", {}, wish(r, element("strong", {}, "You"))),
   reason(r),
+  describeSigner(r),
 );
 
 /**

@@ -4,6 +4,7 @@ import { dialog } from "../form.js";
 import { table } from "../table.js";
 import { badge, code, element, note } from "../view.js";
 import { deed, describeImplicitDeny, given, grantOf, placeOf } from "../words.js";
+import { describeCredential } from "./credential.js";
 
 /** @type {Record<string, string>} */
 export const layers = {
@@ -59,12 +60,14 @@ export function explained(x, name = "This caller") {
   const [word, mood] = verdicts[x.effect];
   const near = x.layers.flatMap((layer) => layer.near || []);
   const what = [` ${deed(x.action)} `, code(placeOf(x.resource) || "all")];
+  const isOwnPolicy = x.layer === "identity" && x.layers.some(({ layer }) => layer === "parent");
+  const denial = isOwnPolicy ? "The service account's policy does not allow this." : describeImplicitDeny(x.layer);
   const because = x.fault
     ? `The access key is rejected before policies are evaluated: ${x.fault}.`
     : x.missing ? ["The result depends on ", code(x.missing.join(", ")), ". Enter the missing values."]
       : x.by
         ? [x.effect === "DENY" ? "Explicitly denied by " : "Allowed by ", statement(x.by), "."]
-        : x.effect === "DENY" ? describeImplicitDeny(x.layer) : "";
+        : x.effect === "DENY" ? denial : "";
   return element("div", { class: "verdict" },
     element("p", {},
       badge(word, mood),
@@ -72,6 +75,7 @@ export function explained(x, name = "This caller") {
       what,
       ". ",
       because),
+    x.credential && name !== "You" && note(describeCredential(x.credential)),
     x.told && note(x.told),
     near.length > 0
       && [element("h3", {}, "Closest matches"), element("ul", {}, near.slice(0, 3).map((m) => miss(m, name)))],

@@ -18,6 +18,6 @@ export const programmaticAccess = () => element("section", {}, element("h2", {},
   : [
     note("You need no secret key. Run this command to use aws, boto3 and rclone with your sign-in:"),
     element("p", {}, copied(loginCommand())),
-    who.service_accounts
-      && note("For programs that run unattended, create a service account under ", link("My access", "account"), "."),
-  ]);
+  ],
+(who.service_accounts || who.kind === "user")
+  && note("Give each unattended program its own key: see ", link("your service accounts", "account"), "."));

@@ -4,10 +4,11 @@ import { list, v1, who } from "../api.js";
 import { finder } from "../finder.js";
 import { dialog, reveal, risky, toggle, wrong } from "../form.js";
 import { credentials } from "../sign.js";
+import { policyView } from "../syntax.js";
 import { badge, button, code, element, lastUse, note, section, since, when } from "../view.js";
 import { expiry, instant, keyExpiry } from "./expiration.js";
 import { levels, policyOf } from "./give.js";
-import { documentField } from "./permissions.js";
+import { documentField, laidOut } from "./permissions.js";
 import { findBucket } from "./pickers.js";
 import { liftQuarantine } from "./quarantine.js";
 import { keyState } from "./suspension.js";
@@ -109,7 +110,7 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
   }
   const cells = (account) => {
     const id = account.access_key_id, path = ["service-accounts", id];
-    const about = [account.description || account.name || "", account.policy && badge("custom policy")];
+    const about = [account.description || account.name || "", " ", describePolicy(account)];
     return [
       code(id),
       about,
@@ -157,6 +158,18 @@ export const accountsOf = (user, by) => section("Service accounts", async (again
   ),
   create];
 });
+
+/**
+ * describePolicy marks a restricted service account, and opens its policy if the caller can see it.
+ * @param {{access_key_id: string, policy?: string, policy_hidden?: boolean}} account
+ */
+function describePolicy({ access_key_id: id, policy, policy_hidden: isHidden }) {
+  if (!policy) return isHidden && badge("restricted by a hidden policy");
+  const rule = "A request must be allowed by this policy and by the user's policies.";
+  return button("View policy", () => dialog({
+    title: `Policy of ${id}`, text: [rule, policyView("Policy", laidOut(policy))], verb: "Close", run: () => {},
+  }), "inline");
+}
 
 /** @param {any} question */
 async function make(question) {

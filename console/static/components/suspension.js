@@ -3,6 +3,7 @@
 import { might, v1 } from "../api.js";
 import { dialog } from "../form.js";
 import { badge, code, element, note, state, when } from "../view.js";
+import { faultBadge } from "./credential.js";
 
 /** @typedef {{cause: string, reason: string, since?: string, remedy: string}} Suspension */
 /** @typedef {{role?: string, trust?: string, provider?: string}} Change */
@@ -15,11 +16,11 @@ const explain = ({ since, reason }) => [since && ["since ", when(since), ", "], 
 
 /**
  * keyState is the status of an access key or service account.
- * @param {{status: string, quarantined?: boolean, suspension?: Suspension}} key
+ * @param {{status: string, state?: string, quarantined?: boolean, suspension?: Suspension}} key
  */
-export function keyState({ status, quarantined, suspension }) {
+export function keyState({ status, state: current, quarantined, suspension }) {
   if (quarantined) return badge("Quarantined", "bad");
-  if (!suspension || status !== "Active") return state(status);
+  if (!suspension || status !== "Active") return faultBadge(current) || state(status);
   return [badge("Suspended", "bad"), element("p", { class: "note" }, explain(suspension))];
 }
 

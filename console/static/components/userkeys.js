@@ -1,14 +1,13 @@
 // The access keys of one user.
 
-import { may, might, query, v1 } from "../api.js";
+import { might, query, v1 } from "../api.js";
 import { dialog, reveal, risky, toggle } from "../form.js";
 import { face } from "../icons.js";
 import { table } from "../table.js";
-import {
-  badge, button, code, element, lastUse, menu, named, note, renew, section, since, state, when,
-} from "../view.js";
+import { button, code, element, lastUse, menu, named, note, renew, section, since, when } from "../view.js";
 import { dayOf, expiry, instant } from "./expiration.js";
 import { liftQuarantine, quarantine } from "./quarantine.js";
+import { keyState } from "./suspension.js";
 import { newSecret } from "./users.js";
 
 /**
@@ -31,10 +30,7 @@ async function createKey(name, again) {
 
 /** @param {string} name */
 export const userKeys = (name) => section("Access keys", async (again) => {
-  const [{ access_keys }, { status }] = await Promise.all([
-    v1("GET", ["users", name, "access-keys"]),
-    may("iam:GetUser") ? v1("GET", ["users", name]) : { status: "" },
-  ]);
+  const { access_keys } = await v1("GET", ["users", name, "access-keys"]);
   if (!access_keys.length) return note("No access keys. The user needs one to sign requests.");
   return table(["Access key", "Status", "Created", "Last used", "Expires", " "], access_keys, (key) => {
     const id = key.access_key_id;
@@ -44,8 +40,7 @@ export const userKeys = (name) => section("Access keys", async (again) => {
     const shown = key.expires ? dayOf(key.expires) : "";
     return [
       named(face("", "key"), code(id), itsName(known) && "Also used for console sign-in"),
-      status === "Inactive" ? badge("User disabled", "bad")
-        : key.quarantined ? badge("Quarantined", "bad") : state(key.status),
+      keyState(key),
       since(key.created),
       lastUse(key.last_used),
       when(key.expires) || "Never",

@@ -38,6 +38,7 @@ const request = (kind = "user", name = "", action = "s3:GetObject", resource = "
     }
     keep("access", "one-request", ...(own ? [myself, "-"] : [kind, who]), action, resource);
     answer.append(element("section", {}, explained(await v1("POST", own ? ["caller", "explain"] : ["explain"], { body: { ...(!own && { [kind]: who }), action, resource, context: given } }), own ? "You" : who)));
+    if (kind !== "access_key_id") answer.append(note("A service account or session with its own policy can have fewer permissions."));
     return answer.scrollIntoView({ block: "nearest" });
   };
   const questions = form({
@@ -60,6 +61,9 @@ const choices = () => section("Access by bucket", async () => {
   return names.length > 0 && element("div", { class: "buttons" }, names.map((name) => element("a", { class: "button", href: `#/access/who-can-access/${encodeURIComponent(name)}` }, icon("bucket"), name)));
 });
 
+// ownPolicy matches a denial that the policies of the message's user or role do not explain.
+const ownPolicy = /session\s+policy|policy\s+of\s+the\s+service\s+account|credential's\s+own\s+policy/;
+
 // paste reads who was refused what from the message of an SDK or of an S3 server.
 const paste = () => dialog({
   title: "Paste an AccessDenied message", verb: "Explain", fields: [{ name: "message", label: "Message", lines: 6, required: true }],
@@ -69,6 +73,12 @@ const paste = () => dialog({
     const [, action] = /perform: (\w+:\w+)/.exec(message) || [];
     const [, resource = "*"] = /on resource: "?([^\s"]+)/.exec(message) || [];
     if (!name || !action) throw new Error("The message does not contain a principal and an action. The expected form is \"User: ARN is not authorized to perform: ACTION on resource: ARN\".");
+    if (ownPolicy.test(message.replace(resource, ""))) return { restricted: role || name };
     go("access", "one-request", kind === "user" ? "user" : "role", role || name, action, resource);
+    return undefined;
   },
-});
+}).then((pasted) => pasted?.restricted && dialog({
+  title: "Denied by the credential's own policy", verb: "Close", run: () => {},
+  text: [`A service account or session of ${pasted.restricted} signed this request, and its own policy denied it. More permissions for ${pasted.restricted} would not help.`,
+    "The page Denied requests names its access key."],
+}));

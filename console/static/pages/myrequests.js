@@ -28,7 +28,9 @@ const explain = async (r) => {
 };
 
 // message is what S3 servers answer, for an administrator: the page Access reads it.
-const message = (r) => `User: ${r.principal || who.arn} is not authorized to perform: ${r.action} on resource: "${r.resource}" (request ${r.request_id || r.id}, ${r.time})`;
+const message = (r) => `User: ${r.principal || who.arn} is not authorized to perform: ${r.action} on resource: "${r.resource}"`
+  + (r.denied_by_own_policy ? " because of the credential's own policy" : "")
+  + ` (access key ${r.access_key_id}, request ${r.request_id || r.id}, ${r.time})`;
 
 // asking opens the form with what the request needed. What is no usual access takes an administrator.
 const asking = (r) => {
@@ -39,5 +41,5 @@ const asking = (r) => {
 export const myRequests = () => [title("Access"), note("Your recent denied requests. Request access, or copy the message for an administrator."), missing, finder({
   label: "Search", titles: ["Request", "Last attempt", " "], headers: ["Request", "Last", " "], records, newer, file: "my-refused-requests", fits: (r, text) => JSON.stringify(r).toLowerCase().includes(text),
   empty: empty("access", "No denied requests", "Denied requests from you and your programs appear here, with the reason.", mayAsk() && button("Request access", () => ask())),
-  cells: (r) => [entryOf(r), often(r), element("div", { class: "buttons" }, r.explain && button("Why?", () => explain(r), "plain"), r.explain && mayAsk() && ["read", "write", "delete"].includes(words[r.action]) && asking(r), r.action && copier(message(r), "Copy for an administrator"))],
+  cells: (r) => [entryOf(r), often(r), element("div", { class: "buttons" }, r.explain && button("Why?", () => explain(r), "plain"), r.explain && !r.denied_by_own_policy && mayAsk() && ["read", "write", "delete"].includes(words[r.action]) && asking(r), r.action && copier(message(r), "Copy for an administrator"))],
 })];

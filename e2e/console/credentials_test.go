@@ -1,0 +1,59 @@
+package console
+
+import (
+	"html"
+	"net/http"
+	"testing"
+)
+
+func TestPagesDescribeTheCredentialThatSigned(t *testing.T) {
+	s := startBuiltIn(t)
+	s.doorward(t, "bucket", "create", "photos")
+	s.doorward(t, "user", "create", "carol", "--secret-key-file", s.file(t, password), "--policy", "readwrite")
+	carol := s.asUser("carol")
+	app := s.as(t, carol.doorward(t, "service-account", "create", "--bucket", "photos", "--access", "read", "--output", "json"))
+	response, message := app.send(t, http.MethodDelete, "photos/a.jpg", "", "")
+	if response.StatusCode != http.StatusForbidden {
+		t.Fatalf("the read-only key's deletion: %s", response.Status)
+	}
+	b := open(t, s.Endpoint)
+
+	b.part("the owner finds the key and its policy", func(*testing.T) {
+		b.signIn("carol", password)
+		b.see("My access")
+		b.photograph("credential-home")
+		b.press("your service accounts")
+		b.press("Open with your secret key")
+		b.fill("Secret key", password)
+		b.press("Open")
+		b.press("View policy")
+		b.see("arn:aws:s3:::photos/*")
+		b.photograph("credential-policy")
+		b.press("Close")
+		b.visit("#/my-requests")
+		b.see("Restricted service account " + app.AccessKeyID + " of user carol")
+		b.press("Sign out")
+	})
+	b.part("a pasted denial is not checked against the user", func(*testing.T) {
+		b.signIn(s.AccessKeyID, s.SecretAccessKey)
+		b.see("Needs attention")
+		b.visit("#/access")
+		b.press("Paste an AccessDenied message")
+		b.fill("Message", html.UnescapeString(message))
+		b.press("Explain")
+		b.see("Denied by the credential's own policy")
+		b.press("Close")
+	})
+	b.part("the administrator sees the key's state, but not its policy", func(t *testing.T) {
+		s.doorward(t, "user", "disable", "carol")
+		app.send(t, http.MethodGet, "photos/a.jpg", "", "")
+		b.visit("#/refused")
+		b.see("The access key was rejected. Restricted service account " + app.AccessKeyID)
+		b.see("User disabled")
+		b.photograph("credential-denied")
+		b.visit("#/users/carol/keys")
+		b.see("restricted by a hidden policy")
+		b.gone("Active")
+		b.photograph("credential-keys")
+	})
+}
