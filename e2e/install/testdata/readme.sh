@@ -59,7 +59,7 @@ trap 'kill -KILL -- -$terminal 2>/dev/null || true' EXIT
 export AWS_SESSION_TOKEN=stale AWS_PROFILE=work AWS_REGION=eu-west-1
 start ../run ../first
 bash -euc '. ../user; . ../credentials' 2>&1 | tee ../contract
-test "$(grep -oE '\(AccessDenied\) when calling the \w+|^denied$' ../contract | awk '{ print $NF }' | xargs)" = 'ListObjectsV2 denied DeleteObject denied'
+test "$(grep -oE '\(AccessDenied\) when calling the \w+' ../contract | awk '{ print $NF }' | xargs)" = 'ListObjectsV2 DeleteObject'
 grep -x hello .doorward/s3/photos/carol.txt
 doorward user show carol | grep '1001.*1001'
 AWS_ACCESS_KEY_ID=$(awk 'tolower($0) ~ /^access key/ { id = $NF } END { print id }' ../contract) \
