@@ -27,6 +27,10 @@ func describeSigner(c *call.Call, r *nodeapi.Refusal) *v1.Credential {
 	}
 	x := &v1.Credential{ID: r.AccessKey, Kind: "access key", State: v1.CredentialDeleted, Restricted: wasRestricted(r)}
 	x.Owner = cmp.Or(r.Parent, r.Principal).Resource()
+	if isDirectorySession(r) {
+		x.Owner = r.Principal.Resource()
+		x.Restricted = false
+	}
 	if user := cmp.Or(r.User, entity.UserOf(r.Principal)); user != "" {
 		x.Owner = "user/" + user
 	}
@@ -37,6 +41,10 @@ func describeSigner(c *call.Call, r *nodeapi.Refusal) *v1.Credential {
 	}
 	return x
 }
+
+// isDirectorySession reports whether an LDAP session was denied, whose session policies are those of its user. The record of the root
+// user's federation token looks the same.
+func isDirectorySession(r *nodeapi.Refusal) bool { return r.Parent == r.Account.Root() }
 
 // wasRestricted reports whether the credential of a denied request had its own policy. For a service account, sidecars before 0.19
 // record that only in the reason.
@@ -53,7 +61,7 @@ func isDeniedByOwnPolicy(c *call.Call, r *nodeapi.Refusal) bool {
 	if isDeniedByServiceAccount(r) || strings.HasPrefix(r.Policy, "session policy ") {
 		return true
 	}
-	if r.Parent == r.Account.Root() { // an LDAP session, whose session policies are those of its user
+	if isDirectorySession(r) {
 		return false
 	}
 	s, exists := c.View.Session(r.AccessKey)

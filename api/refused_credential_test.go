@@ -1,0 +1,76 @@
+package api
+
+import (
+	"fmt"
+	"strings"
+	"testing"
+
+	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/api/nodeapi"
+	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/iam"
+)
+
+func TestADenialDescribesOnlyACredentialOfTheAccount(t *testing.T) {
+	t.Parallel()
+	follows := new(refusing)
+	w := newWorldAs(t, call.Config{Sidecars: follows})
+	ann := w.user("ann", allow("s3:*", "*"))
+	app, tenant := w.newServiceAccount(ann), w.withAccount("physics")
+	w.mustJSON(ann, "PATCH", "/v1/service-accounts/"+app.id, `{"status":"Inactive"}`)
+	w.mustJSON(w.root, "PUT", "/v1/buckets/photos", `{"account":"`+string(account)+`"}`)
+	type record = iam.RefusedRequest
+	unchanged := func(*record) {}
+	reject := func(r *record) { *r = record{AccessKey: r.AccessKey, Time: r.Time} }
+	for _, row := range []struct {
+		name, key string
+		change    func(*record)
+		want      string
+	}{
+		{"a working key", ann.id, unchanged, "access key, active, allowed now"},
+		{"a key that was disabled later", app.id, unchanged, "service account, disabled"},
+		{"a rejected key", app.id, reject, "service account, disabled"},
+		{"a rejected key of a tenant", tenant.id, reject, ""},
+		{"an unknown key", "AKIAGONE", reject, ""},
+		{"another account's earlier key with that ID", ann.id, func(r *record) { r.Account = "111122223333" }, ""},
+		{"a deleted, restricted key", "AKIAGONE", func(r *record) { r.HasSessionPolicy = true }, "service account, deleted"},
+		{"its user's denial, from an older sidecar", "AKIAGONE", func(r *record) { r.Reason = "no identity policy of the user allows" }, "service account, deleted"},
+		{"its own Deny, from an older sidecar", "AKIAGONE", func(r *record) { r.Policy = "service account AKIAGONE" }, "service account, deleted, own policy"},
+		{"the Deny of a session", "ASIAGONE", func(r *record) { r.Policy, r.HasSessionPolicy = "session policy 1", true }, "session, deleted, own policy"},
+		{"an LDAP session", "ASIAGONE", func(r *record) {
+			r.Parent = account.Root()
+			r.Reason, r.HasSessionPolicy = "no session policy allows", true
+		}, "session, deleted"},
+	} {
+		follows.all.Requests = []nodeapi.Refusal{refusalTo(home+"user/ann", "arn:aws:s3:::photos/a", func(r *record) {
+			r.AccessKey = iam.AccessKeyID(row.key)
+			r.Time = iam.At(w.now())
+			row.change(r)
+		})}
+		r := decodeAnswer[v1.Refused](t, w.json(w.root, "GET", "/v1/refused-requests", "")).Requests[0]
+		got := ""
+		if r.Credential != nil {
+			got = fmt.Sprintf("%s, %s", r.Credential.Kind, r.Credential.State)
+		}
+		if r.DeniedByOwnPolicy {
+			got += ", own policy"
+		}
+		if r.AllowedNow {
+			got += ", allowed now"
+		}
+		if got != row.want {
+			t.Errorf("%s: %q, want %q", row.name, got, row.want)
+		}
+	}
+}
+
+func TestARoleIsExplainedByItsName(t *testing.T) {
+	t.Parallel()
+	w := newWorldAs(t, call.Config{})
+	w.must(w.root, "CreateRole", "RoleName", "backup", "AssumeRolePolicyDocument",
+		policyWith(`{"Effect":"Allow","Action":"sts:AssumeRole","Principal":{"AWS":"`+string(account)+`"}}`))
+	x := decodeAnswer[v1.Explanation](t, w.json(w.root, "POST", "/v1/explain", `{"role":"backup","action":"s3:GetObject","resource":"photos/a"}`))
+	if !strings.Contains(x.String(), "requested by "+home+"role/backup") || x.Credential != nil {
+		t.Errorf("%s%+v", x, x.Credential)
+	}
+}
