@@ -84,6 +84,8 @@ type LayerVerdict struct {
 	// most; More is how many others are as near.
 	Near []Miss `json:"near,omitempty"`
 	More int    `json:"more,omitempty"`
+	// Hidden is set if Statements, Near and More are omitted.
+	Hidden bool `json:"hidden,omitempty"`
 }
 
 // NearLimit is how many near misses an explanation tells for each layer.

@@ -81,7 +81,7 @@ func (v *LayerVerdict) write(b *strings.Builder) {
 		fmt.Fprintf(b, ", by %s", v.By)
 	case len(v.Missing) > 0:
 		fmt.Fprintf(b, " %s", strings.Join(v.Missing, ", "))
-	case v.Verdict == AllowsNot && v.Statements == 0:
+	case v.Verdict == AllowsNot && v.Statements == 0 && !v.Hidden:
 		b.WriteString(", there is no policy")
 	}
 	if v.Names == "account" {

@@ -32,6 +32,7 @@ func ExplainCaller(c *call.Call, in *v1.Inquiry) (*v1.Explanation, error) {
 	for i := range x.Layers {
 		if l := &x.Layers[i]; l.Layer == authz.ResourceLayer.String() {
 			l.Near, l.More, l.Statements = nil, 0, 0
+			l.Hidden = true
 		}
 	}
 	return x, nil
@@ -65,10 +66,11 @@ func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 }
 
 // ownDenialFilter returns a predicate for the caller's denied requests. For a user, it matches all keys, sessions and service
-// accounts. For other callers it matches only the current credentials, because the caller of AssumeRole chooses the session name.
+// accounts. For other callers it matches only the current credentials, because the caller of AssumeRole chooses the session name, and
+// a third party may hold a restricted session.
 func ownDenialFilter(c *call.Call) func(r *nodeapi.Refusal) bool {
 	u := c.Caller.User
-	if u == nil || c.Caller.ServiceAccount != nil {
+	if u == nil || c.Caller.ServiceAccount != nil || entity.IsRestricted(c.Caller.Identity) {
 		return func(r *nodeapi.Refusal) bool { return r.AccessKey == c.Caller.KeyID && r.Principal == c.Caller.ARN }
 	}
 	arn := u.ARN()
@@ -84,7 +86,7 @@ func describeOwnDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	if x.Explain == nil {
 		return x
 	}
-	if r.AccessKey != c.Caller.KeyID && !hasCallersPermissions(c, x.Credential) {
+	if r.AccessKey != c.Caller.KeyID && !hasCallersPermissions(x.Credential) {
 		x.Explain = nil
 		return x
 	}
@@ -97,8 +99,8 @@ func describeOwnDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 }
 
 // hasCallersPermissions reports whether the caller's policies explain a request with another credential of the same user.
-func hasCallersPermissions(c *call.Call, other *v1.Credential) bool {
-	if other == nil || other.Restricted || entity.IsRestricted(c.Caller.Identity) {
+func hasCallersPermissions(other *v1.Credential) bool {
+	if other == nil || other.Restricted {
 		return false
 	}
 	return other.State == v1.CredentialActive || other.State == v1.CredentialDeleted

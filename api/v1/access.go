@@ -15,7 +15,7 @@ var (
 	GetCallerAccess = Call[None, CallerAccess]{route("GET /v1/caller/access", "",
 		"show the caller's access to the bucket or folder `resource`, such as `s3://photos/2026/`, and to any object in it; `named` lists the folders and objects in it that the caller's policies name and allow", Resource)}
 	ListCallerRefused = Call[None, OwnRefused]{route("GET /v1/caller/refused-requests", "",
-		"list the caller's newest requests that the sidecars denied, at most `limit`, with the reason. For a user, the list covers all of the user's credentials; for other callers, only the current credentials. `complete` is false if a node or sidecar did not respond", Limit)}
+		"list the caller's newest requests that the sidecars denied, at most `limit`, with the reason. For a user, the list covers all of the user's credentials; for a session with a policy and for other callers, only the current credentials. `complete` is false if a node or sidecar did not respond", Limit)}
 	ExplainCaller = Call[Inquiry, Explanation]{question("POST /v1/caller/explain", "",
 		"explain the decision for a request by the caller: `action`, `resource`, and in `context` the condition keys that describe the request")}
 	Explain = Call[Question, Explanation]{question("POST /v1/explain", "iam:SimulatePrincipalPolicy",

@@ -103,7 +103,7 @@ func TestAPlainUserActsOnlyOnHerself(t *testing.T) {
 			t.Fatalf("ann's requests: %+v", own)
 		}
 		ann.run(t, "denied --explain "+own.Requests[0].ID, "DENY")
-		narrowed.run(t, "denied --explain "+own.Requests[0].ID, "not available")
+		narrowed.fail(t, "denied --explain "+own.Requests[0].ID, "no denied request")
 		ann.fail(t, "denied --allow "+own.Requests[0].ID, "AccessDenied")
 		ann.fail(t, "denied --user bob", "AccessDenied")
 		bob.decode(t, "denied", &others)
@@ -117,6 +117,8 @@ func TestAPlainUserActsOnlyOnHerself(t *testing.T) {
 		for _, flags := range []string{"--user bob", "--access-key bob", "--role r", "--user bob --expect allowed"} {
 			ann.fail(t, explain+flags, "AccessDenied")
 		}
+		admin.run(t, "bucket policy put notes "+admin.writePolicy(t, "public", `{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::notes/*"}`))
+		bob.run(t, explain, "resource: does not allow\n")
 		ann.run(t, explain+"--expect allowed")
 		ann.fail(t, explain+"--user ann --expect denied", "1 of 1 decisions")
 		narrowed.run(t, explain+"--user ann", "--user is ignored", "DENY", "session policy")

@@ -5,6 +5,7 @@ import (
 	"strings"
 
 	v1 "github.com/doorward/doorward/api/v1"
+	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -33,6 +34,8 @@ func describeSigner(r *v1.RefusedRequest) string {
 // correctReason returns the reason of a denial. The recorded one is the S3 error, by which a disabled key does not exist.
 func correctReason(r *v1.RefusedRequest) string {
 	switch {
+	case r.Code == sigv4.InvalidToken:
+		return "the session has ended, or its token is wrong"
 	case !strings.Contains(r.Reason, "does not exist in our records"):
 		return r.Reason
 	case r.Credential == nil:

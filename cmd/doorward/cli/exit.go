@@ -231,7 +231,7 @@ func missing(cmd *cobra.Command, reason iam.Reason) string {
 	switch {
 	case cmd.Name() == "detach" && beside(cmd, "show") != nil:
 		return fmt.Sprintf("List the attached policies with `%s show %s`.", cmd.Parent().CommandPath(), cmd.Flags().Arg(0))
-	case cmd.Name() == "explain":
+	case cmd.Name() == "explain" && !cmd.Flags().Changed("access-key"):
 		return "`doorward user list` and `doorward role list` show the names."
 	}
 	if kind := missingKinds[reason]; kind != "" {

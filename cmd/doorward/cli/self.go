@@ -64,7 +64,7 @@ func (a *app) requestExplanation(ctx context.Context, c *client.Client, q v1.Que
 	if q.User+q.Role+string(q.AccessKeyID) != "" {
 		x, _, err := client.Do(ctx, c, v1.Explain, q)
 		if !isDenied(err) || string(q.AccessKeyID) != a.signer.AccessKeyID && !a.signsAs(ctx, c, q.User) {
-			return x, hintOn(iam.AccessDenied, err, "Without --user, --role and --access-key, the command explains your own request, and needs no permission.")
+			return x, hintOn(iam.AccessDenied, err, "Ask an administrator. Or sign with the credential in question, and omit --user, --role and --access-key.")
 		}
 	}
 	x, _, err := client.Do(ctx, c, v1.ExplainCaller, v1.Inquiry{Action: q.Action, Resource: q.Resource, Context: q.Context, Unknown: q.Unknown})
@@ -86,17 +86,15 @@ func (a *app) signsAs(ctx context.Context, c *client.Client, user string) bool {
 // changeOwnPassword calls ChangePassword if the user is the caller, and returns the access key ID. Otherwise it returns denial.
 func (a *app) changeOwnPassword(ctx context.Context, c *client.Client, user, secret string, denial error) (id string, meta client.Meta, err error) {
 	caller := findCaller(ctx, c)
-	if !isUser(caller, user) || caller.SecretKeyID == "" {
-		return "", meta, denial
-	}
-	if !hasPermission(caller, "iam:ChangePassword") {
-		return "", meta, withHint(denial, "To change your own secret key, ask an administrator for the policy IAMUserChangePassword.")
-	}
 	id = string(caller.SecretKeyID)
 	old := a.signer.SecretAccessKey
 	switch {
-	case a.signer.SessionToken != "", !a.isTerminal() && a.signer.AccessKeyID != id:
-		return "", meta, withHint(denial, "To change your own secret key, sign with the access key %s and its current secret.", id)
+	case !isUser(caller, user):
+		return "", meta, denial
+	case id == "", a.signer.SessionToken != "", !a.isTerminal() && a.signer.AccessKeyID != id:
+		return "", meta, withHint(denial, "To change your own secret key, sign with the current one. If you have none, ask an administrator.")
+	case !hasPermission(caller, "iam:ChangePassword"):
+		return "", meta, withHint(denial, "To change your own secret key, ask an administrator for the policy IAMUserChangePassword.")
 	case a.isTerminal():
 		old, err = a.ask(ctx, "Old secret key: ", false)
 		if err != nil {
