@@ -59,3 +59,21 @@ func TestLaterRequestsChangeNoStringOfARequest(t *testing.T) {
 		}
 	}
 }
+
+// A router that normalizes paths would reach another object than the one that the gateway has authorized.
+func TestAKeyReachesTheBackendUnchangedOrIsRejected(t *testing.T) {
+	files := recordingBackend{received: make(chan []string, 1)}
+	c, _ := servertest.Serve(t, files, servertest.NewConfig(servertest.NewSocket(t)))
+	for key, isValid := range map[string]bool{"a%41": true, "a%2fb": true, "%2e%2e/other/a": true, "100%": true, "../other/a": false} {
+		_, err := c.DeleteObject(t.Context(), &s3.DeleteObjectInput{Bucket: new("bucket"), Key: &key, VersionId: new("version"), IfMatch: new("etag")})
+		if (err == nil) != isValid {
+			t.Errorf("%s: got the error %v", key, err)
+		}
+		if err != nil {
+			continue
+		}
+		if got := <-files.received; got[0] != "bucket" || got[1] != key {
+			t.Errorf("bucket/%s has become %s/%s", key, got[0], got[1])
+		}
+	}
+}
