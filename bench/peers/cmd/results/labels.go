@@ -5,7 +5,7 @@ import (
 	"regexp"
 )
 
-// labels are the page's terms for names in the output of `doorward bench`, which is released and keeps its names.
+// labels are the page's terms for names in the saved measurements, and in the output of `doorward bench`, which is released and keeps its names.
 var labels = map[string]string{
 	"turns":                              "rounds",
 	"processor time":                     "CPU time",
@@ -47,6 +47,7 @@ var labels = map[string]string{
 	"left":                               "unexpired",
 	"memory of each that is left":        "memory per unexpired session",
 	"most memory":                        "peak memory",
+	versionedPutRow:                      "first overwrite of a versioned key, 4 KiB",
 }
 
 var pluralOfOne = regexp.MustCompile(`(^| )(1 [a-z]+)s$`)

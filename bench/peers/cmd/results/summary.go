@@ -39,14 +39,17 @@ var summary = []comparison{
 	compareProxies("gateway, 1 GiB, upload with a CRC32 trailer, without TLS", peersTable, plainPut),
 	compareServers("whole stack, ", "stack/32", "GET of 4 KiB", builtInStack, minioServer),
 	compareServers("whole stack, ", "stack/32", "PUT of 4 KiB to a new key", builtInStack, minioServer),
-	compareServers("whole stack, ", "stack/32"+versionedSuffix, "versioned overwrite of 4 KiB", builtInStack, minioServer),
+	compareServers("whole stack, ", "stack/32"+versionedSuffix, versionedPutRow, builtInStack, minioServer),
 	compareServers("whole stack, ", "stack/32"+versionedSuffix, "versioned DELETE of 4 KiB", builtInStack, minioServer),
 	compareServers("whole stack without syncs, ", "stack/versitygw", "GET of 4 KiB", builtInStack+unsynced, versitygwStack),
 	compareServers("whole stack without syncs, ", "stack/versitygw", "overwrite of 4 KiB", builtInStack+unsynced, versitygwStack),
 	compareServers("shared file server, ", filesTable, "PUT of 4 KiB", "doorward-s3", versitygwStack),
 	{"failover, median time until the next write", place{"failover", leaderKilled, "p50"}, []peer{{"etcd", place{etcdFailover, etcdKilled, "p50"}}}},
-	{"IAM API changes, 128 clients", place{"write", "Doorward API, 128 writers", "rate"}, []peer{{"etcd, unauthenticated puts", place{"write", "etcd, 128 writers", "rate"}}}},
+	{"unauthenticated writes over HTTP, 128 clients", place{"write", "Doorward over HTTP, 128 writers", "rate"}, etcdPuts},
+	{"IAM API changes, 128 clients", place{"write", "Doorward API, 128 writers", "rate"}, etcdPuts},
 }
+
+var etcdPuts = []peer{{"etcd, unauthenticated puts", place{"write", "etcd, 128 writers", "rate"}}}
 
 // cpuTime is the column that bench.Costs returns.
 const cpuTime = "processor time"
@@ -65,7 +68,7 @@ func compareProxies(name, table, row string) comparison {
 }
 
 func compareServers(prefix, table, row, ours, theirs string) comparison {
-	return comparison{prefix + row, place{table, row, ours}, []peer{{theirs, place{table, row, theirs}}}}
+	return comparison{prefix + label(row), place{table, row, ours}, []peer{{theirs, place{table, row, theirs}}}}
 }
 
 // summary returns the first table.

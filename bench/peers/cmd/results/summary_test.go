@@ -18,6 +18,7 @@ func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
 	p.figures.Add("failover").Row(leaderKilled, ns("p50", 600e6))
 	write := p.figures.Add("write")
 	write.Row("Doorward API, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 2000})
+	write.Row("Doorward over HTTP, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 6000})
 	write.Row("etcd, 128 writers", report.Figure{Name: "rate", Unit: report.PerSecond, Value: 4000})
 	table := p.summary()
 	for _, want := range []string{
@@ -25,6 +26,7 @@ func TestTheFirstScreenShowsWinsAndLosses(t *testing.T) {
 		"TLS download | 102 ns | HAProxy | 100 ns | level |",
 		"1 GiB, download without TLS | | | | not measured: nginx is not installed |",
 		"until the next write | 600 ms | | | not compared: no etcd |",
+		"| unauthenticated writes over HTTP, 128 clients | 6,000/s | etcd, unauthenticated puts | 4,000/s | 1.5× better |",
 		"| IAM API changes, 128 clients | 2,000/s | etcd, unauthenticated puts | 4,000/s | **2.0× worse** |",
 	} {
 		if !strings.Contains(table, want+"\n") {
