@@ -1,6 +1,7 @@
 package client
 
 import (
+	"cmp"
 	"maps"
 	"strings"
 )
@@ -18,7 +19,8 @@ func ProfileVariables(getenv func(string) string, profile string) (map[string]st
 	}
 	variables := map[string]string{}
 	variables["AWS_ENDPOINT_URL"], _ = p.get("endpoint_url")
-	variables["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"], _ = p.get("ignore_configured_endpoint_urls")
+	ignores, _ := p.get("ignore_configured_endpoint_urls")
+	variables["AWS_IGNORE_CONFIGURED_ENDPOINT_URLS"] = cmp.Or(ignores, "false") // otherwise the default profile decides
 	variables["AWS_CA_BUNDLE"], _ = p.get("ca_bundle")
 	if getenv("AWS_DEFAULT_REGION") == "" {
 		variables["AWS_REGION"], _ = p.get("region")
