@@ -78,6 +78,9 @@ func TestAPlainUserFollowsEachHint(t *testing.T) {
 		admin.run(t, "user attach bob self-service")
 		key := admin.issue(t, "access-key create bob")
 		key.issue(t, suggestedCommands(t, key.run(t, "whoami"))[0]).wantUpload(t, true)
+		if out := admin.run(t, "settings set key_max_age=0"); strings.Contains(out, "expires") {
+			t.Errorf("the warning is out of date: %s", out)
+		}
 	})
 }
 
