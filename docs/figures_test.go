@@ -21,7 +21,7 @@ var headlines = []struct {
 	{"decide a request against 100 statements, over a Unix socket", "OPA", cell{"decision", "Doorward's sidecar", "processor time"}, cell{"decision", "OPA's server", "processor time"}, ""},
 	{"upload a new 4 KiB object", "MinIO", cell{manyClients, "PUT of 4 KiB to a new key", "built-in"}, cell{manyClients, "PUT of 4 KiB to a new key", "MinIO"}, ""},
 	{"download a 4 KiB object", "MinIO", cell{manyClients, "GET of 4 KiB", "built-in"}, cell{manyClients, "GET of 4 KiB", "MinIO"}, ""},
-	{"upload a new version of a 4 KiB object", "MinIO", cell{versioned, "versioned overwrite of 4 KiB", "built-in"}, cell{versioned, "versioned overwrite of 4 KiB", "MinIO"}, ""},
+	{"overwrite a versioned 4 KiB object for the first time", "MinIO", cell{versioned, "versioned overwrite of 4 KiB", "built-in"}, cell{versioned, "versioned overwrite of 4 KiB", "MinIO"}, ""},
 	{"stay idle with 300,000 objects in 30 buckets", "MinIO", cell{"idle", "Doorward", "% of one core"}, cell{"idle", "MinIO", "% of one core"}, "% of a core"},
 	{"forward a 4 KiB download from your own S3 server", "nginx", cell{"deployed", loggedGet, "gateway"}, cell{"deployed", loggedGet, "nginx"}, ""},
 }
