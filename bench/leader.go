@@ -18,11 +18,13 @@ type Leader struct {
 	Log, Bare Door
 	// Users creates users through the IAM API, and Roles calls AssumeRole for a user's own identity.
 	Users, Roles Door
+	// Narrowed is Roles with a session policy.
+	Narrowed Door
 	// Elections is the number of measurements that were repeated because an election interrupted them.
 	Elections int
 
 	find func(context.Context) (stores.Term, error)
-	open func(stores.Term) (end func(), err error) // sets Log, Bare, Users and Roles
+	open func(stores.Term) (end func(), err error) // sets Log, Bare, Users, Roles and Narrowed
 	term stores.Term
 	end  func()
 }
@@ -49,6 +51,7 @@ func (b Write) Leader(ctx context.Context, store *stores.Store) (*Leader, error)
 			return nil, err
 		}
 		l.Log, l.Users, l.Roles = logDoor(ctx, store.Pool(), term.Leader, node.Peer), Users(ctx, "Doorward API", admin), Roles(ctx, "Doorward AssumeRole", user)
+		l.Narrowed = narrowRoles(ctx, "Doorward AssumeRole with a policy", user)
 		var end func()
 		l.Bare, end, err = l.Log.OverHTTP(ctx, writers)
 		return func() { admin.Close(); user.Close(); end() }, err

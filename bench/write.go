@@ -13,6 +13,7 @@ import (
 	"github.com/doorward/doorward/bench/load"
 	"github.com/doorward/doorward/bench/report"
 	"github.com/doorward/doorward/bench/stores"
+	"github.com/doorward/doorward/bench/workload"
 	"github.com/doorward/doorward/cluster/peer"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
@@ -146,9 +147,19 @@ func Users(ctx context.Context, name string, api *API) Door {
 
 // Roles has the user of api assume its own identity.
 func Roles(ctx context.Context, name string, api *API) Door {
+	return api.Door(ctx, name, "sts", "AssumeRole", newRoleParameters)
+}
+
+// narrowRoles is [Roles] with a different session policy in each call.
+func narrowRoles(ctx context.Context, name string, api *API) Door {
+	table := names()
 	return api.Door(ctx, name, "sts", "AssumeRole", func() []string {
-		return []string{"RoleArn", "arn:aws:iam::" + string(iam.FirstAccount) + ":role/none", "RoleSessionName", "bench", "DurationSeconds", "900"}
+		return append(newRoleParameters(), "Policy", workload.TablePolicy(table()))
 	})
+}
+
+func newRoleParameters() []string {
+	return []string{"RoleArn", "arn:aws:iam::" + string(iam.FirstAccount) + ":role/none", "RoleSessionName", "bench", "DurationSeconds", "900"}
 }
 
 // names returns a name that nobody has, each time.

@@ -17,7 +17,7 @@ import (
 type Costs struct {
 	Instructions float64 `json:"instructions,omitempty"` // zero: not counted
 	Allocations  float64 `json:"allocations"`
-	Bytes        float64 `json:"bytes,omitempty"` // allocated; counted only for a change
+	Bytes        float64 `json:"bytes,omitempty"` // allocated; counted only for a call
 }
 
 // Counted is what was counted on one architecture.
@@ -43,6 +43,8 @@ func times(name string) int {
 		return 20_000
 	case name == "buckets": // which takes as long as a thousand others
 		return 50
+	case name == newSession:
+		return 500
 	case strings.HasSuffix(name, "/GET"), strings.HasSuffix(name, "/PUT"):
 		return 2_000
 	}
@@ -70,7 +72,7 @@ func Count() (Counted, error) {
 		if err := end(); err != nil {
 			return c, err
 		}
-		if name == change {
+		if isCall(name) {
 			costs = Costs{Bytes: bytes}
 		} else if valgrind != "" {
 			if costs.Instructions, err = instructions(valgrind, name); err != nil {

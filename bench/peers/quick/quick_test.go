@@ -72,7 +72,7 @@ func TestEveryWorkIsRecordedAndAllocatesNoMore(t *testing.T) {
 		if c, ok := r["amd64"].Works[name]; !ok || c.Instructions+c.Bytes == 0 {
 			t.Errorf("%s is not recorded", name)
 		}
-		if name == change { // its allocations vary a little
+		if isCall(name) { // its allocations vary a little
 			continue
 		}
 		work, end, err := prepare(name)

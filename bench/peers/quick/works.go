@@ -9,6 +9,7 @@ import (
 	"strconv"
 	"strings"
 
+	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench"
 	"github.com/doorward/doorward/bench/measure"
 	"github.com/doorward/doorward/bench/workload"
@@ -16,7 +17,10 @@ import (
 
 // names are the works, in the order of the table.
 var names = []string{"verify", "chain/1000", "answer/1", "answer/1000", "clients", "site", "auth", "buckets", "decide/1", "decide/100", "decide/1000",
-	"gateway/GET", "gateway/PUT", "logged/PUT", "limited/GET", "limited/PUT", "routed/GET", change}
+	"gateway/GET", "gateway/PUT", "logged/PUT", "limited/GET", "limited/PUT", "routed/GET", newSession, change, assumeRole}
+
+// How often a work is done to warm up its caches, and to count its memory.
+const warmUpTimes, memoryTimes = 64, 1000
 
 // floor is the cryptography in a verification by a key that has verified others of the same second,
 // clientsFloor that in the answers to clients, bucketsFloor that in a list of buckets, and gatewayFloor that
@@ -64,7 +68,11 @@ func prepare(name string) (work measure.Work, end func() error, err error) {
 	case "site":
 		return newSiteWork()
 	case change:
-		return newChangeWork()
+		return newCallWork(sigv4.IAM, encodeCreateUser)
+	case assumeRole:
+		return newCallWork(sigv4.STS, encodeAssumeRole)
+	case newSession:
+		return newSessionWork()
 	case "auth":
 		return prepareAuth()
 	case "buckets", bucketsFloor:
@@ -105,7 +113,7 @@ func Do(name string, times int) error {
 	if err != nil {
 		return err
 	}
-	work.Do(64)
+	work.Do(warmUpTimes)
 	endBatch()
 	for range batches {
 		work.Do(times)
@@ -116,12 +124,11 @@ func Do(name string, times int) error {
 
 // countMemory returns the allocations of a work when it is done once more, and their bytes.
 func countMemory(work measure.Work) (allocations, bytes float64) {
-	const times = 1000
 	defer runtime.GOMAXPROCS(runtime.GOMAXPROCS(1))
-	work.Do(64)
+	work.Do(warmUpTimes)
 	var before, after runtime.MemStats
 	runtime.ReadMemStats(&before)
-	work.Do(times)
+	work.Do(memoryTimes)
 	runtime.ReadMemStats(&after)
-	return float64((after.Mallocs - before.Mallocs) / times), float64((after.TotalAlloc - before.TotalAlloc) / times) // what else runs allocates less than once each time
+	return float64((after.Mallocs - before.Mallocs) / memoryTimes), float64((after.TotalAlloc - before.TotalAlloc) / memoryTimes) // what else runs allocates less than once each time
 }

@@ -77,7 +77,7 @@ func (p *page) driveWrites(b bench.Write, leader *bench.Leader, competing []*ben
 }
 
 func (p *page) writes(b bench.Write, leader *bench.Leader, cluster *etcd.Cluster) error {
-	competing := []*bench.Door{&leader.Log, &leader.Bare, &leader.Users, &leader.Roles, new(cluster.Door(p.ctx))}
+	competing := []*bench.Door{&leader.Log, &leader.Bare, &leader.Users, &leader.Roles, &leader.Narrowed, new(cluster.Door(p.ctx))}
 	table := p.figures.Add("write", "nodes", b.Nodes, "etcd", cluster.Version, "seconds", b.For.Seconds())
 	lines := make([]report.Curve, len(competing))
 	seen, err := p.driveWrites(b, leader, competing)
