@@ -31,6 +31,8 @@ type RefusedRequest struct {
 	User string `since:"16"`
 	// Bucket is the bucket that the request names, if Action is empty. It must not decide which account reads the record.
 	Bucket string `since:"17"`
+	// ByOwnPolicy is set if the policy of the service account or session denied the request.
+	ByOwnPolicy bool `since:"18"`
 }
 
 // Conditions holds condition keys with their values: one line for each key, in which a tab precedes each value. A key without values

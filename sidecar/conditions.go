@@ -17,6 +17,7 @@ func (i *inquiry) describeEvaluation(r *iam.RefusedRequest) {
 		return
 	}
 	r.HasSessionPolicy = d.narrowed || i.who != nil && i.who.identity.Policies.Session != nil
+	r.ByOwnPolicy = !d.foreign && i.isDeniedByOwnPolicy()
 	r.External = d.Reason.Layer == authz.ResourceLayer && i.keeper != nil && i.keeper.known.Load()
 	keys := []string{policy.S3Prefix.String(), policy.SecureTransport.String()} // a policy that allows the request often tests these
 	if !d.foreign {                                                             // the other keys would reveal another account's policy and tags
@@ -29,6 +30,12 @@ func (i *inquiry) describeEvaluation(r *iam.RefusedRequest) {
 		}
 	}
 	r.Conditions = iam.Conditions(text)
+}
+
+// isDeniedByOwnPolicy reports whether the policy of a service account or session has decided. The session policies of an LDAP session
+// are those of its user.
+func (i *inquiry) isDeniedByOwnPolicy() bool {
+	return i.decision.ownPolicy() || i.decision.Reason.Layer == authz.SessionLayer && i.who != nil && !i.who.identity.OfDirectory()
 }
 
 // findRecordable returns the values of a condition key that describes the request. It returns false if they are unknown, or may contain

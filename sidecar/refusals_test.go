@@ -84,7 +84,7 @@ func TestARefusalNamesThePolicyThatRefuses(t *testing.T) {
 	} {
 		d := w.ask(w.auth, cred("AKIAPROGRAM"), method, "/bucket/a")
 		r := w.auth.Refusals(1)[0]
-		if r.Reason != want.reason || r.NoAllow != want.helps || !strings.HasSuffix(d.Message(), want.message) {
+		if r.Reason != want.reason || r.NoAllow != want.helps || r.ByOwnPolicy == want.helps || !strings.HasSuffix(d.Message(), want.message) {
 			t.Errorf("%s: %q, a policy for the user helps: %v; the client is told %q", method, r.Reason, r.NoAllow, d.Message())
 		}
 	}
