@@ -2,7 +2,7 @@ package inspect
 
 import (
 	"cmp"
-	"slices"
+	"path"
 	"strings"
 
 	"github.com/doorward/doorward/api/ancestry"
@@ -43,8 +43,10 @@ func describeSigner(c *call.Call, r *nodeapi.Refusal) *v1.Credential {
 }
 
 // isDirectorySession reports whether an LDAP session was denied, whose session policies are those of its user. The record of the root
-// user's federation token looks the same.
-func isDirectorySession(r *nodeapi.Refusal) bool { return r.Parent == r.Account.Root() }
+// user's federation token looks the same, unless its own policy denied.
+func isDirectorySession(r *nodeapi.Refusal) bool {
+	return r.Parent == r.Account.Root() && !r.ByOwnPolicy
+}
 
 // wasRestricted reports whether the credential of a denied request had its own policy. For a service account, sidecars before 0.19
 // record that only in the reason.
@@ -56,16 +58,36 @@ func isDeniedByServiceAccount(r *nodeapi.Refusal) bool {
 	return strings.HasPrefix(r.Reason, "no policy of the service account allows") || strings.HasPrefix(r.Policy, "service account ")
 }
 
-// isDeniedByOwnPolicy reports whether the policy of a service account or session has denied a request.
-func isDeniedByOwnPolicy(c *call.Call, r *nodeapi.Refusal) bool {
-	if isDeniedByServiceAccount(r) || strings.HasPrefix(r.Policy, "session policy ") {
+// isDeniedByOwnPolicy reports whether the policy of a service account or session has denied a request. Sidecars before 0.19 record
+// only the reason, which does not identify the Deny of a managed session policy.
+func isDeniedByOwnPolicy(r *nodeapi.Refusal) bool {
+	if r.ByOwnPolicy || isDeniedByServiceAccount(r) || strings.HasPrefix(r.Policy, "session policy ") {
 		return true
 	}
-	if isDirectorySession(r) {
-		return false
+	return strings.HasPrefix(r.Reason, "no session policy allows") && !isDirectorySession(r)
+}
+
+// isDeletedKey reports whether a credential is a long-term key that no longer exists. Its owner's policies do not decide for it, because
+// it may have been restricted.
+func isDeletedKey(x *v1.Credential) bool {
+	return x != nil && x.State == v1.CredentialDeleted && !ancestry.IsSession(x.ID)
+}
+
+// hiddenCredentialFilter returns a predicate for the credentials that a Deny omits from the caller's lists of keys and sessions.
+func hiddenCredentialFilter(c *call.Call) func(*v1.Credential) bool {
+	hidesKeys := entity.Hidden(c, "iam:ListAccessKeys")
+	hidesServiceAccounts := entity.Hidden(c, "doorward:ListServiceAccounts")
+	hidesSessions := entity.Hidden(c, "doorward:ListSessions")
+	return func(x *v1.Credential) bool {
+		owner := iam.Ref{Account: c.Caller.Account, Kind: iam.KindUser, Name: path.Base(x.Owner)}
+		if strings.HasPrefix(x.Owner, "role/") {
+			owner.Kind = iam.KindRole
+		}
+		if ancestry.IsSession(x.ID) {
+			return hidesSessions(owner)
+		}
+		return hidesKeys(owner) || x.Kind != "access key" && hidesServiceAccounts(owner)
 	}
-	s, exists := c.View.Session(r.AccessKey)
-	return strings.HasPrefix(r.Reason, "no session policy allows") || exists && slices.Contains(s.PolicyARNs, iam.ARN(r.Policy))
 }
 
 // denyRejected corrects the explanation for a credential that gateways reject before they evaluate a policy.

@@ -38,6 +38,7 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 		}
 	}
 	alike, evaluate := map[nodeapi.Refusal]uint64{}, evaluateNow(c)
+	isHidden := hiddenCredentialFilter(c)
 	for _, r := range all.Requests {
 		sees := isDenialListed(c, &r)
 		if sees && r.Time.Hour()+24 > c.Now.Hour() {
@@ -57,6 +58,9 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 				x.Groups = listGroupSizes(c, x.User)
 			}
 			reevaluate(&x, evaluate)
+			if x.Credential != nil && isHidden(x.Credential) {
+				x.Credential, x.DeniedByOwnPolicy = nil, false
+			}
 			answer.Requests = append(answer.Requests, x)
 		case r.Account == c.Caller.Account: // requests of other accounts must not affect the time
 			all.Since = max(all.Since, r.Time)
@@ -99,7 +103,7 @@ func evaluateQuietly(c *call.Call, who *authz.Identity, q *v1.Question) *v1.Expl
 // reevaluate sets whether a denied request would be allowed now. Its explanation retains the time of the request only if it would, so
 // that an explanation never allows a request that is still denied.
 func reevaluate(x *v1.RefusedRequest, evaluate func(*v1.Question) *v1.Explanation) {
-	if x.Explain == nil {
+	if x.Explain == nil || isDeletedKey(x.Credential) {
 		return
 	}
 	repeated := withoutTime(*x.Explain)
@@ -194,7 +198,7 @@ func describeDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	x.Bucket = toValidUTF8(findNamedBucket(r))
 	x.User = toValidUTF8(federatedUserOf(c, r))
 	x.Credential = describeSigner(c, r)
-	x.DeniedByOwnPolicy = x.Credential != nil && isDeniedByOwnPolicy(c, r)
+	x.DeniedByOwnPolicy = x.Credential != nil && isDeniedByOwnPolicy(r)
 	if s := findSuspension(c, r); s != nil {
 		x.Reason = "the user is suspended " + s.String()
 	}

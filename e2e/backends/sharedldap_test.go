@@ -17,9 +17,8 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
-// TestSharedFilesBelongToLDAPUsers has a real directory, and a node, a gateway and a file server as separate programs.
-func TestSharedFilesBelongToLDAPUsers(t *testing.T) {
-	t.Parallel()
+// startSharedWithLDAP starts a real directory, and a node, a gateway and a file server as separate programs. It has the bucket scratch.
+func startSharedWithLDAP(t *testing.T) *sharedSite {
 	dir, socket, password := newSharedDir(t, ""), filepath.Join(shortTempDir(t), "s3.sock"), filepath.Join(t.TempDir(), "password")
 	must(t, os.WriteFile(password, []byte(slapdtest.LookupPassword), 0o600))
 	n := startNode(t, "--ldap-url", slapdtest.Start(t), "--ldap-lookup-dn", slapdtest.LookupDN, "--ldap-lookup-password-file", password,
@@ -35,15 +34,26 @@ func TestSharedFilesBelongToLDAPUsers(t *testing.T) {
 	n.gateway, n.objects = n.startGateway(t, "--backend", "unix://"+socket, "--backend-key-file", key).endpoint, dir
 	s := &sharedSite{site: n.site, t: t}
 	s.shell(0, "install -d -m 1777 scratch")
-	s.doorward(t, s.gateway, "ldap", "attach", slapdtest.StaffDN, "readwrite")
+	return s
+}
 
-	got, err := http.PostForm(n.dev.Endpoint, url.Values{"Action": {"AssumeRoleWithLDAPIdentity"}, "Version": {"2011-06-15"}, "LDAPUsername": {"alice"}, "LDAPPassword": {"alice-secret"}})
+// signInWithLDAP returns a session of the directory's user alice.
+func (s *sharedSite) signInWithLDAP() endpoint {
+	t := s.t
+	got, err := http.PostForm(s.dev.Endpoint, url.Values{"Action": {"AssumeRoleWithLDAPIdentity"}, "Version": {"2011-06-15"}, "LDAPUsername": {"alice"}, "LDAPPassword": {"alice-secret"}})
 	must(t, err)
 	defer got.Body.Close()
 	body, err := io.ReadAll(got.Body)
 	must(t, err)
 	issued := response{body: string(body)}
-	session := endpoint{s.gateway.url, sigv4.Credentials{AccessKeyID: iam.AccessKeyID(issued.element("AccessKeyId")), Secret: issued.element("SecretAccessKey"), Token: issued.element("SessionToken")}}
+	return endpoint{s.gateway.url, sigv4.Credentials{AccessKeyID: iam.AccessKeyID(issued.element("AccessKeyId")), Secret: issued.element("SecretAccessKey"), Token: issued.element("SessionToken")}}
+}
+
+func TestSharedFilesBelongToLDAPUsers(t *testing.T) {
+	t.Parallel()
+	s := startSharedWithLDAP(t)
+	s.doorward(t, s.gateway, "ldap", "attach", slapdtest.StaffDN, "readwrite")
+	session := s.signInWithLDAP()
 	session.do(t, object("PUT", "scratch/session", "x"))
 	s.newKey(session, "service-account", "create").do(t, object("PUT", "scratch/service", "x"))
 	s.wantOwner("10001:100 640", "scratch/session", "scratch/service")
@@ -58,7 +68,7 @@ func TestSharedFilesBelongToLDAPUsers(t *testing.T) {
 
 	// The command that shows a user's ids also takes a name that IAM's calls reject.
 	s.doorward(t, s.gateway, "ldap", "attach", slapdtest.DArcyDN, "readonly")
-	got, err = http.PostForm(n.dev.Endpoint, url.Values{"Action": {"AssumeRoleWithLDAPIdentity"}, "Version": {"2011-06-15"}, "LDAPUsername": {"d'arcy"}, "LDAPPassword": {"darcy-secret"}})
+	got, err := http.PostForm(s.dev.Endpoint, url.Values{"Action": {"AssumeRoleWithLDAPIdentity"}, "Version": {"2011-06-15"}, "LDAPUsername": {"d'arcy"}, "LDAPPassword": {"darcy-secret"}})
 	must(t, err)
 	must(t, got.Body.Close())
 	if shown := s.doorward(t, s.gateway, "user", "show", "d'arcy"); !strings.Contains(shown, "readonly") {
