@@ -29,7 +29,8 @@ func GetCaller(c *call.Call) (*v1.Caller, error) {
 		answer.Kind = "directory user"
 	}
 	if key := c.Caller.Key; key != nil {
-		answer.SecretExpires = authz.KeyExpires(key, c.View.Settings()) != key.Expires
+		isLimitedByAge := authz.KeyExpires(key, c.View.Settings()) != key.Expires
+		answer.SecretExpires = &isLimitedByAge
 	}
 	answer.HomeFolders = listHomeFolders(c)
 	own := authz.NewReader().Read(c.Caller.Policies)

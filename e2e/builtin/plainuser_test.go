@@ -66,6 +66,19 @@ func TestAPlainUserFollowsEachHint(t *testing.T) {
 		key.run(t, "whoami", "Ask an administrator for a new key.")
 		key.fail(t, "access-key rotate", "AccessDenied")
 	})
+	t.Run("a replacement has only the fixed expiration", func(t *testing.T) {
+		for _, flags := range []string{"", "--expires 5d", "--expires 90d"} {
+			var old, next v1.ServiceAccount
+			bob.decode(t, "service-account create "+flags, &old)
+			admin.run(t, "settings set key_max_age=10d")
+			app := bob.issue(t, "service-account rotate --overlap 1h "+string(old.ID))
+			admin.run(t, "settings set key_max_age=0")
+			bob.decode(t, "service-account show "+app.ID, &next)
+			if next.Expires != old.Expires {
+				t.Errorf("with %q, the replacement expires at %q, want %q", flags, next.Expires, old.Expires)
+			}
+		}
+	})
 	t.Run("secrets that reach the maximum age", func(t *testing.T) {
 		cleo := admin.addUser(t, "cleo", "--policy readwrite --policy IAMUserChangePassword")
 		app := cleo.issue(t, "service-account create")
@@ -105,6 +118,7 @@ func TestAPlainUserActsOnlyOnHerself(t *testing.T) {
 		if len(own.Requests) != 1 || own.Requests[0].Resource != "arn:aws:s3:::older/of-ann" {
 			t.Fatalf("ann's requests: %+v", own)
 		}
+		ann.run(t, "denied --output json", `"only_own": true`, `"complete": true`)
 		ann.run(t, "denied --explain "+own.Requests[0].ID, "DENY")
 		narrowed.fail(t, "denied --explain "+own.Requests[0].ID, "no denied request")
 		ann.fail(t, "denied --allow "+own.Requests[0].ID, "AccessDenied")
@@ -122,7 +136,7 @@ func TestAPlainUserActsOnlyOnHerself(t *testing.T) {
 		}
 		admin.run(t, "bucket policy put notes "+admin.writePolicy(t, "public", `{"Effect":"Allow","Principal":"*","Action":"s3:GetObject","Resource":"arn:aws:s3:::notes/*"}`))
 		bob.run(t, explain, "resource: does not allow\n")
-		ann.run(t, explain+"--expect allowed")
+		ann.run(t, explain+"--expect allowed", "the key that signs")
 		ann.fail(t, explain+"--user ann --expect denied", "1 of 1 decisions")
 		narrowed.run(t, explain+"--user ann", "--user is ignored", "DENY", "session policy")
 		ann.run(t, explain+"--principal anonymous", "ignores the store's policies")

@@ -23,13 +23,13 @@ func (a *app) warnOfExpiringKey(c *client.Client, at string) {
 func adviseRenewal(caller *v1.Caller, key string) string {
 	isServiceAccount := caller.Kind == iam.KindServiceAccount.String()
 	switch user := printable.ShellWord(caller.User); {
-	case caller.User == "":
+	case caller.User == "", caller.SecretExpires == nil:
 		return "Replace it before then."
-	case isServiceAccount && caller.SecretExpires:
+	case isServiceAccount && *caller.SecretExpires:
 		return fmt.Sprintf("As the user %s, replace its secret with `doorward service-account rotate %s`.", user, printable.ShellWord(key))
 	case isServiceAccount:
 		return fmt.Sprintf("As the user %s, extend it with `doorward service-account update %s --expires 90d`.", user, printable.ShellWord(key))
-	case !caller.SecretExpires:
+	case !*caller.SecretExpires:
 		return "It cannot create a key that lasts longer. Ask an administrator for a new key."
 	case string(caller.SecretKeyID) == key && hasPermission(caller, "iam:ChangePassword"):
 		return fmt.Sprintf("Replace its secret with `doorward user secret %s --generate`.", user)

@@ -35,6 +35,12 @@ func seesOnlyOwnDenials(caller *v1.Caller) bool {
 	return caller.ARN != "" && !slices.Contains(caller.Permissions, "doorward:ListRefusedRequests")
 }
 
+// ownDenials is marked so that a script cannot mistake it for the account's list.
+type ownDenials struct {
+	v1.OwnRefused
+	OnlyOwn bool `json:"only_own"`
+}
+
 // listOwnDenied prints the caller's denied requests, optionally those for one bucket.
 func (a *app) listOwnDenied(ctx context.Context, c *client.Client, bucket string, limit int) error {
 	requested := limit
@@ -55,7 +61,8 @@ func (a *app) listOwnDenied(ctx context.Context, c *client.Client, bucket string
 	if !own.Complete {
 		a.say("Requests may be missing, because a node or sidecar did not respond.")
 	}
-	return a.listDenied(v1.Refused{Requests: requests})
+	own.Requests = requests
+	return a.list(ownDenials{OwnRefused: own, OnlyOwn: true}, a.tabulateDenied(requests))
 }
 
 // requestExplanation explains a request of the principal that q names. It explains the signing credential if q names no principal, or

@@ -22,6 +22,7 @@ func (a *app) decideAll(ctx context.Context, c *client.Client, flags simulation,
 		return nil, err
 	}
 	if flags.canBeCaller && flags.user == "" {
+		a.say("Without --user, --group or --role, the decisions are those of the key that signs this command.")
 		return a.decideOwn(ctx, c, wanted, q.Context)
 	}
 	err = flags.source(ctx, c, &wanted)
