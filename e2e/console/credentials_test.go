@@ -56,4 +56,17 @@ func TestPagesDescribeTheCredentialThatSigned(t *testing.T) {
 		b.gone("Active")
 		b.photograph("credential-keys")
 	})
+	b.part("a deleted key is not called allowed", func(t *testing.T) {
+		s.doorward(t, "user", "create", "dave", "--generate")
+		key := s.as(t, s.doorward(t, "access-key", "create", "dave", "--output", "json"))
+		key.send(t, http.MethodDelete, "photos/b.jpg", "", "")
+		s.doorward(t, "access-key", "delete", "dave", key.AccessKeyID)
+		s.doorward(t, "user", "attach", "dave", "readwrite")
+		b.visit("#/refused?search=dave")
+		b.press("Why?")
+		b.see("The key is deleted, but its owner has this permission")
+		b.photograph("credential-deleted")
+		b.press("Close")
+		b.gone("Allowed now")
+	})
 }

@@ -28,3 +28,13 @@ export function describeSigner({ credential, principal, access_key_id: id }) {
   const isUserName = credential.owner === `user/${id}` && credential.state === "active";
   return !isUserName && [" ", ...describeCredential(credential)];
 }
+
+/**
+ * allowedTitle is the title for a denied request that the current policies allow.
+ * For a deleted key, those are the policies of its owner.
+ * @param {{credential?: Credential}} request
+ */
+export const allowedTitle = ({ credential }) =>
+  (credential?.state === "deleted" && credential.kind !== "session"
+    ? "The key is deleted, but its owner has this permission"
+    : "The request is now allowed");

@@ -6,7 +6,7 @@ import { face } from "../icons.js";
 import { badge, button, code, element, link, many, named, section, since, soon } from "../view.js";
 import { deed, given, placeOf, reason } from "../words.js";
 import { accountNames } from "./accountnames.js";
-import { describeSigner } from "./credential.js";
+import { allowedTitle, describeSigner } from "./credential.js";
 import { endOf, lasting, untilWhen } from "./expiration.js";
 import { explained, tellWhy } from "./explanation.js";
 import { give } from "./give.js";
@@ -187,7 +187,7 @@ const ask = async (r) => v1("POST", ["explain"], { body: r.explain });
 const explain = async (r, again) => {
   const answer = await ask(r), name = caller(r), helps = r.allow && r.principal && might("iam:PutUserPolicy");
   if (answer.effect === "ALLOW" || !helps) {
-    return tellWhy(answer.effect === "ALLOW" ? "The request is now allowed" : `Why ${name} was denied`, name, answer);
+    return tellWhy(answer.effect === "ALLOW" ? allowedTitle(r) : `Why ${name} was denied`, name, answer);
   }
   const next = await dialog({
     title: `Why ${name} was denied`, text: explained(answer, name), verb: "Allow this", not: "Close",
@@ -260,7 +260,7 @@ async function listReceivers(r) {
  */
 async function allow(r, again) {
   const now = r.explain && may("iam:SimulatePrincipalPolicy") ? await ask(r) : {};
-  if (now.effect === "ALLOW") return tellWhy("The request is now allowed", caller(r), now).then(again);
+  if (now.effect === "ALLOW") return tellWhy(allowedTitle(r), caller(r), now).then(again);
   const name = caller(r), receivers = await listReceivers(r);
   if (!receivers.length) {
     return dialog({

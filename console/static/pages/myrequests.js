@@ -5,6 +5,7 @@ import { finder } from "../finder.js";
 import { copier } from "../form.js";
 import { button, element, empty, note, title } from "../view.js";
 import { ask, mayAsk } from "../components/accessrequest.js";
+import { allowedTitle } from "../components/credential.js";
 import { above, entryOf, often, together, words } from "../components/denied.js";
 import { tellWhy } from "../components/explanation.js";
 
@@ -24,7 +25,7 @@ const newer = async (last) => together((await newest(100)).filter((r) => !last |
 
 const explain = async (r) => {
   const answer = await v1("POST", ["caller", "explain"], { body: r.explain });
-  return tellWhy(answer.effect === "ALLOW" ? "The request is now allowed" : "Why the request is denied", "You", answer);
+  return tellWhy(answer.effect === "ALLOW" ? allowedTitle(r) : "Why the request is denied", "You", answer);
 };
 
 // message is what S3 servers answer, for an administrator: the page Access reads it.
