@@ -252,6 +252,9 @@ func (s *subject) checkOutsider(t *testing.T) {
 		if r.Credential != nil || r.DeniedByOwnPolicy || r.Explain != nil || r.AllowedNow {
 			t.Errorf("another account reads %+v", r)
 		}
+		if r.Principal != "" {
+			s.other.admin.run(t, "denied --limit 1000", string(r.Principal))
+		}
 		if read := s.other.admin.run(t, "denied --explain "+r.ID, s.signer.ID); strings.Contains(read, "does not exist in") {
 			t.Errorf("another account reads: %s", read)
 		}

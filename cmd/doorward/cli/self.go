@@ -42,7 +42,7 @@ type ownDenials struct {
 }
 
 // listOwnDenied prints the caller's denied requests, optionally those for one bucket.
-func (a *app) listOwnDenied(ctx context.Context, c *client.Client, bucket string, limit int) error {
+func (a *app) listOwnDenied(ctx context.Context, c *client.Client, account iam.AccountID, bucket string, limit int) error {
 	requested := limit
 	if bucket != "" && limit > 0 { // the route has no filter
 		requested = max(limit, maxDeniedRequests)
@@ -62,7 +62,7 @@ func (a *app) listOwnDenied(ctx context.Context, c *client.Client, bucket string
 		a.say("Requests may be missing, because a node or sidecar did not respond.")
 	}
 	own.Requests = requests
-	return a.list(ownDenials{OwnRefused: own, OnlyOwn: true}, a.tabulateDenied(requests))
+	return a.list(ownDenials{OwnRefused: own, OnlyOwn: true}, a.tabulateDenied(requests, account))
 }
 
 // requestExplanation explains a request of the principal that q names. It explains the signing credential if q names no principal, or
