@@ -33,6 +33,8 @@ func TestADenialDescribesOnlyACredentialOfTheAccount(t *testing.T) {
 		{"a key that was disabled later", app.id, unchanged, "service account, disabled"},
 		{"a rejected key", app.id, reject, "service account, disabled"},
 		{"a rejected key of a tenant", tenant.id, reject, ""},
+		{"the password of an earlier user with that name", w.setPassword("ann", "Correct-Horse-7").id, func(r *record) { r.Time = 1 }, "access key, deleted"},
+		{"a session that an older sidecar denied explicitly", "ASIAGONE", func(r *record) { r.NoAllow = false }, "session, deleted"},
 		{"an unknown key", "AKIAGONE", reject, ""},
 		{"another account's earlier key with that ID", ann.id, func(r *record) { r.Account = "111122223333" }, ""},
 		{"a deleted key, which may have been restricted later", "AKIAGONE", unchanged, "access key, deleted"},
