@@ -104,6 +104,9 @@ func TestADenyOnListingCredentialsHidesThemInDenials(t *testing.T) {
 		if got := describeRejected(t, w, follows, viewer, id); got != nil {
 			t.Errorf("despite a Deny on %s: %+v", permission, got)
 		}
+		if found := w.json(viewer, "GET", "/v1/refused-requests?user=ann", "").body; strings.Contains(found, id) {
+			t.Errorf("despite a Deny on %s, the filter reveals the owner: %s", permission, found)
+		}
 		if describeRejected(t, w, follows, viewer, bob.id) == nil || describeRejected(t, w, follows, w.root, id) == nil {
 			t.Errorf("a Deny on %s hides too much", permission)
 		}

@@ -24,8 +24,7 @@ func TestOnlyTheUserSeesTheDenialsOfAllHerCredentials(t *testing.T) {
 	w := newWorldAs(t, call.Config{Sidecars: follows})
 	ann := w.user("ann", allow("s3:*", "*"))
 	app := w.newServiceAccount(ann)
-	issued := w.must(ann, "AssumeRole", "Policy", allow("s3:ListBucket", "*"))
-	narrowed := credentials{issued.text("AccessKeyId"), issued.text("SecretAccessKey"), issued.text("SessionToken")}
+	narrowed := sessionOf(w.must(ann, "AssumeRole", "Policy", allow("s3:ListBucket", "*")))
 	overQuota := w.deniedToAnn(ann)
 	overQuota.Code = "QuotaExceeded"
 	follows.all.Requests = []nodeapi.Refusal{overQuota, w.deniedToAnn(app), w.deniedToAnn(narrowed)}
@@ -62,6 +61,51 @@ func TestAllowedNowNeedsThePermissionToSimulate(t *testing.T) {
 	for viewer, want := range map[credentials]bool{w.root: true, w.user("auditor", allow("doorward:ListRefusedRequests", "*")): false} {
 		if r := decodeAnswer[v1.Refused](t, w.json(viewer, "GET", "/v1/refused-requests", "")).Requests[0]; r.AllowedNow != want {
 			t.Errorf("%s reads %+v", viewer.id, r)
+		}
+	}
+}
+
+func TestAnSSOUserSeesOnlyTheDenialsOfServiceAccountsThatSheManages(t *testing.T) {
+	t.Parallel()
+	s, follows := newPeopleWorld(t), new(refusing)
+	s.server.node.Sidecars = follows
+	ann := s.signInAs(example, "1", "ann", "staff")
+	app := s.program(ann)
+	earlier, foreign := s.deniedToAnn(app), s.deniedToAnn(app) // of other keys with that ID
+	earlier.Time = 1
+	foreign.Account = "111122223333"
+	follows.all.Requests = []nodeapi.Refusal{s.deniedToAnn(app), earlier, foreign}
+	for name, row := range map[string]struct {
+		viewer credentials
+		want   int
+	}{
+		"the owner":                   {ann, 1},
+		"her restricted session":      {s.signInAs(example, "1", "ann", "staff", "Policy", allow("s3:*", "*")), 0},
+		"her other service account":   {s.program(ann), 0},
+		"another user with that name": {s.signInAs(example, "2", "ann", "staff"), 0},
+	} {
+		got := decodeAnswer[v1.OwnRefused](t, s.json(row.viewer, "GET", "/v1/caller/refused-requests", "")).Requests
+		if len(got) != row.want || len(got) > 0 && got[0].Explain != nil {
+			t.Errorf("%s reads %+v", name, got)
+		}
+	}
+}
+
+func TestAnExpiredSSOSessionIsEvaluatedAsItsUser(t *testing.T) {
+	t.Parallel()
+	s, follows := newPeopleWorld(t), new(refusing)
+	s.server.node.Sidecars = follows
+	s.program(s.signInAs(example, "1", "ann", "staff"))
+	user := s.owner()["name"].(string)
+	for role, want := range map[string]string{"staff": user, "assumed-later": "assumed-later"} {
+		r := s.deniedToAnn(credentials{id: "ASIAGONE"})
+		r.Principal = iam.ARN("arn:aws:sts::000000000000:assumed-role/" + role + "/ann")
+		r.Parent = iam.ARN(home + "role/" + role)
+		r.User = user
+		follows.all.Requests = []nodeapi.Refusal{r}
+		q := decodeAnswer[v1.Refused](t, s.json(s.root, "GET", "/v1/refused-requests", "")).Requests[0].Explain
+		if q == nil || q.User+q.Role != want {
+			t.Errorf("a session of the role %s is explained by %+v", role, q)
 		}
 	}
 }

@@ -75,7 +75,7 @@ func TestExplanationsReadAsSentences(t *testing.T) {
 			`  closest non-matching statement: readers, statement 3 (Deny, line 7): aws:SourceIp (NotIpAddress, line 7) expected anything but "10.0.0.0/8", got "10.1.2.3"`,
 		}},
 		{"a near miss of a resource tells the values of its variables", readers(), ask("s3:GetObject", "arn:aws:s3:::reports/bob/x"), []string{
-			`the caller's own policy does not allow it`,
+			`the caller's identity policy does not allow it`,
 			`  closest non-matching statement: readers, statement 1 "Read" (Allow, line 4): Resource (line 4) expected "arn:aws:s3:::reports/${aws:username}/*", got "arn:aws:s3:::reports/bob/x"; ${aws:username} is "alice"`,
 		}},
 		{"the first condition that does not hold is told with what the request has", readers(), ask("s3:ListBucket", "arn:aws:s3:::reports", "s3:prefix", "x", "aws:SecureTransport", "false"), []string{

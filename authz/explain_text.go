@@ -50,7 +50,7 @@ func phrase(layer string) string {
 var phrases = [...]string{
 	NoLayer:             "no policy",
 	ServiceControlLayer: "a service control policy",
-	IdentityLayer:       "the caller's own policy",
+	IdentityLayer:       "the caller's identity policy",
 	ParentLayer:         "the policy of the service account's user",
 	BoundaryLayer:       "the permissions boundary",
 	SessionLayer:        "the session policy",

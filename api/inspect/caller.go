@@ -28,6 +28,9 @@ func GetCaller(c *call.Call) (*v1.Caller, error) {
 	case c.Caller.Person():
 		answer.Kind = "directory user"
 	}
+	if u := c.Caller.Representative; u != nil {
+		answer.FederatedUser = u.Name
+	}
 	if key := c.Caller.Key; key != nil {
 		isLimitedByAge := authz.KeyExpires(key, c.View.Settings()) != key.Expires
 		answer.SecretExpires = &isLimitedByAge

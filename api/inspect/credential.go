@@ -79,6 +79,9 @@ func hiddenCredentialFilter(c *call.Call) func(*v1.Credential) bool {
 	hidesServiceAccounts := entity.Hidden(c, "doorward:ListServiceAccounts")
 	hidesSessions := entity.Hidden(c, "doorward:ListSessions")
 	return func(x *v1.Credential) bool {
+		if x == nil {
+			return false
+		}
 		owner := iam.Ref{Account: c.Caller.Account, Kind: iam.KindUser, Name: path.Base(x.Owner)}
 		if strings.HasPrefix(x.Owner, "role/") {
 			owner.Kind = iam.KindRole

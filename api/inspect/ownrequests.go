@@ -67,11 +67,13 @@ func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 
 // ownDenialFilter returns a predicate for the caller's denied requests. For a user, it matches all keys, sessions and service
 // accounts. For other callers it matches only the current credentials, because the caller of AssumeRole chooses the session name, and
-// a third party may hold a restricted session.
+// a third party may hold a restricted session. An SSO or LDAP session also matches the service accounts that it manages.
 func ownDenialFilter(c *call.Call) func(r *nodeapi.Refusal) bool {
 	u := c.Caller.User
 	if u == nil || c.Caller.ServiceAccount != nil || entity.IsRestricted(c.Caller.Identity) {
-		return func(r *nodeapi.Refusal) bool { return r.AccessKey == c.Caller.KeyID && r.Principal == c.Caller.ARN }
+		return func(r *nodeapi.Refusal) bool {
+			return r.AccessKey == c.Caller.KeyID && r.Principal == c.Caller.ARN || managesSigner(c, r)
+		}
 	}
 	arn := u.ARN()
 	return func(r *nodeapi.Refusal) bool {
@@ -79,14 +81,23 @@ func ownDenialFilter(c *call.Call) func(r *nodeapi.Refusal) bool {
 	}
 }
 
+// managesSigner reports whether a request was signed by a service account that the caller manages as its own.
+func managesSigner(c *call.Call, r *nodeapi.Refusal) bool {
+	s, ok := c.View.ServiceAccount(r.AccessKey)
+	return ok && r.Account == s.Account && r.Time >= s.Created && entity.Owns(c, s)
+}
+
 func describeOwnDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	x := describeDenial(c, r)
 	x.Allow, x.Undetermined = nil, nil
 	maps.DeleteFunc(x.Conditions, isStoredTag)
+	if r.AccessKey == c.Caller.KeyID && isExplainable(c, r) { // also for a service account, whose policy only its user can read
+		x.Explain = recordedQuery(&x)
+	}
 	if x.Explain == nil {
 		return x
 	}
-	if r.AccessKey != c.Caller.KeyID && !hasCallersPermissions(x.Credential) {
+	if r.AccessKey != c.Caller.KeyID && !hasCallersPermissions(c, x.Credential) {
 		x.Explain = nil
 		return x
 	}
@@ -98,9 +109,10 @@ func describeOwnDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	return x
 }
 
-// hasCallersPermissions reports whether the caller's policies explain a request with another credential of the same user.
-func hasCallersPermissions(other *v1.Credential) bool {
-	if other == nil || other.Restricted {
+// hasCallersPermissions reports whether the caller's policies explain a request with another credential of the same user. An SSO
+// or LDAP session can have other permissions than its service accounts.
+func hasCallersPermissions(c *call.Call, other *v1.Credential) bool {
+	if other == nil || other.Restricted || c.Caller.User == nil {
 		return false
 	}
 	return other.State == v1.CredentialActive || other.State == v1.CredentialDeleted

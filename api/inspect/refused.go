@@ -41,6 +41,9 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 	isHidden := hiddenCredentialFilter(c)
 	for _, r := range all.Requests {
 		sees := isDenialListed(c, &r)
+		if sees && r.Account == "" && c.Form["user"] != "" { // the filter would reveal the owner of a rejected key
+			sees = !isHidden(describeSigner(c, &r))
+		}
 		if sees && r.Time.Hour()+24 > c.Now.Hour() {
 			answer.Hours[r.Time.Hour().Time().ISO()]++
 		}
@@ -58,7 +61,7 @@ func ListRefused(c *call.Call) (*v1.Refused, error) {
 				x.Groups = listGroupSizes(c, x.User)
 			}
 			reevaluate(&x, evaluate)
-			if x.Credential != nil && isHidden(x.Credential) {
+			if isHidden(x.Credential) {
 				x.Credential, x.DeniedByOwnPolicy = nil, false
 			}
 			answer.Requests = append(answer.Requests, x)
@@ -205,7 +208,7 @@ func describeDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 	if r.Conditions != "" {
 		x.Conditions = toValidUTF8(r.Conditions).Map()
 	}
-	if r.Action == "" || r.Principal == "" || r.Account != c.Caller.Account || r.Code != iam.AccessDenied || r.External {
+	if !isExplainable(c, r) {
 		return x
 	}
 	x.Explain = explainQuery(c, r, &x)
@@ -214,6 +217,11 @@ func describeDenial(c *call.Call, r *nodeapi.Refusal) v1.RefusedRequest {
 		x.SharedRole = findSharedRole(c, r)
 	}
 	return x
+}
+
+// isExplainable reports whether the store's policies have denied a request of the caller's account.
+func isExplainable(c *call.Call, r *nodeapi.Refusal) bool {
+	return r.Action != "" && r.Principal != "" && r.Account == c.Caller.Account && r.Code == iam.AccessDenied && !r.External
 }
 
 // findSuspension returns the suspension because of which a key was rejected, if it still lasts. Older sidecars do not know of it.
@@ -259,13 +267,26 @@ func explainQuery(c *call.Call, r *nodeapi.Refusal, x *v1.RefusedRequest) *v1.Qu
 			return nil
 		}
 	}
-	if q.User = entity.UserOf(r.Principal); q.User == "" {
+	q.User = cmp.Or(entity.UserOf(r.Principal), findSignedInUser(c, r))
+	if q.User == "" {
 		q.Role = entity.RoleOf(r.Parent)
 	}
 	if u, ok := c.View.User(r.Account, q.User); q.User+q.Role == "" || ok && u.Created > r.Time {
 		return nil
 	}
 	return q
+}
+
+// findSignedInUser returns the SSO user who was denied in the role of her sign-in, or "". That role alone lacks her mapped groups.
+func findSignedInUser(c *call.Call, r *nodeapi.Refusal) string {
+	u, ok := c.View.User(r.Account, r.User)
+	if !ok {
+		return ""
+	}
+	if role, _, _ := u.SignInRole(); role.Name == "" || role.Name != entity.RoleOf(r.Parent) {
+		return ""
+	}
+	return u.Name
 }
 
 // resolveDenied returns the identity of a denied request's credential, unless that is gone. A name-and-password key may belong to a

@@ -51,6 +51,8 @@ type Caller struct {
 	HomeFolder  string   `json:"home_folder,omitempty"`     // the value of doorward:HomeFolder
 	HomeFolders []string `json:"home_folders,omitempty"`    // as BUCKET/FOLDER/, from the caller's policies that name that key
 
+	// FederatedUser is the user that represents the caller of an SSO or LDAP session.
+	FederatedUser string `json:"federated_user,omitempty"`
 	// SecretExpires is true if the signing key expires because of key_max_age, so that a new secret extends it. It is nil for a session,
 	// and from nodes before 0.19.
 	SecretExpires *bool `json:"secret_expires,omitempty"`
