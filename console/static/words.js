@@ -30,6 +30,7 @@ export function reason({ reason: text = "", policy, code, principal, access_key_
   if (layer === "resource" && !principal && !key) return "The request is anonymous, and no bucket policy allows it.";
   if (text === "no policy of the service account allows") return "The service account's policy does not allow this.";
   if (text === "no identity policy of the user allows") return limits.parent;
+  if (layer === "session" && credential && !credential.restricted) return "No policy of the LDAP user allows this.";
   if (layer) return describeImplicitDeny(layer);
   return faults[code] || text || code;
 }

@@ -66,6 +66,30 @@ func TestDenialsDescribeFederatedCredentials(t *testing.T) {
 	}
 }
 
+func TestAnLDAPUserFindsHerOwnDenials(t *testing.T) {
+	t.Parallel()
+	s := startSharedWithLDAP(t)
+	s.doorward(t, s.gateway, "ldap", "attach", slapdtest.StaffDN, "readonly")
+	session := s.signInWithLDAP()
+	app := s.newKey(session, "service-account", "create", "--bucket", "scratch", "--access", "read")
+	for _, signer := range []endpoint{session, app} {
+		signer.want(t, object("PUT", "scratch/a", "x"), http.StatusForbidden, "AccessDenied")
+	}
+	var own v1.OwnRefused
+	must(t, json.Unmarshal([]byte(s.doorward(t, app, "denied", "--output", "json")), &own))
+	listed := s.doorward(t, session, "denied", "--user", "alice")
+	for want, got := range map[string]string{
+		"no policy of the LDAP user allows": listed,
+		string(app.key.AccessKeyID):         listed,
+		"ALLOW":                             s.doorward(t, session, "explain", "--user", "alice", "--action", "s3:GetObject", "--resource", "scratch/a"),
+		"DENY":                              s.doorward(t, app, "denied", "--explain", own.Requests[0].ID),
+	} {
+		if !strings.Contains(got, want) {
+			t.Errorf("the output lacks %q: %s", want, got)
+		}
+	}
+}
+
 // federate returns a federation token that has the managed session policy no-upload.
 func (s *sharedSite) federate(as endpoint) endpoint {
 	client := sts.New(sts.Options{BaseEndpoint: &s.dev.Endpoint, Region: "us-east-1",

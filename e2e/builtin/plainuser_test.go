@@ -79,6 +79,15 @@ func TestAPlainUserFollowsEachHint(t *testing.T) {
 			}
 		}
 	})
+	t.Run("an expired service account is rotated", func(t *testing.T) {
+		app := bob.issue(t, "service-account create --expires 5s")
+		app.wantUpload(t, false)
+		lines := suggestedCommands(t, bob.fail(t, "service-account rotate --overlap 1h "+app.ID, "has expired"))
+		renewed := bob.issue(t, lines[0])
+		bob.run(t, lines[1])
+		renewed.wantUpload(t, true)
+		app.wantUpload(t, false)
+	})
 	t.Run("secrets that reach the maximum age", func(t *testing.T) {
 		cleo := admin.addUser(t, "cleo", "--policy readwrite --policy IAMUserChangePassword")
 		app := cleo.issue(t, "service-account create")
@@ -125,6 +134,13 @@ func TestAPlainUserActsOnlyOnHerself(t *testing.T) {
 		ann.fail(t, "denied --user bob", "AccessDenied")
 		bob.decode(t, "denied", &others)
 		ann.fail(t, "denied --explain "+others.Requests[0].ID, "no denied request")
+
+		admin.run(t, "policy create denials "+admin.writePolicy(t, "denials", `{"Effect":"Allow","Action":"doorward:ListRefusedRequests","Resource":"*"}`))
+		auditor := admin.addUser(t, "cleo", "--policy denials")
+		auditor.decode(t, "denied", &others)
+		if hint := auditor.fail(t, "denied --explain "+others.Requests[0].ID, "The recorded reason"); strings.Contains(hint, "omit --user") {
+			t.Errorf("the hint names flags of another command: %s", hint)
+		}
 	})
 	t.Run("explain", func(t *testing.T) {
 		const explain = "explain --action s3:PutObject --resource notes/a "

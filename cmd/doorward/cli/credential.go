@@ -36,12 +36,20 @@ func correctReason(r *v1.RefusedRequest) string {
 	switch {
 	case r.Code == sigv4.InvalidToken:
 		return "the session has ended, or its token is wrong"
+	case lacksLDAPPolicy(r):
+		return strings.Replace(r.Reason, "session policy", "policy of the LDAP user", 1)
 	case !strings.Contains(r.Reason, "does not exist in our records"):
 		return r.Reason
 	case r.Credential == nil:
 		return "the access key is unknown or disabled"
 	}
 	return "the access key was rejected"
+}
+
+// lacksLDAPPolicy reports whether no policy allows a request of an LDAP session. Only such a session has session policies without
+// being restricted.
+func lacksLDAPPolicy(r *v1.RefusedRequest) bool {
+	return r.Credential != nil && !r.Credential.Restricted && strings.HasPrefix(r.Reason, "no session policy allows")
 }
 
 // withState replaces the status Active if the key does not work. CSV retains its released values.

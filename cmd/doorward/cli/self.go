@@ -1,6 +1,7 @@
 package cli
 
 import (
+	"cmp"
 	"context"
 	"errors"
 	"slices"
@@ -27,7 +28,7 @@ func hasPermission(caller *v1.Caller, action string) bool {
 }
 
 func isUser(caller *v1.Caller, name string) bool {
-	return name != "" && iam.Fold(caller.User) == iam.Fold(name)
+	return name != "" && iam.Fold(cmp.Or(caller.User, caller.FederatedUser)) == iam.Fold(name)
 }
 
 // seesOnlyOwnDenials reports whether the caller is known to lack the permission for the account's denied requests.
@@ -42,7 +43,7 @@ type ownDenials struct {
 }
 
 // listOwnDenied prints the caller's denied requests, optionally those for one bucket.
-func (a *app) listOwnDenied(ctx context.Context, c *client.Client, account iam.AccountID, bucket string, limit int) error {
+func (a *app) listOwnDenied(ctx context.Context, c *client.Client, caller *v1.Caller, bucket string, limit int) error {
 	requested := limit
 	if bucket != "" && limit > 0 { // the route has no filter
 		requested = max(limit, maxDeniedRequests)
@@ -58,11 +59,14 @@ func (a *app) listOwnDenied(ctx context.Context, c *client.Client, account iam.A
 		requests = requests[:min(len(requests), limit)]
 	}
 	a.say("You see only your own recent requests, without those of disabled, expired or unknown keys.")
+	if caller.User == "" {
+		a.say("Requests of your other sessions are not listed.")
+	}
 	if !own.Complete {
 		a.say("Requests may be missing, because a node or sidecar did not respond.")
 	}
 	own.Requests = requests
-	return a.list(ownDenials{OwnRefused: own, OnlyOwn: true}, a.tabulateDenied(requests, account))
+	return a.list(ownDenials{OwnRefused: own, OnlyOwn: true}, a.tabulateDenied(requests, caller.Account))
 }
 
 // requestExplanation explains a request of the principal that q names. It explains the signing credential if q names no principal, or
