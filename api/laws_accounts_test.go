@@ -4,6 +4,7 @@ import (
 	"encoding/json"
 	"fmt"
 	"maps"
+	"net/http"
 	"slices"
 	"strings"
 	"testing"
@@ -131,13 +132,13 @@ func TestAnAccountsLogHasWhatConcernedIt(t *testing.T) {
 		e := &escalation{world: w, T: rt, more: slices.Concat(deeds, slices.Repeat(aboutTheTenant, 10), approvalPlays, historyPlays), stays: true}
 		e.acts("chief", w.user("chief", allow("*", "*")))
 		e.calls(func() {
-			had, logged := e.tenantsOwn(), e.logged(tia)
+			had, logged := e.tenantsOwn(), e.countTenantsCalls()
 			enters := rapid.Bool().Draw(rt, "enters")
 			e.stays = !enters
 			e.step()
 			last := e.asked[len(e.asked)-1]
 			e.sent = nil
-			switch changed, more := e.tenantsOwn() != had, e.logged(tia) > logged; {
+			switch changed, more := e.tenantsOwn() != had, e.countTenantsCalls() > logged; {
 			case changed && !more:
 				rt.Fatalf("the tenant's log has nothing of the last call\nafter %s", strings.Join(e.asked, "\n"))
 			case changed:
@@ -169,12 +170,16 @@ func (w *world) tenantsOwn() string {
 	return string(text)
 }
 
-// logged counts the calls in the log of somebody's account, but for those that read it.
-func (w *world) logged(as credentials) (calls int) {
+// countTenantsCalls counts the calls in the tenant's log, except those that read it. The operator reads the log in that account,
+// because a call may have revoked the tenant's own keys.
+func (w *world) countTenantsCalls() (calls int) {
 	w.t.Helper()
+	w.sent = http.Header{call.AccountHeader: {ownAccount}}
+	a := w.json(w.root, "GET", "/v1/account/audit?MaxItems=1000", "")
+	w.sent = nil
 	var log v1.AccountAudit
-	if err := json.Unmarshal([]byte(w.json(as, "GET", "/v1/account/audit?MaxItems=1000", "").body), &log); err != nil || log.Marker != "" {
-		w.t.Fatalf("the log is unreadable, or has a second page: %v", err)
+	if err := json.Unmarshal([]byte(a.body), &log); err != nil || a.status != http.StatusOK || log.Marker != "" {
+		w.t.Fatalf("the log is unreadable, or has a second page: %d %v", a.status, err)
 	}
 	for _, r := range log.Records {
 		if r.Action != "GET /v1/account/audit" {

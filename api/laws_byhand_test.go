@@ -345,6 +345,12 @@ func (m *handwork) tags(noun, parameter, name string, was, is []iam.Tag) {
 	}
 }
 
+// updateTrust returns the call that replaces a trust policy. A caller whose permission expires cannot have a role trust everyone,
+// because that includes the caller. Each effect therefore also lists its exact call.
+func updateTrust(role, trust string) []string {
+	return []string{"UpdateAssumeRolePolicy", "RoleName", role, "PolicyDocument", trust}
+}
+
 func (m *handwork) group(was, is *iam.Group) {
 	switch {
 	case was != nil && was.DN != "" || is != nil && is.DN != "": // exists while its LDAP entry has policies
@@ -362,7 +368,9 @@ func (m *handwork) group(was, is *iam.Group) {
 	for _, mapping := range is.SSO {
 		if !slices.Contains(was.SSO, mapping) {
 			m.call("AddUserToGroup", "UserName", "anyone", "GroupName", was.Name)
-			m.call("UpdateAssumeRolePolicy", "RoleName", mapping.RoleRef().Name, "PolicyDocument", trustIn("*"))
+			role := mapping.RoleRef().Name
+			body := fmt.Sprintf(`{"provider":%q,"claim":%q,"value":%q,"role":%q}`, mapping.Provider, mapping.Claim, mapping.Value, role)
+			m.add(updateTrust(role, trustIn("*")), []string{"POST", "/v1/groups/" + was.Name + "/map", body})
 		}
 	}
 	for _, mapping := range was.SSO {
@@ -423,7 +431,7 @@ func (m *handwork) role(was, is *iam.Role) {
 		m.add(update, []string{"UpdateRoleDescription", "RoleName", was.Name, "Description", "changed"})
 	}
 	if asWritten(was.Trust, was.Named) != asWritten(is.Trust, is.Named) {
-		m.call("UpdateAssumeRolePolicy", "RoleName", was.Name, "PolicyDocument", trustIn("*"))
+		m.add(updateTrust(was.Name, trustIn("*")), updateTrust(was.Name, asWritten(is.Trust, is.Named)))
 	}
 	m.holder("Role", entity.OfRole(was), entity.OfRole(is))
 	m.attached("Role", was.Name, expirations(was.Attached, was.AttachedUntil), expirations(is.Attached, is.AttachedUntil))

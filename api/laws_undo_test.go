@@ -190,6 +190,8 @@ func (e *escalation) asOperator(c playedCall) credentials {
 	switch {
 	case first.Is.Account != nil, first.Is.Settings != nil, strings.HasPrefix(c.route, "SCIM "): // the operator's records and token
 		in = account
+	case first.Was.Bucket != nil && first.Is.Bucket != nil && first.Was.Bucket.Account == first.Is.Bucket.Account:
+		in = first.Is.Bucket.Account // the operator can change a bucket from another account
 	case strings.HasPrefix(c.route, "S3 "): // acts in the bucket's account
 		in = account
 		for _, r := range c.entries[0].Changed {
