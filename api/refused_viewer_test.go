@@ -89,6 +89,10 @@ func TestAnSSOUserSeesOnlyTheDenialsOfServiceAccountsThatSheManages(t *testing.T
 			t.Errorf("%s reads %+v", name, got)
 		}
 	}
+	s.must(s.root, "PutRolePolicy", "RoleName", "staff", "PolicyName", "p", "PolicyDocument", deny("doorward:ListServiceAccounts", "*"))
+	if got := s.mustJSON(ann, "GET", "/v1/caller/refused-requests", "")["refused"].([]any); len(got) > 0 {
+		t.Errorf("despite a Deny on listing service accounts, the owner reads %v", got)
+	}
 }
 
 func TestAnExpiredSSOSessionIsEvaluatedAsItsUser(t *testing.T) {

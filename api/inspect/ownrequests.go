@@ -71,8 +71,9 @@ func ListCallerRefused(c *call.Call) (*v1.OwnRefused, error) {
 func ownDenialFilter(c *call.Call) func(r *nodeapi.Refusal) bool {
 	u := c.Caller.User
 	if u == nil || c.Caller.ServiceAccount != nil || entity.IsRestricted(c.Caller.Identity) {
+		canList := c.HasNoDeny(authz.NewReader().Read(c.Caller.Policies), "doorward:ListServiceAccounts")
 		return func(r *nodeapi.Refusal) bool {
-			return r.AccessKey == c.Caller.KeyID && r.Principal == c.Caller.ARN || managesSigner(c, r)
+			return r.AccessKey == c.Caller.KeyID && r.Principal == c.Caller.ARN || canList && managesSigner(c, r)
 		}
 	}
 	arn := u.ARN()
