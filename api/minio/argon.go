@@ -25,3 +25,11 @@ func argonKey(secret string, salt []byte) []byte {
 	defer argonLimit.Unlock()
 	return deriveArgon2id([]byte(secret), salt, argonPasses, argonMemory, argonLanes, keySize)
 }
+
+// UseWeakKeysInTests derives all later keys with 32 KiB, so real clients cannot decrypt the bodies. Only a TestMain calls it, which
+// test/archtest enforces.
+func UseWeakKeysInTests() {
+	deriveArgon2id = func(secret, salt []byte, passes, _ uint32, _ uint8, size uint32) []byte {
+		return argon2.IDKey(secret, salt, passes, 32, 1, size)
+	}
+}

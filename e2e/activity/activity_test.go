@@ -22,6 +22,7 @@ import (
 	"github.com/doorward/doorward/bench/process"
 	"github.com/doorward/doorward/e2e/clients"
 	"github.com/doorward/doorward/internal/freeport"
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
@@ -164,8 +165,7 @@ func (s *site) checkSIEM(gateway clients.Site, want int64) {
 func TestAReleasedStoreAndSidecarSupportTheLog(t *testing.T) {
 	tier.Long(t, tier.Fleet)
 	t.Parallel()
-	const released = "previous-11-1bbb8c3f"
-	requirePrograms(t, program(released))
+	released := filepath.Base(releases.Doorward(t, "1bbb8c3f"))
 	s, address := newSite(t, released), must(freeport.Address())
 	s.doorward("activity", "enable")
 	s.startGateway("new", address, "--access-log-flush-seconds", "1")

@@ -10,6 +10,8 @@ import (
 
 	"github.com/doorward/doorward/e2e/clients"
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/releases"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // trial is a running `doorward dev --s3`.
@@ -59,9 +61,10 @@ func (r *trial) describe() map[string]string {
 // TestFilesOf81a96e48Open starts this build on a directory of that release, which has objects with extended attributes, access log
 // objects and an access summary, and restores a backup that has a MAC.
 func TestFilesOf81a96e48Open(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
-	released := map[string]string{"doorward": program("previous-12-81a96e48"), "doorward-s3": program("s3-server-81a96e48")}
-	requirePrograms(t, "/usr/bin/aws", released["doorward"], released["doorward-s3"])
+	released := map[string]string{"doorward": releases.Doorward(t, "81a96e48"), "doorward-s3": releases.FileServer(t, "81a96e48")}
+	requirePrograms(t, "/usr/bin/aws")
 	dir, programs := must(os.MkdirTemp("", "trial")), t.TempDir()
 	t.Cleanup(func() { os.RemoveAll(dir) })
 	write := func(path string, content []byte, mode os.FileMode) {

@@ -14,6 +14,8 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/releases"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -74,11 +76,9 @@ func TestARestoreReturnsToTheServerOfTheBackup(t *testing.T) {
 }
 
 func TestAReleasedGatewayNeverServesASwitchedBucket(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
-	released := program(t, "previous-12-81a96e48")
-	if _, err := os.Stat(released); err != nil {
-		t.Skip("NOT TESTED: a released gateway, which make old-releases builds from the history")
-	}
+	released := releases.Doorward(t, "81a96e48")
 	n := startNode(t)
 	first, flags := startServer(t)
 	flags = append(flags, "--store", n.dev.Endpoint)
@@ -103,11 +103,9 @@ func TestAReleasedGatewayNeverServesASwitchedBucket(t *testing.T) {
 
 // The gateway is released, and its sidecar is not.
 func TestAReleasedGatewayServesOnlyItsSidecarsServer(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
-	released := program(t, "previous-12-81a96e48")
-	if _, err := os.Stat(released); err != nil {
-		t.Skip("NOT TESTED: a released gateway, which make old-releases builds from the history")
-	}
+	released := releases.Doorward(t, "81a96e48")
 	p := startPair(t, servers["versitygw"])
 	p.command(t, "backend add ceph")
 	old := p.startGatewayOf(t, released, "--backend", p.backend.url, "--backend-key-file", writeKey(t, p.backend.key))

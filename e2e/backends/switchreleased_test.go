@@ -1,20 +1,20 @@
 package backends
 
 import (
-	"os"
 	"path/filepath"
 	"slices"
 	"strings"
 	"testing"
+
+	"github.com/doorward/doorward/internal/releases"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // A released sidecar passes no comparison to its gateways.
 func TestOnlyAReleasedGatewaySwitchesUnverified(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
-	released, current := program(t, "previous-13-c7902439"), program(t, "doorward")
-	if _, err := os.Stat(released); err != nil {
-		t.Skip("NOT TESTED: a released sidecar, which make old-releases builds from the history")
-	}
+	released, current := releases.Doorward(t, "c7902439"), program(t, "doorward")
 	first, _ := startServer(t)
 	second, _ := startServer(t)
 	m := startMoveBetween(t, first, second)

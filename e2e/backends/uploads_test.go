@@ -15,6 +15,8 @@ import (
 
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench/process"
+	"github.com/doorward/doorward/internal/releases"
+	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -60,6 +62,7 @@ func TestAnAbandonedUploadIsNamed(t *testing.T) {
 
 // TestUploadsOfC7902439Complete has this build continue, complete and expire the uploads that the release began.
 func TestUploadsOfC7902439Complete(t *testing.T) {
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
 	dir, first, second := newSharedDir(t, ""), strings.Repeat("1", 5<<20), strings.Repeat("2", 5<<20)
 	must(t, os.Mkdir(dir+"/lab", 0o777))
@@ -95,7 +98,7 @@ func TestUploadsOfC7902439Complete(t *testing.T) {
 func startReleasedFileServer(t *testing.T, dir string) endpoint {
 	socket := filepath.Join(shortTempDir(t), "s")
 	must(t, os.WriteFile(socket+".key", []byte("key:secret"), 0o600))
-	server, err := process.Start(context.Background(), socket+".log", nil, program(t, "s3-server-c7902439"), "--shared", "--key-file", socket+".key", socket, dir)
+	server, err := process.Start(context.Background(), socket+".log", nil, releases.FileServer(t, "c7902439"), "--shared", "--key-file", socket+".key", socket, dir)
 	must(t, err)
 	t.Cleanup(func() { must(t, server.Kill()) })
 	proxy := httptest.NewServer(&httputil.ReverseProxy{

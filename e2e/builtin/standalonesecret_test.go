@@ -6,7 +6,7 @@ import (
 	"strings"
 	"testing"
 
-	"github.com/doorward/doorward/e2e/stage"
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -67,11 +67,10 @@ func TestARestartBringsBackNoSecret(t *testing.T) {
 }
 
 func TestAnUpgradeBringsBackNoSecret(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t, tier.Fleet)
 	dir := t.TempDir() // the program starts the doorward-s3 beside it
-	for name, released := range map[string]string{"doorward": "previous-15-e51e680a", "doorward-s3": "s3-server-e51e680a"} {
-		stage.Require(t, "../../bin/"+released)
-		text, err := os.ReadFile("../../bin/" + released)
+	for name, released := range map[string]string{"doorward": releases.Doorward(t, "e51e680a"), "doorward-s3": releases.FileServer(t, "e51e680a")} {
+		text, err := os.ReadFile(released)
 		if err == nil {
 			err = os.WriteFile(filepath.Join(dir, name), text, 0o700)
 		}

@@ -20,7 +20,7 @@ import (
 // starts this build on its data directories.
 func TestDataOfEveryReleaseOpens(t *testing.T) {
 	tier.Long(t, tier.Fleet)
-	for _, release := range allReleases(t) {
+	for _, release := range findReleases(t) {
 		t.Run(filepath.Base(release), func(t *testing.T) {
 			t.Parallel()
 			level, _ := strconv.Atoi(strings.Split(filepath.Base(release), "-")[1])

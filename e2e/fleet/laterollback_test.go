@@ -8,10 +8,13 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/releases"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 func TestTheFormerReleaseStopsOnceTheClusterVersionHasIncreased(t *testing.T) {
-	release := findReleases(t, "55d7e3cf")[0]
+	tier.Long(t, tier.Fleet)
+	release := releases.Doorward(t, "55d7e3cf")
 	t.Parallel()
 	s := openFilled(t, release, 16, 0)
 	for node := range 3 {

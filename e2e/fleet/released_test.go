@@ -24,6 +24,7 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -32,7 +33,7 @@ import (
 
 // TestReleasesLeadAndFollowAStoreWithAllRecords of their cluster version, beside a node and a sidecar of this build.
 func TestReleasesLeadAndFollowAStoreWithAllRecords(t *testing.T) {
-	for _, release := range releases(t) {
+	for _, release := range findReleases(t) {
 		t.Run(filepath.Base(release), func(t *testing.T) {
 			t.Parallel()
 			level, _ := strconv.Atoi(strings.Split(filepath.Base(release), "-")[1])
@@ -48,7 +49,7 @@ func TestReleasesLeadAndFollowAStoreWithAllRecords(t *testing.T) {
 
 // TestSidecarsOfReleasesFollowAStoreWithAllRecords, also those that their own nodes cannot hold.
 func TestSidecarsOfReleasesFollowAStoreWithAllRecords(t *testing.T) {
-	all := allReleases(t)
+	all := findReleases(t)
 	t.Parallel()
 	s := openFilled(t, binary(t, "doorward"), wire.FeatureLevel, len(all))
 	for round, release := range all {
@@ -59,22 +60,16 @@ func TestSidecarsOfReleasesFollowAStoreWithAllRecords(t *testing.T) {
 	}
 }
 
-// releases returns the programs that rolling upgrades start from: the latest release, or all in the suite fleet.
-func releases(t *testing.T) []string {
+// findReleases returns the programs that upgrades start from: the latest release, or all in the suite fleet.
+func findReleases(t *testing.T) (programs []string) {
+	commits := []string{releases.Latest(t)}
 	if tier.IsSelected(t, tier.Fleet) {
-		return allReleases(t)
+		commits = releases.All(t)
 	}
-	return findReleases(t, stage.LatestRelease(t))
-}
-
-func allReleases(t *testing.T) []string { return findReleases(t, "*") }
-
-func findReleases(t *testing.T, commit string) []string {
-	all, _ := filepath.Glob(binary(t, "previous-*-"+commit))
-	if len(all) == 0 {
-		t.Skip("THE UPGRADE IS NOT TESTED: make old-releases builds the releases from the history, which a shallow clone lacks")
+	for _, commit := range commits {
+		programs = append(programs, releases.Doorward(t, commit))
 	}
-	return all
+	return programs
 }
 
 // filled is a store with all records of a cluster version.

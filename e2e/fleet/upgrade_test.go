@@ -26,7 +26,7 @@ import (
 // know, and so the way back is open. Releases of one cluster version share a store.
 func TestAStoreIsUpgradedAndTakenBackNodeByNode(t *testing.T) {
 	versions := map[string][]string{}
-	for _, program := range releases(t) {
+	for _, program := range findReleases(t) {
 		version := strings.Split(filepath.Base(program), "-")[1]
 		versions[version] = append(versions[version], program)
 	}

@@ -6,6 +6,7 @@ import (
 	"path/filepath"
 	"testing"
 
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -13,12 +14,7 @@ import (
 // and docs/backups.md: testdata/upgrade.sh.
 func TestAnUpgradeTakesEffectInEveryUnit(t *testing.T) {
 	tier.Long(t, tier.Deploy)
-	programs := []string{"../../bin/previous-13-c7902439", "../../bin/s3-server-c7902439"}
-	for _, program := range programs {
-		if _, err := os.Stat(program); err != nil {
-			skip(t, "`make previous-c7902439` builds the release: "+err.Error())
-		}
-	}
+	programs := []string{releases.Doorward(t, "c7902439"), releases.FileServer(t, "c7902439")}
 	deploy := filepath.Join(t.TempDir(), "released.tar")
 	if output, err := exec.Command("git", "-C", "../..", "archive", "--output", deploy, "c7902439", "deploy").CombinedOutput(); err != nil {
 		t.Fatalf("%v\n%s", err, output)

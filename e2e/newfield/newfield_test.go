@@ -13,6 +13,7 @@ import (
 	"testing"
 
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -34,9 +35,9 @@ func TestAReplicatedFieldCanBeAdded(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	releases, _ := filepath.Glob(filepath.Join(root, "bin", "previous-*-*"))
-	if len(releases) == 0 {
-		t.Skip("make old-releases builds the releases from the history, which a shallow clone lacks")
+	var programs []string
+	for _, commit := range releases.All(t) {
+		programs = append(programs, releases.Doorward(t, commit))
 	}
 	edits := []edit{
 		{"iam/wire/version.go", `FeatureLevel uint16 = \d+`, fmt.Sprint("FeatureLevel uint16 = ", wire.FeatureLevel+1)},
@@ -52,7 +53,7 @@ func TestAReplicatedFieldCanBeAdded(t *testing.T) {
 
 	// The tests join an existing package, because an overlay cannot add a directory to run them in.
 	overlay := writeOverlay(t, root, edits, map[string]string{"iam/aspect/added_test.go": "e2e/newfield/testdata/added_test.go"})
-	test := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-vet=off", "-overlay", overlay, "-v", "./iam/aspect", "-releases", strings.Join(releases, ","))
+	test := exec.CommandContext(t.Context(), "go", "test", "-count=1", "-vet=off", "-overlay", overlay, "-v", "./iam/aspect", "-releases", strings.Join(programs, ","))
 	test.Dir = root
 	out, err := test.CombinedOutput()
 	if err != nil || !strings.Contains(string(out), "--- PASS: TestReleasedSidecars") {

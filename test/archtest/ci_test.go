@@ -46,7 +46,7 @@ const stubbedClone = `git init -q -b main
 
 func TestCIRunsEveryStepAndListsAllThatHaveFailed(t *testing.T) {
 	t.Parallel()
-	steps := []string{"package", "lint", "recent-releases", "test ALL=1", "-C e2e ", "check-api", "-C new/module", "test-containers", "race"}
+	steps := []string{"package", "lint", "latest-release", "test ALL=1", "-C e2e ", "check-api", "-C new/module", "test-containers", "race"}
 	for _, failing := range append(steps, "", "test ALL=1|check-api") {
 		out, err := runScript(t, stubbedSteps, stubbedClone+"FAILING='"+failing+"' .ci/run")
 		_, summary, _ := strings.Cut(out, "slowest first")

@@ -21,7 +21,7 @@ const module = "github.com/doorward/doorward"
 var floors = [][]string{
 	{"internal/platform", "internal/printable", "internal/version"},
 	{"iam", "internal/cache", "internal/clockguard", "internal/debugsocket", "internal/dnscache", "internal/durable", "internal/filelock", "internal/forwarded", "internal/freeport", "internal/glob", "internal/health", "internal/race", "internal/testtransport", "internal/textfile", "internal/tier", "internal/turn", "internal/wait"},
-	{"internal/seal", "internal/token", "internal/lockout", "internal/logwriter", "internal/manual", "internal/clientlines", "internal/linkpath", "internal/service", "authz/form", "authz/head"},
+	{"internal/seal", "internal/token", "internal/lockout", "internal/logwriter", "internal/manual", "internal/clientlines", "internal/linkpath", "internal/releases", "internal/service", "authz/form", "authz/head"},
 	{"iam/state", "iam/wire", "authz/policy", "authz/sigv4", "authz/s3", "sidecar/protocol"},
 	{"authz", "fsm", "raft", "sidecar/client"},
 	{"api", "cluster", "sidecar", "console"},

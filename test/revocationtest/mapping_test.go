@@ -6,8 +6,6 @@ import (
 	"fmt"
 	"net/http"
 	"net/url"
-	"path/filepath"
-	"slices"
 	"strings"
 	"testing"
 	"time"
@@ -19,6 +17,7 @@ import (
 	"github.com/doorward/doorward/gateway"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/wire"
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -472,13 +471,9 @@ func (f followers) Sidecars(ctx context.Context) (all nodeapi.Sidecars) {
 }
 
 func TestNoMappingWhileAnOlderSidecarIsConnected(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
-	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.MappingLevel-1))
-	if len(programs) == 0 {
-		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make old-releases builds the releases")
-	}
-	s := newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(slices.Min(programs)) })
+	s := newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(releases.Doorward(t, "b1c77f82")) })
 	s.reportsSidecars = true
 	m := newUnmapped(s, s.startProvider())
 	session := m.must(m.present("staff", m.token(groupsClaim("staff", "blocked")))).credential()

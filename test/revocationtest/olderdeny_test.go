@@ -1,15 +1,13 @@
 package revocationtest
 
 import (
-	"fmt"
-	"path/filepath"
 	"strings"
 	"testing"
 
 	"github.com/doorward/doorward/api/ldap/slapdtest"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/gateway"
-	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -32,13 +30,10 @@ var newerKeyDenies = []struct {
 func TestOlderSidecarsSkipADenyThatTestsANewerKey(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
-	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.BaseLevel))
-	if len(programs) == 0 {
-		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make old-releases builds the releases")
-	}
 	t.Run("current", func(t *testing.T) { checkNewerKeyDenies(newSite(t), false) })
 	t.Run("older", func(t *testing.T) {
-		checkNewerKeyDenies(newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(programs[0]) }), true)
+		tier.Long(t, tier.Fleet)
+		checkNewerKeyDenies(newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(releases.Doorward(t, "81a96e48")) }), true)
 	})
 }
 

@@ -1,12 +1,10 @@
 package revocationtest
 
 import (
-	"fmt"
-	"path/filepath"
 	"testing"
 
 	"github.com/doorward/doorward/gateway"
-	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 )
 
@@ -15,13 +13,10 @@ func TestAPolicyWithAnIdAppliesAtOlderSidecars(t *testing.T) {
 	tier.CI(t)
 	t.Parallel()
 	t.Run("current", func(t *testing.T) { checkPoliciesWithID(newSite(t)) })
-	for _, level := range []int{iam.BaseLevel, iam.FollowerRecordLevel} {
-		t.Run(fmt.Sprint("level ", level), func(t *testing.T) {
-			programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", level))
-			if len(programs) == 0 {
-				t.Skip("RELEASED SIDECARS ARE NOT TESTED: make old-releases builds the releases")
-			}
-			checkPoliciesWithID(newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(programs[0]) }))
+	for _, commit := range []string{"81a96e48", "f38cda13"} {
+		t.Run(commit, func(t *testing.T) {
+			tier.Long(t, tier.Fleet)
+			checkPoliciesWithID(newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(releases.Doorward(t, commit)) }))
 		})
 	}
 }

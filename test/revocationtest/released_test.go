@@ -2,7 +2,6 @@ package revocationtest
 
 import (
 	"errors"
-	"fmt"
 	"log/slog"
 	"os"
 	"os/exec"
@@ -13,7 +12,7 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/gateway"
-	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/tier"
 	"github.com/doorward/doorward/internal/wait"
 	"github.com/doorward/doorward/sidecar/client"
@@ -21,13 +20,9 @@ import (
 
 // TestRevocationMatrixAtAReleasedSidecar omits the rows that advance the site's clock, which another process does not follow.
 func TestRevocationMatrixAtAReleasedSidecar(t *testing.T) {
-	tier.CI(t)
+	tier.Long(t, tier.Fleet)
 	t.Parallel()
-	programs, _ := filepath.Glob(fmt.Sprintf("../../bin/previous-%d-*", iam.BaseLevel))
-	if len(programs) == 0 {
-		t.Skip("RELEASED SIDECARS ARE NOT TESTED: make old-releases builds the releases")
-	}
-	s := newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(programs[0]) })
+	s := newSiteWith(t, func(s *site) gateway.Sidecar { return s.startSidecar(releases.Doorward(t, "81a96e48")) })
 	playMatrix(t, s, slices.DeleteFunc(slices.Clone(rows), func(r row) bool { return strings.Contains(r.name, "temporary") }))
 }
 
