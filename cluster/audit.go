@@ -39,6 +39,8 @@ type AuditLog interface {
 	Newest(size int64) ([]iam.AuditRecord, error)
 	// Expire deletes the files that exceed the age limit.
 	Expire(now time.Time) error
+	// IsProgressing reports, without blocking, whether a sync has returned since the last call.
+	IsProgressing() bool
 	Close() error
 }
 
@@ -78,6 +80,8 @@ func (r *recorder) record(behind iam.AuditHead, applied []fsm.Applied) {
 	}
 	r.lastWriteFailed = err != nil
 }
+
+func (r *recorder) isAuditProgressing() bool { return r.audit != nil && r.audit.IsProgressing() }
 
 // Audit returns the audit log of this node, nil if it has none.
 func (n *store) Audit() AuditLog { return n.cfg.Audit }

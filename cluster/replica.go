@@ -43,8 +43,8 @@ func (r *replica) Apply(entries []raft.Entry) ([][]any, error) {
 	if err != nil {
 		return nil, err
 	}
-	r.raft.TimeWrite("audit log", func() { r.record(behind, applied) }, nil)
-	r.raft.TimeWrite("history", func() { r.Record(applied) }, r.History.IsComputing)
+	r.raft.TimeWrite("audit log", func() { r.record(behind, applied) }, r.isAuditProgressing)
+	r.raft.TimeWrite("history", func() { r.Record(applied) }, r.History.IsProgressing)
 	results := make([][]any, len(applied))
 	steps := make([]feed.Step, len(applied))
 	for i, a := range applied {
@@ -67,7 +67,7 @@ func (r *replica) Apply(entries []raft.Entry) ([][]any, error) {
 
 // recordEpoch writes a file if the state has a new epoch.
 func (r *replica) recordEpoch() {
-	r.raft.TimeWrite("epoch", func() { r.past.Follow(r.machine.View().Store()) }, nil)
+	r.raft.TimeWrite("epoch", func() { r.past.Follow(r.machine.View().Store()) }, r.past.IsProgressing)
 }
 
 func size(e raft.Entry) (n int) {

@@ -32,7 +32,7 @@ type operation struct {
 	began  time.Time
 	warned bool
 
-	isComputing func() bool // see [Node.TimeWrite]; may be nil
+	isProgressing func() bool // see [Node.TimeWrite]; may be nil
 }
 
 func newDisk(hook func(DiskOp) error, room *room, fail func(error)) *disk {
@@ -105,7 +105,7 @@ func (d *disk) slow(now time.Time) (worst *operation, waited time.Duration) {
 		if (o.op == OpSnapshotWrite || o.op == OpSnapshotClose) && !d.ending.Load() {
 			continue
 		}
-		if o.isComputing != nil && o.isComputing() {
+		if o.isProgressing != nil && o.isProgressing() {
 			o.began = now
 		}
 		if age := now.Sub(o.began); age > waited {

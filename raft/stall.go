@@ -30,9 +30,9 @@ func (n *Node) StalledSince() time.Time {
 }
 
 // TimeWrite runs a write of the state machine under the watchdog. While that write hangs, a busy leader appends nothing more, so the
-// log alone would not show the stall. The time starts again whenever isComputing, which may be nil, returns true. It must not block.
-func (n *Node) TimeWrite(op DiskOp, write func(), isComputing func() bool) {
-	o := &operation{op: op, began: time.Now(), isComputing: isComputing}
+// log alone would not show the stall. The time starts again whenever isProgressing returns true, which must not block.
+func (n *Node) TimeWrite(op DiskOp, write func(), isProgressing func() bool) {
+	o := &operation{op: op, began: time.Now(), isProgressing: isProgressing}
 	n.disk.begin(o)
 	defer n.disk.end(o)
 	write()

@@ -192,7 +192,7 @@ func TestOldFilesMakeRoom(t *testing.T) {
 	if err := os.Chtimes(names[0], old, old); err != nil {
 		t.Fatal(err)
 	}
-	if err := (Keep{Age: 24 * time.Hour}).prune(dir, time.Now()); err != nil {
+	if err := l.expire(dir, time.Now().Add(-24*time.Hour)); err != nil {
 		t.Fatal(err)
 	}
 	size := int64(0)
@@ -203,7 +203,7 @@ func TestOldFilesMakeRoom(t *testing.T) {
 		}
 		size += info.Size()
 	}
-	if err := (Keep{Size: size}).prune(dir, time.Now()); err != nil {
+	if err := (Keep{Size: size}).limitSize(dir, &l.progress); err != nil {
 		t.Fatal(err)
 	}
 	if s, err := Verify(dir, head); err != nil || s.Records != 3 {
@@ -217,7 +217,7 @@ func TestOldFilesMakeRoom(t *testing.T) {
 	if err != nil {
 		t.Fatal(err)
 	}
-	if err := remove(dir, names[2]); err != nil {
+	if err := remove(dir, names[2], &l.progress); err != nil {
 		t.Fatal(err)
 	}
 	if err := os.WriteFile(names[2], third, 0o600); err != nil { // a crash came before the removal

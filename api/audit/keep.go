@@ -50,63 +50,83 @@ func (s *Store) Expire(now time.Time) error {
 	if s.keep.Age <= 0 {
 		return nil
 	}
-	s.log.disk.Lock()
-	defer s.log.disk.Unlock()
-	return errors.Join(s.keep.prune(filepath.Dir(s.dir), now), s.keep.prune(s.dir, now))
+	cutoff := now.Add(-s.keep.Age)
+	return errors.Join(s.log.expire(filepath.Dir(s.dir), cutoff), s.log.expire(s.dir, cutoff))
+}
+
+// expire removes the files that were last written before a time. It releases the lock after each file, because the state machine
+// waits for it.
+func (l *Log) expire(dir string, cutoff time.Time) error {
+	for {
+		if removed, err := l.expireOldest(dir, cutoff); !removed || err != nil {
+			return err
+		}
+	}
+}
+
+func (l *Log) expireOldest(dir string, cutoff time.Time) (removed bool, err error) {
+	l.disk.Lock()
+	defer l.disk.Unlock()
+	names, err := segments(dir)
+	if err != nil || len(names) < 2 {
+		return false, err
+	}
+	oldest, err := os.Stat(names[0])
+	if err != nil {
+		return false, fmt.Errorf("audit: %w", err)
+	}
+	if !oldest.ModTime().Before(cutoff) {
+		return false, nil
+	}
+	return true, remove(dir, names[0], &l.progress)
 }
 
 // limitSize removes the oldest files that exceed [Keep.Size].
-func (k Keep) limitSize(dir string) error { return Keep{Size: k.Size}.prune(dir, time.Time{}) }
-
-// prune removes the oldest files that are beyond the limits.
-func (k Keep) prune(dir string, now time.Time) error {
+func (k Keep) limitSize(dir string, progress *durable.Progress) error {
 	names, err := segments(dir)
-	if err != nil {
+	if err != nil || k.Size <= 0 {
 		return err
 	}
-	files := make([]fs.FileInfo, len(names))
-	total := int64(0)
+	sizes, total := make([]int64, len(names)), int64(0)
 	for i, name := range names {
-		if files[i], err = os.Stat(name); err != nil {
+		file, err := os.Stat(name)
+		if err != nil {
 			return fmt.Errorf("audit: %w", err)
 		}
-		total += files[i].Size()
+		sizes[i] = file.Size()
+		total += sizes[i]
 	}
-	for i, name := range names[:max(0, len(names)-1)] {
-		old := k.Age > 0 && now.Sub(files[i].ModTime()) > k.Age
-		if !old && (k.Size <= 0 || total <= k.Size) {
-			return nil
-		}
-		if err := remove(dir, name); err != nil {
+	for i := 0; i < len(names)-1 && total > k.Size; i++ {
+		if err := remove(dir, names[i], progress); err != nil {
 			return err
 		}
-		total -= files[i].Size()
+		total -= sizes[i]
 	}
 	return nil
 }
 
 // remove notes where the log begins without its first file, and then removes that file.
 // If a crash comes between the two, the file no longer counts, and [Open] removes it.
-func remove(dir, name string) error {
+func remove(dir, name string, progress *durable.Progress) error {
 	end, err := readTail(name)
 	if err != nil {
 		return err
 	}
-	if err := writeBeginning(dir, beginning{end.sequence, end.hash.String()}); err != nil {
+	if err := writeBeginning(dir, beginning{end.sequence, end.hash.String()}, progress); err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
 	if err := os.Remove(name); err != nil {
 		return fmt.Errorf("audit: %w", err)
 	}
-	return durable.SyncDir(dir)
+	return progress.SyncDir(dir)
 }
 
-func writeBeginning(dir string, b beginning) error {
+func writeBeginning(dir string, b beginning, progress *durable.Progress) error {
 	text, err := json.Marshal(b)
 	if err != nil {
 		return err
 	}
-	return durable.Write(filepath.Join(dir, beginningFile), append(text, '\n'))
+	return progress.Write(filepath.Join(dir, beginningFile), append(text, '\n'))
 }
 
 // tidy removes files that a crash has left before the beginning of the log.

@@ -52,7 +52,7 @@ func (s *Store) Open() error {
 			return err
 		}
 	}
-	if err := s.keep.limitSize(filepath.Dir(s.dir)); err != nil { // the node's earlier local log
+	if err := s.keep.limitSize(filepath.Dir(s.dir), new(durable.Progress)); err != nil { // the node's earlier local log
 		return err
 	}
 	if s.log, err = Open(s.dir, "", s.keep); err != nil {
@@ -148,7 +148,7 @@ func (s *Store) restartAfter(place iam.AuditHead) error {
 		if err := os.MkdirAll(s.dir, 0o700); err != nil {
 			return err
 		}
-		return writeBeginning(s.dir, beginning{place.Sequence, Hash(place.Hash).String()})
+		return writeBeginning(s.dir, beginning{place.Sequence, Hash(place.Hash).String()}, &s.log.progress)
 	})
 }
 
@@ -250,6 +250,9 @@ func (s *Store) Sync() error {
 	}
 	return s.lost
 }
+
+// IsProgressing reports whether a sync that [Store.Put] may wait for has returned since the last call.
+func (s *Store) IsProgressing() bool { return s.log.progress.HasAdvanced() }
 
 // Err returns the error of the last write, or nil if it succeeded.
 func (s *Store) Err() error { return s.log.Err() }

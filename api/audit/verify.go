@@ -202,22 +202,16 @@ type tail struct {
 // errNoEntry: the last line of a file is no entry.
 var errNoEntry = errors.New("to start a new hash chain, move the file elsewhere and retain it")
 
-// readTail reads a file to its end. It does not check the chain.
+// readTail reads the last complete line of a file. It does not check the chain.
 func readTail(name string) (end tail, err error) {
-	f, err := os.Open(name)
+	last, size, err := readLastLine(name)
 	if err != nil {
 		return end, fmt.Errorf("audit: %w", err)
 	}
-	defer f.Close()
-	var last []byte
-	if _, err := lines(f, func(text []byte) error {
-		last = append(last[:0], text...)
-		end.line = int64(len(text)) + 1
-		end.size += end.line
-		return nil
-	}); err != nil || end.size == 0 {
-		return end, err
+	if size == 0 {
+		return end, nil
 	}
+	end.size, end.line = size, int64(len(last))+1
 	e, r, err := parse(last)
 	if err != nil {
 		return end, fmt.Errorf("audit: the last line of %s: %w; %w", name, err, errNoEntry)
@@ -225,4 +219,30 @@ func readTail(name string) (end tail, err error) {
 	end.sequence = r.Sequence
 	end.hash, err = ParseHash(e.Hash)
 	return end, err
+}
+
+// readLastLine returns the last complete line of a file without its line feed, and the size of all complete lines.
+func readLastLine(name string) (line []byte, size int64, err error) {
+	f, err := os.Open(name)
+	if err != nil {
+		return nil, 0, err
+	}
+	defer f.Close()
+	info, err := f.Stat()
+	if err != nil {
+		return nil, 0, err
+	}
+	for window := int64(64 << 10); window <= 4*maxLine; window *= 4 { // an incomplete line can follow the last one
+		start := max(0, info.Size()-window)
+		text := make([]byte, info.Size()-start)
+		if _, err := f.ReadAt(text, start); err != nil {
+			return nil, 0, err
+		}
+		complete := bytes.LastIndexByte(text, '\n') + 1
+		text = text[:max(0, complete-1)]
+		if begin := bytes.LastIndexByte(text, '\n') + 1; begin > 0 || start == 0 {
+			return text[begin:], start + int64(complete), nil
+		}
+	}
+	return nil, 0, fmt.Errorf("a line of %s is longer than %d bytes", name, maxLine)
 }

@@ -230,7 +230,7 @@ func (l *Log) repairLocked(d Damage, parts []Part) error {
 	n, _ := l.findLocked(d.After)
 	f := &l.segments[n]
 	l.edits++
-	if err := durable.Write(d.Path, b); err != nil {
+	if err := l.progress.Write(d.Path, b); err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
 	f.size, f.synced, f.usage = int64(len(b)), int64(len(b)), used
@@ -266,7 +266,7 @@ func (l *Log) keepCopy(behind iam.Index) error {
 	if unreadable != nil {
 		return durable.Rename(path, kept)
 	}
-	return errors.Join(durable.Write(kept, b), os.Chtimes(kept, l.now(), l.now()))
+	return errors.Join(l.progress.Write(kept, b), os.Chtimes(kept, l.now(), l.now()))
 }
 
 // expireCopies removes the copies that were made longer ago than the retention.

@@ -9,7 +9,6 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/platform"
 )
 
@@ -43,7 +42,7 @@ func (l *Log) saveManifest() error {
 	}
 	b, err := json.Marshal(m)
 	if err == nil && !bytes.Equal(b, l.saved) {
-		err = durable.Write(l.manifestPath(), b)
+		err = l.progress.Write(l.manifestPath(), b)
 	}
 	if err != nil {
 		return fmt.Errorf("history: %w", err)

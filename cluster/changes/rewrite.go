@@ -7,7 +7,6 @@ import (
 	"slices"
 
 	"github.com/doorward/doorward/iam"
-	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/platform"
 )
 
@@ -101,7 +100,7 @@ func (l *Log) replaceLocked(n int, b []byte, used usage) error {
 	if err := l.saveManifest(); err != nil {
 		return err
 	}
-	if err := durable.Write(l.segmentPath(f.prevIndex), whole); err != nil {
+	if err := l.progress.Write(l.segmentPath(f.prevIndex), whole); err != nil {
 		return fmt.Errorf("history: %w", err)
 	}
 	f.size, f.synced, f.usage = int64(len(b)), int64(len(b)), used

@@ -14,7 +14,6 @@ import (
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/iam/wire"
-	"github.com/doorward/doorward/internal/durable"
 	"github.com/doorward/doorward/internal/platform"
 )
 
@@ -241,7 +240,7 @@ func (l *Log) saveTrimmed(all map[iam.AccountID]Trim) error {
 	}
 	b, err := json.Marshal(all)
 	if err == nil {
-		err = durable.Write(l.trimmedPath(), b)
+		err = l.progress.Write(l.trimmedPath(), b)
 	}
 	if err != nil {
 		return fmt.Errorf("history: %w", err)

@@ -107,6 +107,7 @@ type expiringAudit struct {
 
 func (expiringAudit) Open() error              { return nil }
 func (expiringAudit) Sync() error              { return nil }
+func (expiringAudit) IsProgressing() bool      { return false }
 func (expiringAudit) Close() error             { return nil }
 func (expiringAudit) Place() iam.AuditHead     { return iam.AuditHead{} }
 func (a expiringAudit) Expire(time.Time) error { return os.RemoveAll(a.file) }

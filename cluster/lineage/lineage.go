@@ -29,6 +29,8 @@ type History struct {
 	has  atomic.Pointer[Place]
 	file sync.Mutex // serializes updates of has and the file
 
+	progress durable.Progress
+
 	mu           sync.Mutex
 	ahead        map[string]Ahead         // by sidecar or node
 	nodes        map[string]divergentNode // by node
@@ -147,8 +149,11 @@ func (h *History) write(change func(*Place)) error {
 	if err != nil {
 		return err
 	}
-	return durable.Write(h.path, append(text, '\n'))
+	return h.progress.Write(h.path, append(text, '\n'))
 }
+
+// IsProgressing reports whether a sync of the file has returned since the last call.
+func (h *History) IsProgressing() bool { return h.progress.HasAdvanced() }
 
 // RecordDivergence records a node with a divergent history.
 func (h *History) RecordDivergence(id, address string, theirs mesh.History, reason string) {

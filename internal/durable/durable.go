@@ -31,13 +31,7 @@ func Content(content []byte) Fill {
 func Write(path string, content []byte) error { return WriteWith(path, Content(content)) }
 
 // WriteWith is [Write] with a [Fill].
-func WriteWith(path string, fill Fill) error {
-	temporary := path + ".tmp"
-	if err := write(temporary, os.O_TRUNC, fill); err != nil {
-		return err
-	}
-	return Rename(temporary, path)
-}
+func WriteWith(path string, fill Fill) error { return new(Progress).writeWith(path, fill) }
 
 // Replace is [Write] for a path or directory that others may write at the same time. The temporary file has a random, hidden name.
 func Replace(path string, content []byte, mode os.FileMode) error {
