@@ -4,6 +4,8 @@ import (
 	"cmp"
 	"context"
 	"net"
+	"slices"
+	"strings"
 	"time"
 )
 
@@ -19,7 +21,7 @@ type Dialer struct {
 // DialContext connects to an address.
 func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.Conn, error) {
 	h, port := findHost(address)
-	if h == nil || network != "tcp" {
+	if h == nil || network != "tcp" || d.Security == Plain && isSingleLabel(h.name) {
 		return d.Net.DialContext(ctx, network, address)
 	}
 	if d.Net.Timeout > 0 {
@@ -31,7 +33,28 @@ func (d *Dialer) DialContext(ctx context.Context, network, address string) (net.
 	if err != nil {
 		return nil, &net.OpError{Op: "dial", Net: network, Err: err}
 	}
-	return d.dialFastest(ctx, addresses, port)
+	return d.dialFastest(ctx, interleaveFamilies(addresses), port)
+}
+
+// isSingleLabel reports a name without a dot, such as that of a container. Docker can return SERVFAIL for a stopped container, and
+// assigns its address to the next one.
+func isSingleLabel(name string) bool { return !strings.Contains(strings.TrimSuffix(name, "."), ".") }
+
+// interleaveFamilies alternates IPv6 and IPv4, because a whole version can be unreachable (RFC 8305, section 4).
+func interleaveFamilies(addresses []net.IPAddr) (all []net.IPAddr) {
+	var preferred, other []net.IPAddr
+	for _, address := range addresses {
+		if (address.IP.To4() == nil) == (addresses[0].IP.To4() == nil) {
+			preferred = append(preferred, address)
+		} else {
+			other = append(other, address)
+		}
+	}
+	pairs := min(len(preferred), len(other))
+	for i := range pairs {
+		all = append(all, preferred[i], other[i])
+	}
+	return slices.Concat(all, preferred[pairs:], other[pairs:])
 }
 
 // dialFastest returns the first connection to one of the addresses, or else the first error.

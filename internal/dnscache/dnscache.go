@@ -22,7 +22,7 @@ const (
 type Security int
 
 const (
-	// Plain uses the last addresses during the first hour of timeouts and server failures.
+	// Plain uses the last addresses during the first hour of timeouts and server failures, and never for a name without a dot.
 	Plain Security = iota
 	// TLS uses them without that limit.
 	TLS
