@@ -65,7 +65,8 @@ The command prints one line per decision instead if --action lists several actio
 --group or --expect. It also does so if you combine --user, --group or --role with --policy or
 --bucket-policy. --policy then adds to the stored policies, and --bucket-policy replaces the
 stored bucket policy. The decision "undetermined" fails each --expect. Such a list is not
-available with --access-key or --principal.`
+available with --access-key or --principal. If the command warns that it ignores --user,
+--expect denied fails.`
 	explain.Example += `
   doorward explain --user alice --action s3:GetObject,s3:PutObject --resource reports/x --policy more.json
   doorward explain --role backup --action s3:PutObject --resource 'backups/*' --expect allowed`

@@ -89,6 +89,7 @@ func (a *app) signsAs(ctx context.Context, c *client.Client, user string) bool {
 		return false
 	}
 	if a.signer.SessionToken != "" || caller.Kind != iam.KindUser.String() {
+		a.ignoresUser = true
 		a.say("Warning: --user is ignored. The result is that of the signing key %s, which can have fewer permissions than its user.", a.signer.AccessKeyID)
 	}
 	return true
