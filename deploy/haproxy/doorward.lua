@@ -1,8 +1,8 @@
 -- Asks the sidecar whether a request may pass. Sets txn.doorward to "allowed" or
 -- "refused"; anything else is no decision, and the request must not pass.
 local door = "http://127.0.0.1:8475/auth/haproxy/path-style"
--- In milliseconds, for each of HAProxy's four attempts. The sidecar waits up to two seconds for the store.
-local timeout = 3500
+-- In milliseconds, for each of HAProxy's four attempts. A rate limit delays a request by up to 25 seconds.
+local timeout = 30000
 
 core.register_action("doorward", { "http-req" }, function(txn)
   local headers = {}

@@ -19,10 +19,41 @@ import (
 func TestAProxyWaitsLongerForItsServerThanForAFrozenSidecar(t *testing.T) {
 	t.Parallel()
 	var all sync.WaitGroup // the subtests only wait, so -parallel should not limit them
-	for _, p := range []deployed{nginx, caddy, haproxy} {
+	impatient := haproxy   // its four attempts would take two minutes
+	impatient.edit = "s/timeout = 30000/timeout = 7500/"
+	for _, p := range []deployed{nginx, caddy, impatient} {
 		all.Go(func() { t.Run(p.program, p.testFrozenSidecar) })
 	}
 	all.Wait()
+}
+
+func TestAProxyWaitsForTheLongestDelayOfARateLimit(t *testing.T) {
+	t.Parallel()
+	var all sync.WaitGroup
+	for _, p := range []deployed{nginx, caddy, haproxy} {
+		all.Go(func() { t.Run(p.program, p.testDelayingSidecar) })
+	}
+	all.Wait()
+}
+
+func (p deployed) testDelayingSidecar(t *testing.T) {
+	server := httptest.NewServer(http.HandlerFunc(func(http.ResponseWriter, *http.Request) {}))
+	defer server.Close()
+	sidecar := frontend.New(frontend.Config{}, insideAuthorizer)
+	url := p.startWithSidecar(t, server.Listener.Addr().String(), http.HandlerFunc(func(w http.ResponseWriter, r *http.Request) {
+		if strings.HasPrefix(r.Header.Get("Authorization"), "AWS4") {
+			time.Sleep(25 * time.Second) // as docs/accounts.md states
+		}
+		sidecar.ServeHTTP(w, r)
+	}))
+	download := startRequest(t, http.MethodGet, url+"/bucket/a", "")
+	deletion := startRequest(t, http.MethodPost, url+"/bucket?delete=", "<Delete><Object><Key>a</Key></Object></Delete>")
+	if status := <-download; status != http.StatusOK {
+		t.Errorf("GetObject got %d", status)
+	}
+	if status := <-deletion; status >= http.StatusInternalServerError {
+		t.Errorf("DeleteObjects got %d", status)
+	}
 }
 
 func (p deployed) testFrozenSidecar(t *testing.T) {
