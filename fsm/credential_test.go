@@ -138,3 +138,21 @@ func TestTheSessionsOfAUserDoNotLiftTheLimitOfACommand(t *testing.T) {
 		t.Errorf("the deletion makes %d changes, want %d", got, maxChanges)
 	}
 }
+
+func TestASessionOfADisabledUsersServiceAccountBeginsNoSession(t *testing.T) {
+	t.Parallel()
+	const chained = "CreateSession Session.Parent=role:job Session.ParentID=AROAjob Session.Issued=1 Session.Expires=2 Session.Issuer=ASIAPROGRAM "
+	s := newSession(t)
+	s.prepare(
+		"CreateUser User.Name=ann",
+		"CreateRole Role.Name=job",
+		"CreateServiceAccount ServiceAccount.Parent=ann Key.ID=AKIAPROGRAM",
+		"CreateSession Session.Key=ASIAPROGRAM Session.Parent=service-account:AKIAPROGRAM Session.ParentID=AIDAann Session.Issued=1 Session.Expires=2",
+		chained+"Session.Key=ASIABEFORE",
+		"UpdateUser User=user:ann Status=Inactive",
+	)
+	applied := s.run(s.parse(chained + "Session.Key=ASIAAFTER"))
+	if err := applied.Results[0].Err; err == nil || err.Code != iam.InvalidClientTokenID || len(applied.Changes) > 0 {
+		t.Errorf("got %v and %d changes", err, len(applied.Changes))
+	}
+}
