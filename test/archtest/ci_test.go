@@ -65,6 +65,20 @@ func TestCIRunsEveryStepAndListsAllThatHaveFailed(t *testing.T) {
 	}
 }
 
+func TestCIStopsIfItsFirstTestsFail(t *testing.T) {
+	t.Parallel()
+	for _, script := range []string{".ci/run", ".ci/test-all"} {
+		out, err := runScript(t, stubbedSteps, stubbedClone+"FAILING=test-first "+script)
+		if err == nil || !regexp.MustCompile(`FAILED .* test-first`).MatchString(out) || strings.Contains(out, "make package") {
+			t.Errorf("%s returns %v:\n%s", script, err, out)
+		}
+		out, err = runScript(t, stubbedSteps, stubbedClone+script)
+		if _, summary, _ := strings.Cut(out, "slowest first"); err != nil || strings.Count(summary, "make test-first") != 1 {
+			t.Errorf("%s returns %v, and does not run test-first once:\n%s", script, err, out)
+		}
+	}
+}
+
 func TestImagesAreListedAsNotTestedWithoutAWorkingEngine(t *testing.T) {
 	for docker, want := range map[string]string{
 		`false`:            "exit 0\ntest-containers: no Docker engine responds",

@@ -17,6 +17,7 @@ var raw = []string{"os.ReadFile", "os.Open"}
 // ownFiles are the places that read files as they are, each with the reason: nobody edits them, or the reader is
 // called with what was opened.
 var ownFiles = map[string]string{
+	"internal/releases/releases.go":    "tests read the Makefile",
 	"api/audit":                        "the files of the audit log",
 	"api/client/profileedit.go":        "edited, so every other byte must be preserved",
 	"api/fileset/read.go":              "opened for textfile.ReadFrom",
