@@ -52,6 +52,9 @@ type Transport struct {
 	problem     atomic.Value             // string: the result of the last check
 	responded   sync.Map                 // by host: the time.Time of its latest response to a call
 
+	turns    chan struct{} // has one element for each STS call that holds a turn
+	liveness sync.Map      // by the hosts of its nodes: a running *livenessCheck
+
 	rechecking sync.Mutex    // one check at a time is started by failed requests
 	rechecks   atomic.Uint64 // how many have begun
 }
@@ -70,7 +73,7 @@ type Config struct {
 
 // New returns a transport to the store. It starts nothing.
 func New(config Config) *Transport {
-	n := &Transport{followedAPI: config.Followed, log: config.Logger}
+	n := &Transport{followedAPI: config.Followed, log: config.Logger, turns: make(chan struct{}, maxTurns)}
 	settings := cmp.Or(config.Settings, SettingNames{Store: "store", Authorities: "store_authorities"})
 	for _, address := range config.URLs {
 		n.configured = append(n.configured, endpoint{address, config.Transport, settings})
@@ -139,12 +142,12 @@ func (n *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 	if err != nil {
 		return nil, err
 	}
-	mustFinish := false
+	var actions []string
 	if repeat != nil {
-		mustFinish = createsKey(repeat())
+		actions = parseActions(repeat())
 		r = repeat()
 	}
-	response, used, err := n.sendToFirst(r, mustFinish)
+	response, used, err := n.sendToFirst(r, actions)
 	if err != nil || response.StatusCode != http.StatusServiceUnavailable || !isUnapplied(response) {
 		return response, err
 	}
@@ -153,7 +156,7 @@ func (n *Transport) RoundTrip(r *http.Request) (*http.Response, error) {
 		return response, nil
 	}
 	response.Body.Close()
-	response, _, err = n.sendToFirst(repeat(), mustFinish)
+	response, _, err = n.sendToFirst(repeat(), actions)
 	return response, err
 }
 
@@ -181,6 +184,13 @@ func makeRepeatable(r *http.Request) (func() *http.Request, error) {
 	}, nil
 }
 
+// parseActions returns the actions that a call of the Query API names, usually one. It consumes the body.
+func parseActions(r *http.Request) []string {
+	parsed := *r
+	_ = parsed.ParseForm() // the node rejects a malformed call
+	return parsed.Form["Action"]
+}
+
 // recheck returns after a check that began after the call. Concurrent callers share it.
 func (n *Transport) recheck(ctx context.Context) {
 	begun := n.rechecks.Load()
@@ -191,20 +201,26 @@ func (n *Transport) recheck(ctx context.Context) {
 	}
 }
 
-// sendToFirst sends r to the first node that accepts a connection, and returns that node too. With mustFinish, a request that has
-// reached a node is not aborted.
-func (n *Transport) sendToFirst(r *http.Request, mustFinish bool) (*http.Response, endpoint, error) {
+// sendToFirst sends r to the first node that accepts a connection, and returns that node too.
+func (n *Transport) sendToFirst(r *http.Request, actions []string) (*http.Response, endpoint, error) {
 	var connected atomic.Pointer[endpoint]
 	if !isLongChange(r) {
 		call, abort := context.WithCancelCause(r.Context()) // it must outlast this function, for the response's body
 		waiting, stop := context.WithCancel(call)
 		defer stop()
 		go n.abortIfSilent(waiting, &connected, func(cause error) {
-			if !mustFinish || connected.Load() == nil {
+			if !createsKey(actions) || connected.Load() == nil {
 				abort(cause)
 			}
 		})
 		r = r.WithContext(call)
+	}
+	if slices.ContainsFunc(actions, isSTSAction) {
+		release, err := n.awaitTurn(r.Context()) // a silent store also ends this wait
+		if err != nil {
+			return nil, endpoint{}, err
+		}
+		defer release()
 	}
 	var failures []error
 	for node := range n.candidates(r.Context()) {

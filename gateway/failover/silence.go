@@ -26,13 +26,9 @@ func isLongChange(r *http.Request) bool {
 	return r.Method != http.MethodGet && (strings.HasPrefix(target, "/v1/") || strings.HasPrefix(target, "/minio/admin/"))
 }
 
-// createsKey reports whether r is a call of CreateAccessKey, and consumes its body. After a 503, an SDK would repeat that call, and
-// leave an active key whose secret no client has received.
-func createsKey(r *http.Request) bool {
-	parsed := *r
-	_ = parsed.ParseForm() // the node rejects a malformed call
-	return slices.Contains(parsed.Form["Action"], "CreateAccessKey")
-}
+// createsKey reports a call that is not aborted once it has reached a node. After a 503, an SDK would repeat that call, and leave an
+// active key whose secret no client has received.
+func createsKey(actions []string) bool { return slices.Contains(actions, "CreateAccessKey") }
 
 // abortIfSilent watches a call until ctx is done. It checks the node that has the call, or all nodes while none has. So a slow call
 // has no time limit while its node responds.
@@ -49,10 +45,33 @@ func (n *Transport) abortIfSilent(ctx context.Context, connected *atomic.Pointer
 		} else {
 			nodes = slices.Collect(n.candidates(ctx))
 		}
-		if areSilent(ctx, nodes) && !slices.ContainsFunc(nodes, n.isBusy) && ctx.Err() == nil {
+		if n.shareLivenessCheck(nodes) && !slices.ContainsFunc(nodes, n.isBusy) && ctx.Err() == nil {
 			abort(errSilent)
 		}
 	}
+}
+
+// livenessCheck has its result once done is closed.
+type livenessCheck struct {
+	done     chan struct{}
+	isSilent bool
+}
+
+// shareLivenessCheck returns the result of [areSilent], from the check that is running for the same nodes, or else from a new one.
+func (n *Transport) shareLivenessCheck(nodes []endpoint) bool {
+	hosts := ""
+	for _, node := range nodes {
+		hosts += node.url.Host + " "
+	}
+	stored, isRunning := n.liveness.LoadOrStore(hosts, &livenessCheck{done: make(chan struct{})})
+	check := stored.(*livenessCheck)
+	if !isRunning {
+		check.isSilent = areSilent(nodes)
+		n.liveness.Delete(hosts)
+		close(check.done)
+	}
+	<-check.done
+	return check.isSilent
 }
 
 // isBusy reports whether a node has responded to a call during a liveness check. In a burst, the check waits behind the calls.
@@ -62,8 +81,8 @@ func (n *Transport) isBusy(node endpoint) bool {
 }
 
 // areSilent requires a timeout, because a node that shuts down refuses new connections while it finishes its calls.
-func areSilent(ctx context.Context, nodes []endpoint) bool {
-	ctx, cancel := context.WithTimeout(ctx, silenceTimeout)
+func areSilent(nodes []endpoint) bool {
+	ctx, cancel := context.WithTimeout(context.Background(), silenceTimeout)
 	defer cancel()
 	var checks sync.WaitGroup
 	for _, node := range nodes {
