@@ -2,6 +2,7 @@ package state
 
 import (
 	"encoding/binary"
+	"sync"
 
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/record"
@@ -28,12 +29,19 @@ func (v *View) sumOfMembers(account iam.AccountID, name string) Sum {
 	return SumOf(names)
 }
 
+// summers pools the codecs of [sumOfRecord] with their buffers. Every replica computes a sum for each precondition of a command.
+var summers = sync.Pool{New: func() any { return new(record.Codec) }}
+
 func sumOfRecord[R any](fields *record.Fields[R], r *R) Sum {
-	var c record.Codec
+	c := summers.Get().(*record.Codec)
+	defer summers.Put(c)
+	buffer := c.Buf[:0]
+	*c = record.Codec{}
+	c.Buf = buffer
 	if fields.Told() {
-		fields.Sum(&c, r)
+		fields.Sum(c, r)
 	}
 	c.Buf = binary.AppendUvarint(c.Buf, uint64(len(c.Buf)))
-	fields.SumHidden(&c, r)
+	fields.SumHidden(c, r)
 	return SumOf(c.Buf)
 }
