@@ -106,7 +106,7 @@ func (c *Request) identify(cred *sigv4.Credential) (*authz.Identity, error) {
 	}
 	if view != nil {
 		if identity := resolveUsable(view, cred.AccessKeyID(), temporary, c.Now); identity != nil {
-			c.seen = view.Index()
+			c.seen = view
 			return identity, nil
 		}
 	}
@@ -115,7 +115,7 @@ func (c *Request) identify(cred *sigv4.Credential) (*authz.Identity, error) {
 		return nil, Unavailable(err)
 	}
 	if identity := resolveUsable(view, cred.AccessKeyID(), temporary, c.Now); identity != nil {
-		c.seen = view.Index()
+		c.seen = view
 		return identity, nil
 	}
 	if view.Store().ClusterID == "" { // the key may be the root user's, which arrives with the first command
@@ -164,14 +164,14 @@ func homeOf(i *authz.Identity) iam.AccountID {
 // refreshCaller resolves the caller again if the call's view differs from the view in which the signature was verified. The access key
 // may have been disabled in the meantime, or its policies detached.
 func (c *Request) refreshCaller() error {
-	if c.Caller.KeyID == "" || c.View.Index() == c.seen {
+	if c.Caller.KeyID == "" || c.seen != nil && c.seen.Index() == c.View.Index() {
 		return nil
 	}
 	identity := resolveUsable(c.View, c.Caller.KeyID, c.Caller.Session != nil, c.Now)
 	if identity == nil || identity.Principal.ARN != c.Caller.ARN || !c.sameSecret(identity) {
 		return iam.Errorf(iam.InvalidClientTokenID, "The access key was changed during the request. Try again.")
 	}
-	c.Caller.Identity, c.seen = identity, c.View.Index()
+	c.Caller.Identity, c.seen = identity, c.View
 	return nil
 }
 

@@ -50,6 +50,10 @@ func (c *Call) replaced(cmd iam.Command) (all []authz.Record) {
 		return keyIfEnabled(cmd.Key, cmd.Status, cmd.Secret)
 	case iam.UpdateServiceAccount:
 		return keyIfEnabled(iam.AccessKeyID(cmd.ServiceAccount.Name), cmd.Status, cmd.Secret)
+	case iam.CreatePolicyVersion: // the response names the next version number
+		if p, ok := c.View.Policy(cmd.Policy); ok {
+			all = append(all, authz.Record{Table: iam.TablePolicies, Account: p.Account, Name: p.Name})
+		}
 	case iam.UpdateAccount:
 		all = append(all, authz.Record{Table: iam.TableAccounts, Name: string(cmd.Account.ID)})
 	case iam.PutSettings:
@@ -100,16 +104,6 @@ func (c *Call) passwords(user iam.Ref) (all []authz.Record) {
 		if key.Password {
 			all = append(all, authz.Record{Table: iam.TableAccessKeys, Name: string(key.ID)})
 		}
-	}
-	return all
-}
-
-// Parts returns the parts of a view that contain the given records.
-func Parts(v *state.View, records []authz.Record) []iam.Part {
-	var all []iam.Part
-	for _, r := range records {
-		bucket := state.BucketOf(iam.Change{Delete: &iam.Deletion{Table: r.Table, Account: r.Account, Name: r.Name}})
-		all = append(all, iam.Part{Bucket: uint16(bucket), Sum: v.BucketSum(bucket)})
 	}
 	return all
 }

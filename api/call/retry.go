@@ -38,6 +38,34 @@ func (c *Request) requestKey(attempt int) (key [16]byte) {
 	return key
 }
 
+// proposeWithKey proposes a command under the call's next request key. The store also remembers conflicts, so each uses up a key. Only
+// the store's results advance the key: a client's retry then passes the same keys, and arrives at the one that took effect. The steps
+// must be equal in all builds, because the retry can reach another node.
+func (c *Call) proposeWithKey(cmd iam.Command) (iam.Result, error) {
+	for {
+		result, err := c.proposeOnce(iam.Envelope{Command: cmd, Request: c.requestKey(c.keyNumber), Actor: c.Caller.ARN, Time: c.Now})
+		if err != nil {
+			return result, Unavailable(err)
+		}
+		if !hasFailedPrecondition(result) {
+			return result, nil
+		}
+		if result.Err.Code == iam.ConcurrentModification {
+			c.keyNumber++
+			return result, nil
+		}
+		c.keyNumber += commitAttempts - c.keyNumber%commitAttempts
+		if !c.isReplay(result) {
+			return result, nil
+		}
+	}
+}
+
+// isReplay reports whether a result is that of an earlier request with the same token.
+func (c *Call) isReplay(result iam.Result) bool {
+	return c.Token != "" && result.Index <= c.View.Index()
+}
+
 // asked is a digest of all that the call asks for. The signature is no part of it, since a
 // retry is signed again.
 func (c *Request) asked() [sha256.Size]byte {

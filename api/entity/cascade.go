@@ -226,6 +226,9 @@ func cascade(c *call.Call, may func() error, commands iter.Seq[iam.Command]) err
 				break
 			}
 		}
+		if len(step) == 0 && attempt > 1 && c.Index == 0 { // another call may have deleted or renamed the entity
+			return call.Conflict()
+		}
 		if len(step) == 0 {
 			return nil
 		}

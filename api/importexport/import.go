@@ -83,7 +83,11 @@ func importDocument(c *call.Call, may func(*call.Call, string) error) (*portable
 	if i.refused != nil {
 		return nil, i.refused
 	}
-	if err := i.commit(); err != nil {
+	err = i.commit()
+	if errors.Is(err, wire.ErrTooLarge) {
+		return nil, iam.Errorf(iam.LimitExceeded, "The import does not fit into one log entry. Split it, and put each identity's dependencies into the same part or an earlier part.")
+	}
+	if err != nil {
 		return nil, err
 	}
 	plan.Applied, plan.Index = true, uint64(c.ResponseIndex())
@@ -235,9 +239,6 @@ func (i *importing) commit() error {
 	command, err := i.Recorded(iam.Guarded{Command: batch, Seen: i.Seen(batch)})
 	if err == nil {
 		_, err = wire.AppendEntry(nil, iam.Envelope{Command: command, Actor: i.Caller.ARN})
-	}
-	if errors.Is(err, wire.ErrTooLarge) {
-		return iam.Errorf(iam.LimitExceeded, "The import does not fit into one log entry. Split it, and put each identity's dependencies into the same part or an earlier part.")
 	}
 	if err != nil {
 		return err
