@@ -62,7 +62,7 @@ func grantAccess(c *call.Call, in *v1.NewGrant) (*v1.Granted, error) {
 		holder := iam.Ref{Account: c.Caller.Account, Kind: to.kind, Name: to.name}
 		entity.WarnOfGroupReach(c, holder)
 		entity.WarnOfLDAPReach(c, holder)
-		err = t.Commit(c, call.Options{})
+		err = t.Commit(c, call.Options{Idempotent: true})
 	}
 	return &v1.Granted{Given: given}, err
 }

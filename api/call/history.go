@@ -3,6 +3,8 @@ package call
 import (
 	"errors"
 	"time"
+
+	"github.com/doorward/doorward/iam"
 )
 
 // WaitForHistory waits until the node's history has caught up with the call's view.
@@ -18,4 +20,20 @@ func (c *Request) WaitForHistory() error {
 		}
 	}
 	return Unavailable(errors.New("the history of this node is not complete yet; try another node"))
+}
+
+// ChangesAt returns the changes that the caller has made in a log entry, as far as the node's history has them.
+func (c *Request) ChangesAt(index iam.Index) (all []iam.Changed) {
+	if c.Node.History == nil || c.WaitForHistory() != nil {
+		return nil
+	}
+	for e, err := range c.Node.History.Backward(index + 1) {
+		if err != nil || e.Index < index {
+			break
+		}
+		if e.Actor == c.Caller.ARN {
+			all = append(all, e.Changed...)
+		}
+	}
+	return all
 }
