@@ -36,6 +36,7 @@ func (s *Server) serveCeph(w http.ResponseWriter, r *http.Request, id string) {
 	ctx, cancel := context.WithTimeout(r.Context(), s.node.Timeout)
 	defer cancel()
 	c := s.node.NewCall(ctx, r, id)
+	defer c.End()
 	answer, err := answerCeph(c)
 	status := http.StatusOK
 	if err != nil {

@@ -56,6 +56,7 @@ func (s *Server) serveMinIO(w http.ResponseWriter, r *http.Request, id string) {
 	defer cancel()
 	to := minio.Find(r.Method, r.URL.Path)
 	c := s.node.NewCall(ctx, r, id)
+	defer c.End()
 	c.Lenient = true
 	label := strings.Replace(to.Name, " ", " "+minioAdmin, 1)
 	c.Label(label, r.Method != http.MethodGet)

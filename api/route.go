@@ -166,6 +166,7 @@ func (s *Server) serveRoute(w http.ResponseWriter, r *http.Request, to *route) {
 	to.extendDeadline(w)
 	id := w.Header().Get("X-Amzn-RequestId")
 	c := s.node.NewCall(ctx, r, id)
+	defer c.End()
 	answer, err := to.answer(c)
 	c.Tag(w.Header())
 	if err != nil {

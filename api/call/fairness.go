@@ -58,10 +58,16 @@ type limitedQueue struct {
 // maxInLine is the maximum number of an account's running and waiting calls in [OneAtATime].
 const maxInLine = 8
 
-// enter waits until the key has fewer than running calls, or fails if it has most running and waiting calls. On success, the caller
-// must call leave.
-func (o *limitedQueues[K]) enter(ctx context.Context, key K, running, most int) (leave func(), err error) {
+// place is a call's place in a [limitedQueue], with or without a turn.
+type place struct {
+	turn  chan struct{}
+	leave func()
+}
+
+// admit fails if the key has most places already. Of its calls, running can have a turn. On success, the caller must leave the place.
+func (o *limitedQueues[K]) admit(key K, running, most int) (*place, error) {
 	o.mu.Lock()
+	defer o.mu.Unlock()
 	l := o.each[key]
 	switch {
 	case l == nil:
@@ -71,25 +77,44 @@ func (o *limitedQueues[K]) enter(ctx context.Context, key K, running, most int) 
 		l = &limitedQueue{turn: make(chan struct{}, running)}
 		o.each[key] = l
 	case l.calls == most:
-		o.mu.Unlock()
 		return nil, iam.Errorf(form.Throttling, "Rate exceeded: %d calls of this kind are already in progress.", most)
 	}
 	l.calls++
-	o.mu.Unlock()
-	gone := func() {
+	return &place{turn: l.turn, leave: func() {
 		o.mu.Lock()
 		defer o.mu.Unlock()
 		if l.calls--; l.calls == 0 {
 			delete(o.each, key)
 		}
-	}
+	}}, nil
+}
+
+// awaitTurn waits for a turn. On success, the caller must call releaseTurn.
+func (p *place) awaitTurn(ctx context.Context) error {
 	select {
-	case l.turn <- struct{}{}:
-		return func() { <-l.turn; gone() }, nil
+	case p.turn <- struct{}{}:
+		return nil
 	case <-ctx.Done():
-		gone()
-		return nil, ctx.Err()
+		return ctx.Err()
 	}
+}
+
+func (p *place) releaseTurn() { <-p.turn }
+
+// enter takes a place and waits for a turn. On success, the caller must call leave.
+func (o *limitedQueues[K]) enter(ctx context.Context, key K, running, most int) (leave func(), err error) {
+	p, err := o.admit(key, running, most)
+	if err != nil {
+		return nil, err
+	}
+	if err := p.awaitTurn(ctx); err != nil {
+		p.leave()
+		return nil, err
+	}
+	return func() {
+		p.releaseTurn()
+		p.leave()
+	}, nil
 }
 
 // OneAtATime wraps the handler of a bulk change so that each account runs only one such call at a time.

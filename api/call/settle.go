@@ -15,7 +15,6 @@ func (c *Call) FollowUp(steps ...settle.Step) error {
 	if len(steps) == 0 {
 		return nil
 	}
-	defer c.renewTimeout(context.WithoutCancel(c.Context))() // a caller that disconnects must not leave access in place
 	defer func(basis guard.Basis, touched int, token string) {
 		c.Basis, c.Touched, c.Token = basis, touched, token
 	}(c.Basis, c.Touched, c.Token)

@@ -21,7 +21,16 @@ func (c *Request) Abandoned() error {
 
 // RenewTimeout restarts the node's timeout for the store, so that the timeout applies to each step of a long call. The call must
 // invoke stop when the step is done.
-func (c *Request) RenewTimeout() (stop func()) { return c.renewTimeout(c.HTTP.Context()) }
+func (c *Call) RenewTimeout() (stop func()) { return c.renewTimeout(c.lifetime()) }
+
+// lifetime returns the context that ends the call's work. A caller that leaves after the first commit ends nothing, because that
+// could leave access in place.
+func (c *Call) lifetime() context.Context {
+	if c.Index != 0 {
+		return context.WithoutCancel(c.Context)
+	}
+	return c.HTTP.Context()
+}
 
 func (c *Request) renewTimeout(parent context.Context) (stop func()) {
 	outer := c.Context
@@ -44,35 +53,49 @@ type shares struct {
 const (
 	// minShare lets a read proceed while another one waits for a node that is down.
 	minShare = 2
-	// maxPrincipalReads and maxAccountReads are the maximum numbers of running and waiting reads.
+	// maxPrincipalReads and maxAccountReads are the maximum numbers of running and waiting reads. The former includes unread responses.
 	maxPrincipalReads, maxAccountReads = 64, 1024
 )
 
 // processorShare returns how many of a node's processors the reads of one account can use: a quarter, but at least one.
 func processorShare(processors int) int { return max(1, processors/4) }
 
-// enter waits for a turn. On success, the caller must call leave.
-func (s *shares) enter(ctx context.Context, account iam.AccountID, principal iam.ARN) (leave func(), err error) {
-	running := max(minShare, processorShare(runtime.GOMAXPROCS(0)))
-	leavePrincipal, err := s.principals.enter(ctx, principal, running, maxPrincipalReads)
-	if err != nil {
+func runningReads() int { return max(minShare, processorShare(runtime.GOMAXPROCS(0))) }
+
+// admit counts a read toward its principal's maximum. On success, the caller must leave the place.
+func (s *shares) admit(principal iam.ARN) (*place, error) {
+	return s.principals.admit(principal, runningReads(), maxPrincipalReads)
+}
+
+// enter waits for the turn of an admitted read. On success, the caller must call leave, which retains the place.
+func (s *shares) enter(ctx context.Context, account iam.AccountID, read *place) (leave func(), err error) {
+	if err := read.awaitTurn(ctx); err != nil {
 		return nil, err
 	}
-	leaveAccount, err := s.accounts.enter(ctx, account, running, maxAccountReads)
+	leaveAccount, err := s.accounts.enter(ctx, account, runningReads(), maxAccountReads)
 	if err != nil {
-		leavePrincipal()
+		read.releaseTurn()
 		return nil, err
 	}
-	return func() { leaveAccount(); leavePrincipal() }, nil
+	return func() {
+		leaveAccount()
+		read.releaseTurn()
+	}, nil
 }
 
 // WithinShare runs an expensive call within the share of the node that the caller's account has. Its inner calls do not wait again.
-func (c *Call) WithinShare(do func(*Call) (any, error)) (any, error) {
+// The call counts toward its principal's reads until [Call.End], because the node holds the response until the client has read it.
+func (c *Call) WithinShare(do func(*Call) (any, error)) (_ any, err error) {
 	if c.isInShare {
 		return do(c)
 	}
-	who, shares, client := c.Caller.Principal, &c.Node.shares, c.HTTP.Context()
-	leave, err := shares.enter(client, who.Account, cmp.Or(who.RoleARN, who.ARN))
+	who, shares, client := c.Caller.Principal, &c.Node.shares, c.lifetime()
+	if c.outermost.read == nil {
+		if c.outermost.read, err = shares.admit(cmp.Or(who.RoleARN, who.ARN)); err != nil {
+			return nil, err
+		}
+	}
+	leave, err := shares.enter(client, who.Account, c.outermost.read)
 	if err != nil {
 		return nil, cmp.Or(c.Abandoned(), err)
 	}

@@ -16,26 +16,33 @@ import (
 func TestAnAccountHasABoundedShareOfReads(t *testing.T) {
 	synctest.Test(t, func(t *testing.T) {
 		var s shares
+		enter := func(account iam.AccountID, principal iam.ARN) (leave func(), err error) {
+			read, err := s.admit(principal)
+			if err != nil {
+				return nil, err
+			}
+			return s.enter(t.Context(), account, read)
+		}
 		share := max(minShare, runtime.GOMAXPROCS(0)/4)
 		turns := make(chan func(), maxPrincipalReads)
 		for range maxPrincipalReads {
 			go func() {
-				if leave, err := s.enter(t.Context(), "tenant", "greedy"); err == nil {
+				if leave, err := enter("tenant", "greedy"); err == nil {
 					turns <- leave
 				}
 			}()
 		}
 		synctest.Wait()
-		if _, err := s.enter(t.Context(), "tenant", "greedy"); !errors.Is(err, &iam.Error{Code: form.Throttling}) || len(turns) != share {
+		if _, err := enter("tenant", "greedy"); !errors.Is(err, &iam.Error{Code: form.Throttling}) || len(turns) != share {
 			t.Errorf("one too many: %v, with %d running", err, len(turns))
 		}
-		if _, err := s.enter(t.Context(), "other", "neighbor"); err != nil {
+		if _, err := enter("other", "neighbor"); err != nil {
 			t.Errorf("another account: %v", err)
 		}
 
 		admitted := make(chan error)
 		go func() {
-			_, err := s.enter(t.Context(), "tenant", "administrator")
+			_, err := enter("tenant", "administrator")
 			admitted <- err
 		}()
 		synctest.Wait()
