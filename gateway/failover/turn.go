@@ -15,7 +15,7 @@ const (
 	maxTurnWait = 20 * time.Second
 )
 
-// ErrBusy is the error for an STS call that has not been sent, because too many others were waiting.
+// ErrBusy is the error for an STS call that was not sent, because too many others were waiting.
 var ErrBusy = errors.New("too many STS calls are waiting for the store")
 
 // isSTSAction reports whether an action of the Query API belongs to STS.

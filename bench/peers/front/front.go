@@ -33,6 +33,7 @@ type Site struct {
 	Root  sigv4.Credentials
 
 	dir     string
+	storeCA string // a file; empty if the API has no TLS
 	servers []*http.Server
 	content []byte
 	parts   []*process.Process

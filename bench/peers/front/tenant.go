@@ -16,7 +16,7 @@ func (s *Site) CreateTenant(ctx context.Context, name string, limits portable.Li
 }
 
 func (s *Site) addTenant(ctx context.Context, way Route, name string, limits portable.Limits) (Route, error) {
-	store, err := client.New(client.Config{Endpoint: s.Store, Credentials: client.Credentials{AccessKeyID: string(s.Root.AccessKeyID), SecretAccessKey: s.Root.Secret}})
+	store, err := s.connect(s.Store)
 	if err != nil {
 		return Route{}, err
 	}
@@ -26,6 +26,14 @@ func (s *Site) addTenant(ctx context.Context, way Route, name string, limits por
 	}
 	way.Name, way.bucket, way.as = name, name, sigv4.Credentials{AccessKeyID: made.Key, Secret: made.Secret}
 	return way, err
+}
+
+// connect returns a client of the root user, with connections of its own.
+func (s *Site) connect(endpoint string) (*client.Client, error) {
+	return client.New(client.Config{
+		Endpoint: endpoint, CABundle: s.storeCA,
+		Credentials: client.Credentials{AccessKeyID: string(s.Root.AccessKeyID), SecretAccessKey: s.Root.Secret},
+	})
 }
 
 // Refusing returns a route to a handler that immediately responds to every request with 503.

@@ -34,7 +34,8 @@ var parts = []part{
 	{"datapath", dataPathSection}, {"deployed", deployedSection}, {"flood", floodSection},
 	{"stack", stackSection}, {"idle", idleSection}, {"files", filesSection}, {"synced", syncedSection},
 	{"waits", waitSection}, {"used", usedSection}, {"tenfold", tenfoldSection},
-	{"write", writeSection}, {"overload", overloadSection}, {"failover", failoverSection}, {"fleet", fleetSection}, {"scale", scaleSection},
+	{"write", writeSection}, {"overload", overloadSection}, {"burst", burstSection},
+	{"failover", failoverSection}, {"fleet", fleetSection}, {"scale", scaleSection},
 }
 
 func names() (names []string) {
