@@ -242,6 +242,7 @@ func (c *session) take(frame wire.Frame, sink func(wire.Frame) error) error {
 			c.reached(c.at.Index)
 		}
 		c.source.learn(f.Nodes)
+		c.source.endFirstAttempt()
 		if c.source.config.Connected != nil {
 			c.source.config.Connected(f.Node, c.address)
 		}

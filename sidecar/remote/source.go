@@ -114,6 +114,9 @@ type Source struct {
 
 	settling chan struct{} // a semaphore, held during Config.Settle
 
+	firstAttempt    context.Context // done when a node has greeted the source, or the first attempt to connect has failed
+	endFirstAttempt context.CancelFunc
+
 	mu      sync.Mutex
 	nodes   []string // to try, next first; configured ones always among them
 	members []string // as the store has listed them
@@ -131,7 +134,9 @@ func New(config Config) (*Source, error) {
 	}
 	nodes := slices.Clone(config.Nodes)
 	shuffle(nodes)
-	return &Source{config: config, instance: rand.Uint64(), settling: make(chan struct{}, 1), nodes: appendNodes(nodes, config.Remembered)}, nil
+	s := &Source{config: config, instance: rand.Uint64(), settling: make(chan struct{}, 1), nodes: appendNodes(nodes, config.Remembered)}
+	s.firstAttempt, s.endFirstAttempt = context.WithCancel(context.Background())
+	return s, nil
 }
 
 // shuffle keeps a fleet with one configuration from going to one node.
@@ -163,6 +168,7 @@ func (s *Source) StoreAPI() string {
 // Follow implements sidecar.Source: it connects to the first node that answers, and
 // ends when that one is lost.
 func (s *Source) Follow(ctx context.Context, from wire.Position, sink func(wire.Frame) error) error {
+	defer s.endFirstAttempt()
 	session, err := s.connect(ctx, from)
 	if err != nil {
 		return err
@@ -375,8 +381,13 @@ func (s *Source) Confirm(ctx context.Context) (iam.Index, error) {
 func (s *Source) Skew() time.Duration { return time.Duration(s.skew.Load()) }
 
 // ask sends a question and waits for its answer, on the connection that takes the place
-// of another if need be.
+// of another if need be. It waits for the first attempt to connect, because a process serves
+// from its saved state before that.
 func (s *Source) ask(ctx context.Context, nonce uint64, question wire.Frame) (wire.Frame, error) {
+	select {
+	case <-s.firstAttempt.Done():
+	case <-ctx.Done():
+	}
 	for {
 		session, err := s.session()
 		if err != nil {

@@ -60,7 +60,14 @@ type follower struct {
 	down  map[string]bool
 }
 
+// newFollower returns a follower whose queries do not wait for a hello, which most tests omit.
 func newFollower(t testing.TB, addresses ...string) *follower {
+	f := newStartingFollower(t, addresses...)
+	f.endFirstAttempt()
+	return f
+}
+
+func newStartingFollower(t testing.TB, addresses ...string) *follower {
 	f := &follower{nodes: make(chan *node, 8), down: make(map[string]bool)}
 	source, err := New(Config{
 		Nodes: addresses, Name: "s1", Version: "v1",
