@@ -27,6 +27,7 @@ type Authorizer struct {
 	instants    instants
 	uses        uses
 	refusals    refusals
+	revocations revocations
 	actions     actions
 	rates       *rates.Table
 	usage       usage
@@ -59,7 +60,7 @@ func New(config Config, source Source) (*Authorizer, error) {
 		}
 	}
 	a.loadGateways()
-	a.replica = replica.New(config.replica(), source)
+	a.replica = replica.New(config.replica(&a.revocations), source)
 	return a, nil
 }
 

@@ -7,6 +7,8 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 	"github.com/doorward/doorward/internal/lockout"
 	"github.com/doorward/doorward/sidecar/replica"
 )
@@ -103,11 +105,18 @@ func (c *Config) Validate() error {
 	return nil
 }
 
-func (c *Config) replica() replica.Config {
+func (c *Config) replica(revoked *revocations) replica.Config {
 	e := &c.Events
 	return replica.Config{
 		Prove: c.Prove, ConfirmGap: c.ConfirmGap, Patience: c.Patience, MaxWaiting: c.MaxWaiting, Keys: c.Keys, Keep: c.Keep, Now: c.Now,
-		Regions: c.rules().Regions, Prepare: c.prepare,
+		Regions: c.rules().Regions,
+		Prepare: func(floor iam.Index) replica.Prepared {
+			revoked.dropAfter(floor)
+			return c.prepare(floor)
+		},
+		BeforeDelta: func(before *state.View, index iam.Index, changes []iam.Change) {
+			revoked.record(before, index, changes, c.Now())
+		},
 		Events: replica.Events{
 			Applied: e.Applied, Restored: e.Restored, SourceLost: e.SourceLost, Diverged: e.Diverged,
 			Kept: e.Kept, KeepFailed: e.KeepFailed, Confirmed: e.Confirmed, KeyFetched: e.KeyFetched,

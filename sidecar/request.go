@@ -93,6 +93,8 @@ type Request struct {
 	// ScreensACLs means that the caller lets no ACL grant access. The ACL of an object then needs only s3:GetObject or s3:PutObject,
 	// unless a Deny applies to the ACL action. The decision has IsPublic and IsReadable.
 	ScreensACLs bool
+	// Running is the credential of a request that was allowed at MinIndex; see [protocol.Check].
+	Running protocol.Provenance
 
 	client *keeper // of a client on a socket; nil: the program that holds the authorizer
 }

@@ -71,6 +71,7 @@ var (
 	sampleUnseen      = Check{Method: "PUT", Target: "/bkt?logging", Remote: "192.0.2.1", Forwards: true, BodyUnseen: true}
 	sampleFiltered    = Check{Method: "GET", Target: "/bkt/k?ref=y", Remote: "192.0.2.1", QueryFiltered: true}
 	sampleWitness     = Check{Method: "PUT", Target: "/bkt", Remote: "192.0.2.1", Forwards: true, Witness: true}
+	sampleRunning     = Check{MinIndex: 7, Method: "OPTIONS", Target: "/bkt/k", Forwards: true, Running: "AIDAEXAMPLE\n\n\n\n000000000000\n\nAKIAEXAMPLE"}
 	sampleWitnessed   = Answer{Decision: Allow, Status: 200, Object: &Object{Bucket: "bkt", Witness: "0a1b"}}
 	sampleListing     = Listing{Verify: sampleVerify, Names: []string{"a", "photos"}}
 	sampleListed      = ListingAnswer{Status: 200, Code: "c", Message: "m", Seen: []bool{true, false}}
@@ -102,6 +103,7 @@ var frames = []struct {
 	{"check-body-unseen", TypeCheck, 1, &sampleUnseen, func() any { return new(Check) }},
 	{"check-query-filtered", TypeCheck, 1, &sampleFiltered, func() any { return new(Check) }},
 	{"check-witness", TypeCheck, 1, &sampleWitness, func() any { return new(Check) }},
+	{"check-running", TypeCheck, 1, &sampleRunning, func() any { return new(Check) }},
 	{"check-copy", TypeCheck, 1, &sampleCopy, func() any { return new(Check) }},
 	{"verify-copy", TypeVerify, 1, &sampleVerifyCopy, func() any { return new(Verify) }},
 	{"verify", TypeVerify, 1, &sampleVerify, func() any { return new(Verify) }},

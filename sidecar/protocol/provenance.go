@@ -12,8 +12,8 @@ type Credential struct {
 	Origin, OriginID string
 	// Issuers are the access keys and sessions through which the credential was issued, the oldest first and separated by spaces.
 	Issuers string
-	// Account, Principal and AccessKey are set only for a credential that exists and was rejected, for example because it is disabled.
-	// The request has only claimed that access key.
+	// In a result, Account, Principal and AccessKey are set only for a credential that exists and was rejected, for example because it
+	// is disabled. The request has only claimed that access key.
 	Account, Principal, AccessKey string
 }
 

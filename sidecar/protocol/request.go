@@ -85,6 +85,9 @@ type Check struct {
 	// is missing here, and the S3 server has ever described a bucket, the answer is NEED.
 	// The bucket that the target names may be here as well and then counts so.
 	Buckets []Bucket
+	// Running is the credential, with its Account and AccessKey, of a request that was allowed at MinIndex. If that credential was
+	// revoked since, the check is denied with InvalidAccessKeyId. Older sidecars ignore it.
+	Running Provenance
 }
 
 const (
@@ -125,11 +128,14 @@ func (c *Check) Append(b []byte) ([]byte, error) {
 	w.pairs(c.Facts, MaxPairs)
 	w.blob(c.Body)
 	w.buckets(c.Buckets)
-	if c.BodyUnseen || c.TakesTurns || c.FiltersBuckets || c.Routes || c.ScreensACLs {
+	if c.BodyUnseen || c.TakesTurns || c.FiltersBuckets || c.Routes || c.ScreensACLs || c.Running != "" {
 		if len(c.Buckets) == 0 {
 			w.u16(0) // what follows them needs their number
 		}
 		w.u8(bit(c.BodyUnseen, bodyUnseen) | bit(c.TakesTurns, takesTurns) | bit(c.FiltersBuckets, filtersBuckets) | bit(c.Routes, routes) | bit(c.ScreensACLs, screensACLs))
+	}
+	if c.Running != "" {
+		w.text(string(c.Running))
 	}
 	w.end(item)
 	return w.done(len(b), "check")
@@ -159,6 +165,9 @@ func (c *Check) read(r reader) (err error) {
 		flags := r.u8()
 		c.BodyUnseen, c.TakesTurns, c.FiltersBuckets = flags&bodyUnseen != 0, flags&takesTurns != 0, flags&filtersBuckets != 0
 		c.Routes, c.ScreensACLs = flags&routes != 0, flags&screensACLs != 0
+	}
+	if len(r.rest) > 0 {
+		c.Running = Provenance(r.text())
 	}
 	return r.err("check")
 }

@@ -4,9 +4,10 @@ import (
 	"time"
 
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/iam/state"
 )
 
-// Config says how a replica follows its source. All fields but Keep and Events are
+// Config says how a replica follows its source. All fields but Keep, BeforeDelta and Events are
 // needed.
 type Config struct {
 	// Prove is how often the source is asked whether the view is current.
@@ -26,6 +27,8 @@ type Config struct {
 	Now func() time.Time
 	// Prepare returns what is derived from the records of a view that begins at an index.
 	Prepare func(floor iam.Index) Prepared
+	// BeforeDelta, if set, receives the changes that lead from a view to index, before they are in effect.
+	BeforeDelta func(before *state.View, index iam.Index, changes []iam.Change)
 	// Events are told what happens.
 	Events Events
 }

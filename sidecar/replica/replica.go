@@ -440,6 +440,9 @@ func (r *Replica) delta(f wire.Delta) error {
 		r.forgetKeys(&changes[i])
 		next.Prepared.Retire(index, &changes[i])
 	}
+	if r.config.BeforeDelta != nil {
+		r.config.BeforeDelta(old.View, index, changes)
+	}
 	r.publish(&next)
 	if r.config.Events.Applied != nil {
 		r.config.Events.Applied(index, len(changes))
