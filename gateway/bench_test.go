@@ -32,6 +32,24 @@ func BenchmarkGateway(b *testing.B) {
 	}
 }
 
+// BenchmarkUpload is a PutObject over connections, at a size that is buffered and at one that is streamed. Its allocations include
+// those of the client and the server.
+func BenchmarkUpload(b *testing.B) {
+	as := user(b, "uploader", everything)
+	url := front(b, http.HandlerFunc(func(_ http.ResponseWriter, r *http.Request) { io.Copy(io.Discard, r.Body) }))
+	for _, size := range []int{maxSmallUpload / 8, 2 * maxSmallUpload} {
+		b.Run(strconv.Itoa(size), func(b *testing.B) {
+			content := strings.Repeat("x", size)
+			b.ReportAllocs()
+			for b.Loop() {
+				if status, text := send(b, request(b, as, "PUT", url, "/bucket/key", sigv4.UnsignedPayload, strings.NewReader(content))); status != http.StatusOK {
+					b.Fatal(status, text)
+				}
+			}
+		})
+	}
+}
+
 // still is a server that has answered.
 type still struct{}
 

@@ -6,6 +6,7 @@ import (
 	"net/http/httptrace"
 	"time"
 
+	"github.com/doorward/doorward/gateway/compat"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -17,20 +18,28 @@ const (
 )
 
 // admitUpload rejects a streamed upload to a server that hangs. Otherwise it changes out so that it is counted while it is blocked.
-func (s *backendServer) admitUpload(out *http.Request) error {
-	if s.blockedUploads.Load() >= maxBlockedUploads && s.unreachable.get() != nil {
+func (x *exchange) admitUpload(out *http.Request, body *stoppableBody) error {
+	if s := x.backend; s.blockedUploads.Load() >= maxBlockedUploads && s.unreachable.get() != nil {
 		return newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The S3 server is unavailable. Please try again.")
 	}
-	*out = *out.WithContext(httptrace.WithClientTrace(out.Context(), &httptrace.ClientTrace{GotConn: s.gotConn}))
+	body.trace.GotConn = x.watchConn
+	*out = *out.WithContext(httptrace.WithClientTrace(out.Context(), &body.trace))
 	return nil
 }
 
-func (s *backendServer) watchConn(got httptrace.GotConnInfo) {
+// watchConn prepares the connection that the transport has chosen for a streamed body.
+func (x *exchange) watchConn(got httptrace.GotConnInfo) {
 	conn := got.Conn
 	if secure, ok := conn.(*tls.Conn); ok {
 		conn = secure.NetConn()
 	}
-	if bulk, ok := conn.(*bulkConn); ok {
-		bulk.blocked.Store(&s.blockedUploads)
+	bulk, ok := conn.(*bulkConn)
+	if !ok {
+		return
+	}
+	x.conn = bulk
+	bulk.blocked.Store(&x.backend.blockedUploads)
+	if x.server.Has(compat.StoresTruncatedUploads) && !x.server.verifiesLength { // it takes an orderly close for the end of the body
+		bulk.resetOnClose()
 	}
 }

@@ -71,7 +71,7 @@ func TestOnlyAnUploadThatTheServerDoesNotAcceptTimesOut(t *testing.T) {
 					r, _ := http.NewRequest("PUT", scheme+"://127.0.0.1/b/k", pacedReader{bytes.NewReader(make([]byte, size)), row.client})
 					r.ContentLength = size
 					s, _ := newBackendServer(Config{Backend: r.URL, Key: sigv4.Credentials{AccessKeyID: backendKey}})
-					_ = s.admitUpload(r)
+					_ = (&exchange{backend: s, server: &dialect{}}).admitUpload(r, &stoppableBody{})
 					time.AfterFunc(4200*time.Millisecond, func() {
 						if got := s.blockedUploads.Load(); (got == 1) != row.isBlocked {
 							t.Errorf("%d uploads count as blocked", got)

@@ -19,18 +19,31 @@ import (
 // with 1,000 long keys.
 const maxDocument = 4 << 20
 
+// bufferBody reads the body into x.raw, from which it can be read again.
+func (x *exchange) bufferBody() error {
+	if x.raw != nil {
+		return nil
+	}
+	raw, err := io.ReadAll(io.LimitReader(x.in.Body, maxDocument+1))
+	if err != nil {
+		return err
+	}
+	if len(raw) > maxDocument {
+		return newS3Error("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too big.")
+	}
+	x.raw = raw
+	x.in.Body = io.NopCloser(bytes.NewReader(raw))
+	return nil
+}
+
 // readDocument buffers and verifies a body that is needed for authorization or is sent to the store.
 func (x *exchange) readDocument() (document []byte, err error) {
 	if x.document != nil {
 		return x.document, nil
 	}
-	if x.raw, err = io.ReadAll(io.LimitReader(x.in.Body, maxDocument+1)); err != nil {
+	if err := x.bufferBody(); err != nil {
 		return nil, err
 	}
-	if len(x.raw) > maxDocument {
-		return nil, newS3Error("MaxMessageLengthExceeded", http.StatusBadRequest, "Your request was too big.")
-	}
-	x.in.Body = io.NopCloser(bytes.NewReader(x.raw))
 	body, _, err := x.decodeBody()
 	if err != nil {
 		return nil, err

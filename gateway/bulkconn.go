@@ -25,6 +25,8 @@ type bulkConn struct {
 	hasTimedOut atomic.Bool
 	isArmed     atomic.Bool                  // an earlier write has left its deadline
 	hasDeadline atomic.Bool                  // the caller has set one for writes, as TLS does before it closes the connection
+	resets      atomic.Bool                  // see resetOnClose
+	isRetired   atomic.Bool                  // it accepts no further request
 	blocked     atomic.Pointer[atomic.Int64] // counts the blocked uploads to this server
 }
 
@@ -53,6 +55,9 @@ func (c *bulkConn) Write(b []byte) (int, error) {
 	if c.hasTimedOut.Load() { // so that the last alert of TLS does not wait again
 		return 0, os.ErrDeadlineExceeded
 	}
+	if c.resets.Load() && c.hasDeadline.Load() { // the closing alert of TLS
+		return 0, net.ErrClosed
+	}
 	n, err := c.writeWhileAccepted(b)
 	if errors.Is(err, os.ErrDeadlineExceeded) {
 		c.hasTimedOut.Store(true)
@@ -69,6 +74,9 @@ func (c *bulkConn) Write(b []byte) (int, error) {
 func (c *bulkConn) writeWhileAccepted(b []byte) (total int, err error) {
 	if c.hasDeadline.Load() {
 		return c.Conn.Write(b)
+	}
+	if c.isRetired.Load() {
+		return 0, net.ErrClosed
 	}
 	if c.isArmed.Swap(true) { // TLS writes 16 KiB at a time, so the last deadline is used until it passes
 		if total, err = c.Conn.Write(b); !errors.Is(err, os.ErrDeadlineExceeded) {
@@ -119,6 +127,13 @@ func (c *bulkConn) ReadFrom(from io.Reader) (int64, error) {
 		}
 	}
 	return transfer.Copy(c, from, limit.isFast)
+}
+
+// resetOnClose makes the connection end with a TCP reset, even if the process is killed, and without the closing alert of TLS.
+func (c *bulkConn) resetOnClose() {
+	if tcp, ok := c.Conn.(interface{ SetLinger(int) error }); ok && !c.resets.Swap(true) {
+		_ = tcp.SetLinger(0) // fails only if the connection is closed
+	}
 }
 
 // Close implements [net.Conn].

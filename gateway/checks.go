@@ -5,6 +5,7 @@ package gateway
 var checks = []func(*exchange) error{
 	// Is the caller allowed to do this?
 	(*exchange).authorize,
+	(*exchange).reauthorize,
 	(*exchange).checkPOSIX,
 
 	// Would the server act on the objects that were authorized, and on no others?

@@ -222,7 +222,7 @@ func (c *directConn) readHead(r *http.Request) (*http.Response, error) {
 			return nil, errors.New("the server returned " + answer.Status)
 		case answer.StatusCode >= http.StatusOK:
 			mayBeUnread := r.ContentLength > 0 && answer.StatusCode != http.StatusOK // the server could parse the body as the next request
-			c.limit.N, answer.Close = math.MaxInt64, answer.Close || broken != nil || mayBeUnread
+			c.limit.N, answer.Close = math.MaxInt64, answer.Close || broken != nil || mayBeUnread || answer.StatusCode == statusClientClosed
 			return answer, c.SetDeadline(time.Time{})
 		}
 	}

@@ -5,6 +5,7 @@ import (
 	"context"
 	"io"
 	"net/http"
+	"net/http/httptrace"
 	"net/url"
 	"strings"
 	"sync/atomic"
@@ -95,17 +96,26 @@ func (x *exchange) send(out *http.Request) (err error) {
 	if err := x.backend.adminAPIs.Check(x.in.Context(), bucket, key); err != nil {
 		return err
 	}
+	isUpload := out.Method == http.MethodPut && x.operation.Has(s3.StoresBody) // and not a query of a guard
+	if isUpload {
+		if err := x.confirmUpload(); err != nil { // the body may be buffered or empty
+			return x.rejectUpload(err)
+		}
+	}
 	var body *stoppableBody
 	stoppable := func(from io.ReadCloser) io.ReadCloser {
 		body = &stoppableBody{ReadCloser: from, ctx: x.in.Context(), left: out.ContentLength}
 		if x.body != nil {
 			body.flow = x.body.flow
 		}
+		if isUpload {
+			body.upload = x
+		}
 		return body
 	}
 	if _, isSmall := out.Body.(*smallUpload); out.Body != nil && out.Body != http.NoBody && !isSmall {
 		out.Body = stoppable(out.Body)
-		if err := x.backend.admitUpload(out); err != nil {
+		if err := x.admitUpload(out, body); err != nil {
 			return err
 		}
 	}
@@ -116,9 +126,12 @@ func (x *exchange) send(out *http.Request) (err error) {
 			return stoppable(from), err
 		}
 	}
-	x.response, err = x.backend.config.Transport.RoundTrip(out)
+	x.response, err = x.roundTrip(out, body)
 	if body != nil {
 		body.answered.Store(true)
+		if rejected := body.rejected.Load(); rejected != nil {
+			return x.rejectUpload(*rejected)
+		}
 	}
 	if failed := x.verificationFailure(); failed != nil {
 		return failed
@@ -147,19 +160,47 @@ type stoppableBody struct {
 	left     int64           // bytes remaining; negative if unknown
 	flow     *flow           // the bandwidth limit; nil if unlimited
 	answered atomic.Bool
+	upload   *exchange             // set if the body is object content, whose end needs a confirmation
+	rejected atomic.Pointer[error] // why the confirmation has failed
+	trace    httptrace.ClientTrace // of the request; here, to save an allocation
 }
 
+// uploadTail is the number of last bytes that need a confirmation. It covers the final chunk and the trailers of [framed].
+const uploadTail = 256
+
 func (u *stoppableBody) Read(p []byte) (n int, err error) {
+	if rejected := u.rejected.Load(); rejected != nil { // and not EOF, if a handler reads again
+		return 0, *rejected
+	}
 	ended := u.left == 0
 	if ended || !u.answered.Load() {
 		n, err = transfer.ConnFrom(u.ctx).Gather(u.ReadCloser, p, u.flow.isFast)
 		u.left -= int64(n)
+	}
+	if u.upload != nil && n > 0 && u.left < uploadTail {
+		if err := u.confirmEnd(); err != nil {
+			return 0, err
+		}
 	}
 	if !ended && u.answered.Load() { // the response may have arrived during the read
 		<-u.ctx.Done()
 		return 0, u.ctx.Err()
 	}
 	return n, err
+}
+
+// confirmEnd returns an error if the last bytes of an upload must not be sent.
+func (u *stoppableBody) confirmEnd() error {
+	if u.left == 0 { // HTTP/2 ends a body separately, and the handler behind the middleware would wait for that
+		if _, err := io.Copy(io.Discard, u.ReadCloser); err != nil {
+			return err
+		}
+	}
+	err := u.upload.confirmUpload()
+	if err != nil {
+		u.rejected.Store(new(err))
+	}
+	return err
 }
 
 // escapePath encodes bucket and key in a canonical form that all servers parse identically.

@@ -211,6 +211,8 @@ func (g *Gateway) ServeHTTP(w http.ResponseWriter, r *http.Request) {
 		x.in = r.WithContext(r.Context()) // a copy: net/http inspects the body of the original
 		x.in.Body = x.body
 		defer x.linger(x.body)
+	} else if r.ProtoMajor > 1 {
+		r.Body = http.NoBody // a client of HTTP/2 can withhold the end of an empty body
 	}
 	defer x.finish()
 	switch console := x.applyConsoleCORS(); {

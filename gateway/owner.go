@@ -3,10 +3,8 @@ package gateway
 import (
 	"fmt"
 	"net/http"
-	"slices"
 
 	"github.com/doorward/doorward/authz/s3"
-	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/iam"
 )
 
@@ -21,8 +19,7 @@ const (
 // requests, so that they do not reveal the owner.
 func (x *exchange) checkBucketOwner() error {
 	d := &x.decision
-	allowed := d.Allowed() || slices.ContainsFunc(x.listed, func(o confine.Entry) bool { return o.Denial == nil })
-	if !allowed || d.Bucket == "" || d.Action == "s3:CreateBucket" {
+	if !x.isAllowed() || d.Bucket == "" || d.Action == "s3:CreateBucket" {
 		return nil
 	}
 	err := x.checkExpectedOwner(expectedOwner, d.BucketAccount)

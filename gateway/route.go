@@ -86,10 +86,17 @@ func describeUnrouted(name string) error {
 		fmt.Sprintf("The bucket is at the S3 server %s, which is not configured at this gateway. The operator can add it to the gateway's more_backends.", name))
 }
 
-// locate returns the current placement of a bucket. It queries a CORS preflight, which does not count as a client's request.
-func (g *Gateway) locate(ctx context.Context, bucket string) (sidecar.Placement, error) {
+// newBucketQuery returns a query for the owner and the placement of a bucket. It is a CORS preflight, which does not count as a
+// client's request.
+func newBucketQuery(bucket string) sidecar.Request {
 	q := sidecar.FromHTTP(&http.Request{Method: http.MethodOptions, Host: "127.0.0.1", RequestURI: escapePath(bucket, "any")})
 	q.SourceRewritten, q.Routes = true, true
+	return q
+}
+
+// locate returns the current placement of a bucket.
+func (g *Gateway) locate(ctx context.Context, bucket string) (sidecar.Placement, error) {
+	q := newBucketQuery(bucket)
 	var d sidecar.Decision
 	g.config.Sidecar.AuthorizeObjects(ctx, &q, &d, func(*sidecar.Decision) {})
 	if d.Bucket != bucket {

@@ -63,7 +63,7 @@ func checkOf(q *sidecar.Request) protocol.Check {
 	check := protocol.Check{
 		Method: q.Method, Target: q.Target, Headers: q.Headers, Remote: q.Remote.String(), Facts: q.Facts,
 		Body: string(q.Body), HasBody: q.HasBody, Forwards: true, QueryFiltered: q.QueryFiltered, Counts: q.Counts, TakesTurns: q.TakesTurns, MinIndex: uint64(q.MinIndex), TLS: tlsOf(q.Secure, q.TLSVersion),
-		FiltersBuckets: q.FiltersBuckets, Routes: q.Routes, ScreensACLs: q.ScreensACLs,
+		FiltersBuckets: q.FiltersBuckets, Routes: q.Routes, ScreensACLs: q.ScreensACLs, Running: q.Running,
 	}
 	if q.HasBody {
 		check.BodySum, check.HasBodySum = sha256.Sum256(q.Body), true
