@@ -93,12 +93,21 @@ func findNewKeyID(before *state.View, id string, changes []iam.Change) string {
 	if !ok {
 		return ""
 	}
+	renamed := slices.IndexFunc(changes, func(c iam.Change) bool { return c.User != nil && c.User.ID == user.ID && c.User.Name != id })
+	if renamed < 0 {
+		return ""
+	}
 	for n := range changes {
-		if u := changes[n].User; u != nil && u.ID == user.ID && u.Name != id {
-			return u.Name
+		if k := changes[n].AccessKey; k != nil && k.Owner == changes[renamed].User.Ref() && !hasKey(before, string(k.ID)) {
+			return string(k.ID) // the new name, unless another account uses that
 		}
 	}
 	return ""
+}
+
+func hasKey(v *state.View, id string) bool {
+	_, ok := v.AccessKey(iam.AccessKeyID(id))
+	return ok
 }
 
 // dropAfter removes the records that are newer than a snapshot. After a restore, they belong to another history.
@@ -138,7 +147,7 @@ func (i *inquiry) isRevoked() bool {
 	}
 	// A quarantine does not find an expired session, so its issuer is checked instead.
 	for _, id := range slices.Backward(append(strings.Fields(c.Issuers), c.AccessKey)) {
-		if !strings.HasPrefix(id, "ASIA") {
+		if !strings.HasPrefix(id, "ASIA") || hasKey(i.view.View, id) || isRecorded(iam.TableAccessKeys, id) { // a user's name can have that prefix
 			return i.isKeyRevoked(id, i.request.MinIndex)
 		}
 		if isRecorded(iam.TableSessions, id) {
