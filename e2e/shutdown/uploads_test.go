@@ -10,7 +10,6 @@ import (
 	"net"
 	"net/http"
 	"os"
-	"path/filepath"
 	"strings"
 	"syscall"
 	"testing"
@@ -20,8 +19,8 @@ import (
 	v1 "github.com/doorward/doorward/api/v1"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/bench/process"
-	"github.com/doorward/doorward/e2e/stage"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/releases"
 	"github.com/doorward/doorward/internal/wait"
 )
 
@@ -180,15 +179,12 @@ func TestVersitygwStoresNoInterruptedUpload(t *testing.T) {
 
 func TestAnUploadFinishesWithASidecarOfTheLatestRelease(t *testing.T) {
 	t.Parallel()
-	released, err := filepath.Glob("../../bin/previous-*-" + stage.LatestRelease(t))
-	if err != nil || len(released) == 0 {
-		t.Fatalf("the latest release is not built: %v", err)
-	}
+	released := releases.Doorward(t, releases.Latest(t))
 	s := newSite(t)
 	s.startNode()
 	var join struct{ Token string }
 	s.run(&join, "cluster", "token", "create", "--kind", "sidecar")
-	sidecar, err := process.Start(t.Context(), s.path("released.log"), []string{"DOORWARD_JOIN_TOKEN=" + join.Token}, released[0], "sidecar",
+	sidecar, err := process.Start(t.Context(), s.path("released.log"), []string{"DOORWARD_JOIN_TOKEN=" + join.Token}, released, "sidecar",
 		"--nodes", s.peer, "--state", s.path("sidecar"), "--http", s.reserveAddress(), "--socket", s.path("socket"), "--versitygw-socket", s.path("versitygw"))
 	s.must(err)
 	defer sidecar.Stop()
