@@ -99,6 +99,7 @@ func TestOnlyASlowRequestMakesAFurtherQuery(t *testing.T) {
 		queries, status int
 	}{
 		{"a download", "GET", 0, 0, allowed, unavailable, 1, 200},
+		{"a download whose decision is slow", "GET", 0, slowRequest, allowed, unavailable, 1, 200},
 		{"a download with a fast body", "GET", 1, fast, allowed, unavailable, 1, 200},
 		{"a download with a slow body", "GET", 1, slowRequest, allowed, allowed, 2, 200},
 		{"a download with a slow body, without a sidecar", "GET", 1, slowRequest, allowed, unavailable, 2, 503},
@@ -112,6 +113,9 @@ func TestOnlyASlowRequestMakesAFurtherQuery(t *testing.T) {
 		synctest.Test(t, func(t *testing.T) {
 			counter := &countingSidecar{}
 			counter.Sidecar = scriptedSidecar{decide: func(*sidecar.Request) sidecar.Decision {
+				if row.size == 0 {
+					time.Sleep(row.delay)
+				}
 				if counter.queries.Load() == 0 {
 					return row.first
 				}
@@ -172,6 +176,18 @@ func TestASlowRequestIsDecidedWithTheTagsAtItsEnd(t *testing.T) {
 		if status != want {
 			t.Errorf("with the class %s: %d %s", later, status, text)
 		}
+	}
+}
+
+// The request has not counted against the limits of its bucket.
+func TestADeniedListOfDeletionsIsNotDecidedAgain(t *testing.T) {
+	t.Parallel()
+	as := user(t, "reader", `"Effect":"Allow","Action":"s3:GetObject","Resource":"*"`)
+	counter := &countingSidecar{Sidecar: Inside{worldOf(t).authorizer}}
+	front := front(t, &server{}, func(c *Config) { c.Sidecar = counter })
+	_, text := sendSlowly(t, counter, as, front, "POST /bucket?delete", "<Delete><Object><Key>k</Key></Object></Delete>", func() {})
+	if queries := counter.queries.Load(); queries != 2 || !strings.Contains(text, "AccessDenied") { // without and with the body
+		t.Errorf("after %d queries: %s", queries, text)
 	}
 }
 

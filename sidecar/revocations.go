@@ -89,7 +89,7 @@ func findNewKeyID(before *state.View, id string, changes []iam.Change) string {
 	if !ok || key.Owner.Name != id {
 		return ""
 	}
-	user, ok := before.User(key.Owner.Account, id)
+	user, ok := before.User(key.Owner.Account, key.Owner.Name) // the owner can also be a service account
 	if !ok {
 		return ""
 	}

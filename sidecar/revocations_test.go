@@ -125,6 +125,26 @@ func TestARenamedKeyIsFollowedToAGeneratedID(t *testing.T) {
 	}
 }
 
+func TestADeletionIsNotTakenForARename(t *testing.T) {
+	for name, row := range map[string]struct{ deleted, userName string }{
+		"a password is removed":                        {"ann", "ann"},
+		"another key is deleted during a rename":       {"AKIAANN", "anne"},
+		"a service account is deleted during a rename": {"AKIASERVICE", "anne"},
+	} {
+		w := newWorld(t)
+		u := w.user("ann")
+		w.key(u.Ref(), "ann")
+		w.key(u.Ref(), "AKIAANN")
+		w.key(iam.Ref{Account: u.Account, Kind: iam.KindServiceAccount, Name: "AKIASERVICE"}, "AKIASERVICE")
+		changed := *u
+		changed.Name = row.userName
+		changes := []iam.Change{deletionOf(iam.TableAccessKeys, row.deleted), {User: &changed}, {AccessKey: keyOf(changed.Ref(), "AKIANEW")}}
+		if id := findNewKeyID(w.store.View(), row.deleted, changes); id != "" {
+			t.Errorf("%s: the key continues as %s", name, id)
+		}
+	}
+}
+
 func TestRevocationsAreBoundedAndEndWithTheirHistory(t *testing.T) {
 	var r revocations
 	const total = 2*maxRevocations + 1
