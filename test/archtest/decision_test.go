@@ -34,7 +34,7 @@ var readForOtherPurposes = map[string]string{
 	"Account.Name":          "the URL of the sign-in page has it",
 	"Authority.Fingerprint": "a sidecar lists the authorities for its owner",
 	"Enrolment.Kind":        "likewise, the removed nodes",
-	"Session.Ancestry":      "a sidecar reports it to the access log",
+	"Session.Ancestry":      "a sidecar reports it to the access log, and uses it to end a running upload; it allows nothing",
 	"Session.Origin":        "likewise",
 	"User.Confirmed":        "a suspension clears it",
 	"User.Suspension":       "it selects the error message for an inactive user, and whether a sign-in refreshes the claims",

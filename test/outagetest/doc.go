@@ -1,2 +1,2 @@
-// Package outagetest tests what a gateway guarantees while it cannot reach the store.
+// Package outagetest tests what a gateway guarantees while it cannot reach the store, and while a client pauses in a request.
 package outagetest
