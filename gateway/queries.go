@@ -31,11 +31,15 @@ func (q backendQueries) List(bucket string, query url.Values) (confine.Response,
 	return q.send(q.newRequest(http.MethodGet, bucket, "", encodeQuery(query)))
 }
 
+func (q backendQueries) Abort(o confine.Object) (confine.Response, error) {
+	return q.send(q.newRequest(http.MethodDelete, o.Bucket, o.Key, encodeQuery(url.Values{"uploadId": {o.Upload}})))
+}
+
 func (q backendQueries) newRequest(method, bucket, key, query string) *http.Request {
 	return q.x.newBackendRequest(method, bucket, key, http.Header{contentSum: {sigv4.UnsignedPayload}}, query)
 }
 
-// send sends a query. It changes nothing at the server, so it leaves the response and the outcome of the exchange as they are.
+// send sends a query. It is not the client's request, so it leaves the response and the outcome of the exchange as they are.
 func (q backendQueries) send(out *http.Request) (confine.Response, error) {
 	x := q.x
 	response, header, unknown := x.response, x.backendHeader, x.outcomeUnknown

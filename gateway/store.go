@@ -4,7 +4,6 @@ import (
 	"bytes"
 	"context"
 	"crypto/rand"
-	"encoding/xml"
 	"errors"
 	"io"
 	"net/http"
@@ -15,11 +14,9 @@ import (
 
 	"github.com/doorward/doorward/authz/s3"
 	"github.com/doorward/doorward/authz/sigv4"
-	"github.com/doorward/doorward/gateway/confine"
 	"github.com/doorward/doorward/gateway/failover"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/internal/forwarded"
-	"github.com/doorward/doorward/sidecar"
 )
 
 // The path prefixes of MinIO's admin API, up to its version number, and of its health checks.
@@ -86,6 +83,11 @@ func (g *Gateway) newStore(transport http.RoundTripper) http.Handler {
 			return nil
 		},
 		ErrorHandler: func(w http.ResponseWriter, _ *http.Request, err error) {
+			if errors.Is(err, failover.ErrBusy) {
+				w.Header().Set("Retry-After", "1")
+				writeQueryError(w, errStoreBusy)
+				return
+			}
 			g.warnOfStore(err)
 			if errors.Is(err, failover.ErrUnconfirmed) {
 				writeQueryError(w, errStoreUnconfirmed)
@@ -111,6 +113,7 @@ func (g *Gateway) warnOfStore(err error) {
 
 var (
 	errStoreUnreachable = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store cannot be reached. Please try again.")
+	errStoreBusy        = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "Too many STS calls are waiting at this gateway. Please try again.")
 	errStoreUnconfirmed = newS3Error(iam.ServiceUnavailable, http.StatusServiceUnavailable, "The store did not respond, and may have applied the request.")
 )
 
@@ -158,6 +161,9 @@ func (g *Gateway) redirectToStore(out, in *http.Request) {
 // stateHeader sends the store the state of a bucket on the S3 server.
 const stateHeader = "X-Doorward-Bucket"
 
+// decidedHeader sends the store the index of the decision, which shows whether the bucket's record is newer.
+const decidedHeader = "X-Doorward-Decided"
+
 // backendHeader sends the store the name of the S3 server. It counts only together with [witnessHeader].
 const backendHeader = "X-Doorward-Backend"
 
@@ -193,6 +199,7 @@ func (x *exchange) sendToStore(state string) (*http.Response, error) {
 	if state != "" {
 		out.Header.Set(stateHeader, state)
 	}
+	out.Header.Set(decidedHeader, strconv.FormatUint(uint64(x.decision.Index), 10))
 	out.Header.Del(witnessHeader)
 	if x.witness != "" {
 		out.Header.Set(witnessHeader, x.witness)
@@ -221,179 +228,4 @@ func (g *Gateway) awaitIndex(ctx context.Context, index string) {
 	if at, err := strconv.ParseUint(index, 10, 64); err == nil {
 		_ = checkReady(ctx, g.config.Sidecar, iam.Index(at))
 	}
-}
-
-// bucketCalls are the operations that read or change the store's record of a bucket, by their required action.
-var bucketCalls = map[string]func(*exchange) error{
-	"s3:CreateBucket": (*exchange).createBucket, "s3:DeleteBucket": (*exchange).deleteBucket,
-	"s3:PutBucketPolicy": (*exchange).putBucketPolicy, "s3:DeleteBucketPolicy": (*exchange).proxyToStore,
-	"s3:GetBucketPolicy": (*exchange).proxyToStore, "s3:GetBucketPolicyStatus": (*exchange).proxyToStore,
-	"s3:PutBucketPublicAccessBlock": (*exchange).putBucketPolicy, "s3:GetBucketPublicAccessBlock": (*exchange).proxyToStore,
-}
-
-// ownCalls are the operations whose response the gateway rewrites.
-var ownCalls = map[string]func(*exchange) error{
-	"s3:ListAllMyBuckets": (*exchange).listBuckets, "s3:GetBucketLocation": (*exchange).serveLocation,
-}
-
-// bucketCall returns the handler from [ownCalls] or [bucketCalls], or nil for other operations.
-func (x *exchange) bucketCall() func(*exchange) error {
-	if x.decision.Key != "" {
-		return nil
-	}
-	if call := ownCalls[x.decision.Action]; call != nil || x.gateway.config.Store == nil {
-		return call
-	}
-	return bucketCalls[x.decision.Action]
-}
-
-// proxyToStore sends the request to the store and relays the response.
-func (x *exchange) proxyToStore() (err error) {
-	if _, err = x.readDocument(); err != nil {
-		return err
-	}
-	if x.response, err = x.sendToStore(""); err != nil {
-		return err
-	}
-	return x.relayResponse()
-}
-
-// createBucket creates the record before the server's bucket, which reserves the name, and rolls the record back if
-// the server does not create the bucket; see package api/bucket.
-func (x *exchange) createBucket() (err error) {
-	if _, err = x.readDocument(); err != nil {
-		return err
-	}
-	if err := x.checkNameUnused(); err != nil {
-		return err
-	}
-	if err := x.translateRegion(); err != nil {
-		return err
-	}
-	switch exists, err := x.bucketExists(); {
-	case err != nil:
-		return err
-	case exists && x.decision.Placement == sidecar.Placement{IsNamed: true}:
-		return errNameInUse
-	case exists:
-		return x.createExistingBucket()
-	}
-	if err := x.fetchWitness(); err != nil {
-		return err
-	}
-	if x.response, err = x.sendToStore(""); err != nil {
-		return err
-	}
-	if x.response.StatusCode != http.StatusOK {
-		return x.relayResponse()
-	}
-	x.response.Body.Close()
-	err = x.forwardRequest()
-	if err == nil && x.response.StatusCode < 300 {
-		return x.relayResponse()
-	}
-	refused, unknown := x.response, x.outcomeUnknown
-	undone := x.rollBackRecord()
-	x.response, x.outcomeUnknown = refused, unknown || !undone
-	if e, is := errors.AsType[*sigv4.Error](err); is && e.Status >= 500 && !undone {
-		return newS3Error(e.Code, e.Status, "The request was applied in part (the bucket's name is reserved). "+e.Message)
-	}
-	if err != nil {
-		return err
-	}
-	if !undone {
-		refused.Header.Del("Retry-After")
-	}
-	return x.relayResponse()
-}
-
-// createExistingBucket changes nothing. Clients such as rclone send it before each upload, so the gateway itself responds to the
-// bucket's owner if the store does not.
-func (x *exchange) createExistingBucket() (err error) {
-	x.response, err = x.sendToStore("exists")
-	x.outcomeUnknown = false
-	isOwner := x.decision.Account != "" && x.decision.Account == x.decision.BucketAccount
-	switch {
-	case err != nil && !isOwner:
-		return errStoreUnreachable
-	case err != nil:
-	case x.response.StatusCode < http.StatusInternalServerError || !isOwner:
-		return x.relayResponse()
-	default:
-		x.response.Body.Close()
-	}
-	const owned = xml.Header + "<Error><Code>BucketAlreadyOwnedByYou</Code>" +
-		"<Message>Your previous request to create the named bucket succeeded and you already own it.</Message></Error>"
-	x.response = &http.Response{
-		StatusCode: http.StatusConflict, Header: http.Header{"Content-Type": {"application/xml"}},
-		Body: io.NopCloser(strings.NewReader(owned)), ContentLength: int64(len(owned)),
-	}
-	return x.relayResponse()
-}
-
-// rollBackRecord deletes the record of a bucket that the server has not created, and reports whether the store confirmed that.
-func (x *exchange) rollBackRecord() bool {
-	if exists, err := x.bucketExists(); err != nil || exists {
-		return false
-	}
-	response, err := x.sendToStore("refused")
-	if err != nil {
-		return false
-	}
-	response.Body.Close()
-	return response.StatusCode < 300
-}
-
-// bucketExists reports whether the server has the bucket.
-func (x *exchange) bucketExists() (bool, error) {
-	return confine.BucketExists(x.queries(), x.decision.Bucket)
-}
-
-// errRecordRemains has status 500, which clients retry too, because the Retry-After of a 503 means that nothing was changed.
-var errRecordRemains = newS3Error(sigv4.InternalError, http.StatusInternalServerError,
-	"The request was applied in part (the bucket was deleted). The store did not confirm the deletion of its owner and policy. Repeat the request to finish it.")
-
-// deleteBucket deletes the server's bucket, and then the record. It obtains the witness first, so that a failure to
-// obtain it deletes nothing.
-func (x *exchange) deleteBucket() error {
-	if err := x.fetchWitness(); err != nil {
-		return err
-	}
-	if err := x.forwardRequest(); err != nil {
-		return err
-	}
-	deleted := x.response
-	if deleted.StatusCode >= 300 && deleted.StatusCode != http.StatusNotFound {
-		return x.relayResponse()
-	}
-	told, err := x.sendToStore("")
-	if deleted.StatusCode < 300 && (err != nil || told.StatusCode >= 500) {
-		if err == nil {
-			told.Body.Close()
-		}
-		err = errRecordRemains
-	}
-	if err != nil {
-		deleted.Body.Close()
-		return err
-	}
-	if told.StatusCode >= 300 {
-		deleted.Body.Close()
-		x.response = told
-		return x.relayResponse()
-	}
-	told.Body.Close()
-	return x.relayResponse()
-}
-
-// putBucketPolicy stores the policy or public access block of a bucket, if the bucket exists on the server.
-func (x *exchange) putBucketPolicy() error {
-	exists, err := x.bucketExists()
-	if err == nil && !exists {
-		err = confine.ErrNoSuchBucket
-	}
-	if err != nil {
-		return err
-	}
-	return x.proxyToStore()
 }

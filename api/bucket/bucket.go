@@ -1,9 +1,9 @@
 package bucket
 
 import (
+	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
-	"net/http"
 	"slices"
 
 	"github.com/doorward/doorward/api/call"
@@ -155,12 +155,16 @@ func describeNeed(ctx *authz.Context, asked *s3.Result, n *s3.Need) {
 // stateHeader is the header in which a gateway reports the bucket's state on its S3 server. See the package comment.
 const stateHeader = "X-Doorward-Bucket"
 
-// signedRequest returns a digest of the call's signature, which identifies retries of the same request.
+// decidedHeader has the index of the state on which a gateway has allowed the request.
+const decidedHeader = "X-Doorward-Decided"
+
+// signedRequest returns a digest of the call's signature and decision, which identifies the steps of one request. The signature
+// alone does not, because equal requests within a second have the same one.
 func signedRequest(c *call.Call) string {
 	if c.View.Level() < iam.BucketRequestLevel {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(c.HTTP.Header.Get("Authorization") + "\n" + c.HTTP.URL.Query().Get("X-Amz-Signature")))
+	sum := sha256.Sum256([]byte(c.HTTP.Header.Get("Authorization") + "\n" + c.HTTP.URL.Query().Get("X-Amz-Signature") + c.HTTP.Header.Get(decidedHeader)))
 	return hex.EncodeToString(sum[:16])
 }
 
@@ -184,6 +188,11 @@ func createBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, erro
 			}
 			return iam.PutBucket{Bucket: iam.Bucket{Name: b.Name, Account: c.Caller.Account, CreateRequest: request, Backend: backend}}, s3Answer{}, err
 		}
+	case "created":
+		if !b.Recorded || own {
+			cmd, err := confirmBucket(c, b, request)
+			return cmd, s3Answer{}, err
+		}
 	case "exists":
 	case "refused":
 		if made && b.Policy == "" {
@@ -191,7 +200,7 @@ func createBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, erro
 		}
 		return nil, s3Answer{}, nil
 	default:
-		return nil, s3Answer{}, iam.Errorf(s3.InvalidArgument, "The header %s is %q; it must be exists or refused.", stateHeader, state)
+		return nil, s3Answer{}, iam.Errorf(s3.InvalidArgument, "The header %s is %q; it must be exists, created or refused.", stateHeader, state)
 	}
 	if own {
 		return nil, s3Answer{}, iam.Errorf(bucketOwned, "Your previous request to create the named bucket succeeded and you already own it.")
@@ -199,19 +208,16 @@ func createBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, erro
 	return nil, s3Answer{}, iam.Errorf(bucketExists, "The requested bucket name is not available. The bucket namespace is shared by all users of the system. Please select a different name and try again.")
 }
 
-func deleteBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, error) {
-	answer := s3Answer{status: http.StatusNoContent}
-	if !b.Recorded {
-		return nil, answer, nil
-	}
-	return iam.DeleteBucket{Name: b.Name}, answer, checkDeletion(c, b)
-}
-
-// checkDeletion allows the deletion of a record only for the S3 server that has the bucket.
-func checkDeletion(c *call.Call, b Bucket) error {
+// confirmBucket makes sure that a bucket which the S3 server has just created has its record, and that no deletion has marked it.
+func confirmBucket(c *call.Call, b Bucket, request string) (iam.Command, error) {
 	if err := checkWitness(c, b); err != nil {
-		return err
+		return nil, err
 	}
-	_, err := attestedBackend(c, b)
-	return err
+	if b.Recorded && (b.CreateRequest == request || b.Policy != "") { // a policy is newer than the bucket
+		c.IsAudited, c.RevokesNothing = true, true
+		return nil, nil
+	}
+	backend, err := attestedBackend(c, b)
+	b.Account, b.CreateRequest, b.Backend = c.Caller.Account, request, cmp.Or(b.Backend, backend)
+	return iam.PutBucket{Bucket: b.Bucket}, err
 }

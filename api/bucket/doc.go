@@ -11,7 +11,8 @@
 //
 //   - X-Forwarded-For and X-Forwarded-Proto carry the client's address and protocol. They are
 //     honored if the gateway's own address is in the setting trusted_proxies.
-//   - X-Doorward-Bucket reports, with CreateBucket, the bucket's state on the S3 server.
+//   - X-Doorward-Bucket reports, with CreateBucket and DeleteBucket, the bucket's state on the S3 server.
+//   - X-Doorward-Decided is the index of the state on which the gateway has allowed the request.
 //   - X-Doorward-Witness attests that a cluster member forwarded the request. The gateway's sidecar
 //     obtains it from a node for the request's signature (witness.go). Without it, CreateBucket and
 //     DeleteBucket change no record, unless the caller is allowed to assign the bucket.
@@ -30,12 +31,23 @@
 //     signed request with "X-Doorward-Bucket: refused". This removes the record if that same request
 //     created it and it has no policy yet; otherwise nothing changes. The rollback is possible until
 //     the signature expires, after 15 minutes.
+//  4. If the S3 server has created the bucket, send the request with "X-Doorward-Bucket: created". This
+//     restores a record that a concurrent DeleteBucket has removed or marked. Usually it changes nothing.
 //
 // A gateway that stops between steps 2 and 3 leaves a record without a bucket. The owning
 // account can still create or delete the bucket as usual.
 //
-// DeleteBucket: delete the bucket on the S3 server first. If it was deleted or did not exist, forward
-// the request; the store removes the record and the policy.
+// DeleteBucket: delete the bucket on the S3 server first.
+//
+//  1. If it was deleted or did not exist, forward the request with "X-Doorward-Bucket: deleted" or "missing".
+//     The store removes the record and the policy, if the bucket was deleted and its record is older than the decision.
+//  2. Otherwise a CreateBucket may be in progress. The store marks the record, in place of the request
+//     that created it, and responds with 202.
+//  3. After 202, check whether the S3 server has the bucket. If not, send the request with
+//     "X-Doorward-Bucket: absent". The store removes the record if it still has the mark.
+//
+// So a new bucket retains its record: the deletion finds a bucket that was created before its step 3, and
+// the creation's step 4 removes the mark for one that was created later.
 //
 // ListBuckets: only while an S3 server does not respond, forward the request with X-Doorward-Witness, and with
 // the server's name in X-Doorward-Backend. Filter the response as if it were the server's.

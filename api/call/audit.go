@@ -51,7 +51,7 @@ func (c *Call) Recorded(cmd iam.Command) (iam.Command, error) {
 // are only counted in metrics, so that anonymous clients cannot fill a disk.
 func (c *Call) record(label string, code iam.Code) {
 	log := c.Node.Audit
-	if log == nil || c.Caller.ARN == "" || code == "" && (c.recordCommitted || c.continuesRead) || code == "" && !c.writes && c.Node.AuditChangesOnly {
+	if log == nil || c.Caller.ARN == "" || code == "" && (c.recordCommitted || c.IsAudited) || code == "" && !c.writes && c.Node.AuditChangesOnly {
 		return
 	}
 	r := c.entry(label, code)

@@ -35,7 +35,7 @@ type followers struct {
 
 // Follow records that the call has read the audit log after the sequence number first, with a filter.
 func (c *Call) Follow(filter string, first uint64) {
-	c.continuesRead = c.Node.followers.covers(followerKey{c.Caller.KeyID, c.Caller.Account, filter}, c.Form, first, c.Now.Go())
+	c.IsAudited = c.Node.followers.covers(followerKey{c.Caller.KeyID, c.Caller.Account, filter}, c.Form, first, c.Now.Go())
 }
 
 // covers reports whether a read after the sequence number first continues a call that is already audited: it follows the log from that

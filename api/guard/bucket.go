@@ -29,7 +29,7 @@ func (g *guard) bucket(e *effect.Effect) error {
 	switch {
 	case e.Aspect == effect.Backend && !(choosesBackend && g.Basis.has(CreateBucket)), e.Aspect == effect.Frozen:
 		return g.need(query{permission: "doorward:AssignBucket", on: bucketTarget(is.Name)})
-	case g.Basis.has(DeleteBucket) && r.Deletes():
+	case g.Basis.has(DeleteBucket) && (r.Deletes() || e.Aspect == effect.CreateRequest): // a deletion can mark the record first
 		return g.need(g.onBucket("s3:DeleteBucket", was))
 	case g.Basis.has(CreateBucket): // includes the rollback of the record if the S3 server rejects the bucket
 		if was.Policy != "" || is.Policy != "" || r.Before.Bucket != nil && was.Account != own || r.After.Bucket != nil && is.Account != own {

@@ -55,6 +55,8 @@ const (
 	ResolvesBucketIDs
 	// NeedsPreflightSlash means that some releases apply a bucket's CORS rules to OPTIONS /bucket/, but allow every origin for OPTIONS /bucket.
 	NeedsPreflightSlash
+	// RetainsUploads means that the multipart uploads of a deleted bucket belong to the next bucket of that name.
+	RetainsUploads
 )
 
 // untested are the hazards that a server is assumed to have, unless the confinement test runs against it. Their guards reject
@@ -79,7 +81,7 @@ var profiles = map[Product]profile{
 	Garage:       {hazards: CorruptsUploadKeys | PublishesWebsites | TrimsLeadingSlashes | DeletesFullBuckets | ResolvesBucketIDs},
 	GoogleCloud:  {},
 	Middleware:   {hazards: StoresFoldersAsObjects},
-	MinIO:        {hazards: IgnoresCreateOnly, suffixes: []string{"__XLDIR__"}},
+	MinIO:        {hazards: IgnoresCreateOnly | RetainsUploads, suffixes: []string{"__XLDIR__"}},
 	SeaweedFS: {
 		hazards: ConvertsBackslashes | IgnoresTrailingSlash | ReplacesFolders | ListsOutsidePrefix | DeletesFullBuckets | CreatesBuckets | CorruptsUploadKeys |
 			IgnoresMissingVersions | NeedsPreflightSlash,

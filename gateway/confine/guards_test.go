@@ -36,6 +36,7 @@ func (s *scenario) newRequest() *Request {
 var (
 	noVersions   = get("GET b?versions", 200, "<ListVersionsResult/>")
 	noSuchBucket = "<Error><Code>NoSuchBucket</Code></Error>"
+	twoUploads   = "<Upload><Key>a%2Bb</Key><UploadId>u</UploadId></Upload><Upload><Key>c</Key><UploadId>v</UploadId></Upload>"
 	copyOfA      = []string{copySource, "b/a"}
 )
 
@@ -100,6 +101,15 @@ var scenarios = []scenario{
 	{name: "a missing bucket", product: compat.SeaweedFS, line: "DELETE ", steps: []step{get("GET b?versions", 404, noSuchBucket), get("LIST b/", 404, noSuchBucket)}, want: forwarded},
 	{name: "an empty bucket at a server without versions", product: compat.Unknown, line: "DELETE ", steps: []step{get("GET b?versions", 501, ""), list("b/")}, want: forwarded},
 	{name: "a server with versions that does not list them", product: compat.SeaweedFS, line: "DELETE ", steps: []step{get("GET b?versions", 501, "")}, want: "ServiceUnavailable"},
+
+	{name: "the uploads of an empty bucket", hazard: compat.RetainsUploads, product: compat.MinIO, line: "DELETE ", want: forwarded,
+		steps: []step{uploads(twoUploads), noVersions, list("b/"), get("ABORT b/a+b u", 204, ""), get("ABORT b/c v", 404, "<Error><Code>NoSuchUpload</Code></Error>")}},
+	{name: "the uploads of a bucket with an object", product: compat.MinIO, line: "DELETE ", steps: []step{uploads(twoUploads), noVersions, list("b/", "a")}, want: "BucketNotEmpty"},
+	{name: "more uploads than a page has", product: compat.MinIO, line: "DELETE ", want: "ServiceUnavailable",
+		steps: []step{uploads("<IsTruncated>true</IsTruncated>" + twoUploads), noVersions, list("b/"), get("ABORT b/a+b u", 204, ""), get("ABORT b/c v", 204, "")}},
+	{name: "an upload whose key cannot be decoded", product: compat.MinIO, line: "DELETE ", steps: []step{uploads("<Upload><Key>%</Key></Upload>")}, want: "ServiceUnavailable"},
+	{name: "a bucket without uploads", product: compat.MinIO, line: "DELETE ", steps: []step{uploads("")}, want: forwarded},
+	{name: "the uploads of a missing bucket", product: compat.MinIO, line: "DELETE ", steps: []step{get("GET b?uploads", 404, noSuchBucket)}, want: forwarded},
 
 	{name: "a version in a bucket with versioning", hazard: compat.IgnoresMissingVersions, product: compat.Versitygw, line: "DELETE a?versionId=v",
 		steps: []step{versioning("Suspended")}, want: forwarded},

@@ -18,8 +18,10 @@ import (
 type Server interface {
 	// Head sends a HEAD request for an object or a bucket, with additional headers.
 	Head(o Object, header http.Header) (Response, error)
-	// List sends a GET request for a bucket: for its keys, its versions, or its versioning status.
+	// List sends a GET request for a bucket: for its keys, its versions, its uploads, or its versioning status.
 	List(bucket string, query url.Values) (Response, error)
+	// Abort aborts a multipart upload.
+	Abort(o Object) (Response, error)
 }
 
 // Response is the response of an S3 server, with any status.
@@ -106,7 +108,7 @@ func parsePage(response Response) (p s3list.Page, ok bool) {
 	if response.Status != http.StatusOK || s3list.Decode(bytes.NewReader(response.Body), &p) != nil {
 		return s3list.Page{}, false
 	}
-	return p, p.HasObjects() || !p.IsTruncated
+	return p, p.HasObjects() || len(p.Upload) > 0 || !p.IsTruncated
 }
 
 // unimplementedCodes are the errors with status 400 by which servers reject a subresource that they do not have.

@@ -32,12 +32,16 @@ func (s *script) Head(o Object, _ http.Header) (Response, error) {
 }
 
 func (s *script) List(bucket string, query url.Values) (Response, error) {
-	for _, subresource := range []string{"versions", "versioning"} {
+	for _, subresource := range []string{"versions", "versioning", "uploads"} {
 		if query.Has(subresource) {
 			return s.next("GET " + bucket + "?" + subresource)
 		}
 	}
 	return s.next("LIST " + bucket + "/" + query.Get("prefix"))
+}
+
+func (s *script) Abort(o Object) (Response, error) {
+	return s.next("ABORT " + o.Bucket + "/" + o.Key + " " + o.Upload)
 }
 
 func (s *script) next(query string) (Response, error) {
@@ -63,6 +67,10 @@ func list(prefix string, keys ...string) step {
 		body += "<Contents><Key>" + key + "</Key></Contents>"
 	}
 	return get("LIST "+prefix, http.StatusOK, body+"</ListBucketResult>")
+}
+
+func uploads(entries string) step {
+	return get("GET b?uploads", http.StatusOK, "<ListMultipartUploadsResult><EncodingType>url</EncodingType>"+entries+"</ListMultipartUploadsResult>")
 }
 
 func versioning(status string) step {
@@ -109,6 +117,9 @@ func runGuards(t *testing.T, r *Request, steps []step) error {
 	}
 	if err == nil {
 		err = r.CheckBucket(new(ExistingBuckets), time.Time{})
+	}
+	if err == nil {
+		err = r.AbortUploads()
 	}
 	if len(server.steps) > 0 {
 		t.Errorf("the guards do not send %s", server.steps[0].query)

@@ -60,9 +60,15 @@ type doors struct {
 	told       rate.Sometimes // that it is busy
 }
 
+// noStore keeps a proxy from caching a decision. All its queries have the same URL, so one would decide every request.
+var noStore = []string{"no-store"}
+
 // serve chooses by the exact path: nothing is cleaned or redirected.
 func (d *doors) serve(w http.ResponseWriter, r *http.Request) {
 	proxy, pathStyle := d.proxyAt(r.URL.Path)
+	if proxy != nil {
+		w.Header()["Cache-Control"] = noStore
+	}
 	switch {
 	case r.URL.Path == "/livez", r.URL.Path == "/readyz", r.URL.Path == "/metrics":
 		d.health.ServeHTTP(w, r)

@@ -1,0 +1,66 @@
+package bucket
+
+import (
+	"net/http"
+	"slices"
+	"strconv"
+
+	"github.com/doorward/doorward/api/call"
+	"github.com/doorward/doorward/authz/s3"
+	"github.com/doorward/doorward/iam"
+)
+
+// deleteBucket deletes the record of a bucket that the S3 server no longer has. If a concurrent CreateBucket may need the record, it
+// only marks the record, and responds with 202. See the package comment.
+func deleteBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, error) {
+	answer := s3Answer{status: http.StatusNoContent}
+	if !b.Recorded {
+		return nil, answer, nil
+	}
+	if err := checkDeletion(c, b); err != nil {
+		return nil, answer, err
+	}
+	switch state := c.HTTP.Header.Get(stateHeader); {
+	case state == "", state == "deleted" && isUnchangedSinceDecision(c, b):
+	case state == "deleted", state == "missing":
+		b.CreateRequest = signedRequest(c)
+		return iam.PutBucket{Bucket: b.Bucket}, s3Answer{status: http.StatusAccepted}, nil
+	case state != "absent":
+		return nil, answer, iam.Errorf(s3.InvalidArgument, "The header %s is %q; it must be deleted, missing or absent.", stateHeader, state)
+	case b.CreateRequest != signedRequest(c): // the record is that of a new bucket
+		return nil, answer, nil
+	}
+	return iam.DeleteBucket{Name: b.Name}, answer, nil
+}
+
+// isUnchangedSinceDecision reports whether the history shows that a record was not written after the gateway's decision.
+func isUnchangedSinceDecision(c *call.Call, b Bucket) bool {
+	number, err := strconv.ParseUint(c.HTTP.Header.Get(decidedHeader), 10, 64)
+	decided, history := iam.Index(number), c.Node.History
+	if err != nil || decided > c.View.Index() || history == nil || c.WaitForHistory() != nil {
+		return false
+	}
+	after, _ := history.Reach()
+	if trimmed, _ := history.Trimmed(b.Account); max(after, trimmed) > decided {
+		return false
+	}
+	writesRecord := func(r iam.Changed) bool { return r.Is.Bucket != nil && r.Is.Bucket.Name == b.Name }
+	for e, err := range history.Backward(c.View.Index() + 1) {
+		if err == nil && e.Index <= decided {
+			break
+		}
+		if err != nil || slices.ContainsFunc(e.Changed, writesRecord) {
+			return false
+		}
+	}
+	return true
+}
+
+// checkDeletion allows the deletion of a record only for the S3 server that has the bucket.
+func checkDeletion(c *call.Call, b Bucket) error {
+	if err := checkWitness(c, b); err != nil {
+		return err
+	}
+	_, err := attestedBackend(c, b)
+	return err
+}
