@@ -70,6 +70,7 @@ func TestServers(t *testing.T) {
 			}
 			t.Run("tags", func(t *testing.T) { testDenyOnTags(t, s) })
 			t.Run("preflights", func(t *testing.T) { testPreflights(t, s) })
+			t.Run("uploads of a deleted bucket", func(t *testing.T) { testUploadsOfADeletedBucket(t, s) })
 			t.Run("confinement", func(t *testing.T) { testConfinement(t, s) })
 		})
 	}

@@ -47,6 +47,27 @@ func startUpload(t *testing.T, at endpoint, path string, parts ...string) *openU
 	return u
 }
 
+// testUploadsOfADeletedBucket checks that the next bucket of a name has no upload of the former one. A server can also reject the deletion.
+func testUploadsOfADeletedBucket(t *testing.T, s *site) {
+	s.gateway.do(t, object("PUT", "reused", ""))
+	s.gateway.do(t, object("PUT", "reused/object", "x"))
+	uploads := []*openUpload{startUpload(t, s.gateway, "reused/pay roll+é%41", "secret"), startUpload(t, s.gateway, "reused/other", "secret")}
+	s.gateway.want(t, object("DELETE", "reused", ""), http.StatusConflict, "BucketNotEmpty")
+	for _, u := range uploads {
+		s.gateway.do(t, object("GET", u.path, "").with("uploadId", u.id)) // the failed deletion has aborted nothing
+	}
+	s.gateway.do(t, object("DELETE", "reused/object", ""))
+	if s.gateway.try(t, object("DELETE", "reused", "")).status == http.StatusConflict {
+		return
+	}
+	s.gateway.do(t, object("PUT", "reused", ""))
+	for _, u := range uploads {
+		if got := s.gateway.try(t, u.completion()); got.status < http.StatusBadRequest {
+			t.Errorf("the upload %s was completed in the next bucket: %d", u.path, got.status)
+		}
+	}
+}
+
 // TestAnAbandonedUploadIsNamed follows an upload that fills the quota of an empty bucket.
 func TestAnAbandonedUploadIsNamed(t *testing.T) {
 	t.Parallel()
