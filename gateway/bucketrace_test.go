@@ -9,6 +9,7 @@ import (
 	"strings"
 	"testing"
 
+	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
 )
@@ -165,6 +166,40 @@ func TestAnOrdinaryCreationAndDeletionEachChangeTheRecordOnce(t *testing.T) {
 	}
 	if changes != 2 {
 		t.Errorf("the record was changed %d times", changes)
+	}
+	if log, err := operator(t).Audit(t.Context(), client.AuditQuery{Limit: 10, Search: "CreateBucket"}); err != nil || len(log.Entries) != 1 {
+		t.Errorf("the audit log has %d records of the creation: %v", len(log.Entries), err)
+	}
+}
+
+// The root user can send a gateway's steps, because it is allowed to assign buckets.
+func TestTheStoreDeletesARecordAtOnceOnlyIfItIsOlderThanTheDecision(t *testing.T) {
+	t.Parallel()
+	w := worldOf(t)
+	step := func(method string, fields ...string) int {
+		status, _ := send(t, request(t, w.root, method, w.iam, "/stepped", sigv4.HexBody(nil), nil, fields...))
+		return status
+	}
+	for _, row := range []struct {
+		state   string
+		offset  int // of the decision from the record's index
+		want    int
+		remains bool
+	}{
+		{"", -1, 204, false}, // an older gateway
+		{"deleted", 0, 204, false},
+		{"deleted", -1, 202, true},
+		{"deleted", 1000, 202, true}, // the sidecar has another history
+		{"missing", 0, 202, true},
+		{"absent", 0, 204, true}, // the record has no mark
+		{"other", 0, 400, true},
+	} {
+		step("DELETE")
+		step("PUT")
+		got := step("DELETE", stateHeader, row.state, decidedHeader, fmt.Sprint(int(w.node.View().Index())+row.offset))
+		if _, remains := w.node.View().Bucket("stepped"); got != row.want || remains != row.remains {
+			t.Errorf("%+v: got %d, and the record remains: %t", row, got, remains)
+		}
 	}
 }
 

@@ -11,8 +11,10 @@ import (
 	"strings"
 	"sync/atomic"
 	"testing"
+	"time"
 
 	"github.com/doorward/doorward/authz/sigv4"
+	"github.com/doorward/doorward/gateway/failover"
 )
 
 func TestAnInterruptedBucketDeletionReportsItsProgressAndCanBeRepeated(t *testing.T) {
@@ -99,4 +101,15 @@ func TestRetryAfterIsSentOnlyIfNothingWasChanged(t *testing.T) {
 		t.Errorf("the repetition does not create the bucket: %d %s", status, text)
 	}
 	send(t, request(t, as, "DELETE", healthy, "/retry-reserved", sigv4.HexBody(nil), nil))
+}
+
+func TestAnSTSCallThatGetsNoTurnCanBeRetried(t *testing.T) {
+	t.Parallel()
+	g := &Gateway{config: Config{Store: &url.URL{Scheme: "http", Host: "store"}}}
+	g.proof.Store(&gatewayProof{fetched: time.Now()})
+	response := httptest.NewRecorder()
+	g.newStore(faultyTransport{func(*http.Request) error { return failover.ErrBusy }}).ServeHTTP(response, httptest.NewRequest("POST", "/", nil))
+	if response.Code != 503 || response.Header().Get("Retry-After") == "" || !strings.Contains(response.Body.String(), "Too many STS calls") {
+		t.Errorf("%d %s", response.Code, response.Body)
+	}
 }

@@ -31,11 +31,15 @@ func TestOnlyTheGatewayTellsTheStoreWhatTheServerHas(t *testing.T) {
 				}
 			}
 			ask("an old bucket at the store", "PUT", worldOf(t).iam, "/old-photos", 403)
+			ask("its confirmation at the store", "PUT", worldOf(t).iam, "/old-photos", 403, stateHeader, "created")
 			ask("an old bucket at the gateway", "PUT", front, "/old-photos", 409, "X-Doorward-Bucket", "refused")
 			recorded("/old-photos", false)
 			ask("a new bucket", "PUT", front, own, 200, "X-Doorward-Witness", "00")
 			recorded(own, true)
 			ask("its end at the store", "DELETE", worldOf(t).iam, own, 403)
+			for _, state := range []string{"deleted", "missing", "absent"} {
+				ask("its end at the store, as "+state, "DELETE", worldOf(t).iam, own, 403, stateHeader, state)
+			}
 			recorded(own, true)
 			ask("its end at the gateway", "DELETE", front, own, 204)
 			recorded(own, false)
