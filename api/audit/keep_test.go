@@ -19,6 +19,7 @@ func TestOnlyExpireDeletesByAge(t *testing.T) {
 		"an age limit": {Keep{Age: time.Nanosecond}, 3, 1},
 		"a size limit": {Keep{Size: 1}, 1, 1},
 		"recent files": {Keep{Age: 48 * time.Hour}, 3, 3},
+		"no limit":     {Keep{}, 3, 3},
 	} {
 		t.Run(name, func(t *testing.T) {
 			dir, all := t.TempDir(), history(3)
