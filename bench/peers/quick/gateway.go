@@ -107,7 +107,7 @@ type loggingSidecar struct{ gateway.Sidecar }
 
 func (s loggingSidecar) AuthorizeObjects(ctx context.Context, q *sidecar.Request, d *sidecar.Decision, each func(*sidecar.Decision)) {
 	s.Sidecar.AuthorizeObjects(ctx, q, d, each)
-	if q.Method == http.MethodOptions {
+	if q.Method == http.MethodOptions && d.Bucket == v1.AccessLogBucket {
 		d.BucketAccount = v1.AccessLogAccounts + "0"
 	}
 }
