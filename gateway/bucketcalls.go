@@ -138,15 +138,20 @@ func (x *exchange) createExistingBucket() (err error) {
 
 // rollBackRecord deletes the record of a bucket that the server has not created, and reports whether the store confirmed that.
 func (x *exchange) rollBackRecord() bool {
-	if exists, err := x.bucketExists(); err != nil || exists {
+	exists, err := x.bucketExists()
+	if err != nil {
 		return false
 	}
-	response, err := x.sendToStore("refused")
+	state := "refused"
+	if exists { // the server may have created it despite its error
+		state = "created"
+	}
+	response, err := x.sendToStore(state)
 	if err != nil {
 		return false
 	}
 	response.Body.Close()
-	return response.StatusCode < 300
+	return !exists && response.StatusCode < 300
 }
 
 // bucketExists reports whether the server has the bucket.

@@ -2,16 +2,19 @@ package gateway
 
 import (
 	"fmt"
+	"math/rand/v2"
 	"net/http"
 	"net/http/httptest"
 	"net/http/httputil"
 	"net/url"
+	"slices"
 	"strings"
 	"testing"
 
 	"github.com/doorward/doorward/api/client"
 	"github.com/doorward/doorward/authz/sigv4"
 	"github.com/doorward/doorward/iam"
+	"github.com/doorward/doorward/internal/tier"
 )
 
 // steppedCall is a client's request whose steps, the gateway's requests to the S3 server and to the store, each wait for the test.
@@ -81,6 +84,7 @@ func (g *steppedGateway) start(t *testing.T, as sigv4.Credentials, method, bucke
 
 // TestNoOrderOfACreationAndADeletionLeavesABucketWithoutItsOwner runs every order of the steps of the two requests.
 func TestNoOrderOfACreationAndADeletionLeavesABucketWithoutItsOwner(t *testing.T) {
+	tier.CI(t)
 	t.Parallel()
 	owner, _, account := tenant(t, "racers")
 	s := &shelf{buckets: map[string]bool{}}
@@ -104,7 +108,9 @@ func TestNoOrderOfACreationAndADeletionLeavesABucketWithoutItsOwner(t *testing.T
 			}
 			deletion := deleting.start(t, owner, "DELETE", bucket)
 			if before == "deleted twice" {
-				deletion.advance()
+				for s.has(bucket) {
+					deletion.advance()
+				}
 				sendDirectly("DELETE", bucket)
 			}
 			creation := creating.start(t, owner, "PUT", bucket)
@@ -128,6 +134,76 @@ func TestNoOrderOfACreationAndADeletionLeavesABucketWithoutItsOwner(t *testing.T
 		}
 	}
 	t.Log(orders, "orders")
+}
+
+// TestNoOrderOfManyCreationsAndDeletionsLeavesABucketWithoutItsOwner runs the steps of equal requests in seeded random orders.
+func TestNoOrderOfManyCreationsAndDeletionsLeavesABucketWithoutItsOwner(t *testing.T) {
+	t.Parallel()
+	owner, _, account := tenant(t, "crowd")
+	s := &shelf{buckets: map[string]bool{}}
+	behind, methods := &server{answer: s.answer}, []string{"PUT", "PUT", "PUT", "DELETE", "DELETE"}
+	var gateways []*steppedGateway
+	for range methods {
+		gateways = append(gateways, startSteppedGateway(t, behind))
+	}
+	for seed := range tier.Rounds(t, uint64(40), 2000) {
+		random, bucket := rand.New(rand.NewPCG(seed, 0)), fmt.Sprint("raced-", seed)
+		calls := make([]*steppedCall, len(methods))
+		for running := []int{0, 1, 2, 3, 4}; len(running) > 0; {
+			at := random.IntN(len(running))
+			n := running[at]
+			if calls[n] == nil {
+				calls[n] = gateways[n].start(t, owner, methods[n], bucket)
+			}
+			for steps := random.IntN(4); steps > 0 && !calls[n].isDone; steps-- {
+				calls[n].advance()
+			}
+			if calls[n].isDone {
+				running = slices.Delete(running, at, at+1)
+			}
+		}
+		if record, isRecorded := worldOf(t).node.View().Bucket(bucket); s.has(bucket) && (!isRecorded || record.Account != account) {
+			t.Errorf("seed %d: the record is %+v", seed, record)
+		}
+	}
+}
+
+func TestASlowCreationBesideAnotherRetainsItsRecord(t *testing.T) {
+	t.Parallel()
+	owner, _, _ := tenant(t, "slow racers")
+	s := &shelf{buckets: map[string]bool{}}
+	behind := &server{answer: s.answer}
+	creation := startSteppedGateway(t, behind).start(t, owner, "PUT", "raced-slowly")
+	creation.advance() // the server has no bucket
+	send(t, request(t, owner, "PUT", front(t, behind, withStore(t)), "/raced-slowly", sigv4.HexBody(nil), nil))
+	creation.advance() // the record is replaced
+	deletion := startSteppedGateway(t, behind).start(t, owner, "DELETE", "raced-slowly")
+	for s.has("raced-slowly") {
+		deletion.advance()
+	}
+	creation.finish()
+	deletion.finish()
+	if _, isRecorded := worldOf(t).node.View().Bucket("raced-slowly"); !isRecorded || !s.has("raced-slowly") {
+		t.Errorf("after the statuses %d and %d, the record exists: %t", creation.status, deletion.status, isRecorded)
+	}
+}
+
+func TestOfTwoDeletionsTheOneThatDeletedSucceeds(t *testing.T) {
+	t.Parallel()
+	owner, _, _ := tenant(t, "deleters")
+	s := &shelf{buckets: map[string]bool{}}
+	behind := &server{answer: s.answer}
+	direct := front(t, behind, withStore(t))
+	send(t, request(t, owner, "PUT", direct, "/raced-twice", sigv4.HexBody(nil), nil))
+	first := startSteppedGateway(t, behind).start(t, owner, "DELETE", "raced-twice")
+	for s.has("raced-twice") {
+		first.advance()
+	}
+	second, _ := send(t, request(t, owner, "DELETE", direct, "/raced-twice", sigv4.HexBody(nil), nil))
+	first.finish()
+	if first.status != http.StatusNoContent || second != http.StatusNotFound {
+		t.Errorf("the deletions got %d and %d", first.status, second)
+	}
 }
 
 func TestANameThatAnotherTenantHasTakenMeanwhileIsNoSuccess(t *testing.T) {

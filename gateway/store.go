@@ -164,6 +164,9 @@ const stateHeader = "X-Doorward-Bucket"
 // decidedHeader sends the store the index of the decision, which shows whether the bucket's record is newer.
 const decidedHeader = "X-Doorward-Decided"
 
+// attemptHeader distinguishes requests that have the same signature.
+const attemptHeader = "X-Doorward-Attempt"
+
 // backendHeader sends the store the name of the S3 server. It counts only together with [witnessHeader].
 const backendHeader = "X-Doorward-Backend"
 
@@ -200,6 +203,7 @@ func (x *exchange) sendToStore(state string) (*http.Response, error) {
 		out.Header.Set(stateHeader, state)
 	}
 	out.Header.Set(decidedHeader, strconv.FormatUint(uint64(x.decision.Index), 10))
+	out.Header.Set(attemptHeader, strconv.FormatInt(x.began.UnixNano(), 10))
 	out.Header.Del(witnessHeader)
 	if x.witness != "" {
 		out.Header.Set(witnessHeader, x.witness)

@@ -4,7 +4,9 @@ import (
 	"cmp"
 	"crypto/sha256"
 	"encoding/hex"
+	"net/http"
 	"slices"
+	"strings"
 
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/guard"
@@ -57,6 +59,10 @@ func perform(c *call.Call, asked *s3.Result, body []byte, to Operation) (answer 
 	}
 	look := func() (cmd iam.Command, err error) {
 		b := BucketNamed(c, asked.Bucket)
+		if asked.Operation == s3.OpDeleteBucket && !b.Recorded && isWitnessed(c) { // a concurrent deletion may have removed the caller's record
+			answer = s3Answer{status: http.StatusNoContent}
+			return nil, ErrNoChange
+		}
 		if err := authorizeCall(c, asked, b); err != nil && !recoverPolicy(c, asked, b) {
 			return nil, err
 		}
@@ -155,16 +161,19 @@ func describeNeed(ctx *authz.Context, asked *s3.Result, n *s3.Need) {
 // stateHeader is the header in which a gateway reports the bucket's state on its S3 server. See the package comment.
 const stateHeader = "X-Doorward-Bucket"
 
-// decidedHeader has the index of the state on which a gateway has allowed the request.
-const decidedHeader = "X-Doorward-Decided"
+// attemptHeader distinguishes a gateway's requests that have the same signature, as equal requests within a second do.
+const attemptHeader = "X-Doorward-Attempt"
 
-// signedRequest returns a digest of the call's signature and decision, which identifies the steps of one request. The signature
-// alone does not, because equal requests within a second have the same one.
+// overwritten ends the CreateRequest of a record that has replaced another one, until the creation is confirmed. The confirmation
+// then writes the record, which stops the deletion of the former bucket from removing it.
+const overwritten = "+"
+
+// signedRequest returns a digest of the call's signature and attempt, which identifies the steps of one request.
 func signedRequest(c *call.Call) string {
 	if c.View.Level() < iam.BucketRequestLevel {
 		return ""
 	}
-	sum := sha256.Sum256([]byte(c.HTTP.Header.Get("Authorization") + "\n" + c.HTTP.URL.Query().Get("X-Amz-Signature") + c.HTTP.Header.Get(decidedHeader)))
+	sum := sha256.Sum256([]byte(c.HTTP.Header.Get("Authorization") + "\n" + c.HTTP.URL.Query().Get("X-Amz-Signature") + c.HTTP.Header.Get(attemptHeader)))
 	return hex.EncodeToString(sum[:16])
 }
 
@@ -172,7 +181,7 @@ func signedRequest(c *call.Call) string {
 // the creation back.
 func createBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, error) {
 	request, own := signedRequest(c), b.Account == c.Caller.Account
-	made := request != "" && b.CreateRequest == request
+	made := request != "" && strings.TrimSuffix(b.CreateRequest, overwritten) == request
 	switch state := c.HTTP.Header.Get(stateHeader); state {
 	case "":
 		switch {
@@ -185,6 +194,8 @@ func createBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, erro
 			backend, err := attestedBackend(c, b)
 			if backend != "" && b.Recorded {
 				request = "" // a rollback would delete the record, and with it the bucket's server
+			} else if b.Recorded && request != "" {
+				request += overwritten
 			}
 			return iam.PutBucket{Bucket: iam.Bucket{Name: b.Name, Account: c.Caller.Account, CreateRequest: request, Backend: backend}}, s3Answer{}, err
 		}

@@ -10,6 +10,9 @@ import (
 	"github.com/doorward/doorward/iam"
 )
 
+// decidedHeader has the index of the state on which a gateway has allowed the request.
+const decidedHeader = "X-Doorward-Decided"
+
 // deleteBucket deletes the record of a bucket that the S3 server no longer has. If a concurrent CreateBucket may need the record, it
 // only marks the record, and responds with 202. See the package comment.
 func deleteBucket(c *call.Call, b Bucket, _ []byte) (iam.Command, s3Answer, error) {

@@ -13,6 +13,7 @@
 //     honored if the gateway's own address is in the setting trusted_proxies.
 //   - X-Doorward-Bucket reports, with CreateBucket and DeleteBucket, the bucket's state on the S3 server.
 //   - X-Doorward-Decided is the index of the state on which the gateway has allowed the request.
+//   - X-Doorward-Attempt is equal in the steps of one request, and differs between requests.
 //   - X-Doorward-Witness attests that a cluster member forwarded the request. The gateway's sidecar
 //     obtains it from a node for the request's signature (witness.go). Without it, CreateBucket and
 //     DeleteBucket change no record, unless the caller is allowed to assign the bucket.
@@ -31,7 +32,7 @@
 //     signed request with "X-Doorward-Bucket: refused". This removes the record if that same request
 //     created it and it has no policy yet; otherwise nothing changes. The rollback is possible until
 //     the signature expires, after 15 minutes.
-//  4. If the S3 server has created the bucket, send the request with "X-Doorward-Bucket: created". This
+//  4. If the S3 server has the bucket now, send the request with "X-Doorward-Bucket: created". This
 //     restores a record that a concurrent DeleteBucket has removed or marked. Usually it changes nothing.
 //
 // A gateway that stops between steps 2 and 3 leaves a record without a bucket. The owning
