@@ -228,7 +228,7 @@ func (m *handwork) user(was, is *iam.User) {
 		bare.Tags, bare.Groups, bare.GroupsUntil, bare.Attached, bare.AttachedUntil, bare.Inline = nil, nil, nil, nil, nil, nil
 		was = &bare
 	}
-	changed := changedFields(m, was, is, "Name Path Status POSIX ApprovedPOSIX SCIM TokenAncestry Origin Tags Groups GroupsUntil Attached AttachedUntil Inline Boundary")
+	changed := changedFields(m, was, is, "Name Path Status DisabledByCall DisabledBySource POSIX ApprovedPOSIX SCIM TokenAncestry Origin Tags Groups GroupsUntil Attached AttachedUntil Inline Boundary")
 	if changed("Name Path") {
 		m.call("UpdateUser", "UserName", was.Name, "NewUserName", is.Name, "NewPath", is.Path)
 	}

@@ -14,7 +14,7 @@ install_and_upgrade() {
 	helm upgrade doorward deploy/helm/doorward --namespace $namespace --reset-values --set $image=test >/dev/null
 	ready
 	await eval 's3 s3 cp s3://photos/a - | cmp - ca.crt'
-	await has 'cluster version 18' doorward cluster status
+	await has 'cluster version 19' doorward cluster status
 	doorward user show alice
 }
 namespace=rescue
