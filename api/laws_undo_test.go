@@ -107,8 +107,14 @@ type recordChange struct {
 	was, is iam.Change
 }
 
-// ignoredByUndo are the fields that undo does not restore: the numbers of a policy's versions are never used again.
-var ignoredByUndo = cmp.Options{cmpopts.IgnoreFields(iam.Policy{}, "Updated", "Next"), cmpopts.EquateEmpty()}
+// ignoredByUndo are the fields that undo does not restore: the numbers of a policy's versions are never used again, and an undo
+// records itself as the call that has enabled a key or disabled a user.
+var ignoredByUndo = cmp.Options{
+	cmpopts.IgnoreFields(iam.Policy{}, "Updated", "Next"),
+	cmpopts.IgnoreFields(iam.AccessKey{}, "EnabledBy"),
+	cmpopts.IgnoreFields(iam.User{}, "DisabledByCall", "DisabledBySource"),
+	cmpopts.EquateEmpty(),
+}
 
 // recordsWithHistory includes the tables that View.All omits, because sidecars do not receive them.
 func recordsWithHistory(v *state.View) (all []iam.Change) {
@@ -236,8 +242,8 @@ func (e *escalation) unrestored(before, after *state.View, enableSecrets bool) s
 		case r.is.Flag != nil && *r.is.Flag == iam.FlagLimits: // outlasts the last limit of a user, and only makes sidecars look for limits
 		case r.was.AccessKey != nil && r.is.AccessKey != nil && e.isResealed(*r.was.AccessKey, *r.is.AccessKey):
 		case isLink(before, id) && (r.is == iam.Change{} || reflect.DeepEqual(r.is, after.Inverse(r.is))): // a link stays as it is
-		case !enableSecrets && e.isSecretGone(before, after, id) && r.was != (iam.Change{}) && cmp.Equal(withStatus(r.was, iam.Inactive), r.is):
-		case !enableSecrets && isTokenGone(r.was.User, after) && cmp.Equal(withStatus(r.was, iam.Inactive), r.is):
+		case !enableSecrets && e.isSecretGone(before, after, id) && r.was != (iam.Change{}) && cmp.Equal(withStatus(r.was, iam.Inactive), r.is, ignoredByUndo):
+		case !enableSecrets && isTokenGone(r.was.User, after) && cmp.Equal(withStatus(r.was, iam.Inactive), r.is, ignoredByUndo):
 		default:
 			faults = append(faults, r.name+": "+cmp.Diff(r.was, r.is, ignoredByUndo))
 		}

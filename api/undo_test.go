@@ -5,7 +5,6 @@ import (
 	"errors"
 	"fmt"
 	"net/http"
-	"reflect"
 	"slices"
 	"strings"
 	"testing"
@@ -518,12 +517,8 @@ func TestADeletedAccountComesBack(t *testing.T) {
 	if again := w.mustUndo(clerks[""], deleted); !strings.Contains(again.body, `"effects":[]`) {
 		t.Errorf("the same again: %s", again.body)
 	}
-	if after := w.store.View(); after.Sum() != before.Sum() || after.SecretSum() != before.SecretSum() {
-		for c := range before.All() {
-			if now := after.Inverse(c); !reflect.DeepEqual(c, now) {
-				t.Errorf("a record was\n%+v\nand is\n%+v", c, now)
-			}
-		}
+	for _, r := range differences(before, w.store.View()) {
+		t.Errorf("%s was\n%+v\nand is\n%+v", r.name, r.was, r.is)
 	}
 	if who := w.arnOf(tenant); !strings.HasSuffix(who, ":root") {
 		t.Errorf("the key is that of %q", who)
