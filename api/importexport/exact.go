@@ -6,6 +6,7 @@ import (
 	"github.com/doorward/doorward/api/call"
 	"github.com/doorward/doorward/api/entity"
 	"github.com/doorward/doorward/api/form"
+	"github.com/doorward/doorward/api/migrate"
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
 )
@@ -23,8 +24,12 @@ func (w *plannedItem) holdOnly(ref iam.Ref, policies []string, inline []portable
 		return
 	}
 	for _, arn := range e.Attached {
-		if !slices.ContainsFunc(policies, func(name string) bool { return w.policyARN(nameIn(name)) == arn }) &&
-			w.ask("Detach"+word(ref.Kind)+"Policy", form.Values{entity.ParameterOf[ref.Kind]: ref.Name, "PolicyArn": string(arn)}) {
+		switch {
+		case slices.ContainsFunc(policies, func(name string) bool { return w.policyARN(nameIn(name)) == arn }):
+		case !w.ask("Detach"+word(ref.Kind)+"Policy", form.Values{entity.ParameterOf[ref.Kind]: ref.Name, "PolicyArn": string(arn)}):
+		case ref.Kind == iam.KindGroup && w.i.Files() && w.isDisablingPolicy(arn):
+			w.noteStaysDisabled("it was disabled in the store, and stays disabled until you detach the policy " + migrate.DisabledGroup.Name)
+		default:
 			w.change("detach "+string(arn), iam.DetachPolicy{From: ref, Policy: arn})
 		}
 	}
@@ -34,6 +39,12 @@ func (w *plannedItem) holdOnly(ref iam.Ref, policies []string, inline []portable
 			w.change("delete inline policy "+p.Name, iam.DeleteInlinePolicy{On: ref, Name: p.Name})
 		}
 	}
+}
+
+// isDisablingPolicy reports whether a policy is the one with which MinIO's API disables a group, unless the source has created it.
+func (w *plannedItem) isDisablingPolicy(arn iam.ARN) bool {
+	p, ok := w.View.Policy(arn)
+	return ok && p.Name == migrate.DisabledGroup.Name && p.Origin != w.i.Source
 }
 
 // tagOnly removes other tags.

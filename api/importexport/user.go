@@ -9,6 +9,7 @@ import (
 	"github.com/doorward/doorward/api/portable"
 	"github.com/doorward/doorward/iam"
 	"github.com/doorward/doorward/iam/state"
+	"github.com/doorward/doorward/internal/printable"
 )
 
 func (w *plannedItem) user(u portable.User) {
@@ -32,6 +33,7 @@ func (w *plannedItem) user(u portable.User) {
 		created := iam.User{
 			Account: ref.Account, Name: u.Name, Path: orRoot(u.Path), ID: w.NewUniqueID("AIDA"), Created: w.Now, Status: importedStatus(u.Disabled),
 			Tags: tagsOf(u.Tags), POSIX: posix, Boundary: boundary, Origin: w.i.Source,
+			DisabledBySource: u.Disabled && w.i.isDeclarative() && w.View.Level() >= iam.DisabledByLevel,
 		}
 		if entity.CanApprovePOSIX(w.Call, ref.Account, entity.TargetOf(entity.OfUser(&created)), posix) {
 			created.ApprovedPOSIX = posix
@@ -60,9 +62,12 @@ func (w *plannedItem) changeUser(old *iam.User, u portable.User, posix *iam.POSI
 		return
 	}
 	change := iam.UpdateUser{User: old.Ref()}
-	if status := importedStatus(u.Disabled); status != old.Status && (u.Disabled || exact) {
-		change.Status = status
+	if u.Disabled {
+		change.Status, change.BySource = w.planDisabling(old)
+	} else if exact {
+		change.Status, change.BySource = w.planEnabling(old)
 	}
+	change.BySource = change.BySource && w.View.Level() >= iam.DisabledByLevel
 	if (posix != nil || exact) && !samePOSIX(posix, old.POSIX) {
 		change.SetPOSIX, change.POSIX = true, posix
 		change.ApprovePOSIX = entity.CanApprovePOSIX(w.Call, old.Account, entity.TargetOf(entity.OfUser(old)), posix)
@@ -70,6 +75,45 @@ func (w *plannedItem) changeUser(old *iam.User, u portable.User, posix *iam.POSI
 	if change.Status != 0 || change.SetPOSIX {
 		w.change("status and POSIX ids", change)
 	}
+}
+
+// isDeclarative reports whether a later document of the same source can undo what this one states.
+func (i *importing) isDeclarative() bool { return i.Files() || i.Exact }
+
+// planDisabling returns the status to set for a user whom the document disables, or zero. Any import except that of the user's own
+// source counts as a call.
+func (w *plannedItem) planDisabling(old *iam.User) (status iam.Status, bySource bool) {
+	bySource = w.i.isDeclarative() && w.owned()
+	switch {
+	case old.Status == iam.Active:
+	case bySource && old.DisabledByCall && !old.DisabledBySource:
+		w.note("it is already disabled, and removing disabled from the source will enable it")
+	default:
+		return 0, false
+	}
+	return iam.Inactive, bySource
+}
+
+// planEnabling returns the status to set for a user whom an exact document does not disable, or zero.
+func (w *plannedItem) planEnabling(old *iam.User) (status iam.Status, bySource bool) {
+	switch {
+	case old.Status == iam.Active:
+		return 0, false
+	case old.Left:
+		w.noteStaysDisabled("it is suspended, and stays suspended")
+		return 0, false
+	case old.DisabledByCall:
+		w.noteStaysDisabled("it was disabled in the store, and stays disabled until you run `doorward user enable " + printable.ShellWord(old.Name) + "`")
+		if !old.DisabledBySource { // otherwise the command only removes that mark
+			return 0, false
+		}
+	}
+	return iam.Active, true
+}
+
+func (w *plannedItem) noteStaysDisabled(detail string) {
+	w.item.StaysDisabled = detail
+	w.note(detail)
 }
 
 // limit gives a user the limits of a document. Only an exact one says that there are none.

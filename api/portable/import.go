@@ -20,6 +20,7 @@ type Import struct {
 	RaiseLimits bool `json:"raise_limits,omitempty" audit:"kept"`
 	// Exact takes from what the source has made before all that the document no longer
 	// says: policies, memberships, tags, the boundary, POSIX ids, and that it is disabled.
+	// A user whom a call has disabled stays disabled.
 	Exact bool `json:"exact,omitempty" audit:"kept"`
 	// Prune deletes what the source has made before and the document no longer has. Kept
 	// names, as KIND/NAME, what other parts of the document have.
