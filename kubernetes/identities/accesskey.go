@@ -52,19 +52,19 @@ func hash(text string) string {
 
 // endKeys deletes the keys whose AccessKey no longer exists or names another user, and applies each AccessKey's expiration
 // to the other keys. It returns the remaining keys, by the uid of the AccessKey.
-func (n *Namespace) endKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, refused verdicts, now time.Time) (map[types.UID][]v1.OwnedKey, error) {
+func (n *Namespace) endKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, refused verdicts, now time.Time) (map[types.UID][]*v1.OwnedKey, error) {
 	keys, err := client.List(ctx, store, v1.ListAccessKeys)
 	if err != nil {
 		return nil, err
 	}
 	keys = slices.DeleteFunc(keys, func(key v1.OwnedKey) bool { return !strings.HasPrefix(string(key.ID), n.prefix()) })
-	left := map[types.UID][]v1.OwnedKey{}
+	left := map[types.UID][]*v1.OwnedKey{}
 	for _, o := range objects {
-		var own []v1.OwnedKey
+		var own []*v1.OwnedKey
 		keys = slices.DeleteFunc(keys, func(key v1.OwnedKey) bool {
 			mine := strings.HasPrefix(string(key.ID), n.prefixOf(o))
 			if mine {
-				own = append(own, key)
+				own = append(own, &key)
 			}
 			return mine
 		})
@@ -82,14 +82,14 @@ func (n *Namespace) endKeys(ctx context.Context, store *client.Client, objects [
 
 // endOwn deletes or expires the keys of one AccessKey, even if the rest of its spec is invalid. It never extends a key's
 // lifetime.
-func endOwn(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []v1.OwnedKey, now time.Time) (left []v1.OwnedKey, err error) {
+func endOwn(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []*v1.OwnedKey, now time.Time) (left []*v1.OwnedKey, err error) {
 	spec, err := specOf[struct{ User, Bucket, Expires string }](o)
 	if err != nil {
 		return keys, err
 	}
 	user := cmp.Or(spec.User, ownUser(o.GetName()))
 	end, _ := time.Parse(time.RFC3339, spec.Expires)
-	var longer []v1.OwnedKey
+	var longer []*v1.OwnedKey
 	for _, key := range keys {
 		if key.User != user && (spec.User == "" || spec.Bucket == "") {
 			if _, err := store.DeleteAccessKey(ctx, key.User, key.ID); err != nil {
@@ -98,7 +98,7 @@ func endOwn(ctx context.Context, store *client.Client, o *unstructured.Unstructu
 			continue
 		}
 		left = append(left, key)
-		if has, never := time.Parse(time.RFC3339, key.Expires); never != nil || end.Before(has) {
+		if outlasts(key, end) {
 			longer = append(longer, key)
 		}
 	}
@@ -112,8 +112,8 @@ func verdictOf(err error) verdict {
 	return verdict{"Failed", err.Error()}
 }
 
-// keepKeys reconciles the key and Secret of each AccessKey. It returns the time of the next rotation or deletion.
-func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, keys map[types.UID][]v1.OwnedKey, refused verdicts, now time.Time) (next time.Time) {
+// keepKeys reconciles the key and Secret of each AccessKey. It returns the time of the next rotation.
+func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects []*unstructured.Unstructured, keys map[types.UID][]*v1.OwnedKey, refused verdicts, now time.Time) (next time.Time) {
 	next = now.Add(time.Hour)
 	for _, o := range objects {
 		name := "accesskey/" + o.GetName()
@@ -131,8 +131,8 @@ func (n *Namespace) keepKeys(ctx context.Context, store *client.Client, objects 
 }
 
 // keepKey creates a key if the Secret has no key that exists in the store, if rotation is due, or if the key expires and
-// the resource no longer does. Former keys are deleted after the overlap.
-func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []v1.OwnedKey, refused verdicts, now time.Time) (next time.Time, err error) {
+// the resource no longer does. Only the key in the Secret follows a later expiration of the resource.
+func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstructured.Unstructured, keys []*v1.OwnedKey, refused verdicts, now time.Time) (next time.Time, err error) {
 	spec, err := specOf[accessKeySpec](o)
 	if err != nil {
 		return now, err
@@ -140,9 +140,6 @@ func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstru
 	every := spec.RotateEvery.Duration
 	if every != 0 && every < shortestRotation {
 		return now, fmt.Errorf("spec.rotateEvery is %s: want %s or more, because a key works for %s after it was replaced", every, shortestRotation, Overlap)
-	}
-	if err := expire(ctx, store, spec.Expires, keys, now); err != nil {
-		return now, err
 	}
 	user := spec.User
 	if user == "" {
@@ -155,43 +152,33 @@ func (n *Namespace) keepKey(ctx context.Context, store *client.Client, o *unstru
 		return now, err
 	}
 	next = now.Add(time.Hour)
-	current, since := iam.AccessKeyID(""), now // when it replaced the other keys
-	for _, key := range keys {
+	if i := secret.indexIn(keys); i >= 0 {
+		if err := expire(ctx, store, spec.Expires, keys[i:i+1], now); err != nil {
+			return now, err
+		}
+		key := keys[i]
 		made, _ := time.Parse(time.RFC3339, key.Created)
-		ends := spec.Expires == "" && key.Expires != ""
 		switch {
-		case string(key.ID) != secret.ID:
 		case key.Quarantined:
 			return now, fmt.Errorf("the access key %s is quarantined, because it may have leaked: delete it to get a new key", key.ID)
 		case key.Status != iam.Active.String(): // a new key would bypass the disabling
 			return now, fmt.Errorf("the access key %s was disabled: enable it, or delete it to get a new key", key.ID)
-		case !ends && (every == 0 || now.Before(made.Add(every))):
-			current, since = key.ID, made
+		case spec.Expires == "" && key.Expires != "":
+		case every == 0:
+			return next, nil
+		case now.Before(made.Add(every)):
+			return earlier(next, made.Add(every)), nil
 		}
 	}
-	if current == "" {
-		if current, err = n.replace(ctx, store, o, &spec, user, secret); err != nil {
-			return now, err
-		}
-	} else if every != 0 {
-		next = earlier(next, since.Add(every))
+	if err := n.replace(ctx, store, o, &spec, user, secret); err != nil {
+		return now, err
 	}
-	for _, key := range keys {
-		if key.ID == current {
-			continue
-		}
-		if end := since.Add(Overlap); now.Before(end) {
-			next = earlier(next, end)
-		} else if _, err := store.DeleteAccessKey(ctx, key.User, key.ID); err != nil {
-			return now, err
-		}
-	}
-	return next, nil
+	return next, retire(ctx, store, keys, now.Add(Overlap), now)
 }
 
 // expire sets the resource's expiration on existing keys. If that time has passed it deletes the keys, because the store
 // rejects an expiration in the past.
-func expire(ctx context.Context, store *client.Client, at string, keys []v1.OwnedKey, now time.Time) error {
+func expire(ctx context.Context, store *client.Client, at string, keys []*v1.OwnedKey, now time.Time) error {
 	if at == "" {
 		return nil
 	}
@@ -204,7 +191,7 @@ func expire(ctx context.Context, store *client.Client, at string, keys []v1.Owne
 		if !now.Before(end) {
 			_, err = store.DeleteAccessKey(ctx, key.User, key.ID)
 		} else if has, _ := time.Parse(time.RFC3339, key.Expires); !has.Equal(end) {
-			_, err = client.Change(ctx, store, v1.UpdateAccessKey, v1.AccessKeyChange{Expires: v1.Until(at)}, v1.UserName.Is(key.User), v1.AccessKeyID.Is(string(key.ID)))
+			err = setExpiration(ctx, store, key, at)
 		}
 		failed = errors.Join(failed, err)
 	}
@@ -217,18 +204,27 @@ func expire(ctx context.Context, store *client.Client, at string, keys []v1.Owne
 	return nil
 }
 
+// setExpiration changes the expiration in the store, and in key, so that later steps do not extend it.
+func setExpiration(ctx context.Context, store *client.Client, key *v1.OwnedKey, at string) error {
+	_, err := client.Change(ctx, store, v1.UpdateAccessKey, v1.AccessKeyChange{Expires: v1.Until(at)}, v1.UserName.Is(key.User), v1.AccessKeyID.Is(string(key.ID)))
+	if err == nil {
+		key.Expires = at
+	}
+	return err
+}
+
 // replace creates a key and writes it to the Secret.
-func (n *Namespace) replace(ctx context.Context, store *client.Client, o *unstructured.Unstructured, spec *accessKeySpec, user string, there held) (iam.AccessKeyID, error) {
+func (n *Namespace) replace(ctx context.Context, store *client.Client, o *unstructured.Unstructured, spec *accessKeySpec, user string, there held) error {
 	id, secret := n.prefixOf(o)+rand.Text()[:8], rand.Text()+rand.Text()
 	if _, _, err := client.Do(ctx, store, v1.CreateAccessKey, v1.NewAccessKey{ID: id, Secret: secret, Expires: v1.TimeOf(spec.Expires)}, v1.UserName.Is(user)); err != nil {
-		return "", err
+		return err
 	}
 	err := n.write(ctx, o, spec, id, secret, there)
 	if err != nil {
 		_, deleted := store.DeleteAccessKey(ctx, user, iam.AccessKeyID(id))
 		err = errors.Join(err, deleted)
 	}
-	return iam.AccessKeyID(id), err
+	return err
 }
 
 func earlier(a, b time.Time) time.Time {
@@ -250,6 +246,11 @@ func (n *Namespace) has(ctx context.Context, user string, refused verdicts) erro
 
 // held is the state of an AccessKey's Secret. Version is empty if the Secret does not exist yet.
 type held struct{ Version, ID string }
+
+// indexIn returns the position of the Secret's key, or -1.
+func (h held) indexIn(keys []*v1.OwnedKey) int {
+	return slices.IndexFunc(keys, func(key *v1.OwnedKey) bool { return string(key.ID) == h.ID })
+}
 
 // ownSecret returns the Secret of an AccessKey. A Secret with another owner is neither read nor written.
 func (n *Namespace) ownSecret(ctx context.Context, o *unstructured.Unstructured, name string) (held, error) {

@@ -34,6 +34,9 @@ type verdict struct{ reason, message string }
 // rejected is the reason for a resource that the store rejects.
 const rejected = "Refused"
 
+// disabled is the reason for a resource that is applied, but whose identity an administrator has disabled.
+const disabled = "Disabled"
+
 // The reasons for the identity of a deleted resource that the store does not delete, because it is in use.
 const (
 	gone   = "Gone"   // the other resources are applied without it
@@ -82,10 +85,11 @@ func (n *Namespace) keep(ctx context.Context, store *client.Client, all resource
 	keys, err := n.endKeys(ctx, store, all["accesskeys"], refused, now)
 	applied := n.apply(ctx, store, all, refused)
 	n.reduce(ctx, store, all, refused, applied != nil)
+	next = n.retireKeys(ctx, store, all["accesskeys"], keys, refused, now)
 	if applied != nil || keys == nil {
 		return now, errors.Join(err, applied)
 	}
-	next = n.keepKeys(ctx, store, all["accesskeys"], keys, refused, now)
+	next = earlier(next, n.keepKeys(ctx, store, all["accesskeys"], keys, refused, now))
 	for name, v := range refused {
 		next = earlier(next, now.Add(lastRetry))
 		if v.reason == needed {
@@ -135,14 +139,22 @@ func (n *Namespace) apply(ctx context.Context, store *client.Client, all resourc
 		switch {
 		case more:
 			continue
-		case !in.DryRun:
-			return nil
-		case len(plan.Items) == plan.Count(portable.Same):
+		case !in.DryRun, len(plan.Items) == plan.Count(portable.Same):
+			refused.addDisabled(plan)
 			return nil
 		case plan.Count(portable.Refuse) > 0:
 			return fmt.Errorf("the store rejects a change of the namespace: %s", firstRefusal(plan))
 		}
 		in.DryRun = false
+	}
+}
+
+// addDisabled adds a verdict for each identity that an applied plan has left disabled.
+func (v verdicts) addDisabled(plan portable.Plan) {
+	for _, item := range plan.Items {
+		if item.StaysDisabled != "" {
+			v[resourceOf(item)] = verdict{disabled, fmt.Sprintf("%s %s: %s", item.Kind, item.Name, item.StaysDisabled)}
+		}
 	}
 }
 

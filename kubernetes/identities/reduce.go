@@ -38,10 +38,29 @@ func (n *Namespace) reduce(ctx context.Context, store *client.Client, all resour
 	}
 	for name, less := range out.reduced(&is, refused) {
 		less.Format, less.Source = portable.Format, portable.SetSource("kubernetes-"+n.Name)
-		if _, _, err := client.Do(ctx, store, v1.Import, portable.Import{Exact: true, Document: less}); err != nil {
+		if err := out.importReduced(ctx, store, less); err != nil {
 			refused.unreduced(name, err)
 		}
 	}
+}
+
+// importReduced imports the reduced form of one identity. It does not repeat an administrator's disabling of a user: the store would
+// attribute that to the resource, and the next import would enable the user.
+func (r resources) importReduced(ctx context.Context, store *client.Client, less portable.Document) error {
+	in := portable.Import{Exact: true, Document: less}
+	for i, u := range less.Users {
+		if spec, _ := find[userSpec](r["users"], u.Name); !u.Disabled || spec.Disabled {
+			continue
+		}
+		in.Users[i].Disabled = false
+		plan, _, err := client.Do(ctx, store, v1.Import, portable.Import{Exact: true, DryRun: true, Document: in.Document})
+		if err != nil {
+			return err
+		}
+		in.Users[i].Disabled = plan.Items[i].StaysDisabled == ""
+	}
+	_, _, err := client.Do(ctx, store, v1.Import, in)
+	return err
 }
 
 func (v verdicts) unreduced(name string, err error) {

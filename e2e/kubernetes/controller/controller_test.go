@@ -55,6 +55,21 @@ func TestController(t *testing.T) {
 		r.add("photos", `User ann {groups: [staff]}`)
 		r.ready("photos", "User", "ann", "True ")
 	})
+	t.Run("a user whom an administrator has disabled stays disabled", func(t *testing.T) {
+		if _, err := client.Change(t.Context(), r.root, v1.UpdateUser, v1.UserChange{Status: iam.Inactive.String()}, v1.UserName.Is("ann")); err != nil {
+			t.Fatal(err)
+		}
+		r.add("photos", `User ann {groups: [staff], policies: [readonly]}`)
+		r.ready("photos", "User", "ann", "False Disabled: ")
+		if _, err := r.as(r.secret("photos", "ann")).CallerIdentity(t.Context()); err == nil {
+			t.Error("the access key works")
+		}
+		for _, spec := range []string{`{disabled: true}`, `{groups: [staff]}`} {
+			r.add("photos", "User ann "+spec)
+			r.ready("photos", "User", "ann", "True ")
+		}
+		r.works(r.secret("photos", "ann"))
+	})
 	t.Run("another namespace has another account", func(t *testing.T) {
 		r.add("videos", `
 			User ann {}
