@@ -86,9 +86,12 @@ async function ask(request, headers, read, by, seen) {
   }
 }
 
+// endedCodes are the errors for a session that is no longer valid.
+const endedCodes = ["ExpiredToken", "InvalidClientTokenId", "InvalidAccessKeyId"];
+
 // renewed has whoever is signed in prove it again, if an error says that the session has ended.
 export async function renewed({ code, message, reason = "" }) {
-  const ended = ["ExpiredToken", "InvalidClientTokenId", "InvalidAccessKeyId"].includes(code) && who.session.token;
+  const ended = endedCodes.includes(code) && who.session.token;
   if (ended) await renew(reason === "AccountDisabled" && message);
   return !!ended;
 }
@@ -258,7 +261,7 @@ export async function requestSession(proof, parameters, by = nobody) {
 // assume gets temporary credentials, and goes on with them.
 export async function assume(proof, parameters, about, by = nobody) {
   const given = await requestSession(proof, parameters, by);
-  await begin({ ...about, id: given.AccessKeyId, secret: given.SecretAccessKey, token: given.SessionToken, skew });
+  await begin({ ...about, id: given.AccessKeyId, secret: given.SecretAccessKey, token: given.SessionToken, expires: given.Expiration, skew });
 }
 
 // begin takes on a session. One that is renewed, or resumed by a reload, stays in the account that it was in.
@@ -268,9 +271,9 @@ async function begin(kept) {
   sessionStorage.setItem("session", JSON.stringify({ ...kept, account }));
 }
 
-async function become({ name, way, signOutURL }, credentials, account) {
+async function become({ name, way, signOutURL, expires }, credentials, account) {
   const session = { ...credentials, account };
-  who = { ...await v1("GET", ["caller"], { by: session }), name, way, signOutURL, session };
+  who = { ...await v1("GET", ["caller"], { by: session }), name, way, signOutURL, expires, session };
 }
 
 // enter has all that follows be about another account, or without one about the caller's own again.
@@ -288,18 +291,31 @@ export async function resume() {
   await begin(kept).catch((error) => error.code === "Unreachable" || sessionStorage.removeItem("session")); // not what proves a new sign-in
 }
 
-// signOut forgets everything. It also revokes the session.
-export function signOut() {
-  if (who?.session.token) v1("DELETE", ["caller", "session"], { by: { ...who.session, account: undefined } }).catch(() => {});
+/**
+ * Resolves like a promise, or to undefined after five seconds.
+ * @type {<T>(promise: Promise<T>) => Promise<T | undefined>}
+ */
+export const withTimeout = (promise) => Promise.race([promise, new Promise((resolve) => setTimeout(resolve, 5000))]);
+
+/**
+ * Forgets everything at once, and revokes the session. Resolves to whether the store has confirmed that no session remains valid.
+ * @type {() => Promise<boolean>}
+ */
+export async function signOut() {
+  const by = { ...who.session, account: undefined };
   sessionStorage.clear();
   who = undefined;
+  if (!by.token) return true;
+  // Unlike v1, ask also returns if the next user has signed in meanwhile.
+  const revocation = ask({ service: "iam", method: "DELETE", path: "/v1/caller/session", query: "", changes: true }, {}, readJSON, by);
+  return !!await withTimeout(revocation.catch((error) => endedCodes.includes(error.code)));
 }
 
-// signOutAtProvider revokes the session, and leaves for the identity provider, which ends its own session and returns.
-export async function signOutAtProvider() {
-  const { session, signOutURL } = who;
-  await v1("DELETE", ["caller", "session"], { by: { ...session, account: undefined } }).catch(() => {});
-  sessionStorage.clear();
+/**
+ * Leaves for the identity provider, which ends its own session and returns.
+ * @type {(signOutURL: string) => void}
+ */
+export function signOutAtProvider(signOutURL) {
   sessionStorage.setItem("attempt", JSON.stringify({ back: location.search })); // returns to the same account's page
   location.assign(signOutURL);
 }

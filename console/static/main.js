@@ -1,6 +1,6 @@
 // Finds the page for an address, and lets in whoever signs in.
 
-import { learn, may, onEnd, resume, signOut, signOutAtProvider, who } from "./api.js";
+import { learn, may, onEnd, resume, signOut, signOutAtProvider, who, withTimeout } from "./api.js";
 import { maySearchLog } from "./components/accesslog.js";
 import { buckets } from "./components/bucketlist.js";
 import { mayRead } from "./components/changelog.js";
@@ -31,7 +31,7 @@ import { unused } from "./pages/unused.js";
 import { usage } from "./pages/usage.js";
 import { stop } from "./uploads.js";
 import { element, note, tell } from "./view.js";
-import { arrive, renew, welcome } from "./welcome.js";
+import { arrive, renew, warnOfValidSession, welcome } from "./welcome.js";
 
 // A page has the first part of its address, its title, the permission that it asks for first or those of which any one will do,
 // the page, and the page of one thing in it. Unless is a permission with which another page shows as much.
@@ -98,12 +98,17 @@ function route() {
 async function leave() {
   if (!await mayLeave()) return;
   stop();
-  if (who.signOutURL) return signOutAtProvider();
-  signOut();
+  if (!who) return; // a second click
+  const { signOutURL, expires } = who;
+  const isRevoked = signOut();
+  if (signOutURL && await isRevoked) return signOutAtProvider(signOutURL);
   tell("");
   history.replaceState(null, "", location.pathname + location.search);
-  await learn();
+  await withTimeout(learn());
   route();
+  if (await isRevoked) return;
+  await warnOfValidSession(expires);
+  if (signOutURL) signOutAtProvider(signOutURL);
 }
 
 let renewing;

@@ -4,7 +4,7 @@ import { assume, signIn, ways, who } from "./api.js";
 import { dialog, form } from "./form.js";
 import { helpLink } from "./help.js";
 import { leaveFor, redeem, takeResponse } from "./oidc.js";
-import { button, code, element, note } from "./view.js";
+import { button, code, element, note, when } from "./view.js";
 
 const secretKey = { name: "secret", label: "Secret key", type: "password", autocomplete: "current-password", required: true };
 const name = { name: "id", label: "Access key or user name", autocomplete: "username", required: true, autofocus: true };
@@ -55,6 +55,18 @@ export const insecure = () => [
   note("Open it over HTTPS, or through an SSH tunnel: ",
     code(`ssh -L 8470:127.0.0.1:${location.port || 80} ${location.hostname}`), ", then open ", code("http://localhost:8470/"), "."),
 ];
+
+/**
+ * Reports a sign-out that the store has not confirmed.
+ * @type {(expires?: string) => Promise<unknown>}
+ */
+export const warnOfValidSession = (expires) => dialog({
+  title: "Your session was not revoked", verb: "Close", run: () => {},
+  text: [
+    element("p", {}, "This tab is signed out, but the server did not confirm the revocation. The session stays valid until ", when(expires) || "it expires", "."),
+    "On a shared computer, close the browser, and ask an administrator to revoke the session.",
+  ],
+});
 
 // renew asks whoever is signed in to prove it again, unless there is a reason why that cannot be.
 export async function renew(reason) {
