@@ -127,6 +127,7 @@ func (p inProcess) serveUnencrypted(w http.ResponseWriter, r *http.Request) {
 		to.Answer = minio.Plain
 	}
 	c := p.node.NewCall(r.Context(), r, "id")
+	defer c.End()
 	c.Lenient = true
 	body, err := p.callMinIO(c, &to)
 	if err != nil {
